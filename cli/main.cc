@@ -4,12 +4,9 @@
 #include <string_view>
 
 #include "absl/synchronization/mutex.h"
-#include "cli/command/changes_command.h"
 #include "cli/command/config_file.h"
 #include "cli/command/context.h"
 #include "cli/command/database_command.h"
-#include "cli/command/log_command.h"
-#include "cli/command/postgres_command.h"
 #include "cli/command/remote.h"
 #include "cli/command/terminal.h"
 #include "cli/command/usage_error.h"
@@ -45,7 +42,7 @@ int Main(int argc, char** argv) {
   // As in the servers. The checker would slow down the clients of `sextant bench`.
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
   if (const absl::Status status = LoadConfigIntoEnvironment(argc, argv); !status.ok()) {
-    return Fail(status);
+    return Conclude(status);
   }
   CLI::App app("Sextant: an Aurora-style replicated log, and SQL on it.", "sextant");
   app.require_subcommand(1);
@@ -95,10 +92,10 @@ int Main(int argc, char** argv) {
     return kExitUsage;
   }
   if (app.got_subcommand("start")) {
-    return Fail(absl::InvalidArgumentError("`start` comes before all flags, --config too"));
+    return Conclude(absl::InvalidArgumentError("`start` comes before all flags, --config too"));
   }
-  if (const absl::Status access = UseAccess(cli.options); !access.ok()) return Fail(access);
-  if (const absl::Status found = FindCluster(app, &cli); !found.ok()) return Fail(found);
+  if (const absl::Status access = UseAccess(cli.options); !access.ok()) return Conclude(access);
+  if (const absl::Status found = FindCluster(app, &cli); !found.ok()) return Conclude(found);
   // The shell prints query results byte for byte, as sqlite3 does.
   if (!app.got_subcommand("sql")) EscapeStandardStreams();
   return cli.run();

@@ -168,14 +168,10 @@ absl::Status StopArchive(const GlobalOptions& options) {
   const bool is_complete = last.lsn() >= vdl;
   if (setting && !setting->is_suspended && !is_complete) WarnOfIncompleteArchive(last, vdl);
   const std::string to = setting ? setting->to : "";
-  if (options.json()) {
-    PrintJson(Json({{"stopped", to}, {"lsn", last.lsn()}, {"complete", setting && is_complete}}));
-  } else if (to.empty()) {
-    std::cout << "the volume was not archived\n";
-  } else {
-    std::cout << "the volume is no longer archived; the data in " << to << " is kept\n";
-  }
-  return absl::OkStatus();
+  return PrintResult(
+      options, {{"stopped", to}, {"lsn", last.lsn()}, {"complete", setting && is_complete}},
+      to.empty() ? "the volume was not archived\n"
+                 : Text("the volume is no longer archived; the data in ", to, " is kept\n"));
 }
 
 absl::StatusOr<std::vector<std::unique_ptr<Archive>>> OpenArchives(const ArchiveFlags& flags) {

@@ -76,10 +76,7 @@ Json BackupsJson(const std::vector<Backup>& backups) {
 }
 
 void PrintBackups(const GlobalOptions& options, const std::vector<Backup>& backups) {
-  if (options.json()) {
-    PrintJson(Json({{"backups", BackupsJson(backups)}}));
-    return;
-  }
+  if (options.json()) return PrintJson(Json({{"backups", BackupsJson(backups)}}));
   for (const Backup& backup : backups) {
     std::cout << backup.name;
     if (backup.is_whole()) {
@@ -304,50 +301,32 @@ absl::Status Restore(const GlobalOptions& options, const BackupFlags& flags) {
   const auto [kind, to] = !flags.file.empty()  ? std::pair("", flags.file)
                           : flags.into.empty() ? std::pair("the new cluster in ", flags.new_cluster)
                                                : std::pair("the database ", flags.into);
-  if (options.json()) {
-    PrintJson(
-        Json({{"restored",
-               {{"name", source.name}, {"lsn", database.lsn.value()}, {"bytes", database.bytes()}}},
-              {"to", to}}));
-  } else {
-    std::cout << "restored " << source.name << ", the database as of LSN " << database.lsn
-              << ", to " << kind << to << "\n";
-  }
-  return absl::OkStatus();
+  return PrintResult(
+      options,
+      {{"restored",
+        {{"name", source.name}, {"lsn", database.lsn.value()}, {"bytes", database.bytes()}}},
+       {"to", to}},
+      Text("restored ", source.name, ", the database as of LSN ", database.lsn, ", to ", kind, to,
+           "\n"));
 }
 
 }  // namespace
 
 void AddBackupCommands(CLI::App* app, Cli* cli) {
-  CLI::App* noun = app->add_subcommand("backup", "Backs up, archives and restores a volume.");
-  noun->require_subcommand(1);
+  CLI::App* noun = AddNoun(app, "backup", "Backs up, archives and restores a volume.");
   noun->footer("docs/guides/backup.md is the manual.");
   const auto flags = std::make_shared<BackupFlags>();
-  using Verb = std::function<absl::Status(const GlobalOptions&, const BackupFlags&)>;
-  const auto add = [&](const char* name, const char* help, const char* target_flag,
-                       const Verb& run) {
-    CLI::App* verb = noun->add_subcommand(name, help);
+  const auto add = [&](const char* name, const char* help, const char* target_flag, auto work) {
+    CLI::App* const verb = AddVerb(noun, cli, name, help, Target::kNone, work, flags);
     if (*target_flag != '\0') {
       verb->add_option(target_flag, flags->archive.target, "A folder, or s3://BUCKET/PREFIX.")
           ->required()
           ->type_name("TARGET");
     }
-    verb->callback([cli, flags, run] {
-      cli->run = [cli, flags, run] {
-        const absl::Status status = run(cli->options, *flags);
-        return status.ok() ? static_cast<int>(kExitOk) : Fail(status);
-      };
-    });
     return verb;
   };
   const auto add_name = [&](CLI::App* verb, const char* help) {
     verb->add_option("--backup", flags->name, help)->type_name("NAME");
-  };
-  const auto add_output = [&](CLI::App* verb) {
-    verb->add_option("--output", cli->options.output, "Output format.")
-        ->envname("SEXTANT_OUTPUT")
-        ->check(CLI::IsMember({"table", "json"}))
-        ->capture_default_str();
   };
   const auto add_key = [&](CLI::App* verb, const char* help) {
     verb->add_option("--key-file", flags->archive.key_file, help)->type_name("FILE");
@@ -362,7 +341,7 @@ void AddBackupCommands(CLI::App* app, Cli* cli) {
       "start", "Archives every commit from now on, so that any point in time can be restored.",
       "--to",
       [](const auto& options, const auto& given) { return StartArchive(options, given.archive); });
-  AddGlobalOptions(start, &cli->options, Reach::kAnyCluster);
+  AddGlobalOptions(start, &cli->options, Target::kDatabase);
   start->add_option("--keep", flags->archive.keep, "Retention period of the archive: 7d, 36h, 90m.")
       ->type_name("TIME")
       ->capture_default_str();
@@ -375,21 +354,21 @@ void AddBackupCommands(CLI::App* app, Cli* cli) {
   CLI::App* stop =
       add("stop", "Archives the last commits and stops archiving; the archived data is kept.", "",
           [](const auto& options, const auto&) { return StopArchive(options); });
-  AddGlobalOptions(stop, &cli->options, Reach::kAnyCluster);
+  AddGlobalOptions(stop, &cli->options, Target::kDatabase);
 
   CLI::App* run =
       add("run", "Backs up the current state, and verifies the backup with a test restore.", "--to",
           RunBackup);
-  AddGlobalOptions(run, &cli->options, Reach::kAnyCluster);
+  AddGlobalOptions(run, &cli->options, Target::kDatabase);
   CLI::App* list =
       add("list", "Lists archives and backups, and whether they are verified.", "--from", ListAll);
-  add_output(list);
+  AddOutputOption(list, &cli->options);
   add_key(list, "Key of an encrypted archive.");
   add_volume(list);
   CLI::App* prove = add("prove", "Verifies a backup with a test restore, and records the result.",
                         "--from", ProveOne);
   add_name(prove, "Backup to verify [the newest].");
-  add_output(prove);
+  AddOutputOption(prove, &cli->options);
   CLI::App* restore =
       add("restore", "Restores an archive or a backup to a file, a database or a new cluster.",
           "--from", Restore);
@@ -402,7 +381,7 @@ void AddBackupCommands(CLI::App* app, Cli* cli) {
       ->add_option("--timeline", flags->archive.timeline,
                    "Restores a branch that `list` shows [the current timeline].")
       ->type_name("ID");
-  add_output(restore);
+  AddOutputOption(restore, &cli->options);
   CLI::Option* file = restore->add_option(
       "--to", flags->file, "SQLite file to create, or sparse file for a raw volume.");
   file->type_name("FILE.db");

@@ -3,6 +3,7 @@
 #include <memory>
 #include <random>
 
+#include <functional>
 #include "cli/bench/bench.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
@@ -29,25 +30,25 @@ absl::StatusOr<std::string> ChooseBenchEndpoint(const GlobalOptions& options, Wo
   return client::Directory({leader.address}, run::Random64()).FindWriter(absl::Seconds(10));
 }
 
-int Run(const GlobalOptions& options, BenchOptions bench, RunBench run) {
+absl::Status Benchmark(RunBench run, const GlobalOptions& options, BenchOptions bench) {
   const absl::StatusOr<std::string> endpoint = ChooseBenchEndpoint(options, bench.workload);
-  if (!endpoint.ok()) return Fail(endpoint.status(), "`sextant cluster status` shows what runs");
+  if (!endpoint.ok()) return WithHint(endpoint.status(), kSeeClusterStatus);
   bench.endpoint = *endpoint;
   if (bench.seed == 0) bench.seed = std::random_device{}();
   ProgressLine progress;
-  const auto report = run(bench, [&progress](const std::string& text) { progress.Show(text); });
+  ASSIGN_OR_RETURN(const BenchReport report,
+                   run(bench, [&progress](const std::string& text) { progress.Show(text); }));
   progress.Clear();
-  if (!report.ok()) return Fail(report.status());
-  std::cout << (options.json() ? ReportToJson(*report) : ReportToText(*report));
-  return kExitOk;
+  std::cout << (options.json() ? ReportToJson(report) : ReportToText(report));
+  return absl::OkStatus();
 }
 
 void AddBench(CLI::App* noun, Cli* cli, const char* name, const char* help, RunBench run,
               uint32_t value_bytes) {
-  CLI::App* verb = noun->add_subcommand(name, help);
   auto flags = std::make_shared<BenchOptions>();
   flags->value_bytes = value_bytes;
-  AddGlobalOptions(verb, &cli->options, Reach::kAnyCluster);
+  CLI::App* verb =
+      AddVerb(noun, cli, name, help, Target::kDatabase, std::bind_front(Benchmark, run), flags);
   verb->add_option("--clients", flags->clients, "Number of concurrent requests.")
       ->check(CLI::Range(1, 100000))
       ->capture_default_str();
@@ -87,16 +88,12 @@ void AddBench(CLI::App* noun, Cli* cli, const char* name, const char* help, RunB
         ->check(CLI::IsMember(WorkloadNames()))
         ->default_str("upsert");
   }
-  verb->callback([cli, flags, run] {
-    cli->run = [cli, flags, run] { return Run(cli->options, *flags, run); };
-  });
 }
 
 }  // namespace
 
 void AddBenchCommands(CLI::App* app, Cli* cli) {
-  CLI::App* noun = app->add_subcommand("bench", "Measures a running cluster under load.");
-  noun->require_subcommand(1);
+  CLI::App* noun = AddNoun(app, "bench", "Measures a running cluster under load.");
   AddBench(noun, cli, "log", "Appends mini-transactions of one random page edit (VolumeService).",
            RunLogBench, 256);
   AddBench(noun, cli, "records", "Appends records in order to logs of its own in a raw volume.",

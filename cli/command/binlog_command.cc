@@ -96,13 +96,12 @@ void PrintBinlogNode(const Node& node, const absl::StatusOr<v1::BinlogStatus>& s
 }
 
 // Fails if a node refuses, or if none answers.
-int ShowBinlogStatus(const GlobalOptions& options) {
-  const absl::StatusOr<std::vector<Node>> nodes = Nodes(options);
-  if (!nodes.ok()) return Fail(nodes.status());
+absl::Status ShowBinlogStatus(const GlobalOptions& options) {
+  ASSIGN_OR_RETURN(const std::vector<Node> nodes, Nodes(options));
   Json json = Json::array();
   absl::Status refusal;
   absl::Status silence = absl::UnavailableError("no compute node reports a binlog");
-  for (const Node& node : *nodes) {
+  for (const Node& node : nodes) {
     const absl::StatusOr<v1::BinlogStatus> status = Ask(node);
     json.push_back(StatusJson(node, status));
     if (!options.json()) PrintBinlogNode(node, status);
@@ -114,30 +113,27 @@ int ShowBinlogStatus(const GlobalOptions& options) {
   }
   if (options.json()) PrintJson(Json({{"nodes", json}}));
   refusal.Update(silence);
-  return refusal.ok() ? kExitOk : Fail(refusal);
+  return refusal;
 }
 
-int List(const GlobalOptions& options) {
-  const absl::StatusOr<std::vector<Node>> nodes = Nodes(options);
-  if (!nodes.ok()) return Fail(nodes.status());
-  const absl::StatusOr<v1::BinlogStatus> status = Ask(nodes->front());
-  if (!status.ok()) return Fail(status.status());
-  for (const v1::BinlogFileInfo& file : status->files()) {
+absl::Status ListBinlogFiles(const GlobalOptions& options) {
+  ASSIGN_OR_RETURN(const std::vector<Node> nodes, Nodes(options));
+  ASSIGN_OR_RETURN(const v1::BinlogStatus status, Ask(nodes.front()));
+  for (const v1::BinlogFileInfo& file : status.files()) {
     std::cout << "binlog " << file.number() << "  " << file.bytes() << " bytes  transactions "
               << file.first_seq() << " to " << file.last_seq()
               << (file.is_closed() ? "" : "  (being written)") << "\n";
   }
-  return kExitOk;
+  return absl::OkStatus();
 }
 
-int Dump(const GlobalOptions& options, const BinlogFlags& flags) {
-  const absl::StatusOr<std::vector<Node>> nodes = Nodes(options);
-  if (!nodes.ok()) return Fail(nodes.status());
+absl::Status Dump(const GlobalOptions& options, const BinlogFlags& flags) {
+  ASSIGN_OR_RETURN(const std::vector<Node> nodes, Nodes(options));
   grpc::ClientContext context;
   v1::ReadBinlogRequest request;
   request.set_from(flags.from);
   request.set_through(flags.through);
-  const auto stream = nodes->front().stub->Read(&context, request);
+  const auto stream = nodes.front().stub->Read(&context, request);
   std::string bytes;
   v1::BinlogChunk chunk;
   while (stream->Read(&chunk)) {
@@ -146,51 +142,42 @@ int Dump(const GlobalOptions& options, const BinlogFlags& flags) {
     for (;;) {
       const absl::StatusOr<binlog::TransactionView> transaction = binlog::DecodeTransaction(&rest);
       if (absl::IsOutOfRange(transaction.status())) break;  // more is coming
-      if (!transaction.ok()) return Fail(transaction.status());
+      if (!transaction.ok()) return transaction.status();
       std::cout << binlog::Describe(*transaction);
     }
     bytes.erase(0, bytes.size() - rest.size());
   }
-  const absl::Status ended = rpc::FromGrpc(stream->Finish(), nodes->front().address);
-  return ended.ok() ? kExitOk : Fail(ended);
+  return rpc::FromGrpc(stream->Finish(), nodes.front().address);
 }
 
-int Purge(const GlobalOptions& options, const BinlogFlags& flags) {
-  const absl::StatusOr<std::vector<Node>> nodes = Nodes(options);
-  if (!nodes.ok()) return Fail(nodes.status());
+absl::Status Purge(const GlobalOptions& options, const BinlogFlags& flags) {
+  ASSIGN_OR_RETURN(const std::vector<Node> nodes, Nodes(options));
   grpc::ClientContext context;
   v1::PurgeBinlogRequest request;
   request.set_through(flags.through);
   v1::PurgeBinlogResponse response;
-  const absl::Status status = rpc::FromGrpc(
-      nodes->front().stub->Purge(&context, request, &response), nodes->front().address);
-  if (!status.ok()) return Fail(status);
+  RETURN_IF_ERROR(rpc::FromGrpc(nodes.front().stub->Purge(&context, request, &response),
+                                nodes.front().address));
   std::cout << response.files() << " files deleted\n";
-  return kExitOk;
+  return absl::OkStatus();
 }
 
 }  // namespace
 
 void AddBinlogCommands(CLI::App* app, Cli* cli) {
-  CLI::App* noun = app->add_subcommand("binlog", "Shows the binlog of a cluster in binlog mode.");
-  noun->require_subcommand(1);
+  CLI::App* noun = AddNoun(app, "binlog", "Shows the binlog of a cluster in binlog mode.");
   const auto flags = std::make_shared<BinlogFlags>();
-  const auto add = [&](const char* verb, const char* help, std::function<int()> run) {
-    CLI::App* added = noun->add_subcommand(verb, help);
-    AddGlobalOptions(added, &cli->options, Reach::kAnyCluster, Scope::kCluster);
-    added->callback([cli, run = std::move(run)] { cli->run = run; });
-    return added;
-  };
-  const GlobalOptions& options = cli->options;
-  add("status", "Shows each node's role, position and lag.",
-      [&options] { return ShowBinlogStatus(options); });
-  add("list", "Lists the first node's binlog files.", [&options] { return List(options); });
-  CLI::App* dump = add("dump", "Prints transactions and their events.",
-                       [&options, flags] { return Dump(options, *flags); });
+  AddVerb(noun, cli, "status", "Shows each node's role, position and lag.", Target::kCluster,
+          ShowBinlogStatus);
+  AddVerb(noun, cli, "list", "Lists the first node's binlog files.", Target::kCluster,
+          ListBinlogFiles);
+  CLI::App* dump = AddVerb(noun, cli, "dump", "Prints transactions and their events.",
+                           Target::kCluster, Dump, flags);
   dump->add_option("--from", flags->from, "First transaction; 0: the oldest.");
   dump->add_option("--through", flags->through, "Last transaction; 0: the newest.");
-  CLI::App* purge = add("purge", "Deletes binlog files that neither a crash nor a replica needs.",
-                        [&options, flags] { return Purge(options, *flags); });
+  CLI::App* purge =
+      AddVerb(noun, cli, "purge", "Deletes binlog files that neither a crash nor a replica needs.",
+              Target::kCluster, Purge, flags);
   purge
       ->add_option("--through", flags->through,
                    "Deletes files that hold only transactions up to this one.")

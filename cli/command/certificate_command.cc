@@ -34,7 +34,8 @@ absl::Status EnsureAuthority(const std::string& folder) {
   return absl::OkStatus();
 }
 
-absl::Status CreateToken(const std::string& folder, const std::string& expires) {
+absl::Status CreateToken(const GlobalOptions& /*options*/, const std::string& folder,
+                         const std::string& expires) {
   ASSIGN_OR_RETURN(const absl::Duration life, ParsePeriod("--expires", expires));
   RETURN_IF_ERROR(EnsureAuthority(folder));
   RETURN_IF_ERROR(WriteToken(folder, life));
@@ -45,7 +46,7 @@ absl::Status CreateToken(const std::string& folder, const std::string& expires) 
   return absl::OkStatus();
 }
 
-absl::Status Make(const CertificateFlags& flags) {
+absl::Status MakeCertificates(const GlobalOptions& /*options*/, const CertificateFlags& flags) {
   RETURN_IF_ERROR(EnsureAuthority(flags.folder));
   for (const std::string& name : flags.names) {
     const std::string path = Text(flags.folder, "/", name, ".pem");
@@ -72,36 +73,30 @@ absl::Status WriteToken(const std::string& folder, absl::Duration life) {
 
 void AddTokenCommand(CLI::App* app, Cli* cli) {
   static std::string folder = "./tls", expires = "1d";  // live as long as the callback
-  CLI::App* const noun = app->add_subcommand("token", "Makes tokens with which machines join.");
-  noun->require_subcommand(1);
-  CLI::App* const verb = noun->add_subcommand(
-      "create",
+  CLI::App* const noun = AddNoun(app, "token", "Makes tokens with which machines join.");
+  CLI::App* const verb = AddVerb(
+      noun, cli, "create",
       "Writes FOLDER/token for `sextant start --token-file`. It also creates the certificate "
-      "authority in FOLDER if there is none, and creates or renews FOLDER/operator.pem.");
+      "authority in FOLDER if there is none, and creates or renews FOLDER/operator.pem.",
+      Target::kNone, CreateToken, &folder, &expires);
   verb->add_option("--folder", folder, "Folder of the certificate authority.")
       ->type_name("FOLDER")
       ->capture_default_str();
   verb->add_option("--expires", expires, "How long the token is valid: 90m, 36h, 7d.")
       ->type_name("TIME")
       ->capture_default_str();
-  verb->callback([cli] {
-    cli->run = [] {
-      const absl::Status status = CreateToken(folder, expires);
-      return status.ok() ? static_cast<int>(kExitOk) : Fail(status);
-    };
-  });
 }
 
 void AddCertificateCommand(CLI::App* app, Cli* cli) {
   static CertificateFlags flags;  // lives as long as the callback that reads it
   CLI::App* const noun =
-      app->add_subcommand("certificate", "Makes certificates for a cluster's nodes and operators.");
-  noun->require_subcommand(1);
-  CLI::App* const verb = noun->add_subcommand(
-      "make",
+      AddNoun(app, "certificate", "Makes certificates for a cluster's nodes and operators.");
+  CLI::App* const verb = AddVerb(
+      noun, cli, "make",
       "Creates FOLDER/NAME.pem, a certificate with its key, signed by the certificate authority in "
       "FOLDER, which is created if there is none. The certificate grants full access. Running "
-      "nodes load a new certificate automatically.");
+      "nodes load a new certificate automatically.",
+      Target::kNone, MakeCertificates, &flags);
   verb->add_option("name", flags.names,
                    "Names of nodes or people; a node's name is also one of its host names.")
       ->required();
@@ -118,12 +113,6 @@ void AddCertificateCommand(CLI::App* app, Cli* cli) {
   verb->add_option("--days", flags.days, "Number of days that the certificates are valid.")
       ->check(CLI::Range(1, 3650))
       ->capture_default_str();
-  verb->callback([cli] {
-    cli->run = [] {
-      const absl::Status status = Make(flags);
-      return status.ok() ? static_cast<int>(kExitOk) : Fail(status);
-    };
-  });
 }
 
 }  // namespace sextant::cli

@@ -1,6 +1,4 @@
-// See changes_command.h. docs/guides/changes.md describes the lines.
-#include "cli/command/changes_command.h"
-
+// `sextant changes`: row changes as JSON lines, which docs/guides/changes.md describes.
 #include <cerrno>
 #include <cmath>
 #include <cstdlib>
@@ -12,6 +10,7 @@
 #include "backup/restore/archived_changes.h"
 #include "cli/command/archive_command.h"
 #include "cli/command/compute_nodes.h"
+#include "cli/command/context.h"
 #include "client/change_stream.h"
 #include "client/moment_text.h"
 #include "client/volume.h"
@@ -159,17 +158,18 @@ absl::Status PrintChanges(const GlobalOptions& options, ChangesFlags flags, Line
   return client::ChangeStream(endpoints, flags.stream).Run(printer, tell_past);
 }
 
-int Changes(const GlobalOptions& options, const ChangesFlags& flags) {
+absl::Status Changes(const GlobalOptions& options, const ChangesFlags& flags) {
   LinePrinter printer;
   const absl::Status status = PrintChanges(options, flags, printer);
-  if (status.ok() || absl::IsCancelled(status)) return kExitOk;
+  if (status.ok() || absl::IsCancelled(status)) return absl::OkStatus();
   if (absl::IsOutOfRange(status)) {
-    return Fail(status, flags.archive.target.empty()
-                            ? "continue from the archive with --archive, or start again with --copy"
-                            : "start again with --copy");
+    return WithHint(status,
+                    flags.archive.target.empty()
+                        ? "continue from the archive with --archive, or start again with --copy"
+                        : "start again with --copy");
   }
   const bool can_continue = absl::IsUnavailable(status) && printer.position();
-  return Fail(status, can_continue ? Text("continue with --from ", *printer.position()) : "");
+  return WithHint(status, can_continue ? Text("continue with --from ", *printer.position()) : "");
 }
 
 CLI::Option* AddMoment(CLI::App* verb, const std::string& name, client::Moment* moment,
@@ -186,10 +186,11 @@ CLI::Option* AddMoment(CLI::App* verb, const std::string& name, client::Moment* 
 }  // namespace
 
 void AddChangesCommand(CLI::App* app, Cli* cli) {
-  CLI::App* verb = app->add_subcommand(
-      "changes", "Prints row changes as JSON lines, commit by commit, and follows new ones.");
-  AddGlobalOptions(verb, &cli->options, Reach::kAnyCluster);
   auto flags = std::make_shared<ChangesFlags>();
+  CLI::App* const verb =
+      AddVerb(app, cli, "changes",
+              "Prints row changes as JSON lines, commit by commit, and follows new ones.",
+              Target::kDatabase, Changes, flags);
   AddMoment(verb, "--from", &flags->stream.from,
             "Begins after this commit: its LSN, a time (2026-11-22T13:45:00Z), or a time before "
             "now (-30s). The default is the newest.");
@@ -211,8 +212,6 @@ void AddChangesCommand(CLI::App* app, Cli* cli) {
   verb->add_option("--patience-ms", flags->patience_ms, "How long to wait for a writer.")
       ->check(CLI::PositiveNumber)
       ->capture_default_str();
-  verb->callback(
-      [cli, flags] { cli->run = [cli, flags] { return Changes(cli->options, *flags); }; });
 }
 
 }  // namespace sextant::cli

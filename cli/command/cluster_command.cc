@@ -49,20 +49,15 @@ struct ClusterFlags {
 
 void PrintProgress(const std::string& line) { std::cerr << line << std::endl; }
 
-int PrintOutcomes(const GlobalOptions& options, const std::vector<NodeOutcome>& outcomes) {
-  bool is_ok = true;
+int PrintOutcomes(const GlobalOptions& options, const NodeOutcomes& outcomes) {
+  if (!outcomes.ok()) return Conclude(outcomes.status());
   Json json = Json::array();
-  for (const NodeOutcome& outcome : outcomes) {
-    is_ok = is_ok && outcome.is_ok;
+  for (const NodeOutcome& outcome : *outcomes) {
     json.push_back({{"node", outcome.node}, {"did", outcome.did}, {"ok", outcome.is_ok}});
     if (!options.json()) std::cout << outcome.node << " " << outcome.did << "\n";
   }
   if (options.json()) PrintJson(Json({{"nodes", json}}));
-  return is_ok ? kExitOk : kExitFailed;
-}
-
-int PrintOutcomesOrError(const GlobalOptions& options, const NodeOutcomes& outcomes) {
-  return outcomes.ok() ? PrintOutcomes(options, *outcomes) : Fail(outcomes.status());
+  return std::ranges::all_of(*outcomes, &NodeOutcome::is_ok) ? kExitOk : kExitFailed;
 }
 
 MachinesRequest RequestOf(const ClusterFlags& flags) {
@@ -109,17 +104,25 @@ absl::StatusOr<bool> HasRegions(const std::string& dir) {
   return !regions.empty();
 }
 
+// By the flags, or by the cluster that is in `dir` already.
+bool MeansBinlog(const std::string& dir, const ClusterFlags& flags) {
+  return flags.settings.mode == "binlog" ||
+         LoadState(dir).value_or(ClusterState()).settings.is_binlog();
+}
+bool MeansRegion(const std::string& dir, const ClusterFlags& flags) {
+  return !flags.regions.empty() || !LoadState(dir).value_or(ClusterState()).region.empty();
+}
+
 // Empty: the flags leave the latencies as they are.
 absl::StatusOr<std::optional<Latencies>> WantedZoneLatencies(const std::string& dir,
                                                              const ClusterFlags& flags,
                                                              bool has_regions) {
   if (flags.zone_latencies.empty()) return std::optional<Latencies>();
-  const absl::StatusOr<ClusterState> state = LoadState(dir);
-  if (has_regions || !flags.regions.empty() || (state.ok() && !state->region.empty())) {
+  if (has_regions || MeansRegion(dir, flags)) {
     return absl::InvalidArgumentError(
         "--zone-latency does not work with regions: use --latency for the time between them");
   }
-  if (flags.settings.mode == "binlog" || (state.ok() && state->settings.is_binlog())) {
+  if (MeansBinlog(dir, flags)) {
     return absl::InvalidArgumentError(
         "--zone-latency does not work with --mode binlog, which has no zones");
   }
@@ -129,11 +132,10 @@ absl::StatusOr<std::optional<Latencies>> WantedZoneLatencies(const std::string& 
 
 absl::Status CheckShardsFlag(const std::string& dir, const ClusterFlags& flags, bool has_regions) {
   if (!flags.shards.has_value()) return absl::OkStatus();
-  const absl::StatusOr<ClusterState> state = LoadState(dir);
   const char* conflict = nullptr;
-  if (has_regions || !flags.regions.empty() || (state.ok() && !state->region.empty())) {
+  if (has_regions || MeansRegion(dir, flags)) {
     conflict = "regions";
-  } else if (flags.settings.mode == "binlog" || (state.ok() && state->settings.is_binlog())) {
+  } else if (MeansBinlog(dir, flags)) {
     conflict = "--mode binlog";
   } else if (flags.no_wait) {
     conflict = "--no-wait";
@@ -143,9 +145,7 @@ absl::Status CheckShardsFlag(const std::string& dir, const ClusterFlags& flags, 
 }
 
 absl::Status CheckEngineFlag(const std::string& dir, const ClusterFlags& flags) {
-  const absl::StatusOr<ClusterState> state = LoadState(dir);
-  if (!flags.engine.empty() &&
-      (flags.settings.mode == "binlog" || (state.ok() && state->settings.is_binlog()))) {
+  if (!flags.engine.empty() && MeansBinlog(dir, flags)) {
     return absl::InvalidArgumentError(
         "--engine does not work with --mode binlog, which has no volume");
   }
@@ -221,8 +221,7 @@ absl::Status Up(const GlobalOptions& options, const ClusterFlags& flags) {
 
 absl::Status UpWithPreset(const GlobalOptions& options, const ClusterFlags& flags) {
   if (flags.preset.empty()) return Up(options, flags);
-  const absl::StatusOr<ClusterState> state = LoadState(options.dir);
-  if (flags.settings.mode == "binlog" || (state.ok() && state->settings.is_binlog())) {
+  if (MeansBinlog(options.dir, flags)) {
     return absl::InvalidArgumentError(
         "--preset does not work with --mode binlog, which has no database settings");
   }
@@ -235,32 +234,28 @@ absl::Status UpWithPreset(const GlobalOptions& options, const ClusterFlags& flag
   return ApplyPreset(all, flags.preset);
 }
 
-int RunUp(GlobalOptions options, const ClusterFlags& flags) {
+absl::Status RunUp(GlobalOptions options, const ClusterFlags& flags) {
   options.dir = WholeCluster(options.dir);
-  if (const absl::Status fits = CheckEngineFlag(options.dir, flags); !fits.ok()) return Fail(fits);
+  RETURN_IF_ERROR(CheckEngineFlag(options.dir, flags));
   const bool has_machines = flags.machines.has_value() || HasMachineList(options.dir);
   const absl::Status status =
       has_machines ? UpWithMachines(options, flags) : UpWithPreset(options, flags);
-  if (status.ok()) return kExitOk;
-  return Fail(status,
-              absl::IsUnavailable(status)
-                  ? Text("`sextant cluster status --dir ", options.dir,
-                         "` shows what runs; run `cluster up` again to restart the other nodes")
-                  : "");
+  return WithHint(status,
+                  absl::IsUnavailable(status)
+                      ? Text("`sextant cluster status --dir ", options.dir,
+                             "` shows what runs; run `cluster up` again to restart the other nodes")
+                      : "");
 }
 
 int RunDown(const GlobalOptions& options, const ClusterFlags& flags) {
   const absl::Duration grace = absl::Milliseconds(flags.grace_ms);
-  if (HasMachineList(options.dir)) {
-    return PrintOutcomesOrError(options, DownMachines(options.dir, grace));
-  }
-  if (const absl::StatusOr<bool> has_regions = HasRegions(options.dir);
-      has_regions.ok() && *has_regions) {
-    return PrintOutcomesOrError(options, StopRegions(options.dir, grace, PrintProgress));
+  if (HasMachineList(options.dir)) return PrintOutcomes(options, DownMachines(options.dir, grace));
+  if (HasRegions(options.dir).value_or(false)) {
+    return PrintOutcomes(options, StopRegions(options.dir, grace, PrintProgress));
   }
   absl::StatusOr<LocalCluster> cluster =
       LocalCluster::Open(options.dir, absl::Seconds(30), PrintProgress);
-  if (!cluster.ok()) return Fail(cluster.status());
+  if (!cluster.ok()) return Conclude(cluster.status());
   const absl::StatusOr<Names> names = ResolveTargets(cluster->state(), {"all"});
   std::vector<NodeOutcome> outcomes;
   const absl::Status others = ForEachDatabase(
@@ -269,7 +264,7 @@ int RunDown(const GlobalOptions& options, const ClusterFlags& flags) {
   std::ranges::move(cluster->Stop(*names, grace), std::back_inserter(outcomes));
   StopRelay(cluster->dir());
   const int exit_code = PrintOutcomes(options, outcomes);
-  return others.ok() ? exit_code : Fail(others);
+  return others.ok() ? exit_code : Conclude(others);
 }
 
 // With --database main, `all` leaves the compute nodes of the other databases alone.
@@ -277,64 +272,54 @@ bool MeansAllDatabases(const GlobalOptions& options, const ClusterFlags& flags) 
   return options.database.empty() && std::ranges::count(flags.targets, "all") > 0;
 }
 
-int RunStart(const GlobalOptions& options, const ClusterFlags& flags) {
-  if (HasMachineList(options.dir)) {
-    return PrintOutcomesOrError(options, StartMachines(options, flags.targets, RequestOf(flags)));
-  }
-  absl::StatusOr<LocalCluster> cluster =
-      LocalCluster::Open(options.dir, absl::Seconds(30), PrintProgress);
-  if (!cluster.ok()) return Fail(cluster.status());
-  if (const absl::Status spoken = SpeakTo(cluster->dir(), cluster->state()); !spoken.ok()) {
-    return Fail(spoken);
-  }
-  const absl::StatusOr<Names> names = ResolveTargets(cluster->state(), flags.targets);
-  if (!names.ok()) return Fail(names.status());
-  absl::Status prepared = CheckPrograms(&*cluster);
-  if (prepared.ok()) prepared = EnsureRelayFor(&*cluster);
-  if (!prepared.ok()) return Fail(prepared);
+NodeOutcomes StartTargets(const GlobalOptions& options, const ClusterFlags& flags) {
+  if (HasMachineList(options.dir)) return StartMachines(options, flags.targets, RequestOf(flags));
+  ASSIGN_OR_RETURN(LocalCluster cluster,
+                   LocalCluster::Open(options.dir, absl::Seconds(30), PrintProgress));
+  RETURN_IF_ERROR(SpeakTo(cluster.dir(), cluster.state()));
+  ASSIGN_OR_RETURN(const Names names, ResolveTargets(cluster.state(), flags.targets));
+  RETURN_IF_ERROR(CheckPrograms(&cluster));
+  RETURN_IF_ERROR(EnsureRelayFor(&cluster));
   const absl::Duration timeout = absl::Milliseconds(flags.timeout_ms);
-  auto outcomes = cluster->Start(*names, flags.log_level, timeout);
-  if (!outcomes.ok()) return Fail(outcomes.status());
+  ASSIGN_OR_RETURN(std::vector<NodeOutcome> outcomes,
+                   cluster.Start(names, flags.log_level, timeout));
   if (MeansAllDatabases(options, flags)) {
-    const absl::Status others = StartDatabases(cluster->dir(), flags.log_level, flags.no_wait,
-                                               absl::Now() + timeout, &*outcomes);
-    if (!others.ok()) return Fail(others);
+    RETURN_IF_ERROR(StartDatabases(cluster.dir(), flags.log_level, flags.no_wait,
+                                   absl::Now() + timeout, &outcomes));
   }
-  if (!flags.no_wait) {
-    const absl::Status status = WaitForComputeNodes(&*cluster, *names, absl::Now() + timeout);
-    if (!status.ok()) return Fail(status, "--no-wait does not wait for it");
-  }
-  return PrintOutcomes(options, *outcomes);
+  if (flags.no_wait) return outcomes;
+  RETURN_IF_ERROR(WithHint(WaitForComputeNodes(&cluster, names, absl::Now() + timeout),
+                           "--no-wait does not wait for it"));
+  return outcomes;
+}
+
+int RunStart(const GlobalOptions& options, const ClusterFlags& flags) {
+  return PrintOutcomes(options, StartTargets(options, flags));
 }
 
 using SignalVerb = std::vector<NodeOutcome> (*)(const ClusterState&, const Names&);
 
-int RunSignal(const GlobalOptions& options, const ClusterFlags& flags, SignalVerb verb,
-              ProcessState wanted) {
-  if (HasMachineList(options.dir)) {
-    return PrintOutcomesOrError(options, SignalMachines(options, flags.targets, wanted));
-  }
-  const absl::StatusOr<ClusterState> state = LoadState(options.dir);
-  if (!state.ok()) return Fail(state.status());
-  const absl::StatusOr<Names> names = ResolveTargets(*state, flags.targets);
-  if (!names.ok()) return Fail(names.status());
-  std::vector<NodeOutcome> outcomes = verb(*state, *names);
+NodeOutcomes SignalTargets(const GlobalOptions& options, const ClusterFlags& flags, SignalVerb verb,
+                           ProcessState wanted) {
+  if (HasMachineList(options.dir)) return SignalMachines(options, flags.targets, wanted);
+  ASSIGN_OR_RETURN(const ClusterState state, LoadState(options.dir));
+  ASSIGN_OR_RETURN(const Names names, ResolveTargets(state, flags.targets));
+  std::vector<NodeOutcome> outcomes = verb(state, names);
   if (MeansAllDatabases(options, flags)) {
-    const absl::Status others =
-        ForEachDatabase(options.dir, &outcomes, [verb](const DatabaseFolder& database) {
-          return verb(database.state, *ResolveTargets(database.state, {"all"}));
-        });
-    if (!others.ok()) return Fail(others);
+    RETURN_IF_ERROR(ForEachDatabase(options.dir, &outcomes, [verb](const DatabaseFolder& database) {
+      return verb(database.state, *ResolveTargets(database.state, {"all"}));
+    }));
   }
-  if (state->is_stopped()) StopRelay(options.dir);
-  return PrintOutcomes(options, outcomes);
+  if (state.is_stopped()) StopRelay(options.dir);
+  return outcomes;
 }
 
 // Local machines are found by their processes, because their agents may be down or paused.
-void OnChosen(CLI::App* verb, Cli* cli, std::function<int()> run) {
-  verb->callback([cli, run = std::move(run)] {
+template <typename Work>
+void OnChosen(CLI::App* verb, Cli* cli, Work work, const ClusterFlags* flags) {
+  verb->callback([=] {
     cli->finds_cluster = !HasMachineList(cli->options.dir);
-    cli->run = run;
+    cli->run = [=] { return Conclude(work(cli->options, *flags)); };
   });
 }
 
@@ -362,7 +347,7 @@ void AddUp(CLI::App* noun, Cli* cli, ClusterFlags* flags) {
   CLI::App* verb = noun->add_subcommand("up",
                                         "Starts a cluster of six storage nodes in three zones, a "
                                         "writer and readers, or restarts its stopped nodes.");
-  AddGlobalOptions(verb, &cli->options, Reach::kLocalOnly, Scope::kCluster);
+  AddGlobalOptions(verb, &cli->options, Target::kClusterInDir);
   verb->add_option("--machines", flags->machines,
                    "Runs N machines with an agent each: m1, m2, ... in the three zones in turn. A "
                    "higher number adds machines later.")
@@ -438,40 +423,42 @@ void AddUp(CLI::App* noun, Cli* cli, ClusterFlags* flags) {
   verb->add_option("--timeout-ms", flags->timeout_ms, "Time limit for the writer to serve.")
       ->capture_default_str();
   verb->add_flag("--no-wait", flags->no_wait, "Returns without waiting for the writer to serve.");
-  OnChosen(verb, cli, [cli, flags] { return RunUp(cli->options, *flags); });
+  OnChosen(verb, cli, RunUp, flags);
 }
 
 void AddDownAndStart(CLI::App* noun, Cli* cli, ClusterFlags* flags) {
   CLI::App* down = noun->add_subcommand("down", "Stops all processes gracefully; the data stays.");
-  AddGlobalOptions(down, &cli->options, Reach::kLocalOnly, Scope::kCluster);
+  AddGlobalOptions(down, &cli->options, Target::kClusterInDir);
   down->add_option("--grace-ms", flags->grace_ms,
                    "Time after which processes that still run are killed.")
       ->capture_default_str();
-  OnChosen(down, cli, [cli, flags] { return RunDown(cli->options, *flags); });
+  OnChosen(down, cli, RunDown, flags);
 
   CLI::App* start = noun->add_subcommand("start", "Starts stopped nodes.");
-  AddGlobalOptions(start, &cli->options, Reach::kLocalOnly);
+  AddGlobalOptions(start, &cli->options, Target::kDatabaseInDir);
   AddTargets(start, flags);
   start->add_option("--log-level", flags->log_level, "Lowest level that the nodes log.");
   start->add_option("--timeout-ms", flags->timeout_ms, "Time limit.")->capture_default_str();
   start->add_flag("--no-wait", flags->no_wait, "Returns without waiting for the writer to serve.");
-  OnChosen(start, cli, [cli, flags] { return RunStart(cli->options, *flags); });
+  OnChosen(start, cli, RunStart, flags);
 }
 
 void AddSignalVerb(CLI::App* noun, Cli* cli, ClusterFlags* flags, const char* name,
                    const char* help, SignalVerb signal_verb, ProcessState wanted) {
   CLI::App* verb = noun->add_subcommand(name, help);
-  AddGlobalOptions(verb, &cli->options, Reach::kLocalOnly);
+  AddGlobalOptions(verb, &cli->options, Target::kDatabaseInDir);
   AddTargets(verb, flags);
-  OnChosen(verb, cli, [=] { return RunSignal(cli->options, *flags, signal_verb, wanted); });
+  const auto signal = [=](const GlobalOptions& options, const ClusterFlags& given) {
+    return PrintOutcomes(options, SignalTargets(options, given, signal_verb, wanted));
+  };
+  OnChosen(verb, cli, signal, flags);
 }
 
 }  // namespace
 
 void AddClusterCommands(CLI::App* app, Cli* cli) {
   CLI::App* noun =
-      app->add_subcommand("cluster", "Sets up, shows and upgrades a cluster, and runs local ones.");
-  noun->require_subcommand(1);
+      AddNoun(app, "cluster", "Sets up, shows and upgrades a cluster, and runs local ones.");
   static ClusterFlags flags;  // lives as long as the callbacks that read it
   AddSetUpVerbs(noun, cli);
   AddUp(noun, cli, &flags);

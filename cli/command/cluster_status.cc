@@ -196,21 +196,21 @@ absl::Status AppendStatus(const GlobalOptions& options, bool watch, std::string*
   return cluster.refusal;
 }
 
-int ShowClusterStatus(const GlobalOptions& options) {
+absl::Status ShowClusterStatus(const GlobalOptions& options) {
   std::string text;
-  const absl::Status status = AppendStatus(options, /*watch=*/false, &text);
+  absl::Status status = AppendStatus(options, /*watch=*/false, &text);
   WriteUnescaped(text);
-  return status.ok() ? kExitOk : Fail(status);
+  return status;
 }
 
 // Outlasts an outage. A rejected login ends it, so that a monitor notices.
-int WatchClusterStatus(const GlobalOptions& options, absl::Duration interval) {
+absl::Status WatchClusterStatus(const GlobalOptions& options, absl::Duration interval) {
   const bool clears = !options.json() && isatty(STDOUT_FILENO) == 1;
   for (;; absl::SleepFor(interval)) {
     std::string text;
-    const absl::Status status = AppendStatus(options, /*watch=*/true, &text);
+    absl::Status status = AppendStatus(options, /*watch=*/true, &text);
     if (text.empty()) {
-      if (admin::IsLoginRejected(status)) return Fail(status);
+      if (admin::IsLoginRejected(status)) return status;
       const std::string error(status.message());
       text = PrintableLines(options.json() ? JsonText(nlohmann::json{{"error", error}}) : error);
       text += "\n";
@@ -220,11 +220,11 @@ int WatchClusterStatus(const GlobalOptions& options, absl::Duration interval) {
     } else if (!options.json()) {
       text += "\n";
     }
-    if (!WriteUnescaped(text)) return kExitOk;  // the reader of the pipe has gone
+    if (!WriteUnescaped(text)) return absl::OkStatus();  // the reader of the pipe has gone
   }
 }
 
-int RunStatus(const GlobalOptions& options, const StatusFlags& flags) {
+absl::Status RunStatus(const GlobalOptions& options, const StatusFlags& flags) {
   return flags.watch ? WatchClusterStatus(options, absl::Milliseconds(flags.interval_ms))
                      : ShowClusterStatus(options);
 }
@@ -244,17 +244,15 @@ absl::StatusOr<admin::ClusterStatus> GatherStatus(const GlobalOptions& options) 
 }
 
 void AddStatusVerb(CLI::App* noun, Cli* cli, StatusFlags* flags) {
-  CLI::App* verb =
-      noun->add_subcommand("status",
-                           "Shows the zones, each segment's state, SCL and lag, VCL and VDL; for a "
-                           "folder with regions, the state of each region.");
-  AddGlobalOptions(verb, &cli->options, Reach::kAnyCluster);
+  CLI::App* const verb =
+      AddVerb(noun, cli, "status",
+              "Shows the zones, each segment's state, SCL and lag, VCL and VDL; for a "
+              "folder with regions, the state of each region.",
+              Target::kDatabase, RunStatus, flags);
   verb->add_flag("--watch", flags->watch, "Repeats the status until interrupted.");
   verb->add_option("--interval-ms", flags->interval_ms, "Time between two updates.")
       ->check(rpc::kAboveZero)
       ->capture_default_str();
-  verb->callback(
-      [cli, flags] { cli->run = [cli, flags] { return RunStatus(cli->options, *flags); }; });
 }
 
 }  // namespace sextant::cli

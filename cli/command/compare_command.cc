@@ -20,53 +20,50 @@ struct CompareFlags {
   bool keep = false;
 };
 
-int RunCompare(const GlobalOptions& global, CompareFlags flags) {
+absl::Status RunCompare(const GlobalOptions& global, CompareFlags flags) {
   CompareOptions& options = flags.options;
   options.dir = global.dir + "/compare";
   if (options.followers <= options.semi_sync_acks) {
-    return Fail(absl::InvalidArgumentError(
+    return absl::InvalidArgumentError(
         Text("--followers ", options.followers, " with --semi-sync-acks ", options.semi_sync_acks,
-             ": with the source dead, too few are left to acknowledge; give more followers")));
+             ": with the source dead, too few are left to acknowledge; give more followers"));
   }
   if (std::filesystem::exists(options.dir)) {
-    return Fail(absl::FailedPreconditionError(
-        Text(options.dir, " already exists: remove it, or give another --dir")));
+    return absl::FailedPreconditionError(
+        Text(options.dir, " already exists: remove it, or give another --dir"));
   }
   if (options.load.seed == 0) options.load.seed = std::random_device{}();
   ProgressLine progress;
   const auto say = [&progress](const std::string& text) { progress.Show(text); };
   std::vector<PathReport> reports;
-  absl::Status status;
   for (const ComparePath& path : PathsToCompare(options)) {
     absl::StatusOr<PathReport> report = MeasurePath(path, options, say);
-    status = report.status();
-    if (!status.ok()) break;
+    // The folder is kept after a failure, because the logs say why.
+    if (!report.ok()) return WithHint(report.status(), "the nodes' logs are below " + options.dir);
     reports.push_back(*std::move(report));
   }
   progress.Clear();
-  // Kept where it failed: the logs say why.
   std::error_code ignored;
-  if (status.ok() && !flags.keep) std::filesystem::remove_all(options.dir, ignored);
-  if (!status.ok()) return Fail(status, "the nodes' logs are below " + options.dir);
+  if (!flags.keep) std::filesystem::remove_all(options.dir, ignored);
   const std::string json = CompareToJson(options, reports);
   std::ofstream file(flags.json_file);
   file << json;
   file.close();
-  if (!file) return Fail(absl::UnavailableError(Text("writing ", flags.json_file)));
+  if (!file) return absl::UnavailableError(Text("writing ", flags.json_file));
   std::cout << (global.json() ? json : CompareToText(reports) + "JSON: " + flags.json_file + "\n");
-  return kExitOk;
+  return absl::OkStatus();
 }
 
 }  // namespace
 
 void AddCompareCommand(CLI::App* app, Cli* cli) {
-  CLI::App* verb = app->add_subcommand(
-      "compare",
-      "Runs the same load on the log and on binlog replication, semi-sync and asynchronous.");
   const auto flags = std::make_shared<CompareFlags>();
+  CLI::App* const verb = AddVerb(
+      app, cli, "compare",
+      "Runs the same load on the log and on binlog replication, semi-sync and asynchronous.",
+      Target::kClusterInDir, RunCompare, flags);
   flags->json_file = "compare.json";
   flags->options.load.value_bytes = 64;
-  AddGlobalOptions(verb, &cli->options, Reach::kLocalOnly, Scope::kCluster);
   verb->preparse_callback([cli](size_t /*arguments*/) { cli->finds_cluster = false; });
   BenchOptions* load = &flags->options.load;
   verb->add_option("--clients", load->clients, "Number of concurrent commits.")
@@ -100,8 +97,6 @@ void AddCompareCommand(CLI::App* app, Cli* cli) {
   verb->add_option("--json-file", flags->json_file, "File for the figures, as JSON.")
       ->capture_default_str();
   verb->add_flag("--keep", flags->keep, "Keeps the clusters' folders.");
-  verb->callback(
-      [cli, flags] { cli->run = [cli, flags] { return RunCompare(cli->options, *flags); }; });
 }
 
 }  // namespace sextant::cli

@@ -20,6 +20,7 @@ namespace sextant::cli {
 namespace {
 
 constexpr char kNeedsNoHint[] = "needs_no_hint";
+constexpr char kHintPayload[] = "hint";
 
 // Marks an error whose message already says what to do.
 absl::Status WithoutHint(absl::Status error) {
@@ -71,18 +72,29 @@ ExitCode ExitCodeOf(const absl::Status& status) {
 
 void PrintJson(const nlohmann::ordered_json& json) { std::cout << JsonText(json, 2) << "\n"; }
 
-void AddGlobalOptions(CLI::App* verb, GlobalOptions* options, Reach reach, Scope scope) {
+absl::Status PrintResult(const GlobalOptions& options, const nlohmann::ordered_json& json,
+                         const std::string& text) {
+  std::cout << (options.json() ? JsonText(json, 2) + "\n" : text);
+  return absl::OkStatus();
+}
+
+CLI::App* AddNoun(CLI::App* app, const char* name, const char* help) {
+  return app->add_subcommand(name, help)->require_subcommand(1);
+}
+
+void AddGlobalOptions(CLI::App* verb, GlobalOptions* options, Target target) {
+  if (target == Target::kNone) return;
   verb->add_option("--dir", options->dir, "Folder of the cluster, or of its addresses.")
       ->envname("SEXTANT_DIR")
       ->type_name("DIR")
       ->capture_default_str();
-  if (scope == Scope::kDatabase) {
+  if (target == Target::kDatabase || target == Target::kDatabaseInDir) {
     verb->add_option("--database", options->database, "Name of the database [main].")
         ->envname("SEXTANT_DATABASE")
         ->type_name("NAME");
   }
   AddOutputOption(verb, options);
-  if (reach == Reach::kLocalOnly) return;
+  if (target == Target::kClusterInDir || target == Target::kDatabaseInDir) return;
   verb->add_option("--endpoints", options->endpoints,
                    "Compute nodes to talk to instead of the cluster in --dir.")
       ->envname("SEXTANT_ENDPOINTS")
@@ -90,19 +102,6 @@ void AddGlobalOptions(CLI::App* verb, GlobalOptions* options, Reach reach, Scope
       ->check(rpc::kAddress)
       ->delimiter(',');
   AddAccessOptions(verb, options);
-}
-
-CLI::App* AddClusterVerb(CLI::App* noun, Cli* cli, const char* name, const char* help, Reach reach,
-                         std::function<absl::Status()> run) {
-  CLI::App* const verb = noun->add_subcommand(name, help);
-  AddGlobalOptions(verb, &cli->options, reach, Scope::kCluster);
-  verb->callback([cli, run = std::move(run)] {
-    cli->run = [run] {
-      const absl::Status status = run();
-      return status.ok() ? static_cast<int>(kExitOk) : Fail(status);
-    };
-  });
-  return verb;
 }
 
 void AddOutputOption(CLI::App* verb, GlobalOptions* options) {
@@ -161,12 +160,18 @@ absl::Status SpeakTo(const std::string& dir, const ClusterState& state) {
       {.cert = OperatorPath(home), .key = OperatorPath(home), .ca = AuthorityPath(home)});
 }
 
-int Fail(const absl::Status& status, const std::string& hint) {
+absl::Status WithHint(absl::Status status, const std::string& hint) {
+  // The commands' hints are about outages, and would mislead after a refusal.
+  const bool is_told = status.GetPayload(kNeedsNoHint).has_value() || admin::IsRefusal(status);
+  if (!hint.empty() && !is_told) status.SetPayload(kHintPayload, absl::Cord(hint));
+  return status;
+}
+
+int Conclude(const absl::Status& status) {
+  if (status.ok()) return kExitOk;
   std::cout.flush();
   std::cerr << "sextant: " << PrintableLines(View(status.message())) << "\n";
-  const bool is_told = status.GetPayload(kNeedsNoHint).has_value();
-  // The commands' hints are about outages, and would mislead after a refusal.
-  if (!hint.empty() && !is_told && !admin::IsRefusal(status)) std::cerr << "hint: " << hint << "\n";
+  if (const auto hint = status.GetPayload(kHintPayload)) std::cerr << "hint: " << *hint << "\n";
   return ExitCodeOf(status);
 }
 

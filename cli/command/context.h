@@ -41,12 +41,11 @@ struct GlobalOptions {
   bool json() const { return output == "json"; }
 };
 
-// Each noun's file adds itself to the app; the callback of the verb that was chosen leaves what is
-// to be run in *run, which main() then calls for the exit code.
-using Run = std::function<int()>;
+// Each noun's file adds itself to the app. The verb that was chosen leaves what is to be run in
+// `run`, which main() then calls for the exit code.
 struct Cli {
   GlobalOptions options;
-  Run run;
+  std::function<int()> run;
   bool finds_cluster = true;  // false: the verb does that itself
 };
 void AddClusterCommands(CLI::App* app, Cli* cli);
@@ -69,22 +68,20 @@ void AddPingCommand(CLI::App* app, Cli* cli);
 void AddPromoteCommand(CLI::App* app, Cli* cli);
 void AddRouteCommands(CLI::App* app, Cli* cli);
 void AddRegionCommands(CLI::App* app, Cli* cli);
+void AddRejoinVerb(CLI::App* noun, Cli* cli);  // of `region`
+void AddChangesCommand(CLI::App* app, Cli* cli);
+void AddLogCommands(CLI::App* app, Cli* cli);
+void AddPostgresCommands(CLI::App* app, Cli* cli);
 void AddUserCommands(CLI::App* app, Cli* cli);
 void AddShardCommands(CLI::App* app, Cli* cli);
 void AddSessionCommands(CLI::App* app, Cli* cli);
 void AddCertificateCommand(CLI::App* app, Cli* cli);
 void AddMiscCommands(CLI::App* app, Cli* cli);  // version, completion
 
-// Adds --dir and --output to a verb (flag, then SEXTANT_* of the environment), and --endpoints to
-// those that also work on a cluster whose processes are elsewhere. Those that are about one
-// database get --database.
-enum class Reach { kLocalOnly, kAnyCluster };
-enum class Scope { kDatabase, kCluster };
-void AddGlobalOptions(CLI::App* verb, GlobalOptions* options, Reach reach,
-                      Scope scope = Scope::kDatabase);
-// Adds a verb that is about the whole cluster. If it is chosen, it does `run` and prints its error.
-CLI::App* AddClusterVerb(CLI::App* noun, Cli* cli, const char* name, const char* help, Reach reach,
-                         std::function<absl::Status()> run);
+// What a verb works on. With any target it gets --dir and --output (flag, then SEXTANT_* of the
+// environment). With a database it gets --database, and unless only --dir leads there, --endpoints.
+enum class Target { kNone, kClusterInDir, kDatabaseInDir, kCluster, kDatabase };
+void AddGlobalOptions(CLI::App* verb, GlobalOptions* options, Target target);
 void AddOutputOption(CLI::App* verb, GlobalOptions* options);
 // How to come in there: --login-file, --tls-ca, --tls-cert; --endpoints brings them along.
 void AddAccessOptions(CLI::App* verb, GlobalOptions* options);
@@ -100,8 +97,29 @@ absl::Status SpeakTo(const std::string& dir, const ClusterState& state);
 
 // Prints it over several lines.
 void PrintJson(const nlohmann::ordered_json& json);
-// Prints "sextant: message" and a hint for the kinds of error that have one; returns its exit code.
-int Fail(const absl::Status& status, const std::string& hint = "");
+// Prints the form that --output asks for. Returns OK, so that a verb can end with it.
+absl::Status PrintResult(const GlobalOptions& options, const nlohmann::ordered_json& json,
+                         const std::string& text);
+
+inline constexpr char kSeeClusterStatus[] = "`sextant cluster status` shows what runs";
+// Adds what the user can do about an error.
+absl::Status WithHint(absl::Status status, const std::string& hint);
+// Prints the message and the hint of an error. Returns the exit code of any status.
+int Conclude(const absl::Status& status);
+inline int Conclude(int exit_code) { return exit_code; }
+
+// Adds a command that needs a verb.
+CLI::App* AddNoun(CLI::App* app, const char* name, const char* help);
+// Adds a verb that runs `work(options, *flags...)` if it is chosen. That returns a status, or an
+// exit code if it has reported everything itself.
+template <typename Work, typename... Flags>
+CLI::App* AddVerb(CLI::App* noun, Cli* cli, const char* name, const char* help, Target target,
+                  Work work, Flags... flags) {
+  CLI::App* const verb = noun->add_subcommand(name, help);
+  AddGlobalOptions(verb, &cli->options, target);
+  return verb->callback(
+      [=] { cli->run = [=] { return Conclude(work(cli->options, *flags...)); }; });
+}
 
 // The cluster in --dir. UNAVAILABLE, with what to do, where it is stopped: whoever answers at its
 // addresses is not of this folder.

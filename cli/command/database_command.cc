@@ -60,16 +60,14 @@ absl::Status ChangeAndShow(const GlobalOptions& options, const sql::SettingChang
   return absl::OkStatus();
 }
 
-int RunDatabaseVerb(const GlobalOptions& options, const sql::SettingChanges& changes) {
-  const absl::Status status = ChangeAndShow(options, changes);
-  return status.ok() ? kExitOk : Fail(status);
+absl::Status ShowDatabaseSettings(const GlobalOptions& options) {
+  return ChangeAndShow(options, {});
 }
 
-int RunDatabaseSet(const GlobalOptions& options, const DatabaseFlags& flags) {
+absl::Status SetSettings(const GlobalOptions& options, const DatabaseFlags& flags) {
   const absl::StatusOr<sql::SettingChanges> changes = WantedChanges(flags);
-  if (changes.ok()) return RunDatabaseVerb(options, *changes);
-  Fail(changes.status());
-  return kExitUsage;
+  if (!changes.ok()) return absl::InvalidArgumentError(changes.status().message());
+  return ChangeAndShow(options, *changes);
 }
 
 }  // namespace
@@ -99,22 +97,18 @@ CLI::Option* AddPresetOption(CLI::App* verb, std::string* preset) {
 
 void AddDatabaseCommands(CLI::App* app, Cli* cli) {
   static DatabaseFlags flags;  // lives as long as the callbacks that read it
-  CLI::App* const noun = app->add_subcommand(
-      "database", "Creates, lists and drops databases, and changes their settings.");
-  noun->require_subcommand(1);
+  CLI::App* const noun =
+      AddNoun(app, "database", "Creates, lists and drops databases, and changes their settings.");
   AddDatabaseVerbs(noun, cli);
 
-  CLI::App* const show = noun->add_subcommand("show", "Shows the settings.");
-  AddGlobalOptions(show, &cli->options, Reach::kAnyCluster);
-  show->callback([cli] { cli->run = [cli] { return RunDatabaseVerb(cli->options, {}); }; });
+  AddVerb(noun, cli, "show", "Shows the settings.", Target::kDatabase, ShowDatabaseSettings);
 
-  CLI::App* const set = noun->add_subcommand(
-      "set", "Changes settings. Open connections use them from their next transaction.");
-  AddGlobalOptions(set, &cli->options, Reach::kAnyCluster);
+  CLI::App* const set = AddVerb(
+      noun, cli, "set", "Changes settings. Open connections use them from their next transaction.",
+      Target::kDatabase, SetSettings, &flags);
   set->add_option("settings", flags.assignments, "Settings that `database show` lists.")
       ->type_name("NAME=on|off");
   AddPresetOption(set, &flags.preset);
-  set->callback([cli] { cli->run = [cli] { return RunDatabaseSet(cli->options, flags); }; });
 }
 
 }  // namespace sextant::cli

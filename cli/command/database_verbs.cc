@@ -33,9 +33,9 @@ struct DatabaseVerbFlags {
   bool is_confirmed = false, is_forced = false;
 };
 
-void PrintDatabases(const GlobalOptions& options, const std::vector<DatabaseView>& databases) {
-  if (options.json()) return PrintJson({{"databases", DatabasesJson(databases)}});
-  std::cout << DrawDatabases(databases);
+absl::Status PrintDatabases(const GlobalOptions& options,
+                            const std::vector<DatabaseView>& databases) {
+  return PrintResult(options, {{"databases", DatabasesJson(databases)}}, DrawDatabases(databases));
 }
 
 absl::StatusOr<std::vector<DatabaseView>> ObserveWholeCluster(GlobalOptions options) {
@@ -46,8 +46,7 @@ absl::StatusOr<std::vector<DatabaseView>> ObserveWholeCluster(GlobalOptions opti
 absl::Status PrintDatabase(const GlobalOptions& options, const std::string& name) {
   ASSIGN_OR_RETURN(std::vector<DatabaseView> databases, ObserveWholeCluster(options));
   std::erase_if(databases, [&name](const DatabaseView& each) { return each.name != name; });
-  PrintDatabases(options, databases);
-  return absl::OkStatus();
+  return PrintDatabases(options, databases);
 }
 
 // An interrupted `create --engine raw` leaves a database that serves, and that was never written.
@@ -97,7 +96,7 @@ absl::Status CreateVerb(const GlobalOptions& options, const DatabaseVerbFlags& f
 absl::Status ListVerb(const GlobalOptions& options, const DatabaseVerbFlags& /*flags*/) {
   if (options.remote != nullptr) RETURN_IF_ERROR(options.remote->Refresh());
   ASSIGN_OR_RETURN(const std::vector<DatabaseView> databases, ObserveWholeCluster(options));
-  PrintDatabases(options, databases);
+  RETURN_IF_ERROR(PrintDatabases(options, databases));
   if (options.remote != nullptr) WarnOfUnknownVolumes(*options.remote);
   return absl::OkStatus();
 }
@@ -157,26 +156,17 @@ absl::Status DropVerb(const GlobalOptions& options, const DatabaseVerbFlags& fla
   } else {
     RETURN_IF_ERROR(DropAtEndpoints(options, flags));
   }
-  if (options.json()) {
-    PrintJson({{"dropped", flags.name}});
-  } else {
-    std::cout << "dropped the database " << flags.name << "\n";
-  }
-  return absl::OkStatus();
+  return PrintResult(options, {{"dropped", flags.name}},
+                     Text("dropped the database ", flags.name, "\n"));
 }
 
 }  // namespace
 
 void AddDatabaseVerbs(CLI::App* noun, Cli* cli) {
   const auto flags = std::make_shared<DatabaseVerbFlags>();
-  using Verb = absl::Status (*)(const GlobalOptions&, const DatabaseVerbFlags&);
-  const auto add = [&](const char* name, const char* help, Reach reach, Verb run) {
-    return AddClusterVerb(noun, cli, name, help, reach,
-                          [cli, flags, run] { return run(cli->options, *flags); });
-  };
-  CLI::App* const create =
-      add("create", "Creates a database with its own writer on the cluster's storage nodes.",
-          Reach::kLocalOnly, CreateVerb);
+  CLI::App* const create = AddVerb(
+      noun, cli, "create", "Creates a database with its own writer on the cluster's storage nodes.",
+      Target::kClusterInDir, CreateVerb, flags);
   create->add_option("name", flags->name, "Name of the database.")->required();
   create->add_option("--readers", flags->readers, "Number of readers [as many as main has].")
       ->check(CLI::Range(0, 15));
@@ -187,11 +177,12 @@ void AddDatabaseVerbs(CLI::App* noun, Cli* cli) {
       ->capture_default_str()
       ->check(rpc::kAboveZero);
 
-  add("list", "Lists the databases with their state, their engine and their writer's addresses.",
-      Reach::kLocalOnly, ListVerb);
+  AddVerb(noun, cli, "list",
+          "Lists the databases with their state, their engine and their writer's addresses.",
+          Target::kClusterInDir, ListVerb, flags);
 
-  CLI::App* const scale =
-      add("scale", "Changes the number of a database's readers.", Reach::kLocalOnly, ScaleVerb);
+  CLI::App* const scale = AddVerb(noun, cli, "scale", "Changes the number of a database's readers.",
+                                  Target::kClusterInDir, ScaleVerb, flags);
   scale->add_option("name", flags->name, "Name of the database, or of a shard.")->required();
   scale->add_option("--readers", flags->readers, "Number of readers.")
       ->required()
@@ -200,8 +191,9 @@ void AddDatabaseVerbs(CLI::App* noun, Cli* cli) {
       ->capture_default_str()
       ->check(rpc::kAboveZero);
 
-  CLI::App* const drop = add("drop", "Deletes a database from the storage nodes. Backups stay.",
-                             Reach::kAnyCluster, DropVerb);
+  CLI::App* const drop =
+      AddVerb(noun, cli, "drop", "Deletes a database from the storage nodes. Backups stay.",
+              Target::kCluster, DropVerb, flags);
   drop->add_option("name", flags->name, "Name of the database.")->required();
   drop->add_flag("--yes", flags->is_confirmed, "Confirms that the data is to be deleted.");
   drop->add_flag("--force", flags->is_forced,

@@ -34,7 +34,7 @@ std::string NeedsOf(const fault::Scenario& scenario) {
   return scenario.needs.disks ? "root" : scenario.needs.edge ? "etcd" : "";
 }
 
-int List(const GlobalOptions& options) {
+int ListScenarios(const GlobalOptions& options) {
   nlohmann::ordered_json list = nlohmann::ordered_json::array();
   const auto add = [&](const std::string& name, const std::string& shows,
                        const std::string& needs) {
@@ -72,8 +72,8 @@ fault::RunOptions OptionsOf(const FaultFlags& flags, const std::string& director
   return run;
 }
 
-int Conclude(const absl::StatusOr<fault::RunResult>& result) {
-  if (!result.ok()) return Fail(result.status());
+int TellResult(const absl::StatusOr<fault::RunResult>& result) {
+  if (!result.ok()) return Conclude(result.status());
   std::cout << fault::Summary(result->facts, result->rounds) << std::flush;
   return result->is_explained() ? kExitOk : kExitFailed;
 }
@@ -82,12 +82,12 @@ int PlayScenario(const fault::Scenario& scenario, const FaultFlags& flags,
                  const std::string& directory) {
   std::cout << scenario.name << ": " << scenario.shows << "\nin " << directory << ", seed "
             << flags.seed << std::endl;
-  return Conclude(fault::RunScenario(scenario, OptionsOf(flags, directory)));
+  return TellResult(fault::RunScenario(scenario, OptionsOf(flags, directory)));
 }
 
 int PlayOperations(const FaultFlags& flags, const char* shows, const std::string& directory) {
   std::cout << flags.scenario << ": " << shows << "\nin " << directory << std::endl;
-  return Conclude(fault::RunOperations(flags.scenario, OptionsOf(flags, directory)));
+  return TellResult(fault::RunOperations(flags.scenario, OptionsOf(flags, directory)));
 }
 
 // Those that this machine cannot play are left out, with a word.
@@ -104,14 +104,15 @@ int PlayAll(const FaultFlags& flags, const std::string& directory) {
   return exit_code;
 }
 
-int RunFaults(const FaultFlags& flags) {
+int RunFaults(const GlobalOptions& /*options*/, const FaultFlags& flags) {
   const std::string directory = flags.directory.empty()
                                     ? Text("./sextant-fault/", flags.scenario, "-", flags.seed)
                                     : flags.directory;
   if (flags.scenario == fault::kEverything)
     return PlayOperations(flags, fault::kEverythingShows, directory);
   if (!flags.upgrade_from.empty()) {
-    return Fail(absl::InvalidArgumentError("--upgrade-from is only for the scenario everything"));
+    return Conclude(
+        absl::InvalidArgumentError("--upgrade-from is only for the scenario everything"));
   }
   if (flags.scenario == fault::kShards)
     return PlayOperations(flags, fault::kShardsShows, directory);
@@ -135,8 +136,8 @@ int RunFaults(const FaultFlags& flags) {
 
 int RunLoadOnly(const GlobalOptions& options, const FaultFlags& flags) {
   const absl::StatusOr<std::vector<std::string>> endpoints = ComputeEndpoints(options);
-  if (!endpoints.ok()) return Fail(endpoints.status());
-  return Conclude(fault::RunLoad(*endpoints, OptionsOf(flags, flags.directory)));
+  if (!endpoints.ok()) return Conclude(endpoints.status());
+  return TellResult(fault::RunLoad(*endpoints, OptionsOf(flags, flags.directory)));
 }
 
 void AddLoadOptions(CLI::App* verb, FaultFlags* flags) {
@@ -150,26 +151,25 @@ void AddLoadOptions(CLI::App* verb, FaultFlags* flags) {
 }
 
 void AddLoadVerb(CLI::App* noun, Cli* cli) {
-  CLI::App* verb = noun->add_subcommand(
-      "load",
-      "Runs clients on a running cluster and checks their results, without injecting faults.");
   auto flags = std::make_shared<FaultFlags>();
-  AddGlobalOptions(verb, &cli->options, Reach::kAnyCluster, Scope::kCluster);
+  CLI::App* verb = AddVerb(
+      noun, cli, "load",
+      "Runs clients on a running cluster and checks their results, without injecting faults.",
+      Target::kCluster, RunLoadOnly, flags);
   AddLoadOptions(verb, flags.get());
   verb->add_option("--duration", flags->duration_s, "Seconds to run.")
       ->check(rpc::kAboveZero)
       ->capture_default_str();
   verb->add_option("--run-dir", flags->directory, "Folder for the history and the figures.");
-  verb->callback(
-      [cli, flags] { cli->run = [cli, flags] { return RunLoadOnly(cli->options, *flags); }; });
 }
 
 void AddRunVerb(CLI::App* noun, Cli* cli) {
-  CLI::App* verb = noun->add_subcommand(
-      "run",
-      "Runs a scenario on its own cluster, under load, and checks the clients' results. Scenarios "
-      "that begin with binlog- run on a source and two replicas, for comparison.");
   auto flags = std::make_shared<FaultFlags>();
+  CLI::App* verb = AddVerb(
+      noun, cli, "run",
+      "Runs a scenario on its own cluster, under load, and checks the clients' results. Scenarios "
+      "that begin with binlog- run on a source and two replicas, for comparison.",
+      Target::kNone, RunFaults, flags);
   verb->add_option("SCENARIO", flags->scenario,
                    "A scenario that `sextant fault list` names, or `all` for every scenario except "
                    "`shards`, `machines`, `records` and `everything`.")
@@ -198,19 +198,17 @@ void AddRunVerb(CLI::App* noun, Cli* cli) {
       ->type_name("DIR")
       ->check(CLI::ExistingDirectory);
   verb->preparse_callback([cli](size_t /*arguments*/) { cli->finds_cluster = false; });
-  verb->callback([cli, flags] { cli->run = [flags] { return RunFaults(*flags); }; });
 }
 
 }  // namespace
 
 void AddFaultCommands(CLI::App* app, Cli* cli) {
-  CLI::App* noun = app->add_subcommand("fault", "Runs fault scenarios on a temporary cluster.");
-  noun->require_subcommand(1);
-  CLI::App* list = noun->add_subcommand("list", "Lists the scenarios and what they show.");
+  CLI::App* noun = AddNoun(app, "fault", "Runs fault scenarios on a temporary cluster.");
+  CLI::App* list = AddVerb(noun, cli, "list", "Lists the scenarios and what they show.",
+                           Target::kNone, ListScenarios);
   list->add_option("--output", cli->options.output, "Output format.")
       ->envname("SEXTANT_OUTPUT")
       ->check(CLI::IsMember({"table", "json"}));
-  list->callback([cli] { cli->run = [cli] { return List(cli->options); }; });
   AddRunVerb(noun, cli);
   AddLoadVerb(noun, cli);
 }

@@ -26,12 +26,7 @@ struct FleetSettingFlags {
 absl::Status ShowFleet(const GlobalOptions& options) {
   ASSIGN_OR_RETURN(fleet::RemoteCluster* const cluster, NeedAgents(options));
   ASSIGN_OR_RETURN(const v1::PlacementReport report, AwaitPlacement(cluster));
-  if (options.json()) {
-    PrintJson(PlacementJson(report));
-  } else {
-    std::cout << DrawPlacement(report);
-  }
-  return absl::OkStatus();
+  return PrintResult(options, PlacementJson(report), DrawPlacement(report));
 }
 
 absl::Status SetFleet(const GlobalOptions& options, const FleetSettingFlags& flags) {
@@ -45,15 +40,13 @@ absl::Status SetFleet(const GlobalOptions& options, const FleetSettingFlags& fla
   }));
   const placement::Policy policy = fleet::PolicyOf(cluster->catalog());
   const int64_t seconds = absl::ToInt64Seconds(policy.replace_after);
-  if (options.json()) {
-    PrintJson({{"replace_after_s", seconds},
-               {"copies_per_node", policy.copies_per_node},
-               {"balance", policy.balances}});
-  } else {
-    std::cout << "replace-after-s  " << seconds << "\ncopies-per-node  " << policy.copies_per_node
-              << "\nbalance          " << (policy.balances ? "on" : "off") << "\n";
-  }
-  return absl::OkStatus();
+  return PrintResult(
+      options,
+      {{"replace_after_s", seconds},
+       {"copies_per_node", policy.copies_per_node},
+       {"balance", policy.balances}},
+      Text("replace-after-s  ", seconds, "\ncopies-per-node  ", policy.copies_per_node,
+           "\nbalance          ", policy.balances ? "on" : "off", "\n"));
 }
 
 absl::Status SimulateFleet(const GlobalOptions& options, const placement::Scenario& scenario) {
@@ -62,19 +55,15 @@ absl::Status SimulateFleet(const GlobalOptions& options, const placement::Scenar
       const placement::Outcome outcome, placement::Simulate(scenario, [&](int day) {
         progress(day < 0 ? "filling the volumes" : Text("day ", day, " of ", scenario.days));
       }));
-  if (options.json()) {
-    PrintJson(SimulatedFleetJson(scenario, outcome));
-  } else {
-    std::cout << DrawSimulatedFleet(scenario, outcome);
-  }
-  return absl::OkStatus();
+  return PrintResult(options, SimulatedFleetJson(scenario, outcome),
+                     DrawSimulatedFleet(scenario, outcome));
 }
 
 void AddFleetSetVerb(CLI::App* noun, Cli* cli) {
   const auto flags = std::make_shared<FleetSettingFlags>();
-  CLI::App* const set = AddClusterVerb(
-      noun, cli, "set", "Changes when and how fast segments move, and shows the settings.",
-      Reach::kLocalOnly, [cli, flags] { return SetFleet(cli->options, *flags); });
+  CLI::App* const set =
+      AddVerb(noun, cli, "set", "Changes when and how fast segments move, and shows the settings.",
+              Target::kClusterInDir, SetFleet, flags);
   set->add_option("--replace-after-s", flags->replace_after_s,
                   "Time for which a storage node is silent before it is replaced; 0: never [600].")
       ->check(CLI::Range(0, 30 * 24 * 3600));
@@ -88,8 +77,10 @@ void AddFleetSetVerb(CLI::App* noun, Cli* cli) {
 
 void AddFleetSimulateVerb(CLI::App* noun, Cli* cli) {
   const auto scenario = std::make_shared<placement::Scenario>();
-  CLI::App* const verb = noun->add_subcommand(
-      "simulate", "Runs the controller's placement on modelled nodes. It needs no cluster.");
+  CLI::App* const verb =
+      AddVerb(noun, cli, "simulate",
+              "Runs the controller's placement on modelled nodes. It needs no cluster.",
+              Target::kNone, SimulateFleet, scenario);
   const auto add = [verb](const char* flag, auto& value, const char* help, auto least, auto most) {
     verb->add_option(flag, value, help)->capture_default_str()->check(CLI::Range(least, most));
   };
@@ -114,23 +105,16 @@ void AddFleetSimulateVerb(CLI::App* noun, Cli* cli) {
       ->capture_default_str()
       ->check(rpc::kNotNegative);
   AddOutputOption(verb, &cli->options);
-  verb->callback([cli, scenario] {
-    cli->run = [cli, scenario] {
-      const absl::Status status = SimulateFleet(cli->options, *scenario);
-      return status.ok() ? static_cast<int>(kExitOk) : Fail(status);
-    };
-  });
 }
 
 }  // namespace
 
 void AddFleetCommands(CLI::App* app, Cli* cli) {
   CLI::App* const noun =
-      app->add_subcommand("fleet", "Shows, sets and simulates the placement of segments.");
-  noun->require_subcommand(1);
-  AddClusterVerb(noun, cli, "status",
-                 "Shows the use of zones and storage nodes, groups at risk, and moves.",
-                 Reach::kLocalOnly, [cli] { return ShowFleet(cli->options); });
+      AddNoun(app, "fleet", "Shows, sets and simulates the placement of segments.");
+  AddVerb(noun, cli, "status",
+          "Shows the use of zones and storage nodes, groups at risk, and moves.",
+          Target::kClusterInDir, ShowFleet);
   AddFleetSetVerb(noun, cli);
   AddFleetSimulateVerb(noun, cli);
 }

@@ -1,6 +1,4 @@
-// See log_command.h.
-#include "cli/command/log_command.h"
-
+// `sextant log`: appends to, reads and maintains the record logs of a raw volume.
 #include <unistd.h>
 
 #include <algorithm>
@@ -15,6 +13,7 @@
 #include <vector>
 
 #include "absl/strings/numbers.h"
+#include "cli/command/context.h"
 #include "cli/log/append_lines.h"
 #include "cli/log/interruption.h"
 #include "cli/log/log_list.h"
@@ -47,14 +46,13 @@ struct LogCall {
   const LogFlags& flags;
   client::RecordLogs* logs;
 
-  void Print(const nlohmann::ordered_json& json, const std::string& text) const {
-    options.json() ? PrintJson(json) : void(std::cout << text << "\n");
+  absl::Status Print(const nlohmann::ordered_json& json, const std::string& text) const {
+    return PrintResult(options, json, text + "\n");
   }
 };
 
 int LogExitCode(const absl::Status& status, const std::string& hint = "") {
-  if (status.ok()) return kExitOk;
-  const int code = Fail(status, hint);
+  const int code = Conclude(WithHint(status, hint));
   return client::IsOutcomeUnknown(status) ? kExitUnknown : code;
 }
 
@@ -92,9 +90,10 @@ int LogAppendVerb(const LogCall& call) {
               {"position", lines.position},
               {"records", lines.durable},
               {"unknown", lines.unknown}},
-             AppendedText(log, lines));
+             AppendedText(log, lines))
+      .IgnoreError();
   if (lines.status.ok()) return kExitOk;
-  const int code = Fail(lines.status);
+  const int code = Conclude(lines.status);
   std::cerr << "hint: " << HowToResume(log, lines) << "\n";
   if (lines.unknown > 0) return kExitUnknown;
   // The other codes tell a script that it may repeat the command.
@@ -121,19 +120,16 @@ absl::Status LogListVerb(const LogCall& call) {
   } else {
     ASSIGN_OR_RETURN(logs.front(), call.logs->Describe(call.flags.log));
   }
-  call.options.json() ? PrintJson(LogsJson(logs)) : void(std::cout << LogTables(logs));
-  return absl::OkStatus();
+  return PrintResult(call.options, LogsJson(logs), LogTables(logs));
 }
 
-int LogTrimVerb(const LogCall& call) {
+absl::Status LogTrimVerb(const LogCall& call) {
   const LogFlags& flags = call.flags;
   const uint64_t before = flags.position.value_or(0);
   const absl::Status status = call.logs->Trim(flags.log, before, flags.is_forced);
-  if (status.ok()) {
-    call.Print({{"log", flags.log}, {"before", before}},
-               Text("Trimmed ", flags.log, " before position ", before, "."));
-  }
-  return LogExitCode(status, absl::IsAborted(status) ? "--force trims past cursors" : "");
+  RETURN_IF_ERROR(WithHint(status, absl::IsAborted(status) ? "--force trims past cursors" : ""));
+  return call.Print({{"log", flags.log}, {"before", before}},
+                    Text("Trimmed ", flags.log, " before position ", before, "."));
 }
 
 absl::Status LogCursorVerb(const LogCall& call) {
@@ -141,9 +137,8 @@ absl::Status LogCursorVerb(const LogCall& call) {
   const std::string title = Text("cursor ", flags.cursor, " of ", flags.log);
   if (flags.position.has_value()) {
     RETURN_IF_ERROR(call.logs->SetCursor(flags.log, flags.cursor, *flags.position));
-    call.Print({{"log", flags.log}, {"cursor", flags.cursor}, {"position", *flags.position}},
-               Text("Set ", title, " to position ", *flags.position, "."));
-    return absl::OkStatus();
+    return call.Print({{"log", flags.log}, {"cursor", flags.cursor}, {"position", *flags.position}},
+                      Text("Set ", title, " to position ", *flags.position, "."));
   }
   if (!flags.removes) return absl::InvalidArgumentError("give --set POSITION or --remove");
   ASSIGN_OR_RETURN(const client::LogFacts log, call.logs->Describe(flags.log));
@@ -152,9 +147,8 @@ absl::Status LogCursorVerb(const LogCall& call) {
         Text("there is no ", title, ": `sextant log list` shows the cursors"));
   }
   RETURN_IF_ERROR(call.logs->RemoveCursor(flags.log, flags.cursor));
-  call.Print({{"log", flags.log}, {"cursor", flags.cursor}, {"removed", true}},
-             Text("Removed ", title, "."));
-  return absl::OkStatus();
+  return call.Print({{"log", flags.log}, {"cursor", flags.cursor}, {"removed", true}},
+                    Text("Removed ", title, "."));
 }
 
 absl::Status LogDeleteVerb(const LogCall& call) {
@@ -167,8 +161,7 @@ absl::Status LogDeleteVerb(const LogCall& call) {
     return absl::InvalidArgumentError(Text("this deletes ", what, ": confirm with --yes"));
   }
   RETURN_IF_ERROR(call.logs->Delete(name));
-  call.Print({{"log", name}, {"deleted", true}}, Text("Deleted ", what, "."));
-  return absl::OkStatus();
+  return call.Print({{"log", name}, {"deleted", true}}, Text("Deleted ", what, "."));
 }
 
 using LogVerb = std::function<int(const LogCall&)>;
@@ -177,10 +170,10 @@ LogVerb WithLogExitCode(absl::Status (*verb)(const LogCall&)) {
   return [verb](const LogCall& call) { return LogExitCode(verb(call)); };
 }
 
-int RunLogVerb(const GlobalOptions& options, const LogFlags& flags, const LogVerb& verb) {
-  if (const absl::Status mode = CheckMode(options, "log"); !mode.ok()) return Fail(mode);
+int RunLogVerb(const LogVerb& verb, const GlobalOptions& options, const LogFlags& flags) {
+  if (const absl::Status mode = CheckMode(options, "log"); !mode.ok()) return Conclude(mode);
   const absl::StatusOr<std::vector<std::string>> endpoints = ComputeEndpoints(options);
-  if (!endpoints.ok()) return Fail(endpoints.status());
+  if (!endpoints.ok()) return Conclude(endpoints.status());
   const client::Preference preference = flags.reads_from == "reader" ? client::Preference::kReader
                                         : flags.reads_from == "any"  ? client::Preference::kAny
                                                                      : client::Preference::kWriter;
@@ -241,7 +234,8 @@ class LogVerbs {
                                WithLogExitCode(LogListVerb));
     list->get_option("log")->required(false);
     AddReadsFrom(list);
-    CLI::App* const trim = Add("trim", "Discards the records before a position.", LogTrimVerb);
+    CLI::App* const trim =
+        Add("trim", "Discards the records before a position.", WithLogExitCode(LogTrimVerb));
     AddLogNumber(trim, "--before", &flags_->position, "The first position to keep.")->required();
     trim->add_flag("--force", flags_->is_forced,
                    "Also trims records that a cursor has not passed.");
@@ -257,15 +251,12 @@ class LogVerbs {
 
  private:
   CLI::App* Add(const char* name, const char* help, LogVerb run) {
-    CLI::App* const verb = noun_->add_subcommand(name, help);
+    CLI::App* const verb = AddVerb(noun_, cli_, name, help, Target::kDatabase,
+                                   std::bind_front(RunLogVerb, std::move(run)), flags_);
     AddLogName(verb, "log", "log", &flags_->log, "Name of the log.")->required();
-    AddGlobalOptions(verb, &cli_->options, Reach::kAnyCluster);
     verb->add_option("--patience-ms", flags_->patience_ms, "How long to wait for a writer.")
         ->check(CLI::PositiveNumber)
         ->capture_default_str();
-    verb->callback([cli = cli_, flags = flags_, run = std::move(run)] {
-      cli->run = [cli, flags, run] { return RunLogVerb(cli->options, *flags, run); };
-    });
     return verb;
   }
 
@@ -286,8 +277,7 @@ class LogVerbs {
 
 void AddLogCommands(CLI::App* app, Cli* cli) {
   CLI::App* const noun =
-      app->add_subcommand("log", "Appends to and reads the record logs of a raw volume.");
-  noun->require_subcommand(1);
+      AddNoun(app, "log", "Appends to and reads the record logs of a raw volume.");
   LogVerbs verbs(noun, cli);
   verbs.AddAppend();
   verbs.AddRead();

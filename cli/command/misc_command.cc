@@ -7,6 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "cli/command/context.h"
 #include "cli/fleet/client/remote_cluster.h"
+#include "common/base/status.h"
 #include "common/rpc/flags.h"
 #include "sql/sqlite/version.h"
 
@@ -87,7 +88,7 @@ struct NodeKinds {
   bool compute = false, storage = false;  // only these; neither: whatever can be a target
 };
 
-int PrintRemoteNodes(const fleet::RemoteCluster& cluster, const NodeKinds& only) {
+absl::Status PrintRemoteNodes(const fleet::RemoteCluster& cluster, const NodeKinds& only) {
   for (const fleet::MachineReport& machine : cluster.machines()) {
     if (!only.compute && !only.storage) std::cout << machine.name() << "\n";
     for (const fleet::ServerReport& server : machine.servers()) {
@@ -96,51 +97,42 @@ int PrintRemoteNodes(const fleet::RemoteCluster& cluster, const NodeKinds& only)
       std::cout << server.name() << "\n";
     }
   }
-  return kExitOk;
+  return absl::OkStatus();
 }
 
 // What a verb may be given as a target in the cluster of --dir.
-int PrintNodes(const GlobalOptions& options, const NodeKinds& only) {
+absl::Status PrintNodes(const GlobalOptions& options, const NodeKinds& only) {
   if (options.remote != nullptr) return PrintRemoteNodes(*options.remote, only);
-  const absl::StatusOr<ClusterState> state = LoadState(options.dir);
-  if (!state.ok()) return Fail(state.status());
+  ASSIGN_OR_RETURN(const ClusterState state, LoadState(options.dir));
   const bool are_targets = !only.compute && !only.storage;
   std::set<std::string> names;
-  for (const NodeState& node : state->nodes) {
+  for (const NodeState& node : state.nodes) {
     if (are_targets || node.is_compute() == only.compute) names.insert(node.name);
     if (are_targets && !node.is_compute()) names.insert(node.zone);
   }
-  if (are_targets && state->edge.has_value()) names.insert(kEdgeName);
+  if (are_targets && state.edge.has_value()) names.insert(kEdgeName);
   if (are_targets) names.insert("all");
   std::cout << absl::StrJoin(names, "\n") << "\n";
-  return kExitOk;
+  return absl::OkStatus();
 }
 
 }  // namespace
 
 void AddMiscCommands(CLI::App* app, Cli* cli) {
-  CLI::App* version = app->add_subcommand("version", "Prints the version.");
-  version->callback([cli] {
-    cli->run = [] {
-      std::cout << sql::WithSqliteVersion(rpc::VersionLine("sextant")) << "\n";
-      return kExitOk;
-    };
+  AddVerb(app, cli, "version", "Prints the version.", Target::kNone, [](const GlobalOptions&) {
+    std::cout << sql::WithSqliteVersion(rpc::VersionLine("sextant")) << "\n";
+    return kExitOk;
   });
-  CLI::App* completion =
-      app->add_subcommand("completion", "Prints a completion script for a shell.");
-  completion->require_subcommand(1);
-  CLI::App* bash =
-      completion->add_subcommand("bash", "For bash: source <(sextant completion bash).");
-  bash->callback([app, cli] { cli->run = [app] { return PrintBashCompletion(app); }; });
-  CLI::App* nodes =
-      completion->add_subcommand("nodes", "Prints the node names of the cluster in --dir.");
-  AddGlobalOptions(nodes, &cli->options, Reach::kLocalOnly);
+  CLI::App* completion = AddNoun(app, "completion", "Prints a completion script for a shell.");
+  AddVerb(completion, cli, "bash", "For bash: source <(sextant completion bash).", Target::kNone,
+          [app](const GlobalOptions&) { return PrintBashCompletion(app); });
   auto only = std::make_shared<NodeKinds>();
+  CLI::App* const nodes =
+      AddVerb(completion, cli, "nodes", "Prints the node names of the cluster in --dir.",
+              Target::kDatabaseInDir, PrintNodes, only);
   CLI::Option* const compute =
       nodes->add_flag("--compute", only->compute, "Prints compute nodes only.");
   nodes->add_flag("--storage", only->storage, "Prints storage nodes only.")->excludes(compute);
-  nodes->callback(
-      [cli, only] { cli->run = [cli, only] { return PrintNodes(cli->options, *only); }; });
 }
 
 }  // namespace sextant::cli

@@ -31,19 +31,10 @@ struct NodeVerbFlags {
   }
 };
 
-void PrintNodeOutcome(const GlobalOptions& options, const char* did, const std::string& name) {
-  if (options.json()) return PrintJson({{did, name}});
-  std::cout << did << " " << name << "\n";
-}
-
 absl::Status ListNodes(const GlobalOptions& options, const NodeVerbFlags& /*flags*/) {
   ASSIGN_OR_RETURN(const fleet::RemoteCluster* const cluster, NeedAgents(options));
-  if (options.json()) {
-    PrintJson({{"machines", MachinesJson(cluster->state())}});
-  } else {
-    std::cout << DrawMachinesAndServers(cluster->state());
-  }
-  return absl::OkStatus();
+  return PrintResult(options, {{"machines", MachinesJson(cluster->state())}},
+                     DrawMachinesAndServers(cluster->state()));
 }
 
 absl::Status RestartNode(const GlobalOptions& options, const NodeVerbFlags& flags) {
@@ -65,8 +56,7 @@ absl::Status RestartNode(const GlobalOptions& options, const NodeVerbFlags& flag
   }
   RemoteRestart restart(cluster, absl::Milliseconds(flags.timeout_ms), absl::Seconds(10));
   RETURN_IF_ERROR(restart.RestartServer(found[0].first, found[0].second));
-  PrintNodeOutcome(options, "restarted", flags.name);
-  return absl::OkStatus();
+  return PrintResult(options, {{"restarted", flags.name}}, Text("restarted ", flags.name, "\n"));
 }
 
 absl::Status ExplainNode(const GlobalOptions& options, const NodeVerbFlags& flags) {
@@ -83,13 +73,9 @@ absl::Status ExplainNode(const GlobalOptions& options, const NodeVerbFlags& flag
     nodes.push_back(PlacementNodeJson(*node));
     texts.push_back(DrawPlacementNode(report, *node));
   }
-  if (options.json()) {
-    PrintJson({{"nodes", std::move(nodes)}});
-  } else {
-    std::cout << (texts.empty() ? flags.name + " has no storage nodes\n"
-                                : absl::StrJoin(texts, "\n"));
-  }
-  return absl::OkStatus();
+  return PrintResult(
+      options, {{"nodes", std::move(nodes)}},
+      texts.empty() ? flags.name + " has no storage nodes\n" : absl::StrJoin(texts, "\n"));
 }
 
 absl::Status DrainNodes(const GlobalOptions& options, const NodeVerbFlags& flags) {
@@ -102,48 +88,41 @@ absl::Status DrainNodes(const GlobalOptions& options, const NodeVerbFlags& flags
   }
   if (flags.waits) RETURN_IF_ERROR(AwaitDrain(cluster, flags.names, flags.drain_deadline()));
   const char* const state = flags.is_undo ? "keeping" : flags.waits ? "drained" : "draining";
-  if (options.json()) {
-    PrintJson({{state, flags.names}});
-  } else {
-    std::cout << state << " " << absl::StrJoin(flags.names, ", ")
-              << (flags.is_undo || flags.waits ? "" : "; --wait shows the progress") << "\n";
-  }
-  return absl::OkStatus();
+  return PrintResult(options, {{state, flags.names}},
+                     Text(state, " ", absl::StrJoin(flags.names, ", "),
+                          flags.is_undo || flags.waits ? "" : "; --wait shows the progress", "\n"));
 }
 
 absl::Status RemoveNode(const GlobalOptions& options, const NodeVerbFlags& flags) {
   ASSIGN_OR_RETURN(fleet::RemoteCluster* const cluster, NeedAgents(options));
   RETURN_IF_ERROR(RemoveMachine(cluster, flags.name, flags.drain_deadline()));
-  PrintNodeOutcome(options, "removed", flags.name);
-  return absl::OkStatus();
+  return PrintResult(options, {{"removed", flags.name}}, Text("removed ", flags.name, "\n"));
 }
 
 }  // namespace
 
 void AddNodeCommands(CLI::App* app, Cli* cli) {
   CLI::App* const noun =
-      app->add_subcommand("node", "Lists, restarts, drains and removes machines and their nodes.");
-  noun->require_subcommand(1);
+      AddNoun(app, "node", "Lists, restarts, drains and removes machines and their nodes.");
   const auto flags = std::make_shared<NodeVerbFlags>();
-  using Verb = absl::Status (*)(const GlobalOptions&, const NodeVerbFlags&);
-  const auto add = [&](const char* name, const char* help, Verb run) {
-    return AddClusterVerb(noun, cli, name, help, Reach::kLocalOnly,
-                          [cli, flags, run] { return run(cli->options, *flags); });
-  };
-  add("list", "Lists the machines and their nodes, with versions, disks and certificates.",
-      ListNodes);
-  add("explain", "Says why the segments of a machine or a storage node move, wait or stay.",
-      ExplainNode)
+  AddVerb(noun, cli, "list",
+          "Lists the machines and their nodes, with versions, disks and certificates.",
+          Target::kClusterInDir, ListNodes, flags);
+  AddVerb(noun, cli, "explain",
+          "Says why the segments of a machine or a storage node move, wait or stay.",
+          Target::kClusterInDir, ExplainNode, flags)
       ->add_option("name", flags->name, "Name of the machine or the storage node.")
       ->required();
   CLI::App* const restart =
-      add("restart", "Restarts one node. For a writer, that is a failover.", RestartNode);
+      AddVerb(noun, cli, "restart", "Restarts one node. For a writer, that is a failover.",
+              Target::kClusterInDir, RestartNode, flags);
   restart->add_option("node", flags->name, "Name of the node.")->required();
   restart->add_option("--timeout-ms", flags->timeout_ms, "Time limit for it to serve again.")
       ->capture_default_str()
       ->check(rpc::kAboveZero);
   CLI::App* const drain =
-      add("drain", "Moves the segments and compute nodes of machines to others.", DrainNodes);
+      AddVerb(noun, cli, "drain", "Moves the segments and compute nodes of machines to others.",
+              Target::kClusterInDir, DrainNodes, flags);
   drain->add_option("names", flags->names, "Machines or single storage nodes.")->required();
   CLI::Option* const wait =
       drain->add_flag("--wait", flags->waits, "Shows the progress until they are empty.");
@@ -152,7 +131,8 @@ void AddNodeCommands(CLI::App* app, Cli* cli) {
   drain->add_option("--timeout-ms", flags->drain_timeout_ms, "Time limit of --wait [none].")
       ->check(rpc::kAboveZero);
   CLI::App* const remove =
-      add("remove", "Drains a machine, and removes it. The machine may be dead.", RemoveNode);
+      AddVerb(noun, cli, "remove", "Drains a machine, and removes it. The machine may be dead.",
+              Target::kClusterInDir, RemoveNode, flags);
   remove->add_option("machine", flags->name, "Name of the machine.")->required();
   remove->add_option("--timeout-ms", flags->drain_timeout_ms, "Time limit [none].")
       ->check(rpc::kAboveZero);

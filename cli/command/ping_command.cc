@@ -4,6 +4,7 @@
 
 #include "cli/command/context.h"
 #include "client/admin/status_client.h"
+#include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
 
@@ -15,15 +16,13 @@ struct PingFlags {
   int timeout_ms = 2000;
 };
 
-int Ping(const PingFlags& flags) {
-  const absl::StatusOr<bool> serving =
-      admin::IsServing(flags.address, absl::Milliseconds(flags.timeout_ms));
-  if (!serving.ok()) return Fail(serving.status());
-  if (*serving) {
-    std::cout << flags.address << " serves\n";
-    return kExitOk;
-  }
-  return Fail(absl::UnavailableError(Text(flags.address, " answers, but does not serve (yet)")));
+absl::Status Ping(const PingFlags& flags) {
+  ASSIGN_OR_RETURN(const bool serves,
+                   admin::IsServing(flags.address, absl::Milliseconds(flags.timeout_ms)));
+  if (!serves)
+    return absl::UnavailableError(Text(flags.address, " answers, but does not serve (yet)"));
+  std::cout << flags.address << " serves\n";
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -41,7 +40,7 @@ void AddPingCommand(CLI::App* app, Cli* cli) {
   AddAccessOptions(verb, &cli->options);
   verb->callback([cli, flags] {
     cli->options.endpoints = {flags->address};
-    cli->run = [flags] { return Ping(*flags); };
+    cli->run = [flags] { return Conclude(Ping(*flags)); };
   });
 }
 

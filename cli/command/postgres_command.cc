@@ -1,6 +1,4 @@
-// See postgres_command.h. docs/guides/postgres.md is the manual.
-#include "cli/command/postgres_command.h"
-
+// `sextant postgres`: keeps the WAL and base backups of a server (docs/guides/postgres.md).
 #include <functional>
 #include <iostream>
 #include <memory>
@@ -11,6 +9,7 @@
 
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
+#include "cli/command/context.h"
 #include "cli/command/period.h"
 #include "cli/command/terminal.h"
 #include "cli/postgres/attach.h"
@@ -175,19 +174,15 @@ absl::Status DeletePostgres(const PostgresCall& call) {
         Text("this deletes all WAL and base backups of ", call.flags.name, ". Confirm with --yes"));
   }
   RETURN_IF_ERROR(call.store->DeleteAll());
-  if (call.options.json()) {
-    PrintJson({{"deleted", call.flags.name}});
-  } else {
-    std::cout << "deleted " << call.flags.name << ". If the server still runs, drop its slot "
-              << postgres::StandbyName(call.flags.name) << "\n";
-  }
-  return absl::OkStatus();
+  return PrintResult(call.options, {{"deleted", call.flags.name}},
+                     Text("deleted ", call.flags.name, ". If the server still runs, drop its slot ",
+                          postgres::StandbyName(call.flags.name), "\n"));
 }
 
 using PostgresWork = absl::Status (*)(const PostgresCall&);
 
-absl::Status RunPostgresVerb(const GlobalOptions& options, const PostgresFlags& flags,
-                             PostgresWork work) {
+absl::Status RunPostgresVerb(PostgresWork work, const GlobalOptions& options,
+                             const PostgresFlags& flags) {
   RETURN_IF_ERROR(postgres::CheckServerName(flags.name));
   RETURN_IF_ERROR(CheckMode(options, "log"));
   ASSIGN_OR_RETURN(std::vector<std::string> endpoints, ComputeEndpoints(options));
@@ -197,18 +192,12 @@ absl::Status RunPostgresVerb(const GlobalOptions& options, const PostgresFlags& 
 
 CLI::App* AddPostgresVerb(CLI::App* noun, Cli* cli, const std::shared_ptr<PostgresFlags>& flags,
                           const char* name, const char* help, PostgresWork work) {
-  CLI::App* const verb = noun->add_subcommand(name, help);
-  AddGlobalOptions(verb, &cli->options, Reach::kAnyCluster);
+  CLI::App* const verb = AddVerb(noun, cli, name, help, Target::kDatabase,
+                                 std::bind_front(RunPostgresVerb, work), flags);
   verb->get_option("--endpoints")->allow_extra_args(false);  // a positional argument may follow
   verb->add_option("--name", flags->name, "Name of the PostgreSQL server in the volume.")
       ->type_name("NAME")
       ->capture_default_str();
-  verb->callback([cli, flags, work] {
-    cli->run = [cli, flags, work] {
-      const absl::Status status = RunPostgresVerb(cli->options, *flags, work);
-      return status.ok() ? static_cast<int>(kExitOk) : Fail(status);
-    };
-  });
   return verb;
 }
 
@@ -250,9 +239,8 @@ void AddPostgresRestoreFlags(CLI::App* verb, PostgresFlags* flags) {
 }  // namespace
 
 void AddPostgresCommands(CLI::App* app, Cli* cli) {
-  CLI::App* const noun = app->add_subcommand(
-      "postgres", "Stores the WAL and base backups of PostgreSQL in a raw volume.");
-  noun->require_subcommand(1);
+  CLI::App* const noun =
+      AddNoun(app, "postgres", "Stores the WAL and base backups of PostgreSQL in a raw volume.");
   const auto flags = std::make_shared<PostgresFlags>();
   const auto add = std::bind_front(AddPostgresVerb, noun, cli, flags);
   AddPostgresAttachFlags(

@@ -70,55 +70,46 @@ absl::StatusOr<Candidate> Choose(const GlobalOptions& options, const std::string
   return Candidate{node, std::move(address)};
 }
 
-int RunPromote(const GlobalOptions& options, const PromoteFlags& flags) {
-  const absl::StatusOr<Candidate> candidate = Choose(options, flags.node);
-  if (!candidate.ok()) return Fail(candidate.status());
-  const std::string &name = candidate->name, &address = candidate->address;
+absl::Status RunPromote(const GlobalOptions& options, const PromoteFlags& flags) {
+  ASSIGN_OR_RETURN(const Candidate candidate, Choose(options, flags.node));
+  const std::string &name = candidate.name, &address = candidate.address;
   const absl::Time begin = absl::Now();
   const absl::StatusOr<v1::ComputeStatus> before = admin::AskRoles({address})[0];
-  absl::StatusOr<v1::PromoteResponse> answer =
-      admin::Promote(address, flags.force, admin::kControlTimeout);
-  absl::Status status = answer.status();
-  if (status.ok() && !answer->warning().empty()) {
-    std::cerr << "sextant: warning: " << answer->warning() << "\n";
-  }
-  if (status.ok() && !flags.no_wait) {
+  ASSIGN_OR_RETURN(v1::PromoteResponse answer,
+                   admin::Promote(address, flags.force, admin::kControlTimeout));
+  if (!answer.warning().empty()) std::cerr << "sextant: warning: " << answer.warning() << "\n";
+  if (!flags.no_wait) {
     // A reader of a following region becomes its mirror.
-    std::set<std::string> roles = {answer->role()};
+    std::set<std::string> roles = {answer.role()};
     if (before.ok() && rpc::RoleOf(*before) == RoleKind::kReader)
       roles.insert(NameOf(RoleKind::kMirror));
-    const absl::StatusOr<std::string> role =
-        admin::WaitUntilOpenAs(address, roles, begin + absl::Milliseconds(flags.timeout_ms));
-    status = role.status();
-    if (role.ok()) answer->set_role(*role);
+    ASSIGN_OR_RETURN(
+        *answer.mutable_role(),
+        admin::WaitUntilOpenAs(address, roles, begin + absl::Milliseconds(flags.timeout_ms)));
   }
-  if (!status.ok()) return Fail(status);
   const double ms = absl::ToDoubleMilliseconds(absl::Now() - begin);
   if (!flags.no_wait) TellOldWriters(options, name);
-  if (options.json()) {
-    PrintJson(Json({{"node", name},
-                    {"address", WithoutNode(address)},
-                    {"role", answer->role()},
-                    {"warning", answer->warning()},
-                    {"over", !flags.no_wait},
-                    {"ms", ms}}));
-  } else {
-    std::cout << name << (flags.no_wait ? " becomes the " : " is the ") << answer->role() << ", at "
-              << WithoutNode(address)
-              << (flags.no_wait ? "" : absl::StrFormat(", after %.0f ms", ms)) << "\n";
-  }
-  return kExitOk;
+  return PrintResult(options,
+                     {{"node", name},
+                      {"address", WithoutNode(address)},
+                      {"role", answer.role()},
+                      {"warning", answer.warning()},
+                      {"over", !flags.no_wait},
+                      {"ms", ms}},
+                     Text(name, flags.no_wait ? " becomes the " : " is the ", answer.role(),
+                          ", at ", WithoutNode(address),
+                          flags.no_wait ? "" : absl::StrFormat(", after %.0f ms", ms), "\n"));
 }
 
 }  // namespace
 
 void AddPromoteCommand(CLI::App* app, Cli* cli) {
   static PromoteFlags flags;  // lives as long as the callback that reads it
-  CLI::App* verb = app->add_subcommand(
-      "promote",
+  CLI::App* const verb = AddVerb(
+      app, cli, "promote",
       "Promotes a compute node: a reader becomes the writer, and the old writer is fenced; or a "
-      "binlog replica becomes the source. In a following region a reader becomes the mirror.");
-  AddGlobalOptions(verb, &cli->options, Reach::kAnyCluster);
+      "binlog replica becomes the source. In a following region a reader becomes the mirror.",
+      Target::kDatabase, RunPromote, &flags);
   verb->add_option("node", flags.node,
                    "Name of the compute node to promote [the most up-to-date follower].");
   verb->add_flag(
@@ -129,7 +120,6 @@ void AddPromoteCommand(CLI::App* app, Cli* cli) {
   verb->add_option("--timeout-ms", flags.timeout_ms, "Time limit.")
       ->check(rpc::kAboveZero)
       ->capture_default_str();
-  verb->callback([cli] { cli->run = [cli] { return RunPromote(cli->options, flags); }; });
 }
 
 }  // namespace sextant::cli

@@ -6,7 +6,6 @@
 #include "absl/time/clock.h"
 #include "cli/command/context.h"
 #include "cli/command/region_list.h"
-#include "cli/command/region_rejoin.h"
 #include "cli/command/region_relay.h"
 #include "client/admin/compute_client.h"
 #include "client/admin/region_promotion.h"
@@ -32,12 +31,10 @@ struct RegionFlagsOfPromote {
   int timeout_ms = 60'000;
 };
 
-int ShowRegions(const GlobalOptions& options) {
-  const absl::StatusOr<admin::RegionViews> regions = RegionsOf(options);
-  if (!regions.ok()) return Fail(regions.status());
-  std::cout << TextOf(*regions, options);
-  const absl::Status refusal = admin::FirstRefusal(*regions);
-  return refusal.ok() ? kExitOk : Fail(refusal);
+absl::Status ShowRegions(const GlobalOptions& options) {
+  ASSIGN_OR_RETURN(const admin::RegionViews regions, RegionsOf(options));
+  std::cout << TextOf(regions, options);
+  return admin::FirstRefusal(regions);
 }
 
 // A region whose writer has too low an epoch hands over first, so that it can be promoted again.
@@ -56,54 +53,52 @@ absl::Status EndOutdatedWriter(const std::vector<std::string>& addresses,
   return absl::UnavailableError(Text("region ", flags.region, " has not handed over yet"));
 }
 
-int PromoteAndTell(const GlobalOptions& options, const RegionFlagsOfPromote& flags) {
+absl::Status PromoteAndTell(const GlobalOptions& options, const RegionFlagsOfPromote& flags) {
   const absl::Time begin = absl::Now();
-  const absl::StatusOr<std::vector<std::string>> addresses = AddressesInRegions(options);
-  if (!addresses.ok()) return Fail(addresses.status());
+  ASSIGN_OR_RETURN(const std::vector<std::string> addresses, AddressesInRegions(options));
   const absl::Time deadline = begin + absl::Milliseconds(flags.timeout_ms);
-  if (flags.force) {
-    const absl::Status ended = EndOutdatedWriter(*addresses, flags, deadline);
-    if (!ended.ok()) return Fail(ended);
-  }
-  const absl::StatusOr<admin::RegionView> promoted = admin::PromoteRegion(
-      *addresses, {.region = flags.region,
-                   .is_forced = flags.force,
-                   .above_epoch = flags.above_epoch,
-                   .deadline = deadline,
-                   .say = [](const auto& line) { std::cerr << line << "\n"; }});
-  if (!promoted.ok()) return Fail(promoted.status());
+  if (flags.force) RETURN_IF_ERROR(EndOutdatedWriter(addresses, flags, deadline));
+  const auto say = [](const std::string& line) { std::cerr << line << "\n"; };
+  ASSIGN_OR_RETURN(const admin::RegionView promoted,
+                   admin::PromoteRegion(addresses, {.region = flags.region,
+                                                    .is_forced = flags.force,
+                                                    .above_epoch = flags.above_epoch,
+                                                    .deadline = deadline,
+                                                    .say = say}));
   const double ms = absl::ToDoubleMilliseconds(absl::Now() - begin);
-  Json vdl = promoted->status.vdl();
-  if (promoted->is_replaced()) {  // it showed none before
-    const auto now = admin::AskComputeNodes({promoted->address}, admin::kControlTimeout)[0];
+  Json vdl = promoted.status.vdl();
+  if (promoted.is_replaced()) {  // it showed none before
+    const auto now = admin::AskComputeNodes({promoted.address}, admin::kControlTimeout)[0];
     vdl = now.ok() ? Json(now->vdl()) : Json(nullptr);
   }
   if (options.json()) {
-    PrintJson(Json({{"region", promoted->name},
-                    {"address", WithoutNode(promoted->address)},
+    PrintJson(Json({{"region", promoted.name},
+                    {"address", WithoutNode(promoted.address)},
                     {"forced", flags.force},
                     {"vdl", vdl},
                     {"ms", ms}}));
-    return kExitOk;
+    return absl::OkStatus();
   }
-  std::cout << "region " << promoted->name << " writes, at " << WithoutNode(promoted->address)
+  std::cout << "region " << promoted.name << " writes, at " << WithoutNode(promoted.address)
             << absl::StrFormat(", after %.0f ms", ms) << "\n";
-  if (promoted->is_replaced()) {
+  if (promoted.is_replaced()) {
     std::cout << "it has its own commits; those of the region that replaced it are not in it\n";
   } else if (flags.force) {
-    std::cout << "it has every commit up to lsn " << promoted->status.vdl()
+    std::cout << "it has every commit up to lsn " << promoted.status.vdl()
               << "; later commits that were acknowledged elsewhere are missing\n";
   }
-  return kExitOk;
+  return absl::OkStatus();
 }
 
 void AddRelayVerb(CLI::App* noun, Cli* cli) {
   static std::vector<std::string> links;
   static absl::Duration latency, jitter;
-  CLI::App* const relay = noun->add_subcommand(
-      "relay", "Forwards traffic to a region with a delay, to simulate network latency.");
-  AddGlobalOptions(relay, &cli->options, Reach::kLocalOnly,
-                   Scope::kCluster);  // `cluster up --latency` gives --dir
+  const auto run = [](const GlobalOptions& options) {  // `cluster up --latency` gives --dir
+    return links.empty() ? RunRelay(options.dir) : RunRelay(links, latency, jitter);
+  };
+  CLI::App* const relay = AddVerb(
+      noun, cli, "relay", "Forwards traffic to a region with a delay, to simulate network latency.",
+      Target::kClusterInDir, run);
   relay
       ->add_option("--link", links,
                    "Address to listen on and address to forward to; may be repeated. Default: the "
@@ -118,33 +113,24 @@ void AddRelayVerb(CLI::App* noun, Cli* cli) {
   };
   add_time("--latency", &latency, "Round-trip time that a link adds.");
   add_time("--jitter", &jitter, "Longest random time that a link adds to a round trip.");
-  relay->callback([cli] {
-    cli->run = [cli] {
-      const absl::Status status =
-          links.empty() ? RunRelay(cli->options.dir) : RunRelay(links, latency, jitter);
-      return status.ok() ? static_cast<int>(kExitOk) : Fail(status);
-    };
-  });
 }
 
 }  // namespace
 
 void AddRegionCommands(CLI::App* app, Cli* cli) {
-  CLI::App* noun = app->add_subcommand(
-      "region", "Shows the regions of a database, and changes which one is the primary.");
-  noun->require_subcommand(1);
+  CLI::App* noun = AddNoun(
+      app, "region", "Shows the regions of a database, and changes which one is the primary.");
   static RegionFlagsOfPromote flags;  // lives as long as the callback that reads it
-  CLI::App* list = noun->add_subcommand("list", "Shows each region's role and log position.");
-  AddGlobalOptions(list, &cli->options, Reach::kAnyCluster, Scope::kCluster);
-  list->callback([cli] { cli->run = [cli] { return ShowRegions(cli->options); }; });
+  AddVerb(noun, cli, "list", "Shows each region's role and log position.", Target::kCluster,
+          ShowRegions);
 
   AddRelayVerb(noun, cli);
   AddRejoinVerb(noun, cli);
 
-  CLI::App* promote = noun->add_subcommand(
-      "promote",
-      "Makes another region the primary: the current one hands over, and no commit is lost.");
-  AddGlobalOptions(promote, &cli->options, Reach::kAnyCluster, Scope::kCluster);
+  CLI::App* const promote = AddVerb(
+      noun, cli, "promote",
+      "Makes another region the primary: the current one hands over, and no commit is lost.",
+      Target::kCluster, PromoteAndTell, &flags);
   promote->add_option("region", flags.region, "The region to promote.")->required();
   CLI::Option* const force =
       promote->add_flag("--force", flags.force,
@@ -159,7 +145,6 @@ void AddRegionCommands(CLI::App* app, Cli* cli) {
   promote->add_option("--timeout-ms", flags.timeout_ms, "Time limit.")
       ->check(rpc::kAboveZero)
       ->capture_default_str();
-  promote->callback([cli] { cli->run = [cli] { return PromoteAndTell(cli->options, flags); }; });
 }
 
 }  // namespace sextant::cli

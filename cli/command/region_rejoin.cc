@@ -1,10 +1,8 @@
-// See region_rejoin.h.
+// `sextant region rejoin`: makes a replaced region follow the primary region again.
 //
 // Each run decides from what the storage nodes hold, so an interrupted one can be repeated. Compute
 // nodes are started only on segments that keep another region's log, or on none: a region that
 // wrote must not get the chance to write again.
-#include "cli/command/region_rejoin.h"
-
 #include <grpcpp/channel.h>
 
 #include <filesystem>
@@ -19,6 +17,7 @@
 #include "cli/cluster/local_cluster.h"
 #include "cli/cluster/regions.h"
 #include "cli/command/cluster_start.h"
+#include "cli/command/context.h"
 #include "cli/command/region_list.h"
 #include "cli/command/storage_export.h"
 #include "cli/sql/progress_meter.h"
@@ -329,9 +328,10 @@ absl::Status RejoinAndTell(const GlobalOptions& options, const RejoinFlags& flag
 
 void AddRejoinVerb(CLI::App* noun, Cli* cli) {
   const auto flags = std::make_shared<RejoinFlags>();
-  CLI::App* const verb = noun->add_subcommand(
-      "rejoin", "Makes a region that a forced promotion has replaced follow the primary again.");
-  AddGlobalOptions(verb, &cli->options, Reach::kAnyCluster, Scope::kCluster);
+  CLI::App* const verb =
+      AddVerb(noun, cli, "rejoin",
+              "Makes a region that a forced promotion has replaced follow the primary again.",
+              Target::kCluster, RejoinAndTell, flags);
   verb->add_option("region", flags->region, "The region to rejoin.")->required();
   CLI::Option* const file =
       verb->add_option("--export", flags->file, "Saves the region's database in this file first.")
@@ -345,12 +345,6 @@ void AddRejoinVerb(CLI::App* noun, Cli* cli) {
   verb->footer(
       "It stops the region's nodes, empties its storage nodes and starts them again. It can be "
       "repeated if it was interrupted.");
-  verb->callback([cli, flags] {
-    cli->run = [cli, flags] {
-      const absl::Status status = RejoinAndTell(cli->options, *flags);
-      return status.ok() ? static_cast<int>(kExitOk) : Fail(status);
-    };
-  });
 }
 
 }  // namespace sextant::cli

@@ -24,62 +24,55 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-int DidRoute(const GlobalOptions& options, const absl::Status& status, const std::string& name,
-             const std::string& did) {
-  if (!status.ok()) return Fail(status);
-  if (options.json()) {
-    PrintJson(Json({{"name", name}, {"did", did}}));
-  } else {
-    std::cerr << name << " " << did << "\n";
+absl::Status DidRoute(const GlobalOptions& options, const std::string& name,
+                      const std::string& did) {
+  if (!options.json()) std::cerr << name << " " << did << "\n";
+  return PrintResult(options, {{"name", name}, {"did", did}}, "");
+}
+
+absl::Status WriteRoute(const GlobalOptions& options, const RouteFlags& flags) {
+  RETURN_IF_ERROR(PutRoute(flags));
+  return DidRoute(options, flags.name, DescribeRoute(flags));
+}
+
+absl::Status WriteRegion(const GlobalOptions& options, const RouteFlags& flags) {
+  RETURN_IF_ERROR(edge::EtcdClient(flags.etcd)
+                      .Put(Text(edge::kRegions, flags.name), edge::ToValue(flags.values)));
+  return DidRoute(options, flags.name, Text("is at ", absl::StrJoin(flags.values, ", ")));
+}
+
+absl::Status RemoveRecord(const GlobalOptions& options, const RouteFlags& flags,
+                          std::string_view kind, const char* what) {
+  ASSIGN_OR_RETURN(const bool was_there,
+                   edge::EtcdClient(flags.etcd).Remove(Text(kind, flags.name)));
+  if (!was_there) {
+    return absl::NotFoundError(Text(flags.name, " has no ", what,
+                                    " in etcd: `sextant route list` shows the routes and regions"));
   }
-  return kExitOk;
+  return DidRoute(options, flags.name, Text("has no ", what, " any more"));
 }
 
-int WriteRoute(const GlobalOptions& options, const RouteFlags& flags) {
-  return DidRoute(options, PutRoute(flags), flags.name, DescribeRoute(flags));
-}
-
-int WriteRegion(const GlobalOptions& options, const RouteFlags& flags) {
-  const absl::Status status =
-      edge::EtcdClient(flags.etcd)
-          .Put(Text(edge::kRegions, flags.name), edge::ToValue(flags.values));
-  return DidRoute(options, status, flags.name, Text("is at ", absl::StrJoin(flags.values, ", ")));
-}
-
-int RemoveRecord(const GlobalOptions& options, const RouteFlags& flags, std::string_view kind,
-                 const char* what) {
-  const absl::StatusOr<bool> removed = edge::EtcdClient(flags.etcd).Remove(Text(kind, flags.name));
-  if (removed.ok() && !*removed) {
-    return Fail(
-        absl::NotFoundError(Text(flags.name, " has no ", what,
-                                 " in etcd: `sextant route list` shows the routes and regions")));
-  }
-  return DidRoute(options, removed.status(), flags.name, Text("has no ", what, " any more"));
-}
-
-int RemoveRoute(const GlobalOptions& options, const RouteFlags& flags) {
+absl::Status RemoveRoute(const GlobalOptions& options, const RouteFlags& flags) {
   return RemoveRecord(options, flags, edge::kRoutes, "route");
 }
-int RemoveRegion(const GlobalOptions& options, const RouteFlags& flags) {
+absl::Status RemoveRegion(const GlobalOptions& options, const RouteFlags& flags) {
   return RemoveRecord(options, flags, edge::kRegions, "address");
 }
 
 // A record that is not understood is shown as it is.
-int ListRoutes(const GlobalOptions& options, const RouteFlags& flags) {
+absl::Status ListRoutes(const GlobalOptions& options, const RouteFlags& flags) {
   if (!flags.edge.empty()) {
-    const absl::StatusOr<std::string> text = RoutesOfEdge(options, flags.edge);
-    if (!text.ok()) return Fail(text.status());
-    std::cout << *text;
-    return kExitOk;
+    ASSIGN_OR_RETURN(const std::string text, RoutesOfEdge(options, flags.edge));
+    std::cout << text;
+    return absl::OkStatus();
   }
   if (flags.etcd.members.empty()) {
-    return Fail(absl::InvalidArgumentError("specify --etcd, or an --edge to query"));
+    return absl::InvalidArgumentError("specify --etcd, or an --edge to query");
   }
-  const auto read = edge::EtcdClient(flags.etcd).Read(edge::kRecords);
-  if (!read.ok()) return Fail(read.status());
+  ASSIGN_OR_RETURN(const auto read, edge::EtcdClient(flags.etcd).Read(edge::kRecords));
   Json json = {{"routes", Json::object()}, {"regions", Json::object()}};
   std::string lines;
-  for (const auto& [key, value] : read->entries) {
+  for (const auto& [key, value] : read.entries) {
     const bool is_route = key.starts_with(edge::kRoutes);
     if (!is_route && !key.starts_with(edge::kRegions)) continue;
     const std::string name = key.substr((is_route ? edge::kRoutes : edge::kRegions).size());
@@ -102,14 +95,8 @@ int ListRoutes(const GlobalOptions& options, const RouteFlags& flags) {
     }
     lines += "\n";
   }
-  if (options.json()) {
-    PrintJson(json);
-  } else if (lines.empty()) {
-    std::cerr << "there are no routes\n";
-  } else {
-    std::cout << lines;
-  }
-  return kExitOk;
+  if (!options.json() && lines.empty()) std::cerr << "there are no routes\n";
+  return PrintResult(options, json, lines);
 }
 
 std::string CheckRouteUser(const std::string& text) {
@@ -125,22 +112,19 @@ std::string CheckRegion(const std::string& text) {
   return text;
 }
 
-using RouteVerb = int (*)(const GlobalOptions&, const RouteFlags&);
+using RouteVerb = absl::Status (*)(const GlobalOptions&, const RouteFlags&);
 
 CLI::App* AddRouteVerb(CLI::App* noun, Cli* cli, RouteFlags* flags, const char* name,
                        const char* help, RouteVerb run) {
-  CLI::App* const verb = noun->add_subcommand(name, help);
+  const auto work = [run](const GlobalOptions& options, const RouteFlags& given) {
+    RETURN_IF_ERROR(
+        rpc::UseTls({.cert = options.tls_cert, .key = options.tls_cert, .ca = options.tls_ca}));
+    return run(options, given);
+  };
+  CLI::App* const verb = AddVerb(noun, cli, name, help, Target::kNone, work, flags);
   AddOutputOption(verb, &cli->options);
   AddAccessOptions(verb, &cli->options);
   AddEtcdOption(verb, flags)->required();
-  verb->callback([cli, run, flags] {
-    cli->run = [cli, run, flags] {
-      const GlobalOptions& options = cli->options;
-      const absl::Status tls =
-          rpc::UseTls({.cert = options.tls_cert, .key = options.tls_cert, .ca = options.tls_ca});
-      return tls.ok() ? run(options, *flags) : Fail(tls);
-    };
-  });
   return verb;
 }
 
@@ -148,9 +132,8 @@ CLI::App* AddRouteVerb(CLI::App* noun, Cli* cli, RouteFlags* flags, const char* 
 
 void AddRouteCommands(CLI::App* app, Cli* cli) {
   static RouteFlags flags;  // lives as long as the callbacks that read it
-  CLI::App* const noun = app->add_subcommand(
-      "route", "Manages the regions that users read from, for edges that use etcd.");
-  noun->require_subcommand(1);
+  CLI::App* const noun =
+      AddNoun(app, "route", "Manages the regions that users read from, for edges that use etcd.");
   const auto add = [&](const char* name, const char* help, RouteVerb run) {
     return AddRouteVerb(noun, cli, &flags, name, help, run);
   };

@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 
+#include <functional>
 #include "absl/time/clock.h"
 #include "cli/command/cluster_status.h"
 #include "cli/command/compute_nodes.h"
@@ -62,24 +63,22 @@ Json PgJson(const v1::PgProgress& pg) {
   return json;
 }
 
-int ShowStatus(const GlobalOptions& options) {
-  const absl::StatusOr<v1::ComputeStatus> status = AskWriterStatus(options);
-  if (!status.ok()) return Fail(status.status());
-  if (status->pgs().empty()) {
-    return Fail(absl::UnavailableError(
-        Text("the members are unknown, because no writer is open: ", status->node(), " is ",
-             status->role(), ", ", status->phase())));
+absl::Status ShowStatus(const GlobalOptions& options) {
+  ASSIGN_OR_RETURN(const v1::ComputeStatus status, AskWriterStatus(options));
+  if (status.pgs().empty()) {
+    return absl::UnavailableError(Text("the members are unknown, because no writer is open: ",
+                                       status.node(), " is ", status.role(), ", ", status.phase()));
   }
   if (options.json()) {
     Json json = Json::array();
-    for (const v1::PgProgress& pg : status->pgs()) json.push_back(PgJson(pg));
+    for (const v1::PgProgress& pg : status.pgs()) json.push_back(PgJson(pg));
     PrintJson(Json({{"pgs", json}}));
-    return kExitOk;
+    return absl::OkStatus();
   }
   const absl::StatusOr<admin::ClusterStatus> cluster = GatherStatus(options);
   const auto draw = options.remote != nullptr ? DrawGroupsByCopyset : DrawGroups;
-  std::cout << draw(*status, cluster.ok() ? cluster->changes : std::vector<admin::ChangeView>());
-  return kExitOk;
+  std::cout << draw(status, cluster.ok() ? cluster->changes : std::vector<admin::ChangeView>());
+  return absl::OkStatus();
 }
 
 // What is new of a change, to standard error, at most once a second.
@@ -193,31 +192,22 @@ absl::StatusOr<std::optional<uint32_t>> Request(const GlobalOptions& options,
   return status;
 }
 
-int RunChange(const GlobalOptions& options, const SegmentFlags& flags, bool is_undo) {
+absl::Status RunChange(bool is_undo, const GlobalOptions& options, const SegmentFlags& flags) {
   const admin::SegmentReplacement& wish = flags.replacement;
   const absl::Time begin = absl::Now();
   const absl::Time deadline = begin + absl::Milliseconds(flags.timeout_ms);
-  const absl::StatusOr<std::optional<uint32_t>> slot = Request(options, flags, is_undo, deadline);
-  absl::Status status = slot.status();
-  if (status.ok() && flags.wait) status = WaitUntilOver(options, wish, is_undo, *slot, deadline);
-  if (!status.ok()) return Fail(status);
+  ASSIGN_OR_RETURN(const std::optional<uint32_t> slot, Request(options, flags, is_undo, deadline));
+  if (flags.wait) RETURN_IF_ERROR(WaitUntilOver(options, wish, is_undo, slot, deadline));
   const double seconds = absl::ToDoubleSeconds(absl::Now() - begin);
-  if (options.json()) {
-    PrintJson(
-        Json({{"pg", wish.pg}, {"from", wish.from}, {"over", flags.wait}, {"seconds", seconds}}));
-  } else if (flags.wait) {
-    std::cout << "pg " << wish.pg << ": " << wish.from
-              << (is_undo ? " stays" : Text(" is replaced by ", wish.to)) << "\n";
-  } else {
-    std::cout << "pg " << wish.pg << ": " << wish.from
-              << (is_undo ? " will stay" : Text(" is being replaced by ", wish.to))
-              << "; see `sextant segment status`\n";
-  }
-  return kExitOk;
+  const std::string done = is_undo ? " stays" : Text(" is replaced by ", wish.to);
+  const std::string begun = is_undo ? " will stay" : Text(" is being replaced by ", wish.to);
+  return PrintResult(
+      options, {{"pg", wish.pg}, {"from", wish.from}, {"over", flags.wait}, {"seconds", seconds}},
+      Text("pg ", wish.pg, ": ", wish.from,
+           flags.wait ? done : begun + "; see `sextant segment status`", "\n"));
 }
 
-void AddChangeOptions(CLI::App* verb, Cli* cli, SegmentFlags* flags) {
-  AddGlobalOptions(verb, &cli->options, Reach::kAnyCluster);
+void AddChangeOptions(CLI::App* verb, SegmentFlags* flags) {
   verb->add_option("--pg", flags->replacement.pg, "The protection group.")->required();
   verb->add_option("--from", flags->replacement.from, "The storage node to replace.")->required();
   verb->add_flag("--wait", flags->wait, "Waits until the change is finished.");
@@ -229,32 +219,27 @@ void AddChangeOptions(CLI::App* verb, Cli* cli, SegmentFlags* flags) {
 }  // namespace
 
 void AddSegmentCommands(CLI::App* app, Cli* cli) {
-  CLI::App* noun = app->add_subcommand("segment", "Replaces storage nodes while commits continue.");
-  noun->require_subcommand(1);
+  CLI::App* noun = AddNoun(app, "segment", "Replaces storage nodes while commits continue.");
   auto flags = std::make_shared<SegmentFlags>();
 
-  CLI::App* replace = noun->add_subcommand("replace",
-                                           "Moves a segment to another storage node in the same "
-                                           "zone, or rebuilds a lost segment on the same node.");
-  AddChangeOptions(replace, cli, flags.get());
+  CLI::App* replace =
+      AddVerb(noun, cli, "replace",
+              "Moves a segment to another storage node in the same "
+              "zone, or rebuilds a lost segment on the same node.",
+              Target::kDatabase, std::bind_front(RunChange, /*is_undo=*/false), flags);
+  AddChangeOptions(replace, flags.get());
   replace->add_option("--to", flags->replacement.to, "The storage node that replaces it.")
       ->required();
   replace->add_flag("--hold", flags->replacement.hold,
                     "Keeps both members until the command is repeated without --hold.");
-  replace->callback([cli, flags] {
-    cli->run = [cli, flags] { return RunChange(cli->options, *flags, /*is_undo=*/false); };
-  });
 
-  CLI::App* undo = noun->add_subcommand("undo", "Reverts a replacement that is not finished.");
-  AddChangeOptions(undo, cli, flags.get());
-  undo->callback([cli, flags] {
-    cli->run = [cli, flags] { return RunChange(cli->options, *flags, /*is_undo=*/true); };
-  });
+  CLI::App* undo = AddVerb(noun, cli, "undo", "Reverts a replacement that is not finished.",
+                           Target::kDatabase, std::bind_front(RunChange, /*is_undo=*/true), flags);
+  AddChangeOptions(undo, flags.get());
 
-  CLI::App* status = noun->add_subcommand(
-      "status", "Shows the members of each protection group and changes in progress.");
-  AddGlobalOptions(status, &cli->options, Reach::kAnyCluster);
-  status->callback([cli] { cli->run = [cli] { return ShowStatus(cli->options); }; });
+  AddVerb(noun, cli, "status",
+          "Shows the members of each protection group and changes in progress.", Target::kDatabase,
+          ShowStatus);
 }
 
 }  // namespace sextant::cli

@@ -57,8 +57,8 @@ int ReportUnknownSessions(const std::vector<SessionsOfNode>& nodes) {
   for (const SessionsOfNode& node : nodes) {
     const absl::Status& why = node.list.status();
     if (why.ok()) continue;
-    code = Fail({absl::IsDeadlineExceeded(why) ? absl::StatusCode::kUnavailable : why.code(),
-                 Text("the sessions of ", node.node, " are not known: ", why.message())});
+    code = Conclude({absl::IsDeadlineExceeded(why) ? absl::StatusCode::kUnavailable : why.code(),
+                     Text("the sessions of ", node.node, " are not known: ", why.message())});
   }
   return code;
 }
@@ -108,7 +108,7 @@ void PrintSessionTable(const std::vector<std::vector<std::string>>& rows) {
 
 int RunSessionList(const GlobalOptions& options, const SessionFlags& flags) {
   const auto nodes = AskForSessions(options, flags.node);
-  if (!nodes.ok()) return Fail(nodes.status());
+  if (!nodes.ok()) return Conclude(nodes.status());
   auto sessions = nlohmann::ordered_json::array(), unknown = nlohmann::ordered_json::array();
   std::vector<std::vector<std::string>> rows = {
       {"ID", "NODE", "USER", "CLIENT", "PROTOCOL", "STATE", "TIME", "WRITE LOCK", "STATEMENT"}};
@@ -135,7 +135,7 @@ int RunSessionList(const GlobalOptions& options, const SessionFlags& flags) {
 // The client of an edge may have a session of the same id on the writer and on a reader.
 int RunSessionKill(const GlobalOptions& options, const SessionFlags& flags) {
   const auto nodes = AskForSessions(options, flags.node);
-  if (!nodes.ok()) return Fail(nodes.status());
+  if (!nodes.ok()) return Conclude(nodes.status());
   v1::KillSessionRequest request;
   request.set_id(flags.id);
   request.set_only_statement(flags.is_only_statement);
@@ -145,12 +145,12 @@ int RunSessionKill(const GlobalOptions& options, const SessionFlags& flags) {
     const absl::Status killed =
         client::KillSession(node.address, request, kSessionCallTimeout).status();
     if (absl::IsNotFound(killed)) continue;
-    if (!killed.ok()) return Fail(killed);
+    if (!killed.ok()) return Conclude(killed);
     killed_at.push_back(node.node);
   }
   if (killed_at.empty()) {
     if (const int code = ReportUnknownSessions(*nodes); code != kExitOk) return code;
-    return Fail(absl::NotFoundError(
+    return Conclude(absl::NotFoundError(
         Text("there is no session ", flags.id, ": `sextant session list` shows the sessions")));
   }
   if (options.json()) {
@@ -170,13 +170,10 @@ int RunSessionKill(const GlobalOptions& options, const SessionFlags& flags) {
 
 void AddSessionCommands(CLI::App* app, Cli* cli) {
   static SessionFlags flags;  // lives as long as the callbacks that read it
-  CLI::App* const noun = app->add_subcommand("session", "Lists and kills SQL sessions.");
-  noun->require_subcommand(1);
+  CLI::App* const noun = AddNoun(app, "session", "Lists and kills SQL sessions.");
   const auto add_verb = [&](const char* name, const char* help, auto* run) {
-    CLI::App* const verb = noun->add_subcommand(name, help);
-    AddGlobalOptions(verb, &cli->options, Reach::kAnyCluster);
+    CLI::App* const verb = AddVerb(noun, cli, name, help, Target::kDatabase, run, &flags);
     verb->add_option("--node", flags.node, "Asks only this compute node.")->type_name("NAME");
-    verb->callback([cli, run] { cli->run = [cli, run] { return run(cli->options, flags); }; });
     return verb;
   };
   add_verb("list", "Shows your sessions on all compute nodes. An admin sees those of all users.",

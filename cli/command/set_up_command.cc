@@ -307,9 +307,10 @@ class SetUp {
 
 CLI::App* AddSetUpVerb(CLI::App* noun, Cli* cli, const std::shared_ptr<SetUpFlags>& flags,
                        const char* name, const char* help, absl::Status (SetUp::*run)()) {
-  CLI::App* const verb =
-      AddClusterVerb(noun, cli, name, help, Reach::kLocalOnly,
-                     [cli, flags, run] { return (SetUp(cli->options, *flags).*run)(); });
+  const auto work = [run](const GlobalOptions& options, const SetUpFlags& given) {
+    return (SetUp(options, given).*run)();
+  };
+  CLI::App* const verb = AddVerb(noun, cli, name, help, Target::kClusterInDir, work, flags);
   verb->preparse_callback([cli](size_t /*arguments*/) { cli->finds_cluster = false; });
   verb->add_option("--join", flags->join, "Agents of the cluster [those that --dir names].")
       ->type_name("HOST[:PORT][,...]")

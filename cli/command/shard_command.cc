@@ -179,17 +179,14 @@ absl::Status SplitVerb(const GlobalOptions& options, const ShardFlags& flags) {
   ASSIGN_OR_RETURN(const int64_t rows, RunSweep(database.get()));
   const size_t added = database->map().shards.size() - 1;
   const std::string slots = shard::SlotsText(database->map().shards[added].slots);
-  if (options.json()) {
-    PrintJson({{"source", split.source.value()},
-               {"shard", added},
-               {"slots", slots},
-               {"pause_ms", absl::ToDoubleMilliseconds(pause)},
-               {"swept_rows", rows}});
-  } else {
-    std::cout << "shard " << added << " has taken slots " << slots << " from shard " << split.source
-              << "; writes paused for " << absl::ToInt64Milliseconds(pause) << " ms\n";
-  }
-  return absl::OkStatus();
+  return PrintResult(options,
+                     {{"source", split.source.value()},
+                      {"shard", added},
+                      {"slots", slots},
+                      {"pause_ms", absl::ToDoubleMilliseconds(pause)},
+                      {"swept_rows", rows}},
+                     Text("shard ", added, " has taken slots ", slots, " from shard ", split.source,
+                          "; writes paused for ", absl::ToInt64Milliseconds(pause), " ms\n"));
 }
 
 // With the cluster's lock, so that no split begins meanwhile.
@@ -198,35 +195,28 @@ absl::Status SweepVerb(const GlobalOptions& options, const ShardFlags& /*flags*/
   ASSIGN_OR_RETURN(const GlobalOptions main, cluster->OptionsOf(kMainDatabase));
   ASSIGN_OR_RETURN(const auto database, OpenShards(main));
   ASSIGN_OR_RETURN(const int64_t rows, RunSweep(database.get()));
-  if (options.json()) {
-    PrintJson({{"swept_rows", rows}});
-  } else {
-    std::cout << "all shards are swept; " << rows << " rows were deleted\n";
-  }
-  return absl::OkStatus();
+  return PrintResult(options, {{"swept_rows", rows}},
+                     Text("all shards are swept; ", rows, " rows were deleted\n"));
 }
 
 }  // namespace
 
 void AddShardCommands(CLI::App* app, Cli* cli) {
-  CLI::App* const noun = app->add_subcommand("shard", "Lists and splits the shards of main.");
-  noun->require_subcommand(1);
+  CLI::App* const noun = AddNoun(app, "shard", "Lists and splits the shards of main.");
   const auto flags = std::make_shared<ShardFlags>();
-  using Verb = absl::Status (*)(const GlobalOptions&, const ShardFlags&);
-  const auto add = [&](const char* name, const char* help, Reach reach, Verb run) {
-    return AddClusterVerb(noun, cli, name, help, reach,
-                          [cli, flags, run] { return run(cli->options, *flags); });
-  };
-  add("list", "Lists the shards with their writers, sizes and slots, and the shard keys.",
-      Reach::kAnyCluster, ListShards);
+  AddVerb(noun, cli, "list",
+          "Lists the shards with their writers, sizes and slots, and the shard keys.",
+          Target::kCluster, ListShards, flags);
   CLI::App* const split =
-      add("split", "Moves half of a shard's slots to a new shard, while the database serves.",
-          Reach::kLocalOnly, SplitVerb);
+      AddVerb(noun, cli, "split",
+              "Moves half of a shard's slots to a new shard, while the database serves.",
+              Target::kClusterInDir, SplitVerb, flags);
   split->add_option("shard", flags->source, "Number of the shard.");
   split->add_option("--key", flags->key, "Moves only the slot of this key.")->type_name("VALUE");
   AddAccessOptions(split, &cli->options);
-  AddAccessOptions(add("sweep", "Finishes an interrupted split: deletes the rows that have moved.",
-                       Reach::kLocalOnly, SweepVerb),
+  AddAccessOptions(AddVerb(noun, cli, "sweep",
+                           "Finishes an interrupted split: deletes the rows that have moved.",
+                           Target::kClusterInDir, SweepVerb, flags),
                    &cli->options);
 }
 

@@ -129,7 +129,7 @@ int RunPrompt(const GlobalOptions& options, const SqlFlags& flags) {
 int RunSql(const GlobalOptions& options, const SqlFlags& flags) {
   // Tell of a missing cluster before reading anything.
   if (const auto endpoints = ComputeEndpoints(options); !endpoints.ok()) {
-    return Fail(endpoints.status());
+    return Conclude(endpoints.status());
   }
   const bool reads_input = flags.statements.empty();
   if (reads_input && flags.file.empty() && isatty(STDIN_FILENO) == 1)
@@ -140,7 +140,7 @@ int RunSql(const GlobalOptions& options, const SqlFlags& flags) {
   }
   if ((reads_input || !flags.file.empty()) && !shell.is_done()) {
     const absl::Status status = shell.RunFile(flags.file.empty() ? "-" : flags.file);
-    if (!status.ok()) return Fail(status);
+    if (!status.ok()) return Conclude(status);
   }
   std::cout.flush();
   shell.WarnOfOpenTransaction();
@@ -156,9 +156,9 @@ int RunSql(const GlobalOptions& options, const SqlFlags& flags) {
 
 void AddSqlCommand(CLI::App* app, Cli* cli) {
   static SqlFlags flags;  // lives as long as the callbacks that read it
-  CLI::App* noun = app->add_subcommand(
-      "sql", "Runs SQL from -e, a file or standard input, or as a shell on a terminal.");
-  AddGlobalOptions(noun, &cli->options, Reach::kAnyCluster);
+  CLI::App* const noun = AddVerb(
+      app, cli, "sql", "Runs SQL from -e, a file or standard input, or as a shell on a terminal.",
+      Target::kDatabase, RunSql, &flags);
   noun->add_option("-e,--execute", flags.statements, "Statements to run; may be repeated.")
       ->type_name("SQL")
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
@@ -201,7 +201,6 @@ void AddSqlCommand(CLI::App* app, Cli* cli) {
           "--connect-timeout-ms", flags.connect_timeout_ms,
           "Time limit for the first connection. A longer --patience-ms raises the default.")
       ->default_str(std::to_string(kDefaultConnectTimeoutMs));
-  noun->callback([cli] { cli->run = [cli] { return RunSql(cli->options, flags); }; });
 }
 
 }  // namespace sextant::cli

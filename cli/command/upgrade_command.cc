@@ -157,8 +157,9 @@ void PrintUpgraded(const std::vector<UpgradedCluster>& clusters, const std::stri
   }
 }
 
-void PrintChecked(const Binaries& target) {
+absl::Status PrintChecked(const Binaries& target) {
   std::cout << "the cluster can change to the programs in " << target.folder << "\n";
+  return absl::OkStatus();
 }
 
 // *hint is set once nodes may have been changed.
@@ -169,10 +170,7 @@ absl::Status UpgradeFolder(const std::string& dir, const UpgradeFlags& flags, st
   for (UpgradedCluster& each : clusters) {
     RETURN_IF_ERROR(each.Named(CheckCluster(&each, target, flags)));
   }
-  if (flags.only_checks) {
-    PrintChecked(target);
-    return absl::OkStatus();
-  }
+  if (flags.only_checks) return PrintChecked(target);
   ASSIGN_OR_RETURN(const FeatureSet features, FeaturesOf(target));
   for (UpgradedCluster& each : clusters) {
     RETURN_IF_ERROR(each.cluster.UsePrograms(programs, {features.begin(), features.end()}));
@@ -189,8 +187,7 @@ absl::Status CheckEndpoints(const std::vector<std::string>& endpoints, const Upg
   ASSIGN_OR_RETURN(const Binaries target, FindBinaries(AbsoluteFolder(flags.to)));
   ASSIGN_OR_RETURN(const std::vector<admin::FeatureLoss> losses, LossesOf(endpoints, target));
   RETURN_IF_ERROR(RefuseLosses(losses, target, flags.is_forced));
-  PrintChecked(target);
-  return absl::OkStatus();
+  return PrintChecked(target);
 }
 
 // Each agent checks its own copy of the programs. Returns their version.
@@ -251,28 +248,25 @@ absl::Status UpgradeMachines(const GlobalOptions& options, const UpgradeFlags& f
   return absl::OkStatus();
 }
 
-int RunUpgrade(const GlobalOptions& options, const UpgradeFlags& flags) {
+absl::Status RunUpgrade(const GlobalOptions& options, const UpgradeFlags& flags) {
+  const bool has_agents = options.remote != nullptr || !flags.restart_with.empty();
+  if (has_agents) RETURN_IF_ERROR(NeedAgents(options).status());
+  if (!has_agents && !options.endpoints.empty()) return CheckEndpoints(options.endpoints, flags);
   std::string hint;
-  if (options.remote != nullptr || !flags.restart_with.empty()) {
-    absl::Status status = NeedAgents(options).status();
-    if (status.ok()) status = UpgradeMachines(options, flags, &hint);
-    return status.ok() ? static_cast<int>(kExitOk) : Fail(status, hint);
-  }
-  const absl::Status status = options.endpoints.empty()
-                                  ? UpgradeFolder(WholeCluster(options.dir), flags, &hint)
-                                  : CheckEndpoints(options.endpoints, flags);
-  return status.ok() ? static_cast<int>(kExitOk) : Fail(status, hint);
+  const absl::Status status = has_agents ? UpgradeMachines(options, flags, &hint)
+                                         : UpgradeFolder(WholeCluster(options.dir), flags, &hint);
+  return WithHint(status, hint);
 }
 
 }  // namespace
 
 void AddUpgradeVerb(CLI::App* noun, Cli* cli) {
   const auto flags = std::make_shared<UpgradeFlags>();
-  CLI::App* verb = noun->add_subcommand(
-      "upgrade",
+  CLI::App* const verb = AddVerb(
+      noun, cli, "upgrade",
       "Changes the servers' programs under the running cluster, one node at a time; in a folder "
-      "with regions, those of all regions.");
-  AddGlobalOptions(verb, &cli->options, Reach::kLocalOnly, Scope::kCluster);
+      "with regions, those of all regions.",
+      Target::kClusterInDir, RunUpgrade, flags);
   CLI::Option* to = verb->add_option("--to", flags->to,
                                      "Folder of the new programs, on every machine [that of the "
                                      "packages; for a local cluster, of this command].");
@@ -304,8 +298,6 @@ void AddUpgradeVerb(CLI::App* noun, Cli* cli) {
   verb->add_option("--grace-ms", flags->grace_ms,
                    "Time after which a process that still runs is killed.")
       ->capture_default_str();
-  verb->callback(
-      [cli, flags] { cli->run = [cli, flags] { return RunUpgrade(cli->options, *flags); }; });
 }
 
 }  // namespace sextant::cli

@@ -163,20 +163,15 @@ std::string WithArticle(const std::string& role) {
 }
 
 // The password goes to standard output, alone, so that it can be sent on into a file.
-int Done(const GlobalOptions& options, const absl::Status& status, const std::string& name,
-         const std::string& did, const std::string& secret = "") {
-  if (!status.ok()) return Fail(status);
-  if (options.json()) {
-    Json json = {{"user", name}, {"did", did}};
-    if (!secret.empty()) json["password"] = secret;
-    PrintJson(json);
-    return kExitOk;
-  }
-  std::cerr << name << " " << did << "\n";
-  if (secret.empty()) return kExitOk;
-  std::cerr << "the login, shown only once (the part after \":\" is also a token):\n";
-  std::cout << name << ":" << secret << "\n";
-  return kExitOk;
+absl::Status Done(const GlobalOptions& options, const std::string& name, const std::string& did,
+                  const std::string& secret = "") {
+  Json json = {{"user", name}, {"did", did}};
+  if (!options.json()) std::cerr << name << " " << did << "\n";
+  if (secret.empty()) return PrintResult(options, json, "");
+  json["password"] = secret;
+  if (!options.json())
+    std::cerr << "the login, shown only once (the part after \":\" is also a token):\n";
+  return PrintResult(options, json, Text(name, ":", secret, "\n"));
 }
 
 std::vector<Value> HashesOf(const std::string& secret) {
@@ -267,21 +262,8 @@ void RemindOfEdge(const GlobalOptions& options) {
   std::cerr << HowToLogEdgeIn(options.dir) << "\n";
 }
 
-int RunAdd(const GlobalOptions& options, const UserFlags& flags) {
-  if (const absl::Status able = CheckNodesHaveUsers(options); !able.ok()) return Fail(able);
-  const std::string secret = auth::NewSecret();
-  const std::optional<std::string> shards = FolderOfOpenShards(options);
-  const absl::Status status = InTransaction(options, [&](UserTable& table) {
-    RETURN_IF_ERROR(Add(table, flags.name, flags.role, secret));
-    return shards.has_value() ? AddShardUser(table, *shards) : absl::OkStatus();
-  });
-  if (status.ok()) RemindOfEdge(options);
-  return Done(options, status, flags.name, Text("is ", WithArticle(flags.role)), secret);
-}
-
 // The user and then the route. What is there of them stays, so that a second try makes the rest.
-int RunAddGlobal(const GlobalOptions& options, const UserFlags& flags) {
-  if (const absl::Status able = CheckNodesHaveUsers(options); !able.ok()) return Fail(able);
+absl::Status AddWithRoute(const GlobalOptions& options, const UserFlags& flags) {
   std::string secret;
   const absl::Status added = InTransaction(options, [&](UserTable& table) -> absl::Status {
     ASSIGN_OR_RETURN(const auto users, table.List());
@@ -291,39 +273,51 @@ int RunAddGlobal(const GlobalOptions& options, const UserFlags& flags) {
     return Add(table, flags.name, flags.role, secret);
   });
   if (!added.ok()) {
-    return Fail({added.code(), Text(added.message(), "; no route was written either")});
+    return {added.code(), Text(added.message(), "; no route was written either")};
   }
   RouteFlags route = flags.route;
   route.name = flags.name;
   const absl::Status routed = PutRoute(route);
   const std::string reads = routed.ok() ? Text(" and ", DescribeRoute(route)) : "";
-  const int code = Done(options, absl::OkStatus(), flags.name,
-                        Text("is ", WithArticle(flags.role), reads), secret);
-  if (routed.ok()) return code;
-  return Fail({routed.code(), Text("the route of ", flags.name, " was not written: ",
-                                   routed.message(), "; repeat the command to write it")});
+  RETURN_IF_ERROR(Done(options, flags.name, Text("is ", WithArticle(flags.role), reads), secret));
+  if (routed.ok()) return absl::OkStatus();
+  return {routed.code(), Text("the route of ", flags.name, " was not written: ", routed.message(),
+                              "; repeat the command to write it")};
 }
 
-int RunRenew(const GlobalOptions& options, const UserFlags& flags) {
+absl::Status RunAdd(const GlobalOptions& options, const UserFlags& flags) {
+  RETURN_IF_ERROR(CheckNodesHaveUsers(options));
+  if (flags.is_global) return AddWithRoute(options, flags);
+  const std::string secret = auth::NewSecret();
+  const std::optional<std::string> shards = FolderOfOpenShards(options);
+  RETURN_IF_ERROR(InTransaction(options, [&](UserTable& table) {
+    RETURN_IF_ERROR(Add(table, flags.name, flags.role, secret));
+    return shards.has_value() ? AddShardUser(table, *shards) : absl::OkStatus();
+  }));
+  RemindOfEdge(options);
+  return Done(options, flags.name, Text("is ", WithArticle(flags.role)), secret);
+}
+
+absl::Status RunRenew(const GlobalOptions& options, const UserFlags& flags) {
   const std::string secret = auth::NewSecret();
   std::vector<Value> row = HashesOf(secret);
   row.emplace_back(flags.name);
-  const absl::Status status = ChangeUser(
+  RETURN_IF_ERROR(ChangeUser(
       options, flags.name,
       [&](UserTable& table) { return CheckChange(table, flags.name, "admin"); },
-      "UPDATE main._sextant_user SET sha256 = ?1, sha1 = ?2 WHERE name = ?3", row);
-  return Done(options, status, flags.name, "has a new password", secret);
+      "UPDATE main._sextant_user SET sha256 = ?1, sha1 = ?2 WHERE name = ?3", row));
+  return Done(options, flags.name, "has a new password", secret);
 }
 
-int RunRole(const GlobalOptions& options, const UserFlags& flags) {
-  const absl::Status status = ChangeUser(
+absl::Status RunRole(const GlobalOptions& options, const UserFlags& flags) {
+  RETURN_IF_ERROR(ChangeUser(
       options, flags.name,
       [&](UserTable& table) { return CheckChange(table, flags.name, flags.role); },
-      "UPDATE main._sextant_user SET role = ?1 WHERE name = ?2", {flags.role, flags.name});
-  return Done(options, status, flags.name, Text("is ", WithArticle(flags.role)));
+      "UPDATE main._sextant_user SET role = ?1 WHERE name = ?2", {flags.role, flags.name}));
+  return Done(options, flags.name, Text("is ", WithArticle(flags.role)));
 }
 
-int RunRemove(const GlobalOptions& options, const UserFlags& flags) {
+absl::Status RunRemove(const GlobalOptions& options, const UserFlags& flags) {
   const auto check = [&](UserTable& table) -> absl::Status {
     RETURN_IF_ERROR(CheckChange(table, flags.name, ""));
     ASSIGN_OR_RETURN(const auto users, table.List());
@@ -334,38 +328,33 @@ int RunRemove(const GlobalOptions& options, const UserFlags& flags) {
     }
     return absl::OkStatus();
   };
-  const absl::Status status = ChangeUser(
-      options, flags.name, check, "DELETE FROM main._sextant_user WHERE name = ?1", {flags.name});
-  return Done(options, status, flags.name, "is removed");
+  RETURN_IF_ERROR(ChangeUser(options, flags.name, check,
+                             "DELETE FROM main._sextant_user WHERE name = ?1", {flags.name}));
+  return Done(options, flags.name, "is removed");
 }
 
-int RunList(const GlobalOptions& options, const UserFlags&) {
-  const auto endpoints = ComputeEndpoints(options);
-  if (!endpoints.ok()) return Fail(endpoints.status());
-  const auto users = UserTable(client::Client(*endpoints).NewSession().get()).List();
-  if (!users.ok()) return Fail(ByOutcome(users.status()));
+absl::Status RunList(const GlobalOptions& options, const UserFlags&) {
+  ASSIGN_OR_RETURN(const auto endpoints, ComputeEndpoints(options));
+  const auto users = UserTable(client::Client(endpoints).NewSession().get()).List();
+  if (!users.ok()) return ByOutcome(users.status());
   Json json = Json::array();
   std::string lines;
   for (const auto& [name, role] : *users) {
     json.push_back({{"user", name}, {"role", role}});
     lines += Text(name, std::string(name.size() < 20 ? 20 - name.size() : 1, ' '), role, "\n");
   }
-  if (options.json()) {
-    PrintJson(Json({{"users", json}}));
-  } else if (lines.empty()) {
+  if (!options.json() && lines.empty()) {
     std::cerr << "there are no users"
               << (rpc::IsTlsOn() ? "\n" : ": every client has full access\n");
   }
-  if (!options.json()) std::cout << lines;
-  return kExitOk;
+  return PrintResult(options, {{"users", json}}, lines);
 }
 
-using RunVerb = int (*)(const GlobalOptions&, const UserFlags&);
+using RunVerb = absl::Status (*)(const GlobalOptions&, const UserFlags&);
 
-CLI::App* AddVerb(CLI::App* noun, Cli* cli, const char* name, const char* help, RunVerb run) {
+CLI::App* AddUserVerb(CLI::App* noun, Cli* cli, const char* name, const char* help, RunVerb run) {
   static UserFlags flags;  // lives as long as the callbacks that read it
-  CLI::App* const verb = noun->add_subcommand(name, help);
-  AddGlobalOptions(verb, &cli->options, Reach::kAnyCluster);
+  CLI::App* const verb = AddVerb(noun, cli, name, help, Target::kDatabase, run, &flags);
   if (run != RunList) {
     const auto take_name = [](const std::string& text) {
       const absl::StatusOr<std::string> user = auth::CheckUserName(text);
@@ -394,11 +383,6 @@ CLI::App* AddVerb(CLI::App* noun, Cli* cli, const char* name, const char* help, 
     verb->add_flag("--open-to-all", flags.opens,
                    "Removes even the last user; every client then has full access.");
   }
-  verb->callback([cli, run] {
-    cli->run = [cli, run = flags.is_global ? RunAddGlobal : run] {
-      return run(cli->options, flags);
-    };
-  });
   return verb;
 }
 
@@ -411,14 +395,14 @@ absl::Status EnsureShardLogin(const GlobalOptions& options) {
 }
 
 void AddUserCommands(CLI::App* app, Cli* cli) {
-  CLI::App* const noun = app->add_subcommand("user", "Manages users and their roles.");
-  noun->require_subcommand(1);
-  AddVerb(noun, cli, "add", "Adds a user, and prints their password once.", RunAdd);
-  AddVerb(noun, cli, "list", "Shows the users and their roles.", RunList);
-  AddVerb(noun, cli, "remove", "Removes a user, and closes their connections immediately.",
-          RunRemove);
-  AddVerb(noun, cli, "role", "Gives a user another role.", RunRole);
-  AddVerb(noun, cli, "renew", "Gives a user a new password; the old one stops working.", RunRenew);
+  CLI::App* const noun = AddNoun(app, "user", "Manages users and their roles.");
+  AddUserVerb(noun, cli, "add", "Adds a user, and prints their password once.", RunAdd);
+  AddUserVerb(noun, cli, "list", "Shows the users and their roles.", RunList);
+  AddUserVerb(noun, cli, "remove", "Removes a user, and closes their connections immediately.",
+              RunRemove);
+  AddUserVerb(noun, cli, "role", "Gives a user another role.", RunRole);
+  AddUserVerb(noun, cli, "renew", "Gives a user a new password; the old one stops working.",
+              RunRenew);
 }
 
 }  // namespace sextant::cli

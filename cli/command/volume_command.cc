@@ -41,17 +41,17 @@ Json ShowJson(const v1::ComputeStatus& status) {
           {"pgmrpl", status.pgmrpl()}};
 }
 
-int Show(const GlobalOptions& options) {
+absl::Status Show(const GlobalOptions& options) {
   const auto answer = AskWriterOfVolume(options);
-  if (!answer.ok()) return Fail(answer.status(), "`sextant cluster status` shows what runs");
+  if (!answer.ok()) return WithHint(answer.status(), kSeeClusterStatus);
   const v1::ComputeStatus& status = answer->status;
   if (!rpc::IsOpen(status)) {
-    return Fail(absl::UnavailableError(
-        Text("the volume is not open: ", status.phase(), " ", status.detail())));
+    return absl::UnavailableError(
+        Text("the volume is not open: ", status.phase(), " ", status.detail()));
   }
   if (options.json()) {
     PrintJson(ShowJson(status));
-    return kExitOk;
+    return absl::OkStatus();
   }
   std::cout << "volume      " << FormatVolumeId(VolumeId(status.volume())) << "\npages       "
             << FormatByteSize(status.page_bytes()) << " each\nsegments    " << status.pgs_size()
@@ -63,7 +63,7 @@ int Show(const GlobalOptions& options) {
     std::cout << absl::StrFormat("pg %-8d last LSN %d, PGCL %d\n", pg.pg(), pg.last_lsn(),
                                  pg.pgcl());
   }
-  return kExitOk;
+  return absl::OkStatus();
 }
 
 void PrintRecord(const GlobalOptions& options, const client::LogRecord& record, bool is_cpl) {
@@ -84,20 +84,20 @@ void PrintRecord(const GlobalOptions& options, const client::LogRecord& record, 
                                is_cpl ? "  CPL" : "");
 }
 
-int Tail(const GlobalOptions& options, const TailFlags& flags) {
+absl::Status Tail(const GlobalOptions& options, const TailFlags& flags) {
   const auto answer = AskWriterOfVolume(options);
-  if (!answer.ok()) return Fail(answer.status(), "`sextant cluster status` shows what runs");
+  if (!answer.ok()) return WithHint(answer.status(), kSeeClusterStatus);
   const v1::ComputeStatus& status = answer->status;
   if (!status.region().empty() && !rpc::IsOpen(status)) {
-    return Fail(absl::UnavailableError(Text("region ", status.region(), " has no open writer or ",
-                                            "mirror: ", status.phase(), " ", status.detail())));
+    return absl::UnavailableError(Text("region ", status.region(), " has no open writer or ",
+                                       "mirror: ", status.phase(), " ", status.detail()));
   }
   if (flags.no_follow && status.epoch() == 0) {
-    return Fail(absl::UnavailableError(
-        Text("the volume is not open: ", status.phase(), " ", status.detail())));
+    return absl::UnavailableError(
+        Text("the volume is not open: ", status.phase(), " ", status.detail()));
   }
   const uint64_t end = status.vdl();
-  if (flags.no_follow && flags.after >= end) return kExitOk;
+  if (flags.no_follow && flags.after >= end) return absl::OkStatus();
   // The library follows the log at the writer, which for a mirror is in another region.
   const bool is_mirror = rpc::RoleOf(status) == RoleKind::kMirror;
   client::Volume volume({answer->address}, {.preference = is_mirror ? client::Preference::kOnly
@@ -106,37 +106,32 @@ int Tail(const GlobalOptions& options, const TailFlags& flags) {
   const std::unique_ptr<client::LogTail> tail = volume.Tail(flags.after);
   uint64_t printed = 0;
   for (uint64_t seen = flags.after; !flags.no_follow || seen < end;) {
-    const absl::StatusOr<client::MiniTransaction> next = tail->Next();
-    if (!next.ok()) return Fail(next.status());
-    for (const client::LogRecord& record : next->records) {
-      if (printed == flags.count) return kExitOk;
-      PrintRecord(options, record, /*is_cpl=*/record.lsn == next->lsn);
+    ASSIGN_OR_RETURN(const client::MiniTransaction next, tail->Next());
+    for (const client::LogRecord& record : next.records) {
+      if (printed == flags.count) return absl::OkStatus();
+      PrintRecord(options, record, /*is_cpl=*/record.lsn == next.lsn);
       ++printed;
     }
-    seen = next->lsn;
+    seen = next.lsn;
     if (!flags.no_follow) std::cout.flush();
     if (printed >= flags.count || !std::cout.good()) break;
   }
-  return kExitOk;
+  return absl::OkStatus();
 }
 
 }  // namespace
 
 void AddVolumeCommands(CLI::App* app, Cli* cli) {
-  CLI::App* noun = app->add_subcommand("volume", "Shows, exports, imports and repairs the volume.");
-  noun->require_subcommand(1);
-  CLI::App* show = noun->add_subcommand("show", "Shows geometry, epoch and watermarks.");
-  AddGlobalOptions(show, &cli->options, Reach::kAnyCluster);
-  show->callback([cli] { cli->run = [cli] { return Show(cli->options); }; });
+  CLI::App* noun = AddNoun(app, "volume", "Shows, exports, imports and repairs the volume.");
+  AddVerb(noun, cli, "show", "Shows geometry, epoch and watermarks.", Target::kDatabase, Show);
 
-  CLI::App* tail =
-      noun->add_subcommand("tail", "Prints durable redo records, then new ones as they come.");
-  AddGlobalOptions(tail, &cli->options, Reach::kAnyCluster);
   auto flags = std::make_shared<TailFlags>();
+  CLI::App* const tail =
+      AddVerb(noun, cli, "tail", "Prints durable redo records, then new ones as they come.",
+              Target::kDatabase, Tail, flags);
   tail->add_option("--after", flags->after, "LSN to begin after.")->capture_default_str();
   tail->add_option("--count", flags->count, "Number of records to print.")->type_name("N");
   tail->add_flag("--no-follow", flags->no_follow, "Ends with the last record that is durable now.");
-  tail->callback([cli, flags] { cli->run = [cli, flags] { return Tail(cli->options, *flags); }; });
 
   AddVolumeFileVerbs(noun, cli);
   AddVolumeRepairVerb(noun, cli);

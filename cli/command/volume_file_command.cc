@@ -35,20 +35,18 @@ struct FileFlags {
   }
 };
 
-void PrintCopied(const GlobalOptions& options, const backup::CopiedDatabase& copied,
-                 const std::string& file, const char* how, absl::Duration time) {
+absl::Status PrintCopied(const GlobalOptions& options, const backup::CopiedDatabase& copied,
+                         const std::string& file, const char* how, absl::Duration time) {
   const double seconds = absl::ToDoubleSeconds(time);
-  if (options.json()) {
-    PrintJson(nlohmann::ordered_json({{"file", file},
-                                      {"pages", copied.pages},
-                                      {"bytes", copied.bytes()},
-                                      {"lsn", copied.lsn.value()},
-                                      {"seconds", seconds}}));
-    return;
-  }
-  std::cout << absl::StrFormat("%s %s: %s as of LSN %d, in %.1f s (%.0f MB/s)\n", how, file,
-                               DecimalSize(copied.bytes()), copied.lsn.value(), seconds,
-                               static_cast<double>(copied.bytes()) / 1e6 / seconds);
+  return PrintResult(options,
+                     {{"file", file},
+                      {"pages", copied.pages},
+                      {"bytes", copied.bytes()},
+                      {"lsn", copied.lsn.value()},
+                      {"seconds", seconds}},
+                     absl::StrFormat("%s %s: %s as of LSN %d, in %.1f s (%.0f MB/s)\n", how, file,
+                                     DecimalSize(copied.bytes()), copied.lsn.value(), seconds,
+                                     static_cast<double>(copied.bytes()) / 1e6 / seconds));
 }
 
 using Exported = absl::StatusOr<backup::CopiedDatabase>;
@@ -100,48 +98,39 @@ Exported ExportFromBestSource(const GlobalOptions& options, const FileFlags& fla
   return ExportByNode(node->address, flags);
 }
 
-int Export(const GlobalOptions& options, const FileFlags& flags) {
+absl::Status Export(const GlobalOptions& options, const FileFlags& flags) {
   const absl::Time start = absl::Now();
   const Exported copied = ExportFromBestSource(options, flags);
   if (copied.ok()) {
-    PrintCopied(options, *copied, flags.file, "exported to", absl::Now() - start);
-    return kExitOk;
+    return PrintCopied(options, *copied, flags.file, "exported to", absl::Now() - start);
   }
   std::string hint;
-  if (IsOutage(copied.status())) hint = "`sextant cluster status` shows what runs";
+  if (IsOutage(copied.status())) hint = kSeeClusterStatus;
   if (absl::IsAlreadyExists(copied.status())) hint = "--overwrite replaces it";
   if (absl::IsUnimplemented(copied.status())) {
     hint = "the node runs an older release; `.backup FILE` in `sextant sql` works with it, too";
   }
-  return Fail(copied.status(), hint);
+  return WithHint(copied.status(), hint);
 }
 
-absl::StatusOr<backup::CopiedDatabase> ImportFile(const GlobalOptions& options,
-                                                  const std::string& path) {
+absl::Status Import(const GlobalOptions& options, const FileFlags& flags) {
+  const absl::Time start = absl::Now();
   ASSIGN_OR_RETURN(const WriterAnswer writer, AskWriterOfVolume(options));
   ASSIGN_OR_RETURN(const client::VolumeFacts volume, client::Volume({writer.address}).Facts());
   ASSIGN_OR_RETURN(const backup::CopiedDatabase imported,
-                   ImportAnyFile(options, writer.address, path, volume.page_bytes));
+                   ImportAnyFile(options, writer.address, flags.file, volume.page_bytes));
   AwaitImportedUsers(writer.address);
-  return imported;
-}
-
-int Import(const GlobalOptions& options, const FileFlags& flags) {
-  const absl::Time start = absl::Now();
-  const auto copied = ImportFile(options, flags.file);
-  if (!copied.ok()) return Fail(copied.status());
-  PrintCopied(options, *copied, flags.file, "imported", absl::Now() - start);
-  return kExitOk;
+  return PrintCopied(options, imported, flags.file, "imported", absl::Now() - start);
 }
 
 }  // namespace
 
 void AddVolumeFileVerbs(CLI::App* noun, Cli* cli) {
   const auto flags = std::make_shared<FileFlags>();
-  CLI::App* to_file = noun->add_subcommand("export",
-                                           "Writes the database to a SQLite file, or a raw volume "
-                                           "to a sparse file, as of a single point in time.");
-  AddGlobalOptions(to_file, &cli->options, Reach::kAnyCluster);
+  CLI::App* const to_file = AddVerb(noun, cli, "export",
+                                    "Writes the database to a SQLite file, or a raw volume "
+                                    "to a sparse file, as of a single point in time.",
+                                    Target::kDatabase, Export, flags);
   to_file->add_option("file", flags->file, "File to create.")->required()->type_name("FILE.db");
   AddAsOf(to_file, "Exports the database as of a point in time.",
           [flags](const backup::RestorePoint& moment) { flags->as_of = moment; });
@@ -152,18 +141,14 @@ void AddVolumeFileVerbs(CLI::App* noun, Cli* cli) {
                  "if no compute node serves.")
       ->excludes("--as-of");
   to_file->footer("docs/guides/backup.md tells how to get deleted rows back with it.");
-  to_file->callback(
-      [cli, flags] { cli->run = [cli, flags] { return Export(cli->options, *flags); }; });
 
-  CLI::App* from_file =
-      noun->add_subcommand("import", "Loads a SQLite file or a sparse file into an empty volume.");
-  AddGlobalOptions(from_file, &cli->options, Reach::kAnyCluster);
+  CLI::App* const from_file =
+      AddVerb(noun, cli, "import", "Loads a SQLite file or a sparse file into an empty volume.",
+              Target::kDatabase, Import, flags);
   from_file
       ->add_option("file", flags->file, "SQLite database, closed by all programs, or sparse file.")
       ->required()
       ->type_name("FILE.db");
-  from_file->callback(
-      [cli, flags] { cli->run = [cli, flags] { return Import(cli->options, *flags); }; });
 }
 
 }  // namespace sextant::cli

@@ -64,10 +64,11 @@ class Repairer {
 };
 
 int FailRepair(const absl::Status& status) {
-  return Fail(status, absl::IsUnavailable(status)
-                          ? "a repair needs a running compute node (`sextant cluster start "
-                            "writer --no-wait`); repeating the command continues it"
-                          : "");
+  return Conclude(
+      WithHint(status, absl::IsUnavailable(status)
+                           ? "a repair needs a running compute node (`sextant cluster start "
+                             "writer --no-wait`); repeating the command continues it"
+                           : ""));
 }
 
 // The command that declares every missing node lost; empty if none is missing.
@@ -187,9 +188,10 @@ int RunRepair(const GlobalOptions& options, const RepairFlags& flags) {
 
 void AddVolumeRepairVerb(CLI::App* noun, Cli* cli) {
   const auto flags = std::make_shared<RepairFlags>();
-  CLI::App* verb = noun->add_subcommand(
-      "repair", "Rebuilds six copies after storage nodes were lost; three copies are enough.");
-  AddGlobalOptions(verb, &cli->options, Reach::kAnyCluster);
+  CLI::App* const verb =
+      AddVerb(noun, cli, "repair",
+              "Rebuilds six copies after storage nodes were lost; three copies are enough.",
+              Target::kDatabase, RunRepair, flags);
   verb->add_option("--lost", flags->lost,
                    "Declares these storage nodes lost. Without it, the command only reports.")
       ->delimiter(',')
@@ -200,8 +202,6 @@ void AddVolumeRepairVerb(CLI::App* noun, Cli* cli) {
   verb->footer(
       "Declare a node lost only if it is off or empty, not if it is merely unreachable. See "
       "docs/guides/repair.md.");
-  verb->callback(
-      [cli, flags] { cli->run = [cli, flags] { return RunRepair(cli->options, *flags); }; });
 }
 
 }  // namespace sextant::cli
