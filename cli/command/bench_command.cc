@@ -49,24 +49,18 @@ void AddBench(CLI::App* noun, Cli* cli, const char* name, const char* help, RunB
   flags->value_bytes = value_bytes;
   CLI::App* verb =
       AddVerb(noun, cli, name, help, Target::kDatabase, std::bind_front(Benchmark, run), flags);
-  verb->add_option("--clients", flags->clients, "Number of concurrent requests.")
-      ->check(CLI::Range(1, 100000))
-      ->capture_default_str();
-  verb->add_option("--seconds", flags->seconds, "Seconds to measure.")
-      ->check(rpc::kAboveZero)
-      ->capture_default_str();
-  verb->add_option("--warmup", flags->warmup_seconds, "Seconds to run before measuring.")
-      ->check(rpc::kNotNegative)
-      ->capture_default_str();
-  verb->add_option("--value-bytes", flags->value_bytes, "Bytes written by each commit.")
-      ->check(CLI::Range(1, 65536))
-      ->capture_default_str();
+  rpc::AddNumber(verb, "--clients", &flags->clients, "Number of concurrent requests.",
+                 CLI::Range(1, 100000));
+  rpc::AddNumber(verb, "--seconds", &flags->seconds, "Seconds to measure.", rpc::kAboveZero);
+  rpc::AddNumber(verb, "--warmup", &flags->warmup_seconds, "Seconds to run before measuring.",
+                 rpc::kNotNegative);
+  rpc::AddNumber(verb, "--value-bytes", &flags->value_bytes, "Bytes written by each commit.",
+                 CLI::Range(1, 65536));
   verb->add_option("--timeout-ms", flags->timeout_ms, "Time limit of each commit.")
       ->capture_default_str();
-  verb->add_option("--rate", flags->rate,
-                   "Requests per second of all clients together; 0: as fast as possible.")
-      ->check(rpc::kNotNegative)
-      ->capture_default_str();
+  rpc::AddNumber(verb, "--rate", &flags->rate,
+                 "Requests per second of all clients together; 0: as fast as possible.",
+                 rpc::kNotNegative);
   verb->add_option("--seed", flags->seed, "Seed for pages, keys and values [a new one].");
   if (std::string(name) == "records") {
     verb->add_option("--streams", flags->streams, "Number of logs that the clients share [1].")
@@ -74,14 +68,12 @@ void AddBench(CLI::App* noun, Cli* cli, const char* name, const char* help, RunB
   } else if (std::string(name) == "log") {
     verb->add_option("--streams", flags->streams, "Number of streams that the clients share [1].")
         ->check(CLI::Range(0, 100000));
-    verb->add_option("--pages", flags->pages,
-                     "Largest number of pages to edit, below the last quarter of the volume.")
-        ->check(rpc::kAboveZero)
-        ->capture_default_str();
+    rpc::AddNumber(verb, "--pages", &flags->pages,
+                   "Largest number of pages to edit, below the last quarter of the volume.",
+                   rpc::kAboveZero);
   } else {
-    verb->add_option("--rows", flags->rows, "Number of rows in the table.")
-        ->check(CLI::Range(1, 1'000'000'000))
-        ->capture_default_str();
+    rpc::AddNumber(verb, "--rows", &flags->rows, "Number of rows in the table.",
+                   CLI::Range(1, 1'000'000'000));
     verb->add_option_function<std::string>(
             "--workload", [flags](const std::string& name) { flags->workload = *WorkloadOf(name); },
             "Transaction that every request runs.")

@@ -13,6 +13,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/file/atomic_file.h"
+#include "common/rpc/flag_checks.h"
 
 namespace sextant::cli {
 namespace {
@@ -110,9 +111,8 @@ void AddCertificateCommand(CLI::App* app, Cli* cli) {
       ->type_name("HOST[,...]")
       ->delimiter(',')
       ->allow_extra_args(false);  // what follows is a name
-  verb->add_option("--days", flags.days, "Number of days that the certificates are valid.")
-      ->check(CLI::Range(1, 3650))
-      ->capture_default_str();
+  rpc::AddNumber(verb, "--days", &flags.days, "Number of days that the certificates are valid.",
+                 CLI::Range(1, 3650));
 }
 
 }  // namespace sextant::cli

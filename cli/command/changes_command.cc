@@ -19,6 +19,7 @@
 #include "common/base/utf8.h"
 #include "common/file/scratch.h"
 #include "common/json/json_text.h"
+#include "common/rpc/flag_checks.h"
 
 namespace sextant::cli {
 namespace {
@@ -209,9 +210,8 @@ void AddChangesCommand(CLI::App* app, Cli* cli) {
       ->needs(archive);
   verb->add_option("--name", flags->stream.name, "Name of this consumer in the cluster's status.")
       ->capture_default_str();
-  verb->add_option("--patience-ms", flags->patience_ms, "How long to wait for a writer.")
-      ->check(CLI::PositiveNumber)
-      ->capture_default_str();
+  rpc::AddNumber(verb, "--patience-ms", &flags->patience_ms, "How long to wait for a writer.",
+                 CLI::PositiveNumber);
 }
 
 }  // namespace sextant::cli

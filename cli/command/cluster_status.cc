@@ -250,9 +250,8 @@ void AddStatusVerb(CLI::App* noun, Cli* cli, StatusFlags* flags) {
               "folder with regions, the state of each region.",
               Target::kDatabase, RunStatus, flags);
   verb->add_flag("--watch", flags->watch, "Repeats the status until interrupted.");
-  verb->add_option("--interval-ms", flags->interval_ms, "Time between two updates.")
-      ->check(rpc::kAboveZero)
-      ->capture_default_str();
+  rpc::AddNumber(verb, "--interval-ms", &flags->interval_ms, "Time between two updates.",
+                 rpc::kAboveZero);
 }
 
 }  // namespace sextant::cli

@@ -66,33 +66,24 @@ void AddCompareCommand(CLI::App* app, Cli* cli) {
   flags->options.load.value_bytes = 64;
   verb->preparse_callback([cli](size_t /*arguments*/) { cli->finds_cluster = false; });
   BenchOptions* load = &flags->options.load;
-  verb->add_option("--clients", load->clients, "Number of concurrent commits.")
-      ->check(CLI::Range(1, 10000))
-      ->capture_default_str();
-  verb->add_option("--seconds", load->seconds, "Seconds to measure each path.")
-      ->check(rpc::kAboveZero)
-      ->capture_default_str();
-  verb->add_option("--warmup", load->warmup_seconds, "Seconds to run before measuring.")
-      ->check(rpc::kNotNegative)
-      ->capture_default_str();
-  verb->add_option("--rows", load->rows, "Number of rows in the table.")
-      ->check(CLI::Range(1, 1'000'000'000))
-      ->capture_default_str();
-  verb->add_option("--value-bytes", load->value_bytes, "Bytes written by each commit.")
-      ->check(CLI::Range(1, 65536))
-      ->capture_default_str();
-  verb->add_option("--followers", flags->options.followers, "Number of readers, and of replicas.")
-      ->check(CLI::Range(1, 8))
-      ->capture_default_str();
-  verb->add_option("--semi-sync-acks", flags->options.semi_sync_acks,
-                   "Replicas that a commit waits for in the semi-sync run.")
-      ->check(CLI::Range(1, 8))
-      ->capture_default_str();
-  verb->add_option(
-          "--failures", flags->options.failures,
-          "Number of times the writing node is killed and restarted, and killed and replaced.")
-      ->check(CLI::Range(0, 1000))
-      ->capture_default_str();
+  rpc::AddNumber(verb, "--clients", &load->clients, "Number of concurrent commits.",
+                 CLI::Range(1, 10000));
+  rpc::AddNumber(verb, "--seconds", &load->seconds, "Seconds to measure each path.",
+                 rpc::kAboveZero);
+  rpc::AddNumber(verb, "--warmup", &load->warmup_seconds, "Seconds to run before measuring.",
+                 rpc::kNotNegative);
+  rpc::AddNumber(verb, "--rows", &load->rows, "Number of rows in the table.",
+                 CLI::Range(1, 1'000'000'000));
+  rpc::AddNumber(verb, "--value-bytes", &load->value_bytes, "Bytes written by each commit.",
+                 CLI::Range(1, 65536));
+  rpc::AddNumber(verb, "--followers", &flags->options.followers,
+                 "Number of readers, and of replicas.", CLI::Range(1, 8));
+  rpc::AddNumber(verb, "--semi-sync-acks", &flags->options.semi_sync_acks,
+                 "Replicas that a commit waits for in the semi-sync run.", CLI::Range(1, 8));
+  rpc::AddNumber(
+      verb, "--failures", &flags->options.failures,
+      "Number of times the writing node is killed and restarted, and killed and replaced.",
+      CLI::Range(0, 1000));
   verb->add_option("--seed", load->seed, "Seed for keys and values [a new one].");
   verb->add_option("--json-file", flags->json_file, "File for the figures, as JSON.")
       ->capture_default_str();

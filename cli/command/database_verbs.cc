@@ -173,9 +173,8 @@ void AddDatabaseVerbs(CLI::App* noun, Cli* cli) {
   create->add_option("--page-size", flags->page_bytes, "Size of a page in bytes [that of main].");
   AddEngineOption(create, &flags->engine);
   AddPresetOption(create, &flags->preset);
-  create->add_option("--timeout-ms", flags->timeout_ms, "Time limit for its nodes to serve.")
-      ->capture_default_str()
-      ->check(rpc::kAboveZero);
+  rpc::AddNumber(create, "--timeout-ms", &flags->timeout_ms, "Time limit for its nodes to serve.",
+                 rpc::kAboveZero);
 
   AddVerb(noun, cli, "list",
           "Lists the databases with their state, their engine and their writer's addresses.",
@@ -187,9 +186,8 @@ void AddDatabaseVerbs(CLI::App* noun, Cli* cli) {
   scale->add_option("--readers", flags->readers, "Number of readers.")
       ->required()
       ->check(CLI::Range(0, 15));
-  scale->add_option("--timeout-ms", flags->timeout_ms, "Time limit for its nodes to serve.")
-      ->capture_default_str()
-      ->check(rpc::kAboveZero);
+  rpc::AddNumber(scale, "--timeout-ms", &flags->timeout_ms, "Time limit for its nodes to serve.",
+                 rpc::kAboveZero);
 
   CLI::App* const drop =
       AddVerb(noun, cli, "drop", "Deletes a database from the storage nodes. Backups stay.",

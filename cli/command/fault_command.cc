@@ -144,10 +144,8 @@ void AddLoadOptions(CLI::App* verb, FaultFlags* flags) {
   verb->add_option("--seed", flags->seed,
                    "Seed for faults and load; the same seed gives the same plan.")
       ->capture_default_str();
-  verb->add_option("--clients", flags->clients,
-                   "Number of writing clients; one more client only reads.")
-      ->check(CLI::Range(1, 1000))
-      ->capture_default_str();
+  rpc::AddNumber(verb, "--clients", &flags->clients,
+                 "Number of writing clients; one more client only reads.", CLI::Range(1, 1000));
 }
 
 void AddLoadVerb(CLI::App* noun, Cli* cli) {
@@ -157,9 +155,7 @@ void AddLoadVerb(CLI::App* noun, Cli* cli) {
       "Runs clients on a running cluster and checks their results, without injecting faults.",
       Target::kCluster, RunLoadOnly, flags);
   AddLoadOptions(verb, flags.get());
-  verb->add_option("--duration", flags->duration_s, "Seconds to run.")
-      ->check(rpc::kAboveZero)
-      ->capture_default_str();
+  rpc::AddNumber(verb, "--duration", &flags->duration_s, "Seconds to run.", rpc::kAboveZero);
   verb->add_option("--run-dir", flags->directory, "Folder for the history and the figures.");
 }
 
@@ -175,13 +171,11 @@ void AddRunVerb(CLI::App* noun, Cli* cli) {
                    "`shards`, `machines`, `records` and `everything`.")
       ->required();
   AddLoadOptions(verb, flags.get());
-  verb->add_option("--rounds", flags->rounds, "Number of rounds, with consecutive seeds.")
-      ->check(rpc::kAboveZero)
-      ->capture_default_str();
-  verb->add_option("--duration", flags->duration_s,
-                   "Seconds of a round: 30% before the faults, 40% with them, 30% after.")
-      ->check(rpc::kAboveZero)
-      ->capture_default_str();
+  rpc::AddNumber(verb, "--rounds", &flags->rounds, "Number of rounds, with consecutive seeds.",
+                 rpc::kAboveZero);
+  rpc::AddNumber(verb, "--duration", &flags->duration_s,
+                 "Seconds of a round: 30% before the faults, 40% with them, 30% after.",
+                 rpc::kAboveZero);
   verb->add_option("--dir", flags->directory,
                    "Folder for the run's files [./sextant-fault/SCENARIO-SEED].");
   verb->add_flag("--doors", flags->doors,

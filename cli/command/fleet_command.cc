@@ -82,7 +82,7 @@ void AddFleetSimulateVerb(CLI::App* noun, Cli* cli) {
               "Runs the controller's placement on modelled nodes. It needs no cluster.",
               Target::kNone, SimulateFleet, scenario);
   const auto add = [verb](const char* flag, auto& value, const char* help, auto least, auto most) {
-    verb->add_option(flag, value, help)->capture_default_str()->check(CLI::Range(least, most));
+    rpc::AddNumber(verb, flag, &value, help, CLI::Range(least, most));
   };
   add("--nodes", scenario->nodes, "Number of storage nodes, two on each machine.", 6, 1'200);
   add("--volumes", scenario->volumes, "Number of volumes, of very different sizes.", 1, 10'000);
@@ -101,9 +101,8 @@ void AddFleetSimulateVerb(CLI::App* noun, Cli* cli) {
                    {.least = 1 << 20, .most = 1ULL << 40});
   rpc::AddByteSize(verb, "--repair-rate", &scenario->repair_rate,
                    "Bytes that a node copies in a second.", {.least = 1 << 20, .most = 1ULL << 34});
-  verb->add_option("--seed", scenario->seed, "Equal seeds give equal results.")
-      ->capture_default_str()
-      ->check(rpc::kNotNegative);
+  rpc::AddNumber(verb, "--seed", &scenario->seed, "Equal seeds give equal results.",
+                 rpc::kNotNegative);
   AddOutputOption(verb, &cli->options);
 }
 

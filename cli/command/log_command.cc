@@ -24,6 +24,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/raw/limits.h"
+#include "common/rpc/flag_checks.h"
 
 namespace sextant::cli {
 namespace {
@@ -254,9 +255,8 @@ class LogVerbs {
     CLI::App* const verb = AddVerb(noun_, cli_, name, help, Target::kDatabase,
                                    std::bind_front(RunLogVerb, std::move(run)), flags_);
     AddLogName(verb, "log", "log", &flags_->log, "Name of the log.")->required();
-    verb->add_option("--patience-ms", flags_->patience_ms, "How long to wait for a writer.")
-        ->check(CLI::PositiveNumber)
-        ->capture_default_str();
+    rpc::AddNumber(verb, "--patience-ms", &flags_->patience_ms, "How long to wait for a writer.",
+                   CLI::PositiveNumber);
     return verb;
   }
 

@@ -117,9 +117,8 @@ void AddNodeCommands(CLI::App* app, Cli* cli) {
       AddVerb(noun, cli, "restart", "Restarts one node. For a writer, that is a failover.",
               Target::kClusterInDir, RestartNode, flags);
   restart->add_option("node", flags->name, "Name of the node.")->required();
-  restart->add_option("--timeout-ms", flags->timeout_ms, "Time limit for it to serve again.")
-      ->capture_default_str()
-      ->check(rpc::kAboveZero);
+  rpc::AddNumber(restart, "--timeout-ms", &flags->timeout_ms, "Time limit for it to serve again.",
+                 rpc::kAboveZero);
   CLI::App* const drain =
       AddVerb(noun, cli, "drain", "Moves the segments and compute nodes of machines to others.",
               Target::kClusterInDir, DrainNodes, flags);

@@ -34,9 +34,8 @@ void AddPingCommand(CLI::App* app, Cli* cli) {
   verb->add_option("address", flags->address, "The server's gRPC address, HOST:PORT.")
       ->required()
       ->check(rpc::kAddress);
-  verb->add_option("--timeout-ms", flags->timeout_ms, "Time limit for the answer.")
-      ->capture_default_str()
-      ->check(rpc::kAboveZero);
+  rpc::AddNumber(verb, "--timeout-ms", &flags->timeout_ms, "Time limit for the answer.",
+                 rpc::kAboveZero);
   AddAccessOptions(verb, &cli->options);
   verb->callback([cli, flags] {
     cli->options.endpoints = {flags->address};

@@ -20,6 +20,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/json/json_text.h"
+#include "common/rpc/flag_checks.h"
 
 namespace sextant::cli {
 namespace {
@@ -211,10 +212,8 @@ void AddPostgresAttachFlags(CLI::App* verb, PostgresFlags* flags) {
   verb->add_option("--backup-every", flags->backup_every, "Takes a base backup at least so often.")
       ->type_name("PERIOD")
       ->capture_default_str();
-  verb->add_option("--keep-backups", flags->keep_backups,
-                   "Keeps so many base backups, and the WAL since the oldest.")
-      ->check(CLI::Range(1, 1000))
-      ->capture_default_str();
+  rpc::AddNumber(verb, "--keep-backups", &flags->keep_backups,
+                 "Keeps so many base backups, and the WAL since the oldest.", CLI::Range(1, 1000));
 }
 
 void AddPostgresRestoreFlags(CLI::App* verb, PostgresFlags* flags) {

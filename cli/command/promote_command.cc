@@ -19,8 +19,6 @@
 namespace sextant::cli {
 namespace {
 
-using Json = nlohmann::ordered_json;
-
 constexpr absl::Duration kPatienceWithOldWriters = absl::Seconds(5);
 
 struct PromoteFlags {
@@ -117,9 +115,7 @@ void AddPromoteCommand(CLI::App* app, Cli* cli) {
       "Promotes a binlog replica even if too few other replicas answer or one of them is further "
       "ahead. Acknowledged transactions may be lost; the command prints which.");
   verb->add_flag("--no-wait", flags.no_wait, "Returns without waiting for the node to serve.");
-  verb->add_option("--timeout-ms", flags.timeout_ms, "Time limit.")
-      ->check(rpc::kAboveZero)
-      ->capture_default_str();
+  rpc::AddNumber(verb, "--timeout-ms", &flags.timeout_ms, "Time limit.", rpc::kAboveZero);
 }
 
 }  // namespace sextant::cli

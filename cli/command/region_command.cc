@@ -142,9 +142,7 @@ void AddRegionCommands(CLI::App* app, Cli* cli) {
                    "region that is lost.")
       ->check(CLI::Range(uint64_t{1}, kHighestEpochToExceed))
       ->needs(force);
-  promote->add_option("--timeout-ms", flags.timeout_ms, "Time limit.")
-      ->check(rpc::kAboveZero)
-      ->capture_default_str();
+  rpc::AddNumber(promote, "--timeout-ms", &flags.timeout_ms, "Time limit.", rpc::kAboveZero);
 }
 
 }  // namespace sextant::cli

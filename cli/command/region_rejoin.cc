@@ -338,10 +338,8 @@ void AddRejoinVerb(CLI::App* noun, Cli* cli) {
           ->type_name("FILE.db");
   verb->add_flag("--discard", flags->discards, "Destroys commits that only this region has.")
       ->excludes(file);
-  verb->add_option("--timeout-ms", flags->timeout_ms,
-                   "Waits at most this long for the region to copy the volume.")
-      ->check(rpc::kAboveZero)
-      ->capture_default_str();
+  rpc::AddNumber(verb, "--timeout-ms", &flags->timeout_ms,
+                 "Waits at most this long for the region to copy the volume.", rpc::kAboveZero);
   verb->footer(
       "It stops the region's nodes, empties its storage nodes and starts them again. It can be "
       "repeated if it was interrupted.");

@@ -1,10 +1,10 @@
 // `sextant segment ...`: replaces a member of a protection group, undoes that, shows who they are.
 #include <algorithm>
+#include <functional>
 #include <iostream>
 #include <nlohmann/json.hpp>
 #include <optional>
 
-#include <functional>
 #include "absl/time/clock.h"
 #include "cli/command/cluster_status.h"
 #include "cli/command/compute_nodes.h"
@@ -211,9 +211,7 @@ void AddChangeOptions(CLI::App* verb, SegmentFlags* flags) {
   verb->add_option("--pg", flags->replacement.pg, "The protection group.")->required();
   verb->add_option("--from", flags->replacement.from, "The storage node to replace.")->required();
   verb->add_flag("--wait", flags->wait, "Waits until the change is finished.");
-  verb->add_option("--timeout-ms", flags->timeout_ms, "Time limit.")
-      ->capture_default_str()
-      ->check(rpc::kAboveZero);
+  rpc::AddNumber(verb, "--timeout-ms", &flags->timeout_ms, "Time limit.", rpc::kAboveZero);
 }
 
 }  // namespace

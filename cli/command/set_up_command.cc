@@ -320,16 +320,13 @@ CLI::App* AddSetUpVerb(CLI::App* noun, Cli* cli, const std::shared_ptr<SetUpFlag
           ->type_name("FOLDER");
   verb->add_flag("--insecure", flags->is_insecure, "The agents run without TLS.")->excludes(folder);
   AddAccessOptions(verb, &cli->options);
-  verb->add_option("--timeout-ms", flags->timeout_ms, "Time limit.")
-      ->capture_default_str()
-      ->check(rpc::kAboveZero);
+  rpc::AddNumber(verb, "--timeout-ms", &flags->timeout_ms, "Time limit.", rpc::kAboveZero);
   return verb;
 }
 
 void AddInitOptions(CLI::App* verb, SetUpFlags* flags) {
-  verb->add_option("--readers", flags->main.readers, "Number of readers of main.")
-      ->capture_default_str()
-      ->check(CLI::Range(0U, fleet::kMaxReaders));
+  rpc::AddNumber(verb, "--readers", &flags->main.readers, "Number of readers of main.",
+                 CLI::Range(0U, fleet::kMaxReaders));
   verb->add_option("--page-size", flags->main.page_bytes, "Size of a page in bytes.")
       ->capture_default_str();
   rpc::AddByteSize(verb, "--segment-size", &flags->main.segment_bytes,

@@ -25,6 +25,14 @@ inline const CLI::Validator kNotNegative(
     },
     "NONNEGATIVE");
 
+// Adds an option whose value must pass `check`. Its help shows what *value holds now as the
+// default.
+template <typename Number>
+CLI::Option* AddNumber(CLI::App* app, const char* name, Number* value, const char* help,
+                       const CLI::Validator& check) {
+  return app->add_option(name, *value, help)->check(check)->capture_default_str();
+}
+
 // An address to connect to. Without a port gRPC would try that of HTTPS; of one too large, its
 // lower 16 bits.
 inline const CLI::Validator kAddress(

@@ -49,28 +49,22 @@ void AddWriterFlags(CLI::App* app, ComputeFlags* flags) {
                   "How long segments keep their log for an absent member; one that returns "
                   "later may be rebuilt from pages.")
       ->check(rpc::kAboveZero);
-  app->add_option(
-         "--replace-after-s", flags->replace_after_s,
-         "Time after which a spare (--spare-node) replaces an unreachable storage node, "
-         "and after which a node that came back empty gets new segments. 0: only on "
-         "`sextant segment replace`. With --fleet-file, the controller chooses the spares.")
-      ->capture_default_str()
-      ->check(rpc::kNotNegative);
-  app->add_option("--reader-hold-s", flags->reader_hold_s,
-                  "How long to keep the read point of a reader that is silent, or has not "
-                  "reconnected since the volume was opened.")
-      ->capture_default_str()
-      ->check(rpc::kNotNegative);
-  app->add_option("--retain-s", flags->retain_s,
-                  "How far back the volume can be read (time travel).")
-      ->capture_default_str()
-      ->check(rpc::kNotNegative);
-  app->add_option(
-         "--max-snapshot-age-s", flags->max_snapshot_age_s,
-         "Maximum age of a snapshot in use, on readers too; older reads end with "
-         "\"snapshot too old\", because they keep the log from being collected. 0: no limit.")
-      ->capture_default_str()
-      ->check(rpc::kNotNegative);
+  rpc::AddNumber(app, "--replace-after-s", &flags->replace_after_s,
+                 "Time after which a spare (--spare-node) replaces an unreachable storage node, "
+                 "and after which a node that came back empty gets new segments. 0: only on "
+                 "`sextant segment replace`. With --fleet-file, the controller chooses the spares.",
+                 rpc::kNotNegative);
+  rpc::AddNumber(app, "--reader-hold-s", &flags->reader_hold_s,
+                 "How long to keep the read point of a reader that is silent, or has not "
+                 "reconnected since the volume was opened.",
+                 rpc::kNotNegative);
+  rpc::AddNumber(app, "--retain-s", &flags->retain_s,
+                 "How far back the volume can be read (time travel).", rpc::kNotNegative);
+  rpc::AddNumber(
+      app, "--max-snapshot-age-s", &flags->max_snapshot_age_s,
+      "Maximum age of a snapshot in use, on readers too; older reads end with "
+      "\"snapshot too old\", because they keep the log from being collected. 0: no limit.",
+      rpc::kNotNegative);
   rpc::AddByteSize(app, "--redo-ring", &flags->volume.redo_ring_bytes,
                    "Recent redo kept in memory for readers; one further behind skips ahead.",
                    rpc::UpToMemory());
@@ -82,17 +76,15 @@ void AddWriterFlags(CLI::App* app, ComputeFlags* flags) {
 void AddBinlogFlags(CLI::App* app, BinlogFlags* flags) {
   app->add_option("--data-dir", flags->data_dir,
                   "Folder of the data and the binlog (binlog mode).");
-  app->add_option("--semi-sync-acks", flags->semi_sync_acks,
-                  "Number of replicas that must have synced a commit before it is answered; 0: "
-                  "asynchronous.")
-      ->check(CLI::Range(0, 100))
-      ->capture_default_str();
-  app->add_option("--semi-sync-fall-back-ms", flags->fall_back_ms,
-                  "Time without acknowledgements after which replication becomes asynchronous; 0: "
-                  "never. Commits "
-                  "answered after that may be lost at a failover.")
-      ->capture_default_str()
-      ->check(rpc::kNotNegative);
+  rpc::AddNumber(app, "--semi-sync-acks", &flags->semi_sync_acks,
+                 "Number of replicas that must have synced a commit before it is answered; 0: "
+                 "asynchronous.",
+                 CLI::Range(0, 100));
+  rpc::AddNumber(app, "--semi-sync-fall-back-ms", &flags->fall_back_ms,
+                 "Time without acknowledgements after which replication becomes asynchronous; 0: "
+                 "never. Commits "
+                 "answered after that may be lost at a failover.",
+                 rpc::kNotNegative);
   rpc::AddByteSize(app, "--binlog-file-size", &flags->file_bytes, "Maximum size of a binlog file.");
 }
 
@@ -327,14 +319,10 @@ void AddComputeFlags(CLI::App* app, ComputeFlags* flags) {
   app->add_option("--page-file-dir", flags->volume.page_file.folder,
                   "Folder of the page file. By default TMPDIR, or /var/tmp.")
       ->type_name("DIR");
-  app->add_option("--commit-timeout-ms", flags->commit_timeout_ms,
-                  "Time limit of a commit if the client gives none.")
-      ->capture_default_str()
-      ->check(rpc::kAboveZero);
-  app->add_option("--drain-timeout-ms", flags->drain_timeout_ms,
-                  "How long a stopping node waits for running commits.")
-      ->capture_default_str()
-      ->check(rpc::kNotNegative);
+  rpc::AddNumber(app, "--commit-timeout-ms", &flags->commit_timeout_ms,
+                 "Time limit of a commit if the client gives none.", rpc::kAboveZero);
+  rpc::AddNumber(app, "--drain-timeout-ms", &flags->drain_timeout_ms,
+                 "How long a stopping node waits for running commits.", rpc::kNotNegative);
   app->add_option("--sql-threads", flags->sql_threads,
                   "Number of threads for SQL; long statements get threads of their own. 0: four "
                   "per core, at least eight.")
@@ -345,17 +333,15 @@ void AddComputeFlags(CLI::App* app, ComputeFlags* flags) {
                   "Stops a statement that runs for longer, unless its session sets another "
                   "max_execution_time. 0: no limit.")
       ->check(rpc::kNotNegative);
-  app->add_option(
-         "--max-idle-write-ms", flags->max_idle_write_ms,
-         "Idle time after which a write transaction is rolled back, because it keeps others from "
-         "writing. A client that takes no rows counts as idle.")
-      ->capture_default_str()
-      ->check(rpc::kAboveZero);
-  app->add_option("--max-idle-read-ms", flags->max_idle_read_ms,
-                  "Idle time after which a read-only transaction is rolled back, because it keeps "
-                  "old page versions.")
-      ->capture_default_str()
-      ->check(rpc::kAboveZero);
+  rpc::AddNumber(
+      app, "--max-idle-write-ms", &flags->max_idle_write_ms,
+      "Idle time after which a write transaction is rolled back, because it keeps others from "
+      "writing. A client that takes no rows counts as idle.",
+      rpc::kAboveZero);
+  rpc::AddNumber(app, "--max-idle-read-ms", &flags->max_idle_read_ms,
+                 "Idle time after which a read-only transaction is rolled back, because it keeps "
+                 "old page versions.",
+                 rpc::kAboveZero);
   rpc::AddByteSize(
       app, "--sql-memory", &flags->sql_memory_bytes,
       "Memory for the SQL of all sessions and for their requests, in addition to the page cache. "

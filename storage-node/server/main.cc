@@ -47,10 +47,8 @@ void AddRepairFlags(CLI::App* app, Flags* flags) {
       "Maximum rate at which log, pages and repairs are fetched from peers, per second.");
   rpc::AddByteSize(app, "--scrub-rate", &flags->node.upkeep.scrub_bytes_per_second,
                    "Maximum rate at which stored data is verified, per second.");
-  app->add_option("--scrub-interval-s", flags->scrub_interval_s,
-                  "Interval at which all stored data is verified.")
-      ->check(rpc::kAboveZero)
-      ->capture_default_str();
+  rpc::AddNumber(app, "--scrub-interval-s", &flags->scrub_interval_s,
+                 "Interval at which all stored data is verified.", rpc::kAboveZero);
 }
 
 void AddFlags(CLI::App* app, Flags* flags) {
