@@ -25,7 +25,7 @@ sextant_library(sextant_cli RPC
 
 sextant_binary(sextant RPC
   SOURCES command/archive_list.cc
-          main.cc command/archive_command.cc command/as_of.cc command/backup_command.cc command/bench_command.cc command/binlog_command.cc command/certificate_command.cc command/cluster_command.cc command/cluster_start.cc
+          main.cc command/archive_command.cc command/time_options.cc command/backup_command.cc command/bench_command.cc command/binlog_command.cc command/certificate_command.cc command/cluster_command.cc command/cluster_start.cc
           command/cluster_status.cc command/compare_command.cc command/compute_nodes.cc command/config_file.cc command/context.cc command/edge_routes.cc
           command/fault_command.cc command/misc_command.cc command/ping_command.cc
           command/promote_command.cc command/region_command.cc command/region_list.cc command/region_rejoin.cc command/region_relay.cc command/region_start.cc command/route_command.cc command/route_options.cc command/segment_command.cc command/sql_command.cc
@@ -38,7 +38,7 @@ sextant_binary(sextant RPC
           command/database_verbs.cc command/database_views.cc command/named_databases.cc
           command/shard_access.cc command/shard_command.cc shard/key_watch.cc shard/sharded_database.cc shard/split.cc
           command/import_file.cc
-          command/locked_cluster.cc command/locked_remote.cc command/node_command.cc command/node_drain.cc command/period.cc
+          command/locked_cluster.cc command/locked_remote.cc command/node_command.cc command/node_drain.cc
           command/fleet_command.cc
           command/engine_option.cc
           command/postgres_command.cc

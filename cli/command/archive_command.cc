@@ -17,7 +17,7 @@
 #include "backup/files/write_setting.h"
 #include "backup/store/s3_target.h"
 #include "cli/command/compute_nodes.h"
-#include "cli/command/period.h"
+#include "cli/command/time_options.h"
 #include "client/admin/status_client.h"
 #include "client/volume.h"
 #include "common/base/status.h"

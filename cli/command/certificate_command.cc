@@ -6,7 +6,7 @@
 
 #include "absl/time/clock.h"
 #include "cli/command/context.h"
-#include "cli/command/period.h"
+#include "cli/command/time_options.h"
 #include "cli/fleet/client/token.h"
 #include "common/auth/certificate.h"
 #include "common/auth/member_name.h"

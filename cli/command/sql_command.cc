@@ -9,11 +9,11 @@
 #include <thread>
 
 #include "absl/time/clock.h"
-#include "cli/command/as_of.h"
 #include "cli/command/cluster_status.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
 #include "cli/command/region_reads.h"
+#include "cli/command/time_options.h"
 #include "cli/fleet/client/remote_cluster.h"
 #include "cli/sql/shell.h"
 #include "cli/status/draw.h"

@@ -1,8 +1,8 @@
 # sextant_compute_service: status and metrics. sextant-compute-node: the process and its roles.
 sextant_library(sextant_compute_service RPC
-                SOURCES activity.cc cluster_nodes.cc compute_metrics.cc compute_service.cc consumer_metrics.cc mirror_report.cc
-                        node_directory.cc page_metrics.cc record_log_metrics.cc
-                        reader_report.cc status_changes.cc transaction_metrics.cc writer_metrics.cc writer_status.cc
+                SOURCES activity.cc cluster_nodes.cc compute_metrics.cc compute_service.cc mirror_report.cc
+                        node_directory.cc page_metrics.cc
+                        reader_report.cc status_changes.cc usage_metrics.cc writer_metrics.cc writer_status.cc
                 DEPS sextant_fleet_file sextant_log_services sextant_region_mirror prometheus-cpp::core)
 sextant_binary(sextant-compute-node RPC SOURCES main.cc announcer.cc attached_volume.cc binlog_peers.cc binlog_replica_follow.cc
                        binlog_replica_promotion.cc binlog_replica_role.cc binlog_source_role.cc compute_flags.cc crash_restart.cc failover_watch.cc first_role.cc health.cc mirror_role.cc node.cc node_reload.cc reader_role.cc region_distances.cc role.cc

@@ -20,13 +20,11 @@
 #include "common/rpc/status_wire.h"
 #include "common/rpc/tls.h"
 #include "compute-node/pages/redo_link.h"
-#include "compute-node/server/consumer_metrics.h"
 #include "compute-node/server/crash_restart.h"
 #include "compute-node/server/first_role.h"
 #include "compute-node/server/health.h"
 #include "compute-node/server/node_reload.h"
-#include "compute-node/server/record_log_metrics.h"
-#include "compute-node/server/transaction_metrics.h"
+#include "compute-node/server/usage_metrics.h"
 
 namespace sextant::server {
 namespace {

@@ -1,7 +1,10 @@
-// See record_log_metrics.h.
-#include "compute-node/server/record_log_metrics.h"
+// See usage_metrics.h.
+#include "compute-node/server/usage_metrics.h"
 
+#include <algorithm>
 #include <cstdint>
+#include <map>
+#include <string>
 #include <utility>
 
 #include "common/rpc/metric_values.h"
@@ -37,6 +40,57 @@ prometheus::MetricFamily GaugeOfCursors(const v1::RawVolumeProgress& raw, const 
 }
 
 }  // namespace
+
+void AddTransactionMetrics(const sql::ContentionWatch::Totals& totals,
+                           std::vector<prometheus::MetricFamily>* families) {
+  prometheus::MetricFamily wait_time =
+      rpc::Total("sextant_row_lock_wait_seconds_total", "Time spent waiting for row locks", 0);
+  wait_time.metric[0].counter.value = absl::ToDoubleSeconds(totals.lock_wait_time);
+  families->insert(
+      families->end(),
+      {rpc::Total("sextant_concurrent_transactions_total", "Concurrent transactions begun",
+                  totals.concurrent),
+       rpc::Total("sextant_transaction_escalations_total",
+                  "Concurrent transactions that took the write lock before COMMIT",
+                  totals.escalations),
+       rpc::Total("sextant_transaction_replays_total", "Replays of transactions on a newer state",
+                  totals.replays),
+       rpc::Total("sextant_transaction_conflicts_total",
+                  "Transactions that failed because a result had changed", totals.conflicts),
+       rpc::Total("sextant_row_lock_waits_total", "Waits for row locks", totals.lock_waits),
+       wait_time});
+}
+
+void AddConsumerMetrics(const std::vector<v1::ChangeConsumer>& consumers,
+                        std::vector<prometheus::MetricFamily>* families) {
+  using prometheus::MetricType;
+  families->push_back(
+      rpc::Gauge("sextant_consumers", "Consumers that follow the row changes", consumers.size()));
+  if (consumers.empty()) return;
+  struct Sums {
+    double lag_s = 0, sent_bytes = 0, misfits = 0;
+  };
+  std::map<std::pair<std::string, std::string>, Sums> by_name;
+  for (const v1::ChangeConsumer& consumer : consumers) {
+    Sums& sums = by_name[{consumer.protocol(), consumer.name()}];
+    sums.lag_s = std::max(sums.lag_s, consumer.lag_ms() / 1000);
+    sums.sent_bytes += static_cast<double>(consumer.sent_bytes());
+    sums.misfits += static_cast<double>(consumer.misfits());
+  }
+  const auto add = [&](const char* name, const char* help, MetricType type, double Sums::*value) {
+    families->push_back({.name = name, .help = help, .type = type});
+    for (const auto& [key, sums] : by_name) {
+      families->back().metric.push_back(
+          rpc::MetricValue(type, sums.*value, {{"protocol", key.first}, {"consumer", key.second}}));
+    }
+  };
+  add("sextant_consumer_lag_seconds", "Age of the oldest commit that a consumer was not sent yet",
+      MetricType::Gauge, &Sums::lag_s);
+  add("sextant_consumer_sent_bytes_total", "Bytes sent to a consumer", MetricType::Counter,
+      &Sums::sent_bytes);
+  add("sextant_consumer_misfits_total", "Values and rows that a replica cannot hold, and lacks",
+      MetricType::Counter, &Sums::misfits);
+}
 
 void AddRecordLogMetrics(const v1::ComputeStatus& status,
                          std::vector<prometheus::MetricFamily>* families) {

@@ -1,9 +1,11 @@
-// See as_of.h.
-#include "cli/command/as_of.h"
+// See time_options.h.
+#include "cli/command/time_options.h"
 
+#include <cctype>
 #include <string>
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "client/moment_text.h"
@@ -29,6 +31,25 @@ void AddAsOf(CLI::App* verb, const std::string& help,
           "--as-of", [take = std::move(take)](const std::string& text) { take(ParseAsOf(text)); },
           help + " An LSN, a time (2026-11-22T13:45:00Z), or a time before now (-30s).")
       ->type_name("LSN|TIME");
+}
+
+absl::StatusOr<absl::Duration> ParsePeriod(const char* flag, const std::string& text) {
+  std::string plain;
+  for (const char c : text) {
+    if (c != ' ') plain += static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  }
+  double days = 0;
+  absl::Duration period;
+  const bool is_days =
+      plain.ends_with('d') && absl::SimpleAtod(plain.substr(0, plain.size() - 1), &days);
+  if (is_days) {
+    period = days * absl::Hours(24);
+  } else if (!absl::ParseDuration(plain, &period)) {
+    return absl::InvalidArgumentError(
+        Text(flag, " ", text, " is not a duration such as 7d, 36h or 90m"));
+  }
+  if (period >= absl::Minutes(1) && period <= absl::Hours(24 * 3660)) return period;
+  return absl::InvalidArgumentError(Text(flag, " ", text, " is not between 1m and 3660d"));
 }
 
 }  // namespace sextant::cli
