@@ -126,6 +126,16 @@ void AddAccessOptions(CLI::App* verb, GlobalOptions* options) {
       ->type_name("FILE");
 }
 
+CLI::Option* AddReadsFrom(CLI::App* verb, std::string* nodes, const char* help) {
+  return verb->add_option("--reads-from", *nodes, help)
+      ->check(CLI::IsMember({"writer", "reader", "any"}));
+}
+
+client::Preference PreferenceOf(const std::string& nodes) {
+  if (nodes == "reader") return client::Preference::kReader;
+  return nodes == "any" ? client::Preference::kAny : client::Preference::kWriter;
+}
+
 absl::Status UseAccess(const GlobalOptions& options) {
   ASSIGN_OR_RETURN(client::Access access, client::ReadLogin(options.login_file));
   if (!options.endpoints.empty()) {

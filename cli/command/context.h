@@ -12,6 +12,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "cli/cluster/cluster_state.h"
+#include "client/options.h"
 
 namespace sextant::fleet {
 class RemoteCluster;
@@ -85,6 +86,10 @@ void AddGlobalOptions(CLI::App* verb, GlobalOptions* options, Target target);
 void AddOutputOption(CLI::App* verb, GlobalOptions* options);
 // How to come in there: --login-file, --tls-ca, --tls-cert; --endpoints brings them along.
 void AddAccessOptions(CLI::App* verb, GlobalOptions* options);
+
+// Adds --reads-from, whose value PreferenceOf takes. No value means the writer.
+CLI::Option* AddReadsFrom(CLI::App* verb, std::string* nodes, const char* help);
+client::Preference PreferenceOf(const std::string& nodes);
 
 // Logs in as SEXTANT_LOGIN or --login-file say, and speaks TLS to --endpoints if there is a
 // --tls-ca. Before a command runs.

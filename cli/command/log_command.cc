@@ -18,9 +18,9 @@
 #include "cli/log/interruption.h"
 #include "cli/log/log_list.h"
 #include "cli/log/print_records.h"
-#include "cli/status/table.h"
 #include "client/errors.h"
 #include "client/record_logs.h"
+#include "common/base/message_parts.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/raw/limits.h"
@@ -175,11 +175,8 @@ int RunLogVerb(const LogVerb& verb, const GlobalOptions& options, const LogFlags
   if (const absl::Status mode = CheckMode(options, "log"); !mode.ok()) return Conclude(mode);
   const absl::StatusOr<std::vector<std::string>> endpoints = ComputeEndpoints(options);
   if (!endpoints.ok()) return Conclude(endpoints.status());
-  const client::Preference preference = flags.reads_from == "reader" ? client::Preference::kReader
-                                        : flags.reads_from == "any"  ? client::Preference::kAny
-                                                                     : client::Preference::kWriter;
-  client::RecordLogs logs(
-      *endpoints, {.preference = preference, .patience = absl::Milliseconds(flags.patience_ms)});
+  client::RecordLogs logs(*endpoints, {.preference = PreferenceOf(flags.reads_from),
+                                       .patience = absl::Milliseconds(flags.patience_ms)});
   return verb({options, flags, &logs});
 }
 
@@ -227,14 +224,14 @@ class LogVerbs {
     AddLogNumber(verb, "--limit", &flags_->limit, "Ends after this many records.");
     verb->add_flag("--binary", flags_->is_binary,
                    "Writes records to a file or a pipe without escapes.");
-    AddReadsFrom(verb);
+    AddNodeChoice(verb);
   }
 
   void AddUpkeep() {
     CLI::App* const list = Add("list", "Shows the logs, and how far each cursor is behind.",
                                WithLogExitCode(LogListVerb));
     list->get_option("log")->required(false);
-    AddReadsFrom(list);
+    AddNodeChoice(list);
     CLI::App* const trim =
         Add("trim", "Discards the records before a position.", WithLogExitCode(LogTrimVerb));
     AddLogNumber(trim, "--before", &flags_->position, "The first position to keep.")->required();
@@ -260,11 +257,10 @@ class LogVerbs {
     return verb;
   }
 
-  void AddReadsFrom(CLI::App* verb) {
-    verb->add_option("--reads-from", flags_->reads_from,
-                     "Nodes that answer: writer, reader or any. The last two may be behind, and "
-                     "also serve in a following region.")
-        ->check(CLI::IsMember({"writer", "reader", "any"}))
+  void AddNodeChoice(CLI::App* verb) {
+    AddReadsFrom(verb, &flags_->reads_from,
+                 "Nodes that answer: writer, reader or any. The last two may be behind, and "
+                 "also serve in a following region.")
         ->capture_default_str();
   }
 

@@ -17,6 +17,7 @@
 #include "client/admin/status_client.h"
 #include "client/admin/volume_deletion.h"
 #include "common/base/features.h"
+#include "common/base/message_parts.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/quorum/quorum.h"
@@ -141,7 +142,7 @@ absl::Status ForEachDatabase(const std::string& dir, std::vector<NodeOutcome>* o
   for (const DatabaseFolder& database : databases) {
     const NodeOutcomes own = act(database);
     if (!own.ok()) {
-      first.Update({own.status().code(), Text(database.name, ": ", own.status().message())});
+      first.Update(ErrorAbout(database.name, own.status()));
       continue;
     }
     for (const NodeOutcome& outcome : *own) {

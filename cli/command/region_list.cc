@@ -78,9 +78,7 @@ absl::StatusOr<std::vector<std::string>> AddressesInRegions(const GlobalOptions&
   RETURN_IF_ERROR(SpeakTo(regions.front().dir, regions.front().state));
   std::vector<std::string> addresses;
   for (const Region& region : regions) {
-    for (std::string& address : region.state.ComputeAddresses()) {
-      addresses.push_back(std::move(address));
-    }
+    std::ranges::move(region.state.ComputeAddresses(), std::back_inserter(addresses));
   }
   return addresses;
 }

@@ -12,16 +12,13 @@
 #include "cli/fleet/core/records.h"
 #include "cli/sql/system_command.h"
 #include "client/admin/status_client.h"
+#include "common/base/message_parts.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/status_wire.h"
 
 namespace sextant::cli {
 namespace {
-
-absl::Status Prefixed(const std::string& prefix, const absl::Status& status) {
-  return status.ok() ? status : absl::Status(status.code(), Text(prefix, ": ", status.message()));
-}
 
 // Its name becomes part of a shell's command, and a report may hold anything.
 bool IsPlainName(const std::string& name) {
@@ -69,7 +66,7 @@ absl::Status RemoteRestart::AwaitAllHealthy() {
           Text("this needs an admin's login for ", name, ", in logins/", name,
                " of the folder that --dir names: ", refusal.message()));
     }
-    RETURN_IF_ERROR(Prefixed(name, AwaitHealthy(nodes, timeout_).status()));
+    RETURN_IF_ERROR(ErrorAbout(name, AwaitHealthy(nodes, timeout_).status()));
   }
   return absl::OkStatus();
 }
@@ -130,7 +127,7 @@ absl::Status RemoteRestart::RestartServers(const Filter& is_meant) {
     RETURN_IF_ERROR(AwaitAllHealthy());
   }
   for (const std::string& database : Databases()) {
-    RETURN_IF_ERROR(Prefixed(database, RestartComputeNodes(database, is_meant)));
+    RETURN_IF_ERROR(ErrorAbout(database, RestartComputeNodes(database, is_meant)));
   }
   for (const Server& edge :
        Copies(fleet::EdgesOf(cluster_.catalog(), cluster_.machines()), is_meant)) {
@@ -177,7 +174,7 @@ absl::Status RemoteRestart::MoveWritersFrom(const std::string& machine) {
         std::ranges::count(others, leader.address) > 0) {
       continue;
     }
-    RETURN_IF_ERROR(Prefixed(name, PromoteReader(others, RoleKind::kWriter, timeout_)));
+    RETURN_IF_ERROR(ErrorAbout(name, PromoteReader(others, RoleKind::kWriter, timeout_)));
   }
   return absl::OkStatus();
 }

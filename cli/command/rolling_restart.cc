@@ -13,6 +13,7 @@
 #include "client/admin/compute_client.h"
 #include "client/admin/member_health.h"
 #include "client/admin/status_client.h"
+#include "common/base/message_parts.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/status_wire.h"
@@ -68,9 +69,9 @@ absl::Status RollingRestart::Restart(const NodeState& node, bool is_mirror) {
     RETURN_IF_ERROR(AwaitHealthy().status());
     return node.zone.empty() ? absl::OkStatus() : AwaitNamedDatabases();
   }();
-  if (status.ok()) return status;
-  return {status.code(), Text("the upgrade stopped at ", node.name,
-                              ", the nodes after it run the old programs: ", status.message())};
+  return ErrorAbout(
+      Text("the upgrade stopped at ", node.name, ", the nodes after it run the old programs"),
+      status);
 }
 
 absl::StatusOr<WriterAnswer> AwaitLeader(const std::vector<std::string>& addresses,
@@ -93,9 +94,8 @@ absl::Status RollingRestart::AwaitNamedDatabases() const {
   ASSIGN_OR_RETURN(const std::vector<DatabaseFolder> databases, LoadDatabases(cluster_.dir()));
   for (const DatabaseFolder& database : databases) {
     if (!database.runs()) continue;
-    const absl::Status status =
-        cli::AwaitHealthy(database.state.ComputeAddresses(), timeout_).status();
-    if (!status.ok()) return {status.code(), Text(database.name, ": ", status.message())};
+    RETURN_IF_ERROR(ErrorAbout(
+        database.name, cli::AwaitHealthy(database.state.ComputeAddresses(), timeout_).status()));
   }
   return absl::OkStatus();
 }

@@ -10,6 +10,7 @@
 #include "cli/fleet/core/locations.h"
 #include "cli/shard/split.h"
 #include "client/admin/status_client.h"
+#include "common/base/message_parts.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "sql/shard/shard_name.h"
@@ -121,8 +122,8 @@ absl::Status EnsureShards(LockedCluster* cluster, size_t count, absl::Time deadl
       database->IntegerOn(shard::kFirstShard, "SELECT count(*) FROM main.sqlite_schema"));
   if (objects > 0) {
     return absl::FailedPreconditionError(
-        Text("--shards needs an empty database, and this one has tables on ", has,
-             has == 1 ? " shard" : " shards", ": `sextant shard split` adds one"));
+        Text("--shards needs an empty database, and this one has tables on ",
+             Counted(has, "shard", "shards"), ": `sextant shard split` adds one"));
   }
   std::vector<VolumeId> volumes;
   for (size_t number = 1; number < count; ++number) {

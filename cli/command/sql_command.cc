@@ -47,10 +47,8 @@ client::SessionOptions SessionOptionsOf(const SqlFlags& flags) {
       std::max(flags.patience_ms.value_or(0), kDefaultConnectTimeoutMs)));
   options.patience = absl::Milliseconds(flags.patience_ms.value_or(kDefaultRetryTimeoutMs));
   options.token = flags.min_lsn;
-  options.preference = !flags.node.empty()            ? client::Preference::kOnly
-                       : flags.reads_from == "reader" ? client::Preference::kReader
-                       : flags.reads_from == "any"    ? client::Preference::kAny
-                                                      : client::Preference::kWriter;
+  options.preference =
+      flags.node.empty() ? PreferenceOf(flags.reads_from) : client::Preference::kOnly;
   return options;
 }
 
@@ -146,9 +144,7 @@ int RunSql(const GlobalOptions& options, const SqlFlags& flags) {
   shell.WarnOfOpenTransaction();
   if (shell.exit_code().has_value()) return *shell.exit_code();
   const absl::Status result = shell.result();
-  if (absl::IsUnavailable(result)) {
-    std::cerr << "hint: `sextant cluster status` shows what runs\n";
-  }
+  if (absl::IsUnavailable(result)) std::cerr << "hint: " << kSeeClusterStatus << "\n";
   return ExitCodeOf(result);
 }
 
@@ -176,10 +172,9 @@ void AddSqlCommand(CLI::App* app, Cli* cli) {
   noun->add_flag("--bail", flags.run.bail, "Stops after the first error.");
   noun->add_flag("--show-lsn", flags.run.show_lsn,
                  "Shows each statement's commit LSN on standard error.");
-  noun->add_option("--reads-from", flags.reads_from,
-                   "Nodes that answer reads: writer, reader or any [the writer; with the --dir of "
-                   "a following region, its mirror]. Writes go to the writer.")
-      ->check(CLI::IsMember({"writer", "reader", "any"}));
+  AddReadsFrom(noun, &flags.reads_from,
+               "Nodes that answer reads: writer, reader or any [the writer; with the --dir of "
+               "a following region, its mirror]. Writes go to the writer.");
   noun->add_option("--node", flags.node, "Name of the only compute node to talk to.");
   noun->add_option("--min-lsn", flags.min_lsn,
                    "Reads nothing older than this LSN, which --show-lsn printed.");

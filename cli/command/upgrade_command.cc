@@ -21,6 +21,7 @@
 #include "cli/fleet/client/agent_calls.h"
 #include "cli/fleet/client/held_lock.h"
 #include "client/database_login.h"
+#include "common/base/message_parts.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/channel.h"
@@ -197,10 +198,7 @@ absl::StatusOr<std::string> CheckMachines(const GlobalOptions& options, const Up
   std::optional<v1::Programs> first;
   for (const fleet::MachineReport& machine : options.remote->Members()) {
     const absl::StatusOr<v1::Programs> programs = fleet::UsePrograms(machine.address(), request);
-    if (!programs.ok()) {
-      return absl::Status(programs.status().code(),
-                          Text(machine.name(), ": ", programs.status().message()));
-    }
+    RETURN_IF_ERROR(ErrorAbout(machine.name(), programs.status()));
     if (!first.has_value()) first = *programs;
     if (programs->version() == first->version()) continue;
     return absl::FailedPreconditionError(

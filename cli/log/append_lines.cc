@@ -20,6 +20,7 @@
 #include "cli/log/line_records.h"
 #include "cli/status/table.h"
 #include "client/errors.h"
+#include "common/base/message_parts.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/file/file.h"

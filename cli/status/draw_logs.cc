@@ -9,6 +9,7 @@
 
 #include "cli/status/table.h"
 #include "client/admin/record_log_status.h"
+#include "common/base/message_parts.h"
 #include "common/base/text.h"
 
 namespace sextant::cli {

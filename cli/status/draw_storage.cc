@@ -9,7 +9,7 @@
 
 #include "absl/strings/str_join.h"
 #include "cli/status/local_nodes.h"
-#include "cli/status/table.h"
+#include "common/base/message_parts.h"
 #include "common/quorum/quorum.h"
 #include "common/rpc/status_wire.h"
 

@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
 #include "cli/status/table.h"
+#include "common/base/message_parts.h"
 #include "common/base/printable.h"
 #include "common/base/text.h"
 #include "common/quorum/quorum.h"

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_format.h"
 #include "cli/status/table.h"
+#include "common/base/message_parts.h"
 #include "common/base/text.h"
 
 namespace sextant::cli {
@@ -17,14 +18,11 @@ constexpr Cause kSimulatedCauses[] = {Cause::kRepair, Cause::kHost, Cause::kBala
 
 std::string ChanceText(double part) { return absl::StrFormat("%.3g%%", 100 * part); }
 std::string PointsText(double part) { return absl::StrFormat("%.1f", 100 * part); }
-std::string SimulatedTime(absl::Duration time) {
-  return absl::FormatDuration(absl::Trunc(time, absl::Seconds(1)));
-}
 
 std::string RepairsText(const std::vector<absl::Duration>& times) {
   if (times.empty()) return "none";
-  return Text(times.size(), ", in ", SimulatedTime(times[times.size() / 2]),
-              " (median) and at most ", SimulatedTime(times.back()), " from the failure");
+  return Text(times.size(), ", in ", WholeSeconds(times[times.size() / 2]),
+              " (median) and at most ", WholeSeconds(times.back()), " from the failure");
 }
 
 nlohmann::ordered_json RiskJson(const placement::Risk& risk) {
@@ -58,8 +56,8 @@ std::string DrawSimulatedFleet(const placement::Scenario& scenario,
                    {"moved", moved},
                    {"repairs of failed disks", RepairsText(outcome.repair_times)},
                    {"nodes that repair at once", Text("up to ", outcome.most_repairing)},
-                   {"a group without write quorum", SimulatedTime(outcome.without_write_quorum)},
-                   {"a group without read quorum", SimulatedTime(outcome.without_read_quorum)}}),
+                   {"a group without write quorum", WholeSeconds(outcome.without_write_quorum)},
+                   {"a group without read quorum", WholeSeconds(outcome.without_read_quorum)}}),
       "\n",
       AlignedRows(
           {{"if at once there fail", "some group loses its", "probability", "with random groups"},

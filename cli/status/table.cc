@@ -6,7 +6,6 @@
 #include "absl/strings/str_format.h"
 #include "cli/sql/progress_meter.h"
 #include "common/base/printable.h"
-#include "common/base/text.h"
 
 namespace sextant::cli {
 
@@ -24,10 +23,6 @@ std::string AlignedRows(const std::vector<TextRow>& rows) {
     }
   }
   return text;
-}
-
-std::string Counted(uint64_t n, const char* one, const char* many) {
-  return Text(n, " ", n == 1 ? one : many);
 }
 
 std::string RoundedSize(uint64_t bytes) {

@@ -12,8 +12,6 @@ using TextRow = std::vector<std::string>;
 // The first row is the heading. Cells are escaped, and an empty one is "-".
 std::string AlignedRows(const std::vector<TextRow>& rows);
 
-// "1 group", "2 groups".
-std::string Counted(uint64_t n, const char* one, const char* many);
 // As DecimalSize, but also in GB and TB.
 std::string RoundedSize(uint64_t bytes);
 

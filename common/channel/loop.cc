@@ -7,6 +7,7 @@
 
 #include <cerrno>
 #include <cstring>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -34,6 +35,15 @@ Loop::Loop(const char* name, int most_silent)
   SEXTANT_CHECK(epoll_ >= 0 && stop_ >= 0) << "no descriptors left: " << std::strerror(errno);
   Watch(epoll_, stop_, nullptr);
   thread_ = run::Thread(name, [this] { Run(); });
+}
+
+std::shared_ptr<Loop> Loop::Shared(const char* name) {
+  static std::mutex mutex;
+  static std::map<std::string_view, std::weak_ptr<Loop>> loops;
+  std::lock_guard lock(mutex);
+  std::shared_ptr<Loop> loop = loops[name].lock();
+  if (loop == nullptr) loops[name] = loop = std::make_shared<Loop>(name, kMostSilent);
+  return loop;
 }
 
 Loop::~Loop() {

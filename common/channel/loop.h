@@ -18,13 +18,17 @@ namespace sextant::channel {
 class Loop {
  public:
   static constexpr int kMostSilent = 4096;
+  static constexpr char kDefaultName[] = "channel-loop";
 
   // `most_silent`: connections of which no hello has come; one more ends at once.
-  explicit Loop(int most_silent = kMostSilent) : Loop("channel-loop", most_silent) {}
+  explicit Loop(int most_silent = kMostSilent) : Loop(kDefaultName, most_silent) {}
   // `name` names the thread, and must outlive the loop.
   Loop(const char* name, int most_silent);
   ~Loop();  // ends all connections; not on the loop's own thread
   Loop(const Loop&) = delete;
+
+  // The process's loop of that name, a literal. It lives as long as anybody holds it.
+  static std::shared_ptr<Loop> Shared(const char* name = kDefaultName);
 
   // Takes a non-blocking socket, which may still be connecting. Events may come before this
   // returns. `tls`: null: plain.

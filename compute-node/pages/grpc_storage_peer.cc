@@ -472,7 +472,7 @@ class GrpcStoragePeer final : public StoragePeer {
   run::TimerQueue* const timers_;
   PeerCalls calls_;
   PageLink pages_;
-  const std::shared_ptr<channel::Loop> loop_ = RedoLink::SharedLoop();
+  const std::shared_ptr<channel::Loop> loop_ = channel::Loop::Shared();
   Route route_;                        // as the last Connect() found it
   std::atomic<uint32_t> pg_count_{0};  // likewise
   CallBatcher<protocol::CreateSegmentRequest> creations_;

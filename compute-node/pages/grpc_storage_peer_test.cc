@@ -304,7 +304,7 @@ TEST_F(GrpcStoragePeerTest, ARedoChannelThatNobodyStartsJustEnds) {
       {.listen = Address(), .metrics_listen = "", .take_frames = [&](int fd) { redo.Take(fd); }},
       {&service_}, nullptr);
   ASSERT_TRUE(server.ok()) << server.status();
-  const auto loop = RedoLink::SharedLoop();
+  const auto loop = channel::Loop::Shared();
   std::promise<absl::Status> opened;
   const auto link = RedoLink::Open(
       loop.get(),

@@ -23,17 +23,6 @@ constexpr int kPausesAfterRefusal = 10;
 // Requests are small, but those that have timed out may still wait for the socket.
 constexpr uint64_t kMaxQueuedRequestBytes = 8 << 20;
 
-// Not the thread of the redo channels, so that no acknowledgement waits behind a scan.
-std::shared_ptr<channel::Loop> SharedPageLoop() {
-  static std::mutex mutex;
-  static std::weak_ptr<channel::Loop> shared;
-  std::lock_guard lock(mutex);
-  std::shared_ptr<channel::Loop> loop = shared.lock();
-  if (loop != nullptr) return loop;
-  shared = loop = std::make_shared<channel::Loop>("page-channel", channel::Loop::kMostSilent);
-  return loop;
-}
-
 }  // namespace
 
 PageLink::PageLink(Options options, Grpc grpc, PeerCalls* calls, run::TimerQueue* timers)
@@ -41,7 +30,8 @@ PageLink::PageLink(Options options, Grpc grpc, PeerCalls* calls, run::TimerQueue
       grpc_(std::move(grpc)),
       calls_(*calls),
       timers_(*timers),
-      loop_(SharedPageLoop()) {}
+      // Not the thread of the redo channels, so that no acknowledgement waits behind a scan.
+      loop_(channel::Loop::Shared("page-channel")) {}
 
 void PageLink::Read(const protocol::ReadPagesRequest& request, absl::Duration timeout,
                     Done<protocol::ReadPagesReply> done) {

@@ -18,15 +18,6 @@ namespace sextant::compute {
 RedoLink::RedoLink(Options options, Opened opened)
     : options_(std::move(options)), opened_(std::move(opened)) {}
 
-std::shared_ptr<channel::Loop> RedoLink::SharedLoop() {
-  static std::mutex mutex;
-  static std::weak_ptr<channel::Loop> shared;
-  std::lock_guard lock(mutex);
-  std::shared_ptr<channel::Loop> loop = shared.lock();
-  if (loop == nullptr) shared = loop = std::make_shared<channel::Loop>();
-  return loop;
-}
-
 absl::StatusOr<std::shared_ptr<RedoLink>> RedoLink::Open(channel::Loop* loop, Options options,
                                                          Opened opened) {
   ASSIGN_OR_RETURN(const int socket, channel::ConnectTo(options.address));

@@ -35,8 +35,6 @@ class RedoLink {
   // more and it is ended; or why there is no link.
   using Opened = std::function<void(const absl::Status&)>;
 
-  // The thread of all links, which lives as long as anybody holds it.
-  static std::shared_ptr<channel::Loop> SharedLoop();
   // UNAVAILABLE: it could not even be tried; `opened` is not called then.
   static absl::StatusOr<std::shared_ptr<RedoLink>> Open(channel::Loop* loop, Options options,
                                                         Opened opened);

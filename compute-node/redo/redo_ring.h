@@ -19,6 +19,16 @@ namespace sextant::compute {
 
 using AppendedMtr = protocol::RedoMtr;
 
+// The pages that they change, with repeats.
+inline std::vector<PageNo> PagesChangedBy(
+    const std::vector<std::shared_ptr<const AppendedMtr>>& mtrs) {
+  std::vector<PageNo> pages;
+  for (const auto& mtr : mtrs) {
+    for (const page::PageChange& change : mtr->changes) pages.push_back(change.page);
+  }
+  return pages;
+}
+
 class RedoRing {
  public:
   explicit RedoRing(uint64_t max_bytes) : max_bytes_(max_bytes) {}

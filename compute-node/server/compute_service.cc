@@ -6,16 +6,10 @@
 #include "common/rpc/status_wire.h"
 #include "compute-node/server/announcement.h"
 #include "compute-node/service/admission.h"
+#include "compute-node/service/refused_call.h"
 
 namespace sextant::server {
 namespace {
-
-grpc::ServerUnaryReactor* FinishNow(grpc::CallbackServerContext* context,
-                                    const absl::Status& status) {
-  grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
-  reactor->Finish(rpc::ToGrpc(status));
-  return reactor;
-}
 
 constexpr char kCannotCheckLogins[] =
     "logins cannot be checked while the volume is closed: use the operator's certificate "

@@ -14,12 +14,12 @@
 #include "common/base/host_port.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/channel/loop.h"
 #include "common/channel/sockets.h"
 #include "common/rpc/logging.h"
 #include "common/rpc/metric_values.h"
 #include "common/rpc/status_wire.h"
 #include "common/rpc/tls.h"
-#include "compute-node/pages/redo_link.h"
 #include "compute-node/server/crash_restart.h"
 #include "compute-node/server/first_role.h"
 #include "compute-node/server/health.h"
@@ -84,8 +84,7 @@ absl::Status Node::Start() {
   rpc::ServerOptions options = flags_.common.server;
   if (flags_.has_sql_channel) {
     sql_channel_ = std::make_unique<SqlChannel>(&sql_service_);
-    append_channel_ =
-        std::make_unique<AppendChannel>(&volume_service_, compute::RedoLink::SharedLoop());
+    append_channel_ = std::make_unique<AppendChannel>(&volume_service_, channel::Loop::Shared());
     options.take_frames = [this](int fd) {
       if (channel::TakePrefix(fd, channel::kAppendChannelPrefix)) return append_channel_->Take(fd);
       sql_channel_->Take(fd);

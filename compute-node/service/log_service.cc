@@ -99,18 +99,10 @@ grpc::ServerUnaryReactor* LogService::Commit(grpc::CallbackServerContext* contex
         return change(space, backend.volume.epoch());
       },
       room, backend.options.commit_timeout,
-      [use = std::move(use), &backend, context, reactor,
+      [use = std::move(use), context, reactor, timeout = backend.options.commit_timeout,
        committed = std::move(committed)](const absl::StatusOr<Lsn>& lsn) mutable {
-        if (!lsn.ok()) {
-          rpc::SayNothingWasDone(context);
-          return Finish(reactor, &use, lsn.status());
-        }
-        committed(lsn->value());
-        backend.volume.WhenDurable(
-            *lsn, backend.options.commit_timeout,
-            [use = std::move(use), reactor](const absl::Status& durable) mutable {
-              Finish(reactor, &use, durable);
-            });
+        if (lsn.ok()) committed(lsn->value());
+        FinishWhenDurable(context, reactor, std::move(use), lsn, timeout);
       });
   return reactor;
 }

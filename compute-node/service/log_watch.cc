@@ -51,12 +51,7 @@ std::optional<std::vector<PageNo>> LogWatch::PagesChangedAfter(Lsn after) const 
       use_->writer != nullptr
           ? use_->writer->RecentRedo(after, UINT64_MAX, &mtrs)
           : use_->reader != nullptr && use_->reader->RecentRedo(after, UINT64_MAX, &mtrs);
-  if (!is_held) return std::nullopt;
-  std::vector<PageNo> pages;
-  for (const auto& mtr : mtrs) {
-    for (const page::PageChange& change : mtr->changes) pages.push_back(change.page);
-  }
-  return pages;
+  return is_held ? std::optional(compute::PagesChangedBy(mtrs)) : std::nullopt;
 }
 
 void LogWatch::WakeConsumers(const absl::Status& waited) {

@@ -1,12 +1,23 @@
-// RefusedCall: a stream that ends as soon as it begins, and says why.
+// Calls that end as soon as they begin.
 #pragma once
+
+#include <grpcpp/server_context.h>
+#include <grpcpp/support/server_callback.h>
 
 #include "absl/status/status.h"
 #include "common/rpc/status.h"
 
 namespace sextant::server {
 
-// `Reactor`: one of gRPC's for streams. gRPC's OnDone deletes it.
+inline grpc::ServerUnaryReactor* FinishNow(grpc::CallbackServerContext* context,
+                                           const absl::Status& status) {
+  grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
+  reactor->Finish(rpc::ToGrpc(status));
+  return reactor;
+}
+
+// A stream that only says why it is refused. `Reactor`: one of gRPC's for streams. gRPC's OnDone
+// deletes it.
 template <typename Reactor>
 class RefusedCall final : public Reactor {
  public:

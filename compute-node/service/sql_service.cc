@@ -92,13 +92,6 @@ class BatchReactor final : public grpc::ServerUnaryReactor {
   const SessionOrigin origin_;
 };
 
-grpc::ServerUnaryReactor* FinishCall(grpc::CallbackServerContext* context,
-                                     const absl::Status& status) {
-  grpc::ServerUnaryReactor* const reactor = context->DefaultReactor();
-  reactor->Finish(rpc::ToGrpc(status));
-  return reactor;
-}
-
 void AddSession(const sql::SessionInfo& info, v1::ListSessionsResponse* list) {
   v1::SessionInfo* const out = list->add_sessions();
   out->set_id(info.client.session_id);
@@ -192,7 +185,7 @@ grpc::ServerUnaryReactor* SqlService::Batch(grpc::CallbackServerContext* context
   absl::StatusOr<ReceivedRequest> received = origin.ok() ? ReadRequest(&ours) : origin.status();
   if (!received.ok()) {
     rpc::SayNothingWasDone(context);
-    return FinishCall(context, received.status());
+    return FinishNow(context, received.status());
   }
   auto* const reactor = new BatchReactor(*std::move(origin));
   reactor->Start(*std::move(received), response);
@@ -203,16 +196,16 @@ grpc::ServerUnaryReactor* SqlService::ListSessions(grpc::CallbackServerContext* 
                                                    const v1::ListSessionsRequest*,
                                                    v1::ListSessionsResponse* response) {
   const auto login = AdmitWithoutSession(context);
-  if (!login.ok()) return FinishCall(context, login.status());
+  if (!login.ok()) return FinishNow(context, login.status());
   for (const sql::SessionInfo& info : sessions_.List(*login)) AddSession(info, response);
-  return FinishCall(context, absl::OkStatus());
+  return FinishNow(context, absl::OkStatus());
 }
 
 grpc::ServerUnaryReactor* SqlService::KillSession(grpc::CallbackServerContext* context,
                                                   const v1::KillSessionRequest* request,
                                                   v1::KillSessionResponse* response) {
   const auto login = AdmitWithoutSession(context);
-  if (!login.ok()) return FinishCall(context, login.status());
+  if (!login.ok()) return FinishNow(context, login.status());
   const absl::StatusOr<size_t> killed =
       sessions_.Kill({.id = request->id(),
                       .user = request->user(),
@@ -221,7 +214,7 @@ grpc::ServerUnaryReactor* SqlService::KillSession(grpc::CallbackServerContext* c
                       .request_id = request->request_id()},
                      *login);
   response->set_sessions(killed.value_or(0));
-  return FinishCall(context, killed.status());
+  return FinishNow(context, killed.status());
 }
 
 }  // namespace sextant::server

@@ -187,16 +187,8 @@ grpc::ServerUnaryReactor* VolumeService::Append(grpc::CallbackServerContext* con
       std::move(batch), timeout,
       [use = std::move(use), context, reactor, response, timeout](auto results) mutable {
         const absl::StatusOr<Lsn>& lsn = results.front();
-        if (!lsn.ok()) {
-          rpc::SayNothingWasDone(context);
-          return Finish(reactor, &use, lsn.status());
-        }
-        response->set_commit_lsn(lsn->value());
-        compute::ServedVolume& volume = (*use)->volume;
-        volume.WhenDurable(*lsn, timeout,
-                           [use = std::move(use), reactor](const absl::Status& durable) mutable {
-                             Finish(reactor, &use, durable);
-                           });
+        if (lsn.ok()) response->set_commit_lsn(lsn->value());
+        FinishWhenDurable(context, reactor, std::move(use), lsn, timeout);
       });
   return reactor;
 }

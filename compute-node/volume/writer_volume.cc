@@ -411,11 +411,7 @@ std::optional<std::vector<PageNo>> WriterVolume::PagesChangedAfter(Lsn after) co
     const WriterState::Lock lock = state_.lock();
     if (!ring_.Read(after, head(), UINT64_MAX, &mtrs)) return std::nullopt;
   }
-  std::vector<PageNo> pages;
-  for (const auto& mtr : mtrs) {
-    for (const page::PageChange& change : mtr->changes) pages.push_back(change.page);
-  }
-  return pages;
+  return PagesChangedBy(mtrs);
 }
 
 absl::StatusOr<protocol::VolumeClaim> WriterVolume::Claim() {

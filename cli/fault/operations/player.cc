@@ -10,6 +10,7 @@
 #include "cli/fault/load/clock.h"
 #include "cli/fault/operations/status_checks.h"
 #include "client/volume.h"
+#include "common/base/message_parts.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/page/scratch.h"
@@ -116,7 +117,7 @@ absl::Status OperationsPlayer::PlayActions(LiveLine* live) {
     if (status.ok() && is_upgraded) status = backups_.MarkPoint();
     round_.journal.push_back({began, MonotonicNow(), name});
     ++round_.faults;
-    if (!status.ok()) return {status.code(), Text(name, ": ", status.message())};
+    RETURN_IF_ERROR(ErrorAbout(name, status));
   }
   return absl::OkStatus();
 }

@@ -7,6 +7,7 @@
 #include "cli/fault/load/clock.h"
 #include "cli/fault/operations/status_checks.h"
 #include "cli/fault/scenario/draw.h"
+#include "common/base/message_parts.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 
@@ -37,7 +38,7 @@ absl::Status PlayRecordActions(Deployment* deployment, RecordOperations* records
     round->journal.push_back({began, MonotonicNow(), name});
     ++round->faults;
     if (status.ok()) status = records->AwaitAppends(kAppendsBetweenFaults);
-    if (!status.ok()) return {status.code(), Text(name, ": ", status.message())};
+    RETURN_IF_ERROR(ErrorAbout(name, status));
   }
   return absl::OkStatus();
 }

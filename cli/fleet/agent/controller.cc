@@ -14,6 +14,7 @@
 #include "client/admin/status_client.h"
 #include "client/admin/volume_deletion.h"
 #include "common/base/database.h"
+#include "common/base/message_parts.h"
 #include "common/base/node_address.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -54,10 +55,6 @@ absl::Status RelieveWriter(const ServerReport& reader, const FleetState& state) 
     return PromoteNode(reader);
   }
   return absl::OkStatus();
-}
-
-absl::Status About(const std::string& what, const absl::Status& status) {
-  return status.ok() ? status : absl::Status(status.code(), Text(what, ": ", status.message()));
 }
 
 void LogAssignments(const Catalog& before, const Catalog& after) {
@@ -128,7 +125,7 @@ absl::Status Controller::CarryOutPlan(const FleetState& state) {
   const DatabaseRecord& own = *FindDatabase(state.catalog(), kCatalogDatabase);
   if (!MayCreateCatalog(state)) return absl::OkStatus();
   if (created_volume_ != own.volume()) {
-    RETURN_IF_ERROR(About("cannot create the catalog", CreateVolume(own, state)));
+    RETURN_IF_ERROR(ErrorAbout("cannot create the catalog", CreateVolume(own, state)));
     created_volume_ = own.volume();
     on_created_();
   }
@@ -151,7 +148,7 @@ absl::Status Controller::Control(FleetState state) {
   for (const ServerReport& node : duties.promote) PromoteFirstWriter(node, state).IgnoreError();
   absl::Status first;
   for (const ServerReport& node : duties.relieve) {
-    first.Update(About("cannot promote " + node.name(), RelieveWriter(node, state)));
+    first.Update(ErrorAbout("cannot promote " + node.name(), RelieveWriter(node, state)));
   }
   for (const DatabaseRecord& database : duties.create) {
     const auto finish = [&](Catalog* catalog) {
@@ -159,8 +156,8 @@ absl::Status Controller::Control(FleetState state) {
       return schedule(catalog);
     };
     const absl::Status created = CreateVolume(database, state);
-    first.Update(About("cannot create " + database.name(),
-                       created.ok() ? catalog_.Commit(finish, &state) : created));
+    first.Update(ErrorAbout("cannot create " + database.name(),
+                            created.ok() ? catalog_.Commit(finish, &state) : created));
   }
   for (const VolumeId volume : duties.erase) first.Update(Erase(volume, &state));
   return first;
@@ -171,7 +168,7 @@ absl::Status Controller::Erase(VolumeId volume, FleetState* state) {
   std::vector<PlacedServer> nodes = StorageNodesOf(state->catalog(), state->machines());
   std::erase_if(nodes, [](const PlacedServer& node) { return !node.is_serving(); });
   for (const absl::Status& outcome : admin::DeleteVolume(volume, AddressesOf(nodes))) {
-    RETURN_IF_ERROR(About("cannot delete volume " + FormatVolumeId(volume), outcome));
+    RETURN_IF_ERROR(ErrorAbout("cannot delete volume " + FormatVolumeId(volume), outcome));
   }
   int recorded = 0;
   for (const MachineRecord& machine : state->catalog().machines()) {

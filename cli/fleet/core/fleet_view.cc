@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cli/fleet/core/records.h"
+#include "common/placement/member_state.h"
 #include "common/protocol/node_state.h"
 
 namespace sextant::fleet {
@@ -137,11 +138,7 @@ class ViewBuilder {
       if (!id.has_value()) return std::nullopt;
       if (IsCandidateOf(pg, member)) continue;
       six.push_back(*id);
-      const std::optional<MemberState> state = ParseMemberState(member.state());
-      if (state == MemberState::kStreaming || state == MemberState::kNoSpace) continue;
-      const bool answers = state == MemberState::kBehind || state == MemberState::kRaisingEpoch;
-      (answers ? members.lagging : members.missing).push_back(*id);
-      if (state == MemberState::kLost) members.lost.push_back(*id);
+      placement::NoteMemberState(*id, ParseMemberState(member.state()), &members);
     }
     const std::optional<placement::Copyset> nodes = view_.fleet.CopysetOf(six);
     if (!nodes.has_value() || !pg.has_membership_epoch()) return std::nullopt;

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/message_parts.h"
 #include "common/base/text.h"
 #include "common/placement/layout.h"
 
@@ -43,14 +44,6 @@ const char* ObstacleText(Obstacle obstacle) {
       break;
   }
   return "";
-}
-
-std::string SegmentsText(size_t count) {
-  return Text(count, count == 1 ? " segment" : " segments");
-}
-
-std::string WholeSeconds(absl::Duration time) {
-  return absl::FormatDuration(absl::Trunc(time, absl::Seconds(1)));
 }
 
 class PlacementReporter {
@@ -180,7 +173,8 @@ class PlacementReporter {
       if (shown.segments() == 0) shown.add_reasons("no group that is observed has it as a member");
       if (staying == 0) return;
       shown.add_reasons(Text("no other node of zone ", view_.zones[node.zone], " can take ",
-                             SegmentsText(staying), ": start another machine there"));
+                             Counted(staying, "segment", "segments"),
+                             ": start another machine there"));
     } else if (!node.is_up) {
       shown.add_reasons(WhySilentNodeStays(node));
     } else if (layout_.Headroom(id) < 0) {
@@ -204,10 +198,10 @@ class PlacementReporter {
     for (const auto& [place, wait] : waits) {
       const placement::Move& move = *wait.first;
       NodeAt(place.first)
-          .add_reasons(Text(SegmentsText(wait.second), wait.second == 1 ? " waits" : " wait",
-                            ", such as group ", move.segment.pg, " of ",
-                            view_.NameOf(move.segment.volume), " from ", view_.NameOf(move.from),
-                            " to ", view_.NameOf(move.to), ", because ",
+          .add_reasons(Text(Counted(wait.second, "segment", "segments"),
+                            wait.second == 1 ? " waits" : " wait", ", such as group ",
+                            move.segment.pg, " of ", view_.NameOf(move.segment.volume), " from ",
+                            view_.NameOf(move.from), " to ", view_.NameOf(move.to), ", because ",
                             ObstacleText(place.second)));
     }
     std::set<placement::NodeId> refused;

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "common/base/check.h"
+#include "common/placement/member_state.h"
 
 namespace sextant::simulation {
 namespace {
@@ -27,12 +28,7 @@ placement::Members ReportedMembers(const placement::Fleet& fleet, const compute:
   for (const quorum::Slot slot : membership.ActiveSlots()) {
     if (!membership.base.Contains(slot)) continue;
     six.push_back(node_at(slot));
-    const MemberState state = group.members[slot].state;
-    if (state == MemberState::kStreaming || state == MemberState::kNoSpace) continue;
-    const bool is_missing = state == MemberState::kDown || state == MemberState::kDamaged ||
-                            state == MemberState::kLost;
-    (is_missing ? members.missing : members.lagging).push_back(six.back());
-    if (state == MemberState::kLost) members.lost.push_back(six.back());
+    placement::NoteMemberState(six.back(), group.members[slot].state, &members);
   }
   members.nodes = Checked(fleet.CopysetOf(six));
   for (const compute::ChangeProgress& change : group.changes) {
