@@ -14,6 +14,7 @@
 #include "cli/cluster/databases.h"
 #include "cli/cluster/launch_command.h"
 #include "cli/cluster/local_edge.h"
+#include "cli/cluster/programs.h"
 #include "cli/cluster/regions.h"
 #include "cli/cluster/security.h"
 #include "cli/cluster/zone_latencies.h"
@@ -407,6 +408,14 @@ absl::Status LocalCluster::RecordFeatures(Names features) {
   if (state_.features == features) return absl::OkStatus();
   RETURN_IF_ERROR(EnsureOwnAddresses());  // saving the state forgets that the folder is a copy
   state_.features = std::move(features);
+  return SaveState(dir_, &state_);
+}
+
+absl::Status LocalCluster::RecordRawVolume() {
+  ASSIGN_OR_RETURN(FeatureSet features, RecordedFeatures(state_));
+  if (!features.insert(feature::kRawVolumes).second) return absl::OkStatus();
+  RETURN_IF_ERROR(EnsureOwnAddresses());  // saving the state forgets that the folder is a copy
+  state_.features.emplace(features.begin(), features.end());
   return SaveState(dir_, &state_);
 }
 

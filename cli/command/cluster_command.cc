@@ -164,8 +164,9 @@ absl::StatusOr<GlobalOptions> OptionsOfAllRegions(GlobalOptions all) {
   return all;
 }
 
-absl::Status ApplyEngineFlag(const GlobalOptions& options, const ClusterFlags& flags,
-                             absl::Time deadline) {
+absl::Status ApplyEngineFlag(GlobalOptions options, const ClusterFlags& flags, absl::Time deadline,
+                             LocalCluster* locked = nullptr) {
+  options.locked = locked;
   if (flags.engine.empty() || flags.no_wait) return absl::OkStatus();
   ASSIGN_OR_RETURN(const GlobalOptions all, OptionsOfAllRegions(options));
   return ApplyEngine(all, flags.engine, deadline);
@@ -204,12 +205,12 @@ absl::Status Up(const GlobalOptions& options, const ClusterFlags& flags) {
     }
     return started;
   }
-  RETURN_IF_ERROR(ApplyEngineFlag(options, flags, deadline));
+  RETURN_IF_ERROR(ApplyEngineFlag(options, flags, deadline, &cluster));
   std::vector<NodeOutcome> ignored;
   RETURN_IF_ERROR(
       StartDatabases(cluster.dir(), flags.log_level, flags.no_wait, deadline, &ignored));
   if (flags.shards.has_value()) {
-    RETURN_IF_ERROR(EnsureShards(AsLockedCluster(cluster).get(), *flags.shards, deadline));
+    RETURN_IF_ERROR(EnsureShards(AsLockedCluster(&cluster).get(), *flags.shards, deadline));
   }
   PrintUp(options, cluster, !flags.no_wait);
   if (flags.shards.value_or(1) > 1 && !options.json()) {

@@ -20,6 +20,8 @@ class RemoteCluster;
 
 namespace sextant::cli {
 
+class LocalCluster;
+
 // docs/reference/errors.md, "Exit codes".
 enum ExitCode : int {
   kExitOk = 0,
@@ -39,6 +41,8 @@ struct GlobalOptions {
   std::string login_file, tls_ca, tls_cert;
   // Set if `dir` names a cluster of agents. `endpoints` are then those of `database`.
   std::shared_ptr<fleet::RemoteCluster> remote;
+  // Set while this command holds the lock of the local cluster that `dir` belongs to.
+  LocalCluster* locked = nullptr;
   bool json() const { return output == "json"; }
 };
 

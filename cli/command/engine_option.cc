@@ -9,7 +9,7 @@
 #include "absl/time/clock.h"
 #include "backup/files/raw_volume.h"
 #include "cli/cluster/cluster_state.h"
-#include "cli/cluster/programs.h"
+#include "cli/cluster/local_cluster.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/named_databases.h"
 #include "cli/fleet/client/remote_cluster.h"
@@ -17,7 +17,6 @@
 #include "client/admin/status_client.h"
 #include "client/volume.h"
 #include "common/base/database.h"
-#include "common/base/features.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/poll.h"
@@ -43,19 +42,19 @@ std::vector<std::string> StorageAddressesOf(const GlobalOptions& options,
   return {addresses.begin(), addresses.end()};
 }
 
-// Earlier programs then refuse to start the cluster. Agents check their programs themselves.
+// Agents check their programs themselves.
 absl::Status RecordRawVolume(const GlobalOptions& options) {
   if (options.remote != nullptr) return absl::OkStatus();
+  if (options.locked != nullptr) return options.locked->RecordRawVolume();
   const std::string dir = WholeCluster(options.dir);
-  absl::StatusOr<ClusterState> state = LoadState(dir);
+  const absl::StatusOr<ClusterState> state = LoadState(dir);
   if (!state.ok() ||
       (!options.endpoints.empty() && options.endpoints != state->ComputeAddresses())) {
     return absl::OkStatus();
   }
-  ASSIGN_OR_RETURN(FeatureSet features, RecordedFeatures(*state));
-  if (!features.insert(feature::kRawVolumes).second) return absl::OkStatus();
-  state->features.emplace(features.begin(), features.end());
-  return SaveState(dir, &*state);
+  ASSIGN_OR_RETURN(LocalCluster cluster,
+                   LocalCluster::Open(dir, absl::Seconds(30), [](const std::string&) {}));
+  return cluster.RecordRawVolume();
 }
 
 // Readers and mirrors get the mark a moment after the writer. One that is late catches up alone.

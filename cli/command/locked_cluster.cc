@@ -16,7 +16,7 @@ namespace {
 
 class LockedLocalCluster final : public LockedCluster {
  public:
-  explicit LockedLocalCluster(const LocalCluster& cluster) : cluster_(cluster) {}
+  explicit LockedLocalCluster(LocalCluster* cluster) : cluster_(*cluster) {}
   explicit LockedLocalCluster(std::unique_ptr<LocalCluster> cluster)
       : owned_(std::move(cluster)), cluster_(*owned_) {}
 
@@ -25,7 +25,7 @@ class LockedLocalCluster final : public LockedCluster {
     return state.ok() ? std::optional(state->volume()) : std::nullopt;
   }
   absl::StatusOr<GlobalOptions> OptionsOf(const std::string& name) const override {
-    return GlobalOptions{.dir = FolderOf(name)};
+    return GlobalOptions{.dir = FolderOf(name), .locked = &cluster_};
   }
 
   absl::Status Create(const WantedDatabase& wanted, absl::Time deadline) override {
@@ -56,12 +56,12 @@ class LockedLocalCluster final : public LockedCluster {
   }
 
   const std::unique_ptr<LocalCluster> owned_;
-  const LocalCluster& cluster_;
+  LocalCluster& cluster_;
 };
 
 }  // namespace
 
-std::unique_ptr<LockedCluster> AsLockedCluster(const LocalCluster& cluster) {
+std::unique_ptr<LockedCluster> AsLockedCluster(LocalCluster* cluster) {
   return std::make_unique<LockedLocalCluster>(cluster);
 }
 

@@ -49,7 +49,7 @@ class LockedCluster {
 absl::StatusOr<std::unique_ptr<LockedCluster>> LockCluster(const GlobalOptions& options,
                                                            const std::string& command);
 // `cluster` outlives the result.
-std::unique_ptr<LockedCluster> AsLockedCluster(const LocalCluster& cluster);
+std::unique_ptr<LockedCluster> AsLockedCluster(LocalCluster* cluster);
 absl::StatusOr<std::unique_ptr<LockedCluster>> LockRemoteCluster(const GlobalOptions& options,
                                                                  const std::string& command);
 

@@ -121,7 +121,8 @@ absl::StatusOr<backup::CopiedDatabase> RestoreCluster(const NewCluster& wanted,
               << AuthorityPath(cluster.dir()) << "\n";
   }
   const std::vector<std::string> nodes = cluster.state().ComputeAddresses();
-  RETURN_IF_ERROR(ImportRestored(scratch, database, {.dir = cluster.dir(), .endpoints = nodes},
+  RETURN_IF_ERROR(ImportRestored(scratch, database,
+                                 {.dir = cluster.dir(), .endpoints = nodes, .locked = &cluster},
                                  cluster.state().writer().listen, nodes));
   return database;
 }
