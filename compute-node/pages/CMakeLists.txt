@@ -6,7 +6,7 @@ sextant_library(sextant_volume_reads
                         reads_warning.cc segment_choice.cc volume_reads.cc
                 DEPS sextant_file sextant_page_volume sextant_redo sextant_rpc sextant_run sextant_writer
                      absl::flat_hash_map absl::inlined_vector absl::hash)
-sextant_library(sextant_net RPC SOURCES append_stream.cc grpc_storage_peer.cc page_link.cc redo_link.cc
+sextant_library(sextant_net RPC SOURCES append_stream.cc grpc_storage_peer.cc page_link.cc redo_link.cc stream_keeper.cc
                 DEPS sextant_channel sextant_rpc sextant_proto sextant_run absl::btree absl::inlined_vector)
 sextant_test(pages_test RPC WHOLE
              SOURCES call_batcher_test.cc grpc_storage_peer_test.cc open_read_points_test.cc page_cache_reader_test.cc page_cache_test.cc
