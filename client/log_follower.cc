@@ -31,10 +31,11 @@ class LogFollower final : public LogTail {
   absl::StatusOr<MiniTransaction> Next() override {
     while (ready_.empty()) {
       if (Read()) continue;
-      stream_.Drop();
-      RETURN_IF_ERROR(calls_->Repeat(
+      const grpc::Status end = stream_.Drop();
+      const absl::Status resumed = calls_->Repeat(
           Preference::kWriter, [this](const VolumeNode& node) { return Open(node); },
-          [this] { return stream_.IsCancelled(); }));
+          [this] { return stream_.IsCancelled(); });
+      RETURN_IF_ERROR(ExplainedByEnd(end, resumed));
     }
     MiniTransaction next = std::move(ready_.front());
     ready_.pop_front();

@@ -36,7 +36,10 @@ class RecordFollower final : public RecordReader {
     RETURN_IF_ERROR(refusal_);
     while (!stream_.IsCancelled()) {
       if (request_.position() >= end_) return RecordBatch{end_, {}, response_.end()};
-      if (!stream_.Read(&response_)) RETURN_IF_ERROR(Resume());
+      if (!stream_.Read(&response_)) {
+        const grpc::Status end = stream_.Drop();
+        RETURN_IF_ERROR(ExplainedByEnd(end, Resume()));
+      }
       RecordBatch batch = TakeResponse();
       if (!batch.records.empty()) return batch;
     }

@@ -8,7 +8,18 @@
 #include <memory>
 #include <mutex>
 
+#include "absl/status/status.h"
+#include "common/rpc/status.h"
+
 namespace sextant::client {
+
+// `resumed`: of the attempt to open a stream again that had ended with `end`. Only the stream is
+// told that its user was removed; a new login is merely wrong.
+inline absl::Status ExplainedByEnd(const grpc::Status& end, const absl::Status& resumed) {
+  if (!absl::IsUnauthenticated(resumed) || !absl::IsUnauthenticated(rpc::FromGrpc(end, "")))
+    return resumed;
+  return absl::UnauthenticatedError(end.error_message());
+}
 
 template <typename Response>
 class ResumedStream {

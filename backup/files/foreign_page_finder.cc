@@ -106,6 +106,8 @@ bool ForeignPageFinder::Take(PageNo number, const page::PageImage& image) {
     if (!IsNear(number, image.bytes.size())) return true;
   } else if (!IsLeftover(number, image)) {
     found_ = number;
+    is_import_unfinished_ =
+        number == PageNo(kImportNotePage) && image.bytes.starts_with(kImportNote);
     return false;
   } else if (!has_database_ && !has_seen_tree_ && !unproven_) {
     unproven_ = number;

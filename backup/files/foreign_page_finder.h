@@ -15,6 +15,10 @@
 
 namespace sextant::backup {
 
+// The import of a sparse file keeps this note on that page until its last commit.
+inline constexpr uint64_t kImportNotePage = 1;
+inline constexpr std::string_view kImportNote = "sextant import in progress\n";
+
 // Judges the written pages behind the end of one database.
 class ForeignPageFinder {
  public:
@@ -27,6 +31,9 @@ class ForeignPageFinder {
   bool Take(PageNo number, const page::PageImage& image);
   // After the last page.
   std::optional<PageNo> found() const { return found_ ? found_ : unproven_; }
+
+  // The page that was found is the note of an import.
+  bool is_import_unfinished() const { return is_import_unfinished_; }
 
   // A quick look at one page behind the database, without its neighbours. While there is no
   // database, whatever an import may be writing passes.
@@ -42,6 +49,7 @@ class ForeignPageFinder {
   PageNo next_;  // behind the last leftover
   bool is_in_prepared_commit_ = false;
   bool has_seen_tree_ = false;
+  bool is_import_unfinished_ = false;
   // Without a database: a page that is a leftover only if an import has left a tree as well.
   std::optional<PageNo> unproven_;
   std::optional<PageNo> found_;

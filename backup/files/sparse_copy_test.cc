@@ -188,7 +188,9 @@ TEST_F(SparseCopyTest, AnInterruptedImportCanBeRepeatedWithAnotherFile) {
   EXPECT_THAT(Import(disturb), StatusIs(absl::StatusCode::kAborted));
   EXPECT_FALSE(PagesAt(target_).contains(0));
   EXPECT_TRUE(PagesAt(target_).contains(8));
-  EXPECT_FALSE(ExportVolume(target_.address(), {}, path_, file::Existing::kReplace, {}).ok());
+  EXPECT_THAT(ExportVolume(target_.address(), {}, path_, file::Existing::kReplace, {}).status(),
+              StatusIs(absl::StatusCode::kFailedPrecondition,
+                       HasSubstr("import into this database has not finished")));
 
   const UsedPages later = {{0, Padded("a")}, {7, Padded("later")}};
   WriteFile(later);

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "backup/archive/setting.h"
+#include "backup/files/foreign_page_finder.h"
 #include "backup/files/page_loader.h"
 #include "backup/files/volume_import.h"
 #include "common/base/status.h"
@@ -21,8 +22,6 @@
 namespace sextant::backup {
 namespace {
 
-constexpr uint64_t kClaimPage = 1;
-constexpr std::string_view kClaim = "sextant import in progress\n";
 constexpr size_t kErasedBytesAtOnce = 1 << 20;
 
 class SparseImport {
@@ -35,13 +34,13 @@ class SparseImport {
     RETURN_IF_ERROR(CheckFits(first));
     RETURN_IF_ERROR(Claim());
     ASSIGN_OR_RETURN(std::vector<client::PageEdit> last,
-                     file_.Read(0, std::min(file_.pages(), kClaimPage + 1)));
-    std::erase_if(last, [](const client::PageEdit& edit) { return edit.page > kClaimPage; });
+                     file_.Read(0, std::min(file_.pages(), kImportNotePage + 1)));
+    std::erase_if(last, [](const client::PageEdit& edit) { return edit.page > kImportNotePage; });
     RETURN_IF_ERROR(loader_.Load(
         last.size(), file_.pages(), file_.page_bytes(),
         [this](uint64_t from, uint64_t count) { return file_.Read(from, count); }, progress));
     RETURN_IF_ERROR(file_.CheckUnchanged());
-    std::vector<std::string> images(kClaimPage + 1, zeros_);
+    std::vector<std::string> images(kImportNotePage + 1, zeros_);
     for (const client::PageEdit& edit : last) images[edit.page] = edit.image.value_or(zeros_);
     ASSIGN_OR_RETURN(const Lsn lsn, loader_.Finish(images));
     return CopiedDatabase{file_.page_bytes(), file_.pages(), lsn, /*is_sparse=*/true};
@@ -63,16 +62,17 @@ class SparseImport {
 
   // Afterwards the volume holds only the claim, and perhaps the archive's setting.
   absl::Status Claim() {
-    ASSIGN_OR_RETURN(const client::Page before, loader_.volume().ReadPage(kClaimPage));
-    const bool is_repeated = before.bytes.starts_with(kClaim);
+    ASSIGN_OR_RETURN(const client::Page before, loader_.volume().ReadPage(kImportNotePage));
+    const bool is_repeated = before.bytes.starts_with(kImportNote);
     if (!is_repeated) RETURN_IF_ERROR(VisitUsed(0, CheckIsScratch));
     // A new number stops an earlier import that still runs.
-    std::string claim = Text(kClaim, run::Random64());
+    std::string claim = Text(kImportNote, run::Random64());
     claim.resize(zeros_.size());
-    RETURN_IF_ERROR(loader_.Append({{.page = kClaimPage, .image = claim, .base_lsn = before.lsn}}));
-    ASSIGN_OR_RETURN(const client::Page claimed, loader_.volume().ReadPage(kClaimPage));
+    RETURN_IF_ERROR(
+        loader_.Append({{.page = kImportNotePage, .image = claim, .base_lsn = before.lsn}}));
+    ASSIGN_OR_RETURN(const client::Page claimed, loader_.volume().ReadPage(kImportNotePage));
     if (claimed.bytes != claim) return absl::AbortedError("another import has begun meanwhile");
-    loader_.Guard(kClaimPage, claimed.lsn);
+    loader_.Guard(kImportNotePage, claimed.lsn);
     return EraseLeftovers(is_repeated);
   }
 
@@ -91,7 +91,7 @@ class SparseImport {
       if (edits.size() * zeros_.size() < kErasedBytesAtOnce) return absl::OkStatus();
       return loader_.Append(std::exchange(edits, {}));
     };
-    RETURN_IF_ERROR(VisitUsed(kClaimPage + 1, erase));
+    RETURN_IF_ERROR(VisitUsed(kImportNotePage + 1, erase));
     return loader_.Append(std::move(edits));
   }
 

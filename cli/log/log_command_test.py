@@ -192,6 +192,52 @@ class LinesTest(LogCase):
         self.assertEqual(following.wait(support.DEADLINE_SECONDS), 0)
 
 
+class RefusalsTest(LogCase):
+    DATABASE = ("--readers", 0)
+
+    @classmethod
+    def setUpClass(cls):
+        cls.start("--readers", 0, "--edge")
+        cls.admin = cls.add_user("ada", "admin", cls.env)
+
+    @classmethod
+    def add_user(cls, name, role, env):
+        login = support.sextant("user", "add", name, "--role", role, env=env).stdout.strip()
+        return {**cls.env, "SEXTANT_LOGIN": login}
+
+    def errors(self, *words, env):
+        result = support.sextant(*words, env=env, check=False)
+        self.assertEqual(result.returncode, 1, result.stderr)
+        return result.stderr
+
+    def test_a_follower_is_told_that_its_user_was_removed(self):
+        self.log("append", self.name, stdin=numbered(1), env=self.admin)
+        following = self.spawn("read", self.name, "--follow", env=self.add_user("rita", "reader", self.admin))
+        as_tom = support.environment(self.add_user("tom", "admin", self.admin))
+        tail = subprocess.Popen([support.BIN / "sextant", "volume", "tail"], stdout=subprocess.PIPE, bufsize=0,
+                                stderr=subprocess.PIPE, env=as_tom)
+        self.addCleanup(tail.kill)
+        for user, process in (("rita", following), ("tom", tail)):
+            process.stdout.readline()
+            support.sextant("user", "remove", user, env=self.admin)
+            self.assertIn(f"the user {user} was removed", self.finish(process, 1)[1])
+
+    def test_a_writer_is_told_what_a_backup_needs(self):
+        errors = self.errors("backup", "run", "--to", self.sandbox.folder / "backups",
+                             env=self.add_user("wes", "writer", self.admin))
+        self.assertIn("as a backup or an export does: that requires the role admin", errors)
+
+    def test_many_wrong_logins_are_not_taken_for_back_pressure(self):
+        wrong = {**self.env, "SEXTANT_LOGIN": "ada:wrong"}
+        for words in (("log", "list"), ("volume", "tail")):
+            support.wait_until(lambda: "too many failed logins" in self.errors(*words, env=wrong), "many logins")
+
+    def test_an_edge_is_not_a_compute_node(self):
+        edge = json.loads((self.cluster.folder / "cluster.json").read_text())["edge"]["listen"]
+        for words in (("volume", "tail"), ("cluster", "status")):
+            self.assertIn("such as an edge", self.errors(*words, "--endpoints", edge, env={}))
+
+
 class SecureFailoverTest(LogCase):
     DATABASE = ("--readers", 1)
 

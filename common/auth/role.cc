@@ -18,7 +18,7 @@ constexpr Right kRights[] = {
     {Permission::kSeeStatus, Role::kReader, "see the cluster's status"},
     {Permission::kReadRows, Role::kReader, "read"},
     {Permission::kWriteRows, Role::kWriter, "write"},
-    {Permission::kUseLog, Role::kAdmin, "use the log service"},
+    {Permission::kUseLog, Role::kAdmin, "use the log and its pages, as a backup or an export does"},
     {Permission::kManageUsers, Role::kAdmin, "manage users"},
     {Permission::kControlCluster, Role::kAdmin, "control the cluster"},
 };

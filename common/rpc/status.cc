@@ -22,6 +22,9 @@ std::string_view CutAtCharacter(std::string_view text, size_t limit) {
   return text.substr(0, limit);
 }
 
+constexpr char kUnknownCall[] =
+    "the server does not have this call: it is of another kind, such as an edge, or of an older "
+    "release";
 constexpr char kTlsMismatch[] = "tls_mismatch";
 
 // gRPC reports a failed TLS handshake, or one side without TLS, as UNAVAILABLE like any other
@@ -48,7 +51,11 @@ absl::Status FromGrpc(const grpc::Status& status, std::string_view peer) {
   if (status.ok()) return absl::OkStatus();
   const int code = static_cast<int>(status.error_code());
   const bool is_known = code > 0 && code <= static_cast<int>(absl::StatusCode::kUnauthenticated);
-  const std::string message = Text(peer, ": ", status.error_message());
+  // gRPC gives no words to a call that the server does not know.
+  const bool is_unknown_call =
+      status.error_code() == grpc::StatusCode::UNIMPLEMENTED && status.error_message().empty();
+  const std::string message =
+      Text(peer, ": ", is_unknown_call ? kUnknownCall : status.error_message());
   if (!IsFailedHandshake(status)) {
     return {is_known ? static_cast<absl::StatusCode>(code) : absl::StatusCode::kUnknown, message};
   }

@@ -21,6 +21,10 @@ std::string_view MetadataOf(const grpc::ServerContextBase& context, const char* 
 
 }  // namespace
 
+Proof ProofOf(const grpc::ServerContextBase& context) {
+  return {MetadataOf(context, "authorization"), rpc::HasCertificate(context)};
+}
+
 absl::StatusOr<auth::Login> Admit(auth::Authenticator* authenticator, const Proof& proof,
                                   auth::Permission permission) {
   if (authenticator == nullptr) return auth::Login{};
@@ -35,8 +39,13 @@ absl::StatusOr<auth::Login> Admit(auth::Authenticator* authenticator, const Proo
 absl::StatusOr<auth::Login> Admit(auth::Authenticator* authenticator,
                                   const grpc::ServerContextBase& context,
                                   auth::Permission permission) {
-  const Proof proof{MetadataOf(context, "authorization"), rpc::HasCertificate(context)};
-  return Admit(authenticator, proof, permission);
+  return Admit(authenticator, ProofOf(context), permission);
+}
+
+absl::StatusOr<auth::Login> AdmitToVolume(auth::Authenticator* authenticator, const Proof& proof) {
+  absl::StatusOr<auth::Login> login = Admit(authenticator, proof, auth::Permission::kSeeStatus);
+  if (!absl::IsResourceExhausted(login.status())) return login;
+  return absl::UnauthenticatedError(login.status().message());
 }
 
 absl::Status AdmitNode(auth::Authenticator* authenticator, const grpc::ServerContextBase& context,

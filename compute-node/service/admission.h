@@ -21,15 +21,21 @@ struct Proof {
   bool has_certificate = false;    // of the cluster's authority
 };
 
+// Its certificate, and `authorization` in its metadata.
+Proof ProofOf(const grpc::ServerContextBase& context);
+
 // Who logs in is that user, whatever else they could be. `authenticator` null: everybody may do
 // everything. Errors: as the authenticator's, and PERMISSION_DENIED.
 absl::StatusOr<auth::Login> Admit(auth::Authenticator* authenticator, const Proof& proof,
                                   auth::Permission permission);
 
-// By its certificate, or by `authorization` in its metadata.
 absl::StatusOr<auth::Login> Admit(auth::Authenticator* authenticator,
                                   const grpc::ServerContextBase& context,
                                   auth::Permission permission);
+
+// For callers of the log service and the record logs. Their clients repeat RESOURCE_EXHAUSTED as
+// back-pressure, so a wrong login is UNAUTHENTICATED even after many others.
+absl::StatusOr<auth::Login> AdmitToVolume(auth::Authenticator* authenticator, const Proof& proof);
 
 // What nodes ask each other. They have certificates; without TLS they cannot show who they are, and
 // everybody is let in.

@@ -21,13 +21,6 @@ namespace {
 constexpr int kLogWorkers = 4;
 constexpr size_t kListResponseBytes = 256 << 10;
 
-// After many wrong logins, a wrong one is refused as RESOURCE_EXHAUSTED. Clients would take that
-// for back-pressure, and repeat it until they give up.
-absl::Status RefusalOfCaller(const absl::Status& refusal) {
-  return absl::IsResourceExhausted(refusal) ? absl::UnauthenticatedError(refusal.message())
-                                            : refusal;
-}
-
 absl::Status Describe(const records::RecordLog& log, v1::LogDescription* out) {
   out->set_id(log.head().id);
   return DescribeLog(log, out);
@@ -88,7 +81,7 @@ grpc::ServerUnaryReactor* LogService::Commit(grpc::CallbackServerContext* contex
       volumes_.TakeOfWriter(*context, auth::Permission::kWriteRows, &login);
   if (!taken.ok()) {
     rpc::SayNothingWasDone(context);
-    return FinishNow(context, RefusalOfCaller(taken.status()));
+    return FinishNow(context, taken.status());
   }
   auto use = std::make_shared<VolumeUse>(*std::move(taken));
   const SharedUse held = use;  // as in FinishWhenCurrent
@@ -161,8 +154,7 @@ grpc::ServerWriteReactor<v1::ReadLogRecordsResponse>* LogService::Read(
   auth::Login login;
   absl::StatusOr<VolumeUse> use = volumes_.Take(*context, auth::Permission::kReadRows, &login);
   if (!use.ok()) {
-    return new RefusedCall<grpc::ServerWriteReactor<v1::ReadLogRecordsResponse>>(
-        RefusalOfCaller(use.status()));
+    return new RefusedCall<grpc::ServerWriteReactor<v1::ReadLogRecordsResponse>>(use.status());
   }
   return RecordStream::Start(context, WatchOf(*std::move(use)), *request, std::move(login));
 }
@@ -172,7 +164,7 @@ grpc::ServerUnaryReactor* LogService::List(grpc::CallbackServerContext* context,
                                            v1::ListLogsResponse* response) {
   auth::Login login;
   absl::StatusOr<VolumeUse> taken = volumes_.Take(*context, auth::Permission::kReadRows, &login);
-  if (!taken.ok()) return FinishNow(context, RefusalOfCaller(taken.status()));
+  if (!taken.ok()) return FinishNow(context, taken.status());
   grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
   pool().Post(
       [use = std::make_shared<VolumeUse>(*std::move(taken)), reactor, request, response]() mutable {

@@ -109,7 +109,7 @@ absl::Status VolumeService::CheckUsable(const auth::Login& login) {
 
 absl::StatusOr<VolumeUse> VolumeService::Take(const grpc::ServerContextBase& context,
                                               Permission in_raw, auth::Login* login) {
-  ASSIGN_OR_RETURN(*login, Admit(authenticator_, context, Permission::kSeeStatus));
+  ASSIGN_OR_RETURN(*login, AdmitToVolume(authenticator_, ProofOf(context)));
   RETURN_IF_ERROR(CheckUsable(*login));
   RETURN_IF_ERROR(auth::CheckMay(login->role, in_raw));
   return TakeAsExpected(ExpectationOf(context));
@@ -118,7 +118,7 @@ absl::StatusOr<VolumeUse> VolumeService::Take(const grpc::ServerContextBase& con
 absl::StatusOr<VolumeUse> VolumeService::AdmitAppends(const Proof& proof,
                                                       const Expectation& expected,
                                                       auth::Login* login) {
-  ASSIGN_OR_RETURN(*login, Admit(authenticator_, proof, Permission::kSeeStatus));
+  ASSIGN_OR_RETURN(*login, AdmitToVolume(authenticator_, proof));
   RETURN_IF_ERROR(CheckUsable(*login));
   RETURN_IF_ERROR(auth::CheckMay(login->role, Permission::kWriteRows));
   return OnlyOfWriter(TakeAsExpected(expected));
