@@ -67,7 +67,8 @@ sextant_test(other_engine_test RPC SOURCES command/other_engine_test.cc command/
              DEPS sextant_client sextant_cluster TIMEOUT 300 LABELS integration)
 if(TARGET cli_command_test)
   add_test(NAME log_command_test COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/log/log_command_test.py)
-  set_tests_properties(log_command_test PROPERTIES TIMEOUT 300 LABELS integration
+  add_test(NAME bench_command_test COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/bench/bench_command_test.py)
+  set_tests_properties(bench_command_test log_command_test PROPERTIES TIMEOUT 300 LABELS integration
                        ENVIRONMENT SEXTANT_BIN_DIR=${SEXTANT_TEST_PROGRAMS})
   target_compile_definitions(other_engine_test PRIVATE SEXTANT_BINARY="${SEXTANT_TEST_PROGRAMS}/sextant")
   add_dependencies(other_engine_test sextant_test_programs)

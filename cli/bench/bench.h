@@ -33,7 +33,8 @@ struct BenchOptions {
   double rate = 0;  // requests a second, of all clients; 0: as fast as they are answered
   uint32_t timeout_ms = 10000;
   std::function<void(bool begins)> on_measuring;  // may be empty; at both ends of what is measured
-  uint64_t seed = 0;  // 0: drawn anew, since the same edits again would change nothing
+  uint64_t seed = 0;          // 0: drawn anew, since the same edits again would change nothing
+  bool reports_part = false;  // a run that ends early returns what it has measured, not an error
 };
 
 struct BenchReport {
@@ -46,6 +47,7 @@ struct BenchReport {
   uint64_t errors = 0;
   uint64_t unknown = 0;  // of the errors: it may have been committed all the same
   std::string first_error;
+  absl::Status ended_early;  // why the run is shorter than asked for, as after a failover
   Histogram latency_ns;
   // Counters of the compute node over the measured time.
   bool has_counters = false;

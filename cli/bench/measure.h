@@ -53,7 +53,10 @@ absl::Status Measure(Generator* generator, const BenchProgress& progress, BenchR
     generator->SetMeasuring(false);
     report->seconds = std::chrono::duration<double>(Clock::now() - start).count();
     if (options.on_measuring) options.on_measuring(false);
-    auto after = admin::AskComputeNodes({options.endpoint}, kCountersTimeout)[0];
+    // A node that is no longer the writer has lost its counters, and may not answer.
+    absl::StatusOr<v1::ComputeStatus> after;
+    if (!generator->is_broken())
+      after = admin::AskComputeNodes({options.endpoint}, kCountersTimeout)[0];
     report->has_counters = before.ok() && after.ok();
     if (report->has_counters) {
       report->before = *std::move(before);
@@ -66,7 +69,8 @@ absl::Status Measure(Generator* generator, const BenchProgress& progress, BenchR
   report->unknown = result.unknown;
   report->first_error = result.first_error;
   report->latency_ns = result.latency_ns;
-  if (!result.broken.ok()) return result.broken;
+  report->ended_early = result.broken;
+  if (!result.broken.ok() && (!options.reports_part || result.commits == 0)) return result.broken;
   if (result.commits == 0) {
     return absl::UnavailableError(result.first_error.empty() ? "no request completed in time"
                                                              : result.first_error);

@@ -73,8 +73,10 @@ absl::StatusOr<BenchReport> RunRecordBench(const BenchOptions& options,
   absl::Status status = LoadLogs(&logs, names, progress, &report);
   for (const std::string& name : names) {
     const absl::Status deleted = logs.Delete(name);
-    status.Update(deleted);
-    if (!deleted.ok()) break;
+    if (deleted.ok()) continue;
+    if (report.ended_early.ok()) status.Update(deleted);
+    progress(Text("the logs sextant-bench/", run, "-* stay: `sextant log delete` removes them"));
+    break;
   }
   RETURN_IF_ERROR(status);
   return report;

@@ -78,6 +78,7 @@ std::string ReportToJson(const BenchReport& report) {
                         {"max", static_cast<double>(report.latency_ns.max()) / 1e3}};
   if (report.name == "sql") json["workload"] = NameOf(options.workload);
   if (!report.transport.empty()) json["transport"] = report.transport;
+  if (!report.ended_early.ok()) json["ended_early"] = Text(report.ended_early.message());
   json["server"] = nullptr;
   if (report.has_counters) {
     const CommitCosts costs = CostsOf(report);

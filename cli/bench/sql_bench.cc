@@ -74,7 +74,8 @@ absl::StatusOr<BenchReport> RunSqlBench(const BenchOptions& options,
   }
   const absl::Status dropped = Execute(options, {"DROP TABLE IF EXISTS sextant_bench"});
   RETURN_IF_ERROR(status);
-  RETURN_IF_ERROR(dropped);
+  if (report.ended_early.ok()) RETURN_IF_ERROR(dropped);
+  if (!dropped.ok()) progress("the table sextant_bench stays until the next run");
   return report;
 }
 

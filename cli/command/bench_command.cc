@@ -9,6 +9,7 @@
 #include "cli/command/context.h"
 #include "cli/command/terminal.h"
 #include "client/directory.h"
+#include "common/base/message_parts.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
@@ -34,13 +35,14 @@ absl::Status Benchmark(RunBench run, const GlobalOptions& options, BenchOptions 
   const absl::StatusOr<std::string> endpoint = ChooseBenchEndpoint(options, bench.workload);
   if (!endpoint.ok()) return WithHint(endpoint.status(), kSeeClusterStatus);
   bench.endpoint = *endpoint;
+  bench.reports_part = true;
   if (bench.seed == 0) bench.seed = std::random_device{}();
   ProgressLine progress;
   ASSIGN_OR_RETURN(const BenchReport report,
                    run(bench, [&progress](const std::string& text) { progress.Show(text); }));
   progress.Clear();
   std::cout << (options.json() ? ReportToJson(report) : ReportToText(report));
-  return absl::OkStatus();
+  return ErrorAbout("the run ended early", report.ended_early);
 }
 
 void AddBench(CLI::App* noun, Cli* cli, const char* name, const char* help, RunBench run,
