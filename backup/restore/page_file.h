@@ -28,7 +28,7 @@ class PageFile {
   // Of a sparse file: the first page from `page` on that holds something.
   std::optional<uint64_t> NextUsed(uint64_t page) const { return slots_.NextUsed(page); }
   // Cuts off what lies behind the database's end, and takes out what is not of the database
-  // (moments/setting.h). Returns its length in pages. Not for a sparse file.
+  // (backup/archive/setting.h). Returns its length in pages. Not for a sparse file.
   absl::StatusOr<uint64_t> Finish();
 
  private:

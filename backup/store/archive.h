@@ -50,7 +50,7 @@ class Archive {
   std::string PathOf(const std::string& name) const { return target_->PathOf(folder_ + name); }
   std::string ScratchPath(const std::string& name) const { return target_->ScratchPath(name); }
 
-  // Names as in moments/object_names.h. Errors name the object.
+  // Names as in backup/archive/object_names.h. Errors name the object.
   absl::Status Put(const std::string& name, std::string_view bytes);
   // DATA_LOSS: damaged, or gone. FAILED_PRECONDITION: the key is wrong.
   absl::StatusOr<std::string> Get(const std::string& name) const;

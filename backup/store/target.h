@@ -1,7 +1,7 @@
 // Target: where the objects of archives and backups lie. A folder, or an S3 bucket.
 //
 // As little as every kind of storage can do: whole objects by name. Nothing is written over, so a
-// list that is old, or an answer that got lost, does no harm (moments/object_names.h).
+// list that is old, or an answer that got lost, does no harm (backup/archive/object_names.h).
 #pragma once
 
 #include <memory>

@@ -1,7 +1,7 @@
 // TargetWatch: lists the target regularly, and decides whether this writer may write to it.
 //
 // The writer may if the target is the storage that the archive was begun on, or holds the archive,
-// and if its timeline is the current one there or may become it (moments/admission.h).
+// and if its timeline is the current one there or may become it (backup/archive/admission.h).
 #pragma once
 
 #include <optional>

@@ -2,7 +2,7 @@
 //
 // RocksDB can skip damage itself, but where a record lies across it, it may find "Write batch
 // content corrupted" and refuse. So the file is written anew with its whole records only. The
-// format is LevelDB's (doc/log_format.md there): blocks of 32 KiB; fragments of a masked CRC32C
+// format is LevelDB's <doc/log_format.md>: blocks of 32 KiB; fragments of a masked CRC32C
 // over type and payload, the payload's length, its type; no fragment lies across two blocks.
 #pragma once
 

@@ -54,6 +54,9 @@ IMPURE = re.compile(
     r"unistd\.h|time\.h|ctime|unordered_map|unordered_set)>|.*\.pb\.h)"
     r"|absl::Now\(|std::this_thread|\brand\(\)|\bgetenv\(")
 
+# A file of this project in a comment. Files of others are written <so.h>, and generated ones end in .pb.h.
+CITED_PATH = re.compile(r"(?<![\w./<*-])(?:[\w-]+/)*[\w-]+\.(?:h|cc|proto|py|sh|md|cmake)\b")
+
 FILE_LINES_LISTED, FILE_LINES_MAX = 400, 600
 FUNCTION_LINES_LISTED, FUNCTION_LINES_MAX = 70, 120
 README_LINES_MAX = 60
@@ -241,6 +244,20 @@ def markdown_links_resolve(tree):
                         yield Finding(path, number, f"link to {target}: no such heading")
 
 
+def cited_paths_exist(tree):
+    """A comment may name a file by its whole path, or by any end of it."""
+    ends = set()
+    for path in tree.files:
+        parts = path.split("/")
+        ends.update("/".join(parts[first:]) for first in range(len(parts)))
+    for path, lines in tree.sources():
+        for number, line in enumerate(lines, 1):
+            comment = re.sub(r'^("(\\.|[^"\\])*"|[^"/]|/(?!/))*', "", line)
+            for cited in CITED_PATH.findall(comment) if comment.startswith("//") else []:
+                if cited not in ends:
+                    yield Finding(path, number, f"the comment cites {cited}: no such file")
+
+
 def no_machine_paths(tree):
     for path, lines in tree.files.items():
         if path == THIS_FILE:
@@ -252,7 +269,8 @@ def no_machine_paths(tree):
 
 RULES = [core_is_pure, includes_run_downwards, the_log_knows_no_sql, files_say_what_they_are_for,
          folders_have_readmes, files_are_small, functions_are_short, nothing_is_left_to_do, grpc_codes_stay_in_rpc,
-         json_is_written_in_one_place, sources_are_built, tests_do_not_sleep, markdown_links_resolve, no_machine_paths]
+         json_is_written_in_one_place, sources_are_built, tests_do_not_sleep, markdown_links_resolve,
+         cited_paths_exist, no_machine_paths]
 
 
 def list_what_grows(tree):

@@ -48,6 +48,7 @@ class CheckTest(unittest.TestCase):
             "tests_do_not_sleep": {"common/log/CMakeLists.txt": "a.cc a_test.cc",
                                    "common/log/a_test.cc": head + "usleep(1);\n"},
             "markdown_links_resolve": {"common/README.md": "[x](gone.md)\n"},
+            "cited_paths_exist": {"common/log/a.cc": head + "int x;  // see gone/a.h\n"},
             "no_machine_paths": {"common/README.md": "see /wo" + "rk/x\n"},
         }
         self.assertEqual(sorted(cases), sorted(rule.__name__ for rule in check.RULES))
@@ -64,6 +65,10 @@ class CheckTest(unittest.TestCase):
         folder = {"cli/README.md": "# cli\n", "cli/CMakeLists.txt": "b.cc b_test.cc"}
         self.assertEqual(findings({**folder, "cli/b_test.cc": text}), [])
         self.assertEqual(findings({**folder, "cli/b.cc": text}), ["includes_run_downwards"])
+
+    def test_comments_may_cite_the_end_of_a_path(self):
+        text = '// As in a.h, log/a.h and common/log/a.cc, not <other/b.h> or x.pb.h.\nauto s = "//gone.h";\n'
+        self.assertEqual(findings({"common/log/a.cc": text}), [])
 
     def test_anchors(self):
         good = {"docs/x.md": "# A b, c\n[x](#a-b-c) [y](../common/README.md#log)\n"}
