@@ -14,6 +14,7 @@
 #include "cli/fault/cluster/inflict.h"
 #include "client/admin/region_promotion.h"
 #include "client/admin/status_client.h"
+#include "common/base/message_parts.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/status_wire.h"
@@ -236,10 +237,7 @@ absl::Status FaultRegions::AwaitWhole(absl::Duration timeout, bool idle) {
   }
   for (const auto& region : regions_) {
     const absl::Status whole = region->AwaitWhole(deadline - absl::Now(), idle);
-    if (!whole.ok()) {
-      return absl::Status(whole.code(),
-                          Text("region ", region->options().region, ": ", View(whole.message())));
-    }
+    RETURN_IF_ERROR(ErrorAbout("region " + region->options().region, whole));
   }
   return edge_ == nullptr ? absl::OkStatus() : edge_->AwaitWhole(deadline - absl::Now());
 }

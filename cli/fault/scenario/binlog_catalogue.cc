@@ -1,5 +1,5 @@
-// See binlog_catalogue.h. A source is the topology's writer, its replicas are the readers.
-#include "cli/fault/scenario/binlog_catalogue.h"
+// The scenarios of binlog mode. A source is the topology's writer, its replicas are the readers.
+#include "cli/fault/scenario/catalogue.h"
 
 #include "cli/fault/scenario/draw.h"
 
@@ -64,40 +64,25 @@ std::vector<Scenario> BinlogScenarios() {
       {"binlog-source-kill",
        "Binlog: the source dies and the most up-to-date replica is promoted; the old one rewinds "
        "and follows.",
-       kAnyMayLead,
-       {},
-       {},
-       SourceKill},
-      {"binlog-source-return",
-       "Binlog: the source dies and comes back as the source.",
-       kSourceAndTwo,
-       {},
-       {},
-       SourceReturn},
+       SourceKill, kAnyMayLead},
+      {"binlog-source-return", "Binlog: the source dies and comes back as the source.",
+       SourceReturn, kSourceAndTwo},
       {"binlog-replica-kill",
        "Binlog: one replica after the other dies and comes back; commits continue with the other.",
+       ReplicaKill,
        kSourceAndTwo,
-       {true, true},
-       {},
-       ReplicaKill},
+       {true, true}},
       {"binlog-replicas-gone",
        "Binlog: all replicas die; commits wait, and resume when the replicas return.",
+       ReplicasGone,
        kSourceAndTwo,
-       {.commits_wait = true},
-       {},
-       ReplicasGone},
-      {"binlog-pause",
-       "Binlog: SIGSTOP and SIGCONT of the source and of replicas.",
-       kSourceAndTwo,
-       {},
-       {},
-       Pause},
+       {.commits_wait = true}},
+      {"binlog-pause", "Binlog: SIGSTOP and SIGCONT of the source and of replicas.", Pause,
+       kSourceAndTwo},
       {"binlog-power-loss",
        "Binlog: source and replicas lose power and all unsynced data.",
-       {.disks = true, .replicas = 2, .semi_sync_acks = 1},
-       {},
-       {},
-       PowerLoss},
+       PowerLoss,
+       {.disks = true, .replicas = 2, .semi_sync_acks = 1}},
   };
 }
 

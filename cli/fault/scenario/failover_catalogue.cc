@@ -1,5 +1,5 @@
-// See failover_catalogue.h.
-#include "cli/fault/scenario/failover_catalogue.h"
+// Scenarios in which a reader takes the writer's place by itself.
+#include "cli/fault/scenario/catalogue.h"
 
 #include <utility>
 
@@ -62,36 +62,23 @@ std::vector<Scenario> FailoverScenarios() {
       {"failover",
        "The writer dies and a reader takes over automatically; the old writer comes back and "
        "reads.",
-       kByThemselves,
-       {},
-       {},
-       WriterKilled},
+       WriterKilled, kByThemselves},
       {"failover-pause",
        "The writer is paused, a reader takes over automatically, the old writer resumes as a "
        "reader.",
-       kByThemselves,
-       {},
-       {},
-       Paused},
+       Paused, kByThemselves},
       {"failover-cut-off",
        "The writer reaches no storage node: a reader takes its place, and clients go there.",
-       kOverLinks,
-       {},
-       {},
-       CutOffFromStorage},
+       CutOffFromStorage, kOverLinks},
       {"failover-zone",
        "A zone dies with the writer and a reader in it: the other reader takes over, on four of "
        "six copies.",
-       kByThemselves,
-       {},
-       {},
-       ZoneLost},
+       ZoneLost, kByThemselves},
       {"readers-cut-off",
        "No reader reaches the writer: no failover happens, and commits continue.",
+       CutOffFromReaders,
        kOverLinks,
-       {true, true},
-       {},
-       CutOffFromReaders},
+       {true, true}},
   };
 }
 

@@ -1,10 +1,9 @@
-// See region_catalogue.h. The topology is that of the region which writes; the other one reads.
-#include "cli/fault/scenario/region_catalogue.h"
+// Scenarios with two regions. The topology is that of the region which writes; the other one reads.
+#include "cli/fault/scenario/catalogue.h"
 
 #include <utility>
 
 #include "cli/fault/scenario/draw.h"
-#include "cli/fault/scenario/failover_catalogue.h"
 
 namespace sextant::fault {
 namespace {
@@ -109,68 +108,54 @@ std::vector<Scenario> RegionScenarios() {
   return {
       {"region-promotion",
        "Two regions: the other one is promoted, and then the first one again.",
+       ThereAndBack,
        kTwo,
-       {true, true},
-       {},
-       ThereAndBack},
+       {true, true}},
       {"region-link",
        "Two regions: the link between them is stalled, reset and slow; commits continue.",
+       LinkOfRegions,
        kTwo,
-       {true, true},
-       {},
-       LinkOfRegions},
+       {true, true}},
       {"region-zone",
        "Two regions: the following region loses a zone, and with it its mirror.",
+       MirrorsZoneLost,
        kTwoWithReaders,
-       {true, true},
-       {},
-       MirrorsZoneLost},
+       {true, true}},
       {"region-failover",
        "Two regions: the writer dies and a reader takes its place; the other region follows it.",
-       kTwoWithReaders,
-       {},
-       {},
-       WriterKilled},
+       WriterKilled, kTwoWithReaders},
       {"region-lost",
        "Two regions: the primary is lost and the other one promoted by force; the lost one comes "
        "back and rejoins.",
+       WritingRegionLost,
        kTwoWithReaders,
-       {.reads_go_on = true},
-       {},
-       WritingRegionLost},
+       {.reads_go_on = true}},
       {"edge-link",
        "An edge loses the nearest region, or it is slow: reads go to the other one.",
+       LinkOfEdge,
        kBehindAnEdge,
-       {true, true},
-       {},
-       LinkOfEdge},
+       {true, true}},
       {"edge-distances",
        "The regions behind an edge change places: now one is near, now the other.",
+       LatenciesChange,
        kBehindAnEdge,
-       {true, true},
-       {},
-       LatenciesChange},
+       {true, true}},
       {"edge-promotion",
        "Behind an edge another region is promoted, and then the first one again; clients keep "
        "their connections.",
+       ThereAndBack,
        kBehindAnEdge,
-       {true, true},
-       {},
-       ThereAndBack},
+       {true, true}},
       {"edge-lost",
        "Behind an edge the primary region is lost and the other one promoted by force; clients "
        "keep their connections, and write again.",
-       kBehindAnEdge,
-       {},
-       {},
-       WritingRegionLost},
+       WritingRegionLost, kBehindAnEdge},
       {"edge-routes",
        "Users of an edge get other routes, while its etcd is cut off, killed, paused and "
        "compacted.",
+       RoutesChange,
        kBehindAnEdge,
-       {true, true},
-       {},
-       RoutesChange},
+       {true, true}},
   };
 }
 

@@ -99,12 +99,12 @@ struct Promises {
 struct Scenario {
   std::string name;
   std::string shows;  // one line for people
+  // The steps of one round, within `span`.
+  Plan (*plan)(const Topology& topology, absl::Duration span, Prng* prng) = nullptr;
   Needs needs;
   Promises promises;
   std::vector<std::string> storage_flags;  // what its storage nodes are started with
-  // The steps of one round, within `span`.
-  Plan (*plan)(const Topology& topology, absl::Duration span, Prng* prng) = nullptr;
-  std::vector<std::string> compute_flags = {};  // what its compute nodes are started with
+  std::vector<std::string> compute_flags;  // what its compute nodes are started with
 };
 
 const std::vector<Scenario>& Scenarios();

@@ -1,4 +1,4 @@
-// Scenarios in which a reader takes the writer's place by itself. Internal to scenario/.
+// The parts of the catalogue of scenarios, and the plans that they share. Internal to scenario/.
 #pragma once
 
 #include <vector>
@@ -8,6 +8,9 @@
 namespace sextant::fault {
 
 std::vector<Scenario> FailoverScenarios();
+std::vector<Scenario> DiskScenarios();
+std::vector<Scenario> BinlogScenarios();
+std::vector<Scenario> RegionScenarios();
 
 // The writer dies, and a reader takes its place.
 Plan WriterKilled(const Topology& topology, absl::Duration span, Prng* prng);
