@@ -32,18 +32,22 @@ MetricFamily Total(std::string name, std::string help, uint64_t value) {
   return One(MetricType::Counter, std::move(name), std::move(help), value);
 }
 
+std::shared_ptr<prometheus::Collectable> LiveMetrics(
+    std::function<std::vector<MetricFamily>()> collect) {
+  struct Live final : prometheus::Collectable {
+    std::vector<MetricFamily> Collect() const override { return collect(); }
+    std::function<std::vector<MetricFamily>()> collect;
+  };
+  auto live = std::make_shared<Live>();
+  live->collect = std::move(collect);
+  return live;
+}
+
 std::shared_ptr<prometheus::Collectable> LiveGauge(std::string name, std::string help,
                                                    std::function<uint64_t()> read) {
-  class Live final : public prometheus::Collectable {
-   public:
-    explicit Live(std::function<MetricFamily()> collect) : collect_(std::move(collect)) {}
-    std::vector<MetricFamily> Collect() const override { return {collect_()}; }
-
-   private:
-    const std::function<MetricFamily()> collect_;
-  };
-  return std::make_shared<Live>([name = std::move(name), help = std::move(help),
-                                 read = std::move(read)] { return Gauge(name, help, read()); });
+  return LiveMetrics([name = std::move(name), help = std::move(help), read = std::move(read)] {
+    return std::vector{Gauge(name, help, read())};
+  });
 }
 
 }  // namespace sextant::rpc

@@ -18,7 +18,9 @@ prometheus::ClientMetric MetricValue(prometheus::MetricType type, double value,
 // Families of one sample without labels.
 prometheus::MetricFamily Gauge(std::string name, std::string help, uint64_t value);
 prometheus::MetricFamily Total(std::string name, std::string help, uint64_t value);
-// For /metrics by itself: `read` is called when somebody asks.
+// For /metrics by themselves: `collect` and `read` are called when somebody asks.
+std::shared_ptr<prometheus::Collectable> LiveMetrics(
+    std::function<std::vector<prometheus::MetricFamily>()> collect);
 std::shared_ptr<prometheus::Collectable> LiveGauge(std::string name, std::string help,
                                                    std::function<uint64_t()> read);
 

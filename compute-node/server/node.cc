@@ -35,24 +35,17 @@ absl::Status BetweenRoles() {
 
 }  // namespace
 
-class Node::Metrics : public prometheus::Collectable {
- public:
-  explicit Metrics(const Node* node) : node_(*node) {}
-  std::vector<prometheus::MetricFamily> Collect() const override {
-    std::shared_lock lock(node_.role_mutex_);
-    if (node_.role_ == nullptr) return {};
-    std::vector<prometheus::MetricFamily> families = node_.role_->Metrics();
-    AddTransactionMetrics(node_.activity_.contention().totals(), &families);
-    AddConsumerMetrics(node_.volume_service_.consumers().List(), &families);
-    v1::ComputeStatus logs;
-    node_.log_service_.FillStatus(&logs);
-    AddRecordLogMetrics(logs, &families);
-    return families;
-  }
-
- private:
-  const Node& node_;
-};
+std::vector<prometheus::MetricFamily> Node::Metrics() const {
+  std::shared_lock lock(role_mutex_);
+  if (role_ == nullptr) return {};
+  std::vector<prometheus::MetricFamily> families = role_->Metrics();
+  AddTransactionMetrics(activity_.contention().totals(), &families);
+  AddConsumerMetrics(volume_service_.consumers().List(), &families);
+  v1::ComputeStatus logs;
+  log_service_.FillStatus(&logs);
+  AddRecordLogMetrics(logs, &families);
+  return families;
+}
 
 Node::Node(ComputeFlags flags)
     : flags_(std::move(flags)),
@@ -97,7 +90,7 @@ absl::Status Node::Start() {
           {&compute_service_, &volume_service_, &log_service_, &sql_service_, &redo_service_,
            &binlog_service_},
           registry_,
-          {std::make_shared<Metrics>(this),
+          {rpc::LiveMetrics([this] { return Metrics(); }),
            rpc::LiveGauge("sextant_sql_channels", "SQL channels that are open",
                           [this] { return OpenChannels(); }),
            rpc::LiveGauge("sextant_append_channels", "Append channels that are open", [this] {

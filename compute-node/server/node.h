@@ -61,7 +61,6 @@ class Node final : public NodeControl, private RoleHost {
   }
 
  private:
-  class Metrics;
   struct Change {
     RoleKind next;
     absl::Status why;
@@ -78,6 +77,7 @@ class Node final : public NodeControl, private RoleHost {
   absl::Status StartListeners();
   frontend::HealthChecks MakeHealthChecks();
   size_t OpenChannels() const;
+  std::vector<prometheus::MetricFamily> Metrics() const;
   // Every second.
   absl::Duration WatchActivity();
   absl::Status StartRole(RoleKind kind);

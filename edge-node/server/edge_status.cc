@@ -38,45 +38,34 @@ Json HealthJson(const frontend::HealthChecks& health) {
   return {{"writer", describe(health.writer())}, {"reader", describe(health.reader())}};
 }
 
-class RegionMetrics final : public prometheus::Collectable {
- public:
-  explicit RegionMetrics(Regions* regions) : regions_(*regions) {}
-
-  std::vector<MetricFamily> Collect() const override {
-    const auto gauge = [](std::string name, std::string help) {
-      return MetricFamily{std::move(name), std::move(help), MetricType::Gauge, {}};
-    };
-    MetricFamily latency =
-        gauge("sextant_edge_region_latency_seconds",
-              "Round-trip time to a region; absent if the region does not answer");
-    MetricFamily answers = gauge("sextant_edge_region_up", "Whether a region answers");
-    MetricFamily links = gauge("sextant_edge_links", "Connections to a compute node");
-    for (const auto& [name, region] : Look(&regions_).regions) {
-      const bool is_up = region.latency.has_value();
-      answers.metric.push_back(
-          rpc::MetricValue(MetricType::Gauge, is_up ? 1 : 0, {{"region", name}}));
-      if (!is_up) continue;
-      latency.metric.push_back(rpc::MetricValue(
-          MetricType::Gauge, absl::ToDoubleSeconds(*region.latency), {{"region", name}}));
-    }
-    MetricFamily queries{"sextant_edge_queries_total",
-                         "Queries that were sent to a region",
-                         MetricType::Counter,
-                         {}};
-    for (const auto& [region, use] : regions_.use()) {
-      queries.metric.push_back(rpc::MetricValue(
-          MetricType::Counter, static_cast<double>(use.queries), {{"region", region}}));
-      for (const auto& [address, node] : use.nodes) {
-        links.metric.push_back(rpc::MetricValue(MetricType::Gauge, static_cast<double>(node.links),
-                                                {{"region", region}, {"node", address}}));
-      }
-    }
-    return {latency, answers, links, queries};
+std::vector<MetricFamily> RegionMetrics(Regions* regions) {
+  const auto gauge = [](std::string name, std::string help) {
+    return MetricFamily{std::move(name), std::move(help), MetricType::Gauge, {}};
+  };
+  MetricFamily latency = gauge("sextant_edge_region_latency_seconds",
+                               "Round-trip time to a region; absent if the region does not answer");
+  MetricFamily answers = gauge("sextant_edge_region_up", "Whether a region answers");
+  MetricFamily links = gauge("sextant_edge_links", "Connections to a compute node");
+  for (const auto& [name, region] : Look(regions).regions) {
+    const bool is_up = region.latency.has_value();
+    answers.metric.push_back(
+        rpc::MetricValue(MetricType::Gauge, is_up ? 1 : 0, {{"region", name}}));
+    if (!is_up) continue;
+    latency.metric.push_back(rpc::MetricValue(
+        MetricType::Gauge, absl::ToDoubleSeconds(*region.latency), {{"region", name}}));
   }
-
- private:
-  Regions& regions_;
-};
+  MetricFamily queries{
+      "sextant_edge_queries_total", "Queries that were sent to a region", MetricType::Counter, {}};
+  for (const auto& [region, use] : regions->use()) {
+    queries.metric.push_back(rpc::MetricValue(MetricType::Counter, static_cast<double>(use.queries),
+                                              {{"region", region}}));
+    for (const auto& [address, node] : use.nodes) {
+      links.metric.push_back(rpc::MetricValue(MetricType::Gauge, static_cast<double>(node.links),
+                                              {{"region", region}, {"node", address}}));
+    }
+  }
+  return {latency, answers, links, queries};
+}
 
 }  // namespace
 
@@ -128,7 +117,7 @@ std::string StatusJson(const std::string& node, Regions* regions, const EdgeLogi
 }
 
 std::shared_ptr<prometheus::Collectable> MakeRegionMetrics(Regions* regions) {
-  return std::make_shared<RegionMetrics>(regions);
+  return rpc::LiveMetrics([regions] { return RegionMetrics(regions); });
 }
 
 }  // namespace sextant::edge

@@ -42,9 +42,9 @@ MetricFamily Refusals(const StorageNodeCounters& counters) {
 
 }  // namespace
 
-std::vector<MetricFamily> NodeMetrics::Collect() const {
-  const StorageNodeCounters c = node_->counters();
-  const protocol::NodeStatus status = node_->Status();
+std::vector<MetricFamily> NodeMetrics(const StorageNode* node) {
+  const StorageNodeCounters c = node->counters();
+  const protocol::NodeStatus status = node->Status();
   using Segment = protocol::SegmentStatus;
   return {
       Total("sextant_storage_batches_total", "Batches received whole", c.batches),
@@ -88,9 +88,9 @@ std::vector<MetricFamily> NodeMetrics::Collect() const {
   };
 }
 
-std::vector<MetricFamily> DiskMetrics::Collect() const {
+std::vector<MetricFamily> DiskMetrics(const std::string& directory) {
   std::error_code error;
-  const std::filesystem::space_info space = std::filesystem::space(directory_, error);
+  const std::filesystem::space_info space = std::filesystem::space(directory, error);
   if (error) return {};
   return {Gauge("sextant_storage_disk_bytes", "Size of the disk with the data directory",
                 space.capacity),
@@ -98,19 +98,19 @@ std::vector<MetricFamily> DiskMetrics::Collect() const {
                 space.available)};
 }
 
-std::vector<MetricFamily> JournalMetrics::Collect() const {
+std::vector<MetricFamily> JournalMetrics(const JournalCounters* counters) {
   return {
-      Gauge("sextant_storage_journal_bytes", "Size of the journal's files", counters_->file_bytes),
+      Gauge("sextant_storage_journal_bytes", "Size of the journal's files", counters->file_bytes),
       Total("sextant_storage_journal_frames_total", "Commits written to the journal",
-            counters_->frames),
+            counters->frames),
       Total("sextant_storage_journal_bypasses_total",
-            "Commits with log that were written to RocksDB instead", counters_->bypasses),
+            "Commits with log that were written to RocksDB instead", counters->bypasses),
       Total("sextant_storage_journal_moved_bytes_total", "Log moved from the journal to RocksDB",
-            counters_->moved_bytes)};
+            counters->moved_bytes)};
 }
 
-std::vector<MetricFamily> GossipMetrics::Collect() const {
-  const GossipCounters c = gossip_->counters();
+std::vector<MetricFamily> GossipMetrics(const GossipRunner* gossip) {
+  const GossipCounters c = gossip->counters();
   return {
       Total("sextant_storage_gossip_requests_total", "Requests to peers for missing log records",
             c.requests),

@@ -360,7 +360,7 @@ TEST_F(StorageServiceTest, APeerThatVanishesLeavesNothing) {
 }
 
 TEST_F(StorageServiceTest, MetricsTellOfSegments) {
-  const auto families = NodeMetrics(node_.get()).Collect();
+  const auto families = NodeMetrics(node_.get());
   const auto scl = std::find_if(families.begin(), families.end(), [](const auto& family) {
     return family.name == "sextant_storage_segment_scl";
   });

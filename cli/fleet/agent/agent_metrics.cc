@@ -51,46 +51,37 @@ void AddFleetMetrics(const v1::PlacementReport& report,
                                "Bytes that these moves have yet to copy", report.bytes_left())});
 }
 
-class AgentCollectable final : public prometheus::Collectable {
- public:
-  explicit AgentCollectable(const Exchanger* exchanger) : exchanger_(*exchanger) {}
-
-  std::vector<prometheus::MetricFamily> Collect() const override {
-    const FleetState state = exchanger_.State();
-    const MachineReport& own = *FindNamed(state.machines(), state.sender());
-    uint64_t silent = 0, down = 0, crashes = 0;
-    for (const MachineRecord& record : state.catalog().machines()) {
-      const MachineReport* const machine = FindNamed(state.machines(), record.name());
-      if (machine == nullptr || !IsLive(*machine)) ++silent;
-    }
-    for (const ServerReport& server : own.servers()) {
-      if (server.state() != ServerReport::SERVING) ++down;
-      crashes += server.crashes();
-    }
-    std::vector<prometheus::MetricFamily> families = {
-        rpc::Gauge("sextant_agent_silent_machines",
-                   "Machines of the catalog that this agent has not heard of for ten seconds",
-                   silent),
-        rpc::Gauge("sextant_agent_servers_down", "Servers of this machine that do not serve", down),
-        rpc::Gauge("sextant_agent_troubles", "Troubles that `sextant node list` shows for it",
-                   static_cast<uint64_t>(own.troubles_size())),
-        rpc::Gauge("sextant_agent_server_crashes",
-                   "Crashes of this machine's present servers since the agent started", crashes),
-        rpc::Gauge("sextant_agent_catalog_version", "Version of this agent's copy of the catalog",
-                   state.stamp().version())};
-    // Every agent has the report, but each would repeat the series of all nodes.
-    if (PlacementOf(state) == &own.placement()) AddFleetMetrics(own.placement(), &families);
-    return families;
+std::vector<prometheus::MetricFamily> MetricsOfAgent(const FleetState& state) {
+  const MachineReport& own = *FindNamed(state.machines(), state.sender());
+  uint64_t silent = 0, down = 0, crashes = 0;
+  for (const MachineRecord& record : state.catalog().machines()) {
+    const MachineReport* const machine = FindNamed(state.machines(), record.name());
+    if (machine == nullptr || !IsLive(*machine)) ++silent;
   }
-
- private:
-  const Exchanger& exchanger_;
-};
+  for (const ServerReport& server : own.servers()) {
+    if (server.state() != ServerReport::SERVING) ++down;
+    crashes += server.crashes();
+  }
+  std::vector<prometheus::MetricFamily> families = {
+      rpc::Gauge("sextant_agent_silent_machines",
+                 "Machines of the catalog that this agent has not heard of for ten seconds",
+                 silent),
+      rpc::Gauge("sextant_agent_servers_down", "Servers of this machine that do not serve", down),
+      rpc::Gauge("sextant_agent_troubles", "Troubles that `sextant node list` shows for it",
+                 static_cast<uint64_t>(own.troubles_size())),
+      rpc::Gauge("sextant_agent_server_crashes",
+                 "Crashes of this machine's present servers since the agent started", crashes),
+      rpc::Gauge("sextant_agent_catalog_version", "Version of this agent's copy of the catalog",
+                 state.stamp().version())};
+  // Every agent has the report, but each would repeat the series of all nodes.
+  if (PlacementOf(state) == &own.placement()) AddFleetMetrics(own.placement(), &families);
+  return families;
+}
 
 }  // namespace
 
 std::shared_ptr<prometheus::Collectable> AgentMetrics(const Exchanger* exchanger) {
-  return std::make_shared<AgentCollectable>(exchanger);
+  return rpc::LiveMetrics([exchanger] { return MetricsOfAgent(exchanger->State()); });
 }
 
 std::string ScrapeTargets(const FleetState& state) {
