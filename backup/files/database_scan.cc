@@ -78,11 +78,6 @@ class Scanner {
 
 }  // namespace
 
-absl::StatusOr<CopiedDatabase> ScanDatabase(const std::string& address, const RestorePoint& moment,
-                                            const Progress& progress, const TakePages& take) {
-  return ScanPages(PagesOfNode(address, moment), progress, take);
-}
-
 PageSource PagesOfNode(const std::string& address, const RestorePoint& moment) {
   return [address, moment](const TakePage& take) -> absl::StatusOr<Lsn> {
     client::Volume volume({address}, kThatNode);

@@ -30,13 +30,6 @@ struct CopiedDatabase {
 // Receives the file piece by piece, a SQLite file in whole pages; an error ends the scan with it.
 using TakePages = std::function<absl::Status(std::string_view pages)>;
 
-// `address`: of a compute node. A volume without a database has no pages. OUT_OF_RANGE: the moment
-// is too long ago, or yet to come; UNIMPLEMENTED:
-// the node is of a release that cannot do it; FAILED_PRECONDITION: another engine has pages beside
-// the database (foreign_pages.h).
-absl::StatusOr<CopiedDatabase> ScanDatabase(const std::string& address, const RestorePoint& moment,
-                                            const Progress& progress, const TakePages& take);
-
 // Gives a volume's pages to `take`, from the first on, until that returns false or the volume ends.
 // Returns the read point that they are of. If the first page says that the volume is copied
 // sparsely, unused pages may be skipped.
@@ -51,7 +44,9 @@ absl::StatusOr<Lsn> ScanOnlyDatabase(client::Volume* volume, client::Moment mome
 using ReadWritten = std::function<absl::StatusOr<compute::WrittenPages>(PageNo from)>;
 // Gives those to `take` that hold something, until it returns false.
 absl::Status ScanUsedPages(uint64_t page_count, const ReadWritten& read, const TakePage& take);
-// As ScanDatabase, from any source.
+// A volume without a database has no pages. OUT_OF_RANGE: the moment is too long ago, or yet to
+// come; UNIMPLEMENTED: the node is of a release that cannot do it; FAILED_PRECONDITION: another
+// engine has pages beside the database (foreign_pages.h).
 absl::StatusOr<CopiedDatabase> ScanPages(const PageSource& source, const Progress& progress,
                                          const TakePages& take);
 

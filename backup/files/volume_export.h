@@ -9,7 +9,7 @@
 
 namespace sextant::backup {
 
-// Errors: as ScanDatabase's and file::AtomicFile's. A volume without a database makes an empty
+// Errors: as ScanPages' and file::AtomicFile's. A volume without a database makes an empty
 // file, which is an empty database to SQLite.
 absl::StatusOr<CopiedDatabase> ExportVolume(const std::string& address, const RestorePoint& moment,
                                             const std::string& path, file::Existing existing,

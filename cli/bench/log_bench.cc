@@ -12,30 +12,10 @@
 #include "common/base/text.h"
 #include "common/rpc/node_connection.h"
 #include "sextant/v1/volume.grpc.pb.h"
+#include "sql/sqlite/page_one.h"
 
 namespace sextant::cli {
 namespace {
-
-using Stub = v1::VolumeService::Stub;
-
-void SetDeadline(grpc::ClientContext* context) {
-  context->set_deadline(absl::ToChronoTime(absl::Now() + absl::Seconds(10)));
-}
-
-// Pages of the SQLite database in the volume, by its header; 0 where there is none.
-absl::StatusOr<uint64_t> DatabasePages(Stub* stub, const std::string& endpoint) {
-  grpc::ClientContext context;
-  SetDeadline(&context);
-  v1::ReadPageRequest request;
-  request.set_page(0);
-  v1::ReadPageResponse response;
-  RETURN_IF_ERROR(rpc::FromGrpc(stub->ReadPage(&context, request, &response), endpoint));
-  const std::string& page = response.image();
-  if (page.size() < 32 || page.compare(0, 15, "SQLite format 3") != 0) return 0;
-  uint64_t pages = 0;
-  for (size_t i = 28; i < 32; ++i) pages = pages << 8 | static_cast<unsigned char>(page[i]);
-  return pages;
-}
 
 struct PageSpan {
   uint64_t first = 0;
@@ -45,43 +25,44 @@ struct PageSpan {
 
 // Pages where no database is, far from its beginning. Not in the last quarter: writing there would
 // make the volume grow by a group with every run.
-absl::StatusOr<PageSpan> ChoosePages(Stub* stub, const BenchOptions& options) {
-  grpc::ClientContext context;
-  SetDeadline(&context);
-  v1::GetVolumeResponse volume;
-  RETURN_IF_ERROR(rpc::FromGrpc(stub->GetVolume(&context, {}, &volume), options.endpoint));
-  ASSIGN_OR_RETURN(const uint64_t database, DatabasePages(stub, options.endpoint));
-  const uint64_t count = std::min(options.pages, volume.page_count() / 2);
-  const uint64_t first = volume.page_count() - volume.page_count() / 4 - count;
+absl::StatusOr<PageSpan> ChoosePages(const BenchOptions& options) {
+  client::Volume node({options.endpoint}, OptionsOfLoad(options));
+  ASSIGN_OR_RETURN(const client::VolumeFacts volume, node.Facts());
+  ASSIGN_OR_RETURN(const client::Page header, node.ReadPage(0));
+  const uint64_t database =
+      sql::IsSqliteDatabase(header.bytes) ? sql::DatabasePages(header.bytes) : 0;
+  const uint64_t count = std::min(options.pages, volume.page_count / 2);
+  const uint64_t first = volume.page_count - volume.page_count / 4 - count;
   if (count == 0 || database > first) {
     return absl::FailedPreconditionError(
-        Text("the volume has ", volume.page_count(), " pages and its database ", database,
+        Text("the volume has ", volume.page_count, " pages and its database ", database,
              ": no room for ", options.pages,
              " pages of the benchmark; use an empty volume or fewer --pages"));
   }
-  if (options.value_bytes > volume.page_bytes()) {
-    return absl::InvalidArgumentError(Text("--value-bytes ", options.value_bytes,
-                                           " is more than a page of ", volume.page_bytes()));
+  if (options.value_bytes > volume.page_bytes) {
+    return absl::InvalidArgumentError(
+        Text("--value-bytes ", options.value_bytes, " is more than a page of ", volume.page_bytes));
   }
   RETURN_IF_ERROR(CheckPagesAreScratch(options.endpoint, first, count));
-  return PageSpan{first, count, volume.page_bytes()};
+  return PageSpan{first, count, volume.page_bytes};
 }
 
 // Loads the pages into the writer's cache. An edit without bytes reads its page and appends
 // nothing.
-absl::Status WarmPages(Stub* stub, const std::string& endpoint, const PageSpan& span) {
+absl::Status WarmPages(const std::string& endpoint, const PageSpan& span) {
   constexpr uint64_t kPagesPerCall = 128;
   constexpr uint64_t kMostBytes = 256 << 20;  // more would not stay in a cache of the usual size
   const uint64_t count = std::min(span.count, kMostBytes / span.page_bytes);
+  v1::VolumeService::Stub stub(rpc::ChannelToNode(endpoint));
   for (uint64_t done = 0; done < count;) {
     v1::AppendMtrRequest request;
     for (const uint64_t end = std::min(done + kPagesPerCall, count); done < end; ++done) {
       request.add_edits()->set_page(span.first + done);
     }
     grpc::ClientContext context;
-    SetDeadline(&context);
+    context.set_deadline(absl::ToChronoTime(absl::Now() + absl::Seconds(10)));
     v1::AppendMtrResponse response;
-    RETURN_IF_ERROR(rpc::FromGrpc(stub->Append(&context, request, &response), endpoint));
+    RETURN_IF_ERROR(rpc::FromGrpc(stub.Append(&context, request, &response), endpoint));
   }
   return absl::OkStatus();
 }
@@ -126,10 +107,9 @@ absl::StatusOr<BenchReport> RunLogBench(const BenchOptions& options,
   report.options = options;
   const int streams = options.streams > 0 ? options.streams : 1;
   report.options.streams = std::min(streams, options.clients);
-  Stub stub(rpc::ChannelToNode(options.endpoint));
-  ASSIGN_OR_RETURN(const PageSpan span, ChoosePages(&stub, options));
+  ASSIGN_OR_RETURN(const PageSpan span, ChoosePages(options));
   Prng prng(options.seed);
-  if (options.warmup_seconds > 0) RETURN_IF_ERROR(WarmPages(&stub, options.endpoint, span));
+  if (options.warmup_seconds > 0) RETURN_IF_ERROR(WarmPages(options.endpoint, span));
   std::vector<std::unique_ptr<AppendStream>> connections(report.options.streams);
   for (auto& stream : connections) stream = std::make_unique<PageEditStream>(options, span, &prng);
   AppendLoad load(report.options, std::move(connections));

@@ -11,7 +11,6 @@
 #include <random>
 #include <utility>
 
-#include "absl/strings/numbers.h"
 #include "absl/time/clock.h"
 #include "backup/files/foreign_pages.h"
 #include "backup/files/write_setting.h"

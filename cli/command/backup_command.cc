@@ -4,7 +4,6 @@
 #include <memory>
 #include <nlohmann/json.hpp>
 
-#include "absl/time/clock.h"
 #include "backup/files/sqlite_check.h"
 #include "backup/files/sqlite_file.h"
 #include "backup/full/backup.h"

@@ -1,9 +1,9 @@
 // `sextant bench log|records|sql`: flags and output of the cluster benchmarks.
+#include <functional>
 #include <iostream>
 #include <memory>
 #include <random>
 
-#include <functional>
 #include "cli/bench/bench.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
@@ -11,7 +11,6 @@
 #include "client/directory.h"
 #include "common/base/message_parts.h"
 #include "common/base/status.h"
-#include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
 #include "common/rpc/status_wire.h"
 #include "common/run/clock.h"

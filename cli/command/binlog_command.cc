@@ -3,7 +3,6 @@
 
 #include <iostream>
 #include <nlohmann/json.hpp>
-#include <utility>
 #include <vector>
 
 #include "cli/command/context.h"

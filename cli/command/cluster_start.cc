@@ -2,7 +2,6 @@
 #include "cli/command/cluster_start.h"
 
 #include <algorithm>
-#include <iostream>
 #include <utility>
 
 #include "absl/strings/str_join.h"

@@ -1,10 +1,8 @@
 // `sextant fleet status`, `set` and `simulate`.
-#include <iostream>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>
 
-#include "absl/time/clock.h"
 #include "cli/command/remote.h"
 #include "cli/fleet/core/fleet_view.h"
 #include "cli/status/placement.h"

@@ -5,7 +5,6 @@
 
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
-#include "cli/command/compute_nodes.h"
 #include "cli/command/downgrade_check.h"
 #include "cli/command/locked_cluster.h"
 #include "cli/command/named_databases.h"

@@ -1,7 +1,6 @@
 // See named_databases.h.
 #include "cli/command/named_databases.h"
 
-#include <algorithm>
 #include <filesystem>
 #include <iostream>
 #include <map>

@@ -1,5 +1,4 @@
 // `sextant node list`, `explain`, `restart`, `drain` and `remove`.
-#include <iostream>
 #include <memory>
 #include <nlohmann/json.hpp>
 

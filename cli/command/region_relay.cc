@@ -7,7 +7,6 @@
 #include <unistd.h>
 
 #include <filesystem>
-#include <utility>
 
 #include "cli/cluster/latencies.h"
 #include "cli/cluster/region_links.h"

@@ -2,7 +2,6 @@
 #include "cli/command/shard_access.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "cli/cluster/databases.h"
 #include "cli/command/engine_option.h"

@@ -8,7 +8,6 @@
 #include <optional>
 #include <thread>
 
-#include "absl/time/clock.h"
 #include "cli/command/cluster_status.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"

@@ -1,7 +1,6 @@
 // `sextant cluster upgrade`: changes the server programs of a running cluster, or of all regions.
 //
 // Everything that can refuse the change is checked before the first node is touched.
-#include <algorithm>
 #include <filesystem>
 #include <iostream>
 #include <memory>

@@ -12,7 +12,6 @@
 #include <functional>
 #include <memory>
 #include <string_view>
-#include <vector>
 
 #include "absl/time/clock.h"
 #include "cli/command/terminal.h"

@@ -6,7 +6,6 @@
 #include <langinfo.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <clocale>
 #include <cstdio>
 #include <cstdlib>

@@ -1,8 +1,6 @@
 // See schema_text.h.
 #include "cli/sql/schema_text.h"
 
-#include <algorithm>
-
 #include "absl/strings/ascii.h"
 #include "common/base/text.h"
 #include "sql/text/lexer.h"

@@ -16,7 +16,6 @@
 #include "cli/sql/dot_commands.h"
 #include "cli/sql/progress_meter.h"
 #include "cli/sql/prompt.h"
-#include "cli/sql/value_text.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/base/utf8.h"

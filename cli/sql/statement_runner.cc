@@ -11,7 +11,6 @@
 #include "absl/strings/str_format.h"
 #include "absl/time/clock.h"
 #include "cli/sql/error_place.h"
-#include "cli/sql/value_text.h"
 #include "client/errors.h"
 #include "common/base/status.h"
 #include "common/base/text.h"

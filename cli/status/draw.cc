@@ -9,8 +9,6 @@
 #include <cmath>
 #include <cstdlib>
 #include <optional>
-#include <utility>
-#include <vector>
 
 #include "absl/strings/str_format.h"
 #include "absl/time/time.h"

@@ -2,11 +2,9 @@
 #include "common/rpc/certificate_metrics.h"
 
 #include <optional>
-#include <string>
 
 #include "common/rpc/checked_tls.h"
 #include "common/rpc/metric_values.h"
-#include "common/rpc/tls.h"
 
 namespace sextant::rpc {
 

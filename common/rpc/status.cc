@@ -3,8 +3,6 @@
 
 #include <grpcpp/support/status.h>
 
-#include <algorithm>
-
 #include "absl/strings/cord.h"
 #include "common/rpc/tls.h"
 

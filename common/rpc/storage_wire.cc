@@ -3,7 +3,6 @@
 #include "common/rpc/storage_wire.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "common/base/status.h"
 #include "common/base/text.h"

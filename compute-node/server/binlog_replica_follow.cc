@@ -3,13 +3,11 @@
 #include <grpcpp/grpcpp.h>
 #include <spdlog/spdlog.h>
 
-#include <filesystem>
 #include <utility>
 
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/file/file.h"
-#include "common/rpc/clock.h"
 #include "common/rpc/logging.h"
 #include "common/rpc/status.h"
 #include "compute-node/binlog/replication/failover.h"

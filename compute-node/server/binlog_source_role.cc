@@ -3,9 +3,6 @@
 
 #include <spdlog/spdlog.h>
 
-#include <algorithm>
-#include <utility>
-
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/logging.h"

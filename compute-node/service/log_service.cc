@@ -2,7 +2,6 @@
 #include "compute-node/service/log_service.h"
 
 #include <optional>
-#include <string>
 #include <utility>
 #include <vector>
 

@@ -8,7 +8,6 @@
 #include <optional>
 #include <utility>
 
-#include "common/base/text.h"
 #include "common/rpc/redo_wire.h"
 #include "common/rpc/status.h"
 #include "common/rpc/status_poller.h"

@@ -2,7 +2,6 @@
 #include "compute-node/volume/write_lock.h"
 
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <mutex>
 #include <utility>

@@ -5,7 +5,6 @@
 
 #include <chrono>
 #include <memory>
-#include <utility>
 
 #include "common/base/host_port.h"
 #include "common/base/status.h"

@@ -11,7 +11,6 @@
 #include <mutex>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "common/base/status.h"
 #include "common/file/directory_origin.h"

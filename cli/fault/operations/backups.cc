@@ -12,7 +12,6 @@
 #include <utility>
 
 #include "absl/strings/str_format.h"
-#include "absl/time/clock.h"
 #include "cli/fault/load/clock.h"
 #include "common/base/status.h"
 #include "common/base/text.h"

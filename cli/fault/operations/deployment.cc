@@ -1,7 +1,6 @@
 // See deployment.h.
 #include "cli/fault/operations/deployment.h"
 
-#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <utility>

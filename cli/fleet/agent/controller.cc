@@ -17,7 +17,6 @@
 #include "common/base/message_parts.h"
 #include "common/base/node_address.h"
 #include "common/base/status.h"
-#include "common/base/text.h"
 #include "common/rpc/logging.h"
 #include "common/rpc/status_wire.h"
 #include "common/run/clock.h"

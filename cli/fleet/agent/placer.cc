@@ -9,7 +9,6 @@
 #include "cli/fleet/core/placement_report.h"
 #include "cli/fleet/core/targets.h"
 #include "client/admin/compute_client.h"
-#include "common/base/node_address.h"
 #include "common/base/printable.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
