@@ -12,7 +12,7 @@ find_path(EDIT_INCLUDE_DIR histedit.h REQUIRED)
 sextant_library(sextant_cli RPC
   SOURCES bench/append_load.cc bench/latency_chart.cc bench/log_bench.cc bench/report.cc bench/sql_bench.cc bench/workload.cc
           compare/commit_ledger.cc compare/lag_sampler.cc compare/measure_path.cc compare/report.cc
-          bench/record_bench.cc bench/scratch_pages.cc compare/traffic_meter.cc status/draw.cc status/local_nodes.cc status/machines.cc
+          bench/record_bench.cc compare/traffic_meter.cc status/draw.cc status/local_nodes.cc status/machines.cc
           status/draw_logs.cc status/draw_storage.cc status/groups.cc status/placement.cc status/table.cc
           sql/cell_lines.cc sql/completion.cc sql/csv_reader.cc sql/database_file.cc sql/dot_commands.cc sql/dump.cc
           sql/dump_writer.cc sql/error_place.cc sql/import.cc sql/import_source.cc sql/instead_of.cc sql/line_reader.cc

@@ -2,20 +2,46 @@
 #include <grpcpp/channel.h>
 
 #include <algorithm>
+#include <optional>
 
 #include "absl/time/clock.h"
+#include "backup/files/foreign_pages.h"
 #include "cli/bench/append_load.h"
 #include "cli/bench/measure.h"
-#include "cli/bench/scratch_pages.h"
 #include "common/base/prng.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/page/scratch.h"
 #include "common/rpc/node_connection.h"
 #include "sextant/v1/volume.grpc.pb.h"
 #include "sql/sqlite/page_one.h"
 
 namespace sextant::cli {
 namespace {
+
+// Keeps the benchmark away from the pages of other engines.
+absl::Status CheckPagesAreScratch(client::Volume* volume, uint64_t first, uint64_t count) {
+  std::optional<uint64_t> used;
+  RETURN_IF_ERROR(backup::VisitWritten(volume, first, first + count,
+                                       [&used](uint64_t number, const client::Page& page) {
+                                         if (!page::IsBlankOrScratch(page.bytes)) used = number;
+                                         return !used;
+                                       }));
+  if (!used) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      Text("the benchmark would overwrite pages ", first, " to ", first + count - 1, ", and page ",
+           *used, " holds data that it did not write: use an empty volume or fewer --pages"));
+}
+
+// `edit` has one range of random bytes. If that is too short to identify a scratch page
+// (common/page/scratch.h), this adds the mark at the start of the page and moves the range behind
+// it.
+void MarkShortEdit(client::PageEdit* edit) {
+  client::PageEdit::Range& value = edit->ranges.front();
+  if (value.bytes.size() >= page::kScratchMarkBytes) return;
+  value.offset = std::max<uint32_t>(value.offset, page::kScratchMarkBytes);
+  edit->ranges.insert(edit->ranges.begin(), {.offset = 0, .bytes = page::ScratchMark()});
+}
 
 struct PageSpan {
   uint64_t first = 0;
@@ -26,7 +52,7 @@ struct PageSpan {
 // Pages where no database is, far from its beginning. Not in the last quarter: writing there would
 // make the volume grow by a group with every run.
 absl::StatusOr<PageSpan> ChoosePages(const BenchOptions& options) {
-  client::Volume node({options.endpoint}, OptionsOfLoad(options));
+  client::Volume node({options.endpoint}, {.preference = client::Preference::kOnly});
   ASSIGN_OR_RETURN(const client::VolumeFacts volume, node.Facts());
   ASSIGN_OR_RETURN(const client::Page header, node.ReadPage(0));
   const uint64_t database =
@@ -43,7 +69,7 @@ absl::StatusOr<PageSpan> ChoosePages(const BenchOptions& options) {
     return absl::InvalidArgumentError(
         Text("--value-bytes ", options.value_bytes, " is more than a page of ", volume.page_bytes));
   }
-  RETURN_IF_ERROR(CheckPagesAreScratch(options.endpoint, first, count));
+  RETURN_IF_ERROR(CheckPagesAreScratch(&node, first, count));
   return PageSpan{first, count, volume.page_bytes};
 }
 

@@ -19,7 +19,7 @@ sextant_library(sextant_wire RPC SOURCES redo_wire.cc storage_wire.cc storage_wi
 # sextant_cannot_listen: why a server did not get its port, for those without gRPC too.
 sextant_library(sextant_cannot_listen SOURCES cannot_listen.cc DEPS sextant_base)
 sextant_library(sextant_rpc RPC
-  SOURCES certificate_metrics.cc checked_tls.cc config_file.cc flags.cc logging.cc metric_values.cc metrics_server.cc server.cc
+  SOURCES checked_tls.cc config_file.cc flags.cc logging.cc metric_values.cc metrics_server.cc server.cc
   DEPS sextant_access sextant_cannot_listen sextant_connect sextant_node_status sextant_base sextant_proto sextant_channel sextant_failpoint sextant_file sextant_wire gRPC::grpc++_reflection prometheus-cpp::core
        absl::synchronization OpenSSL::SSL sextant_systemd spdlog::spdlog yaml-cpp sextant_json)
 target_link_libraries(sextant_rpc PRIVATE sextant_http_client)

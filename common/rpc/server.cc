@@ -28,14 +28,27 @@
 #include "common/file/atomic_file.h"
 #include "common/json/json_text.h"
 #include "common/rpc/cannot_listen.h"
-#include "common/rpc/certificate_metrics.h"
 #include "common/rpc/channel.h"
+#include "common/rpc/checked_tls.h"
 #include "common/rpc/logging.h"
+#include "common/rpc/metric_values.h"
 #include "common/rpc/metrics_server.h"
 #include "common/rpc/tls.h"
 
 namespace sextant::rpc {
 namespace {
+
+// When the certificates of this process end (tls.h). Its nodes refuse each other from then on.
+std::vector<prometheus::MetricFamily> CertificateMetrics() {
+  const std::optional<absl::Time> expiry = ExpiryOfTlsInUse();
+  if (!expiry.has_value()) return {};
+  return {Gauge("sextant_certificate_expiry_timestamp_seconds",
+                "Expiry time of this node's certificate or its authority's, whichever is earlier",
+                static_cast<uint64_t>(absl::ToUnixSeconds(*expiry))),
+          Gauge("sextant_certificate_is_refused",
+                "1 while this node's TLS files fail its checks, so that it uses the previous ones",
+                TlsFilesRefusal().ok() ? 0 : 1)};
+}
 
 absl::Status CheckAddress(const std::string& flag, const std::string& address) {
   if (IsGrpcTarget(address)) return absl::OkStatus();
@@ -112,7 +125,7 @@ class ServerImpl : public Server {
                              std::shared_ptr<prometheus::Registry> metrics,
                              std::vector<std::shared_ptr<prometheus::Collectable>> collectables) {
     if (metrics != nullptr) collectables.push_back(std::move(metrics));
-    collectables.push_back(std::make_shared<CertificateMetrics>());
+    collectables.push_back(LiveMetrics(CertificateMetrics));
     ASSIGN_OR_RETURN(metrics_,
                      MetricsServer::Start(listen, std::move(collectables), std::move(status)));
     metrics_address_ = WithPort(listen, metrics_->port());

@@ -52,12 +52,7 @@ absl::StatusOr<std::unique_ptr<FaultCluster>> FaultCluster::Make(FaultClusterOpt
   return cluster;
 }
 
-FaultCluster::~FaultCluster() {
-  Names all;
-  for (const cli::NodeState& node : state_.nodes) all.push_back(node.name);
-  (void)cli::KillNodes(state_, all);
-  for (const cli::NodeState& node : state_.nodes) cli::WaitForExit(node.process, kStopTimeout);
-}
+FaultCluster::~FaultCluster() { EndAll(); }
 
 absl::Status FaultCluster::MakeFolder() {
   std::error_code error;

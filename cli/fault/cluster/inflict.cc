@@ -54,20 +54,13 @@ absl::Status StartWithFailpoint(const Step& step, FaultCluster* cluster) {
   return absl::OkStatus();
 }
 
-absl::Status FlipAndStart(const Step& step, FaultCluster* cluster) {
-  RETURN_IF_ERROR(cluster->Kill(step.targets));
-  Prng prng(step.seed);
-  for (const std::string& node : step.targets) {
-    RETURN_IF_ERROR(FlipBits(cluster->DataFolder(node), &prng).status());
-  }
-  return cluster->Start(step.targets);
-}
-
 absl::Status DamageAndStart(const Step& step, FaultCluster* cluster) {
   RETURN_IF_ERROR(cluster->Kill(step.targets));
   Prng prng(step.seed);
   for (const std::string& node : step.targets) {
-    RETURN_IF_ERROR(DamageTables(cluster->DataFolder(node), &prng));
+    const std::string folder = cluster->DataFolder(node);
+    RETURN_IF_ERROR(step.fault == Fault::kFlipBits ? FlipBits(folder, &prng).status()
+                                                   : DamageTables(folder, &prng));
   }
   return cluster->Start(step.targets);
 }
@@ -140,7 +133,6 @@ absl::Status Inflict(const Step& step, FaultCluster* cluster) {
       RETURN_IF_ERROR(cluster->Kill(step.targets));
       return cluster->Start(step.targets, {"--failpoint", step.failpoint});
     case Fault::kFlipBits:
-      return FlipAndStart(step, cluster);
     case Fault::kDamageTables:
       return DamageAndStart(step, cluster);
     case Fault::kFailpoint:

@@ -21,11 +21,6 @@ Plan SourceKill(const Topology& topology, absl::Duration span, Prng* prng) {
            .lasting = Share(span, 10, 60, prng)}};
 }
 
-Plan SourceReturn(const Topology& topology, absl::Duration span, Prng* prng) {
-  return {
-      {.fault = Fault::kKill, .targets = {topology.writer}, .lasting = Share(span, 1, 50, prng)}};
-}
-
 // One after the other, never two at a time.
 Plan ReplicaKill(const Topology& topology, absl::Duration span, Prng* prng) {
   constexpr int kCount = 4;
@@ -65,8 +60,8 @@ std::vector<Scenario> BinlogScenarios() {
        "Binlog: the source dies and the most up-to-date replica is promoted; the old one rewinds "
        "and follows.",
        SourceKill, kAnyMayLead},
-      {"binlog-source-return", "Binlog: the source dies and comes back as the source.",
-       SourceReturn, kSourceAndTwo},
+      {"binlog-source-return", "Binlog: the source dies and comes back as the source.", WriterKill,
+       kSourceAndTwo},
       {"binlog-replica-kill",
        "Binlog: one replica after the other dies and comes back; commits continue with the other.",
        ReplicaKill,

@@ -50,11 +50,6 @@ Plan Storm(const Topology& topology, absl::Duration span, Prng* prng) {
                   50);
 }
 
-Plan WriterKill(const Topology& topology, absl::Duration span, Prng* prng) {
-  return {
-      {.fault = Fault::kKill, .targets = {topology.writer}, .lasting = Share(span, 1, 50, prng)}};
-}
-
 Plan ZombieWriter(const Topology& topology, absl::Duration span, Prng* prng) {
   return {{.fault = Fault::kTakeOver,
            .targets = {topology.writer},
@@ -257,6 +252,11 @@ std::vector<Scenario> ScenariosOfLinks() {
 }
 
 }  // namespace
+
+Plan WriterKill(const Topology& topology, absl::Duration span, Prng* prng) {
+  return {
+      {.fault = Fault::kKill, .targets = {topology.writer}, .lasting = Share(span, 1, 50, prng)}};
+}
 
 const std::vector<Scenario>& Scenarios() {
   static const auto* const scenarios = [] {

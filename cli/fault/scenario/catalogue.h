@@ -12,6 +12,8 @@ std::vector<Scenario> DiskScenarios();
 std::vector<Scenario> BinlogScenarios();
 std::vector<Scenario> RegionScenarios();
 
+// The writer dies, and comes back.
+Plan WriterKill(const Topology& topology, absl::Duration span, Prng* prng);
 // The writer dies, and a reader takes its place.
 Plan WriterKilled(const Topology& topology, absl::Duration span, Prng* prng);
 // With it all readers but one, and two of the six segments.
