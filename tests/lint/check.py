@@ -9,7 +9,7 @@ does).
 import os
 import re
 import sys
-from collections import namedtuple
+from collections import Counter, defaultdict, namedtuple
 
 Finding = namedtuple("Finding", "path line message")
 
@@ -59,6 +59,7 @@ CITED_PATH = re.compile(r"(?<![\w./<*-])(?:[\w-]+/)*[\w-]+\.(?:h|cc|proto|py|sh|
 
 FILE_LINES_LISTED, FILE_LINES_MAX = 400, 600
 FUNCTION_LINES_LISTED, FUNCTION_LINES_MAX = 70, 120
+CLASS_LINES_MAX = 1200
 README_LINES_MAX = 60
 
 
@@ -170,6 +171,28 @@ def functions_are_short(tree):
                 yield Finding(path, start, f"{length} lines in one function; split it: {text}")
 
 
+def methods_of(lines):
+    """(class, length) of each method that is defined at column 0."""
+    for number, line in enumerate(lines):
+        method = re.match(r"(?![ /#}])(?:[^(]*[ *&])?(\w+)(?:::\w+)*::~?\w+\(", line)
+        if method:
+            last = next((n for n in range(number, len(lines)) if re.match(r"}|\S.*[};]$| .*\{\}$", lines[n])), number)
+            yield method[1], last - number + 1
+
+
+def classes_are_small(tree):
+    """Several files that share the state of one class are as hard to read as one long file."""
+    lines_by_file = defaultdict(Counter)
+    for path, lines in tree.sources((".cc",)):
+        for name, length in methods_of(lines):
+            lines_by_file[os.path.dirname(path), name][path] += length
+    for (_, name), files in lines_by_file.items():
+        total = sum(files.values())
+        if total > CLASS_LINES_MAX:
+            yield Finding(min(files), 0, f"the methods of {name} have {total} lines in {len(files)} files; "
+                                         f"give a part of its state to another class before {CLASS_LINES_MAX}")
+
+
 def nothing_is_left_to_do(tree):
     for path, lines in tree.files.items():
         if path == THIS_FILE:
@@ -268,9 +291,9 @@ def no_machine_paths(tree):
 
 
 RULES = [core_is_pure, includes_run_downwards, the_log_knows_no_sql, files_say_what_they_are_for,
-         folders_have_readmes, files_are_small, functions_are_short, nothing_is_left_to_do, grpc_codes_stay_in_rpc,
-         json_is_written_in_one_place, sources_are_built, tests_do_not_sleep, markdown_links_resolve,
-         cited_paths_exist, no_machine_paths]
+         folders_have_readmes, files_are_small, functions_are_short, classes_are_small, nothing_is_left_to_do,
+         grpc_codes_stay_in_rpc, json_is_written_in_one_place, sources_are_built, tests_do_not_sleep,
+         markdown_links_resolve, cited_paths_exist, no_machine_paths]
 
 
 def list_what_grows(tree):

@@ -25,6 +25,13 @@ def findings(changes):
         return sorted({rule.__name__ for rule in check.RULES for _ in rule(tree)})
 
 
+def spread_class(files):
+    """A class with one method of 100 lines in each file."""
+    method = "// A part of a large class. Core.\nabsl::Status Big::F(int a,\n    int b) {\n" + "  x();\n" * 97 + "}\n"
+    names = [f"big{number}.cc" for number in range(files)]
+    return {"common/log/CMakeLists.txt": " ".join(["a.cc", *names]), **{"common/log/" + name: method for name in names}}
+
+
 class CheckTest(unittest.TestCase):
     def test_clean_tree(self):
         self.assertEqual(findings({}), [])
@@ -41,6 +48,7 @@ class CheckTest(unittest.TestCase):
             "folders_have_readmes": {"cli/CMakeLists.txt": "b.cc", "cli/b.cc": head},
             "files_are_small": {"common/log/a.cc": head + "\n" * 700},
             "functions_are_short": {"common/log/a.cc": head + "void F() {\n" + "  x();\n" * 130 + "}\n"},
+            "classes_are_small": spread_class(check.CLASS_LINES_MAX // 100 + 1),
             "nothing_is_left_to_do": {"common/log/a.cc": head + "// TO" + "DO later\n"},
             "json_is_written_in_one_place": {"common/log/a.cc": head + "std::string s = json.dump(2);\n"},
             "grpc_codes_stay_in_rpc": {"common/log/a.cc": head + "int x = grpc::StatusCode::OK;\n"},
@@ -69,6 +77,9 @@ class CheckTest(unittest.TestCase):
     def test_comments_may_cite_the_end_of_a_path(self):
         text = '// As in a.h, log/a.h and common/log/a.cc, not <other/b.h> or x.pb.h.\nauto s = "//gone.h";\n'
         self.assertEqual(findings({"common/log/a.cc": text}), [])
+
+    def test_a_class_may_have_several_files(self):
+        self.assertEqual(findings(spread_class(check.CLASS_LINES_MAX // 100)), [])
 
     def test_anchors(self):
         good = {"docs/x.md": "# A b, c\n[x](#a-b-c) [y](../common/README.md#log)\n"}
