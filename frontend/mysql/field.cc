@@ -198,8 +198,8 @@ bool FitsInteger(int64_t value, const Field& field) {
 std::optional<TimeValue> TimeOf(const sql::Value& value, FieldType type) {
   const auto* const text = std::get_if<std::string>(&value);
   if (text == nullptr) return std::nullopt;
-  if (type == FieldType::kTime) return ParseTime(*text);
-  const std::optional<TimeValue> date = ParseDateTime(*text);
+  if (type == FieldType::kTime) return schema::ParseTime(*text);
+  const std::optional<TimeValue> date = schema::ParseDateTime(*text);
   return type == FieldType::kDate && date.has_value() && date->has_time() ? std::nullopt : date;
 }
 
@@ -318,7 +318,7 @@ void AppendBinary(const sql::Value& value, const Field& field, std::string* out)
   if (field.integer_bytes() > 0) return AppendInteger(*integer, field.integer_bytes(), out);
   if (IsTime(field.type)) {
     const TimeValue time = TimeOf(value, field.type).value_or(TimeValue());
-    return field.type == FieldType::kTime ? time.AppendTime(out) : time.AppendDateTime(out);
+    return field.type == FieldType::kTime ? AppendTime(time, out) : AppendDateTime(time, out);
   }
   if (field.type != FieldType::kDouble) return AppendText(ValueText(value, field), out);
   const double real = integer != nullptr ? static_cast<double>(*integer) : std::get<double>(value);

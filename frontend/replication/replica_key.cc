@@ -9,8 +9,8 @@
 #include "absl/strings/numbers.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "frontend/mysql/time_value.h"
 #include "frontend/replication/replica_value.h"
+#include "sql/schema/time_value.h"
 
 namespace sextant::replication {
 namespace {
@@ -35,8 +35,8 @@ Forms StringForms(const sql::Value& value, changes::Affinity affinity) {
 // SQLite has a time as its text, which may leave out midnight and trailing zeros.
 Forms TimeForms(const std::string& text, bool has_date) {
   constexpr size_t kMaxFractionDigits = 6;
-  const mysql::TimeValue time =
-      (has_date ? mysql::ParseDateTime(text) : mysql::ParseTime(text)).value_or(mysql::TimeValue());
+  const schema::TimeValue time = (has_date ? schema::ParseDateTime(text) : schema::ParseTime(text))
+                                     .value_or(schema::TimeValue());
   Forms forms;
   if (has_date && !time.has_time()) forms.emplace_back(time.DateText());
   for (size_t digits = 0; digits <= kMaxFractionDigits; ++digits) {

@@ -11,8 +11,8 @@
 #include "common/base/printable.h"
 #include "common/base/text.h"
 #include "common/base/utf8.h"
-#include "frontend/mysql/time_value.h"
 #include "frontend/mysql/wire.h"
+#include "sql/schema/time_value.h"
 
 namespace sextant::replication {
 namespace {
@@ -71,9 +71,9 @@ bool IsDecimal(double value, const ReplicaColumn& column) {
 }
 
 bool AppendMoment(const std::string& text, const schema::ColumnType& type, std::string* out) {
-  constexpr uint64_t kUnitOfDigits[] = {1'000'000, 100'000, 10'000, 1000, 100, 10, 1};
+  constexpr int64_t kUnitOfDigits[] = {1'000'000, 100'000, 10'000, 1000, 100, 10, 1};
   const bool is_time = type.family == schema::Family::kTime;
-  const auto time = is_time ? mysql::ParseTime(text) : mysql::ParseDateTime(text);
+  const auto time = is_time ? schema::ParseTime(text) : schema::ParseDateTime(text);
   const int64_t digits = type.length.value_or(0);
   if (!time.has_value() || time->microsecond % kUnitOfDigits[digits] != 0) return false;
   const size_t bytes = (digits + 1) / 2;
@@ -85,13 +85,10 @@ bool AppendMoment(const std::string& text, const schema::ColumnType& type, std::
     AppendBigEndian(time->is_negative ? zero - size : zero + size, 3 + bytes, out);
     return true;
   }
-  const auto part = [](uint64_t number) { return static_cast<int>(number); };
-  const absl::CivilSecond civil(part(time->year), part(time->month), part(time->day),
-                                part(time->hour), part(time->minute), part(time->second));
-  const bool is_zero = time->year + time->month + time->day == 0 && !time->has_time();
-  if (!is_zero && (civil.month() != part(time->month) || civil.day() != part(time->day))) {
-    return false;
-  }
+  const absl::CivilSecond civil(time->year, time->month, time->day, time->hour, time->minute,
+                                time->second);
+  const bool is_zero = time->is_zero();
+  if (!is_zero && !time->is_in_calendar()) return false;
   if (type.family == schema::Family::kDate) {
     if (time->has_time()) return false;
     AppendInteger(time->year << 9 | time->month << 5 | time->day, 3, out);

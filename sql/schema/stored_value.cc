@@ -2,7 +2,6 @@
 #include "sql/schema/stored_value.h"
 
 #include <algorithm>
-#include <array>
 #include <charconv>
 #include <cmath>
 #include <optional>
@@ -14,9 +13,9 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "absl/time/civil_time.h"
 #include "common/base/text.h"
 #include "sql/schema/sql_reader.h"
+#include "sql/schema/time_value.h"
 
 namespace sextant::schema {
 namespace {
@@ -164,134 +163,34 @@ Stored Bits(const Incoming& in) {
 Stored Year(const Incoming& in) {
   const absl::StatusOr<int64_t> year = WholeNumber(in);
   if (!year.ok()) return year.status();
-  if (*year > 0 && *year < 100) return *year + (*year < 70 ? 2000 : 1900);
+  if (*year > 0 && *year < 100) return FullYear(*year);
   if (*year == 0 || (*year > 1900 && *year <= 2155)) return *year;
   return in.OutOfRange();
-}
-
-struct Moment {
-  std::array<int, 6> parts = {};  // year to second
-  std::string fraction;
-
-  void Add(int seconds) {
-    if (seconds == 0) return;
-    const absl::CivilSecond sum(parts[0], parts[1], parts[2], parts[3], parts[4],
-                                parts[5] + seconds);
-    parts = {static_cast<int>(sum.year()),
-             sum.month(),
-             sum.day(),
-             sum.hour(),
-             sum.minute(),
-             sum.second()};
-  }
-  // Returns 1 if the fraction has become a whole second, else 0.
-  int Round(int64_t digits) {
-    digits = std::clamp<int64_t>(digits, 0, 6);
-    const std::string rounded = Scaled("1." + fraction, digits).value_or("1");
-    fraction = rounded.substr(1);
-    return rounded[0] - '1';
-  }
-  // The fraction has `digits` digits. With `is_exact`, it has more where they are not zero.
-  std::string Clock(int64_t digits, bool is_exact) const {
-    std::string shown = fraction;
-    const size_t needed = is_exact ? fraction.find_last_not_of('0') + 1 : 0;
-    shown.resize(std::max<size_t>(std::clamp<int64_t>(digits, 0, 6), needed), '0');
-    return absl::StrFormat("%02d:%02d:%02d%s%s", parts[3], parts[4], parts[5],
-                           shown.empty() ? "" : ".", shown);
-  }
-  std::string Day() const {
-    return absl::StrFormat("%04d-%02d-%02d", parts[0], parts[1], parts[2]);
-  }
-};
-
-std::string_view TakeDigits(std::string_view* text, size_t most) {
-  const std::string_view digits =
-      text->substr(0, std::min(most, text->find_first_not_of("0123456789")));
-  text->remove_prefix(digits.size());
-  return digits;
-}
-
-// Reads the parts from `first` on, with or without separators. Returns the index behind the last.
-size_t TakeParts(std::string_view* text, size_t first, size_t first_width, Moment* moment) {
-  size_t at = first;
-  for (; at < 6 && !text->empty(); ++at) {
-    if (at > first && std::string_view("-/:T ").find(text->front()) != std::string_view::npos) {
-      text->remove_prefix(1);
-    }
-    const std::string_view digits = TakeDigits(text, at == first ? first_width : 2);
-    if (!absl::SimpleAtoi(Text(digits), &moment->parts[at])) return 0;
-  }
-  if (text->starts_with('.')) {
-    text->remove_prefix(1);
-    moment->fraction = TakeDigits(text, 9);
-  }
-  return at;
-}
-
-std::optional<Moment> ParseMoment(std::string_view text) {
-  Moment moment;
-  auto& [year, month, day, hour, minute, second] = moment.parts;
-  const size_t leading = std::min(text.find_first_not_of("0123456789"), text.size());
-  const bool is_short_year = leading == 2 || leading == 6 || leading == 12;
-  if (TakeParts(&text, 0, is_short_year ? 2 : 4, &moment) < 3) return std::nullopt;
-  Moment zone;
-  const int sign = text.starts_with('+') ? 1 : text.starts_with('-') ? -1 : 0;
-  text.remove_prefix(std::abs(sign));
-  if ((sign != 0 && TakeParts(&text, 3, 2, &zone) != 5) || !text.empty()) return std::nullopt;
-  if (moment.parts == Moment().parts) return moment;  // MySQL's zero date
-  if (is_short_year) year += year < 70 ? 2000 : 1900;
-  const absl::CivilDay civil(year, month, day);
-  const bool is_valid =
-      civil.month() == month && civil.day() == day && hour < 24 && minute < 60 && second < 60;
-  if (!is_valid) return std::nullopt;
-  moment.Add(-sign * (zone.parts[3] * 3600 + zone.parts[4] * 60));
-  return moment;
 }
 
 Stored DateTime(const Incoming& in, bool is_exact) {
   std::string text = in.text();
   if (is_exact && text.ends_with('Z')) text.pop_back();  // MySQL compares with it, and stores none
-  std::optional<Moment> moment = ParseMoment(text);
+  std::optional<TimeValue> time = ParseDateTime(text, TimeSyntax::kStrict);
   const bool is_date = in.type.family == Family::kDate;
-  if (!moment.has_value()) return in.Incorrect(1292, is_date ? "date" : "datetime");
-  if (!is_exact) moment->Add(moment->Round(in.type.length.value_or(0)));
-  const std::string clock = moment->Clock(in.type.length.value_or(0), is_exact);
-  if (is_date && (!is_exact || clock == "00:00:00")) return moment->Day();
-  return moment->Day() + " " + clock;
+  if (!time.has_value()) return in.Incorrect(1292, is_date ? "date" : "datetime");
+  const int64_t scale = std::max<int64_t>(in.type.length.value_or(0), 0);
+  if (!is_exact && time->Round(scale)) time->AddMicros(1'000'000);
+  const std::string clock = time->TimeText(scale);
+  if (is_date && (!is_exact || clock == "00:00:00")) return time->DateText();
+  return time->DateText() + " " + clock;
 }
 
 Stored Time(const Incoming& in, bool is_exact) {
-  std::string given = in.text();
-  const bool is_negative = given.starts_with('-');
-  if (is_negative) given.erase(0, 1);
-  Moment moment;
-  size_t width = std::min(given.find_first_not_of("0123456789"), given.size());
-  if (given.find('-') != std::string::npos) {
-    const std::optional<Moment> whole = ParseMoment(given);
-    if (!whole.has_value()) return in.Incorrect(1292, "time");
-    moment = *whole;
-  } else {
-    if (given.find(':') == std::string::npos && width > 0 && width <= 7) {  // hhhmmss
-      given.insert(0, 7 - width, '0');
-      width = 3;
-    }
-    const bool has_days = given.find(' ') != std::string::npos;
-    std::string_view text = given;
-    if (TakeParts(&text, has_days ? 2 : 3, std::min<size_t>(width, 3), &moment) < 4 ||
-        !text.empty()) {
-      return in.Incorrect(1292, "time");
-    }
-    moment.parts[3] += 24 * moment.parts[2];
-  }
-  if (moment.parts[3] > 838 || moment.parts[4] > 59 || moment.parts[5] > 59) {
-    return in.Incorrect(1292, "time");
-  }
-  if (!is_exact) moment.parts[5] += moment.Round(in.type.length.value_or(0));
-  for (const int at : {5, 4}) {
-    moment.parts[at - 1] += moment.parts[at] / 60;
-    moment.parts[at] %= 60;
-  }
-  return (is_negative ? "-" : "") + moment.Clock(in.type.length.value_or(0), is_exact);
+  std::optional<TimeValue> time = ParseTime(in.text(), TimeSyntax::kStrict);
+  if (!time.has_value()) return in.Incorrect(1292, "time");
+  const int64_t scale = std::max<int64_t>(in.type.length.value_or(0), 0);
+  if (!is_exact && time->Round(scale)) ++time->second;
+  time->minute += time->second / 60;
+  time->hour += time->minute / 60;
+  time->second %= 60;
+  time->minute %= 60;
+  return time->TimeText(scale);
 }
 
 // Nullopt if the bytes are not UTF-8.

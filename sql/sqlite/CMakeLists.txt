@@ -10,7 +10,7 @@ target_compile_definitions(sextant_old_values PUBLIC SQLITE_ENABLE_PREUPDATE_HOO
 # sextant_mysql_functions: those that the translation of MySQL's SQL calls.
 sextant_library(sextant_mysql_functions
                 SOURCES decimal.cc mysql_dates.cc mysql_functions.cc mysql_json.cc mysql_moment.cc mysql_numbers.cc mysql_texts.cc
-                DEPS sextant_base sextant_sqlite_query sextant_json sextant_sql_memory sextant_sql_text SQLite::SQLite3 OpenSSL::Crypto absl::str_format absl::time)
+                DEPS sextant_base sextant_schema sextant_sqlite_query sextant_json sextant_sql_memory sextant_sql_text SQLite::SQLite3 OpenSSL::Crypto absl::str_format absl::time)
 # sextant_newer_functions: those of later releases of SQLite, for every connection to a user's database.
 sextant_library(sextant_newer_functions
                 SOURCES builtin_functions.cc column_functions.cc date_functions.cc newer_functions.cc regexp.cc sqlite_internals.cc time_format.cc

@@ -8,6 +8,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/time/time.h"
 #include "common/base/text.h"
+#include "sql/schema/time_value.h"
 #include "sql/sqlite/mysql_call.h"
 #include "sql/sqlite/mysql_moment.h"
 
@@ -81,8 +82,8 @@ std::optional<Interval> ParseInterval(std::string_view text, std::span<const Uni
   Interval interval;
   for (size_t i = 0; i < parts.size(); ++i) {
     const Unit& unit = units[units.size() - parts.size() + i];
-    const long double count =
-        sign * (unit.micros == 1 ? TakeFraction(&parts[i]) : TakeNumber(&parts[i], 18));
+    const long double count = sign * (unit.micros == 1 ? schema::TakeFraction(&parts[i])
+                                                       : schema::TakeNumber(&parts[i], 18));
     interval.micros += count * unit.micros;
     interval.months += count * unit.months;
   }

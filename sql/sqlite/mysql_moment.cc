@@ -5,18 +5,19 @@
 #include <array>
 #include <span>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_replace.h"
 #include "common/base/text.h"
+#include "sql/schema/time_value.h"
 
 namespace sextant::sql::mysql_functions {
 namespace {
 
+using schema::TakeCharacter;
+
 constexpr absl::CivilDay kFirstDay(0, 1, 1);
 constexpr int64_t kLongestTime = 839 * kHour - kSecond;
-constexpr std::string_view kDigitCharacters = "0123456789";
 constexpr std::string_view kMonthNames[] = {"January",   "February", "March",    "April",
                                             "May",       "June",     "July",     "August",
                                             "September", "October",  "November", "December"};
@@ -26,17 +27,9 @@ constexpr std::string_view kDayNames[] = {"Monday", "Tuesday",  "Wednesday", "Th
 // Year, month, day, hour, minute, second, microsecond.
 using Fields = std::array<int64_t, 7>;
 
-bool TakeCharacter(std::string_view* text, std::string_view choices) {
-  const bool is_there = !text->empty() && choices.find(text->front()) != std::string_view::npos;
-  if (is_there) text->remove_prefix(1);
-  return is_there;
-}
-
 void SkipSpaces(std::string_view* text) {
   while (TakeCharacter(text, " ")) continue;
 }
-
-int64_t FullYear(int64_t two_digits) { return two_digits + (two_digits < 70 ? 2000 : 1900); }
 
 std::optional<Moment> FromFields(const Fields& fields, Moment::Kind kind) {
   const auto [year, month, day, hour, minute, second, micros] = fields;
@@ -46,6 +39,15 @@ std::optional<Moment> FromFields(const Fields& fields, Moment::Kind kind) {
   const absl::CivilDay date(year, month, day);
   return date.month() == month && date.day() == day ? std::optional(Moment::Of(date, time, kind))
                                                     : std::nullopt;
+}
+
+std::optional<Moment> MomentOf(const std::optional<schema::TimeValue>& time) {
+  if (!time.has_value()) return std::nullopt;
+  const int64_t clock = time->ClockMicros();
+  if (!time->names_date) return Moment{Moment::kTime, time->is_negative ? -clock : clock};
+  const Moment moment = Moment::Of(absl::CivilDay(time->year, time->month, time->day), clock,
+                                   time->names_clock ? Moment::kDateTime : Moment::kDate);
+  return moment.micros >= 0 ? std::optional(moment) : std::nullopt;
 }
 
 // The position of the name, from 1; -1 if none of them is there.
@@ -134,14 +136,14 @@ bool TakePart(std::string_view* text, char letter, Fields* fields) {
   for (size_t i = 0; i < std::size(kLetters); ++i) {
     if (kLetters[i].find(letter) == std::string_view::npos) continue;
     const size_t before = text->size();
-    int64_t& field = (*fields)[i] = TakeNumber(text, letter == 'Y' ? 4 : 2);
+    int64_t& field = (*fields)[i] = schema::TakeNumber(text, letter == 'Y' ? 4 : 2);
     if (field < 0) return false;
-    if (i == 0 && before - text->size() <= 2) field = FullYear(field);
+    if (i == 0 && before - text->size() <= 2) field = schema::FullYear(field);
     if (letter == 'h' || letter == 'I' || letter == 'l') field = field > 12 ? -1 : field % 12;
     if (letter == 'D') text->remove_prefix(std::min<size_t>(text->size(), 2));
     return true;
   }
-  if (letter == 'f') (*fields)[6] = TakeFraction(text);
+  if (letter == 'f') (*fields)[6] = schema::TakeFraction(text);
   if (letter == 'M' || letter == 'b')
     (*fields)[1] = TakeName(text, kMonthNames, letter == 'b' ? 3 : 9);
   if (letter == 'W' || letter == 'a') return TakeName(text, kDayNames, letter == 'a' ? 3 : 9) > 0;
@@ -176,72 +178,12 @@ std::optional<std::string> Moment::ToText() const {
   return text;
 }
 
-int64_t TakeNumber(std::string_view* text, size_t most) {
-  int64_t number = -1;
-  for (; most > 0 && !text->empty() && absl::ascii_isdigit(text->front());
-       --most, text->remove_prefix(1)) {
-    number = std::max<int64_t>(number, 0) * 10 + (text->front() - '0');
-  }
-  return number;
-}
-
-int64_t TakeFraction(std::string_view* text) {
-  int64_t tenths = 0;  // of microseconds
-  for (int i = 0; i < 7; ++i) tenths = tenths * 10 + std::max<int64_t>(TakeNumber(text, 1), 0);
-  while (TakeCharacter(text, kDigitCharacters)) continue;
-  return (tenths + 5) / 10;
-}
-
 std::optional<Moment> ParseDate(std::string_view text) {
-  SkipSpaces(&text);
-  const size_t run = std::min(text.find_first_not_of(kDigitCharacters), text.size());
-  const bool is_packed = run >= 6, has_short_year = run <= 2 || run == 6 || run == 12;
-  Fields fields{TakeNumber(&text, has_short_year ? 2 : 4)};
-  if (fields[0] < 0) return std::nullopt;
-  if (has_short_year) fields[0] = FullYear(fields[0]);
-  size_t count = 1;
-  for (; count < 6; ++count) {
-    std::string_view rest = text;
-    if (!is_packed && !TakeCharacter(&rest, count == 3 ? " T" : count < 3 ? "-/." : ":.")) break;
-    const int64_t number = TakeNumber(&rest, 2);
-    if (number < 0) break;
-    fields[count] = number;
-    text = rest;
-  }
-  if (count == 6 && TakeCharacter(&text, ".")) fields[6] = TakeFraction(&text);
-  std::optional<Moment> moment = FromFields(fields, count > 3 ? Moment::kDateTime : Moment::kDate);
-  if (const bool is_east = text.starts_with('+');
-      moment.has_value() && count == 6 && TakeCharacter(&text, "+-")) {
-    const std::optional<Moment> offset = ParseTime(text.substr(0, 5));
-    if (offset.has_value() && offset->kind == Moment::kTime)
-      moment->micros += is_east ? -offset->micros : offset->micros;
-  }
-  return moment.has_value() && moment->micros >= 0 ? moment : std::nullopt;
+  return MomentOf(schema::ParseDateTime(text, schema::TimeSyntax::kLenient));
 }
 
 std::optional<Moment> ParseTime(std::string_view text) {
-  SkipSpaces(&text);
-  const size_t run = std::min(text.find_first_not_of(kDigitCharacters), text.size());
-  if (run >= 12 || (run > 0 && run < text.size() && (text[run] == '-' || text[run] == '/')))
-    return ParseDate(text);
-  const bool is_negative = TakeCharacter(&text, "-");
-  int64_t hours = TakeNumber(&text, 7), minutes = 0, seconds = 0;
-  if (hours < 0) return std::nullopt;
-  const bool has_days = text.size() > 1 && TakeCharacter(&text, " ");
-  if (has_days) hours = hours * 24 + std::max<int64_t>(TakeNumber(&text, 2), 0);
-  if (TakeCharacter(&text, ":")) {
-    minutes = TakeNumber(&text, 2);
-    if (TakeCharacter(&text, ":")) seconds = TakeNumber(&text, 2);
-  } else if (!has_days) {
-    seconds = hours % 100;
-    minutes = hours / 100 % 100;
-    hours /= 10'000;
-  }
-  if (minutes < 0 || minutes > 59 || seconds < 0 || seconds > 59) return std::nullopt;
-  const int64_t fraction = TakeCharacter(&text, ".") ? TakeFraction(&text) : 0;
-  const int64_t micros =
-      std::min(hours * kHour + minutes * kMinute + seconds * kSecond + fraction, kLongestTime);
-  return Moment{Moment::kTime, is_negative ? -micros : micros};
+  return MomentOf(schema::ParseTime(text, schema::TimeSyntax::kLenient));
 }
 
 std::string FormatMoment(Moment moment, std::string_view format) {

@@ -44,9 +44,4 @@ struct Week {
 Week WeekOf(absl::CivilDay day, int64_t mode);
 int DaysSinceMonday(absl::CivilDay day);
 
-// Take up to `most` digits off the text. The first gives -1 if there is none; the second gives
-// microseconds, and takes all digits.
-int64_t TakeNumber(std::string_view* text, size_t most);
-int64_t TakeFraction(std::string_view* text);
-
 }  // namespace sextant::sql::mysql_functions
