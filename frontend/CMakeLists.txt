@@ -4,7 +4,7 @@ find_package(Boost 1.74 CONFIG REQUIRED) # headers: Asio, Beast
 # sextant_dialect: MySQL's SQL as SQLite's.
 sextant_library(sextant_dialect
                 SOURCES dialect/cursor.cc dialect/data_statements.cc dialect/database_translator.cc dialect/functions.cc
-                        dialect/lexer.cc dialect/parse_expression.cc dialect/parse_select.cc dialect/print_call.cc
+                        dialect/lexer.cc dialect/parse_expression.cc dialect/parse_select.cc dialect/parse_write.cc dialect/print_call.cc
                         dialect/print_comparison.cc dialect/print_expression.cc dialect/print_select.cc
                         dialect/printer.cc dialect/tokens.cc dialect/translate.cc dialect/types.cc
                         dialect/catalog.cc dialect/constraint_errors.cc dialect/definitions.cc

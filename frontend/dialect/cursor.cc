@@ -32,6 +32,7 @@ Token Cursor::Take() {
   const Token token = Peek();
   if (token.kind == Token::kEnd) return token;
   ahead_.pop_front();
+  ++taken_;
   taken_end_ = token.end;
   Fail(trees_.Grow(sizeof(Expr)));
   return token;

@@ -82,6 +82,8 @@ class Cursor {
   // Each token that is taken reserves memory for a node of the tree. This returns it, when the
   // trees so far are destroyed.
   void ReleaseTrees() { trees_.Set(0); }
+  // Whether so few tokens were taken that their whole tree may be kept.
+  bool is_short() const { return taken_ <= 2000; }
 
   // Numbers the values that are bound when the statement runs, in the order of the source.
   size_t AddParameter() { return parameters_++ + hidden_.size(); }
@@ -116,7 +118,7 @@ class Cursor {
   sql::MemoryReservation trees_;
   Lexer lexer_;
   std::deque<Token> ahead_;
-  size_t taken_end_ = 0;
+  size_t taken_ = 0, taken_end_ = 0;
   int depth_ = 0, tallest_ = 0;
   absl::Status status_;
   const Token end_{.kind = Token::kEnd};

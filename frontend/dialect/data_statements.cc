@@ -5,6 +5,7 @@
 #include <optional>
 #include <set>
 #include <utility>
+#include <variant>
 
 #include "common/base/text.h"
 #include "frontend/dialect/parser.h"
@@ -13,11 +14,6 @@
 
 namespace sextant::mysql {
 namespace {
-
-struct Assignment {
-  Expr target;  // kColumn, or a kRow of them
-  Expr value;
-};
 
 // The tables of a FROM clause, without the parentheses.
 void CollectTables(const std::vector<Source>& sources, std::vector<const Source*>* tables) {
@@ -37,85 +33,60 @@ bool IsOfOneTable(const Select& select, const Typer& typer) {
          });
 }
 
-class WriteTranslator {
+class StatementPrinter {
  public:
-  WriteTranslator(Cursor& cursor, Schema* schema, SqlWriter* out)
-      : in_(cursor), out_(*out), typer_(cursor, schema) {}
+  StatementPrinter(Cursor& cursor, Schema* schema, SqlWriter* out)
+      : cursor_(cursor), has_schema_(schema != nullptr), out_(*out), typer_(cursor, schema) {}
 
-  DataStatement Run(const With& with) {
-    if (!in_.ok()) return {};
-    typer_.Declare(with);
-    out_.Print(with);
-    out_.NeedSchema();
-    if (in_.Accept("UPDATE")) {
-      Update();
-    } else if (in_.Accept("DELETE")) {
-      Delete();
-    } else {
-      Insert();
-    }
-    in_.ExpectEnd();
+  DataStatement Run(const Tree& tree) {
+    if (cursor_.ok()) std::visit([this](const auto& statement) { Print(statement); }, tree);
     return std::move(statement_);
   }
 
  private:
-  // How conflicts are resolved, in SQLite's words.
-  std::string Modifiers() {
-    while (!in_.AcceptAny({"LOW_PRIORITY", "HIGH_PRIORITY", "DELAYED", "QUICK"}).empty()) continue;
-    if (in_.Accept("IGNORE")) {
-      statement_.written.ignores_errors = true;
-      out_.IgnoreErrors();
-      return " OR IGNORE";
+  void Print(const Select& select) {
+    statement_ = {.verb = Verb::kSelect,
+                  .has_where = select.cores[0].where.has_value(),
+                  .has_limit = select.limits.limit.has_value(),
+                  .columns = typer_.Resolve(select),
+                  .is_of_one_table = IsOfOneTable(select, typer_)};
+    for (const TypedColumn& column : statement_.columns) {
+      if (!has_schema_) break;
+      statement_.table_aliases.emplace_back(column.source != nullptr ? column.source->alias : "");
     }
-    const std::string_view words =
-        in_.AcceptAny({"OR IGNORE", "OR REPLACE", "OR ABORT", "OR FAIL", "OR ROLLBACK"});
-    return words.empty() ? "" : Text(" ", words);
+    out_.Print(select);
   }
 
-  std::optional<Expr> Where() {
-    if (!in_.Accept("WHERE")) return std::nullopt;
-    Expr condition = ParseExpression(in_);
-    typer_.Resolve(condition);
-    return condition;
+  void Begin(Verb verb, const With& with, std::string_view word, std::string_view modifier) {
+    statement_.verb = verb;
+    typer_.Declare(with);
+    out_.Print(with);
+    out_.NeedSchema();
+    statement_.written.ignores_errors = modifier == "IGNORE";
+    if (modifier == "IGNORE") out_.IgnoreErrors();
+    out_.Write(word, modifier == "IGNORE" ? " OR " : modifier.empty() ? "" : " ", modifier, " ");
   }
 
-  void Returning() {
-    if (!in_.Accept("RETURNING")) return;
-    const std::vector<ResultColumn> columns = ParseResultColumns(in_);
+  void Where(const std::optional<Expr>& condition) {
+    if (condition.has_value()) typer_.Resolve(*condition);
+    out_.Clause("WHERE", condition);
+  }
+
+  void Returning(const std::vector<ResultColumn>& columns) {
+    if (columns.empty()) return;
     statement_.columns = typer_.Resolve(columns);
     out_.Write(" RETURNING ");
     out_.Print(columns);
   }
 
-  // WHERE, RETURNING, ORDER BY and LIMIT, in MySQL's order or in SQLite's.
-  void Filter() {
-    const std::optional<Expr> where = Where();
-    out_.Clause("WHERE", where);
-    Limits limits = ParseLimits(in_);
-    Returning();
-    if (limits.order.empty() && !limits.limit.has_value()) limits = ParseLimits(in_);
-    typer_.Resolve(limits);
-    statement_.has_where = where.has_value();
-    statement_.has_limit = limits.limit.has_value();
-    if (!limits.order.empty() && !statement_.has_limit)
-      limits.limit = Expr{.kind = Expr::kVerbatim, .text = "-1"};
-    out_.Print(limits);
-  }
-
-  Expr Target() {
-    Expr column{.kind = Expr::kColumn, .text = in_.ExpectName()};
-    while (in_.Accept(".")) column.table = std::exchange(column.text, in_.ExpectName());
-    return column;
-  }
-
-  std::vector<Assignment> Assignments() {
-    std::vector<Assignment> all;
-    do {
-      Expr target = in_.Is("(") ? ParseOperand(in_) : Target();
-      if (!in_.Accept(":=")) in_.Expect("=");
-      all.push_back({std::move(target), ParseExpression(in_)});
-    } while (in_.Accept(","));
-    return all;
+  void Print(const Filter& filter) {
+    statement_.has_where = filter.where.has_value();
+    statement_.has_limit = filter.limits.limit.has_value();
+    Where(filter.where);
+    Returning(filter.returning);
+    typer_.Resolve(filter.limits);
+    out_.Print(filter.limits);
+    if (!filter.limits.order.empty() && !statement_.has_limit) out_.Write(" LIMIT -1");
   }
 
   // The columns with ON UPDATE CURRENT_TIMESTAMP that the statement does not set itself.
@@ -185,26 +156,21 @@ class WriteTranslator {
     statement_.written.sets_references = std::ranges::any_of(assigned, &ColumnInfo::is_reference);
   }
 
-  void Update() {
-    statement_.verb = Verb::kUpdate;
-    out_.Write("UPDATE", Modifiers(), " ");
-    const std::vector<Source> sources = ParseSources(in_);
-    in_.Expect("SET");
-    const std::vector<Assignment> assignments = Assignments();
-    const std::vector<Source> from = in_.Accept("FROM") ? ParseSources(in_) : std::vector<Source>();
-    typer_.Declare(sources);
-    typer_.Declare(from);
-    if (sources.size() > 1 || !sources[0].nested.empty()) return UpdateJoined(sources, assignments);
-    out_.Print(sources);
-    Set(assignments, sources[0]);
-    if (!from.empty()) out_.Write(" FROM ");
-    out_.Print(from);
-    Filter();
+  void Print(const Update& update) {
+    Begin(Verb::kUpdate, update.with, "UPDATE", update.modifier);
+    typer_.Declare(update.sources);
+    typer_.Declare(update.from);
+    if (update.is_join()) return UpdateJoined(update.sources, update.assignments, update.filter);
+    out_.Print(update.sources);
+    Set(update.assignments, update.sources[0]);
+    if (!update.from.empty()) out_.Write(" FROM ");
+    out_.Print(update.from);
+    Print(update.filter);
   }
 
   // Computes the new values in a query over the join, and finds their rows by rowid.
-  void UpdateJoined(const std::vector<Source>& sources,
-                    const std::vector<Assignment>& assignments) {
+  void UpdateJoined(const std::vector<Source>& sources, const std::vector<Assignment>& assignments,
+                    const Filter& filter) {
     std::vector<const Source*> tables;
     CollectTables(sources, &tables);
     const Source* table = nullptr;
@@ -213,7 +179,7 @@ class WriteTranslator {
       typer_.Resolve(one.value);
       if (one.target.source == nullptr) continue;
       if (table != nullptr && table != one.target.source)
-        in_.Refuse("an UPDATE of several tables", "use one statement for each");
+        cursor_.Refuse("an UPDATE of several tables", "use one statement for each");
       table = one.target.source;
     }
     if (table == nullptr) table = tables[0];
@@ -243,7 +209,7 @@ class WriteTranslator {
       out_.Stored(one.value, one.target.column);
       out_.Write(Text(" AS mysql_value", ++count));
     }
-    JoinedRows(sources, Where());
+    JoinedRows(sources, filter);
     out_.Write(") WHERE ");
     out_.Name(table->name);
     out_.Write("._rowid_ = mysql_value0");
@@ -252,53 +218,38 @@ class WriteTranslator {
   void CheckRowid(const Source& source) {
     const TableInfo* const table = typer_.Find(source);
     if (source.name.empty() || (table != nullptr && !table->has_rowid)) {
-      in_.Refuse("a join that changes a view, a subquery or a WITHOUT ROWID table",
-                 "use a subquery in WHERE");
+      cursor_.Refuse("a join that changes a view, a subquery or a WITHOUT ROWID table",
+                     "use a subquery in WHERE");
     }
   }
 
-  void JoinedRows(const std::vector<Source>& sources, const std::optional<Expr>& where) {
-    statement_.has_where = where.has_value();
+  void JoinedRows(const std::vector<Source>& sources, const Filter& filter) {
     out_.Write(" FROM ");
     out_.Print(sources);
-    out_.Clause("WHERE", where);
+    Print(filter);
   }
 
-  void Delete() {
-    statement_.verb = Verb::kDelete;
-    if (!Modifiers().empty()) in_.Refuse("DELETE IGNORE", "leave out IGNORE");
-    out_.Write("DELETE FROM ");
-    std::vector<std::string_view> targets;
-    const bool has_from = in_.Accept("FROM");
-    if (!has_from || in_.Is("USING", 1) || in_.Is(",", 1) || in_.Is(". *", 1)) {
-      do {
-        targets.push_back(in_.ExpectName());
-        if (!in_.Accept(". *") && in_.Accept(".")) targets.back() = in_.ExpectName();
-      } while (in_.Accept(","));
-      in_.Expect(has_from ? "USING" : "FROM");
-    }
-    const std::vector<Source> sources = ParseSources(in_);
-    typer_.Declare(sources);
-    if (!targets.empty()) return DeleteJoined(sources, targets);
-    out_.Print(sources);
-    Filter();
+  void Print(const Delete& deletion) {
+    Begin(Verb::kDelete, deletion.with, "DELETE FROM", "");
+    typer_.Declare(deletion.sources);
+    if (!deletion.targets.empty()) return DeleteJoined(deletion);
+    out_.Print(deletion.sources);
+    Print(deletion.filter);
   }
 
-  void DeleteJoined(const std::vector<Source>& sources,
-                    const std::vector<std::string_view>& targets) {
+  void DeleteJoined(const Delete& deletion) {
     constexpr size_t kMaxTargets = 64;  // the tables of a join in SQLite
-    if (targets.size() > kMaxTargets)
-      return in_.Refuse("a DELETE from so many tables", "use one statement for each");
+    if (deletion.targets.size() > kMaxTargets)
+      return cursor_.Refuse("a DELETE from so many tables", "use one statement for each");
     std::vector<const Source*> tables;
-    CollectTables(sources, &tables);
-    const std::optional<Expr> where = Where();
+    CollectTables(deletion.sources, &tables);
     const Source* first = nullptr;
-    for (const std::string_view target : targets) {
+    for (const std::string_view target : deletion.targets) {
       const auto table = std::ranges::find_if(tables, [&](const Source* one) {
         return EqualsIgnoringCase(one->visible_name(), target);
       });
       if (table == tables.end()) {
-        return in_.Fail(
+        return cursor_.Fail(
             schema::NumberedError(1109, Text("Unknown table '", target, "' in MULTI DELETE")));
       }
       if (first == nullptr) {
@@ -309,51 +260,33 @@ class WriteTranslator {
       } else if (EqualsIgnoringCase(first->name, (*table)->name)) {
         out_.Write(" UNION SELECT ");
       } else {
-        return in_.Refuse("a DELETE from several tables", "use one statement for each");
+        return cursor_.Refuse("a DELETE from several tables", "use one statement for each");
       }
       out_.Name(target);
       out_.Write("._rowid_");
-      JoinedRows(sources, where);
+      JoinedRows(deletion.sources, deletion.filter);
     }
     out_.Write(")");
   }
 
-  void Insert() {
-    statement_.verb = Verb::kInsert;
-    const bool replaces = in_.Accept("REPLACE");
-    replaces ? out_.CheckNulls() : in_.Expect("INSERT");
-    const std::string modifiers = Modifiers();
-    in_.Accept("INTO");
-    in_.ResolveDatabase();
-    target_.name = in_.ExpectName();
-    if (in_.Accept(".")) target_.database = std::exchange(target_.name, in_.ExpectName());
-    if (in_.Accept("AS")) target_.alias = in_.ExpectName();
-    table_ = typer_.Find(target_);
-    statement_.written.name = target_.name;
+  void Print(const Insert& insert) {
+    Begin(Verb::kInsert, insert.with, insert.replaces ? "REPLACE" : "INSERT", insert.modifier);
+    if (insert.replaces) out_.CheckNulls();
+    table_ = typer_.Find(insert.table);
+    statement_.written.name = insert.table.name;
     statement_.written.sets_references =
         table_ == nullptr || std::ranges::any_of(table_->columns, &ColumnInfo::is_reference);
-    out_.Write(replaces ? "REPLACE" : "INSERT", modifiers, " INTO ");
-    out_.Print(std::vector{target_});
-    std::vector<std::string_view> names;
-    if (!in_.Accept("( )") && !IsAtSelect(in_) && in_.Accept("(")) {
-      do {
-        names.push_back(Target().text);
-      } while (in_.Accept(","));
-      in_.Expect(")");
-    }
-    if (in_.Accept("DEFAULT VALUES")) {
-      out_.Write(" DEFAULT VALUES");
-    } else if (in_.Accept("SET")) {
-      InsertAssigned();
-    } else if (!in_.AcceptAny({"VALUES", "VALUE"}).empty()) {
-      InsertRows(names);
-    } else {
-      InsertSelected(names);
-    }
+    out_.Write("INTO ");
+    out_.Print(std::vector{insert.table});
+    Insert rest;  // of a long statement
+    insert.select.has_value() ? InsertSelected(*insert.select, insert.columns)
+                              : InsertRows(insert, &rest);
     NoteOmitted();
-    statement_.is_plain_insert = !replaces && modifiers.empty() && !in_.IsAny({"ON", "AS"});
-    Upsert();
-    Returning();
+    const Insert& end = insert.has_more_rows ? rest : insert;
+    statement_.is_plain_insert = !insert.replaces && insert.modifier.empty() &&
+                                 end.upserts.empty() && !end.row_alias.has_value();
+    if (!end.upserts.empty() || !end.returning.empty()) Upserts(end, insert.table);
+    Returning(end.returning);
   }
 
   void NoteOmitted() {
@@ -366,7 +299,7 @@ class WriteTranslator {
       }
       statement_.written.omitted.push_back(column.name);
       if (!statement_.written.ignores_errors) continue;
-      in_.Refuse(Text("INSERT IGNORE without a value for ", column.name), "give it one");
+      cursor_.Refuse(Text("INSERT IGNORE without a value for ", column.name), "give it one");
     }
   }
 
@@ -398,7 +331,7 @@ class WriteTranslator {
   const ColumnInfo* ColumnAt(size_t i) const { return i < columns_.size() ? columns_[i] : nullptr; }
   bool IsGenerated(size_t i) const { return ColumnAt(i) != nullptr && ColumnAt(i)->is_generated; }
 
-  void Row(const std::vector<Expr>& values) {
+  void Row(const std::vector<Expr>& values, bool are_typed = false) {
     std::string_view before;
     for (size_t i = 0; i < values.size(); ++i) {
       const Expr& value = values[i];
@@ -407,56 +340,39 @@ class WriteTranslator {
       const bool is_id =
           is_given && ColumnAt(i) != nullptr && ColumnAt(i)->is_rowid && !out_.is_definition();
       out_.Write(std::exchange(before, ", "), is_id ? "mysql_given_id(" : "");
-      typer_.Resolve(value);
+      if (!are_typed) typer_.Resolve(value);
       out_.Stored(value, ColumnAt(i));
       if (is_id) out_.Write(")");
     }
   }
 
-  void InsertRows(const std::vector<std::string_view>& names) {
+  void InsertRows(const Insert& insert, Insert* rest) {
+    const bool is_all_default = table_ == nullptr && insert.columns.empty() &&
+                                insert.rows.size() == 1 && insert.rows[0].empty() &&
+                                !insert.has_more_rows && insert.upserts.empty();
+    if (insert.rows.empty() || is_all_default) return out_.Write(" DEFAULT VALUES");
+    std::vector<Expr> defaults;  // stand for an empty row
     bool is_first = true;
-    do {
-      in_.Accept("ROW");
-      in_.Expect("(");
-      std::vector<Expr> values = in_.Is(")") ? std::vector<Expr>() : ParseExpressions(in_);
-      in_.Expect(")");
-      if (values.empty() && names.empty()) {  // every column gets its default
-        if (table_ == nullptr && is_first && !in_.IsAny({",", "ON"}))
-          return out_.Write(" DEFAULT VALUES");
-        values.assign(table_ != nullptr ? table_->columns.size() : 1, {.kind = Expr::kDefault});
+    for (const Insert* part = &insert;; part = rest) {
+      for (const std::vector<Expr>& row : part->rows) {
+        if (row.empty() && insert.columns.empty())
+          defaults.resize(table_ != nullptr ? table_->columns.size() : 1, {.kind = Expr::kDefault});
+        const std::vector<Expr>& values = row.empty() ? defaults : row;
+        if (is_first) Columns(insert.columns, values.size());
+        out_.Write(std::exchange(is_first, false) ? " VALUES (" : ", (");
+        Row(values);
+        out_.Write(")");
       }
-      if (is_first) Columns(names, values.size());
-      out_.Write(std::exchange(is_first, false) ? " VALUES (" : ", (");
-      Row(values);
-      out_.Write(")");
-      in_.ReleaseTrees();
-    } while (in_.Accept(","));
-  }
-
-  void InsertAssigned() {
-    std::vector<std::string_view> names;
-    std::vector<Expr> values;
-    for (Assignment& one : Assignments()) {
-      names.push_back(one.target.text);
-      values.push_back(std::move(one.value));
+      if (!part->has_more_rows) return;
+      cursor_.ReleaseTrees();
+      ParseRows(cursor_, rest);
     }
-
-    Columns(names, values.size());
-    out_.Write(" VALUES (");
-    Row(values);
-    out_.Write(")");
   }
 
-  void InsertSelected(const std::vector<std::string_view>& names) {
-    Select select = ParseSelect(in_);
-    if (!in_.ok()) return;
+  void InsertSelected(const Select& select, const std::vector<std::string_view>& names) {
     const TypedColumns selected = typer_.Resolve(select);
     const size_t count = selected.size();
     Columns(names, count);
-    // SQLite would take the ON of an upsert for a join's.
-    SelectCore& last = select.cores.back();
-    if (in_.Is("ON") && !last.where.has_value())
-      last.where = Expr{.kind = Expr::kBoolean, .text = "TRUE"};
     const bool is_special = std::ranges::any_of(columns_, [this](const ColumnInfo* column) {
       return column != nullptr &&
              (column->is_rowid || column->is_generated || out_.has_semantics());
@@ -466,7 +382,7 @@ class WriteTranslator {
     std::vector<std::string_view> inner;
     std::vector<Expr> values;
     for (size_t i = 0; i < columns_.size(); ++i) {
-      inner.push_back(in_.Keep(Text("value", i)));
+      inner.push_back(cursor_.Keep(Text("value", i)));
       values.push_back({.kind = Expr::kColumn,
                         .text = inner.back(),
                         .type = i < count ? selected[i].type : ValueType()});
@@ -476,51 +392,35 @@ class WriteTranslator {
     out_.Write(" AS (");
     out_.Print(select);
     out_.Write(") SELECT ");
-    Row(values);
+    Row(values, /*are_typed=*/true);
     out_.Write(" FROM mysql_rows WHERE TRUE");
   }
 
-  void Upsert() {
-    const std::string_view alias = in_.Accept("AS") ? in_.ExpectName() : "excluded";
-    if (in_.Is("("))
-      in_.Refuse("a list of names for the new row", "write alias.column or VALUES(column)");
-    if (!in_.IsAny({"ON", "RETURNING"})) return;
+  void Upserts(const Insert& insert, const Source& target) {
     static const TableInfo kUnknown;
+    const std::string_view alias = insert.row_alias.value_or("excluded");
     typer_.Declare(alias, table_ != nullptr ? *table_ : kUnknown);
-    typer_.Declare(target_.visible_name(), table_ != nullptr ? *table_ : kUnknown, &target_);
+    typer_.Declare(target.visible_name(), table_ != nullptr ? *table_ : kUnknown, &target);
     out_.BeginUpsert(alias);
-    if (in_.Accept("ON DUPLICATE KEY UPDATE")) {
-      out_.Write(" ON CONFLICT DO UPDATE");
-      return Set(Assignments(), target_);
-    }
-    while (in_.Accept("ON CONFLICT")) {
-      out_.Write(" ON CONFLICT");
-      if (in_.Accept("(")) {
-        // It must match the index as that was written, so no types are resolved.
-        out_.Write(" (");
-        out_.List(ParseOrderings(in_), [this](const Ordering& key) { out_.Print(key.value); });
-        in_.Expect(")");
-        out_.Write(")");
-        if (in_.Accept("WHERE")) out_.Clause("WHERE", ParseExpression(in_));
-      }
-      if (in_.Accept("DO NOTHING")) {
-        out_.Write(" DO NOTHING");
-        continue;
-      }
-      in_.Expect("DO UPDATE SET");
-      out_.Write(" DO UPDATE");
-      Set(Assignments(), target_);
-      out_.Clause("WHERE", Where());
+    for (const Upsert& upsert : insert.upserts) {
+      out_.Write(upsert.key.empty() ? " ON CONFLICT" : " ON CONFLICT (");
+      // It must match the index as that was written, so no types are resolved.
+      out_.List(upsert.key, [this](const Ordering& part) { out_.Print(part.value); });
+      out_.Write(upsert.key.empty() ? "" : ")");
+      out_.Clause("WHERE", upsert.key_condition);
+      out_.Write(upsert.assignments.empty() ? " DO NOTHING" : " DO UPDATE");
+      if (!upsert.assignments.empty()) Set(upsert.assignments, target);
+      Where(upsert.where);
     }
   }
 
-  Cursor& in_;
+  Cursor& cursor_;
+  const bool has_schema_;
   SqlWriter& out_;
   Typer typer_;
   DataStatement statement_;
 
   // Of an INSERT:
-  Source target_;
   const TableInfo* table_ = nullptr;
   std::vector<const ColumnInfo*>
       columns_;  // for each value of a row; null: there is no such column
@@ -528,34 +428,8 @@ class WriteTranslator {
 
 }  // namespace
 
-bool IsAtDataStatement(Cursor& cursor) {
-  return IsAtSelect(cursor) || cursor.IsAny({"INSERT", "REPLACE", "UPDATE", "DELETE"});
-}
-
-DataStatement WriteDataStatement(Cursor& cursor, Schema* schema, SqlWriter* out) {
-  With with = ParseWith(cursor);
-  if (!IsAtSelect(cursor)) return WriteTranslator(cursor, schema, out).Run(with);
-  return WriteQuery(cursor, ParseSelect(cursor, std::move(with)), schema, out);
-}
-
-DataStatement WriteQuery(Cursor& cursor, Select select, Schema* schema, SqlWriter* out) {
-  cursor.ExpectEnd();
-  SessionEffects effects;
-  if (cursor.ok() && !out->is_definition()) effects = TakeSessionEffects(cursor, &select);
-  if (!cursor.ok()) return {};
-  Typer typer(cursor, schema);
-  DataStatement query{.verb = Verb::kSelect,
-                      .has_where = select.cores[0].where.has_value(),
-                      .has_limit = select.limits.limit.has_value(),
-                      .columns = typer.Resolve(select),
-                      .is_of_one_table = IsOfOneTable(select, typer),
-                      .effects = std::move(effects)};
-  for (const TypedColumn& column : query.columns) {
-    if (schema == nullptr) break;
-    query.table_aliases.emplace_back(column.source != nullptr ? column.source->alias : "");
-  }
-  out->Print(select);
-  return query;
+DataStatement PrintDataStatement(Cursor& cursor, const Tree& tree, Schema* schema, SqlWriter* out) {
+  return StatementPrinter(cursor, schema, out).Run(tree);
 }
 
 }  // namespace sextant::mysql

@@ -1,11 +1,10 @@
-// SELECT, INSERT, REPLACE, UPDATE and DELETE, from their text to SQLite's SQL.
+// SELECT, INSERT, REPLACE, UPDATE and DELETE, from their trees to SQLite's SQL.
 #pragma once
 
 #include <vector>
 
 #include "frontend/dialect/cursor.h"
 #include "frontend/dialect/schema.h"
-#include "frontend/dialect/session_effects.h"
 #include "frontend/dialect/sql_writer.h"
 #include "frontend/dialect/types.h"
 
@@ -30,14 +29,10 @@ struct DataStatement {
   bool is_of_one_table = false;            // each row of its result is a row of a table
   std::vector<std::string> table_aliases;  // for each column of its result
   WrittenTable written;
-  SessionEffects effects;
 };
 
-bool IsAtDataStatement(Cursor& cursor);
-// Reads one up to its end, and writes it. The rows of an INSERT are written as they are read, so
-// that only one of them is a tree at a time. `schema` may be null.
-DataStatement WriteDataStatement(Cursor& cursor, Schema* schema, SqlWriter* out);
-// The same for a query that was parsed.
-DataStatement WriteQuery(Cursor& cursor, Select select, Schema* schema, SqlWriter* out);
+// Resolves the types in the tree, and writes it. `schema` may be null. The further rows of a long
+// INSERT are parsed here, so that only one of them is a tree at a time.
+DataStatement PrintDataStatement(Cursor& cursor, const Tree& tree, Schema* schema, SqlWriter* out);
 
 }  // namespace sextant::mysql

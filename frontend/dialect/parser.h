@@ -1,4 +1,4 @@
-// Parsers of expressions and queries, by recursive descent without backtracking.
+// Parsers of expressions, queries and writes, by recursive descent without backtracking.
 //
 // Each takes its tokens off the cursor. After an error, which is the cursor's status, the result is
 // incomplete and must not be printed.
@@ -34,6 +34,13 @@ With ParseWith(Cursor& cursor);
 Limits ParseLimits(Cursor& cursor);
 std::vector<ResultColumn> ParseResultColumns(Cursor& cursor);
 std::vector<Source> ParseSources(Cursor& cursor);
+
+// SELECT, INSERT, REPLACE, UPDATE or DELETE.
+bool IsAtDataStatement(Cursor& cursor);
+// Up to its end, except for an INSERT that has_more_rows.
+Tree ParseDataStatement(Cursor& cursor);
+// Replaces the rows by the next ones. After the last it reads the rest of the statement.
+void ParseRows(Cursor& cursor, Insert* insert);
 
 // Whether the token is a keyword that cannot be a column or an alias without quotes.
 bool IsReserved(const Token& token);

@@ -9,6 +9,7 @@
 #include "absl/strings/escaping.h"
 #include "common/base/text.h"
 #include "frontend/dialect/data_statements.h"
+#include "frontend/dialect/parser.h"
 #include "frontend/dialect/sql_writer.h"
 #include "frontend/dialect/types.h"
 
@@ -68,7 +69,7 @@ std::string ViewSql(Cursor& cursor, const Select& select, Schema* schema) {
 
 std::string StatementSql(Cursor& cursor, Schema* schema) {
   SqlWriter out(cursor, schema, /*is_definition=*/true);
-  WriteDataStatement(cursor, schema, &out);
+  PrintDataStatement(cursor, ParseDataStatement(cursor), schema, &out);
   return out.TakeSql();
 }
 

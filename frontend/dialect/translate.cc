@@ -64,39 +64,49 @@ std::string_view TakeExplain(Cursor& cursor) {
   return kPlan;
 }
 
-// Also DO, SET, and what follows EXPLAIN.
-DataStatement WriteStatement(Cursor& cursor, std::string_view explain, Schema* schema,
-                             SqlWriter* out) {
-  const bool explains = !explain.empty();
-  out->Write(explain);
-  if (!explains && cursor.Is("SET")) {
-    std::vector<ResultColumn> values;
-    SessionEffects effects = ParseSet(cursor, &values);
-    if (values.empty()) return {.verb = Verb::kSelect, .effects = std::move(effects)};
-    const SessionEffects inner =
-        WriteQuery(cursor, {.cores = {{.columns = std::move(values)}}}, schema, out).effects;
-    if (!inner.locks.empty() || !inner.changes.empty()) {
+// Also DO, SET, and what follows EXPLAIN. A SET of constants has no tree.
+std::optional<Tree> ParseStatement(Cursor& cursor, bool is_explained, SessionEffects* effects) {
+  if (!is_explained && cursor.Is("SET")) {
+    Select values{.cores = {SelectCore()}};
+    *effects = ParseSet(cursor, &values.cores[0].columns);
+    if (values.cores[0].columns.empty()) return std::nullopt;
+    const SessionEffects inner = TakeSessionEffects(cursor, &values);
+    if (!inner.locks.empty() || !inner.changes.empty())
       cursor.Refuse("a lock function or := in a value of SET", "use SELECT ... INTO");
-    }
-    return {.verb = Verb::kSelect, .effects = std::move(effects)};
+    return values;
   }
-  if (cursor.Accept("DO"))
-    return WriteQuery(cursor, {.cores = {{.columns = ParseResultColumns(cursor)}}}, schema, out);
-  DataStatement statement = WriteDataStatement(cursor, schema, out);
-  return explains ? DataStatement{.verb = Verb::kSelect} : statement;
+  Tree tree = cursor.Accept("DO") ? Select{.cores = {{.columns = ParseResultColumns(cursor)}}}
+                                  : ParseDataStatement(cursor);
+  if (Select* const select = std::get_if<Select>(&tree)) {
+    cursor.ExpectEnd();
+    if (cursor.ok()) *effects = TakeSessionEffects(cursor, select);
+  }
+  if (is_explained) *effects = {};
+  return tree;
+}
+
+DataStatement PrintStatement(Cursor& cursor, std::string_view explain,
+                             const std::optional<Tree>& tree, Schema* schema, SqlWriter* out) {
+  out->Write(explain);
+  if (!tree.has_value()) return {.verb = Verb::kSelect};
+  DataStatement statement = PrintDataStatement(cursor, *tree, schema, out);
+  if (!explain.empty()) statement = {.verb = Verb::kSelect};
+  return statement;
 }
 
 Plan DataPlan(Cursor& cursor, std::string_view explain) {
   const bool is_silent = cursor.Is("DO");
   const Plan::Kind kind = cursor.Is("SET") ? Plan::kSet : Plan::kSql;
+  SessionEffects effects;
+  const std::optional<Tree> tree = ParseStatement(cursor, !explain.empty(), &effects);
   SqlWriter out(cursor, nullptr, /*is_definition=*/false);
-  DataStatement statement = WriteStatement(cursor, explain, nullptr, &out);
+  const DataStatement statement = PrintStatement(cursor, explain, tree, nullptr, &out);
   const bool locks = statement.verb == Verb::kSelect && explain.empty() && out.locks();
   const bool reads = statement.verb == Verb::kSelect && !locks;
   Plan plan{.kind = kind,
             .effect = reads ? Plan::kReads : Plan::kWrites,
             .sql = out.TakeRendered(),
-            .effects = std::move(statement.effects),
+            .effects = std::move(effects),
             .is_silent = is_silent,
             .verb = statement.verb,
             .locks = locks,
@@ -145,7 +155,10 @@ absl::StatusOr<TypedSql> WriteTyped(Cursor& cursor, Schema& schema) {
   }
   if (cursor.Is("SHOW")) return TypedSql{.sql = TranslateShow(cursor, &schema).sql.sql};
   SqlWriter out(cursor, &schema, /*is_definition=*/false);
-  DataStatement statement = WriteStatement(cursor, TakeExplain(cursor), &schema, &out);
+  const std::string_view explain = TakeExplain(cursor);
+  SessionEffects effects;  // the frontend has them
+  const std::optional<Tree> tree = ParseStatement(cursor, !explain.empty(), &effects);
+  DataStatement statement = PrintStatement(cursor, explain, tree, &schema, &out);
   RETURN_IF_ERROR(cursor.status());
   TypedSql typed{.sql = out.TakeSql(),
                  .parameters = out.used_slots(),

@@ -15,6 +15,7 @@
 #include "frontend/dialect/data_statements.h"
 #include "frontend/dialect/schema.h"
 #include "frontend/dialect/session_commands.h"
+#include "frontend/dialect/session_effects.h"
 #include "frontend/dialect/tokens.h"
 #include "frontend/dialect/variables.h"
 #include "sql/request/types.h"

@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <string_view>
+#include <variant>
 #include <vector>
 
 namespace sextant::mysql {
@@ -176,5 +177,60 @@ struct Select {
   // Set by the Typer behind IN: a column, or a row of them, with the types of its result.
   mutable Expr result;
 };
+
+struct Assignment {
+  Expr target;  // kColumn, or a kRow of them
+  Expr value;
+};
+
+// ON CONFLICT, or ON DUPLICATE KEY UPDATE, which has only assignments.
+struct Upsert {
+  std::vector<Ordering> key;
+  std::optional<Expr> key_condition;
+  std::vector<Assignment> assignments;  // none: DO NOTHING
+  std::optional<Expr> where;
+};
+
+// Also REPLACE. With neither rows nor a query, it says DEFAULT VALUES.
+struct Insert {
+  With with;
+  bool replaces = false;
+  std::string_view modifier;  // empty, IGNORE, or SQLite's OR REPLACE and the like
+  Source table;
+  std::vector<std::string_view> columns;
+  std::vector<std::vector<Expr>> rows;
+  // The statement is long, and the cursor stands before its next row (ParseRows).
+  bool has_more_rows = false;
+  std::optional<Select> select;
+  std::optional<std::string_view> row_alias;
+  std::vector<Upsert> upserts;
+  std::vector<ResultColumn> returning;
+};
+
+// The rows that an UPDATE or DELETE changes, and what it returns of them.
+struct Filter {
+  std::optional<Expr> where;
+  Limits limits;
+  std::vector<ResultColumn> returning;
+};
+
+struct Update {
+  With with;
+  std::string_view modifier;
+  std::vector<Source> sources, from;  // before SET, and in SQLite's FROM
+  std::vector<Assignment> assignments;
+  Filter filter;
+
+  bool is_join() const { return sources.size() > 1 || !sources[0].nested.empty(); }
+};
+
+struct Delete {
+  With with;
+  std::vector<std::string_view> targets;  // of a join: the tables that it deletes from
+  std::vector<Source> sources;
+  Filter filter;
+};
+
+using Tree = std::variant<Select, Insert, Update, Delete>;
 
 }  // namespace sextant::mysql
