@@ -4,14 +4,16 @@ find_package(Boost 1.74 CONFIG REQUIRED) # headers: Asio, Beast
 # sextant_dialect: MySQL's SQL as SQLite's.
 sextant_library(sextant_dialect
                 SOURCES dialect/cursor.cc dialect/data_statements.cc dialect/database_translator.cc dialect/functions.cc
-                        dialect/lexer.cc dialect/parse_expression.cc dialect/parse_select.cc dialect/parse_write.cc dialect/print_call.cc
+                        dialect/lexer.cc dialect/parse_expression.cc dialect/parse_select.cc dialect/print_call.cc
                         dialect/print_comparison.cc dialect/print_expression.cc dialect/print_select.cc
                         dialect/printer.cc dialect/tokens.cc dialect/translate.cc dialect/types.cc
                         dialect/catalog.cc dialect/constraint_errors.cc dialect/definitions.cc
                         dialect/session_commands.cc dialect/session_effects.cc dialect/variables.cc
-                        dialect/conversion.cc dialect/retranslation.cc
+                        dialect/conversion.cc dialect/retranslation.cc dialect/literals.cc dialect/translation_cache.cc
+                ALONE dialect/parse_write.cc # so that a test can count its calls
                 DEPS sextant_schema sextant_sql_text sextant_sql_memory SQLite::SQLite3 absl::strings absl::statusor)
 sextant_test(dialect_test WHOLE SOURCES dialect/dialect_test.cc dialect/dialect_limits_test.cc dialect/results_test.cc
+                                        dialect/literals_test.cc
              DEPS sextant_dialect sextant_newer_functions)
 
 add_subdirectory(router)

@@ -27,3 +27,15 @@ sextant_test(schema_change_test WHOLE SOURCES schema_change_test.cc DEPS sextant
 sextant_test(concurrent_test WHOLE SOURCES concurrent_test.cc row_locks_test.cc serial_order_test.cc
              DEPS sextant_sql_testing sextant_testing)
 sextant_test(routed_test WHOLE SOURCES routed_test.cc DEPS sextant_sql_testing sextant_shard_router)
+sextant_test(parse_count_test WHOLE SOURCES parse_count_test.cc DEPS sextant_sql_testing sextant_shard_router sextant_protocols)
+if(SEXTANT_BUILD_TESTS)
+  # --wrap sees only calls from other objects, so the sources of these functions are compiled ALONE.
+  set(text_argument ESt17basic_string_viewIcSt11char_traitsIcEE)
+  set(PARSE _ZN7sextant5mysql18ParseDataStatementERNS0_6CursorE)
+  set(CLASSIFY _ZN7sextant3sql8Classify${text_argument})
+  set(CLASSIFY_SCRIPT _ZN7sextant3sql14ClassifyScript${text_argument})
+  foreach(function PARSE CLASSIFY CLASSIFY_SCRIPT)
+    target_compile_definitions(parse_count_test PRIVATE SEXTANT_${function}="${${function}}")
+    target_link_options(parse_count_test PRIVATE LINKER:--wrap=${${function}})
+  endforeach()
+endif()

@@ -8,12 +8,10 @@
 #include "common/base/text.h"
 #include "compute-node/sql/translation.h"
 #include "compute-node/sql/write_access.h"
-#include "sql/request/outline.h"
 
 namespace sextant::sql {
 
-// A frontend sends no source for a simple query, as it cannot tell a view from a table, or a key
-// that is a number from another.
+// A frontend sends no source for a simple query, as it cannot tell a view from a table.
 bool MysqlStatement::NeedsTranslation(const Statement& statement) const {
   // If this fails, so does the statement. The response brings the settings to the frontend.
   connection().RefreshFacts(Connection::AsOf::kNewest);
@@ -21,49 +19,48 @@ bool MysqlStatement::NeedsTranslation(const Statement& statement) const {
   if (connection().volume_file() == nullptr || !mysql::IsOwnSource(statement.sql)) return false;
   const SchemaFacts& facts = connection().facts();
   if (!facts.schema_version.has_value()) return true;
-  if (!facts.settings.mysql_semantics) return false;
-  const auto declared_type = [this](const std::string& table, const std::string& column) {
-    const char* type = nullptr;
-    sqlite3_table_column_metadata(connection().db(), nullptr, table.c_str(), column.c_str(), &type,
-                                  nullptr, nullptr, nullptr, nullptr);
-    return std::string_view(type != nullptr ? type : "");
-  };
-  // A router has looked at the types itself.
-  return facts.has_views || (!context_.request().shard.has_value() &&
-                             mysql::ComparesIntegerWithOtherType(statement.sql, declared_type));
+  // What a router sends is translated.
+  const bool lacks_source = !context_.request().shard.has_value() && mysql::LacksSource(statement);
+  return facts.settings.mysql_semantics && (facts.has_views || lacks_source);
 }
 
 Task<const Statement*> MysqlStatement::Translate(const Statement& statement) {
+  if (context_.session().rules().is_rolled_back()) co_return Use(statement);
   mysql::DatabaseTranslator& translator = connection().translator();
-  const MysqlMode& mode = *statement.mysql;
-  const std::string& source = mode.source.empty() ? statement.sql : mode.source;
-  const bool is_plain_read =
-      statement.kind.verb == Verb::kSelect && !context_.is_in_past() &&
-      translator.IsUnchanged(source, mode.database, statement.sql, TranslatorState(connection()));
-  if (is_plain_read || context_.session().rules().is_rolled_back()) co_return Use(statement);
-  const bool may_read = co_await PrepareToTranslate(statement);
-  if (!may_read) co_return nullptr;
-  const bool was_in_transaction = connection().in_transaction();
-  auto translation = translator.Translate(source, mode.database, TranslatorState(connection()));
-  context_.session().NoteSnapshot();
-  if (!translation.ok()) {
-    context_.Fail(mysql::TranslationError(translation.status()));
-  } else if (*translation == nullptr) {
-    context_.FailStatement(translator.sqlite_code(), was_in_transaction);
+  std::optional<MysqlMode> with_source;
+  if (statement.mysql->source.empty()) with_source.emplace(*statement.mysql).source = statement.sql;
+  const MysqlMode& mode = with_source.has_value() ? *with_source : *statement.mysql;
+  mysql::Translation translation;
+  if (statement.kind.verb == Verb::kSelect && !context_.is_in_past())
+    translation = translator.Find(mode, TranslatorState(connection()));
+  const bool is_known = translation.typed != nullptr;
+  if (!is_known) {
+    const bool may_read = co_await PrepareToTranslate(statement);
+    if (!may_read || !ReadAndTranslate(mode, &translation)) co_return nullptr;
   }
-  if (context_.error().has_value()) co_return nullptr;
-  typed_ = *std::move(translation);
-  Statement& translated = translated_.emplace(statement);
-  translated.parameters.resize(std::min(typed_->parameters, translated.parameters.size()));
-  translated.mysql->source = source;
-  translated.mysql->is_definition = typed_->is_definition;
-  translated.mysql->keeps_zero_id |= !connection().settings().mysql_semantics;
-  ReplaceSql(&translated, typed_->sql);
+  typed_ = translation.typed;
   results_.SetTranslation({.expression_types = typed_->column_types,
                            .table_aliases = typed_->table_aliases,
                            .is_of_one_table = typed_->is_of_one_table,
                            .warning = typed_->warning});
+  if (is_known && translation.IsAppliedTo(statement)) co_return Use(statement);
+  Statement& translated = translated_.emplace(statement);
+  if (with_source.has_value()) translated.mysql = std::move(with_source);
+  translated.mysql->keeps_zero_id |= !connection().settings().mysql_semantics;
+  translation.ApplyTo(&translated);
   co_return Use(translated);
+}
+
+bool MysqlStatement::ReadAndTranslate(const MysqlMode& mode, mysql::Translation* translation) {
+  mysql::DatabaseTranslator& translator = connection().translator();
+  const bool was_in_transaction = connection().in_transaction();
+  absl::StatusOr<mysql::Translation> made =
+      translator.Translate(mode, TranslatorState(connection()));
+  context_.session().NoteSnapshot();
+  if (!made.ok()) return context_.Fail(mysql::TranslationError(made.status()));
+  *translation = *std::move(made);
+  return translation->typed != nullptr ||
+         context_.FailStatement(translator.sqlite_code(), was_in_transaction);
 }
 
 // The schema must be read in the state in which the statement then runs. So a write waits for its

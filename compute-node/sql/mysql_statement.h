@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 
 #include "compute-node/sql/async.h"
@@ -28,6 +29,7 @@ class MysqlStatement {
 
  private:
   Task<bool> PrepareToTranslate(const Statement& statement);
+  bool ReadAndTranslate(const MysqlMode& mode, mysql::Translation* translation);
   const Statement* Use(const Statement& statement);
   Connection& connection() const { return context_.connection(); }
 
@@ -35,7 +37,7 @@ class MysqlStatement {
   ResultBuilder& results_;
   const Statement* running_ = nullptr;            // null: no translated statement runs
   uint32_t translated_at_ = 0;                    // the version of the schema
-  mysql::DatabaseTranslator::Translation typed_;  // null: the frontend's translation holds
+  std::shared_ptr<const mysql::TypedSql> typed_;  // null: the frontend's translation holds
   std::optional<Statement> translated_;
 };
 

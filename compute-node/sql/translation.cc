@@ -20,10 +20,9 @@ int IsTranslationCurrent(Connection& connection, const Statement& statement, boo
   *is_current = true;
   if (!statement.mysql.has_value() || statement.mysql->source.empty()) return SQLITE_OK;
   mysql::DatabaseTranslator& translator = connection.translator();
-  const auto again = translator.Translate(statement.mysql->source, statement.mysql->database,
-                                          TranslatorState(connection));
-  if (again.ok() && *again == nullptr) return translator.sqlite_code();
-  *is_current = again.ok() && (*again)->sql == statement.sql;
+  const auto again = translator.Translate(*statement.mysql, TranslatorState(connection));
+  if (again.ok() && again->typed == nullptr) return translator.sqlite_code();
+  *is_current = again.ok() && again->IsAppliedTo(statement);
   return SQLITE_OK;
 }
 
@@ -46,10 +45,9 @@ int StoredTranslations::PlanAfter(schema::Steps* steps) {
 
 std::optional<std::string> StoredTranslations::Translate(const std::string& source) {
   mysql::DatabaseTranslator& translator = connection_.translator();
-  const auto translation =
-      translator.Translate(source, /*database=*/"", TranslatorState(connection_));
+  const auto translation = translator.Translate({.source = source}, TranslatorState(connection_));
   if (!translation.ok()) return std::nullopt;
-  if (*translation != nullptr) return (*translation)->sql;
+  if (translation->typed != nullptr) return translation->typed->sql;
   sqlite_code_ = translator.sqlite_code();
   return std::nullopt;
 }

@@ -6,6 +6,7 @@
 #include <cmath>
 
 #include "frontend/dialect/functions.h"
+#include "frontend/dialect/literals.h"
 #include "frontend/dialect/types.h"
 #include "sql/schema/stored_value.h"
 
@@ -19,12 +20,6 @@ enum class Domain : uint8_t { kAsGiven, kJson, kNumber, kDateTime, kTime, kText,
 
 bool IsColumnOf(const Expr& expr, std::string_view type) {
   return expr.column != nullptr && expr.column->type.starts_with(type);
-}
-
-bool IsQuotedInteger(const Expr& expr) {
-  constexpr size_t kExactDigits = 18;
-  return expr.kind == Expr::kText && !expr.text.empty() && expr.text.size() <= kExactDigits &&
-         expr.text.find_first_not_of("0123456789") == std::string::npos;
 }
 
 double LeadingNumber(std::string_view text) {
@@ -77,7 +72,9 @@ Conversion::Kind ToNumber(const Expr& operand, const Expr& other) {
     return Conversion::kNumericValue;
   }
   // A router knows the shard of a literal, and not that of a sum.
-  if (IsQuotedInteger(operand)) return Conversion::kUnquoted;
+  if (operand.kind == Expr::kText &&
+      ClassOfLiteral(/*is_string=*/true, operand.text) == kDigitsClass)
+    return Conversion::kUnquoted;
   return type.is_string() ? Conversion::kLeadingNumber : Conversion::kNone;
 }
 

@@ -33,6 +33,8 @@ Token Cursor::Take() {
   if (token.kind == Token::kEnd) return token;
   ahead_.pop_front();
   ++taken_;
+  const bool is_literal = token.kind == Token::kNumber || token.kind == Token::kText;
+  if (is_literal && literals_.size() <= kMaxLiterals) literals_.push_back(token);
   taken_end_ = token.end;
   Fail(trees_.Grow(sizeof(Expr)));
   return token;

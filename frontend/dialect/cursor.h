@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <deque>
 #include <initializer_list>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -83,7 +84,11 @@ class Cursor {
   // trees so far are destroyed.
   void ReleaseTrees() { trees_.Set(0); }
   // Whether so few tokens were taken that their whole tree may be kept.
-  bool is_short() const { return taken_ <= 2000; }
+  bool is_short() const { return taken_ <= kMaxShortTokens; }
+  // The numbers and strings that were taken. None if they are too many to be bound.
+  std::span<const Token> literals() const {
+    return is_short() && literals_.size() <= kMaxLiterals ? literals_ : std::span<const Token>();
+  }
 
   // Numbers the values that are bound when the statement runs, in the order of the source.
   size_t AddParameter() { return parameters_++ + hidden_.size(); }
@@ -108,6 +113,10 @@ class Cursor {
   };
 
  private:
+  static constexpr size_t kMaxShortTokens = 2000;
+  // A bulk INSERT seldom has the shape of another, and most of its literals need no check.
+  static constexpr size_t kMaxLiterals = 128;
+
   // The number of tokens that `words` covers, or 0.
   size_t Match(std::string_view words, size_t ahead);
 
@@ -118,6 +127,7 @@ class Cursor {
   sql::MemoryReservation trees_;
   Lexer lexer_;
   std::deque<Token> ahead_;
+  Tokens literals_;
   size_t taken_ = 0, taken_end_ = 0;
   int depth_ = 0, tallest_ = 0;
   absl::Status status_;

@@ -8,6 +8,7 @@
 #include <variant>
 
 #include "common/base/text.h"
+#include "frontend/dialect/literals.h"
 #include "frontend/dialect/parser.h"
 #include "frontend/dialect/printer.h"
 #include "sql/schema/sql_reader.h"
@@ -54,6 +55,9 @@ class StatementPrinter {
       if (!has_schema_) break;
       statement_.table_aliases.emplace_back(column.source != nullptr ? column.source->alias : "");
     }
+    for (const SelectCore& core : select.cores) {
+      if (core.where.has_value() && cursor_.ok()) MarkComparedLiterals(*core.where);
+    }
     out_.Print(select);
   }
 
@@ -68,7 +72,9 @@ class StatementPrinter {
   }
 
   void Where(const std::optional<Expr>& condition) {
-    if (condition.has_value()) typer_.Resolve(*condition);
+    if (!condition.has_value()) return;
+    typer_.Resolve(*condition);
+    if (cursor_.ok()) MarkComparedLiterals(*condition);
     out_.Clause("WHERE", condition);
   }
 

@@ -15,9 +15,6 @@
 namespace sextant::mysql {
 namespace {
 
-// Statements that differ in their literals soon fill this. All is dropped then.
-constexpr size_t kMaxCachedBytes = 256 << 10;
-constexpr size_t kEntryBytes = 256;
 constexpr int kMaxNestedViews = 16;
 
 UniqueKey KeyOf(const schema::Table& table, const schema::Index& index) {
@@ -33,10 +30,12 @@ UniqueKey KeyOf(const schema::Table& table, const schema::Index& index) {
   return key;
 }
 
-TableInfo InfoOf(const schema::Table& table) {
+TableInfo InfoOf(const schema::Table& table, bool knows_indexes) {
   TableInfo info{.name = table.name, .has_rowid = table.has_rowid};
   std::set<std::string> unique, references;
+  bool may_have_partial_index = !knows_indexes;
   for (const schema::Index& index : table.indexes) {
+    may_have_partial_index |= !index.is_in_table && !index.tail.empty();
     if (!index.is_unique) continue;
     const UniqueKey& key = info.unique_keys.emplace_back(KeyOf(table, index));
     unique.insert(key.columns.begin(), key.columns.end());
@@ -55,7 +54,8 @@ TableInfo InfoOf(const schema::Table& table) {
                             .is_generated = !column.generated.sql.empty(),
                             .is_not_null = column.is_not_null,
                             .is_unique = unique.contains(column.name),
-                            .is_reference = references.contains(Upper(column.name))});
+                            .is_reference = references.contains(Upper(column.name)),
+                            .takes_parameters = !may_have_partial_index});
   }
   return info;
 }
@@ -77,8 +77,7 @@ DatabaseTranslator::Statement DatabaseTranslator::Prepare(const std::string& sql
 
 void DatabaseTranslator::Forget() {
   tables_.clear();
-  translations_.clear();
-  bytes_ = 0;
+  translations_.Clear();
 }
 
 bool DatabaseTranslator::CheckSchema() {
@@ -94,41 +93,25 @@ bool DatabaseTranslator::CheckSchema() {
   return sqlite_code_ == SQLITE_OK;
 }
 
-absl::StatusOr<DatabaseTranslator::Translation> DatabaseTranslator::Translate(
-    const std::string& source, std::string_view database, const State& state) {
-  if (!CheckSchema()) return nullptr;
+absl::StatusOr<Translation> DatabaseTranslator::Translate(const sql::MysqlMode& mode,
+                                                          const State& state) {
+  if (!CheckSchema()) return Translation();
   if (std::exchange(state_, state).has_mysql_semantics != state.has_mysql_semantics) Forget();
-  const auto known = translations_.find(source);
-  if (known != translations_.end() && known->second->database == database) return known->second;
-  if (bytes_ > kMaxCachedBytes) {
-    translations_.clear();
-    bytes_ = 0;
-  }
-  absl::StatusOr<TypedSql> typed = TranslateWithSchema(source, database, *this);
+  if (Translation known = translations_.Find(mode); known.typed != nullptr) return known;
+  absl::StatusOr<TypedSql> typed = TranslateWithSchema(mode, *this);
   if (sqlite_code_ != SQLITE_OK) {
     Forget();
-    return nullptr;
+    return Translation();
   }
   RETURN_IF_ERROR(typed.status());
-  const size_t bytes = kEntryBytes + source.size() + typed->sql.size();
-  const auto translation = std::make_shared<const TypedSql>(*std::move(typed));
-  if (bytes > kMaxCachedBytes / 4) return translation;
-  bytes_ += bytes;
-  return translations_[source] = translation;
+  return translations_.Keep(mode, std::make_shared<const TypedSql>(*std::move(typed)));
 }
 
-bool DatabaseTranslator::IsUnchanged(const std::string& source, std::string_view database,
-                                     const std::string& sql, const State& state) const {
-  if (!state.schema_version.has_value() || state.schema_version != state_.schema_version ||
-      state.has_mysql_semantics != state_.has_mysql_semantics) {
-    return false;
-  }
-  const auto known = translations_.find(source);
-  if (known == translations_.end()) return false;
-  const TypedSql& typed = *known->second;
-  return typed.sql == sql && typed.database == database && typed.warning.empty() &&
-         typed.is_of_one_table && std::ranges::all_of(typed.column_types, &std::string::empty) &&
-         std::ranges::all_of(typed.table_aliases, &std::string::empty);
+Translation DatabaseTranslator::Find(const sql::MysqlMode& mode, const State& state) const {
+  const bool is_current = state.schema_version.has_value() &&
+                          state.schema_version == state_.schema_version &&
+                          state.has_mysql_semantics == state_.has_mysql_semantics;
+  return is_current ? translations_.Find(mode) : Translation();
 }
 
 void DatabaseTranslator::Explain(const TypedSql& typed, const KeyValues& key_values,
@@ -163,8 +146,9 @@ std::optional<TableInfo> DatabaseTranslator::Load(std::string_view name) {
     const schema::Object* const object = own.Find(name);
     if (object == nullptr) continue;
     absl::StatusOr<schema::Table> table = own.Load(*object);
-    if (!table.ok()) table = schema::ReadTable(object->sql);
-    if (table.ok()) return InfoOf(*table);
+    const bool knows_indexes = table.ok();
+    if (!knows_indexes) table = schema::ReadTable(object->sql);
+    if (table.ok()) return InfoOf(*table, knows_indexes);
     std::optional<TableInfo> other = DescribeView(name);
     if (other.has_value() && object->type == "view") TypeExpressions(*object, &*other);
     return other;

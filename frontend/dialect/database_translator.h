@@ -12,12 +12,12 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 
 #include "absl/status/statusor.h"
 #include "frontend/dialect/constraint_errors.h"
 #include "frontend/dialect/schema.h"
 #include "frontend/dialect/translate.h"
+#include "frontend/dialect/translation_cache.h"
 #include "sql/schema/database.h"
 
 namespace sextant::mysql {
@@ -33,17 +33,13 @@ class DatabaseTranslator : private Schema {
     bool may_have_temporary_tables = true;
     std::optional<uint32_t> schema_version;  // when the database was last read
   };
-  using Translation = std::shared_ptr<const TypedSql>;
-  // Reads the database, to learn whether its schema has changed. If that fails, the result is null
-  // and sqlite_code() says why. `database`: as in sql::MysqlMode.
-  absl::StatusOr<Translation> Translate(const std::string& source, std::string_view database,
-                                        const State& state);
+  // Reads the database, to learn whether its schema has changed. If that fails, the result has no
+  // SQL, and sqlite_code() says why.
+  absl::StatusOr<Translation> Translate(const sql::MysqlMode& mode, const State& state);
   int sqlite_code() const { return sqlite_code_; }
 
-  // Whether this version of the schema changes nothing in the frontend's translation, `sql`. It
-  // does not read the database.
-  bool IsUnchanged(const std::string& source, std::string_view database, const std::string& sql,
-                   const State& state) const;
+  // The same if it is known for this version of the schema. It does not read the database.
+  Translation Find(const sql::MysqlMode& mode, const State& state) const;
 
   // Puts the error of the last translation's statement into MySQL's words, where it has them.
   void Explain(const TypedSql& typed, const KeyValues& key_values, sql::Error* error);
@@ -69,9 +65,8 @@ class DatabaseTranslator : private Schema {
   int sqlite_code_ = SQLITE_OK;
   State state_;
   std::map<std::string, TableInfo> tables_;  // by name in upper case
-  std::unordered_map<std::string, Translation> translations_;
+  TranslationCache translations_{/*max_bytes=*/256 << 10, /*max_entry_bytes=*/64 << 10};
   int nested_views_ = 0;  // whose types are being found
-  size_t bytes_ = 0;      // of the translations
 };
 
 }  // namespace sextant::mysql

@@ -81,8 +81,9 @@ TEST(DialectTest, ColumnsKeepTheirNames) {
             "'x' AS x, a.b AS c FROM t AS signed");
 }
 
-TEST(DialectTest, AReadByKeyIsTranslatedOnce) {
-  EXPECT_EQ(PlanFor("SELECT c FROM t WHERE id = 5")->source, "");
+TEST(DialectTest, OnlyAQueryThatTypesCanChangeBringsItsSource) {
+  EXPECT_EQ(PlanFor("SELECT c FROM t")->source, "");
+  EXPECT_EQ(PlanFor("SELECT c FROM t WHERE id = 5")->source, "SELECT c FROM t WHERE id = 5");
   EXPECT_EQ(PlanFor("SELECT c / 2 FROM t; SELECT 1")->source, "SELECT c / 2 FROM t;");
 }
 

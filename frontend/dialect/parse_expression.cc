@@ -262,11 +262,16 @@ class ExpressionParser {
             .text = text};
   }
 
+  Expr Literal(Expr::Kind kind) {
+    const std::string_view text = in_.Take().text;
+    return {.kind = kind, .text = text, .literal = static_cast<uint16_t>(in_.literals().size())};
+  }
+
   Expr Primary() {
     const Token token = in_.Peek();
     switch (token.kind) {
       case Token::kNumber:
-        return {.kind = Expr::kNumber, .text = in_.Take().text};
+        return Literal(Expr::kNumber);
       case Token::kText:
         return in_.Is(".", 1) ? Column() : TextLiteral();
       case Token::kBlob:
@@ -310,15 +315,15 @@ class ExpressionParser {
 
   // 'a' 'b' is 'ab'.
   Expr TextLiteral() {
-    std::string_view text = in_.Take().text;
+    Expr value = Literal(Expr::kText);
     if (in_.Peek().kind == Token::kText) {
-      std::string joined(text);
+      std::string joined(value.text);
       while (in_.Peek().kind == Token::kText) joined += in_.Take().text;
-      text = in_.Keep(std::move(joined));
+      value = {.kind = Expr::kText, .text = in_.Keep(std::move(joined))};
     }
     // SQL text ends at a NUL.
-    if (text.find('\0') == std::string::npos) return {.kind = Expr::kText, .text = text};
-    return Bound(Expr::kText, text, {.value = std::string(text)});
+    if (value.text.find('\0') == std::string::npos) return value;
+    return Bound(Expr::kText, value.text, {.value = std::string(value.text)});
   }
 
   // DATE '2026-01-31'. A TIME keeps its fraction, which a CAST to that type drops.

@@ -8,13 +8,6 @@
 namespace sextant::mysql {
 namespace {
 
-// Such a query needs no source (translate.h). A longer number could be a date.
-bool IsReadByKey(const Expr& comparison) {
-  const Expr& key = comparison.args[1];
-  return comparison.text == "=" && comparison.args[0].kind == Expr::kColumn &&
-         key.kind == Expr::kNumber && key.type.kind == ValueType::kInteger && key.text.size() < 8;
-}
-
 bool AreRows(const Expr& a, const Expr& b) {
   return a.kind == Expr::kRow && b.kind == Expr::kRow && a.args.size() == b.args.size();
 }
@@ -75,7 +68,7 @@ void SqlWriter::Convert(const Expr& expr, const Conversion& conversion) {
     case Conversion::kNumericValue:
       return AsNumber(expr, kBits);
     case Conversion::kUnquoted:
-      return Write(expr.text);
+      return IsBound(expr) ? Bind(expr, /*is_integer=*/true) : Write(expr.text);
     case Conversion::kFullYear:
       return Write(Text(FullYearOf(expr).value_or(0)));
     case Conversion::kJsonValue:
@@ -134,7 +127,7 @@ void SqlWriter::Comparison(const Expr& expr) {
     Write(" ", by, " ");
     return Print(right);
   }
-  if (!IsReadByKey(expr)) NeedSchema();
+  NeedSchema();
   if ((expr.text == "=" || expr.text == "<>") && ComparesBytes(left, {&right, 1})) {
     return In({.kind = Expr::kIn, .is_negated = expr.text == "<>", .args = expr.args});
   }

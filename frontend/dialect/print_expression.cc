@@ -28,15 +28,16 @@ bool IsLongNumber(const Expr& expr) {
 }
 
 // Most literals of a bulk INSERT need no check when it runs.
-bool SurelyFits(const Expr& value, std::string_view type) {
-  if (value.kind == Expr::kNumber && value.type.kind == ValueType::kInteger) {
-    return value.text.size() <= 9 && (type.starts_with("int") || type.starts_with("bigint"));
+bool SurelyFits(const Expr& value, std::string_view type, bool is_bound) {
+  if (value.kind == Expr::kNumber) {
+    return ClassOfLiteral(/*is_string=*/false, value.text) == kIntClass &&
+           (type.starts_with("int") || type.starts_with("bigint"));
   }
   constexpr std::string_view kVarchar = "varchar(";
   size_t length = type == "text" || type == "mediumtext" || type == "longtext" ? 65'535 : 0;
   if (type.starts_with(kVarchar))
     std::from_chars(type.begin() + kVarchar.size(), type.end(), length);
-  return value.kind == Expr::kText && length > 0 && value.text.size() <= length;
+  return value.kind == Expr::kText && !is_bound && length > 0 && value.text.size() <= length;
 }
 
 }  // namespace
@@ -88,6 +89,7 @@ void SqlWriter::Print(const Expr& expr, Binding place) {
 void SqlWriter::Literal(const Expr& expr) {
   if (expr.kind == Expr::kParameter || (expr.slot != Expr::kNoSlot && !is_definition_))
     return Slot(expr);
+  if (IsBound(expr)) return Bind(expr, expr.type.kind == ValueType::kInteger);
   if (expr.kind == Expr::kText) return Write(QuoteText(expr.text));
   if (expr.kind == Expr::kBlob || expr.kind == Expr::kHex) return Write(QuoteBytes(expr.text));
   Write(expr.kind == Expr::kNull ? "NULL" : expr.text);
@@ -102,6 +104,17 @@ void SqlWriter::Slot(const Expr& expr) {
   }
   Write(expr.slot == next_slot_ && !numbers_slots_ ? "?" : Text("?", expr.slot + 1));
   next_slot_ = std::max<size_t>(next_slot_, expr.slot + 1);
+}
+
+// SQLite itself makes a number of a DECIMAL's digits, so that it rounds as for a literal.
+void SqlWriter::Bind(const Expr& literal, bool is_integer) {
+  const BoundLiteral one{literal.literal, is_integer};
+  const size_t at = std::ranges::find(bound_, one) - bound_.begin();
+  if (at == bound_.size()) bound_.push_back(one);
+  const bool is_decimal = literal.type.kind == ValueType::kDecimal;
+  Write(is_decimal ? "(" : "");
+  Slot({.slot = static_cast<uint32_t>(first_bound_slot_.value_or(0) + at)});
+  Write(is_decimal ? " + 0.0)" : "");
 }
 
 void SqlWriter::Column(const Expr& expr) {
@@ -444,6 +457,7 @@ void SqlWriter::Stored(const Expr& value, const ColumnInfo* column) {
     return column->default_sql.empty() ? Write("NULL") : Write("(", column->default_sql, ")");
   }
   if (column == nullptr) return Print(value);
+  if (first_bound_slot_.has_value()) MarkStoredLiterals(value, *column);
   if (!has_semantics_) return TypeNamed(column->type).is_number() ? AsNumber(value) : Print(value);
   if (is_definition_) return Converted(value, *column);
   const bool is_guarded = checks_nulls_ && column->is_not_null && !column->is_rowid &&
@@ -459,7 +473,8 @@ void SqlWriter::Stored(const Expr& value, const ColumnInfo* column) {
 }
 
 void SqlWriter::Converted(const Expr& value, const ColumnInfo& column) {
-  if (value.kind == Expr::kNull || SurelyFits(value, column.type)) return Print(value);
+  if (value.kind == Expr::kNull || SurelyFits(value, column.type, IsBound(value)))
+    return Print(value);
   const ValueType type = TypeNamed(column.type);
   Write("mysql_store(");
   if (IsLongNumber(value)) {  // SQLite would round it to a double before it is checked

@@ -231,7 +231,7 @@ TEST_F(WithoutSemanticsTest, WhatTheReleaseDocumentsStays) {
   SetSemantics(false);
   EXPECT_EQ(Select("7 / 2, 'a' = 'A', 'a' || 'b', json_extract('[\"x\"]', '$[0]')"), "3|0|ab|x");
   EXPECT_EQ(Select("group_concat(n, '-'), MAX(price / 4) FROM t"), "1-1-2|4.9975");
-  EXPECT_THAT((*translator().Translate("SELECT 7 / 2", "", {}))->warning,
+  EXPECT_THAT(translator().Translate({.source = "SELECT 7 / 2"}, {})->typed->warning,
               HasSubstr("mysql_semantics"));
 }
 

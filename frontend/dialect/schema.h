@@ -18,7 +18,9 @@ struct ColumnInfo {
   bool is_not_null = false;
   bool is_unique = false;     // part of a unique key
   bool is_reference = false;  // part of a foreign key
-  bool is_computed = false;   // an expression of a view
+  // Its table has no partial index, which SQLite would choose by the literals of a statement.
+  bool takes_parameters = false;
+  bool is_computed = false;  // an expression of a view
 };
 
 struct UniqueKey {

@@ -15,6 +15,7 @@
 #include "frontend/dialect/conversion.h"
 #include "frontend/dialect/cursor.h"
 #include "frontend/dialect/functions.h"
+#include "frontend/dialect/literals.h"
 #include "frontend/dialect/schema.h"
 #include "frontend/dialect/tree.h"
 #include "sql/session/memory_budget.h"
@@ -50,6 +51,9 @@ class SqlWriter {
 
   // For the expressions of a table, without which other programs could not read it.
   void UseOnlyStockFunctions() { is_stock_ = true; }
+  // Literals that are bindable become parameters, behind the `slots` of the source.
+  void BindLiterals(size_t slots) { first_bound_slot_ = slots; }
+  const std::vector<BoundLiteral>& bound() const { return bound_; }
 
   template <typename... Parts>
   void Write(const Parts&... parts) {
@@ -119,6 +123,8 @@ class SqlWriter {
   // print_expression.cc
   void Literal(const Expr& expr);
   void Slot(const Expr& expr);
+  bool IsBound(const Expr& expr) const { return expr.is_bindable && first_bound_slot_.has_value(); }
+  void Bind(const Expr& literal, bool is_integer);
   void Converted(const Expr& value, const ColumnInfo& column);
   void Column(const Expr& expr);
   void Unary(const Expr& expr, Binding place);
@@ -192,7 +198,9 @@ class SqlWriter {
   std::string sql_;
   sql::MemoryReservation memory_;  // of sql_
   size_t next_slot_ = 0;
-  bool numbers_slots_ = false;  // the text under way may be written again
+  std::optional<size_t> first_bound_slot_;
+  std::vector<BoundLiteral> bound_;  // in the order of their slots
+  bool numbers_slots_ = false;       // the text under way may be written again
   bool needs_schema_ = false;
   bool locks_ = false, reads_tables_ = false;
   bool is_storing_ = false;  // the value under way goes into a column

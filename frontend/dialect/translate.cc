@@ -11,8 +11,7 @@
 #include "frontend/dialect/definitions.h"
 #include "frontend/dialect/parser.h"
 #include "frontend/dialect/printer.h"
-#include "sql/text/lexer.h"
-#include "sql/text/statement_text.h"
+#include "sql/request/outline.h"
 
 namespace sextant::mysql {
 namespace {
@@ -85,22 +84,30 @@ std::optional<Tree> ParseStatement(Cursor& cursor, bool is_explained, SessionEff
   return tree;
 }
 
-DataStatement PrintStatement(Cursor& cursor, std::string_view explain,
-                             const std::optional<Tree>& tree, Schema* schema, SqlWriter* out) {
-  out->Write(explain);
-  if (!tree.has_value()) return {.verb = Verb::kSelect};
-  DataStatement statement = PrintDataStatement(cursor, *tree, schema, out);
-  if (!explain.empty()) statement = {.verb = Verb::kSelect};
+SessionEffects Parse(std::string_view explain, ParsedStatement* parsed) {
+  SessionEffects effects;
+  parsed->explain = explain;
+  parsed->tree = ParseStatement(parsed->cursor, !explain.empty(), &effects);
+  parsed->slots = parsed->cursor.parameters() + parsed->cursor.hidden().size();
+  return effects;
+}
+
+// `cursor` takes the errors. That of a long INSERT must be the statement's own.
+DataStatement Print(Cursor& cursor, const ParsedStatement& parsed, Schema* schema, SqlWriter* out) {
+  out->Write(parsed.explain);
+  if (!parsed.tree.has_value()) return {.verb = Verb::kSelect};
+  DataStatement statement = PrintDataStatement(cursor, *parsed.tree, schema, out);
+  if (!parsed.explain.empty()) statement = {.verb = Verb::kSelect};
   return statement;
 }
 
-Plan DataPlan(Cursor& cursor, std::string_view explain) {
+Plan DataPlan(std::string_view explain, ParsedStatement* parsed) {
+  Cursor& cursor = parsed->cursor;
   const bool is_silent = cursor.Is("DO");
   const Plan::Kind kind = cursor.Is("SET") ? Plan::kSet : Plan::kSql;
-  SessionEffects effects;
-  const std::optional<Tree> tree = ParseStatement(cursor, !explain.empty(), &effects);
+  SessionEffects effects = Parse(explain, parsed);
   SqlWriter out(cursor, nullptr, /*is_definition=*/false);
-  const DataStatement statement = PrintStatement(cursor, explain, tree, nullptr, &out);
+  const DataStatement statement = Print(cursor, *parsed, nullptr, &out);
   const bool locks = statement.verb == Verb::kSelect && explain.empty() && out.locks();
   const bool reads = statement.verb == Verb::kSelect && !locks;
   Plan plan{.kind = kind,
@@ -119,11 +126,12 @@ Plan DataPlan(Cursor& cursor, std::string_view explain) {
   return plan;
 }
 
-absl::StatusOr<Plan> Dispatch(Cursor& cursor) {
+absl::StatusOr<Plan> Dispatch(ParsedStatement* parsed) {
+  Cursor& cursor = parsed->cursor;
   if (IsAtDataStatement(cursor) || cursor.IsAny({"DO", "SET"}))
-    return DataPlan(cursor, /*explain=*/{});
+    return DataPlan(/*explain=*/{}, parsed);
   if (const std::string_view explain = TakeExplain(cursor); !explain.empty())
-    return DataPlan(cursor, explain);
+    return DataPlan(explain, parsed);
   if (IsAtDefinition(cursor)) return TranslateDefinition(cursor, nullptr);
   if (cursor.Accept("ROLLBACK WORK TO"))
     return SqlPlan("ROLLBACK TO " + CopyRest(cursor), Plan::kControls);
@@ -146,22 +154,15 @@ absl::StatusOr<Plan> Dispatch(Cursor& cursor) {
   return cursor.status();
 }
 
-absl::StatusOr<TypedSql> WriteTyped(Cursor& cursor, Schema& schema) {
-  if (IsAtDefinition(cursor)) {
-    absl::StatusOr<Plan> plan = TranslateDefinition(cursor, &schema);
-    RETURN_IF_ERROR(cursor.status());
-    RETURN_IF_ERROR(plan.status());
-    return TypedSql{.sql = std::move(plan->sql.sql), .is_definition = plan->is_definition};
-  }
-  if (cursor.Is("SHOW")) return TypedSql{.sql = TranslateShow(cursor, &schema).sql.sql};
+absl::StatusOr<TypedSql> PrintTyped(Cursor& cursor, const ParsedStatement& parsed, Schema& schema) {
   SqlWriter out(cursor, &schema, /*is_definition=*/false);
-  const std::string_view explain = TakeExplain(cursor);
-  SessionEffects effects;  // the frontend has them
-  const std::optional<Tree> tree = ParseStatement(cursor, !explain.empty(), &effects);
-  DataStatement statement = PrintStatement(cursor, explain, tree, &schema, &out);
+  const bool has_shape = !parsed.text.empty() && !parsed.cursor.literals().empty();
+  if (has_shape && parsed.explain.empty()) out.BindLiterals(parsed.slots);
+  DataStatement statement = Print(cursor, parsed, &schema, &out);
   RETURN_IF_ERROR(cursor.status());
   TypedSql typed{.sql = out.TakeSql(),
                  .parameters = out.used_slots(),
+                 .bound = out.bound(),
                  .table_aliases = std::move(statement.table_aliases),
                  .is_of_one_table = statement.is_of_one_table,
                  .written = std::move(statement.written),
@@ -173,15 +174,60 @@ absl::StatusOr<TypedSql> WriteTyped(Cursor& cursor, Schema& schema) {
   return typed;
 }
 
+absl::StatusOr<TypedSql> Typed(const sql::MysqlMode& mode, Schema& schema) {
+  if (const ParsedStatement* const parsed = ParsedSource(mode)) {
+    Cursor errors("", parsed->database);
+    return PrintTyped(errors, *parsed, schema);
+  }
+  ParsedStatement parsed(mode.source, mode.database);
+  Cursor& cursor = parsed.cursor;
+  if (IsAtDefinition(cursor)) {
+    absl::StatusOr<Plan> plan = TranslateDefinition(cursor, &schema);
+    RETURN_IF_ERROR(cursor.status());
+    RETURN_IF_ERROR(plan.status());
+    return TypedSql{.sql = std::move(plan->sql.sql), .is_definition = plan->is_definition};
+  }
+  if (cursor.Is("SHOW")) return TypedSql{.sql = TranslateShow(cursor, &schema).sql.sql};
+  Parse(TakeExplain(cursor), &parsed);  // the frontend sees to the effects
+  return PrintTyped(cursor, parsed, schema);
+}
+
+bool HasDigitAfter(std::string_view mark, std::string_view sql) {
+  for (size_t at = 0; (at = sql.find(mark, at)) != std::string::npos;) {
+    if ((at += mark.size()) < sql.size() && absl::ascii_isdigit(sql[at])) return true;
+  }
+  return false;
+}
+
+sql::StatementKind OutlineSql(std::string* sql, bool is_definition) {
+  sql::Statement statement{.sql = std::move(*sql),
+                           .mysql = sql::MysqlMode{.is_definition = is_definition}};
+  sql::Outline(&statement);
+  *sql = std::move(statement.sql);
+  return std::move(statement.kind);
+}
+
 }  // namespace
 
+const ParsedStatement* ParsedSource(const sql::MysqlMode& mode) {
+  const bool is_its_own =
+      mode.parsed != nullptr && mode.parsed->cursor.WholeSource() == mode.source;
+  return is_its_own ? mode.parsed.get() : nullptr;
+}
+
 absl::StatusOr<Plan> Translate(std::string_view* text, std::string_view database) {
-  Cursor cursor(*text, database);
-  absl::StatusOr<Plan> plan = Dispatch(cursor);
+  auto parsed = std::make_shared<ParsedStatement>(*text, database);
+  Cursor& cursor = parsed->cursor;
+  absl::StatusOr<Plan> plan = Dispatch(parsed.get());
   if (plan.ok()) cursor.ExpectEnd();
   RETURN_IF_ERROR(cursor.status());
-  *text = cursor.unread();
-  if (plan.ok() && database != kMainDatabase && !plan->source.empty()) plan->database = database;
+  text->remove_prefix(cursor.WholeSource().size());
+  if (!plan.ok() || plan->sql.sql.empty()) return plan;
+  plan->sql_kind = OutlineSql(&plan->sql.sql, plan->is_definition);
+  if (plan->source.empty()) return plan;
+  if (database != kMainDatabase) plan->database = database;
+  if (parsed->tree.has_value() && !parsed->text.empty() && cursor.is_short())
+    plan->parsed = std::move(parsed);
   return plan;
 }
 
@@ -198,37 +244,18 @@ bool SkipToStatement(std::string_view* text) {
 }
 
 bool IsOwnSource(std::string_view sql) {
-  if (!sql.starts_with("SELECT ") || sql.find_first_of("\\(") != std::string::npos) return false;
-  for (size_t at = 0; (at = sql.find('?', at)) != std::string::npos;) {
-    if (++at < sql.size() && absl::ascii_isdigit(sql[at])) return false;  // MySQL has no ?1
-  }
-  return true;
+  return sql.starts_with("SELECT ") && sql.find_first_of("\\(") == std::string::npos &&
+         !HasDigitAfter("?", sql);  // MySQL has no ?1
 }
 
-// The query has one table, because a join or a subquery would have brought its source.
-bool ComparesIntegerWithOtherType(std::string_view sql, TypeOfColumnIn type_of) {
-  if (sql.find('=') == std::string::npos) return false;
-  std::string table;
-  std::vector<std::string> columns;
-  sql::Lexer lexer(sql);
-  sql::Token last;
-  for (sql::Token token = lexer.Next(); token.kind != sql::Token::kEnd; token = lexer.Next()) {
-    if (token.Is("=") && last.CanBeName()) columns.push_back(last.FoldedName());
-    if (last.Is("FROM")) table = (lexer.Take(".") ? lexer.Next() : token).FoldedName();
-    last = token;
-  }
-  return std::ranges::any_of(columns, [&](const std::string& column) {
-    const std::string_view type = type_of(table, column);
-    return !TypeNamed(type).is_number() || EqualsIgnoringCase(type.substr(0, 4), "YEAR");
-  });
+bool LacksSource(const sql::Statement& statement) {
+  return statement.mysql.has_value() && statement.mysql->source.empty() &&
+         IsOwnSource(statement.sql) && HasDigitAfter(" = ", statement.sql);
 }
 
-absl::StatusOr<TypedSql> TranslateWithSchema(std::string_view source, std::string_view database,
-                                             Schema& schema) {
-  Cursor cursor(source, database.empty() ? kMainDatabase : database);
-  ASSIGN_OR_RETURN(TypedSql typed, WriteTyped(cursor, schema));
-  sql::TrimSql(&typed.sql);  // so that it equals the text of an outlined statement
-  typed.database = database;
+absl::StatusOr<TypedSql> TranslateWithSchema(const sql::MysqlMode& mode, Schema& schema) {
+  ASSIGN_OR_RETURN(TypedSql typed, Typed(mode, schema));
+  typed.kind = OutlineSql(&typed.sql, typed.is_definition);
   return typed;
 }
 

@@ -2,15 +2,15 @@
 //
 // A statement is parsed into a tree, and SQLite's SQL is written from the tree. A frontend has no
 // schema, so where types could matter it sends the statement's text along, and the compute node
-// translates that again.
+// translates that again: from the frontend's tree if both are one process.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "frontend/dialect/data_statements.h"
 #include "frontend/dialect/schema.h"
@@ -21,6 +21,26 @@
 #include "sql/request/types.h"
 
 namespace sextant::mysql {
+
+// Only so short a source keeps its tree, and has its literals bound.
+inline constexpr size_t kMaxShortBytes = 16 << 10;
+
+// Typing changes the tree, so one thread at a time may translate it.
+struct ParsedStatement {
+  // It copies a short text, and refers to a long one.
+  ParsedStatement(std::string_view source, std::string_view database_name)
+      : text(source.size() <= kMaxShortBytes ? source : ""),
+        database(database_name.empty() ? kMainDatabase : database_name),
+        cursor(text.empty() ? source : text, database) {}
+
+  const std::string text, database;
+  Cursor cursor;
+  std::string_view explain;  // what stands for EXPLAIN in SQLite's SQL
+  std::optional<Tree> tree;  // none for a SET of constants
+  size_t slots = 0;          // for the values that are bound: the client's and the session's
+};
+// Null unless the mode has the tree of its present source.
+const ParsedStatement* ParsedSource(const sql::MysqlMode& mode);
 
 struct Plan {
   enum Kind { kSql, kSet, kCommand };
@@ -41,6 +61,8 @@ struct Plan {
   std::string source;          // the statement's text, if the compute node is to translate it again
   std::string database;        // with a source: as in sql::MysqlMode
   bool is_definition = false;  // as in sql::MysqlMode
+  std::shared_ptr<const ParsedStatement> parsed;  // of a short source
+  sql::StatementKind sql_kind;                    // of `sql`, which is outlined
 
   size_t bytes() const {
     return sizeof(Plan) + sql.bytes() + table.size() + source.size() + effects.bytes();
@@ -57,29 +79,26 @@ absl::StatusOr<Plan> Translate(std::string_view* text, std::string_view database
 bool SkipToStatement(std::string_view* text);
 
 // Whether SQLite's SQL is a query that reads the same in MySQL's dialect. Only such a query goes
-// without its source, which spares a read by key the second translation.
+// without its source. A view can still change its meaning.
 bool IsOwnSource(std::string_view sql);
-// Whether that query must be translated all the same, because it compares an integer with a column
-// that holds something else. `type_of` gives the declared type of a column.
-using TypeOfColumnIn =
-    absl::FunctionRef<std::string_view(const std::string& table, const std::string& column)>;
-bool ComparesIntegerWithOtherType(std::string_view sql, TypeOfColumnIn type_of);
+// Whether it is such a query that compares with a number, as frontends of earlier releases send it.
+bool LacksSource(const sql::Statement& statement);
 
 // A Plan's source, as a compute node translates it. It takes the Plan's parameters.
 struct TypedSql {
   std::string sql;
-  size_t parameters = 0;  // how many of them it needs
+  sql::StatementKind kind;
+  size_t parameters = 0;            // how many it needs, with the bound literals
+  std::vector<BoundLiteral> bound;  // they are its last parameters
   // For each result column, its type if it is an expression. Empty: they are not known.
   std::vector<std::string> column_types;
   std::vector<std::string> table_aliases;  // likewise
   bool is_of_one_table = false;            // so a NOT NULL column is never NULL in the result
   WrittenTable written;
   std::string warning;
-  std::string database;        // as it was given
   bool is_definition = false;  // as in sql::MysqlMode
 };
-absl::StatusOr<TypedSql> TranslateWithSchema(std::string_view source, std::string_view database,
-                                             Schema& schema);
+absl::StatusOr<TypedSql> TranslateWithSchema(const sql::MysqlMode& mode, Schema& schema);
 // Its failure, with the number that a frontend gives to its own errors of that kind.
 sql::Error TranslationError(const absl::Status& why);
 

@@ -85,7 +85,9 @@ struct Expr {
   std::vector<Expr> args;
   std::shared_ptr<const Select> select;
   std::shared_ptr<const CallClauses> clauses;
+  uint16_t literal = 0;  // its number among Cursor::literals(), from 1; 0: it is none of them
 
+  mutable bool is_bindable = false;  // see literals.h
   // Set by the Typer. `column` and `source`: what a kColumn names, if it is a column of a table.
   mutable ValueType type;
   mutable const ColumnInfo* column = nullptr;

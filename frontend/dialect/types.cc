@@ -274,6 +274,9 @@ void Typer::Declare(const std::vector<Source>& sources) {
 }
 
 void Typer::ResolveColumn(const Expr& expr) {
+  expr.type = {};
+  expr.column = nullptr;
+  expr.source = nullptr;
   for (auto table = tables_.rbegin(); table != tables_.rend() && cursor_.ok(); ++table) {
     Spend(1);
     if (!expr.table.empty() && !EqualsIgnoringCase(table->name, expr.table)) continue;
@@ -307,6 +310,7 @@ void Typer::ResolveAliases(const Expr& condition, const SelectCore& core) {
   if (condition.kind != Expr::kColumn || !condition.table.empty()) return;
   Spend(core.columns.size() + core.group.size());
   ResolveColumn(condition);
+  condition.aliased = nullptr;
   const bool is_grouped = std::ranges::any_of(core.group, [&](const Expr& key) {
     return key.kind == Expr::kColumn && EqualsIgnoringCase(key.text, condition.text);
   });
@@ -363,6 +367,7 @@ void Typer::Resolve(const Expr& expr) {
   if (expr.kind == Expr::kColumn) return ResolveColumn(expr);
   for (const Expr& arg : expr.args) Resolve(arg);
   expr.type = TypeOf(expr);
+  expr.is_bindable = false;
   if (expr.select != nullptr) {
     const TypedColumns columns = Resolve(*expr.select);
     if (expr.kind == Expr::kIn) expr.select->result = ResultOfQuery(cursor_, expr.args[0], columns);

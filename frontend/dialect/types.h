@@ -1,6 +1,7 @@
 // Typer: finds the columns that names refer to, and MySQL's type of each expression.
 //
-// It notes both in the tree. What it cannot find has the type kUnknown, and is left to SQLite.
+// It notes both in the tree, in place of what an earlier Typer noted. What it cannot find has the
+// type kUnknown, and is left to SQLite.
 #pragma once
 
 #include <cstddef>

@@ -18,6 +18,8 @@ constexpr size_t kMaxParameters = 65'535;
 constexpr size_t kMaxSqliteParameters = 250'000;
 // As in the engine: twice a packet, because literals may double in size.
 constexpr size_t kMaxTranslatedBytes = 64 << 20;
+// Of the statements in one query, which are all parsed before the first runs.
+constexpr size_t kMaxTrees = 16;
 constexpr size_t kMaxDiagnosticBytes = 512;
 // A request's timeout is sent as milliseconds, in 32 bits.
 constexpr int64_t kMaxWaitSeconds = 4'000'000;
@@ -113,6 +115,7 @@ bool Statements::Add(std::string_view* text, bool is_only_described) {
     return false;
   }
   if (!Reserve(plan->bytes())) return false;
+  if (runs_.size() >= kMaxTrees) plan->parsed = nullptr;
   runs_.push_back({.plan = *std::move(plan), .is_only_described = is_only_described});
   return true;
 }
@@ -173,10 +176,12 @@ std::optional<sql::Request> Statements::StartSql(const Run& run) {
   now_.stage = Progress::kStatement;
   sql::Statement statement{.sql = plan.sql.sql, .is_only_described = run.is_only_described};
   statement.is_for_update = plan.locks;
+  statement.kind = plan.sql_kind;
   statement.mysql = {.keeps_zero_id = session_.Contains("sql_mode", "NO_AUTO_VALUE_ON_ZERO"),
                      .source = plan.source,
                      .is_definition = plan.is_definition,
-                     .database = plan.database};
+                     .database = plan.database,
+                     .parsed = plan.parsed};
   if (run.is_only_described) return Ask({}, std::move(statement));
   const std::optional<int64_t> checks = session_.Number("foreign_key_checks");
   if (checks.has_value() && plan.verb != Verb::kSelect)

@@ -37,6 +37,7 @@ bool Statements::TakeResult(const sql::StatementResult& result, bool is_last) {
   if (run.is_only_described) {
     const std::vector<sql::Column> columns = ShownColumns(run.plan, result.columns);
     Plan plan = std::move(run.plan);
+    plan.parsed = nullptr;  // a client may keep very many
     runs_.pop_front();
     now_ = {};
     answers_.Described(std::move(plan), columns);

@@ -14,7 +14,8 @@
 namespace sextant::shard {
 namespace {
 
-constexpr size_t kEntryBytes = 1024;  // of a plan or a translation, without its texts
+constexpr size_t kCacheBytes = 16 << 20, kMaxEntryBytes = 1 << 20;
+constexpr size_t kEntryBytes = 1024;  // of a plan, without its texts
 
 constexpr char kSelectObjects[] =
     "SELECT type, name, tbl_name, sql, coalesce(rootpage, 0) FROM main.sqlite_schema "
@@ -71,7 +72,9 @@ Catalog::Catalog()
       translators_([this]() -> absl::StatusOr<std::unique_ptr<Translating>> {
         ASSIGN_OR_RETURN(std::unique_ptr<LocalDb> plain, OpenPlain(schema_));
         return std::unique_ptr<Translating>(new Translating{std::move(plain)});
-      }) {}
+      }),
+      plans_(kCacheBytes, kMaxEntryBytes),
+      translations_(kCacheBytes, kMaxEntryBytes) {}
 
 absl::StatusOr<std::shared_ptr<Catalog>> Catalog::Load(const Ask& ask) {
   std::shared_ptr<Catalog> catalog(new Catalog);
@@ -94,18 +97,15 @@ absl::StatusOr<std::shared_ptr<const Plan>> Catalog::PlanFor(const std::string& 
   return plan;
 }
 
-absl::StatusOr<mysql::DatabaseTranslator::Translation> Catalog::Translate(
-    const sql::MysqlMode& mode) {
-  if (auto known = FindTranslation(mode)) return known;
+absl::StatusOr<mysql::Translation> Catalog::Translate(const sql::MysqlMode& mode) {
+  if (mysql::Translation known = FindTranslation(mode); known.typed != nullptr) return known;
   ASSIGN_OR_RETURN(const auto translating, translators_.Take());
   mysql::DatabaseTranslator& translator = translating->translator;
-  auto translation = translator.Translate(mode.source, mode.database, TranslatorState(schema_));
+  const auto translation = translator.Translate(mode, TranslatorState(schema_));
   if (!translation.ok()) return ToStatus(mysql::TranslationError(translation.status()));
-  if (*translation == nullptr)
+  if (translation->typed == nullptr)
     return SqliteFailure(translator.sqlite_code(), sqlite3_errstr(translator.sqlite_code()));
-  translations_.Keep(mode.source, *translation,
-                     kEntryBytes + mode.source.size() + (*translation)->sql.size());
-  return translation;
+  return translations_.Keep(mode, translation->typed);
 }
 
 // A translator knows the table only after it has translated the statement.
@@ -113,8 +113,8 @@ void Catalog::ExplainFailure(const sql::MysqlMode& mode, sql::Error* error) {
   const auto translating = translators_.Take();
   if (!translating.ok()) return;
   mysql::DatabaseTranslator& translator = (*translating)->translator;
-  const auto typed = translator.Translate(mode.source, mode.database, TranslatorState(schema_));
-  if (typed.ok() && *typed != nullptr) translator.Explain(**typed, {}, error);
+  const auto made = translator.Translate(mode, TranslatorState(schema_));
+  if (made.ok() && made->typed != nullptr) translator.Explain(*made->typed, {}, error);
 }
 
 absl::Status Catalog::CheckRules() {

@@ -17,7 +17,7 @@
 #include "frontend/router/plan.h"
 #include "frontend/router/pool.h"
 #include "frontend/router/schema.h"
-#include "frontend/router/text_cache.h"
+#include "sql/session/text_cache.h"
 
 namespace sextant::shard {
 
@@ -34,14 +34,13 @@ class Catalog {
   // As MakePlan. The plan is valid as long as the catalog. A new text is classified if need be.
   absl::StatusOr<std::shared_ptr<const Plan>> PlanFor(const std::string& sql,
                                                       const sql::StatementKind& kind = {});
-  absl::StatusOr<mysql::DatabaseTranslator::Translation> Translate(const sql::MysqlMode& mode);
+  absl::StatusOr<mysql::Translation> Translate(const sql::MysqlMode& mode);
   // Puts that statement's error into MySQL's words, where it has them.
   void ExplainFailure(const sql::MysqlMode& mode, sql::Error* error);
   // As PlanFor and Translate if that is known already, or else null.
   std::shared_ptr<const Plan> FindPlan(const std::string& sql) const { return plans_.Find(sql); }
-  mysql::DatabaseTranslator::Translation FindTranslation(const sql::MysqlMode& mode) const {
-    const auto known = translations_.Find(mode.source);
-    return known != nullptr && known->database == mode.database ? known : nullptr;
+  mysql::Translation FindTranslation(const sql::MysqlMode& mode) const {
+    return translations_.Find(mode);
   }
   absl::StatusOr<Pool<Gatherer>::Lease> TakeGatherer() { return gatherers_.Take(); }
   absl::StatusOr<Pool<Model>::Lease> TakeModel() { return models_.Take(); }
@@ -60,8 +59,8 @@ class Catalog {
   Pool<Model> models_;
   Pool<Gatherer> gatherers_;
   Pool<Translating> translators_;
-  TextCache<Plan> plans_;
-  TextCache<mysql::TypedSql> translations_;
+  sql::TextCache<Plan> plans_;
+  mysql::TranslationCache translations_;
 };
 
 // What the sessions of one database share.

@@ -1,5 +1,6 @@
 // Many clients write values into the text of a statement. Such statements share the plan of a text
-// that has parameters in their place. Core.
+// that has parameters in their place. MySQL's mostly have them already
+// (frontend/dialect/literals.h). Core.
 #pragma once
 
 #include <optional>

@@ -44,18 +44,8 @@ std::optional<Parameterized> Generalized(const sql::Statement& statement) {
   return Parameterize(statement.sql);
 }
 
-// A simple query comes without its source, though the types of its columns may matter.
 void AddSourceIfNeeded(const Schema& schema, sql::Statement* statement) {
-  if (!statement->mysql.has_value() || !statement->mysql->source.empty() ||
-      !schema.settings.mysql_semantics || !mysql::IsOwnSource(statement->sql)) {
-    return;
-  }
-  const auto affinity_of = [&](const std::string& name, const std::string& column) {
-    const Table* const table = schema.Find(name);
-    const int at = table != nullptr ? table->Find(column) : -1;
-    return at >= 0 ? std::string_view(TypeWith(table->columns[at].affinity)) : std::string_view();
-  };
-  if (mysql::ComparesIntegerWithOtherType(statement->sql, affinity_of))
+  if (schema.settings.mysql_semantics && mysql::LacksSource(*statement))
     statement->mysql->source = statement->sql;
 }
 
@@ -111,16 +101,14 @@ StatementRun::Result StatementRun::RunTranslated(sql::Statement statement) {
 
 // The plan must be of the very text that the shards run, so they do not translate it again.
 void StatementRun::UseTranslation(sql::Statement* statement) {
-  original_.source = std::exchange(statement->mysql->source, {});
-  original_.database = std::exchange(statement->mysql->database, {});
-  statement->mysql->is_definition = translation_->is_definition;
-  sql::ReplaceSql(statement, translation_->sql);
-  statement->parameters.resize(std::min(translation_->parameters, statement->parameters.size()));
+  sql::MysqlMode& mode = *statement->mysql;
+  original_ = std::exchange(mode, {mode.keeps_zero_id, mode.foreign_keys});
+  translation_.ApplyTo(statement);
 }
 
 StatementRun::Result StatementRun::InMysqlTerms(Result result) const {
   if (result.ok()) {
-    AddTypes(*translation_, &*result);
+    AddTypes(*translation_.typed, &*result);
     return result;
   }
   sql::Error error = ToError(result.status());
@@ -134,7 +122,7 @@ bool StatementRun::SendAhead(sql::Statement statement) {
   AddSourceIfNeeded(schema(), &statement);
   if (statement.mysql.has_value() && !statement.mysql->source.empty()) {
     translation_ = catalog.FindTranslation(*statement.mysql);
-    if (translation_ == nullptr) return false;
+    if (translation_.typed == nullptr) return false;
     UseTranslation(&statement);
   }
   std::optional<Parameterized> general = Generalized(statement);
@@ -157,7 +145,7 @@ bool StatementRun::SendAhead(sql::Statement statement) {
 
 std::optional<StatementRun::Result> StatementRun::ReceiveAhead() {
   std::optional<Result> result = transaction_.ReceiveAhead();
-  if (!result.has_value() || translation_ == nullptr) return result;
+  if (!result.has_value() || translation_.typed == nullptr) return result;
   return InMysqlTerms(*std::move(result));
 }
 

@@ -143,8 +143,8 @@ class StatementRun {
   const Instant began_;
   sql::MemoryReservation memory_;
   // Of a statement that was translated.
-  sql::MysqlMode original_;  // its source and database
-  mysql::DatabaseTranslator::Translation translation_;
+  sql::MysqlMode original_;  // as it came
+  mysql::Translation translation_;
 };
 
 }  // namespace sextant::shard

@@ -41,24 +41,31 @@ class TranslatedDatabase {
 
   // The rows as lines with "|" between the values, or the error. Parameters are bound as texts.
   std::string Run(const std::string& text, const std::vector<std::string>& parameters = {}) {
-    const auto typed = translator_.Translate(text, "", {has_mysql_semantics_});
-    if (!typed.ok()) return typed.status().ToString();
-    if (*typed == nullptr) return sqlite3_errmsg(db());
+    const auto translation = translator_.Translate({.source = text}, {has_mysql_semantics_});
+    if (!translation.ok()) return translation.status().ToString();
+    const TypedSql* const typed = translation->typed.get();
+    if (typed == nullptr) return sqlite3_errmsg(db());
     sqlite3_stmt* stmt = nullptr;
     const char* rest = nullptr;
-    if (sqlite3_prepare_v2(db(), (*typed)->sql.c_str(), -1, &stmt, &rest) != SQLITE_OK)
-      return Text(sqlite3_errmsg(db()), " in ", (*typed)->sql);
+    if (sqlite3_prepare_v2(db(), typed->sql.c_str(), -1, &stmt, &rest) != SQLITE_OK)
+      return Text(sqlite3_errmsg(db()), " in ", typed->sql);
     const sql::SqliteStatement owner(stmt);
     // Otherwise SQLite has seen other tokens than the translator.
-    SEXTANT_CHECK(rest == (*typed)->sql.c_str() + (*typed)->sql.size() &&
-                  std::cmp_equal(sqlite3_bind_parameter_count(stmt), (*typed)->parameters))
-        << (*typed)->sql;
+    SEXTANT_CHECK(rest == typed->sql.c_str() + typed->sql.size() &&
+                  std::cmp_equal(sqlite3_bind_parameter_count(stmt), typed->parameters))
+        << typed->sql;
     for (int i = 0; i < std::ssize(parameters); ++i)
       sqlite3_bind_text(stmt, i + 1, parameters[i].c_str(), -1, SQLITE_STATIC);
+    auto slot = static_cast<int>(typed->parameters - translation->literals.size());
+    for (const sql::Value& literal : translation->literals) {
+      const auto* const bytes = std::get_if<std::string>(&literal);
+      bytes != nullptr ? sqlite3_bind_text(stmt, ++slot, bytes->c_str(), -1, SQLITE_STATIC)
+                       : sqlite3_bind_int64(stmt, ++slot, std::get<int64_t>(literal));
+    }
     std::string rows;
     for (const char* before = ""; sqlite3_step(stmt) == SQLITE_ROW; before = "\n") {
       for (int i = 0; i < sqlite3_column_count(stmt); ++i)
-        rows += Text(i == 0 ? before : "|", Shown(stmt, i, **typed));
+        rows += Text(i == 0 ? before : "|", Shown(stmt, i, *typed));
     }
     return sqlite3_reset(stmt) == SQLITE_OK ? rows : sqlite3_errmsg(db());
   }
