@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "common/base/text.h"
 #include "frontend/dialect/tree.h"
 
@@ -32,6 +33,7 @@ Token Cursor::Take() {
   const Token token = Peek();
   if (token.kind == Token::kEnd) return token;
   ahead_.pop_front();
+  initial_ = '\0';
   ++taken_;
   const bool is_literal = token.kind == Token::kNumber || token.kind == Token::kText;
   if (is_literal && literals_.size() <= kMaxLiterals) literals_.push_back(token);
@@ -40,7 +42,9 @@ Token Cursor::Take() {
   return token;
 }
 
-size_t Cursor::Match(std::string_view words, size_t ahead) {
+size_t Cursor::MatchTokens(std::string_view words, size_t ahead) {
+  if (const std::string_view next = Peek().text; !next.empty())
+    initial_ = absl::ascii_toupper(next[0]);
   for (size_t count = 0;; ++count) {
     const Token& token = Peek(ahead + count);
     const size_t size = token.text.size();
@@ -51,8 +55,6 @@ size_t Cursor::Match(std::string_view words, size_t ahead) {
     words.remove_prefix(size + 1);
   }
 }
-
-bool Cursor::Is(std::string_view words, size_t ahead) { return Match(words, ahead) > 0; }
 
 bool Cursor::IsAny(std::initializer_list<std::string_view> choices) {
   return std::any_of(choices.begin(), choices.end(), [this](auto words) { return Is(words); });
@@ -130,6 +132,7 @@ bool Cursor::AcceptSemicolon() {
   if (!AtEnd() || Peek().text.empty()) return false;
   taken_end_ = Peek().end;
   ahead_.pop_front();
+  initial_ = '\0';
   return true;
 }
 

@@ -34,7 +34,7 @@ class Cursor {
   bool AtEnd() { return Peek().kind == Token::kEnd; }
 
   // `words`: keywords in upper case or symbols, separated by blanks, such as "NOT NULL" or "(".
-  bool Is(std::string_view words, size_t ahead = 0);
+  bool Is(std::string_view words, size_t ahead = 0) { return Match(words, ahead) > 0; }
   bool IsAny(std::initializer_list<std::string_view> choices);
   bool Accept(std::string_view words);
   // The choice that was taken, or an empty text.
@@ -118,7 +118,11 @@ class Cursor {
   static constexpr size_t kMaxLiterals = 128;
 
   // The number of tokens that `words` covers, or 0.
-  size_t Match(std::string_view words, size_t ahead);
+  size_t Match(std::string_view words, size_t ahead) {
+    const bool may_match = ahead > 0 || initial_ == '\0' || initial_ == words[0];
+    return may_match ? MatchTokens(words, ahead) : 0;
+  }
+  size_t MatchTokens(std::string_view words, size_t ahead);
 
   void FailUnknownDatabase(std::string_view name);
 
@@ -127,6 +131,7 @@ class Cursor {
   sql::MemoryReservation trees_;
   Lexer lexer_;
   std::deque<Token> ahead_;
+  char initial_ = '\0';  // of the next token in upper case, if it is known: most tries fail at it
   Tokens literals_;
   size_t taken_ = 0, taken_end_ = 0;
   int depth_ = 0, tallest_ = 0;
