@@ -15,6 +15,7 @@
 #include "compute-node/binlog/engine/local_file.h"
 #include "compute-node/binlog/engine/position_table.h"
 #include "compute-node/binlog/engine/row_apply.h"
+#include "sql/text/statement_text.h"
 #include "tests/support/binlog/database_digest.h"
 #include "tests/support/temporary_folder.h"
 
@@ -40,7 +41,8 @@ class CapturedDatabase final : private LocalHost {
     while (!sql.empty()) {
       connection_->file().TakeError().IgnoreError();
       sql::PreparedStatement stmt;
-      if (connection_->statements().PrepareNext(&sql, &stmt) != SQLITE_OK) {
+      const std::string next(sql::TakeStatement(&sql));
+      if (connection_->statements().Prepare(next, &stmt) != SQLITE_OK) {
         return Text(sqlite3_errmsg(db()), "; ", connection_->file().TakeError().message());
       }
       if (stmt.get() == nullptr) continue;
