@@ -115,8 +115,8 @@ void AddReplacements(const v1::ComputeStatus& before, const v1::ComputeStatus& a
   }
 }
 
-void AddStorageNodes(const v1::ComputeStatus& before, const v1::ComputeStatus& after,
-                     Events* events) {
+void AddStorageChanges(const v1::ComputeStatus& before, const v1::ComputeStatus& after,
+                       Events* events) {
   const NodeViews old = ViewsOf(before);
   for (const auto& [name, now] : ViewsOf(after)) {
     const auto found = old.find(name);
@@ -148,7 +148,7 @@ std::vector<v1::ClusterEvent> ChangesBetween(const v1::ComputeStatus& before,
   // Of a volume that was just opened, members come one after the other: no news.
   if (Leads(before) && Leads(after) && before.epoch() == after.epoch()) {
     AddReplacements(before, after, &events);
-    AddStorageNodes(before, after, &events);
+    AddStorageChanges(before, after, &events);
   }
   return events.Take();
 }
