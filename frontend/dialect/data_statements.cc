@@ -56,7 +56,7 @@ class StatementPrinter {
       statement_.table_aliases.emplace_back(column.source != nullptr ? column.source->alias : "");
     }
     for (const SelectCore& core : select.cores) {
-      if (core.where.has_value() && cursor_.ok()) MarkComparedLiterals(*core.where);
+      if (core.where.has_value()) MarkLiterals(*core.where, select.limits);
     }
     out_.Print(select);
   }
@@ -71,10 +71,17 @@ class StatementPrinter {
     out_.Write(word, modifier == "IGNORE" ? " OR " : modifier.empty() ? "" : " ", modifier, " ");
   }
 
-  void Where(const std::optional<Expr>& condition) {
+  // SQLite expects more rows for `done = 0` than for `done = ?`. That decides whether it sorts them
+  // all, or takes the first from an index.
+  void MarkLiterals(const Expr& condition, const Limits& limits) {
+    const bool takes_first = limits.limit.has_value() && !limits.order.empty();
+    if (cursor_.ok() && !takes_first) MarkComparedLiterals(condition);
+  }
+
+  void Where(const std::optional<Expr>& condition, const Limits& limits = {}) {
     if (!condition.has_value()) return;
     typer_.Resolve(*condition);
-    if (cursor_.ok()) MarkComparedLiterals(*condition);
+    MarkLiterals(*condition, limits);
     out_.Clause("WHERE", condition);
   }
 
@@ -88,7 +95,7 @@ class StatementPrinter {
   void Print(const Filter& filter) {
     statement_.has_where = filter.where.has_value();
     statement_.has_limit = filter.limits.limit.has_value();
-    Where(filter.where);
+    Where(filter.where, filter.limits);
     Returning(filter.returning);
     typer_.Resolve(filter.limits);
     out_.Print(filter.limits);

@@ -104,6 +104,13 @@ TEST_F(LiteralsTest, OtherLiteralsStayInTheShape) {
   EXPECT_THAT(Of("EXPLAIN SELECT n FROM t WHERE id = 5").typed->sql, HasSubstr("id = 5"));
 }
 
+TEST_F(LiteralsTest, ThePlannerSeesThoseOfAQueryForItsFirstRows) {
+  for (const char* verb : {"SELECT n", "DELETE"}) {
+    EXPECT_THAT(Of(Text(verb, " FROM t WHERE n = 0 ORDER BY id LIMIT 1")).typed->sql,
+                HasSubstr("n = 0"));
+  }
+}
+
 TEST_F(LiteralsTest, APartialIndexStillServes) {
   EXPECT_EQ(TranslatedDatabase::Run("SELECT a FROM part INDEXED BY few WHERE b = 1 AND a = 2"), "");
 }
