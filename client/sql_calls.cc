@@ -86,7 +86,7 @@ SqlCalls::Place SqlCalls::ChoosePlace() const {
   if (options_.preference == Preference::kWriter) return kWriter;
   if (states_[kWriter].has_settings) return kWriter;
   for (const StatementKind& kind : undone_) {
-    if (kind.needs_writer) return kWriter;
+    if (kind.needs_writer || !kind.locking.empty()) return kWriter;
   }
   if (streams_[kWriter] == nullptr) return kHome;
   if (finder_->PrefersToReadAt(streams_[kWriter]->address())) return kWriter;

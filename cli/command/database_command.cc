@@ -91,8 +91,8 @@ CLI::Option* AddPresetOption(CLI::App* verb, std::string* preset) {
   return verb
       ->add_option("--preset", *preset,
                    "Gives the database the settings that applications written for MySQL or for "
-                   "libSQL expect.")
-      ->transform(CLI::IsMember({"mysql", "libsql"}, CLI::ignore_case));
+                   "libSQL expect. innodb is mysql with InnoDB's isolation levels.")
+      ->transform(CLI::IsMember({"innodb", "mysql", "libsql"}, CLI::ignore_case));
 }
 
 void AddDatabaseCommands(CLI::App* app, Cli* cli) {

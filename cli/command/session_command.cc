@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/str_join.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
 #include "client/session_admin.h"
@@ -63,16 +64,18 @@ int ReportUnknownSessions(const std::vector<SessionsOfNode>& nodes) {
 }
 
 nlohmann::ordered_json SessionJson(const std::string& node, const v1::SessionInfo& info) {
-  nlohmann::ordered_json json = {{"node", node},
-                                 {"id", info.id()},
-                                 {"user", info.user()},
-                                 {"client", info.address()},
-                                 {"protocol", info.protocol()},
-                                 {"state", info.state()},
-                                 {"seconds", info.seconds()},
-                                 {"statement", info.statement()},
-                                 {"write_lock_seconds", nullptr},
-                                 {"edge", info.edge()}};
+  nlohmann::ordered_json json = {
+      {"node", node},
+      {"id", info.id()},
+      {"user", info.user()},
+      {"client", info.address()},
+      {"protocol", info.protocol()},
+      {"state", info.state()},
+      {"seconds", info.seconds()},
+      {"statement", info.statement()},
+      {"write_lock_seconds", nullptr},
+      {"waits_for", std::vector<uint32_t>(info.waits_for().begin(), info.waits_for().end())},
+      {"edge", info.edge()}};
   if (info.has_write_lock_seconds()) json["write_lock_seconds"] = info.write_lock_seconds();
   return json;
 }
@@ -87,6 +90,7 @@ std::vector<std::string> SessionRow(const std::string& node, const v1::SessionIn
           info.state(),
           seconds(info.seconds()),
           info.has_write_lock_seconds() ? seconds(info.write_lock_seconds()) : "-",
+          info.waits_for().empty() ? "-" : absl::StrJoin(info.waits_for(), ","),
           Printable(info.statement())};
 }
 
@@ -109,8 +113,9 @@ int RunSessionList(const GlobalOptions& options, const SessionFlags& flags) {
   const auto nodes = AskForSessions(options, flags.node);
   if (!nodes.ok()) return Conclude(nodes.status());
   auto sessions = nlohmann::ordered_json::array(), unknown = nlohmann::ordered_json::array();
-  std::vector<std::vector<std::string>> rows = {
-      {"ID", "NODE", "USER", "CLIENT", "PROTOCOL", "STATE", "TIME", "WRITE LOCK", "STATEMENT"}};
+  std::vector<std::vector<std::string>> rows = {{"ID", "NODE", "USER", "CLIENT", "PROTOCOL",
+                                                 "STATE", "TIME", "WRITE LOCK", "WAITS FOR",
+                                                 "STATEMENT"}};
   for (const SessionsOfNode& node : *nodes) {
     if (!node.list.ok()) {
       unknown.push_back({{"node", node.node}, {"error", Text(node.list.status().message())}});

@@ -115,6 +115,15 @@ FeatureLoss LossOfSettings(const ClusterFacts& facts) {
   return {LossKind::kInUse, Text("the programs would ignore the database's settings: ", names)};
 }
 
+// Without the setting, transactions are serializable. That loses nothing, so it need not be ruled
+// out.
+FeatureLoss LossOfMysqlIsolation(const ClusterFacts& facts) {
+  if (!facts.settings.ok() || !facts.settings->mysql_isolation) return {};
+  return {LossKind::kInUse,
+          "the programs would ignore the setting mysql_isolation, so plain reads could make "
+          "transactions fail"};
+}
+
 FeatureLoss LossOfMysqlFunctions(const ClusterFacts& facts) {
   if (!facts.mysql_callers.ok()) {
     return Undetermined("the schema calls MySQL's functions", facts.mysql_callers.status());
@@ -195,6 +204,7 @@ constexpr FeatureCheck kFeatureChecks[] = {
     {feature::kShards, LossOfShards},
     {feature::kFleet, LossOfFleet},
     {feature::kRawVolumes, LossOfRawVolumes},
+    {feature::kMysqlIsolation, LossOfMysqlIsolation},
 };
 
 static_assert(std::ranges::equal(kFeatureChecks, feature::kAll, {}, &FeatureCheck::feature),

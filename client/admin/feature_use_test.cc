@@ -67,7 +67,7 @@ TEST(FeatureUseTest, NamesEachFeatureInUse) {
   ClusterFacts facts = PlainCluster();
   facts.users = 2;
   facts.archive = "/mnt/archive";
-  facts.settings->foreign_keys = true;
+  facts.settings->foreign_keys = facts.settings->mysql_isolation = true;
   facts.mysql_callers = "lent";
   facts.is_secure = facts.is_region = true;
   EXPECT_EQ(Obstacles(facts), (Kinds{{feature::kUsers, Kind::kInUse},
@@ -75,6 +75,7 @@ TEST(FeatureUseTest, NamesEachFeatureInUse) {
                                      {feature::kArchiveTimelines, Kind::kInUse},
                                      {feature::kDatabaseSettings, Kind::kInUse},
                                      {feature::kMysqlFunctions, Kind::kInUse},
+                                     {feature::kMysqlIsolation, Kind::kInUse},
                                      {feature::kTls, Kind::kCannotStart},
                                      {feature::kRegions, Kind::kCannotStart}}));
   EXPECT_TRUE(FindLosses({}, facts).empty()) << "the programs lack nothing";

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <iterator>
 #include <utility>
 
 #include "common/base/check.h"
@@ -24,8 +25,7 @@ using shard::Step;
 
 constexpr int kSqliteBusySnapshot = 517;
 
-bool MayWrite(sql::Statement& statement) {
-  sql::Outline(&statement);
+bool MayWrite(const sql::Statement& statement) {
   const sql::StatementKind kind = sql::KindOfWhole(statement);
   return kind.may_change && !statement.is_only_described &&
          (statement.is_script || kind.verb != sql::Verb::kRelease);
@@ -56,7 +56,11 @@ std::vector<shard::Reply> ClusterShards::Run(shard::Scope scope, std::vector<Cal
     case shard::Scope::kTransaction:
       break;
   }
-  std::vector<shard::Reply> replies = RunInTransaction(std::move(calls));
+  for (Call& call : calls) {
+    for (sql::Statement& statement : call.statements) sql::Outline(&statement);
+  }
+  std::vector<shard::Reply> replies = RunInTransaction(calls);
+  for (size_t i = 0; i < calls.size(); ++i) AwaitRowLocks(std::move(calls[i]), &replies[i]);
   for (shard::Reply& reply : replies) {
     if (reply.error.has_value()) reply.error->outcome = sql::Outcome::kNotCommitted;
   }
@@ -132,19 +136,20 @@ void ClusterShards::JoinCut() {
   cut_.clear();
 }
 
-std::vector<shard::Reply> ClusterShards::RunInTransaction(std::vector<Call> calls) {
+std::vector<shard::Reply> ClusterShards::RunInTransaction(const std::vector<Call>& calls) {
   failure_.reset();
   if (!cut_.empty()) JoinCut();
   const size_t count = calls.size();
-  for (Call& call : calls) {
+  for (const Call& call : calls) {
     if (std::ranges::any_of(call.statements, MayWrite)) writers_.insert(call.shard);
   }
   if (is_concurrent_ && order_.joined().empty() && count == 1) {
-    if (only_shard_ == calls[0].shard) return RunCalls(std::move(calls));
+    if (only_shard_ == calls[0].shard) return RunCalls(calls);
     if (!only_shard_.has_value()) {
       only_shard_ = calls[0].shard;
-      calls[0].statements.insert(calls[0].statements.begin(), {.sql = "BEGIN CONCURRENT"});
-      return Send({{calls[0].shard, std::move(calls[0].statements), 1}});
+      std::vector<sql::Statement> statements = calls[0].statements;
+      statements.insert(statements.begin(), {.sql = "BEGIN CONCURRENT"});
+      return Send({{calls[0].shard, std::move(statements), 1}});
     }
   }
   if (only_shard_.has_value()) order_.JoinConcurrent(*std::exchange(only_shard_, std::nullopt));
@@ -158,7 +163,44 @@ std::vector<shard::Reply> ClusterShards::RunInTransaction(std::vector<Call> call
         count, {.error = failure_.value_or(ConflictOfOrder()), .is_transaction_lost = true});
   }
   if (reply.has_value()) return {*std::move(reply)};
-  return RunCalls(std::move(calls));
+  return RunCalls(calls);
+}
+
+void ClusterShards::AwaitRowLocks(Call call, shard::Reply* reply) {
+  while (reply->error.has_value() && reply->error->sqlite_code == shard::kMustYieldCode &&
+         !reply->is_transaction_lost) {
+    if (!AwaitYielded(call.shard)) {
+      reply->error = failure_.value_or(ConflictOfOrder());
+      reply->is_transaction_lost = !order_.holds_all() || !IsInTransaction(call.shard);
+      return;
+    }
+    Call rest{call.shard,
+              {call.statements.begin() + std::ssize(reply->results), call.statements.end()}};
+    shard::Reply more = std::move(RunCalls({std::move(rest)})[0]);
+    more.results.insert(more.results.begin(), std::make_move_iterator(reply->results.begin()),
+                        std::make_move_iterator(reply->results.end()));
+    *reply = std::move(more);
+  }
+}
+
+bool ClusterShards::AwaitYielded(ShardNumber shard) {
+  failure_.reset();
+  if (!order_.holds_all()) return false;
+  std::vector<Step> yields;
+  for (const ShardNumber joined : order_.joined())
+    yields.push_back({.kind = Step::kYield, .shard = joined});
+  const std::vector<Answer> answers = RunSteps(yields);
+  order_.NoteAllYielded();
+  if (std::ranges::count(answers, Answer::kDone, &Answer::result) != std::ssize(answers))
+    return false;
+  const bool is_granted =
+      RunSteps({{.kind = Step::kAwait, .shard = shard}})[0].result == Answer::kDone;
+  const std::optional<sql::Error> why = failure_;
+  if (!is_granted && (!why.has_value() || why->code != absl::StatusCode::kDeadlineExceeded))
+    return false;
+  Drive(order_);
+  if (order_.holds_all()) failure_ = why;
+  return is_granted && order_.holds_all();
 }
 
 std::optional<sql::Error> ClusterShards::Commit() {
@@ -223,19 +265,22 @@ void ClusterShards::RollBackExcept(const std::set<ShardNumber>& kept) {
 void ClusterShards::Drive(shard::Rounds& rounds) {
   failure_.reset();
   std::vector<Answer> answers;
-  for (std::vector<Step> steps; !(steps = rounds.Next(answers)).empty();) {
-    std::vector<Exchange> exchanges;
-    std::vector<size_t> own_statements;
-    for (const Step& step : steps) {
-      exchanges.push_back(ExchangeOf(step));
-      own_statements.push_back(std::exchange(exchanges.back().own_statements, 0));
-    }
-    std::vector<shard::Reply> replies = Send(std::move(exchanges));
-    answers.clear();
-    for (size_t i = 0; i < steps.size(); ++i) {
-      answers.push_back(AnswerOf(steps[i], own_statements[i], std::move(replies[i])));
-    }
+  for (std::vector<Step> steps; !(steps = rounds.Next(answers)).empty();) answers = RunSteps(steps);
+}
+
+std::vector<Answer> ClusterShards::RunSteps(const std::vector<Step>& steps) {
+  std::vector<Exchange> exchanges;
+  std::vector<size_t> own_statements;
+  for (const Step& step : steps) {
+    exchanges.push_back(ExchangeOf(step));
+    own_statements.push_back(std::exchange(exchanges.back().own_statements, 0));
   }
+  std::vector<shard::Reply> replies = Send(std::move(exchanges));
+  std::vector<Answer> answers;
+  answers.reserve(steps.size());
+  for (size_t i = 0; i < steps.size(); ++i)
+    answers.push_back(AnswerOf(steps[i], own_statements[i], std::move(replies[i])));
+  return answers;
 }
 
 ClusterShards::Exchange ClusterShards::ExchangeOf(const Step& step) {

@@ -62,11 +62,17 @@ class ClusterShards final : public shard::Shards {
 
   std::vector<shard::Reply> RunAlone(std::vector<shard::Call> calls);
   std::vector<shard::Reply> RunAtCut(std::vector<shard::Call> calls);
-  std::vector<shard::Reply> RunInTransaction(std::vector<shard::Call> calls);
+  std::vector<shard::Reply> RunInTransaction(const std::vector<shard::Call>& calls);
   std::vector<shard::Reply> RunCalls(std::vector<shard::Call> calls);
+  // Repeats the rest of the call for as long as its reply says that it must wait for a row lock.
+  void AwaitRowLocks(shard::Call call, shard::Reply* reply);
+  // Yields all write locks, waits on that shard, and takes them again. False: `failure_` says why
+  // not.
+  bool AwaitYielded(shard::ShardNumber shard);
   void JoinCut();
   // Runs the rounds. The first error of a step is left in `failure_`.
   void Drive(shard::Rounds& rounds);
+  std::vector<shard::Answer> RunSteps(const std::vector<shard::Step>& steps);
   Exchange ExchangeOf(const shard::Step& step);
   shard::Answer AnswerOf(const shard::Step& step, size_t own_statements, shard::Reply reply);
   void RollBackExcept(const std::set<shard::ShardNumber>& kept);

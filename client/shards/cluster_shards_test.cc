@@ -239,9 +239,24 @@ TEST_F(ClusterShardsTest, AShardThatWasOnlyReadAndFailsOverStopsTheCommit) {
 TEST_F(ClusterShardsTest, CrossingTransactionsBothCommitByAReplay) {
   EXPECT_EQ(Add(router_, 2, -5), "");
   EXPECT_EQ(Ask(router_, Scope::kTransaction, 2, "SAVEPOINT s") + Add(router_, 2, 1000), "");
-  EXPECT_EQ(CrossWith(router_, /*id_on_shard_2=*/1), "");
+  EXPECT_EQ(CrossWith(router_, /*id_on_shard_2=*/2), "");
   EXPECT_EQ(Ask(router_, Scope::kTransaction, 2, "ROLLBACK TO s") + Commit(router_), "");
   EXPECT_EQ(OnEach(kBalance), "104 100 96 ");
+}
+
+TEST_F(ClusterShardsTest, OfTwoTransactionsThatCrossOnTheSameRowsOneFails) {
+  const Router other = NewRouter();
+  EXPECT_EQ(Add(router_, 2, -5) + Add(other, 0, -5), "");
+  const auto finish = [](const Router& router, uint32_t shard) {
+    const std::string error = Add(router, shard, 5);
+    if (!error.empty()) router->Rollback();
+    return error.empty() ? Commit(router) : error;
+  };
+  auto crossing = std::async(std::launch::async, [&] { return finish(router_, 0); });
+  const std::string of_other = finish(other, 2), of_router = crossing.get();
+  EXPECT_NE(of_other.empty(), of_router.empty());
+  EXPECT_NE((of_other + of_router).find("a deadlock"), std::string::npos) << of_other << of_router;
+  EXPECT_EQ(OnEach(kBalance), of_router.empty() ? "105 100 95 " : "95 100 105 ");
 }
 
 TEST_F(ClusterShardsTest, AReplayFailsOnlyIfAResultHasChanged) {
@@ -280,9 +295,59 @@ TEST_F(ClusterShardsTest, AConcurrentTransactionTakesNoWriteLockOnOneShard) {
   const Router other = NewRouter();
   router_->BeginConcurrent();
   EXPECT_EQ(Add(router_, 2, 5), "");
-  EXPECT_EQ(Add(other, 2, 1) + Commit(other), "");
+  EXPECT_EQ(Add(other, 2, 1, /*id=*/2) + Commit(other), "");
   EXPECT_EQ(Add(router_, 0, -5) + Commit(router_), "");
   EXPECT_EQ(OnEach(kBalance), "95 100 106 ");
+}
+
+TEST_F(ClusterShardsTest, APreparedCommitKeepsItsRowLocksUntilItsOutcome) {
+  const std::string lock = "SELECT balance FROM account WHERE id = 1 FOR UPDATE NOWAIT";
+  const Router other = NewRouter();
+  other->BeginConcurrent();
+  EXPECT_EQ(Ask(other, Scope::kTransaction, 2, "SELECT 1 FROM account"), "1");
+  std::string meanwhile;
+  EXPECT_EQ(Add(router_, 0, -10) + Add(router_, 2, 10), "");
+  shards_.SetFilter([&](const Step& step) {
+    if (step.kind == Step::kDecide) meanwhile = Ask(other, Scope::kTransaction, 2, lock);
+    return true;
+  });
+  EXPECT_EQ(Commit(router_), "");
+  EXPECT_NE(meanwhile.find("NOWAIT"), std::string::npos) << meanwhile;
+  EXPECT_EQ(OnEach(kBalance), "90 100 110 ");
+  EXPECT_EQ(Ask(other, Scope::kTransaction, 2, lock), "110");
+}
+
+TEST_F(ClusterShardsTest, RepeatableReadChecksItsReadsOnlyIfItGoesOnToAnotherShard) {
+  OnEach("ALTER DATABASE SET mysql_isolation = on");
+  const auto read = [this](uint32_t shard, int id) {
+    const shard::Reply reply = router_->Run(
+        Scope::kTransaction,
+        {{ShardNumber(shard),
+          {{.sql = Text("SELECT balance FROM account WHERE id = ", id),
+            .mysql = sql::MysqlMode{.isolation = sql::Isolation::kRepeatableRead}}}}})[0];
+    return reply.error.has_value() ? Text("error ", reply.error->sqlite_code)
+                                   : sql::CellText(reply.results.at(0).rows.at(0).at(0));
+  };
+  const Router other = NewRouter();
+  const auto transfer = [&] {
+    EXPECT_EQ(Add(other, 0, -10), "");
+    EXPECT_EQ(Add(other, 2, 10), "");
+    EXPECT_EQ(Commit(other), "");
+  };
+  for (const bool goes_on : {false, true}) {
+    router_->BeginConcurrent();
+    EXPECT_EQ(read(0, 2), goes_on ? "1" : "0");
+    transfer();
+    EXPECT_EQ(Add(router_, 0, 1, 2), "");
+    EXPECT_EQ(read(0, 1), goes_on ? "90" : "100");
+    EXPECT_EQ(goes_on ? read(2, 1) : Commit(router_), goes_on ? Text("error ", kConflict) : "");
+    router_->Rollback();
+  }
+  router_->BeginConcurrent();
+  EXPECT_EQ(read(0, 2), "1");
+  transfer();
+  EXPECT_EQ(read(2, 1), "130");
+  EXPECT_EQ(read(0, 1), "70");
 }
 
 TEST_F(ClusterShardsTest, MoneyIsNeverSeenByHalvesThroughFailoversAndLostSteps) {

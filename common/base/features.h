@@ -25,6 +25,7 @@ inline constexpr char kDatabases[] = "databases";
 inline constexpr char kShards[] = "shards";
 inline constexpr char kFleet[] = "fleet";
 inline constexpr char kRawVolumes[] = "raw-volumes";
+inline constexpr char kMysqlIsolation[] = "mysql-isolation";
 
 // Release bc3070b has these, and no --features flag. The list is closed.
 inline constexpr std::string_view kOfBc3070b[] = {kUsers,   kTls,      kArchive,
@@ -47,6 +48,7 @@ inline constexpr std::string_view kAll[] = {
     kShards,
     kFleet,
     kRawVolumes,
+    kMysqlIsolation,
 };
 
 // The output of --features is one line: this word, then the names, separated by spaces.

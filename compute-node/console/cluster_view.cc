@@ -48,12 +48,18 @@ ViewJson ContentionJson(const v1::Activity& activity) {
                           {"lock_wait_ms", statement.lock_wait_ms()},
                           {"last_ms", statement.last_ms()}});
   }
+  ViewJson waiting = ViewJson::array();
+  for (const v1::LockWait& wait : activity.lock_waits()) {
+    waiting.push_back(
+        {{"session", wait.session_id()},
+         {"holders", std::vector<uint32_t>(wait.holders().begin(), wait.holders().end())},
+         {"shape", wait.shape()},
+         {"seconds", wait.seconds()}});
+  }
   const v1::TransactionCounts& counts = activity.transactions();
-  return {{"concurrent", counts.concurrent()},
-          {"replays", counts.replays()},
-          {"conflicts", counts.conflicts()},
-          {"lock_waits", counts.lock_waits()},
-          {"statements", std::move(statements)}};
+  return {{"concurrent", counts.concurrent()}, {"replays", counts.replays()},
+          {"conflicts", counts.conflicts()},   {"lock_waits", counts.lock_waits()},
+          {"waiting", std::move(waiting)},     {"statements", std::move(statements)}};
 }
 
 ViewJson ActivityJson(const v1::ComputeStatus& status) {

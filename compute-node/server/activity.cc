@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/time/clock.h"
+#include "common/base/utf8.h"
 #include "common/run/clock.h"
 #include "compute-node/server/status_changes.h"
 
@@ -110,6 +111,17 @@ void Activity::FillContention(v1::Activity* out) const {
     row->set_lock_waits(statement.lock_waits);
     row->set_lock_wait_ms(absl::ToDoubleMilliseconds(statement.lock_wait_time));
     row->set_last_ms(UnixMillis(absl::Now() - (now - statement.last)));
+  }
+}
+
+void AddLockWaits(const std::vector<sql::SessionInfo>& sessions, v1::Activity* out) {
+  for (const sql::SessionInfo& session : sessions) {
+    if (session.waits_for.empty()) continue;
+    v1::LockWait* const wait = out->add_lock_waits();
+    wait->set_session_id(session.client.session_id);
+    for (const uint32_t holder : session.waits_for) wait->add_holders(holder);
+    if (IsUtf8(session.statement)) wait->set_shape(session.statement);
+    wait->set_seconds(absl::ToDoubleSeconds(session.time));
   }
 }
 

@@ -12,6 +12,7 @@
 #include "compute-node/sql/contention_watch.h"
 #include "compute-node/sql/statement_watch.h"
 #include "sextant/v1/compute.pb.h"
+#include "sql/session/client_session.h"
 
 namespace sextant::server {
 
@@ -51,5 +52,8 @@ class Activity {
   std::deque<v1::ActivitySample> samples_;
   std::deque<v1::ClusterEvent> events_;
 };
+
+// Those of the sessions that wait for a lock. Their statements have no values.
+void AddLockWaits(const std::vector<sql::SessionInfo>& sessions, v1::Activity* out);
 
 }  // namespace sextant::server

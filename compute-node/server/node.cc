@@ -395,6 +395,7 @@ void Node::FillStatus(v1::ComputeStatus* status, uint32_t max_pgs) const {
 
 void Node::FillActivity(uint64_t since_ms, v1::Activity* activity) const {
   activity_.Fill(since_ms, activity);
+  AddLockWaits(sql_service_.sessions().List({.role = auth::Role::kAdmin}), activity);
 }
 
 void Node::ReplaceSegment(const v1::ReplaceSegmentRequest& request,

@@ -60,6 +60,7 @@ class NodeBackend final : public sql::SessionBackend {
   std::optional<absl::Duration> write_lock_time() const override {
     return session_->write_lock_time();
   }
+  sql::LockWaits lock_waits() const override { return session_->lock_waits(); }
 
  private:
   bool NeedsRouter(const sql::Request& request) const {

@@ -102,6 +102,7 @@ void AddSession(const sql::SessionInfo& info, v1::ListSessionsResponse* list) {
   out->set_seconds(absl::ToDoubleSeconds(info.time));
   // One string that is not UTF-8 would make the whole list unreadable.
   if (IsUtf8(info.statement)) out->set_statement(info.statement);
+  for (const uint32_t holder : info.waits_for) out->add_waits_for(holder);
   if (info.write_lock_time)
     out->set_write_lock_seconds(absl::ToDoubleSeconds(*info.write_lock_time));
   out->set_edge(info.edge);

@@ -40,6 +40,7 @@ class SqlService final : public v1::SqlService::CallbackService {
   Attachment<sql::SqlExecutor>& executor() { return executor_; }
   // The sessions of this node; the other protocols open theirs here too.
   NodeSessions& sessions() { return sessions_; }
+  const NodeSessions& sessions() const { return sessions_; }
 
   grpc::ServerBidiReactor<v1::SqlRequest, v1::SqlResponse>* Session(
       grpc::CallbackServerContext* context) override;

@@ -8,9 +8,9 @@ sextant_library(sextant_sql
                         growth_guard.cc raw_rules.cc
                         session.cc executor.cc request_context.cc request_run.cc reply.cc write_access.cc dispatcher.cc
                         statement_runner.cc mysql_statement.cc definition_run.cc shard_participation.cc
-                        named_locks.cc lock_call_run.cc changed_rows.cc contention_watch.cc coordinator.cc replay.cc row_ids.cc
+                        session_locks.cc table_keys.cc row_watch.cc repeatable_read.cc contention_watch.cc coordinator.cc replay.cc row_ids.cc
                         transaction_record.cc concurrent_transaction.cc concurrent_catch_up.cc concurrent_row_locks.cc
-                DEPS sextant_raw sextant_changes sextant_foreign_page_finder sextant_shard_steps sextant_dialect sextant_optimizer_faults sextant_shard_guard sextant_statement_chance sextant_transactions sextant_sql_memory sextant_sql_text sextant_newer_functions sextant_roles sextant_page_one sextant_page_volume sextant_base sextant_run sextant_write_lock absl::btree absl::statusor
+                DEPS sextant_raw sextant_sqlite_query sextant_changes sextant_foreign_page_finder sextant_shard_steps sextant_dialect sextant_optimizer_faults sextant_shard_guard sextant_statement_chance sextant_transactions sextant_sql_memory sextant_sql_text sextant_newer_functions sextant_roles sextant_page_one sextant_page_volume sextant_base sextant_run sextant_write_lock absl::btree absl::statusor
                      sextant_replication SQLite::SQLite3 Threads::Threads)
 target_include_directories(sextant_sql SYSTEM PRIVATE ${XXHASH_INCLUDE_DIR})
 target_compile_definitions(sextant_sql PUBLIC SQLITE_ENABLE_PREUPDATE_HOOK)
@@ -24,7 +24,7 @@ sextant_test(page_misses_test WHOLE SOURCES page_misses_test.cc DEPS sextant_sql
 sextant_test(large_vacuum_test WHOLE SOURCES large_vacuum_test.cc DEPS sextant_sql_testing sextant_testing)
 sextant_test(other_pages_test WHOLE SOURCES growth_guard_test.cc raw_rules_test.cc DEPS sextant_sql_testing sextant_testing)
 sextant_test(schema_change_test WHOLE SOURCES schema_change_test.cc DEPS sextant_sql_testing sextant_dialect)
-sextant_test(concurrent_test WHOLE SOURCES concurrent_test.cc row_locks_test.cc serial_order_test.cc
+sextant_test(concurrent_test WHOLE SOURCES concurrent_test.cc isolation_test.cc row_locks_test.cc serial_order_test.cc
              DEPS sextant_sql_testing sextant_testing)
 sextant_test(routed_test WHOLE SOURCES routed_test.cc DEPS sextant_sql_testing sextant_shard_router)
 sextant_test(parse_count_test WHOLE SOURCES parse_count_test.cc DEPS sextant_sql_testing sextant_shard_router sextant_protocols)

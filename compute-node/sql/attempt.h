@@ -11,20 +11,29 @@
 namespace sextant::sql {
 
 struct Attempt {
-  enum class Next { kDone, kFail, kRunAgain };
+  enum class Next {
+    kDone,
+    kFail,
+    kRunAgain,
+    kRunLocked,  // again, with all its locks in hand
+  };
 
   PreparedStatement& prepared;
   const Statement* const source;  // null: the statement is the node's own
   const bool is_write;
-  const bool may_yield;        // to the holders of the locks on its rows
-  PreparedStatement with_ids;  // runs in place of `prepared`, if set
+  const std::optional<Next> after;  // how the attempt before it has ended
+  PreparedStatement rewritten;      // runs in place of `prepared`, if set
   RowIds::Source id_source;
-  RecordedStatement recorded;  // also holds the ids of a statement that is not recorded
+  RecordedStatement recorded;  // also holds the ids and locks of a statement that is not recorded
   std::optional<RecordedRun> recording;
-  bool is_outside = false;           // no transaction was open before it
-  Connection::Writes writes_before;  // if it may yield
+  bool is_outside = false;  // no transaction was open before it
+  bool takes_locks = false;
+  // It may have to run again once it has its locks, so none of its rows may be sent yet. Where they
+  // fill a response, they are dropped.
+  bool withholds_rows = false, has_dropped_rows = false;
+  bool has_changed = false;  // a row
 
-  PreparedStatement& running() { return with_ids.get() != nullptr ? with_ids : prepared; }
+  PreparedStatement& running() { return rewritten.get() != nullptr ? rewritten : prepared; }
 };
 
 }  // namespace sextant::sql

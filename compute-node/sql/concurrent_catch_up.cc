@@ -1,5 +1,4 @@
 // The part of ConcurrentTransaction that moves it to the newest state.
-#include <algorithm>
 #include <memory>
 #include <string>
 
@@ -14,15 +13,19 @@ namespace {
 // In place of a statement's shape, where there was no replay.
 constexpr char kNotReplayed[] = "(a transaction that could not be replayed)";
 
-std::string WhyConflict(const RecordedStatement* changed) {
-  if (changed != nullptr && changed->statement.sql == shard::kExpectVersion) {
+std::string WhyConflict(const ReplayResult& result) {
+  if (result.changed == nullptr) {
+    return "another transaction committed first, and this one could not be replayed: it had read "
+           "too much, or a write of it was stopped midway";
+  }
+  if (result.changed->statement.sql == shard::kExpectVersion)
     return "the schema or the shards have changed";
-  }
-  if (changed != nullptr) {
-    return Text("another transaction changed the result of: ", RedactSql(changed->statement.sql));
-  }
-  return "another transaction committed first, and this one could not be replayed: it had read "
-         "too much, or a write of it was stopped midway";
+  return Text(
+      result.is_too_slow
+          ? "another transaction committed first, and this query is too slow to be checked "
+            "under the write lock (run it outside the transaction, or use BEGIN EXCLUSIVE): "
+          : "another transaction changed the result of: ",
+      RedactSql(result.changed->statement.sql));
 }
 
 }  // namespace
@@ -32,14 +35,23 @@ bool ConcurrentTransaction::IsBehind() const {
          connection().volume_file()->read_point() != session_.executor().engine().head();
 }
 
+// A long transaction spends at most a fifth of its time on them.
+bool ConcurrentTransaction::IsCatchUpCheap() const {
+  return open_.record.is_complete() && !open_.is_outdated &&
+         (open_.record.is_short() ||
+          run::Now() - open_.caught_up_at >= 4 * open_.record.run_time());
+}
+
 ReplayResult ConcurrentTransaction::ReplayRecord(const RequestContext& context) {
   session_.executor().contention().Count(&ContentionWatch::Totals::replays);
   VolumeFile& file = *connection().volume_file();
   file.SetPatience(context.wait_left());
-  const ReplayResult result = Replay(connection(), open_.record, [&](sqlite3_stmt* stmt) {
-    session_.SetRunning(stmt, context.TimeLimit());
-  });
+  if (open_.read_snapshot.has_value()) open_.read_snapshot->ForgetOwnRows();
+  const ReplayResult result =
+      Replay(connection(), open_.record, session_.holds_write_lock(),
+             [&](sqlite3_stmt* stmt) { session_.SetRunning(stmt, context.TimeLimit()); });
   if (result.is_same()) session_.MoveSnapshot(file.read_point());
+  open_.caught_up_at = run::Now();
   return result;
 }
 
@@ -51,36 +63,50 @@ bool ConcurrentTransaction::CatchUp(RequestContext& context) {
 }
 
 bool ConcurrentTransaction::TryCatchUp(RequestContext& context) {
-  if (!open_.record.is_complete() || open_.is_outdated) return true;
   VolumeFile& file = *connection().volume_file();
   const std::unique_ptr<compute::ReadView> kept = file.KeepSnapshot();
-  if (kept == nullptr) return true;
+  if (!open_.record.is_complete()) return FailReplay(context, {});
+  if (kept == nullptr) return !open_.has_written || CatchUp(context);  // else the next read fails
   const Lsn position = file.position();
-  session_.ReadNewestState();
-  ReplayResult result = ReplayRecord(context);
-  if (result.is_same()) return true;
-  if (result.changed == nullptr) return FailReplay(context, result);
-  if (open_.mode == Mode::kDeferred) NoteConflict(result.changed);
-  open_.is_outdated = true;
+  if (!open_.is_outdated) {
+    session_.ReadNewestState();
+    const ReplayResult result = ReplayRecord(context);
+    if (result.changed == nullptr) return result.is_same() || FailReplay(context, result);
+    if (open_.mode == Mode::kDeferred) NoteConflict(result.changed);
+    open_.is_outdated = true;
+  }
   file.SetPosition(position);
   file.ReadAt(kept->read_point());
-  result = ReplayRecord(context);
+  const ReplayResult result = ReplayRecord(context);
   file.ReadNewest();
   return result.is_same() || FailReplay(context, result);
 }
 
+bool ConcurrentTransaction::HasOldReadSnapshot() const {
+  return open_.read_snapshot.has_value() &&
+         open_.read_snapshot->read_point() != session_.executor().engine().head();
+}
+
+bool ConcurrentTransaction::TryRenewReadSnapshot(RequestContext& context) {
+  if (!HasOldReadSnapshot() || !open_.record.is_complete() || open_.record.lacks_dormant())
+    return true;
+  open_.record.SetChecksDormant(true);
+  session_.ReadNewestState();
+  const bool is_same = ReplayRecord(context).is_same();
+  open_.record.SetChecksDormant(false);
+  if (is_same) open_.read_snapshot.reset();
+  return is_same || CatchUp(context);
+}
+
 void ConcurrentTransaction::NoteConflict(const RecordedStatement* changed) {
-  const std::string shape = changed != nullptr ? RedactSql(changed->statement.sql) : "";
-  const Instant now = run::Now();
-  session_.executor().contention().NoteConflict(shape.empty() ? kNotReplayed : shape, now);
-  if (!open_.kind.has_value()) return;
-  coordinator().access()->policy.NoteConflict(*open_.kind, shape, now);
+  session_.executor().contention().NoteConflict(
+      changed != nullptr ? RedactSql(changed->statement.sql) : kNotReplayed, run::Now());
 }
 
 bool ConcurrentTransaction::FailReplay(RequestContext& context, const ReplayResult& result) {
   if (result.sqlite_code == SQLITE_OK) {
     NoteConflict(result.changed);
-    return context.FailConflict(WhyConflict(result.changed));
+    return context.FailConflict(WhyConflict(result));
   }
   context.FailWithSqlite(result.sqlite_code);
   std::string& message = context.error()->message;

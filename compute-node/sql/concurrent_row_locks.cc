@@ -1,176 +1,203 @@
-// The part of ConcurrentTransaction that takes row locks. They only make conflicts rare
-// (row_lock_table.h). Nobody waits for one while holding the write lock.
+// The part of ConcurrentTransaction that takes the row locks of its statements.
 #include <algorithm>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "common/base/check.h"
+#include "common/base/text.h"
 #include "compute-node/sql/concurrent_transaction.h"
 #include "compute-node/sql/request_context.h"
+#include "compute-node/sql/sql_error.h"
 #include "compute-node/sql/statement_io.h"
-#include "compute-node/transactions/row_query.h"
+#include "compute-node/sql/write_access.h"
+#include "sql/shard/step_statement.h"
 #include "sql/text/redact.h"
 
 namespace sextant::sql {
 namespace {
 
-// After a catch-up a statement may find other rows, as where workers take the first job of a queue.
-constexpr int kMaxLockRounds = 50;
+using Verdict = LockTable::Verdict;
+
+bool Has(const Statement& statement, LockingClause::OnConflict on_conflict) {
+  return std::ranges::count(statement.kind.locking, on_conflict, &LockingClause::on_conflict) > 0;
+}
 
 }  // namespace
 
-Task<bool> ConcurrentTransaction::LockRowsOf(RequestContext& context, const Statement& statement) {
-  std::optional<LockMode> mode;
-  std::string shape;
-  if (statement.is_for_update) {
-    mode = LockMode::kExclusive;
-  } else if (coordinator().locks_statements() && !open_.is_outdated) {
-    shape = RedactSql(statement.sql);
-    mode = coordinator().access()->policy.ModeOf(shape, run::Now());
+Task<Attempt::Next> ConcurrentTransaction::LockRows(RequestContext& context, Attempt& attempt,
+                                                    int rc) {
+  SEXTANT_CHECK(attempt.takes_locks);
+  const Statement& statement = *attempt.source;
+  const bool is_vetoed = attempt.is_outside && attempt.is_write && has_given_way();
+  const bool is_over = !connection().in_transaction() && (attempt.is_write || !attempt.is_outside);
+  if (!is_vetoed && (is_over || !IsRepeatable(rc) || attempt.after == Next::kRunLocked))
+    co_return Next::kDone;
+  std::vector<LockRequest> requests =
+      is_vetoed ? std::exchange(wanted_, {})
+                : connection().row_watch().TakeRequests(session_.holds_write_lock());
+  // In place of a lock on the gap, equal statements that find no row wait for each other.
+  if (requests.empty() && is_concurrent() && !attempt.is_write && rc == SQLITE_OK &&
+      statement.kind.locking[0].on_conflict == LockingClause::kWait &&
+      IsolationOf(statement) != Isolation::kReadCommitted) {
+    requests.push_back({Fingerprint(statement), statement.kind.locking[0].is_shared});
   }
-  for (int round = 0; mode.has_value() && round < kMaxLockRounds; ++round) {
-    std::vector<RowKey> keys;
-    if (!FindRows(context, statement, &keys)) co_return false;
-    // Without rows to lock, equal statements wait for each other.
-    const bool is_by_text = keys.empty();
-    if (is_by_text) keys = {Fingerprint(statement)};
-    const bool is_claim = is_by_text || statement.is_for_update;
-    if (is_claim) open_.claimed.insert(open_.claimed.end(), keys.begin(), keys.end());
-    if (!is_claim && keys.size() == 1 && mode == LockMode::kShared)
-      open_.lone_reads[keys[0]] = shape;
-    const bool may_go_on =
-        co_await LockRows(context, keys, is_claim ? LockMode::kExclusive : *mode, statement.sql);
-    if (!may_go_on) co_return false;
-    if (sqlite3_txn_state(connection().db(), "main") ==
-        SQLITE_TXN_NONE) {  // it has no snapshot yet
-      session_.ReadNewestState();
-      break;
+  Task<Next> locking = session_.holds_write_lock()
+                           ? LockUnderWriteLock(context, attempt, requests)
+                           : LockBeforeReply(context, attempt, requests, rc);
+  const Next next = co_await locking;
+  if (next != Next::kRunAgain) open_.awaited.reset();
+  co_return next;
+}
+
+// If a row was held or has changed since the snapshot, the statement waits, catches up and runs
+// again.
+Task<Attempt::Next> ConcurrentTransaction::LockBeforeReply(RequestContext& context,
+                                                           Attempt& attempt,
+                                                           std::span<const LockRequest> requests,
+                                                           int rc) {
+  const Statement& statement = *attempt.source;
+  const Lsn snapshot = connection().volume_file()->read_point();
+  // As where workers take the first job of a queue.
+  if (const auto awaited = std::exchange(open_.awaited, std::nullopt);
+      awaited.has_value() && std::ranges::count(requests, *awaited, &LockRequest::key) == 0) {
+    locks().Join()->locks.Release(locks().owner(), *awaited);
+  }
+  // An error, or the lack of a row, may be due to the snapshot's age alone.
+  const bool is_fruitless = attempt.is_write && (rc != SQLITE_OK || !attempt.has_changed);
+  while (locks().TakeFree(&requests) <= snapshot) {
+    if (requests.empty()) {
+      const bool looks_again = is_fruitless && !attempt.after.has_value() &&
+                               !WantsNewest(statement) && IsBehind() && IsCatchUpCheap();
+      if (!looks_again && !attempt.has_dropped_rows) co_return Next::kDone;
+      if (attempt.is_write && !TryCatchUp(context)) co_return Next::kFail;
+      co_return looks_again ? Next::kRunAgain : Next::kRunLocked;
     }
-    session_.NoteSnapshot();
-    {
-      const auto machines = coordinator().access();
-      const Lsn snapshot = connection().volume_file()->read_point();
-      const auto is_newer = [&](RowKey key) { return machines->locks.LastCommit(key) > snapshot; };
-      if (std::ranges::none_of(keys, is_newer)) break;
-      machines->policy.NoteUseful(shape, run::Now());
+    const bool would_wait = Has(statement, LockingClause::kNoWait);
+    const bool is_new = !locks().Join()->locks.Holds(locks().owner(), requests[0].key);
+    Verdict verdict = Verdict::kWaiting;
+    if (!would_wait) verdict = co_await Await(context, requests[0], statement.sql);
+    if (verdict == Verdict::kGranted) {
+      open_.awaited =
+          is_new && !requests[0].is_shared ? std::optional(requests[0].key) : std::nullopt;
+      continue;
     }
-    // A transaction that may only read must not fail because others write.
-    const bool will_write = open_.has_written || statement.is_for_update;
-    if (!(will_write ? CatchUp(context) : TryCatchUp(context))) co_return false;
-    if (open_.is_outdated || !open_.record.is_complete()) break;
+    if (verdict == Verdict::kWaiting && attempt.is_write && !TryCatchUp(context))
+      co_return Next::kFail;
+    FailToLock(context, verdict, would_wait);
+    co_return Next::kFail;
+  }
+  co_return attempt.is_outside || CatchUp(context) ? Next::kRunAgain : Next::kFail;
+}
+
+// No commit can come between, so the statement's result stands once it has its locks. But their
+// holders may need the write lock to end, so it waits with that lock only if it has no other way.
+Task<Attempt::Next> ConcurrentTransaction::LockUnderWriteLock(
+    RequestContext& context, Attempt& attempt, std::span<const LockRequest> requests) {
+  const std::span<const LockRequest> all = requests;
+  const bool would_wait = Has(*attempt.source, LockingClause::kNoWait);
+  const bool is_undone = attempt.is_outside && attempt.is_write;
+  for (locks().TakeFree(&requests); !requests.empty(); locks().TakeFree(&requests)) {
+    if (open_.may_yield && !would_wait) {  // a wait here could close a cycle through other shards
+      if (attempt.is_write && !CatchUp(context)) co_return Next::kFail;
+      open_.blocked.assign(all.begin(), all.end());
+      context.Fail({.code = absl::StatusCode::kAborted,
+                    .sqlite_code = shard::kMustYieldCode,
+                    .message = "another transaction has locked a row: retry the transaction"});
+      co_return Next::kFail;
+    }
+    if (context.may_restart() && !would_wait) {
+      session_.RollBack();
+      wanted_.assign(all.begin(), all.end());
+      co_return Next::kFail;
+    }
+    Verdict verdict = Verdict::kWaiting;
+    if (!would_wait) verdict = co_await Await(context, requests[0], attempt.source->sql);
+    if (verdict == Verdict::kGranted) continue;
+    FailToLock(context, verdict, would_wait);
+    if (attempt.is_write &&
+        connection().in_transaction()) {  // the statement alone cannot be undone
+      session_.RollBack();
+      if (!context.request().is_atomic)
+        session_.rules().NoteFailedStatement(context.error()->message);
+      context.error()->message += "; the transaction is rolled back";
+    }
+    co_return Next::kFail;
+  }
+  if (is_undone) co_return Next::kRunAgain;
+  if (!attempt.has_dropped_rows) co_return Next::kDone;
+  co_return !attempt.is_write || CatchUp(context) ? Next::kRunLocked : Next::kFail;
+}
+
+// A transaction that has given way has nothing to lose in a deadlock, so it gives way again.
+Task<bool> ConcurrentTransaction::AwaitWanted(RequestContext& context) {
+  const bool is_of_router = open_.has_yielded;
+  const std::vector<LockRequest> wanted = std::exchange(is_of_router ? open_.blocked : wanted_, {});
+  const std::vector<Statement>& statements = context.request().statements;
+  std::span<const LockRequest> requests = wanted;
+  for (locks().TakeFree(&requests); !requests.empty(); locks().TakeFree(&requests)) {
+    const Verdict verdict =
+        co_await Await(context, requests[0], statements.at(context.statement_index()).sql);
+    if (verdict == Verdict::kGranted) continue;
+    if (verdict == Verdict::kWaiting || is_of_router ||
+        !locks().Join()->locks.HoldsAny(locks().owner())) {
+      co_return FailToLock(context, verdict, /*would_wait=*/false);
+    }
+    locks().EndTransaction(std::nullopt);  // and waits for the same lock without any
   }
   co_return true;
 }
 
-// Leaves `keys` empty if the rows cannot be named, or are too many.
-bool ConcurrentTransaction::FindRows(RequestContext& context, const Statement& statement,
-                                     std::vector<RowKey>* keys) {
-  const std::optional<RowQuery> query = RowQueryOf(statement.sql);
-  if (!query.has_value()) return true;
-  PreparedStatement prepared;
-  int rc = connection().statements().Prepare(query->sql, &prepared);
-  if (rc == SQLITE_OK && BindParameters(statement, prepared).ok()) {
-    sqlite3_stmt* const stmt = prepared.get();
-    const RowKey table = TableKey(query->table);
-    session_.SetRunning(stmt, context.TimeLimit());
-    while (keys->size() <= RowLockTable::kMaxRows && connection().Step(stmt) == SQLITE_ROW) {
-      const int last = sqlite3_column_count(stmt) - 1;
-      if (sqlite3_column_type(stmt, last) != SQLITE_INTEGER) break;
-      keys->push_back(table + static_cast<RowKey>(sqlite3_column_int64(stmt, last)));
-    }
-    session_.SetRunning(nullptr);
-    rc = sqlite3_reset(stmt);
+// A replay may change other rows than the first run, and gives the rows of triggers their ids.
+Task<bool> ConcurrentTransaction::LockReplayedRows(RequestContext& context) {
+  for (;;) {
+    const bool has_lock = co_await PrepareToWrite(context);
+    if (!has_lock || (IsBehind() && !CatchUp(context))) co_return false;
+    const std::vector<LockRequest> wanted =
+        connection().row_watch().TakeRequests(/*with_ids_of_triggers=*/true);
+    std::span<const LockRequest> requests = wanted;
+    locks().TakeFree(&requests);
+    if (requests.empty()) co_return true;
+    if (!is_concurrent() || open_.keeps_write_lock)
+      co_return context.FailConflict("another transaction has locked a row of it");
+    session_.HandOverWriteLock().Release();
+    const Verdict verdict = co_await Await(context, requests[0], "COMMIT");
+    connection().row_watch().PutBack(requests);
+    if (verdict != Verdict::kGranted) co_return FailToLock(context, verdict, /*would_wait=*/false);
   }
-  if (keys->size() > RowLockTable::kMaxRows) keys->clear();
-  std::ranges::sort(*keys);           // one order for all avoids most deadlocks
-  if (IsRepeatable(rc)) return true;  // the statement itself reports its errors
-  return rc == SQLITE_AUTH || context.FailStatement(rc, /*was_in_transaction=*/true);
 }
 
-Task<bool> ConcurrentTransaction::LockRows(RequestContext& context, std::span<const RowKey> keys,
-                                           LockMode mode, std::string_view sql) {
-  const TransactionId id = Join();
-  while (!keys.empty()) {
-    bool must_wait = false;
-    {
-      const auto machines = coordinator().access();
-      const Instant now = run::Now();
-      for (; !keys.empty() && !must_wait; keys = keys.subspan(1)) {
-        must_wait =
-            machines->locks.Acquire(id, keys[0], mode, now) == RowLockTable::Verdict::kWaiting;
-      }
-    }
-    if (!must_wait) break;
-    const bool may_go_on = co_await AwaitRowLock(context, sql);
-    if (!may_go_on) co_return false;
-  }
-  co_return true;
-}
-
-// Half of the request's time is left for the write lock and the commit.
-Task<bool> ConcurrentTransaction::AwaitRowLock(RequestContext& context, std::string_view sql) {
-  const TransactionId id = open_.id;
+// The waits of a request for row locks have a timeout of their own, so a commit keeps its time.
+Task<LockTable::Verdict> ConcurrentTransaction::Await(RequestContext& context, LockRequest request,
+                                                      std::string_view sql) {
+  const LockTable::Waiter waiter = session_.holds_write_lock() ? LockTable::Waiter::kHoldsWriteLock
+                                   : open_.has_yielded         ? LockTable::Waiter::kSpansShards
+                                                               : LockTable::Waiter::kPlain;
   const Instant asked = run::Now();
-  const Instant limit = asked + std::min(context.options().max_row_lock_wait,
-                                         context.wait_left() - context.request().timeout / 2);
-  for (Instant start = asked; start < limit && !session_.is_cancelled(); start = run::Now()) {
-    const absl::Duration patience = std::min(RowLockTable::kPatience, limit - start);
-    run::WorkerPool& timers = context.pool();
-    Task<absl::Status> woken = context.Await<absl::Status>(
-        [this, &timers, id, patience](absl::Duration,
-                                      const std::function<void(absl::Status)>& done) {
-          timers.After(patience, [done] { done(absl::DeadlineExceededError("")); });
-          coordinator().WhenGranted(id, [done] { done(absl::OkStatus()); });
-        },
-        &timers, /*is_interruptible=*/true);
-    const absl::Status status = co_await woken;
-    if (!absl::IsDeadlineExceeded(status)) break;
-    coordinator().access()->locks.Preempt(id, run::Now());
-  }
+  const Verdict verdict =
+      co_await locks().Await(context, request, waiter, context.row_lock_wait_left());
   const Instant now = run::Now();
-  const std::string shape = RedactSql(sql);
-  {
-    const auto machines = coordinator().access();
-    machines->locks.CancelWait(id, now);
-    machines->policy.NoteUseful(shape, now);
+  context.CountRowLockWait(now - asked);
+  session_.executor().contention().NoteLockWait(RedactSql(sql), now - asked, now);
+  co_return verdict;
+}
+
+bool ConcurrentTransaction::FailToLock(RequestContext& context, Verdict verdict, bool would_wait) {
+  SEXTANT_CHECK(verdict != Verdict::kGranted);
+  if (verdict != Verdict::kWaiting) return FailDeadlock(context);
+  if (session_.is_cancelled()) return context.FailCancelled();
+  if (would_wait) {
+    return context.Fail(
+        {.code = absl::StatusCode::kDeadlineExceeded,
+         .message = "another transaction has locked a row, and the statement says NOWAIT",
+         .mysql_number = 3572});
   }
-  session_.executor().contention().NoteLockWait(shape, now - asked, now);
-  co_return !session_.is_cancelled() || context.FailCancelled();
-}
-
-Task<bool> ConcurrentTransaction::LockChangedRows(RequestContext& context) {
-  std::vector<RowKey> keys = connection().changed_rows().keys();
-  std::ranges::sort(keys);
-  for (const auto& [key, shape] : open_.lone_reads) {
-    if (!std::ranges::binary_search(keys, key)) continue;
-    coordinator().access()->policy.NoteReadThenChanged(shape);
-  }
-  const bool may_go_on = co_await LockRows(context, keys, LockMode::kExclusive, "COMMIT");
-  co_return may_go_on;
-}
-
-// A statement that commits by itself knows its rows only when it has run.
-void ConcurrentTransaction::YieldToRowLocks(Attempt& attempt) {
-  const TransactionId id = open_.id;
-  if (id == TransactionId(0) || !attempt.prepared.kind().changes_rows()) return;
-  attempt.writes_before = connection().writes();
-  ChangedRows& changed = connection().changed_rows();
-  changed.AddCommitVeto([this, &changed, id] {
-    const auto machines = coordinator().access();
-    return std::ranges::any_of(changed.keys(),
-                               [&](RowKey key) { return machines->locks.IsHeldByOthers(id, key); });
-  });
-}
-
-// The veto has rolled the statement back.
-Task<Attempt::Next> ConcurrentTransaction::RunAgainWithRowLocks(RequestContext& context,
-                                                                Attempt& attempt) {
-  std::vector<RowKey> keys = connection().changed_rows().keys();
-  std::ranges::sort(keys);
-  connection().SetWrites(attempt.writes_before);
-  session_.ReleaseWriteLockIfDone();
-  const bool may_go_on =
-      co_await LockRows(context, keys, LockMode::kExclusive, sqlite3_sql(attempt.prepared.get()));
-  co_return may_go_on ? Attempt::Next::kRunAgain : Attempt::Next::kFail;
+  return context.Fail(
+      {.code = absl::StatusCode::kDeadlineExceeded,
+       .message = Text("timed out waiting for a row lock after ",
+                       absl::FormatDuration(context.request().timeout),
+                       ", the statement changed nothing: retry it, or give a longer timeout"),
+       .is_retriable = true});
 }
 
 }  // namespace sextant::sql

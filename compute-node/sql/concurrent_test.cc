@@ -9,11 +9,12 @@ using ::testing::HasSubstr;
 TEST_F(ConcurrentTest, WritersOfOnePageAndOfOneCounterBothCommit) {
   Do(a_, {"BEGIN CONCURRENT", "SELECT v FROM t WHERE id = 1", "UPDATE t SET v = 11 WHERE id = 1",
           "UPDATE t SET v = v + 1 WHERE id = 3"});
-  Do(b_, {"BEGIN CONCURRENT", "SELECT v FROM t WHERE id = 2", "UPDATE t SET v = 21 WHERE id = 2",
-          "UPDATE t SET v = v + 1 WHERE id = 3"});
+  Do(b_, {"BEGIN CONCURRENT", "SELECT v FROM t WHERE id = 2", "UPDATE t SET v = 21 WHERE id = 2"});
+  auto waiting = StartWaiting(b_, "UPDATE t SET v = v + 1 WHERE id = 3");
   EXPECT_FALSE(HasWriteLock(a_) || HasWriteLock(b_));
-  Do(b_, {"COMMIT"});
-  EXPECT_EQ(Do(a_, {"COMMIT", "SELECT v FROM t"}), "11;21;32;");
+  Do(a_, {"COMMIT"});
+  EXPECT_EQ(waiting.get().message(), "");
+  EXPECT_EQ(Do(b_, {"COMMIT", "SELECT v FROM t"}), "11;21;32;");
   EXPECT_EQ(totals().replays, 1);
 }
 
@@ -30,7 +31,7 @@ TEST_F(ConcurrentTest, AChangedResultIsAConflictThatNamesItsStatement) {
 
 TEST_F(ConcurrentTest, CountsErrorsAndTheSchemaAreResultsToo) {
   const std::pair<std::string, std::string> cases[] = {
-      {"UPDATE t SET v = 0 WHERE id = 3", "DELETE FROM t WHERE id = 3"},
+      {"UPDATE t SET v = 0 WHERE id > 3", "INSERT INTO t VALUES(4, 0)"},
       {"INSERT INTO t VALUES(2, 0)", "DELETE FROM t WHERE id = 2"},
       {"SELECT * FROM t WHERE id = 9", "ALTER TABLE t ADD w"},
       {"SELECT * FROM u", "CREATE TABLE u(a)"},
@@ -108,40 +109,77 @@ TEST_F(ConcurrentTest, IdsAvoidThoseOfAnOpenPlainTransactionAndOfTheSequence) {
 }
 
 TEST_F(ConcurrentTest, AReplayedReplaceDoesNotOverwriteAnothersRow) {
+  Do(b_, {"CREATE TABLE u(v)",
+          "CREATE TRIGGER g AFTER INSERT ON u BEGIN INSERT INTO t(v) VALUES('c'); END"});
   Do(a_, {"BEGIN CONCURRENT", "REPLACE INTO t(v) VALUES('a')"});
-  Do(b_, {"INSERT INTO t(v) SELECT 'b'"});
-  EXPECT_TRUE(IsConflict(a_.Run("COMMIT")));
-  EXPECT_EQ(Do(a_, {"SELECT v FROM t WHERE id > 3"}), "b;");
+  Do(b_, {"INSERT INTO t(v) SELECT 'b'", "DELETE FROM t WHERE id = 5"});
+  auto waiting = StartWaiting(b_, "INSERT INTO u VALUES(1)");  // its trigger chooses the id 4
+  Do(a_, {"COMMIT"});
+  EXPECT_EQ(waiting.get().message(), "");
+  EXPECT_EQ(Do(a_, {"SELECT v FROM t WHERE id > 3"}), "a;c;");
 }
 
-TEST_F(ConcurrentTest, WhatCannotBeReplayedCheaplyTakesTheWriteLock) {
+TEST_F(ConcurrentTest, TheRowsOfAQueryGetIdsInItsOrder) {
+  Do(a_, {"BEGIN CONCURRENT", "INSERT INTO t(v) SELECT v + 1 FROM t WHERE id < 4 ORDER BY v DESC"});
+  Do(b_, {"INSERT INTO t SELECT NULL, 'b'"});
+  EXPECT_EQ(Do(a_, {"COMMIT", "SELECT * FROM t WHERE id > 3"}), "4|31;5|21;6|11;7|b;");
+}
+
+std::string CountTo(int rows) {
+  return Text("WITH RECURSIVE n(i) AS (VALUES(1) UNION ALL SELECT i + 1 FROM n LIMIT ", rows,
+              ") SELECT count(*) FROM n");
+}
+
+TEST_F(ConcurrentTest, OnlyWhatCannotBeReplayedTakesTheWriteLock) {
   Do(b_, {"CREATE TABLE own(v)",
           "CREATE TRIGGER g BEFORE INSERT ON own WHEN new.v BEGIN INSERT INTO own VALUES(0); END"});
-  const std::string many =
-      "WITH RECURSIVE n(i) AS (VALUES(1) UNION ALL SELECT i + 1 FROM n "
-      "LIMIT 200000) SELECT count(*) FROM n";
+  const std::pair<std::string, bool> cases[] = {
+      {"CREATE INDEX i ON own(v)", true},
+      {"PRAGMA user_version = 1", true},
+      {"INSERT INTO own VALUES(1)", true},
+      {"UPDATE t SET v = length('" + std::string(TransactionRecord::kMaxBytes, 'x') +
+           "') WHERE id = 3",
+       true},
+      {"UPDATE t SET v = (" + CountTo(200'000) + ") WHERE id = 3", false},
+      {"INSERT INTO t(v) SELECT zeroblob(10000000)", false},
+      {"CREATE TEMP TABLE scratch AS SELECT 1", false}};
   int64_t expected = 10;
-  for (const std::string& sql : std::vector<std::string>{
-           "CREATE INDEX i ON own(v)", "INSERT INTO own SELECT 0", "PRAGMA user_version = 1",
-           "INSERT INTO own VALUES(1)", "UPDATE t SET v = (" + many + ") WHERE id = 3",
-           "UPDATE t SET v = '" + std::string(1 << 20, 'x') + "' WHERE id = 3"}) {
+  for (const auto& [sql, takes_lock] : cases) {
     Do(a_, {"BEGIN CONCURRENT", "SAVEPOINT s", "UPDATE t SET v = v + 1 WHERE id = 1"});
-    Do(b_, {"UPDATE t SET v = v + 1 WHERE id = 1"});
+    Do(b_, {"UPDATE t SET v = v + 1 WHERE id = 2"});
     Do(a_, {sql});
-    EXPECT_TRUE(HasWriteLock(a_)) << sql.substr(0, 40);
-    EXPECT_EQ(Do(a_, {"RELEASE s", "COMMIT", "SELECT v FROM t WHERE id = 1"}),
-              Text(expected += 2, ";"));
+    EXPECT_EQ(HasWriteLock(a_), takes_lock) << sql.substr(0, 40);
+    ++expected;
+    EXPECT_EQ(Do(a_, {"RELEASE s", "COMMIT", "SELECT v FROM t WHERE id < 3"}),
+              Text(expected, ";", expected + 10, ";"));
   }
+  EXPECT_EQ(Do(a_, {"SELECT * FROM scratch"}), "1;");
 }
 
-TEST_F(ConcurrentTest, ALongTransactionTakesTheWriteLockOnlyIfItWrites) {
+TEST_F(ConcurrentTest, ALongTransactionIsReplayedOnceAndDelaysNoWriter) {
   Do(a_, {"BEGIN CONCURRENT"});
-  for (int i = 0; i < 300; ++i) Do(a_, {"SELECT v FROM t WHERE id = 1"});
-  EXPECT_FALSE(HasWriteLock(a_));
-  Do(b_, {"DELETE FROM t WHERE id = 2"});
-  Do(a_, {"DELETE FROM t WHERE id = 3"});
-  EXPECT_TRUE(HasWriteLock(a_));
-  Do(a_, {"COMMIT"});
+  for (int i = 0; i < 300; ++i) {
+    Do(a_, {"SELECT v FROM t WHERE id = 1", "INSERT INTO t(v) VALUES(0)"});
+    Do(b_, {"UPDATE t SET v = v + 1 WHERE id = 2"});
+  }
+  EXPECT_EQ(Do(a_, {"COMMIT", "SELECT count(*) FROM t"}), "303;");
+  EXPECT_EQ(totals().replays, 1);
+}
+
+TEST_F(ConcurrentTest, ASlowQueryIsNeverReplayedUnderTheWriteLock) {
+  const std::string slow = CountTo(1'000'000) + ", (SELECT 1 FROM t WHERE id = 1)";
+  Do(b_, {"CREATE TABLE u(v)"});
+  for (const std::string other : {"u", "t"}) {
+    Do(a_, {"BEGIN CONCURRENT", slow, "INSERT INTO u VALUES(1)"});
+    Do(b_, {"BEGIN", "INSERT INTO " + other + "(v) VALUES(2)"});
+    auto commit = a_.Start("COMMIT");
+    ASSERT_TRUE(Eventually([&] { return write_lock_.waiting() == 1; }));
+    Do(b_, {"COMMIT"});
+    EXPECT_EQ(commit.get().message().find("too slow") != std::string::npos, other == "t");
+  }
+  Do(a_, {"BEGIN CONCURRENT", slow, "INSERT INTO u VALUES(1)"});
+  Do(b_, {"INSERT INTO t(v) VALUES(2)"});
+  Do(a_, {"COMMIT"});  // it has caught up without the lock
 }
 
 TEST_F(ConcurrentTest, AfterAConflictMidwayNothingRunsUntilRollback) {

@@ -1,24 +1,26 @@
 // ConcurrentTransaction: what a session knows of its transaction besides what SQLite knows.
 //
-// A transaction that runs without the write lock records its statements. When it needs the lock, at
-// COMMIT or before, it catches up with the commits since its snapshot. It is valid there if a
-// replay shows its client the same results, and then goes on as a plain transaction.
+// A transaction that runs without the write lock records its statements. At COMMIT it takes the
+// lock and catches up with the commits since its snapshot. It is valid there if a replay shows its
+// client the same results. Row locks decide what a statement shows, so that the replay does.
 //
 // Thread-safety: none; it belongs to one session.
 #pragma once
 
-#include <map>
+#include <cstdint>
 #include <optional>
 #include <span>
 #include <string>
 #include <vector>
 
+#include "common/base/instant.h"
 #include "common/log/lsn.h"
 #include "compute-node/sql/async.h"
 #include "compute-node/sql/attempt.h"
+#include "compute-node/sql/repeatable_read.h"
 #include "compute-node/sql/replay.h"
+#include "compute-node/sql/session_locks.h"
 #include "compute-node/sql/transaction_record.h"
-#include "compute-node/transactions/conflict_policy.h"
 #include "sql/text/statement_text.h"
 
 namespace sextant::sql {
@@ -28,6 +30,8 @@ class Session;
 
 class ConcurrentTransaction {
  public:
+  using Next = Attempt::Next;
+
   explicit ConcurrentTransaction(Session* session) : session_(*session) {}
 
   bool is_concurrent() const { return open_.mode == Mode::kConcurrent; }
@@ -37,23 +41,32 @@ class ConcurrentTransaction {
   static bool IsWanted(const RequestContext& context, Begin begin);
   // `opener` has just begun a transaction without the write lock.
   void BeginRecord(const RequestContext& context, std::string opener);
-  void BecomeConcurrent(Begin begin);
+  void BecomeConcurrent();
   void AbandonRecord() { open_.record.Abandon(); }
   // Before the write lock is released, so that the next holder of a row lock learns of the commit.
   void End();
 
   // --- Around each statement
+  // Set if the statement reads at REPEATABLE READ, and the transaction has left its read snapshot.
+  RepeatableRead* FindReadSnapshot(const Statement& statement);
   Task<bool> PrepareStatement(RequestContext& context, const Statement& statement);
   void RecordFailureToPrepare(const Statement& statement, int rc);
-  Task<bool> PrepareToChange(RequestContext& context, Attempt& attempt);
+  Task<bool> PrepareAttempt(RequestContext& context, Attempt& attempt);
   void BeginAttempt(Attempt& attempt);
-  void EndAttempt(const RequestContext& context, Attempt& attempt, bool stepped, int rc);
-  Task<Attempt::Next> RunAgainUnderLock(RequestContext& context);
-  Task<Attempt::Next> RunAgainWithRowLocks(RequestContext& context, Attempt& attempt);
+  void EndAttempt(Attempt& attempt, bool stepped, int rc);
+  // Takes the locks that the attempt has turned out to need. kDone: its outcome stands.
+  Task<Next> LockRows(RequestContext& context, Attempt& attempt, int rc);
+  void KeepAttempt(const RequestContext& context, Attempt& attempt, bool stepped, int rc);
   void FailCommit(RequestContext& context);
 
-  // Makes the transaction a plain one. `is_lost`: SQLite has rolled it back.
-  Task<bool> Escalate(RequestContext& context, bool is_lost = false);
+  // A transaction that has the write lock and has shown nothing gives way to a row lock: it rolls
+  // back, and its statement fails without an error. The request then waits here, and repeats it.
+  bool has_given_way() const { return !wanted_.empty(); }
+  // It serves a router too, once that has yielded.
+  Task<bool> AwaitWanted(RequestContext& context);
+
+  // Takes the write lock, and makes the transaction a plain one.
+  Task<bool> Escalate(RequestContext& context);
   // For a router, which takes the write locks of shards in order.
   bool KeepWriteLock(RequestContext& context);
   bool YieldWriteLock(RequestContext& context);
@@ -64,61 +77,74 @@ class ConcurrentTransaction {
     kDeferred,    // it takes the write lock at its first write
     kConcurrent,  // it writes in its own connection, and takes the write lock to commit
   };
+  enum class Locking {
+    kUndecided,
+    kRows,
+    kDatabase,  // nobody else held a lock, and it is short
+  };
   struct Open {
     Mode mode = Mode::kPlain;
     TransactionRecord record;       // unless it is plain
     bool has_written = false;       // or has tried to, be it only to a temporary table
-    bool keeps_write_lock = false;  // it was concurrent, and has the lock until it ends
+    bool keeps_write_lock = false;  // until it ends, even before it writes
     // A router has taken the lock for it, and may yield that to keep the order of shards. It is
     // recorded all the same. Once it has yielded, only its record is left.
     bool may_yield = false, has_yielded = false;
     // A result has changed since its snapshot. It can go on reading, and a commit will fail.
     bool is_outdated = false;
-
-    TransactionId id;   // at the coordinator; 0: it has not joined
-    Lsn commit_before;  // the connection's last commit when it joined
-
-    bool has_budget = false;              // the setting made it concurrent
-    std::optional<TransactionKind> kind;  // from its first statement on
-    // The next holder of these locks must see this transaction's commit, as if it had changed them.
-    std::vector<RowKey> claimed;
-    std::map<RowKey, std::string> lone_reads;  // shapes of statements that share one row's lock
+    bool is_routed = false;   // by the router of a sharded database
+    bool is_counted = false;  // among the concurrent ones at the coordinator
+    Instant caught_up_at;
+    Locking locking = Locking::kUndecided;
+    std::optional<LockKey> awaited;  // by the statement under way, which may not need it after all
+    std::vector<LockRequest> blocked;  // of a statement that needs its router to yield first
+    std::optional<RepeatableRead> read_snapshot;
   };
 
-  // The transaction's name at the coordinator, which it joins if it has not.
-  TransactionId Join();
-  // Tells the coordinator the ids that were inserted under the write lock.
-  void PublishInserts();
-  bool NeedsWriteLock(const Statement& statement);
+  Isolation IsolationOf(const Statement& statement) const;
+  bool IsUncheckedRead(const Statement& statement) const;
+  bool IsDormantRead(const Statement& statement) const;
+  bool TakesLocks(const RequestContext& context, const Statement& statement) const;
+  bool NeedsWriteLock(const Statement& statement) const;
+  bool WantsNewest(const Statement& statement) const;
+  void ChooseLocking(const RequestContext& context);
   // `needs_write_lock`: no ids can be reserved for the statement.
-  bool NameIds(RequestContext& context, Attempt& attempt, bool* needs_write_lock);
-  void Record(Attempt& attempt, bool is_stopped, int rc);
+  bool Rewrite(RequestContext& context, Attempt& attempt, bool* needs_write_lock);
+  void PublishInserts();
   Connection& connection() const;
-  TransactionCoordinator& coordinator() const;
+  SessionLocks& locks() const;
 
   // --- concurrent_catch_up.cc
   bool IsBehind() const;
+  // Whether a catch-up that is not needed keeps the transaction's cost linear.
+  bool IsCatchUpCheap() const;
   // Moves the transaction to the newest state, or rolls it back.
   bool CatchUp(RequestContext& context);
-  // The same, but where a result has changed, the transaction stays at its snapshot.
+  // The same, but where a result has changed, the transaction stays at its snapshot. Either way, a
+  // statement that is not in the record is undone.
   bool TryCatchUp(RequestContext& context);
+  bool HasOldReadSnapshot() const;
+  // Under the write lock. Gives the read snapshot up if the newest state shows the same to all
+  // reads.
+  bool TryRenewReadSnapshot(RequestContext& context);
   ReplayResult ReplayRecord(const RequestContext& context);
   void NoteConflict(const RecordedStatement* changed);
   bool FailReplay(RequestContext& context, const ReplayResult& result);
 
   // --- concurrent_row_locks.cc
-  // Locks what the statement is about to read, if it says FOR UPDATE or has caused conflicts.
-  Task<bool> LockRowsOf(RequestContext& context, const Statement& statement);
-  bool FindRows(RequestContext& context, const Statement& statement, std::vector<RowKey>* keys);
-  // A lock that cannot be had is done without. `sql`: of the statement that waits.
-  Task<bool> LockRows(RequestContext& context, std::span<const RowKey> keys, LockMode mode,
-                      std::string_view sql);
-  Task<bool> AwaitRowLock(RequestContext& context, std::string_view sql);
-  Task<bool> LockChangedRows(RequestContext& context);
-  void YieldToRowLocks(Attempt& attempt);
+  Task<Next> LockBeforeReply(RequestContext& context, Attempt& attempt,
+                             std::span<const LockRequest> requests, int rc);
+  Task<Next> LockUnderWriteLock(RequestContext& context, Attempt& attempt,
+                                std::span<const LockRequest> requests);
+  Task<bool> LockReplayedRows(RequestContext& context);
+  Task<LockTable::Verdict> Await(RequestContext& context, LockRequest request,
+                                 std::string_view sql);
+  bool FailToLock(RequestContext& context, LockTable::Verdict verdict, bool would_wait);
 
   Session& session_;
   Open open_;
+  Lsn commit_before_;                // the connection's last commit before the first write
+  std::vector<LockRequest> wanted_;  // by a statement that has given way
 };
 
 }  // namespace sextant::sql

@@ -23,8 +23,6 @@
 namespace sextant::sql {
 namespace {
 
-// A concurrent transaction with more changed pages takes the write lock.
-constexpr int kManyChangedBytes = 8 << 20;
 // A tick takes about as long as this many reads of cached pages.
 constexpr int kWorkPerTick = 64;
 // Off for the volume only: it is never larger than so many pages.
@@ -77,27 +75,33 @@ absl::Status CheckDatabase(compute::PageVolume& volume) {
   return CheckPageOne(page_one->bytes, volume.geometry().page_bytes);
 }
 
-// Shows the changed rows to an active guard, for as long as it lives.
-class GuardedRows final : private RowObserver {
+// Shows the changed rows to the guard and to the watch, if they are active, for as long as it
+// lives.
+class WatchedRows final : private RowObserver {
  public:
-  GuardedRows(sqlite3* db, shard::Guard* guard) : db_(db), guard_(*guard) {
-    if (guard_.is_active()) next_ = Install(db_, this);
+  WatchedRows(sqlite3* db, shard::Guard* guard, RowWatch* watch)
+      : db_(db),
+        guard_(guard->is_active() ? guard : nullptr),
+        watch_(watch->is_watching() ? watch : nullptr) {
+    if (guard_ != nullptr || watch_ != nullptr) next_ = Install(db_, this);
   }
-  ~GuardedRows() {
-    if (guard_.is_active()) Install(db_, next_);
+  ~WatchedRows() {
+    if (guard_ != nullptr || watch_ != nullptr) Install(db_, next_);
   }
-  GuardedRows(const GuardedRows&) = delete;
-  GuardedRows& operator=(const GuardedRows&) = delete;
+  WatchedRows(const WatchedRows&) = delete;
+  WatchedRows& operator=(const WatchedRows&) = delete;
 
  private:
   void OnPreupdate(int op, const char* database, const char* table, int64_t rowid_before,
                    int64_t rowid_after) override {
     if (next_ != nullptr) next_->OnPreupdate(op, database, table, rowid_before, rowid_after);
-    guard_.OnRow(op, table, rowid_before, rowid_after);
+    if (guard_ != nullptr) guard_->OnRow(op, table, rowid_before, rowid_after);
+    if (watch_ != nullptr) watch_->OnRow(op, database, table, rowid_before, rowid_after);
   }
 
   sqlite3* const db_;
-  shard::Guard& guard_;
+  shard::Guard* const guard_;
+  RowWatch* const watch_;
   RowObserver* next_ = nullptr;
 };
 
@@ -175,7 +179,7 @@ absl::Status Connection::Configure(VolumeFile* file, const ConnectionOptions& op
   RETURN_IF_ERROR(SetUpStatus(sqlite3_exec(db_, settings.c_str(), nullptr, nullptr, nullptr)));
   DefineNewerFunctions(db_);
   DefineRandomFunctions(db_);
-  changed_rows_.Install(db_);
+  row_watch_.Install(db_);
   row_ids_.Install(db_);
   shard_guard_.Install(db_);
   file->LockPragmas();
@@ -256,6 +260,12 @@ absl::StatusOr<Lsn> Connection::ReadAsOf(std::optional<Lsn> lsn, std::optional<a
   return file_->ReadAsOf(lsn, time);
 }
 
+void Connection::ReadAt(Lsn read_point) {
+  is_in_past_ = true;
+  statements_->guard().Invalidate();
+  volume_file_->ReadAt(read_point);
+}
+
 void Connection::ReadNewest() {
   if (std::exchange(is_in_past_, false)) statements_->guard().Invalidate();
   file_->ReadNewest();
@@ -280,13 +290,12 @@ int Connection::Step(sqlite3_stmt* stmt) {
   const RunningSql running(sqlite3_sql(stmt));
   const MemoryWatch watch([this] { return HasMemory(); });
   const RepeatableRun::Scope scope(shard_guard_.is_active() ? shard_guard_.run() : repeatable_);
-  const GuardedRows guarded(db_, &shard_guard_);
+  const WatchedRows watched(db_, &shard_guard_, &row_watch_);
   int rc = sqlite3_step(stmt);
   for (int tries = 1; PrimaryCode(rc) == SQLITE_SCHEMA && tries < kSchemaTries; ++tries) {
     sqlite3_reset(stmt);
     rc = sqlite3_step(stmt);
   }
-  last_tick_.reset();
   return rc;
 }
 
@@ -296,8 +305,6 @@ int Connection::CacheBytes() const {
   sqlite3_db_status(db_, SQLITE_DBSTATUS_CACHE_USED, &used, &high, 0);
   return used;
 }
-
-bool Connection::HasManyChangedPages() const { return CacheBytes() > kManyChangedBytes; }
 
 bool Connection::HasMemory() {
   const int used = CacheBytes();
@@ -356,6 +363,8 @@ int Connection::Authorize(void* self, int action, const char* a, const char* b,
       if (a != nullptr && *a == '\0') return SQLITE_OK;
       connection->stop_reason_ = StopReason::kNamesAFile;
       return SQLITE_DENY;
+    case SQLITE_DELETE:  // row by row, so that the preupdate hook sees what a trigger deletes
+      return trigger != nullptr ? SQLITE_IGNORE : SQLITE_OK;
     case SQLITE_FUNCTION:
       // With bound parameters, fts3_tokenizer reads and sets a pointer even while it is disabled.
       return Is(b, "load_extension") || Is(b, "fts3_tokenizer") ? SQLITE_DENY : SQLITE_OK;
@@ -375,11 +384,6 @@ int Connection::Progress(void* self) {
   }
   ++connection->ticks_;
   if (connection->volume_file_ != nullptr) connection->volume_file_->CountWork(kWorkPerTick);
-  if (connection->last_tick_.has_value() &&
-      (connection->ticks_ > *connection->last_tick_ || connection->HasManyChangedPages())) {
-    connection->is_over_work_limit_ = true;
-    return 1;
-  }
   return connection->HasMemory() ? 0 : 1;
 }
 

@@ -18,8 +18,8 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "compute-node/sql/changed_rows.h"
 #include "compute-node/sql/row_ids.h"
+#include "compute-node/sql/row_watch.h"
 #include "compute-node/sql/schema_facts.h"
 #include "compute-node/sql/statement_cache.h"
 #include "compute-node/sql/volume_file.h"
@@ -68,7 +68,7 @@ class Connection {
   mysql::DatabaseTranslator& translator();
   // Null unless the database is a volume. Only a volume has settings and concurrent transactions.
   VolumeFile* volume_file() const { return volume_file_; }
-  ChangedRows& changed_rows() { return changed_rows_; }
+  RowWatch& row_watch() { return row_watch_; }
   RowIds& row_ids() { return row_ids_; }
   shard::Guard& shard_guard() { return shard_guard_; }
 
@@ -91,6 +91,7 @@ class Connection {
 
   // What to tell the client of the statement that ran last, once; constant. Empty: nothing. SQLite
   // may only find it when it prepares the statement again, in its first step.
+  void Warn(std::string_view warning) { warning_ = warning; }
   std::string_view TakeWarning() { return std::exchange(warning_, {}); }
 
   // What the SQL functions of these names tell its user, who takes it along to the next connection.
@@ -115,6 +116,7 @@ class Connection {
 
   // SessionFile's methods of these names. The past has a schema of its own, which must be guarded.
   absl::StatusOr<Lsn> ReadAsOf(std::optional<Lsn> lsn, std::optional<absl::Time> time);
+  void ReadAt(Lsn read_point);
   void ReadNewest();
 
   // Between these two, the node itself runs VACUUM INTO (large_vacuum.h): it may open a file and
@@ -129,11 +131,6 @@ class Connection {
   // Counts of all statements so far: their work in kStepsPerTick, and the PRAGMAs compiled.
   uint64_t ticks() const { return ticks_; }
   uint64_t pragmas() const { return pragmas_; }
-  // The next step is interrupted after so many ticks, or when too many pages are changed to replay
-  // them. TakeIsOverWorkLimit() says so, once.
-  void LimitWork(uint64_t ticks) { last_tick_ = ticks_ + ticks; }
-  bool TakeIsOverWorkLimit() { return std::exchange(is_over_work_limit_, false); }
-  bool HasManyChangedPages() const;
   // False if the transaction or the node is over its limit; TakeStopReason() says which.
   bool HasMemory();
 
@@ -161,14 +158,12 @@ class Connection {
   std::unique_ptr<StatementCache> statements_;
   std::unique_ptr<WriteWatch> write_watch_;
   std::unique_ptr<mysql::DatabaseTranslator> translator_;  // made when it is first needed
-  ChangedRows changed_rows_;
+  RowWatch row_watch_{this};
   RowIds row_ids_{this};
   shard::Guard shard_guard_;
   SchemaFacts facts_;
   RepeatableRun* repeatable_ = nullptr;
   uint64_t ticks_ = 0, pragmas_ = 0;
-  std::optional<uint64_t> last_tick_;  // of LimitWork
-  bool is_over_work_limit_ = false;
   bool has_own_foreign_keys_ = false;  // its session has set them, and the setting does not count
   bool has_other_schemas_ = false;
   std::function<bool()> is_cancelled_;

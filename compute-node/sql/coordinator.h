@@ -1,69 +1,65 @@
-// TransactionCoordinator: what the transactions of one executor share. It guards the machines of
-// compute-node/transactions with one lock, and wakes the sessions that wait for row locks.
+// TransactionCoordinator: what the sessions of one executor share. It guards the machines of
+// compute-node/transactions with one lock, and wakes the sessions that wait.
 //
 // Thread-safety: all methods from any thread.
 #pragma once
 
 #include <atomic>
+#include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <mutex>
-#include <set>
+#include <optional>
 
-#include "compute-node/transactions/conflict_policy.h"
 #include "compute-node/transactions/id_reservations.h"
-#include "compute-node/transactions/row_lock_table.h"
+#include "compute-node/transactions/lock_table.h"
 
 namespace sextant::sql {
 
-class TransactionCoordinator {
+class TransactionCoordinator : public std::enable_shared_from_this<TransactionCoordinator> {
  public:
   struct Machines {
-    RowLockTable locks;
+    LockTable locks;
     IdReservations ids;
-    ConflictPolicy policy;
+    size_t transactions = 0;                  // that use them
+    std::map<LockOwner, int64_t> client_ids;  // of those that hold named locks
+    // Called once, when the owner's wait is decided.
+    std::map<LockOwner, std::function<void()>> wakes;
   };
 
-  // Holds the coordinator's lock while it lives. Its end wakes those who were granted a row lock.
+  // Holds the coordinator's lock while it lives. Its end wakes those whose waits were decided.
   class Access {
    public:
     explicit Access(TransactionCoordinator* coordinator)
-        : coordinator_(*coordinator), lock_(coordinator->mutex_) {}
+        : machines_(coordinator->machines_), lock_(coordinator->mutex_) {}
     ~Access();
     Access(const Access&) = delete;
     Access& operator=(const Access&) = delete;
-    Machines* operator->() const { return &coordinator_.machines_; }
+    Machines* operator->() const { return &machines_; }
 
    private:
-    TransactionCoordinator& coordinator_;
+    Machines& machines_;
     std::unique_lock<std::mutex> lock_;
   };
   Access access() { return Access(this); }
 
-  // A transaction joins before it uses the machines. Leaving releases all that it holds.
-  TransactionId Join(bool is_concurrent);
-  void Leave(TransactionId id);
+  // Releases its row locks and its ids. `commit`: as in LockTable.
+  void EndTransaction(LockOwner owner, std::optional<Lsn> commit);
 
-  // Calls `granted` once the transaction waits for no row lock, possibly inside this call. It
-  // replaces the function of an earlier call.
-  void WhenGranted(TransactionId id, std::function<void()> granted);
+  LockOwner NewOwner() { return LockOwner(++last_owner_); }
+  // While no concurrent transaction is open, a short write need not find out which rows it changes.
+  void CountConcurrent(int more) { concurrent_ += more; }
+  bool has_concurrent() const { return concurrent_ > 0; }
 
-  // These two need no lock, so other transactions pay nothing while both are false.
-  bool has_concurrent() const { return has_concurrent_.load(); }
-  bool locks_statements() const { return locks_statements_.load(std::memory_order_relaxed); }
-
-  // Whether no transaction, row lock or reserved id is left.
-  bool is_idle() const;
+  // Whether no transaction, lock or reserved id is left.
+  bool is_idle();
 
  private:
-  mutable std::mutex mutex_;
+  std::mutex mutex_;
   Machines machines_;
-  TransactionId last_id_;
-  std::set<TransactionId> concurrent_;
-  size_t members_ = 0;
-  std::map<TransactionId, std::function<void()>> waiting_;
-  std::atomic<bool> has_concurrent_{false};
-  std::atomic<bool> locks_statements_{false};
+  std::atomic<uint64_t> last_owner_{0};
+  std::atomic<int> concurrent_{0};
 };
 
 }  // namespace sextant::sql

@@ -8,6 +8,7 @@
 #include "compute-node/sql/translation.h"
 #include "compute-node/sql/write_access.h"
 #include "sql/request/database_settings.h"
+#include "sql/text/statement_text.h"
 
 namespace sextant::sql {
 namespace {
@@ -37,7 +38,8 @@ Task<bool> RunNextSteps(DefinitionRun run, schema::Change& change) {
 
 Task<bool> ApplyChange(DefinitionRun run, schema::Change& change) {
   // With the write lock, the schema is the newest and stays so.
-  bool ok = co_await PrepareToWrite(run.context);
+  bool ok = run.context.session().transaction().is_concurrent();
+  if (!ok) ok = co_await PrepareToWrite(run.context);
   if (!ok || !run.mysql.CheckTranslation()) co_return false;
   StoredTranslations stored(&run.context.connection());
   int rc = stored.ReadBefore(change.AlteredTable());
@@ -80,9 +82,11 @@ Task<bool> RunSchemaChange(DefinitionRun run, const Statement& statement, schema
     co_return true;
   }
   bool ok = CheckMayWrite(context);
-  // A replay would not repeat the steps, so the transaction catches up before them.
+  // The steps depend on the schema, so the transaction catches up before them. Those of a
+  // temporary table are recorded instead.
   ConcurrentTransaction& transaction = context.session().transaction();
-  if (ok && transaction.is_recorded()) ok = co_await transaction.Escalate(context);
+  const bool is_private = transaction.is_concurrent() && IsTemporaryDefinition(statement.sql);
+  if (ok && transaction.is_recorded() && !is_private) ok = co_await transaction.Escalate(context);
   const Connection::Writes writes = connection.writes();
   const bool is_nested = connection.in_transaction();
   if (ok) ok = co_await run.runner.RunOwn(is_nested ? "SAVEPOINT `#change`" : "BEGIN IMMEDIATE");

@@ -8,11 +8,15 @@
 
 #include "common/base/text.h"
 #include "compute-node/sql/definition_run.h"
-#include "compute-node/sql/lock_call_run.h"
 #include "sql/request/outline.h"
 
 namespace sextant::sql {
 namespace {
+
+constexpr char kLeftSnapshot[] =
+    "the query shows commits after the transaction's snapshot, because a definition has changed or "
+    "the "
+    "transaction has changed very many rows";
 
 // What `take` finds, if nothing else is in the statement.
 template <typename Take>
@@ -33,27 +37,11 @@ bool OnlyReads(Connection& connection, const Statement& statement) {
 }  // namespace
 
 Task<bool> Dispatcher::Run(const Statement& statement) {
-  bool ok = has_reached_min_lsn_ || statement.is_script;
+  bool ok = has_reached_min_lsn_;
   if (!ok) ok = co_await AwaitMinLsn(statement.kind);
   if (!ok) co_return false;
-  Task<bool> running = statement.is_script ? RunScript(statement)
-                       : statement.mysql   ? RunMysql(statement)
-                                           : Dispatch(statement);
+  Task<bool> running = statement.mysql ? RunMysql(statement) : Dispatch(statement);
   ok = co_await running;
-  co_return ok;
-}
-
-Task<bool> Dispatcher::RunScript(const Statement& script) {
-  bool ok = context_.Check(TransactionRules::CheckScript(script));
-  std::string_view rest = script.sql;
-  for (SkipToStatement(&rest); ok && !rest.empty(); SkipToStatement(&rest)) {
-    Statement one{.sql = std::string(TakeStatement(&rest))};
-    if (one.sql.find('\0') != std::string::npos) {
-      co_return context_.Check(absl::InvalidArgumentError("the script contains a NUL byte"));
-    }
-    Outline(&one);
-    ok = co_await Run(one);
-  }
   co_return ok;
 }
 
@@ -91,6 +79,12 @@ Task<bool> Dispatcher::Dispatch(const Statement& statement) {
 
 Task<bool> Dispatcher::RunInSqlite(const Statement& statement) {
   ConcurrentTransaction& transaction = session_.transaction();
+  RepeatableRead* const read_snapshot = transaction.FindReadSnapshot(statement);
+  if (read_snapshot != nullptr && read_snapshot->is_usable()) {
+    const bool has_run = co_await read_snapshot->Run(context_, reply_, statement);
+    co_return has_run;
+  }
+  if (read_snapshot != nullptr) connection().Warn(kLeftSnapshot);
   if (transaction.is_recorded() && !statement.is_only_described) {
     const bool may_run = co_await transaction.PrepareStatement(context_, statement);
     if (!may_run) co_return false;
@@ -147,7 +141,7 @@ Task<bool> Dispatcher::RunBegin(Begin begin, Shown shown) {
   const bool ok = co_await runner_.RunOwn(is_deferred ? "BEGIN" : "BEGIN IMMEDIATE", shown);
   if (ok) session_.SetReadOnly(is_read_only);
   if (ok && is_read_only) transaction.End();  // nothing needs to be recorded
-  if (ok && is_concurrent) transaction.BecomeConcurrent(begin);
+  if (ok && is_concurrent) transaction.BecomeConcurrent();
   if (!ok) context_.NoteIfNotBegun({.verb = Verb::kBegin});
   co_return ok;
 }
@@ -179,7 +173,7 @@ Task<bool> Dispatcher::RunTimeLimitPragma(TimeLimitPragma pragma, bool is_only_d
 // SQLite selects the result, so that the reply waits until this node is known to be the writer.
 Task<bool> Dispatcher::RunLockCall(const LockCall& call) {
   Statement select{.sql = "SELECT ?", .parameters = {Value()}};
-  bool ok = co_await CallNamedLock(context_, call, select.parameters.data());
+  bool ok = co_await session_.locks().CallNamed(context_, call, select.parameters.data());
   Outline(&select);
   if (ok) ok = co_await RunInSqlite(select);
   co_return ok;

@@ -23,13 +23,13 @@ class Dispatcher {
         runner_(context, reply, shard, mysql_),
         has_reached_min_lsn_(context.request().min_lsn == Lsn(0)) {}
 
+  // One statement, which is no script.
   Task<bool> Run(const Statement& statement);
   // Around the statements of an atomic request.
   Task<bool> BeginAtomic();
   Task<bool> CommitAtomic() { return runner_.RunOwn("COMMIT"); }
 
  private:
-  Task<bool> RunScript(const Statement& script);
   Task<bool> RunMysql(const Statement& statement);
   Task<bool> Dispatch(const Statement& statement);
   Task<bool> RunInSqlite(const Statement& statement);

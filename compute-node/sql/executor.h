@@ -22,7 +22,6 @@
 #include "compute-node/sql/contention_watch.h"
 #include "compute-node/sql/coordinator.h"
 #include "compute-node/sql/engine.h"
-#include "compute-node/sql/named_locks.h"
 #include "compute-node/sql/session.h"
 #include "compute-node/sql/statement_watch.h"
 #include "compute-node/volume/write_lock.h"
@@ -41,7 +40,7 @@ struct SqlOptions {
   absl::Duration max_execution_time;  // of a statement whose session sets none; zero: no limit
   absl::Duration idle_write_limit = absl::Seconds(30);
   absl::Duration idle_read_limit = absl::Minutes(5);
-  // For one row lock. Half of a request's timeout is a limit, too.
+  // For the row locks of one request. Its timeout is a limit, too.
   absl::Duration max_row_lock_wait = absl::InfiniteDuration();
   size_t max_rows_per_response = 1000;
   size_t max_response_bytes = 1 << 20;
@@ -101,9 +100,8 @@ class SqlExecutor {
   void NoteSharded() { is_sharded_.store(true, std::memory_order_release); }
   run::WorkerPool& pool() { return *pool_; }
   compute::WriteLock& write_lock() { return *write_lock_; }
-  NamedLocks& named_locks() { return named_locks_; }
   SqlEngine& engine() { return *engine_; }
-  TransactionCoordinator& coordinator() { return coordinator_; }
+  TransactionCoordinator& coordinator() { return *coordinator_; }
   ContentionWatch& contention() {
     return options_.contention != nullptr ? *options_.contention : own_contention_;
   }
@@ -135,8 +133,9 @@ class SqlExecutor {
   compute::WriteLock* const write_lock_;
   const SqlOptions options_;
   std::atomic<bool> is_sharded_{false};
-  NamedLocks named_locks_;
-  TransactionCoordinator coordinator_;
+  // A prepared commit keeps its locks, and may outlast the executor.
+  const std::shared_ptr<TransactionCoordinator> coordinator_ =
+      std::make_shared<TransactionCoordinator>();
   ContentionWatch own_contention_;
   std::unique_ptr<run::WorkerPool> pool_;
 

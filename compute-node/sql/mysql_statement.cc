@@ -16,7 +16,9 @@ bool MysqlStatement::NeedsTranslation(const Statement& statement) const {
   // If this fails, so does the statement. The response brings the settings to the frontend.
   connection().RefreshFacts(Connection::AsOf::kNewest);
   if (!statement.mysql->source.empty()) return true;
-  if (connection().volume_file() == nullptr || !mysql::IsOwnSource(statement.sql)) return false;
+  if (connection().volume_file() == nullptr || statement.orders != nullptr ||
+      !mysql::IsOwnSource(statement.sql))
+    return false;
   const SchemaFacts& facts = connection().facts();
   if (!facts.schema_version.has_value()) return true;
   // What a router sends is translated.

@@ -83,6 +83,7 @@ Task<bool> Reply::SendChunk() {
     context_.error()->statement_index = context_.statement_index();
     co_return false;
   }
+  context_.SetMayRestart(false);
   first_commit_.reset();  // it is durable
   shown_ = context_.statement_index();
   Response response = MakeResponse(/*is_last=*/false);

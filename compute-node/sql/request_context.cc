@@ -69,8 +69,8 @@ bool RequestContext::Check(const absl::Status& status, bool is_retriable) {
   return status.ok() || Fail(ErrorFromStatus(status, is_retriable));
 }
 
-bool RequestContext::FailWithSqlite(int code) {
-  Error error = ErrorFromSqlite(connection(), code);
+bool RequestContext::FailWithSqlite(int code, Connection* failed) {
+  Error error = ErrorFromSqlite(failed != nullptr ? *failed : connection(), code);
   return code == SQLITE_INTERRUPT ? FailInterrupted(std::move(error)) : Fail(std::move(error));
 }
 

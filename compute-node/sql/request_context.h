@@ -6,6 +6,7 @@
 // Thread-safety: none; a request runs on one thread at a time.
 #pragma once
 
+#include <algorithm>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -37,9 +38,18 @@ class RequestContext {
   size_t statement_index() const { return statement_index_; }
   void SetStatementIndex(size_t index) { statement_index_ = index; }
 
+  // Whether the open transaction, or else the next statement, can begin again without the client's
+  // noticing.
+  bool may_restart() const { return may_restart_; }
+  void SetMayRestart(bool may) { may_restart_ = may && !request_.keeps_write_lock; }
+
   // --- Time. Only waiting counts against the timeout, be it for a thread, a lock or a quorum.
   absl::Duration wait_left() const { return wait_left_; }
   void SetWaitLeft(absl::Duration left) { wait_left_ = left; }
+  absl::Duration row_lock_wait_left() const {
+    return std::min(request_.timeout, options().max_row_lock_wait) - row_lock_wait_;
+  }
+  void CountRowLockWait(absl::Duration time) { row_lock_wait_ += time; }
   absl::Duration TimeLimit() const;  // for the running of one statement; zero: none
   // Fails if no time is left for what would begin now.
   bool CheckNotLate();
@@ -58,7 +68,7 @@ class RequestContext {
   bool Fail(Error error);
   // Fails unless `status` is OK.
   bool Check(const absl::Status& status, bool is_retriable = false);
-  bool FailWithSqlite(int code);
+  bool FailWithSqlite(int code, Connection* failed = nullptr);  // null: the session's
   bool FailToPrepare(int code);
   bool FailCancelled();
   // `error` is SQLITE_INTERRUPT, which does not say who stopped the statement.
@@ -79,7 +89,8 @@ class RequestContext {
   const Request request_;
   const bool is_one_shot_;
   size_t statement_index_ = 0;
-  absl::Duration wait_left_;
+  bool may_restart_ = false;
+  absl::Duration wait_left_, row_lock_wait_;
   Backoff backoff_{absl::Milliseconds(1), absl::Milliseconds(50)};
   std::optional<Error> error_;
 };

@@ -2,10 +2,12 @@
 #include "compute-node/sql/request_run.h"
 
 #include <algorithm>
+#include <string>
 #include <utility>
 #include <vector>
 
 #include "common/base/check.h"
+#include "sql/request/outline.h"
 
 namespace sextant::sql {
 namespace {
@@ -83,18 +85,72 @@ Task<void> RequestRun::RunStatements() {
 }
 
 Task<bool> RequestRun::RunAll() {
-  for (const Statement& statement : request().statements) {
-    const bool ok = co_await dispatcher_.Run(statement);
+  for (Position at, mark; at.index < request().statements.size();) {
+    context_.SetStatementIndex(at.index);
+    if (!connection().in_transaction()) mark = MarkRestart(at);
+    bool ok = co_await RunNext(&at);
+    if (ok) continue;
+    if (!request().is_atomic) ok = co_await Restart(mark);
     if (!ok) co_return false;
-    context_.SetStatementIndex(context_.statement_index() + 1);
+    at = mark;
   }
+  context_.SetStatementIndex(request().statements.size());
   co_return true;
 }
 
+Task<bool> RequestRun::RunNext(Position* at) {
+  const Statement& statement = request().statements[at->index];
+  if (!statement.is_script) {
+    ++at->index;
+    const bool ok = co_await dispatcher_.Run(statement);
+    co_return ok;
+  }
+  if (!context_.Check(TransactionRules::CheckScript(statement))) co_return false;
+  std::string_view rest = at->script.value_or(statement.sql);
+  SkipToStatement(&rest);
+  if (rest.empty()) {
+    *at = {.index = at->index + 1};
+    co_return true;
+  }
+  Statement one{.sql = std::string(TakeStatement(&rest))};
+  at->script = rest;
+  if (one.sql.find('\0') != std::string::npos) {
+    co_return context_.Check(absl::InvalidArgumentError("the script contains a NUL byte"));
+  }
+  Outline(&one);
+  const bool ok = co_await dispatcher_.Run(one);
+  co_return ok;
+}
+
+RequestRun::Position RequestRun::MarkRestart(Position at) {
+  context_.SetMayRestart(true);
+  at.results = reply_.results().count();
+  at.writes = connection().writes();
+  return at;
+}
+
+Task<bool> RequestRun::Restart(const Position& mark) {
+  if (!session_.transaction().has_given_way() || context_.error().has_value()) co_return false;
+  SEXTANT_CHECK(!connection().in_transaction() && !session_.holds_write_lock());
+  reply_.results().Truncate(mark.results);
+  connection().SetWrites(mark.writes);
+  const bool has_locks = co_await session_.transaction().AwaitWanted(context_);
+  if (has_locks) co_return true;
+  context_.error()->statement_index = mark.index;
+  context_.NoteIfNotBegun(request().statements[mark.index].kind);
+  co_return false;
+}
+
 Task<void> RequestRun::RunAtomic() {
-  bool ok = co_await dispatcher_.BeginAtomic();
-  if (!ok) co_return;
-  ok = co_await RunAll();
+  bool ok = false;
+  for (bool begins = true; begins;) {
+    context_.SetStatementIndex(0);
+    const Position mark = MarkRestart({});
+    const bool has_begun = co_await dispatcher_.BeginAtomic();
+    if (!has_begun) co_return;
+    ok = co_await RunAll();
+    begins = co_await Restart(mark);
+  }
   if (ok) {
     const size_t count = request().statements.size();
     context_.SetStatementIndex(std::max<size_t>(count, 1) - 1);

@@ -9,6 +9,8 @@
 #pragma once
 
 #include <memory>
+#include <optional>
+#include <string_view>
 
 #include "compute-node/sql/async.h"
 #include "compute-node/sql/dispatcher.h"
@@ -33,8 +35,21 @@ class RequestRun {
  private:
   using Next = Attempt::Next;
 
+  // Where the request stands.
+  struct Position {
+    size_t index = 0;                        // of the statement
+    std::optional<std::string_view> script;  // the rest of it, once it is begun
+    // What was there before it; only set where a transaction may begin again.
+    size_t results = 0;
+    Connection::Writes writes;
+  };
+
   Task<void> RunStatements();
   Task<bool> RunAll();
+  Task<bool> RunNext(Position* at);
+  Position MarkRestart(Position at);
+  // False: the transaction has failed otherwise than by giving way, or its wait has.
+  Task<bool> Restart(const Position& mark);
   Task<void> RunAtomic();
   bool GoBack();
 

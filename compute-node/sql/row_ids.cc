@@ -8,6 +8,7 @@
 #include "compute-node/sql/connection.h"
 #include "compute-node/sql/own_query.h"
 #include "compute-node/sql/table_references.h"
+#include "sql/sqlite/describe_table.h"
 
 namespace sextant::sql {
 namespace {
@@ -16,13 +17,7 @@ namespace {
 constexpr char kFindTable[] =
     "SELECT schema = 'main' AND type = 'table' AND NOT wr FROM pragma_table_list(?1) "
     "WHERE ?2 IN ('', lower(schema)) ORDER BY schema <> 'temp', schema <> 'main'";
-// A primary key without an index of its own is the rowid.
-constexpr char kListColumns[] =
-    "SELECT name, hidden = 0, pk > 0 AND NOT EXISTS (SELECT 1 FROM pragma_index_list(?1, 'main') "
-    "WHERE origin = 'pk') FROM pragma_table_xinfo(?1, 'main')";
 constexpr char kHasSequences[] = "SELECT 1 FROM main.sqlite_schema WHERE name = 'sqlite_sequence'";
-
-bool IsTrue(const Value& value) { return value == Value(int64_t{1}); }
 
 // All triggers, if the table ?1 has one. Naming the temporary schema would create it.
 std::string ListTriggersSql(bool with_temporary) {
@@ -100,14 +95,14 @@ int RowIds::ReadTable(const WrittenName& target, Table* table) {
 }
 
 int RowIds::ReadNames(const std::string& table, RowidTable* names) {
-  std::vector<Row> columns;
-  const int rc = RunOwnQuery(connection_, kListColumns, {table}, &columns);
+  TableDescription described;
+  const int rc = DescribeTable(connection_.db(), table, &described);
   names->id_names = {"rowid", "_rowid_", "oid"};
-  for (const Row& column : columns) {
-    const std::string name = FoldName(std::get<std::string>(column[0]));
+  for (int i = 0; const ColumnDescription& column : described.columns) {
+    const std::string name = FoldName(column.name);
     std::erase(names->id_names, name);
-    if (IsTrue(column[1])) names->columns.push_back(name);
-    if (IsTrue(column[2])) names->id_names.insert(names->id_names.begin(), name);
+    if (column.is_plain()) names->columns.push_back(name);
+    if (i++ == described.rowid_column) names->id_names.insert(names->id_names.begin(), name);
   }
   return rc;
 }
@@ -143,6 +138,7 @@ int RowIds::AreFree(const ReservedIds& ids, bool* are_free) {
 void RowIds::Begin(ReservedIds* ids, const Source& source) {
   ids_ = ids;
   source_ = source;
+  rows_of_query_ = 0;
   last_used_ = last_reserved_ = source.floor;
 }
 
@@ -159,9 +155,15 @@ void RowIds::ReturnUnused() {
 
 void RowIds::Call(sqlite3_context* context, int /*count*/, sqlite3_value** arguments) {
   auto& self = *static_cast<RowIds*>(sqlite3_user_data(context));
-  const auto row = static_cast<size_t>(sqlite3_value_int64(arguments[0]));
+  auto row = static_cast<size_t>(sqlite3_value_int64(arguments[0]));
   sqlite3_result_value(context, arguments[1]);
-  if (self.ids_ == nullptr || row >= self.ids_->by_row.size()) return;
+  if (self.ids_ == nullptr) return;
+  std::vector<int64_t>& by_row = self.ids_->by_row;
+  if (row == SIZE_MAX) {  // the number of rows is unknown, so each block of ids is twice the last
+    row = self.rows_of_query_++;
+    if (row == by_row.size()) by_row.resize(2 * row + 1);
+  }
+  if (row >= by_row.size()) return;
   if (sqlite3_value_type(arguments[1]) != SQLITE_NULL) {  // later rows are numbered after it
     self.last_used_ = std::max<int64_t>(self.last_used_, sqlite3_value_int64(arguments[1]));
   } else if (const int64_t id = self.IdOf(row); id != 0) {

@@ -45,7 +45,7 @@ class RowIds {
   // Where new ids come from.
   struct Source {
     TransactionCoordinator* coordinator = nullptr;  // null: a replay, which reserves none
-    TransactionId owner;
+    LockOwner owner;
     bool has_write_lock = false;
     int64_t floor = 0;
   };
@@ -82,6 +82,7 @@ class RowIds {
 
   ReservedIds* ids_ = nullptr;  // null: no rewritten statement runs
   Source source_;
+  size_t rows_of_query_ = 0;
   int64_t last_used_ = 0, last_reserved_ = 0;  // the ids between them are still free
 };
 

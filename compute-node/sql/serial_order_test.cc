@@ -30,7 +30,7 @@ constexpr const char* kSerialStatements[] = {
     "INSERT INTO a VALUES($id, $k, $v)",
     "REPLACE INTO a VALUES($id, $k, $v)",
     "INSERT OR IGNORE INTO a(id, k, v) VALUES($id, $k, (SELECT n FROM c) % 7)",
-    "INSERT OR IGNORE INTO a(k, v) SELECT $k, $v",
+    "INSERT OR IGNORE INTO a(id, k, v) SELECT $id, $k, $v",
     "UPDATE a SET v = v + 1 WHERE k = $k",
     "UPDATE a SET v = $v WHERE k = $k RETURNING id",
     "DELETE FROM a WHERE k = $k",
@@ -50,6 +50,10 @@ struct SerialTransaction {
 std::string ShownBy(const Answer& answer, const std::string& sql) {
   if (!answer.ok()) return answer.message();
   return Text(answer.rows(), Classify(sql).changes_rows() ? answer.results[0].changes : 0);
+}
+
+bool IsTimeout(const Answer& answer) {
+  return answer.message().starts_with("timed out waiting for a row");
 }
 
 class PlainDatabase {
@@ -86,7 +90,7 @@ class SerialOrderTest : public ConcurrentTest, public ::testing::WithParamInterf
     std::optional<SerialTransaction> open;
   };
 
-  // One thread plays all sessions, so a row lock that is not free is done without.
+  // One thread plays all sessions, so a statement whose row lock is not free fails at once.
   SerialOrderTest() : ConcurrentTest({.max_row_lock_wait = absl::ZeroDuration()}) {}
 
   void Begin(Player& player) {
@@ -108,7 +112,8 @@ class SerialOrderTest : public ConcurrentTest, public ::testing::WithParamInterf
                             {{"$k", Text(prng_.Below(40))}, {"$v", Text(prng_.Below(30))}});
     const Lsn head = volume_.head();
     const Answer answer = player.client.Run(absl::StrReplaceAll(sql, {{"$id", "NULL"}}));
-    if (IsConflict(answer)) return End(player, "ROLLBACK");
+    if (IsConflict(answer) || answer.is_rolled_back) return End(player, "ROLLBACK");
+    if (IsTimeout(answer)) return answer.in_transaction ? void() : player.open.reset();
     const bool has_inserted = answer.ok() && answer.results[0].changes > 0;
     const std::string id = has_inserted ? Text(answer.results[0].last_insert_rowid) : "NULL";
     player.open->steps.emplace_back(absl::StrReplaceAll(sql, {{"$id", id}, {" FOR UPDATE", ""}}),
@@ -120,7 +125,7 @@ class SerialOrderTest : public ConcurrentTest, public ::testing::WithParamInterf
   void End(Player& player, const std::string& sql) {
     const Lsn head = volume_.head();
     const Answer answer = player.client.Run(sql);
-    EXPECT_TRUE(answer.ok() || IsConflict(answer)) << answer.message();
+    EXPECT_TRUE(answer.ok() || IsConflict(answer) || IsTimeout(answer)) << answer.message();
     if (answer.ok() && sql == "COMMIT") player.open->point = answer.position;
     Finish(player, head);
   }
@@ -171,6 +176,7 @@ TEST_P(SerialOrderTest, GivesTheSameRepliesAndContents) {
   }
   EXPECT_EQ(a_.Script(kSerialContents).rows() + "0", plain.Run(kSerialContents));
   EXPECT_GT(totals().conflicts, 0);
+  EXPECT_GT(totals().lock_waits, 0);
   EXPECT_GT(totals().replays, 2 * totals().conflicts);
 }
 

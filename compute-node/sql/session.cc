@@ -28,16 +28,31 @@ bool IsPlainRead(const Request& request) {
     return false;
   }
   const Statement& statement = request.statements[0];
-  return !statement.is_script && !statement.is_only_described &&
+  return !statement.is_script && !statement.is_only_described && statement.kind.locking.empty() &&
          statement.kind.verb == Verb::kSelect;
 }
 
 }  // namespace
 
-Session::Session(SqlExecutor* executor) : executor_(executor) {}
+Session::Session(SqlExecutor* executor) : executor_(executor), locks_(&executor->coordinator()) {}
 
 Session::~Session() {
   if (state_ != State::kClosed) DropConnection();
+}
+
+Task<SqlExecutor::Connected> Session::Connect() {
+  Callback<SqlExecutor::Connected> connect(std::bind_front(&SqlExecutor::Connect, executor_),
+                                           &executor_->pool());
+  SqlExecutor::Connected connection = co_await connect;
+  co_return connection;
+}
+
+LockWaits Session::lock_waits() const {
+  LockWaits waits{.owner = locks_.owner().value()};
+  const std::vector<LockOwner> holders =
+      executor_->coordinator().access()->locks.HoldersAhead(locks_.owner());
+  for (const LockOwner holder : holders) waits.awaited.push_back(holder.value());
+  return waits;
 }
 
 void Session::Attach(std::unique_ptr<Connection> connection) {
@@ -229,7 +244,7 @@ bool Session::NeedsRouter(const Request& request) const {
                            !request.statements[0].is_only_described &&
                            request.statements[0].kind.verb == Verb::kBegin;
   return !in_transaction() && (!rules_.is_rolled_back() || begins_anew) &&
-         !connection_->is_tainted() && !has_named_locks_;
+         !connection_->is_tainted() && !has_named_locks();
 }
 
 bool Session::BeginHere(const Request& request) {
@@ -277,12 +292,7 @@ void Session::Start(Request request, std::shared_ptr<ResponseSink> sink,
       self->rules_.NoteLostSession();
     }
     if (self->connection_ == nullptr) {
-      SqlExecutor& executor = *self->executor_;
-      using Connected = SqlExecutor::Connected;
-      Callback<Connected> connect(
-          [&executor](Callback<Connected>::Done done) { executor.Connect(std::move(done)); },
-          &executor.pool());
-      Connected connection = co_await connect;
+      SqlExecutor::Connected connection = co_await self->Connect();
       if (!connection.ok()) {
         self->RefuseUnconnected(request, connection.status(), sink, finished);
         co_return;
@@ -317,7 +327,7 @@ void Session::RefuseUnconnected(const Request& request, const absl::Status& why,
                    .in_transaction = is_rolled_back,
                    .is_last = true,
                    .is_rolled_back = is_rolled_back,
-                   .has_state = time_limit_.has_value() || has_named_locks_};
+                   .has_state = time_limit_.has_value() || has_named_locks()};
   refused.error = ErrorFromStatus(why, /*is_retriable=*/!absl::IsFailedPrecondition(why));
   sink->Send(std::move(refused),
              [self = shared_from_this(), sink, finished](bool) { self->EndRequest(finished); });
@@ -351,7 +361,7 @@ void Session::Close() {
     is_close_wanted_ = true;
     if (state_ != State::kIdle) return;  // closed already, or when its request ends
     state_ = State::kClosed;
-    if (connection_ != nullptr || has_named_locks_) {
+    if (connection_ != nullptr || has_named_locks()) {
       executor_->pool().Post([self = shared_from_this()] { self->DropConnection(); });
       return;
     }
@@ -367,7 +377,7 @@ void Session::DropConnection() {
     dropped = std::move(connection_);
   }
   SqlExecutor* const executor = executor_;
-  if (has_named_locks_) executor->named_locks().ReleaseAll(this);
+  locks_.ReleaseNamed();
   if (dropped != nullptr) executor->Drop(std::move(dropped));
   executor->SessionGone();
 }

@@ -28,6 +28,7 @@
 #include "compute-node/volume/write_lock.h"
 #include "sql/request/transaction_rules.h"
 #include "sql/request/types.h"
+#include "sql/session/session_backend.h"
 
 namespace sextant::sql {
 
@@ -54,6 +55,7 @@ class Session : public std::enable_shared_from_this<Session> {
   void Interrupt(const absl::Status& why);
   // How long it has held the write lock, if it does; from any thread.
   std::optional<absl::Duration> write_lock_time() const;
+  LockWaits lock_waits() const;  // from any thread
   // Cancels, rolls back and gives the connection up, now or when the running request ends.
   void Close();
   // The snapshot that it keeps now, and who it is; from any thread.
@@ -62,6 +64,8 @@ class Session : public std::enable_shared_from_this<Session> {
   // --- For the request under way, on its thread
   SqlExecutor& executor() { return *executor_; }
   Connection& connection() { return *connection_; }
+  // One of the executor's connections.
+  Task<absl::StatusOr<std::unique_ptr<Connection>>> Connect();
   bool is_cancelled() const { return is_cancelled_ || has_reason_; }
   // What Cancel or Interrupt was given; OK: neither gave a reason.
   absl::Status why_stopped() const;
@@ -80,8 +84,8 @@ class Session : public std::enable_shared_from_this<Session> {
   void ReleaseWriteLockIfDone();
   // While it is set, ReleaseWriteLockIfDone keeps the lock.
   void SetKeepsWriteLock(bool keeps) { keeps_write_lock_ = keeps; }
-  bool has_named_locks() const { return has_named_locks_; }
-  void SetHasNamedLocks(bool has_any) { has_named_locks_ = has_any; }
+  SessionLocks& locks() { return locks_; }
+  bool has_named_locks() const { return locks_.has_named(); }
   ConcurrentTransaction& transaction() { return transaction_; }
   TransactionRules& rules() { return rules_; }
   bool is_read_only() const { return is_read_only_; }
@@ -146,7 +150,7 @@ class Session : public std::enable_shared_from_this<Session> {
   compute::WriteLock::Guard write_guard_;
   Route route_;
   bool keeps_write_lock_ = false;
-  bool has_named_locks_ = false;
+  SessionLocks locks_;
   ConcurrentTransaction transaction_{this};
   TransactionRules rules_;
   std::atomic<bool> is_concurrent_{false};  // transaction_, as the last request left it

@@ -116,7 +116,7 @@ void ShardParticipation::BeginGuard(bool is_write) {
   const Request& request = context_.request();
   shard::Guard& guard = connection().shard_guard();
   if (is_write && ExpectedVersion() != 0) {
-    connection().changed_rows().AddCommitVeto([&guard] { return guard.objects(); });
+    connection().row_watch().AddCommitVeto([&guard] { return guard.objects(); });
   }
   if (context_.statement_index() == request.statements.size()) return;
   guard.Begin(request.statements[context_.statement_index()],
@@ -190,6 +190,9 @@ Task<bool> ShardParticipation::DoStep(const shard::StepCall& call, shard::Answer
       co_return session_.transaction().KeepWriteLock(context_);
     case Step::kYield:
       co_return session_.transaction().YieldWriteLock(context_);
+    case Step::kAwait:
+      ok = co_await session_.transaction().AwaitWanted(context_);
+      break;
     case Step::kPrepare:
       ok = co_await Prepare(call);
       break;
@@ -245,11 +248,24 @@ Task<bool> ShardParticipation::Prepare(const shard::StepCall& call) {
     SEXTANT_CHECK(session_.holds_write_lock()) << "the prepared pages may be outdated";
     const absl::StatusOr<Lsn> lsn = context_.options().shard->Prepare(
         commit, *writes, [this] { return session_.HandOverWriteLock(); });
-    if (lsn.ok()) file.SetPosition(*lsn);
+    if (lsn.ok()) {
+      file.SetPosition(*lsn);
+      KeepRowLocksUntilOutcome(call.step.promise.id);
+    }
     bool may_retry = absl::IsResourceExhausted(lsn.status());
     if (may_retry) may_retry = co_await context_.BackOff();
     if (!may_retry) co_return CheckStep(lsn.status());
   }
+}
+
+// Until then, the next holder of a lock would read the row as it was before.
+void ShardParticipation::KeepRowLocksUntilOutcome(shard::CommitId id) {
+  ShardEngine* const engine = context_.options().shard;
+  engine->WhenFinished(
+      id, absl::InfiniteDuration(),
+      [engine, release = session_.locks().HandOver()](const absl::StatusOr<Lsn>& outcome) {
+        release(outcome.ok() ? *outcome : engine->head());
+      });
 }
 
 // The next decision for a shard replaces its row. That shard has then applied this one.

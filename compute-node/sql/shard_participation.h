@@ -36,6 +36,7 @@ class ShardParticipation {
   Task<bool> AdmitStep(const shard::Step& step);
   Task<bool> DoStep(const shard::StepCall& call, shard::Answer* answer);
   Task<bool> Prepare(const shard::StepCall& call);
+  void KeepRowLocksUntilOutcome(shard::CommitId id);
   int WriteDecisions(const shard::Step& step);
   bool BeginAt(Lsn snapshot);
   Task<bool> AdvanceToOutcome(shard::CommitId id, Lsn* outcome);

@@ -230,9 +230,17 @@ void ResultBuilder::Describe(const PreparedStatement& prepared) {
 }
 
 void ResultBuilder::RestartStatement() {
-  rows_ -= results_.back().rows.size();
-  results_.pop_back();
+  Truncate(results_.size() - 1);
   BeginStatement();
+}
+
+void ResultBuilder::Truncate(size_t count) {
+  for (; results_.size() > count; results_.pop_back()) {
+    rows_ -= results_.back().rows.size();
+    for (const Row& row : results_.back().rows) {
+      for (const Value& value : row) bytes_ -= SizeOf(value);
+    }
+  }
 }
 
 void ResultBuilder::DropRows() {

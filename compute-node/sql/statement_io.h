@@ -52,6 +52,9 @@ class ResultBuilder {
   void Describe(const PreparedStatement& prepared);
   // Forgets what the statement under way has given: it is run again.
   void RestartStatement();
+  // Forgets all but the first `count` results.
+  void Truncate(size_t count);
+  size_t count() const { return results_.size(); }
   // Forgets the rows of the statement under way: they are too large to be sent.
   void DropRows();
   // Forgets everything.

@@ -15,8 +15,6 @@ namespace {
 
 // A read that took less may run on the thread that brings it.
 constexpr absl::Duration kQuick = absl::Microseconds(50);
-// How often a single statement gives way to the holders of row locks.
-constexpr int kMaxYields = 3;
 
 bool IsOfMysql(const Attempt& attempt) {
   return attempt.source != nullptr && attempt.source->mysql.has_value();
@@ -39,7 +37,9 @@ Task<bool> StatementRunner::RunOwn(std::string sql, Shown shown) {
   PreparedStatement prepared;
   const int rc = connection().statements().Prepare(sql, &prepared);
   if (rc != SQLITE_OK) co_return context_.FailWithSqlite(rc);
-  const bool ok = co_await Run(prepared, shown);
+  const Statement own{.sql = std::move(sql), .kind = prepared.kind()};
+  const bool ok =
+      co_await Run(prepared, shown, session_.transaction().is_concurrent() ? &own : nullptr);
   co_return ok;
 }
 
@@ -65,13 +65,10 @@ Task<bool> StatementRunner::Run(PreparedStatement& statement, Shown shown,
   if (adds_up && !connection().HasMemory()) co_return context_.FailWithSqlite(SQLITE_NOMEM);
   session_.NoteStatement(sqlite3_sql(stmt));
   const Instant asked = is_write ? run::Now() : Instant();  // it may wait for others that write
-  for (int attempts = 0;; ++attempts) {
-    Attempt attempt{.prepared = statement,
-                    .source = source,
-                    .is_write = is_write,
-                    .may_yield = attempts < kMaxYields};
-    const Next next = co_await RunOnce(attempt, shown, asked);
-    if (next != Next::kRunAgain) co_return next == Next::kDone;
+  for (std::optional<Next> next;;) {
+    Attempt attempt{.prepared = statement, .source = source, .is_write = is_write, .after = next};
+    next = co_await RunOnce(attempt, shown, asked);
+    if (next == Next::kDone || next == Next::kFail) co_return next == Next::kDone;
     if (shown == Shown::kYes) reply_.results().RestartStatement();
   }
 }
@@ -79,9 +76,12 @@ Task<bool> StatementRunner::Run(PreparedStatement& statement, Shown shown,
 Task<Attempt::Next> StatementRunner::RunOnce(Attempt& attempt, Shown shown, Instant asked) {
   ConcurrentTransaction& transaction = session_.transaction();
   const StatementKind& kind = attempt.prepared.kind();
+  if (attempt.is_write || (attempt.source != nullptr && !attempt.source->kind.locking.empty())) {
+    const bool may_run = co_await transaction.PrepareAttempt(context_, attempt);
+    if (!may_run) co_return Next::kFail;
+  }
   if (attempt.is_write) {
-    const bool may_write = co_await transaction.PrepareToChange(context_, attempt);
-    if (!may_write || !shard_.CheckVersionForWrite()) co_return Next::kFail;
+    if (!shard_.CheckVersionForWrite()) co_return Next::kFail;
     if (attempt.source != nullptr && !mysql_.CheckTranslation()) co_return Next::kFail;
     if (IsLargeVacuum(connection(), sqlite3_sql(attempt.prepared.get()))) {
       co_return RunLargeVacuum(attempt, shown, asked) ? Next::kDone : Next::kFail;
@@ -97,6 +97,7 @@ Task<Attempt::Next> StatementRunner::RunOnce(Attempt& attempt, Shown shown, Inst
   }
   if (attempt.is_write && !kind.controls()) reply_.NoteWrite();
   const int64_t changes_before = sqlite3_total_changes64(connection().db());
+  const Connection::Writes writes_before = connection().writes();
   transaction.BeginAttempt(attempt);
   file.TakeReadTime();
   const Instant begin = run::Now();
@@ -108,15 +109,16 @@ Task<Attempt::Next> StatementRunner::RunOnce(Attempt& attempt, Shown shown, Inst
   if (IsOfMysql(attempt)) connection().write_watch().End();
   NoteTime(attempt, rc, /*is_done=*/stepped && rc == SQLITE_OK, asked, begin);
   connection().NoteRun(kind);
-  const bool is_too_large = connection().TakeIsOverWorkLimit();
-  transaction.EndAttempt(context_, attempt, stepped, is_too_large ? SQLITE_INTERRUPT : rc);
+  attempt.has_changed = sqlite3_total_changes64(connection().db()) != changes_before;
+  transaction.EndAttempt(attempt, stepped, rc);
   if (attempt.is_write && stepped && !shard_.CheckGuard()) co_return Next::kFail;
-  if (is_too_large || rc == SQLITE_CONSTRAINT_COMMITHOOK) {
-    Task<Next> again = is_too_large ? transaction.RunAgainUnderLock(context_)
-                                    : transaction.RunAgainWithRowLocks(context_, attempt);
-    const Next next = co_await again;
-    co_return next;
+  if (rc == SQLITE_CONSTRAINT_COMMITHOOK) connection().SetWrites(writes_before);
+  if (attempt.takes_locks && stepped) {
+    const Next next = co_await transaction.LockRows(context_, attempt, rc);
+    if (next == Next::kFail && shown == Shown::kYes) reply_.results().RestartStatement();
+    if (next != Next::kDone) co_return next;
   }
+  transaction.KeepAttempt(context_, attempt, stepped, rc);
   const absl::Status refused = file.EndStatement(stmt, /*is_abandoned=*/!stepped, &rc);
   const bool has_committed = reply_.NoteRun(kind, was_in_transaction, rc);
   session_.ReleaseWriteLockIfDone();
@@ -126,9 +128,7 @@ Task<Attempt::Next> StatementRunner::RunOnce(Attempt& attempt, Shown shown, Inst
     const Next next = co_await FailOrRepeat(attempt, rc, was_in_transaction, has_committed);
     co_return next;
   }
-  if (shown == Shown::kYes) {
-    EndResult(attempt, sqlite3_total_changes64(connection().db()) != changes_before);
-  }
+  if (shown == Shown::kYes) EndResult(attempt);
   co_return Next::kDone;
 }
 
@@ -143,8 +143,11 @@ Task<bool> StatementRunner::StepToEnd(Attempt& attempt) {
   sqlite3_stmt* const stmt = attempt.running().get();
   while (connection().Step(stmt) == SQLITE_ROW) {
     if (attempt.recording.has_value()) attempt.recording->AddRow(stmt);
+    if (attempt.has_dropped_rows) continue;
     reply_.results().AddRow(stmt);
     if (!reply_.IsFull()) continue;
+    attempt.has_dropped_rows = attempt.withholds_rows;
+    if (attempt.has_dropped_rows) continue;
     if (session_.runs_here()) co_return !context_.Fail({.message = "too long for this thread"});
     const bool may_go_on = co_await reply_.Flush(stmt);
     if (may_go_on) continue;
@@ -158,9 +161,10 @@ Task<bool> StatementRunner::StepToEnd(Attempt& attempt) {
   co_return true;
 }
 
-void StatementRunner::EndResult(Attempt& attempt, bool has_changed) {
+void StatementRunner::EndResult(Attempt& attempt) {
   sqlite3* const db = connection().db();
-  reply_.results().EndStatement(attempt.running().get(), has_changed ? sqlite3_changes64(db) : 0,
+  reply_.results().EndStatement(attempt.running().get(),
+                                attempt.has_changed ? sqlite3_changes64(db) : 0,
                                 sqlite3_last_insert_rowid(db), connection().TakeWarning());
   if (IsOfMysql(attempt)) reply_.results().SetReport(connection().write_watch().Report());
 }

@@ -29,6 +29,7 @@ class StatementRunner {
 
   // `source`: the client's statement, whose parameters are bound.
   Task<bool> Run(PreparedStatement& statement, Shown shown, const Statement* source = nullptr);
+  // A concurrent transaction records it like a statement of its client.
   Task<bool> RunOwn(std::string sql, Shown shown = Shown::kNo);
 
  private:
@@ -38,7 +39,7 @@ class StatementRunner {
   // False: it was stopped by ourselves. SQLite's own errors come from the reset that follows.
   Task<bool> StepToEnd(Attempt& attempt);
   void BeginWatching(Attempt& attempt);
-  void EndResult(Attempt& attempt, bool has_changed);
+  void EndResult(Attempt& attempt);
   Task<Next> FailOrRepeat(Attempt& attempt, int rc, bool was_in_transaction, bool has_committed);
   bool RunLargeVacuum(Attempt& attempt, Shown shown, Instant asked);
   void NoteTime(Attempt& attempt, int rc, bool is_done, Instant asked, Instant begin);

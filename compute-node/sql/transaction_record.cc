@@ -7,6 +7,7 @@
 #include <cstring>
 #include <utility>
 
+#include "common/run/clock.h"
 #include "compute-node/sql/sql_error.h"
 #include "compute-node/sql/statement_io.h"
 
@@ -47,7 +48,8 @@ RecordedRun::RecordedRun(Connection* connection, RecordedStatement* recorded, bo
       lists_pages_(may_skip && recorded->statement.kind.verb == Verb::kSelect),
       changes_before_(sqlite3_total_changes64(connection->db())),
       ticks_before_(connection->ticks()),
-      pragmas_before_(connection->pragmas()) {
+      pragmas_before_(connection->pragmas()),
+      began_(run::Now()) {
   connection_.SetRepeatable(&repeatable_);
   if (lists_pages_) connection_.volume_file()->ListReads(&pages_);
 }
@@ -126,6 +128,8 @@ ResultDigest RecordedRun::Finish(sqlite3_stmt* stmt, int rc) {
                              connection_.pragmas() == pragmas_before_ &&
                              pages_.size() < VolumeFile::kMaxListedReads;
   recorded_.schema_version = version;
+  recorded_.ticks = connection_.ticks() - ticks_before_;
+  recorded_.time = run::Now() - began_;
   recorded_.reads.reset();
   if (lists_pages_ && are_pages_all && rc == SQLITE_OK) {
     recorded_.reads = ReadSet{version, std::exchange(pages_, {})};
@@ -136,19 +140,31 @@ ResultDigest RecordedRun::Finish(sqlite3_stmt* stmt, int rc) {
 void TransactionRecord::Abandon() { *this = TransactionRecord(); }
 
 bool TransactionRecord::HasRoomFor(const Statement& statement) const {
-  return memory_.bytes() + SizeOf(statement) <= kMaxBytes;
+  return is_complete_ && memory_.bytes() + SizeOf(statement) <= kMaxBytes;
 }
 
-void TransactionRecord::Add(RecordedStatement recorded, uint64_t ticks) {
+size_t TransactionRecord::BytesOf(const RecordedStatement& recorded) {
   const size_t pages = recorded.reads.has_value() ? recorded.reads->pages.size() : 0;
   const std::optional<MysqlMode>& mysql = recorded.statement.mysql;
   const size_t source = mysql.has_value() ? mysql->source.size() : 0;
-  const size_t bytes = sizeof(recorded) + SizeOf(recorded.statement) + source +
-                       recorded.rewritten.size() + recorded.ids.by_row.size() * sizeof(int64_t) +
-                       pages * sizeof(PageVersion);
-  if (!memory_.Grow(bytes).ok()) return Abandon();
+  return sizeof(recorded) + SizeOf(recorded.statement) + source + recorded.rewritten.size() +
+         recorded.ids.by_row.size() * sizeof(int64_t) + pages * sizeof(PageVersion);
+}
+
+void TransactionRecord::AddDormant(RecordedStatement recorded) {
+  const size_t bytes = BytesOf(recorded);
+  lacks_dormant_ = lacks_dormant_ || !is_complete_ || memory_.bytes() + bytes > kMaxBytes / 2 ||
+                   !memory_.Grow(bytes).ok();
+  recorded.is_dormant = true;
+  if (!lacks_dormant_) statements_.push_back(std::move(recorded));
+}
+
+void TransactionRecord::Add(RecordedStatement recorded) {
+  if (!memory_.Grow(BytesOf(recorded)).ok()) return Abandon();
+  ticks_ += recorded.ticks;
+  if (!recorded.statement.kind.may_change) read_ticks_ += recorded.ticks;
+  run_time_ += recorded.time;
   statements_.push_back(std::move(recorded));
-  ticks_ += ticks;
 }
 
 }  // namespace sextant::sql

@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/instant.h"
 #include "compute-node/sql/connection.h"
 #include "sql/request/types.h"
 #include "sql/session/memory_budget.h"
@@ -32,10 +33,16 @@ struct RecordedStatement {
   uint32_t schema_version = 0;  // of its last run
   std::string rewritten;        // the text that ran, if it is another
   ReservedIds ids;
+  LockPlan locks;
   StatementInputs inputs;
   bool is_prepared = true;         // false: that failed, and the digest is of the error
+  bool is_dormant = false;         // see TransactionRecord
   uint64_t max_rows = UINT64_MAX;  // a read that was stopped has shown only so many
   ResultDigest digest{};
+  uint64_t written = 0;  // as RowWatch::End tells
+  // The cost of its last run. Ticks are those of Connection::ticks().
+  uint64_t ticks = 0;
+  absl::Duration time;
   std::optional<ReadSet> reads;  // of a read before the first write; nullopt: never skip it
 };
 
@@ -53,8 +60,6 @@ class RecordedRun {
   uint64_t rows() const { return rows_; }
   // `rc` is what resetting or preparing the statement returned. Sets the statement's read set.
   ResultDigest Finish(sqlite3_stmt* stmt, int rc);
-  // The work that the run took, as Connection::ticks() counts it.
-  uint64_t ticks() const { return connection_.ticks() - ticks_before_; }
 
  private:
   void Add(const void* bytes, size_t size);
@@ -68,6 +73,7 @@ class RecordedRun {
   const bool lists_pages_;
   const int64_t changes_before_;
   const uint64_t ticks_before_, pragmas_before_;
+  const Instant began_;
   std::vector<PageVersion> pages_;
   std::string shown_;  // the digest so far, and the bytes since
   uint64_t rows_ = 0;
@@ -75,10 +81,10 @@ class RecordedRun {
 
 class TransactionRecord {
  public:
-  // A transaction that writes takes the write lock beyond these limits.
-  static constexpr size_t kMaxStatements = 200;
-  static constexpr size_t kMaxBytes = 1 << 20;
-  static constexpr uint64_t kMaxTicks = 1'000'000 / Connection::kStepsPerTick;
+  // A transaction that writes takes the write lock beyond this size.
+  static constexpr size_t kMaxBytes = 32 << 20;
+  // Under the write lock, a replay repeats queries of at most so much work.
+  static constexpr uint64_t kMaxReadTicks = 10'000'000 / Connection::kStepsPerTick;
 
   TransactionRecord() = default;
   // `opener` began the transaction, on a connection that had `writes` then.
@@ -91,21 +97,37 @@ class TransactionRecord {
   void Abandon();
 
   bool HasRoomFor(const Statement& statement) const;
-  bool is_long() const { return statements_.size() >= kMaxStatements || ticks_ > kMaxTicks; }
-  uint64_t ticks() const { return ticks_; }
+  bool AreReadsQuick() const { return read_ticks_ <= kMaxReadTicks; }
+  // Whether a replay costs little in any case. The other tells about how long it takes.
+  bool is_short() const { return statements_.size() <= 100 && ticks_ <= 25; }
+  absl::Duration run_time() const { return run_time_; }
+  // A read that is not recorded may have shown what the statements so far have written.
+  void NoteUncheckedRead() { shown_writes_ = statements_.size(); }
+  size_t shown_writes() const { return shown_writes_; }
   // Abandons the record if --sql-memory has no room.
-  void Add(RecordedStatement recorded, uint64_t ticks);
+  void Add(RecordedStatement recorded);
+  // A read that a replay checks only while that is asked for. It may find no room.
+  void AddDormant(RecordedStatement recorded);
+  bool lacks_dormant() const { return lacks_dormant_; }
+  void SetChecksDormant(bool checks) { checks_dormant_ = checks; }
+  bool Checks(const RecordedStatement& recorded) const {
+    return !recorded.is_dormant || checks_dormant_;
+  }
 
   const std::string& opener() const { return opener_; }
   const Connection::Writes& writes() const { return writes_; }
   std::vector<RecordedStatement>& statements() { return statements_; }
 
  private:
+  static size_t BytesOf(const RecordedStatement& recorded);
+
   std::string opener_;
   Connection::Writes writes_;
-  bool is_complete_ = false;
+  bool is_complete_ = false, lacks_dormant_ = false, checks_dormant_ = false;
   std::vector<RecordedStatement> statements_;
-  uint64_t ticks_ = 0;
+  uint64_t ticks_ = 0, read_ticks_ = 0;
+  absl::Duration run_time_;
+  size_t shown_writes_ = 0;
   MemoryReservation memory_;
 };
 

@@ -135,13 +135,23 @@ absl::StatusOr<const compute::ReadView*> VolumeFile::View() {
   return view_.get();
 }
 
+// A join reads the same pages again and again. A list that is full means that there were too many.
+static void ListOnce(PageVersion version, std::vector<PageVersion>* pages) {
+  pages->push_back(version);
+  if (pages->size() < VolumeFile::kMaxListedReads) return;
+  std::ranges::sort(*pages);
+  const auto end = std::unique(pages->begin(), pages->end());
+  if (2 * static_cast<size_t>(end - pages->begin()) < pages->size())
+    pages->erase(end, pages->end());
+}
+
 absl::StatusOr<compute::PageRef> VolumeFile::ReadVersion(PageNo page) {
   ASSIGN_OR_RETURN(const compute::ReadView* view, View());
   FetchAhead(*view, page);
   absl::StatusOr<compute::PageRef> ref = ReadAtView(page);
   if (listed_reads_ != nullptr && ref.ok() && page != kPageOne &&
       listed_reads_->size() < kMaxListedReads) {
-    listed_reads_->push_back({page, (*ref)->lsn});
+    ListOnce({page, (*ref)->lsn}, listed_reads_);
   }
   return ref;
 }

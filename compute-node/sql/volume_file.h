@@ -39,11 +39,13 @@ inline constexpr int kFcntlVolumeFile = 0x53580001;
 struct PageVersion {
   PageNo page;
   Lsn lsn;
+
+  auto operator<=>(const PageVersion&) const = default;
 };
 
 class VolumeFile final : public SessionFile {
  public:
-  static constexpr size_t kMaxListedReads = 1024;
+  static constexpr size_t kMaxListedReads = 32768;
 
   explicit VolumeFile(VolumeVfs* vfs);
   ~VolumeFile() override;

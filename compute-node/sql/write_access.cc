@@ -52,14 +52,16 @@ Task<bool> TakeWriteLock(RequestContext& context, absl::Duration limit) {
   if (!context.Check(auth::CheckMay(context.request().role, auth::Permission::kWriteRows))) {
     co_return false;
   }
+  if (!session.locks().BeginWriteLockWait()) co_return FailDeadlock(context);
   using Granted = absl::StatusOr<compute::WriteLock::Guard>;
   Task<Granted> granted = context.Await<Granted>(
-      [&lock = context.executor().write_lock(), limit](absl::Duration patience,
-                                                       compute::WriteLock::Granted done) {
-        lock.Acquire(std::min(patience, limit), std::move(done));
+      [&session, limit](absl::Duration patience, compute::WriteLock::Granted done) {
+        session.locks().OnDeadlock([done] { done(absl::AbortedError("a deadlock")); });
+        session.executor().write_lock().Acquire(std::min(patience, limit), std::move(done));
       },
       &context.pool(), /*is_interruptible=*/true);
   Granted guard = co_await granted;
+  if (!session.locks().EndWriteLockWait()) co_return FailDeadlock(context);
   if (session.is_cancelled()) co_return context.FailCancelled();
   if (absl::IsDeadlineExceeded(guard.status())) {
     co_return context.Fail(

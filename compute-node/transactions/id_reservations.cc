@@ -5,7 +5,7 @@
 
 namespace sextant::sql {
 
-std::optional<int64_t> IdReservations::Reserve(TransactionId owner, const IdRequest& request) {
+std::optional<int64_t> IdReservations::Reserve(LockOwner owner, const IdRequest& request) {
   Table& table = tables_[request.table];
   const bool has_other_owners = table.owners.size() > table.owners.count(owner);
   const bool sees_all_ids = request.has_write_lock && !has_other_owners;
@@ -26,7 +26,7 @@ void IdReservations::NoteInserted(const std::string& table, int64_t id) {
   highest = std::max(highest, id);
 }
 
-void IdReservations::Release(TransactionId owner) {
+void IdReservations::Release(LockOwner owner) {
   for (auto& [name, table] : tables_) table.owners.erase(owner);
 }
 

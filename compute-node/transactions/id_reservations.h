@@ -24,12 +24,12 @@ struct IdRequest {
 class IdReservations {
  public:
   // The first of `count` consecutive ids. nullopt: there are not so many above the largest.
-  std::optional<int64_t> Reserve(TransactionId owner, const IdRequest& request);
+  std::optional<int64_t> Reserve(LockOwner owner, const IdRequest& request);
   // The ids from `first` to `last` were not needed. They are given out again if none follows them.
   void Return(const std::string& table, int64_t first, int64_t last);
   // The holder of the write lock has inserted this id, which older snapshots do not show.
   void NoteInserted(const std::string& table, int64_t id);
-  void Release(TransactionId owner);
+  void Release(LockOwner owner);
 
   // Call when no transaction is open: numbering is SQLite's own again.
   void Clear() { tables_.clear(); }
@@ -37,8 +37,8 @@ class IdReservations {
 
  private:
   struct Table {
-    int64_t highest = 0;             // that was reserved or inserted
-    std::set<TransactionId> owners;  // of reserved ids that are not committed
+    int64_t highest = 0;         // that was reserved or inserted
+    std::set<LockOwner> owners;  // of reserved ids that are not committed
   };
   std::map<std::string, Table> tables_;
 };

@@ -23,7 +23,7 @@ class InsertRewriter {
     } else {
       AddColumnList();
     }
-    if (!lexer_.Take("VALUES")) return std::nullopt;
+    if (!lexer_.Take("VALUES")) return RewriteQuery();
     do {
       if (!lexer_.Take("(") || !RewriteRow()) return std::nullopt;
     } while (lexer_.Take(","));
@@ -54,11 +54,10 @@ class InsertRewriter {
   // Where several columns mean the rowid, SQLite takes the last.
   void RewriteColumnList() {
     Token token;
-    int column = 0;
     do {
       token = lexer_.Next();
-      if (token.CanBeName() && IsId(token.FoldedName())) id_column_ = column;
-      ++column;
+      if (token.CanBeName() && IsId(token.FoldedName())) id_column_ = columns_;
+      ++columns_;
       token = lexer_.Next();
     } while (token.Is(","));
     if (id_column_ < 0 && token.Is(")")) InsertBefore(token.text, "," + IdName());
@@ -66,12 +65,38 @@ class InsertRewriter {
 
   void AddColumnList() {
     std::string list = " (";
-    for (int column = 0; const std::string& name : table_.columns) {
-      if (IsId(name)) id_column_ = column;
+    for (const std::string& name : table_.columns) {
+      if (IsId(name)) id_column_ = columns_;
       list += QuotedName(name) + ",";
-      ++column;
+      ++columns_;
     }
     if (id_column_ < 0) InsertBefore(lexer_.rest(), Text(list, IdName(), ")"));
+  }
+
+  // The rows are materialized, so that they are numbered in the order of the query.
+  RewrittenInsert RewriteQuery() {
+    std::string names;
+    std::string values;
+    for (int column = 0; column < columns_; ++column) {
+      const char* const comma = column > 0 ? "," : "";
+      names += Text(comma, "c", column);
+      values += column == id_column_ ? Text(comma, kRowIdFunction, "(-1,c", column, ")")
+                                     : Text(comma, "c", column);
+    }
+    if (id_column_ < 0) values += Text(",", kRowIdFunction, "(-1,NULL)");
+    InsertBefore(lexer_.rest(), Text(" WITH sextant_rows(", names, ") AS MATERIALIZED ("));
+    for (int depth = 0;;) {
+      Lexer ahead = lexer_;
+      const Token token = ahead.Next();
+      const bool ends =
+          token.IsAnyOf({"RETURNING", ";"}) || (token.Is("ON") && ahead.Peek().Is("CONFLICT"));
+      if (token.kind == Token::kEnd || (depth == 0 && ends)) break;
+      if (token.Is("(")) ++depth;
+      if (token.Is(")")) --depth;
+      lexer_ = ahead;
+    }
+    InsertBefore(lexer_.rest(), Text(") SELECT ", values, " FROM sextant_rows WHERE 1 "));
+    return {.sql = Text(result_.sql, uncopied_)};
   }
 
   // Reads one value. Returns the comma or the parenthesis after it.
@@ -100,6 +125,7 @@ class InsertRewriter {
   const RowidTable& table_;
   Lexer lexer_;
   std::string_view uncopied_;
+  int columns_ = 0;     // that the statement fills
   int id_column_ = -1;  // among the statement's values; -1: they have no id
   RewrittenInsert result_;
 };

@@ -10,7 +10,8 @@
 
 namespace sextant::sql {
 
-// sextant_row_id(number of the row, given id or NULL). SQLite may call it twice for one row.
+// sextant_row_id(number of the row, given id or NULL). SQLite may call it twice for one row of
+// VALUES. The rows of a query have the number -1, and each gets one call.
 inline constexpr char kRowIdFunction[] = "sextant_row_id";
 
 // Names are in lower case, without quotes.
@@ -21,9 +22,9 @@ struct RowidTable {
 
 struct RewrittenInsert {
   std::string sql;
-  int rows = 0;
+  int rows = 0;  // 0: they are those of a query
 };
-// `sql` is a valid INSERT or REPLACE. nullopt: its rows are not those of VALUES or DEFAULT VALUES.
+// `sql` is a valid INSERT or REPLACE. nullopt: its rows are VALUES joined with a query.
 std::optional<RewrittenInsert> NameRowIds(std::string_view sql, const WrittenName& target,
                                           const RowidTable& table);
 

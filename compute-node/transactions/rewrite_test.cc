@@ -3,7 +3,7 @@
 
 #include "absl/strings/str_replace.h"
 #include "compute-node/transactions/insert_rewrite.h"
-#include "compute-node/transactions/row_query.h"
+#include "compute-node/transactions/locking_query.h"
 #include "sql/text/statement_text.h"
 
 namespace sextant::sql {
@@ -28,9 +28,13 @@ TEST(NameRowIds, WrapsTheGivenIdOrAddsOne) {
             "INSERT INTO t (\"a\"\"b\",\"oid\") VALUES(1,ID(0,NULL))");
 }
 
-TEST(NameRowIds, LeavesOtherSourcesOfRows) {
+TEST(NameRowIds, NumbersTheRowsOfAQueryButNotOfValuesJoinedWithOne) {
   const RowidTable table{.columns = {"v"}, .id_names = {"rowid"}};
-  EXPECT_EQ(WithIds("INSERT INTO t SELECT 1", table), "no");
+  EXPECT_EQ(
+      WithIds("INSERT INTO t SELECT a FROM u JOIN w ON b -- x\nON CONFLICT DO NOTHING", table),
+      "INSERT INTO t (\"v\",\"rowid\") WITH sextant_rows(c0) AS MATERIALIZED ( SELECT a FROM u "
+      "JOIN w ON b) "
+      "SELECT c0,ID(-1,NULL) FROM sextant_rows WHERE 1  -- x\nON CONFLICT DO NOTHING");
   EXPECT_EQ(WithIds("INSERT INTO t VALUES(1) UNION SELECT 2", table), "no");
   EXPECT_EQ(WithIds("INSERT INTO t VALUES(1", table), "no");
 }
@@ -42,27 +46,52 @@ TEST(WrittenName, IsUnquotedAndFolded) {
   EXPECT_EQ(target.table, "a\"b");
 }
 
-std::string RowsOf(std::string_view sql) { return RowQueryOf(sql).value_or(RowQuery()).sql; }
-
-TEST(RowQueryOf, KeepsTheFilterAndEveryParameter) {
-  EXPECT_EQ(RowsOf("SELECT sum(k) FROM t WHERE id BETWEEN ? AND ? ORDER BY 1"),
-            "SELECT _rowid_ FROM t WHERE id BETWEEN ? AND ?");
-  EXPECT_EQ(RowsOf("SELECT ?, (SELECT 1 FROM u) FROM main.t AS x WHERE x.a = ?"),
-            "SELECT ?, (SELECT 1 FROM u), _rowid_ FROM main.t AS x WHERE x.a = ?");
-  EXPECT_EQ(RowsOf("SELECT a FROM t ORDER BY 1 LIMIT 1;"),
-            "SELECT a, _rowid_ FROM t ORDER BY 1 LIMIT 1");
-  for (const char* other : {"SELECT 1", "SELECT 1 FROM a, b", "SELECT 1 FROM a JOIN b",
-                            "SELECT 1 FROM a WHERE x UNION SELECT 2", "UPDATE t SET a = 1"}) {
-    EXPECT_EQ(RowsOf(other), "") << other;
+// Each source is given by its alias.
+std::string WithLocks(std::string sql) {
+  const std::vector<LockingClause> clauses = TakeLockingClauses(&sql);
+  std::vector<LockedQuery> queries = FindLockedQueries(sql, clauses);
+  for (LockedQuery& query : queries) {
+    for (const LockedQuery::Source& source : query.sources) query.arguments += "," + source.alias;
   }
+  return absl::StrReplaceAll(WithLockCalls(sql, queries),
+                             {{"likelihood((SELECT sextant_lock", "(L"}, {", 1.0)", ""}});
 }
 
-TEST(TakeForUpdate, TakesOnlyTheWordsAtTheEnd) {
-  std::string sql = "SELECT a FROM t for /* x */ update /* y */ ;";
-  EXPECT_TRUE(TakeForUpdate(&sql));
-  EXPECT_EQ(sql, "SELECT a FROM t");
-  sql = "SELECT a FROM t -- FOR UPDATE";
-  EXPECT_FALSE(TakeForUpdate(&sql));
+TEST(LockingQuery, AddsTheCallAsTheLastCondition) {
+  const std::pair<std::string, std::string> cases[] = {
+      {"SELECT a FROM t FOR UPDATE", "SELECT a FROM t WHERE 1 AND (L(0,t))"},
+      {"SELECT a IS DISTINCT FROM b FROM main.T x WHERE a OR b -- c\nORDER BY a, b LIMIT 1 FOR "
+       "SHARE;",
+       "SELECT a IS DISTINCT FROM b FROM main.T x WHERE ( a OR b) AND (L(0,x)) -- c\nORDER BY a, b "
+       "LIMIT 0 + 1;"},
+      {"SELECT 1 FROM (a JOIN b AS c USING (k, l)) LEFT JOIN d ON f(1, 2), json_each(v), (SELECT 1 "
+       "FROM e) g FOR UPDATE",
+       "SELECT 1 FROM (a JOIN b AS c USING (k, l)) LEFT JOIN d ON f(1, 2), json_each(v), (SELECT 1 "
+       "FROM e) g WHERE 1 AND (L(0,a,c,d))"},
+      {"SELECT 1 FROM a, b WHERE k FOR UPDATE OF b NOWAIT FOR SHARE OF a",
+       "SELECT 1 FROM a, b WHERE ( k) AND (L(0,b)) AND (L(1,a))"},
+      {"SELECT 1 FROM a WHERE k IN (SELECT k FROM b WHERE v FOR UPDATE) FOR UPDATE",
+       "SELECT 1 FROM a WHERE ( k IN (SELECT k FROM b WHERE ( v) AND (L(0,b)))) AND (L(1,a))"},
+      {"UPDATE a SET v = (SELECT max(v) FROM b GROUP BY k FOR UPDATE SKIP LOCKED)",
+       "UPDATE a SET v = (SELECT max(v) FROM b WHERE 1 AND (L(0,b)) GROUP BY k)"},
+      {"SELECT 1 FROM a UNION SELECT 2 FROM b FOR UPDATE",
+       "SELECT 1 FROM a UNION SELECT 2 FROM b WHERE 1 AND (L(0,b))"},
+      {"SELECT 1 FOR UPDATE", "SELECT 1"}};
+  for (const auto& [sql, expected] : cases) EXPECT_EQ(WithLocks(sql), expected);
+}
+
+TEST(TakeLockingClauses, TakesOnlyWholeClauses) {
+  std::string sql = "SELECT a FROM t for /* x */ update of `T` skip locked /* y */ ;";
+  EXPECT_EQ(TakeLockingClauses(&sql),
+            (std::vector<LockingClause>{{15, false, LockingClause::kSkipLocked, {"t"}}}));
+  EXPECT_EQ(sql, "SELECT a FROM t /* y */ ;");
+  for (const char* other :
+       {"SELECT a FROM t -- FOR UPDATE", "SELECT for share FROM t", "SELECT 'FOR UPDATE'",
+        "SELECT a FROM t FOR UPDATE SKIP", "SELECT a FROM t FOR UPDATE OF"}) {
+    sql = other;
+    EXPECT_TRUE(TakeLockingClauses(&sql).empty()) << other;
+    EXPECT_EQ(sql, other);
+  }
 }
 
 }  // namespace

@@ -94,7 +94,7 @@ TEST(DialectTest, AQueryThatReadsOtherwiseInMysqlBringsItsSource) {
 
 TEST(DialectTest, WhatIsMissingIsRefusedByName) {
   const std::pair<const char*, const char*> kCases[] = {
-      {"SELECT 1 FROM t FOR UPDATE SKIP LOCKED", "SKIP LOCKED"},
+
       {"SELECT 1 FROM t, LATERAL (SELECT 1) u", "LATERAL"},
       {"SELECT a FROM t GROUP BY a WITH ROLLUP", "WITH ROLLUP"},
       {"SELECT MATCH (a) AGAINST ('x') FROM t", "FTS5"},

@@ -133,11 +133,17 @@ SelectCore ParseCore(Cursor& in, Select* select) {
 }
 
 void ParseLocking(Cursor& in, Select* select) {
-  if (in.AcceptAny({"FOR UPDATE", "FOR SHARE", "LOCK IN SHARE MODE"}).empty()) return;
-  select->locks = true;
-  for (bool has_more = in.Accept("OF"); has_more; has_more = in.Accept(",")) in.ExpectTableName();
-  const std::string_view option = in.AcceptAny({"NOWAIT", "SKIP LOCKED"});
-  if (!option.empty()) in.Refuse(option, "use plain FOR UPDATE, which waits for the rows");
+  for (std::string_view words;
+       !(words = in.AcceptAny({"FOR UPDATE", "FOR SHARE", "LOCK IN SHARE MODE"})).empty();) {
+    select->locking += words == "FOR UPDATE" ? " FOR UPDATE" : " FOR SHARE";
+    for (const char* lead = in.Accept("OF") ? " OF " : nullptr; lead != nullptr;
+         lead = in.Accept(",") ? ", " : nullptr) {
+      select->locking += Text(lead, QuoteName(in.ExpectTableName()));
+    }
+    if (in.Is("WAIT")) in.Refuse("WAIT", "set innodb_lock_wait_timeout");
+    const std::string_view option = in.AcceptAny({"NOWAIT", "SKIP LOCKED"});
+    if (!option.empty()) select->locking += Text(" ", option);
+  }
 }
 
 // Everything after the first operand.

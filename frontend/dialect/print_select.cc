@@ -54,7 +54,7 @@ void SqlWriter::Print(const Select& select) {
     cursor_.Refuse("INTO within this statement", "use SET @name = (SELECT ...)");
   if (select.counts_rows)
     cursor_.Refuse("SQL_CALC_FOUND_ROWS", "count the rows by a second SELECT");
-  locks_ |= select.locks;
+  locks_ |= !select.locking.empty();
   ++queries_;
   Print(select.with);
   bool has_union = false;
@@ -71,6 +71,7 @@ void SqlWriter::Print(const Select& select) {
   }
   OrderBy(select.limits.order, select.cores.size() > 1);
   LimitClause(select.limits);
+  if (!is_definition_) Write(select.locking);
   --queries_;
 }
 

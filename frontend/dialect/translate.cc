@@ -116,7 +116,6 @@ Plan DataPlan(std::string_view explain, ParsedStatement* parsed) {
             .effects = std::move(effects),
             .is_silent = is_silent,
             .verb = statement.verb,
-            .locks = locks,
             .reads_tables = out.reads_tables(),
             .has_where = statement.has_where,
             .has_limit = statement.has_limit,

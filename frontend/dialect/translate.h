@@ -53,8 +53,7 @@ struct Plan {
   SessionCommand command;  // of kCommand
   bool is_silent = false;  // nobody wants its rows
   Verb verb = Verb::kOther;
-  bool locks = false;         // a query, or one within it, has FOR UPDATE
-  bool reads_tables = false;  // of kSet: it belongs to the transaction, as a SELECT does
+  bool reads_tables = false;  // then a kSet belongs to the transaction, as a SELECT does
   bool has_where = false, has_limit = false;
   bool is_plain_insert = false;  // every row that it changes is a new one
   bool is_savepoint = false;

@@ -72,7 +72,11 @@ class Shape {
 
 void Translation::ApplyTo(sql::Statement* statement) const {
   statement->sql = typed->sql;
-  statement->kind = typed->kind;
+  std::vector<sql::LockingClause> locking = std::exchange(statement->kind, typed->kind).locking;
+  if (typed->kind.locking.empty()) {  // a query that is its own source has lost them
+    for (sql::LockingClause& clause : locking) clause.offset = sql::LockingClause::kAtEnd;
+    statement->kind.locking = std::move(locking);
+  }
   statement->mysql->is_definition = typed->is_definition;
   statement->mysql->parsed = nullptr;
   sql::Row& values = statement->parameters;

@@ -172,7 +172,7 @@ struct Select {
   With with;
   std::vector<SelectCore> cores;
   Limits limits;
-  bool locks = false;                  // FOR UPDATE, FOR SHARE or LOCK IN SHARE MODE
+  std::string locking;                 // FOR UPDATE and FOR SHARE, as a compute node takes them
   bool counts_rows = false;            // SQL_CALC_FOUND_ROWS
   std::vector<std::string_view> into;  // INTO @a, @b
 

@@ -169,6 +169,7 @@ std::string ShownValue(const Variable& variable, const Session& session) {
   const uint32_t limit_ms = session.max_execution_ms.value_or(session.default_max_execution_ms);
   if (name == "autocommit") return OnOrOff(session.is_autocommit);
   if (name == "foreign_key_checks") return OnOrOff(session.settings.foreign_keys);
+  if (name.ends_with("_isolation") && session.settings.mysql_isolation) return "REPEATABLE-READ";
   if (name == "max_execution_time") return Text(limit_ms);
   if (name == "max_statement_time") return Text(limit_ms / 1000.0);
   if (name == "last_insert_id" || name == "identity") return Text(session.last_insert_id);
@@ -386,8 +387,9 @@ bool DependsOnSettings(std::string_view name) {
   if (name == kAllVariables) return true;
   if (!name.starts_with("@@")) return false;
   const absl::StatusOr<Named> named = FindVariable(name);
-  return named.ok() && (named->key == "foreign_key_checks" || named->key == "sql_mode" ||
-                        named->key.starts_with("collation_"));
+  return named.ok() &&
+         (named->key == "foreign_key_checks" || named->key == "sql_mode" ||
+          named->key.starts_with("collation_") || named->key == "transaction_isolation");
 }
 
 absl::Status SetVariable(std::string_view name, const std::optional<sql::Value>& value,

@@ -244,10 +244,9 @@ TEST_F(MysqlSessionTest, ALockingReadBelongsToTheTransactionWhereverItStands) {
        {"SET @n = " + read, "SELECT " + read + " INTO @n", "SELECT n INTO @n FROM " + read + " q",
         "WITH q AS " + read + " SELECT n INTO @n FROM q", "SELECT 0 + " + read + " INTO @n"}) {
     Must(sql);
-    EXPECT_EQ(Bob("UPDATE t SET n = n + 1"), "");
-    const int written = ErrorOf("UPDATE t SET n = @n + 1");
-    EXPECT_EQ(written != 0 ? written : ErrorOf("COMMIT"), 1213) << sql;
+    EXPECT_EQ(bob_->Query("SELECT n FROM t FOR SHARE NOWAIT").error, 3572) << sql;
     Must("ROLLBACK");
+    EXPECT_EQ(Bob("UPDATE t SET n = n + 1"), "");
   }
   EXPECT_EQ(ErrorOf("CREATE VIEW v AS SELECT * FROM t FOR UPDATE"), 1235);
 }
@@ -280,7 +279,8 @@ TEST_F(MysqlSessionTest, NoTransactionWritesByTheTypesFromBeforeAnAlteration) {
   // Each in its own way moves to the new schema: at COMMIT, or when it needs the write lock.
   const Case cases[] = {{{"BEGIN CONCURRENT", write}, {"COMMIT"}},
                         {{"BEGIN CONCURRENT", read}, {write, "COMMIT"}},
-                        {{"BEGIN CONCURRENT", read}, {"INSERT INTO u SELECT 'abc'"}},
+                        {{"BEGIN CONCURRENT", read}, {"INSERT INTO u SELECT 'abc'", "COMMIT"}},
+                        {{"BEGIN CONCURRENT", write}, {"CREATE TABLE w (a INT)"}},
                         {{"BEGIN DEFERRED", read}, {write}}};
   for (const auto& [before, after] : cases) {
     SCOPED_TRACE(Text(before[0], "; ", before[1], "; ", after[0]));
@@ -335,9 +335,10 @@ TEST_F(MysqlSessionTest, AReplayKeepsTheModeAndChecksTheId) {
   Must("COMMIT");
   EXPECT_EQ(Bob("SELECT id FROM t UNION ALL SELECT * FROM u"), "1;2;50;99;");
   Must("BEGIN");
-  EXPECT_EQ(Write("UPDATE t SET n = LAST_INSERT_ID(n + 1) WHERE id = 1"), "1 2 2;");
-  EXPECT_EQ(Bob("UPDATE t SET n = LAST_INSERT_ID(n + 1) WHERE id = 1"), "");
-  EXPECT_EQ(ErrorOf("COMMIT"), 1213) << "both were told the number 2";
+  EXPECT_EQ(Write("UPDATE t SET n = LAST_INSERT_ID((SELECT t_id FROM u)) WHERE id = 1"),
+            "1 99 99;");
+  EXPECT_EQ(Bob("UPDATE u SET t_id = 50"), "");
+  EXPECT_EQ(ErrorOf("COMMIT"), 1213) << "it was told the number 99";
 }
 
 TEST_F(MysqlSessionTest, LockedTablesCommitEachWriteAndKeepOthersOut) {

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/str_join.h"
 #include "common/base/text.h"
 #include "frontend/dialect/variables.h"
 #include "sql/session/session_registry.h"
@@ -28,6 +29,8 @@ sql::Row ProcessRow(const sql::SessionInfo& info, std::string_view database, boo
   const bool is_ending = info.state == sql::SessionInfo::kEnding;
   std::string state = info.state == sql::SessionInfo::kIdle ? "" : info.StateName();
   if (info.write_lock_time.has_value()) state += ", holds the write lock";
+  if (!info.waits_for.empty())
+    state += ", waits for a lock of " + absl::StrJoin(info.waits_for, ", ");
   sql::Value statement;
   if (!info.statement.empty()) statement = is_full ? info.statement : ShortInfo(info.statement);
   const std::string command = is_ending ? "Killed" : is_running ? "Query" : "Sleep";

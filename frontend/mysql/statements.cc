@@ -175,7 +175,6 @@ std::optional<sql::Request> Statements::StartSql(const Run& run) {
   const Plan& plan = run.plan;
   now_.stage = Progress::kStatement;
   sql::Statement statement{.sql = plan.sql.sql, .is_only_described = run.is_only_described};
-  statement.is_for_update = plan.locks;
   statement.kind = plan.sql_kind;
   statement.mysql = {.keeps_zero_id = session_.Contains("sql_mode", "NO_AUTO_VALUE_ON_ZERO"),
                      .source = plan.source,

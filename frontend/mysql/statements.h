@@ -114,6 +114,7 @@ class Statements {
     std::string_view begin;  // its statement
     // It began because autocommit is off; until it writes, losing it loses nothing.
     bool is_implicit = false, has_written = false;
+    sql::Isolation isolation = sql::Isolation::kSerializable;  // that the client has asked for
     bool is_pending = false;    // under READ COMMITTED, it begins with its first write
     bool sees_commits = false;  // so does each that is chained to it
     bool locks_tables = false;  // each COMMIT begins it again, until UNLOCK TABLES
@@ -145,7 +146,7 @@ class Statements {
   std::optional<MysqlError> Forbids(const Plan& plan) const;
   sql::Request AskInTransaction(const Plan& plan, sql::Statement statement);
   bool IsNextReadOnly() const;
-  bool AsksForReadCommitted() const;
+  sql::Isolation NextIsolation() const;
   bool IsNextReadCommitted() const;
   // Whether the statement may begin a transaction whose kind depends on the database's settings.
   bool BeginsBySettings(const Plan& plan) const;

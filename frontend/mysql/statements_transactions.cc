@@ -45,6 +45,8 @@ std::optional<sql::Request> Statements::Begin(const SessionCommand& command) {
   const bool locks_tables = command.kind == SessionCommand::kLockTables;
   const bool is_read_only = !locks_tables && !command.is_read_write && IsNextReadOnly();
   transaction_ = {.begin = is_read_only ? kBeginReadOnly : command.begin,
+                  .isolation = command.begin == "BEGIN CONCURRENT" ? sql::Isolation::kSerializable
+                                                                   : NextIsolation(),
                   .locks_tables = locks_tables};
   // A transaction that holds the write lock sees all commits anyway.
   const bool has_snapshot =
@@ -57,9 +59,14 @@ std::optional<sql::Request> Statements::Begin(const SessionCommand& command) {
   if (in_transaction_) steps.emplace_back("COMMIT");
   if (!transaction_.is_pending) steps.push_back(transaction_.begin);
   if (!transaction_.is_pending && command.takes_snapshot) steps.push_back(kTakeSnapshot);
-  if (!steps.empty()) return Ask(std::move(steps));
-  EndRun();
-  return std::nullopt;
+  if (steps.empty()) {
+    EndRun();
+    return std::nullopt;
+  }
+  const bool takes_snapshot = steps.back() == kTakeSnapshot;
+  sql::Request request = Ask(std::move(steps));
+  if (takes_snapshot) request.statements.back().mysql = {.isolation = transaction_.isolation};
+  return request;
 }
 
 std::optional<sql::Request> Statements::EndTransaction(std::string_view end, bool chains) {
@@ -117,11 +124,17 @@ sql::Request Statements::AskInTransaction(const Plan& plan, sql::Statement state
       const std::string_view begin = plan.effect == Plan::kWrites ? "BEGIN" : "BEGIN DEFERRED";
       transaction_ = {.begin = IsNextReadOnly() ? kBeginReadOnly : begin,
                       .is_implicit = true,
+                      .isolation = NextIsolation(),
                       .sees_commits = IsNextReadCommitted()};
     }
     if (has_data && (now_.begins || session_.is_autocommit)) ForgetNext();
   }
   if (now_.begins) first.push_back(transaction_.begin);
+  // A statement without tables gives the transaction no snapshot.
+  const bool is_tableless =
+      only_reads && !plan.reads_tables && transaction_.isolation != sql::Isolation::kSerializable;
+  statement.mysql->isolation =
+      is_tableless ? sql::Isolation::kReadCommitted : transaction_.isolation;
   // As in MySQL, where programs that never say COMMIT after it rely on that.
   if (in_transaction_ && transaction_.is_implicit && plan.effect == Plan::kDefines) {
     first.emplace_back("COMMIT");
@@ -138,14 +151,19 @@ bool Statements::IsNextReadOnly() const {
   return (next.has_value() ? next : session_.Number("transaction_read_only")) == 1;
 }
 
-bool Statements::AsksForReadCommitted() const {
-  const bool has_next = session_.variables.contains(kNextIsolation);
-  return session_.Contains(has_next ? kNextIsolation : "transaction_isolation", "COMMITTED");
+// READ UNCOMMITTED is READ COMMITTED. A node obeys the level only with the setting mysql_isolation.
+sql::Isolation Statements::NextIsolation() const {
+  const std::string_view name =
+      session_.variables.contains(kNextIsolation) ? kNextIsolation : "transaction_isolation";
+  if (session_.Contains(name, "COMMITTED")) return sql::Isolation::kReadCommitted;
+  return session_.Contains(name, "SERIALIZABLE") ? sql::Isolation::kSerializable
+                                                 : sql::Isolation::kRepeatableRead;
 }
 
-// Without the setting, every transaction is serializable.
+// Without one of the settings, every transaction is serializable.
 bool Statements::IsNextReadCommitted() const {
-  return session_.settings.mysql_semantics && AsksForReadCommitted();
+  return (session_.settings.mysql_semantics || session_.settings.mysql_isolation) &&
+         NextIsolation() == sql::Isolation::kReadCommitted;
 }
 
 bool Statements::BeginsBySettings(const Plan& plan) const {
@@ -153,7 +171,7 @@ bool Statements::BeginsBySettings(const Plan& plan) const {
       plan.kind == Plan::kCommand
           ? plan.command.kind == SessionCommand::kBegin || plan.command.chains
           : !session_.is_autocommit && (plan.kind == Plan::kSql || plan.reads_tables);
-  return begins && AsksForReadCommitted();
+  return begins && NextIsolation() == sql::Isolation::kReadCommitted;
 }
 
 void Statements::ForgetNext() {

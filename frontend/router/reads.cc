@@ -52,6 +52,8 @@ absl::StatusOr<std::vector<sql::Row>> StatementRun::ReadForWrite(sql::Statement 
                    transaction_.catalog()->PlanFor(query.sql, query.kind));
   if (plan->reads_tables) transaction_.BeginWrite(/*has_steps=*/false);
   query.mysql = write.mysql;
+  if (query.mysql.has_value()) query.mysql->isolation = sql::Isolation::kSerializable;
+  if (locking_.has_value()) query.kind.locking = {*locking_};
   ASSIGN_OR_RETURN(sql::StatementResult result,
                    Read(query, *plan, query.parameters, /*names_columns=*/false));
   if (result.report.has_value()) session_.values.mysql_last_insert_id = result.report->named_id;
@@ -71,7 +73,7 @@ absl::StatusOr<std::optional<sql::StatementResult>> StatementRun::ReadAggregate(
     orders.AttachTo(&query);
     calls.push_back({shard, {std::move(query)}});
   }
-  ASSIGN_OR_RETURN(const Answers answers, transaction_.Run(std::move(calls)));
+  ASSIGN_OR_RETURN(const Answers answers, RunParts(std::move(calls)));
   ASSIGN_OR_RETURN(const auto gatherer, transaction_.catalog()->TakeGatherer());
   LocalDb& db = gatherer->db();
   RETURN_IF_ERROR(db.Run(kDropPartials));
@@ -87,7 +89,7 @@ StatementRun::Result StatementRun::Gather(Gatherer& gatherer, const sql::Stateme
                                           const Plan* plan) {
   const auto fetch = [this](std::vector<Call> calls) -> absl::StatusOr<Answers> {
     RETURN_IF_ERROR(WhyStopped());
-    return transaction_.Run(std::move(calls));
+    return RunParts(std::move(calls));
   };
   return gatherer.Run(query, {.fetch = fetch,
                               .any_shard = [this] { return transaction_.AnyShard(); },
@@ -96,6 +98,18 @@ StatementRun::Result StatementRun::Gather(Gatherer& gatherer, const sql::Stateme
                               .memory = &memory_,
                               .has_limit = plan != nullptr && plan->has_limit,
                               .has_collate = plan != nullptr && plan->has_collate});
+}
+
+absl::StatusOr<Answers> StatementRun::RunParts(std::vector<Call> calls) {
+  for (Call& call : calls) {
+    sql::Statement& part = call.statements.back();
+    if (locking_.has_value()) part.kind.locking = {*locking_};
+    if (isolation_ == sql::Isolation::kSerializable) continue;
+    part.mysql = {.isolation = isolation_};
+    if (part.orders == nullptr)
+      NewOrders(Orders::kUnwatched).AttachTo(&part);  // it is not translated then
+  }
+  return transaction_.Run(std::move(calls));
 }
 
 absl::Status StatementRun::WhyStopped() const {

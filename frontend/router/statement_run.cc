@@ -102,7 +102,7 @@ StatementRun::Result StatementRun::RunTranslated(sql::Statement statement) {
 // The plan must be of the very text that the shards run, so they do not translate it again.
 void StatementRun::UseTranslation(sql::Statement* statement) {
   sql::MysqlMode& mode = *statement->mysql;
-  original_ = std::exchange(mode, {mode.keeps_zero_id, mode.foreign_keys});
+  original_ = std::exchange(mode, {mode.keeps_zero_id, mode.foreign_keys, mode.isolation});
   translation_.ApplyTo(statement);
 }
 
@@ -194,6 +194,11 @@ absl::StatusOr<std::shared_ptr<const Plan>> StatementRun::PlanOf(const sql::Stat
 
 StatementRun::Result StatementRun::RunPlanned(const sql::Statement& statement) {
   if (statement.kind.changes_rows()) RETURN_IF_ERROR(CheckMayWrite());
+  if (!statement.kind.locking.empty() && transaction_.is_read_only()) {
+    sql::Statement plain = statement;
+    plain.kind.locking.clear();
+    return RunPlanned(plain);
+  }
   if (const std::optional<Parameterized> general = Generalized(statement)) {
     const auto plan = transaction_.catalog()->PlanFor(general->sql);
     if (plan.ok() && (*plan)->OnlySlotFor(general->values).has_value())
@@ -206,8 +211,15 @@ StatementRun::Result StatementRun::RunPlanned(const sql::Statement& statement) {
 
 StatementRun::Result StatementRun::Follow(const sql::Statement& statement, const Plan& plan,
                                           const sql::Row& values) {
+  if (const std::vector<sql::LockingClause>& clauses = statement.kind.locking; !clauses.empty()) {
+    locking_ = {.is_shared = std::ranges::all_of(clauses, &sql::LockingClause::is_shared),
+                .on_conflict = clauses.back().on_conflict};
+  }
   if (!statement.kind.changes_rows()) {
-    const bool locks = statement.is_for_update && transaction_.is_open() && CheckMayWrite().ok();
+    if (statement.mysql.has_value() && schema().settings.mysql_isolation && transaction_.is_open())
+      isolation_ = statement.mysql->isolation;
+    const bool locks =
+        !statement.kind.locking.empty() && transaction_.is_open() && CheckMayWrite().ok();
     if (locks) transaction_.BeginWrite(/*has_steps=*/false);
     return Read(statement, plan, values, /*names_columns=*/true);
   }

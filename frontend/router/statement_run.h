@@ -84,6 +84,8 @@ class StatementRun {
   absl::StatusOr<std::optional<sql::StatementResult>> ReadAggregate(
       const Aggregate& aggregate, const sql::Row& values, const std::vector<ShardNumber>& shards);
   Result Gather(Gatherer& gatherer, const sql::Statement& query, const Plan* plan);
+  // The queries for a part of a read lock and see what the read itself does.
+  absl::StatusOr<Answers> RunParts(std::vector<Call> calls);
   absl::Status WhyStopped() const;
 
   // --- writes.cc
@@ -142,6 +144,9 @@ class StatementRun {
   SessionState& session_;
   const Instant began_;
   sql::MemoryReservation memory_;
+  // Of the client's statement, for the parts of its reads.
+  std::optional<sql::LockingClause> locking_;
+  sql::Isolation isolation_ = sql::Isolation::kSerializable;
   // Of a statement that was translated.
   sql::MysqlMode original_;  // as it came
   mysql::Translation translation_;

@@ -52,16 +52,17 @@ absl::StatusOr<SettingChanges> ParseSettingChanges(std::string_view text) {
 }
 
 absl::StatusOr<SettingChanges> PresetChanges(std::string_view preset) {
-  const bool is_mysql = absl::EqualsIgnoreCase(std::string(preset), "mysql");
-  if (!is_mysql && !absl::EqualsIgnoreCase(std::string(preset), "libsql")) {
+  const Token name{.kind = Token::kWord, .text = preset};
+  if (!name.IsAnyOf({"INNODB", "MYSQL", "LIBSQL"})) {
     return absl::InvalidArgumentError(
-        Text("there is no preset \"", preset, "\": the presets are mysql and libsql"));
+        Text("there is no preset \"", preset, "\": the presets are innodb, mysql and libsql"));
   }
-  SettingChanges changes;
-  for (const SettingInfo& setting : kDatabaseSettings) {
-    changes.emplace_back(setting.name,
-                         is_mysql || setting.value != &DatabaseSettings::mysql_semantics);
-  }
+  // The other two do not name mysql_isolation, because a writer of an earlier release would refuse
+  // it.
+  SettingChanges changes = {{"concurrent_transactions", true},
+                            {"foreign_keys", true},
+                            {"mysql_semantics", !name.Is("LIBSQL")}};
+  if (name.Is("INNODB")) changes.emplace_back("mysql_isolation", true);
   return changes;
 }
 

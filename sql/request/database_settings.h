@@ -17,6 +17,7 @@ struct DatabaseSettings {
   bool foreign_keys = false;             // sessions check foreign keys
   bool concurrent_transactions = false;  // a plain BEGIN is BEGIN CONCURRENT
   bool mysql_semantics = false;          // statements of MySQL's clients follow its strict mode
+  bool mysql_isolation = false;          // their transactions have InnoDB's isolation levels
 
   bool operator==(const DatabaseSettings&) const = default;
 };
@@ -28,6 +29,7 @@ struct SettingInfo {
 inline constexpr SettingInfo kDatabaseSettings[] = {
     {"concurrent_transactions", &DatabaseSettings::concurrent_transactions},
     {"foreign_keys", &DatabaseSettings::foreign_keys},
+    {"mysql_isolation", &DatabaseSettings::mysql_isolation},
     {"mysql_semantics", &DatabaseSettings::mysql_semantics},
 };
 

@@ -22,10 +22,16 @@ void Outline(Statement* statement) {
             .is_classified = true};
     return;
   }
+  std::vector<LockingClause> locking = std::move(kind.locking);  // its sender has taken them off
   kind = Classify(statement->sql);
-  if (kind.verb == Verb::kSelect && !statement->is_script) {
-    statement->is_for_update |= TakeForUpdate(&statement->sql);
+  if (statement->is_script ||
+      (kind.verb != Verb::kSelect && kind.verb != Verb::kExplain && !kind.changes_rows()))
+    return;
+  if (locking.empty()) {
+    locking = TakeLockingClauses(&statement->sql);
+    if (!locking.empty() && locking[0].offset < kind.target.end) kind = Classify(statement->sql);
   }
+  kind.locking = std::move(locking);
 }
 
 std::vector<StatementKind> OutlineAll(Request* request) {

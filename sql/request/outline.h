@@ -8,8 +8,8 @@
 
 namespace sextant::sql {
 
-// Trims the text, so that equal statements have equal texts, takes FOR UPDATE off it, and sets
-// `kind`. It does nothing to a statement that is outlined already.
+// Trims the text, so that equal statements have equal texts, takes the locking clauses off it, and
+// sets `kind`. It does nothing to a statement that is outlined already.
 void Outline(Statement* statement);
 
 // Outlines all statements, and returns their kinds.

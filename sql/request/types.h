@@ -32,11 +32,15 @@ namespace sextant::sql {
 
 struct LockCall;
 
+// The numbers are sent.
+enum class Isolation : uint8_t { kSerializable = 0, kRepeatableRead = 1, kReadCommitted = 2 };
+
 // Marks a statement of a MySQL client. Its result has a WriteReport, and names the tables of
 // columns.
 struct MysqlMode {
   bool keeps_zero_id = false;        // sql_mode NO_AUTO_VALUE_ON_ZERO
   std::optional<bool> foreign_keys;  // whether this statement checks them; unset: as the session
+  Isolation isolation = Isolation::kSerializable;  // counts only with the setting mysql_isolation
   // Its text in MySQL's dialect, if the node is to translate it with the schema.
   std::string source;
   bool is_definition = false;  // `sql` changes the schema, in MySQL's clauses and SQLite's tokens
@@ -50,7 +54,6 @@ struct Statement {
   std::vector<std::pair<std::string, Value>> named_parameters;  // with or without ":", "@", "$"
   bool is_script = false;  // any number of statements, separated by semicolons; no parameters
   bool is_only_described = false;  // not run: its result has a description, and columns
-  bool is_for_update = false;      // a SELECT whose FOR UPDATE was removed (TakeForUpdate)
   StatementKind kind;              // of its first statement, once it is outlined (outline.h)
   std::optional<MysqlMode> mysql;
   std::shared_ptr<const shard::Orders> orders;  // from a router, with a write

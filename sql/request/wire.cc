@@ -56,6 +56,7 @@ void ToProto(Description description, v1::StatementDescription* out) {
 
 void ToProto(MysqlMode mode, v1::MysqlMode* out) {
   out->set_source(std::move(mode.source));
+  out->set_isolation(static_cast<v1::MysqlMode::Isolation>(mode.isolation));
   out->set_keeps_zero_id(mode.keeps_zero_id);
   out->set_is_definition(mode.is_definition);
   if (!mode.database.empty()) out->set_database(std::move(mode.database));
@@ -65,6 +66,9 @@ void ToProto(MysqlMode mode, v1::MysqlMode* out) {
 MysqlMode FromProto(v1::MysqlMode* in) {
   return {.keeps_zero_id = in->keeps_zero_id(),
           .foreign_keys = in->has_foreign_keys() ? std::optional(in->foreign_keys()) : std::nullopt,
+          .isolation = v1::MysqlMode::Isolation_IsValid(in->isolation())
+                           ? static_cast<Isolation>(in->isolation())
+                           : Isolation::kSerializable,
           .source = std::move(*in->mutable_source()),
           .is_definition = in->is_definition(),
           .database = in->database()};
@@ -200,13 +204,14 @@ Error FromProto(v1::SqlError* in) {
 
 uint32_t SettingsToBits(DatabaseSettings settings) {
   return (settings.foreign_keys ? 1 : 0) | (settings.concurrent_transactions ? 2 : 0) |
-         (settings.mysql_semantics ? 4 : 0);
+         (settings.mysql_semantics ? 4 : 0) | (settings.mysql_isolation ? 8 : 0);
 }
 
 DatabaseSettings SettingsFromBits(uint32_t bits) {
   return {.foreign_keys = (bits & 1) != 0,
           .concurrent_transactions = (bits & 2) != 0,
-          .mysql_semantics = (bits & 4) != 0};
+          .mysql_semantics = (bits & 4) != 0,
+          .mysql_isolation = (bits & 8) != 0};
 }
 
 }  // namespace
@@ -220,7 +225,6 @@ v1::SqlRequest ToProto(Request request) {
     added->set_sql(std::move(statement.sql));
     added->set_script(statement.is_script);
     added->set_only_described(statement.is_only_described);
-    added->set_for_update(statement.is_for_update);
     if (statement.mysql) ToProto(*std::move(statement.mysql), added->mutable_mysql());
     ControlToProto(statement, added);
     for (Value& value : statement.parameters) ToProto(std::move(value), added->add_parameters());
@@ -292,7 +296,6 @@ Request FromProto(v1::SqlRequest* in) {
     out.sql = std::move(*statement.mutable_sql());
     out.is_script = statement.script();
     out.is_only_described = statement.only_described();
-    out.is_for_update = statement.for_update();
     if (statement.has_mysql()) out.mysql = FromProto(statement.mutable_mysql());
     ControlFromProto(statement, &out);
     for (v1::SqlValue& value : *statement.mutable_parameters()) {

@@ -26,7 +26,7 @@ bool IsValid(const v1::ShardOrders& orders) {
 }
 
 bool IsValid(const v1::ShardStep& step) {
-  return step.kind() >= v1::ShardStep::LOCK && step.kind() <= v1::ShardStep::ADVANCE &&
+  return v1::ShardStep::Kind_IsValid(step.kind()) &&
          step.others_size() <= static_cast<int>(shard::kMaxShards);
 }
 
@@ -42,6 +42,9 @@ const char* BadField(const v1::SqlStatement& in) {
   if (in.has_orders() && !IsValid(in.orders())) return "orders";
   if (in.has_step() && !(is_call && IsValid(in.step()))) return "step";
   if (in.has_lock_call() && !(is_call && IsValid(in.lock_call()))) return "lock_call";
+  for (const v1::LockingClause& clause : in.locking()) {
+    if (!v1::LockingClause::OnConflict_IsValid(clause.on_conflict())) return "locking";
+  }
   if (in.mysql().is_definition() && in.script()) return "is_definition";
   const std::string& database = in.mysql().database();
   return database.empty() || CheckDatabaseName(database).ok() ? nullptr : "database";
@@ -120,6 +123,14 @@ absl::Status CheckControlFields(const v1::SqlRequest& request) {
 }
 
 void ControlToProto(const Statement& in, v1::SqlStatement* out) {
+  out->set_for_update(!in.kind.locking.empty());  // all that earlier releases know
+  for (const LockingClause& clause : in.kind.locking) {
+    v1::LockingClause* const added = out->add_locking();
+    added->set_offset(clause.offset);
+    added->set_is_shared(clause.is_shared);
+    added->set_on_conflict(static_cast<v1::LockingClause::OnConflict>(clause.on_conflict));
+    for (const std::string& table : clause.tables) added->add_tables(table);
+  }
   if (in.orders != nullptr) WriteOrders(*in.orders, out->mutable_orders());
   if (in.step != nullptr) WriteStep(*in.step, out->mutable_step());
   if (in.lock_call == nullptr) return;
@@ -131,6 +142,13 @@ void ControlToProto(const Statement& in, v1::SqlStatement* out) {
 }
 
 void ControlFromProto(const v1::SqlStatement& in, Statement* out) {
+  for (const v1::LockingClause& clause : in.locking()) {
+    out->kind.locking.push_back({clause.offset(),
+                                 clause.is_shared(),
+                                 static_cast<LockingClause::OnConflict>(clause.on_conflict()),
+                                 {clause.tables().begin(), clause.tables().end()}});
+  }
+  if (in.for_update() && in.locking().empty()) out->kind.locking.emplace_back();
   if (in.has_orders()) out->orders = std::make_shared<shard::Orders>(ReadOrders(in.orders()));
   if (in.has_step()) out->step = std::make_shared<shard::StepCall>(ReadStep(in.step()));
   if (!in.has_lock_call()) return;

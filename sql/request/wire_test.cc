@@ -59,8 +59,8 @@ class Filler {
     }
   }
 
-  // The transport handles the pieces itself, and no node reads the others yet.
-  const std::set<std::string> not_converted_ = {"piece", "has_more_pieces", "locking", "isolation"};
+  // The transport handles the pieces itself.
+  const std::set<std::string> not_converted_ = {"piece", "has_more_pieces"};
   int number_ = 0;
 };
 
@@ -74,7 +74,7 @@ TEST(Wire, EveryFieldOfARequestSurvives) {
 TEST(Wire, EveryFieldOfAResponseSurvives) {
   v1::SqlResponse message;
   Filler().Fill(&message);
-  message.set_database_settings(7);  // all that there are
+  message.set_database_settings(15);  // all that there are
   const std::string expected = message.DebugString();
   ToProto(FromProto(&message), &message);
   EXPECT_EQ(message.DebugString(), expected);
@@ -116,8 +116,8 @@ TEST(Wire, ControlDataThatIsNotUnderstoodIsRefused) {
   EXPECT_FALSE(passes("lock_call { name: '" + std::string(257, 'n') + "' }"));
   for (const char* wrong :
        {"orders { seed: 'short' }", "step { kind: 10 }", "step { kind: 256 }", "step { kind: -1 }",
-        "lock_call { function: 5 }", "step {} lock_call {}", "step {} sql: 'COMMIT'",
-        "step {} script: true", "lock_call {} only_described: true",
+        "lock_call { function: 5 }", "locking { on_conflict: 3 }", "step {} lock_call {}",
+        "step {} sql: 'COMMIT'", "step {} script: true", "lock_call {} only_described: true",
         "script: true mysql { is_definition: true }", "mysql { database: 'a; b' }"}) {
     EXPECT_FALSE(passes(wrong)) << wrong;
   }

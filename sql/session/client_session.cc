@@ -268,7 +268,8 @@ std::optional<SessionInfo> ClientSession::Describe() const {
                                                : SessionInfo::kIdle,
                      .time = run::Now() - since_,
                      .statement = statement_,
-                     .write_lock_time = backend_ ? backend_->write_lock_time() : std::nullopt};
+                     .write_lock_time = backend_ ? backend_->write_lock_time() : std::nullopt,
+                     .locks = backend_ ? backend_->lock_waits() : LockWaits()};
 }
 
 ClientSession::Match ClientSession::Kill(const KillTarget& target, const auth::Login& caller,

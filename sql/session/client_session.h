@@ -47,6 +47,8 @@ struct SessionInfo {
   absl::Duration time;    // in that state
   std::string statement;  // a prefix of what runs, or ran last in the open transaction
   std::optional<absl::Duration> write_lock_time;
+  LockWaits locks;
+  std::vector<uint32_t> waits_for;  // the ids of the sessions in locks.awaited; set by the registry
 
   const char* StateName() const;
 };

@@ -5,12 +5,19 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "sql/request/types.h"
 
 namespace sextant::sql {
+
+// Sessions as the lock table numbers them; 0: none.
+struct LockWaits {
+  uint64_t owner = 0;
+  std::vector<uint64_t> awaited;  // the holders of the row lock or named lock that it waits for
+};
 
 // The destructor rolls back an open transaction. It never runs during a request.
 class SessionBackend {
@@ -30,6 +37,7 @@ class SessionBackend {
   virtual void Interrupt(const absl::Status& why) = 0;
   // How long it has held the write lock. nullopt: it does not hold it, or cannot know.
   virtual std::optional<absl::Duration> write_lock_time() const { return std::nullopt; }
+  virtual LockWaits lock_waits() const { return {}; }
 };
 
 }  // namespace sextant::sql

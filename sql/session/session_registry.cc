@@ -62,13 +62,20 @@ std::vector<std::shared_ptr<ClientSession>> SessionRegistry::All() const {
 
 std::vector<SessionInfo> SessionRegistry::List(const auth::Login& caller) const {
   std::vector<SessionInfo> list;
+  std::map<uint64_t, uint32_t> id_of_owner;
   for (const auto& session : All()) {
     std::optional<SessionInfo> info = session->Describe();
     if (!info.has_value()) continue;
+    id_of_owner[info->locks.owner] = info->client.session_id;
     const bool is_own = !caller.user.empty() && caller.user == info->client.user;
     if (!is_own && caller.role != auth::Role::kAdmin) continue;
     if (!is_own) info->statement = RedactSql(info->statement, kRedactedBytes);
     list.push_back(*std::move(info));
+  }
+  for (SessionInfo& info : list) {
+    for (const uint64_t owner : info.locks.awaited) {
+      if (id_of_owner.contains(owner)) info.waits_for.push_back(id_of_owner[owner]);
+    }
   }
   std::stable_sort(list.begin(), list.end(), [](const SessionInfo& a, const SessionInfo& b) {
     return a.client.session_id < b.client.session_id;

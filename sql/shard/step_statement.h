@@ -19,6 +19,9 @@ struct StepCall {
 
 // A step that is refused fails with this code, so that no later statement of its request runs.
 inline constexpr absl::StatusCode kStepRefused = absl::StatusCode::kAlreadyExists;
+// The sqlite_code of a statement that was undone, because it may wait for a row lock only once its
+// transaction has yielded all write locks. It extends SQLITE_LOCKED.
+inline constexpr int kMustYieldCode = 6 | (100 << 8);
 
 // Not for kCommit and kRollback. A COMMIT must follow kDecide.
 sql::Statement ToStatement(const StepCall& call);

@@ -10,6 +10,8 @@
 #include <string_view>
 #include <vector>
 
+#include "sql/text/locking_clause.h"
+
 namespace sextant::sql {
 
 // A statement that begins with WITH has the verb that follows its common table expressions.
@@ -56,7 +58,8 @@ struct StatementKind {
   enum After : uint8_t { kAsBefore, kOpen, kNone };
   After after = kAsBefore;  // whether a transaction is open after the statement has succeeded
   bool is_classified = false;
-  WrittenName target = {};  // if it changes rows
+  WrittenName target = {};                  // if it changes rows
+  std::vector<LockingClause> locking = {};  // that Outline has taken off the text
 
   bool changes_rows() const {
     return verb == Verb::kInsert || verb == Verb::kUpdate || verb == Verb::kDelete;

@@ -88,20 +88,9 @@ std::optional<Begin> TakeBegin(std::string_view* sql) {
   return begin;
 }
 
-bool TakeForUpdate(std::string* sql) {
-  const size_t end = sql->find_last_not_of("; \t\r\n") + 1;
-  const absl::string_view text(sql->data(), end);
-  if (!absl::EndsWithIgnoreCase(text, "UPDATE") && !absl::EndsWith(text, "*/")) return false;
-  Lexer lexer(std::string_view(sql->data(), end));
-  Token before = lexer.Next(), last = lexer.Next();
-  if (!before.IsAnyOf({"SELECT", "WITH"})) return false;
-  for (Token token = lexer.Next(); token.kind != Token::kEnd; token = lexer.Next()) {
-    before = std::exchange(last, token);
-  }
-  if (!before.Is("FOR") || !last.Is("UPDATE")) return false;
-  sql->resize(before.text.data() - sql->data());
-  absl::StripTrailingAsciiWhitespace(sql);
-  return true;
+bool IsTemporaryDefinition(std::string_view sql) {
+  Lexer lexer(sql);
+  return lexer.Next().IsAnyOf({"CREATE", "DROP"}) && lexer.Next().IsAnyOf({"TEMP", "TEMPORARY"});
 }
 
 }  // namespace sextant::sql

@@ -48,7 +48,7 @@ struct Begin {
 // SQLite.
 std::optional<Begin> TakeBegin(std::string_view* sql);
 
-// Removes FOR UPDATE, which SQLite does not know, from the end of a SELECT. False: it is not there.
-bool TakeForUpdate(std::string* sql);
+// CREATE TEMPORARY, or MySQL's DROP TEMPORARY.
+bool IsTemporaryDefinition(std::string_view sql);
 
 }  // namespace sextant::sql

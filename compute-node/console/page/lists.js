@@ -50,6 +50,21 @@ export function showContention(panel, activity) {
   setEmpty(table, rows);
 }
 
+// The panel appears while a session waits for a row lock or a named lock.
+export function showWaiting(panel, activity) {
+  const rows = activity.flatMap(({ node, contention }) => contention.waiting.map((wait) => ({
+    key: `${node} ${wait.session}`,
+    cells: [
+      { text: wait.session, className: "number" },
+      { text: wait.holders.join(", "), className: "number" },
+      { text: millis(wait.seconds * 1000), className: "number" },
+      { text: wait.shape, className: "wide", title: `on ${node}` },
+    ],
+  })));
+  panel.hidden = rows.length === 0;
+  fillRows(panel.querySelector("table").tBodies[0], rows);
+}
+
 // Marks a panel while its list continues below the visible part.
 export function watchScrolling(panel) {
   const list = panel.querySelector(".scroll");

@@ -1,7 +1,7 @@
 // Asks the node that the page came from, once a second, and goes to another when it is gone.
 import { judge, showComputeNodes, showCopysets, showRegions, showZones } from "./cluster.js";
 import { judgeFleet, showFleet } from "./fleet.js";
-import { Events, showContention, showStatements, watchScrolling } from "./lists.js";
+import { Events, showContention, showStatements, showWaiting, watchScrolling } from "./lists.js";
 import { showLogs } from "./logs.js";
 import { History, makePlots } from "./plots.js";
 import { judgeShards, showShards } from "./shards.js";
@@ -121,6 +121,7 @@ function show(status) {
   showRegions($("regions"), status);
   showStatements($("slow"), activity);
   showContention($("contention"), activity);
+  showWaiting($("waiting"), activity);
   events.show($("events"), cluster);
   draw = () => plots.draw(history, second);
 }

@@ -22,6 +22,9 @@ class LockOrder final : public Rounds {
   // The same for a shard with a concurrent transaction, which may have taken the lock by itself.
   void JoinConcurrent(ShardNumber shard);
 
+  // All are to be taken again, because the transaction has yielded them for a row lock.
+  void NoteAllYielded() { held_ = may_hold_ = std::set<ShardNumber>(); }
+
   std::vector<Step> Next(const std::vector<Answer>& answers) override;
 
   const std::set<ShardNumber>& joined() const { return joined_; }

@@ -27,18 +27,19 @@ struct Promise {
 struct Step {
   // The numbers are sent.
   enum Kind : uint8_t {
-    kLock = 0,      // takes the write lock, and replays the transaction if it is behind
-    kYield = 1,     // gives the write lock back; refused if the transaction cannot be replayed
-    kPrepare = 2,   // stores the transaction's changes without applying them
-    kDecide = 3,    // commits at the home, with a decision for each of `others`
-    kApply = 4,     // applies the prepared changes
-    kDiscard = 5,   // drops them
-    kAsk = 6,       // reads the home's decisions
-    kPin = 7,       // begins a transaction at the shown LSN, which stays shown for `time`
-    kConfirm = 8,   // tells the shown LSN and the snapshot's decisions, and ends the hold
-    kAdvance = 9,   // moves the snapshot from a prepare to its outcome
-    kCommit = 10,   // SQL's COMMIT
-    kRollback = 11  // SQL's ROLLBACK
+    kLock = 0,       // takes the write lock, and replays the transaction if it is behind
+    kYield = 1,      // gives the write lock back; refused if the transaction cannot be replayed
+    kPrepare = 2,    // stores the transaction's changes without applying them
+    kDecide = 3,     // commits at the home, with a decision for each of `others`
+    kApply = 4,      // applies the prepared changes
+    kDiscard = 5,    // drops them
+    kAsk = 6,        // reads the home's decisions
+    kPin = 7,        // begins a transaction at the shown LSN, which stays shown for `time`
+    kConfirm = 8,    // tells the shown LSN and the snapshot's decisions, and ends the hold
+    kAdvance = 9,    // moves the snapshot from a prepare to its outcome
+    kCommit = 10,    // SQL's COMMIT
+    kRollback = 11,  // SQL's ROLLBACK
+    kAwait = 12,     // after kYield: waits for the row locks that the last statement did not get
   };
 
   Kind kind = kLock;

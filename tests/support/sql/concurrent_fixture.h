@@ -3,6 +3,7 @@
 
 #include <gmock/gmock.h>
 
+#include <future>
 #include <initializer_list>
 #include <string>
 
@@ -38,6 +39,17 @@ class ConcurrentTest : public SessionTest {
   }
   static bool HasWriteLock(SqlClient& client) {
     return client.session().write_lock_time().has_value();
+  }
+  // Returns when the request waits for a lock.
+  static std::future<Answer> StartWaiting(SqlClient& client, Request request) {
+    std::future<Answer> answer = client.Start(std::move(request));
+    EXPECT_TRUE(Eventually(
+        [&] { return IsReady(answer) || !client.session().lock_waits().awaited.empty(); }));
+    EXPECT_FALSE(IsReady(answer));
+    return answer;
+  }
+  static std::future<Answer> StartWaiting(SqlClient& client, const std::string& sql) {
+    return StartWaiting(client, MakeRequest({sql}));
   }
   ContentionWatch::Totals totals() { return executor_->contention().totals(); }
 

@@ -1,0 +1,140 @@
+// RowWatch: finds out which locks a connection's statements need. SQLite's preupdate hook names the
+// rows that they change, and a function the rows of their locking clauses (locking_query.h).
+//
+// Thread-safety: none; it belongs to one connection.
+#pragma once
+
+#include <sqlite3.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "compute-node/sql/table_keys.h"
+#include "compute-node/transactions/lock_table.h"
+#include "sql/request/types.h"
+#include "sql/sqlite/old_values.h"
+
+namespace sextant::sql {
+
+class Connection;
+
+// What the lock function of one statement needs to know.
+struct LockPlan {
+  struct Clause {
+    bool is_shared = false, skips = false;
+    std::vector<std::shared_ptr<const TableKeys>> tables;
+  };
+  std::vector<Clause> clauses;
+  std::string unknown_table;   // named after OF
+  bool names_all_rows = true;  // no view or virtual table is among the tables
+  std::set<LockKey> chosen;  // the rows that SKIP LOCKED has not skipped; a replay skips all others
+};
+
+struct ChangedRow {
+  std::shared_ptr<const TableKeys> table;
+  Row name;  // the values of the table's primary_columns, or else its rowid; empty: all its rows
+};
+
+class RowWatch {
+ public:
+  // A transaction locks so many rows of a table, and then the whole table.
+  static constexpr size_t kMaxRowsOfTable = 100'000;
+  // Takes all the locks if they are free.
+  using TryLock = std::function<bool(std::span<const LockRequest>)>;
+
+  explicit RowWatch(Connection* connection) : connection_(*connection) {}
+  // Sets the commit hook and the function; this object outlives the connection's use.
+  void Install(sqlite3* db);
+
+  // The statement's text with the calls for its locking clauses.
+  std::string PlanLocks(const Statement& statement, LockPlan* plan);
+
+  // --- Around each run of a statement that may need locks. Without `try_lock`, it is a replay.
+  void Begin(const Statement& statement, LockPlan* plan, TryLock try_lock = nullptr);
+  // Returns a hash of the rows that the statement itself has written, if changed rows are kept.
+  uint64_t End();
+  bool is_watching() const { return plan_ != nullptr; }
+  void OnRow(int operation, const char* database, const char* table, int64_t rowid_before,
+             int64_t rowid_after);
+  // A statement that was not watched has written.
+  void NoteUnwatchedWrite(const StatementKind& kind);
+  // The rows that an error or a ROLLBACK TO has restored count as changed no more.
+  void NoteUndone() { changed_.resize(std::min(changed_.size(), changed_before_)); }
+  void NoteSavepoint(const Statement& statement);
+
+  // --- What the transaction's statements have shown
+  // Since the last call. The ids of rows that triggers insert change in a replay, so they are only
+  // locked `with_ids_of_triggers`, under the write lock.
+  std::vector<LockRequest> TakeRequests(bool with_ids_of_triggers);
+  void PutBack(std::span<const LockRequest> requests) {
+    requests_.assign(requests.begin(), requests.end());
+  }
+  // The largest inserted id by table, since the last call.
+  std::map<std::string, int64_t> TakeInserted() { return std::exchange(inserted_, {}); }
+  // Kept with the setting mysql_isolation. Null: some are not known.
+  const std::vector<ChangedRow>* changed_rows() const {
+    return knows_changed_ ? &changed_ : nullptr;
+  }
+  // When the transaction ends, or is replayed.
+  void Clear();
+
+  // Where `veto` returns true, a commit becomes a rollback with SQLITE_CONSTRAINT_COMMITHOOK.
+  void AddCommitVeto(std::function<bool()> veto) { vetoes_.push_back(std::move(veto)); }
+  void ClearCommitVetoes() { vetoes_.clear(); }
+
+ private:
+  // The old or the new state of the row that the hook is called for.
+  struct Version {
+    bool is_new = false;
+    int64_t rowid = 0;
+  };
+
+  struct Savepoint {
+    std::string name;
+    size_t changed = 0;  // the size of changed_
+  };
+
+  const std::shared_ptr<const TableKeys>& Find(const std::string& name);
+  // False: the whole table is requested in place of the row.
+  bool CountRow(const TableKeys& table, bool is_shared);
+  sqlite3_value* Read(const TableKeys& table, Version version, int field);
+  std::optional<LockKey> KeyOf(const TableKeys& table, const TableKeys::Index& index,
+                               Version version);
+  void KeepRow(Version version);
+  static void LockRow(sqlite3_context* context, int count, sqlite3_value** values);
+
+  Connection& connection_;
+  std::map<std::string, std::shared_ptr<const TableKeys>> tables_;
+  std::optional<uint32_t> schema_version_;  // of tables_
+  bool has_own_schema_ = false;             // the transaction has changed it
+  std::vector<std::function<bool()>> vetoes_;
+
+  // Of the transaction
+  std::vector<LockRequest> requests_, ids_of_triggers_;
+  std::map<LockKey, size_t> rows_of_table_;
+  std::map<std::string, int64_t> inserted_;
+  std::vector<ChangedRow> changed_;
+  bool knows_changed_ = true;
+  std::vector<Savepoint> savepoints_;
+
+  // Of the statement
+  LockPlan* plan_ = nullptr;
+  TryLock try_lock_;
+  size_t changed_before_ = 0;
+  std::vector<LockRequest> wholes_;  // the requests for tables that it has made
+  const char* last_name_ = nullptr;  // SQLite's pointer to a table's name is stable in a statement
+  std::shared_ptr<const TableKeys> last_table_;  // null: its rows have no locks
+  OldValues old_values_;
+  uint64_t written_ = 0;
+};
+
+}  // namespace sextant::sql
