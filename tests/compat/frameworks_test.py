@@ -31,16 +31,16 @@ class AtTheWriterTest(unittest.TestCase):
         """The addresses by protocol, and the shell command of the step "failover"."""
         if not mysql_servers.AGAINST_MYSQL:
             return self.sandbox.cluster("--readers", 0, "--preset", preset).node("writer"), "true"
-        if preset != "mysql":
+        if preset != "innodb":
             self.skipTest("MySQL has no such protocol")
         return {"mysql": mysql_servers.mysql(self.sandbox)}, "true"
 
-    def hour(self, *command, preset="mysql", folder="."):
+    def hour(self, *command, preset="innodb", folder="."):
         addresses, failover = self.start(preset)
-        url = f"mysql://root@{addresses['mysql']}/main" if preset == "mysql" else f"http://{addresses['http']}"
+        url = f"mysql://root@{addresses['mysql']}/main" if preset == "innodb" else f"http://{addresses['http']}"
         support.run("env", "--chdir", self.folder / folder, *command, env={"DATABASE_URL": url, "FAILOVER": failover})
 
-    def node_hour(self, script, preset="mysql"):
+    def node_hour(self, script, preset="innodb"):
         (self.folder / "node_modules").symlink_to(outside.npm_packages(support.HERE / "frameworks"))
         self.hour("node", "--test-reporter=spec", script, preset=preset)
 
@@ -106,7 +106,7 @@ class ThroughAnEdgeTest(AtTheWriterTest):
 class OnShardsTest(unittest.TestCase):
     def test_rails_through_an_edge(self):
         sandbox = support.Sandbox(self.addCleanup)
-        cluster = sandbox.cluster("--shards", 3, "--readers", 1, "--preset", "mysql", "--edge")
+        cluster = sandbox.cluster("--shards", 3, "--readers", 1, "--preset", "innodb", "--edge")
         edge = json.loads((cluster.folder / "cluster.json").read_text())["edge"]
         kill = [support.BIN / "sextant", "cluster", "kill", "writer", "--dir", cluster.folder]
         support.run(outside.debian("ruby"), support.HERE / "frameworks" / "rails_shards.rb",

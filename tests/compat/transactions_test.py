@@ -90,11 +90,11 @@ class TransactionsTest(unittest.TestCase):
             return json.loads(request(self.edge["http"], "POST", "/v2/pipeline",
                                       {"baton": baton, "requests": steps}))
 
-        read, write = "SELECT sum(n) FROM counter", "UPDATE counter SET n = 5 WHERE id = 1"
-        baton = pipeline(None, "BEGIN IMMEDIATE", read, write)["baton"]
+        read, write = "SELECT sum(n) FROM counter", "UPDATE counter SET n = 5 WHERE id = {}"
+        baton = pipeline(None, "BEGIN IMMEDIATE", read, write.format(3))["baton"]
         connection = self.connect()
         ask(connection, read)
-        ask(connection, write)
+        ask(connection, write.format(1))
         self.cluster.sql("UPDATE counter SET n = 1 WHERE id = 2")
         with self.assertRaises(pymysql.OperationalError) as raised:
             connection.commit()
