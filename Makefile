@@ -53,7 +53,7 @@ bench-core: ## Only the commit path and uncached reads, beside PostgreSQL (9 min
 	@$(MAKE) --no-print-directory build TARGETS="$(BENCH_TARGETS) sextant-bench-load"
 	@bench/suite/run.py --core $(BENCH_OPTIONS)
 
-bench-full: ## Everything, beside PostgreSQL, MariaDB and etcd (installs them; 40 minutes); writes bench/results. ROUNDS=3
+bench-full: ## Everything, beside PostgreSQL, MariaDB and etcd (installs them; 42 minutes); writes bench/results. ROUNDS=3
 	@deploy/install-deps.sh --peers
 	@cmake --preset $(PRESET) >/dev/null
 	@$(MAKE) --no-print-directory build TARGETS="$(BENCH_TARGETS) sextant-bench-load sextant-bench-relay"

@@ -37,6 +37,10 @@ def to_postgres(name, clients, counter="per_second"):
     return ratio(f"{name}/sextant/clients:{clients}", counter, f"{name}/postgres/clients:{clients}")
 
 
+def to_mariadb(load, peer):
+    return ratio(f"round-trips/{load}/sextant/clients:32", "per_second", f"round-trips/{load}/{peer}/clients:32")
+
+
 def to_sqlite3(state):
     return ratio(f"scan/{state}/MiB:2048", "seconds", f"scan/{state}/MiB:2048", "sqlite3_s")
 
@@ -88,6 +92,14 @@ GOALS = [
                                        ("records", "etcd", "etcd's puts", 1.0)] for clients in (1, 16, 256)),
     Goal("", "pgbench attached to Sextant, 1 client, to `ANY 3` of five standbys", "x", 0.9, False, to_postgres("pgbench", 1)),
     Goal("", "the same with 16 clients", "x", 0.9, False, to_postgres("pgbench", 16)),
+    *(goal for load, text, limit in [("uniform", "sysbench, uniform keys", 0.7), ("skewed", "sysbench, skewed keys", 0.5),
+                                     ("queue-50ms", "a `SKIP LOCKED` queue, jobs of 50 ms", 0.7),
+                                     ("queue-0ms", "a `SKIP LOCKED` queue, empty jobs", None)]
+      for goal in (Goal("", f"{text}, round trips of 1 ms, to one MariaDB that syncs a binlog", "x", limit, False,
+                        to_mariadb(load, "mariadb")),
+                   Goal("", "the same to one without a binlog", "x", None, False, to_mariadb(load, "mariadb-no-binlog")))),
+    Goal("", "time an update in a transaction of 16,000, to that in one of 1,000", "x", None, True,
+         ratio("long-transaction/sextant/updates:16000", "us_per_update", "long-transaction/sextant/updates:1000")),
     Goal("", "p99 with a zone dead (worst load)", "x", 1.5, True, worst_of_members("zone-dead", "p99_us")),
     Goal("", "p99 with one member slow (worst load)", "x", 1.5, True, worst_of_members("one-slow", "p99_us")),
     Goal("", "reader's lag p99 at full load", "ms", 20, True, median("lag/rate:0", "lag_p99_ms")),

@@ -26,7 +26,7 @@ import steps
 from figures import Figures
 
 FULL_ROUNDS = 3
-FULL_MINUTES = 40
+FULL_MINUTES = 42
 SHORT_MINUTES = 4
 
 

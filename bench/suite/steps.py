@@ -226,7 +226,7 @@ def steps_of(round_, short):
         Step("zones", 50, True, round_.compare(conditions.ZONES)),
         Step("sizes", 180, True, round_.compare(conditions.SIZES)),
         Step("mariadb", 140, True, round_.peer("mariadb")),
-        Step("round-trips", 90, True, round_trips.RoundTrips(round_.tools, round_.take).run),
+        Step("round-trips", 200, True, round_trips.RoundTrips(round_.tools, round_.take).run),
         Step("etcd", 30, True, round_.peer("etcd")),
         Step("binlog", 30, True, round_.cluster("^binlog/")),
         Step("sql", 95, True, round_.cluster("^sql/")),
