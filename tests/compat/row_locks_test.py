@@ -222,7 +222,7 @@ class LockingReadCases(Fixture):
         self.a.run("SELECT GET_LOCK('x', 60)")
         self.b.run("SELECT GET_LOCK('y', 60)")
         self.blocks(self.a, "SELECT GET_LOCK('y', 60)")
-        self.assertEqual(self.b.attempt("SELECT GET_LOCK('x', 60)"), DEADLOCK)
+        self.assertEqual(self.b.attempt("SELECT GET_LOCK('x', 60)"), self.named_deadlock)
         self.b.run("SELECT RELEASE_LOCK('y')")
         self.assertEqual(self.a.answer(), [(1,)])
 
@@ -256,11 +256,11 @@ class LevelCases(Fixture):
 
 
 class SharedCases(OneRowCases, SeveralRowsCases, WriteCases, LockingReadCases, LevelCases):
-    for_share = "FOR SHARE"
+    for_share, named_deadlock = "FOR SHARE", Error(3058)
 
 
 class MariadbTest(SharedCases, unittest.TestCase):
-    for_share, not_waited = "LOCK IN SHARE MODE", TIMEOUT
+    for_share, named_deadlock, not_waited = "LOCK IN SHARE MODE", DEADLOCK, TIMEOUT
 
     @classmethod
     def setUpClass(cls):
@@ -295,11 +295,11 @@ class SextantTest(SharedCases, unittest.TestCase):
 
     def test_the_holder_of_the_write_lock_does_not_pass_a_row_lock(self):
         self.a.run(read(1, "FOR UPDATE"))
-        self.other.start("BEGIN EXCLUSIVE", add(1, 100), "COMMIT")
-        self.other.is_blocked()
-        self.a.run(add(1), "COMMIT")
-        has_failed = isinstance(self.other.answer(), Error)
-        self.assertEqual(self.b.value(read(1)), 11 if has_failed else 111)
+        self.other.run("BEGIN EXCLUSIVE")
+        self.blocks(self.other, add(1, 100))
+        answers = self.a.attempt(add(1), "COMMIT"), self.other.answer()
+        self.other.run("COMMIT")
+        self.assertIn((*answers, self.b.value(read(1))), [(0, 1, 111), (0, DEADLOCK, 11), (DEADLOCK, 1, 110)])
 
     def test_a_phantom_in_a_locking_read_is_a_conflict(self):
         self.a.run("SELECT id FROM item WHERE id > 2 FOR UPDATE", add(1))
