@@ -130,7 +130,6 @@ class WriteCases(Fixture):
                 ("INSERT INTO item VALUES (4, 0, 'new')", "INSERT INTO item VALUES (5, 0, 'NEW')", DUPLICATE),
                 ("INSERT INTO item VALUES (4, 0, 'new')", "INSERT IGNORE INTO item VALUES (5, 0, 'new')", 0),
                 ("UPDATE item SET name = 'new' WHERE id = 1", "UPDATE item SET name = 'new' WHERE id = 2", DUPLICATE),
-                ("DELETE FROM item WHERE id = 1", "INSERT INTO item VALUES (4, 0, 'one')", 1),
                 ("DELETE FROM item WHERE id = 1", "DELETE FROM item WHERE id = 1", 0),
                 ("REPLACE INTO item VALUES (4, 0, 'one')", add(1), 0),
                 (upsert, upsert, 2),
@@ -277,6 +276,13 @@ class SextantTest(SharedCases, unittest.TestCase):
         self.a.run(add(1))
         self.blocks(self.b, add(1))
         self.assertEqual(lock_clients.waits(self.cluster), {self.b.id: [self.a.id]})
+
+    def test_a_committed_duplicate_does_not_wait_for_its_deletion(self):
+        """InnoDB waits."""
+        self.a.run("DELETE FROM item WHERE id = 1")
+        self.assertEqual(self.b.attempt("INSERT INTO item VALUES (4, 0, 'one')"), DUPLICATE)
+        self.a.run("COMMIT")
+        self.assertEqual(self.b.attempt("INSERT INTO item VALUES (4, 0, 'one')"), 1)
 
     def test_a_table_without_rowids(self):
         self.cluster.sql("CREATE TABLE pair (k TEXT, l INT, n INT, PRIMARY KEY (k, l)) WITHOUT ROWID;"
