@@ -81,13 +81,15 @@ class FailoverTest(row_locks_test.Fixture, unittest.TestCase):
 
     def ends_holder_and_frees_waiter(self, *command):
         self.a.run(read(1, "FOR UPDATE"), add(2))
+        self.b.run("SET innodb_lock_wait_timeout = 3600", add(3))  # so only the failover can end its wait
         self.blocks(self.b, add(1))
         self.cluster.sextant(*command)
         self.assertIsInstance(self.b.answer(), Error)
-        self.assertNotEqual(self.b.answer(), lock_clients.TIMEOUT)
         support.wait_until(lambda: self.other.attempt(read(1, "FOR UPDATE NOWAIT")) == [(10,)], "the new writer")
         self.assertIsInstance(self.a.attempt(add(1)), Error)
+        self.assertIsInstance(self.b.attempt(add(1)), Error)
         self.a.attempt("COMMIT")
+        self.b.attempt("COMMIT")
         self.assertEqual(self.other.run(row_locks_test.ALL), [(1, 10), (2, 20), (3, 30)])
 
     def test_the_writer_is_killed(self):
