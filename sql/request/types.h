@@ -46,6 +46,7 @@ struct MysqlMode {
   bool is_definition = false;  // `sql` changes the schema, in MySQL's clauses and SQLite's tokens
   std::string database;        // the name by which `source` may call this database; empty: main
   std::shared_ptr<const mysql::ParsedStatement> parsed;  // of `source`; may be null; not sent
+  uint32_t modes = 0;  // for the translation of `source`: bits of frontend/dialect/sql_mode.h
 };
 
 struct Statement {

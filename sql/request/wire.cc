@@ -59,6 +59,7 @@ void ToProto(MysqlMode mode, v1::MysqlMode* out) {
   out->set_isolation(static_cast<v1::MysqlMode::Isolation>(mode.isolation));
   out->set_keeps_zero_id(mode.keeps_zero_id);
   out->set_is_definition(mode.is_definition);
+  out->set_modes(mode.modes);
   if (!mode.database.empty()) out->set_database(std::move(mode.database));
   if (mode.foreign_keys.has_value()) out->set_foreign_keys(*mode.foreign_keys);
 }
@@ -71,7 +72,8 @@ MysqlMode FromProto(v1::MysqlMode* in) {
                            : Isolation::kSerializable,
           .source = std::move(*in->mutable_source()),
           .is_definition = in->is_definition(),
-          .database = in->database()};
+          .database = in->database(),
+          .modes = in->modes()};
 }
 
 void ToProto(const WriteReport& report, v1::WriteReport* out) {
