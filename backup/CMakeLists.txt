@@ -15,7 +15,7 @@ sextant_library(sextant_backup
                         store/archive.cc store/folder_target.cc store/patient_target.cc store/pinned_target.cc
                         store/s3_access.cc store/s3_client.cc store/s3_target.cc store/scratch_file.cc
                         store/sealer.cc store/target.cc
-                ALONE shards/merge.cc shards/volume_copy.cc
+                ALONE shards/merge.cc shards/volume_access.cc shards/volume_copy.cc
                 DEPS sextant_foreign_page_finder sextant_shard_guard sextant_client sextant_file sextant_moments sextant_newer_functions sextant_page_one sextant_raw sextant_run
                      absl::flat_hash_map absl::str_format CURL::libcurl sextant_json OpenSSL::Crypto
                      SQLite::SQLite3 ${ZSTD_LIBRARY})

@@ -23,6 +23,10 @@ sextant_library(sextant_cli RPC
   DEPS sextant_client sextant_cluster sextant_cluster_client sextant_proto sextant_json absl::str_format
        sextant_backup sextant_fleet_core sextant_placement_model SQLite::SQLite3 ${EDIT_LIBRARY})
 
+# sextant_shard_split: how commands reach and split shards. The simulator runs it too.
+sextant_library(sextant_shard_split RPC SOURCES shard/key_watch.cc shard/sharded_database.cc shard/split.cc
+                DEPS sextant_backup sextant_change_stream sextant_cluster_shards absl::cleanup)
+
 sextant_binary(sextant RPC
   SOURCES command/archive_list.cc
           main.cc command/archive_command.cc command/time_options.cc command/backup_command.cc command/bench_command.cc command/binlog_command.cc command/certificate_command.cc command/cluster_command.cc command/cluster_start.cc
@@ -36,7 +40,7 @@ sextant_binary(sextant RPC
           command/session_command.cc command/volume_command.cc command/volume_file_command.cc
           command/volume_repair_command.cc command/changes_command.cc
           command/database_verbs.cc command/database_views.cc command/named_databases.cc
-          command/shard_access.cc command/shard_command.cc shard/key_watch.cc shard/sharded_database.cc shard/split.cc
+          command/shard_access.cc command/shard_command.cc
           command/import_file.cc
           command/locked_cluster.cc command/locked_remote.cc command/node_command.cc command/node_drain.cc
           command/fleet_command.cc
@@ -44,7 +48,7 @@ sextant_binary(sextant RPC
           command/postgres_command.cc
           command/remote.cc command/remote_adoption.cc command/remote_regions.cc command/remote_restart.cc command/set_up_command.cc
           command/log_command.cc log/append_lines.cc log/interruption.cc log/line_records.cc log/log_list.cc log/print_records.cc
-  DEPS sextant_agent sextant_archived_changes sextant_cluster_shards absl::cleanup sextant_backup sextant_edge_routes sextant_binlog_log sextant_cli sextant_cluster_client sextant_cluster
+  DEPS sextant_agent sextant_archived_changes sextant_shard_split absl::cleanup sextant_backup sextant_edge_routes sextant_binlog_log sextant_cli sextant_cluster_client sextant_cluster
        sextant_fault_operations sextant_local_machines sextant_postgres sextant_recovery sextant_region_links sextant_rpc CURL::libcurl)
 
 

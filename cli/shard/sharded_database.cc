@@ -38,9 +38,16 @@ std::vector<sql::Statement> StatementsOf(const std::vector<std::string>& texts) 
   return statements;
 }
 
-ShardedDatabase::ShardedDatabase(client::ShardDirectory::FindNodes find_nodes)
+ShardedDatabase::ShardedDatabase(const client::ShardDirectory::FindNodes& find_nodes)
+    : ShardedDatabase(find_nodes, client::ShardDirectory::OverNetwork(find_nodes),
+                      backup::OpenOverNetwork) {}
+
+ShardedDatabase::ShardedDatabase(client::ShardDirectory::FindNodes find_nodes,
+                                 client::ShardDirectory::MakeFinder make_finder,
+                                 backup::OpenVolume open_volume)
     : find_nodes_(std::move(find_nodes)),
-      directory_(client::ShardDirectory::OverNetwork(find_nodes_)) {
+      open_volume_(std::move(open_volume)),
+      directory_(std::move(make_finder)) {
   shards_.BeginRequest(request_);
 }
 
@@ -86,7 +93,7 @@ absl::StatusOr<shard::ShardMap> ShardedDatabase::ReadMap(shard::Scope scope) {
 
 absl::Status ShardedDatabase::LoadMap() {
   ASSIGN_OR_RETURN(const std::vector<std::string> nodes, find_nodes_(VolumeId()));
-  ASSIGN_OR_RETURN(const client::VolumeFacts facts, client::Volume(nodes).Facts());
+  ASSIGN_OR_RETURN(const client::VolumeFacts facts, open_volume_(nodes, {})->Facts());
   first_volume_ = VolumeId(facts.volume);
   ASSIGN_OR_RETURN(map_, ReadMap(shard::Scope::kAlone));
   shards_.UseMap(map_);

@@ -1,16 +1,16 @@
 // See split.h.
 #include "cli/shard/split.h"
 
+#include <memory>
 #include <utility>
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_join.h"
-#include "absl/time/clock.h"
 #include "backup/shards/volume_copy.h"
 #include "cli/shard/key_watch.h"
-#include "client/volume.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/run/clock.h"
 #include "sql/schema/sql_reader.h"
 #include "sql/shard/guard.h"
 #include "sql/shard/slot.h"
@@ -37,11 +37,11 @@ absl::Status CatchUpClosely(backup::VolumeCopy* copy) {
 class KeyCheck {
  public:
   KeyCheck(ShardedDatabase* database, const std::vector<std::string>& nodes)
-      : database_(*database), nodes_(nodes), volume_(nodes) {}
+      : database_(*database), nodes_(nodes), volume_(database->open_volume()(nodes, {})) {}
 
   absl::Status Begin() {
     if (database_.map().shards.size() > 1) return absl::OkStatus();
-    ASSIGN_OR_RETURN(const client::VolumeFacts facts, volume_.Facts());
+    ASSIGN_OR_RETURN(const client::VolumeFacts facts, volume_->Facts());
     watch_.emplace(nodes_, database_.map().keys, facts.vdl);
     return ReadKeys([this](std::string query) {
       return database_.IntegerOn(shard::kFirstShard, std::move(query));
@@ -60,7 +60,7 @@ class KeyCheck {
  private:
   absl::StatusOr<bool> AreKeysGood(absl::Duration timeout) {
     if (!watch_.has_value()) return true;
-    ASSIGN_OR_RETURN(const client::VolumeFacts facts, volume_.Facts());
+    ASSIGN_OR_RETURN(const client::VolumeFacts facts, volume_->Facts());
     return watch_->AwaitGoodKeys(facts.vdl, timeout);
   }
 
@@ -79,7 +79,7 @@ class KeyCheck {
 
   ShardedDatabase& database_;
   const std::vector<std::string> nodes_;
-  client::Volume volume_;
+  const std::unique_ptr<backup::VolumeAccess> volume_;
   std::optional<KeyWatch> watch_;
 };
 
@@ -157,7 +157,7 @@ absl::Status SpreadEmpty(ShardedDatabase* database, const std::vector<VolumeId>&
 
 absl::StatusOr<absl::Duration> SplitShard(ShardedDatabase* database, const Split& split) {
   ASSIGN_OR_RETURN(const std::vector<std::string> source, database->NodesOf(split.source));
-  backup::VolumeCopy copy(source, split.nodes);
+  backup::VolumeCopy copy(source, split.nodes, database->open_volume());
   KeyCheck keys(database, source);
   const absl::Status copied = [&]() -> absl::Status {
     RETURN_IF_ERROR(keys.Begin());
@@ -171,9 +171,9 @@ absl::StatusOr<absl::Duration> SplitShard(ShardedDatabase* database, const Split
   // The outcome of an append to the copy does not matter.
   if (absl::IsDeadlineExceeded(copied)) return absl::UnavailableError(copied.message());
   RETURN_IF_ERROR(copied);
-  const absl::Time begin = absl::Now();
+  const Instant begin = run::Now();
   RETURN_IF_ERROR(Switch(database, split, &copy, &keys));
-  return absl::Now() - begin;
+  return run::Now() - begin;
 }
 
 absl::StatusOr<int64_t> Sweep(ShardedDatabase* database) {
