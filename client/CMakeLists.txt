@@ -33,7 +33,7 @@ if(TARGET sextant_changes)
   target_sources(sextant_public_client PRIVATE $<TARGET_OBJECTS:sextant_change_stream> $<TARGET_OBJECTS:sextant_changes>
                  $<TARGET_OBJECTS:sextant_sqlite_query>
                  PUBLIC FILE_SET HEADERS FILES change_stream.h ${PROJECT_SOURCE_DIR}/sql/changes/change.h
-                 ${PROJECT_SOURCE_DIR}/sql/sqlite/affinity.h)
+                 ${PROJECT_SOURCE_DIR}/sql/collation/collation.h ${PROJECT_SOURCE_DIR}/sql/sqlite/affinity.h)
   sextant_former_header(client common/changes/change.h sql/changes/change.h)
 endif()
 

@@ -148,10 +148,11 @@ absl::StatusOr<ClusterState> CreateState(const std::string& dir,
 
 // A local cluster never uses a fleet file, and release a761f1c refuses a folder that names a
 // feature which its programs lack. So raw volumes are named only once there has been one, and
-// isolation levels, which leave the data readable, never.
+// isolation levels and collations, with which it still starts, never.
 Names OfLocalCluster(Names features, const Names& recorded = {}) {
   std::erase(features, feature::kFleet);
   std::erase(features, feature::kMysqlIsolation);
+  std::erase(features, feature::kUnicodeCollations);
   if (std::ranges::count(recorded, feature::kRawVolumes) == 0)
     std::erase(features, feature::kRawVolumes);
   return features;

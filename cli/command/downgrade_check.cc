@@ -50,6 +50,15 @@ absl::StatusOr<std::string> MysqlCallers(client::Session& session) {
   return client::ToText(names);
 }
 
+absl::StatusOr<std::string> CollationUsers(client::Session& session) {
+  ASSIGN_OR_RETURN(const client::Value names,
+                   session.QueryOne("SELECT ifnull(group_concat(DISTINCT tbl_name), '') "
+                                    "FROM main.sqlite_schema AS object WHERE EXISTS ("
+                                    "SELECT 1 FROM pragma_collation_list WHERE name GLOB "
+                                    "'sextant_*' AND instr(lower(object.sql), name))"));
+  return client::ToText(names);
+}
+
 absl::StatusOr<bool> IsRawAt(const std::vector<std::string>& endpoints,
                              client::Preference preference) {
   client::Volume volume(endpoints, {.preference = preference, .patience = kFactTimeout});
@@ -103,6 +112,7 @@ void ObserveDatabase(std::vector<ComputeNodeAnswer> answers, admin::ClusterFacts
             .NewSession({.preference = client::Preference::kOnly, .patience = kFactTimeout});
     facts->settings = ReadDatabaseSettings(*session);
     facts->mysql_callers = MysqlCallers(*session);
+    facts->collation_users = CollationUsers(*session);
     facts->shards = CountShards(*session);
     const std::string& name = leader.status->database();
     facts->is_raw[name.empty() ? kMainDatabase : name] =
@@ -114,6 +124,7 @@ void ObserveDatabase(std::vector<ComputeNodeAnswer> answers, admin::ClusterFacts
     facts->archive = facts->users.status();
     facts->settings = facts->users.status();
     facts->mysql_callers = facts->users.status();
+    facts->collation_users = facts->users.status();
     facts->shards = facts->users.status();
     facts->is_raw["the database"] = facts->users.status();
   }
@@ -148,6 +159,7 @@ admin::ClusterFacts ObserveCluster(const ClusterState& state,
     facts.archive = stopped;
     facts.settings = stopped;
     facts.mysql_callers = stopped;
+    facts.collation_users = stopped;
     facts.shards = stopped;
     facts.is_raw[kMainDatabase] = stopped;
     facts.compute_nodes.assign(state.ComputeAddresses().size(), stopped);

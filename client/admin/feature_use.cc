@@ -182,6 +182,16 @@ FeatureLoss LossOfRawVolumes(const ClusterFacts& facts) {
           Text("the programs would damage these raw volumes, or fail to read them: ", names)};
 }
 
+FeatureLoss LossOfUnicodeCollations(const ClusterFacts& facts) {
+  if (!facts.collation_users.ok()) {
+    return Undetermined("the schema has Unicode collations", facts.collation_users.status());
+  }
+  if (facts.collation_users->empty()) return {};
+  return {LossKind::kInUse,
+          Text("the programs lack the collations of ", *facts.collation_users,
+               ". Run ALTER TABLE ... CONVERT TO CHARACTER SET utf8mb4 COLLATE utf8mb4_nocase_ci")};
+}
+
 struct FeatureCheck {
   std::string_view feature;
   FeatureLoss (*loss)(const ClusterFacts&);
@@ -205,6 +215,7 @@ constexpr FeatureCheck kFeatureChecks[] = {
     {feature::kFleet, LossOfFleet},
     {feature::kRawVolumes, LossOfRawVolumes},
     {feature::kMysqlIsolation, LossOfMysqlIsolation},
+    {feature::kUnicodeCollations, LossOfUnicodeCollations},
 };
 
 static_assert(std::ranges::equal(kFeatureChecks, feature::kAll, {}, &FeatureCheck::feature),

@@ -20,6 +20,7 @@ ClusterFacts PlainCluster() {
           .archive = std::string(),
           .settings = sql::DatabaseSettings(),
           .mysql_callers = std::string(),
+          .collation_users = std::string(),
           .shards = int64_t{1},
           .compute_nodes = {v1::ComputeStatus()},
           .storage_nodes = {v1::NodeStatus()}};
@@ -69,6 +70,7 @@ TEST(FeatureUseTest, NamesEachFeatureInUse) {
   facts.archive = "/mnt/archive";
   facts.settings->foreign_keys = facts.settings->mysql_isolation = true;
   facts.mysql_callers = "lent";
+  facts.collation_users = "authors";
   facts.is_secure = facts.is_region = true;
   EXPECT_EQ(Obstacles(facts), (Kinds{{feature::kUsers, Kind::kInUse},
                                      {feature::kArchive, Kind::kInUse},
@@ -76,6 +78,7 @@ TEST(FeatureUseTest, NamesEachFeatureInUse) {
                                      {feature::kDatabaseSettings, Kind::kInUse},
                                      {feature::kMysqlFunctions, Kind::kInUse},
                                      {feature::kMysqlIsolation, Kind::kInUse},
+                                     {feature::kUnicodeCollations, Kind::kInUse},
                                      {feature::kTls, Kind::kCannotStart},
                                      {feature::kRegions, Kind::kCannotStart}}));
   EXPECT_TRUE(FindLosses({}, facts).empty()) << "the programs lack nothing";

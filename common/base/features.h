@@ -26,6 +26,7 @@ inline constexpr char kShards[] = "shards";
 inline constexpr char kFleet[] = "fleet";
 inline constexpr char kRawVolumes[] = "raw-volumes";
 inline constexpr char kMysqlIsolation[] = "mysql-isolation";
+inline constexpr char kUnicodeCollations[] = "unicode-collations";
 
 // Release bc3070b has these, and no --features flag. The list is closed.
 inline constexpr std::string_view kOfBc3070b[] = {kUsers,   kTls,      kArchive,
@@ -49,6 +50,7 @@ inline constexpr std::string_view kAll[] = {
     kFleet,
     kRawVolumes,
     kMysqlIsolation,
+    kUnicodeCollations,
 };
 
 // The output of --features is one line: this word, then the names, separated by spaces.

@@ -5,6 +5,8 @@
 #include <string_view>
 #include <vector>
 
+#include "sql/collation/collation.h"
+
 namespace sextant::mysql {
 
 struct ColumnInfo {
@@ -13,6 +15,8 @@ struct ColumnInfo {
   std::string default_sql;    // empty: it has none
   std::string on_update_sql;  // of ON UPDATE CURRENT_TIMESTAMP
   bool ignores_case = false;
+  sql::Collation collation = sql::Collation::kBinary;
+  bool is_indexed = false;  // part of any index
   bool is_rowid = false;
   bool is_generated = false;
   bool is_not_null = false;

@@ -10,6 +10,8 @@
 #include <variant>
 #include <vector>
 
+#include "sql/collation/collation.h"
+
 namespace sextant::mysql {
 
 // Of a tree of expressions, as in SQLite. It bounds every recursion over a tree.
@@ -37,6 +39,9 @@ struct ValueType {
   uint8_t scale = 0;  // digits after the point, also of seconds
   Collation collation = kOfLiteral;
   bool is_unsigned = false;
+  // Of kIgnoresCase: which collation it is, and whether COLLATE has named it.
+  sql::Collation folding = sql::Collation::kBinary;
+  bool is_folding_named = false;
 
   bool is_exact() const { return kind >= kBoolean && kind <= kDecimal; }
   bool is_number() const { return kind >= kBoolean && kind <= kDouble; }

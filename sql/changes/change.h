@@ -10,6 +10,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "sql/collation/collation.h"
 #include "sql/request/value.h"
 #include "sql/sqlite/affinity.h"
 
@@ -28,7 +29,7 @@ struct Column {
 
 // A column of the b-tree that is sorted by a table's primary key.
 struct SortColumn {
-  enum class Collation : uint8_t { kBinary, kNoCase, kRightTrim };
+  using Collation = sql::Collation;
   size_t column = 0;
   Collation collation = Collation::kBinary;
   bool is_descending = false;
