@@ -99,6 +99,10 @@ Task<Attempt::Next> ConcurrentTransaction::LockUnderWriteLock(
   const bool is_undone = attempt.is_outside && attempt.is_write;
   for (locks().TakeFree(&requests); !requests.empty(); locks().TakeFree(&requests)) {
     if (open_.may_yield && !would_wait) {  // a wait here could close a cycle through other shards
+      if (locks().Join()->locks.WouldDeadlock(locks().owner(), requests[0])) {
+        FailDeadlock(context);
+        co_return Next::kFail;
+      }
       if (attempt.is_write && !CatchUp(context)) co_return Next::kFail;
       open_.blocked.assign(all.begin(), all.end());
       context.Fail({.code = absl::StatusCode::kAborted,

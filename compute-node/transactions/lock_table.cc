@@ -93,8 +93,14 @@ bool LockTable::IsWaiting(LockOwner owner) const {
   return found != owners_.end() && (found->second.awaited || found->second.awaits_write_lock);
 }
 
+bool LockTable::WouldDeadlock(LockOwner owner, LockRequest request) {
+  const Verdict verdict = Acquire(owner, request, Waiter::kSpansShards);
+  EndWait(owner);
+  return verdict == Verdict::kDeadlock;
+}
+
 void LockTable::SetAway(LockOwner owner, bool is_away) {
-  owners_[owner].is_away = is_away;
+  owners_[owner].away_since = is_away ? ++departures_ : kPresent;
   ForgetIfIdle(owner);
 }
 
@@ -133,7 +139,8 @@ std::vector<LockOwner> LockTable::HoldersAhead(LockOwner owner) const {
 }
 
 // Whoever waits for a lock waits for its holders, directly or behind other waiters. What an owner
-// waits for on another shard is unknown, so it counts as waiting for all that could be there too.
+// waits for on another shard is unknown, so it counts as waiting for all that went away after it.
+// Write locks order the departures alike on all shards, so only the last of a cycle fails.
 std::vector<LockOwner> LockTable::AwaitedBy(LockOwner owner) const {
   const auto found = owners_.find(owner);
   if (found == owners_.end()) return {};
@@ -141,9 +148,12 @@ std::vector<LockOwner> LockTable::AwaitedBy(LockOwner owner) const {
   if (state.awaited.has_value()) return HoldersAhead(owner);
   if (state.awaits_write_lock) return {writer_};
   std::vector<LockOwner> spanning;
-  if (!state.is_away) return spanning;
+  if (state.away_since == kPresent) return spanning;
   for (const auto& [other, its] : owners_) {
-    if (its.awaited.has_value() && its.waiter == Waiter::kSpansShards) spanning.push_back(other);
+    if (its.awaited.has_value() && its.waiter == Waiter::kSpansShards &&
+        its.away_since > state.away_since) {
+      spanning.push_back(other);
+    }
   }
   return spanning;
 }
@@ -202,7 +212,7 @@ void LockTable::EndTransaction(LockOwner owner, std::optional<Lsn> commit) {
 
 void LockTable::ForgetIfIdle(LockOwner owner) {
   const Owner& state = owners_.at(owner);
-  if (state.held.empty() && !IsWaiting(owner) && !state.is_away) owners_.erase(owner);
+  if (state.held.empty() && !IsWaiting(owner) && state.away_since == kPresent) owners_.erase(owner);
 }
 
 bool LockTable::Holds(LockOwner owner, LockKey key) const {

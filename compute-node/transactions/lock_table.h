@@ -38,7 +38,7 @@ class LockTable {
   enum class Waiter : uint8_t {
     kPlain,
     kHoldsWriteLock,  // all that wait for the write lock
-    kSpansShards,     // perhaps all that are away
+    kSpansShards,     // perhaps all that went away before it
   };
 
   bool TryAcquire(LockOwner owner, LockRequest request);
@@ -54,7 +54,10 @@ class LockTable {
   bool IsWaiting(LockOwner owner) const;
   // The owners whose waits have been decided since the last call.
   std::vector<LockOwner> TakeWoken() { return std::exchange(woken_, {}); }
-  // While it is set, the owner may wait on another shard.
+  // Whether a wait of an owner that spans shards would end in a deadlock. It asks before it yields
+  // its write locks, so that no other member of the cycle can fail as well.
+  bool WouldDeadlock(LockOwner owner, LockRequest request);
+  // While it is set, the owner may wait on another shard. It goes away under the write lock.
   void SetAway(LockOwner owner, bool is_away);
 
   void Release(LockOwner owner, LockKey key);
@@ -74,6 +77,8 @@ class LockTable {
   bool empty() const { return locks_.empty() && owners_.empty(); }
 
  private:
+  static constexpr uint64_t kPresent = UINT64_MAX;
+
   struct Lock {
     absl::InlinedVector<LockOwner, 2> holders;
     bool is_shared = false;
@@ -83,7 +88,8 @@ class LockTable {
     std::vector<LockKey> held;  // without the named locks
     std::optional<LockRequest> awaited;
     Waiter waiter = Waiter::kPlain;
-    bool awaits_write_lock = false, is_victim = false, is_away = false;
+    bool awaits_write_lock = false, is_victim = false;
+    uint64_t away_since = kPresent;  // a value of `departures_`
   };
   using Commits = absl::flat_hash_map<LockKey, Lsn>;  // never iterated
 
@@ -104,6 +110,7 @@ class LockTable {
   std::map<LockOwner, Owner> owners_;
   LockOwner writer_;  // holds the write lock, and waits; 0: nobody does
   std::vector<LockOwner> woken_;
+  uint64_t departures_ = 0;
   // Two generations are remembered, and of the rest only the newest LSN.
   Commits recent_, older_;
   Lsn newest_, newest_of_older_, newest_forgotten_;

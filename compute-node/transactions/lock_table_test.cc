@@ -109,6 +109,16 @@ TEST_F(Locks, AWaitThatCouldCloseACycleThroughOtherShardsIsRefused) {
   EXPECT_EQ(table_.Acquire(kCy, {1}), Verdict::kWaiting);
 }
 
+TEST_F(Locks, OfACycleThroughOtherShardsOnlyTheLastToGoAwayFails) {
+  table_.Acquire(kAnn, {1});
+  table_.Acquire(kBob, {2});
+  EXPECT_FALSE(table_.WouldDeadlock(kAnn, {2}));
+  table_.SetAway(kAnn, true);
+  EXPECT_TRUE(table_.WouldDeadlock(kBob, {1}));
+  table_.SetAway(kBob, true);
+  EXPECT_EQ(table_.Acquire(kAnn, {2}, Waiter::kSpansShards), Verdict::kWaiting);
+}
+
 TEST_F(Locks, NoConflictingCommitIsOverlooked) {
   table_.Acquire(kAnn, {1});
   table_.Acquire(kAnn, Shared(2));
