@@ -162,6 +162,17 @@ FeatureLoss LossOfShards(const ClusterFacts& facts) {
            "its rows. Restore a backup into a cluster with those programs")};
 }
 
+FeatureLoss LossOfShardArchive(const ClusterFacts& facts) {
+  FeatureLoss loss = LossOfArchive(facts);
+  if (loss.kind == LossKind::kNone) return {};
+  FeatureLoss shards = LossOfShards(facts);
+  if (shards.kind != LossKind::kCannotStart) return shards;
+  if (loss.kind != LossKind::kInUse) return loss;
+  loss.text = Text("the shards are archived to ", *facts.archive,
+                   "; a restore could have parts of later transactions. Run `sextant backup stop`");
+  return loss;
+}
+
 FeatureLoss LossOfFleet(const ClusterFacts& facts) {
   if (!facts.has_agents) return {};
   return {LossKind::kCannotStart,
@@ -215,6 +226,7 @@ constexpr FeatureCheck kFeatureChecks[] = {
     {feature::kFleet, LossOfFleet},
     {feature::kRawVolumes, LossOfRawVolumes},
     {feature::kMysqlIsolation, LossOfMysqlIsolation},
+    {feature::kShardArchive, LossOfShardArchive},
     {feature::kUnicodeCollations, LossOfUnicodeCollations},
 };
 

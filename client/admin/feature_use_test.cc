@@ -54,6 +54,8 @@ TEST(FeatureUseTest, SeveralShardsCannotBeGivenUp) {
   ClusterFacts facts = PlainCluster();
   facts.shards = 2;
   EXPECT_EQ(Obstacles(facts), (Kinds{{"shards", Kind::kCannotStart}}));
+  facts.archive = "/mnt/archive";
+  EXPECT_EQ(Obstacles(facts)["shard-archive"], Kind::kInUse);
 }
 
 TEST(FeatureUseTest, ARawVolumeCannotBeGivenUp) {

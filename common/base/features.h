@@ -26,6 +26,7 @@ inline constexpr char kShards[] = "shards";
 inline constexpr char kFleet[] = "fleet";
 inline constexpr char kRawVolumes[] = "raw-volumes";
 inline constexpr char kMysqlIsolation[] = "mysql-isolation";
+inline constexpr char kShardArchive[] = "shard-archive";
 inline constexpr char kUnicodeCollations[] = "unicode-collations";
 
 // Release bc3070b has these, and no --features flag. The list is closed.
@@ -50,6 +51,7 @@ inline constexpr std::string_view kAll[] = {
     kFleet,
     kRawVolumes,
     kMysqlIsolation,
+    kShardArchive,
     kUnicodeCollations,
 };
 
