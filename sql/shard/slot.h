@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include "sql/collation/collation.h"
 #include "sql/request/value.h"
 #include "sql/shard/shard_map.h"
 
