@@ -1,13 +1,11 @@
 // The part of ClusterShards that keeps its sessions on the shards, and moves requests over them.
 #include <algorithm>
-#include <atomic>
 #include <utility>
 
 #include "client/shards/cluster_shards.h"
 #include "common/base/check.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/run/clock.h"
 
 namespace sextant::client {
 namespace {
@@ -15,17 +13,11 @@ namespace {
 // To find a shard's writer, if the request has no timeout. It covers a failover.
 constexpr absl::Duration kDefaultPatience = absl::Seconds(10);
 
-// A random number for each costs as much as a quick read.
-uint64_t NewClientKey() {
-  static std::atomic<uint64_t> last = run::Random64() | 1;
-  return last += 2;
-}
-
 }  // namespace
 
 ClusterShards::ClusterShards(ShardDirectory* directory, sql::ClientIdentity client)
     : directory_(*directory) {
-  client.key = NewClientKey();
+  client.key = directory_.NewClientKey();
   template_.on_behalf_of = std::move(client);
   template_.max_row_bytes = SIZE_MAX;
 }

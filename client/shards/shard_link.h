@@ -2,6 +2,7 @@
 // idle. The client library finds the writer, and repeats what is safe.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -14,6 +15,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "common/base/ids.h"
+#include "common/run/clock.h"
 #include "sql/request/types.h"
 #include "sql/shard/commit/step.h"
 #include "sql/shard/shards.h"
@@ -83,6 +85,9 @@ class ShardDirectory {
   // The link has no transaction and no settings.
   void GiveBack(std::unique_ptr<ShardLink> link);
 
+  // Names a router's session to the shards. A random number for each costs as much as a quick read.
+  uint64_t NewClientKey() { return last_key_ += 2; }
+
   // Step::kAsk, for a prepared shard. Blocks for a few seconds at most.
   absl::StatusOr<shard::Decisions> AskHome(VolumeId volume);
 
@@ -94,6 +99,7 @@ class ShardDirectory {
 
   const MakeFinder make_finder_;
   const std::function<void()> before_connect_;
+  std::atomic<uint64_t> last_key_ = run::Random64() | 1;
   std::mutex mutex_;
   std::map<VolumeId, Known> volumes_;
 };
