@@ -24,7 +24,7 @@ sextant_library(sextant_cli RPC
        sextant_backup sextant_fleet_core sextant_placement_model SQLite::SQLite3 ${EDIT_LIBRARY})
 
 # sextant_shard_split: how commands reach and split shards. The simulator runs it too.
-sextant_library(sextant_shard_split RPC SOURCES shard/key_watch.cc shard/sharded_database.cc shard/split.cc
+sextant_library(sextant_shard_split RPC SOURCES shard/key_watch.cc shard/sharded_database.cc ALONE shard/split.cc
                 DEPS sextant_backup sextant_change_stream sextant_cluster_shards absl::cleanup)
 
 sextant_binary(sextant RPC

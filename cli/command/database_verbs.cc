@@ -15,6 +15,7 @@
 #include "cli/command/named_databases.h"
 #include "cli/command/remote.h"
 #include "cli/command/shard_access.h"
+#include "cli/shard/split.h"
 #include "client/admin/status_client.h"
 #include "client/volume.h"
 #include "common/base/status.h"

@@ -83,17 +83,6 @@ absl::StatusOr<std::unique_ptr<ShardedDatabase>> OpenIfSharded(const GlobalOptio
   return database;
 }
 
-// With all write locks, no shard is prepared, so no commit that names the volume is undecided.
-absl::Status CheckIsNoShard(ShardedDatabase* database, VolumeId volume) {
-  RETURN_IF_ERROR(database->LockAll());
-  database->Unlock();
-  if (std::ranges::count(database->map().shards, volume, &shard::ShardInfo::volume) == 0) {
-    return absl::OkStatus();
-  }
-  return absl::FailedPreconditionError(
-      "that volume is a shard of main, and has a part of its rows");
-}
-
 absl::StatusOr<VolumeId> AddShardVolume(LockedCluster* cluster, ShardedDatabase* database,
                                         size_t number, absl::Time deadline) {
   if (number >= shard::kMaxShards) {

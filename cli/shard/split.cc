@@ -1,6 +1,7 @@
 // See split.h.
 #include "cli/shard/split.h"
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -174,6 +175,17 @@ absl::StatusOr<absl::Duration> SplitShard(ShardedDatabase* database, const Split
   const Instant begin = run::Now();
   RETURN_IF_ERROR(Switch(database, split, &copy, &keys));
   return run::Now() - begin;
+}
+
+// With all write locks, no shard is prepared, so no commit that names the volume is undecided.
+absl::Status CheckIsNoShard(ShardedDatabase* database, VolumeId volume) {
+  RETURN_IF_ERROR(database->LockAll());
+  database->Unlock();
+  if (std::ranges::count(database->map().shards, volume, &shard::ShardInfo::volume) == 0) {
+    return absl::OkStatus();
+  }
+  return absl::FailedPreconditionError(
+      "that volume is a shard of main, and has a part of its rows");
 }
 
 absl::StatusOr<int64_t> Sweep(ShardedDatabase* database) {

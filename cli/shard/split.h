@@ -37,6 +37,9 @@ struct Split {
 // changed after an error, unless that is DEADLINE_EXCEEDED.
 absl::StatusOr<absl::Duration> SplitShard(ShardedDatabase* database, const Split& split);
 
+// FAILED_PRECONDITION: the map has that shard. Otherwise it is left from a split that failed.
+absl::Status CheckIsNoShard(ShardedDatabase* database, VolumeId volume);
+
 // Deletes the rows that shards still have of others, and returns their number. It can be repeated.
 absl::StatusOr<int64_t> Sweep(ShardedDatabase* database);
 
