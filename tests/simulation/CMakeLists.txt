@@ -16,7 +16,7 @@ sextant_library(sextant_simulation RPC
                         regions/late_mirror.cc regions/mirror_members.cc
                         placement/controller_host.cc placement/fleet_events.cc placement/fleet_file_source.cc
                         placement/fleet_plan.cc placement/fleet_view.cc placement/sim_fleet.cc
-                        run/day.cc run/edge.cc run/evening.cc run/last_look.cc run/promotion.cc run/runner.cc
+                        run/day.cc run/edge.cc run/evening.cc run/last_look.cc run/promotion.cc
                         records/record_calls.cc records/record_clients.cc records/record_consumers.cc
                         repair/export_check.cc repair/triple_loss.cc
                         sql/sql_clients.cc sql/sql_door.cc sql/sql_line.cc sql/sql_transport.cc
@@ -35,7 +35,7 @@ if(Git_FOUND)
 endif()
 
 # Compiled once for all of them: the command line costs more than all the rest.
-sextant_library(sextant_simulator_main RPC SOURCES main.cc DEPS sextant_simulation)
+sextant_library(sextant_simulator_main RPC SOURCES main.cc ALONE run/runner.cc DEPS sextant_simulation)
 target_include_directories(sextant_simulator_main PRIVATE ${CLI11_INCLUDE_DIR})
 
 # A simulator over the code under test, some of whose sources may be replaced.

@@ -89,8 +89,10 @@ std::set<Rare> NotWanted(const RunOptions& run) {
   }
   for (size_t i = 0; i < kRares; ++i) {
     const auto rare = static_cast<Rare>(i);
-    const bool is_forced = rare >= Rare::kRegionPromotedByForce;
-    const bool is_of_fleet = !is_forced && rare >= Rare::kMovedForRepair;
+    const bool is_of_shards = rare >= Rare::kCommitAcrossShards;
+    const bool is_forced = !is_of_shards && rare >= Rare::kRegionPromotedByForce;
+    const bool is_of_fleet = rare >= Rare::kMovedForRepair && rare < Rare::kRegionPromotedByForce;
+    if (is_of_shards != run.has_shards) rares.insert(rare);
     if (is_forced != regions.is_forced || is_of_fleet != run.has_fleet) rares.insert(rare);
   }
   return rares;
