@@ -26,6 +26,7 @@ inline constexpr char kShards[] = "shards";
 inline constexpr char kFleet[] = "fleet";
 inline constexpr char kRawVolumes[] = "raw-volumes";
 inline constexpr char kMysqlIsolation[] = "mysql-isolation";
+inline constexpr char kMysqlBinaryCollation[] = "mysql-binary-collation";
 inline constexpr char kShardArchive[] = "shard-archive";
 inline constexpr char kUnicodeCollations[] = "unicode-collations";
 
