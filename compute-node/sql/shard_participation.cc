@@ -130,6 +130,13 @@ bool ShardParticipation::CheckGuard() {
   return context_.FailWithSqlite(RunOwnQuery(connection(), shard::kSelectVerdict));
 }
 
+// The statement's snapshot is still open.
+bool ShardParticipation::CheckVersionForRows() {
+  if (has_checked_version_ || CheckVersionForWrite()) return true;
+  reply_.results().Clear();
+  return false;
+}
+
 // Versions only rise, and a read starts no lower than any that a router knows (Enter). So if the
 // version is right after the statement, it was right in the statement's snapshot.
 void ShardParticipation::CheckVersionAfterwards() {

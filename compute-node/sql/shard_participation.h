@@ -27,6 +27,8 @@ class ShardParticipation {
   void BeginGuard(bool is_write);
   // Fails if the guard has vetoed the commit of a write.
   bool CheckGuard();
+  // Before rows leave while the statement runs.
+  bool CheckVersionForRows();
   // After the last statement.
   void CheckVersionAfterwards();
 

@@ -6,9 +6,9 @@
 #include "common/base/byte_size.h"
 #include "common/base/text.h"
 #include "compute-node/sql/large_vacuum.h"
-#include "compute-node/sql/sql_budget.h"
 #include "compute-node/sql/sql_error.h"
 #include "compute-node/sql/write_access.h"
+#include "sql/sqlite/temp_file.h"
 
 namespace sextant::sql {
 namespace {
@@ -149,6 +149,7 @@ Task<bool> StatementRunner::StepToEnd(Attempt& attempt) {
     attempt.has_dropped_rows = attempt.withholds_rows;
     if (attempt.has_dropped_rows) continue;
     if (session_.runs_here()) co_return !context_.Fail({.message = "too long for this thread"});
+    if (!shard_.CheckVersionForRows()) co_return false;
     const bool may_go_on = co_await reply_.Flush(stmt);
     if (may_go_on) continue;
     // A reset in the middle of its RETURNING rows would commit a write. An interrupt does not.

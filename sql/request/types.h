@@ -180,6 +180,7 @@ struct Response {
   bool has_state = false;      // of the session: settings, temporary tables, attached databases
   uint32_t session_id = 0;
   DatabaseSettings settings;
+  uint32_t idle_limit_ms = 0;  // only for a router, as in sql.proto
 };
 
 // Where the answers of a request go.

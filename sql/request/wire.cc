@@ -325,6 +325,7 @@ void ToProto(Response response, v1::SqlResponse* out) {
   out->set_statements_done(static_cast<uint32_t>(response.statements_done));
   out->set_has_state(response.has_state);
   out->set_session_id(response.session_id);
+  out->set_idle_limit_ms(response.idle_limit_ms);
   out->set_database_settings(SettingsToBits(response.settings));
 }
 
@@ -338,7 +339,8 @@ Response FromProto(v1::SqlResponse* in) {
                     .statements_done = in->statements_done(),
                     .has_state = in->has_state(),
                     .session_id = in->session_id(),
-                    .settings = SettingsFromBits(in->database_settings())};
+                    .settings = SettingsFromBits(in->database_settings()),
+                    .idle_limit_ms = in->idle_limit_ms()};
   response.results.reserve(in->results_size());
   for (v1::StatementResult& result : *in->mutable_results()) {
     response.results.push_back(FromProto(&result));

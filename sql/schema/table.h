@@ -89,6 +89,7 @@ struct Table {
   bool is_strict = false;  // SQLite's STRICT
   std::string collation, comment;
   std::optional<int64_t> next_id;  // AUTO_INCREMENT = n; not part of the stored definition
+  std::string shard_key = {};      // a column, or empty; not part of it either
 
   const Column* Find(std::string_view column) const;
   const Index* PrimaryKey() const;
