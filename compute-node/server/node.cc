@@ -65,6 +65,13 @@ Node::Node(ComputeFlags flags)
                binlog_service_, latencies_, handover_, activity_,    shards_},
       kind_(ParseRole(flags_.role).value_or(RoleKind::kWriter)) {
   volume_service_.SetShardCheck([this] { return sql_service_.sessions().is_sharded(); });
+  volume_service_.SetShardList([this](v1::GetVolumeResponse* response) {
+    for (const client::DatabaseEntry& entry : shards_.List()) {
+      v1::GetVolumeResponse::Shard* const shard = response->add_shards();
+      shard->set_name(entry.name);
+      shard->mutable_nodes()->Add(entry.nodes.begin(), entry.nodes.end());
+    }
+  });
   volume_service_.SetUsersWait([this] { return users_.AwaitCurrent(); });
   if (flags_.binlog.data_dir.empty()) sql_service_.sessions().SetRouters(&shards_.routers());
 }

@@ -9,6 +9,7 @@
 #include "client/shards/cluster_shards.h"
 #include "common/rpc/logging.h"
 #include "common/rpc/tls.h"
+#include "sql/shard/shard_name.h"
 
 namespace sextant::server {
 
@@ -31,6 +32,12 @@ sql::ShardEngine::Options ShardRouting::EngineOptions() {
                 spdlog::warn("the writer cannot finish a commit across shards yet{}",
                              rpc::Fields("error", trouble));
               }};
+}
+
+std::vector<client::DatabaseEntry> ShardRouting::List() const {
+  if (shard::DatabaseOfClients(flags_.database) != kMainDatabase) return {};
+  return client::ReadShardList(flags_.databases_file)
+      .value_or(std::vector<client::DatabaseEntry>());
 }
 
 absl::StatusOr<std::vector<std::string>> ShardRouting::FindNodes(VolumeId volume) const {

@@ -143,6 +143,7 @@ grpc::ServerUnaryReactor* VolumeService::GetVolume(grpc::CallbackServerContext* 
   if (!use.ok()) return FinishNow(context, use.status());
   compute::ServedVolume& volume = (*use)->volume;
   if (const absl::Status open = volume.CheckOpen(); !open.ok()) return FinishNow(context, open);
+  if (request->with_shards() && list_shards_ != nullptr) list_shards_(response);
   grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
   auto shared = std::make_shared<VolumeUse>(*std::move(use));
   const SharedUse held = shared;  // as in FinishWhenCurrent

@@ -37,6 +37,9 @@ class VolumeService final : public v1::VolumeService::CallbackService {
   // Before the first call. `is_shard`: whether the volume is one of several shards.
   void SetShardCheck(std::function<bool()> is_shard) { is_shard_ = std::move(is_shard); }
   bool is_shard() const { return is_shard_ != nullptr && is_shard_(); }
+  // Before the first call. `list` adds the compute nodes of the database's shards to a response.
+  using ListShards = std::function<void(v1::GetVolumeResponse*)>;
+  void SetShardList(ListShards list) { list_shards_ = std::move(list); }
   // Before Attach. As VolumeBackend::await_users.
   void SetUsersWait(std::function<absl::Status()> wait) { await_users_ = std::move(wait); }
   // Ends the streams of users who are no longer let in.
@@ -91,6 +94,7 @@ class VolumeService final : public v1::VolumeService::CallbackService {
   auth::Authenticator* const authenticator_;
   const std::string node_;
   std::function<bool()> is_shard_;
+  ListShards list_shards_;
   std::function<absl::Status()> await_users_ = absl::OkStatus;
   bool has_append_channel_ = false;
   Attachment<VolumeBackend> backend_;

@@ -38,8 +38,8 @@ class SinkWithKeys final : public ChangeSink, private KeyIndex {
 
 class TreeDeriver final : public Deriver {
  public:
-  TreeDeriver(TableFilter filter, CanAlter can_alter)
-      : filter_(std::move(filter)), can_alter_(std::move(can_alter)) {}
+  TreeDeriver(TableFilter filter, CanAlter can_alter, Scope scope = Scope::kDatabase)
+      : filter_(std::move(filter)), can_alter_(std::move(can_alter)), scope_(scope) {}
 
   absl::Status Begin(PageView& now, bool will_step) {
     ASSIGN_OR_RETURN(const Database database, Database::Open(now));
@@ -88,7 +88,7 @@ class TreeDeriver final : public Deriver {
         return absl::OkStatus();
       }));
     }
-    ASSIGN_OR_RETURN(tables_, ToldTables(rows, filter_, tables_));
+    ASSIGN_OR_RETURN(tables_, ToldTables(rows, filter_, tables_, scope_));
     by_root_.clear();
     for (size_t i = 0; i < tables_.size(); ++i) by_root_[tables_[i].root] = i;
     return absl::OkStatus();
@@ -125,12 +125,19 @@ class TreeDeriver final : public Deriver {
 
   const TableFilter filter_;
   const CanAlter can_alter_;
+  const Scope scope_;
   std::vector<Tree> tables_;  // by name
   std::unordered_map<PageNumber, size_t> by_root_;
   TreeDiff diff_;
 };
 
 }  // namespace
+
+absl::Status ShardRefusal() {
+  return absl::UnimplementedError(
+      "MySQL replicas do not work with shards: each shard has a log of its own. Use `sextant "
+      "changes`, or `sextant volume export` for a copy of all rows");
+}
 
 absl::StatusOr<std::vector<Shape>> ReadTables(PageView& view) {
   TreeDeriver deriver({}, {});
@@ -146,8 +153,8 @@ absl::Status CopyTable(PageView& view, const std::string& name, ChangeSink& sink
 }
 
 absl::StatusOr<std::unique_ptr<Deriver>> Deriver::Open(PageView& now, TableFilter filter,
-                                                       CanAlter can_alter) {
-  auto deriver = std::make_unique<TreeDeriver>(std::move(filter), std::move(can_alter));
+                                                       CanAlter can_alter, Scope scope) {
+  auto deriver = std::make_unique<TreeDeriver>(std::move(filter), std::move(can_alter), scope);
   RETURN_IF_ERROR(deriver->Begin(now, /*will_step=*/true));
   return deriver;
 }

@@ -23,6 +23,14 @@ namespace sextant::changes {
 // The tables to tell, without regard to ASCII case. Empty: all.
 using TableFilter = std::set<std::string>;
 
+// Which tables of a volume are meant.
+enum class Scope : uint8_t {
+  kDatabase,   // the users' tables; one of several shards gives ShardRefusal()
+  kShard,      // the users' tables, with whatever rows this volume stores
+  kOwnTables,  // only those of sql/shard/own_tables.h
+};
+absl::Status ShardRefusal();
+
 // Is asked before each kAlter. False: the table is told as dropped and created instead. Null: true.
 using CanAlter = std::function<bool(const SchemaChange&)>;
 
@@ -35,7 +43,8 @@ class Deriver {
  public:
   // Reads the schema. In a database without auto_vacuum it also reads every page of the tables.
   static absl::StatusOr<std::unique_ptr<Deriver>> Open(PageView& now, TableFilter filter = {},
-                                                       CanAlter can_alter = {});
+                                                       CanAlter can_alter = {},
+                                                       Scope scope = Scope::kDatabase);
   virtual ~Deriver() = default;
 
   // By name.

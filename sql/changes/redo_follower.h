@@ -28,6 +28,7 @@ struct FollowerOptions {
   TableFilter tables = {};
   CanAlter can_alter = {};
   size_t cache_bytes = size_t{32} << 20;
+  Scope scope = Scope::kDatabase;
 };
 
 class RedoFollower {

@@ -87,7 +87,7 @@ Tree SchemaTree() {
 
 absl::StatusOr<std::vector<Tree>> ToldTables(const std::vector<sql::Row>& schema,
                                              const TableFilter& filter,
-                                             const std::vector<Tree>& known) {
+                                             const std::vector<Tree>& known, Scope scope) {
   std::set<std::string> wanted;
   for (const std::string& name : filter) wanted.insert(absl::AsciiStrToLower(name));
   std::set<std::string> left_out = {auth::kUserTable};
@@ -100,11 +100,7 @@ absl::StatusOr<std::vector<Tree>> ToldTables(const std::vector<sql::Row>& schema
     if (!name || !root || !sql || *root < 0 || *root > UINT32_MAX) {
       return DamagedPage(1, "a row of sqlite_schema is malformed");
     }
-    if (*sql == shard::kDecisionsDefinition) {
-      return absl::UnimplementedError(
-          "row changes and MySQL replicas do not work with shards: each shard has a log of its "
-          "own. Use `sextant volume export` for a copy of all rows");
-    }
+    if (*sql == shard::kDecisionsDefinition && scope == Scope::kDatabase) return ShardRefusal();
     if (*root != 0) {
       stored[*name] = {sql, static_cast<PageNumber>(*root)};
       continue;
@@ -117,8 +113,8 @@ absl::StatusOr<std::vector<Tree>> ToldTables(const std::vector<sql::Row>& schema
   std::vector<Tree> tables;
   for (const auto& [name, definition] : stored) {
     const std::string lower = absl::AsciiStrToLower(name);
-    const bool is_own = lower.starts_with("sqlite_") || shard::IsOwnDefinition(*definition.first);
-    if (is_own || left_out.contains(lower)) continue;
+    if (shard::IsOwnDefinition(*definition.first) != (scope == Scope::kOwnTables)) continue;
+    if (lower.starts_with("sqlite_") || left_out.contains(lower)) continue;
     if (!wanted.empty() && !wanted.contains(lower)) continue;
     const Tree* const old = FindTable(known, name);
     const bool is_known = old != nullptr && old->shape->sql == *definition.first;

@@ -19,7 +19,7 @@ Tree SchemaTree();
 // same.
 absl::StatusOr<std::vector<Tree>> ToldTables(const std::vector<sql::Row>& schema,
                                              const TableFilter& filter,
-                                             const std::vector<Tree>& known);
+                                             const std::vector<Tree>& known, Scope scope);
 
 struct SchemaDiff {
   std::vector<SchemaChange> changes;
