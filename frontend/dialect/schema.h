@@ -39,6 +39,8 @@ struct TableInfo {
   std::vector<UniqueKey> unique_keys;
   bool has_rowid = true;
   bool is_view = false;
+  // The columns by which a join finds a row again, as SQL. None: by its rowid.
+  std::vector<std::string> identity = {};
 };
 
 class Schema {
