@@ -2,7 +2,7 @@
 sextant_core_library(sextant_sql_text
                      SOURCES request/database_settings.cc request/outline.cc request/transaction_rules.cc request/types.cc
                              request/value.cc text/lexer.cc text/locking_clause.cc text/redact.cc text/sqlite_message.cc
-                             text/statement_text.cc text/virtual_table.cc
+                             text/schema_edit.cc text/statement_text.cc text/virtual_table.cc
                      ALONE text/statement_kind.cc # so that a test can count its calls
                      DEPS sextant_base sextant_roles)
 # sextant_sql_memory: the budget behind --sql-memory.

@@ -203,6 +203,15 @@ FeatureLoss LossOfUnicodeCollations(const ClusterFacts& facts) {
                ". Run ALTER TABLE ... CONVERT TO CHARACTER SET utf8mb4 COLLATE utf8mb4_nocase_ci")};
 }
 
+FeatureLoss LossOfNamedConsumers(const ClusterFacts& facts) {
+  for (const absl::StatusOr<v1::ComputeStatus>& node : facts.compute_nodes) {
+    if (!node.ok() || node->named_consumers().consumers().empty()) continue;
+    return {LossKind::kInUse, Text("the programs would not keep the log for the consumer ",
+                                   node->named_consumers().consumers(0).name())};
+  }
+  return {};
+}
+
 struct FeatureCheck {
   std::string_view feature;
   FeatureLoss (*loss)(const ClusterFacts&);
@@ -228,6 +237,7 @@ constexpr FeatureCheck kFeatureChecks[] = {
     {feature::kMysqlIsolation, LossOfMysqlIsolation},
     {feature::kShardArchive, LossOfShardArchive},
     {feature::kUnicodeCollations, LossOfUnicodeCollations},
+    {feature::kNamedConsumers, LossOfNamedConsumers},
 };
 
 static_assert(std::ranges::equal(kFeatureChecks, feature::kAll, {}, &FeatureCheck::feature),

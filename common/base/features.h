@@ -29,6 +29,7 @@ inline constexpr char kMysqlIsolation[] = "mysql-isolation";
 inline constexpr char kMysqlBinaryCollation[] = "mysql-binary-collation";
 inline constexpr char kShardArchive[] = "shard-archive";
 inline constexpr char kUnicodeCollations[] = "unicode-collations";
+inline constexpr char kNamedConsumers[] = "named-consumers";
 
 // Release bc3070b has these, and no --features flag. The list is closed.
 inline constexpr std::string_view kOfBc3070b[] = {kUsers,   kTls,      kArchive,
@@ -54,6 +55,7 @@ inline constexpr std::string_view kAll[] = {
     kMysqlIsolation,
     kShardArchive,
     kUnicodeCollations,
+    kNamedConsumers,
 };
 
 // The output of --features is one line: this word, then the names, separated by spaces.

@@ -285,4 +285,10 @@ grpc::ServerWriteReactor<v1::HoldResponse>* VolumeService::Hold(
   return new RefusedCall<grpc::ServerWriteReactor<v1::HoldResponse>>(use.status());
 }
 
+grpc::ServerUnaryReactor* VolumeService::ReportConsumer(grpc::CallbackServerContext* context,
+                                                        const v1::ReportConsumerRequest* request,
+                                                        v1::ReportConsumerResponse* response) {
+  return v1::VolumeService::CallbackService::ReportConsumer(context, request, response);
+}
+
 }  // namespace sextant::server

@@ -84,6 +84,9 @@ class VolumeService final : public v1::VolumeService::CallbackService {
       grpc::CallbackServerContext* context, const v1::ScanWrittenRequest* request) override;
   grpc::ServerWriteReactor<v1::HoldResponse>* Hold(grpc::CallbackServerContext* context,
                                                    const v1::HoldRequest* request) override;
+  grpc::ServerUnaryReactor* ReportConsumer(grpc::CallbackServerContext* context,
+                                           const v1::ReportConsumerRequest* request,
+                                           v1::ReportConsumerResponse* response) override;
 
  private:
   // Unless the call expects another node or role.

@@ -14,6 +14,7 @@
 #include "sql/request/types.h"
 #include "sql/schema/database.h"
 #include "sql/schema/steps.h"
+#include "sql/text/schema_edit.h"
 
 namespace sextant::schema {
 
@@ -28,6 +29,8 @@ class Change {
   absl::StatusOr<Steps> Next(const Database& database);
   bool is_done() const { return is_done_; }
   const std::string& warning() const { return warning_; }
+  // What the steps so far mean. Those of a rebuild drop a table, and the change does not.
+  const sql::SchemaEdits& edits() const { return edits_; }
   // Puts a step's error into the terms of the client's statement.
   void Explain(sql::Error* error) const;
 
@@ -50,6 +53,7 @@ class Change {
   bool is_renamed_ = false;  // the columns that the statement renames
   bool is_done_ = false;
   std::string warning_;
+  sql::SchemaEdits edits_;
 };
 
 }  // namespace sextant::schema
