@@ -35,6 +35,8 @@ struct Column {
   std::string on_update_sql;      // of ON UPDATE CURRENT_TIMESTAMP
   Expression generated;
   bool is_stored = false;  // of a generated column
+  // Its definition checks the values that no statement gives it, such as generated ones.
+  bool is_checked = false;
   std::string comment;
 
   bool is_new = false;    // the statement under way defines it
