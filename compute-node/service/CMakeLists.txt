@@ -1,7 +1,7 @@
 # sextant_sql_service: SqlService over sextant_sql, by gRPC and by the SQL channel, and the same sessions for
 # the other protocols; who a call comes from.
 sextant_library(sextant_sql_service RPC
-                SOURCES admission.cc database_users.cc node_sessions.cc session_call.cc sql_channel.cc sql_service.cc
+                SOURCES admission.cc database_users.cc node_sessions.cc session_call.cc frame_session.cc shared_sessions.cc sql_channel.cc sql_service.cc
                 DEPS sextant_access sextant_channel sextant_release_a761f1c sextant_router_backend sextant_sessions sextant_sql sextant_sql_wire sextant_proto sextant_rpc gRPC::grpc++)
 
 # sextant_volume_wire: the messages of VolumeService.

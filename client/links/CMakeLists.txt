@@ -1,0 +1,3 @@
+# sextant_shared_links: the sessions of an edge or a router on a few connections to each compute node.
+sextant_library(sextant_shared_links RPC SOURCES session_inboxes.cc shared_link.cc shared_links.cc
+                DEPS sextant_client sextant_sql_memory)
