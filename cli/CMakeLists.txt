@@ -36,7 +36,7 @@ sextant_binary(sextant RPC
           command/cluster_addresses.cc command/cluster_edge.cc command/cluster_machines.cc
           command/storage_export.cc command/terminal.cc
           command/downgrade_check.cc command/region_reads.cc command/restore_cluster.cc command/rolling_restart.cc
-          command/database_command.cc command/upgrade_command.cc command/usage_error.cc command/user_command.cc
+          command/database_command.cc command/upgrade_command.cc command/usage_error.cc command/user_command.cc command/user_table.cc
           command/session_command.cc command/volume_command.cc command/volume_file_command.cc
           command/volume_repair_command.cc command/changes_command.cc
           command/database_verbs.cc command/database_views.cc command/named_databases.cc
@@ -49,7 +49,7 @@ sextant_binary(sextant RPC
           command/remote.cc command/remote_adoption.cc command/remote_regions.cc command/remote_restart.cc command/set_up_command.cc
           command/log_command.cc log/append_lines.cc log/interruption.cc log/line_records.cc log/log_list.cc log/print_records.cc
   DEPS sextant_agent sextant_archived_changes sextant_shard_split absl::cleanup sextant_backup sextant_edge_routes sextant_binlog_log sextant_cli sextant_cluster_client sextant_cluster
-       sextant_fault_operations sextant_local_machines sextant_postgres sextant_recovery sextant_region_links sextant_rpc CURL::libcurl)
+       sextant_fault_operations sextant_local_machines sextant_postgres sextant_recovery sextant_region_links sextant_rpc sextant_sessions CURL::libcurl)
 
 
 sextant_test(cli_test RPC WHOLE

@@ -212,6 +212,22 @@ FeatureLoss LossOfNamedConsumers(const ClusterFacts& facts) {
   return {};
 }
 
+FeatureLoss LossOfLoginLimits(const ClusterFacts& facts) {
+  if (!facts.limited_users.ok()) {
+    return Undetermined("logins expire or have a target", facts.limited_users.status());
+  }
+  if (facts.limited_users->empty()) return {};
+  return {
+      LossKind::kInUse,
+      Text("the programs would ignore the expiry or the target of these users: ",
+           *facts.limited_users, ". Remove them, or renew them with --expires never --target any")};
+}
+
+FeatureLoss LossOfReadOnlyReaders(const ClusterFacts& facts) {
+  if (!facts.has_read_only_readers) return {};
+  return {LossKind::kCannotStart, "the programs have no read-only readers"};
+}
+
 struct FeatureCheck {
   std::string_view feature;
   FeatureLoss (*loss)(const ClusterFacts&);
@@ -238,6 +254,8 @@ constexpr FeatureCheck kFeatureChecks[] = {
     {feature::kShardArchive, LossOfShardArchive},
     {feature::kUnicodeCollations, LossOfUnicodeCollations},
     {feature::kNamedConsumers, LossOfNamedConsumers},
+    {feature::kLoginLimits, LossOfLoginLimits},
+    {feature::kReadOnlyReaders, LossOfReadOnlyReaders},
 };
 
 static_assert(std::ranges::equal(kFeatureChecks, feature::kAll, {}, &FeatureCheck::feature),

@@ -24,6 +24,9 @@ struct ClusterFacts {
   bool has_database_list = false;
   std::string databases;
   absl::StatusOr<int64_t> users = absl::UnknownError("no node was queried");
+  // The names of the users whose logins expire or have a target, separated by commas.
+  absl::StatusOr<std::string> limited_users = absl::UnknownError("no node was queried");
+  bool has_read_only_readers = false;
   // Its target; empty: the volume is not archived.
   absl::StatusOr<std::string> archive = absl::UnknownError("no node was queried");
   absl::StatusOr<sql::DatabaseSettings> settings = absl::UnknownError("no node was queried");

@@ -17,6 +17,7 @@ using Kinds = std::map<std::string, Kind>;
 
 ClusterFacts PlainCluster() {
   return {.users = int64_t{0},
+          .limited_users = std::string(),
           .archive = std::string(),
           .settings = sql::DatabaseSettings(),
           .mysql_callers = std::string(),

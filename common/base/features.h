@@ -30,6 +30,8 @@ inline constexpr char kMysqlBinaryCollation[] = "mysql-binary-collation";
 inline constexpr char kShardArchive[] = "shard-archive";
 inline constexpr char kUnicodeCollations[] = "unicode-collations";
 inline constexpr char kNamedConsumers[] = "named-consumers";
+inline constexpr char kLoginLimits[] = "login-limits";
+inline constexpr char kReadOnlyReaders[] = "read-only-readers";
 
 // Release bc3070b has these, and no --features flag. The list is closed.
 inline constexpr std::string_view kOfBc3070b[] = {kUsers,   kTls,      kArchive,
@@ -56,6 +58,8 @@ inline constexpr std::string_view kAll[] = {
     kShardArchive,
     kUnicodeCollations,
     kNamedConsumers,
+    kLoginLimits,
+    kReadOnlyReaders,
 };
 
 // The output of --features is one line: this word, then the names, separated by spaces.

@@ -73,6 +73,7 @@ Node::Node(ComputeFlags flags)
     }
   });
   volume_service_.SetUsersWait([this] { return users_.AwaitCurrent(); });
+  if (flags_.failover.is_read_only) sql_service_.sessions().ServeReadOnlyLogins();
   if (flags_.binlog.data_dir.empty()) sql_service_.sessions().SetRouters(&shards_.routers());
 }
 
@@ -131,6 +132,7 @@ frontend::HealthChecks Node::MakeHealthChecks() {
       std::shared_lock lock(role_mutex_);
       if (role_ == nullptr) return BetweenRoles();
       status.set_role(NameOf(role_->kind()));
+      status.set_is_read_only(flags_.failover.is_read_only);
       role_->FillStatus(&status, /*max_pgs=*/1);
     }
     RETURN_IF_ERROR(check_role(status));
@@ -360,6 +362,7 @@ void Node::FillStatus(v1::ComputeStatus* status, uint32_t max_pgs) const {
   status->set_takes_sql_channel(sql_channel_ != nullptr && !rpc::IsTlsOn());
   status->set_takes_sql_channel_by_tls(sql_channel_ != nullptr && rpc::IsTlsOn());
   status->set_takes_edges(true);
+  status->set_is_read_only(flags_.failover.is_read_only);
   const NodeDirectory::Snapshot nodes = nodes_.Get();
   status->set_region(nodes->region);
   if (flags_.database != kMainDatabase) status->set_database(flags_.database);
@@ -427,6 +430,11 @@ absl::Status Node::StepDown(VolumeEpoch epoch) {
 }
 
 absl::Status Node::Promote(const v1::PromoteRequest& request, v1::PromoteResponse* response) {
+  if (flags_.failover.is_read_only) {
+    return absl::FailedPreconditionError(
+        Text(flags_.node,
+             " is a read-only reader, and never becomes the writer: promote another reader"));
+  }
   absl::StatusOr<PromotionAnswer> answer = BetweenRoles();
   {
     std::lock_guard lock(mutex_);

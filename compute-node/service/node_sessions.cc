@@ -112,6 +112,13 @@ bool NodeSessions::is_read_only() {
   return !use.ok() || (*use)->options().is_read_only;
 }
 
+// Between two roles no statement runs.
+auth::Target NodeSessions::served_target() {
+  const auto use = executor_.Take();
+  if (!use.ok()) return auth::Target::kAny;
+  return (*use)->options().is_read_only ? reader_target_ : auth::Target::kPrimary;
+}
+
 absl::StatusOr<std::shared_ptr<sql::SessionBackend>> NodeSessions::OpenBackend(
     const sql::SessionClient& client, bool is_counted) {
   ASSIGN_OR_RETURN(auto use, executor_.Take());

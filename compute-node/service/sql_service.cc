@@ -92,6 +92,13 @@ class BatchReactor final : public grpc::ServerUnaryReactor {
   const SessionOrigin origin_;
 };
 
+// A client asks for the writer unless it is told otherwise, and a login's target overrules that.
+absl::Status CheckRoleFor(const auth::Login& login, const Expectation& expected,
+                          const ExecutorUse& use) {
+  if (auth::OnlyReads(login.target)) return absl::OkStatus();
+  return expected.CheckRole(!use->options().is_read_only);
+}
+
 void AddSession(const sql::SessionInfo& info, v1::ListSessionsResponse* list) {
   v1::SessionInfo* const out = list->add_sessions();
   out->set_id(info.client.session_id);
@@ -142,8 +149,8 @@ absl::StatusOr<SessionOrigin> SqlService::AdmitSession(std::string client, const
                                                        const Expectation& expected) {
   RETURN_IF_ERROR(expected.CheckNode(node_));
   ASSIGN_OR_RETURN(ExecutorUse use, executor_.Take());
-  RETURN_IF_ERROR(expected.CheckRole(!use->options().is_read_only));
   ASSIGN_OR_RETURN(auth::Login login, Admit(authenticator(), proof, auth::Permission::kReadRows));
+  RETURN_IF_ERROR(CheckRoleFor(login, expected, use));
   return SessionOrigin{std::move(use), sessions_.Open({.address = std::move(client),
                                                        .protocol = sql::Protocol::kChannel,
                                                        .login = std::move(login)})};
@@ -152,9 +159,9 @@ absl::StatusOr<SessionOrigin> SqlService::AdmitSession(std::string client, const
 absl::StatusOr<SessionOrigin> SqlService::AdmitCall(grpc::CallbackServerContext* context) {
   RETURN_IF_ERROR(CheckAddressee(context, node_));
   ASSIGN_OR_RETURN(ExecutorUse use, executor_.Take());
-  RETURN_IF_ERROR(ExpectationOf(*context).CheckRole(!use->options().is_read_only));
   ASSIGN_OR_RETURN(auth::Login login,
                    Admit(authenticator(), *context, auth::Permission::kReadRows));
+  RETURN_IF_ERROR(CheckRoleFor(login, ExpectationOf(*context), use));
   return SessionOrigin{std::move(use),
                        sessions_.Open({.address = channel::AddressOfPeer(context->peer()),
                                        .login = std::move(login)})};
