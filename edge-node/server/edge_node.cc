@@ -106,7 +106,7 @@ void EdgeNode::WarnOfPlaintext() const {
 absl::Duration EdgeNode::EverySecond() {
   sessions_.EverySecond();
   shards_.EverySecond();
-  regions_.EndIdleLinks();
+  regions_.EverySecond();
   server_->SetReady(logins_.CheckKnown().ok() && CheckRoutesKnown().ok());
   return absl::Seconds(1);
 }

@@ -92,7 +92,8 @@ std::string StatusJson(const std::string& node, Regions* regions, const EdgeLogi
   for (const auto& [name, use] : regions->use()) {
     status["regions"][name]["queries"] = use.queries;
     for (const auto& [address, one] : use.nodes) {
-      status["regions"][name]["nodes"][address] = {{"says", one.said}, {"links", one.links}};
+      status["regions"][name]["nodes"][address] = {
+          {"says", one.said}, {"links", one.links}, {"shared_links", one.shared_links}};
     }
   }
   const Instant now = run::Now();
