@@ -11,6 +11,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "sql/schema/sql_reader.h"
+#include "sql/shard/commit_counts.h"
 #include "sql/shard/id_counter.h"
 
 namespace sextant::cli {
@@ -151,8 +152,29 @@ absl::StatusOr<std::vector<sql::Statement>> ShardedDatabase::RaisingIds() {
   return raising;
 }
 
+// A new shard has the counts of its source, and earlier releases have counted on one side or none.
+absl::StatusOr<std::vector<sql::Statement>> ShardedDatabase::LevellingCounts(size_t shards) {
+  int64_t highest = 0;
+  for (const shard::ShardNumber shard : map_.numbers()) {
+    if (map_.shards.size() == 1) break;
+    ASSIGN_OR_RETURN(const int64_t count, OnlyInteger(Run(shard::Scope::kTransaction, shard,
+                                                          {{shard::HighestCountSql()}})));
+    highest = std::max(highest, count);
+  }
+  std::vector<sql::Statement> levelling;
+  for (const shard::ShardNumber other : shard::NumbersOfShards(shards)) {
+    levelling.push_back({shard::SetCountSql(other, highest + 1)});
+  }
+  return levelling;
+}
+
 absl::Status ShardedDatabase::CommitMap(const shard::ShardMap& map) {
   std::vector<sql::Statement> statements = StatementsOf(shard::StoreMapSql(map));
+  if (map.shards.size() > 1) {
+    ASSIGN_OR_RETURN(const std::vector<sql::Statement> levelling,
+                     LevellingCounts(map.shards.size()));
+    statements.insert(statements.end(), levelling.begin(), levelling.end());
+  }
   // The share from which a shard draws ids depends on the number of shards.
   if (map.shards.size() != map_.shards.size()) {
     ASSIGN_OR_RETURN(const std::vector<sql::Statement> raising, RaisingIds());

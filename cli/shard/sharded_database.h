@@ -54,6 +54,8 @@ class ShardedDatabase {
   absl::Status RunOnAll(size_t shards, const std::vector<sql::Statement>& statements);
   // The statements that raise every AUTOINCREMENT counter to the highest id of all shards.
   absl::StatusOr<std::vector<sql::Statement>> RaisingIds();
+  // The statements that set all counts of commits between so many shards to one higher value.
+  absl::StatusOr<std::vector<sql::Statement>> LevellingCounts(size_t shards);
   absl::StatusOr<shard::ShardMap> ReadMap(shard::Scope scope);
 
   const client::ShardDirectory::FindNodes find_nodes_;

@@ -13,6 +13,7 @@
 #include "compute-node/sql/table_references.h"
 #include "compute-node/sql/write_access.h"
 #include "sql/schema/sql_reader.h"
+#include "sql/shard/commit_counts.h"
 #include "sql/shard/own_tables.h"
 
 namespace sextant::sql {
@@ -42,8 +43,10 @@ int ReadDecisions(Connection& connection, shard::Decisions* decisions) {
                            {std::string(shard::kDecisionsDefinition)}, &has_table);
   if (rc != SQLITE_OK || has_table == 0) return rc;
   std::vector<Row> rows;
-  rc = RunOwnQuery(connection, Text("SELECT shard, commit_id FROM main.", shard::kDecisionsTable),
-                   {}, &rows);
+  rc = RunOwnQuery(
+      connection,
+      Text("SELECT shard, commit_id FROM main.", shard::kDecisionsTable, " WHERE shard < ?1"),
+      {shard::kFirstCountRow}, &rows);
   for (const Row& row : rows) {
     const auto* const shard = std::get_if<int64_t>(row.data());
     const auto* const id = std::get_if<int64_t>(&row[1]);
@@ -235,6 +238,9 @@ Task<bool> ShardParticipation::DoStep(const shard::StepCall& call, shard::Answer
 // SQLite does all that precedes a commit, such as deferred checks. The file then takes the pages,
 // and makes SQLite roll back.
 Task<bool> ShardParticipation::Prepare(const shard::StepCall& call) {
+  if (const int rc = CountCommitWith({call.step.promise.home}); rc != SQLITE_OK) {
+    co_return context_.FailStatement(rc, /*was_in_transaction=*/true);
+  }
   std::optional<std::vector<compute::PageWrite>> writes;
   VolumeFile& file = *connection().volume_file();
   context_.ResetBackOff();
@@ -275,12 +281,22 @@ void ShardParticipation::KeepRowLocksUntilOutcome(shard::CommitId id) {
       });
 }
 
-// The next decision for a shard replaces its row. That shard has then applied this one.
-int ShardParticipation::WriteDecisions(const Step& step) {
-  context_.executor().NoteSharded();
+int ShardParticipation::CountCommitWith(const std::vector<shard::ShardNumber>& others) {
   session_.transaction().AbandonRecord();
   const Connection::Writes writes = connection().writes();
   int rc = SQLITE_OK;
+  for (size_t i = 0; i < others.size() && rc == SQLITE_OK; ++i) {
+    rc = RunOwnQuery(connection(), shard::kRaiseCount, {shard::CountRowOf(others[i])});
+  }
+  connection().SetWrites(writes);
+  return rc;
+}
+
+// The next decision for a shard replaces its row. That shard has then applied this one.
+int ShardParticipation::WriteDecisions(const Step& step) {
+  context_.executor().NoteSharded();
+  int rc = CountCommitWith(step.others);
+  const Connection::Writes writes = connection().writes();
   for (size_t i = 0; i < step.others.size() && rc == SQLITE_OK; ++i) {
     rc = RunOwnQuery(connection(),
                      Text("REPLACE INTO main.", shard::kDecisionsTable, " VALUES(?1, ?2)"),

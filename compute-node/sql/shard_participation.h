@@ -39,6 +39,7 @@ class ShardParticipation {
   Task<bool> DoStep(const shard::StepCall& call, shard::Answer* answer);
   Task<bool> Prepare(const shard::StepCall& call);
   void KeepRowLocksUntilOutcome(shard::CommitId id);
+  int CountCommitWith(const std::vector<shard::ShardNumber>& others);
   int WriteDecisions(const shard::Step& step);
   bool BeginAt(Lsn snapshot);
   Task<bool> AdvanceToOutcome(shard::CommitId id, Lsn* outcome);
