@@ -218,12 +218,12 @@ grpc::ServerUnaryReactor* VolumeService::ReadPage(grpc::CallbackServerContext* c
   const SharedUse held = use;  // as in FinishWhenCurrent
   compute::ServedVolume& volume = (*use)->volume;
   const bool is_latest = !request->has_read_point();
-  // Whoever takes the volume for a whole database begins with this request.
+  // Whoever takes the volume for a whole database begins with this request. Clients would take
+  // FAILED_PRECONDITION for the answer of a reader, and ask again.
   if (is_latest && request->page() == 0 && is_shard_ != nullptr && is_shard_()) {
-    return FinishNow(context,
-                     absl::FailedPreconditionError(
-                         "the SQLite extension, `volume import` and the continuous archive "
-                         "do not work with shards: this volume has only a part of the rows"));
+    return FinishNow(context, absl::InvalidArgumentError(
+                                  "the SQLite extension and `volume import` do not work with "
+                                  "shards: this volume has only a part of the rows"));
   }
   absl::StatusOr<std::unique_ptr<compute::ReadView>> opened =
       is_latest ? volume.OpenView(volume.vdl())
