@@ -21,6 +21,8 @@ sextant_library(sextant_backup
                      SQLite::SQLite3 ${ZSTD_LIBRARY})
 # sextant_archived_changes: row changes out of the archive.
 sextant_library(sextant_archived_changes SOURCES restore/archived_changes.cc DEPS sextant_backup sextant_change_stream)
+# sextant_archived_shards: one cut out of the archives of shards.
+sextant_library(sextant_archived_shards SOURCES shards/archived_shards.cc shards/count_reader.cc DEPS sextant_backup sextant_changes)
 sextant_test(backup_test RPC WHOLE
              SOURCES full/backup_test.cc full/manifest_test.cc files/sqlite_file_test.cc
                      files/foreign_pages_test.cc files/sparse_copy_test.cc files/volume_files_test.cc store/s3_target_test.cc store/target_test.cc

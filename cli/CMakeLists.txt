@@ -40,7 +40,7 @@ sextant_binary(sextant RPC
           command/session_command.cc command/volume_command.cc command/volume_file_command.cc
           command/volume_repair_command.cc command/changes_command.cc
           command/database_verbs.cc command/database_views.cc command/named_databases.cc
-          command/shard_access.cc command/shard_command.cc
+          command/shard_access.cc command/shard_archive.cc command/shard_command.cc
           command/import_file.cc
           command/locked_cluster.cc command/locked_remote.cc command/node_command.cc command/node_drain.cc
           command/fleet_command.cc
@@ -48,7 +48,7 @@ sextant_binary(sextant RPC
           command/postgres_command.cc
           command/remote.cc command/remote_adoption.cc command/remote_regions.cc command/remote_restart.cc command/set_up_command.cc
           command/log_command.cc log/append_lines.cc log/interruption.cc log/line_records.cc log/log_list.cc log/print_records.cc
-  DEPS sextant_agent sextant_archived_changes sextant_shard_split absl::cleanup sextant_backup sextant_edge_routes sextant_binlog_log sextant_cli sextant_cluster_client sextant_cluster
+  DEPS sextant_agent sextant_archived_changes sextant_archived_shards sextant_shard_split absl::cleanup sextant_backup sextant_edge_routes sextant_binlog_log sextant_cli sextant_cluster_client sextant_cluster
        sextant_fault_operations sextant_local_machines sextant_postgres sextant_recovery sextant_region_links sextant_rpc sextant_sessions CURL::libcurl)
 
 

@@ -35,6 +35,19 @@ namespace {
 constexpr absl::Duration kFactTimeout = absl::Seconds(10);
 constexpr absl::Duration kOpenTimeout = absl::Seconds(60);
 
+// Empty: the volume is not archived.
+absl::StatusOr<std::string> ArchiveTargetAt(const std::string& address) {
+  client::Volume volume(
+      {address},
+      {.preference = client::Preference::kOnly, .patience = kFactTimeout, .is_physical = true});
+  ASSIGN_OR_RETURN(const client::VolumeFacts facts, volume.Facts());
+  const uint64_t number = backup::SettingPage(facts.page_bytes).value();
+  if (number >= facts.page_count) return std::string();
+  ASSIGN_OR_RETURN(const client::Page page, volume.ReadPage(number));
+  ASSIGN_OR_RETURN(const auto setting, backup::DecodeSetting(VolumeId(facts.volume), page.bytes));
+  return setting.has_value() ? setting->to : std::string();
+}
+
 absl::StatusOr<int64_t> CountShards(client::Session& session) {
   ASSIGN_OR_RETURN(const client::Value tables, session.QueryOne(shard::kHasMap));
   if (tables == client::Value(int64_t{0})) return 1;
@@ -270,18 +283,6 @@ absl::StatusOr<std::vector<admin::FeatureLoss>> LossesAt(const GlobalOptions& op
 }  // namespace
 
 // Read from the volume: a mirror's status does not show it, nor that of a writer that just opened.
-absl::StatusOr<std::string> ArchiveTargetAt(const std::string& address) {
-  client::Volume volume(
-      {address},
-      {.preference = client::Preference::kOnly, .patience = kFactTimeout, .is_physical = true});
-  ASSIGN_OR_RETURN(const client::VolumeFacts facts, volume.Facts());
-  const uint64_t number = backup::SettingPage(facts.page_bytes).value();
-  if (number >= facts.page_count) return std::string();
-  ASSIGN_OR_RETURN(const client::Page page, volume.ReadPage(number));
-  ASSIGN_OR_RETURN(const auto setting, backup::DecodeSetting(VolumeId(facts.volume), page.bytes));
-  return setting.has_value() ? setting->to : std::string();
-}
-
 absl::StatusOr<int64_t> CountUsers(const std::string& address) {
   const auto session = client::Client({address}).NewSession(
       {.preference = client::Preference::kOnly, .patience = kFactTimeout});

@@ -5,6 +5,7 @@
 
 #include "cli/cluster/databases.h"
 #include "cli/command/engine_option.h"
+#include "cli/command/shard_archive.h"
 #include "cli/fleet/client/remote_cluster.h"
 #include "cli/fleet/core/locations.h"
 #include "cli/shard/split.h"
@@ -118,7 +119,9 @@ absl::Status EnsureShards(LockedCluster* cluster, size_t count, absl::Time deadl
     ASSIGN_OR_RETURN(volumes.emplace_back(),
                      AddShardVolume(cluster, database.get(), number, deadline));
   }
-  return SpreadEmpty(database.get(), volumes);
+  RETURN_IF_ERROR(SpreadEmpty(database.get(), volumes));
+  ASSIGN_OR_RETURN(const std::vector<GlobalOptions> shards, OptionsOfShards(main));
+  return ExtendArchive(shards, /*takes_over=*/false);
 }
 
 }  // namespace sextant::cli

@@ -231,20 +231,28 @@ absl::Status Add(UserTable& table, const UserFlags& flags, const std::string& se
 }
 
 // The file is written first, so that no node is without a login once there are users.
-absl::Status AddShardUser(UserTable& table, const std::string& dir) {
-  ASSIGN_OR_RETURN(const auto users, table.List());
-  const std::string prefix = Text(kShardUser, ":");
-  const std::string login = file::Read(LoginPath(dir)).value_or("");
-  const bool is_stored = std::ranges::any_of(
-      users, [](const User& user) { return user.name == kShardUser && IsLastingAdmin(user); });
-  if (users.empty() || (!login.empty() && (is_stored || !login.starts_with(prefix)))) {
-    return absl::OkStatus();
-  }
+absl::StatusOr<auth::SecretHashes> WriteShardLogin(const std::string& dir) {
   const std::string secret = auth::NewSecret();
-  RETURN_IF_ERROR(file::WriteAtomically(LoginPath(dir), prefix + secret + "\n", file::kPrivate));
+  RETURN_IF_ERROR(
+      file::WriteAtomically(LoginPath(dir), Text(kShardUser, ":", secret, "\n"), file::kPrivate));
   std::cerr << "the shards reach each other as the admin " << kShardUser << ", whose login is in "
             << LoginPath(dir) << "\n";
-  return table.Put({kShardUser, Role::kAdmin, auth::HashSecret(secret)});
+  return auth::HashSecret(secret);
+}
+
+// `is_stored`: the database has the user of the shards.
+bool HasShardLogin(const std::string& dir, bool is_stored) {
+  const std::string login = file::Read(LoginPath(dir)).value_or("");
+  return !login.empty() && (is_stored || !login.starts_with(Text(kShardUser, ":")));
+}
+
+absl::Status AddShardUser(UserTable& table, const std::string& dir) {
+  ASSIGN_OR_RETURN(const auto users, table.List());
+  const bool is_stored = std::ranges::any_of(
+      users, [](const User& user) { return user.name == kShardUser && IsLastingAdmin(user); });
+  if (users.empty() || HasShardLogin(dir, is_stored)) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const auth::SecretHashes secret, WriteShardLogin(dir));
+  return table.Put({kShardUser, Role::kAdmin, secret});
 }
 
 // The cluster's folder, if the command is about a local database with shards and without TLS.
@@ -461,6 +469,14 @@ absl::Status EnsureShardLogin(const GlobalOptions& options) {
   ASSIGN_OR_RETURN(const ClusterState state, LoadState(options.dir));
   if (state.is_secure) return absl::OkStatus();
   return InTransaction(options, [&](UserTable& table) { return AddShardUser(table, options.dir); });
+}
+
+absl::StatusOr<std::vector<sql::Statement>> NewShardLogin(const std::string& dir) {
+  if (HasShardLogin(dir, /*is_stored=*/false)) return std::vector<sql::Statement>();
+  ASSIGN_OR_RETURN(const auth::SecretHashes secret, WriteShardLogin(dir));
+  return std::vector<sql::Statement>{
+      {"REPLACE INTO main._sextant_user(name, role, sha256, sha1) VALUES(?1, 'admin', ?2, ?3)",
+       {std::string(kShardUser), sql::Blob{secret.sha256}, sql::Blob{secret.sha1}}}};
 }
 
 void AddUserCommands(CLI::App* app, Cli* cli) {

@@ -100,7 +100,8 @@ absl::Status Switch(ShardedDatabase* database, const Split& split, backup::Volum
   RETURN_IF_ERROR(keys->Finish());
   ASSIGN_OR_RETURN(const shard::ShardMap map,
                    shard::SplitMap(database->map(), split.source, split.volume, split.slot));
-  const absl::Status finished = copy->Finish(split.await_users);
+  absl::Status finished = copy->Finish(split.await_users);
+  if (finished.ok() && split.before_commit) finished = split.before_commit();
   if (absl::IsDeadlineExceeded(finished)) return absl::UnavailableError(finished.message());
   RETURN_IF_ERROR(finished);
   return database->CommitMap(map);

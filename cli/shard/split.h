@@ -31,6 +31,8 @@ struct Split {
   std::function<backup::Progress(const std::string& step)> begin_step;
   // Waits until the new shard's writer knows the copied users. That ends its sessions from before.
   std::function<void()> await_users;
+  // Called while writes are paused, when the copy is complete and not yet a shard. May be empty.
+  std::function<absl::Status()> before_commit;
 };
 
 // Copies the source, and makes the copy a shard. Returns how long writes were paused. Nothing has

@@ -387,6 +387,8 @@ void Node::FillStatus(v1::ComputeStatus* status, uint32_t max_pgs) const {
     *status->add_consumers() = std::move(consumer);
   }
   log_service_.FillStatus(status);
+  status->set_archives_shards(true);
+  status->set_is_shard(volume_service_.is_shard());
   std::shared_lock lock(role_mutex_);
   status->set_volume(flags_.volume.id.value());
   if (role_ == nullptr) {

@@ -116,7 +116,6 @@ class ShardOperationsTest(ClusterTest):
         backups, file = str(self.root / "backups"), str(self.root / "part.db")
         self.refused("is a shard of main", "database", "drop", "shard-1", "--yes")
         self.refused("those of shards", "database", "create", "shard-7")
-        self.refused("do not work with shards", "backup", "start", "--to", backups)
         self.refused("only one of the database's 3 shards", "volume", "export", file, "--from-storage")
         self.refused("only one of the database's 3 shards", "volume", "export", file,
                      "--endpoints", self.json("database", "list")["databases"][0]["endpoints"][0])
@@ -213,9 +212,6 @@ class ShardOperationsTest(ClusterTest):
         with self.failing_split("the shard keys have changed"):
             self.sql("PRAGMA drop_shard_key('o')")
         self.sql("PRAGMA shard_key('o.t')")
-        with self.failing_split("archive does not work with shards"):
-            self.sextant("backup", "start", "--to", str(self.root / "archive"))
-        self.sextant("backup", "stop")
         self.sextant("shard", "split", "0")
         self.assertEqual(self.sql("SELECT count(*), sum(t) FROM o; PRAGMA shard_check"), "3|6\nok\n")
 
