@@ -256,6 +256,11 @@ absl::Status OperationsPlayer::CheckAtRest() {
 }
 
 absl::Status OperationsPlayer::CheckShardsAtRest() {
+  Prng prng(round_.seed);
+  if (backups_.is_archiving()) {
+    RETURN_IF_ERROR(backups_.RestoreNewest());
+    RETURN_IF_ERROR(backups_.RestorePoints(&prng));
+  }
   RETURN_IF_ERROR(backups_.BackUp(deployment_.primary()));
   RETURN_IF_ERROR(AwaitTrueHealth(&deployment_, /*is_idle=*/true));
   ASSIGN_OR_RETURN(const std::string said, Sql("PRAGMA integrity_check; PRAGMA shard_check"));
@@ -272,9 +277,11 @@ absl::Status OperationsPlayer::CheckShardsAtRest() {
 
 absl::Status OperationsPlayer::Split(Prng* prng) {
   const size_t shards = deployment_.ShardsOf(deployment_.primary()).size();
-  RETURN_IF_ERROR(deployment_.sextant().Run(
-      {"shard", "split", Text(prng->Below(shards)), "--dir", deployment_.primary()}));
-  return deployment_.FindNodes();
+  return backups_.RestoreAroundSplit([&]() -> absl::Status {
+    RETURN_IF_ERROR(deployment_.sextant().Run(
+        {"shard", "split", Text(prng->Below(shards)), "--dir", deployment_.primary()}));
+    return deployment_.FindNodes();
+  });
 }
 
 absl::Status OperationsPlayer::Upgrade() {
