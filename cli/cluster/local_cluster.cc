@@ -158,6 +158,7 @@ absl::StatusOr<ClusterState> CreateState(const std::string& dir,
 Names OfLocalCluster(Names features, const Names& recorded = {}) {
   std::erase(features, feature::kFleet);
   std::erase(features, feature::kMysqlIsolation);
+  std::erase(features, feature::kMysqlBinaryCollation);
   std::erase(features, feature::kUnicodeCollations);
   if (std::ranges::count(recorded, feature::kRawVolumes) == 0)
     std::erase(features, feature::kRawVolumes);

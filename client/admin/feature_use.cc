@@ -124,6 +124,13 @@ FeatureLoss LossOfMysqlIsolation(const ClusterFacts& facts) {
           "transactions fail"};
 }
 
+FeatureLoss LossOfMysqlBinaryCollation(const ClusterFacts& facts) {
+  if (!facts.settings.ok() || !facts.settings->mysql_binary_collation) return {};
+  return {LossKind::kInUse,
+          "the programs would ignore the setting mysql_binary_collation, so new tables would "
+          "ignore case"};
+}
+
 FeatureLoss LossOfMysqlFunctions(const ClusterFacts& facts) {
   if (!facts.mysql_callers.ok()) {
     return Undetermined("the schema calls MySQL's functions", facts.mysql_callers.status());
@@ -251,6 +258,7 @@ constexpr FeatureCheck kFeatureChecks[] = {
     {feature::kFleet, LossOfFleet},
     {feature::kRawVolumes, LossOfRawVolumes},
     {feature::kMysqlIsolation, LossOfMysqlIsolation},
+    {feature::kMysqlBinaryCollation, LossOfMysqlBinaryCollation},
     {feature::kShardArchive, LossOfShardArchive},
     {feature::kUnicodeCollations, LossOfUnicodeCollations},
     {feature::kNamedConsumers, LossOfNamedConsumers},

@@ -72,6 +72,7 @@ TEST(FeatureUseTest, NamesEachFeatureInUse) {
   facts.users = 2;
   facts.archive = "/mnt/archive";
   facts.settings->foreign_keys = facts.settings->mysql_isolation = true;
+  facts.settings->mysql_binary_collation = true;
   facts.mysql_callers = "lent";
   facts.collation_users = "authors";
   facts.is_secure = facts.is_region = true;
@@ -81,6 +82,7 @@ TEST(FeatureUseTest, NamesEachFeatureInUse) {
                                      {feature::kDatabaseSettings, Kind::kInUse},
                                      {feature::kMysqlFunctions, Kind::kInUse},
                                      {feature::kMysqlIsolation, Kind::kInUse},
+                                     {feature::kMysqlBinaryCollation, Kind::kInUse},
                                      {feature::kUnicodeCollations, Kind::kInUse},
                                      {feature::kTls, Kind::kCannotStart},
                                      {feature::kRegions, Kind::kCannotStart}}));

@@ -55,6 +55,7 @@ inline constexpr std::string_view kAll[] = {
     kFleet,
     kRawVolumes,
     kMysqlIsolation,
+    kMysqlBinaryCollation,
     kShardArchive,
     kUnicodeCollations,
     kNamedConsumers,

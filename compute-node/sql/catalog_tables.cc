@@ -48,7 +48,8 @@ schema::Database SettingsOf(Connection& connection) {
   int checks_foreign_keys = 0;
   sqlite3_db_config(connection.db(), SQLITE_DBCONFIG_ENABLE_FKEY, -1, &checks_foreign_keys);
   return {.has_mysql_semantics = connection.settings().mysql_semantics,
-          .checks_foreign_keys = checks_foreign_keys != 0};
+          .checks_foreign_keys = checks_foreign_keys != 0,
+          .has_binary_collation = connection.settings().mysql_binary_collation};
 }
 
 struct CatalogSource : sqlite3_vtab {
@@ -198,7 +199,9 @@ void DefineCatalogTables(Connection& connection) {
   const auto collation = [](sqlite3_context* context, int, sqlite3_value**) {
     const schema::Database empty =
         SettingsOf(*static_cast<Connection*>(sqlite3_user_data(context)));
-    SetFunctionResult(context, std::string(schema::CollationOf(empty, {})));
+    SetFunctionResult(
+        context,
+        std::string(empty.has_binary_collation ? "utf8mb4_bin" : schema::CollationOf(empty, {})));
   };
   sqlite3_create_function_v2(connection.db(), "mysql_default_collation", 0, SQLITE_UTF8,
                              &connection, collation, nullptr, nullptr, nullptr);

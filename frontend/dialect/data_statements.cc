@@ -11,6 +11,7 @@
 #include "frontend/dialect/literals.h"
 #include "frontend/dialect/parser.h"
 #include "frontend/dialect/printer.h"
+#include "frontend/dialect/sql_mode.h"
 #include "sql/schema/sql_reader.h"
 
 namespace sextant::mysql {
@@ -45,6 +46,8 @@ class StatementPrinter {
   }
 
  private:
+  bool is_lenient() const { return cursor_.has_mode(kLenient); }
+
   void Print(const Select& select) {
     statement_ = {.verb = Verb::kSelect,
                   .has_where = select.cores[0].where.has_value(),
@@ -68,6 +71,7 @@ class StatementPrinter {
     out_.NeedSchema();
     statement_.written.ignores_errors = modifier == "IGNORE";
     if (modifier == "IGNORE") out_.IgnoreErrors();
+    if (is_lenient() && (modifier == "IGNORE" || verb == Verb::kUpdate)) out_.ReplaceNulls();
     out_.Write(word, modifier == "IGNORE" ? " OR " : modifier.empty() ? "" : " ", modifier, " ");
   }
 
@@ -285,6 +289,8 @@ class StatementPrinter {
   void Print(const Insert& insert) {
     Begin(Verb::kInsert, insert.with, insert.replaces ? "REPLACE" : "INSERT", insert.modifier);
     if (insert.replaces) out_.CheckNulls();
+    // In an INSERT of one row, a NULL is an error in every mode.
+    if (is_lenient() && (insert.rows.size() != 1 || insert.has_more_rows)) out_.ReplaceNulls();
     table_ = typer_.Find(insert.table);
     statement_.written.name = insert.table.name;
     statement_.written.sets_references =
@@ -294,7 +300,7 @@ class StatementPrinter {
     Insert rest;  // of a long statement
     insert.select.has_value() ? InsertSelected(*insert.select, insert.columns)
                               : InsertRows(insert, &rest);
-    NoteOmitted();
+    if (!is_lenient()) NoteOmitted();
     const Insert& end = insert.has_more_rows ? rest : insert;
     statement_.is_plain_insert = !insert.replaces && insert.modifier.empty() &&
                                  end.upserts.empty() && !end.row_alias.has_value();
@@ -302,17 +308,25 @@ class StatementPrinter {
     Returning(end.returning);
   }
 
-  void NoteOmitted() {
-    if (table_ == nullptr || !out_.has_semantics()) return;
+  // The NOT NULL columns without a default that get no value.
+  std::vector<const ColumnInfo*> Omitted() const {
+    std::vector<const ColumnInfo*> omitted;
+    if (table_ == nullptr || !out_.has_semantics()) return omitted;
     const std::set<const ColumnInfo*> given(columns_.begin(), columns_.end());
     for (const ColumnInfo& column : table_->columns) {
-      if (!column.is_not_null || column.is_rowid || column.is_generated ||
-          !column.default_sql.empty() || given.contains(&column)) {
-        continue;
+      if (column.is_not_null && !column.is_rowid && !column.is_generated &&
+          column.default_sql.empty() && !given.contains(&column)) {
+        omitted.push_back(&column);
       }
-      statement_.written.omitted.push_back(column.name);
+    }
+    return omitted;
+  }
+
+  void NoteOmitted() {
+    for (const ColumnInfo* column : Omitted()) {
+      statement_.written.omitted.push_back(column->name);
       if (!statement_.written.ignores_errors) continue;
-      cursor_.Refuse(Text("INSERT IGNORE without a value for ", column.name), "give it one");
+      cursor_.Refuse(Text("INSERT IGNORE without a value for ", column->name), "give it one");
     }
   }
 
@@ -339,6 +353,8 @@ class StatementPrinter {
     for (size_t i = 0; i < names.size(); ++i) {
       if (!IsGenerated(i)) written.push_back(names[i]);
     }
+    if (is_lenient()) filled_ = Omitted();
+    for (const ColumnInfo* column : filled_) written.push_back(column->name);
     out_.Names(written);
   }
   const ColumnInfo* ColumnAt(size_t i) const { return i < columns_.size() ? columns_[i] : nullptr; }
@@ -356,6 +372,10 @@ class StatementPrinter {
       if (!are_typed) typer_.Resolve(value);
       out_.Stored(value, ColumnAt(i));
       if (is_id) out_.Write(")");
+    }
+    for (const ColumnInfo* column : filled_) {
+      out_.Write(std::exchange(before, ", "));
+      out_.ImplicitDefault(*column);
     }
   }
 
@@ -436,7 +456,8 @@ class StatementPrinter {
   // Of an INSERT:
   const TableInfo* table_ = nullptr;
   std::vector<const ColumnInfo*>
-      columns_;  // for each value of a row; null: there is no such column
+      columns_;                            // for each value of a row; null: there is no such column
+  std::vector<const ColumnInfo*> filled_;  // behind those, with their implicit defaults
 };
 
 }  // namespace

@@ -9,6 +9,8 @@
 #include "frontend/dialect/functions.h"
 #include "frontend/dialect/parser.h"
 #include "frontend/dialect/printer.h"
+#include "sql/request/database_settings.h"
+#include "sql/schema/mysql_form.h"
 #include "sql/schema/sql_reader.h"
 #include "sql/schema/table.h"
 
@@ -53,8 +55,6 @@ class DefinitionWriter {
       return AsDefinition("TRUNCATE " + Path());
     }
     if (cursor_.Is("ALTER DATABASE SET")) return CopyRest(cursor_);  // the engine's settings
-    if (cursor_.Accept("ANALYZE TABLE")) return "ANALYZE " + Path();
-    if (cursor_.Is("OPTIMIZE")) cursor_.Refuse("OPTIMIZE", "use VACUUM");
     const std::string_view verb =
         cursor_.AcceptAny({"CREATE OR REPLACE", "CREATE", "ALTER", "DROP", "RENAME"});
     if (verb.empty()) return CopyRest(cursor_);
@@ -73,7 +73,9 @@ class DefinitionWriter {
       cursor_.ResolveDatabase(i);
     }
     if (verb == "DROP" && cursor_.IsAny({"VIEW", "INDEX"})) return DropViewOrIndex();
-    if (IsOwnDatabase(verb))
+    if (verb == "ALTER" && !cursor_.AcceptAny({"DATABASE", "SCHEMA"}).empty())
+      return AlterDatabase();
+    if (IsOwnDatabase(verb) || (verb == "DROP" && TakeMissingRoutine()))
       return "PRAGMA main.nothing_to_do";  // SQLite ignores what it does not know
     for (const auto& [word, advice] : kRefusedObjects) {
       if (cursor_.Is(word)) cursor_.Refuse(Text(verb, " ", word), advice);
@@ -104,7 +106,37 @@ class DefinitionWriter {
     }
   }
 
-  // CREATE DATABASE IF NOT EXISTS main, and ALTER DATABASE main for its character set.
+  // There are none, so the statement is done.
+  bool TakeMissingRoutine() {
+    if (cursor_.AcceptAny({"FUNCTION IF EXISTS", "PROCEDURE IF EXISTS", "EVENT IF EXISTS"}).empty())
+      return false;
+    Path();
+    return true;
+  }
+
+  // A setting holds the default collation, so there are two to choose from.
+  std::string AlterDatabase() {
+    if (!cursor_.IsAny({"DEFAULT", "CHARACTER SET", "CHARSET", "COLLATE"}))
+      cursor_.ExpectOwnDatabase();
+    bool is_binary = false;
+    do {
+      cursor_.Accept("DEFAULT");
+      const std::string_view option = cursor_.AcceptAny({"CHARACTER SET", "CHARSET", "COLLATE"});
+      if (option.empty())
+        cursor_.Refuse("this option of ALTER DATABASE", "see `sextant database set`");
+      cursor_.Accept("=");
+      const std::string name = schema::Lower(cursor_.ExpectName());
+      is_binary |= name.ends_with("bin");
+      const std::string_view usual = schema::CollationOf({.has_mysql_semantics = true}, {});
+      if (!name.starts_with("utf8") || (option == "COLLATE" && !is_binary && name != usual)) {
+        cursor_.Refuse(Text(name, " as the default of a database"),
+                       Text("use utf8mb4_bin or ", usual, ", or name it in CREATE TABLE"));
+      }
+    } while (!cursor_.AtEnd());
+    return sql::AlterDatabaseSql({{"mysql_binary_collation", is_binary}});
+  }
+
+  // CREATE DATABASE IF NOT EXISTS main
   bool IsOwnDatabase(std::string_view verb) {
     if (!cursor_.IsAny({"DATABASE", "SCHEMA"})) return false;
     const bool is_optional = verb == "CREATE" && cursor_.Is("IF NOT EXISTS", 1);

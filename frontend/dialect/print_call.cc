@@ -3,10 +3,11 @@
 #include <charconv>
 
 #include "common/base/text.h"
+#include "frontend/dialect/lock_calls.h"
 #include "frontend/dialect/printer.h"
-#include "frontend/dialect/session_effects.h"
 #include "frontend/dialect/sql_writer.h"
 #include "frontend/dialect/variables.h"
+#include "sql/schema/sql_reader.h"
 
 namespace sextant::mysql {
 namespace {
@@ -28,10 +29,7 @@ const Expr& OrderedBy(const Expr& key, const Expr& call) {
 void SqlWriter::Call(const Expr& call, Binding place) {
   NeedSchema();
   const Function* const function = FindFunction(call);
-  if (IsLockFunction(call.text)) {
-    return cursor_.Refuse(Text(call.text, "() in this place"),
-                          "select it as a column of its own, without FROM");
-  }
+  if (IsLockFunction(call.text)) return LockCall(call);
   if (function == nullptr) return PlainCall(call.text, call);
   if (function->use != Function::kAlways &&
       (is_stock_ || (function->use == Function::kWithSemantics && !has_semantics_))) {
@@ -48,6 +46,17 @@ void SqlWriter::Call(const Expr& call, Binding place) {
   }
   if (CallByOwnRule(call, place)) return;
   function->sql.empty() ? PlainCall(call.text, call) : Template(function->sql, call);
+}
+
+void SqlWriter::LockCall(const Expr& call) {
+  if (!LockFunctionOf(call).has_value())
+    return cursor_.Fail(schema::NumberedError(
+        1582, Text("Incorrect parameter count in the call to ", call.text, "()")));
+  if (!lock_answers_.has_value())
+    return cursor_.Refuse(Text(call.text, "() in this statement"), "call it in a query of its own");
+  Expr with_answers = call;
+  with_answers.args.push_back({.kind = Expr::kParameter, .slot = *lock_answers_});
+  Template(LockCallTemplate(call), with_answers);
 }
 
 bool SqlWriter::CallByOwnRule(const Expr& call, Binding place) {
@@ -117,7 +126,6 @@ bool SqlWriter::CallByOwnRule(const Expr& call, Binding place) {
 
 void SqlWriter::PlainCall(std::string_view name, const Expr& call) {
   if (IsMissingFunction(name)) cursor_.Refuse(Text(name, "()"), "do this in your program");
-  if (name == "RAND") cursor_.Refuse("RAND() with a seed", "use RAND()");
   if (name == "VALUES")
     cursor_.Refuse("VALUES() outside ON DUPLICATE KEY UPDATE", "name the column");
   if (call.clauses != nullptr &&

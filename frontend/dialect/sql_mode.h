@@ -1,7 +1,11 @@
-// The modes of sql_mode that change a translation.
+// sql_mode. Each of MySQL's modes is obeyed, has no effect by its nature, or is refused.
 #pragma once
 
 #include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "absl/status/statusor.h"
 
 namespace sextant::mysql {
 
@@ -15,5 +19,12 @@ enum SqlMode : uint32_t {
   kNoUnsignedSubtraction = 32,
   kOnlyFullGroupBy = 64,
 };
+
+// What a client sets, in upper case, as MySQL would show it. OUT_OF_RANGE: there is no such mode.
+// UNIMPLEMENTED: it is refused.
+absl::StatusOr<std::string> ReadSqlMode(std::string_view value);
+uint32_t BitsOfSqlMode(std::string_view modes);
+// `own`: what the session has set; may be null.
+std::string SqlModeInForce(const std::string* own, bool has_mysql_semantics);
 
 }  // namespace sextant::mysql

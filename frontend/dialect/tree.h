@@ -84,7 +84,8 @@ struct Expr {
   Kind kind = kNull;
   bool is_negated = false;  // NOT IN, NOT LIKE, NOT BETWEEN, IS NOT
   uint16_t height = 1;
-  uint32_t slot = kNoSlot;  // its position among the bound values, if it is bound
+  // Its position among the bound values, if it is bound. A call for a named lock has its number.
+  uint32_t slot = kNoSlot;
   std::string_view text;
   std::string_view table;
   std::vector<Expr> args;
@@ -140,6 +141,7 @@ struct Source {
   std::optional<std::string_view> indexed_by;  // empty: NOT INDEXED
   std::optional<Expr> on;
   std::vector<std::string_view> using_columns;
+  std::vector<Expr> session_values;  // for the "?" in the SQL of a table of information_schema
 
   std::string_view visible_name() const { return alias.empty() ? name : alias; }
 };

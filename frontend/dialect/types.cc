@@ -6,7 +6,10 @@
 #include <utility>
 
 #include "common/base/text.h"
+#include "frontend/dialect/catalog.h"
 #include "frontend/dialect/functions.h"
+#include "frontend/dialect/grouping.h"
+#include "frontend/dialect/sql_mode.h"
 
 namespace sextant::mysql {
 namespace {
@@ -265,6 +268,8 @@ void Typer::Declare(const std::vector<Source>& sources) {
       Add(&tables_, {source.visible_name(), common->columns, &source});
     } else if (const TableInfo* const table = Find(source)) {
       Declare(source.visible_name(), *table, &source);
+    } else if (EqualsIgnoringCase(source.database, "information_schema")) {
+      Add(&tables_, {source.visible_name(), CatalogColumns(source.name), &source});
     } else if (source.nested.empty()) {
       Add(&tables_, {source.visible_name(), {}, &source});
     }
@@ -345,6 +350,11 @@ ValueType Typer::TypeOf(const Expr& expr) {
       if (expr.text == "/" && (schema_ == nullptr || !schema_->has_mysql_semantics()) &&
           expr.args[0].type.scale == 0 && expr.args[1].type.scale == 0) {
         return {};  // SQLite's division of integers
+      }
+      if (expr.text == "-" && cursor_.has_mode(kNoUnsignedSubtraction)) {
+        ValueType difference = TypeOfBinary(expr);
+        difference.is_unsigned = false;
+        return difference;
       }
       return TypeOfBinary(expr);
     case Expr::kCase:
@@ -434,6 +444,8 @@ TypedColumns Typer::Resolve(const SelectCore& core, const Limits* limits) {
   }
   if (core.having.has_value()) Resolve(*core.having);
   if (limits != nullptr) Resolve(*limits);
+  if (cursor_.ok() && cursor_.has_mode(kOnlyFullGroupBy))
+    cursor_.Fail(CheckGrouping(core, limits, *this));
   tables_.resize(std::exchange(own_tables_, outer));
   return columns;
 }

@@ -7,6 +7,7 @@
 
 #include "common/base/text.h"
 #include "frontend/database_user.h"
+#include "frontend/dialect/tokens.h"
 #include "frontend/dialect/variables.h"
 
 namespace sextant::mysql {

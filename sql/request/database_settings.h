@@ -30,6 +30,7 @@ struct SettingInfo {
 inline constexpr SettingInfo kDatabaseSettings[] = {
     {"concurrent_transactions", &DatabaseSettings::concurrent_transactions},
     {"foreign_keys", &DatabaseSettings::foreign_keys},
+    {"mysql_binary_collation", &DatabaseSettings::mysql_binary_collation},
     {"mysql_isolation", &DatabaseSettings::mysql_isolation},
     {"mysql_semantics", &DatabaseSettings::mysql_semantics},
 };

@@ -206,14 +206,16 @@ Error FromProto(v1::SqlError* in) {
 
 uint32_t SettingsToBits(DatabaseSettings settings) {
   return (settings.foreign_keys ? 1 : 0) | (settings.concurrent_transactions ? 2 : 0) |
-         (settings.mysql_semantics ? 4 : 0) | (settings.mysql_isolation ? 8 : 0);
+         (settings.mysql_semantics ? 4 : 0) | (settings.mysql_isolation ? 8 : 0) |
+         (settings.mysql_binary_collation ? 16 : 0);
 }
 
 DatabaseSettings SettingsFromBits(uint32_t bits) {
   return {.foreign_keys = (bits & 1) != 0,
           .concurrent_transactions = (bits & 2) != 0,
           .mysql_semantics = (bits & 4) != 0,
-          .mysql_isolation = (bits & 8) != 0};
+          .mysql_isolation = (bits & 8) != 0,
+          .mysql_binary_collation = (bits & 16) != 0};
 }
 
 }  // namespace

@@ -172,6 +172,7 @@ absl::Status Change::Create(SqlReader& in, const Database& database, bool is_tem
   });
   if (exists) return is_optional ? absl::OkStatus() : AlreadyExists(object.name);
   table.name = object.name;
+  if (table.collation.empty() && database.has_binary_collation) table.collation = "utf8mb4_bin";
   ASSIGN_OR_RETURN(warning_, Declare(&table, database.has_mysql_semantics));
   RETURN_IF_ERROR(CheckParentsExist(database, table));
   CreateTable(database, object, std::move(table), steps);
