@@ -12,7 +12,9 @@
 #include "common/base/text.h"
 #include "sql/schema/sql_reader.h"
 #include "sql/shard/commit_counts.h"
+#include "sql/shard/commit_marks.h"
 #include "sql/shard/id_counter.h"
+#include "sql/shard/own_tables.h"
 
 namespace sextant::cli {
 namespace {
@@ -179,6 +181,13 @@ absl::Status ShardedDatabase::CommitMap(const shard::ShardMap& map) {
   if (map.shards.size() != map_.shards.size()) {
     ASSIGN_OR_RETURN(const std::vector<sql::Statement> raising, RaisingIds());
     statements.insert(statements.end(), raising.begin(), raising.end());
+  }
+  // A stream of row changes begins a new shard's log there.
+  for (size_t added = map_.shards.size(); added < map.shards.size(); ++added) {
+    ASSIGN_OR_RETURN(const std::vector<std::string> nodes, find_nodes_(map.shards[added].volume));
+    ASSIGN_OR_RETURN(const client::VolumeFacts facts, open_volume_(nodes, {})->Facts());
+    statements.push_back({Text("REPLACE INTO main.", shard::kDecisionsTable, " VALUES(",
+                               shard::kFirstOriginRow + added, ", ", facts.vdl, ")")});
   }
   shards_.UseMap(map);
   absl::Status status = RunOnAll(map.shards.size(), statements);

@@ -15,6 +15,7 @@
 #include "sql/schema/sql_reader.h"
 #include "sql/shard/commit_counts.h"
 #include "sql/shard/own_tables.h"
+#include "sql/shard/shard_name.h"
 
 namespace sextant::sql {
 namespace {
@@ -46,7 +47,7 @@ int ReadDecisions(Connection& connection, shard::Decisions* decisions) {
   rc = RunOwnQuery(
       connection,
       Text("SELECT shard, commit_id FROM main.", shard::kDecisionsTable, " WHERE shard < ?1"),
-      {shard::kFirstCountRow}, &rows);
+      {int64_t{shard::kMaxShards}}, &rows);
   for (const Row& row : rows) {
     const auto* const shard = std::get_if<int64_t>(row.data());
     const auto* const id = std::get_if<int64_t>(&row[1]);
@@ -204,10 +205,12 @@ Task<bool> ShardParticipation::DoStep(const shard::StepCall& call, shard::Answer
       ok = co_await session_.transaction().AwaitWanted(context_);
       break;
     case Step::kPrepare:
-      ok = co_await Prepare(call);
+      rc = WriteMarks(step.promise.id, {step.promise.home});
+      if (rc == SQLITE_OK) ok = co_await Prepare(call);
       break;
     case Step::kDecide:
-      rc = WriteDecisions(step);
+      context_.executor().NoteSharded();
+      rc = WriteMarks(step.promise.id, step.others);
       break;
     case Step::kApply:
     case Step::kDiscard:
@@ -238,9 +241,6 @@ Task<bool> ShardParticipation::DoStep(const shard::StepCall& call, shard::Answer
 // SQLite does all that precedes a commit, such as deferred checks. The file then takes the pages,
 // and makes SQLite roll back.
 Task<bool> ShardParticipation::Prepare(const shard::StepCall& call) {
-  if (const int rc = CountCommitWith({call.step.promise.home}); rc != SQLITE_OK) {
-    co_return context_.FailStatement(rc, /*was_in_transaction=*/true);
-  }
   std::optional<std::vector<compute::PageWrite>> writes;
   VolumeFile& file = *connection().volume_file();
   context_.ResetBackOff();
@@ -281,26 +281,19 @@ void ShardParticipation::KeepRowLocksUntilOutcome(shard::CommitId id) {
       });
 }
 
-int ShardParticipation::CountCommitWith(const std::vector<shard::ShardNumber>& others) {
+// Counts the commit, and stores its id. At the home, the id is the decision, which the next one
+// replaces when the other shard has applied it. The other shards store it for row changes.
+int ShardParticipation::WriteMarks(shard::CommitId id,
+                                   const std::vector<shard::ShardNumber>& others) {
   session_.transaction().AbandonRecord();
   const Connection::Writes writes = connection().writes();
   int rc = SQLITE_OK;
   for (size_t i = 0; i < others.size() && rc == SQLITE_OK; ++i) {
     rc = RunOwnQuery(connection(), shard::kRaiseCount, {shard::CountRowOf(others[i])});
-  }
-  connection().SetWrites(writes);
-  return rc;
-}
-
-// The next decision for a shard replaces its row. That shard has then applied this one.
-int ShardParticipation::WriteDecisions(const Step& step) {
-  context_.executor().NoteSharded();
-  int rc = CountCommitWith(step.others);
-  const Connection::Writes writes = connection().writes();
-  for (size_t i = 0; i < step.others.size() && rc == SQLITE_OK; ++i) {
+    if (rc != SQLITE_OK) break;
     rc = RunOwnQuery(connection(),
                      Text("REPLACE INTO main.", shard::kDecisionsTable, " VALUES(?1, ?2)"),
-                     {int64_t{step.others[i].value()}, step.promise.id});
+                     {int64_t{others[i].value()}, id});
   }
   connection().SetWrites(writes);
   return rc;
