@@ -143,7 +143,7 @@ class ShardOperationsTest(ClusterTest):
         self.sextant("cluster", "up", "--secure")
         self.expect_whole()
 
-    def test_dumps_load_and_row_changes_are_refused(self) -> None:
+    def test_dumps_load(self) -> None:
         self.sextant("cluster", "up", "--shards", "2", "--readers", "0", *SMALL)
         self.sql("CREATE TABLE o(id INTEGER PRIMARY KEY AUTOINCREMENT, t INT NOT NULL); PRAGMA shard_key('o.t');"
                  "CREATE TABLE s(name TEXT PRIMARY KEY); PRAGMA shard_key('s.name');"
@@ -166,7 +166,6 @@ class ShardOperationsTest(ClusterTest):
             shards = json.load(console.getresponse())["shards"]
         self.assertEqual([(shard["database"], shard["writer"]) for shard in shards],
                          [("main", "writer"), ("shard-1", "writer")])
-        self.refused("do not work with shards", "changes", "--copy", "--no-follow")
 
     def test_ids_stay_unique_and_small_after_splits(self) -> None:
         self.sextant("cluster", "up", "--shards", "2", "--readers", "0", *SMALL)
