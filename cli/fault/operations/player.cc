@@ -51,7 +51,7 @@ OperationsPlayer::OperationsPlayer(Deployment* deployment, const RunOptions& opt
       copies_(deployment),
       backups_(deployment, &copies_),
       nodes_(deployment, &load_, &backups_, &copies_) {
-  if (!deployment->plan().has_shards()) consumer_.emplace(*deployment);
+  consumer_.emplace(*deployment);
   if (auto* const agents = dynamic_cast<AgentDeployment*>(deployment)) {
     machines_ = std::make_unique<MachineOperations>(agents, &nodes_, &backups_, &copies_);
   }
