@@ -44,10 +44,13 @@ class EventTeller final : public ChangeTeller {
   // The teller's listener. It sends a part with its first change, because a feed may fail before
   // that, and the next one then tells the same commit.
   struct Sender final : ChangeListener {
+    Sender(size_t shard, Push push) : share(shard), push(std::move(push)) {}
+
     absl::Status OnBegin(uint64_t /*lsn*/) override { return SendPart(); }
     absl::Status OnSchema(changes::SchemaChange change) override { return push(std::move(change)); }
     absl::Status OnRow(changes::RowChange change) override {
-      std::optional<changes::RowChange> own = OwnShare(part.layout->map, shard, std::move(change));
+      ASSIGN_OR_RETURN(std::optional<changes::RowChange> own,
+                       share.Of(part.layout, std::move(change)));
       return own.has_value() ? push(*std::move(own)) : absl::OkStatus();
     }
     absl::Status OnCommit(uint64_t /*lsn*/, std::optional<absl::Time> /*time*/) override {
@@ -58,8 +61,8 @@ class EventTeller final : public ChangeTeller {
     }
     absl::Status SendPart() { return std::exchange(is_sent, true) ? absl::OkStatus() : push(part); }
 
-    size_t shard = 0;
-    Push push;
+    changes::OwnShare share;
+    const Push push;
     changes::Part part;
     bool is_sent = false;
     std::atomic<bool> is_stopped = false;
@@ -125,14 +128,13 @@ class ShardLogs::Log {
       : logs_(*logs),
         feed_(std::move(feed)),
         options_{.from = range.from, .copy = range.copy, .tables = logs->source_.options.tables},
+        sender_(logs->size(), std::bind_front(&Log::Push, this)),
         teller_(options_, sender_, range.ends_with_newest ? Moment{.lsn = facts.vdl} : range.to) {
     if (!range.has_rows) options_.tables = {"sqlite_schema"};  // which is never told
-    sender_.shard = logs->size();
-    sender_.push = [this](changes::LogEvent event) { return Push(std::move(event)); };
-    thread_ = run::Thread("shard-changes", [this, facts] {
+    thread_ = run::Thread("shard-changes", [this, facts, shard = logs->size()] {
       const absl::Status status = feed_->Run(facts, teller_, logs_.source_.tell_past);
       const std::lock_guard lock(logs_.mutex_);
-      end_ = OfShard(sender_.shard, status);
+      end_ = OfShard(shard, status);
       logs_.has_events_.notify_all();
     });
   }

@@ -268,19 +268,22 @@ TEST(PositionFinderTest, AMarkOfAnEarlierReleaseCountsOnlyUntilThePrepareHasEnde
 }
 
 TEST(OwnShareTest, AShardTellsTheRowsOfItsSlotsAndTheFirstTellsCopiedRows) {
-  shard::ShardMap map = LayoutOf(2)->map;
-  map.keys["t"] = "k";
-  const auto row_on = [&map](size_t shard) {
-    return sql::Row{int64_t{1}, *shard::NextIdIn(map.shards[shard].slots, 0)};
+  const auto layout = std::make_shared<Layout>(*LayoutOf(2));
+  layout->map.keys["t"] = "k";
+  const auto row_on = [&](size_t shard) {
+    return sql::Row{int64_t{1}, *shard::NextIdIn(layout->map.shards[shard].slots, 0)};
+  };
+  const auto share = [&](size_t shard, const RowChange& change) {
+    return OwnShare(shard).Of(layout, change).value();
   };
   const RowChange moved{TableNamed("T"), row_on(0), row_on(1)};
-  EXPECT_EQ(OwnShare(map, 0, moved)->after, std::nullopt);
-  EXPECT_EQ(OwnShare(map, 1, moved)->before, std::nullopt);
-  EXPECT_FALSE(OwnShare(map, 0, {TableNamed("T"), row_on(1)}));
+  EXPECT_EQ(share(0, moved)->after, std::nullopt);
+  EXPECT_EQ(share(1, moved)->before, std::nullopt);
+  EXPECT_FALSE(share(0, {TableNamed("T"), row_on(1)}));
   for (const RowChange& copied :
        {RowChange{TableNamed("c"), row_on(1)}, RowChange{TableNamed("t"), sql::Row(2)}}) {
-    EXPECT_TRUE(OwnShare(map, 0, copied));
-    EXPECT_FALSE(OwnShare(map, 1, copied));
+    EXPECT_TRUE(share(0, copied));
+    EXPECT_FALSE(share(1, copied));
   }
 }
 

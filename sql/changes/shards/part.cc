@@ -7,33 +7,41 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
 #include "common/base/crc32c.h"
+#include "common/base/status.h"
 #include "common/base/text.h"
 #include "sql/schema/sql_reader.h"
 #include "sql/schema/table.h"
 #include "sql/shard/slot.h"
 
 namespace sextant::changes {
-namespace {
 
-size_t OwnerOfRow(const shard::ShardMap& map, const TableShape& table, const sql::Row& row) {
-  const auto key = map.keys.find(schema::Lower(table.name));
-  if (key == map.keys.end()) return 0;
-  const auto column = schema::FindNamed(table.columns, key->second);
-  if (column == table.columns.end()) return 0;
-  // A row without a slot is from before its table had a key, so every shard has it.
-  const std::optional<shard::Slot> slot = shard::SlotOf(row[column - table.columns.begin()]);
-  return slot.has_value() ? map.OwnerOf(*slot).value() : 0;
+absl::StatusOr<OwnShare::Key> OwnShare::KeyOf(const Shape& table) {
+  if (const auto known = keys_.find(table); known != keys_.end()) return known->second;
+  Key key;
+  const std::map<std::string, std::string>& names = layout_->map.keys;
+  if (const auto name = names.find(schema::Lower(table->name)); name != names.end()) {
+    const auto column = schema::FindNamed(table->columns, name->second);
+    if (column == table->columns.end()) {
+      return absl::DataLossError(Text(table->name, " lacks its shard key ", name->second));
+    }
+    key.column = column - table->columns.begin();
+  }
+  return keys_[table] = key;
 }
 
-}  // namespace
-
-std::optional<RowChange> OwnShare(const shard::ShardMap& map, size_t number, RowChange change) {
+absl::StatusOr<std::optional<RowChange>> OwnShare::Of(const std::shared_ptr<const Layout>& layout,
+                                                      RowChange change) {
+  if (std::exchange(layout_, layout) != layout) keys_.clear();
+  ASSIGN_OR_RETURN(const Key key, layout->size() > 1 ? KeyOf(change.table) : Key());
   for (std::optional<sql::Row>* const row : {&change.before, &change.after}) {
-    if (row->has_value() && OwnerOfRow(map, *change.table, **row) != number) row->reset();
+    if (!row->has_value()) continue;
+    // A row without a slot is from before its table had a key, so every shard has it.
+    const std::optional<shard::Slot> slot =
+        key.column ? shard::SlotOf((**row)[*key.column]) : std::nullopt;
+    if ((slot ? layout->map.OwnerOf(*slot).value() : 0) != shard_) row->reset();
   }
-  if (!change.before.has_value() && !change.after.has_value()) return std::nullopt;
   change.keys = nullptr;  // they are those of one shard
-  return change;
+  return change.before || change.after ? std::optional(std::move(change)) : std::nullopt;
 }
 
 uint64_t SumOf(const Position& position) {

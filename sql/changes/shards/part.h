@@ -47,9 +47,26 @@ struct PastEnd {};
 // A log is a Part, its changes and a PartEnd for each commit, with at most one PastEnd in between.
 using LogEvent = std::variant<Part, SchemaChange, RowChange, PartEnd, PastEnd>;
 
-// As much of the change as shard `number` is to tell: the rows of its slots, and those of copied
-// tables if it is shard 0. A split's copy and its sweep change only other rows.
-std::optional<RowChange> OwnShare(const shard::ShardMap& map, size_t number, RowChange change);
+// What one shard is to tell: the rows of its slots, and those of copied tables if it is shard 0.
+// A split's copy and its sweep change only other rows.
+class OwnShare {
+ public:
+  explicit OwnShare(size_t shard) : shard_(shard) {}
+
+  // `layout` is that after the commit. Empty: nothing of the change.
+  absl::StatusOr<std::optional<RowChange>> Of(const std::shared_ptr<const Layout>& layout,
+                                              RowChange change);
+
+ private:
+  struct Key {
+    std::optional<size_t> column;  // empty: the table is copied
+  };
+  absl::StatusOr<Key> KeyOf(const Shape& table);
+
+  const size_t shard_;
+  std::shared_ptr<const Layout> layout_;
+  std::map<Shape, Key> keys_;  // in that layout
+};
 
 // An LSN for each shard, such that every commit is before it on all its shards or on none.
 using Position = std::vector<Lsn>;
