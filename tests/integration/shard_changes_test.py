@@ -119,8 +119,8 @@ class ShardChangesTest(ClusterTest):
     @contextlib.contextmanager
     def following(self, replica, *flags):
         """Gives a function that applies the next commits. The stream is killed in the end."""
-        with subprocess.Popen([PROGRAMS / "sextant", "changes", "--dir", self.folder, "--patience-ms", "120000", *flags],
-                              env=ENVIRONMENT | self.login, text=True, stdout=subprocess.PIPE) as stream:
+        command = [PROGRAMS / "sextant", "changes", "--dir", self.folder, "--patience-ms", "120000", *flags]
+        with subprocess.Popen(command, env=ENVIRONMENT | self.login, text=True, stdout=subprocess.PIPE) as stream:
             def follow(is_over):
                 while not is_over():
                     line = stream.stdout.readline()

@@ -53,7 +53,10 @@ bool PositionFinder::AdvanceOnce(std::set<size_t>* wanted) {
   for (size_t shard = 0; shard < logs_.size(); ++shard) {
     Log& log = logs_[shard];
     if (log.at.layout->size() == layout_->size()) continue;
-    if (!log.ahead.empty()) return Step(log), true;
+    if (!log.ahead.empty()) {
+      Step(log);
+      return true;
+    }
     wanted->insert(shard);
   }
   if (!wanted->empty()) return false;

@@ -16,8 +16,8 @@ namespace sextant::changes {
 
 class PositionFinder {
  public:
-  // Adds the next shard, with the part at which its log was opened. `newest` is a commit of that
-  // shard which was not known to be durable before all logs were opened, or the newest one then.
+  // Adds the next shard, with the part at which its log was opened. `newest` is its VDL, read after
+  // the other logs were opened. So it covers the prepares of all commits that those begin behind.
   void Open(Part start, Lsn newest);
   void Add(size_t shard, Part part);
 
