@@ -100,8 +100,9 @@ class AtTheWriterTest(unittest.TestCase):
                 refused.append(mode)
             else:
                 self.assertIn(mode, self.rows("SELECT @@sql_mode")[0][0].split(","))
-        self.assertEqual(refused, ["REAL_AS_FLOAT", "ANSI_QUOTES", "ANSI", "NO_BACKSLASH_ESCAPES", "ALLOW_INVALID_DATES",
-                                   "HIGH_NOT_PRECEDENCE", "PAD_CHAR_TO_FULL_LENGTH", "TIME_TRUNCATE_FRACTIONAL"])
+        self.assertEqual(refused, ["REAL_AS_FLOAT", "ANSI_QUOTES", "ANSI", "NO_BACKSLASH_ESCAPES",
+                                   "ALLOW_INVALID_DATES", "HIGH_NOT_PRECEDENCE", "PAD_CHAR_TO_FULL_LENGTH",
+                                   "TIME_TRUNCATE_FRACTIONAL"])
 
     def test_each_session_has_its_own_mode(self):
         self.rows("SET sql_mode = ''")
