@@ -140,7 +140,7 @@ const ShowRule* TakeShowRule(Cursor& cursor) {
   }
   for (const ListedTable& form : kListedShowForms) {
     if (cursor.Is(form.name))
-      cursor.Refuse(Text("SHOW ", form.name), "see the MySQL reference for the forms that are");
+      cursor.Refuse(Text("SHOW ", form.name), "see the MySQL reference for those that exist");
   }
   cursor.Refuse("this SHOW statement", "see the MySQL reference for those that exist");
   return kShowRules;

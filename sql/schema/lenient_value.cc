@@ -75,13 +75,14 @@ sql::Value KnownMembers(const sql::Value& value, const ColumnType& type) {
   return known;
 }
 
-absl::StatusOr<sql::Value> NearestDate(const std::string& text, int rules) {
+absl::StatusOr<sql::Value> NearestDate(const std::string& text, const ColumnType& type, int rules) {
   const std::optional<TimeValue> spelled = ParseDateTime(text);
   if (spelled.has_value() && spelled->month * spelled->day == 0 &&
       (rules & kZeroesPartialDate) == 0)
     return Unsupported(Text("the date ", text), "give it a month and a day");
   const std::optional<TimeValue> time = ParseDateTime(text, TimeSyntax::kLenient);
-  return time.has_value() ? Text(time->DateText(), " ", time->TimeText(0)) : kZeroDate;
+  const std::string start = time.has_value() ? Text(time->DateText(), " ", time->TimeText(0)) : "";
+  return StoredValue(start, type, "").ok() ? start : kZeroDate;
 }
 
 // The value itself if MySQL refuses it in every mode.
@@ -101,7 +102,7 @@ absl::StatusOr<sql::Value> NearestValue(const sql::Value& value, const ColumnTyp
       return INT64_MAX >> (63 - std::max<int64_t>(type.length.value_or(1), 1));
     case Family::kDate:
     case Family::kDateTime:
-      return NearestDate(text, rules);
+      return NearestDate(text, type, rules);
     case Family::kTime:
       return ParseTime(text, TimeSyntax::kLenient).value_or(TimeValue()).TimeText(0);
     case Family::kEnum:  // the table's check would refuse it

@@ -1,7 +1,6 @@
 """A browser for a program in PHP, which runs as CGI: pages, cookies, redirects and forms."""
 
 import html.parser
-import http.cookies
 import os
 import pathlib
 import re
@@ -50,7 +49,7 @@ class Browser:
 
     def __init__(self, script: pathlib.Path, errors: list[str]) -> None:
         self._script, self._errors = script.resolve(), errors
-        self._cookies = http.cookies.SimpleCookie()
+        self._cookies: dict[str, str] = {}
         self._query = self.page = ""
 
     def visit(self, query: str, form: dict[str, str] | None = None) -> str:
@@ -59,7 +58,7 @@ class Browser:
                      "REQUEST_URI": f"/index.php?{query}", "QUERY_STRING": query, "HTTP_HOST": "localhost",
                      "REQUEST_METHOD": "GET" if form is None else "POST", "CONTENT_LENGTH": str(len(body)),
                      "CONTENT_TYPE": "application/x-www-form-urlencoded", "REMOTE_ADDR": "127.0.0.1",
-                     "HTTP_COOKIE": "; ".join(f"{name}={one.coded_value}" for name, one in self._cookies.items()),
+                     "HTTP_COOKIE": "; ".join(self._cookies.values()),
                      "TMPDIR": str(self._script.parent)}
         output = subprocess.run(["php-cgi", "-d", f"session.save_path={self._script.parent}"], input=body, text=True,
                                 stdout=subprocess.PIPE, env={**os.environ, **variables}, check=True).stdout
@@ -68,7 +67,7 @@ class Browser:
         headers = [line.partition(": ")[::2] for line in head.splitlines()]
         for name, value in headers:
             if name == "Set-Cookie":
-                self._cookies.load(value)
+                self._cookies[value.partition("=")[0]] = value.partition(";")[0]
         if location := dict(headers).get("Location"):
             return self.visit(urllib.parse.urlsplit(location).query)
         assert dict(headers).get("Status", "200").startswith("200"), f"{query}: {head}\n{self.page[-2000:]}"
