@@ -58,6 +58,15 @@ class MergeFile {
     if (sql::DescribeColumns(db_.get(), "main", table, &columns) != SQLITE_OK) return Failure();
     return columns;
   }
+  absl::StatusOr<std::string> OwnsSql(const std::string& table, const std::string& key,
+                                      const shard::Slots& slots) {
+    const char* collation = nullptr;
+    if (sqlite3_table_column_metadata(db_.get(), "main", table.c_str(), key.c_str(), nullptr,
+                                      &collation, nullptr, nullptr, nullptr) != SQLITE_OK) {
+      return Failure();
+    }
+    return shard::OwnsSql(key, slots, shard::SlotCollation(collation));
+  }
   absl::Status Execute(const std::string& text) { return Query(text).status(); }
 
   absl::StatusOr<shard::ShardMap> ReadMap() {
@@ -97,9 +106,10 @@ absl::Status AddRows(MergeFile* db, const shard::ShardMap& map, const shard::Sha
     for (const sql::ColumnDescription& column : described) {
       if (column.is_plain()) columns += Text(columns.empty() ? "" : ", ", SqlName(column.name));
     }
-    RETURN_IF_ERROR(db->Execute(Text("INSERT OR ABORT INTO main.", SqlName(table), "(", columns,
-                                     ") SELECT ", columns, " FROM shard.", SqlName(table),
-                                     " WHERE ", shard::OwnsSql(key, owner.slots))));
+    ASSIGN_OR_RETURN(const std::string owns, db->OwnsSql(table, key, owner.slots));
+    RETURN_IF_ERROR(
+        db->Execute(Text("INSERT OR ABORT INTO main.", SqlName(table), "(", columns, ") SELECT ",
+                         columns, " FROM shard.", SqlName(table), " WHERE ", owns)));
   }
   ASSIGN_OR_RETURN(const std::vector<sql::Row> sequences,
                    db->Query("SELECT 1 FROM main.sqlite_schema WHERE name = 'sqlite_sequence'"));
@@ -115,8 +125,8 @@ absl::Status AddRows(MergeFile* db, const shard::ShardMap& map, const shard::Sha
 
 absl::Status DeleteForeignRows(MergeFile* db, const shard::ShardMap& map, size_t number) {
   for (const auto& [table, key] : map.keys) {
-    RETURN_IF_ERROR(db->Execute(Text("DELETE FROM main.", SqlName(table), " WHERE NOT ",
-                                     shard::OwnsSql(key, map.shards[number].slots))));
+    ASSIGN_OR_RETURN(const std::string owns, db->OwnsSql(table, key, map.shards[number].slots));
+    RETURN_IF_ERROR(db->Execute(Text("DELETE FROM main.", SqlName(table), " WHERE NOT ", owns)));
   }
   return absl::OkStatus();
 }

@@ -95,7 +95,7 @@ absl::StatusOr<Split> PlanSplit(LockedCluster* cluster, ShardedDatabase* databas
   if (map.shards.size() == 1) RETURN_IF_ERROR(CheckMayHaveShards(main));
   Split split{.source = shard::ShardNumber(flags.source.value_or(0))};
   if (flags.key.has_value()) {
-    split.slot = shard::SlotOf(*flags.key);
+    ASSIGN_OR_RETURN(split.slot, SlotOfKey(database, *flags.key));
     if (!split.slot.has_value()) return absl::InvalidArgumentError("--key cannot be a shard key");
     if (!flags.source.has_value()) split.source = map.OwnerOf(*split.slot);
   } else if (!flags.source.has_value()) {

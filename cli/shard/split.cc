@@ -67,9 +67,10 @@ class KeyCheck {
 
   absl::Status ReadKeys(const std::function<absl::StatusOr<int64_t>(std::string)>& ask) const {
     for (const auto& [table, key] : database_.map().keys) {
-      ASSIGN_OR_RETURN(const int64_t has_bad_key,
-                       ask(Text("SELECT EXISTS (SELECT 1 FROM main.", schema::Quoted(table),
-                                " WHERE ", shard::OwnsSql(key, shard::Slots(1)), " IS NULL)")));
+      ASSIGN_OR_RETURN(
+          const int64_t has_bad_key,
+          ask(Text("SELECT EXISTS (SELECT 1 FROM main.", schema::Quoted(table), " WHERE ",
+                   shard::OwnsSql(key, shard::Slots(1), sql::Collation::kBinary), " IS NULL)")));
       if (has_bad_key == 0) continue;
       return absl::FailedPreconditionError(Text("a row of ", table,
                                                 " has got NULL or a fraction as its shard key ",
@@ -107,6 +108,16 @@ absl::Status Switch(ShardedDatabase* database, const Split& split, backup::Volum
   return database->CommitMap(map);
 }
 
+absl::StatusOr<sql::Collation> CollationOfKey(ShardedDatabase* database, const std::string& table,
+                                              const std::string& key) {
+  ASSIGN_OR_RETURN(
+      const sql::StatementResult found,
+      database->RunOn(
+          {}, {{"SELECT max(sql) FROM main.sqlite_schema WHERE type = 'table' AND lower(name) = ?",
+                {table}}}));
+  return shard::SlotCollationIn(sql::ToText(found.rows[0][0]), key);
+}
+
 // Walks along the primary key, so that each commit is short whatever share of the rows it deletes.
 absl::StatusOr<int64_t> SweepTable(ShardedDatabase* database, shard::ShardNumber shard,
                                    const std::string& table, const std::string& key) {
@@ -121,6 +132,7 @@ absl::StatusOr<int64_t> SweepTable(ShardedDatabase* database, shard::ShardNumber
   const std::string columns = absl::StrJoin(names, ", ");
   const std::string marks = absl::StrJoin(std::vector<std::string>(names.size(), "?"), ", ");
   const std::string from = Text(" FROM main.", schema::Quoted(table, '"'), " WHERE ");
+  ASSIGN_OR_RETURN(const sql::Collation collation, CollationOfKey(database, table, key));
   const shard::Slots& slots = database->map().at(shard).slots;
   int64_t deleted = 0;
   for (sql::Row after;;) {
@@ -132,7 +144,7 @@ absl::StatusOr<int64_t> SweepTable(ShardedDatabase* database, shard::ShardNumber
     const bool is_last = end.rows.empty();
     sql::Statement removal{
         Text("DELETE", from, above, is_last ? "" : Text(" AND (", columns, ") <= (", marks, ")"),
-             " AND NOT ", shard::OwnsSql(key, slots)),
+             " AND NOT ", shard::OwnsSql(key, slots, collation)),
         after};
     if (!is_last) after = std::move(end.rows[0]);
     if (!is_last) removal.parameters.insert(removal.parameters.end(), after.begin(), after.end());
@@ -144,6 +156,16 @@ absl::StatusOr<int64_t> SweepTable(ShardedDatabase* database, shard::ShardNumber
 }
 
 }  // namespace
+
+absl::StatusOr<std::optional<shard::Slot>> SlotOfKey(ShardedDatabase* database,
+                                                     const sql::Value& value) {
+  sql::Collation collation = sql::Collation::kBinary;
+  for (const auto& [table, key] : database->map().keys) {
+    ASSIGN_OR_RETURN(const sql::Collation own, CollationOfKey(database, table, key));
+    collation = std::max(collation, own);
+  }
+  return shard::SlotOf(value, collation);
+}
 
 absl::Status SpreadEmpty(ShardedDatabase* database, const std::vector<VolumeId>& volumes) {
   std::vector<VolumeId> all = {database->map().shards[0].volume};

@@ -18,6 +18,10 @@ namespace sextant::cli {
 // failure it can be repeated. FAILED_PRECONDITION: the database is not empty.
 absl::Status SpreadEmpty(ShardedDatabase* database, const std::vector<VolumeId>& volumes);
 
+// Where the tables differ in the collations of their keys, the newest Unicode collation counts.
+absl::StatusOr<std::optional<shard::Slot>> SlotOfKey(ShardedDatabase* database,
+                                                     const sql::Value& value);
+
 struct Split {
   shard::ShardNumber source = {};
   std::optional<shard::Slot> slot;  // that moves; unset: the upper half

@@ -70,7 +70,8 @@ StatementRun::Result StatementRun::ChangeSelected(const sql::Statement& statemen
   }
   std::map<ShardNumber, sql::Row> keys;
   for (sql::Row& row : rows) {
-    sql::Row& share = keys[schema().map.OwnerOf(SlotOf(row.back()).value_or(0))];
+    sql::Row& share =
+        keys[schema().map.OwnerOf(SlotOf(row.back(), plan.table->key_collation).value_or(0))];
     std::move(row.begin(), row.end() - 1, std::back_inserter(share));
   }
   if (keys.empty()) keys[transaction_.AnyShard()];  // for the columns of RETURNING

@@ -116,7 +116,7 @@ absl::Status StatementRun::CheckAltered(const Schema& before, const Tokens& toke
                     "create a new table, and copy the rows");
     }
     if (before.FindObject(name)->root_page != schema().FindObject(name)->root_page ||
-        old->key != table.key) {
+        old->key != table.key || old->key_collation != table.key_collation) {
       RETURN_IF_ERROR(CheckStoredKeys(table));
     }
     if (!table.has_id_beside_key()) continue;
@@ -130,8 +130,8 @@ absl::Status StatementRun::CheckStoredKeys(const Table& table) {
   std::vector<Call> calls = OnAllShards({});
   for (Call& call : calls) {
     const ShardInfo& shard = schema().map.at(call.shard);
-    const std::string owns =
-        OwnsSql(table.columns[table.key].name, shard.is_swept ? shard.slots : Slots(1));
+    const std::string owns = OwnsSql(table.columns[table.key].name,
+                                     shard.is_swept ? shard.slots : Slots(1), table.key_collation);
     call.statements.push_back(
         {Text("SELECT 1 FROM ", table.Path(), " WHERE ", owns, " IS NOT 1 LIMIT 1")});
   }

@@ -11,7 +11,9 @@
 #include "absl/strings/str_join.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/base/utf8.h"
 #include "frontend/router/failure.h"
+#include "sql/collation/names.h"
 #include "sql/schema/sql_reader.h"
 #include "sql/shard/slot.h"
 #include "sql/sqlite/column_functions.h"
@@ -75,7 +77,7 @@ std::string ColumnDefinitions(const Table& table) {
 }
 
 // A virtual table is not told the affinity of the other side. If that is numeric, text that looks
-// like a number is compared as one. All such text sorts before ':'.
+// like a number is compared as one. All such text sorts before ':', or before 'A' by Unicode.
 void AddCondition(const Term& term, sql::Row values, ScanQuery* query) {
   const std::vector<Column>& columns = query->table->columns;
   const bool is_numeric = term.column == std::ssize(columns) || columns[term.column].is_numeric();
@@ -86,14 +88,19 @@ void AddCondition(const Term& term, sql::Row values, ScanQuery* query) {
     return std::holds_alternative<int64_t>(value) || std::holds_alternative<double>(value);
   };
   const std::string name = query->NameOf(term.column);
+  // A text that is no UTF-8, such as a bound of LIKE, arrives as a blob.
+  const bool is_mended =
+      !term.is_list && is_text(values[0]) && !IsUtf8(std::get<std::string>(values[0]));
   std::string test = term.is_list ? Text(name, " IN (", Placeholders(values.size()), ")")
-                                  : Text(name, " ", term.op, " ?");
+                                  : Text(name, " ", term.op, is_mended ? " ? || ''" : " ?");
   if (!term.is_exact) {
     const bool has_number = std::ranges::any_of(values, is_number);
     if (std::ranges::any_of(values, is_text) && !term.has_own_collation) return;
     if (values.size() > kMaxListValues || (!is_numeric && has_number && term.op != "=")) return;
     if (!is_numeric && (has_number || term.op[0] == '<')) {
-      test = Text("(", test, " OR (", name, " >= '' AND ", name, " < ':'))");
+      test = sql::IsUnicode(sql::CollationOfSqlite(columns[term.column].collation))
+                 ? Text("(", test, " OR ", name, " < 'A')")
+                 : Text("(", test, " OR (", name, " >= '' AND ", name, " < ':'))");
     }
   }
   query->conditions += " AND " + test;
@@ -111,12 +118,15 @@ sql::Row ValuesOfTerm(const Term& term, sqlite3_value* argument) {
   return values;
 }
 
-void KeepOwners(const ShardMap& map, const sql::Row& keys, std::vector<ShardNumber>* shards) {
+void KeepOwners(const ShardMap& map, const Table& table, const Term& term, const sql::Row& keys,
+                std::vector<ShardNumber>* shards) {
   std::set<ShardNumber> owners;
   for (const sql::Value& key : keys) {
     if (key == sql::Value()) continue;
-    const std::optional<Slot> slot = SlotOf(key);
-    if (!slot.has_value()) return;
+    const std::optional<Slot> slot = SlotOf(key, table.key_collation);
+    // Another collation may find texts of several slots equal.
+    if (!slot.has_value() || (std::holds_alternative<std::string>(key) && !term.has_own_collation))
+      return;
     owners.insert(map.OwnerOf(*slot));
   }
   std::erase_if(*shards, [&](ShardNumber shard) { return !owners.contains(shard); });
@@ -248,7 +258,8 @@ class RemoteCursor : public sqlite3_vtab_cursor {
     for (size_t i = 0; i < loop.terms.size(); ++i) {
       const Term& term = loop.terms[i];
       sql::Row values = ValuesOfTerm(term, arguments[i]);
-      if (term.column == table_.key && term.op == "=") KeepOwners(schema_.map, values, &shards);
+      if (term.column == table_.key && term.op == "=")
+        KeepOwners(schema_.map, table_, term, values, &shards);
       AddCondition(term, std::move(values), &query);
     }
     ++loop.requests;

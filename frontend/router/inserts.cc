@@ -183,7 +183,8 @@ absl::StatusOr<ShardNumber> StatementRun::OwnerOfRow(const Plan& plan, const sql
   const sql::Value& key = row[plan.insert.key];
   // The shard answers as its constraint says.
   if (key == sql::Value() && column.is_not_null) return transaction_.AnyShard();
-  const std::optional<Slot> slot = SlotOf(column.is_numeric() ? AsNumber(key) : key);
+  const std::optional<Slot> slot =
+      SlotOf(column.is_numeric() ? AsNumber(key) : key, plan.table->key_collation);
   if (slot.has_value()) return schema().map.OwnerOf(*slot);
   return Cannot(
       Text("store NULL or a fraction in the shard key ", plan.table->name, ".", column.name),
@@ -255,7 +256,8 @@ absl::Status StatementRun::CheckGivenIds(const Plan& plan, const std::vector<sql
   std::map<int64_t, std::optional<Slot>> slots;
   const auto note = [&](const sql::Value& value, const sql::Value& key) {
     const int64_t id = std::get<int64_t>(AsNumber(value));
-    if (slots.emplace(id, SlotOf(key)).first->second == SlotOf(key)) return absl::OkStatus();
+    const std::optional<Slot> slot = SlotOf(key, table.key_collation);
+    if (slots.emplace(id, slot).first->second == slot) return absl::OkStatus();
     return Cannot(Text("give the id ", id, " of ", table.name, " to rows of two shard keys"),
                   "leave the id out");
   };

@@ -319,8 +319,8 @@ std::string RowsSql(const std::vector<std::string>& columns, size_t count) {
 
 std::optional<std::set<Slot>> Plan::SlotsFor(const sql::Row& values) const {
   std::set<Slot> slots;
-  const auto add = [&slots](const sql::Value& key) {
-    const std::optional<Slot> slot = SlotOf(key);
+  const auto add = [&](const sql::Value& key) {
+    const std::optional<Slot> slot = SlotOf(key, keys.collation);
     if (slot.has_value()) slots.insert(*slot);
     return slot.has_value() || key == sql::Value();  // no row has the key NULL
   };

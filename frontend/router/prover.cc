@@ -369,6 +369,7 @@ class Analysis {
 
 void Keys::Add(const Keys& more) {
   is_any |= more.is_any;
+  collation = std::max(collation, more.collation);
   constants.insert(constants.end(), more.constants.begin(), more.constants.end());
   parameters.insert(more.parameters.begin(), more.parameters.end());
 }

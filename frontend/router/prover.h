@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "sql/collation/collation.h"
 #include "sql/request/value.h"
 
 namespace sextant::shard {
@@ -27,7 +28,8 @@ using Program = std::vector<Instruction>;
 struct Keys {
   bool is_any = false;  // a scan, or a computed value
   std::vector<sql::Value> constants;
-  std::set<int> parameters;  // from 1
+  std::set<int> parameters;                            // from 1
+  sql::Collation collation = sql::Collation::kBinary;  // for SlotOf; the model fills it in
 
   // None, but for the keys of rows that were found otherwise.
   bool empty() const { return !is_any && constants.empty() && parameters.empty(); }

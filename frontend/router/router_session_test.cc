@@ -53,6 +53,8 @@ TEST(SlotTest, NeverChanges) {
   EXPECT_EQ(SlotOf("sextant"), 51513);
   EXPECT_EQ(SlotOf("2.5"), 24989);
   EXPECT_EQ(SlotOf(sql::Blob{"\x01\x02"}), 56675);
+  for (const sql::Collation collation : {sql::Collation::kGeneral, sql::Collation::kUca900})
+    EXPECT_EQ(SlotOf("Séxtänt", collation), 51513);
 }
 
 TEST(SlotTest, IsTheSameForAllThatMayCompareEqual) {

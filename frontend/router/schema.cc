@@ -90,7 +90,7 @@ const SchemaObject* Schema::FindObject(std::string_view table) const {
 
 std::string Schema::OwnRows(const Table& table, ShardNumber shard) const {
   if (!table.is_sharded() || map.at(shard).is_swept) return "";
-  return OwnsSql(table.columns[table.key].name, map.at(shard).slots);
+  return OwnsSql(table.columns[table.key].name, map.at(shard).slots, table.key_collation);
 }
 
 absl::Status DescribeTables(LocalDb& plain, Schema* schema) {
@@ -110,6 +110,8 @@ absl::Status DescribeTables(LocalDb& plain, Schema* schema) {
     }
     if (const auto key = schema->map.keys.find(name); key != schema->map.keys.end()) {
       table.key = table.Find(key->second);
+      if (table.is_sharded())
+        table.key_collation = SlotCollation(table.columns[table.key].collation);
     }
     // No shard has real rows to page through there.
     if (name.starts_with("information_schema.")) table.kind = Table::Kind::kVirtual;

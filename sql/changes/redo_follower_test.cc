@@ -343,8 +343,9 @@ TEST(RedoFollowerTest, KeysAreFoundAsSqliteFindsThem) {
     }
     int rows = 0, wrong = 0;
   };
-  for (const char* key : {"a, b))", "a DESC, b COLLATE RTRIM))", "a COLLATE NOCASE, b DESC))",
-                          "a COLLATE NOCASE DESC, b)) WITHOUT ROWID"}) {
+  for (const char* key :
+       {"a, b))", "a DESC, b COLLATE RTRIM))", "a COLLATE NOCASE, b DESC))",
+        "a COLLATE sextant_uca_900, b))", "a COLLATE NOCASE DESC, b)) WITHOUT ROWID"}) {
     FileHistory history(512);
     history.Run(Text(
         "CREATE TABLE t(a, b, PRIMARY KEY(", key, ";", Numbers(60),

@@ -25,6 +25,7 @@ absl::StatusOr<OwnShare::Key> OwnShare::KeyOf(const Shape& table) {
       return absl::DataLossError(Text(table->name, " lacks its shard key ", name->second));
     }
     key.column = column - table->columns.begin();
+    ASSIGN_OR_RETURN(key.collation, shard::SlotCollationIn(table->sql, name->second));
   }
   return keys_[table] = key;
 }
@@ -37,7 +38,7 @@ absl::StatusOr<std::optional<RowChange>> OwnShare::Of(const std::shared_ptr<cons
     if (!row->has_value()) continue;
     // A row without a slot is from before its table had a key, so every shard has it.
     const std::optional<shard::Slot> slot =
-        key.column ? shard::SlotOf((**row)[*key.column]) : std::nullopt;
+        key.column ? shard::SlotOf((**row)[*key.column], key.collation) : std::nullopt;
     if ((slot ? layout->map.OwnerOf(*slot).value() : 0) != shard_) row->reset();
   }
   change.keys = nullptr;  // they are those of one shard

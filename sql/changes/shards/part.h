@@ -60,6 +60,7 @@ class OwnShare {
  private:
   struct Key {
     std::optional<size_t> column;  // empty: the table is copied
+    sql::Collation collation = sql::Collation::kBinary;
   };
   absl::StatusOr<Key> KeyOf(const Shape& table);
 

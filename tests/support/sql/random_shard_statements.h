@@ -36,7 +36,8 @@ inline constexpr const char* kRandomSchema[] = {
 
 class RandomStatements {
  public:
-  explicit RandomStatements(uint64_t seed) : prng_(seed) {}
+  explicit RandomStatements(uint64_t seed, bool has_accents = false)
+      : prng_(seed), has_accents_(has_accents) {}
 
   // Whether the last statement orders its rows. Of rows that compare equal, it may give any.
   bool is_ordered() const { return is_ordered_; }
@@ -93,6 +94,7 @@ class RandomStatements {
   std::string PickName(const Names& names) { return names[prng_.Below(names.size())]; }
   int64_t Number(uint64_t most) { return static_cast<int64_t>(prng_.Between(1, most)); }
   std::string Word() {
+    if (has_accents_ && prng_.OneIn(2)) return Pick({"äb", "ÄB", "çd", "２", "\t3", "я", "Я"});
     return Pick({"1", "2", "02", "3", "3.0", " 4", "ab", "AB", "Ab", "ab ", "cd", "!", "5", "2.5"});
   }
 
@@ -328,6 +330,7 @@ class RandomStatements {
   }
 
   Prng prng_;
+  bool has_accents_;
   int aliases_ = 0;
   int64_t home_ = 1;  // the key that the statement mostly uses
   sql::Row values_;
