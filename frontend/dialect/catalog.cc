@@ -68,9 +68,12 @@ constexpr std::pair<std::string_view, std::string_view> kCatalog[] = {
     {"COLLATIONS",
      "column1 COLLATION_NAME, substr(column1, 1, 7) CHARACTER_SET_NAME, column2 ID, "
      "iif(column1 = mysql_default_collation() OR column2 = 33, 'Yes', '') IS_DEFAULT, 'Yes' "
-     "IS_COMPILED, 1 SORTLEN FROM (VALUES ('utf8mb4_bin', 46), ('utf8mb4_general_ci', 45), "
+     "IS_COMPILED, 1 SORTLEN, iif(column2 IN (255, 1024) OR column1 GLOB '*_bin', 'NO PAD', 'PAD "
+     "SPACE') "
+     "PAD_ATTRIBUTE FROM (VALUES ('utf8mb4_bin', 46), ('utf8mb4_general_ci', 45), "
      "('utf8mb4_unicode_ci', 224), ('utf8mb4_unicode_520_ci', 246), ('utf8mb4_0900_ai_ci', 255), "
-     "('utf8mb3_general_ci', 33), ('utf8mb3_bin', 83), ('utf8mb3_unicode_ci', 192))"},
+     "('utf8mb3_general_ci', 33), ('utf8mb3_bin', 83), ('utf8mb3_unicode_ci', 192), "
+     "('utf8mb3_unicode_520_ci', 214), ('utf8mb4_0900_bin', 309), ('utf8mb4_nocase_ci', 1024))"},
     {"COLLATION_CHARACTER_SET_APPLICABILITY",
      "COLLATION_NAME, CHARACTER_SET_NAME FROM (@COLLATIONS)"},
     {"CHARACTER_SETS",

@@ -9,6 +9,7 @@
 #include "frontend/dialect/functions.h"
 #include "frontend/dialect/parser.h"
 #include "frontend/dialect/printer.h"
+#include "sql/collation/names.h"
 #include "sql/request/database_settings.h"
 #include "sql/schema/mysql_form.h"
 #include "sql/schema/sql_reader.h"
@@ -224,8 +225,13 @@ class DefinitionWriter {
   }
 
   static std::string TypeOf(const TypedColumn& column) {
-    if (column.info != nullptr) return column.info->type;
-    if (column.type.kind == ValueType::kText) return "LONGTEXT";
+    const sql::Collation collation = CollationOf(column.type);
+    const std::string collate =
+        collation == sql::Collation::kGeneral || column.type.kind != ValueType::kText
+            ? ""
+            : Text(" COLLATE ", sql::MysqlName(collation));
+    if (column.info != nullptr) return column.info->type + collate;
+    if (column.type.kind == ValueType::kText) return "LONGTEXT" + collate;
     if (column.type.kind == ValueType::kBytes) return "LONGBLOB";
     const std::string type = DeclaredType(column.type, /*has_mysql_semantics=*/true);
     return type.substr(0, type.find(' '));

@@ -7,6 +7,7 @@
 #include "frontend/dialect/printer.h"
 #include "frontend/dialect/sql_writer.h"
 #include "frontend/dialect/variables.h"
+#include "sql/collation/names.h"
 #include "sql/schema/sql_reader.h"
 
 namespace sextant::mysql {
@@ -62,6 +63,7 @@ void SqlWriter::LockCall(const Expr& call) {
 bool SqlWriter::CallByOwnRule(const Expr& call, Binding place) {
   const std::string_view name = call.text;
   const std::vector<Expr>& args = call.args;
+  const std::string_view collation = sql::SqliteName(CommonCollation(args));
   const bool is_exact = has_semantics_ && !is_stock_ && call.type.is_exact();
   if (name == "CONCAT") {
     Enclosed(place > kPipes, [&] { Concat(args); });
@@ -79,7 +81,7 @@ bool SqlWriter::CallByOwnRule(const Expr& call, Binding place) {
              call.type.kind == ValueType::kJson) {
     cursor_.Refuse(Text(name, "() of JSON"), "CAST the value to a number or a text");
   } else if (name == "NULLIF" && AreTexts(args[0], args[1]) && IgnoresCase(args)) {
-    Template("nullif($1 COLLATE NOCASE, $2)", call);
+    Template(Text("nullif($1 COLLATE ", collation, ", $2)"), call);
   } else if (name == "NULLIF" && has_semantics_ && !AreComparedAsGiven(args[0], args[1])) {
     NullIf(call);
   } else if ((name == "GREATEST" || name == "LEAST") && call.type.kind == ValueType::kUnknown &&
@@ -117,7 +119,9 @@ bool SqlWriter::CallByOwnRule(const Expr& call, Binding place) {
     Template("mysql_json_unquote(mysql_json($1 -> $2))", args[0]);
   } else if ((name == "GREATEST" || name == "LEAST") && call.type.kind == ValueType::kText &&
              IgnoresCase(args)) {
-    Template(Text(name == "LEAST" ? "min" : "max", "(@1 COLLATE NOCASE, @*)"), call);
+    Template(Text(name == "LEAST" ? "min" : "max", "(@1 COLLATE ", collation, ", @*)"), call);
+  } else if (name == "FIND_IN_SET" && sql::IsUnicode(CommonCollation(args))) {
+    Template("mysql_find_in_set(@1, @2, $c)", call);
   } else {
     return false;
   }
@@ -144,7 +148,7 @@ void SqlWriter::PlainCall(std::string_view name, const Expr& call) {
 }
 
 void SqlWriter::Template(std::string_view sql, const Expr& call) {
-  constexpr std::string_view kMarks = "$#@&~^";
+  constexpr std::string_view kMarks = "$#@&~`^";
   bool is_distinct = call.clauses != nullptr && call.clauses->is_distinct;
   const bool has_place_for_suffix = sql.find('^') != std::string_view::npos;
   if (call.clauses != nullptr && !call.clauses->order.empty()) {
@@ -163,6 +167,8 @@ void SqlWriter::Template(std::string_view sql, const Expr& call) {
       Write(std::string{form, which});  // an operator
     } else if (which == '0') {
       Write(call.text);
+    } else if (which == 'c') {
+      Write("'", sql::SqliteName(CommonCollation(call.args)), "'");
     } else {
       if (std::exchange(is_distinct, false)) Write("DISTINCT ");
       const size_t first = which == '*' ? next : which - '1';
@@ -180,9 +186,12 @@ void SqlWriter::Argument(char form, const Expr& call, const Expr& argument, Bind
   if (form == '#') return AsNumber(argument, place);
   if (form == '&') return AsJson(argument);
   if (form == '$') return Print(argument, place);
-  const bool is_folded = form == '~' && IgnoresCase(call.args);
-  Write(is_folded ? "mysql_lower" : "");
-  Enclosed(is_folded, [&] { AsText(argument, place); });
+  const sql::Collation collation =
+      form == '@' ? sql::Collation::kBinary : CommonCollation(call.args);
+  if (collation == sql::Collation::kBinary) return AsText(argument, place);
+  Write(form == '`' && sql::IsUnicode(collation) ? "mysql_sort_key(" : "mysql_lower(");
+  AsText(argument);
+  Write(", '", sql::SqliteName(collation), "')");
 }
 
 // NULL if a part is NULL, unlike SQLite's concat().
@@ -215,9 +224,8 @@ void SqlWriter::CountDistinct(const Expr& call) {
   if (call.clauses == nullptr || !call.clauses->is_distinct) return PlainCall(call.text, call);
   Write("count(DISTINCT ");
   const auto quoted = [this](const Expr& value) {
-    const bool is_folded = has_semantics_ && value.type.collation == ValueType::kIgnoresCase;
-    Write("nullif(quote(", is_folded ? "lower" : "");
-    Enclosed(is_folded, [&] { AsKey(value); });
+    Write("nullif(quote(");
+    has_semantics_ ? AsSortKey(value) : AsKey(value);
     Write("), 'NULL')");
   };
   List(call.args, quoted, " || ',' || ");
@@ -242,14 +250,15 @@ void SqlWriter::GroupConcat(const Expr& call) {
     clauses.separator.has_value() ? Print(*clauses.separator) : Write("','");
   }
   if (!is_sqlites) {
-    Write(!clauses.is_distinct ? ", 0" : IgnoresCase(call.args) ? ", 2" : ", 1");
+    const sql::Collation collation = CommonCollation(call.args);
+    Write(!clauses.is_distinct        ? ", 0"
+          : sql::IsUnicode(collation) ? Text(", '", sql::SqliteName(collation), "'")
+          : IgnoresCase(call.args)    ? ", 2"
+                                      : ", 1");
     for (const Ordering& key : clauses.order) {
       const Expr& value = OrderedBy(key.value, call);
-      const bool is_folded = value.type.collation == ValueType::kIgnoresCase;
       Write(key.direction == "DESC" ? ", -1, " : ", 1, ");
-      if (AsPosition(value)) continue;
-      Write(is_folded ? "lower" : "");
-      Enclosed(is_folded, [&] { Print(value); });
+      if (!AsPosition(value)) AsSortKey(value);
     }
   }
   Write(")");

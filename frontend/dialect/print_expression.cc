@@ -7,6 +7,7 @@
 #include "frontend/dialect/printer.h"
 #include "frontend/dialect/sql_writer.h"
 #include "frontend/dialect/types.h"
+#include "sql/collation/names.h"
 
 namespace sextant::mysql {
 namespace {
@@ -41,14 +42,7 @@ void SqlWriter::Print(const Expr& expr, Binding place) {
     case Expr::kCast:
       return Cast(expr);
     case Expr::kCollate:
-      if (SqliteCollation(expr.text).empty()) {
-        cursor_.Refuse(Text("collation ", expr.text),
-                       "use utf8mb4_bin or a collation that ends with _ci");
-      }
-      return Enclosed(place > kCollate, [&] {
-        Print(expr.args[0], kCollate);
-        Write(" COLLATE ", SqliteCollation(expr.text));
-      });
+      return Collate(expr, place);
     case Expr::kCall:
       return Call(expr, place);
     case Expr::kRow:
@@ -298,6 +292,19 @@ void SqlWriter::Case(const Expr& expr) {
   Write(" END");
 }
 
+void SqlWriter::Collate(const Expr& expr, Binding place) {
+  const std::optional<sql::Collation> collation = CollationNamed(expr.text);
+  if (!collation.has_value())
+    return cursor_.Refuse(Text("collation ", expr.text), sql::kCollationAdvice);
+  if (sql::IsUnicode(*collation))
+    NeedSchema();  // so that a node of an earlier release translates it itself
+  if (warning_.empty()) warning_ = sql::SubstitutionWarning(sql::NormalMysqlName(expr.text));
+  Enclosed(place > kCollate, [&] {
+    Print(expr.args[0], kCollate);
+    Write(" COLLATE ", sql::SqliteName(*collation));
+  });
+}
+
 // SQLite would make a number of every type that it does not know.
 void SqlWriter::Cast(const Expr& expr) {
   NeedSchema();
@@ -427,7 +434,15 @@ void SqlWriter::AsKey(const Expr& expr) {
     return Print(expr);
   }
   Print(expr, kCollate);
-  Write(" COLLATE NOCASE");
+  Write(" COLLATE ", sql::SqliteName(expr.type.folding));
+}
+
+void SqlWriter::AsSortKey(const Expr& expr) {
+  const sql::Collation collation = CollationOf(expr.type, sql::Collation::kBinary);
+  if (collation == sql::Collation::kBinary) return AsKey(expr);
+  Write(sql::IsUnicode(collation) ? "mysql_sort_key(" : "lower(");
+  Print(expr);
+  Write(sql::IsUnicode(collation) ? Text(", '", sql::SqliteName(collation), "')") : ")");
 }
 
 }  // namespace sextant::mysql

@@ -14,7 +14,6 @@ struct ColumnInfo {
   std::string type;           // as MySQL declares it, such as decimal(10,2)
   std::string default_sql;    // empty: it has none
   std::string on_update_sql;  // of ON UPDATE CURRENT_TIMESTAMP
-  bool ignores_case = false;
   sql::Collation collation = sql::Collation::kBinary;
   bool is_indexed = false;  // part of any index
   bool is_rowid = false;

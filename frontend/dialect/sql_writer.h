@@ -135,6 +135,7 @@ class SqlWriter {
   void Unary(const Expr& expr, Binding place);
   void Binary(const Expr& expr, Binding place);
   void Case(const Expr& expr);
+  void Collate(const Expr& expr, Binding place);
   void Cast(const Expr& expr);
   void Arithmetic(const Expr& expr, Binding place, bool is_rounded = true);
   void ExactArithmetic(const Expr& expr, bool is_rounded);
@@ -150,6 +151,8 @@ class SqlWriter {
   bool AsPosition(const Expr& expr);
   // A value that is sorted or grouped by.
   void AsKey(const Expr& expr);
+  // As AsKey, for a function that compares bytes.
+  void AsSortKey(const Expr& expr);
 
   // print_stored.cc
   void Converted(const Expr& value, const ColumnInfo& column);
@@ -164,6 +167,8 @@ class SqlWriter {
   // Whether a function of SQLite, which knows no affinities, compares them as MySQL does.
   bool AreComparedAsGiven(const Expr& a, const Expr& b) const;
   void Like(const Expr& expr);
+  void UnicodeLike(const Expr& expr, sql::Collation collation);
+  void Escape(const Expr& like);
   void Regexp(const Expr& text, const Expr& pattern, bool ignores_case);
   // One side of a comparison, converted as the other side demands.
   void Compared(const Expr& expr, const Expr& other, Side side);
@@ -173,7 +178,11 @@ class SqlWriter {
   // Sorts what `value` is compared with by the conversion that it needs for each.
   using Group = std::vector<const Expr*>;
   std::vector<Group> GroupsOf(const Expr& value, const Group& others) const;
-  bool IgnoresCase(std::span<const Expr> operands) const;
+  // The collation that they are compared by; kBinary without mysql_semantics.
+  sql::Collation CommonCollation(std::span<const Expr> operands) const;
+  bool IgnoresCase(std::span<const Expr> operands) const {
+    return CommonCollation(operands) != sql::Collation::kBinary;
+  }
 
   // print_call.cc
   void Call(const Expr& call, Binding place);

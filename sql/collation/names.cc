@@ -77,7 +77,7 @@ std::string NearestMysqlName(std::string_view name) {
 
 std::string SubstitutionWarning(std::string_view name) {
   const std::string nearest = NearestMysqlName(name);
-  if (nearest == name || name == "binary" || name.ends_with("_bin")) return "";
+  if (nearest.empty() || nearest == name || name == "binary" || name.ends_with("_bin")) return "";
   return Text("the collation ", name, " does not exist here, so ", nearest, " is used");
 }
 

@@ -5,6 +5,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "sql/schema/alter.h"
+#include "sql/schema/collisions.h"
 #include "sql/schema/declare.h"
 #include "sql/text/sqlite_message.h"
 #include "sql/text/statement_text.h"
@@ -185,6 +186,7 @@ absl::Status Change::Apply(const Database& database, const Object& object, const
   ASSIGN_OR_RETURN(warning_, Declare(&after, database.has_mysql_semantics));
   RETURN_IF_ERROR(CheckParentsExist(database, after));
   RETURN_IF_ERROR(CheckChildren(database, before, after));
+  CheckCollisions(object, before, after, steps);
   ChangeTable(database, object, before, std::move(after), steps);
   return absl::OkStatus();
 }

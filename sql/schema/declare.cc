@@ -8,6 +8,7 @@
 #include "absl/strings/str_format.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "sql/collation/names.h"
 #include "sql/schema/stored_value.h"
 
 namespace sextant::schema {
@@ -94,6 +95,16 @@ absl::Status DeclareDefault(Column* column) {
   return absl::OkStatus();
 }
 
+// Replaces the name by that of the collation which serves for it.
+absl::Status ResolveCollation(std::string* name, std::string* warning) {
+  if (name->empty()) return absl::OkStatus();
+  std::string nearest = sql::NearestMysqlName(*name);
+  if (nearest.empty()) return Unsupported(Text("collation ", *name), sql::kCollationAdvice);
+  if (warning->empty()) *warning = sql::SubstitutionWarning(*name);
+  *name = std::move(nearest);
+  return absl::OkStatus();
+}
+
 // With SQLite's own functions, so that an exported file opens anywhere.
 void RoundGenerated(Column* column) {
   Expression& value = column->generated;
@@ -117,10 +128,13 @@ absl::Status DeclareStrictly(const Table& table, Column* column) {
   }
   RoundGenerated(column);
   if (type.is_text() && column->collation.empty()) {
-    std::string& collation = column->mysql_collation;
-    const std::string& wanted = collation.empty() ? table.collation : collation;
-    if (wanted.empty() || wanted.ends_with("_ci")) column->collation = "NOCASE";
-    collation = wanted;
+    std::string& wanted = column->mysql_collation;
+    if (wanted.empty()) wanted = table.collation;
+    const sql::Collation collation =
+        wanted.empty() ? sql::Collation::kGeneral : sql::CollationOfMysql(wanted);
+    if (collation != sql::Collation::kBinary) column->collation = sql::SqliteName(collation);
+  } else if (type.is_text() && IsSameName(column->collation, "NOCASE")) {
+    column->mysql_collation = sql::MysqlName(sql::Collation::kNoCase);  // see ReadTable
   }
   return DeclareDefault(column);
 }
@@ -212,12 +226,14 @@ absl::StatusOr<std::string> Declare(Table* table, bool has_mysql_semantics) {
   RETURN_IF_ERROR(CheckDistinct(table->columns, 1060, "column"));
   RETURN_IF_ERROR(CheckKeys(*table));
   std::string warning;
+  if (has_mysql_semantics) RETURN_IF_ERROR(ResolveCollation(&table->collation, &warning));
   for (Column& column : table->columns) {
     if (!column.is_new) {
       if (column.is_counter) RETURN_IF_ERROR(DeclareCounter(column, table));
       if (column.has_new_default && has_mysql_semantics) RETURN_IF_ERROR(DeclareDefault(&column));
       continue;
     }
+    if (has_mysql_semantics) RETURN_IF_ERROR(ResolveCollation(&column.mysql_collation, &warning));
     RETURN_IF_ERROR(DeclareColumn(table, &column, has_mysql_semantics));
     column.is_not_null |= table->IsKey(column.name) && table->RowidColumn() != &column;
     const bool asks_for_folding =

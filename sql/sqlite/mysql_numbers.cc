@@ -9,6 +9,8 @@
 
 #include "absl/strings/ascii.h"
 #include "common/base/text.h"
+#include "sql/collation/names.h"
+#include "sql/collation/unicode_text.h"
 #include "sql/session/memory_budget.h"
 #include "sql/sqlite/decimal.h"
 #include "sql/sqlite/mysql_call.h"
@@ -194,8 +196,8 @@ struct Variance {
   double count = 0, mean = 0, squares = 0;
 };
 
-// (text, separator, 0 or 1 for DISTINCT or 2 for DISTINCT in any case, then for each key of ORDER
-// BY its direction and its value)
+// (text, separator, 0 or 1 for DISTINCT or 2 for DISTINCT in any case or the name of a Unicode
+// collation for DISTINCT by that, then for each key of ORDER BY its direction and its value)
 struct OrderedConcat {
   void Add(Call& call, int) {
     if (call.size() < 3 || call.is_null(0)) return;
@@ -207,14 +209,20 @@ struct OrderedConcat {
       if (rows.empty()) is_descending.push_back(call.integer(i - 1) < 0);
     }
     const std::string text(call.text(0));
-    if (call.integer(2) != 0 &&
-        !seen.insert(call.integer(2) == 2 ? absl::AsciiStrToLower(text) : text).second)
-      return;
+    if (call.type(2) == SQLITE_TEXT || call.integer(2) != 0) {
+      std::string key =
+          call.type(2) == SQLITE_TEXT
+              ? SortKey(text, std::max(CollationOfSqlite(call.text(2)), Collation::kGeneral))
+          : call.integer(2) == 2 ? absl::AsciiStrToLower(text)
+                                 : text;
+      bytes += key.size();
+      if (!seen.insert(std::move(key)).second) return;
+    }
     separator = call.text(1);
     row.emplace_back(text);
     rows.push_back(std::move(row));
     const absl::Status reserved =
-        memory.Grow(bytes + 3 * (text.size() + sizeof(Value)) + separator.size());
+        memory.Grow(bytes + 2 * text.size() + 3 * sizeof(Value) + separator.size());
     if (!reserved.ok()) call.Fail(1041, View(reserved.message()));
   }
   static bool IsLess(const Value& a, const Value& b) {
