@@ -4,10 +4,12 @@
 #include <optional>
 #include <string>
 
+#include "common/base/text.h"
 #include "compute-node/sql/catalog_tables.h"
 #include "compute-node/sql/translation.h"
 #include "compute-node/sql/write_access.h"
 #include "sql/request/database_settings.h"
+#include "sql/sqlite/sqlite_query.h"
 #include "sql/text/statement_text.h"
 
 namespace sextant::sql {
@@ -24,6 +26,14 @@ Task<bool> RunNextSteps(DefinitionRun run, schema::Change& change) {
   schema::Database database;
   const int rc = ReadDatabase(connection, &database);
   if (rc != SQLITE_OK) co_return run.context.FailWithSqlite(rc);
+  if (database.has_mysql_semantics) {
+    SqliteQuery mark(connection.db(),
+                     Text("SELECT 1 FROM main.", kSettingsTable, " WHERE name = ?"),
+                     {std::string(schema::kUnicodeMark)});
+    const bool is_marked = mark.Next();
+    if (mark.code() != SQLITE_OK) co_return run.context.FailWithSqlite(mark.code());
+    if (!is_marked) change.KeepNoCase();
+  }
   run.reply.NoteShowsData();
   const absl::StatusOr<schema::Steps> steps = change.Next(database);
   if (!run.context.Check(steps.status())) {

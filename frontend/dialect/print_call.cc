@@ -25,6 +25,12 @@ const Expr& OrderedBy(const Expr& key, const Expr& call) {
   return position >= 1 && position <= call.args.size() ? call.args[position - 1] : key;
 }
 
+// How mysql_group_concat() tells the values of DISTINCT apart.
+std::string Distinction(sql::Collation collation) {
+  if (sql::IsUnicode(collation)) return QuoteText(sql::SqliteName(collation));
+  return collation == sql::Collation::kBinary ? "1" : "2";
+}
+
 }  // namespace
 
 void SqlWriter::Call(const Expr& call, Binding place) {
@@ -250,11 +256,7 @@ void SqlWriter::GroupConcat(const Expr& call) {
     clauses.separator.has_value() ? Print(*clauses.separator) : Write("','");
   }
   if (!is_sqlites) {
-    const sql::Collation collation = CommonCollation(call.args);
-    Write(!clauses.is_distinct        ? ", 0"
-          : sql::IsUnicode(collation) ? Text(", '", sql::SqliteName(collation), "'")
-          : IgnoresCase(call.args)    ? ", 2"
-                                      : ", 1");
+    Write(", ", clauses.is_distinct ? Distinction(CommonCollation(call.args)) : "0");
     for (const Ordering& key : clauses.order) {
       const Expr& value = OrderedBy(key.value, call);
       Write(key.direction == "DESC" ? ", -1, " : ", 1, ");

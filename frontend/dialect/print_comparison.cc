@@ -22,6 +22,18 @@ bool ComparesBytes(const Expr& column, std::span<const Expr> values) {
          });
 }
 
+// Whether LIKE has a column with an index, and a pattern that may begin with fixed characters.
+bool IndexMayServe(const Expr& like, sql::Collation collation) {
+  const Expr &text = like.args[0], &pattern = like.args[1];
+  const bool is_indexed = text.column != nullptr && text.column->is_indexed &&
+                          text.column->collation == collation &&
+                          text.type.kind == ValueType::kText && text.aliased == nullptr;
+  const bool may_have_prefix =
+      pattern.kind == Expr::kParameter ||
+      (pattern.kind == Expr::kText && pattern.text.find_first_of("%_") != 0);
+  return is_indexed && may_have_prefix && !like.is_negated && IsGiven(like.args.back());
+}
+
 }  // namespace
 
 sql::Collation SqlWriter::CommonCollation(std::span<const Expr> operands) const {
@@ -274,19 +286,11 @@ void SqlWriter::UnicodeLike(const Expr& expr, sql::Collation collation) {
     Escape(expr);
     Write(", '", sql::SqliteName(collation), "')");
   };
-  const bool is_indexed =
-      text.column != nullptr && text.column->is_indexed && text.column->collation == collation &&
-      text.type.kind == ValueType::kText && text.aliased == nullptr && remembered_.empty();
-  const bool may_have_prefix =
-      pattern.kind == Expr::kParameter ||
-      (pattern.kind == Expr::kText && pattern.text.find_first_of("%_") != 0);
-  const bool has_range =
-      is_indexed && may_have_prefix && !expr.is_negated && IsGiven(expr.args.back());
   Write(expr.is_negated ? "(NOT " : "(", "mysql_like(");
   AsText(text);
   Write(", ");
   last_arguments();
-  if (has_range) {
+  if (remembered_.empty() && IndexMayServe(expr, collation)) {
     Write(" AND ");
     Print(text);
     Write(" BETWEEN mysql_like_low(");

@@ -294,10 +294,8 @@ void SqlWriter::Case(const Expr& expr) {
 
 void SqlWriter::Collate(const Expr& expr, Binding place) {
   const std::optional<sql::Collation> collation = CollationNamed(expr.text);
-  if (!collation.has_value())
-    return cursor_.Refuse(Text("collation ", expr.text), sql::kCollationAdvice);
-  if (sql::IsUnicode(*collation))
-    NeedSchema();  // so that a node of an earlier release translates it itself
+  if (!collation) return cursor_.Refuse(Text("collation ", expr.text), sql::kCollationAdvice);
+  if (sql::IsUnicode(*collation)) NeedSchema();  // so a node of an earlier release translates it
   if (warning_.empty()) warning_ = sql::SubstitutionWarning(sql::NormalMysqlName(expr.text));
   Enclosed(place > kCollate, [&] {
     Print(expr.args[0], kCollate);

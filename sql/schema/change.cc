@@ -4,6 +4,7 @@
 #include "absl/strings/str_replace.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "sql/collation/names.h"
 #include "sql/schema/alter.h"
 #include "sql/schema/collisions.h"
 #include "sql/schema/declare.h"
@@ -91,6 +92,28 @@ absl::Status CheckParentsExist(const Database& database, const Table& table) {
   return absl::OkStatus();
 }
 
+bool HasUnicode(const std::string& collation) {
+  return sql::IsUnicode(sql::CollationOfSqlite(collation));
+}
+
+// Stores the table as earlier releases do.
+void UseNoCase(Table* table, std::string* warning) {
+  for (Column& column : table->columns) {
+    if (!HasUnicode(column.collation)) continue;
+    column.collation = "NOCASE";
+    *warning =
+        "the table has the collation utf8mb4_nocase_ci, which knows only ASCII letters. When no "
+        "node "
+        "runs an earlier release, run `sextant database set mysql_semantics=on` again for MySQL's "
+        "collations";
+  }
+  for (Index& index : table->indexes) {
+    for (KeyPart& part : index.parts) {
+      if (part.prefix > 0 && HasUnicode(part.collation)) part.collation = "NOCASE";
+    }
+  }
+}
+
 }  // namespace
 
 std::optional<Change> Change::Of(const sql::Statement& statement) {
@@ -175,6 +198,7 @@ absl::Status Change::Create(SqlReader& in, const Database& database, bool is_tem
   table.name = object.name;
   if (table.collation.empty() && database.has_binary_collation) table.collation = "utf8mb4_bin";
   ASSIGN_OR_RETURN(warning_, Declare(&table, database.has_mysql_semantics));
+  if (keeps_no_case_) UseNoCase(&table, &warning_);
   RETURN_IF_ERROR(CheckParentsExist(database, table));
   CreateTable(database, object, std::move(table), steps);
   if (!query.empty()) steps->push_back(Text("INSERT INTO ", object.Path(), " ", query));
@@ -184,6 +208,9 @@ absl::Status Change::Create(SqlReader& in, const Database& database, bool is_tem
 absl::Status Change::Apply(const Database& database, const Object& object, const Table& before,
                            Table after, Steps* steps) {
   ASSIGN_OR_RETURN(warning_, Declare(&after, database.has_mysql_semantics));
+  if (keeps_no_case_ && std::ranges::none_of(before.columns, HasUnicode, &Column::collation)) {
+    UseNoCase(&after, &warning_);
+  }
   RETURN_IF_ERROR(CheckParentsExist(database, after));
   RETURN_IF_ERROR(CheckChildren(database, before, after));
   CheckCollisions(object, before, after, steps);
@@ -201,6 +228,7 @@ absl::Status Change::Alter(SqlReader& in, const Database& database, Steps* steps
   }
   Alteration alteration = ReadAlteration(in, *before, is_renamed_);
   RETURN_IF_ERROR(Finish(in));
+  keeps_no_case_ &= !alteration.converts;
   if (!alteration.renamed_columns.empty()) {
     for (const auto& [from, to] : alteration.renamed_columns) {
       steps->push_back(Text(alter, " RENAME COLUMN ", Quoted(from), " TO ", Quoted(to)));

@@ -18,6 +18,10 @@
 
 namespace sextant::schema {
 
+// A row of the settings table, which is written whenever mysql_semantics is set. A database that
+// lacks it was set up by an earlier release, whose programs may still serve it.
+inline constexpr char kUnicodeMark[] = "mysql_collations";
+
 class Change {
  public:
   // nullopt: the statement is no such change, or its text has several.
@@ -25,6 +29,9 @@ class Change {
 
   // The table of an ALTER TABLE; empty for any other change.
   std::string AlteredTable() const;
+
+  // For a database without kUnicodeMark: only CONVERT TO gives a table its first Unicode collation.
+  void KeepNoCase() { keeps_no_case_ = true; }
 
   absl::StatusOr<Steps> Next(const Database& database);
   bool is_done() const { return is_done_; }
@@ -52,6 +59,7 @@ class Change {
   bool is_mysql_;
   bool is_renamed_ = false;  // the columns that the statement renames
   bool is_done_ = false;
+  bool keeps_no_case_ = false;
   std::string warning_;
   sql::SchemaEdits edits_;
 };
