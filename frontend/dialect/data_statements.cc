@@ -185,7 +185,7 @@ class StatementPrinter {
     Print(update.filter);
   }
 
-  // Computes the new values in a query over the join, and finds their rows by rowid.
+  // Computes the new values in a query over the join, and finds their rows again.
   void UpdateJoined(const std::vector<Source>& sources, const std::vector<Assignment>& assignments,
                     const Filter& filter) {
     std::vector<const Source*> tables;
@@ -200,7 +200,7 @@ class StatementPrinter {
       table = one.target.source;
     }
     if (table == nullptr) table = tables[0];
-    CheckRowid(*table);
+    const std::vector<std::string> identity = IdentityOf(*table);
     out_.TableName(*table);
     out_.Write(" SET ");
     size_t count = 0;
@@ -218,8 +218,11 @@ class StatementPrinter {
             [&](size_t i) { out_.Write(Text("mysql_value", i + 1)); });
     }
     out_.Write(" FROM (SELECT ");
-    out_.Name(table->visible_name());
-    out_.Write("._rowid_ AS mysql_value0");
+    count = 0;
+    out_.List(identity, [&](const std::string& column) {
+      out_.Name(table->visible_name());
+      out_.Write(Text(".", column, " AS mysql_row", ++count));
+    });
     count = 0;
     for (const Assignment& one : assignments) {
       out_.Write(", ");
@@ -228,16 +231,23 @@ class StatementPrinter {
     }
     JoinedRows(sources, filter);
     out_.Write(") WHERE ");
-    out_.Name(table->name);
-    out_.Write("._rowid_ = mysql_value0");
+    count = 0;
+    const auto match = [&](const std::string& column) {
+      out_.Name(table->name);
+      out_.Write(Text(".", column, " = mysql_row", ++count));
+    };
+    out_.List(identity, match, " AND ");
   }
 
-  void CheckRowid(const Source& source) {
+  // As TableInfo::identity.
+  std::vector<std::string> IdentityOf(const Source& source) {
     const TableInfo* const table = typer_.Find(source);
+    if (table != nullptr && !table->identity.empty()) return table->identity;
     if (source.name.empty() || (table != nullptr && !table->has_rowid)) {
       cursor_.Refuse("a join that changes a view, a subquery or a WITHOUT ROWID table",
                      "use a subquery in WHERE");
     }
+    return {"_rowid_"};
   }
 
   void JoinedRows(const std::vector<Source>& sources, const Filter& filter) {
@@ -261,6 +271,7 @@ class StatementPrinter {
     std::vector<const Source*> tables;
     CollectTables(deletion.sources, &tables);
     const Source* first = nullptr;
+    std::vector<std::string> identity;
     for (const std::string_view target : deletion.targets) {
       const auto table = std::ranges::find_if(tables, [&](const Source* one) {
         return EqualsIgnoringCase(one->visible_name(), target);
@@ -271,16 +282,20 @@ class StatementPrinter {
       }
       if (first == nullptr) {
         first = *table;
-        CheckRowid(*first);
+        identity = IdentityOf(*first);
         out_.TableName(*first);
-        out_.Write(" WHERE _rowid_ IN (SELECT ");
+        out_.Write(" WHERE (");
+        out_.List(identity, [this](const std::string& column) { out_.Write(column); });
+        out_.Write(") IN (SELECT ");
       } else if (EqualsIgnoringCase(first->name, (*table)->name)) {
         out_.Write(" UNION SELECT ");
       } else {
         return cursor_.Refuse("a DELETE from several tables", "use one statement for each");
       }
-      out_.Name(target);
-      out_.Write("._rowid_");
+      out_.List(identity, [&](const std::string& column) {
+        out_.Name(target);
+        out_.Write(".", column);
+      });
       JoinedRows(deletion.sources, deletion.filter);
     }
     out_.Write(")");

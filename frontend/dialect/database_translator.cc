@@ -11,6 +11,7 @@
 #include "frontend/dialect/printer.h"
 #include "sql/collation/names.h"
 #include "sql/schema/mysql_form.h"
+#include "sql/schema/sql_reader.h"
 #include "sql/schema/table.h"
 
 namespace sextant::mysql {
@@ -129,6 +130,10 @@ const TableInfo* DatabaseTranslator::Find(std::string_view name) {
   std::string key = Upper(name);
   if (const auto known = tables_.find(key); known != tables_.end()) return &known->second;
   std::optional<TableInfo> table = sqlite_code_ == SQLITE_OK ? Load(name) : std::nullopt;
+  if (table.has_value() && state_.identities != nullptr) {
+    const auto identity = state_.identities->find(schema::Lower(name));
+    if (identity != state_.identities->end()) table->identity = identity->second;
+  }
   return table.has_value() ? &(tables_[std::move(key)] = *std::move(table)) : nullptr;
 }
 

@@ -22,8 +22,6 @@ namespace {
 
 // A shard with fewer slots would leave large gaps between the keys that it draws.
 constexpr size_t kFewSlots = 256;
-// As the last rowid before a statement, it shows whether the shard has inserted a row.
-constexpr int64_t kNoRowid = INT64_MIN;
 
 std::string HighestIdSql(const Table& table) {
   std::string sql = Text("max(0, coalesce((SELECT max(", table.Quoted(table.rowid_column),
@@ -116,8 +114,20 @@ void FindFirstAndLast(const Dealing& dealing, const Answers& answers, sql::State
 
 StatementRun::Result StatementRun::Insert(const sql::Statement& statement, const Plan& plan,
                                           const sql::Row& values) {
-  const InsertParts& parts = plan.insert;
+  ASSIGN_OR_RETURN(const bool is_local, CanCopyOnShards(statement, plan));
+  if (is_local) return CopyOnShards(statement, plan);
   ASSIGN_OR_RETURN(std::vector<sql::Row> rows, RowsToInsert(statement, plan, values));
+  return InsertRows(statement, plan, values, std::move(rows));
+}
+
+StatementRun::Result StatementRun::InsertRows(const sql::Statement& statement, const Plan& plan,
+                                              const sql::Row& values, std::vector<sql::Row> rows) {
+  const InsertParts& parts = plan.insert;
+  const bool draws_for_zero = parts.id >= 0 && DrawsIdForZero(statement, *plan.table);
+  for (sql::Row& row : rows) {
+    row.resize(parts.columns.size());  // an id that is to be drawn is NULL
+    if (draws_for_zero && AsNumber(row[parts.id]) == sql::Value(int64_t{0})) row[parts.id] = {};
+  }
   if (rows.size() > 1 && plan.asks_session) {
     return Cannot("call last_insert_rowid() in an INSERT of several rows",
                   "pass it as a parameter");
@@ -154,7 +164,6 @@ StatementRun::Result StatementRun::Insert(const sql::Statement& statement, const
   return sum;
 }
 
-// With a value for each of the plan's columns. An id that is to be drawn is NULL.
 absl::StatusOr<std::vector<sql::Row>> StatementRun::RowsToInsert(const sql::Statement& statement,
                                                                  const Plan& plan,
                                                                  const sql::Row& values) {
@@ -169,13 +178,11 @@ absl::StatusOr<std::vector<sql::Row>> StatementRun::RowsToInsert(const sql::Stat
   } else {
     ASSIGN_OR_RETURN(source.rows, ReadForWrite(std::move(query), statement));
   }
-  const bool draws_for_zero = parts.id >= 0 && plan.table->is_autoincrement() &&
-                              statement.mysql.has_value() && !statement.mysql->keeps_zero_id;
-  for (sql::Row& row : source.rows) {
-    row.resize(parts.columns.size());
-    if (draws_for_zero && AsNumber(row[parts.id]) == sql::Value(int64_t{0})) row[parts.id] = {};
-  }
   return std::move(source.rows);
+}
+
+bool StatementRun::DrawsIdForZero(const sql::Statement& statement, const Table& table) {
+  return table.is_autoincrement() && statement.mysql.has_value() && !statement.mysql->keeps_zero_id;
 }
 
 absl::StatusOr<ShardNumber> StatementRun::OwnerOfRow(const Plan& plan, const sql::Row& row) {
@@ -183,6 +190,13 @@ absl::StatusOr<ShardNumber> StatementRun::OwnerOfRow(const Plan& plan, const sql
   const sql::Value& key = row[plan.insert.key];
   // The shard answers as its constraint says.
   if (key == sql::Value() && column.is_not_null) return transaction_.AnyShard();
+  const auto* const text = std::get_if<std::string>(&key);
+  if (text != nullptr && column.affinity != sql::Affinity::kText &&
+      IsBinaryData(*text, schema().settings.mysql_semantics)) {
+    return Cannot(
+        Text("store binary data as a text in the shard key ", plan.table->name, ".", column.name),
+        "give a blob");
+  }
   const std::optional<Slot> slot =
       SlotOf(column.is_numeric() ? AsNumber(key) : key, plan.table->key_collation);
   if (slot.has_value()) return schema().map.OwnerOf(*slot);

@@ -46,6 +46,10 @@ absl::StatusOr<KeysByCursor> Prove(const Program& program, const std::set<int>& 
 // that finds them. `last_own`: the last of the cursors that change them.
 std::optional<int> CursorOfFirstPass(const Program& program, int last_own);
 
+// An UPDATE with FROM first lists its rows with their new values. Returns whether it does so only
+// within the loop of this cursor, so that each entry depends on just one of the cursor's rows.
+bool ListsRowsWithinLoop(const Program& program, int cursor, int last_own);
+
 // This needs no proof.
 bool OpensAny(const Program& program, const std::set<int>& roots);
 

@@ -4,6 +4,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/clock.h"
+#include "frontend/router/failure.h"
 #include "frontend/router/statement_run.h"
 #include "sql/request/outline.h"
 

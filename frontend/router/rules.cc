@@ -65,10 +65,7 @@ absl::Status CheckForeignKey(const Schema& schema, const ForeignKey& key) {
   bool pairs_keys = false;
   for (size_t i = 0; i < key.columns.size(); ++i) {
     const int from = child.Find(key.columns[i]);
-    const auto& primary = parent->primary_key.parts;
-    const int to = key.parent_columns[i].empty() && i < primary.size()
-                       ? primary[i].column
-                       : parent->Find(key.parent_columns[i]);
+    const int to = key.ParentColumn(*parent, i);
     const bool is_pair = parent->is_sharded() && from == child.key && to == parent->key;
     if (is_pair && child.key_collation != parent->key_collation) {
       return refuse("give both shard keys the same collation");
@@ -200,7 +197,7 @@ absl::Status CheckRules(const Schema& schema, LocalDb& plain) {
     if (table == nullptr || !table->is_sharded()) {
       return Cannot(Text("do without the shard key ", name, ".", column),
                     schema.map.shards.size() > 1
-                        ? "keep the table and the column under these names"
+                        ? "keep that column, or copy the rows into a table with another key"
                         : Text("restore that column, or run PRAGMA drop_shard_key('", name, "')"));
     }
     RETURN_IF_ERROR(CheckShardedTable(*table));

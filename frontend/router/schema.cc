@@ -76,6 +76,12 @@ std::string Table::Quoted(const UniqueKey::Part& part) const {
   return Text(Quoted(part.column), " COLLATE ", schema::Quoted(part.collation));
 }
 
+int ForeignKey::ParentColumn(const Table& of_parent, size_t i) const {
+  const std::vector<UniqueKey::Part>& primary = of_parent.primary_key.parts;
+  return parent_columns[i].empty() && i < primary.size() ? primary[i].column
+                                                         : of_parent.Find(parent_columns[i]);
+}
+
 const Table* Schema::Find(std::string_view table) const {
   const auto found = tables.find(Lower(table));
   return found != tables.end() ? &found->second : nullptr;

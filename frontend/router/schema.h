@@ -62,10 +62,15 @@ struct ForeignKey {
   std::vector<std::string> columns;
   std::vector<std::string> parent_columns;  // an empty name: that part of the primary key
   std::string on_update, on_delete;
+
+  // The column of the parent to which the `i`th of `columns` refers; -1: there is none.
+  int ParentColumn(const Table& of_parent, size_t i) const;
 };
 
 struct Schema {
   ShardMap map;
+  // As map.keys, of the names that sharded tables have given up.
+  std::map<std::string, std::string> former_keys;
   sql::DatabaseSettings settings;
   std::vector<SchemaObject> objects;    // but for those of SQLite and the table of users
   std::map<std::string, Table> tables;  // by name in lower case

@@ -25,6 +25,7 @@ bool IsDefinition(Verb verb) {
 
 std::string RouteName(const Plan& plan, const std::optional<std::set<Slot>>& slots) {
   if (plan.kind == Plan::kCopied) return "every copy";
+  if (plan.insert.copy.has_value() && plan.insert.copy->stays_on_shard) return "each shard";
   if (plan.kind == Plan::kInsert) return plan.table->is_sharded() ? "by row" : "every copy";
   if (plan.kind == Plan::kRead && plan.asks_session) return "gather";
   if (slots.has_value() && slots->size() <= 1) return slots->empty() ? "any shard" : "one key";
@@ -224,8 +225,9 @@ StatementRun::Result StatementRun::Follow(const sql::Statement& statement, const
     return Read(statement, plan, values, /*names_columns=*/true);
   }
   if (plan.kind == Plan::kCopied) return WriteCopies({statement}, plan.table);
-  return plan.kind == Plan::kChange ? Change(statement, plan, values)
-                                    : Insert(statement, plan, values);
+  if (plan.kind == Plan::kChange) return Change(statement, plan, values);
+  return plan.table->is_sharded() ? Insert(statement, plan, values)
+                                  : InsertIntoCopied(statement, plan, values);
 }
 
 StatementRun::Result StatementRun::Explain(const sql::Statement& statement,
@@ -257,7 +259,7 @@ StatementRun::Result StatementRun::Explain(const sql::Statement& statement,
                            : made.SlotsFor(values);
     const std::string route = RouteName(made, slots);
     sql::Row& row = result.rows.emplace_back(sql::Row{route, sql::Value(), sql::Value()});
-    const bool are_known = has_values || !slots.has_value() || made.keys.parameters.empty();
+    const bool are_known = has_values || !slots.has_value() || !made.has_parameter_as_key();
     if (route == "refused") {
       row[2] = std::string(made.if_spread.message());
     } else if (are_known && route != "by row" && route != "any shard") {
@@ -266,6 +268,10 @@ StatementRun::Result StatementRun::Explain(const sql::Statement& statement,
     const bool is_checked = made.sets_id || (made.sets_key && route != "one key");
     if (is_checked && route != "refused")
       row[2] = "refused if a row's shard key or id would change";
+    if (made.kind == Plan::kInsert && !made.table->is_sharded()) {
+      const std::string key = KeyToKeep(schema(), made).value_or("");
+      if (!key.empty()) row[2] = Text("an empty table is first sharded by ", key);
+    }
   }
   return result;
 }

@@ -12,6 +12,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "frontend/router/key_changes.h"
 #include "frontend/router/transaction.h"
 #include "sql/request/lock_call.h"
 #include "sql/session/memory_budget.h"
@@ -20,6 +21,8 @@
 namespace sextant::shard {
 
 inline constexpr size_t kMaxValuesInStatement = 30'000;
+// As the last rowid before a statement, it shows whether the shard has inserted a row.
+inline constexpr int64_t kNoRowid = INT64_MIN;
 
 // What outlives a statement.
 struct SessionState {
@@ -109,25 +112,40 @@ class StatementRun {
   Result Insert(const sql::Statement& statement, const Plan& plan, const sql::Row& values);
   absl::StatusOr<std::vector<sql::Row>> RowsToInsert(const sql::Statement& statement,
                                                      const Plan& plan, const sql::Row& values);
+  Result InsertRows(const sql::Statement& statement, const Plan& plan, const sql::Row& values,
+                    std::vector<sql::Row> rows);
   Result InsertWithNewId(const sql::Statement& statement, const Plan& plan, const sql::Row& values,
                          sql::Row row);
   // Returns the ids that were drawn.
   absl::StatusOr<std::set<int64_t>> NumberRows(const Plan& plan, std::vector<sql::Row>* rows);
   // Fails if an id of `rows` is that of a row with another key. `highest`: of the stored ids.
   absl::Status CheckGivenIds(const Plan& plan, const std::vector<sql::Row>& rows, int64_t highest);
+  static bool DrawsIdForZero(const sql::Statement& statement, const Table& table);
   ShardNumber ShardForNewKey();
   absl::StatusOr<int64_t> HighestId(const Table& table);
   absl::Status RaiseIds(const Table& table, int64_t highest);
   absl::StatusOr<ShardNumber> OwnerOfRow(const Plan& plan, const sql::Row& row);
 
+  // --- copies.cc
+  // On any shard, as part of a write.
+  absl::StatusOr<bool> HasRows(const Table& table, const std::string& condition = "1");
+  // From sharded tables. An empty table may get a key first.
+  Result InsertIntoCopied(const sql::Statement& statement, const Plan& plan,
+                          const sql::Row& values);
+  absl::StatusOr<bool> CanCopyOnShards(const sql::Statement& statement, const Plan& plan);
+  Result CopyOnShards(const sql::Statement& statement, const Plan& plan);
+
   // --- definitions.cc
   Result Define(const sql::Statement& statement);
+  Result DefineTemporary(const sql::Statement& statement, const Tokens& tokens);
   absl::Status CheckDefinition(const sql::Statement& statement, const Tokens& tokens);
-  absl::Status CheckAltered(const Schema& before, const Tokens& tokens);
+  absl::Status CheckAltered(const Schema& before, const Renames& renames);
   absl::Status CheckStoredKeys(const Table& table);
   // Runs them on all shards, raises the version, and reads the catalog again.
   Result ChangeCatalog(std::vector<sql::Statement> statements);
   absl::Status SetKeys(const Pragma& pragma);
+  absl::Status StoreKeys(KeyNames keys);
+  absl::Status CheckNewKey(const Table& table);
   Result ChangeUsers(const sql::Statement& statement);
 
   // --- pragmas.cc

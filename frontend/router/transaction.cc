@@ -28,6 +28,12 @@ void Transaction::ForgetShards() {
 }
 
 absl::Status Transaction::Commit() {
+  for (const std::string& name : std::exchange(temporary_tables_, {})) {
+    if (!has_changed_catalog_ || catalog_->schema().Find(name) == nullptr) continue;
+    Rollback();
+    return Cannot(Text("keep the temporary table ", name, " beyond its transaction"),
+                  "nothing was committed; drop it before COMMIT");
+  }
   std::optional<sql::Error> error;
   if (is_writing_) {
     error = shards_.Commit();
@@ -47,6 +53,7 @@ void Transaction::Rollback() {
   is_begun_by_mark_ = false;
   marks_.clear();
   own_settings_.clear();
+  temporary_tables_.clear();
 }
 
 void Transaction::Savepoint(std::string name) {

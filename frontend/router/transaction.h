@@ -40,6 +40,9 @@ class Transaction {
   // Every shard runs it before its next statement in this transaction.
   void SetUntilEnd(std::string sql) { own_settings_.push_back(std::move(sql)); }
 
+  // The commit fails if a table with such a name, in lower case, still exists.
+  std::set<std::string>& temporary_tables() { return temporary_tables_; }
+
   // --- One statement
   absl::Status BeginStatement();
   // Commits or undoes what the statement did, and returns its final outcome.
@@ -116,6 +119,7 @@ class Transaction {
   std::shared_ptr<Catalog> committed_catalog_;  // from before that
   std::vector<Mark> marks_;
   std::vector<std::string> own_settings_;
+  std::set<std::string> temporary_tables_;
   std::map<ShardNumber, Joined> joined_;
   std::set<ShardNumber> read_;  // at the cut
 

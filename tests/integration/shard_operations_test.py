@@ -167,6 +167,19 @@ class ShardOperationsTest(ClusterTest):
         self.assertEqual([(shard["database"], shard["writer"]) for shard in shards],
                          [("main", "writer"), ("shard-1", "writer")])
 
+    def test_a_migrated_database_is_split_and_exported(self) -> None:
+        self.sextant("cluster", "up", "--shards", "2", "--readers", "0", *SMALL)
+        self.sql(SCHEMA)
+        self.sql("ALTER TABLE account RENAME TO old; ALTER TABLE old RENAME id TO number;"
+                 "CREATE TABLE new(balance INT NOT NULL, id INTEGER PRIMARY KEY);"
+                 "INSERT INTO new SELECT balance, number FROM old; DROP TABLE old; ALTER TABLE new RENAME TO account")
+        self.assertEqual(self.json("shard", "list")["keys"], {"account": "id", "closed": "id"})
+        self.sextant("shard", "split", "0")
+        self.expect_whole()
+        self.sextant("volume", "export", str(self.root / "all.db"))
+        self.expect_whole_file(self.root / "all.db")
+        self.refused("was sharded by number", "sql", "-e", "ALTER TABLE currency RENAME TO old")
+
     def test_ids_stay_unique_and_small_after_splits(self) -> None:
         self.sextant("cluster", "up", "--shards", "2", "--readers", "0", *SMALL)
         self.sql("CREATE TABLE o(id INTEGER PRIMARY KEY AUTOINCREMENT, t INT NOT NULL); PRAGMA shard_key('o.t');"
