@@ -21,9 +21,11 @@ ShardRouting::ShardRouting(const ComputeFlags* flags, const NodeDirectory* nodes
       directory_(client::ShardDirectory::OverNetwork(
                      [this](VolumeId volume) { return FindNodes(volume); }),
                  [this] { UseLogins(); }),
-      routers_([this](const sql::SessionClient& client) {
-        return std::make_unique<client::ClusterShards>(&directory_, client.identity());
-      }) {}
+      routers_(
+          [this](const sql::SessionClient& client) {
+            return std::make_unique<client::ClusterShards>(&directory_, client.identity());
+          },
+          absl::Milliseconds(flags->max_idle_read_ms)) {}
 
 sql::ShardEngine::Options ShardRouting::EngineOptions() {
   return {.ask_home = [this](VolumeId volume) { return directory_.AskHome(volume); },

@@ -15,6 +15,7 @@
 #include "frontend/router/failure.h"
 #include "sql/collation/names.h"
 #include "sql/schema/sql_reader.h"
+#include "sql/shard/result_parts.h"
 #include "sql/shard/slot.h"
 #include "sql/sqlite/column_functions.h"
 #include "sql/sqlite/value_conversion.h"
@@ -185,13 +186,14 @@ class RemoteTable : public sqlite3_vtab {
                           term->column == std::ssize(table.columns);
       rows /= term->op[0] == '<' || term->op[0] == '>' ? 3 : is_key ? 1e4 : 100;
     }
-    // Where all rows are read anyway, the router sorts them with fewer requests.
-    if (running.context.has_limit && !table.is_virtual() && sqlite3_vtab_distinct(info) == 0) {
+    if (!table.is_virtual() && sqlite3_vtab_distinct(info) == 0) {
       for (int i = 0; i < info->nOrderBy; ++i) {
         loop.query.order.push_back(
             {ColumnOf(info->aOrderBy[i].iColumn), info->aOrderBy[i].desc != 0});
       }
     }
+    // Each further page would make the shards sort again.
+    loop.query.is_one_page = !loop.query.order.empty() && !running.context.has_limit;
     info->orderByConsumed = loop.query.order.empty() ? 0 : 1;
     info->estimatedRows = static_cast<int64_t>(rows) + 1;
     info->estimatedCost = rows + 100;
@@ -300,7 +302,7 @@ class RemoteCursor : public sqlite3_vtab_cursor {
           Text("SELECT count(*) FROM (SELECT 1 FROM ", table_.Path(), " LIMIT ?)");
       calls.push_back({shard, {{.sql = sql, .parameters = {most + 1}}}});
     }
-    ASSIGN_OR_RETURN(const Answers counts, running_.context.fetch(std::move(calls)));
+    ASSIGN_OR_RETURN(const Answers counts, running_.context.fetch.run(std::move(calls)));
     int64_t rows = 0;
     for (const auto& results : counts) rows += std::get<int64_t>(results[0].rows[0][0]);
     if (rows > most) return absl::OkStatus();
@@ -456,11 +458,18 @@ absl::StatusOr<sql::StatementResult> Gatherer::Collect(const sql::Statement& que
     const char* const name = sqlite3_column_name(stmt, i);
     result.columns.push_back({name != nullptr ? name : ""});
   }
-  while (true) {
+  const GatherContext& context = running_->context;
+  for (size_t bytes = 0;;) {
     sql::Row row;
     ASSIGN_OR_RETURN(const bool has_row, db_->Step(stmt, &row));
     if (!has_row) return result;
-    RETURN_IF_ERROR(running_->context.memory->Grow(BytesOf(row)));
+    if (context.sink == nullptr) {
+      RETURN_IF_ERROR(context.memory->Grow(BytesOf(row)));
+    } else if (result.rows.size() == kRowsOfPart || bytes >= kBytesOfPart) {
+      RETURN_IF_ERROR(context.sink(TakePart(&result)));
+      bytes = 0;
+    }
+    bytes += BytesOf(row);
     result.rows.push_back(std::move(row));
   }
 }

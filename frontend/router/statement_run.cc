@@ -134,7 +134,7 @@ bool StatementRun::SendAhead(sql::Statement statement) {
       general.has_value() ? std::move(general->values) : ValuesOf(statement, *plan);
   const std::optional<Slot> slot = values.ok() ? plan->OnlySlotFor(*values) : std::nullopt;
   if (!slot.has_value() || (!is_read && !CheckMayWrite().ok())) return false;
-  Call call{schema().map.OwnerOf(*slot)};
+  Call call{.shard = schema().map.OwnerOf(*slot), .more = is_read ? &more_ : nullptr};
   if (!is_read) {
     Orders orders = OrdersFor(*plan->table);
     orders.slots = schema().map.at(call.shard).slots;
@@ -146,6 +146,7 @@ bool StatementRun::SendAhead(sql::Statement statement) {
 
 std::optional<StatementRun::Result> StatementRun::ReceiveAhead() {
   std::optional<Result> result = transaction_.ReceiveAhead();
+  if (more_ != nullptr) result = ReadRest(**std::move(result), &more_, ClientSink());
   if (!result.has_value() || translation_.typed == nullptr) return result;
   return InMysqlTerms(*std::move(result));
 }
@@ -222,7 +223,7 @@ StatementRun::Result StatementRun::Follow(const sql::Statement& statement, const
     const bool locks =
         !statement.kind.locking.empty() && transaction_.is_open() && CheckMayWrite().ok();
     if (locks) transaction_.BeginWrite(/*has_steps=*/false);
-    return Read(statement, plan, values, /*names_columns=*/true);
+    return Read(statement, plan, values, /*is_for_client=*/true);
   }
   if (plan.kind == Plan::kCopied) return WriteCopies({statement}, plan.table);
   if (plan.kind == Plan::kChange) return Change(statement, plan, values);

@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -31,6 +32,7 @@ struct SessionState {
   std::optional<absl::Duration> time_limit;
   bool has_named_locks = false;
   std::function<absl::Status()> why_interrupted;
+  RowSink to_client;
 };
 
 // PRAGMA [main.]name [= value | (value)]
@@ -77,16 +79,23 @@ class StatementRun {
   std::vector<Call> OnAllShards(const std::vector<sql::Statement>& statements) const;
 
   // --- reads.cc
-  // Without `names_columns`, only its rows count.
+  // These give `sink` the parts of a large result, and return what is left.
+  // With `is_for_client`, the sink is the client's, and the columns are described.
   Result Read(const sql::Statement& statement, const Plan& plan, const sql::Row& values,
-              bool names_columns);
-  // A part of `write`, within its transaction.
+              bool is_for_client, RowSink sink = {});
+  // A part of `write`, within its transaction. The query may see what `sink` writes.
   absl::StatusOr<std::vector<sql::Row>> ReadForWrite(sql::Statement query,
-                                                     const sql::Statement& write);
-  // nullopt: the shards have too many groups.
+                                                     const sql::Statement& write,
+                                                     const RowSink& sink = {});
+  Result ReadRest(sql::StatementResult first, std::unique_ptr<MoreRows>* more, const RowSink& sink);
+  // nullopt: the shards have too many groups, or lack a function.
   absl::StatusOr<std::optional<sql::StatementResult>> ReadAggregate(
-      const Aggregate& aggregate, const sql::Row& values, const std::vector<ShardNumber>& shards);
-  Result Gather(Gatherer& gatherer, const sql::Statement& query, const Plan* plan);
+      const Aggregate& aggregate, const sql::Row& values, const std::vector<ShardNumber>& shards,
+      const RowSink& sink);
+  Result Gather(Gatherer& gatherer, const sql::Statement& query, const Plan* plan,
+                const RowSink& sink = {});
+  RowSink ClientSink();
+  absl::Status NameColumns(sql::StatementResult* result);
   // The queries for a part of a read lock and see what the read itself does.
   absl::StatusOr<Answers> RunParts(std::vector<Call> calls);
   absl::Status WhyStopped() const;
@@ -165,6 +174,10 @@ class StatementRun {
   // Of the client's statement, for the parts of its reads.
   std::optional<sql::LockingClause> locking_;
   sql::Isolation isolation_ = sql::Isolation::kSerializable;
+  std::unique_ptr<MoreRows> more_;  // of a query that was sent ahead
+  // The client's query, until a shard has described its columns.
+  std::optional<sql::Statement> undescribed_;
+  std::vector<sql::Column> described_;
   // Of a statement that was translated.
   sql::MysqlMode original_;  // as it came
   mysql::Translation translation_;

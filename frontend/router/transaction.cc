@@ -264,6 +264,15 @@ absl::StatusOr<Answers> Transaction::RunOnce(Call call) {
   return Send(Scope::kAlone, std::move(calls), /*has_prologue=*/!shard_checks);
 }
 
+absl::StatusOr<sql::StatementResult> Transaction::ReadMore(std::unique_ptr<MoreRows>* more) {
+  Reply reply = (*more)->Next();
+  if (!reply.has_more) more->reset();
+  is_broken_ |= reply.is_transaction_lost && uses_shards();
+  if (reply.error.has_value()) return ToStatus(*reply.error);
+  if (reply.results.size() != 1) return absl::InternalError("a shard's rows are malformed");
+  return std::move(reply.results[0]);
+}
+
 bool Transaction::BeginAhead() {
   if (is_open() || outdated_at_.has_value()) return false;
   std::shared_ptr<Catalog> newest = shared_.newest();

@@ -68,6 +68,8 @@ class Transaction {
   absl::StatusOr<Answers> RunOnce(Call call);
   // Whether that is so. If the call has one statement, its shard then also gives the verdict.
   bool runs_alone() const;
+  // The next part of the rows of a call with Call::more, which is reset behind the last.
+  absl::StatusOr<sql::StatementResult> ReadMore(std::unique_ptr<MoreRows>* more);
   // For what does not depend on the catalog. It takes no shard into the transaction.
   absl::StatusOr<sql::StatementResult> Ask(sql::Statement statement,
                                            std::optional<ShardNumber> shard = {});
