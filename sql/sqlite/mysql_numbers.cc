@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/str_format.h"
 #include "common/base/text.h"
 #include "sql/collation/names.h"
 #include "sql/collation/unicode_text.h"
@@ -147,6 +148,14 @@ constexpr Definition kNumberFunctions[] = {
     {"mysql_conv", 3, ConvertBase},
 };
 
+// From a list with one blank behind each number.
+double TakeNumber(std::string_view* list) {
+  double number = 0;
+  const char* const end = std::from_chars(list->data(), list->data() + list->size(), number).ptr;
+  list->remove_prefix(std::min<size_t>(end - list->data() + 1, list->size()));
+  return number;
+}
+
 // SUM and AVG without the errors of binary fractions.
 template <bool kIsAverage>
 struct Sum {
@@ -160,6 +169,12 @@ struct Sum {
     Decimal result = total;
     if (kIsAverage) result.Apply('/', Decimal(count));
     return ResultOf(call, result);
+  }
+  std::string Save() const { return Text(count, " ", total.Save()); }
+  void Merge(std::string_view saved) {
+    const double more = TakeNumber(&saved);
+    count += static_cast<int64_t>(more > 0 && more < 1e12 ? more : 0);
+    total.Apply('+', Decimal::Load(saved));
   }
 
   Decimal total;
@@ -191,6 +206,16 @@ struct Variance {
     const double freedom = count - (kIsOfSample ? 1 : 0);
     if (freedom <= 0) return {};
     return kIsDeviation ? std::sqrt(squares / freedom) : squares / freedom;
+  }
+  std::string Save() const { return absl::StrFormat("%.17g %.17g %.17g ", count, mean, squares); }
+  // Chan's method.
+  void Merge(std::string_view saved) {
+    const double more = TakeNumber(&saved);
+    const double distance = TakeNumber(&saved) - mean;
+    if (more <= 0) return;
+    squares += TakeNumber(&saved) + distance * (distance * count * more / (count + more));
+    count += more;
+    mean += distance * (more / count);
   }
 
   double count = 0, mean = 0, squares = 0;
@@ -280,28 +305,41 @@ struct Aggregate {
     if (state != nullptr) call.Return(state->Result(call));
     if (kIsLast) delete state;
   }
-  // One with a single argument is a window function too.
-  static void Define(sqlite3* db, const char* name, int arguments = 1) {
+  static void Define(sqlite3* db, const char* name, int arguments, bool is_window) {
     sqlite3_create_window_function(db, name, arguments,
                                    SQLITE_UTF8 | SQLITE_INNOCUOUS | SQLITE_DETERMINISTIC, nullptr,
-                                   Step<1>, Answer<true>, arguments == 1 ? Answer<false> : nullptr,
-                                   arguments == 1 ? Step<-1> : nullptr, nullptr);
+                                   Step<1>, Answer<true>, is_window ? Answer<false> : nullptr,
+                                   is_window ? Step<-1> : nullptr, nullptr);
   }
 };
+
+// Each shard computes NAME_part over its rows, and a router NAME_merge over their results.
+template <typename State>
+void DefineWithParts(sqlite3* db, const char* name) {
+  struct Part : State {
+    Value Result(Call&) const { return State::Save(); }
+  };
+  struct Merged : State {
+    void Add(Call& call, int) { State::Merge(call.text(0)); }
+  };
+  Aggregate<State>::Define(db, name, 1, /*is_window=*/true);
+  Aggregate<Part>::Define(db, Text(name, "_part").c_str(), 1, /*is_window=*/false);
+  Aggregate<Merged>::Define(db, Text(name, "_merge").c_str(), 1, /*is_window=*/false);
+}
 
 }  // namespace
 
 std::span<const Definition> NumberFunctions() { return kNumberFunctions; }
 
 void DefineAggregates(sqlite3* db) {
-  Aggregate<Sum<false>>::Define(db, "mysql_sum");
-  Aggregate<Sum<true>>::Define(db, "mysql_avg");
-  Aggregate<Variance<false, false>>::Define(db, "mysql_var_pop");
-  Aggregate<Variance<true, false>>::Define(db, "mysql_var_samp");
-  Aggregate<Variance<false, true>>::Define(db, "mysql_stddev_pop");
-  Aggregate<Variance<true, true>>::Define(db, "mysql_stddev_samp");
-  Aggregate<Single>::Define(db, "mysql_single");
-  Aggregate<OrderedConcat>::Define(db, "mysql_group_concat", -1);
+  DefineWithParts<Sum<false>>(db, "mysql_sum");
+  DefineWithParts<Sum<true>>(db, "mysql_avg");
+  DefineWithParts<Variance<false, false>>(db, "mysql_var_pop");
+  DefineWithParts<Variance<true, false>>(db, "mysql_var_samp");
+  DefineWithParts<Variance<false, true>>(db, "mysql_stddev_pop");
+  DefineWithParts<Variance<true, true>>(db, "mysql_stddev_samp");
+  Aggregate<Single>::Define(db, "mysql_single", 1, /*is_window=*/true);
+  Aggregate<OrderedConcat>::Define(db, "mysql_group_concat", -1, /*is_window=*/false);
 }
 
 std::string NumberText(const Value& number, int scale) {
