@@ -2,6 +2,7 @@
 // compute node, which has the schema (sql/schema/change.h).
 #include "frontend/dialect/definitions.h"
 
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -12,6 +13,7 @@
 #include "sql/collation/names.h"
 #include "sql/request/database_settings.h"
 #include "sql/schema/mysql_form.h"
+#include "sql/schema/shard_key_comment.h"
 #include "sql/schema/sql_reader.h"
 #include "sql/schema/table.h"
 
@@ -209,8 +211,13 @@ class DefinitionWriter {
   }
 
   std::string CreateTable(const std::string& head) {
-    const std::string table = head + "TABLE " + OptionalPath();
-    if (!cursor_.Accept("AS") && !IsAtSelect(cursor_)) return AsDefinition(table + " " + Clauses());
+    const size_t begin = cursor_.offset();
+    const std::string path = OptionalPath();
+    if (!cursor_.Accept("AS") && !IsAtSelect(cursor_)) {
+      const std::string clauses = Clauses();
+      return AsDefinition(Text(head, "TABLE ", ShardKeyBehind(begin), path, " ", clauses));
+    }
+    const std::string table = head + "TABLE " + path;
     has_expressions_ = true;
     const Select select = ParseSelect(cursor_);
     const std::string query = " AS " + SelectSql(cursor_, select, schema_);
@@ -222,6 +229,14 @@ class DefinitionWriter {
       columns += Text(columns.empty() ? " (" : ", ", QuoteName(column.name), " ", TypeOf(column));
     }
     return columns.empty() ? table + query : AsDefinition(Text(table, columns, ")", query));
+  }
+
+  // A dump's comment behind the tokens from `begin` on. A router looks for it before the name.
+  std::string ShardKeyBehind(size_t begin) {
+    if (!cursor_.ok()) return "";
+    const std::optional<std::string> key =
+        schema::ShardKeyIn(cursor_.WholeSource().substr(begin + cursor_.SourceFrom(begin).size()));
+    return key.has_value() ? schema::ShardKeyComment(*key) + " " : "";
   }
 
   static std::string TypeOf(const TypedColumn& column) {

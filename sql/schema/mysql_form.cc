@@ -9,6 +9,7 @@
 #include "common/base/text.h"
 #include "sql/collation/names.h"
 #include "sql/schema/declare.h"
+#include "sql/schema/shard_key_comment.h"
 
 namespace sextant::schema {
 namespace {
@@ -244,7 +245,8 @@ std::string ShowCreateTable(const Database& database, const Table& table) {
               "\n) ENGINE=InnoDB",
               table.next_id > 1 ? Text(" AUTO_INCREMENT=", *table.next_id) : "",
               " DEFAULT CHARSET=", CharsetOf(collation), CollateClause("COLLATE=", collation),
-              table.comment.empty() ? "" : " COMMENT=" + MysqlLiteral(table.comment));
+              table.comment.empty() ? "" : " COMMENT=" + MysqlLiteral(table.comment),
+              table.shard_key.empty() ? "" : " " + ShardKeyComment(table.shard_key));
 }
 
 std::string ShownBody(const Object& object) {
