@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "absl/strings/str_replace.h"
 #include "common/auth/user_table.h"
 #include "frontend/dialect/translate.h"
 #include "sql/text/sqlite_message.h"
@@ -66,6 +67,38 @@ class RoutedTest : public ::testing::Test {
   RoutedClient client_{database_.all()};
   sql::Response last_;
 };
+
+TEST_F(RoutedTest, ShardsComputeExactSumsAndVariances) {
+  // A shard's sum of `big` is out of range, and one of `wide` has more digits than a double.
+  const std::string create =
+      "CREATE TABLE m(k INT PRIMARY KEY, g VARCHAR(4), n INT, d DECIMAL(10, 2), big BIGINT, wide "
+      "DECIMAL(15, 2));";
+  std::string rows;
+  for (int k = 0; k < 60; ++k) {
+    const char* const sign = k % 2 == 0 ? "" : "-";
+    rows += Text("INSERT INTO m VALUES(", k, ", '", std::string(1, "aAb"[k % 3]), "', ",
+                 k % 7 == 0 ? "NULL" : Text(k), ", ", k, ".1, ", sign, "9000000000000000001, ",
+                 sign, "9999999999999.99);");
+  }
+  ASSERT_EQ(Mysql(create + "PRAGMA shard_key('m.k');" + rows), "");
+  ASSERT_EQ(Mysql("CREATE TABLE copied LIKE m;" + absl::StrReplaceAll(rows, {{" m ", " copied "}})),
+            "");
+  for (const char* list :
+       {"SUM(n), AVG(n), SUM(d), AVG(d), SUM(d * n) / 7, SUM(n / 3), AVG(n) * 1000 FROM $",
+        "SUM(big), AVG(ABS(big)), SUM(wide), AVG(ABS(wide)) FROM $", "SUM(ABS(big)) FROM $",
+        "SUM(d), AVG(n), STD(n), COUNT(*) FROM $ WHERE n > 99",
+        "SUM(n), AVG(n), VAR_SAMP(n) FROM $ WHERE n IS NULL",
+        "ROUND(VARIANCE(n), 6), ROUND(VAR_SAMP(d), 6), ROUND(STD(d), 6), ROUND(STDDEV_SAMP(n), 6) "
+        "FROM $",
+        "UPPER(g), SUM(d) AS s, MAX(d), MIN(n) FROM $ GROUP BY g HAVING AVG(n) > 1 ORDER BY s"}) {
+    const auto from = [list](const char* table) {
+      return "SELECT " + absl::StrReplaceAll(list, {{"$", table}});
+    };
+    EXPECT_THAT(Mysql("EXPLAIN SHARDS " + from("m")), HasSubstr("aggregate|")) << list;
+    EXPECT_EQ(Mysql(from("m")), Mysql(from("copied"))) << list;
+  }
+  EXPECT_EQ(Mysql("SELECT SUM(d), AVG(ABS(big)), SUM(wide) FROM m"), "1776|9000000000000000001|0;");
+}
 
 TEST_F(RoutedTest, ACommentIsNotExecuted) {
   ASSERT_EQ(Mysql("INSERT INTO customers VALUES (1, 'Ada'), (2, 'Bob')"), "");
