@@ -51,6 +51,10 @@ bool IsMergeable(const Tokens& tokens, size_t at) {
 // The expression that merges the shards' results for that call; empty: there is none.
 std::string Merge(const Table& table, const Tokens& tokens, size_t at, Partials* partials) {
   const size_t end = tokens.Closing(at + 1);
+  // Such a collation would reach the expression around the call.
+  for (size_t inner = at; inner < end; ++inner) {
+    if (tokens[inner].Is("COLLATE")) return "";
+  }
   const Piece arguments = tokens.Cut(at + 1, end + 1);
   const std::string name = tokens[at].FoldedName();
   if (HasOwnParts(tokens[at]))
@@ -158,10 +162,10 @@ std::optional<Aggregate> SplitAggregate(const Schema& schema, LocalDb& plain, co
   const size_t end = tokens.Find({"GROUP", "HAVING", "ORDER", "LIMIT"}, from);
   const size_t where = std::min(tokens.Find({"WHERE"}, from), end);
   const size_t names = where - from - 1;  // table [[AS] alias]
-  const bool is_simple =
-      tokens[0].Is("SELECT") && !tokens.HasSubquery(1, tokens.size()) && from < tokens.size() &&
-      tokens.Count({"OVER", "DISTINCT", "FILTER", "COLLATE", "WINDOW", "VALUES"}) == 0 &&
-      (names == 1 || names == 2 || (names == 3 && tokens[from + 2].Is("AS")));
+  const bool is_simple = tokens[0].Is("SELECT") && !tokens.HasSubquery(1, tokens.size()) &&
+                         from < tokens.size() &&
+                         tokens.Count({"OVER", "DISTINCT", "FILTER", "WINDOW", "VALUES"}) == 0 &&
+                         (names == 1 || names == 2 || (names == 3 && tokens[from + 2].Is("AS")));
   Aggregate split{.table = is_simple ? schema.Find(tokens[from + 1].FoldedName()) : nullptr};
   if (split.table == nullptr || !split.table->is_sharded()) return std::nullopt;
   Partials partials;
