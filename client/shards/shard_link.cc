@@ -166,6 +166,12 @@ void ShardLink::Start(sql::Request request, absl::Duration patience, int64_t ver
   finder_->SetDeadline(asked_at_ + patience);
   request.shard = {volume_, version};
   kinds_ = sql::OutlineAll(&request);
+  std::optional<sql::Error> loss = std::exchange(untold_loss_, std::nullopt);
+  if (loss.has_value() && (kinds_.empty() || kinds_[0].verb != sql::Verb::kRollback)) {
+    loss->statement_index = 0;
+    early_reply_ = ReplyOf({.error = std::move(loss), .is_last = true});
+    return;
+  }
   takes_parts_ = takes_parts;
   is_unanswered_ = true;
   calls_->Start(sql::ToProto(std::move(request)), kinds_);
@@ -228,6 +234,7 @@ void ShardLink::SetRowsAside(size_t most_bytes) {
   for (size_t bytes = 0; has_unread_rows_ && bytes < most_bytes;) {
     Rest* const rest = rest_;
     sql::Response response = NextResponse(&bytes);
+    if (is_broken_) untold_loss_ = response.error;
     if (rest != nullptr) rest->Keep(std::move(response));
   }
 }
@@ -265,7 +272,8 @@ void ShardLink::ShowLife() {
   empty.mutable_shard()->set_volume(volume_.value());
   *empty.mutable_on_behalf_of() = calls_->request().on_behalf_of();
   calls_->Start(std::move(empty));
-  NextResponse();  // the next statement reports a lost transaction
+  const sql::Response response = NextResponse();
+  if (is_broken_) untold_loss_ = response.error;
 }
 
 }  // namespace sextant::client

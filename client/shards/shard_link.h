@@ -93,6 +93,7 @@ class ShardLink {
   std::optional<shard::Reply> early_reply_;  // from Await, or from a keeper
   Rest* rest_ = nullptr;                     // of the unread rows; null: nobody wants them
   std::unique_ptr<shard::MoreRows> untaken_;
+  std::optional<sql::Error> untold_loss_;  // of the session; the next request fails with it
   Instant asked_at_;
   absl::Duration idle_limit_ = absl::Seconds(30);  // the default, for a shard that does not tell
   std::shared_ptr<const IdleSince> client_;

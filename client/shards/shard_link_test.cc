@@ -18,7 +18,8 @@ namespace {
 
 constexpr int64_t kManyRows = 7000;
 constexpr char kEndless[] =
-    "WITH n(i) AS (VALUES(1) UNION ALL SELECT i + 1 FROM n) SELECT i FROM n, t";
+    "WITH n(i) AS (VALUES(1) UNION ALL SELECT i + 1 FROM n) SELECT i + (SELECT 0 * v FROM t) FROM "
+    "n";
 
 class ShardLinkTest : public ::testing::Test {
  protected:
