@@ -21,7 +21,7 @@ sextant_library(sextant_cli RPC
           sql/shell.cc sql/statement_runner.cc sql/statement_splitter.cc sql/system_command.cc sql/table_printer.cc
           sql/text_decoder.cc sql/value_text.cc sql/virtual_table_loader.cc status/simulated_fleet.cc
   DEPS sextant_client sextant_cluster sextant_cluster_client sextant_proto sextant_json absl::str_format
-       sextant_backup sextant_fleet_core sextant_placement_model SQLite::SQLite3 ${EDIT_LIBRARY})
+       sextant_backup sextant_fleet_core sextant_placement_model sextant_schema SQLite::SQLite3 ${EDIT_LIBRARY})
 
 # sextant_shard_split: how commands reach and split shards. The simulator runs it too.
 sextant_library(sextant_shard_split RPC SOURCES shard/key_watch.cc shard/sharded_database.cc ALONE shard/split.cc

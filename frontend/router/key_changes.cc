@@ -2,9 +2,11 @@
 #include "frontend/router/key_changes.h"
 
 #include <algorithm>
+#include <optional>
 
 #include "common/base/text.h"
 #include "frontend/router/failure.h"
+#include "sql/schema/shard_key_comment.h"
 #include "sql/schema/sql_reader.h"
 
 namespace sextant::shard {
@@ -113,7 +115,14 @@ absl::StatusOr<KeyNames> KeysAfter(const Tokens& statement, const Schema& before
   }
   if (const Table* const table =
           statement[0].Is("CREATE") ? CreatedTable(before, after) : nullptr) {
-    const int key = KeyOfNewTable(statement, *table, after);
+    const std::optional<std::string> dumped =
+        schema::ShardKeyIn({statement[1].text.data(), statement[2].text.data()});
+    const int key =
+        dumped.has_value() ? table->Find(*dumped) : KeyOfNewTable(statement, *table, after);
+    if (dumped.has_value() && key < 0) {
+      return absl::InvalidArgumentError(
+          Text("there is no column ", *dumped, ": correct the table's comment SHARD KEY"));
+    }
     if (key >= 0)
       keys.current[schema::Lower(table->name)] = schema::Lower(table->columns[key].name);
   }

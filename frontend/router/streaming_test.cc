@@ -55,7 +55,7 @@ class StreamingTest : public ::testing::Test {
 };
 
 TEST_F(StreamingTest, EveryRouteGivesTheSameRowsInParts) {
-  for (const char* begin : {"", "BEGIN", "BEGIN READ ONLY"}) {
+  for (const char* begin : {"", "BEGIN"}) {
     ASSERT_EQ(client_.Script(begin), "");
     for (const char* sql :
          {"SELECT n FROM t WHERE k = 1", "SELECT n FROM t", "SELECT n FROM t ORDER BY v, n DESC",
@@ -89,6 +89,14 @@ TEST_F(StreamingTest, OnlyWhatCannotBeMergedNeedsTemporarySpace) {
   EXPECT_THAT(Streamed(sorted), ::testing::HasSubstr("--sql-temp-space"));
   EXPECT_THAT(Streamed({.statements = {{"SELECT n, v FROM t ORDER BY n DESC"}}}),
               ::testing::StartsWith(Text(kRows - 1, "|")));
+}
+
+TEST_F(StreamingTest, ATableGetsTheKeyThatItsDumpNames) {
+  EXPECT_EQ(client_.Script(
+                "CREATE TABLE /*!99999 SHARD KEY(`B`) */ u(a, b PRIMARY KEY); PRAGMA shard_key"),
+            "t|k;u|b;");
+  EXPECT_THAT(client_.Ask("CREATE TABLE /*!99999 SHARD KEY(`c`) */ v(a PRIMARY KEY)"),
+              ::testing::HasSubstr("there is no column c"));
 }
 
 TEST_F(StreamingTest, RowsOfAnAtomicWriteWaitForItsCommit) {

@@ -149,7 +149,7 @@ constexpr Definition kNumberFunctions[] = {
 };
 
 // From a list with one blank behind each number.
-double TakeNumber(std::string_view* list) {
+double TakeSavedNumber(std::string_view* list) {
   double number = 0;
   const char* const end = std::from_chars(list->data(), list->data() + list->size(), number).ptr;
   list->remove_prefix(std::min<size_t>(end - list->data() + 1, list->size()));
@@ -172,7 +172,7 @@ struct Sum {
   }
   std::string Save() const { return Text(count, " ", total.Save()); }
   void Merge(std::string_view saved) {
-    const double more = TakeNumber(&saved);
+    const double more = TakeSavedNumber(&saved);
     count += static_cast<int64_t>(more > 0 && more < 1e12 ? more : 0);
     total.Apply('+', Decimal::Load(saved));
   }
@@ -210,10 +210,10 @@ struct Variance {
   std::string Save() const { return absl::StrFormat("%.17g %.17g %.17g ", count, mean, squares); }
   // Chan's method.
   void Merge(std::string_view saved) {
-    const double more = TakeNumber(&saved);
-    const double distance = TakeNumber(&saved) - mean;
+    const double more = TakeSavedNumber(&saved);
+    const double distance = TakeSavedNumber(&saved) - mean;
     if (more <= 0) return;
-    squares += TakeNumber(&saved) + distance * (distance * count * more / (count + more));
+    squares += TakeSavedNumber(&saved) + distance * (distance * count * more / (count + more));
     count += more;
     mean += distance * (more / count);
   }
