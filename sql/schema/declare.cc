@@ -9,6 +9,8 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "sql/collation/names.h"
+#include "sql/schema/fit.h"
+#include "sql/schema/mysql_form.h"
 #include "sql/schema/stored_value.h"
 
 namespace sextant::schema {
@@ -83,7 +85,12 @@ absl::Status DeclareDefault(Column* column) {
     sql = NowSql(std::min<int64_t>(type.length.value_or(0), 6));
   }
   std::optional<sql::Value> literal = LiteralValue(sql);
-  if (!literal.has_value()) return absl::OkStatus();
+  if (!literal.has_value()) {
+    const std::string converted = ConvertedSql(sql, type);
+    if (sql.empty() || converted == sql || HasCurrentTime(*column)) return absl::OkStatus();
+    column->default_value = {Text("(", converted, ")"), ShownDefault(*column).value_or("")};
+    return absl::OkStatus();
+  }
   const bool is_number = type.family == Family::kInteger || type.family == Family::kDecimal;
   if (is_number && std::holds_alternative<sql::Blob>(*literal)) {  // 0x10
     literal = Comparand(*literal, ParseColumnType("bit(63)"));
@@ -105,14 +112,12 @@ absl::Status ResolveCollation(std::string* name, std::string* warning) {
   return absl::OkStatus();
 }
 
-// With SQLite's own functions, so that an exported file opens anywhere.
-void RoundGenerated(Column* column) {
+void ConvertGenerated(Column* column) {
   Expression& value = column->generated;
-  const Family family = column->type.family;
-  if (value.sql.empty() || (family != Family::kDecimal && family != Family::kInteger)) return;
+  const std::string converted = ConvertedSql(value.sql, column->type);
+  if (value.sql.empty() || converted == value.sql) return;
   if (value.mysql.empty()) value.mysql = value.sql;
-  value.sql = Text("iif(typeof(", value.sql, ") = 'real', round(", value.sql, ", ",
-                   column->type.scale.value_or(0), "), ", value.sql, ")");
+  value.sql = converted;
 }
 
 absl::Status DeclareStrictly(const Table& table, Column* column) {
@@ -126,7 +131,7 @@ absl::Status DeclareStrictly(const Table& table, Column* column) {
     return NumberedError(1426, Text("Too-big precision ", *type.length, " specified for '",
                                     column->name, "'. Maximum is ", most));
   }
-  RoundGenerated(column);
+  ConvertGenerated(column);
   if (type.is_text() && column->collation.empty()) {
     std::string& wanted = column->mysql_collation;
     if (wanted.empty()) wanted = table.collation;
@@ -228,6 +233,7 @@ absl::StatusOr<std::string> Declare(Table* table, bool has_mysql_semantics) {
   std::string warning;
   if (has_mysql_semantics) RETURN_IF_ERROR(ResolveCollation(&table->collation, &warning));
   for (Column& column : table->columns) {
+    if (has_mysql_semantics && column.is_new) RETURN_IF_ERROR(CheckMysqlName(column.name));
     if (!column.is_new) {
       if (column.is_counter) RETURN_IF_ERROR(DeclareCounter(column, table));
       if (column.has_new_default && has_mysql_semantics) RETURN_IF_ERROR(DeclareDefault(&column));
@@ -244,6 +250,11 @@ absl::StatusOr<std::string> Declare(Table* table, bool has_mysql_semantics) {
           "the collation is ignored and text stays case-sensitive, because the setting "
           "mysql_semantics is off";
     }
+  }
+  for (Column& column : table->columns) {
+    const bool is_in_key = table->IsKey(column.name) && !column.is_counter;
+    column.is_checked |=
+        has_mysql_semantics && (column.is_new || column.has_new_default || is_in_key);
   }
   if (has_mysql_semantics) IndexForeignKeys(table);
   DropSupersededIndexes(table);

@@ -62,9 +62,8 @@ void ReadCheck(SqlReader& in, std::string name, Table* table) {
   Expression condition = ExpressionOf(in.Parenthesized());
   in.Accept("ENFORCED");
   if (in.Is("NOT ENFORCED")) in.Fail(Unsupported("NOT ENFORCED", "leave the check out"));
-  // That of an ENUM is written anew from the type.
-  if (!name.starts_with(sql::kEnumCheck))
-    table->checks.push_back({std::move(name), std::move(condition)});
+  // That of a type is written anew from the type.
+  if (!sql::IsCheckOfType(name)) table->checks.push_back({std::move(name), std::move(condition)});
 }
 
 // Earlier releases stored NOCASE for every _ci collation, and noted the name that was asked for.
@@ -147,6 +146,7 @@ bool ReadAttribute(SqlReader& in, Column* column, Table* table) {
   } else if (in.Accept("COLLATE")) {
     ReadCollation(in, column);
   } else if (in.Accept("CHECK")) {
+    column->is_checked |= sql::IsCheckOfType(name) && !name.starts_with(sql::kEnumCheck);
     ReadCheck(in, std::move(name), table);
   } else if (in.Accept("REFERENCES")) {
     ReadReferences(in, {.name = std::move(name), .columns = {column->name}}, table);

@@ -17,7 +17,7 @@ std::optional<SchemaEdit> EditOf(std::string_view statement) {
   if (lexer.Take(".")) edit.table = lexer.Next().FoldedName();
   if (is_drop) return edit;
   const bool is_rename = lexer.Take("RENAME");
-  if (!is_rename && !lexer.Take("DROP")) return std::nullopt;
+  if (!is_rename && !lexer.Take("DROP")) return Altered(edit.table);
   if (!lexer.Peek().Is("TO")) {
     lexer.Take("COLUMN");
     edit.column = lexer.Next().FoldedName();

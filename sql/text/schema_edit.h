@@ -20,7 +20,10 @@ struct SchemaEdit {
 };
 using SchemaEdits = std::vector<SchemaEdit>;
 
-// Of SQLite's DROP TABLE and ALTER TABLE. nullopt: the statement drops and renames nothing.
+// A table that is altered in any other way is renamed to its own name.
+inline SchemaEdit Altered(const std::string& table) { return {table, "", table}; }
+
+// nullopt: the statement is neither SQLite's DROP TABLE nor its ALTER TABLE.
 std::optional<SchemaEdit> EditOf(std::string_view statement);
 
 }  // namespace sextant::sql
