@@ -5,7 +5,7 @@ sextant_library(sextant_sql
                         statement_cache.cc connection.cc statement_io.cc sql_error.cc time_limit_pragma.cc catalog_tables.cc
                         empty_commit.cc free_pages.cc statement_watch.cc translation.cc write_watch.cc own_query.cc schema_facts.cc
                         prepared_commit.cc shard_engine.cc free_list.cc large_vacuum.cc replace_database.cc truncation_note.cc
-                        growth_guard.cc raw_rules.cc
+                        growth_guard.cc raw_rules.cc schema_intent.cc
                         session.cc executor.cc request_context.cc request_run.cc reply.cc write_access.cc dispatcher.cc
                         statement_runner.cc mysql_statement.cc definition_run.cc shard_participation.cc
                         session_locks.cc table_keys.cc row_watch.cc repeatable_read.cc contention_watch.cc coordinator.cc replay.cc row_ids.cc

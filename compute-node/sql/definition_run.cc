@@ -6,6 +6,7 @@
 
 #include "common/base/text.h"
 #include "compute-node/sql/catalog_tables.h"
+#include "compute-node/sql/schema_intent.h"
 #include "compute-node/sql/translation.h"
 #include "compute-node/sql/write_access.h"
 #include "sql/request/database_settings.h"
@@ -51,6 +52,7 @@ Task<bool> ApplyChange(DefinitionRun run, schema::Change& change) {
   bool ok = run.context.session().transaction().is_concurrent();
   if (!ok) ok = co_await PrepareToWrite(run.context);
   if (!ok || !run.mysql.CheckTranslation()) co_return false;
+  SchemaIntent intent(&run.context.connection());
   StoredTranslations stored(&run.context.connection());
   int rc = stored.ReadBefore(change.AlteredTable());
   while (ok && rc == SQLITE_OK && !change.is_done()) ok = co_await RunNextSteps(run, change);
@@ -58,6 +60,8 @@ Task<bool> ApplyChange(DefinitionRun run, schema::Change& change) {
   if (ok && rc == SQLITE_OK) rc = stored.PlanAfter(&steps);
   if (rc != SQLITE_OK) co_return run.context.FailWithSqlite(rc);
   if (ok) ok = co_await RunEach(run.runner, steps);
+  intent.Add(change.edits());
+  intent.End(ok);
   co_return ok;
 }
 
