@@ -16,6 +16,7 @@
 #include "cli/status/draw_logs.h"
 #include "cli/status/draw_storage.h"
 #include "cli/status/local_nodes.h"
+#include "client/admin/named_consumers.h"
 #include "common/base/byte_size.h"
 #include "common/base/ids.h"
 #include "common/base/message_parts.h"
@@ -179,6 +180,11 @@ void DrawHold(const admin::HoldView& view, Canvas* out) {
 }
 
 void DrawConsumers(const admin::ComputeNodeView& node, Canvas* out) {
+  for (const v1::NamedConsumers::Consumer& named : node.status.named_consumers().consumers()) {
+    out->Add("log kept for " + admin::NamedConsumerText(named),
+             named.is_lost() ? Tone::kBad : Tone::kPlain);
+    out->EndLine();
+  }
   for (const v1::ChangeConsumer& consumer : node.status.consumers()) {
     out->Add(Text("consumer ", consumer.name(), "  ", consumer.address(), "  ", consumer.protocol(),
                   " from ", node.name, "  LSN ", consumer.lsn(),

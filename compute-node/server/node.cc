@@ -41,9 +41,11 @@ std::vector<prometheus::MetricFamily> Node::Metrics() const {
   std::vector<prometheus::MetricFamily> families = role_->Metrics();
   AddTransactionMetrics(activity_.contention().totals(), &families);
   AddConsumerMetrics(volume_service_.consumers().List(), &families);
-  v1::ComputeStatus logs;
-  log_service_.FillStatus(&logs);
-  AddRecordLogMetrics(logs, &families);
+  v1::ComputeStatus status;
+  role_->FillStatus(&status, /*max_pgs=*/0);
+  AddNamedConsumerMetrics(status.named_consumers(), &families);
+  log_service_.FillStatus(&status);
+  AddRecordLogMetrics(status, &families);
   return families;
 }
 

@@ -13,6 +13,7 @@
 #include "common/rpc/tls.h"
 #include "compute-node/service/admission.h"
 #include "compute-node/service/append_mtr_stream.h"
+#include "compute-node/service/consumer_keeper.h"
 #include "compute-node/service/hold_stream.h"
 #include "compute-node/service/refused_call.h"
 #include "compute-node/service/scan_stream.h"
@@ -287,8 +288,14 @@ grpc::ServerWriteReactor<v1::HoldResponse>* VolumeService::Hold(
 
 grpc::ServerUnaryReactor* VolumeService::ReportConsumer(grpc::CallbackServerContext* context,
                                                         const v1::ReportConsumerRequest* request,
-                                                        v1::ReportConsumerResponse* response) {
-  return v1::VolumeService::CallbackService::ReportConsumer(context, request, response);
+                                                        v1::ReportConsumerResponse* /*response*/) {
+  // Without TLS a reader cannot show who it is (AdmitNode).
+  auth::Login login;
+  const absl::StatusOr<VolumeUse> use = rpc::IsTlsOn()
+                                            ? TakeOfWriter(*context, Permission::kUseLog, &login)
+                                            : OnlyOfWriter(TakeAsExpected(ExpectationOf(*context)));
+  if (use.ok() && (*use)->keeper != nullptr) (*use)->keeper->Report(*request);
+  return FinishNow(context, use.status());
 }
 
 }  // namespace sextant::server
