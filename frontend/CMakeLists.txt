@@ -41,7 +41,7 @@ find_package(ZLIB REQUIRED)
 sextant_library(sextant_replication
                 SOURCES replication/binlog_dump.cc replication/commands.cc replication/events.cc
                         replication/first_copy.cc replication/replica_table.cc replication/replica_value.cc
-                        replication/consumer_catalog.cc replication/replica_key.cc
+                        replication/consumer_catalog.cc replication/replica_change.cc replication/replica_key.cc
                 DEPS sextant_changes sextant_protocols ZLIB::ZLIB)
 sextant_test(replication_test WHOLE SOURCES replication/events_test.cc DEPS sextant_replication)
 

@@ -130,7 +130,7 @@ class CachingFollower final : public RedoFollower {
 
   absl::Status Begin(FollowerOptions options) {
     ASSIGN_OR_RETURN(deriver_, Deriver::Open(present_, std::move(options.tables),
-                                             std::move(options.can_alter), options.scope));
+                                             std::move(options.choose_alteration), options.scope));
     return absl::OkStatus();
   }
 

@@ -299,7 +299,7 @@ TEST(RedoFollowerTest, SchemaChangesTellNoRowsThatStay) {
 }
 
 TEST(RedoFollowerTest, AnAlterThatTheConsumerRefusesBecomesADropAndACreate) {
-  Followed f({.can_alter = [](const SchemaChange&) { return false; }});
+  Followed f({.choose_alteration = [](const SchemaChange&) { return Alteration::kNewTable; }});
   f.Tell("CREATE TABLE t(id INTEGER PRIMARY KEY); INSERT INTO t VALUES(1)");
   EXPECT_THAT(f.Tell("ALTER TABLE t ADD c"), ElementsAre("drop t", "create t", "t () (1,NULL)"));
 }
