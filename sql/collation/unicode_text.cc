@@ -121,13 +121,20 @@ class LikePattern {
   char32_t escape_;
 };
 
-// Unlike "=", LIKE of kUca400 tells the characters beyond U+FFFF apart.
+// Unlike "=", LIKE takes no other character for one whose weights MySQL computes: an ideograph, a
+// Hangul syllable, or in kUca400 any beyond U+FFFF.
+bool IsOnlyLikeItself(char32_t code, Collation collation) {
+  if (collation == Collation::kGeneral) return false;
+  return (code >= 0x3400 && code <= 0x9fff) || (code >= 0xac00 && code <= 0xd7af) ||
+         (code >= 0x20000 && code < 0x2f800) || (code > 0xffff && collation == Collation::kUca400);
+}
+
 bool AreAlike(char32_t a, char32_t b, Collation collation, const CodeTable& table) {
   if (a == b) return true;
   if ((a | b) < 0x80) {
     return table.OfAscii(static_cast<char>(a)) == table.OfAscii(static_cast<char>(b));
   }
-  if (collation == Collation::kUca400 && std::max(a, b) > 0xffff) return false;
+  if (IsOnlyLikeItself(a, collation) || IsOnlyLikeItself(b, collation)) return false;
   Weigher left("", collation, table), right("", collation, table);
   const CodeTable::Numbers ours = left.Of(a), theirs = right.Of(b);
   return std::equal(ours.begin(), ours.end(), theirs.begin(), theirs.end());
@@ -191,9 +198,11 @@ std::string FoldedText(std::string_view text, Collation collation) {
   Weigher weigher(text, collation, table);
   std::string folded;
   for (int32_t weight = weigher.Next(); weight != kNoMoreWeights; weight = weigher.Next()) {
-    char ascii = '~';  // downwards, so that a small letter is found before its capital
-    while (ascii >= ' ' && table.OfAscii(ascii) != weight) --ascii;
-    ascii >= ' ' ? folded.push_back(ascii) : AppendWeight(weight, 1, &folded);
+    // Downwards, so that a small letter is found before its capital. White space stays too, because
+    // a number may have it around it.
+    char ascii = '~';
+    while (ascii >= '\t' && table.OfAscii(ascii) != weight) --ascii;
+    ascii >= '\t' ? folded.push_back(ascii) : AppendWeight(weight, 1, &folded);
   }
   return folded;
 }

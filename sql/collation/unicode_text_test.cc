@@ -38,10 +38,10 @@ TEST(UnicodeTextTest, TheTablesAreFrozen) {
     }
   }
   EXPECT_EQ(sums, (std::vector<std::string>{
-                      "sextant_general_300 2429515839 2221844819 2886007120 1324702627",
-                      "sextant_uca_400 4289857700 3259197517 2886007120 1324702627",
-                      "sextant_uca_520 2086313953 2912575103 4052040449 1193517006",
-                      "sextant_uca_900 29297834 3821176858 2988891120 1811702502"}));
+                      "sextant_general_300 2429515839 1215705144 2886007120 1324702627",
+                      "sextant_uca_400 4289857700 3251056434 2886007120 1324702627",
+                      "sextant_uca_520 2086313953 341717570 4052040449 1193517006",
+                      "sextant_uca_900 29297834 809540258 2988891120 1811702502"}));
 }
 
 std::string RandomPieces(Prng* prng, size_t kinds) {

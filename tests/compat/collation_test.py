@@ -43,6 +43,8 @@ def pairs():
                 one.upper(), one.lower(), unicodedata.normalize("NFKD", one)[:4], unicodedata.normalize("NFD", one)[0],
                 one + " ", one + "\u0301", draw.choice(letters), "", "%", "_"]) for one in text]
             yield "".join(text), "".join(other)
+    for variant in "\u2f00\u326e\uf900\U0002f803":  # of ideographs and of a Hangul syllable
+        yield variant, unicodedata.normalize("NFKC", variant)
 
 
 class Base(unittest.TestCase):
