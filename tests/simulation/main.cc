@@ -106,6 +106,7 @@ int Run(Flags* flags) {
   if (run.repairs) run.replay += " --repair";
   if (run.has_fleet) run.replay += " --placement";
   if (run.has_records) run.replay += " --records";
+  if (run.has_shards) run.replay += " --shards";
   if (run.has_many_groups) run.replay += " --many-groups";
   if (run.has_no_journal) run.replay += " --no-journal";
   if (run.sql_variant != 0) run.replay += " --sql-variant " + std::to_string(run.sql_variant);
@@ -187,6 +188,10 @@ int Main(int argc, char** argv) {
   app.add_flag("--records", flags.run.has_records,
                "Makes the volume raw, and runs rival leaders and consumers on its record logs")
       ->excludes("--regions", "--forced-promotions", "--placement", "--many-groups");
+  app.add_flag("--shards", flags.run.has_shards,
+               "Runs a sharded database with two routers, and splits its shards")
+      ->excludes("--regions", "--repair", "--forced-promotions", "--placement", "--records",
+                 "--many-groups", "--no-journal", "--sql-variant");
   app.add_flag("--verbose", flags.run.is_verbose,
                "Tells the story of each seed, with simulated times");
   try {
