@@ -166,15 +166,21 @@ void Backups::ForgetPointsAbove(Lsn kept) {
 // A shard may have begun again with a snapshot, which the log of the others must pass.
 absl::StatusOr<Lsn> Backups::AwaitArchived() {
   const Words shards = deployment_->ShardsOf(deployment_->primary());
-  for (size_t i = 0; shards.size() > 1 && i < 2 * shards.size(); ++i) {
-    RETURN_IF_ERROR(AwaitShardArchived(shards[i % shards.size()]).status());
+  Lsn archived;
+  for (int round = 0; round < (shards.size() == 1 ? 1 : 2); ++round) {
+    std::vector<Lsn> presents;
+    for (const std::string& shard : shards) {
+      ASSIGN_OR_RETURN(const v1::ComputeStatus writer, deployment_->AwaitLeader(shard));
+      presents.emplace_back(writer.vdl());
+    }
+    for (size_t i = shards.size(); i-- > 0;) {
+      ASSIGN_OR_RETURN(archived, AwaitShardArchived(shards[i], presents[i]));
+    }
   }
-  return AwaitShardArchived(shards[0]);
+  return archived;
 }
 
-absl::StatusOr<Lsn> Backups::AwaitShardArchived(const std::string& shard) {
-  ASSIGN_OR_RETURN(const v1::ComputeStatus before, deployment_->AwaitLeader(shard));
-  const Lsn present(before.vdl());
+absl::StatusOr<Lsn> Backups::AwaitShardArchived(const std::string& shard, Lsn present) {
   Lsn archived;
   RETURN_IF_ERROR(deployment_->Await([&]() -> absl::Status {
     const double since_change = static_cast<double>(MonotonicNow() - changed_at_) * 1e-9;

@@ -54,7 +54,7 @@ class Backups {
   Words WithKey(Words arguments) const;
   absl::StatusOr<Lsn> PrimaryVdl();
   static Point PresentTime();
-  absl::StatusOr<Lsn> AwaitShardArchived(const std::string& shard);
+  absl::StatusOr<Lsn> AwaitShardArchived(const std::string& shard, Lsn present);
   // What `backup list` says.
   absl::StatusOr<nlohmann::json> List();
   absl::Status RestorePoint(const Point& point, bool is_by_time, const nlohmann::json& list);
