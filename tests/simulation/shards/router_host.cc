@@ -60,7 +60,7 @@ void RouterHost::Run(bool creates) {
 
 void RouterHost::Work(ShardClient* client) {
   while (world_.faults.is_on() && !Life::IsOver()) client->RunRandomTransaction();
-  while (!client->ReadAll() && !Life::IsOver()) run::Pause(world_.plan.think);
+  while (!client->ReadAll() && !Life::IsOver()) run::Pause(absl::Milliseconds(200));
 }
 
 }  // namespace sextant::simulation
