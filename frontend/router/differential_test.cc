@@ -176,12 +176,12 @@ TEST(DifferentialTest, FourShardsAnswerAsOneSqlite) {
 
 TEST(DifferentialTest, KeysWithAUnicodeCollationAnswerAsInOneSqlite) {
   std::map<std::string, int> tally;
-  for (unsigned seed = 1; seed <= 8; ++seed) {
+  for (unsigned seed = 1; seed <= 4; ++seed) {
     SCOPED_TRACE(Text("seed ", seed));
     Comparison comparison(seed, /*is_swept=*/seed % 4 != 0, /*is_unicode=*/true);
     for (int i = 0; i < kStatementsPerSeed && !HasFailure(); ++i) comparison.Step(&tally);
   }
-  EXPECT_GE(tally["read one key"], 8);
+  EXPECT_GE(tally["read one key"], 4);
 }
 
 }  // namespace

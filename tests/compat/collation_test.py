@@ -166,7 +166,8 @@ class ShardTest(Base):
         session = self.enterContext(contextlib.closing(Session(cluster.node("writer")["mysql"])))
         for name in names[::4]:
             self.assertEqual(session.rows(f"SELECT s FROM t WHERE s = '{name.upper()} '"), [[name]])
-            self.assertEqual(session.rows(f"SELECT t.s FROM t JOIN old ON old.s = t.s WHERE old.s = '{name}'"), [[name]])
+            joined = session.rows(f"SELECT t.s FROM t JOIN old ON old.s = t.s WHERE old.s = '{name}'")
+            self.assertEqual(joined, [[name]])
             self.assertEqual(session.ask(f"INSERT INTO t VALUES ('{name.swapcase()}')").line, "error 1062")
         self.assertEqual(session.rows("SELECT COUNT(*) FROM t WHERE s LIKE 'иван1%'"), [["11"]])
         self.assertEqual(session.rows("SELECT s FROM t WHERE s LIKE 'e%' ORDER BY s DESC LIMIT 1"), [["Émile9"]])
