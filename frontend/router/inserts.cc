@@ -22,6 +22,8 @@ namespace {
 
 // A shard with fewer slots would leave large gaps between the keys that it draws.
 constexpr size_t kFewSlots = 256;
+// A query with more rows is inserted in parts.
+constexpr size_t kBytesToInsertAtOnce = 4 << 20;
 
 std::string HighestIdSql(const Table& table) {
   std::string sql = Text("max(0, coalesce((SELECT max(", table.Quoted(table.rowid_column),
@@ -116,8 +118,31 @@ StatementRun::Result StatementRun::Insert(const sql::Statement& statement, const
                                           const sql::Row& values) {
   ASSIGN_OR_RETURN(const bool is_local, CanCopyOnShards(statement, plan));
   if (is_local) return CopyOnShards(statement, plan);
-  ASSIGN_OR_RETURN(std::vector<sql::Row> rows, RowsToInsert(statement, plan, values));
-  return InsertRows(statement, plan, values, std::move(rows));
+  std::vector<sql::Row> rows;
+  size_t bytes = 0;
+  Answers inserted(1);
+  const auto insert = [&]() -> absl::Status {
+    ASSIGN_OR_RETURN(sql::StatementResult part,
+                     InsertRows(statement, plan, values, std::exchange(rows, {})));
+    if (part.changes == 0 && !inserted[0].empty())
+      part.last_insert_rowid = inserted[0].back().last_insert_rowid;
+    inserted[0].push_back(std::move(part));
+    bytes = 0;
+    return absl::OkStatus();
+  };
+  const RowSink take = [&](sql::StatementResult part) -> absl::Status {
+    if (bytes > kBytesToInsertAtOnce) {
+      transaction_.BeginWrite(/*has_steps=*/true);
+      RETURN_IF_ERROR(insert());
+    }
+    for (sql::Row& row : part.rows) bytes += BytesOf(rows.emplace_back(std::move(row)));
+    return absl::OkStatus();
+  };
+  ASSIGN_OR_RETURN(std::vector<sql::Row> rest,
+                   RowsToInsert(statement, plan, values, plan.insert.may_stream ? take : nullptr));
+  std::ranges::move(rest, std::back_inserter(rows));
+  RETURN_IF_ERROR(insert());
+  return Sum(&inserted);
 }
 
 StatementRun::Result StatementRun::InsertRows(const sql::Statement& statement, const Plan& plan,
@@ -166,7 +191,8 @@ StatementRun::Result StatementRun::InsertRows(const sql::Statement& statement, c
 
 absl::StatusOr<std::vector<sql::Row>> StatementRun::RowsToInsert(const sql::Statement& statement,
                                                                  const Plan& plan,
-                                                                 const sql::Row& values) {
+                                                                 const sql::Row& values,
+                                                                 const RowSink& sink) {
   const InsertParts& parts = plan.insert;
   sql::Statement query = parts.source.With(values);
   sql::StatementResult source;
@@ -176,7 +202,7 @@ absl::StatusOr<std::vector<sql::Row>> StatementRun::RowsToInsert(const sql::Stat
     ASSIGN_OR_RETURN(const auto gatherer, transaction_.catalog()->TakeGatherer());
     ASSIGN_OR_RETURN(source, Gather(*gatherer, query, nullptr));
   } else {
-    ASSIGN_OR_RETURN(source.rows, ReadForWrite(std::move(query), statement));
+    ASSIGN_OR_RETURN(source.rows, ReadForWrite(std::move(query), statement, sink));
   }
   return std::move(source.rows);
 }

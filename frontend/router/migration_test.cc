@@ -173,7 +173,7 @@ TEST_F(MigrationTest, RowsThatChangeTheirShardOrGetIdsAreCopiedInParts) {
     CREATE TABLE x(total TEXT COLLATE NOCASE NOT NULL, id, pad, PRIMARY KEY(total COLLATE BINARY, id));
     CREATE TABLE y(n INTEGER PRIMARY KEY AUTOINCREMENT, id, total CHECK(total IS NOT 'bad'));
     PRAGMA shard_key('x.id, y.id');
-    INSERT INTO x SELECT char(65 + id % 2 * 32), id, zeroblob(40000) FROM orders; SELECT changes())"),
+    INSERT INTO x SELECT char(65 + id % 2 * 32), id, zeroblob(10000) FROM orders; SELECT changes())"),
             "2000;");
   EXPECT_EQ(client_.Ask(
                 "INSERT INTO y(id, total) SELECT -id, ? FROM x AS a WHERE id > ? OR id = 1 -- all",
@@ -182,9 +182,17 @@ TEST_F(MigrationTest, RowsThatChangeTheirShardOrGetIdsAreCopiedInParts) {
   const char* const sums = "SELECT count(DISTINCT n), sum(id), max(n) = last_insert_rowid() FROM y";
   EXPECT_EQ(client_.Script(Text("SELECT changes();", sums)), "2000;2000|-2001000|1;");
   EXPECT_EQ(client_.Ask("BEGIN"), "");
-  EXPECT_THAT(client_.Ask("INSERT INTO y(id, total) SELECT id, iif(id = 1999, 'bad', 0) FROM x"),
-              HasSubstr("CHECK"));
+  EXPECT_THAT(
+      client_.Ask(
+          "INSERT INTO y(id, total) SELECT -id, iif(id = 1999, 'bad', pad) FROM x ORDER BY id"),
+      HasSubstr("CHECK"));
   EXPECT_EQ(client_.Script(Text("COMMIT; PRAGMA shard_check;", sums)), "ok;2000|-2001000|1;");
+}
+
+TEST_F(MigrationTest, ALargeQueryDoesNotSeeTheRowsThatItInserts) {
+  EXPECT_EQ(client_.Script("INSERT INTO orders(customer, total) SELECT customer, zeroblob(15000) "
+                           "FROM orders LIMIT 3000; SELECT changes()"),
+            "2000;");
 }
 
 TEST_F(MigrationTest, AnIdOfAnotherKeyIsNotCopiedTwice) {

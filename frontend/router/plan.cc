@@ -248,6 +248,7 @@ class Planner {
       return Cannot("fill a view from sharded tables", "insert into its tables");
     }
     RETURN_IF_ERROR(NameColumns(columns));
+    parts.may_stream = !parts.is_source_constant && !MaySeeInsertedRows(parts.source.sql);
     if (!parts.is_source_constant && tail == tokens_.size() && !plan_.asks_session)
       NoteTableCopy(columns);
     const std::optional<Piece> kept = CutKeepingKeys(tail, tokens_.size());
@@ -255,6 +256,19 @@ class Planner {
     parts.tail = kept.value_or(tokens_.Cut(tail, tokens_.size()));
     if (kept.has_value() && !tokens_.HasSubquery(tail, tokens_.size())) return absl::OkStatus();
     return CheckTail(tokens_.Cut(tail, tokens_.size()));
+  }
+
+  // The triggers of a copied table may write any other.
+  bool MaySeeInsertedRows(const std::string& query) const {
+    return std::ranges::any_of(schema_.objects, [&](const SchemaObject& object) {
+      const Table* const table = object.type == "table" ? schema_.Find(object.name) : nullptr;
+      const bool may_change =
+          table == nullptr ? object.type == "view"
+          : table->is_sharded()
+              ? std::ranges::count(plan_.table->reach, table->name, &Orders::ShardedTable::name) > 0
+              : !plan_.table->is_sharded();
+      return may_change && schema::HasName(query, object.name);
+    });
   }
 
   void NoteTableCopy(const std::vector<std::string>& columns) {

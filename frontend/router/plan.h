@@ -28,6 +28,7 @@ struct InsertParts {
   Piece tail;                        // the upsert and RETURNING
   int key = -1, id = -1;             // among the columns; a missing id is added as the last
   bool is_source_constant = false;   // it reads no table
+  bool may_stream = false;           // the source cannot see the rows that are inserted
   std::optional<TableCopy> copy;
 };
 

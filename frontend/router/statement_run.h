@@ -120,7 +120,8 @@ class StatementRun {
   // --- inserts.cc
   Result Insert(const sql::Statement& statement, const Plan& plan, const sql::Row& values);
   absl::StatusOr<std::vector<sql::Row>> RowsToInsert(const sql::Statement& statement,
-                                                     const Plan& plan, const sql::Row& values);
+                                                     const Plan& plan, const sql::Row& values,
+                                                     const RowSink& sink);
   Result InsertRows(const sql::Statement& statement, const Plan& plan, const sql::Row& values,
                     std::vector<sql::Row> rows);
   Result InsertWithNewId(const sql::Statement& statement, const Plan& plan, const sql::Row& values,
