@@ -94,6 +94,7 @@ void DrawReader(const admin::ComputeNodeView& node, bool is_binlog, Canvas* out)
   const v1::ComputeStatus& status = node.status;
   const v1::ReaderProgress& reader = status.reader();
   DrawComputeNode(node, !node.name.empty() ? node.name : is_binlog ? "replica" : "reader", out);
+  if (status.is_read_only()) out->Add("  read-only");
   if (reader.published() != 0)
     out->Add(Text(is_binlog ? "  applied " : "  VDL ", reader.published()));
   if (rpc::RoleOf(status) == RoleKind::kWriter) {

@@ -60,6 +60,7 @@ Json ReaderJson(const ComputeNodeView& node) {
                {"lag_p99_ms", JsonIf(reader.has_lag_p99_ms(), reader.lag_p99_ms())},
                {"lag_max_ms", JsonIf(reader.has_lag_max_ms(), reader.lag_max_ms())},
                {"jumps", reader.jumps()}});
+  if (node.status.is_read_only()) json["read_only"] = true;
   if (reader.has_failover()) {
     json["failover"] = {{"may_lead", reader.failover().may_lead()},
                         {"priority", reader.failover().priority()},

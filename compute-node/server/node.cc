@@ -75,7 +75,10 @@ Node::Node(ComputeFlags flags)
     }
   });
   volume_service_.SetUsersWait([this] { return users_.AwaitCurrent(); });
-  if (flags_.failover.is_read_only) sql_service_.sessions().ServeReadOnlyLogins();
+  if (flags_.failover.is_read_only) {
+    sql_service_.sessions().ServeReadOnlyLogins();
+    volume_service_.ServeReadOnlyLogins();
+  }
   if (flags_.binlog.data_dir.empty()) sql_service_.sessions().SetRouters(&shards_.routers());
 }
 

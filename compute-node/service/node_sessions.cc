@@ -115,8 +115,7 @@ bool NodeSessions::is_read_only() {
 // Between two roles no statement runs.
 auth::Target NodeSessions::served_target() {
   const auto use = executor_.Take();
-  if (!use.ok()) return auth::Target::kAny;
-  return (*use)->options().is_read_only ? reader_target_ : auth::Target::kPrimary;
+  return use.ok() ? TargetOf(**use) : auth::Target::kAny;
 }
 
 absl::StatusOr<std::shared_ptr<sql::SessionBackend>> NodeSessions::OpenBackend(

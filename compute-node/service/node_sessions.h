@@ -26,6 +26,9 @@ class NodeSessions final : public sql::SessionRegistry {
   void SetRouters(shard::RouterBackends* routers) { routers_ = routers; }
   // Likewise. The node is a read-only reader.
   void ServeReadOnlyLogins() { reader_target_ = auth::Target::kReadOnly; }
+  auth::Target TargetOf(const sql::SqlExecutor& executor) const {
+    return executor.options().is_read_only ? reader_target_ : auth::Target::kPrimary;
+  }
   void CancelRouters(const absl::Status& why);
 
   absl::Status CheckServing() override { return executor_.Take().status(); }

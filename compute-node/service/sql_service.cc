@@ -92,13 +92,6 @@ class BatchReactor final : public grpc::ServerUnaryReactor {
   const SessionOrigin origin_;
 };
 
-// A client asks for the writer unless it is told otherwise, and a login's target overrules that.
-absl::Status CheckRoleFor(const auth::Login& login, const Expectation& expected,
-                          const ExecutorUse& use) {
-  if (auth::OnlyReads(login.target)) return absl::OkStatus();
-  return expected.CheckRole(!use->options().is_read_only);
-}
-
 void AddSession(const sql::SessionInfo& info, v1::ListSessionsResponse* list) {
   v1::SessionInfo* const out = list->add_sessions();
   out->set_id(info.client.session_id);
@@ -150,7 +143,7 @@ absl::StatusOr<SessionOrigin> SqlService::AdmitSession(std::string client, const
   RETURN_IF_ERROR(expected.CheckNode(node_));
   ASSIGN_OR_RETURN(ExecutorUse use, executor_.Take());
   ASSIGN_OR_RETURN(auth::Login login, Admit(authenticator(), proof, auth::Permission::kReadRows));
-  RETURN_IF_ERROR(CheckRoleFor(login, expected, use));
+  RETURN_IF_ERROR(expected.CheckRole(login, sessions_.TargetOf(*use)));
   return SessionOrigin{std::move(use), sessions_.Open({.address = std::move(client),
                                                        .protocol = sql::Protocol::kChannel,
                                                        .login = std::move(login)})};
@@ -161,7 +154,7 @@ absl::StatusOr<SessionOrigin> SqlService::AdmitCall(grpc::CallbackServerContext*
   ASSIGN_OR_RETURN(ExecutorUse use, executor_.Take());
   ASSIGN_OR_RETURN(auth::Login login,
                    Admit(authenticator(), *context, auth::Permission::kReadRows));
-  RETURN_IF_ERROR(CheckRoleFor(login, ExpectationOf(*context), use));
+  RETURN_IF_ERROR(ExpectationOf(*context).CheckRole(login, sessions_.TargetOf(*use)));
   return SessionOrigin{std::move(use),
                        sessions_.Open({.address = channel::AddressOfPeer(context->peer()),
                                        .login = std::move(login)})};

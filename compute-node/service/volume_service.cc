@@ -88,10 +88,12 @@ void VolumeService::Detach(VolumeBackend* backend, const absl::Status& why) {
   backend->calls.EndAll(why);
 }
 
-absl::StatusOr<VolumeUse> VolumeService::TakeAsExpected(const Expectation& expected) {
+absl::StatusOr<VolumeUse> VolumeService::TakeAsExpected(const Expectation& expected,
+                                                        const auth::Login& login) {
   RETURN_IF_ERROR(expected.CheckNode(node_));
   ASSIGN_OR_RETURN(VolumeUse use, backend_.Take());
-  RETURN_IF_ERROR(expected.CheckRole(use->writer != nullptr && !use->options.is_mirror));
+  const bool is_writer = use->writer != nullptr && !use->options.is_mirror;
+  RETURN_IF_ERROR(expected.CheckRole(login, is_writer ? auth::Target::kPrimary : reader_target_));
   return use;
 }
 
@@ -113,7 +115,7 @@ absl::StatusOr<VolumeUse> VolumeService::Take(const grpc::ServerContextBase& con
   ASSIGN_OR_RETURN(*login, AdmitToVolume(authenticator_, ProofOf(context)));
   RETURN_IF_ERROR(CheckUsable(*login));
   RETURN_IF_ERROR(auth::CheckMay(login->role, in_raw));
-  return TakeAsExpected(ExpectationOf(context));
+  return TakeAsExpected(ExpectationOf(context), *login);
 }
 
 absl::StatusOr<VolumeUse> VolumeService::AdmitAppends(const Proof& proof,
@@ -122,7 +124,7 @@ absl::StatusOr<VolumeUse> VolumeService::AdmitAppends(const Proof& proof,
   ASSIGN_OR_RETURN(*login, AdmitToVolume(authenticator_, proof));
   RETURN_IF_ERROR(CheckUsable(*login));
   RETURN_IF_ERROR(auth::CheckMay(login->role, Permission::kWriteRows));
-  return OnlyOfWriter(TakeAsExpected(expected));
+  return OnlyOfWriter(TakeAsExpected(expected, *login));
 }
 
 absl::StatusOr<VolumeUse> VolumeService::TakeOfWriter(const grpc::ServerContextBase& context,
@@ -254,8 +256,9 @@ grpc::ServerWriteReactor<v1::TailResponse>* VolumeService::Tail(
   // Without TLS a mirror cannot show who it is, and is let in as readers are (AdmitNode).
   const bool is_node = request->with_times() && request->consumer().empty() && !rpc::IsTlsOn();
   auth::Login login{.is_by_certificate = is_node};
-  absl::StatusOr<VolumeUse> use = is_node ? OnlyOfWriter(TakeAsExpected(ExpectationOf(*context)))
-                                          : TakeOfWriter(*context, NeededFor(*request), &login);
+  absl::StatusOr<VolumeUse> use = is_node
+                                      ? OnlyOfWriter(TakeAsExpected(ExpectationOf(*context), login))
+                                      : TakeOfWriter(*context, NeededFor(*request), &login);
   if (use.ok()) {
     return TailStream::Start(context, *std::move(use), *request, std::move(login), &consumers_);
   }

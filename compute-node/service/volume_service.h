@@ -42,6 +42,8 @@ class VolumeService final : public v1::VolumeService::CallbackService {
   void SetShardList(ListShards list) { list_shards_ = std::move(list); }
   // Before Attach. As VolumeBackend::await_users.
   void SetUsersWait(std::function<absl::Status()> wait) { await_users_ = std::move(wait); }
+  // Before the first call. The node is a read-only reader.
+  void ServeReadOnlyLogins() { reader_target_ = auth::Target::kReadOnly; }
   // Ends the streams of users who are no longer let in.
   void EndRevoked();
   // Waits until all have ended; streams whose clients take no answers are cut after `patience`.
@@ -90,12 +92,13 @@ class VolumeService final : public v1::VolumeService::CallbackService {
 
  private:
   // Unless the call expects another node or role.
-  absl::StatusOr<VolumeUse> TakeAsExpected(const Expectation& expected);
+  absl::StatusOr<VolumeUse> TakeAsExpected(const Expectation& expected, const auth::Login& login);
   // Lets a user who may not use the log go on only if the volume is raw.
   absl::Status CheckUsable(const auth::Login& login);
 
   auth::Authenticator* const authenticator_;
   const std::string node_;
+  auth::Target reader_target_ = auth::Target::kReplica;
   std::function<bool()> is_shard_;
   ListShards list_shards_;
   std::function<absl::Status()> await_users_ = absl::OkStatus;
