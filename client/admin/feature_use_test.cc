@@ -67,6 +67,14 @@ TEST(FeatureUseTest, ARawVolumeCannotBeGivenUp) {
   EXPECT_EQ(Obstacles(facts), (Kinds{{"raw-volumes", Kind::kCannotStart}}));
 }
 
+TEST(FeatureUseTest, LimitsOfLoginsAreNotIgnored) {
+  ClusterFacts facts = PlainCluster();
+  facts.limited_users = "ann";
+  facts.has_read_only_readers = true;
+  EXPECT_EQ(Obstacles(facts), (Kinds{{feature::kLoginLimits, Kind::kInUse},
+                                     {feature::kReadOnlyReaders, Kind::kCannotStart}}));
+}
+
 TEST(FeatureUseTest, NamesEachFeatureInUse) {
   ClusterFacts facts = PlainCluster();
   facts.users = 2;
