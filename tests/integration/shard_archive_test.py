@@ -147,7 +147,8 @@ class ShardArchiveTest(ClusterTest):
         self.folder = self.root / "restored"
         self.assertEqual(self.restore("--dir", str(self.folder))["shards"], 2)
         self.sql("UPDATE account SET balance = 2 * balance", SEXTANT_LOGIN=login)
-        self.assertEqual(self.sql(f"{STATE}; PRAGMA shard_check", SEXTANT_LOGIN=login), f"{ACCOUNTS}|0|{2 * BATCH}\nok\n")
+        self.assertEqual(self.sql(f"{STATE}; PRAGMA shard_check", SEXTANT_LOGIN=login),
+                         f"{ACCOUNTS}|0|{2 * BATCH}\nok\n")
         self.assertEqual(len(self.json("shard", "list", SEXTANT_LOGIN=login)["shards"]), 2)
         self.refused("login", "sql", "--database", "shard-1", "-e", STATE)
 
