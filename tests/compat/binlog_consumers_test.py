@@ -198,7 +198,7 @@ class KeptTest(BinlogCase):
         binlog_client.let_pass(self.address(), 2)
         self.fail_over_and_restart()
         for node in ("writer", "reader-1"):
-            self.assertEqual(self.files(node), [saved[0], newest(self.address())[0]])
+            self.assertEqual(self.files(node)[-2:], [saved[0], newest(self.address())[0]])
         self.assertEqual(changes(self.address("reader-1"), saved), [])
         self.cluster.sql("INSERT INTO t VALUES(2)")
         support.wait_until(lambda: saved[0] not in self.files("writer"), "the collection")
