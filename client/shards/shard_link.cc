@@ -41,7 +41,10 @@ void DescribeShard(sql::Error* error) {
   error->is_nothing_done = error->ends_session = false;
   const bool is_gone = error->code == absl::StatusCode::kUnavailable ||
                        error->code == absl::StatusCode::kFailedPrecondition;
-  if (!is_gone || error->sqlite_code != 0) return;
+  // SQLite reports it as an I/O error if the writer learns of its fence from the read of a page.
+  constexpr int kSqliteIoError = 10;
+  const bool is_of_node = error->sqlite_code == 0 || (error->sqlite_code & 0xff) == kSqliteIoError;
+  if (!is_gone || !is_of_node) return;
   error->code = absl::StatusCode::kDeadlineExceeded;
   error->is_retriable = error->outcome == Outcome::kNotCommitted;
 }
