@@ -294,9 +294,9 @@ grpc::ServerUnaryReactor* VolumeService::ReportConsumer(grpc::CallbackServerCont
                                                         v1::ReportConsumerResponse* /*response*/) {
   // Without TLS a reader cannot show who it is (AdmitNode).
   auth::Login login;
-  const absl::StatusOr<VolumeUse> use = rpc::IsTlsOn()
-                                            ? TakeOfWriter(*context, Permission::kUseLog, &login)
-                                            : OnlyOfWriter(TakeAsExpected(ExpectationOf(*context)));
+  const absl::StatusOr<VolumeUse> use =
+      rpc::IsTlsOn() ? TakeOfWriter(*context, Permission::kUseLog, &login)
+                     : OnlyOfWriter(TakeAsExpected(ExpectationOf(*context), login));
   if (use.ok() && (*use)->keeper != nullptr) (*use)->keeper->Report(*request);
   return FinishNow(context, use.status());
 }
