@@ -5,7 +5,6 @@
 
 #include "absl/synchronization/mutex.h"
 #include "cli/command/config_file.h"
-#include "cli/command/consumer_command.h"
 #include "cli/command/context.h"
 #include "cli/command/database_command.h"
 #include "cli/command/remote.h"
@@ -74,7 +73,6 @@ int Main(int argc, char** argv) {
   AddPingCommand(&app, &cli);
   AddSqlCommand(&app, &cli);
   AddChangesCommand(&app, &cli);
-  AddConsumerCommands(&app, &cli);
   AddLogCommands(&app, &cli);
   AddDatabaseCommands(&app, &cli);
   AddShardCommands(&app, &cli);

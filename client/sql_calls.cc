@@ -178,23 +178,18 @@ bool SqlCalls::ReceiveNow(absl::Duration patience, v1::SqlResponse* response) {
   return false;
 }
 
-// From here on, Cancel reaches the stream.
-SqlStream* SqlCalls::BeginWait() {
+bool SqlCalls::NextFromStream(v1::SqlResponse* response) {
+  if (early_.has_value()) {
+    *response = *std::exchange(early_, std::nullopt);
+    return true;
+  }
   SqlStream* const stream = streams_[place_].get();
   {
     std::lock_guard lock(mutex_);
     waiting_on_ = stream;
   }
   if (is_cancelled_) stream->Cancel();
-  return stream;
-}
-
-bool SqlCalls::NextFromStream(v1::SqlResponse* response) {
-  if (early_.has_value()) {
-    *response = *std::exchange(early_, std::nullopt);
-    return true;
-  }
-  const bool ok = BeginWait()->Receive(response);
+  const bool ok = stream->Receive(response);
   std::lock_guard lock(mutex_);
   waiting_on_ = nullptr;
   return ok;
@@ -211,8 +206,7 @@ void SqlCalls::Cancel() {
   if (waiting_on_ != nullptr) waiting_on_->Cancel();
 }
 
-std::optional<absl::Status> SqlCalls::ReceiveOrNotify(v1::SqlResponse* response,
-                                                      const std::function<void()>& ready) {
+absl::Status SqlCalls::Receive(v1::SqlResponse* response) {
   if (is_answered_here_) {
     has_lost_transaction_ = false;
     response->Clear();
@@ -228,9 +222,6 @@ std::optional<absl::Status> SqlCalls::ReceiveOrNotify(v1::SqlResponse* response,
       if (absl::IsOutOfRange(sent)) return sent;  // nothing was sent; the session goes on
       RETURN_IF_ERROR(HandleLoss(Setback::Kind::kNotSent, sent));
       continue;
-    }
-    if (ready != nullptr && !early_.has_value() && BeginWait()->WhenAnswered(ready)) {
-      return std::nullopt;
     }
     if (!NextFromStream(response)) {
       SqlStream& stream = *streams_[place_];

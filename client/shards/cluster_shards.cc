@@ -77,8 +77,7 @@ std::vector<shard::Reply> ClusterShards::RunAlone(std::vector<Call> calls) {
     exchanges.push_back({.shard = call.shard,
                          .statements = std::move(call.statements),
                          .is_atomic = is_atomic,
-                         .version = call.version,
-                         .more = call.more});
+                         .version = call.version});
   }
   std::vector<shard::Reply> replies = Send(std::move(exchanges));
   for (shard::Reply& reply : replies) reply.is_transaction_lost = false;
@@ -89,10 +88,7 @@ std::vector<shard::Reply> ClusterShards::RunAlone(std::vector<Call> calls) {
 std::vector<shard::Reply> ClusterShards::RunCalls(std::vector<Call> calls) {
   std::vector<Exchange> exchanges;
   exchanges.reserve(calls.size());
-  for (Call& call : calls) {
-    exchanges.push_back(
-        {.shard = call.shard, .statements = std::move(call.statements), .more = call.more});
-  }
+  for (Call& call : calls) exchanges.push_back({call.shard, std::move(call.statements)});
   return Send(std::move(exchanges));
 }
 
@@ -153,10 +149,7 @@ std::vector<shard::Reply> ClusterShards::RunInTransaction(const std::vector<Call
       only_shard_ = calls[0].shard;
       std::vector<sql::Statement> statements = calls[0].statements;
       statements.insert(statements.begin(), {.sql = "BEGIN CONCURRENT"});
-      return Send({{.shard = calls[0].shard,
-                    .statements = std::move(statements),
-                    .own_statements = 1,
-                    .more = calls[0].more}});
+      return Send({{calls[0].shard, std::move(statements), 1}});
     }
   }
   if (only_shard_.has_value()) order_.JoinConcurrent(*std::exchange(only_shard_, std::nullopt));
@@ -181,10 +174,8 @@ void ClusterShards::AwaitRowLocks(Call call, shard::Reply* reply) {
       reply->is_transaction_lost = !order_.holds_all() || !IsInTransaction(call.shard);
       return;
     }
-    Call rest{
-        .shard = call.shard,
-        .statements = {call.statements.begin() + std::ssize(reply->results), call.statements.end()},
-        .more = call.more};
+    Call rest{call.shard,
+              {call.statements.begin() + std::ssize(reply->results), call.statements.end()}};
     shard::Reply more = std::move(RunCalls({std::move(rest)})[0]);
     more.results.insert(more.results.begin(), std::make_move_iterator(reply->results.begin()),
                         std::make_move_iterator(reply->results.end()));
@@ -255,7 +246,7 @@ void ClusterShards::Rollback() {
 void ClusterShards::RollBackExcept(const std::set<ShardNumber>& kept) {
   std::vector<Exchange> exchanges;
   for (const auto& [shard, session] : sessions_) {
-    if (!kept.contains(shard) && IsInTransaction(shard) && !session.link->has_unread_rows()) {
+    if (!kept.contains(shard) && IsInTransaction(shard)) {
       exchanges.push_back(ExchangeOf({.kind = Step::kRollback, .shard = shard}));
     }
   }
@@ -314,7 +305,6 @@ ClusterShards::Exchange ClusterShards::ExchangeOf(const Step& step) {
   if (step.kind == Step::kLock && passenger_.has_value() && passenger_->shard == step.shard) {
     statements.insert(statements.end(), passenger_->statements.begin(),
                       passenger_->statements.end());
-    exchange.more = passenger_->more;
   }
   return exchange;
 }

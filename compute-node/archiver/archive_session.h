@@ -70,7 +70,6 @@ class ArchiveSession {
  private:
   absl::Status Open();
   absl::Status Ship();
-  absl::Status MarkShard();
   absl::Status Begin();
   absl::Status Assess();
   void NoteLoss(const std::string& what);

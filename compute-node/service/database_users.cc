@@ -54,11 +54,7 @@ DatabaseUsers::DatabaseUsers(bool needs_login, std::function<void()> changed)
     : changed_(std::move(changed)),
       executor_(absl::UnavailableError("no database is served")),
       cache_(needs_login) {
-  cache_.Start(
-      kInterval, [this] { ReadIfChanged(); },
-      [this] {
-        if (const auto executor = executor_.Take(); executor.ok()) changed_();
-      });
+  cache_.Start(kInterval, [this] { ReadIfChanged(); });
 }
 
 bool DatabaseUsers::is_known() const {

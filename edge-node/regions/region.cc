@@ -73,18 +73,9 @@ absl::Duration Region::PollRound() {
   return is_starting ? absl::ZeroDuration() : begin + kInterval - run::Now();
 }
 
-std::optional<client::NodeReport> Region::Pick(const Query& query) {
+std::optional<client::NodeReport> Region::Pick(bool needs_writer) {
   std::lock_guard lock(mutex_);
-  return book_.Pick(query.needs_writer, &prng_, query.target);
-}
-
-std::vector<client::NodeReport> Region::Answering() const {
-  std::lock_guard lock(mutex_);
-  std::vector<client::NodeReport> nodes;
-  for (const auto& [address, report] : book_.reports()) {
-    if (report.answers && address == report.NodeAddress()) nodes.push_back(report);
-  }
-  return nodes;
+  return book_.Pick(needs_writer, &prng_);
 }
 
 void Region::Suspect(const std::string& address) {

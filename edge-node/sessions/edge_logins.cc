@@ -50,8 +50,7 @@ EdgeLogins::EdgeLogins(Regions* regions, bool needs_login,
       cache_(needs_login) {}
 
 void EdgeLogins::Start() {
-  cache_.Start(
-      kInterval, [this] { Refresh(); }, changed_);
+  cache_.Start(kInterval, [this] { Refresh(); });
 }
 
 void EdgeLogins::Refresh() {

@@ -69,7 +69,6 @@ enum class Fact {
   kFoundRows,
   kConnectionId,
   kUser,
-  kLockAnswers,
   kVariable
 };
 struct Hidden {

@@ -5,7 +5,6 @@
 #include <string>
 
 #include "common/base/text.h"
-#include "sql/shard/slot.h"
 
 namespace sextant::shard {
 namespace {
@@ -25,8 +24,7 @@ std::optional<Piece> Assignment(const Tokens& tokens, size_t at, size_t end, con
   const std::string name = table.Quoted(column);
   Piece piece{
       Text(name, " = sextant_shard_same_", column == table.key ? "key(" : "id(", name, ", ")};
-  return (piece += tokens.Cut(at + 2, end)) +=
-         (column == table.key ? CollationArgument(table.key_collation) : "") + ")";
+  return (piece += tokens.Cut(at + 2, end)) += ")";
 }
 
 }  // namespace

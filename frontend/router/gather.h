@@ -25,8 +25,7 @@ struct GatherContext {
   std::function<ShardNumber()> any_shard;
   std::function<absl::Status()> why_stopped;
   SessionValues* session = nullptr;
-  RowSink sink;                              // empty: the result is returned whole
-  sql::MemoryReservation* memory = nullptr;  // for such a result
+  sql::MemoryReservation* memory = nullptr;  // for the result
   bool has_limit = false, has_collate = false;
 };
 

@@ -26,9 +26,8 @@ struct PageRedo {
 struct FollowerOptions {
   uint32_t page_bytes = 0;  // of the volume
   TableFilter tables = {};
-  ChooseAlteration choose_alteration = {};
+  CanAlter can_alter = {};
   size_t cache_bytes = size_t{32} << 20;
-  Scope scope = Scope::kDatabase;
 };
 
 class RedoFollower {

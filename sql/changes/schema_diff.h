@@ -2,12 +2,10 @@
 // sql/changes.
 #pragma once
 
-#include <optional>
 #include <vector>
 
 #include "sql/changes/deriver.h"
 #include "sql/changes/tree_diff.h"
-#include "sql/text/schema_edit.h"
 
 namespace sextant::changes {
 
@@ -21,7 +19,7 @@ Tree SchemaTree();
 // same.
 absl::StatusOr<std::vector<Tree>> ToldTables(const std::vector<sql::Row>& schema,
                                              const TableFilter& filter,
-                                             const std::vector<Tree>& known, Scope scope);
+                                             const std::vector<Tree>& known);
 
 struct SchemaDiff {
   std::vector<SchemaChange> changes;
@@ -32,10 +30,8 @@ struct SchemaDiff {
   };
   std::vector<Origin> origins;
 };
-// Without `edits` the changes are a guess. Rows are compared in every case, so they are right even
-// if the guess or the edits are not.
+// The changes are a guess. Rows are compared in every case, so a wrong guess costs only traffic.
 SchemaDiff CompareSchemas(const std::vector<Tree>& old, const std::vector<Tree>& now,
-                          const std::optional<sql::SchemaEdits>& edits,
-                          const ChooseAlteration& choose);
+                          const CanAlter& can_alter);
 
 }  // namespace sextant::changes

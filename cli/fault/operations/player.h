@@ -2,6 +2,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "absl/status/status.h"
@@ -53,8 +54,8 @@ class OperationsPlayer {
   Backups backups_;
   NodeOperations nodes_;
   std::unique_ptr<MachineOperations> machines_;  // null without agents
-  ChangeConsumer consumer_;
-  std::unique_ptr<RecordOperations> records_;  // null without a raw database
+  std::optional<ChangeConsumer> consumer_;       // shards have none
+  std::unique_ptr<RecordOperations> records_;    // null without a raw database
   Round round_;
 };
 

@@ -171,13 +171,12 @@ absl::Status NoSuchDatabase(std::string_view name) {
                                   ": `sextant database list` shows those that it has"));
 }
 
-absl::Status SetReaders(std::string_view name, uint32_t readers, Catalog* catalog,
-                        bool are_read_only) {
+absl::Status SetReaders(std::string_view name, uint32_t readers, Catalog* catalog) {
   DatabaseRecord* const database = FindDatabase(catalog, name);
   if (database == nullptr || database->state() == DatabaseRecord::DROPPING) {
     return NoSuchDatabase(name);
   }
-  are_read_only ? database->set_read_only_readers(readers) : database->set_readers(readers);
+  database->set_readers(readers);
   return absl::OkStatus();
 }
 
