@@ -34,7 +34,7 @@ test-compat: ## Tests against real outside programs (tests/compat), which it ins
 	@$(MAKE) --no-print-directory build TARGETS="sextant sextant-storage-node sextant-compute-node sextant-edge-node"
 	@tests/compat/run_all.py $(BUILD)/bin
 
-test-frameworks: ## Runs the first hour with all nine frameworks, also through an edge and across a failover
+test-frameworks: ## Runs the first hour with all frameworks and applications, also through an edge and across a failover
 	@deploy/install-deps.sh --frameworks
 	@$(MAKE) --no-print-directory build TARGETS="sextant sextant-storage-node sextant-compute-node sextant-edge-node"
 	@FRAMEWORKS=all SEXTANT_BIN_DIR=$(BUILD)/bin tests/compat/frameworks_test.py

@@ -21,7 +21,11 @@ sextant_library(sextant_cli RPC
           sql/shell.cc sql/statement_runner.cc sql/statement_splitter.cc sql/system_command.cc sql/table_printer.cc
           sql/text_decoder.cc sql/value_text.cc sql/virtual_table_loader.cc status/simulated_fleet.cc
   DEPS sextant_client sextant_cluster sextant_cluster_client sextant_proto sextant_json absl::str_format
-       sextant_backup sextant_fleet_core sextant_placement_model SQLite::SQLite3 ${EDIT_LIBRARY})
+       sextant_backup sextant_fleet_core sextant_placement_model sextant_schema SQLite::SQLite3 ${EDIT_LIBRARY})
+
+# sextant_shard_split: how commands reach and split shards. The simulator runs it too.
+sextant_library(sextant_shard_split RPC SOURCES shard/key_watch.cc shard/sharded_database.cc ALONE shard/split.cc
+                DEPS sextant_backup sextant_change_stream sextant_cluster_shards absl::cleanup)
 
 sextant_binary(sextant RPC
   SOURCES command/archive_list.cc
@@ -30,13 +34,13 @@ sextant_binary(sextant RPC
           command/fault_command.cc command/misc_command.cc command/ping_command.cc
           command/promote_command.cc command/region_command.cc command/region_list.cc command/region_rejoin.cc command/region_relay.cc command/region_start.cc command/route_command.cc command/route_options.cc command/segment_command.cc command/sql_command.cc
           command/cluster_addresses.cc command/cluster_edge.cc command/cluster_machines.cc
-          command/storage_export.cc command/terminal.cc
+          command/consumer_command.cc command/storage_export.cc command/terminal.cc
           command/downgrade_check.cc command/region_reads.cc command/restore_cluster.cc command/rolling_restart.cc
-          command/database_command.cc command/upgrade_command.cc command/usage_error.cc command/user_command.cc
+          command/database_command.cc command/upgrade_command.cc command/usage_error.cc command/user_command.cc command/user_table.cc
           command/session_command.cc command/volume_command.cc command/volume_file_command.cc
           command/volume_repair_command.cc command/changes_command.cc
           command/database_verbs.cc command/database_views.cc command/named_databases.cc
-          command/shard_access.cc command/shard_command.cc shard/key_watch.cc shard/sharded_database.cc shard/split.cc
+          command/shard_access.cc command/shard_archive.cc command/shard_command.cc
           command/import_file.cc
           command/locked_cluster.cc command/locked_remote.cc command/node_command.cc command/node_drain.cc
           command/fleet_command.cc
@@ -44,8 +48,8 @@ sextant_binary(sextant RPC
           command/postgres_command.cc
           command/remote.cc command/remote_adoption.cc command/remote_regions.cc command/remote_restart.cc command/set_up_command.cc
           command/log_command.cc log/append_lines.cc log/interruption.cc log/line_records.cc log/log_list.cc log/print_records.cc
-  DEPS sextant_agent sextant_archived_changes sextant_cluster_shards absl::cleanup sextant_backup sextant_edge_routes sextant_binlog_log sextant_cli sextant_cluster_client sextant_cluster
-       sextant_fault_operations sextant_local_machines sextant_postgres sextant_recovery sextant_region_links sextant_rpc CURL::libcurl)
+  DEPS sextant_agent sextant_archived_changes sextant_archived_shards sextant_shard_split absl::cleanup sextant_backup sextant_edge_routes sextant_binlog_log sextant_cli sextant_cluster_client sextant_cluster
+       sextant_fault_operations sextant_local_machines sextant_postgres sextant_recovery sextant_region_links sextant_rpc sextant_sessions CURL::libcurl)
 
 
 sextant_test(cli_test RPC WHOLE

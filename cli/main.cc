@@ -5,6 +5,7 @@
 
 #include "absl/synchronization/mutex.h"
 #include "cli/command/config_file.h"
+#include "cli/command/consumer_command.h"
 #include "cli/command/context.h"
 #include "cli/command/database_command.h"
 #include "cli/command/remote.h"
@@ -73,6 +74,7 @@ int Main(int argc, char** argv) {
   AddPingCommand(&app, &cli);
   AddSqlCommand(&app, &cli);
   AddChangesCommand(&app, &cli);
+  AddConsumerCommands(&app, &cli);
   AddLogCommands(&app, &cli);
   AddDatabaseCommands(&app, &cli);
   AddShardCommands(&app, &cli);

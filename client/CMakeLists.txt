@@ -29,11 +29,16 @@ sextant_former_header(client common/sql/value.h sql/request/value.h)
 # sextant_change_stream: row changes (change_stream.h). It is part of sextant::client where SQLite is found, and only
 # programs that use it have to link SQLite.
 if(TARGET sextant_changes)
-  sextant_library(sextant_change_stream RPC SOURCES change_stream.cc change_teller.cc DEPS sextant_changes sextant_client)
-  target_sources(sextant_public_client PRIVATE $<TARGET_OBJECTS:sextant_change_stream> $<TARGET_OBJECTS:sextant_changes>
-                 $<TARGET_OBJECTS:sextant_sqlite_query>
+  sextant_library(sextant_change_stream RPC
+                  SOURCES change_feed.cc change_stream.cc change_teller.cc shard_changes.cc shard_logs.cc
+                  DEPS sextant_changes sextant_client sextant_shard_parts)
+  sextant_linked(sextant_client with_client unused)
+  sextant_linked(sextant_change_stream with_stream unused)
+  list(REMOVE_ITEM with_stream ${with_client})
+  sextant_objects_of(objects ${with_stream})
+  target_sources(sextant_public_client PRIVATE ${objects}
                  PUBLIC FILE_SET HEADERS FILES change_stream.h ${PROJECT_SOURCE_DIR}/sql/changes/change.h
-                 ${PROJECT_SOURCE_DIR}/sql/sqlite/affinity.h)
+                 ${PROJECT_SOURCE_DIR}/sql/collation/collation.h ${PROJECT_SOURCE_DIR}/sql/sqlite/affinity.h)
   sextant_former_header(client common/changes/change.h sql/changes/change.h)
 endif()
 
@@ -57,6 +62,7 @@ if(NOT SEXTANT_CLIENT_ONLY)
   sextant_test(database_list_test WHOLE SOURCES database_list_test.cc DEPS sextant_database_list)
   add_subdirectory(admin)
   add_subdirectory(extension)
+  add_subdirectory(links)
   add_subdirectory(routes)
   add_subdirectory(shards)
 endif()

@@ -33,10 +33,15 @@ struct ChangeOptions {
   std::string name = "client";        // in the cluster's status
   // How long it may look for a node.
   absl::Duration patience = absl::Seconds(30);
+  // With shards, in place of an LSN in `from` or `to`: what OnShardPosition has given.
+  std::string from_position = {}, to_position = {};
+  // In place of `to`: ends with the commit that is the newest at the start.
+  bool ends_with_newest = false;
 };
 
 // Each commit that changes something is OnBegin, its changes, and OnCommit. An error of any method
-// ends the stream with that error.
+// ends the stream with that error. With several shards, `lsn` is the sum of their LSNs, and
+// RowChange::keys is null.
 class ChangeListener : public changes::ChangeSink {
  public:
   virtual absl::Status OnBegin(uint64_t /*lsn*/) { return absl::OkStatus(); }
@@ -47,17 +52,21 @@ class ChangeListener : public changes::ChangeSink {
   virtual absl::Status OnPosition(uint64_t /*lsn*/) { return absl::OkStatus(); }
   // The stream may now wait for the cluster: the time to flush. Also comes while it is idle.
   virtual absl::Status OnPause() { return absl::OkStatus(); }
+  // With several shards, it precedes each OnCommit and OnPosition. A stream continues there from
+  // `position`, and not from their `lsn`.
+  virtual absl::Status OnShardPosition(const std::string& /*position*/) { return absl::OkStatus(); }
 };
 
 class ChangeTeller;
 
 class ChangeStream {
  public:
-  // `endpoints`, HOST:PORT of at least one compute node.
+  // `endpoints`, HOST:PORT of at least one compute node, of any shard.
   ChangeStream(const std::vector<std::string>& endpoints, ChangeOptions options);
   ~ChangeStream();
 
-  // For `sextant changes --archive`: tells commits that the cluster no longer keeps.
+  // For `sextant changes --archive`: tells commits that the cluster no longer keeps. Each shard
+  // calls it on a thread of its own.
   using TellPast = std::function<absl::Status(uint64_t volume, ChangeTeller& teller)>;
 
   // Calls the listener on this thread, and returns OK at options.to. After an error, a commit

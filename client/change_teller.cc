@@ -22,9 +22,10 @@ absl::Status ChangeTeller::Begin(changes::PageSource* source, Lsn commit, uint32
     return absl::InvalidArgumentError(
         Text("the end, LSN ", *options_.to.lsn, ", lies before the start, LSN ", commit_));
   }
-  ASSIGN_OR_RETURN(follower_,
-                   changes::RedoFollower::Open(
-                       source, commit, {.page_bytes = page_bytes, .tables = options_.tables}));
+  ASSIGN_OR_RETURN(
+      follower_,
+      changes::RedoFollower::Open(
+          source, commit, {.page_bytes = page_bytes, .tables = options_.tables, .scope = scope_}));
   if (!position_ && options_.copy) {
     RETURN_IF_ERROR(BeginCommit());
     RETURN_IF_ERROR(follower_->Copy(*this));

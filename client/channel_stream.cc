@@ -19,52 +19,15 @@ using channel::FrameKind;
 // A node that has answered this recently is not checked before the next request.
 constexpr absl::Duration kJustAnswered = absl::Microseconds(50);
 
-class ChannelStream final : public SqlStream {
+class ChannelStream final : public FrameStream {
  public:
   ChannelStream(const std::string& address, std::unique_ptr<ChannelSocket> socket)
-      : SqlStream(address), socket_(std::move(socket)) {}
+      : FrameStream(address), socket_(std::move(socket)) {}
 
   bool is_checked() const override { return socket_->is_checked(); }
   bool takes_control_fields() const override { return socket_->takes_control_fields(); }
 
-  absl::Status CheckSize(const v1::SqlRequest& request) const override {
-    if (!rpc::NeedsPieces(request) || request.ByteSizeLong() <= rpc::kMaxPiecedBytes) {
-      return absl::OkStatus();
-    }
-    return absl::OutOfRangeError(Text("the request has ", request.ByteSizeLong(), " bytes and ",
-                                      address(), " accepts at most ", rpc::kMaxPiecedBytes,
-                                      ": load large values in parts"));
-  }
-
-  bool Send(const v1::SqlRequest& request) override {
-    if (!socket_->end().ok()) return false;
-    if (absl::Now() - answered_at_ > kJustAnswered && !socket_->IsStillOpen()) {
-      return socket_->Break("the node is gone");
-    }
-    if (!rpc::NeedsPieces(request)) return socket_->Write(FrameKind::kSqlRequest, request);
-    rpc::PieceCutter<v1::SqlRequest> pieces(request);
-    for (v1::SqlRequest piece; !pieces.is_done();) {
-      pieces.Next(&piece);
-      if (!socket_->Write(FrameKind::kSqlRequest, piece)) return false;
-    }
-    return true;
-  }
-
   bool AwaitAnswer(absl::Duration patience) override { return socket_->AwaitInput(patience); }
-
-  bool Receive(v1::SqlResponse* response) override {
-    rpc::PieceJoiner<v1::SqlResponse> pieces;
-    for (bool is_whole = false; !is_whole;) {
-      const std::optional<Frame> frame = socket_->Next(FrameKind::kSqlResponse);
-      if (!frame.has_value()) return false;
-      if (!rpc::Parse(*frame, response) || !pieces.Add(response, &is_whole).ok()) {
-        return socket_->Break("the node's answer is damaged");
-      }
-    }
-    socket_->Rest();
-    answered_at_ = absl::Now();
-    return true;
-  }
 
   const absl::Status& end() override {
     // Why a node ended the session is read after what it had answered before.
@@ -78,11 +41,56 @@ class ChannelStream final : public SqlStream {
   void Cancel() override { socket_->Cut(); }
 
  private:
+  bool IsOpen() override {
+    if (!socket_->end().ok()) return false;
+    return absl::Now() - answered_at_ <= kJustAnswered || socket_->IsStillOpen() ||
+           Break("the node is gone");
+  }
+  bool Write(const v1::SqlRequest& message) override {
+    return socket_->Write(FrameKind::kSqlRequest, message);
+  }
+  bool Read(v1::SqlResponse* message) override {
+    const std::optional<Frame> frame = socket_->Next(FrameKind::kSqlResponse);
+    if (!frame.has_value()) return false;
+    if (!rpc::Parse(*frame, message)) return Break("the node's answer is damaged");
+    socket_->Rest();
+    answered_at_ = absl::Now();
+    return true;
+  }
+  bool Break(std::string_view why) override { return socket_->Break(why); }
+
   const std::unique_ptr<ChannelSocket> socket_;
   absl::Time answered_at_;
 };
 
 }  // namespace
+
+absl::Status FrameStream::CheckSize(const v1::SqlRequest& request) const {
+  if (request.ByteSizeLong() <= rpc::kMaxPiecedBytes) return absl::OkStatus();
+  return absl::OutOfRangeError(Text("the request has ", request.ByteSizeLong(), " bytes and ",
+                                    address(), " accepts at most ", rpc::kMaxPiecedBytes,
+                                    ": load large values in parts"));
+}
+
+bool FrameStream::Send(const v1::SqlRequest& request) {
+  if (!IsOpen()) return false;
+  if (!rpc::NeedsPieces(request)) return Write(request);
+  rpc::PieceCutter<v1::SqlRequest> pieces(request);
+  for (v1::SqlRequest piece; !pieces.is_done();) {
+    pieces.Next(&piece);
+    if (!Write(piece)) return false;
+  }
+  return true;
+}
+
+bool FrameStream::Receive(v1::SqlResponse* response) {
+  rpc::PieceJoiner<v1::SqlResponse> pieces;
+  for (bool is_whole = false; !is_whole;) {
+    if (!Read(response)) return false;
+    if (!pieces.Add(response, &is_whole).ok()) return Break("the node's answer is damaged");
+  }
+  return true;
+}
 
 absl::StatusOr<std::optional<std::unique_ptr<SqlStream>>> OpenChannel(const std::string& address,
                                                                       const std::string& channel,

@@ -25,7 +25,7 @@ Directory::Directory(std::vector<std::string> endpoints, uint64_t seed, Transpor
     : transport_(*transport), book_(endpoints), prng_(seed) {}
 
 std::optional<std::string> Directory::Pick(Preference preference) {
-  const std::vector<std::string> choices = book_.Choices(preference);
+  const std::vector<std::string> choices = book_.Choices(preference, book_.login_target());
   if (choices.empty()) return std::nullopt;
   return choices[prng_.Below(choices.size())];
 }
@@ -72,7 +72,11 @@ absl::StatusOr<std::string> Directory::Find(Preference preference, Instant deadl
       std::lock_guard lock(mutex_);
       const auto picked = MustAskFirst(preference) ? std::nullopt : Pick(preference);
       if (picked.has_value()) return *picked;
-      what = WhatTheySay();
+      const auth::Target target = book_.login_target();
+      what = auth::OnlyReads(target)
+                 ? Text(auth::NodeOfTarget(target), ", which the login's target requires")
+                 : "an open writer";
+      what += ": " + WhatTheySay();
     }
     const absl::Duration pause = backoff->Next();
     const bool is_over = run::Now() + pause >= deadline;
@@ -81,7 +85,7 @@ absl::StatusOr<std::string> Directory::Find(Preference preference, Instant deadl
       if (const auto picked = Pick(preference); picked.has_value()) return *picked;
     }
     if (is_over || is_cancelled()) {
-      return absl::UnavailableError(Text("no compute node is an open writer: ", what));
+      return absl::UnavailableError(Text("no compute node is ", what));
     }
     run::Pause(pause);
   }

@@ -16,6 +16,8 @@ namespace {
 
 class NetworkTransport final : public Transport {
  public:
+  explicit NetworkTransport(SessionOpener open) : open_(std::move(open)) {}
+
   absl::StatusOr<std::unique_ptr<SqlStream>> Open(const std::string& address,
                                                   absl::Duration patience) override {
     return OpenAt({.address = address}, patience);
@@ -39,7 +41,7 @@ class NetworkTransport final : public Transport {
   absl::StatusOr<std::unique_ptr<SqlStream>> OpenAt(SessionTarget target, absl::Duration patience) {
     const absl::Time deadline = absl::Now() + patience;
     target.channel = ChannelOf(target.address);
-    return OpenSession(target, deadline, [&] { Forget(target.address); });  // so that it is asked
+    return open_(target, deadline, [&] { Forget(target.address); });  // so that it is asked
   }
   // Asks a node of which nothing is known yet.
   std::string ChannelOf(const std::string& address) {
@@ -61,6 +63,7 @@ class NetworkTransport final : public Transport {
     channels_.erase(WithoutNode(address));
   }
 
+  const SessionOpener open_;
   std::mutex mutex_;
   std::map<std::string, std::string> channels_;  // by address; guarded by mutex_
 };
@@ -68,8 +71,12 @@ class NetworkTransport final : public Transport {
 }  // namespace
 
 Transport& Network() {
-  static NetworkTransport transport;
+  static NetworkTransport transport(OpenSession);
   return transport;
+}
+
+std::unique_ptr<Transport> NewNetwork(SessionOpener open) {
+  return std::make_unique<NetworkTransport>(std::move(open));
 }
 
 }  // namespace sextant::client

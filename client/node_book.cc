@@ -31,6 +31,7 @@ void NodeBook::Learn(const std::string& node, const std::string& address, const 
 }
 
 void NodeBook::Heard(const NodeReport& report) {
+  login_target_ = report.login_target.value_or(login_target_);
   const auto found = nodes_.find(report.address);
   if (found == nodes_.end()) return;
   Node& node = found->second;
@@ -153,23 +154,25 @@ std::optional<std::string> NodeBook::Writer() const {
   return best;
 }
 
-std::vector<std::string> NodeBook::Choices(Preference preference) const {
+std::vector<std::string> NodeBook::Choices(Preference preference, auth::Target target) const {
   if (preference == Preference::kOnly) return {addresses_.front()};
   const std::optional<std::string> writer = Writer();
   std::vector<std::string> choices;
-  if (preference != Preference::kWriter) {
+  if (target == auth::Target::kPrimary) preference = Preference::kWriter;
+  if (preference != Preference::kWriter || auth::OnlyReads(target)) {
     for (const std::string& address : addresses_) {
       const Node& node = nodes_.at(address);
       const auto is_same = [&](const std::string& chosen) {
         return node.expected.Matches(nodes_.at(chosen).last);
       };
-      if (IsUsable(node, RoleKind::kReader) && std::ranges::none_of(choices, is_same)) {
+      const bool suits = node.last.is_read_only == (target == auth::Target::kReadOnly);
+      if (suits && IsUsable(node, RoleKind::kReader) && std::ranges::none_of(choices, is_same)) {
         choices.push_back(address);
       }
     }
   }
   const bool takes_writer = preference != Preference::kReader || choices.empty();
-  if (takes_writer && writer.has_value()) choices.push_back(*writer);
+  if (takes_writer && writer.has_value() && !auth::OnlyReads(target)) choices.push_back(*writer);
   return choices;
 }
 

@@ -21,6 +21,7 @@
 #include <vector>
 
 #include "client/options.h"
+#include "common/auth/login_limits.h"
 #include "common/base/node_address.h"
 #include "common/protocol/node_state.h"
 #include "common/volume/region_claim.h"
@@ -36,9 +37,11 @@ struct NodeReport {
   std::optional<RoleKind> role;  // kWriter or kReader: the part that the node plays for a client
   std::optional<NodePhase> phase;
   uint64_t epoch = 0;
-  uint64_t reached = 0;      // the LSN that it shows, at least
-  bool takes_edges = false;  // ComputeStatus has it
-  std::string refusal;       // why it withheld the rest of its status; empty: it did not
+  uint64_t reached = 0;                      // the LSN that it shows, at least
+  bool takes_edges = false;                  // ComputeStatus has it
+  bool is_read_only = false;                 // likewise
+  std::optional<auth::Target> login_target;  // of whoever has asked; nullopt: the node does not say
+  std::string refusal;  // why it withheld the rest of its status; empty: it did not
   struct Named {
     std::string node, address;
   };
@@ -76,8 +79,12 @@ class NodeBook {
   // Whether there are addresses that nothing has been heard of, not even lasting silence: a node
   // that is late once may be busy.
   bool has_unasked() const;
-  // The nodes that suit, by what they last said; not empty if Writer() is known.
-  std::vector<std::string> Choices(Preference preference) const;
+  // The nodes that suit, by what they last said. A target overrules the preference; without one,
+  // they are not empty if Writer() is known.
+  std::vector<std::string> Choices(Preference preference,
+                                   auth::Target target = auth::Target::kAny) const;
+  // Of the login with which the nodes were asked.
+  auth::Target login_target() const { return login_target_; }
   // Whether a promotion has left the node behind, by what it last said.
   bool IsOutdated(const std::string& address) const;
   // Whether a node outside the region of Writer() has not been heard yet: it may have a newer
@@ -111,6 +118,7 @@ class NodeBook {
   std::map<std::string, Node> nodes_;                         // by address
   std::map<std::string, std::set<std::string>> seen_behind_;  // the names, by endpoint
   volume::NewestClaims claims_;
+  auth::Target login_target_ = auth::Target::kAny;
 };
 
 }  // namespace sextant::client

@@ -40,6 +40,20 @@ TEST(NodeBook, TakesTheOpenWriterOfTheHighestEpoch) {
   EXPECT_EQ(book.Writer(), "b") << "an old writer that has not noticed yet";
 }
 
+TEST(NodeBook, ATargetOverrulesThePreference) {
+  NodeBook book({"a", "b", "reports"});
+  NodeReport reports = Reader("reports");
+  reports.is_read_only = true;
+  for (const NodeReport& report : {Writer("a", 3), Reader("b"), reports}) book.Heard(report);
+  EXPECT_THAT(book.Choices(Preference::kAny), UnorderedElementsAre("a", "b"));
+  EXPECT_THAT(book.Choices(Preference::kReader, auth::Target::kPrimary), ElementsAre("a"));
+  EXPECT_THAT(book.Choices(Preference::kWriter, auth::Target::kReplica), ElementsAre("b"));
+  EXPECT_THAT(book.Choices(Preference::kWriter, auth::Target::kReadOnly), ElementsAre("reports"));
+  book.Suspect("b");
+  EXPECT_THAT(book.Choices(Preference::kReader, auth::Target::kReplica), ElementsAre());
+  EXPECT_THAT(book.Choices(Preference::kReader), ElementsAre("a"));
+}
+
 NodeReport InRegion(NodeReport report, uint64_t epoch, const std::string& writes = "") {
   report.in_region = {.volume = VolumeId(9), .claim = {VolumeEpoch(epoch), writes}};
   return report;

@@ -35,6 +35,8 @@ NodeReport Read(const std::string& address, const absl::Status& status,
   report.epoch = answer.epoch();
   report.reached = answer.vdl();
   report.takes_edges = answer.takes_edges();
+  report.is_read_only = answer.is_read_only();
+  report.login_target = auth::TargetNamed(answer.login_target());
   report.refusal = std::string(rpc::RefusalIn(answer).message());
   if (!answer.region().empty() || answer.other_regions_size() > 0) {
     report.in_region = {.volume = VolumeId(answer.volume()),
@@ -52,7 +54,8 @@ NodeReport Read(const std::string& address, const absl::Status& status,
 std::string Said(const NodeReport& report, const absl::Status& status,
                  const v1::ComputeStatus& answer) {
   if (report.answers) {
-    return Text(report.role ? NameOf(*report.role) : answer.role(), ", ",
+    return Text(report.is_read_only ? "read-only " : "",
+                report.role ? NameOf(*report.role) : answer.role(), ", ",
                 report.phase ? NameOf(*report.phase) : answer.phase());
   }
   if (report.is_slow) return "does not answer";

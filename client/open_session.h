@@ -24,4 +24,9 @@ absl::StatusOr<std::unique_ptr<SqlStream>> OpenSession(
     const SessionTarget& target, absl::Time deadline,
     const std::function<void()>& on_no_channel = nullptr);
 
+class Transport;
+using SessionOpener = std::function<decltype(OpenSession)>;
+// As Network(), with another function in the place of OpenSession.
+std::unique_ptr<Transport> NewNetwork(SessionOpener open);
+
 }  // namespace sextant::client

@@ -178,18 +178,23 @@ bool SqlCalls::ReceiveNow(absl::Duration patience, v1::SqlResponse* response) {
   return false;
 }
 
-bool SqlCalls::NextFromStream(v1::SqlResponse* response) {
-  if (early_.has_value()) {
-    *response = *std::exchange(early_, std::nullopt);
-    return true;
-  }
+// From here on, Cancel reaches the stream.
+SqlStream* SqlCalls::BeginWait() {
   SqlStream* const stream = streams_[place_].get();
   {
     std::lock_guard lock(mutex_);
     waiting_on_ = stream;
   }
   if (is_cancelled_) stream->Cancel();
-  const bool ok = stream->Receive(response);
+  return stream;
+}
+
+bool SqlCalls::NextFromStream(v1::SqlResponse* response) {
+  if (early_.has_value()) {
+    *response = *std::exchange(early_, std::nullopt);
+    return true;
+  }
+  const bool ok = BeginWait()->Receive(response);
   std::lock_guard lock(mutex_);
   waiting_on_ = nullptr;
   return ok;
@@ -206,7 +211,8 @@ void SqlCalls::Cancel() {
   if (waiting_on_ != nullptr) waiting_on_->Cancel();
 }
 
-absl::Status SqlCalls::Receive(v1::SqlResponse* response) {
+std::optional<absl::Status> SqlCalls::ReceiveOrNotify(v1::SqlResponse* response,
+                                                      const std::function<void()>& ready) {
   if (is_answered_here_) {
     has_lost_transaction_ = false;
     response->Clear();
@@ -222,6 +228,9 @@ absl::Status SqlCalls::Receive(v1::SqlResponse* response) {
       if (absl::IsOutOfRange(sent)) return sent;  // nothing was sent; the session goes on
       RETURN_IF_ERROR(HandleLoss(Setback::Kind::kNotSent, sent));
       continue;
+    }
+    if (ready != nullptr && !early_.has_value() && BeginWait()->WhenAnswered(ready)) {
+      return std::nullopt;
     }
     if (!NextFromStream(response)) {
       SqlStream& stream = *streams_[place_];

@@ -17,6 +17,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -53,7 +54,11 @@ class SqlCalls {
   // The next response to it; the last has is_last, and may hold an error that the node answered. A
   // status: the session broke and the request is over; errors.h says what became of it. Afterwards
   // the session goes on as a new one.
-  absl::Status Receive(v1::SqlResponse* response);
+  absl::Status Receive(v1::SqlResponse* response) { return *ReceiveOrNotify(response, nullptr); }
+  // The same, without a wait for the node's answer where the stream can notify. nullopt: `ready` is
+  // called as by SqlStream::WhenAnswered, and then this is to be called again.
+  std::optional<absl::Status> ReceiveOrNotify(v1::SqlResponse* response,
+                                              const std::function<void()>& ready);
   // After Start: the answer, if it comes whole and well within `patience` and nothing else has to
   // be waited for. False: Receive goes on.
   bool ReceiveNow(absl::Duration patience, v1::SqlResponse* response);
@@ -85,6 +90,7 @@ class SqlCalls {
   Place ChoosePlace() const;
   absl::Status EnsureSent();
   absl::Status SendTo(SqlStream& stream);
+  SqlStream* BeginWait();
   bool NextFromStream(v1::SqlResponse* response);
   // What to do about a setback: OK, go on and try again; otherwise what the caller is told.
   absl::Status HandleLoss(Setback::Kind kind, const absl::Status& why);

@@ -4,6 +4,7 @@
 // client/.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
@@ -34,6 +35,9 @@ class SqlStream {
   virtual bool Send(const v1::SqlRequest& request) = 0;
   // Whether an answer comes within `patience`, or the end; false, too, where nobody can tell.
   virtual bool AwaitAnswer(absl::Duration) { return false; }
+  // Calls `ready` once an answer or the end has come, on any thread; it must not block. False: it
+  // is not called, because that has happened already or nobody can tell.
+  virtual bool WhenAnswered(const std::function<void()>& /*ready*/) { return false; }
   // False: the stream is broken.
   virtual bool Receive(v1::SqlResponse* response) = 0;
   // Of a broken stream: why, and whether the node said that what it did not answer was not begun.

@@ -18,6 +18,7 @@ foreach(package server:sextant-server command:sextant dev:libsextant-dev sqlite:
   string(REPLACE ":" ";" package ${package})
   list(POP_FRONT package component)
   install(FILES LICENSE DESTINATION /usr/share/doc/${package} RENAME copyright COMPONENT ${component} EXCLUDE_FROM_ALL)
+  install(FILES sql/collation/LICENSE-UNICODE DESTINATION /usr/share/doc/${package} COMPONENT ${component} EXCLUDE_FROM_ALL)
 endforeach()
 install(FILES docs/guides/install.md DESTINATION /usr/share/doc/sextant-server COMPONENT server EXCLUDE_FROM_ALL)
 

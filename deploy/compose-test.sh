@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Brings deploy/docker-compose.yml up as a project of its own, and uses it as the manual says: zones fail under load, a
-# mariadb shell outlives the writer, the archive is restored, and a zone grows. Then it empties the volumes, adopts those
-# of release 0.3.0, and runs binlog mode. Needs the image sextant:local (make image). Non-zero on any surprise.
+# mariadb shell outlives the writer, the archive is restored, a zone grows, and the database is split. Then it empties
+# the volumes, adopts those of release 0.3.0, and runs binlog mode. Needs the image sextant:local (make image). Non-zero
+# on any surprise.
 set -euo pipefail
 cd "$(dirname "$0")"
 
@@ -195,6 +196,22 @@ has_reader_on_new_machine() { nodes_of_main reader | grep ' az1-[23]$'; }
 await "reader on a new machine" has_reader_on_new_machine
 expect "storage nodes" 10 "$(sextant node list | awk '$3 == "storage" && $5 == "serving"' | wc -l)"
 expect "rows by gRPC" 1,2,3,4,5,6,7 "$(by_grpc "$(port grpc 7200)" "$rows" | last)"
+
+say "the database is split as in the tutorial for shards, and serves at the same addresses"
+sql "CREATE TABLE customers(id INTEGER PRIMARY KEY, name TEXT);
+  CREATE TABLE orders(id INTEGER PRIMARY KEY AUTOINCREMENT, customer INT NOT NULL REFERENCES customers, total);
+  PRAGMA shard_key('customers.id, orders.customer');
+  INSERT INTO customers VALUES(7, 'Ada')"
+sextant shard split 0
+sextant shard list
+expect "route" "one key,0," "$(sql "EXPLAIN SHARDS SELECT * FROM orders WHERE customer = 7" | last)"
+mariadb_shell -e "INSERT INTO customers SELECT id, v FROM t WHERE id < 7;
+  INSERT INTO orders(customer, total) SELECT id, 10 FROM customers; INSERT INTO t VALUES (8, 'on all shards')"
+joined="SELECT sum(total) FROM orders JOIN customers ON customers.id = customer"
+expect "shards of the customers" "gather,0,1," "$(sql "EXPLAIN SHARDS SELECT * FROM customers WHERE id IN (1, 2, 3, 4, 5, 6, 7)" | last)"
+expect "total by the edge" 70 "$(mariadb_shell -e "$joined")"
+expect "total by gRPC" 70 "$(by_grpc "$(port grpc 7210)" "$joined" | last)"
+await "restore of the shards" prints 1,2,3,4,5,6,7,8 restored
 
 say "empty volumes do not become a new database"
 quietly compose down --timeout 0

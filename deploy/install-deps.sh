@@ -47,7 +47,10 @@ compat=(haproxy etcd-client iproute2 "$postgresql"
 # The console's browser test, the example in Go, and promtool for the alerts.
 optional=(chromium golang-go golang-github-go-sql-driver-mysql-dev prometheus)
 command -v npm >/dev/null || optional+=(npm) # Debian's conflicts with a Node.js from elsewhere
-frameworks=(php-cli php-mysql php-laravel-framework php-doctrine-dbal default-jdk-headless libmariadb-java)
+# With php-cgi and dbconfig-no-thanks, Adminer and phpMyAdmin need no web server and set up no database.
+# The package wordpress does need a web server, so its test only unpacks it.
+frameworks=(php-cli php-mysql php-laravel-framework php-doctrine-dbal default-jdk-headless libmariadb-java
+  php-cgi php-mbstring php-xml dbconfig-no-thanks adminer phpmyadmin)
 # The databases that bench/peers starts by itself, in folders of its own.
 peers=("$postgresql" mariadb-server-core mariadb-client-core etcd-server etcd-client gnuplot-nox)
 runtime=(

@@ -1,14 +1,14 @@
 # edge-node: targets
 
 # sextant_router: which region answers a query, pure.
-sextant_core_library(sextant_router SOURCES router/router.cc DEPS sextant_base absl::status absl::strings absl::time)
+sextant_core_library(sextant_router SOURCES router/router.cc DEPS sextant_base sextant_roles absl::status absl::strings absl::time)
 
 # sextant_region_book: what the router is told of a region.
 sextant_library(sextant_region_book SOURCES regions/region_book.cc DEPS sextant_client sextant_router)
 
 # sextant_regions: the router with its measurements, and connections to compute nodes.
-sextant_library(sextant_regions RPC SOURCES regions/links.cc regions/region.cc regions/regions.cc
-                DEPS sextant_region_book)
+sextant_library(sextant_regions RPC SOURCES regions/session_pool.cc regions/region.cc regions/regions.cc
+                DEPS sextant_region_book sextant_shared_links)
 
 # sextant_edge_sessions: runs the requests of clients in the regions.
 sextant_library(sextant_edge_sessions RPC

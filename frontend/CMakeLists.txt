@@ -10,6 +10,7 @@ sextant_library(sextant_dialect
                         dialect/catalog.cc dialect/constraint_errors.cc dialect/definitions.cc
                         dialect/session_commands.cc dialect/session_effects.cc dialect/variables.cc
                         dialect/conversion.cc dialect/retranslation.cc dialect/literals.cc dialect/translation_cache.cc
+                        dialect/grouping.cc dialect/lock_calls.cc dialect/print_stored.cc dialect/show.cc dialect/sql_mode.cc
                 ALONE dialect/parse_write.cc # so that a test can count its calls
                 DEPS sextant_schema sextant_sql_text sextant_sql_memory SQLite::SQLite3 absl::strings absl::statusor)
 sextant_test(dialect_test WHOLE SOURCES dialect/dialect_test.cc dialect/dialect_limits_test.cc dialect/results_test.cc
@@ -24,8 +25,8 @@ sextant_library(sextant_protocols
                         hrana/result_text.cc hrana/stream.cc hrana/values.cc
                         mysql/conversation.cc mysql/errors.cc mysql/login.cc mysql/parameters.cc mysql/rows.cc
                         mysql/field.cc mysql/process_list.cc mysql/statements_results.cc
-                        mysql/statements_transactions.cc mysql/time_value.cc
-                        mysql/statement_runner.cc mysql/statements.cc mysql/wire.cc
+                        mysql/statements_transactions.cc mysql/statements_upkeep.cc mysql/time_value.cc
+                        mysql/statement_runner.cc mysql/statements.cc mysql/statements_locks.cc mysql/wire.cc
                         planetscale/message.cc planetscale/result.cc json_document.cc
                 DEPS sextant_access sextant_dialect sextant_sessions sextant_sql_text sextant_sql_memory sextant_run sextant_json
                      SQLite::SQLite3 absl::strings absl::statusor)
@@ -40,7 +41,7 @@ find_package(ZLIB REQUIRED)
 sextant_library(sextant_replication
                 SOURCES replication/binlog_dump.cc replication/commands.cc replication/events.cc
                         replication/first_copy.cc replication/replica_table.cc replication/replica_value.cc
-                        replication/consumer_catalog.cc replication/replica_key.cc
+                        replication/consumer_catalog.cc replication/replica_change.cc replication/replica_key.cc
                 DEPS sextant_changes sextant_protocols ZLIB::ZLIB)
 sextant_test(replication_test WHOLE SOURCES replication/events_test.cc DEPS sextant_replication)
 

@@ -1,8 +1,9 @@
-# sextant_sql_text: SQL values, and what clients and servers read from the text of a statement.
+# sextant_sql_text: SQL values, their collations, and what clients and servers read from the text of a statement.
 sextant_core_library(sextant_sql_text
-                     SOURCES request/database_settings.cc request/outline.cc request/transaction_rules.cc request/types.cc
+                     SOURCES collation/code_table.cc collation/names.cc collation/unicode_text.cc
+                             request/database_settings.cc request/outline.cc request/transaction_rules.cc request/types.cc
                              request/value.cc text/lexer.cc text/locking_clause.cc text/redact.cc text/sqlite_message.cc
-                             text/statement_text.cc text/virtual_table.cc
+                             text/schema_edit.cc text/statement_text.cc text/virtual_table.cc
                      ALONE text/statement_kind.cc # so that a test can count its calls
                      DEPS sextant_base sextant_roles)
 # sextant_sql_memory: the budget behind --sql-memory.
@@ -16,7 +17,7 @@ sextant_library(sextant_sessions SOURCES session/client_session.cc session/sessi
                 DEPS sextant_sql_text sextant_access sextant_run)
 
 sextant_test(sql_text_test RPC WHOLE
-             SOURCES request/wire_test.cc text/lexer_test.cc text/redact_test.cc text/sqlite_message_test.cc
+             SOURCES collation/unicode_text_test.cc request/wire_test.cc text/lexer_test.cc text/redact_test.cc text/sqlite_message_test.cc
                      text/statement_kind_test.cc text/statement_text_test.cc
              DEPS sextant_sql_wire SQLite::SQLite3)
 
@@ -29,11 +30,12 @@ if(SQLite3_FOUND)
                   sqlite/value_order.cc
                   DEPS sextant_sql_text SQLite::SQLite3)
   add_subdirectory(changes)
+  add_subdirectory(schema)
+  add_subdirectory(shard)
+  add_subdirectory(changes/shards)
 endif()
 if(NOT SEXTANT_CLIENT_ONLY)
   add_subdirectory(binlog)
-  add_subdirectory(schema)
-  add_subdirectory(shard)
   add_subdirectory(sqlite)
   # sextant_release_a761f1c: control data in the forms of that release, for a rolling upgrade.
   sextant_library(sextant_release_a761f1c RPC SOURCES request/release_a761f1c.cc DEPS sextant_shard_map sextant_sql_wire)

@@ -39,6 +39,24 @@ struct PageContent {
   Lineage lineage;
 };
 
+// Zeros or the end of the page mean that there is none.
+bool GetShardMark(std::string_view page, ArchiveSetting* setting) {
+  uint64_t number = 0, first = 0, split_after = 0;
+  if (!GetVarint(&page, &number) || number == 0) return true;
+  if (!GetFixed64(&page, &first) || !GetVarint(&page, &split_after)) return false;
+  setting->shard = {static_cast<uint32_t>(number), VolumeId(first), Lsn(split_after)};
+  return true;
+}
+
+std::string EncodeShardMark(const std::optional<ShardMark>& mark) {
+  std::string bytes;
+  if (!mark.has_value()) return bytes;
+  PutVarint(&bytes, mark->number);
+  PutFixed64(&bytes, mark->first.value());
+  PutVarint(&bytes, mark->split_after.value());
+  return bytes;
+}
+
 bool GetExtension(std::string_view page, ArchiveSetting* setting, Lineage* lineage) {
   uint64_t extension = 0, take_over_in = 0, copied_at = 0, count = 0;
   if (!GetVarint(&page, &extension) || extension != kExtension) return true;
@@ -57,7 +75,7 @@ bool GetExtension(std::string_view page, ArchiveSetting* setting, Lineage* linea
     if (!GetFixed64(&page, &timeline)) return false;
     lineage->timelines.push_back(TimelineId::FromValue(timeline));
   }
-  return true;
+  return GetShardMark(page, setting);
 }
 
 absl::StatusOr<PageContent> DecodePage(VolumeId volume, std::string_view page) {
@@ -133,7 +151,9 @@ absl::StatusOr<std::string> EncodeSetting(VolumeId volume,
   PutVarint(&page, lineage.copied_at.value());
   PutVarint(&page, lineage.copy_ids.size());
   for (const uint32_t id : lineage.copy_ids) PutFixed32(&page, id);
-  const size_t room = page.size() < page_bytes ? (page_bytes - page.size() - 1) / 8 : 0;
+  const std::string mark = EncodeShardMark(stored.shard);
+  const size_t used = page.size() + mark.size();
+  const size_t room = used < page_bytes ? (page_bytes - used - 1) / 8 : 0;
   if (room < kLeastTimelines) {
     return absl::InvalidArgumentError(
         Text("the names of the target and the key file are too long for a page of ", page_bytes,
@@ -144,6 +164,7 @@ absl::StatusOr<std::string> EncodeSetting(VolumeId volume,
   for (size_t i = lineage.timelines.size() - count; i < lineage.timelines.size(); ++i) {
     PutFixed64(&page, lineage.timelines[i].value());
   }
+  page += mark;
   page.resize(page_bytes);
   return page;
 }

@@ -14,6 +14,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "backup/archive/object_names.h"
+#include "backup/archive/shard_mark.h"
 #include "common/base/ids.h"
 
 namespace sextant::backup {
@@ -28,6 +29,10 @@ struct ArchiveSetting {
   VolumeEpoch take_over_in = {};
   // A copy of the cluster has inherited the setting, and must not act on it.
   bool is_suspended = false;
+  std::optional<ShardMark> shard = {};
+
+  // 0: the setting is not that of a split.
+  Lsn split_after() const { return shard.has_value() ? shard->split_after : Lsn(); }
   bool operator==(const ArchiveSetting&) const = default;
 };
 

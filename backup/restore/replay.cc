@@ -240,7 +240,8 @@ namespace {
 
 // Returns the commit that the file then shows.
 absl::StatusOr<Lsn> Follow(const Route& route, const RestorePoint& moment, PageFile* file,
-                           const PageIndex& index, const Progress& progress, Archive* archive) {
+                           const PageIndex& index, const Progress& progress,
+                           const AroundReplay& around, Archive* archive) {
   uint64_t done = 0, of = index.bytes();
   for (const LogChunk& chunk : route.log) of += chunk.bytes;
   const Pace pace = [&](uint64_t bytes) {
@@ -252,14 +253,16 @@ absl::StatusOr<Lsn> Follow(const Route& route, const RestorePoint& moment, PageF
   RETURN_IF_ERROR(LoadPages(*archive, index, file, pace));
   Replay replay(*archive, route.snapshot.id, index, file);
   bool is_listed = true;
-  RETURN_IF_ERROR(replay.Follow(
-      [&] {
-        return std::exchange(is_listed, false) ? route.log
-                                               : ListAgain(route.snapshot.id, moment, archive);
-      },
-      moment, pace));
-  RETURN_IF_ERROR(CheckNoRivalLog(*archive, route.log, route.snapshot.id.lsn, replay.lsn()));
-  RETURN_IF_ERROR(replay.CheckTime());
+  const auto list = [&] {
+    return std::exchange(is_listed, false) ? route.log
+                                           : ListAgain(route.snapshot.id, moment, archive);
+  };
+  const auto run = [&]() -> absl::Status {
+    RETURN_IF_ERROR(replay.Follow(list, moment, pace));
+    RETURN_IF_ERROR(CheckNoRivalLog(*archive, route.log, route.snapshot.id.lsn, replay.lsn()));
+    return replay.CheckTime();
+  };
+  RETURN_IF_ERROR(around ? around(&replay, route.snapshot.id, run) : run());
   return replay.lsn();
 }
 
@@ -280,16 +283,17 @@ absl::StatusOr<CopiedDatabase> WriteSparseFile(const PageFile& pages, Lsn lsn, c
 
 absl::StatusOr<CopiedDatabase> RestoreAlong(const Route& route, const RestorePoint& moment,
                                             const file::File& to, const Progress& progress,
-                                            Archive* archive) {
+                                            const AroundReplay& around, Archive* archive) {
   ASSIGN_OR_RETURN(const PageIndex index, archive->GetIndex(route.snapshot.id));
   if (index.is_sparse) {
     ASSIGN_OR_RETURN(const file::AtomicFile scratch, CreateScratchFile(to.path() + ".pages"));
     PageFile file(scratch.partial(), index.page_bytes, /*is_sparse=*/true);
-    ASSIGN_OR_RETURN(const Lsn lsn, Follow(route, moment, &file, index, progress, archive));
+    ASSIGN_OR_RETURN(const Lsn lsn,
+                     Follow(route, moment, &file, index, progress, nullptr, archive));
     return WriteSparseFile(file, lsn, to, progress);
   }
   PageFile file(to, index.page_bytes);
-  ASSIGN_OR_RETURN(const Lsn lsn, Follow(route, moment, &file, index, progress, archive));
+  ASSIGN_OR_RETURN(const Lsn lsn, Follow(route, moment, &file, index, progress, around, archive));
   ASSIGN_OR_RETURN(const uint64_t pages, file.Finish());
   return CopiedDatabase{index.page_bytes, pages, lsn};
 }
@@ -308,12 +312,13 @@ absl::StatusOr<std::vector<Route>> FindRoutes(const RestorePoint& moment, Archiv
 }  // namespace
 
 absl::StatusOr<RestoredDatabase> RestoreDatabase(Archive* archive, const RestorePoint& moment,
-                                                 const file::File& to, const Progress& progress) {
+                                                 const file::File& to, const Progress& progress,
+                                                 const AroundReplay& around) {
   ASSIGN_OR_RETURN(const std::vector<Route> routes, FindRoutes(moment, archive));
   absl::Status trouble;
   for (const Route& route : routes) {
     const absl::StatusOr<CopiedDatabase> restored =
-        RestoreAlong(route, moment, to, progress, archive);
+        RestoreAlong(route, moment, to, progress, around, archive);
     if (restored.ok()) {
       return RestoredDatabase{.database = *restored,
                               .is_verified = route.snapshot.is_verified,

@@ -87,6 +87,11 @@ class Replay {
 std::vector<LogChunk> ListAgain(const SnapshotId& snapshot, const RestorePoint& moment,
                                 Archive* archive);
 
+// Is given the replay of each way that a restore tries. It calls `run`, which replays to the
+// moment, and may go further.
+using AroundReplay = std::function<absl::Status(Replay* replay, const SnapshotId& snapshot,
+                                                const std::function<absl::Status()>& run)>;
+
 struct RestoredDatabase {
   CopiedDatabase database;
   bool is_verified = false;  // the snapshot that it was made from
@@ -97,6 +102,7 @@ struct RestoredDatabase {
 // OUT_OF_RANGE: the archive does not reach it, and what it holds. DATA_LOSS: also if the newest
 // state lies behind a hole.
 absl::StatusOr<RestoredDatabase> RestoreDatabase(Archive* archive, const RestorePoint& moment,
-                                                 const file::File& to, const Progress& progress);
+                                                 const file::File& to, const Progress& progress,
+                                                 const AroundReplay& around = nullptr);
 
 }  // namespace sextant::backup

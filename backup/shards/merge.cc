@@ -4,6 +4,8 @@
 #include <sqlite3.h>
 
 #include <algorithm>
+#include <functional>
+#include <optional>
 #include <utility>
 
 #include "backup/files/sqlite_file.h"
@@ -19,6 +21,10 @@
 namespace sextant::backup {
 namespace {
 
+// docs/design/formats.md, "Prepared commit".
+constexpr size_t kPrepareOffset = 72, kPrepareBytes = 20;
+constexpr std::string_view kPrepareMagic = "SXXP";
+
 // A file that nobody else uses, with triggers off: its rows have had their effects.
 class MergeFile {
  public:
@@ -31,9 +37,20 @@ class MergeFile {
     return absl::OkStatus();
   }
 
-  absl::StatusOr<std::vector<sql::Row>> Query(const std::string& text) {
+  // The file counts only once it is committed. Its rows have passed their checks.
+  absl::Status OpenToChange(const std::string& path) {
+    RETURN_IF_ERROR(Open(path, SQLITE_OPEN_READWRITE));
+    for (const char* setting : {"journal_mode = OFF", "synchronous = OFF", "foreign_keys = OFF",
+                                "ignore_check_constraints = ON"}) {
+      RETURN_IF_ERROR(Execute(Text("PRAGMA ", setting)));
+    }
+    return absl::OkStatus();
+  }
+
+  absl::StatusOr<std::vector<sql::Row>> Query(const std::string& text,
+                                              const sql::Row& parameters = {}) {
     std::vector<sql::Row> rows;
-    if (sql::SqliteQuery(db_.get(), text).Finish(&rows) != SQLITE_OK) return Failure();
+    if (sql::SqliteQuery(db_.get(), text, parameters).Finish(&rows) != SQLITE_OK) return Failure();
     return rows;
   }
   absl::StatusOr<std::vector<sql::ColumnDescription>> ColumnsOf(const std::string& table) {
@@ -41,16 +58,30 @@ class MergeFile {
     if (sql::DescribeColumns(db_.get(), "main", table, &columns) != SQLITE_OK) return Failure();
     return columns;
   }
+  absl::StatusOr<std::string> OwnsSql(const std::string& table, const std::string& key,
+                                      const shard::Slots& slots) {
+    const char* collation = nullptr;
+    if (sqlite3_table_column_metadata(db_.get(), "main", table.c_str(), key.c_str(), nullptr,
+                                      &collation, nullptr, nullptr, nullptr) != SQLITE_OK) {
+      return Failure();
+    }
+    return shard::OwnsSql(key, slots, shard::SlotCollation(collation));
+  }
   absl::Status Execute(const std::string& text) { return Query(text).status(); }
 
   absl::StatusOr<shard::ShardMap> ReadMap() {
     ASSIGN_OR_RETURN(const std::vector<sql::Row> rows, Query(shard::kSelectMap));
     return shard::ParseMap(rows);
   }
+  absl::Status StoreMap(const shard::ShardMap& map) {
+    for (const std::string& text : shard::StoreMapSql(map)) RETURN_IF_ERROR(Execute(text));
+    return absl::OkStatus();
+  }
 
  private:
   absl::Status Failure() const {
-    return absl::InternalError(Text("cannot merge the shards: ", sqlite3_errmsg(db_.get())));
+    return absl::InternalError(
+        Text("cannot change the file of a shard: ", sqlite3_errmsg(db_.get())));
   }
 
   shard::Guard guard_;
@@ -61,14 +92,11 @@ std::string SqlName(const std::string& name) { return schema::Quoted(name, '"');
 
 absl::StatusOr<CopiedDatabase> WriteShard(const PageSource& shard, const file::AtomicFile& file,
                                           const Progress& progress) {
-  bool is_first = true;
-  return ScanPages(shard, progress, [&](std::string_view pages) {
-    if (!std::exchange(is_first, false)) return file.Append(pages);
-    // At a cut, a prepare that a shard shows is undecided, and counts as rolled back.
-    constexpr size_t kPrepareOffset = 72, kPrepareBytes = 20;
-    return file.Append(
-        std::string(pages).replace(kPrepareOffset, kPrepareBytes, kPrepareBytes, '\0'));
-  });
+  ASSIGN_OR_RETURN(
+      const CopiedDatabase copied,
+      ScanPages(shard, progress, [&file](std::string_view pages) { return file.Append(pages); }));
+  RETURN_IF_ERROR(ForgetPrepare(file.partial()));
+  return copied;
 }
 
 absl::Status AddRows(MergeFile* db, const shard::ShardMap& map, const shard::ShardInfo& owner) {
@@ -78,9 +106,10 @@ absl::Status AddRows(MergeFile* db, const shard::ShardMap& map, const shard::Sha
     for (const sql::ColumnDescription& column : described) {
       if (column.is_plain()) columns += Text(columns.empty() ? "" : ", ", SqlName(column.name));
     }
-    RETURN_IF_ERROR(db->Execute(Text("INSERT OR ABORT INTO main.", SqlName(table), "(", columns,
-                                     ") SELECT ", columns, " FROM shard.", SqlName(table),
-                                     " WHERE ", shard::OwnsSql(key, owner.slots))));
+    ASSIGN_OR_RETURN(const std::string owns, db->OwnsSql(table, key, owner.slots));
+    RETURN_IF_ERROR(
+        db->Execute(Text("INSERT OR ABORT INTO main.", SqlName(table), "(", columns, ") SELECT ",
+                         columns, " FROM shard.", SqlName(table), " WHERE ", owns)));
   }
   ASSIGN_OR_RETURN(const std::vector<sql::Row> sequences,
                    db->Query("SELECT 1 FROM main.sqlite_schema WHERE name = 'sqlite_sequence'"));
@@ -94,15 +123,35 @@ absl::Status AddRows(MergeFile* db, const shard::ShardMap& map, const shard::Sha
       "WHERE other.name = own.name AND other.seq > own.seq");
 }
 
-absl::Status AddShard(MergeFile* db, const shard::ShardMap& map, size_t number,
-                      const PageSource& source, const std::string& path, const Progress& progress) {
-  ASSIGN_OR_RETURN(const file::AtomicFile scratch,
-                   file::AtomicFile::Create(path, file::Existing::kReplace));
-  RETURN_IF_ERROR(WriteShard(source, scratch, progress).status());
-  RETURN_IF_ERROR(
-      db->Execute(Text("ATTACH ", schema::Quoted(scratch.partial().path(), '\''), " AS shard")));
-  RETURN_IF_ERROR(AddRows(db, map, map.shards[number]));
-  return db->Execute("DETACH shard");
+absl::Status DeleteForeignRows(MergeFile* db, const shard::ShardMap& map, size_t number) {
+  for (const auto& [table, key] : map.keys) {
+    ASSIGN_OR_RETURN(const std::string owns, db->OwnsSql(table, key, map.shards[number].slots));
+    RETURN_IF_ERROR(db->Execute(Text("DELETE FROM main.", SqlName(table), " WHERE NOT ", owns)));
+  }
+  return absl::OkStatus();
+}
+
+// `path_of` gives the file of each further shard, which must stay until the next call.
+absl::StatusOr<uint64_t> MergeInto(
+    const std::string& path, size_t shards,
+    const std::function<absl::StatusOr<std::string>(size_t number)>& path_of) {
+  MergeFile db;
+  RETURN_IF_ERROR(db.OpenToChange(path));
+  ASSIGN_OR_RETURN(const shard::ShardMap map, db.ReadMap());
+  if (map.shards.size() != shards) {
+    return absl::AbortedError("a shard was split just now: repeat the command");
+  }
+  RETURN_IF_ERROR(DeleteForeignRows(&db, map, 0));
+  for (size_t number = 1; number < shards; ++number) {
+    ASSIGN_OR_RETURN(const std::string other, path_of(number));
+    RETURN_IF_ERROR(db.Execute(Text("ATTACH ", schema::Quoted(other, '\''), " AS shard")));
+    RETURN_IF_ERROR(AddRows(&db, map, map.shards[number]));
+    RETURN_IF_ERROR(db.Execute("DETACH shard"));
+  }
+  RETURN_IF_ERROR(db.Execute("DROP TABLE IF EXISTS main.sextant_shard_commits"));
+  RETURN_IF_ERROR(db.StoreMap({.version = map.version + 1, .keys = map.keys}));
+  ASSIGN_OR_RETURN(const std::vector<sql::Row> pages, db.Query("PRAGMA main.page_count"));
+  return static_cast<uint64_t>(std::get<int64_t>(pages[0][0]));
 }
 
 }  // namespace
@@ -111,32 +160,57 @@ absl::StatusOr<CopiedDatabase> MergeShards(const std::vector<PageSource>& shards
                                            const file::AtomicFile& file, const Progress& progress) {
   ASSIGN_OR_RETURN(CopiedDatabase merged, WriteShard(shards.front(), file, progress));
   const std::string& path = file.partial().path();
-  MergeFile db;
-  RETURN_IF_ERROR(db.Open(path, SQLITE_OPEN_READWRITE));
-  // The file counts only once it is committed. Its rows have passed their checks.
-  for (const char* setting : {"journal_mode = OFF", "synchronous = OFF", "foreign_keys = OFF",
-                              "ignore_check_constraints = ON"}) {
-    RETURN_IF_ERROR(db.Execute(Text("PRAGMA ", setting)));
-  }
-  ASSIGN_OR_RETURN(const shard::ShardMap map, db.ReadMap());
-  if (map.shards.size() != shards.size()) {
-    return absl::AbortedError("a shard was split just now: repeat the command");
-  }
-  for (const auto& [table, key] : map.keys) {
-    RETURN_IF_ERROR(db.Execute(Text("DELETE FROM main.", SqlName(table), " WHERE NOT ",
-                                    shard::OwnsSql(key, map.shards[0].slots))));
-  }
-  for (size_t number = 1; number < shards.size(); ++number) {
-    RETURN_IF_ERROR(AddShard(&db, map, number, shards[number], path + ".shard", progress));
-  }
-  RETURN_IF_ERROR(db.Execute("DROP TABLE IF EXISTS main.sextant_shard_commits"));
-  for (const std::string& text :
-       shard::StoreMapSql({.version = map.version + 1, .keys = map.keys})) {
-    RETURN_IF_ERROR(db.Execute(text));
-  }
-  ASSIGN_OR_RETURN(const std::vector<sql::Row> pages, db.Query("PRAGMA main.page_count"));
-  merged.pages = static_cast<uint64_t>(std::get<int64_t>(pages[0][0]));
+  std::optional<file::AtomicFile> scratch;
+  const auto write = [&](size_t number) -> absl::StatusOr<std::string> {
+    scratch.reset();
+    ASSIGN_OR_RETURN(file::AtomicFile next,
+                     file::AtomicFile::Create(path + ".shard", file::Existing::kReplace));
+    RETURN_IF_ERROR(WriteShard(shards[number], next, progress).status());
+    return scratch.emplace(std::move(next)).partial().path();
+  };
+  ASSIGN_OR_RETURN(merged.pages, MergeInto(path, shards.size(), write));
   return merged;
+}
+
+absl::StatusOr<uint64_t> MergeShardFiles(const std::string& first,
+                                         const std::vector<std::string>& others) {
+  return MergeInto(first, others.size() + 1,
+                   [&others](size_t number) { return others[number - 1]; });
+}
+
+absl::Status MoveShardFile(const std::string& path, size_t number,
+                           const std::vector<VolumeId>& volumes,
+                           const std::vector<sql::Statement>& also) {
+  MergeFile db;
+  RETURN_IF_ERROR(db.OpenToChange(path));
+  ASSIGN_OR_RETURN(shard::ShardMap map, db.ReadMap());
+  if (map.shards.size() != volumes.size()) {
+    return absl::DataLossError(Text("shard ", number, " has another map than shard 0"));
+  }
+  if (!map.shards[number].is_swept) RETURN_IF_ERROR(DeleteForeignRows(&db, map, number));
+  for (size_t i = 0; i < volumes.size(); ++i) {
+    map.shards[i].volume = volumes[i];
+    map.shards[i].is_swept = true;
+  }
+  ++map.version;
+  for (const sql::Statement& statement : also) {
+    RETURN_IF_ERROR(db.Query(statement.sql, statement.parameters).status());
+  }
+  return db.StoreMap(map);
+}
+
+bool ShowsPrepare(std::string_view page_one) {
+  return page_one.substr(kPrepareOffset).starts_with(kPrepareMagic);
+}
+
+absl::Status ForgetPrepare(const file::File& shard) {
+  return shard.WriteAt(kPrepareOffset, std::string(kPrepareBytes, '\0'));
+}
+
+shard::ShardMap MapOfFile(const std::string& path) {
+  MergeFile db;
+  if (!db.Open(path, SQLITE_OPEN_READONLY).ok()) return {};
+  return db.ReadMap().value_or(shard::ShardMap());
 }
 
 PageSource PagesOfMerged(const file::AtomicFile& file, const CopiedDatabase& merged) {
@@ -152,10 +226,7 @@ PageSource PagesOfMerged(const file::AtomicFile& file, const CopiedDatabase& mer
 }
 
 absl::Status CheckIsWholeDatabase(const std::string& path) {
-  MergeFile db;
-  RETURN_IF_ERROR(db.Open(path, SQLITE_OPEN_READONLY));
-  // Most databases have no map, and a damaged one is copied as it is.
-  const size_t shards = db.ReadMap().value_or(shard::ShardMap()).shards.size();
+  const size_t shards = MapOfFile(path).shards.size();
   if (shards == 1) return absl::OkStatus();
   return absl::FailedPreconditionError(Text("this volume is only one of the database's ", shards,
                                             " shards: a copy of one moment needs a running writer "

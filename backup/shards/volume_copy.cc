@@ -20,10 +20,10 @@ constexpr absl::Duration kTailPatience = absl::Seconds(10);
 constexpr client::VolumeOptions kCopyOptions{.patience = absl::Minutes(1),
                                              .append_timeout = absl::Minutes(1)};
 
-absl::StatusOr<uint32_t> ChecksumOfPages(client::Volume* volume, uint64_t first, uint64_t count,
+absl::StatusOr<uint32_t> ChecksumOfPages(VolumeAccess& volume, uint64_t first, uint64_t count,
                                          uint64_t lsn) {
   std::string bytes;
-  RETURN_IF_ERROR(volume->ReadPages(first, count, lsn, [&bytes](uint64_t, std::string_view page) {
+  RETURN_IF_ERROR(volume.ReadPages(first, count, lsn, [&bytes](uint64_t, std::string_view page) {
     bytes += page;
     return true;
   }));
@@ -32,8 +32,10 @@ absl::StatusOr<uint32_t> ChecksumOfPages(client::Volume* volume, uint64_t first,
 
 }  // namespace
 
-VolumeCopy::VolumeCopy(std::vector<std::string> source, std::vector<std::string> target)
-    : source_(std::move(source), kCopyOptions), target_(std::move(target), kCopyOptions) {}
+VolumeCopy::VolumeCopy(std::vector<std::string> source, std::vector<std::string> target,
+                       const OpenVolume& open)
+    : source_(open(std::move(source), kCopyOptions)),
+      target_(open(std::move(target), kCopyOptions)) {}
 
 VolumeCopy::~VolumeCopy() {
   if (tail_ != nullptr) tail_->Cancel();
@@ -41,8 +43,8 @@ VolumeCopy::~VolumeCopy() {
 }
 
 absl::Status VolumeCopy::HoldNewest() {
-  ASSIGN_OR_RETURN(point_, source_.Hold());
-  ASSIGN_OR_RETURN(client::Page first, source_.ReadPage(sql::kPageOne.value(), *point_));
+  ASSIGN_OR_RETURN(point_, source_->Hold());
+  ASSIGN_OR_RETURN(client::Page first, source_->ReadPage(sql::kPageOne.value(), *point_));
   page_one_ = std::move(first.bytes);
   return absl::OkStatus();
 }
@@ -50,7 +52,7 @@ absl::Status VolumeCopy::HoldNewest() {
 absl::Status VolumeCopy::Begin(const Progress& progress) {
   RETURN_IF_ERROR(HoldNewest());
   followed_lsn_ = point_->lsn();
-  tail_ = source_.Tail(followed_lsn_);
+  tail_ = source_->Tail(followed_lsn_);
   follower_ = run::Thread("copy-tail", [this] { Follow(); });
   return ForAllPages(&VolumeCopy::Copy, progress);
 }
@@ -116,7 +118,7 @@ absl::Status VolumeCopy::ForAllPages(Work work, const Progress& progress) {
 
 absl::Status VolumeCopy::Finish(const std::function<void()>& is_database) {
   RETURN_IF_ERROR(CatchUp().status());
-  RETURN_IF_ERROR(target_.Append({{.page = sql::kPageOne.value(), .image = page_one_}}).status());
+  RETURN_IF_ERROR(target_->Append({{.page = sql::kPageOne.value(), .image = page_one_}}).status());
   is_database();
   return Compare({{sql::kPageOne.value(), 1}});
 }
@@ -149,20 +151,20 @@ absl::Status VolumeCopy::Copy(const std::vector<Run>& runs) {
     return true;
   };
   for (const Run& run : runs) {
-    RETURN_IF_ERROR(source_.ReadPages(run.first, run.count, point_->lsn(), take));
+    RETURN_IF_ERROR(source_->ReadPages(run.first, run.count, point_->lsn(), take));
     if (edits.size() * page_one_.size() < kStrideBytes && &run != &runs.back()) continue;
-    RETURN_IF_ERROR(target_.Append(std::exchange(edits, {})).status());
+    RETURN_IF_ERROR(target_->Append(std::exchange(edits, {})).status());
   }
   return absl::OkStatus();
 }
 
 absl::Status VolumeCopy::Compare(const std::vector<Run>& runs) {
   if (runs.empty()) return absl::OkStatus();
-  ASSIGN_OR_RETURN(const auto target_point, target_.Hold());
+  ASSIGN_OR_RETURN(const auto target_point, target_->Hold());
   for (const auto& [first, count] : runs) {
-    ASSIGN_OR_RETURN(const uint32_t wanted, ChecksumOfPages(&source_, first, count, point_->lsn()));
+    ASSIGN_OR_RETURN(const uint32_t wanted, ChecksumOfPages(*source_, first, count, point_->lsn()));
     ASSIGN_OR_RETURN(const uint32_t found,
-                     ChecksumOfPages(&target_, first, count, target_point->lsn()));
+                     ChecksumOfPages(*target_, first, count, target_point->lsn()));
     if (found == wanted) continue;
     return absl::DataLossError(
         Text("the copy differs from its source in pages ", first, " to ", first + count - 1));

@@ -18,7 +18,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "backup/files/database_scan.h"
-#include "client/volume.h"
+#include "backup/shards/volume_access.h"
 #include "common/run/thread.h"
 
 namespace sextant::backup {
@@ -26,7 +26,8 @@ namespace sextant::backup {
 class VolumeCopy {
  public:
   // The compute nodes of the two volumes, which have the same page size.
-  VolumeCopy(std::vector<std::string> source, std::vector<std::string> target);
+  VolumeCopy(std::vector<std::string> source, std::vector<std::string> target,
+             const OpenVolume& open);
   ~VolumeCopy();
   VolumeCopy(const VolumeCopy&) = delete;
   VolumeCopy& operator=(const VolumeCopy&) = delete;
@@ -57,7 +58,7 @@ class VolumeCopy {
   using Work = absl::Status (VolumeCopy::*)(const std::vector<Run>&);
   absl::Status ForAllPages(Work work, const Progress& progress);
 
-  client::Volume source_, target_;
+  const std::unique_ptr<VolumeAccess> source_, target_;
   std::unique_ptr<client::ReadPoint> point_;  // of the source, that the target has reached
   std::string page_one_;                      // as of then
   std::unique_ptr<client::LogTail> tail_;

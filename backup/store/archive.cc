@@ -80,6 +80,16 @@ bool Archive::Has(const std::string& name) const {
   return objects_.contains(name);
 }
 
+std::vector<std::string> Archive::NamesWith(const std::string& prefix) const {
+  std::lock_guard lock(mutex_);
+  std::vector<std::string> names;
+  for (auto it = objects_.lower_bound(prefix); it != objects_.end(); ++it) {
+    if (!it->first.starts_with(prefix)) break;
+    names.push_back(it->first);
+  }
+  return names;
+}
+
 size_t Archive::object_count() const {
   std::lock_guard lock(mutex_);
   return objects_.size();

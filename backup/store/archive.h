@@ -46,6 +46,8 @@ class Archive {
   // The objects of all timelines.
   Catalog all() const;
   bool Has(const std::string& name) const;
+  // Ascending.
+  std::vector<std::string> NamesWith(const std::string& prefix) const;
   size_t object_count() const;
   std::string PathOf(const std::string& name) const { return target_->PathOf(folder_ + name); }
   std::string ScratchPath(const std::string& name) const { return target_->ScratchPath(name); }

@@ -166,6 +166,7 @@ ClusterState NewClusterState(const ClusterSettings& settings) {
   }
   add(kWriterName, "");
   add_readers("reader-", settings.readers);
+  add_readers(kReadOnlyPrefix, settings.read_only_readers);
   return state;
 }
 
@@ -206,6 +207,8 @@ std::string StateToJson(const ClusterState& state) {
                {"programs", state.programs},
                {"programs_before", state.programs_before},
                {"nodes", std::move(nodes)}};
+  if (state.settings.read_only_readers > 0)
+    json["read_only_readers"] = state.settings.read_only_readers;
   if (state.edge.has_value()) json["edge"] = NodeToJson(*state.edge);
   if (state.features.has_value()) json["features"] = *state.features;
   if (state.database.has_value()) json["database"] = DatabaseToJson(*state.database);
@@ -229,6 +232,7 @@ absl::StatusOr<ClusterState> StateFromJson(const std::string& text) {
     state.settings.protection_groups = json.at("protection_groups").get<uint32_t>();
     state.settings.spares = json.value("spares", 0u);
     state.settings.readers = json.value("readers", 0u);
+    state.settings.read_only_readers = json.value("read_only_readers", 0u);
     state.settings.mode = json.value("mode", state.settings.mode);
     state.settings.replicas = json.value("replicas", state.settings.replicas);
     state.settings.semi_sync_acks = json.value("semi_sync_acks", 0u);

@@ -25,6 +25,7 @@
 namespace sextant::cli {
 
 inline constexpr char kWriterName[] = "writer";
+inline constexpr char kReadOnlyPrefix[] = "read-only-";
 inline constexpr char kEdgeName[] = "edge";
 inline constexpr char kSourceName[] = "source";  // of the traditional path
 
@@ -38,6 +39,7 @@ struct NodeState {
   ProcessId process;       // last one started
   bool is_spare = false;   // a storage node that the volume is not founded on
   bool is_reader = false;  // made to read, or a replica; who writes now is for the nodes to say
+  bool is_read_only() const { return name.starts_with(kReadOnlyPrefix); }
   bool is_edge() const { return name == kEdgeName; }
   bool is_compute() const { return zone.empty() && !is_edge(); }
   bool is_writer() const { return is_compute() && !is_reader; }  // made to write
@@ -48,8 +50,9 @@ struct ClusterSettings {
   uint64_t segment_bytes = 10ull << 30;
   uint32_t page_bytes = 4096;
   uint32_t protection_groups = 1;
-  uint32_t spares = 0;   // storage nodes beyond the six, one a zone
-  uint32_t readers = 0;  // compute nodes beyond the writer
+  uint32_t spares = 0;             // storage nodes beyond the six, one a zone
+  uint32_t readers = 0;            // compute nodes beyond the writer
+  uint32_t read_only_readers = 0;  // beyond those
   // "log", or "binlog": the traditional path, with a source and replicas and nothing else.
   std::string mode = "log";
   uint32_t replicas = 2;

@@ -77,11 +77,13 @@ std::vector<std::string> NodeCommand(const Binaries& binaries, const std::string
     flag("--semi-sync-acks", std::to_string(state.settings.semi_sync_acks));
   } else {
     flag("--role", node.is_reader ? "reader" : "writer");
+    if (node.is_read_only()) command.emplace_back("--read-only");
   }
   std::ranges::move(DatabaseFlags(state), std::back_inserter(command));
   for (const NodeState& other : state.nodes) {
     if (other.is_compute()) {
-      if (state.settings.readers > 0 || state.settings.is_binlog()) {
+      if (state.settings.readers + state.settings.read_only_readers > 0 ||
+          state.settings.is_binlog()) {
         flag("--compute-node",
              Text(other.name, "=", other.name == node.name ? other.listen : address_of(other)));
       }

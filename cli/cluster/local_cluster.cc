@@ -91,6 +91,8 @@ absl::Status CheckSettings(const ClusterSettings& has, const RequestedSettings& 
   RETURN_IF_ERROR(check("--page-size", has.page_bytes, wants.page_bytes, FormatByteSize));
   RETURN_IF_ERROR(check("--spares", has.spares, wants.spares, print_number));
   RETURN_IF_ERROR(check("--readers", has.readers, wants.readers, print_number));
+  RETURN_IF_ERROR(
+      check("--read-only-readers", has.read_only_readers, wants.read_only_readers, print_number));
   return check("--protection-groups", has.protection_groups, wants.protection_groups, print_number);
 }
 
@@ -115,6 +117,10 @@ absl::StatusOr<ClusterSettings> NewSettings(const RequestedSettings& requested) 
   settings.mode = requested.mode.value_or(settings.mode);
   settings.readers =
       requested.readers.value_or(settings.is_binlog() ? 0 : requested.default_readers);
+  settings.read_only_readers = requested.read_only_readers.value_or(0);
+  if (settings.is_binlog() && settings.read_only_readers > 0) {
+    return absl::InvalidArgumentError("--read-only-readers does not work with --mode binlog");
+  }
   settings.replicas = requested.replicas.value_or(settings.replicas);
   settings.semi_sync_acks = requested.semi_sync_acks.value_or(settings.semi_sync_acks);
   if (settings.semi_sync_acks > settings.replicas) {
@@ -148,10 +154,12 @@ absl::StatusOr<ClusterState> CreateState(const std::string& dir,
 
 // A local cluster never uses a fleet file, and release a761f1c refuses a folder that names a
 // feature which its programs lack. So raw volumes are named only once there has been one, and
-// isolation levels, which leave the data readable, never.
+// isolation levels and collations, with which it still starts, never.
 Names OfLocalCluster(Names features, const Names& recorded = {}) {
   std::erase(features, feature::kFleet);
   std::erase(features, feature::kMysqlIsolation);
+  std::erase(features, feature::kMysqlBinaryCollation);
+  std::erase(features, feature::kUnicodeCollations);
   if (std::ranges::count(recorded, feature::kRawVolumes) == 0)
     std::erase(features, feature::kRawVolumes);
   return features;

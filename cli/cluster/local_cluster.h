@@ -29,6 +29,7 @@ struct RequestedSettings {
   std::optional<uint32_t> protection_groups;
   std::optional<uint32_t> spares;
   std::optional<uint32_t> readers;
+  std::optional<uint32_t> read_only_readers;
   uint32_t default_readers = 0;  // of a new cluster for which `readers` is not set
   std::optional<std::string> mode;
   std::optional<uint32_t> replicas;

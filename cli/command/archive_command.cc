@@ -9,16 +9,20 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <random>
+#include <set>
 #include <utility>
 
+#include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "backup/files/foreign_pages.h"
 #include "backup/files/write_setting.h"
 #include "backup/store/s3_target.h"
 #include "cli/command/compute_nodes.h"
+#include "cli/command/shard_archive.h"
 #include "cli/command/time_options.h"
 #include "client/admin/status_client.h"
 #include "client/volume.h"
+#include "common/base/message_parts.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/status_wire.h"
@@ -65,11 +69,11 @@ bool IsAbout(const v1::ArchiveProgress& archive, const ArchiveSetting& setting) 
 // Until the commits through `vdl` can be restored, or the writer says why they cannot. False: the
 // target works, and the snapshot is still being taken.
 absl::StatusOr<bool> AwaitStart(const GlobalOptions& options, const ArchiveSetting& setting,
-                                uint64_t vdl) {
+                                uint64_t vdl, absl::Time deadline) {
   v1::ArchiveProgress archive;
   std::string trouble;
   absl::Time troubled_since = absl::InfiniteFuture();
-  for (run::Poll poll(kWriterTimeout, kPollInterval); poll.Next();) {
+  for (run::Poll poll(deadline, kPollInterval); poll.Next();) {
     const auto writer = AskWriterOfVolume(options);
     if (admin::IsLoginRejected(writer.status())) return writer.status();
     const bool has_begun = writer.ok() && IsAbout(writer->status.archive(), setting);
@@ -104,50 +108,42 @@ v1::ArchiveProgress AwaitArchive(const GlobalOptions& options, v1::ArchiveProgre
   return archive;
 }
 
-void WarnOfIncompleteArchive(const v1::ArchiveProgress& archive, uint64_t vdl) {
-  std::cerr << "warning: the archive may not reach the last commit, LSN " << vdl << ": "
+void WarnOfIncompleteArchive(const std::string& name, const v1::ArchiveProgress& archive,
+                             uint64_t vdl) {
+  std::cerr << "warning: " << name << " may not reach the last commit, LSN " << vdl << ": "
             << (archive.lsn() == 0 ? "the writer could not confirm any restorable state"
                                    : Text("it ends at LSN ", archive.lsn()))
             << (archive.trouble().empty() ? "" : " (" + archive.trouble() + ")") << "\n";
 }
 
-}  // namespace
+absl::Status AboutShard(size_t number, size_t shards, const absl::Status& status) {
+  return shards == 1 ? status : ErrorAbout(Text("shard ", number), status);
+}
 
-absl::Status StartArchive(const GlobalOptions& options, const ArchiveFlags& flags) {
-  RETURN_IF_ERROR(backup::CheckTarget(flags.target));
-  ArchiveSetting setting;
-  setting.to = backup::IsS3(flags.target) ? flags.target : WholePath(flags.target);
-  if (!flags.key_file.empty()) setting.key_file = WholePath(flags.key_file);
-  ASSIGN_OR_RETURN(setting.keep, ParsePeriod("--keep", flags.keep));
-  std::random_device entropy;
-  setting.request = std::uniform_int_distribution<uint64_t>(2)(entropy);
+absl::Status StartOnFirstShard(const GlobalOptions& options, ArchiveSetting setting,
+                               bool takes_over) {
   ASSIGN_OR_RETURN(const WriterAnswer writer, AskArchivingWriter(options));
-  // The writer refuses this page if its volume is a shard.
   client::Volume volume({writer.address},
                         {.preference = client::Preference::kOnly, .is_physical = true});
-  RETURN_IF_ERROR(volume.ReadPage(0).status());
+  // The writer of an older release refuses this page if its volume is a shard.
+  if (!writer.status.archives_shards()) RETURN_IF_ERROR(volume.ReadPage(0).status());
   // The writer checks this too, but only after the setting is stored.
   if (const auto now = volume.Hold(); now.ok()) {
     RETURN_IF_ERROR(backup::CheckOnlyDatabase(&volume, **now));
   }
-  if (flags.take_over) setting.take_over_in = VolumeEpoch(writer.status.epoch());
-  RETURN_IF_ERROR(backup::WriteSetting(writer.address, VolumeId(writer.status.volume()),
-                                       writer.status.page_bytes(), setting));
-  ASSIGN_OR_RETURN(const bool is_restorable, AwaitStart(options, setting, writer.status.vdl()));
-  if (options.json()) {
-    PrintJson(Json({{"archive", setting.to}, {"restorable", is_restorable}}));
-    return absl::OkStatus();
-  }
-  std::cout << "the volume is archived to " << setting.to << "\n";
-  if (!is_restorable) {
-    std::cout
-        << "the present state cannot be restored until its snapshot is complete: `sextant cluster "
-           "status` shows its progress\n";
-  }
-  return absl::OkStatus();
+  if (takes_over) setting.take_over_in = VolumeEpoch(writer.status.epoch());
+  return backup::WriteSetting(writer.address, VolumeId(writer.status.volume()),
+                              writer.status.page_bytes(), setting);
 }
 
-absl::Status StopArchive(const GlobalOptions& options) {
+struct StoppedArchive {
+  std::string to;  // empty: the volume was not archived
+  uint64_t lsn = 0;
+  bool is_complete = false;
+};
+
+// `name`: of the archive, for a warning.
+absl::StatusOr<StoppedArchive> StopOnVolume(const GlobalOptions& options, const std::string& name) {
   ASSIGN_OR_RETURN(const WriterAnswer writer, AskArchivingWriter(options));
   const VolumeId volume(writer.status.volume());
   const uint32_t page_bytes = writer.status.page_bytes();
@@ -165,12 +161,78 @@ absl::Status StopArchive(const GlobalOptions& options) {
   AwaitArchive(options, setting ? writer.status.archive() : v1::ArchiveProgress(),
                [](const auto& archive) { return archive.to().empty(); });
   const bool is_complete = last.lsn() >= vdl;
-  if (setting && !setting->is_suspended && !is_complete) WarnOfIncompleteArchive(last, vdl);
-  const std::string to = setting ? setting->to : "";
+  if (setting && !setting->is_suspended && !is_complete) WarnOfIncompleteArchive(name, last, vdl);
+  return StoppedArchive{setting ? setting->to : "", last.lsn(), setting && is_complete};
+}
+
+}  // namespace
+
+// The shards' first snapshots are of different moments, so a cut needs the log up to a later one.
+absl::StatusOr<bool> AwaitRestorable(const std::vector<GlobalOptions>& shards,
+                                     const ArchiveSetting& setting) {
+  for (int round = 0; round < (shards.size() == 1 ? 1 : 2); ++round) {
+    std::vector<uint64_t> vdls;
+    for (const GlobalOptions& shard : shards) {
+      ASSIGN_OR_RETURN(const WriterAnswer writer, AskWriter(shard));
+      vdls.push_back(writer.status.vdl());
+    }
+    const absl::Time deadline = absl::Now() + kWriterTimeout;
+    bool is_restorable = true;
+    for (size_t i = 0; i < shards.size(); ++i) {
+      const absl::StatusOr<bool> reached = AwaitStart(shards[i], setting, vdls[i], deadline);
+      RETURN_IF_ERROR(AboutShard(i, shards.size(), reached.status()));
+      is_restorable &= *reached;
+    }
+    if (!is_restorable) return false;
+  }
+  return true;
+}
+
+absl::Status StartArchive(const GlobalOptions& options, const ArchiveFlags& flags) {
+  RETURN_IF_ERROR(backup::CheckTarget(flags.target));
+  ArchiveSetting setting;
+  setting.to = backup::IsS3(flags.target) ? flags.target : WholePath(flags.target);
+  if (!flags.key_file.empty()) setting.key_file = WholePath(flags.key_file);
+  ASSIGN_OR_RETURN(setting.keep, ParsePeriod("--keep", flags.keep));
+  std::random_device entropy;
+  setting.request = std::uniform_int_distribution<uint64_t>(2)(entropy);
+  RETURN_IF_ERROR(PrepareShardsForArchive(options));
+  ASSIGN_OR_RETURN(std::vector<GlobalOptions> shards, OptionsOfShards(options));
+  RETURN_IF_ERROR(StartOnFirstShard(shards[0], setting, flags.take_over));
+  // A split that commits from now on passes the setting on. One that came before is in the map.
+  ASSIGN_OR_RETURN(shards, OptionsOfShards(options));
+  RETURN_IF_ERROR(ExtendArchive(shards, flags.take_over));
+  ASSIGN_OR_RETURN(const bool is_restorable, AwaitRestorable(shards, setting));
+  if (options.json()) {
+    PrintJson(Json({{"archive", setting.to}, {"restorable", is_restorable}}));
+    return absl::OkStatus();
+  }
+  std::cout << (shards.size() == 1 ? "the volume is" : Text("all ", shards.size(), " shards are"))
+            << " archived to " << setting.to << "\n";
+  if (!is_restorable) {
+    std::cout
+        << "the present state cannot be restored until its snapshot is complete: `sextant cluster "
+           "status` shows its progress\n";
+  }
+  return absl::OkStatus();
+}
+
+absl::Status StopArchive(const GlobalOptions& options) {
+  ASSIGN_OR_RETURN(std::vector<GlobalOptions> shards, OptionsOfShards(options));
+  ASSIGN_OR_RETURN(StoppedArchive stopped, StopOnVolume(shards[0], "the archive"));
+  ASSIGN_OR_RETURN(shards, OptionsOfShards(options));  // as in StartArchive
+  for (size_t i = 1; i < shards.size(); ++i) {
+    const auto also = StopOnVolume(shards[i], Text("the archive of shard ", i));
+    RETURN_IF_ERROR(AboutShard(i, shards.size(), also.status()));
+    if (stopped.to.empty()) stopped.to = also->to;
+    stopped.is_complete &= also->is_complete;
+  }
+  const char* const what = shards.size() == 1 ? "the volume" : "the database";
   return PrintResult(
-      options, {{"stopped", to}, {"lsn", last.lsn()}, {"complete", setting && is_complete}},
-      to.empty() ? "the volume was not archived\n"
-                 : Text("the volume is no longer archived; the data in ", to, " is kept\n"));
+      options, {{"stopped", stopped.to}, {"lsn", stopped.lsn}, {"complete", stopped.is_complete}},
+      stopped.to.empty()
+          ? Text(what, " was not archived\n")
+          : Text(what, " is no longer archived; the data in ", stopped.to, " is kept\n"));
 }
 
 absl::StatusOr<std::vector<std::unique_ptr<Archive>>> OpenArchives(const ArchiveFlags& flags) {
@@ -185,9 +247,12 @@ absl::StatusOr<std::vector<std::unique_ptr<Archive>>> OpenArchives(const Archive
   std::vector<std::unique_ptr<Archive>> archives;
   absl::Status not_found;
   for (const VolumeId volume : volumes) {
-    if (!flags.volume.empty() && flags.volume != FormatVolumeId(volume)) continue;
     absl::StatusOr<std::unique_ptr<Archive>> archive =
         Archive::Open(target, sealer, volume, timeline);
+    if (!flags.volume.empty() && flags.volume != FormatVolumeId(volume)) {
+      const auto mark = archive.ok() ? backup::ShardMarkOf(**archive) : std::nullopt;
+      if (!mark || flags.volume != FormatVolumeId(mark->first)) continue;
+    }
     if (archive.ok()) {
       archives.push_back(*std::move(archive));
     } else if (timeline && absl::IsNotFound(archive.status())) {
@@ -197,7 +262,31 @@ absl::StatusOr<std::vector<std::unique_ptr<Archive>>> OpenArchives(const Archive
     }
   }
   if (archives.empty()) RETURN_IF_ERROR(not_found);
+  std::ranges::stable_sort(archives, {}, [](const std::unique_ptr<Archive>& archive) {
+    return backup::ShardMarkOf(*archive).value_or(backup::ShardMark()).number;
+  });
   return archives;
+}
+
+absl::StatusOr<backup::ArchivedShards> OpenDatabaseArchive(const ArchiveFlags& flags) {
+  ASSIGN_OR_RETURN(std::vector<std::unique_ptr<Archive>> archives, OpenArchives(flags));
+  backup::ArchivedShards database;
+  std::set<std::string> firsts;
+  for (std::unique_ptr<Archive>& archive : archives) {
+    const VolumeId volume = archive->volume();
+    const std::optional<backup::ShardMark> mark = backup::ShardMarkOf(*archive);
+    firsts.insert(FormatVolumeId(mark ? mark->first : volume));
+    (mark ? database.others[volume] : database.first) = std::move(archive);
+  }
+  if (firsts.size() > 1) {
+    return absl::InvalidArgumentError(
+        Text(flags.target, " holds archives of several volumes: choose one with --volume: ",
+             absl::StrJoin(firsts, " ")));
+  }
+  if (database.first != nullptr || firsts.empty()) return database;
+  return absl::FailedPreconditionError(
+      Text("that is only the archive of a shard: a restore begins with the archive of volume ",
+           *firsts.begin(), ", which is shard 0"));
 }
 
 }  // namespace sextant::cli

@@ -4,10 +4,13 @@
 #include <algorithm>
 #include <iostream>
 #include <optional>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/time/time.h"
+#include "backup/shards/archived_shards.h"
 #include "cli/sql/progress_meter.h"
 #include "common/base/text.h"
 
@@ -43,13 +46,17 @@ std::string StateOfSnapshot(const Archive& archive, const Inventory& inventory,
 }
 
 // To the microsecond: the whole second before the first commit cannot be restored.
-std::string WindowText(const Window& window) {
+std::string TimesOfWindow(const Window& window) {
   const auto exact = [](int64_t time_us) {
     return absl::FormatTime("%Y-%m-%dT%H:%M:%E6SZ", absl::FromUnixMicros(time_us),
                             absl::UTCTimeZone());
   };
-  return Text("any commit from ", exact(window.first_us), " to ", exact(window.last_us), " (LSN ",
-              window.first, " to ", window.last, ")", window.is_verified ? "" : "  NOT PROVED yet");
+  return Text("from ", exact(window.first_us), " to ", exact(window.last_us));
+}
+
+std::string WindowText(const Window& window) {
+  return Text("any commit ", TimesOfWindow(window), " (LSN ", window.first, " to ", window.last,
+              ")", window.is_verified ? "" : "  NOT PROVED yet");
 }
 
 std::string HoleText(const Hole& hole) {
@@ -79,8 +86,11 @@ Json LsnOrNull(Lsn lsn) { return lsn == Lsn() ? Json(nullptr) : Json(lsn.value()
 }  // namespace
 
 void PrintArchive(const Archive& archive, const Inventory& inventory) {
-  std::cout << "archive of volume " << FormatVolumeId(archive.volume()) << ", "
-            << DecimalSize(inventory.bytes);
+  std::cout << "archive of volume " << FormatVolumeId(archive.volume()) << ", ";
+  if (const std::optional<backup::ShardMark> mark = backup::ShardMarkOf(archive)) {
+    std::cout << "shard " << mark->number << " of " << FormatVolumeId(mark->first) << ", ";
+  }
+  std::cout << DecimalSize(inventory.bytes);
   if (inventory.timeline) std::cout << ", timeline " << FormatTimeline(*inventory.timeline);
   std::cout << "\n";
   for (const Window& window : inventory.windows) {
@@ -109,6 +119,9 @@ void PrintArchive(const Archive& archive, const Inventory& inventory) {
 
 Json ArchiveToJson(const Archive& archive, const Inventory& inventory) {
   Json json = {{"volume", FormatVolumeId(archive.volume())}, {"stored_bytes", inventory.bytes}};
+  if (const std::optional<backup::ShardMark> mark = backup::ShardMarkOf(archive)) {
+    json["shard"] = {{"number", mark->number}, {"of", FormatVolumeId(mark->first)}};
+  }
   json["timeline"] = inventory.timeline ? Json(FormatTimeline(*inventory.timeline)) : Json(nullptr);
   json["trouble"] = std::string(inventory.doubt.message());
   json["reaches"] = WindowsJson(inventory.windows);
@@ -139,6 +152,47 @@ Json ArchiveToJson(const Archive& archive, const Inventory& inventory) {
                                 {"reaches", WindowsJson(branch.windows)}});
   }
   return json;
+}
+
+std::vector<ShardedArchive> FindShardedArchives(
+    const std::vector<std::unique_ptr<Archive>>& archives,
+    const std::vector<Inventory>& inventories) {
+  std::vector<ShardedArchive> found;
+  for (size_t first = 0; first < archives.size(); ++first) {
+    ShardedArchive whole{.first = archives[first]->volume(), .windows = inventories[first].windows};
+    std::set<size_t> numbers = {0};
+    for (size_t i = 0; i < archives.size(); ++i) {
+      const std::optional<backup::ShardMark> mark = backup::ShardMarkOf(*archives[i]);
+      if (!mark || mark->first != whole.first) continue;
+      numbers.insert(mark->number);
+      whole.windows = backup::WindowsWithShard(whole.windows, *mark, inventories[i].windows);
+    }
+    whole.shards = *numbers.rbegin() + 1;
+    if (numbers.size() < whole.shards) whole.windows.clear();
+    if (whole.shards > 1) found.push_back(std::move(whole));
+  }
+  return found;
+}
+
+void PrintShardedArchive(const ShardedArchive& archive) {
+  std::cout << "database of volume " << FormatVolumeId(archive.first) << ", with " << archive.shards
+            << " shards in the target\n";
+  for (const Window& window : archive.windows) {
+    std::cout << "  any time " << TimesOfWindow(window)
+              << (window.is_verified ? "" : "  NOT PROVED yet") << "\n";
+  }
+  if (archive.windows.empty()) std::cout << "  no time that the archives of all shards have\n";
+}
+
+Json ShardedArchiveToJson(const ShardedArchive& archive) {
+  Json reaches = WindowsJson(archive.windows);
+  for (Json& reach : reaches) {
+    reach.erase("first_lsn");
+    reach.erase("last_lsn");
+  }
+  return {{"volume", FormatVolumeId(archive.first)},
+          {"shards", archive.shards},
+          {"reaches", std::move(reaches)}};
 }
 
 void WarnOfArchive(const Inventory& inventory) {

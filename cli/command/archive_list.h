@@ -1,7 +1,9 @@
 // The continuous archive in `sextant backup list`, and the warnings of `sextant backup restore`.
 #pragma once
 
+#include <memory>
 #include <nlohmann/json.hpp>
+#include <vector>
 
 #include "backup/archive/restore_point.h"
 #include "backup/restore/inventory.h"
@@ -12,6 +14,20 @@ namespace sextant::cli {
 void PrintArchive(const backup::Archive& archive, const backup::Inventory& inventory);
 nlohmann::ordered_json ArchiveToJson(const backup::Archive& archive,
                                      const backup::Inventory& inventory);
+
+// A database with shards, and the times for which the archives of all its shards have a state.
+struct ShardedArchive {
+  VolumeId first = {};
+  size_t shards = 1;
+  std::vector<backup::Window> windows;
+};
+// `inventories` are those of `archives`.
+std::vector<ShardedArchive> FindShardedArchives(
+    const std::vector<std::unique_ptr<backup::Archive>>& archives,
+    const std::vector<backup::Inventory>& inventories);
+void PrintShardedArchive(const ShardedArchive& archive);
+nlohmann::ordered_json ShardedArchiveToJson(const ShardedArchive& archive);
+
 // On standard error: what keeps the newest state from being restored, or from being trusted.
 void WarnOfArchive(const backup::Inventory& inventory);
 // On standard error: the point that was asked for, and gave `restored`, may lie on a branch.

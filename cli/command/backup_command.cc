@@ -153,14 +153,17 @@ absl::Status ListAll(const GlobalOptions& options, const BackupFlags& flags) {
   }
   ASSIGN_OR_RETURN(const auto store, backup::OpenTarget(flags.archive.target));
   ASSIGN_OR_RETURN(const std::vector<Backup> backups, backup::ListBackups(store));
+  const std::vector<ShardedArchive> sharded = FindShardedArchives(archives, inventories);
   if (options.json()) {
     Json json = {{"backups", BackupsJson(backups)}, {"archives", Json::array()}};
+    for (const ShardedArchive& one : sharded) json["sharded"].push_back(ShardedArchiveToJson(one));
     for (size_t i = 0; i < archives.size(); ++i) {
       json["archives"].push_back(ArchiveToJson(*archives[i], inventories[i]));
     }
     PrintJson(json);
   } else {
     for (size_t i = 0; i < archives.size(); ++i) PrintArchive(*archives[i], inventories[i]);
+    for (const ShardedArchive& one : sharded) PrintShardedArchive(one);
     PrintBackups(options, backups);
   }
   for (const backup::Inventory& inventory : inventories) WarnOfArchive(inventory);
@@ -186,7 +189,7 @@ absl::Status ProveOne(const GlobalOptions& options, const BackupFlags& flags) {
 // A database that is to be restored, and what it is called.
 struct Source {
   std::string name;
-  std::function<absl::StatusOr<backup::CopiedDatabase>(file::AtomicFile*)> write;
+  WriteDatabase write;
   std::optional<bool> was_secure;  // its cluster; unset: not recorded
 };
 
@@ -196,33 +199,41 @@ void WarnOfDatabase(const std::string& fault) {
 
 Source SourceOf(const Backup& backup) {
   return {backup.name,
-          [backup](file::AtomicFile* file) -> absl::StatusOr<backup::CopiedDatabase> {
+          [backup](file::AtomicFile* file) -> absl::StatusOr<WrittenDatabase> {
             ProgressMeter meter(0);
             RETURN_IF_ERROR(
                 backup::ReadBackup(backup, meter.ForBytes(),
                                    [file](std::string_view pages) { return file->Append(pages); }));
             if (backup.proof) WarnOfDatabase(backup.proof->warning);
-            return backup.manifest->database;
+            return WrittenDatabase{.first = backup.manifest->database};
           },
           backup.manifest->is_secure};
 }
 
-Source SourceOf(const std::shared_ptr<backup::Archive>& archive,
-                const backup::RestorePoint& moment) {
-  return {"the archive of volume " + FormatVolumeId(archive->volume()),
-          [archive, moment](file::AtomicFile* file) -> absl::StatusOr<backup::CopiedDatabase> {
-            ProgressMeter meter(0);
-            ASSIGN_OR_RETURN(
-                const backup::RestoredDatabase restored,
-                backup::RestoreDatabase(archive.get(), moment, file->partial(), meter.ForBytes()));
-            WarnOfBranch(*archive, moment, restored.database.lsn);
-            if (!restored.is_verified) {
-              std::cerr << "warning: the snapshot used for this restore is not verified\n";
-            }
-            WarnOfDatabase(restored.warning);
-            return restored.database;
+absl::StatusOr<WrittenDatabase> WriteFromArchive(const backup::ArchivedShards& archives,
+                                                 const backup::RestorePoint& moment,
+                                                 const file::AtomicFile& file) {
+  ProgressMeter meter(0);
+  ASSIGN_OR_RETURN(std::vector<backup::RestoredShard> shards,
+                   backup::RestoreShards(archives, moment, file.partial(), meter.ForBytes()));
+  WrittenDatabase written{.first = shards[0].restored.database};
+  WarnOfBranch(*archives.first, moment, written.first.lsn);
+  for (backup::RestoredShard& shard : shards) {
+    if (!shard.restored.is_verified) {
+      std::cerr << "warning: the snapshot used for this restore is not verified\n";
+    }
+    WarnOfDatabase(shard.restored.warning);
+    if (shard.scratch != nullptr) written.others.push_back(std::move(shard.scratch));
+  }
+  return written;
+}
+
+Source SourceOf(const backup::ArchivedShards& archives, const backup::RestorePoint& moment) {
+  return {"the archive of volume " + FormatVolumeId(archives.first->volume()),
+          [archives, moment](file::AtomicFile* file) {
+            return WriteFromArchive(archives, moment, *file);
           },
-          backup::WasSecure(*archive)};
+          backup::WasSecure(*archives.first)};
 }
 
 // An archive that was stopped can be older than a backup beside it.
@@ -241,17 +252,10 @@ void WarnOfNewerBackup(const std::shared_ptr<backup::ObjectStore>& store,
 absl::StatusOr<Source> ChooseSource(const BackupFlags& flags) {
   ASSIGN_OR_RETURN(const auto store, backup::OpenTarget(flags.archive.target));
   if (flags.name.empty()) {
-    ASSIGN_OR_RETURN(auto archives, OpenArchives(flags.archive));
-    if (archives.size() > 1) {
-      std::string names;
-      for (const auto& archive : archives) names += " " + FormatVolumeId(archive->volume());
-      return absl::InvalidArgumentError(
-          Text(flags.archive.target,
-               " holds archives of several volumes: choose one with --volume:", names));
-    }
-    if (!archives.empty()) {
-      if (!flags.as_of) WarnOfNewerBackup(store, *archives.front());
-      return SourceOf(std::move(archives.front()), flags.as_of.value_or(backup::RestorePoint()));
+    ASSIGN_OR_RETURN(const backup::ArchivedShards archives, OpenDatabaseArchive(flags.archive));
+    if (archives.first != nullptr) {
+      if (!flags.as_of) WarnOfNewerBackup(store, *archives.first);
+      return SourceOf(archives, flags.as_of.value_or(backup::RestorePoint()));
     }
   }
   if (flags.as_of || !flags.archive.timeline.empty()) {
@@ -264,11 +268,12 @@ absl::StatusOr<Source> ChooseSource(const BackupFlags& flags) {
   return SourceOf(backup);
 }
 
-absl::StatusOr<backup::CopiedDatabase> RestoreFile(const Source& source, const BackupFlags& flags) {
+absl::StatusOr<WrittenDatabase> RestoreFile(const Source& source, const BackupFlags& flags) {
   ASSIGN_OR_RETURN(file::AtomicFile file,
                    file::AtomicFile::Create(flags.file, flags.overwrite ? file::Existing::kReplace
                                                                         : file::Existing::kKeep));
-  ASSIGN_OR_RETURN(const backup::CopiedDatabase database, source.write(&file));
+  ASSIGN_OR_RETURN(WrittenDatabase database, source.write(&file));
+  RETURN_IF_ERROR(MergeWrittenShards(file, &database));
   RETURN_IF_ERROR(file.Commit());
   return database;
 }
@@ -279,8 +284,8 @@ NewCluster NewClusterOf(const Source& source, const BackupFlags& flags) {
           .timeout = absl::Milliseconds(flags.timeout_ms)};
 }
 
-absl::StatusOr<backup::CopiedDatabase> RestoreSource(const Source& source, GlobalOptions options,
-                                                     const BackupFlags& flags) {
+absl::StatusOr<WrittenDatabase> RestoreSource(const Source& source, GlobalOptions options,
+                                              const BackupFlags& flags) {
   if (!flags.file.empty()) return RestoreFile(source, flags);
   if (flags.into.empty()) return RestoreCluster(NewClusterOf(source, flags), source.write);
   // Without --into this flag names a new folder, so it has no variable.
@@ -296,17 +301,23 @@ absl::Status Restore(const GlobalOptions& options, const BackupFlags& flags) {
         "specify a destination: --to FILE.db, --into DATABASE, or --dir DIR for a new cluster");
   }
   ASSIGN_OR_RETURN(const Source source, ChooseSource(flags));
-  ASSIGN_OR_RETURN(const backup::CopiedDatabase database, RestoreSource(source, options, flags));
+  ASSIGN_OR_RETURN(const WrittenDatabase written, RestoreSource(source, options, flags));
   const auto [kind, to] = !flags.file.empty()  ? std::pair("", flags.file)
                           : flags.into.empty() ? std::pair("the new cluster in ", flags.new_cluster)
                                                : std::pair("the database ", flags.into);
-  return PrintResult(
-      options,
-      {{"restored",
-        {{"name", source.name}, {"lsn", database.lsn.value()}, {"bytes", database.bytes()}}},
-       {"to", to}},
-      Text("restored ", source.name, ", the database as of LSN ", database.lsn, ", to ", kind, to,
-           "\n"));
+  const Lsn lsn = written.first.lsn;
+  const size_t shards = 1 + written.others.size() + written.merged;
+  const std::string state = shards == 1 ? Text("the database as of LSN ", lsn)
+                                        : Text("one cut of its ", shards, " shards",
+                                               written.merged > 0 ? ", merged" : "");
+  return PrintResult(options,
+                     {{"restored",
+                       {{"name", source.name},
+                        {"lsn", lsn.value()},
+                        {"bytes", written.bytes()},
+                        {"shards", shards}}},
+                      {"to", to}},
+                     Text("restored ", source.name, ", ", state, ", to ", kind, to, "\n"));
 }
 
 }  // namespace
@@ -332,7 +343,7 @@ void AddBackupCommands(CLI::App* app, Cli* cli) {
   };
   const auto add_volume = [&](CLI::App* verb) {
     verb->add_option("--volume", flags->archive.volume,
-                     "Volume to use [the only one in the target].")
+                     "Volume to use, with shards that of shard 0 [the only one in the target].")
         ->type_name("ID");
   };
 

@@ -13,13 +13,13 @@
 #include "cli/command/context.h"
 #include "client/change_stream.h"
 #include "client/moment_text.h"
-#include "client/volume.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/base/utf8.h"
 #include "common/file/scratch.h"
 #include "common/json/json_text.h"
 #include "common/rpc/flag_checks.h"
+#include "sql/changes/shards/part.h"
 
 namespace sextant::cli {
 namespace {
@@ -28,7 +28,6 @@ using Json = nlohmann::ordered_json;
 
 struct ChangesFlags {
   client::ChangeOptions stream{.name = "sextant changes"};
-  bool no_follow = false;
   int64_t patience_ms = 30'000;
   ArchiveFlags archive;
 };
@@ -57,7 +56,7 @@ Json RowJson(const changes::TableShape& table, const sql::Row& row) {
 class LinePrinter final : public client::ChangeListener {
  public:
   // Where a consumer of the output goes on.
-  std::optional<uint64_t> position() const { return position_; }
+  const std::string& position() const { return position_; }
 
   absl::Status OnBegin(uint64_t lsn) override {
     lsn_ = lsn;
@@ -103,12 +102,14 @@ class LinePrinter final : public client::ChangeListener {
   absl::Status OnCommit(uint64_t lsn, std::optional<absl::Time> time) override {
     Json line = {{"lsn", lsn}, {"op", "commit"}, {"time", nullptr}};
     if (time) line["time"] = absl::FormatTime("%Y-%m-%dT%H:%M:%E6SZ", *time, absl::UTCTimeZone());
-    position_ = lsn;
-    return Print(line);
+    return PrintEnd(lsn, std::move(line));
   }
   absl::Status OnPosition(uint64_t lsn) override {
-    position_ = lsn;
-    return Print({{"lsn", lsn}, {"op", "position"}});
+    return PrintEnd(lsn, {{"lsn", lsn}, {"op", "position"}});
+  }
+  absl::Status OnShardPosition(const std::string& position) override {
+    shard_position_ = position;
+    return absl::OkStatus();
   }
   absl::Status OnPause() override { return Check(std::cout.flush()); }
 
@@ -120,8 +121,14 @@ class LinePrinter final : public client::ChangeListener {
   }
   static absl::Status Print(const Json& line) { return Check(std::cout << JsonText(line) + "\n"); }
 
+  absl::Status PrintEnd(uint64_t lsn, Json line) {
+    position_ = shard_position_.empty() ? Text(lsn) : shard_position_;
+    if (!shard_position_.empty()) line["position"] = shard_position_;
+    return Print(line);
+  }
+
   uint64_t lsn_ = 0;
-  std::optional<uint64_t> position_;
+  std::string position_, shard_position_;
 };
 
 absl::Status TellArchived(ArchiveFlags flags, uint64_t volume, client::ChangeTeller& teller) {
@@ -150,12 +157,6 @@ absl::Status PrintChanges(const GlobalOptions& options, ChangesFlags flags, Line
     RETURN_IF_ERROR(backup::CheckTarget(flags.archive.target));
     tell_past = std::bind_front(TellArchived, flags.archive);
   }
-  if (flags.no_follow) {
-    client::Volume volume(endpoints, {.patience = flags.stream.patience});
-    ASSIGN_OR_RETURN(const client::VolumeFacts facts, volume.Facts());
-    flags.stream.to.lsn = std::max(facts.vdl, flags.stream.from.lsn.value_or(0));
-    if (!flags.stream.from.lsn && !flags.stream.from.time) flags.stream.from.lsn = facts.vdl;
-  }
   return client::ChangeStream(endpoints, flags.stream).Run(printer, tell_past);
 }
 
@@ -169,19 +170,24 @@ absl::Status Changes(const GlobalOptions& options, const ChangesFlags& flags) {
                         ? "continue from the archive with --archive, or start again with --copy"
                         : "start again with --copy");
   }
-  const bool can_continue = absl::IsUnavailable(status) && printer.position();
-  return WithHint(status, can_continue ? Text("continue with --from ", *printer.position()) : "");
+  const bool can_continue = absl::IsUnavailable(status) && !printer.position().empty();
+  return WithHint(status, can_continue ? Text("continue with --from ", printer.position()) : "");
 }
 
 CLI::Option* AddMoment(CLI::App* verb, const std::string& name, client::Moment* moment,
-                       const std::string& help) {
-  const auto parse = [name, moment](const std::string& text) {
+                       std::string* position, const std::string& help) {
+  const auto parse = [name, moment, position](const std::string& text) {
     if (text == "0") return void(moment->lsn = 0);
+    if (text.find('.') < text.find('-') && text.find('-') != std::string::npos) {
+      const absl::Status parsed = changes::ParsePosition(text).status();
+      if (!parsed.ok()) throw CLI::ValidationError(name, Text(parsed.message()));
+      return void(*position = text);
+    }
     const absl::StatusOr<client::Moment> parsed = client::ParseMoment(text, absl::Now());
     if (!parsed.ok()) throw CLI::ValidationError(name, Text(parsed.status().message()));
     *moment = *parsed;
   };
-  return verb->add_option_function<std::string>(name, parse, help)->type_name("LSN|TIME");
+  return verb->add_option_function<std::string>(name, parse, help)->type_name("LSN|POSITION|TIME");
 }
 
 }  // namespace
@@ -192,12 +198,13 @@ void AddChangesCommand(CLI::App* app, Cli* cli) {
       AddVerb(app, cli, "changes",
               "Prints row changes as JSON lines, commit by commit, and follows new ones.",
               Target::kDatabase, Changes, flags);
-  AddMoment(verb, "--from", &flags->stream.from,
-            "Begins after this commit: its LSN, a time (2026-11-22T13:45:00Z), or a time before "
-            "now (-30s). The default is the newest.");
-  CLI::Option* const to =
-      AddMoment(verb, "--to", &flags->stream.to, "Ends with the last commit at or before this.");
-  verb->add_flag("--no-follow", flags->no_follow, "Ends with the newest commit.")->excludes(to);
+  AddMoment(verb, "--from", &flags->stream.from, &flags->stream.from_position,
+            "Begins after this commit: its LSN or, with shards, its position; a time "
+            "(2026-11-22T13:45:00Z); or a time before now (-30s). The default is the newest.");
+  CLI::Option* const to = AddMoment(verb, "--to", &flags->stream.to, &flags->stream.to_position,
+                                    "Ends with the last commit at or before this.");
+  verb->add_flag("--no-follow", flags->stream.ends_with_newest, "Ends with the newest commit.")
+      ->excludes(to);
   verb->add_flag("--copy", flags->stream.copy, "First prints all tables and rows as of --from.");
   verb->add_option("--table", flags->stream.tables, "Prints only this table. May be repeated.")
       ->type_name("NAME");

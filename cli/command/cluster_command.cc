@@ -378,6 +378,10 @@ void AddUp(CLI::App* noun, Cli* cli, ClusterFlags* flags) {
   verb->add_option("--readers", flags->settings.readers,
                    "Number of readers: reader-1, reader-2, ... (new clusters only) [2].")
       ->check(CLI::Range(0, 15));
+  verb->add_option("--read-only-readers", flags->settings.read_only_readers,
+                   "Number of further readers for logins with the target read-only: read-only-1, "
+                   "... (new clusters only) [0].")
+      ->check(CLI::Range(0, 15));
   verb->add_option("--regions", flags->regions,
                    "Starts one cluster per region, in DIR/REGION, all with the same database: the "
                    "first is the primary, and the others replicate its log.")

@@ -187,10 +187,13 @@ absl::Status AppendStatus(const GlobalOptions& options, bool watch, std::string*
       return admin::FirstRefusal(views);
     }
   }
-  ASSIGN_OR_RETURN(const admin::ClusterStatus cluster, GatherStatus(options));
+  ASSIGN_OR_RETURN(admin::ClusterStatus cluster, GatherStatus(options));
   std::vector<DatabaseView> others;
   if (options.endpoints.empty() || (options.remote != nullptr && options.database.empty())) {
     ASSIGN_OR_RETURN(others, ObserveNamedDatabases(options));
+  }
+  if (cluster.writer.status.has_archive()) {
+    AddShardsToArchive(others, cluster.writer.status.mutable_archive());
   }
   *text += Render(options, cluster, LocalEdge(options), others, watch);
   return cluster.refusal;

@@ -15,6 +15,7 @@
 #include "cli/command/named_databases.h"
 #include "cli/command/remote.h"
 #include "cli/command/shard_access.h"
+#include "cli/shard/split.h"
 #include "client/admin/status_client.h"
 #include "client/volume.h"
 #include "common/base/status.h"
@@ -28,7 +29,7 @@ namespace {
 
 struct DatabaseVerbFlags {
   std::string name, preset, engine;
-  std::optional<uint32_t> readers, page_bytes;
+  std::optional<uint32_t> readers, read_only_readers, page_bytes;
   int timeout_ms = 60'000;
   bool is_confirmed = false, is_forced = false;
 };
@@ -104,10 +105,15 @@ absl::Status ListVerb(const GlobalOptions& options, const DatabaseVerbFlags& /*f
 absl::Status ScaleVerb(const GlobalOptions& options, const DatabaseVerbFlags& flags) {
   const absl::Time deadline = absl::Now() + absl::Milliseconds(flags.timeout_ms);
   RETURN_IF_ERROR(CheckDatabaseName(flags.name));
+  if (!flags.readers && !flags.read_only_readers) {
+    return absl::InvalidArgumentError("--readers or --read-only-readers is required");
+  }
   ASSIGN_OR_RETURN(fleet::RemoteCluster* const cluster, NeedAgents(options));
-  const uint32_t readers = flags.readers.value_or(0);
-  RETURN_IF_ERROR(cluster->Update(
-      [&](fleet::Catalog* catalog) { return fleet::SetReaders(flags.name, readers, catalog); }));
+  RETURN_IF_ERROR(cluster->Update([&](fleet::Catalog* catalog) -> absl::Status {
+    if (flags.readers) RETURN_IF_ERROR(fleet::SetReaders(flags.name, *flags.readers, catalog));
+    if (!flags.read_only_readers) return absl::OkStatus();
+    return fleet::SetReaders(flags.name, *flags.read_only_readers, catalog, /*are_read_only=*/true);
+  }));
   RETURN_IF_ERROR(AwaitDatabase(cluster, flags.name, deadline));
   return PrintDatabase(options, flags.name);
 }
@@ -183,8 +189,10 @@ void AddDatabaseVerbs(CLI::App* noun, Cli* cli) {
   CLI::App* const scale = AddVerb(noun, cli, "scale", "Changes the number of a database's readers.",
                                   Target::kClusterInDir, ScaleVerb, flags);
   scale->add_option("name", flags->name, "Name of the database, or of a shard.")->required();
-  scale->add_option("--readers", flags->readers, "Number of readers.")
-      ->required()
+  scale->add_option("--readers", flags->readers, "Number of readers.")->check(CLI::Range(0, 15));
+  scale
+      ->add_option("--read-only-readers", flags->read_only_readers,
+                   "Number of further readers for logins with the target read-only.")
       ->check(CLI::Range(0, 15));
   rpc::AddNumber(scale, "--timeout-ms", &flags->timeout_ms, "Time limit for its nodes to serve.",
                  rpc::kAboveZero);

@@ -10,9 +10,11 @@
 #include "cli/command/engine_option.h"
 #include "cli/fleet/client/remote_cluster.h"
 #include "client/admin/database_state.h"
+#include "client/admin/whole_archive.h"
 #include "client/volume.h"
 #include "common/base/status.h"
 #include "common/rpc/status_wire.h"
+#include "sql/shard/shard_name.h"
 
 namespace sextant::cli {
 namespace {
@@ -110,6 +112,8 @@ DatabaseView ViewOfDatabase(const ListedDatabase& listed) {
   if (observed.writer == nullptr) return view;
   view.writer = *std::ranges::find(listed.running, observed.writer->address, &NodeState::listen);
   view.vdl = observed.writer->status->vdl();
+  view.archive = observed.writer->status->archive();
+  view.is_shard = observed.writer->status->is_shard();
   return view;
 }
 
@@ -142,6 +146,16 @@ absl::StatusOr<std::vector<DatabaseView>> ObserveDatabases(const GlobalOptions& 
 absl::StatusOr<std::vector<DatabaseView>> ObserveNamedDatabases(const GlobalOptions& options) {
   ASSIGN_OR_RETURN(const std::vector<ListedDatabase> list, ListNamed(options));
   return ViewsOf(list);
+}
+
+void AddShardsToArchive(const std::vector<DatabaseView>& databases, v1::ArchiveProgress* archive) {
+  for (const DatabaseView& database : databases) {
+    if (!shard::IsShardName(database.name)) continue;
+    const bool is_spare = database.archive.has_value()
+                              ? !database.is_shard && database.archive->to().empty()
+                              : database.state == "creating" || database.state == "dropping";
+    if (!is_spare) admin::AddShardToArchive(database.name, database.archive, archive);
+  }
 }
 
 nlohmann::ordered_json DatabasesJson(const std::vector<DatabaseView>& databases) {

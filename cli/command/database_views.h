@@ -2,11 +2,13 @@
 #pragma once
 
 #include <nlohmann/json_fwd.hpp>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "cli/command/context.h"
+#include "client/admin/status_client.h"
 
 namespace sextant::cli {
 
@@ -18,12 +20,18 @@ struct DatabaseView {
   NodeState writer;    // without a name: there is none
   uint64_t vdl = 0;
   std::vector<std::string> endpoints;
+  // As its writer reports them. The volume that a split is filling is no shard yet.
+  std::optional<v1::ArchiveProgress> archive;
+  bool is_shard = false;
 };
 
 // Asks the compute nodes of all databases at once. The first is main.
 absl::StatusOr<std::vector<DatabaseView>> ObserveDatabases(const GlobalOptions& options);
 // All but main.
 absl::StatusOr<std::vector<DatabaseView>> ObserveNamedDatabases(const GlobalOptions& options);
+
+// Makes the status of main's archive that of all its shards.
+void AddShardsToArchive(const std::vector<DatabaseView>& databases, v1::ArchiveProgress* archive);
 
 nlohmann::ordered_json DatabasesJson(const std::vector<DatabaseView>& databases);
 std::string DrawDatabases(const std::vector<DatabaseView>& databases);

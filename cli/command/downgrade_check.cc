@@ -14,11 +14,13 @@
 #include "cli/command/database_command.h"
 #include "cli/command/database_views.h"
 #include "cli/command/engine_option.h"
+#include "cli/command/user_table.h"
 #include "client/admin/status_client.h"
 #include "client/session.h"
 #include "client/volume.h"
 #include "common/auth/user_table.h"
 #include "common/base/features.h"
+#include "common/base/message_parts.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/status_wire.h"
@@ -32,6 +34,19 @@ namespace {
 
 constexpr absl::Duration kFactTimeout = absl::Seconds(10);
 constexpr absl::Duration kOpenTimeout = absl::Seconds(60);
+
+// Empty: the volume is not archived.
+absl::StatusOr<std::string> ArchiveTargetAt(const std::string& address) {
+  client::Volume volume(
+      {address},
+      {.preference = client::Preference::kOnly, .patience = kFactTimeout, .is_physical = true});
+  ASSIGN_OR_RETURN(const client::VolumeFacts facts, volume.Facts());
+  const uint64_t number = backup::SettingPage(facts.page_bytes).value();
+  if (number >= facts.page_count) return std::string();
+  ASSIGN_OR_RETURN(const client::Page page, volume.ReadPage(number));
+  ASSIGN_OR_RETURN(const auto setting, backup::DecodeSetting(VolumeId(facts.volume), page.bytes));
+  return setting.has_value() ? setting->to : std::string();
+}
 
 absl::StatusOr<int64_t> CountShards(client::Session& session) {
   ASSIGN_OR_RETURN(const client::Value tables, session.QueryOne(shard::kHasMap));
@@ -48,6 +63,43 @@ absl::StatusOr<std::string> MysqlCallers(client::Session& session) {
                                     "SELECT 1 FROM pragma_function_list WHERE name GLOB 'mysql_*' "
                                     "AND instr(object.sql, name || '('))"));
   return client::ToText(names);
+}
+
+absl::StatusOr<std::string> CollationUsers(client::Session& session) {
+  ASSIGN_OR_RETURN(const client::Value names,
+                   session.QueryOne("SELECT ifnull(group_concat(DISTINCT tbl_name), '') "
+                                    "FROM main.sqlite_schema AS object WHERE EXISTS ("
+                                    "SELECT 1 FROM pragma_collation_list WHERE name GLOB "
+                                    "'sextant_*' AND instr(lower(object.sql), name))"));
+  return client::ToText(names);
+}
+
+absl::StatusOr<std::string> LimitedUsers(client::Session& session) {
+  ASSIGN_OR_RETURN(const std::vector<auth::User> users, UserTable(&session).List());
+  std::string names;
+  for (const auth::User& user : users) {
+    if (user.limits != auth::LoginLimits()) names += Text(names.empty() ? "" : ", ", user.name);
+  }
+  return names;
+}
+
+// Adds the names that one more database has.
+void AddNames(const std::string& database, const absl::StatusOr<std::string>& more,
+              absl::StatusOr<std::string>* names) {
+  if (!more.ok() && names->ok() && (*names)->empty()) *names = ErrorAbout(database, more.status());
+  if (more.value_or("").empty()) return;
+  const std::string before = names->value_or("");
+  *names = Text(before, before.empty() ? "" : ", ", *more, " (in ", database, ")");
+}
+
+// Every database has users and a schema of its own.
+void ObserveOtherDatabase(const DatabaseView& database, admin::ClusterFacts* facts) {
+  const auto session =
+      client::Client(database.endpoints)
+          .NewSession({.connect_patience = kFactTimeout, .patience = kFactTimeout});
+  AddNames(database.name, LimitedUsers(*session), &facts->limited_users);
+  if (!facts->is_raw[database.name].value_or(false))
+    AddNames(database.name, CollationUsers(*session), &facts->collation_users);
 }
 
 absl::StatusOr<bool> IsRawAt(const std::vector<std::string>& endpoints,
@@ -70,6 +122,7 @@ absl::Status ObserveOtherEngines(const GlobalOptions& options, admin::ClusterFac
     } else {
       is_raw = IsRawAt(database.endpoints, client::Preference::kWriter);
     }
+    if (is_raw.ok()) ObserveOtherDatabase(database, facts);
   }
   return absl::OkStatus();
 }
@@ -103,7 +156,9 @@ void ObserveDatabase(std::vector<ComputeNodeAnswer> answers, admin::ClusterFacts
             .NewSession({.preference = client::Preference::kOnly, .patience = kFactTimeout});
     facts->settings = ReadDatabaseSettings(*session);
     facts->mysql_callers = MysqlCallers(*session);
+    facts->collation_users = CollationUsers(*session);
     facts->shards = CountShards(*session);
+    facts->limited_users = LimitedUsers(*session);
     const std::string& name = leader.status->database();
     facts->is_raw[name.empty() ? kMainDatabase : name] =
         leader.status->knows_raw_volumes() && !facts->is_binlog
@@ -114,11 +169,15 @@ void ObserveDatabase(std::vector<ComputeNodeAnswer> answers, admin::ClusterFacts
     facts->archive = facts->users.status();
     facts->settings = facts->users.status();
     facts->mysql_callers = facts->users.status();
+    facts->collation_users = facts->users.status();
     facts->shards = facts->users.status();
+    facts->limited_users = facts->users.status();
     facts->is_raw["the database"] = facts->users.status();
   }
-  for (ComputeNodeAnswer& answer : answers)
+  for (ComputeNodeAnswer& answer : answers) {
+    facts->has_read_only_readers |= answer.status.ok() && answer.status->is_read_only();
     facts->compute_nodes.push_back(std::move(answer.status));
+  }
 }
 
 // Compute nodes lead only to their own database. Storage nodes show that there are others.
@@ -139,6 +198,7 @@ admin::ClusterFacts ObserveCluster(const ClusterState& state,
                             .is_region = !state.region.empty(),
                             .is_binlog = state.settings.is_binlog(),
                             .has_database_list = true};
+  facts.has_read_only_readers = state.settings.read_only_readers > 0;
   for (const DatabaseFolder& database : databases) {
     facts.databases += Text(facts.databases.empty() ? "" : ", ", database.name);
   }
@@ -148,7 +208,9 @@ admin::ClusterFacts ObserveCluster(const ClusterState& state,
     facts.archive = stopped;
     facts.settings = stopped;
     facts.mysql_callers = stopped;
+    facts.collation_users = stopped;
     facts.shards = stopped;
+    facts.limited_users = stopped;
     facts.is_raw[kMainDatabase] = stopped;
     facts.compute_nodes.assign(state.ComputeAddresses().size(), stopped);
     facts.storage_nodes.assign(state.StorageAddresses().size(), stopped);
@@ -211,7 +273,7 @@ absl::StatusOr<std::vector<admin::FeatureLoss>> LossesAt(const GlobalOptions& op
   ObserveDatabase(std::move(answers), &facts);
   if (!has_agents) {
     NoteOtherVolumes(volume, &facts);
-  } else if (!has.contains(feature::kRawVolumes)) {
+  } else if (!MissingFeatures({std::begin(feature::kAll), std::end(feature::kAll)}, has).empty()) {
     RETURN_IF_ERROR(ObserveOtherEngines(options, &facts));
   }
   return admin::FindLosses(
@@ -221,18 +283,6 @@ absl::StatusOr<std::vector<admin::FeatureLoss>> LossesAt(const GlobalOptions& op
 }  // namespace
 
 // Read from the volume: a mirror's status does not show it, nor that of a writer that just opened.
-absl::StatusOr<std::string> ArchiveTargetAt(const std::string& address) {
-  client::Volume volume(
-      {address},
-      {.preference = client::Preference::kOnly, .patience = kFactTimeout, .is_physical = true});
-  ASSIGN_OR_RETURN(const client::VolumeFacts facts, volume.Facts());
-  const uint64_t number = backup::SettingPage(facts.page_bytes).value();
-  if (number >= facts.page_count) return std::string();
-  ASSIGN_OR_RETURN(const client::Page page, volume.ReadPage(number));
-  ASSIGN_OR_RETURN(const auto setting, backup::DecodeSetting(VolumeId(facts.volume), page.bytes));
-  return setting.has_value() ? setting->to : std::string();
-}
-
 absl::StatusOr<int64_t> CountUsers(const std::string& address) {
   const auto session = client::Client({address}).NewSession(
       {.preference = client::Preference::kOnly, .patience = kFactTimeout});

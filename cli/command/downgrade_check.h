@@ -39,7 +39,4 @@ absl::StatusOr<int64_t> CountUsers(const std::string& address);
 // refuses the request enforces them already, and a volume of another engine has none.
 void AwaitImportedUsers(const std::string& address);
 
-// Where the volume of that compute node is archived; empty: it is not.
-absl::StatusOr<std::string> ArchiveTargetAt(const std::string& address);
-
 }  // namespace sextant::cli

@@ -75,7 +75,7 @@ class RegionFinder final : public client::NodeFinder {
       const bool is_reader = answer.status.ok() && rpc::RoleOf(*answer.status) == RoleKind::kReader;
       if (is_reader && reads_from_ != Preference::kWriter &&
           rpc::PhaseOf(*answer.status) != NodePhase::kRecovering &&
-          answer.status->replaced_by() == 0) {
+          answer.status->replaced_by() == 0 && !answer.status->is_read_only()) {
         choices.push_back(answer.address);
       }
     }

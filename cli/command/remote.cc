@@ -57,9 +57,10 @@ absl::Status WhatDatabaseLacks(const fleet::RemoteCluster& cluster, const std::s
                                        " does not serve yet", trouble.empty() ? "" : ": ",
                                        trouble));
   }
-  if (nodes.size() != database->readers() + 1) {
+  const uint32_t wanted = 1 + database->readers() + database->read_only_readers();
+  if (nodes.size() != wanted) {
     return absl::UnavailableError(
-        Text(name, " has ", nodes.size(), " compute nodes instead of ", database->readers() + 1));
+        Text(name, " has ", nodes.size(), " compute nodes instead of ", wanted));
   }
   if (std::ranges::any_of(nodes, &fleet::PlacedServer::is_open)) return absl::OkStatus();
   return absl::UnavailableError(Text(name, " has no writer yet"));

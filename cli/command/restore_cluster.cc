@@ -8,6 +8,7 @@
 
 #include "absl/time/clock.h"
 #include "backup/files/page_loader.h"
+#include "backup/shards/merge.h"
 #include "cli/cluster/local_cluster.h"
 #include "cli/cluster/security.h"
 #include "cli/command/cluster_start.h"
@@ -16,6 +17,8 @@
 #include "cli/command/import_file.h"
 #include "cli/command/locked_cluster.h"
 #include "cli/command/remote.h"
+#include "cli/command/shard_access.h"
+#include "cli/command/user_command.h"
 #include "client/session.h"
 #include "client/volume.h"
 #include "common/auth/user_table.h"
@@ -24,6 +27,7 @@
 #include "common/file/scratch.h"
 #include "common/raw/layout.h"
 #include "common/rpc/channel.h"
+#include "common/rpc/tls.h"
 #include "common/run/clock.h"
 #include "common/run/poll.h"
 #include "sql/shard/shard_name.h"
@@ -84,6 +88,42 @@ absl::Status ImportRestored(const file::AtomicFile& scratch, const backup::Copie
   return absl::OkStatus();
 }
 
+// Without TLS, shards that have users need a login to reach each other.
+absl::StatusOr<std::vector<sql::Statement>> ShardLoginFor(const GlobalOptions& main,
+                                                          const std::string& path) {
+  if (rpc::IsTlsOn() || !MayHaveUsers(path)) return std::vector<sql::Statement>();
+  if (main.remote == nullptr) return NewShardLogin(main.dir);
+  std::cerr << HowToLogAgentsIn(kMainDatabase) << "\n";
+  return std::vector<sql::Statement>();
+}
+
+// Creates and fills all shards but the first, and gives the file `first` their map. Main is empty
+// until that is imported, so the restore can be repeated until then.
+absl::Status RestoreFurtherShards(LockedCluster* cluster, const file::AtomicFile& first,
+                                  const WrittenDatabase& written, absl::Duration timeout) {
+  if (written.others.empty()) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const GlobalOptions main, cluster->OptionsOf(kMainDatabase));
+  ASSIGN_OR_RETURN(const std::unique_ptr<ShardedDatabase> database, OpenShards(main));
+  std::vector<VolumeId> volumes = {database->map().shards[0].volume};
+  while (volumes.size() <= written.others.size()) {
+    ASSIGN_OR_RETURN(const VolumeId added, AddShardVolume(cluster, database.get(), volumes.size(),
+                                                          absl::Now() + timeout));
+    volumes.push_back(added);
+  }
+  ASSIGN_OR_RETURN(const std::vector<sql::Statement> login,
+                   ShardLoginFor(main, first.partial().path()));
+  for (size_t number = 1; number < volumes.size(); ++number) {
+    std::cerr << "importing shard " << number << "\n";
+    const std::string& path = written.others[number - 1]->partial().path();
+    RETURN_IF_ERROR(backup::MoveShardFile(path, number, volumes, login));
+    ASSIGN_OR_RETURN(const GlobalOptions shard, cluster->OptionsOf(shard::NameOfShard(number)));
+    ASSIGN_OR_RETURN(const WriterAnswer writer, AskWriterOfVolume(shard));
+    RETURN_IF_ERROR(ImportAnyFile(shard, writer.address, path, written.first.page_bytes).status());
+  }
+  std::cerr << "importing shard 0\n";
+  return backup::MoveShardFile(first.partial().path(), 0, volumes, login);
+}
+
 // Only to refuse before a long restore. The import checks it again.
 absl::Status CheckIsEmpty(const LockedCluster& cluster, const std::string& name) {
   ASSIGN_OR_RETURN(const GlobalOptions options, cluster.OptionsOf(name));
@@ -100,13 +140,34 @@ absl::Status CheckIsEmpty(const LockedCluster& cluster, const std::string& name)
 
 }  // namespace
 
-absl::StatusOr<backup::CopiedDatabase> RestoreCluster(const NewCluster& wanted,
-                                                      const WriteDatabase& write) {
+uint64_t WrittenDatabase::bytes() const {
+  uint64_t bytes = first.bytes();
+  for (const std::unique_ptr<file::AtomicFile>& other : others) {
+    bytes += other->partial().Size().value_or(0);
+  }
+  return bytes;
+}
+
+absl::Status MergeWrittenShards(const file::AtomicFile& file, WrittenDatabase* database) {
+  if (database->others.empty()) return absl::OkStatus();
+  std::cerr << "merging the rows of " << database->others.size() + 1 << " shards\n";
+  std::vector<std::string> paths;
+  paths.reserve(database->others.size());
+  for (const auto& other : database->others) paths.push_back(other->partial().path());
+  ASSIGN_OR_RETURN(database->first.pages, backup::MergeShardFiles(file.partial().path(), paths));
+  database->merged = paths.size();
+  database->others.clear();
+  return absl::OkStatus();
+}
+
+absl::StatusOr<WrittenDatabase> RestoreCluster(const NewCluster& wanted,
+                                               const WriteDatabase& write) {
   RETURN_IF_ERROR(CheckNew(wanted.dir));
   // Beside the cluster, for the time of the restore.
   ASSIGN_OR_RETURN(file::AtomicFile scratch,
                    file::AtomicFile::Create(wanted.dir + ".restored.db", file::Existing::kKeep));
-  ASSIGN_OR_RETURN(const backup::CopiedDatabase database, write(&scratch));
+  ASSIGN_OR_RETURN(WrittenDatabase written, write(&scratch));
+  const backup::CopiedDatabase& database = written.first;
   const RequestedSettings settings{
       .page_bytes = database.page_bytes,
       .default_readers = kUsualReaders,
@@ -120,16 +181,17 @@ absl::StatusOr<backup::CopiedDatabase> RestoreCluster(const NewCluster& wanted,
     std::cerr << "the new cluster is secure, and has its own certificate authority: clients need "
               << AuthorityPath(cluster.dir()) << "\n";
   }
+  RETURN_IF_ERROR(
+      RestoreFurtherShards(AsLockedCluster(&cluster).get(), scratch, written, wanted.timeout));
   const std::vector<std::string> nodes = cluster.state().ComputeAddresses();
   RETURN_IF_ERROR(ImportRestored(scratch, database,
                                  {.dir = cluster.dir(), .endpoints = nodes, .locked = &cluster},
                                  cluster.state().writer().listen, nodes));
-  return database;
+  return written;
 }
 
-absl::StatusOr<backup::CopiedDatabase> RestoreInto(GlobalOptions options, const std::string& name,
-                                                   absl::Duration timeout,
-                                                   const WriteDatabase& write) {
+absl::StatusOr<WrittenDatabase> RestoreInto(GlobalOptions options, const std::string& name,
+                                            absl::Duration timeout, const WriteDatabase& write) {
   RETURN_IF_ERROR(CheckDatabaseName(name));
   if (shard::IsShardName(name)) {
     return absl::InvalidArgumentError("names that begin with shard- are those of shards");
@@ -143,7 +205,10 @@ absl::StatusOr<backup::CopiedDatabase> RestoreInto(GlobalOptions options, const 
                    file::AtomicFile::Create(
                        Text(file::ScratchFolder(), "/sextant-restore-", run::Random64(), ".db"),
                        file::Existing::kKeep));
-  ASSIGN_OR_RETURN(const backup::CopiedDatabase database, write(&scratch));
+  ASSIGN_OR_RETURN(WrittenDatabase written, write(&scratch));
+  const backup::CopiedDatabase& database = written.first;
+  if (name != kMainDatabase) RETURN_IF_ERROR(MergeWrittenShards(scratch, &written));
+  RETURN_IF_ERROR(RestoreFurtherShards(cluster.get(), scratch, written, timeout));
   if (is_new) {
     RETURN_IF_ERROR(
         cluster->Create({.name = name, .page_bytes = database.page_bytes, .is_hidden = true},
@@ -154,7 +219,7 @@ absl::StatusOr<backup::CopiedDatabase> RestoreInto(GlobalOptions options, const 
   ASSIGN_OR_RETURN(const std::vector<std::string> nodes, ComputeEndpoints(target));
   RETURN_IF_ERROR(ImportRestored(scratch, database, target, writer.address, nodes));
   if (is_new) RETURN_IF_ERROR(cluster->Reveal(name, absl::Now() + timeout));
-  return database;
+  return written;
 }
 
 }  // namespace sextant::cli

@@ -3,8 +3,10 @@
 #pragma once
 
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
@@ -22,17 +24,28 @@ struct NewCluster {
   absl::Duration timeout;  // for the cluster to serve
 };
 
-using WriteDatabase = std::function<absl::StatusOr<backup::CopiedDatabase>(file::AtomicFile*)>;
+// What a restore has written into the file that it was given.
+struct WrittenDatabase {
+  backup::CopiedDatabase first;  // the whole database, or shard 0
+  // Scratch files with the further shards, by their numbers.
+  std::vector<std::unique_ptr<file::AtomicFile>> others = {};
+  size_t merged = 0;  // further shards whose rows were added to the first
+
+  uint64_t bytes() const;
+};
+using WriteDatabase = std::function<absl::StatusOr<WrittenDatabase>(file::AtomicFile*)>;
+
+// Makes `file` the whole database, on one shard.
+absl::Status MergeWrittenShards(const file::AtomicFile& file, WrittenDatabase* database);
 
 // Starts the cluster, and imports the database that `write` produces. ALREADY_EXISTS: the folder is
 // not empty.
-absl::StatusOr<backup::CopiedDatabase> RestoreCluster(const NewCluster& wanted,
-                                                      const WriteDatabase& write);
+absl::StatusOr<WrittenDatabase> RestoreCluster(const NewCluster& wanted,
+                                               const WriteDatabase& write);
 
 // Creates the database `name` of the cluster that `options` name, unless it exists and is empty,
-// and imports likewise. FAILED_PRECONDITION: it holds something.
-absl::StatusOr<backup::CopiedDatabase> RestoreInto(GlobalOptions options, const std::string& name,
-                                                   absl::Duration timeout,
-                                                   const WriteDatabase& write);
+// and imports likewise. Only main gets shards. FAILED_PRECONDITION: it holds something.
+absl::StatusOr<WrittenDatabase> RestoreInto(GlobalOptions options, const std::string& name,
+                                            absl::Duration timeout, const WriteDatabase& write);
 
 }  // namespace sextant::cli

@@ -5,6 +5,7 @@
 
 #include "cli/cluster/databases.h"
 #include "cli/command/engine_option.h"
+#include "cli/command/shard_archive.h"
 #include "cli/fleet/client/remote_cluster.h"
 #include "cli/fleet/core/locations.h"
 #include "cli/shard/split.h"
@@ -83,17 +84,6 @@ absl::StatusOr<std::unique_ptr<ShardedDatabase>> OpenIfSharded(const GlobalOptio
   return database;
 }
 
-// With all write locks, no shard is prepared, so no commit that names the volume is undecided.
-absl::Status CheckIsNoShard(ShardedDatabase* database, VolumeId volume) {
-  RETURN_IF_ERROR(database->LockAll());
-  database->Unlock();
-  if (std::ranges::count(database->map().shards, volume, &shard::ShardInfo::volume) == 0) {
-    return absl::OkStatus();
-  }
-  return absl::FailedPreconditionError(
-      "that volume is a shard of main, and has a part of its rows");
-}
-
 absl::StatusOr<VolumeId> AddShardVolume(LockedCluster* cluster, ShardedDatabase* database,
                                         size_t number, absl::Time deadline) {
   if (number >= shard::kMaxShards) {
@@ -129,7 +119,9 @@ absl::Status EnsureShards(LockedCluster* cluster, size_t count, absl::Time deadl
     ASSIGN_OR_RETURN(volumes.emplace_back(),
                      AddShardVolume(cluster, database.get(), number, deadline));
   }
-  return SpreadEmpty(database.get(), volumes);
+  RETURN_IF_ERROR(SpreadEmpty(database.get(), volumes));
+  ASSIGN_OR_RETURN(const std::vector<GlobalOptions> shards, OptionsOfShards(main));
+  return ExtendArchive(shards, /*takes_over=*/false);
 }
 
 }  // namespace sextant::cli

@@ -21,8 +21,6 @@ absl::StatusOr<std::unique_ptr<ShardedDatabase>> OpenIfSharded(const GlobalOptio
 // Starts the compute nodes of a new shard on an empty volume.
 absl::StatusOr<VolumeId> AddShardVolume(LockedCluster* cluster, ShardedDatabase* database,
                                         size_t number, absl::Time deadline);
-// FAILED_PRECONDITION: the map has that shard. Otherwise it is left from a split that failed.
-absl::Status CheckIsNoShard(ShardedDatabase* database, VolumeId volume);
 
 // For `cluster up --shards`. FAILED_PRECONDITION: it has another number of shards, or data.
 absl::Status EnsureShards(LockedCluster* cluster, size_t count, absl::Time deadline);

@@ -10,6 +10,8 @@
 #include "cli/command/downgrade_check.h"
 #include "cli/command/engine_option.h"
 #include "cli/command/shard_access.h"
+#include "cli/command/shard_archive.h"
+#include "cli/fleet/client/remote_cluster.h"
 #include "cli/shard/split.h"
 #include "cli/sql/progress_meter.h"
 #include "client/session.h"
@@ -85,15 +87,6 @@ absl::Status ListShards(const GlobalOptions& options, const ShardFlags& /*flags*
   return absl::OkStatus();
 }
 
-absl::Status CheckIsNotArchived(const GlobalOptions& main) {
-  ASSIGN_OR_RETURN(const WriterAnswer writer, AskWriter(main));
-  ASSIGN_OR_RETURN(const std::string archive, ArchiveTargetAt(writer.address));
-  if (archive.empty()) return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      "the continuous archive does not work with shards: run `sextant backup stop`, and take "
-      "backups with `sextant backup run`");
-}
-
 // Everything that can refuse a split, before a volume is made for it.
 absl::StatusOr<Split> PlanSplit(LockedCluster* cluster, ShardedDatabase* database,
                                 const ShardFlags& flags) {
@@ -102,7 +95,7 @@ absl::StatusOr<Split> PlanSplit(LockedCluster* cluster, ShardedDatabase* databas
   if (map.shards.size() == 1) RETURN_IF_ERROR(CheckMayHaveShards(main));
   Split split{.source = shard::ShardNumber(flags.source.value_or(0))};
   if (flags.key.has_value()) {
-    split.slot = shard::SlotOf(*flags.key);
+    ASSIGN_OR_RETURN(split.slot, SlotOfKey(database, *flags.key));
     if (!split.slot.has_value()) return absl::InvalidArgumentError("--key cannot be a shard key");
     if (!flags.source.has_value()) split.source = map.OwnerOf(*split.slot);
   } else if (!flags.source.has_value()) {
@@ -115,10 +108,7 @@ absl::StatusOr<Split> PlanSplit(LockedCluster* cluster, ShardedDatabase* databas
   }
   // A command that has taken the lock looks at the map under the same write locks before it drops
   // the new volume. So either it sees this split, or this split sees that the lock is gone.
-  split.check_again = [cluster, main]() -> absl::Status {
-    RETURN_IF_ERROR(cluster->CheckLock());
-    return CheckIsNotArchived(main);
-  };
+  split.check_again = [cluster] { return cluster->CheckLock(); };
   RETURN_IF_ERROR(split.check_again());
   // The first user changes the schema, so none can come unnoticed after the login is ensured.
   ASSIGN_OR_RETURN(split.schema_version,
@@ -148,8 +138,17 @@ absl::StatusOr<absl::Duration> RunSplit(LockedCluster* cluster, ShardedDatabase*
   split.await_users = [writer = split.nodes.front()] {
     if (!rpc::LoginInUse().empty()) AwaitImportedUsers(writer);
   };
-  const absl::StatusOr<absl::Duration> pause = SplitShard(database, split);
-  if (pause.ok()) return pause;
+  ASSIGN_OR_RETURN(const GlobalOptions main, cluster->OptionsOf(kMainDatabase));
+  NewShardArchive archive(main, nodes, static_cast<uint32_t>(number));
+  split.before_commit = [&archive] { return archive.Begin(); };
+  const absl::Status prepared = archive.Prepare();
+  const absl::StatusOr<absl::Duration> pause =
+      prepared.ok() ? SplitShard(database, split) : prepared;
+  meter.reset();
+  if (pause.ok()) {
+    archive.Await();
+    return pause;
+  }
   // If the volume stays, the next split removes it.
   if (CheckIsNoShard(database, split.volume).ok()) {
     cluster->Drop(shard::NameOfShard(number), /*is_forced=*/false).IgnoreError();
@@ -170,6 +169,11 @@ absl::StatusOr<int64_t> RunSweep(ShardedDatabase* database) {
 }
 
 absl::Status SplitVerb(const GlobalOptions& options, const ShardFlags& flags) {
+  // Creating the new shard would say so too, but only after all keys were read.
+  if (options.remote != nullptr && !options.remote->catalog().other_regions().empty()) {
+    return absl::FailedPreconditionError(
+        "a cluster with regions has only the database main, on one shard");
+  }
   ASSIGN_OR_RETURN(const auto cluster, LockCluster(options, "shard split"));
   ASSIGN_OR_RETURN(const GlobalOptions main, cluster->OptionsOf(kMainDatabase));
   ASSIGN_OR_RETURN(const auto database, OpenShards(main));

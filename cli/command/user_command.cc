@@ -8,12 +8,15 @@
 #include <optional>
 #include <utility>
 
+#include "absl/strings/str_format.h"
+#include "absl/time/clock.h"
 #include "cli/cluster/databases.h"
 #include "cli/command/cluster_edge.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
 #include "cli/command/remote.h"
 #include "cli/command/route_options.h"
+#include "cli/command/user_table.h"
 #include "client/directory.h"
 #include "client/session.h"
 #include "client/session_admin.h"
@@ -31,8 +34,9 @@ namespace sextant::cli {
 namespace {
 
 using Json = nlohmann::ordered_json;
+using auth::Role;
+using auth::User;
 using client::Session;
-using client::Value;
 
 // The admin as whom the shards of a cluster without TLS reach each other.
 constexpr char kShardUser[] = "sextant-shards";
@@ -42,39 +46,18 @@ constexpr absl::Duration kKillUserTimeout = absl::Seconds(10);
 struct UserFlags {
   std::string name;
   std::string role;
+  std::optional<absl::Time> expires;
+  std::optional<auth::Target> target;
   bool opens = false;
   bool is_global = false;  // with a route
   RouteFlags route;
-};
 
-// Runs statements on the table of users.
-class UserTable {
- public:
-  explicit UserTable(Session* session) : session_(*session) {}
-
-  absl::StatusOr<client::Reply> Ask(std::string sql, std::vector<Value> parameters = {},
-                                    std::string ends_sessions_of = {}) {
-    client::Request request;
-    request.statements.push_back({std::move(sql), std::move(parameters)});
-    request.manages_users = true;
-    request.ends_sessions_of = std::move(ends_sessions_of);
-    return session_.Execute(std::move(request));
+  // With what was given.
+  User Applied(User user) const {
+    user.role = auth::RoleNamed(role).value_or(user.role);
+    user.limits = {expires.value_or(user.limits.expires), target.value_or(user.limits.target)};
+    return user;
   }
-
-  // Name and role of each, by name; empty where there is no table.
-  absl::StatusOr<std::vector<std::pair<std::string, std::string>>> List() {
-    std::vector<std::pair<std::string, std::string>> users;
-    ASSIGN_OR_RETURN(const client::Reply tables, Ask(auth::kHasUserTable));
-    if (tables.rows()[0][0] == Value(int64_t{0})) return users;
-    ASSIGN_OR_RETURN(const client::Reply rows, Ask(auth::kSelectUsers));
-    for (const client::Row& row : rows.rows()) {
-      users.emplace_back(client::ToText(row[0]), client::ToText(row[1]));
-    }
-    return users;
-  }
-
- private:
-  Session& session_;
 };
 
 using Change = std::function<absl::Status(UserTable&)>;
@@ -86,25 +69,61 @@ absl::Status NoSuchUser(const std::string& name) {
 // Who has a certificate needs no admin to manage users.
 bool HasCertificate() { return !rpc::TlsInUse().cert.empty(); }
 
-// What `name` is, before that changes to `next` (empty: to nothing). FAILED_PRECONDITION: nobody
-// could manage users then.
-absl::Status CheckChange(UserTable& table, const std::string& name, const std::string& next) {
-  ASSIGN_OR_RETURN(const auto users, table.List());
-  bool is_there = false, is_admin_left = next == "admin";
-  for (const auto& [other, role] : users) {
-    is_there |= other == name;
-    is_admin_left |= other != name && role == "admin";
+bool IsLastingAdmin(const User& user) {
+  return user.role == Role::kAdmin && user.limits.expires == absl::InfiniteFuture();
+}
+
+absl::Status CheckLimits(const User& user) {
+  if (auth::OnlyReads(user.limits.target) && user.role != Role::kReader) {
+    return absl::InvalidArgumentError(Text("a login with the target ",
+                                           auth::TargetName(user.limits.target),
+                                           " cannot write, so it needs the role reader"));
   }
-  if (!is_there) return NoSuchUser(name);
-  if (name == kShardUser && !(next.empty() && users.size() == 1)) {
+  if (user.limits.expires > absl::Now()) return absl::OkStatus();
+  return absl::FailedPreconditionError(Text("the login of ", user.name,
+                                            " has expired: run `sextant user renew ", user.name,
+                                            "` with --expires"));
+}
+
+// Whether `name` may become `next`, or be removed without one. FAILED_PRECONDITION: nobody could
+// manage users then, now or after an expiry.
+absl::Status CheckChange(std::vector<User> users, const std::string& name,
+                         const std::optional<User>& next) {
+  const bool is_first = users.empty();
+  std::erase_if(users, [&](const User& user) { return user.name == name; });
+  if (next.has_value()) {
+    RETURN_IF_ERROR(CheckLimits(*next));
+    users.push_back(*next);
+  }
+  if (users.empty()) return absl::OkStatus();
+  if (name == kShardUser) {
     return absl::FailedPreconditionError(
         Text("the shards reach each other as ", name, ": it can only be removed as the last user"));
   }
-  if (is_admin_left || HasCertificate() || (next.empty() && users.size() == 1)) {
-    return absl::OkStatus();
+  if (std::ranges::any_of(users, IsLastingAdmin) || HasCertificate()) return absl::OkStatus();
+  if (std::ranges::count(users, Role::kAdmin, &User::role) > 0) {
+    return absl::FailedPreconditionError(
+        "every admin's login would expire, and then nobody could manage users: add an admin "
+        "without --expires first");
   }
   return absl::FailedPreconditionError(
-      Text(name, " is the last admin, and only admins can manage users: add another admin first"));
+      is_first
+          ? "once a user exists, every client must log in, and only admins can manage users: make "
+            "the "
+            "first user an admin (--role admin)"
+          : Text(name,
+                 " is the last admin, and only admins can manage users: add another admin first"));
+}
+
+// Only who has a certificate can come to this.
+void WarnIfAllAdminsExpire(const std::vector<User>& users) {
+  absl::Time last = absl::InfinitePast();
+  for (const User& user : users) {
+    if (user.role == Role::kAdmin) last = std::max(last, user.limits.expires);
+  }
+  if (last == absl::InfinitePast() || last == absl::InfiniteFuture()) return;
+  std::cerr << "warning: the last admin's login expires at " << FormatExpiry(last)
+            << "; from then on, users can be managed only with the cluster's certificate\n";
 }
 
 // The exit code follows from the error's code, and must say whether something may have changed.
@@ -124,7 +143,7 @@ absl::Status Commit(Session& session, const std::string& user, const Change& cha
     if (session.in_transaction()) session.Execute("ROLLBACK").IgnoreError();
     // With shards, the node's own one may apply the commit after the answer. This read waits for
     // that, so the change is in force when the command ends. The change may have ended the session.
-    if (status.ok()) table.Ask(auth::kHasUserTable).IgnoreError();
+    if (status.ok()) WarnIfAllAdminsExpire(table.List().value_or(std::vector<User>()));
     const bool may_repeat = client::InfoOf(status).is_retriable &&
                             !client::IsOutcomeUnknown(status) && !absl::IsDeadlineExceeded(status);
     if (!may_repeat || attempt == kCommitAttempts) return ByOutcome(status);
@@ -136,25 +155,40 @@ absl::Status InTransaction(const GlobalOptions& options, const Change& change) {
   return Commit(*client::Client(endpoints).NewSession(), /*user=*/"", change);
 }
 
-// `check` also runs before the transaction, so that a refused change ends nobody's session.
-absl::Status ChangeUser(const GlobalOptions& options, const std::string& name, const Change& check,
-                        const std::string& sql, const std::vector<Value>& parameters) {
+// What becomes of a user, given all users; nullopt: they are removed.
+using Revision =
+    std::function<absl::StatusOr<std::optional<User>>(User user, const std::vector<User>& users)>;
+
+absl::StatusOr<std::optional<User>> Revise(UserTable& table, const std::string& name,
+                                           const Revision& revision) {
+  ASSIGN_OR_RETURN(const std::vector<User> users, table.List());
+  const auto user = std::ranges::find(users, name, &User::name);
+  if (user == users.end()) return NoSuchUser(name);
+  ASSIGN_OR_RETURN(std::optional<User> next, revision(*user, users));
+  RETURN_IF_ERROR(CheckChange(users, name, next));
+  return next;
+}
+
+// The checks also run before the transaction, so that a refused change ends nobody's session.
+absl::Status ChangeUser(const GlobalOptions& options, const std::string& name,
+                        const Revision& revision) {
   ASSIGN_OR_RETURN(const std::vector<std::string> endpoints, ComputeEndpoints(options));
   const auto session = client::Client(endpoints).NewSession();
   UserTable before(session.get());
-  absl::Status checked = check(before);
+  absl::Status checked = Revise(before, name, revision).status();
   if (absl::IsResourceExhausted(checked)) {  // all sessions are taken, perhaps by this user
     ASSIGN_OR_RETURN(const std::string writer,
                      client::Directory(endpoints, run::Random64()).FindWriter(kKillUserTimeout));
     v1::KillSessionRequest request;
     request.set_user(name);
     const auto killed = client::KillSession(writer, request, kKillUserTimeout);
-    if (killed.ok() && killed->sessions() > 0) checked = check(before);
+    if (killed.ok() && killed->sessions() > 0) checked = Revise(before, name, revision).status();
   }
   RETURN_IF_ERROR(ByOutcome(checked));
-  return Commit(*session, name, [&](UserTable& table) {
-    RETURN_IF_ERROR(check(table));
-    return table.Ask(sql, parameters).status();
+  return Commit(*session, name, [&](UserTable& table) -> absl::Status {
+    ASSIGN_OR_RETURN(const std::optional<User> next, Revise(table, name, revision));
+    if (next.has_value()) return table.Put(*next);
+    return table.Ask("DELETE FROM main._sextant_user WHERE name = ?1", {name}).status();
   });
 }
 
@@ -174,50 +208,51 @@ absl::Status Done(const GlobalOptions& options, const std::string& name, const s
   return PrintResult(options, json, Text(name, ":", secret, "\n"));
 }
 
-std::vector<Value> HashesOf(const std::string& secret) {
-  auth::SecretHashes hashes = auth::HashSecret(secret);
-  return {client::Blob{std::move(hashes.sha256)}, client::Blob{std::move(hashes.sha1)}};
+// The end of a sentence about a user.
+std::string DescribeLimits(const auth::LoginLimits& limits) {
+  return Text(limits.target == auth::Target::kAny
+                  ? ""
+                  : Text(", with the target ", auth::TargetName(limits.target)),
+              limits.expires == absl::InfiniteFuture()
+                  ? ""
+                  : Text(", until ", FormatExpiry(limits.expires)));
 }
 
-absl::Status Add(UserTable& table, const std::string& name, const std::string& role,
-                 const std::string& secret) {
-  ASSIGN_OR_RETURN(const auto users, table.List());
-  for (const auto& [other, its_role] : users) {
-    if (other != name) continue;
-    return absl::AlreadyExistsError(Text("there is a user ", name, ", ", WithArticle(its_role),
-                                         ": `sextant user renew ", name,
-                                         "` gives a new password, `user role` another role"));
+absl::Status Add(UserTable& table, const UserFlags& flags, const std::string& secret) {
+  ASSIGN_OR_RETURN(const std::vector<User> users, table.List());
+  if (const auto other = std::ranges::find(users, flags.name, &User::name); other != users.end()) {
+    return absl::AlreadyExistsError(Text(
+        "there is a user ", flags.name, ", ", WithArticle(auth::RoleName(other->role)),
+        ": `sextant user renew ", flags.name, "` gives a new password, `user role` another role"));
   }
-  if (users.empty() && role != "admin" && !HasCertificate()) {
-    return absl::FailedPreconditionError(
-        "once a user exists, every client must log in, and only admins can manage users: make the "
-        "first user an admin (--role admin)");
-  }
-  RETURN_IF_ERROR(table.Ask(auth::kMakeUserTable).status());
-  std::vector<Value> row = HashesOf(secret);
-  row.insert(row.begin(), {name, role});
-  return table.Ask("INSERT INTO main._sextant_user VALUES(?1, ?2, ?3, ?4)", std::move(row))
-      .status();
+  const User user = flags.Applied({.name = flags.name, .secret = auth::HashSecret(secret)});
+  RETURN_IF_ERROR(CheckChange(users, flags.name, user));
+  return table.Put(user);
 }
 
 // The file is written first, so that no node is without a login once there are users.
-absl::Status AddShardUser(UserTable& table, const std::string& dir) {
-  ASSIGN_OR_RETURN(const auto users, table.List());
-  const std::string prefix = Text(kShardUser, ":");
-  const std::string login = file::Read(LoginPath(dir)).value_or("");
-  const bool is_stored =
-      std::ranges::count(users, std::pair<std::string, std::string>(kShardUser, "admin")) > 0;
-  if (users.empty() || (!login.empty() && (is_stored || !login.starts_with(prefix)))) {
-    return absl::OkStatus();
-  }
+absl::StatusOr<auth::SecretHashes> WriteShardLogin(const std::string& dir) {
   const std::string secret = auth::NewSecret();
-  RETURN_IF_ERROR(file::WriteAtomically(LoginPath(dir), prefix + secret + "\n", file::kPrivate));
+  RETURN_IF_ERROR(
+      file::WriteAtomically(LoginPath(dir), Text(kShardUser, ":", secret, "\n"), file::kPrivate));
   std::cerr << "the shards reach each other as the admin " << kShardUser << ", whose login is in "
             << LoginPath(dir) << "\n";
-  std::vector<Value> row = HashesOf(secret);
-  row.insert(row.begin(), std::string(kShardUser));
-  return table.Ask("REPLACE INTO main._sextant_user VALUES(?1, 'admin', ?2, ?3)", std::move(row))
-      .status();
+  return auth::HashSecret(secret);
+}
+
+// `is_stored`: the database has the user of the shards.
+bool HasShardLogin(const std::string& dir, bool is_stored) {
+  const std::string login = file::Read(LoginPath(dir)).value_or("");
+  return !login.empty() && (is_stored || !login.starts_with(Text(kShardUser, ":")));
+}
+
+absl::Status AddShardUser(UserTable& table, const std::string& dir) {
+  ASSIGN_OR_RETURN(const auto users, table.List());
+  const bool is_stored = std::ranges::any_of(
+      users, [](const User& user) { return user.name == kShardUser && IsLastingAdmin(user); });
+  if (users.empty() || HasShardLogin(dir, is_stored)) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const auth::SecretHashes secret, WriteShardLogin(dir));
+  return table.Put({kShardUser, Role::kAdmin, secret});
 }
 
 // The cluster's folder, if the command is about a local database with shards and without TLS.
@@ -234,13 +269,19 @@ std::optional<std::string> FolderOfOpenShards(const GlobalOptions& options) {
 
 // A node of release 2d756be would store the user and go on admitting everybody. It has no TLS, and
 // does not report `takes_edges`.
-absl::Status CheckNodesHaveUsers(const GlobalOptions& options) {
+absl::Status CheckNodesObey(const GlobalOptions& options, const UserFlags& flags) {
+  const bool has_limits = flags.Applied({}).limits != auth::LoginLimits();
   ASSIGN_OR_RETURN(const std::vector<ComputeNodeAnswer> answers, AskAllComputeNodes(options));
   for (const ComputeNodeAnswer& answer : answers) {
-    if (rpc::IsTlsOn() || !answer.status.ok() || answer.status->takes_edges()) continue;
-    return absl::FailedPreconditionError(
-        Text(answer.status->node(), " runs a release without users, and would admit everybody: ",
-             "run `sextant cluster upgrade` first"));
+    if (!answer.status.ok()) continue;
+    const char* lack = nullptr;
+    if (has_limits && answer.status->login_target().empty())
+      lack = "that would ignore --expires and --target";
+    if (!rpc::IsTlsOn() && !answer.status->takes_edges())
+      lack = "without users, and would admit everybody";
+    if (lack == nullptr) continue;
+    return absl::FailedPreconditionError(Text(answer.status->node(), " runs a release ", lack,
+                                              ": run `sextant cluster upgrade` first"));
   }
   return absl::OkStatus();
 }
@@ -268,9 +309,12 @@ absl::Status AddWithRoute(const GlobalOptions& options, const UserFlags& flags) 
   const absl::Status added = InTransaction(options, [&](UserTable& table) -> absl::Status {
     ASSIGN_OR_RETURN(const auto users, table.List());
     secret.clear();
-    if (std::ranges::count(users, std::pair(flags.name, flags.role)) > 0) return absl::OkStatus();
+    const auto is_added = [&](const User& user) {
+      return user.name == flags.name && auth::RoleName(user.role) == flags.role;
+    };
+    if (std::ranges::any_of(users, is_added)) return absl::OkStatus();
     secret = auth::NewSecret();
-    return Add(table, flags.name, flags.role, secret);
+    return Add(table, flags, secret);
   });
   if (!added.ok()) {
     return {added.code(), Text(added.message(), "; no route was written either")};
@@ -286,51 +330,63 @@ absl::Status AddWithRoute(const GlobalOptions& options, const UserFlags& flags) 
 }
 
 absl::Status RunAdd(const GlobalOptions& options, const UserFlags& flags) {
-  RETURN_IF_ERROR(CheckNodesHaveUsers(options));
+  RETURN_IF_ERROR(CheckNodesObey(options, flags));
   if (flags.is_global) return AddWithRoute(options, flags);
   const std::string secret = auth::NewSecret();
   const std::optional<std::string> shards = FolderOfOpenShards(options);
   RETURN_IF_ERROR(InTransaction(options, [&](UserTable& table) {
-    RETURN_IF_ERROR(Add(table, flags.name, flags.role, secret));
+    RETURN_IF_ERROR(Add(table, flags, secret));
     return shards.has_value() ? AddShardUser(table, *shards) : absl::OkStatus();
   }));
   RemindOfEdge(options);
-  return Done(options, flags.name, Text("is ", WithArticle(flags.role)), secret);
+  return Done(options, flags.name,
+              Text("is ", WithArticle(flags.role), DescribeLimits(flags.Applied({}).limits)),
+              secret);
 }
 
 absl::Status RunRenew(const GlobalOptions& options, const UserFlags& flags) {
+  RETURN_IF_ERROR(CheckNodesObey(options, flags));
   const std::string secret = auth::NewSecret();
-  std::vector<Value> row = HashesOf(secret);
-  row.emplace_back(flags.name);
-  RETURN_IF_ERROR(ChangeUser(
-      options, flags.name,
-      [&](UserTable& table) { return CheckChange(table, flags.name, "admin"); },
-      "UPDATE main._sextant_user SET sha256 = ?1, sha1 = ?2 WHERE name = ?3", row));
-  return Done(options, flags.name, "has a new password", secret);
+  User renewed;
+  RETURN_IF_ERROR(
+      ChangeUser(options, flags.name, [&](User user, const std::vector<User>& /*users*/) {
+        user.secret = auth::HashSecret(secret);
+        return renewed = flags.Applied(std::move(user));
+      }));
+  return Done(options, flags.name, Text("has a new password", DescribeLimits(renewed.limits)),
+              secret);
 }
 
 absl::Status RunRole(const GlobalOptions& options, const UserFlags& flags) {
-  RETURN_IF_ERROR(ChangeUser(
-      options, flags.name,
-      [&](UserTable& table) { return CheckChange(table, flags.name, flags.role); },
-      "UPDATE main._sextant_user SET role = ?1 WHERE name = ?2", {flags.role, flags.name}));
+  RETURN_IF_ERROR(
+      ChangeUser(options, flags.name, [&](User user, const std::vector<User>& /*users*/) {
+        return flags.Applied(std::move(user));
+      }));
   return Done(options, flags.name, Text("is ", WithArticle(flags.role)));
 }
 
 absl::Status RunRemove(const GlobalOptions& options, const UserFlags& flags) {
-  const auto check = [&](UserTable& table) -> absl::Status {
-    RETURN_IF_ERROR(CheckChange(table, flags.name, ""));
-    ASSIGN_OR_RETURN(const auto users, table.List());
-    if (users.size() == 1 && !flags.opens && !HasCertificate()) {
-      return absl::FailedPreconditionError(Text(flags.name,
-                                                " is the last user, and without users every client "
-                                                "has full access: add --open-to-all to confirm"));
-    }
-    return absl::OkStatus();
+  const auto removal = [&](const User& /*user*/,
+                           const std::vector<User>& users) -> absl::StatusOr<std::optional<User>> {
+    if (users.size() > 1 || flags.opens || HasCertificate()) return std::nullopt;
+    return absl::FailedPreconditionError(Text(flags.name,
+                                              " is the last user, and without users every client "
+                                              "has full access: add --open-to-all to confirm"));
   };
-  RETURN_IF_ERROR(ChangeUser(options, flags.name, check,
-                             "DELETE FROM main._sextant_user WHERE name = ?1", {flags.name}));
+  RETURN_IF_ERROR(ChangeUser(options, flags.name, removal));
   return Done(options, flags.name, "is removed");
+}
+
+std::string ListedLine(const User& user) {
+  const auth::LoginLimits& limits = user.limits;
+  std::string line = absl::StrFormat("%-19s %-7s", user.name, auth::RoleName(user.role));
+  if (limits.target != auth::Target::kAny)
+    line += Text(" target ", auth::TargetName(limits.target), " ");
+  if (limits.expires != absl::InfiniteFuture()) {
+    line += Text(limits.expires > absl::Now() ? " expires " : " expired ",
+                 FormatExpiry(limits.expires));
+  }
+  return line.erase(line.find_last_not_of(' ') + 1) + "\n";
 }
 
 absl::Status RunList(const GlobalOptions& options, const UserFlags&) {
@@ -339,15 +395,35 @@ absl::Status RunList(const GlobalOptions& options, const UserFlags&) {
   if (!users.ok()) return ByOutcome(users.status());
   Json json = Json::array();
   std::string lines;
-  for (const auto& [name, role] : *users) {
-    json.push_back({{"user", name}, {"role", role}});
-    lines += Text(name, std::string(name.size() < 20 ? 20 - name.size() : 1, ' '), role, "\n");
+  for (const User& user : *users) {
+    const auth::LoginLimits& limits = user.limits;
+    Json& entry = json.emplace_back(Json{{"user", user.name}, {"role", auth::RoleName(user.role)}});
+    if (limits.target != auth::Target::kAny) entry["target"] = auth::TargetName(limits.target);
+    if (limits.expires != absl::InfiniteFuture()) entry["expires"] = FormatExpiry(limits.expires);
+    lines += ListedLine(user);
   }
   if (!options.json() && lines.empty()) {
     std::cerr << "there are no users"
               << (rpc::IsTlsOn() ? "\n" : ": every client has full access\n");
   }
+  WarnIfAllAdminsExpire(*users);
   return PrintResult(options, {{"users", json}}, lines);
+}
+
+void AddLimitOptions(CLI::App* verb, UserFlags* flags) {
+  const auto take_expiry = [flags](const std::string& text) {
+    const absl::StatusOr<absl::Time> expires = ParseExpiry(text, absl::Now());
+    if (!expires.ok()) throw CLI::ValidationError(std::string(View(expires.status().message())));
+    flags->expires = *expires;
+  };
+  verb->add_option_function<std::string>(
+      "--expires", take_expiry,
+      "Ends the login after a period (30d, 12h), at a date or an RFC 3339 time, or never.");
+  verb->add_option_function<std::string>(
+          "--target", [flags](const std::string& name) { flags->target = auth::TargetNamed(name); },
+          "Runs the login's statements only on the writer (primary), on ordinary readers (replica) "
+          "or on read-only readers (read-only).")
+      ->transform(CLI::IsMember({"any", "primary", "replica", "read-only"}, CLI::ignore_case));
 }
 
 using RunVerb = absl::Status (*)(const GlobalOptions&, const UserFlags&);
@@ -370,6 +446,7 @@ CLI::App* AddUserVerb(CLI::App* noun, Cli* cli, const char* name, const char* he
         ->required()
         ->transform(CLI::IsMember({"reader", "writer", "admin"}, CLI::ignore_case));
   }
+  if (run == RunAdd || run == RunRenew) AddLimitOptions(verb, &flags);
   if (run == RunAdd) {
     CLI::Option* const global = verb->add_flag(
         "--global", flags.is_global,
@@ -394,10 +471,18 @@ absl::Status EnsureShardLogin(const GlobalOptions& options) {
   return InTransaction(options, [&](UserTable& table) { return AddShardUser(table, options.dir); });
 }
 
+absl::StatusOr<std::vector<sql::Statement>> NewShardLogin(const std::string& dir) {
+  if (HasShardLogin(dir, /*is_stored=*/false)) return std::vector<sql::Statement>();
+  ASSIGN_OR_RETURN(const auth::SecretHashes secret, WriteShardLogin(dir));
+  return std::vector<sql::Statement>{
+      {"REPLACE INTO main._sextant_user(name, role, sha256, sha1) VALUES(?1, 'admin', ?2, ?3)",
+       {std::string(kShardUser), sql::Blob{secret.sha256}, sql::Blob{secret.sha1}}}};
+}
+
 void AddUserCommands(CLI::App* app, Cli* cli) {
   CLI::App* const noun = AddNoun(app, "user", "Manages users and their roles.");
   AddUserVerb(noun, cli, "add", "Adds a user, and prints their password once.", RunAdd);
-  AddUserVerb(noun, cli, "list", "Shows the users and their roles.", RunList);
+  AddUserVerb(noun, cli, "list", "Shows the users with their roles, targets and expiry.", RunList);
   AddUserVerb(noun, cli, "remove", "Removes a user, and closes their connections immediately.",
               RunRemove);
   AddUserVerb(noun, cli, "role", "Gives a user another role.", RunRole);

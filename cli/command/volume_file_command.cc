@@ -6,7 +6,9 @@
 #include <optional>
 
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
+#include "backup/files/plain_collations.h"
 #include "backup/files/volume_export.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
@@ -29,6 +31,7 @@ struct FileFlags {
   backup::RestorePoint as_of;
   bool overwrite = false;
   bool from_storage = false;
+  bool keeps_collations = false;
 
   file::Existing existing() const {
     return overwrite ? file::Existing::kReplace : file::Existing::kKeep;
@@ -98,10 +101,27 @@ Exported ExportFromBestSource(const GlobalOptions& options, const FileFlags& fla
   return ExportByNode(node->address, flags);
 }
 
+absl::Status ReplaceCollationsIn(const std::string& file) {
+  const absl::StatusOr<backup::PlainCollations> done = backup::UsePlainCollations(file);
+  if (!done.ok()) {
+    return absl::UnavailableError(
+        Text("cannot replace the Unicode collations: ", View(done.status().message()), ". ", file,
+             " is an exact copy, as with --keep-collations"));
+  }
+  if (done->changed.empty()) return absl::OkStatus();
+  std::cerr << "note: SQLite lacks the Unicode collations, so the file has " << done->collation
+            << " in: " << absl::StrJoin(done->changed, ", ")
+            << "\nnote: for `sextant volume import`, export with --keep-collations\n";
+  if (!done->fault.empty()) std::cerr << "warning: the file fails a check: " << done->fault << "\n";
+  return absl::OkStatus();
+}
+
 absl::Status Export(const GlobalOptions& options, const FileFlags& flags) {
   const absl::Time start = absl::Now();
   const Exported copied = ExportFromBestSource(options, flags);
   if (copied.ok()) {
+    if (!copied->is_sparse && !flags.keeps_collations)
+      RETURN_IF_ERROR(ReplaceCollationsIn(flags.file));
     return PrintCopied(options, *copied, flags.file, "exported to", absl::Now() - start);
   }
   std::string hint;
@@ -135,6 +155,9 @@ void AddVolumeFileVerbs(CLI::App* noun, Cli* cli) {
   AddAsOf(to_file, "Exports the database as of a point in time.",
           [flags](const backup::RestorePoint& moment) { flags->as_of = moment; });
   to_file->add_flag("--overwrite", flags->overwrite, "Replaces the file if there is one.");
+  to_file->add_flag("--keep-collations", flags->keeps_collations,
+                    "Keeps MySQL's Unicode collations, which a plain SQLite lacks. Otherwise "
+                    "NOCASE replaces them.");
   to_file
       ->add_flag("--from-storage", flags->from_storage,
                  "Reads the storage nodes directly; three copies are enough. This is the default "

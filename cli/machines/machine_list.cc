@@ -40,6 +40,7 @@ absl::Status ParseMachineList(const std::string& text, MachineList* list) {
     json.at("page_bytes").get_to(list->settings.page_bytes);
     json.at("protection_groups").get_to(list->settings.protection_groups);
     json.at("readers").get_to(list->settings.readers);
+    list->settings.read_only_readers = json.value("read_only_readers", 0U);
     json.at("is_secure").get_to(list->is_secure);
     json.at("has_edges").get_to(list->has_edges);
     for (const nlohmann::json& entry : json.at("machines")) {
@@ -113,6 +114,7 @@ absl::Status SaveMachineList(const MachineList& list) {
                                        {"page_bytes", list.settings.page_bytes},
                                        {"protection_groups", list.settings.protection_groups},
                                        {"readers", list.settings.readers},
+                                       {"read_only_readers", list.settings.read_only_readers},
                                        {"is_secure", list.is_secure},
                                        {"has_edges", list.has_edges},
                                        {"machines", machines}};

@@ -11,7 +11,10 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "sql/schema/sql_reader.h"
+#include "sql/shard/commit_counts.h"
+#include "sql/shard/commit_marks.h"
 #include "sql/shard/id_counter.h"
+#include "sql/shard/own_tables.h"
 
 namespace sextant::cli {
 namespace {
@@ -38,9 +41,16 @@ std::vector<sql::Statement> StatementsOf(const std::vector<std::string>& texts) 
   return statements;
 }
 
-ShardedDatabase::ShardedDatabase(client::ShardDirectory::FindNodes find_nodes)
+ShardedDatabase::ShardedDatabase(const client::ShardDirectory::FindNodes& find_nodes)
+    : ShardedDatabase(find_nodes, client::ShardDirectory::OverNetwork(find_nodes),
+                      backup::OpenOverNetwork) {}
+
+ShardedDatabase::ShardedDatabase(client::ShardDirectory::FindNodes find_nodes,
+                                 client::ShardDirectory::MakeFinder make_finder,
+                                 backup::OpenVolume open_volume)
     : find_nodes_(std::move(find_nodes)),
-      directory_(client::ShardDirectory::OverNetwork(find_nodes_)) {
+      open_volume_(std::move(open_volume)),
+      directory_(std::move(make_finder)) {
   shards_.BeginRequest(request_);
 }
 
@@ -86,7 +96,7 @@ absl::StatusOr<shard::ShardMap> ShardedDatabase::ReadMap(shard::Scope scope) {
 
 absl::Status ShardedDatabase::LoadMap() {
   ASSIGN_OR_RETURN(const std::vector<std::string> nodes, find_nodes_(VolumeId()));
-  ASSIGN_OR_RETURN(const client::VolumeFacts facts, client::Volume(nodes).Facts());
+  ASSIGN_OR_RETURN(const client::VolumeFacts facts, open_volume_(nodes, {})->Facts());
   first_volume_ = VolumeId(facts.volume);
   ASSIGN_OR_RETURN(map_, ReadMap(shard::Scope::kAlone));
   shards_.UseMap(map_);
@@ -144,12 +154,40 @@ absl::StatusOr<std::vector<sql::Statement>> ShardedDatabase::RaisingIds() {
   return raising;
 }
 
+// A new shard has the counts of its source, and earlier releases have counted on one side or none.
+absl::StatusOr<std::vector<sql::Statement>> ShardedDatabase::LevellingCounts(size_t shards) {
+  int64_t highest = 0;
+  for (const shard::ShardNumber shard : map_.numbers()) {
+    if (map_.shards.size() == 1) break;
+    ASSIGN_OR_RETURN(const int64_t count, OnlyInteger(Run(shard::Scope::kTransaction, shard,
+                                                          {{shard::HighestCountSql()}})));
+    highest = std::max(highest, count);
+  }
+  std::vector<sql::Statement> levelling;
+  for (const shard::ShardNumber other : shard::NumbersOfShards(shards)) {
+    levelling.push_back({shard::SetCountSql(other, highest + 1)});
+  }
+  return levelling;
+}
+
 absl::Status ShardedDatabase::CommitMap(const shard::ShardMap& map) {
   std::vector<sql::Statement> statements = StatementsOf(shard::StoreMapSql(map));
+  if (map.shards.size() > 1) {
+    ASSIGN_OR_RETURN(const std::vector<sql::Statement> levelling,
+                     LevellingCounts(map.shards.size()));
+    statements.insert(statements.end(), levelling.begin(), levelling.end());
+  }
   // The share from which a shard draws ids depends on the number of shards.
   if (map.shards.size() != map_.shards.size()) {
     ASSIGN_OR_RETURN(const std::vector<sql::Statement> raising, RaisingIds());
     statements.insert(statements.end(), raising.begin(), raising.end());
+  }
+  // A stream of row changes begins a new shard's log there.
+  for (size_t added = map_.shards.size(); added < map.shards.size(); ++added) {
+    ASSIGN_OR_RETURN(const std::vector<std::string> nodes, find_nodes_(map.shards[added].volume));
+    ASSIGN_OR_RETURN(const client::VolumeFacts facts, open_volume_(nodes, {})->Facts());
+    statements.push_back({Text("REPLACE INTO main.", shard::kDecisionsTable, " VALUES(",
+                               shard::kFirstOriginRow + added, ", ", facts.vdl, ")")});
   }
   shards_.UseMap(map);
   absl::Status status = RunOnAll(map.shards.size(), statements);

@@ -9,6 +9,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "backup/files/database_scan.h"
+#include "backup/shards/volume_access.h"
 #include "client/shards/cluster_shards.h"
 #include "common/file/atomic_file.h"
 #include "sql/shard/shard_map.h"
@@ -17,13 +18,17 @@ namespace sextant::cli {
 
 class ShardedDatabase {
  public:
-  explicit ShardedDatabase(client::ShardDirectory::FindNodes find_nodes);
+  explicit ShardedDatabase(const client::ShardDirectory::FindNodes& find_nodes);
+  // Reaches the nodes in other ways than over the network, except in Export.
+  ShardedDatabase(client::ShardDirectory::FindNodes find_nodes,
+                  client::ShardDirectory::MakeFinder make_finder, backup::OpenVolume open_volume);
 
   // Reads the map from shard 0, and uses it from then on.
   absl::Status LoadMap();
   // Shard 0 has the id of its volume, also where the stored map has 0.
   const shard::ShardMap& map() const { return map_; }
   absl::StatusOr<std::vector<std::string>> NodesOf(shard::ShardNumber shard) const;
+  const backup::OpenVolume& open_volume() const { return open_volume_; }
 
   // In a transaction of their own on that shard. Returns the result of the last one.
   absl::StatusOr<sql::StatementResult> RunOn(shard::ShardNumber shard,
@@ -49,9 +54,12 @@ class ShardedDatabase {
   absl::Status RunOnAll(size_t shards, const std::vector<sql::Statement>& statements);
   // The statements that raise every AUTOINCREMENT counter to the highest id of all shards.
   absl::StatusOr<std::vector<sql::Statement>> RaisingIds();
+  // The statements that set all counts of commits between so many shards to one higher value.
+  absl::StatusOr<std::vector<sql::Statement>> LevellingCounts(size_t shards);
   absl::StatusOr<shard::ShardMap> ReadMap(shard::Scope scope);
 
   const client::ShardDirectory::FindNodes find_nodes_;
+  const backup::OpenVolume open_volume_;
   client::ShardDirectory directory_;
   client::ClusterShards shards_{&directory_};
   const sql::Request request_{.timeout = absl::Seconds(60),

@@ -1,16 +1,17 @@
 // See split.h.
 #include "cli/shard/split.h"
 
+#include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_join.h"
-#include "absl/time/clock.h"
 #include "backup/shards/volume_copy.h"
 #include "cli/shard/key_watch.h"
-#include "client/volume.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/run/clock.h"
 #include "sql/schema/sql_reader.h"
 #include "sql/shard/guard.h"
 #include "sql/shard/slot.h"
@@ -37,11 +38,11 @@ absl::Status CatchUpClosely(backup::VolumeCopy* copy) {
 class KeyCheck {
  public:
   KeyCheck(ShardedDatabase* database, const std::vector<std::string>& nodes)
-      : database_(*database), nodes_(nodes), volume_(nodes) {}
+      : database_(*database), nodes_(nodes), volume_(database->open_volume()(nodes, {})) {}
 
   absl::Status Begin() {
     if (database_.map().shards.size() > 1) return absl::OkStatus();
-    ASSIGN_OR_RETURN(const client::VolumeFacts facts, volume_.Facts());
+    ASSIGN_OR_RETURN(const client::VolumeFacts facts, volume_->Facts());
     watch_.emplace(nodes_, database_.map().keys, facts.vdl);
     return ReadKeys([this](std::string query) {
       return database_.IntegerOn(shard::kFirstShard, std::move(query));
@@ -60,15 +61,16 @@ class KeyCheck {
  private:
   absl::StatusOr<bool> AreKeysGood(absl::Duration timeout) {
     if (!watch_.has_value()) return true;
-    ASSIGN_OR_RETURN(const client::VolumeFacts facts, volume_.Facts());
+    ASSIGN_OR_RETURN(const client::VolumeFacts facts, volume_->Facts());
     return watch_->AwaitGoodKeys(facts.vdl, timeout);
   }
 
   absl::Status ReadKeys(const std::function<absl::StatusOr<int64_t>(std::string)>& ask) const {
     for (const auto& [table, key] : database_.map().keys) {
-      ASSIGN_OR_RETURN(const int64_t has_bad_key,
-                       ask(Text("SELECT EXISTS (SELECT 1 FROM main.", schema::Quoted(table),
-                                " WHERE ", shard::OwnsSql(key, shard::Slots(1)), " IS NULL)")));
+      ASSIGN_OR_RETURN(
+          const int64_t has_bad_key,
+          ask(Text("SELECT EXISTS (SELECT 1 FROM main.", schema::Quoted(table), " WHERE ",
+                   shard::OwnsSql(key, shard::Slots(1), sql::Collation::kBinary), " IS NULL)")));
       if (has_bad_key == 0) continue;
       return absl::FailedPreconditionError(Text("a row of ", table,
                                                 " has got NULL or a fraction as its shard key ",
@@ -79,7 +81,7 @@ class KeyCheck {
 
   ShardedDatabase& database_;
   const std::vector<std::string> nodes_;
-  client::Volume volume_;
+  const std::unique_ptr<backup::VolumeAccess> volume_;
   std::optional<KeyWatch> watch_;
 };
 
@@ -99,10 +101,21 @@ absl::Status Switch(ShardedDatabase* database, const Split& split, backup::Volum
   RETURN_IF_ERROR(keys->Finish());
   ASSIGN_OR_RETURN(const shard::ShardMap map,
                    shard::SplitMap(database->map(), split.source, split.volume, split.slot));
-  const absl::Status finished = copy->Finish(split.await_users);
+  absl::Status finished = copy->Finish(split.await_users);
+  if (finished.ok() && split.before_commit) finished = split.before_commit();
   if (absl::IsDeadlineExceeded(finished)) return absl::UnavailableError(finished.message());
   RETURN_IF_ERROR(finished);
   return database->CommitMap(map);
+}
+
+absl::StatusOr<sql::Collation> CollationOfKey(ShardedDatabase* database, const std::string& table,
+                                              const std::string& key) {
+  ASSIGN_OR_RETURN(
+      const sql::StatementResult found,
+      database->RunOn(
+          {}, {{"SELECT max(sql) FROM main.sqlite_schema WHERE type = 'table' AND lower(name) = ?",
+                {table}}}));
+  return shard::SlotCollationIn(sql::ToText(found.rows[0][0]), key);
 }
 
 // Walks along the primary key, so that each commit is short whatever share of the rows it deletes.
@@ -119,6 +132,7 @@ absl::StatusOr<int64_t> SweepTable(ShardedDatabase* database, shard::ShardNumber
   const std::string columns = absl::StrJoin(names, ", ");
   const std::string marks = absl::StrJoin(std::vector<std::string>(names.size(), "?"), ", ");
   const std::string from = Text(" FROM main.", schema::Quoted(table, '"'), " WHERE ");
+  ASSIGN_OR_RETURN(const sql::Collation collation, CollationOfKey(database, table, key));
   const shard::Slots& slots = database->map().at(shard).slots;
   int64_t deleted = 0;
   for (sql::Row after;;) {
@@ -130,7 +144,7 @@ absl::StatusOr<int64_t> SweepTable(ShardedDatabase* database, shard::ShardNumber
     const bool is_last = end.rows.empty();
     sql::Statement removal{
         Text("DELETE", from, above, is_last ? "" : Text(" AND (", columns, ") <= (", marks, ")"),
-             " AND NOT ", shard::OwnsSql(key, slots)),
+             " AND NOT ", shard::OwnsSql(key, slots, collation)),
         after};
     if (!is_last) after = std::move(end.rows[0]);
     if (!is_last) removal.parameters.insert(removal.parameters.end(), after.begin(), after.end());
@@ -142,6 +156,16 @@ absl::StatusOr<int64_t> SweepTable(ShardedDatabase* database, shard::ShardNumber
 }
 
 }  // namespace
+
+absl::StatusOr<std::optional<shard::Slot>> SlotOfKey(ShardedDatabase* database,
+                                                     const sql::Value& value) {
+  sql::Collation collation = sql::Collation::kBinary;
+  for (const auto& [table, key] : database->map().keys) {
+    ASSIGN_OR_RETURN(const sql::Collation own, CollationOfKey(database, table, key));
+    collation = std::max(collation, own);
+  }
+  return shard::SlotOf(value, collation);
+}
 
 absl::Status SpreadEmpty(ShardedDatabase* database, const std::vector<VolumeId>& volumes) {
   std::vector<VolumeId> all = {database->map().shards[0].volume};
@@ -157,7 +181,7 @@ absl::Status SpreadEmpty(ShardedDatabase* database, const std::vector<VolumeId>&
 
 absl::StatusOr<absl::Duration> SplitShard(ShardedDatabase* database, const Split& split) {
   ASSIGN_OR_RETURN(const std::vector<std::string> source, database->NodesOf(split.source));
-  backup::VolumeCopy copy(source, split.nodes);
+  backup::VolumeCopy copy(source, split.nodes, database->open_volume());
   KeyCheck keys(database, source);
   const absl::Status copied = [&]() -> absl::Status {
     RETURN_IF_ERROR(keys.Begin());
@@ -171,9 +195,20 @@ absl::StatusOr<absl::Duration> SplitShard(ShardedDatabase* database, const Split
   // The outcome of an append to the copy does not matter.
   if (absl::IsDeadlineExceeded(copied)) return absl::UnavailableError(copied.message());
   RETURN_IF_ERROR(copied);
-  const absl::Time begin = absl::Now();
+  const Instant begin = run::Now();
   RETURN_IF_ERROR(Switch(database, split, &copy, &keys));
-  return absl::Now() - begin;
+  return run::Now() - begin;
+}
+
+// With all write locks, no shard is prepared, so no commit that names the volume is undecided.
+absl::Status CheckIsNoShard(ShardedDatabase* database, VolumeId volume) {
+  RETURN_IF_ERROR(database->LockAll());
+  database->Unlock();
+  if (std::ranges::count(database->map().shards, volume, &shard::ShardInfo::volume) == 0) {
+    return absl::OkStatus();
+  }
+  return absl::FailedPreconditionError(
+      "that volume is a shard of main, and has a part of its rows");
 }
 
 absl::StatusOr<int64_t> Sweep(ShardedDatabase* database) {

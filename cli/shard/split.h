@@ -18,6 +18,10 @@ namespace sextant::cli {
 // failure it can be repeated. FAILED_PRECONDITION: the database is not empty.
 absl::Status SpreadEmpty(ShardedDatabase* database, const std::vector<VolumeId>& volumes);
 
+// Where the tables differ in the collations of their keys, the newest Unicode collation counts.
+absl::StatusOr<std::optional<shard::Slot>> SlotOfKey(ShardedDatabase* database,
+                                                     const sql::Value& value);
+
 struct Split {
   shard::ShardNumber source = {};
   std::optional<shard::Slot> slot;  // that moves; unset: the upper half
@@ -31,11 +35,16 @@ struct Split {
   std::function<backup::Progress(const std::string& step)> begin_step;
   // Waits until the new shard's writer knows the copied users. That ends its sessions from before.
   std::function<void()> await_users;
+  // Called while writes are paused, when the copy is complete and not yet a shard. May be empty.
+  std::function<absl::Status()> before_commit;
 };
 
 // Copies the source, and makes the copy a shard. Returns how long writes were paused. Nothing has
 // changed after an error, unless that is DEADLINE_EXCEEDED.
 absl::StatusOr<absl::Duration> SplitShard(ShardedDatabase* database, const Split& split);
+
+// FAILED_PRECONDITION: the map has that shard. Otherwise it is left from a split that failed.
+absl::Status CheckIsNoShard(ShardedDatabase* database, VolumeId volume);
 
 // Deletes the rows that shards still have of others, and returns their number. It can be repeated.
 absl::StatusOr<int64_t> Sweep(ShardedDatabase* database);

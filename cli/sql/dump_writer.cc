@@ -15,6 +15,7 @@
 #include "common/auth/user_table.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "sql/schema/shard_key_comment.h"
 #include "sql/shard/own_tables.h"
 #include "sql/text/virtual_table.h"
 
@@ -30,6 +31,14 @@ bool IsVirtual(const std::string& sql) {
 }
 
 bool IsContentless(const std::string& create) { return sql::ModuleOption(create, "CONTENT") == ""; }
+
+std::string DumpedDefinition(const std::string& create, const std::string& shard_key) {
+  const std::string head = "CREATE TABLE ";
+  if (!create.starts_with(head)) return create;
+  const bool is_quoted = create[head.size()] == '\'' || create[head.size()] == '"';
+  return Text(head, shard_key.empty() ? "" : schema::ShardKeyComment(shard_key) + " ",
+              is_quoted ? "IF NOT EXISTS " : "", create.substr(head.size()));
+}
 
 }  // namespace
 
@@ -51,6 +60,14 @@ absl::Status DumpWriter::ReadSchema(const std::vector<std::string>& patterns) {
   }
   has_shards_ = std::ranges::any_of(
       schema_, [](const Entry& entry) { return entry.sql == shard::kDecisionsDefinition; });
+  if (std::ranges::count(schema_, shard::kKeysDefinition, &Entry::sql) > 0) {
+    RETURN_IF_ERROR(query_("SELECT table_name, column_name FROM main.sextant_shard_keys", {},
+                           [&](const v1::Row& row) {
+                             const auto table = tables.find(PlainText(row.values(0)));
+                             if (table != tables.end())
+                               table->second->shard_key = PlainText(row.values(1));
+                           }));
+  }
   const auto take_table = [&](const v1::Row& row) {
     const std::string schema = PlainText(row.values(0)), name = PlainText(row.values(1));
     if (schema != "main") {
@@ -139,11 +156,8 @@ absl::Status DumpWriter::WriteOrdinaryTable(const Entry& table) {
   } else if (is_sqlites) {
     options_.warn(Text("Note: ", table.name, " is left out. Its name is reserved by SQLite"));
     return absl::OkStatus();
-  } else if (absl::StartsWith(table.sql, "CREATE TABLE '") ||
-             absl::StartsWith(table.sql, "CREATE TABLE \"")) {
-    write_(Text("CREATE TABLE IF NOT EXISTS ", table.sql.substr(13)));
   } else {
-    write_(table.sql);
+    write_(DumpedDefinition(table.sql, table.shard_key));
   }
   std::vector<std::string> columns, key_types;
   std::set<std::string> taken;

@@ -44,6 +44,7 @@ class DumpWriter {
   struct Entry {
     std::string name, table, type, sql;
     bool is_wanted = false;
+    std::string shard_key = {};
     bool has_rowid = false;
     const Entry* owner = nullptr;                 // of a shadow table
     std::map<std::string, const Entry*> shadows;  // of a virtual table, by their suffix

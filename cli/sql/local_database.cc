@@ -3,6 +3,8 @@
 
 #include <sqlite3.h>
 
+#include "sql/sqlite/collations.h"
+
 namespace sextant::cli {
 namespace {
 
@@ -42,8 +44,9 @@ absl::StatusOr<LocalDatabase> LocalDatabase::Open(const std::string& path, Acces
       access == Access::kRead ? SQLITE_OPEN_READONLY : SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE;
   // Nobody else uses a new file, and on NFS SQLite's lock would conflict with that of AtomicFile.
   const char* const vfs = access == Access::kCreate ? "unix-none" : nullptr;
-  const int code = sqlite3_open_v2(path.c_str(), &handle, flags, vfs);
+  int code = sqlite3_open_v2(path.c_str(), &handle, flags, vfs);
   LocalDatabase database(handle);
+  if (code == SQLITE_OK) code = sql::DefineCollations(handle);
   if (code == SQLITE_OK) return database;
   return absl::NotFoundError(path + ": " + sqlite3_errstr(code));
 }

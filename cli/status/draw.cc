@@ -16,6 +16,7 @@
 #include "cli/status/draw_logs.h"
 #include "cli/status/draw_storage.h"
 #include "cli/status/local_nodes.h"
+#include "client/admin/named_consumers.h"
 #include "common/base/byte_size.h"
 #include "common/base/ids.h"
 #include "common/base/message_parts.h"
@@ -93,6 +94,7 @@ void DrawReader(const admin::ComputeNodeView& node, bool is_binlog, Canvas* out)
   const v1::ComputeStatus& status = node.status;
   const v1::ReaderProgress& reader = status.reader();
   DrawComputeNode(node, !node.name.empty() ? node.name : is_binlog ? "replica" : "reader", out);
+  if (status.is_read_only()) out->Add("  read-only");
   if (reader.published() != 0)
     out->Add(Text(is_binlog ? "  applied " : "  VDL ", reader.published()));
   if (rpc::RoleOf(status) == RoleKind::kWriter) {
@@ -179,6 +181,11 @@ void DrawHold(const admin::HoldView& view, Canvas* out) {
 }
 
 void DrawConsumers(const admin::ComputeNodeView& node, Canvas* out) {
+  for (const v1::NamedConsumers::Consumer& named : node.status.named_consumers().consumers()) {
+    out->Add("log kept for " + admin::NamedConsumerText(named),
+             named.is_lost() ? Tone::kBad : Tone::kPlain);
+    out->EndLine();
+  }
   for (const v1::ChangeConsumer& consumer : node.status.consumers()) {
     out->Add(Text("consumer ", consumer.name(), "  ", consumer.address(), "  ", consumer.protocol(),
                   " from ", node.name, "  LSN ", consumer.lsn(),

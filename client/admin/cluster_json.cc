@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "client/admin/cluster_status.h"
+#include "client/admin/named_consumers.h"
 #include "client/admin/record_log_status.h"
 #include "common/base/ids.h"
 #include "common/rpc/status_wire.h"
@@ -59,6 +60,7 @@ Json ReaderJson(const ComputeNodeView& node) {
                {"lag_p99_ms", JsonIf(reader.has_lag_p99_ms(), reader.lag_p99_ms())},
                {"lag_max_ms", JsonIf(reader.has_lag_max_ms(), reader.lag_max_ms())},
                {"jumps", reader.jumps()}});
+  if (node.status.is_read_only()) json["read_only"] = true;
   if (reader.has_failover()) {
     json["failover"] = {{"may_lead", reader.failover().may_lead()},
                         {"priority", reader.failover().priority()},
@@ -187,6 +189,7 @@ nlohmann::ordered_json ClusterJson(const ClusterStatus& cluster) {
   json["exposure"] = cluster.exposure;
   json["different_time_zones"] = cluster.time_zones;
   json["read_holds"] = JsonArray(cluster.holds, HoldJson);
+  json["named_consumers"] = NamedConsumersJson(cluster.writer.status);
   Json& consumers = json["consumers"] = Json::array();
   AddConsumersJson(cluster.writer, &consumers);
   for (const ComputeNodeView& reader : cluster.readers) AddConsumersJson(reader, &consumers);

@@ -150,7 +150,7 @@ std::optional<size_t> MostAdvanced(const std::vector<absl::StatusOr<v1::ComputeS
   };
   for (size_t i = 0; i < answers.size(); ++i) {
     if (!answers[i].ok()) continue;
-    if (!IsFollowerRole(rpc::RoleOf(*answers[i]))) continue;
+    if (!IsFollowerRole(rpc::RoleOf(*answers[i])) || answers[i]->is_read_only()) continue;
     if (!best.has_value() || holds(i) > holds(*best)) best = i;
   }
   return best;

@@ -124,6 +124,13 @@ FeatureLoss LossOfMysqlIsolation(const ClusterFacts& facts) {
           "transactions fail"};
 }
 
+FeatureLoss LossOfMysqlBinaryCollation(const ClusterFacts& facts) {
+  if (!facts.settings.ok() || !facts.settings->mysql_binary_collation) return {};
+  return {LossKind::kInUse,
+          "the programs would ignore the setting mysql_binary_collation, so new tables would "
+          "ignore case"};
+}
+
 FeatureLoss LossOfMysqlFunctions(const ClusterFacts& facts) {
   if (!facts.mysql_callers.ok()) {
     return Undetermined("the schema calls MySQL's functions", facts.mysql_callers.status());
@@ -162,6 +169,17 @@ FeatureLoss LossOfShards(const ClusterFacts& facts) {
            "its rows. Restore a backup into a cluster with those programs")};
 }
 
+FeatureLoss LossOfShardArchive(const ClusterFacts& facts) {
+  FeatureLoss loss = LossOfArchive(facts);
+  if (loss.kind == LossKind::kNone) return {};
+  FeatureLoss shards = LossOfShards(facts);
+  if (shards.kind != LossKind::kCannotStart) return shards;
+  if (loss.kind != LossKind::kInUse) return loss;
+  loss.text = Text("the shards are archived to ", *facts.archive,
+                   "; a restore could have parts of later transactions. Run `sextant backup stop`");
+  return loss;
+}
+
 FeatureLoss LossOfFleet(const ClusterFacts& facts) {
   if (!facts.has_agents) return {};
   return {LossKind::kCannotStart,
@@ -180,6 +198,41 @@ FeatureLoss LossOfRawVolumes(const ClusterFacts& facts) {
   if (names.empty()) return unknown;
   return {LossKind::kCannotStart,
           Text("the programs would damage these raw volumes, or fail to read them: ", names)};
+}
+
+FeatureLoss LossOfUnicodeCollations(const ClusterFacts& facts) {
+  if (!facts.collation_users.ok()) {
+    return Undetermined("the schema has Unicode collations", facts.collation_users.status());
+  }
+  if (facts.collation_users->empty()) return {};
+  return {LossKind::kInUse,
+          Text("the programs lack the collations of ", *facts.collation_users,
+               ". Run ALTER TABLE ... CONVERT TO CHARACTER SET utf8mb4 COLLATE utf8mb4_nocase_ci")};
+}
+
+FeatureLoss LossOfNamedConsumers(const ClusterFacts& facts) {
+  for (const absl::StatusOr<v1::ComputeStatus>& node : facts.compute_nodes) {
+    if (!node.ok() || node->named_consumers().consumers().empty()) continue;
+    return {LossKind::kInUse, Text("the programs would not keep the log for the consumer ",
+                                   node->named_consumers().consumers(0).name())};
+  }
+  return {};
+}
+
+FeatureLoss LossOfLoginLimits(const ClusterFacts& facts) {
+  if (!facts.limited_users.ok()) {
+    return Undetermined("logins expire or have a target", facts.limited_users.status());
+  }
+  if (facts.limited_users->empty()) return {};
+  return {
+      LossKind::kInUse,
+      Text("the programs would ignore the expiry or the target of these users: ",
+           *facts.limited_users, ". Remove them, or renew them with --expires never --target any")};
+}
+
+FeatureLoss LossOfReadOnlyReaders(const ClusterFacts& facts) {
+  if (!facts.has_read_only_readers) return {};
+  return {LossKind::kCannotStart, "the programs have no read-only readers"};
 }
 
 struct FeatureCheck {
@@ -205,6 +258,12 @@ constexpr FeatureCheck kFeatureChecks[] = {
     {feature::kFleet, LossOfFleet},
     {feature::kRawVolumes, LossOfRawVolumes},
     {feature::kMysqlIsolation, LossOfMysqlIsolation},
+    {feature::kMysqlBinaryCollation, LossOfMysqlBinaryCollation},
+    {feature::kShardArchive, LossOfShardArchive},
+    {feature::kUnicodeCollations, LossOfUnicodeCollations},
+    {feature::kNamedConsumers, LossOfNamedConsumers},
+    {feature::kLoginLimits, LossOfLoginLimits},
+    {feature::kReadOnlyReaders, LossOfReadOnlyReaders},
 };
 
 static_assert(std::ranges::equal(kFeatureChecks, feature::kAll, {}, &FeatureCheck::feature),

@@ -24,11 +24,16 @@ struct ClusterFacts {
   bool has_database_list = false;
   std::string databases;
   absl::StatusOr<int64_t> users = absl::UnknownError("no node was queried");
+  // The names of the users whose logins expire or have a target, separated by commas.
+  absl::StatusOr<std::string> limited_users = absl::UnknownError("no node was queried");
+  bool has_read_only_readers = false;
   // Its target; empty: the volume is not archived.
   absl::StatusOr<std::string> archive = absl::UnknownError("no node was queried");
   absl::StatusOr<sql::DatabaseSettings> settings = absl::UnknownError("no node was queried");
   // The names of the views and triggers that call MySQL's functions, separated by commas.
   absl::StatusOr<std::string> mysql_callers = absl::UnknownError("no node was queried");
+  // Likewise those of the objects that use a Unicode collation.
+  absl::StatusOr<std::string> collation_users = absl::UnknownError("no node was queried");
   absl::StatusOr<int64_t> shards = absl::UnknownError("no node was queried");
   // Whether each database is a raw volume, by its name.
   std::map<std::string, absl::StatusOr<bool>> is_raw;

@@ -17,9 +17,11 @@ using Kinds = std::map<std::string, Kind>;
 
 ClusterFacts PlainCluster() {
   return {.users = int64_t{0},
+          .limited_users = std::string(),
           .archive = std::string(),
           .settings = sql::DatabaseSettings(),
           .mysql_callers = std::string(),
+          .collation_users = std::string(),
           .shards = int64_t{1},
           .compute_nodes = {v1::ComputeStatus()},
           .storage_nodes = {v1::NodeStatus()}};
@@ -53,6 +55,8 @@ TEST(FeatureUseTest, SeveralShardsCannotBeGivenUp) {
   ClusterFacts facts = PlainCluster();
   facts.shards = 2;
   EXPECT_EQ(Obstacles(facts), (Kinds{{"shards", Kind::kCannotStart}}));
+  facts.archive = "/mnt/archive";
+  EXPECT_EQ(Obstacles(facts)["shard-archive"], Kind::kInUse);
 }
 
 TEST(FeatureUseTest, ARawVolumeCannotBeGivenUp) {
@@ -63,12 +67,22 @@ TEST(FeatureUseTest, ARawVolumeCannotBeGivenUp) {
   EXPECT_EQ(Obstacles(facts), (Kinds{{"raw-volumes", Kind::kCannotStart}}));
 }
 
+TEST(FeatureUseTest, LimitsOfLoginsAreNotIgnored) {
+  ClusterFacts facts = PlainCluster();
+  facts.limited_users = "ann";
+  facts.has_read_only_readers = true;
+  EXPECT_EQ(Obstacles(facts), (Kinds{{feature::kLoginLimits, Kind::kInUse},
+                                     {feature::kReadOnlyReaders, Kind::kCannotStart}}));
+}
+
 TEST(FeatureUseTest, NamesEachFeatureInUse) {
   ClusterFacts facts = PlainCluster();
   facts.users = 2;
   facts.archive = "/mnt/archive";
   facts.settings->foreign_keys = facts.settings->mysql_isolation = true;
+  facts.settings->mysql_binary_collation = true;
   facts.mysql_callers = "lent";
+  facts.collation_users = "authors";
   facts.is_secure = facts.is_region = true;
   EXPECT_EQ(Obstacles(facts), (Kinds{{feature::kUsers, Kind::kInUse},
                                      {feature::kArchive, Kind::kInUse},
@@ -76,6 +90,8 @@ TEST(FeatureUseTest, NamesEachFeatureInUse) {
                                      {feature::kDatabaseSettings, Kind::kInUse},
                                      {feature::kMysqlFunctions, Kind::kInUse},
                                      {feature::kMysqlIsolation, Kind::kInUse},
+                                     {feature::kMysqlBinaryCollation, Kind::kInUse},
+                                     {feature::kUnicodeCollations, Kind::kInUse},
                                      {feature::kTls, Kind::kCannotStart},
                                      {feature::kRegions, Kind::kCannotStart}}));
   EXPECT_TRUE(FindLosses({}, facts).empty()) << "the programs lack nothing";

@@ -85,6 +85,11 @@ class ShellTest(unittest.TestCase):
         done = self.shell(f".open '{cluster.uri()}'", "SELECT count(*) FROM big", "PRAGMA integrity_check")
         self.assertEqual((done.stdout, done.stderr, done.returncode), (f"{ROWS}\nok\n", "", 0))
 
+    def test_has_the_unicode_collations(self) -> None:
+        cluster.sql("CREATE TABLE author(name TEXT COLLATE sextant_uca_400 UNIQUE); INSERT INTO author VALUES('Émile')")
+        done = self.shell(f".open '{cluster.uri()}'", "SELECT name FROM author WHERE name = 'emile'")
+        self.assertEqual((done.stdout, done.stderr), ("Émile\n", ""))
+
     def test_says_where_to_write(self) -> None:
         done = self.shell(f".open '{cluster.uri()}'", "DELETE FROM big")
         self.assertIn(f"sextant sql --endpoints {cluster.addresses['writer']}", done.stderr)

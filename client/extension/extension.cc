@@ -6,6 +6,7 @@
 #include "client/extension/complaint.h"
 #include "client/extension/sqlite.h"
 #include "common/base/text.h"
+#include "sql/sqlite/collations.h"
 
 SQLITE_EXTENSION_INIT1
 
@@ -19,6 +20,7 @@ void LastError(sqlite3_context* context, int, sqlite3_value**) {
 }
 
 int AddFunctions(sqlite3* db) {
+  if (const int rc = sql::DefineCollations(db); rc != SQLITE_OK) return rc;
   return sqlite3_create_function(db, "sextant_error", 0, SQLITE_UTF8 | SQLITE_INNOCUOUS, nullptr,
                                  LastError, nullptr, nullptr);
 }

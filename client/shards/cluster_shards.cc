@@ -77,7 +77,8 @@ std::vector<shard::Reply> ClusterShards::RunAlone(std::vector<Call> calls) {
     exchanges.push_back({.shard = call.shard,
                          .statements = std::move(call.statements),
                          .is_atomic = is_atomic,
-                         .version = call.version});
+                         .version = call.version,
+                         .more = call.more});
   }
   std::vector<shard::Reply> replies = Send(std::move(exchanges));
   for (shard::Reply& reply : replies) reply.is_transaction_lost = false;
@@ -88,7 +89,10 @@ std::vector<shard::Reply> ClusterShards::RunAlone(std::vector<Call> calls) {
 std::vector<shard::Reply> ClusterShards::RunCalls(std::vector<Call> calls) {
   std::vector<Exchange> exchanges;
   exchanges.reserve(calls.size());
-  for (Call& call : calls) exchanges.push_back({call.shard, std::move(call.statements)});
+  for (Call& call : calls) {
+    exchanges.push_back(
+        {.shard = call.shard, .statements = std::move(call.statements), .more = call.more});
+  }
   return Send(std::move(exchanges));
 }
 
@@ -149,7 +153,10 @@ std::vector<shard::Reply> ClusterShards::RunInTransaction(const std::vector<Call
       only_shard_ = calls[0].shard;
       std::vector<sql::Statement> statements = calls[0].statements;
       statements.insert(statements.begin(), {.sql = "BEGIN CONCURRENT"});
-      return Send({{calls[0].shard, std::move(statements), 1}});
+      return Send({{.shard = calls[0].shard,
+                    .statements = std::move(statements),
+                    .own_statements = 1,
+                    .more = calls[0].more}});
     }
   }
   if (only_shard_.has_value()) order_.JoinConcurrent(*std::exchange(only_shard_, std::nullopt));
@@ -174,8 +181,10 @@ void ClusterShards::AwaitRowLocks(Call call, shard::Reply* reply) {
       reply->is_transaction_lost = !order_.holds_all() || !IsInTransaction(call.shard);
       return;
     }
-    Call rest{call.shard,
-              {call.statements.begin() + std::ssize(reply->results), call.statements.end()}};
+    Call rest{
+        .shard = call.shard,
+        .statements = {call.statements.begin() + std::ssize(reply->results), call.statements.end()},
+        .more = call.more};
     shard::Reply more = std::move(RunCalls({std::move(rest)})[0]);
     more.results.insert(more.results.begin(), std::make_move_iterator(reply->results.begin()),
                         std::make_move_iterator(reply->results.end()));
@@ -246,7 +255,7 @@ void ClusterShards::Rollback() {
 void ClusterShards::RollBackExcept(const std::set<ShardNumber>& kept) {
   std::vector<Exchange> exchanges;
   for (const auto& [shard, session] : sessions_) {
-    if (!kept.contains(shard) && IsInTransaction(shard)) {
+    if (!kept.contains(shard) && IsInTransaction(shard) && !session.link->has_unread_rows()) {
       exchanges.push_back(ExchangeOf({.kind = Step::kRollback, .shard = shard}));
     }
   }
@@ -305,6 +314,7 @@ ClusterShards::Exchange ClusterShards::ExchangeOf(const Step& step) {
   if (step.kind == Step::kLock && passenger_.has_value() && passenger_->shard == step.shard) {
     statements.insert(statements.end(), passenger_->statements.begin(),
                       passenger_->statements.end());
+    exchange.more = passenger_->more;
   }
   return exchange;
 }

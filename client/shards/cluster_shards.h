@@ -26,6 +26,7 @@ class ClusterShards final : public shard::Shards {
   ~ClusterShards() override;
 
   void BeginRequest(const sql::Request& request) override;
+  void NoteClient(bool is_idle) override;
   void UseMap(const shard::ShardMap& map) override;
   std::vector<shard::Reply> Run(shard::Scope scope, std::vector<shard::Call> calls) override;
   bool SendAhead(shard::Call call) override;
@@ -46,6 +47,7 @@ class ClusterShards final : public shard::Shards {
   absl::StatusOr<std::vector<Lsn>> TakeCut();
 
  private:
+  class Rows;
   struct Session {
     std::unique_ptr<ShardLink> link;
     bool has_settings = false;
@@ -57,7 +59,8 @@ class ClusterShards final : public shard::Shards {
     size_t own_statements = 0;  // at the front; the reply leaves them out
     bool is_atomic = false;
     bool is_optional = false;  // it is not worth a wait for a writer
-    int64_t version = 0;       // as in shard::Call
+    int64_t version = 0;       // these two: as in shard::Call
+    std::unique_ptr<shard::MoreRows>* more = nullptr;
   };
 
   std::vector<shard::Reply> RunAlone(std::vector<shard::Call> calls);
@@ -81,9 +84,11 @@ class ClusterShards final : public shard::Shards {
   // The session on the shard, with the settings.
   absl::StatusOr<ShardLink*> Connect(shard::ShardNumber shard);
   void Start(ShardLink& link, Exchange* exchange);  // takes its statements
-  shard::Reply Receive(ShardLink& link);
+  // From then on, Interrupt cancels what the link waits for.
+  void Watch(ShardLink& link);
+  shard::Reply EndWatch(ShardLink& link, shard::Reply reply);
   // The reply without the exchange's own statements, and with its shard named in an error.
-  shard::Reply Complete(ShardLink& link, shard::ShardNumber shard, size_t own_statements);
+  shard::Reply Complete(ShardLink& link, const Exchange& exchange);
   void Release(Session session);
   bool IsInTransaction(shard::ShardNumber shard) const;
 
@@ -93,7 +98,8 @@ class ClusterShards final : public shard::Shards {
   std::vector<sql::Statement> settings_;
   std::map<shard::ShardNumber, Session> sessions_;
   std::unique_ptr<ShardLink> lock_link_;
-  shard::ShardNumber ahead_;  // where SendAhead has sent its call
+  Exchange ahead_;                         // that SendAhead has sent
+  std::shared_ptr<IdleSince> idle_since_;  // null: nobody tells of the client
 
   std::vector<Lsn> cut_;  // empty: none is open
   std::set<shard::ShardNumber> read_at_cut_;

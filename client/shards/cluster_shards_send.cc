@@ -1,6 +1,5 @@
 // The part of ClusterShards that keeps its sessions on the shards, and moves requests over them.
 #include <algorithm>
-#include <atomic>
 #include <utility>
 
 #include "client/shards/cluster_shards.h"
@@ -14,20 +13,34 @@ namespace {
 
 // To find a shard's writer, if the request has no timeout. It covers a failover.
 constexpr absl::Duration kDefaultPatience = absl::Seconds(10);
-
-// A random number for each costs as much as a quick read.
-uint64_t NewClientKey() {
-  static std::atomic<uint64_t> last = run::Random64() | 1;
-  return last += 2;
-}
+// Enough for the second page of a scan: giving up a page half read costs the connection.
+constexpr size_t kRowsOfShardResponse = 2000;
 
 }  // namespace
 
+// Lets Interrupt stop the wait for rows.
+class ClusterShards::Rows final : public shard::MoreRows {
+ public:
+  Rows(ClusterShards* shards, ShardLink* link)
+      : shards_(*shards), link_(*link), rest_(link->TakeRest()) {}
+
+  shard::Reply Next() override {
+    shards_.Watch(link_);
+    return shards_.EndWatch(link_, rest_->Next());
+  }
+
+ private:
+  ClusterShards& shards_;
+  ShardLink& link_;
+  const std::unique_ptr<shard::MoreRows> rest_;
+};
+
 ClusterShards::ClusterShards(ShardDirectory* directory, sql::ClientIdentity client)
     : directory_(*directory) {
-  client.key = NewClientKey();
+  client.key = directory_.NewClientKey();
   template_.on_behalf_of = std::move(client);
   template_.max_row_bytes = SIZE_MAX;
+  template_.max_rows_per_response = kRowsOfShardResponse;
 }
 
 ClusterShards::~ClusterShards() {
@@ -45,6 +58,11 @@ void ClusterShards::BeginRequest(const sql::Request& request) {
   template_.manages_users = request.manages_users;
   template_.ends_sessions_of = request.ends_sessions_of;
   template_.max_execution_time = request.max_execution_time;
+}
+
+void ClusterShards::NoteClient(bool is_idle) {
+  if (idle_since_ == nullptr) idle_since_ = std::make_shared<IdleSince>();
+  *idle_since_ = is_idle ? run::Now() : Instant::Max();
 }
 
 // A database of one shard is the caller's own, which no list of databases needs to name.
@@ -88,7 +106,7 @@ absl::StatusOr<ShardLink*> ClusterShards::Connect(shard::ShardNumber shard) {
   session.has_settings = true;
   Exchange exchange{shard, settings_};
   Start(*session.link, &exchange);
-  const shard::Reply reply = Receive(*session.link);
+  const shard::Reply reply = EndWatch(*session.link, session.link->Receive());
   if (!reply.error.has_value()) return session.link.get();
   session = {};
   return absl::Status(reply.error->code, reply.error->message);
@@ -100,16 +118,19 @@ void ClusterShards::Start(ShardLink& link, Exchange* exchange) {
   request.is_atomic = exchange->is_atomic;
   const absl::Duration patience =
       request.timeout > absl::ZeroDuration() ? request.timeout : kDefaultPatience;
+  if (link.has_unread_rows()) Watch(link);
   link.Start(std::move(request), exchange->is_optional ? absl::ZeroDuration() : patience,
-             exchange->version);
+             exchange->version, /*takes_parts=*/exchange->more != nullptr);
+  Watch(link);
+}
+
+void ClusterShards::Watch(ShardLink& link) {
   const std::lock_guard lock(mutex_);
-  const bool was_idle = busy_.insert(&link).second;
-  SEXTANT_CHECK(was_idle) << "two requests at once on one session";
+  busy_.insert(&link);
   if (!why_interrupted_.ok() && !is_ending_) link.Cancel();
 }
 
-shard::Reply ClusterShards::Receive(ShardLink& link) {
-  shard::Reply reply = link.Receive();
+shard::Reply ClusterShards::EndWatch(ShardLink& link, shard::Reply reply) {
   const std::lock_guard lock(mutex_);
   busy_.erase(&link);
   std::optional<sql::Error>& error = reply.error;
@@ -125,16 +146,19 @@ shard::Reply ClusterShards::Receive(ShardLink& link) {
   return reply;
 }
 
-shard::Reply ClusterShards::Complete(ShardLink& link, shard::ShardNumber shard,
-                                     size_t own_statements) {
-  shard::Reply reply = Receive(link);
+shard::Reply ClusterShards::Complete(ShardLink& link, const Exchange& exchange) {
+  shard::Reply reply = EndWatch(link, link.Receive());
+  if (reply.has_more) *exchange.more = std::make_unique<Rows>(this, &link);
+  if (idle_since_ != nullptr && link.in_transaction())
+    link.KeepAlive(idle_since_, directory_.keepers());
+  const size_t own_statements = exchange.own_statements;
   if (reply.error.has_value()) {
     sql::Error& error = *reply.error;
     // The statement that failed may have begun a result.
     reply.results.resize(std::min(reply.results.size(), error.statement_index));
     error.statement_index -= std::min(error.statement_index, own_statements);
     if (link.is_broken() && error.code != absl::StatusCode::kCancelled) {
-      error.message = Text("shard ", shard, ": ", error.message);
+      error.message = Text("shard ", exchange.shard, ": ", error.message);
     }
   }
   const auto dropped = static_cast<ptrdiff_t>(std::min(own_statements, reply.results.size()));
@@ -160,7 +184,7 @@ std::vector<shard::Reply> ClusterShards::Send(std::vector<Exchange> exchanges) {
   }
   for (size_t i = 0; i < exchanges.size(); ++i) {
     if (links[i] == nullptr) continue;
-    replies[i] = Complete(*links[i], exchanges[i].shard, exchanges[i].own_statements);
+    replies[i] = Complete(*links[i], exchanges[i]);
   }
   return replies;
 }
@@ -187,18 +211,20 @@ bool ClusterShards::SendAhead(shard::Call call) {
                         session.link->volume() == volumes_[call.shard.value()] &&
                         (session.has_settings || settings_.empty());
   if (!is_ready) return false;
-  ahead_ = call.shard;
-  Exchange exchange{.statements = std::move(call.statements), .version = call.version};
-  Start(*session.link, &exchange);
+  ahead_ = {.shard = call.shard,
+            .statements = std::move(call.statements),
+            .version = call.version,
+            .more = call.more};
+  Start(*session.link, &ahead_);
   return true;
 }
 
 bool ClusterShards::AwaitAhead(absl::Duration patience) {
-  return sessions_[ahead_].link->Await(patience);
+  return sessions_[ahead_.shard].link->Await(patience);
 }
 
 shard::Reply ClusterShards::ReceiveAhead() {
-  return Complete(*sessions_[ahead_].link, ahead_, /*own_statements=*/0);
+  return Complete(*sessions_[ahead_.shard].link, ahead_);
 }
 
 }  // namespace sextant::client

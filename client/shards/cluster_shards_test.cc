@@ -236,6 +236,19 @@ TEST_F(ClusterShardsTest, AShardThatWasOnlyReadAndFailsOverStopsTheCommit) {
   EXPECT_EQ(OnEach(kBalance), "100 100 100 ");
 }
 
+TEST_F(ClusterShardsTest, AFenceThatAShardMeetsInAReadIsNoFenceOfTheRouter) {
+  OnEach("CREATE TABLE cold(v)");
+  shards_.FailOver(0);
+  EXPECT_EQ(Ask(router_, Scope::kTransaction, 0, kBalance), "100");
+  shards_.volume(0).FailReads(absl::FailedPreconditionError("fenced"));
+  const shard::Reply reply =
+      router_->Run(Scope::kTransaction, {{ShardNumber(0), {{"SELECT v FROM cold"}}}})[0];
+  shards_.volume(0).FailReads(absl::OkStatus());
+  ASSERT_TRUE(reply.error.has_value());
+  EXPECT_EQ(reply.error->code, absl::StatusCode::kDeadlineExceeded);
+  EXPECT_TRUE(reply.error->is_retriable);
+}
+
 TEST_F(ClusterShardsTest, CrossingTransactionsBothCommitByAReplay) {
   EXPECT_EQ(Add(router_, 2, -5), "");
   EXPECT_EQ(Ask(router_, Scope::kTransaction, 2, "SAVEPOINT s") + Add(router_, 2, 1000), "");

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "client/links/shared_links.h"
 #include "common/run/clock.h"
 
 namespace sextant::client {
@@ -16,7 +17,7 @@ constexpr absl::Duration kReloadInterval = absl::Seconds(1);
 ListedDirectory::ListedDirectory(std::vector<std::string> first, ReadList read_list)
     : read_list_(std::move(read_list)),
       list_(std::move(first)),
-      directory_(std::make_shared<Directory>(list_, run::Random64())) {}
+      directory_(std::make_shared<Directory>(list_, run::Random64(), &SharedNetwork())) {}
 
 std::shared_ptr<Directory> ListedDirectory::Current() {
   const std::lock_guard lock(mutex_);
@@ -28,7 +29,7 @@ void ListedDirectory::Reload() {
   const std::lock_guard lock(mutex_);
   if (!list.ok() || *list == list_) return;
   list_ = *std::move(list);
-  directory_ = std::make_shared<Directory>(list_, run::Random64());
+  directory_ = std::make_shared<Directory>(list_, run::Random64(), &SharedNetwork());
 }
 
 absl::StatusOr<std::string> ListedDirectory::Find(Preference preference, Instant deadline,

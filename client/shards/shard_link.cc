@@ -2,27 +2,28 @@
 #include "client/shards/shard_link.h"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include "client/errors.h"
 #include "client/node_finder.h"
-#include "client/shards/listed_directory.h"
+#include "client/shards/spool.h"
 #include "client/sql_calls.h"
-#include "common/base/status.h"
+#include "common/base/check.h"
 #include "common/base/text.h"
 #include "common/run/clock.h"
+#include "common/run/thread.h"
 #include "sql/request/outline.h"
 #include "sql/request/release_a761f1c.h"
 #include "sql/request/wire.h"
-#include "sql/shard/step_statement.h"
+#include "sql/shard/result_parts.h"
 
 namespace sextant::client {
 namespace {
 
-// Each is a session on its shard, and counts against --sql-max-sessions there.
-constexpr size_t kMaxIdleLinks = 32;
-constexpr absl::Duration kAskTimeout = absl::Seconds(1);
+// How often a keeper looks at a link within its shard's idle limit.
+constexpr int kLooksPerLimit = 16;
+// What it then takes of unread rows. A shard notices that only when the sockets' buffers have room.
+constexpr size_t kBytesPerLook = 2 << 20;
 
 sql::Error ErrorOfBrokenLink(const absl::Status& why) {
   const ErrorInfo info = InfoOf(why);
@@ -40,26 +41,80 @@ void DescribeShard(sql::Error* error) {
   error->is_nothing_done = error->ends_session = false;
   const bool is_gone = error->code == absl::StatusCode::kUnavailable ||
                        error->code == absl::StatusCode::kFailedPrecondition;
-  if (!is_gone || error->sqlite_code != 0) return;
+  // SQLite reports it as an I/O error if the writer learns of its fence from the read of a page.
+  constexpr int kSqliteIoError = 10;
+  const bool is_of_node = error->sqlite_code == 0 || (error->sqlite_code & 0xff) == kSqliteIoError;
+  if (!is_gone || !is_of_node) return;
   error->code = absl::StatusCode::kDeadlineExceeded;
   error->is_retriable = error->outcome == Outcome::kNotCommitted;
 }
 
-void AddResults(std::vector<sql::StatementResult> part, std::vector<sql::StatementResult>* all) {
-  for (sql::StatementResult& result : part) {
-    if (result.is_continuation && !all->empty()) {
-      std::vector<sql::Row>& rows = all->back().rows;
-      std::ranges::move(result.rows, std::back_inserter(rows));
-      result.rows = std::move(rows);
-      if (!all->back().columns.empty()) result.columns = std::move(all->back().columns);
-      all->pop_back();
-    }
-    result.is_continuation = false;
-    all->push_back(std::move(result));
-  }
+void AddResults(std::vector<sql::StatementResult> parts, std::vector<sql::StatementResult>* all) {
+  for (sql::StatementResult& part : parts) shard::JoinResult(std::move(part), all);
+}
+
+// `results`: those of the earlier responses.
+shard::Reply ReplyOf(sql::Response response, std::vector<sql::StatementResult> results = {}) {
+  AddResults(std::move(response.results), &results);
+  const bool is_lost =
+      response.error.has_value() && (!response.in_transaction || response.is_rolled_back);
+  if (response.error.has_value()) DescribeShard(&*response.error);
+  return {.results = std::move(results),
+          .error = std::move(response.error),
+          .is_transaction_lost = is_lost,
+          .has_state = response.has_state,
+          .has_more = !response.is_last};
 }
 
 }  // namespace
+
+// Its holder may use the link: the owner, or a keeper.
+struct ShardLink::Turn {
+  run::TurnLock lock;
+  ShardLink* link = nullptr;  // null: it is gone
+};
+
+class ShardLink::Rest final : public shard::MoreRows {
+ public:
+  explicit Rest(std::shared_ptr<Turn> turn) : turn_(std::move(turn)) {}
+
+  // Only a transaction is worth reading rows that nobody wants.
+  ~Rest() override {
+    const std::lock_guard lock(turn_->lock);
+    ShardLink* const link = Source();
+    if (link == nullptr) return;
+    link->rest_ = nullptr;
+    if (link->in_transaction_) return;
+    link->calls_.reset();
+    link->is_broken_ = true;
+  }
+
+  shard::Reply Next() override {
+    const std::lock_guard lock(turn_->lock);
+    if (failure_.ok() && !spool_.empty()) {
+      absl::StatusOr<sql::Response> kept = spool_.Pop();
+      if (kept.ok()) return ReplyOf(*std::move(kept));
+      failure_ = kept.status();
+    }
+    if (!failure_.ok()) return {.error = sql::ErrorFromStatus(failure_, /*is_retriable=*/false)};
+    SEXTANT_CHECK(Source() != nullptr) << "rows are read behind their end, or their transaction's";
+    return ReplyOf(Source()->NextResponse());
+  }
+
+  void Keep(sql::Response response) {
+    if (failure_.ok()) failure_ = spool_.Push(std::move(response));
+  }
+
+ private:
+  // Null: all rows have come.
+  ShardLink* Source() const {
+    return turn_->link != nullptr && turn_->link->rest_ == this ? turn_->link : nullptr;
+  }
+
+  const std::shared_ptr<Turn> turn_;
+  Spool spool_;
+  absl::Status failure_;
+};
 
 // Gives each request its own time to find a writer.
 class ShardLink::TimedFinder final : public NodeFinder {
@@ -91,27 +146,51 @@ ShardLink::ShardLink(VolumeId volume, std::shared_ptr<NodeFinder> finder,
                      std::function<void()> before_connect)
     : volume_(volume),
       finder_(std::make_shared<TimedFinder>(std::move(finder), std::move(before_connect))),
+      turn_(std::make_shared<Turn>()),
       calls_(std::make_unique<SqlCalls>(
           finder_, SessionOptions(), run::Random64(),
-          SqlCalls::OldForms{sql::a761f1c::WriteRequest, sql::a761f1c::ReadResponse})) {}
+          SqlCalls::OldForms{sql::a761f1c::WriteRequest, sql::a761f1c::ReadResponse})) {
+  turn_->link = this;
+}
 
-ShardLink::~ShardLink() = default;
+ShardLink::~ShardLink() {
+  if (in_transaction_) Cancel();  // a keeper may be waiting for the shard
+  const std::lock_guard lock(turn_->lock);
+  turn_->link = nullptr;
+}
 
-void ShardLink::Start(sql::Request request, absl::Duration patience, int64_t version) {
-  finder_->SetDeadline(run::Now() + patience);
+void ShardLink::Start(sql::Request request, absl::Duration patience, int64_t version,
+                      bool takes_parts) {
+  const std::lock_guard lock(turn_->lock);
+  SEXTANT_CHECK(!is_unanswered_ && !early_reply_.has_value())
+      << "two requests at once on one session";
+  SetRowsAside(SIZE_MAX);
+  asked_at_ = run::Now();
+  finder_->SetDeadline(asked_at_ + patience);
   request.shard = {volume_, version};
   kinds_ = sql::OutlineAll(&request);
+  std::optional<sql::Error> loss = std::exchange(untold_loss_, std::nullopt);
+  if (loss.has_value() && (kinds_.empty() || kinds_[0].verb != sql::Verb::kRollback)) {
+    loss->statement_index = 0;
+    early_reply_ = ReplyOf({.error = std::move(loss), .is_last = true});
+    return;
+  }
+  takes_parts_ = takes_parts;
+  is_unanswered_ = true;
   calls_->Start(sql::ToProto(std::move(request)), kinds_);
 }
 
 bool ShardLink::Await(absl::Duration patience) {
+  const std::lock_guard lock(turn_->lock);
   v1::SqlResponse message;
   if (!calls_->ReceiveNow(patience, &message)) return false;
+  is_unanswered_ = false;
   early_reply_ = {.results = sql::FromProto(&message).results};
   return true;
 }
 
 shard::Reply ShardLink::Receive() {
+  const std::lock_guard lock(turn_->lock);
   const bool was_idle = std::exchange(was_idle_, false);
   if (early_reply_.has_value()) return *std::exchange(early_reply_, std::nullopt);
   shard::Reply reply = ReceiveOnce();
@@ -125,80 +204,79 @@ shard::Reply ShardLink::Receive() {
 }
 
 shard::Reply ShardLink::ReceiveOnce() {
-  shard::Reply reply;
-  v1::SqlResponse message;
-  for (bool is_last = false; !is_last;) {
-    if (const absl::Status received = calls_->Receive(&message); !received.ok()) {
-      reply.error = ErrorOfBrokenLink(received);
-      reply.is_transaction_lost = is_broken_ = true;
-      break;
-    }
-    sql::Response response = sql::FromProto(&message);
-    AddResults(std::move(response.results), &reply.results);
-    reply.error = std::move(response.error);
-    reply.is_transaction_lost = !response.in_transaction || response.is_rolled_back;
-    reply.has_state = response.has_state;
-    is_last = response.is_last;
+  is_unanswered_ = false;
+  for (std::vector<sql::StatementResult> results;;) {
+    sql::Response response = NextResponse();
+    if (response.is_last) return ReplyOf(std::move(response), std::move(results));
+    AddResults(std::exchange(response.results, {}), &results);
+    const bool is_checked = calls_->request().shard().version() == 0 || response.idle_limit_ms != 0;
+    if (!takes_parts_ || results.size() < kinds_.size() || !is_checked) continue;
+    auto rest = std::make_unique<Rest>(turn_);
+    rest_ = rest.get();
+    untaken_ = std::move(rest);
+    return ReplyOf(std::move(response), std::move(results));
   }
-  reply.is_transaction_lost &= reply.error.has_value();
-  if (reply.error.has_value()) DescribeShard(&*reply.error);
-  return reply;
+}
+
+sql::Response ShardLink::NextResponse(size_t* bytes) {
+  v1::SqlResponse message;
+  const absl::Status received = calls_->Receive(&message);
+  if (bytes != nullptr) *bytes += message.ByteSizeLong();
+  sql::Response response =
+      received.ok() ? sql::FromProto(&message)
+                    : sql::Response{.error = ErrorOfBrokenLink(received), .is_last = true};
+  if (!received.ok()) is_broken_ = true;
+  if (response.idle_limit_ms != 0) idle_limit_ = absl::Milliseconds(response.idle_limit_ms);
+  in_transaction_ = calls_->in_transaction() || response.in_transaction;
+  has_unread_rows_ = !response.is_last;
+  if (response.is_last) rest_ = nullptr;
+  return response;
+}
+
+void ShardLink::SetRowsAside(size_t most_bytes) {
+  for (size_t bytes = 0; has_unread_rows_ && bytes < most_bytes;) {
+    Rest* const rest = rest_;
+    sql::Response response = NextResponse(&bytes);
+    if (is_broken_) untold_loss_ = response.error;
+    if (rest != nullptr) rest->Keep(std::move(response));
+  }
 }
 
 void ShardLink::Cancel() { calls_->Cancel(); }
-bool ShardLink::in_transaction() const { return calls_->in_transaction(); }
 
-ShardDirectory::MakeFinder ShardDirectory::OverNetwork(FindNodes find_nodes) {
-  return [find = std::move(find_nodes)](
-             VolumeId volume) -> absl::StatusOr<std::shared_ptr<NodeFinder>> {
-    ASSIGN_OR_RETURN(std::vector<std::string> nodes, find(volume));
-    return std::make_shared<ListedDirectory>(std::move(nodes),
-                                             [find, volume] { return find(volume); });
-  };
+void ShardLink::KeepAlive(std::shared_ptr<const IdleSince> client, run::WorkerPool* keepers) {
+  const std::lock_guard lock(turn_->lock);
+  client_ = std::move(client);
+  if (!std::exchange(has_keeper_, true)) LookLater(keepers);
 }
 
-std::unique_ptr<ShardLink> ShardDirectory::TakeIdle(VolumeId volume) {
-  const std::lock_guard lock(mutex_);
-  std::vector<std::unique_ptr<ShardLink>>& idle = volumes_[volume].idle;
-  if (idle.empty()) return nullptr;
-  std::unique_ptr<ShardLink> link = std::move(idle.back());
-  idle.pop_back();
-  return link;
+void ShardLink::LookLater(run::WorkerPool* keepers) {
+  keepers->After(idle_limit_ / kLooksPerLimit, [turn = turn_, keepers] {
+    const std::lock_guard lock(turn->lock);
+    ShardLink* const link = turn->link;
+    if (link == nullptr) return;
+    link->has_keeper_ = link->in_transaction_ && !link->is_broken_;
+    if (!link->has_keeper_) return;
+    link->ShowLife();
+    link->LookLater(keepers);
+  });
 }
 
-absl::StatusOr<std::unique_ptr<ShardLink>> ShardDirectory::Take(VolumeId volume) {
-  if (std::unique_ptr<ShardLink> link = TakeIdle(volume)) return link;
-  std::unique_lock lock(mutex_);
-  Known& known = volumes_[volume];
-  if (known.finder == nullptr) {
-    lock.unlock();
-    ASSIGN_OR_RETURN(std::shared_ptr<NodeFinder> finder, make_finder_(volume));
-    lock.lock();
-    if (known.finder == nullptr) known.finder = std::move(finder);
-  }
-  return std::make_unique<ShardLink>(volume, known.finder, before_connect_);
-}
-
-void ShardDirectory::GiveBack(std::unique_ptr<ShardLink> link) {
-  if (link->is_broken() || link->in_transaction()) return;
-  link->NoteIdle();
-  const std::lock_guard lock(mutex_);
-  std::vector<std::unique_ptr<ShardLink>>& idle = volumes_[link->volume()].idle;
-  if (idle.size() < kMaxIdleLinks) idle.push_back(std::move(link));
-}
-
-absl::StatusOr<shard::Decisions> ShardDirectory::AskHome(VolumeId volume) {
-  ASSIGN_OR_RETURN(std::unique_ptr<ShardLink> link, Take(volume));
-  link->Start(
-      {.statements = {shard::ToStatement({{.kind = shard::Step::kAsk}})}, .timeout = kAskTimeout},
-      kAskTimeout);
-  const shard::Reply reply = link->Receive();
-  GiveBack(std::move(link));
-  if (reply.error.has_value()) return absl::Status(reply.error->code, reply.error->message);
-  const std::optional<shard::Answer> answer =
-      reply.results.empty() ? std::nullopt : shard::ParseAnswer(reply.results[0].rows);
-  if (!answer.has_value()) return absl::InternalError("the home's answer is malformed");
-  return answer->decisions;
+// It goes on for one look after the client has become idle. The next look is then in time for a
+// client that returns just within the limit.
+void ShardLink::ShowLife() {
+  const absl::Duration period = idle_limit_ / kLooksPerLimit;
+  if (run::Now() - asked_at_ < period || asked_at_ > client_->load() + period) return;
+  if (is_unanswered_) early_reply_ = ReceiveOnce();  // the owner is waiting for another shard
+  SetRowsAside(kBytesPerLook);
+  asked_at_ = run::Now();
+  if (has_unread_rows_ || !in_transaction_ || is_broken_) return;
+  v1::SqlRequest empty;
+  empty.mutable_shard()->set_volume(volume_.value());
+  *empty.mutable_on_behalf_of() = calls_->request().on_behalf_of();
+  calls_->Start(std::move(empty));
+  const sql::Response response = NextResponse();
+  if (is_broken_) untold_loss_ = response.error;
 }
 
 }  // namespace sextant::client

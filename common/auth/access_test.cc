@@ -40,7 +40,8 @@ class UserRegistryTest : public ::testing::Test {
     return {.name = name, .role = role, .secret = HashSecret(secret)};
   }
   Instant now_ = Instant::FromNanos(0);
-  UserRegistry book_{/*needs_login=*/false, [this] { return now_; }};
+  absl::Time wall_time_ = absl::UnixEpoch();
+  UserRegistry book_{/*needs_login=*/false, [this] { return now_; }, [this] { return wall_time_; }};
 };
 
 TEST(RoleTest, EachMayDoWhatThoseBeforeItMay) {
@@ -142,6 +143,28 @@ TEST_F(UserRegistryTest, ALoginEndsWhenItsUserChanges) {
   book_.SetUsers({Make("bob", Role::kWriter, "one")});
   EXPECT_TRUE(absl::IsUnauthenticated(book_.Check(login)));
   EXPECT_TRUE(book_.Check({.is_by_certificate = true}).ok());
+}
+
+TEST_F(UserRegistryTest, ALoginEndsWhenItExpiresOrGetsAnotherTarget) {
+  User ann = Make("ann", Role::kReader, "secret");
+  ann.limits = {.expires = wall_time_ + absl::Hours(1), .target = Target::kReplica};
+  book_.SetUsers({ann});
+  const Login login = book_.WithToken("secret").value();
+  EXPECT_EQ(login.target, Target::kReplica);
+  EXPECT_FALSE(book_.TakeExpiries());
+  EXPECT_TRUE(book_.Check(login).ok());
+
+  wall_time_ = ann.limits.expires;
+  EXPECT_TRUE(book_.TakeExpiries());
+  EXPECT_FALSE(book_.TakeExpiries());
+  EXPECT_TRUE(absl::IsUnauthenticated(book_.Check(login)));
+  EXPECT_TRUE(absl::IsUnauthenticated(book_.WithPassword("ann", "secret").status()));
+  EXPECT_EQ(book_.WithPassword("ann", "guess").status().message(), "wrong user or password");
+
+  ann.limits = {};
+  book_.SetUsers({ann});
+  EXPECT_TRUE(book_.WithToken("secret").ok());
+  EXPECT_TRUE(absl::IsUnauthenticated(book_.Check(login)));
 }
 
 TEST_F(UserRegistryTest, WrongLoginsAreLimitedAndRightOnesAreNot) {

@@ -15,6 +15,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "common/auth/login_limits.h"
 #include "common/auth/role.h"
 
 namespace sextant::auth {
@@ -26,6 +27,7 @@ struct Login {
   std::string secret_hash = {};
   // It showed a certificate of the cluster's own authority: a node, or who controls the cluster.
   bool is_by_certificate = false;
+  Target target = Target::kAny;
 };
 
 class Authenticator {
@@ -53,9 +55,12 @@ class Authenticator {
   virtual absl::StatusOr<Login> WithSha2Password(std::string_view user, std::string_view scramble,
                                                  std::string_view reply) = 0;
 
-  // For a connection that is open: UNAUTHENTICATED when its user was removed, or has another role
-  // or secret now, or when it came in without a login and one is required now.
+  // For a connection that is open: UNAUTHENTICATED when its login has expired, when its user was
+  // removed or has another role, target or secret now, or when it came in without a login and one
+  // is required now.
   virtual absl::Status Check(const Login& login) const = 0;
+  // For the client of an edge, of whom only the name is known. An unknown user has no limits.
+  virtual LoginLimits LimitsOf(const std::string& /*user*/) const { return {}; }
 };
 
 }  // namespace sextant::auth

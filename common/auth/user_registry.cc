@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "common/base/status.h"
 #include "common/base/text.h"
 
 namespace sextant::auth {
@@ -35,8 +36,9 @@ absl::StatusOr<std::string> CheckUserName(std::string_view name) {
            " characters: ASCII letters, digits, \"_\", \"-\", \".\" and \"@\""));
 }
 
-UserRegistry::UserRegistry(bool needs_login, std::function<Instant()> now)
-    : needs_login_(needs_login), now_(std::move(now)) {}
+UserRegistry::UserRegistry(bool needs_login, std::function<Instant()> now,
+                           std::function<absl::Time()> wall_time)
+    : needs_login_(needs_login), now_(std::move(now)), wall_time_(std::move(wall_time)) {}
 
 bool UserRegistry::SetUsers(const std::vector<User>& users) {
   std::map<std::string, User> by_name;
@@ -46,6 +48,15 @@ bool UserRegistry::SetUsers(const std::vector<User>& users) {
   is_known_ = true;
   users_ = std::move(by_name);
   return is_change;
+}
+
+bool UserRegistry::TakeExpiries() {
+  const absl::Time now = wall_time_();
+  std::unique_lock lock(mutex_);
+  const absl::Time before = std::exchange(expiries_taken_, now);
+  return std::ranges::any_of(users_, [&](const auto& user) {
+    return user.second.limits.expires > before && user.second.limits.expires <= now;
+  });
 }
 
 void UserRegistry::ExplainUnknown(std::string why) {
@@ -80,7 +91,11 @@ absl::StatusOr<Login> UserRegistry::LogIn(std::optional<std::string_view> name,
       if (is_right(user.secret) && is_meant) found = &user;
     }
     if (found != nullptr) {
-      return Login{.user = found->name, .role = found->role, .secret_hash = found->secret.sha256};
+      RETURN_IF_ERROR(found->limits.CheckTime(found->name, wall_time_()));
+      return Login{.user = found->name,
+                   .role = found->role,
+                   .secret_hash = found->secret.sha256,
+                   .target = found->limits.target};
     }
   }
   return Refuse();
@@ -129,11 +144,22 @@ absl::Status UserRegistry::Check(const Login& login) const {
   if (found == users_.end()) {
     return absl::UnauthenticatedError(Text("the user ", login.user, " was removed"));
   }
-  if (found->second.role != login.role || found->second.secret.sha256 != login.secret_hash) {
+  const User& user = found->second;
+  if (user.role != login.role || user.secret.sha256 != login.secret_hash) {
     return absl::UnauthenticatedError(
         Text("the user ", login.user, " has another role or password now: log in again"));
   }
-  return absl::OkStatus();
+  if (user.limits.target != login.target) {
+    return absl::UnauthenticatedError(
+        Text("the user ", login.user, " has another target now: log in again"));
+  }
+  return user.limits.CheckTime(login.user, wall_time_());
+}
+
+LoginLimits UserRegistry::LimitsOf(const std::string& user) const {
+  std::shared_lock lock(mutex_);
+  const auto found = users_.find(user);
+  return found == users_.end() ? LoginLimits() : found->second.limits;
 }
 
 }  // namespace sextant::auth

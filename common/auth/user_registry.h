@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/time/clock.h"
 #include "common/auth/authenticator.h"
 #include "common/auth/secret.h"
 #include "common/base/instant.h"
@@ -19,6 +20,7 @@ struct User {
   std::string name;  // as CheckUserName made it
   Role role = Role::kReader;
   SecretHashes secret;
+  LoginLimits limits = {};
   bool operator==(const User&) const = default;
 };
 
@@ -33,11 +35,14 @@ absl::StatusOr<std::string> CheckUserName(std::string_view name);
 class UserRegistry final : public Authenticator {
  public:
   // Lets nobody in before SetUsers. `needs_login`: even where there are no users. `now`: a
-  // monotonic clock.
-  UserRegistry(bool needs_login, std::function<Instant()> now);
+  // monotonic clock. Logins expire by `wall_time`.
+  UserRegistry(bool needs_login, std::function<Instant()> now,
+               std::function<absl::Time()> wall_time = absl::Now);
 
   // From now on there are these. True: they are others than before.
   bool SetUsers(const std::vector<User>& users);
+  // Whether a login has expired since the last call.
+  bool TakeExpiries();
   // The message with which logins are refused until SetUsers.
   void ExplainUnknown(std::string why);
 
@@ -51,6 +56,7 @@ class UserRegistry final : public Authenticator {
   absl::StatusOr<Login> WithSha2Password(std::string_view user, std::string_view scramble,
                                          std::string_view reply) override;
   absl::Status Check(const Login& login) const override;
+  LoginLimits LimitsOf(const std::string& user) const override;
 
  private:
   using IsRight = std::function<bool(const SecretHashes&)>;
@@ -60,10 +66,12 @@ class UserRegistry final : public Authenticator {
 
   const bool needs_login_;
   const std::function<Instant()> now_;
+  const std::function<absl::Time()> wall_time_;
 
   mutable std::shared_mutex mutex_;  // of what follows
   bool is_known_ = false;            // whether users_ was set
   std::map<std::string, User> users_;
+  absl::Time expiries_taken_ = absl::InfinitePast();  // up to then
   std::string why_unknown_ = "this node does not know its users yet: retry in a moment";
 
   std::mutex refusals_mutex_;

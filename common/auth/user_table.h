@@ -33,7 +33,11 @@ inline constexpr char kHasUserTable[] =
 inline constexpr char kMakeUserTable[] =
     "CREATE TABLE IF NOT EXISTS main._sextant_user(name TEXT PRIMARY KEY NOT NULL, "
     "role TEXT NOT NULL, sha256 BLOB NOT NULL, sha1 BLOB NOT NULL)";
-inline constexpr char kSelectUsers[] =
-    "SELECT name, role, sha256, sha1 FROM main._sextant_user ORDER BY name";
+// The first login with a limit adds these columns: seconds since 1970, and the name of a target.
+// NULL is no limit.
+inline constexpr const char* kAddLimitColumns[] = {
+    "ALTER TABLE main._sextant_user ADD COLUMN expires INTEGER",
+    "ALTER TABLE main._sextant_user ADD COLUMN target TEXT"};
+inline constexpr char kSelectUsers[] = "SELECT * FROM main._sextant_user ORDER BY name";
 
 }  // namespace sextant::auth

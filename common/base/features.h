@@ -26,6 +26,12 @@ inline constexpr char kShards[] = "shards";
 inline constexpr char kFleet[] = "fleet";
 inline constexpr char kRawVolumes[] = "raw-volumes";
 inline constexpr char kMysqlIsolation[] = "mysql-isolation";
+inline constexpr char kMysqlBinaryCollation[] = "mysql-binary-collation";
+inline constexpr char kShardArchive[] = "shard-archive";
+inline constexpr char kUnicodeCollations[] = "unicode-collations";
+inline constexpr char kNamedConsumers[] = "named-consumers";
+inline constexpr char kLoginLimits[] = "login-limits";
+inline constexpr char kReadOnlyReaders[] = "read-only-readers";
 
 // Release bc3070b has these, and no --features flag. The list is closed.
 inline constexpr std::string_view kOfBc3070b[] = {kUsers,   kTls,      kArchive,
@@ -49,6 +55,12 @@ inline constexpr std::string_view kAll[] = {
     kFleet,
     kRawVolumes,
     kMysqlIsolation,
+    kMysqlBinaryCollation,
+    kShardArchive,
+    kUnicodeCollations,
+    kNamedConsumers,
+    kLoginLimits,
+    kReadOnlyReaders,
 };
 
 // The output of --features is one line: this word, then the names, separated by spaces.

@@ -20,11 +20,21 @@ std::optional<CallFrame> ParseCall(const Frame& frame) {
   return CallFrame{CallId(id), {frame.kind, body}};
 }
 
+bool PartJoiner::Add(std::string_view part) {
+  if (body_.size() + part.size() > kMaxPayloadBytes) return false;
+  body_ += part;
+  return true;
+}
+
 std::string CallErrorPayload(CallId id, const absl::Status& error) {
+  return CallPayload(id) + CallErrorBody(error);
+}
+
+std::string CallErrorBody(const absl::Status& error) {
   SEXTANT_CHECK(!error.ok());
-  std::string payload = CallPayload(id);
-  PutVarint(&payload, static_cast<uint64_t>(error.code()));
-  return payload.append(View(error.message()));
+  std::string body;
+  PutVarint(&body, static_cast<uint64_t>(error.code()));
+  return body.append(View(error.message()));
 }
 
 std::optional<absl::Status> ParseCallError(std::string_view body) {

@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "common/base/strong_int.h"
@@ -28,8 +29,27 @@ struct CallFrame {
 // nullopt: the payload begins with no id.
 std::optional<CallFrame> ParseCall(const Frame& frame);
 
+// A frame with a longer body is sent in parts, so that the frames of other calls can pass it.
+inline constexpr size_t kPartBytes = 32 << 10;
+// A node begins a response of a session only while the session has credit. It has this much at
+// first.
+inline constexpr int64_t kFirstCredit = 1 << 20;
+
+// Joins the kCallPart frames of one call with the frame that follows them.
+class PartJoiner {
+ public:
+  // False: the frame would be larger than kMaxPayloadBytes.
+  bool Add(std::string_view part);
+  bool is_empty() const { return body_.empty(); }
+  std::string Take() { return std::exchange(body_, {}); }
+
+ private:
+  std::string body_;
+};
+
 // The payload of a kCallError frame. `error` is not OK.
 std::string CallErrorPayload(CallId id, const absl::Status& error);
+std::string CallErrorBody(const absl::Status& error);
 // The error in the body of such a frame; an unknown code is UNKNOWN. nullopt: it holds no error.
 std::optional<absl::Status> ParseCallError(std::string_view body);
 

@@ -1,6 +1,7 @@
 // See connection.h.
 #include "common/channel/connection.h"
 
+#include <poll.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
 
@@ -137,7 +138,7 @@ void Connection::WatchLocked() {
   const bool is_sending =
       wire_.has_unsent() || (!queue_.empty() && !is_gathering_ && wire_.is_open());
   uint32_t wanted = is_sending ? uint32_t{EPOLLOUT} : 0u;
-  if (queued_bytes_ <= options_.reads_below_bytes) wanted |= EPOLLIN;
+  if (queued_bytes_ <= options_.reads_below_bytes && reader_ != Reader::kCaller) wanted |= EPOLLIN;
   if (std::exchange(watched_for_, wanted) == wanted) return;
   epoll_event event{.events = wanted, .data = {.ptr = this}};
   SEXTANT_CHECK(::epoll_ctl(epoll_, EPOLL_CTL_MOD, wire_.fd(), &event) == 0)
@@ -148,16 +149,40 @@ bool Connection::Handle(uint32_t epoll_events) {
   Sent sent;
   {
     std::lock_guard lock(mutex_);
-    if (is_ending_) return false;
+    if (is_ending_) return reader_ == Reader::kCaller;  // who is about to notice the end
     if ((epoll_events & EPOLLOUT) != 0) WriteLocked();
     if (has_sent_all()) sent = std::exchange(when_sent_, nullptr);
   }
   if (sent != nullptr) sent(true);
   if ((epoll_events & (EPOLLIN | EPOLLERR | EPOLLHUP)) == 0) return true;
+  Reader nobody = Reader::kNobody;
+  if (!reader_.compare_exchange_strong(nobody, Reader::kLoop)) return true;
   absl::Status status = Read();
-  if (status.ok()) return true;
-  End(std::move(status));
-  return false;
+  const bool goes_on = status.ok();
+  if (!goes_on) End(std::move(status));
+  reader_ = Reader::kNobody;
+  return goes_on;
+}
+
+void Connection::ReadHere(absl::Duration patience, const std::function<bool()>& is_done) {
+  const Instant deadline = run::Now() + patience;
+  {
+    std::lock_guard lock(mutex_);
+    Reader nobody = Reader::kNobody;
+    if (is_ending_ || !reader_.compare_exchange_strong(nobody, Reader::kCaller)) return;
+    WatchLocked();
+  }
+  absl::Status status;
+  for (absl::Duration left = patience; status.ok() && left > absl::ZeroDuration() && !is_done();
+       left = deadline - run::Now()) {
+    pollfd input = {.fd = wire_.fd(), .events = POLLIN, .revents = 0};
+    const timespec wait = absl::ToTimespec(left);
+    if (::ppoll(&input, 1, &wait, nullptr) == 1) status = Read();
+  }
+  std::lock_guard lock(mutex_);
+  reader_ = Reader::kNobody;
+  if (!status.ok()) EndLocked(std::move(status));
+  if (!is_ending_) WatchLocked();
 }
 
 ssize_t Connection::Receive(const FrameReader::Room& room) {

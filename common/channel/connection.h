@@ -3,9 +3,11 @@
 // Whoever sends writes to the socket itself, without a hand-off; what the socket does not take
 // waits for the loop's thread, up to a limit.
 //
-// Thread-safety: all methods from any thread. Events come on the loop's thread, one at a time.
+// Thread-safety: all methods from any thread. Events come one at a time, on the loop's thread or
+// within ReadHere.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -55,6 +57,10 @@ class Connection : public std::enable_shared_from_this<Connection> {
   // Only in on_frame, while the other end waits for an answer. From then on `loop` reads the
   // connection, and `events` take the place of the present ones. `loop` outlives the present loop.
   void MoveTo(Loop* loop, Events events);
+  // After the hello: reads in place of the loop's thread until `is_done`, for `patience` at most.
+  // That spares whoever waits for a quick answer a hand-off. Returns at once if another thread
+  // reads.
+  void ReadHere(absl::Duration patience, const std::function<bool()>& is_done);
   // Says nothing more and hears nothing more; on_end follows. The first reason counts.
   void End(absl::Status why);
   // Whether the other end has shown a certificate, which then is good. Known from its hello on.
@@ -67,6 +73,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
     std::shared_ptr<const std::string> payload;
     size_t size() const { return kFrameHeaderBytes + payload->size(); }
   };
+
+  enum class Reader : uint8_t { kNobody, kLoop, kCaller };
 
   Connection(int epoll, int fd, std::unique_ptr<TlsEnd> tls, ConnectionOptions options,
              Events events);
@@ -93,6 +101,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   FrameReader incoming_;
   Loop* next_loop_ = nullptr;  // of MoveTo
   Events next_events_;
+
+  std::atomic<Reader> reader_{Reader::kNobody};  // whose turn it is with `events_` and `incoming_`
 
   std::mutex mutex_;  // of all below; of the wire while it sends, and always with TLS
   int epoll_;

@@ -36,7 +36,7 @@ absl::Status CheckHeader(FrameKind kind, size_t payload_bytes, bool has_begun) {
     return absl::InvalidArgumentError(absl::StrFormat(
         "began with byte 0x%02x, which is not a hello", static_cast<uint8_t>(kind)));
   }
-  const bool is_known = kind >= FrameKind::kBatch && kind <= FrameKind::kCallError;
+  const bool is_known = kind >= FrameKind::kBatch && kind <= FrameKind::kSessionEnd;
   if (has_begun && !is_known) {
     return absl::InvalidArgumentError(
         absl::StrFormat("sent a frame of kind 0x%02x", static_cast<uint8_t>(kind)));

@@ -29,6 +29,13 @@ enum class FrameKind : uint8_t {
   kPageRequest = 7,  // v1::ReadPagesRequest
   kPageReply = 8,    // v1::ReadPagesResponse
   kCallError = 9,    // in place of any reply
+  kCallPart = 10,    // the beginning of the call's next frame, or a further part of it
+  // A session of a shared SQL channel is a call, too.
+  kSessionHello = 11,     // v1::SqlHello
+  kSessionRequest = 12,   // v1::SqlRequest
+  kSessionResponse = 13,  // v1::SqlResponse
+  kSessionCredit = 14,    // a varint: further bytes of responses that the client takes
+  kSessionEnd = 15,       // from the node v1::SqlEnd; from the client nothing
   // v1::RedoHello or v1::SqlHello, the first frame each way and no other (but for a kSqlEnd). No
   // protocol that may come to the same port begins with this byte: HTTP/2 does with 'P', TLS with
   // 0x16.

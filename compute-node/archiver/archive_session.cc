@@ -70,6 +70,8 @@ ArchiveProgress ArchiveSession::progress() const {
 
 absl::Status ArchiveSession::Step() {
   if (setting_.is_suspended) return Refusal(Admission::kCopy, setting_);
+  // A split that fails leaves no archive behind.
+  if (setting_.split_after() != Lsn() && keeper_.is_unused()) return absl::OkStatus();
   if (archive_ == nullptr) RETURN_IF_ERROR(Open());
   const bool was_well = watch_->verdict().ok();
   if (watch_->Step()) {
@@ -115,7 +117,8 @@ absl::Status ArchiveSession::Open() {
 absl::Status ArchiveSession::Ship() {
   if (is_log_gone_ && !tasks_.is_busy()) shipper_ = nullptr;
   const bool is_due = run::Now() >= next_ship_;
-  if (is_due) shipped_ = shipper_ == nullptr ? Begin() : absl::OkStatus();
+  if (is_due) shipped_ = MarkShard();
+  if (is_due && shipped_.ok() && shipper_ == nullptr) shipped_ = Begin();
   // A loss must show even while the log cannot be stored.
   if (shipper_ != nullptr && (is_due || is_assessment_valid_) && is_assessment_due_) {
     shipped_.Update(Assess());
@@ -134,8 +137,15 @@ absl::Status ArchiveSession::Ship() {
   return shipped_;
 }
 
+absl::Status ArchiveSession::MarkShard() {
+  if (!setting_.shard.has_value()) return absl::OkStatus();
+  const std::string name = NameOf(*setting_.shard);
+  return archive_->Has(name) ? absl::OkStatus() : archive_->Put(name, "shard\n");
+}
+
 absl::Status ArchiveSession::Begin() {
-  ASSIGN_OR_RETURN(StartingPoint start, FindStartingPoint(&volume_, *archive_, is_log_gone_));
+  ASSIGN_OR_RETURN(StartingPoint start,
+                   FindStartingPoint(&volume_, *archive_, is_log_gone_, setting_.split_after()));
   if (start.gap_after != Lsn()) {
     NoteLoss(Text("the log between LSN ", start.gap_after, " and LSN ", start.point.lsn,
                   " is not in the archive, and the volume no longer has it"));

@@ -70,6 +70,7 @@ class ArchiveSession {
  private:
   absl::Status Open();
   absl::Status Ship();
+  absl::Status MarkShard();
   absl::Status Begin();
   absl::Status Assess();
   void NoteLoss(const std::string& what);

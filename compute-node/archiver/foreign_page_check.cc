@@ -28,8 +28,11 @@ absl::Status CheckLogHasOnlyDatabase(compute::WriterVolume* volume,
   if (is_sparse) return absl::OkStatus();
   const ForeignPageFinder finder(*page_one);
   std::set<PageNo> behind;
+  bool is_own = false;  // a commit that begins with page one, as the prepare of a shard does
   for (const log::RedoRecord& record : records) {
-    if (record.header.page >= finder.begin()) behind.insert(record.header.page);
+    is_own |= record.header.page == sql::kPageOne;
+    if (!is_own && record.header.page >= finder.begin()) behind.insert(record.header.page);
+    is_own &= !record.header.is_cpl;
   }
   for (const PageNo number : behind) {
     ASSIGN_OR_RETURN(const compute::PageRef page, volume->ReadPage(*view, number));

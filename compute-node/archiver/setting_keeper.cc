@@ -49,6 +49,7 @@ absl::StatusOr<std::optional<ArchiveSetting>> SettingKeeper::Read() const {
 
 absl::StatusOr<std::optional<ArchiveSetting>> SettingKeeper::Poll() {
   ASSIGN_OR_RETURN(const compute::PageRef page, PageAt(volume_.vdl()));
+  polled_lsn_ = page->lsn;
   if (!is_loaded_) RETURN_IF_ERROR(Load(*page));
   std::vector<uint64_t> members = volume_.MemberCopyIds();
   lineage_.AcceptCopies(members);

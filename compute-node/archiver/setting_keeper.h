@@ -34,6 +34,8 @@ class SettingKeeper {
   TimelineId timeline() const { return timeline_; }
   const std::vector<volume::Truncation>& truncations() const { return truncations_; }
   const Lineage& lineage() const { return lineage_; }
+  // No archive has begun with this setting, and it is still the last commit.
+  bool is_unused() const { return lineage_.place == 0 && volume_.vdl() == polled_lsn_; }
   // Commits that this writer archives on its timeline, in the target at `place`.
   absl::Status Record(uint64_t place);
 
@@ -52,6 +54,7 @@ class SettingKeeper {
   // What the page should hold. The `backup start` of an older release erases it there.
   Lineage lineage_;
   std::optional<ArchiveSetting> setting_;  // as last seen
+  Lsn polled_lsn_;                         // of the page
   Lsn suspend_through_;                    // a setting up to this LSN is the original's
   bool is_stored_ = true;                  // the last change of the page is known to be durable
 };

@@ -70,10 +70,18 @@ absl::StatusOr<ArchivedPoint> NewestPoint(compute::WriterVolume* volume, int64_t
   return PointAt(volume, vdl, std::max(time_us, not_before_us));
 }
 
+absl::StatusOr<ArchivedPoint> PastPoint(compute::WriterVolume* volume, Lsn lsn) {
+  const absl::StatusOr<int64_t> time_us = volume->history().CommitTimeOf(lsn);
+  if (absl::IsNotFound(time_us.status())) return absl::OutOfRangeError("");
+  RETURN_IF_ERROR(time_us.status());
+  return PointAt(volume, lsn, *time_us);
+}
+
 }  // namespace
 
 absl::StatusOr<StartingPoint> FindStartingPoint(compute::WriterVolume* volume,
-                                                const Archive& archive, bool is_log_gone) {
+                                                const Archive& archive, bool is_log_gone,
+                                                Lsn wanted) {
   const Catalog catalog = archive.catalog();
   const History history = archive.history().value_or(History());
   StartingPoint start;
@@ -89,6 +97,9 @@ absl::StatusOr<StartingPoint> FindStartingPoint(compute::WriterVolume* volume,
     if (tip) start.gap_after = tip->chain.reach;
     start.is_new = true;
     start.is_log_held = false;
+    if (!tip && !is_log_gone && wanted != Lsn()) point = PastPoint(volume, wanted);
+  }
+  if (absl::IsOutOfRange(point.status())) {
     point = NewestPoint(volume, tip ? tip->chain.time_us : 0);
   }
   ASSIGN_OR_RETURN(start.point, std::move(point));

@@ -24,8 +24,10 @@ struct StartingPoint {
 };
 
 // The end of the writer's own history in the archive, if the volume still has the log from there.
-// Otherwise the newest durable commit. `is_log_gone`: reading that log has failed already.
+// Otherwise the newest durable commit. `is_log_gone`: reading that log has failed already. An empty
+// archive begins at `wanted` if that is a commit which the volume still has.
 absl::StatusOr<StartingPoint> FindStartingPoint(compute::WriterVolume* volume,
-                                                const Archive& archive, bool is_log_gone);
+                                                const Archive& archive, bool is_log_gone,
+                                                Lsn wanted);
 
 }  // namespace sextant::backup

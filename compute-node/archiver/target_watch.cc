@@ -66,8 +66,16 @@ bool TargetWatch::Step() {
   return false;
 }
 
+// Nobody has vouched for the path when a split adds a shard, so it may be an empty mount point.
+absl::Status TargetWatch::CheckFirstShardIsThere() {
+  ASSIGN_OR_RETURN(const std::vector<StoredObject> histories,
+                   target_.List(Text(FormatVolumeId(setting_.shard->first), "/", kHistoryFolder)));
+  return histories.empty() ? NotMounted(target_) : absl::OkStatus();
+}
+
 // `expected`: the place of the archive; 0: it may begin anywhere.
 absl::Status TargetWatch::Survey(uint64_t expected) {
+  if (expected == 0 && setting_.split_after() != Lsn()) RETURN_IF_ERROR(CheckFirstShardIsThere());
   const absl::StatusOr<uint64_t> place = target_.Identify(/*may_create=*/expected == 0);
   if (absl::IsNotFound(place.status()) && expected != 0) return NotMounted(target_);
   RETURN_IF_ERROR(place.status());

@@ -55,6 +55,7 @@ class TargetWatch {
   Instant overdue_at() const { return overdue_at_; }
 
  private:
+  absl::Status CheckFirstShardIsThere();
   absl::Status Survey(uint64_t expected);
   bool Review(const absl::Status& surveyed);
   absl::Status Decide();

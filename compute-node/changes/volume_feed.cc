@@ -9,6 +9,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/outcome.h"
+#include "compute-node/changes/position_reporter.h"
 #include "compute-node/region/other_regions.h"
 #include "compute-node/volume/log_tail.h"
 #include "compute-node/volume/reader_volume.h"
@@ -26,10 +27,9 @@ constexpr absl::Duration kMaxSilence = absl::Seconds(10);
 absl::Status ForConsumer(const absl::Status& error) {
   if (error.ok() || absl::IsDataLoss(error)) return error;
   if (!absl::IsOutOfRange(error)) return absl::UnavailableError(error.message());
-  return absl::OutOfRangeError(
-      Text("the position is no longer kept: make a new first copy, and see the writer's --retain-s "
-           "and --max-snapshot-age-s (",
-           error.message(), ")"));
+  return absl::OutOfRangeError(Text(
+      "the position is no longer kept: make a new first copy, and see `sextant consumer add` (",
+      error.message(), ")"));
 }
 
 absl::Status AwaitDurable(compute::PageVolume& volume, Lsn lsn, absl::Duration wait) {
@@ -66,8 +66,10 @@ class VolumeFeed final : public replication::Feed, private OpenCall {
     if (request_.consumer.empty()) return;
     entry_.emplace(consumers, "binlog", request_.consumer, request_.client.login.user,
                    request_.client.address);
+    reporter_.emplace(&*use_, request_.consumer);
   }
   ~VolumeFeed() override {
+    reporter_.reset();  // while the position is still held
     use_->calls.Remove(this);
     --use_->consumer_streams;
     DropTails();
@@ -109,6 +111,7 @@ class VolumeFeed final : public replication::Feed, private OpenCall {
   }
 
   absl::Status Hold(Lsn commit) override {
+    if (reporter_.has_value()) reporter_->Flush();
     auto view = volume_.OpenView(commit);
     if (!view.ok()) return ForConsumer(view.status());
     hold_ = *std::move(view);
@@ -118,6 +121,7 @@ class VolumeFeed final : public replication::Feed, private OpenCall {
 
   void Report(const replication::Progress& progress) override {
     entry_->Update(progress.sent, progress.unsent_since, progress.sent_bytes, progress.misfits);
+    reporter_->Note(progress);
   }
 
   absl::StatusOr<changes::PageBytes> Read(Lsn read_point, PageNo page) override {
@@ -234,6 +238,7 @@ class VolumeFeed final : public replication::Feed, private OpenCall {
   compute::ServedVolume& volume_;
   const replication::FeedRequest request_;
   std::optional<Consumers::Entry> entry_;
+  std::optional<PositionReporter> reporter_;
   std::unique_ptr<compute::ReadView> hold_, view_;
   Lsn position_;  // the last commit that was returned
   compute::StampReader stamps_;

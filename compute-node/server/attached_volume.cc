@@ -20,6 +20,8 @@ constexpr int kMaxReadHolds = 10;
 
 void AttachedVolume::AttachLog(compute::WriterVolume* volume, VolumeServiceOptions options) {
   log_ = std::make_unique<VolumeBackend>(volume, &write_lock_, options);
+  keeper_ = std::make_unique<ConsumerKeeper>(log_.get(), context_.flags.volume.retain);
+  log_->keeper = keeper_.get();
   context_.volume.Attach(log_.get());
   redo_ = std::make_unique<RedoBackend>(volume);
   context_.redo.Attach(redo_.get());
@@ -56,6 +58,7 @@ void AttachedVolume::Detach(const absl::Status& why, const Stages& stages) {
   if (sql_ != nullptr) sql_->CloseSessions(why);
   // Calls that wait for the volume can end only after it has answered them.
   stages.stop();
+  if (keeper_ != nullptr) keeper_->Stop();
   context_.sql.AwaitUnused(kAnswerTimeout);
   if (log_ != nullptr) context_.volume.AwaitUnused(log_.get(), kAnswerTimeout);
   if (redo_ != nullptr) context_.redo.AwaitUnused(redo_.get(), kAnswerTimeout);
@@ -65,6 +68,7 @@ void AttachedVolume::Detach(const absl::Status& why, const Stages& stages) {
 void AttachedVolume::AddReadHolds(v1::ComputeStatus* status) const {
   std::lock_guard lock(mutex_);
   if (sql_ == nullptr || log_ == nullptr) return;
+  if (keeper_ != nullptr) keeper_->FillStatus(status);
   for (const sql::SnapshotHold& hold : sql_->SnapshotHolds()) {
     const compute::HeldLog::Held held = log_->volume.HeldAbove(hold.read_point);
     if (held.age <= absl::ZeroDuration() || status->read_holds_size() >= kMaxReadHolds) return;

@@ -16,6 +16,7 @@
 #include <utility>
 
 #include "compute-node/server/role.h"
+#include "compute-node/service/consumer_keeper.h"
 #include "compute-node/sql/executor.h"
 #include "compute-node/volume/write_lock.h"
 
@@ -52,12 +53,14 @@ class AttachedVolume {
     if constexpr (std::is_same_v<Database, sql::ShardEngine>) options.shard = database;
     sql_ = std::make_unique<sql::SqlExecutor>(database, &write_lock_, std::move(options));
     context_.sql.Attach(sql_.get());
+    if (keeper_ != nullptr) keeper_->Start(sql_.get());
   }
 
   // Refuses new calls and ends sessions with `why`. Returns when no call uses the volume any more.
   void Detach(const absl::Status& why, const Stages& stages);
 
-  // The sessions whose reads keep redo from being collected, for the status and for the log.
+  // The sessions and named consumers that keep redo from being collected, for the status and for
+  // the log.
   void AddReadHolds(v1::ComputeStatus* status) const;
   std::string NameReadHolds() const;
   prometheus::MetricFamily SessionsMetric() const;
@@ -73,6 +76,7 @@ class AttachedVolume {
   mutable std::mutex mutex_;  // guards what follows
   std::unique_ptr<sql::SqlExecutor> sql_;
   bool is_detached_ = false;
+  std::unique_ptr<ConsumerKeeper> keeper_;  // set with redo_; its thread uses log_ and sql_
 };
 
 }  // namespace sextant::server

@@ -100,6 +100,8 @@ void AddFailoverFlags(CLI::App* app, FailoverFlags* flags) {
       ->check(CLI::Range(0, 15));
   app->add_flag("--no-failover", flags->is_off,
                 "Never takes the writer's place unless told to (`sextant promote`).");
+  app->add_flag("--read-only", flags->is_read_only,
+                "Is a reader that never becomes the writer, for logins with the target read-only.");
 }
 
 // The traditional path has no storage nodes.
@@ -359,6 +361,10 @@ absl::Status CheckComputeFlags(ComputeFlags* flags) {
   const bool is_binlog = IsBinlogRole(ParseRole(flags->role));
   if (!is_binlog) RETURN_IF_ERROR(CheckPageFile(&flags->volume.page_file));
   RETURN_IF_ERROR(flags->has_fleet() ? UseFleetFile(flags) : UseStaticLists(flags));
+  if (flags->failover.is_read_only && ParseRole(flags->role) != RoleKind::kReader) {
+    return absl::InvalidArgumentError("--read-only is for a reader: add --role reader");
+  }
+  flags->failover.is_off |= flags->failover.is_read_only;
   if (is_binlog) return CheckBinlogFlags(*flags);
   RETURN_IF_ERROR(
       volume::ValidateGeometry(flags->page_bytes, flags->segment_bytes, flags->protection_groups));

@@ -30,6 +30,7 @@ struct BinlogFlags {
 struct FailoverFlags {
   std::optional<int> after_ms, priority;
   bool is_off = false;
+  bool is_read_only = false;  // not even when it is told to
 };
 
 struct ComputeFlags {

@@ -26,6 +26,7 @@ v1::ComputeStatus ForStrangers(const v1::ComputeStatus& status, const absl::Stat
   shown.set_role(status.role());
   shown.set_phase(status.phase());
   shown.set_epoch(status.epoch());
+  shown.set_is_read_only(status.is_read_only());
   if (status.other_regions_size() > 0) {  // what orders the claims of regions
     shown.set_region(status.region());
     shown.set_volume(status.volume());
@@ -86,9 +87,14 @@ grpc::ServerUnaryReactor* ComputeService::GetStatus(grpc::CallbackServerContext*
   node_.FillStatus(response, request->has_max_pgs() ? request->max_pgs() : rpc::kAllPgs);
   const absl::Status admitted = AdmitNode(authenticator_, *context, auth::Permission::kSeeStatus);
   if (!admitted.ok()) *response = ForStrangers(*response, admitted);
+  // Other nodes poll without a login, which must not count as a wrong one.
+  const bool needs_login =
+      request->has_activity_since_ms() || !ProofOf(*context).authorization.empty();
+  const absl::StatusOr<auth::Login> login =
+      needs_login ? Admit(authenticator_, *context, auth::Permission::kSeeStatus) : auth::Login();
+  response->set_login_target(auth::TargetName(login.ok() ? login->target : auth::Target::kAny));
   // Statements are the users' own: a node has to say for whom it asks.
-  if (request->has_activity_since_ms() &&
-      Admit(authenticator_, *context, auth::Permission::kSeeStatus).ok()) {
+  if (request->has_activity_since_ms() && login.ok()) {
     node_.FillActivity(request->activity_since_ms(), response->mutable_activity());
   }
   return FinishNow(context, absl::OkStatus());

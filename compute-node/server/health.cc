@@ -36,6 +36,7 @@ absl::Status CheckIsWriter(const v1::ComputeStatus& status) {
 }
 
 absl::Status CheckIsReader(const v1::ComputeStatus& status) {
+  if (status.is_read_only()) return absl::UnavailableError("this node is a read-only reader");
   if (rpc::IsOpenAs(status, RoleKind::kMirror)) {
     if (status.mirror().trouble().empty()) return absl::OkStatus();
     return absl::UnavailableError("this node is a mirror that does not receive the log");

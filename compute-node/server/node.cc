@@ -41,9 +41,11 @@ std::vector<prometheus::MetricFamily> Node::Metrics() const {
   std::vector<prometheus::MetricFamily> families = role_->Metrics();
   AddTransactionMetrics(activity_.contention().totals(), &families);
   AddConsumerMetrics(volume_service_.consumers().List(), &families);
-  v1::ComputeStatus logs;
-  log_service_.FillStatus(&logs);
-  AddRecordLogMetrics(logs, &families);
+  v1::ComputeStatus status;
+  role_->FillStatus(&status, /*max_pgs=*/0);
+  AddNamedConsumerMetrics(status.named_consumers(), &families);
+  log_service_.FillStatus(&status);
+  AddRecordLogMetrics(status, &families);
   return families;
 }
 
@@ -65,7 +67,18 @@ Node::Node(ComputeFlags flags)
                binlog_service_, latencies_, handover_, activity_,    shards_},
       kind_(ParseRole(flags_.role).value_or(RoleKind::kWriter)) {
   volume_service_.SetShardCheck([this] { return sql_service_.sessions().is_sharded(); });
+  volume_service_.SetShardList([this](v1::GetVolumeResponse* response) {
+    for (const client::DatabaseEntry& entry : shards_.List()) {
+      v1::GetVolumeResponse::Shard* const shard = response->add_shards();
+      shard->set_name(entry.name);
+      shard->mutable_nodes()->Add(entry.nodes.begin(), entry.nodes.end());
+    }
+  });
   volume_service_.SetUsersWait([this] { return users_.AwaitCurrent(); });
+  if (flags_.failover.is_read_only) {
+    sql_service_.sessions().ServeReadOnlyLogins();
+    volume_service_.ServeReadOnlyLogins();
+  }
   if (flags_.binlog.data_dir.empty()) sql_service_.sessions().SetRouters(&shards_.routers());
 }
 
@@ -124,6 +137,7 @@ frontend::HealthChecks Node::MakeHealthChecks() {
       std::shared_lock lock(role_mutex_);
       if (role_ == nullptr) return BetweenRoles();
       status.set_role(NameOf(role_->kind()));
+      status.set_is_read_only(flags_.failover.is_read_only);
       role_->FillStatus(&status, /*max_pgs=*/1);
     }
     RETURN_IF_ERROR(check_role(status));
@@ -353,6 +367,7 @@ void Node::FillStatus(v1::ComputeStatus* status, uint32_t max_pgs) const {
   status->set_takes_sql_channel(sql_channel_ != nullptr && !rpc::IsTlsOn());
   status->set_takes_sql_channel_by_tls(sql_channel_ != nullptr && rpc::IsTlsOn());
   status->set_takes_edges(true);
+  status->set_is_read_only(flags_.failover.is_read_only);
   const NodeDirectory::Snapshot nodes = nodes_.Get();
   status->set_region(nodes->region);
   if (flags_.database != kMainDatabase) status->set_database(flags_.database);
@@ -377,6 +392,8 @@ void Node::FillStatus(v1::ComputeStatus* status, uint32_t max_pgs) const {
     *status->add_consumers() = std::move(consumer);
   }
   log_service_.FillStatus(status);
+  status->set_archives_shards(true);
+  status->set_is_shard(volume_service_.is_shard());
   std::shared_lock lock(role_mutex_);
   status->set_volume(flags_.volume.id.value());
   if (role_ == nullptr) {
@@ -420,6 +437,11 @@ absl::Status Node::StepDown(VolumeEpoch epoch) {
 }
 
 absl::Status Node::Promote(const v1::PromoteRequest& request, v1::PromoteResponse* response) {
+  if (flags_.failover.is_read_only) {
+    return absl::FailedPreconditionError(
+        Text(flags_.node,
+             " is a read-only reader, and never becomes the writer: promote another reader"));
+  }
   absl::StatusOr<PromotionAnswer> answer = BetweenRoles();
   {
     std::lock_guard lock(mutex_);

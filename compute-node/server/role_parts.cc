@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "compute-node/pages/grpc_storage_peer.h"
-#include "compute-node/sql/sql_budget.h"
+#include "sql/sqlite/temp_file.h"
 
 namespace sextant::server {
 namespace {

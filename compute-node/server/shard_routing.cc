@@ -9,6 +9,7 @@
 #include "client/shards/cluster_shards.h"
 #include "common/rpc/logging.h"
 #include "common/rpc/tls.h"
+#include "sql/shard/shard_name.h"
 
 namespace sextant::server {
 
@@ -20,9 +21,11 @@ ShardRouting::ShardRouting(const ComputeFlags* flags, const NodeDirectory* nodes
       directory_(client::ShardDirectory::OverNetwork(
                      [this](VolumeId volume) { return FindNodes(volume); }),
                  [this] { UseLogins(); }),
-      routers_([this](const sql::SessionClient& client) {
-        return std::make_unique<client::ClusterShards>(&directory_, client.identity());
-      }) {}
+      routers_(
+          [this](const sql::SessionClient& client) {
+            return std::make_unique<client::ClusterShards>(&directory_, client.identity());
+          },
+          absl::Milliseconds(flags->max_idle_read_ms)) {}
 
 sql::ShardEngine::Options ShardRouting::EngineOptions() {
   return {.ask_home = [this](VolumeId volume) { return directory_.AskHome(volume); },
@@ -31,6 +34,12 @@ sql::ShardEngine::Options ShardRouting::EngineOptions() {
                 spdlog::warn("the writer cannot finish a commit across shards yet{}",
                              rpc::Fields("error", trouble));
               }};
+}
+
+std::vector<client::DatabaseEntry> ShardRouting::List() const {
+  if (shard::DatabaseOfClients(flags_.database) != kMainDatabase) return {};
+  return client::ReadShardList(flags_.databases_file)
+      .value_or(std::vector<client::DatabaseEntry>());
 }
 
 absl::StatusOr<std::vector<std::string>> ShardRouting::FindNodes(VolumeId volume) const {

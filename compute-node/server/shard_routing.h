@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "client/database_list.h"
 #include "client/shards/shard_link.h"
 #include "compute-node/server/compute_flags.h"
 #include "compute-node/server/node_directory.h"
@@ -24,6 +25,8 @@ class ShardRouting {
 
   shard::RouterBackends& routers() { return routers_; }
   sql::ShardEngine::Options EngineOptions();
+  // Main and its shards. Empty at a node of another database, or without a readable list.
+  std::vector<client::DatabaseEntry> List() const;
 
  private:
   absl::StatusOr<std::vector<std::string>> FindNodes(VolumeId volume) const;

@@ -92,6 +92,27 @@ void AddConsumerMetrics(const std::vector<v1::ChangeConsumer>& consumers,
       MetricType::Counter, &Sums::misfits);
 }
 
+void AddNamedConsumerMetrics(const v1::NamedConsumers& named,
+                             std::vector<prometheus::MetricFamily>* families) {
+  using Consumer = v1::NamedConsumers::Consumer;
+  const auto add = [&](const char* name, const char* help, auto value) {
+    prometheus::MetricFamily family{name, help, prometheus::MetricType::Gauge};
+    for (const Consumer& consumer : named.consumers()) {
+      if (!consumer.has_lag_bytes()) continue;
+      family.metric.push_back(rpc::MetricValue(
+          family.type, static_cast<double>((consumer.*value)()), {{"consumer", consumer.name()}}));
+    }
+    if (!family.metric.empty()) families->push_back(std::move(family));
+  };
+  add("sextant_named_consumer_lag_seconds", "Age of the oldest write that a consumer was not sent",
+      &Consumer::lag_seconds);
+  add("sextant_named_consumer_lag_bytes", "Log that a consumer was not sent", &Consumer::lag_bytes);
+  add("sextant_named_consumer_max_bytes", "The most log that is kept for a consumer",
+      &Consumer::max_bytes);
+  add("sextant_named_consumer_lost", "1 if log that a consumer was not sent is not kept any more",
+      &Consumer::is_lost);
+}
+
 void AddRecordLogMetrics(const v1::ComputeStatus& status,
                          std::vector<prometheus::MetricFamily>* families) {
   if (!status.has_raw()) return;

@@ -18,6 +18,10 @@ void AddTransactionMetrics(const sql::ContentionWatch::Totals& totals,
 void AddConsumerMetrics(const std::vector<v1::ChangeConsumer>& consumers,
                         std::vector<prometheus::MetricFamily>* families);
 
+// Leaves out the values that are not known yet.
+void AddNamedConsumerMetrics(const v1::NamedConsumers& named,
+                             std::vector<prometheus::MetricFamily>* families);
+
 // Adds nothing unless the volume is raw, and no values of logs that cannot be read now.
 void AddRecordLogMetrics(const v1::ComputeStatus& status,
                          std::vector<prometheus::MetricFamily>* families);

@@ -67,8 +67,10 @@ absl::Status Expectation::CheckNode(const std::string& name) const {
       Text("this node is ", name, ", and the request is for another one: connect again"));
 }
 
-absl::Status Expectation::CheckRole(bool is_writer) const {
-  if (is_writer || !needs_writer) return absl::OkStatus();
+absl::Status Expectation::CheckRole(const auth::Login& login, auth::Target role) const {
+  if (login.target != auth::Target::kAny)
+    return auth::LoginLimits{.target = login.target}.CheckNode(login.user, role);
+  if (role == auth::Target::kPrimary || !needs_writer) return absl::OkStatus();
   return absl::UnavailableError("this node is not the writer: connect to the writer");
 }
 

@@ -55,7 +55,8 @@ struct Expectation {
   // UNAVAILABLE: the caller means another node than the one called `name`.
   absl::Status CheckNode(const std::string& name) const;
   // UNAVAILABLE: the caller needs the writer.
-  absl::Status CheckRole(bool is_writer) const;
+  // A login's target overrules the expectation. FAILED_PRECONDITION: it names another kind of node.
+  absl::Status CheckRole(const auth::Login& login, auth::Target role) const;
 };
 Expectation ExpectationOf(const grpc::ServerContextBase& context);
 

@@ -11,13 +11,18 @@
 
 namespace sextant::server {
 
+inline v1::SqlEnd EndOf(const absl::Status& why) {
+  v1::SqlEnd end;
+  end.set_code(static_cast<uint32_t>(why.code()));
+  end.set_message(std::string(View(why.message())));
+  return end;
+}
+
 // Tells the client why, where there is a reason, and ends the connection.
 inline void EndWith(const absl::Status& why, channel::Connection* connection,
                     const std::string& other_node = "") {
-  v1::SqlEnd end;
+  v1::SqlEnd end = EndOf(why);
   end.set_other_node(other_node);
-  end.set_code(static_cast<uint32_t>(why.code()));
-  end.set_message(std::string(View(why.message())));
   connection->Send(channel::FrameKind::kSqlEnd, rpc::Payload(end),
                    [connection = connection->shared_from_this(), why](bool) {
                      connection->End(why.ok() ? absl::CancelledError("the client left") : why);

@@ -54,7 +54,11 @@ DatabaseUsers::DatabaseUsers(bool needs_login, std::function<void()> changed)
     : changed_(std::move(changed)),
       executor_(absl::UnavailableError("no database is served")),
       cache_(needs_login) {
-  cache_.Start(kInterval, [this] { ReadIfChanged(); });
+  cache_.Start(
+      kInterval, [this] { ReadIfChanged(); },
+      [this] {
+        if (const auto executor = executor_.Take(); executor.ok()) changed_();
+      });
 }
 
 bool DatabaseUsers::is_known() const {

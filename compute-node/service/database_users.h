@@ -24,7 +24,7 @@ namespace sextant::server {
 class DatabaseUsers {
  public:
   // `changed`: told on the thread, while an executor is attached, when the users are known and
-  // whenever they are others.
+  // whenever they are others, or a login has expired.
   DatabaseUsers(bool needs_login, std::function<void()> changed);
 
   auth::Authenticator& authenticator() { return cache_.book(); }

@@ -112,6 +112,12 @@ bool NodeSessions::is_read_only() {
   return !use.ok() || (*use)->options().is_read_only;
 }
 
+// Between two roles no statement runs.
+auth::Target NodeSessions::served_target() {
+  const auto use = executor_.Take();
+  return use.ok() ? TargetOf(**use) : auth::Target::kAny;
+}
+
 absl::StatusOr<std::shared_ptr<sql::SessionBackend>> NodeSessions::OpenBackend(
     const sql::SessionClient& client, bool is_counted) {
   ASSIGN_OR_RETURN(auto use, executor_.Take());

@@ -24,6 +24,11 @@ class NodeSessions final : public sql::SessionRegistry {
 
   // Before the first session. Without routers, every request runs on this node's own volume.
   void SetRouters(shard::RouterBackends* routers) { routers_ = routers; }
+  // Likewise. The node is a read-only reader.
+  void ServeReadOnlyLogins() { reader_target_ = auth::Target::kReadOnly; }
+  auth::Target TargetOf(const sql::SqlExecutor& executor) const {
+    return executor.options().is_read_only ? reader_target_ : auth::Target::kPrimary;
+  }
   void CancelRouters(const absl::Status& why);
 
   absl::Status CheckServing() override { return executor_.Take().status(); }
@@ -41,6 +46,7 @@ class NodeSessions final : public sql::SessionRegistry {
   void WhenUsersAreCurrent(const std::function<void(absl::Status)>& done) override {
     users_ != nullptr ? users_->WhenCurrent(done) : done(absl::OkStatus());
   }
+  auth::Target served_target() override;
   bool WasRemoved(const std::string& user) const override {
     return users_ != nullptr && users_->WasRemoved(user);
   }
@@ -48,6 +54,7 @@ class NodeSessions final : public sql::SessionRegistry {
   Attachment<sql::SqlExecutor>& executor_;
   DatabaseUsers* const users_;
   shard::RouterBackends* routers_ = nullptr;
+  auth::Target reader_target_ = auth::Target::kReplica;
 };
 
 }  // namespace sextant::server

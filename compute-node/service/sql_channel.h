@@ -1,4 +1,5 @@
-// SqlChannel: SQL sessions over sockets of our own, a connection each, at gRPC's port.
+// SqlChannel: SQL sessions over sockets of our own, at gRPC's port. A connection carries one
+// session, or all those of an edge or a router that share it.
 //
 // The thread that reads a request runs it, too, where that is quick (sql::Session).
 // Thread-safety: all methods from any thread.

@@ -142,8 +142,8 @@ absl::StatusOr<SessionOrigin> SqlService::AdmitSession(std::string client, const
                                                        const Expectation& expected) {
   RETURN_IF_ERROR(expected.CheckNode(node_));
   ASSIGN_OR_RETURN(ExecutorUse use, executor_.Take());
-  RETURN_IF_ERROR(expected.CheckRole(!use->options().is_read_only));
   ASSIGN_OR_RETURN(auth::Login login, Admit(authenticator(), proof, auth::Permission::kReadRows));
+  RETURN_IF_ERROR(expected.CheckRole(login, sessions_.TargetOf(*use)));
   return SessionOrigin{std::move(use), sessions_.Open({.address = std::move(client),
                                                        .protocol = sql::Protocol::kChannel,
                                                        .login = std::move(login)})};
@@ -152,9 +152,9 @@ absl::StatusOr<SessionOrigin> SqlService::AdmitSession(std::string client, const
 absl::StatusOr<SessionOrigin> SqlService::AdmitCall(grpc::CallbackServerContext* context) {
   RETURN_IF_ERROR(CheckAddressee(context, node_));
   ASSIGN_OR_RETURN(ExecutorUse use, executor_.Take());
-  RETURN_IF_ERROR(ExpectationOf(*context).CheckRole(!use->options().is_read_only));
   ASSIGN_OR_RETURN(auth::Login login,
                    Admit(authenticator(), *context, auth::Permission::kReadRows));
+  RETURN_IF_ERROR(ExpectationOf(*context).CheckRole(login, sessions_.TargetOf(*use)));
   return SessionOrigin{std::move(use),
                        sessions_.Open({.address = channel::AddressOfPeer(context->peer()),
                                        .login = std::move(login)})};

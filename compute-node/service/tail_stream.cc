@@ -4,11 +4,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/page/time_stamp.h"
 #include "common/run/clock.h"
 #include "compute-node/service/await_current.h"
+#include "compute-node/service/consumer_keeper.h"
 #include "compute-node/service/volume_wire.h"
 
 namespace sextant::server {
@@ -107,6 +109,13 @@ absl::Status TailStream::CheckReached() {
 }
 
 absl::Status TailStream::Run() {
+  const absl::Cleanup keeps_position = [this] {
+    if (!consumer_ || use_->keeper == nullptr) return;
+    v1::ReportConsumerRequest report;
+    report.set_file_lsn(sent_.value());
+    report.set_sent_lsn(sent_.value());
+    use_->keeper->Report(report);
+  };
   if (consumer_ && with_times_) RETURN_IF_ERROR(SendStartTime());
   RETURN_IF_ERROR(CheckReached());
   RETURN_IF_ERROR(tail_.BeginAtCommit());

@@ -21,6 +21,8 @@ class ReaderVolume;
 
 namespace sextant::server {
 
+class ConsumerKeeper;
+
 struct VolumeServiceOptions {
   absl::Duration commit_timeout = absl::Seconds(10);  // where a request names none
   int max_appends_per_stream = 4096;  // not yet answered; then the stream is read no further
@@ -42,6 +44,7 @@ struct VolumeBackend {
   compute::ServedVolume& volume;
   compute::WriterVolume* const writer = nullptr;  // null on a reader
   compute::ReaderVolume* reader = nullptr;        // null on the writer
+  ConsumerKeeper* keeper = nullptr;               // null on a reader
   std::optional<compute::MtrAppender> appender;   // not on a reader
   const VolumeServiceOptions options;
   ClientReadPoints read_points{&volume, writer};

@@ -13,6 +13,7 @@
 #include "common/rpc/tls.h"
 #include "compute-node/service/admission.h"
 #include "compute-node/service/append_mtr_stream.h"
+#include "compute-node/service/consumer_keeper.h"
 #include "compute-node/service/hold_stream.h"
 #include "compute-node/service/refused_call.h"
 #include "compute-node/service/scan_stream.h"
@@ -87,10 +88,12 @@ void VolumeService::Detach(VolumeBackend* backend, const absl::Status& why) {
   backend->calls.EndAll(why);
 }
 
-absl::StatusOr<VolumeUse> VolumeService::TakeAsExpected(const Expectation& expected) {
+absl::StatusOr<VolumeUse> VolumeService::TakeAsExpected(const Expectation& expected,
+                                                        const auth::Login& login) {
   RETURN_IF_ERROR(expected.CheckNode(node_));
   ASSIGN_OR_RETURN(VolumeUse use, backend_.Take());
-  RETURN_IF_ERROR(expected.CheckRole(use->writer != nullptr && !use->options.is_mirror));
+  const bool is_writer = use->writer != nullptr && !use->options.is_mirror;
+  RETURN_IF_ERROR(expected.CheckRole(login, is_writer ? auth::Target::kPrimary : reader_target_));
   return use;
 }
 
@@ -112,7 +115,7 @@ absl::StatusOr<VolumeUse> VolumeService::Take(const grpc::ServerContextBase& con
   ASSIGN_OR_RETURN(*login, AdmitToVolume(authenticator_, ProofOf(context)));
   RETURN_IF_ERROR(CheckUsable(*login));
   RETURN_IF_ERROR(auth::CheckMay(login->role, in_raw));
-  return TakeAsExpected(ExpectationOf(context));
+  return TakeAsExpected(ExpectationOf(context), *login);
 }
 
 absl::StatusOr<VolumeUse> VolumeService::AdmitAppends(const Proof& proof,
@@ -121,7 +124,7 @@ absl::StatusOr<VolumeUse> VolumeService::AdmitAppends(const Proof& proof,
   ASSIGN_OR_RETURN(*login, AdmitToVolume(authenticator_, proof));
   RETURN_IF_ERROR(CheckUsable(*login));
   RETURN_IF_ERROR(auth::CheckMay(login->role, Permission::kWriteRows));
-  return OnlyOfWriter(TakeAsExpected(expected));
+  return OnlyOfWriter(TakeAsExpected(expected, *login));
 }
 
 absl::StatusOr<VolumeUse> VolumeService::TakeOfWriter(const grpc::ServerContextBase& context,
@@ -143,6 +146,7 @@ grpc::ServerUnaryReactor* VolumeService::GetVolume(grpc::CallbackServerContext* 
   if (!use.ok()) return FinishNow(context, use.status());
   compute::ServedVolume& volume = (*use)->volume;
   if (const absl::Status open = volume.CheckOpen(); !open.ok()) return FinishNow(context, open);
+  if (request->with_shards() && list_shards_ != nullptr) list_shards_(response);
   grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
   auto shared = std::make_shared<VolumeUse>(*std::move(use));
   const SharedUse held = shared;  // as in FinishWhenCurrent
@@ -217,12 +221,12 @@ grpc::ServerUnaryReactor* VolumeService::ReadPage(grpc::CallbackServerContext* c
   const SharedUse held = use;  // as in FinishWhenCurrent
   compute::ServedVolume& volume = (*use)->volume;
   const bool is_latest = !request->has_read_point();
-  // Whoever takes the volume for a whole database begins with this request.
+  // Whoever takes the volume for a whole database begins with this request. Clients would take
+  // FAILED_PRECONDITION for the answer of a reader, and ask again.
   if (is_latest && request->page() == 0 && is_shard_ != nullptr && is_shard_()) {
-    return FinishNow(context,
-                     absl::FailedPreconditionError(
-                         "the SQLite extension, `volume import` and the continuous archive "
-                         "do not work with shards: this volume has only a part of the rows"));
+    return FinishNow(context, absl::InvalidArgumentError(
+                                  "the SQLite extension and `volume import` do not work with "
+                                  "shards: this volume has only a part of the rows"));
   }
   absl::StatusOr<std::unique_ptr<compute::ReadView>> opened =
       is_latest ? volume.OpenView(volume.vdl())
@@ -252,8 +256,9 @@ grpc::ServerWriteReactor<v1::TailResponse>* VolumeService::Tail(
   // Without TLS a mirror cannot show who it is, and is let in as readers are (AdmitNode).
   const bool is_node = request->with_times() && request->consumer().empty() && !rpc::IsTlsOn();
   auth::Login login{.is_by_certificate = is_node};
-  absl::StatusOr<VolumeUse> use = is_node ? OnlyOfWriter(TakeAsExpected(ExpectationOf(*context)))
-                                          : TakeOfWriter(*context, NeededFor(*request), &login);
+  absl::StatusOr<VolumeUse> use = is_node
+                                      ? OnlyOfWriter(TakeAsExpected(ExpectationOf(*context), login))
+                                      : TakeOfWriter(*context, NeededFor(*request), &login);
   if (use.ok()) {
     return TailStream::Start(context, *std::move(use), *request, std::move(login), &consumers_);
   }
@@ -282,6 +287,18 @@ grpc::ServerWriteReactor<v1::HoldResponse>* VolumeService::Hold(
   absl::StatusOr<VolumeUse> use = Take(*context, Permission::kReadRows, &login);
   if (use.ok()) return HoldStream::Start(context, *std::move(use), *request, std::move(login));
   return new RefusedCall<grpc::ServerWriteReactor<v1::HoldResponse>>(use.status());
+}
+
+grpc::ServerUnaryReactor* VolumeService::ReportConsumer(grpc::CallbackServerContext* context,
+                                                        const v1::ReportConsumerRequest* request,
+                                                        v1::ReportConsumerResponse* /*response*/) {
+  // Without TLS a reader cannot show who it is (AdmitNode).
+  auth::Login login;
+  const absl::StatusOr<VolumeUse> use =
+      rpc::IsTlsOn() ? TakeOfWriter(*context, Permission::kUseLog, &login)
+                     : OnlyOfWriter(TakeAsExpected(ExpectationOf(*context), login));
+  if (use.ok() && (*use)->keeper != nullptr) (*use)->keeper->Report(*request);
+  return FinishNow(context, use.status());
 }
 
 }  // namespace sextant::server

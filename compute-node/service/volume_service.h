@@ -37,8 +37,13 @@ class VolumeService final : public v1::VolumeService::CallbackService {
   // Before the first call. `is_shard`: whether the volume is one of several shards.
   void SetShardCheck(std::function<bool()> is_shard) { is_shard_ = std::move(is_shard); }
   bool is_shard() const { return is_shard_ != nullptr && is_shard_(); }
+  // Before the first call. `list` adds the compute nodes of the database's shards to a response.
+  using ListShards = std::function<void(v1::GetVolumeResponse*)>;
+  void SetShardList(ListShards list) { list_shards_ = std::move(list); }
   // Before Attach. As VolumeBackend::await_users.
   void SetUsersWait(std::function<absl::Status()> wait) { await_users_ = std::move(wait); }
+  // Before the first call. The node is a read-only reader.
+  void ServeReadOnlyLogins() { reader_target_ = auth::Target::kReadOnly; }
   // Ends the streams of users who are no longer let in.
   void EndRevoked();
   // Waits until all have ended; streams whose clients take no answers are cut after `patience`.
@@ -81,16 +86,21 @@ class VolumeService final : public v1::VolumeService::CallbackService {
       grpc::CallbackServerContext* context, const v1::ScanWrittenRequest* request) override;
   grpc::ServerWriteReactor<v1::HoldResponse>* Hold(grpc::CallbackServerContext* context,
                                                    const v1::HoldRequest* request) override;
+  grpc::ServerUnaryReactor* ReportConsumer(grpc::CallbackServerContext* context,
+                                           const v1::ReportConsumerRequest* request,
+                                           v1::ReportConsumerResponse* response) override;
 
  private:
   // Unless the call expects another node or role.
-  absl::StatusOr<VolumeUse> TakeAsExpected(const Expectation& expected);
+  absl::StatusOr<VolumeUse> TakeAsExpected(const Expectation& expected, const auth::Login& login);
   // Lets a user who may not use the log go on only if the volume is raw.
   absl::Status CheckUsable(const auth::Login& login);
 
   auth::Authenticator* const authenticator_;
   const std::string node_;
+  auth::Target reader_target_ = auth::Target::kReplica;
   std::function<bool()> is_shard_;
+  ListShards list_shards_;
   std::function<absl::Status()> await_users_ = absl::OkStatus;
   bool has_append_channel_ = false;
   Attachment<VolumeBackend> backend_;

@@ -1,17 +1,17 @@
 # sextant_sql: SQLite on a PageVolume; VFS, connections, sessions.
 sextant_library(sextant_sql
                 SOURCES pragma_policy.cc write_overlay.cc volume_file.cc volume_file_write.cc volume_vfs.cc crash_book.cc sql_budget.cc
-                        temp_file.cc parameter_map.cc program_check.cc schema_guard.cc table_references.cc
+                        parameter_map.cc program_check.cc schema_guard.cc table_references.cc
                         statement_cache.cc connection.cc statement_io.cc sql_error.cc time_limit_pragma.cc catalog_tables.cc
                         empty_commit.cc free_pages.cc statement_watch.cc translation.cc write_watch.cc own_query.cc schema_facts.cc
                         prepared_commit.cc shard_engine.cc free_list.cc large_vacuum.cc replace_database.cc truncation_note.cc
-                        growth_guard.cc raw_rules.cc
+                        growth_guard.cc raw_rules.cc schema_intent.cc
                         session.cc executor.cc request_context.cc request_run.cc reply.cc write_access.cc dispatcher.cc
                         statement_runner.cc mysql_statement.cc definition_run.cc shard_participation.cc
                         session_locks.cc table_keys.cc row_watch.cc repeatable_read.cc contention_watch.cc coordinator.cc replay.cc row_ids.cc
                         transaction_record.cc concurrent_transaction.cc concurrent_catch_up.cc concurrent_row_locks.cc
                 DEPS sextant_raw sextant_sqlite_query sextant_changes sextant_foreign_page_finder sextant_shard_steps sextant_dialect sextant_optimizer_faults sextant_shard_guard sextant_statement_chance sextant_transactions sextant_sql_memory sextant_sql_text sextant_newer_functions sextant_roles sextant_page_one sextant_page_volume sextant_base sextant_run sextant_write_lock absl::btree absl::statusor
-                     sextant_replication SQLite::SQLite3 Threads::Threads)
+                     sextant_replication sextant_temp_file SQLite::SQLite3 Threads::Threads)
 target_include_directories(sextant_sql SYSTEM PRIVATE ${XXHASH_INCLUDE_DIR})
 target_compile_definitions(sextant_sql PUBLIC SQLITE_ENABLE_PREUPDATE_HOOK)
 sextant_test(sql_test WHOLE

@@ -20,12 +20,25 @@
 namespace sextant::sql {
 namespace {
 
+int ReadShardKey(sqlite3* db, const schema::Database& database, schema::Table* table) {
+  const schema::Object* const keys = database.Find("sextant_shard_keys");
+  if (keys == nullptr || keys->sql != shard::kKeysDefinition) return SQLITE_OK;
+  SqliteQuery key(db, "SELECT column_name FROM main.sextant_shard_keys WHERE table_name = lower(?)",
+                  {table->name});
+  while (key.Next()) {
+    if (const schema::Column* const column = table->Find(key.TextAt(0)))
+      table->shard_key = column->name;
+  }
+  return key.code();
+}
+
 // Of a view or a virtual table only SQLite knows the columns. A view whose table is gone has none.
 int Describe(sqlite3* db, const schema::Database& database, const schema::Object& object,
              schema::Table* table) {
   const char* const home = object.is_temporary ? "temp" : "main";
   if (absl::StatusOr<schema::Table> loaded = database.Load(object); loaded.ok()) {
     *table = *std::move(loaded);
+    if (const int rc = ReadShardKey(db, database, table); rc != SQLITE_OK) return rc;
     const schema::Column* const id = table->RowidColumn();
     if (id == nullptr || !id->is_counter) return SQLITE_OK;
     table->next_id = 1;
@@ -48,7 +61,8 @@ schema::Database SettingsOf(Connection& connection) {
   int checks_foreign_keys = 0;
   sqlite3_db_config(connection.db(), SQLITE_DBCONFIG_ENABLE_FKEY, -1, &checks_foreign_keys);
   return {.has_mysql_semantics = connection.settings().mysql_semantics,
-          .checks_foreign_keys = checks_foreign_keys != 0};
+          .checks_foreign_keys = checks_foreign_keys != 0,
+          .has_binary_collation = connection.settings().mysql_binary_collation};
 }
 
 struct CatalogSource : sqlite3_vtab {
@@ -198,7 +212,9 @@ void DefineCatalogTables(Connection& connection) {
   const auto collation = [](sqlite3_context* context, int, sqlite3_value**) {
     const schema::Database empty =
         SettingsOf(*static_cast<Connection*>(sqlite3_user_data(context)));
-    SetFunctionResult(context, std::string(schema::CollationOf(empty, {})));
+    SetFunctionResult(
+        context,
+        std::string(empty.has_binary_collation ? "utf8mb4_bin" : schema::CollationOf(empty, {})));
   };
   sqlite3_create_function_v2(connection.db(), "mysql_default_collation", 0, SQLITE_UTF8,
                              &connection, collation, nullptr, nullptr, nullptr);

@@ -4,10 +4,13 @@
 #include <optional>
 #include <string>
 
+#include "common/base/text.h"
 #include "compute-node/sql/catalog_tables.h"
+#include "compute-node/sql/schema_intent.h"
 #include "compute-node/sql/translation.h"
 #include "compute-node/sql/write_access.h"
 #include "sql/request/database_settings.h"
+#include "sql/sqlite/sqlite_query.h"
 #include "sql/text/statement_text.h"
 
 namespace sextant::sql {
@@ -24,6 +27,14 @@ Task<bool> RunNextSteps(DefinitionRun run, schema::Change& change) {
   schema::Database database;
   const int rc = ReadDatabase(connection, &database);
   if (rc != SQLITE_OK) co_return run.context.FailWithSqlite(rc);
+  if (database.has_mysql_semantics) {
+    SqliteQuery mark(connection.db(),
+                     Text("SELECT 1 FROM main.", kSettingsTable, " WHERE name = ?"),
+                     {std::string(schema::kUnicodeMark)});
+    const bool is_marked = mark.Next();
+    if (mark.code() != SQLITE_OK) co_return run.context.FailWithSqlite(mark.code());
+    if (!is_marked) change.KeepNoCase();
+  }
   run.reply.NoteShowsData();
   const absl::StatusOr<schema::Steps> steps = change.Next(database);
   if (!run.context.Check(steps.status())) {
@@ -41,6 +52,7 @@ Task<bool> ApplyChange(DefinitionRun run, schema::Change& change) {
   bool ok = run.context.session().transaction().is_concurrent();
   if (!ok) ok = co_await PrepareToWrite(run.context);
   if (!ok || !run.mysql.CheckTranslation()) co_return false;
+  SchemaIntent intent(&run.context.connection());
   StoredTranslations stored(&run.context.connection());
   int rc = stored.ReadBefore(change.AlteredTable());
   while (ok && rc == SQLITE_OK && !change.is_done()) ok = co_await RunNextSteps(run, change);
@@ -48,6 +60,8 @@ Task<bool> ApplyChange(DefinitionRun run, schema::Change& change) {
   if (ok && rc == SQLITE_OK) rc = stored.PlanAfter(&steps);
   if (rc != SQLITE_OK) co_return run.context.FailWithSqlite(rc);
   if (ok) ok = co_await RunEach(run.runner, steps);
+  intent.Add(change.edits());
+  intent.End(ok);
   co_return ok;
 }
 

@@ -13,7 +13,7 @@
 #include "absl/status/statusor.h"
 #include "compute-node/sql/connection.h"
 #include "compute-node/sql/replace_database.h"
-#include "compute-node/sql/temp_file.h"
+#include "sql/sqlite/temp_file.h"
 
 namespace sextant::sql {
 

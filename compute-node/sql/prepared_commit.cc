@@ -48,6 +48,12 @@ std::optional<RecordPointer> DecodePointer(std::string_view page_one) {
   return is_pointer ? std::optional(pointer) : std::nullopt;
 }
 
+// The changes of a commit are made on this, because they may put the pointer to a schema note
+// there.
+std::string WithoutPointer(std::string page_one) {
+  return page_one.replace(kPointerOffset, kPointerBytes, kPointerBytes, '\0');
+}
+
 // The page with SQLite's lock byte holds the archive's setting.
 std::vector<PageNo> PagesOf(const RecordPointer& pointer, uint32_t page_bytes) {
   constexpr uint64_t kLockByte = 1 << 30;
@@ -167,8 +173,9 @@ absl::StatusOr<Lsn> AppendPrepare(compute::PageVolume& volume,
   uint64_t end = DatabasePages(page_one->bytes);
   commit->changes.clear();
   for (const compute::PageWrite& write : writes) {
-    page::Diff diff = page::DiffPages(write.base->bytes, write.after);
-    if (is_new && write.page == kPageOne) diff = {true, write.after};
+    page::Diff diff = write.page != kPageOne ? page::DiffPages(write.base->bytes, write.after)
+                      : is_new               ? page::Diff{true, write.after}
+                               : page::DiffPages(WithoutPointer(write.base->bytes), write.after);
     commit->changes.push_back({write.page, Lsn(), diff.is_full_image, std::move(diff.payload)});
     end = std::max(end, write.page.value() + 1);
     if (write.page == kPageOne) end = std::max(end, DatabasePages(write.after));
@@ -220,6 +227,7 @@ absl::StatusOr<Lsn> AppendOutcome(compute::PageVolume& volume,
   RETURN_IF_ERROR(volume.CheckAppend(bytes, pages));
   ASSIGN_OR_RETURN(const auto head, volume.OpenView(volume.head()));
   ASSIGN_OR_RETURN(std::vector<compute::PageWrite> writes, ReadBases(volume, *head, pages));
+  writes[0].after = WithoutPointer(std::move(writes[0].after));
   size_t next = 1;
   for (const page::PageChange& change : changes) {
     std::string* const page = &writes[change.page == kPageOne ? 0 : next++].after;
@@ -230,7 +238,6 @@ absl::StatusOr<Lsn> AppendOutcome(compute::PageVolume& volume,
                      ErasureOfRecord(volume, *head, writes[0].base->bytes));
     writes.insert(writes.end(), erasure.begin(), erasure.end());
   }
-  writes[0].after.replace(kPointerOffset, kPointerBytes, kPointerBytes, '\0');
   return volume.Append(std::move(writes));
 }
 

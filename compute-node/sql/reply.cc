@@ -10,6 +10,14 @@
 #include "compute-node/sql/write_access.h"
 
 namespace sextant::sql {
+namespace {
+
+uint32_t IdleLimitMs(const SqlOptions& options) {
+  const absl::Duration limit = std::min(options.idle_write_limit, options.idle_read_limit);
+  return static_cast<uint32_t>(std::clamp<int64_t>(absl::ToInt64Milliseconds(limit), 1, INT32_MAX));
+}
+
+}  // namespace
 
 Reply::Reply(RequestContext& context, std::shared_ptr<ResponseSink> sink)
     : context_(context),
@@ -209,16 +217,18 @@ Response Reply::MakeResponse(bool is_last) {
   const bool is_all_undone = context_.request().is_atomic && (error.has_value() || !is_last);
   const size_t done = error.has_value() ? error->statement_index : context_.statement_index();
   const Lsn position = session_.snapshot().value_or(connection.file().position());
-  return {.id = context_.request().id,
-          .position = std::min(position, context_.executor().engine().vdl()),
-          .in_transaction = connection.in_transaction() || is_rolled_back,
-          .is_last = is_last,
-          .snapshot = snapshot_,
-          .is_rolled_back = is_rolled_back,
-          .statements_done = is_all_undone ? 0 : done,
-          .has_state = connection.is_tainted() || session_.time_limit().has_value() ||
-                       session_.has_named_locks(),
-          .settings = connection.settings()};
+  return {
+      .id = context_.request().id,
+      .position = std::min(position, context_.executor().engine().vdl()),
+      .in_transaction = connection.in_transaction() || is_rolled_back,
+      .is_last = is_last,
+      .snapshot = snapshot_,
+      .is_rolled_back = is_rolled_back,
+      .statements_done = is_all_undone ? 0 : done,
+      .has_state = connection.is_tainted() || session_.time_limit().has_value() ||
+                   session_.has_named_locks(),
+      .settings = connection.settings(),
+      .idle_limit_ms = context_.request().shard.has_value() ? IdleLimitMs(context_.options()) : 0};
 }
 
 }  // namespace sextant::sql

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "absl/strings/str_replace.h"
 #include "common/auth/user_table.h"
 #include "frontend/dialect/translate.h"
 #include "sql/text/sqlite_message.h"
@@ -67,12 +68,45 @@ class RoutedTest : public ::testing::Test {
   sql::Response last_;
 };
 
+TEST_F(RoutedTest, ShardsComputeExactSumsAndVariances) {
+  // A shard's sum of `big` is out of range, and one of `wide` has more digits than a double.
+  const std::string create =
+      "CREATE TABLE m(k INT PRIMARY KEY, g VARCHAR(4), n INT, d DECIMAL(10, 2), big BIGINT, wide "
+      "DECIMAL(15, 2));";
+  std::string rows;
+  for (int k = 0; k < 60; ++k) {
+    const char* const sign = k % 2 == 0 ? "" : "-";
+    rows += Text("INSERT INTO m VALUES(", k, ", '", std::string(1, "aAb"[k % 3]), "', ",
+                 k % 7 == 0 ? "NULL" : Text(k), ", ", k, ".1, ", sign, "9000000000000000001, ",
+                 sign, "9999999999999.99);");
+  }
+  ASSERT_EQ(Mysql(create + "PRAGMA shard_key('m.k');" + rows), "");
+  ASSERT_EQ(Mysql("CREATE TABLE copied LIKE m;" + absl::StrReplaceAll(rows, {{" m ", " copied "}})),
+            "");
+  for (const char* list :
+       {"SUM(n), AVG(n), SUM(d), AVG(d), SUM(d * n) / 7, SUM(n / 3), AVG(n) * 1000 FROM $",
+        "SUM(big), AVG(ABS(big)), SUM(wide), AVG(ABS(wide)) FROM $", "SUM(ABS(big)) FROM $",
+        "SUM(d), AVG(n), STD(n), COUNT(*) FROM $ WHERE n > 99",
+        "SUM(n), AVG(n), VAR_SAMP(n) FROM $ WHERE n IS NULL",
+        "ROUND(VARIANCE(n), 6), ROUND(VAR_SAMP(d), 6), ROUND(STD(d), 6), ROUND(STDDEV_SAMP(n), 6) "
+        "FROM $",
+        "UPPER(g), SUM(d) AS s, MAX(d), MIN(n) FROM $ GROUP BY g HAVING AVG(n) > 1 ORDER BY s"}) {
+    const auto from = [list](const char* table) {
+      return "SELECT " + absl::StrReplaceAll(list, {{"$", table}});
+    };
+    EXPECT_THAT(Mysql("EXPLAIN SHARDS " + from("m")), HasSubstr("aggregate|")) << list;
+    EXPECT_EQ(Mysql(from("m")), Mysql(from("copied"))) << list;
+  }
+  EXPECT_EQ(Mysql("SELECT SUM(d), AVG(ABS(big)), SUM(wide) FROM m"), "1776|9000000000000000001|0;");
+}
+
 TEST_F(RoutedTest, ACommentIsNotExecuted) {
   ASSERT_EQ(Mysql("INSERT INTO customers VALUES (1, 'Ada'), (2, 'Bob')"), "");
   EXPECT_EQ(client_.Ask("DELETE /*mysql DROP TABLE orders*/ FROM customers WHERE id = 1"), "");
   EXPECT_EQ(client_.Ask("SELECT id, (SELECT count(*) FROM orders) FROM customers"), "2|0;");
-  EXPECT_THAT(client_.Ask("ALTER /*mysql harmless*/ TABLE orders RENAME TO others"),
-              HasSubstr("rename a sharded table"));
+  EXPECT_EQ(
+      client_.Script("ALTER /*mysql harmless*/ TABLE orders RENAME TO others; PRAGMA shard_key"),
+      "customers|id;others|customer;");
 }
 
 TEST_F(RoutedTest, AKeyOfBytesIsComparedWithANumberOnAllShards) {
@@ -120,8 +154,98 @@ TEST_F(RoutedTest, MysqlDeletesWithAJoinOrAnOrder) {
                   "SELECT customer FROM orders"),
             "2;2;");
   EXPECT_EQ(Mysql("DELETE FROM orders ORDER BY id; SELECT count(*) FROM orders"), "0;");
-  EXPECT_THAT(Mysql("UPDATE orders JOIN customers c ON customer = c.id SET total = 1"),
-              HasSubstr("cannot join tables in an UPDATE"));
+}
+
+TEST_F(RoutedTest, MysqlJoinsChangeTheRowsOfOneKeyOnOneShard) {
+  ASSERT_EQ(
+      Mysql("CREATE TABLE items(n INT, customer INT, rate INT, price INT, PRIMARY KEY(n, customer),"
+            "FOREIGN KEY (customer) REFERENCES customers(id)); CREATE TABLE rates(id INT PRIMARY "
+            "KEY, price INT);"
+            "INSERT INTO rates VALUES (1, 10); INSERT INTO customers VALUES (1, 'a'), (2, 'b'), "
+            "(7, 'c');"
+            "INSERT INTO orders(customer, total) VALUES (1, 1), (2, 2), (7, 7);"
+            "INSERT INTO items VALUES (1, 1, 1, 0), (1, 2, 2, 0), (1, 7, 1, 0), (2, 7, 2, 0), (3, "
+            "7, 3, 0)"),
+      "");
+  for (const char* sql :
+       {"UPDATE orders o JOIN customers c ON c.id = o.customer SET total = total + c.id WHERE c.id "
+        "= 7",
+        "UPDATE customers c, orders o SET name = floor(total) WHERE c.id = 7 AND o.customer = 7",
+        "UPDATE items i LEFT JOIN rates r ON r.id = rate SET i.price = ifnull(r.price, 5) WHERE "
+        "customer = 7",
+        "DELETE i FROM items i JOIN orders o USING (customer) WHERE o.customer = 7 AND n = 3",
+        "DELETE orders FROM orders JOIN rates r ON total = r.id WHERE customer = 1"}) {
+    client_.shards().TakeCounts();
+    EXPECT_EQ(Mysql(sql), "") << sql;
+    EXPECT_EQ(client_.shards().TakeCounts().calls, 1) << sql;
+  }
+  for (const char* sql :
+       {"UPDATE items JOIN rates r ON r.id = rate SET items.price = items.price + r.price",
+        "UPDATE orders JOIN customers c ON customer = c.id SET total = total + c.id",
+        "DELETE items FROM items LEFT JOIN rates r ON r.id = rate WHERE r.id IS NULL AND n = 1"}) {
+    EXPECT_EQ(Mysql(sql), "") << sql;
+  }
+  EXPECT_EQ(Mysql("SELECT name, total FROM orders JOIN customers c ON c.id = customer ORDER BY 2"),
+            "b|4;14|21;");
+  EXPECT_EQ(Mysql("SELECT customer, price FROM items ORDER BY 1, n"), "1|10;7|20;7|5;");
+  EXPECT_THAT(Mysql("UPDATE orders o JOIN customers c ON c.id = o.id SET total = c.id"),
+              HasSubstr("depend on rows of other keys"));
+}
+
+TEST_F(RoutedTest, BinaryAndDateKeysInLiteralsGoToOneShard) {
+  ASSERT_EQ(Mysql("CREATE TABLE b(k BINARY(16) PRIMARY KEY, n INT); CREATE TABLE d(k DATETIME(3) "
+                  "PRIMARY KEY, n INT)"),
+            "");
+  ASSERT_EQ(client_.Ask("PRAGMA shard_key('b.k, d.k')"), "");
+  for (int n = 10; n < 20; ++n) {
+    const std::string hex =
+        Text(n % 2 == 0 ? "6CCD780CBABA102695645B8C656024" : std::string(30, '0'), n);
+    const std::string day = Text("2024-01-", n);
+    ASSERT_EQ(Mysql(Text("INSERT INTO b VALUES (0x", hex, ", ", n, "); INSERT INTO d VALUES ('",
+                         day, "', ", n, ")")),
+              "");
+    for (const std::string& where :
+         {Text("b WHERE k = x'", hex, "'"), Text("b WHERE k IN (0x", hex, ")"),
+          Text("b WHERE k = UNHEX('", hex, "')"), Text("b WHERE k = UUID_TO_BIN('", hex, "')"),
+          Text("b WHERE k = _binary x'", hex, "'"), Text("d WHERE k = '", day, "'"),
+          Text("d WHERE k = '", day, " 00:00:00'"), Text("d WHERE k = DATE '", day, "'"),
+          Text("d WHERE k = 202401", n)}) {
+      client_.shards().TakeCounts();
+      EXPECT_EQ(Mysql("SELECT n FROM " + where), Text(n, ";")) << where;
+      EXPECT_EQ(client_.shards().TakeCounts().calls, 1) << where;
+    }
+  }
+  ASSERT_EQ(client_.Ask("INSERT INTO b VALUES('Text', 1), (CAST('Text' AS BLOB), 2)"), "");
+  EXPECT_EQ(Mysql("SELECT sum(n) FROM b WHERE k = _binary'Text'"), "3;");
+  EXPECT_THAT(client_.Ask("INSERT INTO b VALUES(CAST(x'ff' AS TEXT), 1)"),
+              HasSubstr("give a blob"));
+}
+
+TEST_F(RoutedTest, MysqlRenamesAndRebuildsKeepTheKeys) {
+  ASSERT_EQ(Mysql("INSERT INTO customers VALUES (1, 'a'), (2, 'b'), (7, 'c'); INSERT INTO "
+                  "orders(customer) VALUES (1), (2), (7)"),
+            "");
+  for (const auto& [sql, keys] : std::initializer_list<std::pair<const char*, const char*>>{
+           {"RENAME TABLE orders TO x, customers TO orders, main.x TO customers",
+            "customers|customer;orders|id;"},
+           {"ALTER TABLE customers CHANGE customer who INT NOT NULL, RENAME COLUMN id TO n, MODIFY "
+            "total INT, RENAME AS sales",
+            "orders|id;sales|who;"},
+           {"CREATE TABLE x LIKE sales; INSERT INTO x SELECT * FROM sales WHERE n > 0; RENAME "
+            "TABLE sales TO old, x TO sales; DROP TABLE old",
+            "orders|id;sales|who;"},
+           {"CREATE TABLE y(n BIGINT AUTO_INCREMENT PRIMARY KEY, buyer BIGINT, total INT); INSERT "
+            "INTO y SELECT * FROM sales; RENAME TABLE sales TO old, y TO sales; DROP TABLE old",
+            "orders|id;sales|buyer;"},
+           {"CREATE TABLE z(n BIGINT AUTO_INCREMENT PRIMARY KEY, buyer VARBINARY(9)); INSERT INTO "
+            "z SELECT n, buyer FROM sales; DROP TABLE sales; ALTER TABLE z RENAME sales",
+            "orders|id;sales|buyer;"}}) {
+    EXPECT_EQ(Mysql(sql), "") << sql;
+    EXPECT_EQ(client_.Script("PRAGMA shard_key; PRAGMA shard_check"), Text(keys, "ok;")) << sql;
+  }
+  EXPECT_EQ(Mysql("SELECT n, buyer + 0 FROM sales ORDER BY n"), "1|1;2|2;3|7;");
+  EXPECT_THAT(Mysql("CREATE TABLE plain(n INT); RENAME TABLE sales TO x, plain TO sales"),
+              HasSubstr("let the copied table plain replace sales"));
 }
 
 TEST_F(RoutedTest, MysqlDefinitionsChangeAllShardsOrNone) {
@@ -134,7 +258,6 @@ TEST_F(RoutedTest, MysqlDefinitionsChangeAllShardsOrNone) {
                   "(2); SELECT count(DISTINCT id) FROM orders"),
             "5;");
   EXPECT_THAT(Mysql("ALTER TABLE customers ADD UNIQUE (name)"), HasSubstr("add the key to it"));
-  EXPECT_THAT(Mysql("RENAME TABLE orders TO o"), HasSubstr("rename a sharded table"));
   EXPECT_EQ(Mysql("SELECT column_name FROM information_schema.columns WHERE table_name = 'orders' "
                   "ORDER BY ordinal_position"),
             "note;id;customer;total;");

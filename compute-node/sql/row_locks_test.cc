@@ -47,8 +47,11 @@ TEST_F(RowLockTest, ASingleStatementWaitsOnlyForItsOwnRows) {
 
 TEST_F(RowLockTest, AWriteWaitsForRowsAndUniqueValuesAndThenRunsAgain) {
   Do(a_, {"CREATE TABLE u(k TEXT COLLATE NOCASE, g AS (1), n, UNIQUE(n, k))",
-          "CREATE TABLE w(v, k PRIMARY KEY) WITHOUT ROWID"});
+          "CREATE TABLE w(v, k PRIMARY KEY) WITHOUT ROWID",
+          "CREATE TABLE x(k TEXT COLLATE sextant_uca_400 UNIQUE)"});
   const std::array<std::string, 3> cases[] = {
+      {"INSERT INTO x VALUES('Maße')", "INSERT INTO x VALUES('masse ')",
+       "UNIQUE constraint failed: x.k"},
       {"INSERT INTO u VALUES('a', 1)", "INSERT INTO u VALUES('A', 1.0)",
        "UNIQUE constraint failed: u.n, u.k"},
       {"INSERT INTO t VALUES(7, 0)",

@@ -7,6 +7,7 @@
 #include "common/base/text.h"
 #include "compute-node/sql/connection.h"
 #include "compute-node/sql/own_query.h"
+#include "sql/schema/change.h"
 #include "sql/shard/own_tables.h"
 
 namespace sextant::sql {
@@ -48,6 +49,9 @@ int WriteSettings(Connection& connection, const SettingChanges& changes) {
   for (const auto& [name, is_on] : changes) {
     sql += Text("REPLACE INTO main.", kSettingsTable, " VALUES('", name, "', '",
                 is_on ? "on" : "off", "');");
+    if (name != "mysql_semantics" || !is_on) continue;
+    sql +=
+        Text("REPLACE INTO main.", kSettingsTable, " VALUES('", schema::kUnicodeMark, "', '1');");
   }
   sql +=
       Text("CREATE VIEW main.", kNewVersionView, " AS SELECT 1; DROP VIEW main.", kNewVersionView);

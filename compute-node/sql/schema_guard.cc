@@ -156,7 +156,8 @@ int SchemaGuard::Authorize(int action, const char* a, const char* b, const char*
   }
   if (ChangesRows(action) && IsNamed(a, kSettingsTable)) {
     const std::string_view sql = RunningSql::Now();
-    if (sql.empty() || IsPlainVacuum(sql)) return SQLITE_OK;
+    is_reusable_ = false;
+    if (manages_users_ || sql.empty() || IsPlainVacuum(sql)) return SQLITE_OK;
     Refuse(Text("the table ", kSettingsTable, " is read-only: use `sextant database set`"));
     return SQLITE_DENY;
   }

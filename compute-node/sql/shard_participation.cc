@@ -13,7 +13,9 @@
 #include "compute-node/sql/table_references.h"
 #include "compute-node/sql/write_access.h"
 #include "sql/schema/sql_reader.h"
+#include "sql/shard/commit_counts.h"
 #include "sql/shard/own_tables.h"
+#include "sql/shard/shard_name.h"
 
 namespace sextant::sql {
 namespace {
@@ -42,8 +44,10 @@ int ReadDecisions(Connection& connection, shard::Decisions* decisions) {
                            {std::string(shard::kDecisionsDefinition)}, &has_table);
   if (rc != SQLITE_OK || has_table == 0) return rc;
   std::vector<Row> rows;
-  rc = RunOwnQuery(connection, Text("SELECT shard, commit_id FROM main.", shard::kDecisionsTable),
-                   {}, &rows);
+  rc = RunOwnQuery(
+      connection,
+      Text("SELECT shard, commit_id FROM main.", shard::kDecisionsTable, " WHERE shard < ?1"),
+      {int64_t{shard::kMaxShards}}, &rows);
   for (const Row& row : rows) {
     const auto* const shard = std::get_if<int64_t>(row.data());
     const auto* const id = std::get_if<int64_t>(&row[1]);
@@ -130,6 +134,13 @@ bool ShardParticipation::CheckGuard() {
   return context_.FailWithSqlite(RunOwnQuery(connection(), shard::kSelectVerdict));
 }
 
+// The statement's snapshot is still open.
+bool ShardParticipation::CheckVersionForRows() {
+  if (has_checked_version_ || CheckVersionForWrite()) return true;
+  reply_.results().Clear();
+  return false;
+}
+
 // Versions only rise, and a read starts no lower than any that a router knows (Enter). So if the
 // version is right after the statement, it was right in the statement's snapshot.
 void ShardParticipation::CheckVersionAfterwards() {
@@ -194,10 +205,12 @@ Task<bool> ShardParticipation::DoStep(const shard::StepCall& call, shard::Answer
       ok = co_await session_.transaction().AwaitWanted(context_);
       break;
     case Step::kPrepare:
-      ok = co_await Prepare(call);
+      rc = WriteMarks(step.promise.id, {step.promise.home});
+      if (rc == SQLITE_OK) ok = co_await Prepare(call);
       break;
     case Step::kDecide:
-      rc = WriteDecisions(step);
+      context_.executor().NoteSharded();
+      rc = WriteMarks(step.promise.id, step.others);
       break;
     case Step::kApply:
     case Step::kDiscard:
@@ -268,16 +281,19 @@ void ShardParticipation::KeepRowLocksUntilOutcome(shard::CommitId id) {
       });
 }
 
-// The next decision for a shard replaces its row. That shard has then applied this one.
-int ShardParticipation::WriteDecisions(const Step& step) {
-  context_.executor().NoteSharded();
+// Counts the commit, and stores its id. At the home, the id is the decision, which the next one
+// replaces when the other shard has applied it. The other shards store it for row changes.
+int ShardParticipation::WriteMarks(shard::CommitId id,
+                                   const std::vector<shard::ShardNumber>& others) {
   session_.transaction().AbandonRecord();
   const Connection::Writes writes = connection().writes();
   int rc = SQLITE_OK;
-  for (size_t i = 0; i < step.others.size() && rc == SQLITE_OK; ++i) {
+  for (size_t i = 0; i < others.size() && rc == SQLITE_OK; ++i) {
+    rc = RunOwnQuery(connection(), shard::kRaiseCount, {shard::CountRowOf(others[i])});
+    if (rc != SQLITE_OK) break;
     rc = RunOwnQuery(connection(),
                      Text("REPLACE INTO main.", shard::kDecisionsTable, " VALUES(?1, ?2)"),
-                     {int64_t{step.others[i].value()}, step.promise.id});
+                     {int64_t{others[i].value()}, id});
   }
   connection().SetWrites(writes);
   return rc;

@@ -2,6 +2,8 @@
 // waits for a prepared commit before a read, and runs the router's steps (sql/shard/commit/step.h).
 #pragma once
 
+#include <vector>
+
 #include "compute-node/sql/async.h"
 #include "compute-node/sql/reply.h"
 #include "compute-node/sql/request_context.h"
@@ -27,6 +29,8 @@ class ShardParticipation {
   void BeginGuard(bool is_write);
   // Fails if the guard has vetoed the commit of a write.
   bool CheckGuard();
+  // Before rows leave while the statement runs.
+  bool CheckVersionForRows();
   // After the last statement.
   void CheckVersionAfterwards();
 
@@ -37,7 +41,7 @@ class ShardParticipation {
   Task<bool> DoStep(const shard::StepCall& call, shard::Answer* answer);
   Task<bool> Prepare(const shard::StepCall& call);
   void KeepRowLocksUntilOutcome(shard::CommitId id);
-  int WriteDecisions(const shard::Step& step);
+  int WriteMarks(shard::CommitId id, const std::vector<shard::ShardNumber>& others);
   bool BeginAt(Lsn snapshot);
   Task<bool> AdvanceToOutcome(shard::CommitId id, Lsn* outcome);
   bool CheckStep(const absl::Status& status);

@@ -6,17 +6,12 @@
 #include <cstdlib>
 #include <utility>
 
-#include "common/base/byte_size.h"
-#include "common/base/text.h"
-
 namespace sextant::sql {
 namespace {
 
 constexpr int kLargeBytes = 256 << 10;
 constexpr int64_t kToldAtOnce = 64 << 10;
 constexpr int64_t kWatchedAtOnce = 1 << 20;
-
-constinit Budget temp_budget(kDefaultTempBytes);
 
 // What this thread has taken and not yet told: one number for all would be fought over.
 struct Untold {
@@ -59,16 +54,6 @@ void* Resize(void* piece, int bytes) {
 }
 
 }  // namespace
-
-Budget& TempBudget() { return temp_budget; }
-
-absl::Status TempUsedUp() {
-  return absl::ResourceExhaustedError(
-      Text("sorts and temporary tables on this node are limited to ",
-           FormatByteSize(temp_budget.limit()),
-           " of disk in total (--sql-temp-space), and need more: process fewer rows at a time, "
-           "create an index for the sort order, or raise the limit"));
-}
 
 MemoryWatch::MemoryWatch(std::function<bool()> has_room) : has_room_(std::move(has_room)) {
   watch_has_room = &has_room_;

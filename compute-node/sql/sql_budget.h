@@ -1,7 +1,7 @@
-// What all SQL of this process may take together: SQLite's memory, and its temporary files.
+// What all SQL of this process may take together of SQLite's memory.
 //
-// These are the last nets, under the limits that each session has: sorts and temporary tables go to
-// files (temp_file.h), idle sessions share connections (executor.h).
+// This is the last net, under the limits that each session has: sorts and temporary tables go to
+// files (sql/sqlite/temp_file.h), idle sessions share connections (executor.h).
 //
 // Thread-safety: all functions from any thread.
 #pragma once
@@ -9,19 +9,11 @@
 #include <cstdint>
 #include <functional>
 
-#include "absl/status/status.h"
 #include "sql/session/memory_budget.h"
 
 struct sqlite3_mem_methods;
 
 namespace sextant::sql {
-
-inline constexpr int64_t kDefaultTempBytes = 16ll << 30;
-
-Budget& TempBudget();
-
-// RESOURCE_EXHAUSTED: names the limit, its flag, and what can be done.
-absl::Status TempUsedUp();
 
 // Makes SQLite's heap count against HeapBudget(); for SQLITE_CONFIG_MALLOC.
 // Counted to within 64 KiB a thread. Large pieces are refused beyond the limit. Small ones are

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "common/base/text.h"
+#include "sql/sqlite/temp_file.h"
 #include "tests/support/sql/session_fixture.h"
 
 namespace sextant::sql {

@@ -8,8 +8,8 @@
 #include "common/base/byte_size.h"
 #include "common/base/text.h"
 #include "compute-node/sql/sql_budget.h"
-#include "compute-node/sql/temp_file.h"
 #include "sql/sqlite/newer_functions.h"
+#include "sql/sqlite/temp_file.h"
 #include "sql/text/sqlite_message.h"
 
 namespace sextant::sql {
@@ -55,16 +55,7 @@ bool IsRetriable(absl::StatusCode code) {
 
 // Which limit on memory or disk was reached; OK: none.
 absl::Status UsedUp(int sqlite_code, StopReason stop, const ConnectionOptions& options) {
-  if (sqlite_code == kTempSpaceUsedUp) return TempUsedUp();
-  if (sqlite_code == kTempDiskFull) {
-    return absl::ResourceExhaustedError(
-        "the disk of this node's temporary files is full: sort fewer rows at a time, free some "
-        "space, or set the node's TMPDIR to another folder");
-  }
-  if (sqlite_code == SQLITE_IOERR_GETTEMPPATH) {
-    return absl::ResourceExhaustedError(
-        "this node has no writable folder for temporary files: set its TMPDIR to one");
-  }
+  if (absl::Status lack = LackOfTemp(sqlite_code); !lack.ok()) return lack;
   const bool is_nomem = PrimaryCode(sqlite_code) == SQLITE_NOMEM;
   if (!is_nomem && sqlite_code != SQLITE_INTERRUPT) return absl::OkStatus();
   if (stop == StopReason::kOutOfMemory) {

@@ -1,14 +1,16 @@
 // See statement_runner.h.
 #include "compute-node/sql/statement_runner.h"
 
+#include <optional>
 #include <utility>
 
 #include "common/base/byte_size.h"
 #include "common/base/text.h"
 #include "compute-node/sql/large_vacuum.h"
-#include "compute-node/sql/sql_budget.h"
+#include "compute-node/sql/schema_intent.h"
 #include "compute-node/sql/sql_error.h"
 #include "compute-node/sql/write_access.h"
+#include "sql/sqlite/temp_file.h"
 
 namespace sextant::sql {
 namespace {
@@ -18,6 +20,20 @@ constexpr absl::Duration kQuick = absl::Microseconds(50);
 
 bool IsOfMysql(const Attempt& attempt) {
   return attempt.source != nullptr && attempt.source->mysql.has_value();
+}
+
+// The node's own DROP and ALTER are steps of a schema::Change, which knows what they mean.
+std::optional<SchemaIntent> IntentOf(Connection& connection, const PreparedStatement& statement,
+                                     StatementRunner::Shown shown) {
+  const Verb verb = statement.kind().verb;
+  const bool edits =
+      shown == StatementRunner::Shown::kYes && (verb == Verb::kDrop || verb == Verb::kAlter);
+  VolumeFile* const file = connection.volume_file();
+  const bool undoes = verb == Verb::kRollbackTo && file != nullptr && !file->schema_edits().empty();
+  if (!edits && !undoes) return std::nullopt;
+  SchemaIntent intent(&connection);
+  if (const auto edit = EditOf(sqlite3_sql(statement.get()))) intent.Add({*edit});
+  return intent;
 }
 
 std::string LackOfTempSpace(int rc) {
@@ -98,6 +114,7 @@ Task<Attempt::Next> StatementRunner::RunOnce(Attempt& attempt, Shown shown, Inst
   if (attempt.is_write && !kind.controls()) reply_.NoteWrite();
   const int64_t changes_before = sqlite3_total_changes64(connection().db());
   const Connection::Writes writes_before = connection().writes();
+  std::optional<SchemaIntent> intent = IntentOf(connection(), attempt.prepared, shown);
   transaction.BeginAttempt(attempt);
   file.TakeReadTime();
   const Instant begin = run::Now();
@@ -111,6 +128,7 @@ Task<Attempt::Next> StatementRunner::RunOnce(Attempt& attempt, Shown shown, Inst
   connection().NoteRun(kind);
   attempt.has_changed = sqlite3_total_changes64(connection().db()) != changes_before;
   transaction.EndAttempt(attempt, stepped, rc);
+  if (intent.has_value()) intent->End(stepped && rc == SQLITE_OK);
   if (attempt.is_write && stepped && !shard_.CheckGuard()) co_return Next::kFail;
   if (rc == SQLITE_CONSTRAINT_COMMITHOOK) connection().SetWrites(writes_before);
   if (attempt.takes_locks && stepped) {
@@ -149,6 +167,7 @@ Task<bool> StatementRunner::StepToEnd(Attempt& attempt) {
     attempt.has_dropped_rows = attempt.withholds_rows;
     if (attempt.has_dropped_rows) continue;
     if (session_.runs_here()) co_return !context_.Fail({.message = "too long for this thread"});
+    if (!shard_.CheckVersionForRows()) co_return false;
     const bool may_go_on = co_await reply_.Flush(stmt);
     if (may_go_on) continue;
     // A reset in the middle of its RETURNING rows would commit a write. An interrupt does not.

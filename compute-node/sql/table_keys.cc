@@ -10,6 +10,8 @@
 
 #include "compute-node/sql/table_references.h"
 #include "compute-node/transactions/insert_rewrite.h"
+#include "sql/collation/names.h"
+#include "sql/collation/unicode_text.h"
 
 namespace sextant::sql {
 namespace {
@@ -41,9 +43,10 @@ uint64_t HashOfValue(sqlite3_value* value, std::string_view collation) {
   }
   const auto* const data = static_cast<const char*>(sqlite3_value_blob(value));
   std::string_view bytes(data, data != nullptr ? sqlite3_value_bytes(value) : 0);
-  if (type == SQLITE_TEXT && collation == "nocase") return KeyIn(type, FoldName(bytes));
-  if (type == SQLITE_TEXT && collation == "rtrim")
-    bytes = bytes.substr(0, bytes.find_last_not_of(' ') + 1);
+  const Collation order = type == SQLITE_TEXT ? CollationOfSqlite(collation) : Collation::kBinary;
+  if (IsUnicode(order)) return KeyIn(type, SortKey(bytes, order));
+  if (order == Collation::kNoCase) return KeyIn(type, FoldName(bytes));
+  if (order == Collation::kRightTrim) bytes = bytes.substr(0, bytes.find_last_not_of(' ') + 1);
   return KeyIn(type, bytes);
 }
 

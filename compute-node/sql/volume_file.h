@@ -30,6 +30,7 @@
 #include "compute-node/sql/volume_vfs.h"
 #include "compute-node/sql/write_overlay.h"
 #include "sql/sqlite/read_ahead.h"
+#include "sql/text/schema_edit.h"
 
 namespace sextant::sql {
 
@@ -102,6 +103,14 @@ class VolumeFile final : public SessionFile {
   // Whether the volume is raw (raw_rules.h), as of the same read point.
   bool is_raw() const;
 
+  // --- for row changes: the commit records what its schema changes meant
+  struct NotedEdit {
+    uint32_t schema_version = 0;  // before the statement
+    SchemaEdit edit;
+  };
+  // Of the write transaction, whose end clears them.
+  std::vector<NotedEdit>& schema_edits() { return schema_edits_; }
+
   // --- for commits across shards
   void SetIsShard(bool is_shard) { is_shard_ = is_shard; }
   // While set, a commit that would succeed puts its pages into `*writes` and fails instead.
@@ -147,6 +156,7 @@ class VolumeFile final : public SessionFile {
   int BecomeWriter();
   void EndWrite();
   int CheckGrowth(const compute::ReadView& head);
+  void WriteSchemaNote();
   int PrepareCommit();
   int PublishCommit();
   int Pragma(char** argument);
@@ -176,6 +186,7 @@ class VolumeFile final : public SessionFile {
   uint32_t counter_ = 1;      // the change counter that this connection sees
   Lsn counter_lsn_;           // the S it belongs to
   WriteOverlay overlay_;
+  std::vector<NotedEdit> schema_edits_;
   std::vector<Pin> pins_;
   ReadAhead read_ahead_;
   std::vector<PageVersion>* listed_reads_ = nullptr;

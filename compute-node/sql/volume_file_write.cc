@@ -6,6 +6,8 @@
 #include <sqlite3.h>
 
 #include <algorithm>
+#include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -16,6 +18,7 @@
 #include "compute-node/sql/growth_guard.h"
 #include "compute-node/sql/raw_rules.h"
 #include "compute-node/sql/volume_file.h"
+#include "sql/changes/schema_note.h"
 #include "sql/sqlite/page_one.h"
 
 namespace sextant::sql {
@@ -79,6 +82,7 @@ void VolumeFile::EndWrite() {
     counter_ = ReadBigEndian32(page_one->data() + kChangeCounterOffset) + 1;
   }
   overlay_.Drop();
+  schema_edits_.clear();
   vfs_->StopWriting(this);
 }
 
@@ -122,6 +126,38 @@ int VolumeFile::CheckGrowth(const compute::ReadView& head) {
   return SQLITE_OK;
 }
 
+// If no page has room for the edits, an empty note still says that nothing was renamed.
+void VolumeFile::WriteSchemaNote() {
+  // Beyond this, the number of a page could make an overflow page look like a leaf.
+  constexpr uint64_t kMaxPages = uint64_t{0x0d} << 24;
+  const std::string* const written = overlay_.Find(kPageOne);
+  if (written == nullptr || changes::SchemaVersionOf(*written) == schema_version() || is_raw()) {
+    return;
+  }
+  SchemaEdits edits;
+  bool renames = false;
+  for (const auto& [version, edit] : schema_edits_) {
+    if (edit == Altered(edit.table)) continue;
+    edits.push_back(edit);
+    renames |= !edit.new_name.empty();
+  }
+  std::string note = changes::EncodeEdits(edits);
+  std::optional<size_t> offset;
+  const std::optional<PageNo> place = overlay_.FindIf([&](PageNo page, std::string_view bytes) {
+    if (page != kPageOne && overlay_.size_pages() >= kMaxPages) return false;
+    return (offset = changes::FindUnusedBytes(page, bytes, note.size())).has_value();
+  });
+  if (place.has_value()) {
+    overlay_.Put(*place, std::string(*overlay_.Find(*place)).replace(*offset, note.size(), note));
+  } else if (renames) {
+    return;
+  }
+  std::string page_one = *overlay_.Find(kPageOne);
+  changes::PointToNote(schema_version(), place.value_or(kPageOne), offset.value_or(0),
+                       place.has_value() ? note : "", &page_one);
+  overlay_.Put(kPageOne, page_one);
+}
+
 int VolumeFile::PrepareCommit() {
   if (!overlay_.is_open() || overlay_.is_empty()) return SQLITE_OK;
   // SQLite ignores the failure of a few reads, so the statement may have gone on without a page.
@@ -131,6 +167,7 @@ int VolumeFile::PrepareCommit() {
   if (writes_privately_) {
     if (const int rc = CheckMayCommit(); rc != SQLITE_OK) return rc;
   }
+  if (!schema_edits_.empty()) WriteSchemaNote();
   const std::string* const page_one = overlay_.Find(kPageOne);
   if (absl::Status kept =
           CheckKeepsRawLayout(page_one_->bytes, page_one != nullptr ? *page_one : page_one_->bytes,

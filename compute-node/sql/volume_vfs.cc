@@ -12,9 +12,9 @@
 #include "common/base/check.h"
 #include "common/base/text.h"
 #include "compute-node/sql/sql_budget.h"
-#include "compute-node/sql/temp_file.h"
 #include "compute-node/sql/volume_file.h"
 #include "sql/sqlite/statement_chance.h"
+#include "sql/sqlite/temp_file.h"
 
 namespace sextant::sql {
 namespace {

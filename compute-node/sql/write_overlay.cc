@@ -53,6 +53,14 @@ const std::string* WriteOverlay::Find(PageNo page) const {
   return it == pages_.end() ? nullptr : &it->second.after;
 }
 
+std::optional<PageNo> WriteOverlay::FindIf(
+    const std::function<bool(PageNo, std::string_view)>& wanted) const {
+  for (const auto& [page, entry] : pages_) {
+    if (wanted(page, entry.after)) return page;
+  }
+  return std::nullopt;
+}
+
 compute::PageRef WriteOverlay::BaseOf(PageNo page) const {
   const auto it = pages_.find(page);
   return it == pages_.end() ? nullptr : it->second.base;

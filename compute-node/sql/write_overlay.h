@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -34,6 +35,8 @@ class WriteOverlay {
 
   // The whole page as last written, or null.
   const std::string* Find(PageNo page) const;
+  // The first written page of which `wanted` holds.
+  std::optional<PageNo> FindIf(const std::function<bool(PageNo, std::string_view)>& wanted) const;
   // The version that it was made on; null if it is not written, or its base is not resolved.
   compute::PageRef BaseOf(PageNo page) const;
 

@@ -42,6 +42,18 @@ void ReadHolds::HoldFor(Lsn read_point) {
   if (!hold_ || read_point < *hold_) MoveHold(rpc::SteadyNow());
 }
 
+void ReadHolds::KeepForConsumers(std::optional<Lsn> from) {
+  for_consumers_ = from;
+  if (from && state_.has_writer() && !state_.is_shut_down()) HoldFor(*from);
+}
+
+// What is kept whether anything reads it or not.
+std::optional<Lsn> ReadHolds::RetainedFrom() const {
+  const std::optional<Lsn> for_time_travel = history_.RetainedFrom();
+  if (!for_consumers_) return for_time_travel;
+  return std::min(*for_consumers_, for_time_travel.value_or(*for_consumers_));
+}
+
 ReadsWarning ReadHolds::TakeWarning() { return std::exchange(warning_, {}); }
 
 // One read point covers what readers hold, what time travel may reach, and after an opening what
@@ -54,7 +66,7 @@ void ReadHolds::MoveHold(Instant now) {
   std::optional<Lsn> hold = followers_.LowestHold();
   const auto add = [&hold](Lsn lsn) { hold = std::min(hold.value_or(lsn), lsn); };
   if (now < readers_return_by_) add(state_.recovered().pgmrpl);
-  if (const std::optional<Lsn> retained = history_.RetainedFrom()) add(*retained);
+  if (const std::optional<Lsn> retained = RetainedFrom()) add(*retained);
   const Lsn oldest = OldestToHold();
   if (hold) hold = std::max({*hold, oldest, writer.pgmrpl()});
   history_.Forget(writer.pgmrpl());
@@ -79,7 +91,7 @@ Lsn ReadHolds::OldestToHold() const {
   const absl::Duration max_age = state_.options().max_snapshot_age;
   if (max_age <= absl::ZeroDuration()) return Lsn();
   const Lsn newest = held_log_.NewestBefore(max_age);
-  return std::min(newest, history_.RetainedFrom().value_or(newest));
+  return std::min(newest, RetainedFrom().value_or(newest));
 }
 
 void ReadHolds::EndReadsBelow(Lsn oldest) {
@@ -95,7 +107,7 @@ void ReadHolds::CheckHeldBytes() {
   HeldLog::Held held;
   const std::optional<Lsn> lowest = LowestRead();
   if (lowest) held = held_log_.Above(*lowest);
-  if (const auto retained = history_.RetainedFrom()) {
+  if (const auto retained = RetainedFrom()) {
     held.bytes -= std::min(held.bytes, held_log_.Above(*retained).bytes);
   }
   if (!alarm_.Rings(held.bytes)) return;

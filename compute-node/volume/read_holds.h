@@ -1,6 +1,6 @@
-// ReadHolds: decides how far PGMRPL is held back for readers and for time travel, ends reads that
-// are too old, and notices reads that keep much redo from being collected. The views of this node
-// hold PGMRPL themselves (pages/open_read_points.h).
+// ReadHolds: decides how far PGMRPL is held back for readers, time travel and consumers, ends reads
+// that are too old, and notices reads that keep much redo from being collected. The views of this
+// node hold PGMRPL themselves (pages/open_read_points.h).
 //
 // Thread-safety: every method needs the volume's mutex.
 #pragma once
@@ -26,6 +26,7 @@ class ReadHolds {
   void Tick(Instant now);
   // Holds a reader's read point at once, because PGMRPL may rise with the next acknowledgement.
   void HoldFor(Lsn read_point);
+  void KeepForConsumers(std::optional<Lsn> from);
 
   // What a read at `read_point` keeps from being collected.
   HeldLog::Held HeldAbove(Lsn read_point) const { return held_log_.Above(read_point); }
@@ -34,6 +35,7 @@ class ReadHolds {
 
  private:
   void MoveHold(Instant now);
+  std::optional<Lsn> RetainedFrom() const;
   std::optional<Lsn> LowestRead() const;
   Lsn OldestToHold() const;
   void EndReadsBelow(Lsn oldest);
@@ -45,6 +47,7 @@ class ReadHolds {
   CommitHistory& history_;
   std::optional<Lsn> hold_;    // open as a read point in the writer
   Instant readers_return_by_;  // until then, what readers held before the opening is kept
+  std::optional<Lsn> for_consumers_;
   HeldLog held_log_;
   HeldLogAlarm alarm_;
   ReadsWarning warning_;

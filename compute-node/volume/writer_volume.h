@@ -15,6 +15,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -170,6 +171,13 @@ class WriterVolume final : public ServedVolume {
   }
   // What another region needs to keep this volume's log.
   absl::StatusOr<protocol::VolumeClaim> Claim();
+
+  // Keeps the log and the pages from this commit on, as far as they are left, and without a limit
+  // in time. Replaces the last call's commit.
+  void KeepForConsumers(std::optional<Lsn> from) {
+    const WriterState::Lock lock = state_.lock();
+    holds_.KeepForConsumers(from);
+  }
 
   // --- on a mirror, which keeps another region's log (Adoption)
   // Appends that region's next mini-transaction at the LSNs that it has there, and takes `changes`

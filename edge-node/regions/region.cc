@@ -73,9 +73,18 @@ absl::Duration Region::PollRound() {
   return is_starting ? absl::ZeroDuration() : begin + kInterval - run::Now();
 }
 
-std::optional<client::NodeReport> Region::Pick(bool needs_writer) {
+std::optional<client::NodeReport> Region::Pick(const Query& query) {
   std::lock_guard lock(mutex_);
-  return book_.Pick(needs_writer, &prng_);
+  return book_.Pick(query.needs_writer, &prng_, query.target);
+}
+
+std::vector<client::NodeReport> Region::Answering() const {
+  std::lock_guard lock(mutex_);
+  std::vector<client::NodeReport> nodes;
+  for (const auto& [address, report] : book_.reports()) {
+    if (report.answers && address == report.NodeAddress()) nodes.push_back(report);
+  }
+  return nodes;
 }
 
 void Region::Suspect(const std::string& address) {

@@ -38,7 +38,9 @@ class Region {
 
   const std::vector<std::string>& addresses() const { return addresses_; }
   // The open writer, or a node for reads; nullopt: there is none, by what was heard.
-  std::optional<client::NodeReport> Pick(bool needs_writer);
+  std::optional<client::NodeReport> Pick(const Query& query);
+  // Those that have answered their last poll.
+  std::vector<client::NodeReport> Answering() const;
   // It broke off or refused: not picked until it is heard of again.
   void Suspect(const std::string& address);
   // Asks before it is time to.

@@ -42,15 +42,21 @@ std::optional<Measurement> RegionBook::EndRound() {
   if (!measured.has_value()) return measured;
   const std::optional<std::string> writer = book_.Writer();
   if (writer.has_value()) measured->epoch = reports_.at(*writer).epoch;
-  measured->serves = !book_.Choices(client::Preference::kReader).empty();
+  const auto has = [this](auth::Target target) {
+    return !book_.Choices(client::Preference::kReader, target).empty();
+  };
+  measured->serves = has(auth::Target::kAny);
+  measured->has_reader = has(auth::Target::kReplica);
+  measured->has_read_only_reader = has(auth::Target::kReadOnly);
   measured->volume = volume_;
   measured->claim = book_.claims().Of(volume_);
   return measured;
 }
 
-std::optional<client::NodeReport> RegionBook::Pick(bool needs_writer, Prng* prng) const {
-  const std::vector<std::string> choices =
-      book_.Choices(needs_writer ? client::Preference::kWriter : client::Preference::kReader);
+std::optional<client::NodeReport> RegionBook::Pick(bool needs_writer, Prng* prng,
+                                                   auth::Target target) const {
+  const std::vector<std::string> choices = book_.Choices(
+      needs_writer ? client::Preference::kWriter : client::Preference::kReader, target);
   if (choices.empty()) return std::nullopt;
   return reports_.at(choices[prng->Below(choices.size())]);
 }

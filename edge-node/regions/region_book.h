@@ -26,7 +26,8 @@ class RegionBook {
   std::optional<Measurement> EndRound();
 
   // The open writer, or a node for reads; nullopt: there is none, by what was heard.
-  std::optional<client::NodeReport> Pick(bool needs_writer, Prng* prng) const;
+  std::optional<client::NodeReport> Pick(bool needs_writer, Prng* prng,
+                                         auth::Target target = auth::Target::kAny) const;
   // It broke off or refused: not picked until it is heard of again.
   void Suspect(const std::string& address) { book_.Suspect(address); }
   // Where to ask in the next round.

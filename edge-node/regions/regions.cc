@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_join.h"
+#include "client/links/shared_links.h"
 #include "client/retry.h"
 #include "common/base/node_address.h"
 #include "common/base/text.h"
@@ -30,7 +31,11 @@ void Regions::SetRegion(const std::string& name, const std::vector<std::string>&
   const auto region = std::make_shared<Region>(
       addresses,
       Region::Events{.heard = [this, name](const auto& measurement) { Heard(name, measurement); },
-                     .lost = [this](const std::string& address) { links_.CutReads(address); }});
+                     .lost =
+                         [this](const std::string& address) {
+                           client::SharedLinks::OfProcess().Retire(address);
+                           sessions_.CutReads(address);
+                         }});
   // Queries use the old list until the nodes of the new one are known.
   if (old != nullptr) region->AwaitFirst(run::Now() + kFirstAnswer);
   {
@@ -70,8 +75,17 @@ std::vector<std::shared_ptr<Region>> Regions::All() {
   return regions;
 }
 
+void Regions::EverySecond() {
+  sessions_.EndIdle(run::Now());
+  for (const std::shared_ptr<Region>& region : All()) {
+    for (const client::NodeReport& node : region->Answering()) {
+      client::SharedLinks::OfProcess().KeepWarm({node.address, node.channel});
+    }
+  }
+}
+
 void Regions::Suspect(const std::string& address) {
-  links_.Forget(address);
+  sessions_.Forget(address);
   for (const std::shared_ptr<Region>& region : All()) region->Suspect(address);
 }
 
@@ -137,11 +151,12 @@ absl::StatusOr<Regions::Stream> Regions::TryRegion(const Decision& decision, con
                                                    Instant deadline) {
   const std::shared_ptr<Region> region = Find(decision.region);
   if (region == nullptr) return nullptr;  // it was removed just now
-  while (const std::optional<client::NodeReport> node = region->Pick(query.needs_writer)) {
-    absl::StatusOr<Stream> stream =
-        links_.Take(*node, !query.needs_writer, std::min(kConnectTimeout, deadline - run::Now()));
+  while (const std::optional<client::NodeReport> node = region->Pick(query)) {
+    absl::StatusOr<Stream> stream = sessions_.Take(
+        *node, !query.needs_writer, std::min(kConnectTimeout, deadline - run::Now()));
     if (stream.ok()) {
-      const bool must_catch_up = decision.has_choice && query.token > links_.reached(node->address);
+      const bool must_catch_up =
+          decision.has_choice && query.token > sessions_.reached(node->address);
       if (!must_catch_up || CatchesUp(**stream, query.token)) {
         if (!query.is_for_edge) region->CountQuery();
         return stream;
@@ -157,7 +172,7 @@ absl::StatusOr<Regions::Stream> Regions::TryRegion(const Decision& decision, con
     // Without time every attempt fails, and nodes that answer their polls would be picked for ever.
     if (run::Now() >= deadline) return nullptr;
   }
-  WithRouter([&](Router& router) { router.Refused(decision.region); });
+  WithRouter([&](Router& router) { router.Refused(decision.region, query.target); });
   return nullptr;
 }
 
@@ -166,9 +181,9 @@ Regions::Stream Regions::OpenNow(const Query& query) {
       WithRouter([&](Router& router) { return router.Choose(query, run::Now()); });
   if (decision.kind != Decision::kGo) return nullptr;
   const std::shared_ptr<Region> region = Find(decision.region);
-  const auto node = region != nullptr ? region->Pick(query.needs_writer) : std::nullopt;
-  if (!node.has_value() || query.token > links_.reached(node->address)) return nullptr;
-  Stream stream = links_.TakeIdle(node->address, !query.needs_writer);
+  const auto node = region != nullptr ? region->Pick(query) : std::nullopt;
+  if (!node.has_value() || query.token > sessions_.reached(node->address)) return nullptr;
+  Stream stream = sessions_.TakeIdle(node->address, !query.needs_writer);
   if (stream != nullptr) region->CountQuery();
   return stream;
 }
@@ -206,7 +221,8 @@ std::map<std::string, Regions::Use> Regions::use() {
     Use& use = uses[name];
     use.queries = region->queries();
     for (const Region::NodeView& node : region->Nodes()) {
-      use.nodes[node.shown] = {node.said, links_.size(node.address)};
+      use.nodes[node.shown] = {node.said, sessions_.size(node.address),
+                               client::SharedLinks::OfProcess().size(node.address)};
     }
   }
   return uses;

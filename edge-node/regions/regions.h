@@ -15,8 +15,8 @@
 #include "client/sql_stream.h"
 #include "common/base/instant.h"
 #include "common/run/thread.h"
-#include "edge-node/regions/links.h"
 #include "edge-node/regions/region.h"
+#include "edge-node/regions/session_pool.h"
 #include "edge-node/router/router.h"
 
 namespace sextant::edge {
@@ -51,7 +51,8 @@ class Regions {
   bool IsOutdated(const std::string& address);
   // Where compute nodes serve HTTP, those of the region that writes first.
   std::vector<std::string> HttpAddresses();
-  void EndIdleLinks() { links_.EndIdle(run::Now()); }
+  // Keeps the links to all nodes warm, and ends idle sessions.
+  void EverySecond();
 
   // The router, for who changes or shows its routes.
   template <typename Use>
@@ -61,7 +62,8 @@ class Regions {
   }
   struct NodeView {
     std::string said;
-    size_t links = 0;
+    size_t links = 0;  // sessions
+    size_t shared_links = 0;
   };
   struct Use {
     uint64_t queries = 0;                   // of clients, since start
@@ -83,7 +85,7 @@ class Regions {
   void AwaitNews(Instant deadline);
 
   const RegionsOptions options_;
-  Links links_;
+  SessionPool sessions_;
   std::mutex mutex_;  // of what follows
   Router router_;
   std::map<std::string, std::shared_ptr<Region>> regions_;

@@ -31,6 +31,8 @@ void Router::Measured(const std::string& region, const Measurement& measurement)
   known.latencies.push_back(measurement.latency);
   if (known.latencies.size() > kLatenciesKept) known.latencies.erase(known.latencies.begin());
   known.serves = measurement.serves;
+  known.has_reader = measurement.has_reader;
+  known.has_read_only_reader = measurement.has_read_only_reader;
   known.epoch = measurement.epoch;
   known.volume = measurement.volume;
   known.claim = measurement.claim;
@@ -49,9 +51,12 @@ void Router::Missed(const std::string& region) {
   Refused(region);
 }
 
-void Router::Refused(const std::string& region) {
+void Router::Refused(const std::string& region, auth::Target target) {
   const auto found = regions_.find(region);
   if (found == regions_.end()) return;
+  if (target == auth::Target::kReplica) found->second.has_reader = false;
+  if (target == auth::Target::kReadOnly) found->second.has_read_only_reader = false;
+  if (auth::OnlyReads(target)) return;
   found->second.serves = false;
   found->second.epoch.reset();
 }
@@ -187,12 +192,15 @@ Decision Router::Choose(const Query& query, Instant now) const {
   if (route == nullptr) {
     return {.kind = Decision::kRefuse, .why = CheckRoute(query.user, now)};
   }
-  if (query.needs_writer) return ChooseWriter();
+  const bool only_reads = auth::OnlyReads(query.target);
+  if (query.target == auth::Target::kPrimary || (query.needs_writer && !only_reads))
+    return ChooseWriter();
   const std::string* const writer = Writer();
   std::vector<const std::string*> serving;
   for (const std::string& name : route->regions) {
     const Region* const region = Answering(name);
-    if (region != nullptr && region->serves && !IsOutdated(name)) serving.push_back(&name);
+    if (region != nullptr && region->Serves(query.target) && !IsOutdated(name))
+      serving.push_back(&name);
   }
   for (const std::string* const name : serving) {
     // What was committed was committed there.
@@ -203,7 +211,11 @@ Decision Router::Choose(const Query& query, Instant now) const {
   }
   // All are behind: the nearest is waited for.
   if (!serving.empty()) return {.region = *serving[0]};
-  return TellWhy("no region of the route is serving", route->regions);
+  return TellWhy(only_reads
+                     ? Text("the login has the target ", auth::TargetName(query.target),
+                            ", and no region of its route has ", auth::NodeOfTarget(query.target))
+                     : "no region of the route is serving",
+                 route->regions);
 }
 
 std::map<std::string, Router::RegionView> Router::regions() const {

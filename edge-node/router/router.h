@@ -5,6 +5,9 @@
 //   - What only reads goes to the first region of the user's route that answers. Each route is kept
 //     in the order of the regions' latencies; a region moves ahead of another only by a clear
 //     margin, and until then stands where the route has it.
+//   - A login with the target `replica` or `read-only` goes to the first region of its route that
+//   has
+//     such a reader, with all that it asks.
 //   - What writes goes to the region that writes, in the route or not.
 //   - A region that was seen not to reach an LSN is passed over for queries that need it, until it
 //     has.
@@ -24,6 +27,7 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "client/routes/everybody.h"
+#include "common/auth/login_limits.h"
 #include "common/base/instant.h"
 #include "common/volume/region_claim.h"
 
@@ -43,6 +47,7 @@ struct Measurement {
   bool serves = true;             // a node of it takes what only reads
   VolumeId volume = {};
   volume::RegionClaim claim = {};  // the newest that its nodes know of; epoch 0: they do not say
+  bool has_reader = false, has_read_only_reader = false;
 };
 
 struct RouterOptions {
@@ -57,7 +62,8 @@ struct Query {
   // The edge's own: it takes no route, and goes where the newest is known.
   bool is_for_edge = false;
   bool needs_writer = false;
-  uint64_t token = 0;  // an LSN that the answer must be at or above
+  uint64_t token = 0;                        // an LSN that the answer must be at or above
+  auth::Target target = auth::Target::kAny;  // of the login; it overrules `needs_writer`
 };
 
 struct Decision {
@@ -86,8 +92,8 @@ class Router {
   }
   void Measured(const std::string& region, const Measurement& measurement);
   void Missed(const std::string& region);
-  // No node there takes a query, whatever it said when it was measured last.
-  void Refused(const std::string& region);
+  // No node there takes a query with that target, whatever it said when it was measured last.
+  void Refused(const std::string& region, auth::Target target = auth::Target::kAny);
   // It was waited for in vain to reach `token`.
   void Behind(const std::string& region, uint64_t token);
 
@@ -129,7 +135,12 @@ class Router {
     uint64_t highest_missed = 0;         // that it was seen not to reach
     int misses = 0;
     bool answers = false;
-    bool serves = false;
+    bool serves = false, has_reader = false, has_read_only_reader = false;
+
+    bool Serves(auth::Target target) const {
+      if (target == auth::Target::kReadOnly) return has_read_only_reader;
+      return target == auth::Target::kReplica ? has_reader : serves;
+    }
   };
 
   // Null: it does not answer.

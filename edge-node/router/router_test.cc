@@ -47,6 +47,24 @@ TEST_F(RouterTest, ReadsGoToTheNearestRegionAndWritesToTheOneThatWrites) {
   EXPECT_EQ(Write(), "us");
 }
 
+TEST_F(RouterTest, ATargetGoesToTheNearestRegionWithSuchANode) {
+  MeasureAll();
+  const auto choose = [this](auth::Target target, bool needs_writer) {
+    return Told(router_.Choose({.needs_writer = needs_writer, .target = target}, kNow));
+  };
+  router_.Measured("ap", {.latency = absl::Milliseconds(90), .has_reader = true});
+  EXPECT_EQ(choose(auth::Target::kPrimary, false), "us");
+  EXPECT_EQ(choose(auth::Target::kReplica, true), "ap");
+  router_.Measured("eu", {.latency = absl::Milliseconds(10), .has_reader = true});
+  EXPECT_EQ(choose(auth::Target::kReplica, false), "eu");
+  EXPECT_EQ(choose(auth::Target::kReadOnly, false),
+            "the login has the target read-only, and no region of its route has a read-only "
+            "reader: eu, us, ap");
+  router_.Refused("eu", auth::Target::kReplica);
+  EXPECT_EQ(choose(auth::Target::kReplica, false), "ap");
+  EXPECT_EQ(Read(), "eu");
+}
+
 TEST_F(RouterTest, NeverGoesBackToAnOlderClaim) {
   const auto shows = [this](const std::string& region, uint64_t epoch, bool writes) {
     router_.Measured(region, {.epoch = writes ? std::optional(epoch) : std::nullopt,

@@ -54,7 +54,7 @@ class EdgeDatabases::Served {
     client::UseLoginOf(entry);
     regions_.SetRegion(kOnlyRegion, entry.nodes);
     sessions_.EverySecond();
-    regions_.EndIdleLinks();
+    regions_.EverySecond();
   }
   void Stop(const absl::Status& why, absl::Duration grace) {
     logins_.Stop();

@@ -104,6 +104,8 @@ void AddEdgeFlags(CLI::App* app, EdgeFlags* flags) {
                    "clients. By default 4GiB, or half of the machine's memory if that is less.",
                    rpc::UpToMemory(sql::kMinHeapBytes))
       ->default_str("");
+  rpc::AddByteSize(app, "--sql-temp-space", &flags->sql_temp_bytes,
+                   "Disk space for the sorts and joins of queries across shards.");
 }
 
 absl::StatusOr<std::vector<NamedRegion>> ParseRegions(const std::vector<std::string>& texts) {

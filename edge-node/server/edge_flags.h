@@ -44,6 +44,7 @@ struct EdgeFlags {
   int sql_threads = 0;
   uint64_t sql_memory_bytes =
       std::min<uint64_t>(sql::kDefaultHeapBytes, rpc::UpToMemory().most / 2);
+  uint64_t sql_temp_bytes = 16ull << 30;
 };
 
 // The values of --region. INVALID_ARGUMENT: one is malformed, or a name is repeated.

@@ -12,6 +12,7 @@
 #include "edge-node/server/edge_health.h"
 #include "edge-node/server/edge_status.h"
 #include "sql/session/memory_budget.h"
+#include "sql/sqlite/temp_file.h"
 
 namespace sextant::edge {
 namespace {
@@ -41,6 +42,7 @@ EdgeNode::EdgeNode(EdgeFlags flags)
 
 absl::Status EdgeNode::Start() {
   sql::HeapBudget().SetLimit(static_cast<int64_t>(flags_.sql_memory_bytes));
+  sql::TempBudget().SetLimit(static_cast<int64_t>(flags_.sql_temp_bytes));
   ASSIGN_OR_RETURN(std::set<std::string> listed, listed_regions_.Start());
   if (!flags_.etcd.members.empty()) {
     routes_ = std::make_unique<RouteWatch>(flags_.etcd, std::move(listed), &regions_);
@@ -106,7 +108,7 @@ void EdgeNode::WarnOfPlaintext() const {
 absl::Duration EdgeNode::EverySecond() {
   sessions_.EverySecond();
   shards_.EverySecond();
-  regions_.EndIdleLinks();
+  regions_.EverySecond();
   server_->SetReady(logins_.CheckKnown().ok() && CheckRoutesKnown().ok());
   return absl::Seconds(1);
 }

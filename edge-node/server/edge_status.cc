@@ -45,7 +45,7 @@ std::vector<MetricFamily> RegionMetrics(Regions* regions) {
   MetricFamily latency = gauge("sextant_edge_region_latency_seconds",
                                "Round-trip time to a region; absent if the region does not answer");
   MetricFamily answers = gauge("sextant_edge_region_up", "Whether a region answers");
-  MetricFamily links = gauge("sextant_edge_links", "Connections to a compute node");
+  MetricFamily links = gauge("sextant_edge_links", "Sessions on a compute node");
   for (const auto& [name, region] : Look(regions).regions) {
     const bool is_up = region.latency.has_value();
     answers.metric.push_back(
@@ -92,7 +92,8 @@ std::string StatusJson(const std::string& node, Regions* regions, const EdgeLogi
   for (const auto& [name, use] : regions->use()) {
     status["regions"][name]["queries"] = use.queries;
     for (const auto& [address, one] : use.nodes) {
-      status["regions"][name]["nodes"][address] = {{"says", one.said}, {"links", one.links}};
+      status["regions"][name]["nodes"][address] = {
+          {"says", one.said}, {"links", one.links}, {"shared_links", one.shared_links}};
     }
   }
   const Instant now = run::Now();

@@ -50,7 +50,8 @@ EdgeLogins::EdgeLogins(Regions* regions, bool needs_login,
       cache_(needs_login) {}
 
 void EdgeLogins::Start() {
-  cache_.Start(kInterval, [this] { Refresh(); });
+  cache_.Start(
+      kInterval, [this] { Refresh(); }, changed_);
 }
 
 void EdgeLogins::Refresh() {

@@ -28,7 +28,8 @@ constexpr absl::Duration kKillTimeout = absl::Seconds(2);
 // Answers a session's question where to go, by the regions.
 class Guide final : public client::NodeFinder, private client::Transport {
  public:
-  Guide(Regions* regions, std::string user) : regions_(*regions), user_(std::move(user)) {}
+  Guide(Regions* regions, const auth::Login& login)
+      : regions_(*regions), user_(login.user), target_(login.target) {}
 
   // Of the next request.
   void Expect(uint64_t token) { token_ = token; }
@@ -37,22 +38,26 @@ class Guide final : public client::NodeFinder, private client::Transport {
   client::Transport& transport() override { return *this; }
   absl::StatusOr<std::string> Find(client::Preference preference, Instant deadline,
                                    const std::function<bool()>& is_cancelled) override {
-    const bool needs_writer = preference == client::Preference::kWriter;
-    auto opened = regions_.Open({.user = user_, .needs_writer = needs_writer, .token = token_},
-                                deadline, is_cancelled);
+    auto opened = regions_.Open(QueryFor(preference), deadline, is_cancelled);
     if (!opened.ok()) return opened.status();
     opened_ = *std::move(opened);
     return opened_->address();
   }
   std::unique_ptr<client::SqlStream> TakeNow(client::Preference preference) override {
-    if (preference == client::Preference::kWriter) return nullptr;  // a commit takes its time
-    return regions_.OpenNow({.user = user_, .token = token_});
+    const Query query = QueryFor(preference);
+    return query.needs_writer ? nullptr : regions_.OpenNow(query);  // a commit takes its time
   }
   void Suspect(const std::string& address) override { regions_.Suspect(address); }
   void Hint(const std::string&, const std::string&) override {}  // regions are asked all the time
   bool IsOutdated(const std::string& address) override { return regions_.IsOutdated(address); }
 
  private:
+  Query QueryFor(client::Preference preference) const {
+    const bool needs_writer =
+        preference == client::Preference::kWriter && !auth::OnlyReads(target_);
+    return {.user = user_, .needs_writer = needs_writer, .token = token_, .target = target_};
+  }
+
   // --- Transport
   absl::StatusOr<std::unique_ptr<client::SqlStream>> Open(const std::string&,
                                                           absl::Duration) override {
@@ -63,6 +68,7 @@ class Guide final : public client::NodeFinder, private client::Transport {
 
   Regions& regions_;
   const std::string user_;
+  const auth::Target target_;
   uint64_t token_ = 0;
   std::unique_ptr<client::SqlStream> opened_;  // what Find has found
 };
@@ -101,7 +107,7 @@ class EdgeBackend final : public sql::SessionBackend,
         token_owner_(TokenOwner(client, shared->http_reads)),
         asks_no_writes_(client.protocol == sql::Protocol::kMysql),
         identity_(client.identity()),
-        guide_(std::make_shared<Guide>(&shared->regions, client.login.user)) {
+        guide_(std::make_shared<Guide>(&shared->regions, client.login)) {
     identity_.key = ++shared->last_key;
     const client::SessionOptions options{.preference = PreferenceOf(client, shared->http_reads),
                                          .connect_patience = shared->timeout,
@@ -136,7 +142,7 @@ class EdgeBackend final : public sql::SessionBackend,
     });
   }
 
-  // Closes the link, which ends the session on the node.
+  // Ends the session on the node.
   void Cancel(const absl::Status& why) override {
     std::lock_guard lock(mutex_);
     if (!why.ok()) why_killed_ = why;
@@ -154,8 +160,8 @@ class EdgeBackend final : public sql::SessionBackend,
   }
 
  private:
-  // The link is busy, so the node is asked by a call of its own. Where that finds no request to
-  // stop, the link is closed and an open transaction is lost, unless the node has finished it.
+  // The session is busy, so the node is asked by a call of its own. Where that finds no request to
+  // stop, the session is closed and an open transaction is lost, unless the node has finished it.
   void InterruptAtNode(uint64_t number) {
     const client::SqlCalls::Sent sent = calls_->last_sent();
     v1::KillSessionRequest request;
@@ -179,7 +185,7 @@ class EdgeBackend final : public sql::SessionBackend,
     return interruptions_ == interruption;
   }
 
-  // The node, and a link that was closed, do not know who stopped the request.
+  // The node, and a session that was closed, do not know who stopped the request.
   void ExplainCancelled(sql::Error* error) {
     std::lock_guard lock(mutex_);
     const absl::Status& why = why_killed_.ok() ? why_interrupted_ : why_killed_;
@@ -206,26 +212,28 @@ class EdgeBackend final : public sql::SessionBackend,
     return is_here;
   }
 
-  // Hands on what has come, until a client lets it wait.
+  // Hands on what has come, until the node or the client lets it wait.
   void GoOn(const std::shared_ptr<Call>& call) {
+    const std::function<void()> go_on_later = [self = shared_from_this(), call] {
+      self->shared_.pool.Post([self, call] { self->GoOn(call); });
+    };
     v1::SqlResponse message;
     for (;;) {
-      const absl::Status received = calls_->Receive(&message);
-      sql::Response response = received.ok()
+      const std::optional<absl::Status> received = calls_->ReceiveOrNotify(&message, go_on_later);
+      if (!received.has_value()) return;
+      sql::Response response = received->ok()
                                    ? Relayed(&message)
-                                   : BrokenOff(call->id, received, calls_->in_transaction());
+                                   : BrokenOff(call->id, *received, calls_->in_transaction());
       if (response.is_last) return Answer(std::move(response), call);
       is_answering_ = true;
       if (call->is_unwanted) continue;
       response.id = call->id;
       // Whoever comes second goes on: this thread, or who says that it was sent.
       const auto has_come = std::make_shared<std::atomic<bool>>(false);
-      call->sink->Send(std::move(response),
-                       [self = shared_from_this(), call, has_come](bool is_wanted) {
-                         call->is_unwanted = !is_wanted;
-                         if (!has_come->exchange(true)) return;
-                         self->shared_.pool.Post([self, call] { self->GoOn(call); });
-                       });
+      call->sink->Send(std::move(response), [go_on_later, call, has_come](bool is_wanted) {
+        call->is_unwanted = !is_wanted;
+        if (has_come->exchange(true)) go_on_later();
+      });
       if (!has_come->exchange(true)) return;
     }
   }

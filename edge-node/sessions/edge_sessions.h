@@ -1,9 +1,10 @@
 // EdgeSessions is the session registry of an edge. Its sessions run on the compute nodes of the
 // regions.
 //
-// A session holds a link to a node only while a request is under way, or something of its client's
+// A session holds one on a node only while a request is under way, or something of its client's
 // is on it: a transaction, settings, a write whose last_insert_rowid() may be asked for. Where the
-// next request goes is decided anew. No thread waits for a client.
+// next request goes is decided anew. No thread waits for a client, or for a node that shares its
+// connections.
 #pragma once
 
 #include <atomic>

@@ -1,21 +1,27 @@
-// The catalog as MySQL shows it: information_schema's tables, SHOW and DESCRIBE, each as SQL over
-// the virtual tables of a compute node (sql/schema/catalog.h).
+// The tables of MySQL's information_schema, each as SQL over the virtual tables of a compute node
+// (sql/schema/catalog.h).
 #pragma once
 
 #include <string>
 #include <string_view>
 
+#include "common/auth/role.h"
 #include "frontend/dialect/cursor.h"
-#include "frontend/dialect/schema.h"
-#include "frontend/dialect/translate.h"
-#include "frontend/dialect/variables.h"
+#include "frontend/dialect/types.h"
 
 namespace sextant::mysql {
 
-// The SELECT behind information_schema.NAME; empty: there is none. `name`: in upper case.
-std::string CatalogSql(std::string_view name, std::string_view database);
+// Of information_schema.NAME. Empty: MySQL has no such table.
+TypedColumns CatalogColumns(std::string_view name);
+// The SELECT behind it. That of USER_PRIVILEGES has two "?": the user, and kOwnPrivileges.
+std::string CatalogSql(Cursor& cursor, std::string_view name);
 
-// The cursor is at SHOW, or at DESCRIBE or one of its other names. `schema` is null in a frontend.
-Plan TranslateShow(Cursor& cursor, Schema* schema);
+// These take only our own text, which is written for the database main, and never a client's.
+std::string WithDatabase(std::string_view text, std::string_view database);
+// `text` follows SELECT. "$NAME$" is a virtual table, and "(@NAME)" a table of information_schema.
+std::string CatalogQuery(Cursor& cursor, std::string_view text);
+
+// What the role may do in MySQL's words, separated by commas.
+std::string_view PrivilegesOf(auth::Role role);
 
 }  // namespace sextant::mysql

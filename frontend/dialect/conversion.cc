@@ -8,6 +8,7 @@
 #include "frontend/dialect/functions.h"
 #include "frontend/dialect/literals.h"
 #include "frontend/dialect/types.h"
+#include "sql/collation/names.h"
 #include "sql/schema/stored_value.h"
 
 namespace sextant::mysql {
@@ -89,32 +90,36 @@ bool IsFromColumn(const Expr& expr) {
 }
 
 // The collation that MySQL compares two strings by. That of a column prevails over a literal's.
-std::string_view CommonCollation(const Expr& left, const Expr& right) {
-  if (right.kind == Expr::kCollate) return SqliteCollation(right.text);
-  const auto minds_case = [](const Expr& expr, const Expr& other) {
-    if ((expr.kind == Expr::kBlob || expr.kind == Expr::kHex) && IsFromColumn(other)) return false;
-    const bool yields = other.kind == Expr::kColumn && IsFromJson(expr);
-    return expr.type.collation >= (yields ? ValueType::kExplicitlyBinary : ValueType::kMindsCase);
+sql::Collation CommonCollation(const Expr& left, const Expr& right, ConversionOptions options) {
+  if (right.kind == Expr::kCollate) return CollationOf(right.type);
+  const auto yields = [](const Expr& expr, const Expr& other) {
+    if (expr.kind == Expr::kBlob || expr.kind == Expr::kHex) return IsFromColumn(other);
+    return expr.type.collation == ValueType::kMindsCase && other.kind == Expr::kColumn &&
+           IsFromJson(expr);
   };
-  return minds_case(left, right) || minds_case(right, left) ? "BINARY" : "NOCASE";
+  ValueType common;
+  if (!yields(left, right)) AddCollation(left.type, &common);
+  if (!yields(right, left)) AddCollation(right.type, &common);
+  return CollationOf(common, options.of_literals());
 }
 
 // SQLite takes the collation of the first column among the two, and in a list that of the left.
-std::string_view CollationToName(const Expr& left, const Expr& right, Side side) {
+std::string_view CollationToName(const Expr& left, const Expr& right, Side side,
+                                 ConversionOptions options) {
   if (side == Side::kRight || left.kind == Expr::kCollate) return {};
-  const std::string_view wanted = CommonCollation(left, right);
+  const sql::Collation wanted = CommonCollation(left, right, options);
   const Expr& chooser = left.kind != Expr::kColumn && side == Side::kLeft ? right : left;
-  const bool folds = chooser.type.collation == ValueType::kIgnoresCase;
-  const bool is_chosen = chooser.kind == Expr::kColumn && wanted == (folds ? "NOCASE" : "BINARY");
-  return is_chosen ? std::string_view() : wanted;
+  const bool is_chosen =
+      chooser.kind == Expr::kColumn && wanted == CollationOf(chooser.type, sql::Collation::kBinary);
+  return is_chosen ? std::string_view() : sql::SqliteName(wanted);
 }
 
-Conversion ToText(const Expr& operand, const Expr& other, Side side) {
+Conversion ToText(const Expr& operand, const Expr& other, Side side, ConversionOptions options) {
   const bool is_binary_of_other_type = operand.kind == Expr::kUnary && operand.text == "BINARY" &&
                                        operand.args[0].type.kind != ValueType::kText;
   const bool is_text = operand.type.kind == ValueType::kText && !is_binary_of_other_type;
   return {.kind = is_text ? Conversion::kNone : Conversion::kCastToText,
-          .collation = CollationToName(operand, other, side)};
+          .collation = CollationToName(operand, other, side, options)};
 }
 
 // SQLite's functions and operators make texts of bytes.
@@ -131,7 +136,8 @@ Conversion ToSpelling(const Expr& operand, std::string_view type) {
   return {may_be_no_date ? Conversion::kDateOfText : Conversion::kSpelling, type};
 }
 
-Conversion InDomain(Domain domain, const Expr& operand, const Expr& other, Side side) {
+Conversion InDomain(Domain domain, const Expr& operand, const Expr& other, Side side,
+                    ConversionOptions options) {
   switch (domain) {
     case Domain::kJson:
       return {operand.type.kind == ValueType::kJson ? Conversion::kJsonValue : Conversion::kNone};
@@ -143,7 +149,7 @@ Conversion InDomain(Domain domain, const Expr& operand, const Expr& other, Side 
     case Domain::kTime:
       return {Conversion::kSeconds};
     case Domain::kText:
-      return ToText(operand, other, side);
+      return ToText(operand, other, side, options);
     case Domain::kBytes:
       return {ToBytes(operand)};
     case Domain::kAsGiven:
@@ -174,10 +180,10 @@ Conversion ConversionOf(const Expr& operand, const Expr& other, Side side,
       domain == Domain::kJson || domain == Domain::kDateTime || domain == Domain::kTime;
   if (needs_own_function && options.is_stock) return {};
   if (domain == Domain::kJson || operand.type.kind == ValueType::kNull)
-    return InDomain(domain, operand, other, side);
+    return InDomain(domain, operand, other, side, options);
   const bool yields = HasOwnSpelling(other, operand);
   if (HasOwnSpelling(operand, other) && (side != Side::kRight || !yields)) return {};
-  if (!yields || options.is_stock) return InDomain(domain, operand, other, side);
+  if (!yields || options.is_stock) return InDomain(domain, operand, other, side, options);
   if (operand.column != nullptr && operand.column->type == other.column->type) return {};
   return ToSpelling(operand, other.column->type);
 }

@@ -41,6 +41,11 @@ enum class Side : uint8_t { kLeft, kLeftOfList, kRight };
 struct ConversionOptions {
   bool has_mysql_semantics = false;
   bool is_stock = false;  // only SQLite's own functions may be called
+
+  // The collation of texts that come from no column.
+  sql::Collation of_literals() const {
+    return is_stock ? sql::Collation::kNoCase : sql::Collation::kGeneral;
+  }
 };
 
 // Both have their types resolved, and neither is a row.

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <deque>
 #include <initializer_list>
 #include <span>
@@ -96,6 +97,15 @@ class Cursor {
   size_t parameters() const { return parameters_; }
   std::vector<Hidden>& hidden() { return hidden_; }
 
+  // As in sql::MysqlMode. Only a statement that is no definition has any.
+  void SetModes(uint32_t modes) { modes_ = modes; }
+  uint32_t modes() const { return modes_; }
+  bool has_mode(uint32_t any) const { return (modes_ & any) != 0; }
+
+  // Numbers the calls of functions for named locks.
+  uint32_t AddLockCall() { return lock_calls_++; }
+  uint32_t lock_calls() const { return lock_calls_; }
+
   // The greatest height of the expressions that were parsed since it was last reset.
   int& tallest() { return tallest_; }
 
@@ -137,6 +147,7 @@ class Cursor {
   int depth_ = 0, tallest_ = 0;
   absl::Status status_;
   const Token end_{.kind = Token::kEnd};
+  uint32_t modes_ = 0, lock_calls_ = 0;
   size_t parameters_ = 0;
   std::vector<Hidden> hidden_;
   std::vector<std::string_view> bound_blobs_;

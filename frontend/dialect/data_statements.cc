@@ -11,6 +11,7 @@
 #include "frontend/dialect/literals.h"
 #include "frontend/dialect/parser.h"
 #include "frontend/dialect/printer.h"
+#include "frontend/dialect/sql_mode.h"
 #include "sql/schema/sql_reader.h"
 
 namespace sextant::mysql {
@@ -45,6 +46,8 @@ class StatementPrinter {
   }
 
  private:
+  bool is_lenient() const { return cursor_.has_mode(kLenient); }
+
   void Print(const Select& select) {
     statement_ = {.verb = Verb::kSelect,
                   .has_where = select.cores[0].where.has_value(),
@@ -68,6 +71,7 @@ class StatementPrinter {
     out_.NeedSchema();
     statement_.written.ignores_errors = modifier == "IGNORE";
     if (modifier == "IGNORE") out_.IgnoreErrors();
+    if (is_lenient() && (modifier == "IGNORE" || verb == Verb::kUpdate)) out_.ReplaceNulls();
     out_.Write(word, modifier == "IGNORE" ? " OR " : modifier.empty() ? "" : " ", modifier, " ");
   }
 
@@ -181,7 +185,7 @@ class StatementPrinter {
     Print(update.filter);
   }
 
-  // Computes the new values in a query over the join, and finds their rows by rowid.
+  // Computes the new values in a query over the join, and finds their rows again.
   void UpdateJoined(const std::vector<Source>& sources, const std::vector<Assignment>& assignments,
                     const Filter& filter) {
     std::vector<const Source*> tables;
@@ -196,7 +200,7 @@ class StatementPrinter {
       table = one.target.source;
     }
     if (table == nullptr) table = tables[0];
-    CheckRowid(*table);
+    const std::vector<std::string> identity = IdentityOf(*table);
     out_.TableName(*table);
     out_.Write(" SET ");
     size_t count = 0;
@@ -214,8 +218,11 @@ class StatementPrinter {
             [&](size_t i) { out_.Write(Text("mysql_value", i + 1)); });
     }
     out_.Write(" FROM (SELECT ");
-    out_.Name(table->visible_name());
-    out_.Write("._rowid_ AS mysql_value0");
+    count = 0;
+    out_.List(identity, [&](const std::string& column) {
+      out_.Name(table->visible_name());
+      out_.Write(Text(".", column, " AS mysql_row", ++count));
+    });
     count = 0;
     for (const Assignment& one : assignments) {
       out_.Write(", ");
@@ -224,16 +231,23 @@ class StatementPrinter {
     }
     JoinedRows(sources, filter);
     out_.Write(") WHERE ");
-    out_.Name(table->name);
-    out_.Write("._rowid_ = mysql_value0");
+    count = 0;
+    const auto match = [&](const std::string& column) {
+      out_.Name(table->name);
+      out_.Write(Text(".", column, " = mysql_row", ++count));
+    };
+    out_.List(identity, match, " AND ");
   }
 
-  void CheckRowid(const Source& source) {
+  // As TableInfo::identity.
+  std::vector<std::string> IdentityOf(const Source& source) {
     const TableInfo* const table = typer_.Find(source);
+    if (table != nullptr && !table->identity.empty()) return table->identity;
     if (source.name.empty() || (table != nullptr && !table->has_rowid)) {
       cursor_.Refuse("a join that changes a view, a subquery or a WITHOUT ROWID table",
                      "use a subquery in WHERE");
     }
+    return {"_rowid_"};
   }
 
   void JoinedRows(const std::vector<Source>& sources, const Filter& filter) {
@@ -257,6 +271,7 @@ class StatementPrinter {
     std::vector<const Source*> tables;
     CollectTables(deletion.sources, &tables);
     const Source* first = nullptr;
+    std::vector<std::string> identity;
     for (const std::string_view target : deletion.targets) {
       const auto table = std::ranges::find_if(tables, [&](const Source* one) {
         return EqualsIgnoringCase(one->visible_name(), target);
@@ -267,16 +282,20 @@ class StatementPrinter {
       }
       if (first == nullptr) {
         first = *table;
-        CheckRowid(*first);
+        identity = IdentityOf(*first);
         out_.TableName(*first);
-        out_.Write(" WHERE _rowid_ IN (SELECT ");
+        out_.Write(" WHERE (");
+        out_.List(identity, [this](const std::string& column) { out_.Write(column); });
+        out_.Write(") IN (SELECT ");
       } else if (EqualsIgnoringCase(first->name, (*table)->name)) {
         out_.Write(" UNION SELECT ");
       } else {
         return cursor_.Refuse("a DELETE from several tables", "use one statement for each");
       }
-      out_.Name(target);
-      out_.Write("._rowid_");
+      out_.List(identity, [&](const std::string& column) {
+        out_.Name(target);
+        out_.Write(".", column);
+      });
       JoinedRows(deletion.sources, deletion.filter);
     }
     out_.Write(")");
@@ -285,6 +304,8 @@ class StatementPrinter {
   void Print(const Insert& insert) {
     Begin(Verb::kInsert, insert.with, insert.replaces ? "REPLACE" : "INSERT", insert.modifier);
     if (insert.replaces) out_.CheckNulls();
+    // In an INSERT of one row, a NULL is an error in every mode.
+    if (is_lenient() && (insert.rows.size() != 1 || insert.has_more_rows)) out_.ReplaceNulls();
     table_ = typer_.Find(insert.table);
     statement_.written.name = insert.table.name;
     statement_.written.sets_references =
@@ -294,7 +315,7 @@ class StatementPrinter {
     Insert rest;  // of a long statement
     insert.select.has_value() ? InsertSelected(*insert.select, insert.columns)
                               : InsertRows(insert, &rest);
-    NoteOmitted();
+    if (!is_lenient()) NoteOmitted();
     const Insert& end = insert.has_more_rows ? rest : insert;
     statement_.is_plain_insert = !insert.replaces && insert.modifier.empty() &&
                                  end.upserts.empty() && !end.row_alias.has_value();
@@ -302,17 +323,25 @@ class StatementPrinter {
     Returning(end.returning);
   }
 
-  void NoteOmitted() {
-    if (table_ == nullptr || !out_.has_semantics()) return;
+  // The NOT NULL columns without a default that get no value.
+  std::vector<const ColumnInfo*> Omitted() const {
+    std::vector<const ColumnInfo*> omitted;
+    if (table_ == nullptr || !out_.has_semantics()) return omitted;
     const std::set<const ColumnInfo*> given(columns_.begin(), columns_.end());
     for (const ColumnInfo& column : table_->columns) {
-      if (!column.is_not_null || column.is_rowid || column.is_generated ||
-          !column.default_sql.empty() || given.contains(&column)) {
-        continue;
+      if (column.is_not_null && !column.is_rowid && !column.is_generated &&
+          column.default_sql.empty() && !given.contains(&column)) {
+        omitted.push_back(&column);
       }
-      statement_.written.omitted.push_back(column.name);
+    }
+    return omitted;
+  }
+
+  void NoteOmitted() {
+    for (const ColumnInfo* column : Omitted()) {
+      statement_.written.omitted.push_back(column->name);
       if (!statement_.written.ignores_errors) continue;
-      cursor_.Refuse(Text("INSERT IGNORE without a value for ", column.name), "give it one");
+      cursor_.Refuse(Text("INSERT IGNORE without a value for ", column->name), "give it one");
     }
   }
 
@@ -339,6 +368,8 @@ class StatementPrinter {
     for (size_t i = 0; i < names.size(); ++i) {
       if (!IsGenerated(i)) written.push_back(names[i]);
     }
+    if (is_lenient()) filled_ = Omitted();
+    for (const ColumnInfo* column : filled_) written.push_back(column->name);
     out_.Names(written);
   }
   const ColumnInfo* ColumnAt(size_t i) const { return i < columns_.size() ? columns_[i] : nullptr; }
@@ -356,6 +387,10 @@ class StatementPrinter {
       if (!are_typed) typer_.Resolve(value);
       out_.Stored(value, ColumnAt(i));
       if (is_id) out_.Write(")");
+    }
+    for (const ColumnInfo* column : filled_) {
+      out_.Write(std::exchange(before, ", "));
+      out_.ImplicitDefault(*column);
     }
   }
 
@@ -436,7 +471,8 @@ class StatementPrinter {
   // Of an INSERT:
   const TableInfo* table_ = nullptr;
   std::vector<const ColumnInfo*>
-      columns_;  // for each value of a row; null: there is no such column
+      columns_;                            // for each value of a row; null: there is no such column
+  std::vector<const ColumnInfo*> filled_;  // behind those, with their implicit defaults
 };
 
 }  // namespace

@@ -9,7 +9,9 @@
 #include "common/base/text.h"
 #include "frontend/dialect/parser.h"
 #include "frontend/dialect/printer.h"
+#include "sql/collation/names.h"
 #include "sql/schema/mysql_form.h"
+#include "sql/schema/sql_reader.h"
 #include "sql/schema/table.h"
 
 namespace sextant::mysql {
@@ -32,10 +34,11 @@ UniqueKey KeyOf(const schema::Table& table, const schema::Index& index) {
 
 TableInfo InfoOf(const schema::Table& table, bool knows_indexes) {
   TableInfo info{.name = table.name, .has_rowid = table.has_rowid};
-  std::set<std::string> unique, references;
+  std::set<std::string> unique, references, indexed;
   bool may_have_partial_index = !knows_indexes;
   for (const schema::Index& index : table.indexes) {
     may_have_partial_index |= !index.is_in_table && !index.tail.empty();
+    for (const schema::KeyPart& part : index.parts) indexed.insert(Upper(part.column));
     if (!index.is_unique) continue;
     const UniqueKey& key = info.unique_keys.emplace_back(KeyOf(table, index));
     unique.insert(key.columns.begin(), key.columns.end());
@@ -49,7 +52,8 @@ TableInfo InfoOf(const schema::Table& table, bool knows_indexes) {
                             .type = column.type.Text(),
                             .default_sql = column.default_value.sql,
                             .on_update_sql = column.on_update_sql,
-                            .ignores_case = EqualsIgnoringCase(column.collation, "NOCASE"),
+                            .collation = sql::CollationOfSqlite(column.collation),
+                            .is_indexed = indexed.contains(Upper(column.name)),
                             .is_rowid = &column == rowid,
                             .is_generated = !column.generated.sql.empty(),
                             .is_not_null = column.is_not_null,
@@ -126,6 +130,10 @@ const TableInfo* DatabaseTranslator::Find(std::string_view name) {
   std::string key = Upper(name);
   if (const auto known = tables_.find(key); known != tables_.end()) return &known->second;
   std::optional<TableInfo> table = sqlite_code_ == SQLITE_OK ? Load(name) : std::nullopt;
+  if (table.has_value() && state_.identities != nullptr) {
+    const auto identity = state_.identities->find(schema::Lower(name));
+    if (identity != state_.identities->end()) table->identity = identity->second;
+  }
   return table.has_value() ? &(tables_[std::move(key)] = *std::move(table)) : nullptr;
 }
 
@@ -175,7 +183,8 @@ void DatabaseTranslator::TypeExpressions(const schema::Object& view, TableInfo* 
     column.is_computed = columns[i].info == nullptr;
     column.type = column.is_computed ? DeclaredType(columns[i].type, has_mysql_semantics())
                                      : columns[i].info->type;
-    column.ignores_case = columns[i].type.collation == ValueType::kIgnoresCase;
+    column.collation = CollationOf(columns[i].type, sql::Collation::kBinary);
+    column.is_indexed = !column.is_computed && columns[i].info->is_indexed;
   }
 }
 

@@ -12,6 +12,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "frontend/dialect/constraint_errors.h"
@@ -27,11 +28,14 @@ class DatabaseTranslator : private Schema {
   // It must be destroyed before the connection is closed.
   explicit DatabaseTranslator(sqlite3* db) : db_(db) {}
 
+  // TableInfo::identity, by the table's name in lower case.
+  using Identities = std::map<std::string, std::vector<std::string>>;
   // What the owner knows of the connection.
   struct State {
     bool has_mysql_semantics = false;
     bool may_have_temporary_tables = true;
     std::optional<uint32_t> schema_version;  // when the database was last read
+    const Identities* identities = nullptr;  // it changes only with the schema
   };
   // Reads the database, to learn whether its schema has changed. If that fails, the result has no
   // SQL, and sqlite_code() says why.

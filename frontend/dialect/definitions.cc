@@ -2,6 +2,7 @@
 // compute node, which has the schema (sql/schema/change.h).
 #include "frontend/dialect/definitions.h"
 
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -9,6 +10,10 @@
 #include "frontend/dialect/functions.h"
 #include "frontend/dialect/parser.h"
 #include "frontend/dialect/printer.h"
+#include "sql/collation/names.h"
+#include "sql/request/database_settings.h"
+#include "sql/schema/mysql_form.h"
+#include "sql/schema/shard_key_comment.h"
 #include "sql/schema/sql_reader.h"
 #include "sql/schema/table.h"
 
@@ -53,8 +58,6 @@ class DefinitionWriter {
       return AsDefinition("TRUNCATE " + Path());
     }
     if (cursor_.Is("ALTER DATABASE SET")) return CopyRest(cursor_);  // the engine's settings
-    if (cursor_.Accept("ANALYZE TABLE")) return "ANALYZE " + Path();
-    if (cursor_.Is("OPTIMIZE")) cursor_.Refuse("OPTIMIZE", "use VACUUM");
     const std::string_view verb =
         cursor_.AcceptAny({"CREATE OR REPLACE", "CREATE", "ALTER", "DROP", "RENAME"});
     if (verb.empty()) return CopyRest(cursor_);
@@ -73,7 +76,9 @@ class DefinitionWriter {
       cursor_.ResolveDatabase(i);
     }
     if (verb == "DROP" && cursor_.IsAny({"VIEW", "INDEX"})) return DropViewOrIndex();
-    if (IsOwnDatabase(verb))
+    if (verb == "ALTER" && !cursor_.AcceptAny({"DATABASE", "SCHEMA"}).empty())
+      return AlterDatabase();
+    if (IsOwnDatabase(verb) || (verb == "DROP" && TakeMissingRoutine()))
       return "PRAGMA main.nothing_to_do";  // SQLite ignores what it does not know
     for (const auto& [word, advice] : kRefusedObjects) {
       if (cursor_.Is(word)) cursor_.Refuse(Text(verb, " ", word), advice);
@@ -104,7 +109,37 @@ class DefinitionWriter {
     }
   }
 
-  // CREATE DATABASE IF NOT EXISTS main, and ALTER DATABASE main for its character set.
+  // There are none, so the statement is done.
+  bool TakeMissingRoutine() {
+    if (cursor_.AcceptAny({"FUNCTION IF EXISTS", "PROCEDURE IF EXISTS", "EVENT IF EXISTS"}).empty())
+      return false;
+    Path();
+    return true;
+  }
+
+  // A setting holds the default collation, so there are two to choose from.
+  std::string AlterDatabase() {
+    if (!cursor_.IsAny({"DEFAULT", "CHARACTER SET", "CHARSET", "COLLATE"}))
+      cursor_.ExpectOwnDatabase();
+    bool is_binary = false;
+    do {
+      cursor_.Accept("DEFAULT");
+      const std::string_view option = cursor_.AcceptAny({"CHARACTER SET", "CHARSET", "COLLATE"});
+      if (option.empty())
+        cursor_.Refuse("this option of ALTER DATABASE", "see `sextant database set`");
+      cursor_.Accept("=");
+      const std::string name = schema::Lower(cursor_.ExpectName());
+      is_binary |= name.ends_with("bin");
+      const std::string_view usual = schema::CollationOf({.has_mysql_semantics = true}, {});
+      if (!name.starts_with("utf8") || (option == "COLLATE" && !is_binary && name != usual)) {
+        cursor_.Refuse(Text(name, " as the default of a database"),
+                       Text("use utf8mb4_bin or ", usual, ", or name it in CREATE TABLE"));
+      }
+    } while (!cursor_.AtEnd());
+    return sql::AlterDatabaseSql({{"mysql_binary_collation", is_binary}});
+  }
+
+  // CREATE DATABASE IF NOT EXISTS main
   bool IsOwnDatabase(std::string_view verb) {
     if (!cursor_.IsAny({"DATABASE", "SCHEMA"})) return false;
     const bool is_optional = verb == "CREATE" && cursor_.Is("IF NOT EXISTS", 1);
@@ -176,8 +211,13 @@ class DefinitionWriter {
   }
 
   std::string CreateTable(const std::string& head) {
-    const std::string table = head + "TABLE " + OptionalPath();
-    if (!cursor_.Accept("AS") && !IsAtSelect(cursor_)) return AsDefinition(table + " " + Clauses());
+    const size_t begin = cursor_.offset();
+    const std::string path = OptionalPath();
+    if (!cursor_.Accept("AS") && !IsAtSelect(cursor_)) {
+      const std::string clauses = Clauses();
+      return AsDefinition(Text(head, "TABLE ", ShardKeyBehind(begin), path, " ", clauses));
+    }
+    const std::string table = head + "TABLE " + path;
     has_expressions_ = true;
     const Select select = ParseSelect(cursor_);
     const std::string query = " AS " + SelectSql(cursor_, select, schema_);
@@ -191,9 +231,22 @@ class DefinitionWriter {
     return columns.empty() ? table + query : AsDefinition(Text(table, columns, ")", query));
   }
 
+  // A dump's comment behind the tokens from `begin` on. A router looks for it before the name.
+  std::string ShardKeyBehind(size_t begin) {
+    if (!cursor_.ok()) return "";
+    const std::optional<std::string> key =
+        schema::ShardKeyIn(cursor_.WholeSource().substr(begin + cursor_.SourceFrom(begin).size()));
+    return key.has_value() ? schema::ShardKeyComment(*key) + " " : "";
+  }
+
   static std::string TypeOf(const TypedColumn& column) {
-    if (column.info != nullptr) return column.info->type;
-    if (column.type.kind == ValueType::kText) return "LONGTEXT";
+    const sql::Collation collation = CollationOf(column.type);
+    const std::string collate =
+        collation == sql::Collation::kGeneral || column.type.kind != ValueType::kText
+            ? ""
+            : Text(" COLLATE ", sql::MysqlName(collation));
+    if (column.info != nullptr) return column.info->type + collate;
+    if (column.type.kind == ValueType::kText) return "LONGTEXT" + collate;
     if (column.type.kind == ValueType::kBytes) return "LONGBLOB";
     const std::string type = DeclaredType(column.type, /*has_mysql_semantics=*/true);
     return type.substr(0, type.find(' '));

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "frontend/dialect/types.h"
+#include "sql/collation/names.h"
 
 namespace sextant::mysql {
 namespace {
@@ -55,7 +56,9 @@ constexpr Function kMysqlFunctions[] = {
     {"COT", 1, 1, 'f', "(1 / tan(#1))"},
     {"LOG LN LOG2 LOG10 EXP SQRT POW POWER PI SIN COS TAN ASIN ACOS ATAN ATAN2 DEGREES RADIANS", 0,
      2, 'f', ""},
+    {"GET_LOCK RELEASE_LOCK RELEASE_ALL_LOCKS IS_FREE_LOCK IS_USED_LOCK", 0, 2, 'i', ""},
     {"RAND", 0, 0, 'f', "((random() >> 11) / 9007199254740992.0 + 0.5)"},
+    {"RAND", 1, 1, 'f', "mysql_random(#1)"},
     {"FORMAT", 2, 2, 't', "mysql_format($1, $2)", kWithSchema},
     {"CONV", 3, 3, 't', "mysql_conv(@1, #2, #3)"},
     {"BIN", 1, 1, 't', "mysql_conv(#1, 10, 2)"},
@@ -67,8 +70,8 @@ constexpr Function kMysqlFunctions[] = {
     {"LENGTH OCTET_LENGTH", 1, 1, 'i', "length(CAST(@1 AS BLOB))"},
     {"BIT_LENGTH", 1, 1, 'i', "(8 * length(CAST(@1 AS BLOB)))"},
     {"CHAR_LENGTH CHARACTER_LENGTH", 1, 1, 'i', "length(@1)"},
-    {"UPPER UCASE", 1, 1, 't', "mysql_upper(@1)", kWithSemantics},
-    {"LOWER LCASE", 1, 1, 't', "mysql_lower(@1)", kWithSemantics},
+    {"UPPER UCASE", 1, 1, 't', "mysql_upper(@1, $c)", kWithSemantics},
+    {"LOWER LCASE", 1, 1, 't', "mysql_lower(@1, $c)", kWithSemantics},
     {"SUBSTRING MID", 2, 3, 't', "mysql_substring(@1, #*)", kWithSchema},
     {"SUBSTR", 2, 3, 't', "mysql_substring(@1, #*)", kWithSemantics},
     {"LEFT", 2, 2, 't', "substr(@1, 1, max(#2, 0))"},
@@ -92,8 +95,8 @@ constexpr Function kMysqlFunctions[] = {
     {"ORD", 1, 1, 'i', "mysql_ord(@1, 4)"},
     {"CHAR", 1, kMany, 'b', "mysql_char(#*)", kWithSemantics},
     {"CHAR_USING", 1, kMany, 't', "CAST(mysql_char(#*) AS TEXT)"},
-    {"STRCMP", 2, 2, 'i', "mysql_strcmp(~1, ~2)"},
-    {"FIELD", 2, kMany, 'i', "mysql_field(~*)"},
+    {"STRCMP", 2, 2, 'i', "mysql_strcmp(`1, `2)"},
+    {"FIELD", 2, kMany, 'i', "mysql_field(`*)"},
     {"ELT", 2, kMany, 't', "mysql_elt(#1, @*)"},
     {"FIND_IN_SET", 2, 2, 'i', "mysql_find_in_set(~1, ~2)"},
     {"QUOTE", 1, 1, 't', "mysql_quote(@1)", kWithSemantics},
@@ -314,12 +317,12 @@ ValueType TypeOfCall(const Expr& call, bool has_mysql_semantics) {
   const Function* const function = FindFunction(call);
   if (function == nullptr || (function->use == kWithSemantics && !has_mysql_semantics)) return {};
   ValueType all{ValueType::kNull};
-  ValueType::Collation collation =
-      call.text.starts_with("JSON") ? ValueType::kMindsCase : ValueType::kOfLiteral;
+  ValueType text{ValueType::kText, 0,
+                 call.text.starts_with("JSON") ? ValueType::kMindsCase : ValueType::kOfLiteral};
   uint8_t fraction = 0;
   for (const Expr& arg : call.args) {
     all = Merge(all, arg.type);
-    collation = std::max(collation, arg.type.collation);
+    AddCollation(arg.type, &text);
     if (call.text != "CONVERT_TZ" || &arg == call.args.data())
       fraction = std::max(fraction, FractionOf(arg));
   }
@@ -332,7 +335,8 @@ ValueType TypeOfCall(const Expr& call, bool has_mysql_semantics) {
       return {ValueType::kDouble};
     case 't':
       if (HasName("HEX MD5 SHA SHA1 SHA2 BIN_TO_UUID", call.text)) return {ValueType::kText};
-      return {all.kind == ValueType::kBytes ? ValueType::kBytes : ValueType::kText, 0, collation};
+      if (all.kind == ValueType::kBytes) text.kind = ValueType::kBytes;
+      return text;
     case 'b':
       return {ValueType::kBytes, 0, ValueType::kExplicitlyBinary};
     case 'j':
@@ -368,11 +372,11 @@ ValueType TypeOfDateSum(const Expr& date, std::string_view unit) {
   return {keeps_date ? ValueType::kDate : ValueType::kDateTime, digits};
 }
 
-std::string_view SqliteCollation(std::string_view name) {
-  const std::string upper = Upper(name);
-  if (upper == "RTRIM") return "RTRIM";
-  if (upper == "NOCASE" || upper.ends_with("_CI")) return "NOCASE";
-  return upper == "BINARY" || upper.ends_with("_BIN") || upper.ends_with("_CS") ? "BINARY" : "";
+std::optional<sql::Collation> CollationNamed(std::string_view name) {
+  if (const sql::Collation own = sql::CollationOfSqlite(name); own != sql::Collation::kBinary)
+    return own;
+  const std::string nearest = sql::NearestMysqlName(sql::NormalMysqlName(name));
+  return nearest.empty() ? std::nullopt : std::optional(sql::CollationOfMysql(nearest));
 }
 
 }  // namespace sextant::mysql

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string_view>
 
 #include "frontend/dialect/tree.h"
@@ -26,8 +27,9 @@ struct Function {
   // that of the first argument (1), that of all arguments (=), or a rule of its own (!).
   char result;
   // $1 is the first argument, #1 the same as a number, @1 as a text, and &1 as a value within JSON.
-  // ~1 is a text, in lower case if the comparison ignores case. * for the digit means the remaining
-  // arguments, $0 is the name, and ^ marks the place of FILTER and OVER if it is not the end.
+  // ~1 is a text, in lower case if the comparison ignores case, and `1 is then its sort key.
+  // * for the digit means the remaining arguments. $0 is the name, and $c that of the arguments'
+  // collation. ^ marks the place of FILTER and OVER if it is not the end.
   // Empty: SQLite's function of that name, or a rule of the printer.
   std::string_view sql;
   Use use = kAlways;
@@ -55,7 +57,7 @@ ValueType TypeOfCall(const Expr& call, bool has_mysql_semantics);
 ValueType TypeOfCast(const Expr& cast);
 ValueType TypeOfDateSum(const Expr& date, std::string_view unit);
 
-// BINARY, NOCASE or RTRIM; empty if SQLite has nothing like it.
-std::string_view SqliteCollation(std::string_view name);
+// By a name of MySQL or of SQLite. nullopt: it must be refused.
+std::optional<sql::Collation> CollationNamed(std::string_view name);
 
 }  // namespace sextant::mysql

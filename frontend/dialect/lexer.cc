@@ -92,12 +92,13 @@ absl::Status Lexer::SkipComment() {
 // What stands in /*! */, and in /*!50003 */ from that version on, is for MySQL.
 absl::Status Lexer::BeginExecuted() {
   constexpr int kVersion = 80099;
+  constexpr int kOnlySextant = 99998;  // in SHOW CREATE TABLE
   size_t end = at_ + 3;
   int version = 0;
   for (; end < source_.size() && end < at_ + 9 && IsDigit(source_[end]); ++end) {
     version = version * 10 + (source_[end] - '0');
   }
-  if (version > kVersion) return SkipComment();
+  if (version > kVersion && version != kOnlySextant) return SkipComment();
   if (is_in_executed_) return Wrong("nested comments are not supported");
   is_in_executed_ = true;
   at_ = end;

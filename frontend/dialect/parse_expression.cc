@@ -4,7 +4,9 @@
 #include <utility>
 
 #include "common/base/text.h"
+#include "frontend/dialect/lock_calls.h"
 #include "frontend/dialect/parser.h"
+#include "frontend/dialect/sql_mode.h"
 
 namespace sextant::mysql {
 namespace {
@@ -161,8 +163,9 @@ class ExpressionParser {
   }
 
   bool TakeInfix(int weakest, Expr* left) {
-    const auto* const infix = std::find_if(std::begin(kInfixes), std::end(kInfixes),
-                                           [&](const Infix& one) { return in_.Is(one.token); });
+    const bool is_or = in_.has_mode(kPipesAsOr) && in_.Is("||");
+    const auto* const infix = std::ranges::find_if(
+        kInfixes, [&](const Infix& one) { return is_or ? one.binding == kOr : in_.Is(one.token); });
     if (infix == std::end(kInfixes) || infix->binding < weakest) return false;
     in_.Take();
     if (infix->binding == kCompare && in_.IsAny({"ANY (", "SOME (", "ALL ("})) {
@@ -413,6 +416,7 @@ class ExpressionParser {
     CallClauses clauses{.is_distinct = in_.AcceptAny({"DISTINCT", "ALL"}) == "DISTINCT"};
     std::vector<Expr> args = Arguments(&name);
     Expr call = Node(Expr::kCall, name, std::move(args));
+    if (IsLockFunction(name)) call.slot = in_.AddLockCall();
     Within(&call, [&] { Clauses(&clauses); });
     if (in_.Is("AGAINST"))
       in_.Refuse("MATCH ... AGAINST", "use an FTS5 table and its MATCH operator");

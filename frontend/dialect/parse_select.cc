@@ -4,6 +4,7 @@
 
 #include "common/base/text.h"
 #include "frontend/dialect/parser.h"
+#include "frontend/dialect/variables.h"
 
 namespace sextant::mysql {
 namespace {
@@ -41,6 +42,19 @@ void ParseIndexHints(Cursor& in, Source* source) {
   }
 }
 
+void BindSessionValues(Cursor& in, Source* source) {
+  if (!EqualsIgnoringCase(source->database, "information_schema") ||
+      !EqualsIgnoringCase(source->name, "USER_PRIVILEGES")) {
+    return;
+  }
+  for (const Hidden& value :
+       {Hidden{Fact::kUser}, Hidden{Fact::kVariable, std::string(kOwnPrivileges)}}) {
+    source->session_values.push_back({.kind = Expr::kParameter,
+                                      .slot = static_cast<uint32_t>(in.AddHidden(value)),
+                                      .text = "USER_PRIVILEGES"});
+  }
+}
+
 Source ParseSource(Cursor& in) {
   const Cursor::Level level(in);
   Source source;
@@ -63,6 +77,7 @@ Source ParseSource(Cursor& in) {
     in.ResolveDatabase();
     source.name = in.ExpectName();
     if (in.Accept(".")) source.database = std::exchange(source.name, in.ExpectName());
+    BindSessionValues(in, &source);
     if (in.Accept("(")) {
       source.arguments = in.Is(")") ? std::vector<Expr>() : ParseExpressions(in);
       in.Expect(")");

@@ -3,10 +3,12 @@
 #include <charconv>
 
 #include "common/base/text.h"
+#include "frontend/dialect/lock_calls.h"
 #include "frontend/dialect/printer.h"
-#include "frontend/dialect/session_effects.h"
 #include "frontend/dialect/sql_writer.h"
 #include "frontend/dialect/variables.h"
+#include "sql/collation/names.h"
+#include "sql/schema/sql_reader.h"
 
 namespace sextant::mysql {
 namespace {
@@ -23,15 +25,18 @@ const Expr& OrderedBy(const Expr& key, const Expr& call) {
   return position >= 1 && position <= call.args.size() ? call.args[position - 1] : key;
 }
 
+// How mysql_group_concat() tells the values of DISTINCT apart.
+std::string Distinction(sql::Collation collation) {
+  if (sql::IsUnicode(collation)) return QuoteText(sql::SqliteName(collation));
+  return collation == sql::Collation::kBinary ? "1" : "2";
+}
+
 }  // namespace
 
 void SqlWriter::Call(const Expr& call, Binding place) {
   NeedSchema();
   const Function* const function = FindFunction(call);
-  if (IsLockFunction(call.text)) {
-    return cursor_.Refuse(Text(call.text, "() in this place"),
-                          "select it as a column of its own, without FROM");
-  }
+  if (IsLockFunction(call.text)) return LockCall(call);
   if (function == nullptr) return PlainCall(call.text, call);
   if (function->use != Function::kAlways &&
       (is_stock_ || (function->use == Function::kWithSemantics && !has_semantics_))) {
@@ -50,9 +55,21 @@ void SqlWriter::Call(const Expr& call, Binding place) {
   function->sql.empty() ? PlainCall(call.text, call) : Template(function->sql, call);
 }
 
+void SqlWriter::LockCall(const Expr& call) {
+  if (!LockFunctionOf(call).has_value())
+    return cursor_.Fail(schema::NumberedError(
+        1582, Text("Incorrect parameter count in the call to ", call.text, "()")));
+  if (!lock_answers_.has_value())
+    return cursor_.Refuse(Text(call.text, "() in this statement"), "call it in a query of its own");
+  Expr with_answers = call;
+  with_answers.args.push_back({.kind = Expr::kParameter, .slot = *lock_answers_});
+  Template(LockCallTemplate(call), with_answers);
+}
+
 bool SqlWriter::CallByOwnRule(const Expr& call, Binding place) {
   const std::string_view name = call.text;
   const std::vector<Expr>& args = call.args;
+  const std::string_view collation = sql::SqliteName(CommonCollation(args));
   const bool is_exact = has_semantics_ && !is_stock_ && call.type.is_exact();
   if (name == "CONCAT") {
     Enclosed(place > kPipes, [&] { Concat(args); });
@@ -70,7 +87,7 @@ bool SqlWriter::CallByOwnRule(const Expr& call, Binding place) {
              call.type.kind == ValueType::kJson) {
     cursor_.Refuse(Text(name, "() of JSON"), "CAST the value to a number or a text");
   } else if (name == "NULLIF" && AreTexts(args[0], args[1]) && IgnoresCase(args)) {
-    Template("nullif($1 COLLATE NOCASE, $2)", call);
+    Template(Text("nullif($1 COLLATE ", collation, ", $2)"), call);
   } else if (name == "NULLIF" && has_semantics_ && !AreComparedAsGiven(args[0], args[1])) {
     NullIf(call);
   } else if ((name == "GREATEST" || name == "LEAST") && call.type.kind == ValueType::kUnknown &&
@@ -108,7 +125,9 @@ bool SqlWriter::CallByOwnRule(const Expr& call, Binding place) {
     Template("mysql_json_unquote(mysql_json($1 -> $2))", args[0]);
   } else if ((name == "GREATEST" || name == "LEAST") && call.type.kind == ValueType::kText &&
              IgnoresCase(args)) {
-    Template(Text(name == "LEAST" ? "min" : "max", "(@1 COLLATE NOCASE, @*)"), call);
+    Template(Text(name == "LEAST" ? "min" : "max", "(@1 COLLATE ", collation, ", @*)"), call);
+  } else if (name == "FIND_IN_SET" && sql::IsUnicode(CommonCollation(args))) {
+    Template("mysql_find_in_set(@1, @2, $c)", call);
   } else {
     return false;
   }
@@ -117,7 +136,6 @@ bool SqlWriter::CallByOwnRule(const Expr& call, Binding place) {
 
 void SqlWriter::PlainCall(std::string_view name, const Expr& call) {
   if (IsMissingFunction(name)) cursor_.Refuse(Text(name, "()"), "do this in your program");
-  if (name == "RAND") cursor_.Refuse("RAND() with a seed", "use RAND()");
   if (name == "VALUES")
     cursor_.Refuse("VALUES() outside ON DUPLICATE KEY UPDATE", "name the column");
   if (call.clauses != nullptr &&
@@ -136,7 +154,7 @@ void SqlWriter::PlainCall(std::string_view name, const Expr& call) {
 }
 
 void SqlWriter::Template(std::string_view sql, const Expr& call) {
-  constexpr std::string_view kMarks = "$#@&~^";
+  constexpr std::string_view kMarks = "$#@&~`^";
   bool is_distinct = call.clauses != nullptr && call.clauses->is_distinct;
   const bool has_place_for_suffix = sql.find('^') != std::string_view::npos;
   if (call.clauses != nullptr && !call.clauses->order.empty()) {
@@ -155,6 +173,8 @@ void SqlWriter::Template(std::string_view sql, const Expr& call) {
       Write(std::string{form, which});  // an operator
     } else if (which == '0') {
       Write(call.text);
+    } else if (which == 'c') {
+      Write("'", sql::SqliteName(CommonCollation(call.args)), "'");
     } else {
       if (std::exchange(is_distinct, false)) Write("DISTINCT ");
       const size_t first = which == '*' ? next : which - '1';
@@ -172,9 +192,12 @@ void SqlWriter::Argument(char form, const Expr& call, const Expr& argument, Bind
   if (form == '#') return AsNumber(argument, place);
   if (form == '&') return AsJson(argument);
   if (form == '$') return Print(argument, place);
-  const bool is_folded = form == '~' && IgnoresCase(call.args);
-  Write(is_folded ? "mysql_lower" : "");
-  Enclosed(is_folded, [&] { AsText(argument, place); });
+  const sql::Collation collation =
+      form == '@' ? sql::Collation::kBinary : CommonCollation(call.args);
+  if (collation == sql::Collation::kBinary) return AsText(argument, place);
+  Write(form == '`' && sql::IsUnicode(collation) ? "mysql_sort_key(" : "mysql_lower(");
+  AsText(argument);
+  Write(", '", sql::SqliteName(collation), "')");
 }
 
 // NULL if a part is NULL, unlike SQLite's concat().
@@ -207,9 +230,8 @@ void SqlWriter::CountDistinct(const Expr& call) {
   if (call.clauses == nullptr || !call.clauses->is_distinct) return PlainCall(call.text, call);
   Write("count(DISTINCT ");
   const auto quoted = [this](const Expr& value) {
-    const bool is_folded = has_semantics_ && value.type.collation == ValueType::kIgnoresCase;
-    Write("nullif(quote(", is_folded ? "lower" : "");
-    Enclosed(is_folded, [&] { AsKey(value); });
+    Write("nullif(quote(");
+    has_semantics_ ? AsSortKey(value) : AsKey(value);
     Write("), 'NULL')");
   };
   List(call.args, quoted, " || ',' || ");
@@ -234,14 +256,11 @@ void SqlWriter::GroupConcat(const Expr& call) {
     clauses.separator.has_value() ? Print(*clauses.separator) : Write("','");
   }
   if (!is_sqlites) {
-    Write(!clauses.is_distinct ? ", 0" : IgnoresCase(call.args) ? ", 2" : ", 1");
+    Write(", ", clauses.is_distinct ? Distinction(CommonCollation(call.args)) : "0");
     for (const Ordering& key : clauses.order) {
       const Expr& value = OrderedBy(key.value, call);
-      const bool is_folded = value.type.collation == ValueType::kIgnoresCase;
       Write(key.direction == "DESC" ? ", -1, " : ", 1, ");
-      if (AsPosition(value)) continue;
-      Write(is_folded ? "lower" : "");
-      Enclosed(is_folded, [&] { Print(value); });
+      if (!AsPosition(value)) AsSortKey(value);
     }
   }
   Write(")");

@@ -4,6 +4,8 @@
 #include "common/base/text.h"
 #include "frontend/dialect/printer.h"
 #include "frontend/dialect/sql_writer.h"
+#include "frontend/dialect/types.h"
+#include "sql/collation/names.h"
 
 namespace sextant::mysql {
 namespace {
@@ -20,12 +22,25 @@ bool ComparesBytes(const Expr& column, std::span<const Expr> values) {
          });
 }
 
+// Whether LIKE has a column with an index, and a pattern that may begin with fixed characters.
+bool IndexMayServe(const Expr& like, sql::Collation collation) {
+  const Expr &text = like.args[0], &pattern = like.args[1];
+  const bool is_indexed = text.column != nullptr && text.column->is_indexed &&
+                          text.column->collation == collation &&
+                          text.type.kind == ValueType::kText && text.aliased == nullptr;
+  const bool may_have_prefix =
+      pattern.kind == Expr::kParameter ||
+      (pattern.kind == Expr::kText && pattern.text.find_first_of("%_") != 0);
+  return is_indexed && may_have_prefix && !like.is_negated && IsGiven(like.args.back());
+}
+
 }  // namespace
 
-bool SqlWriter::IgnoresCase(std::span<const Expr> operands) const {
-  return has_semantics_ && std::ranges::all_of(operands, [](const Expr& operand) {
-           return operand.type.collation <= ValueType::kIgnoresCase;
-         });
+sql::Collation SqlWriter::CommonCollation(std::span<const Expr> operands) const {
+  if (!has_semantics_) return sql::Collation::kBinary;
+  ValueType common;
+  for (const Expr& operand : operands) AddCollation(operand.type, &common);
+  return CollationOf(common, ConversionOptions{has_semantics_, is_stock_}.of_literals());
 }
 
 std::vector<Conversion> SqlWriter::ConversionsOf(const Expr& expr, const Expr& other,
@@ -244,10 +259,13 @@ void SqlWriter::Like(const Expr& expr) {
     return Write(expr.is_negated ? ")" : "");
   }
   const bool is_like = expr.text == "LIKE";
-  const ValueType::Collation least_binary =
-      has_semantics_ && !is_stock_ ? ValueType::kMindsCase : ValueType::kExplicitlyBinary;
-  const bool is_binary =
-      is_like && std::max(text.type.collation, pattern.type.collation) >= least_binary;
+  const bool obeys_collation = is_like && has_semantics_ && !is_stock_;
+  const sql::Collation collation = CommonCollation(std::span(expr.args).first(2));
+  if (obeys_collation && sql::IsUnicode(collation)) return UnicodeLike(expr, collation);
+  const bool is_binary = obeys_collation
+                             ? collation == sql::Collation::kBinary
+                             : is_like && std::max(text.type.collation, pattern.type.collation) ==
+                                              ValueType::kExplicitlyBinary;
   Write(is_binary ? "CAST(" : "");
   AsText(text, kBits);
   Write(is_binary ? " AS TEXT)" : "", expr.is_negated ? " NOT " : " ",
@@ -255,10 +273,38 @@ void SqlWriter::Like(const Expr& expr) {
   AsText(pattern, kBits);
   if (!is_like) return;
   Write(is_binary ? ", " : " ESCAPE ");
-  const bool has_escape =
-      expr.args.size() == 3 && !(expr.args[2].kind == Expr::kText && expr.args[2].text.empty());
-  has_escape ? Print(expr.args[2], kBits) : Write("'\\'");
+  Escape(expr);
   Write(is_binary ? ")" : "");
+}
+
+// SQLite makes a range of a pattern only for its own collations.
+void SqlWriter::UnicodeLike(const Expr& expr, sql::Collation collation) {
+  const Expr &text = expr.args[0], &pattern = expr.args[1];
+  const auto last_arguments = [&] {
+    AsText(pattern);
+    Write(", ");
+    Escape(expr);
+    Write(", '", sql::SqliteName(collation), "')");
+  };
+  Write(expr.is_negated ? "(NOT " : "(", "mysql_like(");
+  AsText(text);
+  Write(", ");
+  last_arguments();
+  if (remembered_.empty() && IndexMayServe(expr, collation)) {
+    Write(" AND ");
+    Print(text);
+    Write(" BETWEEN mysql_like_low(");
+    last_arguments();
+    Write(" AND mysql_like_high(");
+    last_arguments();
+  }
+  Write(")");
+}
+
+void SqlWriter::Escape(const Expr& like) {
+  const bool has_escape =
+      like.args.size() == 3 && !(like.args[2].kind == Expr::kText && like.args[2].text.empty());
+  has_escape ? Print(like.args[2], kBits) : Write("'\\'");
 }
 
 }  // namespace sextant::mysql

@@ -1,43 +1,24 @@
 // See sql_writer.h: values, operators and conversions.
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 #include "common/base/text.h"
+#include "frontend/dialect/lock_calls.h"
 #include "frontend/dialect/printer.h"
 #include "frontend/dialect/sql_writer.h"
 #include "frontend/dialect/types.h"
+#include "sql/collation/names.h"
 
 namespace sextant::mysql {
 namespace {
 
 // SQLite's functions take 127 arguments.
 constexpr size_t kMaxOperands = 120;
-// A double holds every decimal number of so many digits.
-constexpr size_t kExactDigits = 15;
 
 bool IsArithmetic(const Expr& expr) {
   return expr.kind == Expr::kBinary && expr.text.size() == 1 &&
          std::string_view("+-*/%").find(expr.text) != std::string_view::npos &&
          expr.args[0].kind != Expr::kInterval && expr.args[1].kind != Expr::kInterval;
-}
-
-bool IsLongNumber(const Expr& expr) {
-  const Expr& number = expr.kind == Expr::kUnary && expr.text == "-" ? expr.args[0] : expr;
-  return number.kind == Expr::kNumber && number.text.size() > kExactDigits;
-}
-
-// Most literals of a bulk INSERT need no check when it runs.
-bool SurelyFits(const Expr& value, std::string_view type, bool is_bound) {
-  if (value.kind == Expr::kNumber) {
-    return ClassOfLiteral(/*is_string=*/false, value.text) == kIntClass &&
-           (type.starts_with("int") || type.starts_with("bigint"));
-  }
-  constexpr std::string_view kVarchar = "varchar(";
-  size_t length = type == "text" || type == "mediumtext" || type == "longtext" ? 65'535 : 0;
-  if (type.starts_with(kVarchar))
-    std::from_chars(type.begin() + kVarchar.size(), type.end(), length);
-  return value.kind == Expr::kText && !is_bound && length > 0 && value.text.size() <= length;
 }
 
 }  // namespace
@@ -61,14 +42,7 @@ void SqlWriter::Print(const Expr& expr, Binding place) {
     case Expr::kCast:
       return Cast(expr);
     case Expr::kCollate:
-      if (SqliteCollation(expr.text).empty()) {
-        cursor_.Refuse(Text("collation ", expr.text),
-                       "use utf8mb4_bin or a collation that ends with _ci");
-      }
-      return Enclosed(place > kCollate, [&] {
-        Print(expr.args[0], kCollate);
-        Write(" COLLATE ", SqliteCollation(expr.text));
-      });
+      return Collate(expr, place);
     case Expr::kCall:
       return Call(expr, place);
     case Expr::kRow:
@@ -169,6 +143,9 @@ void SqlWriter::Binary(const Expr& expr, Binding place) {
       (this->*operand)(right, static_cast<Binding>(own + 1));
     });
   };
+  // MySQL leaves the right side out if the left one decides, and SQLite may not.
+  if ((name == "AND" || name == "OR") && lock_answers_.has_value() && HasLockCall(right))
+    return Template(name == "OR" ? "($1 OR iif($1, 1, $2))" : "($1 AND iif(NOT $1, 0, $2))", expr);
   if (name == "AND" || name == "OR") return infix(name == "OR" ? kOr : kAnd, &SqlWriter::Print);
   if (IsArithmetic(expr)) return Arithmetic(expr, place);
   if (right.kind == Expr::kInterval && (name == "+" || name == "-"))
@@ -231,7 +208,7 @@ void SqlWriter::ExactArithmetic(const Expr& expr, bool is_rounded) {
     const Expr& operand = *operands[i];
     const bool divides = i > 0 && (operators[i - 1] == '/' || operators[i - 1] == '%');
     Write(", ");
-    divides&& is_storing_ ? Divisor(operand) : Unrounded(operand);
+    divides&& refuses_zero_divisor_ ? Divisor(operand) : Unrounded(operand);
   }
   Write(expr.type.is_unsigned ? "))" : ")");
 }
@@ -244,7 +221,7 @@ void SqlWriter::Unrounded(const Expr& expr) {
 
 // A division by zero gives NULL, but is an error in a value that is written.
 void SqlWriter::Divisor(const Expr& expr, Binding place) {
-  if (!is_storing_ || ignores_errors_) return AsNumber(expr, place);
+  if (!refuses_zero_divisor_ || ignores_errors_) return AsNumber(expr, place);
   Write("mysql_divisor(");
   Unrounded(expr);
   Write(")");
@@ -313,6 +290,17 @@ void SqlWriter::Case(const Expr& expr) {
     result(expr.args.back());
   }
   Write(" END");
+}
+
+void SqlWriter::Collate(const Expr& expr, Binding place) {
+  const std::optional<sql::Collation> collation = CollationNamed(expr.text);
+  if (!collation) return cursor_.Refuse(Text("collation ", expr.text), sql::kCollationAdvice);
+  if (sql::IsUnicode(*collation)) NeedSchema();  // so a node of an earlier release translates it
+  if (warning_.empty()) warning_ = sql::SubstitutionWarning(sql::NormalMysqlName(expr.text));
+  Enclosed(place > kCollate, [&] {
+    Print(expr.args[0], kCollate);
+    Write(" COLLATE ", sql::SqliteName(*collation));
+  });
 }
 
 // SQLite would make a number of every type that it does not know.
@@ -444,66 +432,15 @@ void SqlWriter::AsKey(const Expr& expr) {
     return Print(expr);
   }
   Print(expr, kCollate);
-  Write(" COLLATE NOCASE");
+  Write(" COLLATE ", sql::SqliteName(expr.type.folding));
 }
 
-void SqlWriter::Stored(const Expr& value, const ColumnInfo* column) {
-  if (value.kind == Expr::kDefault) {
-    // A node that translates again replaces it; an earlier release reports a syntax error.
-    if (column == nullptr && is_definition_)
-      cursor_.Refuse("DEFAULT in a trigger", "leave the column out");
-    if (column == nullptr) return Write(schema_ == nullptr ? "DEFAULT" : "NULL");
-    if (column->is_rowid) return Write("NULL");
-    return column->default_sql.empty() ? Write("NULL") : Write("(", column->default_sql, ")");
-  }
-  if (column == nullptr) return Print(value);
-  if (first_bound_slot_.has_value()) MarkStoredLiterals(value, *column);
-  if (!has_semantics_) return TypeNamed(column->type).is_number() ? AsNumber(value) : Print(value);
-  if (is_definition_) return Converted(value, *column);
-  const bool is_guarded = checks_nulls_ && column->is_not_null && !column->is_rowid &&
-                          value.kind != Expr::kText && value.kind != Expr::kNumber;
-  Write(is_guarded ? "ifnull(" : "", column->is_unique ? "mysql_key(" : "");
-  const bool was_storing = std::exchange(is_storing_, true);
-  Converted(value, *column);
-  is_storing_ = was_storing;
-  if (column->is_unique) Write(", ", QuoteText(column->name), ")");
-  if (!is_guarded) return;
-  Write(", mysql_fail(", QuoteText(Text("mysql:1048 Column '", column->name, "' cannot be null")),
-        "))");
-}
-
-void SqlWriter::Converted(const Expr& value, const ColumnInfo& column) {
-  if (value.kind == Expr::kNull || SurelyFits(value, column.type, IsBound(value)))
-    return Print(value);
-  const ValueType type = TypeNamed(column.type);
-  Write("mysql_store(");
-  if (IsLongNumber(value)) {  // SQLite would round it to a double before it is checked
-    Write(value.kind == Expr::kUnary ? Text("'-", value.args[0].text, "'")
-                                     : Text("'", value.text, "'"));
-  } else if (type.kind == ValueType::kText || type.kind == ValueType::kBytes) {
-    AsText(value);
-  } else if (type.kind == ValueType::kInteger && value.type.kind == ValueType::kDouble) {
-    Write("mysql_round(");  // to the even neighbour
-    Print(value);
-    Write(", 0, 1)");
-  } else {
-    type.is_number() ? AsNumber(value) : Print(value);
-  }
-  Write(", ", QuoteText(column.type), ", ", QuoteText(column.name), ")");
-}
-
-void SqlWriter::Remembered(const Source& table, const ColumnInfo& column) {
-  const Assigned value = remembered_[{&table, &column}];
-  Write("(", sql_.substr(value.begin, value.size), ")");
-}
-
-void SqlWriter::StoredAndRemembered(const Expr& value, const Expr& target) {
-  const size_t begin = sql_.size();
-  numbers_slots_ = schema_ != nullptr;
-  Stored(value, target.column);
-  numbers_slots_ = false;
-  if (target.column != nullptr)
-    remembered_[{target.source, target.column}] = {begin, sql_.size() - begin, queries_};
+void SqlWriter::AsSortKey(const Expr& expr) {
+  const sql::Collation collation = CollationOf(expr.type, sql::Collation::kBinary);
+  if (collation == sql::Collation::kBinary) return AsKey(expr);
+  Write(sql::IsUnicode(collation) ? "mysql_sort_key(" : "lower(");
+  Print(expr);
+  Write(sql::IsUnicode(collation) ? Text(", '", sql::SqliteName(collation), "')") : ")");
 }
 
 }  // namespace sextant::mysql

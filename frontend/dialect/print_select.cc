@@ -90,7 +90,7 @@ void SqlWriter::Core(const SelectCore& core) {
   reads_tables_ |= !core.from.empty();
   if (!core.from.empty()) Write(" FROM ");
   Print(core.from);
-  if (core.having.has_value()) NeedSchema();
+  if (core.having.has_value() || !core.group.empty()) NeedSchema();
   // SQLite has no HAVING without groups, but its WHERE knows the aliases.
   if (core.having.has_value() && core.group.empty() && !IsAggregated(core)) {
     Write(" WHERE ");
@@ -158,6 +158,18 @@ void SqlWriter::TableName(const Source& source) {
   Name(source.name);
 }
 
+void SqlWriter::CatalogTable(const Source& source) {
+  const std::string sql = Text("(", CatalogSql(cursor_, source.name), ")");
+  std::string_view rest = sql;
+  for (const Expr& value : source.session_values) {
+    const size_t at = rest.find('?');
+    Write(rest.substr(0, at));
+    Print(value);
+    rest.remove_prefix(at + 1);
+  }
+  Write(rest);
+}
+
 void SqlWriter::PrintSource(const Source& source) {
   std::string_view alias = source.alias;
   if (!source.columns.empty()) {  // only a common table can rename its columns
@@ -171,11 +183,7 @@ void SqlWriter::PrintSource(const Source& source) {
   } else if (!source.nested.empty()) {
     Enclosed(true, [&] { Print(source.nested); });
   } else if (EqualsIgnoringCase(source.database, "information_schema")) {
-    const std::string sql = CatalogSql(Upper(source.name), cursor_.database());
-    if (sql.empty())
-      cursor_.Refuse(Text("information_schema.", source.name),
-                     "see the MySQL reference for the tables that exist");
-    Write("(", sql, ")");
+    CatalogTable(source);
     alias = source.visible_name();
   } else {
     TableName(source);

@@ -5,6 +5,8 @@
 #include <string_view>
 #include <vector>
 
+#include "sql/collation/collation.h"
+
 namespace sextant::mysql {
 
 struct ColumnInfo {
@@ -12,7 +14,8 @@ struct ColumnInfo {
   std::string type;           // as MySQL declares it, such as decimal(10,2)
   std::string default_sql;    // empty: it has none
   std::string on_update_sql;  // of ON UPDATE CURRENT_TIMESTAMP
-  bool ignores_case = false;
+  sql::Collation collation = sql::Collation::kBinary;
+  bool is_indexed = false;  // part of any index
   bool is_rowid = false;
   bool is_generated = false;
   bool is_not_null = false;
@@ -35,6 +38,8 @@ struct TableInfo {
   std::vector<UniqueKey> unique_keys;
   bool has_rowid = true;
   bool is_view = false;
+  // The columns by which a join finds a row again, as SQL. None: by its rowid.
+  std::vector<std::string> identity = {};
 };
 
 class Schema {

@@ -76,7 +76,45 @@ SessionCommand ParseUse(Cursor& in) {
   return {};
 }
 
+SessionCommand ParseShowGrants(Cursor& in) {
+  SessionCommand show{.kind = SessionCommand::kShowGrants};
+  if (!in.Accept("FOR") || !in.AcceptAny({"CURRENT_USER ( )", "CURRENT_USER"}).empty()) return show;
+  show.names.emplace_back(in.ExpectName());
+  if (in.Peek().kind == Token::kVariable) in.Take();  // the host
+  if (in.Peek().kind == Token::kText || in.Peek().kind == Token::kName) in.Take();
+  return show;
+}
+
+SessionCommand ParseUpkeep(Cursor& in) {
+  constexpr size_t kMaxTables = 10'000;
+  SessionCommand upkeep{.kind = in.Is("CHECK")      ? SessionCommand::kCheck
+                                : in.Is("ANALYZE")  ? SessionCommand::kAnalyze
+                                : in.Is("OPTIMIZE") ? SessionCommand::kOptimize
+                                                    : SessionCommand::kRepair};
+  in.Take();
+  in.AcceptAny({"NO_WRITE_TO_BINLOG", "LOCAL"});
+  in.Take();
+  do {
+    if (upkeep.names.size() == kMaxTables) in.Refuse("so long a list of tables", "split it");
+    upkeep.names.emplace_back(in.ExpectTableName());
+  } while (in.Accept(","));
+  if (in.Is("HISTOGRAM", 1)) in.Refuse("HISTOGRAM", "use plain ANALYZE TABLE");
+  for (std::string_view option = "MEDIUM"; !option.empty();) {
+    option =
+        in.AcceptAny({"FOR UPGRADE", "QUICK", "FAST", "MEDIUM", "EXTENDED", "CHANGED", "USE_FRM"});
+    upkeep.is_quick |= option == "QUICK";
+  }
+  return upkeep;
+}
+
 }  // namespace
+
+// Without TABLE, ANALYZE is SQLite's.
+bool IsAtUpkeep(Cursor& cursor) {
+  if (!cursor.IsAny({"CHECK", "ANALYZE", "OPTIMIZE", "REPAIR"})) return false;
+  const size_t at = cursor.Is("LOCAL", 1) || cursor.Is("NO_WRITE_TO_BINLOG", 1) ? 2 : 1;
+  return cursor.Is("TABLE", at) || (cursor.Is("TABLES", at) && cursor.Peek(at + 1).IsName());
+}
 
 std::optional<SessionCommand> ParseSessionCommand(Cursor& cursor) {
   using Command = SessionCommand;
@@ -88,6 +126,8 @@ std::optional<SessionCommand> ParseSessionCommand(Cursor& cursor) {
   if (!cursor.AcceptAny({"UNLOCK TABLES", "UNLOCK TABLE"}).empty()) {
     return Command{.kind = Command::kUnlockTables};
   }
+  if (IsAtUpkeep(cursor)) return ParseUpkeep(cursor);
+  if (cursor.Accept("SHOW GRANTS")) return ParseShowGrants(cursor);
   if (cursor.Accept("KILL")) return ParseKill(cursor);
   if (cursor.Accept("USE")) return ParseUse(cursor);
   if (cursor.Accept("SHOW PROCESSLIST")) return Command{.kind = Command::kList};

@@ -6,6 +6,7 @@
 
 #include "absl/strings/numbers.h"
 #include "common/base/text.h"
+#include "frontend/dialect/lock_calls.h"
 #include "frontend/dialect/parser.h"
 #include "frontend/dialect/variables.h"
 
@@ -13,17 +14,6 @@ namespace sextant::mysql {
 namespace {
 
 constexpr size_t kMaxChanges = 2000;  // as many as a query has columns
-
-struct LockFunction {
-  std::string_view name;
-  sql::LockCall::Function function;
-  size_t arguments;
-};
-constexpr LockFunction kLockFunctions[] = {{"GET_LOCK", sql::LockCall::kGet, 2},
-                                           {"RELEASE_LOCK", sql::LockCall::kRelease, 1},
-                                           {"RELEASE_ALL_LOCKS", sql::LockCall::kReleaseAll, 0},
-                                           {"IS_FREE_LOCK", sql::LockCall::kIsFree, 1},
-                                           {"IS_USED_LOCK", sql::LockCall::kIsUsed, 1}};
 
 void AddChange(Cursor& in, VariableChange change, SessionEffects* effects) {
   if (effects->changes.size() == kMaxChanges) {
@@ -50,7 +40,18 @@ void TakeAssignment(Cursor& in, size_t index, const SelectCore& core, ResultColu
   AddChange(in, {.name = std::string(name), .column = index}, effects);
 }
 
+// Only if all calls of the statement are such columns, so that they run in their order.
+bool AreLockCallsColumns(const Cursor& in, const SelectCore& core) {
+  const auto is_call = [](const ResultColumn& column) {
+    return LockFunctionOf(column.value).has_value();
+  };
+  const auto is_star = [](const ResultColumn& column) { return column.value.kind == Expr::kStar; };
+  return core.from.empty() && std::ranges::none_of(core.columns, is_star) &&
+         std::cmp_equal(std::ranges::count_if(core.columns, is_call), in.lock_calls());
+}
+
 void TakeColumns(Cursor& in, SelectCore* core, SessionEffects* effects) {
+  const bool takes_locks = AreLockCallsColumns(in, *core);
   std::vector<ResultColumn> columns;
   bool has_star = false;
   for (size_t i = 0; i < core->columns.size() && in.ok(); ++i) {
@@ -60,15 +61,13 @@ void TakeColumns(Cursor& in, SelectCore* core, SessionEffects* effects) {
       column.alias = column.alias.value_or(column.source);
       TakeAssignment(in, i, *core, &column, effects);
     }
-    const auto* const lock =
-        std::ranges::find(kLockFunctions, column.value.text, &LockFunction::name);
-    if (column.value.kind != Expr::kCall || lock == std::end(kLockFunctions) ||
-        !core->from.empty() || has_star || column.value.args.size() != lock->arguments) {
+    const std::optional<sql::LockCall::Function> function = LockFunctionOf(column.value);
+    if (!takes_locks || !function.has_value()) {
       columns.push_back(std::move(column));
       continue;
     }
-    effects->locks.push_back({.column = i, .function = lock->function});
-    if (lock->arguments == 0) column.value.args.emplace_back();
+    effects->locks.push_back({.column = i, .function = *function});
+    if (column.value.args.empty()) column.value.args.emplace_back();
     for (Expr& argument : column.value.args) {
       columns.push_back(
           {.value = std::move(argument), .alias = column.alias.value_or(column.source)});
@@ -139,10 +138,6 @@ size_t SessionEffects::bytes() const {
   return bytes;
 }
 
-bool IsLockFunction(std::string_view name) {
-  return std::ranges::find(kLockFunctions, name, &LockFunction::name) != std::end(kLockFunctions);
-}
-
 SessionEffects TakeSessionEffects(Cursor& cursor, Select* select) {
   SessionEffects effects;
   if (select->cores.size() == 1 && std::ranges::any_of(select->cores[0].columns, HasEffect)) {
@@ -179,8 +174,12 @@ SessionEffects ParseSet(Cursor& cursor, std::vector<ResultColumn>* values) {
       VariableChange change{.name = "@@character_set_client"};
       cursor.Accept("=");
       if (!cursor.Accept("DEFAULT")) change.constant = std::string(cursor.ExpectName());
-      if (cursor.Accept("COLLATE")) cursor.ExpectName();
       AddChange(cursor, std::move(change), &effects);
+      if (cursor.Accept("COLLATE") && !cursor.Accept("DEFAULT")) {
+        AddChange(cursor,
+                  {.name = "@@collation_connection", .constant = std::string(cursor.ExpectName())},
+                  &effects);
+      }
     } else {
       VariableChange change{.name = cursor.Peek().kind == Token::kVariable
                                         ? std::string(cursor.Take().text)

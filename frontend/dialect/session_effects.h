@@ -37,13 +37,12 @@ struct RowRange {
 struct SessionEffects {
   std::vector<VariableChange> changes;
   std::vector<LockColumn> locks;
-  bool consumes_row = false;  // SET and INTO: the client does not get it
+  bool asks_for_locks = false;  // it has calls that are no such columns (lock_calls.h)
+  bool consumes_row = false;    // SET and INTO: the client does not get it
   std::optional<RowRange> range;
 
   size_t bytes() const;
 };
-
-bool IsLockFunction(std::string_view name);
 
 // Takes INTO, SQL_CALC_FOUND_ROWS, and the columns that are `@a := x` or a lock function, out of a
 // client's query.

@@ -74,6 +74,8 @@ class SqlWriter {
   void Clause(std::string_view keyword, const std::optional<Expr>& condition);
   // A value that is written to this column, which may be null.
   void Stored(const Expr& value, const ColumnInfo* column);
+  // What a NOT NULL column without a default gets without strict mode.
+  void ImplicitDefault(const ColumnInfo& column);
   // Later references to the column mean this value, as within MySQL's SET.
   void StoredAndRemembered(const Expr& value, const Expr& target);
   void Remembered(const Source& table, const ColumnInfo& column);
@@ -96,6 +98,10 @@ class SqlWriter {
   void IgnoreErrors() { ignores_errors_ = checks_nulls_ = true; }
   // With IGNORE or REPLACE, SQLite takes a NULL for a NOT NULL column without an error.
   void CheckNulls() { checks_nulls_ = true; }
+  // A NULL for such a column becomes its implicit default.
+  void ReplaceNulls() { replaces_nulls_ = true; }
+  // The parameter with the answers to calls for named locks (lock_calls.h). Unset: there is none.
+  void SetLockAnswers(std::optional<uint32_t> slot) { lock_answers_ = slot; }
 
   bool has_semantics() const { return has_semantics_; }
   bool is_definition() const { return is_definition_; }
@@ -125,11 +131,11 @@ class SqlWriter {
   void Slot(const Expr& expr);
   bool IsBound(const Expr& expr) const { return expr.is_bindable && first_bound_slot_.has_value(); }
   void Bind(const Expr& literal, bool is_integer);
-  void Converted(const Expr& value, const ColumnInfo& column);
   void Column(const Expr& expr);
   void Unary(const Expr& expr, Binding place);
   void Binary(const Expr& expr, Binding place);
   void Case(const Expr& expr);
+  void Collate(const Expr& expr, Binding place);
   void Cast(const Expr& expr);
   void Arithmetic(const Expr& expr, Binding place, bool is_rounded = true);
   void ExactArithmetic(const Expr& expr, bool is_rounded);
@@ -145,6 +151,11 @@ class SqlWriter {
   bool AsPosition(const Expr& expr);
   // A value that is sorted or grouped by.
   void AsKey(const Expr& expr);
+  // As AsKey, for a function that compares bytes.
+  void AsSortKey(const Expr& expr);
+
+  // print_stored.cc
+  void Converted(const Expr& value, const ColumnInfo& column);
 
   // print_comparison.cc
   void Comparison(const Expr& expr);
@@ -156,6 +167,8 @@ class SqlWriter {
   // Whether a function of SQLite, which knows no affinities, compares them as MySQL does.
   bool AreComparedAsGiven(const Expr& a, const Expr& b) const;
   void Like(const Expr& expr);
+  void UnicodeLike(const Expr& expr, sql::Collation collation);
+  void Escape(const Expr& like);
   void Regexp(const Expr& text, const Expr& pattern, bool ignores_case);
   // One side of a comparison, converted as the other side demands.
   void Compared(const Expr& expr, const Expr& other, Side side);
@@ -165,10 +178,15 @@ class SqlWriter {
   // Sorts what `value` is compared with by the conversion that it needs for each.
   using Group = std::vector<const Expr*>;
   std::vector<Group> GroupsOf(const Expr& value, const Group& others) const;
-  bool IgnoresCase(std::span<const Expr> operands) const;
+  // The collation that they are compared by; kBinary without mysql_semantics.
+  sql::Collation CommonCollation(std::span<const Expr> operands) const;
+  bool IgnoresCase(std::span<const Expr> operands) const {
+    return CommonCollation(operands) != sql::Collation::kBinary;
+  }
 
   // print_call.cc
   void Call(const Expr& call, Binding place);
+  void LockCall(const Expr& call);
   bool CallByOwnRule(const Expr& call, Binding place);
   void PlainCall(std::string_view name, const Expr& call);
   void Template(std::string_view sql, const Expr& call);
@@ -185,6 +203,7 @@ class SqlWriter {
   // print_select.cc
   void Subquery(const Expr& expr);
   void Core(const SelectCore& core);
+  void CatalogTable(const Source& source);
   void PrintSource(const Source& source);
   void PrintWindow(const Window& window);
   void OrderBy(const std::vector<Ordering>& order, bool is_of_compound = false);
@@ -203,8 +222,9 @@ class SqlWriter {
   bool numbers_slots_ = false;       // the text under way may be written again
   bool needs_schema_ = false;
   bool locks_ = false, reads_tables_ = false;
-  bool is_storing_ = false;  // the value under way goes into a column
-  bool ignores_errors_ = false, checks_nulls_ = false;
+  bool refuses_zero_divisor_ = false;  // the value under way goes into a column, in strict mode
+  bool ignores_errors_ = false, checks_nulls_ = false, replaces_nulls_ = false;
+  std::optional<uint32_t> lock_answers_;
   std::string warning_;
   std::optional<std::string_view> upsert_alias_;
   int queries_ = 0;  // that are being written

@@ -69,6 +69,7 @@ enum class Fact {
   kFoundRows,
   kConnectionId,
   kUser,
+  kLockAnswers,
   kVariable
 };
 struct Hidden {

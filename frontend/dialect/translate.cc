@@ -7,10 +7,11 @@
 #include "absl/strings/ascii.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "frontend/dialect/catalog.h"
 #include "frontend/dialect/definitions.h"
 #include "frontend/dialect/parser.h"
 #include "frontend/dialect/printer.h"
+#include "frontend/dialect/show.h"
+#include "frontend/dialect/sql_mode.h"
 #include "sql/request/outline.h"
 
 namespace sextant::mysql {
@@ -19,6 +20,7 @@ namespace {
 // Statements that only MySQL has, and what to do instead.
 constexpr std::pair<std::string_view, std::string_view> kRefusedStatements[] = {
     {"CALL", "keep the logic in your program, or in triggers"},
+    {"CHECKSUM", "compare the rows in your program"},
     {"EXECUTE", "use your driver's prepared statements"},
     {"FLUSH", "there is nothing to flush"},
     {"GRANT", "users are managed by `sextant user`"},
@@ -36,8 +38,9 @@ Plan SqlPlan(std::string sql, Plan::Effect effect) {
 }
 
 bool IsAtDefinition(Cursor& cursor) {
-  return cursor.IsAny({"CREATE", "ALTER", "DROP", "RENAME", "TRUNCATE", "ANALYZE", "OPTIMIZE",
-                       "REINDEX", "VACUUM"});
+  return cursor.IsAny(
+             {"CREATE", "ALTER", "DROP", "RENAME", "TRUNCATE", "ANALYZE", "REINDEX", "VACUUM"}) &&
+         !IsAtUpkeep(cursor);
 }
 
 bool IsVerbAt(Cursor& cursor, size_t ahead) {
@@ -69,9 +72,6 @@ std::optional<Tree> ParseStatement(Cursor& cursor, bool is_explained, SessionEff
     Select values{.cores = {SelectCore()}};
     *effects = ParseSet(cursor, &values.cores[0].columns);
     if (values.cores[0].columns.empty()) return std::nullopt;
-    const SessionEffects inner = TakeSessionEffects(cursor, &values);
-    if (!inner.locks.empty() || !inner.changes.empty())
-      cursor.Refuse("a lock function or := in a value of SET", "use SELECT ... INTO");
     return values;
   }
   Tree tree = cursor.Accept("DO") ? Select{.cores = {{.columns = ParseResultColumns(cursor)}}}
@@ -88,6 +88,9 @@ SessionEffects Parse(std::string_view explain, ParsedStatement* parsed) {
   SessionEffects effects;
   parsed->explain = explain;
   parsed->tree = ParseStatement(parsed->cursor, !explain.empty(), &effects);
+  // It comes last, so that the other values have the same slots as in earlier releases.
+  effects.asks_for_locks = explain.empty() && parsed->cursor.lock_calls() > effects.locks.size();
+  if (effects.asks_for_locks) parsed->lock_answers = parsed->cursor.AddHidden({Fact::kLockAnswers});
   parsed->slots = parsed->cursor.parameters() + parsed->cursor.hidden().size();
   return effects;
 }
@@ -95,6 +98,7 @@ SessionEffects Parse(std::string_view explain, ParsedStatement* parsed) {
 // `cursor` takes the errors. That of a long INSERT must be the statement's own.
 DataStatement Print(Cursor& cursor, const ParsedStatement& parsed, Schema* schema, SqlWriter* out) {
   out->Write(parsed.explain);
+  out->SetLockAnswers(parsed.lock_answers);
   if (!parsed.tree.has_value()) return {.verb = Verb::kSelect};
   DataStatement statement = PrintDataStatement(cursor, *parsed.tree, schema, out);
   if (!parsed.explain.empty()) statement = {.verb = Verb::kSelect};
@@ -142,7 +146,11 @@ absl::StatusOr<Plan> Dispatch(ParsedStatement* parsed) {
     return plan;
   }
   if (const std::optional<SessionCommand> command = ParseSessionCommand(cursor)) {
-    return Plan{.kind = Plan::kCommand, .command = *command};
+    const bool writes =
+        command->kind == SessionCommand::kAnalyze || command->kind == SessionCommand::kOptimize;
+    return Plan{.kind = Plan::kCommand,
+                .effect = writes ? Plan::kDefines : Plan::kControls,
+                .command = *command};
   }
   if (cursor.IsAny({"SHOW", "DESCRIBE", "DESC", "EXPLAIN"})) return TranslateShow(cursor, nullptr);
   if (cursor.AtEnd()) return absl::InvalidArgumentError("the statement is empty");
@@ -174,8 +182,14 @@ absl::StatusOr<TypedSql> PrintTyped(Cursor& cursor, const ParsedStatement& parse
 }
 
 absl::StatusOr<TypedSql> Typed(const sql::MysqlMode& mode, Schema& schema) {
-  if (const ParsedStatement* const parsed = ParsedSource(mode)) {
+  const uint32_t modes = schema.has_mysql_semantics() ? mode.modes : 0;
+  // A frontend parses without modes.
+  const bool reads_otherwise =
+      (modes & kPipesAsOr) != 0 && mode.source.find("||") != std::string::npos;
+  if (const ParsedStatement* const parsed = ParsedSource(mode);
+      parsed != nullptr && !reads_otherwise) {
     Cursor errors("", parsed->database);
+    errors.SetModes(modes);
     return PrintTyped(errors, *parsed, schema);
   }
   ParsedStatement parsed(mode.source, mode.database);
@@ -187,6 +201,7 @@ absl::StatusOr<TypedSql> Typed(const sql::MysqlMode& mode, Schema& schema) {
     return TypedSql{.sql = std::move(plan->sql.sql), .is_definition = plan->is_definition};
   }
   if (cursor.Is("SHOW")) return TypedSql{.sql = TranslateShow(cursor, &schema).sql.sql};
+  cursor.SetModes(modes);
   Parse(TakeExplain(cursor), &parsed);  // the frontend sees to the effects
   return PrintTyped(cursor, parsed, schema);
 }

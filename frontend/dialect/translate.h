@@ -38,6 +38,7 @@ struct ParsedStatement {
   std::string_view explain;  // what stands for EXPLAIN in SQLite's SQL
   std::optional<Tree> tree;  // none for a SET of constants
   size_t slots = 0;          // for the values that are bound: the client's and the session's
+  std::optional<uint32_t> lock_answers;  // the slot of that value (lock_calls.h)
 };
 // Null unless the mode has the tree of its present source.
 const ParsedStatement* ParsedSource(const sql::MysqlMode& mode);
@@ -64,7 +65,9 @@ struct Plan {
   sql::StatementKind sql_kind;                    // of `sql`, which is outlined
 
   size_t bytes() const {
-    return sizeof(Plan) + sql.bytes() + table.size() + source.size() + effects.bytes();
+    size_t all = sizeof(Plan) + sql.bytes() + table.size() + source.size() + effects.bytes();
+    for (const std::string& name : command.names) all += sizeof(std::string) + name.size();
+    return all;
   }
 };
 

@@ -17,6 +17,11 @@ namespace {
 // The lexer refuses it between tokens, so no statement reads like the shape of another.
 constexpr char kClassMark = '\1';
 
+// What a translation depends on, beside the source and the schema.
+std::string KeyPrefix(const sql::MysqlMode& mode) {
+  return mode.database + (mode.modes != 0 ? " " + std::to_string(mode.modes) : "") + kClassMark;
+}
+
 // The literals of a source. It has none if it is too long to be bound.
 class Shape {
  public:
@@ -34,7 +39,7 @@ class Shape {
 
   // With the classes of those literals, or with null, of all that have one.
   std::string Key(const std::vector<BoundLiteral>* bound) const {
-    std::string key = mode_.database + kClassMark;
+    std::string key = KeyPrefix(mode_);
     key.reserve(key.size() + mode_.source.size() + literals_.size());
     size_t copied = 0;
     for (size_t i = 0; i < literals_.size(); ++i) {
@@ -95,7 +100,7 @@ bool Translation::IsAppliedTo(const sql::Statement& statement) const {
 
 Translation TranslationCache::Find(const sql::MysqlMode& mode) const {
   if (!entries_.Admits(mode.source.size())) return {};
-  std::shared_ptr<const TypedSql> found = entries_.Find(mode.database + kClassMark + mode.source);
+  std::shared_ptr<const TypedSql> found = entries_.Find(KeyPrefix(mode) + mode.source);
   if (found != nullptr && found->bound.empty()) return {std::move(found)};
   const Shape shape(mode);
   const std::string general = shape.Key(nullptr);
@@ -109,8 +114,7 @@ Translation TranslationCache::Keep(const sql::MysqlMode& mode,
                                    std::shared_ptr<const TypedSql> typed) {
   const size_t bytes = sizeof(TypedSql) + mode.source.size() + typed->sql.size();
   if (typed->bound.empty()) {
-    if (entries_.Admits(bytes))
-      entries_.Keep(mode.database + kClassMark + mode.source, typed, bytes);
+    if (entries_.Admits(bytes)) entries_.Keep(KeyPrefix(mode) + mode.source, typed, bytes);
     return {std::move(typed)};
   }
   const Shape shape(mode);

@@ -10,6 +10,8 @@
 #include <variant>
 #include <vector>
 
+#include "sql/collation/collation.h"
+
 namespace sextant::mysql {
 
 // Of a tree of expressions, as in SQLite. It bounds every recursion over a tree.
@@ -37,6 +39,9 @@ struct ValueType {
   uint8_t scale = 0;  // digits after the point, also of seconds
   Collation collation = kOfLiteral;
   bool is_unsigned = false;
+  // Of kIgnoresCase: which collation it is, and whether COLLATE has named it.
+  sql::Collation folding = sql::Collation::kBinary;
+  bool is_folding_named = false;
 
   bool is_exact() const { return kind >= kBoolean && kind <= kDecimal; }
   bool is_number() const { return kind >= kBoolean && kind <= kDouble; }
@@ -79,7 +84,8 @@ struct Expr {
   Kind kind = kNull;
   bool is_negated = false;  // NOT IN, NOT LIKE, NOT BETWEEN, IS NOT
   uint16_t height = 1;
-  uint32_t slot = kNoSlot;  // its position among the bound values, if it is bound
+  // Its position among the bound values, if it is bound. A call for a named lock has its number.
+  uint32_t slot = kNoSlot;
   std::string_view text;
   std::string_view table;
   std::vector<Expr> args;
@@ -135,6 +141,7 @@ struct Source {
   std::optional<std::string_view> indexed_by;  // empty: NOT INDEXED
   std::optional<Expr> on;
   std::vector<std::string_view> using_columns;
+  std::vector<Expr> session_values;  // for the "?" in the SQL of a table of information_schema
 
   std::string_view visible_name() const { return alias.empty() ? name : alias; }
 };

@@ -3,10 +3,14 @@
 
 #include <algorithm>
 #include <charconv>
+#include <tuple>
 #include <utility>
 
 #include "common/base/text.h"
+#include "frontend/dialect/catalog.h"
 #include "frontend/dialect/functions.h"
+#include "frontend/dialect/grouping.h"
+#include "frontend/dialect/sql_mode.h"
 
 namespace sextant::mysql {
 namespace {
@@ -67,8 +71,11 @@ ValueType TypeOfBinary(const Expr& expr) {
     return TypeOfArithmetic(expr);
   if (name == "->") return {ValueType::kJson};
   if (name == "->>") return {ValueType::kText, 0, ValueType::kMindsCase};
-  if (name == "||")
-    return {ValueType::kText, 0, std::max(left.type.collation, right.type.collation)};
+  if (name == "||") {
+    ValueType text{ValueType::kText};
+    for (const Expr& part : expr.args) AddCollation(part.type, &text);
+    return text;
+  }
   const bool is_integer =
       name == "DIV" || name == "&" || name == "|" || name == "^" || name == "<<" || name == ">>";
   return {is_integer ? ValueType::kInteger : ValueType::kBoolean};
@@ -83,8 +90,19 @@ ValueType TypeOfCase(const Expr& expr) {
 
 ValueType TypeOfColumn(const ColumnInfo& column) {
   ValueType type = TypeNamed(column.type);
-  if (type.kind == ValueType::kText)
-    type.collation = column.ignores_case ? ValueType::kIgnoresCase : ValueType::kMindsCase;
+  if (type.kind != ValueType::kText) return type;
+  const bool folds =
+      column.collation == sql::Collation::kNoCase || sql::IsUnicode(column.collation);
+  type.collation = folds ? ValueType::kIgnoresCase : ValueType::kMindsCase;
+  if (folds) type.folding = column.collation;
+  return type;
+}
+
+ValueType TypeOfCollate(const Expr& expr) {
+  ValueType type{expr.args[0].type.kind, expr.args[0].type.scale, ValueType::kExplicitlyBinary};
+  type.folding = CollationNamed(expr.text).value_or(sql::Collation::kBinary);
+  type.is_folding_named = type.folding != sql::Collation::kBinary;
+  if (type.is_folding_named) type.collation = ValueType::kIgnoresCase;
   return type;
 }
 
@@ -170,12 +188,32 @@ ValueType Merge(ValueType a, ValueType b) {
   if (a.kind == ValueType::kNull || b.kind == ValueType::kNull)
     return a.kind == ValueType::kNull ? b : a;
   if (a.kind == ValueType::kUnknown || b.kind == ValueType::kUnknown) return {};
-  ValueType both{std::max(a.kind, b.kind), std::max(a.scale, b.scale),
-                 std::max(a.collation, b.collation)};
+  ValueType both{std::max(a.kind, b.kind), std::max(a.scale, b.scale)};
+  AddCollation(a, &both);
+  AddCollation(b, &both);
   if (a.kind == b.kind || (a.is_number() && b.is_number()) || (a.is_date() && b.is_date()))
     return both;
   const bool has_bytes = a.kind == ValueType::kBytes || b.kind == ValueType::kBytes;
-  return {has_bytes ? ValueType::kBytes : ValueType::kText, 0, both.collation};
+  both.kind = has_bytes ? ValueType::kBytes : ValueType::kText;
+  both.scale = 0;
+  return both;
+}
+
+// MySQL refuses to mix two _ci columns. Here the newer collation prevails, so that a table which
+// is not yet converted can be joined.
+void AddCollation(ValueType other, ValueType* type) {
+  const auto strength = [](ValueType one) {
+    return std::tuple(one.collation == ValueType::kExplicitlyBinary, one.is_folding_named,
+                      one.collation, one.folding);
+  };
+  if (strength(other) <= strength(*type)) return;
+  type->collation = other.collation;
+  type->folding = other.folding;
+  type->is_folding_named = other.is_folding_named;
+}
+
+sql::Collation CollationOf(ValueType type, sql::Collation of_literal) {
+  return type.collation == ValueType::kOfLiteral ? of_literal : type.folding;
 }
 
 ValueType NumericType(const Expr& expr) {
@@ -265,6 +303,8 @@ void Typer::Declare(const std::vector<Source>& sources) {
       Add(&tables_, {source.visible_name(), common->columns, &source});
     } else if (const TableInfo* const table = Find(source)) {
       Declare(source.visible_name(), *table, &source);
+    } else if (EqualsIgnoringCase(source.database, "information_schema")) {
+      Add(&tables_, {source.visible_name(), CatalogColumns(source.name), &source});
     } else if (source.nested.empty()) {
       Add(&tables_, {source.visible_name(), {}, &source});
     }
@@ -346,15 +386,18 @@ ValueType Typer::TypeOf(const Expr& expr) {
           expr.args[0].type.scale == 0 && expr.args[1].type.scale == 0) {
         return {};  // SQLite's division of integers
       }
+      if (expr.text == "-" && cursor_.has_mode(kNoUnsignedSubtraction)) {
+        ValueType difference = TypeOfBinary(expr);
+        difference.is_unsigned = false;
+        return difference;
+      }
       return TypeOfBinary(expr);
     case Expr::kCase:
       return TypeOfCase(expr);
     case Expr::kCast:
       return TypeOfCast(expr);
     case Expr::kCollate:
-      return {expr.args[0].type.kind, expr.args[0].type.scale,
-              SqliteCollation(expr.text) == "BINARY" ? ValueType::kExplicitlyBinary
-                                                     : ValueType::kIgnoresCase};
+      return TypeOfCollate(expr);
     case Expr::kCall:
       return TypeOfCall(expr, schema_ != nullptr && schema_->has_mysql_semantics());
     default:
@@ -434,6 +477,8 @@ TypedColumns Typer::Resolve(const SelectCore& core, const Limits* limits) {
   }
   if (core.having.has_value()) Resolve(*core.having);
   if (limits != nullptr) Resolve(*limits);
+  if (cursor_.ok() && cursor_.has_mode(kOnlyFullGroupBy))
+    cursor_.Fail(CheckGrouping(core, limits, *this));
   tables_.resize(std::exchange(own_tables_, outer));
   return columns;
 }

@@ -21,6 +21,9 @@ ValueType TypeNamed(std::string_view declared);
 std::string DeclaredType(ValueType type, bool has_mysql_semantics);
 // The type that holds the values of both.
 ValueType Merge(ValueType a, ValueType b);
+// Gives `type` the collation of `other`, if that prevails.
+void AddCollation(ValueType other, ValueType* type);
+sql::Collation CollationOf(ValueType type, sql::Collation of_literal = sql::Collation::kGeneral);
 // The type of a value in arithmetic.
 ValueType NumericType(const Expr& expr);
 

@@ -7,10 +7,14 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
-#include "absl/strings/str_split.h"
+#include "absl/strings/str_replace.h"
 #include "common/base/ids.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "frontend/dialect/catalog.h"
+#include "frontend/dialect/mysql_lists.h"
+#include "frontend/dialect/name_list.h"
+#include "frontend/dialect/sql_mode.h"
 #include "frontend/dialect/tokens.h"
 
 namespace sextant::mysql {
@@ -20,6 +24,7 @@ struct Variable {
   enum Use : uint8_t {
     kIgnored,  // setting it could change no result
     kFixed,    // it may only be set to its value
+    kWarned,   // another value is not obeyed, but programs would fail if it were refused
     kSwitch,
     kNumber,
     kSeconds,  // as in MySQL, from one second to a year
@@ -36,62 +41,74 @@ constexpr Variable kVariables[] = {
     {"binlog_format", "ROW", Variable::kFixed},
     {"binlog_row_image", "FULL", Variable::kFixed},
     {"binlog_row_metadata", "FULL", Variable::kFixed},
+    {"binlog_row_value_options", "", Variable::kFixed},
+    {"binlog_transaction_compression", "OFF", Variable::kFixed},
     {"character_set_client", "utf8mb4", Variable::kOwnRule},
     {"character_set_connection", "utf8mb4", Variable::kOwnRule},
     {"character_set_database", "utf8mb4", Variable::kOwnRule},
     {"character_set_results", "utf8mb4", Variable::kOwnRule},
     {"character_set_server", "utf8mb4", Variable::kOwnRule},
     {"character_set_system", "utf8mb3", Variable::kOwnRule},
-    {"collation_connection", "utf8mb4_bin"},
+    {"collation_connection", "utf8mb4_bin", Variable::kOwnRule},
     {"collation_database", "utf8mb4_bin"},
     {"collation_server", "utf8mb4_bin"},
+    {"completion_type", "NO_CHAIN", Variable::kFixed},
+    {"cte_max_recursion_depth", "4294967295", Variable::kOwnRule},
     {"default_storage_engine", "InnoDB"},
+    {"default_table_encryption", "OFF", Variable::kFixed},
+    {"default_week_format", "0", Variable::kFixed},
     {"div_precision_increment", "4", Variable::kFixed},
+    {"error_count", "0", Variable::kFixed},
+    {"event_scheduler", "DISABLED", Variable::kFixed},
     {"explicit_defaults_for_timestamp", "ON", Variable::kFixed},
     {"foreign_key_checks", "OFF", Variable::kSwitch},
-    {"group_concat_max_len", "4294967295"},
+    {"group_concat_max_len", "4294967295", Variable::kOwnRule},
     {"gtid_executed", "", Variable::kFixed},
     {"gtid_mode", "OFF", Variable::kFixed},
-    {"have_ssl", "YES", Variable::kFixed},
-    {"hostname", "sextant", Variable::kFixed},
-    {"identity", "0", Variable::kFixed},
+    {"gtid_purged", "", Variable::kFixed},
+    {"have_geometry", "NO", Variable::kFixed},
+    {"have_profiling", "NO", Variable::kFixed},
+    {"have_query_cache", "NO", Variable::kFixed},
+    {"identity", "0", Variable::kNumber},
     {"information_schema_stats_expiry", "0"},
-    {"init_connect", ""},
-    {"innodb_default_row_format", "dynamic"},
-    {"innodb_file_per_table", "ON"},
+    {"init_connect", "", Variable::kFixed},
+    {"innodb_default_row_format", "dynamic", Variable::kFixed},
     {"innodb_lock_wait_timeout", "10", Variable::kNumber},
     {"innodb_read_only", "OFF", Variable::kFixed},
     {"innodb_strict_mode", "ON"},
     {"interactive_timeout", "28800"},
-    {"last_insert_id", "0", Variable::kFixed},
+    {"last_insert_id", "0", Variable::kNumber},
+    {"lc_messages", "en_US", Variable::kWarned},
     {"lc_time_names", "en_US", Variable::kFixed},
     {"license", "Apache-2.0", Variable::kFixed},
+    {"local_infile", "OFF", Variable::kFixed},
     {"lock_wait_timeout", "10", Variable::kNumber},
     {"log_bin", "OFF", Variable::kFixed},
     {"lower_case_table_names", "2", Variable::kFixed},  // kept as typed, compared in any case
-    {"max_allowed_packet", "33554432"},
+    {"max_allowed_packet", "33554432", Variable::kFixed},
     {"max_execution_time", "0", Variable::kOwnRule},  // in milliseconds
-    {"max_join_size", "18446744073709551615"},
+    {"max_join_size", "18446744073709551615", Variable::kWarned},
     {"max_statement_time", "0", Variable::kOwnRule},  // the same in seconds, as MariaDB has it
-    {"net_buffer_length", "16384"},
+    {"net_buffer_length", "16384", Variable::kFixed},
     {"net_read_timeout", "30", Variable::kSeconds},
     {"net_write_timeout", "60", Variable::kSeconds},
     {"note_verbosity", ""},
     {"performance_schema", "OFF", Variable::kFixed},
-    {"port", "0", Variable::kFixed},
+    {"profiling", "OFF", Variable::kFixed},
     {"protocol_version", "10", Variable::kFixed},
     {"query_cache_size", "0"},
     {"query_cache_type", "OFF"},
     {"read_only", "OFF", Variable::kFixed},
+    {"resultset_metadata", "FULL", Variable::kFixed},
     {"server_id", "1", Variable::kFixed},
     {"server_uuid", "", Variable::kFixed},
-    {"socket", "", Variable::kFixed},
     {"sql_auto_is_null", "OFF", Variable::kFixed},
-    {"sql_big_selects", "ON"},
+    {"sql_big_selects", "ON", Variable::kWarned},
+    {"sql_generate_invisible_primary_key", "OFF", Variable::kFixed},
     {"sql_log_bin", "ON", Variable::kOwnRule},
-    {"sql_mode", "PIPES_AS_CONCAT", Variable::kOwnRule},  // "||" joins texts, as SQLite has it
+    {"sql_mode", "", Variable::kOwnRule},
     {"sql_notes", "ON"},
-    {"sql_quote_show_create", "ON"},
+    {"sql_quote_show_create", "ON", Variable::kFixed},
     {"sql_require_primary_key", "OFF", Variable::kFixed},
     {"sql_safe_updates", "OFF", Variable::kSwitch},
     {"sql_select_limit", "18446744073709551615", Variable::kNumber},
@@ -106,7 +123,6 @@ constexpr Variable kVariables[] = {
     {"unique_checks", "ON"},
     {"version", kServerVersion, Variable::kFixed},
     {"version_comment", "Sextant", Variable::kFixed},
-    {"version_compile_machine", "", Variable::kFixed},
     {"version_compile_os", "Linux", Variable::kFixed},
     {"wait_timeout", "28800", Variable::kSeconds},
     {"warning_count", "0", Variable::kFixed},
@@ -116,13 +132,30 @@ constexpr std::string_view kIsolationLevels[] = {"READ-UNCOMMITTED", "READ-COMMI
                                                  "REPEATABLE-READ", "SERIALIZABLE"};
 constexpr std::string_view kNamesOfUtc[] = {"+00:00", "+0:00",   "-00:00", "UTC",
                                             "GMT",    "ETC/UTC", "SYSTEM"};
-// They would change how statements are read.
-constexpr std::string_view kRefusedModes[] = {
-    "ANSI",   "ANSI_QUOTES", "NO_BACKSLASH_ESCAPES", "HIGH_NOT_PRECEDENCE",
-    "ORACLE", "MSSQL",       "EMPTY_STRING_IS_NULL", "PAD_CHAR_TO_FULL_LENGTH"};
-// They would change the values that are stored.
-constexpr std::string_view kModesOfValues[] = {"SIMULTANEOUS_ASSIGNMENT",
-                                               "TIME_TRUNCATE_FRACTIONAL"};
+// Variables without a value that may be set all the same. They tune or trace parts of MySQL that
+// are not here, or concern statements and functions that are refused.
+constexpr std::string_view kWithoutEffect =
+    "big_tables,block_encryption_mode,bulk_insert_buffer_size,character_set_filesystem,"
+    "connection_memory_chunk_size,default_tmp_storage_engine,end_markers_in_json,"
+    "eq_range_index_dive_limit,generated_random_password_length,global_connection_memory_tracking,"
+    "histogram_generation_max_mem_size,innodb_ddl_buffer_size,innodb_ddl_threads,"
+    "innodb_ft_enable_stopword,innodb_ft_user_stopword_table,innodb_parallel_read_threads,"
+    "innodb_tmpdir,internal_tmp_mem_storage_engine,join_buffer_size,keep_files_on_create,"
+    "long_query_time,low_priority_updates,max_delayed_threads,max_heap_table_size,"
+    "max_insert_delayed_threads,max_length_for_sort_data,max_points_in_geometry,max_seeks_for_key,"
+    "max_sort_length,max_sp_recursion_depth,min_examined_row_limit,myisam_sort_buffer_size,"
+    "myisam_stats_method,net_retry_count,old_alter_table,optimizer_max_subgraph_pairs,"
+    "optimizer_prune_level,optimizer_search_depth,optimizer_switch,optimizer_trace_features,"
+    "optimizer_trace_limit,optimizer_trace_max_mem_size,optimizer_trace_offset,preload_buffer_size,"
+    "print_identified_with_as_hex,profiling_history_size,query_alloc_block_size,query_prealloc_"
+    "size,"
+    "range_alloc_block_size,range_optimizer_max_mem_size,read_buffer_size,read_rnd_buffer_size,"
+    "secondary_engine_cost_threshold,select_into_buffer_size,select_into_disk_sync,"
+    "select_into_disk_sync_delay,show_create_table_skip_secondary_engine,"
+    "show_gipk_in_create_table_and_information_schema,show_old_temporals,sort_buffer_size,"
+    "sql_buffer_result,sql_log_off,tmp_table_size,transaction_alloc_block_size,"
+    "transaction_allow_batching,transaction_prealloc_size,updatable_views_with_limit,"
+    "use_secondary_engine,windowing_use_high_precision,xa_detach_on_prepare";
 
 template <size_t kSize>
 bool IsAmong(std::string_view word, const std::string_view (&words)[kSize]) {
@@ -133,8 +166,8 @@ std::string LowerCase(std::string_view text) { return absl::AsciiStrToLower(std:
 
 // A system variable with its scope.
 struct Named {
-  const Variable* variable = nullptr;
-  std::string key;  // in Session::variables
+  const Variable* variable = nullptr;  // null: MySQL has it, and its value is not known
+  std::string key;                     // in Session::variables
   bool is_global = false;
 };
 
@@ -150,18 +183,27 @@ absl::StatusOr<Named> FindVariable(std::string_view typed) {
   const bool is_global = scope == "global." || scope == "persist.";
   const bool is_next = scope == kNextScope && name.starts_with("transaction_");
   const auto* const variable = std::ranges::find(kVariables, name, &Variable::name);
-  if (variable == std::end(kVariables) ||
+  const bool is_known = variable != std::end(kVariables);
+  if ((!is_known && !IsListed(kListedVariables, name)) ||
       !(scope.empty() || scope == "session." || scope == "local." || is_global || is_next)) {
     return absl::NotFoundError(Text("Unknown system variable '", name, "'"));
   }
-  return Named{variable, is_next ? lower : KeyOf(name), is_global};
+  return Named{is_known ? variable : nullptr, is_next ? lower : KeyOf(name), is_global};
 }
 
 std::string OnOrOff(bool is_on) { return is_on ? "ON" : "OFF"; }
 
+// Null: it is not set.
+const std::string* OwnSqlMode(const Session& session) {
+  const auto set = session.variables.find("sql_mode");
+  return set != session.variables.end() ? std::get_if<std::string>(&set->second) : nullptr;
+}
+
 // As SHOW VARIABLES has it.
 std::string ShownValue(const Variable& variable, const Session& session) {
   const std::string_view name = variable.name;
+  if (name == "sql_mode")
+    return SqlModeInForce(OwnSqlMode(session), session.settings.mysql_semantics);
   if (const auto set = session.variables.find(KeyOf(name)); set != session.variables.end()) {
     return variable.use == Variable::kSwitch ? OnOrOff(set->second == sql::Value(int64_t{1}))
                                              : sql::ToText(set->second);
@@ -174,6 +216,8 @@ std::string ShownValue(const Variable& variable, const Session& session) {
   if (name == "max_statement_time") return Text(limit_ms / 1000.0);
   if (name == "last_insert_id" || name == "identity") return Text(session.last_insert_id);
   if (name == "warning_count") return Text(session.warning_count);
+  if (name == "error_count") return Text(session.error_count);
+  if (name == "collation_database" && session.settings.mysql_binary_collation) return "utf8mb4_bin";
   if (name.ends_with("read_only") && variable.use == Variable::kFixed) {
     return OnOrOff(session.is_on_reader);
   }
@@ -184,21 +228,25 @@ std::string ShownValue(const Variable& variable, const Session& session) {
       return FormatVolumeId(VolumeId(volume)).insert(12, "-").insert(8, "-") + "-0000-000000000000";
     }
   }
-  if (session.settings.mysql_semantics) {
-    if (name == "sql_mode") return Text(variable.value, ",STRICT_TRANS_TABLES");
-    if (name.starts_with("collation_")) return "utf8mb4_general_ci";
-  }
+  if (session.settings.mysql_semantics && name.starts_with("collation_"))
+    return "utf8mb4_general_ci";
   return std::string(variable.value);
 }
 
 // No name or value has a character that needs an escape.
 std::string AllVariables(const Session& session) {
+  std::map<std::string_view, std::string> values;
+  for (const std::string_view name : NamesOf(kListedVariables)) values[name] = "null";
+  for (const Variable& variable : kVariables)
+    values[variable.name] = Text("\"", ShownValue(variable, session), "\"");
   std::string json;
-  for (const Variable& variable : kVariables) {
-    json += Text(json.empty() ? "{\"" : ",\"", variable.name, "\":\"",
-                 ShownValue(variable, session), "\"");
-  }
+  for (const auto& [name, value] : values)
+    json += Text(json.empty() ? "{\"" : ",\"", name, "\":", value);
   return json + "}";
+}
+
+std::string PrivilegeArray(auth::Role role) {
+  return Text("[\"", absl::StrReplaceAll(Text(PrivilegesOf(role)), {{",", "\",\""}}), "\"]");
 }
 
 std::optional<bool> AsSwitch(std::string_view value) {
@@ -226,30 +274,8 @@ absl::Status SetTimeLimit(std::string_view name, const std::string& value, Sessi
 
 absl::Status SetSqlMode(const std::string& value, Session* session,
                         std::vector<std::string>* warnings) {
-  constexpr size_t kMaxModeBytes = 2048;
-  if (value.size() > kMaxModeBytes ||
-      value.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_, ") != std::string::npos) {
-    return WrongValue("sql_mode", "a list of modes", value);
-  }
-  std::string modes = "PIPES_AS_CONCAT";
-  for (const absl::string_view part : absl::StrSplit(value, absl::ByAnyChar(", "))) {
-    const std::string_view mode = View(part);
-    if (IsAmong(mode, kRefusedModes)) {
-      return absl::UnimplementedError(
-          Text("sql_mode ", mode,
-               " is not supported: strings use single or double quotes, names use backticks, and "
-               "backslash is the escape character"));
-    }
-    if (IsAmong(mode, kModesOfValues))
-      return absl::UnimplementedError(Text("sql_mode ", mode, " is not supported: leave it out"));
-    if (mode.empty() || Text(",", modes, ",").find(Text(",", mode, ",")) != std::string::npos) {
-      continue;
-    }
-    modes += Text(",", mode);
-  }
-  session->variables["sql_mode"] = modes;
-  if (!session->settings.mysql_semantics &&
-      (session->Contains("sql_mode", "STRICT_") || session->Contains("sql_mode", "TRADITIONAL"))) {
+  ASSIGN_OR_RETURN(session->variables["sql_mode"], ReadSqlMode(value));
+  if (!session->settings.mysql_semantics && session->Contains("sql_mode", "STRICT_")) {
     warnings->emplace_back(
         "a strict sql_mode has no effect, because mysql_semantics is off: run `sextant database "
         "set mysql_semantics=on`");
@@ -257,11 +283,27 @@ absl::Status SetSqlMode(const std::string& value, Session* session,
   return absl::OkStatus();
 }
 
+// There is no such limit. Programs raise it to be rid of it, and only one that lowers it wants it.
+absl::Status LiftLimit(std::string_view name, const std::string& value, double mysql_default) {
+  double number = 0;
+  if (!absl::SimpleAtod(value, &number)) return WrongValue(name, "a number", value);
+  if (number >= mysql_default) return absl::OkStatus();
+  return absl::UnimplementedError(
+      Text(name, " below ", mysql_default, " is not supported: there is no such limit"));
+}
+
 absl::Status SetByOwnRule(const Named& named, const std::string& value, Session* session,
                           std::vector<std::string>* warnings) {
   const std::string_view name = named.variable->name;
   if (name.starts_with("max_")) return SetTimeLimit(name, value, session);
   if (name == "sql_mode") return SetSqlMode(value, session, warnings);
+  if (name == "group_concat_max_len") return LiftLimit(name, value, 1024);
+  if (name == "cte_max_recursion_depth") return LiftLimit(name, value, 1000);
+  if (name == "collation_connection") {
+    if (value.ends_with("_CI") != ShownValue(*named.variable, *session).ends_with("_ci"))
+      warnings->push_back(Text(name, " has no effect: use COLLATE to compare two literals"));
+    return absl::OkStatus();
+  }
   if (name == "sql_log_bin") {  // dumps switch it off, and must load
     if (!AsSwitch(value).value_or(false)) {
       warnings->emplace_back("sql_log_bin has no effect: replicas get the changes of all sessions");
@@ -292,9 +334,14 @@ absl::Status SetSystemVariable(const Named& named, const std::string& value, Ses
   switch (named.variable->use) {
     case Variable::kIgnored:
       break;
-    case Variable::kFixed: {
+    case Variable::kFixed:
+    case Variable::kWarned: {
       const std::string now = ShownValue(*named.variable, *session);
       if (value == Upper(now) || (is_on.has_value() && is_on == AsSwitch(now))) break;
+      if (named.variable->use == Variable::kWarned) {
+        warnings->push_back(Text(name, " has no effect: it stays ", now));
+        break;
+      }
       return absl::UnimplementedError(
           Text(name, " = ", value, " is not supported: it cannot be changed from ", now));
     }
@@ -309,6 +356,11 @@ absl::Status SetSystemVariable(const Named& named, const std::string& value, Ses
     case Variable::kNumber:
       if (!absl::SimpleAtod(value, &number) || std::isnan(number) || number < 0) {
         return WrongValue(name, "a number from 0", value);
+      }
+      if (name == "last_insert_id" || name == "identity") {
+        if (!absl::SimpleAtoi(value, &session->last_insert_id))
+          return WrongValue(name, "an id", value);
+        break;
       }
       session->variables[named.key] = static_cast<int64_t>(std::min(number, 9e18));
       break;
@@ -364,13 +416,21 @@ size_t Session::variable_bytes() const {
   return bytes;
 }
 
+uint32_t Session::modes() const {
+  const std::string* const own = OwnSqlMode(*this);
+  return own != nullptr ? BitsOfSqlMode(*own) : 0;
+}
+
 absl::StatusOr<sql::Value> VariableValue(std::string_view name, const Session& session) {
   if (name == kAllVariables) return sql::Value(AllVariables(session));
+  if (name == kAllPrivileges) return sql::Value(PrivilegeArray(auth::Role::kAdmin));
+  if (name == kOwnPrivileges) return sql::Value(PrivilegeArray(session.role));
   if (!name.starts_with("@@")) {
     const auto found = session.variables.find(LowerCase(name));
     return found != session.variables.end() ? found->second : sql::Value();
   }
   ASSIGN_OR_RETURN(const Named named, FindVariable(name));
+  if (named.variable == nullptr) return sql::Value();
   const Session defaults{.default_max_execution_ms = session.default_max_execution_ms,
                          .is_on_reader = session.is_on_reader,
                          .binlog_volume = session.binlog_volume,
@@ -396,12 +456,17 @@ absl::Status SetVariable(std::string_view name, const std::optional<sql::Value>&
                          Session* session, std::vector<std::string>* warnings) {
   if (!name.starts_with("@@")) return SetUserVariable(name, value.value_or(sql::Value()), session);
   ASSIGN_OR_RETURN(const Named named, FindVariable(name));
-  const bool is_time_limit =
-      named.variable->use == Variable::kOwnRule && named.key.starts_with("max_");
+  const bool is_time_limit = named.key == "max_execution_time" || named.key == "max_statement_time";
   if (named.is_global) {
     return absl::UnimplementedError(
         is_time_limit ? "the limit of a node is set by its flag --sql-max-execution-ms"
                       : "SET GLOBAL is not supported: set the variable in each session");
+  }
+  if (named.variable == nullptr) {
+    // NULL is what a program has saved, to put it back later.
+    if (value.value_or(sql::Value()) == sql::Value() || IsListed(kWithoutEffect, named.key))
+      return absl::OkStatus();
+    return absl::UnimplementedError(Text("setting ", named.key, " is not supported: leave it out"));
   }
   if (value.has_value())
     return SetSystemVariable(named, Upper(sql::ToText(*value)), session, warnings);

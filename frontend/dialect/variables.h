@@ -1,7 +1,8 @@
 // The session of a MySQL client, with its system variables and user variables.
 //
-// A system variable that could change a result has its effect, or is refused. The others may be
-// set, because programs do so out of habit, and go on showing what is in force.
+// Every system variable of MySQL can be read, and is NULL unless its value is known. One that could
+// change a result has its effect, or is refused. The others may be set, because programs do so out
+// of habit, and go on showing what is in force.
 #pragma once
 
 #include <cstdint>
@@ -13,6 +14,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "common/auth/role.h"
 #include "common/base/database.h"
 #include "sql/request/database_settings.h"
 #include "sql/request/value.h"
@@ -25,15 +27,19 @@ inline constexpr std::string_view kNextScope = "next.";
 
 // Its value is a JSON object of all system variables, as SHOW VARIABLES has them.
 inline constexpr std::string_view kAllVariables = "@@*";
+// Their values are JSON arrays of MySQL's names for privileges: all, and those of the session.
+inline constexpr std::string_view kAllPrivileges = "@@*privileges";
+inline constexpr std::string_view kOwnPrivileges = "@@*own_privileges";
 
 // What a connection is, as its statements may ask.
 struct Session {
   uint32_t connection_id = 0;
   std::string user;
+  auth::Role role = auth::Role::kAdmin;
   std::string database = kMainDatabase;
   bool wants_found_rows = false;  // as the affected rows, and not the changed ones
   bool is_autocommit = true;
-  int64_t last_insert_id = 0, row_count = -1, warning_count = 0;
+  int64_t last_insert_id = 0, row_count = -1, warning_count = 0, error_count = 0;
   std::optional<int64_t> found_rows;
   std::optional<int64_t> last_rowid;         // of SQLite's last_insert_rowid()
   std::optional<uint32_t> max_execution_ms;  // unset: the default
@@ -48,6 +54,7 @@ struct Session {
   std::optional<int64_t> Number(std::string_view name) const;
   bool Contains(std::string_view name, std::string_view text) const;
   size_t variable_bytes() const;
+  uint32_t modes() const;  // as in sql::MysqlMode
 };
 
 // Equal on all nodes of a volume, and far from the small ids that replicas are given.

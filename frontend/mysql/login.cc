@@ -7,6 +7,7 @@
 
 #include "common/base/text.h"
 #include "frontend/database_user.h"
+#include "frontend/dialect/tokens.h"
 #include "frontend/dialect/variables.h"
 
 namespace sextant::mysql {
@@ -144,6 +145,8 @@ LoginDialog::Step LoginDialog::Admit(std::string_view database, uint16_t collati
                    .state = "42000",
                    .message = "connect with the character set utf8mb4: text is always UTF-8"});
   }
+  // Libraries that read only the catalog log in to it, and name its tables in full.
+  if (Upper(database) == "INFORMATION_SCHEMA") database = {};
   const std::string in_user = frontend::TakeDatabaseOfUser(&user_);
   if (!in_user.empty() && !database.empty() && Upper(database) != Upper(in_user)) {
     return Refuse({.number = 1049,

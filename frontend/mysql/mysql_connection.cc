@@ -294,6 +294,12 @@ void MysqlConnection::OnCommand() {
   OffloadIfLarge(conversation_->WorkOf(packet_), [this, self = shared_from_this()] {
     if (options_.binlog != nullptr) statements().SetBinlogVolume(options_.binlog->volume().value());
     replication::Job job = replication_->Take(packet_);
+    if (job != nullptr && replication_->commits_first()) {
+      after_commit_ = std::exchange(job, nullptr);
+      packet_ =
+          "\x03"
+          "COMMIT";  // COM_QUERY
+    }
     if (job == nullptr) {
       conversation_->Begin(packet_, number_ + 1, [this] {
         const auto uptime = std::chrono::duration_cast<std::chrono::seconds>(loop_.uptime());
@@ -322,7 +328,13 @@ void MysqlConnection::Send(sql::Response response, std::function<void(bool)> sen
 }
 
 void MysqlConnection::OnAllRun() {
-  EndCommand(conversation_->TakeOutput(), conversation_->is_over());
+  constexpr size_t kKindOffset = 4;  // of a packet; 0 means OK
+  std::string output = conversation_->TakeOutput();
+  replication::Job job = std::exchange(after_commit_, nullptr);
+  if (job != nullptr && output.size() > kKindOffset && output[kKindOffset] == '\0') {
+    return RunReplication(std::move(job));
+  }
+  EndCommand(std::move(output), conversation_->is_over());
 }
 
 void MysqlConnection::EndCommand(std::string output, bool is_over) {

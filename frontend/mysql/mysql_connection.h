@@ -82,6 +82,7 @@ class MysqlConnection final : public Connection, public StatementRunner {
   bool is_leaving_ = false;  // what comes is no command any more
   std::optional<mysql::Conversation> conversation_;
   std::optional<replication::Commands> replication_;
+  replication::Job after_commit_;  // it answers in place of the COMMIT under way
   std::atomic<bool> is_busy_{false};
   // The session's, which a command changes on its own thread.
   using Timeout = std::atomic<std::chrono::milliseconds>;

@@ -384,8 +384,8 @@ TEST_F(MysqlSessionTest, NamedLocks) {
   bob_.reset();
   EXPECT_EQ(ann_->ReadReply(/*is_binary=*/false).text(), "1;");
   EXPECT_EQ(ErrorOf("SELECT GET_LOCK(NULL, 0)"), 3057);
-  EXPECT_EQ(ErrorOf("SELECT IF(1, GET_LOCK('a', 0), 0)"), 1235);
-  EXPECT_EQ(ErrorOf("SET @taken = GET_LOCK('a', 0)"), 1235);
+  EXPECT_EQ(Ann("SELECT IF(1, GET_LOCK('a', 0), 0)"), "1;");
+  EXPECT_EQ(ErrorOf("CREATE VIEW v AS SELECT GET_LOCK('a', 0)"), 1235);
   EXPECT_EQ(ErrorOf("SET @a = @b := 1"), 1235);
   Close();
   Open();

@@ -46,7 +46,8 @@ std::optional<MysqlError> ExceededLimit(const Rendered& sql) {
                                     kMaxTranslatedBytes, "; split the statement")};
 }
 
-absl::StatusOr<sql::Value> ValueOf(const Hidden& hidden, const Session& session) {
+absl::StatusOr<sql::Value> ValueOf(const Hidden& hidden, const Session& session,
+                                   const LockAnswers& lock_answers) {
   if (!hidden.fact.has_value()) return hidden.value;
   switch (*hidden.fact) {
     case Fact::kLastInsertId:
@@ -63,6 +64,8 @@ absl::StatusOr<sql::Value> ValueOf(const Hidden& hidden, const Session& session)
       return int64_t{session.connection_id};
     case Fact::kUser:
       return Text(session.user, "@%");
+    case Fact::kLockAnswers:
+      return lock_answers.parameter();
     case Fact::kVariable:
       break;
   }
@@ -83,6 +86,7 @@ bool NeedsSettings(const Plan& plan) {
 void Statements::SetClientSession(const sql::ClientSession* client) {
   client_ = client;
   session_.connection_id = client->client().id;
+  session_.role = client->client().login.role;
   session_.is_on_reader = client->registry().is_read_only();
   session_.default_max_execution_ms =
       absl::ToInt64Milliseconds(client->registry().default_time_limit());
@@ -144,6 +148,7 @@ std::optional<sql::Request> Statements::Next() {
 std::optional<sql::Request> Statements::Start(const Run& run) {
   const Plan& plan = run.plan;
   if (now_.stage == Progress::kEffects) return StartEffects(plan);
+  if (now_.question.has_value()) return StartLockCall(*now_.question);
   if (run.is_only_described && plan.kind != Plan::kSql) {
     TakeResult({}, /*is_last=*/true);
     return std::nullopt;
@@ -166,6 +171,7 @@ std::optional<sql::Request> Statements::Start(const Run& run) {
     EndRun();
     return std::nullopt;
   }
+  if (plan.command.is_upkeep()) return StartUpkeep(plan);
   if (plan.kind == Plan::kCommand) return StartCommand(plan.command);
   if (plan.kind == Plan::kSet && plan.sql.sql.empty()) return StartEffects(plan);
   return StartSql(run);
@@ -180,7 +186,8 @@ std::optional<sql::Request> Statements::StartSql(const Run& run) {
                      .source = plan.source,
                      .is_definition = plan.is_definition,
                      .database = plan.database,
-                     .parsed = plan.parsed};
+                     .parsed = plan.parsed,
+                     .modes = session_.modes()};
   if (run.is_only_described) return Ask({}, std::move(statement));
   const std::optional<int64_t> checks = session_.Number("foreign_key_checks");
   if (checks.has_value() && plan.verb != Verb::kSelect)
@@ -207,7 +214,7 @@ absl::StatusOr<std::vector<sql::Value>> Statements::AllParameters(const Run& run
   auto next = run.values.begin();
   for (const Hidden& own : run.plan.sql.hidden) {
     while (all.size() < own.position && next != run.values.end()) all.push_back(*next++);
-    ASSIGN_OR_RETURN(sql::Value value, ValueOf(own, session_));
+    ASSIGN_OR_RETURN(sql::Value value, ValueOf(own, session_, run.lock_answers));
     // A short statement may name a large variable often.
     if (own.fact == Fact::kVariable) RETURN_IF_ERROR(memory_.Grow(BytesOf({.value = value})));
     all.push_back(std::move(value));
@@ -257,7 +264,14 @@ bool Statements::Take(const sql::Response& response) {
   for (const sql::StatementResult& result : response.results) {
     if (!result.is_continuation) ++now_.results;
     const bool is_shown = now_.results == now_.shown_at + 1;
-    if (is_shown && !TakeResult(result, is_done)) return response.is_last;
+    if (!is_shown) continue;
+    const bool may_run_again =
+        now_.stage == Progress::kStatement && runs_.front().plan.effects.asks_for_locks;
+    if (!(may_run_again ? Withhold(result) : TakeResult(result, is_done))) return response.is_last;
+  }
+  if (is_done && now_.withheld.has_value()) {
+    const sql::StatementResult whole = *std::exchange(now_.withheld, std::nullopt);
+    if (!TakeResult(whole, /*is_last=*/true)) return true;
   }
   if (response.error.has_value()) TakeError(response, was_in_transaction);
   if (!is_done) return true;
@@ -270,6 +284,11 @@ void Statements::TakeError(const sql::Response& response, bool was_in_transactio
   const Run& run = runs_.front();
   const Plan& plan = run.plan;
   MysqlError error = ErrorOf(*response.error);
+  if (TakeLockQuestion(response, &error)) return;
+  if (now_.stage == Progress::kUpkeep && error.number == 1146 && !response.is_rolled_back) {
+    AddUpkeepRow("Error", std::move(error.message));
+    return AddUpkeepRow("status", "Operation failed");
+  }
   // SQLite does not say whether the parent or the child is missing.
   if (error.number == 1452 && plan.verb == Verb::kDelete) error.number = 1451;
   // BEGIN, SET autocommit and definitions commit the open transaction before they run.
@@ -293,7 +312,7 @@ void Statements::TakeError(const sql::Response& response, bool was_in_transactio
   const bool has_lost =
       in_transaction_ && (response.is_rolled_back || error.number == kConflict || is_behind);
   // The COMMIT before a transaction that was to begin later has failed.
-  if (plan.kind == Plan::kCommand) transaction_.is_pending = false;
+  if (plan.kind == Plan::kCommand && !plan.command.is_upkeep()) transaction_.is_pending = false;
   // What follows was meant to be in the transaction.
   if (now_.stage == Progress::kSettings && plan.command.kind == SessionCommand::kBegin)
     lost_ = Lost{error.message};
@@ -333,7 +352,7 @@ void Statements::Fail(const MysqlError& error) {
   diagnostics_ = {{.is_error = true, .what = error}};
   diagnostics_[0].what.message.resize(std::min(error.message.size(), kMaxDiagnosticBytes));
   session_.row_count = -1;
-  session_.warning_count = 1;
+  session_.warning_count = session_.error_count = 1;
   now_ = {};
   runs_.clear();
   memory_.Set(0);
@@ -362,6 +381,7 @@ void Statements::Reset() {
   variable_memory_.Set(0);
   session_ = {.connection_id = session_.connection_id,
               .user = std::move(session_.user),
+              .role = session_.role,
               .database = std::move(session_.database),
               .wants_found_rows = session_.wants_found_rows,
               .default_max_execution_ms = session_.default_max_execution_ms,

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "frontend/dialect/lock_calls.h"
 #include "frontend/dialect/translate.h"
 #include "frontend/mysql/errors.h"
 #include "frontend/mysql/field.h"
@@ -94,10 +95,11 @@ class Statements {
     bool is_only_described = false;
     std::vector<sql::Value> values;
     bool is_repeated = false;
+    LockAnswers lock_answers;
   };
   // Of the first run. Each stage may need a request.
   struct Progress {
-    enum Stage { kNew, kSettings, kStatement, kEffects, kEnd };
+    enum Stage { kNew, kSettings, kStatement, kLockQuestion, kEffects, kUpkeep, kEnd };
     Stage stage = kNew;
     bool begins = false;  // a transaction, which is not the client's own BEGIN
     // Indexes in the request. One that it lacks is the number of its statements.
@@ -108,6 +110,11 @@ class Statements {
     int64_t rows = 0;           // that SQLite gave
     sql::StatementResult held;  // the row that the effects need
     size_t locks_done = 0;
+    std::optional<LockQuestion> question;
+    // The result of a statement that asks for locks, until it is known to need no other run.
+    std::optional<sql::StatementResult> withheld;
+    sql::MemoryReservation withheld_memory;
+    size_t tables_done = 0;  // of upkeep, whose rows are in `held`
   };
   // The client's transaction, beyond what the SQL session knows.
   struct Transaction {
@@ -160,11 +167,23 @@ class Statements {
   bool SendRows(const sql::StatementResult& result, bool is_last);
   void NoteWrites(const Plan& plan, const sql::StatementResult& result);
   NextRequest StartEffects(const Plan& plan);
-  NextRequest StartLockCall(const LockColumn& lock);
   NextRequest ChangeVariables(const Plan& plan);
   void AnswerWithoutSql(const SessionCommand& command);
   void Warn(std::string_view message, uint16_t number = 1105);
   void EndRun();
+
+  // --- statements_locks.cc
+  NextRequest StartLockColumn(const LockColumn& lock);
+  NextRequest StartLockCall(const LockQuestion& question);
+  // False: it is an error, and no question.
+  bool TakeLockQuestion(const sql::Response& response, MysqlError* error);
+  void TakeLockAnswer(const sql::StatementResult& result);
+  bool Withhold(const sql::StatementResult& result);
+
+  // --- statements_upkeep.cc
+  NextRequest StartUpkeep(const Plan& plan);
+  void TakeUpkeep(const sql::StatementResult& result);
+  void AddUpkeepRow(std::string_view type, std::string text);
 
   Session session_;
   Answers& answers_;

@@ -1,20 +1,18 @@
 // The part of Statements that turns SQLite's results into MySQL's: rows, counts, ids, warnings, and
 // the effects on the session.
 #include <algorithm>
-#include <cmath>
 #include <utility>
 
-#include "absl/strings/ascii.h"
-#include "absl/strings/numbers.h"
+#include "absl/strings/str_replace.h"
 #include "common/base/text.h"
+#include "frontend/dialect/catalog.h"
+#include "frontend/dialect/printer.h"
 #include "frontend/mysql/process_list.h"
 #include "frontend/mysql/statements.h"
 #include "sql/schema/sql_reader.h"
 
 namespace sextant::mysql {
 namespace {
-
-constexpr size_t kMaxLockNameBytes = 192;  // as in MariaDB
 
 // The columns that the client gets.
 std::vector<sql::Column> ShownColumns(const Plan& plan, std::vector<sql::Column> columns) {
@@ -27,6 +25,16 @@ std::vector<sql::Column> ShownColumns(const Plan& plan, std::vector<sql::Column>
     if (has_timeout) columns.erase(column + 1);
   }
   return columns;
+}
+
+// Tools look for ALL PRIVILEGES, and an admin lacks none that has a meaning here.
+sql::StatementResult GrantsOf(const Session& session) {
+  const std::string privileges =
+      session.role == auth::Role::kAdmin
+          ? "ALL PRIVILEGES"
+          : absl::StrReplaceAll(Text(PrivilegesOf(session.role)), {{",", ", "}});
+  return {.columns = {{Text("Grants for ", session.user, "@%"), "TEXT"}},
+          .rows = {{Text("GRANT ", privileges, " ON *.* TO ", QuoteName(session.user), "@`%`")}}};
 }
 
 }  // namespace
@@ -47,6 +55,8 @@ bool Statements::TakeResult(const sql::StatementResult& result, bool is_last) {
   if (now_.stage == Progress::kEffects && !result.rows.empty() && !result.rows[0].empty()) {
     now_.held.rows[0][effects.locks[now_.locks_done - 1].column] = result.rows[0][0];
   }
+  if (now_.stage == Progress::kLockQuestion) TakeLockAnswer(result);
+  if (now_.stage == Progress::kUpkeep) TakeUpkeep(result);
   if (now_.stage != Progress::kStatement) return true;
   if (!result.warning.empty()) Warn(result.warning);
   if (is_last) NoteWrites(run.plan, result);
@@ -131,7 +141,7 @@ std::optional<sql::Request> Statements::StartEffects(const Plan& plan) {
   const SessionEffects& effects = plan.effects;
   const bool has_row = !now_.held.rows.empty();
   if (has_row && now_.locks_done < effects.locks.size()) {
-    return StartLockCall(effects.locks[now_.locks_done++]);
+    return StartLockColumn(effects.locks[now_.locks_done++]);
   }
   if (!effects.locks.empty()) {
     now_.held.columns = ShownColumns(plan, std::move(now_.held.columns));
@@ -142,29 +152,6 @@ std::optional<sql::Request> Statements::StartEffects(const Plan& plan) {
   if (effects.consumes_row) Warn("No data: the variables keep their values", 1329);
   EndRun();
   return std::nullopt;
-}
-
-std::optional<sql::Request> Statements::StartLockCall(const LockColumn& lock) {
-  sql::Row& row = now_.held.rows[0];
-  const bool has_timeout = lock.function == sql::LockCall::kGet;
-  sql::LockCall call{.function = lock.function, .client_id = session_.connection_id};
-  if (lock.column + (has_timeout ? 1 : 0) < row.size()) {
-    const auto name = row.begin() + static_cast<std::ptrdiff_t>(lock.column);
-    if (!std::holds_alternative<std::monostate>(*name))
-      call.name = absl::AsciiStrToLower(ValueText(*name));
-    double seconds = 0;
-    if (has_timeout && absl::SimpleAtod(sql::ToText(name[1]), &seconds) && !std::isnan(seconds)) {
-      call.timeout_ms = static_cast<int64_t>(std::clamp(seconds * 1000, -1.0, 1e15));
-    }
-    if (has_timeout) row.erase(name + 1);
-  }
-  const bool is_named = !call.name.empty() && call.name.size() <= kMaxLockNameBytes;
-  if (lock.column >= row.size() || (!is_named && lock.function != sql::LockCall::kReleaseAll)) {
-    Fail(NumberedError(3057,
-                       Text("the name of a lock must have 1 to ", kMaxLockNameBytes, " bytes")));
-    return std::nullopt;
-  }
-  return Ask({}, call.ToStatement());
 }
 
 // All of them change, or none.
@@ -221,6 +208,11 @@ void Statements::AnswerWithoutSql(const SessionCommand& command) {
       result = {.columns = {{only_errors ? "@@session.error_count" : "@@session.warning_count"}},
                 .rows = {{static_cast<int64_t>(result.rows.size())}}};
     }
+  } else if (command.kind == SessionCommand::kShowGrants) {
+    if (!command.names.empty() && command.names[0] != session_.user)
+      return Fail(NumberedError(
+          1235, "SHOW GRANTS for another user is not supported: use `sextant user list`"));
+    result = GrantsOf(session_);
   } else if (command.kind != SessionCommand::kUse) {
     if (client_ == nullptr) return Fail(NumberedError(1235, "there are no sessions"));
     if (const auto error = RunSessionCommand(command, *client_, session_.database, &result))
@@ -236,6 +228,7 @@ void Statements::Warn(std::string_view message, uint16_t number) {
 void Statements::EndRun() {
   const Plan& plan = runs_.front().plan;
   session_.warning_count = static_cast<int64_t>(diagnostics_.size());
+  session_.error_count = std::ranges::count_if(diagnostics_, &Diagnostic::is_error);
   // Those that SHOW WARNINGS lists are not its own.
   if (plan.kind != Plan::kCommand) now_.completion.warnings = diagnostics_.size();
   if (now_.has_rows) {

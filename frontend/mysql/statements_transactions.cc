@@ -186,7 +186,8 @@ bool Statements::AnswerLost(const Plan& plan) {
   MysqlError error{.number = kConflict, .state = "40001", .message = lost_->why};
   const bool begins = kind == SessionCommand::kBegin;
   const bool unlocks = kind == SessionCommand::kUnlockTables && transaction_.locks_tables;
-  if (plan.kind == Plan::kSql || plan.reads_tables || kind == SessionCommand::kLockTables) {
+  if (plan.kind == Plan::kSql || plan.reads_tables || plan.command.is_upkeep() ||
+      kind == SessionCommand::kLockTables) {
     error.message += "; run ROLLBACK, then retry the transaction";
     Fail(error);
     return true;

@@ -2,6 +2,7 @@
 #include "frontend/replication/binlog_dump.h"
 
 #include <algorithm>
+#include <deque>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -13,6 +14,7 @@
 #include "common/run/thread.h"
 #include "frontend/dialect/variables.h"
 #include "frontend/replication/events.h"
+#include "frontend/replication/replica_change.h"
 #include "sql/changes/redo_follower.h"
 
 namespace sextant::replication {
@@ -23,6 +25,8 @@ namespace {
 constexpr uint64_t kFileBytes = 16 << 20;
 constexpr absl::Duration kFileTime = absl::Seconds(10);
 constexpr absl::Duration kIdleFileTime = absl::Seconds(1);
+// The protocol has no acknowledgements, and the buffers of two sockets can hold so many events.
+constexpr uint64_t kUnconfirmedBytes = 16 << 20;
 constexpr absl::Duration kPoll = absl::Milliseconds(100);
 // For a node that is behind the one from which the consumer comes.
 constexpr absl::Duration kCatchUpTime = absl::Seconds(10);
@@ -93,6 +97,12 @@ class Dump final : private changes::PageSource {
   absl::Time time_ = run::WallTime();  // of the commit under way, or the last one
   bool is_idle_ = false;
   Instant file_at_, busy_at_ = run::Now(), sent_at_ = busy_at_;
+  struct SentFile {
+    Lsn lsn;
+    uint64_t sent_before = 0;  // bytes of the connection
+  };
+  // The first file and those with changes, as far as the consumer may still need them.
+  std::deque<SentFile> sent_files_;
   Misfits misfits_;
   CommitEncoder encoder_;
 };
@@ -106,9 +116,9 @@ absl::Status Dump::Run() {
        RotateBody(name_, skip_));
   RETURN_IF_ERROR(BeginFile());
   RETURN_IF_ERROR(Flush());
-  ASSIGN_OR_RETURN(follower_,
-                   changes::RedoFollower::Open(
-                       this, start, {.page_bytes = extent_.page_bytes, .can_alter = CanAlter}));
+  ASSIGN_OR_RETURN(follower_, changes::RedoFollower::Open(this, start,
+                                                          {.page_bytes = extent_.page_bytes,
+                                                           .choose_alteration = AlterationOf}));
   while (!request_.stops_at_end || told_ < extent_.newest) {
     const bool was_busy = !commits_.empty();
     if (was_busy) time_ = commits_.front().time;
@@ -134,6 +144,7 @@ absl::Status Dump::FindFile() {
                              FileName(extent_, extent_.newest)));
   }
   file_ = told_ = *file;
+  sent_files_ = {{file_}};
   name_ = request_.file.empty() ? FileName(extent_, file_) : request_.file;
   while (file_ > extent_.newest) {
     if (!MayCatchUp()) return Ahead();
@@ -145,7 +156,7 @@ absl::Status Dump::FindFile() {
   return NeedsNewCopy(
       Text(request_.file.empty() ? "no position is given, and the first commit" : request_.file,
            " is no longer kept; the oldest file is ", FileName(extent_, extent_.oldest),
-           ", and the writer's --retain-s says how long files are kept"));
+           ". `sextant consumer add ", request_.consumer, "` keeps files for longer next time"));
 }
 
 // Fetches the first commits of the file, and returns the commit before them. A file is named after
@@ -227,6 +238,7 @@ absl::Status Dump::Rotate(Lsn next) {
   file_ = told_ = next;
   skip_ = kFirstOffset;
   RETURN_IF_ERROR(BeginFile());
+  Report();
   return feed_->Hold(follower_->position());
 }
 
@@ -249,6 +261,9 @@ absl::Status Dump::Add(EventType type, std::string_view body) {
                              "and that all nodes have the same --binlog-misfits. Otherwise"));
   }
   offset_ = end;
+  if (type != EventType::kFormat && type != EventType::kRotate && sent_files_.back().lsn != file_) {
+    sent_files_.push_back({file_, reply_.sent_bytes()});
+  }
   if (end <= skip_) return KeepAlive();
   Send({.type = type,
         .seconds = static_cast<uint32_t>(absl::ToUnixSeconds(time_)),
@@ -274,7 +289,13 @@ absl::Status Dump::Flush() {
 }
 
 void Dump::Report() {
+  while (sent_files_.size() > 1 &&
+         reply_.sent_bytes() - sent_files_[1].sent_before > kUnconfirmedBytes) {
+    sent_files_.pop_front();
+  }
   feed_->Report({.sent = told_,
+                 .file = sent_files_.back().lsn,
+                 .unconfirmed = sent_files_.front().lsn,
                  .unsent_since = is_idle_ ? std::nullopt : std::optional(time_),
                  .sent_bytes = reply_.sent_bytes(),
                  .misfits = misfits_.count});
@@ -290,6 +311,39 @@ absl::Status Dump::KeepAlive() {
 }
 
 }  // namespace
+
+// Any commit may begin a file, and so may the end of a gap.
+absl::Status ListFiles(Source& source, const sql::SessionClient& client, Reply& reply) {
+  constexpr int kAttempts = 10;  // the oldest file may go before it is held
+  Extent extent;
+  absl::StatusOr<std::unique_ptr<Feed>> feed = absl::OutOfRangeError("");
+  for (int i = 0; i < kAttempts && absl::IsOutOfRange(feed.status()); ++i) {
+    ASSIGN_OR_RETURN(extent, source.GetExtent());
+    feed =
+        source.Open({std::min(extent.oldest, extent.newest), client, "", reply.peer().disconnect});
+  }
+  RETURN_IF_ERROR(feed.status());
+  Lsn last = std::min(extent.oldest, extent.newest);
+  const auto row = [&] { return sql::Row{FileName(extent, last), int64_t{kFirstOffset}}; };
+  mysql::RowWriter writer(/*is_binary=*/false);
+  writer.WriteColumns({{.name = "Log_name"}, {.name = "File_size"}}, {row()},
+                      mysql::LaterRows::kFitDeclaration, reply.database(), &reply.out());
+  reply.End();
+  RETURN_IF_ERROR(writer.WriteRow(row(), &reply.out()));
+  while (last < extent.newest) {
+    RETURN_IF_ERROR(reply.Flush());
+    ASSIGN_OR_RETURN(const std::vector<Commit> commits, (*feed)->Next(kPoll));
+    for (const Commit& commit : commits) {
+      for (const Lsn file : {Lsn(commit.redo->first_lsn.value() - 1), commit.redo->commit_lsn}) {
+        if (file <= last) continue;
+        last = file;
+        RETURN_IF_ERROR(writer.WriteRow(row(), &reply.out()));
+      }
+    }
+  }
+  reply.End();
+  return absl::OkStatus();
+}
 
 absl::Status DumpBinlog(Source& source, const DumpRequest& request, Reply& reply) {
   return Dump(source, request, reply).Run();

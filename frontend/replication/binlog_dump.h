@@ -27,5 +27,7 @@ struct DumpRequest {
 
 // Returns OK only with `stops_at_end`. Errors: see source.h.
 absl::Status DumpBinlog(Source& source, const DumpRequest& request, Reply& reply);
+// SHOW BINARY LOGS: every file from which a dump can begin. It reads the log that is kept.
+absl::Status ListFiles(Source& source, const sql::SessionClient& client, Reply& reply);
 
 }  // namespace sextant::replication

@@ -33,7 +33,12 @@ Job Refusal(std::string_view why) {
 
 // Spares all other statements a second pass of the lexer.
 bool MayBeFlushOrShow(std::string_view text) {
-  text.remove_prefix(std::min(text.find_first_not_of(" \t\r\n"), text.size()));
+  constexpr std::string_view kBlanks = " \t\r\n";
+  text.remove_prefix(std::min(text.find_first_not_of(kBlanks), text.size()));
+  if (const size_t end = text.starts_with("/* ") ? text.find("*/") : 0;
+      end > 0 && end < text.size()) {
+    text.remove_prefix(std::min(text.find_first_not_of(kBlanks, end + 2), text.size()));
+  }
   return mysql::EqualsIgnoringCase(text.substr(0, 5), "FLUSH") ||
          mysql::EqualsIgnoringCase(text.substr(0, 4), "SHOW");
 }
@@ -53,6 +58,7 @@ Job Commands::Take(std::string_view command) {
   mysql::PacketReader packet(command);
   const uint64_t kind = packet.Integer(1);
   is_dump_ = kind == kBinlogDump || kind == kBinlogDumpGtid;
+  commits_first_ = false;
   if (kind == kBinlogDump) return TakeDump(packet);
   if (kind == kBinlogDumpGtid) {
     return Refusal("there are no GTIDs: give a file and an offset, with SOURCE_AUTO_POSITION=0");
@@ -62,12 +68,13 @@ Job Commands::Take(std::string_view command) {
     reported_host_ = packet.Bytes(packet.Integer(1));
     return AnswerDone;
   }
-  if (kind == kResetCommand) has_asked_ = has_read_lock_ = is_in_transaction_ = false;
+  if (kind == kResetCommand)
+    has_asked_ = knows_format_ = has_read_lock_ = is_in_transaction_ = false;
   Job job;
   const std::string_view text = packet.Rest();
-  if (kind == kQueryCommand && !has_asked_) has_asked_ = NamesBinlogVariable(text);
+  if (kind == kQueryCommand && !knows_format_) knows_format_ = NamesBinlogVariable(text);
   if (kind == kQueryCommand && (copy_ != nullptr || is_mariadb_binlog_ || MayBeFlushOrShow(text))) {
-    mysql::Cursor in(text);
+    mysql::Cursor in(text, statements_.session().database);
     job = TakeQuery(in);
     const bool is_alone = job != nullptr && in.AtEnd() && in.ok() &&
                           in.unread().find_first_not_of(" \t\r\n;") == std::string_view::npos;
@@ -78,23 +85,61 @@ Job Commands::Take(std::string_view command) {
 }
 
 Job Commands::TakeQuery(mysql::Cursor& in) {
-  if (!in.AcceptAny({"FLUSH TABLES", "FLUSH LOCAL TABLES", "FLUSH NO_WRITE_TO_BINLOG TABLES"})
-           .empty()) {
-    if (!in.Accept("WITH READ LOCK")) return AnswerDone;
-    return [this](Reply& reply) { return Pin(reply); };
-  }
+  if (in.Accept("FLUSH")) return TakeFlush(in);
   if (!in.AcceptAny({"SHOW MASTER STATUS", "SHOW BINLOG STATUS", "SHOW BINARY LOG STATUS"})
            .empty()) {
     return [this](Reply& reply) { return ShowPosition(reply); };
   }
   if (!in.AcceptAny({"SHOW BINARY LOGS", "SHOW MASTER LOGS"}).empty()) {
-    return [this](Reply& reply) { return ShowFiles(reply); };
+    return [this](Reply& reply) {
+      return source_ != nullptr ? ListFiles(*source_, client_, reply) : GetExtent().status();
+    };
   }
   // It refuses version 8.
   if (is_mariadb_binlog_ && in.Accept("SELECT VERSION ( )")) {
     return [](Reply& reply) { return reply.Rows({"VERSION()"}, {{"5.7.44-Sextant"}}); };
   }
+  if (knows_format_ && is_consumer() && in.IsAny({"SHOW CREATE TABLE", "SHOW FULL TABLES IN"})) {
+    return TakeDefinitions(in);
+  }
   return copy_ != nullptr ? TakeWhilePinned(in) : nullptr;
+}
+
+// Tables and logs have nothing to flush, and a stream soon begins a new file anyway.
+Job Commands::TakeFlush(mysql::Cursor& in) {
+  in.AcceptAny({"LOCAL", "NO_WRITE_TO_BINLOG"});
+  if (!in.AcceptAny({"BINARY LOGS", "LOGS"}).empty()) return AnswerDone;
+  if (in.AcceptAny({"TABLES", "TABLE"}).empty()) return nullptr;
+  if (!in.AtEnd() && !in.Is("WITH")) {
+    do {
+      in.ExpectTableName();
+    } while (in.Accept(","));
+  }
+  if (!in.Accept("WITH READ LOCK")) return AnswerDone;
+  commits_first_ = statements_.is_in_transaction();
+  return [this](Reply& reply) { return Pin(reply); };
+}
+
+// A consumer that parses definitions may ask for them before it takes the read lock, or without it.
+Job Commands::TakeDefinitions(mysql::Cursor& in) {
+  std::optional<std::string> table;
+  if (in.Accept("SHOW CREATE TABLE")) {
+    table = in.ExpectTableName();
+  } else {
+    in.Accept("SHOW FULL TABLES IN");
+    in.ExpectOwnDatabase();
+    if (!in.Accept("WHERE TABLE_TYPE =") || in.Take().text != "BASE TABLE") return nullptr;
+  }
+  return [this, table](Reply& reply) -> absl::Status {
+    std::unique_ptr<FirstCopy> newest;
+    if (copy_ == nullptr) {
+      ASSIGN_OR_RETURN(newest, OpenCopy(reply));
+    }
+    FirstCopy& copy = copy_ != nullptr ? *copy_ : *newest;
+    RETURN_IF_ERROR(copy.ShowReplicaTables());
+    return table.has_value() ? copy.SendDefinition(*table, reply)
+                             : copy.SendTables(/*has_types=*/true, reply);
+  };
 }
 
 // Every statement reads as of the same commit and cannot write, so a transaction has nothing to do.
@@ -146,16 +191,19 @@ absl::StatusOr<Extent> Commands::GetExtent() {
   return absl::UnimplementedError("an edge serves no binlog: connect to a compute node");
 }
 
+absl::StatusOr<std::unique_ptr<FirstCopy>> Commands::OpenCopy(Reply& reply) {
+  ASSIGN_OR_RETURN(const Extent extent, GetExtent());
+  ASSIGN_OR_RETURN(std::unique_ptr<Feed> feed,
+                   source_->Open({extent.newest, client_, "", reply.peer().disconnect}));
+  return std::make_unique<FirstCopy>(extent.newest, std::move(feed), source_->makes_misfits_null());
+}
+
 absl::Status Commands::Pin(Reply& reply) {
   if (statements_.is_in_transaction()) {
-    return absl::FailedPreconditionError("end the transaction, then take the read lock");
+    return absl::FailedPreconditionError("run UNLOCK TABLES, then take the read lock");
   }
   if (copy_ == nullptr) {
-    ASSIGN_OR_RETURN(const Extent extent, GetExtent());
-    ASSIGN_OR_RETURN(std::unique_ptr<Feed> feed,
-                     source_->Open({extent.newest, client_, "", reply.peer().disconnect}));
-    copy_ =
-        std::make_unique<FirstCopy>(extent.newest, std::move(feed), source_->makes_misfits_null());
+    ASSIGN_OR_RETURN(copy_, OpenCopy(reply));
   }
   has_read_lock_ = true;
   return AnswerDone(reply);
@@ -168,14 +216,6 @@ absl::Status Commands::ShowPosition(Reply& reply) {
   const std::string file = FileName(extent, pinned().value_or(extent.newest));
   return reply.Rows({"File", "Position", "Binlog_Do_DB", "Binlog_Ignore_DB", "Executed_Gtid_Set"},
                     {{file, int64_t{kFirstOffset}, "", "", ""}});
-}
-
-absl::Status Commands::ShowFiles(Reply& reply) {
-  ASSIGN_OR_RETURN(const Extent extent, GetExtent());
-  std::vector<sql::Row> rows = {{FileName(extent, extent.oldest), int64_t{kFirstOffset}},
-                                {FileName(extent, extent.newest), int64_t{kFirstOffset}}};
-  if (extent.oldest >= extent.newest) rows.erase(rows.begin());
-  return reply.Rows({"Log_name", "File_size"}, rows);
 }
 
 std::optional<Lsn> Commands::pinned() const {

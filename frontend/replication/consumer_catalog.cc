@@ -10,6 +10,7 @@
 #include "frontend/dialect/cursor.h"
 #include "frontend/replication/replica_table.h"
 #include "sql/changes/table_shape.h"
+#include "sql/collation/names.h"
 #include "sql/request/outline.h"
 #include "sql/text/lexer.h"
 
@@ -28,7 +29,7 @@ schema::Column ColumnOfEvents(const ReplicaColumn& told, const schema::Table& ta
   const schema::Column* const declared = table.Find(told.name);
   schema::Column column = declared != nullptr ? *declared : schema::Column{.name = told.name};
   column.type = told.type;
-  column.collation = told.folds_case ? "NOCASE" : "";
+  column.collation = told.folds_case ? sql::SqliteName(sql::Collation::kGeneral) : "";
   column.mysql_collation.clear();
   return column;
 }

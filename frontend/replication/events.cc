@@ -11,6 +11,7 @@
 #include "common/base/text.h"
 #include "frontend/dialect/variables.h"
 #include "frontend/mysql/wire.h"
+#include "frontend/replication/replica_change.h"
 #include "frontend/replication/replica_key.h"
 
 namespace sextant::replication {
@@ -212,8 +213,10 @@ std::string FormatBody() {
 
 absl::Status CommitEncoder::OnSchema(changes::SchemaChange change) {
   if (change.before != nullptr) tables_.erase(change.before->name);
-  ASSIGN_OR_RETURN(const std::string sql, ChangeSql(change));
-  return sql.empty() ? absl::OkStatus() : BeginGroup(sql);
+  if (change.kind == changes::SchemaChange::Kind::kAlter) altered_.insert(change.after->name);
+  ASSIGN_OR_RETURN(const std::vector<std::string> statements, ChangeSql(change));
+  for (const std::string& sql : statements) RETURN_IF_ERROR(BeginGroup(sql));
+  return absl::OkStatus();
 }
 
 absl::Status CommitEncoder::OnRow(changes::RowChange change) {
@@ -228,8 +231,11 @@ absl::Status CommitEncoder::OnRow(changes::RowChange change) {
   }
   for (std::optional<sql::Row>* image : {&change.before, &change.after}) {
     if (!image->has_value()) continue;
-    ASSIGN_OR_RETURN(const bool has_key,
-                     AppendRow(table_->table, lsn_, &**image, &misfits_, &rows_));
+    // A value from before the commit need not fit its column's new type.
+    Misfits former{.become_null = true};
+    const bool is_former = image == &change.before && altered_.contains(change.table->name);
+    ASSIGN_OR_RETURN(const bool has_key, AppendRow(table_->table, lsn_, &**image,
+                                                   is_former ? &former : &misfits_, &rows_));
     if (!has_key) break;  // both images have the same one
     if (!change.before) RETURN_IF_ERROR(CheckKeyIsDistinct(table_->table, lsn_, change));
   }
@@ -239,6 +245,7 @@ absl::Status CommitEncoder::OnRow(changes::RowChange change) {
 absl::Status CommitEncoder::End() {
   RETURN_IF_ERROR(EmitRows());
   table_ = nullptr;
+  altered_.clear();
   if (!std::exchange(is_in_transaction_, false)) return absl::OkStatus();
   std::string xid;
   AppendInteger(lsn_.value(), 8, &xid);

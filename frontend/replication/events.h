@@ -8,6 +8,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -83,6 +84,7 @@ class CommitEncoder final : public changes::ChangeSink {
   Misfits& misfits_;
   std::map<std::string, Mapped> tables_;
   Lsn lsn_;
+  std::set<std::string> altered_;  // the tables, in this commit
   bool is_in_transaction_ = false;
   // The Rows event under way.
   const Mapped* table_ = nullptr;

@@ -11,8 +11,10 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_join.h"
 #include "common/base/text.h"
+#include "frontend/replication/replica_change.h"
 #include "sql/changes/redo_follower.h"
 #include "sql/changes/table_shape.h"
+#include "sql/schema/stored_value.h"
 #include "tests/support/file_history.h"
 
 namespace sextant::replication {
@@ -104,6 +106,52 @@ TEST(ReplicaValueTest, WhatAReplicaWouldAlterIsAMisfit) {
   }
 }
 
+TEST(ReplicaValueTest, AReplicaHoldsWhatAWriteAccepts) {
+  const sql::Value values[] = {int64_t{0},
+                               int64_t{-1},
+                               int64_t{69},
+                               int64_t{128},
+                               int64_t{20400101},
+                               INT64_MAX,
+                               0.125,
+                               -0.004,
+                               99.995,
+                               1e300,
+                               "",
+                               "a ",
+                               "A",
+                               "b,a",
+                               "\xed\xa0\x80",
+                               "\xc0\x80",
+                               sql::Blob{"\xff"},
+                               "1970-01-01 00:00:00",
+                               "2038-01-19 03:14:07.6",
+                               "2040-01-01",
+                               "9999-12-31 23:59:59.9",
+                               "0000-01-01 00:00:00+01:00",
+                               "0000-00-00 00:00:00.5",
+                               "2026-01-02 03:04:05.678",
+                               "838:59:59.5",
+                               "-838:59:59.04",
+                               "34 23:00:00"};
+  for (const char* type : {"tinyint",   "bigint unsigned", "bit(7)",
+                           "year",      "decimal(4,2)",    "decimal(4,2) unsigned",
+                           "date",      "datetime",        "datetime(1)",
+                           "timestamp", "timestamp(3)",    "time",
+                           "time(2)",   "char(1)",         "varchar(1)",
+                           "tinytext",  "binary(2)",       "blob",
+                           "json",      "enum('a')",       "set('a','b')"}) {
+    int accepted = 0;
+    for (const sql::Value& value : values) {
+      const auto stored = schema::StoredValue(value, schema::ParseColumnType(type), "c");
+      if (!stored.ok()) continue;
+      ++accepted;
+      EXPECT_NE(Encoded(type, *stored), "misfit") << type << " " << sql::ToText(value);
+    }
+    EXPECT_GT(accepted, 0) << type;
+  }
+}
+
 class CommitEncoderTest : public ::testing::Test {
  protected:
   // The events of one commit, without their frames.
@@ -125,7 +173,8 @@ class CommitEncoderTest : public ::testing::Test {
 
   testing::FileHistory history_{4096};
   std::unique_ptr<changes::RedoFollower> follower_ =
-      changes::RedoFollower::Open(&history_, Lsn(), {.page_bytes = 4096, .can_alter = CanAlter})
+      changes::RedoFollower::Open(&history_, Lsn(),
+                                  {.page_bytes = 4096, .choose_alteration = AlterationOf})
           .value();
   std::vector<std::pair<EventType, std::string>> events_;
   absl::Status status_;

@@ -49,14 +49,8 @@ class ResultSink final : public changes::ChangeSink {
   std::string image_;  // only made to find the misfits
 };
 
-absl::Status SendDefinition(const changes::TableShape& shape, Reply& reply) {
-  ASSIGN_OR_RETURN(const ReplicaTable table, ReplicaTableOf(shape));
-  return reply.Rows({"Table", "Create Table"}, {{table.name, CreateSql(table)}});
-}
-
 // `is_show`: as SHOW FIELDS, else as mariadb-dump asks information_schema.
-absl::Status SendColumns(const changes::TableShape& shape, bool is_show, Reply& reply) {
-  ASSIGN_OR_RETURN(const ReplicaTable table, ReplicaTableOf(shape));
+absl::Status SendColumns(const ReplicaTable& table, bool is_show, Reply& reply) {
   std::vector<sql::Row> rows;
   rows.reserve(table.columns.size());
   for (const ReplicaColumn& column : table.columns) {
@@ -71,6 +65,7 @@ absl::Status SendColumns(const changes::TableShape& shape, bool is_show, Reply& 
 }  // namespace
 
 absl::Status FirstCopy::ShowReplicaTables() {
+  if (tables_.has_value()) return absl::OkStatus();
   ASSIGN_OR_RETURN(tables_, changes::ReadTables(*this));
   return absl::OkStatus();
 }
@@ -100,14 +95,22 @@ Job FirstCopy::Take(mysql::Cursor& in) {
   if (words.empty()) return in.Accept("SELECT") ? TakeSelect(in) : nullptr;
   const std::string name(in.ExpectTableName());
   in.Accept("ORDER BY ORDINAL_POSITION");
-  return [shape = Find(name), name, words](Reply& reply) {
-    if (shape == nullptr) {
-      return absl::NotFoundError(
-          Text("a replica has no table ", name, ": views and virtual tables are not replicated"));
-    }
-    if (words == "SHOW CREATE TABLE") return SendDefinition(*shape, reply);
-    return SendColumns(*shape, words.starts_with("SHOW"), reply);
+  return [this, name, words](Reply& reply) -> absl::Status {
+    if (words == "SHOW CREATE TABLE") return SendDefinition(name, reply);
+    ASSIGN_OR_RETURN(const ReplicaTable table, TableNamed(name));
+    return SendColumns(table, words.starts_with("SHOW"), reply);
   };
+}
+
+absl::StatusOr<ReplicaTable> FirstCopy::TableNamed(std::string_view name) const {
+  if (const changes::Shape shape = Find(name)) return ReplicaTableOf(*shape);
+  return absl::NotFoundError(
+      Text("a replica has no table ", name, ": views and virtual tables are not replicated"));
+}
+
+absl::Status FirstCopy::SendDefinition(std::string_view name, Reply& reply) const {
+  ASSIGN_OR_RETURN(const ReplicaTable table, TableNamed(name));
+  return reply.Rows({"Table", "Create Table"}, {{table.name, CreateSql(table)}});
 }
 
 // Only whole columns of a whole table.

@@ -12,6 +12,7 @@
 
 #include "absl/status/statusor.h"
 #include "frontend/dialect/cursor.h"
+#include "frontend/replication/replica_table.h"
 #include "frontend/replication/reply.h"
 #include "frontend/replication/source.h"
 #include "sql/changes/change.h"
@@ -29,14 +30,17 @@ class FirstCopy final : private changes::PageView {
   absl::Status ShowReplicaTables();
   // Null: the statement is ordinary SQL. The job must not outlive this object.
   Job Take(mysql::Cursor& in);
+  // After ShowReplicaTables.
+  absl::Status SendTables(bool has_types, Reply& reply) const;
+  absl::Status SendDefinition(std::string_view name, Reply& reply) const;
 
  private:
   absl::StatusOr<changes::PageBytes> Read(PageNo page) override { return feed_->Read(lsn_, page); }
   void Prefetch(const std::vector<PageNo>& pages) override { feed_->Prefetch(lsn_, pages); }
 
   changes::Shape Find(std::string_view table) const;
+  absl::StatusOr<ReplicaTable> TableNamed(std::string_view name) const;
   Job TakeSelect(mysql::Cursor& in);
-  absl::Status SendTables(bool has_types, Reply& reply) const;
   // `names`: of columns; empty: all.
   absl::Status SendRows(const changes::TableShape& shape, const std::vector<std::string>& names,
                         Reply& reply);

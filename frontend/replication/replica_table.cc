@@ -4,13 +4,10 @@
 #include <algorithm>
 #include <optional>
 
-#include "absl/strings/escaping.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
-#include "common/base/printable.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "frontend/replication/replica_value.h"
 #include "sql/schema/mysql_form.h"
 #include "sql/schema/table.h"
 
@@ -19,32 +16,20 @@ namespace {
 
 using schema::ColumnType;
 using schema::Family;
+using schema::IsInline;
+using schema::IsLarge;
 using schema::ParseColumnType;
 using schema::Quoted;
 
-constexpr size_t kMaxNameCharacters = 64;
-constexpr int64_t kMaxKeyBytes = 3072;
-constexpr int64_t kMaxNumberBytes = 32;  // a DECIMAL is the largest
-// Of the CHAR and BINARY columns beside the key. MySQL limits a row to 65,535 bytes.
-constexpr int64_t kMaxInlineBytes = 60'000;
-
-bool IsInline(const ColumnType& type) {
-  return type.family == Family::kChar || type.family == Family::kBinary;
-}
-bool IsLarge(const ColumnType& type) {
-  return type.family == Family::kText || type.family == Family::kBlob;
-}
+constexpr int64_t kMaxRowBytes = 65'535;
+constexpr int64_t kMaxInlineBytes = 60'000;  // of the CHAR and BINARY columns beside the key
+constexpr int64_t kMaxMyisamKeyBytes = 1000;
+constexpr size_t kMaxKeyParts = 16;
 
 absl::Status CheckName(const std::string& name) {
-  const auto is_refused = [](unsigned char byte) { return byte == 0 || byte >= 0xf0; };
-  if (!name.empty() && CountCharacters(name).value_or(SIZE_MAX) <= kMaxNameCharacters &&
-      !name.ends_with(' ') && std::ranges::none_of(name, is_refused)) {
-    return absl::OkStatus();
-  }
-  return absl::InvalidArgumentError(
-      Text("MySQL does not allow the name `", Printable(name.substr(0, 80)),
-           "`: rename it to at most 64 characters, without emoji or a trailing space, and make a "
-           "new first copy"));
+  const absl::Status allowed = schema::CheckMysqlName(name);
+  if (allowed.ok()) return allowed;
+  return absl::InvalidArgumentError(Text(allowed.message(), ", and make a new first copy"));
 }
 
 // MySQL's protocol stores a definition with one column on each line, indented by two spaces, in
@@ -53,6 +38,15 @@ std::optional<schema::Table> MysqlDefinition(const std::string& sql) {
   if (sql.find("\n  `") == std::string::npos) return std::nullopt;
   absl::StatusOr<schema::Table> table = schema::ReadTable(sql);
   return table.ok() ? std::optional(*std::move(table)) : std::nullopt;
+}
+
+bool HasValidMembers(const ColumnType& type) {
+  const bool is_set = type.family == Family::kSet;
+  return !type.values.empty() && type.values.size() <= (is_set ? 64 : 0xffff) &&
+         std::ranges::all_of(type.values, [&](const std::string& member) {
+           return schema::CountCharacters(member).value_or(SIZE_MAX) <= 255 &&
+                  !(is_set && member.find(',') != std::string::npos);
+         });
 }
 
 // nullopt: MySQL has no such type.
@@ -89,7 +83,7 @@ std::optional<ColumnType> DeclaredType(const schema::Column& column) {
       break;
     case Family::kEnum:
     case Family::kSet:
-      is_valid = !type.values.empty() && (type.family == Family::kEnum || type.values.size() <= 64);
+      is_valid = HasValidMembers(type);
       break;
     default:
       break;
@@ -107,68 +101,58 @@ ColumnType TypeOfAffinity(const changes::Column& column) {
   return ParseColumnType(is_binary ? "longblob" : "longtext");
 }
 
-// The strings of a key that is too wide share what its other columns leave.
-void NarrowKey(ReplicaTable* table) {
-  std::vector<ReplicaColumn*> strings;
-  int64_t room = kMaxKeyBytes, wanted = 0;
-  for (const size_t index : table->key) {
-    ReplicaColumn& column = table->columns[index];
-    if (IsInline(column.type) || IsLarge(column.type)) {
-      strings.push_back(&column);
-      wanted += column.max_bytes();
-    } else {
-      room -= kMaxNumberBytes;
-    }
-  }
-  for (ReplicaColumn* column : strings) {
-    const int64_t share = std::max<int64_t>(room / std::ssize(strings), 4);
-    if (IsInline(column->type) && (wanted <= room || column->max_bytes() <= share)) continue;
-    column->type = ParseColumnType(column->type.is_text() ? Text("varchar(", share / 4, ")")
-                                                          : Text("varbinary(", share, ")"));
+void MakeLarge(ColumnType* type) {
+  *type = ParseColumnType(type->is_text() ? "longtext" : "longblob");
+}
+
+// The most that a column takes of MySQL's row, in which a TEXT or BLOB is a pointer.
+int64_t RowBytes(const ColumnType& type) {
+  if (IsInline(type)) return schema::MaxBytes(type) + 2;
+  if (IsLarge(type)) return 12;
+  if (type.family == Family::kDecimal) return *type.length / 2 + 2;
+  return type.family == Family::kInteger ? type.bytes : 8;
+}
+
+// The last strings become TEXT or BLOB until the row fits.
+void LimitRow(ReplicaTable* table) {
+  int64_t bytes = std::ssize(table->columns) / 8 + 1;
+  for (const ReplicaColumn& column : table->columns) bytes += RowBytes(column.type);
+  for (size_t i = table->columns.size(); i-- > 0 && bytes > kMaxRowBytes;) {
+    ReplicaColumn& column = table->columns[i];
+    if (!IsInline(column.type) || column.is_key || RowBytes(column.type) <= 12) continue;
+    bytes -= RowBytes(column.type) - 12;
+    MakeLarge(&column.type);
   }
 }
 
-// nullopt: the column cannot hold the value.
-std::optional<std::string> DefaultSql(const sql::Value& value, const ReplicaColumn& column) {
-  if (std::holds_alternative<std::monostate>(value)) return "";
-  if (std::string bytes; !AppendValue(value, column, &bytes)) return std::nullopt;
-  const std::string text = mysql::ValueText(value, column.field);
-  const bool is_binary = column.type.is_binary() || column.type.family == Family::kBit;
-  const std::string literal =
-      is_binary ? Text("x'", absl::BytesToHexString(text), "'") : schema::MysqlLiteral(text);
-  return IsLarge(column.type) ? Text(" DEFAULT (", literal, ")") : " DEFAULT " + literal;
+// InnoDB keeps a row within half a page. It moves a value out only if its column allows more than
+// 255 bytes, is no part of the key, and the value has more than 40.
+bool FitsInnodb(const ReplicaTable& table) {
+  constexpr size_t kMaxColumns = 1017;
+  constexpr int64_t kMaxRecordBytes = 8100, kMovedBytes = 41;
+  constexpr std::string_view kOwnNames[] = {"db_row_id", "db_trx_id", "db_roll_ptr", "fts_doc_id"};
+  int64_t bytes = std::ssize(table.columns) / 8 + 1;
+  for (const ReplicaColumn& column : table.columns) {
+    if (std::ranges::count(kOwnNames, schema::Lower(column.name)) > 0) return false;
+    const bool is_moved = IsLarge(column.type) || (!column.is_key && column.max_bytes() > 255);
+    bytes += is_moved ? kMovedBytes : RowBytes(column.type);
+  }
+  return table.columns.size() <= kMaxColumns && bytes <= kMaxRecordBytes;
 }
 
-// nullopt: a column that stays has another type, or a new one cannot hold its default.
-std::optional<std::string> AlterSql(const changes::SchemaChange& change, const ReplicaTable& before,
-                                    const ReplicaTable& after) {
-  std::vector<std::string> steps;
-  for (size_t i = 0; i < before.columns.size(); ++i) {
-    if (std::ranges::count(change.origins, std::optional(i)) > 0) continue;
-    steps.push_back("DROP COLUMN " + Quoted(before.columns[i].name));
-  }
-  for (size_t i = 0; i < after.columns.size(); ++i) {
-    const ReplicaColumn& column = after.columns[i];
-    if (change.origins[i].has_value()) {
-      const ReplicaColumn& old = before.columns[*change.origins[i]];
-      if (old.Definition() != column.Definition()) return std::nullopt;
-      if (old.name == column.name) continue;
-      steps.push_back(Text("RENAME COLUMN ", Quoted(old.name), " TO ", Quoted(column.name)));
-      continue;
-    }
-    const std::optional<std::string> fill = DefaultSql(change.after->columns[i].fill, column);
-    if (!fill.has_value()) return std::nullopt;
-    steps.push_back(Text("ADD COLUMN ", Quoted(column.name), " ", column.Definition(), *fill));
-  }
-  if (steps.empty()) return "";
-  return Text("ALTER TABLE ", Quoted(after.name), " ", absl::StrJoin(steps, ", "));
+void FitToLimits(ReplicaTable* table) {
+  std::vector<ColumnType*> key;
+  for (const size_t index : table->key) key.push_back(&table->columns[index].type);
+  schema::NarrowKey(key);
+  LimitRow(table);
+  table->fits_innodb = FitsInnodb(*table);
+  int64_t key_bytes = 0;
+  for (const ColumnType* type : key) key_bytes += RowBytes(*type);
+  table->has_primary_key =
+      key.size() <= kMaxKeyParts && (table->fits_innodb || key_bytes <= kMaxMyisamKeyBytes);
 }
 
 }  // namespace
-
-int64_t ReplicaColumn::max_bytes() const {
-  return IsLarge(type) ? type.bytes : type.length.value_or(0) * (type.is_text() ? 4 : 1);
-}
 
 // Keys that differ here must differ there, also by case or by trailing spaces.
 std::string ReplicaColumn::Definition() const {
@@ -200,12 +184,12 @@ absl::StatusOr<ReplicaTable> ReplicaTableOf(const changes::TableShape& shape) {
       if (inline_bytes + column.max_bytes() <= kMaxInlineBytes) {
         inline_bytes += column.max_bytes();
       } else {
-        column.type = ParseColumnType(column.type.is_text() ? "longtext" : "longblob");
+        MakeLarge(&column.type);
       }
     }
     table.columns.push_back(std::move(column));
   }
-  NarrowKey(&table);
+  FitToLimits(&table);
   for (ReplicaColumn& column : table.columns) {
     column.field = mysql::DeclaredField(column.type.Declared());
   }
@@ -217,29 +201,23 @@ std::string CreateSql(const ReplicaTable& table) {
   for (const ReplicaColumn& column : table.columns) {
     sql += Text("  ", Quoted(column.name), " ", column.Definition(), ",\n");
   }
-  std::vector<std::string> key;
-  key.reserve(table.key.size());
-  for (const size_t index : table.key) key.push_back(table.columns[index].name);
-  return Text(sql, "  PRIMARY KEY ", schema::NamesSql(key), "\n) ENGINE=InnoDB");
+  return Text(sql, "  ", KeySql(table), "\n) ENGINE=", table.engine());
 }
 
-bool CanAlter(const changes::SchemaChange& change) { return ChangeSql(change).ok(); }
-
-absl::StatusOr<std::string> ChangeSql(const changes::SchemaChange& change) {
-  using Kind = changes::SchemaChange::Kind;
-  // A first copy may have left the table out.
-  if (change.kind == Kind::kDrop) {
-    if (!CheckName(change.before->name).ok()) return "";
-    return "DROP TABLE IF EXISTS " + Quoted(change.before->name);
+// With an index, the replica finds a row by the beginning of its key, and then compares all of it.
+std::string KeySql(const ReplicaTable& table) {
+  constexpr size_t kIndexedParts = 4;
+  constexpr int64_t kIndexedLength = 60;
+  std::vector<std::string> parts;
+  for (const size_t index : table.key) {
+    const ReplicaColumn& column = table.columns[index];
+    const bool is_cut =
+        !table.has_primary_key && IsInline(column.type) && column.type.length > kIndexedLength;
+    parts.push_back(Quoted(column.name) + (is_cut ? Text("(", kIndexedLength, ")") : ""));
   }
-  ASSIGN_OR_RETURN(const ReplicaTable after, ReplicaTableOf(*change.after));
-  if (change.kind == Kind::kCreate) return CreateSql(after);
-  ASSIGN_OR_RETURN(const ReplicaTable before, ReplicaTableOf(*change.before));
-  if (change.kind == Kind::kRename) {
-    return Text("RENAME TABLE ", Quoted(before.name), " TO ", Quoted(after.name));
-  }
-  if (std::optional<std::string> sql = AlterSql(change, before, after)) return *std::move(sql);
-  return absl::InternalError(Text("the change of table ", after.name, " needs a new table"));
+  if (!table.has_primary_key) parts.resize(std::min(parts.size(), kIndexedParts));
+  return Text(table.has_primary_key ? "PRIMARY KEY (" : "KEY `key` (", absl::StrJoin(parts, ", "),
+              ")");
 }
 
 }  // namespace sextant::replication

@@ -12,6 +12,7 @@
 #include "common/base/text.h"
 #include "common/base/utf8.h"
 #include "frontend/mysql/wire.h"
+#include "sql/schema/fit.h"
 #include "sql/schema/time_value.h"
 
 namespace sextant::replication {
@@ -24,18 +25,14 @@ void AppendBigEndian(uint64_t value, size_t bytes, std::string* out) {
 }
 
 bool AppendWhole(int64_t value, const schema::ColumnType& type, std::string* out) {
+  if (!schema::Fits(value, type)) return false;
   if (type.family == schema::Family::kYear) {
-    if (value != 0 && (value <= 1900 || value > 2155)) return false;
     AppendInteger(value == 0 ? 0 : value - 1900, 1, out);
-    return true;
+  } else if (type.family == schema::Family::kBit) {
+    AppendBigEndian(value, (*type.length + 7) / 8, out);
+  } else {
+    AppendInteger(value, type.bytes, out);
   }
-  const bool is_bits = type.family == schema::Family::kBit;
-  const bool is_signed = !is_bits && !type.is_unsigned;
-  const int64_t bits = is_bits ? *type.length : 8 * type.bytes - (is_signed ? 1 : 0);
-  if ((value < 0 && !is_signed) || (bits < 63 && (value < 0 ? ~value : value) >> bits != 0)) {
-    return false;
-  }
-  is_bits ? AppendBigEndian(value, (bits + 7) / 8, out) : AppendInteger(value, type.bytes, out);
   return true;
 }
 
@@ -75,27 +72,21 @@ bool AppendMoment(const std::string& text, const schema::ColumnType& type, std::
   const bool is_time = type.family == schema::Family::kTime;
   const auto time = is_time ? schema::ParseTime(text) : schema::ParseDateTime(text);
   const int64_t digits = type.length.value_or(0);
-  if (!time.has_value() || time->microsecond % kUnitOfDigits[digits] != 0) return false;
+  if (!time.has_value() || !schema::Fits(*time, type)) return false;
   const size_t bytes = (digits + 1) / 2;
   const uint64_t fraction = time->microsecond / kUnitOfDigits[2 * bytes];
   const uint64_t clock = time->hour << 12 | time->minute << 6 | time->second;
   if (is_time) {
-    if (time->hour == 838 && time->minute == 59 && time->second == 59 && fraction > 0) return false;
     const uint64_t size = (clock << (8 * bytes)) + fraction, zero = 0x800000ull << (8 * bytes);
     AppendBigEndian(time->is_negative ? zero - size : zero + size, 3 + bytes, out);
     return true;
   }
   const absl::CivilSecond civil(time->year, time->month, time->day, time->hour, time->minute,
                                 time->second);
-  const bool is_zero = time->is_zero();
-  if (!is_zero && !time->is_in_calendar()) return false;
   if (type.family == schema::Family::kDate) {
-    if (time->has_time()) return false;
     AppendInteger(time->year << 9 | time->month << 5 | time->day, 3, out);
   } else if (type.name == "timestamp") {
-    const int64_t seconds = is_zero ? 0 : civil - absl::CivilSecond(1970);
-    if (!is_zero && (seconds < 1 || seconds > INT32_MAX)) return false;
-    AppendBigEndian(seconds, 4, out);
+    AppendBigEndian(time->is_zero() ? 0 : civil - absl::CivilSecond(1970), 4, out);
   } else {
     const uint64_t day = (time->year * 13 + time->month) << 5 | time->day;
     AppendBigEndian(uint64_t{1} << 39 | day << 17 | clock, 5, out);
@@ -129,7 +120,7 @@ bool AppendString(std::string_view text, const ReplicaColumn& column, std::strin
   if (std::ssize(text) > column.max_bytes()) return false;
   if (type.family == schema::Family::kChar) {
     const auto most = static_cast<size_t>(*type.length);
-    if (CountCharacters(text).value_or(SIZE_MAX) > most) return false;
+    if (schema::CountCharacters(text).value_or(SIZE_MAX) > most) return false;
     if (text.ends_with(' ') && type.name == "char") return false;
   } else if (type.is_text() ? !IsUtf8(text)
                             : type.name == "binary" && std::ssize(text) != *type.length) {
@@ -150,11 +141,6 @@ absl::Status MisfitError(const ReplicaTable& table, Lsn lsn, const sql::Row& row
 }
 
 }  // namespace
-
-std::optional<size_t> CountCharacters(std::string_view text) {
-  if (!IsUtf8(text)) return std::nullopt;
-  return std::ranges::count_if(text, [](unsigned char byte) { return (byte & 0xc0) != 0x80; });
-}
 
 std::string ShownKey(const ReplicaTable& table, const sql::Row& row) {
   constexpr size_t kShownBytes = 40;

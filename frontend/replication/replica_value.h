@@ -5,9 +5,7 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
-#include <string_view>
 
 #include "absl/status/statusor.h"
 #include "common/log/lsn.h"
@@ -16,8 +14,6 @@
 
 namespace sextant::replication {
 
-// nullopt: it is not UTF-8.
-std::optional<size_t> CountCharacters(std::string_view text);
 // For a message.
 std::string ShownKey(const ReplicaTable& table, const sql::Row& row);
 // The size of a value of an ENUM or SET, and of the length before a string.

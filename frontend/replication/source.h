@@ -33,9 +33,11 @@ struct Extent {
   bool has_32_bit_files = false;  // --binlog-file-numbers
 };
 
-// For the status and the metrics.
+// For the status and the metrics, and for the node that keeps the consumer's position.
 struct Progress {
   Lsn sent;
+  Lsn file;         // with the last events that were sent; the consumer may resume in it
+  Lsn unconfirmed;  // the same for the first events that it may not have processed yet
   std::optional<absl::Time> unsent_since;  // of the oldest commit that is not sent yet
   uint64_t sent_bytes = 0, misfits = 0;
 };
@@ -47,7 +49,7 @@ class Feed : public changes::PageSource {
   // The next commits, or none after `wait`. The first may lie at or before the LSN that was asked
   // for. UNAVAILABLE: also if there are none and the node has lost touch with the writer.
   virtual absl::StatusOr<std::vector<Commit>> Next(absl::Duration wait) = 0;
-  // Lets go of what lies before this commit.
+  // Lets go of what lies before this commit, unless the last report needs it.
   virtual absl::Status Hold(Lsn commit) = 0;
   virtual void Report(const Progress& progress) = 0;
 };

@@ -27,10 +27,19 @@ struct Partials {
   }
 };
 
+// Those of MySQL's dialect each have a function for a part, and one that merges parts.
+bool HasOwnParts(const sql::Token& name) {
+  return name.IsAnyOf({"MYSQL_SUM", "MYSQL_AVG", "MYSQL_VAR_POP", "MYSQL_VAR_SAMP",
+                       "MYSQL_STDDEV_POP", "MYSQL_STDDEV_SAMP"});
+}
+
+bool NamesMergeable(const sql::Token& name) {
+  return name.IsAnyOf({"COUNT", "SUM", "TOTAL", "AVG", "MIN", "MAX"}) || HasOwnParts(name);
+}
+
 // Of the call whose name is at `at`. min and max of several arguments are no aggregates.
 bool IsMergeable(const Tokens& tokens, size_t at) {
-  if (!tokens[at].IsAnyOf({"COUNT", "SUM", "TOTAL", "AVG", "MIN", "MAX"})) return false;
-  if (!tokens[at + 1].Is("(")) return false;
+  if (!NamesMergeable(tokens[at]) || !tokens[at + 1].Is("(")) return false;
   const size_t end = tokens.Closing(at + 1);
   for (size_t inner = at + 2; inner < end; ++inner) {
     if (tokens[inner].Is("(")) inner = tokens.Closing(inner);
@@ -42,8 +51,14 @@ bool IsMergeable(const Tokens& tokens, size_t at) {
 // The expression that merges the shards' results for that call; empty: there is none.
 std::string Merge(const Table& table, const Tokens& tokens, size_t at, Partials* partials) {
   const size_t end = tokens.Closing(at + 1);
+  // Such a collation would reach the expression around the call.
+  for (size_t inner = at; inner < end; ++inner) {
+    if (tokens[inner].Is("COLLATE")) return "";
+  }
   const Piece arguments = tokens.Cut(at + 1, end + 1);
   const std::string name = tokens[at].FoldedName();
+  if (HasOwnParts(tokens[at]))
+    return Text(name, "_merge(", partials->Add(name + "_part", arguments, "binary"), ")");
   if (name == "avg") {
     const std::string total = partials->Add("total", arguments, "binary");
     return Text("(total(", total, ") / sum(", partials->Add("count", arguments, "binary"), "))");
@@ -80,11 +95,10 @@ bool HasOnlyPlainFunctions(LocalDb& plain, const Tokens& tokens, const Uses& use
   for (size_t at = 0; at < tokens.size(); ++at) {
     if (tokens[at].kind == sql::Token::kQuotedName && tokens[at + 1].Is("(")) return false;
   }
-  const auto others = plain.Query(
-      "SELECT name FROM pragma_function_list WHERE type <> 's' "
-      "AND name NOT IN ('count', 'sum', 'total', 'avg', 'min', 'max')");
+  const auto others = plain.Query("SELECT name FROM pragma_function_list WHERE type <> 's'");
   const auto is_used = [&](const sql::Row& row) {
-    return uses.functions.contains(sql::ToText(row[0]));
+    const std::string name = sql::ToText(row[0]);
+    return uses.functions.contains(name) && !NamesMergeable(sql::Lexer(name).Next());
   };
   return others.ok() && std::ranges::none_of(*others, is_used) && !uses.has_chance() &&
          uses.Calls({"mysql_last_insert_id"}) == nullptr;
@@ -148,10 +162,10 @@ std::optional<Aggregate> SplitAggregate(const Schema& schema, LocalDb& plain, co
   const size_t end = tokens.Find({"GROUP", "HAVING", "ORDER", "LIMIT"}, from);
   const size_t where = std::min(tokens.Find({"WHERE"}, from), end);
   const size_t names = where - from - 1;  // table [[AS] alias]
-  const bool is_simple =
-      tokens[0].Is("SELECT") && !tokens.HasSubquery(1, tokens.size()) && from < tokens.size() &&
-      tokens.Count({"OVER", "DISTINCT", "FILTER", "COLLATE", "WINDOW", "VALUES"}) == 0 &&
-      (names == 1 || names == 2 || (names == 3 && tokens[from + 2].Is("AS")));
+  const bool is_simple = tokens[0].Is("SELECT") && !tokens.HasSubquery(1, tokens.size()) &&
+                         from < tokens.size() &&
+                         tokens.Count({"OVER", "DISTINCT", "FILTER", "WINDOW", "VALUES"}) == 0 &&
+                         (names == 1 || names == 2 || (names == 3 && tokens[from + 2].Is("AS")));
   Aggregate split{.table = is_simple ? schema.Find(tokens[from + 1].FoldedName()) : nullptr};
   if (split.table == nullptr || !split.table->is_sharded()) return std::nullopt;
   Partials partials;

@@ -1,7 +1,8 @@
 // Splits a query with aggregates of one table into a part for the shards and a rest for the router.
 //
-// The calls of count, sum, total, avg, min and max are cut out by their tokens. The shards compute
-// them for each combination of the columns that the rest still uses.
+// The calls of count, sum, total, avg, min and max, and those of MySQL's exact sums and variances,
+// are cut out by their tokens. The shards compute them for each combination of the columns that the
+// rest still uses.
 #pragma once
 
 #include <optional>

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "common/base/text.h"
+#include "sql/shard/slot.h"
 
 namespace sextant::shard {
 namespace {
@@ -24,7 +25,8 @@ std::optional<Piece> Assignment(const Tokens& tokens, size_t at, size_t end, con
   const std::string name = table.Quoted(column);
   Piece piece{
       Text(name, " = sextant_shard_same_", column == table.key ? "key(" : "id(", name, ", ")};
-  return (piece += tokens.Cut(at + 2, end)) += ")";
+  return (piece += tokens.Cut(at + 2, end)) +=
+         (column == table.key ? CollationArgument(table.key_collation) : "") + ")";
 }
 
 }  // namespace

@@ -53,9 +53,12 @@ class Catalog {
   };
 
   Catalog();
+  mysql::DatabaseTranslator::State TranslatorState() const;
 
   Schema schema_;
+  mysql::DatabaseTranslator::Identities identities_;
   Pool<LocalDb> plain_;
+  Pool<LocalDb> calculators_{LocalDb::Open};  // without tables
   Pool<Model> models_;
   Pool<Gatherer> gatherers_;
   Pool<Translating> translators_;

@@ -32,6 +32,14 @@ sql::Statement ChangeOfRows(const Plan& plan, const sql::Row& values, sql::Row k
   return change;
 }
 
+// The tables of a FROM may have a column with the name of the key.
+std::string OwnRowsToChange(const Schema& schema, const Plan& plan, ShardNumber shard) {
+  std::string own_rows = schema.OwnRows(*plan.table, shard);
+  if (own_rows.empty() || plan.joined_key.empty()) return own_rows;
+  return Text("(SELECT ", own_rows, " FROM (SELECT ", plan.joined_key, " AS ",
+              plan.table->Quoted(plan.table->key), "))");
+}
+
 }  // namespace
 
 StatementRun::Result StatementRun::Change(const sql::Statement& statement, const Plan& plan,
@@ -45,7 +53,7 @@ StatementRun::Result StatementRun::Change(const sql::Statement& statement, const
   const bool keeps_keys = plan.sets_id || (is_spread && plan.sets_key);
   std::vector<Call> calls;
   for (const ShardNumber shard : shards) {
-    const std::string own_rows = is_spread ? schema().OwnRows(*plan.table, shard) : "";
+    const std::string own_rows = is_spread ? OwnRowsToChange(schema(), plan, shard) : "";
     sql::Statement& sent = calls.emplace_back(Call{shard}).statements.emplace_back(statement);
     if (own_rows.empty() && !keeps_keys) continue;
     Piece text = plan.before_where;
@@ -70,7 +78,8 @@ StatementRun::Result StatementRun::ChangeSelected(const sql::Statement& statemen
   }
   std::map<ShardNumber, sql::Row> keys;
   for (sql::Row& row : rows) {
-    sql::Row& share = keys[schema().map.OwnerOf(SlotOf(row.back()).value_or(0))];
+    sql::Row& share =
+        keys[schema().map.OwnerOf(SlotOf(row.back(), plan.table->key_collation).value_or(0))];
     std::move(row.begin(), row.end() - 1, std::back_inserter(share));
   }
   if (keys.empty()) keys[transaction_.AnyShard()];  // for the columns of RETURNING

@@ -12,6 +12,7 @@
 #include "frontend/router/failure.h"
 #include "frontend/router/rules.h"
 #include "frontend/router/statement_run.h"
+#include "sql/request/outline.h"
 #include "sql/schema/sql_reader.h"
 #include "sql/shard/own_tables.h"
 #include "sql/shard/slot.h"
@@ -19,25 +20,8 @@
 namespace sextant::shard {
 namespace {
 
-bool Names(const Tokens& tokens, const Table& table) {
-  const std::string name = schema::Lower(table.name);
-  for (size_t at = 0; at < tokens.size(); ++at) {
-    if (tokens[at].CanBeName() && tokens[at].FoldedName() == name) return true;
-  }
-  return false;
-}
-
-bool RenamesTable(const Tokens& tokens) {
-  for (size_t at = tokens.Find({"RENAME"}); at < tokens.size();
-       at = tokens.Find({"RENAME"}, at + 1)) {
-    const bool is_column = tokens[at + 2].Is("TO") && !tokens[at + 1].Is("TABLE");
-    if (!is_column && !tokens[at + 1].IsAnyOf({"COLUMN", "INDEX", "KEY"})) return true;
-  }
-  return false;
-}
-
 // "orders.customer, customers.id"
-absl::Status AddKeys(const Schema& schema, const std::string& list, ShardMap* map) {
+absl::Status AddKeys(const Schema& schema, const std::string& list, KeyNames* keys) {
   for (const absl::string_view item : absl::StrSplit(list, ',')) {
     const std::string_view key = View(absl::StripAsciiWhitespace(item));
     const size_t dot = std::min(key.rfind('.'), key.size());
@@ -47,9 +31,23 @@ absl::Status AddKeys(const Schema& schema, const std::string& list, ShardMap* ma
       return absl::InvalidArgumentError(
           Text("there is no column ", key, ": name one as in PRAGMA shard_key('orders.customer')"));
     }
-    map->keys[schema::Lower(table->name)] = schema::Lower(table->columns[column].name);
+    keys->current[schema::Lower(table->name)] = schema::Lower(table->columns[column].name);
   }
   return absl::OkStatus();
+}
+
+std::vector<sql::Statement> StoringFormerKeys(const KeyNames& keys) {
+  std::vector<sql::Statement> statements = {
+      {Text("CREATE TABLE IF NOT EXISTS main.", NameAndColumns(kFormerKeysDefinition))},
+      {"DELETE FROM main.sextant_shard_former_keys"}};
+  for (const auto& [table, column] : keys.former)
+    statements.push_back(
+        {"INSERT INTO main.sextant_shard_former_keys VALUES(?, ?)", {table, column}});
+  return statements;
+}
+
+absl::Status CannotHaveTemporary() {
+  return Cannot("have temporary objects", "use an ordinary table, or WITH");
 }
 
 }  // namespace
@@ -57,18 +55,44 @@ absl::Status AddKeys(const Schema& schema, const std::string& list, ShardMap* ma
 StatementRun::Result StatementRun::Define(const sql::Statement& statement) {
   RETURN_IF_ERROR(CheckMayWrite());
   const Tokens tokens(statement.sql);
+  if (tokens[0].Is("CREATE") && tokens[1].IsAnyOf({"TEMP", "TEMPORARY"}))
+    return DefineTemporary(statement, tokens);
   RETURN_IF_ERROR(CheckDefinition(statement, tokens));
   std::vector<sql::Statement> statements = {statement};
   NewOrders(Orders::kUnwatched).AttachTo(statements.data());
-  if (tokens[0].Is("DROP") && !schema().map.keys.empty()) {
-    statements.push_back(
-        {"DELETE FROM main.sextant_shard_keys WHERE table_name NOT IN "
-         "(SELECT lower(name) FROM main.sqlite_schema WHERE type = 'table')"});
-  }
   const Schema before = schema();
   ASSIGN_OR_RETURN(sql::StatementResult result, ChangeCatalog(std::move(statements)));
+  ASSIGN_OR_RETURN(const KeyNames keys, KeysAfter(tokens, before, schema()));
+  if (keys != KeyNames::Of(before)) RETURN_IF_ERROR(StoreKeys(keys));
   RETURN_IF_ERROR(transaction_.catalog()->CheckRules());
-  if (tokens[0].IsAnyOf({"ALTER", "RENAME"})) RETURN_IF_ERROR(CheckAltered(before, tokens));
+  const Renames renames(tokens);
+  RETURN_IF_ERROR(CheckAltered(before, renames));
+  for (const auto& [from, to] : renames.tables) {
+    if (transaction_.temporary_tables().contains(from)) return CannotHaveTemporary();
+  }
+  if (!tokens[0].Is("CREATE")) return result;
+  for (const auto& [name, column] : keys.current) {
+    if (!before.map.keys.contains(name)) RETURN_IF_ERROR(CheckNewKey(*schema().Find(name)));
+  }
+  if (result.warning.empty()) result.warning = WarningOfLostKey(before, schema());
+  return result;
+}
+
+// Rails rebuilds a table by way of a temporary one. No other session sees an ordinary table that
+// its transaction drops again.
+StatementRun::Result StatementRun::DefineTemporary(const sql::Statement& statement,
+                                                   const Tokens& tokens) {
+  const size_t at = tokens[3].Is("IF") ? 6 : 3;
+  const std::string name = tokens.NameAt(at);
+  if (!tokens[2].Is("TABLE") || !transaction_.is_open() || statement.mysql.has_value() ||
+      tokens[at + 1].Is(".") || schema().Find(name) != nullptr) {
+    return CannotHaveTemporary();
+  }
+  sql::Statement ordinary = statement;
+  sql::ReplaceSql(&ordinary,
+                  "CREATE " + statement.sql.substr(tokens[2].text.data() - statement.sql.data()));
+  ASSIGN_OR_RETURN(sql::StatementResult result, Define(ordinary));
+  transaction_.temporary_tables().insert(name);
   return result;
 }
 
@@ -78,22 +102,12 @@ absl::Status StatementRun::CheckDefinition(const sql::Statement& statement, cons
   }
   const size_t body = tokens.Find({"(", "AS", "BEGIN"});
   for (size_t at = 0; at < tokens.size(); ++at) {
-    const std::string name = tokens[at].CanBeName() ? tokens[at].FoldedName() : "";
-    const bool is_temporary =
-        (at == 1 && tokens[0].Is("CREATE") && tokens[1].IsAnyOf({"TEMP", "TEMPORARY"})) ||
-        (at < body && name == "temp" && tokens[at + 1].Is("."));
-    if (is_temporary) return Cannot("have temporary objects", "use an ordinary table, or WITH");
+    const std::string name = tokens.NameAt(at);
+    if (at < body && name == "temp" && tokens[at + 1].Is(".")) return CannotHaveTemporary();
     if (IsOwnName(name)) {
       return absl::PermissionDeniedError(
           Text("the tables of shards belong to Sextant: do not use the name ", name));
     }
-  }
-  const auto is_renamed = [&](const auto& one) {
-    return one.second.is_sharded() && Names(tokens, one.second);
-  };
-  if (RenamesTable(tokens) && std::ranges::any_of(schema().tables, is_renamed)) {
-    return Cannot("rename a sharded table",
-                  "create the new table, name its key, and copy the rows");
   }
   if (!tokens[0].Is("CREATE") || !tokens[1].Is("TABLE") || !tokens.HasSubquery(0, tokens.size())) {
     return absl::OkStatus();
@@ -105,33 +119,32 @@ absl::Status StatementRun::CheckDefinition(const sql::Statement& statement, cons
 }
 
 // A table that was rebuilt may have converted its keys, and lowered its counter.
-absl::Status StatementRun::CheckAltered(const Schema& before, const Tokens& tokens) {
-  for (const auto& [name, table] : schema().tables) {
-    const Table* const old = before.Find(name);
-    if (!table.is_sharded() || old == nullptr || !Names(tokens, table)) continue;
-    if (table.has_id_beside_key() &&
-        !(old->has_id_beside_key() && schema::IsSameName(old->columns[old->rowid_column].name,
-                                                         table.columns[table.rowid_column].name))) {
-      return Cannot(Text("give ", table.name, " another id"),
-                    "create a new table, and copy the rows");
-    }
-    if (before.FindObject(name)->root_page != schema().FindObject(name)->root_page ||
-        old->key != table.key) {
-      RETURN_IF_ERROR(CheckStoredKeys(table));
-    }
-    if (!table.has_id_beside_key()) continue;
-    ASSIGN_OR_RETURN(const int64_t highest, HighestId(table));
-    RETURN_IF_ERROR(RaiseIds(table, highest));
+absl::Status StatementRun::CheckAltered(const Schema& before, const Renames& renames) {
+  const Table* const old = before.Find(renames.altered);
+  if (old == nullptr || !old->is_sharded()) return absl::OkStatus();
+  const Table& table = *schema().Find(renames.OfTable(renames.altered));
+  const int old_id =
+      old->has_id_beside_key()
+          ? table.Find(renames.OfColumn(schema::Lower(old->columns[old->rowid_column].name)))
+          : -1;
+  if (table.has_id_beside_key() && table.rowid_column != old_id)
+    return Cannot(Text("give ", table.name, " another id"),
+                  "create a new table, and copy the rows");
+  if (before.FindObject(old->name)->root_page != schema().FindObject(table.name)->root_page ||
+      old->key != table.key || old->key_collation != table.key_collation) {
+    RETURN_IF_ERROR(CheckStoredKeys(table));
   }
-  return absl::OkStatus();
+  if (!table.has_id_beside_key()) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const int64_t highest, HighestId(table));
+  return RaiseIds(table, highest);
 }
 
 absl::Status StatementRun::CheckStoredKeys(const Table& table) {
   std::vector<Call> calls = OnAllShards({});
   for (Call& call : calls) {
     const ShardInfo& shard = schema().map.at(call.shard);
-    const std::string owns =
-        OwnsSql(table.columns[table.key].name, shard.is_swept ? shard.slots : Slots(1));
+    const std::string owns = OwnsSql(table.columns[table.key].name,
+                                     shard.is_swept ? shard.slots : Slots(1), table.key_collation);
     call.statements.push_back(
         {Text("SELECT 1 FROM ", table.Path(), " WHERE ", owns, " IS NOT 1 LIMIT 1")});
   }
@@ -158,39 +171,45 @@ StatementRun::Result StatementRun::ChangeCatalog(std::vector<sql::Statement> sta
 absl::Status StatementRun::SetKeys(const Pragma& pragma) {
   RETURN_IF_ERROR(CheckMayWrite());
   RETURN_IF_ERROR(CheckOwnNames(schema()));
-  const ShardMap before = schema().map;
-  const bool has_one_shard = before.shards.size() == 1;
-  ShardMap map = before;
-  map.version = std::max<int64_t>(map.version, 1);
+  const KeyNames before = KeyNames::Of(schema());
+  KeyNames keys = before;
   const bool adds = pragma.name == "shard_key";
+  const std::string dropped = schema::Lower(pragma.value.value_or(""));
   if (adds) {
-    RETURN_IF_ERROR(AddKeys(schema(), *pragma.value, &map));
-  } else if (!has_one_shard) {
-    return Cannot("drop a shard key", "create a new table, and copy the rows");
-  } else if (map.keys.erase(schema::Lower(pragma.value.value_or(""))) == 0) {
+    RETURN_IF_ERROR(AddKeys(schema(), *pragma.value, &keys));
+  } else if (keys.current.contains(dropped) && schema().map.shards.size() > 1) {
+    return Cannot("drop a shard key",
+                  "create a new table, and fill it with INSERT ... SELECT ... WHERE true");
+  } else if (keys.current.erase(dropped) + keys.former.erase(dropped) == 0) {
     return absl::InvalidArgumentError(
         "name a table that has a shard key, as in PRAGMA drop_shard_key('orders')");
   }
-  std::vector<sql::Statement> statements;
-  for (std::string& sql : StoreMapSql(map)) statements.push_back({std::move(sql)});
-  RETURN_IF_ERROR(ChangeCatalog(std::move(statements)).status());
+  RETURN_IF_ERROR(StoreKeys(keys));
   if (adds) RETURN_IF_ERROR(transaction_.catalog()->CheckRules());
-  for (const auto& [name, column] : map.keys) {
-    if (before.keys.contains(name) && before.keys.at(name) == column) continue;
-    const Table& table = *schema().Find(name);
-    if (has_one_shard) {
-      RETURN_IF_ERROR(CheckStoredKeys(table));
-      continue;
-    }
-    ASSIGN_OR_RETURN(
-        const Answers answers,
-        transaction_.Run(OnAllShards({{Text("SELECT 1 FROM ", table.Path(), " LIMIT 1")}})));
-    if (std::ranges::all_of(answers, [](const auto& results) { return results[0].rows.empty(); }))
-      continue;
-    return Cannot(Text("move the rows of ", table.name),
-                  "name the key of an empty table, and copy the rows into it");
+  for (const auto& [name, column] : keys.current) {
+    if (before.current.contains(name) && before.current.at(name) == column) continue;
+    RETURN_IF_ERROR(CheckNewKey(*schema().Find(name)));
   }
   return absl::OkStatus();
+}
+
+absl::Status StatementRun::StoreKeys(KeyNames keys) {
+  for (const auto& [table, column] : keys.current) keys.former.erase(table);
+  std::vector<sql::Statement> statements;
+  if (keys.former != schema().former_keys) statements = StoringFormerKeys(keys);
+  ShardMap map = schema().map;
+  map.version = std::max<int64_t>(map.version, 1);
+  map.keys = std::move(keys.current);
+  for (std::string& sql : StoreMapSql(map)) statements.push_back({std::move(sql)});
+  return ChangeCatalog(std::move(statements)).status();
+}
+
+absl::Status StatementRun::CheckNewKey(const Table& table) {
+  if (schema().map.shards.size() == 1) return CheckStoredKeys(table);
+  ASSIGN_OR_RETURN(const bool has_rows, HasRows(table));
+  if (!has_rows) return absl::OkStatus();
+  return Cannot(Text("move the rows of ", table.name),
+                "name the key of an empty table, and copy the rows into it");
 }
 
 // The router has no model of the table of users. Every shard has a copy.

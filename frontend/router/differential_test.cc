@@ -10,6 +10,8 @@
 #include <map>
 
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
+#include "sql/collation/unicode_text.h"
 #include "sql/schema/sql_reader.h"
 #include "sql/shard/slot.h"
 #include "tests/support/sql/random_shard_statements.h"
@@ -21,7 +23,8 @@ namespace {
 constexpr size_t kShards = 4;
 constexpr int kStatementsPerSeed = 250;
 
-std::vector<std::string> Lines(const std::vector<sql::Row>& rows, bool is_ordered, bool is_loose) {
+std::vector<std::string> Lines(const std::vector<sql::Row>& rows, bool is_ordered, bool is_loose,
+                               bool is_unicode = false) {
   std::vector<std::string> lines;
   for (const sql::Row& row : rows) {
     std::string& line = lines.emplace_back();
@@ -30,7 +33,9 @@ std::vector<std::string> Lines(const std::vector<sql::Row>& rows, bool is_ordere
       if (!is_loose) {
         line += Text(value.index(), ":", sql::ToText(value), "|");
       } else if (text != nullptr) {
-        line += Text("'", schema::Lower(text->substr(0, text->find_last_not_of(' ') + 1)), "|");
+        const std::string folded =
+            is_unicode ? sql::FoldedText(*text, sql::Collation::kUca400) : schema::Lower(*text);
+        line += Text("'", folded.substr(0, folded.find_last_not_of(' ') + 1), "|");
       } else {
         line += sql::ToText(AsNumber(value)) + "|";
       }
@@ -43,8 +48,15 @@ std::vector<std::string> Lines(const std::vector<sql::Row>& rows, bool is_ordere
 class Comparison {
  public:
   // The shards are made as a split makes them. Without `is_swept`, each still has all rows.
-  Comparison(uint64_t seed, bool is_swept) : random_(seed), chance_(~seed) {
-    for (const char* sql : kRandomSchema) EXPECT_EQ(TextOf(one_.Run(sql)), "");
+  // `is_unicode`: the keys that are texts have a Unicode collation.
+  Comparison(uint64_t seed, bool is_swept, bool is_unicode = false)
+      : random_(seed, is_unicode), chance_(~seed), is_unicode_(is_unicode) {
+    for (std::string sql : kRandomSchema) {
+      constexpr char kKey[] = "k TEXT COLLATE sextant_uca_400";
+      if (is_unicode)
+        absl::StrReplaceAll({{"k TEXT COLLATE NOCASE", kKey}, {"k TEXT", kKey}}, &sql);
+      EXPECT_EQ(TextOf(one_.Run(sql)), "");
+    }
     one_.Run("PRAGMA foreign_keys = ON");
     for (int round = 0; round < 20; ++round) {
       for (const char* table : {"a", "r", "b", "c", "d"})
@@ -55,7 +67,8 @@ class Comparison {
       database_[shard].CopyFrom(one_);
       map_.shards[shard].is_swept = is_swept;
       for (const auto& [table, key] : map_.keys) {
-        if (is_swept) database_[shard].Run(Text("DELETE FROM ", table, " WHERE NOT ", Owns(shard)));
+        if (is_swept)
+          database_[shard].Run(Text("DELETE FROM ", table, " WHERE NOT ", Owns(table, shard)));
       }
     }
     database_.Store(map_);
@@ -89,8 +102,10 @@ class Comparison {
   }
 
  private:
-  std::string Owns(size_t shard) const {
-    return Text("sextant_shard_owns(k, '", SlotsText(map_.shards[shard].slots), "')");
+  std::string Owns(const std::string& table, size_t shard) const {
+    const bool folds = is_unicode_ && (table == "c" || table == "d");
+    return OwnsSql("k", map_.shards[shard].slots,
+                   folds ? sql::Collation::kUca400 : sql::Collation::kBinary);
   }
 
   // Of several rows that fail, SQLite may report any.
@@ -99,7 +114,7 @@ class Comparison {
         << TextOf(got) << " instead of " << TextOf(wanted);
     if (wanted.error.has_value()) return;
     const auto lines = [&](const sql::StatementResult& result) {
-      return Lines(result.rows, random_.is_ordered(), random_.is_loose());
+      return Lines(result.rows, random_.is_ordered(), random_.is_loose(), is_unicode_);
     };
     EXPECT_EQ(lines(got.results[0]), lines(wanted.results[0]));
     EXPECT_EQ(got.results[0].changes, wanted.results[0].changes);
@@ -116,7 +131,7 @@ class Comparison {
     for (const auto& [table, key] : map_.keys) {
       std::vector<std::string> all;
       for (size_t shard = 0; shard < kShards; ++shard) {
-        const std::string where = map_.is_swept() ? "" : " WHERE " + Owns(shard);
+        const std::string where = map_.is_swept() ? "" : " WHERE " + Owns(table, shard);
         std::ranges::copy(rows_of(database_[shard], table + where), std::back_inserter(all));
       }
       std::ranges::sort(all);
@@ -128,6 +143,7 @@ class Comparison {
 
   RandomStatements random_;
   Prng chance_;
+  const bool is_unicode_;
   SqliteShard one_;
   ShardMap map_ = EvenMap(std::vector<VolumeId>(kShards));
   TestDatabase<> database_{kShards};
@@ -156,6 +172,16 @@ TEST(DifferentialTest, FourShardsAnswerAsOneSqlite) {
     EXPECT_GE(tally[route], static_cast<int>(count)) << route;
   }
   EXPECT_LT(tally["write refused"], static_cast<int>(count) * kStatementsPerSeed / 10);
+}
+
+TEST(DifferentialTest, KeysWithAUnicodeCollationAnswerAsInOneSqlite) {
+  std::map<std::string, int> tally;
+  for (unsigned seed = 1; seed <= 4; ++seed) {
+    SCOPED_TRACE(Text("seed ", seed));
+    Comparison comparison(seed, /*is_swept=*/seed % 4 != 0, /*is_unicode=*/true);
+    for (int i = 0; i < kStatementsPerSeed && !HasFailure(); ++i) comparison.Step(&tally);
+  }
+  EXPECT_GE(tally["read one key"], 4);
 }
 
 }  // namespace

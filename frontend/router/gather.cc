@@ -11,8 +11,11 @@
 #include "absl/strings/str_join.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/base/utf8.h"
 #include "frontend/router/failure.h"
+#include "sql/collation/names.h"
 #include "sql/schema/sql_reader.h"
+#include "sql/shard/result_parts.h"
 #include "sql/shard/slot.h"
 #include "sql/sqlite/column_functions.h"
 #include "sql/sqlite/value_conversion.h"
@@ -75,7 +78,7 @@ std::string ColumnDefinitions(const Table& table) {
 }
 
 // A virtual table is not told the affinity of the other side. If that is numeric, text that looks
-// like a number is compared as one. All such text sorts before ':'.
+// like a number is compared as one. All such text sorts before ':', or before 'A' by Unicode.
 void AddCondition(const Term& term, sql::Row values, ScanQuery* query) {
   const std::vector<Column>& columns = query->table->columns;
   const bool is_numeric = term.column == std::ssize(columns) || columns[term.column].is_numeric();
@@ -86,14 +89,19 @@ void AddCondition(const Term& term, sql::Row values, ScanQuery* query) {
     return std::holds_alternative<int64_t>(value) || std::holds_alternative<double>(value);
   };
   const std::string name = query->NameOf(term.column);
+  // A text that is no UTF-8, such as a bound of LIKE, arrives as a blob.
+  const bool is_mended =
+      !term.is_list && is_text(values[0]) && !IsUtf8(std::get<std::string>(values[0]));
   std::string test = term.is_list ? Text(name, " IN (", Placeholders(values.size()), ")")
-                                  : Text(name, " ", term.op, " ?");
+                                  : Text(name, " ", term.op, is_mended ? " ? || ''" : " ?");
   if (!term.is_exact) {
     const bool has_number = std::ranges::any_of(values, is_number);
     if (std::ranges::any_of(values, is_text) && !term.has_own_collation) return;
     if (values.size() > kMaxListValues || (!is_numeric && has_number && term.op != "=")) return;
     if (!is_numeric && (has_number || term.op[0] == '<')) {
-      test = Text("(", test, " OR (", name, " >= '' AND ", name, " < ':'))");
+      test = sql::IsUnicode(sql::CollationOfSqlite(columns[term.column].collation))
+                 ? Text("(", test, " OR ", name, " < 'A')")
+                 : Text("(", test, " OR (", name, " >= '' AND ", name, " < ':'))");
     }
   }
   query->conditions += " AND " + test;
@@ -111,12 +119,15 @@ sql::Row ValuesOfTerm(const Term& term, sqlite3_value* argument) {
   return values;
 }
 
-void KeepOwners(const ShardMap& map, const sql::Row& keys, std::vector<ShardNumber>* shards) {
+void KeepOwners(const ShardMap& map, const Table& table, const Term& term, const sql::Row& keys,
+                std::vector<ShardNumber>* shards) {
   std::set<ShardNumber> owners;
   for (const sql::Value& key : keys) {
     if (key == sql::Value()) continue;
-    const std::optional<Slot> slot = SlotOf(key);
-    if (!slot.has_value()) return;
+    const std::optional<Slot> slot = SlotOf(key, table.key_collation);
+    // Another collation may find texts of several slots equal.
+    if (!slot.has_value() || (std::holds_alternative<std::string>(key) && !term.has_own_collation))
+      return;
     owners.insert(map.OwnerOf(*slot));
   }
   std::erase_if(*shards, [&](ShardNumber shard) { return !owners.contains(shard); });
@@ -175,13 +186,14 @@ class RemoteTable : public sqlite3_vtab {
                           term->column == std::ssize(table.columns);
       rows /= term->op[0] == '<' || term->op[0] == '>' ? 3 : is_key ? 1e4 : 100;
     }
-    // Where all rows are read anyway, the router sorts them with fewer requests.
-    if (running.context.has_limit && !table.is_virtual() && sqlite3_vtab_distinct(info) == 0) {
+    if (!table.is_virtual() && sqlite3_vtab_distinct(info) == 0) {
       for (int i = 0; i < info->nOrderBy; ++i) {
         loop.query.order.push_back(
             {ColumnOf(info->aOrderBy[i].iColumn), info->aOrderBy[i].desc != 0});
       }
     }
+    // Each further page would make the shards sort again.
+    loop.query.is_one_page = !loop.query.order.empty() && !running.context.has_limit;
     info->orderByConsumed = loop.query.order.empty() ? 0 : 1;
     info->estimatedRows = static_cast<int64_t>(rows) + 1;
     info->estimatedCost = rows + 100;
@@ -248,7 +260,8 @@ class RemoteCursor : public sqlite3_vtab_cursor {
     for (size_t i = 0; i < loop.terms.size(); ++i) {
       const Term& term = loop.terms[i];
       sql::Row values = ValuesOfTerm(term, arguments[i]);
-      if (term.column == table_.key && term.op == "=") KeepOwners(schema_.map, values, &shards);
+      if (term.column == table_.key && term.op == "=")
+        KeepOwners(schema_.map, table_, term, values, &shards);
       AddCondition(term, std::move(values), &query);
     }
     ++loop.requests;
@@ -289,7 +302,7 @@ class RemoteCursor : public sqlite3_vtab_cursor {
           Text("SELECT count(*) FROM (SELECT 1 FROM ", table_.Path(), " LIMIT ?)");
       calls.push_back({shard, {{.sql = sql, .parameters = {most + 1}}}});
     }
-    ASSIGN_OR_RETURN(const Answers counts, running_.context.fetch(std::move(calls)));
+    ASSIGN_OR_RETURN(const Answers counts, running_.context.fetch.run(std::move(calls)));
     int64_t rows = 0;
     for (const auto& results : counts) rows += std::get<int64_t>(results[0].rows[0][0]);
     if (rows > most) return absl::OkStatus();
@@ -445,11 +458,18 @@ absl::StatusOr<sql::StatementResult> Gatherer::Collect(const sql::Statement& que
     const char* const name = sqlite3_column_name(stmt, i);
     result.columns.push_back({name != nullptr ? name : ""});
   }
-  while (true) {
+  const GatherContext& context = running_->context;
+  for (size_t bytes = 0;;) {
     sql::Row row;
     ASSIGN_OR_RETURN(const bool has_row, db_->Step(stmt, &row));
     if (!has_row) return result;
-    RETURN_IF_ERROR(running_->context.memory->Grow(BytesOf(row)));
+    if (context.sink == nullptr) {
+      RETURN_IF_ERROR(context.memory->Grow(BytesOf(row)));
+    } else if (result.rows.size() == kRowsOfPart || bytes >= kBytesOfPart) {
+      RETURN_IF_ERROR(context.sink(TakePart(&result)));
+      bytes = 0;
+    }
+    bytes += BytesOf(row);
     result.rows.push_back(std::move(row));
   }
 }

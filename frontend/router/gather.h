@@ -25,7 +25,8 @@ struct GatherContext {
   std::function<ShardNumber()> any_shard;
   std::function<absl::Status()> why_stopped;
   SessionValues* session = nullptr;
-  sql::MemoryReservation* memory = nullptr;  // for the result
+  RowSink sink;                              // empty: the result is returned whole
+  sql::MemoryReservation* memory = nullptr;  // for such a result
   bool has_limit = false, has_collate = false;
 };
 

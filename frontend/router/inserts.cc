@@ -22,8 +22,8 @@ namespace {
 
 // A shard with fewer slots would leave large gaps between the keys that it draws.
 constexpr size_t kFewSlots = 256;
-// As the last rowid before a statement, it shows whether the shard has inserted a row.
-constexpr int64_t kNoRowid = INT64_MIN;
+// A query with more rows is inserted in parts.
+constexpr size_t kBytesToInsertAtOnce = 4 << 20;
 
 std::string HighestIdSql(const Table& table) {
   std::string sql = Text("max(0, coalesce((SELECT max(", table.Quoted(table.rowid_column),
@@ -116,8 +116,43 @@ void FindFirstAndLast(const Dealing& dealing, const Answers& answers, sql::State
 
 StatementRun::Result StatementRun::Insert(const sql::Statement& statement, const Plan& plan,
                                           const sql::Row& values) {
+  ASSIGN_OR_RETURN(const bool is_local, CanCopyOnShards(statement, plan));
+  if (is_local) return CopyOnShards(statement, plan);
+  std::vector<sql::Row> rows;
+  size_t bytes = 0;
+  Answers inserted(1);
+  const auto insert = [&]() -> absl::Status {
+    ASSIGN_OR_RETURN(sql::StatementResult part,
+                     InsertRows(statement, plan, values, std::exchange(rows, {})));
+    if (part.changes == 0 && !inserted[0].empty())
+      part.last_insert_rowid = inserted[0].back().last_insert_rowid;
+    inserted[0].push_back(std::move(part));
+    bytes = 0;
+    return absl::OkStatus();
+  };
+  const RowSink take = [&](sql::StatementResult part) -> absl::Status {
+    if (bytes > kBytesToInsertAtOnce) {
+      transaction_.BeginWrite(/*has_steps=*/true);
+      RETURN_IF_ERROR(insert());
+    }
+    for (sql::Row& row : part.rows) bytes += BytesOf(rows.emplace_back(std::move(row)));
+    return absl::OkStatus();
+  };
+  ASSIGN_OR_RETURN(std::vector<sql::Row> rest,
+                   RowsToInsert(statement, plan, values, plan.insert.may_stream ? take : nullptr));
+  std::ranges::move(rest, std::back_inserter(rows));
+  RETURN_IF_ERROR(insert());
+  return Sum(&inserted);
+}
+
+StatementRun::Result StatementRun::InsertRows(const sql::Statement& statement, const Plan& plan,
+                                              const sql::Row& values, std::vector<sql::Row> rows) {
   const InsertParts& parts = plan.insert;
-  ASSIGN_OR_RETURN(std::vector<sql::Row> rows, RowsToInsert(statement, plan, values));
+  const bool draws_for_zero = parts.id >= 0 && DrawsIdForZero(statement, *plan.table);
+  for (sql::Row& row : rows) {
+    row.resize(parts.columns.size());  // an id that is to be drawn is NULL
+    if (draws_for_zero && AsNumber(row[parts.id]) == sql::Value(int64_t{0})) row[parts.id] = {};
+  }
   if (rows.size() > 1 && plan.asks_session) {
     return Cannot("call last_insert_rowid() in an INSERT of several rows",
                   "pass it as a parameter");
@@ -154,10 +189,10 @@ StatementRun::Result StatementRun::Insert(const sql::Statement& statement, const
   return sum;
 }
 
-// With a value for each of the plan's columns. An id that is to be drawn is NULL.
 absl::StatusOr<std::vector<sql::Row>> StatementRun::RowsToInsert(const sql::Statement& statement,
                                                                  const Plan& plan,
-                                                                 const sql::Row& values) {
+                                                                 const sql::Row& values,
+                                                                 const RowSink& sink) {
   const InsertParts& parts = plan.insert;
   sql::Statement query = parts.source.With(values);
   sql::StatementResult source;
@@ -167,15 +202,13 @@ absl::StatusOr<std::vector<sql::Row>> StatementRun::RowsToInsert(const sql::Stat
     ASSIGN_OR_RETURN(const auto gatherer, transaction_.catalog()->TakeGatherer());
     ASSIGN_OR_RETURN(source, Gather(*gatherer, query, nullptr));
   } else {
-    ASSIGN_OR_RETURN(source.rows, ReadForWrite(std::move(query), statement));
-  }
-  const bool draws_for_zero = parts.id >= 0 && plan.table->is_autoincrement() &&
-                              statement.mysql.has_value() && !statement.mysql->keeps_zero_id;
-  for (sql::Row& row : source.rows) {
-    row.resize(parts.columns.size());
-    if (draws_for_zero && AsNumber(row[parts.id]) == sql::Value(int64_t{0})) row[parts.id] = {};
+    ASSIGN_OR_RETURN(source.rows, ReadForWrite(std::move(query), statement, sink));
   }
   return std::move(source.rows);
+}
+
+bool StatementRun::DrawsIdForZero(const sql::Statement& statement, const Table& table) {
+  return table.is_autoincrement() && statement.mysql.has_value() && !statement.mysql->keeps_zero_id;
 }
 
 absl::StatusOr<ShardNumber> StatementRun::OwnerOfRow(const Plan& plan, const sql::Row& row) {
@@ -183,7 +216,15 @@ absl::StatusOr<ShardNumber> StatementRun::OwnerOfRow(const Plan& plan, const sql
   const sql::Value& key = row[plan.insert.key];
   // The shard answers as its constraint says.
   if (key == sql::Value() && column.is_not_null) return transaction_.AnyShard();
-  const std::optional<Slot> slot = SlotOf(column.is_numeric() ? AsNumber(key) : key);
+  const auto* const text = std::get_if<std::string>(&key);
+  if (text != nullptr && column.affinity != sql::Affinity::kText &&
+      IsBinaryData(*text, schema().settings.mysql_semantics)) {
+    return Cannot(
+        Text("store binary data as a text in the shard key ", plan.table->name, ".", column.name),
+        "give a blob");
+  }
+  const std::optional<Slot> slot =
+      SlotOf(column.is_numeric() ? AsNumber(key) : key, plan.table->key_collation);
   if (slot.has_value()) return schema().map.OwnerOf(*slot);
   return Cannot(
       Text("store NULL or a fraction in the shard key ", plan.table->name, ".", column.name),
@@ -255,7 +296,8 @@ absl::Status StatementRun::CheckGivenIds(const Plan& plan, const std::vector<sql
   std::map<int64_t, std::optional<Slot>> slots;
   const auto note = [&](const sql::Value& value, const sql::Value& key) {
     const int64_t id = std::get<int64_t>(AsNumber(value));
-    if (slots.emplace(id, SlotOf(key)).first->second == SlotOf(key)) return absl::OkStatus();
+    const std::optional<Slot> slot = SlotOf(key, table.key_collation);
+    if (slots.emplace(id, slot).first->second == slot) return absl::OkStatus();
     return Cannot(Text("give the id ", id, " of ", table.name, " to rows of two shard keys"),
                   "leave the id out");
   };

@@ -26,6 +26,17 @@ sql::Value NumberOf(std::string_view text) {
   return integer;
 }
 
+// x'0a0b'
+sql::Value BlobOf(std::string_view text) {
+  sql::Blob blob;
+  for (size_t at = 2; at + 2 < text.size(); at += 2) {
+    unsigned char byte = 0;
+    std::from_chars(&text[at], &text[at + 2], byte, 16);
+    blob.bytes += static_cast<char>(byte);
+  }
+  return blob;
+}
+
 }  // namespace
 
 std::optional<Parameterized> Parameterize(std::string_view sql) {
@@ -37,9 +48,13 @@ std::optional<Parameterized> Parameterize(std::string_view sql) {
   for (sql::Token token = lexer.Next(); token.kind != sql::Token::kEnd; token = lexer.Next()) {
     if (token.kind == sql::Token::kParameter) return std::nullopt;
     const bool is_number = token.kind == sql::Token::kNumber;
-    if ((is_number || token.kind == sql::Token::kString) && IsOperandAfter(second_last, last)) {
+    const bool is_blob = token.kind == sql::Token::kBlob;
+    if ((is_number || is_blob || token.kind == sql::Token::kString) &&
+        IsOperandAfter(second_last, last)) {
       made.sql.append(copied, token.text.data()).append("? ");
-      made.values.push_back(is_number ? NumberOf(token.text) : token.FoldedName());
+      made.values.push_back(is_number ? NumberOf(token.text)
+                            : is_blob ? BlobOf(token.text)
+                                      : token.FoldedName());
       copied = token.text.data() + token.text.size();
     }
     second_last = std::exchange(last, token);

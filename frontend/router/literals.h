@@ -17,8 +17,8 @@ struct Parameterized {
   sql::Row values;
 };
 
-// Replaces the numbers and strings that are operands of a comparison, an assignment or a sum.
-// nullopt: there are none, or the statement has parameters of its own.
+// Replaces the numbers, strings and blobs that are operands of a comparison, an assignment or a
+// sum. nullopt: there are none, or the statement has parameters of its own.
 std::optional<Parameterized> Parameterize(std::string_view sql);
 
 }  // namespace sextant::shard

@@ -11,6 +11,7 @@
 #include "sql/sqlite/column_functions.h"
 #include "sql/sqlite/newer_functions.h"
 #include "sql/sqlite/optimizer_faults.h"
+#include "sql/sqlite/temp_file.h"
 #include "sql/sqlite/value_conversion.h"
 #include "sql/text/statement_text.h"
 
@@ -51,7 +52,8 @@ absl::StatusOr<std::unique_ptr<LocalDb>> LocalDb::Open() {
   std::unique_ptr<LocalDb> local(new LocalDb);
   constexpr int kFlags =
       SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE;
-  if (sqlite3_open_v2("", &local->db_, kFlags, nullptr) != SQLITE_OK) return local->LastError();
+  if (sqlite3_open_v2("", &local->db_, kFlags, sql::PlainFileVfs()) != SQLITE_OK)
+    return local->LastError();
   sqlite3* const db = local->db_;
   sqlite3_drop_modules(db, local_modules);
   sqlite3_db_config(db, SQLITE_DBCONFIG_ENABLE_LOAD_EXTENSION, 0, nullptr);
@@ -111,7 +113,9 @@ int LocalDb::Authorize(void* self, int action, const char* a, const char* b,
 }
 
 absl::Status LocalDb::LastError() const {
-  return SqliteFailure(sqlite3_extended_errcode(db_), sqlite3_errmsg(db_));
+  const int code = sqlite3_extended_errcode(db_);
+  RETURN_IF_ERROR(sql::LackOfTemp(code));
+  return SqliteFailure(code, sqlite3_errmsg(db_));
 }
 
 absl::StatusOr<LocalDb::Prepared> LocalDb::Prepare(const std::string& sql, Uses* uses) {
@@ -203,6 +207,12 @@ size_t BytesOf(const sql::Row& row) {
     if (const auto* text = std::get_if<std::string>(&value)) bytes += text->size();
     if (const auto* blob = std::get_if<sql::Blob>(&value)) bytes += blob->bytes.size();
   }
+  return bytes;
+}
+
+size_t BytesOfRows(const std::vector<sql::Row>& rows) {
+  size_t bytes = 0;
+  for (const sql::Row& row : rows) bytes += BytesOf(row);
   return bytes;
 }
 

@@ -47,7 +47,7 @@ class LocalDb {
  public:
   using Prepared = sql::SqliteStatement;
 
-  // What does not fit its cache goes to a temporary file.
+  // What does not fit its cache goes to a temporary file, within --sql-temp-space.
   static absl::StatusOr<std::unique_ptr<LocalDb>> Open();
   ~LocalDb() { sqlite3_close_v2(db_); }
   LocalDb(const LocalDb&) = delete;
@@ -87,5 +87,6 @@ class LocalDb {
 std::string Placeholders(size_t count);
 // About its size in memory.
 size_t BytesOf(const sql::Row& row);
+size_t BytesOfRows(const std::vector<sql::Row>& rows);
 
 }  // namespace sextant::shard

@@ -56,7 +56,9 @@ absl::StatusOr<std::unique_ptr<Model>> Model::Open(const Schema& schema) {
   for (const sql::Row& tree : trees) {
     const Table* const table = schema.Find(sql::ToText(tree[0]));
     if (table == nullptr || !table->is_sharded()) continue;
-    model->roots.insert(static_cast<int>(std::get<int64_t>(tree[2])));
+    const auto root = static_cast<int>(std::get<int64_t>(tree[2]));
+    model->roots.insert(root);
+    model->roots_by_collation[table->key_collation].insert(root);
     statistics.push_back({tree[0], tree[1], kModelStatistics});
   }
   RETURN_IF_ERROR(db.Insert("INSERT INTO sqlite_stat1 VALUES(?, ?, ?)", statistics));
@@ -70,9 +72,24 @@ bool Model::TouchesShardedTable(const std::string& sql) const {
   return !programs.ok() || std::ranges::any_of(*programs, opens);
 }
 
+std::set<sql::Collation> Model::CollationsOf(const Program& program) const {
+  std::set<sql::Collation> collations;
+  for (const auto& [collation, some] : roots_by_collation) {
+    if (OpensAny(program, some)) collations.insert(collation);
+  }
+  return collations;
+}
+
 absl::StatusOr<KeysByCursor> Model::KeysOf(const std::string& sql) const {
   ASSIGN_OR_RETURN(const std::vector<Program> programs, db->List(sql));
-  return OpensAny(programs[0], roots) ? Prove(programs[0], roots) : KeysByCursor();
+  const std::set<sql::Collation> collations = CollationsOf(programs[0]);
+  if (collations.empty()) return KeysByCursor();
+  ASSIGN_OR_RETURN(KeysByCursor keys, Prove(programs[0], roots));
+  for (auto& [cursor, sought] : keys) {
+    sought.is_any |= collations.size() > 1;  // one key may then lie on two shards
+    sought.collation = *collations.begin();
+  }
+  return keys;
 }
 
 // One for the table, and one for each of its b-trees.

@@ -7,6 +7,7 @@
 // Thread-safety: none.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -19,12 +20,15 @@ namespace sextant::shard {
 
 struct Model {
   std::unique_ptr<LocalDb> db;
-  std::set<int> roots;  // of the sharded b-trees
+  std::set<int> roots;                                         // of the sharded b-trees
+  std::map<sql::Collation, std::set<int>> roots_by_collation;  // of their keys
 
   static absl::StatusOr<std::unique_ptr<Model>> Open(const Schema& schema);
 
   // Whether the statement or one of its triggers opens a sharded table. In doubt it does.
   bool TouchesShardedTable(const std::string& sql) const;
+  // Those of the keys of the sharded tables that it opens.
+  std::set<sql::Collation> CollationsOf(const Program& program) const;
   // Empty if it opens no sharded table. An error: not proved.
   absl::StatusOr<KeysByCursor> KeysOf(const std::string& sql) const;
   // An UPDATE or DELETE finds its rows with the cursors up to this one.

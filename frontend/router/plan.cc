@@ -9,13 +9,14 @@
 #include "common/base/check.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/base/utf8.h"
 #include "frontend/router/assignments.h"
+#include "frontend/router/constants.h"
 #include "frontend/router/failure.h"
 #include "frontend/router/rules.h"
 #include "sql/schema/sql_reader.h"
 #include "sql/shard/own_tables.h"
 #include "sql/shard/slot.h"
-#include "sql/text/sqlite_message.h"
 
 namespace sextant::shard {
 namespace {
@@ -64,8 +65,7 @@ class Planner {
       int index = table->Find(column);
       if (index < 0 && column == "rowid") index = table->rowid_column;
       if (index < 0 && !column.empty()) {
-        return Cannot(Text("use the rowid of ", table->name),
-                      "use its primary key, or a subquery in place of a join");
+        return Cannot(Text("use the rowid of ", table->name), "use its primary key");
       }
       if (action != SQLITE_UPDATE) continue;
       plan_.sets_key |= index == table->key;
@@ -74,9 +74,23 @@ class Planner {
     return absl::OkStatus();
   }
 
-  absl::Status PlanRead() {
-    const absl::StatusOr<KeysByCursor> keys = model_.KeysOf(sql_);
+  // Sets the keys of the plan.
+  absl::StatusOr<KeysByCursor> FindKeys() {
+    WithoutConstants folded = TakeOutConstants(tokens_);
+    if (folded.constants.empty() || !plain_.Prepare(folded.sql).ok()) folded = {sql_};
+    proved_sql_ = std::move(folded.sql);
+    absl::StatusOr<KeysByCursor> keys = model_.KeysOf(proved_sql_);
     plan_.keys = AllOf(keys);
+    plan_.computed_keys.has_mysql_semantics = schema_.settings.mysql_semantics;
+    for (auto& [number, constant] : folded.constants) {
+      if (plan_.keys.parameters.erase(number) > 0)
+        plan_.computed_keys.expressions.push_back(std::move(constant));
+    }
+    return keys;
+  }
+
+  absl::Status PlanRead() {
+    FindKeys().IgnoreError();
     // The authorizer is not told of the columns of USING.
     plan_.reads_tables |= tokens_.Count({"FROM"}) > 0;
     plan_.has_limit = tokens_.Count({"LIMIT"}) > 0;
@@ -88,8 +102,8 @@ class Planner {
                                     " in a query over several shards"),
                                "ask for it in a query of its own");
     }
-    const bool may_spread =
-        plan_.keys.is_any || plan_.keys.constants.size() + plan_.keys.parameters.size() > 1;
+    const bool may_spread = plan_.keys.is_any || !plan_.computed_keys.expressions.empty() ||
+                            plan_.keys.constants.size() + plan_.keys.parameters.size() > 1;
     if (may_spread && !plan_.asks_session) {
       plan_.aggregate = SplitAggregate(schema_, plain_, tokens_, uses_);
     }
@@ -132,6 +146,11 @@ class Planner {
     const size_t where = std::min(tokens_.Find({"WHERE"}), end);
     const std::optional<Piece> head = CutKeepingKeys(0, where);
     if (!head.has_value() && plan_.sets_id) return CannotChangeId(*plan_.table);
+    if (tokens_.Find({"FROM"}, behind_target_) < where) {
+      const size_t name =
+          tokens_[behind_target_].Is("AS") ? behind_target_ + 1 : behind_target_ - 1;
+      plan_.joined_key = Text(tokens_[name].text, ".", plan_.table->Quoted(plan_.table->key));
+    }
     RETURN_IF_ERROR(FindKeysOfChange());
     if (!head.has_value()) {
       plan_.if_spread = CannotChangeKey(*plan_.table);
@@ -150,14 +169,7 @@ class Planner {
   }
 
   absl::Status FindKeysOfChange() {
-    const absl::StatusOr<KeysByCursor> keys = model_.KeysOf(sql_);
-    plan_.keys = AllOf(keys);
-    // MySQL's joins in such statements are translated to rowids, which the model does not have.
-    const sql::SqliteMessage failure = sql::ParseSqliteMessage(View(keys.status().message()));
-    if (failure.mistake == sql::Mistake::kNoSuchColumn && failure.subject.ends_with("_rowid_")) {
-      plan_.if_spread = Cannot("join tables in an UPDATE", "use a subquery in WHERE");
-      return absl::OkStatus();
-    }
+    const absl::StatusOr<KeysByCursor> keys = FindKeys();
     if (!keys.ok()) {
       return Cannot("tell which keys this statement touches", View(keys.status().message()));
     }
@@ -180,7 +192,7 @@ class Planner {
   void PlanSelection(size_t where, size_t end, size_t limits) {
     const size_t set = std::min(tokens_.Find({"SET"}), where);
     if (tokens_.HasSubquery(verb_, where) || tokens_.HasSubquery(end, limits) ||
-        tokens_.Find({"FROM"}, set) < where) {
+        !plan_.joined_key.empty()) {
       return;
     }
     const Table& table = *plan_.table;
@@ -202,8 +214,12 @@ class Planner {
       if (cursor > last_own && !sought.empty()) others.insert(cursor);
     }
     if (others.size() != 1) return !others.empty();
-    ASSIGN_OR_RETURN(const std::vector<Program> programs, model_.db->List(sql_));
-    return CursorOfFirstPass(programs[0], last_own) != *others.begin();
+    ASSIGN_OR_RETURN(const std::vector<Program> programs, model_.db->List(proved_sql_));
+    const int other = *others.begin();
+    if (CursorOfFirstPass(programs[0], last_own) == other) return false;
+    const auto is_sought = [&](const auto& one) { return !one.second.empty(); };
+    return plan_.joined_key.empty() || std::ranges::count_if(keys, is_sought) > 1 ||
+           !ListsRowsWithinLoop(programs[0], other, last_own);
   }
 
   absl::Status PlanInsert() {
@@ -232,11 +248,37 @@ class Planner {
       return Cannot("fill a view from sharded tables", "insert into its tables");
     }
     RETURN_IF_ERROR(NameColumns(columns));
+    parts.may_stream = !parts.is_source_constant && !MaySeeInsertedRows(parts.source.sql);
+    if (!parts.is_source_constant && tail == tokens_.size() && !plan_.asks_session)
+      NoteTableCopy(columns);
     const std::optional<Piece> kept = CutKeepingKeys(tail, tokens_.size());
     if (!kept.has_value() && plan_.sets_id) return CannotChangeId(*plan_.table);
     parts.tail = kept.value_or(tokens_.Cut(tail, tokens_.size()));
     if (kept.has_value() && !tokens_.HasSubquery(tail, tokens_.size())) return absl::OkStatus();
     return CheckTail(tokens_.Cut(tail, tokens_.size()));
+  }
+
+  // The triggers of a copied table may write any other.
+  bool MaySeeInsertedRows(const std::string& query) const {
+    return std::ranges::any_of(schema_.objects, [&](const SchemaObject& object) {
+      const Table* const table = object.type == "table" ? schema_.Find(object.name) : nullptr;
+      const bool may_change =
+          table == nullptr ? object.type == "view"
+          : table->is_sharded()
+              ? std::ranges::count(plan_.table->reach, table->name, &Orders::ShardedTable::name) > 0
+              : !plan_.table->is_sharded();
+      return may_change && schema::HasName(query, object.name);
+    });
+  }
+
+  void NoteTableCopy(const std::vector<std::string>& columns) {
+    InsertParts& parts = plan_.insert;
+    parts.copy = FindTableCopy(schema_, plain_, parts.source.sql, *plan_.table, columns);
+    if (!parts.copy.has_value()) return;
+    // With IGNORE, MySQL's conversions make any value fit.
+    if (tokens_[verb_ + 2].Is("IGNORE")) parts.copy->stays_on_shard = false;
+    // The rows of known keys need only their shards.
+    if (!AllOf(model_.KeysOf(parts.source.sql)).is_any) parts.copy.reset();
   }
 
   // With the WITH clause that precedes the verb.
@@ -292,6 +334,7 @@ class Planner {
   const std::string& sql_;
   const Tokens tokens_;
   const Uses uses_;
+  std::string proved_sql_;
   std::string inner_table_;  // one of SQLite's that is read
   // Of a write: the tokens of its verb, of the table's name with its schema, and behind that.
   size_t verb_ = 0, target_ = 0, behind_target_ = 0;
@@ -317,15 +360,44 @@ std::string RowsSql(const std::vector<std::string>& columns, size_t count) {
   return sql + " ";
 }
 
+absl::StatusOr<sql::Row> ComputedKeys::For(const sql::Row& values) const {
+  if (expressions.empty()) return sql::Row();
+  Piece query{"SELECT NULL"};
+  for (const Piece& expression : expressions) (query += ", ") += expression;
+  ASSIGN_OR_RETURN(const auto calculator, calculators->Take());
+  ASSIGN_OR_RETURN(const auto rows, calculator->Query(query.sql, query.With(values).parameters));
+  // MySQL's = on a binary column also seeks a text with the same bytes.
+  const auto is_only_blob = [&](const sql::Value& key) {
+    const auto* const text = std::get_if<std::string>(&key);
+    return text != nullptr && IsBinaryData(*text, has_mysql_semantics) &&
+           std::ranges::count(rows[0], sql::Value(sql::Blob{*text})) > 0;
+  };
+  sql::Row keys = rows[0];
+  std::erase_if(keys, is_only_blob);
+  return keys;
+}
+
+bool IsBinaryData(std::string_view text, bool has_mysql_semantics) {
+  return !IsUtf8(text) || (has_mysql_semantics && text.find('\0') != std::string_view::npos);
+}
+
+bool Plan::has_parameter_as_key() const {
+  const auto has_parameters = [](const Piece& key) { return !key.parameters.empty(); };
+  return !keys.parameters.empty() || std::ranges::any_of(computed_keys.expressions, has_parameters);
+}
+
 std::optional<std::set<Slot>> Plan::SlotsFor(const sql::Row& values) const {
   std::set<Slot> slots;
-  const auto add = [&slots](const sql::Value& key) {
-    const std::optional<Slot> slot = SlotOf(key);
+  const auto add = [&](const sql::Value& key) {
+    const std::optional<Slot> slot = SlotOf(key, keys.collation);
     if (slot.has_value()) slots.insert(*slot);
     return slot.has_value() || key == sql::Value();  // no row has the key NULL
   };
   const auto add_parameter = [&](int number) { return add(values[number - 1]); };
-  const bool are_known = !keys.is_any && std::ranges::all_of(keys.constants, add) &&
+  if (keys.is_any) return std::nullopt;
+  const absl::StatusOr<sql::Row> computed = computed_keys.For(values);
+  const bool are_known = computed.ok() && std::ranges::all_of(*computed, add) &&
+                         std::ranges::all_of(keys.constants, add) &&
                          std::ranges::all_of(keys.parameters, add_parameter);
   return are_known ? std::optional(std::move(slots)) : std::nullopt;
 }

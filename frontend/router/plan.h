@@ -5,13 +5,16 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "frontend/router/aggregate.h"
 #include "frontend/router/model.h"
+#include "frontend/router/pool.h"
 #include "frontend/router/prover.h"
 #include "frontend/router/schema.h"
+#include "frontend/router/table_copy.h"
 #include "frontend/router/tokens.h"
 #include "sql/text/statement_kind.h"
 
@@ -25,6 +28,17 @@ struct InsertParts {
   Piece tail;                        // the upsert and RETURNING
   int key = -1, id = -1;             // among the columns; a missing id is added as the last
   bool is_source_constant = false;   // it reads no table
+  bool may_stream = false;           // the source cannot see the rows that are inserted
+  std::optional<TableCopy> copy;
+};
+
+// The keys that are constants in the sense of constants.h.
+struct ComputedKeys {
+  std::vector<Piece> expressions;
+  bool has_mysql_semantics = false;
+  Pool<LocalDb>* calculators = nullptr;
+
+  absl::StatusOr<sql::Row> For(const sql::Row& values) const;
 };
 
 // The rows of an UPDATE or DELETE, where only the router can find them.
@@ -44,6 +58,7 @@ struct Plan {
   std::vector<std::string> parameter_names;
   const Table* table = nullptr;  // that is written; null: a view
   Keys keys;
+  ComputedKeys computed_keys;  // in addition to them
   // Why it is refused if its keys are not on one shard (kRead) or not one key (kChange); OK: it is
   // not.
   absl::Status if_spread;
@@ -54,9 +69,11 @@ struct Plan {
   bool has_limit = false, has_collate = false;
   std::optional<Aggregate> aggregate;
   Piece before_where, where, after_where;  // of kChange
+  std::string joined_key;                  // of an UPDATE with FROM: its table's key, qualified
   std::optional<Selection> selection;      // of kChange, in place of `if_spread`
   InsertParts insert;
 
+  bool has_parameter_as_key() const;
   // The slots of its keys; nullopt: they may be any.
   std::optional<std::set<Slot>> SlotsFor(const sql::Row& values) const;
   // Of a statement that goes unchanged to the shard of one key.
@@ -67,6 +84,10 @@ struct Plan {
 // `plain`: as OpenPlain makes it. `kind`: of this very text.
 absl::StatusOr<Plan> MakePlan(const Schema& schema, LocalDb& plain, const Model& model,
                               const std::string& sql, const sql::StatementKind& kind);
+
+// Whether MySQL's clients store these bytes in a binary column only as a blob. The router does not
+// seek a text with them there, and does not store one.
+bool IsBinaryData(std::string_view text, bool has_mysql_semantics);
 
 absl::Status CannotChangeKey(const Table& table);
 absl::Status CannotChangeId(const Table& table);

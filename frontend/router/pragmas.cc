@@ -121,14 +121,17 @@ StatementRun::Result StatementRun::Configure(const sql::Statement& statement,
     transaction_.SetUntilEnd(statement.sql);
     return sql::StatementResult();
   }
+  if (pragma.name == "defer_foreign_keys") {
+    return sql::StatementResult{
+        .warning =
+            "PRAGMA defer_foreign_keys has no effect outside a transaction: run it after BEGIN"};
+  }
   if (pragma.name == "foreign_keys" && is_open) {
     return sql::StatementResult{
         .warning = "PRAGMA foreign_keys has no effect inside a transaction: run it before BEGIN"};
   }
-  if (!IsSharedSetting(pragma.name)) {
-    return Cannot(Text("set PRAGMA ", pragma.name),
-                  pragma.name == "defer_foreign_keys" ? "run it after BEGIN" : "leave it out");
-  }
+  if (!IsSharedSetting(pragma.name))
+    return Cannot(Text("set PRAGMA ", pragma.name), "leave it out");
   if (is_open)
     return Cannot(Text("set PRAGMA ", pragma.name, " inside a transaction"), "run it before BEGIN");
   ASSIGN_OR_RETURN(sql::StatementResult result, transaction_.Ask(statement));

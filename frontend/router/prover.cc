@@ -369,6 +369,7 @@ class Analysis {
 
 void Keys::Add(const Keys& more) {
   is_any |= more.is_any;
+  collation = std::max(collation, more.collation);
   constants.insert(constants.end(), more.constants.begin(), more.constants.end());
   parameters.insert(more.parameters.begin(), more.parameters.end());
 }
@@ -391,6 +392,27 @@ std::optional<int> CursorOfFirstPass(const Program& program, int last_own) {
                              add - program.begin() >= 2 && add[-1].opcode == "MakeRecord" &&
                              add[-2].opcode == "Column";
   return is_understood ? std::optional(add[-2].p1) : std::nullopt;
+}
+
+bool ListsRowsWithinLoop(const Program& program, int cursor, int last_own) {
+  const auto second_pass = std::ranges::adjacent_find(program, [&](const auto& a, const auto& b) {
+    return a.opcode == "Column" && b.opcode == "NotFound" && b.p1 <= last_own;
+  });
+  if (second_pass == program.end()) return false;
+  const auto adds = [&](const Instruction& in) {
+    return in.opcode == "IdxInsert" && in.p1 == second_pass->p1;
+  };
+  if (std::ranges::count_if(program, adds) != 1) return false;
+  const auto add = std::ranges::find_if(program, adds) - program.begin();
+  for (int at = 0; at < std::ssize(program); ++at) {
+    const Instruction& in = program[at];
+    const Opcode opcode = FindOpcode(in.opcode).value_or(Opcode());
+    const bool begins_loop = opcode.use == Opcode::kSeek || opcode.use == Opcode::kScan;
+    if (in.p1 != cursor || (!begins_loop && opcode.use != Opcode::kProbe)) continue;
+    // Without a row, it jumps to the end of its loop.
+    if (!begins_loop || opcode.flow != Opcode::kBranch || at > add || in.p2 <= add) return false;
+  }
+  return true;
 }
 
 bool OpensAny(const Program& program, const std::set<int>& roots) {

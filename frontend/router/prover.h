@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "sql/collation/collation.h"
 #include "sql/request/value.h"
 
 namespace sextant::shard {
@@ -27,7 +28,8 @@ using Program = std::vector<Instruction>;
 struct Keys {
   bool is_any = false;  // a scan, or a computed value
   std::vector<sql::Value> constants;
-  std::set<int> parameters;  // from 1
+  std::set<int> parameters;                            // from 1
+  sql::Collation collation = sql::Collation::kBinary;  // for SlotOf; the model fills it in
 
   // None, but for the keys of rows that were found otherwise.
   bool empty() const { return !is_any && constants.empty() && parameters.empty(); }
@@ -43,6 +45,10 @@ absl::StatusOr<KeysByCursor> Prove(const Program& program, const std::set<int>& 
 // An UPDATE or DELETE in two passes first lists the primary keys of its rows. Returns the cursor
 // that finds them. `last_own`: the last of the cursors that change them.
 std::optional<int> CursorOfFirstPass(const Program& program, int last_own);
+
+// An UPDATE with FROM first lists its rows with their new values. Returns whether it does so only
+// within the loop of this cursor, so that each entry depends on just one of the cursor's rows.
+bool ListsRowsWithinLoop(const Program& program, int cursor, int last_own);
 
 // This needs no proof.
 bool OpensAny(const Program& program, const std::set<int>& roots);

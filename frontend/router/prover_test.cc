@@ -59,6 +59,14 @@ constexpr const char* kReadsOfManyKeys[] = {
     "SELECT * FROM t WHERE k LIKE '1'",
     "SELECT * FROM t WHERE k GLOB '1*'",
     "SELECT * FROM t WHERE k = CAST('1' AS INT)",
+    "SELECT * FROM t WHERE k = x'00ff' OR k = x'00fe'",
+    "SELECT * FROM t WHERE k IN (x'41', CAST(x'41' AS TEXT))",
+    "SELECT * FROM t WHERE k >= x'01'",
+    "SELECT * FROM t WHERE k = x'01' || 'a'",
+    "SELECT * FROM t, c WHERE t.k = CAST(c.x AS BLOB)",
+    "SELECT * FROM t, c WHERE t.k = replace('c'.'x', '-', '')",
+    "SELECT * FROM t WHERE k = CAST(random() AS TEXT)",
+    "SELECT * FROM t WHERE k = ifnull(NULL, (SELECT x FROM c))",
     "SELECT * FROM a WHERE k >= 1 AND k <= 1 + 1",
     "SELECT * FROM b WHERE (k, i) >= (1, 1)",
     "SELECT * FROM b WHERE (k, i) BETWEEN (1, 1) AND (2, 1)",
@@ -82,6 +90,20 @@ constexpr const char* kRefusedWrites[] = {
     "UPDATE a SET rowid = 2 WHERE k = 1",
     "UPDATE a SET (x, k) = (SELECT 1, 2) WHERE k = 1",
     "UPDATE a SET x = b.x FROM b WHERE a.k = 1",
+    "UPDATE a SET x = count(*) FROM c WHERE c.k = a.x",
+    "UPDATE a SET x = row_number() OVER () FROM c WHERE c.k = a.x",
+    "UPDATE a SET x = c.x FROM c WHERE c.k = a.x LIMIT 1",
+    "UPDATE a SET x = c.x FROM c WHERE a.k = (SELECT k FROM b WHERE x = c.x)",
+    "UPDATE a SET x = c.x FROM c WHERE a.k = (SELECT b.k FROM c d JOIN t b ON b.k = d.x)",
+    "UPDATE a SET x = c.x FROM c WHERE c.k = a.x AND c.x IN (SELECT x FROM b)",
+    "UPDATE a SET x = c.x FROM c WHERE c.k = a.x RETURNING (SELECT count(*) FROM b)",
+    "UPDATE a SET x = z.x FROM top z WHERE z.k = a.k",
+    "UPDATE a SET x = z.n FROM ranked z WHERE z.k = a.k",
+    "UPDATE a SET x = z.n FROM (SELECT k, count(*) n FROM b GROUP BY x) z WHERE z.k = a.k",
+    "UPDATE a SET x = z.x FROM (SELECT k, x FROM b LIMIT 1) z WHERE z.k = a.k",
+    "UPDATE a SET x = z.x FROM b z WHERE z.k = a.x",
+    "UPDATE a SET k = c.x FROM c WHERE c.k = a.k",
+    "UPDATE t SET k = x'02' WHERE k = x'01' AND x IN (SELECT 1) RETURNING (SELECT count(*) FROM b)",
     "UPDATE a SET x = (SELECT max(x) FROM a)",
     "UPDATE a SET x = (SELECT x FROM b WHERE b.k = 1)",
     "UPDATE a SET x = (SELECT random())",
@@ -96,6 +118,21 @@ constexpr const char* kOfSelectedRows[] = {
     "DELETE FROM a WHERE k = (SELECT k FROM a ORDER BY x LIMIT 1)",
     "DELETE FROM a WHERE k IN (SELECT k FROM b ORDER BY x LIMIT 1)",
     "DELETE FROM b WHERE (k, i) IN (SELECT k, i FROM b LIMIT 1)"};
+
+constexpr const char* kCopiesThatLeaveTheirShard[] = {
+    "INSERT INTO b SELECT 1, x, k FROM a",
+    "INSERT INTO b SELECT 1, k + 1, x FROM a",
+    "INSERT INTO b SELECT 1, k, x FROM a LIMIT 2",
+    "INSERT INTO b SELECT 1, k, x FROM top",
+    "INSERT INTO b SELECT 1, k, count(*) FROM a",
+    "INSERT INTO b SELECT 1, k, max(k) FROM a",
+    "INSERT INTO b SELECT 1, k, x FROM a WHERE x > 0 GROUP BY x",
+    "INSERT INTO b SELECT 1, k, lag(x) OVER () FROM a",
+    "INSERT INTO b SELECT 1, k, x FROM a WHERE x IN (SELECT x FROM t)",
+    "INSERT INTO b SELECT 1, a.k, t.x FROM a, t",
+    "INSERT INTO b SELECT 1, k, x FROM a WHERE 1 UNION VALUES(1, 2, 3)",
+    "INSERT INTO b SELECT 1, k, x FROM c",
+    "WITH a AS (SELECT * FROM main.a LIMIT 1) INSERT INTO b SELECT 1, k, x FROM a"};
 
 constexpr const char* kOfOneKey[] = {
     "SELECT * FROM a WHERE k = ?",
@@ -113,6 +150,14 @@ constexpr const char* kOfOneKey[] = {
      "PRECEDING EXCLUDE TIES)"),
     "SELECT json_group_array(x), group_concat(DISTINCT x) FILTER (WHERE i > 1) FROM b WHERE k = 1",
     "WITH m AS MATERIALIZED (SELECT k FROM b WHERE k = 1) SELECT * FROM m JOIN a USING(k)",
+    "SELECT * FROM t WHERE k = x'00ff'",
+    "SELECT * FROM t p, t q WHERE p.k = unhex('00' || 'ff') AND q.k = x'00FF' AND q.x = :x",
+    "SELECT * FROM t WHERE k IN (CAST(x'ff' AS BLOB), CAST(x'ff' AS TEXT))",
+    "SELECT * FROM t WHERE k = mysql_comparand('2024-01-06', 'datetime(3)')",
+    "DELETE FROM t WHERE k = mysql_unhex(replace('00-ff', '-', ''))",
+    "UPDATE b SET x = c.x FROM c WHERE c.k = b.i AND b.k = 1",
+    "UPDATE t SET x = v.column2 FROM (VALUES('a', 1)) v WHERE k = v.column1",
+    "UPDATE b SET x = a.x FROM a WHERE a.k = b.k AND a.k = ?",
     "UPDATE a SET x = x + 1 WHERE k = ? RETURNING x",
     "UPDATE a SET k = 1, x = 2 WHERE k = 1",
     "UPDATE b SET i = i + 1 WHERE k = 1",
@@ -120,6 +165,13 @@ constexpr const char* kOfOneKey[] = {
 
 constexpr const char* kOfEachShard[] = {
     "DELETE FROM a",
+    "UPDATE a SET x = c.x FROM c WHERE c.k = a.x",
+    "UPDATE g AS z SET x = d.x FROM c LEFT JOIN c d ON d.k = c.x WHERE c.k = z.k RETURNING x",
+    "UPDATE b SET x = v.column2 FROM (VALUES(1, 2), (7, 4)) v WHERE k = v.column1",
+    "WITH v(k, x) AS (VALUES(x'01', 2), (x'02', 4)) UPDATE t SET x = v.x FROM v WHERE t.k = v.k",
+    "UPDATE b SET x = z.n FROM (SELECT x, count(*) n FROM c GROUP BY x) z WHERE z.x = b.i",
+    "UPDATE b SET x = a.x FROM a WHERE a.k = b.k",
+    "INSERT INTO b SELECT 1, k, x + 1 FROM a WHERE x > 0",
     "DELETE FROM b WHERE k IN (1, 2) OR x = 3",
     "UPDATE g SET x = random() WHERE y > 2",
     "UPDATE a SET x = (SELECT sum(x) FROM b WHERE b.k = a.k) + (SELECT max(x) FROM c)",
@@ -152,6 +204,10 @@ TEST_F(ProverTest, RefusesWritesThatLeaveTheirKey) {
 
 TEST_F(ProverTest, LeavesItToTheRouterToFindRowsThatDependOnOtherKeys) {
   for (const char* sql : kOfSelectedRows) EXPECT_EQ(RouteOf(sql), "selected rows") << sql;
+}
+
+TEST_F(ProverTest, LeavesItToTheRouterToCopyRowsThatDependOnOtherKeys) {
+  for (const char* sql : kCopiesThatLeaveTheirShard) EXPECT_EQ(RouteOf(sql), "by row") << sql;
 }
 
 TEST_F(ProverTest, ProvesWhatKeepsToItsKey) {

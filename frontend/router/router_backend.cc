@@ -3,9 +3,9 @@
 
 #include <algorithm>
 #include <atomic>
-#include <deque>
 #include <utility>
 
+#include "frontend/router/delivery.h"
 #include "frontend/router/local_db.h"
 #include "sql/request/transaction_rules.h"
 
@@ -14,35 +14,6 @@ namespace {
 
 // Most of them wait for a shard. The pool starts more when all are busy for long.
 constexpr int kRouterThreads = 64;
-constexpr size_t kRowsOfResponse = 1000, kBytesOfResponse = 1 << 20;
-
-// Cuts a response as a compute node does.
-std::deque<sql::Response> InParts(sql::Response whole, size_t max_rows) {
-  std::deque<sql::Response> parts;
-  std::vector<sql::StatementResult> results;
-  size_t rows = 0;
-  size_t bytes = 0;
-  for (sql::StatementResult& result : whole.results) {
-    std::vector<sql::Row> all = std::exchange(result.rows, {});
-    for (sql::Row& row : all) {
-      bytes += BytesOf(row);
-      result.rows.push_back(std::move(row));
-      if (++rows < max_rows && bytes < kBytesOfResponse) continue;
-      results.push_back({.columns = std::exchange(result.columns, {}),
-                         .rows = std::exchange(result.rows, {}),
-                         .is_continuation = std::exchange(result.is_continuation, true)});
-      parts.push_back({.id = whole.id,
-                       .results = std::exchange(results, {}),
-                       .in_transaction = whole.in_transaction,
-                       .settings = whole.settings});
-      rows = bytes = 0;
-    }
-    results.push_back(std::move(result));
-  }
-  whole.results = std::move(results);
-  parts.push_back(std::move(whole));
-  return parts;
-}
 
 bool IsSmall(const sql::Request& request) {
   if (request.statements.size() != 1) return false;
@@ -50,22 +21,6 @@ bool IsSmall(const sql::Request& request) {
   size_t bytes = statement.sql.size() + BytesOf(statement.parameters);
   for (const auto& [name, value] : statement.named_parameters) bytes += BytesOf({value});
   return bytes <= run::QuickWait::kMaxRequestBytes;
-}
-
-struct Delivery {
-  sql::Request request;
-  std::shared_ptr<sql::ResponseSink> sink;
-  std::function<void()> finished;
-  std::deque<sql::Response> parts;
-};
-
-void Deliver(run::WorkerPool* pool, const std::shared_ptr<Delivery>& delivery) {
-  sql::Response part = std::move(delivery->parts.front());
-  delivery->parts.pop_front();
-  delivery->sink->Send(std::move(part), [pool, delivery](bool is_wanted) {
-    if (!is_wanted || delivery->parts.empty()) return delivery->finished();
-    pool->Post([pool, delivery] { Deliver(pool, delivery); });
-  });
 }
 
 }  // namespace
@@ -87,13 +42,17 @@ class RouterBackends::Backend final : public RouterBackend {
 
   void Execute(sql::Request request, std::shared_ptr<sql::ResponseSink> sink,
                std::function<void()> finished) override {
-    const auto delivery = std::make_shared<Delivery>(
-        Delivery{std::move(request), std::move(sink), std::move(finished)});
+    const auto delivery = std::make_shared<Delivery>(owner_.pool_.get(), std::move(request),
+                                                     std::move(sink), std::move(finished));
+    {
+      const std::lock_guard lock(mutex_);
+      delivery_ = delivery;
+    }
     // While others are under way, the listener's thread has better things to do than to wait.
     const bool is_alone = owner_.busy_++ == 0;
     RouterSession& session = state_->session;
     const auto await = [&](absl::Duration patience) { return session.AwaitAhead(patience); };
-    if (IsSmall(delivery->request) && session.SendAhead(delivery->request) && may_wait_ &&
+    if (IsSmall(delivery->request()) && session.SendAhead(delivery->request()) && may_wait_ &&
         is_alone && owner_.quick_wait_.IsWorthwhile() && owner_.quick_wait_.Wait(await)) {
       return Answer(&owner_, std::shared_ptr(state_), delivery);
     }
@@ -125,18 +84,20 @@ class RouterBackends::Backend final : public RouterBackend {
   // The backend may be gone when this returns.
   static void Answer(RouterBackends* owner, const std::shared_ptr<State>& state,
                      const std::shared_ptr<Delivery>& delivery) {
-    sql::Response response = state->session.Execute(delivery->request);
+    RouterSession::Send send;
+    if (!delivery->is_one_shot()) {
+      send = [owner, &delivery](sql::Response part) {
+        delivery->Send(std::move(part));
+        return delivery->AwaitClient(owner->client_patience_);
+      };
+    }
+    sql::Response response = state->session.Execute(delivery->request(), send);
     --owner->busy_;
     state->in_transaction = response.in_transaction;
     state->has_settings = response.has_state;
-    if (delivery->sink->is_one_shot()) {
-      if (response.in_transaction) RefuseOpenBatch(state->session, &response);
-      delivery->parts.push_back(std::move(response));
-    } else {
-      const size_t wanted = delivery->request.max_rows_per_response;
-      delivery->parts = InParts(std::move(response), wanted > 0 ? wanted : kRowsOfResponse);
-    }
-    Deliver(owner->pool_.get(), delivery);
+    if (delivery->is_one_shot() && response.in_transaction)
+      RefuseOpenBatch(state->session, &response);
+    delivery->Send(std::move(response));
   }
 
   static void RefuseOpenBatch(RouterSession& session, sql::Response* response) {
@@ -151,12 +112,15 @@ class RouterBackends::Backend final : public RouterBackend {
   void Stop(const absl::Status& why) {
     state_->session.Interrupt(why);
     state_->shards->Interrupt(why);
+    if (const auto delivery = delivery_.lock(); delivery != nullptr && !why.ok())
+      delivery->Stop(why, /*ends_session=*/is_cancelled_);
   }
 
   RouterBackends& owner_;
   const bool may_wait_;  // on the thread that brings a request
   std::shared_ptr<State> state_;
-  std::mutex mutex_;
+  std::mutex mutex_;  // of what follows
+  std::weak_ptr<Delivery> delivery_;
   bool is_cancelled_ = false;
 };
 

@@ -31,7 +31,9 @@ class RouterBackends {
  public:
   using MakeShards = std::function<std::unique_ptr<Shards>(const sql::SessionClient&)>;
 
-  explicit RouterBackends(MakeShards make_shards) : make_shards_(std::move(make_shards)) {}
+  // A client that takes none of a query's rows for `client_patience` is disconnected.
+  explicit RouterBackends(MakeShards make_shards, absl::Duration client_patience = absl::Minutes(5))
+      : make_shards_(std::move(make_shards)), client_patience_(client_patience) {}
   // Outlives its backends.
   ~RouterBackends();
 
@@ -48,6 +50,7 @@ class RouterBackends {
   class Backend;
 
   const MakeShards make_shards_;
+  const absl::Duration client_patience_;
   run::QuickWait quick_wait_;
   std::atomic<int> busy_ = 0;  // requests under way
   std::mutex mutex_;           // of what follows

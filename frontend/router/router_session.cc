@@ -14,6 +14,7 @@
 #include "sql/request/lock_call.h"
 #include "sql/request/outline.h"
 #include "sql/request/transaction_rules.h"
+#include "sql/shard/result_parts.h"
 
 namespace sextant::shard {
 namespace {
@@ -96,12 +97,19 @@ class RouterSession::Impl {
       const std::lock_guard lock(mutex_);
       return why_interrupted_;
     };
+    session_.to_client = [this](sql::StatementResult part) {
+      has_shown_rows_ = true;
+      Add(std::move(part));
+      return Flush();
+    };
   }
 
-  sql::Response Execute(const sql::Request& request) {
+  sql::Response Execute(const sql::Request& request, const Send& send) {
     request_ = &request;
+    send_ = send != nullptr ? &send : nullptr;
     response_ = {.id = request.id, .is_last = true};
     shards_.BeginRequest(request);
+    shards_.NoteClient(/*is_idle=*/false);
     transaction_.SetBeginsAtFirstShard(request.manages_users);
     if (request.has_lost_transaction && !transaction_.is_open()) rules_.NoteLostSession();
     if (const absl::Status status = RunRequest(); !status.ok()) {
@@ -117,6 +125,9 @@ class RouterSession::Impl {
     response_.has_state = !session_.settings.empty() || session_.has_named_locks;
     if (transaction_.catalog() != nullptr)
       response_.settings = transaction_.catalog()->schema().settings;
+    shards_.NoteClient(/*is_idle=*/true);
+    unsent_bytes_ = 0;
+    unsent_.Set(0);
     return std::move(response_);
   }
 
@@ -158,8 +169,9 @@ class RouterSession::Impl {
     if (request_->statements.size() == 1 && !first.is_script && !Classified(first).kind.begins()) {
       return RunStatements();
     }
-    Begin(
-        {.is_deferred = std::ranges::none_of(request_->statements, writes), .is_exclusive = true});
+    const bool may_write = std::ranges::any_of(request_->statements, writes);
+    if (may_write) send_ = nullptr;  // its rows may yet be undone
+    Begin({.is_deferred = !may_write, .is_exclusive = true});
     absl::Status status = RunStatements();
     if (status.ok()) status = transaction_.Commit();
     if (!status.ok())
@@ -189,6 +201,7 @@ class RouterSession::Impl {
 
   absl::Status RunOne(const sql::Statement& statement) {
     const Verb verb = statement.kind.verb;
+    has_shown_rows_ = false;
     std::optional<Result> answered;
     if (ahead_.has_value()) answered = ahead_->ReceiveAhead();
     ahead_.reset();
@@ -205,8 +218,33 @@ class RouterSession::Impl {
     RETURN_IF_ERROR(result.status());
     result->last_insert_rowid = session_.values.last_insert_rowid;
     if (statement.mysql.has_value() && !result->report.has_value()) result->report.emplace();
-    response_.results.push_back(*std::move(result));
+    // Small results add up. The statement is done, so only the next one can fail.
+    if (!IsOneStatement(*request_) && send_ != nullptr && !result->rows.empty()) {
+      Add(TakePart(&*result));
+      if (unsent_bytes_ >= kBytesOfPart) Flush().IgnoreError();
+    }
+    Add(*std::move(result));
     return absl::OkStatus();
+  }
+
+  void Add(sql::StatementResult part) {
+    unsent_bytes_ += BytesOfRows(part.rows);
+    JoinResult(std::move(part), &response_.results);
+  }
+
+  // The last result so far goes on.
+  absl::Status Flush() {
+    if (send_ == nullptr) return unsent_.Resize(unsent_bytes_);
+    unsent_bytes_ = 0;
+    shards_.NoteClient(/*is_idle=*/true);
+    absl::Status status =
+        (*send_)({.id = response_.id,
+                  .results = std::exchange(response_.results, {}),
+                  .in_transaction = transaction_.is_open() && !request_->is_atomic,
+                  .statements_done = request_->is_atomic ? 0 : response_.statements_done,
+                  .settings = transaction_.catalog()->schema().settings});
+    shards_.NoteClient(/*is_idle=*/false);
+    return status;
   }
 
   // The client must not go on as if it held them.
@@ -240,7 +278,7 @@ class RouterSession::Impl {
     for (int tries = 0; tries < kMaxTries; ++tries) {
       status = transaction_.BeginStatement();
       status = transaction_.EndStatement(status.ok() ? work() : status);
-      if (!transaction_.must_repeat()) break;
+      if (!transaction_.must_repeat() || has_shown_rows_) break;
     }
     if (!transaction_.is_lost()) return status;
     // ON CONFLICT ROLLBACK and RAISE(ROLLBACK) are the client's own end of its transaction.
@@ -302,7 +340,11 @@ class RouterSession::Impl {
   SessionState session_;
   sql::TransactionRules rules_;
   const sql::Request* request_ = nullptr;
+  const Send* send_ = nullptr;  // null: all rows wait for the last response
   sql::Response response_;
+  size_t unsent_bytes_ = 0;
+  sql::MemoryReservation unsent_;
+  bool has_shown_rows_ = false;        // of the statement, which therefore cannot be repeated
   std::optional<StatementRun> ahead_;  // it was sent, and Execute takes its answer
 
   std::mutex mutex_;  // of what follows
@@ -314,8 +356,8 @@ RouterSession::RouterSession(Router* router, Shards* shards)
 
 RouterSession::~RouterSession() = default;
 
-sql::Response RouterSession::Execute(const sql::Request& request) {
-  return impl_->Execute(request);
+sql::Response RouterSession::Execute(const sql::Request& request, const Send& send) {
+  return impl_->Execute(request, send);
 }
 
 bool RouterSession::SendAhead(const sql::Request& request) { return impl_->SendAhead(request); }

@@ -2,6 +2,7 @@
 // with all the rows may give, or is refused with its reason (docs/design/shards.md).
 #pragma once
 
+#include <functional>
 #include <memory>
 
 #include "absl/status/status.h"
@@ -33,8 +34,10 @@ class RouterSession {
   RouterSession(Router* router, Shards* shards);
   ~RouterSession();
 
-  // Blocks. The one response has is_last, and all the rows.
-  sql::Response Execute(const sql::Request& request);
+  // Takes a response that is not the last, and waits for the client. An error stops the statement.
+  using Send = std::function<absl::Status(sql::Response)>;
+  // Blocks, and returns the last response. Without `send`, that has all the rows.
+  sql::Response Execute(const sql::Request& request, const Send& send = {});
   // Without blocking, sends a request to its shard if it is one statement of one key with a known
   // plan, outside a transaction. If it has done so, Execute must follow with the same object.
   bool SendAhead(const sql::Request& request);

@@ -53,6 +53,8 @@ TEST(SlotTest, NeverChanges) {
   EXPECT_EQ(SlotOf("sextant"), 51513);
   EXPECT_EQ(SlotOf("2.5"), 24989);
   EXPECT_EQ(SlotOf(sql::Blob{"\x01\x02"}), 56675);
+  for (const sql::Collation collation : {sql::Collation::kGeneral, sql::Collation::kUca900})
+    EXPECT_EQ(SlotOf("Séxtänt", collation), 51513);
 }
 
 TEST(SlotTest, IsTheSameForAllThatMayCompareEqual) {
@@ -361,13 +363,15 @@ TEST_F(RouterSessionTest, ASchemaThatBreaksARuleIsRefusedAndUndone) {
            {"CREATE VIRTUAL TABLE x USING fts5(a); PRAGMA shard_key('x.a')", "always copied"},
            {"CREATE VIRTUAL TABLE x USING fts5(name, content = 'customers')",
             "must be a copied table"},
-           {"CREATE TABLE x(a REFERENCES customers)", "foreign key from x to customers"},
+           {"CREATE TABLE x(a REFERENCES customers)", "shard x by a: give the table a primary key"},
+           {"CREATE TABLE x(a REFERENCES orders)", "foreign key from x to orders"},
+           {"ALTER TABLE plans ADD a REFERENCES customers", "foreign key from plans to customers"},
            {"CREATE TABLE x(a PRIMARY KEY REFERENCES plans ON UPDATE CASCADE); PRAGMA "
             "shard_key('x.a')",
             "would change a shard key"},
            {"CREATE TABLE x(a UNIQUE ON CONFLICT FAIL)", "use ABORT"},
            {"CREATE TABLE x AS SELECT * FROM customers", "create it first"},
-           {"CREATE TEMP TABLE x(a)", "temporary"},
+           {"CREATE TEMP VIEW x AS SELECT 1", "temporary"},
            {"CREATE TABLE temp.x(a)", "temporary"},
            {"CREATE TRIGGER x AFTER INSERT ON orders BEGIN UPDATE customers SET name = 1 WHERE id "
             "= NEW.total; END",
@@ -385,9 +389,10 @@ TEST_F(RouterSessionTest, ASchemaThatBreaksARuleIsRefusedAndUndone) {
             "makes ids of orders"},
            {"CREATE TRIGGER x AFTER UPDATE OF name ON plans BEGIN DELETE FROM customers; END",
             "can use only copied tables"},
-           {"ALTER TABLE orders RENAME TO x", "rename a sharded table"},
-           {"ALTER TABLE orders RENAME customer TO x",
-            "do without the shard key orders.customer"}}) {
+           {"DROP TABLE orders; ALTER TABLE plans RENAME TO orders", "which was sharded by"},
+           {"CREATE TABLE x(id INTEGER PRIMARY KEY AUTOINCREMENT, k); PRAGMA shard_key('x.k'); "
+            "ALTER TABLE x DROP k",
+            "do without the shard key x.k"}}) {
     EXPECT_THAT(client_.Script(Text("BEGIN; ", script)),
                 ::testing::AllOf(StartsWith(kRefusal), HasSubstr(reason)))
         << script;

@@ -12,6 +12,7 @@
 #include "frontend/router/tokens.h"
 #include "sql/schema/sql_reader.h"
 #include "sql/shard/own_tables.h"
+#include "sql/shard/slot.h"
 
 namespace sextant::shard {
 namespace {
@@ -40,6 +41,12 @@ absl::Status CheckShardedTable(const Table& table) {
     return refuse("add the key to the primary key, or make that an AUTOINCREMENT id");
   }
   for (const UniqueKey& index : table.indexes) {
+    for (const UniqueKey::Part& part : index.parts) {
+      if (index.is_unique && part.column == table.key &&
+          SlotCollation(part.collation) != table.key_collation) {
+        return refuse(Text("give the key its own collation in the index ", index.name));
+      }
+    }
     if (!index.is_unique || index.is_primary || index.Has(table.key)) continue;
     return refuse(Text("no shard could check the unique index ", index.name,
                        " by itself; add the key to it"));
@@ -58,11 +65,11 @@ absl::Status CheckForeignKey(const Schema& schema, const ForeignKey& key) {
   bool pairs_keys = false;
   for (size_t i = 0; i < key.columns.size(); ++i) {
     const int from = child.Find(key.columns[i]);
-    const auto& primary = parent->primary_key.parts;
-    const int to = key.parent_columns[i].empty() && i < primary.size()
-                       ? primary[i].column
-                       : parent->Find(key.parent_columns[i]);
+    const int to = key.ParentColumn(*parent, i);
     const bool is_pair = parent->is_sharded() && from == child.key && to == parent->key;
+    if (is_pair && child.key_collation != parent->key_collation) {
+      return refuse("give both shard keys the same collation");
+    }
     pairs_keys |= is_pair;
     const bool changes =
         resets(key.on_delete) || resets(key.on_update) || (key.on_update == "CASCADE" && !is_pair);
@@ -114,6 +121,10 @@ std::string FaultOfTrigger(const Schema& schema, const Model& model, const Table
   const int old_key = table.key + 1;
   const int new_key = old_key + static_cast<int>(table.columns.size()) + 1;
   for (size_t i = 1; i < programs->size(); ++i) {
+    for (const sql::Collation collation : model.CollationsOf((*programs)[i])) {
+      if (collation != table.key_collation)
+        return "it uses a table whose key has another collation";
+    }
     const auto keys = Prove((*programs)[i], model.roots, {old_key, new_key});
     if (!keys.ok()) return std::string(keys.status().message());
     if (std::ranges::any_of(*keys, [](const auto& one) { return !one.second.empty(); })) {
@@ -186,7 +197,7 @@ absl::Status CheckRules(const Schema& schema, LocalDb& plain) {
     if (table == nullptr || !table->is_sharded()) {
       return Cannot(Text("do without the shard key ", name, ".", column),
                     schema.map.shards.size() > 1
-                        ? "keep the table and the column under these names"
+                        ? "keep that column, or copy the rows into a table with another key"
                         : Text("restore that column, or run PRAGMA drop_shard_key('", name, "')"));
     }
     RETURN_IF_ERROR(CheckShardedTable(*table));

@@ -12,7 +12,7 @@ namespace sextant::shard {
 namespace {
 
 constexpr int64_t kFirstPageRows = 128;
-constexpr int64_t kPageBytes = 4 << 20;
+constexpr int64_t kPageGrowth = 8;
 
 }  // namespace
 
@@ -46,13 +46,13 @@ Scan::Scan(const Schema& schema, ScanQuery query, const std::vector<ShardNumber>
   } else if (!table.is_virtual()) {
     identity_ = {{static_cast<int>(table.columns.size()), "binary"}};
   }
-  for (const ShardNumber shard : shards)
-    streams_.push_back({.shard = shard, .page_rows = kFirstPageRows});
+  for (const ShardNumber shard : shards) streams_.push_back({.shard = shard});
 }
 
 // Without an order of its own, a page begins behind the last row of the one before.
-sql::Statement Scan::NextPage(const Stream& stream) const {
+sql::Statement Scan::NextPage(Stream& stream) const {
   sql::Statement statement{.sql = query_.SelectSql(), .parameters = query_.values};
+  stream.page_end = INT64_MAX;
   if (identity_.empty()) return statement;
   const std::string own_rows = schema_.OwnRows(*query_.table, stream.shard);
   if (!own_rows.empty()) statement.sql += " AND " + own_rows;
@@ -66,39 +66,46 @@ sql::Statement Scan::NextPage(const Stream& stream) const {
     names += Text(names.empty() ? "" : ", ", query_.NameOf(column));
     last += Text(last.empty() ? "?" : ", ?", collate);
     order += Text(query_.NameOf(column), collate, is_descending ? " DESC," : ",");
-    if (continues) statement.parameters.push_back(stream.page.back()[column]);
+    if (continues) statement.parameters.push_back(stream.last[column]);
   }
   order.pop_back();
   if (continues) statement.sql += Text(" AND (", names, ") > (", last, ")");
-  statement.sql += Text(" ORDER BY ", order, " LIMIT ? OFFSET ?");
-  statement.parameters.emplace_back(stream.page_rows);
+  statement.sql += Text(" ORDER BY ", order);
+  if (query_.is_one_page) return statement;
+  stream.page_end = std::max(kFirstPageRows, stream.fetched * (1 + kPageGrowth));
+  statement.sql += " LIMIT ? OFFSET ?";
+  statement.parameters.emplace_back(stream.page_end - stream.fetched);
   statement.parameters.emplace_back(continues ? 0 : stream.fetched);
   return statement;
 }
 
+absl::Status Scan::Take(std::vector<sql::Row> part, Stream& stream) {
+  if (!part.empty()) stream.last = part.back();
+  stream.fetched += std::ssize(part);
+  stream.part = std::move(part);
+  stream.at = 0;
+  return stream.memory.Resize(BytesOfRows(stream.part));
+}
+
+// A merge needs the next row of every shard. Otherwise the shards take turns.
 absl::Status Scan::Refill(const Fetch& fetch) {
-  if (query_.order.empty() && std::ranges::any_of(streams_, &Stream::has_row))
-    return absl::OkStatus();
-  std::vector<Call> calls;
-  std::vector<Stream*> asked;
-  for (Stream& stream : streams_) {
-    if (stream.has_row() || !stream.has_more) continue;
-    calls.push_back({stream.shard, {NextPage(stream)}});
-    asked.push_back(&stream);
-  }
-  if (calls.empty()) return absl::OkStatus();
-  ASSIGN_OR_RETURN(Answers answers, fetch(std::move(calls)));
-  for (size_t i = 0; i < asked.size(); ++i) {
-    Stream& stream = *asked[i];
-    stream.page = std::move(answers[i][0].rows);
-    stream.at = 0;
-    stream.fetched += std::ssize(stream.page);
-    stream.has_more = !identity_.empty() && std::ssize(stream.page) == stream.page_rows;
-    int64_t bytes = 1;
-    for (const sql::Row& row : stream.page) bytes += static_cast<int64_t>(BytesOf(row));
-    RETURN_IF_ERROR(stream.memory.Resize(bytes));
-    stream.page_rows =
-        std::clamp<int64_t>(stream.page_rows * kPageBytes / bytes, 1, stream.page_rows * 8);
+  while (!query_.order.empty() || std::ranges::none_of(streams_, &Stream::has_row)) {
+    std::vector<Call> calls;
+    std::vector<Stream*> asked;
+    for (Stream& stream : streams_) {
+      while (!stream.has_row() && stream.more != nullptr) {
+        ASSIGN_OR_RETURN(sql::StatementResult next, fetch.more(&stream.more));
+        RETURN_IF_ERROR(Take(std::move(next.rows), stream));
+      }
+      if (stream.has_row() || stream.fetched < stream.page_end) continue;
+      calls.push_back(
+          {.shard = stream.shard, .statements = {NextPage(stream)}, .more = &stream.more});
+      asked.push_back(&stream);
+    }
+    if (calls.empty()) break;
+    ASSIGN_OR_RETURN(Answers answers, fetch.run(std::move(calls)));
+    for (size_t i = 0; i < asked.size(); ++i)
+      RETURN_IF_ERROR(Take(std::move(answers[i][0].rows), *asked[i]));
   }
   return absl::OkStatus();
 }
@@ -119,10 +126,10 @@ absl::StatusOr<const sql::Row*> Scan::Next(const Fetch& fetch) {
   Stream* first = nullptr;
   for (Stream& stream : streams_) {
     if (!stream.has_row()) continue;
-    if (first == nullptr || Precedes(stream.page[stream.at], first->page[first->at]))
+    if (first == nullptr || Precedes(stream.part[stream.at], first->part[first->at]))
       first = &stream;
   }
-  return first != nullptr ? &first->page[first->at++] : nullptr;
+  return first != nullptr ? &first->part[first->at++] : nullptr;
 }
 
 }  // namespace sextant::shard

@@ -76,6 +76,12 @@ std::string Table::Quoted(const UniqueKey::Part& part) const {
   return Text(Quoted(part.column), " COLLATE ", schema::Quoted(part.collation));
 }
 
+int ForeignKey::ParentColumn(const Table& of_parent, size_t i) const {
+  const std::vector<UniqueKey::Part>& primary = of_parent.primary_key.parts;
+  return parent_columns[i].empty() && i < primary.size() ? primary[i].column
+                                                         : of_parent.Find(parent_columns[i]);
+}
+
 const Table* Schema::Find(std::string_view table) const {
   const auto found = tables.find(Lower(table));
   return found != tables.end() ? &found->second : nullptr;
@@ -90,7 +96,7 @@ const SchemaObject* Schema::FindObject(std::string_view table) const {
 
 std::string Schema::OwnRows(const Table& table, ShardNumber shard) const {
   if (!table.is_sharded() || map.at(shard).is_swept) return "";
-  return OwnsSql(table.columns[table.key].name, map.at(shard).slots);
+  return OwnsSql(table.columns[table.key].name, map.at(shard).slots, table.key_collation);
 }
 
 absl::Status DescribeTables(LocalDb& plain, Schema* schema) {
@@ -110,6 +116,8 @@ absl::Status DescribeTables(LocalDb& plain, Schema* schema) {
     }
     if (const auto key = schema->map.keys.find(name); key != schema->map.keys.end()) {
       table.key = table.Find(key->second);
+      if (table.is_sharded())
+        table.key_collation = SlotCollation(table.columns[table.key].collation);
     }
     // No shard has real rows to page through there.
     if (name.starts_with("information_schema.")) table.kind = Table::Kind::kVirtual;

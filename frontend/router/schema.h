@@ -27,7 +27,9 @@ std::string DefinitionOf(const Column& column);
 struct Table : sql::TableDescription {
   UniqueKey primary_key;  // also if it is the rowid; without parts: there is none
   int key = -1;           // the column of the shard key; -1: the table is copied
-  std::string rowid;      // a name for the rowid; empty: there is none
+  // Pass it to SlotOf with each key.
+  sql::Collation key_collation = sql::Collation::kBinary;
+  std::string rowid;  // a name for the rowid; empty: there is none
   // The sharded tables that a write to this one may change, through triggers and foreign keys too.
   std::vector<Orders::ShardedTable> reach;
 
@@ -40,7 +42,7 @@ struct Table : sql::TableDescription {
   bool is_autoincrement() const {
     return rowid_column >= 0 && columns[rowid_column].is_autoincrement;
   }
-  Orders::ShardedTable ForOrders() const { return {name, key, key == rowid_column}; }
+  Orders::ShardedTable ForOrders() const { return {name, key, key == rowid_column, key_collation}; }
   std::string Path() const;  // for SQL
   std::string Quoted(int column) const;
   // The column, with the collation that the key gives it.
@@ -60,10 +62,15 @@ struct ForeignKey {
   std::vector<std::string> columns;
   std::vector<std::string> parent_columns;  // an empty name: that part of the primary key
   std::string on_update, on_delete;
+
+  // The column of the parent to which the `i`th of `columns` refers; -1: there is none.
+  int ParentColumn(const Table& of_parent, size_t i) const;
 };
 
 struct Schema {
   ShardMap map;
+  // As map.keys, of the names that sharded tables have given up.
+  std::map<std::string, std::string> former_keys;
   sql::DatabaseSettings settings;
   std::vector<SchemaObject> objects;    // but for those of SQLite and the table of users
   std::map<std::string, Table> tables;  // by name in lower case

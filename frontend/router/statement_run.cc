@@ -25,6 +25,7 @@ bool IsDefinition(Verb verb) {
 
 std::string RouteName(const Plan& plan, const std::optional<std::set<Slot>>& slots) {
   if (plan.kind == Plan::kCopied) return "every copy";
+  if (plan.insert.copy.has_value() && plan.insert.copy->stays_on_shard) return "each shard";
   if (plan.kind == Plan::kInsert) return plan.table->is_sharded() ? "by row" : "every copy";
   if (plan.kind == Plan::kRead && plan.asks_session) return "gather";
   if (slots.has_value() && slots->size() <= 1) return slots->empty() ? "any shard" : "one key";
@@ -133,7 +134,7 @@ bool StatementRun::SendAhead(sql::Statement statement) {
       general.has_value() ? std::move(general->values) : ValuesOf(statement, *plan);
   const std::optional<Slot> slot = values.ok() ? plan->OnlySlotFor(*values) : std::nullopt;
   if (!slot.has_value() || (!is_read && !CheckMayWrite().ok())) return false;
-  Call call{schema().map.OwnerOf(*slot)};
+  Call call{.shard = schema().map.OwnerOf(*slot), .more = is_read ? &more_ : nullptr};
   if (!is_read) {
     Orders orders = OrdersFor(*plan->table);
     orders.slots = schema().map.at(call.shard).slots;
@@ -145,6 +146,7 @@ bool StatementRun::SendAhead(sql::Statement statement) {
 
 std::optional<StatementRun::Result> StatementRun::ReceiveAhead() {
   std::optional<Result> result = transaction_.ReceiveAhead();
+  if (more_ != nullptr) result = ReadRest(**std::move(result), &more_, ClientSink());
   if (!result.has_value() || translation_.typed == nullptr) return result;
   return InMysqlTerms(*std::move(result));
 }
@@ -221,11 +223,12 @@ StatementRun::Result StatementRun::Follow(const sql::Statement& statement, const
     const bool locks =
         !statement.kind.locking.empty() && transaction_.is_open() && CheckMayWrite().ok();
     if (locks) transaction_.BeginWrite(/*has_steps=*/false);
-    return Read(statement, plan, values, /*names_columns=*/true);
+    return Read(statement, plan, values, /*is_for_client=*/true);
   }
   if (plan.kind == Plan::kCopied) return WriteCopies({statement}, plan.table);
-  return plan.kind == Plan::kChange ? Change(statement, plan, values)
-                                    : Insert(statement, plan, values);
+  if (plan.kind == Plan::kChange) return Change(statement, plan, values);
+  return plan.table->is_sharded() ? Insert(statement, plan, values)
+                                  : InsertIntoCopied(statement, plan, values);
 }
 
 StatementRun::Result StatementRun::Explain(const sql::Statement& statement,
@@ -257,7 +260,7 @@ StatementRun::Result StatementRun::Explain(const sql::Statement& statement,
                            : made.SlotsFor(values);
     const std::string route = RouteName(made, slots);
     sql::Row& row = result.rows.emplace_back(sql::Row{route, sql::Value(), sql::Value()});
-    const bool are_known = has_values || !slots.has_value() || made.keys.parameters.empty();
+    const bool are_known = has_values || !slots.has_value() || !made.has_parameter_as_key();
     if (route == "refused") {
       row[2] = std::string(made.if_spread.message());
     } else if (are_known && route != "by row" && route != "any shard") {
@@ -266,6 +269,10 @@ StatementRun::Result StatementRun::Explain(const sql::Statement& statement,
     const bool is_checked = made.sets_id || (made.sets_key && route != "one key");
     if (is_checked && route != "refused")
       row[2] = "refused if a row's shard key or id would change";
+    if (made.kind == Plan::kInsert && !made.table->is_sharded()) {
+      const std::string key = KeyToKeep(schema(), made).value_or("");
+      if (!key.empty()) row[2] = Text("an empty table is first sharded by ", key);
+    }
   }
   return result;
 }

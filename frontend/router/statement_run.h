@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -12,6 +13,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "frontend/router/key_changes.h"
 #include "frontend/router/transaction.h"
 #include "sql/request/lock_call.h"
 #include "sql/session/memory_budget.h"
@@ -20,6 +22,8 @@
 namespace sextant::shard {
 
 inline constexpr size_t kMaxValuesInStatement = 30'000;
+// As the last rowid before a statement, it shows whether the shard has inserted a row.
+inline constexpr int64_t kNoRowid = INT64_MIN;
 
 // What outlives a statement.
 struct SessionState {
@@ -28,6 +32,7 @@ struct SessionState {
   std::optional<absl::Duration> time_limit;
   bool has_named_locks = false;
   std::function<absl::Status()> why_interrupted;
+  RowSink to_client;
 };
 
 // PRAGMA [main.]name [= value | (value)]
@@ -74,16 +79,23 @@ class StatementRun {
   std::vector<Call> OnAllShards(const std::vector<sql::Statement>& statements) const;
 
   // --- reads.cc
-  // Without `names_columns`, only its rows count.
+  // These give `sink` the parts of a large result, and return what is left.
+  // With `is_for_client`, the sink is the client's, and the columns are described.
   Result Read(const sql::Statement& statement, const Plan& plan, const sql::Row& values,
-              bool names_columns);
-  // A part of `write`, within its transaction.
+              bool is_for_client, RowSink sink = {});
+  // A part of `write`, within its transaction. The query may see what `sink` writes.
   absl::StatusOr<std::vector<sql::Row>> ReadForWrite(sql::Statement query,
-                                                     const sql::Statement& write);
-  // nullopt: the shards have too many groups.
+                                                     const sql::Statement& write,
+                                                     const RowSink& sink = {});
+  Result ReadRest(sql::StatementResult first, std::unique_ptr<MoreRows>* more, const RowSink& sink);
+  // nullopt: the shards have too many groups, or lack a function.
   absl::StatusOr<std::optional<sql::StatementResult>> ReadAggregate(
-      const Aggregate& aggregate, const sql::Row& values, const std::vector<ShardNumber>& shards);
-  Result Gather(Gatherer& gatherer, const sql::Statement& query, const Plan* plan);
+      const Aggregate& aggregate, const sql::Row& values, const std::vector<ShardNumber>& shards,
+      const RowSink& sink);
+  Result Gather(Gatherer& gatherer, const sql::Statement& query, const Plan* plan,
+                const RowSink& sink = {});
+  RowSink ClientSink();
+  absl::Status NameColumns(sql::StatementResult* result);
   // The queries for a part of a read lock and see what the read itself does.
   absl::StatusOr<Answers> RunParts(std::vector<Call> calls);
   absl::Status WhyStopped() const;
@@ -108,26 +120,42 @@ class StatementRun {
   // --- inserts.cc
   Result Insert(const sql::Statement& statement, const Plan& plan, const sql::Row& values);
   absl::StatusOr<std::vector<sql::Row>> RowsToInsert(const sql::Statement& statement,
-                                                     const Plan& plan, const sql::Row& values);
+                                                     const Plan& plan, const sql::Row& values,
+                                                     const RowSink& sink);
+  Result InsertRows(const sql::Statement& statement, const Plan& plan, const sql::Row& values,
+                    std::vector<sql::Row> rows);
   Result InsertWithNewId(const sql::Statement& statement, const Plan& plan, const sql::Row& values,
                          sql::Row row);
   // Returns the ids that were drawn.
   absl::StatusOr<std::set<int64_t>> NumberRows(const Plan& plan, std::vector<sql::Row>* rows);
   // Fails if an id of `rows` is that of a row with another key. `highest`: of the stored ids.
   absl::Status CheckGivenIds(const Plan& plan, const std::vector<sql::Row>& rows, int64_t highest);
+  static bool DrawsIdForZero(const sql::Statement& statement, const Table& table);
   ShardNumber ShardForNewKey();
   absl::StatusOr<int64_t> HighestId(const Table& table);
   absl::Status RaiseIds(const Table& table, int64_t highest);
   absl::StatusOr<ShardNumber> OwnerOfRow(const Plan& plan, const sql::Row& row);
 
+  // --- copies.cc
+  // On any shard, as part of a write.
+  absl::StatusOr<bool> HasRows(const Table& table, const std::string& condition = "1");
+  // From sharded tables. An empty table may get a key first.
+  Result InsertIntoCopied(const sql::Statement& statement, const Plan& plan,
+                          const sql::Row& values);
+  absl::StatusOr<bool> CanCopyOnShards(const sql::Statement& statement, const Plan& plan);
+  Result CopyOnShards(const sql::Statement& statement, const Plan& plan);
+
   // --- definitions.cc
   Result Define(const sql::Statement& statement);
+  Result DefineTemporary(const sql::Statement& statement, const Tokens& tokens);
   absl::Status CheckDefinition(const sql::Statement& statement, const Tokens& tokens);
-  absl::Status CheckAltered(const Schema& before, const Tokens& tokens);
+  absl::Status CheckAltered(const Schema& before, const Renames& renames);
   absl::Status CheckStoredKeys(const Table& table);
   // Runs them on all shards, raises the version, and reads the catalog again.
   Result ChangeCatalog(std::vector<sql::Statement> statements);
   absl::Status SetKeys(const Pragma& pragma);
+  absl::Status StoreKeys(KeyNames keys);
+  absl::Status CheckNewKey(const Table& table);
   Result ChangeUsers(const sql::Statement& statement);
 
   // --- pragmas.cc
@@ -147,6 +175,10 @@ class StatementRun {
   // Of the client's statement, for the parts of its reads.
   std::optional<sql::LockingClause> locking_;
   sql::Isolation isolation_ = sql::Isolation::kSerializable;
+  std::unique_ptr<MoreRows> more_;  // of a query that was sent ahead
+  // The client's query, until a shard has described its columns.
+  std::optional<sql::Statement> undescribed_;
+  std::vector<sql::Column> described_;
   // Of a statement that was translated.
   sql::MysqlMode original_;  // as it came
   mysql::Translation translation_;

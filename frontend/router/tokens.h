@@ -34,6 +34,10 @@ class Tokens {
   size_t size() const { return items_.size(); }
   // kEnd beyond the last.
   sql::Token operator[](size_t at) const { return at < size() ? items_[at].token : sql::Token(); }
+  // As Token::FoldedName; empty if no name stands there.
+  std::string NameAt(size_t at) const {
+    return (*this)[at].CanBeName() ? (*this)[at].FoldedName() : "";
+  }
   // The first of the words at or behind `from` that is not in parentheses; size() if there is none.
   size_t Find(Words words, size_t from = 0) const;
   // The first token that begins at or behind this place in the text.

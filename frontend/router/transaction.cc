@@ -28,6 +28,12 @@ void Transaction::ForgetShards() {
 }
 
 absl::Status Transaction::Commit() {
+  for (const std::string& name : std::exchange(temporary_tables_, {})) {
+    if (!has_changed_catalog_ || catalog_->schema().Find(name) == nullptr) continue;
+    Rollback();
+    return Cannot(Text("keep the temporary table ", name, " beyond its transaction"),
+                  "nothing was committed; drop it before COMMIT");
+  }
   std::optional<sql::Error> error;
   if (is_writing_) {
     error = shards_.Commit();
@@ -47,6 +53,7 @@ void Transaction::Rollback() {
   is_begun_by_mark_ = false;
   marks_.clear();
   own_settings_.clear();
+  temporary_tables_.clear();
 }
 
 void Transaction::Savepoint(std::string name) {
@@ -255,6 +262,15 @@ absl::StatusOr<Answers> Transaction::RunOnce(Call call) {
   calls.push_back(std::move(call));
   if (is_open() || is_writing_ || uses_shards()) return Run(std::move(calls));
   return Send(Scope::kAlone, std::move(calls), /*has_prologue=*/!shard_checks);
+}
+
+absl::StatusOr<sql::StatementResult> Transaction::ReadMore(std::unique_ptr<MoreRows>* more) {
+  Reply reply = (*more)->Next();
+  if (!reply.has_more) more->reset();
+  is_broken_ |= reply.is_transaction_lost && uses_shards();
+  if (reply.error.has_value()) return ToStatus(*reply.error);
+  if (reply.results.size() != 1) return absl::InternalError("a shard's rows are malformed");
+  return std::move(reply.results[0]);
 }
 
 bool Transaction::BeginAhead() {

@@ -40,6 +40,9 @@ class Transaction {
   // Every shard runs it before its next statement in this transaction.
   void SetUntilEnd(std::string sql) { own_settings_.push_back(std::move(sql)); }
 
+  // The commit fails if a table with such a name, in lower case, still exists.
+  std::set<std::string>& temporary_tables() { return temporary_tables_; }
+
   // --- One statement
   absl::Status BeginStatement();
   // Commits or undoes what the statement did, and returns its final outcome.
@@ -65,6 +68,8 @@ class Transaction {
   absl::StatusOr<Answers> RunOnce(Call call);
   // Whether that is so. If the call has one statement, its shard then also gives the verdict.
   bool runs_alone() const;
+  // The next part of the rows of a call with Call::more, which is reset behind the last.
+  absl::StatusOr<sql::StatementResult> ReadMore(std::unique_ptr<MoreRows>* more);
   // For what does not depend on the catalog. It takes no shard into the transaction.
   absl::StatusOr<sql::StatementResult> Ask(sql::Statement statement,
                                            std::optional<ShardNumber> shard = {});
@@ -116,6 +121,7 @@ class Transaction {
   std::shared_ptr<Catalog> committed_catalog_;  // from before that
   std::vector<Mark> marks_;
   std::vector<std::string> own_settings_;
+  std::set<std::string> temporary_tables_;
   std::map<ShardNumber, Joined> joined_;
   std::set<ShardNumber> read_;  // at the cut
 

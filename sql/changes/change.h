@@ -10,6 +10,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "sql/collation/collation.h"
 #include "sql/request/value.h"
 #include "sql/sqlite/affinity.h"
 
@@ -28,7 +29,7 @@ struct Column {
 
 // A column of the b-tree that is sorted by a table's primary key.
 struct SortColumn {
-  enum class Collation : uint8_t { kBinary, kNoCase, kRightTrim };
+  using Collation = sql::Collation;
   size_t column = 0;
   Collation collation = Collation::kBinary;
   bool is_descending = false;
@@ -54,8 +55,8 @@ struct TableShape {
 };
 using Shape = std::shared_ptr<const TableShape>;
 
-// A commit tells its drops first, then its renames, then the rest, each by name. No table is
-// renamed to a name that is in use. A change that is none of these is a drop and a create.
+// A commit tells its drops first, then its renames, then the rest. No table is renamed to a name
+// that is in use. A change of the key is a drop and a create.
 struct SchemaChange {
   enum class Kind : uint8_t {
     kCreate,  // the table is empty; its rows follow as inserts
@@ -66,9 +67,9 @@ struct SchemaChange {
   Kind kind = Kind::kCreate;
   Shape before;  // null for kCreate
   Shape after;   // null for kDrop
-  // kAlter: for each column of `after`, its index in `before`. The indexes ascend. A column without
-  // one was appended, and holds its `fill` in every row. Either columns are dropped, or they are
-  // renamed and appended, or they stay as they are. No column takes a name that `before` has.
+  // kAlter: for each column of `after`, its index in `before`. A column without one is new, and
+  // holds its `fill` in every row. The others keep their values, also if their types change. Rows
+  // that have other values follow as updates.
   std::vector<std::optional<size_t>> origins = {};
 };
 

@@ -2,6 +2,7 @@
 #include "sql/changes/deriver.h"
 
 #include <algorithm>
+#include <optional>
 #include <unordered_map>
 #include <utility>
 
@@ -9,6 +10,7 @@
 #include "common/base/text.h"
 #include "sql/changes/key_search.h"
 #include "sql/changes/schema_diff.h"
+#include "sql/changes/schema_note.h"
 
 namespace sextant::changes {
 namespace {
@@ -38,8 +40,8 @@ class SinkWithKeys final : public ChangeSink, private KeyIndex {
 
 class TreeDeriver final : public Deriver {
  public:
-  TreeDeriver(TableFilter filter, CanAlter can_alter)
-      : filter_(std::move(filter)), can_alter_(std::move(can_alter)) {}
+  TreeDeriver(TableFilter filter, ChooseAlteration choose, Scope scope = Scope::kDatabase)
+      : filter_(std::move(filter)), choose_(std::move(choose)), scope_(scope) {}
 
   absl::Status Begin(PageView& now, bool will_step) {
     ASSIGN_OR_RETURN(const Database database, Database::Open(now));
@@ -57,7 +59,7 @@ class TreeDeriver final : public Deriver {
   absl::Status Copy(PageView& now, ChangeSink& sink) override {
     ASSIGN_OR_RETURN(const Database database, Database::Open(now));
     SinkWithKeys keyed(database, tables_, sink);
-    return TellAll(database, {}, database, keyed);
+    return TellAll(database, {}, database, std::nullopt, keyed);
   }
 
   absl::Status Step(PageView& before_view, PageView& after_view, const std::vector<PageNo>& changed,
@@ -70,7 +72,8 @@ class TreeDeriver final : public Deriver {
         before.has_pointer_map() != after.has_pointer_map() || after.page_count() == 0) {
       const std::vector<Tree> old = tables_;
       RETURN_IF_ERROR(ReadSchema(after));
-      RETURN_IF_ERROR(TellAll(before, old, after, keyed));
+      ASSIGN_OR_RETURN(const auto edits, ReadSchemaNote(before_view, after_view));
+      RETURN_IF_ERROR(TellAll(before, old, after, edits, keyed));
     } else {
       RETURN_IF_ERROR(TellTouched(before, touched, after, keyed));
     }
@@ -88,7 +91,7 @@ class TreeDeriver final : public Deriver {
         return absl::OkStatus();
       }));
     }
-    ASSIGN_OR_RETURN(tables_, ToldTables(rows, filter_, tables_));
+    ASSIGN_OR_RETURN(tables_, ToldTables(rows, filter_, tables_, scope_));
     by_root_.clear();
     for (size_t i = 0; i < tables_.size(); ++i) by_root_[tables_[i].root] = i;
     return absl::OkStatus();
@@ -100,8 +103,8 @@ class TreeDeriver final : public Deriver {
   }
 
   absl::Status TellAll(const Database& before, const std::vector<Tree>& old, const Database& after,
-                       ChangeSink& sink) {
-    SchemaDiff schema = CompareSchemas(old, tables_, can_alter_);
+                       const std::optional<sql::SchemaEdits>& edits, ChangeSink& sink) {
+    SchemaDiff schema = CompareSchemas(old, tables_, edits, choose_);
     for (SchemaChange& change : schema.changes) RETURN_IF_ERROR(sink.OnSchema(std::move(change)));
     for (size_t i = 0; i < tables_.size(); ++i) {
       const auto& [tree, conversion] = schema.origins[i];
@@ -124,13 +127,20 @@ class TreeDeriver final : public Deriver {
   }
 
   const TableFilter filter_;
-  const CanAlter can_alter_;
+  const ChooseAlteration choose_;
+  const Scope scope_;
   std::vector<Tree> tables_;  // by name
   std::unordered_map<PageNumber, size_t> by_root_;
   TreeDiff diff_;
 };
 
 }  // namespace
+
+absl::Status ShardRefusal() {
+  return absl::UnimplementedError(
+      "MySQL replicas do not work with shards: each shard has a log of its own. Use `sextant "
+      "changes`, or `sextant volume export` for a copy of all rows");
+}
 
 absl::StatusOr<std::vector<Shape>> ReadTables(PageView& view) {
   TreeDeriver deriver({}, {});
@@ -146,8 +156,8 @@ absl::Status CopyTable(PageView& view, const std::string& name, ChangeSink& sink
 }
 
 absl::StatusOr<std::unique_ptr<Deriver>> Deriver::Open(PageView& now, TableFilter filter,
-                                                       CanAlter can_alter) {
-  auto deriver = std::make_unique<TreeDeriver>(std::move(filter), std::move(can_alter));
+                                                       ChooseAlteration choose, Scope scope) {
+  auto deriver = std::make_unique<TreeDeriver>(std::move(filter), std::move(choose), scope);
   RETURN_IF_ERROR(deriver->Begin(now, /*will_step=*/true));
   return deriver;
 }

@@ -23,8 +23,26 @@ namespace sextant::changes {
 // The tables to tell, without regard to ASCII case. Empty: all.
 using TableFilter = std::set<std::string>;
 
-// Is asked before each kAlter. False: the table is told as dropped and created instead. Null: true.
-using CanAlter = std::function<bool(const SchemaChange&)>;
+// Which tables of a volume are meant.
+enum class Scope : uint8_t {
+  kDatabase,   // the users' tables; one of several shards gives ShardRefusal()
+  kShard,      // the users' tables, with whatever rows this volume stores
+  kOwnTables,  // only those of sql/shard/own_tables.h
+};
+absl::Status ShardRefusal();
+
+// What a sink needs to follow a kAlter.
+enum class Alteration : uint8_t {
+  kSimple,    // the rows that differ. A commit without a schema note is told only such a kAlter.
+  kInPlace,   // the same
+  kAllRows,   // an update of every row
+  kEmptied,   // it empties the table, and needs all rows as inserts; also if the key changes
+  kNewTable,  // a drop and a create instead
+};
+// Null: kSimple, or kNewTable if the key changes.
+using ChooseAlteration = std::function<Alteration(const SchemaChange&)>;
+// Whether the key has the same columns after a kAlter.
+bool KeepsKey(const SchemaChange& alter);
 
 // For one state alone. CopyTable tells the table as created, and its rows.
 // NOT_FOUND: no such table is told.
@@ -35,7 +53,8 @@ class Deriver {
  public:
   // Reads the schema. In a database without auto_vacuum it also reads every page of the tables.
   static absl::StatusOr<std::unique_ptr<Deriver>> Open(PageView& now, TableFilter filter = {},
-                                                       CanAlter can_alter = {});
+                                                       ChooseAlteration choose = {},
+                                                       Scope scope = Scope::kDatabase);
   virtual ~Deriver() = default;
 
   // By name.

@@ -11,10 +11,8 @@ namespace sextant::changes {
 namespace {
 
 int CompareKeys(const sql::Row& a, const sql::Row& b, const std::vector<SortColumn>& columns) {
-  constexpr std::string_view kCollations[] = {"binary", "nocase", "rtrim"};
   for (size_t i = 0; i < a.size(); ++i) {
-    const int order =
-        sql::CompareValues(a[i], b[i], kCollations[static_cast<int>(columns[i].collation)]);
+    const int order = sql::CompareValues(a[i], b[i], columns[i].collation);
     if (order != 0) return (order < 0) != columns[i].is_descending ? -1 : 1;
   }
   return 0;

@@ -129,8 +129,8 @@ class CachingFollower final : public RedoFollower {
       : present_(source, position, options), capacity_(options.cache_bytes / options.page_bytes) {}
 
   absl::Status Begin(FollowerOptions options) {
-    ASSIGN_OR_RETURN(
-        deriver_, Deriver::Open(present_, std::move(options.tables), std::move(options.can_alter)));
+    ASSIGN_OR_RETURN(deriver_, Deriver::Open(present_, std::move(options.tables),
+                                             std::move(options.choose_alteration), options.scope));
     return absl::OkStatus();
   }
 

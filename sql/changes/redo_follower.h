@@ -26,8 +26,9 @@ struct PageRedo {
 struct FollowerOptions {
   uint32_t page_bytes = 0;  // of the volume
   TableFilter tables = {};
-  CanAlter can_alter = {};
+  ChooseAlteration choose_alteration = {};
   size_t cache_bytes = size_t{32} << 20;
+  Scope scope = Scope::kDatabase;
 };
 
 class RedoFollower {

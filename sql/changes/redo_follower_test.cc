@@ -299,7 +299,7 @@ TEST(RedoFollowerTest, SchemaChangesTellNoRowsThatStay) {
 }
 
 TEST(RedoFollowerTest, AnAlterThatTheConsumerRefusesBecomesADropAndACreate) {
-  Followed f({.can_alter = [](const SchemaChange&) { return false; }});
+  Followed f({.choose_alteration = [](const SchemaChange&) { return Alteration::kNewTable; }});
   f.Tell("CREATE TABLE t(id INTEGER PRIMARY KEY); INSERT INTO t VALUES(1)");
   EXPECT_THAT(f.Tell("ALTER TABLE t ADD c"), ElementsAre("drop t", "create t", "t () (1,NULL)"));
 }
@@ -343,8 +343,9 @@ TEST(RedoFollowerTest, KeysAreFoundAsSqliteFindsThem) {
     }
     int rows = 0, wrong = 0;
   };
-  for (const char* key : {"a, b))", "a DESC, b COLLATE RTRIM))", "a COLLATE NOCASE, b DESC))",
-                          "a COLLATE NOCASE DESC, b)) WITHOUT ROWID"}) {
+  for (const char* key :
+       {"a, b))", "a DESC, b COLLATE RTRIM))", "a COLLATE NOCASE, b DESC))",
+        "a COLLATE sextant_uca_900, b))", "a COLLATE NOCASE DESC, b)) WITHOUT ROWID"}) {
     FileHistory history(512);
     history.Run(Text(
         "CREATE TABLE t(a, b, PRIMARY KEY(", key, ";", Numbers(60),

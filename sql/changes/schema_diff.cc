@@ -31,8 +31,8 @@ std::map<std::string, PageNumber> RootsOf(const std::vector<sql::Row>& schema) {
   return roots;
 }
 
-// For each column of `b`, its place in `a`. Empty: no ALTER TABLE leads there.
-Origins OriginsOf(const TableShape& a, const TableShape& b) {
+// For each column of `b`, its place in `a`. Empty: no ALTER TABLE of SQLite leads there.
+Origins GuessOrigins(const TableShape& a, const TableShape& b) {
   const bool is_drop = b.columns.size() < a.columns.size();
   Origins origins;
   for (size_t i = 0; i < b.columns.size(); ++i) {
@@ -51,9 +51,103 @@ Origins OriginsOf(const TableShape& a, const TableShape& b) {
     if (origin && a.columns[*origin].type != column.type) return {};
     origins.push_back(origin);
   }
-  const bool has_same_key = std::equal(a.key.begin(), a.key.end(), b.key.begin(), b.key.end(),
-                                       [&](size_t was, size_t is) { return origins[is] == was; });
-  return has_same_key && a.has_added_key == b.has_added_key ? origins : Origins();
+  return origins;
+}
+
+// The name that a table, or a column of it, had before the edits. nullopt: it is new.
+std::optional<std::string> FormerName(const sql::SchemaEdits& edits, std::string table,
+                                      std::optional<std::string> column = std::nullopt) {
+  for (auto edit = edits.rbegin(); edit != edits.rend(); ++edit) {
+    const bool is_of_table = edit->column.empty();
+    if (!is_of_table && !(column && absl::EqualsIgnoreCase(edit->table, table))) continue;
+    std::string& name = is_of_table ? table : *column;
+    const std::string& from = is_of_table ? edit->table : edit->column;
+    if (!edit->new_name.empty() && absl::EqualsIgnoreCase(edit->new_name, name)) {
+      name = from;
+    } else if (absl::EqualsIgnoreCase(from, name)) {
+      return std::nullopt;
+    }
+  }
+  return absl::AsciiStrToLower(column.value_or(table));
+}
+
+// Each name is taken once, whatever the edits say.
+template <typename Value>
+std::optional<Value> TakeNamed(const std::optional<std::string>& name,
+                               std::map<std::string, Value>* by_name) {
+  if (!name || !by_name->contains(*name)) return std::nullopt;
+  return by_name->extract(*name).mapped();
+}
+
+Origins RecordedOrigins(const TableShape& a, const TableShape& b, const sql::SchemaEdits& edits) {
+  std::map<std::string, size_t> places;
+  for (size_t i = 0; i < a.columns.size(); ++i) {
+    places[absl::AsciiStrToLower(a.columns[i].name)] = i;
+  }
+  Origins origins;
+  for (const Column& column : b.columns) {
+    origins.push_back(TakeNamed(FormerName(edits, b.name, column.name), &places));
+  }
+  return origins;
+}
+
+// For each table of `now`, the one that it was, or null.
+std::vector<const Tree*> FormerTables(const std::vector<Tree>& old, const std::vector<Tree>& now,
+                                      const std::optional<sql::SchemaEdits>& edits) {
+  std::map<std::string, const Tree*> by_name;
+  std::map<PageNumber, const Tree*> gone;  // by root, which a rename keeps
+  for (const Tree& table : old) {
+    by_name[absl::AsciiStrToLower(table.shape->name)] = &table;
+    if (FindTable(now, table.shape->name) == nullptr) gone[table.root] = &table;
+  }
+  std::vector<const Tree*> former;
+  for (const auto& [shape, root, key_root] : now) {
+    const Tree* was = edits ? TakeNamed(FormerName(*edits, shape->name), &by_name).value_or(nullptr)
+                            : FindTable(old, shape->name);
+    if (!edits && was == nullptr && gone.contains(root)) was = gone.extract(root).mapped();
+    former.push_back(was);
+  }
+  return former;
+}
+
+// Whether the first `count` columns are the old ones, in their order.
+bool KeepsPlaces(const Origins& origins, size_t count) {
+  for (size_t i = 0; i < count; ++i) {
+    if (i == origins.size() || origins[i] != i) return false;
+  }
+  return true;
+}
+
+Alteration Choose(const SchemaChange& alter, bool is_recorded, const ChooseAlteration& choose) {
+  const Alteration how = choose            ? choose(alter)
+                         : KeepsKey(alter) ? Alteration::kSimple
+                                           : Alteration::kNewTable;
+  return is_recorded || how == Alteration::kSimple ? how : Alteration::kNewTable;
+}
+
+Shape Renamed(TableShape shape, std::string name) {
+  shape.name = std::move(name);
+  return std::make_shared<const TableShape>(std::move(shape));
+}
+
+// A rename waits until its new name is free. Where tables swap names, one takes a reserved name
+// in between.
+void AddRenames(std::vector<SchemaChange> renames, std::vector<SchemaChange>* out) {
+  std::set<std::string> taken;
+  for (const SchemaChange& rename : renames) taken.insert(rename.before->name);
+  while (!renames.empty()) {
+    const auto next = std::ranges::find_if(
+        renames, [&](const SchemaChange& rename) { return !taken.contains(rename.after->name); });
+    if (next != renames.end()) {
+      out->push_back(*next);
+      renames.erase(next);
+    } else {
+      Shape& before = renames.front().before;
+      const Shape spare = Renamed(*before, Text(auth::kReservedStem, "_renamed"));
+      out->push_back({SchemaChange::Kind::kRename, std::exchange(before, spare), spare});
+    }
+    taken.erase(out->back().before->name);
+  }
 }
 
 bool KeepsRecords(const TableShape& a, const TableShape& b) {
@@ -87,7 +181,7 @@ Tree SchemaTree() {
 
 absl::StatusOr<std::vector<Tree>> ToldTables(const std::vector<sql::Row>& schema,
                                              const TableFilter& filter,
-                                             const std::vector<Tree>& known) {
+                                             const std::vector<Tree>& known, Scope scope) {
   std::set<std::string> wanted;
   for (const std::string& name : filter) wanted.insert(absl::AsciiStrToLower(name));
   std::set<std::string> left_out = {auth::kUserTable};
@@ -100,11 +194,7 @@ absl::StatusOr<std::vector<Tree>> ToldTables(const std::vector<sql::Row>& schema
     if (!name || !root || !sql || *root < 0 || *root > UINT32_MAX) {
       return DamagedPage(1, "a row of sqlite_schema is malformed");
     }
-    if (*sql == shard::kDecisionsDefinition) {
-      return absl::UnimplementedError(
-          "row changes and MySQL replicas do not work with shards: each shard has a log of its "
-          "own. Use `sextant volume export` for a copy of all rows");
-    }
+    if (*sql == shard::kDecisionsDefinition && scope == Scope::kDatabase) return ShardRefusal();
     if (*root != 0) {
       stored[*name] = {sql, static_cast<PageNumber>(*root)};
       continue;
@@ -117,8 +207,8 @@ absl::StatusOr<std::vector<Tree>> ToldTables(const std::vector<sql::Row>& schema
   std::vector<Tree> tables;
   for (const auto& [name, definition] : stored) {
     const std::string lower = absl::AsciiStrToLower(name);
-    const bool is_own = lower.starts_with("sqlite_") || shard::IsOwnDefinition(*definition.first);
-    if (is_own || left_out.contains(lower)) continue;
+    if (shard::IsOwnDefinition(*definition.first) != (scope == Scope::kOwnTables)) continue;
+    if (lower.starts_with("sqlite_") || left_out.contains(lower)) continue;
     if (!wanted.empty() && !wanted.contains(lower)) continue;
     const Tree* const old = FindTable(known, name);
     const bool is_known = old != nullptr && old->shape->sql == *definition.first;
@@ -129,45 +219,51 @@ absl::StatusOr<std::vector<Tree>> ToldTables(const std::vector<sql::Row>& schema
   return tables;
 }
 
+bool KeepsKey(const SchemaChange& alter) {
+  const TableShape &a = *alter.before, &b = *alter.after;
+  return a.has_added_key == b.has_added_key &&
+         std::equal(a.key.begin(), a.key.end(), b.key.begin(), b.key.end(),
+                    [&](size_t was, size_t is) { return alter.origins[is] == was; });
+}
+
 SchemaDiff CompareSchemas(const std::vector<Tree>& old, const std::vector<Tree>& now,
-                          const CanAlter& can_alter) {
+                          const std::optional<sql::SchemaEdits>& edits,
+                          const ChooseAlteration& choose) {
   using Kind = SchemaChange::Kind;
-  std::map<PageNumber, const Tree*> gone;  // by root, which a rename keeps
-  for (const Tree& table : old) {
-    if (FindTable(now, table.shape->name) == nullptr) gone[table.root] = &table;
-  }
-  SchemaDiff diff;
+  const std::vector<const Tree*> former = FormerTables(old, now, edits);
+  SchemaDiff diff{.origins = std::vector<SchemaDiff::Origin>(now.size())};
+  std::vector<SchemaChange> renames, others;
   std::set<const Tree*> kept;
-  for (const auto& [shape, root, key_root] : now) {
-    const Tree* was = FindTable(old, shape->name);
-    if (was == nullptr && gone.contains(root)) was = gone.extract(root).mapped();
-    Origins origins = was != nullptr ? OriginsOf(*was->shape, *shape) : Origins();
-    Shape before = origins.empty() ? nullptr : was->shape;
-    const bool is_altered = before && BodyOf(*before) != BodyOf(*shape);
-    if (before && before->name != shape->name) {
-      TableShape renamed = is_altered ? *before : *shape;
-      renamed.name = shape->name;
-      before = std::make_shared<const TableShape>(std::move(renamed));
-    }
+  for (size_t i = 0; i < now.size(); ++i) {
+    const Shape &shape = now[i].shape, was = former[i] != nullptr ? former[i]->shape : nullptr;
+    const Origins origins = was == nullptr ? Origins()
+                            : edits        ? RecordedOrigins(*was, *shape, *edits)
+                                           : GuessOrigins(*was, *shape);
+    const bool keeps_places = was != nullptr && KeepsPlaces(origins, was->columns.size());
+    const bool is_altered = !origins.empty() && (!keeps_places || BodyOf(*was) != BodyOf(*shape));
+    const bool is_renamed = !origins.empty() && was->name != shape->name;
+    const Shape before = is_renamed ? Renamed(is_altered ? *was : *shape, shape->name) : was;
     const SchemaChange alter{Kind::kAlter, before, shape, origins};
-    if (!before || (is_altered && can_alter && !can_alter(alter))) {
-      diff.changes.push_back({Kind::kCreate, nullptr, shape});
-      diff.origins.emplace_back();
+    const Alteration how = origins.empty() ? Alteration::kNewTable
+                           : is_altered    ? Choose(alter, edits.has_value(), choose)
+                                           : Alteration::kSimple;
+    if (how == Alteration::kNewTable) {
+      others.push_back({Kind::kCreate, nullptr, shape});
       continue;
     }
-    kept.insert(was);
-    if (before != was->shape) diff.changes.push_back({Kind::kRename, was->shape, before});
-    if (is_altered) diff.changes.push_back(alter);
-    diff.origins.push_back({*was, {std::move(origins), KeepsRecords(*was->shape, *shape)}});
+    kept.insert(former[i]);
+    if (is_renamed) renames.push_back({Kind::kRename, was, before});
+    if (is_altered) others.push_back(alter);
+    if (how == Alteration::kEmptied) continue;
+    const bool tells_all = how == Alteration::kAllRows;
+    const bool keeps_records = !tells_all && keeps_places && KeepsRecords(*was, *shape);
+    diff.origins[i] = {*former[i], {origins, keeps_records, tells_all}};
   }
   for (const Tree& table : old) {
     if (!kept.contains(&table)) diff.changes.push_back({Kind::kDrop, table.shape, nullptr});
   }
-  const auto rank = [](const SchemaChange& change) {
-    return change.kind == Kind::kDrop ? 0 : change.kind == Kind::kRename ? 1 : 2;
-  };
-  std::stable_sort(diff.changes.begin(), diff.changes.end(),
-                   [&](const auto& a, const auto& b) { return rank(a) < rank(b); });
+  AddRenames(std::move(renames), &diff.changes);
+  diff.changes.insert(diff.changes.end(), others.begin(), others.end());
   return diff;
 }
 

@@ -2,10 +2,12 @@
 // sql/changes.
 #pragma once
 
+#include <optional>
 #include <vector>
 
 #include "sql/changes/deriver.h"
 #include "sql/changes/tree_diff.h"
+#include "sql/text/schema_edit.h"
 
 namespace sextant::changes {
 
@@ -19,7 +21,7 @@ Tree SchemaTree();
 // same.
 absl::StatusOr<std::vector<Tree>> ToldTables(const std::vector<sql::Row>& schema,
                                              const TableFilter& filter,
-                                             const std::vector<Tree>& known);
+                                             const std::vector<Tree>& known, Scope scope);
 
 struct SchemaDiff {
   std::vector<SchemaChange> changes;
@@ -30,8 +32,10 @@ struct SchemaDiff {
   };
   std::vector<Origin> origins;
 };
-// The changes are a guess. Rows are compared in every case, so a wrong guess costs only traffic.
+// Without `edits` the changes are a guess. Rows are compared in every case, so they are right even
+// if the guess or the edits are not.
 SchemaDiff CompareSchemas(const std::vector<Tree>& old, const std::vector<Tree>& now,
-                          const CanAlter& can_alter);
+                          const std::optional<sql::SchemaEdits>& edits,
+                          const ChooseAlteration& choose);
 
 }  // namespace sextant::changes

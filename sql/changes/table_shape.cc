@@ -10,6 +10,7 @@
 #include "absl/strings/match.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "sql/collation/names.h"
 #include "sql/sqlite/describe_table.h"
 #include "sql/sqlite/sqlite_query.h"
 
@@ -65,11 +66,6 @@ void AddRowidAsKey(TableShape* shape) {
   shape->has_added_key = true;
 }
 
-SortColumn::Collation CollationNamed(const std::string& name) {
-  if (name == "nocase") return SortColumn::Collation::kNoCase;
-  return name == "rtrim" ? SortColumn::Collation::kRightTrim : SortColumn::Collation::kBinary;
-}
-
 absl::Status DescribeDefinition(const TableShape& shape, sql::TableDescription* table) {
   // SQLite is lenient with a schema that it loads, unlike with a statement that it runs.
   ASSIGN_OR_RETURN(const sql::SqliteDatabase db,
@@ -105,7 +101,7 @@ absl::Status ReadShape(TableShape* shape) {
     shape->key_index = table.has_rowid ? index->name : shape->name;
     for (const auto& [column, collation, is_descending] : index->parts) {
       if (column < 0 || !table.columns[column].is_stored) break;
-      shape->key_order.push_back({told[column], CollationNamed(collation), is_descending});
+      shape->key_order.push_back({told[column], sql::CollationOfSqlite(collation), is_descending});
       if (!table.has_rowid)
         shape->fields.push_back(told[column]);  // its records begin with the key
     }

@@ -84,7 +84,8 @@ class TreeDiff::Pairing {
     const sql::Row& was = change.before.emplace(Convert(std::move(row)));
     if (partner) {
       ASSIGN_OR_RETURN(change.after, diff_.ReadRow(after_, *now_, *partner, /*is_new=*/true));
-      if (std::equal(was.begin(), was.end(), change.after->begin(), IsIdentical)) {
+      if (!conversion_.tells_all &&
+          std::equal(was.begin(), was.end(), change.after->begin(), IsIdentical)) {
         return absl::OkStatus();
       }
     }

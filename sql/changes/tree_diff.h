@@ -49,6 +49,7 @@ struct Tree {
 struct Conversion {
   std::vector<std::optional<size_t>> origins;  // as in SchemaChange; empty: the same columns
   bool keeps_records = true;                   // equal records mean equal rows
+  bool tells_all = false;                      // equal rows too
 };
 
 class TreeDiff {

@@ -18,6 +18,7 @@ struct DatabaseSettings {
   bool concurrent_transactions = false;  // a plain BEGIN is BEGIN CONCURRENT
   bool mysql_semantics = false;          // statements of MySQL's clients follow its strict mode
   bool mysql_isolation = false;          // their transactions have InnoDB's isolation levels
+  bool mysql_binary_collation = false;   // their new tables are utf8mb4_bin by default
 
   bool operator==(const DatabaseSettings&) const = default;
 };
@@ -29,6 +30,7 @@ struct SettingInfo {
 inline constexpr SettingInfo kDatabaseSettings[] = {
     {"concurrent_transactions", &DatabaseSettings::concurrent_transactions},
     {"foreign_keys", &DatabaseSettings::foreign_keys},
+    {"mysql_binary_collation", &DatabaseSettings::mysql_binary_collation},
     {"mysql_isolation", &DatabaseSettings::mysql_isolation},
     {"mysql_semantics", &DatabaseSettings::mysql_semantics},
 };

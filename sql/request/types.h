@@ -46,6 +46,7 @@ struct MysqlMode {
   bool is_definition = false;  // `sql` changes the schema, in MySQL's clauses and SQLite's tokens
   std::string database;        // the name by which `source` may call this database; empty: main
   std::shared_ptr<const mysql::ParsedStatement> parsed;  // of `source`; may be null; not sent
+  uint32_t modes = 0;  // for the translation of `source`: bits of frontend/dialect/sql_mode.h
 };
 
 struct Statement {
@@ -179,6 +180,7 @@ struct Response {
   bool has_state = false;      // of the session: settings, temporary tables, attached databases
   uint32_t session_id = 0;
   DatabaseSettings settings;
+  uint32_t idle_limit_ms = 0;  // only for a router, as in sql.proto
 };
 
 // Where the answers of a request go.

@@ -59,6 +59,7 @@ void ToProto(MysqlMode mode, v1::MysqlMode* out) {
   out->set_isolation(static_cast<v1::MysqlMode::Isolation>(mode.isolation));
   out->set_keeps_zero_id(mode.keeps_zero_id);
   out->set_is_definition(mode.is_definition);
+  out->set_modes(mode.modes);
   if (!mode.database.empty()) out->set_database(std::move(mode.database));
   if (mode.foreign_keys.has_value()) out->set_foreign_keys(*mode.foreign_keys);
 }
@@ -71,7 +72,8 @@ MysqlMode FromProto(v1::MysqlMode* in) {
                            : Isolation::kSerializable,
           .source = std::move(*in->mutable_source()),
           .is_definition = in->is_definition(),
-          .database = in->database()};
+          .database = in->database(),
+          .modes = in->modes()};
 }
 
 void ToProto(const WriteReport& report, v1::WriteReport* out) {
@@ -204,14 +206,16 @@ Error FromProto(v1::SqlError* in) {
 
 uint32_t SettingsToBits(DatabaseSettings settings) {
   return (settings.foreign_keys ? 1 : 0) | (settings.concurrent_transactions ? 2 : 0) |
-         (settings.mysql_semantics ? 4 : 0) | (settings.mysql_isolation ? 8 : 0);
+         (settings.mysql_semantics ? 4 : 0) | (settings.mysql_isolation ? 8 : 0) |
+         (settings.mysql_binary_collation ? 16 : 0);
 }
 
 DatabaseSettings SettingsFromBits(uint32_t bits) {
   return {.foreign_keys = (bits & 1) != 0,
           .concurrent_transactions = (bits & 2) != 0,
           .mysql_semantics = (bits & 4) != 0,
-          .mysql_isolation = (bits & 8) != 0};
+          .mysql_isolation = (bits & 8) != 0,
+          .mysql_binary_collation = (bits & 16) != 0};
 }
 
 }  // namespace
@@ -323,6 +327,7 @@ void ToProto(Response response, v1::SqlResponse* out) {
   out->set_statements_done(static_cast<uint32_t>(response.statements_done));
   out->set_has_state(response.has_state);
   out->set_session_id(response.session_id);
+  out->set_idle_limit_ms(response.idle_limit_ms);
   out->set_database_settings(SettingsToBits(response.settings));
 }
 
@@ -336,7 +341,8 @@ Response FromProto(v1::SqlResponse* in) {
                     .statements_done = in->statements_done(),
                     .has_state = in->has_state(),
                     .session_id = in->session_id(),
-                    .settings = SettingsFromBits(in->database_settings())};
+                    .settings = SettingsFromBits(in->database_settings()),
+                    .idle_limit_ms = in->idle_limit_ms()};
   response.results.reserve(in->results_size());
   for (v1::StatementResult& result : *in->mutable_results()) {
     response.results.push_back(FromProto(&result));

@@ -62,6 +62,7 @@ void WriteOrders(const shard::Orders& orders, v1::ShardOrders* out) {
     added->set_name(table.name);
     added->set_key(table.key);
     added->set_is_id(table.is_id);
+    added->set_collation(static_cast<uint32_t>(table.collation));
   }
   out->set_seed(orders.seed.data(), orders.seed.size());
   out->set_time(orders.time);
@@ -77,7 +78,10 @@ shard::Orders ReadOrders(const v1::ShardOrders& in) {
         {static_cast<shard::Slot>(range.first()), static_cast<shard::Slot>(range.last())});
   }
   for (const v1::ShardOrders::Table& table : in.tables()) {
-    orders.tables.push_back({table.name(), static_cast<int>(table.key()), table.is_id()});
+    orders.tables.push_back(
+        {table.name(), static_cast<int>(table.key()), table.is_id(),
+         static_cast<sql::Collation>(
+             std::min(table.collation(), static_cast<uint32_t>(sql::Collation::kUca900)))});
   }
   std::copy_n(in.seed().begin(), std::min(in.seed().size(), orders.seed.size()),
               orders.seed.begin());

@@ -36,6 +36,7 @@ class Clauses {
     if (!in_.AcceptAny({"DISABLE KEYS", "ENABLE KEYS", "FORCE"}).empty()) return;
     const bool converts = in_.Accept("CONVERT TO");
     if (converts) table_.collation.clear();
+    out_.converts |= converts;
     if (!ReadTableOption(in_, &table_))
       in_.FailExpected("ADD, DROP, MODIFY, CHANGE, ALTER or RENAME");
     while (ReadTableOption(in_, &table_)) {

@@ -18,6 +18,7 @@ struct Alteration {
   // other tables. Only clauses that were applied without any give the final table.
   std::vector<std::pair<std::string, std::string>> renamed_columns;
   std::string new_name;
+  bool converts = false;  // CONVERT TO
 };
 
 // Reads all clauses. `is_renamed`: the table's columns have their new names already.

@@ -4,8 +4,11 @@
 #include "absl/strings/str_replace.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "sql/collation/names.h"
 #include "sql/schema/alter.h"
+#include "sql/schema/collisions.h"
 #include "sql/schema/declare.h"
+#include "sql/schema/fit.h"
 #include "sql/text/sqlite_message.h"
 #include "sql/text/statement_text.h"
 
@@ -56,12 +59,15 @@ absl::Status CheckNoViews(const Database& database, std::string_view table) {
 }
 
 // Each pair sees the names that those before it have left, so SQLite checks them.
-absl::Status RenameTables(SqlReader& in, const Database& database, Steps* steps) {
+absl::Status RenameTables(SqlReader& in, const Database& database, Steps* steps,
+                          sql::SchemaEdits* edits) {
   do {
     const std::string from = ReadPath(in).name;
     in.Expect("TO");
     RETURN_IF_ERROR(CheckNoViews(database, from));
-    steps->push_back(Text("ALTER TABLE ", Quoted(from), " RENAME TO ", Quoted(ReadPath(in).name)));
+    const std::string to = ReadPath(in).name;
+    steps->push_back(Text("ALTER TABLE ", Quoted(from), " RENAME TO ", Quoted(to)));
+    edits->push_back({from, "", to});
   } while (in.Accept(","));
   return Finish(in);
 }
@@ -90,6 +96,28 @@ absl::Status CheckParentsExist(const Database& database, const Table& table) {
   return absl::OkStatus();
 }
 
+bool HasUnicode(const std::string& collation) {
+  return sql::IsUnicode(sql::CollationOfSqlite(collation));
+}
+
+// Stores the table as earlier releases do.
+void UseNoCase(Table* table, std::string* warning) {
+  for (Column& column : table->columns) {
+    if (!HasUnicode(column.collation)) continue;
+    column.collation = "NOCASE";
+    *warning =
+        "the table has the collation utf8mb4_nocase_ci, which knows only ASCII letters. When no "
+        "node "
+        "runs an earlier release, run `sextant database set mysql_semantics=on` again for MySQL's "
+        "collations";
+  }
+  for (Index& index : table->indexes) {
+    for (KeyPart& part : index.parts) {
+      if (part.prefix > 0 && HasUnicode(part.collation)) part.collation = "NOCASE";
+    }
+  }
+}
+
 }  // namespace
 
 std::optional<Change> Change::Of(const sql::Statement& statement) {
@@ -115,6 +143,10 @@ absl::StatusOr<Steps> Change::Next(const Database& database) {
   Steps steps;
   is_done_ = true;
   RETURN_IF_ERROR(Plan(in, database, &steps));
+  for (const sql::SchemaEdit& edit : edits_) {
+    if (!database.has_mysql_semantics || !is_mysql_ || edit == sql::Altered(edit.table)) continue;
+    if (!edit.new_name.empty()) RETURN_IF_ERROR(CheckMysqlName(edit.new_name));
+  }
   return steps;
 }
 
@@ -136,7 +168,7 @@ absl::Status Change::Plan(SqlReader& in, const Database& database, Steps* steps)
   if (in.Accept("ALTER TABLE")) {
     return is_mysql_ ? Alter(in, database, steps) : AlterColumn(in, database, steps);
   }
-  if (in.Accept("RENAME TABLE")) return RenameTables(in, database, steps);
+  if (in.Accept("RENAME TABLE")) return RenameTables(in, database, steps, &edits_);
   if (in.Accept("DROP INDEX")) return DropIndex(in, database, steps);
   if (in.Accept("DROP TABLE")) return Drop(in, database, "table", steps);
   if (in.Accept("DROP TEMPORARY TABLE")) return Drop(in, database, "temporary", steps);
@@ -172,7 +204,10 @@ absl::Status Change::Create(SqlReader& in, const Database& database, bool is_tem
   });
   if (exists) return is_optional ? absl::OkStatus() : AlreadyExists(object.name);
   table.name = object.name;
+  if (table.collation.empty() && database.has_binary_collation) table.collation = "utf8mb4_bin";
+  if (database.has_mysql_semantics) RETURN_IF_ERROR(CheckMysqlName(table.name));
   ASSIGN_OR_RETURN(warning_, Declare(&table, database.has_mysql_semantics));
+  if (keeps_no_case_) UseNoCase(&table, &warning_);
   RETURN_IF_ERROR(CheckParentsExist(database, table));
   CreateTable(database, object, std::move(table), steps);
   if (!query.empty()) steps->push_back(Text("INSERT INTO ", object.Path(), " ", query));
@@ -182,8 +217,17 @@ absl::Status Change::Create(SqlReader& in, const Database& database, bool is_tem
 absl::Status Change::Apply(const Database& database, const Object& object, const Table& before,
                            Table after, Steps* steps) {
   ASSIGN_OR_RETURN(warning_, Declare(&after, database.has_mysql_semantics));
+  if (keeps_no_case_ && std::ranges::none_of(before.columns, HasUnicode, &Column::collation)) {
+    UseNoCase(&after, &warning_);
+  }
   RETURN_IF_ERROR(CheckParentsExist(database, after));
   RETURN_IF_ERROR(CheckChildren(database, before, after));
+  CheckCollisions(object, before, after, steps);
+  edits_.push_back(sql::Altered(object.name));
+  for (const Column& column : before.columns) {
+    const Column* const kept = after.Find(column.name);
+    if (kept == nullptr || kept->is_added) edits_.push_back({object.name, column.name, ""});
+  }
   ChangeTable(database, object, before, std::move(after), steps);
   return absl::OkStatus();
 }
@@ -198,9 +242,11 @@ absl::Status Change::Alter(SqlReader& in, const Database& database, Steps* steps
   }
   Alteration alteration = ReadAlteration(in, *before, is_renamed_);
   RETURN_IF_ERROR(Finish(in));
+  keeps_no_case_ &= !alteration.converts;
   if (!alteration.renamed_columns.empty()) {
     for (const auto& [from, to] : alteration.renamed_columns) {
       steps->push_back(Text(alter, " RENAME COLUMN ", Quoted(from), " TO ", Quoted(to)));
+      edits_.push_back({object->name, from, to});
     }
     is_done_ = std::exchange(is_renamed_, true);
     return absl::OkStatus();
@@ -210,6 +256,7 @@ absl::Status Change::Alter(SqlReader& in, const Database& database, Steps* steps
   if (name.empty() || name == object->name) return absl::OkStatus();
   RETURN_IF_ERROR(CheckNoViews(database, object->name));
   steps->push_back(Text(alter, " RENAME TO ", Quoted(name)));
+  edits_.push_back({object->name, "", name});
   return database.Find(name) != nullptr ? AlreadyExists(name) : absl::OkStatus();
 }
 
@@ -229,6 +276,7 @@ absl::Status Change::AlterColumn(SqlReader& in, const Database& database, Steps*
   if (!IsSameName(old->name, column.name)) {
     steps->push_back(Text("ALTER TABLE ", object->Path(), " RENAME COLUMN ", Quoted(name), " TO ",
                           Quoted(column.name)));
+    edits_.push_back({object->name, name, column.name});
     is_done_ = std::exchange(is_renamed_, true);
     return absl::OkStatus();
   }
@@ -243,6 +291,7 @@ absl::Status Change::AlterColumn(SqlReader& in, const Database& database, Steps*
   definitions.Expect("CREATE TABLE");
   definitions.Name();
   RebuildTable(database, *object, before, std::move(after), definitions.rest(), steps);
+  edits_.push_back(sql::Altered(object->name));
   return absl::OkStatus();
 }
 
@@ -295,6 +344,7 @@ absl::Status Change::Drop(SqlReader& in, const Database& database, std::string_v
   for (const Object& object : doomed) {
     RETURN_IF_ERROR(CheckNoChildren(database, object, doomed, 3730, "drop"));
     steps->push_back(Text(type == "view" ? "DROP VIEW " : "DROP TABLE ", object.Path()));
+    if (type != "view" && !object.is_temporary) edits_.push_back({object.name, "", ""});
   }
   return absl::OkStatus();
 }

@@ -14,8 +14,13 @@
 #include "sql/request/types.h"
 #include "sql/schema/database.h"
 #include "sql/schema/steps.h"
+#include "sql/text/schema_edit.h"
 
 namespace sextant::schema {
+
+// A row of the settings table, which is written whenever mysql_semantics is set. A database that
+// lacks it was set up by an earlier release, whose programs may still serve it.
+inline constexpr char kUnicodeMark[] = "mysql_collations";
 
 class Change {
  public:
@@ -25,9 +30,14 @@ class Change {
   // The table of an ALTER TABLE; empty for any other change.
   std::string AlteredTable() const;
 
+  // For a database without kUnicodeMark: only CONVERT TO gives a table its first Unicode collation.
+  void KeepNoCase() { keeps_no_case_ = true; }
+
   absl::StatusOr<Steps> Next(const Database& database);
   bool is_done() const { return is_done_; }
   const std::string& warning() const { return warning_; }
+  // What the steps so far mean. Those of a rebuild drop a table, and the change does not.
+  const sql::SchemaEdits& edits() const { return edits_; }
   // Puts a step's error into the terms of the client's statement.
   void Explain(sql::Error* error) const;
 
@@ -49,7 +59,9 @@ class Change {
   bool is_mysql_;
   bool is_renamed_ = false;  // the columns that the statement renames
   bool is_done_ = false;
+  bool keeps_no_case_ = false;
   std::string warning_;
+  sql::SchemaEdits edits_;
 };
 
 }  // namespace sextant::schema

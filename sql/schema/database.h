@@ -29,6 +29,7 @@ struct Database {
   std::vector<Object> objects;  // temporary ones first, because they hide the others
   bool has_mysql_semantics = false;
   bool checks_foreign_keys = false;
+  bool has_binary_collation = false;  // for new tables that name none
 
   // A table, view or index; triggers have names of their own. Null: there is none.
   const Object* Find(std::string_view name) const;

@@ -13,7 +13,7 @@ namespace sextant::schema {
 
 // Gives the new columns their declared types, collations and defaults, names the constraints, and
 // with `has_mysql_semantics` adds the indexes that MySQL makes for foreign keys. Returns a warning
-// if that setting would make a difference.
+// if that setting would make a difference, or if another collation serves for one that is named.
 absl::StatusOr<std::string> Declare(Table* table, bool has_mysql_semantics);
 
 // The value of a default that is a literal.

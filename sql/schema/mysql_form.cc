@@ -7,7 +7,9 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "common/base/text.h"
+#include "sql/collation/names.h"
 #include "sql/schema/declare.h"
+#include "sql/schema/shard_key_comment.h"
 
 namespace sextant::schema {
 namespace {
@@ -47,10 +49,15 @@ bool HasComputedDefault(const Column& column) {
   return !column.default_value.sql.empty() && !LiteralValue(column.default_value.sql).has_value();
 }
 
-// MariaDB lacks MySQL 8's collations, and must be able to load a dump.
-std::string_view PortableCollation(std::string_view collation) {
-  if (collation.find("_0900_") == std::string_view::npos) return collation;
-  return collation.ends_with("_ci") ? kFolding : kExact;
+// MySQL and MariaDB must be able to load a dump. One that lacks the collation skips the comment,
+// and takes its default. Only Sextant runs a comment with the version 99998.
+std::string CollateClause(std::string_view keyword, std::string_view collation) {
+  if (collation == "utf8mb4_0900_bin") return Text(" ", keyword, kExact);
+  const sql::Collation order = sql::CollationOfMysql(collation);
+  if (order != sql::Collation::kUca900 && order != sql::Collation::kNoCase)
+    return Text(" ", keyword, collation);
+  return Text(order == sql::Collation::kUca900 ? " /*!80000 " : " /*!99998 ", keyword, collation,
+              " */");
 }
 
 // SQLite's own types become the MySQL types that hold all their values.
@@ -86,9 +93,8 @@ std::string DefaultClause(const Column& column, const Table& table) {
 
 std::string ColumnLine(const Column& column, const Table& table, std::string_view table_collation) {
   std::string line = Text(Quoted(column.name), " ", PortableType(column, table));
-  if (const std::string_view own = PortableCollation(CollationOf(column));
-      !own.empty() && own != table_collation) {
-    line += Text(" CHARACTER SET ", CharsetOf(own), " COLLATE ", own);
+  if (const std::string_view own = CollationOf(column); !own.empty() && own != table_collation) {
+    line += Text(" CHARACTER SET ", CharsetOf(own), CollateClause("COLLATE ", own));
   }
   const bool is_generated = !column.generated.sql.empty();
   if (is_generated) {
@@ -140,10 +146,11 @@ std::string_view CollationOf(const Database& database, const Table& table) {
 
 std::string_view CollationOf(const Column& column) {
   if (!column.type.is_text()) return "";
-  const bool folds = IsSameName(column.collation, "NOCASE");
+  const sql::Collation in_force = sql::CollationOfSqlite(column.collation);
   const std::string& declared = column.mysql_collation;
-  if (!declared.empty() && declared.ends_with("_ci") == folds) return declared;
-  return folds ? kFolding : kExact;
+  const bool is_true = !declared.empty() && sql::NearestMysqlName(declared) == declared &&
+                       sql::CollationOfMysql(declared) == in_force;
+  return is_true ? declared : sql::MysqlName(in_force);
 }
 
 std::string_view CharsetOf(std::string_view collation) {
@@ -225,7 +232,7 @@ std::vector<const Index*> SortedIndexes(const Table& table) {
 }
 
 std::string ShowCreateTable(const Database& database, const Table& table) {
-  const std::string_view collation = PortableCollation(CollationOf(database, table));
+  const std::string_view collation = CollationOf(database, table);
   std::vector<std::string> lines;
   for (const Column& column : table.columns) lines.push_back(ColumnLine(column, table, collation));
   for (const Index* index : SortedIndexes(table)) lines.push_back(IndexLine(*index, table));
@@ -237,8 +244,9 @@ std::string ShowCreateTable(const Database& database, const Table& table) {
   return Text("CREATE TABLE ", Quoted(table.name), " (\n  ", absl::StrJoin(lines, ",\n  "),
               "\n) ENGINE=InnoDB",
               table.next_id > 1 ? Text(" AUTO_INCREMENT=", *table.next_id) : "",
-              " DEFAULT CHARSET=", CharsetOf(collation), " COLLATE=", collation,
-              table.comment.empty() ? "" : " COMMENT=" + MysqlLiteral(table.comment));
+              " DEFAULT CHARSET=", CharsetOf(collation), CollateClause("COLLATE=", collation),
+              table.comment.empty() ? "" : " COMMENT=" + MysqlLiteral(table.comment),
+              table.shard_key.empty() ? "" : " " + ShardKeyComment(table.shard_key));
 }
 
 std::string ShownBody(const Object& object) {

@@ -14,6 +14,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "common/base/text.h"
+#include "sql/schema/fit.h"
 #include "sql/schema/sql_reader.h"
 #include "sql/schema/time_value.h"
 
@@ -94,9 +95,7 @@ absl::StatusOr<int64_t> WholeNumber(const Incoming& in) {
 Stored Integer(const Incoming& in) {
   const absl::StatusOr<int64_t> whole = WholeNumber(in);
   if (!whole.ok()) return whole.status();
-  const int64_t bits = 8 * in.type.bytes - (in.type.is_unsigned ? 0 : 1);
-  if (in.type.is_unsigned && *whole < 0) return in.OutOfRange();
-  if (bits < 63 && (*whole < 0 ? ~*whole : *whole) >> bits != 0) return in.OutOfRange();
+  if (!Fits(*whole, in.type)) return in.OutOfRange();
   return *whole;
 }
 
@@ -154,9 +153,7 @@ Stored Bits(const Incoming& in) {
   } else {
     for (const unsigned char byte : in.text()) bits = bits >> 56 != 0 ? ~0ull : bits << 8 | byte;
   }
-  if (bits >> std::clamp<int64_t>(in.type.length.value_or(1), 1, 63) == 0) {
-    return static_cast<int64_t>(bits);
-  }
+  if (Fits(static_cast<int64_t>(bits), in.type)) return static_cast<int64_t>(bits);
   return in.Refuse(1406, "Data too long");
 }
 
@@ -164,7 +161,7 @@ Stored Year(const Incoming& in) {
   const absl::StatusOr<int64_t> year = WholeNumber(in);
   if (!year.ok()) return year.status();
   if (*year > 0 && *year < 100) return FullYear(*year);
-  if (*year == 0 || (*year > 1900 && *year <= 2155)) return *year;
+  if (Fits(*year, in.type)) return *year;
   return in.OutOfRange();
 }
 
@@ -177,6 +174,8 @@ Stored DateTime(const Incoming& in, bool is_exact) {
   const int64_t scale = std::max<int64_t>(in.type.length.value_or(0), 0);
   if (!is_exact && time->Round(scale)) time->AddMicros(1'000'000);
   const std::string clock = time->TimeText(scale);
+  if (is_date) time = {.year = time->year, .month = time->month, .day = time->day};
+  if (!is_exact && !Fits(*time, in.type)) return in.Incorrect(1292, is_date ? "date" : "datetime");
   if (is_date && (!is_exact || clock == "00:00:00")) return time->DateText();
   return time->DateText() + " " + clock;
 }
@@ -190,29 +189,14 @@ Stored Time(const Incoming& in, bool is_exact) {
   time->hour += time->minute / 60;
   time->second %= 60;
   time->minute %= 60;
+  if (!is_exact && !Fits(*time, in.type)) return in.Incorrect(1292, "time");
   return time->TimeText(scale);
-}
-
-// Nullopt if the bytes are not UTF-8.
-std::optional<int64_t> CountCharacters(std::string_view text) {
-  int64_t count = 0;
-  int pending = 0;
-  for (const unsigned char byte : text) {
-    if (((byte & 0xc0) == 0x80) != (pending > 0) || byte > 0xf4) return std::nullopt;
-    count += pending == 0 ? 1 : 0;
-    pending = pending > 0    ? pending - 1
-              : byte >= 0xf0 ? 3
-              : byte >= 0xe0 ? 2
-              : byte >= 0xc0 ? 1
-                             : 0;
-  }
-  return pending == 0 ? std::optional(count) : std::nullopt;
 }
 
 Stored String(const Incoming& in) {
   const ColumnType& type = in.type;
   std::string text = in.text();
-  const std::optional<int64_t> size = type.is_binary() ? std::ssize(text) : CountCharacters(text);
+  const std::optional<int64_t> size = type.is_binary() ? text.size() : CountCharacters(text);
   if (!size.has_value()) return in.Refuse(1366, "Incorrect string value");
   const bool is_fixed = type.name == "char" || type.name == "binary";
   const int64_t excess = type.bytes > 0 ? std::ssize(text) - type.bytes
@@ -301,6 +285,7 @@ Stored Convert(const Incoming& in, bool is_exact) {
     case Family::kUuid:
       return Uuid(in);
     case Family::kJson:
+      if (!CountCharacters(in.text()).has_value()) return in.Refuse(1366, "Incorrect string value");
       return in.text();
     case Family::kOther:
       return in.value;

@@ -1,4 +1,4 @@
-// What a column of a MySQL type makes of a value, in strict mode. Core.
+// What a column of a MySQL type makes of a value. Core.
 #pragma once
 
 #include <string_view>
@@ -15,6 +15,13 @@ inline constexpr int kExactDigits = 15;
 // The value rounded, padded and spelled as MySQL stores it, or MySQL's error. JSON is not checked.
 absl::StatusOr<sql::Value> StoredValue(sql::Value value, const ColumnType& type,
                                        std::string_view column);
+
+// How sql_mode changes that. The numbers stand in translated statements.
+inline constexpr int kStoresNearest = 1;      // no strict mode: the nearest value that fits
+inline constexpr int kRefusesZeroDate = 2;    // in strict mode
+inline constexpr int kZeroesPartialDate = 4;  // without it, 2026-00-10 becomes the zero date
+absl::StatusOr<sql::Value> StoredValueByRules(const sql::Value& value, const ColumnType& type,
+                                              std::string_view column, int rules);
 
 // The value in the form in which SQLite compares it with stored values as MySQL does. It is not
 // rounded, and one that the column cannot hold stays as it is.

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_join.h"
 #include "common/base/text.h"
+#include "sql/schema/fit.h"
 #include "sql/text/sqlite_message.h"
 
 namespace sextant::schema {
@@ -179,7 +180,7 @@ std::string ColumnSql(const Column& column, const Table& table) {
   if (!column.generated.sql.empty()) {
     sql += Text(" AS ", InParentheses(column.generated), column.is_stored ? " STORED" : "");
   }
-  return sql + EnumCheck(column);
+  return sql + EnumCheck(column) + (column.is_checked ? FitCheckSql(column, table) : "");
 }
 
 std::string DefinitionsSql(const Table& table) {

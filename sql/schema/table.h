@@ -35,6 +35,8 @@ struct Column {
   std::string on_update_sql;      // of ON UPDATE CURRENT_TIMESTAMP
   Expression generated;
   bool is_stored = false;  // of a generated column
+  // Its definition checks the values that no statement gives it, such as generated ones.
+  bool is_checked = false;
   std::string comment;
 
   bool is_new = false;    // the statement under way defines it
@@ -89,6 +91,7 @@ struct Table {
   bool is_strict = false;  // SQLite's STRICT
   std::string collation, comment;
   std::optional<int64_t> next_id;  // AUTO_INCREMENT = n; not part of the stored definition
+  std::string shard_key = {};      // a column, or empty; not part of it either
 
   const Column* Find(std::string_view column) const;
   const Index* PrimaryKey() const;

@@ -3,6 +3,7 @@
 
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "sql/collation/names.h"
 #include "sql/schema/table.h"
 #include "sql/text/sqlite_message.h"
 
@@ -61,24 +62,31 @@ void ReadCheck(SqlReader& in, std::string name, Table* table) {
   Expression condition = ExpressionOf(in.Parenthesized());
   in.Accept("ENFORCED");
   if (in.Is("NOT ENFORCED")) in.Fail(Unsupported("NOT ENFORCED", "leave the check out"));
-  // That of an ENUM is written anew from the type.
-  if (!name.starts_with(sql::kEnumCheck))
-    table->checks.push_back({std::move(name), std::move(condition)});
+  // That of a type is written anew from the type.
+  if (!sql::IsCheckOfType(name)) table->checks.push_back({std::move(name), std::move(condition)});
 }
 
-// Text is always UTF-8, so of another character set's collation only the letter case counts.
-std::string Utf8Collation(const std::string& name) {
-  if (name.starts_with("utf8_")) return "utf8mb3" + name.substr(4);
-  if (name.starts_with("utf8")) return name;
-  return name.ends_with("_ci") ? "utf8mb4_general_ci" : "utf8mb4_bin";
+// Earlier releases stored NOCASE for every _ci collation, and noted the name that was asked for.
+// Such a table keeps NOCASE, also for columns that are added to it.
+void NameCollationsInForce(Table* table) {
+  const std::string_view no_case = sql::MysqlName(sql::Collation::kNoCase);
+  bool is_earlier = false;
+  for (Column& column : table->columns) {
+    if (!column.type.is_text() || !IsSameName(column.collation, "NOCASE")) continue;
+    is_earlier |= std::exchange(column.mysql_collation, no_case) != no_case;
+  }
+  std::string& collation = table->collation;
+  if (is_earlier && (collation.empty() || collation.ends_with("_ci"))) collation = no_case;
+  if (collation.empty() || sql::NearestMysqlName(collation) == collation) return;
+  collation = collation.ends_with("_ci") ? no_case : sql::MysqlName(sql::Collation::kBinary);
 }
 
 void ReadCollation(SqlReader& in, Column* column) {
   std::string name = in.Name();
-  if (name.find('_') == std::string::npos) {
+  if (name.find('_') == std::string::npos || sql::IsUnicode(sql::CollationOfSqlite(name))) {
     column->collation = std::move(name);
   } else {
-    column->mysql_collation = Utf8Collation(Lower(name));
+    column->mysql_collation = sql::NormalMysqlName(name);
   }
 }
 
@@ -138,6 +146,7 @@ bool ReadAttribute(SqlReader& in, Column* column, Table* table) {
   } else if (in.Accept("COLLATE")) {
     ReadCollation(in, column);
   } else if (in.Accept("CHECK")) {
+    column->is_checked |= sql::IsCheckOfType(name) && !name.starts_with(sql::kEnumCheck);
     ReadCheck(in, std::move(name), table);
   } else if (in.Accept("REFERENCES")) {
     ReadReferences(in, {.name = std::move(name), .columns = {column->name}}, table);
@@ -339,7 +348,7 @@ bool ReadTableOption(SqlReader& in, Table* table) {
   if (option == "AUTO_INCREMENT") {
     table->next_id = in.Number();
   } else if (option == "COLLATE") {
-    table->collation = Utf8Collation(Lower(in.Name()));
+    table->collation = sql::NormalMysqlName(in.Name());
   } else if (option == "COMMENT") {
     table->comment = in.Name();
   } else if (in.Take().Is("BINARY")) {
@@ -373,6 +382,7 @@ absl::StatusOr<Table> ReadTable(std::string_view sql) {
   ReadDefinitions(in, &table, /*is_stored=*/true);
   RETURN_IF_ERROR(in.status());
   for (ForeignKey& key : table.foreign_keys) key.is_new = false;
+  NameCollationsInForce(&table);
   return table;
 }
 

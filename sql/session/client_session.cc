@@ -144,7 +144,9 @@ absl::Status ClientSession::BeginRequest(Request* request) {
       registry_.AreUsersCurrent()) {
     allowed = CheckLogin();
   }
-  if (!allowed.ok()) Close(allowed);
+  if (allowed.ok()) allowed = registry_.CheckLimits(user());
+  // An edge that has chosen the wrong node goes on elsewhere.
+  if (!allowed.ok() && !absl::IsFailedPrecondition(allowed)) Close(allowed);
   return allowed;
 }
 

@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/clock.h"
 #include "sql/text/redact.h"
@@ -41,6 +42,8 @@ std::shared_ptr<ClientSession> SessionRegistry::Open(SessionClient client) {
     sessions_[session->client().id] = session;
   }
   CloseIfRevoked(*session);
+  const absl::Status limited = CheckLimits(session->client().login.user);
+  if (!limited.ok()) session->Close(limited);
   return session;
 }
 
@@ -103,6 +106,15 @@ absl::StatusOr<size_t> SessionRegistry::Kill(const KillTarget& target, const aut
 absl::Status SessionRegistry::CheckLogin(const auth::Login& login) const {
   const auth::Authenticator* const authenticator = authenticator_;
   return authenticator != nullptr ? authenticator->Check(login) : absl::OkStatus();
+}
+
+absl::Status SessionRegistry::CheckLimits(const std::string& user) {
+  const auth::Authenticator* const authenticator = authenticator_;
+  if (authenticator == nullptr || user.empty()) return absl::OkStatus();
+  const auth::LoginLimits limits = authenticator->LimitsOf(user);
+  RETURN_IF_ERROR(limits.CheckTime(user, run::WallTime()));
+  const auth::Target node = limits.target == auth::Target::kAny ? limits.target : served_target();
+  return node == auth::Target::kAny ? absl::OkStatus() : limits.CheckNode(user, node);
 }
 
 void SessionRegistry::CloseIfRevoked(ClientSession& session) const {

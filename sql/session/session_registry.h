@@ -73,6 +73,8 @@ class SessionRegistry {
   virtual void WhenUsersAreCurrent(const std::function<void(absl::Status)>& done) {
     done(absl::OkStatus());
   }
+  // The target whose logins are served here; kAny: all are.
+  virtual auth::Target served_target() { return auth::Target::kAny; }
   // For the client of an edge, of whom only the name is known here.
   virtual bool WasRemoved(const std::string& /*user*/) const { return false; }
 
@@ -84,6 +86,8 @@ class SessionRegistry {
   // The end of an error message. Empty: no session holds the write lock.
   std::string DescribeLockHolder() const;
   absl::Status CheckLogin(const auth::Login& login) const;
+  // As LoginLimits::CheckTime and CheckNode.
+  absl::Status CheckLimits(const std::string& user);
   void CloseIfRevoked(ClientSession& session) const;
   void Remove(uint32_t id);
   // Sessions are called, and released, without the lock.

@@ -20,6 +20,8 @@ namespace sextant::sql {
 
 using Users = std::vector<auth::User>;
 
+// Of a row of auth::kSelectUsers.
+auth::User UserOfRow(const Row& row);
 // `query` runs one statement with manages_users. A database without the table has no users.
 absl::StatusOr<Users> ReadUsers(
     const std::function<absl::StatusOr<std::vector<Row>>(const char* sql)>& query);
@@ -28,8 +30,9 @@ class UserCache {
  public:
   explicit UserCache(bool needs_login);
 
-  // Calls `read` every `interval`. It passes what it has read to Set.
-  void Start(absl::Duration interval, std::function<void()> read);
+  // Calls `read` every `interval`. It passes what it has read to Set. Before that, it calls
+  // `expired` if a login has.
+  void Start(absl::Duration interval, std::function<void()> read, std::function<void()> expired);
   void Stop() { task_.Stop(); }
   // Returns true when the users become known, and whenever they change.
   bool Set(const Users& users);

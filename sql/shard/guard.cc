@@ -27,9 +27,15 @@ const Slots* SlotsArgument(sqlite3_context* context, sqlite3_value** values) {
   return slots;
 }
 
-void SqlOwns(sqlite3_context* context, int /*count*/, sqlite3_value** values) {
+// Of one of the first two arguments, by the collation that a third may name.
+std::optional<Slot> SlotOfArgument(int index, int count, sqlite3_value** values) {
+  const std::string name = count > 2 ? sql::ToText(sql::ValueOfArgument(values[2])) : "";
+  return SlotOf(sql::ValueOfArgument(values[index]), SlotCollation(name));
+}
+
+void SqlOwns(sqlite3_context* context, int count, sqlite3_value** values) {
   const Slots* const slots = SlotsArgument(context, values);
-  const std::optional<Slot> slot = SlotOf(sql::ValueOfArgument(values[0]));
+  const std::optional<Slot> slot = SlotOfArgument(0, count, values);
   if (slots != nullptr && slot.has_value()) sqlite3_result_int(context, Has(*slots, *slot) ? 1 : 0);
 }
 
@@ -47,8 +53,8 @@ void SqlExpect(sqlite3_context* context, int /*count*/, sqlite3_value** values) 
   sqlite3_result_error_code(context, kStaleCode);
 }
 
-void SqlSameKey(sqlite3_context* context, int /*count*/, sqlite3_value** values) {
-  if (SlotOf(sql::ValueOfArgument(values[0])) == SlotOf(sql::ValueOfArgument(values[1]))) {
+void SqlSameKey(sqlite3_context* context, int count, sqlite3_value** values) {
+  if (SlotOfArgument(0, count, values) == SlotOfArgument(1, count, values)) {
     return sqlite3_result_value(context, values[1]);
   }
   sqlite3_result_error(context, "a shard key cannot change", -1);
@@ -82,9 +88,11 @@ void Guard::Install(sqlite3* db) {
   };
   define("sextant_shard_expect", 2, SqlExpect);
   define("sextant_shard_verdict", 0, Verdict);
-  define("sextant_shard_same_key", 2, SqlSameKey);
   define("sextant_shard_same_id", 2, SqlSameId);
-  define("sextant_shard_owns", 2, SqlOwns);
+  for (const int count : {2, 3}) {
+    define("sextant_shard_same_key", count, SqlSameKey);
+    define("sextant_shard_owns", count, SqlOwns);
+  }
   define("sextant_shard_next_id", 2, SqlNextId);
 }
 
@@ -141,7 +149,7 @@ void Guard::CheckKey(const Orders::ShardedTable& table, int operation, int64_t r
     }
     key = value != nullptr ? sql::ValueOfArgument(value) : sql::Value();
   }
-  const std::optional<Slot> slot = SlotOf(key);
+  const std::optional<Slot> slot = SlotOf(key, table.collation);
   if (!slot.has_value()) {
     violation_ = Text("the shard key of ", table.name, " cannot be NULL or a fraction");
   } else if (!Has(orders_->slots, *slot)) {

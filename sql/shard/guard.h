@@ -9,6 +9,7 @@
 //   sextant_shard_same_id(old, new)        old; fails with kIdChangeCode if they differ
 //   sextant_shard_owns(key, slots)         NULL if the value cannot be a key
 //   sextant_shard_next_id(floor, slots)    as NextIdIn
+// Those that take a key also take the name of its Unicode collation, as a third argument.
 #pragma once
 
 #include <sqlite3.h>

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "sql/collation/collation.h"
 #include "sql/request/types.h"
 #include "sql/shard/shard_map.h"
 
@@ -23,6 +24,7 @@ struct Orders {
     std::string name;
     int key = 0;         // the position of its column
     bool is_id = false;  // the key is the rowid
+    sql::Collation collation = sql::Collation::kBinary;
   };
 
   Mode mode = kUnwatched;

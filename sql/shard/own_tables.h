@@ -24,8 +24,13 @@ inline constexpr std::string_view kKeysDefinition =
     "WITHOUT ROWID";
 inline constexpr std::string_view kDecisionsDefinition =
     "CREATE TABLE sextant_shard_commits(shard INTEGER PRIMARY KEY, commit_id INTEGER NOT NULL)";
+// The keys of sharded tables that were dropped or renamed. Only routers use it.
+inline constexpr std::string_view kFormerKeysDefinition =
+    "CREATE TABLE sextant_shard_former_keys(table_name TEXT PRIMARY KEY, column_name TEXT NOT "
+    "NULL) WITHOUT ROWID";
 inline constexpr std::array kOwnDefinitions = {kVersionDefinition, kShardsDefinition,
-                                               kKeysDefinition, kDecisionsDefinition};
+                                               kKeysDefinition, kDecisionsDefinition,
+                                               kFormerKeysDefinition};
 
 inline bool IsOwnDefinition(std::string_view sql) {
   return std::ranges::find(kOwnDefinitions, sql) != kOwnDefinitions.end();

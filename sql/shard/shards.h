@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <vector>
 
@@ -23,20 +24,35 @@ enum class Scope {
   kTransaction,
 };
 
+struct Reply;
+
+// The rest of a query's rows, which wait on its shard. If other calls need the shard meanwhile, the
+// rows wait in a temporary file. It does not outlive its transaction or cut, and may be destroyed
+// before its end.
+class MoreRows {
+ public:
+  virtual ~MoreRows() = default;
+  // One result with the next rows, or an error. Only while the last reply has `has_more`.
+  virtual Reply Next() = 0;
+};
+
 struct Call {
   ShardNumber shard = {};
   std::vector<sql::Statement> statements;  // run in order, up to the first that fails
   // If not 0, the call has Scope::kAlone and one statement. The shard then does the work of
   // kExpectVersion with this version, and of kSelectVerdict, by itself (guard.h).
   int64_t version = 0;
+  // Not null: the last statement is a query whose rows may come in parts. This then gets the rest.
+  std::unique_ptr<MoreRows>* more = nullptr;
 };
 
 struct Reply {
-  std::vector<sql::StatementResult> results;  // one for each statement that succeeded, all rows
+  std::vector<sql::StatementResult> results;  // one for each statement that succeeded
   std::optional<sql::Error> error;
   // With an error in Scope::kTransaction: it cannot go on, and the router calls Rollback.
   bool is_transaction_lost = false;
   bool has_state = false;  // as in sql::Response
+  bool has_more = false;   // of the last result's rows; only with Call::more
 };
 
 // The methods block, and one thread calls them at a time. The destructor rolls back.
@@ -47,6 +63,8 @@ class Shards {
   // Precedes the calls for a client's request. Its role, identity, time limits and manages_users
   // hold for them on every shard. The reference is valid until the request is answered.
   virtual void BeginRequest(const sql::Request& request) = 0;
+  // A transaction is idle on its shards only while its client is. At first, the client is.
+  virtual void NoteClient(bool is_idle) {}
   // Precedes the first call to a shard other than 0, and follows every change of the map.
   virtual void UseMap(const ShardMap& map) = 0;
 

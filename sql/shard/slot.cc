@@ -1,6 +1,7 @@
 // See slot.h.
 #include "sql/shard/slot.h"
 
+#include <algorithm>
 #include <bit>
 #include <cmath>
 #include <utility>
@@ -9,8 +10,12 @@
 #include "absl/strings/str_split.h"
 #include "common/base/crc32c.h"
 #include "common/base/prng.h"
+#include "common/base/status.h"
 #include "common/base/text.h"
+#include "sql/collation/names.h"
+#include "sql/collation/unicode_text.h"
 #include "sql/schema/sql_reader.h"
+#include "sql/schema/table.h"
 
 namespace sextant::shard {
 namespace {
@@ -42,13 +47,38 @@ Slot SlotOfText(std::string_view text) {
 
 }  // namespace
 
-std::optional<Slot> SlotOf(const sql::Value& key) {
+std::optional<Slot> SlotOf(const sql::Value& key, sql::Collation collation) {
   if (const auto* integer = std::get_if<int64_t>(&key)) return SlotOfBits(*integer);
-  if (const auto* text = std::get_if<std::string>(&key)) return SlotOfText(*text);
+  if (const auto* text = std::get_if<std::string>(&key)) {
+    return sql::IsUnicode(collation) ? SlotOfText(sql::FoldedText(*text, collation))
+                                     : SlotOfText(*text);
+  }
   if (const auto* blob = std::get_if<sql::Blob>(&key)) return SlotOfBits(Crc32c(blob->bytes));
   const auto* const real = std::get_if<double>(&key);
   if (real == nullptr || std::abs(*real) >= 1e15 || *real != std::trunc(*real)) return std::nullopt;
   return SlotOfBits(static_cast<int64_t>(*real));
+}
+
+sql::Collation SlotCollation(std::string_view name) {
+  const sql::Collation collation = sql::CollationOfSqlite(name);
+  return sql::IsUnicode(collation) ? collation : sql::Collation::kBinary;
+}
+
+absl::StatusOr<sql::Collation> SlotCollationIn(std::string_view table_sql,
+                                               std::string_view column) {
+  const std::string lower = schema::Lower(table_sql);
+  const auto is_named = [&](sql::Collation one) {
+    return lower.find(sql::SqliteName(one)) != std::string::npos;
+  };
+  if (std::ranges::none_of(sql::kUnicodeCollations, is_named)) return sql::Collation::kBinary;
+  ASSIGN_OR_RETURN(const schema::Table table, schema::ReadTable(table_sql));
+  const schema::Column* const key = table.Find(column);
+  if (key != nullptr) return SlotCollation(key->collation);
+  return absl::FailedPreconditionError(Text(table.name, " lacks its shard key ", column));
+}
+
+std::string CollationArgument(sql::Collation collation) {
+  return sql::IsUnicode(collation) ? Text(", '", sql::SqliteName(collation), "'") : "";
 }
 
 sql::Value AsNumber(const sql::Value& value) {
@@ -72,8 +102,9 @@ std::string SlotsText(const Slots& slots) {
   return text;
 }
 
-std::string OwnsSql(std::string_view column, const Slots& slots) {
-  return Text("sextant_shard_owns(", schema::Quoted(column), ", '", SlotsText(slots), "')");
+std::string OwnsSql(std::string_view column, const Slots& slots, sql::Collation collation) {
+  return Text("sextant_shard_owns(", schema::Quoted(column), ", '", SlotsText(slots), "'",
+              CollationArgument(collation), ")");
 }
 
 std::optional<Slots> ParseSlots(std::string_view text) {

@@ -2,6 +2,8 @@
 sextant_library(sextant_statement_chance SOURCES statement_chance.cc DEPS sextant_base SQLite::SQLite3 OpenSSL::Crypto)
 # sextant_optimizer_faults: how to compile a statement that the loaded SQLite would get wrong.
 sextant_library(sextant_optimizer_faults SOURCES optimizer_faults.cc DEPS sextant_sql_text SQLite::SQLite3)
+# sextant_temp_file: temporary files within --sql-temp-space.
+sextant_library(sextant_temp_file SOURCES temp_file.cc DEPS sextant_base sextant_sql_memory SQLite::SQLite3)
 # sextant_page_one: the header of a SQLite database, for whoever copies one.
 sextant_library(sextant_page_one SOURCES page_one.cc DEPS sextant_base)
 # sextant_old_values: the row that a preupdate hook is called for.
@@ -9,7 +11,7 @@ sextant_library(sextant_old_values SOURCES old_values.cc DEPS sextant_schema sex
 target_compile_definitions(sextant_old_values PUBLIC SQLITE_ENABLE_PREUPDATE_HOOK)
 # sextant_mysql_functions: those that the translation of MySQL's SQL calls.
 sextant_library(sextant_mysql_functions
-                SOURCES decimal.cc mysql_dates.cc mysql_functions.cc mysql_json.cc mysql_moment.cc mysql_numbers.cc mysql_texts.cc
+                SOURCES decimal.cc mysql_collated.cc mysql_dates.cc mysql_functions.cc mysql_json.cc mysql_moment.cc mysql_numbers.cc mysql_texts.cc
                 DEPS sextant_base sextant_schema sextant_sqlite_query sextant_json sextant_sql_memory sextant_sql_text SQLite::SQLite3 OpenSSL::Crypto absl::str_format absl::time)
 # sextant_newer_functions: those of later releases of SQLite, for every connection to a user's database.
 sextant_library(sextant_newer_functions

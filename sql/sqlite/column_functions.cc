@@ -53,12 +53,15 @@ class ColumnTypes {
   Builtins builtins_;
 };
 
-void StoreInColumn(sqlite3_context* context, int, sqlite3_value** values) {
+void StoreInColumn(sqlite3_context* context, int count, sqlite3_value** values) {
   if (sqlite3_value_type(values[0]) == SQLITE_NULL) return;
   ColumnTypes& types = ColumnTypes::Of(context);
   const schema::ColumnType& type = types.Parse(BytesOfArgument(values[1]));
   const std::string_view column = BytesOfArgument(values[2]);
-  absl::StatusOr<Value> stored = schema::StoredValue(ValueOfArgument(values[0]), type, column);
+  absl::StatusOr<Value> stored =
+      count == 3 ? schema::StoredValue(ValueOfArgument(values[0]), type, column)
+                 : schema::StoredValueByRules(ValueOfArgument(values[0]), type, column,
+                                              sqlite3_value_int(values[3]));
   if (type.family == schema::Family::kJson && !types.IsJson(context, values[0])) {
     stored =
         schema::NumberedError(3140, Text("Invalid JSON text in value for column '", column, "'"));
@@ -84,8 +87,10 @@ void DefineColumnFunctions(sqlite3* db) {
   const auto drop = [](void* types) { delete static_cast<ColumnTypes*>(types); };
   // SQLite evaluates a deterministic call on constants once, even for a statement without rows, and
   // compares each such call with all before it.
-  sqlite3_create_function_v2(db, "mysql_store", 3, kFlags, new ColumnTypes, StoreInColumn, nullptr,
-                             nullptr, drop);
+  for (const int count : {3, 4}) {
+    sqlite3_create_function_v2(db, "mysql_store", count, kFlags, new ColumnTypes, StoreInColumn,
+                               nullptr, nullptr, drop);
+  }
   sqlite3_create_function_v2(db, "mysql_comparand", 2, kFlags | SQLITE_DETERMINISTIC,
                              new ColumnTypes, CompareWithColumn, nullptr, nullptr, drop);
   sqlite3_create_function_v2(db, "mysql_fail", 1, kFlags, nullptr, FailWithMessage, nullptr,

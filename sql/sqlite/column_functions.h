@@ -1,6 +1,7 @@
 // The SQL functions by which MySQL's column types act on values (sql/schema/stored_value.h).
 //
-//   mysql_store(value, type, column)  the value as such a column stores it, or MySQL's error
+//   mysql_store(value, type, column)  the value as such a column stores it, or MySQL's error;
+//                                     a fourth argument has the rules of sql_mode
 //   mysql_comparand(value, type)      the value in the form to compare with such a column
 //   mysql_fail(message)               that error
 #pragma once

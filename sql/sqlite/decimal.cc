@@ -148,4 +148,17 @@ std::string Decimal::ToText(int scale) const {
   return {text.rbegin(), text.rend()};
 }
 
+std::string Decimal::Save() const {
+  if (has_overflowed_) return "!";
+  return Text(is_exact_ ? "=" : "~", ToText(std::max(-exponent_, 0)));
+}
+
+Decimal Decimal::Load(std::string_view saved) {
+  Decimal number;
+  if (!saved.empty()) number.Parse(std::string(saved.substr(1)));
+  number.is_exact_ = saved.starts_with('=');
+  number.has_overflowed_ |= saved.starts_with('!');
+  return number;
+}
+
 }  // namespace sextant::sql

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "sql/request/value.h"
 
@@ -28,6 +29,9 @@ class Decimal {
   // Nullopt if neither an integer nor a double holds it. A quotient is rounded to fit.
   std::optional<Value> ToValue() const;
   std::string ToText(int scale) const;
+  // Without any loss.
+  std::string Save() const;
+  static Decimal Load(std::string_view saved);
 
  private:
   __extension__ using Wide = __int128;

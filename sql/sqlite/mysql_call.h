@@ -48,6 +48,7 @@ struct Definition {
 
 std::span<const Definition> NumberFunctions();
 std::span<const Definition> TextFunctions();
+std::span<const Definition> CollatedFunctions();
 std::span<const Definition> DateFunctions();
 std::span<const Definition> JsonFunctions();
 void DefineAggregates(sqlite3* db);

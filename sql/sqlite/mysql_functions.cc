@@ -26,6 +26,24 @@ void Dispatch(sqlite3_context* context, int count, sqlite3_value** values) {
   call.Return(definition.function(call));
 }
 
+// MySQL's generator. SQLite keeps the state while the seed is a constant, so that gives a sequence.
+void SeededRandom(sqlite3_context* context, int count, sqlite3_value** values) {
+  constexpr uint64_t kModulus = 0x3fff'ffff;
+  struct State {
+    uint64_t a, b;
+  };
+  auto* const kept = static_cast<State*>(sqlite3_get_auxdata(context, 0));
+  const auto seed = static_cast<uint32_t>(Call(context, count, values).integer(0));
+  State fresh{(seed * 0x1'0001U + 55'555'555U) % kModulus, (seed * 0x1000'0001U) % kModulus};
+  State& state = kept != nullptr ? *kept : fresh;
+  state.a = (state.a * 3 + state.b) % kModulus;
+  state.b = (state.a + state.b + 33) % kModulus;
+  sqlite3_result_double(context, static_cast<double>(state.a) / kModulus);
+  if (kept != nullptr) return;
+  sqlite3_set_auxdata(context, 0, new State(fresh),
+                      [](void* old) { delete static_cast<State*>(old); });
+}
+
 }  // namespace
 
 int64_t Call::integer(size_t i) const {
@@ -69,14 +87,16 @@ void Call::Return(const Value& result) {
 
 void DefineMysqlFunctions(sqlite3* db) {
   using namespace mysql_functions;
-  for (const auto definitions :
-       {NumberFunctions(), TextFunctions(), DateFunctions(), JsonFunctions()}) {
+  for (const auto definitions : {NumberFunctions(), TextFunctions(), CollatedFunctions(),
+                                 DateFunctions(), JsonFunctions()}) {
     for (const Definition& definition : definitions) {
       sqlite3_create_function_v2(
           db, definition.name, -1, SQLITE_UTF8 | SQLITE_INNOCUOUS | SQLITE_DETERMINISTIC,
           const_cast<Definition*>(&definition), Dispatch, nullptr, nullptr, nullptr);
     }
   }
+  sqlite3_create_function(db, "mysql_random", 1, SQLITE_UTF8 | SQLITE_INNOCUOUS, nullptr,
+                          SeededRandom, nullptr, nullptr);
   DefineAggregates(db);
 }
 

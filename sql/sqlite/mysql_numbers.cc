@@ -8,7 +8,10 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/str_format.h"
 #include "common/base/text.h"
+#include "sql/collation/names.h"
+#include "sql/collation/unicode_text.h"
 #include "sql/session/memory_budget.h"
 #include "sql/sqlite/decimal.h"
 #include "sql/sqlite/mysql_call.h"
@@ -145,6 +148,14 @@ constexpr Definition kNumberFunctions[] = {
     {"mysql_conv", 3, ConvertBase},
 };
 
+// From a list with one blank behind each number.
+double TakeSavedNumber(std::string_view* list) {
+  double number = 0;
+  const char* const end = std::from_chars(list->data(), list->data() + list->size(), number).ptr;
+  list->remove_prefix(std::min<size_t>(end - list->data() + 1, list->size()));
+  return number;
+}
+
 // SUM and AVG without the errors of binary fractions.
 template <bool kIsAverage>
 struct Sum {
@@ -158,6 +169,12 @@ struct Sum {
     Decimal result = total;
     if (kIsAverage) result.Apply('/', Decimal(count));
     return ResultOf(call, result);
+  }
+  std::string Save() const { return Text(count, " ", total.Save()); }
+  void Merge(std::string_view saved) {
+    const double more = TakeSavedNumber(&saved);
+    count += static_cast<int64_t>(more > 0 && more < 1e12 ? more : 0);
+    total.Apply('+', Decimal::Load(saved));
   }
 
   Decimal total;
@@ -190,12 +207,22 @@ struct Variance {
     if (freedom <= 0) return {};
     return kIsDeviation ? std::sqrt(squares / freedom) : squares / freedom;
   }
+  std::string Save() const { return absl::StrFormat("%.17g %.17g %.17g ", count, mean, squares); }
+  // Chan's method.
+  void Merge(std::string_view saved) {
+    const double more = TakeSavedNumber(&saved);
+    const double distance = TakeSavedNumber(&saved) - mean;
+    if (more <= 0) return;
+    squares += TakeSavedNumber(&saved) + distance * (distance * count * more / (count + more));
+    count += more;
+    mean += distance * (more / count);
+  }
 
   double count = 0, mean = 0, squares = 0;
 };
 
-// (text, separator, 0 or 1 for DISTINCT or 2 for DISTINCT in any case, then for each key of ORDER
-// BY its direction and its value)
+// (text, separator, 0 or 1 for DISTINCT or 2 for DISTINCT in any case or the name of a Unicode
+// collation for DISTINCT by that, then for each key of ORDER BY its direction and its value)
 struct OrderedConcat {
   void Add(Call& call, int) {
     if (call.size() < 3 || call.is_null(0)) return;
@@ -207,14 +234,20 @@ struct OrderedConcat {
       if (rows.empty()) is_descending.push_back(call.integer(i - 1) < 0);
     }
     const std::string text(call.text(0));
-    if (call.integer(2) != 0 &&
-        !seen.insert(call.integer(2) == 2 ? absl::AsciiStrToLower(text) : text).second)
-      return;
+    if (call.type(2) == SQLITE_TEXT || call.integer(2) != 0) {
+      std::string key =
+          call.type(2) == SQLITE_TEXT
+              ? SortKey(text, std::max(CollationOfSqlite(call.text(2)), Collation::kGeneral))
+          : call.integer(2) == 2 ? absl::AsciiStrToLower(text)
+                                 : text;
+      bytes += key.size();
+      if (!seen.insert(std::move(key)).second) return;
+    }
     separator = call.text(1);
     row.emplace_back(text);
     rows.push_back(std::move(row));
     const absl::Status reserved =
-        memory.Grow(bytes + 3 * (text.size() + sizeof(Value)) + separator.size());
+        memory.Grow(bytes + 2 * text.size() + 3 * sizeof(Value) + separator.size());
     if (!reserved.ok()) call.Fail(1041, View(reserved.message()));
   }
   static bool IsLess(const Value& a, const Value& b) {
@@ -272,28 +305,41 @@ struct Aggregate {
     if (state != nullptr) call.Return(state->Result(call));
     if (kIsLast) delete state;
   }
-  // One with a single argument is a window function too.
-  static void Define(sqlite3* db, const char* name, int arguments = 1) {
+  static void Define(sqlite3* db, const char* name, int arguments, bool is_window) {
     sqlite3_create_window_function(db, name, arguments,
                                    SQLITE_UTF8 | SQLITE_INNOCUOUS | SQLITE_DETERMINISTIC, nullptr,
-                                   Step<1>, Answer<true>, arguments == 1 ? Answer<false> : nullptr,
-                                   arguments == 1 ? Step<-1> : nullptr, nullptr);
+                                   Step<1>, Answer<true>, is_window ? Answer<false> : nullptr,
+                                   is_window ? Step<-1> : nullptr, nullptr);
   }
 };
+
+// Each shard computes NAME_part over its rows, and a router NAME_merge over their results.
+template <typename State>
+void DefineWithParts(sqlite3* db, const char* name) {
+  struct Part : State {
+    Value Result(Call&) const { return State::Save(); }
+  };
+  struct Merged : State {
+    void Add(Call& call, int) { State::Merge(call.text(0)); }
+  };
+  Aggregate<State>::Define(db, name, 1, /*is_window=*/true);
+  Aggregate<Part>::Define(db, Text(name, "_part").c_str(), 1, /*is_window=*/false);
+  Aggregate<Merged>::Define(db, Text(name, "_merge").c_str(), 1, /*is_window=*/false);
+}
 
 }  // namespace
 
 std::span<const Definition> NumberFunctions() { return kNumberFunctions; }
 
 void DefineAggregates(sqlite3* db) {
-  Aggregate<Sum<false>>::Define(db, "mysql_sum");
-  Aggregate<Sum<true>>::Define(db, "mysql_avg");
-  Aggregate<Variance<false, false>>::Define(db, "mysql_var_pop");
-  Aggregate<Variance<true, false>>::Define(db, "mysql_var_samp");
-  Aggregate<Variance<false, true>>::Define(db, "mysql_stddev_pop");
-  Aggregate<Variance<true, true>>::Define(db, "mysql_stddev_samp");
-  Aggregate<Single>::Define(db, "mysql_single");
-  Aggregate<OrderedConcat>::Define(db, "mysql_group_concat", -1);
+  DefineWithParts<Sum<false>>(db, "mysql_sum");
+  DefineWithParts<Sum<true>>(db, "mysql_avg");
+  DefineWithParts<Variance<false, false>>(db, "mysql_var_pop");
+  DefineWithParts<Variance<true, false>>(db, "mysql_var_samp");
+  DefineWithParts<Variance<false, true>>(db, "mysql_stddev_pop");
+  DefineWithParts<Variance<true, true>>(db, "mysql_stddev_samp");
+  Aggregate<Single>::Define(db, "mysql_single", 1, /*is_window=*/true);
+  Aggregate<OrderedConcat>::Define(db, "mysql_group_concat", -1, /*is_window=*/false);
 }
 
 std::string NumberText(const Value& number, int scale) {

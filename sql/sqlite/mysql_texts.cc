@@ -2,15 +2,12 @@
 #include <openssl/evp.h>
 
 #include <algorithm>
-#include <clocale>
-#include <cwctype>
 #include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_format.h"
 #include "common/base/text.h"
-#include "common/base/utf8.h"
 #include "sql/sqlite/mysql_call.h"
 
 namespace sextant::sql::mysql_functions {
@@ -84,27 +81,6 @@ Value JoinWith(Call& call) {
     joined += Text(std::exchange(before, call.text(0)), call.text(i));
   }
   return joined;
-}
-
-template <bool kIsUpper>
-Value ChangeCase(Call& call) {
-  static const locale_t kUnicode = newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr);
-  if (call.type(0) == SQLITE_BLOB) return call.value(0);
-  const std::string_view text = call.text(0);
-  if (kUnicode == nullptr || !IsUtf8(text))
-    return kIsUpper ? absl::AsciiStrToUpper(Text(text)) : absl::AsciiStrToLower(Text(text));
-  std::string changed;
-  for (size_t at = 0; at < text.size();) {
-    wint_t code = static_cast<uint8_t>(text[at++]);
-    int more = code < 0x80 ? 0 : code < 0xe0 ? 1 : code < 0xf0 ? 2 : 3;
-    if (more > 0) code &= 0x3fu >> more;
-    for (; more > 0; --more) code = code << 6 | (text[at++] & 0x3fu);
-    code = kIsUpper ? towupper_l(code, kUnicode) : towlower_l(code, kUnicode);
-    more = code < 0x80 ? 0 : code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
-    changed.push_back(static_cast<char>((more == 0 ? 0 : 0xff80u >> more) | code >> 6 * more));
-    while (more-- > 0) changed.push_back(static_cast<char>(0x80 | (code >> 6 * more & 0x3f)));
-  }
-  return changed;
 }
 
 Value Substring(Call& call) {
@@ -237,15 +213,6 @@ Value Element(Call& call) {
   return index >= 1 && std::cmp_less(index, call.size()) ? call.value(index) : Value();
 }
 
-Value FindInSet(Call& call) {
-  const std::string set = Text(",", call.text(1), ",");
-  const size_t at = Search(set, Text(",", call.text(0), ","), 0);
-  if (at == std::string::npos || call.text(1).empty() ||
-      call.text(0).find(',') != std::string_view::npos)
-    return 0;
-  return std::ranges::count(std::string_view(set).substr(0, at + 1), ',');
-}
-
 Value QuoteLiteral(Call& call) {
   if (call.is_null(0)) return "NULL";
   std::string quoted = "'";
@@ -314,8 +281,6 @@ Value GlobPattern(Call& call) {
 constexpr Definition kTextFunctions[] = {
     {"mysql_text", 2, ToScaledText},
     {"mysql_concat_ws", 2, JoinWith, true},
-    {"mysql_upper", 1, ChangeCase<true>},
-    {"mysql_lower", 1, ChangeCase<false>},
     {"mysql_substring", 2, Substring},
     {"mysql_right", 2, RightPart},
     {"mysql_substring_index", 3, SubstringIndex},
@@ -334,7 +299,6 @@ constexpr Definition kTextFunctions[] = {
      [](Call& call) { return Value(std::clamp(call.text(0).compare(call.text(1)), -1, 1)); }},
     {"mysql_field", 2, FieldIndex, true},
     {"mysql_elt", 2, Element, true},
-    {"mysql_find_in_set", 2, FindInSet},
     {"mysql_quote", 1, QuoteLiteral, true},
     {"mysql_hex", 1, ToHex},
     {"mysql_unhex", 1, FromHex},

@@ -7,6 +7,7 @@
 #include "absl/time/civil_time.h"
 #include "common/base/text.h"
 #include "sql/sqlite/builtin_functions.h"
+#include "sql/sqlite/collations.h"
 #include "sql/sqlite/column_functions.h"
 #include "sql/sqlite/date_functions.h"
 #include "sql/sqlite/function_values.h"
@@ -298,6 +299,7 @@ void DefineNewerFunctions(sqlite3* db) {
   functions::DefineRegexp(db);
   DefineMysqlFunctions(db);
   DefineColumnFunctions(db);
+  DefineCollations(db);
 }
 
 std::string ExplainMissingFunction(std::string_view sqlite_error) {

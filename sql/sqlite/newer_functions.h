@@ -1,5 +1,5 @@
 // The functions of later releases that the loaded SQLite lacks, so that programs and dumps made
-// with those run here; and REGEXP.
+// with those run here; REGEXP; and the functions and collations of MySQL.
 //
 // Before 3.45 the jsonb functions give JSON as text: every JSON function of any release takes that
 // in place of SQLite's binary form.

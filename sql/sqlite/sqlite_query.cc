@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "sql/sqlite/collations.h"
 #include "sql/sqlite/value_conversion.h"
 
 namespace sextant::sql {
@@ -11,7 +12,7 @@ int OpenSqlite(const std::string& path, int flags, SqliteDatabase* db, const cha
   sqlite3* opened = nullptr;
   const int code = sqlite3_open_v2(path.c_str(), &opened, flags, vfs);
   db->reset(opened);
-  return code;
+  return code == SQLITE_OK ? DefineCollations(opened) : code;
 }
 
 SqliteQuery::SqliteQuery(sqlite3* db, const std::string& sql, const Row& parameters) {

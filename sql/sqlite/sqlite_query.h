@@ -22,7 +22,7 @@ struct SqliteDeleter {
 using SqliteDatabase = std::unique_ptr<sqlite3, SqliteDeleter>;
 using SqliteStatement = std::unique_ptr<sqlite3_stmt, SqliteDeleter>;
 
-// As sqlite3_open_v2.
+// As sqlite3_open_v2. The connection has the Unicode collations.
 int OpenSqlite(const std::string& path, int flags, SqliteDatabase* db, const char* vfs = nullptr);
 
 class SqliteQuery {

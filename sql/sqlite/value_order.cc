@@ -5,6 +5,9 @@
 
 #include <algorithm>
 
+#include "sql/collation/names.h"
+#include "sql/collation/unicode_text.h"
+
 namespace sextant::sql {
 namespace {
 
@@ -19,19 +22,25 @@ long double NumberOf(const Value& value) {
   return integer != nullptr ? static_cast<long double>(*integer) : std::get<double>(value);
 }
 
-int CompareText(std::string_view a, std::string_view b, std::string_view collation) {
-  if (collation == "nocase") {
+int CompareText(std::string_view a, std::string_view b, Collation collation) {
+  if (IsUnicode(collation)) return CompareUnicode(a, b, collation);
+  if (collation == Collation::kNoCase) {
     const int common =
         sqlite3_strnicmp(a.data(), b.data(), static_cast<int>(std::min(a.size(), b.size())));
     return common != 0 ? common : static_cast<int>(a.size()) - static_cast<int>(b.size());
   }
-  if (collation != "rtrim") return a.compare(b);
+  if (collation == Collation::kBinary) return a.compare(b);
   return a.substr(0, a.find_last_not_of(' ') + 1).compare(b.substr(0, b.find_last_not_of(' ') + 1));
 }
 
 }  // namespace
 
 int CompareValues(const Value& a, const Value& b, std::string_view collation) {
+  const bool is_text = std::holds_alternative<std::string>(a);
+  return CompareValues(a, b, is_text ? CollationOfSqlite(collation) : Collation::kBinary);
+}
+
+int CompareValues(const Value& a, const Value& b, Collation collation) {
   if (RankOf(a) != RankOf(b) || a == Value()) return RankOf(a) - RankOf(b);
   if (const auto* text = std::get_if<std::string>(&a)) {
     return CompareText(*text, std::get<std::string>(b), collation);

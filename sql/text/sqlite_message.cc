@@ -78,7 +78,7 @@ uint16_t TakeMysqlNumber(int sqlite_code, std::string* message) {
   constexpr size_t kDigits = 4;
   constexpr int kConstraintTrigger = 1811;  // the user's text, from RAISE()
   std::string_view rest = *message;
-  if (rest.starts_with(kCheck) && rest.substr(kCheck.size()).starts_with(kEnumCheck))
+  if (rest.starts_with(kCheck) && IsCheckOfType(rest.substr(kCheck.size())))
     rest.remove_prefix(kCheck.size());
   if (sqlite_code == kConstraintTrigger || !rest.starts_with(kMark)) return 0;
   rest.remove_prefix(kMark.size());

@@ -50,5 +50,12 @@ std::string WithMysqlNumber(int number, std::string_view message);
 uint16_t TakeMysqlNumber(int sqlite_code, std::string* message);
 // How the name of an ENUM's check begins.
 inline constexpr std::string_view kEnumCheck = "mysql:1265 Data truncated for column '";
+// The same for the checks of sql/schema/fit.h.
+inline constexpr std::string_view kRangeCheck = "mysql:1264 Out of range value for column '";
+inline constexpr std::string_view kLengthCheck = "mysql:1406 Data too long for column '";
+inline bool IsCheckOfType(std::string_view name) {
+  return name.starts_with(kEnumCheck) || name.starts_with(kRangeCheck) ||
+         name.starts_with(kLengthCheck);
+}
 
 }  // namespace sextant::sql

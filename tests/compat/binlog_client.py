@@ -7,7 +7,9 @@ from typing import Any, NamedTuple
 
 import pymysql
 
-ROTATE, FORMAT, XID, TABLE_MAP, HEARTBEAT = 4, 15, 16, 19, 27
+import support
+
+QUERY, ROTATE, FORMAT, XID, TABLE_MAP, HEARTBEAT = 2, 4, 15, 16, 19, 27
 BINLOG_DUMP, STOPS_AT_END = 18, 1
 
 Position = tuple[str, int]
@@ -57,3 +59,17 @@ def events(address: str, start: Position, follows: bool = False, **options: Any)
 def changes(address: str, start: Position, **options: Any) -> list[Event]:
     """The events of commits."""
     return [event for event in events(address, start, **options) if event.kind not in (ROTATE, FORMAT, HEARTBEAT)]
+
+
+def statements(address: str, start: Position) -> list[str]:
+    """The schema changes."""
+    bodies = (event.body for event in events(address, start) if event.kind == QUERY)
+    texts = (body[13 + struct.unpack_from("<H", body, 11)[0] + body[8] + 1:].decode() for body in bodies)
+    return [text for text in texts if text != "BEGIN"]
+
+
+def let_pass(address: str, seconds: int) -> None:
+    """Returns when the node's clock has gone on for longer than that, so that its retention has too."""
+    with contextlib.closing(connect(address)) as connection:
+        end = int(rows(connection, "SELECT UNIX_TIMESTAMP()")[0][0]) + seconds
+        support.wait_until(lambda: int(rows(connection, "SELECT UNIX_TIMESTAMP()")[0][0]) > end, "the node's clock")

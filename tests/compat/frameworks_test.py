@@ -61,6 +61,18 @@ class AtTheWriterTest(unittest.TestCase):
         self.hour(outside.debian("php"), "laravel_hour.php")
 
     @not_in_ci
+    def test_wordpress(self):
+        self.hour(outside.debian("php"), "wordpress_hour.php", outside.unpacked("wordpress") / "usr/share/wordpress")
+
+    @not_in_ci
+    def test_phpmyadmin(self):
+        self.hour(PYTHON, "admin_hour.py", "PhpMyAdmin")
+
+    @not_in_ci
+    def test_adminer(self):
+        self.hour(PYTHON, "admin_hour.py", "Adminer")
+
+    @not_in_ci
     def test_sequelize(self):
         self.node_hour("sequelize_hour.js")
 

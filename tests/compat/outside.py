@@ -43,6 +43,20 @@ def debian(program: str) -> str:
     return _find(program, "run deploy/install-deps.sh --compat")
 
 
+def unpacked(package: str) -> pathlib.Path:
+    """The root of the files of a Debian package that is not installed, because it would bring a service along."""
+    prefix = FOLDER / f"debian-{package}"
+    done = prefix / "installed"
+    with _locked(prefix.name):
+        if not done.exists():
+            shutil.rmtree(prefix, ignore_errors=True)
+            prefix.mkdir()
+            _install("env", "--chdir", prefix, _find("apt-get", "it needs Debian"), "-qq", "download", package)
+            _install("dpkg-deb", "--extract", next(prefix.glob("*.deb")), prefix)
+            done.touch()
+    return prefix
+
+
 def conda_forge(package: str, version: str, program: str) -> pathlib.Path:
     """The path of a program in that version of a conda-forge package."""
     prefix = FOLDER / f"{package}-{version}"

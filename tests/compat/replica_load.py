@@ -151,3 +151,40 @@ class Load(threading.Thread):
             yield from (f"ALTER TABLE {table} {step}" for step in chance.sample(steps, 3))
             yield chance.choice([f"RENAME TABLE {table} TO u{number}", f"DROP TABLE {table}", f"TRUNCATE {table}",
                                  "VACUUM", "VACUUM"])
+
+
+class SchemaLoad(Load):
+    """Changes the columns, keys and names of two tables at random, and writes their rows in between."""
+
+    def _step(self, connection: Any) -> None:
+        chance = self._chance
+        table = chance.choice(["x", "y"])
+        binlog_client.rows(connection, f"CREATE TABLE IF NOT EXISTS {table} (id int PRIMARY KEY, n int NOT NULL)")
+        columns = {row[0].decode(): row[1].decode() for row in binlog_client.rows(connection, f"DESCRIBE {table}")}
+        values = {name: self._value(kind) for name, kind in columns.items() if name.startswith("c") and kind in TYPES}
+        key = chance.randint(1, 12)
+        for sql in (f"DELETE FROM {table} WHERE n = {chance.choice([key, chance.randint(1, 12)])}",
+                    f"INSERT IGNORE INTO {table} ({', '.join(['id', 'n', *values])}) "
+                    f"VALUES ({', '.join([str(key), str(key), *values.values()])})"):
+            binlog_client.rows(connection, sql)
+            self.commits += 1
+        # Many changes do not suit the rows, and fail.
+        binlog_client.rows(connection, self._change(table, list(columns)))
+        self.schema_changes += 1
+
+    def _change(self, table: str, columns: list[str]) -> str:
+        chance = self._chance
+        kind, new = chance.choice(list(TYPES)), f"c{chance.randrange(1000)}"
+        old = chance.choice([name for name in columns if name not in ("id", "n")] or ["none"])
+        place = chance.choice(["", "FIRST", f"AFTER {chance.choice(columns)}"])
+        fill = chance.choice(["NULL", "NOT NULL", f"NULL DEFAULT ({TYPES[kind](chance)})"])
+        add = f"ADD {new} {kind} {fill} {place}"
+        clauses = chance.choice([
+            add, add, add, f"DROP {old}", f"DROP {old}, {add}", f"DROP {old}, ADD {old} {kind} NULL",
+            f"MODIFY {old} {kind} NULL {place}", f"MODIFY {old} {chance.choice(['varchar(300)', 'mediumtext'])} NULL",
+            f"CHANGE {old} {new} {kind} NULL {place}", f"RENAME COLUMN {old} TO {new}",
+            f"MODIFY id {chance.choice(['tinyint', 'bigint', 'varchar(10)', 'varchar(700)'])} NOT NULL {place}",
+            "DROP PRIMARY KEY", "ADD PRIMARY KEY (id)", "DROP PRIMARY KEY, ADD PRIMARY KEY (n, id)",
+            f"ADD g{new} {chance.choice(['varchar(9)', 'double', 'year'])} AS (n * 0) STORED",
+            ", ".join(f"ADD w{i} varchar(60) NULL" for i in range(40)), ", ".join(f"DROP w{i}" for i in range(40))])
+        return chance.choice([*[f"ALTER TABLE {table} {clauses}"] * 12, "RENAME TABLE x TO z, y TO x, z TO y"])

@@ -41,7 +41,9 @@ class ReplicaTest(unittest.TestCase):
         start = mysql_servers.mysql if os.environ.get("REPLICA") == "mysql" else mysql_servers.mariadb
         self.replica_address = start(self.sandbox)
         self.replica = self.connect(self.replica_address)
-        self.cluster = self.sandbox.cluster("--edge", "--preset", "mysql")
+
+    def start_cluster(self, env=None):
+        self.cluster = self.sandbox.cluster("--edge", "--preset", "mysql", env=env)
         self.edge = json.loads((self.cluster.folder / "cluster.json").read_text())["edge"]["mysql"]
 
     def connect(self, address):
@@ -111,10 +113,12 @@ class ReplicaTest(unittest.TestCase):
         for table in map(bytes.decode, tables):
             columns = [row[0].decode() for row in rows(self.replica, f"SHOW COLUMNS FROM {table}")]
             own = [row[0].decode() for row in rows(source, f"SHOW COLUMNS FROM {table}")]
-            self.assertEqual(columns, ["_rowid_", "what"] if table == "audit" else own)
+            has_key = any(row[2] == b"PRIMARY" for row in rows(source, f"SHOW INDEX FROM {table}"))
+            self.assertEqual(columns, ([] if has_key else ["_rowid_"]) + (["what"] if table == "audit" else own))
             self.assertEqual(table_rows(self.replica, table, columns), table_rows(source, table, columns), table)
 
     def test_a_replica_and_a_library_follow_through_five_failovers(self):
+        self.start_cluster()
         with contextlib.closing(binlog_client.connect(self.address("writer"))) as source:
             for sql in replica_load.MYSQL_TABLES:
                 rows(source, sql)
@@ -154,6 +158,40 @@ class ReplicaTest(unittest.TestCase):
         lsns = [commit["lsn"] for commit in commits]
         self.assertEqual(lsns, sorted(set(lsns)))
         self.assertGreater(commits[-1]["attempts"], 1)
+
+    def catch_up(self):
+        file, offset = binlog_client.newest(self.address(self.writer()))
+        support.wait_until(lambda: self.has_applied(file, offset), "the replica")
+        self.assert_equal_rows(self.connect(self.edge))
+
+    def test_a_replica_follows_schema_changes_through_an_outage_a_restart_and_a_pause(self):
+        self.start_cluster({"SEXTANT_RETAIN_S": "1", "SEXTANT_READER_HOLD_S": "1"})
+        rows(self.replica, "ALTER DATABASE main CHARACTER SET latin1")
+        rows(self.replica, "SET GLOBAL server_id = 77")
+        self.cluster.sextant("consumer", "add", "server-77")
+        self.seed("reader-2")
+        for number, kills in enumerate([False, True]):
+            load = replica_load.SchemaLoad(self.edge, 2 * SEED + number)
+            load.start()
+            self.addCleanup(load.stop)
+            load.wait_for(150)
+            if kills:
+                rows(self.replica, "STOP SLAVE")
+            self.fail_over(kills, load)
+            load.wait_for(150)
+            load.stop()
+            self.assertGreater(load.schema_changes, 30)
+            if kills:
+                self.cluster.stop()
+                self.cluster.sextant("cluster", "up")
+                binlog_client.let_pass(self.address(self.writer()), 3)
+                rows(self.replica, "START SLAVE")
+            self.catch_up()
+        columns = range(400)
+        self.cluster.sql(f"CREATE TABLE wide(k TEXT PRIMARY KEY, {', '.join(f'c{i} TEXT' for i in columns)});"
+                         f"INSERT INTO wide VALUES('k', {', '.join('hex(randomblob(20))' for _ in columns)});"
+                         "ALTER TABLE wide ADD e TEXT DEFAULT '😀'; UPDATE wide SET c0 = NULL")
+        self.catch_up()
 
 
 if __name__ == "__main__":

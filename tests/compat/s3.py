@@ -102,6 +102,15 @@ class Cases(unittest.TestCase):
         self.backup("prove", "--from", full)
         self.assertEqual(self.restored_rows(full), 1)
 
+    def test_shards_are_archived_and_split(self) -> None:
+        cluster = self.sandbox.cluster("--readers", 0, "--shards", 2, env=self.service.env)
+        cluster.sql("CREATE TABLE t(a INTEGER PRIMARY KEY); PRAGMA shard_key('t.a')")
+        cluster.sextant("backup", "start", "--to", "s3://bucket/shards")
+        cluster.sextant("shard", "split", "1")
+        cluster.sql("INSERT INTO t VALUES " + ",".join(f"({a})" for a in range(100)))
+        cluster.sextant("backup", "stop")
+        self.assertEqual(self.restored_rows("s3://bucket/shards"), 100)
+
     def test_a_wrong_secret_is_reported(self) -> None:
         result = support.sextant("backup", "list", "--from", "s3://bucket/archive", check=False,
                                  env={**self.service.env, "AWS_SECRET_ACCESS_KEY": "wrong"})

@@ -32,7 +32,8 @@ for scenario in pause-random partition-node partition-pair partition-one-way par
   connection-resets disk-error slow-disk disk-dead disk-full bit-flips crash-points; do
   play "$scenario" 30 3
 done
-for scenario in region-promotion region-link region-zone region-failover region-lost edge-link edge-distances \
+for scenario in region-promotion region-link region-zone region-failover region-lost edge-link edge-writer-link \
+  edge-distances \
   edge-promotion edge-lost edge-routes; do
   play "$scenario" 20 6
 done

@@ -102,6 +102,16 @@ add_test(NAME shard_operations
          COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/shard_operations_test.py ${SEXTANT_TEST_PROGRAMS})
 set_tests_properties(shard_operations PROPERTIES TIMEOUT 600 LABELS integration)
 
+# The continuous archive of a sharded database.
+add_test(NAME shard_archive
+         COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/shard_archive_test.py ${SEXTANT_TEST_PROGRAMS})
+set_tests_properties(shard_archive PROPERTIES TIMEOUT 600 LABELS integration)
+
+# Row changes of a sharded database.
+add_test(NAME shard_changes
+         COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/shard_changes_test.py ${SEXTANT_TEST_PROGRAMS})
+set_tests_properties(shard_changes PROPERTIES TIMEOUT 600 LABELS integration)
+
 # `cluster up --machines`.
 add_test(NAME local_machines
          COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/local_machines_test.py ${SEXTANT_TEST_PROGRAMS})

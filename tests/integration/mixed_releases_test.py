@@ -75,6 +75,14 @@ class MixedReleasesTest(ClusterTest):
         self.expect_all_works(self.edge)
         self.expect_all_works(self.edge, "shop")
 
+    def test_new_tables_get_unicode_collations_only_when_the_setting_is_renewed(self) -> None:
+        self.upgrade("writer", "shop")
+        self.expect_all_works(self.edge, "shop")
+        probe = "CREATE TABLE {0}(s TEXT); INSERT INTO {0} VALUES ('é'); SELECT s = 'É' FROM {0}"
+        self.assertEqual(mariadb(self.edge, probe.format("a"), database="shop").stdout, "0\n")
+        mariadb(self.edge, "ALTER DATABASE SET mysql_semantics = on", database="shop")
+        self.assertEqual(mariadb(self.edge, probe.format("b"), database="shop").stdout, "1\n")
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -116,7 +116,6 @@ class ShardOperationsTest(ClusterTest):
         backups, file = str(self.root / "backups"), str(self.root / "part.db")
         self.refused("is a shard of main", "database", "drop", "shard-1", "--yes")
         self.refused("those of shards", "database", "create", "shard-7")
-        self.refused("do not work with shards", "backup", "start", "--to", backups)
         self.refused("only one of the database's 3 shards", "volume", "export", file, "--from-storage")
         self.refused("only one of the database's 3 shards", "volume", "export", file,
                      "--endpoints", self.json("database", "list")["databases"][0]["endpoints"][0])
@@ -144,7 +143,7 @@ class ShardOperationsTest(ClusterTest):
         self.sextant("cluster", "up", "--secure")
         self.expect_whole()
 
-    def test_dumps_load_and_row_changes_are_refused(self) -> None:
+    def test_dumps_load(self) -> None:
         self.sextant("cluster", "up", "--shards", "2", "--readers", "0", *SMALL)
         self.sql("CREATE TABLE o(id INTEGER PRIMARY KEY AUTOINCREMENT, t INT NOT NULL); PRAGMA shard_key('o.t');"
                  "CREATE TABLE s(name TEXT PRIMARY KEY); PRAGMA shard_key('s.name');"
@@ -167,7 +166,52 @@ class ShardOperationsTest(ClusterTest):
             shards = json.load(console.getresponse())["shards"]
         self.assertEqual([(shard["database"], shard["writer"]) for shard in shards],
                          [("main", "writer"), ("shard-1", "writer")])
-        self.refused("do not work with shards", "changes", "--copy", "--no-follow")
+
+    def test_a_migrated_database_is_split_and_exported(self) -> None:
+        self.sextant("cluster", "up", "--shards", "2", "--readers", "0", *SMALL)
+        self.sql(SCHEMA)
+        self.sql("ALTER TABLE account RENAME TO old; ALTER TABLE old RENAME id TO number;"
+                 "CREATE TABLE new(balance INT NOT NULL, id INTEGER PRIMARY KEY);"
+                 "INSERT INTO new SELECT balance, number FROM old; DROP TABLE old; ALTER TABLE new RENAME TO account")
+        self.assertEqual(self.json("shard", "list")["keys"], {"account": "id", "closed": "id"})
+        self.sextant("shard", "split", "0")
+        self.expect_whole()
+        self.sextant("volume", "export", str(self.root / "all.db"))
+        self.expect_whole_file(self.root / "all.db")
+        self.refused("was sharded by number", "sql", "-e", "ALTER TABLE currency RENAME TO old")
+
+    def test_dumps_exceed_the_memory_for_sql_and_load_with_their_keys(self) -> None:
+        edge = self.json("cluster", "up", "--shards", "2", "--readers", "0", "--preset", "mysql", "--edge", *SMALL,
+                         SEXTANT_SQL_MEMORY="16MiB")["edge"]["mysql"]
+        host, port = edge.split(":")
+
+        def dump() -> tuple[Path, Path]:
+            files = self.root / "mysql.sql", self.root / "shell.sql"
+            done = run("mariadb-dump", "--no-defaults", "--host", host, "--port", port, "--single-transaction",
+                       "--result-file", str(files[0]), "main")
+            self.assertEqual(done.returncode, 0, done.stderr)
+            files[1].write_text(self.sql(".dump"))
+            return files
+
+        # Dumps create `a` before the table that it refers to.
+        self.assertEqual(mariadb(edge, """
+            CREATE TABLE b(id INT PRIMARY KEY); CREATE TABLE c(v TEXT); INSERT INTO c VALUES ('copied');
+            CREATE TABLE a(id BIGINT AUTO_INCREMENT PRIMARY KEY, `k*/` INT NOT NULL, v LONGTEXT,
+                           FOREIGN KEY (`k*/`) REFERENCES b(id));
+            PRAGMA shard_key('b.id, a.k*/'); INSERT INTO b VALUES (1), (2), (3), (4), (5), (6), (7), (8);
+            """ + "INSERT INTO a(`k*/`, v) SELECT id, REPEAT('x', 200000) FROM b;" * 12).stderr, "")
+        for file in dump():
+            self.assertGreater(file.stat().st_size, 8 * 12 * 200000)
+
+        self.sql("DELETE FROM a WHERE id > 8")
+        state = "PRAGMA shard_key; PRAGMA shard_check; SELECT id, `k*/`, length(v) FROM a ORDER BY 1; SELECT * FROM c"
+        before, (of_mysql, of_shell) = self.sql(state), dump()
+        self.sql("DROP TABLE a; DROP TABLE b; DROP TABLE c")
+        self.assertEqual(mariadb(edge, f"source {of_mysql}").stderr, "")
+        self.assertEqual(self.sql(state), before)
+        self.sql("DROP TABLE a; DROP TABLE b; DROP TABLE c")
+        self.sql(f".read {of_shell}")
+        self.assertEqual(self.sql(state), before)
 
     def test_ids_stay_unique_and_small_after_splits(self) -> None:
         self.sextant("cluster", "up", "--shards", "2", "--readers", "0", *SMALL)
@@ -213,9 +257,6 @@ class ShardOperationsTest(ClusterTest):
         with self.failing_split("the shard keys have changed"):
             self.sql("PRAGMA drop_shard_key('o')")
         self.sql("PRAGMA shard_key('o.t')")
-        with self.failing_split("archive does not work with shards"):
-            self.sextant("backup", "start", "--to", str(self.root / "archive"))
-        self.sextant("backup", "stop")
         self.sextant("shard", "split", "0")
         self.assertEqual(self.sql("SELECT count(*), sum(t) FROM o; PRAGMA shard_check"), "3|6\nok\n")
 

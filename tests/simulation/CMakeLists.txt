@@ -16,13 +16,23 @@ sextant_library(sextant_simulation RPC
                         regions/late_mirror.cc regions/mirror_members.cc
                         placement/controller_host.cc placement/fleet_events.cc placement/fleet_file_source.cc
                         placement/fleet_plan.cc placement/fleet_view.cc placement/sim_fleet.cc
-                        run/day.cc run/edge.cc run/evening.cc run/last_look.cc run/promotion.cc run/runner.cc
+                        run/day.cc run/edge.cc run/evening.cc run/last_look.cc run/promotion.cc
                         records/record_calls.cc records/record_clients.cc records/record_consumers.cc
                         repair/export_check.cc repair/triple_loss.cc
                         sql/sql_clients.cc sql/sql_door.cc sql/sql_line.cc sql/sql_transport.cc
                         storage/storage_host.cc
                 DEPS sextant_client sextant_failover sextant_fault_load sextant_journal sextant_journal_disk sextant_placement sextant_reader_volume sextant_region_book sextant_region_mirror sextant_sql_service sextant_storage_node sextant_store_codec sextant_writer_volume Boost::context
                      absl::btree absl::flat_hash_map)
+
+block()
+  set(SEXTANT_FILES_A_UNIT 16) # one unit, which reads the headers once
+  sextant_library(sextant_shard_simulation RPC
+                  SOURCES shards/lock_watch.cc shards/router_host.cc shards/shard_checker.cc shards/shard_client.cc
+                          shards/shard_faults.cc shards/shard_operator.cc shards/shard_plan.cc shards/shard_reach.cc
+                          shards/shard_run.cc shards/shard_volume.cc shards/shard_world.cc shards/shard_writer.cc
+                          shards/volume_line.cc
+                  DEPS sextant_shard_router sextant_shard_split sextant_simulation)
+endblock()
 
 find_package(Git QUIET)
 set(SEXTANT_COMMIT "unknown")
@@ -35,7 +45,7 @@ if(Git_FOUND)
 endif()
 
 # Compiled once for all of them: the command line costs more than all the rest.
-sextant_library(sextant_simulator_main RPC SOURCES main.cc DEPS sextant_simulation)
+sextant_library(sextant_simulator_main RPC SOURCES main.cc ALONE run/runner.cc DEPS sextant_shard_simulation)
 target_include_directories(sextant_simulator_main PRIVATE ${CLI11_INCLUDE_DIR})
 
 # A simulator over the code under test, some of whose sources may be replaced.
@@ -53,18 +63,31 @@ add_custom_target(sextant-simulator-mutants)
 add_test(NAME mutants_build
          COMMAND ${CMAKE_COMMAND} --build ${PROJECT_BINARY_DIR} --target sextant-simulator-mutants --parallel 2)
 set_tests_properties(mutants_build PROPERTIES TIMEOUT 3000 LABELS simulation FIXTURES_SETUP mutants COST 60)
-foreach(mutant IN LISTS mutants)
-  sextant_simulator(sextant-simulator-${mutant} ${mutant} ${${mutant}_SOURCES})
+function(sextant_simulator_mutant table mutant)
+  sextant_simulator(sextant-simulator-${mutant} ${mutant} ${ARGN})
   set_target_properties(sextant-simulator-${mutant} PROPERTIES
                         EXCLUDE_FROM_ALL ON RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin/mutants)
   add_dependencies(sextant-simulator-mutants sextant-simulator-${mutant})
   if(NOT ${mutant}_IS_TESTED)
-    continue()
+    return()
   endif()
   add_test(NAME mutant_${mutant}
            COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/mutants/mutant_test.py
-                   $<TARGET_FILE:sextant-simulator> ${mutant} 3000)
+                   $<TARGET_FILE:sextant-simulator> ${table} ${mutant} 3000)
   set_tests_properties(mutant_${mutant} PROPERTIES TIMEOUT 900 LABELS simulation FIXTURES_REQUIRED mutants)
+endfunction()
+foreach(mutant IN LISTS mutants)
+  sextant_simulator_mutant(${CMAKE_CURRENT_SOURCE_DIR}/mutants/mutants.json ${mutant} ${${mutant}_SOURCES})
+endforeach()
+
+# Those of commits across shards are compiled for their model already, and are only linked here.
+set(commits ${PROJECT_SOURCE_DIR}/sql/shard/commit)
+sextant_mutants(mutants ${commits}/mutants.json ${commits})
+foreach(mutant IN LISTS mutants)
+  if(${mutant}_IS_TESTED)
+    sextant_simulator_mutant(${commits}/mutants.json ${mutant})
+    target_link_libraries(sextant-simulator-${mutant} PRIVATE shard_rules_${mutant})
+  endif()
 endforeach()
 
 # Fresh seeds each time, printed; and fixed ones twice, with equal traces.
@@ -89,5 +112,8 @@ set_tests_properties(simulation_placement simulation_placement_twice PROPERTIES 
 add_test(NAME simulation_records COMMAND sextant-simulator --records --seeds 1-30)
 add_test(NAME simulation_records_twice COMMAND sextant-simulator --records --seeds 31-33 --twice)
 set_tests_properties(simulation_records simulation_records_twice PROPERTIES TIMEOUT 600 LABELS simulation COST 30)
+add_test(NAME simulation_shards COMMAND sextant-simulator --shards --seeds 1-12)
+add_test(NAME simulation_shards_twice COMMAND sextant-simulator --shards --seeds 13-14 --twice)
+set_tests_properties(simulation_shards simulation_shards_twice PROPERTIES TIMEOUT 600 LABELS simulation COST 30)
 
 add_subdirectory(fleet)

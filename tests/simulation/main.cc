@@ -89,8 +89,10 @@ std::set<Rare> NotWanted(const RunOptions& run) {
   }
   for (size_t i = 0; i < kRares; ++i) {
     const auto rare = static_cast<Rare>(i);
-    const bool is_forced = rare >= Rare::kRegionPromotedByForce;
-    const bool is_of_fleet = !is_forced && rare >= Rare::kMovedForRepair;
+    const bool is_of_shards = rare >= Rare::kCommitAcrossShards;
+    const bool is_forced = !is_of_shards && rare >= Rare::kRegionPromotedByForce;
+    const bool is_of_fleet = rare >= Rare::kMovedForRepair && rare < Rare::kRegionPromotedByForce;
+    if (is_of_shards != run.has_shards) rares.insert(rare);
     if (is_forced != regions.is_forced || is_of_fleet != run.has_fleet) rares.insert(rare);
   }
   return rares;
@@ -104,6 +106,7 @@ int Run(Flags* flags) {
   if (run.repairs) run.replay += " --repair";
   if (run.has_fleet) run.replay += " --placement";
   if (run.has_records) run.replay += " --records";
+  if (run.has_shards) run.replay += " --shards";
   if (run.has_many_groups) run.replay += " --many-groups";
   if (run.has_no_journal) run.replay += " --no-journal";
   if (run.sql_variant != 0) run.replay += " --sql-variant " + std::to_string(run.sql_variant);
@@ -185,6 +188,10 @@ int Main(int argc, char** argv) {
   app.add_flag("--records", flags.run.has_records,
                "Makes the volume raw, and runs rival leaders and consumers on its record logs")
       ->excludes("--regions", "--forced-promotions", "--placement", "--many-groups");
+  app.add_flag("--shards", flags.run.has_shards,
+               "Runs a sharded database with two routers, and splits its shards")
+      ->excludes("--regions", "--repair", "--forced-promotions", "--placement", "--records",
+                 "--many-groups", "--no-journal", "--sql-variant");
   app.add_flag("--verbose", flags.run.is_verbose,
                "Tells the story of each seed, with simulated times");
   try {

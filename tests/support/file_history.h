@@ -11,6 +11,7 @@
 #include "common/base/check.h"
 #include "common/page/delta.h"
 #include "sql/changes/redo_follower.h"
+#include "sql/sqlite/collations.h"
 #include "tests/support/temporary_folder.h"
 
 namespace sextant::testing {
@@ -33,6 +34,7 @@ class FileHistory final : public changes::PageSource {
 
   explicit FileHistory(uint32_t page_bytes) : page_bytes_(page_bytes) {
     SEXTANT_CHECK(sqlite3_open(path().c_str(), &db_) == SQLITE_OK);
+    sql::DefineCollations(db_);
     SEXTANT_CHECK(Execute("PRAGMA page_size = " + std::to_string(page_bytes) +
                           "; PRAGMA synchronous = OFF; PRAGMA secure_delete = OFF;"
                           "PRAGMA journal_mode = MEMORY"));

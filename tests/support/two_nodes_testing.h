@@ -98,6 +98,7 @@ class FakeNode : public v1::ComputeService::Service {
     status->set_vdl(volume_.vdl().value());
     return grpc::Status::OK;
   }
+  size_t open_channels() { return channel_.open_connections(); }
   // How often it was asked for its status.
   int questions() const { return questions_; }
   bool is_writer() const {

@@ -1,6 +1,8 @@
 // Backups: the operations of `everything` on the archive, and the checks of what it restores.
 #pragma once
 
+#include <functional>
+#include <nlohmann/json_fwd.hpp>
 #include <string>
 #include <vector>
 
@@ -35,9 +37,11 @@ class Backups {
   // Restores marked points, by LSN and by time. Only one that `backup list` does not offer may be
   // refused.
   absl::Status RestorePoints(Prng* prng);
+  // Runs `split`, and restores times before, during and after its commit.
+  absl::Status RestoreAroundSplit(const std::function<absl::Status()>& split);
   // The archive is on, and its target is mounted.
   bool is_archiving() const { return is_started_ && !is_unmounted_; }
-  // Waits until the status reports that the present is archived, and returns that LSN.
+  // Waits until the status reports that the present is archived, and returns that LSN of shard 0.
   absl::StatusOr<Lsn> AwaitArchived();
 
  private:
@@ -46,13 +50,14 @@ class Backups {
     Nanos monotonic = 0;  // the same time
     Lsn before, after;    // the VDL before and after it
   };
-  struct Range {
-    Lsn first, last;
-  };
 
   Words WithKey(Words arguments) const;
   absl::StatusOr<Lsn> PrimaryVdl();
-  absl::StatusOr<std::vector<Range>> OfferedRanges();
+  static Point PresentTime();
+  absl::StatusOr<Lsn> AwaitShardArchived(const std::string& shard, Lsn present);
+  // What `backup list` says.
+  absl::StatusOr<nlohmann::json> List();
+  absl::Status RestorePoint(const Point& point, bool is_by_time, const nlohmann::json& list);
   // Returns the LSN of what it restored. ABORTED: the command failed.
   absl::StatusOr<Lsn> Restore(Words arguments, DatabaseCopy copy);
 

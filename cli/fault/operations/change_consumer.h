@@ -4,6 +4,7 @@
 
 #include <atomic>
 #include <map>
+#include <mutex>
 #include <string>
 #include <vector>
 
@@ -26,12 +27,18 @@ class ChangeConsumer final : private client::ChangeListener {
   absl::StatusOr<std::string> Check(const std::vector<ListTransaction>& history);
 
  private:
+  using Tables = std::map<std::string, std::map<int64_t, sql::Row>>;
+
   void Consume();
   void Stop();
+  absl::Status Apply(changes::RowChange change, uint64_t lsn);
+  absl::Status CheckHasReached(uint64_t lsn, const Tables& source);
+  absl::Status CheckAppends(const std::vector<ListTransaction>& history) const;
   absl::Status OnSchema(changes::SchemaChange change) override;
   absl::Status OnRow(changes::RowChange change) override;
   absl::Status OnCommit(uint64_t lsn, std::optional<absl::Time> time) override;
   absl::Status OnPosition(uint64_t lsn) override;
+  absl::Status OnShardPosition(const std::string& position) override;
   absl::Status OnPause() override;
 
   const Deployment& deployment_;
@@ -39,12 +46,15 @@ class ChangeConsumer final : private client::ChangeListener {
   std::atomic<bool> is_stopped_ = false;
   std::atomic<bool> has_failed_ = false;
   std::atomic<uint64_t> position_ = 0;  // 0: it needs a copy
-  // The thread's, until it has ended. Every table of the load has an integer as its key.
-  std::map<std::string, std::map<int64_t, sql::Row>> tables_;
+  std::mutex mutex_;                    // of the tables
+  Tables tables_;                       // every table of the load has an integer as its key
+  // The thread's, until it has ended.
+  std::string shard_position_;
   std::vector<std::string> dropped_;         // by the commit under way
   std::vector<changes::RowChange> pending_;  // likewise
   std::map<int64_t, Lsn> appended_at_;       // the commit that told each value of a list
   int64_t commits_ = 0, copies_ = 0;
+  int64_t restart_at_ = INT64_MAX;  // so many commits
   absl::Status failure_;
   run::Thread thread_;
 };

@@ -50,8 +50,8 @@ OperationsPlayer::OperationsPlayer(Deployment* deployment, const RunOptions& opt
       load_(LoadOn(*deployment, options, seed)),
       copies_(deployment),
       backups_(deployment, &copies_),
-      nodes_(deployment, &load_, &backups_, &copies_) {
-  if (!deployment->plan().has_shards()) consumer_.emplace(*deployment);
+      nodes_(deployment, &load_, &backups_, &copies_),
+      consumer_(*deployment) {
   if (auto* const agents = dynamic_cast<AgentDeployment*>(deployment)) {
     machines_ = std::make_unique<MachineOperations>(agents, &nodes_, &backups_, &copies_);
   }
@@ -91,8 +91,8 @@ Round OperationsPlayer::Play() {
        {Judge(load_.record(), kBankTotal), copies_.Check(load_.record().lists)}) {
     round_.anomalies.insert(round_.anomalies.end(), found.begin(), found.end());
   }
-  if (is_played && consumer_.has_value()) {
-    const absl::StatusOr<std::string> consumed = consumer_->Check(load_.record().lists);
+  if (is_played) {
+    const absl::StatusOr<std::string> consumed = consumer_.Check(load_.record().lists);
     if (note("changes", consumed.status())) options_.say(*consumed);
   }
   options_.say(Text(copies_.size(), " restores and exports were compared with the history"));
@@ -200,7 +200,7 @@ absl::Status OperationsPlayer::Perform(Operation operation, Prng* prng) {
     case Operation::kPromoteRegion:
       return nodes_.PromoteRegion();
     case Operation::kForceRegion:
-      consumer_->ExpectLostHistory();
+      consumer_.ExpectLostHistory();
       return nodes_.ForceRegion(prng);
     case Operation::kChangeUsers:
       return ChangeUsers();
@@ -256,6 +256,11 @@ absl::Status OperationsPlayer::CheckAtRest() {
 }
 
 absl::Status OperationsPlayer::CheckShardsAtRest() {
+  Prng prng(round_.seed);
+  if (backups_.is_archiving()) {
+    RETURN_IF_ERROR(backups_.RestoreNewest());
+    RETURN_IF_ERROR(backups_.RestorePoints(&prng));
+  }
   RETURN_IF_ERROR(backups_.BackUp(deployment_.primary()));
   RETURN_IF_ERROR(AwaitTrueHealth(&deployment_, /*is_idle=*/true));
   ASSIGN_OR_RETURN(const std::string said, Sql("PRAGMA integrity_check; PRAGMA shard_check"));
@@ -272,9 +277,11 @@ absl::Status OperationsPlayer::CheckShardsAtRest() {
 
 absl::Status OperationsPlayer::Split(Prng* prng) {
   const size_t shards = deployment_.ShardsOf(deployment_.primary()).size();
-  RETURN_IF_ERROR(deployment_.sextant().Run(
-      {"shard", "split", Text(prng->Below(shards)), "--dir", deployment_.primary()}));
-  return deployment_.FindNodes();
+  return backups_.RestoreAroundSplit([&]() -> absl::Status {
+    RETURN_IF_ERROR(deployment_.sextant().Run(
+        {"shard", "split", Text(prng->Below(shards)), "--dir", deployment_.primary()}));
+    return deployment_.FindNodes();
+  });
 }
 
 absl::Status OperationsPlayer::Upgrade() {

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <memory>
-#include <optional>
 #include <string>
 
 #include "absl/status/status.h"
@@ -54,8 +53,8 @@ class OperationsPlayer {
   Backups backups_;
   NodeOperations nodes_;
   std::unique_ptr<MachineOperations> machines_;  // null without agents
-  std::optional<ChangeConsumer> consumer_;       // shards have none
-  std::unique_ptr<RecordOperations> records_;    // null without a raw database
+  ChangeConsumer consumer_;
+  std::unique_ptr<RecordOperations> records_;  // null without a raw database
   Round round_;
 };
 

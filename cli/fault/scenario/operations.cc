@@ -36,7 +36,7 @@ struct OperationRule {
 };
 
 constexpr auto kOperationRules = std::to_array<OperationRule>({
-    {Operation::kStartArchive, "start the archive", 0, kIsArchived | kHasShards, kIsArchived, 2},
+    {Operation::kStartArchive, "start the archive", 0, kIsArchived, kIsArchived, 2},
     {Operation::kStopArchive, "stop the archive", kIsArchived, kIsUnmounted, kIsArchived},
     {Operation::kUnmountTarget, "unmount the target", kIsArchived, kIsUnmounted, kIsUnmounted},
     {Operation::kMountTarget, "mount the target", kIsUnmounted, 0, kIsUnmounted},
@@ -134,11 +134,10 @@ OperationsPlan DrawOperations(uint64_t seed, bool begins_old) {
   plan.segment_bytes = kSegmentBytes[prng.Below(kSegmentBytes.size())];
   if (!begins_old && (seed % 8 == 0 || seed % 8 == 6)) {
     plan.shards = 2 + static_cast<int>(prng.Below(2));
-    plan.encrypts_archive = false;
   }
   if (has_agents) {
     plan.machines = 3 + static_cast<int>(prng.Below(2));
-    plan.segment_bytes = plan.has_shards() ? kTinySegmentBytes : kSegmentBytes.back();
+    plan.segment_bytes = kSegmentBytes.back();
   }
   AddActions(ShuffledRules(plan, &prng), &prng, &plan);
   return plan;

@@ -83,7 +83,7 @@ struct OperationsPlan {
 };
 
 // Every operation that the deployment allows occurs at least once. At the end no zone is down, and
-// the archive, which shards do not have, is on and its target mounted.
+// the archive is on and its target mounted.
 // `begins_old`: with the programs of an earlier release, so without shards, agents and records.
 OperationsPlan DrawOperations(uint64_t seed, bool begins_old = false);
 // Only faults, and a split.

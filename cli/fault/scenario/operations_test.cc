@@ -31,9 +31,8 @@ TEST(OperationsTest, EveryPlanHasWhatItsDeploymentAllows) {
       if (operation == Operation::kPromoteRegion || operation == Operation::kForceRegion) {
         is_allowed = plan.has_regions;
       }
-      if (operation <= Operation::kRestore) is_allowed = !plan.has_shards();  // of the archive
       if (operation == Operation::kCopyFolder) {
-        is_allowed = !plan.has_regions && !plan.has_shards() && !plan.has_agents();
+        is_allowed = !plan.has_regions && !plan.has_agents();
       }
       if (operation == Operation::kReplaceSegment) is_allowed = !plan.has_agents();
       if (operation >= Operation::kKillReader) is_allowed = plan.has_shards();
@@ -54,7 +53,6 @@ TEST(OperationsTest, WhatIsBegunIsEnded) {
       return operations.rend() - std::find(operations.rbegin(), operations.rend(), operation);
     };
     EXPECT_GT(last(Operation::kStartZone), last(Operation::kKillZone)) << seed;
-    if (DrawOperations(seed).has_shards()) continue;
     EXPECT_GT(last(Operation::kStartArchive), last(Operation::kStopArchive)) << seed;
     EXPECT_GT(last(Operation::kMountTarget), last(Operation::kUnmountTarget)) << seed;
   }

@@ -65,6 +65,20 @@ Plan LinkOfEdge(const Topology& topology, absl::Duration span, Prng* prng) {
   return LinkHarmed({kEdge, topology.others.front().region}, span, prng);
 }
 
+// A link carries the commits of many sessions, whose outcomes are unknown when it breaks.
+Plan LinksToWriterBreak(const Topology& topology, absl::Duration span, Prng* prng) {
+  constexpr int kBreaks = 6;
+  Plan plan;
+  for (int i = 0; i < kBreaks; ++i) {
+    plan.push_back({.at = span * i / kBreaks,
+                    .fault = i % 3 == 1 ? Fault::kPartitionOneWay : Fault::kCutLinks,
+                    .targets = {topology.region},
+                    .others = {kEdge},
+                    .lasting = Share(span, 1, 8, prng)});
+  }
+  return plan;
+}
+
 // The region that reads is far from the edge, then the one that writes. Both are far from each
 // other meanwhile, so that what is read near is behind.
 Plan LatenciesChange(const Topology& topology, absl::Duration span, Prng* prng) {
@@ -135,6 +149,10 @@ std::vector<Scenario> RegionScenarios() {
        LinkOfEdge,
        kBehindAnEdge,
        {true, true}},
+      {"edge-writer-link",
+       "The links of an edge to the primary region break again and again: nothing is executed "
+       "twice.",
+       LinksToWriterBreak, kBehindAnEdge},
       {"edge-distances",
        "The regions behind an edge change places: now one is near, now the other.",
        LatenciesChange,

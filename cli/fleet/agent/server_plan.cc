@@ -37,7 +37,7 @@ class ServerPlanner {
     for (const DatabaseRecord& database : now_.catalog.databases()) {
       if (!now_.owns_name || !MayRun(database, now_.has_catalog_volume)) continue;
       for (const Assignment& node : database.compute_nodes()) {
-        if (node.machine() == state_.name()) AddComputeNode(database, node.node());
+        if (node.machine() == state_.name()) AddComputeNode(database, node);
       }
     }
     if (!flags_.has_no_edge && flags_.adopt.empty()) AddEdge();
@@ -135,7 +135,8 @@ class ServerPlanner {
     Add(server.name(), server, FleetFlags(server, flags_.edge_config));
   }
 
-  void AddComputeNode(const DatabaseRecord& database, const std::string& name) {
+  void AddComputeNode(const DatabaseRecord& database, const v1::Assignment& node) {
+    const std::string& name = node.node();
     if (FindAdopted(database.name(), name) != nullptr) return;
     const std::string key = Text(name, ".", FormatVolumeId(VolumeId(database.volume())));
     const std::optional<int> slot = SlotOf(key, database.name() == kMainDatabase);
@@ -154,6 +155,7 @@ class ServerPlanner {
       server.set_mysql(Bound(ComputePort(*slot) + 3));
     }
     Words flags = FleetFlags(server, flags_.compute_config);
+    if (node.is_read_only()) flags.emplace_back("--read-only");
     if (is_catalog) {
       flags.insert(flags.end(), {"--page-cache", "16MiB", "--page-file", "0", "--sql-threads", "2",
                                  "--no-failover=false", "--require-login=false"});

@@ -171,12 +171,13 @@ absl::Status NoSuchDatabase(std::string_view name) {
                                   ": `sextant database list` shows those that it has"));
 }
 
-absl::Status SetReaders(std::string_view name, uint32_t readers, Catalog* catalog) {
+absl::Status SetReaders(std::string_view name, uint32_t readers, Catalog* catalog,
+                        bool are_read_only) {
   DatabaseRecord* const database = FindDatabase(catalog, name);
   if (database == nullptr || database->state() == DatabaseRecord::DROPPING) {
     return NoSuchDatabase(name);
   }
-  database->set_readers(readers);
+  are_read_only ? database->set_read_only_readers(readers) : database->set_readers(readers);
   return absl::OkStatus();
 }
 

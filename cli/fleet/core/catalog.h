@@ -57,7 +57,8 @@ absl::Status RemoveMachine(std::string_view name, Catalog* catalog);
 absl::Status AddDatabase(DatabaseRecord database, Catalog* catalog);
 // The database of that name, for a command. NOT_FOUND says how to list them.
 absl::Status NoSuchDatabase(std::string_view name);
-absl::Status SetReaders(std::string_view name, uint32_t readers, Catalog* catalog);
+absl::Status SetReaders(std::string_view name, uint32_t readers, Catalog* catalog,
+                        bool are_read_only = false);
 // From then on its compute nodes stop, and the controller deletes its volume.
 absl::Status BeginDrop(VolumeId volume, Catalog* catalog);
 // Removes the record, if it is being dropped.

@@ -59,6 +59,7 @@ absl::StatusOr<DatabaseRecord> PlaceDatabase(const NewDatabase& wanted, const Ca
   database.set_volume(wanted.volume.value());
   database.set_state(DatabaseRecord::CREATING);
   database.set_readers(wanted.readers);
+  database.set_read_only_readers(wanted.read_only_readers);
   database.set_page_bytes(wanted.page_bytes);
   database.set_segment_bytes(wanted.segment_bytes);
   database.set_protection_groups(wanted.protection_groups);

@@ -17,6 +17,7 @@ struct NewDatabase {
   std::string name;
   VolumeId volume;
   uint32_t readers = 2;
+  uint32_t read_only_readers = 0;
   uint32_t page_bytes = 4096;
   uint64_t segment_bytes = volume::kDefaultSegmentBytes;
   uint32_t protection_groups = 1;

@@ -68,18 +68,24 @@ class Machines {
   bool can_replace_ = false, has_regions_ = false;
 };
 
-// Spreads the compute nodes of one database.
+// Spreads the read-only readers of one database, or its other compute nodes.
 class Spread {
  public:
-  Spread(const Reports& reports, Machines* machines, DatabaseRecord* database)
-      : reports_(reports), machines_(*machines), database_(*database) {}
+  Spread(const Reports& reports, Machines* machines, DatabaseRecord* database, bool is_read_only)
+      : reports_(reports),
+        machines_(*machines),
+        database_(*database),
+        is_read_only_(is_read_only) {}
 
   void Step() {
     EraseIf(database_.mutable_compute_nodes(), [this](const Assignment& node) {
       const Machines::Machine* const machine = machines_.Find(node.machine());
       return machine == nullptr || (machine->is_lost && machines_.can_replace());
     });
-    SetDrainingNodesAside();
+    others_ =
+        SetAside([this](const Assignment& node) { return node.is_read_only() != is_read_only_; });
+    draining_ = SetAside(
+        [this](const Assignment& node) { return machines_.Find(node.machine())->is_draining; });
     EvenOut();
     // With regions nobody is promoted (see DutiesOf), so a failover replaces the leader.
     const bool are_replaced = !draining_.empty() && Surplus() >= 0 && AllServe();
@@ -87,16 +93,17 @@ class Spread {
       if (are_replaced && (!Leads(node) || machines_.has_regions())) continue;
       *database_.add_compute_nodes() = node;
     }
+    database_.mutable_compute_nodes()->Add(others_.begin(), others_.end());
   }
 
  private:
   // They do not count towards the nodes that the database wants.
-  void SetDrainingNodesAside() {
-    const auto is_draining = [this](const Assignment& node) {
-      return machines_.Find(node.machine())->is_draining;
-    };
-    std::ranges::copy_if(database_.compute_nodes(), std::back_inserter(draining_), is_draining);
-    EraseIf(database_.mutable_compute_nodes(), is_draining);
+  template <typename Predicate>
+  std::vector<Assignment> SetAside(const Predicate& is_meant) {
+    std::vector<Assignment> aside;
+    std::ranges::copy_if(database_.compute_nodes(), std::back_inserter(aside), is_meant);
+    EraseIf(database_.mutable_compute_nodes(), is_meant);
+    return aside;
   }
 
   void EvenOut() {
@@ -107,9 +114,11 @@ class Spread {
     if (IsUneven() && AllServe()) AddNode();
   }
 
-  int Surplus() const {
-    return database_.compute_nodes_size() - static_cast<int>(database_.readers()) - 1;
+  int Wanted() const {
+    return static_cast<int>(is_read_only_ ? database_.read_only_readers()
+                                          : database_.readers() + 1);
   }
+  int Surplus() const { return database_.compute_nodes_size() - Wanted(); }
   const std::string& ZoneOf(const Assignment& node) const {
     return machines_.Find(node.machine())->zone;
   }
@@ -157,10 +166,12 @@ class Spread {
       database_.set_last_number(database_.last_number() + 1);
       name = Text(database_.name(), "-", database_.last_number());
     } while (std::ranges::count(database_.compute_nodes(), name, &Assignment::node) > 0 ||
-             std::ranges::count(draining_, name, &Assignment::node) > 0);
+             std::ranges::count(draining_, name, &Assignment::node) > 0 ||
+             std::ranges::count(others_, name, &Assignment::node) > 0);
     Assignment& node = *database_.add_compute_nodes();
     node.set_node(name);
     node.set_machine(best.first);
+    node.set_is_read_only(is_read_only_);
   }
 
   bool Serves(const Assignment& node) const {
@@ -188,7 +199,7 @@ class Spread {
     const auto worst = std::ranges::max_element(nodes.rbegin(), nodes.rend(), {}, rank);
     const auto serving = std::ranges::count_if(
         nodes, [&](const Assignment& node) { return &node != &*worst && Serves(node); });
-    if (Serves(*worst) && serving <= database_.readers()) return;
+    if (Serves(*worst) && serving < Wanted()) return;
     --machines_.Find(worst->machine())->nodes;
     nodes.erase(std::next(worst).base());
   }
@@ -196,8 +207,20 @@ class Spread {
   const Reports& reports_;
   Machines& machines_;
   DatabaseRecord& database_;
-  std::vector<Assignment> draining_;
+  const bool is_read_only_;
+  std::vector<Assignment> others_, draining_;
 };
+
+void SpreadAll(const Reports& reports, Machines* machines, DatabaseRecord* database) {
+  for (const bool is_read_only : {true, false})
+    Spread(reports, machines, database, is_read_only).Step();
+}
+
+bool IsReadOnly(const DatabaseRecord& database, const PlacedServer& node) {
+  const auto found =
+      std::ranges::find(database.compute_nodes(), node.server->name(), &Assignment::node);
+  return found != database.compute_nodes().end() && found->is_read_only();
+}
 
 // The reader to promote, if the writer is on a machine that is drained. Equal reports give the same
 // one, and none once it has been promoted.
@@ -208,7 +231,8 @@ std::optional<PlacedServer> Relief(const DatabaseRecord& database, const Catalog
   for (const PlacedServer& node : ComputeNodesOf(database, reports)) {
     if (IsDraining(catalog, node.machine->name())) {
       is_due |= node.is_open();
-    } else if (node.is_serving() && ParseRole(node.server->role()) == RoleKind::kReader) {
+    } else if (node.is_serving() && ParseRole(node.server->role()) == RoleKind::kReader &&
+               !IsReadOnly(database, node)) {
       readers.push_back(node);
     }
   }
@@ -232,7 +256,7 @@ void FollowNewDirectories(const std::map<std::string, uint64_t>& directories,
 
 void AssignComputeNodes(const Reports& reports, const Catalog& catalog, DatabaseRecord* database) {
   Machines machines(catalog, reports);
-  Spread(reports, &machines, database).Step();
+  SpreadAll(reports, &machines, database);
 }
 
 void Schedule(const Reports& reports, Catalog* catalog) {
@@ -251,7 +275,7 @@ void Schedule(const Reports& reports, Catalog* catalog) {
     if (std::ranges::any_of(ComputeNodesOf(database, reports), &PlacedServer::is_open)) {
       database.set_state(DatabaseRecord::READY);
     }
-    Spread(reports, &machines, &database).Step();
+    SpreadAll(reports, &machines, &database);
   }
 }
 
@@ -274,7 +298,9 @@ std::optional<PlacedServer> FirstWriter(const DatabaseRecord& database, const Re
       !std::ranges::all_of(nodes, is_reader)) {
     return std::nullopt;
   }
-  return *std::ranges::min_element(nodes, {}, writers_beside);
+  return *std::ranges::min_element(nodes, {}, [&](const PlacedServer& node) {
+    return std::pair(IsReadOnly(database, node), writers_beside(node));
+  });
 }
 
 Duties DutiesOf(const Catalog& catalog, const Reports& reports) {

@@ -81,6 +81,20 @@ TEST_F(SchedulerTest, FewerReadersKeepTheWriter) {
   EXPECT_THAT(MachinesOf("shop"), UnorderedElementsAre("m3"));
 }
 
+TEST_F(SchedulerTest, ReadOnlyReadersComeAndGoBesideTheOthers) {
+  Add("shop", DatabaseRecord::READY);
+  const auto count = [this](bool is_read_only) {
+    return std::ranges::count(FindDatabase(catalog, "shop")->compute_nodes(), is_read_only,
+                              &Assignment::is_read_only);
+  };
+  for (const uint32_t wanted : {2, 0}) {
+    ASSERT_OK(SetReaders("shop", wanted, &catalog, /*are_read_only=*/true));
+    Settle();
+    EXPECT_EQ(count(true), wanted);
+    EXPECT_EQ(count(false), 3);
+  }
+}
+
 TEST_F(SchedulerTest, OnlyARecordDeletesAVolume) {
   const VolumeId volume(Add("shop", DatabaseRecord::READY).volume());
   Settle();

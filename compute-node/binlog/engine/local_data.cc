@@ -15,9 +15,9 @@
 #include "common/rpc/logging.h"
 #include "compute-node/binlog/engine/position_table.h"
 #include "compute-node/binlog/engine/wal_tail.h"
-#include "compute-node/sql/temp_file.h"
 #include "compute-node/sql/volume_vfs.h"
 #include "sql/sqlite/newer_functions.h"
+#include "sql/sqlite/temp_file.h"
 
 namespace sextant::binlog {
 namespace {

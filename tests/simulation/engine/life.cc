@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/base/check.h"
+#include "sql/sqlite/statement_chance.h"
 
 namespace sextant::simulation {
 namespace {
@@ -138,6 +139,8 @@ bool Life::Wait(Instant deadline) {
   if (deadline != Instant::Max() && !is_over_) {
     GoOnIn(self, sim_.loop.GlobalTime(process_, deadline - Now()));
   }
+  // All fibers share the thread-local run of a statement, and this one may be waiting for a page.
+  const sql::RepeatableRun::Scope while_others_run(nullptr);
   self->outside = std::move(self->outside).resume();
   ++self->turn;
   return self->is_notified;

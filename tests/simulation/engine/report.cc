@@ -25,7 +25,9 @@ constexpr std::array<std::string_view, kFaults> kFaultNames = {
     "frames torn",        "frames damaged",
     "nodes dead",         "zone outages",
     "controllers killed", "controllers paused",
-    "catalog outages",
+    "catalog outages",    "messages held back",
+    "routers killed",     "routers paused",
+    "splits killed",
 };
 
 constexpr std::array<std::string_view, kRares> kRareNames = {
@@ -135,6 +137,16 @@ constexpr std::array<std::string_view, kRares> kRareNames = {
     "an edge refused a region with an older claim",
     "a rejoin had commits to destroy",
     "a rejoin emptied a region without a loss",
+    "a commit on several shards was decided",
+    "a transaction yielded a write lock",
+    "a transaction waited for a row lock without its write locks",
+    "a prepared shard asked its home",
+    "a new writer found a prepare",
+    "a cut moved from a prepare to its outcome",
+    "a shard was split",
+    "a split took effect although its command failed",
+    "the volume of a failed split was dropped",
+    "a later command finished a sweep",
 };
 
 template <typename Names, typename Counts>

@@ -48,6 +48,10 @@ enum class Fault {
   kControllerKilled,
   kControllerPaused,
   kCatalogOutage,
+  kMessageLate,
+  kRouterKilled,
+  kRouterPaused,
+  kSplitKilled,
   kCount
 };
 
@@ -161,6 +165,17 @@ enum class Rare {
   kEdgeRefusedOlderClaim,
   kRejoinLostCommits,
   kRejoinLostNothing,
+  // Of runs with shards, from here on.
+  kCommitAcrossShards,
+  kLockYielded,
+  kRowLockAwaited,
+  kHomeAsked,
+  kPrepareInherited,
+  kCutAdvanced,
+  kShardSplit,
+  kSplitOutlivedCommand,
+  kCopyDropped,
+  kSweepResumed,
   kCount
 };
 

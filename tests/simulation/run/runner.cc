@@ -16,6 +16,7 @@
 #include "spdlog/spdlog.h"
 #include "tests/simulation/fencing/fencing_run.h"
 #include "tests/simulation/run/day.h"
+#include "tests/simulation/shards/shard_run.h"
 
 namespace sextant::simulation {
 namespace {
@@ -35,6 +36,7 @@ std::string Note(const RunOptions& options, uint64_t seed, std::string_view what
 }
 
 Report Play(const RunOptions& options, uint64_t seed, bool is_verbose) {
+  if (options.has_shards) return RunShards(seed, is_verbose);
   if (options.regions.is_forced) return FencingRun(seed, is_verbose).Run();
   return Day(seed, is_verbose, options).Run(options.repairs);
 }

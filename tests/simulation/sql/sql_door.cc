@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "compute-node/sql/shard_engine.h"
 #include "sql/request/wire.h"
 
 namespace sextant::simulation {
@@ -49,8 +50,18 @@ SqlDoor::SqlDoor(Sim* sim, Life* life, ProcessId process, const SqlPlan& plan,
       write_lock_(*write_lock),
       is_read_only_(is_read_only) {}
 
+void SqlDoor::StartExecutor() {
+  sql::SqlOptions options = OptionsOf(plan_, is_read_only_);
+  options.shard = shard_;
+  if (shard_ != nullptr) {
+    executor_.emplace(shard_, &write_lock_, std::move(options));
+  } else {
+    executor_.emplace(&volume_, &write_lock_, std::move(options));
+  }
+}
+
 void SqlDoor::Serve(const SqlTurn& turn, const SqlAnswer& answer) {
-  if (!executor_) executor_.emplace(&volume_, &write_lock_, OptionsOf(plan_, is_read_only_));
+  if (!executor_) StartExecutor();
   Open& open = sessions_[turn.session];
   if (turn.turn <= open.turn) return;  // it came twice
   const bool is_first = std::exchange(open.turn, turn.turn) == 0;

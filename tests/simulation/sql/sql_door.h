@@ -28,7 +28,12 @@ class SqlDoor {
   SqlDoor(Sim* sim, Life* life, ProcessId process, const SqlPlan& plan, compute::PageVolume* volume,
           compute::WriteLock* write_lock, bool is_read_only);
 
+  // Before the first request: the volume is a shard, and serves routers through this engine.
+  void UseShardEngine(sql::ShardEngine* engine) { shard_ = engine; }
+
   void Serve(const SqlTurn& turn, const SqlAnswer& answer);
+  // The session's connection has broken.
+  void Reset(SqlSessionId id) { HangUp(&sessions_[id]); }
   // As a node that stops: before its volume shuts down, and after.
   void Close(const absl::Status& why) {
     if (executor_) executor_->CloseSessions(why);
@@ -44,6 +49,7 @@ class SqlDoor {
     bool is_busy = false;
     std::function<void()> next;  // the request that came before the last one had ended
   };
+  void StartExecutor();
   void Begin(SqlSessionId id, const v1::SqlRequest& request, const SqlAnswer& answer);
   void HangUp(Open* open);
 
@@ -54,6 +60,7 @@ class SqlDoor {
   compute::PageVolume& volume_;
   compute::WriteLock& write_lock_;
   const bool is_read_only_;
+  sql::ShardEngine* shard_ = nullptr;
   std::optional<sql::SqlExecutor> executor_;
   std::map<SqlSessionId, Open> sessions_;  // those that are over too: turns may come late
 };

@@ -29,9 +29,11 @@ class LocalShards {
   using Filter = std::function<bool(const shard::Step&)>;
 
   struct Writer {
-    Writer(MemoryVolume* volume, VolumeId id, ShardEngine::Options options)
+    Writer(MemoryVolume* volume, VolumeId id, ShardEngine::Options options,
+           absl::Duration idle_write_limit)
         : engine(volume, &lock, std::move(options)),
-          executor(&engine, &lock, {.threads = 3, .shard = &engine}) {
+          executor(&engine, &lock,
+                   {.threads = 3, .idle_write_limit = idle_write_limit, .shard = &engine}) {
       engine.Open(id);
     }
     compute::WriteLock lock;
@@ -39,7 +41,9 @@ class LocalShards {
     SqlExecutor executor;
   };
 
-  explicit LocalShards(size_t count) : volumes_(count), writers_(count) {
+  explicit LocalShards(size_t count,
+                       absl::Duration idle_write_limit = SqlOptions().idle_write_limit)
+      : idle_write_limit_(idle_write_limit), volumes_(count), writers_(count) {
     for (size_t shard = 0; shard < count; ++shard) Start(shard, VolumeOf(shard));
   }
   ~LocalShards() {
@@ -79,6 +83,7 @@ class LocalShards {
           writer_(std::move(writer)),
           session_(std::move(session)) {}
     ~Stream() override {
+      Cancel();
       session_->Cancel();
       session_->Close();
     }
@@ -109,12 +114,22 @@ class LocalShards {
     class Inbox final : public ResponseSink {
      public:
       void Send(Response response, std::function<void(bool)> sent) override {
-        Change([&] { responses_.push_back(std::move(response)); });
-        sent(true);
+        bool is_broken = false;
+        Change([&] {
+          is_broken = is_broken_;
+          if (!is_broken && !response.is_last) std::swap(sent, sent_);
+          responses_.push_back(std::move(response));
+        });
+        if (sent != nullptr) sent(!is_broken);
       }
       bool is_one_shot() const override { return false; }
       void Abort() override {
-        Change([&] { is_broken_ = true; });
+        std::function<void(bool)> sent;
+        Change([&] {
+          is_broken_ = true;
+          std::swap(sent, sent_);
+        });
+        if (sent != nullptr) sent(false);
       }
       void Finish() {
         Change([&] { is_finished_ = true; });
@@ -128,6 +143,9 @@ class LocalShards {
         Response response = std::move(responses_.front());
         responses_.pop_front();
         if (response.is_last) is_finished_ = false;
+        const std::function<void(bool)> sent = std::exchange(sent_, nullptr);
+        lock.unlock();
+        if (sent != nullptr) sent(true);
         return response;
       }
 
@@ -141,6 +159,7 @@ class LocalShards {
       std::mutex mutex_;
       std::condition_variable changed_;
       std::deque<Response> responses_;
+      std::function<void(bool)> sent_;  // of a part that has not been taken
       bool is_finished_ = false, is_broken_ = false;
     };
 
@@ -192,7 +211,8 @@ class LocalShards {
     const auto writer = std::make_shared<Writer>(
         &volumes_[shard], id,
         ShardEngine::Options{.ask_home = [this](VolumeId home) { return directory_.AskHome(home); },
-                             .patience = absl::Milliseconds(5)});
+                             .patience = absl::Milliseconds(5)},
+        idle_write_limit_);
     const std::lock_guard lock(mutex_);
     writers_[shard] = writer;
   }
@@ -206,6 +226,7 @@ class LocalShards {
     old->executor.Stop();
   }
 
+  const absl::Duration idle_write_limit_;
   std::deque<MemoryVolume> volumes_;
   std::mutex mutex_;
   std::vector<std::shared_ptr<Writer>> writers_;

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/strings/escaping.h"
 #include "common/base/prng.h"
 #include "common/base/text.h"
 #include "sql/request/types.h"
@@ -36,7 +37,8 @@ inline constexpr const char* kRandomSchema[] = {
 
 class RandomStatements {
  public:
-  explicit RandomStatements(uint64_t seed) : prng_(seed) {}
+  explicit RandomStatements(uint64_t seed, bool has_accents = false)
+      : prng_(seed), has_accents_(has_accents) {}
 
   // Whether the last statement orders its rows. Of rows that compare equal, it may give any.
   bool is_ordered() const { return is_ordered_; }
@@ -47,7 +49,9 @@ class RandomStatements {
     return Make([&] { return prng_.OneIn(6) ? Aggregate() : Select(2, {}, Shape::kRows); });
   }
   sql::Statement Write() {
-    return Make([&] { return prng_.OneIn(2) ? Insert() : Change(); });
+    return Make([&] {
+      return prng_.OneIn(2) ? Insert() : prng_.OneIn(4) ? JoinedUpdate() : Change();
+    });
   }
   sql::Statement Control() {
     return {Pick({"BEGIN", "BEGIN DEFERRED", "COMMIT", "COMMIT", "ROLLBACK", "SAVEPOINT p",
@@ -93,6 +97,7 @@ class RandomStatements {
   std::string PickName(const Names& names) { return names[prng_.Below(names.size())]; }
   int64_t Number(uint64_t most) { return static_cast<int64_t>(prng_.Between(1, most)); }
   std::string Word() {
+    if (has_accents_ && prng_.OneIn(2)) return Pick({"äb", "ÄB", "çd", "２", "\t3", "я", "Я"});
     return Pick({"1", "2", "02", "3", "3.0", " 4", "ab", "AB", "Ab", "ab ", "cd", "!", "5", "2.5"});
   }
 
@@ -101,9 +106,11 @@ class RandomStatements {
                                  2.5, Word(),    Word(),    Word(),    Word()};
     return values[prng_.Below(std::size(values))];
   }
+  sql::Value AnyBlob() { return sql::Blob{Pick({"ab", "AB", "3"})}; }
   sql::Value AnyKey() {
     const sql::Value keys[] = {
-        Text(home_), static_cast<double>(home_), Text("0", home_), Number(8), Word(), {}};
+        Text(home_), static_cast<double>(home_), Text("0", home_), Number(8), Word(), AnyBlob(),
+        {}};
     return prng_.OneIn(3) ? keys[prng_.Below(std::size(keys))] : home_;
   }
   // A literal or a parameter.
@@ -111,6 +118,11 @@ class RandomStatements {
     if (prng_.Below(5) < 2) {
       values_.push_back(value);
       return Text("?", values_.size());
+    }
+    if (const auto* blob = std::get_if<sql::Blob>(&value)) {
+      const std::string hex = absl::BytesToHexString(blob->bytes);
+      return Pick({Text("x'", hex, "'"), Text("unhex(replace('-", hex, "', '-', ''))"),
+                   Text("CAST('", blob->bytes, "' AS BLOB)"), Text("CAST(x'", hex, "' AS TEXT)")});
     }
     if (const auto* real = std::get_if<double>(&value)) return std::to_string(*real);
     return std::holds_alternative<std::string>(value) ? Text("'", sql::ToText(value), "'")
@@ -142,7 +154,7 @@ class RandomStatements {
       case 'i':
         return Text(Number(4));
       case 'w':
-        return Written(Word());
+        return Written(prng_.OneIn(4) ? AnyBlob() : Word());
       case 'e':
         return Operand(at);
       case 'p':
@@ -296,7 +308,8 @@ class RandomStatements {
     if (prng_.OneIn(5)) {
       text += Expand(has_id ? "SELECT z.k, z.x, z.s FROM " : "SELECT z.k, z.x, z.s, $i FROM ", {});
       text += Pick({"a z WHERE ", "r z WHERE "});
-      text += Tie("z", {}, 1) + " ORDER BY 1 LIMIT 99";
+      text += Tie("z", {}, 1);
+      text += Pick({" ORDER BY 1 LIMIT 99", " ORDER BY 1", ""});
     } else {
       for (int64_t left = prng_.OneIn(2) ? 1 : Number(4), first = left; left > 0; --left) {
         text += left == first ? "VALUES(" : ", (";
@@ -306,6 +319,30 @@ class RandomStatements {
       }
     }
     return text + upsert + Pick({"", "", " RETURNING k, s"});
+  }
+
+  // No row has two partners, of which SQLite would choose any.
+  std::string JoinedUpdate() {
+    const std::string table = Pick({"a", "b", "b", "c", "d"});
+    const Place at{"t", {}, {"t", "z"}, 1};
+    std::string text = Text("UPDATE ", table, " AS t SET u = ");
+    text += Expand(Pick({"z.x", "z.x", "z.s", "$e", "count(*) OVER ()"}), at);
+    // As MySQL's UPDATE with a join is translated.
+    const std::string joined =
+        Text("(SELECT o.k, o.i, p.x, p.s, p.u FROM ", table == "a" ? "d" : table, " o ",
+             Pick({"JOIN r p ON p.k = o.x", "LEFT JOIN r p ON p.k = o.i", "JOIN a p ON p.k = o.k",
+                   "RIGHT JOIN a p ON p.k = o.k"}),
+             ") z WHERE z.k = t.k AND z.i = t.i");
+    text +=
+        " FROM " + Expand(Pick({"r z WHERE z.k = t.x", "r z WHERE t.k = z.k", "a z WHERE z.k = t.k",
+                                "a z WHERE z.k = t.x", "v z WHERE z.k = t.k", joined, joined,
+                                "(SELECT * FROM a ORDER BY x, k LIMIT 2) z WHERE t.k = z.k",
+                                "(SELECT column1 k, column2 x, 1 s, 2 u FROM (VALUES($n, $v), (0, "
+                                "$v))) z WHERE t.k = z.k"}),
+                          at);
+    if (prng_.OneIn(2)) text += " AND " + Tie("t", {}, 1);
+    if (prng_.OneIn(3)) text += " AND " + Test(at);
+    return text + Pick({"", "", " RETURNING k, u"});
   }
 
   std::string Change() {
@@ -328,6 +365,7 @@ class RandomStatements {
   }
 
   Prng prng_;
+  bool has_accents_;
   int aliases_ = 0;
   int64_t home_ = 1;  // the key that the statement mostly uses
   sql::Row values_;

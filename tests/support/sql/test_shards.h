@@ -15,6 +15,7 @@
 #include "common/base/text.h"
 #include "frontend/router/router_session.h"
 #include "sql/shard/guard.h"
+#include "sql/shard/result_parts.h"
 #include "sql/shard/shards.h"
 #include "sql/sqlite/newer_functions.h"
 #include "sql/sqlite/optimizer_faults.h"
@@ -151,6 +152,8 @@ class TestShards final : public Shards {
       SEXTANT_CHECK(calls[i].shard.value() < known_shards_ &&
                     (i == 0 || calls[i - 1].shard < calls[i].shard));
       replies.push_back(RunCall(scope, calls[i]));
+      if (calls[i].more != nullptr && !replies.back().error.has_value())
+        CutIntoParts(calls[i].more, &replies.back());
     }
     return replies;
   }
@@ -159,7 +162,7 @@ class TestShards final : public Shards {
     ahead_ = Run(Scope::kAlone, {std::move(call)})[0];
     return true;
   }
-  bool AwaitAhead(absl::Duration) override { return !ahead_.error.has_value(); }
+  bool AwaitAhead(absl::Duration) override { return !ahead_.error.has_value() && !ahead_.has_more; }
   Reply ReceiveAhead() override { return std::move(ahead_); }
   void EndCut() override { has_cut_ = false; }
 
@@ -187,6 +190,32 @@ class TestShards final : public Shards {
   }
 
  private:
+  // A few rows at a time, so that small tests meet parts.
+  class Parts final : public MoreRows {
+   public:
+    explicit Parts(sql::StatementResult whole)
+        : rows_(std::move(whole.rows)), rest_(std::move(whole)) {}
+
+    Reply Next() override {
+      while (at_ < rows_.size() && rest_.rows.size() < 7) rest_.rows.push_back(rows_[at_++]);
+      if (at_ == rows_.size()) return {{std::move(rest_)}};
+      return {.results = {TakePart(&rest_)}, .has_more = true};
+    }
+
+   private:
+    const std::vector<sql::Row> rows_;
+    sql::StatementResult rest_;
+    size_t at_ = 0;
+  };
+
+  static void CutIntoParts(std::unique_ptr<MoreRows>* more, Reply* reply) {
+    auto parts = std::make_unique<Parts>(std::move(reply->results.back()));
+    Reply first = parts->Next();
+    reply->results.back() = std::move(first.results[0]);
+    reply->has_more = first.has_more;
+    if (first.has_more) *more = std::move(parts);
+  }
+
   Reply RunChecked(Call& call) {
     SEXTANT_CHECK(call.statements.size() == 1);
     Call checked{call.shard, {{kExpectVersion, {call.version}}, std::move(call.statements[0])}};

@@ -1,11 +1,11 @@
-// Links: connections to compute nodes that stay warm, each a SQL session that many clients use by
-// turns.
+// SessionPool: SQL sessions on compute nodes, which many clients use by turns. They are carried by
+// the links of the process (client/links/shared_links.h).
 //
-// A link goes back when whoever took it lets go of it: unless something of theirs is left on the
-// session, the next one gets it. The node resets last_insert_rowid() and changes() when a request
-// names another client (ProxiedClient in sql.proto).
+// A session goes back when whoever took it lets go of it: unless something of theirs is left on it,
+// the next one gets it. The node resets last_insert_rowid() and changes() when a request names
+// another client (ProxiedClient in sql.proto).
 //
-// Thread-safety: all methods from any thread. A link as any SqlStream.
+// Thread-safety: all methods from any thread. A session as any SqlStream.
 #pragma once
 
 #include <atomic>
@@ -24,12 +24,12 @@
 
 namespace sextant::edge {
 
-class Links {
+class SessionPool {
  public:
   // What is known to be committed at or below, a node's sessions show at once.
   uint64_t reached(const std::string& address);
 
-  // UNAVAILABLE, or why the node refuses: nothing was executed. CutReads may end a link that
+  // UNAVAILABLE, or why the node refuses: nothing was executed. CutReads may end a session that
   // `is_for_reads`.
   absl::StatusOr<std::unique_ptr<client::SqlStream>> Take(const client::NodeReport& node,
                                                           bool is_for_reads,
@@ -45,7 +45,7 @@ class Links {
   size_t size(const std::string& address);  // idle ones and those in use
 
  private:
-  class Link;
+  class Lease;
   struct Session {
     std::unique_ptr<client::SqlStream> stream;
     Instant idle_since = {};
@@ -54,7 +54,7 @@ class Links {
     std::atomic<uint64_t> reached{0};
     std::mutex mutex;           // of what follows
     std::vector<Session> idle;  // used last: at the end
-    std::set<Link*> in_use;
+    std::set<Lease*> in_use;
     uint64_t generation = 0;  // of sessions: those of an older one do not come back
   };
 

@@ -1,11 +1,11 @@
-// See links.h.
-#include "edge-node/regions/links.h"
+// See session_pool.h.
+#include "edge-node/regions/session_pool.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "absl/time/clock.h"
-#include "client/open_session.h"
+#include "client/links/shared_links.h"
 #include "common/base/status.h"
 #include "common/run/clock.h"
 
@@ -14,19 +14,19 @@ namespace {
 
 constexpr absl::Duration kIdleLimit = absl::Minutes(1);
 
-// Any query may get the link later, so one to a presumed writer must be to the writer.
+// Any query may get the session later, so one to a presumed writer must be to the writer.
 absl::StatusOr<std::unique_ptr<client::SqlStream>> Connect(const client::NodeReport& node,
                                                            absl::Duration patience) {
-  return client::OpenSession({node.address, node.channel, node.role == RoleKind::kWriter},
-                             absl::Now() + patience);
+  return client::SharedLinks::OfProcess().Open(
+      {node.address, node.channel, node.role == RoleKind::kWriter}, absl::Now() + patience);
 }
 
 }  // namespace
 
-class Links::Link final : public client::SqlStream {
+class SessionPool::Lease final : public client::SqlStream {
  public:
-  Link(const std::string& address, std::shared_ptr<Node> node, Session session, uint64_t generation,
-       bool is_for_reads)
+  Lease(const std::string& address, std::shared_ptr<Node> node, Session session,
+        uint64_t generation, bool is_for_reads)
       : SqlStream(address),
         node_(std::move(node)),
         session_(std::move(session)),
@@ -35,7 +35,7 @@ class Links::Link final : public client::SqlStream {
     std::lock_guard lock(node_->mutex);
     node_->in_use.insert(this);
   }
-  ~Link() override {
+  ~Lease() override {
     std::lock_guard lock(node_->mutex);
     node_->in_use.erase(this);
     if (!is_clean_ || generation_ != node_->generation) return;
@@ -53,6 +53,9 @@ class Links::Link final : public client::SqlStream {
   }
   bool AwaitAnswer(absl::Duration patience) override {
     return session_.stream->AwaitAnswer(patience);
+  }
+  bool WhenAnswered(const std::function<void()>& ready) override {
+    return session_.stream->WhenAnswered(ready);
   }
   bool Receive(v1::SqlResponse* response) override {
     if (!session_.stream->Receive(response)) return false;
@@ -86,16 +89,17 @@ class Links::Link final : public client::SqlStream {
   bool may_have_written_ = false;
 };
 
-std::shared_ptr<Links::Node> Links::Find(const std::string& address) {
+std::shared_ptr<SessionPool::Node> SessionPool::Find(const std::string& address) {
   std::lock_guard lock(mutex_);
   std::shared_ptr<Node>& node = nodes_[address];
   if (node == nullptr) node = std::make_shared<Node>();
   return node;
 }
 
-uint64_t Links::reached(const std::string& address) { return Find(address)->reached; }
+uint64_t SessionPool::reached(const std::string& address) { return Find(address)->reached; }
 
-std::unique_ptr<client::SqlStream> Links::TakeIdle(const std::string& address, bool is_for_reads) {
+std::unique_ptr<client::SqlStream> SessionPool::TakeIdle(const std::string& address,
+                                                         bool is_for_reads) {
   std::shared_ptr<Node> node = Find(address);
   Session session;
   uint64_t generation = 0;
@@ -106,13 +110,12 @@ std::unique_ptr<client::SqlStream> Links::TakeIdle(const std::string& address, b
     node->idle.pop_back();
     generation = node->generation;
   }
-  return std::make_unique<Link>(address, std::move(node), std::move(session), generation,
-                                is_for_reads);
+  return std::make_unique<Lease>(address, std::move(node), std::move(session), generation,
+                                 is_for_reads);
 }
 
-absl::StatusOr<std::unique_ptr<client::SqlStream>> Links::Take(const client::NodeReport& report,
-                                                               bool is_for_reads,
-                                                               absl::Duration patience) {
+absl::StatusOr<std::unique_ptr<client::SqlStream>> SessionPool::Take(
+    const client::NodeReport& report, bool is_for_reads, absl::Duration patience) {
   if (auto idle = TakeIdle(report.address, is_for_reads); idle != nullptr) return idle;
   std::shared_ptr<Node> node = Find(report.address);
   uint64_t generation = 0;
@@ -122,11 +125,11 @@ absl::StatusOr<std::unique_ptr<client::SqlStream>> Links::Take(const client::Nod
   }
   Session session;
   ASSIGN_OR_RETURN(session.stream, Connect(report, patience));
-  return std::make_unique<Link>(report.address, std::move(node), std::move(session), generation,
-                                is_for_reads);
+  return std::make_unique<Lease>(report.address, std::move(node), std::move(session), generation,
+                                 is_for_reads);
 }
 
-void Links::Forget(const std::string& address) {
+void SessionPool::Forget(const std::string& address) {
   const std::shared_ptr<Node> node = Find(address);
   std::vector<Session> closed;  // without the lock
   std::lock_guard lock(node->mutex);
@@ -135,15 +138,15 @@ void Links::Forget(const std::string& address) {
   ++node->generation;
 }
 
-void Links::CutReads(const std::string& address) {
+void SessionPool::CutReads(const std::string& address) {
   const std::shared_ptr<Node> node = Find(address);
   std::lock_guard lock(node->mutex);
-  for (Link* const link : node->in_use) {
-    if (link->is_for_reads()) link->Cancel();
+  for (Lease* const lease : node->in_use) {
+    if (lease->is_for_reads()) lease->Cancel();
   }
 }
 
-void Links::EndIdle(Instant now) {
+void SessionPool::EndIdle(Instant now) {
   std::vector<std::shared_ptr<Node>> nodes;
   {
     std::lock_guard lock(mutex_);
@@ -160,7 +163,7 @@ void Links::EndIdle(Instant now) {
   }
 }
 
-size_t Links::size(const std::string& address) {
+size_t SessionPool::size(const std::string& address) {
   const std::shared_ptr<Node> node = Find(address);
   std::lock_guard lock(node->mutex);
   return node->idle.size() + node->in_use.size();

@@ -1,16 +1,19 @@
 // See temp_file.h.
-#include "compute-node/sql/temp_file.h"
+#include "sql/sqlite/temp_file.h"
 
 #include <algorithm>
 
+#include "common/base/byte_size.h"
 #include "common/base/check.h"
-#include "compute-node/sql/sql_budget.h"
+#include "common/base/text.h"
 
 namespace sextant::sql {
 namespace {
 
 constexpr int kTempFlags = SQLITE_OPEN_TEMP_DB | SQLITE_OPEN_TRANSIENT_DB |
                            SQLITE_OPEN_TEMP_JOURNAL | SQLITE_OPEN_SUBJOURNAL;
+
+constinit Budget temp_budget(kDefaultTempBytes);
 
 sqlite3_vfs* UnixVfs() {
   static sqlite3_vfs* const vfs = sqlite3_vfs_find("unix");
@@ -92,6 +95,28 @@ const sqlite3_io_methods kTempMethods = {
 
 }  // namespace
 
+Budget& TempBudget() { return temp_budget; }
+
+absl::Status LackOfTemp(int sqlite_code) {
+  switch (sqlite_code) {
+    case kTempSpaceUsedUp:
+      return absl::ResourceExhaustedError(
+          Text("sorts and temporary tables on this node are limited to ",
+               FormatByteSize(temp_budget.limit()),
+               " of disk in total (--sql-temp-space), and need more: process fewer rows at a time, "
+               "create an index for the sort order, or raise the limit"));
+    case kTempDiskFull:
+      return absl::ResourceExhaustedError(
+          "the disk of this node's temporary files is full: sort fewer rows at a time, free some "
+          "space, or set the node's TMPDIR to another folder");
+    case SQLITE_IOERR_GETTEMPPATH:
+      return absl::ResourceExhaustedError(
+          "this node has no writable folder for temporary files: set its TMPDIR to one");
+    default:
+      return absl::OkStatus();
+  }
+}
+
 bool IsTempFile(const char* name, int flags) {
   return name == nullptr || (flags & kTempFlags) != 0;
 }
@@ -127,6 +152,18 @@ void SharedTempFile::Open(sqlite3_file* handle) {
 int SharedTempFile::Read(uint64_t offset, std::string* bytes) {
   return kTempMethods.xRead(file(), bytes->data(), static_cast<int>(bytes->size()),
                             static_cast<sqlite3_int64>(offset));
+}
+
+// "unix" takes less than 128 KiB at a time.
+int SharedTempFile::Write(uint64_t offset, std::string_view bytes) {
+  constexpr size_t kMostBytes = 64 << 10;
+  int rc = SQLITE_OK;
+  for (size_t done = 0; done < bytes.size() && rc == SQLITE_OK; done += kMostBytes) {
+    const std::string_view some = bytes.substr(done, kMostBytes);
+    rc = WriteTemp(file(), some.data(), static_cast<int>(some.size()),
+                   static_cast<sqlite3_int64>(offset + done));
+  }
+  return rc;
 }
 
 const char* PlainFileVfs() {

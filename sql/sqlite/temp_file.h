@@ -9,13 +9,24 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
+#include "absl/status/status.h"
+#include "sql/session/memory_budget.h"
+
 namespace sextant::sql {
+
+inline constexpr int64_t kDefaultTempBytes = 16ll << 30;
+
+// Of the whole process (--sql-temp-space).
+Budget& TempBudget();
 
 // Instead of a plain SQLITE_FULL, which the database itself gives too.
 inline constexpr int kTempSpaceUsedUp = SQLITE_FULL | (0xff << 8);
 inline constexpr int kTempDiskFull = SQLITE_FULL | (0xfe << 8);
+// RESOURCE_EXHAUSTED, with what can be done, if the code means a lack of temporary space; else OK.
+absl::Status LackOfTemp(int sqlite_code);
 
 // Whether xOpen is asked for one, by its arguments.
 bool IsTempFile(const char* name, int flags);
@@ -40,6 +51,7 @@ class SharedTempFile {
   void Open(sqlite3_file* handle);
   // Fills all of `bytes`.
   int Read(uint64_t offset, std::string* bytes);
+  int Write(uint64_t offset, std::string_view bytes);
 
  private:
   sqlite3_file* file() { return reinterpret_cast<sqlite3_file*>(storage_.data()); }

@@ -1,0 +1,21 @@
+// Makes a SQLite file independent of the Unicode collations, so that any SQLite can use it.
+#pragma once
+
+#include <set>
+#include <string>
+
+#include "absl/status/statusor.h"
+
+namespace sextant::backup {
+
+struct PlainCollations {
+  std::set<std::string> changed;  // tables and views; a table also for its indexes and triggers
+  std::string collation;          // which they have now
+  std::string fault;              // what PRAGMA quick_check finds in them; empty: nothing
+};
+
+// Replaces them in the schema and sorts the indexes again, in one transaction. A file without them
+// stays as it is, and so does one whose schema cannot be read.
+absl::StatusOr<PlainCollations> UsePlainCollations(const std::string& path);
+
+}  // namespace sextant::backup

@@ -1,0 +1,147 @@
+// See consumer_command.h.
+#include "cli/command/consumer_command.h"
+
+#include <algorithm>
+#include <iostream>
+#include <nlohmann/json.hpp>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "cli/command/compute_nodes.h"
+#include "cli/command/time_options.h"
+#include "client/admin/named_consumers.h"
+#include "client/session.h"
+#include "common/base/byte_size.h"
+#include "common/base/printable.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "common/run/clock.h"
+#include "common/run/thread.h"
+#include "sql/request/database_settings.h"
+#include "sql/request/named_consumer.h"
+
+namespace sextant::cli {
+namespace {
+
+struct ConsumerFlags {
+  std::string name;
+  std::string keep = "7d", max_size = "1GiB";
+};
+using KeptConsumer = v1::NamedConsumers::Consumer;
+
+// Asks the writer until it has read the consumers, and `is_done` holds for the one of that name,
+// or for null if there is none.
+template <typename IsDone>
+absl::StatusOr<v1::ComputeStatus> AwaitConsumer(const GlobalOptions& options,
+                                                const std::string& name, IsDone is_done) {
+  const Instant deadline = run::Now() + absl::Seconds(30);
+  for (; run::Now() < deadline; run::Pause(absl::Milliseconds(100))) {
+    ASSIGN_OR_RETURN(WriterAnswer writer, AskWriterOfVolume(options));
+    if (writer.status.is_shard() || writer.status.has_raw()) {
+      return absl::FailedPreconditionError(
+          "named consumers do not work with shards or a raw volume, which have no binlog");
+    }
+    const auto& all = writer.status.named_consumers().consumers();
+    const auto found = std::ranges::find(all, name, &KeptConsumer::name);
+    if (writer.status.has_named_consumers() && is_done(found != all.end() ? &*found : nullptr)) {
+      return std::move(writer.status);
+    }
+  }
+  return absl::UnavailableError(
+      "the writer does not report the consumers: retry, or upgrade it if it runs an earlier "
+      "release");
+}
+
+absl::StatusOr<v1::ComputeStatus> AskForConsumers(const GlobalOptions& options) {
+  return AwaitConsumer(options, "", [](const KeptConsumer* /*consumer*/) { return true; });
+}
+
+absl::Status PrintConsumers(const GlobalOptions& options, const v1::ComputeStatus& writer) {
+  std::string lines;
+  for (const KeptConsumer& consumer : writer.named_consumers().consumers()) {
+    lines += admin::NamedConsumerText(consumer) + "\n";
+  }
+  if (lines.empty() && !options.json()) std::cerr << "there are no named consumers\n";
+  return PrintResult(options, {{"consumers", admin::NamedConsumersJson(writer)}}, lines);
+}
+
+// In a database without the table of settings they are all off, so setting one only creates it.
+absl::Status WriteConsumer(const GlobalOptions& options, const char* sql,
+                           std::vector<client::Value> parameters) {
+  ASSIGN_OR_RETURN(const std::vector<std::string> endpoints, ComputeEndpoints(options));
+  const auto session = client::Client(endpoints).NewSession();
+  ASSIGN_OR_RETURN(const client::Reply tables, session->Execute(sql::kHasSettingsTable));
+  if (tables.rows()[0][0] == client::Value(int64_t{0})) {
+    RETURN_IF_ERROR(session->Execute(sql::AlterDatabaseSql({{"foreign_keys", false}})).status());
+  }
+  client::Request request;
+  request.statements.push_back({sql, std::move(parameters)});
+  request.manages_users = true;
+  return session->Execute(std::move(request)).status();
+}
+
+absl::Status RunConsumerAdd(const GlobalOptions& options, const ConsumerFlags& flags) {
+  constexpr size_t kMaxNameBytes = 64;
+  if (flags.name.empty() || flags.name.size() > kMaxNameBytes ||
+      Printable(flags.name) != flags.name) {
+    return absl::InvalidArgumentError(
+        Text("a consumer's name has 1 to ", kMaxNameBytes, " bytes of printable characters"));
+  }
+  ASSIGN_OR_RETURN(const absl::Duration keep, ParsePeriod("--keep", flags.keep));
+  ASSIGN_OR_RETURN(const uint64_t bytes, ParseByteSize(flags.max_size));
+  const int64_t seconds = absl::ToInt64Seconds(keep);
+  RETURN_IF_ERROR(AskForConsumers(options).status());
+  RETURN_IF_ERROR(WriteConsumer(options, sql::kAddConsumer,
+                                {flags.name, seconds, static_cast<int64_t>(bytes)}));
+  const auto is_kept = [&](const KeptConsumer* consumer) {
+    return consumer != nullptr && consumer->max_bytes() == bytes &&
+           std::cmp_equal(consumer->keep_seconds(), seconds);
+  };
+  ASSIGN_OR_RETURN(const v1::ComputeStatus writer, AwaitConsumer(options, flags.name, is_kept));
+  return PrintConsumers(options, writer);
+}
+
+absl::Status RunConsumerRemove(const GlobalOptions& options, const ConsumerFlags& flags) {
+  ASSIGN_OR_RETURN(const v1::ComputeStatus before, AskForConsumers(options));
+  if (std::ranges::count(before.named_consumers().consumers(), flags.name, &KeptConsumer::name) ==
+      0) {
+    return absl::NotFoundError(
+        Text("there is no consumer ", flags.name, ": `sextant consumer list` shows them"));
+  }
+  RETURN_IF_ERROR(WriteConsumer(options, sql::kRemoveConsumer, {flags.name}));
+  const auto is_gone = [](const KeptConsumer* consumer) { return consumer == nullptr; };
+  ASSIGN_OR_RETURN(const v1::ComputeStatus writer, AwaitConsumer(options, flags.name, is_gone));
+  return PrintConsumers(options, writer);
+}
+
+absl::Status RunConsumerList(const GlobalOptions& options) {
+  ASSIGN_OR_RETURN(const v1::ComputeStatus writer, AskForConsumers(options));
+  return PrintConsumers(options, writer);
+}
+
+}  // namespace
+
+void AddConsumerCommands(CLI::App* app, Cli* cli) {
+  static ConsumerFlags flags;  // lives as long as the callbacks that read it
+  CLI::App* const noun = AddNoun(app, "consumer", "Keeps the log for consumers of the binlog.");
+  CLI::App* const add =
+      AddVerb(noun, cli, "add", "Keeps the log for a consumer, or changes its limits.",
+              Target::kDatabase, RunConsumerAdd, &flags);
+  add->add_option("--keep", flags.keep, "The longest time for which it is kept: 7d, 36h, 90m.")
+      ->type_name("TIME")
+      ->capture_default_str();
+  add->add_option("--max-size", flags.max_size, "The most log that is kept, in each copy.")
+      ->type_name("SIZE")
+      ->capture_default_str();
+  AddVerb(noun, cli, "list", "Shows the named consumers and their lag.", Target::kDatabase,
+          RunConsumerList);
+  CLI::App* const remove = AddVerb(noun, cli, "remove", "Stops keeping the log for a consumer.",
+                                   Target::kDatabase, RunConsumerRemove, &flags);
+  for (CLI::App* verb : {add, remove}) {
+    verb->add_option("name", flags.name, "The consumer's report_host, or else server-ID.")
+        ->required();
+  }
+}
+
+}  // namespace sextant::cli

@@ -1,0 +1,10 @@
+// `sextant consumer ...`: for which consumers of the binlog the log is kept, and their lag.
+#pragma once
+
+#include "cli/command/context.h"
+
+namespace sextant::cli {
+
+void AddConsumerCommands(CLI::App* app, Cli* cli);
+
+}  // namespace sextant::cli

@@ -1,0 +1,50 @@
+// See named_consumers.h.
+#include "client/admin/named_consumers.h"
+
+#include <cmath>
+#include <nlohmann/json.hpp>
+
+#include "absl/strings/str_format.h"
+#include "absl/time/time.h"
+#include "common/base/byte_size.h"
+#include "common/base/text.h"
+
+namespace sextant::admin {
+
+std::string NamedConsumerText(const v1::NamedConsumers::Consumer& consumer) {
+  const auto mib = [](uint64_t bytes) {
+    return absl::StrFormat("%.1f MiB", static_cast<double>(bytes) / (1 << 20));
+  };
+  const auto time = [](double seconds) {
+    return absl::FormatDuration(absl::Seconds(std::floor(seconds)));
+  };
+  const std::string lag = consumer.is_lost()          ? "lost: it needs a new first copy"
+                          : !consumer.has_lag_bytes() ? "lag not known yet"
+                                                      : Text("lag ", time(consumer.lag_seconds()),
+                                                             ", ", mib(consumer.lag_bytes()));
+  return Text(consumer.name(), "  LSN ", consumer.lsn(), "  ", lag, "  keeps ",
+              consumer.has_kept_bytes() ? mib(consumer.kept_bytes()) + " of " : "up to ",
+              FormatByteSize(consumer.max_bytes()), " for ",
+              time(static_cast<double>(consumer.keep_seconds())));
+}
+
+nlohmann::ordered_json NamedConsumersJson(const v1::ComputeStatus& writer) {
+  using Json = nlohmann::ordered_json;
+  if (!writer.has_named_consumers()) return nullptr;
+  Json list = Json::array();
+  for (const v1::NamedConsumers::Consumer& consumer : writer.named_consumers().consumers()) {
+    const auto measured = [&](Json value) { return consumer.has_lag_bytes() ? value : Json(); };
+    list.push_back({{"name", consumer.name()},
+                    {"keep_seconds", consumer.keep_seconds()},
+                    {"max_bytes", consumer.max_bytes()},
+                    {"lsn", consumer.lsn()},
+                    {"kept_lsn", consumer.kept_lsn()},
+                    {"lost", consumer.is_lost()},
+                    {"kept_bytes", measured(consumer.kept_bytes())},
+                    {"lag_bytes", measured(consumer.lag_bytes())},
+                    {"lag_seconds", measured(consumer.lag_seconds())}});
+  }
+  return list;
+}
+
+}  // namespace sextant::admin
