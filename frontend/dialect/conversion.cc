@@ -100,7 +100,7 @@ sql::Collation CommonCollation(const Expr& left, const Expr& right, ConversionOp
   ValueType common;
   if (!yields(left, right)) AddCollation(left.type, &common);
   if (!yields(right, left)) AddCollation(right.type, &common);
-  return CollationOf(common, options.of_literals());
+  return CollationOf(common, options.of_literals);
 }
 
 // SQLite takes the collation of the first column among the two, and in a list that of the left.

@@ -41,11 +41,7 @@ enum class Side : uint8_t { kLeft, kLeftOfList, kRight };
 struct ConversionOptions {
   bool has_mysql_semantics = false;
   bool is_stock = false;  // only SQLite's own functions may be called
-
-  // The collation of texts that come from no column.
-  sql::Collation of_literals() const {
-    return is_stock ? sql::Collation::kNoCase : sql::Collation::kGeneral;
-  }
+  sql::Collation of_literals = sql::Collation::kGeneral;  // and of other texts from no column
 };
 
 // Both have their types resolved, and neither is a row.

@@ -11,6 +11,7 @@
 #include "frontend/dialect/literals.h"
 #include "frontend/dialect/parser.h"
 #include "frontend/dialect/printer.h"
+#include "frontend/dialect/safe_updates.h"
 #include "frontend/dialect/sql_mode.h"
 #include "sql/schema/sql_reader.h"
 
@@ -71,6 +72,7 @@ class StatementPrinter {
     out_.NeedSchema();
     statement_.written.ignores_errors = modifier == "IGNORE";
     if (modifier == "IGNORE") out_.IgnoreErrors();
+    if (modifier != "IGNORE" && !is_lenient()) out_.RefuseCuts();
     if (is_lenient() && (modifier == "IGNORE" || verb == Verb::kUpdate)) out_.ReplaceNulls();
     out_.Write(word, modifier == "IGNORE" ? " OR " : modifier.empty() ? "" : " ", modifier, " ");
   }
@@ -96,10 +98,13 @@ class StatementPrinter {
     out_.Print(columns);
   }
 
-  void Print(const Filter& filter) {
+  void Print(const Filter& filter, const Source& changed) {
     statement_.has_where = filter.where.has_value();
     statement_.has_limit = filter.limits.limit.has_value();
     Where(filter.where, filter.limits);
+    // SQLite reports a table that is missing.
+    if (cursor_.ok() && cursor_.has_mode(kSafeUpdates) && typer_.Find(changed) != nullptr)
+      cursor_.Fail(CheckSafeUpdate(filter, changed));
     Returning(filter.returning);
     typer_.Resolve(filter.limits);
     out_.Print(filter.limits);
@@ -182,7 +187,7 @@ class StatementPrinter {
     Set(update.assignments, update.sources[0]);
     if (!update.from.empty()) out_.Write(" FROM ");
     out_.Print(update.from);
-    Print(update.filter);
+    Print(update.filter, update.sources[0]);
   }
 
   // Computes the new values in a query over the join, and finds their rows again.
@@ -229,7 +234,7 @@ class StatementPrinter {
       out_.Stored(one.value, one.target.column);
       out_.Write(Text(" AS mysql_value", ++count));
     }
-    JoinedRows(sources, filter);
+    JoinedRows(sources, filter, *table);
     out_.Write(") WHERE ");
     count = 0;
     const auto match = [&](const std::string& column) {
@@ -250,10 +255,10 @@ class StatementPrinter {
     return {"_rowid_"};
   }
 
-  void JoinedRows(const std::vector<Source>& sources, const Filter& filter) {
+  void JoinedRows(const std::vector<Source>& sources, const Filter& filter, const Source& changed) {
     out_.Write(" FROM ");
     out_.Print(sources);
-    Print(filter);
+    Print(filter, changed);
   }
 
   void Print(const Delete& deletion) {
@@ -261,7 +266,7 @@ class StatementPrinter {
     typer_.Declare(deletion.sources);
     if (!deletion.targets.empty()) return DeleteJoined(deletion);
     out_.Print(deletion.sources);
-    Print(deletion.filter);
+    Print(deletion.filter, deletion.sources[0]);
   }
 
   void DeleteJoined(const Delete& deletion) {
@@ -296,7 +301,7 @@ class StatementPrinter {
         out_.Name(target);
         out_.Write(".", column);
       });
-      JoinedRows(deletion.sources, deletion.filter);
+      JoinedRows(deletion.sources, deletion.filter, **table);
     }
     out_.Write(")");
   }

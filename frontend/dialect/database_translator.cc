@@ -34,11 +34,12 @@ UniqueKey KeyOf(const schema::Table& table, const schema::Index& index) {
 
 TableInfo InfoOf(const schema::Table& table, bool knows_indexes) {
   TableInfo info{.name = table.name, .has_rowid = table.has_rowid};
-  std::set<std::string> unique, references, indexed;
+  std::set<std::string> unique, references, indexed, leading;
   bool may_have_partial_index = !knows_indexes;
   for (const schema::Index& index : table.indexes) {
     may_have_partial_index |= !index.is_in_table && !index.tail.empty();
     for (const schema::KeyPart& part : index.parts) indexed.insert(Upper(part.column));
+    if (!index.parts.empty()) leading.insert(Upper(index.parts[0].column));
     if (!index.is_unique) continue;
     const UniqueKey& key = info.unique_keys.emplace_back(KeyOf(table, index));
     unique.insert(key.columns.begin(), key.columns.end());
@@ -54,6 +55,7 @@ TableInfo InfoOf(const schema::Table& table, bool knows_indexes) {
                             .on_update_sql = column.on_update_sql,
                             .collation = sql::CollationOfSqlite(column.collation),
                             .is_indexed = indexed.contains(Upper(column.name)),
+                            .leads_index = leading.contains(Upper(column.name)),
                             .is_rowid = &column == rowid,
                             .is_generated = !column.generated.sql.empty(),
                             .is_not_null = column.is_not_null,
@@ -175,7 +177,8 @@ void DatabaseTranslator::TypeExpressions(const schema::Object& view, TableInfo* 
   const Select select = ParseSelect(cursor);
   if (!cursor.ok()) return;
   ++nested_views_;
-  const TypedColumns columns = Typer(cursor, this).Resolve(select);
+  // An earlier release has left the order of a star's columns to SQLite.
+  const TypedColumns columns = Typer(cursor, this, Typer::Stars::kNone).Resolve(select);
   --nested_views_;
   if (!cursor.ok() || columns.size() != info->columns.size()) return;
   for (size_t i = 0; i < columns.size(); ++i) {

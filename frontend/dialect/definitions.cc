@@ -48,6 +48,25 @@ class TriggerSchema : public Schema {
   const std::string_view table_;
 };
 
+// As in MySQL, a view keeps the columns that its stars had at first. `copy` is one of `source`, of
+// which the query is a part.
+void SpellOutStars(const Select& select, std::string_view source, std::string* copy) {
+  for (size_t i = select.cores.size(); i-- > 0;) {
+    const SelectCore& core = select.cores[i];
+    if (core.nested != nullptr) SpellOutStars(*core.nested, source, copy);
+    for (auto star = core.columns.rbegin(); star != core.columns.rend(); ++star) {
+      if (star->spelled_out.empty()) continue;
+      const size_t at = star->source.data() - source.data();
+      std::string list = source[at - 1] == ' ' ? "" : " ";
+      for (const Expr& column : star->spelled_out) {
+        if (&column != star->spelled_out.data()) list += ", ";
+        list += Text(QuoteName(column.table), ".", QuoteName(column.text));
+      }
+      copy->replace(at, star->source.size(), list);
+    }
+  }
+}
+
 class DefinitionWriter {
  public:
   DefinitionWriter(Cursor& cursor, Schema* schema) : cursor_(cursor), schema_(schema) {}
@@ -300,16 +319,18 @@ class DefinitionWriter {
       body = schema::NamesSql({columns.begin(), columns.end()}) + " ";
     }
     cursor_.Expect("AS");
-    body += "AS " + ViewSql(cursor_, ParseSelect(cursor_), schema_);
+    const Select select = ParseSelect(cursor_);
+    body += "AS " + ViewSql(cursor_, select, schema_);
+    std::string source(cursor_.SourceFrom(begin));
+    if (cursor_.ok()) SpellOutStars(select, cursor_.SourceFrom(begin), &source);
     if (cursor_.Is("WITH"))
       cursor_.Refuse("WITH CHECK OPTION", "views cannot be written, so leave it out");
-    const std::string view = Text("VIEW ", name, NoteIfOther(begin, body), " ", body);
+    const std::string view = Text("VIEW ", name, NoteIfOther(source, body), " ", body);
     return is_new ? head + view : AsDefinition("CREATE OR REPLACE " + view);
   }
 
   // With mysql_semantics, the same source may translate otherwise later (retranslation.h).
-  std::string NoteIfOther(size_t begin, std::string_view sql) {
-    const std::string_view source = cursor_.SourceFrom(begin);
+  std::string NoteIfOther(std::string_view source, std::string_view sql) {
     const bool has_semantics = schema_ != nullptr && schema_->has_mysql_semantics();
     return source == sql && !has_semantics ? "" : schema::Note(source);
   }
@@ -340,7 +361,7 @@ class DefinitionWriter {
     } while (is_block && cursor_.AcceptSemicolon() && !cursor_.Is("END"));
     if (is_block) cursor_.Expect("END");
     body += "END";
-    return Text(head, "TRIGGER ", name, NoteIfOther(begin, body), " ", body);
+    return Text(head, "TRIGGER ", name, NoteIfOther(cursor_.SourceFrom(begin), body), " ", body);
   }
 
   Cursor& cursor_;

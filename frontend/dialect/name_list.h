@@ -16,18 +16,12 @@ inline std::vector<std::string_view> NamesOf(std::string_view list) {
   return names;
 }
 
-// The name as a part of the list. Empty: it is not among them.
-inline std::string_view FindListed(std::string_view list, std::string_view name) {
+inline bool IsListed(std::string_view list, std::string_view name) {
   for (size_t at = 0; !name.empty() && (at = list.find(name, at)) != std::string_view::npos; ++at) {
     const size_t end = at + name.size();
-    if ((at == 0 || list[at - 1] == ',') && (end == list.size() || list[end] == ','))
-      return list.substr(at, name.size());
+    if ((at == 0 || list[at - 1] == ',') && (end == list.size() || list[end] == ',')) return true;
   }
-  return {};
-}
-
-inline bool IsListed(std::string_view list, std::string_view name) {
-  return !FindListed(list, name).empty();
+  return false;
 }
 
 }  // namespace sextant::mysql

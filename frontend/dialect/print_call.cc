@@ -240,6 +240,17 @@ void SqlWriter::CountDistinct(const Expr& call) {
 }
 
 void SqlWriter::GroupConcat(const Expr& call) {
+  has_group_concat_ = true;
+  if (!concat_limit_.has_value()) return WholeGroupConcat(call);
+  const uint32_t limit = *concat_limit_;
+  Write("mysql_cut(");
+  WholeGroupConcat(call);
+  Write(", ");
+  Slot({.slot = limit});
+  Write(call.type.kind == ValueType::kBytes ? ", 1" : ", 0", refuses_cuts_ ? ", 1)" : ", 0)");
+}
+
+void SqlWriter::WholeGroupConcat(const Expr& call) {
   static const CallClauses kNone;
   const CallClauses& clauses = call.clauses != nullptr ? *call.clauses : kNone;
   const bool is_plain = clauses.order.empty() && !clauses.separator.has_value();
@@ -250,7 +261,12 @@ void SqlWriter::GroupConcat(const Expr& call) {
   const bool is_sqlites = clauses.order.empty() && (is_plain || !clauses.is_distinct);
   Write(is_sqlites ? "group_concat(" : "mysql_group_concat(",
         is_sqlites && clauses.is_distinct ? "DISTINCT " : "");
-  call.args.size() == 1 ? AsText(call.args[0]) : Concat(call.args);
+  const bool names_collation = is_sqlites && clauses.is_distinct && has_semantics_ &&
+                               call.type.kind == ValueType::kText &&
+                               call.type.collation == ValueType::kIgnoresCase;
+  Enclosed(names_collation,
+           [&] { call.args.size() == 1 ? AsText(call.args[0]) : Concat(call.args); });
+  if (names_collation) Write(" COLLATE ", sql::SqliteName(call.type.folding));
   if (!is_plain) {
     Write(", ");
     clauses.separator.has_value() ? Print(*clauses.separator) : Write("','");

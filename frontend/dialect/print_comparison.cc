@@ -3,6 +3,7 @@
 
 #include "common/base/text.h"
 #include "frontend/dialect/printer.h"
+#include "frontend/dialect/sql_mode.h"
 #include "frontend/dialect/sql_writer.h"
 #include "frontend/dialect/types.h"
 #include "sql/collation/names.h"
@@ -36,16 +37,21 @@ bool IndexMayServe(const Expr& like, sql::Collation collation) {
 
 }  // namespace
 
+ConversionOptions SqlWriter::Options() const {
+  return {has_semantics_, is_stock_,
+          is_stock_ ? sql::Collation::kNoCase : CollationOfLiterals(cursor_.modes())};
+}
+
 sql::Collation SqlWriter::CommonCollation(std::span<const Expr> operands) const {
   if (!has_semantics_) return sql::Collation::kBinary;
   ValueType common;
   for (const Expr& operand : operands) AddCollation(operand.type, &common);
-  return CollationOf(common, ConversionOptions{has_semantics_, is_stock_}.of_literals());
+  return CollationOf(common, Options().of_literals);
 }
 
 std::vector<Conversion> SqlWriter::ConversionsOf(const Expr& expr, const Expr& other,
                                                  Side side) const {
-  if (!AreRows(expr, other)) return {ConversionOf(expr, other, side, {has_semantics_, is_stock_})};
+  if (!AreRows(expr, other)) return {ConversionOf(expr, other, side, Options())};
   std::vector<Conversion> all;
   for (size_t i = 0; i < expr.args.size(); ++i) {
     const std::vector<Conversion> more = ConversionsOf(expr.args[i], other.args[i], side);
@@ -62,7 +68,7 @@ void SqlWriter::Compared(const Expr& expr, const Expr& other, Side side) {
     }
     return Write(")");
   }
-  const Conversion conversion = ConversionOf(expr, other, side, {has_semantics_, is_stock_});
+  const Conversion conversion = ConversionOf(expr, other, side, Options());
   Convert(expr, conversion);
   if (!conversion.collation.empty()) Write(" COLLATE ", conversion.collation);
 }
@@ -229,7 +235,7 @@ void SqlWriter::In(const Expr& expr) {
 }
 
 bool SqlWriter::AreComparedAsGiven(const Expr& a, const Expr& b) const {
-  const ConversionOptions options{has_semantics_, is_stock_};
+  const ConversionOptions options = Options();
   return ConversionOf(a, b, Side::kLeftOfList, options) == Conversion() &&
          ConversionOf(b, a, Side::kLeftOfList, options) == Conversion() &&
          ConversionOf(b, a, Side::kRight, options) == Conversion();

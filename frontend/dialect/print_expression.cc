@@ -1,6 +1,5 @@
-// See sql_writer.h: values, operators and conversions.
+// See sql_writer.h: values and operators.
 #include <algorithm>
-#include <utility>
 
 #include "common/base/text.h"
 #include "frontend/dialect/lock_calls.h"
@@ -12,13 +11,47 @@
 namespace sextant::mysql {
 namespace {
 
-// SQLite's functions take 127 arguments.
-constexpr size_t kMaxOperands = 120;
-
 bool IsArithmetic(const Expr& expr) {
   return expr.kind == Expr::kBinary && expr.text.size() == 1 &&
          std::string_view("+-*/%").find(expr.text) != std::string_view::npos &&
          expr.args[0].kind != Expr::kInterval && expr.args[1].kind != Expr::kInterval;
+}
+
+// As Function::sql. Empty for a type that SQLite does not know, and would make a number of.
+std::string CastTemplate(const Expr& cast, bool is_stock) {
+  const std::string_view name = cast.text;
+  const std::string scale = Text(int{cast.type.scale});
+  const ValueType::Kind from = cast.args[0].type.kind;
+  const size_t open = name.find('(');
+  const std::string_view length =
+      open == std::string_view::npos ? "" : name.substr(open + 1, name.size() - open - 2);
+  switch (cast.type.kind) {
+    case ValueType::kInteger:
+      if (is_stock || name.find("SIGNED") == std::string_view::npos || from == ValueType::kText)
+        return "CAST(#1 AS INTEGER)";
+      return Text("mysql_integer(#1, ", name[0] == 'U' ? 1 : 0, ")");
+    case ValueType::kDecimal:
+      return is_stock ? Text("round(#1, ", scale, ")") : Text("mysql_exact(", scale, ", '', #1)");
+    case ValueType::kDouble:
+      return "CAST(#1 AS REAL)";
+    case ValueType::kText:
+      if (length.empty()) return "CAST(@1 AS TEXT)";
+      return Text("substr(CAST(@1 AS TEXT), 1, ", length, ")");
+    case ValueType::kBytes:
+      if (length.empty()) return "CAST(@1 AS BLOB)";
+      return Text("substr(CAST(@1 || zeroblob(", length, ") AS BLOB), 1, ", length, ")");
+    case ValueType::kJson:
+      if (is_stock) return "CAST($1 AS TEXT)";
+      return from == ValueType::kBoolean ? "(&1)" : "mysql_json(json($1))";
+    case ValueType::kDate:
+      return is_stock ? "date($1)" : "mysql_date($1)";
+    case ValueType::kDateTime:
+      return is_stock ? "datetime($1)" : Text("mysql_datetime($1, ", scale, ")");
+    case ValueType::kTime:
+      return is_stock ? "time($1)" : Text("mysql_time($1, ", scale, ")");
+    default:
+      return name == "NUMERIC" || name == "CLOB" ? Text("CAST($1 AS ", name, ")") : "";
+  }
 }
 
 }  // namespace
@@ -303,144 +336,12 @@ void SqlWriter::Collate(const Expr& expr, Binding place) {
   });
 }
 
-// SQLite would make a number of every type that it does not know.
 void SqlWriter::Cast(const Expr& expr) {
   NeedSchema();
-  const std::string_view name = expr.text;
-  const std::string scale = Text(int{expr.type.scale});
-  const size_t open = name.find('(');
-  const std::string_view length =
-      open == std::string_view::npos ? "" : name.substr(open + 1, name.size() - open - 2);
-  std::string sql;
-  switch (expr.type.kind) {
-    case ValueType::kInteger:
-      sql = is_stock_ || name.find("SIGNED") == std::string_view::npos ||
-                    expr.args[0].type.kind == ValueType::kText
-                ? "CAST(#1 AS INTEGER)"
-                : Text("mysql_integer(#1, ", name[0] == 'U' ? 1 : 0, ")");
-      break;
-    case ValueType::kDecimal:
-      sql = is_stock_ ? Text("round(#1, ", scale, ")") : Text("mysql_exact(", scale, ", '', #1)");
-      break;
-    case ValueType::kDouble:
-      sql = "CAST(#1 AS REAL)";
-      break;
-    case ValueType::kText:
-      sql = length.empty() ? "CAST(@1 AS TEXT)" : Text("substr(CAST(@1 AS TEXT), 1, ", length, ")");
-      break;
-    case ValueType::kBytes:
-      sql = length.empty()
-                ? "CAST(@1 AS BLOB)"
-                : Text("substr(CAST(@1 || zeroblob(", length, ") AS BLOB), 1, ", length, ")");
-      break;
-    case ValueType::kJson:
-      sql = is_stock_                                       ? "CAST($1 AS TEXT)"
-            : expr.args[0].type.kind == ValueType::kBoolean ? "(&1)"
-                                                            : "mysql_json(json($1))";
-      break;
-    case ValueType::kDate:
-      sql = is_stock_ ? "date($1)" : "mysql_date($1)";
-      break;
-    case ValueType::kDateTime:
-      sql = is_stock_ ? "datetime($1)" : Text("mysql_datetime($1, ", scale, ")");
-      break;
-    case ValueType::kTime:
-      sql = is_stock_ ? "time($1)" : Text("mysql_time($1, ", scale, ")");
-      break;
-    default:
-      if (name != "NUMERIC" && name != "CLOB")
-        return cursor_.Refuse(
-            Text("CAST to ", name),
-            "use SIGNED, DECIMAL, DOUBLE, CHAR, BINARY, JSON, DATE, TIME or DATETIME");
-      sql = Text("CAST($1 AS ", name, ")");
-  }
-  Template(sql, expr);
-}
-
-// SQLite reads the number that a text begins with, as MySQL does.
-void SqlWriter::AsNumber(const Expr& expr, Binding place) {
-  if (expr.kind == Expr::kHex && expr.text.size() <= sizeof(int64_t)) {
-    uint64_t number = 0;
-    for (const char byte : expr.text) number = number << 8 | static_cast<uint8_t>(byte);
-    return Write(Text(number));
-  }
-  if (AsPosition(expr)) return;
-  if (has_semantics_ && expr.column != nullptr && expr.column->type.starts_with("set(")) {
-    cursor_.Refuse("a SET column as a number", "use FIND_IN_SET()");
-  }
-  const bool is_temporal = expr.type.is_date() || expr.type.kind == ValueType::kTime;
-  if (!has_semantics_ || (!is_temporal && expr.type.kind != ValueType::kJson))
-    return Print(expr, place);
-  Write(is_temporal ? "(replace(replace(replace(" : "(");
-  Print(expr, kPipes);
-  Write(!is_temporal
-            ? " ->> '$')"
-            : Text(", ':', ''), ' ', ''), '", expr.type.is_date() ? "-" : ":", "', '') + 0)"));
-}
-
-bool SqlWriter::AsPosition(const Expr& expr) {
-  constexpr std::string_view kBegin = "enum(";
-  if (!has_semantics_ || is_stock_ || expr.column == nullptr) return false;
-  const std::string_view type = expr.column->type;
-  if (!type.starts_with(kBegin)) return false;
-  if (std::cmp_greater_equal(std::ranges::count(type, ','), kMaxOperands)) {
-    cursor_.Refuse("the order of an ENUM with so many values", "use CAST(... AS CHAR)");
-  }
-  Write("nullif(mysql_field(");
-  Print(expr);
-  Write(", ", type.substr(kBegin.size()), ", 0)");
-  return true;
-}
-
-void SqlWriter::AsText(const Expr& expr, Binding place) {
-  const ValueType type = expr.type;
-  if (expr.kind == Expr::kNumber && type.kind == ValueType::kDecimal) {
-    return Write("'", expr.text[0] == '.' ? "0" : "", expr.text, "'");
-  }
-  const bool has_digits =
-      type.scale > 0 || type.kind == ValueType::kDouble || type.kind == ValueType::kDecimal;
-  if (!has_semantics_ || is_stock_ || !has_digits) return Print(expr, place);
-  Write("mysql_text(");
-  Print(expr);
-  Write(", ", type.kind == ValueType::kDouble ? "-1" : Text(int{type.scale}), ")");
-}
-
-void SqlWriter::AsJson(const Expr& expr) {
-  const ValueType type = expr.type;
-  if (type.kind == ValueType::kBoolean) {
-    Write("json(CASE ");
-    Print(expr);
-    return Write(" WHEN 1 THEN 'true' WHEN 0 THEN 'false' END)");
-  }
-  const bool is_json = type.kind == ValueType::kJson || type.kind == ValueType::kDecimal;
-  Write(is_json ? "json" : "");
-  Enclosed(is_json, [&] { type.kind == ValueType::kDouble ? Print(expr) : AsText(expr); });
-}
-
-// A column brings its collation along, but SQLite forgets it in a function's result. Each column
-// of dates has its own spelling.
-void SqlWriter::AsKey(const Expr& expr) {
-  const bool chooses =
-      expr.kind == Expr::kCase || (expr.kind == Expr::kCall && expr.args.size() > 1);
-  if (has_semantics_ && !is_stock_ && chooses && expr.type.kind == ValueType::kDateTime) {
-    Write("mysql_datetime(");
-    Print(expr);
-    return Write(", 6)");
-  }
-  if (!has_semantics_ || expr.kind == Expr::kColumn || expr.kind == Expr::kCollate ||
-      expr.type.kind != ValueType::kText || expr.type.collation != ValueType::kIgnoresCase) {
-    return Print(expr);
-  }
-  Print(expr, kCollate);
-  Write(" COLLATE ", sql::SqliteName(expr.type.folding));
-}
-
-void SqlWriter::AsSortKey(const Expr& expr) {
-  const sql::Collation collation = CollationOf(expr.type, sql::Collation::kBinary);
-  if (collation == sql::Collation::kBinary) return AsKey(expr);
-  Write(sql::IsUnicode(collation) ? "mysql_sort_key(" : "lower(");
-  Print(expr);
-  Write(sql::IsUnicode(collation) ? Text(", '", sql::SqliteName(collation), "')") : ")");
+  const std::string sql = CastTemplate(expr, is_stock_);
+  if (!sql.empty()) return Template(sql, expr);
+  cursor_.Refuse(Text("CAST to ", expr.text),
+                 "use SIGNED, DECIMAL, DOUBLE, CHAR, BINARY, JSON, DATE, TIME or DATETIME");
 }
 
 }  // namespace sextant::mysql

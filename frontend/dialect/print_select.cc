@@ -116,6 +116,8 @@ void SqlWriter::Print(const std::vector<ResultColumn>& columns) {
     if (column.value.type.kind == ValueType::kDecimal || column.value.kind == Expr::kSubquery ||
         column.value.kind == Expr::kUnary)
       NeedSchema();
+    if (!column.spelled_out.empty())
+      return List(column.spelled_out, [this](const Expr& one) { Print(one); });
     AsKey(column.value);
     const std::string_view name = column.alias.value_or(DerivedName(column));
     if (name.empty() && !column.alias.has_value()) return;
@@ -221,7 +223,7 @@ void SqlWriter::OrderBy(const std::vector<Ordering>& order, bool is_of_compound)
     const bool is_json = key.value.type.kind == ValueType::kJson && key.value.kind != Expr::kColumn;
     if (is_of_compound) {
       Print(key.value);
-    } else if (!AsPosition(key.value)) {
+    } else if (!AsPosition(key.column.has_value() ? *key.column : key.value)) {
       is_json ? AsNumber(key.value) : AsKey(key.value);
     }
     Write(key.direction.empty() ? "" : " ", key.direction, key.nulls.empty() ? "" : " ", key.nulls);

@@ -24,9 +24,9 @@ std::string InQuotes(std::string_view text, char quote) {
   return quoted;
 }
 
-SqlWriter DefinitionOf(Cursor& cursor, const Select& select, Schema* schema) {
+SqlWriter DefinitionOf(Cursor& cursor, const Select& select, Schema* schema, Typer::Stars stars) {
   SqlWriter out(cursor, schema, /*is_definition=*/true);
-  if (cursor.ok()) Typer(cursor, schema).Resolve(select);
+  if (cursor.ok()) Typer(cursor, schema, stars).Resolve(select);
   out.Print(select);
   return out;
 }
@@ -56,12 +56,12 @@ std::string ExpressionSql(Cursor& cursor, const Expr& expr, Schema* schema,
 }
 
 std::string SelectSql(Cursor& cursor, const Select& select, Schema* schema) {
-  return DefinitionOf(cursor, select, schema).TakeSql();
+  return DefinitionOf(cursor, select, schema, Typer::Stars::kMerged).TakeSql();
 }
 
 // A query of the view would not know that it locks.
 std::string ViewSql(Cursor& cursor, const Select& select, Schema* schema) {
-  SqlWriter out = DefinitionOf(cursor, select, schema);
+  SqlWriter out = DefinitionOf(cursor, select, schema, Typer::Stars::kOuter);
   if (out.locks())
     cursor.Refuse("FOR UPDATE in a view", "write it in the query that reads the view");
   return out.TakeSql();

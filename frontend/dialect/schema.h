@@ -15,7 +15,8 @@ struct ColumnInfo {
   std::string default_sql;    // empty: it has none
   std::string on_update_sql;  // of ON UPDATE CURRENT_TIMESTAMP
   sql::Collation collation = sql::Collation::kBinary;
-  bool is_indexed = false;  // part of any index
+  bool is_indexed = false;   // part of any index
+  bool leads_index = false;  // the first part of one
   bool is_rowid = false;
   bool is_generated = false;
   bool is_not_null = false;

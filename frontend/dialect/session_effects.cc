@@ -171,7 +171,7 @@ SessionEffects ParseSet(Cursor& cursor, std::vector<ResultColumn>* values) {
     if (cursor.Accept("TRANSACTION")) {
       ParseCharacteristics(cursor, word.empty() ? kNextScope : scope, &effects);
     } else if (!cursor.AcceptAny({"NAMES", "CHARACTER SET", "CHARSET"}).empty()) {
-      VariableChange change{.name = "@@character_set_client"};
+      VariableChange change{.name = "@@character_set_connection"};
       cursor.Accept("=");
       if (!cursor.Accept("DEFAULT")) change.constant = std::string(cursor.ExpectName());
       AddChange(cursor, std::move(change), &effects);

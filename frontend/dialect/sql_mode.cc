@@ -1,6 +1,8 @@
 // See sql_mode.h.
 #include "frontend/dialect/sql_mode.h"
 
+#include <utility>
+
 #include "common/base/text.h"
 #include "frontend/dialect/mysql_lists.h"
 #include "frontend/dialect/name_list.h"
@@ -12,9 +14,8 @@ namespace {
 // what is always so: blanks may follow a function's name, and no directory or engine is chosen.
 constexpr std::string_view kAcceptedModes =
     "ERROR_FOR_DIVISION_BY_ZERO,IGNORE_SPACE,NO_AUTO_VALUE_ON_ZERO,NO_DIR_IN_CREATE,"
-    "NO_ENGINE_SUBSTITUTION,NO_UNSIGNED_SUBTRACTION,NO_ZERO_DATE,NO_ZERO_IN_DATE,ONLY_FULL_GROUP_"
-    "BY,"
-    "PIPES_AS_CONCAT,STRICT_ALL_TABLES,STRICT_TRANS_TABLES,TRADITIONAL";
+    "NO_ENGINE_SUBSTITUTION,NO_UNSIGNED_SUBTRACTION,NO_ZERO_DATE,NO_ZERO_IN_DATE,"
+    "ONLY_FULL_GROUP_BY,PIPES_AS_CONCAT,STRICT_ALL_TABLES,STRICT_TRANS_TABLES,TRADITIONAL";
 constexpr std::string_view kTraditionalModes =
     "STRICT_TRANS_TABLES,STRICT_ALL_TABLES,NO_ZERO_IN_DATE,NO_ZERO_DATE,ERROR_FOR_DIVISION_BY_ZERO,"
     "NO_ENGINE_SUBSTITUTION";
@@ -25,7 +26,27 @@ constexpr std::string_view kOtherModesOfMariadb =
     "DB2,EMPTY_STRING_IS_NULL,MAXDB,MSSQL,MYSQL323,MYSQL40,NO_FIELD_OPTIONS,NO_KEY_OPTIONS,"
     "NO_TABLE_OPTIONS,ORACLE,POSTGRESQL,SIMULTANEOUS_ASSIGNMENT";
 
+constexpr std::pair<sql::Collation, SqlMode> kLiteralModes[] = {
+    {sql::Collation::kBinary, kLiteralsBinary},
+    {sql::Collation::kUca400, kLiteralsUca400},
+    {sql::Collation::kUca520, kLiteralsUca520},
+    {sql::Collation::kUca900, kLiteralsUca900}};
+
 }  // namespace
+
+uint32_t BitOfLiterals(sql::Collation collation) {
+  for (const auto& [one, bit] : kLiteralModes) {
+    if (one == collation) return bit;
+  }
+  return 0;
+}
+
+sql::Collation CollationOfLiterals(uint32_t modes) {
+  for (const auto& [collation, bit] : kLiteralModes) {
+    if ((modes & bit) != 0) return collation;
+  }
+  return sql::Collation::kGeneral;
+}
 
 absl::StatusOr<std::string> ReadSqlMode(std::string_view value) {
   constexpr size_t kMaxModeBytes = 2048;

@@ -102,6 +102,10 @@ class SqlWriter {
   void ReplaceNulls() { replaces_nulls_ = true; }
   // The parameter with the answers to calls for named locks (lock_calls.h). Unset: there is none.
   void SetLockAnswers(std::optional<uint32_t> slot) { lock_answers_ = slot; }
+  // The parameter with group_concat_max_len.
+  void SetConcatLimit(uint32_t slot) { concat_limit_ = slot; }
+  // In a strict write, a result beyond that limit is an error.
+  void RefuseCuts() { refuses_cuts_ = true; }
 
   bool has_semantics() const { return has_semantics_; }
   bool is_definition() const { return is_definition_; }
@@ -110,6 +114,7 @@ class SqlWriter {
   // Whether any query in the statement has FOR UPDATE or FOR SHARE, and whether any has FROM.
   bool locks() const { return locks_; }
   bool reads_tables() const { return reads_tables_; }
+  bool has_group_concat() const { return has_group_concat_; }
   const std::string& warning() const { return warning_; }
   size_t used_slots() const { return next_slot_; }
   std::string TakeSql() { return std::move(sql_); }
@@ -117,6 +122,8 @@ class SqlWriter {
   Rendered TakeRendered();
 
  private:
+  static constexpr size_t kMaxOperands = 120;  // SQLite's functions take 127 arguments
+
   void Append(std::string_view text);
   template <typename PrintInside>
   void Enclosed(bool is_needed, PrintInside print) {
@@ -144,6 +151,8 @@ class SqlWriter {
   void Divisor(const Expr& expr, Binding place = kLoosest);
   bool IsExactArithmetic(const Expr& expr) const;
   void DateSum(const Expr& date, const Expr& amount, bool subtracts);
+
+  // print_conversion.cc
   void AsNumber(const Expr& expr, Binding place = kLoosest);
   void AsText(const Expr& expr, Binding place = kLoosest);
   void AsJson(const Expr& expr);
@@ -158,6 +167,7 @@ class SqlWriter {
   void Converted(const Expr& value, const ColumnInfo& column);
 
   // print_comparison.cc
+  ConversionOptions Options() const;
   void Comparison(const Expr& expr);
   void Compare(const Expr& left, std::string_view by, const Expr& right);
   void Between(const Expr& expr);
@@ -196,6 +206,7 @@ class SqlWriter {
   void Extreme(const Expr& call);
   void CountDistinct(const Expr& call);
   void GroupConcat(const Expr& call);
+  void WholeGroupConcat(const Expr& call);
   void ContainsPath(const Expr& call);
   void CheckJsonPath(const Expr& path);
   void CallSuffix(const Expr& call);
@@ -224,7 +235,8 @@ class SqlWriter {
   bool locks_ = false, reads_tables_ = false;
   bool refuses_zero_divisor_ = false;  // the value under way goes into a column, in strict mode
   bool ignores_errors_ = false, checks_nulls_ = false, replaces_nulls_ = false;
-  std::optional<uint32_t> lock_answers_;
+  bool has_group_concat_ = false, refuses_cuts_ = false;
+  std::optional<uint32_t> lock_answers_, concat_limit_;
   std::string warning_;
   std::optional<std::string_view> upsert_alias_;
   int queries_ = 0;  // that are being written

@@ -121,6 +121,7 @@ Plan DataPlan(std::string_view explain, ParsedStatement* parsed) {
             .is_silent = is_silent,
             .verb = statement.verb,
             .reads_tables = out.reads_tables(),
+            .has_group_concat = out.has_group_concat(),
             .has_where = statement.has_where,
             .has_limit = statement.has_limit,
             .is_plain_insert = statement.is_plain_insert};
@@ -164,7 +165,9 @@ absl::StatusOr<Plan> Dispatch(ParsedStatement* parsed) {
 absl::StatusOr<TypedSql> PrintTyped(Cursor& cursor, const ParsedStatement& parsed, Schema& schema) {
   SqlWriter out(cursor, &schema, /*is_definition=*/false);
   const bool has_shape = !parsed.text.empty() && !parsed.cursor.literals().empty();
-  if (has_shape && parsed.explain.empty()) out.BindLiterals(parsed.slots);
+  size_t slots = parsed.slots;
+  if (cursor.has_mode(kCutsConcat)) out.SetConcatLimit(slots++);
+  if (has_shape && parsed.explain.empty()) out.BindLiterals(slots);
   DataStatement statement = Print(cursor, parsed, &schema, &out);
   RETURN_IF_ERROR(cursor.status());
   TypedSql typed{.sql = out.TakeSql(),
@@ -182,7 +185,8 @@ absl::StatusOr<TypedSql> PrintTyped(Cursor& cursor, const ParsedStatement& parse
 }
 
 absl::StatusOr<TypedSql> Typed(const sql::MysqlMode& mode, Schema& schema) {
-  const uint32_t modes = schema.has_mysql_semantics() ? mode.modes : 0;
+  const uint32_t modes =
+      schema.has_mysql_semantics() ? mode.modes : mode.modes & kModesWithoutSemantics;
   // A frontend parses without modes.
   const bool reads_otherwise =
       (modes & kPipesAsOr) != 0 && mode.source.find("||") != std::string::npos;

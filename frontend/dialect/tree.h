@@ -103,8 +103,9 @@ struct Expr {
 
 struct Ordering {
   Expr value;
-  std::string_view direction;  // empty, ASC or DESC
-  std::string_view nulls;      // empty, NULLS FIRST or NULLS LAST
+  std::string_view direction;          // empty, ASC or DESC
+  std::string_view nulls;              // empty, NULLS FIRST or NULLS LAST
+  mutable std::optional<Expr> column;  // set by the Typer if `value` is the position of a column
 };
 
 struct Window {
@@ -126,7 +127,8 @@ struct CallClauses {
 struct ResultColumn {
   Expr value;
   std::optional<std::string_view> alias;
-  std::string_view source;  // MySQL names a column without an alias by it
+  std::string_view source;                // MySQL names a column without an alias by it
+  mutable std::vector<Expr> spelled_out;  // set by the Typer if they are written in place of a star
 };
 
 // A table in FROM, and how it is joined to those before it.

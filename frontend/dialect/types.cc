@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <optional>
 #include <tuple>
 #include <utility>
 
@@ -15,7 +16,6 @@
 namespace sextant::mysql {
 namespace {
 
-constexpr size_t kMaxColumns = 2000;  // of a result in SQLite
 constexpr size_t kMaxSteps = 100'000'000;
 constexpr int kMaxScale = 30;
 constexpr int kDivisionScale = 4;  // MySQL's div_precision_increment
@@ -128,6 +128,21 @@ Expr ResultOfQuery(Cursor& cursor, const Expr& value, const TypedColumns& column
                         .column = column.info});
   }
   return is_row ? row : row.args[0];
+}
+
+// What the 2 of ORDER BY 2 stands for, if that is a column of a table.
+std::optional<Expr> ColumnAtPosition(const Expr& key, const SelectCore& core,
+                                     const TypedColumns& columns) {
+  size_t position = 0;
+  if (key.kind == Expr::kNumber) std::from_chars(key.text.begin(), key.text.end(), position);
+  if (position == 0 || position > columns.size() || core.nested != nullptr) return std::nullopt;
+  const TypedColumn& column = columns[position - 1];
+  if (column.info == nullptr || column.source == nullptr) return std::nullopt;
+  for (const ResultColumn& named : core.columns) {
+    if (named.value.column == column.info && named.value.source == column.source)
+      return named.value;
+  }
+  return column.Reference();
 }
 
 void Rename(const std::vector<std::string_view>& names, TypedColumns* columns) {
@@ -436,26 +451,22 @@ void Typer::Resolve(const Limits& limits) {
 }
 
 // Empty if a star stands for columns that are not known.
-TypedColumns Typer::Resolve(const std::vector<ResultColumn>& columns) {
+TypedColumns Typer::Resolve(const std::vector<ResultColumn>& columns,
+                            const std::vector<Source>& from) {
   TypedColumns result;
   bool is_known = true;
   for (const ResultColumn& column : columns) {
     const Expr& value = column.value;
+    column.spelled_out.clear();
     if (value.kind != Expr::kStar) {
       Resolve(value);
-      result.push_back(
-          {column.alias.value_or(value.kind == Expr::kColumn ? value.text : column.source),
-           value.type, value.column, value.source});
-      continue;
-    }
-    Spend(tables_.size());
-    for (size_t i = own_tables_; i < tables_.size() && is_known && cursor_.ok(); ++i) {
-      const Visible& table = tables_[i];
-      if (!value.table.empty() && !EqualsIgnoringCase(table.name, value.table)) continue;
-      const bool is_merged = value.table.empty() && table.source != nullptr &&
-                             (table.source->is_natural || !table.source->using_columns.empty());
-      is_known = !table.columns.empty() && !is_merged && result.size() < kMaxColumns;
-      for (const TypedColumn& one : table.columns) result.emplace_back(one).source = table.source;
+      const bool is_name = value.kind == Expr::kColumn || value.kind == Expr::kText;
+      result.push_back({column.alias.value_or(is_name ? value.text : column.source), value.type,
+                        value.column, value.source});
+    } else if (is_known && result.size() < kMaxColumns) {
+      const TypedColumns more = ResolveStar(column, from);
+      is_known = !more.empty();
+      result.insert(result.end(), more.begin(), more.end());
     }
   }
   return is_known ? result : TypedColumns();
@@ -463,8 +474,11 @@ TypedColumns Typer::Resolve(const std::vector<ResultColumn>& columns) {
 
 TypedColumns Typer::Resolve(const SelectCore& core, const Limits* limits) {
   const size_t outer = std::exchange(own_tables_, tables_.size());
+  const int step = core.nested == nullptr ? 1 : 0;
+  depth_ += step;
   Declare(core.from);
-  TypedColumns columns = core.nested != nullptr ? Resolve(*core.nested) : Resolve(core.columns);
+  TypedColumns columns =
+      core.nested != nullptr ? Resolve(*core.nested) : Resolve(core.columns, core.from);
   for (const std::vector<Expr>& row : core.rows) {
     for (const Expr& value : row) Resolve(value);
   }
@@ -476,16 +490,25 @@ TypedColumns Typer::Resolve(const SelectCore& core, const Limits* limits) {
     Add(&tables_, {"", columns});  // these clauses see the aliases
   }
   if (core.having.has_value()) Resolve(*core.having);
-  if (limits != nullptr) Resolve(*limits);
+  if (limits != nullptr) {
+    Resolve(*limits);
+    Spend(limits->order.size() * core.columns.size());
+    for (const Ordering& key : limits->order) {
+      if (cursor_.ok()) key.column = ColumnAtPosition(key.value, core, columns);
+    }
+  }
   if (cursor_.ok() && cursor_.has_mode(kOnlyFullGroupBy))
     cursor_.Fail(CheckGrouping(core, limits, *this));
   tables_.resize(std::exchange(own_tables_, outer));
+  depth_ -= step;
   return columns;
 }
 
 TypedColumns Typer::Resolve(const Select& select, const CommonTable* recursive) {
   const size_t outer = common_tables_.size();
+  ++depth_;
   Declare(select.with);
+  --depth_;
   TypedColumns columns =
       Resolve(select.cores[0], select.cores.size() == 1 ? &select.limits : nullptr);
   if (recursive != nullptr) {  // as in MySQL, the first part gives the types

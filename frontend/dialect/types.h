@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -32,19 +33,37 @@ struct TypedColumn {
   ValueType type;
   const ColumnInfo* info = nullptr;
   const Source* source = nullptr;
+
+  // It must have a source.
+  Expr Reference() const {
+    return {.kind = Expr::kColumn,
+            .text = name,
+            .table = source->visible_name(),
+            .type = type,
+            .column = info,
+            .source = source};
+  }
 };
 using TypedColumns = std::vector<TypedColumn>;
 
 class Typer {
  public:
+  // Which stars are spelled out, with mysql_semantics. kMerged: those over USING or NATURAL, whose
+  // columns SQLite would give in another order. kOuter: also those outside subqueries.
+  enum class Stars : uint8_t { kNone, kMerged, kOuter };
+
   // `schema` may be null.
-  Typer(Cursor& cursor, Schema* schema) : cursor_(cursor), schema_(schema) {}
+  Typer(Cursor& cursor, Schema* schema, Stars stars = Stars::kMerged)
+      : cursor_(cursor),
+        schema_(schema),
+        stars_(schema != nullptr && schema->has_mysql_semantics() ? stars : Stars::kNone) {}
 
   void Resolve(const Expr& expr);
   void Resolve(const Limits& limits);
   // `recursive`: the common table that it defines, and can read.
   TypedColumns Resolve(const Select& select, const CommonTable* recursive = nullptr);
-  TypedColumns Resolve(const std::vector<ResultColumn>& columns);
+  TypedColumns Resolve(const std::vector<ResultColumn>& columns,
+                       const std::vector<Source>& from = {});
   // These make names visible to what is resolved later.
   void Declare(const With& with);
   void Declare(const std::vector<Source>& sources);
@@ -54,6 +73,8 @@ class Typer {
   const TableInfo* Find(const Source& source) const;
 
  private:
+  static constexpr size_t kMaxColumns = 2000;  // of a result in SQLite
+
   struct Visible {
     std::string_view name;
     TypedColumns columns;
@@ -71,10 +92,17 @@ class Typer {
   // Bounds the work and memory of a statement whose sources have very many columns.
   void Spend(size_t steps);
 
+  // stars.cc. Each result is empty if the columns are not known.
+  TypedColumns ResolveStar(const ResultColumn& star, const std::vector<Source>& from);
+  TypedColumns ColumnsOfJoin(const std::vector<Source>& sources);
+  TypedColumns ColumnsOfOperand(const Source& source);
+
   Cursor& cursor_;
   Schema* const schema_;
+  const Stars stars_;
   std::vector<Visible> tables_, common_tables_;  // the innermost last
   size_t own_tables_ = 0;                        // where those of the current query begin
+  int depth_ = 0;  // of the current query, where parentheses do not count
   size_t steps_ = 0;
   sql::MemoryReservation memory_;
 };

@@ -16,6 +16,7 @@
 #include "frontend/dialect/name_list.h"
 #include "frontend/dialect/sql_mode.h"
 #include "frontend/dialect/tokens.h"
+#include "sql/collation/names.h"
 
 namespace sextant::mysql {
 namespace {
@@ -103,7 +104,7 @@ constexpr Variable kVariables[] = {
     {"server_id", "1", Variable::kFixed},
     {"server_uuid", "", Variable::kFixed},
     {"sql_auto_is_null", "OFF", Variable::kFixed},
-    {"sql_big_selects", "ON", Variable::kWarned},
+    {"sql_big_selects", "ON", Variable::kFixed},
     {"sql_generate_invisible_primary_key", "OFF", Variable::kFixed},
     {"sql_log_bin", "ON", Variable::kOwnRule},
     {"sql_mode", "", Variable::kOwnRule},
@@ -147,11 +148,10 @@ constexpr std::string_view kWithoutEffect =
     "myisam_stats_method,net_retry_count,old_alter_table,optimizer_max_subgraph_pairs,"
     "optimizer_prune_level,optimizer_search_depth,optimizer_switch,optimizer_trace_features,"
     "optimizer_trace_limit,optimizer_trace_max_mem_size,optimizer_trace_offset,preload_buffer_size,"
-    "print_identified_with_as_hex,profiling_history_size,query_alloc_block_size,query_prealloc_"
-    "size,"
-    "range_alloc_block_size,range_optimizer_max_mem_size,read_buffer_size,read_rnd_buffer_size,"
-    "secondary_engine_cost_threshold,select_into_buffer_size,select_into_disk_sync,"
-    "select_into_disk_sync_delay,show_create_table_skip_secondary_engine,"
+    "print_identified_with_as_hex,profiling_history_size,query_alloc_block_size,"
+    "query_prealloc_size,range_alloc_block_size,range_optimizer_max_mem_size,read_buffer_size,"
+    "read_rnd_buffer_size,secondary_engine_cost_threshold,select_into_buffer_size,"
+    "select_into_disk_sync,select_into_disk_sync_delay,show_create_table_skip_secondary_engine,"
     "show_gipk_in_create_table_and_information_schema,show_old_temporals,sort_buffer_size,"
     "sql_buffer_result,sql_log_off,tmp_table_size,transaction_alloc_block_size,"
     "transaction_allow_batching,transaction_prealloc_size,updatable_views_with_limit,"
@@ -194,8 +194,8 @@ absl::StatusOr<Named> FindVariable(std::string_view typed) {
 std::string OnOrOff(bool is_on) { return is_on ? "ON" : "OFF"; }
 
 // Null: it is not set.
-const std::string* OwnSqlMode(const Session& session) {
-  const auto set = session.variables.find("sql_mode");
+const std::string* OwnText(const Session& session, std::string_view name) {
+  const auto set = session.variables.find(name);
   return set != session.variables.end() ? std::get_if<std::string>(&set->second) : nullptr;
 }
 
@@ -203,7 +203,7 @@ const std::string* OwnSqlMode(const Session& session) {
 std::string ShownValue(const Variable& variable, const Session& session) {
   const std::string_view name = variable.name;
   if (name == "sql_mode")
-    return SqlModeInForce(OwnSqlMode(session), session.settings.mysql_semantics);
+    return SqlModeInForce(OwnText(session, name), session.settings.mysql_semantics);
   if (const auto set = session.variables.find(KeyOf(name)); set != session.variables.end()) {
     return variable.use == Variable::kSwitch ? OnOrOff(set->second == sql::Value(int64_t{1}))
                                              : sql::ToText(set->second);
@@ -283,13 +283,41 @@ absl::Status SetSqlMode(const std::string& value, Session* session,
   return absl::OkStatus();
 }
 
+absl::Status SetConcatLimit(std::string_view name, const std::string& value, Session* session) {
+  double bytes = 0;
+  if (!absl::SimpleAtod(value, &bytes) || std::isnan(bytes))
+    return WrongValue(name, "a number of bytes", value);
+  session->variables.erase(std::string(name));
+  if (bytes < UINT32_MAX)
+    session->variables[std::string(name)] = static_cast<int64_t>(std::max(bytes, 4.0));
+  return absl::OkStatus();
+}
+
 // There is no such limit. Programs raise it to be rid of it, and only one that lowers it wants it.
-absl::Status LiftLimit(std::string_view name, const std::string& value, double mysql_default) {
-  double number = 0;
-  if (!absl::SimpleAtod(value, &number)) return WrongValue(name, "a number", value);
-  if (number >= mysql_default) return absl::OkStatus();
+absl::Status LiftRecursionLimit(std::string_view name, const std::string& value) {
+  constexpr int kMysqlDefault = 1000;
+  double depth = 0;
+  if (!absl::SimpleAtod(value, &depth)) return WrongValue(name, "a number", value);
+  if (depth >= kMysqlDefault) return absl::OkStatus();
   return absl::UnimplementedError(
-      Text(name, " below ", mysql_default, " is not supported: there is no such limit"));
+      Text(name, " below ", kMysqlDefault, " is not supported: there is no such limit"));
+}
+
+// Drivers name a collation when they connect, and would stop at an error. Returns a warning.
+std::string SetConnectionCollation(const Named& named, const std::string& value, Session* session) {
+  const std::string wanted = sql::NormalMysqlName(value), nearest = sql::NearestMysqlName(wanted);
+  session->variables.erase(named.key);
+  if (!session->settings.mysql_semantics) {
+    if (!wanted.ends_with("_ci")) return "";
+    return "collation_connection has no effect, because mysql_semantics is off";
+  }
+  const sql::Collation collation = sql::CollationOfMysql(nearest);
+  if (nearest.empty() || collation == sql::Collation::kNoCase) {
+    return Text("collation_connection cannot be ", wanted, ", so ",
+                ShownValue(*named.variable, *session), " is used");
+  }
+  session->variables[named.key] = std::string(sql::MysqlName(collation));
+  return sql::SubstitutionWarning(wanted);
 }
 
 absl::Status SetByOwnRule(const Named& named, const std::string& value, Session* session,
@@ -297,11 +325,11 @@ absl::Status SetByOwnRule(const Named& named, const std::string& value, Session*
   const std::string_view name = named.variable->name;
   if (name.starts_with("max_")) return SetTimeLimit(name, value, session);
   if (name == "sql_mode") return SetSqlMode(value, session, warnings);
-  if (name == "group_concat_max_len") return LiftLimit(name, value, 1024);
-  if (name == "cte_max_recursion_depth") return LiftLimit(name, value, 1000);
+  if (name == "group_concat_max_len") return SetConcatLimit(name, value, session);
+  if (name == "cte_max_recursion_depth") return LiftRecursionLimit(name, value);
   if (name == "collation_connection") {
-    if (value.ends_with("_CI") != ShownValue(*named.variable, *session).ends_with("_ci"))
-      warnings->push_back(Text(name, " has no effect: use COLLATE to compare two literals"));
+    std::string warning = SetConnectionCollation(named, value, session);
+    if (!warning.empty()) warnings->push_back(std::move(warning));
     return absl::OkStatus();
   }
   if (name == "sql_log_bin") {  // dumps switch it off, and must load
@@ -399,9 +427,7 @@ std::optional<int64_t> Session::Number(std::string_view name) const {
 }
 
 bool Session::Contains(std::string_view name, std::string_view text) const {
-  const auto found = variables.find(name);
-  if (found == variables.end()) return false;
-  const auto* const value = std::get_if<std::string>(&found->second);
+  const std::string* const value = OwnText(*this, name);
   return value != nullptr && value->find(text) != std::string::npos;
 }
 
@@ -417,8 +443,11 @@ size_t Session::variable_bytes() const {
 }
 
 uint32_t Session::modes() const {
-  const std::string* const own = OwnSqlMode(*this);
-  return own != nullptr ? BitsOfSqlMode(*own) : 0;
+  uint32_t bits = Number("sql_safe_updates") == 1 ? uint32_t{kSafeUpdates} : 0;
+  if (const std::string* const own = OwnText(*this, "sql_mode")) bits |= BitsOfSqlMode(*own);
+  if (const std::string* const name = OwnText(*this, "collation_connection"))
+    bits |= BitOfLiterals(sql::CollationOfMysql(*name));
+  return bits;
 }
 
 absl::StatusOr<sql::Value> VariableValue(std::string_view name, const Session& session) {
@@ -468,6 +497,7 @@ absl::Status SetVariable(std::string_view name, const std::optional<sql::Value>&
       return absl::OkStatus();
     return absl::UnimplementedError(Text("setting ", named.key, " is not supported: leave it out"));
   }
+  if (named.key == "character_set_connection") session->variables.erase("collation_connection");
   if (value.has_value())
     return SetSystemVariable(named, Upper(sql::ToText(*value)), session, warnings);
   session->variables.erase(named.key);

@@ -296,9 +296,7 @@ void MysqlConnection::OnCommand() {
     replication::Job job = replication_->Take(packet_);
     if (job != nullptr && replication_->commits_first()) {
       after_commit_ = std::exchange(job, nullptr);
-      packet_ =
-          "\x03"
-          "COMMIT";  // COM_QUERY
+      packet_ = "\3COMMIT";  // COM_QUERY
     }
     if (job == nullptr) {
       conversation_->Begin(packet_, number_ + 1, [this] {

@@ -6,6 +6,7 @@
 
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "frontend/dialect/sql_mode.h"
 #include "sql/session/session_registry.h"
 
 namespace sextant::mysql {
@@ -200,6 +201,11 @@ std::optional<sql::Request> Statements::StartSql(const Run& run) {
     return std::nullopt;
   }
   statement.parameters = *std::move(parameters);
+  const std::optional<int64_t> concat_limit = session_.Number("group_concat_max_len");
+  if (plan.has_group_concat && concat_limit.has_value() && !is_on_old_node_) {
+    statement.mysql->modes |= kCutsConcat;
+    statement.parameters.emplace_back(*concat_limit);
+  }
   if (plan.kind == Plan::kSet && !plan.reads_tables) return Ask({}, std::move(statement));
   return AskInTransaction(plan, std::move(statement));
 }

@@ -43,6 +43,23 @@ std::string MomentCondition(const std::string& name, const ColumnType& type) {
           : Text(" AND ", name, " BETWEEN '1970-01-01 00:00:01' AND '2038-01-19 03:14:07~'"));
 }
 
+// SQLite's own functions know only milliseconds, so the fraction is rounded apart from the rest.
+std::string RoundedMoment(const std::string& sql, const ColumnType& type) {
+  const int64_t digits = std::clamp<int64_t>(type.length.value_or(0), 0, 6);
+  if (digits == 0) {  // SQLite would first round .4995 to .5
+    return Text("coalesce(datetime(replace(", sql, ", '.499', '.0'), '+0.5 seconds'), ", sql, ")");
+  }
+  const std::string zero = ZeroMoment(type);
+  std::string padded = Text("substr((", sql, ") || substr('", zero, "', length(", sql,
+                            ") + 1), 1, ", zero.size(), ")");
+  if (digits == 6) return padded;
+  // One digit more than is kept, behind a 1 that becomes 2 if the rounding carries.
+  const std::string fraction = Text("('1' || substr(", sql, ", 21, ", digits + 1, ")) + 5");
+  return Text("coalesce(iif(length(", sql, ") > ", zero.size(), ", datetime(substr(", sql,
+              ", 1, 19), (substr(", fraction, ", 1, 1) - 1) || ' seconds') || '.' || substr(",
+              fraction, ", 2, ", digits, "), NULL), ", padded, ")");
+}
+
 // It is true or NULL for NULL. Empty: all values fit, or another rule sees to them.
 std::string FitCondition(const std::string& name, const ColumnType& type) {
   const int64_t length = type.length.value_or(0);
@@ -181,11 +198,7 @@ std::string ConvertedSql(const std::string& sql, const ColumnType& type) {
     case Family::kDate:
       return Text("substr(", sql, ", 1, 10)");
     case Family::kDateTime:
-      if (type.length.value_or(0) == 0) {
-        return Text("coalesce(datetime(", sql, ", '+0.5 seconds'), ", sql, ")");
-      }
-      return Text("substr((", sql, ") || substr('", ZeroMoment(type), "', length(", sql,
-                  ") + 1), 1, ", ZeroMoment(type).size(), ")");
+      return RoundedMoment(sql, type);
     case Family::kTime:
       return Text("substr(", sql, ", instr(", sql, ", ' ') + 1)");
     default:

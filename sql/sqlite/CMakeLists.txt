@@ -11,7 +11,7 @@ sextant_library(sextant_old_values SOURCES old_values.cc DEPS sextant_schema sex
 target_compile_definitions(sextant_old_values PUBLIC SQLITE_ENABLE_PREUPDATE_HOOK)
 # sextant_mysql_functions: those that the translation of MySQL's SQL calls.
 sextant_library(sextant_mysql_functions
-                SOURCES decimal.cc mysql_collated.cc mysql_dates.cc mysql_functions.cc mysql_json.cc mysql_moment.cc mysql_numbers.cc mysql_texts.cc
+                SOURCES decimal.cc mysql_collated.cc mysql_dates.cc mysql_functions.cc mysql_json.cc mysql_json_set.cc mysql_moment.cc mysql_numbers.cc mysql_texts.cc
                 DEPS sextant_base sextant_schema sextant_sqlite_query sextant_json sextant_sql_memory sextant_sql_text SQLite::SQLite3 OpenSSL::Crypto absl::str_format absl::time)
 # sextant_newer_functions: those of later releases of SQLite, for every connection to a user's database.
 sextant_library(sextant_newer_functions

@@ -51,6 +51,7 @@ std::span<const Definition> TextFunctions();
 std::span<const Definition> CollatedFunctions();
 std::span<const Definition> DateFunctions();
 std::span<const Definition> JsonFunctions();
+std::span<const Definition> JsonSetFunctions();
 void DefineAggregates(sqlite3* db);
 
 // A number as MySQL writes it: with so many digits after the point, or as a double if `scale` < 0.

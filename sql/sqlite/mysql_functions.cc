@@ -88,7 +88,7 @@ void Call::Return(const Value& result) {
 void DefineMysqlFunctions(sqlite3* db) {
   using namespace mysql_functions;
   for (const auto definitions : {NumberFunctions(), TextFunctions(), CollatedFunctions(),
-                                 DateFunctions(), JsonFunctions()}) {
+                                 DateFunctions(), JsonFunctions(), JsonSetFunctions()}) {
     for (const Definition& definition : definitions) {
       sqlite3_create_function_v2(
           db, definition.name, -1, SQLITE_UTF8 | SQLITE_INNOCUOUS | SQLITE_DETERMINISTIC,

@@ -96,6 +96,17 @@ Value RightPart(Call& call) {
   return text.Like(text.Part(text.size() - CountAt(call, 1), kEndless));
 }
 
+// (result of GROUP_CONCAT(), most bytes, whether it is binary, whether a cut is an error)
+Value CutConcat(Call& call) {
+  const std::string_view text = call.text(0);
+  auto size = static_cast<size_t>(CountAt(call, 1));
+  if (text.size() <= size) return call.value(0);
+  if (call.integer(3) != 0)
+    return call.Fail(1260, "A row was cut by GROUP_CONCAT(): raise group_concat_max_len");
+  while (call.integer(2) == 0 && size > 0 && (text[size] & 0xc0) == 0x80) --size;
+  return std::string(text.substr(0, size));
+}
+
 // In linear time, unlike std::string_view::find.
 size_t Search(std::string_view text, std::string_view part, size_t from) {
   const void* const found =
@@ -283,6 +294,7 @@ constexpr Definition kTextFunctions[] = {
     {"mysql_concat_ws", 2, JoinWith, true},
     {"mysql_substring", 2, Substring},
     {"mysql_right", 2, RightPart},
+    {"mysql_cut", 4, CutConcat},
     {"mysql_substring_index", 3, SubstringIndex},
     {"mysql_locate", 2, Locate},
     {"mysql_insert", 4, InsertPart},
