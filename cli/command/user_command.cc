@@ -109,8 +109,7 @@ absl::Status CheckChange(std::vector<User> users, const std::string& name,
   return absl::FailedPreconditionError(
       is_first
           ? "once a user exists, every client must log in, and only admins can manage users: make "
-            "the "
-            "first user an admin (--role admin)"
+            "the first user an admin (--role admin)"
           : Text(name,
                  " is the last admin, and only admins can manage users: add another admin first"));
 }
@@ -267,13 +266,23 @@ std::optional<std::string> FolderOfOpenShards(const GlobalOptions& options) {
   return has_shards ? std::optional(dir) : std::nullopt;
 }
 
+absl::Status TargetWithShards(const std::string& user, auth::Target target) {
+  return absl::FailedPreconditionError(Text(
+      "a sharded database cannot serve the target ", auth::TargetName(target),
+      ", because all its statements run on writers: give ", user, " the target any or primary"));
+}
+
 // A node of release 2d756be would store the user and go on admitting everybody. It has no TLS, and
 // does not report `takes_edges`.
 absl::Status CheckNodesObey(const GlobalOptions& options, const UserFlags& flags) {
-  const bool has_limits = flags.Applied({}).limits != auth::LoginLimits();
+  const auth::LoginLimits limits = flags.Applied({}).limits;
+  const bool has_limits = limits != auth::LoginLimits();
   ASSIGN_OR_RETURN(const std::vector<ComputeNodeAnswer> answers, AskAllComputeNodes(options));
   for (const ComputeNodeAnswer& answer : answers) {
     if (!answer.status.ok()) continue;
+    if (answer.status->is_shard() && auth::OnlyReads(limits.target)) {
+      return TargetWithShards(flags.name, limits.target);
+    }
     const char* lack = nullptr;
     if (has_limits && answer.status->login_target().empty())
       lack = "that would ignore --expires and --target";
@@ -389,9 +398,14 @@ std::string ListedLine(const User& user) {
   return line.erase(line.find_last_not_of(' ') + 1) + "\n";
 }
 
-absl::Status RunList(const GlobalOptions& options, const UserFlags&) {
+absl::StatusOr<std::vector<User>> ListUsers(const GlobalOptions& options) {
   ASSIGN_OR_RETURN(const auto endpoints, ComputeEndpoints(options));
-  const auto users = UserTable(client::Client(endpoints).NewSession().get()).List();
+  return UserTable(client::Client(endpoints).NewSession().get()).List();
+}
+
+absl::Status RunList(const GlobalOptions& options, const UserFlags&) {
+  const absl::StatusOr<std::vector<User>> users = ListUsers(options);
+
   if (!users.ok()) return ByOutcome(users.status());
   Json json = Json::array();
   std::string lines;
@@ -464,6 +478,14 @@ CLI::App* AddUserVerb(CLI::App* noun, Cli* cli, const char* name, const char* he
 }
 
 }  // namespace
+
+absl::Status CheckUsersMayHaveShards(const GlobalOptions& options) {
+  ASSIGN_OR_RETURN(const std::vector<User> users, ListUsers(options));
+  for (const User& user : users) {
+    if (auth::OnlyReads(user.limits.target)) return TargetWithShards(user.name, user.limits.target);
+  }
+  return absl::OkStatus();
+}
 
 absl::Status EnsureShardLogin(const GlobalOptions& options) {
   ASSIGN_OR_RETURN(const ClusterState state, LoadState(options.dir));

@@ -11,6 +11,8 @@
 
 namespace sextant::cli {
 
+// FAILED_PRECONDITION: a login has a target that no shard would serve.
+absl::Status CheckUsersMayHaveShards(const GlobalOptions& options);
 // In a local cluster with users and without TLS, gives the shards a login with which they reach
 // each other. It does nothing if they have one.
 absl::Status EnsureShardLogin(const GlobalOptions& options);

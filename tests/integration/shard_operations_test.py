@@ -286,8 +286,14 @@ class ShardOperationsTest(ClusterTest):
         self.sextant("cluster", "up", "--readers", "0", *SMALL)
         self.sql(SCHEMA)
         login = "ann:" + self.json("user", "add", "ann", "--role", "admin")["password"]
+        on_replicas = ["user", "add", "bob", "--role", "reader", "--target", "replica"]
+        self.sextant(*on_replicas, SEXTANT_LOGIN=login)
+        self.assertIn("give bob the target", self.attempt("shard", "split", "0", SEXTANT_LOGIN=login).stderr)
+        self.sextant("user", "remove", "bob", SEXTANT_LOGIN=login)
         self.sextant("shard", "split", "0", SEXTANT_LOGIN=login)
         self.expect_whole(SEXTANT_LOGIN=login)
+        self.assertIn("give bob the target", self.attempt(*on_replicas, SEXTANT_LOGIN=login).stderr)
+
 
 
 if __name__ == "__main__":
