@@ -74,7 +74,7 @@ TEST(Wire, EveryFieldOfARequestSurvives) {
 TEST(Wire, EveryFieldOfAResponseSurvives) {
   v1::SqlResponse message;
   Filler().Fill(&message);
-  message.set_database_settings(15);  // all that there are
+  message.set_database_settings(31);  // all that there are
   const std::string expected = message.DebugString();
   ToProto(FromProto(&message), &message);
   EXPECT_EQ(message.DebugString(), expected);
