@@ -18,7 +18,7 @@ constexpr size_t kCacheBytes = 16 << 20, kMaxEntryBytes = 1 << 20;
 constexpr size_t kEntryBytes = 1024;  // of a plan, without its texts
 
 constexpr char kSelectObjects[] =
-    "SELECT type, name, tbl_name, sql, coalesce(rootpage, 0) FROM main.sqlite_schema "
+    "SELECT type, name, tbl_name, sql, coalesce(rootpage, 0), rowid FROM main.sqlite_schema "
     "WHERE sql NOT NULL ORDER BY rowid";
 constexpr char kSelectFormerKeys[] = "SELECT * FROM main.sextant_shard_former_keys";
 
@@ -28,6 +28,7 @@ std::vector<SchemaObject> ObjectsOf(const std::vector<sql::Row>& rows) {
     SchemaObject object{sql::ToText(row[0]), sql::ToText(row[1]), sql::ToText(row[2]),
                         sql::ToText(row[3])};
     if (const auto* root = std::get_if<int64_t>(&row[4])) object.root_page = *root;
+    if (const auto* rowid = std::get_if<int64_t>(&row[5])) object.rowid = *rowid;
     const bool is_of_sqlite =
         object.name.starts_with("sqlite_") && object.name != sql::kSettingsTable;
     if (!is_of_sqlite && !auth::IsReservedName(object.table)) objects.push_back(std::move(object));

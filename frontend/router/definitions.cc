@@ -123,14 +123,14 @@ absl::Status StatementRun::CheckAltered(const Schema& before, const Renames& ren
   const Table* const old = before.Find(renames.altered);
   if (old == nullptr || !old->is_sharded()) return absl::OkStatus();
   const Table& table = *schema().Find(renames.OfTable(renames.altered));
-  const int old_id =
-      old->has_id_beside_key()
-          ? table.Find(renames.OfColumn(schema::Lower(old->columns[old->rowid_column].name)))
-          : -1;
-  if (table.has_id_beside_key() && table.rowid_column != old_id)
+  const std::string id =
+      old->has_id_beside_key() ? schema::Lower(old->columns[old->rowid_column].name) : "";
+  const int kept_id =
+      id.empty() || renames.dropped.contains(id) ? -1 : table.Find(renames.OfColumn(id));
+  if (table.has_id_beside_key() && table.rowid_column != kept_id)
     return Cannot(Text("give ", table.name, " another id"),
                   "create a new table, and copy the rows");
-  if (before.FindObject(old->name)->root_page != schema().FindObject(table.name)->root_page ||
+  if (before.FindObject(old->name)->rowid != schema().FindObject(table.name)->rowid ||
       old->key != table.key || old->key_collation != table.key_collation) {
     RETURN_IF_ERROR(CheckStoredKeys(table));
   }

@@ -88,6 +88,9 @@ Renames::Renames(const Tokens& tokens) {
       tables.emplace_back(std::move(from), TakeTableName(tokens, &++at));
     } else if (!altered.empty() && tokens[at].IsAnyOf({"RENAME", "CHANGE", "ALTER"})) {
       ReadRenamingClause(tokens, at + 1, this);
+    } else if (tokens[at].Is("DROP")) {
+      const size_t name = at + (tokens[at + 1].Is("COLUMN") ? 2 : 1);
+      dropped.insert(tokens.NameAt(name + (tokens[name].Is("IF") ? 2 : 0)));
     }
   }
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -15,8 +16,9 @@ namespace sextant::shard {
 
 // What an ALTER TABLE or a RENAME TABLE renames, in either dialect. Names are in lower case.
 struct Renames {
-  std::string altered;                                      // the table of an ALTER TABLE
-  std::map<std::string, std::string> columns;               // of that table
+  std::string altered;                         // the table of an ALTER TABLE
+  std::map<std::string, std::string> columns;  // of that table
+  std::set<std::string> dropped;  // its columns; the statement may add others of these names
   std::vector<std::pair<std::string, std::string>> tables;  // one after the other
 
   explicit Renames(const Tokens& tokens);

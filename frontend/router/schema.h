@@ -53,6 +53,7 @@ struct Table : sql::TableDescription {
 struct SchemaObject {
   std::string type, name, table, sql;
   int64_t root_page = 0;
+  int64_t rowid = 0;  // a rebuilt table has another one, but may get its old root page
 
   bool is_virtual_table() const { return type == "table" && root_page == 0; }
 };

@@ -180,6 +180,19 @@ class ShardOperationsTest(ClusterTest):
         self.expect_whole_file(self.root / "all.db")
         self.refused("was sharded by number", "sql", "-e", "ALTER TABLE currency RENAME TO old")
 
+    def test_a_rebuild_cannot_give_rows_other_keys_or_ids(self) -> None:
+        self.sextant("cluster", "up", "--readers", "0", *SMALL)
+        self.sql("PRAGMA auto_vacuum = INCREMENTAL; VACUUM")  # a rebuilt table gets its old root page
+        self.sql("CREATE TABLE t(id INTEGER PRIMARY KEY AUTOINCREMENT, k INT NOT NULL); PRAGMA shard_key('t.k');"
+                 "INSERT INTO t(k) VALUES (1), (2), (3), (4), (5), (6), (7), (8)")
+        self.sextant("shard", "split", "0")
+        writer = self.json("database", "list")["databases"][0]["writer"]["mysql"]
+        for change, reason in (("DROP k, ADD k INT NOT NULL DEFAULT 5", "that of another shard"),
+                               ("DROP COLUMN id, ADD id INT AUTO_INCREMENT PRIMARY KEY FIRST", "another id")):
+            self.assertIn(reason, mariadb(writer, "ALTER TABLE t " + change).stderr)
+        self.assertEqual(mariadb(writer, "ALTER TABLE t MODIFY k BIGINT NOT NULL").stderr, "")
+        self.assertEqual(self.sql("SELECT count(*) FROM t WHERE id = k; PRAGMA shard_check"), "8\nok\n")
+
     def test_dumps_exceed_the_memory_for_sql_and_load_with_their_keys(self) -> None:
         edge = self.json("cluster", "up", "--shards", "2", "--readers", "0", "--preset", "mysql", "--edge", *SMALL,
                          SEXTANT_SQL_MEMORY="16MiB")["edge"]["mysql"]
