@@ -47,10 +47,12 @@ class EventTeller final : public ChangeTeller {
     Sender(size_t shard, Push push) : share(shard), push(std::move(push)) {}
 
     absl::Status OnBegin(uint64_t /*lsn*/) override { return SendPart(); }
-    absl::Status OnSchema(changes::SchemaChange change) override { return push(std::move(change)); }
+    absl::Status OnSchema(changes::SchemaChange change) override {
+      share.Note(change);
+      return push(std::move(change));
+    }
     absl::Status OnRow(changes::RowChange change) override {
-      ASSIGN_OR_RETURN(std::optional<changes::RowChange> own,
-                       share.Of(part.layout, std::move(change)));
+      ASSIGN_OR_RETURN(std::optional<changes::RowChange> own, share.Of(std::move(change)));
       return own.has_value() ? push(*std::move(own)) : absl::OkStatus();
     }
     absl::Status OnCommit(uint64_t /*lsn*/, std::optional<absl::Time> /*time*/) override {
@@ -59,7 +61,11 @@ class EventTeller final : public ChangeTeller {
     absl::Status OnPause() override {
       return is_stopped ? absl::CancelledError("interrupted") : absl::OkStatus();
     }
-    absl::Status SendPart() { return std::exchange(is_sent, true) ? absl::OkStatus() : push(part); }
+    absl::Status SendPart() {
+      if (std::exchange(is_sent, true)) return absl::OkStatus();
+      share.Begin(part.layout);
+      return push(part);
+    }
 
     changes::OwnShare share;
     const Push push;

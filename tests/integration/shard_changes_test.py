@@ -190,6 +190,13 @@ class ShardChangesTest(ClusterTest):
         self.expect_equal(replica, "account", "card", "currency", "entry")
         self.assertEqual(replica.commits - commits, 10)
 
+        # The rows that a commit deletes lie where their table's old key put them.
+        self.sql("CREATE TABLE pair(a INT NOT NULL, b INT NOT NULL, PRIMARY KEY(a, b)); PRAGMA shard_key('pair.a');"
+                 "INSERT INTO pair SELECT id, id + 1 FROM account;"
+                 "BEGIN; ALTER TABLE pair RENAME TO twin; DELETE FROM twin; PRAGMA shard_key('twin.b');"
+                 "INSERT INTO twin SELECT id, id + 1 FROM account WHERE id < 50; COMMIT")
+        self.expect_equal(replica, "account", "card", "currency", "entry", "twin")
+
         only = Replica().apply(self.changes("--copy", "--no-follow", "--table", "card", "--database", "shard-2"))
         self.assertEqual(only.tables, {"card": replica.tables["card"]})
         self.refused("is not a position", "--from", "1" + replica.position)

@@ -274,7 +274,9 @@ TEST(OwnShareTest, AShardTellsTheRowsOfItsSlotsAndTheFirstTellsCopiedRows) {
     return sql::Row{int64_t{1}, *shard::NextIdIn(layout->map.shards[shard].slots, 0)};
   };
   const auto share = [&](size_t shard, const RowChange& change) {
-    return OwnShare(shard).Of(layout, change).value();
+    OwnShare own(shard);
+    own.Begin(layout);
+    return own.Of(change).value();
   };
   const RowChange moved{TableNamed("T"), row_on(0), row_on(1)};
   EXPECT_EQ(share(0, moved)->after, std::nullopt);

@@ -30,16 +30,32 @@ absl::StatusOr<OwnShare::Key> OwnShare::KeyOf(const Shape& table) {
   return keys_[table] = key;
 }
 
-absl::StatusOr<std::optional<RowChange>> OwnShare::Of(const std::shared_ptr<const Layout>& layout,
-                                                      RowChange change) {
-  if (std::exchange(layout_, layout) != layout) keys_.clear();
-  ASSIGN_OR_RETURN(const Key key, layout->size() > 1 ? KeyOf(change.table) : Key());
+void OwnShare::Begin(const std::shared_ptr<const Layout>& layout) {
+  had_own_rows_.clear();
+  const std::shared_ptr<const Layout> before = std::exchange(layout_, layout);
+  if (before == layout) return;
+  keys_.clear();
+  if (before == nullptr || shard_ >= before->size() || !before->map.is_swept()) return;
+  for (const auto& [table, column] : before->map.keys) had_own_rows_.insert(table);
+}
+
+void OwnShare::Note(const SchemaChange& change) {
+  if (change.before == nullptr || had_own_rows_.erase(schema::Lower(change.before->name)) == 0) {
+    return;
+  }
+  if (change.after != nullptr) had_own_rows_.insert(schema::Lower(change.after->name));
+}
+
+absl::StatusOr<std::optional<RowChange>> OwnShare::Of(RowChange change) {
+  ASSIGN_OR_RETURN(const Key key, layout_->size() > 1 ? KeyOf(change.table) : Key());
+  const bool was_own =
+      !had_own_rows_.empty() && had_own_rows_.contains(schema::Lower(change.table->name));
   for (std::optional<sql::Row>* const row : {&change.before, &change.after}) {
-    if (!row->has_value()) continue;
+    if (!row->has_value() || (row == &change.before && was_own)) continue;
     // A row without a slot is from before its table had a key, so every shard has it.
     const std::optional<shard::Slot> slot =
         key.column ? shard::SlotOf((**row)[*key.column], key.collation) : std::nullopt;
-    if ((slot ? layout->map.OwnerOf(*slot).value() : 0) != shard_) row->reset();
+    if ((slot ? layout_->map.OwnerOf(*slot).value() : 0) != shard_) row->reset();
   }
   change.keys = nullptr;  // they are those of one shard
   return change.before || change.after ? std::optional(std::move(change)) : std::nullopt;

@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -53,9 +54,11 @@ class OwnShare {
  public:
   explicit OwnShare(size_t shard) : shard_(shard) {}
 
-  // `layout` is that after the commit. Empty: nothing of the change.
-  absl::StatusOr<std::optional<RowChange>> Of(const std::shared_ptr<const Layout>& layout,
-                                              RowChange change);
+  // Precedes the changes of each commit. `layout` is that after it.
+  void Begin(const std::shared_ptr<const Layout>& layout);
+  void Note(const SchemaChange& change);
+  // Empty: nothing of the change.
+  absl::StatusOr<std::optional<RowChange>> Of(RowChange change);
 
  private:
   struct Key {
@@ -67,6 +70,9 @@ class OwnShare {
   const size_t shard_;
   std::shared_ptr<const Layout> layout_;
   std::map<Shape, Key> keys_;  // in that layout
+  // A commit may empty a table and give it another key, which says nothing about the old rows. So
+  // if it changes the layout, these are the tables of which the shard had only its own rows.
+  std::set<std::string> had_own_rows_;
 };
 
 // An LSN for each shard, such that every commit is before it on all its shards or on none.
