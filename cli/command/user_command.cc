@@ -140,8 +140,7 @@ absl::Status Commit(Session& session, const std::string& user, const Change& cha
     if (status.ok()) status = change(table);
     if (status.ok()) status = table.Ask("COMMIT").status();
     if (session.in_transaction()) session.Execute("ROLLBACK").IgnoreError();
-    // With shards, the node's own one may apply the commit after the answer. This read waits for
-    // that, so the change is in force when the command ends. The change may have ended the session.
+    // The change may have ended the session.
     if (status.ok()) WarnIfAllAdminsExpire(table.List().value_or(std::vector<User>()));
     const bool may_repeat = client::InfoOf(status).is_retriable &&
                             !client::IsOutcomeUnknown(status) && !absl::IsDeadlineExceeded(status);
@@ -184,7 +183,8 @@ absl::Status ChangeUser(const GlobalOptions& options, const std::string& name,
     if (killed.ok() && killed->sessions() > 0) checked = Revise(before, name, revision).status();
   }
   RETURN_IF_ERROR(ByOutcome(checked));
-  return Commit(*session, name, [&](UserTable& table) -> absl::Status {
+  // The change itself needs the sessions in which the shards reach each other.
+  return Commit(*session, name == kShardUser ? "" : name, [&](UserTable& table) -> absl::Status {
     ASSIGN_OR_RETURN(const std::optional<User> next, Revise(table, name, revision));
     if (next.has_value()) return table.Put(*next);
     return table.Ask("DELETE FROM main._sextant_user WHERE name = ?1", {name}).status();

@@ -76,6 +76,13 @@ Task<bool> ShardParticipation::Enter() {
       (!NeedsReadFloor(context_.request()) && engine->is_open())) {
     co_return true;
   }
+  const bool ok = co_await RiseToReadFloor();
+  co_return ok;
+}
+
+// Behind the outcome of every prepare that a home may have decided.
+Task<bool> ShardParticipation::RiseToReadFloor() {
+  ShardEngine* const engine = context_.options().shard;
   absl::StatusOr<Lsn> floor;
   if (const std::optional<Lsn> at_once = engine->ReadFloor(); at_once.has_value()) {
     floor = *at_once;
@@ -215,6 +222,11 @@ Task<bool> ShardParticipation::DoStep(const shard::StepCall& call, shard::Answer
     case Step::kApply:
     case Step::kDiscard:
       engine.Finish(step.promise.id, step.kind == Step::kApply);
+      // The node reads its users again before it answers, and sees only what is durable.
+      if (step.kind == Step::kApply && context_.request().manages_users) {
+        reply_.NoteShowsData();
+        ok = co_await RiseToReadFloor();
+      }
       break;
     case Step::kAsk:
       rc = ReadDecisions(connection(), &answer->decisions);

@@ -37,6 +37,7 @@ class ShardParticipation {
  private:
   // Of a request that is one statement, and leaves its checks to the shard; else 0.
   int64_t ExpectedVersion() const;
+  Task<bool> RiseToReadFloor();
   Task<bool> AdmitStep(const shard::Step& step);
   Task<bool> DoStep(const shard::StepCall& call, shard::Answer* answer);
   Task<bool> Prepare(const shard::StepCall& call);

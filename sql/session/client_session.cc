@@ -137,8 +137,11 @@ absl::Status ClientSession::BeginRequest(Request* request) {
       registry_.Suspend(suspended_user_, *this);
     }
   }
+  // An admin who changes their own user reaches this node a second time, through its router.
+  const bool may_be_changer = request->shard.has_value() && request->manages_users && is_admin;
   // Suspend either finds this request under its user, or is seen here.
-  absl::Status allowed = user() == suspended_user_ ? absl::OkStatus() : registry_.CheckUser(user());
+  absl::Status allowed =
+      user() == suspended_user_ || may_be_changer ? absl::OkStatus() : registry_.CheckUser(user());
   // An edge learns of a removal later than this node does.
   if (allowed.ok() && proxied_ && !was_managing_users_ && registry_.WasRemoved(user()) &&
       registry_.AreUsersCurrent()) {

@@ -174,7 +174,10 @@ class ShardChangesTest(ClusterTest):
         self.sextant("cluster", "up", "--shards", "3", "--readers", "0", *SMALL, SEXTANT_RETAIN_S="600")
         self.sql(SCHEMA)
         self.login = {"SEXTANT_LOGIN": "ann:" + self.json("user", "add", "ann", "--role", "admin")["password"]}
-        self.until(lambda: self.attempt("sql", "-e", "SELECT count(*) FROM entry", **self.login).stdout, "0\n")
+        self.assertEqual(self.sql("SELECT count(*) FROM entry"), "0\n")
+        for name, shard in zip("bcdefg", itertools.cycle(("shard-1", "main", "shard-2"))):
+            password = self.json("user", "add", name, "--role", "reader", **self.login)["password"]
+            self.sextant("sql", "--database", shard, "-e", "SELECT 1", SEXTANT_LOGIN=f"{name}:{password}")
         replica = Replica().apply(self.changes("--no-follow", "--from", "0"))
         self.expect_equal(replica, "account", "currency", "entry")
         commits = replica.commits

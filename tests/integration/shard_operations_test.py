@@ -307,6 +307,11 @@ class ShardOperationsTest(ClusterTest):
         self.expect_whole(SEXTANT_LOGIN=login)
         self.assertIn("give bob the target", self.attempt(*on_replicas, SEXTANT_LOGIN=login).stderr)
 
+        # Admins change their own users.
+        login = "ann:" + self.json("user", "renew", "ann", SEXTANT_LOGIN=login)["password"]
+        self.sextant("user", "remove", "ann", SEXTANT_LOGIN=login)
+        self.sextant("user", "remove", "sextant-shards", "--open-to-all", SEXTANT_LOGIN_FILE=str(self.folder / "login"))
+        self.expect_whole()
 
 
 if __name__ == "__main__":
