@@ -74,6 +74,13 @@ class ShardArchiveTest(ClusterTest):
         self.assertEqual((accounts, total), (ACCOUNTS, 0), flags)
         return shards, transfers
 
+    def restore_time(self, moment):
+        """The number of shards. The transfers must be those of that time."""
+        shards, transfers = self.restore_file("--as-of", time_text(moment))
+        self.assertGreaterEqual(transfers, BATCH * sum(ended < moment for _, ended, _ in self.batches))
+        self.assertLessEqual(transfers, BATCH * sum(began < moment for began, _, _ in self.batches))
+        return shards
+
     def refused(self, reason, *arguments):
         done = self.attempt(*arguments)
         self.assertNotEqual(done.returncode, 0, arguments)
@@ -103,10 +110,7 @@ class ShardArchiveTest(ClusterTest):
         times += [(began + ended) // 2 for began, ended, _ in self.batches[-12:]]
         seen = set()
         for moment in (moment for moment in times if moment <= whole["last_time_us"]):
-            shards, transfers = self.restore_file("--as-of", time_text(moment))
-            self.assertGreaterEqual(transfers, BATCH * sum(ended < moment for _, ended, _ in self.batches))
-            self.assertLessEqual(transfers, BATCH * sum(began < moment for began, _, _ in self.batches))
-            seen.add(shards)
+            seen.add(self.restore_time(moment))
         self.assertEqual(seen, {1, 2, 3})
 
         restore = ("backup", "restore", "--from", str(self.archive), "--to", str(self.root / "part.db"))
@@ -119,6 +123,20 @@ class ShardArchiveTest(ClusterTest):
         self.assertEqual(self.restore_file()[0], 2)
         shutil.rmtree(self.archive / last)
         self.refused(f"shard 2: the target has no archive of its volume {last}", *restore)
+
+        # As after pruning, which takes a minute: the first snapshots and the log before the next ones are gone.
+        for folder in [*self.archive.glob("*/pages"), *self.archive.glob("*/log")]:
+            shutil.rmtree(folder)
+        with self.transfers():
+            self.sextant("backup", "start", "--to", str(self.archive))
+        self.sextant("backup", "stop")
+        listed = self.listed()
+        [kept] = listed["sharded"][0]["reaches"]
+        first, end = kept["first_time_us"], kept["last_time_us"]
+        self.assertEqual(first, max(archive["reaches"][0]["first_time_us"] for archive in listed["archives"]))
+        for moment in {end, *(min(first + (1000 << i) - 1000, end) for i in range(8))}:
+            self.assertEqual(self.restore_time(moment), 3)
+        self.refused("does not cover that point in time", *restore, "--as-of", time_text(first - 1))
 
     def test_a_restored_cluster_has_its_shards_and_users(self):
         self.sextant("cluster", "up", "--shards", "2", "--readers", "0", *SMALL)
