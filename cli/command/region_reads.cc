@@ -9,6 +9,7 @@
 #include "cli/command/compute_nodes.h"
 #include "client/directory.h"
 #include "client/retry.h"
+#include "common/auth/login_limits.h"
 #include "common/base/text.h"
 #include "common/rpc/status_wire.h"
 #include "common/run/clock.h"
@@ -18,6 +19,15 @@ namespace sextant::cli {
 namespace {
 
 using client::Preference;
+
+auth::Target TargetOfLogin(const std::vector<ComputeNodeAnswer>& answers) {
+  for (const ComputeNodeAnswer& answer : answers) {
+    if (!answer.status.ok()) continue;
+    const auto target = auth::TargetNamed(answer.status->login_target());
+    if (target.has_value() && target != auth::Target::kAny) return *target;
+  }
+  return auth::Target::kAny;
+}
 
 class RegionFinder final : public client::NodeFinder {
  public:
@@ -39,14 +49,12 @@ class RegionFinder final : public client::NodeFinder {
 
   absl::StatusOr<std::string> Find(Preference preference, Instant deadline,
                                    const std::function<bool()>& is_cancelled) override {
-    if (preference == Preference::kWriter) {
-      absl::StatusOr<std::string> found = writers_.Find(preference, deadline, is_cancelled);
-      writer_ = found.value_or("");
-      return found;
-    }
+    if (preference == Preference::kWriter) return FindInAnyRegion(deadline, is_cancelled);
     for (client::RetryDelays backoff(run::Random64());;) {
       const std::vector<ComputeNodeAnswer> answers = admin::AskEach(endpoints_);
-      if (std::optional<std::string> chosen = Choose(answers)) return *std::move(chosen);
+      const auth::Target target = TargetOfLogin(answers);
+      if (std::optional<std::string> chosen = Choose(answers, target)) return *std::move(chosen);
+      if (target != auth::Target::kAny) return FindInAnyRegion(deadline, is_cancelled);
       const absl::Duration pause = backoff.Next();
       if (run::Now() + pause >= deadline || is_cancelled()) return CannotServe(answers);
       run::Pause(pause);
@@ -65,22 +73,34 @@ class RegionFinder final : public client::NodeFinder {
   }
 
  private:
+  // The writer, or a node of the login's target.
+  absl::StatusOr<std::string> FindInAnyRegion(Instant deadline,
+                                              const std::function<bool()>& is_cancelled) {
+    absl::StatusOr<std::string> found = writers_.Find(Preference::kWriter, deadline, is_cancelled);
+    writer_ = found.value_or("");
+    return found;
+  }
+
   bool IsInRegion(const std::string& address) const {
     return std::ranges::find(endpoints_, address) != endpoints_.end();
   }
 
-  std::optional<std::string> Choose(const std::vector<ComputeNodeAnswer>& answers) const {
+  std::optional<std::string> Choose(const std::vector<ComputeNodeAnswer>& answers,
+                                    auth::Target target) const {
+    const bool takes_readers =
+        target == auth::Target::kAny ? reads_from_ != Preference::kWriter : auth::OnlyReads(target);
     std::vector<std::string> choices;
     for (const ComputeNodeAnswer& answer : answers) {
       const bool is_reader = answer.status.ok() && rpc::RoleOf(*answer.status) == RoleKind::kReader;
-      if (is_reader && reads_from_ != Preference::kWriter &&
-          rpc::PhaseOf(*answer.status) != NodePhase::kRecovering &&
-          answer.status->replaced_by() == 0 && !answer.status->is_read_only()) {
+      if (is_reader && takes_readers && rpc::PhaseOf(*answer.status) != NodePhase::kRecovering &&
+          answer.status->replaced_by() == 0 &&
+          answer.status->is_read_only() == (target == auth::Target::kReadOnly)) {
         choices.push_back(answer.address);
       }
     }
     const ComputeNodeAnswer& leader = answers[admin::FindWriter(answers)];
-    const bool takes_leader = reads_from_ != Preference::kReader || choices.empty();
+    const bool takes_leader =
+        target == auth::Target::kAny && (reads_from_ != Preference::kReader || choices.empty());
     if (takes_leader && leader.status.ok() && rpc::RoleOf(*leader.status) != RoleKind::kReader &&
         rpc::IsOpen(*leader.status)) {
       choices.push_back(leader.address);
