@@ -15,6 +15,11 @@ void RegionBook::Heard(client::NodeReport report, absl::Duration latency) {
     report.said = report.refusal.empty() ? "is too old for an edge: upgrade it"
                                          : "refuses this edge: " + report.refusal;
   }
+  // The edge's sessions for all clients begin under its own login.
+  if (report.answers && report.login_target.value_or(auth::Target::kAny) != auth::Target::kAny) {
+    report.answers = false;
+    report.said = "refuses this edge: the edge's own login has a target, so give it another login";
+  }
   book_.Heard(report);
   reports_[report.address] = report;
   if (!report.answers) return;
