@@ -26,9 +26,11 @@ namespace {
 
 struct ConsumerFlags {
   std::string name;
-  std::string keep = "7d", max_size = "1GiB";
+  std::string keep, max_size;
 };
 using KeptConsumer = v1::NamedConsumers::Consumer;
+
+constexpr uint64_t kDefaultKeepSeconds = uint64_t{7} * 24 * 3600, kDefaultMaxBytes = 1 << 30;
 
 // Asks the writer until it has read the consumers, and `is_done` holds for the one of that name,
 // or for null if there is none.
@@ -88,15 +90,24 @@ absl::Status RunConsumerAdd(const GlobalOptions& options, const ConsumerFlags& f
     return absl::InvalidArgumentError(
         Text("a consumer's name has 1 to ", kMaxNameBytes, " bytes of printable characters"));
   }
-  ASSIGN_OR_RETURN(const absl::Duration keep, ParsePeriod("--keep", flags.keep));
-  ASSIGN_OR_RETURN(const uint64_t bytes, ParseByteSize(flags.max_size));
-  const int64_t seconds = absl::ToInt64Seconds(keep);
-  RETURN_IF_ERROR(AskForConsumers(options).status());
-  RETURN_IF_ERROR(WriteConsumer(options, sql::kAddConsumer,
-                                {flags.name, seconds, static_cast<int64_t>(bytes)}));
+  ASSIGN_OR_RETURN(const v1::ComputeStatus before, AskForConsumers(options));
+  const auto& all = before.named_consumers().consumers();
+  const auto old = std::ranges::find(all, flags.name, &KeptConsumer::name);
+  uint64_t seconds = old != all.end() ? old->keep_seconds() : kDefaultKeepSeconds;
+  uint64_t bytes = old != all.end() ? old->max_bytes() : kDefaultMaxBytes;
+  if (!flags.keep.empty()) {
+    ASSIGN_OR_RETURN(const absl::Duration keep, ParsePeriod("--keep", flags.keep));
+    seconds = absl::ToInt64Seconds(keep);
+  }
+  if (!flags.max_size.empty()) {
+    ASSIGN_OR_RETURN(bytes, ParseByteSize(flags.max_size));
+  }
+  RETURN_IF_ERROR(
+      WriteConsumer(options, sql::kAddConsumer,
+                    {flags.name, static_cast<int64_t>(seconds), static_cast<int64_t>(bytes)}));
   const auto is_kept = [&](const KeptConsumer* consumer) {
     return consumer != nullptr && consumer->max_bytes() == bytes &&
-           std::cmp_equal(consumer->keep_seconds(), seconds);
+           consumer->keep_seconds() == seconds;
   };
   ASSIGN_OR_RETURN(const v1::ComputeStatus writer, AwaitConsumer(options, flags.name, is_kept));
   return PrintConsumers(options, writer);
@@ -128,12 +139,12 @@ void AddConsumerCommands(CLI::App* app, Cli* cli) {
   CLI::App* const add =
       AddVerb(noun, cli, "add", "Keeps the log for a consumer, or changes its limits.",
               Target::kDatabase, RunConsumerAdd, &flags);
-  add->add_option("--keep", flags.keep, "The longest time for which it is kept: 7d, 36h, 90m.")
-      ->type_name("TIME")
-      ->capture_default_str();
-  add->add_option("--max-size", flags.max_size, "The most log that is kept, in each copy.")
-      ->type_name("SIZE")
-      ->capture_default_str();
+  add->add_option("--keep", flags.keep,
+                  "The longest time for which it is kept: 36h, 90m. A new consumer gets 7d.")
+      ->type_name("TIME");
+  add->add_option("--max-size", flags.max_size,
+                  "The most log that is kept, in each copy. A new consumer gets 1GiB.")
+      ->type_name("SIZE");
   AddVerb(noun, cli, "list", "Shows the named consumers and their lag.", Target::kDatabase,
           RunConsumerList);
   CLI::App* const remove = AddVerb(noun, cli, "remove", "Stops keeping the log for a consumer.",

@@ -33,16 +33,17 @@ nlohmann::ordered_json NamedConsumersJson(const v1::ComputeStatus& writer) {
   if (!writer.has_named_consumers()) return nullptr;
   Json list = Json::array();
   for (const v1::NamedConsumers::Consumer& consumer : writer.named_consumers().consumers()) {
-    const auto measured = [&](Json value) { return consumer.has_lag_bytes() ? value : Json(); };
-    list.push_back({{"name", consumer.name()},
-                    {"keep_seconds", consumer.keep_seconds()},
-                    {"max_bytes", consumer.max_bytes()},
-                    {"lsn", consumer.lsn()},
-                    {"kept_lsn", consumer.kept_lsn()},
-                    {"lost", consumer.is_lost()},
-                    {"kept_bytes", measured(consumer.kept_bytes())},
-                    {"lag_bytes", measured(consumer.lag_bytes())},
-                    {"lag_seconds", measured(consumer.lag_seconds())}});
+    const auto lag = [&](Json value) { return consumer.has_lag_bytes() ? value : Json(); };
+    list.push_back(
+        {{"name", consumer.name()},
+         {"keep_seconds", consumer.keep_seconds()},
+         {"max_bytes", consumer.max_bytes()},
+         {"lsn", consumer.lsn()},
+         {"kept_lsn", consumer.kept_lsn()},
+         {"lost", consumer.is_lost()},
+         {"kept_bytes", consumer.has_kept_bytes() ? Json(consumer.kept_bytes()) : Json()},
+         {"lag_bytes", lag(consumer.lag_bytes())},
+         {"lag_seconds", lag(consumer.lag_seconds())}});
   }
   return list;
 }

@@ -95,22 +95,23 @@ void AddConsumerMetrics(const std::vector<v1::ChangeConsumer>& consumers,
 void AddNamedConsumerMetrics(const v1::NamedConsumers& named,
                              std::vector<prometheus::MetricFamily>* families) {
   using Consumer = v1::NamedConsumers::Consumer;
-  const auto add = [&](const char* name, const char* help, auto value) {
+  const auto add = [&](const char* name, const char* help, auto value, auto is_known) {
     prometheus::MetricFamily family{name, help, prometheus::MetricType::Gauge};
     for (const Consumer& consumer : named.consumers()) {
-      if (!consumer.has_lag_bytes()) continue;
+      if (!(consumer.*is_known)()) continue;
       family.metric.push_back(rpc::MetricValue(
           family.type, static_cast<double>((consumer.*value)()), {{"consumer", consumer.name()}}));
     }
     if (!family.metric.empty()) families->push_back(std::move(family));
   };
   add("sextant_named_consumer_lag_seconds", "Age of the oldest write that a consumer was not sent",
-      &Consumer::lag_seconds);
-  add("sextant_named_consumer_lag_bytes", "Log that a consumer was not sent", &Consumer::lag_bytes);
+      &Consumer::lag_seconds, &Consumer::has_lag_bytes);
+  add("sextant_named_consumer_lag_bytes", "Log that a consumer was not sent", &Consumer::lag_bytes,
+      &Consumer::has_lag_bytes);
   add("sextant_named_consumer_max_bytes", "The most log that is kept for a consumer",
-      &Consumer::max_bytes);
+      &Consumer::max_bytes, &Consumer::has_kept_bytes);
   add("sextant_named_consumer_lost", "1 if log that a consumer was not sent is not kept any more",
-      &Consumer::is_lost);
+      &Consumer::is_lost, &Consumer::has_kept_bytes);
 }
 
 void AddRecordLogMetrics(const v1::ComputeStatus& status,

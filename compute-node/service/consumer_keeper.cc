@@ -205,6 +205,7 @@ void ConsumerKeeper::FillStatus(v1::ComputeStatus* status) const {
     row->set_is_lost(consumer.position.sent < floor_);
     if (!has_all_) continue;
     row->set_kept_bytes(kept_bytes);
+    if (row->is_lost()) continue;  // the log that would tell is gone
     row->set_lag_bytes(lag_bytes);
     row->set_lag_seconds(absl::ToDoubleSeconds(lag));
   }

@@ -156,7 +156,8 @@ absl::Status Dump::FindFile() {
   return NeedsNewCopy(
       Text(request_.file.empty() ? "no position is given, and the first commit" : request_.file,
            " is no longer kept; the oldest file is ", FileName(extent_, extent_.oldest),
-           ". `sextant consumer add ", request_.consumer, "` keeps files for longer next time"));
+           ". `sextant consumer add ", request_.consumer,
+           "` with a larger --keep or --max-size keeps files for longer next time"));
 }
 
 // Fetches the first commits of the file, and returns the commit before them. A file is named after

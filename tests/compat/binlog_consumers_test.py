@@ -205,6 +205,7 @@ class KeptTest(BinlogCase):
 
     def test_a_named_consumer_is_kept_within_its_size(self):
         self.cluster.sextant("consumer", "add", "server-7", "--max-size", "1MiB")
+        self.assertIn("1MiB for 24h", self.cluster.sextant("consumer", "add", "server-7", "--keep", "1d").stdout)
         saved = self.consume_a_commit()
         stored = "SELECT value ->> 'sent' > {} FROM sqlite_sextant_settings WHERE name = 'consumer:server-7'"
         support.wait_until(lambda: self.cluster.sql(stored.format(saved[0].split(".")[1])) == "1", "the position")
@@ -222,6 +223,7 @@ class KeptTest(BinlogCase):
         self.assertIn(saved[0], self.files("reader-1"))
         self.cluster.sql("INSERT INTO t VALUES(randomblob(700000))")
         support.wait_until(lambda: self.named()[0]["lost"], "the limit")
+        self.assertIsNone(self.named()[0]["lag_seconds"])
         self.assertLessEqual(self.named()[0]["kept_bytes"], 1 << 20)
         self.assert_refused("no longer kept", self.address(writer), saved)
         self.cluster.sextant("consumer", "remove", "server-7")
