@@ -8,6 +8,7 @@
 
 #include "common/base/text.h"
 #include "frontend/dialect/functions.h"
+#include "frontend/dialect/name_list.h"
 #include "frontend/dialect/parser.h"
 #include "frontend/dialect/printer.h"
 #include "sql/collation/names.h"
@@ -34,6 +35,13 @@ constexpr std::pair<std::string_view, std::string_view> kRefusedObjects[] = {
     {"SPATIAL", "use SQLite's R*Tree"},
     {"USER", "users are managed by `sextant user`"},
 };
+
+// MySQL's. A definition may name any of them, and its text is UTF-8 all the same.
+constexpr std::string_view kCharsets =
+    "armscii8,ascii,big5,binary,cp1250,cp1251,cp1256,cp1257,cp850,cp852,cp866,cp932,dec8,default,"
+    "eucjpms,euckr,gb18030,gb2312,gbk,geostd8,greek,hebrew,hp8,keybcs2,koi8r,koi8u,latin1,latin2,"
+    "latin5,latin7,macce,macroman,sjis,swe7,tis620,ucs2,ujis,utf16,utf16le,utf32,utf8,utf8mb3,"
+    "utf8mb4";
 
 class TriggerSchema : public Schema {
  public:
@@ -205,9 +213,18 @@ class DefinitionWriter {
            !cursor_.IsAny({"CURRENT_TIMESTAMP", "NOW", "LOCALTIME", "LOCALTIMESTAMP"});
   }
 
+  // A bare CHARSET may be the name of a column.
+  void CheckCharset() {
+    if (!cursor_.IsAny({"CHARACTER SET", "CHARSET =", "DEFAULT CHARSET", "TO CHARSET"})) return;
+    const Token name = cursor_.Peek(cursor_.Is("=", 2) ? 3 : 2);
+    if (name.kind != Token::kWord || IsListed(kCharsets, schema::Lower(name.text))) return;
+    cursor_.Fail(schema::NumberedError(1115, Text("Unknown character set: '", name.text, "'")));
+  }
+
   std::string Clauses() {
     std::string sql;
     for (Token last; !cursor_.AtEnd();) {
+      CheckCharset();
       const bool is_before_expression = last.Is("CHECK") || last.Is("AS") || last.Is("DEFAULT") ||
                                         last.IsSymbol("(") || last.IsSymbol(",");
       if (is_before_expression && cursor_.Is("(") && !sql.empty()) {
