@@ -75,9 +75,9 @@ bool IsLastingAdmin(const User& user) {
 
 absl::Status CheckLimits(const User& user) {
   if (auth::OnlyReads(user.limits.target) && user.role != Role::kReader) {
-    return absl::InvalidArgumentError(Text("a login with the target ",
-                                           auth::TargetName(user.limits.target),
-                                           " cannot write, so it needs the role reader"));
+    return absl::InvalidArgumentError(Text(
+        "a login with the target ", auth::TargetName(user.limits.target),
+        " cannot write, so it needs the role reader, or else `sextant user renew --target any`"));
   }
   if (user.limits.expires > absl::Now()) return absl::OkStatus();
   return absl::FailedPreconditionError(Text("the login of ", user.name,

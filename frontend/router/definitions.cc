@@ -153,7 +153,8 @@ absl::Status StatementRun::CheckStoredKeys(const Table& table) {
     return absl::OkStatus();
   }
   return Cannot(Text("shard ", table.name, " by ", table.columns[table.key].name),
-                "a row's key would be NULL, a fraction, or that of another shard");
+                "with this type and collation, a row's key would be NULL, a fraction, or that of "
+                "another shard; create a new table, and copy the rows");
 }
 
 StatementRun::Result StatementRun::ChangeCatalog(std::vector<sql::Statement> statements) {
