@@ -145,6 +145,20 @@ class OpenClusterTest(unittest.TestCase):
             sockets = support.run("ss", "-Htnp", "state", "established", "dst", cluster.node("writer")["listen"])
             self.assertIn(sockets.stdout.count(f"pid={edge['pid']},"), range(1, 9))
 
+    def test_the_shell_of_each_region_finds_the_node_of_a_target(self) -> None:
+        world = support.Sandbox(self.addCleanup).cluster("--regions", "eu,us", "--readers", 1, "--read-only-readers", 1)
+        primary = support.Cluster(world.folder / "eu")
+        primary.sql("CREATE TABLE t(id INTEGER PRIMARY KEY); INSERT INTO t VALUES(1)")
+        primary.env = {"SEXTANT_LOGIN": primary.sextant("user", "add", "root", "--role", "admin").stdout.strip()}
+        for target in ("primary", "replica", "read-only"):
+            login = primary.sextant("user", "add", target, "--role", "reader", "--target", target).stdout.strip()
+            for region in ("eu", "us"):
+                shell = support.Cluster(world.folder / region, {"SEXTANT_LOGIN": login})
+                support.wait_until(lambda: shell.sextant("sql", "-e", "SELECT * FROM t", check=False).stdout == "1\n",
+                                   f"a read in {region} with the target {target}")
+                for _ in range(4):  # any other node would refuse
+                    self.assertEqual(shell.sql("SELECT * FROM t"), "1")
+
     def test_without_a_certificate_one_admin_never_expires(self) -> None:
         cluster = support.Sandbox(self.addCleanup).cluster("--readers", 0)
         first = ["user", "add", "root", "--role", "admin"]
