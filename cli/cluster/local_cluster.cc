@@ -152,16 +152,21 @@ absl::StatusOr<ClusterState> CreateState(const std::string& dir,
   return state;
 }
 
-// A local cluster never uses a fleet file, and release a761f1c refuses a folder that names a
-// feature which its programs lack. So raw volumes are named only once there has been one, and
-// isolation levels and collations, with which it still starts, never.
-Names OfLocalCluster(Names features, const Names& recorded = {}) {
-  std::erase(features, feature::kFleet);
-  std::erase(features, feature::kMysqlIsolation);
-  std::erase(features, feature::kMysqlBinaryCollation);
-  std::erase(features, feature::kUnicodeCollations);
-  if (std::ranges::count(recorded, feature::kRawVolumes) == 0)
-    std::erase(features, feature::kRawVolumes);
+// Release a761f1c refuses a folder that names a feature which its programs lack. So later features
+// are named only from their first use on, and never if a local cluster does no harm without them.
+constexpr const char* kNamedOnceUsed[] = {feature::kRawVolumes, feature::kShardArchive,
+                                          feature::kLoginLimits, feature::kReadOnlyReaders};
+constexpr const char* kNeverNamed[] = {feature::kFleet, feature::kMysqlIsolation,
+                                       feature::kMysqlBinaryCollation, feature::kUnicodeCollations,
+                                       feature::kNamedConsumers};
+
+Names OfLocalCluster(Names features, const ClusterState& state) {
+  Names used = state.features.value_or(Names());
+  if (state.settings.read_only_readers > 0) used.emplace_back(feature::kReadOnlyReaders);
+  for (const char* name : kNeverNamed) std::erase(features, name);
+  for (const char* name : kNamedOnceUsed) {
+    if (std::ranges::count(used, name) == 0) std::erase(features, name);
+  }
   return features;
 }
 
@@ -409,21 +414,21 @@ absl::Status LocalCluster::UsePrograms(const std::string& folder, Names features
   const std::string now = state_.is_stopped() ? state_.programs : RunningPrograms();
   if (!now.empty() && now != next.folder) state_.programs_before = now;
   state_.programs = folder;
-  state_.features = OfLocalCluster(std::move(features), state_.features.value_or(Names()));
+  state_.features = OfLocalCluster(std::move(features), state_);
   return SaveState(dir_, &state_);
 }
 
 absl::Status LocalCluster::RecordFeatures(Names features) {
-  features = OfLocalCluster(std::move(features), state_.features.value_or(Names()));
+  features = OfLocalCluster(std::move(features), state_);
   if (state_.features == features) return absl::OkStatus();
   RETURN_IF_ERROR(EnsureOwnAddresses());  // saving the state forgets that the folder is a copy
   state_.features = std::move(features);
   return SaveState(dir_, &state_);
 }
 
-absl::Status LocalCluster::RecordRawVolume() {
+absl::Status LocalCluster::RecordUse(const std::string& feature) {
   ASSIGN_OR_RETURN(FeatureSet features, RecordedFeatures(state_));
-  if (!features.insert(feature::kRawVolumes).second) return absl::OkStatus();
+  if (!features.insert(feature).second) return absl::OkStatus();
   RETURN_IF_ERROR(EnsureOwnAddresses());  // saving the state forgets that the folder is a copy
   state_.features.emplace(features.begin(), features.end());
   return SaveState(dir_, &state_);

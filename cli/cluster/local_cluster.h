@@ -96,8 +96,8 @@ class LocalCluster {
   absl::Status UsePrograms(const std::string& folder, std::vector<std::string> features);
   // Records the features of the programs that are about to be started.
   absl::Status RecordFeatures(std::vector<std::string> features);
-  // Programs without raw volumes then refuse to start the cluster.
-  absl::Status RecordRawVolume();
+  // Programs without that feature then refuse to start the cluster.
+  absl::Status RecordUse(const std::string& feature);
   // The volume exists from now on: later starts of the writer only open it.
   absl::Status MarkVolumeCreated();
   // Of a named database: the edge no longer serves it, and its nodes are not started again.

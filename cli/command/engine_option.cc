@@ -8,15 +8,14 @@
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "backup/files/raw_volume.h"
-#include "cli/cluster/cluster_state.h"
-#include "cli/cluster/local_cluster.h"
 #include "cli/command/compute_nodes.h"
-#include "cli/command/named_databases.h"
+#include "cli/command/locked_cluster.h"
 #include "cli/fleet/client/remote_cluster.h"
 #include "cli/fleet/core/reports.h"
 #include "client/admin/status_client.h"
 #include "client/volume.h"
 #include "common/base/database.h"
+#include "common/base/features.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/poll.h"
@@ -40,21 +39,6 @@ std::vector<std::string> StorageAddressesOf(const GlobalOptions& options,
     }
   }
   return {addresses.begin(), addresses.end()};
-}
-
-// Agents check their programs themselves.
-absl::Status RecordRawVolume(const GlobalOptions& options) {
-  if (options.remote != nullptr) return absl::OkStatus();
-  if (options.locked != nullptr) return options.locked->RecordRawVolume();
-  const std::string dir = WholeCluster(options.dir);
-  const absl::StatusOr<ClusterState> state = LoadState(dir);
-  if (!state.ok() ||
-      (!options.endpoints.empty() && options.endpoints != state->ComputeAddresses())) {
-    return absl::OkStatus();
-  }
-  ASSIGN_OR_RETURN(LocalCluster cluster,
-                   LocalCluster::Open(dir, absl::Seconds(30), [](const std::string&) {}));
-  return cluster.RecordRawVolume();
 }
 
 // Readers and mirrors get the mark a moment after the writer. One that is late catches up alone.
@@ -95,7 +79,7 @@ absl::Status PrepareNodesForRaw(const GlobalOptions& options) {
        admin::AskStorageNodesOf(NamedVolume(0), StorageAddressesOf(options, answers))) {
     if (node.ok() && !node->knows_raw_volumes()) older.insert(node->node());
   }
-  if (older.empty()) return RecordRawVolume(options);
+  if (older.empty()) return RecordFeatureUse(options, feature::kRawVolumes);
   return absl::FailedPreconditionError(
       Text("these nodes run a release without raw volumes: ", absl::StrJoin(older, ", "),
            ". Run `sextant cluster upgrade` first"));

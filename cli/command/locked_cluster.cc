@@ -1,6 +1,7 @@
 // LockedCluster for a local cluster.
 #include "cli/command/locked_cluster.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "cli/cluster/programs.h"
@@ -71,6 +72,21 @@ absl::StatusOr<std::unique_ptr<LockedCluster>> LockCluster(const GlobalOptions& 
   if (options.remote != nullptr) return LockRemoteCluster(options, command);
   ASSIGN_OR_RETURN(LocalCluster cluster, LockRunningCluster(options.dir));
   return std::make_unique<LockedLocalCluster>(std::make_unique<LocalCluster>(std::move(cluster)));
+}
+
+absl::Status RecordFeatureUse(const GlobalOptions& options, const std::string& feature) {
+  if (options.remote != nullptr) return absl::OkStatus();
+  if (options.locked != nullptr) return options.locked->RecordUse(feature);
+  const std::string dir = WholeCluster(options.dir);
+  const absl::StatusOr<ClusterState> state = LoadState(dir);
+  if (!state.ok() ||
+      (!options.endpoints.empty() && options.endpoints != state->ComputeAddresses()) ||
+      (state->features.has_value() && std::ranges::count(*state->features, feature) > 0)) {
+    return absl::OkStatus();
+  }
+  ASSIGN_OR_RETURN(LocalCluster cluster,
+                   LocalCluster::Open(dir, absl::Seconds(30), [](const std::string&) {}));
+  return cluster.RecordUse(feature);
 }
 
 }  // namespace sextant::cli

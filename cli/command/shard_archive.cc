@@ -7,7 +7,9 @@
 #include "backup/files/write_setting.h"
 #include "cli/command/archive_command.h"
 #include "cli/command/compute_nodes.h"
+#include "cli/command/locked_cluster.h"
 #include "cli/command/shard_access.h"
+#include "common/base/features.h"
 #include "common/base/message_parts.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -72,6 +74,7 @@ absl::Status PrepareShardsForArchive(const GlobalOptions& options) {
   if (database == nullptr) return absl::OkStatus();
   ASSIGN_OR_RETURN(const std::vector<GlobalOptions> shards, OptionsOfEach(*database));
   RETURN_IF_ERROR(CheckNodesCountCommits(shards));
+  RETURN_IF_ERROR(RecordFeatureUse(options, feature::kShardArchive));
   // Storing the map levels the counts of commits.
   RETURN_IF_ERROR(database->LockAll());
   return database->CommitMap(database->map());
@@ -105,6 +108,7 @@ absl::Status NewShardArchive::Prepare() {
 absl::Status NewShardArchive::Begin() {
   ASSIGN_OR_RETURN(setting_, InheritedSetting(first_, number_));
   if (!setting_.has_value()) return absl::OkStatus();
+  RETURN_IF_ERROR(RecordFeatureUse(first_, feature::kShardArchive));
   ASSIGN_OR_RETURN(const std::vector<std::string> nodes, ComputeEndpoints(added_));
   volume_ = std::make_unique<client::Volume>(nodes);
   ASSIGN_OR_RETURN(split_after_, volume_->Hold());

@@ -14,6 +14,7 @@
 #include "cli/command/cluster_edge.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
+#include "cli/command/locked_cluster.h"
 #include "cli/command/remote.h"
 #include "cli/command/route_options.h"
 #include "cli/command/user_table.h"
@@ -23,6 +24,7 @@
 #include "common/auth/secret.h"
 #include "common/auth/user_registry.h"
 #include "common/auth/user_table.h"
+#include "common/base/features.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/file/atomic_file.h"
@@ -274,7 +276,7 @@ absl::Status TargetWithShards(const std::string& user, auth::Target target) {
 
 // A node of release 2d756be would store the user and go on admitting everybody. It has no TLS, and
 // does not report `takes_edges`.
-absl::Status CheckNodesObey(const GlobalOptions& options, const UserFlags& flags) {
+absl::Status EnsureNodesObey(const GlobalOptions& options, const UserFlags& flags) {
   const auth::LoginLimits limits = flags.Applied({}).limits;
   const bool has_limits = limits != auth::LoginLimits();
   ASSIGN_OR_RETURN(const std::vector<ComputeNodeAnswer> answers, AskAllComputeNodes(options));
@@ -292,7 +294,7 @@ absl::Status CheckNodesObey(const GlobalOptions& options, const UserFlags& flags
     return absl::FailedPreconditionError(Text(answer.status->node(), " runs a release ", lack,
                                               ": run `sextant cluster upgrade` first"));
   }
-  return absl::OkStatus();
+  return has_limits ? RecordFeatureUse(options, feature::kLoginLimits) : absl::OkStatus();
 }
 
 // The edge of a secure cluster has a certificate instead.
@@ -339,7 +341,7 @@ absl::Status AddWithRoute(const GlobalOptions& options, const UserFlags& flags) 
 }
 
 absl::Status RunAdd(const GlobalOptions& options, const UserFlags& flags) {
-  RETURN_IF_ERROR(CheckNodesObey(options, flags));
+  RETURN_IF_ERROR(EnsureNodesObey(options, flags));
   if (flags.is_global) return AddWithRoute(options, flags);
   const std::string secret = auth::NewSecret();
   const std::optional<std::string> shards = FolderOfOpenShards(options);
@@ -354,7 +356,7 @@ absl::Status RunAdd(const GlobalOptions& options, const UserFlags& flags) {
 }
 
 absl::Status RunRenew(const GlobalOptions& options, const UserFlags& flags) {
-  RETURN_IF_ERROR(CheckNodesObey(options, flags));
+  RETURN_IF_ERROR(EnsureNodesObey(options, flags));
   const std::string secret = auth::NewSecret();
   User renewed;
   RETURN_IF_ERROR(

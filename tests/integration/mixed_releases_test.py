@@ -75,6 +75,20 @@ class MixedReleasesTest(ClusterTest):
         self.expect_all_works(self.edge)
         self.expect_all_works(self.edge, "shop")
 
+    def test_the_release_does_not_start_a_cluster_whose_expiry_it_would_ignore(self) -> None:
+        add = ["user", "add", "ann", "--role", "admin"]
+        self.assertIn("would ignore", self.attempt(*add, "--expires", "1d").stderr)
+        self.old("cluster", "down")
+        self.sextant("cluster", "up")
+        login = "ann:" + self.json(*add)["password"]
+        self.sextant("user", "add", "bob", "--role", "reader", "--expires", "1d", SEXTANT_LOGIN=login)
+        back = self.attempt("cluster", "upgrade", "--to", str(self.root / "bin"), SEXTANT_LOGIN=login)
+        self.assertIn("login-limits", back.stdout + back.stderr)
+        self.assertNotEqual(back.returncode, 0)
+        self.sextant("cluster", "down")
+        refused = run(str(self.root / "bin/sextant"), "cluster", "up", SEXTANT_DIR=str(self.folder))
+        self.assertIn("lack: login-limits. No node was started", refused.stderr)
+
     def test_new_tables_get_unicode_collations_only_when_the_setting_is_renewed(self) -> None:
         self.upgrade("writer", "shop")
         self.expect_all_works(self.edge, "shop")
