@@ -71,7 +71,7 @@ TEST_P(SharedLinksTest, ManyTransactionsTakeAFewConnections) {
   std::vector<Stream> streams(200);
   for (Stream& stream : streams) {
     stream = Open();
-    ASSERT_EQ(Ask(*stream, "BEGIN"), "");
+    ASSERT_EQ(Ask(*stream, "BEGIN READ ONLY"), "");
   }
   for (size_t i = 0; i < streams.size(); ++i)
     ASSERT_EQ(Ask(*streams[i], Text("SELECT '", i, "'")), Text(i));

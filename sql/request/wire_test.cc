@@ -52,6 +52,7 @@ class Filler {
       case FieldDescriptor::CPPTYPE_INT64:
         return access->SetInt64(message, field, ++number_);
       case FieldDescriptor::CPPTYPE_UINT32:
+        if (field->name() == "collation") return access->SetUInt32(message, field, 5);
         if (field->is_repeated()) return access->AddUInt32(message, field, ++number_);
         return access->SetUInt32(message, field, ++number_);
       default:

@@ -69,6 +69,9 @@ const std::vector<GuardedCommand>& GuardedCommands() {
       {"region promote", "eu --force", kReader},
       {"region rejoin", "eu --discard", kReader},
       {"changes", "--copy", kAdmin},
+      {"consumer add", "server-2", kAdmin},
+      {"consumer list", "", kReader},
+      {"consumer remove", "server-2", kReader},  // there is no such consumer
       {"database show", "", kReader},
       {"database set", "foreign_keys=on", kAdmin},
       {"database drop", "shop --yes", kAdmin},
