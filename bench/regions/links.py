@@ -9,6 +9,7 @@ With --other-edge, the edge of another build or release is measured by turns wit
 
 import argparse
 import contextlib
+import multiprocessing
 import pathlib
 import selectors
 import statistics
@@ -31,7 +32,9 @@ ROUND_TRIP = "80ms"
 READS = 3000
 TABLE = ("CREATE TABLE rows_read(id INTEGER PRIMARY KEY, x); WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL "
          "SELECT i + 1 FROM n WHERE i < 100) INSERT INTO rows_read SELECT i, printf('%.1000c', 'x') FROM n")
-SCAN = "SELECT a.x FROM rows_read a, rows_read b, rows_read c"
+SCAN = b"SELECT a.x FROM rows_read a, rows_read b, rows_read c"
+SCAN_BYTES = 10**9
+COM_QUIT, COM_QUERY = b"\x01", b"\x03"
 
 
 @contextlib.contextmanager
@@ -55,14 +58,18 @@ def edge(program: pathlib.Path, node: str) -> Iterator[str]:
         yield address
 
 
+def packet(payload: bytes) -> bytes:
+    return struct.pack("<I", len(payload)) + payload
+
+
 def burst(address: str) -> list[float]:
     """The time of each client's first statement, in ms."""
-    query = b"\x03SELECT id FROM rows_read WHERE id = 1"
+    query = packet(COM_QUERY + b"SELECT id FROM rows_read WHERE id = 1")
     times = []
     with contextlib.ExitStack() as stack, selectors.DefaultSelector() as waiting:
         for client in [stack.enter_context(connect(address)) for _ in range(CLIENTS)]:
             socket = getattr(client, "_sock")
-            socket.sendall(struct.pack("<I", len(query)) + query)
+            socket.sendall(query)
             waiting.register(socket, selectors.EVENT_READ, (socket, time.perf_counter()))
         while len(times) < CLIENTS:
             for key, _ in waiting.select():
@@ -86,28 +93,43 @@ def reads(address: str, goes_on: Callable[[int], bool]) -> list[float]:
     return times
 
 
+def scan(address: str) -> None:
+    """Discards the rows unread, so that the servers set the pace and not this client."""
+    client = connect(address)
+    socket = getattr(client, "_sock")
+    socket.sendall(packet(COM_QUERY + SCAN) + packet(COM_QUIT))
+    sys.exit(sum(iter(partial(socket.recv_into, bytearray(1 << 20)), 0)) < SCAN_BYTES)
+
+
 def p99(times: list[float]) -> float:
     return statistics.quantiles(times, n=100)[-1]
 
 
-def measure(program: pathlib.Path, near: str, far: str) -> dict[str, float]:
+def reads_beside_scan(address: str, scanned: str) -> tuple[list[float], float]:
+    """The times of point reads, and the scan's rate in MB/s."""
+    begin = time.perf_counter()
+    scanner = multiprocessing.Process(target=scan, args=(scanned,), daemon=True)
+    scanner.start()
+    times = reads(address, lambda _: scanner.is_alive())
+    if scanner.exitcode != 0:
+        raise children.Failed("the scan has failed")
+    return times, SCAN_BYTES / 1e6 / (time.perf_counter() - begin)
+
+
+def measure(program: pathlib.Path, near: str, far: str, unrelated: str) -> dict[str, float]:
     with edge(program, far) as address:
         first = burst(address)
-    with edge(program, near) as address:
+    with edge(program, near) as address, edge(program, unrelated) as other:
         alone = reads(address, lambda done: done < READS)
-        host, port = address.rsplit(":", 1)
-        begin = time.perf_counter()
-        with running("mariadb", "--no-defaults", "--quick", "--raw", "-N", "-h", host, "-P", port, "-e", SCAN) as scan:
-            beside = reads(address, lambda _: scan.poll() is None)
-        if scan.returncode != 0:
-            raise children.Failed("the scan has failed")
-        seconds = time.perf_counter() - begin
+        beside, rate = reads_beside_scan(address, address)
+        beside_other, _ = reads_beside_scan(address, other)
     return {f"first statement of {CLIENTS} clients at {ROUND_TRIP}, median (ms)": statistics.median(first),
             "the same, slowest (ms)": max(first),
             "point read, median (µs)": statistics.median(alone),
             "point read, p99 (µs)": p99(alone),
             "point read beside the scan, p99 (µs)": p99(beside),
-            "the scan (MB/s)": 1000 / seconds}
+            "the same, if the scan has another edge and cluster (µs)": p99(beside_other),
+            "the scan (MB/s)": rate}
 
 
 def main() -> int:
@@ -117,14 +139,16 @@ def main() -> int:
     parser.add_argument("--rounds", type=int, default=5)
     options = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="sextant-links-") as work, contextlib.ExitStack() as stack:
-        tools, folder, far = children.Tools(options.build, work), f"{work}/cluster", free_address()
-        stack.callback(tools.cluster_gone, folder)
-        near = tools.cluster_up(folder, "--readers", "0")
-        tools.sextant(folder, "sql", "-e", TABLE)
+        tools, far, writers = children.Tools(options.build, work), free_address(), []
+        for folder in (f"{work}/cluster", f"{work}/unrelated"):
+            stack.callback(tools.cluster_gone, folder)
+            writers.append(tools.cluster_up(folder, "--readers", "0"))
+            tools.sextant(folder, "sql", "-e", TABLE)
+        near, unrelated = writers
         stack.enter_context(running(tools.binary("sextant"), "region", "relay", "--latency", ROUND_TRIP,
                                     "--link", f"{far}={near}"))
         programs = [tools.binary("sextant-edge-node"), *filter(None, [options.other_edge])]
-        rounds = [[measure(program, near, far) for program in programs] for _ in range(options.rounds)]
+        rounds = [[measure(program, near, far, unrelated) for program in programs] for _ in range(options.rounds)]
     print("| median of the rounds | this edge |" + " the other |" * (len(programs) - 1))
     print("|---" * (len(programs) + 1) + "|")
     for name in rounds[0][0]:
