@@ -65,7 +65,7 @@ def packet(payload: bytes) -> bytes:
 def burst(address: str) -> list[float]:
     """The time of each client's first statement, in ms."""
     query = packet(COM_QUERY + b"SELECT id FROM rows_read WHERE id = 1")
-    times = []
+    times: list[float] = []
     with contextlib.ExitStack() as stack, selectors.DefaultSelector() as waiting:
         for client in [stack.enter_context(connect(address)) for _ in range(CLIENTS)]:
             socket = getattr(client, "_sock")
