@@ -88,9 +88,9 @@ class Regions {
   SessionPool sessions_;
   std::mutex mutex_;  // of what follows
   Router router_;
-  std::map<std::string, std::shared_ptr<Region>> regions_;
   run::Condition heard_;
-  uint64_t rounds_ = 0;  // of any region
+  uint64_t rounds_ = 0;                                     // of any region
+  std::map<std::string, std::shared_ptr<Region>> regions_;  // last: their threads use the above
 };
 
 }  // namespace sextant::edge

@@ -14,6 +14,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/clock.h"
+#include "common/run/poll.h"
 #include "edge-node/sessions/sql_messages.h"
 #include "sql/request/outline.h"
 #include "sql/request/release_a761f1c.h"
@@ -24,6 +25,7 @@ namespace sextant::edge {
 namespace {
 
 constexpr absl::Duration kKillTimeout = absl::Seconds(2);
+constexpr absl::Duration kIdlePoll = absl::Milliseconds(10);
 
 // Answers a session's question where to go, by the regions.
 class Guide final : public client::NodeFinder, private client::Transport {
@@ -214,8 +216,12 @@ class EdgeBackend final : public sql::SessionBackend,
 
   // Hands on what has come, until the node or the client lets it wait.
   void GoOn(const std::shared_ptr<Call>& call) {
-    const std::function<void()> go_on_later = [self = shared_from_this(), call] {
-      self->shared_.pool.Post([self, call] { self->GoOn(call); });
+    // It is called at most once, and gives its references away: the thread of the links outlives
+    // the edge, and must not be the one that destroys a session.
+    const auto rest = std::make_shared<run::WorkerPool::Work>(
+        [self = shared_from_this(), call] { self->GoOn(call); });
+    const std::function<void()> go_on_later = [pool = &shared_.pool, rest] {
+      pool->Post(std::exchange(*rest, nullptr));
     };
     v1::SqlResponse message;
     for (;;) {
@@ -309,9 +315,10 @@ void EdgeSessions::EndAll(const absl::Status& why, absl::Duration patience) {
     why_stopped_ = why;
   }
   EndBackends(why);
-  const Instant limit = run::Now() + patience;
-  while (shared_.busy > 0 && run::Now() < limit) run::Pause(absl::Milliseconds(10));
+  const auto is_idle = [this] { return shared_.busy == 0; };
+  run::PollUntil(patience, kIdlePoll, is_idle);
   DisconnectAll();
+  run::PollUntil(kKillTimeout, kIdlePoll, is_idle);  // a link may be about to hand an answer on
 }
 
 }  // namespace sextant::edge
