@@ -1,7 +1,7 @@
 """Remembers in which sources clang-tidy found nothing: reading all of them takes both cores for ten minutes.
 
 What it says of a source depends on the source, on what it includes, on the compiler's flags, the configuration and
-the installed packages. A fingerprint holds all of these, whatever the folder of the checkout.
+the packages of headers and of clang. A fingerprint holds all of these, whatever the folder of the checkout.
 """
 
 import hashlib
@@ -11,6 +11,7 @@ import subprocess
 from collections.abc import Iterator
 
 INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]*[<"]([^>"]+)[>"]', re.MULTILINE)
+TOOL_PACKAGE = re.compile(r"^\S*(?:-dev|clang|llvm).*\n", re.MULTILINE)
 
 
 class CleanSources:
@@ -20,7 +21,7 @@ class CleanSources:
         self.folder = folder
         self.texts: dict[str, str] = {}
         packages = subprocess.run(["dpkg-query", "--show"], capture_output=True, text=True, check=True).stdout
-        self.tools = packages + self.text(os.path.join(root, ".clang-tidy"))
+        self.tools = "".join(TOOL_PACKAGE.findall(packages)) + self.text(os.path.join(root, ".clang-tidy"))
         os.makedirs(folder, exist_ok=True)
 
     def fingerprint(self, sources: list[str], flags: list[str]) -> str:
