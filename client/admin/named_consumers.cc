@@ -33,7 +33,7 @@ nlohmann::ordered_json NamedConsumersJson(const v1::ComputeStatus& writer) {
   if (!writer.has_named_consumers()) return nullptr;
   Json list = Json::array();
   for (const v1::NamedConsumers::Consumer& consumer : writer.named_consumers().consumers()) {
-    const auto lag = [&](Json value) { return consumer.has_lag_bytes() ? value : Json(); };
+    const auto lag = [&](const Json& value) { return consumer.has_lag_bytes() ? value : Json(); };
     list.push_back(
         {{"name", consumer.name()},
          {"keep_seconds", consumer.keep_seconds()},

@@ -88,8 +88,8 @@ TEST_F(RoutedTest, ShardsComputeExactSumsAndVariances) {
         "SUM(big), AVG(ABS(big)), SUM(wide), AVG(ABS(wide)) FROM $", "SUM(ABS(big)) FROM $",
         "SUM(d), AVG(n), STD(n), COUNT(*) FROM $ WHERE n > 99",
         "SUM(n), AVG(n), VAR_SAMP(n) FROM $ WHERE n IS NULL",
-        "ROUND(VARIANCE(n), 6), ROUND(VAR_SAMP(d), 6), ROUND(STD(d), 6), ROUND(STDDEV_SAMP(n), 6) "
-        "FROM $",
+        "ROUND(VARIANCE(n), 6), ROUND(VAR_SAMP(d), 6) FROM $",
+        "ROUND(STD(d), 6), ROUND(STDDEV_SAMP(n), 6) FROM $",
         "UPPER(g), SUM(d) AS s, MAX(d), MIN(n) FROM $ GROUP BY g HAVING AVG(n) > 1 ORDER BY s"}) {
     const auto from = [list](const char* table) {
       return "SELECT " + absl::StrReplaceAll(list, {{"$", table}});
