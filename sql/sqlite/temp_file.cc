@@ -161,7 +161,7 @@ int SharedTempFile::Write(uint64_t offset, std::string_view bytes) {
   for (size_t done = 0; done < bytes.size() && rc == SQLITE_OK; done += kMostBytes) {
     const std::string_view some = bytes.substr(done, kMostBytes);
     rc = WriteTemp(file(), some.data(), static_cast<int>(some.size()),
-                   static_cast<sqlite3_int64>(offset + done));
+                   static_cast<sqlite3_int64>(offset) + static_cast<sqlite3_int64>(done));
   }
   return rc;
 }
