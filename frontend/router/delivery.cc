@@ -20,9 +20,10 @@ void AddInParts(sql::Response whole, size_t max_rows, std::deque<sql::Response>*
     std::vector<sql::Row> all = std::exchange(result.rows, {});
     const bool goes_on = !whole.is_last && &result == &whole.results.back();
     for (sql::Row& row : all) {
+      const bool is_last_of_whole = goes_on && &row == &all.back();
       bytes += BytesOf(row);
       result.rows.push_back(std::move(row));
-      if ((++rows < max_rows && bytes < kBytesOfPart) || (goes_on && &row == &all.back())) continue;
+      if ((++rows < max_rows && bytes < kBytesOfPart) || is_last_of_whole) continue;
       results.push_back(TakePart(&result));
       parts->push_back({.id = whole.id,
                         .results = std::exchange(results, {}),
