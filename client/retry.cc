@@ -1,6 +1,7 @@
 // See retry.h.
 #include "client/retry.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace sextant::client {
@@ -36,6 +37,10 @@ Verdict JudgeAnswer(const Setback& setback) {
 
 Verdict Judge(const Setback& setback) {
   return setback.kind == Setback::Kind::kAnswered ? JudgeAnswer(setback) : JudgeLoss(setback);
+}
+
+absl::Duration ConnectTimeout(absl::Duration patience) {
+  return std::min(patience, absl::Seconds(3));
 }
 
 absl::Duration RetryDelays::Next() {

@@ -42,6 +42,11 @@ enum class Verdict {
 };
 Verdict Judge(const Setback& setback);
 
+// How long a node may take to accept a connection; one that is not there refuses at once, or is
+// silent. The last attempt gets as long as the first. With only the rest of the patience it would
+// call a live node silent, and hide why that node refused the attempts before.
+absl::Duration ConnectTimeout(absl::Duration patience);
+
 // Growing, jittered pauses between attempts: 0 at first, then up to 10 ms, doubling to half a
 // second.
 class RetryDelays {

@@ -18,9 +18,6 @@ namespace {
 
 using sql::StatementKind;
 
-// To connect to a node that is there; one that is not refuses at once, or is silent.
-constexpr absl::Duration kConnectTimeout = absl::Seconds(3);
-
 bool IsQuery(const StatementKind& kind) {
   return !kind.needs_writer && !kind.may_roll_back && kind.after == StatementKind::kAsBefore;
 }
@@ -68,7 +65,7 @@ void SqlCalls::Start(v1::SqlRequest request, const std::vector<StatementKind>& k
   for (int i = 0; i < request_.statements_size(); ++i)
     undone_.push_back(KindIn(request_, i, kinds));
   was_in_transaction_ = pinned_ != nullptr;
-  give_up_at_ = run::Now() + (address_.empty() ? options_.connect_patience : options_.patience);
+  give_up_at_ = run::Now() + patience();
   backoff_.Reset();
   is_cancelled_ = false;
   // No node is needed to roll back what is gone with its node, and none may be there.
@@ -97,6 +94,10 @@ SqlCalls::Place SqlCalls::ChoosePlace() const {
              : kHome;
 }
 
+absl::Duration SqlCalls::patience() const {
+  return address_.empty() ? options_.connect_patience : options_.patience;
+}
+
 absl::Status SqlCalls::EnsureSent() {
   if (is_sent_) return absl::OkStatus();
   std::unique_ptr<SqlStream>& stream = streams_[place_];
@@ -109,7 +110,7 @@ absl::Status SqlCalls::EnsureSent() {
       return found.status();
     }
     const std::string& address = *found;
-    const absl::Duration timeout = std::min(give_up_at_ - run::Now(), kConnectTimeout);
+    const absl::Duration timeout = ConnectTimeout(patience());
     absl::StatusOr<std::unique_ptr<SqlStream>> opened =
         place_ == kWriter ? finder_->transport().OpenAtWriter(address, timeout)
                           : finder_->transport().Open(address, timeout);

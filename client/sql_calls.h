@@ -88,6 +88,7 @@ class SqlCalls {
   enum Place { kHome, kWriter };
 
   Place ChoosePlace() const;
+  absl::Duration patience() const;
   absl::Status EnsureSent();
   absl::Status SendTo(SqlStream& stream);
   SqlStream* BeginWait();

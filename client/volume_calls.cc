@@ -20,9 +20,6 @@
 namespace sextant::client {
 namespace {
 
-// To connect to a node that is there; one that is not refuses at once, or is silent.
-constexpr absl::Duration kNodeTimeout = absl::Seconds(3);
-
 // While a node is away it is tried often, so that it is found as soon as it is back.
 constexpr rpc::ChannelOptions kChannel{.reconnect_max_ms = 100};
 
@@ -84,7 +81,7 @@ absl::StatusOr<VolumeNode> VolumeCalls::Connect(Preference preference, Instant d
   if (absl::Nanoseconds(now_ns - last_call_ns_.exchange(now_ns)) >= kQuietConnection) {
     NoticeClosedConnections();
   }
-  const absl::Time until = absl::Now() + std::min(deadline - run::Now(), kNodeTimeout);
+  const absl::Time until = absl::Now() + ConnectTimeout(options_.patience);
   absl::StatusOr<VolumeNode> node = NodeAt(*address, preference == Preference::kWriter, until);
   if (node.ok() && WaitUntilConnected(node->channel.get(), until).ok()) return node;
   directory_.Suspect(*address);

@@ -66,7 +66,7 @@ class VolumeCalls {
   // a reader that lags, at the writer.
   absl::Status Read(const Attempt& attempt);
 
-  // A node to ask, connected. UNAVAILABLE: none by `deadline`.
+  // A node to ask, connected. UNAVAILABLE: none is found by `deadline`, or it is silent.
   absl::StatusOr<VolumeNode> Connect(Preference preference, Instant deadline,
                                      const IsCancelled& is_cancelled);
   // It refused, broke off or did not answer: not chosen until heard of again.

@@ -7,6 +7,8 @@
 #include <mutex>
 #include <vector>
 
+#include "client/volume_calls.h"
+#include "common/run/clock.h"
 #include "common/run/thread.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -98,6 +100,12 @@ TEST_F(VolumeTest, ANodeThatCannotHoldSaysSo) {
   ASSERT_OK(server.status());
   Volume volume({(*server)->address()});
   EXPECT_THAT(volume.Hold(), StatusIs(absl::StatusCode::kUnimplemented));
+}
+
+// Otherwise the last attempt would replace the node's refusal by "no compute node answers".
+TEST_F(VolumeTest, ALiveNodeIsReachedWhenNoPatienceIsLeft) {
+  VolumeCalls calls({a_.address()}, {});
+  EXPECT_OK(calls.Connect(Preference::kWriter, run::Now(), [] { return false; }).status());
 }
 
 TEST_F(VolumeTest, ScansAllPagesAsOfAMoment) {
