@@ -29,6 +29,8 @@ if(SQLite3_FOUND)
   sextant_library(sextant_sqlite_query SOURCES sqlite/describe_table.cc sqlite/sqlite_query.cc sqlite/value_conversion.cc
                   sqlite/value_order.cc
                   DEPS sextant_sql_text SQLite::SQLite3)
+  # sextant_page_one: the header of a SQLite database, for whoever copies or follows one.
+  sextant_library(sextant_page_one SOURCES sqlite/page_one.cc sqlite/prepare_pointer.cc DEPS sextant_base)
   add_subdirectory(changes)
   add_subdirectory(schema)
   add_subdirectory(shard)

@@ -16,14 +16,11 @@
 #include "sql/shard/slot.h"
 #include "sql/sqlite/describe_table.h"
 #include "sql/sqlite/newer_functions.h"
+#include "sql/sqlite/prepare_pointer.h"
 #include "sql/sqlite/sqlite_query.h"
 
 namespace sextant::backup {
 namespace {
-
-// docs/design/formats.md, "Prepared commit".
-constexpr size_t kPrepareOffset = 72, kPrepareBytes = 20;
-constexpr std::string_view kPrepareMagic = "SXXP";
 
 // A file that nobody else uses, with triggers off: its rows have had their effects.
 class MergeFile {
@@ -199,12 +196,11 @@ absl::Status MoveShardFile(const std::string& path, size_t number,
   return db.StoreMap(map);
 }
 
-bool ShowsPrepare(std::string_view page_one) {
-  return page_one.substr(kPrepareOffset).starts_with(kPrepareMagic);
-}
+bool ShowsPrepare(std::string_view page_one) { return sql::PreparePointerIn(page_one).has_value(); }
 
 absl::Status ForgetPrepare(const file::File& shard) {
-  return shard.WriteAt(kPrepareOffset, std::string(kPrepareBytes, '\0'));
+  return shard.WriteAt(sql::PreparePointer::kOffset,
+                       std::string(sql::PreparePointer::kBytes, '\0'));
 }
 
 shard::ShardMap MapOfFile(const std::string& path) {

@@ -13,49 +13,24 @@
 #include "common/base/text.h"
 #include "compute-node/sql/raw_rules.h"
 #include "sql/sqlite/page_one.h"
+#include "sql/sqlite/prepare_pointer.h"
 
 namespace sextant::sql {
 namespace {
 
 constexpr uint32_t kRecordVersion = 1;
-// SQLite reserves these bytes of page one, and neither reads nor changes them.
-constexpr size_t kPointerOffset = 72, kPointerBytes = 20;
-constexpr uint32_t kPointerMagic = 0x50585853;
 constexpr uint64_t kRedoOverheadBytes = 24;       // of one record, about
 constexpr uint32_t kMostErasedBytes = 256 << 10;  // far more than the first shard map takes
-
-struct RecordPointer {
-  uint32_t first_page = 0, bytes = 0, crc = 0;
-};
-
-std::string EncodePointer(const RecordPointer& pointer) {
-  std::string out;
-  for (const uint32_t field : {kPointerMagic, pointer.first_page, pointer.bytes, pointer.crc}) {
-    PutFixed32(&out, field);
-  }
-  PutFixed32(&out, Crc32c(out));
-  return out;
-}
-
-// An imported file may have anything in the reserved bytes.
-std::optional<RecordPointer> DecodePointer(std::string_view page_one) {
-  if (!IsSqliteDatabase(page_one)) return std::nullopt;
-  const std::string_view stored = page_one.substr(kPointerOffset, kPointerBytes);
-  std::string_view in = stored.substr(sizeof kPointerMagic);
-  RecordPointer pointer;
-  const bool is_pointer = GetFixed32(&in, &pointer.first_page) && GetFixed32(&in, &pointer.bytes) &&
-                          GetFixed32(&in, &pointer.crc) && EncodePointer(pointer) == stored;
-  return is_pointer ? std::optional(pointer) : std::nullopt;
-}
 
 // The changes of a commit are made on this, because they may put the pointer to a schema note
 // there.
 std::string WithoutPointer(std::string page_one) {
-  return page_one.replace(kPointerOffset, kPointerBytes, kPointerBytes, '\0');
+  return page_one.replace(PreparePointer::kOffset, PreparePointer::kBytes, PreparePointer::kBytes,
+                          '\0');
 }
 
 // The page with SQLite's lock byte holds the archive's setting.
-std::vector<PageNo> PagesOf(const RecordPointer& pointer, uint32_t page_bytes) {
+std::vector<PageNo> PagesOf(const PreparePointer& pointer, uint32_t page_bytes) {
   constexpr uint64_t kLockByte = 1 << 30;
   std::vector<PageNo> pages;
   for (uint64_t page = pointer.first_page; pages.size() * page_bytes < pointer.bytes; ++page) {
@@ -140,7 +115,7 @@ absl::StatusOr<std::vector<compute::PageWrite>> ErasureOfRecord(compute::PageVol
                                                                 const compute::ReadView& head,
                                                                 std::string_view page_one) {
   std::vector<compute::PageWrite> writes;
-  const std::optional<RecordPointer> pointer = DecodePointer(page_one);
+  const std::optional<PreparePointer> pointer = PreparePointerIn(page_one);
   if (!pointer.has_value() || pointer->bytes > kMostErasedBytes) return writes;
   const std::vector<PageNo> numbers = PagesOf(*pointer, volume.geometry().page_bytes);
   if (numbers.empty() || !volume.geometry().Contains(numbers.back()) ||
@@ -181,10 +156,11 @@ absl::StatusOr<Lsn> AppendPrepare(compute::PageVolume& volume,
     if (write.page == kPageOne) end = std::max(end, DatabasePages(write.after));
   }
   const std::string record = EncodeRecord(*commit);
-  const RecordPointer pointer{static_cast<uint32_t>(end), static_cast<uint32_t>(record.size()),
-                              Crc32c(record)};
+  const PreparePointer pointer{static_cast<uint32_t>(end), static_cast<uint32_t>(record.size()),
+                               Crc32c(record)};
   const std::vector<PageNo> pages = PagesOf(pointer, page_bytes);
-  const uint64_t bytes = record.size() + kPointerBytes + (pages.size() + 1) * kRedoOverheadBytes;
+  const uint64_t bytes =
+      record.size() + PreparePointer::kBytes + (pages.size() + 1) * kRedoOverheadBytes;
   RETURN_IF_ERROR(volume.CheckAppend(bytes, pages));
   ASSIGN_OR_RETURN(std::vector<compute::PageWrite> stored, ReadBases(volume, *head, pages));
   for (size_t i = 0; i < stored.size(); ++i) {
@@ -192,7 +168,8 @@ absl::StatusOr<Lsn> AppendPrepare(compute::PageVolume& volume,
   }
   stored.insert(stored.begin(), {kPageOne, page_one,
                                  is_new ? EmptyDatabaseLike(writes[0].after) : page_one->bytes});
-  stored[0].after.replace(kPointerOffset, kPointerBytes, EncodePointer(pointer));
+  stored[0].after.replace(PreparePointer::kOffset, PreparePointer::kBytes,
+                          EncodePreparePointer(pointer));
   return volume.Append(std::move(stored));
 }
 
@@ -202,7 +179,7 @@ absl::StatusOr<std::optional<PreparedCommit>> FindPrepare(compute::PageVolume& v
   // No SQL runs without page one, and a repair of it needs the write lock.
   if (absl::IsDataLoss(page_one.status())) return std::nullopt;
   RETURN_IF_ERROR(page_one.status());
-  const std::optional<RecordPointer> pointer = DecodePointer((*page_one)->bytes);
+  const std::optional<PreparePointer> pointer = PreparePointerIn((*page_one)->bytes);
   if (!pointer.has_value()) return std::nullopt;
   const std::vector<PageNo> numbers = PagesOf(*pointer, volume.geometry().page_bytes);
   // An export or a full backup copies the pointer, and nothing behind the end of the database.
@@ -219,7 +196,7 @@ absl::StatusOr<std::optional<PreparedCommit>> FindPrepare(compute::PageVolume& v
 absl::StatusOr<Lsn> AppendOutcome(compute::PageVolume& volume,
                                   const std::vector<page::PageChange>& changes) {
   std::vector<PageNo> pages = {kPageOne};
-  uint64_t bytes = kPointerBytes + kRedoOverheadBytes;
+  uint64_t bytes = PreparePointer::kBytes + kRedoOverheadBytes;
   for (const page::PageChange& change : changes) {
     if (change.page != kPageOne) pages.push_back(change.page);
     bytes += change.payload.size() + kRedoOverheadBytes;

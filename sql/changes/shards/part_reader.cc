@@ -6,36 +6,24 @@
 #include <string_view>
 #include <utility>
 
-#include "common/base/coding.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/page/delta.h"
 #include "sql/shard/commit_marks.h"
 #include "sql/shard/own_tables.h"
 #include "sql/shard/shard_name.h"
+#include "sql/sqlite/prepare_pointer.h"
 
 namespace sextant::changes {
 namespace {
 
 constexpr size_t kOwnCacheBytes = 1 << 20;
 
-// docs/design/formats.md, "Prepared commit".
-struct PrepareRecord {
-  uint32_t first_page = 0, bytes = 0;
-};
+// Of the record of a prepared commit (docs/design/formats.md).
 constexpr uint32_t kBytesWithoutChanges = 36;
 
-std::optional<PrepareRecord> PrepareIn(std::string_view page_one) {
-  constexpr size_t kPointerOffset = 72;
-  std::string_view in = page_one.substr(kPointerOffset), magic;
-  PrepareRecord record;
-  const bool has_one = GetBytes(&in, 4, &magic) && magic == "SXXP" &&
-                       GetFixed32(&in, &record.first_page) && GetFixed32(&in, &record.bytes);
-  return has_one ? std::optional(record) : std::nullopt;
-}
-
 // Whether the outcome of a prepare is surely an abort, which writes only page one and the record.
-bool IsAbort(const PrepareRecord& record, const std::vector<PageRedo>& redo) {
+bool IsAbort(const sql::PreparePointer& record, const std::vector<PageRedo>& redo) {
   return record.bytes > kBytesWithoutChanges && std::ranges::all_of(redo, [&](const PageRedo& r) {
            return r.page == PageNo(0) || r.page.value() >= record.first_page;
          });
@@ -69,7 +57,7 @@ absl::StatusOr<Part> PartReader::Open(PageSource* source, Lsn commit, uint32_t p
 }
 
 absl::StatusOr<Part> PartReader::Read(Lsn commit, const std::vector<PageRedo>& redo) {
-  const std::optional<PrepareRecord> prepared = PrepareIn(page_one_);
+  const std::optional<sql::PreparePointer> prepared = sql::PreparePointerIn(page_one_);
   for (const PageRedo& record : redo) {
     if (record.page != PageNo(0)) continue;
     RETURN_IF_ERROR(page::ApplyPayload(record.payload, record.is_full_image, &page_one_));
@@ -114,7 +102,7 @@ absl::StatusOr<Part> PartReader::Finish(Lsn commit) {
   return Part{.lsn = commit,
               .marks = std::exchange(marks_, {}),
               .layout = layout_,
-              .is_prepare = PrepareIn(page_one_).has_value()};
+              .is_prepare = sql::PreparePointerIn(page_one_).has_value()};
 }
 
 }  // namespace sextant::changes

@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "common/base/coding.h"
+#include "sql/sqlite/prepare_pointer.h"
 #include "tests/support/file_history.h"
 
 namespace sextant::changes {
@@ -29,9 +29,8 @@ class PartReaderTest : public ::testing::Test {
   }
   // Prepares a record of this size, and then ends it with the changes of `sql`.
   absl::StatusOr<Part> Outcome(uint32_t record_bytes, const std::string& sql) {
-    std::string pointer = "SXXP";
-    PutFixed32(&pointer, 100);
-    PutFixed32(&pointer, record_bytes);
+    const std::string pointer =
+        sql::EncodePreparePointer({.first_page = 100, .bytes = record_bytes});
     const std::string plain = **history_.Read(history_.lsn(), PageNo(0));
     const std::string prepared = std::string(plain).replace(72, pointer.size(), pointer);
     EXPECT_TRUE(reader_.Read(history_.lsn(), {{PageNo(0), true, prepared}})->is_prepare);
