@@ -37,6 +37,7 @@ sextant_binary(sextant RPC
           command/consumer_command.cc command/storage_export.cc command/terminal.cc
           command/downgrade_check.cc command/region_reads.cc command/restore_cluster.cc command/rolling_restart.cc
           command/database_command.cc command/upgrade_command.cc command/usage_error.cc command/user_command.cc command/user_table.cc
+          command/user_transaction.cc command/shard_login.cc
           command/session_command.cc command/volume_command.cc command/volume_file_command.cc
           command/volume_repair_command.cc command/changes_command.cc
           command/database_verbs.cc command/database_views.cc command/named_databases.cc

@@ -6,7 +6,7 @@
 
 #include "cli/cluster/programs.h"
 #include "cli/command/named_databases.h"
-#include "cli/command/user_command.h"
+#include "cli/command/shard_login.h"
 #include "common/base/features.h"
 #include "common/base/status.h"
 #include "common/volume/new_volume.h"

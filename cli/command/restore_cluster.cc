@@ -18,7 +18,7 @@
 #include "cli/command/locked_cluster.h"
 #include "cli/command/remote.h"
 #include "cli/command/shard_access.h"
-#include "cli/command/user_command.h"
+#include "cli/command/shard_login.h"
 #include "client/session.h"
 #include "client/volume.h"
 #include "common/auth/user_table.h"

@@ -2,7 +2,6 @@
 #include "cli/command/user_command.h"
 
 #include <algorithm>
-#include <filesystem>
 #include <iostream>
 #include <nlohmann/json.hpp>
 #include <optional>
@@ -17,7 +16,9 @@
 #include "cli/command/locked_cluster.h"
 #include "cli/command/remote.h"
 #include "cli/command/route_options.h"
+#include "cli/command/shard_login.h"
 #include "cli/command/user_table.h"
+#include "cli/command/user_transaction.h"
 #include "client/directory.h"
 #include "client/session.h"
 #include "client/session_admin.h"
@@ -27,7 +28,6 @@
 #include "common/base/features.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/file/atomic_file.h"
 #include "common/rpc/tls.h"
 #include "common/run/clock.h"
 #include "sql/shard/shard_name.h"
@@ -38,11 +38,7 @@ namespace {
 using Json = nlohmann::ordered_json;
 using auth::Role;
 using auth::User;
-using client::Session;
 
-// The admin as whom the shards of a cluster without TLS reach each other.
-constexpr char kShardUser[] = "sextant-shards";
-constexpr int kCommitAttempts = 10;
 constexpr absl::Duration kKillUserTimeout = absl::Seconds(10);
 
 struct UserFlags {
@@ -62,18 +58,12 @@ struct UserFlags {
   }
 };
 
-using Change = std::function<absl::Status(UserTable&)>;
-
 absl::Status NoSuchUser(const std::string& name) {
   return absl::NotFoundError(Text("there is no user ", name, ": `sextant user list` shows them"));
 }
 
 // Who has a certificate needs no admin to manage users.
 bool HasCertificate() { return !rpc::TlsInUse().cert.empty(); }
-
-bool IsLastingAdmin(const User& user) {
-  return user.role == Role::kAdmin && user.limits.expires == absl::InfiniteFuture();
-}
 
 absl::Status CheckLimits(const User& user) {
   if (auth::OnlyReads(user.limits.target) && user.role != Role::kReader) {
@@ -116,45 +106,6 @@ absl::Status CheckChange(std::vector<User> users, const std::string& name,
                  " is the last admin, and only admins can manage users: add another admin first"));
 }
 
-// Only who has a certificate can come to this.
-void WarnIfAllAdminsExpire(const std::vector<User>& users) {
-  absl::Time last = absl::InfinitePast();
-  for (const User& user : users) {
-    if (user.role == Role::kAdmin) last = std::max(last, user.limits.expires);
-  }
-  if (last == absl::InfinitePast() || last == absl::InfiniteFuture()) return;
-  std::cerr << "warning: the last admin's login expires at " << FormatExpiry(last)
-            << "; from then on, users can be managed only with the cluster's certificate\n";
-}
-
-// The exit code follows from the error's code, and must say whether something may have changed.
-absl::Status ByOutcome(const absl::Status& status) {
-  if (client::IsOutcomeUnknown(status)) return absl::DeadlineExceededError(status.message());
-  return absl::IsDeadlineExceeded(status) ? absl::UnavailableError(status.message()) : status;
-}
-
-// Runs `change` in a transaction, and again after a failover. The writer ends the sessions of
-// `user`, if one is named, before it takes the write lock, which one of them may hold.
-absl::Status Commit(Session& session, const std::string& user, const Change& change) {
-  UserTable table(&session);
-  for (int attempt = 1;; ++attempt) {
-    absl::Status status = table.Ask("BEGIN IMMEDIATE", {}, user).status();
-    if (status.ok()) status = change(table);
-    if (status.ok()) status = table.Ask("COMMIT").status();
-    if (session.in_transaction()) session.Execute("ROLLBACK").IgnoreError();
-    // The change may have ended the session.
-    if (status.ok()) WarnIfAllAdminsExpire(table.List().value_or(std::vector<User>()));
-    const bool may_repeat = client::InfoOf(status).is_retriable &&
-                            !client::IsOutcomeUnknown(status) && !absl::IsDeadlineExceeded(status);
-    if (!may_repeat || attempt == kCommitAttempts) return ByOutcome(status);
-  }
-}
-
-absl::Status InTransaction(const GlobalOptions& options, const Change& change) {
-  ASSIGN_OR_RETURN(const std::vector<std::string> endpoints, ComputeEndpoints(options));
-  return Commit(*client::Client(endpoints).NewSession(), /*user=*/"", change);
-}
-
 // What becomes of a user, given all users; nullopt: they are removed.
 using Revision =
     std::function<absl::StatusOr<std::optional<User>>(User user, const std::vector<User>& users)>;
@@ -186,11 +137,12 @@ absl::Status ChangeUser(const GlobalOptions& options, const std::string& name,
   }
   RETURN_IF_ERROR(ByOutcome(checked));
   // The change itself needs the sessions in which the shards reach each other.
-  return Commit(*session, name == kShardUser ? "" : name, [&](UserTable& table) -> absl::Status {
-    ASSIGN_OR_RETURN(const std::optional<User> next, Revise(table, name, revision));
-    if (next.has_value()) return table.Put(*next);
-    return table.Ask("DELETE FROM main._sextant_user WHERE name = ?1", {name}).status();
-  });
+  return CommitUserChange(
+      *session, name == kShardUser ? "" : name, [&](UserTable& table) -> absl::Status {
+        ASSIGN_OR_RETURN(const std::optional<User> next, Revise(table, name, revision));
+        if (next.has_value()) return table.Put(*next);
+        return table.Ask("DELETE FROM main._sextant_user WHERE name = ?1", {name}).status();
+      });
 }
 
 std::string WithArticle(const std::string& role) {
@@ -231,70 +183,32 @@ absl::Status Add(UserTable& table, const UserFlags& flags, const std::string& se
   return table.Put(user);
 }
 
-// The file is written first, so that no node is without a login once there are users.
-absl::StatusOr<auth::SecretHashes> WriteShardLogin(const std::string& dir) {
-  const std::string secret = auth::NewSecret();
-  RETURN_IF_ERROR(
-      file::WriteAtomically(LoginPath(dir), Text(kShardUser, ":", secret, "\n"), file::kPrivate));
-  std::cerr << "the shards reach each other as the admin " << kShardUser << ", whose login is in "
-            << LoginPath(dir) << "\n";
-  return auth::HashSecret(secret);
-}
-
-// `is_stored`: the database has the user of the shards.
-bool HasShardLogin(const std::string& dir, bool is_stored) {
-  const std::string login = file::Read(LoginPath(dir)).value_or("");
-  return !login.empty() && (is_stored || !login.starts_with(Text(kShardUser, ":")));
-}
-
-absl::Status AddShardUser(UserTable& table, const std::string& dir) {
-  ASSIGN_OR_RETURN(const auto users, table.List());
-  const bool is_stored = std::ranges::any_of(
-      users, [](const User& user) { return user.name == kShardUser && IsLastingAdmin(user); });
-  if (users.empty() || HasShardLogin(dir, is_stored)) return absl::OkStatus();
-  ASSIGN_OR_RETURN(const auth::SecretHashes secret, WriteShardLogin(dir));
-  return table.Put({kShardUser, Role::kAdmin, secret});
-}
-
-// The cluster's folder, if the command is about a local database with shards and without TLS.
-std::optional<std::string> FolderOfOpenShards(const GlobalOptions& options) {
-  const absl::StatusOr<ClusterState> state = LoadState(options.dir);
-  if (!options.endpoints.empty() || !state.ok() || state->is_secure) return std::nullopt;
-  if (state->database.has_value() && !shard::IsShardName(state->database->name))
-    return std::nullopt;
-  const std::string dir = ClusterFolder(options.dir, *state);
-  std::error_code absent;
-  const bool has_shards = std::filesystem::exists(DatabasePath(dir, shard::NameOfShard(1)), absent);
-  return has_shards ? std::optional(dir) : std::nullopt;
-}
-
 absl::Status TargetWithShards(const std::string& user, auth::Target target) {
   return absl::FailedPreconditionError(Text(
       "a sharded database cannot serve the target ", auth::TargetName(target),
       ", because all its statements run on writers: give ", user, " the target any or primary"));
 }
 
+absl::Status OlderRelease(const std::string& node, std::string_view lack) {
+  return absl::FailedPreconditionError(
+      Text(node, " runs a release ", lack, ": run `sextant cluster upgrade` first"));
+}
+
 // A node of release 2d756be would store the user and go on admitting everybody. It has no TLS, and
 // does not report `takes_edges`.
 absl::Status EnsureNodesObey(const GlobalOptions& options, const UserFlags& flags) {
   const auth::LoginLimits limits = flags.Applied({}).limits;
-  const bool has_limits = limits != auth::LoginLimits();
   ASSIGN_OR_RETURN(const std::vector<ComputeNodeAnswer> answers, AskAllComputeNodes(options));
   for (const ComputeNodeAnswer& answer : answers) {
     if (!answer.status.ok()) continue;
     if (answer.status->is_shard() && auth::OnlyReads(limits.target)) {
       return TargetWithShards(flags.name, limits.target);
     }
-    const char* lack = nullptr;
-    if (has_limits && answer.status->login_target().empty())
-      lack = "that would ignore --expires and --target";
-    if (!rpc::IsTlsOn() && !answer.status->takes_edges())
-      lack = "without users, and would admit everybody";
-    if (lack == nullptr) continue;
-    return absl::FailedPreconditionError(Text(answer.status->node(), " runs a release ", lack,
-                                              ": run `sextant cluster upgrade` first"));
+    if (!rpc::IsTlsOn() && !answer.status->takes_edges()) {
+      return OlderRelease(answer.status->node(), "without users, and would admit everybody");
+    }
   }
-  return has_limits ? RecordFeatureUse(options, feature::kLoginLimits) : absl::OkStatus();
+  return limits == auth::LoginLimits() ? absl::OkStatus() : PrepareNodesForLoginLimits(options);
 }
 
 // The edge of a secure cluster has a certificate instead.
@@ -317,7 +231,7 @@ void RemindOfEdge(const GlobalOptions& options) {
 // The user and then the route. What is there of them stays, so that a second try makes the rest.
 absl::Status AddWithRoute(const GlobalOptions& options, const UserFlags& flags) {
   std::string secret;
-  const absl::Status added = InTransaction(options, [&](UserTable& table) -> absl::Status {
+  const absl::Status added = ChangeUsers(options, [&](UserTable& table) -> absl::Status {
     ASSIGN_OR_RETURN(const auto users, table.List());
     secret.clear();
     const auto is_added = [&](const User& user) {
@@ -345,7 +259,7 @@ absl::Status RunAdd(const GlobalOptions& options, const UserFlags& flags) {
   if (flags.is_global) return AddWithRoute(options, flags);
   const std::string secret = auth::NewSecret();
   const std::optional<std::string> shards = FolderOfOpenShards(options);
-  RETURN_IF_ERROR(InTransaction(options, [&](UserTable& table) {
+  RETURN_IF_ERROR(ChangeUsers(options, [&](UserTable& table) {
     RETURN_IF_ERROR(Add(table, flags, secret));
     return shards.has_value() ? AddShardUser(table, *shards) : absl::OkStatus();
   }));
@@ -400,14 +314,8 @@ std::string ListedLine(const User& user) {
   return line.erase(line.find_last_not_of(' ') + 1) + "\n";
 }
 
-absl::StatusOr<std::vector<User>> ListUsers(const GlobalOptions& options) {
-  ASSIGN_OR_RETURN(const auto endpoints, ComputeEndpoints(options));
-  return UserTable(client::Client(endpoints).NewSession().get()).List();
-}
-
 absl::Status RunList(const GlobalOptions& options, const UserFlags&) {
   const absl::StatusOr<std::vector<User>> users = ListUsers(options);
-
   if (!users.ok()) return ByOutcome(users.status());
   Json json = Json::array();
   std::string lines;
@@ -489,18 +397,14 @@ absl::Status CheckUsersMayHaveShards(const GlobalOptions& options) {
   return absl::OkStatus();
 }
 
-absl::Status EnsureShardLogin(const GlobalOptions& options) {
-  ASSIGN_OR_RETURN(const ClusterState state, LoadState(options.dir));
-  if (state.is_secure) return absl::OkStatus();
-  return InTransaction(options, [&](UserTable& table) { return AddShardUser(table, options.dir); });
-}
-
-absl::StatusOr<std::vector<sql::Statement>> NewShardLogin(const std::string& dir) {
-  if (HasShardLogin(dir, /*is_stored=*/false)) return std::vector<sql::Statement>();
-  ASSIGN_OR_RETURN(const auth::SecretHashes secret, WriteShardLogin(dir));
-  return std::vector<sql::Statement>{
-      {"REPLACE INTO main._sextant_user(name, role, sha256, sha1) VALUES(?1, 'admin', ?2, ?3)",
-       {std::string(kShardUser), sql::Blob{secret.sha256}, sql::Blob{secret.sha1}}}};
+absl::Status PrepareNodesForLoginLimits(const GlobalOptions& options) {
+  ASSIGN_OR_RETURN(const std::vector<ComputeNodeAnswer> answers, AskAllComputeNodes(options));
+  for (const ComputeNodeAnswer& answer : answers) {
+    if (answer.status.ok() && answer.status->login_target().empty()) {
+      return OlderRelease(answer.status->node(), "that would ignore --expires and --target");
+    }
+  }
+  return RecordFeatureUse(options, feature::kLoginLimits);
 }
 
 void AddUserCommands(CLI::App* app, Cli* cli) {
