@@ -156,9 +156,12 @@ absl::StatusOr<ClusterState> CreateState(const std::string& dir,
 // are named only from their first use on, and never if a local cluster does no harm without them.
 constexpr const char* kNamedOnceUsed[] = {feature::kRawVolumes, feature::kShardArchive,
                                           feature::kLoginLimits, feature::kReadOnlyReaders};
-constexpr const char* kNeverNamed[] = {feature::kFleet, feature::kMysqlIsolation,
-                                       feature::kMysqlBinaryCollation, feature::kUnicodeCollations,
-                                       feature::kNamedConsumers};
+constexpr const char* kNeverNamed[] = {feature::kFleet,
+                                       feature::kMysqlIsolation,
+                                       feature::kMysqlBinaryCollation,
+                                       feature::kUnicodeCollations,
+                                       feature::kNamedConsumers,
+                                       feature::kNewerMysqlFunctions};
 
 Names OfLocalCluster(Names features, const ClusterState& state) {
   Names used = state.features.value_or(Names());

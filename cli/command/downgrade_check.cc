@@ -56,12 +56,18 @@ absl::StatusOr<int64_t> CountShards(client::Session& session) {
   return std::ssize(map.shards);
 }
 
-absl::StatusOr<std::string> MysqlCallers(client::Session& session) {
+// Conditions on the name of a function.
+constexpr char kIsMysqlFunction[] = "name GLOB 'mysql_*'";
+constexpr char kIsNewerMysqlFunction[] =
+    "name IN ('mysql_cut', 'mysql_json_set', 'mysql_like', 'mysql_like_high', 'mysql_like_low', "
+    "'mysql_random', 'mysql_sort_key')";
+
+absl::StatusOr<std::string> CallersOf(const char* functions, client::Session& session) {
   ASSIGN_OR_RETURN(const client::Value names,
-                   session.QueryOne("SELECT ifnull(group_concat(name, ', '), '') "
-                                    "FROM main.sqlite_schema AS object WHERE EXISTS ("
-                                    "SELECT 1 FROM pragma_function_list WHERE name GLOB 'mysql_*' "
-                                    "AND instr(object.sql, name || '('))"));
+                   session.QueryOne(Text("SELECT ifnull(group_concat(name, ', '), '') "
+                                         "FROM main.sqlite_schema AS object WHERE EXISTS ("
+                                         "SELECT 1 FROM pragma_function_list WHERE ",
+                                         functions, " AND instr(object.sql, name || '('))")));
   return client::ToText(names);
 }
 
@@ -98,8 +104,9 @@ void ObserveOtherDatabase(const DatabaseView& database, admin::ClusterFacts* fac
       client::Client(database.endpoints)
           .NewSession({.connect_patience = kFactTimeout, .patience = kFactTimeout});
   AddNames(database.name, LimitedUsers(*session), &facts->limited_users);
-  if (!facts->is_raw[database.name].value_or(false))
-    AddNames(database.name, CollationUsers(*session), &facts->collation_users);
+  if (facts->is_raw[database.name].value_or(false)) return;
+  AddNames(database.name, CollationUsers(*session), &facts->collation_users);
+  AddNames(database.name, CallersOf(kIsNewerMysqlFunction, *session), &facts->newer_mysql_callers);
 }
 
 absl::StatusOr<bool> IsRawAt(const std::vector<std::string>& endpoints,
@@ -155,7 +162,8 @@ void ObserveDatabase(std::vector<ComputeNodeAnswer> answers, admin::ClusterFacts
         client::Client({leader.address})
             .NewSession({.preference = client::Preference::kOnly, .patience = kFactTimeout});
     facts->settings = ReadDatabaseSettings(*session);
-    facts->mysql_callers = MysqlCallers(*session);
+    facts->mysql_callers = CallersOf(kIsMysqlFunction, *session);
+    facts->newer_mysql_callers = CallersOf(kIsNewerMysqlFunction, *session);
     facts->collation_users = CollationUsers(*session);
     facts->shards = CountShards(*session);
     facts->limited_users = LimitedUsers(*session);
@@ -168,7 +176,7 @@ void ObserveDatabase(std::vector<ComputeNodeAnswer> answers, admin::ClusterFacts
     facts->users = absl::UnavailableError("no compute node has the database open");
     facts->archive = facts->users.status();
     facts->settings = facts->users.status();
-    facts->mysql_callers = facts->users.status();
+    facts->mysql_callers = facts->newer_mysql_callers = facts->users.status();
     facts->collation_users = facts->users.status();
     facts->shards = facts->users.status();
     facts->limited_users = facts->users.status();
@@ -207,7 +215,7 @@ admin::ClusterFacts ObserveCluster(const ClusterState& state,
     facts.users = stopped;
     facts.archive = stopped;
     facts.settings = stopped;
-    facts.mysql_callers = stopped;
+    facts.mysql_callers = facts.newer_mysql_callers = stopped;
     facts.collation_users = stopped;
     facts.shards = stopped;
     facts.limited_users = stopped;

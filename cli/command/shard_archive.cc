@@ -80,6 +80,13 @@ absl::Status PrepareShardsForArchive(const GlobalOptions& options) {
   return database->CommitMap(database->map());
 }
 
+absl::Status PrepareArchiveForShards(const GlobalOptions& first) {
+  ASSIGN_OR_RETURN(const auto inherited, InheritedSetting(first, 1));
+  if (!inherited.has_value()) return absl::OkStatus();
+  RETURN_IF_ERROR(CheckNodesCountCommits({first}));
+  return RecordFeatureUse(first, feature::kShardArchive);
+}
+
 absl::Status ExtendArchive(const std::vector<GlobalOptions>& shards, bool takes_over) {
   for (uint32_t number = 1; number < shards.size(); ++number) {
     ASSIGN_OR_RETURN(std::optional<backup::ArchiveSetting> setting,

@@ -22,6 +22,8 @@ absl::StatusOr<std::vector<GlobalOptions>> OptionsOfShards(const GlobalOptions& 
 
 // Precedes the start of an archive. FAILED_PRECONDITION: a node of a shard runs an older release.
 absl::Status PrepareShardsForArchive(const GlobalOptions& options);
+// The same before an empty database gets shards, if it is archived.
+absl::Status PrepareArchiveForShards(const GlobalOptions& first);
 
 // Gives the other shards the setting of shard 0, if that has one. With `takes_over`, their writers
 // may take their archives over.

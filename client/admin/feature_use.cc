@@ -131,13 +131,19 @@ FeatureLoss LossOfMysqlBinaryCollation(const ClusterFacts& facts) {
           "ignore case"};
 }
 
-FeatureLoss LossOfMysqlFunctions(const ClusterFacts& facts) {
-  if (!facts.mysql_callers.ok()) {
-    return Undetermined("the schema calls MySQL's functions", facts.mysql_callers.status());
-  }
-  if (facts.mysql_callers->empty()) return {};
+FeatureLoss LossOfCallers(const absl::StatusOr<std::string>& callers) {
+  if (!callers.ok()) return Undetermined("the schema calls MySQL's functions", callers.status());
+  if (callers->empty()) return {};
   return {LossKind::kInUse,
-          Text("the programs lack functions of MySQL that these call: ", *facts.mysql_callers)};
+          Text("the programs lack functions of MySQL that these call: ", *callers)};
+}
+
+FeatureLoss LossOfMysqlFunctions(const ClusterFacts& facts) {
+  return LossOfCallers(facts.mysql_callers);
+}
+
+FeatureLoss LossOfNewerMysqlFunctions(const ClusterFacts& facts) {
+  return LossOfCallers(facts.newer_mysql_callers);
 }
 
 FeatureLoss LossOfDatabases(const ClusterFacts& facts) {
@@ -264,6 +270,7 @@ constexpr FeatureCheck kFeatureChecks[] = {
     {feature::kNamedConsumers, LossOfNamedConsumers},
     {feature::kLoginLimits, LossOfLoginLimits},
     {feature::kReadOnlyReaders, LossOfReadOnlyReaders},
+    {feature::kNewerMysqlFunctions, LossOfNewerMysqlFunctions},
 };
 
 static_assert(std::ranges::equal(kFeatureChecks, feature::kAll, {}, &FeatureCheck::feature),

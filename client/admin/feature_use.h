@@ -32,6 +32,8 @@ struct ClusterFacts {
   absl::StatusOr<sql::DatabaseSettings> settings = absl::UnknownError("no node was queried");
   // The names of the views and triggers that call MySQL's functions, separated by commas.
   absl::StatusOr<std::string> mysql_callers = absl::UnknownError("no node was queried");
+  // Those of them that call a function which release a761f1c lacks.
+  absl::StatusOr<std::string> newer_mysql_callers = absl::UnknownError("no node was queried");
   // Likewise those of the objects that use a Unicode collation.
   absl::StatusOr<std::string> collation_users = absl::UnknownError("no node was queried");
   absl::StatusOr<int64_t> shards = absl::UnknownError("no node was queried");

@@ -21,6 +21,7 @@ ClusterFacts PlainCluster() {
           .archive = std::string(),
           .settings = sql::DatabaseSettings(),
           .mysql_callers = std::string(),
+          .newer_mysql_callers = std::string(),
           .collation_users = std::string(),
           .shards = int64_t{1},
           .compute_nodes = {v1::ComputeStatus()},
@@ -81,7 +82,7 @@ TEST(FeatureUseTest, NamesEachFeatureInUse) {
   facts.archive = "/mnt/archive";
   facts.settings->foreign_keys = facts.settings->mysql_isolation = true;
   facts.settings->mysql_binary_collation = true;
-  facts.mysql_callers = "lent";
+  facts.mysql_callers = facts.newer_mysql_callers = "lent";
   facts.collation_users = "authors";
   facts.is_secure = facts.is_region = true;
   EXPECT_EQ(Obstacles(facts), (Kinds{{feature::kUsers, Kind::kInUse},
@@ -89,6 +90,7 @@ TEST(FeatureUseTest, NamesEachFeatureInUse) {
                                      {feature::kArchiveTimelines, Kind::kInUse},
                                      {feature::kDatabaseSettings, Kind::kInUse},
                                      {feature::kMysqlFunctions, Kind::kInUse},
+                                     {feature::kNewerMysqlFunctions, Kind::kInUse},
                                      {feature::kMysqlIsolation, Kind::kInUse},
                                      {feature::kMysqlBinaryCollation, Kind::kInUse},
                                      {feature::kUnicodeCollations, Kind::kInUse},

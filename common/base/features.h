@@ -32,6 +32,7 @@ inline constexpr char kUnicodeCollations[] = "unicode-collations";
 inline constexpr char kNamedConsumers[] = "named-consumers";
 inline constexpr char kLoginLimits[] = "login-limits";
 inline constexpr char kReadOnlyReaders[] = "read-only-readers";
+inline constexpr char kNewerMysqlFunctions[] = "newer-mysql-functions";
 
 // Release bc3070b has these, and no --features flag. The list is closed.
 inline constexpr std::string_view kOfBc3070b[] = {kUsers,   kTls,      kArchive,
@@ -61,6 +62,7 @@ inline constexpr std::string_view kAll[] = {
     kNamedConsumers,
     kLoginLimits,
     kReadOnlyReaders,
+    kNewerMysqlFunctions,
 };
 
 // The output of --features is one line: this word, then the names, separated by spaces.

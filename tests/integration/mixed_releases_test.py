@@ -41,6 +41,11 @@ class MixedReleasesTest(ClusterTest):
         program = Path(f"/proc/{self.node(node, database)['pid']}/exe").resolve()
         self.assertEqual(program, (PROGRAMS / program.name).resolve())
 
+    def expect_the_release_refuses(self, feature: str) -> None:
+        self.sextant("cluster", "down")
+        refused = run(str(self.root / "bin/sextant"), "cluster", "up", SEXTANT_DIR=str(self.folder))
+        self.assertIn(f"lack: {feature}. No node was started", refused.stderr)
+
     def expect_all_works(self, address: str, database: str = "main") -> None:
         def ask(sql: str) -> str:
             done = mariadb(address, sql, database=database)
@@ -85,9 +90,30 @@ class MixedReleasesTest(ClusterTest):
         back = self.attempt("cluster", "upgrade", "--to", str(self.root / "bin"), SEXTANT_LOGIN=login)
         self.assertIn("login-limits", back.stdout + back.stderr)
         self.assertNotEqual(back.returncode, 0)
-        self.sextant("cluster", "down")
-        refused = run(str(self.root / "bin/sextant"), "cluster", "up", SEXTANT_DIR=str(self.folder))
-        self.assertIn("lack: login-limits. No node was started", refused.stderr)
+        backup = str(self.root / "backup")
+        self.sextant("backup", "run", "--to", backup, SEXTANT_LOGIN=login)
+        self.expect_the_release_refuses("login-limits")
+
+        self.folder = self.root / "restored"
+        self.sextant("backup", "restore", "--from", backup, "--dir", str(self.folder))
+        self.expect_the_release_refuses("login-limits")
+
+    def test_the_release_does_not_start_an_archived_database_that_got_shards(self) -> None:
+        self.old("cluster", "down")
+        self.folder = self.root / "archived"
+        self.sextant("cluster", "up", "--readers", "0", *SMALL)
+        self.sextant("backup", "start", "--to", str(self.root / "archive"))
+        self.sextant("cluster", "up", "--shards", "2")
+        self.expect_the_release_refuses("shard-archive")
+
+    def test_a_downgrade_names_the_views_whose_functions_the_release_lacks(self) -> None:
+        self.old("cluster", "down")
+        self.sextant("cluster", "up")
+        views = "CREATE VIEW day AS SELECT DAYOFYEAR('2020-02-03'); CREATE VIEW doc AS SELECT JSON_SET('{}', '$.a', 1)"
+        self.assertEqual(mariadb(self.edge, views, database="shop").stderr, "")
+        back = self.attempt("cluster", "upgrade", "--to", str(self.root / "bin"))
+        self.assertIn("newer-mysql-functions: the programs lack functions of MySQL that these call: doc (in shop)",
+                      back.stderr)
 
     def test_new_tables_get_unicode_collations_only_when_the_setting_is_renewed(self) -> None:
         self.upgrade("writer", "shop")
