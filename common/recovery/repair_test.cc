@@ -1,5 +1,6 @@
 // Members that are lost: during a recovery, for a repair's plan, and for a read without a writer.
 // Whole repairs are played by the simulator (--repair).
+#include "common/base/status.h"
 #include "common/recovery/provisional.h"
 #include "common/recovery/recovery_testing.h"
 #include "common/recovery/rejoin.h"
@@ -111,6 +112,7 @@ class ThreeCopiesTest : public ::testing::Test, public StorageReader {
   }
   absl::StatusOr<protocol::ReadLogReply> ReadLog(const std::string& node,
                                                  const protocol::ReadLogRequest& request) override {
+    RETURN_IF_ERROR(CheckEpoch(node, request.epoch));
     protocol::ReadLogReply reply{.scl = nodes_[node].segments[0].scl};
     for (Lsn lsn = request.after.Next(); lsn <= std::min(request.through, reply.scl);
          lsn = lsn.Next()) {
@@ -120,14 +122,23 @@ class ThreeCopiesTest : public ::testing::Test, public StorageReader {
     }
     return reply;
   }
-  absl::StatusOr<protocol::ReadPagesReply> ReadPages(const std::string& node,
-                                                     const protocol::ReadPagesRequest&) override {
+  absl::StatusOr<protocol::ReadPagesReply> ReadPages(
+      const std::string& node, const protocol::ReadPagesRequest& request) override {
     if (nodes_[node].segments.empty()) return absl::NotFoundError("no such segment");
+    RETURN_IF_ERROR(CheckEpoch(node, request.epoch));
     return protocol::ReadPagesReply{{{.bytes = node}}};
+  }
+  absl::Status CheckEpoch(const std::string& node, VolumeEpoch epoch) {
+    if (std::exchange(is_claimed_at_next_read_, false)) {
+      for (auto& [name, status] : nodes_) status.segments[0].epoch = epoch.Next();
+    }
+    return epoch < nodes_[node].segments[0].epoch ? absl::FailedPreconditionError("fenced")
+                                                  : absl::OkStatus();
   }
 
   volume::Membership membership_ = SixMembers();
   NodeAnswers nodes_;
+  bool is_claimed_at_next_read_ = false;
 };
 
 TEST_F(ThreeCopiesTest, AnEmptyNodeNeverGetsASlotThatItHad) {
@@ -234,6 +245,18 @@ TEST_F(ThreeCopiesTest, AReadFollowsAGroupThatMoves) {
             "az1-a2");
   nodes_.clear();
   EXPECT_TRUE(absl::IsUnavailable(volume->ReadPages(PageNo(0), 1).status()));
+}
+
+TEST_F(ThreeCopiesTest, AReadGoesOnWhenAStartingWriterRaisesTheEpoch) {
+  AddSurvivors();
+  is_claimed_at_next_read_ = true;
+  absl::StatusOr<StoredVolume> volume = StoredVolume::Open(this);
+  ASSERT_TRUE(volume.ok()) << volume.status();
+  EXPECT_EQ(volume->vdl(), Lsn(20));
+  is_claimed_at_next_read_ = true;
+  EXPECT_TRUE(volume->ReadPages(PageNo(0), 1).ok());
+  EXPECT_EQ(nodes_["az1-a"].segments[0].epoch, VolumeEpoch(6));
+  EXPECT_TRUE(volume->Confirm().ok());
 }
 
 TEST_F(ThreeCopiesTest, AReadFindsACommitThatOneCopyHolds) {

@@ -45,6 +45,8 @@ absl::StatusOr<Announced> AnnouncedIn(const Survey& survey) {
       "this region is copying the volume from another region and does not have all of it yet");
 }
 
+bool IsReadFenced(const absl::Status& error) { return absl::IsFailedPrecondition(error); }
+
 absl::Status CannotRead(PgId pg, const absl::Status& why) {
   return absl::UnavailableError(
       Text("no copy of protection group ", pg, " could be read: ", View(why.message())));
@@ -73,31 +75,42 @@ bool StoredVolume::FindNewCopies(PgId pg) {
   std::vector<Copy>& copies = copies_[pg.value()];
   const std::vector<Copy> known = std::exchange(copies, CopiesOf(now->groups[pg.value()]));
   return std::ranges::any_of(copies, [&known](const Copy& copy) {
-    return std::ranges::count(known, copy.node, &Copy::node) == 0;
+    const auto before = std::ranges::find(known, copy.node, &Copy::node);
+    return before == known.end() || before->epoch < copy.epoch;
   });
 }
 
-// A running writer may move the group while earlier ones are being read.
+// A running writer may move the group while earlier ones are being read, and one that starts
+// raises the epoch, even if it cannot open the volume.
 template <typename Result, typename Read>
 absl::StatusOr<Result> StoredVolume::ReadAnyCopy(PgId pg, const Read& read) {
   while (true) {
     absl::Status error;
-    bool has_moved = false;
+    bool has_changed = false;
     std::vector<Copy>& copies = copies_[pg.value()];
     for (Copy& copy : copies) {
       if (copy.reach < tails_[pg.value()]) continue;
       absl::StatusOr<Result> result = read(&copy);
       if (result.ok()) return result;
       error = result.status();
-      has_moved |= absl::IsNotFound(error);
+      has_changed |= absl::IsNotFound(error) || IsReadFenced(error);
     }
-    if (!has_moved || !FindNewCopies(pg)) return CannotRead(pg, error);
+    if (!has_changed || !FindNewCopies(pg)) return CannotRead(pg, error);
+  }
+}
+
+absl::StatusOr<StoredVolume> StoredVolume::Open(StorageReader* storage) {
+  constexpr int kMostAttempts = 10;
+  for (int attempt = 1;; ++attempt) {
+    bool was_fenced = false;
+    absl::StatusOr<StoredVolume> volume = OpenOnce(storage, &was_fenced);
+    if (volume.ok() || !was_fenced || attempt == kMostAttempts) return volume;
   }
 }
 
 // An SCL covers a VDL only if it was requested after that VDL was known, so the nodes are asked
 // twice: a writer may still be running.
-absl::StatusOr<StoredVolume> StoredVolume::Open(StorageReader* storage) {
+absl::StatusOr<StoredVolume> StoredVolume::OpenOnce(StorageReader* storage, bool* was_fenced) {
   ASSIGN_OR_RETURN(const Survey earlier, SurveyVolume(storage->GetStatuses()));
   RETURN_IF_ERROR(earlier.CheckReadQuorum());
   ASSIGN_OR_RETURN(Announced announced, AnnouncedIn(earlier));
@@ -107,7 +120,7 @@ absl::StatusOr<StoredVolume> StoredVolume::Open(StorageReader* storage) {
   announced.tails.resize(volume.copies_.size());
   std::vector<PgTail> tails;
   for (PgId pg(0); pg.value() < volume.copies_.size(); pg = pg.Next()) {
-    ASSIGN_OR_RETURN(PgTail tail, volume.ReadTail(pg, announced.vdl));
+    ASSIGN_OR_RETURN(PgTail tail, volume.ReadTail(pg, announced.vdl, was_fenced));
     if (tail.scl < announced.tails[pg.value()]) {
       return absl::UnavailableError(Text("no copy of protection group ", pg,
                                          " that answers is complete through LSN ",
@@ -123,7 +136,7 @@ absl::StatusOr<StoredVolume> StoredVolume::Open(StorageReader* storage) {
 }
 
 // Any copy will do that reaches as far as a read quorum of witnesses.
-absl::StatusOr<PgTail> StoredVolume::ReadTail(PgId pg, Lsn known_vdl) const {
+absl::StatusOr<PgTail> StoredVolume::ReadTail(PgId pg, Lsn known_vdl, bool* was_fenced) const {
   const GroupCopies& group = survey_.groups[pg.value()];
   absl::Status error;
   for (const Copy& copy : copies_[pg.value()]) {
@@ -136,6 +149,7 @@ absl::StatusOr<PgTail> StoredVolume::ReadTail(PgId pg, Lsn known_vdl) const {
     absl::StatusOr<PgTail> tail = ReadTailFrom(copy, pg, known_vdl);
     if (tail.ok()) return tail;
     error = tail.status();
+    *was_fenced |= IsReadFenced(error);
   }
   return CannotRead(pg, error);
 }

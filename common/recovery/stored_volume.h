@@ -54,13 +54,15 @@ class StoredVolume {
   };
 
   StoredVolume(StorageReader* storage, Survey survey);
+  // Sets `was_fenced` if a segment got a newer epoch between its status and a read.
+  static absl::StatusOr<StoredVolume> OpenOnce(StorageReader* storage, bool* was_fenced);
   std::vector<Copy> CopiesOf(const GroupCopies& group) const;
   // Calls `read` with each complete copy of the group until one answers.
   template <typename Result, typename Read>
   absl::StatusOr<Result> ReadAnyCopy(PgId pg, const Read& read);
-  // Asks the nodes again. True: the group has a member that was not known.
+  // Asks the nodes again. True: the group has a member that was not known, or has a newer epoch.
   bool FindNewCopies(PgId pg);
-  absl::StatusOr<PgTail> ReadTail(PgId pg, Lsn known_vdl) const;
+  absl::StatusOr<PgTail> ReadTail(PgId pg, Lsn known_vdl, bool* was_fenced) const;
   absl::StatusOr<PgTail> ReadTailFrom(const Copy& copy, PgId pg, Lsn known_vdl) const;
 
   StorageReader* storage_;
