@@ -25,7 +25,8 @@ std::vector<uint64_t> UsedPages(Volume* volume) {
 }
 
 TEST_F(RawVolumeTest, TheEngineSeesOnlyItsOwnPagesInEveryCall) {
-  const uint64_t begin = volume_.Facts()->vdl;
+  const std::unique_ptr<ReadPoint> held = *volume_.Hold();  // later commits stay readable
+  const uint64_t begin = held->lsn();
   const std::unique_ptr<RecordWriter> writer = *logs_.Open("a");
   ASSERT_OK(writer->Append({.records = {"only a record"}}).status());
   ASSERT_OK(writer->Append({.records = {"r"}, .edits = {{.page = 64, .ranges = {{0, "both"}}}}})
