@@ -1,9 +1,13 @@
 // The `sextant` binary as a user meets it: outputs and exit codes, without and with a cluster.
 #include <gmock/gmock.h>
 
+#include <atomic>
 #include <filesystem>
 #include <fstream>
 
+#include "common/rpc/server.h"
+#include "sextant/v1/compute.grpc.pb.h"
+#include "tests/support/await.h"
 #include "tests/support/command_testing.h"
 #include "tests/support/temporary_folder.h"
 
@@ -23,6 +27,33 @@ TEST(CommandTest, UsageErrorsExitWithTwo) {
   EXPECT_EQ(Sextant("--help").exit_code, kExitOk);
   EXPECT_THAT(Sextant("version").text, StartsWith("sextant "));
   EXPECT_THAT(Sextant("version").text, HasSubstr(" (SQLite 3."));
+}
+
+// Leaves the first request for its status unanswered, until the client gives it up.
+class LateWriter : public v1::ComputeService::Service {
+ public:
+  grpc::Status GetStatus(grpc::ServerContext* context, const v1::ComputeStatusRequest*,
+                         v1::ComputeStatus* status) override {
+    if (!was_asked_.exchange(true)) {
+      EXPECT_TRUE(sextant::testing::Await([context] { return context->IsCancelled(); }));
+    }
+    status->set_role("writer");
+    status->set_phase("open");
+    status->mutable_named_consumers()->add_consumers()->set_name("warehouse");
+    return grpc::Status::OK;
+  }
+
+ private:
+  std::atomic<bool> was_asked_ = false;
+};
+
+TEST(CommandTest, AWriterThatIsLateIsAskedAgain) {
+  LateWriter writer;
+  const auto server = rpc::Server::Start({.metrics_listen = ""}, {&writer}, nullptr);
+  ASSERT_TRUE(server.ok()) << server.status();
+  const Ran listed = Sextant(Text("consumer list --endpoints ", (*server)->address()));
+  EXPECT_EQ(listed.exit_code, kExitOk);
+  EXPECT_THAT(listed.text, HasSubstr("warehouse"));
 }
 
 TEST(CommandTest, TheConfigFileIsReadWholeOrRefused) {

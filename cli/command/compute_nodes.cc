@@ -44,6 +44,12 @@ absl::StatusOr<std::string> AskForAddress(const GlobalOptions& options, const st
   }
 }
 
+bool MayWriterBeLate(const std::vector<ComputeNodeAnswer>& answers) {
+  const absl::StatusOr<v1::ComputeStatus>& best = answers[admin::FindWriter(answers)].status;
+  const auto is_late = [](const auto& answer) { return admin::IsLate(answer.status.status()); };
+  return !(best.ok() && rpc::IsOpen(*best)) && std::ranges::any_of(answers, is_late);
+}
+
 }  // namespace
 
 absl::StatusOr<std::vector<ComputeNodeAnswer>> AskAllComputeNodes(const GlobalOptions& options) {
@@ -56,6 +62,9 @@ absl::StatusOr<std::vector<ComputeNodeAnswer>> AskAllComputeNodes(const GlobalOp
 
 absl::StatusOr<WriterAnswer> AskWriter(const GlobalOptions& options) {
   ASSIGN_OR_RETURN(std::vector<ComputeNodeAnswer> answers, AskAllComputeNodes(options));
+  for (int round = 1; round < kRoundsForLateNodes && MayWriterBeLate(answers); ++round) {
+    ASSIGN_OR_RETURN(answers, AskAllComputeNodes(options));
+  }
   ComputeNodeAnswer& chosen = answers[admin::FindWriter(answers)];
   RETURN_IF_ERROR(chosen.status.status());
   if (!rpc::IsOpen(*chosen.status)) RETURN_IF_ERROR(admin::FirstRefusal(answers));

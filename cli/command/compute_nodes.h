@@ -19,6 +19,7 @@ absl::StatusOr<std::vector<ComputeNodeAnswer>> AskAllComputeNodes(const GlobalOp
 
 // The writer, by what nodes say; where none says so, the first that answers. UNAVAILABLE: none
 // does. If no node is open, a node that withheld its status may be the writer: that is an error.
+// So may a node that is late, which is asked a few more times.
 struct WriterAnswer {
   std::string address;
   v1::ComputeStatus status;
