@@ -159,9 +159,12 @@ absl::StatusOr<std::unique_ptr<ReadPoint>> ChangeFeed::HoldCommit(uint64_t lsn) 
   if (!absl::IsOutOfRange(held.status())) return held;
   // The writer remembers a limited number of commits. The log may go back further.
   absl::StatusOr<std::unique_ptr<ReadPoint>> exact = HoldReadPoint(calls_, lsn);
-  if (!exact.ok()) return held;
+  if (!exact.ok()) return absl::IsUnavailable(exact.status()) ? std::move(exact) : std::move(held);
   const absl::StatusOr<MiniTransaction> end = FollowLog(calls_, lsn - 1)->Next();
-  return end.ok() && end->lsn == lsn ? std::move(exact) : std::move(held);
+  // A log that is collected exactly through the commit still has all that follows it.
+  if (absl::IsOutOfRange(end.status())) return exact;
+  RETURN_IF_ERROR(end.status());
+  return end->lsn == lsn ? std::move(exact) : std::move(held);
 }
 
 absl::Status ChangeFeed::Follow(ChangeTeller& teller) {

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <atomic>
 #include <csignal>
 #include <fstream>
@@ -165,6 +166,31 @@ TEST_F(ChangesCommandTest, FollowsAFailoverAndGoesOnFromTheArchive) {
   ASSERT_TRUE(AwaitOutput(last + R"(,"op":"commit")")) << Output();
   EXPECT_THAT(Told(Output()), ElementsAre(InsertOf(1), kCommit, InsertOf(2), kCommit, InsertOf(3),
                                           kCommit, InsertOf(4), kCommit));
+}
+
+TEST_F(ChangesCommandTest, GoesOnFromTheCommitThroughWhichTheLogIsCollected) {
+  const std::string kept = "SEXTANT_RETAIN_S=1 SEXTANT_COLLECT_LOG=64KiB ";
+  ASSERT_NO_FATAL_FAILURE(Start("--readers 0", kept));
+  Commit(kOneColumn);
+  const uint64_t position = std::stoull(Commit("CREATE TABLE u AS SELECT randomblob(200000)"));
+  const auto status = [this] {
+    return nlohmann::json::parse(In("eu", "cluster status --output json").text);
+  };
+  client::Volume volume({status().at("writer").at("address").get<std::string>()});
+  const absl::StatusOr<std::unique_ptr<client::ReadPoint>> held = volume.Hold();
+  ASSERT_TRUE(held.ok()) << held.status();
+  Commit("INSERT INTO t VALUES(1)");
+  ASSERT_TRUE(Await([&] {
+    auto nodes = status()["nodes"];
+    return std::count_if(nodes.begin(), nodes.end(), [position](auto& node) {
+             return node["segments"][0]["log_start"] == position;
+           }) == 6;
+  }));
+  // A new writer knows only the commits that the storage nodes still have.
+  ASSERT_TRUE(Succeeds(In("eu", "cluster kill writer")));
+  ASSERT_TRUE(Succeeds(In("eu", "cluster up", "", kept)));
+  EXPECT_THAT(Told(Changes(Text("--no-follow --from ", position)).text),
+              ElementsAre(InsertOf(1), kCommit));
 }
 
 TEST_F(ChangesCommandTest, RefusesAPositionThatAForcedPromotionHasLost) {
