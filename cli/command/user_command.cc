@@ -194,6 +194,16 @@ absl::Status OlderRelease(const std::string& node, std::string_view lack) {
       Text(node, " runs a release ", lack, ": run `sextant cluster upgrade` first"));
 }
 
+absl::Status PrepareForLimits(const GlobalOptions& options,
+                              const std::vector<ComputeNodeAnswer>& answers) {
+  for (const ComputeNodeAnswer& answer : answers) {
+    if (answer.status.ok() && answer.status->login_target().empty()) {
+      return OlderRelease(answer.status->node(), "that would ignore --expires and --target");
+    }
+  }
+  return RecordFeatureUse(options, feature::kLoginLimits);
+}
+
 // A node of release 2d756be would store the user and go on admitting everybody. It has no TLS, and
 // does not report `takes_edges`.
 absl::Status EnsureNodesObey(const GlobalOptions& options, const UserFlags& flags) {
@@ -208,7 +218,7 @@ absl::Status EnsureNodesObey(const GlobalOptions& options, const UserFlags& flag
       return OlderRelease(answer.status->node(), "without users, and would admit everybody");
     }
   }
-  return limits == auth::LoginLimits() ? absl::OkStatus() : PrepareNodesForLoginLimits(options);
+  return limits == auth::LoginLimits() ? absl::OkStatus() : PrepareForLimits(options, answers);
 }
 
 // The edge of a secure cluster has a certificate instead.
@@ -399,12 +409,7 @@ absl::Status CheckUsersMayHaveShards(const GlobalOptions& options) {
 
 absl::Status PrepareNodesForLoginLimits(const GlobalOptions& options) {
   ASSIGN_OR_RETURN(const std::vector<ComputeNodeAnswer> answers, AskAllComputeNodes(options));
-  for (const ComputeNodeAnswer& answer : answers) {
-    if (answer.status.ok() && answer.status->login_target().empty()) {
-      return OlderRelease(answer.status->node(), "that would ignore --expires and --target");
-    }
-  }
-  return RecordFeatureUse(options, feature::kLoginLimits);
+  return PrepareForLimits(options, answers);
 }
 
 void AddUserCommands(CLI::App* app, Cli* cli) {
