@@ -118,6 +118,8 @@ struct NodeStatus {
   DirectoryId directory{};  // that holds them
   uint64_t copy_id = 0;     // identifies this copy of the directory; 0: it is the original
   bool knows_terms = true;  // false: an older release, which does not fence one mirror for another
+  std::vector<std::string> stuck = {};  // the threads and disks that its watchdog finds stuck
+  bool is_disk_stuck = false;           // one of those is its disk
 };
 
 // The answers to a list of claims or creations, in the order of the requests.

@@ -37,6 +37,8 @@ void ToProto(const protocol::NodeStatus& status, v1::NodeStatus* out, bool uses_
   out->set_directory(status.directory.value());
   out->set_knows_terms(status.knows_terms);
   out->set_copy_id(status.copy_id);
+  out->mutable_stuck()->Assign(status.stuck.begin(), status.stuck.end());
+  out->set_is_disk_stuck(status.is_disk_stuck);
 }
 
 absl::StatusOr<protocol::NodeStatus> FromProto(const v1::NodeStatus& in) {
@@ -46,6 +48,8 @@ absl::StatusOr<protocol::NodeStatus> FromProto(const v1::NodeStatus& in) {
                               .directory = DirectoryId(in.directory()),
                               .copy_id = in.copy_id()};
   status.knows_terms = in.knows_terms();
+  status.stuck.assign(in.stuck().begin(), in.stuck().end());
+  status.is_disk_stuck = in.is_disk_stuck();
   ASSIGN_OR_RETURN(status.segments, ListFromProto<protocol::SegmentStatus>(in.segments()));
   return status;
 }

@@ -25,13 +25,7 @@ class Condition {
   void notify_one() { simulated_ ? simulated_->Notify(false) : real_.notify_one(); }
   void notify_all() { simulated_ ? simulated_->Notify(true) : real_.notify_all(); }
 
-  void wait(std::unique_lock<std::mutex>& lock) {
-    if (simulated_) {
-      simulated_->WaitUntil(&lock, Instant::Max());
-    } else {
-      real_.wait(lock);
-    }
-  }
+  void wait(std::unique_lock<std::mutex>& lock) { wait_until(lock, Instant::Max()); }
   template <typename Predicate>
   void wait(std::unique_lock<std::mutex>& lock, Predicate is_over) {
     while (!is_over()) wait(lock);

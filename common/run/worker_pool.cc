@@ -125,6 +125,7 @@ void WorkerPool::RunWorker(Workers::iterator self) {
     if (queue_.empty()) return;
     Work work = std::move(queue_.front().work);
     queue_.pop_front();
+    ++taken_;
     self->busy_since = Now();
     const bool must_wake = ShouldWakeLocked();
     lock.unlock();

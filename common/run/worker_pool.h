@@ -84,6 +84,7 @@ class WorkerPool {
   mutable std::mutex mutex_;
   Condition work_arrived_, timer_changed_;
   std::deque<Waiting> queue_;
+  uint64_t taken_ = 0;                   // counts the work that has left the queue
   int idle_ = 0;                         // workers that wait
   bool is_waking_ = false;               // one of them was notified and has not looked yet
   Instant next_check_ = Instant::Max();  // of RelieveLocked; max: none
