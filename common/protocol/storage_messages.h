@@ -76,6 +76,9 @@ struct EpochAnswer {
   MirrorTerm term = {};  // as in SegmentStatus
 };
 
+// As SegmentStatus::may_have_had: nothing says how far the log reached.
+inline constexpr Lsn kAnyLsn{UINT64_MAX >> 1};
+
 // Everything a segment says of itself: for recovery, for a connecting writer, for `cluster status`.
 struct SegmentStatus {
   SegmentId segment;
@@ -99,6 +102,9 @@ struct SegmentStatus {
   // Part of its log failed its checksum or is lost, so it may lack what it once acknowledged; until
   // resent records have closed the gap.
   bool is_damaged = false;
+  // The highest LSN that it may have acknowledged and cannot show. Without `is_damaged` its tail is
+  // only in doubt: a crash may have torn it. 0: there is none, or an older release does not say.
+  Lsn may_have_had = {};
   std::optional<RebuildProgress> rebuild;  // while it is being rebuilt
   // Since a writer of the newest epoch promised here gave its last sign of life, or since the node
   // started, if that was later; nullopt: an older release, which does not say.

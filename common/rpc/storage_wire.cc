@@ -235,6 +235,7 @@ void ToProto(const protocol::SegmentStatus& status, v1::SegmentStatus* out,
   out->set_log_bytes(status.log_bytes);
   out->set_records_ahead(status.records_ahead);
   out->set_is_damaged(status.is_damaged);
+  out->set_may_have_had(status.may_have_had.value());
   out->set_log_start(status.log_start.value());
   out->set_read_floor(status.read_floor.value());
   if (status.writer_silence.has_value()) {
@@ -271,6 +272,7 @@ absl::StatusOr<protocol::SegmentStatus> FromProto(const v1::SegmentStatus& in,
   status.log_bytes = in.log_bytes();
   status.records_ahead = in.records_ahead();
   status.is_damaged = in.is_damaged();
+  status.may_have_had = Lsn(in.may_have_had());
   status.log_start = Lsn(in.log_start());
   status.read_floor = Lsn(in.read_floor());
   if (in.has_writer_silence_ms()) {
