@@ -79,6 +79,17 @@ struct EpochAnswer {
 // As SegmentStatus::may_have_had: nothing says how far the log reached.
 inline constexpr Lsn kAnyLsn{UINT64_MAX >> 1};
 
+// The copy of a storage node's data directory that has the highest known generation
+// (docs/design/protocol.md, "Copied directories").
+struct DirectoryCopy {
+  std::string node;
+  uint64_t lineage = 0;     // a random number that a directory shares with its copies
+  uint64_t generation = 0;  // above that of the directory that was copied, which begins with 0
+  std::string address;      // where it runs, for people
+
+  bool operator==(const DirectoryCopy&) const = default;
+};
+
 // Everything a segment says of itself: for recovery, for a connecting writer, for `cluster status`.
 struct SegmentStatus {
   SegmentId segment;
@@ -114,6 +125,10 @@ struct SegmentStatus {
   volume::CopyGoal copy_goal = {};  // the highest that a mirror gave it
   MirrorTerm term = {};             // the highest that a mirror has claimed within `epoch`
   bool is_term_pending = false;     // no membership of that term has arrived yet
+  // It was in a data directory that was copied, and no writer has admitted it yet.
+  bool is_copy = false;
+  uint64_t lineage = 0;                    // of its data directory; 0: an older release
+  std::vector<DirectoryCopy> copies = {};  // of its own directory and those of the other members
 };
 
 // A storage node and the segments it hosts.
@@ -166,6 +181,8 @@ struct RaiseEpochRequest {
   // one of another claimant, unless `membership` is of that term.
   MirrorTerm term = {};
   WriterId claimant = {};
+  std::vector<DirectoryCopy> copies = {};  // of the members' directories; higher generations stay
+  uint64_t admits = 0;  // the segment is no copy any more if its directory has this generation
 };
 
 // Records in (after, min(through, scl)], in order, each once, none annulled, at least one record if
