@@ -35,6 +35,7 @@ enum class MemberState {
   kDamaged,  // holds less than it once acknowledged, or is not the segment it was: not counted
   kNoSpace,  // refuses for want of disk; tried again
   kLost,     // its node answers and does not have the segment; only in Writer::Progress
+  kStalled,  // its node is there, and has left a batch, a claim or a probe unanswered for too long
   kCopied,   // in a copied data directory, and not counted yet; only in Writer::Progress
   kAhead,    // knows of durable commits that the volume lacks; only in Writer::Progress
 };
@@ -47,9 +48,9 @@ inline constexpr const char* kRoleKindNames[] = {"writer", "reader", "mirror", "
 inline constexpr const char* kNodePhaseNames[] = {
     "waiting", "creating", "recovering", "open",    "fenced",        "failed",
     "copying", "seeding",  "following",  "cut-off", "changing-role", "replaced"};
-inline constexpr const char* kMemberStateNames[] = {"down",   "raising-epoch", "streaming",
-                                                    "behind", "damaged",       "no-space",
-                                                    "lost",   "copied",        "ahead"};
+inline constexpr const char* kMemberStateNames[] = {
+    "down",     "raising-epoch", "streaming", "behind", "damaged",
+    "no-space", "lost",          "stalled",   "copied", "ahead"};
 
 template <typename Enum, size_t kCount>
 constexpr std::optional<Enum> EnumNamed(const char* const (&names)[kCount], std::string_view name) {

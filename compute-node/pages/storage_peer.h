@@ -37,11 +37,15 @@ class StoragePeer {
     std::function<void(const absl::Status&)> on_down;
     // Answers to SendProbe, like acks: none of a lost stream. May be empty.
     std::function<void(const protocol::EpochAnswer&)> on_answer = nullptr;
+    // An attempt to open the stream found that the node does not answer at all. May be empty.
+    std::function<void()> on_absent = nullptr;
   };
   virtual void OpenStream(StreamEvents events) = 0;
   // False: ends the stream and closes the connections, until it is called with true. A call still
   // connects, so the owner repeats it now and then. A transport without connections ignores it.
   virtual void SetNeeded(bool /*is_needed*/) {}
+  // Ends the stream, so that a new one is opened. A transport without connections ignores it.
+  virtual void Reconnect(const absl::Status& /*why*/) {}
   // In order; not copied. Dropped, silently, while the stream is down: on_up is the time to resend.
   virtual void SendBatch(const log::EncodedBatch& batch) = 0;
   // The same for several, with one network write where the transport allows that.
