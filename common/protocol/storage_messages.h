@@ -212,6 +212,7 @@ struct ReadPagesRequest {
   Lsn read_point;
   std::optional<Lsn> pg_lsn;
   std::vector<PageNo> pages;
+  bool is_last_resort = false;  // also below PGMRPL, as far as the versions are still there
 };
 struct ReadPagesReply {
   std::vector<page::PageImage> pages;  // in the order asked for
@@ -229,6 +230,7 @@ struct CopyPagesRequest {
   // At least one page is given, unless none changed among the many that were looked at: the reply
   // then says where to go on.
   uint64_t max_bytes = log::kMaxBatchBytes / 2;
+  bool is_last_resort = false;  // a segment that is not complete serves them as of its SCL
 };
 struct CopyPagesReply {
   struct Page {

@@ -72,6 +72,7 @@ void ToProto(const protocol::ReadPagesRequest& request, v1::ReadPagesRequest* ou
   out->set_read_point(request.read_point.value());
   if (request.pg_lsn.has_value()) out->set_pg_lsn(request.pg_lsn->value());
   for (PageNo page : request.pages) out->add_pages(page.value());
+  out->set_is_last_resort(request.is_last_resort);
 }
 
 absl::StatusOr<protocol::ReadPagesRequest> FromProto(const v1::ReadPagesRequest& in) {
@@ -82,7 +83,8 @@ absl::StatusOr<protocol::ReadPagesRequest> FromProto(const v1::ReadPagesRequest&
                                      .epoch = VolumeEpoch(in.epoch()),
                                      .read_point = Lsn(in.read_point()),
                                      .pg_lsn = std::nullopt,
-                                     .pages = {}};
+                                     .pages = {},
+                                     .is_last_resort = in.is_last_resort()};
   if (in.has_pg_lsn()) request.pg_lsn = Lsn(in.pg_lsn());
   for (uint64_t page : in.pages()) request.pages.push_back(PageNo(page));
   return request;
@@ -127,6 +129,7 @@ void ToProto(const protocol::CopyPagesRequest& request, v1::CopyPagesRequest* ou
   out->set_from(request.from.value());
   out->set_changed_after(request.changed_after.value());
   out->set_max_bytes(request.max_bytes);
+  out->set_is_last_resort(request.is_last_resort);
 }
 
 absl::StatusOr<protocol::CopyPagesRequest> FromProto(const v1::CopyPagesRequest& in) {
@@ -135,7 +138,8 @@ absl::StatusOr<protocol::CopyPagesRequest> FromProto(const v1::CopyPagesRequest&
       .epoch = VolumeEpoch(in.epoch()),
       .from = PageNo(in.from()),
       .changed_after = Lsn(in.changed_after()),
-      .max_bytes = std::min<uint64_t>(in.max_bytes(), log::kMaxBatchBytes / 2)};
+      .max_bytes = std::min<uint64_t>(in.max_bytes(), log::kMaxBatchBytes / 2),
+      .is_last_resort = in.is_last_resort()};
 }
 
 void ToProto(const protocol::CopyPagesReply& reply, v1::CopyPagesResponse* out) {
