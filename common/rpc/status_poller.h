@@ -89,6 +89,7 @@ class StatusPoller {
     auto response = std::make_shared<Response>();
     Send(address, query.method, query.request, query.timeout, query.authorization, response.get(),
          [address, response, done](absl::Status status, absl::Duration time, std::string peer) {
+           NoteOwnClock(time, response.get());
            Answer<Response> answer{address, std::move(*response), time, std::move(peer)};
            if (!status.ok()) answer.status = std::move(status);
            done(std::move(answer));
@@ -149,6 +150,16 @@ class StatusPoller {
   struct Question;
   struct Call;
   using Finished = std::function<void(absl::Status, absl::Duration round_trip, std::string peer)>;
+
+  template <typename Response>
+  static void NoteOwnClock(absl::Duration round_trip, Response* response) {
+    if constexpr (requires { response->has_clock(); }) {
+      if (!response->has_clock()) return;
+      const absl::Time now = run::WallTime();
+      response->mutable_clock()->set_asked_us(absl::ToUnixMicros(now - round_trip));
+      response->mutable_clock()->set_answered_us(absl::ToUnixMicros(now));
+    }
+  }
 
   void Send(const std::string& address, const char* method,
             const google::protobuf::Message& request, absl::Duration timeout,
