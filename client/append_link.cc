@@ -14,6 +14,7 @@
 #include "common/channel/append_frames.h"
 #include "common/raw/limits.h"
 #include "common/rpc/channel.h"
+#include "common/run/deadline.h"
 
 namespace sextant::client {
 namespace {
@@ -61,7 +62,7 @@ v1::AppendMtrBatch MessageOf(std::string_view mtrs, bool is_physical) {
   return message;
 }
 
-bool ReceiveAnswers(ChannelSocket* socket, absl::Time deadline,
+bool ReceiveAnswers(ChannelSocket* socket, run::Deadline deadline,
                     std::vector<page::AppendAnswer>* answers) {
   const std::optional<channel::Frame> frame = socket->Next(FrameKind::kAppendAnswers, deadline);
   if (!frame.has_value()) return false;
@@ -123,8 +124,8 @@ class GrpcLink final : public AppendLink {
   v1::AppendMtrAnswers message_;  // kept for its memory
 };
 
-VolumeCalls::Tried AppendByGrpc(const VolumeNode& node, std::string_view mtr, absl::Time deadline,
-                                uint64_t* lsn) {
+VolumeCalls::Tried AppendByGrpc(const VolumeNode& node, std::string_view mtr,
+                                run::Deadline deadline, uint64_t* lsn) {
   grpc::ClientContext context;
   context.set_deadline(absl::ToChronoTime(deadline));
   v1::AppendMtrResponse response;
@@ -197,7 +198,7 @@ VolumeCalls::Tried AppendOnce(VolumeCalls* calls, const VolumeNode& node, std::s
   if (!taken.ok()) return {.status = taken.status()};
   std::unique_ptr<ChannelSocket> socket = *std::move(taken);
   calls->NoteTransport(socket != nullptr ? AppendTransport::kChannel : AppendTransport::kGrpc);
-  const absl::Time deadline = absl::Now() + timeout;
+  const run::Deadline deadline = absl::Now() + timeout;
   if (socket == nullptr) return AppendByGrpc(node, mtr, deadline, lsn);
   socket->Write(FrameKind::kAppendRequests, mtr);  // if that fails, reading finds out why
   std::vector<page::AppendAnswer> answers;

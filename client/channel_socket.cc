@@ -33,7 +33,7 @@ constexpr timeval kTick = {.tv_sec = 1, .tv_usec = 0};
 constexpr int kAskAfter = 2, kLostAfter = 5;  // in ticks
 
 // A connected socket, which waits a tick at a time; -1: there is none by `deadline`.
-int ConnectSocket(const std::string& channel, absl::Time deadline) {
+int ConnectSocket(const std::string& channel, run::Deadline deadline) {
   const absl::StatusOr<int> fd = channel::ConnectTo(channel);
   if (!fd.ok()) return -1;
   pollfd connecting = {.fd = *fd, .events = POLLOUT, .revents = 0};
@@ -62,7 +62,7 @@ ChannelSocket::ChannelSocket(std::string address, int fd)
     : address_(std::move(address)), wire_(fd, TlsTo(address_)) {}
 
 absl::StatusOr<std::unique_ptr<ChannelSocket>> ChannelSocket::Open(const Target& target,
-                                                                   absl::Time deadline) {
+                                                                   run::Deadline deadline) {
   for (Redials redials;;) {
     const int fd = ConnectSocket(target.peer, deadline);
     if (fd < 0) return nullptr;
@@ -80,10 +80,10 @@ absl::StatusOr<std::unique_ptr<ChannelSocket>> ChannelSocket::Open(const Target&
   }
 }
 
-bool ChannelSocket::Begin(const Target& target, absl::Time deadline) {
+bool ChannelSocket::Begin(const Target& target, run::Deadline deadline) {
   if (target.prefix && ::send(wire_.fd(), &*target.prefix, 1, MSG_NOSIGNAL) != 1) return false;
   const channel::FrameReader::Room room = incoming_.MakeRoom();
-  deadline = std::min(deadline, absl::Now() + absl::Seconds(kLostAfter));
+  deadline = std::min<absl::Time>(deadline, absl::Now() + absl::Seconds(kLostAfter));
   while (!wire_.is_open()) {
     const ssize_t got = wire_.Receive(room.begin, room.size, 0);
     if (got != -EAGAIN && got != -EINTR) return Break("the TLS handshake with the node failed");
@@ -170,7 +170,7 @@ bool ChannelSocket::AwaitInput(absl::Duration patience) {
   return ::ppoll(&answer, 1, &wait, nullptr) == 1;
 }
 
-std::optional<Frame> ChannelSocket::Next(FrameKind wanted, absl::Time deadline) {
+std::optional<Frame> ChannelSocket::Next(FrameKind wanted, run::Deadline deadline) {
   int silence = 0;
   while (end_.ok()) {
     const absl::StatusOr<std::optional<Frame>> next = incoming_.Next();

@@ -18,6 +18,7 @@
 #include "absl/time/time.h"
 #include "common/channel/frames.h"
 #include "common/channel/wire.h"
+#include "common/run/deadline.h"
 #include "common/run/thread.h"
 
 namespace sextant::client {
@@ -33,7 +34,7 @@ class ChannelSocket {
   // Connects, by TLS if that is on, and exchanges hellos. An error: why the node refuses. Null:
   // there is no channel to it, or its release cannot say whether it is the node that is named.
   static absl::StatusOr<std::unique_ptr<ChannelSocket>> Open(const Target& target,
-                                                             absl::Time deadline);
+                                                             run::Deadline deadline);
   ~ChannelSocket() { wire_.Close(); }
   ChannelSocket(const ChannelSocket&) = delete;
 
@@ -55,7 +56,7 @@ class ChannelSocket {
   // Waits for a frame, which is to be a `wanted` one; nullopt: the channel is over. It is, too,
   // within a second after `deadline`. The payload lives until the next call that reads, or Rest.
   std::optional<channel::Frame> Next(channel::FrameKind wanted,
-                                     absl::Time deadline = absl::InfiniteFuture());
+                                     run::Deadline deadline = absl::InfiniteFuture());
   // Gives up the memory of the frames that were taken.
   void Rest() { incoming_.Rest(); }
 
@@ -69,7 +70,7 @@ class ChannelSocket {
 
  private:
   ChannelSocket(std::string address, int fd);
-  bool Begin(const Target& target, absl::Time deadline);
+  bool Begin(const Target& target, run::Deadline deadline);
   void Read(int* silence);
   void TakeEnd(const channel::Frame& frame);
   // Both wait for a tick at most, and then return -EAGAIN.

@@ -94,7 +94,7 @@ bool FrameStream::Receive(v1::SqlResponse* response) {
 
 absl::StatusOr<std::optional<std::unique_ptr<SqlStream>>> OpenChannel(const std::string& address,
                                                                       const std::string& channel,
-                                                                      absl::Time deadline,
+                                                                      run::Deadline deadline,
                                                                       bool needs_writer) {
   ASSIGN_OR_RETURN(std::unique_ptr<ChannelSocket> socket,
                    ChannelSocket::Open({address, channel, needs_writer}, deadline));

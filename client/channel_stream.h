@@ -9,6 +9,7 @@
 
 #include "absl/status/statusor.h"
 #include "client/sql_stream.h"
+#include "common/run/deadline.h"
 
 namespace sextant::client {
 
@@ -35,7 +36,7 @@ class FrameStream : public SqlStream {
 // its release cannot say there whether it is the node that `address` names: try gRPC.
 absl::StatusOr<std::optional<std::unique_ptr<SqlStream>>> OpenChannel(const std::string& address,
                                                                       const std::string& channel,
-                                                                      absl::Time deadline,
+                                                                      run::Deadline deadline,
                                                                       bool needs_writer = false);
 
 }  // namespace sextant::client

@@ -6,6 +6,7 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
+#include "common/run/deadline.h"
 
 namespace sextant::client {
 
@@ -26,7 +27,7 @@ inline void NoticeClosedConnections() {
 inline constexpr absl::Duration kQuietConnection = absl::Milliseconds(1);
 
 // DEADLINE_EXCEEDED; UNAVAILABLE at once where the connection is refused: nobody listens there.
-inline absl::Status WaitUntilConnected(grpc::Channel* channel, absl::Time deadline) {
+inline absl::Status WaitUntilConnected(grpc::Channel* channel, run::Deadline deadline) {
   grpc_connectivity_state state = channel->GetState(/*try_to_connect=*/true);
   while (state != GRPC_CHANNEL_READY) {
     if (state == GRPC_CHANNEL_TRANSIENT_FAILURE || state == GRPC_CHANNEL_SHUTDOWN) {

@@ -10,6 +10,7 @@
 #include "client/transport.h"
 #include "common/base/node_address.h"
 #include "common/rpc/status_poller.h"
+#include "common/run/deadline.h"
 
 namespace sextant::client {
 namespace {
@@ -39,7 +40,7 @@ class NetworkTransport final : public Transport {
 
  private:
   absl::StatusOr<std::unique_ptr<SqlStream>> OpenAt(SessionTarget target, absl::Duration patience) {
-    const absl::Time deadline = absl::Now() + patience;
+    const run::Deadline deadline = absl::Now() + patience;
     target.channel = ChannelOf(target.address);
     return open_(target, deadline, [&] { Forget(target.address); });  // so that it is asked
   }

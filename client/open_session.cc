@@ -13,7 +13,7 @@ namespace sextant::client {
 namespace {
 
 absl::StatusOr<std::unique_ptr<SqlStream>> OpenAnyWay(const SessionTarget& target,
-                                                      absl::Time deadline,
+                                                      run::Deadline deadline,
                                                       const std::function<void()>& on_no_channel) {
   if (!target.channel.empty()) {
     ASSIGN_OR_RETURN(auto stream,
@@ -27,7 +27,7 @@ absl::StatusOr<std::unique_ptr<SqlStream>> OpenAnyWay(const SessionTarget& targe
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<SqlStream>> OpenSession(const SessionTarget& target,
-                                                       absl::Time deadline,
+                                                       run::Deadline deadline,
                                                        const std::function<void()>& on_no_channel) {
   ASSIGN_OR_RETURN(std::unique_ptr<SqlStream> stream, OpenAnyWay(target, deadline, on_no_channel));
   if (!target.needs_writer || stream->is_checked()) return stream;

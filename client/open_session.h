@@ -9,6 +9,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "client/sql_stream.h"
+#include "common/run/deadline.h"
 
 namespace sextant::client {
 
@@ -21,7 +22,7 @@ struct SessionTarget {
 // UNAVAILABLE, or why the node refused: nothing was executed. Calls `on_no_channel`, if it is set,
 // when the target's channel turns out to be of no use.
 absl::StatusOr<std::unique_ptr<SqlStream>> OpenSession(
-    const SessionTarget& target, absl::Time deadline,
+    const SessionTarget& target, run::Deadline deadline,
     const std::function<void()>& on_no_channel = nullptr);
 
 class Transport;

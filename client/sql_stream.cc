@@ -51,14 +51,14 @@ constexpr absl::Duration kSilence = absl::Seconds(2);
 constexpr absl::Duration kLifeSignTimeout = absl::Seconds(3);
 
 // UNAVAILABLE: nobody answers by the deadline.
-absl::StatusOr<rpc::NodeConnection> Connect(const std::string& address, absl::Time deadline) {
+absl::StatusOr<rpc::NodeConnection> Connect(const std::string& address, run::Deadline deadline) {
   if (NamesNode(address)) {
     return rpc::ConnectToNode(address, deadline,
                               [](const std::string& to) { return rpc::MakeChannel(to, kQuiet); });
   }
   auto channel = rpc::MakeChannel(address, Shared());
-  absl::Status connected =
-      WaitUntilConnected(channel.get(), std::min(deadline, absl::Now() + kSharedPatience));
+  absl::Status connected = WaitUntilConnected(
+      channel.get(), std::min<absl::Time>(deadline, absl::Now() + kSharedPatience));
   if (absl::IsDeadlineExceeded(connected)) {
     channel = rpc::MakeChannel(address, kQuiet);
     connected = WaitUntilConnected(channel.get(), deadline);
@@ -118,7 +118,7 @@ struct Call {
   }
 
   // Takes one event from the queue; false: none came by `until`.
-  bool Poll(absl::Time until) {
+  bool Poll(run::Deadline until) {
     void* tag = nullptr;
     bool ok = false;
     if (queue.AsyncNext(&tag, &ok, absl::ToChronoTime(until)) != grpc::CompletionQueue::GOT_EVENT) {
@@ -287,7 +287,8 @@ bool GrpcSqlStream::is_unanswered_unbegun() {
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<SqlStream>> SqlStream::Open(const std::string& address,
-                                                           absl::Time deadline, bool needs_writer) {
+                                                           run::Deadline deadline,
+                                                           bool needs_writer) {
   ASSIGN_OR_RETURN(rpc::NodeConnection connection, Connect(address, deadline));
   if (needs_writer && connection.only_reads) return rpc::NotTheWriterError(address);
   auto call = std::make_unique<Call>();

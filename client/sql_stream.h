@@ -12,6 +12,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "common/run/deadline.h"
 #include "sextant/v1/sql.pb.h"
 
 namespace sextant::client {
@@ -20,7 +21,7 @@ class SqlStream {
  public:
   // Over gRPC. UNAVAILABLE, or why the node refused: nothing was executed.
   static absl::StatusOr<std::unique_ptr<SqlStream>> Open(const std::string& address,
-                                                         absl::Time deadline,
+                                                         run::Deadline deadline,
                                                          bool needs_writer = false);
   virtual ~SqlStream() = default;  // ends the session, which rolls back an open transaction
 

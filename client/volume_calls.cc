@@ -45,7 +45,7 @@ std::chrono::system_clock::time_point VolumeCalls::ReadDeadline() const {
 }
 
 absl::StatusOr<VolumeNode> VolumeCalls::NodeAt(const std::string& address, bool needs_writer,
-                                               absl::Time deadline) {
+                                               run::Deadline deadline) {
   {
     std::lock_guard lock(mutex_);
     const auto known = nodes_.find({address, needs_writer});
@@ -81,7 +81,7 @@ absl::StatusOr<VolumeNode> VolumeCalls::Connect(Preference preference, Instant d
   if (absl::Nanoseconds(now_ns - last_call_ns_.exchange(now_ns)) >= kQuietConnection) {
     NoticeClosedConnections();
   }
-  const absl::Time until = absl::Now() + ConnectTimeout(options_.patience);
+  const run::Deadline until = absl::Now() + ConnectTimeout(options_.patience);
   absl::StatusOr<VolumeNode> node = NodeAt(*address, preference == Preference::kWriter, until);
   if (node.ok() && WaitUntilConnected(node->channel.get(), until).ok()) return node;
   directory_.Suspect(*address);

@@ -21,6 +21,7 @@
 #include "absl/status/statusor.h"
 #include "client/directory.h"
 #include "client/volume.h"
+#include "common/run/deadline.h"
 #include "sextant/v1/volume.grpc.pb.h"
 
 namespace sextant::client {
@@ -83,7 +84,7 @@ class VolumeCalls {
 
  private:
   absl::StatusOr<VolumeNode> NodeAt(const std::string& address, bool needs_writer,
-                                    absl::Time deadline);
+                                    run::Deadline deadline);
 
   const VolumeOptions options_;
   Directory directory_;

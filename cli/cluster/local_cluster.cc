@@ -343,7 +343,7 @@ absl::StatusOr<std::vector<NodeOutcome>> LocalCluster::Start(const Names& names,
                                                              absl::Duration timeout,
                                                              const Names& flags,
                                                              const Names& environment) {
-  const absl::Time deadline = absl::Now() + timeout;
+  const run::Deadline deadline = absl::Now() + timeout;
   RETURN_IF_ERROR(CheckMayStart(state_));
   RETURN_IF_ERROR(EnsureOwnAddresses());
   if (state_.is_secure) RETURN_IF_ERROR(EnsureCertificates(dir_, state_));
@@ -382,7 +382,7 @@ void LocalCluster::StopGroup(const Names& names, bool (*belongs)(const NodeState
     progress_(Text("stopping ", node.name, " (pid ", node.process.pid, ")"));
     asked.push_back(&node);
   }
-  const absl::Time deadline = absl::Now() + grace;
+  const run::Deadline deadline = absl::Now() + grace;
   for (const NodeState* node : asked) {
     outcomes->push_back(
         OutcomeOfStop(node->name, AwaitStop(node->process, deadline - absl::Now())));
@@ -465,7 +465,7 @@ NodeOutcome OutcomeOfStop(const std::string& node, Ending ending) {
   return {node, ending == Ending::kKilled ? "killed after the grace time" : "stopped"};
 }
 
-absl::Status AwaitReady(const std::string& dir, const NodeState& node, absl::Time deadline,
+absl::Status AwaitReady(const std::string& dir, const NodeState& node, run::Deadline deadline,
                         uint64_t log_begin) {
   bool has_ended = false;
   for (run::Poll poll(deadline, absl::Milliseconds(5)); !has_ended && poll.Next();) {

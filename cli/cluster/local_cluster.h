@@ -16,6 +16,7 @@
 #include "absl/time/time.h"
 #include "cli/cluster/cluster_state.h"
 #include "cli/cluster/folder_lock.h"
+#include "common/run/deadline.h"
 
 namespace sextant::cli {
 
@@ -132,7 +133,7 @@ std::vector<NodeOutcome> ResumeNodes(const ClusterState& state,
 
 // Waits until the process of `node` has opened its ports. UNAVAILABLE: it ended, or has not by
 // `deadline`; the message has the end of its log, in which this start begins at `log_begin`.
-absl::Status AwaitReady(const std::string& dir, const NodeState& node, absl::Time deadline,
+absl::Status AwaitReady(const std::string& dir, const NodeState& node, run::Deadline deadline,
                         uint64_t log_begin = 0);
 
 // The last `lines` lines of a node's log from the byte `begin` on, indented, for messages. Empty

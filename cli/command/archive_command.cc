@@ -26,6 +26,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/status_wire.h"
+#include "common/run/deadline.h"
 #include "common/run/poll.h"
 
 namespace sextant::cli {
@@ -69,7 +70,7 @@ bool IsAbout(const v1::ArchiveProgress& archive, const ArchiveSetting& setting) 
 // Until the commits through `vdl` can be restored, or the writer says why they cannot. False: the
 // target works, and the snapshot is still being taken.
 absl::StatusOr<bool> AwaitStart(const GlobalOptions& options, const ArchiveSetting& setting,
-                                uint64_t vdl, absl::Time deadline) {
+                                uint64_t vdl, run::Deadline deadline) {
   v1::ArchiveProgress archive;
   std::string trouble;
   absl::Time troubled_since = absl::InfiniteFuture();
@@ -176,7 +177,7 @@ absl::StatusOr<bool> AwaitRestorable(const std::vector<GlobalOptions>& shards,
       ASSIGN_OR_RETURN(const WriterAnswer writer, AskWriter(shard));
       vdls.push_back(writer.status.vdl());
     }
-    const absl::Time deadline = absl::Now() + kWriterTimeout;
+    const run::Deadline deadline = absl::Now() + kWriterTimeout;
     bool is_restorable = true;
     for (size_t i = 0; i < shards.size(); ++i) {
       const absl::StatusOr<bool> reached = AwaitStart(shards[i], setting, vdls[i], deadline);

@@ -24,6 +24,7 @@
 #include "common/base/byte_size.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/run/deadline.h"
 #include "sql/shard/shard_name.h"
 
 namespace sextant::cli {
@@ -164,8 +165,8 @@ absl::StatusOr<GlobalOptions> OptionsOfAllRegions(GlobalOptions all) {
   return all;
 }
 
-absl::Status ApplyEngineFlag(GlobalOptions options, const ClusterFlags& flags, absl::Time deadline,
-                             LocalCluster* locked = nullptr) {
+absl::Status ApplyEngineFlag(GlobalOptions options, const ClusterFlags& flags,
+                             run::Deadline deadline, LocalCluster* locked = nullptr) {
   options.locked = locked;
   if (flags.engine.empty() || flags.no_wait) return absl::OkStatus();
   ASSIGN_OR_RETURN(const GlobalOptions all, OptionsOfAllRegions(options));
@@ -173,7 +174,7 @@ absl::Status ApplyEngineFlag(GlobalOptions options, const ClusterFlags& flags, a
 }
 
 absl::Status Up(const GlobalOptions& options, const ClusterFlags& flags) {
-  const absl::Time deadline = absl::Now() + absl::Milliseconds(flags.timeout_ms);
+  const run::Deadline deadline = absl::Now() + absl::Milliseconds(flags.timeout_ms);
   ASSIGN_OR_RETURN(const bool has_regions, HasRegions(options.dir));
   RETURN_IF_ERROR(CheckShardsFlag(options.dir, flags, has_regions));
   ASSIGN_OR_RETURN(const std::optional<Latencies> zones,

@@ -53,7 +53,7 @@ nlohmann::ordered_json EdgeJson(const EdgeView& edge) {
           {"writes", edge.writes},   {"trouble", edge.trouble}};
 }
 
-absl::Status WaitForEdge(const LocalCluster& cluster, absl::Time deadline) {
+absl::Status WaitForEdge(const LocalCluster& cluster, run::Deadline deadline) {
   if (!cluster.state().edge.has_value()) return absl::OkStatus();
   EdgeView edge;
   for (run::Poll poll(deadline, absl::Milliseconds(50)); poll.Next();) {

@@ -8,6 +8,7 @@
 #include "absl/time/time.h"
 #include "cli/cluster/local_cluster.h"
 #include "cli/status/edge_view.h"
+#include "common/run/deadline.h"
 
 namespace sextant::cli {
 
@@ -16,7 +17,7 @@ nlohmann::ordered_json EdgeJson(const EdgeView& edge);
 
 // Until it serves reads. UNAVAILABLE: it does not by then, or has ended. PERMISSION_DENIED: it
 // needs a login.
-absl::Status WaitForEdge(const LocalCluster& cluster, absl::Time deadline);
+absl::Status WaitForEdge(const LocalCluster& cluster, run::Deadline deadline);
 
 // For the cluster in `dir`, which has users and no TLS.
 std::string HowToLogEdgeIn(const std::string& dir);

@@ -106,7 +106,7 @@ absl::Status WhatMachineLacks(const fleet::RemoteCluster& cluster, const std::st
 
 // `cluster init` would begin with the first machines that suffice, and not wait for new ones.
 absl::Status AwaitLocalMachines(const MachineList& list, const LocalMachines& machines,
-                                absl::Time deadline) {
+                                run::Deadline deadline) {
   v1::KnownCluster known;
   for (const LocalMachine& machine : machines) known.add_join(machine.listen);
   fleet::RemoteCluster cluster(std::move(known), /*dir=*/"");

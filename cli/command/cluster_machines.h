@@ -11,6 +11,7 @@
 #include "cli/cluster/local_cluster.h"
 #include "cli/command/context.h"
 #include "cli/command/named_databases.h"
+#include "common/run/deadline.h"
 
 namespace sextant::cli {
 
@@ -20,7 +21,7 @@ struct MachinesRequest {
   std::optional<size_t> shards;
   std::string preset, engine, log_level;
   bool waits = true;  // until the nodes serve; `up` always does
-  absl::Time deadline;
+  run::Deadline deadline;
 };
 
 // Adds machines, starts those that are down, and runs `cluster init`.

@@ -22,7 +22,7 @@ using Names = std::vector<std::string>;
 
 // Waits until the compute node's health is SERVING, telling what it waits for meanwhile.
 absl::Status WaitUntilServing(const LocalCluster& cluster, const NodeState& node,
-                              absl::Time deadline) {
+                              run::Deadline deadline) {
   ProgressLine progress;
   std::string seen = "it does not answer yet";
   for (run::Poll poll(deadline, absl::Milliseconds(50)); poll.Next();) {
@@ -59,7 +59,8 @@ Names NamesOf(const ClusterState& state, bool (*belongs)(const NodeState&)) {
 
 }  // namespace
 
-absl::Status WaitForComputeNodes(LocalCluster* cluster, const Names& names, absl::Time deadline) {
+absl::Status WaitForComputeNodes(LocalCluster* cluster, const Names& names,
+                                 run::Deadline deadline) {
   for (const NodeState& node : cluster->state().nodes) {
     const bool is_meant = std::find(names.begin(), names.end(), node.name) != names.end();
     if (!node.is_compute() || !is_meant) continue;
@@ -85,7 +86,7 @@ absl::Status CheckPrograms(LocalCluster* cluster) {
 }
 
 absl::Status StartAll(LocalCluster* cluster, const std::string& log_level, bool no_wait,
-                      absl::Time deadline) {
+                      run::Deadline deadline) {
   RETURN_IF_ERROR(CheckPrograms(cluster));
   // Only an edge or shards need it, and they report its absence.
   WriteDatabaseList(cluster->dir()).IgnoreError();

@@ -7,6 +7,7 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "cli/cluster/local_cluster.h"
+#include "common/run/deadline.h"
 
 namespace sextant::cli {
 
@@ -14,7 +15,7 @@ namespace sextant::cli {
 // reader serves when it has found somebody to follow. UNAVAILABLE: one does not serve by then, or
 // has ended. PERMISSION_DENIED: the edge needs a login.
 absl::Status WaitForComputeNodes(LocalCluster* cluster, const std::vector<std::string>& names,
-                                 absl::Time deadline);
+                                 run::Deadline deadline);
 
 // Before nodes are started. FAILED_PRECONDITION: the programs lack a feature of those that ran
 // last. Only `cluster upgrade` can tell whether the cluster uses it.
@@ -23,6 +24,6 @@ absl::Status CheckPrograms(LocalCluster* cluster);
 // Whatever does not run: storage nodes, compute nodes, the edge. Waits for these unless told not
 // to.
 absl::Status StartAll(LocalCluster* cluster, const std::string& log_level, bool no_wait,
-                      absl::Time deadline);
+                      run::Deadline deadline);
 
 }  // namespace sextant::cli

@@ -22,6 +22,7 @@
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
 #include "common/rpc/tls.h"
+#include "common/run/deadline.h"
 #include "sql/shard/shard_name.h"
 
 namespace sextant::cli {
@@ -62,7 +63,7 @@ bool MayLackOnlyMark(const GlobalOptions& options, const std::string& name) {
 
 absl::Status CreateWithEngine(const GlobalOptions& options, const DatabaseVerbFlags& flags,
                               LockedCluster* cluster) {
-  const absl::Time deadline = absl::Now() + absl::Milliseconds(flags.timeout_ms);
+  const run::Deadline deadline = absl::Now() + absl::Milliseconds(flags.timeout_ms);
   const WantedDatabase wanted{
       .name = flags.name, .readers = flags.readers, .page_bytes = flags.page_bytes};
   if (flags.engine != kRawEngine) return cluster->Create(wanted, deadline);
@@ -103,7 +104,7 @@ absl::Status ListVerb(const GlobalOptions& options, const DatabaseVerbFlags& /*f
 }
 
 absl::Status ScaleVerb(const GlobalOptions& options, const DatabaseVerbFlags& flags) {
-  const absl::Time deadline = absl::Now() + absl::Milliseconds(flags.timeout_ms);
+  const run::Deadline deadline = absl::Now() + absl::Milliseconds(flags.timeout_ms);
   RETURN_IF_ERROR(CheckDatabaseName(flags.name));
   if (!flags.readers && !flags.read_only_readers) {
     return absl::InvalidArgumentError("--readers or --read-only-readers is required");

@@ -42,7 +42,7 @@ std::vector<std::string> StorageAddressesOf(const GlobalOptions& options,
 }
 
 // Readers and mirrors get the mark a moment after the writer. One that is late catches up alone.
-void AwaitMarkEverywhere(const std::vector<std::string>& endpoints, absl::Time deadline) {
+void AwaitMarkEverywhere(const std::vector<std::string>& endpoints, run::Deadline deadline) {
   for (const ComputeNodeAnswer& answer : admin::AskEach(endpoints)) {
     if (!answer.status.ok()) continue;
     client::Volume volume({answer.address},
@@ -86,7 +86,7 @@ absl::Status PrepareNodesForRaw(const GlobalOptions& options) {
 }
 
 absl::Status ApplyEngine(const GlobalOptions& options, const std::string& engine,
-                         absl::Time deadline) {
+                         run::Deadline deadline) {
   if (engine.empty()) return absl::OkStatus();
   ASSIGN_OR_RETURN(const std::vector<std::string> endpoints, ComputeEndpoints(options));
   ASSIGN_OR_RETURN(const client::VolumeFacts facts, client::Volume(endpoints).Facts());
@@ -97,7 +97,7 @@ absl::Status ApplyEngine(const GlobalOptions& options, const std::string& engine
   }
   RETURN_IF_ERROR(PrepareNodesForRaw(options));
   RETURN_IF_ERROR(backup::MakeRawVolume(endpoints));
-  AwaitMarkEverywhere(endpoints, std::min(deadline, absl::Now() + kEngineTimeout));
+  AwaitMarkEverywhere(endpoints, std::min<absl::Time>(deadline, absl::Now() + kEngineTimeout));
   return absl::OkStatus();
 }
 

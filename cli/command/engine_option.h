@@ -7,6 +7,7 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "cli/command/context.h"
+#include "common/run/deadline.h"
 
 namespace sextant::cli {
 
@@ -25,7 +26,7 @@ absl::Status PrepareNodesForRaw(const GlobalOptions& options);
 // Makes a database raw if `engine` says so, and waits until its nodes show that. It can be
 // repeated. FAILED_PRECONDITION: as above, or the database has data of the other kind.
 absl::Status ApplyEngine(const GlobalOptions& options, const std::string& engine,
-                         absl::Time deadline);
+                         run::Deadline deadline);
 
 // FAILED_PRECONDITION: the database is a raw volume.
 absl::Status CheckMayHaveShards(const GlobalOptions& options);

@@ -29,7 +29,7 @@ class LockedLocalCluster final : public LockedCluster {
     return GlobalOptions{.dir = FolderOf(name), .locked = &cluster_};
   }
 
-  absl::Status Create(const WantedDatabase& wanted, absl::Time deadline) override {
+  absl::Status Create(const WantedDatabase& wanted, run::Deadline deadline) override {
     if (shard::IsShardName(wanted.name)) {
       ASSIGN_OR_RETURN(const FeatureSet features, RecordedFeatures(cluster_.state()));
       if (!features.contains(feature::kShards)) {

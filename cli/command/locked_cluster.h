@@ -11,6 +11,7 @@
 #include "absl/time/time.h"
 #include "cli/cluster/local_cluster.h"
 #include "cli/command/context.h"
+#include "common/run/deadline.h"
 
 namespace sextant::cli {
 
@@ -32,8 +33,10 @@ class LockedCluster {
 
   // Returns when its nodes and the edges serve it. After a failure it can be repeated.
   // ALREADY_EXISTS: the cluster has that database. FAILED_PRECONDITION: it can have only main.
-  virtual absl::Status Create(const WantedDatabase& wanted, absl::Time deadline) = 0;
-  virtual absl::Status Reveal(const std::string& /*name*/, absl::Time /*deadline*/) { return {}; }
+  virtual absl::Status Create(const WantedDatabase& wanted, run::Deadline deadline) = 0;
+  virtual absl::Status Reveal(const std::string& /*name*/, run::Deadline /*deadline*/) {
+    return {};
+  }
   // UNAVAILABLE: a storage node does not answer, and the call must be repeated, unless `is_forced`.
   virtual absl::Status Drop(const std::string& name, bool is_forced) = 0;
   // Such a database is left from a command that has ended.

@@ -15,6 +15,7 @@
 #include "common/base/text.h"
 #include "common/rpc/tls.h"
 #include "common/run/clock.h"
+#include "common/run/deadline.h"
 #include "sql/shard/shard_name.h"
 
 namespace sextant::cli {
@@ -40,7 +41,7 @@ class LockedRemoteCluster final : public LockedCluster {
     return options;
   }
 
-  absl::Status Create(const WantedDatabase& wanted, absl::Time deadline) override {
+  absl::Status Create(const WantedDatabase& wanted, run::Deadline deadline) override {
     const VolumeId volume = NamedVolume(static_cast<uint32_t>(run::Random64() | 1));
     RETURN_IF_ERROR(Update([&](Catalog* catalog) { return Add(wanted, volume, catalog); }));
     RETURN_IF_ERROR(AwaitDatabase(&cluster_, wanted.name, deadline));
@@ -53,7 +54,7 @@ class LockedRemoteCluster final : public LockedCluster {
     return is_for_edges ? AwaitEdges(wanted.name, deadline) : absl::OkStatus();
   }
 
-  absl::Status Reveal(const std::string& name, absl::Time deadline) override {
+  absl::Status Reveal(const std::string& name, run::Deadline deadline) override {
     RETURN_IF_ERROR(Update([&name](Catalog* catalog) {
       DatabaseRecord* const database = fleet::FindDatabase(catalog, name);
       if (database == nullptr) return fleet::NoSuchDatabase(name);
@@ -138,7 +139,7 @@ class LockedRemoteCluster final : public LockedCluster {
     return fleet::AddDatabase(std::move(database), catalog);
   }
 
-  absl::Status AwaitEdges(const std::string& name, absl::Time deadline) {
+  absl::Status AwaitEdges(const std::string& name, run::Deadline deadline) {
     const auto check = [&]() -> absl::Status {
       for (const fleet::PlacedServer& edge :
            fleet::EdgesOf(cluster_.catalog(), cluster_.machines())) {

@@ -39,7 +39,7 @@ std::vector<std::string> OwnNodes(const LocalCluster& database) {
 }
 
 NodeOutcomes StartDatabase(const std::string& dir, const std::string& name,
-                           const std::string& log_level, bool no_wait, absl::Time deadline) {
+                           const std::string& log_level, bool no_wait, run::Deadline deadline) {
   ASSIGN_OR_RETURN(LocalCluster database, OpenDatabase(dir, name));
   NodeOutcomes outcomes = database.Start(OwnNodes(database), log_level, deadline - absl::Now());
   if (outcomes.ok() && !no_wait) {
@@ -88,7 +88,7 @@ absl::StatusOr<std::vector<std::string>> ChooseFounders(const ClusterState& clus
 
 // An edge that does not run serves the database once it is started.
 absl::Status AwaitEdgeServing(const ClusterState& cluster, const std::string& name,
-                              absl::Time deadline) {
+                              run::Deadline deadline) {
   std::string seen = "it does not answer";
   for (run::Poll poll(deadline, absl::Milliseconds(50)); poll.Next();) {
     if (!cluster.edge || StateOf(cluster.edge->process) != ProcessState::kRunning) {
@@ -157,7 +157,7 @@ NodeOutcomes StopDatabase(const DatabaseFolder& database, absl::Duration grace) 
 }
 
 absl::Status StartDatabases(const std::string& dir, const std::string& log_level, bool no_wait,
-                            absl::Time deadline, std::vector<NodeOutcome>* outcomes) {
+                            run::Deadline deadline, std::vector<NodeOutcome>* outcomes) {
   const auto start = [&](bool returns_at_once) {
     return [&, returns_at_once](const DatabaseFolder& database) -> NodeOutcomes {
       if (database.is_dropping()) return std::vector<NodeOutcome>();
@@ -171,7 +171,7 @@ absl::Status StartDatabases(const std::string& dir, const std::string& log_level
 }
 
 absl::Status CreateDatabase(const LocalCluster& cluster, const std::string& name,
-                            const ClusterSettings& settings, absl::Time deadline) {
+                            const ClusterSettings& settings, run::Deadline deadline) {
   RETURN_IF_ERROR(CheckDatabaseName(name));
   RETURN_IF_ERROR(CheckMayHaveDatabases(cluster.state()));
   const std::string dir = DatabasePath(cluster.dir(), name);

@@ -10,6 +10,7 @@
 #include "absl/time/time.h"
 #include "cli/cluster/databases.h"
 #include "cli/cluster/local_cluster.h"
+#include "common/run/deadline.h"
 
 namespace sextant::cli {
 
@@ -27,12 +28,12 @@ absl::Status ForEachDatabase(const std::string& dir, std::vector<NodeOutcome>* o
 NodeOutcomes StopDatabase(const DatabaseFolder& database, absl::Duration grace);
 // Starts the compute nodes that do not run. The storage nodes must run.
 absl::Status StartDatabases(const std::string& dir, const std::string& log_level, bool no_wait,
-                            absl::Time deadline, std::vector<NodeOutcome>* outcomes);
+                            run::Deadline deadline, std::vector<NodeOutcome>* outcomes);
 
 // Returns when its nodes and the edge serve it. After a failure it can be repeated.
 // ALREADY_EXISTS: the cluster has that database. FAILED_PRECONDITION: it can have only main.
 absl::Status CreateDatabase(const LocalCluster& cluster, const std::string& name,
-                            const ClusterSettings& settings, absl::Time deadline);
+                            const ClusterSettings& settings, run::Deadline deadline);
 
 // Why the edge with this metrics address does not serve the database; empty: it does.
 // FAILED_PRECONDITION: it never will. UNAVAILABLE: it does not answer.

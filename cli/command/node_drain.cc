@@ -39,7 +39,7 @@ std::string DrainOutlook(const fleet::RemoteCluster& cluster, const fleet::Drain
 
 // Until `check` returns anything but UNAVAILABLE for the observations of one round.
 absl::Status AwaitObserved(fleet::RemoteCluster* cluster, const fleet::DrainNames& names,
-                           absl::Time deadline,
+                           run::Deadline deadline,
                            const std::function<absl::Status(const fleet::Observations&)>& check) {
   fleet::Survey survey;
   const fleet::Progress progress = ReportWaits();
@@ -68,14 +68,14 @@ absl::Status StartDrain(fleet::RemoteCluster* cluster, const fleet::DrainNames& 
 }
 
 absl::Status AwaitDrain(fleet::RemoteCluster* cluster, const fleet::DrainNames& names,
-                        absl::Time deadline) {
+                        run::Deadline deadline) {
   return AwaitObserved(cluster, names, deadline, [&](const fleet::Observations& seen) {
     return fleet::CheckDrained(names, cluster->catalog(), cluster->machines(), seen);
   });
 }
 
 absl::Status RemoveMachine(fleet::RemoteCluster* cluster, const std::string& machine,
-                           absl::Time deadline) {
+                           run::Deadline deadline) {
   fleet::Catalog without = cluster->catalog();
   RETURN_IF_ERROR(fleet::RemoveMachine(machine, &without));
   RETURN_IF_ERROR(StartDrain(cluster, {machine}));

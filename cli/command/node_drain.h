@@ -8,6 +8,7 @@
 #include "absl/time/time.h"
 #include "cli/fleet/client/remote_cluster.h"
 #include "cli/fleet/core/drain.h"
+#include "common/run/deadline.h"
 
 namespace sextant::cli {
 
@@ -15,9 +16,9 @@ namespace sextant::cli {
 absl::Status StartDrain(fleet::RemoteCluster* cluster, const fleet::DrainNames& names);
 // Tells the progress on standard error.
 absl::Status AwaitDrain(fleet::RemoteCluster* cluster, const fleet::DrainNames& names,
-                        absl::Time deadline);
+                        run::Deadline deadline);
 // Both of those, and then takes the machine out of the catalog. It may be dead.
 absl::Status RemoveMachine(fleet::RemoteCluster* cluster, const std::string& machine,
-                           absl::Time deadline);
+                           run::Deadline deadline);
 
 }  // namespace sextant::cli

@@ -15,6 +15,7 @@
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
 #include "common/rpc/status_wire.h"
+#include "common/run/deadline.h"
 #include "common/run/poll.h"
 
 namespace sextant::cli {
@@ -39,7 +40,7 @@ absl::Status ShowRegions(const GlobalOptions& options) {
 
 // A region whose writer has too low an epoch hands over first, so that it can be promoted again.
 absl::Status EndOutdatedWriter(const std::vector<std::string>& addresses,
-                               const RegionFlagsOfPromote& flags, absl::Time deadline) {
+                               const RegionFlagsOfPromote& flags, run::Deadline deadline) {
   bool has_asked = false;
   for (run::Poll poll(deadline, absl::Milliseconds(20)); poll.Next();) {
     ASSIGN_OR_RETURN(admin::RegionViews views, admin::PollRegions(addresses));
@@ -56,7 +57,7 @@ absl::Status EndOutdatedWriter(const std::vector<std::string>& addresses,
 absl::Status PromoteAndTell(const GlobalOptions& options, const RegionFlagsOfPromote& flags) {
   const absl::Time begin = absl::Now();
   ASSIGN_OR_RETURN(const std::vector<std::string> addresses, AddressesInRegions(options));
-  const absl::Time deadline = begin + absl::Milliseconds(flags.timeout_ms);
+  const run::Deadline deadline = begin + absl::Milliseconds(flags.timeout_ms);
   if (flags.force) RETURN_IF_ERROR(EndOutdatedWriter(addresses, flags, deadline));
   const auto say = [](const std::string& line) { std::cerr << line << "\n"; };
   ASSIGN_OR_RETURN(const admin::RegionView promoted,

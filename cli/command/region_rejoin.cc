@@ -31,6 +31,7 @@
 #include "common/rpc/redo_wire.h"
 #include "common/rpc/status.h"
 #include "common/rpc/storage_wire.h"
+#include "common/run/deadline.h"
 #include "common/run/poll.h"
 #include "sextant/v1/redo.grpc.pb.h"
 
@@ -200,7 +201,7 @@ absl::Status Rejoin::EmptyStorage() {
 
 absl::StatusOr<bool> Rejoin::AwaitFollowing() const {
   std::string seen;
-  absl::Time tell_at = absl::Now();
+  run::Deadline tell_at = absl::Now();
   for (run::Poll poll(absl::Milliseconds(flags_.timeout_ms), kRejoinPoll); poll.Next();) {
     ASSIGN_OR_RETURN(admin::RegionViews views, RegionsOf(world_));
     const admin::RegionView& view = views[flags_.region];

@@ -94,7 +94,7 @@ absl::Status CheckMayBecomeSecure(const std::string& dir) {
 absl::Status StartRegions(const std::string& dir, const std::vector<std::string>& names,
                           const std::vector<std::string>& latencies,
                           const RequestedSettings& settings, const std::string& log_level,
-                          bool no_wait, absl::Time deadline,
+                          bool no_wait, run::Deadline deadline,
                           const LocalCluster::Progress& progress) {
   RETURN_IF_ERROR(CheckNames(names));
   ASSIGN_OR_RETURN(const std::vector<Region> before, LoadRegions(dir));

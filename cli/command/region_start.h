@@ -8,6 +8,7 @@
 #include "absl/time/time.h"
 #include "cli/cluster/local_cluster.h"
 #include "cli/command/context.h"
+#include "common/run/deadline.h"
 
 namespace sextant::cli {
 
@@ -16,7 +17,7 @@ namespace sextant::cli {
 absl::Status StartRegions(const std::string& dir, const std::vector<std::string>& names,
                           const std::vector<std::string>& latencies,
                           const RequestedSettings& settings, const std::string& log_level,
-                          bool no_wait, absl::Time deadline,
+                          bool no_wait, run::Deadline deadline,
                           const LocalCluster::Progress& progress);
 
 // Before the nodes of a single region are started: starts the relay that they reach the other

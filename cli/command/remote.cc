@@ -117,7 +117,7 @@ absl::StatusOr<fleet::RemoteCluster*> NeedAgents(const GlobalOptions& options) {
 }
 
 fleet::Progress ReportWaits() {
-  return [next = absl::Now() + absl::Seconds(2),
+  return [next = run::Deadline(absl::Now() + absl::Seconds(2)),
           last = std::string()](const std::string& line) mutable {
     if (absl::Now() < next || line == last) return;
     std::cerr << line << "\n";
@@ -127,7 +127,7 @@ fleet::Progress ReportWaits() {
 }
 
 absl::Status AwaitDatabase(fleet::RemoteCluster* cluster, const std::string& name,
-                           absl::Time deadline) {
+                           run::Deadline deadline) {
   return cluster->Await(
       deadline, [&] { return WhatDatabaseLacks(*cluster, name); }, ReportWaits());
 }

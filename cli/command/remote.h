@@ -8,6 +8,7 @@
 #include "cli/command/context.h"
 #include "cli/fleet/client/founding.h"
 #include "cli/fleet/client/remote_cluster.h"
+#include "common/run/deadline.h"
 
 namespace sextant::cli {
 
@@ -24,7 +25,7 @@ absl::StatusOr<fleet::RemoteCluster*> NeedAgents(const GlobalOptions& options);
 fleet::Progress ReportWaits();
 // Until the database has a writer, and as many compute nodes as it wants, which all serve.
 absl::Status AwaitDatabase(fleet::RemoteCluster* cluster, const std::string& name,
-                           absl::Time deadline);
+                           run::Deadline deadline);
 // What the controller has last seen. UNAVAILABLE: none is heard within a few seconds.
 absl::StatusOr<v1::PlacementReport> AwaitPlacement(fleet::RemoteCluster* cluster);
 

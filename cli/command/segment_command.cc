@@ -21,6 +21,7 @@
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
 #include "common/rpc/status_wire.h"
+#include "common/run/deadline.h"
 #include "common/run/poll.h"
 
 namespace sextant::cli {
@@ -110,7 +111,7 @@ class ProgressPrinter {
     std::cerr << text << std::endl;
   }
 
-  absl::Time next_at_ = absl::InfinitePast();
+  run::Deadline next_at_ = absl::InfinitePast();
   std::string shown_;
   uint64_t copied_bytes_ = 0;
   absl::Time copied_at_;
@@ -126,7 +127,7 @@ const v1::PgProgress* GroupOf(const v1::ComputeStatus& status, uint32_t pg) {
 // Until the group has no change of `from` and its membership is in effect. Somebody else may have
 // undone the change, or a new writer finished what was to be undone.
 absl::Status WaitUntilOver(const GlobalOptions& options, const admin::SegmentReplacement& wish,
-                           bool is_undo, std::optional<uint32_t> slot, absl::Time deadline) {
+                           bool is_undo, std::optional<uint32_t> slot, run::Deadline deadline) {
   ProgressPrinter printer;
   for (run::Poll poll(deadline, kPollInterval); poll.Next();) {
     const absl::StatusOr<v1::ComputeStatus> status = AskWriterStatus(options);
@@ -168,9 +169,9 @@ void RecordInCatalog(const GlobalOptions& options, const admin::SegmentReplaceme
 // earlier step, a segment that is being dropped, or a mirror that first reopens its volume.
 absl::StatusOr<std::optional<uint32_t>> Request(const GlobalOptions& options,
                                                 const SegmentFlags& flags, bool is_undo,
-                                                absl::Time deadline) {
+                                                run::Deadline deadline) {
   const admin::SegmentReplacement& wish = flags.replacement;
-  const absl::Time reopened_by = std::min(deadline, absl::Now() + kReopenPatience);
+  const run::Deadline reopened_by = std::min<absl::Time>(deadline, absl::Now() + kReopenPatience);
   absl::Status status;
   for (run::Poll poll(deadline, kPollInterval); poll.Next();) {
     const absl::StatusOr<WriterAnswer> writer = AskWriterOfVolume(options);
@@ -195,7 +196,7 @@ absl::StatusOr<std::optional<uint32_t>> Request(const GlobalOptions& options,
 absl::Status RunChange(bool is_undo, const GlobalOptions& options, const SegmentFlags& flags) {
   const admin::SegmentReplacement& wish = flags.replacement;
   const absl::Time begin = absl::Now();
-  const absl::Time deadline = begin + absl::Milliseconds(flags.timeout_ms);
+  const run::Deadline deadline = begin + absl::Milliseconds(flags.timeout_ms);
   ASSIGN_OR_RETURN(const std::optional<uint32_t> slot, Request(options, flags, is_undo, deadline));
   if (flags.wait) RETURN_IF_ERROR(WaitUntilOver(options, wish, is_undo, slot, deadline));
   const double seconds = absl::ToDoubleSeconds(absl::Now() - begin);

@@ -29,6 +29,7 @@
 #include "common/rpc/flags.h"
 #include "common/rpc/tls.h"
 #include "common/run/clock.h"
+#include "common/run/deadline.h"
 #include "common/volume/new_volume.h"
 
 namespace sextant::cli {
@@ -301,7 +302,7 @@ class SetUp {
 
   GlobalOptions options_;
   const SetUpFlags flags_;
-  const absl::Time deadline_;
+  const run::Deadline deadline_;
   std::optional<v1::KnownCluster> saved_;
 };
 

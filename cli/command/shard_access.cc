@@ -85,7 +85,7 @@ absl::StatusOr<std::unique_ptr<ShardedDatabase>> OpenIfSharded(const GlobalOptio
 }
 
 absl::StatusOr<VolumeId> AddShardVolume(LockedCluster* cluster, ShardedDatabase* database,
-                                        size_t number, absl::Time deadline) {
+                                        size_t number, run::Deadline deadline) {
   if (number >= shard::kMaxShards) {
     return absl::FailedPreconditionError(
         Text("a database has at most ", shard::kMaxShards, " shards"));
@@ -100,7 +100,7 @@ absl::StatusOr<VolumeId> AddShardVolume(LockedCluster* cluster, ShardedDatabase*
   return absl::AbortedError(Text(name, " was dropped meanwhile"));
 }
 
-absl::Status EnsureShards(LockedCluster* cluster, size_t count, absl::Time deadline) {
+absl::Status EnsureShards(LockedCluster* cluster, size_t count, run::Deadline deadline) {
   ASSIGN_OR_RETURN(const GlobalOptions main, cluster->OptionsOf(kMainDatabase));
   ASSIGN_OR_RETURN(const auto database, OpenShards(main));
   const size_t has = database->map().shards.size();

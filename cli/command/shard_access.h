@@ -9,6 +9,7 @@
 #include "cli/command/context.h"
 #include "cli/command/locked_cluster.h"
 #include "cli/shard/sharded_database.h"
+#include "common/run/deadline.h"
 
 namespace sextant::cli {
 
@@ -20,9 +21,9 @@ absl::StatusOr<std::unique_ptr<ShardedDatabase>> OpenIfSharded(const GlobalOptio
 
 // Starts the compute nodes of a new shard on an empty volume.
 absl::StatusOr<VolumeId> AddShardVolume(LockedCluster* cluster, ShardedDatabase* database,
-                                        size_t number, absl::Time deadline);
+                                        size_t number, run::Deadline deadline);
 
 // For `cluster up --shards`. FAILED_PRECONDITION: it has another number of shards, or data.
-absl::Status EnsureShards(LockedCluster* cluster, size_t count, absl::Time deadline);
+absl::Status EnsureShards(LockedCluster* cluster, size_t count, run::Deadline deadline);
 
 }  // namespace sextant::cli

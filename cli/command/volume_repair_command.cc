@@ -15,6 +15,7 @@
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
 #include "common/rpc/status_wire.h"
+#include "common/run/deadline.h"
 #include "common/run/poll.h"
 
 namespace sextant::cli {
@@ -143,8 +144,8 @@ void PrintRepairReport(const GlobalOptions& options, const RepairReport& report)
 absl::StatusOr<RepairReport> AwaitRepair(const GlobalOptions& options, const RepairFlags& flags) {
   const absl::Duration timeout =
       flags.timeout_ms == 0 ? absl::InfiniteDuration() : absl::Milliseconds(flags.timeout_ms);
-  absl::Time errors_end_it_at = absl::InfinitePast();
-  absl::Time next_line_at = absl::InfinitePast();
+  run::Deadline errors_end_it_at = absl::InfinitePast();
+  run::Deadline next_line_at = absl::InfinitePast();
   std::string progress, shown;
   Repairer repairer(options);
   for (run::Poll poll(timeout, kRepairPoll); poll.Next();) {

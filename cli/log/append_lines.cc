@@ -23,6 +23,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/file/file.h"
+#include "common/run/deadline.h"
 
 namespace sextant::cli {
 namespace {
@@ -76,7 +77,7 @@ class InputProgress {
  private:
   const bool is_shown_;
   const uint64_t size_;
-  absl::Time next_ = absl::Now() + absl::Milliseconds(kIdleInputMs);
+  run::Deadline next_ = absl::Now() + absl::Milliseconds(kIdleInputMs);
   ProgressLine line_;
 };
 

@@ -23,6 +23,7 @@
 #include "common/base/text.h"
 #include "common/base/utf8.h"
 #include "common/json/json_text.h"
+#include "common/run/deadline.h"
 #include "common/run/periodic_task.h"
 
 namespace sextant::cli {
@@ -151,7 +152,7 @@ class OutputCursor {
   client::RecordLogs* const logs_;
   const std::string log_, name_;
   uint64_t position_ = 0;
-  absl::Time due_ = absl::Now() + kCursorPeriod;
+  run::Deadline due_ = absl::Now() + kCursorPeriod;
 };
 
 absl::Status CopyRecords(client::RecordReader* reader, uint64_t limit, RecordPrinter* printer,

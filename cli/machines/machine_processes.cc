@@ -122,7 +122,7 @@ ProcessId FindProcess(const std::vector<MachineProcess>& processes, const std::s
 absl::StatusOr<std::vector<NodeOutcome>> StartAgents(const MachineList& list,
                                                      const LocalMachines& machines,
                                                      const std::string& log_level,
-                                                     absl::Time deadline) {
+                                                     run::Deadline deadline) {
   struct Started {
     std::string folder;
     uint64_t log_begin;
@@ -158,7 +158,7 @@ absl::StatusOr<std::vector<NodeOutcome>> StartAgents(const MachineList& list,
 }
 
 std::vector<NodeOutcome> StopAgents(const MachineList& list, absl::Duration grace) {
-  const absl::Time deadline = absl::Now() + grace;
+  const run::Deadline deadline = absl::Now() + grace;
   const std::vector<MachineProcess> running = ProcessesOfMachines(list.dir);
   for (const MachineProcess& process : running) {
     const bool has_agent = FindProcess(running, process.machine, kAgentName).pid != 0;

@@ -11,6 +11,7 @@
 #include "absl/time/time.h"
 #include "cli/cluster/local_cluster.h"
 #include "cli/machines/machine_list.h"
+#include "common/run/deadline.h"
 
 namespace sextant::cli {
 
@@ -33,7 +34,7 @@ ProcessId FindProcess(const std::vector<MachineProcess>& processes, const std::s
 absl::StatusOr<std::vector<NodeOutcome>> StartAgents(const MachineList& list,
                                                      const LocalMachines& machines,
                                                      const std::string& log_level,
-                                                     absl::Time deadline);
+                                                     run::Deadline deadline);
 // Asks all agents to stop their servers, and kills what outlives `grace`.
 std::vector<NodeOutcome> StopAgents(const MachineList& list, absl::Duration grace);
 // Kills, pauses or resumes all processes of these machines, and waits until they are in that state.

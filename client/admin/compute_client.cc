@@ -89,13 +89,13 @@ absl::StatusOr<v1::PromoteResponse> Promote(const std::string& endpoint, bool is
 }
 
 absl::Status WaitUntilLeads(const std::string& address, const std::string& role,
-                            absl::Time deadline) {
+                            run::Deadline deadline) {
   return WaitUntilOpenAs(address, {role}, deadline).status();
 }
 
 absl::StatusOr<std::string> WaitUntilOpenAs(const std::string& address,
                                             const std::set<std::string>& roles,
-                                            absl::Time deadline) {
+                                            run::Deadline deadline) {
   std::string seen = "it does not answer";
   // A balancer sends no new connections to a node while it changes its role.
   rpc::StatusPoller poller({.reconnect_max_ms = 100});

@@ -10,6 +10,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "common/base/ids.h"
+#include "common/run/deadline.h"
 #include "sextant/v1/compute.pb.h"
 
 namespace sextant::admin {
@@ -53,11 +54,11 @@ absl::StatusOr<v1::PromoteResponse> Promote(const std::string& endpoint, bool is
 
 // Until the node is what it was asked to become ("writer"), and open. UNAVAILABLE: not by then.
 absl::Status WaitUntilLeads(const std::string& address, const std::string& role,
-                            absl::Time deadline);
+                            run::Deadline deadline);
 // The same for any of several roles; the one that it has.
 absl::StatusOr<std::string> WaitUntilOpenAs(const std::string& address,
                                             const std::set<std::string>& roles,
-                                            absl::Time deadline);
+                                            run::Deadline deadline);
 
 // The writer of that epoch finishes its commits and becomes a reader. Returns when it is one.
 // DEADLINE_EXCEEDED: it is not yet.

@@ -42,7 +42,8 @@ bool IsUnclear(const RegionViews& views) {
 absl::StatusOr<RegionViews> PollOnceOpen(const std::vector<std::string>& addresses,
                                          const RegionPromotion& promotion) {
   // Without a copy it is about to open one, or never will.
-  const absl::Time long_enough = std::min(absl::Now() + kControlTimeout, promotion.deadline);
+  const run::Deadline long_enough =
+      std::min<absl::Time>(absl::Now() + kControlTimeout, promotion.deadline);
   constexpr int kPollsIfUnclear = 3;
   bool is_told = false;
   for (int looks = 1;; ++looks) {
@@ -65,7 +66,7 @@ absl::StatusOr<RegionViews> PollOnceOpen(const std::vector<std::string>& address
 // Waits until the node's status is as wanted; the status then.
 template <typename IsDone>
 absl::StatusOr<v1::ComputeStatus> WaitFor(const std::string& address, const std::string& what,
-                                          absl::Time deadline, const IsDone& is_done) {
+                                          run::Deadline deadline, const IsDone& is_done) {
   std::string seen = "it does not answer";
   for (run::Poll poll(deadline, kPoll); poll.Next();) {
     const absl::StatusOr<v1::ComputeStatus> status = AskComputeNodes({address})[0];
@@ -113,7 +114,7 @@ absl::StatusOr<uint64_t> StopWriting(const RegionView& writer, const RegionPromo
 }
 
 // It may be opening its copy under the claim that was left.
-absl::Status MakeWrite(const RegionView& region, bool is_forced, absl::Time deadline,
+absl::Status MakeWrite(const RegionView& region, bool is_forced, run::Deadline deadline,
                        uint64_t above_epoch = 0) {
   absl::StatusOr<v1::PromoteResponse> answer;
   for (run::Poll poll(deadline, kPoll); poll.Next();) {
@@ -138,7 +139,7 @@ absl::Status PutBack(const RegionView& before, const RegionView& next, const abs
   if (back.ok() && std::ranges::any_of(*views, leads)) {
     return WithAdvice(why, "Another promotion has begun meanwhile: see `sextant region list`");
   }
-  const absl::Time deadline = absl::Now() + kPutBackTimeout;
+  const run::Deadline deadline = absl::Now() + kPutBackTimeout;
   if (back.ok()) back = Promote(before.address, /*is_forced=*/false, kControlTimeout).status();
   back = back.ok() ? WaitUntilLeads(before.address, NameOf(RoleKind::kWriter), deadline)
                    : MakeWrite(before, /*is_forced=*/true, deadline);

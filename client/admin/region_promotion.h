@@ -8,6 +8,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "client/admin/region_views.h"
+#include "common/run/deadline.h"
 
 namespace sextant::admin {
 
@@ -15,7 +16,7 @@ struct RegionPromotion {
   std::string region;        // that is to write
   bool is_forced = false;    // without the one that writes, which is lost
   uint64_t above_epoch = 0;  // besides those that the regions show
-  absl::Time deadline;
+  run::Deadline deadline;
   std::function<void(const std::string&)> say = [](const std::string&) {};  // a line for people
 };
 

@@ -10,6 +10,7 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "client/admin/region_views.h"
+#include "common/run/deadline.h"
 
 namespace sextant::admin {
 
@@ -23,7 +24,7 @@ std::string WhyNotWritable(const v1::ComputeStatus& mirror, const std::set<std::
 struct CatchUp {
   uint64_t epoch = 0, vdl = 0;
   absl::Duration patience;
-  absl::Time deadline;
+  run::Deadline deadline;
   std::function<void(const std::string&)> say;  // progress, for people
 };
 absl::Status AwaitCaughtUp(const RegionView& target, const CatchUp& goal);

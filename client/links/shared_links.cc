@@ -35,7 +35,8 @@ SharedLinks& SharedLinks::OfProcess() {
 }
 
 absl::StatusOr<std::unique_ptr<SqlStream>> SharedLinks::Open(
-    const SessionTarget& target, absl::Time deadline, const std::function<void()>& on_no_channel) {
+    const SessionTarget& target, run::Deadline deadline,
+    const std::function<void()>& on_no_channel) {
   const Instant limit = run::Now() + (deadline - absl::Now());
   const absl::StatusOr<std::shared_ptr<SharedLink>> link =
       target.channel.empty() ? nullptr : Choose(target, limit);
@@ -131,7 +132,7 @@ void SharedLinks::Tick() {
 
 Transport& SharedNetwork() {
   static Transport* const transport =
-      NewNetwork([](const SessionTarget& target, absl::Time deadline,
+      NewNetwork([](const SessionTarget& target, run::Deadline deadline,
                     const std::function<void()>& on_no_channel) {
         return SharedLinks::OfProcess().Open(target, deadline, on_no_channel);
       }).release();

@@ -16,6 +16,7 @@
 #include "client/links/shared_link.h"
 #include "client/open_session.h"
 #include "client/transport.h"
+#include "common/run/deadline.h"
 #include "common/run/periodic_task.h"
 #include "common/run/thread.h"
 #include "common/run/worker_pool.h"
@@ -33,7 +34,7 @@ class SharedLinks {
 
   // As OpenSession, which it calls for a node that shares no connection.
   absl::StatusOr<std::unique_ptr<SqlStream>> Open(
-      const SessionTarget& target, absl::Time deadline,
+      const SessionTarget& target, run::Deadline deadline,
       const std::function<void()>& on_no_channel = nullptr);
   // Connects the links that the node lacks, in the background. Links close when they have been
   // neither used nor named here for some minutes.

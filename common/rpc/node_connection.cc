@@ -27,7 +27,8 @@ std::shared_ptr<grpc::Channel> DialWith(const Dial& dial, const std::string& add
 }
 
 absl::StatusOr<v1::ComputeStatus> AskWhoIsThere(const std::shared_ptr<grpc::Channel>& channel,
-                                                const std::string& address, absl::Time deadline) {
+                                                const std::string& address,
+                                                run::Deadline deadline) {
   grpc::ClientContext context;
   context.set_deadline(absl::ToChronoTime(deadline));
   v1::ComputeStatusRequest request;
@@ -40,7 +41,7 @@ absl::StatusOr<v1::ComputeStatus> AskWhoIsThere(const std::shared_ptr<grpc::Chan
 
 }  // namespace
 
-absl::StatusOr<NodeConnection> ConnectToNode(const std::string& address, absl::Time deadline,
+absl::StatusOr<NodeConnection> ConnectToNode(const std::string& address, run::Deadline deadline,
                                              const Dial& dial) {
   if (!NamesNode(address)) return NodeConnection{DialWith(dial, address)};
   for (Redials redials;;) {
@@ -68,7 +69,7 @@ std::shared_ptr<grpc::Channel> ChannelToNode(const std::string& address, const D
 }
 
 absl::Status CallNode(const std::string& address, absl::Duration timeout, const UnaryCall& call) {
-  const absl::Time deadline = absl::Now() + timeout;
+  const run::Deadline deadline = absl::Now() + timeout;
   for (Redials redials;;) {
     ASSIGN_OR_RETURN(const NodeConnection connection,
                      ConnectToNode(address, deadline, DialUnlimited));

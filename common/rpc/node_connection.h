@@ -11,6 +11,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "common/run/deadline.h"
 
 namespace grpc {
 class Channel;
@@ -30,7 +31,7 @@ using Dial = std::function<std::shared_ptr<grpc::Channel>(const std::string& add
 
 // Returns at once, with a channel that is not connected yet, if `address` names no node.
 // UNAVAILABLE: the node was not reached.
-absl::StatusOr<NodeConnection> ConnectToNode(const std::string& address, absl::Time deadline,
+absl::StatusOr<NodeConnection> ConnectToNode(const std::string& address, run::Deadline deadline,
                                              const Dial& dial = nullptr);
 
 // The same for callers that learn of a failure from their calls.

@@ -13,6 +13,7 @@
 #include "common/rpc/status.h"
 #include "common/rpc/unlimited_channel.h"
 #include "common/run/clock.h"
+#include "common/run/deadline.h"
 
 namespace sextant::rpc {
 
@@ -20,7 +21,7 @@ struct StatusPoller::Question {
   std::string address;
   const char* method;
   std::unique_ptr<google::protobuf::Message> request;
-  absl::Time deadline;
+  run::Deadline deadline;
   std::string authorization;
   google::protobuf::Message* response;
   Finished finished;

@@ -42,7 +42,7 @@ absl::Status WhatPlanLacks(const RemoteCluster& cluster) {
 
 }  // namespace
 
-absl::Status FoundCatalog(RemoteCluster* cluster, bool renews, absl::Time deadline,
+absl::Status FoundCatalog(RemoteCluster* cluster, bool renews, run::Deadline deadline,
                           const Progress& progress) {
   Prng prng(run::Random64());
   const uint64_t generation = cluster->catalog().stamp().generation();

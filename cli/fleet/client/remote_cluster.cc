@@ -137,7 +137,8 @@ absl::Status RemoteCluster::Save() const {
   return WriteMessageFile(KnownClusterPath(dir_), known_);
 }
 
-absl::Status RemoteCluster::Await(absl::Time deadline, const std::function<absl::Status()>& check,
+absl::Status RemoteCluster::Await(run::Deadline deadline,
+                                  const std::function<absl::Status()>& check,
                                   const std::function<void(const std::string&)>& progress) {
   absl::Status last;
   for (run::Poll poll(deadline, absl::Milliseconds(50)); poll.Next();) {

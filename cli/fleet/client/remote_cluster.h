@@ -17,6 +17,7 @@
 #include "cli/fleet/core/gossip.h"
 #include "cli/fleet/core/reports.h"
 #include "common/rpc/status_poller.h"
+#include "common/run/deadline.h"
 
 namespace sextant::fleet {
 
@@ -47,7 +48,7 @@ class RemoteCluster {
 
   // Refreshes until `check` returns anything but UNAVAILABLE, and tells `progress` each reason.
   // Returns the last result of `check`.
-  absl::Status Await(absl::Time deadline, const std::function<absl::Status()>& check,
+  absl::Status Await(run::Deadline deadline, const std::function<absl::Status()>& check,
                      const std::function<void(const std::string&)>& progress = nullptr);
 
   // UNAVAILABLE: no compute node of the catalog is known.
