@@ -1,6 +1,7 @@
 # sextant_store_codec: what a store is asked, and how it writes things down, pure.
 sextant_core_library(sextant_store_codec SOURCES confirmations.cc position_set.cc store_codec.cc wal_salvage.cc witness.cc
                      DEPS sextant_base)
+sextant_library(sextant_damaged_files SOURCES set_aside.cc uncached_file.cc DEPS sextant_file sextant_store_codec)
 add_subdirectory(journal)
 sextant_library(sextant_store_rocksdb SOURCES rocksdb_store.cc rocksdb_pages.cc rocksdb_open.cc rocksdb_errors.cc rocksdb_options.cc
                 rocksdb_cursor.cc rocksdb_families.cc rocksdb_manifest.cc rocksdb_salvage.cc repair_mark.cc witness_files.cc table_dropper.cc

@@ -338,7 +338,8 @@ absl::StatusOr<std::unique_ptr<SegmentStore>> Opening::Open() {
     RETURN_IF_ERROR(OpenDatabase());
   }
   // RocksDB's lock now keeps other processes away from the journal, too.
-  auto journal_files = std::make_unique<JournalDirectory>(directory_.journal_path());
+  auto journal_files = std::make_unique<JournalDirectory>(directory_.journal_path(),
+                                                          SetAsideFolder(directory_.path()));
   ASSIGN_OR_RETURN(JournalContents journal, ReadJournal(journal_files.get()));
   ASSIGN_OR_RETURN(Reconciled reconciled, ReconcileWith(database_, found_, journal.Marks()));
   const bool begins_anew = mark_->Read() == RepairMark::Kind::kBeginAnew;

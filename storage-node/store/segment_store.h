@@ -136,6 +136,10 @@ struct StoreWrite {
   bool TakesRoom() const { return !log.empty(); }
 };
 
+// Verifies one file as it is on the disk, past all caches, and has the store repair it. Returns the
+// bytes that it has read. It must not outlive the store.
+using FileCheck = std::function<uint64_t()>;
+
 class SegmentStore {
  public:
   virtual ~SegmentStore() = default;
@@ -147,6 +151,15 @@ class SegmentStore {
   virtual std::vector<LostPage> TakeLostPages() { return {}; }
   // Something damaged was met that only the next opening can mend.
   virtual bool IsMendedByOpening() const { return false; }
+
+  // For scrubbing: a check for each file that the store has now.
+  virtual std::vector<FileCheck> PlanFileChecks() { return {}; }
+  // The names of the damaged files that the store keeps without using them, in ascending order.
+  virtual std::vector<std::string> FilesSetAside() { return {}; }
+  // Whatever these files held has been replaced.
+  virtual absl::Status RemoveSetAside(const std::vector<std::string>& /*names*/) {
+    return absl::OkStatus();
+  }
 
   // Returns once everything in `write` survives a power loss.
   virtual absl::Status Commit(const StoreWrite& write) = 0;

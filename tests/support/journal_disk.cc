@@ -9,32 +9,58 @@
 #include "common/base/status.h"
 
 namespace sextant::storage {
+namespace {
+
+// An unreadable block begins with this, so that it moves with its file and a write heals it.
+constexpr std::string_view kUnreadable = "the disk cannot read this block";
+
+}  // namespace
+
+void JournalDisk::MakeUnreadable(std::string* file, size_t offset) {
+  std::string block(kUnreadable);
+  block.resize(kJournalBlockBytes, '!');
+  file->replace(offset / kJournalBlockBytes * kJournalBlockBytes, block.size(), block);
+}
 
 class JournalDisk::OpenFile final : public JournalFile {
  public:
   OpenFile(JournalDisk* disk, Hooks hooks, const JournalFileName& name)
-      : disk_(*disk), hooks_(std::move(hooks)), salt_(name.salt), bytes_(disk->files.at(name)) {}
+      : disk_(*disk), hooks_(std::move(hooks)), name_(name), bytes_(disk->files.at(name)) {}
 
   uint64_t size() const override { return bytes_->size(); }
+  uint32_t sector_bytes() const override { return disk_.sector_bytes; }
+  bool IsInPlace() const override { return disk_.files.contains(name_); }
 
   absl::Status Write(uint64_t offset, std::string_view blocks) override {
-    SEXTANT_CHECK(offset % kJournalBlockBytes == 0 && blocks.size() % kJournalBlockBytes == 0);
+    SEXTANT_CHECK(offset % sector_bytes() == 0 && blocks.size() % sector_bytes() == 0);
     SEXTANT_CHECK(offset + blocks.size() <= size()) << "a write would extend the file";
     return disk_.Perform(
         hooks_, Operation::kWrite,
-        [disk = &disk_, salt = salt_, offset, blocks = std::string(blocks), file = bytes_](
+        [disk = &disk_, salt = name_.salt, offset, blocks = std::string(blocks), file = bytes_](
             Prng* crash) { return disk->Write(salt, offset, blocks, file.get(), crash); });
   }
 
   absl::StatusOr<std::string> Read(uint64_t offset, size_t bytes) override {
+    const auto cached = disk_.page_cache.find(name_);
+    if (cached == disk_.page_cache.end()) return ReadFromDisk(offset, bytes);
+    return cached->second.substr(offset, bytes);
+  }
+
+  absl::StatusOr<std::string> ReadFromDisk(uint64_t offset, size_t bytes) override {
     RETURN_IF_ERROR(disk_.Perform(hooks_, Operation::kRead, [](Prng*) { return false; }));
+    for (uint64_t at = offset / kJournalBlockBytes * kJournalBlockBytes;
+         at < std::min(offset + bytes, size()); at += kJournalBlockBytes) {
+      if (std::string_view(*bytes_).substr(at).starts_with(kUnreadable)) {
+        return absl::DataLossError("input/output error");
+      }
+    }
     return bytes_->substr(std::min(offset, size()), bytes);
   }
 
  private:
   JournalDisk& disk_;
   const Hooks hooks_;
-  const uint64_t salt_;
+  const JournalFileName name_;
   const std::shared_ptr<std::string> bytes_;
 };
 
@@ -59,6 +85,7 @@ class JournalDisk::OpenFiles final : public JournalFiles {
   }
   absl::StatusOr<std::shared_ptr<JournalFile>> Rename(const JournalFileName& from,
                                                       const JournalFileName& to) override {
+    if (!disk_.files.contains(from)) return absl::NotFoundError("no such file");
     RETURN_IF_ERROR(ChangeNames(Operation::kRename, [from, to](auto* files) {
       (*files)[to] = files->at(from);
       files->erase(from);
@@ -67,6 +94,11 @@ class JournalDisk::OpenFiles final : public JournalFiles {
   }
   absl::Status Remove(const JournalFileName& name) override {
     return ChangeNames(Operation::kRemove, [name](auto* files) { files->erase(name); });
+  }
+  absl::Status SetAside(const JournalFileName& name) override {
+    return ChangeNames(Operation::kRemove, [name, disk = &disk_](auto* files) {
+      disk->set_aside.insert(files->extract(name));
+    });
   }
   absl::Status RemoveAll() override {
     return ChangeNames(Operation::kRemove, [](auto* files) { files->clear(); });

@@ -32,10 +32,17 @@ class JournalDisk {
   // old or garbage. Returns whether that left a frame incomplete.
   bool Crash(Prng* prng);
 
+  // Makes the block at `offset` of one of `files` unreadable, until it is written again.
+  static void MakeUnreadable(std::string* file, size_t offset);
+
   // Told of each frame, with its bytes, once all of it is on the disk.
   std::function<void(const JournalFrame&, std::string_view)> on_frame;
   // Tests damage these.
   std::map<JournalFileName, std::shared_ptr<std::string>> files;
+  std::map<JournalFileName, std::shared_ptr<std::string>> set_aside;
+  // What Read returns in place of a file's bytes, as the operating system's cache would.
+  std::map<JournalFileName, std::string> page_cache;
+  uint32_t sector_bytes = kJournalBlockBytes;
 
  private:
   class OpenFile;

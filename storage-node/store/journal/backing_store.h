@@ -19,6 +19,9 @@ class BackingStore : public SegmentStore {
   // The journal's files are gone, and the store holds everything.
   virtual absl::Status JournalRemoved() = 0;
 
+  // Somebody has deleted the store itself. Nothing can be saved, and no file should come back.
+  virtual bool IsErased() const { return false; }
+
   // The first failed write or sync, of the store or of the journal.
   virtual absl::Status error() const = 0;
   // A write of the journal has failed. Returns error().

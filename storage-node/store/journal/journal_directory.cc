@@ -2,10 +2,11 @@
 #include "storage-node/store/journal/journal_directory.h"
 
 #include <fcntl.h>
+#include <spdlog/spdlog.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <charconv>
 #include <cstdio>
@@ -21,6 +22,7 @@
 #include "storage-node/store/commit_failpoints.h"
 #include "storage-node/store/journal/journal_frame.h"
 #include "storage-node/store/journal/pacing.h"
+#include "storage-node/store/uncached_file.h"
 
 namespace sextant::storage {
 namespace {
@@ -29,43 +31,18 @@ constexpr char kDraft[] = "/new";
 // A commit that finds the disk busy with zeros waits for at most this much.
 constexpr uint64_t kZerosAtOnce = 128 << 10;
 
-// Memory as direct I/O needs it.
-class AlignedBuffer {
- public:
-  // `bytes`: a multiple of the block size. Zeros, unless an earlier caller has written there.
-  char* Get(size_t bytes) {
-    if (blocks_.size() * sizeof(Block) < bytes) blocks_.resize(bytes / sizeof(Block));
-    return reinterpret_cast<char*>(blocks_.data());
-  }
-
- private:
-  struct alignas(kJournalBlockBytes) Block {
-    std::array<char, kJournalBlockBytes> bytes;
-  };
-  std::vector<Block> blocks_;
-};
-
-// Some file systems refuse direct I/O when a file is opened, and others at the first transfer.
-std::optional<file::File> OpenDirect(const std::string& path, int flags) {
-  absl::StatusOr<file::File> file = file::File::Open(path, O_RDWR | O_DIRECT | flags);
-  AlignedBuffer block;
-  if (!file.ok() || ::pread(file->fd(), block.Get(kJournalBlockBytes), kJournalBlockBytes, 0) < 0) {
-    return std::nullopt;
-  }
-  return *std::move(file);
-}
-
 absl::Status FillWithZeros(const std::string& path, uint64_t bytes) {
   ASSIGN_OR_RETURN(const file::File buffered, file::File::Open(path, O_RDWR | O_CREAT | O_TRUNC));
   AlignedBuffer zeros;
   const auto write = [&](const file::File& file, uint64_t at, uint64_t size) {
     return file.WriteAt(at, {zeros.Get(size), size});
   };
-  RETURN_IF_ERROR(write(buffered, 0, kJournalBlockBytes));  // for OpenDirect to read
-  const std::optional<file::File> direct = OpenDirect(path, 0);
-  for (uint64_t at = kJournalBlockBytes; at < bytes; at += kZerosAtOnce) {
+  const uint64_t head = std::min<uint64_t>(bytes, kMaxSectorBytes);
+  RETURN_IF_ERROR(write(buffered, 0, head));  // for UncachedFile to read
+  ASSIGN_OR_RETURN(const UncachedFile rest, UncachedFile::Open(path, O_RDWR));
+  for (uint64_t at = head; at < bytes; at += kZerosAtOnce) {
     const Instant start = run::Now();
-    RETURN_IF_ERROR(write(direct ? *direct : buffered, at, std::min(kZerosAtOnce, bytes - at)));
+    RETURN_IF_ERROR(write(rest.file(), at, std::min(kZerosAtOnce, bytes - at)));
     PauseAfterWrite(start);
   }
   return buffered.Sync();
@@ -73,34 +50,64 @@ absl::Status FillWithZeros(const std::string& path, uint64_t bytes) {
 
 class DiskFile final : public JournalFile {
  public:
-  DiskFile(file::File buffered, uint64_t size)
-      : buffered_(std::move(buffered)),
-        direct_(OpenDirect(buffered_.path(), O_DSYNC)),
-        size_(size) {}
+  DiskFile(file::File buffered, UncachedFile uncached, uint64_t size)
+      : buffered_(std::move(buffered)), uncached_(std::move(uncached)), size_(size) {}
 
   uint64_t size() const override { return size_; }
+  uint32_t sector_bytes() const override { return uncached_.sector_bytes(); }
+
+  // It asks for no times: Linux would then change the inode with the next write.
+  bool IsInPlace() const override {
+    struct statx open = {}, named = {};
+    if (::statx(buffered_.fd(), "", AT_EMPTY_PATH, STATX_INO, &open) != 0) return false;
+    if (::statx(AT_FDCWD, buffered_.path().c_str(), 0, STATX_INO | STATX_SIZE, &named) != 0) {
+      return false;
+    }
+    return named.stx_ino == open.stx_ino && named.stx_size >= size_;
+  }
 
   absl::Status Write(uint64_t offset, std::string_view blocks) override {
     SEXTANT_CHECK(offset + blocks.size() <= size_) << "a write would extend " << buffered_.path();
     if (failpoint::ack_before_sync.IsOn()) return buffered_.WriteAt(offset, blocks);
-    if (!direct_.has_value()) {
+    if (!uncached_.is_direct()) {
       RETURN_IF_ERROR(buffered_.WriteAt(offset, blocks));
       return buffered_.Sync();
     }
     thread_local AlignedBuffer buffer;
     char* const aligned = buffer.Get(blocks.size());
     std::memcpy(aligned, blocks.data(), blocks.size());
-    return direct_->WriteAt(offset, {aligned, blocks.size()});
+    return uncached_.file().WriteAt(offset, {aligned, blocks.size()});
   }
 
   absl::StatusOr<std::string> Read(uint64_t offset, size_t bytes) override {
-    return buffered_.ReadAt(offset, bytes);
+    absl::StatusOr<std::string> cached = buffered_.ReadAt(offset, bytes);
+    // The page cache also fails if a neighbour in a large page is unreadable.
+    return cached.ok() ? cached : uncached_.Read(offset, bytes);
+  }
+  absl::StatusOr<std::string> ReadFromDisk(uint64_t offset, size_t bytes) override {
+    return uncached_.Read(offset, bytes);
   }
 
  private:
   const file::File buffered_;
-  const std::optional<file::File> direct_;
+  const UncachedFile uncached_;
   const uint64_t size_;
+};
+
+// Stands for a file whose inode is damaged.
+class UnreadableFile final : public JournalFile {
+ public:
+  explicit UnreadableFile(const absl::Status& why) : error_(absl::DataLossError(why.message())) {}
+
+  uint64_t size() const override { return kJournalBlockBytes; }
+  uint32_t sector_bytes() const override { return kJournalBlockBytes; }
+  bool IsInPlace() const override { return false; }
+  absl::Status Write(uint64_t, std::string_view) override { return error_; }
+  absl::StatusOr<std::string> Read(uint64_t, size_t) override { return error_; }
+  absl::StatusOr<std::string> ReadFromDisk(uint64_t, size_t) override { return error_; }
+
+ private:
+  const absl::Status error_;
 };
 
 std::string FileNameOf(const JournalFileName& name) {
@@ -140,13 +147,29 @@ absl::StatusOr<std::vector<JournalFileName>> JournalDirectory::List() {
 }
 
 absl::StatusOr<std::shared_ptr<JournalFile>> JournalDirectory::Open(const JournalFileName& name) {
+  const std::string path = PathOf(name);
+  struct stat info = {};
+  const int error = ::stat(path.c_str(), &info) == 0 ? 0 : errno;
+  if (error != ENOENT && !IsUnreadable(error)) return OpenIntact(name);
+  return std::shared_ptr<JournalFile>(
+      std::make_shared<UnreadableFile>(file::Error("open", path, error)));
+}
+
+absl::StatusOr<std::shared_ptr<JournalFile>> JournalDirectory::OpenIntact(
+    const JournalFileName& name) {
   ASSIGN_OR_RETURN(file::File buffered, file::File::Open(PathOf(name), O_RDWR));
   ASSIGN_OR_RETURN(const uint64_t size, buffered.Size());
   RETURN_IF_ERROR(buffered.Sync());
   // After a failed sync, the page cache can hold what the disk does not. Direct writes would have
   // to remove the pages of a previous turn one by one.
   ::posix_fadvise(buffered.fd(), 0, 0, POSIX_FADV_DONTNEED);
-  return std::shared_ptr<JournalFile>(std::make_shared<DiskFile>(std::move(buffered), size));
+  ASSIGN_OR_RETURN(UncachedFile uncached, UncachedFile::Open(buffered.path(), O_RDWR | O_DSYNC));
+  if (!uncached.is_direct() && !std::exchange(has_logged_buffering_, true)) {
+    spdlog::info("store: {} has no direct I/O, so the journal writes through the page cache",
+                 path_);
+  }
+  return std::shared_ptr<JournalFile>(
+      std::make_shared<DiskFile>(std::move(buffered), std::move(uncached), size));
 }
 
 absl::StatusOr<std::shared_ptr<JournalFile>> JournalDirectory::Create(const JournalFileName& name,
@@ -155,7 +178,7 @@ absl::StatusOr<std::shared_ptr<JournalFile>> JournalDirectory::Create(const Jour
   const std::string draft = path_ + kDraft;
   absl::Status status = FillWithZeros(draft, bytes);
   if (status.ok()) status = RenameTo(draft, name);
-  if (status.ok()) return Open(name);
+  if (status.ok()) return OpenIntact(name);
   ::unlink(draft.c_str());
   return status;
 }
@@ -168,13 +191,17 @@ absl::Status JournalDirectory::RenameTo(const std::string& from, const JournalFi
 absl::StatusOr<std::shared_ptr<JournalFile>> JournalDirectory::Rename(const JournalFileName& from,
                                                                       const JournalFileName& to) {
   RETURN_IF_ERROR(RenameTo(PathOf(from), to));
-  return Open(to);
+  return OpenIntact(to);
 }
 
 absl::Status JournalDirectory::Remove(const JournalFileName& name) {
   const std::string path = PathOf(name);
-  if (::unlink(path.c_str()) != 0) return file::Error("remove", path, errno);
-  return file::SyncDirectory(path_);
+  if (::unlink(path.c_str()) == 0) return file::SyncDirectory(path_);
+  return errno == ENOENT ? absl::OkStatus() : file::Error("remove", path, errno);
+}
+
+absl::Status JournalDirectory::SetAside(const JournalFileName& name) {
+  return aside_.Move(PathOf(name));
 }
 
 absl::Status JournalDirectory::RemoveAll() { return file::RemoveDirectory(path_); }

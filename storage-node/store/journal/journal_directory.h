@@ -1,7 +1,7 @@
 // JournalDirectory: the journal's files in a directory, which exists only while it has files.
 //
 // A frame is one direct write that also syncs. Where the file system has no direct I/O, it is a
-// write and an fdatasync. Reads go through the page cache.
+// write and an fdatasync. Only ReadFromDisk passes the page cache by.
 #pragma once
 
 #include <memory>
@@ -10,12 +10,14 @@
 #include <vector>
 
 #include "storage-node/store/journal/journal_files.h"
+#include "storage-node/store/set_aside.h"
 
 namespace sextant::storage {
 
 class JournalDirectory final : public JournalFiles {
  public:
-  explicit JournalDirectory(std::string path) : path_(std::move(path)) {}
+  JournalDirectory(std::string path, SetAsideFolder aside)
+      : path_(std::move(path)), aside_(std::move(aside)) {}
 
   absl::StatusOr<std::vector<JournalFileName>> List() override;
   absl::StatusOr<std::shared_ptr<JournalFile>> Open(const JournalFileName& name) override;
@@ -24,13 +26,17 @@ class JournalDirectory final : public JournalFiles {
   absl::StatusOr<std::shared_ptr<JournalFile>> Rename(const JournalFileName& from,
                                                       const JournalFileName& to) override;
   absl::Status Remove(const JournalFileName& name) override;
+  absl::Status SetAside(const JournalFileName& name) override;
   absl::Status RemoveAll() override;
 
  private:
   std::string PathOf(const JournalFileName& name) const;
+  absl::StatusOr<std::shared_ptr<JournalFile>> OpenIntact(const JournalFileName& name);
   absl::Status RenameTo(const std::string& from, const JournalFileName& to) const;
 
   const std::string path_;
+  const SetAsideFolder aside_;
+  bool has_logged_buffering_ = false;
 };
 
 }  // namespace sextant::storage

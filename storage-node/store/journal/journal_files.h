@@ -32,10 +32,16 @@ class JournalFile {
   virtual ~JournalFile() = default;
 
   virtual uint64_t size() const = 0;
-  // Overwrites whole blocks, and returns once they survive a power loss.
+  // The least that the disk can write or read, and a multiple of the journal's block size.
+  virtual uint32_t sector_bytes() const = 0;
+  // False: the file was deleted, replaced or cut short since it was opened.
+  virtual bool IsInPlace() const = 0;
+  // Overwrites whole sectors, and returns once they survive a power loss.
   virtual absl::Status Write(uint64_t offset, std::string_view blocks) = 0;
-  // Fewer than `bytes` only where the file ends.
+  // Fewer than `bytes` only where the file ends. DATA_LOSS: the disk cannot read them.
   virtual absl::StatusOr<std::string> Read(uint64_t offset, size_t bytes) = 0;
+  // The same for whole sectors, past all caches.
+  virtual absl::StatusOr<std::string> ReadFromDisk(uint64_t offset, size_t bytes) = 0;
 };
 
 // Every change survives a power loss once its method has returned.
@@ -51,9 +57,13 @@ class JournalFiles {
   virtual absl::StatusOr<std::shared_ptr<JournalFile>> Create(const JournalFileName& name,
                                                               uint64_t bytes) = 0;
   // Returns the file under its new name. One that is open stays readable, also after Remove.
+  // NOT_FOUND: the file is missing.
   virtual absl::StatusOr<std::shared_ptr<JournalFile>> Rename(const JournalFileName& from,
                                                               const JournalFileName& to) = 0;
+  // These two succeed if the file is missing.
   virtual absl::Status Remove(const JournalFileName& name) = 0;
+  // Takes the file out of the journal, and keeps its bytes.
+  virtual absl::Status SetAside(const JournalFileName& name) = 0;
   virtual absl::Status RemoveAll() = 0;
 };
 

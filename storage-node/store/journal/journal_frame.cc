@@ -16,9 +16,7 @@ constexpr size_t kSaltAt = 4;
 constexpr size_t kTableSizeAt = 12;
 constexpr size_t kFrameHeaderBytes = 16;
 
-size_t Padded(size_t bytes) {
-  return (bytes + kJournalBlockBytes - 1) / kJournalBlockBytes * kJournalBlockBytes;
-}
+size_t Padded(size_t bytes) { return WholeSectors(bytes, kJournalBlockBytes); }
 
 uint32_t TableCrc(std::string_view frame, uint32_t table_bytes) {
   return Crc32c(frame.substr(kSaltAt, kFrameHeaderBytes - kSaltAt + table_bytes));
@@ -128,13 +126,13 @@ std::optional<JournalFrame> DecodeFrame(std::string_view bytes, uint64_t salt) {
   return frame;
 }
 
-ScannedFile ScanFrames(std::string_view file, uint64_t salt) {
+ScannedFile ScanFrames(std::string_view file, uint64_t salt, uint32_t sector_bytes) {
   ScannedFile scanned;
   uint32_t skipped = 0;
   for (size_t at = 0; at < file.size();) {
     std::optional<JournalFrame> frame = DecodeFrame(file.substr(at), salt);
     if (!frame.has_value()) {
-      ++skipped;
+      if (at % sector_bytes == 0) ++skipped;
       at += kJournalBlockBytes;
       continue;
     }

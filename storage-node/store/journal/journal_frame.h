@@ -17,6 +17,11 @@
 namespace sextant::storage {
 
 inline constexpr uint32_t kJournalBlockBytes = 4096;
+inline constexpr uint32_t kMaxSectorBytes = 64 << 10;
+
+constexpr uint64_t WholeSectors(uint64_t bytes, uint32_t sector_bytes) {
+  return (bytes + sector_bytes - 1) / sector_bytes * sector_bytes;
+}
 
 struct FrameBatch {
   SegmentId segment;
@@ -57,7 +62,9 @@ struct ScannedFile {
   uint32_t damaged_blocks = 0;
 };
 
-// Every intact frame of a file, also those behind damage.
-ScannedFile ScanFrames(std::string_view file, uint64_t salt);
+// Every intact frame of a file, also those behind damage. The rest of a frame's last sector is
+// padding.
+ScannedFile ScanFrames(std::string_view file, uint64_t salt,
+                       uint32_t sector_bytes = kJournalBlockBytes);
 
 }  // namespace sextant::storage

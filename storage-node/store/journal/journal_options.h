@@ -17,13 +17,14 @@ struct JournalCounters {
 };
 
 struct JournalOptions {
-  uint64_t file_bytes = 4ull << 20;    // a multiple of the block size
+  uint64_t file_bytes = 4ull << 20;    // a multiple of the sector size
   size_t max_files = 64;               // 0: the journal is only emptied
   uint64_t cache_bytes = 32ull << 20;  // of the newest batches, besides those of writable files
   std::shared_ptr<JournalCounters> counters = std::make_shared<JournalCounters>();
 
   // A larger commit gains little from the journal: its bytes cost more than its sync.
-  uint64_t max_frame_bytes() const { return std::min<uint64_t>(256 << 10, file_bytes / 2); }
+  static constexpr uint64_t kMaxFrameBytes = 256 << 10;
+  uint64_t max_frame_bytes() const { return std::min(kMaxFrameBytes, file_bytes / 2); }
 };
 
 }  // namespace sextant::storage

@@ -99,8 +99,10 @@ class SimDisk final : public storage::SegmentStore {
   bool LoseMiddle(SegmentId segment);
   bool Misdirect(SegmentId segment);
   bool DamagePage(SegmentId segment);
-  // Of the journal. The node must restart, or its memory would hide the damage.
+  // Of the journal: a frame gets a flipped bit, zeros or an unreadable sector.
   bool DamageFrame();
+  // Makes a sector of the journal unreadable that holds no frame and does not follow the last one.
+  void DamageEmptySector();
   // Several pages that lay side by side; the next opening finds that they are gone.
   bool LoseTable(SegmentId segment);
   void LoseAll();

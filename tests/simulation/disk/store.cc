@@ -1,7 +1,11 @@
 // See store.h.
 #include "tests/simulation/disk/store.h"
 
+#include <algorithm>
+#include <set>
+
 #include "common/base/status.h"
+#include "common/base/text.h"
 #include "common/run/thread.h"
 #include "tests/simulation/engine/life.h"
 
@@ -78,6 +82,23 @@ std::unique_ptr<storage::JournalFiles> Store::JournalFiles() {
     return disk_.EndInJournal(operation);
   };
   return disk_.journal().Files({.before = CheckLife, .during = during});
+}
+
+std::vector<std::string> Store::FilesSetAside() {
+  std::set<std::string> names;
+  for (const auto& [name, bytes] : disk_.journal().set_aside) names.insert(Text(name.salt));
+  was_damaged_ = !names.empty() && is_damaged_ != nullptr && is_damaged_();
+  return {names.begin(), names.end()};
+}
+
+absl::Status Store::RemoveSetAside(const std::vector<std::string>& names) {
+  RETURN_IF_ERROR(CheckLife());
+  if (was_damaged_) sim_.Violate("I9", "a damaged file was removed before it had been replaced");
+  std::erase_if(disk_.journal().set_aside, [&](const auto& file) {
+    return std::ranges::count(names, Text(file.first.salt)) > 0;
+  });
+  sim_.Count(Rare::kDamagedFileRemoved);
+  return absl::OkStatus();
 }
 
 absl::Status Store::FlushPages() {

@@ -22,6 +22,8 @@ class Store final : public storage::BackingStore {
   explicit Store(Sim* sim, SimDisk* disk) : sim_(*sim), disk_(*disk) {}
 
   DirectoryId directory() const override { return disk_.directory(); }
+  std::vector<std::string> FilesSetAside() override;
+  absl::Status RemoveSetAside(const std::vector<std::string>& names) override;
   absl::Status Commit(const storage::StoreWrite& write) override;
   absl::StatusOr<std::vector<storage::SegmentState>> LoadStates() override;
   absl::StatusOr<std::optional<storage::LogHighWater>> LoadHighWater(SegmentId segment) override;
@@ -62,6 +64,8 @@ class Store final : public storage::BackingStore {
   void WatchCollection(std::function<uint64_t()> failures) {
     collect_failures_ = std::move(failures);
   }
+  // `is_damaged` says whether a segment on this store knows that it lacks records.
+  void WatchDamage(std::function<bool()> is_damaged) { is_damaged_ = std::move(is_damaged); }
   // The process dies: counts what it leaves half done.
   void CountInterrupted();
 
@@ -77,6 +81,8 @@ class Store final : public storage::BackingStore {
   bool has_started_ = false;
   bool has_flushed_ = false;    // page versions, since the log was last collected
   bool has_collected_ = false;  // and the versions that this replaced are there yet
+  std::function<bool()> is_damaged_;
+  bool was_damaged_ = false;  // when the files that are set aside were last listed
   std::function<uint64_t()> collect_failures_;
   std::optional<uint64_t> failures_at_lost_read_;  // set if the last read met a lost write
 };

@@ -23,11 +23,11 @@ constexpr std::array<std::string_view, kFaults> kFaultNames = {
     "readers paused",     "readers promoted",
     "mirrors killed",     "mirrors paused",
     "frames torn",        "frames damaged",
-    "nodes dead",         "zone outages",
-    "controllers killed", "controllers paused",
-    "catalog outages",    "messages held back",
-    "routers killed",     "routers paused",
-    "splits killed",
+    "sectors unreadable", "nodes dead",
+    "zone outages",       "controllers killed",
+    "controllers paused", "catalog outages",
+    "messages held back", "routers killed",
+    "routers paused",     "splits killed",
 };
 
 constexpr std::array<std::string_view, kRares> kRareNames = {
@@ -75,6 +75,7 @@ constexpr std::array<std::string_view, kRares> kRareNames = {
     "a damaged page version was replaced",
     "a file of the journal was reused",
     "a batch was moved out of the journal",
+    "a damaged file was set aside, and removed after the repair",
     "a reader jumped",
     "a reader went over to a new writer",
     "a reader left a writer that had been succeeded",
