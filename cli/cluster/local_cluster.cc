@@ -316,9 +316,10 @@ absl::Status LocalCluster::EnsureOwnAddresses() {
   return WriteDatabaseList(ClusterFolder(dir_, state_));
 }
 
-absl::Status LocalCluster::LaunchNode(NodeState* node, const std::string& log_level,
-                                      const Names& flags, const Names& environment) {
-  ASSIGN_OR_RETURN(const Binaries binaries, FindBinaries(state_.programs));
+absl::Status LocalCluster::LaunchNode(NodeState* node, const std::string& programs,
+                                      const std::string& log_level, const Names& flags,
+                                      const Names& environment) {
+  ASSIGN_OR_RETURN(const Binaries binaries, FindBinaries(programs));
   std::error_code ignored;  // if it cannot be removed, its pid will not match
   fs::remove(ReadyPath(dir_, node->name), ignored);
   ASSIGN_OR_RETURN(Names all_flags,
@@ -359,7 +360,7 @@ absl::StatusOr<std::vector<NodeOutcome>> LocalCluster::Start(const Names& names,
     if (before == ProcessState::kRunning) outcomes.push_back({name, "was running already"});
     if (before != ProcessState::kStopped) continue;
     started[node] = SizeOfLog(LogPath(dir_, name));
-    RETURN_IF_ERROR(LaunchNode(node, log_level, flags, environment));
+    RETURN_IF_ERROR(LaunchNode(node, state_.programs, log_level, flags, environment));
     progress_(Text("starting ", name, " (pid ", node->process.pid, ", ", node->listen, ")"));
     outcomes.push_back({name, "started"});
   }
@@ -367,6 +368,14 @@ absl::StatusOr<std::vector<NodeOutcome>> LocalCluster::Start(const Names& names,
     RETURN_IF_ERROR(AwaitReady(dir_, *node, deadline, log_begin));
   }
   return outcomes;
+}
+
+absl::Status LocalCluster::StartAsBefore(const std::string& name, absl::Duration timeout,
+                                         const Names& environment) {
+  NodeState* const node = FindNode(name);
+  const uint64_t log_begin = SizeOfLog(LogPath(dir_, name));
+  RETURN_IF_ERROR(LaunchNode(node, state_.programs_before, "", {}, environment));
+  return AwaitReady(dir_, *node, absl::Now() + timeout, log_begin);
 }
 
 void LocalCluster::StopGroup(const Names& names, bool (*belongs)(const NodeState&),

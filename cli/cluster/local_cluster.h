@@ -87,6 +87,9 @@ class LocalCluster {
                                                  absl::Duration timeout,
                                                  const std::vector<std::string>& flags = {},
                                                  const std::vector<std::string>& environment = {});
+  // Starts a stopped node with the programs from before the last upgrade, for this start alone.
+  absl::Status StartAsBefore(const std::string& name, absl::Duration timeout,
+                             const std::vector<std::string>& environment);
   // Before anything is started: a copied folder names the addresses of the original.
   absl::Status EnsureOwnAddresses();
   // SIGTERM to the edge, the compute nodes and then the storage nodes; SIGKILL to what outlives
@@ -110,8 +113,8 @@ class LocalCluster {
   absl::Status SetEdge(std::optional<bool> is_wanted);
   NodeState* FindNode(const std::string& name);
   std::string RunningPrograms() const;
-  absl::Status LaunchNode(NodeState* node, const std::string& log_level,
-                          const std::vector<std::string>& flags,
+  absl::Status LaunchNode(NodeState* node, const std::string& programs,
+                          const std::string& log_level, const std::vector<std::string>& flags,
                           const std::vector<std::string>& environment);
   void StopGroup(const std::vector<std::string>& names, bool (*belongs)(const NodeState&),
                  absl::Duration grace, std::vector<NodeOutcome>* outcomes);
