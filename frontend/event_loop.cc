@@ -2,7 +2,6 @@
 #include "frontend/event_loop.h"
 
 #include <algorithm>
-#include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/ip/v6_only.hpp>
 #include <boost/asio/post.hpp>
 #include <utility>
@@ -13,6 +12,7 @@
 #include "common/channel/sockets.h"
 #include "common/rpc/cannot_listen.h"
 #include "common/run/thread.h"
+#include "common/run/watchdog.h"
 #include "frontend/offload.h"
 
 namespace sextant::frontend {
@@ -28,6 +28,14 @@ std::vector<std::unique_ptr<boost::asio::io_context>> MakeLoops() {
   const unsigned count = std::clamp(std::thread::hardware_concurrency(), 1u, kMostThreads);
   while (loops.size() < count) loops.push_back(std::make_unique<boost::asio::io_context>(1));
   return loops;
+}
+
+void BeatWhileRunning(const run::Watched* watched, boost::asio::steady_timer* timer) {
+  watched->Beat();
+  timer->expires_after(absl::ToChronoNanoseconds(run::Watched::kBeatInterval));
+  timer->async_wait([=](boost::system::error_code error) {
+    if (!error) BeatWhileRunning(watched, timer);
+  });
 }
 
 }  // namespace
@@ -74,7 +82,9 @@ absl::Status EventLoop::Listen(const std::string& listen) {
     threads_.emplace_back([this, &loop] {
       run::NameThisThread("sql-frontend");
       workers_of_loop = &workers_;
-      const auto stays = boost::asio::make_work_guard(*loop);  // before its first connection, too
+      const run::Watched watched(run::Task::kEventLoop);
+      boost::asio::steady_timer beats(*loop);  // also keeps a loop without connections running
+      BeatWhileRunning(&watched, &beats);
       loop->run();
     });
   }

@@ -15,11 +15,12 @@
 #include "common/base/text.h"
 #include "common/run/clock.h"
 #include "common/run/idle.h"
+#include "common/run/watchdog.h"
 
 namespace sextant::channel {
 namespace {
 
-constexpr int kLookEveryMs = 1000;  // for connections that are silent
+constexpr int kLookEveryMs = 1000;  // for connections that are silent, and for the watchdog
 
 void Watch(int epoll, int fd, void* tag) {
   epoll_event event{.events = EPOLLIN, .data = {.ptr = tag}};
@@ -75,12 +76,14 @@ size_t Loop::open_connections() {
 }
 
 void Loop::Run() {
+  const run::Watched watched(run::Task::kEventLoop);
   run::IdleWork idle;
   epoll_event events[32];
   Instant next_look = run::Now();
   bool is_stopping = false;
   while (!is_stopping) {
     const int count = ::epoll_wait(epoll_, events, 32, kLookEveryMs);
+    watched.Beat();
     for (int i = 0; i < count; ++i) {
       auto* const connection = static_cast<Connection*>(events[i].data.ptr);
       if (connection == nullptr) {

@@ -19,6 +19,7 @@
 #include "common/channel/frames.h"
 #include "common/channel/sockets.h"
 #include "common/run/clock.h"
+#include "common/run/watchdog.h"
 
 namespace sextant::channel {
 namespace {
@@ -126,6 +127,7 @@ void SharedPort::Run() {
     for (const Undecided& one : undecided) watched.push_back({one.fd, POLLIN, 0});
     ::poll(watched.data(), watched.size(), undecided.empty() ? -1 : 1000);
     if (watched[0].revents != 0) break;
+    const run::Watched accepting(run::Task::kThread);
     const Instant now = run::Now();
     for (const int listener : listeners_) {
       const int fd = ::accept4(listener, nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK);

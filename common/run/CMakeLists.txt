@@ -1,3 +1,7 @@
 # sextant_run: clock, threads, waits and timers of a process, real or simulated.
 sextant_library(sextant_run SOURCES idle.cc periodic_task.cc thread.cc timer_queue.cc watchdog.cc worker_pool.cc
                 DEPS sextant_base absl::time Threads::Threads)
+if(NOT SEXTANT_CLIENT_ONLY)
+  # sextant_stuck_detector: the decisions of a watchdog.
+  sextant_core_library(sextant_stuck_detector SOURCES stuck_detector.cc DEPS absl::time)
+endif()

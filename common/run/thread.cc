@@ -6,15 +6,20 @@
 #include <string>
 #include <utility>
 
+#include "common/run/watchdog.h"
+
 namespace sextant::run {
 
 void Condition::wait_until(std::unique_lock<std::mutex>& lock, Instant deadline) {
   if (simulated_) {
     simulated_->WaitUntil(&lock, deadline);
   } else if (deadline == Instant::Max()) {
+    CheckMayWait(absl::InfiniteDuration());
     real_.wait(lock);
   } else {
-    real_.wait_for(lock, absl::ToChronoNanoseconds(deadline - Now()));
+    const absl::Duration left = deadline - Now();
+    CheckMayWait(left);
+    real_.wait_for(lock, absl::ToChronoNanoseconds(left));
   }
 }
 
@@ -33,7 +38,10 @@ struct Thread::Simulated {
 
 Thread::Thread(std::function<void()> work) {
   if (current_host == nullptr) {
-    real_ = std::thread(std::move(work));
+    real_ = std::thread([work = std::move(work)] {
+      const Watched watched(Task::kLongWork);  // it may have inherited the name of a thread of gRPC
+      work();
+    });
     return;
   }
   simulated_ = std::make_shared<Simulated>();
@@ -54,10 +62,18 @@ Thread::Thread(const char* name, std::function<void()> work)
       }) {}
 
 void Thread::join() {
-  if (!simulated_) return real_.join();
+  if (!simulated_) {
+    CheckMayWait(absl::InfiniteDuration());
+    return real_.join();
+  }
   std::unique_lock lock(simulated_->mutex);
   simulated_->ended.wait(lock, [this] { return simulated_->is_over; });
   lock.unlock();
+  simulated_ = nullptr;
+}
+
+void Thread::detach() {
+  if (!simulated_) return real_.detach();
   simulated_ = nullptr;
 }
 
@@ -67,7 +83,10 @@ bool Thread::IsCurrent() const {
 }
 
 void Pause(absl::Duration time) {
-  if (current_host == nullptr) return std::this_thread::sleep_for(absl::ToChronoNanoseconds(time));
+  if (current_host == nullptr) {
+    CheckMayWait(time);
+    return std::this_thread::sleep_for(absl::ToChronoNanoseconds(time));
+  }
   std::mutex mutex;
   Condition never;
   std::unique_lock lock(mutex);

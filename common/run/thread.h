@@ -57,7 +57,7 @@ class Condition {
 // Sets the name that ps, top and debuggers show for the calling thread. Linux keeps 15 characters.
 void NameThisThread(const char* name);
 
-// As std::thread, it must be joined before it is destroyed.
+// As std::thread, it must be joined or detached before it is destroyed.
 class Thread {
  public:
   Thread() = default;
@@ -68,6 +68,8 @@ class Thread {
 
   bool joinable() const { return simulated_ != nullptr || real_.joinable(); }
   void join();
+  // The work must own all that it uses.
+  void detach();
   // Whether this is the thread that asks.
   bool IsCurrent() const;
 

@@ -1,9 +1,11 @@
 // See timer_queue.h.
 #include "common/run/timer_queue.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/run/clock.h"
+#include "common/run/watchdog.h"
 
 namespace sextant::run {
 
@@ -55,23 +57,26 @@ void TimerQueue::Shutdown() {
 }
 
 void TimerQueue::Run() {
+  const Watched watched(Task::kThread);
   std::unique_lock lock(mutex_);
   while (!is_stopping_) {
+    watched.Beat();
     if (timers_.empty()) {
       sleeps_until_ = Instant::Max();
-      wake_.wait(lock);
+      wake_.wait_until(lock, watched.NextBeat());
       continue;
     }
     const auto first = timers_.begin();
     if (const Instant due = first->first.first; due > Now()) {
       sleeps_until_ = due;
-      wake_.wait_until(lock, due);
+      wake_.wait_until(lock, std::min(due, watched.NextBeat()));
       continue;
     }
     auto fn = std::move(first->second);
     due_.erase(first->first.second);
     timers_.erase(first);
     lock.unlock();
+    const Watched callback(Task::kEventLoop);
     fn();
     fn = nullptr;
     lock.lock();

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "common/base/check.h"
+#include "common/run/watchdog.h"
 
 namespace sextant::run {
 namespace {
@@ -155,9 +156,13 @@ void WorkerPool::RelieveLocked(Instant now) {
   }
 }
 
+// Work may take any time, so a pool is stuck only if work waits although a worker is idle.
 void WorkerPool::RunTimer() {
+  const Watched watched(Task::kPool, name_);
+  uint64_t seen_taken = 0;
   std::unique_lock lock(mutex_);
   while (!is_stopping_) {
+    if (std::exchange(seen_taken, taken_) != taken_ || queue_.empty() || idle_ == 0) watched.Beat();
     const Instant now = Now();
     if (next_check_ <= now) RelieveLocked(now);
     const auto first = timers_.begin();
@@ -168,7 +173,7 @@ void WorkerPool::RunTimer() {
       continue;
     }
     const Instant next = first == timers_.end() ? next_check_ : std::min(first->first, next_check_);
-    timer_changed_.wait_until(lock, next);
+    timer_changed_.wait_until(lock, std::min(next, watched.NextBeat()));
   }
 }
 
