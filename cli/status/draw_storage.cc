@@ -229,7 +229,7 @@ void DrawChanges(const admin::ClusterStatus& cluster, Canvas* out) {
 }  // namespace
 
 void DrawHeadline(const admin::ClusterStatus& cluster, Canvas* out) {
-  std::vector<std::string> alerts;
+  std::vector<std::string> alerts = admin::StuckNodes(cluster);
   for (const Zone& zone : Zones(cluster)) {
     if (!zone.is_down) continue;
     alerts.push_back(cluster.other_nodes.contains(zone.name)

@@ -33,6 +33,7 @@ Json ComputeJson(const ComputeNodeView& node) {
           {"address", node.address},
           {"answers", node.answers},
           {"error", node.error},
+          {"stuck", node.stuck},
           {"role", node.status.role()},
           {"phase", node.status.phase()},
           {"detail", node.status.detail()}};
@@ -83,10 +84,15 @@ Json SegmentJson(const SegmentView& segment) {
 }
 
 Json StorageNodeJson(const StorageNodeView& node) {
-  return {{"name", node.name},       {"zone", node.zone},
-          {"process", node.process}, {"pid", node.pid},
-          {"address", node.address}, {"answers", node.answers},
-          {"error", node.error},     {"segments", JsonArray(node.segments, SegmentJson)}};
+  return {{"name", node.name},
+          {"zone", node.zone},
+          {"process", node.process},
+          {"pid", node.pid},
+          {"address", node.address},
+          {"answers", node.answers},
+          {"error", node.error},
+          {"stuck", node.stuck},
+          {"segments", JsonArray(node.segments, SegmentJson)}};
 }
 
 Json ChangeJson(const ChangeView& change) {

@@ -10,6 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "client/admin/member_health.h"
 #include "common/base/node_address.h"
+#include "common/base/printable.h"
 #include "common/base/text.h"
 #include "common/quorum/quorum.h"
 #include "common/rpc/status_wire.h"
@@ -195,6 +196,7 @@ void AddComputeNodes(const std::vector<NodeView>& known,
     NoteOutcome(compute[i].status.status(), &node);
     if (!node.answers) continue;
     node.status = *compute[i].status;
+    node.stuck.assign(node.status.stuck().begin(), node.status.stuck().end());
     if (!node.status.node().empty()) node.name = node.status.node();
     cluster->is_binlog |= IsBinlogRole(rpc::RoleOf(node.status));
     if (!node.status.exposure().empty()) {
@@ -252,6 +254,7 @@ ClusterStatus MakeClusterStatus(KnownNodes known, const std::vector<StorageAnswe
   for (size_t i = 0; i < storage.size() && i < cluster.nodes.size(); ++i) {
     NoteOutcome(storage[i].status(), &cluster.nodes[i]);
     if (!storage[i].ok()) continue;
+    cluster.nodes[i].stuck.assign(storage[i]->stuck().begin(), storage[i]->stuck().end());
     for (const v1::SegmentStatus& segment : storage[i]->segments()) {
       AddSegment(segment, &cluster.nodes[i], &cluster);
     }
@@ -289,6 +292,18 @@ std::string DescribeChange(const ChangeView& change) {
   }
   if (progress.is_held()) text += ", held";
   return text;
+}
+
+std::vector<std::string> StuckNodes(const ClusterStatus& cluster) {
+  std::vector<std::string> texts;
+  const auto add = [&texts](const NodeView& node) {
+    if (node.stuck.empty()) return;
+    texts.push_back(Text(node.name, " is stuck: ", Printable(absl::StrJoin(node.stuck, ", "))));
+  };
+  add(cluster.writer);
+  std::ranges::for_each(cluster.readers, add);
+  std::ranges::for_each(cluster.nodes, add);
+  return texts;
 }
 
 const ComputeNodeView* NextWriter(const ClusterStatus& cluster) {

@@ -42,6 +42,7 @@ struct NodeView {
   pid_t pid = 0;
   bool answers = false;
   std::string error;  // why it does not answer; empty if it does, or was not polled
+  std::vector<std::string> stuck = {};  // the parts that its watchdog reports
 };
 
 struct StorageNodeView : NodeView {
@@ -127,6 +128,9 @@ std::set<std::string> MemberNodes(const std::vector<ComputeNodeAnswer>& compute)
 
 // "az3-b -> az3-c: SCL 10 of 90, pages copied 41 % (12 MiB)".
 std::string DescribeChange(const ChangeView& change);
+
+// "az1-a is stuck: disk /data/az1-a", for each node that reports stuck parts.
+std::vector<std::string> StuckNodes(const ClusterStatus& cluster);
 
 // The reader that would take the writer's place; null: none. Among those of equal priority the one
 // that is furthest in the log goes first, which is known only then: here the first by name.

@@ -35,6 +35,12 @@ export function judge({ writer, readers, streaming_members: streaming, degraded_
     const state = writer.answers ? `is ${writer.phase}` : noAnswer(writer);
     return { mark: "bad", title: "No writer", text: `${writer.name || "the node that led"} ${state}; ${hope}` };
   }
+  const stuck = [writer, ...readers, ...nodes].filter((node) => node.stuck?.length > 0);
+  if (stuck.length > 0) {
+    const text = stuck.map((node) => `${node.name} is stuck: ${node.stuck.join(", ")}`).join("; ");
+    const stops = stuck[0] === writer || (streaming !== null && streaming < kWriteQuorum);
+    return { mark: stops ? "bad" : "warn", isUrgent: true, title: "Stuck", text };
+  }
   const silentReaders = readers.filter((reader) => !reader.answers).length;
   const aside = silentReaders > 0 ? `; ${plural(silentReaders, "reader does", "readers do")} not answer` : "";
   if (binlog) {
