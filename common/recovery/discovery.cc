@@ -88,6 +88,15 @@ std::optional<PgId> Discovery::ShortGroup() const {
 
 bool Discovery::IsComplete() const { return told_ && !ShortGroup(); }
 
+bool Discovery::HasEveryGroup() const {
+  if (!told_) return false;
+  for (PgId pg(0); pg.value() < told_->descriptor.geometry.pg_count; pg = pg.Next()) {
+    const Group* group = Believed(pg);
+    if (!group || group->Members().size() == 0) return false;
+  }
+  return true;
+}
+
 bool Discovery::IsOverruledBy(const volume::ToldDescriptor& told) const {
   return told.Overrules(*told_) && told.descriptor != told_->descriptor;
 }

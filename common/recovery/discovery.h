@@ -47,6 +47,8 @@ class Discovery {
 
   // A read quorum of every protection group has answered.
   bool IsComplete() const;
+  // At least one member of every protection group has.
+  bool HasEveryGroup() const;
   // Best knowledge so far; memberships are those of the answers when IsComplete.
   Found Result() const;
   // Whether this, of a member of group 0, would have made the result's descriptor another. Needs

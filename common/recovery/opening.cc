@@ -43,7 +43,8 @@ void Opening::AskAll(Instant now) {
 
 // A repair waits for every node.
 bool Opening::AsksAll(Instant now) const {
-  return options_.holders.empty() || now >= asks_all_at_ || !options_.recovery.lost.empty();
+  return options_.holders.empty() || now >= asks_all_at_ || !options_.recovery.lost.empty() ||
+         options_.recovery.accepts_loss_after;
 }
 
 bool Opening::MayAsk(const std::string& node, Instant now) const {

@@ -16,6 +16,8 @@ namespace sextant::compute {
 namespace {
 
 constexpr char kRivalPayload[] = "sextant/lost-to-rival";
+// The copies of a last resort may have missed the latest claims, so it leaves these epochs out.
+constexpr int kEpochsOfLastResort = 100;
 
 }  // namespace
 
@@ -73,7 +75,8 @@ void Recovery::NodeAnswered(const std::string& node,
   if (IsRepair() && phase_ == Phase::kFence) Advance(now);
   if (phase_ != Phase::kDiscover) return Pursue(now);
   if (reply.ok()) discovery_.Answered(node, *reply);
-  if (discovery_.IsComplete() && AwaitedNodes().empty()) {
+  const bool is_enough = IsLastResort() ? discovery_.HasEveryGroup() : discovery_.IsComplete();
+  if (is_enough && AwaitedNodes().empty()) {
     found_ = discovery_.Result();
     before_undoing_.clear();
     ChooseClaim();
@@ -92,10 +95,12 @@ void Recovery::ChooseClaim() {
     found_.truncations = std::move(claimed->truncations);
     return BeginFence();
   }
-  const absl::StatusOr<VolumeEpoch> next =
-      NextEpoch(found_, std::max(epoch_, options_.above), options_.takes_region, options_.region);
-  if (!next.ok()) return Fail(next.status());
-  epoch_ = *next;
+  for (int left = IsLastResort() ? kEpochsOfLastResort : 1; left > 0; --left) {
+    const absl::StatusOr<VolumeEpoch> next =
+        NextEpoch(found_, std::max(epoch_, options_.above), options_.takes_region, options_.region);
+    if (!next.ok()) return Fail(next.status());
+    epoch_ = *next;
+  }
   BeginFence();
 }
 
@@ -126,7 +131,7 @@ void Recovery::Rediscover(const volume::ToldDescriptor& told) {
 
 void Recovery::AskAnew() {
   phase_ = Phase::kDiscover;
-  is_loss_doubted_ = is_tail_loss_doubted_ = false;
+  is_tail_loss_doubted_ = false;
   discovery_ = Discovery(volume_, nodes_, known_);
   ForgetRepair();
   book_.Clear();
@@ -221,12 +226,14 @@ void Recovery::NoteLease(MemberAddress member, const protocol::SegmentStatus& st
 }
 
 void Recovery::Fenced(MemberAddress member, const protocol::SegmentStatus& status) {
-  if (fenced_.Contains(member) && phase_ != Phase::kWriteBack) return;
+  // Its peers may have healed it since its first answer.
+  const bool may_help = LacksWitnesses(member.pg);
+  if (fenced_.Contains(member) && phase_ != Phase::kWriteBack && !may_help) return;
   fenced_.Insert(member);
   fenced_statuses_[member] = status;
   if (phase_ == Phase::kReadTail) {
     // Its log may start above what the others know to be durable: read from there on.
-    if (std::max(status.known_vdl, status.copy_goal.vdl) > known_vdl_) return BeginReadTail();
+    if (TailStartOf(status) > known_vdl_) return BeginReadTail();
     AddToTail(member, status);
   } else if (phase_ == Phase::kWriteBack) {
     write_backs_[member.pg.value()].AddMember(member.slot, status.scl, status.log_start);

@@ -18,14 +18,16 @@
 //     comes last, and confirms with its descriptor that the others are taken over.
 //   - kOpen: result() is set.
 //   - kFailed: error() says why. FAILED_PRECONDITION: another claimant won; DATA_LOSS: only damaged
-//     copies of a needed record were found (never taken for absent).
+//     copies of a record that must be written back were found.
 //
-// Too few members is no failure: recovery waits, and repeats unanswered duties when Tick says so. A
-// refusal, or a truncation list newer than the one known, sends it back a phase or to the beginning
-// under a higher epoch, a bounded number of times. Answers may come late, twice or out of phase.
+// Too few members or witnesses is no failure: recovery waits, and repeats unanswered duties when
+// Tick says so. A refusal, or a truncation list newer than the one known, sends it back a phase or
+// to the beginning under a higher epoch, a bounded number of times. Answers may come late, twice or
+// out of phase.
 //
 // With Options::lost it is a repair (recovery_repair.cc): a group without a write quorum is fenced
-// on a read quorum, and the write-back fills a new member in place of a lost one.
+// on a read quorum, and the write-back fills a new member in place of a lost one. With
+// Options::accepts_loss_after it is the last resort, which needs one copy and no witnesses.
 //
 // The phases' parts have a file each: Discovery, RecoveryQuorum, TailReader, AnalyzeTail,
 // WriteBack.
@@ -99,6 +101,8 @@ class Recovery {
     size_t max_eager_groups =
         volume::kMaxSmallVolumeGroups;  // a volume with more moves on at ticks only
     NodeNames lost;  // storage nodes that the operator has declared lost; not with `adoption`
+    // The operator accepts that commits above this LSN may be lost; not with `adoption`.
+    std::optional<Lsn> accepts_loss_after = std::nullopt;
     // At least the lease of reads that a storage node grants.
     absl::Duration lease_of_lost = absl::Seconds(1);
     std::optional<volume::RegionNumber> region = std::nullopt;  // empty: there are no others
@@ -183,7 +187,13 @@ class Recovery {
   void BeginFence();
   void Fenced(MemberAddress member, const protocol::SegmentStatus& status);
   void SegmentLacks(MemberAddress member);
+  // No record at or below it needs to be read, as far as this member knows.
+  Lsn TailStartOf(const protocol::SegmentStatus& status) const;
   void BeginReadTail();
+  bool IsTailRead(PgId pg) const;
+  bool LacksWitnesses(PgId pg) const {
+    return phase_ == Phase::kReadTail && !tails_[pg.value()].HasWitnesses();
+  }
   void AddToTail(MemberAddress member, const protocol::SegmentStatus& status);
   void BeginWriteBack();
   void BeginTruncate();
@@ -220,7 +230,10 @@ class Recovery {
   std::vector<volume::CopyGoal> GoalsToKeep() const;
 
   // Where members are lost.
-  bool IsRepair() const { return !options_.lost.empty(); }
+  bool IsRepair() const { return !options_.lost.empty() || IsLastResort(); }
+  bool IsLastResort() const { return options_.accepts_loss_after.has_value(); }
+  bool IsFencedOrLost(MemberAddress member) const;
+  absl::Status CheckLastResort() const;
   // The members whose last `failures` requests did not all fail.
   quorum::SlotSet NotFailing(PgId pg, int failures) const;
   void MemberFailed(MemberAddress member, Instant now);
@@ -230,13 +243,15 @@ class Recovery {
   bool IsLeftWithSurvivors(PgId pg) const;
   void AdvanceRepair(Instant now);
   void SwapMembers();
-  std::optional<quorum::Slot> NewcomerOf(PgId pg) const;
+  quorum::SlotSet NewcomersOf(PgId pg) const;
+  bool AreNewcomersCreated() const;
   volume::Membership Provisional(PgId pg) const;
   // Creates a newcomer's segment. True: the member's node must not get a claim yet.
   bool PursueNewcomer(MemberAddress member, Instant now);
   void ForgetRepair();
   std::string DescribePhase() const;
   std::string DescribeLosses() const;
+  std::string DescribeDoubts(PgId pg) const;
 
   // Issues what the phase wants and is not under way.
   void Pursue(Instant now);
@@ -281,15 +296,15 @@ class Recovery {
   NodeAnswers node_answers_;
   NodeNames silent_nodes_;
   std::map<PgId, Swap> swaps_;
-  std::set<PgId> creating_;  // a CreateSegment is unanswered
-  bool is_swapped_ = false;  // found_ has the members of swaps_
+  std::set<MemberAddress> creating_;  // a CreateSegment is unanswered
+  bool is_swapped_ = false;           // found_ has the members of swaps_
   Lsn known_vdl_;
   Lsn known_before_fence_;
   std::vector<volume::CopyGoal> goals_;  // by PG; empty: no pages are copied
   bool is_doubtful_ = false;
   std::vector<TailReader> tails_;  // by PG
-  // Members were asked anew before a loss is reported: of witnesses, of what is to be written back.
-  bool is_loss_doubted_ = false, is_tail_loss_doubted_ = false;
+  // Members were asked anew before a loss of what is to be written back is reported.
+  bool is_tail_loss_doubted_ = false;
   TailAnalysis analysis_;
   std::vector<WriteBack> write_backs_;  // by PG
   volume::Descriptor final_descriptor_;

@@ -72,7 +72,7 @@ void Recovery::PursueTruncation(Instant now) {
 bool Recovery::IsSettled(PgId pg) const {
   switch (phase_) {
     case Phase::kReadTail:
-      return tails_[pg.value()].IsDone();
+      return IsTailRead(pg);
     case Phase::kWriteBack:
       return write_backs_[pg.value()].IsDone();
     case Phase::kTruncate:
@@ -96,7 +96,8 @@ bool Recovery::IsRaiseDue(MemberAddress member, bool has_answered, Instant now) 
     if (unanswered_[member.pg.value()].Contains(member.slot)) return false;
     if (has_answered && IsSettled(member.pg)) return false;
   }
-  return has_answered ? book_.IssueAgain(key, now) : book_.Issue(key, now);
+  const bool may_wait = has_answered && !LacksWitnesses(member.pg);
+  return may_wait ? book_.IssueAgain(key, now) : book_.Issue(key, now);
 }
 
 void Recovery::IssueRaise(MemberAddress member, Claim claim, bool has_answered, Instant now) {
@@ -107,7 +108,7 @@ void Recovery::IssueRaise(MemberAddress member, Claim claim, bool has_answered, 
   const auto before = before_undoing_.find(member.pg);
   volume::Membership found =
       before == before_undoing_.end() ? found_.memberships[pg] : before->second;
-  if (NewcomerOf(member.pg) == member.slot) found = Provisional(member.pg);
+  if (NewcomersOf(member.pg).Contains(member.slot)) found = Provisional(member.pg);
   duties_.emplace_back(
       std::in_place_type<RaiseEpoch>,
       RaiseEpoch{member,
@@ -134,9 +135,10 @@ void Recovery::IssueRead(MemberAddress member, Lsn after, Lsn through, Instant n
 
 void Recovery::PursueReads(Instant now) {
   for (size_t i = 0; i < tails_.size(); ++i) {
-    if (tails_[i].IsDone()) continue;
+    const PgId pg(static_cast<uint32_t>(i));
+    if (IsTailRead(pg)) continue;
     if (const auto next = tails_[i].Next(); next.has_value()) {
-      IssueRead({PgId(static_cast<uint32_t>(i)), next->slot}, next->after, next->through, now);
+      IssueRead({pg, next->slot}, next->after, next->through, now);
     }
   }
 }
@@ -202,12 +204,10 @@ std::string Recovery::DescribePhase() const {
     case Phase::kFence:
       return DescribeQuorum("fence", fenced_, epoch_, found_.memberships, PgId(0));
     case Phase::kReadTail:
-      for (size_t i = 0; i < tails_.size(); ++i) {
-        if (tails_[i].IsDone()) continue;
-        return Text("read the tail: pg ", i, " read through LSN ", tails_[i].cursor(),
-                    tails_[i].HasWitnesses()
-                        ? std::string()
-                        : Text("; waits for ", quorum::kReadQuorum, " undamaged members"));
+      for (PgId pg(0); pg.value() < tails_.size(); pg = pg.Next()) {
+        if (IsTailRead(pg)) continue;
+        return Text("read the tail: pg ", pg, " read through LSN ", tails_[pg.value()].cursor(),
+                    DescribeDoubts(pg));
       }
       return "read the tail: complete";
     case Phase::kWriteBack:

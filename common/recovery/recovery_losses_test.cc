@@ -25,7 +25,7 @@ TEST_F(RecoveryStory, DamageIsNeverTakenForAbsence) {
   RunTo(Phase::kOpen);
   EXPECT_NE(recovery_.phase(), Phase::kOpen);
   EXPECT_NE(recovery_.phase(), Phase::kFailed);
-  EXPECT_THAT(recovery_.Describe(), HasSubstr("undamaged"));
+  EXPECT_THAT(recovery_.Describe(), HasSubstr("az2-a, az2-b may have lost later commits"));
   members_[0].is_up = true;
   Tick(absl::Seconds(1));
   RunTo(Phase::kOpen);
@@ -51,13 +51,16 @@ TEST_F(RecoveryStory, SegmentsThatCopyAnotherRegionsPagesGoOn) {
   EXPECT_EQ(recovery_.result().pg_tails, std::vector<Lsn>{Lsn(30)});
 }
 
+// The node must stay, because the last resort needs it.
 TEST_F(RecoveryStory, DamageEverywhereIsReported) {
   for (int slot : {0, 1, 2, 3}) members_[slot].is_damaged = true;
   Start();
   RunTo(Phase::kOpen);
-  ASSERT_EQ(recovery_.phase(), Phase::kFailed);
-  EXPECT_EQ(recovery_.error().code(), absl::StatusCode::kDataLoss);
-  EXPECT_THAT(std::string(recovery_.error().message()), HasSubstr("pg 0"));
+  Tick(absl::Seconds(1));
+  RunTo(Phase::kOpen);
+  ASSERT_EQ(recovery_.phase(), Phase::kReadTail);
+  EXPECT_THAT(recovery_.Describe(), HasSubstr("pg 0"));
+  EXPECT_THAT(recovery_.Describe(), HasSubstr("`sextant volume repair --accept-loss`"));
 }
 
 // A recovery that waited long counted members as damaged that had healed since, and reported a loss

@@ -78,13 +78,33 @@ NodeNames Recovery::AwaitedNodes() const {
 }
 
 // A member that is declared lost and answers all the same is fenced, and counts.
+bool Recovery::IsFencedOrLost(MemberAddress member) const {
+  return fenced_.Contains(member) ||
+         (options_.lost.contains(NodeOf(member)) && failures_.contains(member));
+}
+
 bool Recovery::IsLeftWithSurvivors(PgId pg) const {
   const volume::Membership& membership = found_.memberships[pg.value()];
-  return membership.Sets().IsReadQuorum(fenced_.Of(pg)) &&
+  const quorum::SlotSet survivors = fenced_.Of(pg);
+  return (IsLastResort() ? survivors.size() > 0 : membership.Sets().IsReadQuorum(survivors)) &&
          std::ranges::all_of(membership.ActiveSlots(), [&](quorum::Slot slot) {
-           return fenced_.Contains({pg, slot}) ||
-                  (options_.lost.contains(NodeOf({pg, slot})) && failures_.contains({pg, slot}));
+           return IsFencedOrLost({pg, slot});
          });
+}
+
+// A segment cannot take back what it was told is durable, because it has made pages of it.
+absl::Status Recovery::CheckLastResort() const {
+  if (!options_.accepts_loss_after) return absl::OkStatus();
+  Lsn needed = *options_.accepts_loss_after;
+  bool lacks_records = false;
+  for (const auto& [member, status] : fenced_statuses_) {
+    needed = std::max(needed, status.known_vdl);
+    lacks_records |= status.pg_lsn_at_vdl > analysis_.at_vdl[member.pg.value()];
+  }
+  if (analysis_.vdl >= needed && !lacks_records) return absl::OkStatus();
+  return absl::DataLossError(
+      Text("the copies that answer are not complete through LSN ", needed,
+           ", so nothing was repaired; start this node again and repeat `sextant volume repair`"));
 }
 
 // The survivors are fenced twice. The second round gives them their membership under this epoch,
@@ -124,18 +144,32 @@ void Recovery::SwapMembers() {
     volume::Membership& found = found_.memberships[pg.value()];
     swap.members.epoch = found.epoch;
     before_undoing_[pg] = std::exchange(found, swap.members);
-    if (!swap.newcomer) continue;
-    fenced_statuses_.erase({pg, *swap.newcomer});
-    failures_.erase({pg, *swap.newcomer});
+    for (const auto& [slot, newcomer] : swap.newcomers) {
+      fenced_statuses_.erase({pg, slot});
+      failures_.erase({pg, slot});
+    }
   }
   std::erase_if(fenced_statuses_, [this](const auto& fenced) { return !IsMember(fenced.first); });
   fenced_ = RecoveryQuorum(found_.memberships);
   for (const auto& [member, status] : fenced_statuses_) fenced_.Insert(member);
 }
 
-std::optional<quorum::Slot> Recovery::NewcomerOf(PgId pg) const {
+quorum::SlotSet Recovery::NewcomersOf(PgId pg) const {
+  quorum::SlotSet slots;
   const auto swap = swaps_.find(pg);
-  return is_swapped_ && swap != swaps_.end() ? swap->second.newcomer : std::nullopt;
+  if (!is_swapped_ || swap == swaps_.end()) return slots;
+  for (const auto& [slot, newcomer] : swap->second.newcomers) slots.Insert(slot);
+  return slots;
+}
+
+// A write quorum may not need them all, but the open writer would not create the others.
+bool Recovery::AreNewcomersCreated() const {
+  for (const auto& [pg, swap] : swaps_) {
+    for (const auto& [slot, newcomer] : swap.newcomers) {
+      if (!newcomer.has_segment && !failures_.contains({pg, slot})) return false;
+    }
+  }
+  return true;
 }
 
 volume::Membership Recovery::Provisional(PgId pg) const {
@@ -148,34 +182,37 @@ bool Recovery::PursueNewcomer(MemberAddress member, Instant now) {
   const auto planned = swaps_.find(member.pg);
   if (planned == swaps_.end()) return false;
   const Swap& swap = planned->second;
-  if (!swap.newcomer || swap.members.members[*swap.newcomer].node != NodeOf(member)) return false;
+  const std::optional<quorum::Slot> slot = swap.members.SlotOf(NodeOf(member));
+  if (!slot || !swap.newcomers.contains(*slot)) return false;
+  const Swap::Newcomer& newcomer = swap.newcomers.at(*slot);
   // Addressed as the lost member, its segment would get a membership above the provisional one.
   if (!is_swapped_) return true;
-  if (swap.has_segment) return false;
+  if (newcomer.has_segment) return false;
   // A node creates one segment after the other, so a request may wait long for its answer.
-  if (creating_.contains(member.pg) || !book_.Issue({DutyBook::Kind::kCreate, member, {}}, now)) {
+  if (creating_.contains(member) || !book_.Issue({DutyBook::Kind::kCreate, member, {}}, now)) {
     return true;
   }
-  creating_.insert(member.pg);
+  creating_.insert(member);
   duties_.emplace_back(std::in_place_type<CreateSegment>,
                        CreateSegment{member,
                                      {.descriptor = found_.descriptor.For(member.pg),
                                       .pg = member.pg,
                                       .membership = Provisional(member.pg),
                                       .slot = member.slot,
-                                      .directory = swap.directory},
+                                      .directory = newcomer.directory},
                                      epoch_});
   return true;
 }
 
 void Recovery::SegmentCreated(const CreateSegment& duty, const absl::Status& outcome, Instant now) {
   if (duty.epoch != epoch_ || !is_swapped_ || phase_ >= Phase::kOpen) return;
-  creating_.erase(duty.member.pg);
+  creating_.erase(duty.member);
   if (outcome.ok()) {
-    swaps_.at(duty.member.pg).has_segment = true;
+    swaps_.at(duty.member.pg).newcomers.at(duty.member.slot).has_segment = true;
   } else {
     MemberFailed(duty.member, now);
   }
+  Advance(now);
   Pursue(now);
 }
 
@@ -189,6 +226,23 @@ void Recovery::ForgetRepair() {
 }
 
 // --- for people
+
+std::string Recovery::DescribeDoubts(PgId pg) const {
+  const TailReader& tail = tails_[pg.value()];
+  if (tail.HasWitnesses() || IsLastResort()) return "";
+  const quorum::SlotSet slots = tail.Doubtful();
+  NodeNames doubtful;
+  NodeNames missing;
+  for (const quorum::Slot slot : found_.memberships[pg.value()].ActiveSlots()) {
+    if (slots.Contains(slot)) doubtful.insert(NodeOf({pg, slot}));
+    if (!fenced_.Contains({pg, slot})) missing.insert(NodeOf({pg, slot}));
+  }
+  const std::string why = Text("; ", JoinNames(doubtful), " may have lost later commits");
+  if (options_.adoption) return why;
+  return Text(why, missing.empty() ? "" : Text("; waiting for ", JoinNames(missing)),
+              "; if no other copy can return, run `sextant volume repair --accept-loss",
+              missing.empty() ? "" : Text(" --lost ", JoinNames(missing, ",")), "`");
+}
 
 std::string Recovery::DescribeLosses() const {
   if (phase_ == Phase::kDiscover) {

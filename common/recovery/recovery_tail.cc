@@ -11,11 +11,17 @@ namespace sextant::compute {
 
 // --- read the tail
 
+// No witnesses vouch for a last resort's groups, so it follows the volume's links through all the
+// log that is kept.
+Lsn Recovery::TailStartOf(const protocol::SegmentStatus& status) const {
+  return IsLastResort() ? status.log_start : std::max(status.known_vdl, status.copy_goal.vdl);
+}
+
 void Recovery::BeginReadTail() {
   phase_ = Phase::kReadTail;
   known_vdl_ = Lsn();
   for (const auto& [member, status] : fenced_statuses_) {
-    known_vdl_ = std::max({known_vdl_, status.known_vdl, status.copy_goal.vdl});
+    known_vdl_ = std::max(known_vdl_, TailStartOf(status));
   }
   if (options_.adoption) {
     if (IsFenceOutdated()) {
@@ -27,15 +33,27 @@ void Recovery::BeginReadTail() {
   if (IsCopyHalfBegun()) return Doubt();
   tails_.clear();
   for (const volume::Membership& membership : found_.memberships) {
-    tails_.emplace_back(known_vdl_, membership.Sets());
+    tails_.emplace_back(known_vdl_, membership);
   }
   for (const auto& [member, status] : fenced_statuses_) AddToTail(member, status);
   book_.Clear();
 }
 
 void Recovery::AddToTail(MemberAddress member, const protocol::SegmentStatus& status) {
-  tails_[member.pg.value()].AddMember(member.slot, status.scl,
-                                      status.is_damaged || IsAhead(status));
+  Testimony said = options_.adoption ? MirrorTestimonyOf(status) : TestimonyOf(status);
+  // GoesOnCopying judges whether a region that followed has all that it was told of.
+  if (options_.takes_region) said.known_vdl = said.pg_lsn_at_vdl = Lsn();
+  if (IsAhead(status)) said = {.scl = Lsn(), .may_have_had = protocol::kAnyLsn, .is_damaged = true};
+  tails_[member.pg.value()].AddMember(member.slot, said);
+}
+
+bool Recovery::IsTailRead(PgId pg) const {
+  const TailReader& tail = tails_[pg.value()];
+  if (!IsLastResort()) return tail.IsDone();
+  const volume::Membership& membership = found_.memberships[pg.value()];
+  return !tail.Next() && std::ranges::all_of(membership.ActiveSlots(), [&](quorum::Slot slot) {
+    return !membership.base.Contains(slot) || IsFencedOrLost({pg, slot});
+  });
 }
 
 void Recovery::LogRead(MemberAddress member, const absl::StatusOr<protocol::ReadLogReply>& reply,
@@ -82,18 +100,10 @@ void Recovery::AdvanceReadTail() {
   bool is_done = true;
   for (size_t i = 0; i < tails_.size(); ++i) {
     const PgId pg(static_cast<uint32_t>(i));
-    if (tails_[i].IsDone()) continue;
+    if (IsTailRead(pg)) continue;
     is_done = false;
     if (tails_[i].HasWitnesses()) continue;
     if (HasMemberAhead(pg) && (HasClaim() || IsEveryMemberFenced(pg))) return Doubt();
-    if (!IsEveryMemberFenced(pg)) continue;
-    // Some of the answers may be long past, and their members healed by their peers since: a loss
-    // is reported only when all that were asked anew say the same.
-    if (!std::exchange(is_loss_doubted_, true)) return BeginFence();
-    return Fail(absl::DataLossError(
-        Text("pg ", pg, ": fewer than ", quorum::kReadQuorum,
-             " members are undamaged, so records above LSN ", tails_[i].cursor(),
-             " that were acknowledged may have no intact copy; restore or replace members")));
   }
   if (is_done) BeginWriteBack();
 }
@@ -107,11 +117,13 @@ void Recovery::BeginWriteBack() {
   tails_.clear();
   analysis_ = AnalyzeTail(known_vdl_, tails);
   if (GoesOnCopying(tails)) return options_.adoption ? BeginTruncate() : Doubt();
+  if (absl::Status left = CheckLastResort(); !left.ok()) return Fail(std::move(left));
   SwapMembers();
   write_backs_.clear();
   for (size_t i = 0; i < pg_count(); ++i) {
-    const std::optional<quorum::Slot> newcomer = NewcomerOf(PgId(static_cast<uint32_t>(i)));
-    const MembershipEpoch known = newcomer ? ProvisionalEpoch(epoch_) : found_.memberships[i].epoch;
+    const quorum::SlotSet newcomers = NewcomersOf(PgId(static_cast<uint32_t>(i)));
+    const MembershipEpoch known =
+        newcomers.size() > 0 ? ProvisionalEpoch(epoch_) : found_.memberships[i].epoch;
     write_backs_.emplace_back(analysis_.at_vdl[i],
                               log::BatchHeader{.volume = volume_,
                                                .pg = PgId(static_cast<uint32_t>(i)),
@@ -119,7 +131,7 @@ void Recovery::BeginWriteBack() {
                                                .membership = known,
                                                .vdl = known_vdl_,
                                                .pg_lsn_at_vdl = analysis_.at_known_vdl[i]},
-                              found_.memberships[i].Sets(), newcomer);
+                              found_.memberships[i].Sets(), newcomers);
   }
   for (const auto& [member, status] : fenced_statuses_) {
     write_backs_[member.pg.value()].AddMember(member.slot, status.scl, status.log_start);
@@ -159,14 +171,14 @@ void Recovery::AdvanceWriteBack() {
     // read quorum does without it, else it waits for the one that has it.
     if (write_backs_[i].IsForsaken()) return BeginFence();
     if (!write_backs_[i].IsStuck() || !IsEveryMemberFenced(pg)) continue;
-    // As above: whoever could not read a record then may hold it again.
+    // Some answers may be long past, and their members healed by their peers since.
     if (!std::exchange(is_tail_loss_doubted_, true)) return BeginFence();
     return Fail(absl::DataLossError(
         Text("pg ", pg, ": records after LSN ", write_backs_[i].stuck_after(), " through ",
              write_backs_[i].target(),
              " are damaged in every copy found; restore a member that has them intact")));
   }
-  if (is_done) BeginTruncate();
+  if (is_done && AreNewcomersCreated()) BeginTruncate();
 }
 
 }  // namespace sextant::compute

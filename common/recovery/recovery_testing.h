@@ -34,6 +34,7 @@ struct ScriptedMember {
   Lsn known_vdl;
   Lsn log_start;
   bool is_damaged = false;
+  Lsn may_have_had;
   absl::Status read_error;
   volume::Membership membership = SixMembers();
   uint32_t pg_count = 1;  // as far as it knows
@@ -63,6 +64,7 @@ class RecoveryStory : public ::testing::Test {
                                    .pg_lsn_at_vdl = m.known_vdl,
                                    .log_start = m.log_start,
                                    .is_damaged = m.is_damaged,
+                                   .may_have_had = m.may_have_had,
                                    .lease_left = m.lease_left};
     status.descriptor.geometry = status.descriptor.geometry.Grown(m.pg_count);
     return status;

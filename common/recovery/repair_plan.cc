@@ -2,6 +2,7 @@
 #include "common/recovery/repair_plan.h"
 
 #include <algorithm>
+#include <iterator>
 #include <tuple>
 #include <utility>
 
@@ -58,28 +59,46 @@ std::optional<std::string> SpareOf(PgId pg, const Membership& membership, const 
   return spares[pg.value() % spares.size()];
 }
 
-std::vector<Swap> SwapsOf(SegmentId group, const Membership& old, SlotSet set, Slot lost,
-                          const NodeAnswers& nodes) {
-  SlotSet kept = set;
-  kept.Erase(lost);
-  const std::optional<std::string> spare = SpareOf(group.pg, old, old.members[lost].zone, nodes);
-  std::vector<Swap> swaps;
+// A node that can take the place of a lost member.
+struct Place {
+  Slot lost = 0;  // in the old membership
+  Slot slot = 0;
+  std::string node;
+  Swap::Newcomer newcomer;
+};
+
+// `next`: the new membership so far. Only the lost member itself may have to leave it yet.
+std::vector<Place> PlacesFor(SegmentId group, const Membership& old, const Membership& next,
+                             Slot lost, const NodeAnswers& nodes) {
+  const volume::Member& member = old.members[lost];
+  const std::optional<std::string> spare = SpareOf(group.pg, old, member.zone, nodes);
+  std::vector<Place> places;
   for (const auto& [node, status] : nodes) {
-    if (status.zone != old.members[lost].zone) continue;
-    if (SlotsOfNode(old, node).Intersect(kept).size() > 0) continue;
+    if (status.zone != member.zone) continue;
+    const std::optional<Slot> taken = next.SlotOf(node);
+    if (taken && (taken != lost || node != member.node)) continue;
     const protocol::SegmentStatus* held = FindSegment(status, group);
-    const std::optional<Slot> slot = SlotFor(node, held, old, set);
+    const std::optional<Slot> slot = SlotFor(node, held, old, next.base);
     if (!slot) continue;
-    Membership members = old;
-    members.members.resize(quorum::kMaxSlots);
-    members.members[*slot] = {node, status.zone};
-    SlotSet next = kept;
-    next.Insert(*slot);
     const bool goes_first = node == spare && held == nullptr;
-    swaps.insert(goes_first ? swaps.begin() : swaps.end(),
-                 {Reduced(std::move(members), next), slot, status.directory, held != nullptr});
+    places.insert(goes_first ? places.begin() : places.end(),
+                  {lost, *slot, node, {status.directory, held != nullptr}});
   }
-  return swaps;
+  return places;
+}
+
+// First what an interrupted repair has copied, then a member's own node, then a spare.
+std::optional<Place> BestPlace(SegmentId group, const Membership& old, const Membership& next,
+                               SlotSet lost, const NodeAnswers& nodes) {
+  std::vector<Place> places;
+  for (const Slot slot : old.ActiveSlots()) {
+    if (!lost.Contains(slot)) continue;
+    std::ranges::move(PlacesFor(group, old, next, slot, nodes), std::back_inserter(places));
+  }
+  if (places.empty()) return std::nullopt;
+  return std::ranges::max(places, {}, [&old](const Place& place) {
+    return std::tuple(place.newcomer.has_segment, old.SlotOf(place.node).has_value());
+  });
 }
 
 // The member's own node if it is back without the segment, or else a spare of its zone.
@@ -119,9 +138,9 @@ std::optional<Replacement> NextOf(const GroupCopies& group, const NodeAnswers& n
   return std::nullopt;
 }
 
-absl::Status NoPlace(PgId pg, const NodeNames& absent) {
+absl::Status NoPlace(PgId pg, const NodeNames& absent, const char* separator = " or ") {
   return absl::FailedPreconditionError(Text("there is no place for a new copy of protection group ",
-                                            pg, ": start ", JoinNames(absent, " or "),
+                                            pg, ": start ", JoinNames(absent, separator),
                                             " with an empty data directory, or add a storage node "
                                             "in the same zone (a machine, or --spare-node)"));
 }
@@ -133,24 +152,30 @@ std::optional<Swap> PlanSwap(SegmentId group, const Membership& membership, Slot
   const quorum::QuorumSets sets = membership.Sets();
   const SlotSet set =
       std::ranges::max(sets.sets(), {}, [&](SlotSet one) { return one.Intersect(present).size(); });
-  if (set.Intersect(present).size() >= quorum::kWriteQuorum) {
-    return Swap{.members = Reduced(membership, set)};
-  }
-  std::vector<Swap> swaps;
-  for (const Slot lost : membership.ActiveSlots()) {
-    if (!set.Contains(lost) || present.Contains(lost)) continue;
-    for (Swap& swap : SwapsOf(group, membership, set, lost, nodes))
-      swaps.push_back(std::move(swap));
-  }
-  if (swaps.empty()) return std::nullopt;
-  // First what an interrupted repair has copied, then a member's own node, then a spare.
-  return std::ranges::max(swaps, {}, [&](const Swap& swap) {
-    const std::string& node = swap.members.members[swap.newcomer.value_or(0)].node;
-    return std::tuple(swap.has_segment, membership.SlotOf(node).has_value());
-  });
+  const SlotSet kept = set.Intersect(present);
+  SlotSet lost = SlotSet::FromBits(set.bits() ^ kept.bits());
+  Swap swap{.members = Reduced(membership, set)};
+  if (kept.size() >= quorum::kWriteQuorum) return swap;
+  // Less than a read quorum may have missed whole epochs. A lost member that returned could then
+  // hold records that no truncation annuls, so none of them stays.
+  const bool replaces_all = !sets.IsReadQuorum(present);
+  Membership& next = swap.members;
+  if (replaces_all) next.base = kept;
+  next.members.resize(quorum::kMaxSlots);
+  do {
+    const std::optional<Place> place = BestPlace(group, membership, next, lost, nodes);
+    if (!place) return std::nullopt;
+    lost.Erase(place->lost);
+    if (!replaces_all) next.base.Erase(place->lost);
+    next.base.Insert(place->slot);
+    next.members[place->slot] = {place->node, membership.members[place->lost].zone};
+    swap.newcomers[place->slot] = place->newcomer;
+  } while (replaces_all && lost.size() > 0);
+  next = Reduced(next, next.base);
+  return swap;
 }
 
-absl::Status CheckRepairable(const Survey& survey, const NodeAnswers& nodes) {
+absl::Status CheckRepairable(const Survey& survey, const NodeAnswers& nodes, bool is_last_resort) {
   for (const auto& [slot, segment] : survey.groups.front().segments) {
     if (!volume::ReplacementOf(segment.writer)) continue;
     return absl::FailedPreconditionError(
@@ -167,14 +192,14 @@ absl::Status CheckRepairable(const Survey& survey, const NodeAnswers& nodes) {
         "this region follows another one and cannot be repaired from its own copies: `sextant "
         "region rejoin` rebuilds it from the region that writes");
   }
-  if (const absl::Status read = survey.CheckReadQuorum(); !read.ok()) {
-    return absl::FailedPreconditionError(read.message());
-  }
+  const absl::Status read = is_last_resort ? survey.CheckEveryGroup() : survey.CheckReadQuorum();
+  if (!read.ok()) return absl::FailedPreconditionError(read.message());
   for (const GroupCopies& group : survey.groups) {
     if (group.HasWriteQuorum() || PlanSwap(group.id, group.membership, group.present, nodes)) {
       continue;
     }
-    return NoPlace(group.id.pg, group.AbsentNodes());
+    const bool needs_all = !group.membership.Sets().IsReadQuorum(group.present);
+    return NoPlace(group.id.pg, group.AbsentNodes(), needs_all ? " and " : " or ");
   }
   return absl::OkStatus();
 }

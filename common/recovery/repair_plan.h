@@ -2,9 +2,11 @@
 //
 // A repair has two parts (docs/design/protocol.md, "Repair"). Recovery restores each group's write
 // quorum by exchanging at most one member (PlanSwap). The open writer then replaces the other lost
-// members by ordinary membership changes (NextReplacements).
+// members by ordinary membership changes (NextReplacements). A last resort from less than a
+// read quorum exchanges all lost members at once.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -15,19 +17,23 @@
 namespace sextant::compute {
 
 struct Swap {
-  // One set of the old membership, with at most one member exchanged. It has the old epoch.
+  struct Newcomer {
+    DirectoryId directory;  // of its node
+    bool has_segment = false;
+  };
+  // One set of the old membership, with the newcomers in place of lost members. It has the old
+  // epoch.
   volume::Membership members;
-  std::optional<quorum::Slot> newcomer;  // none: four members of that set are present
-  DirectoryId directory;                 // of the newcomer's node
-  bool has_segment = false;              // the newcomer's segment exists
+  std::map<quorum::Slot, Newcomer> newcomers = {};  // none: four members of that set are present
 };
 
-// `present`: a read quorum of `membership`. Nullopt: no node in `nodes` can take a new copy.
+// Nullopt: the nodes in `nodes` cannot take the new copies.
 std::optional<Swap> PlanSwap(SegmentId group, const volume::Membership& membership,
                              quorum::SlotSet present, const NodeAnswers& nodes);
 
 // FAILED_PRECONDITION: a repair could not open the volume, whatever is declared lost.
-absl::Status CheckRepairable(const Survey& survey, const NodeAnswers& nodes);
+absl::Status CheckRepairable(const Survey& survey, const NodeAnswers& nodes,
+                             bool is_last_resort = false);
 // FAILED_PRECONDITION: a lost member has no node that could take its place.
 absl::Status CheckPlaces(const Survey& survey, const NodeAnswers& nodes);
 // The nodes that a repair must be told are lost. `silent`: the nodes that did not answer.

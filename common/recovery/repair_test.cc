@@ -14,6 +14,7 @@ namespace {
 
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
+using ::testing::Key;
 
 volume::Membership Replacing(const volume::Membership& membership, int slot, const char* node) {
   return *volume::BeginChange(membership, static_cast<quorum::Slot>(slot),
@@ -147,7 +148,7 @@ TEST_F(ThreeCopiesTest, AnEmptyNodeNeverGetsASlotThatItHad) {
   EXPECT_FALSE(Plan().has_value());
   AddEmpty("az3-a");
   const Swap swap = Plan().value_or(Swap());
-  EXPECT_EQ(swap.newcomer, 7);
+  EXPECT_THAT(swap.newcomers, ElementsAre(Key(7)));
   EXPECT_EQ(swap.members.base, (quorum::SlotSet{0, 1, 2, 3, 5, 7}));
   EXPECT_TRUE(volume::ValidateMembership(swap.members).ok());
 }
@@ -156,8 +157,8 @@ TEST_F(ThreeCopiesTest, ACandidateThatHasItsSegmentIsTheFourthCopy) {
   membership_ = Replacing(membership_, 4, "az3-c");
   AddSurvivors();
   Add("az3-c", 6);
-  const Swap swap = Plan().value_or(Swap{.newcomer = 0});
-  EXPECT_EQ(swap.newcomer, std::nullopt);
+  const Swap swap = Plan().value_or(Swap{.newcomers = {{0, {}}}});
+  EXPECT_TRUE(swap.newcomers.empty());
   EXPECT_EQ(swap.members.base, (quorum::SlotSet{0, 1, 2, 3, 5, 6}));
 }
 
@@ -169,7 +170,7 @@ TEST_F(ThreeCopiesTest, AnInterruptedCopyIsContinuedAndIsNoWitness) {
   membership_ = *volume::FinishChange(Replacing(membership_, 4, "az3-c"), 4);
   membership_.epoch = ProvisionalEpoch(VolumeEpoch(4));
   Add("az3-c", 6, /*scl=*/0);
-  EXPECT_TRUE(Plan().value_or(Swap()).has_segment);
+  EXPECT_TRUE(Plan().value_or(Swap()).newcomers[6].has_segment);
 
   // With two lost nodes that lag, it would be a read quorum of its own membership.
   for (const int slot : {0, 2, 3}) nodes_.erase(kNodes[slot]);
@@ -177,6 +178,37 @@ TEST_F(ThreeCopiesTest, AnInterruptedCopyIsContinuedAndIsNoWitness) {
   for (const int slot : {1, 5}) Add(kNodes[slot], slot, /*scl=*/10);
   EXPECT_THAT(std::string(StoredVolume::Open(this).status().message()),
               HasSubstr("has 2 of the 3"));
+}
+
+TEST_F(ThreeCopiesTest, OneCopyNeedsAPlaceForEachOtherMember) {
+  Add("az2-a", 2);
+  for (const char* node : {"az1-a", "az1-b", "az2-c", "az3-a"}) AddEmpty(node);
+  EXPECT_FALSE(Plan().has_value());
+  AddEmpty("az3-b");
+  const Swap swap = Plan().value_or(Swap());
+  EXPECT_TRUE(volume::ValidateMembership(swap.members).ok());
+  ASSERT_EQ(swap.newcomers.size(), 5);
+  for (const auto& [slot, newcomer] : swap.newcomers) {
+    EXPECT_NE(membership_.SlotOf(swap.members.members[slot].node), slot);
+  }
+}
+
+TEST_F(ThreeCopiesTest, ALastResortTakesTheBestCopyAndSaysWhatMayBeMissing) {
+  Add("az1-a", 0, 18);
+  protocol::SegmentStatus& damaged = Add("az2-a", 2, 20);
+  damaged.is_damaged = true;
+  damaged.may_have_had = Lsn(30);
+  damaged.known_vdl = damaged.pg_lsn_at_vdl = Lsn(29);
+  const absl::StatusOr<StoredVolume> volume = StoredVolume::OpenLastResort(this);
+  ASSERT_TRUE(volume.ok()) << volume.status();
+  EXPECT_EQ(volume->vdl(), Lsn(20));
+  const PossibleLoss loss = volume->loss().value_or(PossibleLoss());
+  EXPECT_EQ(loss.durable, Lsn(29));
+  EXPECT_THAT(loss.doubtful, ElementsAre("az2-a"));
+  EXPECT_THAT(loss.absent, ElementsAre("az1-b", "az2-b", "az3-a", "az3-b"));
+
+  Add("az3-a", 4, 30);
+  EXPECT_FALSE(StoredVolume::OpenLastResort(this)->loss().has_value());
 }
 
 TEST_F(ThreeCopiesTest, TheOpenWriterReplacesOnlyWhatWasDeclared) {
@@ -200,7 +232,8 @@ TEST_F(ThreeCopiesTest, TheGroupsOfARepairSpreadOverTheZone) {
     GroupCopies& group = survey.groups.emplace_back(first);
     group.id.pg = PgId(pg);
     const Swap swap = PlanSwap(group.id, group.membership, group.present, nodes_).value_or(Swap());
-    newcomers.push_back(swap.members.members.at(swap.newcomer.value_or(0)).node);
+    for (const auto& [slot, newcomer] : swap.newcomers)
+      newcomers.push_back(swap.members.members[slot].node);
     group.present.Insert(1);
   }
   EXPECT_THAT(newcomers, ElementsAre("az3-c", "az3-d", "az3-e"));

@@ -12,17 +12,6 @@
 namespace sextant::compute {
 namespace {
 
-// A segment that missed a truncation may hold annulled records above that truncation's VDL.
-Lsn ValidThrough(const protocol::SegmentStatus& segment,
-                 const std::vector<volume::Truncation>& truncations) {
-  Lsn reach = segment.scl;
-  for (const volume::Truncation& truncation : truncations) {
-    if (std::ranges::find(segment.truncations, truncation) != segment.truncations.end()) continue;
-    reach = std::min(reach, truncation.vdl);
-  }
-  return reach;
-}
-
 // What the segments were told is durable.
 struct Announced {
   Lsn vdl;
@@ -47,6 +36,16 @@ absl::StatusOr<Announced> AnnouncedIn(const Survey& survey) {
 
 bool IsReadFenced(const absl::Status& error) { return absl::IsFailedPrecondition(error); }
 
+template <typename Open>
+absl::StatusOr<StoredVolume> UntilUnfenced(StorageReader* storage, const Open& open) {
+  constexpr int kMostAttempts = 10;
+  for (int attempt = 1;; ++attempt) {
+    bool was_fenced = false;
+    absl::StatusOr<StoredVolume> volume = open(storage, &was_fenced);
+    if (volume.ok() || !was_fenced || attempt == kMostAttempts) return volume;
+  }
+}
+
 absl::Status CannotRead(PgId pg, const absl::Status& why) {
   return absl::UnavailableError(
       Text("no copy of protection group ", pg, " could be read: ", View(why.message())));
@@ -63,7 +62,7 @@ std::vector<StoredVolume::Copy> StoredVolume::CopiesOf(const GroupCopies& group)
   std::vector<Copy> copies;
   for (const auto& [slot, segment] : group.segments) {
     copies.push_back({group.membership.members[slot].node, segment.epoch,
-                      ValidThrough(segment, survey_.truncations)});
+                      ValidThrough(segment.scl, segment, survey_.truncations)});
   }
   std::ranges::stable_sort(copies, std::greater<>(), &Copy::reach);
   return copies;
@@ -100,12 +99,13 @@ absl::StatusOr<Result> StoredVolume::ReadAnyCopy(PgId pg, const Read& read) {
 }
 
 absl::StatusOr<StoredVolume> StoredVolume::Open(StorageReader* storage) {
-  constexpr int kMostAttempts = 10;
-  for (int attempt = 1;; ++attempt) {
-    bool was_fenced = false;
-    absl::StatusOr<StoredVolume> volume = OpenOnce(storage, &was_fenced);
-    if (volume.ok() || !was_fenced || attempt == kMostAttempts) return volume;
-  }
+  return UntilUnfenced(storage, OpenOnce);
+}
+
+absl::StatusOr<StoredVolume> StoredVolume::OpenLastResort(StorageReader* storage) {
+  absl::StatusOr<StoredVolume> whole = Open(storage);
+  if (whole.ok()) return whole;
+  return UntilUnfenced(storage, OpenWhatIsLeft);
 }
 
 // An SCL covers a VDL only if it was requested after that VDL was known, so the nodes are asked
@@ -128,24 +128,73 @@ absl::StatusOr<StoredVolume> StoredVolume::OpenOnce(StorageReader* storage, bool
     }
     tails.push_back(std::move(tail));
   }
-  TailAnalysis analysis = AnalyzeTail(announced.vdl, tails);
-  volume.vdl_ = analysis.vdl;
-  volume.tails_ = std::move(analysis.at_vdl);
-  for (Lsn& tail : volume.tails_) tail = std::min(tail, volume.vdl_);
+  volume.EndAt(AnalyzeTail(announced.vdl, tails));
   return volume;
 }
 
-// Any copy will do that reaches as far as a read quorum of witnesses.
+// No witnesses vouch for the groups, so it follows the volume's links through all the log that is
+// kept, and ends before the first record that is missing.
+absl::StatusOr<StoredVolume> StoredVolume::OpenWhatIsLeft(StorageReader* storage,
+                                                          bool* was_fenced) {
+  ASSIGN_OR_RETURN(Survey survey, SurveyVolume(storage->GetStatuses()));
+  RETURN_IF_ERROR(survey.CheckEveryGroup());
+  RETURN_IF_ERROR(AnnouncedIn(survey).status());
+  StoredVolume volume(storage, std::move(survey));
+  volume.loss_.emplace();
+  Lsn start;
+  for (const GroupCopies& group : volume.survey_.groups) {
+    for (const auto& [slot, segment] : group.segments) {
+      start = std::max(start, ValidThrough(segment.log_start, segment, volume.survey_.truncations));
+    }
+  }
+  std::vector<PgTail> tails;
+  for (PgId pg(0); pg.value() < volume.copies_.size(); pg = pg.Next()) {
+    ASSIGN_OR_RETURN(tails.emplace_back(), volume.ReadTail(pg, start, was_fenced));
+  }
+  volume.EndAt(AnalyzeTail(start, tails));
+  ASSIGN_OR_RETURN(volume.loss_, volume.AssessLoss(start));
+  return volume;
+}
+
+void StoredVolume::EndAt(TailAnalysis analysis) {
+  vdl_ = analysis.vdl;
+  tails_ = std::move(analysis.at_vdl);
+  for (Lsn& tail : tails_) tail = std::min(tail, vdl_);
+}
+
+// Below `start` no links can be followed, so each group must show by itself that it has that part.
+absl::StatusOr<PossibleLoss> StoredVolume::AssessLoss(Lsn start) const {
+  PossibleLoss loss;
+  for (const GroupCopies& group : survey_.groups) {
+    const Lsn held = copies_[group.id.pg.value()].front().reach;
+    const quorum::SlotSet witnesses = group.Witnesses();
+    const bool has_witnesses = group.HasReadQuorum();
+    bool is_proven = has_witnesses || held >= start;
+    if (!has_witnesses) loss.absent.merge(group.AbsentNodes());
+    for (const auto& [slot, member] : group.testimonies) {
+      if (member.pg_lsn_at_vdl > held && member.pg_lsn_at_vdl <= vdl_) {
+        return absl::FailedPreconditionError(
+            Text("protection group ", group.id.pg, " is complete only through LSN ", held,
+                 ", and the others keep no state that old; restore a backup"));
+      }
+      loss.durable = std::max(loss.durable, member.known_vdl);
+      is_proven |= member.known_vdl >= start && member.pg_lsn_at_vdl <= held;
+      if (has_witnesses || witnesses.Contains(slot)) continue;
+      loss.doubtful.insert(group.membership.members[slot].node);
+    }
+    if (!is_proven) loss.unproven.push_back(group.id.pg);
+  }
+  return loss;
+}
+
+// Any copy will do that has a read quorum of witnesses. A last resort takes the first that answers.
 absl::StatusOr<PgTail> StoredVolume::ReadTail(PgId pg, Lsn known_vdl, bool* was_fenced) const {
   const GroupCopies& group = survey_.groups[pg.value()];
   absl::Status error;
   for (const Copy& copy : copies_[pg.value()]) {
-    quorum::SlotSet covered;
-    for (const auto& [slot, segment] : group.segments) {
-      if (!group.whole.Contains(slot)) continue;
-      if (ValidThrough(segment, survey_.truncations) <= copy.reach) covered.Insert(slot);
-    }
-    if (!group.membership.Sets().IsReadQuorum(covered)) break;
+    const quorum::SlotSet witnesses =
+        WitnessesOf(group.testimonies, group.membership.base, copy.reach);
+    if (!loss_ && !group.membership.Sets().IsReadQuorum(witnesses)) break;
     absl::StatusOr<PgTail> tail = ReadTailFrom(copy, pg, known_vdl);
     if (tail.ok()) return tail;
     error = tail.status();
@@ -177,8 +226,10 @@ absl::StatusOr<std::vector<page::PageImage>> StoredVolume::ReadPages(PageNo firs
   if (pg.value() >= copies_.size()) {
     return absl::OutOfRangeError(Text("the volume has no page ", first));
   }
-  protocol::ReadPagesRequest request{
-      .segment = {survey_.descriptor.volume, pg}, .read_point = vdl_, .pg_lsn = tails_[pg.value()]};
+  protocol::ReadPagesRequest request{.segment = {survey_.descriptor.volume, pg},
+                                     .read_point = vdl_,
+                                     .pg_lsn = tails_[pg.value()],
+                                     .is_last_resort = loss_.has_value()};
   for (PageNo page = first; request.pages.size() < count && geometry().PgOf(page) == pg;
        page = page.Next()) {
     request.pages.push_back(page);
@@ -199,7 +250,8 @@ absl::StatusOr<WrittenPages> StoredVolume::ReadWritten(PageNo from) {
                               .read_point = vdl_,
                               .pg_lsn = tails_[pg.value()],
                               .from = from,
-                              .group_end = PageNo((pg.value() + 1) * geometry().pages_per_pg)};
+                              .group_end = PageNo((pg.value() + 1) * geometry().pages_per_pg),
+                              .is_last_resort = loss_.has_value()};
   return ReadAnyCopy<WrittenPages>(pg, [&](const Copy* copy) {
     request.epoch = copy->epoch;
     return ReadWrittenPages(

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -30,12 +31,26 @@ class StorageReader {
       const std::string& node, const protocol::CopyPagesRequest& request) = 0;
 };
 
+// Why the best state that is left may lack acknowledged commits.
+struct PossibleLoss {
+  NodeNames absent;    // members without a copy that answers, in groups with too few witnesses
+  NodeNames doubtful;  // members of those groups that may have had more than they show
+  Lsn durable;         // the highest LSN that a segment was told is durable
+  // Nothing shows that these groups are as new as the others, so the state may be inconsistent.
+  std::vector<PgId> unproven;
+};
+
 class StoredVolume {
  public:
   // `storage` outlives the result. UNAVAILABLE: a group has no read quorum, or a read failed.
   static absl::StatusOr<StoredVolume> Open(StorageReader* storage);
+  // The same where that finds every commit, and otherwise the best state that is left. UNAVAILABLE:
+  // a group has no copy, or a read failed. FAILED_PRECONDITION: the copies share no state.
+  static absl::StatusOr<StoredVolume> OpenLastResort(StorageReader* storage);
 
   Lsn vdl() const { return vdl_; }
+  // Nullopt: the state has every acknowledged commit.
+  const std::optional<PossibleLoss>& loss() const { return loss_; }
   const volume::Geometry& geometry() const { return survey_.descriptor.geometry; }
 
   // Up to `count` pages from `first` on, as of vdl(); fewer at the end of a protection group.
@@ -56,6 +71,9 @@ class StoredVolume {
   StoredVolume(StorageReader* storage, Survey survey);
   // Sets `was_fenced` if a segment got a newer epoch between its status and a read.
   static absl::StatusOr<StoredVolume> OpenOnce(StorageReader* storage, bool* was_fenced);
+  static absl::StatusOr<StoredVolume> OpenWhatIsLeft(StorageReader* storage, bool* was_fenced);
+  void EndAt(TailAnalysis analysis);
+  absl::StatusOr<PossibleLoss> AssessLoss(Lsn start) const;
   std::vector<Copy> CopiesOf(const GroupCopies& group) const;
   // Calls `read` with each complete copy of the group until one answers.
   template <typename Result, typename Read>
@@ -69,6 +87,7 @@ class StoredVolume {
   Survey survey_;
   std::vector<std::vector<Copy>> copies_;  // by PG, the preferred one first
   Lsn vdl_;
+  std::optional<PossibleLoss> loss_;
   std::vector<Lsn> tails_;  // by PG: no record of the group lies between this LSN and vdl_
 };
 

@@ -24,7 +24,8 @@ absl::StatusOr<VolumeId> OnlyVolume(const NodeAnswers& answers) {
       "the storage nodes hold different volumes: give each node the data directory that it had");
 }
 
-void AddCopy(const std::string& node, const protocol::SegmentStatus& segment, GroupCopies* group) {
+void AddCopy(const std::string& node, const protocol::SegmentStatus& segment, Survey* survey) {
+  GroupCopies* const group = &survey->groups[segment.segment.pg.value()];
   const volume::Membership& membership = group->membership;
   if (segment.slot >= membership.members.size() || !membership.IsActive(segment.slot) ||
       membership.members[segment.slot].node != node) {
@@ -32,7 +33,15 @@ void AddCopy(const std::string& node, const protocol::SegmentStatus& segment, Gr
   }
   group->segments[segment.slot] = segment;
   group->present.Insert(segment.slot);
-  if (!segment.is_damaged && !IsProvisional(segment.membership)) group->whole.Insert(segment.slot);
+  if (IsProvisional(segment.membership)) return;
+  if (!segment.is_damaged) group->whole.Insert(segment.slot);
+  Testimony said = survey->is_mirror ? MirrorTestimonyOf(segment) : TestimonyOf(segment);
+  said.scl = ValidThrough(said.scl, segment, survey->truncations);
+  // Without a bound it may also have forgotten truncations.
+  if (said.may_have_had < protocol::kAnyLsn) {
+    said.may_have_had = ValidThrough(said.may_have_had, segment, survey->truncations);
+  }
+  group->testimonies[segment.slot] = said;
 }
 
 }  // namespace
@@ -44,6 +53,21 @@ std::string JoinNames(const NodeNames& names, const std::string& separator) {
 const protocol::SegmentStatus* FindSegment(const protocol::NodeStatus& node, SegmentId segment) {
   const auto found = std::ranges::find(node.segments, segment, &protocol::SegmentStatus::segment);
   return found == node.segments.end() ? nullptr : &*found;
+}
+
+Lsn ValidThrough(Lsn lsn, const protocol::SegmentStatus& segment,
+                 const std::vector<volume::Truncation>& truncations) {
+  for (const volume::Truncation& truncation : truncations) {
+    if (std::ranges::find(segment.truncations, truncation) != segment.truncations.end()) continue;
+    lsn = std::min(lsn, truncation.vdl);
+  }
+  return lsn;
+}
+
+quorum::SlotSet GroupCopies::Witnesses() const {
+  Lsn held;
+  for (const auto& [slot, member] : testimonies) held = std::max(held, member.scl);
+  return WitnessesOf(testimonies, membership.base, held);
 }
 
 NodeNames GroupCopies::AbsentNodes() const {
@@ -60,10 +84,22 @@ absl::Status Survey::CheckReadQuorum() const {
     if (group.HasReadQuorum()) continue;
     const NodeNames absent = group.AbsentNodes();
     return absl::UnavailableError(
-        Text("protection group ", group.id.pg, " has ", group.CountWhole(), " of the ",
+        Text("protection group ", group.id.pg, " has ",
+             group.membership.Sets().CountInShortestSet(group.Witnesses()), " of the ",
              quorum::kReadQuorum, " whole copies that are needed to find every acknowledged commit",
              absent.empty() ? "" : Text(" (missing: ", JoinNames(absent), ")"),
-             "; start another storage node with its data, or restore a backup"));
+             "; start another storage node with its data, restore a backup, or take what is left "
+             "with --accept-loss"));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Survey::CheckEveryGroup() const {
+  for (const GroupCopies& group : groups) {
+    if (!group.testimonies.empty()) continue;
+    return absl::UnavailableError(
+        Text("no copy of protection group ", group.id.pg,
+             " is left; start a storage node that has one, or restore a backup"));
   }
   return absl::OkStatus();
 }
@@ -90,8 +126,7 @@ absl::StatusOr<Survey> SurveyVolume(const NodeAnswers& answers) {
   }
   for (const auto& [node, status] : answers) {
     for (const protocol::SegmentStatus& segment : status.segments) {
-      const size_t pg = segment.segment.pg.value();
-      if (pg < survey.groups.size()) AddCopy(node, segment, &survey.groups[pg]);
+      if (segment.segment.pg.value() < survey.groups.size()) AddCopy(node, segment, &survey);
     }
   }
   return survey;

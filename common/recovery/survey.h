@@ -12,6 +12,7 @@
 #include "absl/status/statusor.h"
 #include "common/quorum/quorum.h"
 #include "common/recovery/founding.h"
+#include "common/recovery/witnesses.h"
 
 namespace sextant::compute {
 
@@ -21,6 +22,10 @@ std::string JoinNames(const NodeNames& names, const std::string& separator = ", 
 // The node's segment with this id; null if it has none.
 const protocol::SegmentStatus* FindSegment(const protocol::NodeStatus& node, SegmentId segment);
 
+// `lsn`, or less if the segment missed a truncation that may have annulled it.
+Lsn ValidThrough(Lsn lsn, const protocol::SegmentStatus& segment,
+                 const std::vector<volume::Truncation>& truncations);
+
 struct GroupCopies {
   SegmentId id;
   volume::Membership membership;  // the newest; without members if no segment has answered
@@ -28,9 +33,12 @@ struct GroupCopies {
   std::map<quorum::Slot, protocol::SegmentStatus> segments;
   quorum::SlotSet present;  // the keys of `segments`
   quorum::SlotSet whole;    // present, undamaged and not provisional
+  Testimonies testimonies;  // of those that are not provisional, without what was annulled
 
   int CountWhole() const { return membership.Sets().CountInShortestSet(whole); }
-  bool HasReadQuorum() const { return membership.Sets().IsReadQuorum(whole); }
+  // The witnesses for the copy that reaches furthest.
+  quorum::SlotSet Witnesses() const;
+  bool HasReadQuorum() const { return membership.Sets().IsReadQuorum(Witnesses()); }
   bool HasWriteQuorum() const { return membership.Sets().IsWriteQuorum(present); }
   // The nodes of the members that are not present.
   NodeNames AbsentNodes() const;
@@ -42,8 +50,10 @@ struct Survey {
   bool is_mirror = false;                       // the segments keep another region's log
   std::vector<GroupCopies> groups;              // by PG
 
-  // UNAVAILABLE, naming the first group that has no read quorum of whole copies.
+  // UNAVAILABLE, naming the first group that has no read quorum of witnesses.
   absl::Status CheckReadQuorum() const;
+  // UNAVAILABLE, naming the first group that has no copy at all.
+  absl::Status CheckEveryGroup() const;
   bool HasWriteQuorum() const;
 };
 

@@ -12,8 +12,8 @@ constexpr int kMaxFailures = 3;
 
 }  // namespace
 
-void TailReader::AddMember(quorum::Slot slot, Lsn scl, bool is_damaged) {
-  members_.try_emplace(slot, Member{.scl = scl, .is_witness = !is_damaged});
+void TailReader::AddMember(quorum::Slot slot, const Testimony& testimony) {
+  members_.insert_or_assign(slot, testimony);
 }
 
 void TailReader::Read(quorum::Slot slot, const protocol::ReadLogReply& reply) {
@@ -30,58 +30,66 @@ void TailReader::Read(quorum::Slot slot, const protocol::ReadLogReply& reply) {
   if (cursor_ == before) Failed(slot);
 }
 
-void TailReader::Failed(quorum::Slot slot) {
-  if (const auto it = members_.find(slot); it != members_.end()) ++it->second.failures;
-}
+void TailReader::Failed(quorum::Slot slot) { ++failures_.at(slot); }
 
 void TailReader::Damaged(quorum::Slot slot) {
-  if (const auto it = members_.find(slot); it != members_.end()) it->second.is_witness = false;
+  const auto it = members_.find(slot);
+  if (it == members_.end()) return;
+  Testimony& member = it->second;
+  member.may_have_had = std::max(member.may_have_had, std::exchange(member.scl, Lsn()));
+  member.is_damaged = true;
 }
 
-bool TailReader::HasWitnesses() const {
-  quorum::SlotSet witnesses;
+Lsn TailReader::HighestScl(Lsn limit) const {
+  Lsn highest;
   for (const auto& [slot, member] : members_) {
-    if (member.is_witness) witnesses.Insert(slot);
+    if (member.scl <= limit) highest = std::max(highest, member.scl);
   }
-  return sets_.IsReadQuorum(witnesses);
+  return highest;
+}
+
+// No number of witnesses outweighs a member that was told that more is durable.
+bool TailReader::IsComplete(Lsn held) const {
+  const auto knows_more = [held](const auto& member) { return member.second.pg_lsn_at_vdl > held; };
+  return sets_.IsReadQuorum(WitnessesOf(members_, base_, held)) &&
+         std::ranges::none_of(members_, knows_more);
+}
+
+bool TailReader::HasWitnesses() const { return IsComplete(std::max(Held(), HighestScl())); }
+
+quorum::SlotSet TailReader::Doubtful() const {
+  const Lsn held = std::max(Held(), HighestScl());
+  const quorum::SlotSet witnesses = WitnessesOf(members_, base_, held);
+  quorum::SlotSet doubtful;
+  for (const auto& [slot, member] : members_) {
+    if (!witnesses.Contains(slot) || member.pg_lsn_at_vdl > held) doubtful.Insert(slot);
+  }
+  return doubtful;
 }
 
 bool TailReader::IsDone() const {
-  quorum::SlotSet read;
   for (const auto& [slot, member] : members_) {
-    if (!member.is_witness) continue;
-    if (member.scl <= cursor_) {
-      read.Insert(slot);
-    } else if (member.failures < kMaxFailures) {
-      return false;
-    }
+    if (member.scl > cursor_ && failures_.at(slot) < kMaxFailures) return false;
   }
-  return sets_.IsReadQuorum(read);
+  return IsComplete(Held());
 }
 
 std::optional<TailReader::NextRead> TailReader::Next() const {
   // Of those that hold more, the one that failed least; of equals the one that holds most.
-  std::optional<std::pair<quorum::Slot, Member>> best;
+  std::optional<NextRead> best;
   for (const auto& [slot, member] : members_) {
-    if (!member.is_witness || member.scl <= cursor_) continue;
-    if (!best.has_value() || member.failures < best->second.failures ||
-        (member.failures == best->second.failures && member.scl > best->second.scl)) {
-      best = {slot, member};
+    if (member.scl <= cursor_) continue;
+    if (!best.has_value() || failures_.at(slot) < failures_.at(best->slot) ||
+        (failures_.at(slot) == failures_.at(best->slot) && member.scl > best->through)) {
+      best = NextRead{slot, cursor_, member.scl};
     }
   }
-  if (!best.has_value()) return std::nullopt;
-  return NextRead{best->first, cursor_, best->second.scl};
+  return best;
 }
 
 PgTail TailReader::Take() {
-  Lsn scl = cursor_;
-  if (headers_.empty()) {  // nothing above the known VDL: the last at or below it
-    scl = Lsn();
-    for (const auto& [slot, member] : members_) {
-      if (member.is_witness && member.scl <= cursor_) scl = std::max(scl, member.scl);
-    }
-  }
-  return {scl, std::move(headers_)};
+  const Lsn held = Held();
+  return {held, std::move(headers_)};
 }
 
 }  // namespace sextant::compute

@@ -1,42 +1,47 @@
 // TailReader: reads one protection group's records above the known VDL, from any member that can.
 // Core.
 //
-// Part of recovery (recovery.h, kReadTail). Members that are fenced and know every truncation are
-// witnesses: a read quorum of them bounds what may be durable. One that is damaged is no witness,
-// since what it cannot show it may have acknowledged: damaged is not absent. Replies are recognised
-// by their contents (the PG chain), so late and repeated ones do no harm.
+// Part of recovery (recovery.h, kReadTail). The members are fenced and know every truncation. The
+// tail is complete when a read quorum of them are its witnesses (witnesses.h). Replies are
+// recognised by their contents (the PG chain), so late and repeated ones do no harm.
 #pragma once
 
-#include <map>
+#include <array>
 #include <optional>
-#include <utility>
 #include <vector>
 
 #include "common/log/lsn.h"
 #include "common/protocol/storage_messages.h"
 #include "common/quorum/quorum.h"
 #include "common/recovery/tail_analysis.h"
+#include "common/recovery/witnesses.h"
+#include "common/volume/membership.h"
 
 namespace sextant::compute {
 
 class TailReader {
  public:
-  explicit TailReader(Lsn known_vdl, quorum::QuorumSets sets = {})
-      : sets_(std::move(sets)), known_vdl_(known_vdl), cursor_(known_vdl) {}
+  explicit TailReader(Lsn known_vdl, const volume::Membership& membership = {})
+      : sets_(membership.Sets()),
+        base_(membership.base),
+        known_vdl_(known_vdl),
+        cursor_(known_vdl) {}
 
-  void AddMember(quorum::Slot slot, Lsn scl, bool is_damaged);
+  // Or what is newly known of it.
+  void AddMember(quorum::Slot slot, const Testimony& testimony);
   // What the member answered to a read. Progress or not is told by IsDone and NextRead.
   void Read(quorum::Slot slot, const protocol::ReadLogReply& reply);
   // It does not answer: others first.
   void Failed(quorum::Slot slot);
-  // DATA_LOSS: it is no witness any more.
+  // DATA_LOSS: it cannot show what it had.
   void Damaged(quorum::Slot slot);
 
-  // Everything that a read quorum of witnesses holds is read, and what other witnesses hold above
-  // it as well, unless they have ceased to answer.
+  // What was read has a read quorum of witnesses, and nobody who still answers holds more.
   bool IsDone() const;
-  // There is a read quorum of witnesses.
+  // It would have them once everything is read.
   bool HasWitnesses() const;
+  // The members that may have had more than any of them holds.
+  quorum::SlotSet Doubtful() const;
   // Where to read next: (after, through] from `slot`.
   struct NextRead {
     quorum::Slot slot;
@@ -49,15 +54,18 @@ class TailReader {
   PgTail Take();
 
  private:
-  struct Member {
-    Lsn scl;
-    bool is_witness = true;
-    int failures = 0;
-  };
+  // The highest SCL of a member, among those at or below `limit`.
+  Lsn HighestScl(Lsn limit = protocol::kAnyLsn) const;
+  // The group's last LSN that was read, or that lies below the known VDL.
+  Lsn Held() const { return headers_.empty() ? HighestScl(cursor_) : cursor_; }
+  bool IsComplete(Lsn held) const;
+
   quorum::QuorumSets sets_;
+  quorum::SlotSet base_;
   Lsn known_vdl_;
   Lsn cursor_;
-  std::map<quorum::Slot, Member> members_;
+  Testimonies members_;
+  std::array<int, quorum::kMaxSlots> failures_ = {};
   std::vector<log::RecordHeader> headers_;
 };
 

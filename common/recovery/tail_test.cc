@@ -90,10 +90,10 @@ protocol::ReadLogReply Reply(std::vector<log::RedoRecord> records) { return {.re
 
 TEST(TailReader, ReadsFromTheOneThatHoldsMostAndChecksTheChain) {
   TailReader tail(Lsn(10));
-  tail.AddMember(0, Lsn(8), false);
-  tail.AddMember(1, Lsn(12), false);
+  tail.AddMember(0, {Lsn(8)});
+  tail.AddMember(1, {Lsn(12)});
   EXPECT_FALSE(tail.IsDone());
-  tail.AddMember(2, Lsn(14), false);
+  tail.AddMember(2, {Lsn(14)});
   ASSERT_TRUE(tail.Next().has_value());
   EXPECT_EQ(tail.Next()->slot, 2);
   EXPECT_EQ(tail.Next()->after, Lsn(10));
@@ -111,35 +111,35 @@ TEST(TailReader, ReadsFromTheOneThatHoldsMostAndChecksTheChain) {
 
 TEST(TailReader, AnIdleGroupNeedsNoRead) {
   TailReader tail(Lsn(10));
-  for (quorum::Slot slot = 0; slot < 3; ++slot) tail.AddMember(slot, Lsn(4), false);
+  for (quorum::Slot slot = 0; slot < 3; ++slot) tail.AddMember(slot, {Lsn(4)});
   EXPECT_TRUE(tail.IsDone());
   EXPECT_EQ(tail.Take().scl, Lsn(4));
 }
 
 TEST(TailReader, ADamagedMemberIsNoWitness) {
   TailReader tail(Lsn(10));
-  tail.AddMember(0, Lsn(10), true);
-  tail.AddMember(1, Lsn(10), false);
-  tail.AddMember(2, Lsn(10), false);
+  tail.AddMember(0, {Lsn(10), protocol::kAnyLsn, true});
+  tail.AddMember(1, {Lsn(10)});
+  tail.AddMember(2, {Lsn(10)});
   EXPECT_FALSE(tail.HasWitnesses());
   EXPECT_FALSE(tail.IsDone());
-  tail.AddMember(3, Lsn(12), false);
+  tail.AddMember(3, {Lsn(12)});
   EXPECT_TRUE(tail.HasWitnesses());
   EXPECT_EQ(tail.Next()->slot, 3);
   tail.Damaged(3);
   EXPECT_FALSE(tail.IsDone()) << "what it cannot show may have been acknowledged";
-  tail.AddMember(4, Lsn(10), false);
+  tail.AddMember(4, {Lsn(10)});
   EXPECT_TRUE(tail.IsDone()) << "three undamaged members lack it: it was never durable";
 }
 
 TEST(TailReader, AMemberThatFallsSilentIsDoneWithoutIfAReadQuorumIsLeft) {
   TailReader tail(Lsn(10));
-  tail.AddMember(0, Lsn(10), false);
-  tail.AddMember(1, Lsn(10), false);
-  tail.AddMember(2, Lsn(12), false);
+  tail.AddMember(0, {Lsn(10)});
+  tail.AddMember(1, {Lsn(10)});
+  tail.AddMember(2, {Lsn(12)});
   for (int i = 0; i < 5; ++i) tail.Failed(2);
   EXPECT_FALSE(tail.IsDone()) << "it is one of the three";
-  tail.AddMember(3, Lsn(10), false);
+  tail.AddMember(3, {Lsn(10)});
   EXPECT_TRUE(tail.IsDone());
 }
 

@@ -23,10 +23,10 @@ namespace sextant::compute {
 class WriteBack {
  public:
   // `header`: of the batches to send, all but what describes the records.
-  // `newcomer`: an empty member, which fetches everything through the known VDL from its peers.
+  // `newcomers`: empty members, which fetch everything through the known VDL from their peers.
   WriteBack(Lsn target, log::BatchHeader header, quorum::QuorumSets sets = {},
-            std::optional<quorum::Slot> newcomer = std::nullopt)
-      : sets_(std::move(sets)), target_(target), header_(header), newcomer_(newcomer) {}
+            quorum::SlotSet newcomers = {})
+      : sets_(std::move(sets)), target_(target), header_(header), newcomers_(newcomers) {}
 
   // Or what is newly known of it: a member that its peers rebuild from pages has a higher SCL by
   // and by. Its log above `log_start` can be read.
@@ -79,7 +79,7 @@ class WriteBack {
     std::optional<Lsn> damaged_at;  // as a source: reads after this LSN or a lower one fail
   };
   bool IsFilling(quorum::Slot slot, const Member& member) const {
-    return slot == newcomer_ && member.scl < header_.pg_lsn_at_vdl;
+    return newcomers_.Contains(slot) && member.scl < header_.pg_lsn_at_vdl;
   }
   std::optional<quorum::Slot> SourceFor(Lsn after) const;
   std::vector<log::EncodedBatch> Encode(std::span<const log::RedoRecord> records) const;
@@ -87,7 +87,7 @@ class WriteBack {
   quorum::QuorumSets sets_;
   Lsn target_;
   log::BatchHeader header_;
-  std::optional<quorum::Slot> newcomer_;
+  quorum::SlotSet newcomers_;
   std::map<quorum::Slot, Member> members_;
   std::map<quorum::Slot, std::vector<log::EncodedBatch>> under_way_;
 };

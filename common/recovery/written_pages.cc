@@ -42,7 +42,8 @@ absl::Status Reread(const SegmentReads& segment, const WrittenPagesRequest& requ
     protocol::ReadPagesRequest read{.segment = request.segment,
                                     .epoch = request.epoch,
                                     .read_point = request.read_point,
-                                    .pg_lsn = request.pg_lsn};
+                                    .pg_lsn = request.pg_lsn,
+                                    .is_last_resort = request.is_last_resort};
     while (next != stale.end() && read.pages.size() < kPagesPerReread) {
       read.pages.push_back(*next++);
     }
@@ -61,8 +62,10 @@ absl::StatusOr<WrittenPages> ReadWrittenPages(const SegmentReads& segment,
   WrittenPages written{.next = request.group_end};
   if (request.pg_lsn == Lsn()) return written;
   ASSIGN_OR_RETURN(protocol::CopyPagesReply listed,
-                   segment.copy_pages(
-                       {.segment = request.segment, .epoch = request.epoch, .from = request.from}));
+                   segment.copy_pages({.segment = request.segment,
+                                       .epoch = request.epoch,
+                                       .from = request.from,
+                                       .is_last_resort = request.is_last_resort}));
   if (!listed.is_last) written.next = listed.next;
   std::set<PageNo> stale;
   for (auto& [page, image] : listed.pages) {

@@ -29,7 +29,8 @@ struct WrittenPagesRequest {
   Lsn read_point;
   Lsn pg_lsn;  // no record of the group lies between this LSN and the read point
   PageNo from;
-  PageNo group_end;  // the first page of the next group
+  PageNo group_end;             // the first page of the next group
+  bool is_last_resort = false;  // as in the requests to the segment
 };
 
 // All written pages from the request's `from` up to `next`. There may be none.

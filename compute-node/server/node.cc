@@ -274,7 +274,7 @@ void Node::RunChanges() {
     handover_.above_epoch = above_epoch_;
     lock.unlock();
     StopRole(change.why);
-    handover_.lost = change.lost;
+    handover_.repair = change.repair;
     const absl::Status started = StartRole(change.next);
     if (!started.ok()) Fail(started);
     lock.lock();
@@ -317,21 +317,25 @@ void Node::ChangeRole(RoleKind next, const absl::Status& why) {
                                              std::string(why.message())));
   kind_ = next;
   change_ = Change{next, why};
-  repairs_without_.clear();
+  repair_order_ = {};
   changed_.notify_all();
 }
 
-bool Node::Reopen(const compute::NodeNames& lost, VolumeEpoch seen) {
+bool Node::Reopen(const RepairOrder& order, VolumeEpoch seen) {
   std::lock_guard lock(mutex_);
   const bool is_another_writer = seen > reopened_after_;
-  if ((repairs_without_ == lost && !is_another_writer) || is_stopping_) return false;
+  if ((repair_order_ == order && !is_another_writer) || is_stopping_) return false;
   reopened_after_ = std::max(reopened_after_, seen);
   spdlog::warn("the operator declares storage nodes lost; repairing the volume{}",
-               rpc::Fields("lost", compute::JoinNames(lost, ",")));
+               rpc::Fields("lost", compute::JoinNames(order.lost, ",")));
+  if (order.accepts_loss_after) {
+    spdlog::warn("the operator accepts the loss of later commits{}",
+                 rpc::Fields("lsn", *order.accepts_loss_after));
+  }
   kind_ = RoleKind::kWriter;
   change_ =
-      Change{kind_, absl::UnavailableError("the volume is being repaired: connect again"), lost};
-  repairs_without_ = lost;
+      Change{kind_, absl::UnavailableError("the volume is being repaired: connect again"), order};
+  repair_order_ = order;
   changed_.notify_all();
   return true;
 }
@@ -341,7 +345,7 @@ void Node::RestartRole(const absl::Status& why) {
   if (change_.has_value() || is_stopping_) return;
   spdlog::info("role restarts{}", rpc::Fields("why", std::string(why.message())));
   change_ = Change{kind_, why};
-  repairs_without_.clear();
+  repair_order_ = {};
   changed_.notify_all();
 }
 

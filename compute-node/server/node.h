@@ -64,7 +64,7 @@ class Node final : public NodeControl, private RoleHost {
   struct Change {
     RoleKind next;
     absl::Status why;
-    compute::NodeNames lost = {};  // for a writer that repairs
+    RepairOrder repair = {};
   };
 
   // --- RoleHost
@@ -84,7 +84,7 @@ class Node final : public NodeControl, private RoleHost {
   void StopRole(const absl::Status& why);
   void RunChanges();  // the thread of roles
   // See VolumeRepair::Reopen.
-  bool Reopen(const compute::NodeNames& lost, VolumeEpoch seen);
+  bool Reopen(const RepairOrder& order, VolumeEpoch seen);
   void RegionsChanged();
   // As others reach it; empty: nowhere.
   std::string HttpAddress() const;
@@ -122,7 +122,7 @@ class Node final : public NodeControl, private RoleHost {
   RegionDistances distances_{&nodes_};
   ClusterView look_{flags_, &nodes_, this};
   VolumeRepair repair_{flags_, &nodes_, this,
-                       [this](const auto& lost, VolumeEpoch seen) { return Reopen(lost, seen); }};
+                       [this](const auto& order, VolumeEpoch seen) { return Reopen(order, seen); }};
   std::unique_ptr<frontend::ConsoleHandler> console_;
   frontend::Listeners listeners_{&sql_service_.sessions(), &users_.authenticator(), flags_.http,
                                  shard::DatabaseOfClients(flags_.database)};
@@ -134,9 +134,9 @@ class Node final : public NodeControl, private RoleHost {
   std::condition_variable changed_;
   RoleKind kind_;  // what the node is, or is about to be
   std::optional<Change> change_;
-  compute::NodeNames repairs_without_;  // declared lost to this writer, or to the one that is due
-  VolumeEpoch reopened_after_;          // the newest epoch that a repair has ended
-  VolumeEpoch above_epoch_;             // that the last promotion was asked to exceed
+  RepairOrder repair_order_;    // given to this writer, or to the one that is due
+  VolumeEpoch reopened_after_;  // the newest epoch that a repair has ended
+  VolumeEpoch above_epoch_;     // that the last promotion was asked to exceed
   bool is_stopping_ = false;
   bool is_ready_ = false;     // as the role says; users must be known, too
   std::string http_address_;  // as it is bound; empty: nowhere

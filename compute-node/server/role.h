@@ -47,6 +47,14 @@ class RoleHost {
   virtual void Fail(const absl::Status& error) = 0;
 };
 
+// What the operator has declared; as in compute::Recovery::Options.
+struct RepairOrder {
+  compute::NodeNames lost;
+  std::optional<Lsn> accepts_loss_after;
+
+  bool operator==(const RepairOrder&) const = default;
+};
+
 // What a role leaves to the next one; of the thread of roles.
 struct RoleHandover {
   std::vector<protocol::DurableStep> history;  // the commits that a reader knew of
@@ -56,7 +64,7 @@ struct RoleHandover {
   std::optional<protocol::VolumeClaim> claim;
   bool takes_region = false;   // this region kept another one's log, and is to write
   bool was_promoted = false;   // as a reader: in a following region it replaces the mirror
-  compute::NodeNames lost;     // storage nodes that the operator declared lost, for the next writer
+  RepairOrder repair;          // for the next writer
   VolumeEpoch above_epoch;     // that a promotion of this region must exceed
   volume::NewestClaims heard;  // by a writer that another region has replaced
 };

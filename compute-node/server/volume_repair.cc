@@ -126,10 +126,11 @@ absl::StatusOr<VolumeRepair::Findings> VolumeRepair::Inspect() {
 
 absl::Status VolumeRepair::Step(const v1::RepairVolumeRequest& request, RepairResponse* response) {
   const NodeNames lost(request.lost().begin(), request.lost().end());
+  const bool is_last_resort = request.has_accept_loss_after();
   ASSIGN_OR_RETURN(const Findings found, Inspect());
   RETURN_IF_ERROR(CheckNames(lost, found));
   const compute::Survey& survey = found.survey;
-  const absl::Status repairable = compute::CheckRepairable(survey, found.answers);
+  const absl::Status repairable = compute::CheckRepairable(survey, found.answers, is_last_resort);
   if (survey.is_mirror) return repairable;
   const NodeNames needed = compute::NodesToDeclare(survey, found.silent);
   response->set_state(RepairStateOf(survey, found.own));
@@ -143,7 +144,8 @@ absl::Status VolumeRepair::Step(const v1::RepairVolumeRequest& request, RepairRe
   const absl::Status obstacle =
       repairable.ok() ? compute::CheckPlaces(survey, found.answers) : repairable;
   response->set_obstacle(std::string(obstacle.message()));
-  if (lost.empty() || response->state() == RepairResponse::WHOLE) return absl::OkStatus();
+  const bool only_reports = lost.empty() && !is_last_resort;
+  if (only_reports || response->state() == RepairResponse::WHOLE) return absl::OkStatus();
 
   RETURN_IF_ERROR(repairable);
   RETURN_IF_ERROR(CheckDeclared(needed, lost));
@@ -151,7 +153,9 @@ absl::Status VolumeRepair::Step(const v1::RepairVolumeRequest& request, RepairRe
   if (survey.HasWriteQuorum() && rpc::PhaseOf(found.own) == NodePhase::kFollowing) {
     return absl::UnavailableError("another compute node is the writer: ask it");
   }
-  const bool is_new = reopen_(lost, VolumeEpoch(found.own.epoch()));
+  RepairOrder order{.lost = lost};
+  if (is_last_resort) order.accepts_loss_after = Lsn(request.accept_loss_after());
+  const bool is_new = reopen_(order, VolumeEpoch(found.own.epoch()));
   const bool is_recovering = !is_new && rpc::RoleOf(found.own) == RoleKind::kWriter &&
                              rpc::PhaseOf(found.own) == NodePhase::kRecovering;
   response->set_progress(Text(is_recovering ? found.own.detail() : "starting a recovery",

@@ -14,15 +14,16 @@
 #include "compute-node/server/compute_flags.h"
 #include "compute-node/server/compute_service.h"
 #include "compute-node/server/node_directory.h"
+#include "compute-node/server/role.h"
 
 namespace sextant::server {
 
 class VolumeRepair {
  public:
-  // Makes the node a new writer whose recovery does without these storage nodes, unless that
+  // Makes the node a new writer whose recovery follows the order, unless that
   // is under way (false). `seen`: the epoch in the node's status before the survey; 0 while it
   // recovers.
-  using Reopen = std::function<bool(const compute::NodeNames& lost, VolumeEpoch seen)>;
+  using Reopen = std::function<bool(const RepairOrder& order, VolumeEpoch seen)>;
   // `flags`, `nodes` and `node` outlive it.
   VolumeRepair(const ComputeFlags& flags, const NodeDirectory* nodes, NodeControl* node,
                Reopen reopen);

@@ -74,7 +74,9 @@ absl::Status WriterRole::Start() {
   options.history = std::exchange(context_.handover.history, {});
   const bool takes_region = std::exchange(context_.handover.takes_region, false);
   options.recovery.takes_region = takes_region;
-  options.recovery.lost = std::exchange(context_.handover.lost, {});
+  RepairOrder repair = std::exchange(context_.handover.repair, {});
+  options.recovery.lost = std::move(repair.lost);
+  options.recovery.accepts_loss_after = repair.accepts_loss_after;
   if (!context_.nodes.OtherComputeNodes().empty() && !context_.flags.failover.is_off) {
     options.recovery.max_attempts_if_large = kClaimsOfLargeVolume;
   }

@@ -174,6 +174,9 @@ class SegmentStore {
   // The high-water mark of one segment; nullopt before its first append. It says what must be
   // there, not what is.
   virtual absl::StatusOr<std::optional<LogHighWater>> LoadHighWater(SegmentId segment) = 0;
+  // The highest LSN that the segment may have had by a write that was found incomplete when the
+  // store was opened; kUnknownScl: any. 0: there was none.
+  virtual Lsn DoubtedThrough(SegmentId /*segment*/) const { return {}; }
   // Calls `visit` for each stored batch from position `from` on (SegmentState::first_position), in
   // position order. Bytes are as stored: the caller verifies. A batch that cannot be read is left
   // out, which the caller sees as a gap in the positions.

@@ -1,0 +1,47 @@
+// See witnesses.h.
+#include "common/recovery/witnesses.h"
+
+#include <algorithm>
+
+namespace sextant::compute {
+
+Testimony TestimonyOf(const protocol::SegmentStatus& status) {
+  // An older release does not say how much its damaged log had.
+  const bool is_unbounded = status.is_damaged && status.may_have_had == Lsn();
+  return {.scl = status.scl,
+          .may_have_had = is_unbounded ? protocol::kAnyLsn : status.may_have_had,
+          .is_damaged = status.is_damaged,
+          .known_vdl = status.known_vdl,
+          .pg_lsn_at_vdl = status.pg_lsn_at_vdl,
+          .is_copy = status.is_copy};
+}
+
+Testimony MirrorTestimonyOf(const protocol::SegmentStatus& status) {
+  return {.scl = status.scl,
+          .may_have_had = status.is_damaged ? protocol::kAnyLsn : Lsn(),
+          .is_damaged = status.is_damaged};
+}
+
+quorum::SlotSet WitnessesOf(const Testimonies& members, quorum::SlotSet base, Lsn held) {
+  quorum::SlotSet heard;
+  Lsn covered = held;
+  for (const auto& [slot, member] : members) {
+    heard.Insert(slot);
+    // The group has no record between its last LSN at a VDL and that VDL.
+    if (member.pg_lsn_at_vdl <= held) covered = std::max(covered, member.known_vdl);
+  }
+  // Every power cut tears last frames. With all six heard, nobody is left who could have them.
+  const bool are_doubts_tears = heard.Intersect(base) == base;
+  // A cluster that was copied as a whole has no other history than that of its copies.
+  const bool are_all_copies =
+      std::ranges::all_of(members, [](const auto& member) { return member.second.is_copy; });
+  quorum::SlotSet witnesses;
+  for (const auto& [slot, member] : members) {
+    const bool is_torn = are_doubts_tears && !member.is_damaged;
+    const bool is_covered = member.may_have_had <= covered && (!member.is_copy || are_all_copies);
+    if (member.scl <= held && (is_covered || is_torn)) witnesses.Insert(slot);
+  }
+  return witnesses;
+}
+
+}  // namespace sextant::compute
