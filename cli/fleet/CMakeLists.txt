@@ -1,6 +1,6 @@
 # sextant_fleet_core: the rules of a cluster of agents. They do no I/O, and their values are Protobuf's messages.
 sextant_library(sextant_fleet_core RPC
-                SOURCES core/catalog.cc core/cut_off_watch.cc core/drain.cc core/fleet_view.cc core/locations.cc
+                SOURCES core/catalog.cc core/drain.cc core/fleet_view.cc core/locations.cc
                         core/placement_report.cc core/reports.cc core/targets.cc
                 # ALONE: mutants replace them
                 ALONE core/adoption.cc core/creation.cc core/gossip.cc core/plan.cc core/scheduler.cc core/writer_watch.cc

@@ -29,6 +29,9 @@ bool IsSpread(const admin::ClusterStatus& cluster) {
   return cluster.has_agents || cluster.copysets.size() > 1;
 }
 
+// The alert SextantCommitsWait has the same limit.
+constexpr double kLongWaitSeconds = 5;
+
 Tone ToneOfQuorum(int members) {
   return members > quorum::kWriteQuorum    ? Tone::kGood
          : members == quorum::kWriteQuorum ? Tone::kWarning
@@ -161,15 +164,17 @@ std::vector<Zone> Zones(const admin::ClusterStatus& cluster) {
   return zones;
 }
 
-std::vector<std::string> NodesWithFullDisks(const admin::ClusterStatus& cluster) {
-  const auto is_full = [](const admin::SegmentView& segment) {
-    return ParseMemberState(segment.state) == MemberState::kNoSpace;
+// The names of the nodes that answer and have a segment in this state; empty if there are none.
+std::string NodesIn(MemberState state, const admin::ClusterStatus& cluster) {
+  const auto is_in_state = [state](const admin::SegmentView& segment) {
+    return ParseMemberState(segment.state) == state;
   };
   std::vector<std::string> names;
   for (const admin::StorageNodeView& node : cluster.nodes) {
-    if (!IsDown(node) && std::ranges::any_of(node.segments, is_full)) names.push_back(node.name);
+    if (!IsDown(node) && std::ranges::any_of(node.segments, is_in_state))
+      names.push_back(node.name);
   }
-  return names;
+  return absl::StrJoin(names, ", ");
 }
 
 // Whether a write quorum would be missing even if no disk were full.
@@ -236,6 +241,9 @@ void DrawHeadline(const admin::ClusterStatus& cluster, Canvas* out) {
                          ? Text("the database's nodes in zone ", zone.name, " are down")
                          : Text("zone ", zone.name, " is down"));
   }
+  if (const std::string stalled = NodesIn(MemberState::kStalled, cluster); !stalled.empty()) {
+    alerts.push_back("stalled: " + stalled);
+  }
   const std::optional<int> members = cluster.streaming_members;
   const std::string work = rpc::RoleOf(cluster.writer.status) == RoleKind::kMirror
                                ? "replication to this region"
@@ -246,6 +254,9 @@ void DrawHeadline(const admin::ClusterStatus& cluster, Canvas* out) {
     alerts.push_back(Text("too few copies for ", work));
   } else if (members && *members < quorum::kWriteQuorum) {
     alerts.push_back("disks are full, so the database cannot grow");
+  }
+  if (const double wait = cluster.writer.status.wait_seconds(); wait >= kLongWaitSeconds) {
+    alerts.push_back(Text("no commit has become durable for ", static_cast<int>(wait), " s"));
   }
   if (!alerts.empty()) out->Add("alert    " + absl::StrJoin(alerts, "; "), Tone::kBad).EndLine();
 }
@@ -283,9 +294,12 @@ void DrawQuorum(const admin::ClusterStatus& cluster, Canvas* out) {
                      ? "no copy is missing: a segment that moves counts when both its nodes stream"
                      : Counted(cluster.degraded_groups, "group lacks", "groups lack") + " a copy");
   }
-  if (const std::vector<std::string> full = NodesWithFullDisks(cluster); !full.empty()) {
-    out->AddNote(Text("the disks of ", std::string(absl::StrJoin(full, ", ")),
-                      " are full: enlarge them, free space there, or delete rows"));
+  if (const std::string stalled = NodesIn(MemberState::kStalled, cluster); !stalled.empty()) {
+    out->AddNote(Text("check the disks of ", stalled, ", and the network from the writer to them"));
+  }
+  if (const std::string full = NodesIn(MemberState::kNoSpace, cluster); !full.empty()) {
+    out->AddNote(
+        Text("the disks of ", full, " are full: enlarge them, free space there, or delete rows"));
   }
   if (LacksCopies(cluster) && rpc::RoleOf(cluster.writer.status) == RoleKind::kWriter) {
     out->AddNote("if storage nodes are lost for good, run `sextant volume repair`");

@@ -83,7 +83,8 @@ std::optional<MemberState> AddMember(const v1::PgProgress& pg, const v1::MemberP
   SegmentView* segment = FindOrAddSegment(pg.pg(), node);
   const std::optional<MemberState> state = rpc::StateOf(member);
   // The writer gives a member up only after some seconds of silence.
-  const bool has_gone = state == MemberState::kStreaming && !node->error.empty();
+  const bool has_gone =
+      (state == MemberState::kStreaming || state == MemberState::kStalled) && !node->error.empty();
   if (!segment->status.is_damaged() && !segment->status.has_rebuild()) {
     segment->state = has_gone ? NameOf(MemberState::kDown) : member.state();
   }
@@ -95,8 +96,8 @@ std::optional<MemberState> AddMember(const v1::PgProgress& pg, const v1::MemberP
   if (state == MemberState::kLost || (state == MemberState::kDown && *segment->scl == 0)) {
     segment->scl = segment->lag = std::nullopt;
   }
-  const bool has_fault =
-      !node->error.empty() || segment->status.is_damaged() || state == MemberState::kNoSpace;
+  const bool has_fault = !node->error.empty() || segment->status.is_damaged() ||
+                         state == MemberState::kNoSpace || state == MemberState::kStalled;
   if (cluster->has_agents && IsArriving(pg, member) && !has_fault) segment->state = kArrivingState;
   return node->error.empty() ? state : MemberState::kDown;
 }

@@ -25,6 +25,9 @@ constexpr int kObstacle = 8;
 constexpr int kMargin = 8;
 // Each that goes before a node makes it wait so much longer.
 constexpr int kTurn = 4;
+// A writer that believes that it can commit is given so many times as long, because an overloaded
+// machine is late with its life signs. Any writer has as long to reconnect after an outage.
+constexpr int kTimesForWriter = 3;
 // One that is about to lead is given so many times as long.
 constexpr int kTimesToOpen = 5;
 // It gets that time once more for each 1,024 groups, which it must discover before it can claim.
@@ -46,6 +49,7 @@ struct Failover::Picture {
   quorum::SlotSet answered;
   std::vector<std::pair<absl::Duration, quorum::Slot>> silences;  // the longest first
   std::vector<std::string> mute;   // answered, and do not say when they heard from a writer
+  std::vector<std::string> stuck;  // answered, and could not store a claim
   std::set<std::string> unlisted;  // members that this node has no address of
 
   bool HasWriteQuorum() const { return membership.Sets().IsWriteQuorum(answered); }
@@ -68,6 +72,10 @@ std::string Failover::Picture::Obstacle() const {
   if (!HasWriteQuorum() && !unlisted.empty()) {
     return Text("this node has no address of ", std::string(absl::StrJoin(unlisted, ", ")),
                 ", where protection group 0 has segments: add them to its list of storage nodes");
+  }
+  if (!HasWriteQuorum() && !stuck.empty()) {
+    return Text("no writer could commit, because a disk or a thread is stuck on ",
+                std::string(absl::StrJoin(stuck, ", ")));
   }
   if (!HasWriteQuorum()) {
     const quorum::QuorumSets sets = membership.Sets();
@@ -103,6 +111,11 @@ Failover::Duties Failover::TakeDuties() { return std::exchange(duties_, {}); }
 
 void Failover::Tick(Instant now, Lsn vdl) {
   vdl_ = vdl;
+  if (!obstructed_at_) obstructed_at_ = now;
+  if (phase_ == Phase::kAsksComputeNodes && now - silent_at_ >= 2 * PollTimeout(options_)) {
+    compute_nodes_.resize(options_.compute_nodes, {.standing = Standing::kLate});
+    Decide(now);
+  }
   if (phase_ == Phase::kAsksStorage && now - asked_at_ >= options_.after / kStragglers) {
     Weigh(now, /*is_over=*/true);
   }
@@ -117,6 +130,7 @@ void Failover::Tick(Instant now, Lsn vdl) {
 
 bool Failover::IsToAsk(const std::string& node) const {
   if (options_.holders.empty() || members_.contains(node)) return true;
+  if (blocked_group_.contains(node)) return true;
   if (misses_ % kRoundsPerSearch == kMissesBeforeSearch) return true;
   return misses_ > 0 && options_.holders.contains(node);
 }
@@ -135,6 +149,8 @@ void Failover::StorageAnswered(const std::string& node,
   Word& word = found->second;
   word.is_asked = false;
   word.is_there = reply.ok();
+  word.is_stuck = reply.ok() && !reply->stuck.empty();
+  if (word.is_there && !word.is_stuck) word.worked_at = now;
   word.segments.clear();
   if (reply.ok()) {
     for (const protocol::SegmentStatus& segment : reply->segments) {
@@ -176,6 +192,10 @@ Failover::Picture Failover::Look() const {
       const bool is_member = picture.membership.IsActive(segment.slot) &&
                              picture.membership.members[segment.slot].node == node;
       if (!word.is_there || !is_member || is_ignored(segment)) continue;
+      if (word.is_stuck) {
+        picture.stuck.push_back(node);
+        continue;
+      }
       picture.answered.Insert(segment.slot);
       if (segment.writer_silence.has_value()) {
         picture.silences.emplace_back(*segment.writer_silence, segment.slot);
@@ -212,7 +232,10 @@ void Failover::Weigh(Instant now, bool is_over) {
   const std::string obstacle(known.status().message());
   const absl::Duration silence = known.value_or(absl::ZeroDuration());
   const bool is_silent = silence >= options_.after && was_silent_;
-  if (is_silent || is_over) NoteMembers(picture);
+  if (is_silent || is_over) {
+    NoteMembers(picture);
+    NoteObstacle(!known.ok(), now);
+  }
   if (is_silent) {
     obstacle_.clear();
     lacks_volume_ = false;
@@ -233,10 +256,20 @@ void Failover::Weigh(Instant now, bool is_over) {
   lacks_volume_ = absl::IsNotFound(known.status());
   turn_began_.reset();
   was_silent_ = silence >= options_.after / 2;
-  if (obstacle.empty() && !was_silent_) saw_opening_ = false;
+  if (obstacle.empty() && !was_silent_) {
+    saw_opening_ = false;
+    blocked_group_.clear();
+  }
   WaitFor(obstacle.empty() ? options_.after - silence - options_.after / kMargin
                            : options_.after / kObstacle,
           now);
+}
+
+// One round without a quorum may only have been slow.
+void Failover::NoteObstacle(bool exists, Instant now) {
+  if (!exists) return obstacle_since_.reset();
+  if (!obstacle_since_) obstacle_since_ = now;
+  if (now - *obstacle_since_ >= options_.after / 2) obstructed_at_ = now;
 }
 
 void Failover::WaitFor(absl::Duration time, Instant now) {
@@ -258,8 +291,11 @@ void Failover::Decide(Instant now) {
   for (const ComputeNodeWord& other : compute_nodes_) {
     // A mirror without a volume may wait for the other region for any time.
     const bool awaits_copy = other.standing == Standing::kOpens && empty_since_.has_value();
-    if (other.standing == Standing::kLeads || awaits_copy) {
-      return WaitFor(options_.after / 2, now);
+    const bool is_writer =
+        other.standing == Standing::kLeads || other.standing == Standing::kBlocked;
+    if (other.standing == Standing::kReplaced || awaits_copy ||
+        (is_writer && !MayReplace(other, now))) {
+      return WaitFor(options_.after / kTurn, now);
     }
     saw_opening_ |= other.standing == Standing::kOpens;
     is_opened |= MayBeOpening(other, pg_count);
@@ -272,6 +308,25 @@ void Failover::Decide(Instant now) {
   if (left > absl::ZeroDuration()) return WaitFor(left, now);
   phase_ = Phase::kClaims;
   duties_.claims = true;
+}
+
+// A claim fences the writer, which still serves reads. So this reader must be able to do better.
+bool Failover::MayReplace(const ComputeNodeWord& writer, Instant now) {
+  const absl::Duration grace = kTimesForWriter * options_.after;
+  if (writer.standing == Standing::kLeads && silence_ < grace) return false;
+  const auto is_missing = [&](const std::string& node) {
+    const auto word = storage_.find(node);
+    if (word == storage_.end() || !word->second.worked_at) return true;
+    return now - *word->second.worked_at >= options_.after;
+  };
+  const bool were_asked = std::ranges::includes(blocked_group_, writer.blocked_group);
+  blocked_group_.insert(writer.blocked_group.begin(), writer.blocked_group.end());
+  if (std::ranges::count_if(writer.blocked_group, is_missing) >
+      quorum::kMembers - quorum::kWriteQuorum) {
+    if (were_asked) obstructed_at_ = now;
+    return false;
+  }
+  return now - obstructed_at_.value_or(now) >= grace;
 }
 
 // The discovery of many groups can keep a node from answering. A reader without a VDL has never

@@ -3,8 +3,10 @@
 // Nobody votes and nobody supervises: each reader decides for itself, by what it is told. Now and
 // then it asks the storage nodes how long ago they heard from a writer. It claims the place when
 //   1. a read quorum of the guard group has heard from none for `after`, so that no writer has a
-//      write quorum, and a write quorum answers, so that a new one would have it;
-//   2. no other compute node leads; one that is about to is given more time;
+//      write quorum, and a write quorum answers with nothing stuck, so that a new one would have
+//      it;
+//   2. a compute node that leads, or is about to, has had more time. It has no veto, because it may
+//      be wrong about itself. If it names a blocked group, this reader must reach that group;
 //   3. its turn has come: those that answer and come before it (by priority, then the newest VDL,
 //      then the name) have let a little more time go by.
 // A writer that this reader alone cannot reach is therefore left alone, as is one that the storage
@@ -32,14 +34,17 @@ namespace sextant::compute {
 // What another compute node says of itself.
 struct ComputeNodeWord {
   enum class Standing {
-    kSilent,   // it did not answer, or is of no account: fenced, or without its storage nodes
-    kLeads,    // an open writer
-    kOpens,    // about to lead
-    kFollows,  // a reader
-    kLate,     // it is there, but did not answer in time
+    kSilent,    // it did not answer, or is of no account: fenced, or stuck
+    kLeads,     // an open writer that believes that it can commit
+    kBlocked,   // an open writer that lacks the write quorum of a group
+    kReplaced,  // its region was replaced, so no other node there could do more
+    kOpens,     // about to lead
+    kFollows,   // a reader
+    kLate,      // it is there, but did not answer in time
   };
   Standing standing = Standing::kSilent;
   std::string node = {};
+  std::set<std::string> blocked_group = {};  // the nodes of that group
   // Of a reader:
   bool may_lead = false;
   int priority = 0;
@@ -83,6 +88,8 @@ class Failover {
                        Instant now);
   void ComputeNodeAnswered(const ComputeNodeWord& word, Instant now);
 
+  // For a question to another node. The machine keeps this limit itself too.
+  static absl::Duration PollTimeout(const Options& options) { return options.after / 4; }
   // Tick has nothing to do before then, unless an answer comes.
   Instant sleeps_until() const { return phase_ == Phase::kWaits ? next_at_ : Instant(); }
   // Why this node could not lead, for people; empty: it could.
@@ -93,8 +100,10 @@ class Failover {
  private:
   enum class Phase { kWaits, kAsksStorage, kAsksComputeNodes, kClaims };
   struct Word {
-    bool is_asked = false;                          // a question is under way
-    bool is_there = false;                          // it answered since the questions began
+    bool is_asked = false;  // a question is under way
+    bool is_there = false;  // it answered since the questions began
+    bool is_stuck = false;
+    std::optional<Instant> worked_at;               // it last answered with nothing stuck
     std::vector<protocol::SegmentStatus> segments;  // of the guard group
   };
   struct Picture;  // of the guard group, by what was answered
@@ -106,6 +115,8 @@ class Failover {
   absl::StatusOr<absl::Duration> SilenceIn(const Picture& picture, Instant now);
   void Weigh(Instant now, bool is_over);
   void Decide(Instant now);
+  bool MayReplace(const ComputeNodeWord& writer, Instant now);
+  void NoteObstacle(bool exists, Instant now);
   bool MayBeOpening(const ComputeNodeWord& other, uint32_t pg_count) const;
   bool GoesBefore(const ComputeNodeWord& other) const;
   void WaitFor(absl::Duration silence, Instant now);
@@ -113,7 +124,8 @@ class Failover {
   Options options_;
   Phase phase_ = Phase::kWaits;
   std::map<std::string, Word> storage_;
-  std::set<std::string> members_;  // of the guard group, as last heard
+  std::set<std::string> members_;        // of the guard group, as last heard
+  std::set<std::string> blocked_group_;  // that a writer has named; its nodes are asked too
   // Rounds in a row that found no write quorum. At first no members are known, as after one.
   uint64_t misses_ = 1;
   std::vector<ComputeNodeWord> compute_nodes_;  // that have answered
@@ -125,6 +137,9 @@ class Failover {
   bool saw_opening_ = false;  // a node was about to lead, and no writer was heard since
   bool lacks_volume_ = false;
   std::optional<Instant> empty_since_;  // of storage nodes that the volume is to be copied to
+  std::optional<Instant> obstacle_since_;
+  // When no writer could have worked, at the latest. Nothing is known of the time before the start.
+  std::optional<Instant> obstructed_at_;
   // Since when this node would claim the place if nobody went before it.
   std::optional<Instant> turn_began_;
   std::string obstacle_ = "it has not heard of the storage nodes yet";

@@ -33,6 +33,7 @@ class World {
   struct StorageNode {
     bool is_up = true;
     bool is_old = false;  // does not say when it heard from a writer
+    bool is_stuck = false;
     int heard_at = 0;
     int epoch = 1;
   };
@@ -44,6 +45,9 @@ class World {
     int next_sign_at = 0;
     bool reaches_storage = true;
     bool is_late = false;  // with its status
+    bool is_mute = false;  // a question to it is neither answered nor given up
+    bool gives_life_signs = true;
+    std::set<std::string> blocked_group = {};
     Lsn vdl{100};
     Failover::Options options;
     std::unique_ptr<Failover> machine;  // of a reader
@@ -66,7 +70,7 @@ class World {
   void Follow(ComputeNode* node) {
     node->epoch = 0;
     Failover::Options options = node->options;
-    for (const char* storage_node : kNodes) options.storage_nodes.emplace_back(storage_node);
+    for (const auto& [name, storage_node] : storage) options.storage_nodes.push_back(name);
     options.compute_nodes = nodes.size() - 1;
     node->machine = std::make_unique<Failover>(std::move(options));
   }
@@ -119,7 +123,7 @@ class World {
 
   // Whoever is told of a newer epoch follows.
   void Lead(ComputeNode* node) {
-    if (now < node->next_sign_at || !node->reaches_storage) return;
+    if (now < node->next_sign_at || !node->reaches_storage || !node->gives_life_signs) return;
     node->next_sign_at = now + kLifeSign;
     for (auto& [name, storage_node] : storage) {
       if (!storage_node.is_up) continue;
@@ -166,19 +170,25 @@ class World {
     if (!storage[name].is_old) {
       segment.writer_silence = absl::Milliseconds(now - storage[name].heard_at);
     }
-    return {.node = name, .zone = name.substr(0, 3), .segments = {segment}};
+    protocol::NodeStatus status{.node = name, .zone = name.substr(0, 3), .segments = {segment}};
+    if (storage[name].is_stuck) status.stuck = {"disk"};
+    if (name.starts_with("other")) status.segments.clear();
+    return status;
   }
 
   void AskComputeNode(ComputeNode* node, ComputeNode* other) {
+    if (other->is_mute) return;
     const bool is_there = other->is_up && node->cut_from.count(other->name) == 0;
     answers_.emplace_back(now + (is_there ? kStep : kUnreachedAfter), [=, this] {
       ComputeNodeWord word;
       if (is_there) {
-        word = {.standing = other->epoch == 0         ? Standing::kFollows
-                            : !other->reaches_storage ? Standing::kSilent
-                            : now < other->open_at    ? Standing::kOpens
-                                                      : Standing::kLeads,
+        word = {.standing = other->epoch == 0 ? Standing::kFollows
+                            : !other->reaches_storage || !other->blocked_group.empty()
+                                ? Standing::kBlocked
+                            : now < other->open_at ? Standing::kOpens
+                                                   : Standing::kLeads,
                 .node = other->name,
+                .blocked_group = other->blocked_group,
                 .may_lead = true,
                 .priority = other->options.priority,
                 .vdl = other->vdl};
@@ -238,6 +248,60 @@ TEST_F(FailoverTest, AWriterThatOnlyAReaderCannotReachIsLeftAlone) {
 TEST_F(FailoverTest, AWriterWithoutStorageNodesIsReplacedThoughItAnswers) {
   Watch();
   world.At("writer").reaches_storage = false;
+  world.RunFor(10'000);
+  EXPECT_THAT(world.claims, ElementsAre("reader-1"));
+}
+
+TEST_F(FailoverTest, AWriterThatBelievesItselfWellGetsTimeAndNoVeto) {
+  Watch();
+  world.At("writer").gives_life_signs = false;
+  world.RunFor(5'000);
+  EXPECT_THAT(world.claims, IsEmpty());
+  world.RunFor(3'000);
+  EXPECT_THAT(world.claims, ElementsAre("reader-1"));
+}
+
+TEST_F(FailoverTest, AQuestionWhoseDeadlineNeverComesIsGivenUp) {
+  Watch();
+  world.At("writer").is_up = false;
+  world.At("writer").is_mute = true;
+  world.RunFor(4'000);
+  EXPECT_THAT(world.claims, ElementsAre("reader-1"));
+}
+
+TEST_F(FailoverTest, ThreeHungDisksCauseNoFailoverNotEvenWhenTheyReturn) {
+  Watch();
+  const auto hang = [this](bool is_stuck) {
+    for (const char* node : {"az1-a", "az2-a", "az3-a"}) world.storage[node].is_stuck = is_stuck;
+  };
+  hang(true);
+  world.At("writer").gives_life_signs = false;
+  world.At("writer").blocked_group = {std::begin(kNodes), std::end(kNodes)};
+  world.RunFor(60'000);
+  EXPECT_THAT(world.At("reader-1").machine->obstacle(), HasSubstr("stuck on az1-a, az2-a, az3-a"));
+  hang(false);
+  world.RunFor(3'000);
+  world.At("writer").gives_life_signs = true;
+  world.RunFor(60'000);
+  EXPECT_THAT(world.claims, IsEmpty());
+}
+
+TEST_F(FailoverTest, AWriterThatLacksAnotherGroupIsReplacedOnlyByAReaderThatReachesIt) {
+  World::ComputeNode& writer = world.At("writer");
+  std::set<std::string> group = {"az1-a", "az2-a", "az3-a"};
+  for (const char* node : {"other-1", "other-2", "other-3"}) {
+    group.insert(node);
+    world.storage[node].is_up = false;
+  }
+  for (const char* reader : {"reader-1", "reader-2"}) {
+    world.At(reader).options.holders = {std::begin(kNodes), std::end(kNodes)};
+  }
+  Watch();
+  writer.gives_life_signs = false;
+  writer.blocked_group = group;
+  world.RunFor(60'000);
+  EXPECT_THAT(world.claims, IsEmpty()) << "the writer still serves reads";
+  world.storage["other-1"].is_up = true;
   world.RunFor(10'000);
   EXPECT_THAT(world.claims, ElementsAre("reader-1"));
 }

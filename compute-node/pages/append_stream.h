@@ -49,6 +49,7 @@ class AppendStream final : public grpc::ClientBidiReactor<grpc::ByteBuffer, grpc
   void Send(std::span<const log::EncodedBatch> batches);  // dropped once the stream is ending
   // The same; only the newest probe waits.
   void Send(const protocol::EpochProbe& probe);
+  void End(absl::Status why);  // the first reason counts
   void Cancel();
 
   // gRPC's side.
@@ -59,7 +60,6 @@ class AppendStream final : public grpc::ClientBidiReactor<grpc::ByteBuffer, grpc
  private:
   AppendStream(std::shared_ptr<RedoLink> link, Options options, Events events);
   void WriteNextLocked();  // unless something is being written
-  void End(absl::Status why);
   void PartOver();
 
   const std::shared_ptr<RedoLink> link_;  // null: batches go by gRPC

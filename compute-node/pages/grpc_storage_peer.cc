@@ -59,6 +59,10 @@ class GrpcStoragePeer final : public StoragePeer {
     if (calls_.IsIdle()) channels_.Take();
   }
 
+  void Reconnect(const absl::Status& why) override {
+    if (const auto stream = keeper_.stream()) stream->End(why);
+  }
+
   void SendBatch(const log::EncodedBatch& batch) override {
     if (const auto stream = keeper_.stream()) stream->Send({&batch, 1});
   }

@@ -42,6 +42,10 @@ void RedoLink::Send(std::span<const log::EncodedBatch> batches) {
 
 void RedoLink::End(absl::Status why) { connection_->End(std::move(why)); }
 
+void RedoLink::GiveUpOpening() {
+  if (is_opening_) End(absl::DeadlineExceededError(Text(options_.peer, " does not answer redo")));
+}
+
 absl::Status RedoLink::Take(const channel::Frame& frame) {
   if (frame.kind == channel::FrameKind::kHello) {
     v1::RedoHello hello;
@@ -49,6 +53,7 @@ absl::Status RedoLink::Take(const channel::Frame& frame) {
       return absl::FailedPreconditionError(
           Text(options_.peer, " has another name on its redo channel: ", hello.node()));
     }
+    is_opening_ = false;
     std::exchange(opened_, nullptr)(absl::OkStatus());
     return absl::OkStatus();
   }

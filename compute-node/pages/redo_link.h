@@ -6,6 +6,7 @@
 // Thread-safety: all methods from any thread.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <span>
@@ -42,6 +43,8 @@ class RedoLink {
   void Start(Events events) { events_ = std::move(events); }
   void Send(std::span<const log::EncodedBatch> batches);  // dropped once it is ending
   void End(absl::Status why);                             // the first reason counts
+  // DEADLINE_EXCEEDED for `opened`, unless the node has answered the hello.
+  void GiveUpOpening();
 
  private:
   RedoLink(Options options, Opened opened);
@@ -50,6 +53,7 @@ class RedoLink {
 
   const Options options_;
   std::shared_ptr<channel::Connection> connection_;
+  std::atomic<bool> is_opening_{true};
   // Of the loop's thread.
   Opened opened_;  // until it was called
   Events events_;

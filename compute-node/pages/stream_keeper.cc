@@ -57,7 +57,10 @@ std::shared_ptr<AppendStream> StreamKeeper::stream() {
 // A stream to a node that is away would be "up" until gRPC finds out: ask for its status first.
 void StreamKeeper::Connect() {
   const auto answered = [this](const absl::StatusOr<protocol::NodeStatus>& status) {
-    if (!status.ok()) return Reconnect(/*was_silent=*/true);
+    if (!status.ok()) {
+      if (events_.on_absent) events_.on_absent();
+      return Reconnect(/*was_silent=*/true);
+    }
     if (status->node != options_.node) {
       spdlog::error(
           "the storage node at this address does not have the configured name{}",
@@ -78,8 +81,8 @@ void StreamKeeper::OpenLink() {
   const auto opened = [this](const absl::Status& status) {
     if (status.ok()) {
       StreamUp(Link());
-    } else if (absl::IsFailedPrecondition(status)) {
-      Reconnect();  // another node is there by now
+    } else if (absl::IsFailedPrecondition(status) || absl::IsDeadlineExceeded(status)) {
+      Reconnect();  // another node is there by now, or the connection is silent
     } else {
       NoLink(status);
     }
@@ -92,6 +95,9 @@ void StreamKeeper::OpenLink() {
       opened);
   if (link.ok()) {
     link_ = *std::move(link);
+    timers_->After(hello_timeouts_.Next(), [weak = std::weak_ptr(link_)] {
+      if (const std::shared_ptr<RedoLink> late = weak.lock()) late->GiveUpOpening();
+    });
     if (is_shut_down_) link_->End(absl::CancelledError("closed by this side"));
     return;
   }
@@ -118,6 +124,7 @@ void StreamKeeper::StreamUp(std::shared_ptr<RedoLink> link) {
   {
     std::lock_guard lock(mutex_);
     backoff_.Reset();
+    hello_timeouts_.Reset();
     stream_ = AppendStream::Start(channels_.LastChannel(), std::move(link),
                                   {calls_.peer(), options_.max_queued_bytes},
                                   {[this](const protocol::AppendAck& ack) { events_.on_ack(ack); },

@@ -75,6 +75,8 @@ class StreamKeeper {
   std::optional<absl::Status> pending_end_;
   Prng prng_;
   Backoff backoff_;
+  // They grow, because a proxy that knows only gRPC may be slow to refuse the channel.
+  Backoff hello_timeouts_{absl::Seconds(3), absl::Minutes(2)};
   run::TimerQueue::Id reconnect_timer_ = 0;
   bool is_shut_down_ = false;
 };

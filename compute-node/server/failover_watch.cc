@@ -7,7 +7,6 @@
 #include <utility>
 #include <vector>
 
-#include "common/quorum/quorum.h"
 #include "common/rpc/clock.h"
 #include "common/rpc/status_wire.h"
 #include "common/rpc/storage_wire.h"
@@ -16,16 +15,6 @@ namespace sextant::server {
 namespace {
 
 constexpr absl::Duration kWatchTick = absl::Milliseconds(20);
-
-// By its own word it has its storage nodes: only then does it keep others from leading.
-bool HasWriteQuorum(const v1::ComputeStatus& writer) {
-  if (writer.pgs().empty()) return true;
-  const auto& members = writer.pgs(0).members();
-  return std::count_if(members.begin(), members.end(), [](const v1::MemberProgress& member) {
-           return rpc::StateOf(member) != MemberState::kDown &&
-                  rpc::StateOf(member) != MemberState::kLost;
-         }) >= quorum::kWriteQuorum;
-}
 
 }  // namespace
 
@@ -39,9 +28,13 @@ compute::ComputeNodeWord WordOf(const v1::ComputeStatus& status) {
     word.priority = static_cast<int>(failover.priority());
     word.vdl = Lsn(status.vdl());
   } else if (status.replaced_by() != 0) {
-    word.standing = Standing::kLeads;  // no other node of its region could do more
+    word.standing = Standing::kReplaced;
   } else if (rpc::IsOpen(status)) {
-    word.standing = HasWriteQuorum(status) ? Standing::kLeads : Standing::kSilent;
+    if (status.stuck().empty()) word.standing = Standing::kLeads;
+    if (status.has_blocked_pg()) word.standing = Standing::kBlocked;
+    for (const v1::MemberProgress& member : status.blocked_pg().members()) {
+      word.blocked_group.insert(member.node());
+    }
   } else if (rpc::PhaseOf(status) != NodePhase::kFenced &&
              rpc::PhaseOf(status) != NodePhase::kFailed) {
     word.standing = Standing::kOpens;

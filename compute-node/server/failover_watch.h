@@ -47,7 +47,7 @@ class FailoverWatch {
   void KeepConnections(const std::vector<std::string>& asked);
   void AskStorageNode(const StorageNodeAddress& node);
   void AskComputeNodes(const ClusterNodes& nodes);
-  absl::Duration poll_timeout() const { return options_.machine.after / 4; }
+  absl::Duration poll_timeout() const { return compute::Failover::PollTimeout(options_.machine); }
 
   const FailoverWatchOptions options_;
   rpc::StatusPoller poller_;

@@ -21,6 +21,11 @@ absl::Status CheckIsWriter(const v1::ComputeStatus& status) {
   const bool leads =
       rpc::IsOpenAs(status, RoleKind::kWriter) || rpc::IsOpenAs(status, RoleKind::kBinlogSource);
   if (!leads || status.replaced_by() != 0) return UnfitFor("the open writer", status);
+  if (status.has_blocked_pg()) {
+    return absl::UnavailableError(
+        Text("this node is the writer, but too many segments of protection group ",
+             status.blocked_pg().pg(), " are down or stalled"));
+  }
   for (const v1::PgProgress& group : status.pgs()) {
     const auto streaming = std::ranges::count_if(group.members(), [&group](const auto& member) {
       // A candidate makes up for nobody, because the old members need a quorum of their own.

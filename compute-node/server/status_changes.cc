@@ -15,7 +15,7 @@ namespace {
 
 // A storage node, by what the writer says of its segments.
 struct NodeView {
-  size_t segments = 0, down = 0, damaged = 0, full = 0, lost = 0;
+  size_t segments = 0, down = 0, damaged = 0, full = 0, lost = 0, stalled = 0;
   bool is_down() const { return down == segments; }
 };
 using NodeViews = std::map<std::string, NodeView>;
@@ -29,6 +29,7 @@ NodeViews ViewsOf(const v1::ComputeStatus& status) {
       node.down += rpc::StateOf(member) == MemberState::kDown ? 1 : 0;
       node.damaged += rpc::StateOf(member) == MemberState::kDamaged ? 1 : 0;
       node.lost += rpc::StateOf(member) == MemberState::kLost ? 1 : 0;
+      node.stalled += rpc::StateOf(member) == MemberState::kStalled ? 1 : 0;
       node.full += rpc::StateOf(member) == MemberState::kNoSpace ? 1 : 0;
     }
   }
@@ -124,6 +125,10 @@ void AddStorageChanges(const v1::ComputeStatus& before, const v1::ComputeStatus&
     const NodeView& was = found->second;
     if (now.is_down() && !was.is_down()) events->Trouble("node", Text(name, " does not answer"));
     if (!now.is_down() && was.is_down()) events->News("node", Text(name, " is back"));
+    if (now.stalled > 0 && was.stalled == 0) events->Trouble("node", Text(name, " is stalled"));
+    if (now.stalled == 0 && was.stalled > 0 && !now.is_down()) {
+      events->News("node", Text(name, " takes redo again"));
+    }
     if (now.damaged > was.damaged) {
       events->Trouble("segment",
                       Text(name, " found damaged files, and is repairing them from its peers"));

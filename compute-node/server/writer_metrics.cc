@@ -47,6 +47,14 @@ MetricFamily StreamingMembers(const compute::VolumeStatus& status) {
                    });
 }
 
+MetricFamily StalledMembers(const compute::VolumeStatus& status) {
+  return PerMember(status, "sextant_member_is_stalled",
+                   "1 while a segment's node is there, and has owed an answer for three seconds",
+                   [](const compute::PgProgress&, const compute::MemberProgress& member) {
+                     return member.state == compute::MemberState::kStalled ? 1.0 : 0.0;
+                   });
+}
+
 MetricFamily ReaderLsns(const compute::VolumeStatus& status) {
   MetricFamily family{"sextant_reader_published_lsn",
                       "VDL last reported by a connected reader",
@@ -88,12 +96,15 @@ std::vector<MetricFamily> WriterMetrics(const compute::WriterVolume& volume) {
       Gauge("sextant_segments_missing", "Segments of added groups that are not created yet",
             p.missing_members),
       Gauge("sextant_commits_waiting", "Replies waiting until their LSN is durable", p.waits),
+      Gauge("sextant_oldest_wait_seconds", "How long commits have waited while VDL stood still",
+            static_cast<uint64_t>(absl::ToInt64Seconds(p.commit_wait))),
       Gauge("sextant_unacked_redo_bytes", "Redo appended and not on a write quorum",
             p.unacked_bytes),
       Gauge("sextant_retained_redo_bytes", "Redo kept for members that are behind",
             p.retained_bytes),
       MemberLag(status),
       StreamingMembers(status),
+      StalledMembers(status),
       Total("sextant_commits_total", "Mini-transactions appended", c.mtrs),
       Total("sextant_redo_records_total", "Redo records appended", c.records),
       Total("sextant_redo_bytes_total", "Encoded bytes of appended redo records, counting one copy",

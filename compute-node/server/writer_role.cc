@@ -26,6 +26,8 @@ constexpr absl::Duration kArchivePatience = absl::Seconds(2);
 // The first claim may meet that of a node that has died. If the second is superseded too, a rival
 // is at work. This node then becomes a reader, and takes over only if the rival falls silent.
 constexpr int kClaimsOfLargeVolume = 2;
+// A writer that is blocked and replaced within this time counts as a failed claim.
+constexpr absl::Duration kProbation = absl::Seconds(20);
 
 void FillArchiveProgress(const backup::ArchiverStatus& status, v1::ArchiveProgress* out) {
   out->set_trouble(status.trouble);
@@ -167,8 +169,11 @@ void WriterRole::PhaseChanged(VolumePhase phase) {
 }
 
 void WriterRole::Stop(const absl::Status& why) {
+  // Otherwise a fault that blocks every writer would make the nodes replace each other for ever.
+  const bool has_led = was_open_ && (run::Now() - started_at_ >= kProbation ||
+                                     !volume_->status(/*max_pgs=*/0).progress.blocked_group);
   attached_.Detach(why, {.drain = [this] { Drain(); }, .stop = [this] { StopVolume(); }});
-  if (was_open_) context_.handover.failed_claims = 0;
+  if (has_led) context_.handover.failed_claims = 0;
   if (was_open_) context_.handover.was_promoted = false;
 }
 

@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "common/rpc/status_poller.h"
+#include "common/run/clock.h"
 #include "common/run/timer_queue.h"
 #include "compute-node/archiver/archiver.h"
 #include "compute-node/region/region_watch.h"
@@ -46,6 +47,7 @@ class WriterRole final : public Role {
 
   const RoleContext context_;
   bool has_other_regions_ = false;  // constant after Start; a change restarts the role
+  const Instant started_at_ = run::Now();
   std::atomic<bool> was_open_{false}, hands_over_{false};
   run::TimerQueue timers_;
   std::unique_ptr<compute::WriterVolume> volume_;

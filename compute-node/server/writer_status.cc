@@ -4,11 +4,10 @@
 namespace sextant::server {
 namespace {
 
-void AddPg(uint32_t pg, const compute::WriterProgress& writer, const volume::Membership& membership,
-           v1::ComputeStatus* out) {
-  const compute::PgProgress& progress = writer.pgs[pg];
-  v1::PgProgress* shown = out->add_pgs();
-  shown->set_pg(pg);
+void FillPg(const compute::PgProgress& progress, const compute::WriterProgress& writer,
+            v1::PgProgress* shown) {
+  const volume::Membership& membership = progress.membership;
+  shown->set_pg(progress.pg.value());
   shown->set_last_lsn(progress.last_lsn.value());
   shown->set_pgcl(progress.pgcl.value());
   for (size_t slot = 0; slot < progress.members.size(); ++slot) {
@@ -20,6 +19,7 @@ void AddPg(uint32_t pg, const compute::WriterProgress& writer, const volume::Mem
     row->set_slot(static_cast<uint32_t>(slot));
     row->set_state(NameOf(member.state));
     row->set_scl(member.scl.value());
+    row->set_unanswered_seconds(absl::ToDoubleSeconds(member.unanswered));
     row->set_lag_records(writer.Lag(member.scl, progress.last_lsn));
   }
   shown->set_membership(volume::FormatMembershipEpoch(membership.epoch));
@@ -56,9 +56,12 @@ void FillWriterStatus(const compute::VolumeStatus& status, v1::ComputeStatus* ou
   out->set_pgmrpl(status.progress.pgmrpl.value());
   out->set_page_bytes(status.geometry.page_bytes);
   out->set_segment_bytes(status.geometry.page_bytes * status.geometry.pages_per_pg);
-  for (uint32_t pg = 0; pg < status.progress.pgs.size(); ++pg) {
-    AddPg(pg, status.progress, status.memberships[pg], out);
+  for (const compute::PgProgress& pg : status.progress.pgs)
+    FillPg(pg, status.progress, out->add_pgs());
+  if (const auto& blocked = status.progress.blocked_group) {
+    FillPg(*blocked, status.progress, out->mutable_blocked_pg());
   }
+  out->set_wait_seconds(absl::ToDoubleSeconds(status.progress.commit_wait));
   if (status.progress.epoch != VolumeEpoch()) out->set_pg_count(status.geometry.pg_count);
   out->set_waits(status.progress.waits);
   out->set_unacked_bytes(status.progress.unacked_bytes);

@@ -146,13 +146,17 @@ MembershipChanges::Plan MembershipChanges::PlanReplacements() {
     const PgId pg(static_cast<uint32_t>(healthy.size()));
     quorum::SlotSet& slots = healthy.emplace_back();
     for (const quorum::Slot slot : group.ActiveSlots()) {
-      if (IsReachable(writer.Member({pg, slot}).state)) slots.Insert(slot);
+      const MemberState state = writer.Member({pg, slot}).state;
+      if (IsReachable(state)) slots.Insert(slot);
       const volume::Member& member = group.members[slot];
       if (!streams_.NodeNamed(member.node) && unknown.insert(member.node).second) {
         nodes.push_back({member});
       }
-      if (!writer.IsLost({pg, slot})) continue;
-      if (const auto node = streams_.NodeOf({pg, slot})) nodes[node->value()].lost.insert(pg);
+      const bool is_lost = writer.IsLost({pg, slot});
+      if (!is_lost && state != MemberState::kStalled) continue;
+      const std::optional<NodeIndex> node = streams_.NodeOf({pg, slot});
+      if (node && is_lost) nodes[node->value()].lost.insert(pg);
+      if (node && !is_lost) nodes[node->value()].is_up = false;
     }
     plan.is_busy |= stand_ins_.CountChanges(group) > 0;
   }

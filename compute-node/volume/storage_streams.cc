@@ -88,7 +88,8 @@ void StorageStreams::Open(NodeIndex node) {
       {[this, node] { OnUp(node); },
        [this, node](const protocol::AppendAck& ack) { OnAck(node, ack); },
        [this, node](const absl::Status& why) { OnDown(node, why); },
-       [this, node](const protocol::EpochAnswer& answer) { OnProbeAnswer(node, answer); }});
+       [this, node](const protocol::EpochAnswer& answer) { OnProbeAnswer(node, answer); },
+       [this, node] { OnAbsent(node); }});
 }
 
 void StorageStreams::Shutdown() {
@@ -164,10 +165,19 @@ void StorageStreams::Send(const Sends& sends) {
   for (const auto& [to, probe] : sends.probes) to->SendProbe(probe);
 }
 
+void StorageStreams::Reconnect(const std::string& node) const {
+  const std::optional<NodeIndex> index = NodeNamed(node);
+  if (!index) return;
+  peer(*index).Reconnect(
+      absl::DeadlineExceededError("it is stalled, because it has left redo or a probe unanswered: "
+                                  "check its disk and the network"));
+}
+
 void StorageStreams::OnUp(NodeIndex index) {
   Node& node = NodeAt(index);
   WriterState::Lock lock = state_.lock();
   node.is_up = true;
+  node.is_absent = false;
   const Connection connection{index, ++node.connection};
   const bool is_open = state_.has_writer();
   lock.unlock();
@@ -198,6 +208,16 @@ void StorageStreams::OnDown(NodeIndex index, const absl::Status& why) {
   }
   writer.NodeKnowsTerms(node.member.node, true);  // until it answers again
   state_.FinishStep(std::move(lock));
+}
+
+void StorageStreams::OnAbsent(NodeIndex index) {
+  const WriterState::Lock lock = state_.lock();
+  Node& node = *nodes_[index.value()];
+  if (std::exchange(node.is_absent, true) || !state_.has_writer()) return;
+  Writer& writer = state_.writer();
+  for (PgId pg(0); pg.value() < writer.memberships().size(); pg = pg.Next()) {
+    if (const auto slot = writer.SlotOf(node.member.node, pg)) writer.MemberAbsent({pg, *slot});
+  }
 }
 
 void StorageStreams::OnAck(NodeIndex index, const protocol::AppendAck& ack) {

@@ -68,6 +68,8 @@ class StorageStreams {
   // No event and no answer to a call arrives after it returns.
   void Shutdown();
   void Send(const Sends& sends);
+  // Ends the stream of a node with a stalled member, and opens a new one.
+  void Reconnect(const std::string& node) const;
   // The writer uses a stream once it knows the state of the segments at its end.
   void RequestSegments(Connection connection);
   // See WriterVolume.
@@ -104,6 +106,7 @@ class StorageStreams {
     bool was_opened = false;
     std::optional<Instant> expected_at;  // or last seen to be a member
     bool is_up = false;
+    bool is_absent = true;    // it has not answered since its last stream ended
     uint64_t connection = 0;  // counts ups and downs, so that late answers are recognized
     std::optional<uint64_t> copy_id;
     AckTimer timer;
@@ -113,6 +116,7 @@ class StorageStreams {
   void Open(NodeIndex node);
   void OnUp(NodeIndex index);
   void OnDown(NodeIndex index, const absl::Status& why);
+  void OnAbsent(NodeIndex index);
   void OnAck(NodeIndex index, const protocol::AppendAck& ack);
   void OnProbeAnswer(NodeIndex index, const protocol::EpochAnswer& answer);
   void OnSegments(Connection connection, uint64_t asked_at,

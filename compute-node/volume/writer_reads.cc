@@ -121,7 +121,9 @@ std::vector<NodeIndex> WriterReads::CompleteNodes(const ReadGrant& grant) {
     const std::optional<NodeIndex> node = streams_.NodeOf(address);
     if (!node) continue;
     const MemberProgress member = state_.writer().Member(address);
-    if (IsReachable(member.state) && member.scl >= grant.pg_lsn) nodes.push_back(*node);
+    // Pages take another connection than redo, so a stalled member may still serve them.
+    const bool may_answer = IsReachable(member.state) || member.state == MemberState::kStalled;
+    if (may_answer && member.scl >= grant.pg_lsn) nodes.push_back(*node);
   }
   return nodes;
 }

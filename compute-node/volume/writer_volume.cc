@@ -11,6 +11,7 @@
 #include "common/rpc/clock.h"
 #include "common/rpc/logging.h"
 #include "common/run/outcome.h"
+#include "common/run/watchdog.h"
 #include "spdlog/spdlog.h"
 
 namespace sextant::compute {
@@ -177,7 +178,7 @@ void WriterVolume::Tick() {
   if (state_.is_shut_down()) return;
   const Instant now = rpc::SteadyNow();
   if (state_.has_writer()) {
-    state_.writer().Tick(now);
+    state_.writer().Tick(now, /*is_stuck=*/!run::StuckParts().empty());
     holds_.Tick(now);
     warning = holds_.TakeWarning();
     growth_.EndWaits(&effects.growth_answers);
@@ -240,6 +241,7 @@ void WriterVolume::CarryOut(Effects* effects) {
   if (effects->wakes_readers) readers_.Wake();
   for (const Opening::Duty& duty : effects->opening_calls) calls_.Start(duty);
   calls_.Start(effects->writer_output);
+  for (const std::string& node : effects->writer_output.reconnects) streams_.Reconnect(node);
   for (auto& [done, status] : effects->growth_answers) done(std::move(status));
   for (const auto& connection : effects->new_connections) streams_.RequestSegments(connection);
   if (effects->has_new_phase) state_.ReportPhases(on_phase_);

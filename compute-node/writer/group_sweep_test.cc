@@ -58,7 +58,7 @@ class LargeVolumeHeartbeats : public ::testing::Test {
     return headers;
   }
 
-  testing::WriterRig rig_{WriterOptions{.sweep = {.max_eager_groups = 1}}};
+  testing::WriterRig rig_{testing::WithoutIdleChecks({.sweep = {.max_eager_groups = 1}})};
   int64_t now_ms_ = 0;
 };
 

@@ -38,6 +38,8 @@ Writer::Writer(RecoveredVolume volume, WriterOptions options)
                  .writer = volume_.writer,
                  .truncations = volume_.truncations},
                 options.retry_interval),
+      stalls_(options.retry_interval),
+      fitness_(stalls_.limit()),
       durability_(volume_.vdl, volume_.pg_tails),
       commits_(options.max_waits),
       guard_(volume_.epoch, volume_.memberships[kGuardPg.value()].Sets(), options.max_waits),
@@ -176,6 +178,7 @@ void Writer::EpochAnswered(MemberAddress member, const protocol::EpochAnswer& an
   if (answer.epoch > volume_.epoch) return Fence();
   if (YieldsTo(answer.epoch, answer.term)) return;
   if (!MayProve(member) || !sessions_.IsWordOf(member, answer.incarnation)) return;
+  stalls_.Answered(member, StallWatch::kProbes);
   const uint64_t proven_before = guard_.proven();
   guard_.Answered(member.slot, answer, &output_.releases);
   if (guard_.proven() != proven_before) CreateProven();
@@ -195,14 +198,17 @@ void Writer::TakeProbes() {
   if (std::exchange(owes_life_sign_, false)) slots = MembershipOf(kGuardPg).Sets().AllSlots();
   if (slots == quorum::SlotSet()) return;
   counters_.proof_rounds = guard_.round();
+  // A probe without the epoch is answered all the same, but it is no life sign and gets no lease.
+  const VolumeEpoch life_sign = fitness_.MayGiveLifeSigns() ? volume_.epoch : VolumeEpoch();
   for (quorum::Slot slot = 0; slot < quorum::kMaxSlots; ++slot) {
     const MemberAddress member{kGuardPg, slot};
     if (!slots.Contains(member.slot) || !MayProve(member)) continue;
     const SegmentId segment{volume_.descriptor.volume, kGuardPg};
+    stalls_.Asked(member, StallWatch::kProbes);
     output_.probes.push_back({member,
                               {.segment = segment,
                                .round = guard_.round(),
-                               .writer_epoch = volume_.epoch,
+                               .writer_epoch = life_sign,
                                .wants_lease = options_.uses_leases}});
   }
 }
@@ -239,7 +245,10 @@ WriterOutput Writer::TakeOutput() {
   TakeProbes();
   std::vector<BatchSend> sends = shipper_.TakeSends();
   counters_.sends += sends.size();
-  for (const BatchSend& send : sends) counters_.sent_bytes += send.batch.bytes->size();
+  for (const BatchSend& send : sends) {
+    counters_.sent_bytes += send.batch.bytes->size();
+    stalls_.Asked(send.member, StallWatch::kRedo);
+  }
   output_.sends = std::move(sends);
   return std::exchange(output_, {});
 }

@@ -5,8 +5,9 @@
 // links, boxcarring), Shipper (per member: what to send and resend), AckTracker (PGCL),
 // DurabilityTracker (VCL, VDL), CommitQueue (who waits for which LSN), ReadPoints (PGMRPL),
 // HeldByAll (for how long segments keep their log), EpochGuard (proof that this is still the
-// writer), MembershipChanger (who the members are), Growth (more protection groups). It owns no
-// thread, clock or socket; docs/design/protocol.md sections "Watermarks" and "Commit".
+// writer), MembershipChanger (who the members are), Growth (more protection groups), StallWatch
+// (who owes an answer), Fitness (life signs). It owns no thread, clock or socket;
+// docs/design/protocol.md sections "Watermarks" and "Commit".
 //
 // Invariants: VDL never falls; VDL <= VCL, VDL <= head; no LSN above max(VDL, U) + LAL is given
 // out, U being the upper end of the truncation that opened this epoch; no wait is released with OK
@@ -16,7 +17,6 @@
 // Once fenced it stays so: nothing is sent, acknowledgements are ignored, VDL stays.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -38,6 +38,7 @@
 #include "compute-node/writer/commit_queue.h"
 #include "compute-node/writer/durability_tracker.h"
 #include "compute-node/writer/epoch_guard.h"
+#include "compute-node/writer/fitness.h"
 #include "compute-node/writer/group_sweep.h"
 #include "compute-node/writer/growth.h"
 #include "compute-node/writer/held_by_all.h"
@@ -49,6 +50,7 @@
 #include "compute-node/writer/read_points.h"
 #include "compute-node/writer/room_use.h"
 #include "compute-node/writer/shipper.h"
+#include "compute-node/writer/stall_watch.h"
 
 namespace sextant::compute {
 
@@ -72,9 +74,12 @@ struct WriterOptions {
   // A group that was sent nothing for so long gets a heartbeat (a batch of no records) if VDL or
   // PGMRPL is news. In a large volume only news of the group itself counts, except in group 0.
   absl::Duration heartbeat_interval = absl::Milliseconds(200);
-  // The members of the guard group get a probe so often, whatever else they are sent: a sign that
-  // this writer lives, by which readers know that none is to take its place.
+  // The members of the guard group get a probe so often, whatever else they are sent. While this
+  // writer is fit, the probe is a life sign, by which readers know that none is to take its place.
   absl::Duration life_sign_interval = absl::Milliseconds(500);
+  // Each node gets a heartbeat so often even without news, so that a stall shows before a commit
+  // meets it.
+  absl::Duration idle_check_interval = absl::Seconds(1);
   uint64_t max_waits = 65536;
   // Segments are asked for leases, which spare reads the proof (epoch_guard.h).
   bool uses_leases = true;
@@ -82,7 +87,8 @@ struct WriterOptions {
   // may have to be rebuilt from pages (held_by_all.h).
   absl::Duration max_member_absence = absl::Minutes(10);
   // A refusal that may pass (no room on disk, no answer to RaiseEpoch) is tried again after this
-  // long, a batch that was damaged in flight after a tenth of it.
+  // long, a batch that was damaged in flight after a tenth of it. A member that owes an answer for
+  // three times as long is stalled.
   absl::Duration retry_interval = absl::Seconds(1);
   GrowthOptions growth;
   GroupSweep::Options sweep;
@@ -92,6 +98,7 @@ struct WriterOptions {
 struct MemberProgress {
   MemberState state = MemberState::kDown;
   Lsn scl;
+  absl::Duration unanswered = {};  // StallWatch::Age
 };
 // One member of a group on its way to being another.
 struct ChangeProgress {
@@ -101,6 +108,7 @@ struct ChangeProgress {
   bool is_held = false;
 };
 struct PgProgress {
+  PgId pg;
   Lsn last_lsn;  // highest LSN allocated in this protection group
   Lsn pgcl;
   volume::Membership membership;  // the newest
@@ -121,6 +129,8 @@ struct WriterProgress {
   std::string growth;            // what a growth waits for; empty when none is under way
   uint64_t missing_members = 0;  // of added groups: their segment is still to be made
   std::vector<PgProgress> pgs;
+  std::optional<PgProgress> blocked_group = {};  // see Fitness
+  absl::Duration commit_wait = {};
 
   // LSNs that lie between a segment's SCL and `last_lsn` of its protection group, the gap that
   // recovery left not counted.
@@ -163,6 +173,7 @@ struct WriterOutput {
   std::vector<DropSegment> drops;
   std::vector<Send> sends;
   std::vector<Release> releases;
+  std::vector<std::string> reconnects;  // nodes with a stalled member: each gets a new stream
 };
 
 class Writer {
@@ -226,7 +237,9 @@ class Writer {
   // finds out whose it is, and has it dropped if it counts no more.
   void SegmentSeen(const std::string& node, const protocol::SegmentStatus& status);
   void MemberUp(MemberAddress member, const protocol::SegmentStatus& status);
+  // A stalled member stays stalled without a stream, until its node is found absent.
   void MemberDown(MemberAddress member);
+  void MemberAbsent(MemberAddress member) { stalls_.Forget(member); }
   void EpochRaised(MemberAddress member, const absl::StatusOr<protocol::SegmentStatus>& reply);
   void Acked(MemberAddress member, const protocol::AppendAck& ack);
   void SegmentCreated(MemberAddress member, const absl::StatusOr<protocol::SegmentStatus>& reply);
@@ -275,7 +288,8 @@ class Writer {
   // Below it pages may have been collected.
   Lsn pgmrpl() const { return read_points_.pgmrpl(); }
 
-  void Tick(Instant now);
+  // `is_stuck`: some thread of this process makes no progress.
+  void Tick(Instant now, bool is_stuck = false);
   // Nobody waits and nothing is changing, so ticks may be rare.
   bool IsIdle() const;
   WriterOutput TakeOutput();
@@ -307,16 +321,11 @@ class Writer {
   const WriterCounters& counters() const;
 
  private:
-  struct Silence {  // of a member that owes acknowledgements
-    Lsn scl;
-    int rounds = 0;  // of questions, in which its SCL has not moved
-  };
   struct LastSent {  // to one protection group, with a batch or a heartbeat
     Lsn vdl, pg_lsn_at_vdl, pgmrpl, held_by_all;
     Instant at;
     Instant question_at;
-    std::array<Silence, quorum::kMaxSlots> silences;  // by slot
-    bool is_owed = false;                             // a member came up and may not have heard
+    bool is_owed = false;  // a member came up and may not have heard
   };
 
   struct MembershipDuties {  // what is under way about a protection group's members
@@ -374,8 +383,9 @@ class Writer {
   void UpdateHeldByAll(PgId pg);
   bool HasNews(PgId pg) const;
   void SendHeartbeat(PgId pg);
-  void AskMembersBehind(PgId pg);
-  void ResendToSilent(MemberAddress member, Silence* silence);
+  void AskMembers(PgId pg);
+  bool IsToAsk(MemberAddress member);
+  void WatchMembers(PgId pg);
 
   void TakeProbes();
   bool MayProve(MemberAddress member) const;
@@ -400,6 +410,9 @@ class Writer {
   GroupSweep sweep_;
   uint64_t shape_version_ = 1;
   MemberSessions sessions_;
+  StallWatch stalls_;
+  Fitness fitness_;
+  std::map<std::string, Instant> checked_at_;        // by node
   std::vector<AckTracker> acks_;                     // by PG
   std::vector<HeldByAll> held_by_all_;               // by PG
   std::vector<MembershipChanger> changers_;          // by PG

@@ -90,6 +90,7 @@ void Writer::AddGroup(const volume::Membership& membership, Lsn tail) {
   const PgId pg(static_cast<uint32_t>(acks_.size()));
   shipper_.AddGroup(tail);
   sessions_.AddGroup(membership.epoch);
+  stalls_.AddGroup();
   acks_.emplace_back(membership.Sets(), tail);
   held_by_all_.emplace_back(options_.max_member_absence);
   changers_.emplace_back(membership, tail);

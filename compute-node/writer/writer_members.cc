@@ -7,6 +7,15 @@
 #include "compute-node/writer/writer.h"
 
 namespace sextant::compute {
+namespace {
+
+// A refusal also shows that the member works, unless it says that the request did not get through.
+bool IsAnswer(const absl::Status& status) {
+  return !absl::IsUnavailable(status) && !absl::IsDeadlineExceeded(status) &&
+         !absl::IsDataLoss(status);
+}
+
+}  // namespace
 
 void Writer::MemberUp(MemberAddress member, const protocol::SegmentStatus& status) {
   if (is_fenced_ || NodeAt(member).empty()) return;
@@ -16,6 +25,7 @@ void Writer::MemberUp(MemberAddress member, const protocol::SegmentStatus& statu
 
 void Writer::MemberDown(MemberAddress member) {
   if (NodeAt(member).empty()) return;
+  if (!stalls_.IsStalled(member)) stalls_.Forget(member);
   sessions_.Down(member);
   shipper_.Stop(member);
 }
@@ -25,6 +35,9 @@ void Writer::EpochRaised(MemberAddress member,
   if (is_fenced_) return;
   growth_.EpochRaised(member, reply, volume_);
   if (!NodeAt(member).empty()) {
+    if (sessions_.state(member) == MemberState::kRaisingEpoch && IsAnswer(reply.status())) {
+      stalls_.Answered(member, StallWatch::kRedo);
+    }
     Obey(member, sessions_.EpochRaised(member, reply, now_), reply.ok() ? &*reply : nullptr);
     if (reply.ok()) Told(member, *reply);
     if (absl::IsNotFound(reply.status()) && sessions_.IsDoubted(member)) SegmentMissing(member);
@@ -79,6 +92,7 @@ void Writer::UndoReplacementByItself(MemberAddress member) {
 
 void Writer::RaiseEpochOf(MemberAddress member) {
   shipper_.Stop(member);
+  stalls_.Asked(member, StallWatch::kRedo);
   SendClaim(member);
 }
 
@@ -99,6 +113,7 @@ void Writer::SendClaim(MemberAddress member) {
 
 void Writer::LoseMember(MemberAddress member) {
   sessions_.Gone(member);
+  stalls_.Forget(member);
   shipper_.Abandon(member);
   acks_[member.pg.value()].Discount(member.slot);
   // A candidate that is never counted again: its change can only be undone.
@@ -131,11 +146,17 @@ void Writer::AckedOk(MemberAddress member, Lsn scl) {
   scl = Counted(member, scl);
   if (scl > buffer_.last_sealed(member.pg)) return LoseMember(member);
   sessions_.Accepted(member);
+  const bool has_risen = scl > shipper_.scl(member);
   shipper_.Acked(member, scl);
+  // The SCL of a member that is behind depends on its peers, so any answer of it counts.
+  const bool owes_batches = shipper_.IsAwaiting(member) && !shipper_.IsBehind(member);
+  if (has_risen || !owes_batches) stalls_.Answered(member, StallWatch::kRedo);
+  if (owes_batches) stalls_.Asked(member, StallWatch::kRedo);
   CountScl(member, scl);
 }
 
 void Writer::Refused(MemberAddress member, const protocol::AppendAck& ack) {
+  if (IsAnswer(ack.status)) stalls_.Answered(member, StallWatch::kRedo);
   switch (ack.status.code()) {
     case absl::StatusCode::kFailedPrecondition:
       // Behind in the epoch, or in the membership that batches go by: it has but to be told.
@@ -147,6 +168,7 @@ void Writer::Refused(MemberAddress member, const protocol::AppendAck& ack) {
       sessions_.NeedsClaimLater(member, now_);
       return shipper_.Stop(member);
     case absl::StatusCode::kDataLoss:
+    case absl::StatusCode::kUnavailable:  // Too much waits for its disk.
       sessions_.Damaged(member, now_);
       return shipper_.Stop(member);
     case absl::StatusCode::kNotFound:
@@ -165,7 +187,8 @@ MemberProgress Writer::Member(MemberAddress member) const {
     if (shipper_.IsBehind(member)) state = MemberState::kBehind;
     if (!is_counted) state = MemberState::kDamaged;
   }
-  return {state, is_counted ? acks.scl(member.slot) : shipper_.scl(member)};
+  if (stalls_.IsStalled(member)) state = MemberState::kStalled;
+  return {state, is_counted ? acks.scl(member.slot) : shipper_.scl(member), stalls_.Age(member)};
 }
 
 uint64_t WriterProgress::Lag(Lsn scl, Lsn last_lsn) const {
@@ -188,7 +211,10 @@ WriterProgress Writer::Progress(uint32_t max_pgs) const {
                           .waits = commits_.size(),
                           .is_fenced = is_fenced_,
                           .growth = growth_.Describe(),
-                          .missing_members = growth_.missing_members()};
+                          .missing_members = growth_.missing_members(),
+                          .commit_wait = fitness_.commit_wait()};
+  if (const auto blocked = fitness_.blocked_group())
+    progress.blocked_group = GroupProgress(*blocked);
   for (uint32_t pg = 0; pg < acks_.size() && pg < max_pgs; ++pg) {
     progress.pgs.push_back(GroupProgress(PgId(pg)));
   }
@@ -196,7 +222,8 @@ WriterProgress Writer::Progress(uint32_t max_pgs) const {
 }
 
 PgProgress Writer::GroupProgress(PgId pg) const {
-  PgProgress group{.last_lsn = buffer_.last_lsn(pg),
+  PgProgress group{.pg = pg,
+                   .last_lsn = buffer_.last_lsn(pg),
                    .pgcl = acks_[pg.value()].pgcl(),
                    .membership = MembershipOf(pg),
                    .is_in_effect = changers_[pg.value()].IsInEffect(),
@@ -204,7 +231,7 @@ PgProgress Writer::GroupProgress(PgId pg) const {
   group.members.reserve(group.membership.members.size());
   for (size_t slot = 0; slot < group.membership.members.size(); ++slot) {
     const MemberAddress member{pg, static_cast<quorum::Slot>(slot)};
-    group.members.push_back({ShownState(member), Member(member).scl});
+    group.members.emplace_back(Member(member)).state = ShownState(member);
   }
   return group;
 }

@@ -150,17 +150,18 @@ TEST(WriterMembers, ABatchDamagedOnTheWayIsSentAgain) {
   EXPECT_THAT(rig.SentTo(kMember), IsEmpty());
 }
 
-TEST(WriterMembers, ABatchThatVanishedIsSentAgainThoughTheStreamHolds) {
+TEST(WriterMembers, ABatchThatVanishedIsSentAgainOnANewStream) {
   WriterRig rig({.retry_interval = absl::Seconds(1)});
   rig.AllUp();
   rig.Append({1});
   EXPECT_THAT(rig.SentTo(kMember), ElementsAre(101));
-  std::vector<uint64_t> again;
-  for (int64_t second = 1; second <= 5 && again.empty(); ++second) {
-    rig.Tick(1000 * second);
-    again = rig.SentTo(kMember);
-    std::erase(again, 0u);  // heartbeats
-  }
+  for (int64_t second = 1; second <= 5; ++second) rig.Tick(1000 * second);
+  ASSERT_THAT(rig.reconnects, ::testing::Contains(rig.writer.NodeAt(kMember)));
+  rig.writer.MemberDown(kMember);
+  rig.writer.MemberUp(kMember, Ready(kMember, 40));
+  rig.Take();
+  std::vector<uint64_t> again = rig.SentTo(kMember);
+  std::erase(again, 0u);  // heartbeats
   EXPECT_THAT(again, ElementsAre(101)) << "nobody could tell whose it was, so nobody answered";
   rig.Ack(kMember, 101);
   for (int64_t second = 6; second <= 15; ++second) rig.Tick(1000 * second);
@@ -270,7 +271,7 @@ TEST(WriterMembers, OneThatLacksWhatIsNotKeptIsBehind) {
 }
 
 TEST(WriterMembers, OneThatIsBehindIsAskedHowFarItsPeersHaveBroughtIt) {
-  WriterRig rig({.retry_interval = absl::Seconds(1)});
+  WriterRig rig(testing::WithoutIdleChecks({.retry_interval = absl::Seconds(1)}));
   rig.AllUp();
   rig.writer.MemberDown(kMember);
   rig.writer.MemberUp(kMember, Ready(kMember, 35));
@@ -294,7 +295,7 @@ TEST(WriterMembers, OneThatIsBehindIsAskedHowFarItsPeersHaveBroughtIt) {
 }
 
 TEST(WriterMembers, OneThatComesUpHearsOfVdlThoughNothingIsWritten) {
-  WriterRig rig;
+  WriterRig rig(testing::WithoutIdleChecks());
   rig.AllUp();
   rig.Tick(1000);
   rig.sends.clear();

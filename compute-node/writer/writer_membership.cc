@@ -192,6 +192,7 @@ void Writer::CountByNewSets(PgId pg) {
     const bool is_counted = duties.counted.contains(slot);
     if (slots.Contains(slot) == is_counted) continue;
     sessions_.Reset(member);
+    stalls_.Forget(member);
     acks_[pg.value()].Join(slot);
     held_by_all_[pg.value()].Reset(slot);
     if (is_counted) {

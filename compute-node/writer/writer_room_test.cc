@@ -93,7 +93,7 @@ TEST(WriterRoom, OnlyTheGroupsThatAreWrittenCount) {
 }
 
 TEST(WriterRoom, AnIdleMemberIsAskedUntilItHasRoom) {
-  WriterRig rig;
+  WriterRig rig(testing::WithoutIdleChecks());
   rig.AllUp();
   Say(&rig, {0, 1, 2}, 0);
   rig.SentTo(At(0, 0));

@@ -178,7 +178,7 @@ TEST(Writer, WaitsAreBounded) {
 }
 
 TEST(Writer, AnIdleGroupHearsOfVdlOnceAndThenNothing) {
-  WriterRig rig({.heartbeat_interval = absl::Milliseconds(100)});
+  WriterRig rig(testing::WithoutIdleChecks({.heartbeat_interval = absl::Milliseconds(100)}));
   rig.AllUp();
   rig.Tick(1000);  // what it opened with
   EXPECT_THAT(rig.SentTo(At(1, 0)), ElementsAre(0));

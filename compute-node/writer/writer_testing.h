@@ -33,6 +33,12 @@ inline RecoveredVolume OpenVolume() {
   return volume;
 }
 
+// For tests that count the heartbeats which carry news.
+inline WriterOptions WithoutIdleChecks(WriterOptions options = {}) {
+  options.idle_check_interval = absl::InfiniteDuration();
+  return options;
+}
+
 inline MemberAddress At(uint32_t pg, int slot) {
   return {PgId(pg), static_cast<quorum::Slot>(slot)};
 }
@@ -112,6 +118,8 @@ class WriterRig {
     for (auto& send : out.sends) sends.push_back(std::move(send));
     for (auto& create : out.creates) creates.push_back(std::move(create));
     for (auto& drop : out.drops) drops.push_back(std::move(drop));
+    for (auto& node : out.reconnects) reconnects.push_back(std::move(node));
+    for (auto& probe : out.probes) probes.push_back(probe);
     for (auto& release : out.releases) releases.push_back(std::move(release));
   }
   // Last LSNs of the batches sent to the member since the last call; 0 is a heartbeat.
@@ -131,6 +139,8 @@ class WriterRig {
   std::vector<WriterOutput::DropSegment> drops;
   std::vector<WriterOutput::Send> sends;
   std::vector<WriterOutput::Release> releases;
+  std::vector<WriterOutput::Probe> probes;
+  std::vector<std::string> reconnects;
 };
 
 }  // namespace sextant::compute::testing

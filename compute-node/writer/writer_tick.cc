@@ -5,19 +5,13 @@
 #include "compute-node/writer/writer.h"
 
 namespace sextant::compute {
-namespace {
 
-// A member that owes acknowledgements and whose SCL stands still for so many retry intervals is
-// sent the first of its batches again.
-constexpr int kSilentRounds = 3;
-
-}  // namespace
-
-void Writer::Tick(Instant now) {
+void Writer::Tick(Instant now, bool is_stuck) {
   now_ = std::max(now_, now);
   commits_.Expire(now_, &output_.releases);
   guard_.Expire(now_, &output_.releases);
   if (is_fenced_) return;
+  stalls_.Tick(now_);
   if (now_ >= next_life_sign_) {
     owes_life_sign_ = true;
     next_life_sign_ = now_ + options_.life_sign_interval;
@@ -33,7 +27,9 @@ void Writer::Tick(Instant now) {
   for (const PgId pg : groups) UpdateHeldByAll(pg);
   for (const PgId pg : groups) TickMembership(pg);
   for (const PgId pg : groups) SendHeartbeat(pg);
-  for (const PgId pg : groups) AskMembersBehind(pg);
+  for (const PgId pg : groups) AskMembers(pg);
+  for (const PgId pg : groups) WatchMembers(pg);
+  fitness_.Tick(stalls_.running_time(), is_stuck, vdl(), head_);
   PursueGrowth();
 }
 
@@ -48,40 +44,56 @@ void Writer::UpdateHeldByAll(PgId pg) {
   members.reserve(quorum::kMaxSlots);
   for (const quorum::Slot slot : MembershipOf(pg).ActiveSlots()) {
     members.push_back({.slot = slot,
-                       .is_here = sessions_.IsUp({pg, slot}) && acks.IsCounted(slot),
+                       .is_here = sessions_.IsUp({pg, slot}) && acks.IsCounted(slot) &&
+                                  !stalls_.IsStalled({pg, slot}),
                        .scl = acks.scl(slot)});
   }
   held_by_all_[pg.value()].Update(members, now_);
 }
 
-// A batch that arrives so damaged that nobody can tell whose it is gets no answer; what is lost
-// like that must not wait for the stream to break. A member that is merely slow is sent one batch
-// twice.
-void Writer::ResendToSilent(MemberAddress member, Silence* silence) {
-  const Lsn scl = shipper_.scl(member);
-  if (!shipper_.IsAwaiting(member) || scl != silence->scl) {
-    *silence = {scl};
-  } else if (++silence->rounds == kSilentRounds) {
-    *silence = {scl};
-    shipper_.Resend(member);
+// A new stream also cures a batch that arrived so damaged that nobody could tell whose it was.
+// Claims do not use the stream, so a member that owes only the answer to one keeps it.
+void Writer::WatchMembers(PgId pg) {
+  quorum::SlotSet working;
+  for (const quorum::Slot slot : MembershipOf(pg).ActiveSlots()) {
+    const MemberAddress member{pg, slot};
+    const bool is_connected = sessions_.state(member) != MemberState::kDown;
+    if (is_connected && !MayProve(member)) stalls_.Answered(member, StallWatch::kProbes);
+    if (!stalls_.IsStalled(member)) {
+      if (is_connected) working.Insert(slot);
+    } else if (sessions_.IsUp(member) && stalls_.TakeReconnection(NodeAt(member))) {
+      output_.reconnects.push_back(NodeAt(member));
+    }
   }
+  fitness_.SetBlocked(pg, !MembershipOf(pg).Sets().IsWriteQuorum(working));
 }
 
-// A member that holds nothing above its gap has nothing to acknowledge when its peers close it: a
-// heartbeat makes it say how far it has come, so that an idle volume does not look damaged for
-// ever.
-void Writer::AskMembersBehind(PgId pg) {
+bool Writer::IsToAsk(MemberAddress member) {
+  if (!shipper_.IsSending(member)) return false;
+  // It has nothing to acknowledge when its peers close its gap, or when its disk has space again.
+  if (shipper_.IsBehind(member) || sessions_.IsRoomShort(member)) return true;
+  if (shipper_.IsAwaiting(member)) return false;
+  // One member of each node is enough, and one whose last heartbeat may have been lost.
+  Instant& checked_at = checked_at_[NodeAt(member)];
+  if (now_ - checked_at < options_.idle_check_interval) {
+    return stalls_.Owes(member, StallWatch::kRedo) &&
+           stalls_.Age(member) >= options_.idle_check_interval / 2;
+  }
+  checked_at = now_;
+  return true;
+}
+
+// A heartbeat makes a member say how far it has come.
+void Writer::AskMembers(PgId pg) {
   LastSent& last = last_sent_[pg.value()];
   if (now_ - last.question_at < options_.retry_interval) return;
   for (quorum::Slot slot = 0; slot < quorum::kMaxSlots; ++slot) {
     const MemberAddress member{pg, slot};
-    ResendToSilent(member, &last.silences[slot]);
-    // A member that is short of disk space reports in its answer when it has some again.
-    if (!shipper_.IsSending(member)) continue;
-    if (!shipper_.IsBehind(member) && !sessions_.IsRoomShort(member)) continue;
+    if (!IsToAsk(member)) continue;
     shipper_.HeartbeatTo(member, buffer_.SealHeartbeat(pg, HeaderOf(pg)));
     // Its peers must know of the VDL at which it will ask them for pages.
-    last.is_owed |= sweep_.IsLarge(geometry().pg_count) && last.vdl != vdl();
+    const bool needs_peers = shipper_.IsBehind(member) || sessions_.IsRoomShort(member);
+    last.is_owed |= needs_peers && sweep_.IsLarge(geometry().pg_count) && last.vdl != vdl();
   }
   last.question_at = now_;
 }

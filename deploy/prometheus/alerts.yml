@@ -18,14 +18,22 @@ groups:
             node; the line "next" says why no reader takes over, and `sextant promote NODE` makes one the writer.
 
       - alert: SextantCommitsWait
-        expr: job:sextant_segments_streaming:min < 4
+        expr: job:sextant_segments_streaming:min < 4 or min by (job) (sextant_oldest_wait_seconds) >= 5
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: Commits wait, because only {{ $value }} of six segments take redo.
+          summary: Commits of {{ $labels.job }} wait, because fewer than four segments take their redo.
           description: >-
             Start the storage nodes that `sextant cluster status` shows as down, and make room where it says no-space.
-            Commits go on with the fourth segment.
+            Where it says stalled, check the disk and the network. Commits go on with the fourth segment.
+
+      - alert: SextantMemberStalled
+        expr: max by (job, node, zone) (sextant_member_is_stalled) == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: Storage node {{ $labels.node }} in {{ $labels.zone }} is there, but does not answer the writer.
+          description: Check its disk, and the network from the writer to it. It is no copy until it answers again.
 
       - alert: SextantNextLossStopsCommits
         expr: job:sextant_segments_streaming:min == 4

@@ -10,6 +10,7 @@
 #include "common/base/text.h"
 #include "common/rpc/logging.h"
 #include "common/run/outcome.h"
+#include "common/run/watchdog.h"
 #include "storage-node/server/answer_router.h"
 #include "storage-node/server/collect_task.h"
 #include "storage-node/server/committer.h"
@@ -193,12 +194,14 @@ void StorageNodeImpl::Append(ReplyToken from, std::shared_ptr<const std::string>
   const SegmentId id{view->header.volume, view->header.pg};
   SegmentSlot* slot = Find(id);
   if (slot == nullptr) return Refuse(from, id, NoSuchSegment(id));
+  // A heartbeat needs no write, so its acknowledgement would hide the disk from an idle writer.
+  if (view->entries.empty() && run::IsDiskStuck()) return;
   const uint64_t bytes = batch->size();
   if (!committer_.ReserveBacklog(bytes)) {
     counters_.refused_backlog.Add();
     return Refuse(from, id,
-                  absl::ResourceExhaustedError(Text("storage node ", options_.node,
-                                                    " has too much data waiting for its disk")));
+                  absl::UnavailableError(Text("storage node ", options_.node,
+                                              " has too much data waiting for its disk")));
   }
   counters_.batches.Add();
   counters_.records.Add(view->entries.size());

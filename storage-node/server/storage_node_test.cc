@@ -281,7 +281,7 @@ TEST_F(StorageNodeTest, TooMuchWaitingIsRefusedAtOnce) {
     const Lsn through = i < 3 ? starts[i + 1] : chain_.last_lsn();
     stream_->Append(chain_.Batch(kPg, starts[i], through).bytes);
   }
-  EXPECT_TRUE(acks_.AwaitCode(absl::StatusCode::kResourceExhausted));
+  EXPECT_TRUE(acks_.AwaitCode(absl::StatusCode::kUnavailable)) << "the disk is not full";
   EXPECT_EQ(node_->counters().refused_backlog, 1u);
   gate.Open();
   EXPECT_TRUE(acks_.AwaitScl(kPg, starts[3]));

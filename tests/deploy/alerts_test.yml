@@ -37,10 +37,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: sextant-compute}
             exp_annotations:
-              summary: Commits wait, because only 3 of six segments take redo.
+              summary: Commits of sextant-compute wait, because fewer than four segments take their redo.
               description: >-
                 Start the storage nodes that `sextant cluster status` shows as down, and make room where it says no-space.
-                Commits go on with the fourth segment.
+                Where it says stalled, check the disk and the network. Commits go on with the fourth segment.
       - {eval_time: 55m, alertname: SextantNextLossStopsCommits, exp_alerts: []}
     promql_expr_test:
       # The names of what fires.
@@ -55,6 +55,20 @@ tests:
         exp_samples:
           - {labels: '{alertname="SextantHasNoWriter"}', value: 1}
           - {labels: '{alertname="SextantComputeNodeDown", instance="writer"}', value: 1}
+
+  # A disk hangs, and VDL stands still although the segments seem to stream.
+  - interval: 1m
+    input_series:
+      - {series: 'sextant_member_is_stalled{job="sextant-compute", node="az1-a", zone="az1", pg="0"}', values: '0 0 1x5'}
+      - {series: 'sextant_member_is_stalled{job="sextant-compute", node="az1-b", zone="az1", pg="0"}', values: '0x7'}
+      - {series: 'sextant_oldest_wait_seconds{job="sextant-compute"}', values: '0 0 10+60x5'}
+    promql_expr_test:
+      - {expr: 'ALERTS', eval_time: 1m, exp_samples: []}
+      - expr: count by (alertname, node) (ALERTS{alertstate="firing"})
+        eval_time: 4m
+        exp_samples:
+          - {labels: '{alertname="SextantCommitsWait"}', value: 1}
+          - {labels: '{alertname="SextantMemberStalled", node="az1-a"}', value: 1}
 
   # Everything that concerns one node. The nodes named "well" must not show up.
   - interval: 1m

@@ -16,7 +16,7 @@ sextant_library(sextant_simulation RPC
                         regions/late_mirror.cc regions/mirror_members.cc
                         placement/controller_host.cc placement/fleet_events.cc placement/fleet_file_source.cc
                         placement/fleet_plan.cc placement/fleet_view.cc placement/sim_fleet.cc
-                        run/day.cc run/edge.cc run/evening.cc run/last_look.cc run/promotion.cc
+                        run/day.cc run/edge.cc run/evening.cc run/last_look.cc run/promotion.cc run/stalls.cc
                         records/record_calls.cc records/record_clients.cc records/record_consumers.cc
                         repair/export_check.cc repair/triple_loss.cc
                         sql/sql_clients.cc sql/sql_door.cc sql/sql_line.cc sql/sql_transport.cc
@@ -100,6 +100,8 @@ add_test(NAME simulation_changed_regions
 set_tests_properties(simulation_changed_regions PROPERTIES TIMEOUT 600 LABELS simulation COST 30)
 add_test(NAME simulation_many_groups COMMAND sextant-simulator --many-groups --regions --copied-regions --seeds 1-100)
 set_tests_properties(simulation_many_groups PROPERTIES TIMEOUT 600 LABELS simulation COST 30)
+add_test(NAME simulation_stalls COMMAND sextant-simulator --stalls --seeds 1-40)
+set_tests_properties(simulation_stalls PROPERTIES TIMEOUT 600 LABELS simulation COST 30)
 add_test(NAME simulation_repair COMMAND sextant-simulator --repair --seeds 1-80)
 set_tests_properties(simulation_repair PROPERTIES TIMEOUT 600 LABELS simulation COST 30)
 set_tests_properties(simulation_copied_regions simulation_fresh simulation_regions simulation_twice

@@ -72,6 +72,7 @@ std::set<Rare> NotWanted(const RunOptions& run) {
   if (!regions.changes_members) rares.insert(Rare::kMirrorChangedMembers);
   if (regions.changes_members) rares.insert(Rare::kMirrorMissedGrowth);
   if (run.has_no_journal) rares.insert({Rare::kJournalFileReused, Rare::kBatchMoved});
+  if (!run.drills_stalls) rares.insert(Rare::kBlockedByHungDisks);
   if (!run.repairs) {
     rares.insert({Rare::kExportedFromThree, Rare::kRepairInterrupted, Rare::kLostNodeReturned,
                   Rare::kVolumeRepaired});
@@ -104,6 +105,7 @@ int Run(Flags* flags) {
   const std::string mutant = MutantName();
   run.replay = "build/bin/sextant-simulator" + (mutant.empty() ? "" : " --mutant " + mutant);
   if (run.repairs) run.replay += " --repair";
+  if (run.drills_stalls) run.replay += " --stalls";
   if (run.has_fleet) run.replay += " --placement";
   if (run.has_records) run.replay += " --records";
   if (run.has_shards) run.replay += " --shards";
@@ -192,6 +194,10 @@ int Main(int argc, char** argv) {
                "Runs a sharded database with two routers, and splits its shards")
       ->excludes("--regions", "--repair", "--forced-promotions", "--placement", "--records",
                  "--many-groups", "--no-journal", "--sql-variant");
+  app.add_flag("--stalls", flags.run.drills_stalls,
+               "Silences connections and hangs disks after the faults of each run, and checks "
+               "that each fault ends or shows")
+      ->excludes("--forced-promotions", "--placement", "--shards");
   app.add_flag("--verbose", flags.run.is_verbose,
                "Tells the story of each seed, with simulated times");
   try {

@@ -103,12 +103,6 @@ void Placer::Observe(const FleetState& state) {
   for (const DatabaseRecord& each : state.catalog().databases()) groups += each.copysets_size();
   term_->next_survey =
       run::Now() + 0.9 * kPlacerInterval + absl::Seconds(groups) / kGroupsPerSecond;
-  for (const PlacedServer& reader :
-       term_->cut_off.Step(state, term_->survey.observations(), run::Now())) {
-    const absl::Status promoted = PromoteNode(*reader.server);
-    spdlog::warn("a writer cannot reach a protection group, so a reader is promoted{}",
-                 rpc::Fields("reader", reader.server->name(), "outcome", promoted));
-  }
 }
 
 absl::StatusOr<absl::Duration> Placer::Place(FleetState state) {

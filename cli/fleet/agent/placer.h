@@ -14,7 +14,6 @@
 #include "cli/fleet/agent/exchanger.h"
 #include "cli/fleet/agent/own_catalog.h"
 #include "cli/fleet/client/survey.h"
-#include "cli/fleet/core/cut_off_watch.h"
 #include "common/placement/pace.h"
 #include "common/placement/placement.h"
 #include "common/run/periodic_task.h"
@@ -39,7 +38,6 @@ class Placer {
     std::set<uint64_t> changing;  // volumes whose writers are asked at every step
     placement::Placement placement;
     placement::Pace pace;
-    CutOffWatch cut_off;
   };
 
   absl::Duration Step();

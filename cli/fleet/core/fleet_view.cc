@@ -42,6 +42,7 @@ class ViewBuilder {
       for (const std::string& name : machine.storage_nodes()) AddNode(machine, name);
     }
     NoteSizes();
+    NoteStalls();
     for (const v1::Copyset& copyset : catalog_.copysets()) {
       copysets_.push_back(CopysetOf(copyset.members()));
     }
@@ -87,6 +88,19 @@ class ViewBuilder {
       NoteDiskOf(*machine, *server, &node);
     }
     Add(std::move(node));
+  }
+
+  // A node with a hung disk still answers the controller, so the writers' measure decides.
+  void NoteStalls() {
+    if (observations_ == nullptr) return;
+    for (const auto& [volume, leader] : observations_->leaders) {
+      for (const v1::PgProgress& pg : leader.status.pgs()) {
+        for (const v1::MemberProgress& member : pg.members()) {
+          if (ParseMemberState(member.state()) != MemberState::kStalled) continue;
+          if (ids_.contains(member.node())) view_.fleet.node(ids_.at(member.node())).is_up = false;
+        }
+      }
+    }
   }
 
   void NoteSizes() {

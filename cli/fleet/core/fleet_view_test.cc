@@ -1,8 +1,7 @@
-// Between the catalog and placement: targets, drains, the report, and writers that are cut off.
+// Between the catalog and placement: targets, drains, the report, and stalled nodes.
 #include "cli/fleet/core/fleet_view.h"
 
 #include "absl/strings/str_join.h"
-#include "cli/fleet/core/cut_off_watch.h"
 #include "cli/fleet/core/drain.h"
 #include "cli/fleet/core/fleet_testing.h"
 #include "cli/fleet/core/placement_report.h"
@@ -214,22 +213,15 @@ TEST_F(FleetViewTest, ADrainedMachineKeepsItsComputeNodesUntilOthersServeAndLead
               ::testing::AllOf(::testing::SizeIs(3), Not(Contains(drained))));
 }
 
-TEST_F(FleetViewTest, AWriterIsReplacedIfOnlyItCannotReachAGroup) {
-  StartComputeNodes();
-  machine("m2").mutable_servers(2)->set_could_lead(true);
-  machine("m3").mutable_servers(2)->set_could_lead(true);
-  FleetState state = State();
-  state.set_sender("m3");
-  for (const int slot : {0, 1, 2}) group().mutable_members(slot)->set_state("down");
-  CutOffWatch watch;
-  EXPECT_TRUE(watch.Step(state, seen_, now_).empty());
-  const auto promoted = watch.Step(state, seen_, now_ + CutOffWatch::kTimeout);
-  ASSERT_EQ(promoted.size(), 1u);
-  EXPECT_EQ(promoted[0].machine->name(), "m3");
-
-  for (const int slot : {0, 1, 2}) Silence(slot);
-  EXPECT_TRUE(watch.Step(state, seen_, now_).empty());
-  EXPECT_TRUE(watch.Step(state, seen_, now_ + absl::Hours(1)).empty());
+TEST_F(FleetViewTest, AStalledNodeIsNoCopyAndIsReplacedThoughItAnswers) {
+  group().mutable_members(0)->set_state("stalled");
+  EXPECT_THAT(Place().groups_by_copies(), ElementsAre(0, 0, 0, 0, 0, 1, 0));
+  EXPECT_THAT(Target(), Contains("m1-a"));
+  for (const Instant end = now_ + 2 * PolicyOf(catalog).replace_after; now_ < end;) {
+    now_ = now_ + absl::Seconds(1);
+    Place();
+  }
+  EXPECT_THAT(Target(), Not(Contains("m1-a")));
 }
 
 }  // namespace

@@ -9,7 +9,7 @@ const kMostFleetRows = 2;
 
 const kMarks = {
   streaming: "ok", idle: "ok", behind: "warn", "raising-epoch": "busy", rebuilding: "busy", arriving: "busy",
-  damaged: "bad", lost: "bad", "no-space": "bad", down: "bad",
+  damaged: "bad", lost: "bad", "no-space": "bad", stalled: "bad", down: "bad",
   open: "ok", following: "ok", recovering: "busy", "changing-role": "busy",
   "cut-off": "warn", fenced: "warn", failed: "bad",
 };

@@ -249,13 +249,12 @@ compute::ComputeNodeWord ComputeHost::Word() const {
   using Standing = compute::ComputeNodeWord::Standing;
   compute::ComputeNodeWord word{.node = Text("writer-", compute_)};
   if (is_open()) {
-    int there = 0;
-    const compute::WriterProgress progress = writer()->Progress();
-    for (const compute::MemberProgress& member : progress.pgs[0].members) {
-      there += member.state != compute::MemberState::kDown &&
-               member.state != compute::MemberState::kLost;
+    const std::optional<compute::PgProgress> blocked = writer()->Progress(0).blocked_group;
+    word.standing = blocked ? Standing::kBlocked : Standing::kLeads;
+    for (const volume::Member& member :
+         blocked.value_or(compute::PgProgress()).membership.members) {
+      if (!member.node.empty()) word.blocked_group.insert(member.node);
     }
-    word.standing = there >= quorum::kWriteQuorum ? Standing::kLeads : Standing::kSilent;
   } else if (!is_over()) {
     word.standing = Standing::kOpens;
   }

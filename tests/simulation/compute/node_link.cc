@@ -25,6 +25,12 @@ void NodeLink::SetNeeded(bool is_needed) {
   if (is_resting_) Connect();
 }
 
+void NodeLink::Reconnect(const absl::Status& why) {
+  if (!is_up_ || Life::IsOver()) return;
+  world_.sim->Tell("stream ", stream_, " to ", node(), " is ended: ", why.message());
+  world_.streams->Close(stream_);
+}
+
 // Events of the loop are no threads of the process: each is begun for it.
 void NodeLink::Connect() {
   if (is_shut_down_ || Life::IsOver()) return;
@@ -57,7 +63,11 @@ void NodeLink::Connect() {
 
 void NodeLink::StreamDown() {
   if (is_shut_down_) return;
-  if (std::exchange(is_up_, false)) stream_events_.on_down(absl::UnavailableError("reset"));
+  if (std::exchange(is_up_, false)) {
+    stream_events_.on_down(absl::UnavailableError("reset"));
+  } else if (stream_events_.on_absent) {
+    stream_events_.on_absent();
+  }
   const absl::Duration pause =
       world_.sim->Between(world_.plan->reconnect_low, world_.plan->reconnect_high);
   world_.sim->loop.After(pause, self_, [this] { Connect(); });

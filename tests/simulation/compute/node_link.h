@@ -35,6 +35,7 @@ class NodeLink final : public compute::StoragePeer {
   const std::string& node() const override { return node_.member().node; }
   void OpenStream(StreamEvents events) override;
   void SetNeeded(bool is_needed) override;
+  void Reconnect(const absl::Status& why) override;
   void SendBatch(const log::EncodedBatch& batch) override;
   void SendProbe(const protocol::EpochProbe& probe) override;
   void GetStatus(absl::Duration timeout, compute::Done<protocol::NodeStatus> done) override;

@@ -9,6 +9,7 @@
 // enters the image only if the journal moves it there.
 #pragma once
 
+#include <algorithm>
 #include <functional>
 #include <map>
 #include <memory>
@@ -68,7 +69,19 @@ class SimDisk final : public storage::SegmentStore {
   DiskPlan plan;
 
   // --- what time things take
-  absl::Duration WriteTime() { return sim_.Between(plan.sync_low, plan.sync_high); }
+  absl::Duration WriteTime() {
+    const absl::Duration hang = std::max(hung_until_ - sim_.loop.now(), absl::ZeroDuration());
+    return hang + sim_.Between(plan.sync_low, plan.sync_high);
+  }
+  // No write that begins meanwhile ends before then.
+  void HangFor(absl::Duration time) {
+    sim_.Count(Fault::kDiskHung);
+    if (hung_until_ <= sim_.loop.now()) hung_since_ = sim_.loop.now();
+    hung_until_ = std::max(hung_until_, sim_.loop.now() + time);
+  }
+  absl::Duration HungFor() const {
+    return sim_.loop.now() < hung_until_ ? sim_.loop.now() - hung_since_ : absl::ZeroDuration();
+  }
   absl::Duration ReadTime() { return sim_.Between(plan.read_low, plan.read_high); }
 
   // --- writing in two steps: bytes first, their sync later. One at a time.
@@ -195,7 +208,7 @@ class SimDisk final : public storage::SegmentStore {
   std::vector<storage::LostPage> lost_;
   std::set<std::pair<SegmentId, PageNo>> never_written_;  // and not read since
   bool is_under_way_ = false;                             // between Begin and End
-  Instant full_until_;
+  Instant full_until_, hung_since_, hung_until_;
   absl::Status failed_;
 };
 

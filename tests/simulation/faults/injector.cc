@@ -11,6 +11,7 @@ Injector::Injector(World world) : sim_(*world.sim), plan_(*world.plan), world_(s
     std::vector<ReaderHost*> others = world_.readers;
     std::erase(others, reader);
     reader->WatchWriter(std::move(others), [this, reader] {
+      ++claims_;
       if (!is_over_) sim_.Count(Rare::kReaderLedByItself);
       Promote(reader);
     });
@@ -30,6 +31,8 @@ void Injector::Start() {
   Repeat(rates.promotion, &Injector::PromoteReader);
   Repeat(rates.partition, &Injector::CutSomething);
   Repeat(rates.reset, &Injector::ResetStream);
+  Repeat(rates.silence, &Injector::SilenceStreams);
+  Repeat(rates.disk_hang, &Injector::HangDisk);
   Repeat(rates.injury, &Injector::InjureDisk);
   Repeat(rates.disk_loss, &Injector::LoseDisk);
   Repeat(rates.change, &Injector::ChangeMembers);
@@ -90,6 +93,12 @@ void Injector::PauseNode() {
         static_cast<size_t>(std::ranges::find(world_.nodes, host) - world_.nodes.begin()));
   sim_.Count(Fault::kNodePaused);
   sim_.loop.Pause(host->process(), sim_.Between(absl::ZeroDuration(), plan_.faults.pause_high));
+}
+
+void Injector::HangDisk() {
+  StorageHost* host = world_.nodes[sim_.rng.Below(world_.nodes.size())];
+  sim_.Tell("the disk of ", host->member().node, " hangs");
+  host->disk().HangFor(sim_.Between(absl::ZeroDuration(), plan_.faults.pause_high));
 }
 
 // --- compute nodes
@@ -221,6 +230,12 @@ std::vector<ProcessId> Injector::NodesOf(const std::string& zone) const {
     if (zone.empty() || host->member().zone == zone) processes.push_back(host->process());
   }
   return processes;
+}
+
+void Injector::SilenceStreams() {
+  const StorageHost* host = world_.nodes[sim_.rng.Below(world_.nodes.size())];
+  world_.streams->Silence(host->process(),
+                          sim_.rng.OneIn(2) ? Streams::Path::kRedo : Streams::Path::kProbes);
 }
 
 void Injector::CutSomething() {

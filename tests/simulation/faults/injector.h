@@ -39,6 +39,9 @@ class Injector {
   // Whether the node's segment counts against the fault budget.
   bool IsInjured(NodeNo node, PgId pg) const;
 
+  // How often a reader has decided to take over, also after Stop().
+  uint64_t claims() const { return claims_; }
+
   // --- for others that strike
   // On average once in `mean`, until Stop().
   void Repeat(absl::Duration mean, std::function<void()> strike);
@@ -76,7 +79,9 @@ class Injector {
   void CutSomething();
   void Cut(const std::vector<ProcessId>& some, const std::vector<ProcessId>& others);
   void ResetStream() { world_.streams->ResetOne(); }
+  void SilenceStreams();
   // --- disks
+  void HangDisk();
   void InjureDisk();
   void LoseDisk();
   void StrikeEnds();
@@ -105,6 +110,7 @@ class Injector {
   Sim& sim_;
   const Plan& plan_;
   const World world_;
+  uint64_t claims_ = 0;
   bool is_over_ = false;
   bool has_late_mirror_ = false;
 };

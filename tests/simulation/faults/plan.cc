@@ -138,6 +138,12 @@ void DrawPromotions(Prng own, FaultRates* faults) {
   if (own.OneIn(4)) faults->promotion = SpreadMs(&own, 60, 4);
 }
 
+void DrawStalls(Prng own, FaultRates* faults) {
+  if (!own.OneIn(4)) return;
+  faults->silence = Mean(&own, 4, 30, 4);
+  faults->disk_hang = Mean(&own, 4, 60, 4);
+}
+
 // Writers need not agree on how far they may get ahead.
 void DrawLals(Prng own, Plan* plan) {
   ComputePlan& compute = plan->compute;
@@ -257,9 +263,10 @@ void FitTimeouts(Plan* plan) {
   const absl::Duration round = 4 * plan->link.delay_high + 2 * plan->disk.sync_high;
   for (absl::Duration* timeout :
        {&plan->compute.call_timeout, &plan->stream.keepalive, &plan->storage.patience,
-        &plan->compute.recovery.retry_interval}) {
+        &plan->compute.recovery.retry_interval, &plan->compute.writer.retry_interval}) {
     *timeout = std::max(*timeout, 2 * round);
   }
+  plan->compute.writer.idle_check_interval = plan->compute.writer.retry_interval;
   plan->clients.timeout_high = std::max(plan->clients.timeout_high, 10 * round);
   plan->sql.timeout = std::max(plan->sql.timeout, 10 * round);
 }
@@ -319,6 +326,7 @@ Plan DrawPlan(Prng* rng, const RegionChoice& regions, bool has_many_groups, bool
   DrawEnds(Apart(*rng, 0), &plan.faults);
   DrawLostPageWrites(Apart(*rng, 1), &plan.disk);
   DrawPromotions(Apart(*rng, 3), &plan.faults);
+  DrawStalls(Apart(*rng, 50), &plan.faults);
   DrawRecoveries(Apart(*rng, 2), &plan.faults);
   DrawLals(Apart(*rng, 4), &plan);
   DrawLibrary(Apart(*rng, 6), &plan.sql);
@@ -335,6 +343,16 @@ Plan DrawPlan(Prng* rng, const RegionChoice& regions, bool has_many_groups, bool
   }
   if (has_fleet) DrawFleet(Apart(*rng, 24), &plan);
   return plan;
+}
+
+void PlanStallDrill(Plan* plan) {
+  ComputePlan& compute = plan->compute;
+  plan->drills_stalls = true;
+  compute.writer.retry_interval = std::max(compute.writer.retry_interval, compute.reconnect_high);
+  compute.writer.idle_check_interval = compute.writer.retry_interval;
+  compute.failover_after = std::max(2 * compute.writer.retry_interval, absl::Milliseconds(200));
+  compute.writer.life_sign_interval = compute.failover_after / 4;
+  plan->storage.stuck_after = 3 * compute.writer.retry_interval;
 }
 
 // The logs begin behind 4 MiB, and one step of Reclaim frees 1 MiB. Large records consist mostly of

@@ -24,6 +24,7 @@ namespace sextant::simulation {
 struct FaultRates {
   absl::Duration node_kill, node_pause, writer_kill, writer_pause, rival, partition, reset;
   absl::Duration reader_kill, reader_pause, promotion;
+  absl::Duration silence, disk_hang;  // of one stream until it is ended; of one disk for a while
   absl::Duration mirror_kill, mirror_pause;
   absl::Duration late_mirror;            // one misses a growth, and then a disk is lost
   absl::Duration injury;                 // damage at rest
@@ -65,6 +66,7 @@ struct Plan {
   volume::Geometry geometry;
   bool is_beyond_budget = false;
   bool is_founding_faulty = false;
+  bool drills_stalls = false;
   int max_injured = 3;  // members of a protection group at a time
   int max_lost = 2;     // of them with a lost disk
   absl::Duration day;
@@ -85,6 +87,8 @@ struct Plan {
 
 Plan DrawPlan(Prng* rng, const RegionChoice& regions, bool has_many_groups = false,
               bool has_fleet = false);
+// Changes a plan so that readers watch the writer, with timeouts in the product's proportions.
+void PlanStallDrill(Plan* plan);
 // Changes a plan so that the volume is raw, and has record logs in place of SQL.
 void DrawRecords(Prng own, Plan* plan);
 

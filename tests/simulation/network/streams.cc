@@ -50,6 +50,8 @@ void Streams::Arrived(StreamId id) {
 void Streams::Send(StreamId id, std::shared_ptr<const std::string> batch) {
   Stream* stream = Find(id);
   if (stream == nullptr || stream->is_broken) return;
+  stream->is_redo_silent |= plan.swallows_redo_of == stream->client;
+  if (stream->is_redo_silent) return;
   if (sim_.Happens(plan.reset_one_in)) {
     sim_.Count(Fault::kStreamReset);
     sim_.loop.After(absl::ZeroDuration(), kWorld, [this, id] { Break(id); });
@@ -60,7 +62,7 @@ void Streams::Send(StreamId id, std::shared_ptr<const std::string> batch) {
 
 void Streams::Send(StreamId id, const protocol::EpochProbe& probe) {
   Stream* stream = Find(id);
-  if (stream == nullptr || stream->is_broken) return;
+  if (stream == nullptr || stream->is_broken || stream->are_probes_silent) return;
   auto& under_way = stream->down.under_way;
   if (under_way.empty() || sim_.rng.OneIn(2)) return SendDown(id, stream, probe);
   under_way.emplace_front(under_way.front().first, probe);
@@ -119,6 +121,8 @@ bool Streams::IsGivenUp(StreamId id, Stream* stream, ProcessId from, ProcessId t
 void Streams::SendUp(StreamId id, Up message) {
   Stream* stream = Find(id);
   if (stream == nullptr || stream->is_broken) return;
+  const bool is_ack = std::holds_alternative<protocol::AppendAck>(message);
+  if (is_ack ? stream->is_redo_silent : stream->are_probes_silent) return;
   auto& up = stream->up;
   up.last_due =
       std::max(up.last_due, sim_.loop.now() + network_.Delay(stream->server, stream->client));
@@ -182,6 +186,15 @@ void Streams::ProcessDied(ProcessId process) {
     if (stream.is_broken || (stream.client != process && stream.server != process)) continue;
     const absl::Duration notice = sim_.Between(absl::ZeroDuration(), plan.keepalive);
     sim_.loop.After(notice, kWorld, [this, id = id] { Break(id); });
+  }
+}
+
+void Streams::Silence(ProcessId server, Path path) {
+  for (auto& [id, stream] : streams_) {
+    if (stream.server != server || !stream.is_up) continue;
+    sim_.Count(Fault::kStreamSilenced);
+    sim_.Tell("stream ", id, " falls silent");
+    (path == Path::kRedo ? stream.is_redo_silent : stream.are_probes_silent) = true;
   }
 }
 

@@ -10,6 +10,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
@@ -26,6 +27,8 @@ struct StreamPlan {
   uint64_t reset_one_in = 0;   // messages
   uint64_t damage_one_in = 0;  // of batches on their way
   absl::Duration keepalive = absl::Milliseconds(200);
+  // No batch of this process arrives, on any stream. A stream that has lost one stays silent.
+  std::optional<ProcessId> swallows_redo_of;
 };
 
 // A storage node's end of all streams.
@@ -66,6 +69,10 @@ class Streams {
   void ProcessDied(ProcessId process);
   // Breaks one of the streams that are up, if there is any.
   void ResetOne();
+  // One of the two connections of each present stream to the server carries nothing more, and
+  // neither end is told. New streams work.
+  enum class Path { kRedo, kProbes };
+  void Silence(ProcessId server, Path path);
 
  private:
   using Down = std::variant<std::shared_ptr<const std::string>, protocol::EpochProbe>;
@@ -84,6 +91,7 @@ class Streams {
     bool is_up = false;  // the client's view
     bool is_server_side_up = false;
     bool is_broken = false;
+    bool is_redo_silent = false, are_probes_silent = false;
     Direction<Down> down;
     Direction<Up> up;
     Instant stalled_since = Instant::Max();

@@ -56,6 +56,15 @@ class Day {
   void CheckQuiet();
   // What all disks hold with what was written.
   void Compare();
+  // --- faults that nothing reports (stalls.cc)
+  void DrillStalls();
+  void RestartReaders();
+  void AwaitProgress(std::string_view after);
+  void SilenceStreams(const std::vector<NodeNo>& members);
+  void HangDisks(const std::vector<NodeNo>& hung);
+  void CheckHangIsShown(const std::vector<NodeNo>& hung, const compute::WriterProgress& earlier,
+                        const compute::WriterProgress& now);
+  void SwallowRedo();
   // --- an edge (edge.cc)
   void BuildEdge();
   // Its clients are served, by the regions that suit.

@@ -35,6 +35,10 @@ void Day::Evening() {
   ConcludeChanges();
   if (fleet_) AwaitTargets();
   Settle();
+  if (plan_.drills_stalls) {
+    DrillStalls();
+    Settle();
+  }
   Drill();
   // A segment that a succeeded writer's late request made where nobody counts it asks its peers
   // until its node connects again, and the writer has it dropped.

@@ -19,6 +19,7 @@ struct RunOptions {
   bool has_no_journal = false;
   uint64_t sql_variant = 0;
   bool repairs = false;
+  bool drills_stalls = false;
   bool has_fleet = false;
   bool has_records = false;
   bool has_shards = false;

@@ -175,7 +175,11 @@ void StorageHost::CountWhatItDid() {
 // --- calls
 
 void StorageHost::GetStatus(Network::Answer<protocol::NodeStatus> answer) {
-  Do([this, answer] { answer(running_->node->Status()); });
+  Do([this, answer] {
+    protocol::NodeStatus status = running_->node->Status();
+    if (disk_.HungFor() >= world_.plan->stuck_after) status.stuck = {"disk"};
+    answer(std::move(status));
+  });
 }
 
 void StorageHost::RaiseEpoch(const protocol::RaiseEpochRequest& request,

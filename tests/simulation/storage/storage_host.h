@@ -29,6 +29,8 @@ struct StoragePlan {
   uint64_t max_log_read_bytes = 4096;  // of a peer: more would take longer than anybody waits
   storage::UpkeepOptions upkeep;
   absl::Duration read_lease;
+  // The model of the watchdog reports a disk that has hung so long.
+  absl::Duration stuck_after = absl::Milliseconds(100);
   bool copies_keep_history = false;
   std::optional<storage::JournalOptions> journal;
 };

@@ -1,0 +1,158 @@
+// Writer and members that leave it without an answer: stalls, reconnections and life signs.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "compute-node/writer/writer_testing.h"
+
+namespace sextant::compute {
+namespace {
+
+using testing::At;
+
+// The members answer all that they are sent, unless the test has taken that from them.
+class WriterStallsTest : public ::testing::Test, protected testing::WriterRig {
+ protected:
+  WriterStallsTest() {
+    AllUp();
+    RunFor(2000);
+  }
+
+  void RunFor(int ms) {
+    for (const int end = now_ms_ + ms; now_ms_ < end;) {
+      writer.Tick(Instant() + absl::Milliseconds(now_ms_ += 100), is_stuck_);
+      Take();
+      for (const WriterOutput::Send& send : std::exchange(sends, {})) Answer(send);
+      for (const WriterOutput::Probe& probe : std::exchange(probes, {})) Answer(probe);
+    }
+  }
+  void Answer(const WriterOutput::Send& send) {
+    if (without_redo_.contains(send.member.slot)) return;
+    Ack(send.member, std::max(writer.Member(send.member).scl, send.batch.last_lsn).value());
+  }
+  void Answer(const WriterOutput::Probe& asked) {
+    gives_life_signs_ = asked.probe.writer_epoch != VolumeEpoch();
+    if (without_probes_.contains(asked.member.slot)) return;
+    writer.EpochAnswered(asked.member, {.segment = asked.probe.segment,
+                                        .incarnation = testing::Ready(asked.member, 0).incarnation,
+                                        .round = asked.probe.round,
+                                        .epoch = testing::kTestEpoch});
+  }
+  void Reconnect(MemberAddress member) {
+    const uint64_t scl = writer.Member(member).scl.value();
+    writer.MemberDown(member);
+    writer.MemberUp(member, testing::Ready(member, scl));
+  }
+
+  int now_ms_ = 0;
+  std::set<int> without_redo_, without_probes_;  // slots
+  bool is_stuck_ = false;
+  bool gives_life_signs_ = false;  // by the last probe
+};
+
+TEST_F(WriterStallsTest, AMemberStaysStalledOnANewStreamUntilItsSclRises) {
+  without_redo_ = {0};
+  Append({1});
+  RunFor(2500);
+  EXPECT_EQ(State(At(0, 0)), MemberState::kStreaming);
+  RunFor(600);
+  EXPECT_EQ(State(At(0, 0)), MemberState::kStalled);
+  EXPECT_THAT(reconnects, ::testing::ElementsAre("az1-a"));
+  Reconnect(At(0, 0));
+  Ack(At(0, 0), 40);
+  EXPECT_EQ(State(At(0, 0)), MemberState::kStalled) << "it answers, and has lost the batch";
+  Ack(At(0, 0), writer.head().value());
+  EXPECT_EQ(State(At(0, 0)), MemberState::kStreaming);
+}
+
+TEST_F(WriterStallsTest, AnIdleWriterNoticesBothPaths) {
+  without_redo_ = {0};
+  without_probes_ = {1};
+  RunFor(4500);
+  EXPECT_EQ(State(At(0, 0)), MemberState::kStalled);
+  EXPECT_EQ(State(At(0, 1)), MemberState::kStalled);
+  EXPECT_TRUE(gives_life_signs_);
+  without_redo_ = without_probes_ = {};
+  RunFor(1500);
+  EXPECT_EQ(State(At(0, 0)), MemberState::kStreaming);
+  EXPECT_EQ(State(At(0, 1)), MemberState::kStreaming);
+}
+
+TEST_F(WriterStallsTest, AMemberThatWorksThroughABacklogIsNotStalled) {
+  without_redo_ = {0};
+  std::vector<Lsn> commits;
+  for (int i = 0; i < 5; ++i) {
+    commits.push_back(Append({1}));
+    RunFor(100);
+  }
+  for (const Lsn commit : commits) {
+    RunFor(1500);
+    EXPECT_EQ(State(At(0, 0)), MemberState::kStreaming);
+    Ack(At(0, 0), commit.value());
+  }
+}
+
+TEST_F(WriterStallsTest, APauseOfTheWriterStallsNobody) {
+  Append({1});
+  Tick(now_ms_ + 3'600'000);
+  EXPECT_EQ(State(At(0, 0)), MemberState::kStreaming);
+  EXPECT_THAT(reconnects, ::testing::IsEmpty());
+}
+
+TEST_F(WriterStallsTest, AFullDiskIsNoStallButAFullBacklogIs) {
+  without_redo_ = {0, 1};
+  Append({1});
+  for (int second = 0; second < 5; ++second) {
+    Ack(At(0, 0), 40, absl::ResourceExhaustedError("full"));
+    Ack(At(0, 1), 40, absl::UnavailableError("too much waits for the disk"));
+    RunFor(1000);
+  }
+  EXPECT_EQ(State(At(0, 0)), MemberState::kNoSpace);
+  EXPECT_EQ(State(At(0, 1)), MemberState::kStalled);
+}
+
+TEST_F(WriterStallsTest, ReconnectionsThatDoNotHelpBecomeRarer) {
+  without_redo_ = {0};
+  Append({1, 11});
+  RunFor(60'000);
+  EXPECT_EQ(reconnects.size(), 5U) << "after 3, 6, 12, 24 and 48 s, for both groups together";
+  writer.MemberDown(At(0, 0));
+  EXPECT_EQ(State(At(0, 0)), MemberState::kStalled);
+  writer.MemberAbsent(At(0, 0));
+  EXPECT_EQ(State(At(0, 0)), MemberState::kDown);
+}
+
+TEST_F(WriterStallsTest, LifeSignsEndWhileAnyGroupIsBlocked) {
+  for (const int slot : {0, 2, 4}) writer.MemberDown(At(1, slot));
+  Append({11});
+  RunFor(2000);
+  ASSERT_TRUE(writer.Progress(0).blocked_group.has_value());
+  EXPECT_EQ(writer.Progress(0).blocked_group->pg, PgId(1));
+  EXPECT_EQ(writer.Progress(0).commit_wait, absl::Seconds(2));
+  EXPECT_TRUE(gives_life_signs_) << "a reconnection may still help";
+  RunFor(2000);
+  EXPECT_FALSE(gives_life_signs_);
+  Reconnect(At(1, 0));
+  RunFor(1000);
+  EXPECT_TRUE(gives_life_signs_);
+  EXPECT_EQ(writer.vdl(), writer.head());
+}
+
+TEST_F(WriterStallsTest, LifeSignsEndWhileTheWriterCannotReadOrIsStuck) {
+  without_probes_ = {0, 1, 2, 3};
+  RunFor(7500);
+  EXPECT_FALSE(gives_life_signs_);
+  without_probes_ = {};
+  RunFor(1500);
+  EXPECT_TRUE(gives_life_signs_);
+  is_stuck_ = true;
+  RunFor(4000);
+  EXPECT_FALSE(gives_life_signs_);
+}
+
+}  // namespace
+}  // namespace sextant::compute
