@@ -1,14 +1,14 @@
 #!/usr/bin/env bash
 # Brings deploy/docker-compose.yml up as a project of its own, and uses it as the manual says: zones fail under load, a
 # mariadb shell outlives the writer, the archive is restored, a zone grows, and the database is split. Then it empties
-# the volumes, adopts those of release 0.3.0, and runs binlog mode. Needs the image sextant:local (make image). Non-zero
-# on any surprise.
+# the volumes, adopts those of release 0.3.0, upgrades release 0.4.0, and runs binlog mode. Needs the image sextant:local
+# (make image). Non-zero on any surprise.
 set -euo pipefail
 cd "$(dirname "$0")"
 
 export COMPOSE_PROJECT_NAME="sextanttest$$" SEXTANT_PORT=0 SEXTANT_METRICS_PORT=0 \
   SEXTANT_READER_1_PORT=0 SEXTANT_READER_2_PORT=0 SEXTANT_SOURCE_PORT=0 SEXTANT_MYSQL_PORT=0 SEXTANT_HTTP_PORT=0
-image=${SEXTANT_IMAGE:-sextant:local} release=a761f1c
+image=${SEXTANT_IMAGE:-sextant:local}
 if docker compose version >/dev/null 2>&1; then compose=(docker compose); else compose=(docker-compose); fi
 compose() { "${compose[@]}" -f docker-compose.yml "$@"; }
 
@@ -221,15 +221,20 @@ docker logs "$(container init)" 2>&1 | grep "disks are mounted" || fail "init do
 ! sql "SELECT 1" 2>/dev/null || fail "there is a database"
 take_down
 
+# The image $COMPOSE_PROJECT_NAME gets the programs of a release where they are at hand, and else the present ones.
+build_release_image() { # commit
+  printf 'FROM %s\n' "$image" >"$scratch/Dockerfile"
+  if [[ -e ../../shared/releases/$1/bin.tar.zst ]]; then
+    mkdir -p "$scratch/release"
+    tar -xf "../../shared/releases/$1/bin.tar.zst" -C "$scratch/release" --transform 's|.*/||'
+    echo "COPY release/sextant* /usr/local/bin/" >>"$scratch/Dockerfile"
+  fi
+  docker image rm "$COMPOSE_PROJECT_NAME" >/dev/null 2>&1 || true
+  quietly docker build -t "$COMPOSE_PROJECT_NAME" "$scratch"
+}
+
 say "the volumes of release 0.3.0 open, with their users and certificates"
-# Its own programs where they are at hand. Otherwise the present ones run its static lists.
-printf 'FROM %s\n' "$image" >"$scratch/Dockerfile"
-if [[ -e ../../shared/releases/$release/bin.tar.zst ]]; then
-  mkdir "$scratch/release"
-  tar -xf "../../shared/releases/$release/bin.tar.zst" -C "$scratch/release" --transform 's|.*/||'
-  echo "COPY release/sextant* /usr/local/bin/" >>"$scratch/Dockerfile"
-fi
-quietly docker build -t "$COMPOSE_PROJECT_NAME" "$scratch"
+build_release_image a761f1c
 SEXTANT_IMAGE=$COMPOSE_PROJECT_NAME quietly "${compose[@]}" -f ../tests/deploy/docker-compose-0.3.0.yml up -d --no-build
 released() { inside writer sextant "$@" --endpoints writer:7200; }
 await "released cluster" released sql -e "CREATE TABLE IF NOT EXISTS t (id INTEGER PRIMARY KEY, v TEXT)"
@@ -242,6 +247,23 @@ expect "rows by the name reader-1" 1,2 "$(inside edge env SEXTANT_LOGIN="$login"
   sextant sql --endpoints reader-1:7200 --tls-ca /tls/ca.pem --mode csv -e "$rows" | last)"
 await "whole cluster" has_all_nodes
 await "restore of the adopted database" prints 1,2 restored
+take_down
+
+say "a cluster of release 0.4.0 is upgraded zone by zone"
+build_release_image f540fe2
+SEXTANT_IMAGE=$COMPOSE_PROJECT_NAME up
+await "whole cluster" has_all_nodes
+sql "CREATE TABLE t (id INTEGER PRIMARY KEY); INSERT INTO t VALUES (0)"
+is_upgraded() { # zone
+  sextant node list | awk -v zone="$1" '$2 == zone && $3 == "up" && $4 != "0.4.0"' | grep . && has_all_nodes
+}
+for zone in 1 2 3; do
+  up --no-deps "az$zone"
+  await "upgrade of az$zone" is_upgraded "az$zone"
+  await "commit after az$zone" sql "INSERT OR IGNORE INTO t VALUES ($zone)"
+done
+up
+await "rows through the new edge" prints 0,1,2,3 sql "$rows"
 take_down
 
 say "binlog mode: a source is killed, a replica takes over, the source returns as a replica"

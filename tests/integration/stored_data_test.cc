@@ -26,6 +26,7 @@ struct StoredData {
   std::string name;
   std::string archive;
   std::string queries;  // empty: queries.sql in the archive
+  std::vector<std::string> least_kinds = {"log", "binlog"};
 };
 void PrintTo(const StoredData& data, std::ostream* out) { *out << data.name; }
 
@@ -39,6 +40,11 @@ std::vector<StoredData> AllStoredData() {
   for (const std::string& commit : Releases()) {
     const std::string folder = ReleaseFolder(commit);
     all.push_back({"release_" + commit, folder + "/data.tar.zst", folder + "/queries.sql"});
+    if (!std::filesystem::exists(folder + "/more-data.tar.zst")) continue;
+    all.push_back({"release_" + commit + "_more",
+                   folder + "/more-data.tar.zst",
+                   folder + "/queries.sql",
+                   {"machines", "raw", "raw-backup", "unicode"}});
   }
   std::sort(all.begin(), all.end(), [](const auto& a, const auto& b) { return a.name < b.name; });
   return all;
@@ -75,6 +81,17 @@ class StoredDataTest : public ::testing::TestWithParam<StoredData> {
   // The rows, or the error.
   std::string Ask(const std::string& dir, const std::string& sql, const char* flags = "") const {
     const CommandResult result = Sextant(dir, Text("sql ", flags, " -e \"", sql, "\""));
+    return result.exit_code == 0 ? result.output : result.errors;
+  }
+  // Through the writer's MySQL port. The rows, or the error.
+  std::string AskMysql(const std::string& dir, const std::string& arguments) const {
+    const absl::StatusOr<cli::ClusterState> state = cli::LoadState(Path(dir));
+    if (!state.ok()) return state.status().ToString();
+    const std::string& address = state->writer().mysql;
+    const size_t colon = address.rfind(':');
+    const CommandResult result =
+        RunCommand(Text("mariadb --no-defaults --default-character-set=utf8mb4 -N -h ",
+                        address.substr(0, colon), " -P ", address.substr(colon + 1), arguments));
     return result.exit_code == 0 ? result.output : result.errors;
   }
   void ExpectAllAnswers(const std::string& dir) const {
@@ -145,9 +162,9 @@ class StoredDataTest : public ::testing::TestWithParam<StoredData> {
     Must("shards", "cluster kill all");
   }
   // The backup has one shard and keeps the shard keys, so it can be split again.
-  void CheckShardsRestore() const {
-    const std::string dir = "shards-restored";
-    Must(dir, "backup restore --from " + Path("shards-backup"));
+  void CheckShardsRestore(const std::string& from) const {
+    const std::string dir = from + "-restored";
+    Must(dir, "backup restore --from " + Path(from));
     EXPECT_EQ(Ask(dir, queries_[0]), Contents("shards.expected"));
     EXPECT_EQ(Ask(dir, "PRAGMA integrity_check"), "ok\n");
     Must(dir, "shard split 0");
@@ -157,22 +174,97 @@ class StoredDataTest : public ::testing::TestWithParam<StoredData> {
   }
   void CheckMysql() const {
     Must("mysql", "cluster up");
-    const absl::StatusOr<cli::ClusterState> state = cli::LoadState(Path("mysql"));
-    ASSERT_OK(state);
-    const std::string& address = state->writer().mysql;
-    const size_t colon = address.rfind(':');
-    const auto ask = [&](const std::string& input) {
-      const CommandResult result =
-          RunCommand(Text("mariadb --no-defaults --default-character-set=utf8mb4 -N -h ",
-                          address.substr(0, colon), " -P ", address.substr(colon + 1), input));
-      return result.exit_code == 0 ? result.output : result.errors;
-    };
-    EXPECT_EQ(ask(" <" + Path("mysql.sql")), Contents("mysql.expected"));
+    EXPECT_EQ(AskMysql("mysql", " <" + Path("mysql.sql")), Contents("mysql.expected"));
     // The stored definition still draws ids, rounds to the column's scale and ignores case.
-    EXPECT_EQ(ask(" -e \"INSERT INTO item(name, price) VALUES('Later', 7.005);"
-                  " SELECT id, price FROM item WHERE name = 'LATER'\""),
+    EXPECT_EQ(AskMysql("mysql",
+                       " -e \"INSERT INTO item(name, price) VALUES('Later', 7.005);"
+                       " SELECT id, price FROM item WHERE name = 'LATER'\""),
               "4\t7.01\n");
     Must("mysql", "cluster kill all");
+  }
+  void CheckUnicode() {
+    using ::testing::HasSubstr;
+    const auto ask = [this](const std::string& role, const std::string& input) {
+      const std::string login = Contents(Text("unicode.", role, ".login"));
+      const size_t colon = login.find(':');
+      return AskMysql("unicode",
+                      Text(" -u ", login.substr(0, colon), " -p",
+                           login.substr(colon + 1, login.find('\n') - colon - 1), input));
+    };
+    login_ = Text("SEXTANT_LOGIN_FILE=", Path("unicode.admin.login"), " ");
+    Must("unicode", "cluster up");
+    for (const char* role : {"admin", "reader"}) {
+      EXPECT_EQ(ask(role, " <" + Path("unicode.sql")), Contents("unicode.expected")) << role;
+    }
+    EXPECT_THAT(Sextant("unicode", "user list").output, HasSubstr("expires 2099-01-01"));
+    // The stored index is in today's order, and still ignores case and accents.
+    EXPECT_EQ(Ask("unicode", "PRAGMA integrity_check"), "ok\n");
+    EXPECT_THAT(ask("admin", " -e \"INSERT INTO word VALUES(9, 'UBER')\""), HasSubstr("1062"));
+    EXPECT_EQ(ask("admin",
+                  " -e \"INSERT INTO word VALUES(9, 'Été');"
+                  " SELECT id FROM word WHERE w = 'ete'\""),
+              "9\n");
+    Must("unicode", "cluster kill all");
+    login_.clear();
+  }
+  // The log has its records, its start and its cursor, and takes another record.
+  void ExpectRecords(const std::string& dir, const char* flags = "") const {
+    const std::string records = Contents("raw.expected");
+    const auto read = [&](const char* more) {
+      const CommandResult result = Sextant(dir, Text("log read orders ", more, " ", flags));
+      return result.exit_code == 0 ? result.output : result.errors;
+    };
+    EXPECT_EQ(read(""), records);
+    EXPECT_EQ(read("--from 1000 --limit 1"), "record 1001\n");
+    EXPECT_THAT(read("--from 999"), ::testing::HasSubstr("trimmed"));
+    EXPECT_EQ(read("--cursor billing --limit 1"), "record 1201\n");
+    std::ofstream(Path("later")) << "later\n";
+    Must(dir, Text("log append orders ", flags, " <", Path("later")));
+    EXPECT_EQ(read(""), records + "later\n");
+  }
+  void CheckRaw() const {
+    Must("raw", "cluster up");
+    ExpectRecords("raw", "--database events");
+    Must("raw", "cluster kill all");
+  }
+  void CheckRawRestore(const std::string& from) const {
+    const std::string dir = from + "-restored";
+    Must(dir, "backup restore --from " + Path(from));
+    ExpectRecords(dir);
+    Must(dir, "cluster kill all");
+  }
+  void CheckRawImport() const {
+    const std::string dir = "raw-imported";
+    Must(dir, "cluster up --engine raw --readers 0");
+    Must(dir, "volume import " + Path("raw-export/events.sparse"));
+    ExpectRecords(dir);
+    Must(dir, "cluster kill all");
+  }
+  void CheckMachines() const {
+    Must("machines", "cluster up");
+    EXPECT_EQ(Ask("machines", queries_[0]), Contents("machines.expected"));
+    EXPECT_THAT(Sextant("machines", "database show").output,
+                ::testing::ContainsRegex("mysql_isolation +on"))
+        << "the preset is innodb";
+    ExpectWrites("machines");
+    // The stored catalog takes a change, and the agents act on it.
+    Must("machines", "database create later --readers 0");
+    ExpectWrites("machines", "--database later");
+    Must("machines", "cluster kill all");
+  }
+  // The log is still kept for the consumer, and its schema note tells a drop from a rename.
+  void CheckNotes() const {
+    Must("notes", "cluster up");
+    EXPECT_THAT(Sextant("notes", "consumer list").output, ::testing::HasSubstr("server-2"));
+    const CommandResult changes =
+        Sextant("notes", Text("changes --no-follow --from $(cat ", Path("notes.from"), ")"));
+    const std::string expected = Contents("notes.expected");
+    // The last line is the position at the end, which a new writer moves.
+    EXPECT_THAT(changes.output, ::testing::StartsWith(expected.substr(0, expected.rfind('{'))))
+        << changes.errors;
+    ExpectWrites("notes");
+    EXPECT_EQ(Ask("notes", "PRAGMA integrity_check"), "ok\n");
+    Must("notes", "cluster kill all");
   }
 
   TemporaryFolder folder_;
@@ -185,7 +277,7 @@ TEST_P(StoredDataTest, OpensWhole) {
   for (const auto& entry : std::filesystem::directory_iterator(folder_.path())) {
     if (entry.is_directory()) names.push_back(entry.path().filename());
   }
-  EXPECT_THAT(names, ::testing::IsSupersetOf({"log", "binlog"}));
+  EXPECT_THAT(names, ::testing::IsSupersetOf(GetParam().least_kinds));
   for (const std::string& name : names) {
     SCOPED_TRACE(name);
     if (name == "log") {
@@ -200,10 +292,22 @@ TEST_P(StoredDataTest, OpensWhole) {
       CheckRegions();
     } else if (name == "shards") {
       CheckShards();
-    } else if (name == "shards-backup") {
-      CheckShardsRestore();
+    } else if (name == "shards-backup" || name == "shards-archive") {
+      CheckShardsRestore(name);
     } else if (name == "mysql") {
       CheckMysql();
+    } else if (name == "unicode") {
+      CheckUnicode();
+    } else if (name == "raw") {
+      CheckRaw();
+    } else if (name == "raw-backup" || name == "raw-archive") {
+      CheckRawRestore(name);
+    } else if (name == "raw-export") {
+      CheckRawImport();
+    } else if (name == "machines") {
+      CheckMachines();
+    } else if (name == "notes") {
+      CheckNotes();
     } else {
       ADD_FAILURE() << "this test has no check for the stored data " << name;
     }

@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <csignal>
 #include <cstdlib>
 #include <filesystem>
@@ -68,6 +69,15 @@ class UpgradeTest : public ::testing::TestWithParam<std::string> {
     }
   }
 
+  // Every writer that opens the volume takes the next epoch.
+  static uint64_t HighestEpoch(const std::vector<std::string>& endpoints) {
+    uint64_t epoch = 0;
+    for (const auto& answer : admin::AskEach(endpoints)) {
+      if (answer.status.ok()) epoch = std::max(epoch, answer.status->epoch());
+    }
+    return epoch;
+  }
+
   static std::string ReadFile(const std::string& path) {
     std::ifstream file(path);
     return {std::istreambuf_iterator<char>(file), {}};
@@ -89,22 +99,29 @@ TEST_P(UpgradeTest, FromAReleaseAndBackUnderLoad) {
   ASSERT_OK(Ledger::Create(endpoints[0]));
   Ledger ledger(endpoints, /*threads=*/2, Ledger::BackgroundRest());
   ASSERT_OK(ledger.WaitForProgress(50));
+  const uint64_t epoch = HighestEpoch(endpoints);
 
   ASSERT_TRUE(Succeeds(Sextant(Text("cluster upgrade --to ", new_))));
   ExpectAllRun(directory_, new_);
   ASSERT_OK(ledger.WaitForProgress(50));
+  EXPECT_EQ(HighestEpoch(endpoints), epoch + 1) << "one promotion, and no failover";
   for (const char* command : {"sql -e 'SELECT 1'", "cluster status", "segment status"}) {
     EXPECT_TRUE(Succeeds(OldSextant(command))) << "the old command: " << command;
   }
   ASSERT_TRUE(Succeeds(Sextant("cluster upgrade --back")));
   ExpectAllRun(directory_, old_);
   ASSERT_OK(ledger.WaitForProgress(50));
+  EXPECT_EQ(HighestEpoch(endpoints), epoch + 2) << "one more promotion, and no failover";
   ledger.Stop();
   EXPECT_OK(ledger.Verify(cli::LoadState(directory_)->writer().listen));
 }
 
+INSTANTIATE_TEST_SUITE_P(Releases, UpgradeTest, ::testing::ValuesIn(Releases()), NameOfRelease);
+
+using WithoutJournalTest = UpgradeTest;
+
 // A release that ignored the journal would serve a volume without its newest commits.
-TEST_P(UpgradeTest, AReleaseOpensAStorageDirectoryOnlyAfterACleanStop) {
+TEST_P(WithoutJournalTest, AReleaseOpensAStorageDirectoryOnlyAfterACleanStop) {
   ASSERT_TRUE(Succeeds(OldSextant("cluster up --segment-size 64MiB")));
   ASSERT_TRUE(Succeeds(OldSextant("cluster down")));
   ASSERT_TRUE(Succeeds(Sextant("cluster up")));
@@ -124,7 +141,25 @@ TEST_P(UpgradeTest, AReleaseOpensAStorageDirectoryOnlyAfterACleanStop) {
   EXPECT_THAT(OldSextant("sql -e 'SELECT a FROM t'").output, ::testing::HasSubstr("42"));
 }
 
-INSTANTIATE_TEST_SUITE_P(Releases, UpgradeTest, ::testing::ValuesIn(Releases()), NameOfRelease);
+INSTANTIATE_TEST_SUITE_P(Releases, WithoutJournalTest,
+                         ::testing::Values("2d756be", "bc3070b", "a761f1c"), NameOfRelease);
+
+using WithJournalTest = UpgradeTest;
+
+TEST_P(WithJournalTest, EachReleaseReadsTheJournalOfTheOtherAfterACrash) {
+  ASSERT_TRUE(Succeeds(OldSextant("cluster up --readers 0 --segment-size 64MiB")));
+  ASSERT_TRUE(Succeeds(OldSextant("sql -e 'CREATE TABLE t(a); INSERT INTO t VALUES (40)'")));
+  ASSERT_TRUE(Succeeds(OldSextant("cluster kill all")));
+  ASSERT_TRUE(Succeeds(Sextant("cluster up")));
+  ExpectAllRun(directory_, new_);
+  ASSERT_TRUE(Succeeds(Sextant("sql -e 'INSERT INTO t VALUES (2)'")));
+  ASSERT_TRUE(Succeeds(Sextant("cluster kill all")));
+  ASSERT_TRUE(Succeeds(OldSextant("cluster up")));
+  ExpectAllRun(directory_, old_);
+  EXPECT_EQ(OldSextant("sql -e 'SELECT sum(a) FROM t'").output, "42\n");
+}
+
+INSTANTIATE_TEST_SUITE_P(Releases, WithJournalTest, ::testing::Values("f540fe2"), NameOfRelease);
 
 using RegionUpgradeTest = UpgradeTest;
 

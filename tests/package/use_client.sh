@@ -24,6 +24,7 @@ project cmake 'find_package(Sextant 0.1 REQUIRED)' -DCMAKE_PREFIX_PATH="$prefix"
 cmake --build cmake/build >/dev/null
 mv cmake/build/app by-cmake
 project lower-case 'find_package(sextant 0.3 REQUIRED)' -DCMAKE_PREFIX_PATH="$prefix"
+project last-release 'find_package(Sextant 0.4 REQUIRED)' -DCMAKE_PREFIX_PATH="$prefix"
 
 # A checkout inside another project asks for nothing that servers and tests need. Only configured: by-fetch is compiled.
 without=()
