@@ -13,6 +13,7 @@
 #include "cli/command/usage_error.h"
 #include "cli/fleet/agent/start_command.h"
 #include "common/base/status.h"
+#include "common/rpc/end_process.h"
 #include "common/rpc/flags.h"
 #include "common/rpc/logging.h"
 #include "sql/sqlite/version.h"
@@ -106,4 +107,4 @@ int Main(int argc, char** argv) {
 }  // namespace
 }  // namespace sextant::cli
 
-int main(int argc, char** argv) { return sextant::cli::Main(argc, argv); }
+int main(int argc, char** argv) { sextant::rpc::EndProcess(sextant::cli::Main(argc, argv)); }

@@ -72,8 +72,8 @@ class NetworkTransport final : public Transport {
 }  // namespace
 
 Transport& Network() {
-  static NetworkTransport transport(OpenSession);
-  return transport;
+  static auto* const transport = new NetworkTransport(OpenSession);  // threads may outlive main()
+  return *transport;
 }
 
 std::unique_ptr<Transport> NewNetwork(SessionOpener open) {

@@ -77,6 +77,12 @@ void Database::FetchAhead(uint64_t first, uint64_t count, uint64_t read_point) {
   changed_.notify_all();
 }
 
+void Database::StopFetchingAhead(Instant deadline) {
+  std::unique_lock lock(mutex_);
+  can_fetch_ahead_ = false;
+  changed_.wait_until(lock, deadline, [this] { return ahead_.empty(); });
+}
+
 void Database::RunAhead() {
   std::unique_lock lock(mutex_);
   for (;;) {

@@ -35,6 +35,8 @@ class Database {
   absl::StatusOr<PageRef> Read(uint64_t page, uint64_t read_point);
   // Starts fetching pages that will be wanted soon.
   void FetchAhead(uint64_t first, uint64_t count, uint64_t read_point);
+  // Starts no further fetches, and waits for those under way until `deadline`.
+  void StopFetchingAhead(Instant deadline);
 
   PageSource& source() { return *source_; }
   ReadHolds& holds() { return holds_; }

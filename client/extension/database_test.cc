@@ -64,6 +64,15 @@ TEST_F(DatabaseTest, PagesThatWereFetchedAheadAreNotReadAgain) {
   EXPECT_EQ(source_->ranges(), 1);
 }
 
+TEST_F(DatabaseTest, NoFetchIsUnderWayOrBeginsAfterAStop) {
+  for (const uint64_t first : {1, 1001, 2001}) database_.FetchAhead(first, 1000, 20);
+  database_.StopFetchingAhead(Instant::Max());
+  EXPECT_EQ(source_->ranges(), 3);
+  database_.FetchAhead(3001, 8, 20);
+  ASSERT_OK(database_.Read(3001, 20).status());
+  EXPECT_EQ(source_->ranges(), 3);
+}
+
 TEST_F(DatabaseTest, ANodeThatLagsTakesNobodyBack) {
   source_->Show(10);
   run::Thread later([this] {

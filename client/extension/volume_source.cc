@@ -1,6 +1,7 @@
 // See volume_source.h.
 #include "client/extension/volume_source.h"
 
+#include <cstdlib>
 #include <map>
 #include <mutex>
 #include <tuple>
@@ -14,6 +15,7 @@ namespace {
 
 // For a page, while another writer is found. SQLite cannot be interrupted meanwhile.
 constexpr absl::Duration kTimeout = absl::Seconds(30);
+constexpr absl::Duration kExitTimeout = absl::Seconds(2);
 
 class VolumeSource final : public PageSource {
  public:
@@ -74,6 +76,16 @@ absl::StatusOr<Opened> OpenVolume(const Place& place) {
   // of the last one. Never destroyed, for threads may outlive main().
   static auto* const mutex = new std::mutex;
   static auto* const all = new std::map<std::pair<std::string, client::Preference>, Known>;
+  // A program that has used OpenSSL before it loaded the extension frees OpenSSL's state at exit.
+  // Exit handlers run in reverse order, so this one ends the fetches before that.
+  [[maybe_unused]] static const int kRegistered = std::atexit([] {
+    if (IsForked()) return;
+    const Instant deadline = run::Now() + kExitTimeout;
+    std::lock_guard lock(*mutex);
+    for (const auto& [name, known] : *all) {
+      if (known.database != nullptr) known.database->StopFetchingAhead(deadline);
+    }
+  });
   std::shared_ptr<VolumeSource> source;
   {
     std::lock_guard lock(*mutex);

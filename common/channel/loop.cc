@@ -40,7 +40,8 @@ Loop::Loop(const char* name, int most_silent)
 
 std::shared_ptr<Loop> Loop::Shared(const char* name) {
   static std::mutex mutex;
-  static std::map<std::string_view, std::weak_ptr<Loop>> loops;
+  // It is never destroyed, because threads may outlive main().
+  static auto& loops = *new std::map<std::string_view, std::weak_ptr<Loop>>;
   std::lock_guard lock(mutex);
   std::shared_ptr<Loop> loop = loops[name].lock();
   if (loop == nullptr) loops[name] = loop = std::make_shared<Loop>(name, kMostSilent);

@@ -9,6 +9,7 @@
 #include <grpcpp/security/tls_credentials_options.h>
 #include <grpcpp/server_context.h>
 #include <openssl/bio.h>
+#include <openssl/crypto.h>
 #include <openssl/pem.h>
 #include <openssl/x509.h>
 
@@ -23,6 +24,12 @@ namespace sextant::rpc {
 namespace {
 
 constexpr unsigned kLookEverySeconds = 1;
+
+// OpenSSL frees its state in an exit handler, while gRPC's threads and those of live clients still
+// use it. Only its first caller can prevent that, so this runs before all static constructors.
+[[gnu::constructor(101)]] void KeepOpenSslAtExit() {
+  OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
+}
 
 struct Tls {
   TlsFiles files;

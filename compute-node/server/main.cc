@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "common/base/status.h"
+#include "common/rpc/end_process.h"
 #include "common/rpc/flags.h"
 #include "common/rpc/logging.h"
 #include "common/rpc/server.h"
@@ -59,4 +60,4 @@ int Main(int argc, char** argv) {
 }  // namespace
 }  // namespace sextant::server
 
-int main(int argc, char** argv) { return sextant::server::Main(argc, argv); }
+int main(int argc, char** argv) { sextant::rpc::EndProcess(sextant::server::Main(argc, argv)); }

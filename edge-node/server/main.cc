@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "common/base/status.h"
+#include "common/rpc/end_process.h"
 #include "common/rpc/flags.h"
 #include "common/rpc/logging.h"
 #include "common/rpc/server.h"
@@ -54,9 +55,9 @@ int Main(int argc, char** argv) {
 
 int main(int argc, char** argv) {
   try {
-    return sextant::edge::Main(argc, argv);
+    sextant::rpc::EndProcess(sextant::edge::Main(argc, argv));
   } catch (const std::exception& error) {  // of a library; none of ours throws
     std::cerr << "sextant-edge-node: " << error.what() << "\n";
-    return sextant::rpc::kExitFailure;
+    sextant::rpc::EndProcess(sextant::rpc::kExitFailure);
   }
 }

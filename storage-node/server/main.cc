@@ -14,6 +14,7 @@
 
 #include "common/base/status.h"
 #include "common/file/directory_origin.h"
+#include "common/rpc/end_process.h"
 #include "common/rpc/flag_checks.h"
 #include "common/rpc/flags.h"
 #include "common/rpc/logging.h"
@@ -232,4 +233,4 @@ int Main(int argc, char** argv) {
 }  // namespace
 }  // namespace sextant::storage
 
-int main(int argc, char** argv) { return sextant::storage::Main(argc, argv); }
+int main(int argc, char** argv) { sextant::rpc::EndProcess(sextant::storage::Main(argc, argv)); }

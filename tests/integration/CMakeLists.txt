@@ -87,6 +87,18 @@ add_test(NAME one_address
          COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/one_address_test.py ${SEXTANT_TEST_PROGRAMS})
 set_tests_properties(one_address PROPERTIES TIMEOUT 600 LABELS integration)
 
+# The command, a program with the client library and one with the SQLite extension exit while threads use TLS.
+add_executable(exiting_client exiting_client.cc)
+target_link_libraries(exiting_client PRIVATE sextant_options sextant_client OpenSSL::SSL)
+set_target_properties(exiting_client PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/test-bin)
+if(NOT SEXTANT_SANITIZER)
+  set(LOADABLE_EXTENSION $<TARGET_FILE:sextant_sqlite>)
+endif()
+add_test(NAME exits
+         COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/exit_test.py ${SEXTANT_TEST_PROGRAMS}
+                 $<TARGET_FILE:exiting_client> ${LOADABLE_EXTENSION})
+set_tests_properties(exits PROPERTIES TIMEOUT 600 LABELS integration)
+
 # A table larger than the page cache, by page channels and by gRPC.
 add_test(NAME page_channels
          COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/page_channels_test.py ${SEXTANT_TEST_PROGRAMS})
