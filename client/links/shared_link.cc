@@ -195,17 +195,19 @@ absl::StatusOr<std::unique_ptr<SqlStream>> SharedLink::Open(bool needs_writer, I
   return session;
 }
 
-void SharedLink::Tick() {
+bool SharedLink::Tick() {
   const SessionInboxes::Facts now = facts();
   const bool is_silent = std::exchange(frames_seen_, now.frames) == now.frames;
   idle_ticks_ = is_silent ? idle_ticks_ + 1 : 0;
   awaited_ticks_ = is_silent && now.is_awaited ? awaited_ticks_ + 1 : 0;
-  if (awaited_ticks_ >= kLostAfter) {
+  const bool is_lost = awaited_ticks_ >= kLostAfter;
+  if (is_lost) {
     connection_->End(absl::UnavailableError("the node does not answer"));
   } else if (awaited_ticks_ == kAskAwaitedAfter ||
              (is_silent && idle_ticks_ % kAskIdleEvery == 0)) {
     connection_->Send(FrameKind::kLifeSign, std::make_shared<const std::string>());
   }
+  return is_lost;
 }
 
 }  // namespace sextant::client

@@ -30,8 +30,10 @@ class SharedLink : public std::enable_shared_from_this<SharedLink> {
   // A session is used without a wait for the node's consent, and a refusal then ends it in order.
   // Only a node that has refused one lately is waited for.
   absl::StatusOr<std::unique_ptr<SqlStream>> Open(bool needs_writer, Instant deadline);
-  // Every second: asks a silent node for a life sign, and ends the link if none comes.
-  void Tick();
+  // Every second: asks a silent node for a life sign, and ends the link if none comes. Returns
+  // whether it has ended the link.
+  bool Tick();
+  const std::string& address() const { return address_; }
   SessionInboxes::Facts facts() const { return inboxes_->facts(); }
 
  private:

@@ -123,11 +123,17 @@ void SharedLinks::Tick() {
     return !node.is_connecting && run::Now() - node.wanted_at > kUnwantedLimit &&
            std::ranges::none_of(node.links, SessionsOf);
   });
-  std::erase_if(all_, [](const std::weak_ptr<SharedLink>& known) {
+  std::erase_if(all_, [](const std::weak_ptr<SharedLink>& known) { return known.expired(); });
+  for (const std::weak_ptr<SharedLink>& known : all_) {
     const std::shared_ptr<SharedLink> link = known.lock();
-    if (link != nullptr) link->Tick();
-    return link == nullptr;
-  });
+    if (link == nullptr || !link->Tick()) continue;
+    // The node's other links take the same way, and each would cost a session the same wait. Those
+    // that have replaced a retired link are newer than its silence.
+    const auto node = nodes_.find(link->address());
+    if (node != nodes_.end() && std::ranges::count(node->second.links, link) > 0) {
+      node->second.links.clear();
+    }
+  }
 }
 
 Transport& SharedNetwork() {

@@ -7,8 +7,10 @@
 #include <future>
 
 #include "absl/time/clock.h"
+#include "cli/cluster/relay.h"
 #include "common/base/text.h"
 #include "sql/session/memory_budget.h"
+#include "tests/support/await.h"
 #include "tests/support/two_nodes_testing.h"
 
 namespace sextant::client {
@@ -159,6 +161,26 @@ TEST_P(SharedLinksTest, ABrokenLinkPromisesNothingOfItsRequests) {
   EXPECT_FALSE(streams[0]->is_unanswered_unbegun());
   EXPECT_FALSE(streams[1]->Receive(&response));
   EXPECT_FALSE(Start(*streams[1], "SELECT 1"));
+}
+
+TEST_P(SharedLinksTest, OneSilentLinkRetiresAllLinksOfItsNode) {
+  const auto relay = fault::Relay::Start().value();
+  const std::string way = Text("ipv4:127.0.0.1:", *relay->AddLink("edge", "a", node_.address()));
+  const auto open = [&] {
+    return links_.Open({node_.address(), way}, absl::Now() + absl::Seconds(60)).value();
+  };
+  const Stream transaction = open();
+  ASSERT_EQ(Ask(*transaction, "BEGIN READ ONLY"), "");
+  ASSERT_TRUE(
+      testing::Await([&] { return links_.size(node_.address()) == SharedLinks::kLinksOfNode; }));
+
+  ASSERT_OK(relay->Set("edge", "a", {.there = {.is_stalled = true}}));
+  EXPECT_THAT(Ask(*open(), "SELECT 'here'"), HasSubstr("does not answer"));
+  EXPECT_EQ(links_.size(node_.address()), 0) << "the next session gets a new link";
+
+  relay->HealAll();
+  EXPECT_EQ(Ask(*open(), "SELECT 'here'"), "here");
+  EXPECT_EQ(Ask(*transaction, "COMMIT"), "") << "an idle transaction outlasts a pause";
 }
 
 INSTANTIATE_TEST_SUITE_P(Ways, SharedLinksTest,

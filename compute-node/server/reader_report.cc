@@ -64,7 +64,7 @@ void FillReaderStatus(const compute::ReaderStatus& status, v1::ComputeStatus* ou
 std::vector<MetricFamily> ReaderMetrics(const compute::ReaderVolume& volume) {
   const compute::ReaderStatus status = volume.status();
   std::vector<MetricFamily> families = {
-      Gauge("sextant_replica_is_following", "1 while connected to the writer's redo stream",
+      Gauge("sextant_replica_is_following", "1 while the writer's redo stream arrives",
             status.is_following),
       Gauge("sextant_volume_epoch", "Volume epoch of the writer that is followed",
             status.epoch.value()),

@@ -11,6 +11,11 @@
 #include "spdlog/spdlog.h"
 
 namespace sextant::compute {
+namespace {
+
+constexpr char kWriterIsSilent[] = "nothing has come from the writer for several seconds";
+
+}  // namespace
 
 ReaderVolume::ReaderVolume(ReaderVolumeOptions options,
                            std::vector<std::unique_ptr<StoragePeer>> peers,
@@ -224,7 +229,7 @@ void ReaderVolume::Tick() {
   }
   std::vector<WaitRelease> releases;
   ReadsWarning warning;
-  bool connects = false, gives_up = false;
+  bool connects = false, gives_up = false, was_following = false;
   absl::Duration tick = options_.tick;
   {
     std::lock_guard lock(mutex_);
@@ -242,8 +247,12 @@ void ReaderVolume::Tick() {
     } else if (is_connecting_ && now - heard_at_ > options_.stream_timeout) {
       gives_up = true;
       heard_at_ = now;
+      // The end of the stream may never come, if the threads that would deliver it are stuck.
+      was_following = std::exchange(is_following_, false);
+      if (was_following) detail_ = kWriterIsSilent;
     }
   }
+  if (was_following) spdlog::warn("reader is cut off{}", rpc::Fields("error", kWriterIsSilent));
   Log(warning, options_.name_sessions);
   if (gives_up) source_->Close();
   if (connects) Connect();

@@ -42,13 +42,28 @@ std::vector<std::string> RegionBook::NodesAt(const std::string& endpoint) const 
   return nodes.empty() ? std::vector{endpoint} : nodes;
 }
 
+bool RegionBook::IsCutOff(const std::string& address) const {
+  return reports_.at(address).phase == NodePhase::kCutOff;
+}
+
+std::vector<std::string> RegionBook::NodesForReads(auth::Target target) const {
+  const std::vector<std::string> all = book_.Choices(client::Preference::kReader, target);
+  std::vector<std::string> current = all;
+  std::erase_if(current, [this](const std::string& address) { return IsCutOff(address); });
+  if (!current.empty()) return current;
+  const std::optional<std::string> writer = book_.Writer();
+  return writer.has_value() && !auth::OnlyReads(target) ? std::vector{*writer} : all;
+}
+
 std::optional<Measurement> RegionBook::EndRound() {
   std::optional<Measurement> measured = std::exchange(round_, std::nullopt);
   if (!measured.has_value()) return measured;
   const std::optional<std::string> writer = book_.Writer();
   if (writer.has_value()) measured->epoch = reports_.at(*writer).epoch;
-  const auto has = [this](auth::Target target) {
-    return !book_.Choices(client::Preference::kReader, target).empty();
+  const auto has = [&](auth::Target target) {
+    const std::vector<std::string> nodes = NodesForReads(target);
+    if (!nodes.empty() && IsCutOff(nodes.front())) measured->cut_off.insert(target);
+    return !nodes.empty();
   };
   measured->serves = has(auth::Target::kAny);
   measured->has_reader = has(auth::Target::kReplica);
@@ -60,8 +75,9 @@ std::optional<Measurement> RegionBook::EndRound() {
 
 std::optional<client::NodeReport> RegionBook::Pick(bool needs_writer, Prng* prng,
                                                    auth::Target target) const {
-  const std::vector<std::string> choices = book_.Choices(
-      needs_writer ? client::Preference::kWriter : client::Preference::kReader, target);
+  const std::vector<std::string> choices = needs_writer && !auth::OnlyReads(target)
+                                               ? book_.Choices(client::Preference::kWriter, target)
+                                               : NodesForReads(target);
   if (choices.empty()) return std::nullopt;
   return reports_.at(choices[prng->Below(choices.size())]);
 }

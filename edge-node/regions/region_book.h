@@ -38,6 +38,10 @@ class RegionBook {
   const std::map<std::string, client::NodeReport>& reports() const { return reports_; }
 
  private:
+  // The nodes for reads: readers that follow, or else the writer, or else cut-off readers.
+  std::vector<std::string> NodesForReads(auth::Target target) const;
+  bool IsCutOff(const std::string& address) const;
+
   client::NodeBook book_;
   std::map<std::string, client::NodeReport> reports_;
   std::set<std::string> answered_;    // addresses of nodes

@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <set>
 #include <string>
 
 #include "client/node_report.h"
@@ -35,6 +36,40 @@ TEST(RegionBook, AnEdgeWhoseOwnLoginHasATargetUsesNoNode) {
     EXPECT_EQ(book.EndRound().has_value(), target == "any");
   }
   EXPECT_THAT(book.reports().at("a:1").said, testing::HasSubstr("own login has a target"));
+}
+
+TEST(RegionBook, ReadsGoToFollowingReadersThenToTheWriterThenToCutOffReaders) {
+  RegionBook book({"w:1", "a:1", "b:1"});
+  const auto says = [&](const std::string& address, const char* role, const char* phase) {
+    v1::ComputeStatus status;
+    status.set_role(role);
+    status.set_phase(phase);
+    status.set_takes_edges(true);
+    book.Heard(client::ReportOf({address, status}), absl::Milliseconds(1));
+  };
+  const auto picks = [&](auth::Target target = auth::Target::kAny) {
+    Prng prng(1);
+    std::set<std::string> picked;
+    for (int i = 0; i < 50; ++i) picked.insert(book.Pick(false, &prng, target)->address);
+    return picked;
+  };
+  using ::testing::ElementsAre;
+  says("w:1", "writer", "open");
+  says("a:1", "reader", "cut-off");
+  says("b:1", "reader", "following");
+  EXPECT_THAT(picks(), ElementsAre("b:1"));
+  EXPECT_THAT(picks(auth::Target::kReplica), ElementsAre("b:1"));
+  EXPECT_THAT(book.EndRound()->cut_off, ElementsAre());
+
+  says("b:1", "reader", "cut-off");
+  EXPECT_THAT(picks(), ElementsAre("w:1"));
+  EXPECT_THAT(picks(auth::Target::kReplica), ElementsAre("a:1", "b:1")) << "never the writer";
+  EXPECT_THAT(book.EndRound()->cut_off, ElementsAre(auth::Target::kReplica));
+
+  says("w:1", "writer", "fenced");
+  EXPECT_THAT(picks(), ElementsAre("a:1", "b:1"));
+  EXPECT_THAT(book.EndRound()->cut_off,
+              ::testing::UnorderedElementsAre(auth::Target::kAny, auth::Target::kReplica));
 }
 
 }  // namespace

@@ -33,6 +33,7 @@ void Router::Measured(const std::string& region, const Measurement& measurement)
   known.serves = measurement.serves;
   known.has_reader = measurement.has_reader;
   known.has_read_only_reader = measurement.has_read_only_reader;
+  known.cut_off = measurement.cut_off;
   known.epoch = measurement.epoch;
   known.volume = measurement.volume;
   known.claim = measurement.claim;
@@ -154,7 +155,12 @@ const std::string* Router::Writer() const {
   return writer;
 }
 
-Decision Router::TellWhy(std::string_view what, const std::vector<std::string>& regions) const {
+bool Router::IsStale(const Region& region, auth::Target target) const {
+  return region.cut_off.contains(target) && Writer() != nullptr;
+}
+
+Decision Router::TellWhy(std::string_view what, const std::vector<std::string>& regions,
+                         auth::Target target) const {
   if (regions.empty()) {
     return {.kind = Decision::kRefuse, .why = absl::UnavailableError("the route has no region")};
   }
@@ -163,8 +169,10 @@ Decision Router::TellWhy(std::string_view what, const std::vector<std::string>& 
   for (const std::string& name : regions) {
     names += Text(names.empty() ? "" : ", ", name);
     is_any_there |= Answers(name);
-    if (!Answers(name) || !IsOutdated(name)) continue;
+    if (!Answers(name)) continue;
     const Region& region = regions_.at(name);
+    if (IsStale(region, target)) names += " (its readers are cut off from the writer)";
+    if (!IsOutdated(name)) continue;
     names += Text(" (at epoch ", region.claim.epoch, ", but a promotion has reached epoch ",
                   claims_.Of(region.volume).epoch, ": see docs/guides/regions.md)");
   }
@@ -199,8 +207,8 @@ Decision Router::Choose(const Query& query, Instant now) const {
   std::vector<const std::string*> serving;
   for (const std::string& name : route->regions) {
     const Region* const region = Answering(name);
-    if (region != nullptr && region->Serves(query.target) && !IsOutdated(name))
-      serving.push_back(&name);
+    if (region == nullptr || !region->Serves(query.target)) continue;
+    if (!IsOutdated(name) && !IsStale(*region, query.target)) serving.push_back(&name);
   }
   for (const std::string* const name : serving) {
     // What was committed was committed there.
@@ -215,7 +223,7 @@ Decision Router::Choose(const Query& query, Instant now) const {
                      ? Text("the login has the target ", auth::TargetName(query.target),
                             ", and no region of its route has ", auth::NodeOfTarget(query.target))
                      : "no region of the route is serving",
-                 route->regions);
+                 route->regions, query.target);
 }
 
 std::map<std::string, Router::RegionView> Router::regions() const {
@@ -225,7 +233,7 @@ std::map<std::string, Router::RegionView> Router::regions() const {
     RegionView& view = views[name];
     if (region.answers) view.latency = LatencyOf(region);
     view.is_outdated = IsOutdated(name);
-    view.serves = region.serves && !view.is_outdated;
+    view.serves = region.serves && !view.is_outdated && !IsStale(region, auth::Target::kAny);
     view.writes = writer != nullptr && name == *writer;
     view.reached = region.reached;
   }

@@ -8,6 +8,7 @@
 //   - A login with the target `replica` or `read-only` goes to the first region of its route that
 //   has
 //     such a reader, with all that it asks.
+//   - Readers that are cut off get queries only while no region has an open writer.
 //   - What writes goes to the region that writes, in the route or not.
 //   - A region that was seen not to reach an LSN is passed over for queries that need it, until it
 //     has.
@@ -20,6 +21,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -48,6 +50,7 @@ struct Measurement {
   VolumeId volume = {};
   volume::RegionClaim claim = {};  // the newest that its nodes know of; epoch 0: they do not say
   bool has_reader = false, has_read_only_reader = false;
+  std::set<auth::Target> cut_off = {};  // the targets that only cut-off readers would serve
 };
 
 struct RouterOptions {
@@ -136,6 +139,7 @@ class Router {
     int misses = 0;
     bool answers = false;
     bool serves = false, has_reader = false, has_read_only_reader = false;
+    std::set<auth::Target> cut_off;
 
     bool Serves(auth::Target target) const {
       if (target == auth::Target::kReadOnly) return has_read_only_reader;
@@ -153,9 +157,12 @@ class Router {
   void SortAll();
   const Route* Find(std::string_view user, Instant now) const;
   const std::string* Writer() const;
+  // Whether the region would answer from data that falls ever further behind an open writer.
+  bool IsStale(const Region& region, auth::Target target) const;
   Decision ChooseWriter() const;
   // For a query that none of `regions` takes now.
-  Decision TellWhy(std::string_view what, const std::vector<std::string>& regions) const;
+  Decision TellWhy(std::string_view what, const std::vector<std::string>& regions,
+                   auth::Target target = auth::Target::kAny) const;
 
   const RouterOptions options_;
   std::map<std::string, Region> regions_;

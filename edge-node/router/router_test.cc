@@ -65,6 +65,26 @@ TEST_F(RouterTest, ATargetGoesToTheNearestRegionWithSuchANode) {
   EXPECT_EQ(Read(), "eu");
 }
 
+TEST_F(RouterTest, CutOffReadersGetReadsOnlyWhileThereIsNoWriter) {
+  MeasureAll();
+  const auto read_at_replica = [this] {
+    return Told(router_.Choose({.target = auth::Target::kReplica}, kNow));
+  };
+  router_.Measured("eu", {.latency = absl::Milliseconds(10),
+                          .has_reader = true,
+                          .cut_off = {auth::Target::kAny, auth::Target::kReplica}});
+  EXPECT_EQ(Read(), "us");
+  EXPECT_FALSE(router_.regions()["eu"].serves);
+  EXPECT_EQ(read_at_replica(),
+            "the login has the target replica, and no region of its route has an ordinary "
+            "reader: eu (its readers are cut off from the writer), us, ap");
+  router_.Refused("us");
+  EXPECT_EQ(Read(), "eu");
+  EXPECT_EQ(read_at_replica(), "eu");
+  MeasureAll();
+  EXPECT_EQ(Read(), "eu") << "its reader follows again";
+}
+
 TEST_F(RouterTest, NeverGoesBackToAnOlderClaim) {
   const auto shows = [this](const std::string& region, uint64_t epoch, bool writes) {
     router_.Measured(region, {.epoch = writes ? std::optional(epoch) : std::nullopt,

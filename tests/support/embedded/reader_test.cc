@@ -177,6 +177,17 @@ TEST_F(ReaderTest, CutOffItServesItsLastVdlAndItsLagIsUnknown) {
   EXPECT_TRUE(reader().status().lag_us.has_value());
 }
 
+TEST_F(ReaderTest, OneWhoseStreamIsFrozenDoesNotSayThatItFollows) {
+  Start();
+  ASSERT_EQ(Shows(Write(1)), absl::OkStatus());
+  cluster_->reader_faults("reader-1").SetPaused(true);  // not even the stream's end is delivered
+  ASSERT_TRUE(Await([&] { return !reader().status().is_following; }));
+  EXPECT_THAT(reader().status().detail, HasSubstr("nothing has come from the writer"));
+  cluster_->reader_faults("reader-1").SetPaused(false);
+  ASSERT_EQ(Shows(Write(2)), absl::OkStatus());
+  EXPECT_TRUE(Await([&] { return reader().status().is_following; }));
+}
+
 TEST_F(ReaderTest, ANewWriterIsFollowedAndALongReadOutlivesTheChange) {
   Start();
   const Lsn token = Write(1);
