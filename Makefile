@@ -27,7 +27,7 @@ demo: ## Runs a cluster, real SQL, and the loss of an availability zone; cleans 
 	@deploy/demo.sh
 
 test: build ## Runs every test (unit, integration, lint)
-	@ctest --test-dir $(BUILD) -j $(TEST_JOBS) --output-on-failure
+	@TEST_SEXTANT_FORBID_WAITS=1 ctest --test-dir $(BUILD) -j $(TEST_JOBS) --output-on-failure
 
 test-compat: ## Tests against real outside programs (tests/compat), which it installs
 	@deploy/install-deps.sh --compat

@@ -2,8 +2,10 @@
 #include <iostream>
 #include <memory>
 
+#include "absl/strings/str_join.h"
 #include "cli/command/context.h"
 #include "client/admin/status_client.h"
+#include "common/base/printable.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
@@ -16,11 +18,23 @@ struct PingFlags {
   int timeout_ms = 2000;
 };
 
+// Empty if there are none, or if the server is neither a storage nor a compute node.
+std::string StuckPartsOf(const std::string& address, absl::Duration timeout) {
+  const auto storage = admin::AskStorageNodes({address}, timeout).front();
+  if (storage.ok()) return absl::StrJoin(storage->stuck(), ", ");
+  const auto compute = admin::AskRoles({address}, timeout).front();
+  return compute.ok() ? absl::StrJoin(compute->stuck(), ", ") : "";
+}
+
 absl::Status Ping(const PingFlags& flags) {
-  ASSIGN_OR_RETURN(const bool serves,
-                   admin::IsServing(flags.address, absl::Milliseconds(flags.timeout_ms)));
-  if (!serves)
-    return absl::UnavailableError(Text(flags.address, " answers, but does not serve (yet)"));
+  const absl::Duration timeout = absl::Milliseconds(flags.timeout_ms);
+  ASSIGN_OR_RETURN(const bool serves, admin::IsServing(flags.address, timeout));
+  if (!serves) {
+    const std::string stuck = StuckPartsOf(flags.address, timeout);
+    return absl::UnavailableError(
+        Text(flags.address, " answers, but ",
+             stuck.empty() ? "does not serve (yet)" : "is stuck: " + Printable(stuck)));
+  }
   std::cout << flags.address << " serves\n";
   return absl::OkStatus();
 }

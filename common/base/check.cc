@@ -4,6 +4,8 @@
 #include <cstdio>
 #include <cstdlib>
 
+#include "common/base/check_output.h"
+
 namespace sextant::internal {
 
 CheckFailure::CheckFailure(const char* file, int line, std::string_view condition) {
@@ -11,8 +13,12 @@ CheckFailure::CheckFailure(const char* file, int line, std::string_view conditio
 }
 
 CheckFailure::~CheckFailure() {
-  std::fprintf(stderr, "%s\n", message_.str().c_str());
-  std::fflush(stderr);
+  if (write_failed_check != nullptr) {
+    write_failed_check(message_.str());
+  } else {
+    std::fprintf(stderr, "%s\n", message_.str().c_str());
+    std::fflush(stderr);
+  }
   std::abort();
 }
 

@@ -3,15 +3,17 @@
 
 #include <grpc/support/log.h>
 #include <spdlog/pattern_formatter.h>
-#include <spdlog/sinks/stdout_sinks.h>
+#include <spdlog/sinks/sink.h>
 #include <spdlog/spdlog.h>
 
 #include <atomic>
 #include <memory>
+#include <mutex>
 #include <nlohmann/json.hpp>
 
 #include "common/base/printable.h"
 #include "common/json/json_text.h"
+#include "common/rpc/log_queue.h"
 
 namespace sextant::rpc {
 namespace {
@@ -89,6 +91,33 @@ class PrintableMessage final : public spdlog::custom_flag_formatter {
   }
 };
 
+// Formats a line on the caller's thread, and leaves the writing to the queue.
+class QueueSink final : public spdlog::sinks::sink {
+ public:
+  void log(const spdlog::details::log_msg& message) override {
+    StandardErrorQueue().Add(Format(message));
+  }
+  void flush() override { FlushLog(); }
+  void set_pattern(const std::string& pattern) override {
+    set_formatter(std::make_unique<spdlog::pattern_formatter>(pattern));
+  }
+  void set_formatter(std::unique_ptr<spdlog::formatter> formatter) override {
+    const std::lock_guard lock(mutex_);
+    formatter_ = std::move(formatter);
+  }
+
+  std::string Format(const spdlog::details::log_msg& message) {
+    spdlog::memory_buf_t line;
+    const std::lock_guard lock(mutex_);
+    formatter_->format(message, line);
+    return {line.data(), line.size()};
+  }
+
+ private:
+  std::mutex mutex_;
+  std::unique_ptr<spdlog::formatter> formatter_;
+};
+
 // gRPC's own lines. What it calls an error (a refused connection) is news about a peer, which
 // whoever made the call reports with its context; so they are for the curious.
 void LogFromGrpc(gpr_log_func_args* args) { spdlog::debug("grpc: {}", args->message); }
@@ -130,8 +159,8 @@ absl::Status SetUpLogging(const LogOptions& options) {
         Text("unknown log format \"", options.format, "\": one of text, json"));
   }
   g_is_json = options.format == "json";
-  auto logger = std::make_shared<spdlog::logger>(options.process,
-                                                 std::make_shared<spdlog::sinks::stderr_sink_mt>());
+  const auto sink = std::make_shared<QueueSink>();
+  auto logger = std::make_shared<spdlog::logger>(options.process, sink);
   if (g_is_json) {
     logger->set_formatter(std::make_unique<JsonFormatter>(options.process, options.node));
   } else {
@@ -145,7 +174,11 @@ absl::Status SetUpLogging(const LogOptions& options) {
     logger->set_formatter(std::move(formatter));
   }
   logger->set_level(level);
-  logger->flush_on(spdlog::level::info);
+  StandardErrorQueue().SetDropNotice([sink](uint64_t lines) {
+    const std::string text =
+        "standard error did not take some log lines; they were dropped" + Fields("lines", lines);
+    return sink->Format({"", spdlog::level::warn, text});
+  });
   spdlog::set_default_logger(std::move(logger));
   gpr_set_log_function(&LogFromGrpc);
   return absl::OkStatus();

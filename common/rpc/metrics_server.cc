@@ -5,6 +5,7 @@
 #include <prometheus/collectable.h>
 #include <prometheus/text_serializer.h>
 
+#include <algorithm>
 #include <atomic>
 #include <iterator>
 #include <thread>
@@ -13,12 +14,29 @@
 #include "common/base/text.h"
 #include "common/channel/sockets.h"
 #include "common/rpc/cannot_listen.h"
+#include "common/rpc/log_queue.h"
+#include "common/rpc/metric_values.h"
 #include "common/run/thread.h"
+#include "common/run/watchdog.h"
 
 namespace sextant::rpc {
 namespace {
 
 constexpr int kThreads = 2;  // a scraper and a curious person
+
+// They need no lock that a stuck thread could hold.
+std::vector<prometheus::MetricFamily> ProcessMetrics(const std::vector<std::string>& stuck) {
+  prometheus::MetricFamily parts{"sextant_stuck_parts",
+                                 "1 for each thread, pool or disk that the watchdog finds stuck",
+                                 prometheus::MetricType::Gauge,
+                                 {}};
+  for (const std::string& part : stuck) {
+    parts.metric.push_back(MetricValue(parts.type, 1, {{"part", part}}));
+  }
+  if (stuck.empty()) parts.metric.push_back(MetricValue(parts.type, 0, {{"part", ""}}));
+  return {parts, Total("sextant_log_dropped_lines_total",
+                       "Log lines that standard error did not take", DroppedLogLines())};
+}
 
 class MetricsServerImpl : public MetricsServer {
  public:
@@ -70,12 +88,16 @@ class MetricsServerImpl : public MetricsServer {
     return server_.bind_to_port(host, port) ? port : -1;
   }
 
-  std::string Serialize() const {
-    std::vector<prometheus::MetricFamily> families;
-    for (const auto& collectable : collectables_) {
-      auto more = collectable->Collect();
-      std::move(more.begin(), more.end(), std::back_inserter(families));
+  std::string Serialize() {
+    const std::vector<std::string> stuck = run::StuckParts();
+    std::vector<prometheus::MetricFamily> families = ProcessMetrics(stuck);
+    // The scrape that is still running may wait for a lock of a stuck thread.
+    if (scrapes_++ == 0 || stuck.empty()) {
+      for (const auto& collectable : collectables_) {
+        std::ranges::move(collectable->Collect(), std::back_inserter(families));
+      }
     }
+    --scrapes_;
     return prometheus::TextSerializer().Serialize(families);
   }
 
@@ -84,6 +106,7 @@ class MetricsServerImpl : public MetricsServer {
   httplib::Server server_;
   run::Thread thread_;
   std::atomic<bool> has_ended_ = false;
+  std::atomic<int> scrapes_ = 0;  // that are running
   int port_ = -1;
 };
 

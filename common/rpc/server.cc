@@ -15,6 +15,7 @@
 #include <systemd/sd-daemon.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <chrono>
 #include <filesystem>
 #include <mutex>
@@ -30,10 +31,13 @@
 #include "common/rpc/cannot_listen.h"
 #include "common/rpc/channel.h"
 #include "common/rpc/checked_tls.h"
+#include "common/rpc/grpc_probe.h"
 #include "common/rpc/logging.h"
 #include "common/rpc/metric_values.h"
 #include "common/rpc/metrics_server.h"
 #include "common/rpc/tls.h"
+#include "common/run/periodic_task.h"
+#include "common/run/watchdog.h"
 
 namespace sextant::rpc {
 namespace {
@@ -118,6 +122,7 @@ class ServerImpl : public Server {
         acceptor->HandleNewConnection(&connection);
       });
     }
+    if (run::IsWatching()) StartProbe();
     return absl::OkStatus();
   }
 
@@ -136,7 +141,8 @@ class ServerImpl : public Server {
   const std::string& metrics_address() const override { return metrics_address_; }
 
   void SetReady(bool is_ready) override {
-    server_->GetHealthCheckService()->SetServingStatus(is_ready);
+    is_ready_ = is_ready;
+    UpdateHealth();
     sd_notify(0, is_ready ? "READY=1\nSTATUS=Serves" : "STATUS=Does not serve");
   }
 
@@ -144,6 +150,7 @@ class ServerImpl : public Server {
     std::lock_guard lock(stop_mutex_);
     if (is_stopped_) return;
     is_stopped_ = true;
+    probe_.Stop();
     shared_port_.reset();
     if (server_ != nullptr) {
       server_->GetHealthCheckService()->Shutdown();
@@ -157,6 +164,22 @@ class ServerImpl : public Server {
  private:
   static constexpr int kDefaultGraceMs = 3000;
 
+  void StartProbe() {
+    probe_.Start("grpc-probe", [this, probe = GrpcProbe()]() mutable {
+      UpdateHealth();
+      probe.PassTokens();
+      return run::Watched::kBeatInterval;
+    });
+  }
+
+  void UpdateHealth() {
+    const std::lock_guard lock(health_mutex_);
+    const bool serves = is_ready_ && run::StuckParts().empty();
+    if (std::exchange(serves_, serves) != serves) {
+      server_->GetHealthCheckService()->SetServingStatus(serves);
+    }
+  }
+
   std::unique_ptr<channel::SharedPort> shared_port_;  // unless the port is gRPC's alone
   std::unique_ptr<grpc::Server> server_;
   std::unique_ptr<MetricsServer> metrics_;
@@ -164,6 +187,10 @@ class ServerImpl : public Server {
   std::string metrics_address_;
   std::mutex stop_mutex_;
   bool is_stopped_ = false;
+  std::atomic<bool> is_ready_ = false;
+  std::mutex health_mutex_;
+  std::optional<bool> serves_;  // what the health service was last told; guarded by health_mutex_
+  run::PeriodicTask probe_;
 };
 
 sigset_t StopSignals() {

@@ -4,4 +4,5 @@ sextant_library(sextant_run SOURCES idle.cc periodic_task.cc thread.cc timer_que
 if(NOT SEXTANT_CLIENT_ONLY)
   # sextant_stuck_detector: the decisions of a watchdog.
   sextant_core_library(sextant_stuck_detector SOURCES stuck_detector.cc DEPS absl::time)
+  sextant_test(stuck_detector_test WHOLE SOURCES stuck_detector_test.cc DEPS sextant_stuck_detector)
 endif()

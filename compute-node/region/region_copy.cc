@@ -10,6 +10,7 @@
 #include "common/run/clock.h"
 #include "common/run/outcome.h"
 #include "common/run/thread.h"
+#include "common/run/watchdog.h"
 
 namespace sextant::server {
 namespace {
@@ -69,6 +70,7 @@ bool RegionCopy::CanBeRead() {
 }
 
 void RegionCopy::ServeOnceWhole() {
+  const run::Watched watched(run::Task::kLongWork);  // it reads pages, on a timer queue of its own
   if (IsWhole() && CanBeRead()) {
     ServeNow();
     is_serving_ = true;

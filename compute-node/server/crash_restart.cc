@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "common/base/text.h"
+#include "common/rpc/log_queue.h"
 #include "common/rpc/logging.h"
 #include "compute-node/sql/crash_book.h"
 #include "sql/text/redact.h"
@@ -58,6 +59,7 @@ void KeepOnlyTheBook() {
 void BeginAnew(int signal) {
   static std::atomic_flag is_under_way = ATOMIC_FLAG_INIT;
   while (is_under_way.test_and_set()) ::pause();  // another thread's crash is being handled
+  rpc::FlushLog();
   if (!CrashBook::Note()) {
     ::signal(signal, SIG_DFL);  // the faulty instruction runs once more, and ends the process
     is_under_way.clear();

@@ -12,6 +12,7 @@
 #include "common/rpc/flags.h"
 #include "common/rpc/logging.h"
 #include "common/rpc/server.h"
+#include "common/rpc/server_watchdog.h"
 #include "compute-node/server/compute_flags.h"
 #include "compute-node/server/crash_restart.h"
 #include "compute-node/server/node.h"
@@ -51,6 +52,7 @@ int Main(int argc, char** argv) {
   }
   rpc::PrepareServerProcess();
   RestartAfterCrashes(argv, &flags);
+  const rpc::ServerWatchdog watchdog({.folder = flags.binlog.data_dir});
   const absl::Status status = Run(std::move(flags));
   if (status.ok()) return 0;
   spdlog::error("the compute node cannot run{}", rpc::Fields("error", status));

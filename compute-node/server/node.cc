@@ -20,6 +20,7 @@
 #include "common/rpc/metric_values.h"
 #include "common/rpc/status_wire.h"
 #include "common/rpc/tls.h"
+#include "common/run/watchdog.h"
 #include "compute-node/server/crash_restart.h"
 #include "compute-node/server/first_role.h"
 #include "compute-node/server/health.h"
@@ -367,6 +368,7 @@ Result Node::WithRole(const std::function<Result(Role&)>& use, Result otherwise)
 void Node::FillStatus(v1::ComputeStatus* status, uint32_t max_pgs) const {
   status->set_node(flags_.node);
   status->set_exposure(Exposure());
+  for (std::string& part : run::StuckParts()) status->add_stuck(std::move(part));
   // Two fields, for clients that know no channel with TLS would connect without it.
   status->set_takes_sql_channel(sql_channel_ != nullptr && !rpc::IsTlsOn());
   status->set_takes_sql_channel_by_tls(sql_channel_ != nullptr && rpc::IsTlsOn());

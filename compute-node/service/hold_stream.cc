@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "common/rpc/status.h"
+#include "common/run/thread.h"
 
 namespace sextant::server {
 
@@ -33,10 +34,6 @@ HoldStream* HoldStream::Start(grpc::CallbackServerContext* context, VolumeUse us
   return stream.get();
 }
 
-HoldStream::~HoldStream() {
-  if (log_reader_.joinable()) log_reader_.join();
-}
-
 void HoldStream::Hold(const absl::StatusOr<Lsn>& read_point) {
   if (!read_point.ok()) return End(read_point.status());
   Keep(use_->read_points.Open(*read_point));
@@ -44,8 +41,10 @@ void HoldStream::Hold(const absl::StatusOr<Lsn>& read_point) {
 
 void HoldStream::HoldNamed(Lsn read_point) {
   if (!use_->read_points.NeedsLog(read_point)) return Hold(read_point);
-  log_reader_ = run::Thread(
-      "hold-check", [this, read_point] { Keep(use_->read_points.OpenWithLog(read_point)); });
+  // The thread waits for gRPC, so no callback may wait for it. The stream keeps the volume for it.
+  run::Thread("hold-check", [stream = self_, read_point] {
+    stream->Keep(stream->use_->read_points.OpenWithLog(read_point));
+  }).detach();
 }
 
 void HoldStream::Keep(absl::StatusOr<std::unique_ptr<compute::ReadView>> view) {

@@ -12,7 +12,6 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "common/run/thread.h"
 #include "compute-node/service/volume_backend.h"
 #include "sextant/v1/volume.grpc.pb.h"
 
@@ -23,8 +22,6 @@ class HoldStream final : public grpc::ServerWriteReactor<v1::HoldResponse>, priv
   // Owns itself until gRPC and the volume have let go of it.
   static HoldStream* Start(grpc::CallbackServerContext* context, VolumeUse use,
                            const v1::HoldRequest& request, auth::Login login);
-
-  ~HoldStream() override;
 
   void OnWriteDone(bool ok) override;
   void OnCancel() override { End(absl::CancelledError("the client is gone")); }
@@ -44,8 +41,7 @@ class HoldStream final : public grpc::ServerWriteReactor<v1::HoldResponse>, priv
 
   grpc::CallbackServerContext& context_;
   const VolumeUse use_;
-  std::shared_ptr<HoldStream> self_;  // until OnDone; a proof under way holds it too
-  run::Thread log_reader_;            // only while HoldNamed reads the log
+  std::shared_ptr<HoldStream> self_;  // until OnDone; a proof or a read of the log holds it too
 
   std::mutex mutex_;  // of what follows
   std::unique_ptr<compute::ReadView> view_;

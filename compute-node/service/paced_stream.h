@@ -7,6 +7,7 @@
 #include <grpcpp/grpcpp.h>
 
 #include <atomic>
+#include <memory>
 #include <mutex>
 #include <utility>
 
@@ -19,10 +20,12 @@
 
 namespace sextant::server {
 
-// Owns itself until gRPC has let go of it.
+// Owns itself until gRPC and its thread have let go of it, so no callback waits for that thread.
 template <typename Response>
 class PacedStream : public grpc::ServerWriteReactor<Response>, private OpenCall {
  public:
+  ~PacedStream() override { --streams(); }
+
   void OnWriteDone(bool ok) override {
     std::lock_guard lock(mutex_);
     is_writing_ = false;
@@ -35,19 +38,16 @@ class PacedStream : public grpc::ServerWriteReactor<Response>, private OpenCall 
   }
   void OnDone() override {
     use_->calls.Remove(this);
-    delete this;
+    self_ = nullptr;
   }
 
  protected:
   PacedStream(grpc::CallbackServerContext* context, VolumeUse use, bool is_consumer = false)
       : use_(std::move(use)), context_(*context), is_consumer_(is_consumer) {}
-  ~PacedStream() override {
-    if (thread_.joinable()) thread_.join();
-    --streams();
-  }
 
   // Once, when it is made, for whoever asked.
   void Begin(auth::Login login) {
+    self_.reset(this);
     if (const int limit = use_->options.max_paced_streams; ++streams() > limit) {
       this->Finish(rpc::ToGrpc(absl::ResourceExhaustedError(
           Text("this node serves ", limit, is_consumer_ ? " tails and binlog streams" : " scans",
@@ -56,7 +56,9 @@ class PacedStream : public grpc::ServerWriteReactor<Response>, private OpenCall 
     }
     has_user_ = !login.user.empty();
     use_->calls.Add(this, std::move(login));
-    thread_ = run::Thread("paced-stream", [this] { this->Finish(rpc::ToGrpc(Run())); });
+    run::Thread("paced-stream", [self = self_] {
+      self->Finish(rpc::ToGrpc(self->Run()));
+    }).detach();
   }
 
   // Sends all there is; the stream ends with what it returns. On the stream's thread.
@@ -94,12 +96,12 @@ class PacedStream : public grpc::ServerWriteReactor<Response>, private OpenCall 
   grpc::CallbackServerContext& context_;
   const bool is_consumer_;
   bool has_user_ = false;
-  std::mutex mutex_;  // of what follows
+  std::shared_ptr<PacedStream> self_;  // from Begin until OnDone
+  std::mutex mutex_;                   // of what follows
   run::Condition written_;
   bool is_writing_ = false;
   bool is_gone_ = false;
   absl::Status why_ending_;  // not OK: no more is sent
-  run::Thread thread_;
 };
 
 }  // namespace sextant::server

@@ -11,9 +11,11 @@
 #include <vector>
 
 #include "common/rpc/nothing_done.h"
+#include "common/run/watchdog.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "sextant/v1/compute.grpc.pb.h"
+#include "tests/support/await.h"
 #include "tests/support/embedded/embedded_cluster.h"
 #include "tests/support/embedded/embedded_testing.h"
 #include "tests/support/writer_node_testing.h"
@@ -44,7 +46,10 @@ v1::AppendMtrBatch Batch(const std::vector<v1::AppendMtrRequest>& requests) {
 
 class VolumeServiceTest : public ::testing::Test {
  protected:
-  void SetUp() override { Start(16 << 20); }
+  void SetUp() override {
+    run::ForbidWaitsInCallbacks();
+    Start(16 << 20);
+  }
   void TearDown() override { Stop(); }
 
   // `ring_bytes`: of redo that the writer keeps in memory.
@@ -80,6 +85,7 @@ class VolumeServiceTest : public ::testing::Test {
     service_->Detach(backend_.get(), absl::UnavailableError("this node is shutting down"));
     cluster_->writer().Shutdown();  // answers what waits, so that the calls can end
     server_->Shutdown(std::chrono::system_clock::now());
+    service_->AwaitUnused(backend_.get(), kLong);
     server_ = nullptr;
     service_ = nullptr;
     compute_ = nullptr;
@@ -525,6 +531,27 @@ TEST_F(VolumeServiceTest, AHoldLastsUntilItsClientOrItsNodeEndsIt) {
   service_->Detach(backend_.get(), absl::UnavailableError("this node is to be a reader"));
   EXPECT_EQ(same->Finish().error_message(), "this node is to be a reader");
   service_->AwaitUnused(backend_.get(), kLong);
+}
+
+// A callback that joined the thread of such a hold could block the answer that the thread waits
+// for.
+TEST_F(VolumeServiceTest, NoCallbackWaitsForAHoldThatReadsTheLog) {
+  uint64_t lsn = 0;
+  ASSERT_TRUE(Append(Edit(1, 1, 0, "held"), &lsn).ok());
+  const auto keeps_log = cluster_->writer().OpenView(Lsn(lsn));
+  ASSERT_TRUE(Append(Edit(2, 1, 0, "next")).ok());
+  ASSERT_TRUE(testing::Await([&] { return backend_->read_points.NeedsLog(Lsn(lsn)); }));
+  v1::HoldRequest again;
+  again.set_read_point(lsn);
+  for (int i = 0; i < 50; ++i) {
+    grpc::ClientContext context;
+    const auto stream = stub_->Hold(&context, again);
+    if (v1::HoldResponse held; i % 2 == 0) {
+      ASSERT_TRUE(stream->Read(&held)) << stream->Finish().error_message();
+    }
+    context.TryCancel();
+    EXPECT_EQ(stream->Finish().error_code(), grpc::StatusCode::CANCELLED);
+  }
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include "common/base/check.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/run/watchdog.h"
 #include "compute-node/sql/catalog_tables.h"
 #include "compute-node/sql/crash_book.h"
 #include "compute-node/sql/pragma_policy.h"
@@ -291,6 +292,8 @@ int Connection::Step(sqlite3_stmt* stmt) {
   const MemoryWatch watch([this] { return HasMemory(); });
   const RepeatableRun::Scope scope(shard_guard_.is_active() ? shard_guard_.run() : repeatable_);
   const WatchedRows watched(db_, &shard_guard_, &row_watch_);
+  // A read that was fast last time runs on an event loop, but other values can make it slow.
+  const run::Watched watched(run::Task::kLongWork);
   int rc = sqlite3_step(stmt);
   for (int tries = 1; PrimaryCode(rc) == SQLITE_SCHEMA && tries < kSchemaTries; ++tries) {
     sqlite3_reset(stmt);

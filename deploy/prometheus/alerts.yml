@@ -55,6 +55,17 @@ groups:
             `sextant cluster status` says why. Start the node, or replace it by a new one in the same zone:
             `sextant segment replace --pg PG --from {{ $labels.node }} --to NODE`.
 
+      # A server stays stuck for less than 20 s, so one scrape must be enough.
+      - alert: SextantServerStuck
+        expr: max_over_time(sextant_stuck_parts[5m]) > 0
+        for: 5s
+        labels: {severity: warning}
+        annotations:
+          summary: The {{ $labels.part }} of {{ $labels.instance }} is stuck, or was in the last five minutes.
+          description: >-
+            If it is a disk, check or replace that disk. Otherwise report a bug with the stacks in the server's log.
+            A server that stays stuck exits, and its agent or systemd starts it again.
+
       - alert: SextantComputeNodeDown
         expr: up{job=~".*-compute"} == 0
         for: 15m

@@ -11,6 +11,7 @@
 #include "common/json/json_text.h"
 #include "common/rpc/metric_values.h"
 #include "common/run/clock.h"
+#include "common/run/watchdog.h"
 
 namespace sextant::edge {
 namespace {
@@ -31,11 +32,13 @@ View Look(Regions* regions) {
 }
 
 Json HealthJson(const frontend::HealthChecks& health) {
-  const auto describe = [&health](absl::Status status) {
+  const auto describe = [&health](const auto& check) {
+    absl::Status status = run::CheckNothingIsStuck();
+    if (status.ok()) status = check();
     if (status.ok()) status = health.logins();
     return status.ok() ? "ok" : std::string(status.message());
   };
-  return {{"writer", describe(health.writer())}, {"reader", describe(health.reader())}};
+  return {{"writer", describe(health.writer)}, {"reader", describe(health.reader)}};
 }
 
 std::vector<MetricFamily> RegionMetrics(Regions* regions) {

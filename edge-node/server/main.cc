@@ -11,6 +11,7 @@
 #include "common/rpc/flags.h"
 #include "common/rpc/logging.h"
 #include "common/rpc/server.h"
+#include "common/rpc/server_watchdog.h"
 #include "edge-node/server/edge_flags.h"
 #include "edge-node/server/edge_node.h"
 
@@ -44,6 +45,7 @@ int Main(int argc, char** argv) {
     return rpc::kExitUsage;
   }
   rpc::PrepareServerProcess();
+  const rpc::ServerWatchdog watchdog;
   const absl::Status status = Run(std::move(flags));
   if (status.ok()) return 0;
   spdlog::error("the edge node cannot run{}", rpc::Fields("error", status));

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "common/base/text.h"
+#include "common/run/watchdog.h"
 #include "frontend/hrana/errors.h"
 #include "sql/request/types.h"
 
@@ -25,8 +26,9 @@ void HealthHandler::Handle(HttpRequest request, std::shared_ptr<HttpAnswer> answ
   const bool is_for_writer = request.path == "/health/writer";
   if (!is_for_writer && request.path != "/health/reader") {
     if (request.path == "/health" && is_check && !request.is_from_web_page) {
-      const absl::Status logins = checks_.logins();
-      if (!logins.ok()) return SendHealth(*answer, logins);
+      absl::Status health = run::CheckNothingIsStuck();
+      if (health.ok()) health = checks_.logins();
+      if (!health.ok()) return SendHealth(*answer, health);
     }
     return others_.Handle(std::move(request), std::move(answer));
   }
@@ -35,7 +37,8 @@ void HealthHandler::Handle(HttpRequest request, std::shared_ptr<HttpAnswer> answ
         405, hrana::ErrorText(Text(request.path, " accepts only GET and HEAD"), hrana::kBadRequest),
         {{"Allow", "GET, HEAD"}});
   }
-  absl::Status health = is_for_writer ? checks_.writer() : checks_.reader();
+  absl::Status health = run::CheckNothingIsStuck();  // first: the others take locks
+  if (health.ok()) health = is_for_writer ? checks_.writer() : checks_.reader();
   if (health.ok()) health = checks_.logins();
   SendHealth(*answer, health);
 }

@@ -9,6 +9,7 @@
 #include "absl/time/time.h"
 #include "common/rpc/clock.h"
 #include "common/run/idle.h"
+#include "common/run/watchdog.h"
 
 namespace sextant::storage {
 namespace {
@@ -122,6 +123,7 @@ bool Committer::ReserveBacklog(uint64_t bytes) {
 void Committer::Run() {
   Queue queue;
   while (WaitForWork(&queue)) {
+    const run::Watched watched(run::Task::kThread);
     if (!RunRound(std::exchange(queue, {}), &next_)) return;
   }
 }
@@ -239,6 +241,8 @@ void Committer::Forget(SegmentSlot* slot, PersistTicket ticket, Round* round) {
 }
 
 absl::Status Committer::Commit(const StoreWrite& write) {
+  // The store may wait for a compaction. Its journal and the disk probe report a hung disk.
+  const run::Watched watched(run::Task::kLongWork);
   const Instant start = rpc::SteadyNow();
   absl::Status status = store_->Commit(write);
   if (!status.ok()) return status;

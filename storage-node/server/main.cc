@@ -17,9 +17,12 @@
 #include "common/rpc/end_process.h"
 #include "common/rpc/flag_checks.h"
 #include "common/rpc/flags.h"
+#include "common/rpc/log_queue.h"
 #include "common/rpc/logging.h"
 #include "common/rpc/metric_values.h"
 #include "common/rpc/server.h"
+#include "common/rpc/server_watchdog.h"
+#include "storage-node/server/disk_probe.h"
 #include "storage-node/server/gossip_peers.h"
 #include "storage-node/server/gossip_runner.h"
 #include "storage-node/server/node_metrics.h"
@@ -119,7 +122,10 @@ std::atomic<bool> is_told_to_stop{false};
   once.lock();
   const bool is_damage = absl::IsDataLoss(error);
   const bool is_full = absl::IsAborted(error);
-  if ((is_damage || is_full) && is_told_to_stop) _exit(0);  // whoever says so starts it again
+  if ((is_damage || is_full) && is_told_to_stop) {
+    rpc::FlushLog();
+    _exit(0);  // whoever says so starts it again
+  }
   if (is_damage) {
     spdlog::error("a table is damaged; restarting to rewrite it{}", rpc::Fields("error", error));
   } else if (is_full) {
@@ -128,7 +134,7 @@ std::atomic<bool> is_told_to_stop{false};
     spdlog::error("a write or sync failed; the storage node is exiting{}",
                   rpc::Fields("error", error));
   }
-  spdlog::default_logger()->flush();
+  rpc::FlushLog();
   // While one thread begins the process anew Linux refuses to make others, and who wanted one
   // aborts. That must not end the process before it has begun.
   signal(SIGABRT, [](int) {
@@ -167,6 +173,7 @@ absl::Status Serve(Flags flags, const PeerLists& peers, char** argv) {
 
   flags.store.on_error = [argv](const absl::Status& error) { Die(error, argv); };
   ASSIGN_OR_RETURN(std::unique_ptr<SegmentStore> store, OpenStore(flags.store));
+  const DiskProbe disk_probe(flags.store.directory);
   flags.node.copy_id = file::CopyIdOfDirectory(flags.store.directory);
   ASSIGN_OR_RETURN(const std::unique_ptr<StorageNode> node,
                    StorageNode::Open(flags.node, std::move(store),
@@ -224,6 +231,7 @@ int Main(int argc, char** argv) {
     std::cerr << "sextant-storage-node: " << usage.message() << "\n";
     return rpc::kExitUsage;
   }
+  const rpc::ServerWatchdog watchdog({.folder = flags.store.directory});
   const absl::Status status = Serve(std::move(flags), *peers, argv);
   if (status.ok()) return 0;
   spdlog::error("the storage node cannot run{}", rpc::Fields("error", status));

@@ -12,6 +12,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/logging.h"
+#include "common/run/watchdog.h"
 #include "storage-node/segment/stored_bytes.h"
 
 namespace sextant::storage {
@@ -187,6 +188,7 @@ absl::StatusOr<std::vector<SegmentReader::Version>> SegmentReader::MakeVersions(
 }
 
 void SegmentReader::Keep(const SegmentSlot& slot, PageNo page, const page::PageImage& image) {
+  const run::Watched watched(run::Task::kLongWork);  // the store may wait for a compaction
   const absl::Status status = store_->WritePage(slot.id, page, image);
   if (status.ok()) {
     counters_->pages_stored.Add();

@@ -12,6 +12,7 @@
 #include "common/rpc/status.h"
 #include "common/rpc/storage_wire.h"
 #include "common/rpc/tls.h"
+#include "common/run/watchdog.h"
 #include "common/run/worker_pool.h"
 #include "sextant/v1/storage.grpc.pb.h"
 #include "storage-node/server/append_stream.h"
@@ -83,6 +84,8 @@ class StorageServiceImpl : public StorageService, public Base {
       if (IsNamedVolume(volume)) named.insert(volume.value());
       return !SelectsVolume(VolumeId(request->volume()), volume);
     });
+    status.stuck = run::StuckParts();
+    status.is_disk_stuck = run::IsDiskStuck();
     rpc::ToProto(status, response, request->takes_repeats());
     response->set_knows_databases(true);
     response->set_knows_raw_volumes(true);

@@ -141,6 +141,17 @@ tests:
           - {labels: '{alertname="SextantAgentTrouble", instance="troubled"}', value: 1}
           - {labels: '{alertname="SextantMovesWait", job="a-agent"}', value: 1}
 
+  # One scrape finds a hung disk, and then the server exits.
+  - interval: 15s
+    input_series:
+      - {series: 'sextant_stuck_parts{instance="hung", part="disk /data"}', values: "_x40 1 stale"}
+      - {series: 'sextant_stuck_parts{instance="well"}', values: "0x80"}
+    promql_expr_test:
+      - expr: count by (alertname, instance, part) (ALERTS{alertstate="firing"})
+        eval_time: 13m
+        exp_samples:
+          - {labels: '{alertname="SextantServerStuck", instance="hung", part="disk /data"}', value: 1}
+
   # Following regions: one stands still, one is slow, and one reopens its copy for a moment.
   - interval: 1m
     input_series:

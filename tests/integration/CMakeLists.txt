@@ -104,6 +104,11 @@ add_test(NAME page_channels
          COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/page_channels_test.py ${SEXTANT_TEST_PROGRAMS})
 set_tests_properties(page_channels PROPERTIES TIMEOUT 600 LABELS integration)
 
+# Servers with a hung disk or a stopped thread.
+add_test(NAME watchdog
+         COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/watchdog_test.py ${SEXTANT_TEST_PROGRAMS})
+set_tests_properties(watchdog PROPERTIES TIMEOUT 600 LABELS integration)
+
 # Several databases on the same storage nodes.
 add_test(NAME databases
          COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/databases_test.py ${SEXTANT_TEST_PROGRAMS})

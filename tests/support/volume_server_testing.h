@@ -36,6 +36,7 @@ class VolumeServer {
     service_.Detach(backend_.get(), absl::UnavailableError("this node is shutting down"));
     cluster_->writer().Shutdown();
     server_->Shutdown(std::chrono::system_clock::now());
+    service_.AwaitUnused(backend_.get(), absl::InfiniteDuration());
     server_ = nullptr;
   }
 

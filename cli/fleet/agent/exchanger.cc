@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/str_join.h"
 #include "cli/fleet/client/agent_calls.h"
 #include "cli/fleet/client/message_file.h"
 #include "cli/fleet/client/remote_cluster.h"
@@ -15,6 +16,7 @@
 #include "common/base/text.h"
 #include "common/rpc/logging.h"
 #include "common/run/clock.h"
+#include "common/run/watchdog.h"
 
 namespace sextant::fleet {
 namespace {
@@ -22,6 +24,12 @@ namespace {
 constexpr size_t kPeersOfRound = 3;
 constexpr absl::Duration kRoundInterval = absl::Seconds(1);
 constexpr absl::Duration kLookUpInterval = absl::Seconds(3);
+
+// Empty if nothing is stuck.
+std::string StuckTrouble() {
+  const std::vector<std::string> parts = run::StuckParts();
+  return parts.empty() ? "" : "its agent is stuck: " + Printable(absl::StrJoin(parts, ", "));
+}
 
 }  // namespace
 
@@ -66,6 +74,7 @@ std::vector<FleetState> Exchanger::OtherRegions() const {
 std::vector<std::string> Exchanger::Troubles() const {
   const std::lock_guard lock(mutex_);
   std::vector<std::string> troubles;
+  if (std::string stuck = StuckTrouble(); !stuck.empty()) troubles.push_back(std::move(stuck));
   if (!unsaved_.ok()) troubles.emplace_back(unsaved_.message());
   const FleetState state = gossip_.State(run::Now());
   if (std::ranges::count_if(state.machines(), IsLive) > 1) return troubles;
@@ -100,7 +109,16 @@ absl::Status Exchanger::Merge(const FleetState& heard) {
 absl::StatusOr<FleetState> Exchanger::Answer(const FleetState& heard) {
   RETURN_IF_ERROR(Merge(heard));
   const std::lock_guard lock(mutex_);
-  return gossip_.StateFor(heard.stamp(), run::Now());
+  FleetState state = gossip_.StateFor(heard.stamp(), run::Now());
+  // The thread that publishes reports may be the stuck one.
+  if (const std::string stuck = StuckTrouble(); !stuck.empty() && heard.sender().empty()) {
+    for (MachineReport& machine : *state.mutable_machines()) {
+      if (machine.name() == own_.name() && std::ranges::count(machine.troubles(), stuck) == 0) {
+        machine.add_troubles(stuck);
+      }
+    }
+  }
+  return state;
 }
 
 absl::StatusOr<Catalog> Exchanger::Offer(const Catalog& plan) {

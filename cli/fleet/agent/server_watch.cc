@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_join.h"
 #include "cli/cluster/cluster_state.h"
 #include "cli/fleet/client/survey.h"
 #include "client/admin/status_client.h"
@@ -46,9 +47,18 @@ class Questions {
   std::vector<std::function<void()>> waits_;
 };
 
+// Returns whether the server reports stuck parts.
+template <typename Status>
+bool NoteStuckParts(const Status& status, ServerReport* server) {
+  if (status.stuck().empty()) return false;
+  server->set_state(ServerReport::RUNNING);
+  server->set_trouble("stuck: " + Printable(absl::StrJoin(status.stuck(), ", ")));
+  return true;
+}
+
 void NoteStorageStatus(const v1::NodeStatus& status, ServerReport* server) {
   if (status.node() != server->name()) return;
-  server->set_state(ServerReport::SERVING);
+  if (!NoteStuckParts(status, server)) server->set_state(ServerReport::SERVING);
   server->set_directory(status.directory());
 }
 
@@ -58,6 +68,7 @@ void NoteComputeStatus(const v1::ComputeStatus& status, ServerReport* server) {
   server->set_could_lead(rpc::PhaseOf(status) == NodePhase::kFollowing &&
                          status.reader().failover().may_lead());
   if (server->is_static()) server->set_volume(status.volume());
+  if (NoteStuckParts(status, server)) return;
   if (server->state() == ServerReport::SERVING || rpc::IsOpen(status)) return;
   server->set_trouble(Printable(status.detail().empty() ? status.phase() : status.detail()));
 }

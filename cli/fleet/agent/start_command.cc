@@ -27,6 +27,8 @@
 #include "common/base/text.h"
 #include "common/file/file.h"
 #include "common/rpc/checked_tls.h"
+#include "common/rpc/log_queue.h"
+#include "common/rpc/server_watchdog.h"
 #include "common/rpc/tls_context.h"
 
 namespace sextant::fleet {
@@ -68,6 +70,7 @@ absl::Status BecomeProgram(const std::string& programs, char** argv) {
     setenv("SEXTANT_BIN_DIR", usual->folder.c_str(), /*overwrite=*/0);
   }
   const std::string path = next.folder + "/sextant";
+  rpc::FlushLog();
   execv(path.c_str(), argv);
   return file::Error("run", path, errno);
 }
@@ -148,6 +151,7 @@ absl::Status RunAgent(MachineSetup setup, char** argv) {
   ASSIGN_OR_RETURN(std::string host, AwaitOwnHost(setup.flags));
   RETURN_IF_ERROR(UseCredentials(setup.tls, host));
   {
+    const rpc::ServerWatchdog watchdog({.folder = setup.dir});
     Agent agent(std::move(setup), folder.get(), std::move(known), std::move(host));
     RETURN_IF_ERROR(agent.Start());
     rpc::WaitForStopSignal({folder->path()});
@@ -188,7 +192,8 @@ int RunStartCommand(int argc, char** argv) {
   if (const auto exit_code = rpc::ParseFlags(&app, argc - 1, argv + 1)) return *exit_code;
   const absl::Status status = Start(app, std::move(flags), argc, argv);
   if (status.ok() || absl::IsCancelled(status)) return 0;
-  std::cerr << "sextant start: " << PrintableLines(View(status.message())) << "\n";
+  rpc::StandardErrorQueue().Add(
+      Text("sextant start: ", PrintableLines(View(status.message())), "\n"));
   // systemd does not start the service again after these.
   const bool needs_operator = absl::IsInvalidArgument(status) || absl::IsFailedPrecondition(status);
   return needs_operator ? rpc::kExitUsage : rpc::kExitFailure;

@@ -7,6 +7,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/file/atomic_file.h"
+#include "common/run/watchdog.h"
 
 namespace sextant::fleet {
 
@@ -34,6 +35,7 @@ absl::Status WriteMessageFile(const std::string& path, const google::protobuf::M
 }
 
 absl::Status UpdateFile(const std::string& path, const std::string& text) {
+  const run::Watched watched(run::Task::kDisk);
   if (file::Read(path).value_or("") == text) return absl::OkStatus();
   return file::WriteAtomically(path, text);
 }

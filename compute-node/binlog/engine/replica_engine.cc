@@ -10,6 +10,7 @@
 #include "common/base/text.h"
 #include "common/rpc/clock.h"
 #include "common/rpc/logging.h"
+#include "common/run/watchdog.h"
 
 namespace sextant::binlog {
 namespace {
@@ -85,7 +86,10 @@ absl::StatusOr<std::optional<TxnSeq>> ReplicaEngine::Receive(std::string_view by
   const absl::Status relayed = Relay(bytes, &last);
   // What came before an error is held, and will be claimed: it must be on disk.
   if (last > TxnSeq(0)) {
-    RETURN_IF_ERROR(data_->store().Sync());
+    {
+      const run::Watched watched(run::Task::kDisk);
+      RETURN_IF_ERROR(data_->store().Sync());
+    }
     std::lock_guard lock(mutex_);
     machine_.RelaySynced(last);
     changed_.notify_all();

@@ -10,6 +10,7 @@
 #include "common/base/text.h"
 #include "common/rpc/clock.h"
 #include "common/rpc/logging.h"
+#include "common/run/watchdog.h"
 
 namespace sextant::binlog {
 namespace {
@@ -158,7 +159,10 @@ void SourceEngine::RunSyncs() {
       if (is_stopping_) return;
       through = machine_.appended();
     }
-    if (absl::Status status = data_->store().Sync(); !status.ok()) return Fail(status);
+    {
+      const run::Watched watched(run::Task::kDisk);
+      if (absl::Status status = data_->store().Sync(); !status.ok()) return Fail(status);
+    }
     std::unique_lock lock(mutex_);
     ++syncs_;
     machine_.Synced(through, rpc::SteadyNow());

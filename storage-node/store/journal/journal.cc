@@ -7,6 +7,7 @@
 #include "common/base/crc32c.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/run/watchdog.h"
 #include "storage-node/store/commit_failpoints.h"
 #include "storage-node/store/store_codec.h"
 
@@ -109,6 +110,7 @@ absl::StatusOr<bool> Journal::Append(const StoreWrite& write) {
   const OpenFile& file = open_.at(slot->turn);  // stays while it is writable
   lock.unlock();
   SealFrame(file.name.salt, &frame_bytes_);
+  const run::Watched watched(run::Task::kDisk);
   absl::Status status = failpoint::store_sync.Hit();
   if (status.ok()) status = file.file->Write(slot->offset, frame_bytes_);
   if (!status.ok()) return Fail(status);

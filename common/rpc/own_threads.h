@@ -1,0 +1,23 @@
+// The threads of this process: their states as Linux reports them, and their stacks.
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "common/run/stuck_detector.h"
+
+namespace sextant::rpc {
+
+struct OwnThread {
+  std::string name;
+  run::ThreadSample sample;  // has only the state and the CPU time
+};
+
+// By thread id. Empty if /proc cannot be read, for example without a free file descriptor.
+std::map<int, OwnThread> ReadOwnThreads();
+
+// The calls of a thread in one line, the innermost first. A thread that is stopped or waits for a
+// disk takes no signal, so only its place in the kernel is known. For one caller at a time.
+std::string StackOfThread(int id);
+
+}  // namespace sextant::rpc

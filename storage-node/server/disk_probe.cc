@@ -1,0 +1,35 @@
+// See disk_probe.h.
+#include "storage-node/server/disk_probe.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include "common/base/status.h"
+#include "common/run/watchdog.h"
+
+namespace sextant::storage {
+namespace {
+
+constexpr absl::Duration kDiskProbeInterval = absl::Seconds(2);
+constexpr size_t kDiskProbeBytes = 4096;
+
+}  // namespace
+
+DiskProbe::DiskProbe(const std::string& directory) : path_(directory + "/PROBE") {
+  task_.Start("disk-probe", [this] {
+    SyncBlock().IgnoreError();  // a disk that answers does not hang, and the store handles errors
+    return kDiskProbeInterval;
+  });
+}
+
+absl::Status DiskProbe::SyncBlock() {
+  const run::Watched watched(run::Task::kDisk);
+  if (!file_.is_open()) {
+    ASSIGN_OR_RETURN(file_, file::File::Open(path_, O_WRONLY | O_CREAT));
+    unlink(path_.c_str());
+  }
+  RETURN_IF_ERROR(file_.WriteAt(0, std::string(kDiskProbeBytes, 'p')));
+  return file_.Sync();
+}
+
+}  // namespace sextant::storage
