@@ -9,6 +9,7 @@
 #include "common/base/text.h"
 #include "common/rpc/frame_message.h"
 #include "common/rpc/pieces.h"
+#include "common/run/clock.h"
 
 namespace sextant::client {
 namespace {
@@ -43,7 +44,7 @@ class ChannelStream final : public FrameStream {
  private:
   bool IsOpen() override {
     if (!socket_->end().ok()) return false;
-    return absl::Now() - answered_at_ <= kJustAnswered || socket_->IsStillOpen() ||
+    return run::Now() - answered_at_ <= kJustAnswered || socket_->IsStillOpen() ||
            Break("the node is gone");
   }
   bool Write(const v1::SqlRequest& message) override {
@@ -54,13 +55,13 @@ class ChannelStream final : public FrameStream {
     if (!frame.has_value()) return false;
     if (!rpc::Parse(*frame, message)) return Break("the node's answer is damaged");
     socket_->Rest();
-    answered_at_ = absl::Now();
+    answered_at_ = run::Now();
     return true;
   }
   bool Break(std::string_view why) override { return socket_->Break(why); }
 
   const std::unique_ptr<ChannelSocket> socket_;
-  absl::Time answered_at_;
+  Instant answered_at_ = Instant::Min();
 };
 
 }  // namespace

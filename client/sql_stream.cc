@@ -22,6 +22,7 @@
 #include "common/rpc/nothing_done.h"
 #include "common/rpc/pieces.h"
 #include "common/rpc/status.h"
+#include "common/run/clock.h"
 #include "sextant/v1/sql.grpc.pb.h"
 
 namespace sextant::client {
@@ -157,7 +158,7 @@ struct Call {
   StreamStep step, read;    // one read may be under way beside any other step
   bool is_reading = false;  // `read` was begun, and its result was not taken
   v1::SqlResponse incoming;
-  absl::Time last_heard = absl::Now();
+  Instant last_heard = run::Now();
   bool is_silent = false;
   bool is_finished = false;
   grpc::Status status;
@@ -216,7 +217,7 @@ absl::Status GrpcSqlStream::CheckSize(const v1::SqlRequest& request) const {
 // A write to a connection that the node has closed seems to succeed. Only a read shows its end.
 bool GrpcSqlStream::HasEnded() {
   if (call_->is_finished) return true;
-  if (absl::Now() - call_->last_heard >= kQuietConnection) NoticeClosedConnections();
+  if (run::Now() - call_->last_heard >= kQuietConnection) NoticeClosedConnections();
   call_->BeginRead();
   if (!call_->read.is_done) call_->Poll(absl::UnixEpoch());
   return call_->read.is_done && !call_->read.ok;
@@ -250,7 +251,7 @@ bool GrpcSqlStream::Receive(v1::SqlResponse* response) {
     call_->BeginRead();
     if (!call_->Await(call_->read)) return false;
     call_->is_reading = false;
-    call_->last_heard = absl::Now();
+    call_->last_heard = run::Now();
     *response = std::move(call_->incoming);
     if (!pieces.Add(response, &is_whole).ok()) {
       call_->context.TryCancel();

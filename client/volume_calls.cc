@@ -77,7 +77,7 @@ absl::StatusOr<VolumeNode> VolumeCalls::Connect(Preference preference, Instant d
   const absl::StatusOr<std::string> address = directory_.Find(preference, deadline, is_cancelled);
   if (!address.ok()) return address.status();
   // An append on a connection that is already closed would have an unknown outcome.
-  const int64_t now_ns = absl::GetCurrentTimeNanos();
+  const int64_t now_ns = run::Now().nanos();
   if (absl::Nanoseconds(now_ns - last_call_ns_.exchange(now_ns)) >= kQuietConnection) {
     NoticeClosedConnections();
   }

@@ -3,9 +3,11 @@
 
 #include <algorithm>
 #include <map>
+#include <tuple>
 #include <utility>
 
 #include "absl/time/time.h"
+#include "common/base/status.h"
 #include "common/base/text.h"
 
 namespace sextant::backup {
@@ -16,24 +18,35 @@ std::string TimeText(int64_t time_us) {
                           absl::UTCTimeZone());
 }
 
-bool IsAfterBegin(const SnapshotId& id, const RestorePoint& moment) {
-  return moment.is_now() ||
-         (moment.time_us != 0 ? id.time_us <= moment.time_us : id.lsn <= moment.lsn);
+bool IsAfterBegin(const SnapshotId& id, const RestorePoint& moment, const log::ClockSpan& span) {
+  if (moment.time_us == 0) return moment.is_now() || id.lsn <= moment.lsn;
+  return id.lsn <= span.after || (id.lsn <= span.through && id.time_us <= moment.time_us);
 }
 
-bool Reaches(const Chain& chain, const RestorePoint& moment) {
-  return moment.is_now() ||
-         (moment.time_us != 0 ? chain.time_us >= moment.time_us : chain.reach >= moment.lsn);
+bool Reaches(const Chain& chain, const RestorePoint& moment, const log::ClockSpan& span) {
+  if (moment.time_us == 0) return chain.reach >= moment.lsn;
+  return chain.reach >= span.through ||
+         (chain.reach >= span.after && chain.time_us >= moment.time_us);
 }
 
 // Without the log that lies wholly above the moment.
-std::vector<LogChunk> Needed(std::vector<LogChunk> log, const RestorePoint& moment) {
+std::vector<LogChunk> Needed(std::vector<LogChunk> log, const RestorePoint& moment,
+                             const log::ClockSpan& span) {
   if (moment.is_now()) return log;
   const auto end = std::find_if(log.begin(), log.end(), [&](const LogChunk& chunk) {
-    return moment.time_us != 0 ? chunk.time_us > moment.time_us : chunk.through >= moment.lsn;
+    if (moment.time_us == 0) return chunk.through >= moment.lsn;
+    return chunk.through >= span.through ||
+           (chunk.through > span.after && chunk.time_us > moment.time_us);
   });
   if (end != log.end()) log.erase(std::next(end), log.end());
   return log;
+}
+
+// Whether a chunk that ends where the clock was set back has a time from after that. A writer
+// keeps only its newest sign of life, so at most the one that the step began at is from before.
+bool IsAfterStep(const LogChunk& chunk, const StepNote& note) {
+  return chunk.is_sign_of_life() && chunk.epoch >= note.timeline.epoch &&
+         chunk.time_us != note.step.from_us;
 }
 
 // `note` is that chunk, but for its size. It may be gone.
@@ -110,6 +123,8 @@ Catalog MakeCatalog(const std::vector<StoredObject>& objects) {
       catalog.halves.push_back({object.name, parsed->timeline().epoch});
     } else if (parsed->history) {
       catalog.histories.push_back(*parsed->history);
+    } else if (parsed->step) {
+      catalog.steps.push_back(*parsed->step);
     } else if (parsed->is_damaged) {
       notes.push_back(*parsed->log);
     } else if (parsed->log) {
@@ -126,6 +141,9 @@ Catalog MakeCatalog(const std::vector<StoredObject>& objects) {
   }
   std::sort(catalog.log.begin(), catalog.log.end());
   std::ranges::sort(catalog.histories);
+  std::ranges::sort(catalog.steps, {}, [](const StepNote& note) {
+    return std::tuple(note.step.after, note.timeline.epoch, note.sequence);
+  });
   for (const LogChunk& note : notes) SetAside(note, &catalog);
   for (auto& [id, snapshot] : snapshots) {
     snapshot.is_verified &= snapshot.is_usable();
@@ -137,18 +155,29 @@ Catalog MakeCatalog(const std::vector<StoredObject>& objects) {
 Chain ChainFrom(const Catalog& catalog, const SnapshotId& snapshot) {
   Chain chain{.reach = snapshot.lsn, .time_us = snapshot.time_us};
   auto next = catalog.log.begin();
+  auto note = catalog.steps.begin();
   while (true) {
+    const StepNote* at_reach = nullptr;
+    for (; note != catalog.steps.end() && note->step.after <= chain.reach; ++note) {
+      if (!note->step.is_back() || note->step.after < snapshot.lsn) continue;
+      chain.time_us = chain.set_back_us = note->step.to_us;
+      if (note->step.after == chain.reach) at_reach = &*note;
+    }
+    if (at_reach == nullptr && !chain.chunks.empty()) {
+      chain.time_us = std::max(chain.time_us, chain.chunks.back().time_us);
+    }
     // Of those that begin at or below what is reached, the one that goes furthest.
     const LogChunk* best = nullptr;
     for (; next != catalog.log.end() && next->after <= chain.reach; ++next) {
-      if (next->through == chain.reach) chain.time_us = std::max(chain.time_us, next->time_us);
+      if (next->through == chain.reach && (at_reach == nullptr || IsAfterStep(*next, *at_reach))) {
+        chain.time_us = std::max(chain.time_us, next->time_us);
+      }
       if (next->through <= chain.reach) continue;
       if (best == nullptr || next->through > best->through) best = &*next;
     }
     if (best == nullptr) return chain;
     chain.chunks.push_back(*best);
     chain.reach = best->through;
-    chain.time_us = std::max(chain.time_us, best->time_us);
   }
 }
 
@@ -162,8 +191,10 @@ std::vector<Window> Windows(const Catalog& catalog) {
       continue;
     }
     const Chain chain = ChainFrom(catalog, snapshot.id);
-    windows.push_back(
-        {snapshot.id.lsn, chain.reach, snapshot.id.time_us, chain.time_us, snapshot.is_verified});
+    const bool was_ahead = snapshot.id.time_us > chain.time_us;
+    windows.push_back({snapshot.id.lsn, chain.reach,
+                       was_ahead ? chain.set_back_us : snapshot.id.time_us, chain.time_us,
+                       snapshot.is_verified});
   }
   return windows;
 }
@@ -186,16 +217,32 @@ std::vector<Hole> Holes(const Catalog& catalog) {
   return holes;
 }
 
+absl::StatusOr<log::ClockSpan> SpanOf(const Catalog& catalog, const RestorePoint& moment) {
+  const auto first = std::ranges::find_if(catalog.snapshots, &Snapshot::is_usable);
+  if (moment.time_us == 0 || first == catalog.snapshots.end()) return log::ClockSpan();
+  std::vector<log::ClockStep> steps;
+  for (const StepNote& note : catalog.steps) {
+    const log::ClockStep& step = note.step;
+    // A step is noted again after a failed request, and by a writer that archives the same log.
+    const bool is_repeated =
+        !steps.empty() && steps.back().after == step.after &&
+        (steps.back().from_us == step.from_us || steps.back().to_us == step.to_us);
+    if (step.after >= first->id.lsn && !is_repeated) steps.push_back(step);
+  }
+  return log::SpanOfTime(steps, first->id.time_us, moment.time_us);
+}
+
 absl::StatusOr<std::vector<Route>> RoutesTo(const Catalog& catalog, const RestorePoint& moment) {
+  ASSIGN_OR_RETURN(const log::ClockSpan span, SpanOf(catalog, moment));
   std::vector<Route> routes;
   Lsn furthest;
   for (auto it = catalog.snapshots.rbegin(); it != catalog.snapshots.rend(); ++it) {
-    if (!it->is_usable() || !IsAfterBegin(it->id, moment)) continue;
+    if (!it->is_usable() || !IsAfterBegin(it->id, moment, span)) continue;
     Chain chain = ChainFrom(catalog, it->id);
-    if (!Reaches(chain, moment)) continue;
+    if (!Reaches(chain, moment, span)) continue;
     if (moment.is_now() && chain.reach < furthest) continue;  // there is something newer
     furthest = chain.reach;
-    routes.push_back({*it, Needed(std::move(chain.chunks), moment)});
+    routes.push_back({*it, Needed(std::move(chain.chunks), moment, span)});
   }
   if (routes.empty()) return NoRoute(catalog);
   if (const Lsn newest = NewestKnown(catalog); moment.is_now() && furthest < newest) {

@@ -37,6 +37,7 @@ struct Catalog {
   std::vector<Snapshot> snapshots;  // ascending by LSN
   std::vector<HalfWritten> halves;
   std::vector<HistoryId> histories;  // ascending
+  std::vector<StepNote> steps;       // in the order of the log
 
   uint64_t bytes() const;
 };
@@ -48,6 +49,7 @@ struct Chain {
   std::vector<LogChunk> chunks;  // may overlap
   Lsn reach;                     // the last commit
   int64_t time_us = 0;           // what was durable by then lies at or below it
+  int64_t set_back_us = 0;       // the time that the clock was last set back to; 0: it never was
 };
 Chain ChainFrom(const Catalog& catalog, const SnapshotId& snapshot);
 
@@ -66,6 +68,10 @@ struct Hole {
   Lsn log_through;  // the end of the log behind the hole that no snapshot leads to; 0: none
 };
 std::vector<Hole> Holes(const Catalog& catalog);
+
+// The commits among which the moment lies: all, unless it is a time and the clock was set back.
+// OUT_OF_RANGE: the time is in doubt.
+absl::StatusOr<log::ClockSpan> SpanOf(const Catalog& catalog, const RestorePoint& moment);
 
 // A way to a moment: the pages of a snapshot, then the log.
 struct Route {

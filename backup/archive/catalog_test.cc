@@ -3,6 +3,7 @@
 
 #include <gmock/gmock.h>
 
+#include "backup/archive/maintenance.h"
 #include "tests/support/status_matchers.h"
 
 namespace sextant::backup {
@@ -129,6 +130,73 @@ TEST(CatalogTest, ASnapshotIsOneWithItsIndex) {
   EXPECT_FALSE(catalog.snapshots.front().is_usable());
   EXPECT_FALSE(catalog.snapshots.front().is_verified);
   EXPECT_THAT(RoutesTo(catalog, {}), StatusIs(absl::StatusCode::kOutOfRange));
+}
+
+// In minutes. The clock jumps from 20 to 9000 after LSN 20, and returns to 23 after LSN 30.
+class WrongClockTest : public ::testing::Test {
+ protected:
+  static constexpr int64_t kMinute = 60'000'000;
+
+  WrongClockTest() {
+    AddSnapshot(5, 5);
+    AddSnapshot(10, 10);
+    AddLog(5, 20, 20);
+    AddStep(20, 20, 9000);
+    AddLog(20, 30, 9002);
+    AddSnapshot(30, 9002);
+    AddStep(30, 9002, 23);
+  }
+  void AddSnapshot(uint64_t lsn, int64_t time) {
+    list_.Add(SnapshotId{Lsn(lsn), VolumeEpoch(1), time * kMinute, time * kMinute});
+  }
+  void AddLog(uint64_t after, uint64_t through, int64_t time) {
+    list_.Add(LogChunk{Lsn(after), Lsn(through), VolumeEpoch(1), time * kMinute});
+  }
+  void AddStep(uint64_t after, int64_t from, int64_t to, uint64_t sequence = 0) {
+    list_.Add(
+        NameOf(StepNote{{Lsn(after), from * kMinute, to * kMinute}, sequence, {VolumeEpoch(1)}}));
+  }
+  absl::StatusOr<std::vector<Route>> RoutesAt(int64_t time) const {
+    return RoutesTo(list_.catalog(), {.time_us = time * kMinute});
+  }
+  Lsn OldestKept(int64_t horizon) const {
+    const Catalog catalog = list_.catalog();
+    return Kept(catalog, horizon * kMinute).front()->id.lsn;
+  }
+
+  List list_;
+};
+
+TEST_F(WrongClockTest, TimesOnBothSidesHaveTheirRoutes) {
+  AddStep(30, 9002, 24, /*sequence=*/1);  // the same step, after a request that seemed to fail
+  AddLog(30, 40, 40);
+  AddLog(40, 50, 50);
+  ASSERT_OK(RoutesAt(15));
+  EXPECT_EQ(RoutesAt(15)->front().snapshot.id.lsn, Lsn(10));
+  EXPECT_THAT(std::string(RoutesAt(21).status().message()), HasSubstr("after LSN 20"));
+  ASSERT_OK(RoutesAt(35));
+  EXPECT_EQ(RoutesAt(35)->front().snapshot.id.lsn, Lsn(30));
+  EXPECT_EQ(RoutesAt(35)->back().log.back().through, Lsn(40));
+  EXPECT_THAT(RoutesAt(51), StatusIs(absl::StatusCode::kOutOfRange));
+  EXPECT_EQ(Windows(list_.catalog()).back().last_us, 50 * kMinute);
+}
+
+TEST_F(WrongClockTest, OnlySignsOfLifeFromAfterTheStepCount) {
+  AddLog(30, 30, 9002);
+  EXPECT_THAT(RoutesAt(25), StatusIs(absl::StatusCode::kOutOfRange));
+  AddLog(30, 30, 25);
+  EXPECT_OK(RoutesAt(25));
+  EXPECT_THAT(RoutesAt(26), StatusIs(absl::StatusCode::kOutOfRange));
+  EXPECT_THAT(Needless(list_.catalog(), 0, VolumeEpoch(1), std::nullopt), ::testing::IsEmpty());
+}
+
+TEST_F(WrongClockTest, AJumpAgesNothingAndPruningGoesOnAfterIt) {
+  EXPECT_EQ(OldestKept(8980), Lsn(5));
+  AddLog(30, 40, 40);
+  AddSnapshot(40, 40);
+  EXPECT_EQ(OldestKept(40), Lsn(40));
+  EXPECT_THAT(Needless(list_.catalog(), 40 * kMinute, VolumeEpoch(1), std::nullopt),
+              ::testing::Contains(::testing::StartsWith("clock/")).Times(2));
 }
 
 }  // namespace

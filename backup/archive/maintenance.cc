@@ -22,7 +22,8 @@ const Snapshot* NewestUsable(const Catalog& catalog) {
 const Snapshot* Oldest(const Catalog& catalog, int64_t horizon_us) {
   const Snapshot* oldest = nullptr;
   for (const Snapshot& snapshot : catalog.snapshots) {
-    if (snapshot.is_verified && snapshot.id.time_us <= horizon_us) oldest = &snapshot;
+    const int64_t time_us = snapshot.id.time_us + UnwitnessedUs(catalog, snapshot.id.lsn);
+    if (snapshot.is_verified && time_us <= horizon_us) oldest = &snapshot;
   }
   return oldest;
 }
@@ -65,6 +66,10 @@ void DropCovered(const Catalog& catalog, Sweep* sweep) {
   for (const LogChunk& chunk : catalog.log) {
     if (chunk.through == last) alive_us = std::max(alive_us, chunk.time_us);
   }
+  // After a step back, the sign with the latest time is not the newest.
+  for (const StepNote& note : catalog.steps) {
+    if (note.step.after == last && note.step.is_back()) alive_us = 0;
+  }
   for (auto it = catalog.log.begin(); it != catalog.log.end(); ++it) {
     if (it->is_sign_of_life()) {
       if (it->through < last || it->time_us < alive_us) sweep->Drop(NameOf(*it), it->epoch);
@@ -94,12 +99,22 @@ MaintenanceTask NextMaintenanceTask(const Catalog& catalog, Lsn reach, int64_t n
   if (!newest->is_verified) return MaintenanceTask::kVerifySnapshot;
   const absl::Duration interval =
       std::clamp(keep / kSnapshotsInKeep, kShortestInterval, kLongestInterval);
-  const bool is_old = absl::Microseconds(now_us - newest->id.taken_us) >= interval;
+  const bool is_old =
+      absl::AbsDuration(absl::Microseconds(now_us - newest->id.taken_us)) >= interval;
   uint64_t log_bytes = 0;
   for (const LogChunk& chunk : chain.chunks) log_bytes += chunk.bytes;
   const bool is_far = log_bytes >= std::max(kMuchLog, newest->bytes());
   const bool is_due = newest->id.lsn < reach && (is_old || is_far);
   return is_due ? MaintenanceTask::kTakeSnapshot : MaintenanceTask::kNone;
+}
+
+int64_t UnwitnessedUs(const Catalog& catalog, Lsn since) {
+  int64_t sum_us = 0;
+  for (const StepNote& note : catalog.steps) {
+    if (note.step.after < since || note.step.is_back()) continue;
+    sum_us = std::min(sum_us + (note.step.to_us - note.step.from_us), INT64_MAX / 2);
+  }
+  return sum_us;
 }
 
 std::vector<const Snapshot*> Kept(const Catalog& catalog, int64_t horizon_us) {
@@ -136,6 +151,9 @@ std::vector<std::string> Needless(const Catalog& catalog, int64_t horizon_us, Vo
       if (chunk.through <= oldest->id.lsn && !chunk.is_sign_of_life()) {
         sweep.Drop(NameOf(chunk), chunk.epoch);
       }
+    }
+    for (const StepNote& note : catalog.steps) {
+      if (note.step.after < oldest->id.lsn) sweep.Drop(NameOf(note), note.timeline.epoch);
     }
   }
   DropCovered(catalog, &sweep);

@@ -20,6 +20,10 @@ enum class MaintenanceTask { kNone, kTakeSnapshot, kVerifySnapshot };
 MaintenanceTask NextMaintenanceTask(const Catalog& catalog, Lsn reach, int64_t now_us,
                                     absl::Duration keep);
 
+// How much of the time since the commit `since` may not have passed, because it lies in gaps of the
+// writer's clock. It does not count towards the age of anything.
+int64_t UnwitnessedUs(const Catalog& catalog, Lsn since);
+
 // The snapshots of use to moments since `horizon_us`, the oldest first. All of them, where nothing
 // verified is that old.
 std::vector<const Snapshot*> Kept(const Catalog& catalog, int64_t horizon_us);

@@ -1,6 +1,7 @@
 // See object_names.h.
 #include "backup/archive/object_names.h"
 
+#include <algorithm>
 #include <array>
 
 #include "absl/strings/str_format.h"
@@ -10,6 +11,7 @@ namespace {
 
 constexpr std::string_view kLogFolder = "log/";
 constexpr std::string_view kPagesFolder = "pages/";
+constexpr std::string_view kClockFolder = "clock/";
 constexpr std::string_view kHalf = ".partial";  // of file::AtomicFile
 constexpr std::string_view kDamagedLog = ".damaged";
 constexpr size_t kDigits = 16;
@@ -74,6 +76,16 @@ std::string DamagedNameOf(const LogChunk& chunk) {
   return NameOf(chunk) + std::string(kDamagedLog);
 }
 
+std::string PrefixOfSteps(Lsn after) {
+  return std::string(kClockFolder) + absl::StrFormat("%016x-", after.value());
+}
+
+std::string NameOf(const StepNote& note) {
+  return PrefixOfSteps(note.step.after) +
+         Join({note.sequence, note.timeline.value(), static_cast<uint64_t>(note.step.from_us),
+               static_cast<uint64_t>(note.step.to_us)});
+}
+
 std::string FolderOf(const SnapshotId& snapshot) {
   return std::string(kPagesFolder) +
          Join({snapshot.lsn.value(), snapshot.timeline().value(),
@@ -88,6 +100,7 @@ std::string PagesName(const SnapshotId& snapshot, uint64_t chunk) {
 TimelineId ParsedName::timeline() const {
   if (log) return log->timeline();
   if (snapshot) return snapshot->timeline();
+  if (step) return step->timeline;
   return history ? history->timeline : TimelineId();
 }
 
@@ -102,6 +115,15 @@ std::optional<ParsedName> ParseName(std::string_view name) {
     if (!TakeNumbers(&name, &fields) || !name.empty()) return {};
     parsed.history =
         HistoryId{fields[0], TimelineId::FromValue(fields[1]), static_cast<int64_t>(fields[2])};
+    return parsed;
+  }
+  if (Take(&name, kClockFolder)) {
+    std::array<uint64_t, 5> fields;
+    if (!TakeNumbers(&name, &fields) || !name.empty()) return {};
+    if (std::max(fields[3], fields[4]) > INT64_MAX / 2) return {};  // sums must not overflow
+    const log::ClockStep step{Lsn(fields[0]), static_cast<int64_t>(fields[3]),
+                              static_cast<int64_t>(fields[4])};
+    parsed.step = StepNote{step, fields[1], TimelineId::FromValue(fields[2])};
     return parsed;
   }
   std::array<uint64_t, 4> numbers;

@@ -12,6 +12,7 @@
 #include <string_view>
 
 #include "common/base/ids.h"
+#include "common/log/clock_steps.h"
 #include "common/log/lsn.h"
 
 namespace sextant::backup {
@@ -71,6 +72,16 @@ std::string NameOf(const LogChunk& chunk);
 // Of the note that it cannot be read.
 std::string DamagedNameOf(const LogChunk& chunk);
 
+// A step of the writer's clock. Its object is stored before any that has a time after the step.
+struct StepNote {
+  log::ClockStep step;
+  uint64_t sequence = 0;  // orders the steps after one commit
+  TimelineId timeline;
+};
+// How the names of all steps after that commit begin.
+std::string PrefixOfSteps(Lsn after);
+std::string NameOf(const StepNote& note);
+
 // All pages as of one commit.
 struct SnapshotId {
   Lsn lsn;
@@ -96,6 +107,7 @@ struct ParsedName {
   std::optional<LogChunk> log;
   std::optional<SnapshotId> snapshot;
   std::optional<HistoryId> history;
+  std::optional<StepNote> step;
   std::string part;         // of the snapshot: kIndex, ...
   bool is_half = false;     // what was being written when a process was killed
   bool is_damaged = false;  // a note that this chunk of the log cannot be read

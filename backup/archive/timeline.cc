@@ -44,6 +44,15 @@ bool IsOn(const History& history, const SnapshotId& snapshot) {
   return end && snapshot.lsn <= *end;
 }
 
+// A step belongs to a history if a sign of life in its place would.
+bool IsOn(const History& history, const StepNote& note) {
+  const Lsn lsn = note.step.after;
+  return PartOn(
+             history,
+             {.after = lsn, .through = lsn, .epoch = note.timeline.epoch, .tag = note.timeline.tag})
+      .has_value();
+}
+
 // The index goes first, so that what is left is no snapshot.
 void AddNamesOf(const Snapshot& snapshot, std::vector<std::string>* names) {
   const std::string index = FolderOf(snapshot.id) + kIndex;
@@ -161,6 +170,9 @@ Catalog OnTimeline(const Catalog& all, const History& history) {
   for (const Snapshot& snapshot : all.snapshots) {
     if (IsOn(history, snapshot.id)) catalog.snapshots.push_back(snapshot);
   }
+  for (const StepNote& note : all.steps) {
+    if (IsOn(history, note)) catalog.steps.push_back(note);
+  }
   return catalog;
 }
 
@@ -194,6 +206,10 @@ std::vector<std::string> ExpiredBranches(const Catalog& all, const History& hist
     if (!is_expired(chunk.timeline()) || PartOn(history, chunk)) continue;
     names.push_back(NameOf(chunk));
     names.push_back(DamagedNameOf(chunk));
+  }
+  for (const StepNote& note : all.steps) {
+    const bool is_over = !timelines.contains(note.timeline) || is_expired(note.timeline);
+    if (is_over && !IsOn(history, note)) names.push_back(NameOf(note));
   }
   for (const HistoryId& file : all.histories) {
     if (file != all.histories.back() && is_expired(file.timeline)) names.push_back(NameOf(file));

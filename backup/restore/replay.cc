@@ -154,7 +154,9 @@ absl::StatusOr<bool> Replay::Apply(const LoggedCommit& commit, const RestorePoin
   if (commit.lsn <= lsn_) return true;                       // chunks may overlap
   if (piece_ && commit.lsn > piece_->through) return false;  // the rest is of a branch
   if (moment.lsn != Lsn() && commit.lsn > moment.lsn) return false;
-  if (moment.time_us != 0 && !limit_.Admits(commit, piece_->epoch, moment.time_us)) return false;
+  if (commit.lsn > span_.through) return false;
+  const int64_t limit_us = commit.lsn <= span_.after ? INT64_MAX : moment.time_us;
+  if (moment.time_us != 0 && !limit_.Admits(commit, piece_->epoch, limit_us)) return false;
   const Lsn previous = commit.records.front().header.prev_volume_lsn;
   if (previous > lsn_) {
     return absl::DataLossError(
@@ -187,6 +189,7 @@ absl::StatusOr<std::string> Replay::ReadPage(PageNo page) const {
 
 absl::Status Replay::Run(const std::vector<LogChunk>& log, const RestorePoint& moment,
                          const Pace& pace) {
+  ASSIGN_OR_RETURN(span_, SpanOf(archive_.catalog(), moment));
   std::vector<std::string> names;
   for (const LogChunk& chunk : log) names.push_back(NameOf(chunk));
   OrderedFetch chunks(archive_, std::move(names), kAhead);

@@ -77,6 +77,7 @@ class Replay {
   PageFile& file_;
   Lsn lsn_;
   TimeLimit limit_;
+  log::ClockSpan span_;  // of the moment
   std::optional<LogChunk> piece_;
   PageLsns page_lsns_;  // of the pages that the log has changed
   std::function<bool(const LoggedCommit&)> watch_;

@@ -99,6 +99,12 @@ void PrintArchive(const Archive& archive, const Inventory& inventory) {
       if (hole.after == window.last) std::cout << "  " << HoleText(hole) << "\n";
     }
   }
+  for (const backup::StepNote& note : inventory.catalog.steps) {
+    if (!note.step.is_back()) continue;
+    std::cout << "  clock SET BACK after LSN " << note.step.after << " from "
+              << TimeText(note.step.from_us) << " to " << TimeText(note.step.to_us)
+              << ": times that it skipped or repeated are refused\n";
+  }
   for (const Snapshot& snapshot : inventory.catalog.snapshots) {
     std::cout << "  snapshot " << TimeText(snapshot.id.time_us) << "  LSN " << snapshot.id.lsn
               << "  " << DecimalSize(snapshot.bytes()) << "  "

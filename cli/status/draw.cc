@@ -196,6 +196,14 @@ void DrawConsumers(const admin::ComputeNodeView& node, Canvas* out) {
   }
 }
 
+void DrawClocks(const admin::ClockSkew& clocks, Canvas* out) {
+  out->Add(absl::StrFormat("clocks   skew %.1f ms, measured to %.1f ms",
+                           absl::ToDoubleMilliseconds(clocks.skew),
+                           absl::ToDoubleMilliseconds(clocks.precision)));
+  out->EndLine();
+  if (!clocks.warning.empty()) out->Add("warning  " + clocks.warning, Tone::kWarning).EndLine();
+}
+
 void DrawWarnings(const admin::ClusterStatus& cluster, Canvas* out) {
   if (!cluster.exposure.empty()) out->Add("warning  " + cluster.exposure, Tone::kBad).EndLine();
   if (cluster.time_zones.empty()) return;
@@ -252,6 +260,7 @@ std::string DrawCluster(const admin::ClusterStatus& cluster, const DrawStyle& st
   DrawConsumers(cluster.writer, &out);
   for (const admin::ComputeNodeView& reader : cluster.readers) DrawConsumers(reader, &out);
   for (const admin::HoldView& hold : cluster.holds) DrawHold(hold, &out);
+  if (cluster.clocks) DrawClocks(*cluster.clocks, &out);
   DrawWarnings(cluster, &out);
   return out.text();
 }

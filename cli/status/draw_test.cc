@@ -276,6 +276,26 @@ TEST(DrawTest, DifferentTimeZonesAreShown) {
   EXPECT_NE(draw().find("time zones differ (writer +0000, reader-1 +0100)"), std::string::npos);
 }
 
+TEST(DrawTest, AWrongClockIsNamedAndASlowAnswerIsNone) {
+  std::vector<admin::ComputeNodeAnswer> answers = {
+      {"a:1", OpenWriter(1, 5)}, {"b:1", Following("reader-1")}, {"c:1", Following("reader-2")}};
+  const auto tell = [&](size_t node, int64_t time_ms, int64_t answered_ms) {
+    v1::ClockReading* const clock = answers[node].status->mutable_clock();
+    clock->set_asked_us(100'000'000);
+    clock->set_time_us(clock->asked_us() + 1000 * time_ms);
+    clock->set_answered_us(clock->asked_us() + 1000 * answered_ms);
+    return DrawCluster(admin::MakeClusterStatus({}, {}, answers), {});
+  };
+  EXPECT_EQ(tell(0, 1, 2).find("clocks"), std::string::npos);
+  tell(1, 1, 2);
+  const std::string slow = tell(2, 2900, 3000);
+  EXPECT_NE(slow.find("clocks   skew 0.0 ms, measured to 3000.0 ms"), std::string::npos);
+  EXPECT_EQ(slow.find("warning"), std::string::npos);
+  const std::string wrong = tell(2, -60'000, 2);
+  EXPECT_NE(wrong.find("clocks   skew 59999.0 ms"), std::string::npos);
+  EXPECT_NE(wrong.find("warning  the clock of reader-2 is 1m behind"), std::string::npos);
+}
+
 TEST(DrawTest, WhoWouldLeadNextIsNamed) {
   const auto reader = [](const std::string& name, uint32_t priority, const std::string& obstacle) {
     v1::ComputeStatus status = Following(name);

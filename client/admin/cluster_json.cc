@@ -167,6 +167,16 @@ Json ArchiveJson(const v1::ArchiveProgress& archive) {
           {"is_refused", archive.is_refused()}};
 }
 
+Json ClocksJson(const ClockSkew& clocks) {
+  Json json = {{"skew_ms", absl::ToDoubleMilliseconds(clocks.skew)},
+               {"precision_ms", absl::ToDoubleMilliseconds(clocks.precision)},
+               {"warning", clocks.warning}};
+  for (const auto& [node, offset] : clocks.offsets) {
+    json["offsets_ms"][node] = absl::ToDoubleMilliseconds(offset);
+  }
+  return json;
+}
+
 }  // namespace
 
 nlohmann::ordered_json ClusterJson(const ClusterStatus& cluster) {
@@ -194,6 +204,7 @@ nlohmann::ordered_json ClusterJson(const ClusterStatus& cluster) {
   json["changes"] = JsonArray(cluster.changes, ChangeJson);
   json["exposure"] = cluster.exposure;
   json["different_time_zones"] = cluster.time_zones;
+  json["clocks"] = cluster.clocks ? ClocksJson(*cluster.clocks) : Json(nullptr);
   json["read_holds"] = JsonArray(cluster.holds, HoldJson);
   json["named_consumers"] = NamedConsumersJson(cluster.writer.status);
   Json& consumers = json["consumers"] = Json::array();

@@ -244,6 +244,20 @@ std::string DifferentTimeZones(const std::vector<ComputeNodeAnswer>& compute) {
   return offsets.size() > 1 ? std::string(absl::StrJoin(named, ", ")) : "";
 }
 
+std::optional<ClockSkew> SkewOf(const std::vector<StorageAnswer>& storage,
+                                const std::vector<ComputeNodeAnswer>& compute) {
+  std::map<std::string, ClockBounds> clocks;
+  const auto add = [&clocks](const auto& status) {
+    if (!status.ok() || status->clock().answered_us() == 0) return;
+    const auto& clock = status->clock();
+    clocks[status->node()] = {absl::Microseconds(clock.time_us() - clock.answered_us()),
+                              absl::Microseconds(clock.time_us() - clock.asked_us())};
+  };
+  for (const StorageAnswer& answer : storage) add(answer);
+  for (const ComputeNodeAnswer& answer : compute) add(answer.status);
+  return MeasureSkew(clocks);
+}
+
 }  // namespace
 
 ClusterStatus MakeClusterStatus(KnownNodes known, const std::vector<StorageAnswer>& storage,
@@ -266,6 +280,7 @@ ClusterStatus MakeClusterStatus(KnownNodes known, const std::vector<StorageAnswe
   if (cluster.has_agents) LeaveOutOtherNodes(MemberNodes(compute), &cluster);
   cluster.holds = HoldsOf(compute);
   cluster.time_zones = DifferentTimeZones(compute);
+  cluster.clocks = SkewOf(storage, compute);
   cluster.refusal = FirstRefusal(compute);
   std::sort(cluster.nodes.begin(), cluster.nodes.end(), [](const auto& a, const auto& b) {
     return std::tie(a.zone, a.name) < std::tie(b.zone, b.name);

@@ -14,6 +14,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "client/admin/clock_skew.h"
 #include "client/admin/status_client.h"
 #include "common/protocol/node_state.h"
 #include "sextant/v1/compute.pb.h"
@@ -100,10 +101,11 @@ struct ClusterStatus {
   bool has_agents = false;
   std::map<std::string, int> other_nodes;
   std::vector<ChangeView> changes;
-  std::vector<HoldView> holds;  // the oldest first
-  std::string exposure;         // a node's warning that it admits too many clients; empty: none
-  std::string time_zones;       // of the compute nodes if they differ, else empty
-  absl::Status refusal;         // of a compute node that withheld its status; OK if none did
+  std::vector<HoldView> holds;      // the oldest first
+  std::string exposure;             // a node's warning that it admits too many clients; empty: none
+  std::string time_zones;           // of the compute nodes if they differ, else empty
+  std::optional<ClockSkew> clocks;  // nullopt: fewer than two nodes tell their time
+  absl::Status refusal;             // of a compute node that withheld its status; OK if none did
 
   bool has_binlog_source() const { return IsBinlogRole(ParseRole(writer.status.role())); }
 };

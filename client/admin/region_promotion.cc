@@ -85,15 +85,15 @@ absl::Status WithAdvice(const absl::Status& error, const std::string& advice) {
 absl::Status CheckTarget(const RegionView& next, const RegionView& writer,
                          const RegionPromotion& promotion) {
   while (true) {
-    const absl::Time begin = absl::Now();
+    const Instant begin = run::Now();
     ASSIGN_OR_RETURN(const v1::ComputeStatus now, std::move(AskComputeNodes({writer.address})[0]));
     RETURN_IF_ERROR(AwaitCaughtUp(next, {.epoch = now.epoch(),
                                          .vdl = now.vdl(),
                                          .patience = kCheckTimeout,
                                          .deadline = promotion.deadline,
                                          .say = promotion.say}));
-    const absl::Time end = absl::Now();
-    if (end - begin <= (promotion.deadline - end) / kRoundsInHand) return absl::OkStatus();
+    const absl::Duration left = promotion.deadline - absl::Now();
+    if (run::Now() - begin <= left / kRoundsInHand) return absl::OkStatus();
     if (end >= promotion.deadline) {
       return absl::UnavailableError(
           Text("region ", next.name, " does not catch up within --timeout-ms"));

@@ -80,13 +80,13 @@ std::string WhyNotWritable(const v1::ComputeStatus& mirror, const std::set<std::
 
 absl::Status AwaitCaughtUp(const RegionView& target, const CatchUp& goal) {
   std::tuple<uint64_t, uint64_t> furthest;
-  absl::Time moved_at = absl::Now(), told_at = moved_at;
+  Instant moved_at = run::Now(), told_at = moved_at;
   std::string text;
   for (run::Poll poll(goal.deadline, kPollInterval); poll.Next();) {
     const absl::StatusOr<v1::ComputeStatus> status = AskComputeNodes({target.address})[0];
     const std::string lacks = WhatItLacks(status, goal);
     if (lacks.empty()) return absl::OkStatus();
-    const absl::Time now = absl::Now();
+    const Instant now = run::Now();
     if (status.ok() && std::tuple(status->epoch(), status->vdl()) > furthest) {
       furthest = {status->epoch(), status->vdl()};
       moved_at = now;

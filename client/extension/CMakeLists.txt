@@ -10,7 +10,7 @@ sextant_test(extension_test WHOLE SOURCES database_test.cc place_test.cc vfs_tes
 # What SQLite loads: sextant.so, and beside it sextant-client.so with the client library. Shared libraries take
 # position-independent code, so the few sources that it needs are compiled once more; the servers keep theirs as it is.
 set(CLIENT_SIDE entry.cc)
-foreach(name channel tls_context status tls)
+foreach(name channel tls_context status steady_waits tls)
   list(APPEND CLIENT_SIDE ${PROJECT_SOURCE_DIR}/common/rpc/${name}.cc)
 endforeach()
 set(AS_THEY_ARE)

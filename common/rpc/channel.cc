@@ -13,6 +13,7 @@
 
 #include "common/base/node_address.h"
 #include "common/rpc/expectation.h"
+#include "common/rpc/steady_waits.h"
 #include "common/rpc/tls.h"
 #include "common/rpc/unlimited_channel.h"
 
@@ -102,6 +103,7 @@ constexpr int kUnlimited = -1;
 std::shared_ptr<grpc::Channel> MakeWithLimit(const std::string& address,
                                              const ChannelOptions& options, int max_received_bytes,
                                              Metadata metadata = {}) {
+  LinkSteadyWaits();
   grpc::ChannelArguments args;
   args.SetMaxReceiveMessageSize(max_received_bytes);
   args.SetMaxSendMessageSize(kMaxMessageBytes);

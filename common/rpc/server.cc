@@ -36,6 +36,7 @@
 #include "common/rpc/metric_values.h"
 #include "common/rpc/metrics_server.h"
 #include "common/rpc/tls.h"
+#include "common/run/clock.h"
 #include "common/run/periodic_task.h"
 #include "common/run/watchdog.h"
 
@@ -52,6 +53,14 @@ std::vector<prometheus::MetricFamily> CertificateMetrics() {
           Gauge("sextant_certificate_is_refused",
                 "1 while this node's TLS files fail its checks, so that it uses the previous ones",
                 TlsFilesRefusal().ok() ? 0 : 1)};
+}
+
+std::vector<prometheus::MetricFamily> ClockMetrics() {
+  const double seconds = absl::ToDoubleSeconds(run::WallTime() - absl::UnixEpoch());
+  return {{"sextant_clock_seconds",
+           "Unix time by this node's clock",
+           prometheus::MetricType::Gauge,
+           {MetricValue(prometheus::MetricType::Gauge, seconds)}}};
 }
 
 absl::Status CheckAddress(const std::string& flag, const std::string& address) {
@@ -131,6 +140,7 @@ class ServerImpl : public Server {
                              std::vector<std::shared_ptr<prometheus::Collectable>> collectables) {
     if (metrics != nullptr) collectables.push_back(std::move(metrics));
     collectables.push_back(LiveMetrics(CertificateMetrics));
+    collectables.push_back(LiveMetrics(ClockMetrics));
     ASSIGN_OR_RETURN(metrics_,
                      MetricsServer::Start(listen, std::move(collectables), std::move(status)));
     metrics_address_ = WithPort(listen, metrics_->port());

@@ -37,6 +37,15 @@ constexpr uint64_t kUnknownBytes = UINT64_MAX;
 
 int64_t NowUs() { return absl::ToUnixMicros(run::WallTime()); }
 
+// A snapshot must not seem older than its commit, although the clock was set back after that.
+int64_t TimeBeforeSteps(const Catalog& catalog, const ArchivedPoint& point) {
+  int64_t time_us = point.time_us;
+  for (const StepNote& note : catalog.steps) {
+    if (note.step.after == point.lsn) time_us = std::max(time_us, note.step.from_us);
+  }
+  return time_us;
+}
+
 }  // namespace
 
 ArchiveSession::ArchiveSession(compute::WriterVolume* volume, SettingKeeper* keeper,
@@ -154,9 +163,9 @@ absl::Status ArchiveSession::Begin() {
   }
   spdlog::info("log archiving has started{}",
                rpc::Fields("target", setting_.to, "after", start.point.lsn));
-  shipper_ =
-      std::make_unique<LogShipper>(&volume_, archive_.get(), options_.interval,
-                                   std::move(start.point), std::move(start.bases), start.is_sparse);
+  shipper_ = std::make_unique<LogShipper>(&volume_, archive_.get(), options_.interval,
+                                          std::move(start.point), start.archived_us,
+                                          std::move(start.bases), start.is_sparse);
   needs_snapshot_ = start.needs_snapshot;
   is_log_held_ = start.is_log_held;
   is_log_gone_ = is_whole_ = is_assessment_valid_ = false;
@@ -227,8 +236,8 @@ void ArchiveSession::ContinueMaintenance(const absl::Status& trouble) {
   if (!tidied_at_ || now >= *tidied_at_ + (is_full ? kPruneIntervalWhenFull : kPruneInterval)) {
     tidied_at_ = now;
     is_pruning_ = true;
-    return tasks_.Start([this] {
-      return Prune(&volume_, archive_.get(), setting_.keep, Tell("deletes what is too old", 0));
+    return tasks_.Start([this, horizon_us = HorizonUs()] {
+      return Prune(&volume_, archive_.get(), horizon_us, Tell("deletes what is too old", 0));
     });
   }
   if (!trouble.ok() || is_assessment_due_ || !shipper_->is_even() || now < next_check_) return;
@@ -268,6 +277,12 @@ void ArchiveSession::EndTask(const absl::Status& result) {
   progress_.trouble = std::string((result.ok() ? task_result_ : result).message());
 }
 
+// A jump of the clock counts only once the archive has a note of it, and then as no time.
+int64_t ArchiveSession::HorizonUs() const {
+  if (shipper_ == nullptr) return 0;
+  return std::min(NowUs(), shipper_->ArchiveClockUs()) - absl::ToInt64Microseconds(setting_.keep);
+}
+
 // The log that follows has to fit it, so it begins where nothing is on its way.
 absl::Status ArchiveSession::StartSnapshot() {
   const ArchivedPoint point = shipper_->point();
@@ -279,7 +294,7 @@ absl::Status ArchiveSession::StartSnapshot() {
   }
   const SnapshotId id{.lsn = point.lsn,
                       .epoch = volume_.epoch(),
-                      .time_us = point.time_us,
+                      .time_us = TimeBeforeSteps(archive_->catalog(), point),
                       .taken_us = NowUs(),
                       .tag = archive_->tag()};
   tasks_.Start([this, point, pages, id]() -> absl::Status {
@@ -307,7 +322,7 @@ absl::Status ArchiveSession::Verify(const SnapshotId& id, const Pace& pace) {
         "new snapshot will be taken");
   }
   if (progress().is_refused) return absl::OkStatus();
-  return Prune(&volume_, archive_.get(), setting_.keep, pace);
+  return Prune(&volume_, archive_.get(), HorizonUs(), pace);
 }
 
 Pace ArchiveSession::Tell(const std::string& what, uint64_t of) {

@@ -77,6 +77,7 @@ class ArchiveSession {
   void Publish();
   void ContinueMaintenance(const absl::Status& trouble);
   void EndTask(const absl::Status& result);
+  int64_t HorizonUs() const;
   absl::Status StartSnapshot();
   absl::Status Verify(const SnapshotId& id, const Pace& pace);
   Pace Tell(const std::string& what, uint64_t of);

@@ -21,18 +21,33 @@ constexpr size_t kMostSmallChunks = 100;
 }  // namespace
 
 LogShipper::LogShipper(compute::WriterVolume* volume, Archive* archive, absl::Duration interval,
-                       ArchivedPoint from, std::vector<LogBase> bases, bool is_sparse)
+                       ArchivedPoint from, int64_t archived_us, std::vector<LogBase> bases,
+                       bool is_sparse)
     : volume_(*volume),
       archive_(*archive),
       interval_(interval),
       page_bytes_(volume->geometry().page_bytes),
       is_sparse_(is_sparse),
       bases_(std::move(bases)),
-      clock_{.stamps = compute::StampReader(), .time_us = from.time_us},
-      clock_at_point_(clock_),
+      clock_{.stamps = compute::StampReader(), .time_us = archived_us},
       gathered_after_(from.lsn),
-      point_(std::move(from)) {
+      point_(std::move(from)),
+      archived_us_(archived_us),
+      archived_at_(run::Now()) {
+  clock_.Read(point_.lsn, point_.time_us);
+  clock_at_point_ = clock_;
   tail_.emplace(volume, point_.lsn);
+}
+
+void LogShipper::Clock::Read(Lsn after, int64_t reading_us) {
+  const bool is_step = log::IsClockStep(time_us, reading_us);
+  if (is_step) steps.push_back({after, time_us, reading_us});
+  time_us = is_step ? reading_us : std::max(time_us, reading_us);
+}
+
+int64_t LogShipper::ArchiveClockUs() const {
+  std::lock_guard lock(mutex_);
+  return archived_us_ + absl::ToInt64Microseconds(run::Now() - archived_at_);
 }
 
 ArchivedPoint LogShipper::point() const {
@@ -125,8 +140,9 @@ absl::Status LogShipper::TakeTime(log::RedoRecord* last) {
     fresh_.times.push_back({last->header.lsn, latest_us, clock_.time_us});
     return absl::OkStatus();
   }
-  clock_.time_us = std::max(clock_.time_us, *time_us);
-  if (!fresh_.times.empty()) {
+  const int64_t before_us = clock_.time_us;
+  clock_.Read(fresh_.times.empty() ? point_.lsn : fresh_.times.back().through, *time_us);
+  if (!fresh_.times.empty() && clock_.time_us >= before_us) {
     fresh_.times.back().time_us = std::min(fresh_.times.back().time_us, clock_.time_us);
   }
   fresh_.times.push_back({last->header.lsn, clock_.time_us});
@@ -153,7 +169,19 @@ absl::StatusOr<std::optional<int64_t>> LogShipper::TimeOfPoint() const {
   return known.status();
 }
 
+absl::Status LogShipper::PutSteps() {
+  for (; !clock_.steps.empty(); clock_.steps.erase(clock_.steps.begin())) {
+    const log::ClockStep& step = clock_.steps.front();
+    const StepNote note{.step = step,
+                        .sequence = archive_.NamesWith(PrefixOfSteps(step.after)).size(),
+                        .timeline = {volume_.epoch(), archive_.tag()}};
+    RETURN_IF_ERROR(archive_.Put(NameOf(note), ""));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status LogShipper::PutFresh() {
+  RETURN_IF_ERROR(PutSteps());
   const LogChunk chunk{.after = point_.lsn,
                        .through = tail_->position(),
                        .epoch = volume_.epoch(),
@@ -192,10 +220,12 @@ absl::Status LogShipper::PutSignOfLife() {
                       [current](const absl::Status& status) { current.Set(status); });
   RETURN_IF_ERROR(current.Take());
   if (complete.vdl != point_.lsn) return absl::OkStatus();
+  clock_.Read(point_.lsn, complete.time_us);
+  RETURN_IF_ERROR(PutSteps());
   const LogChunk sign{.after = point_.lsn,
                       .through = point_.lsn,
                       .epoch = volume_.epoch(),
-                      .time_us = std::max(complete.time_us, clock_.time_us),
+                      .time_us = clock_.time_us,
                       .tag = archive_.tag()};
   // Where the archive begins with a snapshot, no other object has the time of that commit.
   LogRun run;
@@ -203,7 +233,6 @@ absl::Status LogShipper::PutSignOfLife() {
     run.times.push_back({point_.lsn, *commit_us});
   }
   RETURN_IF_ERROR(archive_.Put(NameOf(sign), EncodeLogRun(run)));
-  clock_.time_us = sign.time_us;
   clock_.is_behind = false;
   MoveTo(point_.lsn);
   const std::string last = std::exchange(last_sign_, NameOf(sign));
@@ -218,6 +247,8 @@ void LogShipper::MoveTo(Lsn lsn) {
   if (auto view = volume_.OpenView(lsn); view.ok()) point.view = *std::move(view);
   std::lock_guard lock(mutex_);
   std::swap(point_, point);
+  archived_us_ = clock_.time_us;
+  archived_at_ = run::Now();
 }
 
 }  // namespace sextant::backup

@@ -29,12 +29,12 @@ struct LogBase {
   uint64_t pages = 0;
 };
 
-// One thread; only point() may be called from others.
+// One thread; only point() and ArchiveClockUs() may be called from others.
 class LogShipper {
  public:
-  // Volume and archive outlive it.
+  // Volume and archive outlive it. The archive ends at the time `archived_us`.
   LogShipper(compute::WriterVolume* volume, Archive* archive, absl::Duration interval,
-             ArchivedPoint from, std::vector<LogBase> bases, bool is_sparse);
+             ArchivedPoint from, int64_t archived_us, std::vector<LogBase> bases, bool is_sparse);
 
   // Never waits for commits. OUT_OF_RANGE: log that is not archived yet is gone, or needs
   // a snapshot of the other kind.
@@ -43,6 +43,8 @@ class LogShipper {
   absl::Status Flush(Lsn through);
 
   ArchivedPoint point() const;
+  // The last time that was archived, and what has elapsed since by the monotonic clock.
+  int64_t ArchiveClockUs() const;
   // The kind of the snapshots that this log continues.
   bool is_sparse() const { return is_sparse_; }
   // Whether nothing is on its way beyond point(), and the point's time is not before its commit.
@@ -58,6 +60,10 @@ class LogShipper {
     compute::StampReader stamps;
     int64_t time_us = 0;     // no later commit was made before it
     bool is_behind = false;  // the last commit has no recorded time, and may be later than that
+    std::vector<log::ClockStep> steps = {};  // of which the archive has no note yet
+
+    // The writer's clock showed `reading_us` after that commit.
+    void Read(Lsn after, int64_t reading_us);
   };
 
   absl::Status Take();
@@ -66,6 +72,7 @@ class LogShipper {
   bool NeedsImage(const log::RecordHeader& header) const;
   absl::Status TakeTime(log::RedoRecord* last);
   absl::StatusOr<std::optional<int64_t>> TimeOfPoint() const;
+  absl::Status PutSteps();
   absl::Status PutFresh();
   absl::Status PutWhole(LogChunk chunk);
   absl::Status PutSignOfLife();
@@ -89,8 +96,10 @@ class LogShipper {
   Instant next_sign_;
   std::string last_sign_;
 
-  mutable std::mutex mutex_;  // of point_
+  mutable std::mutex mutex_;  // of what follows
   ArchivedPoint point_;
+  int64_t archived_us_;
+  Instant archived_at_;
 };
 
 }  // namespace sextant::backup

@@ -8,7 +8,6 @@
 
 #include "backup/archive/maintenance.h"
 #include "common/base/status.h"
-#include "common/run/clock.h"
 #include "common/run/outcome.h"
 
 namespace sextant::backup {
@@ -33,19 +32,19 @@ absl::StatusOr<std::optional<std::set<std::string>>> PagesThatAreNamed(
 
 }  // namespace
 
-absl::Status Prune(compute::WriterVolume* volume, Archive* archive, absl::Duration keep,
+absl::Status Prune(compute::WriterVolume* volume, Archive* archive, int64_t horizon_us,
                    const Pace& pace) {
   const run::Outcome<absl::Status> current;
   volume->WhenCurrent(kCurrentTimeout,
                       [current](const absl::Status& status) { current.Set(status); });
   RETURN_IF_ERROR(current.Take());
-  const int64_t horizon_us = absl::ToUnixMicros(run::WallTime() - keep);
   const Catalog catalog = archive->catalog();
   ASSIGN_OR_RETURN(const std::optional<std::set<std::string>> named,
                    PagesThatAreNamed(*archive, Kept(catalog, horizon_us)));
   std::vector<std::string> names = Needless(catalog, horizon_us, volume->epoch(), named);
   if (const std::optional<History> history = archive->history()) {
-    const std::vector<std::string> branches = ExpiredBranches(archive->all(), *history, horizon_us);
+    const std::vector<std::string> branches =
+        ExpiredBranches(archive->all(), *history, horizon_us - UnwitnessedUs(catalog, Lsn()));
     names.insert(names.end(), branches.begin(), branches.end());
   }
   for (const std::string& name : names) {

@@ -103,6 +103,7 @@ absl::StatusOr<StartingPoint> FindStartingPoint(compute::WriterVolume* volume,
     point = NewestPoint(volume, tip ? tip->chain.time_us : 0);
   }
   ASSIGN_OR_RETURN(start.point, std::move(point));
+  start.archived_us = tip ? tip->chain.time_us : start.point.time_us;
   if (tip && tip->is_readable && !start.is_new) {
     start.is_sparse = tip->is_sparse;
   } else {

@@ -13,6 +13,7 @@ namespace sextant::backup {
 
 struct StartingPoint {
   ArchivedPoint point;
+  int64_t archived_us = 0;  // the time at which the archive ends, or else that of the point
   std::vector<LogBase> bases;
   bool is_sparse = false;  // the kind of the snapshots from there on
   bool is_new = false;     // nothing in the archive leads to the point

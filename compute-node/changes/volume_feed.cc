@@ -258,9 +258,10 @@ absl::Status CheckInTouch(VolumeBackend& backend) {
                                [outcome](absl::Status status) { outcome.Set(std::move(status)); });
     return ForConsumer(outcome.Take());
   }
-  if (!absl::IsUnavailable(backend.volume.AsOfTime(run::WallTime() - kMaxSilence).status())) {
-    return absl::OkStatus();
-  }
+  const absl::Duration silence = backend.writer != nullptr
+                                     ? backend.writer->history().OriginSilence()
+                                     : backend.reader->WriterSilence();
+  if (silence <= kMaxSilence) return absl::OkStatus();
   return absl::UnavailableError("this node has lost touch with the writer: connect to another one");
 }
 

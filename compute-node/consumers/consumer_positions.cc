@@ -81,8 +81,10 @@ void ConsumerPositions::MergeSpans() {
 
 // A span that ends within the time is kept, and one that begins beyond the size is not.
 Lsn ConsumerPositions::OldestWithin(const NamedConsumer& limits, absl::Time now) const {
-  const auto young = std::ranges::partition_point(
-      spans_, [&](const Span& span) { return now - span.time > limits.keep; });
+  const auto young = std::ranges::partition_point(spans_, [&](const Span& span) {
+    return now - span.time >
+           limits.keep + (span.time <= pause_begin_ ? pause_ : absl::ZeroDuration());
+  });
   const auto small = std::ranges::partition_point(
       spans_, [&](const Span& span) { return bytes_ - span.bytes_before > limits.max_bytes; });
   const auto first = std::max(small, young == spans_.begin() ? young : std::prev(young));

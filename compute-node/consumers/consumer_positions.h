@@ -44,6 +44,11 @@ class ConsumerPositions {
   // Not `is_write`: the node has made it for its own upkeep, and no consumer misses it. A commit
   // without a time gets the next one that is known.
   void AddCommit(Lsn lsn, uint64_t bytes, std::optional<absl::Time> time, bool is_write);
+  // The time of this `length` after `begin` may not have passed, and counts towards no limit.
+  void SetPause(absl::Time begin, absl::Duration length) {
+    pause_begin_ = begin;
+    pause_ = length;
+  }
 
   // Lets go of what has exceeded its limit, or lies below `floor` and is gone. `has_all`: the log
   // was added to its end.
@@ -88,6 +93,8 @@ class ConsumerPositions {
   size_t merged_spans_ = 0;
   Lsn newest_, last_write_;
   uint64_t bytes_ = 0;
+  absl::Time pause_begin_;
+  absl::Duration pause_;
 };
 
 }  // namespace sextant::compute

@@ -73,5 +73,13 @@ TEST_F(ConsumerPositionsTest, OnlyWritesCountAsLagAndAsProgressToStore) {
   EXPECT_EQ(KeptAfter(absl::Hours(1)), Lsn(1));
 }
 
+TEST_F(ConsumerPositionsTest, TimeThatMayNotHavePassedExpiresNothing) {
+  Name(absl::Hours(10), UINT64_MAX);
+  Commit(100);
+  positions_.SetPause(now_, absl::Hours(1000));
+  EXPECT_EQ(KeptAfter(absl::Hours(1009)), Lsn());
+  EXPECT_GE(KeptAfter(absl::Hours(2)), Lsn(90));
+}
+
 }  // namespace
 }  // namespace sextant::compute

@@ -2,13 +2,16 @@
 //
 // A stamp below kAbsoluteStamp counts microseconds since the stamp of the previous commit. Any
 // other counts microseconds since 1970. The first stamp of a writer is absolute, and so is one each
-// second, so that a consumer that starts in the middle of the log soon knows the time.
+// second, so that a consumer that starts in the middle of the log soon knows the time. A stamp
+// that goes back is absolute too.
 #pragma once
 
 #include <algorithm>
 #include <cstdint>
 #include <optional>
 
+#include "common/base/instant.h"
+#include "common/log/clock_steps.h"
 #include "common/page/time_stamp.h"
 
 namespace sextant::compute {
@@ -18,12 +21,26 @@ inline constexpr int64_t kAbsoluteStamp = 1'000'000;
 // Gives the commits of one writer their times, in LSN order.
 class CommitClock {
  public:
-  // No commit gets a time before `earliest_us`.
+  // `earliest_us` counts as the time of the previous commit.
   explicit CommitClock(int64_t earliest_us = 0) : last_us_(std::max(earliest_us, kAbsoluteStamp)) {}
 
+  // Whether the wall clock has jumped ahead since the last call. The next commit is then left
+  // without a stamp, so that the skipped times are not taken for a pause in the log.
+  bool NoteJump(int64_t now_us, Instant now) {
+    const int64_t lead_us = now_us - now.nanos() / 1000;
+    const bool has_jumped = lead_us - lead_us_.value_or(lead_us) > log::kClockSlackUs;
+    lead_us_ = lead_us;
+    if (has_jumped) absolute_us_ = 0;
+    return has_jumped;
+  }
+
   // Stamps the last change of a commit, which leads to the page `after`, and returns the commit's
-  // time. A clock that was set back does not turn that time back.
+  // time. That time goes back only if the clock was set back by more than the slack.
   int64_t Stamp(int64_t now_us, std::string_view after, page::PageChange* change) {
+    if (now_us < last_us_ - log::kClockSlackUs) {
+      last_us_ = kAbsoluteStamp;
+      absolute_us_ = 0;
+    }
     const int64_t time_us = std::min<int64_t>(std::max(now_us, last_us_), page::kMaxTimeStamp);
     const bool is_relative = time_us - absolute_us_ < kAbsoluteStamp;
     if (!is_relative) absolute_us_ = time_us;
@@ -34,7 +51,8 @@ class CommitClock {
 
  private:
   int64_t last_us_;
-  int64_t absolute_us_ = 0;  // the last absolute stamp; 0: the next stamp has to be one
+  int64_t absolute_us_ = 0;         // the last absolute stamp; 0: the next stamp has to be one
+  std::optional<int64_t> lead_us_;  // of the wall clock over the monotonic one
 };
 
 // Turns the stamps of consecutive commits into times.

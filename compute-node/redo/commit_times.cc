@@ -6,6 +6,7 @@
 
 #include "absl/time/time.h"
 #include "common/base/check.h"
+#include "common/base/status.h"
 #include "common/base/text.h"
 
 namespace sextant::compute {
@@ -13,8 +14,7 @@ namespace sextant::compute {
 using protocol::DurableStep;
 
 void CommitTimes::Begin(const std::vector<DurableStep>& history) {
-  commits_.clear();
-  recorded_us_ = 0;
+  *this = CommitTimes(max_commits_);
   for (const DurableStep& commit : history) Committed(commit);
 }
 
@@ -41,16 +41,38 @@ void CommitTimes::Committed(DurableStep commit) {
       << "commit " << commit.vdl << " after " << newest();
   const int64_t given_us = commit.time_us;
   if (!commit.is_upper_bound) {
+    NoteClock(commit.time_us);
     commit.time_us = recorded_us_ = std::max(commit.time_us, recorded_us_);
     for (auto it = commits_.rbegin(); it != commits_.rend() && it->time_us > recorded_us_; ++it) {
+      if (it->vdl <= set_back_after_) break;
       it->time_us = recorded_us_;
     }
-  } else if (!commits_.empty()) {
+  } else if (!commits_.empty() && newest() > set_back_after_) {
     commit.time_us = std::max(commit.time_us, newest_time_us());
   }
   commit.durable_after_us -= commit.time_us - given_us;
   commits_.push_back(commit);
-  if (commits_.size() > max_commits_) commits_.pop_front();
+  if (commits_.size() > max_commits_) ForgetOldest();
+}
+
+void CommitTimes::NoteClock(int64_t time_us) {
+  const int64_t from_us = clock_us_.value_or(time_us);
+  const bool is_step = !commits_.empty() && log::IsClockStep(from_us, time_us);
+  clock_us_ = is_step ? time_us : std::max(from_us, time_us);
+  if (!is_step) return;
+  steps_.push_back({newest(), from_us, time_us});
+  if (!steps_.back().is_back()) return;
+  recorded_us_ = time_us;
+  set_back_after_ = newest();
+}
+
+void CommitTimes::NoteComplete(int64_t time_us, int64_t told_us) {
+  if (time_us >= clock_us_ || time_us < told_us - log::kClockSlackUs) NoteClock(time_us);
+}
+
+void CommitTimes::ForgetOldest() {
+  commits_.pop_front();
+  while (!steps_.empty() && steps_.front().after < oldest()) steps_.erase(steps_.begin());
 }
 
 void CommitTimes::ForgetUnrecordedEnd() {
@@ -58,7 +80,7 @@ void CommitTimes::ForgetUnrecordedEnd() {
 }
 
 void CommitTimes::Forget(Lsn floor) {
-  while (commits_.size() > 1 && commits_[1].vdl <= floor) commits_.pop_front();
+  while (commits_.size() > 1 && commits_[1].vdl <= floor) ForgetOldest();
 }
 
 CommitTimes::Commits::const_iterator CommitTimes::Above(Lsn lsn) const {
@@ -66,8 +88,10 @@ CommitTimes::Commits::const_iterator CommitTimes::Above(Lsn lsn) const {
                           [](Lsn at, const DurableStep& step) { return at < step.vdl; });
 }
 
-CommitTimes::Commits::const_iterator CommitTimes::After(int64_t time_us) const {
-  return std::ranges::upper_bound(commits_, time_us, {}, &DurableStep::time_us);
+CommitTimes::Commits::const_iterator CommitTimes::After(int64_t time_us,
+                                                        const log::ClockSpan& span) const {
+  return std::ranges::upper_bound(span.after ? Above(*span.after) : commits_.begin(),
+                                  Above(span.through), time_us, {}, &DurableStep::time_us);
 }
 
 absl::Status CommitTimes::TooOld() const {
@@ -89,10 +113,12 @@ absl::StatusOr<Lsn> CommitTimes::AtLsn(Lsn lsn) const {
 }
 
 absl::StatusOr<Lsn> CommitTimes::AtTime(int64_t time_us) const {
-  const auto later = After(time_us);
+  if (commits_.empty()) return TooOld();
+  ASSIGN_OR_RETURN(const log::ClockSpan span, log::SpanOfTime(steps_, oldest_time_us(), time_us));
+  const auto later = After(time_us, span);
   if (later == commits_.begin()) return TooOld();
   const Lsn commit = std::prev(later)->vdl;
-  const auto recorded = std::find_if(later, commits_.end(),
+  const auto recorded = std::find_if(later, Above(span.through),
                                      [](const DurableStep& step) { return !step.is_upper_bound; });
   if (recorded == later) return commit;
   return absl::OutOfRangeError(Text("this node does not know when the commits between lsn ", commit,
@@ -108,7 +134,17 @@ absl::Status CommitTimes::CheckArrived(int64_t time_us, int64_t complete_us, int
 }
 
 Lsn CommitTimes::NeededFrom(int64_t time_us) const {
-  const auto later = After(time_us);
+  // It is the commit before the first later one, in whichever span that lies.
+  log::ClockSpan span;
+  for (const log::ClockStep& step : steps_) {
+    if (!step.is_back()) continue;
+    if (After(time_us, {span.after, step.after}) != Above(step.after)) {
+      span.through = step.after;
+      break;
+    }
+    span.after = step.after;
+  }
+  const auto later = After(time_us, span);
   return later == commits_.begin() ? oldest() : std::prev(later)->vdl;
 }
 

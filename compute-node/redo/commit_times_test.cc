@@ -50,7 +50,7 @@ TEST_F(CommitTimesTest, ForgetsBelowTheNewestCommitThatIsStillNeeded) {
   EXPECT_EQ(times_.oldest(), Lsn(110));
 }
 
-TEST_F(CommitTimesTest, AClockThatIsSetBackDoesNotTurnTimeBack) {
+TEST_F(CommitTimesTest, AClockThatIsSetBackALittleDoesNotTurnTimeBack) {
   times_.Committed({Lsn(120), 5});
   EXPECT_EQ(*times_.AtTime(3000), Lsn(120));
   EXPECT_EQ(*times_.AtTime(2999), Lsn(107));
@@ -147,6 +147,62 @@ TEST(CommitTimes, IsBounded) {
   for (uint64_t i = 1; i < 100; ++i) times.Committed({Lsn(i), static_cast<int64_t>(i)});
   EXPECT_EQ(times.size(), 3u);
   EXPECT_EQ(times.oldest(), Lsn(97));
+}
+
+constexpr int64_t kSecondUs = 1'000'000, kHourUs = 3600 * kSecondUs;
+
+TEST(CommitClock, FollowsAStepBackAndLeavesTheCommitAfterAJumpUnstamped) {
+  const std::string page(4096, 'a');
+  CommitClock clock;
+  StampReader stamps;
+  Instant now;
+  const auto commit = [&](int64_t now_us) {
+    page::PageChange change{PageNo(1), Lsn(1), false, "\1\1a"};
+    now = now + absl::Seconds(10);
+    if (!clock.NoteJump(now_us, now)) clock.Stamp(now_us, page, &change);
+    return stamps.Next(page::ReadTimeStamp(change.payload, false));
+  };
+  EXPECT_EQ(commit(kHourUs), kHourUs);
+  EXPECT_EQ(commit(kHourUs + 10 * kSecondUs), kHourUs + 10 * kSecondUs);
+  EXPECT_EQ(commit(5 * kHourUs), std::nullopt);
+  EXPECT_EQ(commit(5 * kHourUs + 10 * kSecondUs), 5 * kHourUs + 10 * kSecondUs);
+  EXPECT_EQ(commit(kHourUs + 40 * kSecondUs), kHourUs + 40 * kSecondUs);
+}
+
+// The clock jumps from hour 1 to hour 5.
+CommitTimes AheadFromLsn20() {
+  CommitTimes times;
+  times.Begin({{Lsn(10), kHourUs}, {Lsn(20), 5 * kHourUs, true}, {Lsn(30), 5 * kHourUs + 1}});
+  return times;
+}
+
+TEST(CommitTimes, AClockThatWasAheadIsNotKept) {
+  CommitTimes times = AheadFromLsn20();
+  EXPECT_THAT(std::string(times.AtTime(2 * kHourUs).status().message()), HasSubstr("lsn 10 and"));
+  times.Committed({Lsn(40), kHourUs + 3 * kSecondUs});
+  times.Committed({Lsn(50), kHourUs + 5 * kSecondUs});
+  CommitTimes promoted;
+  promoted.Resume(times.Newest(times.size()), Lsn(50), kHourUs + 9 * kSecondUs);
+  for (const CommitTimes& each : {times, promoted}) {
+    EXPECT_EQ(*each.AtTime(kHourUs), Lsn(10));
+    EXPECT_THAT(std::string(each.AtTime(kHourUs + kSecondUs).status().message()),
+                HasSubstr("after LSN 30"));
+    EXPECT_EQ(*each.AtTime(kHourUs + 4 * kSecondUs), Lsn(40));
+    EXPECT_EQ(each.TimeOf(Lsn(30)), 5 * kHourUs + 1);
+    EXPECT_EQ(each.NeededFrom(kHourUs + 4 * kSecondUs), Lsn(10));
+    EXPECT_TRUE(absl::IsUnavailable(each.CheckArrived(2 * kHourUs, 0, 3 * kHourUs)));
+  }
+  times.Forget(Lsn(40));
+  EXPECT_EQ(*times.AtTime(5 * kHourUs + 1), Lsn(50));
+}
+
+TEST(CommitTimes, AStepBackIsNoticedWithoutACommit) {
+  CommitTimes times = AheadFromLsn20();
+  const int64_t corrected_us = kHourUs + 3 * kSecondUs;
+  times.NoteComplete(corrected_us, /*told_us=*/kHourUs);  // by a mirror that is behind
+  EXPECT_TRUE(absl::IsOutOfRange(times.AtTime(corrected_us).status()));
+  times.NoteComplete(corrected_us, /*told_us=*/5 * kHourUs);
+  EXPECT_EQ(*times.AtTime(corrected_us), Lsn(30));
 }
 
 }  // namespace

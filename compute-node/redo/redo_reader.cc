@@ -213,7 +213,10 @@ void RedoReader::TakeDurable(const FollowDurable& durable, Step* step) {
   SEXTANT_CHECK(published() == durable.vdl);
   floor_ = std::max(floor_, durable.floor);
   times_.Forget(floor_);
-  complete_us_ = durable.complete_us ? std::max(complete_us_, durable.complete_us) : std::nullopt;
+  const int64_t told_us = complete_us_.value_or(0), complete_us = durable.complete_us.value_or(0);
+  if (complete_us != 0) times_.NoteComplete(complete_us, told_us);
+  complete_us_ = durable.complete_us == 0 ? told_us : durable.complete_us;
+  step->has_news = !step->apply.empty() || complete_us_ != told_us;
   step->steps.insert(step->steps.end(), durable.steps.begin(), durable.steps.end());
 }
 

@@ -53,6 +53,8 @@ class RedoReader {
     // The times of the commits; of a jump, one step.
     std::vector<protocol::DurableStep> steps;
     bool has_new_shape = false;
+    // False: the sender is a mirror that hears nothing of its origin, or a writer that is stuck.
+    bool has_news = false;
   };
   // Any error ends the stream: Begin another. FAILED_PRECONDITION: the writer has been succeeded.
   // DATA_LOSS: damaged, or a gap. RESOURCE_EXHAUSTED: too much waits for its VDL.

@@ -20,6 +20,7 @@
 #include "common/rpc/metric_values.h"
 #include "common/rpc/status_wire.h"
 #include "common/rpc/tls.h"
+#include "common/run/clock.h"
 #include "common/run/watchdog.h"
 #include "compute-node/server/crash_restart.h"
 #include "compute-node/server/first_role.h"
@@ -378,6 +379,7 @@ void Node::FillStatus(v1::ComputeStatus* status, uint32_t max_pgs) const {
   status->set_region(nodes->region);
   if (flags_.database != kMainDatabase) status->set_database(flags_.database);
   distances_.Fill(status);
+  status->mutable_clock()->set_time_us(absl::ToUnixMicros(run::WallTime()));
   status->set_utc_offset(absl::FormatTime("%z", absl::Now(), absl::LocalTimeZone()));
   {
     std::lock_guard lock(mutex_);

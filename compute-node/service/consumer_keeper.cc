@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "common/base/status.h"
+#include "common/log/clock_steps.h"
 #include "common/page/delta.h"
 #include "common/page/scratch.h"
 #include "common/rpc/logging.h"
@@ -69,7 +70,7 @@ absl::Duration ConsumerKeeper::Step() {
     floor_ = floor;
     // Log that cannot be read is of no use to a consumer, and its size would never be known.
     if (!has_more.ok() && !MayPass(has_more.status())) BeginTail(volume_.vdl());
-    positions_.Expire(floor, run::WallTime(), has_all_);
+    positions_.Expire(floor, SteadyTime(), has_all_);
     volume_.KeepForConsumers(positions_.KeptFrom());
   }
   StorePositions();
@@ -129,6 +130,7 @@ void ConsumerKeeper::BeginTail(Lsn after) {
   tail_.emplace(&volume_, after);
   positions_.BeginLog(after);
   stamps_ = compute::StampReader();
+  inherited_ = absl::UnixEpoch();
   has_all_ = false;
 }
 
@@ -151,15 +153,25 @@ absl::StatusOr<bool> ConsumerKeeper::FollowLog(Lsn floor) {
     bytes += record.payload.size() + kKeptRecordBytes;
     is_write = is_write || !IsUpkeep(record);
     if (!record.header.is_cpl) continue;
-    const auto time_us =
-        stamps_.Next(page::ReadTimeStamp(record.payload, record.header.is_full_image));
-    positions_.AddCommit(record.header.lsn, std::exchange(bytes, 0),
-                         time_us ? std::optional(absl::FromUnixMicros(*time_us)) : std::nullopt,
+    positions_.AddCommit(record.header.lsn, std::exchange(bytes, 0), TimeOf(record),
                          std::exchange(is_write, false));
   }
   if (!has_named && tail_->position() < end) tail_.emplace(&volume_, end);
   has_all_ |= tail_->position() >= end;
   return tail_->position() < end;
+}
+
+// A commit must never seem older than it is, because the log that is let go cannot be had again.
+// Only those before the opening depend on their stamps.
+std::optional<absl::Time> ConsumerKeeper::TimeOf(const log::RedoRecord& last) {
+  if (last.header.lsn > opened_at_) return SteadyTime();
+  const auto time_us = stamps_.Next(page::ReadTimeStamp(last.payload, last.header.is_full_image));
+  if (!time_us) return std::nullopt;
+  inherited_ = std::min(std::max(inherited_, absl::FromUnixMicros(*time_us)), started_);
+  const bool is_gap =
+      log::IsClockStep(absl::ToUnixMicros(inherited_), absl::ToUnixMicros(started_));
+  positions_.SetPause(inherited_, is_gap ? started_ - inherited_ : absl::ZeroDuration());
+  return inherited_;
 }
 
 // The node's own commits store positions and the archive's setting, and erase free pages. A
@@ -195,7 +207,7 @@ void ConsumerKeeper::FillStatus(v1::ComputeStatus* status) const {
   std::lock_guard lock(mutex_);
   if (!knows_named_) return;
   v1::NamedConsumers* const list = status->mutable_named_consumers();
-  for (const auto& [consumer, kept_bytes, lag_bytes, lag] : positions_.List(run::WallTime())) {
+  for (const auto& [consumer, kept_bytes, lag_bytes, lag] : positions_.List(SteadyTime())) {
     v1::NamedConsumers::Consumer* const row = list->add_consumers();
     row->set_name(consumer.name);
     row->set_keep_seconds(absl::ToInt64Seconds(consumer.keep));

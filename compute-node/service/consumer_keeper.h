@@ -50,9 +50,14 @@ class ConsumerKeeper {
   bool IsUpkeep(const log::RedoRecord& record) const;  // with the mutex
   void StorePositions();
   bool HasBinlog();
+  // The wall time of the start and the time that has elapsed since, so no step of the clock counts.
+  absl::Time SteadyTime() const { return started_ + (run::Now() - started_at_); }
+  std::optional<absl::Time> TimeOf(const log::RedoRecord& last);  // with the mutex
 
   VolumeBackend& backend_;
   compute::WriterVolume& volume_;
+  const absl::Time started_ = run::WallTime();
+  const Instant started_at_ = run::Now();
 
   // Of the thread.
   sql::SqlExecutor* executor_ = nullptr;
@@ -62,6 +67,7 @@ class ConsumerKeeper {
   bool is_sqlite_ = true;
   std::optional<compute::LogTail> tail_;
   compute::StampReader stamps_;
+  absl::Time inherited_;  // the latest time that a commit before the opening was given
   Instant store_at_ = Instant::Min();
 
   mutable std::mutex mutex_;  // of what follows

@@ -59,6 +59,8 @@ void CommitHistory::Open() {
   opened_ = {state_.recovered().vdl, WallMicros()};
   times_.Resume(options.history, opened_.vdl, opened_.time_us);
   clock_ = CommitClock(times_.newest_time_us());
+  origin_heard_at_ = run::Now();
+  clock_.NoteJump(opened_.time_us, run::Now());
   is_loading_ =
       options.retain > absl::ZeroDuration() && opened_.vdl > Lsn() && !times_.TimeOf(opened_.vdl);
   WakeLoader();
@@ -101,21 +103,37 @@ void CommitHistory::Load(WriterVolume* volume) {
   }
 }
 
-int64_t CommitHistory::Stamp(std::string_view after, page::PageChange* last) {
-  return clock_.Stamp(WallMicros(), after, last);
+protocol::DurableStep CommitHistory::Stamp(std::string_view after, page::PageChange* last) {
+  const int64_t now_us = WallMicros();
+  if (clock_.NoteJump(now_us, run::Now())) return {.time_us = now_us, .is_upper_bound = true};
+  return {.time_us = clock_.Stamp(now_us, after, last)};
+}
+
+void CommitHistory::Tick() {
+  if (!state_.is_mirror() && undurable_.empty()) times_.NoteClock(WallMicros());
 }
 
 void CommitHistory::Advance() {
   const Lsn vdl = state_.writer().vdl();
+  if (!undurable_.empty() && undurable_.front().vdl <= vdl) {
+    const int64_t now_us = WallMicros();
+    for (; !undurable_.empty() && undurable_.front().vdl <= vdl; undurable_.pop_front()) {
+      undurable_.front().durable_after_us = now_us - undurable_.front().time_us;
+      times_.Committed(undurable_.front());
+    }
+    if (state_.is_mirror()) origin_heard_at_ = run::Now();
+  }
   for (; !origin_marks_.empty() && origin_marks_.front().vdl <= vdl; origin_marks_.pop_front()) {
-    origin_complete_us_ = std::max(origin_complete_us_, origin_marks_.front().time_us);
+    const protocol::DurableStep& mark = origin_marks_.front();
+    if (mark.vdl >= times_.newest()) times_.NoteComplete(mark.time_us, origin_complete_us_);
+    if (mark.time_us != origin_complete_us_) origin_heard_at_ = run::Now();
+    origin_complete_us_ = mark.time_us;
   }
-  if (undurable_.empty() || undurable_.front().vdl > vdl) return;
-  const int64_t now_us = WallMicros();
-  for (; !undurable_.empty() && undurable_.front().vdl <= vdl; undurable_.pop_front()) {
-    undurable_.front().durable_after_us = now_us - undurable_.front().time_us;
-    times_.Committed(undurable_.front());
-  }
+}
+
+absl::Duration CommitHistory::OriginSilence() const {
+  const WriterState::Lock lock = state_.lock();
+  return run::Now() - origin_heard_at_;
 }
 
 void CommitHistory::NoteOriginComplete(int64_t time_us) {
@@ -137,11 +155,15 @@ protocol::DurableStep CommitHistory::CompleteThrough() const {
   return {state_.published_vdl(), CompleteMicros()};
 }
 
-std::optional<Lsn> CommitHistory::RetainedFrom() const {
+std::optional<Lsn> CommitHistory::RetainedFrom(Lsn expired) const {
   const absl::Duration retain = state_.options().retain;
   if (retain <= absl::ZeroDuration()) return std::nullopt;
   if (is_loading_) return state_.recovered().pgmrpl;
-  return times_.NeededFrom(absl::ToUnixMicros(run::WallTime() - retain));
+  // Only their stamps tell the age of the commits before the opening.
+  const absl::Duration elapsed = run::Now() - state_.opened_at();
+  const Lsn inherited =
+      times_.NeededFrom(opened_.time_us + absl::ToInt64Microseconds(elapsed - retain));
+  return std::max({std::min(inherited, opened_.vdl), expired, state_.writer().pgmrpl()});
 }
 
 absl::StatusOr<int64_t> CommitHistory::CommitTimeOf(Lsn commit) const {

@@ -33,6 +33,8 @@ class CommitHistory {
   protocol::DurableStep CompleteThrough() const;
   // On a mirror: every commit that the other region acknowledged before this time is appended.
   void NoteOriginComplete(int64_t time_us);
+  // On a mirror: for how long no commit, and no such time, has come from the other region.
+  absl::Duration OriginSilence() const;
   // See PageVolume.
   absl::StatusOr<Lsn> AsOfLsn(Lsn lsn) const;
   absl::StatusOr<Lsn> AsOfTime(absl::Time time) const;
@@ -47,17 +49,21 @@ class CommitHistory {
   // The loader waits for the opening or the shutdown.
   void WakeLoader() { wake_.notify_all(); }
   // Writes the time into the last change of a commit, which leads to the page `after`.
-  int64_t Stamp(std::string_view after, page::PageChange* last);
+  // Returns that time, without an LSN.
+  protocol::DurableStep Stamp(std::string_view after, page::PageChange* last);
   void Appended(const protocol::DurableStep& commit) { undurable_.push_back(commit); }
   // Adds the commits that have become durable to the history.
   void Advance();
+  // Reads the clock, so that a step of it is noticed without a commit.
+  void Tick();
   void Forget(Lsn floor) { times_.Forget(floor); }
 
   const CommitTimes& times() const { return times_; }
   // The time of CompleteThrough.
   int64_t CompleteMicros() const;
   // The LSN from which time travel needs page versions. Empty: time travel is off.
-  std::optional<Lsn> RetainedFrom() const;
+  // `expired`: the VDL of one retention period ago by the monotonic clock, or 0 if it is not known.
+  std::optional<Lsn> RetainedFrom(Lsn expired) const;
 
  private:
   void Load(WriterVolume* volume);
@@ -73,6 +79,7 @@ class CommitHistory {
   // On a mirror. The marks are NoteOriginComplete's times that wait for VDL.
   std::deque<protocol::DurableStep> origin_marks_;
   int64_t origin_complete_us_ = 0;
+  Instant origin_heard_at_;
 };
 
 }  // namespace sextant::compute

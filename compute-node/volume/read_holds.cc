@@ -33,6 +33,7 @@ void ReadHolds::Tick(Instant now) {
   if (!points_.IsGraceStepDue(now)) return;
   const Writer& writer = state_.writer();
   held_log_.Note(writer.vdl(), writer.counters().redo_bytes, now);
+  history_.Tick();
   MoveHold(now);
   CheckHeldBytes();
   points_.AddGracePoint(writer.vdl(), now);
@@ -49,7 +50,8 @@ void ReadHolds::KeepForConsumers(std::optional<Lsn> from) {
 
 // What is kept whether anything reads it or not.
 std::optional<Lsn> ReadHolds::RetainedFrom() const {
-  const std::optional<Lsn> for_time_travel = history_.RetainedFrom();
+  const std::optional<Lsn> for_time_travel =
+      history_.RetainedFrom(held_log_.NewestBefore(state_.options().retain));
   if (!for_consumers_) return for_time_travel;
   return std::min(*for_consumers_, for_time_travel.value_or(*for_consumers_));
 }

@@ -145,6 +145,7 @@ void ReaderVolume::Publish(const RedoReader::Step& step) {
     counters_ = machine_.counters();
     pending_bytes_ = machine_.pending_bytes();
     heard_at_ = now;
+    if (step.has_news) news_at_ = now;
     is_following_ = true;
     if (recent_) KeepRedo(step);
     published_.store(step.publish.value(), std::memory_order_release);

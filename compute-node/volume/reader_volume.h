@@ -123,6 +123,8 @@ class ReaderVolume final : public ServedVolume, private ReadSource {
   void ReadPageAsync(const ReadView& view, PageNo page, VolumeReads::Done done) override;
   absl::StatusOr<WrittenPages> ReadWritten(const ReadView& view, PageNo from) override;
   HeldLog::Held HeldAbove(Lsn read_point) const override;
+  // For how long the writer has reported neither a commit nor a later time without one.
+  absl::Duration WriterSilence() const;
   // See RedoRing::Read. Redo is kept from the first call on.
   bool RecentRedo(Lsn after, uint64_t max_bytes,
                   std::vector<std::shared_ptr<const AppendedMtr>>* out);
@@ -209,6 +211,7 @@ class ReaderVolume final : public ServedVolume, private ReadSource {
   bool is_connecting_ = false;
   std::string detail_ = "looking for the writer";
   Instant heard_at_, connect_at_, reported_at_;
+  Instant news_at_ = run::Now();
   protocol::FollowProgress reported_;
   CommitQueue commits_;
   WaitTable waits_;

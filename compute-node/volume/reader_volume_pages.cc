@@ -47,6 +47,11 @@ HeldLog::Held ReaderVolume::HeldAbove(Lsn read_point) const {
   return held_log_.Above(read_point);
 }
 
+absl::Duration ReaderVolume::WriterSilence() const {
+  std::lock_guard lock(mutex_);
+  return run::Now() - news_at_;
+}
+
 absl::StatusOr<Lsn> ReaderVolume::AsOfLsn(Lsn lsn) const {
   std::lock_guard lock(stream_mutex_);
   return machine_.times().AtLsn(lsn);

@@ -117,8 +117,8 @@ void WriterAppends::AppendPart(Prepared* mtr, size_t begin, size_t end) {
   Writer& writer = state_.writer();
   const bool is_last = end == mtr->changes.size();
   const Lsn prev_lsn = writer.head();
-  const int64_t time_us =
-      is_last ? history_.Stamp(mtr->images.back()->bytes, &mtr->changes.back()) : 0;
+  protocol::DurableStep time;
+  if (is_last) time = history_.Stamp(mtr->images.back()->bytes, &mtr->changes.back());
   const Writer::Appended appended =
       writer.AppendPart(absl::MakeConstSpan(mtr->changes).subspan(begin, end - begin), is_last);
   for (size_t i = begin; i < end; ++i) {
@@ -130,9 +130,8 @@ void WriterAppends::AppendPart(Prepared* mtr, size_t begin, size_t end) {
   if (begin == 0) mtr->first_lsn = appended.first_lsn;
   is_between_parts_ = !is_last;
   if (!is_last) return;
-  mtr->commit_lsn = appended.commit_lsn;
-  Publish({prev_lsn, mtr->first_lsn, mtr->commit_lsn, std::move(mtr->changes)},
-          {mtr->commit_lsn, time_us});
+  time.vdl = mtr->commit_lsn = appended.commit_lsn;
+  Publish({prev_lsn, mtr->first_lsn, mtr->commit_lsn, std::move(mtr->changes)}, time);
 }
 
 void WriterAppends::JoinGroup(uint64_t bytes, size_t waiting) {

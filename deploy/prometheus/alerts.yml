@@ -215,6 +215,17 @@ groups:
             The line "archive" of `sextant cluster status` gives the cause: the target is not mounted or was emptied,
             the archive belongs to another cluster, or the first snapshot is not finished.
 
+      # A sample's timestamp is the time of the scrape by Prometheus's own clock.
+      - alert: SextantClockIsOff
+        expr: abs(sextant_clock_seconds - timestamp(sextant_clock_seconds)) > 2
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: The clock of {{ $labels.instance }} differs from that of Prometheus by {{ $value | humanizeDuration }}.
+          description: >-
+            Synchronise the clocks, as with NTP. The line "clocks" of `sextant cluster status` compares the nodes. A writer
+            gives its commits the times of its own clock, and a restore to a time goes by those.
+
       - alert: SextantCertificateEnds
         expr: sextant_certificate_expiry_timestamp_seconds - time() < 30 * 24 * 3600
         for: 1h

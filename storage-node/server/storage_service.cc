@@ -12,6 +12,7 @@
 #include "common/rpc/status.h"
 #include "common/rpc/storage_wire.h"
 #include "common/rpc/tls.h"
+#include "common/run/clock.h"
 #include "common/run/watchdog.h"
 #include "common/run/worker_pool.h"
 #include "sextant/v1/storage.grpc.pb.h"
@@ -87,6 +88,7 @@ class StorageServiceImpl : public StorageService, public Base {
     status.stuck = run::StuckParts();
     status.is_disk_stuck = run::IsDiskStuck();
     rpc::ToProto(status, response, request->takes_repeats());
+    response->mutable_clock()->set_time_us(absl::ToUnixMicros(run::WallTime()));
     response->set_knows_databases(true);
     response->set_knows_raw_volumes(true);
     response->mutable_named_volumes()->Add(named.begin(), named.end());

@@ -94,6 +94,9 @@ tests:
       - {series: 'sextant_archive_behind_seconds{instance="well"}', values: "2x120"}
       - {series: 'sextant_archive_restorable{instance="unmounted"}', values: "1x60 0x60"}
       - {series: 'sextant_archive_restorable{instance="well"}', values: "1x98 0x2 1x20"}
+      - {series: 'sextant_clock_seconds{instance="ahead"}', values: "30+60x120"}
+      - {series: 'sextant_clock_seconds{instance="behind"}', values: "-30+60x120"}
+      - {series: 'sextant_clock_seconds{instance="well"}', values: "0.5+60x98 9000 6000.5+60x20"}
       - {series: 'sextant_certificate_expiry_timestamp_seconds{instance="old"}', values: "2500000x120"}
       - {series: 'sextant_certificate_expiry_timestamp_seconds{instance="well"}', values: "70000000x120"}
       - {series: 'sextant_certificate_is_refused{instance="foreign"}', values: "0x60 1x60"}
@@ -109,6 +112,8 @@ tests:
           - {labels: '{alertname="SextantCommitsSlow", job="slow"}', value: 1}
           - {labels: '{alertname="SextantArchiveBehind", instance="behind"}', value: 1}
           - {labels: '{alertname="SextantArchiveUnusable", instance="unmounted"}', value: 1}
+          - {labels: '{alertname="SextantClockIsOff", instance="ahead"}', value: 1}
+          - {labels: '{alertname="SextantClockIsOff", instance="behind"}', value: 1}
           - {labels: '{alertname="SextantCertificateEnds", instance="old"}', value: 1}
           - {labels: '{alertname="SextantCertificateRefused", instance="foreign"}', value: 1}
 

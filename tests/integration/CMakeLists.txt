@@ -141,6 +141,13 @@ foreach(name fleet_file static_lists)
   set_tests_properties(${name} PROPERTIES TIMEOUT 600 LABELS integration)
 endforeach()
 
+# A writer whose wall clock steps.
+add_library(sextant_shifted_clock MODULE shifted_clock.c)
+add_test(NAME wrong_clock
+         COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/wrong_clock_test.py ${SEXTANT_TEST_PROGRAMS}
+                 $<TARGET_FILE:sextant_shifted_clock>)
+set_tests_properties(wrong_clock PROPERTIES TIMEOUT 600 LABELS integration)
+
 # Clusters of agents on loopback addresses. Each has about twenty processes, so fewer tests run beside it.
 foreach(name Machines Databases LostState Certificates Regions)
   add_test(NAME agents.${name}
