@@ -291,6 +291,15 @@ absl::StatusOr<std::vector<admin::FeatureLoss>> LossesAt(const GlobalOptions& op
 }  // namespace
 
 // Read from the volume: a mirror's status does not show it, nor that of a writer that just opened.
+bool KnowsJournal(const std::string& version) {
+  return !version.empty() && !version.starts_with("0.1.") && !version.starts_with("0.2.") &&
+         !version.starts_with("0.3.");
+}
+
+bool RefusesJournal(std::string_view log) {
+  return log.find("has format 7") != std::string_view::npos;
+}
+
 absl::StatusOr<int64_t> CountUsers(const std::string& address) {
   const auto session = client::Client({address}).NewSession(
       {.preference = client::Preference::kOnly, .patience = kFactTimeout});

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -31,6 +32,11 @@ absl::StatusOr<std::vector<admin::FeatureLoss>> LossesUnderAgents(const GlobalOp
 // lists the others.
 absl::Status RefuseLosses(const std::vector<admin::FeatureLoss>& losses, const Binaries& target,
                           bool is_forced, const std::string& prefix = "");
+
+// Releases before 0.4.0 open a storage directory only if its node has emptied the journal.
+bool KnowsJournal(const std::string& version);
+// Whether the log of such a release says that it has met a journal.
+bool RefusesJournal(std::string_view log);
 
 // The number of users of the database, read at one compute node. UNAUTHENTICATED or
 // PERMISSION_DENIED: this process is not logged in as an admin.

@@ -10,6 +10,7 @@
 #include "cli/cluster/databases.h"
 #include "cli/cluster/programs.h"
 #include "cli/command/cluster_start.h"
+#include "cli/command/downgrade_check.h"
 #include "client/admin/compute_client.h"
 #include "client/admin/member_health.h"
 #include "client/admin/status_client.h"
@@ -63,7 +64,7 @@ absl::Status RollingRestart::Restart(const NodeState& node, bool is_mirror) {
     cluster_.Stop({node.name}, grace_);
     // Not before the stop: a new mirror does not fence the old one, as a new writer does.
     const absl::Status replaced = is_mirror ? PromoteReader(RoleKind::kMirror) : absl::OkStatus();
-    RETURN_IF_ERROR(cluster_.Start({node.name}, "", timeout_, {}, settings).status());
+    RETURN_IF_ERROR(StartAgain(node, settings));
     RETURN_IF_ERROR(replaced);
     RETURN_IF_ERROR(WaitForComputeNodes(&cluster_, {node.name}, Deadline()));
     RETURN_IF_ERROR(AwaitHealthy().status());
@@ -72,6 +73,17 @@ absl::Status RollingRestart::Restart(const NodeState& node, bool is_mirror) {
   return ErrorAbout(
       Text("the upgrade stopped at ", node.name, ", the nodes after it run the old programs"),
       status);
+}
+
+// A node that is down would keep the command from continuing, and from going back.
+absl::Status RollingRestart::StartAgain(const NodeState& node,
+                                        const std::vector<std::string>& settings) {
+  absl::Status started = cluster_.Start({node.name}, "", timeout_, {}, settings).status();
+  if (!RefusesJournal(View(started.message()))) return started;
+  RETURN_IF_ERROR(cluster_.StartAsBefore(node.name, timeout_, settings));
+  return absl::FailedPreconditionError(
+      "it did not empty its journal when it stopped, and runs its previous programs again: raise "
+      "--timeout-ms, or free space on its disk");
 }
 
 absl::StatusOr<WriterAnswer> AwaitLeader(const std::vector<std::string>& addresses,

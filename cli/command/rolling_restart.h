@@ -46,6 +46,7 @@ class RollingRestart {
   absl::Status AwaitNamedDatabases() const;
   // `is_mirror`: a reader takes the node's place while it is stopped.
   absl::Status Restart(const NodeState& node, bool is_mirror = false);
+  absl::Status StartAgain(const NodeState& node, const std::vector<std::string>& settings);
   absl::Status PromoteReader(RoleKind role) const {
     return cli::PromoteReader(cluster_.state().ComputeAddresses(), role, timeout_);
   }

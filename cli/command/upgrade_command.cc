@@ -1,6 +1,8 @@
 // `sextant cluster upgrade`: changes the server programs of a running cluster, or of all regions.
 //
 // Everything that can refuse the change is checked before the first node is touched.
+#include <algorithm>
+#include <climits>
 #include <filesystem>
 #include <iostream>
 #include <memory>
@@ -19,6 +21,7 @@
 #include "cli/command/rolling_restart.h"
 #include "cli/fleet/client/agent_calls.h"
 #include "cli/fleet/client/held_lock.h"
+#include "cli/fleet/core/reports.h"
 #include "client/database_login.h"
 #include "common/base/message_parts.h"
 #include "common/base/status.h"
@@ -31,6 +34,10 @@
 namespace sextant::cli {
 namespace {
 
+constexpr char kUndoDowngrade[] =
+    "run `sextant cluster upgrade --back`, and then try again with a higher --timeout-ms or more "
+    "free space";
+
 struct UpgradeFlags {
   std::string to;
   std::string restart_with;
@@ -40,6 +47,13 @@ struct UpgradeFlags {
   int timeout_ms = 60'000;  // of one node
   int grace_ms = 10'000;
 };
+
+// A storage node that is killed keeps its journal, so it gets more time if that matters.
+UpgradeFlags ForVersion(UpgradeFlags flags, const std::string& version) {
+  if (KnowsJournal(version)) return flags;
+  flags.grace_ms += std::min(flags.timeout_ms, INT_MAX - std::max(flags.grace_ms, 0));
+  return flags;
+}
 
 // A cluster, one of the regions, or a named database.
 struct UpgradedCluster {
@@ -178,7 +192,7 @@ absl::Status UpgradeFolder(const std::string& dir, const UpgradeFlags& flags, st
   // A second --back would turn round again.
   *hint = flags.is_back ? Text("run it with --to ", target.folder, " to continue")
                         : "run it again to continue, or with --back to revert";
-  RETURN_IF_ERROR(RestartClusters(&clusters, flags));
+  RETURN_IF_ERROR(RestartClusters(&clusters, ForVersion(flags, VersionOf(target.storage_node))));
   PrintUpgraded(clusters, programs);
   return absl::OkStatus();
 }
@@ -213,13 +227,26 @@ absl::StatusOr<std::string> CheckMachines(const GlobalOptions& options, const Up
   return first->version();
 }
 
+// Only other programs help such a node, so it must not prevent the change to them.
+absl::Status CheckJournals(const fleet::RemoteCluster& cluster) {
+  for (const fleet::PlacedServer& node :
+       fleet::StorageNodesOf(cluster.catalog(), cluster.machines())) {
+    if (node.is_serving() || !RefusesJournal(node.server->trouble())) continue;
+    return absl::FailedPreconditionError(
+        Text(node.server->name(), " did not empty its journal when it stopped, so it needs 0.4.0 ",
+             "or later"));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status UpgradeMachines(const GlobalOptions& options, const UpgradeFlags& flags,
                              std::string* hint) {
   fleet::RemoteCluster& cluster = *options.remote;
   ASSIGN_OR_RETURN(const auto lock, fleet::HeldLock::Take(cluster, "cluster upgrade"));
-  RemoteRestart restart(&cluster, absl::Milliseconds(flags.timeout_ms),
-                        absl::Milliseconds(flags.grace_ms));
-  RETURN_IF_ERROR(restart.AwaitAllHealthy());
+  const absl::Duration timeout = absl::Milliseconds(flags.timeout_ms);
+  RemoteRestart restart(&cluster, timeout, absl::Milliseconds(flags.grace_ms));
+  const absl::Status journals = CheckJournals(cluster);
+  if (journals.ok()) RETURN_IF_ERROR(restart.AwaitAllHealthy());
   if (!flags.restart_with.empty()) {
     *hint = "run it again to restart all machines again";
     RETURN_IF_ERROR(restart.RestartMachines(flags.restart_with));
@@ -230,6 +257,7 @@ absl::Status UpgradeMachines(const GlobalOptions& options, const UpgradeFlags& f
   request.set_folder(AbsoluteFolder(flags.to));
   request.set_is_back(flags.is_back);
   ASSIGN_OR_RETURN(const std::string version, CheckMachines(options, flags, request));
+  if (!KnowsJournal(version)) RETURN_IF_ERROR(WithHint(journals, kUndoDowngrade));
   if (flags.only_checks) {
     std::cout << "the cluster can change to version " << version << "\n";
     return absl::OkStatus();
@@ -239,7 +267,13 @@ absl::Status UpgradeMachines(const GlobalOptions& options, const UpgradeFlags& f
   for (const fleet::MachineReport& machine : cluster.Members()) {
     RETURN_IF_ERROR(fleet::UsePrograms(machine.address(), request).status());
   }
-  RETURN_IF_ERROR(restart.RestartServers());
+  if (!journals.ok()) RETURN_IF_ERROR(restart.AwaitAllHealthy());
+  const absl::Duration grace = absl::Milliseconds(ForVersion(flags, version).grace_ms);
+  if (absl::Status status = RemoteRestart(&cluster, timeout, grace).RestartServers();
+      !status.ok()) {
+    if (!CheckJournals(cluster).ok()) *hint = kUndoDowngrade;
+    return status;
+  }
   RETURN_IF_ERROR(restart.RestartAgents());
   std::cout << "every node runs version " << version << "\n";
   return absl::OkStatus();

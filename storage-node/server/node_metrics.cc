@@ -8,6 +8,7 @@
 
 #include "common/base/ids.h"
 #include "common/rpc/metric_values.h"
+#include "storage-node/store/set_aside.h"
 
 namespace sextant::storage {
 namespace {
@@ -95,7 +96,10 @@ std::vector<MetricFamily> DiskMetrics(const std::string& directory) {
   return {Gauge("sextant_storage_disk_bytes", "Size of the disk with the data directory",
                 space.capacity),
           Gauge("sextant_storage_disk_free_bytes", "Free disk space that the node can still use",
-                space.available)};
+                space.available),
+          Gauge("sextant_storage_set_aside_bytes",
+                "Size of the damaged files that are kept until all segments are whole",
+                SetAsideFolder(directory).Bytes())};
 }
 
 std::vector<MetricFamily> JournalMetrics(const JournalCounters* counters) {

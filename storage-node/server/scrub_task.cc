@@ -3,6 +3,8 @@
 
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
+#include <iterator>
 #include <mutex>
 #include <string>
 #include <utility>
@@ -11,9 +13,18 @@
 #include "storage-node/segment/stored_bytes.h"
 
 namespace sextant::storage {
+namespace {
+
+bool IsWitness(const protocol::SegmentStatus& status) {
+  return !status.is_damaged && status.may_have_had <= status.scl;
+}
+
+}  // namespace
+
 ScrubTask::ScrubTask(const UpkeepOptions& options, SegmentStore* store, DamageBook* book,
                      NodeCounters* counters, std::function<std::vector<SegmentSlot*>()> slots)
     : options_(options.scrub),
+      listing_interval_(options.interval),
       store_(store),
       book_(book),
       counters_(counters),
@@ -21,8 +32,68 @@ ScrubTask::ScrubTask(const UpkeepOptions& options, SegmentStore* store, DamageBo
       budget_(options.scrub_bytes_per_second) {}
 
 UpkeepTask::Step ScrubTask::Work(Instant now) {
-  if (now < budget_.ready_at()) return {.is_idle = true};
+  if (now < budget_.ready_at()) return {.is_idle = true, .wait = budget_.ready_at() - now};
   const std::vector<SegmentSlot*> slots = slots_();
+  if (now >= next_listing_) {
+    next_listing_ = now + listing_interval_;
+    RemoveReplacedFiles(slots);
+  }
+  std::optional<uint64_t> bytes = files_lead_bytes_ == 0 ? CheckFile(now) : std::nullopt;
+  if (!bytes.has_value()) bytes = VerifySegment(slots, now);
+  if (!bytes.has_value()) bytes = CheckFile(now);
+  if (!bytes.has_value()) return {.is_idle = true};
+  counters_->scrub_bytes.Add(*bytes);
+  budget_.Spend(*bytes, now);
+  return {.bytes = *bytes};
+}
+
+std::optional<uint64_t> ScrubTask::CheckFile(Instant now) {
+  if (file_checks_.empty() && now >= next_file_pass_) {
+    next_file_pass_ = now + options_.interval;
+    std::ranges::move(store_->PlanFileChecks(), std::back_inserter(file_checks_));
+  }
+  if (file_checks_.empty()) return std::nullopt;
+  const uint64_t bytes = file_checks_.front()();
+  file_checks_.pop_front();
+  files_lead_bytes_ = bytes;
+  return bytes;
+}
+
+void ScrubTask::RemoveReplacedFiles(const std::vector<SegmentSlot*>& slots) {
+  std::vector<std::string> names = store_->FilesSetAside();
+  // A segment learns only from a read what it has lost with a file.
+  if (!std::ranges::includes(set_aside_, names)) scrubs_.clear();
+  set_aside_ = std::move(names);
+  if (set_aside_.empty() || store_->IsMendedByOpening()) return;
+  if (!std::ranges::all_of(slots, std::bind_front(&ScrubTask::IsVerifiedWhole, this))) return;
+  absl::Status status = store_->MayHaveUnflushedPages() ? store_->FlushPages() : absl::OkStatus();
+  if (status.ok()) status = store_->RemoveSetAside(set_aside_);
+  if (status.ok()) {
+    spdlog::info("all segments are whole; removed the damaged files that were set aside{}",
+                 rpc::Fields("files", set_aside_.size()));
+  } else {
+    next_listing_ += options_.interval;
+    spdlog::warn("cannot remove the damaged files that were set aside{}",
+                 rpc::Fields("error", status));
+  }
+}
+
+bool ScrubTask::IsVerifiedWhole(SegmentSlot* slot) {
+  const auto scrub = scrubs_.find(slot->id);
+  if (scrub == scrubs_.end() || scrub->second.passes() == 0) return false;
+  {
+    std::lock_guard<std::mutex> lock(slot->mutex);
+    if (!IsWitness(slot->segment.Status())) return false;
+    if (slot->rebuild.has_value() || slot->damaged_pages > 0) return false;
+  }
+  // The slot counts a damaged page only once its repair has begun, so another pass must tell.
+  if (with_damaged_pages_.erase(slot->id) == 0) return true;
+  scrubs_.erase(scrub);
+  return false;
+}
+
+std::optional<uint64_t> ScrubTask::VerifySegment(const std::vector<SegmentSlot*>& slots,
+                                                 Instant now) {
   // Listing the segments costs about as much as verifying this many empty ones.
   size_t empty_steps = slots.size() / 64;
   for (size_t i = 0; i < slots.size(); ++i) {
@@ -38,11 +109,10 @@ UpkeepTask::Step ScrubTask::Work(Instant now) {
       continue;
     }
     if (bytes == 0 && i + 1 < slots.size() && empty_steps-- > 0) continue;
-    counters_->scrub_bytes.Add(bytes);
-    budget_.Spend(bytes, now);
-    return {.bytes = bytes};
+    files_lead_bytes_ -= std::min(files_lead_bytes_, bytes);
+    return bytes;
   }
-  return {.is_idle = true};
+  return std::nullopt;
 }
 
 uint64_t ScrubTask::VerifyLog(SegmentSlot* slot, Scrub* scrub, const Scrub::VerifyLog& step) {
@@ -77,6 +147,7 @@ uint64_t ScrubTask::VerifyPages(SegmentSlot* slot, Scrub* scrub, const Scrub::Ve
         bytes += slot->page_bytes;
         if (!absl::IsDataLoss(image.status())) return;
         counters_->damaged_pages.Add();
+        with_damaged_pages_.insert(slot->id);
         spdlog::warn("a stored page version is damaged{}",
                      rpc::Fields("volume", FormatVolumeId(slot->id.volume), "pg", slot->id.pg,
                                  "page", page, "lsn", lsn, "error", image.status()));

@@ -1,11 +1,17 @@
 // ScrubTask: reads and verifies everything at rest, a little at a time.
 //
 // The shell around Scrub (storage-node/segment/scrub.h), one per segment, in turn; what it finds
-// goes to the DamageBook. Internal to server/; runs on the upkeep thread.
+// goes to the DamageBook. It also runs the store's checks of its files, and removes the files that
+// were set aside once it has verified their replacement. Internal to server/; runs on the upkeep
+// thread.
 #pragma once
 
+#include <deque>
 #include <functional>
 #include <map>
+#include <optional>
+#include <set>
+#include <string>
 #include <vector>
 
 #include "common/base/rate_budget.h"
@@ -27,6 +33,12 @@ class ScrubTask : public UpkeepTask {
   Step Work(Instant now) override;
 
  private:
+  // These return the bytes that were read; nullopt if nothing is due.
+  std::optional<uint64_t> CheckFile(Instant now);
+  std::optional<uint64_t> VerifySegment(const std::vector<SegmentSlot*>& slots, Instant now);
+  void RemoveReplacedFiles(const std::vector<SegmentSlot*>& slots);
+  bool IsVerifiedWhole(SegmentSlot* slot);
+
   // Bytes that were read.
   uint64_t VerifyLog(SegmentSlot* slot, Scrub* scrub, const Scrub::VerifyLog& step);
   uint64_t VerifyPages(SegmentSlot* slot, Scrub* scrub, const Scrub::VerifyPages& step,
@@ -36,6 +48,7 @@ class ScrubTask : public UpkeepTask {
                        const std::vector<RecordLocation>& records);
 
   const ScrubOptions options_;
+  const absl::Duration listing_interval_;
   SegmentStore* const store_;
   DamageBook* const book_;
   NodeCounters* const counters_;
@@ -43,6 +56,12 @@ class ScrubTask : public UpkeepTask {
   RateBudget budget_;
   std::map<SegmentId, Scrub> scrubs_;
   size_t turn_ = 0;
+  std::deque<FileCheck> file_checks_;
+  Instant next_file_pass_ = Instant::Min();
+  uint64_t files_lead_bytes_ = 0;  // files and segments share the budget equally
+  std::vector<std::string> set_aside_;
+  Instant next_listing_ = Instant::Min();
+  std::set<SegmentId> with_damaged_pages_;  // found since the segment's entry in scrubs_ was made
 };
 
 }  // namespace sextant::storage

@@ -1,6 +1,7 @@
 // See upkeep_runner.h.
 #include "storage-node/server/upkeep_runner.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/rpc/clock.h"
@@ -26,18 +27,20 @@ UpkeepRunner::UpkeepRunner(const UpkeepOptions& options,
 
 absl::Duration UpkeepRunner::Step() {
   if (std::exchange(has_begun_, true)) GiveWay();
-  return WorkOnce() ? budget_.ready_at() - rpc::SteadyNow() : options_.interval;
+  return WorkOnce();
 }
 
-bool UpkeepRunner::WorkOnce() {
+absl::Duration UpkeepRunner::WorkOnce() {
+  absl::Duration wait = options_.interval;
   bool has_worked = false;
   for (const std::unique_ptr<UpkeepTask>& task : tasks_) {
     const UpkeepTask::Step step = task->Work(rpc::SteadyNow());
+    wait = std::min(wait, step.wait);
     if (step.is_idle) continue;
     has_worked = true;
     budget_.Spend(step.bytes, rpc::SteadyNow());
   }
-  return has_worked;
+  return has_worked ? budget_.ready_at() - rpc::SteadyNow() : wait;
 }
 
 void UpkeepRunner::GiveWay() {

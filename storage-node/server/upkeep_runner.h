@@ -25,6 +25,8 @@ class UpkeepTask {
   struct Step {
     bool is_idle = false;  // there was nothing to do: ask again after a while
     uint64_t bytes = 0;    // read and written
+    // An idle task that only waits for its budget is asked again after this time.
+    absl::Duration wait = absl::InfiniteDuration();
   };
   // Some milliseconds of work at most, not counting waits for the disk.
   virtual Step Work(Instant now) = 0;
@@ -38,8 +40,8 @@ class UpkeepRunner {
 
  private:
   absl::Duration Step();
-  // One step of every task; false: none had anything to do.
-  bool WorkOnce();
+  // One step of every task. Returns the time until the next.
+  absl::Duration WorkOnce();
   void GiveWay();
 
   const UpkeepOptions options_;

@@ -16,7 +16,7 @@ namespace {
 
 constexpr absl::Duration kInterval = absl::Seconds(1);
 constexpr char kBallastFile[] = "/BALLAST";
-// Enough for RocksDB to open (a manifest, its options, a log of what it does) and for promises.
+// Enough for RocksDB to open (a manifest and its options) and for promises.
 constexpr uint64_t kBallastBytes = 4ull << 20;
 // So much more is kept from batches while it is given away: it is not for them.
 constexpr uint64_t kWithoutBallast = 2 * kBallastBytes;

@@ -1,12 +1,27 @@
 // See rocksdb_errors.h.
 #include "storage-node/store/rocksdb_errors.h"
 
+#include <algorithm>
+#include <cstring>
 #include <string>
 #include <utility>
 
 #include "common/base/text.h"
+#include "storage-node/store/uncached_file.h"
 
 namespace sextant::storage {
+
+// Only the text tells a read from a write, and names the errno.
+bool IsDamage(const rocksdb::Status& status) {
+  if (status.IsCorruption() || status.IsPathNotFound()) return true;
+  if (!status.IsIOError()) return false;
+  const std::string text = status.ToString();
+  const auto has = [&](const char* part) { return text.find(part) != std::string::npos; };
+  const bool is_read = has("While pread") || has("While reading file") || has("for random read:") ||
+                       has("for sequentially reading");
+  return is_read && std::ranges::any_of(kUnreadableErrors,
+                                        [&](int error) { return has(std::strerror(error)); });
+}
 
 absl::Status FromRocks(const rocksdb::Status& status, std::string_view doing) {
   if (status.ok()) return absl::OkStatus();

@@ -19,10 +19,8 @@ namespace sextant::storage {
 // finds its way (disk_room.h). DATA_LOSS: what lies there is damaged.
 absl::Status FromRocks(const rocksdb::Status& status, std::string_view doing);
 
-// What lies there is damaged, or a file that must be there is not.
-inline bool IsDamage(const rocksdb::Status& status) {
-  return status.IsCorruption() || status.IsPathNotFound();
-}
+// What lies there is damaged or cannot be read, or a file that must be there is not.
+bool IsDamage(const rocksdb::Status& status);
 
 // The first failed write or sync, foreground or background; shared with RocksDB's threads.
 class FirstError : public rocksdb::EventListener {

@@ -129,7 +129,7 @@ TEST_F(RocksDbJournalTest, ALostJournalIsDamage) {
   EXPECT_EQ(HighWater(), 10u);
 }
 
-TEST_F(RocksDbJournalTest, TheJournalGoesWithADatabaseThatIsGivenUp) {
+TEST_F(RocksDbJournalTest, TheJournalOutlivesADatabaseThatIsGivenUp) {
   ASSERT_NO_FATAL_FAILURE(Begin());
   ASSERT_NO_FATAL_FAILURE(Write(10));
   Crash();
@@ -138,7 +138,7 @@ TEST_F(RocksDbJournalTest, TheJournalGoesWithADatabaseThatIsGivenUp) {
   }
   for (int round = 0; round < 2; ++round) {
     ASSERT_TRUE(Open().ok());
-    EXPECT_THAT(Scan(), ::testing::IsEmpty());
+    EXPECT_EQ(Scan(), written_);
     EXPECT_EQ(HighWater(), 11u) << "one more than the journal's, whatever the witness knew";
   }
 }

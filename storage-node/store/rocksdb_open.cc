@@ -200,10 +200,10 @@ namespace {
 
 // A small journal has small files. A large one has large files, because each takes two descriptors.
 JournalOptions JournalOptionsOf(const RocksDbStoreOptions& store) {
-  constexpr uint64_t kMinFileBytes = 64 << 10;
+  constexpr uint64_t kMinFileBytes = kMaxSectorBytes;
   JournalOptions journal{.counters = store.journal_counters};
   const auto share = [&](uint64_t files) {
-    return store.max_journal_bytes / files / kJournalBlockBytes * kJournalBlockBytes;
+    return store.max_journal_bytes / files / kMaxSectorBytes * kMaxSectorBytes;
   };
   journal.file_bytes =
       std::max(std::clamp(share(4), kMinFileBytes, journal.file_bytes), share(journal.max_files));
@@ -223,6 +223,7 @@ class Opening {
       : options_(options),
         env_(options.env != nullptr ? options.env : rocksdb::Env::Default()),
         directory_(std::move(directory)),
+        aside_(options.directory),
         mark_(std::make_shared<RepairMark>(env_, options.directory)),
         first_error_(std::make_shared<FirstError>([mark = mark_] { mark->SetVerify(); })),
         witness_(std::make_unique<WitnessFiles>(
@@ -243,6 +244,7 @@ class Opening {
   const RocksDbStoreOptions& options_;
   rocksdb::Env* const env_;
   DataDirectory directory_;
+  const SetAsideFolder aside_;
   const std::shared_ptr<RepairMark> mark_;
   const std::shared_ptr<FirstError> first_error_;
   std::unique_ptr<WitnessFiles> witness_;
@@ -270,7 +272,7 @@ absl::Status Opening::SalvageLogs() {
     RaiseByRawMarks(env_, directory_.store_path(), &*found_);
     RETURN_IF_ERROR(witness_->Save(*found_));
   }
-  return SalvageWriteAheadLogs(env_, directory_.store_path());
+  return SalvageWriteAheadLogs(env_, directory_.store_path(), aside_);
 }
 
 absl::Status Opening::GiveUp(const absl::Status& why) {
@@ -281,11 +283,11 @@ absl::Status Opening::GiveUp(const absl::Status& why) {
              "replace), then give the node an empty directory"));
   }
   spdlog::error(
-      "store: {} is too damaged to be opened; all its segments start empty and are repaired from "
-      "their peers: {}",
-      directory_.store_path(), why.ToString());
+      "store: {} is too damaged to be opened, and is kept in {} until its segments are repaired "
+      "from the journal and their peers: {}",
+      directory_.store_path(), aside_.path(), why.ToString());
   lost_.clear();
-  return GiveTablesUp(directory_.store_path(), mark_.get());
+  return GiveTablesUp(directory_.store_path(), aside_, mark_.get());
 }
 
 absl::Status Opening::SalvageAll() {
@@ -338,12 +340,10 @@ absl::StatusOr<std::unique_ptr<SegmentStore>> Opening::Open() {
     RETURN_IF_ERROR(OpenDatabase());
   }
   // RocksDB's lock now keeps other processes away from the journal, too.
-  auto journal_files = std::make_unique<JournalDirectory>(directory_.journal_path(),
-                                                          SetAsideFolder(directory_.path()));
-  ASSIGN_OR_RETURN(JournalContents journal, ReadJournal(journal_files.get()));
+  auto journal_files = std::make_unique<JournalDirectory>(directory_.journal_path(), aside_);
+  ASSIGN_OR_RETURN(const JournalContents journal, ReadJournal(journal_files.get()));
   ASSIGN_OR_RETURN(Reconciled reconciled, ReconcileWith(database_, found_, journal.Marks()));
-  const bool begins_anew = mark_->Read() == RepairMark::Kind::kBeginAnew;
-  if (begins_anew) {
+  if (mark_->Read() == RepairMark::Kind::kBeginAnew) {
     BeginSegmentsAnew(&reconciled.contents);
     reconciled.is_database_behind = true;
   }
@@ -354,10 +354,6 @@ absl::StatusOr<std::unique_ptr<SegmentStore>> Opening::Open() {
   const bool has_journal = options_.max_journal_bytes > 0 || !journal.files.empty();
   RETURN_IF_ERROR(directory_.SetHasJournal(has_journal));
   RETURN_IF_ERROR(Witnessed(std::move(reconciled.contents)));
-  if (begins_anew) {
-    journal = {};
-    RETURN_IF_ERROR(journal_files->RemoveAll());
-  }
   file::RestrictToOwner(directory_.store_path());  // the directory above may be root's mount point
   if (directory_.is_new()) RETURN_IF_ERROR(directory_.MarkReady());
   RETURN_IF_ERROR(mark_->Clear());

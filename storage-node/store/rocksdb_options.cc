@@ -1,7 +1,14 @@
 // See rocksdb_options.h.
 #include "storage-node/store/rocksdb_options.h"
 
+#include <spdlog/spdlog.h>
+
+#include <array>
+#include <cstdarg>
+#include <cstdio>
+
 #include "rocksdb/cache.h"
+#include "rocksdb/env.h"
 #include "rocksdb/filter_policy.h"
 #include "rocksdb/slice_transform.h"
 #include "rocksdb/table.h"
@@ -16,6 +23,21 @@ constexpr char kPagesName[] = "pages";  // versions are not in the write-ahead l
 // Few shards, because each must hold several batches of the log, which are up to 256 KiB large.
 constexpr int kCacheShardBits = 3;
 constexpr uint64_t kSmallMemtableBytes = 4ull << 20;
+
+// RocksDB's own logger writes a file beside the tables, and aborts if that has met a full disk. The
+// errors that matter also reach the store as statuses.
+class ForwardingLogger final : public rocksdb::Logger {
+ public:
+  ForwardingLogger() : Logger(rocksdb::InfoLogLevel::WARN_LEVEL) {}
+
+  using Logger::Logv;
+  void LogHeader(const char* /*format*/, va_list /*arguments*/) override {}
+  void Logv(const char* format, va_list arguments) override {
+    std::array<char, 1024> line{};
+    std::vsnprintf(line.data(), line.size(), format, arguments);
+    spdlog::debug("rocksdb: {}", line.data());
+  }
+};
 
 rocksdb::BlockBasedTableOptions TableOptions(const std::shared_ptr<rocksdb::Cache>& cache) {
   rocksdb::BlockBasedTableOptions table;
@@ -61,9 +83,8 @@ rocksdb::DBOptions DatabaseOptions(const RocksDbStoreOptions& options, bool crea
   db.listeners.push_back(std::move(listener));
   db.max_background_jobs = 2;
   db.bytes_per_sync = 1 << 20;  // spreads the write-back of flushes; commits sync beside it
-  db.info_log_level = rocksdb::InfoLogLevel::WARN_LEVEL;
-  db.max_log_file_size = 4 << 20;
-  db.keep_log_file_num = 4;
+  db.info_log = std::make_shared<ForwardingLogger>();
+  db.info_log_level = db.info_log->GetInfoLogLevel();
   db.stats_dump_period_sec = 0;
   db.stats_persist_period_sec = 0;
   return db;

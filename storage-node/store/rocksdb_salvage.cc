@@ -4,18 +4,18 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
-#include <filesystem>
 #include <memory>
 #include <set>
-#include <system_error>
 #include <utility>
 
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "rocksdb/sst_file_reader.h"
 #include "storage-node/store/rocksdb_families.h"
+#include "storage-node/store/rocksdb_file_checks.h"
 #include "storage-node/store/store_codec.h"
 #include "storage-node/store/table_removal.h"
+#include "storage-node/store/uncached_file.h"
 #include "storage-node/store/wal_salvage.h"
 
 namespace sextant::storage {
@@ -68,11 +68,13 @@ void RaiseByTable(rocksdb::Env* env, const std::string& file, Witness* witness) 
   }
 }
 
-absl::Status RewriteLogFile(rocksdb::Env* env, const std::string& file) {
-  std::string bytes;
-  RETURN_IF_ERROR(FromRocks(rocksdb::ReadFileToString(env, file, &bytes), file));
-  const SalvagedWal salvaged = SalvageWal(bytes);
-  if (salvaged.damages == 0) return absl::OkStatus();
+absl::Status RewriteLogFile(rocksdb::Env* env, const std::string& file,
+                            const SetAsideFolder& aside) {
+  ASSIGN_OR_RETURN(const ReadableBytes found, ReadAroundDamage(file));
+  const SalvagedWal salvaged = SalvageWal(found.bytes);
+  const size_t damages = std::max(salvaged.damages, found.unreadable.size());
+  if (damages == 0) return absl::OkStatus();
+  RETURN_IF_ERROR(aside.Link(file));
   // RocksDB itself removes a file of this name that a crash leaves behind.
   const std::string draft = file.substr(0, file.size() - 3) + "dbtmp";
   rocksdb::Status status = rocksdb::WriteStringToFile(env, salvaged.bytes, draft, true);
@@ -81,7 +83,7 @@ absl::Status RewriteLogFile(rocksdb::Env* env, const std::string& file) {
   spdlog::error(
       "store: the write-ahead log {} is damaged in {} places; {} whole records of it were kept, "
       "incomplete segments are repaired from their peers",
-      file, salvaged.damages, salvaged.records);
+      file, damages, salvaged.records);
   return absl::OkStatus();
 }
 
@@ -94,15 +96,27 @@ std::set<size_t> FindDamaged(const RocksDatabase& database, const rocksdb::DBOpt
   for (const rocksdb::LiveFileMetaData& file : files) {
     size_t family = 0;
     while (database.families[family]->GetName() != file.column_family_name) ++family;
-    rocksdb::SstFileReader reader(rocksdb::Options(db, wanted[family].options));
-    rocksdb::Status status = reader.Open(file.db_path + file.name);
-    if (status.ok()) status = reader.VerifyChecksum();
+    const rocksdb::Status status =
+        VerifyTable(rocksdb::Options(db, wanted[family].options), file.db_path + file.name);
     if (status.ok()) continue;
     damaged.insert(family);
     spdlog::error("store: table {}{} of family {} is damaged: {}", file.db_path, file.name,
                   file.column_family_name, status.ToString());
   }
   return damaged;
+}
+
+// One table that cannot be opened hides the keys of all that overlap it, so all are kept.
+absl::Status SetTablesAside(const RocksDatabase& database, size_t which,
+                            const SetAsideFolder& aside) {
+  rocksdb::ColumnFamilyMetaData family;
+  database.db->GetColumnFamilyMetaData(database.families[which], &family);
+  for (const rocksdb::LevelMetaData& level : family.levels) {
+    for (const rocksdb::SstFileMetaData& table : level.files) {
+      RETURN_IF_ERROR(aside.Link(table.db_path + table.name));
+    }
+  }
+  return absl::OkStatus();
 }
 
 // Writes into one family, without the write-ahead log; Finish makes it durable.
@@ -218,15 +232,16 @@ absl::Status RewriteFamily(RocksDatabase* database, size_t which, const Reconcil
 
 void RaiseByRawMarks(rocksdb::Env* env, const std::string& store_path, Witness* witness) {
   for (const std::string& file : FilesOf(env, store_path, ".log")) {
-    std::string bytes;
-    if (rocksdb::ReadFileToString(env, file, &bytes).ok()) RaiseByLogFile(bytes, witness);
+    const absl::StatusOr<ReadableBytes> found = ReadAroundDamage(file);
+    if (found.ok()) RaiseByLogFile(found->bytes, witness);
   }
   for (const std::string& file : FilesOf(env, store_path, ".sst")) RaiseByTable(env, file, witness);
 }
 
-absl::Status SalvageWriteAheadLogs(rocksdb::Env* env, const std::string& store_path) {
+absl::Status SalvageWriteAheadLogs(rocksdb::Env* env, const std::string& store_path,
+                                   const SetAsideFolder& aside) {
   for (const std::string& file : FilesOf(env, store_path, ".log")) {
-    RETURN_IF_ERROR(RewriteLogFile(env, file));
+    RETURN_IF_ERROR(RewriteLogFile(env, file, aside));
   }
   return absl::OkStatus();
 }
@@ -247,6 +262,7 @@ absl::Status SalvageTables(const RocksDbStoreOptions& options, const std::string
   if (damaged.empty()) return absl::OkStatus();
   ASSIGN_OR_RETURN(const Reconciled reconciled, ReconcileWith(database, witness));
   for (const size_t which : damaged) {
+    RETURN_IF_ERROR(SetTablesAside(database, which, SetAsideFolder(options.directory)));
     // RocksDB cannot drop this one. It holds the version of the states only, which is written anew.
     if (which == kDefault) {
       RETURN_IF_ERROR(FromRocks(RemoveAllTables(database.db.get(), database.families[kDefault]),
@@ -261,15 +277,10 @@ absl::Status SalvageTables(const RocksDbStoreOptions& options, const std::string
   return absl::OkStatus();
 }
 
-absl::Status GiveTablesUp(const std::string& store_path, RepairMark* mark) {
+absl::Status GiveTablesUp(const std::string& store_path, const SetAsideFolder& aside,
+                          RepairMark* mark) {
   RETURN_IF_ERROR(mark->Set(RepairMark::Kind::kBeginAnew));
-  const std::string aside = store_path + ".damaged";  // whole or not there, also after a crash
-  std::error_code error;
-  std::filesystem::remove_all(aside, error);
-  if (!error) std::filesystem::rename(store_path, aside, error);
-  if (!error) std::filesystem::remove_all(aside, error);
-  if (!error) return absl::OkStatus();
-  return absl::UnavailableError(Text("cannot remove ", store_path, ": ", error.message()));
+  return aside.Move(store_path);
 }
 
 void BeginSegmentsAnew(Witness* contents) {

@@ -61,6 +61,13 @@ RocksDbStore::RocksDbStore(RocksDbStoreOptions options, std::shared_ptr<FirstErr
                             .room = room_.get(),
                             .states = [this] { return witness_->States(); },
                             .log_rewritten = [this] { dropper_->Tidy(); }});
+  file_checks_ = std::make_unique<RocksDbFileChecks>(
+      RocksDbFileChecks::Store{.db = db_,
+                               .families = database_.families,
+                               .witness = witness_.get(),
+                               .room = room_.get(),
+                               .mark = repair_mark_.get(),
+                               .first_error = first_error_.get()});
   first_error_->Watch(options_.on_error);
 }
 

@@ -22,8 +22,10 @@
 #include "storage-node/store/repair_mark.h"
 #include "storage-node/store/rocksdb_cursor.h"
 #include "storage-node/store/rocksdb_errors.h"
+#include "storage-node/store/rocksdb_file_checks.h"
 #include "storage-node/store/rocksdb_options.h"
 #include "storage-node/store/rocksdb_store.h"
+#include "storage-node/store/set_aside.h"
 #include "storage-node/store/space_reclaimer.h"
 #include "storage-node/store/table_dropper.h"
 #include "storage-node/store/witness.h"
@@ -87,6 +89,13 @@ class RocksDbStore : public BackingStore {
   DirectoryId directory() const override { return directory_.id(); }
   std::vector<LostPage> TakeLostPages() override { return std::exchange(lost_, {}); }
   bool IsMendedByOpening() const override { return repair_mark_->is_noted(); }
+  std::vector<FileCheck> PlanFileChecks() override { return file_checks_->Plan(); }
+  std::vector<std::string> FilesSetAside() override {
+    return SetAsideFolder(directory_.path()).List();
+  }
+  absl::Status RemoveSetAside(const std::vector<std::string>& names) override {
+    return SetAsideFolder(directory_.path()).Remove(names);
+  }
   absl::Status Commit(const StoreWrite& write) override;
   uint64_t RoomLeft() const override { return room_->left(); }
   uint64_t EstimatePageBytes(SegmentId segment) const override;
@@ -120,6 +129,7 @@ class RocksDbStore : public BackingStore {
   absl::Status Adopt(const StoreWrite& write) override { return Write(write, Origin::kJournal); }
   void NoteMarks(const std::vector<LogHighWater>& marks) override;
   absl::Status JournalRemoved() override;
+  bool IsErased() const override { return file_checks_->IsErased(); }
   absl::Status error() const override { return first_error_->Get(); }
   absl::Status Fail(absl::Status error) override { return first_error_->Set(std::move(error)); }
 
@@ -158,6 +168,7 @@ class RocksDbStore : public BackingStore {
   // These come last, because their threads use what is above them.
   std::unique_ptr<TableDropper> dropper_;
   std::unique_ptr<SpaceReclaimer> reclaimer_;
+  std::unique_ptr<RocksDbFileChecks> file_checks_;
 };
 
 }  // namespace sextant::storage

@@ -1,6 +1,8 @@
 // See witness_files.h.
 #include "storage-node/store/witness_files.h"
 
+#include <spdlog/spdlog.h>
+
 #include <algorithm>
 #include <chrono>
 #include <utility>
@@ -10,13 +12,15 @@
 #include "common/failpoint/failpoint.h"
 #include "rocksdb/env.h"
 #include "storage-node/store/rocksdb_errors.h"
+#include "storage-node/store/uncached_file.h"
 
 namespace sextant::storage {
 namespace {
 
 using Lock = std::lock_guard<std::mutex>;
 
-constexpr std::chrono::milliseconds kPause(100);
+// The files take turns, so each of them alone has the marks within 100 ms.
+constexpr std::chrono::milliseconds kPause(50);
 // Smaller states are written every time, which repairs a damaged file soon.
 constexpr size_t kLargeStatesBytes = 16 << 10;
 
@@ -39,17 +43,18 @@ WitnessFiles::~WitnessFiles() {
 
 std::string WitnessFiles::Path(size_t copy) const { return Text(directory_, "/witness.", copy); }
 
+absl::StatusOr<Witness> WitnessFiles::ReadCopy(size_t copy) const {
+  const absl::StatusOr<ReadableBytes> found = ReadAroundDamage(Path(copy));
+  if (absl::IsNotFound(found.status())) return found.status();
+  if (!found.ok()) return absl::DataLossError(found.status().message());
+  if (found->unreadable.empty()) return DecodeWitness(found->bytes);
+  return absl::DataLossError(Text("the disk cannot read ", Path(copy)));
+}
+
 absl::StatusOr<Witness> WitnessFiles::Read() const {
   absl::StatusOr<Witness> newest = absl::NotFoundError("there are no witness files");
   for (size_t copy = 0; copy < kCopies; ++copy) {
-    std::string bytes;
-    const rocksdb::Status read = rocksdb::ReadFileToString(env_, Path(copy), &bytes);
-    absl::StatusOr<Witness> found = absl::NotFoundError("");
-    if (read.ok()) {
-      found = DecodeWitness(bytes);
-    } else if (!read.IsNotFound() && !read.IsPathNotFound()) {
-      found = absl::DataLossError(Text("cannot read ", Path(copy), ": ", read.ToString()));
-    }
+    absl::StatusOr<Witness> found = ReadCopy(copy);
     if (found.status().code() == absl::StatusCode::kFailedPrecondition) return found;
     if (found.ok() && newest.ok() && found->sequence < newest->sequence) continue;
     if (found.ok() || absl::IsNotFound(newest.status())) newest = std::move(found);
@@ -111,15 +116,35 @@ absl::Status WitnessFiles::Save(Witness contents) {
     contents_ = std::move(contents);
     has_new_states_ = true;
   }
-  for (size_t copy = 0; copy < kCopies; ++copy) {
-    if (env_->FileExists(Path(copy)).IsNotFound()) {
-      RETURN_IF_ERROR(FromRocks(
-          rocksdb::WriteStringToFile(env_, "", Path(copy), /*should_sync=*/true), Path(copy)));
-      std::unique_ptr<rocksdb::Directory> directory;
-      RETURN_IF_ERROR(FromRocks(env_->NewDirectory(directory_, &directory), directory_));
-      RETURN_IF_ERROR(FromRocks(directory->Fsync(), directory_));
+  // A crash can tear the file that is being written, so the better one comes last.
+  const std::array<absl::StatusOr<Witness>, kCopies> found = {ReadCopy(0), ReadCopy(1)};
+  const bool is_first_better =
+      found[0].ok() && (!found[1].ok() || found[0]->sequence > found[1]->sequence);
+  const size_t best = is_first_better ? 0 : 1;
+  for (const size_t copy : {1 - best, best}) {
+    if (!found[copy].ok() && found[best].ok()) {
+      spdlog::warn("store: replacing {}: {}", Path(copy), View(found[copy].status().message()));
     }
-    RETURN_IF_ERROR(WriteCopy(copy));
+    RETURN_IF_ERROR(WriteCopy(copy, found[copy].ok() ? Placement::kInPlace : Placement::kNewFile));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status WitnessFiles::ReplaceMissing() {
+  for (size_t copy = 0; copy < kCopies; ++copy) {
+    if (env_->FileExists(Path(copy)).IsNotFound()) RETURN_IF_ERROR(WriteCopy(copy));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status WitnessFiles::ReplaceDamaged() {
+  for (size_t copy = 0; copy < kCopies; ++copy) {
+    std::unique_lock files_lock(files_mutex_);
+    const absl::Status found = ReadCopy(copy).status();
+    files_lock.unlock();
+    if (!absl::IsDataLoss(found)) continue;
+    spdlog::error("store: replacing {}: {}", Path(copy), View(found.message()));
+    RETURN_IF_ERROR(WriteCopy(copy, Placement::kNewFile));
   }
   return absl::OkStatus();
 }
@@ -145,7 +170,7 @@ absl::Status WitnessFiles::WriteCopies() {
   return absl::OkStatus();
 }
 
-absl::Status WitnessFiles::WriteCopy(size_t copy) {
+absl::Status WitnessFiles::WriteCopy(size_t copy, Placement placement) {
   Lock files_lock(files_mutex_);
   std::string bytes;
   uint64_t news;
@@ -160,7 +185,15 @@ absl::Status WitnessFiles::WriteCopy(size_t copy) {
     news = news_;
   }
   const bool keeps = std::exchange(has_states_[copy], false) && states_.size() >= kLargeStatesBytes;
-  RETURN_IF_ERROR(WriteFile(Path(copy), bytes, keeps ? states_.size() : 0));
+  // A node whose database was deleted too is being erased, and must leave no files.
+  if (placement == Placement::kInPlace && env_->FileExists(Path(copy)).IsNotFound() &&
+      env_->FileExists(directory_ + "/rocksdb").ok()) {
+    spdlog::error("store: {} was deleted; writing it again", Path(copy));
+    placement = Placement::kNewFile;
+  }
+  RETURN_IF_ERROR(placement == Placement::kNewFile
+                      ? WriteNewFile(Path(copy), bytes)
+                      : WriteFile(Path(copy), bytes, keeps ? states_.size() : 0));
   has_states_[copy] = true;
   Lock lock(mutex_);
   written_[copy] = news;
@@ -177,6 +210,17 @@ absl::Status WitnessFiles::WriteFile(const std::string& path, std::string_view b
   if (status.ok()) status = file->Write(rest, {bytes.data() + rest, bytes.size() - rest});
   if (status.ok()) status = file->Sync();
   if (status.ok()) status = file->Close();
+  return FromRocks(status, Text("write ", path));
+}
+
+// A write in place would have to read the rest of an unreadable block first.
+absl::Status WitnessFiles::WriteNewFile(const std::string& path, const std::string& bytes) {
+  const std::string draft = path + ".tmp";
+  std::unique_ptr<rocksdb::Directory> directory;
+  rocksdb::Status status = rocksdb::WriteStringToFile(env_, bytes, draft, /*should_sync=*/true);
+  if (status.ok()) status = env_->RenameFile(draft, path);
+  if (status.ok()) status = env_->NewDirectory(directory_, &directory);
+  if (status.ok()) status = directory->Fsync();
   return FromRocks(status, Text("write ", path));
 }
 

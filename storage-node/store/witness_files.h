@@ -4,8 +4,9 @@
 // witness.0 and witness.1 hold the same, each whole with a CRC, and are written in place, one after
 // the other, each synced before the next: a crash can tear one of them, and damage to one leaves
 // the other. A change of states is in both before Commit returns. Marks alone are written in the
-// background, by turns, at most every 100 ms while there is news, until both have them; an append
-// never waits for that. Such a write skips the states if they are large and the file has them.
+// background, by turns, each at most every 100 ms while there is news, until both have them; an
+// append never waits for that. Such a write skips the states if they are large and the file has
+// them. A file that is damaged or missing is replaced by a new one.
 //
 // Thread-safety: a Commit that changes states by one thread at a time, everything else by any.
 #pragma once
@@ -59,6 +60,10 @@ class WitnessFiles {
   // Saves, and begins.
   absl::Status Start(Witness contents);
 
+  // These replace a file that is missing, or that is damaged on the disk.
+  absl::Status ReplaceMissing();
+  absl::Status ReplaceDamaged();
+
   // Takes in what the database holds now. Returns the first error of a write of states.
   absl::Status Commit(const StoreWrite& write);
 
@@ -71,9 +76,12 @@ class WitnessFiles {
   static constexpr size_t kCopies = 2;
 
   std::string Path(size_t copy) const;
-  absl::Status WriteCopy(size_t copy);
+  absl::StatusOr<Witness> ReadCopy(size_t copy) const;
+  enum class Placement { kInPlace, kNewFile };
+  absl::Status WriteCopy(size_t copy, Placement placement = Placement::kInPlace);
   absl::Status WriteCopies();
   absl::Status WriteFile(const std::string& path, std::string_view bytes, size_t kept_states);
+  absl::Status WriteNewFile(const std::string& path, const std::string& bytes);
   void Run();
 
   rocksdb::Env* const env_;

@@ -4,6 +4,7 @@
 #include <filesystem>
 
 #include "common/base/text.h"
+#include "common/file/file.h"
 #include "gtest/gtest.h"
 #include "rocksdb/env.h"
 #include "tests/support/status_matchers.h"
@@ -36,6 +37,23 @@ TEST(WitnessFiles, EachCopyHasTheLargeStatesAndTheNewestMarks) {
     EXPECT_EQ(witness->states.size(), 1000u);
     EXPECT_EQ(witness->states.at(segment).epoch, VolumeEpoch(9));
     EXPECT_EQ(witness->marks.at(segment).last_position, LogPosition(5));
+  }
+}
+
+// The second power cut could otherwise tear the only good copy.
+TEST(WitnessFiles, AStartWritesTheDamagedCopyFirst) {
+  const auto fail = [](const absl::Status& error) { ADD_FAILURE() << error; };
+  for (const int damaged : {0, 1}) {
+    const sextant::testing::TemporaryFolder folder;
+    WitnessFiles files(rocksdb::Env::Default(), folder.path(), fail);
+    const auto path = [&](int copy) { return Text(folder.path(), "/witness.", copy); };
+    const auto sequence = [&](int copy) {
+      return DecodeWitness(file::Read(path(copy)).value()).value().sequence;
+    };
+    ASSERT_OK(files.Save({}));
+    std::filesystem::resize_file(path(damaged), 9);
+    ASSERT_OK(files.Save(files.Read().value()));
+    EXPECT_LT(sequence(damaged), sequence(1 - damaged));
   }
 }
 

@@ -204,8 +204,11 @@ TEST_F(DamagedFilesTest, ANodeWithoutManifestIsRebuiltByItself) {
   ASSERT_GT(FlipIn(Files("az1-a", "MANIFEST"), /*smallest=*/100), 0u);
   ASSERT_OK(cluster_->StartNode("az1-a"));
   EXPECT_TRUE(Await([&] { return IsDamaged("az1-a"); })) << Status().dump(1);
+  const std::string set_aside = Directory() + "/az1-a/damaged";
+  EXPECT_FALSE(fs::is_empty(set_aside)) << "no peer has replaced the database yet";
   ASSERT_OK(cluster_->Up());
   EXPECT_TRUE(Await([&] { return IsEveryNodeWhole(); })) << Status().dump(1);
+  EXPECT_TRUE(Await([&] { return fs::is_empty(set_aside); }));
   EXPECT_EQ(Digest(), digest_);
   ASSERT_OK(cluster_->KillNode("az3-a"));
   ASSERT_OK(cluster_->KillNode("az2-b"));

@@ -161,6 +161,24 @@ TEST_P(WithJournalTest, EachReleaseReadsTheJournalOfTheOtherAfterACrash) {
 
 INSTANTIATE_TEST_SUITE_P(Releases, WithJournalTest, ::testing::Values("f540fe2"), NameOfRelease);
 
+using JournalDowngradeTest = UpgradeTest;
+
+TEST_P(JournalDowngradeTest, ANodeThatKeepsItsJournalRunsItsPreviousProgramsAgain) {
+  ASSERT_TRUE(Succeeds(Sextant("cluster up --segment-size 64MiB")));
+  // The node then cannot write the format without a journal into its marker.
+  const std::string obstacle = directory_ + "/az1-b/SEXTANT.partial";
+  std::filesystem::create_directory(obstacle);
+  const CommandResult stopped = Sextant(Text("cluster upgrade --to ", old_));
+  EXPECT_EQ(stopped.exit_code, 1);
+  EXPECT_THAT(stopped.errors, ::testing::HasSubstr("did not empty its journal"));
+  std::filesystem::remove(obstacle);
+  ASSERT_TRUE(Succeeds(Sextant(Text("cluster upgrade --to ", old_))));
+  ExpectAllRun(directory_, old_);
+}
+
+INSTANTIATE_TEST_SUITE_P(Releases, JournalDowngradeTest, ::testing::Values("a761f1c"),
+                         NameOfRelease);
+
 using RegionUpgradeTest = UpgradeTest;
 
 TEST_P(RegionUpgradeTest, AllRegionsAndBackUnderLoad) {

@@ -32,7 +32,9 @@ class JournalDisk::OpenFile final : public JournalFile {
   bool IsInPlace() const override { return disk_.files.contains(name_); }
 
   absl::Status Write(uint64_t offset, std::string_view blocks) override {
-    SEXTANT_CHECK(offset % sector_bytes() == 0 && blocks.size() % sector_bytes() == 0);
+    if (offset % sector_bytes() != 0 || blocks.size() % sector_bytes() != 0) {
+      return absl::InvalidArgumentError("a write must cover whole sectors");
+    }
     SEXTANT_CHECK(offset + blocks.size() <= size()) << "a write would extend the file";
     return disk_.Perform(
         hooks_, Operation::kWrite,

@@ -6,7 +6,7 @@ sextant_library(sextant_journal SOURCES journal_directory.cc journaled_store.cc 
 
 # The journal's rules, which must catch each of its mutants: compiled once for all.
 if(SEXTANT_BUILD_TESTS)
-  sextant_units(rules journal_rules journal_crash_test.cc journal_test.cc)
+  sextant_units(rules journal_rules journal_crash_test.cc journal_damage_test.cc journal_test.cc)
   add_library(journal_rules OBJECT ${rules})
   target_compile_options(journal_rules PRIVATE -O1)
   target_link_libraries(journal_rules PUBLIC sextant_options sextant_journal sextant_journal_disk sextant_store_memory

@@ -32,9 +32,8 @@ absl::StatusOr<JournalContents> ReadJournal(JournalFiles* files) {
   JournalContents contents;
   ASSIGN_OR_RETURN(const std::vector<JournalFileName> names, files->List());
   for (const JournalFileName& name : names) {
-    ASSIGN_OR_RETURN(std::shared_ptr<JournalFile> file, files->Open(name));
-    ASSIGN_OR_RETURN(const std::string bytes, file->Read(0, file->size()));
-    contents.files.push_back({name, std::move(file), ScanFrames(bytes, name.salt)});
+    ASSIGN_OR_RETURN(const std::shared_ptr<JournalFile> file, files->Open(name));
+    ASSIGN_OR_RETURN(contents.files.emplace_back(), ScanFile(name, file, file->size()));
   }
   return contents;
 }
@@ -50,13 +49,15 @@ absl::Status Journal::Replay(const JournalContents& contents) {
   ASSIGN_OR_RETURN(std::vector<SegmentState> states, backing_.LoadStates());
   index_.Apply({.states = std::move(states)});
   counters_.file_bytes = 0;
-  for (const auto& [name, file, scanned] : contents.files) {
+  for (const auto& [name, file, scanned, unreadable] : contents.files) {
     ring_.AddFull(name.turn, file->size());
     open_[name.turn] = {name, file};
     counters_.file_bytes += file->size();
     for (const auto& [offset, frame] : scanned.frames) {
       for (const FrameBatch& batch : frame.batches) index_.Add(batch, name.turn, offset, nullptr);
     }
+    if (!unreadable.empty()) MarkDamaged(name.turn, "the disk cannot read all of it");
+    if (scanned.damaged_blocks > 0) MarkDamaged(name.turn, "a frame is not intact");
   }
   for (const auto& [incarnation, mark] : contents.Marks()) {
     if (index_.IncarnationOf(mark.segment) != incarnation) continue;
@@ -105,9 +106,11 @@ absl::StatusOr<bool> Journal::Append(const StoreWrite& write) {
   if (frame_bytes_.size() > options_.max_frame_bytes()) return false;
 
   std::unique_lock lock(mutex_);
+  // A write that is torn in a shared sector could destroy frames that were acknowledged.
+  frame_bytes_.resize(WholeSectors(frame_bytes_.size(), sector_bytes_));
   const std::optional<JournalRing::Slot> slot = ring_.Reserve(frame_bytes_.size());
   if (!slot.has_value()) return false;
-  const OpenFile& file = open_.at(slot->turn);  // stays while it is writable
+  const OpenFile& file = open_.at(slot->turn);  // stays until EndWrite
   lock.unlock();
   SealFrame(file.name.salt, &frame_bytes_);
   const run::Watched watched(run::Task::kDisk);
@@ -120,7 +123,8 @@ absl::StatusOr<bool> Journal::Append(const StoreWrite& write) {
     index_.Add(frame->batches[i], slot->turn, slot->offset, write.log[i].batch);
   }
   marks_.Written(std::move(frame->marks), write.high_water.size());
-  needs_maintenance_ = ring_.IsShort();
+  ring_.EndWrite();
+  needs_maintenance_ = ring_.IsShort() || ring_.has_damage();
   lock.unlock();
   backing_.NoteMarks(write.high_water);
   ++counters_.frames;

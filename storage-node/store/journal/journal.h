@@ -5,7 +5,7 @@
 // segment is what the two hold together. docs/design/protocol.md, "Journal", has the rules.
 //
 // Thread-safety: Commit by one thread at a time; Maintain and Close by one thread at a time; the
-// reads by any thread.
+// reads and Verify by any thread.
 #pragma once
 
 #include <atomic>
@@ -16,6 +16,7 @@
 #include <mutex>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -37,11 +38,19 @@ struct JournalContents {
     JournalFileName name;
     std::shared_ptr<JournalFile> file;
     ScannedFile scanned;
+    std::vector<uint32_t> unreadable;  // offsets of sectors, which were scanned as zeros
   };
   std::vector<File> files;
 
   std::vector<JournalMark> Marks() const;
+  // Whether a frame behind the last intact one would begin in a sector that cannot be read. Nothing
+  // in the journal then says whether there was one, or of which segments.
+  bool IsEndUnreadable() const;
 };
+
+// Scans the first `bytes` of a file as they are on the disk.
+absl::StatusOr<JournalContents::File> ScanFile(const JournalFileName& name,
+                                               std::shared_ptr<JournalFile> file, uint64_t bytes);
 
 absl::StatusOr<JournalContents> ReadJournal(JournalFiles* files);
 
@@ -63,15 +72,18 @@ class Journal {
 
   // Whether the last Commit may have left work for Maintain.
   bool needs_maintenance() const { return needs_maintenance_; }
-  // The ring has files that it would give up if the disk became short of space.
-  bool has_grown() const {
-    return counters_.file_bytes > JournalRing::kMinFiles * options_.file_bytes;
-  }
   // Creates, reuses and removes files until the ring is as it should be. After an error, commits
   // may take longer until a later call succeeds.
   absl::Status Maintain();
   // Moves everything to the backing store, and removes the files. After the last Commit.
   absl::Status Close();
+
+  // These two search for damaged files, which the next Maintain empties and sets aside. The first
+  // belongs to the thread that calls Maintain.
+  void FindMissingFiles();
+  // Returns the bytes that it has read.
+  uint64_t Verify(JournalTurn turn);
+  std::vector<JournalTurn> Turns() const;
 
  private:
   struct OpenFile {
@@ -94,6 +106,10 @@ class Journal {
   std::optional<Located> Locate(SegmentId segment, LogPosition position) const;
   bool IsLive(const JournalIndex::Entry& entry) const;
   static absl::StatusOr<JournalIndex::Bytes> BytesOf(const Located& batch);
+
+  // journal_damage.cc
+  void MarkDamaged(JournalTurn turn, std::string_view why);
+  bool IsDamaged(JournalTurn turn) const;
 
   // journal_maintenance.cc
   JournalFileName TakeName();
@@ -122,6 +138,7 @@ class Journal {
   JournalIndex index_;
   JournalMarks marks_;
   JournalRing ring_;
+  uint32_t sector_bytes_ = kJournalBlockBytes;  // of the writable files
   std::map<JournalTurn, OpenFile> open_;
 };
 

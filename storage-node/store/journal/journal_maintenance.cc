@@ -45,16 +45,21 @@ absl::Status Journal::Maintain() {
 
 absl::Status Journal::Close() {
   RETURN_IF_ERROR(backing_.error());
-  std::vector<JournalTurn> turns;
   {
     std::lock_guard lock(mutex_);
     ring_.Seal();
-    for (const auto& [turn, file] : open_) turns.push_back(turn);
   }
   // One by one, so that each file's space serves the next move.
-  for (const JournalTurn turn : turns) RETURN_IF_ERROR(Remove(turn));
+  for (const JournalTurn turn : Turns()) RETURN_IF_ERROR(Remove(turn));
   RETURN_IF_ERROR(files_.RemoveAll());
   return backing_.JournalRemoved();
+}
+
+std::vector<JournalTurn> Journal::Turns() const {
+  std::lock_guard lock(mutex_);
+  std::vector<JournalTurn> turns;
+  for (const auto& [turn, file] : open_) turns.push_back(turn);
+  return turns;
 }
 
 JournalFileName Journal::TakeName() {
@@ -80,6 +85,7 @@ void Journal::Exchange(std::optional<JournalTurn> turn, std::optional<OpenFile> 
     const JournalTurn begun = next->name.turn;
     counters_.file_bytes += next->file->size();
     ring_.AddWritable(begun);
+    sector_bytes_ = next->file->sector_bytes();
     open_[begun] = *std::move(next);
   }
 }
@@ -87,7 +93,9 @@ void Journal::Exchange(std::optional<JournalTurn> turn, std::optional<OpenFile> 
 absl::Status Journal::Create() {
   const JournalFileName name = TakeName();
   absl::StatusOr<std::shared_ptr<JournalFile>> file = files_.Create(name, options_.file_bytes);
-  if (absl::IsResourceExhausted(file.status())) return file.status();
+  if (absl::IsResourceExhausted(file.status()) || absl::IsNotFound(file.status())) {
+    return file.status();
+  }
   if (!file.ok()) return Fail(file.status());
   Exchange(std::nullopt, OpenFile{name, *std::move(file)});
   return absl::OkStatus();
@@ -98,7 +106,9 @@ absl::Status Journal::Reuse(JournalTurn turn) {
   const OpenFile old = FileOf(turn);
   const JournalFileName name = TakeName();
   RETURN_IF_ERROR(Empty(turn));
+  if (IsDamaged(turn) || !old.file->IsInPlace()) return Remove(turn);
   absl::StatusOr<std::shared_ptr<JournalFile>> file = files_.Rename(old.name, name);
+  if (absl::IsNotFound(file.status())) return Remove(turn);
   if (!file.ok()) return Fail(file.status());
   Exchange(turn, OpenFile{name, *std::move(file)});
   return absl::OkStatus();
@@ -107,7 +117,12 @@ absl::Status Journal::Reuse(JournalTurn turn) {
 absl::Status Journal::Remove(JournalTurn turn) {
   const OpenFile old = FileOf(turn);  // closed last, outside the lock: that frees its blocks
   RETURN_IF_ERROR(Empty(turn));
-  if (absl::Status status = files_.Remove(old.name); !status.ok()) return Fail(status);
+  if (!IsDamaged(turn)) {
+    if (absl::Status status = files_.Remove(old.name); !status.ok()) return Fail(status);
+  } else if (const absl::Status status = files_.SetAside(old.name); !status.ok()) {
+    // It is empty, so it does no harm where it is. The next start tries again.
+    spdlog::warn("store: a damaged file stays in the journal's folder: {}", status.ToString());
+  }
   Exchange(turn, std::nullopt);
   return absl::OkStatus();
 }
@@ -128,10 +143,7 @@ absl::Status Journal::Empty(JournalTurn turn) {
     for (const JournalIndex::Entry& entry : entries) {
       absl::StatusOr<JournalIndex::Bytes> bytes = BytesOf({entry, file});
       if (absl::IsDataLoss(bytes.status())) {
-        spdlog::error(
-            "store: {}; volume {} pg {} fetches it from a peer once a read or scrub misses it",
-            View(bytes.status().message()), FormatVolumeId(entry.segment.volume),
-            entry.segment.pg.value());
+        MarkDamaged(turn, View(bytes.status().message()));
         bytes = JournalIndex::Bytes();
       }
       RETURN_IF_ERROR(bytes.status());

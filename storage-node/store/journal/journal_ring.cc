@@ -20,6 +20,13 @@ void JournalRing::AddWritable(JournalTurn turn) {
 void JournalRing::Forget(JournalTurn turn) {
   const bool was_full = full_.erase(turn) == 1;
   SEXTANT_CHECK(was_full) << "turn " << turn << " is still written";
+  damaged_.erase(turn);
+}
+
+bool JournalRing::MarkDamaged(JournalTurn turn) {
+  if (!writable_.empty() && writable_.front() == turn) SealFirst();
+  if (std::erase(writable_, turn) > 0) full_[turn] = file_bytes_;
+  return damaged_.insert(turn).second;
 }
 
 void JournalRing::SealFirst() {
@@ -38,6 +45,7 @@ std::optional<JournalRing::Slot> JournalRing::Reserve(uint64_t bytes) {
   if (writable_.empty()) return std::nullopt;
   const Slot slot{writable_.front(), static_cast<uint32_t>(offset_)};
   offset_ += bytes;
+  being_written_ = slot.turn;
   return slot;
 }
 
@@ -55,6 +63,11 @@ bool JournalRing::MayGrow(uint64_t free_bytes) const {
 
 JournalRing::Step JournalRing::Next(const JournalIndex& index, uint64_t free_bytes) const {
   using enum Step::Kind;
+  if (has_damage()) {
+    const JournalTurn turn = *damaged_.begin();
+    if (turn == being_written_) return {};
+    return {kRemove, turn};
+  }
   std::optional<JournalTurn> emptiest;
   for (const auto& [turn, bytes] : full_) {
     if (bytes != file_bytes_) return {kRemove, turn};

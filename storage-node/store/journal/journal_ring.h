@@ -1,7 +1,7 @@
 // JournalRing: where the next frame goes, and how the journal gets more empty space. Core.
 //
 // A file is *writable* until a frame does not fit in it, and *full* from then on. Files that are
-// found at the start are full, because no turn continues after a crash.
+// found at the start are full, because no turn continues after a crash. So are damaged files.
 #pragma once
 
 #include <cstddef>
@@ -9,6 +9,7 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <set>
 
 #include "storage-node/store/journal/journal_files.h"
 #include "storage-node/store/journal/journal_index.h"
@@ -39,10 +40,15 @@ class JournalRing {
   void Forget(JournalTurn turn);
   // All files become full.
   void Seal();
+  // The file becomes full, and is the next to be removed. False: it was known to be damaged.
+  bool MarkDamaged(JournalTurn turn);
+  bool IsDamaged(JournalTurn turn) const { return damaged_.contains(turn); }
+  bool has_damage() const { return !damaged_.empty(); }
   JournalTurn TakeTurn() { return last_turn_ = last_turn_.Next(); }
 
-  // Takes so many bytes; nullopt: no writable file has them.
+  // Takes so many bytes; nullopt: no writable file has them. The file stays until EndWrite.
   std::optional<Slot> Reserve(uint64_t bytes);
+  void EndWrite() { being_written_.reset(); }
   // All earlier turns are full.
   JournalTurn first_writable() const {
     return writable_.empty() ? last_turn_.Next() : writable_.front();
@@ -62,6 +68,8 @@ class JournalRing {
   std::deque<JournalTurn> writable_;
   uint64_t offset_ = 0;                   // in the first writable file
   std::map<JournalTurn, uint64_t> full_;  // with their sizes
+  std::set<JournalTurn> damaged_;
+  std::optional<JournalTurn> being_written_;
   JournalTurn last_turn_;
 };
 

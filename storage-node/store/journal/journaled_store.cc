@@ -6,13 +6,14 @@
 #include <utility>
 
 #include "common/base/status.h"
+#include "common/run/clock.h"
 #include "common/run/periodic_task.h"
 
 namespace sextant::storage {
 namespace {
 
 constexpr absl::Duration kMaintenanceRetry = absl::Seconds(1);
-constexpr absl::Duration kFreeSpaceCheck = absl::Seconds(5);
+constexpr absl::Duration kMissingFileCheck = absl::Seconds(1);
 
 class JournaledStore final : public SegmentStore {
  public:
@@ -24,7 +25,7 @@ class JournaledStore final : public SegmentStore {
 
   ~JournaledStore() override {
     maintenance_.Stop();
-    if (!is_started_ || !backing_->error().ok()) return;
+    if (!is_started_ || !backing_->error().ok() || backing_->IsErased()) return;
     const absl::Status closed = journal_.Close();
     if (closed.ok()) return;
     spdlog::warn(
@@ -61,7 +62,24 @@ class JournaledStore final : public SegmentStore {
     return journal_.ReadRecord(segment, position, offset, size);
   }
 
+  std::vector<FileCheck> PlanFileChecks() override {
+    std::vector<FileCheck> checks;
+    for (const JournalTurn turn : journal_.Turns()) {
+      checks.emplace_back([this, turn] {
+        const uint64_t bytes = journal_.Verify(turn);
+        maintenance_.WakeNow();
+        return bytes;
+      });
+    }
+    for (FileCheck& check : backing_->PlanFileChecks()) checks.push_back(std::move(check));
+    return checks;
+  }
+
   // --- everything else is the backing store's
+  std::vector<std::string> FilesSetAside() override { return backing_->FilesSetAside(); }
+  absl::Status RemoveSetAside(const std::vector<std::string>& names) override {
+    return backing_->RemoveSetAside(names);
+  }
   DirectoryId directory() const override { return backing_->directory(); }
   std::vector<LostPage> TakeLostPages() override { return backing_->TakeLostPages(); }
   bool IsMendedByOpening() const override { return backing_->IsMendedByOpening(); }
@@ -107,10 +125,14 @@ class JournaledStore final : public SegmentStore {
 
  private:
   absl::Duration Maintain() {
+    if (run::Now() >= next_check_) {
+      next_check_ = run::Now() + kMissingFileCheck;
+      if (!backing_->IsErased()) journal_.FindMissingFiles();
+    }
     const absl::Status status = journal_.Maintain();
     const bool was_stalled = std::exchange(is_stalled_, !status.ok());
     if (!backing_->error().ok()) return absl::InfiniteDuration();
-    if (status.ok()) return journal_.has_grown() ? kFreeSpaceCheck : absl::InfiniteDuration();
+    if (status.ok()) return next_check_ - run::Now();
     if (!was_stalled) {
       spdlog::warn("store: the journal cannot get empty space, so commits may take longer: {}",
                    status.ToString());
@@ -123,7 +145,8 @@ class JournaledStore final : public SegmentStore {
   const std::unique_ptr<BackingStore> backing_;
   Journal journal_;
   bool is_started_ = false;
-  bool is_stalled_ = false;  // of the maintenance thread
+  bool is_stalled_ = false;              // of the maintenance thread
+  Instant next_check_ = Instant::Min();  // likewise
   run::PeriodicTask maintenance_;
 };
 
@@ -132,13 +155,6 @@ class JournaledStore final : public SegmentStore {
 absl::StatusOr<std::unique_ptr<SegmentStore>> OpenJournaledStore(
     JournalOptions options, std::unique_ptr<JournalFiles> files, const JournalContents& contents,
     std::unique_ptr<BackingStore> backing) {
-  for (const auto& [name, file, scanned] : contents.files) {
-    if (scanned.damaged_blocks == 0) continue;
-    spdlog::error(
-        "store: {} blocks of turn {} of the journal are damaged; incomplete segments are repaired "
-        "from their peers",
-        scanned.damaged_blocks, name.turn.value());
-  }
   auto store =
       std::make_unique<JournaledStore>(std::move(options), std::move(files), std::move(backing));
   RETURN_IF_ERROR(store->Start(contents));

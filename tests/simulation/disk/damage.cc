@@ -197,6 +197,7 @@ void SimDisk::LoseAll() {
   sim_.Tell("node ", node_, ": disk lost");
   image_.clear();
   journal_.files.clear();
+  journal_.set_aside.clear();
   injured_.clear();
   remains_.clear();
   directory_ = directory_.Next();

@@ -60,6 +60,19 @@ bool SimDisk::DamageFrame() {
   return true;
 }
 
+void SimDisk::DamageEmptySector() {
+  auto file = journal_.files.begin();
+  std::advance(file, static_cast<ptrdiff_t>(sim_.rng.Below(journal_.files.size())));
+  std::string& bytes = *file->second;
+  const auto frames = storage::ScanFrames(bytes, file->first.salt).frames;
+  const uint64_t end = frames.empty() ? 0 : frames.back().offset + frames.back().frame.size;
+  const uint64_t first =
+      storage::WholeSectors(end, storage::kJournalBlockBytes) + storage::kJournalBlockBytes;
+  if (first >= bytes.size()) return;
+  storage::JournalDisk::MakeUnreadable(&bytes, first + sim_.rng.Below(bytes.size() - first));
+  sim_.Count(Fault::kSectorUnreadable);
+}
+
 void SimDisk::DamageFramesFrom(SegmentId segment, LogPosition position) {
   const auto is_hit = [&](const storage::FrameBatch& batch) {
     return batch.segment == segment && batch.position >= position &&
@@ -72,7 +85,12 @@ void SimDisk::DamageFramesFrom(SegmentId segment, LogPosition position) {
 
 void SimDisk::Damage(const StoredFrame& stored) {
   char* const first = stored.file->data() + stored.offset;
-  if (sim_.rng.OneIn(2)) {
+  const uint64_t kind = sim_.rng.Below(3);
+  if (kind == 0) {
+    const size_t at = stored.offset + sim_.rng.Below(stored.frame.size);
+    storage::JournalDisk::MakeUnreadable(stored.file, at);
+    sim_.Count(Fault::kSectorUnreadable);
+  } else if (kind == 1) {
     const size_t bit = sim_.rng.Below(uint64_t{stored.frame.size} * 8);
     first[bit / 8] = static_cast<char>(first[bit / 8] ^ (1 << bit % 8));
   } else {

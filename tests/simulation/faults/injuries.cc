@@ -65,7 +65,12 @@ void Injector::InjureDisk() {
   const uint64_t kind = sim_.rng.Below(6);
   if (!MayInjure(node, /*for_good=*/false)) return;
   if (disk.has_journal() && sim_.rng.OneIn(3)) {
-    if (disk.DamageFrame()) KillOne(static_cast<size_t>(node));
+    if (kind == 0) {
+      disk.DamageEmptySector();
+    } else if (!disk.DamageFrame()) {
+      return;
+    }
+    if (sim_.rng.OneIn(2)) KillOne(static_cast<size_t>(node));  // otherwise the scrub finds it
     return;
   }
   switch (kind) {
@@ -77,7 +82,7 @@ void Injector::InjureDisk() {
       break;
     case 2:
       disk.LoseSuffix(segment->first);
-      if (disk.has_journal()) return KillOne(static_cast<size_t>(node));  // as for DamageFrame
+      if (disk.has_journal()) return KillOne(static_cast<size_t>(node));
       break;
     case 3:
       disk.LoseMiddle(segment->first);

@@ -111,6 +111,9 @@ void StorageHost::Open() {
   running_->store->EndStart();
   running_->store->WatchCollection(
       [node = running_->node.get()] { return node->counters().collect_failures; });
+  running_->store->WatchDamage([node = running_->node.get()] {
+    return std::ranges::any_of(node->Status().segments, &protocol::SegmentStatus::is_damaged);
+  });
   const std::vector<protocol::SegmentStatus> segments = Statuses();
   for (const protocol::SegmentStatus& segment : segments) {
     if (segment.is_damaged) sim_.Count(Rare::kDamageFoundAtStart);
