@@ -14,7 +14,7 @@
 #include "cli/command/compute_nodes.h"
 #include "client/admin/status_client.h"
 #include "common/base/status.h"
-#include "common/recovery/stored_volume.h"
+#include "common/base/text.h"
 #include "common/rpc/status.h"
 #include "common/rpc/storage_wire.h"
 #include "sextant/v1/storage.grpc.pb.h"
@@ -103,10 +103,17 @@ absl::Status ScanEveryPage(compute::StoredVolume* volume, const backup::TakePage
   return absl::OkStatus();
 }
 
-absl::StatusOr<Lsn> ScanStorage(GrpcStorageReader* storage, const backup::TakePage& take) {
-  absl::StatusOr<compute::StoredVolume> volume = compute::StoredVolume::Open(storage);
+absl::StatusOr<Lsn> ScanStorage(GrpcStorageReader* storage, std::optional<Lsn> accepted,
+                                const backup::TakePage& take) {
+  absl::StatusOr<compute::StoredVolume> volume =
+      accepted ? compute::StoredVolume::OpenLastResort(storage)
+               : compute::StoredVolume::Open(storage);
   RETURN_IF_ERROR(storage->CheckReached());
   RETURN_IF_ERROR(volume.status());
+  if (accepted && volume->vdl() < *accepted) {
+    return absl::UnavailableError(
+        Text("the copies that answer now end at LSN ", volume->vdl(), ": repeat the command"));
+  }
   ASSIGN_OR_RETURN(std::vector<page::PageImage> first, volume->ReadPages(PageNo(0), 1));
   first[0].bytes.resize(volume->geometry().page_bytes);
   const uint64_t page_count = volume->geometry().PageCount();
@@ -138,13 +145,25 @@ absl::StatusOr<StoredVolume> StorageEndpoints(const GlobalOptions& options) {
       "the compute node does not name its storage nodes, because it runs an earlier release");
 }
 
+absl::StatusOr<std::optional<LastResort>> FindLastResort(const StoredVolume& stored) {
+  GrpcStorageReader storage(stored);
+  const absl::StatusOr<compute::StoredVolume> volume =
+      compute::StoredVolume::OpenLastResort(&storage);
+  RETURN_IF_ERROR(storage.CheckReached());
+  RETURN_IF_ERROR(volume.status());
+  const std::optional<compute::PossibleLoss>& loss = volume->loss();
+  if (!loss) return std::nullopt;
+  return LastResort{volume->vdl(), *loss};
+}
+
 absl::StatusOr<backup::CopiedDatabase> ExportFromStorage(const StoredVolume& stored,
                                                          const std::string& path,
                                                          file::Existing existing,
-                                                         const backup::Progress& progress) {
+                                                         const backup::Progress& progress,
+                                                         std::optional<Lsn> accepted) {
   GrpcStorageReader storage(stored);
   return backup::ExportPages(
-      [&storage](const backup::TakePage& take) { return ScanStorage(&storage, take); }, path,
+      [&](const backup::TakePage& take) { return ScanStorage(&storage, accepted, take); }, path,
       existing, progress);
 }
 

@@ -1,6 +1,7 @@
 // Exports the database straight from the storage nodes, without a compute node.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -8,6 +9,7 @@
 #include "backup/files/database_scan.h"
 #include "cli/command/context.h"
 #include "common/file/atomic_file.h"
+#include "common/recovery/stored_volume.h"
 
 namespace sextant::cli {
 
@@ -20,12 +22,20 @@ struct StoredVolume {
 // compute nodes at --endpoints name.
 absl::StatusOr<StoredVolume> StorageEndpoints(const GlobalOptions& options);
 
+// The best state that the storage nodes hold, if it may lack acknowledged commits.
+struct LastResort {
+  Lsn lsn;
+  compute::PossibleLoss loss;
+};
+// Nullopt: the copies that answer have every acknowledged commit.
+absl::StatusOr<std::optional<LastResort>> FindLastResort(const StoredVolume& stored);
+
 // Writes a SQLite or sparse file that contains every commit acknowledged before the call. It needs
 // three whole copies of each protection group and claims no epoch. UNAVAILABLE: too few copies
-// answer. Other errors as backup::ExportVolume.
-absl::StatusOr<backup::CopiedDatabase> ExportFromStorage(const StoredVolume& stored,
-                                                         const std::string& path,
-                                                         file::Existing existing,
-                                                         const backup::Progress& progress);
+// answer. Other errors as backup::ExportVolume. With `accepted`, it takes the best state that is
+// left, if that reaches this LSN.
+absl::StatusOr<backup::CopiedDatabase> ExportFromStorage(
+    const StoredVolume& stored, const std::string& path, file::Existing existing,
+    const backup::Progress& progress, std::optional<Lsn> accepted = std::nullopt);
 
 }  // namespace sextant::cli

@@ -10,6 +10,7 @@
 #include "absl/time/clock.h"
 #include "backup/files/plain_collations.h"
 #include "backup/files/volume_export.h"
+#include "cli/command/accept_loss.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
 #include "cli/command/downgrade_check.h"
@@ -32,6 +33,7 @@ struct FileFlags {
   bool overwrite = false;
   bool from_storage = false;
   bool keeps_collations = false;
+  LossFlags loss;
 
   file::Existing existing() const {
     return overwrite ? file::Existing::kReplace : file::Existing::kKeep;
@@ -61,8 +63,10 @@ Exported ExportByNode(const std::string& address, const FileFlags& flags) {
 
 Exported ExportByStorage(const GlobalOptions& options, const FileFlags& flags) {
   ASSIGN_OR_RETURN(const StoredVolume stored, StorageEndpoints(options));
+  ASSIGN_OR_RETURN(const std::optional<Lsn> accepted,
+                   AcceptLoss(options, flags.loss, LossUse::kExport));
   ProgressMeter meter(0);
-  return ExportFromStorage(stored, flags.file, flags.existing(), meter.ForBytes());
+  return ExportFromStorage(stored, flags.file, flags.existing(), meter.ForBytes(), accepted);
 }
 
 Exported ExportShards(ShardedDatabase* database, const FileFlags& flags) {
@@ -83,7 +87,7 @@ bool IsOutage(const absl::Status& status) {
 
 // A reader that is cut off from the writer may lack acknowledged commits, so it comes last.
 Exported ExportFromBestSource(const GlobalOptions& options, const FileFlags& flags) {
-  if (flags.from_storage) return ExportByStorage(options, flags);
+  if (flags.from_storage || flags.loss.accepts_loss) return ExportByStorage(options, flags);
   ASSIGN_OR_RETURN(const std::unique_ptr<ShardedDatabase> sharded, OpenIfSharded(options));
   if (sharded != nullptr) return ExportShards(sharded.get(), flags);
   const absl::StatusOr<WriterAnswer> node = AskWriterOfVolume(options);
@@ -163,6 +167,7 @@ void AddVolumeFileVerbs(CLI::App* noun, Cli* cli) {
                  "Reads the storage nodes directly; three copies are enough. This is the default "
                  "if no compute node serves.")
       ->excludes("--as-of");
+  AddLossFlags(to_file, &flags->loss)->excludes("--as-of");
   to_file->footer("docs/guides/backup.md tells how to get deleted rows back with it.");
 
   CLI::App* const from_file =

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
+#include "cli/command/accept_loss.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
 #include "client/admin/compute_client.h"
@@ -32,6 +33,7 @@ constexpr absl::Duration kRepairErrorTimeout = absl::Seconds(15);
 struct RepairFlags {
   std::vector<std::string> lost;
   int64_t timeout_ms = 0;  // 0: none
+  LossFlags loss;
 };
 
 // The compute node that repairs. The command stays with it until it fails or another one has opened
@@ -40,7 +42,8 @@ class Repairer {
  public:
   explicit Repairer(const GlobalOptions& options) : options_(options) {}
 
-  absl::StatusOr<RepairReport> Call(const std::vector<std::string>& lost) {
+  absl::StatusOr<RepairReport> Call(const std::vector<std::string>& lost,
+                                    std::optional<Lsn> accepted = std::nullopt) {
     const absl::StatusOr<WriterAnswer> node = AskWriterOfVolume(options_);
     // Logins cannot be checked before the repair is done, so a retry would not help.
     if (address_.empty() && admin::IsRefusal(node.status()) && absl::IsUnavailable(node.status())) {
@@ -48,7 +51,8 @@ class Repairer {
     }
     if (address_.empty()) RETURN_IF_ERROR(node.status());
     if (node.ok() && (address_.empty() || rpc::IsOpen(node->status))) address_ = node->address;
-    absl::StatusOr<RepairReport> report = admin::RepairVolume(address_, lost, kRepairCallTimeout);
+    absl::StatusOr<RepairReport> report =
+        admin::RepairVolume(address_, lost, kRepairCallTimeout, accepted);
     if (report.ok()) return report;
     const std::string address = std::exchange(address_, "");
     if (absl::IsDeadlineExceeded(report.status())) {
@@ -92,7 +96,7 @@ struct RepairStateText {
 RepairStateText TextOfRepairState(const RepairReport& report) {
   switch (report.state()) {
     case RepairReport::NO_READ_QUORUM:
-      return {"no-read-quorum", "too few copies are left for a repair or an export"};
+      return {"no-read-quorum", "too few copies are left to find every acknowledged commit"};
     case RepairReport::NO_WRITE_QUORUM:
       return {"no-write-quorum", "the volume cannot be written; it can be exported and repaired"};
     case RepairReport::DEGRADED:
@@ -141,7 +145,8 @@ void PrintRepairReport(const GlobalOptions& options, const RepairReport& report)
 }
 
 // Repeats the call until the volume is whole.
-absl::StatusOr<RepairReport> AwaitRepair(const GlobalOptions& options, const RepairFlags& flags) {
+absl::StatusOr<RepairReport> AwaitRepair(const GlobalOptions& options, const RepairFlags& flags,
+                                         std::optional<Lsn> accepted) {
   const absl::Duration timeout =
       flags.timeout_ms == 0 ? absl::InfiniteDuration() : absl::Milliseconds(flags.timeout_ms);
   run::Deadline errors_end_it_at = absl::InfinitePast();
@@ -149,11 +154,14 @@ absl::StatusOr<RepairReport> AwaitRepair(const GlobalOptions& options, const Rep
   std::string progress, shown;
   Repairer repairer(options);
   for (run::Poll poll(timeout, kRepairPoll); poll.Next();) {
-    absl::StatusOr<RepairReport> report = repairer.Call(flags.lost);
+    absl::StatusOr<RepairReport> report = repairer.Call(flags.lost, accepted);
     const absl::Time now = absl::Now();
     if (report.ok() ? report->state() == RepairReport::WHOLE : now >= errors_end_it_at) {
       return report;
     }
+    // The consent covers one opening. Commits that follow it must not be given up unasked.
+    if (report.ok() && report->is_open() && report->state() == RepairReport::DEGRADED)
+      accepted.reset();
     if (report.ok()) errors_end_it_at = now + kRepairErrorTimeout;
     progress = report.ok() ? report->progress() : std::string(report.status().message());
     if (progress == shown || now < next_line_at) continue;
@@ -177,8 +185,12 @@ void WarnOfSilentComputeNodes(const GlobalOptions& options) {
 }
 
 int RunRepair(const GlobalOptions& options, const RepairFlags& flags) {
+  const absl::StatusOr<std::optional<Lsn>> accepted =
+      AcceptLoss(options, flags.loss, LossUse::kRepair);
+  if (!accepted.ok()) return FailRepair(accepted.status());
+  const bool only_reports = flags.lost.empty() && !accepted->has_value();
   const absl::StatusOr<RepairReport> report =
-      flags.lost.empty() ? Repairer(options).Call({}) : AwaitRepair(options, flags);
+      only_reports ? Repairer(options).Call({}) : AwaitRepair(options, flags, *accepted);
   if (!report.ok()) return FailRepair(report.status());
   if (!flags.lost.empty()) WarnOfSilentComputeNodes(options);
   PrintRepairReport(options, *report);
@@ -197,6 +209,7 @@ void AddVolumeRepairVerb(CLI::App* noun, Cli* cli) {
                    "Declares these storage nodes lost. Without it, the command only reports.")
       ->delimiter(',')
       ->type_name("NODE,...");
+  AddLossFlags(verb, &flags->loss);
   verb->add_option("--timeout-ms", flags->timeout_ms,
                    "Waits at most this long (default: no limit).")
       ->check(rpc::kAboveZero);

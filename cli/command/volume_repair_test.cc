@@ -150,6 +150,51 @@ TEST_F(VolumeRepairTest, RefusesWhatItCannotDo) {
   EXPECT_EQ(Sql(kSum), "1|1000\n") << "no refusal has ended the writer";
 }
 
+TEST_F(VolumeRepairTest, TheLastResortNeedsOneCopyOfCollectedGroups) {
+  constexpr char kFive[] = "az1-a az1-b az2-b az3-a az3-b";
+  const std::string lost = "--lost az1-a,az1-b,az2-b,az3-a,az3-b --timeout-ms 200000 --accept-loss";
+  environment_ = "SEXTANT_COLLECT_LOG=64KiB SEXTANT_RETAIN_S=0 SEXTANT_READER_HOLD_S=0 ";
+  Must("cluster up", "--readers 1 --secure --segment-size 1MiB --protection-groups 3");
+  Insert(1500);
+  EXPECT_TRUE(Await([&] {
+    Insert(1);
+    return Json("cluster status")["nodes"][2]["segments"][1].value("log_start", 0) > 0;
+  }));
+  EXPECT_TRUE(Await([&] { return Do("volume repair").exit_code == kExitOk; }));
+  // With two nodes down, the survivor is part of every write quorum.
+  Must("cluster kill", "az3-a az3-b");
+  Insert(1);
+  const std::string sum = Sql(kSum);
+  const std::string before = Export();
+  // The writer and the reader show a commit that the survivor lacks.
+  Must("cluster start", "az3-a az3-b");
+  Must("cluster kill", "az2-a");
+  Insert(1);
+  EXPECT_EQ(Do("sql", Text("--reads-from reader -e '", kSum, "'")).exit_code, kExitOk);
+  Wipe(kFive);
+  Must("cluster start", Text(kFive, " az2-a --no-wait"));
+  EXPECT_TRUE(
+      Await([&] { return Do("volume repair").text.find("no answer") == std::string::npos; }));
+
+  const Ran asked = Do("volume repair", lost);
+  EXPECT_EQ(asked.exit_code, kExitUsage);
+  EXPECT_THAT(asked.text, HasSubstr("Acknowledged commits after it may be missing"));
+  EXPECT_THAT(asked.text, HasSubstr("confirm with --yes"));
+  EXPECT_EQ(Do("volume export", root_ + "/no.db --accept-loss").exit_code, kExitUsage);
+  EXPECT_TRUE(Export("--accept-loss --yes") == before);
+
+  Must("volume repair", lost + " --yes");
+  EXPECT_EQ(Sql(kSum), sum);
+  Insert(2);
+  const std::string later = Sql(kSum);
+  EXPECT_TRUE(
+      Await([&] { return Do("sql", Text("--node reader-1 -e '", kSum, "'")).text == later; }));
+  EXPECT_EQ(Sql("PRAGMA integrity_check"), "ok\n");
+  const std::string after = Export();
+  Must("cluster kill", "writer reader-1 az2-a az3-a az3-b");
+  EXPECT_TRUE(Export() == after) << "three of the new copies have everything";
+}
+
 TEST_F(VolumeRepairTest, WorksWithUsersTlsAndAnArchive) {
   Must("cluster up", "--readers 0 --secure");
   Insert(2);

@@ -61,8 +61,10 @@ absl::Status UndoReplace(const std::vector<std::string>& endpoints, uint32_t pg,
 
 absl::StatusOr<v1::RepairVolumeResponse> RepairVolume(const std::string& endpoint,
                                                       const std::vector<std::string>& lost,
-                                                      absl::Duration timeout) {
+                                                      absl::Duration timeout,
+                                                      std::optional<Lsn> accept_loss_after) {
   v1::RepairVolumeRequest request;
+  if (accept_loss_after) request.set_accept_loss_after(accept_loss_after->value());
   for (const std::string& node : lost) request.add_lost(node);
   v1::RepairVolumeResponse response;
   const absl::Status status = AtOneOf({endpoint}, timeout, [&](auto* stub, auto* context) {

@@ -10,6 +10,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "common/base/ids.h"
+#include "common/log/lsn.h"
 #include "common/run/deadline.h"
 #include "sextant/v1/compute.pb.h"
 
@@ -35,9 +36,9 @@ absl::Status UndoReplace(const std::vector<std::string>& endpoints, uint32_t pg,
                          std::optional<MembershipEpoch> expected = std::nullopt);
 
 // One step of a repair at `endpoint`; see RepairVolume in compute.proto.
-absl::StatusOr<v1::RepairVolumeResponse> RepairVolume(const std::string& endpoint,
-                                                      const std::vector<std::string>& lost,
-                                                      absl::Duration timeout);
+absl::StatusOr<v1::RepairVolumeResponse> RepairVolume(
+    const std::string& endpoint, const std::vector<std::string>& lost, absl::Duration timeout,
+    std::optional<Lsn> accept_loss_after = std::nullopt);
 
 // Which of the nodes that answered and do not lead shows most: the one to promote. In the
 // traditional path that with the longest synced relay log. Null: there is none.

@@ -30,16 +30,20 @@ quorum::SlotSet WitnessesOf(const Testimonies& members, quorum::SlotSet base, Ls
     // The group has no record between its last LSN at a VDL and that VDL.
     if (member.pg_lsn_at_vdl <= held) covered = std::max(covered, member.known_vdl);
   }
-  // Every power cut tears last frames. With all six heard, nobody is left who could have them.
-  const bool are_doubts_tears = heard.Intersect(base) == base;
+  // Every power cut tears last frames. They are taken for torn if nobody is left who could have
+  // them, and nobody knows that it has lost as much.
+  const auto has_lost_more = [covered](const auto& member) {
+    return member.second.is_damaged && member.second.may_have_had > covered;
+  };
+  const bool are_doubts_tears =
+      heard.Intersect(base) == base && std::ranges::none_of(members, has_lost_more);
   // A cluster that was copied as a whole has no other history than that of its copies.
   const bool are_all_copies =
       std::ranges::all_of(members, [](const auto& member) { return member.second.is_copy; });
   quorum::SlotSet witnesses;
   for (const auto& [slot, member] : members) {
-    const bool is_torn = are_doubts_tears && !member.is_damaged;
     const bool is_covered = member.may_have_had <= covered && (!member.is_copy || are_all_copies);
-    if (member.scl <= held && (is_covered || is_torn)) witnesses.Insert(slot);
+    if (member.scl <= held && (is_covered || are_doubts_tears)) witnesses.Insert(slot);
   }
   return witnesses;
 }

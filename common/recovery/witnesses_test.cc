@@ -33,7 +33,7 @@ TEST(Witnesses, AreTooFewExactlyIfAWriteQuorumMayHaveHadMore) {
       members[slot] = {Lsn(20), Lsn(kind == kIntact ? 0 : 21), kind == kDamaged};
     }
     const int may_have_had =
-        counts[kDamaged] + (counts[kMissing] > 0 ? counts[kMissing] + counts[kInDoubt] : 0);
+        counts[kMissing] + counts[kDamaged] > 0 ? quorum::kMembers - counts[kIntact] : 0;
     const quorum::SlotSet witnesses = WitnessesOf(members, {0, 1, 2, 3, 4, 5}, Lsn(20));
     EXPECT_EQ(witnesses.size() < quorum::kReadQuorum, may_have_had >= quorum::kWriteQuorum) << mix;
   }

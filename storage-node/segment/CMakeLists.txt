@@ -7,6 +7,6 @@ sextant_core_library(sextant_segment
                      DEPS sextant_base sextant_store_codec absl::btree absl::flat_hash_map)
 sextant_test(sextant_segment_test WHOLE
              SOURCES dropped_segments_test.cc gossip_test.cc parts_test.cc rebuild_test.cc segment_damage_test.cc
-                     segment_fence_test.cc segment_log_start_test.cc segment_model_test.cc
+                     segment_doubt_test.cc segment_fence_test.cc segment_log_start_test.cc segment_model_test.cc
                      segment_restart_test.cc segment_test.cc term_fence_test.cc volume_view_test.cc
              DEPS sextant_segment sextant_testing)

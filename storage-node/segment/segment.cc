@@ -56,16 +56,20 @@ void Segment::Restore(LogPosition position, const absl::StatusOr<log::BatchView>
     stored.records.push_back({entry.record.header, entry.offset, entry.size});
   }
   stored.stored_bytes = StoredBytes(*batch);
+  if (!stored.records.empty()) {
+    highest_stored_ = std::max(highest_stored_, stored.records.back().header.lsn);
+  }
   ApplyBatch(stored);
 }
 
-void Segment::FinishRestore(const std::optional<LogHighWater>& high_water) {
+void Segment::FinishRestore(const std::optional<LogHighWater>& high_water, Lsn doubted) {
   const LogHighWater mark = high_water.value_or(LogHighWater{.segment = state_.segment});
   // The mark and the log are written together: any difference is damage.
   MissPositions(last_restored_.Next(), mark.last_position);
   const LogPosition last = std::max(last_restored_, state_.healed.last());
   // Without it nothing says how much there was: such a log is damaged for good.
   const bool is_mark_lost = mark.last_position < last;
+  Doubt(doubted, mark.scl);
   highest_stored_ = is_mark_lost ? PageIndex::kMaxLsn : mark.scl;
   if (highest_stored_ == PageIndex::kMaxLsn) is_log_damaged_ = true;
   if (is_log_damaged_) damaged_through_ = highest_stored_;
@@ -161,6 +165,7 @@ void Segment::Append(const log::BatchView& view, std::shared_ptr<const std::stri
   }
   // A heartbeat, or a batch that is held or on its way to the disk: nothing to store.
   Learn(view.header);
+  SettleDoubt();
   if (wanted.empty() && IsPromiseDurable()) {
     acks_due_.insert(from);
   } else {
@@ -362,6 +367,7 @@ void Segment::Apply(PendingWrite write) {
   for (const PendingBatch& batch : write.batches) ApplyBatch(batch);
   if (write.state.has_value()) ApplyState(*std::move(write.state));
   if (write.log_start_from.has_value()) ApplyLogStart();
+  SettleDoubt();
   for (const PendingRaise& raise : write.raises) ReplyToRaise(raise);
   acks_due_.merge(write.ack_to);
   if (log_.scl() > scl_before) acks_due_.merge(std::exchange(acked_at_gap_, {}));

@@ -133,7 +133,8 @@ class Segment {
   // decoding the stored bytes gave; a damaged one leaves a gap that is remembered as damage, not as
   // absence.
   void Restore(LogPosition position, const absl::StatusOr<log::BatchView>& batch);
-  void FinishRestore(const std::optional<LogHighWater>& high_water);
+  // `doubted`: as SegmentStore::DoubtedThrough.
+  void FinishRestore(const std::optional<LogHighWater>& high_water, Lsn doubted = {});
 
   // --- inputs
   // A batch whose bytes and CRCs were verified. `view` points into `bytes`.
@@ -250,6 +251,10 @@ class Segment {
 
   // segment_damage.cc
   void MissPositions(LogPosition first, LogPosition last);
+  void Doubt(Lsn doubted, Lsn marked);
+  void SettleDoubt();
+  Lsn DamagedThrough() const;
+  Lsn MayHaveHad() const;
   bool MayLackWhatItHeld() const;
   bool IsHealingUnwritten() const;
   void ForgetHealed();
@@ -275,6 +280,13 @@ class Segment {
   bool is_log_damaged_ = false;  // found while the log is read back
   PositionSet holes_;            // positions that cannot be read and are not made good yet
   Lsn damaged_through_;          // of what they held nothing lies above it
+  Lsn doubted_through_;          // by a last write that is torn or damaged
+  // Nothing says what that write held. As of the start:
+  struct UnboundedDoubt {
+    VolumeEpoch epoch;
+    Lsn highest_known;
+  };
+  std::optional<UnboundedDoubt> unbounded_doubt_;
   // Of truncations: the group's last LSN at or below their VDL, where a record above it proved it.
   std::vector<std::pair<volume::Truncation, Lsn>> last_kept_;
   Lsn highest_stored_;  // of all LSNs ever handed out to be stored

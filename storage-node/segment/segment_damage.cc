@@ -25,9 +25,38 @@ size_t Segment::MarkDamaged(LogPosition position) {
   return lsns.size();
 }
 
-// A damaged log has healed once the segment is complete again through everything it held when the
-// damage was found and that still stands: what was damaged has then come again, or was annulled.
-bool Segment::MayLackWhatItHeld() const {
+// A mark above every record that was found keeps the doubt of an earlier start.
+void Segment::Doubt(Lsn doubted, Lsn marked) {
+  if (doubted == kUnknownScl) {
+    unbounded_doubt_ = {state_.epoch, std::max(marked, told_.vdl)};
+  } else {
+    doubted_through_ = doubted;
+  }
+  if (marked > highest_stored_) doubted_through_ = std::max(doubted_through_, marked);
+}
+
+// A later recovery has put its tail on a write quorum without relying on the lost write. A writer
+// that still runs sends it again, and has done so when the segment has caught up with a later VDL.
+void Segment::SettleDoubt() {
+  if (!unbounded_doubt_) return;
+  const auto& [epoch, highest_known] = *unbounded_doubt_;
+  const bool is_recovered = !state_.truncations.empty() && state_.truncations.back().epoch > epoch;
+  const bool has_caught_up = state_.epoch == epoch && told_.vdl > highest_known && !HasGap();
+  if (is_recovered || has_caught_up) unbounded_doubt_.reset();
+}
+
+Lsn Segment::MayHaveHad() const {
+  if (unbounded_doubt_) return protocol::kAnyLsn;
+  const auto annuls = [this](const volume::Truncation& truncation) {
+    return doubted_through_ > truncation.vdl && doubted_through_ <= truncation.upper;
+  };
+  Lsn highest = std::ranges::any_of(state_.truncations, annuls) ? Lsn() : doubted_through_;
+  if (MayLackWhatItHeld()) highest = std::max({highest, DamagedThrough(), log_.end()});
+  return highest > log_.scl() ? highest : Lsn();
+}
+
+// The highest LSN that the segment held when damage was found, and that still stands.
+Lsn Segment::DamagedThrough() const {
   Lsn highest = damaged_through_;
   for (const volume::Truncation& truncation : state_.truncations) {
     if (highest <= truncation.vdl || highest > truncation.upper) continue;
@@ -36,6 +65,13 @@ bool Segment::MayLackWhatItHeld() const {
       if (known == truncation) highest = last_kept;
     }
   }
+  return highest;
+}
+
+// A damaged log has healed once the segment is complete again through that LSN: what was damaged
+// has then come again, or was annulled.
+bool Segment::MayLackWhatItHeld() const {
+  const Lsn highest = DamagedThrough();
   const bool is_complete_through_vdl = log_.scl() >= told_.pg_lsn_at_vdl && told_.vdl >= highest;
   return log_.scl() < highest && !is_complete_through_vdl;
 }

@@ -55,13 +55,17 @@ absl::StatusOr<std::vector<PageReadPlan>> Segment::PlanPageRead(
     return absl::InvalidArgumentError(Text(Name(), ": ", base_lsns.size(), " base versions for ",
                                            request.pages.size(), " pages"));
   }
-  if (request.read_point < read_floor()) {
+  // Versions are only dropped below a floor that is durable, which PGMRPL is not.
+  const Lsn floor =
+      request.is_last_resort ? std::max(log_.start(), state_.read_floor) : read_floor();
+  if (request.read_point < floor) {
     return absl::OutOfRangeError(Text(Name(), ": read point ", request.read_point,
-                                      " is too old, versions are kept from ", read_floor(), " on"));
+                                      " is too old, versions are kept from ", floor, " on"));
   }
   ASSIGN_OR_RETURN(const Lsn last, LastRecordToRead(request));
   const volume::Geometry& geometry = state_.descriptor.geometry;
-  const bool may_store = request.read_point <= told_.vdl && log_.scl() >= told_.pg_lsn_at_vdl;
+  const bool may_store = request.read_point <= told_.vdl && log_.scl() >= told_.pg_lsn_at_vdl &&
+                         !request.is_last_resort;
   std::vector<PageReadPlan> plans;
   plans.reserve(request.pages.size());
   for (size_t i = 0; i < request.pages.size(); ++i) {
@@ -121,12 +125,15 @@ absl::StatusOr<LogReadPlan> Segment::PlanLogRead(const protocol::ReadLogRequest&
 absl::StatusOr<PageCopyPlan> Segment::PlanPageCopy(const protocol::CopyPagesRequest& request,
                                                    size_t limit, bool keeps_history) const {
   RETURN_IF_ERROR(CheckReadEpoch(request.epoch));
-  if (log_.scl() < told_.pg_lsn_at_vdl || told_.vdl < read_floor()) {
+  const bool is_complete = log_.scl() >= told_.pg_lsn_at_vdl && told_.vdl >= read_floor();
+  if (!is_complete && !request.is_last_resort) {
     return absl::UnavailableError(Text(Name(), ": not complete through VDL ", told_.vdl,
                                        ", scl is ", log_.scl(), ": copy from another member"));
   }
   PageCopyPlan plan{.read_point = told_.vdl, .pg_lsn = told_.pg_lsn_at_vdl};
-  if (keeps_history && !view_.membership().changes.empty()) {
+  if (!is_complete) {
+    plan.read_point = plan.pg_lsn = log_.scl();
+  } else if (keeps_history && !view_.membership().changes.empty()) {
     plan.read_point = read_floor();
     plan.pg_lsn = log_.LastAtOrBelow(plan.read_point);
   }
@@ -182,6 +189,7 @@ protocol::SegmentStatus Segment::Status() const {
           .log_bytes = extent_.bytes(),
           .records_ahead = log_.records_ahead(),
           .is_damaged = MayLackWhatItHeld(),
+          .may_have_had = MayHaveHad(),
           .copy_goal = state_.copy_goal,
           .term = DurableTerm(),
           .is_term_pending = state_.pending_term > MirrorTerm()};

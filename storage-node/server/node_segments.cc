@@ -40,13 +40,16 @@ absl::Status NodeSegments::LoadSegment(SegmentState state) {
     ++batches;
   }));
   ASSIGN_OR_RETURN(const std::optional<LogHighWater> mark, store_->LoadHighWater(slot->id));
-  slot->segment.FinishRestore(mark);
+  slot->segment.FinishRestore(mark, store_->DoubtedThrough(slot->id));
   const protocol::SegmentStatus status = slot->segment.Status();
   const std::string fields = rpc::Fields(
       "volume", FormatVolumeId(slot->id.volume), "pg", slot->id.pg, "epoch", status.epoch, "scl",
       status.scl, "batches", batches, "log_bytes", status.log_bytes, "ahead", status.records_ahead);
   if (status.is_damaged) {
     spdlog::error("segment loaded, part of its log is damaged or lost{}", fields);
+  } else if (status.may_have_had > status.scl && (batches > 0 || slot->id.pg == PgId(0))) {
+    spdlog::warn("segment loaded, its tail is in doubt: the last write is torn or damaged{}",
+                 fields);
   } else if (batches > 0 || slot->id.pg == PgId(0)) {
     spdlog::info("segment loaded{}", fields);
   }

@@ -54,7 +54,8 @@ absl::StatusOr<protocol::CopyPagesReply> PageCopier::CopyPages(
                                             .epoch = request.epoch,
                                             .read_point = reply.read_point,
                                             .pg_lsn = reply.pg_lsn,
-                                            .pages = {page}});
+                                            .pages = {page},
+                                            .is_last_resort = request.is_last_resort});
       if (!read.ok()) {
         // Damaged, or collected meanwhile: what was made so far is good.
         if (!reply.pages.empty()) return reply;

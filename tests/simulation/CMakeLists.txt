@@ -5,7 +5,7 @@ find_package(Boost 1.74 CONFIG REQUIRED COMPONENTS context)
 sextant_library(sextant_simulation RPC
                 SOURCES check/collect_checker.cc check/commit_checker.cc check/durable_index.cc
                         check/endpoint_checker.cc check/history.cc check/membership_checker.cc check/mirror_checker.cc
-                        check/page_checker.cc check/placement_checker.cc check/reader_checker.cc check/recovery_checker.cc check/segment_checker.cc
+                        check/page_checker.cc check/placement_checker.cc check/reader_checker.cc check/recovery_checker.cc check/refusal_check.cc check/segment_checker.cc
                         clients/clients.cc clients/reader_clients.cc compute/compute_host.cc compute/compute_plan.cc compute/compute_regions.cc compute/node_link.cc
                         compute/observed_volume.cc
                         compute/reader_failover.cc compute/reader_host.cc compute/redo_link.cc disk/damage.cc disk/journal_damage.cc disk/sim_disk.cc disk/store.cc edge/edge_door.cc edge/edge_site.cc

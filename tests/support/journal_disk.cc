@@ -137,7 +137,7 @@ bool JournalDisk::Write(uint64_t salt, uint64_t offset, const std::string& block
   constexpr size_t kSectorBytes = 512;
   if (crash == nullptr || crash->OneIn(4)) {
     file->replace(offset, blocks.size(), blocks);
-  } else {
+  } else if (!may_tear || may_tear()) {
     for (size_t at = 0; at < blocks.size(); at += kSectorBytes) {
       if (crash->OneIn(3)) continue;
       file->replace(offset + at, kSectorBytes, blocks, at, kSectorBytes);

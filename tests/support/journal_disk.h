@@ -37,6 +37,8 @@ class JournalDisk {
 
   // Told of each frame, with its bytes, once all of it is on the disk.
   std::function<void(const JournalFrame&, std::string_view)> on_frame;
+  // Asked before a crash leaves a part of a frame. False: it leaves none of it.
+  std::function<bool()> may_tear;
   // Tests damage these.
   std::map<JournalFileName, std::shared_ptr<std::string>> files;
   std::map<JournalFileName, std::shared_ptr<std::string>> set_aside;

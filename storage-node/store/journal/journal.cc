@@ -15,17 +15,29 @@ namespace sextant::storage {
 
 std::vector<JournalMark> JournalContents::Marks() const {
   std::map<std::pair<SegmentId, IncarnationId>, LogHighWater> highest;
+  const auto raise = [&highest](IncarnationId incarnation, const LogHighWater& mark) {
+    LogHighWater& known = highest.try_emplace({mark.segment, incarnation}, mark).first->second;
+    known = HigherMark(known, mark);
+  };
   for (const File& file : files) {
     for (const ScannedFile::Found& found : file.scanned.frames) {
-      for (const auto& [incarnation, mark] : found.frame.marks) {
-        LogHighWater& known = highest.try_emplace({mark.segment, incarnation}, mark).first->second;
-        known = HigherMark(known, mark);
-      }
+      for (const auto& [incarnation, mark] : found.frame.marks) raise(incarnation, mark);
+    }
+    for (const auto& [incarnation, mark] : file.scanned.doubted_marks) {
+      raise(incarnation, {mark.segment, LogPosition(), mark.scl});
     }
   }
   std::vector<JournalMark> marks;
   for (const auto& [key, mark] : highest) marks.push_back({key.second, mark});
   return marks;
+}
+
+bool JournalContents::EndsInDoubtedTable() const {
+  for (auto file = files.rbegin(); file != files.rend(); ++file) {
+    if (file->scanned.has_doubted_table) return true;
+    if (!file->scanned.frames.empty()) break;
+  }
+  return false;
 }
 
 absl::StatusOr<JournalContents> ReadJournal(JournalFiles* files) {
@@ -65,7 +77,27 @@ absl::Status Journal::Replay(const JournalContents& contents) {
                      backing_.LoadHighWater(mark.segment));
     marks_.Raise(HigherMark(mark, stored.value_or(mark)));
   }
+  return NoteDoubts(contents);
+}
+
+// A frame whose positions were used again is from an earlier crash.
+absl::Status Journal::NoteDoubts(const JournalContents& contents) {
+  is_all_doubted_ = contents.EndsInDoubtedTable();
+  for (const JournalContents::File& file : contents.files) {
+    for (const auto& [incarnation, doubted] : file.scanned.doubted_marks) {
+      if (index_.IncarnationOf(doubted.segment) != incarnation) continue;
+      ASSIGN_OR_RETURN(const std::optional<LogHighWater> mark, LoadHighWater(doubted.segment));
+      if (!mark || doubted.last_position <= mark->last_position) continue;
+      doubted_[doubted.segment] = std::max(doubted_[doubted.segment], doubted.scl);
+    }
+  }
   return absl::OkStatus();
+}
+
+Lsn Journal::DoubtedThrough(SegmentId segment) const {
+  if (is_all_doubted_) return kUnknownScl;
+  const auto doubted = doubted_.find(segment);
+  return doubted == doubted_.end() ? Lsn() : doubted->second;
 }
 
 // --- commits

@@ -42,10 +42,14 @@ struct JournalContents {
   };
   std::vector<File> files;
 
+  // A frame in doubt raises the LSN of its marks and not their position. Such a mark names no
+  // missing batch, and keeps the doubt after the frame is gone.
   std::vector<JournalMark> Marks() const;
   // Whether a frame behind the last intact one would begin in a sector that cannot be read. Nothing
   // in the journal then says whether there was one, or of which segments.
   bool IsEndUnreadable() const;
+  // The newest frame may be one whose marks cannot be read.
+  bool EndsInDoubtedTable() const;
 };
 
 // Scans the first `bytes` of a file as they are on the disk.
@@ -65,6 +69,7 @@ class Journal {
   // As those of SegmentStore, for the journal and the backing store together.
   absl::Status Commit(const StoreWrite& write);
   absl::StatusOr<std::optional<LogHighWater>> LoadHighWater(SegmentId segment);
+  Lsn DoubtedThrough(SegmentId segment) const;
   absl::Status ScanLog(SegmentId segment, LogPosition from, const Visit& visit);
   absl::StatusOr<std::string> ReadBatch(SegmentId segment, LogPosition position);
   absl::StatusOr<std::string> ReadRecord(SegmentId segment, LogPosition position, uint32_t offset,
@@ -97,6 +102,7 @@ class Journal {
   };
 
   // journal.cc
+  absl::Status NoteDoubts(const JournalContents& contents);
   std::optional<JournalFrame> Describe(const StoreWrite& write) const;
   // False: the write is not for the journal, and nothing was written.
   absl::StatusOr<bool> Append(const StoreWrite& write);
@@ -131,6 +137,8 @@ class Journal {
   JournalCounters& counters_;
   std::string frame_bytes_;  // of the thread that commits
   std::atomic<bool> needs_maintenance_ = false;
+  std::map<SegmentId, Lsn> doubted_;  // only Replay changes these two
+  bool is_all_doubted_ = false;
 
   run::TurnLock next_writer_;     // held while waiting for backing_writer_
   run::TurnLock backing_writer_;  // held while the backing store is written; taken before mutex_

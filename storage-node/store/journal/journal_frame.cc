@@ -1,7 +1,9 @@
 // See journal_frame.h.
 #include "storage-node/store/journal/journal_frame.h"
 
+#include <algorithm>
 #include <cstring>
+#include <iterator>
 #include <utility>
 
 #include "common/base/check.h"
@@ -67,6 +69,43 @@ bool GetTable(std::string_view table, JournalFrame* frame) {
   return table.empty();
 }
 
+bool GetHeaderAndTable(std::string_view* rest, uint64_t salt, JournalFrame* frame) {
+  const std::string_view bytes = *rest;
+  std::string_view table;
+  uint32_t crc = 0, table_bytes = 0;
+  uint64_t own_salt = 0;
+  if (!GetFixed32(rest, &crc) || !GetFixed64(rest, &own_salt)) return false;
+  if (own_salt != salt) return false;
+  if (!GetFixed32(rest, &table_bytes) || !GetBytes(rest, table_bytes, &table)) return false;
+  if (crc != TableCrc(bytes, table_bytes)) return false;
+  return GetTable(table, frame);
+}
+
+// Whether a frame of this turn begins here, although its header or table is damaged. The checksum
+// covers the salt, so it recognises a frame whose salt alone was hit.
+bool BeginsFrame(std::string_view bytes, uint64_t salt) {
+  if (bytes.size() < kFrameHeaderBytes) return false;
+  if (std::memcmp(bytes.data() + kSaltAt, &salt, sizeof salt) == 0) return true;
+  std::string block(bytes.substr(0, kJournalBlockBytes));
+  std::memcpy(block.data() + kSaltAt, &salt, sizeof salt);
+  std::string_view rest = block;
+  JournalFrame frame;
+  return GetHeaderAndTable(&rest, salt, &frame);
+}
+
+// `end`: the blocks behind the last intact frame.
+void FindDoubts(std::string_view end, uint64_t salt, ScannedFile* scanned) {
+  for (size_t at = 0; at < end.size(); at += kJournalBlockBytes) {
+    std::string_view rest = end.substr(at);
+    JournalFrame frame;
+    if (GetHeaderAndTable(&rest, salt, &frame)) {
+      std::ranges::copy(frame.marks, std::back_inserter(scanned->doubted_marks));
+    } else if (BeginsFrame(end.substr(at), salt)) {
+      scanned->has_doubted_table = true;
+    }
+  }
+}
+
 }  // namespace
 
 void EncodeFrame(std::span<const LogAppend> log, JournalFrame* frame, std::string* bytes) {
@@ -105,17 +144,9 @@ void SealFrame(uint64_t salt, std::string* bytes) {
 }
 
 std::optional<JournalFrame> DecodeFrame(std::string_view bytes, uint64_t salt) {
-  std::string_view rest = bytes, table;
-  uint32_t crc = 0, table_bytes = 0;
-  uint64_t own_salt = 0;
-  if (!GetFixed32(&rest, &crc) || !GetFixed64(&rest, &own_salt)) return std::nullopt;
-  if (own_salt != salt) return std::nullopt;
-  if (!GetFixed32(&rest, &table_bytes) || !GetBytes(&rest, table_bytes, &table)) {
-    return std::nullopt;
-  }
-  if (crc != TableCrc(bytes, table_bytes)) return std::nullopt;
+  std::string_view rest = bytes;
   JournalFrame frame;
-  if (!GetTable(table, &frame)) return std::nullopt;
+  if (!GetHeaderAndTable(&rest, salt, &frame)) return std::nullopt;
   for (FrameBatch& batch : frame.batches) {
     batch.offset = static_cast<uint32_t>(bytes.size() - rest.size());
     std::string_view content;
@@ -129,6 +160,7 @@ std::optional<JournalFrame> DecodeFrame(std::string_view bytes, uint64_t salt) {
 ScannedFile ScanFrames(std::string_view file, uint64_t salt, uint32_t sector_bytes) {
   ScannedFile scanned;
   uint32_t skipped = 0;
+  size_t end = 0;
   for (size_t at = 0; at < file.size();) {
     std::optional<JournalFrame> frame = DecodeFrame(file.substr(at), salt);
     if (!frame.has_value()) {
@@ -139,8 +171,9 @@ ScannedFile ScanFrames(std::string_view file, uint64_t salt, uint32_t sector_byt
     const size_t next = at + Padded(frame->size);
     scanned.damaged_blocks += std::exchange(skipped, 0);
     scanned.frames.push_back({static_cast<uint32_t>(at), *std::move(frame)});
-    at = next;
+    at = end = next;
   }
+  FindDoubts(file.substr(std::min(end, file.size())), salt, &scanned);
   return scanned;
 }
 

@@ -60,6 +60,9 @@ struct ScannedFile {
   std::vector<Found> frames;
   // Blocks before the last intact frame that belong to no intact frame. A crash cannot leave any.
   uint32_t damaged_blocks = 0;
+  // What lies behind the last intact frame was torn by a crash, or acknowledged and then damaged.
+  std::vector<JournalMark> doubted_marks;  // of such frames, where the table is intact
+  bool has_doubted_table = false;          // such a frame has a table that cannot be read
 };
 
 // Every intact frame of a file, also those behind damage. The rest of a frame's last sector is

@@ -50,6 +50,32 @@ TEST_F(JournalTest, ACommitIsOneWriteAndDoesNotTouchTheBackingStore) {
   EXPECT_EQ(noted[Segment(1)], LogPosition(1)) << "the witness would not miss this frame";
 }
 
+TEST_F(JournalTest, AnyFlippedBitOfTheLastFrameLeavesItsTailInDoubt) {
+  Write(2, 0, 20);
+  const uint64_t salt = disk.files.begin()->first.salt;
+  const JournalFrame last = ScanFrames(FirstFile(), salt).frames.back().frame;
+  Open();
+  EXPECT_EQ(journal->DoubtedThrough(Segment(0)), Lsn());
+  for (uint32_t at = 0; at < last.size; ++at) {
+    FirstFile()[kJournalBlockBytes + at] ^= 4;
+    Open();
+    const bool hits_table = at < last.batches[0].offset;
+    EXPECT_EQ(journal->DoubtedThrough(Segment(0)), hits_table ? kUnknownScl : Lsn(2)) << at;
+    EXPECT_EQ(journal->DoubtedThrough(Segment(1)), hits_table ? kUnknownScl : Lsn()) << at;
+    EXPECT_EQ(Load().at(Segment(0)).mark, LogPosition(1)) << "a doubt is not damage";
+    FirstFile()[kJournalBlockBytes + at] ^= 4;
+  }
+}
+
+TEST_F(JournalTest, TheMarkKeepsADoubtAfterItsFrameIsGone) {
+  Write(2);
+  FirstFile()[kJournalBlockBytes + 2000] ^= 4;
+  Open();
+  ASSERT_TRUE(journal->Close().ok());
+  EXPECT_EQ(backing->LoadHighWater(Segment(0)).value(),
+            (LogHighWater{Segment(0), LogPosition(1), Lsn(2)}));
+}
+
 TEST_F(JournalTest, LogThatIsCollectedSoonNeverLeavesTheJournal) {
   for (int round = 0; round < 20; ++round) {
     Write(8);

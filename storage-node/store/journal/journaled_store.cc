@@ -51,6 +51,7 @@ class JournaledStore final : public SegmentStore {
   absl::StatusOr<std::optional<LogHighWater>> LoadHighWater(SegmentId segment) override {
     return journal_.LoadHighWater(segment);
   }
+  Lsn DoubtedThrough(SegmentId segment) const override { return journal_.DoubtedThrough(segment); }
   absl::Status ScanLog(SegmentId segment, LogPosition from, const Journal::Visit& visit) override {
     return journal_.ScanLog(segment, from, visit);
   }

@@ -2,6 +2,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/log/batch.h"
+#include "storage-node/store/journal/journal.h"
 #include "tests/simulation/disk/sim_disk.h"
 
 namespace sextant::simulation {
@@ -105,6 +107,54 @@ void SimDisk::Damage(const StoredFrame& stored) {
     if (is_own && stored.has_successor) continue;
     if (IsLive(mark.segment, incarnation, LogPosition(UINT64_MAX))) RaiseMark(mark);
   }
+  InjureBatchesOf(stored);
+}
+
+bool SimDisk::DamageLastFrame() {
+  const std::vector<StoredFrame> frames = Frames();
+  if (frames.empty() || !unreadable_marks_.empty()) return false;
+  const StoredFrame& last = frames.back();
+  // A frame that only fills a gap is in doubt for one start, like one without readable marks.
+  bool is_kept_by_marks = true;
+  for (const storage::FrameBatch& batch : last.frame.batches) {
+    const std::string_view bytes(last.file->data() + last.offset + batch.offset, batch.size);
+    const Lsn lsn = log::DecodeBatch(bytes)->entries.back().record.header.lsn;
+    is_kept_by_marks &= std::ranges::any_of(last.frame.marks, [&](const storage::JournalMark& own) {
+      return own.mark == storage::LogHighWater{batch.segment, batch.position, lsn};
+    });
+  }
+  const size_t bit = sim_.rng.Below(uint64_t{last.frame.size} * 8);
+  char& byte = (*last.file)[last.offset + bit / 8];
+  byte = static_cast<char>(byte ^ (1 << bit % 8));
+  if (!is_kept_by_marks || bit / 8 < last.frame.batches.front().offset) {
+    unreadable_marks_ = last.frame.marks;
+    starts_since_damage_ = 0;
+  }
+  sim_.Count(Fault::kLastFrameDamaged);
+  InjureBatchesOf(last);
+  // Other batches will take these positions.
+  for (const storage::FrameBatch& batch : last.frame.batches)
+    injured_.erase({batch.segment, batch.position});
+  return true;
+}
+
+// The product keeps such a doubt only until the node stops (docs/design/protocol.md, "Witnesses").
+void SimDisk::RestoreUnreadableMarks() {
+  if (++starts_since_damage_ < 2) return;
+  for (const auto& [incarnation, mark] : std::exchange(unreadable_marks_, {})) {
+    if (IsLive(mark.segment, incarnation, LogPosition(UINT64_MAX))) RaiseMark(mark);
+  }
+}
+
+bool SimDisk::EndsInDoubtedTable() const {
+  storage::JournalContents contents;
+  for (const auto& [name, bytes] : journal_.files) {
+    contents.files.push_back({.name = name, .scanned = storage::ScanFrames(*bytes, name.salt)});
+  }
+  return contents.EndsInDoubtedTable();
+}
+
+void SimDisk::InjureBatchesOf(const StoredFrame& stored) {
   for (const storage::FrameBatch& batch : stored.frame.batches) {
     if (!IsLive(batch.segment, batch.incarnation, batch.position)) continue;
     if (Batch(batch.segment, batch.position) != nullptr) continue;  // it was moved

@@ -216,6 +216,7 @@ void SimDisk::PowerLost() {
 }
 
 void SimDisk::Boot() {
+  RestoreUnreadableMarks();
   is_under_way_ = false;
   failed_ = absl::OkStatus();
   if (unsynced_.has_value()) MakeDurable(*unsynced_);

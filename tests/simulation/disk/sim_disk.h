@@ -114,6 +114,10 @@ class SimDisk final : public storage::SegmentStore {
   bool DamagePage(SegmentId segment);
   // Of the journal: a frame gets a flipped bit, zeros or an unreadable sector.
   bool DamageFrame();
+  // Of a node that is down. No witness file knows of the frame yet, so it looks like a torn one.
+  bool DamageLastFrame();
+  // The next start would find a frame whose marks cannot be read.
+  bool EndsInDoubtedTable() const;
   // Makes a sector of the journal unreadable that holds no frame and does not follow the last one.
   void DamageEmptySector();
   // Several pages that lay side by side; the next opening finds that they are gone.
@@ -181,6 +185,8 @@ class SimDisk final : public storage::SegmentStore {
   std::vector<storage::LogPosition> Positions(SegmentId segment);
   void DamageFramesFrom(SegmentId segment, storage::LogPosition position);
   void Damage(const StoredFrame& stored);
+  void InjureBatchesOf(const StoredFrame& stored);
+  void RestoreUnreadableMarks();
   void RaiseMark(const storage::LogHighWater& mark);
   bool IsFull();
   void Remember(SegmentId segment, const PageKey& key);
@@ -204,6 +210,8 @@ class SimDisk final : public storage::SegmentStore {
   bool is_unsynced_moved_ = false;
   storage::JournalDisk journal_;
   std::set<std::pair<SegmentId, storage::LogPosition>> injured_;  // a move may bring them back
+  std::vector<storage::JournalMark> unreadable_marks_;            // of the frame of DamageLastFrame
+  int starts_since_damage_ = 0;
   std::vector<PageUndo> unflushed_;  // what was done to page versions, in order
   std::vector<storage::LostPage> lost_;
   std::set<std::pair<SegmentId, PageNo>> never_written_;  // and not read since

@@ -45,6 +45,7 @@ enum class Fault {
   kMirrorPaused,
   kFrameTorn,
   kFrameDamaged,
+  kLastFrameDamaged,
   kSectorUnreadable,
   kNodeDied,
   kZoneOutage,

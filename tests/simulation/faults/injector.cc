@@ -7,6 +7,13 @@
 namespace sextant::simulation {
 
 Injector::Injector(World world) : sim_(*world.sim), plan_(*world.plan), world_(std::move(world)) {
+  for (NodeNo node = 0; node < static_cast<NodeNo>(world_.nodes.size()); ++node) {
+    world_.nodes[node]->disk().journal().may_tear = [this, node] {
+      if (!MayTear(node)) return false;
+      world_.nodes[node]->NoteTornFrame();
+      return true;
+    };
+  }
   for (ReaderHost* reader : world_.readers) {
     std::vector<ReaderHost*> others = world_.readers;
     std::erase(others, reader);

@@ -36,6 +36,8 @@ class Injector {
   void Start();
   // Nothing strikes any more; what is down stays down.
   void Stop() { is_over_ = true; }
+  // For a loss that leaves no member to spare.
+  void ForbidTears() { may_tear_ = false; }
   // Whether the node's segment counts against the fault budget.
   bool IsInjured(NodeNo node, PgId pg) const;
 
@@ -85,13 +87,19 @@ class Injector {
   void InjureDisk();
   void LoseDisk();
   void StrikeEnds();
+  void LoseEnd(NodeNo node, bool is_last_frame);
   void LoseEnds(const std::vector<NodeNo>& order);
   struct Harm {  // members of a protection group, in that of its sets which has most
     int injured = 0, lost = 0;
+    int unreliable = 0;  // injured, or with a tail in doubt
   };
+  bool IsWithinBudget(const Harm& harm) const;
+  // Whether every group keeps three witnesses, or has no other harm than torn frames.
+  bool MayTear(NodeNo node) const;
+  bool MayDamageUnnoticed(NodeNo node) const;
   // If the member of `node` is injured too.
-  Harm HarmOf(PgId pg, const volume::Membership& members, std::optional<NodeNo> node,
-              bool for_good) const;
+  Harm HarmOf(PgId pg, const volume::Membership& members, std::optional<NodeNo> node, bool for_good,
+              std::optional<NodeNo> torn = std::nullopt) const;
 
   // --- members (operator.cc)
   void ChangeMembers();
@@ -112,6 +120,7 @@ class Injector {
   const World world_;
   uint64_t claims_ = 0;
   bool is_over_ = false;
+  bool may_tear_ = true;
   bool has_late_mirror_ = false;
 };
 

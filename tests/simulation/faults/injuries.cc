@@ -5,6 +5,40 @@
 
 namespace sextant::simulation {
 
+namespace {
+
+// So many members of a set may have had more than they show, and recovery must still open.
+constexpr int kMostUnreliable = quorum::kMembers - quorum::kReadQuorum;
+
+}  // namespace
+
+// Any number of torn frames must be survived, but not together with damage or lost disks.
+bool Injector::IsWithinBudget(const Harm& harm) const {
+  if (harm.injured > plan_.max_injured) return false;
+  return plan_.is_beyond_budget || harm.injured == 0 || harm.unreliable <= kMostUnreliable;
+}
+
+bool Injector::MayTear(NodeNo node) const {
+  for (PgId pg(0); world_.index->HasMembers(pg) && !plan_.is_beyond_budget; pg = pg.Next()) {
+    for (const volume::Membership* members :
+         {&world_.index->InEffect(pg), &world_.index->Newest(pg)}) {
+      const Harm harm = HarmOf(pg, *members, std::nullopt, /*for_good=*/false, node);
+      if (harm.injured > 0 && harm.unreliable > kMostUnreliable) return false;
+    }
+  }
+  return may_tear_;
+}
+
+// Four damaged last frames cannot be told from a power cut, so no run has them. A mirror relies on
+// the other region instead.
+bool Injector::MayDamageUnnoticed(NodeNo node) const {
+  for (PgId pg(0); world_.index->HasMembers(pg); pg = pg.Next()) {
+    const Harm harm = HarmOf(pg, world_.index->InEffect(pg), node, /*for_good=*/false);
+    if (harm.injured > kMostUnreliable) return false;
+  }
+  return world_.mirrors.empty();
+}
+
 // Whether one more injury of this node leaves every protection group what it must have. A member
 // counts until everything that it lost was stored again.
 bool Injector::MayInjure(NodeNo node, bool for_good) const {
@@ -12,16 +46,17 @@ bool Injector::MayInjure(NodeNo node, bool for_good) const {
     for (const volume::Membership* members :
          {&world_.index->InEffect(pg), &world_.index->Newest(pg)}) {
       const Harm harm = HarmOf(pg, *members, node, for_good);
-      if (harm.injured > plan_.max_injured || harm.lost > plan_.max_lost) return false;
+      if (!IsWithinBudget(harm) || harm.lost > plan_.max_lost) return false;
     }
   }
   return true;
 }
 
-// Recovery reads three undamaged members of every set. A candidate that was not made yet has lost
+// Recovery needs three witnesses in every set. A candidate that was not made yet has lost
 // nothing, but it is none of them (docs/design/rationale.md).
 Injector::Harm Injector::HarmOf(PgId pg, const volume::Membership& members,
-                                std::optional<NodeNo> node, bool for_good) const {
+                                std::optional<NodeNo> node, bool for_good,
+                                std::optional<NodeNo> torn) const {
   Harm most;
   const quorum::QuorumSets sets = members.Sets();
   for (const quorum::SlotSet set : sets.sets()) {
@@ -32,10 +67,13 @@ Injector::Harm Injector::HarmOf(PgId pg, const volume::Membership& members,
       const DurableIndex::Copy* copy = world_.index->CopyOf(pg, members, slot);
       const bool is_lost = copy == nullptr ? members.base.Contains(slot) : copy->is_wiped;
       const bool is_own = other == node;
-      harm.injured += is_own || copy == nullptr || is_lost || IsInjured(other, pg);
+      const bool is_injured = is_own || copy == nullptr || is_lost || IsInjured(other, pg);
+      harm.injured += is_injured;
+      harm.unreliable += is_injured || other == torn || world_.nodes[other]->IsInDoubt();
       harm.lost += (is_own && for_good) || is_lost;
     }
-    most = {std::max(most.injured, harm.injured), std::max(most.lost, harm.lost)};
+    most = {std::max(most.injured, harm.injured), std::max(most.lost, harm.lost),
+            std::max(most.unreliable, harm.unreliable)};
   }
   return most;
 }
@@ -134,28 +172,40 @@ void Injector::StrikeEnds() {
   });
 }
 
+void Injector::LoseEnd(NodeNo node, bool is_last_frame) {
+  StorageHost* host = world_.nodes[node];
+  SimDisk& disk = host->disk();
+  if (!MayInjure(node, /*for_good=*/false)) return;
+  if (is_last_frame && disk.has_journal() && MayDamageUnnoticed(node)) {
+    if (host->is_up()) host->Kill(/*power_lost=*/true);
+    if (disk.DamageLastFrame()) host->NoteTornFrame();
+    return;
+  }
+  for (const auto& [segment, files] : disk.image()) disk.LoseEnd(segment, 1 + sim_.rng.Below(3));
+}
+
 void Injector::LoseEnds(const std::vector<NodeNo>& order) {
   for (ComputeHost* host : world_.computes) {
     if (!host->is_up()) continue;
     sim_.Count(Fault::kWriterKilled);
     host->Kill();
   }
-  for (const size_t damaged : {2, 3}) {
-    SimDisk& disk = world_.nodes[order[damaged]]->disk();
-    if (!MayInjure(order[damaged], /*for_good=*/false)) continue;
-    for (const auto& [segment, files] : disk.image()) {
-      disk.LoseEnd(segment, 1 + sim_.rng.Below(3));
-    }
-  }
+  // Sometimes the damage also hits those that fell behind, or those that would stay away.
+  std::vector<size_t> damaged = {2, 3};
+  const uint64_t more = sim_.rng.Below(6);
+  if (more < 2) damaged.insert(damaged.end(), {4 * more, 4 * more + 1});
+  const bool is_last_frame = sim_.rng.OneIn(2);
+  for (const size_t place : damaged) LoseEnd(order[place], is_last_frame);
   const Lsn durable = world_.history->highest_vdl();
   const History::Record* last = world_.history->Find(durable);
   if (last != nullptr && world_.index->CountWhole(plan_.geometry.PgOf(last->page), durable) <= 2) {
     sim_.Count(Rare::kDurableOnTwoOnly);
   }
   const absl::Duration moment = absl::Milliseconds(5);
-  for (const size_t damaged : {2, 3}) KillOne(order[damaged], absl::ZeroDuration(), moment);
+  for (const size_t place : damaged) KillOne(order[place], absl::ZeroDuration(), moment);
   const absl::Duration high = plan_.faults.node_down_high;
-  for (size_t away = 4; away < order.size(); ++away) KillOne(order[away], high / 3, high);
+  for (size_t away = more == 1 ? 6 : 4; away < order.size(); ++away)
+    KillOne(order[away], high / 3, high);
 }
 
 }  // namespace sextant::simulation

@@ -52,7 +52,7 @@ std::optional<Injector::Wish> Injector::DrawWish(PgId pg, const volume::Membersh
   const bool hold = sim_.rng.OneIn(4);
   // Until its segment is made the candidate is no witness, as if it were damaged.
   const auto next = volume::BeginChange(members, slot, {to, from.zone});
-  if (next.ok() && HarmOf(pg, *next, std::nullopt, false).injured > plan_.max_injured) {
+  if (next.ok() && !IsWithinBudget(HarmOf(pg, *next, std::nullopt, false))) {
     return std::nullopt;
   }
   return Wish{from.node, to, hold, is_lost};

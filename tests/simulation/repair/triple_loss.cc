@@ -41,7 +41,8 @@ bool TripleLoss::LeavesThreeCopies(const std::vector<NodeNo>& victims) const {
         const DurableIndex::Copy* copy = index.CopyOf(pg, *members, slot);
         if (copy == nullptr || copy->is_wiped || std::ranges::count(victims, node) > 0) continue;
         present.Insert(slot);
-        if (!world_.injector->IsInjured(node, pg)) whole.Insert(slot);
+        const bool is_in_doubt = (*world_.nodes)[node]->IsInDoubt();
+        if (!world_.injector->IsInjured(node, pg) && !is_in_doubt) whole.Insert(slot);
       }
       if (!HasOfEverySet(*members, whole, quorum::kReadQuorum)) return false;
       stops_writes |= index.IsPartOfVolume(pg) && present.size() < quorum::kWriteQuorum;
@@ -55,6 +56,7 @@ bool TripleLoss::Strike() {
   const std::vector<NodeNo> victims = DrawVictims();
   if (!LeavesThreeCopies(victims)) return false;
   world_.injector->Stop();
+  world_.injector->ForbidTears();
   facts_.has_repair = true;
   struck_at_ = sim_.loop.now();
   disturb_one_in_ = sim_.rng.OneIn(5) ? 0 : 4u << sim_.rng.Below(5);

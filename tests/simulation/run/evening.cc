@@ -4,6 +4,7 @@
 #include <optional>
 #include <set>
 
+#include "tests/simulation/check/refusal_check.h"
 #include "tests/simulation/run/day.h"
 
 namespace sextant::simulation {
@@ -21,7 +22,7 @@ void Day::Evening() {
   const auto is_writing = [&] { return keeper_->is_open() && clients_->acked() >= before + 3; };
   if (plan_.is_beyond_budget) {  // "unavailable" and "reported loss" are legal ends
     for (int i = 0; i < 4 && !is_writing(); ++i) RunUntil(absl::Seconds(1), [] { return false; });
-    return;
+    return CheckRefusal(&checks_.facts(), nodes_, keeper_->Describe());
   }
   Await(Text("a writer opens and commits", fleet_ ? " without the catalog" : ""), kPatience,
         is_writing);

@@ -150,6 +150,7 @@ void StorageHost::EndItself() {
 void StorageHost::Kill(bool power_lost) {
   SEXTANT_CHECK(is_up());
   CountWhatItDid();
+  was_in_doubt_ = IsInDoubt();
   sim_.loop.Kill(process_);
   life_->End([this] {
     running_->gossip = nullptr;
@@ -162,6 +163,14 @@ void StorageHost::Kill(bool power_lost) {
   disk_.ProcessDied();
   if (power_lost) disk_.PowerLost();
   world_.streams->ProcessDied(process_);
+}
+
+bool StorageHost::IsInDoubt() const {
+  if (!is_up()) return was_in_doubt_ && !disk_.IsEmpty();
+  return disk_.EndsInDoubtedTable() ||
+         std::ranges::any_of(Statuses(), [](const protocol::SegmentStatus& status) {
+           return status.may_have_had > status.scl && !status.is_damaged;
+         });
 }
 
 void StorageHost::CountWhatItDid() {

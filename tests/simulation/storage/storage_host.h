@@ -93,6 +93,10 @@ class StorageHost final : public StreamServer {
   }
   uint64_t gossip_requests() const { return running_->gossip->counters().requests; }
 
+  // Whether a segment's tail is in doubt, or may be after the next start.
+  bool IsInDoubt() const;
+  void NoteTornFrame() { was_in_doubt_ = true; }
+
  private:
   class Peer;
   struct Running {  // a process's memory
@@ -119,6 +123,7 @@ class StorageHost final : public StreamServer {
   const ProcessId process_;
   SimDisk disk_;
   const StorageHosts* remote_ = nullptr;
+  bool was_in_doubt_ = false;  // when it died
   int switched_off_ = 0;
   std::unique_ptr<Life> life_;
   std::unique_ptr<Running> running_;
