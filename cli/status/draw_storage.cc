@@ -235,6 +235,10 @@ void DrawChanges(const admin::ClusterStatus& cluster, Canvas* out) {
 
 void DrawHeadline(const admin::ClusterStatus& cluster, Canvas* out) {
   std::vector<std::string> alerts = admin::StuckNodes(cluster);
+  // A node that rejects the login may well be the writer.
+  if (!rpc::IsOpen(cluster.writer.status) && !admin::IsLoginRejected(cluster.refusal)) {
+    alerts.emplace_back("no node that answers accepts commits");
+  }
   for (const Zone& zone : Zones(cluster)) {
     if (!zone.is_down) continue;
     alerts.push_back(cluster.other_nodes.contains(zone.name)

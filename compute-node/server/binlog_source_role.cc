@@ -97,6 +97,7 @@ void BinlogSourceRole::FillStatus(v1::ComputeStatus* status, uint32_t /*max_pgs*
   status->set_vcl(now.synced.value());
   status->set_vdl(now.durable.value());
   status->set_waits(now.waits);
+  status->set_wait_seconds(absl::ToDoubleSeconds(now.oldest_wait));
   status->set_commits(now.commits);
 }
 
@@ -127,6 +128,7 @@ std::vector<prometheus::MetricFamily> BinlogSourceRole::Metrics() const {
   if (engine_ == nullptr) return {};
   const binlog::SourceStatus now = engine_->status();
   return {
+      Gauge("sextant_volume_is_open", "1 when the source takes commits", 1),
       Gauge("sextant_binlog_head", "Newest transaction of the binlog", now.head.value()),
       Gauge("sextant_binlog_synced", "Newest transaction synced", now.synced.value()),
       Gauge("sextant_binlog_durable", "Newest transaction acknowledged to clients",
@@ -136,6 +138,8 @@ std::vector<prometheus::MetricFamily> BinlogSourceRole::Metrics() const {
             now.mode == binlog::SyncMode::kDegraded),
       Gauge("sextant_commits_waiting", "Replies waiting until enough nodes hold their commits",
             now.waits),
+      Gauge("sextant_oldest_wait_seconds", "How long the oldest commit has waited for replicas",
+            static_cast<uint64_t>(absl::ToInt64Seconds(now.oldest_wait))),
       Total("sextant_commits_total", "Transactions appended to the binlog", now.commits),
       Total("sextant_binlog_syncs_total", "Syncs of the binlog, one for a group of commits",
             now.syncs),

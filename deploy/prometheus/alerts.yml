@@ -1,4 +1,6 @@
 # Each alert means that a person should act, and says what to do. What heals by itself has time to.
+# An outage has only five seconds, which outlast a failover. `sextant fault` evaluates those rules too
+# (cli/fault/history/outage_alerts.cc).
 # Several nodes may take themselves for the writer for a moment: what the best of them says counts.
 groups:
   - name: sextant
@@ -9,7 +11,7 @@ groups:
 
       - alert: SextantHasNoWriter
         expr: group by (job) (up{job=~".*-compute"}) unless group by (job) (sextant_volume_is_open == 1)
-        for: 1m
+        for: 5s
         labels: {severity: critical}
         annotations:
           summary: No compute node of {{ $labels.job }} accepts commits.
@@ -127,6 +129,16 @@ groups:
         annotations:
           summary: "{{ $value }} segments are to move, and none has moved for 20 minutes."
           description: "`sextant fleet status` shows their nodes, and `sextant node explain NODE` says why they wait."
+
+      - alert: SextantEdgeCutOff
+        expr: sextant_edge_region_up == 0
+        for: 5s
+        labels: {severity: warning}
+        annotations:
+          summary: Edge {{ $labels.instance }} reaches no compute node of the region {{ $labels.region }}.
+          description: >-
+            If that is the primary region, the edge's clients cannot commit. `sextant region list` shows whether the region
+            runs. If it does, check the network from the edge to it.
 
       - alert: SextantReaderCutOff
         expr: sextant_replica_is_following == 0

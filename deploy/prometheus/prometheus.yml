@@ -4,7 +4,8 @@
 # sextant-edge and sextant-compute. The compute nodes of another database than main are in sextant.NAME-compute.
 # For a second cluster, repeat the job with another word for "sextant" in the two `replacement` lines.
 global:
-  scrape_interval: 15s
+  scrape_interval: 5s
+  evaluation_interval: 5s
 
 rule_files: [alerts.yml]
 

@@ -73,6 +73,8 @@ tests:
   # Everything that concerns one node. The nodes named "well" must not show up.
   - interval: 1m
     input_series:
+      - {series: 'sextant_edge_region_up{instance="far", region="eu"}', values: "1x90 0x30"}
+      - {series: 'sextant_edge_region_up{instance="well", region="eu"}', values: "1x99 0 1x20"}
       - {series: 'sextant_replica_is_following{instance="cut-off"}', values: "1x30 0x90"}
       - {series: 'sextant_replica_is_following{instance="well"}', values: "1x30 0x5 1x90"}
       - {series: 'sextant_replica_lag_recent_seconds{instance="slow", quantile="0.99"}', values: "8x120"}
@@ -105,6 +107,7 @@ tests:
       - expr: count by (alertname, instance, job) (ALERTS{alertstate="firing"})
         eval_time: 100m
         exp_samples:
+          - {labels: '{alertname="SextantEdgeCutOff", instance="far"}', value: 1}
           - {labels: '{alertname="SextantReaderCutOff", instance="cut-off"}', value: 1}
           - {labels: '{alertname="SextantReaderLags", instance="slow"}', value: 1}
           - {labels: '{alertname="SextantDiskFills", instance="full"}', value: 1}

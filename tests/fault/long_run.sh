@@ -25,11 +25,13 @@ play az-plus-one 100 2
 play kill-random 110 4 # nine to ten processes a round
 play zombie-writer 200 2
 play power-loss 100 2.5
+play power-cut 100 2
 play writer-kill 100 2
 play all-six 50 2
 play storm 100 4
 for scenario in pause-random partition-node partition-pair partition-one-way partition-az slow-node \
-  connection-resets disk-error slow-disk disk-dead disk-full bit-flips crash-points; do
+  connection-resets disk-error slow-disk disk-dead disk-full bit-flips crash-points \
+  silent-connection hung-disk stopped-thread clock-step; do
   play "$scenario" 30 3
 done
 for scenario in region-promotion region-link region-zone region-failover region-lost edge-link edge-writer-link \

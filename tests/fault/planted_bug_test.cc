@@ -67,6 +67,12 @@ TEST(PlantedBugTest, AckBeforeSyncIsSeenInAPowerLoss) {
   })) << "acknowledged commits were lost, and nobody saw it";
 }
 
+// The scenario's own test passes without the bug.
+TEST(PlantedBugTest, AckBeforeSyncIsSeenInAPowerCut) {
+  const fault::Scenario& scenario = *fault::FindScenario("power-cut");
+  SKIP_UNLESS_PLAYABLE(scenario);
+}
+
 // Nobody in the cluster can see it: all of it is an earlier volume, and whole. The judge must.
 TEST(PlantedBugTest, AVolumeThatQuietlyWentBackIsSeenInWhatClientsRead) {
   SKIP_UNLESS_PLAYABLE(*fault::FindScenario("power-loss"));

@@ -11,8 +11,8 @@ namespace {
 
 class ScenarioTest : public ::testing::TestWithParam<std::string> {};
 
-void Play(const std::string& name, bool has_doors) {
-  const fault::Scenario& scenario = *fault::FindScenario(name);
+// `alert`, if any, must have named an outage.
+void Play(const fault::Scenario& scenario, bool has_doors, const std::string& alert = "") {
   SKIP_UNLESS_PLAYABLE(scenario);
   TemporaryFolder folder;
   fault::RunOptions options = ShortRun(folder.path() + "/run");
@@ -25,13 +25,38 @@ void Play(const std::string& name, bool has_doors) {
     EXPECT_GT(round.faults, 0);
     EXPECT_GT(round.before.commits, 0);
     EXPECT_GT(round.after.commits, 0);
+    EXPECT_TRUE(alert.empty() || round.alerts.contains(alert)) << alert << " named no outage";
   }
   if (::testing::Test::HasFailure()) folder.Keep();
 }
 
-TEST_P(ScenarioTest, IsExplained) { Play(GetParam(), /*has_doors=*/false); }
+TEST_P(ScenarioTest, IsExplained) {
+  const bool commits_wait = GetParam() == "az-plus-one" || GetParam() == "binlog-replicas-gone";
+  Play(*fault::FindScenario(GetParam()), /*has_doors=*/false,
+       commits_wait ? "SextantCommitsWait" : "");
+}
 
-TEST(DoorsTest, AFailoverIsExplainedToClientsOfEachDoor) { Play("failover", /*has_doors=*/true); }
+TEST(DoorsTest, AFailoverIsExplainedToClientsOfEachDoor) { Play(*fault::FindScenario("failover"), /*has_doors=*/true); }
+
+// These scenarios end their faults before an alert fires, unless they are told to wait for one.
+fault::Scenario Prolonged(const std::string& name) {
+  fault::Scenario scenario = *fault::FindScenario(name);
+  scenario.promises.ends_or_shows = true;
+  return scenario;
+}
+
+TEST(OutageTest, ALostWriterIsNamed) {
+  Play(Prolonged("writer-kill"), /*has_doors=*/false, "SextantHasNoWriter");
+}
+
+TEST(OutageTest, AnEdgeThatIsCutOffFromTheWriterIsNamed) {
+  fault::Scenario scenario = Prolonged("edge-writer-link");
+  scenario.plan = [](const fault::Topology& topology, absl::Duration, Prng*) {
+    return fault::Plan{
+        {.fault = fault::Fault::kPartition, .targets = {topology.region}, .others = {fault::kEdge}}};
+  };
+  Play(scenario, /*has_doors=*/false, "SextantEdgeCutOff");
+}
 
 // Two regions are fourteen processes or more: those with a second one are played by long_run.sh,
 // but for one of each kind.

@@ -57,18 +57,15 @@ absl::Status Run(std::vector<std::string> command) {
       Text("failed with status ", status, ": ", std::string(absl::StrJoin(command, " "))));
 }
 
-absl::Status Mount(const std::string& image, const std::string& folder) {
-  return Run({"mount", "-o", "loop", image, folder});
-}
-
 }  // namespace
 
-std::string Disks::Prepare() {
+std::string Disks::Prepare(bool with_caches) {
   if (geteuid() != 0) return "separate file systems need root";
   for (const char* tool : {"/sbin/mkfs.ext4", "/bin/mount"}) {
     if (access(tool, X_OK) != 0) return Text("there is no ", tool);
   }
   if (access("/dev/loop-control", R_OK | W_OK) != 0) return "there are no loop devices";
+  if (with_caches && access("/dev/fuse", R_OK | W_OK) != 0) return "there is no /dev/fuse";
   if (unshare(CLONE_NEWNS) != 0 || mount("none", "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0) {
     return Text("a mount namespace is refused: ", std::strerror(errno));
   }
@@ -79,6 +76,18 @@ Disks::~Disks() {
   for (const auto& [name, folder] : mounts_) umount2(folder.c_str(), MNT_DETACH);
 }
 
+absl::Status Disks::UseCaches() {
+  std::error_code error;
+  fs::create_directories(folder_ + "/cached", error);
+  ASSIGN_OR_RETURN(caches_, CachedImages::Start(folder_ + "/cached"));
+  return absl::OkStatus();
+}
+
+absl::Status Disks::Mount(const std::string& name, const std::string& folder) const {
+  const std::string image = caches_ != nullptr ? caches_->PathOf(name) : Image(name);
+  return Run({"mount", "-o", "loop", image, folder});
+}
+
 absl::Status Disks::Add(const std::string& name, const std::string& folder, uint64_t bytes) {
   std::error_code error;
   fs::create_directories(folder_, error);
@@ -86,7 +95,8 @@ absl::Status Disks::Add(const std::string& name, const std::string& folder, uint
   const std::string image = Image(name);
   RETURN_IF_ERROR(Run({"truncate", "-s", std::to_string(bytes), image}));
   RETURN_IF_ERROR(Run({"mkfs.ext4", "-q", "-F", image}));
-  RETURN_IF_ERROR(Mount(image, folder));
+  if (caches_ != nullptr) RETURN_IF_ERROR(caches_->Add(name, image));
+  RETURN_IF_ERROR(Mount(name, folder));
   mounts_[name] = folder;
   fs::remove(folder + "/lost+found", error);  // a data directory is made in an empty folder
   return absl::OkStatus();
@@ -100,13 +110,14 @@ absl::Status Disks::CutPower(const std::string& name) {
   return result == 0 ? absl::OkStatus() : Failed(Text("cut the power of ", name));
 }
 
-absl::Status Disks::RestorePower(const std::string& name) {
+absl::Status Disks::RestorePower(const std::string& name, uint64_t seed) {
   const std::string& folder = mounts_.at(name);
   run::Poll poll(absl::Seconds(30), absl::Milliseconds(5));
   while (umount(folder.c_str()) != 0) {  // busy until the kernel has let go of a killed process
     if (errno != EBUSY || !poll.Next()) return Failed(Text("unmount ", folder));
   }
-  return Mount(Image(name), folder);
+  if (caches_ != nullptr) caches_->RestorePower(name, seed);
+  return Mount(name, folder);
 }
 
 absl::Status Disks::FillUp(const std::string& name, uint64_t free_bytes) {

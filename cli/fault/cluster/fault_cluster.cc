@@ -30,6 +30,8 @@ using Names = std::vector<std::string>;
 
 constexpr absl::Duration kStartTimeout = absl::Seconds(60);
 constexpr absl::Duration kStopTimeout = absl::Seconds(60);
+// A watchdog must not end a server that was stuck for a shorter time.
+constexpr absl::Duration kWatchdogMayEnd = absl::Seconds(15);
 constexpr char kStandbyName[] = "standby";
 
 absl::Status AllOk(const std::vector<cli::NodeOutcome>& outcomes) {
@@ -49,6 +51,10 @@ absl::StatusOr<std::unique_ptr<FaultCluster>> FaultCluster::Make(FaultClusterOpt
   RETURN_IF_ERROR(cluster->MakeFolder());
   if (cluster->options_.has_disks) RETURN_IF_ERROR(cluster->MakeDisks());
   if (cluster->options_.has_links) RETURN_IF_ERROR(cluster->MakeLinks());
+  if (cluster->options_.has_preload) {
+    ASSIGN_OR_RETURN(cluster->preloaded_,
+                     PreloadedFaults::Make(cluster->options_.directory + "/preload"));
+  }
   return cluster;
 }
 
@@ -87,6 +93,7 @@ absl::Status FaultCluster::MakeFolder() {
 
 absl::Status FaultCluster::MakeDisks() {
   disks_ = std::make_unique<Disks>(options_.directory + "/disks");
+  if (options_.has_caches) RETURN_IF_ERROR(disks_->UseCaches());
   for (const cli::NodeState& node : state_.nodes) {
     if (node.is_compute() && !is_binlog()) continue;
     RETURN_IF_ERROR(
@@ -148,6 +155,7 @@ absl::Status FaultCluster::Launch(cli::NodeState* node, const Names& flags) {
   changes.flags.insert(changes.flags.end(), flags.begin(), flags.end());
   const Names& more = node->is_compute() ? options_.compute_flags : options_.storage_flags;
   changes.flags.insert(changes.flags.end(), more.begin(), more.end());
+  if (preloaded_ != nullptr) changes.environment = preloaded_->environment();
   changes.route = [this](const cli::NodeState& from, const cli::NodeState& to) {
     const auto port = link_ports_.find(std::make_pair(from.name, to.name));
     return port == link_ports_.end() ? to.listen : Text("127.0.0.1:", port->second);
@@ -312,6 +320,31 @@ absl::Status FaultCluster::SetLinks(const Names& from, const Names& to, const Li
     }
   }
   return absl::OkStatus();
+}
+
+std::vector<cli::ProcessId> FaultCluster::ProcessesOf(const Names& names) {
+  std::vector<cli::ProcessId> processes;
+  for (const std::string& name : names) processes.push_back(Find(name)->process);
+  return processes;
+}
+
+absl::Status FaultCluster::InflictInside(const Step& step) {
+  for (const std::string& name : MakesStuck(step.fault) ? step.targets : Names()) {
+    stuck_since_[name] = run::Now();
+    ExpectEnd(name);
+  }
+  return preloaded_->Inflict(step, ProcessesOf(step.targets));
+}
+
+absl::Status FaultCluster::MendInside(const Step& step) {
+  RETURN_IF_ERROR(preloaded_->Mend(step, ProcessesOf(step.targets)));
+  if (!MakesStuck(step.fault)) return absl::OkStatus();
+  if (run::Now() - stuck_since_[step.targets.front()] < kWatchdogMayEnd) {
+    up_.insert(step.targets.begin(), step.targets.end());
+    return absl::OkStatus();
+  }
+  RETURN_IF_ERROR(Kill(step.targets));
+  return Start(step.targets);
 }
 
 std::vector<std::string> FaultCluster::UnexpectedEnds() {

@@ -19,6 +19,7 @@
 #include "cli/cluster/cluster_state.h"
 #include "cli/cluster/relay.h"
 #include "cli/fault/cluster/disks.h"
+#include "cli/fault/cluster/preloaded_faults.h"
 #include "cli/fault/cluster/stage.h"
 #include "client/admin/status_client.h"
 #include "sextant/v1/compute.pb.h"
@@ -29,6 +30,8 @@ struct FaultClusterOptions {
   std::string directory;  // an empty or new one
   bool has_links = false;
   bool has_disks = false;  // Disks::Prepare() was called
+  bool has_caches = false;   // of those disks
+  bool has_preload = false;  // servers can fail halfway
   bool has_standby = false;
   int readers = 0;
   int replicas = 0;  // not 0: binlog mode, without storage nodes, standby and readers
@@ -90,6 +93,9 @@ class FaultCluster final : public Stage {
   absl::Status Mend(const Step& step) override;
   absl::Status SetLinks(const std::vector<std::string>& from, const std::vector<std::string>& to,
                         const LinkFault& fault);
+  // The faults of preloaded_faults.h. Mending restarts a server that its watchdog may have ended.
+  absl::Status InflictInside(const Step& step);
+  absl::Status MendInside(const Step& step);
   Disks& disks() { return *disks_; }
   std::string DataFolder(const std::string& node) const {
     return cli::DataPath(options_.directory, node);
@@ -110,6 +116,7 @@ class FaultCluster final : public Stage {
   absl::Status MakeDisks();
   absl::Status MakeLinks();
   cli::NodeState* Find(const std::string& name);
+  std::vector<cli::ProcessId> ProcessesOf(const std::vector<std::string>& names);
   absl::Status Launch(cli::NodeState* node, const std::vector<std::string>& flags);
   std::string WhatIsMissing(bool idle);
   // That of the nodes at `endpoints` which says that it is the open writer, or mirror, leads from
@@ -127,6 +134,8 @@ class FaultCluster final : public Stage {
   // For polling nodes that should be up. A new connection each time costs more than the clients do.
   mutable rpc::StatusPoller poller_;
   std::unique_ptr<Disks> disks_;
+  std::unique_ptr<PreloadedFaults> preloaded_;
+  std::map<std::string, Instant> stuck_since_;  // by node
   std::unique_ptr<Relay> relay_;
   std::map<std::pair<std::string, std::string>, int> link_ports_;  // from, to
 };

@@ -27,6 +27,7 @@ class FaultEdge {
   // Where clients find it.
   const std::string& mysql() const { return addresses_[0]; }
   const std::string& http() const { return addresses_[1]; }
+  const std::string& metrics() const { return addresses_[3]; }
   // Both as ends of links to regions and to each other.
   std::vector<cli::Region> places() const;
 

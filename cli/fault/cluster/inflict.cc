@@ -14,6 +14,10 @@ constexpr absl::Duration kWholeTimeout = absl::Seconds(120);
 constexpr absl::Duration kEndTimeout = absl::Seconds(120);
 
 absl::Status CutPower(const Step& step, FaultCluster* cluster) {
+  if (CachedImages* const caches = cluster->disks().caches()) {
+    caches->CutPower(step.targets);
+    return cluster->Kill(step.targets);
+  }
   // Stopped first: a sync that is under way when its file system shuts down may be told that it
   // succeeded, and a machine without power tells nobody.
   RETURN_IF_ERROR(cluster->Pause(step.targets));
@@ -24,8 +28,9 @@ absl::Status CutPower(const Step& step, FaultCluster* cluster) {
 }
 
 absl::Status RestorePower(const Step& step, FaultCluster* cluster) {
+  Prng prng(step.seed);
   for (const std::string& node : step.targets) {
-    RETURN_IF_ERROR(cluster->disks().RestorePower(node));
+    RETURN_IF_ERROR(cluster->disks().RestorePower(node, prng.Next()));
   }
   return cluster->Start(step.targets);
 }
@@ -137,6 +142,11 @@ absl::Status Inflict(const Step& step, FaultCluster* cluster) {
       return DamageAndStart(step, cluster);
     case Fault::kFailpoint:
       return StartWithFailpoint(step, cluster);
+    case Fault::kSilenceChannels:
+    case Fault::kHangDisk:
+    case Fault::kStopThread:
+    case Fault::kStepClock:
+      return cluster->InflictInside(step);
     case Fault::kMoveWriting:
     case Fault::kForceWriting:
     case Fault::kFillAnew:
@@ -175,6 +185,11 @@ absl::Status Mend(const Step& step, FaultCluster* cluster) {
     case Fault::kFailpoint:
       RETURN_IF_ERROR(AwaitEnds(step, cluster));
       return cluster->Start(step.targets);
+    case Fault::kSilenceChannels:
+    case Fault::kHangDisk:
+    case Fault::kStopThread:
+    case Fault::kStepClock:
+      return cluster->MendInside(step);
     case Fault::kSucceed:
     case Fault::kRestart:
     case Fault::kFlipBits:
@@ -196,7 +211,8 @@ std::string Describe(const Step& step) {
     text += Text(", promote ", std::string(absl::StrJoin(step.others, " or ")));
   }
   if (!step.failpoint.empty()) text += Text(" at ", step.failpoint);
-  if (step.delay > absl::ZeroDuration()) text += Text(" by ", absl::FormatDuration(step.delay));
+  if (!step.thread.empty()) text += Text(", ", step.thread);
+  if (step.delay != absl::ZeroDuration()) text += Text(" by ", absl::FormatDuration(step.delay));
   return text;
 }
 

@@ -16,6 +16,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "cli/fault/history/liveness.h"
 #include "cli/fault/load/record.h"
 #include "cli/fault/load/sql_caller.h"
 #include "common/base/prng.h"
@@ -83,6 +84,8 @@ class Load {
   // Since Start; from any thread.
   int64_t commits() const { return commits_.load(); }
   int64_t reads() const { return reads_.load(); }
+  // Leaves out the reads that readers have answered, because they need no writer.
+  Progress progress() const { return {commits(), writer_reads_.load()}; }
   // Those so far from number `from` on; from any thread.
   std::vector<Sample> SamplesFrom(size_t from) const;
 
@@ -109,7 +112,7 @@ class Load {
 
   const LoadOptions options_;
   std::atomic<bool> stop_ = false;
-  std::atomic<int64_t> commits_ = 0, reads_ = 0;
+  std::atomic<int64_t> commits_ = 0, reads_ = 0, writer_reads_ = 0;
   std::atomic<int64_t> appends_ = 0, register_ops_ = 0;  // they move the windows of keys on
   std::atomic<int64_t> next_value_;
   std::atomic<int> next_session_;

@@ -90,12 +90,13 @@ void LoadClient::RunOne() {
 
 void LoadClient::BackOff() { run::Pause(absl::Milliseconds(prng_.Between(2, 20))); }
 
-void LoadClient::Note(const SqlAnswer& answer, Nanos invoked, bool is_commit) {
+void LoadClient::Note(const SqlCaller& caller, const SqlAnswer& answer, Nanos invoked, bool is_commit) {
   const Nanos now = MonotonicNow();
   // What found nothing to change is no commit, and waits for nobody.
   const bool has_changed = is_commit && (!answer.ok() || answer.changes > 0);
   load_->Add({now, now - invoked, has_changed, answer.outcome});
   if (answer.ok()) {
+    if (!has_changed && AsksWriter(caller)) ++load_->writer_reads_;
     seen_lsn_ = std::max(seen_lsn_, answer.lsn);
     return;
   }
@@ -184,7 +185,7 @@ void LoadClient::RunLists(bool may_write) {
       if (!op.appended) op.list = ParseList(OnlyValue(answer, plan.answers[i]));
     }
   }
-  Note(answer, transaction.invoked, plan.changes);
+  Note(caller, answer, transaction.invoked, plan.changes);
   // What only read and was not answered tells nothing.
   if (answer.ok() || plan.writes) record_.lists.push_back(std::move(transaction));
 }
@@ -202,7 +203,7 @@ void LoadClient::RunRegister(bool may_write) {
     op.completed = MonotonicNow();
     if (!op.is_write) op.value = RegisterIn(answer);
   }
-  Note(answer, op.invoked, op.is_write);
+  Note(caller_, answer, op.invoked, op.is_write);
   const bool may_have_written = op.is_write && answer.outcome == Outcome::kUnknown;
   if (answer.ok() || may_have_written) record_.registers.push_back(op);
 }
@@ -214,14 +215,15 @@ void LoadClient::RunTransfer() {
   const Nanos invoked = MonotonicNow();
   const SqlAnswer answer =
       Transact(&caller_, Transfer(from, to, amount, load_->options_.has_shards, &prng_), true);
-  Note(answer, invoked, /*is_commit=*/from != to);
+  Note(caller_, answer, invoked, /*is_commit=*/from != to);
 }
 
 void LoadClient::RunTotal() {
   BankTotal seen;
   seen.invoked = MonotonicNow();
-  const SqlAnswer answer = Transact(&Choose(false), ReadTotal(), false);
-  Note(answer, seen.invoked, false);
+  SqlCaller& caller = Choose(false);
+  const SqlAnswer answer = Transact(&caller, ReadTotal(), false);
+  Note(caller, answer, seen.invoked, false);
   if (!answer.ok()) return;
   seen.completed = MonotonicNow();
   seen.node = answer.node;

@@ -49,7 +49,7 @@ class LoadClient {
   // A whole transaction, by one request or by several.
   SqlAnswer Transact(SqlCaller* caller, const Statements& statements, bool writes);
   SqlAnswer Interactive(SqlCaller* caller, const Statements& statements, bool writes);
-  void Note(const SqlAnswer& answer, Nanos invoked, bool is_commit);
+  void Note(const SqlCaller& caller, const SqlAnswer& answer, Nanos invoked, bool is_commit);
   void BackOff();
 
   Load* const load_;

@@ -224,6 +224,7 @@ void RecordLoad::AddBatch(const std::string& consumer, uint64_t position,
   RecordHistory::Batch shown{consumer, batch.position};
   for (const std::string& record : batch.records) shown.records.push_back(DigestOfRecord(record));
   Add(&history_.batches, std::move(shown));
+  if (consumer == consumers_.front().name) ++batches_at_writer_;
 }
 
 // --- trims

@@ -17,6 +17,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "cli/fault/history/liveness.h"
 #include "cli/fault/history/record_history.h"
 #include "cli/fault/load/record.h"
 #include "client/record_logs.h"
@@ -46,6 +47,8 @@ class RecordLoad {
   absl::Status ReadCopy(const std::string& name, const Endpoints& endpoints, Nanos began);
 
   int64_t acknowledged() const { return acknowledged_; }  // appends
+  // Appends count as commits, and the batches that the writer's consumer got count as reads.
+  Progress progress() const { return {acknowledged_, batches_at_writer_}; }
   // Stops all clients.
   std::vector<Anomaly> Check();
   std::vector<Sample> samples() const;
@@ -87,7 +90,7 @@ class RecordLoad {
       {{"at-writer", client::Preference::kWriter}, {"at-reader", client::Preference::kReader}}};
   std::atomic<bool> is_writing_ = true, is_reading_ = true;
   std::atomic<int> leaders_ = 0;  // that have a term, as far as they know
-  std::atomic<int64_t> acknowledged_ = 0;
+  std::atomic<int64_t> acknowledged_ = 0, batches_at_writer_ = 0;
   std::vector<run::Thread> writing_threads_, reading_threads_;
 
   mutable std::mutex mutex_;  // of what follows

@@ -20,11 +20,11 @@ cli::ClusterState NodesOfDatabase(const fleet::DatabaseRecord& database,
                                   const fleet::FleetState& known) {
   cli::ClusterState state;
   for (const fleet::PlacedServer& node : fleet::StorageNodesOf(known.catalog(), known.machines())) {
-    state.nodes.push_back({node.server->name(), node.machine->zone(), node.server->listen()});
+    state.nodes.push_back({node.server->name(), node.machine->zone(), node.server->listen(), node.server->metrics()});
   }
   std::ranges::stable_sort(state.nodes, {}, &cli::NodeState::zone);
   for (const fleet::PlacedServer& node : fleet::ComputeNodesOf(database, known.machines())) {
-    state.nodes.push_back({.name = node.server->name(), .listen = node.server->listen()});
+    state.nodes.push_back({.name = node.server->name(), .listen = node.server->listen(), .metrics = node.server->metrics()});
   }
   if (database.name() != kMainDatabase) {
     state.database = cli::NamedDatabase{database.name(), VolumeId(database.volume())};
@@ -127,6 +127,13 @@ std::string AgentDeployment::MachineOf(const std::string& node) const {
 
 bool AgentDeployment::IsDown(const std::string& /*region*/, const std::string& node) const {
   return IsNotedDown(root(), MachineOf(node));
+}
+
+absl::StatusOr<cli::ProcessId> AgentDeployment::ProcessOf(const std::string& /*region*/, const std::string& node) const {
+  const cli::ProcessId process =
+      cli::FindProcess(cli::ProcessesOfMachines(Path(root())), MachineOf(node), node);
+  if (process.pid == 0) return absl::NotFoundError(Text(node, " does not run"));
+  return process;
 }
 
 std::string AgentDeployment::DataFolderOf(const std::string& /*region*/,

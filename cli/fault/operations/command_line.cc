@@ -92,6 +92,11 @@ absl::StatusOr<nlohmann::json> CommandLine::Json(Words arguments) {
       Text("`sextant ", absl::StrJoin(arguments, " "), "` prints no JSON object: ", output));
 }
 
+void CommandLine::Note(const std::string& line) const {
+  std::ofstream(folder_ + "/commands.log", std::ios::app)
+      << absl::FormatTime("%H:%M:%E3S", absl::Now(), absl::UTCTimeZone()) << " # " << line << "\n";
+}
+
 void CommandLine::End() {
   const std::lock_guard lock(mutex_);
   is_ended_ = true;

@@ -32,6 +32,9 @@ class CommandLine {
   // With `--output json`.
   absl::StatusOr<nlohmann::json> Json(Words arguments);
 
+  // Adds a line about something else than a command to the transcript.
+  void Note(const std::string& line) const;
+
   // From any thread: kills the command that runs, and runs no more.
   void End();
 

@@ -69,6 +69,10 @@ std::string Deployment::secondary() const {
 }
 
 absl::Status Deployment::Create(const std::string& programs) {
+  if (plan_.has_partial_failures) {
+    ASSIGN_OR_RETURN(preloaded_, PreloadedFaults::Make(Path("preload")));
+    for (const std::string& variable : preloaded_->environment()) sextant_.Export(variable);
+  }
   Words up = {"cluster",   "up", "--dir",          root(),
               "--readers", "1",  "--segment-size", Text(plan_.segment_bytes)};
   up = Joined(

@@ -8,6 +8,7 @@
 
 #include <functional>
 #include <map>
+#include <memory>
 #include <mutex>
 #include <set>
 #include <string>
@@ -17,6 +18,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "cli/cluster/cluster_state.h"
+#include "cli/fault/cluster/preloaded_faults.h"
 #include "cli/fault/operations/command_line.h"
 #include "cli/fault/scenario/operations.h"
 #include "client/admin/status_client.h"
@@ -40,6 +42,8 @@ class Deployment {
   void KillAll();
 
   CommandLine& sextant() { return sextant_; }
+  // Only if the plan has partial failures.
+  PreloadedFaults& preloaded() { return *preloaded_; }
   const OperationsPlan& plan() const { return plan_; }
   absl::Duration timeout() const { return timeout_; }
   std::string Path(const std::string& name) const { return folder_ + "/" + name; }
@@ -78,6 +82,8 @@ class Deployment {
   // Deletes the data of nodes or machines that are down.
   absl::Status Wipe(const std::string& region, const Words& nodes);
   virtual bool IsDown(const std::string& region, const std::string& node) const = 0;
+  virtual absl::StatusOr<cli::ProcessId> ProcessOf(const std::string& region,
+ const std::string& node) const = 0;
   // An error names a node that has ended though it was not killed, with the end of its log.
   virtual absl::Status CheckProcesses() const = 0;
 
@@ -103,6 +109,7 @@ class Deployment {
   const OperationsPlan plan_;
   const absl::Duration timeout_;
   CommandLine sextant_;
+  std::unique_ptr<PreloadedFaults> preloaded_;
   std::string primary_;
   std::set<std::pair<std::string, std::string>> down_;  // region and node
   mutable std::mutex mutex_;                            // of what follows

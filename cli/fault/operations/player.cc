@@ -8,6 +8,7 @@
 #include "cli/fault/cluster/digests.h"
 #include "cli/fault/cluster/zones.h"
 #include "cli/fault/load/clock.h"
+#include "cli/fault/operations/partial_failures.h"
 #include "cli/fault/operations/status_checks.h"
 #include "client/volume.h"
 #include "common/base/message_parts.h"
@@ -40,6 +41,16 @@ LoadOptions LoadOn(const Deployment& deployment, const RunOptions& options, uint
   return load;
 }
 
+std::vector<cli::ClusterState> SqlVolumesOf(const Deployment& deployment) {
+  std::vector<cli::ClusterState> volumes;
+  for (const std::string& region : deployment.regions()) {
+    for (const std::string& shard : deployment.ShardsOf(region)) {
+      volumes.push_back(deployment.state(shard));
+    }
+  }
+  return volumes;
+}
+
 }  // namespace
 
 OperationsPlayer::OperationsPlayer(Deployment* deployment, const RunOptions& options, uint64_t seed,
@@ -68,17 +79,21 @@ Round OperationsPlayer::Play() {
   };
   round_.began = MonotonicNow();
   load_.Start();
+  liveness_ = std::make_unique<LivenessWatch>(
+      LivenessWatch::Sources{.progress = [this] { return load_.progress(); },
+                             .volumes = [this] { return SqlVolumesOf(deployment_); }});
   bool is_played = false;
   {
     LiveLine live(
         &load_, [this] { return ZonesLine(deployment_.states()); }, options_.say);
     is_played = note("no-commits", nodes_.AwaitCommits());
-    if (records_ != nullptr) is_played = is_played && note("no-commits", records_->load().Start());
+    if (records_ != nullptr) is_played = is_played && note("no-commits", records_->Start());
     round_.struck = MonotonicNow();
     is_played = is_played && note("operation", PlayActions(&live));
     round_.healed = MonotonicNow();
     live.SetDoing("after");
     is_played = is_played && note("no-commits", nodes_.AwaitCommits());
+    liveness_->Finish(&round_);
     load_.Stop();
   }
   round_.ended = MonotonicNow();
@@ -159,6 +174,9 @@ absl::Status OperationsPlayer::PerformOnMachines(Operation operation, Prng* prng
 absl::Status OperationsPlayer::Perform(Operation operation, Prng* prng) {
   const std::string region = prng->OneIn(2) ? deployment_.primary() : deployment_.secondary();
   const std::string volume = PickVolume(region, prng);
+  const auto fail_halfway = [&](Fault fault) {
+    return PlayPartialFailure(fault, volume, &deployment_, liveness_.get(), prng);
+  };
   switch (operation) {
     case Operation::kStartArchive:
       return backups_.StartArchive();
@@ -208,6 +226,14 @@ absl::Status OperationsPlayer::Perform(Operation operation, Prng* prng) {
       return Grow();
     case Operation::kVacuum:
       return Sql("DROP TABLE IF EXISTS ballast; VACUUM").status();
+    case Operation::kSilenceChannels:
+      return fail_halfway(Fault::kSilenceChannels);
+    case Operation::kHangDisks:
+      return fail_halfway(Fault::kHangDisk);
+    case Operation::kStopThread:
+      return fail_halfway(Fault::kStopThread);
+    case Operation::kStepClock:
+      return fail_halfway(Fault::kStepClock);
     case Operation::kKillLogWriter:
       return records_->KillWriter();
     case Operation::kRestoreLog:

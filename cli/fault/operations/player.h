@@ -13,6 +13,7 @@
 #include "cli/fault/operations/node_operations.h"
 #include "cli/fault/operations/record_operations.h"
 #include "cli/fault/report/live_line.h"
+#include "cli/fault/run/liveness_watch.h"
 #include "cli/fault/run/run.h"
 
 namespace sextant::fault {
@@ -55,6 +56,7 @@ class OperationsPlayer {
   std::unique_ptr<MachineOperations> machines_;  // null without agents
   ChangeConsumer consumer_;
   std::unique_ptr<RecordOperations> records_;  // null without a raw database
+  std::unique_ptr<LivenessWatch> liveness_;  // while the load runs
   Round round_;
 };
 

@@ -55,6 +55,14 @@ RecordOperations::RecordOperations(Deployment* deployment, uint64_t seed, absl::
              .rest = rest,
              .timeout = deployment->timeout()}) {}
 
+absl::Status RecordOperations::Start() {
+  RETURN_IF_ERROR(load_.Start());
+  liveness_ = std::make_unique<LivenessWatch>(LivenessWatch::Sources{
+      .progress = [this] { return load_.progress(); },
+      .volumes = [this] { return std::vector{deployment_.state(deployment_.raw_volume())}; }});
+  return absl::OkStatus();
+}
+
 absl::Status RecordOperations::AwaitAppends(int64_t count) {
   const int64_t wanted = load_.acknowledged() + count;
   return deployment_.Await([&] {
@@ -110,6 +118,7 @@ absl::Status RecordOperations::CheckRestored(const std::string& target, Nanos be
 }
 
 void RecordOperations::Conclude(bool is_played, const RunOptions& options, Round* round) {
+  if (liveness_ != nullptr) liveness_->Finish(round);
   const absl::Status finished = is_played ? load_.Finish() : absl::OkStatus();
   const std::vector<Anomaly> found = load_.Check();
   round->anomalies.insert(round->anomalies.end(), found.begin(), found.end());
@@ -121,7 +130,7 @@ Round PlayRecordFaults(Deployment* deployment, const RunOptions& options, uint64
                        LoadRecord* record) {
   RecordOperations records(deployment, seed, absl::Milliseconds(10));
   Round round{.seed = seed, .began = MonotonicNow()};
-  absl::Status played = records.load().Start();
+  absl::Status played = records.Start();
   if (played.ok()) played = records.AwaitAppends(kAppendsBetweenFaults);
   round.struck = MonotonicNow();
   if (played.ok()) played = PlayRecordActions(deployment, &records, options, &round);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 
 #include "absl/status/status.h"
@@ -9,6 +10,7 @@
 #include "cli/fault/load/record_load.h"
 #include "cli/fault/operations/deployment.h"
 #include "cli/fault/report/round.h"
+#include "cli/fault/run/liveness_watch.h"
 #include "cli/fault/run/run.h"
 
 namespace sextant::fault {
@@ -18,6 +20,8 @@ class RecordOperations {
   // `rest`: of a leader between two bursts of appends.
   RecordOperations(Deployment* deployment, uint64_t seed, absl::Duration rest);
 
+  // Starts the load.
+  absl::Status Start();
   RecordLoad& load() { return load_; }
   // Waits until the leaders have appended so many more.
   absl::Status AwaitAppends(int64_t count);
@@ -37,6 +41,7 @@ class RecordOperations {
 
   Deployment& deployment_;
   RecordLoad load_;
+  std::unique_ptr<LivenessWatch> liveness_;  // once the load has started
 };
 
 // The scenario `records`, in which no other load runs. `record` gets the times of the answers.

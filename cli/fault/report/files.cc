@@ -96,7 +96,8 @@ Json ToJson(const Round& round) {
   return {{"round", round.number},           {"seed", round.seed},
           {"faults", round.faults},          {"before", ToJson(round.before)},
           {"during", ToJson(round.during)},  {"after", ToJson(round.after)},
-          {"stall_ms", Millis(round.stall)}, {"anomalies", std::move(anomalies)}};
+          {"stall_ms", Millis(round.stall)}, {"anomalies", std::move(anomalies)},
+ {"alerts", round.alerts}};
 }
 
 absl::Status Write(const std::string& path, const std::string& text) {
@@ -226,6 +227,9 @@ std::string Summary(const RunFacts& facts, const std::vector<Round>& rounds) {
       absl::StrFormat("  %d commits, %d reads, %d aborted, %d of unknown outcome; %d faults\n",
                       totals.commits, totals.reads, totals.aborted, totals.unknown, totals.faults);
   for (const Round& round : rounds) {
+    for (const std::string& alert : round.alerts) {
+      text += Text("  round ", round.number, ": the status and ", alert, " named an outage\n");
+    }
     for (const Anomaly& anomaly : round.anomalies) {
       text += Text("  round ", round.number, " (seed ", round.seed, "): ", anomaly.kind, ": ",
                    anomaly.detail, "\n");

@@ -1,12 +1,16 @@
 // See round_player.h.
 #include "cli/fault/run/round_player.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/time/clock.h"
+#include "cli/fault/cluster/fault_edge.h"
 #include "cli/fault/cluster/inflict.h"
+#include "cli/fault/cluster/operator_view.h"
 #include "cli/fault/cluster/zones.h"
 #include "cli/fault/load/clock.h"
+#include "client/admin/status_client.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/poll.h"
@@ -61,11 +65,27 @@ absl::Duration RoundPlayer::Patience() const {
   return round_.anomalies.empty() ? options_.patience : kLittlePatience;
 }
 
-void RoundPlayer::ExpectPromises() {
+void RoundPlayer::ExpectPromises(const Step& step) {
+  if (MakesStuck(step.fault)) {
+    const absl::Status shown = AwaitShownAsFaulty(stage_->states().front(), step.targets);
+    if (!shown.ok()) Complain("looks-healthy", std::string(View(shown.message())));
+  }
   // Some may have been under way when the fault came: more than there are clients must follow.
   const int64_t more = options_.clients + 2;
   if (scenario_.promises.commits_go_on) Expect("commits-stopped", &Load::commits, more);
   if (scenario_.promises.reads_go_on) Expect("reads-stopped", &Load::reads, more);
+  if (scenario_.promises.ends_or_shows) liveness_->AwaitVerdict(more, Patience());
+  if (scenario_.promises.writer_stays && HighestEpoch() != first_epoch_) {
+    Complain("needless-failover", Text("the epoch has risen during ", Describe(step)));
+  }
+}
+
+uint64_t RoundPlayer::HighestEpoch() const {
+  uint64_t epoch = 0;
+  for (const auto& node : admin::AskComputeNodes(stage_->ComputeEndpoints(), options_.patience)) {
+    if (node.ok()) epoch = std::max(epoch, node->epoch());
+  }
+  return epoch;
 }
 
 void RoundPlayer::CheckProcesses() {
@@ -75,7 +95,7 @@ void RoundPlayer::CheckProcesses() {
 absl::Status RoundPlayer::DoMoment(const Plan& plan, const Moment& moment) {
   const Step& step = plan[moment.step];
   const std::string what = Describe(step);
-  if (moment.is_mend) ExpectPromises();
+  if (moment.is_mend) ExpectPromises(step);
   live_->SetDoing(Text(moment.is_mend ? "mends: " : "", what));
   JournalEntry entry{MonotonicNow(), 0, what, moment.is_mend};
   const absl::Status done = moment.is_mend ? stage_->Mend(step) : stage_->Inflict(step);
@@ -92,6 +112,7 @@ absl::Status RoundPlayer::DoMoment(const Plan& plan, const Moment& moment) {
 }
 
 absl::Status RoundPlayer::PlayFaults(const Plan& plan) {
+  if (scenario_.promises.writer_stays) first_epoch_ = HighestEpoch();
   round_.struck = MonotonicNow();
   absl::Status status;
   for (const Moment& moment : MomentsOf(plan)) {
@@ -112,6 +133,10 @@ absl::Status RoundPlayer::Play(int number, uint64_t seed) {
   load_.Start();
   live_ = std::make_unique<LiveLine>(
       &load_, [states = stage_->states()] { return ZonesLine(states); }, options_.say);
+  liveness_ = std::make_unique<LivenessWatch>(
+      LivenessWatch::Sources{.progress = [this] { return load_.progress(); },
+                             .volumes = [states = stage_->states()] { return states; },
+                             .edge = stage_->edge() != nullptr ? stage_->edge()->metrics() : ""});
   Expect("no-commits", &Load::commits, options_.commits_before);
   ExpectCollection();
   SleepUntil(round_.began + absl::ToInt64Nanoseconds(options_.duration * 0.3));
@@ -121,6 +146,7 @@ absl::Status RoundPlayer::Play(int number, uint64_t seed) {
     Expect("commits-do-not-resume", &Load::commits, 10);
     SleepUntil(round_.healed + absl::ToInt64Nanoseconds(options_.duration * 0.3));
   }
+  liveness_->Finish(&round_);
   load_.Stop();
   round_.ended = MonotonicNow();
   live_.reset();

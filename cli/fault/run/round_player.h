@@ -8,6 +8,7 @@
 #include "cli/fault/load/load.h"
 #include "cli/fault/report/live_line.h"
 #include "cli/fault/report/round.h"
+#include "cli/fault/run/liveness_watch.h"
 #include "cli/fault/run/run.h"
 
 namespace sextant::fault {
@@ -28,7 +29,9 @@ class RoundPlayer {
   absl::Status DoMoment(const Plan& plan, const Moment& moment);
   // Waits until `counter` has grown by `more`; otherwise what was promised is broken: an anomaly.
   void Expect(const char* kind, int64_t (Load::*counter)() const, int64_t more);
-  void ExpectPromises();
+  void ExpectPromises(const Step& step);
+  // That any compute node reports.
+  uint64_t HighestEpoch() const;
   // Waits for it: the faults are to meet a volume whose log does not reach back to its beginning.
   void ExpectCollection();
   absl::Duration Patience() const;
@@ -44,6 +47,8 @@ class RoundPlayer {
   Stage* const stage_;
   Load load_;
   std::unique_ptr<LiveLine> live_;
+  std::unique_ptr<LivenessWatch> liveness_;
+  uint64_t first_epoch_ = 0;  // when the faults began
   Round round_;
   uint32_t checksum_ = 0;
 };

@@ -60,6 +60,8 @@ class Run {
     cluster.directory = options_.directory + "/cluster";
     cluster.has_links = scenario_.needs.links;
     cluster.has_disks = scenario_.needs.disks;
+    cluster.has_caches = scenario_.needs.caches;
+    cluster.has_preload = scenario_.needs.preload;
     cluster.has_standby = scenario_.needs.standby;
     cluster.readers = scenario_.needs.readers;
     cluster.replicas = scenario_.needs.replicas;
@@ -222,7 +224,7 @@ bool RunResult::is_explained() const {
 
 std::string Prepare(const Scenario& scenario) {
   if (scenario.needs.edge && !FaultEdge::CanStart()) return "needs an etcd: install etcd-server";
-  return scenario.needs.disks ? Disks::Prepare() : "";
+  return scenario.needs.disks ? Disks::Prepare(scenario.needs.caches) : "";
 }
 
 absl::StatusOr<RunResult> RunScenario(const Scenario& scenario, const RunOptions& options) {

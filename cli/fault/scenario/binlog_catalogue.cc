@@ -71,7 +71,7 @@ std::vector<Scenario> BinlogScenarios() {
        "Binlog: all replicas die; commits wait, and resume when the replicas return.",
        ReplicasGone,
        kSourceAndTwo,
-       {.commits_wait = true}},
+       {.commits_wait = true, .ends_or_shows = true}},
       {"binlog-pause", "Binlog: SIGSTOP and SIGCONT of the source and of replicas.", Pause,
        kSourceAndTwo},
       {"binlog-power-loss",

@@ -1,5 +1,5 @@
-// The scenarios, and how each draws its plan; failovers, disks, regions and the traditional path
-// have catalogues of their own.
+// The scenarios, and how each draws its plan; failovers, disks, partial failures, regions and the
+// traditional path have catalogues of their own.
 #include <algorithm>
 #include <utility>
 
@@ -179,7 +179,7 @@ std::vector<Scenario> ScenariosOfProcesses() {
        "An AZ and one more node die: reads continue; commits resume automatically.",
        AzPlusOne,
        {},
-       {false, true}},
+       {.reads_go_on = true, .ends_or_shows = true}},
       {"all-six",
        "All storage nodes die at once, sometimes the writer too: no acknowledged commit is lost.",
        AllSix},
@@ -262,7 +262,7 @@ const std::vector<Scenario>& Scenarios() {
   static const auto* const scenarios = [] {
     auto* const all = new std::vector<Scenario>(ScenariosOfProcesses());
     for (const auto& more : {FailoverScenarios(), ScenariosOfLinks(), DiskScenarios(),
-                             BinlogScenarios(), RegionScenarios()}) {
+                             PartialScenarios(), BinlogScenarios(), RegionScenarios()}) {
       all->insert(all->end(), more.begin(), more.end());
     }
     return all;

@@ -9,6 +9,7 @@ namespace sextant::fault {
 
 std::vector<Scenario> FailoverScenarios();
 std::vector<Scenario> DiskScenarios();
+std::vector<Scenario> PartialScenarios();
 std::vector<Scenario> BinlogScenarios();
 std::vector<Scenario> RegionScenarios();
 

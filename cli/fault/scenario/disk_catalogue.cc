@@ -77,6 +77,17 @@ Plan ZoneAndPowerLoss(const Topology& topology, absl::Duration span, Prng* prng)
   return plan;
 }
 
+// The writer dies too, or it would send again what the storage nodes have lost.
+Plan PowerCut(const Topology& topology, absl::Duration span, Prng* prng) {
+  const absl::Duration at = Share(span, 0, 50, prng), lasting = Share(span, 1, 10, prng);
+  return {{.at = at,
+           .fault = Fault::kPowerLoss,
+           .targets = topology.StorageNodes(),
+           .lasting = lasting,
+           .seed = prng->Next()},
+          {.at = at, .fault = Fault::kKill, .targets = {topology.writer}, .lasting = lasting}};
+}
+
 // In the files of two nodes.
 Plan HarmFiles(Fault fault, const Topology& topology, absl::Duration span, Prng* prng) {
   return Throughout(span, {.fault = fault,
@@ -127,7 +138,7 @@ std::vector<Scenario> DiskScenarios() {
        "freed.",
        AllDisksFull,
        {.disks = true},
-       {false, true}},
+       {.reads_go_on = true, .ends_or_shows = true}},
       {"disks-full-restart",
        "All six disks are full, and every process is killed and restarted: the cluster resumes "
        "when space is freed.",
@@ -137,6 +148,13 @@ std::vector<Scenario> DiskScenarios() {
        "All storage nodes lose power and all unsynced data.",
        ZoneAndPowerLoss,
        {.disks = true}},
+      {"power-cut",
+       "All nodes lose power during a sync, and their disks keep, drop or tear each write in their "
+       "caches.",
+       PowerCut,
+       {.disks = true, .caches = true},
+       {},
+       kSmallTables},
       {"bit-flips",
        "Bits flip in the files of two nodes: they detect the damage, and repair it from their "
        "peers.",

@@ -58,6 +58,10 @@ constexpr auto kOperationRules = std::to_array<OperationRule>({
     {Operation::kChangeUsers, "change users", kIsProtected},
     {Operation::kGrow, "grow"},
     {Operation::kVacuum, "vacuum"},
+    {Operation::kSilenceChannels, "silence connections", 0, kIsZoneDown},
+    {Operation::kHangDisks, "hang disks", 0, kIsZoneDown},
+    {Operation::kStopThread, "stop a thread", 0, kIsZoneDown},
+    {Operation::kStepClock, "step a clock"},
     {Operation::kKillReader, "kill a reader", kHasShards},
     {Operation::kSplit, "split a shard", kHasShards, kIsZoneDown},
     {Operation::kJoinMachine, "add a machine", kHasAgents, kIsZoneDown},
@@ -123,7 +127,7 @@ OperationsPlan DrawOperations(uint64_t seed, bool begins_old) {
   constexpr std::array<uint64_t, 3> kSegmentBytes = {512 << 20, 256 << 20, 64 << 20};
   constexpr std::array kProtections = {Protection::kNone, Protection::kTls, Protection::kUsers};
   Prng prng(seed);
-  OperationsPlan plan;
+  OperationsPlan plan{.has_partial_failures = true};
   // Any 24 seeds in a row have every kind of deployment with every protection.
   const bool has_agents = !begins_old && seed % 4 == 2;
   plan.has_regions = seed % 4 != 0 && !has_agents;

@@ -48,6 +48,10 @@ enum class Operation {
   kChangeUsers,
   kGrow,
   kVacuum,
+  kSilenceChannels,
+  kHangDisks,
+  kStopThread,
+  kStepClock,
   kKillReader,  // which is a router
   kSplit,
   kJoinMachine,
@@ -71,6 +75,7 @@ struct OperationsPlan {
 
   bool has_regions = false;
   bool has_records = false;  // a raw database beside main
+  bool has_partial_failures = false;  // the operations kSilenceChannels to kStepClock
   int shards = 1;            // at first
   int machines = 0;          // at first; 0: the nodes have static lists, and no agents
   Protection protection = Protection::kNone;

@@ -41,6 +41,14 @@ std::string_view NameOf(Fault fault) {
       return "damage tables";
     case Fault::kFailpoint:
       return "failpoint";
+    case Fault::kSilenceChannels:
+      return "silence channels";
+    case Fault::kHangDisk:
+      return "hang disk";
+    case Fault::kStopThread:
+      return "stop thread";
+    case Fault::kStepClock:
+      return "step clock";
     case Fault::kMoveWriting:
       return "let write";
     case Fault::kForceWriting:

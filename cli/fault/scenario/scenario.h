@@ -31,6 +31,11 @@ enum class Fault {
   kDamageTables,     // killed, tables of it damaged in every way, started; mends itself
   kSlowDisk,         // killed and started with `failpoint`, which delays; mended by a start without
   kFailpoint,  // killed and started with `failpoint`, which ends it; mended by a start without
+  // The server goes on running (cli/fault/cluster/preloaded_faults.h).
+  kSilenceChannels,  // its open channels lose all that arrives, new ones work; mended by a reset
+  kHangDisk,         // its syncs do not return
+  kStopThread,       // one of its threads with the name `thread` stops
+  kStepClock,        // its wall clock is `delay` ahead
   // Of regions, whose names are `targets`. Links can be harmed between regions, too.
   kMoveWriting,   // the region that writes hands over to this one
   kForceWriting,  // the one that writes is lost, and this one is promoted without it
@@ -38,6 +43,13 @@ enum class Fault {
   kSetRoute,      // the edge's users read from these, in this order
 };
 std::string_view NameOf(Fault fault);  // "power loss"
+// Whether the status has to show the targets as faulty, and their watchdogs end them after a while.
+inline bool MakesStuck(Fault fault) {
+  return fault == Fault::kHangDisk || fault == Fault::kStopThread;
+}
+
+// The thread that reads batches in a storage node, and acknowledgements in a writer.
+inline constexpr char kChannelThread[] = "channel-loop";
 
 struct Step {
   absl::Duration at;  // since the faults of the round began
@@ -46,9 +58,10 @@ struct Step {
   std::vector<std::string> others;  // of links: whom they cannot reach; of kPromote: who may lead
   absl::Duration lasting;           // then it is mended
   std::string failpoint;            // common/failpoint
-  absl::Duration delay;             // of kSlowLinks
+  absl::Duration delay;             // of kSlowLinks and kStepClock
   uint64_t left = 0;                // bytes, of kFillDisk
   uint64_t seed = 0;                // of what the runner draws itself: which bits
+  std::string thread;               // of kStopThread
 };
 using Plan = std::vector<Step>;
 
@@ -83,6 +96,8 @@ struct Needs {
   bool fails_over = false;  // they take the writer's place by themselves; else only when told to
   bool regions = false;     // a second region, which reads; clients go to both
   bool edge = false;        // an edge in front of them, which clients go to instead
+  bool preload = false;     // the library with which servers fail halfway
+  bool caches = false;      // the disks have a volatile write cache, which takes FUSE
   // Not 0: the traditional path instead, a source and so many replicas, and no storage nodes.
   int replicas = 0;
   int semi_sync_acks = 0;  // replicas that a commit there waits for
@@ -94,6 +109,9 @@ struct Promises {
   bool commits_go_on = false;
   bool reads_go_on = false;
   bool commits_wait = false;  // none is answered between a fault and its mending
+  // Each fault lasts until commits and reads succeed, or the status and an alert name the cause.
+  bool ends_or_shows = false;
+  bool writer_stays = false;  // no other node takes its place
 };
 
 struct Scenario {

@@ -271,6 +271,7 @@ SourceStatus SourceEngine::status() const {
           .joined = machine_.joined(),
           .followers = machine_.followers(),
           .waits = waits_.size(),
+          .oldest_wait = machine_.OldestWait(rpc::SteadyNow()),
           .commits = commits_,
           .syncs = syncs_,
           .binlog_bytes = data_->store().bytes_written(),

@@ -38,6 +38,7 @@ struct SourceStatus {
   size_t joined = 0;                               // replicas that follow now
   std::vector<SourceMachine::Follower> followers;  // since it began
   size_t waits = 0;
+  absl::Duration oldest_wait;  // for replicas
   uint64_t commits = 0, syncs = 0, binlog_bytes = 0;
   uint64_t tenure = 0;
 };

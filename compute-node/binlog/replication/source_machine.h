@@ -96,6 +96,10 @@ class SourceMachine {
   size_t joined() const;
   // Through which seq at least `options().acks` replicas hold the binlog.
   TxnSeq acknowledged() const;
+  // For how long the oldest synced transaction has waited for replicas.
+  absl::Duration OldestWait(Instant now) const {
+    return waits_.empty() ? absl::ZeroDuration() : now - waits_.front().since;
+  }
   // What every replica that is joined holds; all that is synced where none is.
   TxnSeq HeldByJoined() const;
   // Those that have joined since this source began, by name.
