@@ -205,6 +205,9 @@ void DrawClocks(const admin::ClockSkew& clocks, Canvas* out) {
 }
 
 void DrawWarnings(const admin::ClusterStatus& cluster, Canvas* out) {
+  if (const std::string& halt = cluster.writer.status.halt(); !halt.empty()) {
+    out->Add("alert    " + halt, Tone::kBad).EndLine();
+  }
   if (!cluster.exposure.empty()) out->Add("warning  " + cluster.exposure, Tone::kBad).EndLine();
   if (cluster.time_zones.empty()) return;
   out->Add(Text("warning  time zones differ (", cluster.time_zones,

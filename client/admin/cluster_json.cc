@@ -202,6 +202,7 @@ nlohmann::ordered_json ClusterJson(const ClusterStatus& cluster) {
   json["other_nodes"] = JsonIf(cluster.has_agents, cluster.other_nodes);
   json["copysets"] = JsonArray(cluster.copysets, CopysetJson);
   json["changes"] = JsonArray(cluster.changes, ChangeJson);
+  json["halt"] = cluster.writer.status.halt();
   json["exposure"] = cluster.exposure;
   json["different_time_zones"] = cluster.time_zones;
   json["clocks"] = cluster.clocks ? ClocksJson(*cluster.clocks) : Json(nullptr);

@@ -46,6 +46,7 @@ void AddSegment(const v1::SegmentStatus& status, StorageNodeView* node, ClusterS
   SegmentView* segment = FindOrAddSegment(status.segment().pg(), node);
   segment->status = status;
   segment->state = status.is_damaged() ? NameOf(MemberState::kDamaged) : "idle";
+  if (status.is_copy() && !status.is_damaged()) segment->state = NameOf(MemberState::kCopied);
   segment->scl = status.scl();
   if (status.has_rebuild()) {
     const uint64_t pages = std::max<uint64_t>(geometry.pages_per_pg(), 1);

@@ -71,6 +71,7 @@ void Recovery::Tick(Instant now) {
 void Recovery::NodeAnswered(const std::string& node,
                             const absl::StatusOr<protocol::NodeStatus>& reply, Instant now) {
   if (reply.ok()) HearOfTerms(*reply);
+  if (reply.ok()) NoteHighestVdl(node, *reply);
   if (IsRepair() && phase_ <= Phase::kFence) NoteNode(node, reply);
   if (IsRepair() && phase_ == Phase::kFence) Advance(now);
   if (phase_ != Phase::kDiscover) return Pursue(now);
@@ -159,6 +160,8 @@ void Recovery::BeginFence() {
   is_doubtful_ = false;
   fenced_ = RecoveryQuorum(found_.memberships);
   fenced_statuses_.clear();
+  copied_.Clear();
+  refusals_.clear();
   lacks_.clear();
   book_.Clear();
   duties_.clear();
@@ -183,40 +186,50 @@ void Recovery::EpochRaised(MemberAddress member,
   if (options_.adoption && round.value_or(round_) != round_) return;
   // A repair must know which membership was answered, and may have given the slot to another node.
   if (IsRepair() && round.value_or(round_) != round_) return;
-  const size_t pg = member.pg.value();
   if (absl::IsFailedPrecondition(reply.status())) {
     Restart(Text("epoch ", epoch_, " refused by ", NodeOf(member)), now);
   } else if (!reply.ok() || reply->slot != member.slot) {  // its node may have a new segment
+    if (absl::IsInvalidArgument(reply.status()) || absl::IsAborted(reply.status())) {
+      refusals_[member] = std::string(reply.status().message());
+    }
     if (absl::IsNotFound(reply.status())) SegmentLacks(member);
     MemberFailed(member, now);
     if (!absl::IsResourceExhausted(reply.status()) && MayHaveMoved(member.pg)) AskAnew();
   } else if (IsOurs(member, *reply, now)) {
     failures_.erase(member);
-    NoteLease(member, *reply, now);
-    const volume::ToldDescriptor told(reply->descriptor, reply->membership);
-    if (phase_ == Phase::kFence && member.pg == PgId(0) && discovery_.IsOverruledBy(told)) {
-      // A writer opened or grew the volume between the questions and the fence, and may have used
-      // it. After the fence none can any more: a geometry that is met then was never used.
-      Rediscover(told);
-    } else if (phase_ == Phase::kTruncate) {
-      if (IsTruncated(member.pg, *reply)) truncated_.Insert(member);
-    } else if (reply->membership.epoch > found_.memberships[pg].epoch &&
-               !IsProvisional(reply->membership) &&
-               volume::ValidateMembership(reply->membership).ok()) {
-      // A change was under way, or over, that no answer had told of: those are the members.
-      found_.memberships[pg] = reply->membership;
-      before_undoing_.erase(member.pg);
-      BeginFence();
-    } else if (reply->truncations == found_.truncations) {
-      Fenced(member, *reply);
-    } else if (LastTruncationEpoch(reply->truncations) > LastTruncationEpoch(found_.truncations)) {
-      // A recovery got further than was known: every member that counts must know what it annulled.
-      found_.truncations = reply->truncations;
-      BeginFence();
-    }
+    refusals_.erase(member);
+    if (NoteCopies(member, *reply)) CountAnswer(member, *reply, now);
   }
+  TrustCopies(member.pg, now);
   Advance(now);
   Pursue(now);
+}
+
+void Recovery::CountAnswer(MemberAddress member, const protocol::SegmentStatus& status,
+                           Instant now) {
+  const size_t pg = member.pg.value();
+  NoteLease(member, status, now);
+  const volume::ToldDescriptor told(status.descriptor, status.membership);
+  if (phase_ == Phase::kFence && member.pg == PgId(0) && discovery_.IsOverruledBy(told)) {
+    // A writer opened or grew the volume between the questions and the fence, and may have used
+    // it. After the fence none can any more: a geometry that is met then was never used.
+    Rediscover(told);
+  } else if (phase_ == Phase::kTruncate) {
+    if (IsTruncated(member.pg, status)) truncated_.Insert(member);
+  } else if (status.membership.epoch > found_.memberships[pg].epoch &&
+             !IsProvisional(status.membership) &&
+             volume::ValidateMembership(status.membership).ok()) {
+    // A change was under way, or over, that no answer had told of: those are the members.
+    found_.memberships[pg] = status.membership;
+    before_undoing_.erase(member.pg);
+    BeginFence();
+  } else if (status.truncations == found_.truncations) {
+    Fenced(member, status);
+  } else if (LastTruncationEpoch(status.truncations) > LastTruncationEpoch(found_.truncations)) {
+    // A recovery got further than was known: every member that counts must know what it annulled.
+    found_.truncations = status.truncations;
+    BeginFence();
+  }
 }
 
 // Of the writer before, which may answer reads by it. The first writer of a volume has none.
@@ -323,7 +336,9 @@ void Recovery::Open() {
                             .pgmrpl = std::min(pgmrpl, analysis_.vdl),
                             .next_lsn = final_truncations_.back().upper.Next(),
                             .lal = std::min(options_.lal, volume::kMaxLal),
-                            .pg_tails = analysis_.at_vdl};
+                            .pg_tails = analysis_.at_vdl,
+                            .copies = copied_.known(),
+                            .ahead = FindMembersAhead()};
   if (options_.adoption) {
     // The next record says where it goes on. A later writer here cuts off as far as the list tells.
     result_->next_lsn = analysis_.vdl.Next();

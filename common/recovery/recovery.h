@@ -49,9 +49,11 @@
 #include "common/log/batch.h"
 #include "common/protocol/storage_messages.h"
 #include "common/recovery/adoption.h"
+#include "common/recovery/copied_members.h"
 #include "common/recovery/discovery.h"
 #include "common/recovery/duty_book.h"
 #include "common/recovery/member_address.h"
+#include "common/recovery/members_ahead.h"
 #include "common/recovery/mirror_terms.h"
 #include "common/recovery/recovery_quorum.h"
 #include "common/recovery/repair_plan.h"
@@ -83,6 +85,8 @@ struct RecoveredVolume {
   MirrorTerm term = {};            // of a mirror; 0: it shares its claim with other mirrors
   bool is_term_exclusive = false;  // it has fenced them, and may change members
   std::vector<volume::CopyGoal> copy_goals = {};  // by PG, for new members; empty without a term
+  protocol::KnownCopies copies = {};
+  MembersAhead ahead = {};
 };
 
 // Whether a recovery has failed because another compute node claimed the volume too.
@@ -185,6 +189,7 @@ class Recovery {
   void NoteLease(MemberAddress member, const protocol::SegmentStatus& status, Instant now);
   void ChooseClaim();
   void BeginFence();
+  void CountAnswer(MemberAddress member, const protocol::SegmentStatus& status, Instant now);
   void Fenced(MemberAddress member, const protocol::SegmentStatus& status);
   void SegmentLacks(MemberAddress member);
   // No record at or below it needs to be read, as far as this member knows.
@@ -212,6 +217,14 @@ class Recovery {
   void Rediscover(const volume::ToldDescriptor& told);
   void AskAnew();
   void Fail(absl::Status error);
+
+  // Where directories were copied (recovery_copies.cc).
+  bool NoteCopies(MemberAddress member, const protocol::SegmentStatus& status);
+  bool MayTrustCopies(PgId pg) const;
+  void TrustCopies(PgId pg, Instant now);
+  void NoteHighestVdl(const std::string& node, const protocol::NodeStatus& answer);
+  MembersAhead FindMembersAhead() const;
+  std::string DescribeObjections() const;
 
   // Where the segments keep another region's log.
   bool HasClaim() const { return options_.adoption && options_.adoption->claim; }
@@ -288,6 +301,9 @@ class Recovery {
   std::vector<quorum::SlotSet> unanswered_;  // by PG: claims of this round that are in flight
   RecoveryQuorum fenced_;
   std::map<MemberAddress, protocol::SegmentStatus> fenced_statuses_;
+  CopiedMembers copied_;                                         // of this fence
+  std::map<MemberAddress, std::string> refusals_;                // likewise; no retry ends them
+  std::map<std::string, protocol::SegmentStatus> highest_told_;  // by node
   std::map<MemberAddress, int> lacks_;  // how often, in this fence, it had no segment
   // As members know them, of groups where found_ has other members under the same epoch.
   std::map<PgId, volume::Membership> before_undoing_;

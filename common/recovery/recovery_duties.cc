@@ -120,7 +120,9 @@ void Recovery::IssueRaise(MemberAddress member, Claim claim, bool has_answered, 
                   .membership = is_final ? final_memberships_[pg] : found,
                   .copy_goal = goals_.empty() ? volume::CopyGoal() : goals_[pg],
                   .term = terms_.term(),
-                  .claimant = terms_.term() > MirrorTerm() ? claimant_ : WriterId()},
+                  .claimant = terms_.term() > MirrorTerm() ? claimant_ : WriterId(),
+                  .copies = copied_.known().OfMembers(found),
+                  .admits = is_final ? copied_.TrustedGeneration(member) : 0},
                  round_});
 }
 
@@ -195,7 +197,10 @@ std::string DescribeQuorum(std::string_view what, const RecoveryQuorum& done, Vo
 
 }  // namespace
 
-std::string Recovery::Describe() const { return DescribePhase() + DescribeLosses(); }
+std::string Recovery::Describe() const {
+  const std::string objections = DescribeObjections();
+  return DescribePhase() + (objections.empty() ? DescribeLosses() : objections);
+}
 
 std::string Recovery::DescribePhase() const {
   switch (phase_) {

@@ -39,6 +39,8 @@ struct ScriptedMember {
   volume::Membership membership = SixMembers();
   uint32_t pg_count = 1;  // as far as it knows
   absl::Duration lease_left;
+  bool is_copy = false;
+  std::vector<protocol::DirectoryCopy> copies;
 };
 
 class RecoveryStory : public ::testing::Test {
@@ -66,6 +68,9 @@ class RecoveryStory : public ::testing::Test {
                                    .is_damaged = m.is_damaged,
                                    .may_have_had = m.may_have_had,
                                    .lease_left = m.lease_left};
+    status.is_copy = m.is_copy;
+    status.lineage = slot + 1u;
+    status.copies = m.copies;
     status.descriptor.geometry = status.descriptor.geometry.Grown(m.pg_count);
     return status;
   }
@@ -114,6 +119,7 @@ class RecoveryStory : public ::testing::Test {
     }
     m.epoch = duty.request.epoch;
     m.writer = duty.request.writer;
+    if (duty.request.admits != 0) m.is_copy = false;
     if (duty.request.membership->epoch > m.membership.epoch) {
       m.membership = *duty.request.membership;
     }

@@ -67,6 +67,26 @@ absl::Status TakeMembersAndTruncations(const Message& in, const Value* previous,
   return absl::OkStatus();
 }
 
+template <typename Message>
+void SetCopies(const std::vector<protocol::DirectoryCopy>& copies, Message* out) {
+  for (const protocol::DirectoryCopy& copy : copies) {
+    v1::DirectoryCopy* added = out->add_copies();
+    added->set_node(copy.node);
+    added->set_lineage(copy.lineage);
+    added->set_generation(copy.generation);
+    added->set_address(copy.address);
+  }
+}
+
+template <typename Message>
+std::vector<protocol::DirectoryCopy> CopiesOf(const Message& in) {
+  std::vector<protocol::DirectoryCopy> copies;
+  for (const v1::DirectoryCopy& copy : in.copies()) {
+    copies.push_back({copy.node(), copy.lineage(), copy.generation(), copy.address()});
+  }
+  return copies;
+}
+
 }  // namespace
 
 absl::Status StatusFromProto(uint32_t code, const std::string& message) {
@@ -248,6 +268,9 @@ void ToProto(const protocol::SegmentStatus& status, v1::SegmentStatus* out,
   SetCopyGoal(status.copy_goal, out);
   out->set_term(status.term.value());
   out->set_is_term_pending(status.is_term_pending);
+  out->set_is_copy(status.is_copy);
+  out->set_lineage(status.lineage);
+  SetCopies(status.copies, out);
   if (!status.rebuild.has_value()) return;
   out->mutable_rebuild()->set_peer(status.rebuild->peer);
   out->mutable_rebuild()->set_pages_copied(status.rebuild->pages_copied);
@@ -283,6 +306,9 @@ absl::StatusOr<protocol::SegmentStatus> FromProto(const v1::SegmentStatus& in,
   ASSIGN_OR_RETURN(status.copy_goal, CopyGoalOf(in.copy_goal()));
   status.term = MirrorTerm(in.term());
   status.is_term_pending = in.is_term_pending();
+  status.is_copy = in.is_copy();
+  status.lineage = in.lineage();
+  status.copies = CopiesOf(in);
   if (in.has_rebuild()) {
     status.rebuild = {.peer = in.rebuild().peer(),
                       .pages_copied = in.rebuild().pages_copied(),
@@ -327,6 +353,8 @@ void ToProto(const protocol::RaiseEpochRequest& request, v1::RaiseEpochRequest* 
   SetCopyGoal(request.copy_goal, out);
   out->set_term(request.term.value());
   out->set_claimant(request.claimant.value());
+  SetCopies(request.copies, out);
+  out->set_admits(request.admits);
 }
 
 absl::StatusOr<protocol::RaiseEpochRequest> FromProto(const v1::RaiseEpochRequest& in,
@@ -342,6 +370,8 @@ absl::StatusOr<protocol::RaiseEpochRequest> FromProto(const v1::RaiseEpochReques
   ASSIGN_OR_RETURN(request.copy_goal, CopyGoalOf(in.copy_goal()));
   request.term = MirrorTerm(in.term());
   request.claimant = WriterId(in.claimant());
+  request.copies = CopiesOf(in);
+  request.admits = in.admits();
   if (request.term > volume::kLastTerm) return Malformed("a term out of range");
   if (request.term > MirrorTerm() && !volume::IsMirror(request.writer)) {
     return Malformed("a term in a claim that is not a mirror's");

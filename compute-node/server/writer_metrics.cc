@@ -78,6 +78,8 @@ std::vector<MetricFamily> WriterMetrics(const compute::WriterVolume& volume) {
   std::vector<MetricFamily> families = {
       Gauge("sextant_volume_is_open", "1 when the volume takes commits",
             status.phase == compute::VolumePhase::kOpen),
+      Gauge("sextant_volume_is_halted",
+            "1 when commits are refused because copies are ahead of the volume", !p.halt.empty()),
       Gauge("sextant_volume_epoch", "Volume epoch of this writer", p.epoch.value()),
       Gauge("sextant_head_lsn", "Highest LSN appended", p.head.value()),
       Gauge("sextant_vcl_lsn", "Volume complete LSN", p.vcl.value()),

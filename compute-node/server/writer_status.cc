@@ -48,6 +48,7 @@ const char* StateOf(const compute::FollowerStatus& reader) {
 void FillWriterStatus(const compute::VolumeStatus& status, v1::ComputeStatus* out) {
   out->set_phase(compute::PhaseName(status.phase));
   out->set_detail(status.detail);
+  out->set_halt(status.progress.halt);
   out->set_volume(status.volume.value());
   out->set_epoch(status.progress.epoch.value());
   out->set_head(status.progress.head.value());

@@ -183,6 +183,10 @@ void WriterVolume::Tick() {
     warning = holds_.TakeWarning();
     growth_.EndWaits(&effects.growth_answers);
     if (!state_.writer().IsIdle() || std::exchange(head_at_tick_, head()) != head()) busy_at_ = now;
+    if (std::string halt = state_.writer().halt(); halt != reported_halt_) {
+      if (!halt.empty()) spdlog::error("{}", halt);
+      reported_halt_ = std::move(halt);
+    }
     if (state_.writer().must_reopen()) tell_must_reopen = tell_must_reopen_;
   } else {
     Opening& opening = state_.opening();

@@ -223,6 +223,7 @@ class WriterVolume final : public ServedVolume {
 
   WriterState state_;  // its mutex guards what follows
   Instant next_opening_report_;
+  std::string reported_halt_;
   Instant busy_at_;  // the last tick that saw work
   Lsn head_at_tick_;
   std::function<void()> tell_must_reopen_;

@@ -34,6 +34,11 @@ bool EpochGuard::HoldsLease(Instant now) {
   return true;
 }
 
+void EpochGuard::EndLease(quorum::Slot slot) {
+  leases_[slot] = {};
+  CountLeases();
+}
+
 void EpochGuard::CountLeases() {
   std::vector<std::pair<Instant, quorum::Slot>> longest_first;
   for (quorum::Slot slot = 0; slot < quorum::kMaxSlots; ++slot) {

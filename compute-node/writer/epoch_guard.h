@@ -49,6 +49,8 @@ class EpochGuard {
   // Whether no newer epoch can have answered anybody before `now`, by leases alone. Asks for new
   // ones before they run out.
   bool HoldsLease(Instant now);
+  // Another process has taken the place of the one that granted it.
+  void EndLease(quorum::Slot slot);
 
   // The members that count have changed: a round under way starts over. The lease of a slot that
   // no longer counts is forgotten, because the next member in that slot has not granted it.

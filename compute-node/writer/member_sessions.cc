@@ -51,9 +51,7 @@ MemberSessions::Verdict MemberSessions::Judge(MemberAddress member,
     session.state = MemberState::kDamaged;
     return Verdict::kUnusable;
   }
-  if (status.epoch == claim_.epoch && status.writer == claim_.writer &&
-      status.truncations == claim_.truncations &&
-      status.membership.epoch >= memberships_[member.pg.value()]) {
+  if (IsAnswerToClaim(status) && status.membership.epoch >= memberships_[member.pg.value()]) {
     session.state = MemberState::kStreaming;
     return Verdict::kStream;
   }

@@ -91,6 +91,10 @@ class MemberSessions {
   bool IsWordOf(MemberAddress member, IncarnationId incarnation) const {
     return At(member).incarnation == incarnation;
   }
+  bool IsAnswerToClaim(const protocol::SegmentStatus& status) const {
+    return status.epoch == claim_.epoch && status.writer == claim_.writer &&
+           status.truncations == claim_.truncations;
+  }
   // Its segment has answered at least once.
   bool WasSeen(MemberAddress member) const { return At(member).incarnation.has_value(); }
   // Counts the segments that have answered for the first time.

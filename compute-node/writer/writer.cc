@@ -57,6 +57,7 @@ Writer::Writer(RecoveredVolume volume, WriterOptions options)
 
 absl::Status Writer::CheckAppend(uint64_t bytes, const std::vector<PageNo>& pages) {
   if (is_fenced_) return FencedError(volume_.epoch);
+  if (!ahead_.empty()) return absl::DataLossError(halt());
   if (bytes > options_.max_mtr_bytes) {
     return absl::InvalidArgumentError(Text("a mini-transaction of ", bytes,
                                            " bytes of redo; at most ", options_.max_mtr_bytes,
@@ -130,6 +131,7 @@ void Writer::SealReady(PgId pg) {
 }
 
 void Writer::CountScl(MemberAddress member, Lsn scl) {
+  if (admissions_.Awaits(member)) return;
   if (acks_[member.pg.value()].Acked(member.slot, scl)) PgclRose(member.pg);
   if (!changers_[member.pg.value()].IsAtRest()) AdvanceMembership(member.pg);
 }
@@ -250,6 +252,7 @@ WriterOutput Writer::TakeOutput() {
     stalls_.Asked(send.member, StallWatch::kRedo);
   }
   output_.sends = std::move(sends);
+  for (auto& claim : output_.raise_epochs) admissions_.AddTo(claim.member, &claim.request);
   return std::exchange(output_, {});
 }
 

@@ -35,6 +35,7 @@
 #include "common/protocol/storage_messages.h"
 #include "common/recovery/recovery.h"
 #include "compute-node/writer/ack_tracker.h"
+#include "compute-node/writer/admissions.h"
 #include "compute-node/writer/commit_queue.h"
 #include "compute-node/writer/durability_tracker.h"
 #include "compute-node/writer/epoch_guard.h"
@@ -126,6 +127,7 @@ struct WriterProgress {
   uint64_t retained_bytes = 0;
   uint64_t waits = 0;
   bool is_fenced = false;
+  std::string halt = {};
   std::string growth;            // what a growth waits for; empty when none is under way
   uint64_t missing_members = 0;  // of added groups: their segment is still to be made
   std::vector<PgProgress> pgs;
@@ -306,6 +308,8 @@ class Writer {
   // Of records that are not yet on a write quorum.
   uint64_t unacked_bytes() const { return buffer_.unacked_bytes(); }
   bool is_fenced() const;
+  // Why commits and changes of members are refused with DATA_LOSS; empty: they are not.
+  std::string halt() const { return ahead_.Describe(); }
   VolumeEpoch epoch() const;
   // By PG: its last LSN at or below head() and at or below vdl(); shared, not copied, while
   // unchanged.
@@ -355,6 +359,9 @@ class Writer {
   void LoseMember(MemberAddress member);
   bool IsCandidate(MemberAddress member) const;
   MemberState ShownState(MemberAddress member) const;  // writer_room.cc
+  // writer_copies.cc
+  void Examine(MemberAddress member, const protocol::SegmentStatus& status, bool is_connected);
+  void AdmitCopies(PgId pg);
   // writer_membership.cc
   absl::Status CheckRequest(PgId pg, std::optional<MembershipEpoch> expected) const;
   absl::Status CheckWhoIsLeft(PgId pg, quorum::Slot from, volume::Member to) const;
@@ -419,6 +426,8 @@ class Writer {
   std::vector<MembershipDuties> membership_duties_;  // by PG
   std::map<std::string, size_t> counted_slots_;      // by node, over all groups; none is 0
   HeardDirectories directories_;                     // as last heard
+  Admissions admissions_{volume_.copies, options_.retry_interval};
+  MembersAhead ahead_ = volume_.ahead;
   DurabilityTracker durability_;
   CommitQueue commits_;
   EpochGuard guard_;

@@ -10,6 +10,7 @@ namespace sextant::compute {
 void Writer::SegmentCreated(MemberAddress member,
                             const absl::StatusOr<protocol::SegmentStatus>& reply) {
   if (is_fenced_) return;
+  if (reply.ok()) admissions_.Learn(*reply);
   growth_.SegmentCreated(member, reply, volume_);
   // A member's, which was missing, or a candidate's; of a group that is being added nobody counts
   // yet.
@@ -33,6 +34,7 @@ bool Writer::SegmentMissing(MemberAddress member, bool is_well, uint64_t asked_a
     RaiseEpochOf(member);
     return true;
   }
+  ahead_.Forget(member);
   const volume::Membership& newest = changers_[member.pg.value()].newest();
   if (IsCandidate(member)) {
     const bool is_lost = sessions_.WasSeen(member);

@@ -19,8 +19,10 @@ bool IsAnswer(const absl::Status& status) {
 
 void Writer::MemberUp(MemberAddress member, const protocol::SegmentStatus& status) {
   if (is_fenced_ || NodeAt(member).empty()) return;
+  Examine(member, status, /*is_connected=*/true);
   Obey(member, sessions_.Up(member, status), &status);
   Told(member, status);
+  AdmitCopies(member.pg);
 }
 
 void Writer::MemberDown(MemberAddress member) {
@@ -33,7 +35,9 @@ void Writer::MemberDown(MemberAddress member) {
 void Writer::EpochRaised(MemberAddress member,
                          const absl::StatusOr<protocol::SegmentStatus>& reply) {
   if (is_fenced_) return;
-  growth_.EpochRaised(member, reply, volume_);
+  if (reply.ok()) Examine(member, *reply, /*is_connected=*/false);
+  const bool is_copy = reply.ok() && admissions_.Awaits(member);
+  growth_.EpochRaised(member, is_copy ? absl::UnavailableError("not admitted") : reply, volume_);
   if (!NodeAt(member).empty()) {
     if (sessions_.state(member) == MemberState::kRaisingEpoch && IsAnswer(reply.status())) {
       stalls_.Answered(member, StallWatch::kRedo);
@@ -41,6 +45,7 @@ void Writer::EpochRaised(MemberAddress member,
     Obey(member, sessions_.EpochRaised(member, reply, now_), reply.ok() ? &*reply : nullptr);
     if (reply.ok()) Told(member, *reply);
     if (absl::IsNotFound(reply.status()) && sessions_.IsDoubted(member)) SegmentMissing(member);
+    AdmitCopies(member.pg);
   }
   PursueGrowth();
 }
@@ -70,7 +75,7 @@ void Writer::Obey(MemberAddress member, MemberSessions::Verdict verdict,
 void Writer::Stream(MemberAddress member, Lsn scl) {
   scl = Counted(member, scl);
   if (scl > buffer_.last_sealed(member.pg)) return LoseMember(member);  // never sent: not ours
-  acks_[member.pg.value()].Connected(member.slot, scl);
+  if (!admissions_.Awaits(member)) acks_[member.pg.value()].Connected(member.slot, scl);
   shipper_.Start(member, scl);
   last_sent_[member.pg.value()].is_owed = true;
   if (member.pg == kGuardPg) guard_.AskAgain(member.slot);
@@ -210,6 +215,7 @@ WriterProgress Writer::Progress(uint32_t max_pgs) const {
                           .retained_bytes = shipper_.retained_bytes(),
                           .waits = commits_.size(),
                           .is_fenced = is_fenced_,
+                          .halt = halt(),
                           .growth = growth_.Describe(),
                           .missing_members = growth_.missing_members(),
                           .commit_wait = fitness_.commit_wait()};

@@ -67,7 +67,7 @@ void Writer::SegmentSeen(const std::string& node, const protocol::SegmentStatus&
 
 // The member has durably answered with a membership; of this writer's claim only.
 void Writer::Told(MemberAddress member, const protocol::SegmentStatus& status) {
-  if (status.term > volume_.term) return;
+  if (status.term > volume_.term || admissions_.Awaits(member)) return;
   if (status.epoch != volume_.epoch || status.writer != volume_.writer ||
       status.slot != member.slot) {
     return;
@@ -82,6 +82,7 @@ absl::Status Writer::CheckRequest(PgId pg, std::optional<MembershipEpoch> expect
   if (is_fenced_) {
     return absl::FailedPreconditionError("fenced: this node is no longer the writer");
   }
+  if (!ahead_.empty()) return absl::DataLossError(halt());
   if (pg.value() >= changers_.size()) {
     return absl::NotFoundError(
         Text("the volume has ", changers_.size(), " protection groups, so there is no group ", pg));
@@ -174,7 +175,7 @@ absl::Status Writer::UndoReplacement(PgId pg, const std::string& from,
 // --- one step after the other
 
 void Writer::AdvanceMembership(PgId pg) {
-  if (!MayChangeMembers()) return;
+  if (!MayChangeMembers() || !ahead_.empty()) return;
   MembershipChanger& changer = changers_[pg.value()];
   while (changer.Advance(acks_[pg.value()].scls())) {
     CountByNewSets(pg);
@@ -195,6 +196,7 @@ void Writer::CountByNewSets(PgId pg) {
     stalls_.Forget(member);
     acks_[pg.value()].Join(slot);
     held_by_all_[pg.value()].Reset(slot);
+    admissions_.Reset(member);
     if (is_counted) {
       AddOrphan(pg, duties.counted[slot]);
       if (--counted_slots_[duties.counted[slot]] == 0) counted_slots_.erase(duties.counted[slot]);
@@ -305,6 +307,7 @@ void Writer::TickMembership(PgId pg) {
   if (!changer.newest().changes.empty() && now_ >= duties.create_at) CreateCandidates(pg);
   if (!duties.orphans.empty() && now_ >= duties.drop_at) DropOrphans(pg);
   if (!changer.IsAtRest()) AdvanceMembership(pg);
+  AdmitCopies(pg);
   sweep_.SetBusy(pg, !changer.IsAtRest());
 }
 

@@ -84,6 +84,8 @@ absl::Status Writer::CheckRoom(uint64_t bytes, RoomUse use,
 MemberState Writer::ShownState(MemberAddress member) const {
   if (sessions_.IsLost(member)) return MemberState::kLost;
   const MemberState state = Member(member).state;
+  if (ahead_.Contains(member)) return MemberState::kAhead;
+  if (admissions_.Awaits(member) && state == MemberState::kDamaged) return MemberState::kCopied;
   const bool may_be_full = state == MemberState::kStreaming || state == MemberState::kRaisingEpoch;
   const bool is_full = sessions_.room(member) < RoomNeeded(0, RoomUse::kGrows);
   return may_be_full && is_full ? MemberState::kNoSpace : state;

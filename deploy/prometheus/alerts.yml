@@ -37,6 +37,16 @@ groups:
           summary: Storage node {{ $labels.node }} in {{ $labels.zone }} is there, but does not answer the writer.
           description: Check its disk, and the network from the writer to it. It is no copy until it answers again.
 
+      - alert: SextantCopiesAreAhead
+        expr: max by (job) (sextant_volume_is_halted) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: The volume of {{ $labels.job }} has lost commits that some storage nodes still have, and refuses new ones.
+          description: >-
+            Do not empty or replace the nodes that `sextant cluster status` shows as ahead. Follow "Copies are ahead" in the
+            repair guide.
+
       - alert: SextantNextLossStopsCommits
         expr: job:sextant_segments_streaming:min == 4
         for: 10m

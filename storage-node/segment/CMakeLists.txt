@@ -1,6 +1,6 @@
 # storage-node/segment: targets
 sextant_core_library(sextant_segment
-                     SOURCES collect_round.cc dropped_segments.cc epoch_fence.cc gossip.cc log_extent.cc page_fold.cc
+                     SOURCES collect_round.cc dropped_segments.cc epoch_fence.cc gossip.cc lineage.cc log_extent.cc page_fold.cc
                              page_index.cc page_repair.cc pending_writes.cc read_back.cc rebuild.cc scrub.cc
                              segment.cc segment_damage.cc segment_log.cc segment_log_start.cc
                              segment_reads.cc stored_bytes.cc term_fence.cc volume_view.cc

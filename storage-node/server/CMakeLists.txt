@@ -1,7 +1,7 @@
 # The node without a transport: also inside the in-process cluster (embedded/).
 sextant_library(sextant_storage_node
                 SOURCES answer_router.cc committer.cc storage_node.cc collect_task.cc
-                        damage_book.cc gossip_runner.cc node_claims.cc node_segments.cc page_copier.cc rewrite_task.cc scrub_task.cc segment_reader.cc
+                        damage_book.cc gossip_runner.cc lineage_keeper.cc node_claims.cc node_segments.cc page_copier.cc rewrite_task.cc scrub_task.cc segment_reader.cc
                         upkeep_runner.cc
                 DEPS sextant_segment sextant_store_codec sextant_rpc sextant_run
                      spdlog::spdlog)

@@ -4,7 +4,9 @@
 #include <unistd.h>
 #include <CLI/CLI.hpp>
 
+#include <array>
 #include <atomic>
+#include <climits>
 #include <csignal>
 #include <iostream>
 #include <memory>
@@ -13,7 +15,9 @@
 #include <utility>
 
 #include "common/base/status.h"
+#include "common/base/text.h"
 #include "common/file/directory_origin.h"
+#include "common/file/stamped_file.h"
 #include "common/rpc/end_process.h"
 #include "common/rpc/flag_checks.h"
 #include "common/rpc/flags.h"
@@ -122,6 +126,7 @@ std::atomic<bool> is_told_to_stop{false};
   once.lock();
   const bool is_damage = absl::IsDataLoss(error);
   const bool is_full = absl::IsAborted(error);
+  const bool is_displaced = absl::IsFailedPrecondition(error);
   if ((is_damage || is_full) && is_told_to_stop) {
     rpc::FlushLog();
     _exit(0);  // whoever says so starts it again
@@ -130,6 +135,8 @@ std::atomic<bool> is_told_to_stop{false};
     spdlog::error("a table is damaged; restarting to rewrite it{}", rpc::Fields("error", error));
   } else if (is_full) {
     spdlog::warn("disk full; restarting to wait for free space{}", rpc::Fields("error", error));
+  } else if (is_displaced) {
+    spdlog::error("the storage node is exiting{}", rpc::Fields("error", error));
   } else {
     spdlog::error("a write or sync failed; the storage node is exiting{}",
                   rpc::Fields("error", error));
@@ -141,7 +148,7 @@ std::atomic<bool> is_told_to_stop{false};
     while (true) pause();
   });
   if (is_damage || is_full) ::execv("/proc/self/exe", argv);
-  _exit(rpc::kExitFailure);
+  _exit(is_displaced ? rpc::kExitUsage : rpc::kExitFailure);  // systemd restarts only the latter
 }
 
 // Where a disk has not even room for opening what is there, waits until it has.
@@ -160,6 +167,20 @@ absl::StatusOr<std::unique_ptr<SegmentStore>> OpenStore(const RocksDbStoreOption
   }
 }
 
+LineageFile OpenLineageFile(const std::string& directory, const std::string& listen) {
+  const std::string path = directory + "/LINEAGE";
+  std::array<char, HOST_NAME_MAX + 1> host{};
+  gethostname(host.data(), HOST_NAME_MAX);
+  LineageFile lineage{
+      .write = [path](std::string_view bytes) { return file::WriteStamped(path, bytes); },
+      .address = Text(listen, " on ", host.data())};
+  const absl::StatusOr<file::Stamped> found = file::ReadStamped(path);
+  if (absl::IsNotFound(found.status())) return lineage;
+  lineage.content = found.ok() ? found->content : "";  // An unreadable file is a damaged one.
+  lineage.is_copy = found.ok() && found->is_copy;
+  return lineage;
+}
+
 absl::Status Serve(Flags flags, const PeerLists& peers, char** argv) {
   flags.store.node = flags.node.node;
   flags.store.zone = flags.node.zone;
@@ -175,6 +196,7 @@ absl::Status Serve(Flags flags, const PeerLists& peers, char** argv) {
   ASSIGN_OR_RETURN(std::unique_ptr<SegmentStore> store, OpenStore(flags.store));
   const DiskProbe disk_probe(flags.store.directory);
   flags.node.copy_id = file::CopyIdOfDirectory(flags.store.directory);
+  flags.node.lineage = OpenLineageFile(flags.store.directory, flags.common.server.listen);
   ASSIGN_OR_RETURN(const std::unique_ptr<StorageNode> node,
                    StorageNode::Open(flags.node, std::move(store),
                                      [argv](const absl::Status& error) { Die(error, argv); }));

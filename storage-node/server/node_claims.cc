@@ -54,13 +54,22 @@ protocol::EpochAnswer NodeClaims::AnswerProbe(const protocol::EpochProbe& probe)
   return answer;
 }
 
+// Before the promise, so that the answer to every later claim shows what these have brought.
+void NodeClaims::TakeCopies(std::span<const protocol::RaiseEpochRequest> requests) {
+  if (absl::Status taken = lineage_.Take(requests); !taken.ok()) {
+    committer_.ReportFatal(std::move(taken));
+  }
+}
+
 void NodeClaims::Raise(const protocol::RaiseEpochRequest& request, AnswerRouter::RaiseDone done) {
+  TakeCopies({&request, 1});
   if (SegmentSlot* slot = Promise(request, std::move(done))) committer_.Enqueue(slot);
 }
 
 void NodeClaims::RaiseAll(const std::vector<protocol::RaiseEpochRequest>& requests,
                           std::function<void(protocol::SegmentReplies)> done) {
   if (requests.empty()) return done({});
+  TakeCopies(requests);
   struct Pending {
     protocol::SegmentReplies replies;
     std::atomic<size_t> answered{0};
@@ -89,9 +98,11 @@ SegmentSlot* NodeClaims::Promise(const protocol::RaiseEpochRequest& request,
     return nullptr;
   }
   const ReplyToken token = answers_.AddRaise(
-      [slot, done = std::move(done)](absl::StatusOr<protocol::SegmentStatus> reply) {
-        if (absl::IsInvalidArgument(reply.status())) LogRefusedClaim(slot, reply.status());
+      [this, slot, done = std::move(done)](absl::StatusOr<protocol::SegmentStatus> reply) {
+        if (absl::IsInvalidArgument(reply.status()) || absl::IsAborted(reply.status()))
+          LogRefusedClaim(slot, reply.status());
         if (reply.ok()) {
+          lineage_.Describe(&*reply);
           const std::lock_guard<std::mutex> lock(slot->mutex);
           reply->lease_left = slot->LeaseLeft();
         }

@@ -5,12 +5,14 @@
 #pragma once
 
 #include <functional>
+#include <span>
 #include <vector>
 
 #include "absl/time/time.h"
 #include "common/protocol/storage_messages.h"
 #include "storage-node/server/answer_router.h"
 #include "storage-node/server/committer.h"
+#include "storage-node/server/lineage_keeper.h"
 #include "storage-node/server/node_segments.h"
 
 namespace sextant::storage {
@@ -19,8 +21,12 @@ class NodeClaims {
  public:
   // All pointers outlive it.
   NodeClaims(absl::Duration read_lease, const NodeSegments* segments, Committer* committer,
-             AnswerRouter* answers)
-      : read_lease_(read_lease), segments_(*segments), committer_(*committer), answers_(*answers) {}
+             AnswerRouter* answers, LineageKeeper* lineage)
+      : read_lease_(read_lease),
+        segments_(*segments),
+        committer_(*committer),
+        answers_(*answers),
+        lineage_(*lineage) {}
 
   // See StorageNode.
   protocol::EpochAnswer AnswerProbe(const protocol::EpochProbe& probe) const;
@@ -29,6 +35,7 @@ class NodeClaims {
                 std::function<void(protocol::SegmentReplies)> done);
 
  private:
+  void TakeCopies(std::span<const protocol::RaiseEpochRequest> requests);
   // Returns the segment that the committer must visit, or null if `done` was called already.
   SegmentSlot* Promise(const protocol::RaiseEpochRequest& request, AnswerRouter::RaiseDone done);
 
@@ -36,6 +43,7 @@ class NodeClaims {
   const NodeSegments& segments_;
   Committer& committer_;
   AnswerRouter& answers_;
+  LineageKeeper& lineage_;
 };
 
 }  // namespace sextant::storage

@@ -15,6 +15,7 @@
 #include "storage-node/server/collect_task.h"
 #include "storage-node/server/committer.h"
 #include "storage-node/server/damage_book.h"
+#include "storage-node/server/lineage_keeper.h"
 #include "storage-node/server/node_claims.h"
 #include "storage-node/server/node_counters.h"
 #include "storage-node/server/node_segments.h"
@@ -35,8 +36,9 @@ class StorageNodeImpl : public StorageNode {
       : options_(std::move(options)),
         store_(std::move(store)),
         segments_(&options_, store_.get(), &committer_),
+        lineage_(&options_, &segments_),
         committer_(options_, store_.get(), &answers_, &counters_, std::move(on_fatal)),
-        claims_(options_.read_lease, &segments_, &committer_, &answers_),
+        claims_(options_.read_lease, &segments_, &committer_, &answers_, &lineage_),
         book_(store_.get(), &counters_, [this] { committer_.CallGapHook(); }),
         reader_(store_.get(), &counters_, &book_, options_.store_page_after_records,
                 [this](absl::Status error) { committer_.ReportFatal(std::move(error)); }),
@@ -58,7 +60,9 @@ class StorageNodeImpl : public StorageNode {
   }
   protocol::SegmentReplies CreateSegments(
       const std::vector<protocol::CreateSegmentRequest>& requests) override {
-    return segments_.Create(requests);
+    protocol::SegmentReplies replies = segments_.Create(requests);
+    lineage_.Created(&replies);
+    return replies;
   }
   absl::Status DropSegment(const protocol::DropSegmentRequest& request) override {
     return segments_.Drop(request);
@@ -108,6 +112,7 @@ class StorageNodeImpl : public StorageNode {
   NodeCounters counters_;
   AnswerRouter answers_;
   NodeSegments segments_;
+  LineageKeeper lineage_;
   Committer committer_;  // its thread uses all of the above
   NodeClaims claims_;
   DamageBook book_;
@@ -134,6 +139,7 @@ class StorageNodeImpl::Stream : public AppendStream {
 
 absl::Status StorageNodeImpl::Load() {
   RETURN_IF_ERROR(segments_.Load());
+  lineage_.Load();
   for (const LostPage& lost : store_->TakeLostPages()) {
     book_.Page(lost.segment, {lost.page, lost.lsn});
     if (SegmentSlot* slot = Find(lost.segment)) ++slot->damaged_pages;
@@ -343,6 +349,7 @@ protocol::NodeStatus StorageNodeImpl::StatusOf(std::optional<PgId> pg) const {
     if (pg.has_value() && slot->id.pg != *pg) continue;
     std::lock_guard<std::mutex> lock(slot->mutex);
     status.segments.push_back(slot->segment.Status());
+    lineage_.Describe(&status.segments.back());
     status.segments.back().writer_silence = rpc::SteadyNow() - slot->writer_heard_at;
     std::optional<protocol::RebuildProgress>& rebuild = status.segments.back().rebuild;
     rebuild = slot->rebuild;

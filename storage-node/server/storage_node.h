@@ -49,6 +49,15 @@ struct UpkeepOptions {
   uint64_t scrub_bytes_per_second = 8ull << 20;
 };
 
+// The file that holds the node's Lineage (segment/lineage.h), as it was found at the start.
+struct LineageFile {
+  std::optional<std::string> content;  // empty: there is no such file yet
+  bool is_copy = false;                // the file is not the one that the node wrote
+  // Atomic and durable. Empty: the node neither notices copies nor stores those of others.
+  std::function<absl::Status(std::string_view)> write;
+  std::string address;  // of the node, for people
+};
+
 struct StorageNodeOptions {
   std::string node;  // "az1-a"
   std::string zone;  // "az1"
@@ -65,6 +74,7 @@ struct StorageNodeOptions {
   // A new member gets the oldest pages that may still be read, and the log from there on. Otherwise
   // it gets the newest, and long reads end once all members have been replaced.
   bool copies_keep_history = false;
+  LineageFile lineage = {};
 };
 
 struct SegmentUsage {
@@ -88,6 +98,7 @@ class StorageNode {
  public:
   // A failed write or sync ends a storage node: `on_fatal` is called once with the error, on the
   // committer thread, and nothing is acknowledged from then on. A process exits there.
+  // FAILED_PRECONDITION: a copy of the data directory has displaced this one.
   using FatalHandler = std::function<void(const absl::Status&)>;
 
   // Loads every segment of `store`, verifying its log. DATA_LOSS: a segment's state cannot be

@@ -92,6 +92,8 @@ tests:
       - {series: 'sextant_commit_latency_seconds_bucket{job="slow", le="+Inf"}', values: "0+100x120"}
       - {series: 'sextant_commit_latency_seconds_bucket{job="well", le="0.5"}', values: "0+100x120"}
       - {series: 'sextant_commit_latency_seconds_bucket{job="well", le="+Inf"}', values: "0+100x120"}
+      - {series: 'sextant_volume_is_halted{job="halted"}', values: "0x60 1x60"}
+      - {series: 'sextant_volume_is_halted{job="well"}', values: "0x120"}
       - {series: 'sextant_archive_behind_seconds{instance="behind"}', values: "0+60x120"}
       - {series: 'sextant_archive_behind_seconds{instance="well"}', values: "2x120"}
       - {series: 'sextant_archive_restorable{instance="unmounted"}', values: "1x60 0x60"}
@@ -113,6 +115,7 @@ tests:
           - {labels: '{alertname="SextantDiskFills", instance="full"}', value: 1}
           - {labels: '{alertname="SextantDamageStays", instance="damaged"}', value: 1}
           - {labels: '{alertname="SextantCommitsSlow", job="slow"}', value: 1}
+          - {labels: '{alertname="SextantCopiesAreAhead", job="halted"}', value: 1}
           - {labels: '{alertname="SextantArchiveBehind", instance="behind"}', value: 1}
           - {labels: '{alertname="SextantArchiveUnusable", instance="unmounted"}', value: 1}
           - {labels: '{alertname="SextantClockIsOff", instance="ahead"}', value: 1}

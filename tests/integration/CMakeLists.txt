@@ -135,7 +135,7 @@ add_test(NAME local_machines
 set_tests_properties(local_machines PROPERTIES PROCESSORS 3 TIMEOUT 600 LABELS integration)
 
 # Servers that are started one by one, and follow a fleet file or their configuration.
-foreach(name fleet_file static_lists)
+foreach(name copied_directories fleet_file static_lists)
   add_test(NAME ${name}
            COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py ${SEXTANT_TEST_PROGRAMS})
   set_tests_properties(${name} PROPERTIES TIMEOUT 600 LABELS integration)

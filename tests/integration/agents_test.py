@@ -49,6 +49,12 @@ class Machines(AgentsTest):
             self.assertEqual(self.agents[name].wait(PATIENCE_S), 2)
             self.assertIn(reason, self.log(name))
             self.assertEqual(self.server_pids(name), [])
+        shutil.copytree(self.root / "m1", self.root / "m8", ignore=shutil.ignore_patterns("m1-[ab]", "run", "*.partial"))
+        self.start("m8", "a", "--name", "m1")
+        self.assertEqual(self.agents["m8"].wait(PATIENCE_S), 2)
+        self.assertIn("have copies of the folder of m1", self.log("m8"))
+        self.until_in(f"at {self.host('m1')}:7000 and at {self.host('m8')}:7000",
+                      lambda: self.attempt("node", "list").stdout)
         in_background = ("--background", *self.access)
         self.assertIn("d would be a fourth", self.refusal(*self.start_command("m6", "d", *in_background)))
         self.assertIn("already called m1", self.refusal(*self.start_command("m6", "a", "--name", "m1", *in_background)))

@@ -7,7 +7,7 @@ sextant_library(sextant_simulation RPC
                         check/endpoint_checker.cc check/history.cc check/membership_checker.cc check/mirror_checker.cc
                         check/page_checker.cc check/placement_checker.cc check/reader_checker.cc check/recovery_checker.cc check/refusal_check.cc check/segment_checker.cc
                         clients/clients.cc clients/reader_clients.cc compute/compute_host.cc compute/compute_plan.cc compute/compute_regions.cc compute/node_link.cc
-                        compute/observed_volume.cc
+                        compute/observed_volume.cc copies/copies_run.cc
                         compute/reader_failover.cc compute/reader_host.cc compute/redo_link.cc disk/damage.cc disk/journal_damage.cc disk/sim_disk.cc disk/store.cc edge/edge_door.cc edge/edge_site.cc
                         engine/event_loop.cc engine/life.cc engine/report.cc faults/injector.cc faults/injuries.cc faults/operator.cc
                         faults/plan.cc
@@ -111,6 +111,8 @@ set_tests_properties(simulation_forced_promotions PROPERTIES TIMEOUT 600 LABELS 
 add_test(NAME simulation_placement COMMAND sextant-simulator --placement --seeds 1-30)
 add_test(NAME simulation_placement_twice COMMAND sextant-simulator --placement --seeds 31-33 --twice)
 set_tests_properties(simulation_placement simulation_placement_twice PROPERTIES TIMEOUT 600 LABELS simulation COST 30)
+add_test(NAME simulation_copies COMMAND sextant-simulator --copies --seeds 1-100 --twice)
+set_tests_properties(simulation_copies PROPERTIES TIMEOUT 600 LABELS simulation COST 30)
 add_test(NAME simulation_records COMMAND sextant-simulator --records --seeds 1-30)
 add_test(NAME simulation_records_twice COMMAND sextant-simulator --records --seeds 31-33 --twice)
 set_tests_properties(simulation_records simulation_records_twice PROPERTIES TIMEOUT 600 LABELS simulation COST 30)

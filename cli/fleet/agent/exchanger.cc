@@ -76,6 +76,10 @@ std::vector<std::string> Exchanger::Troubles() const {
   std::vector<std::string> troubles;
   if (std::string stuck = StuckTrouble(); !stuck.empty()) troubles.push_back(std::move(stuck));
   if (!unsaved_.ok()) troubles.emplace_back(unsaved_.message());
+  if (const std::string clone = gossip_.CloneAddress(run::Now()); !clone.empty()) {
+    troubles.push_back(Text("two machines have run with its folder, at ", own_.address(),
+                            " and at ", Printable(clone), ": empty the folder of the clone"));
+  }
   const FleetState state = gossip_.State(run::Now());
   if (std::ranges::count_if(state.machines(), IsLive) > 1) return troubles;
   troubles.push_back(failures_.empty() ? "it reaches no other agent"
@@ -276,17 +280,29 @@ void Exchanger::AskRegions(const Catalog& catalog) {
 }
 
 void Exchanger::SettleName(const MachineReport& rival) {
-  const auto answer = poller_.PollAll({rival.address()}, ExchangeOf(FleetState()))[0].status;
-  if (rounds_.is_stopping()) return;
   std::unique_lock lock(mutex_);
+  const MachineReport own = own_;
+  // The other machine thus learns of this one, even if this one ends.
+  FleetState question = gossip_.StateFor(gossip_.catalog().stamp(), run::Now());
+  lock.unlock();
+  const auto answer = poller_.PollAll({rival.address()}, ExchangeOf(std::move(question)))[0].status;
+  if (rounds_.is_stopping()) return;
+  lock.lock();
   if (gossip_.SettleName(rival, answer.value_or(FleetState()))) {
+    const FleetState state = gossip_.State(run::Now());
     lock.unlock();
-    return NoteChange();
+    if (FindNamed(state.machines(), own.name())->start() > rival.start()) NoteChange();
+    return;
   }
   lock.unlock();
   listener_.end(absl::FailedPreconditionError(
-      Text("the machine at ", rival.address(), " is already called ", rival.name(),
-           ": start this one with another --name and an empty folder")));
+      rival.id() == own.id()
+          ? Text("this machine at ", own.address(), " and the one at ", rival.address(),
+                 " have copies of the folder of ", rival.name(),
+                 ", and the other one keeps running: start this one with another --name and an "
+                 "empty folder")
+          : Text("the machine at ", rival.address(), " is already called ", rival.name(),
+                 ": start this one with another --name and an empty folder")));
 }
 
 }  // namespace sextant::fleet

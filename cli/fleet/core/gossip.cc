@@ -14,6 +14,8 @@ namespace {
 
 // For so long a machine that the catalog does not record is remembered after its last sign of life.
 constexpr absl::Duration kForgetAfter = absl::Minutes(5);
+// Reports of a running machine reach all others within this time, also by way of a third.
+constexpr absl::Duration kRelayTime = absl::Seconds(3);
 
 // Returns whether anything differs besides what changes all the time.
 bool Overwrite(const MachineReport& next, MachineReport* report) {
@@ -47,7 +49,11 @@ Gossip::Gossip(const FleetState& saved, Instant now) : catalog_(saved.catalog())
 bool Gossip::Publish(MachineReport own, Instant now) {
   Entry& entry = machines_[own.name()];
   const bool is_first = std::exchange(own_name_, own.name()).empty();
-  const uint64_t start = entry.report.id() == own.id() ? entry.report.start() : 0;
+  const bool is_known = entry.report.id() == own.id();
+  // A folder at another address may be a clone, so it must take its name again like a new one.
+  if (is_first) has_moved_ = is_known && entry.report.address() != own.address();
+  const uint64_t start = is_known && !(is_first && has_moved_) ? entry.report.start() : 0;
+  own.set_has_moved(has_moved_);
   own.set_start(is_first && start > 0 ? start + 1 : start);
   own.set_sequence(entry.report.sequence() + 1);
   *own.mutable_stamp() = catalog_.stamp();
@@ -68,6 +74,7 @@ absl::StatusOr<bool> Gossip::Merge(const FleetState& heard, Instant now) {
   }
   for (const MachineReport& report : heard.machines()) {
     if (!Belongs(report)) continue;
+    if (heard.sender() == own_name_ && IsOfClone(report)) clone_ = {report, now};
     has_changed |= report.name() == own_name_ ? MergeOwnReport(report) : MergeReport(report, now);
   }
   has_changed |= std::erase_if(machines_, [&](const auto& each) {
@@ -162,7 +169,7 @@ bool Gossip::MergeReport(const MachineReport& heard, Instant now) {
 
 bool Gossip::MergeOwnReport(const MachineReport& heard) {
   MachineReport& own = machines_.at(own_name_).report;
-  if (heard.id() != own.id()) {
+  if (heard.id() != own.id() || heard.address() != own.address()) {
     const bool is_rival = own.start() == 0 || IsLater(heard, own);
     if (is_rival && !(rival_.has_value() && IsLater(*rival_, heard))) rival_ = heard;
     return false;
@@ -174,16 +181,34 @@ bool Gossip::MergeOwnReport(const MachineReport& heard) {
 
 bool Gossip::SettleName(const MachineReport& rival, const FleetState& answer) {
   const MachineReport* const there = FindNamed(answer.machines(), answer.sender());
-  if (there != nullptr && there->id() == rival.id()) {
+  const MachineReport& own = machines_.at(own_name_).report;
+  const bool is_same_folder = rival.id() == own.id();
+  // The old address may still lead to this machine.
+  if (there != nullptr && there->id() == rival.id() && (!is_same_folder || IsOfClone(*there))) {
     // Both decide by the newer catalog, so that only one of them gives way.
     if (answer.has_catalog()) MergeCatalog(answer.catalog());
-    const auto claim = [this](const MachineReport& of) {
-      return std::tuple(IsRecorded(of), of.start(), of.id());
+    const auto claim = [&](const MachineReport& of) {
+      const bool has_stayed = is_same_folder && of.start() > 0 && !of.has_moved();
+      return std::tuple(IsRecorded(of), has_stayed, of.start(), of.id(), of.address());
     };
-    if (claim(*there) > claim(machines_.at(own_name_).report)) return false;
+    if (claim(*there) > claim(own)) return false;
+  } else if (is_same_folder && has_moved_ && there == nullptr && rival.was_heard() &&
+             absl::Milliseconds(rival.silence_ms()) < kRelayTime) {
+    rival_.reset();  // Others still hear the original, so the next exchange decides again.
+    return true;
   }
   TakeName();
   return true;
+}
+
+bool Gossip::IsOfClone(const MachineReport& report) const {
+  if (own_name_.empty() || report.name() != own_name_) return false;
+  const MachineReport& own = machines_.at(own_name_).report;
+  return report.id() == own.id() && report.address() != own.address();
+}
+
+std::string Gossip::CloneAddress(Instant now) const {
+  return clone_ && now - clone_->heard_at < kForgetAfter ? clone_->report.address() : "";
 }
 
 void Gossip::TakeName() {

@@ -32,12 +32,15 @@ class Gossip {
   // Takes the plan unless a catalog of its generation or of another cluster is known.
   void Offer(const Catalog& plan);
 
-  // A newer report with this machine's name, from another folder. The agent asks that one's
-  // address, and calls SettleName.
+  // A newer report with this machine's name, from another folder or another address. The agent
+  // asks that one's address, and calls SettleName.
   const std::optional<MachineReport>& rival() const { return rival_; }
   // `answer`: from the rival's address; empty if there was none. Of two machines that both answer,
-  // the one that the catalog records keeps the name. Returns false if this one must end.
+  // the one that the catalog records keeps the name, and of two clones the one that has not moved.
+  // Returns false if this one must end.
   bool SettleName(const MachineReport& rival, const FleetState& answer);
+  // The address of a clone of this machine that has called in the last five minutes; else empty.
+  std::string CloneAddress(Instant now) const;
 
   const Catalog& catalog() const { return catalog_; }
   FleetState State(Instant now) const;
@@ -55,6 +58,7 @@ class Gossip {
   bool MergeCatalog(const Catalog& heard);
   bool MergeReport(const MachineReport& heard, Instant now);
   bool MergeOwnReport(const MachineReport& heard);
+  bool IsOfClone(const MachineReport& report) const;
   void TakeName();
   void SetCatalog(const Catalog& catalog);
   bool Belongs(const MachineReport& machine) const;
@@ -67,6 +71,8 @@ class Gossip {
   std::map<std::string, Entry> machines_;  // by name
   std::string own_name_;                   // empty: this is a command
   std::optional<MachineReport> rival_;
+  bool has_moved_ = false;  // this agent has started at another address than the previous one
+  std::optional<Entry> clone_;
 };
 
 }  // namespace sextant::fleet

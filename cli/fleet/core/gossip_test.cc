@@ -70,6 +70,43 @@ TEST(GossipTest, OfTwoNewMachinesWithOneNameOneStays) {
   EXPECT_TRUE(b.SettleName(KnownTo(a, "m1"), a.State(Second(0))));
 }
 
+// An agent that has started from the folder of m2, at another address.
+Gossip MovedAgent(const FleetState& saved) {
+  MachineReport own = Machine(2);
+  own.set_address("elsewhere:7000");
+  Gossip agent(saved, Second(0));
+  agent.Publish(own, Second(0));
+  return agent;
+}
+
+TEST(GossipTest, ACloneEndsAndItsOriginalNamesIt) {
+  const FleetState saved = Cluster(3).State();
+  Gossip m1 = AgentOf(1, saved), m2 = AgentOf(2, saved), clone = MovedAgent(saved);
+  Exchange(&m2, &m1);
+  Exchange(&clone, &m1);
+  EXPECT_EQ(KnownTo(m1, "m2").address(), Machine(2).address());
+  ASSERT_TRUE(clone.rival().has_value());
+  const MachineReport rival = *clone.rival();
+  EXPECT_TRUE(clone.SettleName(rival, FleetState()));
+  EXPECT_EQ(KnownTo(clone, "m2").start(), 0u) << "it waits, because m1 hears the original";
+  Exchange(&clone, &m2);
+  EXPECT_FALSE(clone.SettleName(rival, m2.State(Second(0))));
+  EXPECT_EQ(m2.CloneAddress(Second(0)), "elsewhere:7000");
+  EXPECT_EQ(m2.CloneAddress(Second(3600)), "");
+}
+
+TEST(GossipTest, AMovedMachineTakesItsNameAndYieldsIfTheOriginalRuns) {
+  const FleetState saved = Cluster(3).State();
+  Gossip m1 = AgentOf(1, saved), m2 = AgentOf(2, saved), moved = MovedAgent(saved);
+  Exchange(&moved, &m1);
+  ASSERT_TRUE(moved.rival().has_value());
+  EXPECT_TRUE(moved.SettleName(MachineReport(*moved.rival()), FleetState()));
+  Exchange(&moved, &m1);
+  EXPECT_EQ(KnownTo(m1, "m2").address(), "elsewhere:7000");
+  EXPECT_FALSE(moved.SettleName(KnownTo(m2, "m2"), m2.State(Second(0))));
+  EXPECT_TRUE(m2.SettleName(KnownTo(moved, "m2"), moved.State(Second(0))));
+}
+
 TEST(GossipTest, AMachineOfAnotherZoneDoesNotGetTheName) {
   Cluster cluster(3);
   Gossip m1 = AgentOf(1, cluster.State());

@@ -10,6 +10,7 @@ const kMostFleetRows = 2;
 const kMarks = {
   streaming: "ok", idle: "ok", behind: "warn", "raising-epoch": "busy", rebuilding: "busy", arriving: "busy",
   damaged: "bad", lost: "bad", "no-space": "bad", stalled: "bad", down: "bad",
+  copied: "warn", ahead: "bad",
   open: "ok", following: "ok", recovering: "busy", "changing-role": "busy",
   "cut-off": "warn", fenced: "warn", failed: "bad",
 };

@@ -79,7 +79,7 @@ function setEmpty(table, rows) {
 }
 
 // What lasts: it stands above the events.
-function conditions({ exposure, changes, archive, read_holds: holds }) {
+function conditions({ halt, exposure, changes, archive, read_holds: holds }) {
   const now = [];
   const replacements = new Map();
   for (const { from, to, rebuilt_percent: percent = 100 } of changes) {
@@ -99,6 +99,7 @@ function conditions({ exposure, changes, archive, read_holds: holds }) {
     const who = hold.client ? `${hold.client} (${hold.statement})` : "a silent reader";
     now.push(["warn", `a read on ${hold.node} by ${who} keeps ${bytes(hold.held_bytes)} of log for ${plural(Math.round(hold.seconds), "second")}`]);
   }
+  if (halt) now.push(["bad", halt]);
   if (exposure) now.push(["warn", exposure]);
   return now;
 }

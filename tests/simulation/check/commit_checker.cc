@@ -97,6 +97,7 @@ void CommitChecker::CountPartOfMtr(Lsn first, Lsn commit) {
 }
 
 void CommitChecker::WriterStepped(ComputeNo compute, const compute::Writer& writer) {
+  if (!writer.halt().empty()) sim_.Violate("Y1", writer.halt());
   const auto opening = facts_.history.openings().find(writer.epoch());
   const Lsn base = std::max(writer.vdl(), opening->second.upper);
   const uint64_t lal = facts_.lals.at(compute);

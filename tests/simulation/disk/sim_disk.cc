@@ -223,6 +223,22 @@ void SimDisk::Boot() {
   unsynced_.reset();
 }
 
+SimDisk::Snapshot SimDisk::TakeSnapshot() const {
+  Snapshot snapshot{.image = image_, .remains = remains_};
+  for (const auto& [name, bytes] : journal_.files) snapshot.journal[name] = *bytes;
+  return snapshot;
+}
+
+void SimDisk::Restore(const Snapshot& snapshot) {
+  unsynced_.reset();
+  image_ = snapshot.image;
+  remains_ = snapshot.remains;
+  journal_.files.clear();
+  for (const auto& [name, bytes] : snapshot.journal) {
+    journal_.files[name] = std::make_shared<std::string>(bytes);
+  }
+}
+
 // --- reading
 
 absl::StatusOr<std::vector<storage::SegmentState>> SimDisk::LoadStates() {

@@ -105,6 +105,16 @@ class SimDisk final : public storage::SegmentStore {
   // A process opens the store: what it reads is as good as synced from now on.
   void Boot();
 
+  // What a power loss would leave at this moment.
+  struct Snapshot {
+    Image image;
+    std::map<SegmentId, storage::SegmentState> remains;
+    std::map<storage::JournalFileName, std::string> journal;
+  };
+  Snapshot TakeSnapshot() const;
+  // While no process runs. The observer is not told.
+  void Restore(const Snapshot& snapshot);
+
   // --- damage at rest; false if there is nothing of that kind to damage
   bool FlipBit(SegmentId segment);
   bool LoseSuffix(SegmentId segment);

@@ -29,7 +29,8 @@ constexpr std::array<std::string_view, kFaults> kFaultNames = {
     "controllers killed",  "controllers paused",
     "catalog outages",     "messages held back",
     "routers killed",      "routers paused",
-    "splits killed",
+    "splits killed",       "directories restored",
+    "nodes cloned",        "clusters moved",
 };
 
 constexpr std::array<std::string_view, kRares> kRareNames = {

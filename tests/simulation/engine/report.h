@@ -56,6 +56,9 @@ enum class Fault {
   kRouterKilled,
   kRouterPaused,
   kSplitKilled,
+  kDirectoryRestored,
+  kNodeCloned,
+  kClusterMoved,
   kCount
 };
 

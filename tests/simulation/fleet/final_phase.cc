@@ -33,6 +33,9 @@ class FinalPhase {
     if (twin != nullptr && (twin->has_power || !victim->has_power)) {
       return world_.checker.Fail(Text("A9: a new machine has the name of the live ", victim->name));
     }
+    if (victim->has_power && !StartsAndEndsAsClone(*victim)) {
+      return world_.checker.Fail(Text("A9: a clone runs as the live ", victim->name));
+    }
     if (catalog().stamp().version() != version || !Unrest().empty()) {
       return world_.checker.Fail("liveness: the cluster does not stay at rest. " + Unrest());
     }
@@ -48,6 +51,15 @@ class FinalPhase {
       if (wrong.empty()) return;
     }
     world_.checker.Fail("liveness: " + wrong);
+  }
+
+  bool StartsAndEndsAsClone(const Host& original) {
+    Host* const clone = world_.AddHost(original.name, original.zone);
+    clone->folder = original.folder;
+    clone->saved = original.saved;
+    StartAgent(&world_, clone);
+    world_.RunFor(absl::Seconds(8));
+    return !clone->has_power && original.has_power;
   }
 
   void LoseMachine(Host* victim) {

@@ -97,6 +97,25 @@ std::unique_ptr<storage::SegmentStore> StorageHost::OpenStore() {
       .value();
 }
 
+void StorageHost::Restore(const Snapshot& snapshot, bool is_noticed) {
+  SwitchOff();
+  disk_.Restore(snapshot.disk);
+  lineage_ = {.content = snapshot.lineage, .is_copy = is_noticed};
+  SwitchOn();
+}
+
+storage::LineageFile StorageHost::OpenLineage() {
+  storage::LineageFile file = lineage_;
+  if (!world_.plan->keeps_lineage) return file;
+  file.write = [this](std::string_view bytes) {
+    const bool is_full = lineage_.content && disk_.plan.fill_one_in > 0 && sim_.rng.OneIn(10);
+    if (Life::IsOver() || is_full) return absl::ResourceExhaustedError("simulated disk: no room");
+    lineage_ = {.content = std::string(bytes)};
+    return absl::OkStatus();
+  };
+  return file;
+}
+
 // Nothing of it waits: the node is up when this returns.
 void StorageHost::Open() {
   auto node = storage::StorageNode::Open({.node = member_.node,
@@ -104,7 +123,8 @@ void StorageHost::Open() {
                                           .store_page_after_records = kStorePageAfterRecords,
                                           .upkeep = world_.plan->upkeep,
                                           .read_lease = world_.plan->read_lease,
-                                          .copies_keep_history = world_.plan->copies_keep_history},
+                                          .copies_keep_history = world_.plan->copies_keep_history,
+                                          .lineage = OpenLineage()},
                                          OpenStore(), [this](const absl::Status&) { EndItself(); });
   SEXTANT_CHECK(node.ok()) << node.status().ToString();
   running_->node = *std::move(node);

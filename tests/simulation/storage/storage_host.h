@@ -32,6 +32,7 @@ struct StoragePlan {
   // The model of the watchdog reports a disk that has hung so long.
   absl::Duration stuck_after = absl::Milliseconds(100);
   bool copies_keep_history = false;
+  bool keeps_lineage = false;  // so that it notices Restore
   std::optional<storage::JournalOptions> journal;
 };
 
@@ -63,6 +64,15 @@ class StorageHost final : public StreamServer {
   ProcessId process() const { return process_; }
   const volume::Member& member() const { return member_; }
   SimDisk& disk() { return disk_; }
+
+  // --- copies of its directory
+  struct Snapshot {
+    SimDisk::Snapshot disk;
+    std::optional<std::string> lineage;
+  };
+  Snapshot TakeSnapshot() const { return {disk_.TakeSnapshot(), lineage_.content}; }
+  // The node starts again with that. `is_noticed`: files were copied, and not the whole device.
+  void Restore(const Snapshot& snapshot, bool is_noticed = true);
 
   // --- served; each answers once, perhaps never if the process dies
   void GetStatus(Network::Answer<protocol::NodeStatus> answer);
@@ -110,6 +120,7 @@ class StorageHost final : public StreamServer {
   void Do(std::function<void()> errand) { running_->errands.Run(life_.get(), std::move(errand)); }
   void Open();
   std::unique_ptr<storage::SegmentStore> OpenStore();
+  storage::LineageFile OpenLineage();
   storage::PeerNodes Peers(const StorageHosts* nodes);
   // A failed write: the process ends itself, and something starts it again in a while.
   void EndItself();
@@ -122,6 +133,7 @@ class StorageHost final : public StreamServer {
   const volume::Member member_;
   const ProcessId process_;
   SimDisk disk_;
+  storage::LineageFile lineage_;
   const StorageHosts* remote_ = nullptr;
   bool was_in_doubt_ = false;  // when it died
   int switched_off_ = 0;
