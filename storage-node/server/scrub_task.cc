@@ -72,7 +72,7 @@ void ScrubTask::RemoveReplacedFiles(const std::vector<SegmentSlot*>& slots) {
     spdlog::info("all segments are whole; removed the damaged files that were set aside{}",
                  rpc::Fields("files", set_aside_.size()));
   } else {
-    next_listing_ += options_.interval;
+    next_listing_ = next_listing_ + options_.interval;
     spdlog::warn("cannot remove the damaged files that were set aside{}",
                  rpc::Fields("error", status));
   }
