@@ -1,7 +1,8 @@
 # sextant_journal: the journal in front of a store's log. ALONE: mutants replace them.
 sextant_core_library(sextant_journal_core ALONE journal_frame.cc journal_index.cc journal_marks.cc journal_ring.cc
                      DEPS sextant_store_codec absl::btree absl::inlined_vector)
-sextant_library(sextant_journal SOURCES journal_directory.cc journaled_store.cc ALONE journal.cc journal_maintenance.cc
+sextant_library(sextant_journal SOURCES journal_directory.cc journaled_store.cc ALONE journal.cc journal_damage.cc
+                        journal_maintenance.cc
                 DEPS sextant_damaged_files sextant_failpoint sextant_file sextant_journal_core sextant_run spdlog::spdlog)
 
 # The journal's rules, which must catch each of its mutants: compiled once for all.
