@@ -94,7 +94,7 @@ absl::Status CheckTarget(const RegionView& next, const RegionView& writer,
                                          .say = promotion.say}));
     const absl::Duration left = promotion.deadline - absl::Now();
     if (run::Now() - begin <= left / kRoundsInHand) return absl::OkStatus();
-    if (end >= promotion.deadline) {
+    if (left <= absl::ZeroDuration()) {
       return absl::UnavailableError(
           Text("region ", next.name, " does not catch up within --timeout-ms"));
     }

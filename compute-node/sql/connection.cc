@@ -293,7 +293,7 @@ int Connection::Step(sqlite3_stmt* stmt) {
   const RepeatableRun::Scope scope(shard_guard_.is_active() ? shard_guard_.run() : repeatable_);
   const WatchedRows watched(db_, &shard_guard_, &row_watch_);
   // A read that was fast last time runs on an event loop, but other values can make it slow.
-  const run::Watched watched(run::Task::kLongWork);
+  const run::Watched long_work(run::Task::kLongWork);
   int rc = sqlite3_step(stmt);
   for (int tries = 1; PrimaryCode(rc) == SQLITE_SCHEMA && tries < kSchemaTries; ++tries) {
     sqlite3_reset(stmt);
