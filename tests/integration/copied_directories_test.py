@@ -100,6 +100,7 @@ class CopiedDirectoriesTest(ServersTest):
         self.until_in("6 of 6", lambda: self.status("writer"))
         self.address["az1-a"] = original
         self.configure()
+        self.kill("clone-az1-a")
         self.assertEqual(self.processes["az1-a"].wait(PATIENCE_S), 2)
         self.assertTrue(re.search("has taken over as node az1-a at .* so the one at", self.log("az1-a")))
         self.assertEqual(self.sql("writer", COUNT), "200")

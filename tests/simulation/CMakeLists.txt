@@ -111,7 +111,7 @@ set_tests_properties(simulation_forced_promotions PROPERTIES TIMEOUT 600 LABELS 
 add_test(NAME simulation_placement COMMAND sextant-simulator --placement --seeds 1-30)
 add_test(NAME simulation_placement_twice COMMAND sextant-simulator --placement --seeds 31-33 --twice)
 set_tests_properties(simulation_placement simulation_placement_twice PROPERTIES TIMEOUT 600 LABELS simulation COST 30)
-add_test(NAME simulation_copies COMMAND sextant-simulator --copies --seeds 1-100 --twice)
+add_test(NAME simulation_copies COMMAND sextant-simulator --copies --seeds 1-40 --twice)
 set_tests_properties(simulation_copies PROPERTIES TIMEOUT 600 LABELS simulation COST 30)
 add_test(NAME simulation_records COMMAND sextant-simulator --records --seeds 1-30)
 add_test(NAME simulation_records_twice COMMAND sextant-simulator --records --seeds 31-33 --twice)

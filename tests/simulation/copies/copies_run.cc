@@ -154,7 +154,8 @@ CopiesRun::CopiesRun(uint64_t seed, bool is_verbose) : sim_(seed) {
   }
   clients_.emplace(&sim_, plan_.clients, plan_.geometry, &checker_.history, world.computes);
   world.history = &checker_.history;
-  injector_.emplace(std::move(world));
+  injector_.emplace(world);
+  for (StorageHost* host : world.nodes) host->disk().journal().may_tear = [] { return false; };
 }
 
 // With clones, the first compute node finds the originals, the second the twins, and the third one

@@ -234,6 +234,7 @@ void SimDisk::Restore(const Snapshot& snapshot) {
   image_ = snapshot.image;
   remains_ = snapshot.remains;
   journal_.files.clear();
+  journal_.page_cache.clear();
   for (const auto& [name, bytes] : snapshot.journal) {
     journal_.files[name] = std::make_shared<std::string>(bytes);
   }
