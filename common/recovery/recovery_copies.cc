@@ -25,6 +25,7 @@ bool Recovery::MayTrustCopies(PgId pg) const {
   const volume::Membership& membership = found_.memberships[pg.value()];
   GroupAnswers answers{.copies = copied_.Of(pg)};
   if (answers.copies.size() == 0) return false;
+  if (IsLastResort()) return true;
   int of_base = 0;
   bool is_rest_lost = true;
   for (const quorum::Slot slot : membership.ActiveSlots()) {
@@ -36,6 +37,7 @@ bool Recovery::MayTrustCopies(PgId pg) const {
     if (failures_.contains({pg, slot})) answers.failed.Insert(slot);
     is_rest_lost &= answers.failed.Contains(slot) && options_.lost.contains(NodeOf({pg, slot}));
   }
+  if (membership.Sets().IsWriteQuorum(answers.originals)) return false;
   const bool is_repaired = IsRepair() && is_rest_lost;
   // A read quorum of originals has every commit, and fences every earlier writer.
   if (is_repaired && membership.Sets().IsReadQuorum(answers.originals)) return true;
