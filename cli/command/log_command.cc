@@ -103,8 +103,8 @@ int LogAppendVerb(const LogCall& call) {
 
 int LogReadVerb(const LogCall& call) {
   const LogFlags& flags = call.flags;
-  PrintOptions options{{flags.position, flags.cursor, flags.follows},
-                       flags.limit.value_or(UINT64_MAX)};
+  RecordPrintOptions options{{flags.position, flags.cursor, flags.follows},
+                             flags.limit.value_or(UINT64_MAX)};
   if (flags.is_binary && isatty(STDOUT_FILENO) != 1) options.format = RecordFormat::kBinary;
   if (call.options.json()) options.format = RecordFormat::kJson;
   const absl::Status status = PrintRecords(call.logs, flags.log, options);

@@ -173,7 +173,7 @@ absl::Status CopyRecords(client::RecordReader* reader, uint64_t limit, RecordPri
 }  // namespace
 
 absl::Status PrintRecords(client::RecordLogs* logs, const std::string& log,
-                          const PrintOptions& options) {
+                          const RecordPrintOptions& options) {
   OutputCursor cursor(logs, log, options.read.cursor);
   RETURN_IF_ERROR(cursor.Begin());
   CatchInterruptions();

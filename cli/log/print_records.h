@@ -15,7 +15,7 @@ enum class RecordFormat {
   kJson,    // {"position": N, "text": ...}, or "base64" for a record that is not UTF-8
 };
 
-struct PrintOptions {
+struct RecordPrintOptions {
   client::ReadOptions read;
   uint64_t limit = UINT64_MAX;
   RecordFormat format = RecordFormat::kText;
@@ -24,6 +24,6 @@ struct PrintOptions {
 // Creates the cursor if it is missing, and moves it past the records that were written completely.
 // A signal (interruption.h) or a closed pipe ends the call without an error.
 absl::Status PrintRecords(client::RecordLogs* logs, const std::string& log,
-                          const PrintOptions& options);
+                          const RecordPrintOptions& options);
 
 }  // namespace sextant::cli
