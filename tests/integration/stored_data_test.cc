@@ -235,7 +235,7 @@ class StoredDataTest : public ::testing::TestWithParam<StoredData> {
   }
   void CheckRawImport() const {
     const std::string dir = "raw-imported";
-    Must(dir, "cluster up --engine raw --readers 0");
+    Must(dir, "cluster up --readers 0");
     Must(dir, "volume import " + Path("raw-export/events.sparse"));
     ExpectRecords(dir);
     Must(dir, "cluster kill all");
