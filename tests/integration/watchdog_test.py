@@ -58,10 +58,9 @@ class WatchdogTest(ClusterTest):
         self.sextant("cluster", "up", *SMALL)
         self.sextant("cluster", "pause", "az2-a")
         self.sextant("cluster", "kill", "az1-a")
-        data = next(marker.parent for marker in self.folder.rglob("SEXTANT") if "az1-a" in marker.parts)
-        os.mkfifo(data / "PROBE")  # opening it blocks, as a write to a hung disk does
+        os.mkfifo(self.folder / "az1-a" / "PROBE")  # opening it blocks, as a write to a hung disk does
         self.sextant("cluster", "start", "az1-a")
-        disk, hung = f"disk {data}", self.node("az1-a")
+        disk, hung = "disk ./az1-a", self.node("az1-a")
         self.until(lambda: disk in self.shown("az1-a")["stuck"], True)
         self.assertRegex(self.sextant("cluster", "status"), f"^alert .*az1-a is stuck: {disk}")
         self.assertIn(f'sextant_stuck_parts{{part="{disk}"}} 1', get(f"http://{hung['metrics']}/metrics")[1])
