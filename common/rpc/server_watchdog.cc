@@ -23,7 +23,7 @@
 namespace sextant::rpc {
 namespace {
 
-// The dump needs locks that the stuck thread may hold. SIGALRM ends the process if it takes longer.
+// Logging a stack needs locks that the stuck thread may hold. SIGALRM then ends the process.
 constexpr unsigned kDumpTimeoutSeconds = 10;
 constexpr int kMaxDescriptors = 1 << 20;
 
@@ -50,8 +50,8 @@ void ShutDownSockets() {
 
 [[noreturn]] void LogStacksAndExit(const std::map<int, OwnThread>& threads,
                                    const std::set<std::string>& parts) {
-  alarm(kDumpTimeoutSeconds);
   for (const auto& [id, thread] : threads) {
+    alarm(kDumpTimeoutSeconds);
     spdlog::error("stack of a thread{}",
                   Fields("thread", thread.name, "id", id, "stack", StackOfThread(id)));
   }

@@ -167,7 +167,7 @@ class EndOfProcessTest : public ::testing::Test {
 
 TEST_F(EndOfProcessTest, AStuckProcessLogsItsStacksAndExits) {
   EXPECT_EXIT((BeginLog(), GetStuck()), ExitedWithCode(1),
-              "thread=timers id=[0-9]+ stack=[^\n]*TimerQueue::Run.*exiting parts=.thread timers");
+              "thread=timers id=[0-9]+ stack=[^\n]*Hang.*exiting parts=.thread timers");
 }
 
 TEST_F(EndOfProcessTest, TheLastLinesGetOut) {

@@ -66,7 +66,7 @@ class WatchdogTest(ClusterTest):
         self.assertIn(f'sextant_stuck_parts{{part="{disk}"}} 1', get(f"http://{hung['metrics']}/metrics")[1])
         self.until(lambda: f"is stuck: {disk}" in ping(hung["listen"]), True)
         self.until(lambda: self.shown("az1-a")["process"], "stopped")
-        self.assertRegex(self.log("az1-a"), r"thread=disk-probe id=\d+ stack=.*DiskProbe::SyncBlock")
+        self.assertRegex(self.log("az1-a"), r"thread=disk-probe id=\d+ stack=.*File::Open")
 
         self.sextant("cluster", "resume", "az2-a")  # it was paused for longer than the other was stuck
         self.until(lambda: self.shown("az2-a")["segments"][0]["state"], "streaming")
