@@ -74,7 +74,7 @@ absl::StatusOr<std::optional<Lsn>> AcceptLoss(const GlobalOptions& options, cons
           "into a new database");
     }
     std::cerr << "A repair gives these commits up for good. Lost storage nodes may only return "
-                 "with empty data directories.\n";
+                 "with empty data directories. Restart the other compute nodes afterwards.\n";
   }
   if (!flags.is_confirmed) RETURN_IF_ERROR(AskToAcceptLoss());
   return left->lsn;
