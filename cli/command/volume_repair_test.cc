@@ -154,6 +154,7 @@ TEST_F(VolumeRepairTest, TheLastResortNeedsOneCopyOfCollectedGroups) {
   constexpr char kFive[] = "az1-a az1-b az2-b az3-a az3-b";
   const std::string lost = "--lost az1-a,az1-b,az2-b,az3-a,az3-b --timeout-ms 200000 --accept-loss";
   environment_ = "SEXTANT_COLLECT_LOG=64KiB SEXTANT_RETAIN_S=0 SEXTANT_READER_HOLD_S=0 ";
+  environment_ += "SEXTANT_NO_FAILOVER=1 ";
   Must("cluster up", "--readers 1 --secure --segment-size 1MiB --protection-groups 3");
   Insert(1500);
   EXPECT_TRUE(Await([&] {
@@ -171,10 +172,13 @@ TEST_F(VolumeRepairTest, TheLastResortNeedsOneCopyOfCollectedGroups) {
   Must("cluster kill", "az2-a");
   Insert(1);
   EXPECT_EQ(Do("sql", Text("--reads-from reader -e '", kSum, "'")).exit_code, kExitOk);
+  Must("cluster kill", "writer");  // it would send that commit again
   Wipe(kFive);
-  Must("cluster start", Text(kFive, " az2-a --no-wait"));
-  EXPECT_TRUE(
-      Await([&] { return Do("volume repair").text.find("no answer") == std::string::npos; }));
+  Must("cluster start", Text(kFive, " az2-a writer --no-wait"));
+  EXPECT_TRUE(Await([&] {
+    return Do("volume repair").text.find("no segment  az1-a, az1-b, az2-b, az3-a, az3-b") !=
+           std::string::npos;
+  }));
 
   const Ran asked = Do("volume repair", lost);
   EXPECT_EQ(asked.exit_code, kExitUsage);

@@ -65,6 +65,16 @@ std::string DescribeCopying(const compute::NodeAnswers& answers) {
   return bytes >> 20 == 0 ? "" : Text(", ", bytes >> 20, " MiB of pages copied");
 }
 
+// The consent is spent once the volume has taken later commits.
+bool IsLossAccepted(const v1::RepairVolumeRequest& request, const compute::Survey& survey) {
+  for (const compute::GroupCopies& group : survey.groups) {
+    for (const auto& [slot, segment] : group.segments) {
+      if (segment.known_vdl > Lsn(request.accept_loss_after())) return false;
+    }
+  }
+  return request.has_accept_loss_after();
+}
+
 absl::Status CheckDeclared(const NodeNames& needed, const NodeNames& lost) {
   NodeNames undeclared;
   std::ranges::set_difference(needed, lost, std::inserter(undeclared, undeclared.end()));
@@ -126,8 +136,8 @@ absl::StatusOr<VolumeRepair::Findings> VolumeRepair::Inspect() {
 
 absl::Status VolumeRepair::Step(const v1::RepairVolumeRequest& request, RepairResponse* response) {
   const NodeNames lost(request.lost().begin(), request.lost().end());
-  const bool is_last_resort = request.has_accept_loss_after();
   ASSIGN_OR_RETURN(const Findings found, Inspect());
+  const bool is_last_resort = IsLossAccepted(request, found.survey);
   RETURN_IF_ERROR(CheckNames(lost, found));
   const compute::Survey& survey = found.survey;
   const absl::Status repairable = compute::CheckRepairable(survey, found.answers, is_last_resort);

@@ -69,7 +69,8 @@ void Segment::FinishRestore(const std::optional<LogHighWater>& high_water, Lsn d
   const LogPosition last = std::max(last_restored_, state_.healed.last());
   // Without it nothing says how much there was: such a log is damaged for good.
   const bool is_mark_lost = mark.last_position < last;
-  Doubt(doubted, mark.scl);
+  // A mark that names a missing end says what the bad frame held.
+  Doubt(mark.last_position > last ? Lsn() : doubted, mark.scl);
   highest_stored_ = is_mark_lost ? PageIndex::kMaxLsn : mark.scl;
   if (highest_stored_ == PageIndex::kMaxLsn) is_log_damaged_ = true;
   if (is_log_damaged_) damaged_through_ = highest_stored_;

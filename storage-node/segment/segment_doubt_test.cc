@@ -75,6 +75,14 @@ TEST_F(SegmentDoubtTest, ADoubtWithoutABoundEndsWhenItHasCaughtUpWithItsWriter) 
   EXPECT_EQ(MayHaveHad(), Lsn());
 }
 
+TEST_F(SegmentDoubtTest, AMarkThatNamesTheLostFrameBoundsIt) {
+  segment() = Segment(disk.state);
+  segment().Restore(LogPosition(1), log::DecodeBatch(*disk.log.begin()->second));
+  segment().FinishRestore(disk.high_water, kUnknownScl);
+  EXPECT_TRUE(segment().Status().is_damaged);
+  EXPECT_EQ(MayHaveHad(), Lsn(2));
+}
+
 TEST_F(SegmentDoubtTest, DamageInTheMiddleIsBoundedByTheEndOfTheLog) {
   segment().MarkDamaged(LogPosition(1));
   EXPECT_EQ(MayHaveHad(), Lsn(2));

@@ -32,14 +32,6 @@ std::vector<JournalMark> JournalContents::Marks() const {
   return marks;
 }
 
-bool JournalContents::EndsInDoubtedTable() const {
-  for (auto file = files.rbegin(); file != files.rend(); ++file) {
-    if (file->scanned.has_doubted_table) return true;
-    if (!file->scanned.frames.empty()) break;
-  }
-  return false;
-}
-
 absl::StatusOr<JournalContents> ReadJournal(JournalFiles* files) {
   JournalContents contents;
   ASSIGN_OR_RETURN(const std::vector<JournalFileName> names, files->List());
@@ -82,7 +74,7 @@ absl::Status Journal::Replay(const JournalContents& contents) {
 
 // A frame whose positions were used again is from an earlier crash.
 absl::Status Journal::NoteDoubts(const JournalContents& contents) {
-  is_all_doubted_ = contents.EndsInDoubtedTable();
+  is_all_doubted_ = contents.IsEndUnreadable();
   for (const JournalContents::File& file : contents.files) {
     for (const auto& [incarnation, doubted] : file.scanned.doubted_marks) {
       if (index_.IncarnationOf(doubted.segment) != incarnation) continue;

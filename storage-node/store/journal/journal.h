@@ -45,11 +45,9 @@ struct JournalContents {
   // A frame in doubt raises the LSN of its marks and not their position. Such a mark names no
   // missing batch, and keeps the doubt after the frame is gone.
   std::vector<JournalMark> Marks() const;
-  // Whether a frame behind the last intact one would begin in a sector that cannot be read. Nothing
-  // in the journal then says whether there was one, or of which segments.
+  // Whether a frame behind the last intact one has a damaged table, or would begin in a sector that
+  // cannot be read. Nothing in the journal then says what it held.
   bool IsEndUnreadable() const;
-  // The newest frame may be one whose marks cannot be read.
-  bool EndsInDoubtedTable() const;
 };
 
 // Scans the first `bytes` of a file as they are on the disk.

@@ -29,6 +29,7 @@ bool JournalContents::IsEndUnreadable() const {
     if (std::ranges::count(file->unreadable, WholeSectors(end, file->file->sector_bytes())) > 0) {
       return true;
     }
+    if (file->scanned.has_doubted_table) return true;
     if (!frames.empty()) break;
   }
   return false;

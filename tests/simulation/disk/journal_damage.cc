@@ -146,12 +146,8 @@ void SimDisk::RestoreUnreadableMarks() {
   }
 }
 
-bool SimDisk::EndsInDoubtedTable() const {
-  storage::JournalContents contents;
-  for (const auto& [name, bytes] : journal_.files) {
-    contents.files.push_back({.name = name, .scanned = storage::ScanFrames(*bytes, name.salt)});
-  }
-  return contents.EndsInDoubtedTable();
+bool SimDisk::IsEndUnreadable() {
+  return storage::ReadJournal(journal_.Files({}).get()).value().IsEndUnreadable();
 }
 
 void SimDisk::InjureBatchesOf(const StoredFrame& stored) {

@@ -127,7 +127,7 @@ class SimDisk final : public storage::SegmentStore {
   // Of a node that is down. No witness file knows of the frame yet, so it looks like a torn one.
   bool DamageLastFrame();
   // The next start would find a frame whose marks cannot be read.
-  bool EndsInDoubtedTable() const;
+  bool IsEndUnreadable();
   // Makes a sector of the journal unreadable that holds no frame and does not follow the last one.
   void DamageEmptySector();
   // Several pages that lay side by side; the next opening finds that they are gone.

@@ -84,6 +84,8 @@ void Injector::KillOne(size_t node, absl::Duration low, absl::Duration high) {
     sim_.Count(Fault::kNodeKilled);
     sim_.Tell(host->member().node, is_power ? " loses power" : " is killed");
     host->Kill(is_power);
+  } else if (host->disk().IsEndUnreadable()) {
+    host->NoteTornFrame();
   }
   // Also one that ended by itself, for a failed disk.
   sim_.loop.After(sim_.Between(low, high), kWorld, [this, host] {

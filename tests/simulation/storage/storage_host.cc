@@ -15,6 +15,10 @@ namespace {
 constexpr absl::Duration kRestart = absl::Milliseconds(50);
 constexpr int kStorePageAfterRecords = 4;
 
+bool IsDoubted(const protocol::SegmentStatus& status) {
+  return status.may_have_had > status.scl && !status.is_damaged;
+}
+
 }  // namespace
 
 // Another node, as gossip asks it.
@@ -93,6 +97,7 @@ std::unique_ptr<storage::SegmentStore> StorageHost::OpenStore() {
   if (!journal.has_value()) return store;
   std::unique_ptr<storage::JournalFiles> files = store->JournalFiles();
   const storage::JournalContents contents = storage::ReadJournal(files.get()).value();
+  found_unreadable_end_ = contents.IsEndUnreadable();
   return storage::OpenJournaledStore(*journal, std::move(files), contents, std::move(store))
       .value();
 }
@@ -170,7 +175,7 @@ void StorageHost::EndItself() {
 void StorageHost::Kill(bool power_lost) {
   SEXTANT_CHECK(is_up());
   CountWhatItDid();
-  was_in_doubt_ = IsInDoubt();
+  was_in_doubt_ = std::ranges::any_of(Statuses(), IsDoubted) || disk_.IsEndUnreadable();
   sim_.loop.Kill(process_);
   life_->End([this] {
     running_->gossip = nullptr;
@@ -185,12 +190,10 @@ void StorageHost::Kill(bool power_lost) {
   world_.streams->ProcessDied(process_);
 }
 
+// The frame of a doubt without a bound may be found again at the next start.
 bool StorageHost::IsInDoubt() const {
   if (!is_up()) return was_in_doubt_ && !disk_.IsEmpty();
-  return disk_.EndsInDoubtedTable() ||
-         std::ranges::any_of(Statuses(), [](const protocol::SegmentStatus& status) {
-           return status.may_have_had > status.scl && !status.is_damaged;
-         });
+  return found_unreadable_end_ || std::ranges::any_of(Statuses(), IsDoubted);
 }
 
 void StorageHost::CountWhatItDid() {

@@ -136,6 +136,7 @@ class StorageHost final : public StreamServer {
   storage::LineageFile lineage_;
   const StorageHosts* remote_ = nullptr;
   bool was_in_doubt_ = false;  // when it died
+  bool found_unreadable_end_ = false;
   int switched_off_ = 0;
   std::unique_ptr<Life> life_;
   std::unique_ptr<Running> running_;
