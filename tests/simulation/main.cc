@@ -111,6 +111,7 @@ int Run(Flags* flags) {
   if (run.has_records) run.replay += " --records";
   if (run.has_shards) run.replay += " --shards";
   if (run.has_many_groups) run.replay += " --many-groups";
+  if (run.damages_ends) run.replay += " --damaged-ends";
   if (run.has_no_journal) run.replay += " --no-journal";
   if (run.sql_variant != 0) run.replay += " --sql-variant " + std::to_string(run.sql_variant);
   if (run.regions.is_on) run.replay += " --regions";
@@ -175,6 +176,8 @@ int Main(int argc, char** argv) {
       ->needs("--regions");
   app.add_flag("--many-groups", flags.run.has_many_groups,
                "Follows the rules for large volumes, with up to 300 protection groups");
+  app.add_flag("--damaged-ends", flags.run.damages_ends,
+               "Damages the last frames of journals often, and nothing else");
   app.add_flag("--no-journal", flags.run.has_no_journal,
                "Runs all storage nodes without a journal, as a third of the seeds do");
   app.add_option("--sql-variant", flags.run.sql_variant,

@@ -185,6 +185,9 @@ void Injector::LoseEnd(NodeNo node, bool is_last_frame) {
 }
 
 void Injector::LoseEnds(const std::vector<NodeNo>& order) {
+  // More damage would hide a refusal that has no reason.
+  if (plan_.is_beyond_budget && std::ranges::none_of(world_.computes, &ComputeHost::is_open))
+    return;
   for (ComputeHost* host : world_.computes) {
     if (!host->is_up()) continue;
     sim_.Count(Fault::kWriterKilled);

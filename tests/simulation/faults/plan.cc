@@ -355,6 +355,19 @@ void PlanStallDrill(Plan* plan) {
   plan->storage.stuck_after = 3 * compute.writer.retry_interval;
 }
 
+// One slow client, so that the last frame often holds a commit that was acknowledged.
+void DrawDamagedEnds(Prng own, Plan* plan) {
+  plan->faults = {.ends = absl::Milliseconds(80)};
+  plan->disk.EndFaults();
+  plan->storage.journal = {.file_bytes = uint64_t{8} * storage::kJournalBlockBytes, .max_files = 4};
+  plan->sql = {};
+  plan->clients.clients = 1;
+  plan->clients.think_high = absl::Milliseconds(20);
+  plan->is_beyond_budget = own.OneIn(2);
+  plan->max_injured = plan->is_beyond_budget ? quorum::kMembers : 3;
+  plan->max_lost = 0;
+}
+
 // The logs begin behind 4 MiB, and one step of Reclaim frees 1 MiB. Large records consist mostly of
 // zeros, so they fill chunks with little redo.
 void DrawRecords(Prng own, Plan* plan) {

@@ -89,6 +89,9 @@ Plan DrawPlan(Prng* rng, const RegionChoice& regions, bool has_many_groups = fal
               bool has_fleet = false);
 // Changes a plan so that readers watch the writer, with timeouts in the product's proportions.
 void PlanStallDrill(Plan* plan);
+// Changes a plan so that its only faults are lost ends of logs, in half of the runs beyond the
+// budget.
+void DrawDamagedEnds(Prng own, Plan* plan);
 // Changes a plan so that the volume is raw, and has record logs in place of SQL.
 void DrawRecords(Prng own, Plan* plan);
 

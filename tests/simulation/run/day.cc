@@ -38,6 +38,7 @@ Plan PlanFor(Prng* rng, const RunOptions& options) {
   Plan plan = DrawPlan(rng, options.regions, options.has_many_groups, options.has_fleet);
   if (options.has_records) DrawRecords(Prng(rng->Next()), &plan);
   if (options.drills_stalls) PlanStallDrill(&plan);
+  if (options.damages_ends) DrawDamagedEnds(Prng(rng->Next()), &plan);
   plan.sql.variant = options.sql_variant;
   if (options.has_no_journal) plan.storage.journal.reset();
   return plan;

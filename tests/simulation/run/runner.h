@@ -17,6 +17,7 @@ struct RunOptions {
   RegionChoice regions;
   bool has_many_groups = false;
   bool has_no_journal = false;
+  bool damages_ends = false;
   uint64_t sql_variant = 0;
   bool repairs = false;
   bool drills_stalls = false;
