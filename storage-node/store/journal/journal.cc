@@ -62,6 +62,8 @@ absl::Status Journal::Replay(const JournalContents& contents) {
     }
     if (!unreadable.empty()) MarkDamaged(name.turn, "the disk cannot read all of it");
     if (scanned.damaged_blocks > 0) MarkDamaged(name.turn, "a frame is not intact");
+    // A crash may have torn such a frame, so it is kept without an error.
+    if (!scanned.doubted_marks.empty()) ring_.MarkDamaged(name.turn);
   }
   for (const auto& [incarnation, mark] : contents.Marks()) {
     if (index_.IncarnationOf(mark.segment) != incarnation) continue;

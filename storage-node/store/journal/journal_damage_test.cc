@@ -76,6 +76,14 @@ TEST_F(JournalDamageTest, AnUnreadableSectorWhereTheNextFrameWouldBeginIsReporte
   EXPECT_TRUE(IsEndUnreadable()) << "a large frame would have begun the next file";
 }
 
+TEST_F(JournalDamageTest, AFileWhoseLastFrameIsInDoubtIsKept) {
+  Write(2, /*bytes=*/1000);
+  (*bytes_)[kJournalBlockBytes + 500] ^= 1;
+  Open();
+  ASSERT_TRUE(journal->Close().ok());
+  EXPECT_TRUE(disk.set_aside.contains(first_));
+}
+
 TEST_F(JournalDamageTest, TheScrubLeavesIntactFilesAlone) {
   Write(20);
   Scrub();

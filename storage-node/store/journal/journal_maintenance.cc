@@ -22,7 +22,9 @@ absl::Status Journal::Maintain() {
     RETURN_IF_ERROR(backing_.error());
     const uint64_t free_bytes = backing_.RoomLeft();
     std::unique_lock lock(mutex_);
-    const auto evicted = index_.Evict(options_.cache_bytes, ring_.first_writable());
+    // Memory may have the only intact copy of a damaged file's batches.
+    const uint64_t cache_bytes = ring_.has_damage() ? UINT64_MAX : options_.cache_bytes;
+    const auto evicted = index_.Evict(cache_bytes, ring_.first_writable());
     const JournalRing::Step step = ring_.Next(index_, free_bytes);
     lock.unlock();
     switch (step.kind) {
