@@ -101,7 +101,9 @@ class Visitor {
 
 SqlChannel::SqlChannel(SqlService* service) : service_(*service), tls_(rpc::TlsContextInUse()) {
   const unsigned count = std::clamp(std::thread::hardware_concurrency(), 1u, kMostLoops);
-  for (unsigned i = 0; i < count; ++i) loops_.push_back(std::make_unique<channel::Loop>());
+  for (unsigned i = 0; i < count; ++i) {
+    loops_.push_back(std::make_unique<channel::Loop>("sql-channel", channel::Loop::kMostSilent));
+  }
 }
 
 void SqlChannel::Take(int fd) {
