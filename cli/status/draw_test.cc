@@ -348,6 +348,8 @@ TEST(DrawTest, AClusterWithoutAWriter) {
   const admin::ClusterStatus cluster = admin::MakeClusterStatus(
       {}, {}, {{"a:1", absl::UnavailableError("a:1: refused")}, {"b:1", alone}});
   EXPECT_EQ(cluster.writer.address, "a:1");
+  EXPECT_TRUE(
+      DrawCluster(cluster, {}).starts_with("alert    no node that answers accepts commits\n"));
   EXPECT_FALSE(cluster.writer.answers);
   EXPECT_EQ(cluster.readers.size(), 1u);
 }
@@ -435,6 +437,7 @@ TEST(DrawTest, ABinlogClusterSpeaksOfSourceAndReplicas) {
 TEST(DrawTest, ABinlogClusterWithoutASource) {
   EXPECT_EQ(
       DrawCluster(admin::MakeClusterStatus({}, {}, {{"b:1", BinlogReplica("replica-1")}}), {}),
+      "alert    no node that answers accepts commits\n"
       "binlog   no source answers\n"
       "source   none: `sextant promote` makes the most up-to-date replica the source\n"
       "replica-1 following  b:1  applied 67  no commits lately\n");

@@ -21,13 +21,14 @@ groups:
 
       - alert: SextantCommitsWait
         expr: job:sextant_segments_streaming:min < 4 or min by (job) (sextant_oldest_wait_seconds) >= 5
-        for: 1m
+        for: 5s
         labels: {severity: critical}
         annotations:
-          summary: Commits of {{ $labels.job }} wait, because fewer than four segments take their redo.
+          summary: Commits of {{ $labels.job }} wait, because too few copies take them.
           description: >-
             Start the storage nodes that `sextant cluster status` shows as down, and make room where it says no-space.
             Where it says stalled, check the disk and the network. Commits go on with the fourth segment.
+            In binlog mode, start the replicas.
 
       - alert: SextantMemberStalled
         expr: max by (job, node, zone) (sextant_member_is_stalled) == 1
@@ -39,7 +40,7 @@ groups:
 
       - alert: SextantCopiesAreAhead
         expr: max by (job) (sextant_volume_is_halted) == 1
-        for: 1m
+        for: 5s
         labels: {severity: critical}
         annotations:
           summary: The volume of {{ $labels.job }} has lost commits that some storage nodes still have, and refuses new ones.

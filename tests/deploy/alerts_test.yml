@@ -37,10 +37,11 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: sextant-compute}
             exp_annotations:
-              summary: Commits of sextant-compute wait, because fewer than four segments take their redo.
+              summary: Commits of sextant-compute wait, because too few copies take them.
               description: >-
                 Start the storage nodes that `sextant cluster status` shows as down, and make room where it says no-space.
                 Where it says stalled, check the disk and the network. Commits go on with the fourth segment.
+                In binlog mode, start the replicas.
       - {eval_time: 55m, alertname: SextantNextLossStopsCommits, exp_alerts: []}
     promql_expr_test:
       # The names of what fires.

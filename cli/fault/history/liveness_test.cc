@@ -17,8 +17,8 @@ std::string WriterMetrics(int first, int second = 6) {
   std::string text = "# HELP sextant_volume_is_open 0 if not\nsextant_volume_is_open 1\n";
   for (int member = 0; member < 6; ++member) {
     for (const int pg : {0, 1}) {
-      text += Text("sextant_member_is_streaming{node=\"n", member, "\",pg=\"", pg, "\",zone=\"z\"} ",
-                   member < (pg == 0 ? first : second) ? 1 : 0, "\n");
+      text += Text("sextant_member_is_streaming{node=\"n", member, "\",pg=\"", pg,
+                   "\",zone=\"z\"} ", member < (pg == 0 ? first : second) ? 1 : 0, "\n");
     }
   }
   return text;
@@ -114,13 +114,17 @@ TEST(OutageAlertsTest, EachHoldsForItsMetrics) {
   EXPECT_THAT(of_compute({WriterMetrics(6, 3), ""}), ElementsAre("SextantCommitsWait"));
   EXPECT_THAT(of_compute({"sextant_volume_is_open 0\n", std::nullopt}),
               ElementsAre("SextantHasNoWriter"));
+  EXPECT_THAT(of_compute({WriterMetrics(6) + "sextant_volume_is_halted 1\n"}),
+              ElementsAre("SextantCopiesAreAhead"));
   const auto waited = [](int seconds) {
     return Text(WriterMetrics(6), "sextant_oldest_wait_seconds ", seconds, "\n");
   };
   EXPECT_THAT(of_compute({waited(5)}), ElementsAre("SextantCommitsWait"));
   EXPECT_THAT(of_compute({waited(60), waited(4)}), ElementsAre());
-  EXPECT_THAT(AlertsThatHold({.other_metrics = {"sextant_stuck_parts{part=\"\"} 0\n"}}), ElementsAre());
-  EXPECT_THAT(AlertsThatHold({.other_metrics = {"sextant_stuck_parts{part=\"disk a\"} 1\n"}}), ElementsAre("SextantServerStuck"));
+  EXPECT_THAT(AlertsThatHold({.other_metrics = {"sextant_stuck_parts{part=\"\"} 0\n"}}),
+              ElementsAre());
+  EXPECT_THAT(AlertsThatHold({.other_metrics = {"sextant_stuck_parts{part=\"disk a\"} 1\n"}}),
+              ElementsAre("SextantServerStuck"));
   EXPECT_THAT(AlertsThatHold({.other_metrics = {"sextant_edge_region_up{region=\"eu\"} 1\n"}}),
               ElementsAre());
   EXPECT_THAT(AlertsThatHold({.other_metrics = {"sextant_edge_region_up{region=\"eu\"} 0\n"}}),

@@ -62,13 +62,18 @@ bool HasNoWriter(const OperatorView& view) {
 
 bool HasWaitingCommits(const OperatorView& view) {
   const std::vector<double> waits = ValuesOf(view.compute_metrics, "sextant_oldest_wait_seconds");
-  return SegmentsStreaming(view).value_or(6) < 4 || (!waits.empty() && std::ranges::min(waits) >= 5);
+  return SegmentsStreaming(view).value_or(6) < 4 ||
+         (!waits.empty() && std::ranges::min(waits) >= 5);
 }
 
 // The rule also holds for five minutes afterwards, when it no longer names a cause.
 bool HasStuckServer(const OperatorView& view) {
   return HasSample(view.compute_metrics, "sextant_stuck_parts", 1) ||
          HasSample(view.other_metrics, "sextant_stuck_parts", 1);
+}
+
+bool IsHalted(const OperatorView& view) {
+  return HasSample(view.compute_metrics, "sextant_volume_is_halted", 1);
 }
 
 bool HasCutOffEdge(const OperatorView& view) {
@@ -95,7 +100,16 @@ const std::vector<OutageAlert>& OutageAlerts() {
        absl::Seconds(5),
        HasWaitingCommits,
        {"too few copies for", "disks are full", "no commit has become durable"}},
-      {"SextantServerStuck", "max_over_time(sextant_stuck_parts[5m]) > 0", absl::Seconds(5), HasStuckServer, {" is stuck: "}},
+      {"SextantServerStuck",
+       "max_over_time(sextant_stuck_parts[5m]) > 0",
+       absl::Seconds(5),
+       HasStuckServer,
+       {" is stuck: "}},
+      {"SextantCopiesAreAhead",
+       "max by (job) (sextant_volume_is_halted) == 1",
+       absl::Seconds(5),
+       IsHalted,
+       {" ahead of the volume"}},
       {"SextantEdgeCutOff",
        "sextant_edge_region_up == 0",
        absl::Seconds(5),
