@@ -2,6 +2,7 @@
 #include "cli/fault/run/run.h"
 
 #include <algorithm>
+#include <atomic>
 #include <cstring>
 #include <filesystem>
 
@@ -75,12 +76,14 @@ class Run {
     cluster.storage_flags = WithDefaults(scenario_.storage_flags, kCollectSoon);
     cluster.storage_flags.insert(cluster.storage_flags.end(), options_.storage_flags.begin(),
                                  options_.storage_flags.end());
+    // The stage has threads, which must inherit the blocked signals.
+    end_on_signal_ = std::make_unique<cli::EndOnSignal>([this](int signal) { End(signal); });
     if (scenario_.needs.regions) {
       ASSIGN_OR_RETURN(stage_, FaultRegions::Make(cluster));
     } else {
       ASSIGN_OR_RETURN(stage_, FaultCluster::Make(std::move(cluster)));
     }
-    end_on_signal_ = std::make_unique<cli::EndOnSignal>([this](int signal) { End(signal); });
+    has_stage_ = true;
     RETURN_IF_ERROR(stage_->StartAll(options_.patience));
     RETURN_IF_ERROR(Load::Prepare({stage_->LeaderEndpoint()}, options_.patience));
     return stage_->AwaitWhole(options_.patience,
@@ -109,7 +112,7 @@ class Run {
  private:
   // On a thread of its own, in the middle of everything.
   void End(int signal) {
-    const size_t ended = stage_->EndAll();
+    const size_t ended = has_stage_ ? stage_->EndAll() : 0;
     options_.say(Text("ended by SIG", sigabbrev_np(signal), ": killed ", ended, " servers of ",
                       options_.directory, "/cluster; this round is not checked"));
   }
@@ -196,6 +199,7 @@ class Run {
   const RunOptions& options_;
   RunResult result_;
   std::unique_ptr<Stage> stage_;
+  std::atomic<bool> has_stage_ = false;
   std::unique_ptr<cli::EndOnSignal> end_on_signal_;  // ends before the stage
   KeptConnections kept_;                             // to an edge
   LoadOptions next_load_;
