@@ -1,6 +1,7 @@
 // `sextant fault`: what it prints, the files it leaves, its exit codes.
 #include <gtest/gtest.h>
 #include <signal.h>
+#include <unistd.h>
 
 #include <filesystem>
 #include <fstream>
@@ -41,6 +42,14 @@ TEST(FaultCommandTest, WrongUsageIsTold) {
   EXPECT_NE(unknown.errors.find("sextant fault list"), std::string::npos) << unknown.errors;
   EXPECT_EQ(Fault("run az-outage --rounds 0").exit_code, 2);
   EXPECT_EQ(Fault("run").exit_code, 2);
+}
+
+// A user namespace without a mapping makes the command an ordinary user.
+TEST(FaultCommandTest, PowerCutsAreRefusedWithoutRoot) {
+  const std::string prefix = geteuid() == 0 ? "unshare --user " : "";
+  const CommandResult run = RunCommand(prefix + BinaryPath("sextant") + " fault run power-cut");
+  EXPECT_EQ(run.exit_code, 3);
+  EXPECT_NE(run.errors.find("need root"), std::string::npos) << run.errors;
 }
 
 TEST(FaultCommandTest, AFolderThatHoldsSomethingIsLeftAlone) {

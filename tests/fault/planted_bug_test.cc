@@ -6,6 +6,8 @@
 #include <functional>
 #include <iostream>
 
+#include "cli/cluster/cluster_state.h"
+#include "common/file/file.h"
 #include "tests/fault/fault_testing.h"
 #include "tests/support/status_matchers.h"
 
@@ -71,6 +73,23 @@ TEST(PlantedBugTest, AckBeforeSyncIsSeenInAPowerLoss) {
 TEST(PlantedBugTest, AckBeforeSyncIsSeenInAPowerCut) {
   const fault::Scenario& scenario = *fault::FindScenario("power-cut");
   SKIP_UNLESS_PLAYABLE(scenario);
+  const TemporaryFolder folder;
+  fault::RunOptions options = ShortRun(folder.path() + "/run");
+  options.commits_before = 100;
+  options.patience = absl::Seconds(30);  // a volume that has lost commits refuses to open
+  options.storage_flags = {"--failpoint", "ack-before-sync=on"};
+  const auto result = fault::RunScenario(scenario, options);
+  ASSERT_OK(result);
+  ASSERT_EQ(result->facts.error, "") << "the harness failed, so this shows nothing";
+  std::cout << fault::Summary(result->facts, result->rounds);
+  const std::vector<fault::Anomaly>& anomalies = result->rounds[0].anomalies;
+  EXPECT_FALSE(Has(anomalies, "silent-outage"));
+  // A slow machine must not pass for a loss: either the clients have seen it, or a node has.
+  const std::string log =
+      file::Read(cli::LogPath(options.directory + "/cluster", "az1-a")).value_or("");
+  EXPECT_TRUE(Has(anomalies, "incompatible-order") || Has(anomalies, "not-linearizable") ||
+              (!anomalies.empty() && log.find("damaged or lost") != std::string::npos))
+      << "acknowledged commits were lost, and nobody saw it";
 }
 
 // Nobody in the cluster can see it: all of it is an earlier volume, and whole. The judge must.

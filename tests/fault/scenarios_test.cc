@@ -36,7 +36,9 @@ TEST_P(ScenarioTest, IsExplained) {
        commits_wait ? "SextantCommitsWait" : "");
 }
 
-TEST(DoorsTest, AFailoverIsExplainedToClientsOfEachDoor) { Play(*fault::FindScenario("failover"), /*has_doors=*/true); }
+TEST(DoorsTest, AFailoverIsExplainedToClientsOfEachDoor) {
+  Play(*fault::FindScenario("failover"), /*has_doors=*/true);
+}
 
 // These scenarios end their faults before an alert fires, unless they are told to wait for one.
 fault::Scenario Prolonged(const std::string& name) {
@@ -52,8 +54,9 @@ TEST(OutageTest, ALostWriterIsNamed) {
 TEST(OutageTest, AnEdgeThatIsCutOffFromTheWriterIsNamed) {
   fault::Scenario scenario = Prolonged("edge-writer-link");
   scenario.plan = [](const fault::Topology& topology, absl::Duration, Prng*) {
-    return fault::Plan{
-        {.fault = fault::Fault::kPartition, .targets = {topology.region}, .others = {fault::kEdge}}};
+    return fault::Plan{{.fault = fault::Fault::kPartition,
+                        .targets = {topology.region},
+                        .others = {fault::kEdge}}};
   };
   Play(scenario, /*has_doors=*/false, "SextantEdgeCutOff");
 }

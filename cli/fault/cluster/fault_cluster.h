@@ -29,7 +29,7 @@ namespace sextant::fault {
 struct FaultClusterOptions {
   std::string directory;  // an empty or new one
   bool has_links = false;
-  bool has_disks = false;  // Disks::Prepare() was called
+  bool has_disks = false;    // Disks::Prepare() was called
   bool has_caches = false;   // of those disks
   bool has_preload = false;  // servers can fail halfway
   bool has_standby = false;

@@ -9,8 +9,8 @@
 #include <optional>
 #include <set>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_join.h"
-#include "cli/fault/history/liveness.h"
 #include "cli/status/draw.h"
 #include "client/admin/cluster_poll.h"
 #include "common/base/text.h"
@@ -52,7 +52,7 @@ admin::ClusterStatus StatusOfCluster(const cli::ClusterState& state) {
 }
 
 // A node that does not answer is shown as that.
-bool IsShownAsFaulty(const admin::ClusterStatus& cluster, const std::string& name) {
+bool IsShownAsStuck(const admin::ClusterStatus& cluster, const std::string& name) {
   const auto storage = std::ranges::find(cluster.nodes, name, &admin::NodeView::name);
   if (storage != cluster.nodes.end()) {
     return !storage->answers || !storage->stuck.empty() ||
@@ -62,6 +62,10 @@ bool IsShownAsFaulty(const admin::ClusterStatus& cluster, const std::string& nam
   const auto reader = std::ranges::find(cluster.readers, name, &admin::NodeView::name);
   const admin::ComputeNodeView& node = reader != cluster.readers.end() ? *reader : cluster.writer;
   return node.name == name && (!node.answers || !node.stuck.empty());
+}
+
+bool IsShownWithWrongClock(const admin::ClusterStatus& cluster, const std::string& name) {
+  return cluster.clocks.has_value() && absl::StrContains(cluster.clocks->warning, name);
 }
 
 }  // namespace
@@ -94,13 +98,15 @@ OperatorView ViewOfEdge(const std::string& metrics_address) {
           .other_metrics = {GetPage(metrics_address, "/metrics")}};
 }
 
-absl::Status AwaitShownAsFaulty(const cli::ClusterState& state,
-                                const std::vector<std::string>& nodes) {
-  std::set<std::string> left(nodes.begin(), nodes.end());
+absl::Status AwaitShownInStatus(const cli::ClusterState& state, const Step& step,
+                                absl::Duration timeout) {
+  if (!MakesStuck(step.fault) && step.fault != Fault::kStepClock) return absl::OkStatus();
+  const auto is_shown = MakesStuck(step.fault) ? IsShownAsStuck : IsShownWithWrongClock;
+  std::set<std::string> left(step.targets.begin(), step.targets.end());
   admin::ClusterStatus cluster;
-  for (run::Poll poll(kLongestSilentOutage, absl::Milliseconds(250)); poll.Next();) {
+  for (run::Poll poll(timeout, absl::Milliseconds(250)); poll.Next();) {
     cluster = StatusOfCluster(state);
-    std::erase_if(left, [&](const std::string& node) { return IsShownAsFaulty(cluster, node); });
+    std::erase_if(left, [&](const std::string& node) { return is_shown(cluster, node); });
     if (left.empty()) return absl::OkStatus();
   }
   return absl::DeadlineExceededError(Text("the status shows no fault of ",

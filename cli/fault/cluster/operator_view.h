@@ -2,11 +2,11 @@
 #pragma once
 
 #include <string>
-#include <vector>
 
 #include "absl/status/status.h"
 #include "cli/cluster/cluster_state.h"
 #include "cli/fault/history/outage_alerts.h"
+#include "cli/fault/scenario/scenario.h"
 
 namespace sextant::fault {
 
@@ -14,8 +14,9 @@ namespace sextant::fault {
 OperatorView ViewOfCluster(const cli::ClusterState& state);
 OperatorView ViewOfEdge(const std::string& metrics_address);
 
-// Waits until the status shows each of `nodes` as faulty. An error: it has not within 15 s.
-absl::Status AwaitShownAsFaulty(const cli::ClusterState& state,
-                                const std::vector<std::string>& nodes);
+// Waits until the status shows the hung disk, stopped thread or wrong clock of each of the step's
+// targets. Other faults may end by themselves first, so it does not wait for those.
+absl::Status AwaitShownInStatus(const cli::ClusterState& state, const Step& step,
+                                absl::Duration timeout);
 
 }  // namespace sextant::fault

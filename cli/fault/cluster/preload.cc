@@ -42,9 +42,9 @@ auto Original(const char* name) {
 void WaitWhile(const std::atomic<bool>& is_set) {
   if (!is_set) return;
   const int error = errno;
-  ++control->hits;
   constexpr timespec kPause{.tv_sec = 0, .tv_nsec = 10'000'000};
-  while (is_set) nanosleep(&kPause, nullptr);
+  // The wait may outlast one fault and go on with the next, which must see hits too.
+  for (; is_set; nanosleep(&kPause, nullptr)) ++control->hits;
   errno = error;
 }
 

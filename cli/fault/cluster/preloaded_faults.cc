@@ -20,6 +20,8 @@ namespace sextant::fault {
 namespace {
 
 constexpr absl::Duration kStrikeTimeout = absl::Seconds(60);
+// After a step back, timers that follow the wall clock go on working for a while.
+constexpr absl::Duration kUntilTimersStop = absl::Seconds(5);
 
 // The entries of /proc/PID/`folder`.
 std::vector<std::filesystem::path> ProcEntries(cli::ProcessId server, const char* folder) {
@@ -44,13 +46,13 @@ void SilenceSockets(cli::ProcessId server, PreloadControl* control) {
 }
 
 absl::Status StopThread(const Step& step, cli::ProcessId server, PreloadControl* control) {
+  control->is_thread_stopped = true;
   std::vector<pid_t> threads;
   for (const std::filesystem::path& task : ProcEntries(server, "task")) {
     if (file::Read(task / "comm").value_or("") != step.thread + "\n") continue;
     threads.push_back(std::stoi(task.filename()));
   }
   if (threads.empty()) return absl::NotFoundError(Text("the server has no thread ", step.thread));
-  control->is_thread_stopped = true;
   if (tgkill(server.pid, threads[step.seed % threads.size()], StopThreadSignal()) == 0) {
     return absl::OkStatus();
   }
@@ -106,7 +108,10 @@ absl::Status PreloadedFaults::Inflict(const Step& step,
     if (step.fault == Fault::kStopThread) RETURN_IF_ERROR(StopThread(step, server, control));
     if (step.fault == Fault::kStepClock) control->clock_offset_s = absl::ToInt64Seconds(step.delay);
   }
-  if (step.fault == Fault::kStepClock) return absl::OkStatus();
+  if (step.fault == Fault::kStepClock) {
+    if (step.delay < absl::ZeroDuration()) run::Pause(kUntilTimersStop);
+    return absl::OkStatus();
+  }
   for (size_t i = 0; i < servers.size(); ++i) {
     const auto has_struck = [&] { return controls_[servers[i].pid]->hits > 0; };
     if (run::PollUntil(kStrikeTimeout, absl::Milliseconds(5), has_struck)) continue;

@@ -35,7 +35,8 @@ class PreloadedFaults {
   absl::Status Mend(const Step& step, const std::vector<cli::ProcessId>& servers);
 
  private:
-  PreloadedFaults(std::string folder, int library) : folder_(std::move(folder)), library_(library) {}
+  PreloadedFaults(std::string folder, int library)
+      : folder_(std::move(folder)), library_(library) {}
   absl::StatusOr<PreloadControl*> ControlOf(cli::ProcessId server);
 
   const std::string folder_;

@@ -32,7 +32,8 @@ std::string SectorsAfterPowerLoss(const std::string& writes, uint64_t seed) {
 
 std::set<std::string> OutcomesOf(const std::string& writes) {
   std::set<std::string> outcomes;
-  for (uint64_t seed = 1; seed <= 1000; ++seed) outcomes.insert(SectorsAfterPowerLoss(writes, seed));
+  for (uint64_t seed = 1; seed <= 1000; ++seed)
+    outcomes.insert(SectorsAfterPowerLoss(writes, seed));
   return outcomes;
 }
 

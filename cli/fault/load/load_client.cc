@@ -90,7 +90,8 @@ void LoadClient::RunOne() {
 
 void LoadClient::BackOff() { run::Pause(absl::Milliseconds(prng_.Between(2, 20))); }
 
-void LoadClient::Note(const SqlCaller& caller, const SqlAnswer& answer, Nanos invoked, bool is_commit) {
+void LoadClient::Note(const SqlCaller& caller, const SqlAnswer& answer, Nanos invoked,
+                      bool is_commit) {
   const Nanos now = MonotonicNow();
   // What found nothing to change is no commit, and waits for nobody.
   const bool has_changed = is_commit && (!answer.ok() || answer.changes > 0);

@@ -20,11 +20,14 @@ cli::ClusterState NodesOfDatabase(const fleet::DatabaseRecord& database,
                                   const fleet::FleetState& known) {
   cli::ClusterState state;
   for (const fleet::PlacedServer& node : fleet::StorageNodesOf(known.catalog(), known.machines())) {
-    state.nodes.push_back({node.server->name(), node.machine->zone(), node.server->listen(), node.server->metrics()});
+    state.nodes.push_back(
+        {node.server->name(), node.machine->zone(), node.server->listen(), node.server->metrics()});
   }
   std::ranges::stable_sort(state.nodes, {}, &cli::NodeState::zone);
   for (const fleet::PlacedServer& node : fleet::ComputeNodesOf(database, known.machines())) {
-    state.nodes.push_back({.name = node.server->name(), .listen = node.server->listen(), .metrics = node.server->metrics()});
+    state.nodes.push_back({.name = node.server->name(),
+                           .listen = node.server->listen(),
+                           .metrics = node.server->metrics()});
   }
   if (database.name() != kMainDatabase) {
     state.database = cli::NamedDatabase{database.name(), VolumeId(database.volume())};
@@ -129,7 +132,8 @@ bool AgentDeployment::IsDown(const std::string& /*region*/, const std::string& n
   return IsNotedDown(root(), MachineOf(node));
 }
 
-absl::StatusOr<cli::ProcessId> AgentDeployment::ProcessOf(const std::string& /*region*/, const std::string& node) const {
+absl::StatusOr<cli::ProcessId> AgentDeployment::ProcessOf(const std::string& /*region*/,
+                                                          const std::string& node) const {
   const cli::ProcessId process =
       cli::FindProcess(cli::ProcessesOfMachines(Path(root())), MachineOf(node), node);
   if (process.pid == 0) return absl::NotFoundError(Text(node, " does not run"));

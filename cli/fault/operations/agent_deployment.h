@@ -24,7 +24,8 @@ class AgentDeployment final : public Deployment {
   Words On(const std::string& volume, Words command) const override;
   absl::Status FindNodes() override;
   bool IsDown(const std::string& region, const std::string& node) const override;
-  absl::StatusOr<cli::ProcessId> ProcessOf(const std::string& region, const std::string& node) const override;
+  absl::StatusOr<cli::ProcessId> ProcessOf(const std::string& region,
+                                           const std::string& node) const override;
   // A server counts as ended if its agent has had to start it again.
   absl::Status CheckProcesses() const override;
 

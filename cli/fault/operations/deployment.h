@@ -83,7 +83,7 @@ class Deployment {
   absl::Status Wipe(const std::string& region, const Words& nodes);
   virtual bool IsDown(const std::string& region, const std::string& node) const = 0;
   virtual absl::StatusOr<cli::ProcessId> ProcessOf(const std::string& region,
- const std::string& node) const = 0;
+                                                   const std::string& node) const = 0;
   // An error names a node that has ended though it was not killed, with the end of its log.
   virtual absl::Status CheckProcesses() const = 0;
 

@@ -8,17 +8,15 @@
 #include "cli/fault/scenario/draw.h"
 #include "common/base/message_parts.h"
 #include "common/base/status.h"
-#include "common/run/clock.h"
 
 namespace sextant::fault {
 namespace {
 
-// The rule of liveness is decided by then, and no watchdog has ended its server yet.
-constexpr absl::Duration kLongestPartialFailure = absl::Seconds(18);
+// A watchdog ends its server 17 s after it has reported it, which the operations do not expect.
+constexpr absl::Duration kLongestAfterReport = absl::Seconds(13);
 constexpr int64_t kMoreThanUnderWay = 20;
 
-Step DrawPartialFailure(Fault fault, const v1::ComputeStatus& leader, const Words& compute_nodes,
-                        Prng* prng) {
+Step DrawPartialFailure(Fault fault, const v1::ComputeStatus& leader, Words readers, Prng* prng) {
   Words members;
   for (const v1::MemberProgress& member : leader.pgs(0).members()) members.push_back(member.node());
   Step step{.fault = fault, .seed = prng->Next()};
@@ -30,7 +28,9 @@ Step DrawPartialFailure(Fault fault, const v1::ComputeStatus& leader, const Word
     step.targets = {prng->OneIn(3) ? PickOf(members, prng) : leader.node()};
     step.thread = kChannelThread;
   } else {
-    step.targets = {PickOf(prng->OneIn(3) ? members : compute_nodes, prng)};
+    // A step of the writer's clock would forbid the restores by time that other operations make.
+    std::erase(readers, leader.node());
+    step.targets = {PickOf(readers.empty() || prng->OneIn(3) ? members : readers, prng)};
     step.delay = absl::Minutes(prng->Between(5, 300)) * (prng->OneIn(2) ? 1 : -1);
   }
   return step;
@@ -50,11 +50,12 @@ absl::Status PlayPartialFailure(Fault fault, const std::string& volume, Deployme
     servers.push_back(server);
   }
   absl::Status status = deployment->preloaded().Inflict(step, servers);
-  const Instant end = run::Now() + kLongestPartialFailure;
-  if (status.ok() && MakesStuck(fault)) {
-    status = AwaitShownAsFaulty(deployment->state(volume), step.targets);
+  if (status.ok())
+    status = AwaitShownInStatus(deployment->state(volume), step, deployment->timeout());
+  if (status.ok()) {
+    liveness->AwaitVerdict(kMoreThanUnderWay,
+                           MakesStuck(fault) ? kLongestAfterReport : deployment->timeout());
   }
-  if (status.ok()) liveness->AwaitVerdict(kMoreThanUnderWay, end - run::Now());
   status.Update(deployment->preloaded().Mend(step, servers));
   return ErrorAbout(Describe(step), status);
 }

@@ -56,7 +56,7 @@ class OperationsPlayer {
   std::unique_ptr<MachineOperations> machines_;  // null without agents
   ChangeConsumer consumer_;
   std::unique_ptr<RecordOperations> records_;  // null without a raw database
-  std::unique_ptr<LivenessWatch> liveness_;  // while the load runs
+  std::unique_ptr<LivenessWatch> liveness_;    // while the load runs
   Round round_;
 };
 

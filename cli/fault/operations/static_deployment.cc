@@ -40,7 +40,8 @@ bool StaticDeployment::IsDown(const std::string& region, const std::string& node
   return IsNotedDown(is_shared ? primary() : region, node);
 }
 
-absl::StatusOr<cli::ProcessId> StaticDeployment::ProcessOf(const std::string& region, const std::string& node) const {
+absl::StatusOr<cli::ProcessId> StaticDeployment::ProcessOf(const std::string& region,
+                                                           const std::string& node) const {
   ASSIGN_OR_RETURN(const cli::ClusterState state, cli::LoadState(Path(region)));
   const auto named = std::ranges::find(state.nodes, node, &cli::NodeState::name);
   if (named == state.nodes.end()) return absl::NotFoundError(Text(region, " has no node ", node));

@@ -14,7 +14,8 @@ class StaticDeployment final : public Deployment {
   Words On(const std::string& volume, Words command) const override;
   absl::Status FindNodes() override;
   bool IsDown(const std::string& region, const std::string& node) const override;
-  absl::StatusOr<cli::ProcessId> ProcessOf(const std::string& region, const std::string& node) const override;
+  absl::StatusOr<cli::ProcessId> ProcessOf(const std::string& region,
+                                           const std::string& node) const override;
   absl::Status CheckProcesses() const override;
 
  private:

@@ -97,7 +97,7 @@ Json ToJson(const Round& round) {
           {"faults", round.faults},          {"before", ToJson(round.before)},
           {"during", ToJson(round.during)},  {"after", ToJson(round.after)},
           {"stall_ms", Millis(round.stall)}, {"anomalies", std::move(anomalies)},
- {"alerts", round.alerts}};
+          {"alerts", round.alerts}};
 }
 
 absl::Status Write(const std::string& path, const std::string& text) {

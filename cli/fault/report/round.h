@@ -39,7 +39,7 @@ struct Round {
   std::vector<JournalEntry> journal;
   Phase before, during, after;
   Nanos stall = 0;  // longest time without a commit, from the first fault to the end of the load
-  std::set<std::string> alerts;  // that named the cause of an outage, together with the status
+  std::set<std::string> alerts;    // that named the cause of an outage, together with the status
   std::vector<Anomaly> anomalies;  // of the history, and of what had to go on and did not
   bool is_explained() const { return anomalies.empty(); }
 };

@@ -66,15 +66,13 @@ absl::Duration RoundPlayer::Patience() const {
 }
 
 void RoundPlayer::ExpectPromises(const Step& step) {
-  if (MakesStuck(step.fault)) {
-    const absl::Status shown = AwaitShownAsFaulty(stage_->states().front(), step.targets);
-    if (!shown.ok()) Complain("looks-healthy", std::string(View(shown.message())));
-  }
   // Some may have been under way when the fault came: more than there are clients must follow.
   const int64_t more = options_.clients + 2;
   if (scenario_.promises.commits_go_on) Expect("commits-stopped", &Load::commits, more);
   if (scenario_.promises.reads_go_on) Expect("reads-stopped", &Load::reads, more);
-  if (scenario_.promises.ends_or_shows) liveness_->AwaitVerdict(more, Patience());
+  if (scenario_.promises.ends_or_shows && step.fault != Fault::kSucceed) {
+    liveness_->AwaitVerdict(more, Patience());
+  }
   if (scenario_.promises.writer_stays && HighestEpoch() != first_epoch_) {
     Complain("needless-failover", Text("the epoch has risen during ", Describe(step)));
   }
@@ -105,6 +103,10 @@ absl::Status RoundPlayer::DoMoment(const Plan& plan, const Moment& moment) {
   if (!done.ok()) {
     return absl::Status(done.code(),
                         Text(moment.is_mend ? "mending " : "", what, ": ", done.message()));
+  }
+  if (!moment.is_mend) {
+    const absl::Status shown = AwaitShownInStatus(stage_->states().front(), step, Patience());
+    if (!shown.ok()) Complain("looks-healthy", std::string(View(shown.message())));
   }
   if (std::optional<HistoryCut> cut = stage_->TakeCut()) load_.BeginHistory(*std::move(cut));
   CheckProcesses();

@@ -154,7 +154,7 @@ std::vector<Scenario> DiskScenarios() {
        PowerCut,
        {.disks = true, .caches = true},
        {},
-       kSmallTables},
+       {"--log-memtable", "256KiB", "--page-memtable", "256KiB", "--journal-size", "256KiB"}},
       {"bit-flips",
        "Bits flip in the files of two nodes: they detect the damage, and repair it from their "
        "peers.",

@@ -61,7 +61,7 @@ constexpr auto kOperationRules = std::to_array<OperationRule>({
     {Operation::kSilenceChannels, "silence connections", 0, kIsZoneDown},
     {Operation::kHangDisks, "hang disks", 0, kIsZoneDown},
     {Operation::kStopThread, "stop a thread", 0, kIsZoneDown},
-    {Operation::kStepClock, "step a clock"},
+    {Operation::kStepClock, "step a clock", 0, kIsZoneDown},
     {Operation::kKillReader, "kill a reader", kHasShards},
     {Operation::kSplit, "split a shard", kHasShards, kIsZoneDown},
     {Operation::kJoinMachine, "add a machine", kHasAgents, kIsZoneDown},

@@ -74,10 +74,10 @@ struct OperationsPlan {
   };
 
   bool has_regions = false;
-  bool has_records = false;  // a raw database beside main
+  bool has_records = false;           // a raw database beside main
   bool has_partial_failures = false;  // the operations kSilenceChannels to kStepClock
-  int shards = 1;            // at first
-  int machines = 0;          // at first; 0: the nodes have static lists, and no agents
+  int shards = 1;                     // at first
+  int machines = 0;                   // at first; 0: the nodes have static lists, and no agents
   Protection protection = Protection::kNone;
   bool encrypts_archive = false;
   uint64_t segment_bytes = 0;

@@ -50,7 +50,8 @@ Plan StoppedThreads(const Topology& topology, absl::Duration span, Prng* prng) {
                 span);
 }
 
-// The end of each step moves the clock the other way. The reader has to take over while it is behind.
+// The end of each step moves the clock the other way. The reader has to take over while it is
+// behind.
 Plan ClockSteps(const Topology& topology, absl::Duration span, Prng* prng) {
   const auto step = [&](const std::string& node, int sign) {
     return Step{.fault = Fault::kStepClock,
@@ -62,7 +63,7 @@ Plan ClockSteps(const Topology& topology, absl::Duration span, Prng* prng) {
                      span);
   const absl::Duration paused = span * 0.9;
   plan.push_back(
-      {.at = paused, .fault = Fault::kPause, .targets = {topology.writer}, .lasting = span / 10});
+      {.at = paused, .fault = Fault::kPause, .targets = {topology.writer}, .lasting = span / 20});
   plan.push_back({.at = paused, .fault = Fault::kSucceed, .targets = topology.readers});
   return plan;
 }
