@@ -9,6 +9,7 @@
 
 #include "common/base/text.h"
 #include "rocksdb/sst_file_reader.h"
+#include "rocksdb/table.h"
 #include "storage-node/store/uncached_file.h"
 #include "storage-node/store/wal_salvage.h"
 
@@ -28,6 +29,8 @@ std::set<uint64_t> LogNumbers(const std::set<std::string>& names) {
 }  // namespace
 
 rocksdb::Status VerifyTable(rocksdb::Options options, const std::string& path) {
+  // The store's block cache would stand in for the table's index.
+  options.table_factory.reset(rocksdb::NewBlockBasedTableFactory());
   const auto verify = [&](bool is_direct) {
     options.use_direct_reads = is_direct;
     rocksdb::SstFileReader reader(options);
