@@ -101,6 +101,7 @@ class FileDamageTest : public ::testing::Test {
   std::string FileOf(const std::string& node, const std::string& kind) {
     std::vector<std::string> found;
     for (const auto& entry : fs::recursive_directory_iterator(cluster_->DataFolder(node))) {
+      if (entry.path().string().starts_with(cluster_->DataFolder(node) + "/damaged/")) continue;
       const std::string name = entry.path().filename().string();
       if (entry.is_regular_file() && (name.starts_with(kind) || name.ends_with(kind)))
         found.push_back(entry.path().string());

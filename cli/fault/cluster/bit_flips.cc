@@ -50,6 +50,7 @@ absl::StatusOr<int> FlipBits(const std::string& data_folder, Prng* prng) {
   std::vector<fs::path> files;
   std::error_code error;
   for (const auto& entry : fs::recursive_directory_iterator(data_folder, error)) {
+    if (entry.path().string().starts_with(data_folder + "/damaged/")) continue;  // never read
     if (entry.is_regular_file() && entry.file_size() > 0 && HoldsData(entry.path())) {
       files.push_back(entry.path());
     }

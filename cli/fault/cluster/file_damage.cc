@@ -88,6 +88,7 @@ absl::Status DamageTables(const std::string& data_folder, Prng* prng) {
   std::vector<fs::path> tables;
   std::error_code error;
   for (const auto& entry : fs::recursive_directory_iterator(data_folder, error)) {
+    if (entry.path().string().starts_with(data_folder + "/damaged/")) continue;  // never read
     if (entry.path().extension() == ".sst") tables.push_back(entry.path());
   }
   if (error) return absl::UnavailableError(Text("cannot list ", data_folder));
