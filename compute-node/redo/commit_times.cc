@@ -59,11 +59,17 @@ void CommitTimes::NoteClock(int64_t time_us) {
   const int64_t from_us = clock_us_.value_or(time_us);
   const bool is_step = !commits_.empty() && log::IsClockStep(from_us, time_us);
   clock_us_ = is_step ? time_us : std::max(from_us, time_us);
-  if (!is_step) return;
-  steps_.push_back({newest(), from_us, time_us});
-  if (!steps_.back().is_back()) return;
-  recorded_us_ = time_us;
-  set_back_after_ = newest();
+  if (is_step && time_us < from_us) {
+    steps_.push_back({newest(), from_us, time_us});
+    recorded_us_ = time_us;
+    set_back_after_ = newest();
+  } else if (is_step) {
+    // The commit that marks a jump has no time, and was made after the previous reading.
+    auto last = std::prev(commits_.end());
+    const Lsn lowest = steps_.empty() ? oldest() : steps_.back().after;
+    while (last->vdl > lowest && last->is_upper_bound && last->time_us > from_us) --last;
+    steps_.push_back({last->vdl, from_us, time_us});
+  }
 }
 
 void CommitTimes::NoteComplete(int64_t time_us, int64_t told_us) {
