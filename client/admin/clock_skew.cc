@@ -17,7 +17,8 @@ std::optional<ClockSkew> MeasureSkew(const std::map<std::string, ClockBounds>& c
   if (clocks.size() < 2) return std::nullopt;
   ClockSkew found;
   absl::Duration fastest = -absl::InfiniteDuration(), slowest = absl::InfiniteDuration();
-  std::vector<absl::Duration> middles;
+  // The caller's own clock counts for the median, so that one of two nodes can be named.
+  std::vector<absl::Duration> middles = {absl::ZeroDuration()};
   for (const auto& [node, bounds] : clocks) {
     fastest = std::max(fastest, bounds.least);
     slowest = std::min(slowest, bounds.most);
