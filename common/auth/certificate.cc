@@ -94,6 +94,8 @@ Certificate NewCertificate(const std::string& name, EVP_PKEY* key, const X509* i
   BN_to_ASN1_INTEGER(number, X509_get_serialNumber(made.get()));
   BN_free(number);
   X509_gmtime_adj(X509_getm_notBefore(made.get()), -kSecondsBefore);
+  // An agent whose clock is ahead renews its certificate, which must be valid after the correction.
+  if (issuer != nullptr) X509_set1_notBefore(made.get(), X509_get0_notBefore(issuer));
   X509_gmtime_adj(X509_getm_notAfter(made.get()), absl::ToInt64Seconds(life));
   X509_set_pubkey(made.get(), key);
   X509_NAME* const subject = X509_get_subject_name(made.get());

@@ -35,3 +35,10 @@ int gettimeofday(struct timeval* now, void* zone) {
   *now = (struct timeval){exact.tv_sec, exact.tv_nsec / 1000};
   return result;
 }
+
+time_t time(time_t* copy) {
+  struct timespec now;
+  clock_gettime(CLOCK_REALTIME, &now);
+  if (copy != NULL) *copy = now.tv_sec;
+  return now.tv_sec;
+}

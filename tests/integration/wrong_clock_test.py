@@ -15,7 +15,7 @@ from datetime import datetime, timezone
 from typing import Any
 from unittest import mock
 
-from cluster_testing import ENVIRONMENT
+from cluster_testing import ENVIRONMENT, run
 from servers_testing import COUNT, SIX, ServersTest, zone_of
 
 LIBRARY = sys.argv.pop(1)
@@ -56,8 +56,8 @@ class WrongClockTest(ServersTest):
         self.rows += 2
         return datetime.now(timezone.utc).isoformat(), self.rows
 
-    def report(self) -> Any:
-        return json.loads(self.sextant("writer", "cluster", "status", "--output", "json"))
+    def report(self, node: str = "writer") -> Any:
+        return json.loads(self.sextant(node, "cluster", "status", "--output", "json"))
 
     def snapshots(self) -> list[int]:
         listed = self.attempt("writer", "backup", "list", "--from", self.archive, "--output", "json")
@@ -91,10 +91,11 @@ class WrongClockTest(ServersTest):
                            f"--compute-node=writer={self.address['writer']}")
         self.sextant("writer", "backup", "start", "--to", self.archive, "--keep", "1d")
         right = [self.insert()]
-        self.assertEqual(self.report()["clocks"]["warning"], "")
+        self.insert()
+        self.assertEqual(self.report("reader-1")["clocks"]["warning"], "")
         self.step(YEAR)
         skipped, _ = self.insert()
-        self.assertRegex(self.status("writer"), "warning the clock of writer is 87[56].* ahead")
+        self.assertRegex(self.status("reader-1"), "warning the clock of writer is 87[56].* ahead")
         self.await_snapshot()
         self.step(0)
         right += [self.insert(), self.insert()]
@@ -124,10 +125,19 @@ class WrongClockTest(ServersTest):
         self.until(lambda: self.report()["volume"]["pgmrpl"] > self.stepped_after, True)
 
     def test_a_deadline_of_grpc_needs_no_wall_clock(self) -> None:
-        self.processes["az1-a"].send_signal(signal.SIGSTOP)
+        self.processes["writer"].send_signal(signal.SIGSTOP)
         self.shift(YEAR)
         with self.shifted():
-            self.assertIn("does not answer", self.status("writer"))
+            self.assertEqual(self.attempt("writer", "cluster", "status").returncode, 3)
+
+    def test_a_certificate_outlives_the_clock_that_issued_it(self) -> None:
+        make = ("certificate", "make", "--folder", str(self.root / "tls"))
+        self.sextant("writer", *make, "first")
+        self.shift(YEAR)
+        with self.shifted():
+            self.sextant("writer", *make, "second")
+        verified = run("openssl", "verify", "-CAfile", f"{self.root}/tls/ca.pem", f"{self.root}/tls/second.pem")
+        self.assertEqual(verified.returncode, 0, verified.stderr)
 
 
 if __name__ == "__main__":
