@@ -3,6 +3,7 @@
 
 #include <grpcpp/grpcpp.h>
 
+#include <algorithm>
 #include <optional>
 #include <set>
 #include <utility>
@@ -33,6 +34,8 @@ using Base = Api::WithRawCallbackMethod_Append<Api::WithCallbackMethod_GetStatus
                 Api::WithCallbackMethod_CreateSegments<Api::WithCallbackMethod_RaiseEpochs<
                     Api::WithCallbackMethod_GetUsage<Api::Service>>>>>>>>>>>;
 
+constexpr size_t kMaxQueuedClaims = 4096;
+
 void AddSegments(const std::vector<SegmentUsage>& usage, v1::Usage* out) {
   v1::Usage::Volume* volume = nullptr;
   for (const auto& [id, bytes] : usage) {
@@ -44,6 +47,11 @@ void AddSegments(const std::vector<SegmentUsage>& usage, v1::Usage* out) {
     segment->set_pg(id.pg.value());
     segment->set_bytes(bytes);
   }
+}
+
+// The node may have to store what such a claim says, and blocks for that.
+bool NamesCopies(const protocol::RaiseEpochRequest& claim) {
+  return !claim.copies.empty() || claim.admits != 0;
 }
 
 class StorageServiceImpl : public StorageService, public Base {
@@ -123,9 +131,11 @@ class StorageServiceImpl : public StorageService, public Base {
       reactor->Finish(rpc::ToGrpc(parsed.status()));
       return reactor;
     }
-    node_->RaiseEpoch(*parsed, [=](const absl::StatusOr<protocol::SegmentStatus>& status) {
-      if (status.ok()) rpc::ToProto(*status, response);
-      reactor->Finish(rpc::ToGrpc(status.status()));
+    Claim(reactor, NamesCopies(*parsed), [=, this] {
+      node_->RaiseEpoch(*parsed, [=](const absl::StatusOr<protocol::SegmentStatus>& status) {
+        if (status.ok()) rpc::ToProto(*status, response);
+        reactor->Finish(rpc::ToGrpc(status.status()));
+      });
     });
     return reactor;
   }
@@ -150,9 +160,11 @@ class StorageServiceImpl : public StorageService, public Base {
       reactor->Finish(rpc::ToGrpc(parsed.status()));
       return reactor;
     }
-    node_->RaiseEpochs(*parsed, [=](const protocol::SegmentReplies& replies) {
-      rpc::ToProto(replies, response);
-      reactor->Finish(grpc::Status::OK);
+    Claim(reactor, std::ranges::any_of(*parsed, NamesCopies), [=, this] {
+      node_->RaiseEpochs(*parsed, [=](const protocol::SegmentReplies& replies) {
+        rpc::ToProto(replies, response);
+        reactor->Finish(grpc::Status::OK);
+      });
     });
     return reactor;
   }
@@ -219,12 +231,21 @@ class StorageServiceImpl : public StorageService, public Base {
     return reactor;
   }
 
+  // `call` finishes the reactor.
+  template <typename Call>
+  void Claim(ServerUnaryReactor* reactor, bool may_block, const Call& call) {
+    if (!may_block) return call();
+    if (claim_worker_.TryPost(call)) return;
+    reactor->Finish(rpc::ToGrpc(absl::UnavailableError("storage node: too many claims wait")));
+  }
+
   StorageNode* const node_;
   AppendStreams streams_;
   std::unique_ptr<PageChannel> pages_;  // null: gRPC alone
   std::unique_ptr<RedoChannel> redo_;   // likewise
   // gRPC has few callback threads, and a read that blocked one would delay every arriving batch.
   run::WorkerPool workers_;
+  run::WorkerPool claim_worker_{"claims", 1, kMaxQueuedClaims};  // No read delays a failover.
 };
 
 }  // namespace
