@@ -96,6 +96,7 @@ class CopiesRun {
   void BuildComputes();
   bool RunUntil(absl::Duration limit, const std::function<bool()>& is_done);
   void Await(std::string_view rule, const std::function<bool()>& is_done);
+  bool HasMissingMember() const;
   void SwitchOffFor(StorageHost* host, absl::Duration time);
   void Separate(ComputeHost* compute, int pair, absl::Duration time);
   void KillComputes();
@@ -184,7 +185,24 @@ bool CopiesRun::RunUntil(absl::Duration limit, const std::function<bool()>& is_d
 }
 
 void CopiesRun::Await(std::string_view rule, const std::function<bool()>& is_done) {
-  if (!RunUntil(absl::Seconds(20), is_done)) sim_.Violate(rule, keeper_->Describe());
+  if (RunUntil(absl::Seconds(20), is_done) || sim_.loop.is_stopped()) return;
+  if (kind_ != Kind::kRolledBack && HasMissingMember()) {
+    sim_.report.beyond_budget = 1;
+  } else {
+    sim_.Violate(rule, ": ", keeper_->Describe());
+  }
+}
+
+// A node that missed a growth never gets its segment here. Beside the copies that is one fault too
+// many, so the volume may refuse.
+bool CopiesRun::HasMissingMember() const {
+  size_t most = 0, fewest = SIZE_MAX;
+  for (int i = 0; i < quorum::kMembers; ++i) {
+    const size_t segments = nodes_[order_[i]]->disk().image().size();
+    most = std::max({most, segments, twins_[order_[i]]->disk().image().size()});
+    if (i >= kLeft || kind_ == Kind::kMoved) fewest = std::min(fewest, segments);
+  }
+  return fewest < most;
 }
 
 void CopiesRun::SwitchOffFor(StorageHost* host, absl::Duration time) {
