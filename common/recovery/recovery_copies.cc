@@ -39,7 +39,6 @@ bool Recovery::MayTrustCopies(PgId pg) const {
   }
   if (membership.Sets().IsWriteQuorum(answers.originals)) return false;
   const bool is_repaired = IsRepair() && is_rest_lost;
-  if (is_repaired && IsLastResort()) return true;
   // A read quorum of originals has every commit, and fences every earlier writer.
   if (is_repaired && membership.Sets().IsReadQuorum(answers.originals)) return true;
   return (is_repaired || of_base >= quorum::kWriteQuorum) &&
