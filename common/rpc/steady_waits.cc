@@ -46,7 +46,12 @@ void LinkSteadyWaits() {}
 
 }  // namespace sextant::rpc
 
-// Both are weak, so that a program which links the client library can still bring its own.
+// The definitions below are weak, so a program that links the client library can bring its own.
+
+// Abseil's own version extrapolates from the cycle counter, and misses a step for two seconds. gRPC
+// reads the kernel's clock, so each deadline of those seconds would be wrong by the whole step.
+[[gnu::weak]] absl::Time absl::Now() { return absl::FromChrono(std::chrono::system_clock::now()); }
+
 extern "C" {
 
 [[gnu::weak, gnu::visibility("default")]] void ABSL_INTERNAL_C_SYMBOL(AbslInternalPerThreadSemPost)(
