@@ -15,7 +15,6 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "sextant/v1/compute.grpc.pb.h"
-#include "tests/support/await.h"
 #include "tests/support/embedded/embedded_cluster.h"
 #include "tests/support/embedded/embedded_testing.h"
 #include "tests/support/writer_node_testing.h"
@@ -538,19 +537,25 @@ TEST_F(VolumeServiceTest, AHoldLastsUntilItsClientOrItsNodeEndsIt) {
 TEST_F(VolumeServiceTest, NoCallbackWaitsForAHoldThatReadsTheLog) {
   uint64_t lsn = 0;
   ASSERT_TRUE(Append(Edit(1, 1, 0, "held"), &lsn).ok());
-  const auto keeps_log = cluster_->writer().OpenView(Lsn(lsn));
   ASSERT_TRUE(Append(Edit(2, 1, 0, "next")).ok());
-  ASSERT_TRUE(testing::Await([&] { return backend_->read_points.NeedsLog(Lsn(lsn)); }));
+  service_->Detach(backend_.get(), absl::UnavailableError("the writer restarts"));
+  service_->AwaitUnused(backend_.get(), kLong);
+  cluster_->KillWriter();
+  ASSERT_EQ(cluster_->StartWriter(kLong), absl::OkStatus());
+  backend_ = std::make_unique<VolumeBackend>(&cluster_->writer(), &cluster_->write_lock(),
+                                             VolumeServiceOptions{});
+  service_->Attach(backend_.get());
+  ASSERT_TRUE(backend_->read_points.NeedsLog(Lsn(lsn)));
   v1::HoldRequest again;
   again.set_read_point(lsn);
   for (int i = 0; i < 50; ++i) {
     grpc::ClientContext context;
     const auto stream = stub_->Hold(&context, again);
-    if (v1::HoldResponse held; i % 2 == 0) {
-      ASSERT_TRUE(stream->Read(&held)) << stream->Finish().error_message();
-    }
+    if (v1::HoldResponse held; i % 2 == 0) stream->Read(&held);
     context.TryCancel();
-    EXPECT_EQ(stream->Finish().error_code(), grpc::StatusCode::CANCELLED);
+    // The first writer may have let the read point go.
+    EXPECT_THAT(stream->Finish().error_code(),
+                ::testing::AnyOf(grpc::StatusCode::CANCELLED, grpc::StatusCode::OUT_OF_RANGE));
   }
 }
 

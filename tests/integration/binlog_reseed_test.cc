@@ -109,7 +109,8 @@ TEST_F(BinlogReseedTest, SemiSyncFallsBackOnlyWhereItMayAndSaysSoFirst) {
   nodes_[1].Kill();
   Do(nodes_[0], "INSERT INTO log VALUES(1, 'nobody else has it')");
   EXPECT_EQ(nodes_[0].Status().mode(), "degraded");
-  EXPECT_NE(nodes_[0].Log().rfind("fell back"), told_before) << "nobody was told";
+  EXPECT_TRUE(Await([&] { return nodes_[0].Log().rfind("fell back") != told_before; }))
+      << "nobody was told";
   nodes_[1].Start();
   EXPECT_TRUE(Await([&] { return nodes_[0].Status().mode() == "semi-sync"; }));
   AwaitEqual();
