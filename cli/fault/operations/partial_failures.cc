@@ -31,7 +31,8 @@ Step DrawPartialFailure(Fault fault, const v1::ComputeStatus& leader, Words read
     // A step of the writer's clock would forbid the restores by time that other operations make.
     std::erase(readers, leader.node());
     step.targets = {PickOf(readers.empty() || prng->OneIn(3) ? members : readers, prng)};
-    step.delay = absl::Minutes(prng->Between(5, 300)) * (prng->OneIn(2) ? 1 : -1);
+    // A server that is more than an hour behind refuses the new certificates of its peers.
+    step.delay = absl::Minutes(prng->Between(5, 50)) * (prng->OneIn(2) ? 1 : -1);
   }
   return step;
 }
