@@ -67,7 +67,7 @@ TEST(LivenessTest, AnOutageWithANamedCauseMayLast) {
 }
 
 TEST(LivenessTest, TheStatusAndTheAlertMustNameTheSameCause) {
-  const auto with = [](std::string status, std::optional<std::string> metrics) {
+  const auto with = [](const std::string& status, const std::optional<std::string>& metrics) {
     return Violations([&](int) { return OperatorView{"main", status, {metrics}}; });
   };
   EXPECT_EQ(with(QuorumLost().status, WriterMetrics(6)), 1U);
