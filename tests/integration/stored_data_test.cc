@@ -41,7 +41,7 @@ std::vector<StoredData> AllStoredData() {
     const std::string folder = ReleaseFolder(commit);
     all.push_back({"release_" + commit, folder + "/data.tar.zst", folder + "/queries.sql"});
     if (!std::filesystem::exists(folder + "/more-data.tar.zst")) continue;
-    all.push_back({"release_" + commit + "_more",
+    all.push_back({Text("release_", commit, "_more"),
                    folder + "/more-data.tar.zst",
                    folder + "/queries.sql",
                    {"machines", "raw", "raw-backup", "unicode"}});
