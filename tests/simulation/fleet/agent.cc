@@ -97,7 +97,7 @@ void Supervise(World* world, Host* host, const FleetState& state) {
     world->checker.NodeStarted(key);
     host->compute.try_emplace(key, ComputeNode{database, world->loop.now()});
   }
-  world->checker.Supervised(host->folder, state, running);
+  if (!host->is_clone) world->checker.Supervised(host->folder, state, running);
 }
 
 // Returns false if the agent refuses the message.
@@ -177,6 +177,10 @@ void StartAgent(World* world, Host* host) {
   world->loop.Start(host->process);
   host->gossip.emplace(host->saved, NowAt(*world, *host));
   host->created_volume = 0;
+  const MachineReport* const before = FindNamed(host->saved.machines(), host->name);
+  if (before != nullptr && before->address() != host->ip + ":1") {
+    world->checker.FolderMoved(host->folder);
+  }
   Publish(world, host);
   world->loop.After(world->UpTo(1), host->process, [=] { StepAgent(world, host); });
 }

@@ -45,6 +45,8 @@ class Checker {
   void NodeStarted(const NodeKey& node);
   // After each step of an agent: what it knows, and the nodes of databases that it runs.
   void Supervised(uint64_t folder, const FleetState& state, const std::set<NodeKey>& nodes);
+  // Its agent starts at another address, and so runs no compute node until it has its name again.
+  void FolderMoved(uint64_t folder) { agents_[folder].nodes.clear(); }
   void FolderRestored(uint64_t folder) { agents_.at(folder).stamp.Clear(); }
 
   void Published(uint64_t folder) { agents_[folder].published_at = loop_.now(); }

@@ -56,6 +56,7 @@ class FinalPhase {
   bool StartsAndEndsAsClone(const Host& original) {
     Host* const clone = world_.AddHost(original.name, original.zone);
     clone->folder = original.folder;
+    clone->is_clone = true;
     clone->saved = original.saved;
     StartAgent(&world_, clone);
     world_.RunFor(absl::Seconds(8));

@@ -61,6 +61,7 @@ struct Host {
 
   // The agent's folder.
   uint64_t folder = 0;
+  bool is_clone = false;  // another host has the same folder, and its history in the checker
   FleetState saved;
   std::vector<FleetState> backups;  // of `saved`, one for each version of its stored catalog
   FleetFile fleet_file;
