@@ -100,7 +100,10 @@ class ShellTest(unittest.TestCase):
         self.assertEqual((done.stdout, done.returncode), (f"{ROWS}\n", 0), done.stderr)
         symbols = subprocess.run(["nm", "-D", "--defined-only", EXTENSION.replace("sextant.so", "sextant-client.so")],
                                  capture_output=True, text=True, check=True).stdout.split("\n")
-        self.assertEqual([line.split()[-1] for line in symbols if line], ["sextant_client_init"])
+        # Only the Abseil that is loaded with the library sees its semaphore. Those names end in Abseil's version.
+        names = [line.split()[-1] for line in symbols if line]
+        self.assertEqual([name.split("_")[0] if name.startswith("Absl") else name for name in names],
+                         ["AbslInternalPerThreadSemPost", "AbslInternalPerThreadSemWait", "sextant_client_init"])
 
 
 class PythonTest(unittest.TestCase):
