@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "sql/shard/commit/cut.h"
 #include "tests/simulation/faults/draws.h"
 
 namespace sextant::simulation {
@@ -19,6 +20,8 @@ void DrawVolumes(Prng* rng, ShardPlan* plan) {
   ComputePlan& compute = plan->compute;
   compute.writer.retry_interval = compute.recovery.retry_interval = absl::Milliseconds(30);
   compute.writer.life_sign_interval = absl::Milliseconds(100);
+  // As in the product, the LSN of a hold stays readable for as long as later cuts may share it.
+  compute.read_point_grace = 2 * shard::Cut::kLongestHold;
   compute.max_log_read_bytes = 1 << 16;
   compute.redo_ring_bytes = Spread(rng, 1 << 14, 5);
   compute.cache_bytes = Spread(rng, 1 << 14, 5);
