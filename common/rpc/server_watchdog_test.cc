@@ -204,7 +204,7 @@ TEST_F(EndOfProcessTest, AWaitOnAnEventLoopFailsTheCheckOnlyWhereThatIsSwitchedO
     run::Outcome<bool>().TakeUntil(run::Now() + absl::Milliseconds(500));
   };
   EXPECT_DEATH((run::ForbidWaitsInCallbacks(), wait_on_loop()), "must not wait");
-  wait_on_loop();
+  EXPECT_EXIT((wait_on_loop(), std::exit(0)), ExitedWithCode(0), "");
 }
 
 TEST(LogQueueTest, DropsTheOldestLinesAndSaysHowMany) {
