@@ -279,8 +279,11 @@ void ArchiveSession::EndTask(const absl::Status& result) {
 
 // A jump of the clock counts only once the archive has a note of it, and then as no time.
 int64_t ArchiveSession::HorizonUs() const {
-  if (shipper_ == nullptr) return 0;
-  return std::min(NowUs(), shipper_->ArchiveClockUs()) - absl::ToInt64Microseconds(setting_.keep);
+  const int64_t keep_us = absl::ToInt64Microseconds(setting_.keep);
+  if (shipper_ != nullptr) return std::min(NowUs(), shipper_->ArchiveClockUs()) - keep_us;
+  // A full target can keep the shipper from starting, and deleting is what makes room.
+  const std::vector<Window> windows = Windows(archive_->catalog());
+  return windows.empty() ? 0 : std::min(NowUs(), windows.back().last_us) - keep_us;
 }
 
 // The log that follows has to fit it, so it begins where nothing is on its way.
