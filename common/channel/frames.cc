@@ -15,8 +15,20 @@ namespace {
 constexpr size_t kLeastRoom = 64 << 10;
 constexpr size_t kMostSpare = 1 << 20;
 
+// Exit handlers and static destructors run after the thread's own objects are destroyed, and may
+// still use a client.
+thread_local bool is_spare_gone = false;
+
 // The buffer of the reader that rested last, for the next one of this thread.
-thread_local std::string spare;
+struct Spare {
+  ~Spare() { is_spare_gone = true; }
+  std::string buffer;
+};
+thread_local Spare spare;
+
+void SwapWithSpare(std::string* buffer) {
+  if (!is_spare_gone) buffer->swap(spare.buffer);
+}
 
 bool IsOfAppends(FrameKind kind) {
   return kind == FrameKind::kAppendRequests || kind == FrameKind::kAppendAnswers;
@@ -56,7 +68,7 @@ std::array<char, kFrameHeaderBytes> FrameHeader(FrameKind kind, size_t payload_b
 }
 
 FrameReader::Room FrameReader::MakeRoom() {
-  if (buffer_.empty()) buffer_.swap(spare);
+  if (buffer_.empty()) SwapWithSpare(&buffer_);
   if (begin_ == end_) begin_ = end_ = 0;
   if (buffer_.size() - end_ < kLeastRoom) {
     std::memmove(buffer_.data(), buffer_.data() + begin_, end_ - begin_);
@@ -71,7 +83,7 @@ FrameReader::Room FrameReader::MakeRoom() {
 void FrameReader::Rest() {
   if (is_within_frame()) return;
   begin_ = end_ = 0;
-  if (buffer_.size() <= kMostSpare) buffer_.swap(spare);
+  if (buffer_.size() <= kMostSpare) SwapWithSpare(&buffer_);
   std::string().swap(buffer_);
 }
 
