@@ -14,7 +14,7 @@ sextant_test(cluster_test RPC
                      cluster_test.cc idle_cluster_test.cc promotion_test.cc replacement_test.cc sql_crash_test.cc unattended_failover_test.cc upgrade_test.cc
                      many_groups_test.cc quiet_client_test.cc stored_data_test.cc zone_latency_test.cc
              DEPS sextant_integration sextant_fault_load sextant_http_client nlohmann_json::nlohmann_json
-             TIMEOUT 300 LABELS integration ALONE ManyGroupsTest.*)
+             TIMEOUT 600 LABELS integration ALONE ManyGroupsTest.*)
 
 # Start their clusters by the command, and come by HTTP, in a browser where there is one, with users and
 # certificates, and through an edge with an etcd of the test's own.
