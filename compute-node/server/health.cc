@@ -21,11 +21,6 @@ absl::Status CheckIsWriter(const v1::ComputeStatus& status) {
   const bool leads =
       rpc::IsOpenAs(status, RoleKind::kWriter) || rpc::IsOpenAs(status, RoleKind::kBinlogSource);
   if (!leads || status.replaced_by() != 0) return UnfitFor("the open writer", status);
-  if (status.has_blocked_pg()) {
-    return absl::UnavailableError(
-        Text("this node is the writer, but too many segments of protection group ",
-             status.blocked_pg().pg(), " are down or stalled"));
-  }
   for (const v1::PgProgress& group : status.pgs()) {
     const auto streaming = std::ranges::count_if(group.members(), [&group](const auto& member) {
       // A candidate makes up for nobody, because the old members need a quorum of their own.
@@ -36,6 +31,12 @@ absl::Status CheckIsWriter(const v1::ComputeStatus& status) {
     return absl::UnavailableError(Text("this node is the writer, but only ", streaming,
                                        " segments take redo, and a commit needs ",
                                        quorum::kWriteQuorum));
+  }
+  // The status may not list the blocked group.
+  if (status.has_blocked_pg()) {
+    return absl::UnavailableError(
+        Text("this node is the writer, but too many segments of protection group ",
+             status.blocked_pg().pg(), " are down or stalled"));
   }
   return absl::OkStatus();
 }
