@@ -20,6 +20,8 @@ bool IsAnswer(const absl::Status& status) {
 void Writer::MemberUp(MemberAddress member, const protocol::SegmentStatus& status) {
   if (is_fenced_ || NodeAt(member).empty()) return;
   Examine(member, status, /*is_connected=*/true);
+  // A later VDL would replace the one that is the proof, and the next writer would find none.
+  if (ahead_.Contains(member)) return MemberDown(member);
   Obey(member, sessions_.Up(member, status), &status);
   Told(member, status);
   AdmitCopies(member.pg);
@@ -36,6 +38,7 @@ void Writer::EpochRaised(MemberAddress member,
                          const absl::StatusOr<protocol::SegmentStatus>& reply) {
   if (is_fenced_) return;
   if (reply.ok()) Examine(member, *reply, /*is_connected=*/false);
+  if (ahead_.Contains(member)) return MemberDown(member);
   const bool is_copy = reply.ok() && admissions_.Awaits(member);
   growth_.EpochRaised(member, is_copy ? absl::UnavailableError("not admitted") : reply, volume_);
   if (!NodeAt(member).empty()) {

@@ -189,7 +189,7 @@ void CopiesRun::Await(std::string_view rule, const std::function<bool()>& is_don
   if (kind_ != Kind::kRolledBack && HasMissingMember()) {
     sim_.report.beyond_budget = 1;
   } else {
-    sim_.Violate(rule, ": ", keeper_->Describe());
+    sim_.Violate(rule, keeper_->Describe());
   }
 }
 
