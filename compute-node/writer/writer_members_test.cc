@@ -44,9 +44,14 @@ TEST(WriterMembers, TheEpochAloneIsNotEnough) {
   EXPECT_THAT(rig.raises, SizeIs(1));
   status = Ready(kMember, 40);
   status.writer = WriterId(51);  // a rival that claimed the same epoch, and lost
+  status.truncations.clear();
   rig.writer.MemberUp(kMember, status);
   rig.Take();
   EXPECT_THAT(rig.raises, SizeIs(2));
+  status.truncations = Ready(kMember, 40).truncations;  // only a winner truncates
+  rig.writer.MemberUp(kMember, status);
+  EXPECT_NE(rig.State(kMember), MemberState::kStreaming);
+  EXPECT_NE(rig.writer.halt(), "");
 }
 
 TEST(WriterMembers, AClaimThatFailsIsMadeAgainLater) {
