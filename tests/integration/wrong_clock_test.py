@@ -27,7 +27,7 @@ class WrongClockTest(ServersTest):
         super().setUp()
         (self.root / "shift").write_bytes(bytes(8))
         self.archive = str(self.root / "archive")
-        self.rows = 0
+        self.rows = self.snapshot_lsn = 0
         for name in SIX:
             self.start_storage(name)
         self.start_writer("--create-volume", "--retain-s", "3600")
@@ -65,8 +65,9 @@ class WrongClockTest(ServersTest):
         return [each["lsn"] for archive in archives for each in archive["snapshots"] if each["proved"]]
 
     def await_snapshot(self) -> None:
-        """A step of the clock makes the newest snapshot seem old."""
-        self.until(lambda: max(self.snapshots(), default=0) > self.stepped_after, True)
+        """A step of the clock makes the newest snapshot seem old. The next one may precede the next commit."""
+        self.until(lambda: max(self.snapshots(), default=0) > self.snapshot_lsn, True)
+        self.snapshot_lsn = max(self.snapshots())
 
     def step(self, seconds: int) -> None:
         self.stepped_after = self.report()["volume"]["vdl"]
@@ -90,6 +91,7 @@ class WrongClockTest(ServersTest):
         self.start_compute("reader-1", "--role", "reader", "--read-only",
                            f"--compute-node=writer={self.address['writer']}")
         self.sextant("writer", "backup", "start", "--to", self.archive, "--keep", "1d")
+        self.await_snapshot()
         right = [self.insert()]
         self.insert()
         self.assertEqual(self.report("reader-1")["clocks"]["warning"], "")
