@@ -72,16 +72,17 @@ def samples_at(addresses: list[str]) -> dict[str, list[tuple[set[str], float]]]:
 
 
 class Cluster:
-    """A secure one with a continuous archive, so that no metric is missing."""
+    """A secure one with an edge and a continuous archive, so that no metric is missing."""
 
     def __init__(self) -> None:
         self.folder = tempfile.mkdtemp(prefix="sextant-monitoring-")
         self.nodes: list[dict[str, Any]] = []
 
     def start(self) -> None:
-        self.run("cluster", "up", "--secure", "--segment-size", "64MiB")
+        self.run("cluster", "up", "--secure", "--edge", "--segment-size", "64MiB")
         with open(os.path.join(self.folder, "data/cluster.json"), encoding="utf-8") as file:
-            self.nodes = json.load(file)["nodes"]
+            manifest = json.load(file)
+        self.nodes = [*manifest["nodes"], manifest["edge"]]
         self.run("sql", "-e", "CREATE TABLE t (v TEXT)")
         os.mkdir(os.path.join(self.folder, "archive"))
         self.run("backup", "start", "--to", os.path.join(self.folder, "archive"))
