@@ -29,10 +29,10 @@ Recovery::Recovery(VolumeId volume, WriterId writer, std::vector<std::string> no
       writer_(writer),
       claimant_(writer),
       nodes_(std::move(nodes)),
-      options_(options),
-      book_(options.retry_interval),
+      options_(std::move(options)),
+      book_(options_.retry_interval),
       discovery_(volume, nodes_) {
-  SEXTANT_CHECK(options.lal > 0 && options.max_attempts > 0);
+  SEXTANT_CHECK(options_.lal > 0 && options_.max_attempts > 0);
 }
 
 const std::string& Recovery::NodeOf(MemberAddress member) const {
