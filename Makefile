@@ -41,19 +41,19 @@ test-frameworks: ## Runs the first hour with all frameworks and applications, al
 
 BENCH_TARGETS := sextant sextant-storage-node sextant-compute-node sextant-bench-floor sextant-bench-cluster sextant-bench-sql
 BENCH_OPTIONS = --build $(BUILD) $(if $(ROUNDS),--rounds $(ROUNDS)) $(if $(ONLY),--only $(ONLY)) \
-                $(if $(PROGRAMS),--programs $(PROGRAMS))
+                $(if $(PROGRAMS),--programs $(PROGRAMS)) $(if $(BASELINE),--baseline $(BASELINE))
 
 bench: ## Measures speed: one short round (3 minutes); PRESET=release, ONLY=append,sql
 	@$(MAKE) --no-print-directory build TARGETS="$(BENCH_TARGETS)"
 	@bench/suite/run.py --short $(BENCH_OPTIONS)
 
-bench-core: ## Only the commit path and uncached reads, beside PostgreSQL (9 minutes); writes bench/results. PROGRAMS=folder
+bench-core: ## Commits, uncached reads and the steady state, beside PostgreSQL (25 minutes); writes bench/results. ONLY=steady
 	@deploy/install-deps.sh --peers
 	@cmake --preset $(PRESET) >/dev/null
 	@$(MAKE) --no-print-directory build TARGETS="$(BENCH_TARGETS) sextant-bench-load"
 	@bench/suite/run.py --core $(BENCH_OPTIONS)
 
-bench-full: ## Everything, beside PostgreSQL, MariaDB and etcd (installs them; 42 minutes); writes bench/results. ROUNDS=3
+bench-full: ## Everything, beside PostgreSQL, MariaDB and etcd (installs them; 62 minutes); writes bench/results. ROUNDS=3
 	@deploy/install-deps.sh --peers
 	@cmake --preset $(PRESET) >/dev/null
 	@$(MAKE) --no-print-directory build TARGETS="$(BENCH_TARGETS) sextant-bench-load sextant-bench-relay"

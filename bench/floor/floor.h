@@ -9,6 +9,8 @@
 
 namespace sextant::bench {
 
+inline constexpr size_t kBlockBytes = 64 << 10;
+
 struct FloorResult {
   uint64_t records = 0;
   double seconds = 0;
@@ -24,10 +26,14 @@ struct FloorLoad {
 // Serves one connection after another on a loopback port, which is written to `ready_fd` as text
 // with a newline. Returns never; the process ends with its parent.
 [[noreturn]] void ServeTcpReplica(const std::string& file, int ready_fd);
+// It checksums each block of kBlockBytes, and appends it with one direct write that also syncs.
+[[noreturn]] void ServeBlockReplica(const std::string& file, int ready_fd);
 [[noreturn]] void ServeGrpcReplica(const std::string& file, int ready_fd);
 
 // Closed loop against six replicas on these ports.
 FloorResult LoadTcp(const std::vector<int>& ports, const FloorLoad& load);
+// Its depth counts blocks, and its result records.
+FloorResult LoadBlocks(const std::vector<int>& ports, const FloorLoad& load);
 FloorResult LoadGrpc(const std::vector<int>& ports, const FloorLoad& load);
 // As LoadTcp, with a process between the driver and the replicas, as Sextant has its writer.
 FloorResult LoadTcpThroughWriter(const std::vector<int>& ports, const FloorLoad& load);

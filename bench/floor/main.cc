@@ -33,18 +33,17 @@ void Measure(benchmark::State& state, const char* kind, Load load, const Options
   state.counters["p50_us"] = static_cast<double>(result.latency_ns.Percentile(0.5)) / 1e3;
   state.counters["p99_us"] = static_cast<double>(result.latency_ns.Percentile(0.99)) / 1e3;
   state.counters["per_second"] = static_cast<double>(result.records) / result.seconds;
+  state.counters["bytes_per_second"] = state.counters["per_second"] * kRecordBytes;
 }
 
 // `kind`: of the replicas.
-void Register(const char* name, const char* kind, Load load, const Options& options) {
+void Register(const char* name, const char* kind, Load load, const Options& options,
+              const std::vector<int64_t>& depths = {1, 16, 64, 256}) {
   benchmark::RegisterBenchmark(
       (std::string("floor/") + name).c_str(),
       [=](benchmark::State& state) { Measure(state, kind, load, options); })
       ->ArgName("depth")
-      ->Arg(1)
-      ->Arg(16)
-      ->Arg(64)
-      ->Arg(256)
+      ->ArgsProduct({depths})
       ->Iterations(1)
       ->UseManualTime()
       ->Unit(benchmark::kSecond);
@@ -53,6 +52,7 @@ void Register(const char* name, const char* kind, Load load, const Options& opti
 int Main(int argc, char** argv) {
   if (argc == 5 && std::string_view(argv[1]) == "--replica") {
     const int ready_fd = std::stoi(argv[4]);
+    if (std::string_view(argv[2]) == "blocks") ServeBlockReplica(argv[3], ready_fd);
     std::string_view(argv[2]) == "tcp" ? ServeTcpReplica(argv[3], ready_fd)
                                        : ServeGrpcReplica(argv[3], ready_fd);
   }
@@ -69,6 +69,7 @@ int Main(int argc, char** argv) {
   Register("tcp", "tcp", LoadTcp, options);
   Register("tcp-two-hops", "tcp", LoadTcpThroughWriter, options);
   Register("grpc", "grpc", LoadGrpc, options);
+  Register("blocks", "blocks", LoadBlocks, options, {32});
   if (!InitializeBenchmark(argv[0], app.remaining())) return 2;
   benchmark::RunSpecifiedBenchmarks();
   return 0;

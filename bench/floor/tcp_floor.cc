@@ -1,5 +1,6 @@
 // The raw floor: one TCP connection a replica, one thread each, nothing but bytes and counts.
 #include <arpa/inet.h>
+#include <fcntl.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
@@ -15,6 +16,7 @@
 #include "bench/floor/floor.h"
 #include "bench/floor/synced_file.h"
 #include "common/base/check.h"
+#include "common/base/crc32c.h"
 
 namespace sextant::bench {
 namespace {
@@ -212,6 +214,31 @@ void ServeTcpReplica(const std::string& path, int ready_fd) {
     ServeConnection(fd, &file);
     ::close(fd);
   }
+}
+
+void ServeBlockReplica(const std::string& path, int ready_fd) {
+  const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_DIRECT | O_DSYNC, 0644);
+  SEXTANT_CHECK(file >= 0) << "open " << path << ": " << std::strerror(errno);
+  const Listener listener = Listen();
+  ::dprintf(ready_fd, "%d\n", listener.port);
+  alignas(4096) static char block[kBlockBytes];
+  while (true) {
+    const int fd = Accept(listener);
+    for (uint64_t durable = 0; ::recv(fd, block, sizeof block, MSG_WAITALL) == sizeof block;) {
+      const uint32_t crc = Crc32c({block, sizeof block});
+      std::memcpy(block, &crc, sizeof crc);
+      SEXTANT_CHECK(::write(file, block, sizeof block) == sizeof block) << std::strerror(errno);
+      durable += kBlockBytes / kRecordBytes;
+      if (::send(fd, &durable, sizeof durable, MSG_NOSIGNAL) != sizeof durable) break;
+    }
+    ::close(fd);
+  }
+}
+
+FloorResult LoadBlocks(const std::vector<int>& ports, const FloorLoad& load) {
+  FloorLoad in_records = load;
+  in_records.depth *= kBlockBytes / kRecordBytes;
+  return TcpDriver(ports).Run(in_records);
 }
 
 FloorResult LoadTcp(const std::vector<int>& ports, const FloorLoad& load) {

@@ -31,7 +31,7 @@ class Client {
   Client(std::unique_ptr<Connection> connection, const LoopOptions& options, uint64_t seed)
       : connection_(std::move(connection)), options_(options), prng_(seed) {}
 
-  void Run(const std::atomic<Phase>* phase) {
+  void Run(const std::atomic<Phase>* phase, std::atomic<uint64_t>* commits) {
     for (Phase now; (now = *phase) != Phase::kStop;) {
       const std::string value = RandomValue(options_.value_bytes, &prng_);
       const std::vector<std::string> statements =
@@ -41,6 +41,7 @@ class Client {
                                   : options_.work == Work::kRead
                                       ? connection_->Read(Row())
                                       : connection_->Transact(statements);
+      if (status.ok()) commits->fetch_add(1, std::memory_order_relaxed);
       if (now != Phase::kMeasure) continue;
       if (status.ok()) {
         ++result.commits;
@@ -129,14 +130,24 @@ absl::StatusOr<LoopResult> RunClosedLoop(Target* target, const LoopOptions& opti
     clients.push_back(std::make_unique<Client>(std::move(connection), options, seed + i));
   }
   std::atomic<Phase> phase{Phase::kWarmUp};
+  std::atomic<uint64_t> commits{0};
   std::vector<std::thread> threads;
-  for (const auto& client : clients) threads.emplace_back([&] { client->Run(&phase); });
-  std::this_thread::sleep_for(std::chrono::duration<double>(options.warm_up_seconds));
+  for (const auto& client : clients) threads.emplace_back([&] { client->Run(&phase, &commits); });
+  LoopResult result;
+  auto counted = Clock::now();
+  const auto count_for = [&](double seconds) {
+    const auto end = Clock::now() + std::chrono::duration<double>(seconds);
+    while (counted + std::chrono::seconds(1) <= end) {
+      std::this_thread::sleep_until(counted += std::chrono::seconds(1));
+      result.by_second.push_back(commits.exchange(0));
+    }
+    std::this_thread::sleep_until(end);
+  };
+  count_for(options.warm_up_seconds);
   const auto begin = Clock::now();
   phase = Phase::kMeasure;
-  std::this_thread::sleep_for(std::chrono::duration<double>(options.seconds));
+  count_for(options.seconds);
   phase = Phase::kStop;
-  LoopResult result;
   result.seconds = std::chrono::duration<double>(Clock::now() - begin).count();
   for (std::thread& thread : threads) thread.join();
   for (const auto& client : clients) {

@@ -1,6 +1,8 @@
 // The closed loop: so many clients, each with one transaction under way.
 #pragma once
 
+#include <vector>
+
 #include "absl/status/statusor.h"
 #include "bench/load/target.h"
 #include "common/base/histogram.h"
@@ -30,6 +32,7 @@ struct LoopResult {
   std::string first_error;
   double seconds = 0;
   Histogram latency_ns;
+  std::vector<uint64_t> by_second;  // commits, from the start of the warm-up
 };
 
 // Fills the table, warms up, measures. An error: the system cannot be prepared or reached.

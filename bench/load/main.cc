@@ -32,6 +32,7 @@ nlohmann::json ToJson(const LoopOptions& options, const LoopResult& result) {
           {"p90_us", micros(0.9)},
           {"p99_us", micros(0.99)},
           {"max_us", static_cast<double>(result.latency_ns.max()) / 1e3},
+          {"by_second", result.by_second},
           {"errors", result.errors},
           {"first_error", result.first_error}};
 }

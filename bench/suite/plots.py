@@ -24,12 +24,12 @@ def script(output, title, x_label, y_label, log, series):
     if not drawn:
         return None
     lines = ["set terminal svg size 800,500 font 'sans,13' background rgb 'white'", f"set output '{output}'",
-             f"set title '{title}'", f"set xlabel '{x_label}'", f"set ylabel '{y_label}'", f"set logscale {log}",
-             "set grid", "set key left top", "set format y '%.0s%c'" if "per second" in y_label else "set format y '%g'"]
+             f"set title '{title}'", f"set xlabel '{x_label}'", f"set ylabel '{y_label}'", f"set logscale {log}" if log else "set yrange [0:*]",
+             "set grid", f"set key {'left' if log else 'right'} top", "set format y '%.0s%c'" if "per second" in y_label else "set format y '%g'"]
     for number, (_, values) in enumerate(drawn):
         lines += [f"$data{number} << END", *(f"{x} {y}" for x, y in values), "END"]
     lines.append("plot " + ", ".join(
-        f"$data{n} with linespoints lw 2 pt 7 ps 0.6 lc rgb '{COLOURS[n % len(COLOURS)]}' title '{name}'"
+        f"$data{n} with {'linespoints pt 7 ps 0.6' if log else 'lines'} lw 2 lc rgb '{COLOURS[n % len(COLOURS)]}' title '{name}'"
         for n, (name, _) in enumerate(drawn)))
     return "\n".join(lines) + "\n"
 
@@ -55,10 +55,24 @@ def scripts(figures):
     return {name: text for name, text in made.items() if text}
 
 
-def draw(figures, folder):
+def steady_scripts(series):
+    """{file name: gnuplot script} of the rates of steady.py over time."""
+    def over_time(file, title, lines):
+        return script(file, title, "seconds", "commits per second", "",
+                      [(label, list(enumerate(series.get(f"lasting/{load}", []), 1))) for load, label in lines.items()])
+
+    made = {file: over_time(file, title, lines) for file, title, lines in (
+        ("steady-records.svg", "Records of 256 bytes, 256 in flight",
+         {"records": "Sextant", "records-baseline": "the baseline"}),
+        ("steady-upserts.svg", "Upserts of 900 bytes, 64 clients",
+         {"upserts": "Sextant", "upserts-postgres": "PostgreSQL"}))}
+    return {name: text for name, text in made.items() if text}
+
+
+def draw(named_scripts, folder):
     """The files that were drawn, in `folder`; none where there is no gnuplot."""
     drawn = []
-    for name, text in scripts(figures).items():
+    for name, text in named_scripts.items():
         try:
             subprocess.run(["gnuplot"], input=text, text=True, cwd=folder, check=True, timeout=60, capture_output=True)
         except (OSError, subprocess.SubprocessError):

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""bench/results/README.md from full.json, core.json and memory.json: what was reached, goal by goal, and the figures behind it.
+"""bench/results/README.md from full.json, core.json, steady.json and memory.json: what was reached, goal by goal, and the figures behind it.
 
     bench/suite/report.py [FOLDER]    writes the page and the plots anew (bench/results)
 """
@@ -10,6 +10,7 @@ import sys
 
 import goals
 import plots
+import steady_report
 from figures import Figures
 from goals import number
 
@@ -106,14 +107,22 @@ def core_section(run):
             *(f"- {note}" for note in run["notes"]), *([""] if run["notes"] else [])]
 
 
-def page(run, plots, memory=None, core=None):
+def steady_section(run, folder):
+    drawn = plots.draw(plots.steady_scripts(run["series"]), folder)
+    baseline = f" The baseline is {run['baseline']}." if run["baseline"] else ""
+    return ["## The steady state", "", machine_lines(run)[0] + baseline, "",
+            steady_report.tables(Figures(run["rounds"], run["figures"]).median, number), "",
+            *(f"![{plot.removesuffix('.svg')}]({plot})" for plot in drawn), ""]
+
+
+def page(run, plots, memory=None, core=None, steady=()):
     """`core`: a run of `make bench-core`, which is shown where it is the newer one."""
     figures = Figures(run["rounds"], run["figures"])
     parts = [
         "# Speed, measured", "",
         "Made by `make bench-full`; do not edit. [bench/README.md](../README.md) says what each figure is. Ratios are medians of the",
         "rounds' ratios, each between measurements of the same round; figures are medians of the rounds.", "",
-        *machine_lines(run), "", *core_section(core if core and core["when"] >= run["when"] else run), "## Goals", "", goals.table(goals.judge(figures)), "",
+        *machine_lines(run), "", *steady, *core_section(core if core and core["when"] >= run["when"] else run), "## Goals", "", goals.table(goals.judge(figures)), "",
         *(f"![{plot.removesuffix('.svg')}]({plot})" for plot in plots), "",
         *([memory_table(memory), ""] if memory else []), *details(figures),
     ]
@@ -144,8 +153,10 @@ def write(folder):
     run = load(folder / "full.json")
     if run is None:
         return
-    drawn = plots.draw(Figures(run["rounds"], run["figures"]), folder)
-    (folder / "README.md").write_text(page(run, drawn, load(folder / "memory.json"), load(folder / "core.json")))
+    drawn = plots.draw(plots.scripts(Figures(run["rounds"], run["figures"])), folder)
+    steady = load(folder / "steady.json")
+    (folder / "README.md").write_text(page(run, drawn, load(folder / "memory.json"), load(folder / "core.json"),
+                                           steady_section(steady, folder) if steady else ()))
 
 
 if __name__ == "__main__":

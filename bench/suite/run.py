@@ -2,7 +2,7 @@
 """Measures Sextant beside the floors of this machine and its peers, and says which goals are met.
 
     make bench         one short round, without peers: the table on the terminal, figures in build/bench-out
-    make bench-core    only the commit path and uncached reads, beside PostgreSQL; writes bench/results
+    make bench-core    the commit path, uncached reads and the steady state, beside PostgreSQL; writes bench/results
     make bench-full    rounds of everything, by turns; writes bench/results
 
 Every step has a time limit; what was started is ended by its process id, also on SIGINT and SIGTERM. When the
@@ -22,11 +22,12 @@ import children
 import goals
 import machine
 import report
+import steady_report
 import steps
 from figures import Figures
 
 FULL_ROUNDS = 3
-FULL_MINUTES = 42
+FULL_MINUTES = 62
 SHORT_MINUTES = 4
 
 
@@ -36,8 +37,10 @@ def parse(arguments):
     kind.add_argument("--short", action="store_true", help="the round of `make bench`")
     kind.add_argument("--core", action="store_true", help="the rounds of `make bench-core`")
     parser.add_argument("--programs", help="measures the servers in this folder, under the build's load generators")
+    parser.add_argument("--baseline", type=lambda folder: pathlib.Path(folder).resolve(),
+                        help="also measures the steady state with the programs in this folder")
     parser.add_argument("--rounds", type=int, help=f"rounds (1 with --short, else {FULL_ROUNDS})")
-    parser.add_argument("--only", help="these steps alone, comma-separated: floor, append, sql, ...")
+    parser.add_argument("--only", help="these steps alone, comma-separated: floor, append, steady, ...")
     parser.add_argument("--minutes", type=float, help=f"leaves out what would last longer ({FULL_MINUTES})")
     parser.add_argument("--seconds", type=float, help="of each measurement, for trying things out")
     parser.add_argument("--build", default="build", help="the build that is measured")
@@ -67,6 +70,7 @@ class Suite:
     def __init__(self, options, tools):
         self.options, self.tools = options, tools
         self.figures = Figures(options.rounds)
+        self.series = {}  # by name: the commits of each second
         self.notes = []
         self.began = time.monotonic()
         self.round_number = 0
@@ -83,17 +87,22 @@ class Suite:
 
     def take(self, name, counters):
         self.figures.add(self.round_number, name, counters)
+        if name.startswith("lasting/"):
+            self.series[name] = counters["by_second"]
         shown = [f"{counter} {goals.number(counters[counter])}" for counter in
                  ("p50_us", "p99_us", "per_second", "misses", "lag_p99_ms", "recovery_ms", "us_per_page", "seconds", "sqlite3_s",
                   "cpu_s_per_GB", "cpu_percent", "replaced_s", "log_kept_MiB") if counter in counters]
         self.say(f"        {name}: {', '.join(shown)}")
 
     def wanted(self):
-        round_ = steps.Round(self.tools, self.options.times, self.take, self.note)
+        round_ = steps.Round(self.tools, self.options.times, self.take, self.note, self.options.baseline)
         all_steps = steps.core_steps_of(round_) if self.options.core else steps.steps_of(round_, self.options.short)
         if not self.options.only:
             return all_steps
         names = self.options.only.split(",")
+        if "steady" in names:
+            names.remove("steady")
+            names += [step.name for step in steps.steady_steps_of(round_)]
         unknown = set(names) - {step.name for step in all_steps}
         if unknown:
             sys.exit(f"--only {','.join(sorted(unknown))}: there are {', '.join(s.name for s in all_steps)}")
@@ -130,22 +139,33 @@ class Suite:
                          "build": self.tools.setting("CMAKE_BUILD_TYPE"), "load_average_before": self.load_before},
             "notes": self.notes,
             "figures": self.figures.values,
+            "series": self.series,
+            "baseline": self.options.baseline and children.run([self.options.baseline / "sextant", "--version"], 10).strip(),
         }
 
 
 def write(result, options):
+    """The steady state has a file of its own, so that a run of only those steps replaces nothing else."""
     options.results.mkdir(parents=True, exist_ok=True)
     figures = Figures(options.rounds, result["figures"])
-    name = f"{options.kind}.json"
-    (options.results / name).write_text(json.dumps(result, indent=1, sort_keys=True) + "\n")
+    steady = {name: counters for name, counters in figures.values.items()
+              if name.startswith("lasting/") or name == steady_report.FLOOR}
+    others = {name: counters for name, counters in figures.values.items() if name not in steady}
+    for kind, part in (("steady", {"figures": steady}), (options.kind, {"figures": others, "series": {}})):
+        if part["figures"]:
+            path = options.results / f"{kind}.json"
+            path.write_text(json.dumps(result | part, indent=1, sort_keys=True) + "\n")
+            print(f"figures: {path}", file=sys.stderr)
     if not options.short:
         report.write(options.results)
+    if steady:
+        print(steady_report.tables(figures.median, goals.number), end="\n\n")
+    if others and not options.short:
         print(goals.core_table(figures), end="\n\n")
-    if not options.core:
+    if others and not options.core:
         print(goals.table(goals.judge(figures)))
     for note in result["notes"]:
         print(f"- {note}")
-    print(f"\nfigures: {options.results / name}", file=sys.stderr)
 
 
 def main(arguments):

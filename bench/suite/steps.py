@@ -11,6 +11,7 @@ import pgbench
 import records
 import round_trips
 import scale
+import steady
 import sysbench
 from figures import failures_of, from_google_benchmark
 
@@ -40,8 +41,8 @@ def limit(step):
 class Round:
     """Runs steps and hands what they measured to `take(name, counters)`."""
 
-    def __init__(self, tools, times, take, note):
-        self.tools, self.times, self.take, self.note = tools, times, take, note
+    def __init__(self, tools, times, take, note, baseline=None):
+        self.tools, self.times, self.take, self.note, self.baseline = tools, times, take, note, baseline
 
     def google(self, binary, options, timeout):
         document = self.tools.benchmark(binary, options, timeout)
@@ -50,10 +51,11 @@ class Round:
         for failure in failures_of(document):
             self.note(f"failed: {failure}")
 
-    def floor(self, wanted):
+    def floor(self, wanted, seconds=None):
         return lambda timeout: self.google(
             "sextant-bench-floor",
-            ["--dir", self.tools.work, "--seconds", str(self.times.seconds), f"--benchmark_filter={wanted}"], timeout)
+            ["--dir", self.tools.work, "--seconds", str(seconds or self.times.seconds), f"--benchmark_filter={wanted}"],
+            timeout)
 
     def ext4_journal(self, timeout):
         """The floor and the appends once more, on a file system of their own."""
@@ -186,6 +188,20 @@ def behind_ms(at):
     return {"behind_ms": (time.monotonic() - began) * 1000}
 
 
+def steady_steps_of(round_):
+    loads = steady.Steady(round_.tools, round_.take, round_.baseline)
+    seconds = 3 * steady.third_seconds() + 10
+    return [
+        Step("steady-records", seconds, True, loads.records),
+        *([Step("steady-baseline", seconds, True, loads.baseline_records)] if round_.baseline else []),
+        Step("steady-upserts", seconds, True, loads.upserts),
+        Step("steady-postgres", seconds, True, loads.postgres_upserts),
+        Step("steady-floor", 15, True, round_.floor("^floor/blocks/", seconds=10)),
+        Step("steady-large", seconds, True, loads.large_records),
+        Step("steady-pages", seconds, True, loads.paced_pages),
+    ]
+
+
 def core_steps_of(round_):
     """What goals.CORE needs, and the floors that explain it."""
     return [
@@ -195,6 +211,7 @@ def core_steps_of(round_):
         Step("large", 125, True, round_.compare([conditions.LARGE_WITH_FILE, conditions.LARGE])),
         Step("scan", 150, True, round_.scale(lambda measured: measured.stored_pages(VOLUME_MIB))),
         Step("ext4-journal", 40, True, round_.ext4_journal),
+        *steady_steps_of(round_),
     ]
 
 
@@ -212,7 +229,7 @@ def steps_of(round_, short):
             Step("micro", 8, False, round_.micro),
         ]
     return [
-        Step("floor", 52, False, round_.floor("floor/")),
+        Step("floor", 52, False, round_.floor("floor/(tcp|grpc)")),
         Step("append", 22, False, round_.cluster("^append/")),
         Step("records", 50, False, records.Records(round_.tools, round_.take, round_.times.seconds).run),
         Step("sextant", 70, False, round_.sextant),
@@ -234,4 +251,5 @@ def steps_of(round_, short):
         Step("micro", 10, True, round_.micro),
         Step("volume", 240, True, round_.scale(lambda measured: measured.volume(VOLUME_MIB))),
         Step("recovery", 150, True, round_.cluster("^recovery/")),
+        *steady_steps_of(round_),
     ]

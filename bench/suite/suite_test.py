@@ -9,6 +9,8 @@ import goals
 import memory
 import report
 import round_trips
+import steady
+import steady_report
 import sysbench
 
 
@@ -123,6 +125,23 @@ class ReportTest(unittest.TestCase):
         text = report.page(run, plots=[])
         self.assertIn("not measured", text)
         self.assertIn("etcd: left out", text)
+
+
+class SteadyTest(unittest.TestCase):
+    def test_the_last_third_counts(self):
+        found = steady.rate_figures([5] + [100] * 19 + [60] * 20 + [50] * 19 + [10])
+        self.assertEqual((found["per_second"], found["slowest_per_second"], found["first_per_second"]), (48, 10, 90.5))
+
+    def test_a_growing_log_shows(self):
+        self.assertEqual(steady.level_figures("log", [mebibytes << 20 for mebibytes in range(1, 10)]),
+                         {"log_before_MiB": 6, "log_MiB": 9})
+
+    def test_goals_are_judged_in_the_direction_of_their_aim(self):
+        made = run_of({"lasting/records": {"per_second": [60] * 3, "first_per_second": [100] * 3,
+                                           "written_per_byte": [3.1] * 3},
+                       "lasting/paced-pages": {"p99_us": [15000] * 3}})
+        outcomes = [goal.outcome(goal.measured(made.median)) for goal in steady_report.GOALS]
+        self.assertEqual(outcomes[:3] + outcomes[-1:], ["must met", "not measured", "**missed**", "aim met"])
 
 
 class MemoryTest(unittest.TestCase):
