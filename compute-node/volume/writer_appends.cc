@@ -19,6 +19,9 @@ namespace {
 // The approximate cost of a record beside its payload, for back-pressure and the size limit.
 constexpr uint64_t kRecordOverheadBytes = 48;
 
+// A page gets a full image after so many deltas that the image adds this much to each of them.
+constexpr size_t kImageBytesPerDelta = 4;
+
 // The pages of one step under the mutex: about a millisecond of work.
 constexpr size_t kPartPages = 256;
 constexpr absl::Duration kPartPause = absl::Microseconds(100);
@@ -91,16 +94,16 @@ absl::StatusOr<WriterAppends::Prepared> WriterAppends::Prepare(
 bool WriterAppends::IsNewest(PageNo page, Lsn lsn) const {
   const WriterState::Lock lock = state_.lock();
   const auto newest = written_.find(page);
-  return newest == written_.end() || newest->second == lsn;
+  return newest == written_.end() || newest->second.lsn == lsn;
 }
 
 absl::Status WriterAppends::CheckFirstPart(const Prepared& mtr) const {
   for (const PageWrite& write : mtr.writes) {
     const auto newest = written_.find(write.page);
-    if (newest != written_.end() && newest->second != write.base->lsn) {
-      return absl::AbortedError(Text("page ", write.page, " was changed at lsn ", newest->second,
-                                     " after it was read at lsn ", write.base->lsn,
-                                     ": start over"));
+    if (newest != written_.end() && newest->second.lsn != write.base->lsn) {
+      return absl::AbortedError(Text("page ", write.page, " was changed at lsn ",
+                                     newest->second.lsn, " after it was read at lsn ",
+                                     write.base->lsn, ": start over"));
     }
   }
   RETURN_IF_ERROR(state_.writer().CheckAppend(mtr.bytes, mtr.pages));
@@ -113,10 +116,19 @@ absl::Status WriterAppends::CheckLaterPart() const {
   return state_.writer().is_fenced() ? state_.error() : absl::OkStatus();
 }
 
+// A storage node makes a page from its last full image, so this bounds the time of a read.
+void WriterAppends::BoundDeltas(const page::PageImage& after, page::PageChange* change) {
+  uint32_t& deltas = written_[change->page].deltas;
+  if (!change->is_full_image && ++deltas < after.bytes.size() / kImageBytesPerDelta) return;
+  if (!std::exchange(change->is_full_image, true)) change->payload = after.bytes;
+  deltas = 0;
+}
+
 void WriterAppends::AppendPart(Prepared* mtr, size_t begin, size_t end) {
   Writer& writer = state_.writer();
   const bool is_last = end == mtr->changes.size();
   const Lsn prev_lsn = writer.head();
+  for (size_t i = begin; i < end; ++i) BoundDeltas(*mtr->images[i], &mtr->changes[i]);
   protocol::DurableStep time;
   if (is_last) time = history_.Stamp(mtr->images.back()->bytes, &mtr->changes.back());
   const Writer::Appended appended =
@@ -124,7 +136,7 @@ void WriterAppends::AppendPart(Prepared* mtr, size_t begin, size_t end) {
   for (size_t i = begin; i < end; ++i) {
     const Lsn lsn = appended.first_lsn + (i - begin);
     mtr->images[i]->lsn = lsn;
-    written_[mtr->pages[i]] = lsn;
+    written_[mtr->pages[i]].lsn = lsn;
     cache_.Publish(mtr->pages[i], std::move(mtr->images[i]));
   }
   if (begin == 0) mtr->first_lsn = appended.first_lsn;

@@ -44,11 +44,16 @@ class WriterAppends {
 
  private:
   struct Prepared;
+  struct Written {
+    Lsn lsn;
+    uint32_t deltas = 0;  // since the last full image
+  };
 
   absl::StatusOr<Prepared> Prepare(std::vector<PageWrite> writes) const;
   // With the mutex.
   absl::Status CheckFirstPart(const Prepared& mtr) const;
   absl::Status CheckLaterPart() const;
+  void BoundDeltas(const page::PageImage& after, page::PageChange* change);
   void AppendPart(Prepared* mtr, size_t begin, size_t end);
   void JoinGroup(uint64_t bytes, size_t waiting);
   void ArmGroupTimer(Instant now);
@@ -63,7 +68,7 @@ class WriterAppends {
   bool has_group_timer_ = false;
   // The newest LSN of every page written since the opening. The base of a write must have it. A
   // page that is not listed is as recovery left it.
-  absl::flat_hash_map<PageNo, Lsn> written_;
+  absl::flat_hash_map<PageNo, Written> written_;
   bool is_between_parts_ = false;  // of a large mini-transaction
   StampReader copied_stamps_;      // on a mirror
 };

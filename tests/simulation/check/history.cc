@@ -21,7 +21,9 @@ bool History::IsTrue(const log::RecordHeader& header, std::string_view payload) 
   if (header.is_cpl) page::RemoveTimeStamp(known->image.size(), &plain, &is_full_image);
   // A stamp turns the empty image of a freed page into one of zeros.
   if (header.is_cpl && known->payload.empty() && plain == known->image) plain.clear();
-  if (known->payload != plain) return false;
+  // The writer replaces a delta by the whole page now and then.
+  const bool is_whole_page = is_full_image && plain == known->image;
+  if (known->payload != plain && !is_whole_page) return false;
   return has_regions ? known->epoch <= header.epoch : known->epoch == header.epoch;
 }
 

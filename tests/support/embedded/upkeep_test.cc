@@ -5,6 +5,7 @@
 #include "common/base/prng.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "storage-node/segment/page_fold.h"
 #include "tests/support/await.h"
 #include "tests/support/embedded/embedded_cluster.h"
 #include "tests/support/embedded/embedded_testing.h"
@@ -110,6 +111,41 @@ TEST_F(UpkeepTest, LogsLevelOffAndReadersSeeWhatTheySaw) {
   auto view = volume().OpenView(volume().vdl());
   ASSERT_OK(view);
   for (const auto& [page, bytes] : contents_) EXPECT_EQ(PageAt(**view, PageNo(page)), bytes);
+}
+
+// An open view keeps the whole log, as the retention does. Each commit's only record has its time.
+TEST_F(UpkeepTest, ABusyPageGetsAFullImageAfterSoManyDeltas) {
+  constexpr uint64_t kCommits = 5000, kMostRecords = 1024;
+  Start();
+  auto held = volume().OpenView(volume().vdl());
+  ASSERT_OK(held);
+  std::string expected;
+  for (uint64_t i = 0; i < kCommits; ++i) {
+    const auto view = volume().OpenView(volume().head());
+    ASSERT_OK(view);
+    const auto base = volume().ReadPage(**view, PageNo(3));
+    ASSERT_OK(base);
+    expected = (*base)->bytes;
+    ++expected[i * 37 % expected.size()];
+    ASSERT_OK(volume().Append({{PageNo(3), *base, expected}}));
+  }
+  ASSERT_OK(volume().Drain(kLong));
+  const auto redo = volume().ReadLog(PgId(0), (*held)->read_point(), volume().vdl(), 1 << 20);
+  ASSERT_OK(redo);
+  ASSERT_EQ(redo->records.size(), kCommits);
+  uint64_t deltas = 0, images = 0;
+  for (const log::RedoRecord& record : redo->records) {
+    const bool is_image = storage::ReplacesPage({record.header, record.payload}, expected.size());
+    images += is_image ? 1 : 0;
+    deltas = is_image ? 0 : deltas + 1;
+    ASSERT_LT(deltas, kMostRecords);
+  }
+  EXPECT_EQ(images, kCommits / kMostRecords);
+  held->reset();
+  ASSERT_OK(cluster_->StartWriter(kLong));  // its cache is empty
+  const auto view = volume().OpenView(volume().vdl());
+  ASSERT_OK(view);
+  EXPECT_EQ(PageAt(**view, PageNo(3)), expected);
 }
 
 }  // namespace
