@@ -82,8 +82,8 @@ absl::Status RollingRestart::StartAgain(const NodeState& node,
   if (!RefusesJournal(View(started.message()))) return started;
   RETURN_IF_ERROR(cluster_.StartAsBefore(node.name, timeout_, settings));
   return absl::FailedPreconditionError(
-      "it did not empty its journal when it stopped, and runs its previous programs again: raise "
-      "--timeout-ms, or free space on its disk");
+      "it did not empty its journal when it stopped, and runs its previous programs again: wait "
+      "until its log is collected, raise --timeout-ms, or free space on its disk");
 }
 
 absl::StatusOr<WriterAnswer> AwaitLeader(const std::vector<std::string>& addresses,

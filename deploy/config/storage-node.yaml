@@ -24,8 +24,8 @@ peer:
 # disk-reserve: 64MiB         # refuses writes when less than this would stay free
 # block-cache: 64MiB
 # collect-log: 8MiB           # collects a segment's log when that gives back so much
-# upkeep-rate: 64MiB          # a second, in the background
+# upkeep-rate: 0              # a fixed limit for collection, per second; with 0 it follows the load
 # max-wal: 256MiB             # bounds the write-ahead log, and with it the time to open
-# journal-size: 256MiB        # holds the newest log; 0 writes every commit to RocksDB
+# journal-size: 4GiB          # holds the uncollected log; 0 writes every commit to RocksDB
 # log-level: info             # trace, debug, info, warn, error, off
 log-format: json

@@ -10,15 +10,23 @@
 
 namespace sextant::storage {
 
-CollectRound::CollectRound(CollectPlan plan, size_t pages_per_step)
-    : plan_(std::move(plan)), pages_per_step_(std::max<size_t>(pages_per_step, 1)) {
+CollectRound::CollectRound(CollectPlan plan, size_t pages_per_pass, size_t pages_per_step)
+    : plan_(std::move(plan)),
+      pages_per_pass_(std::max<size_t>(pages_per_pass, 1)),
+      pages_per_step_(std::max<size_t>(pages_per_step, 1)) {
   made_.reserve(plan_.pages.size());
   if (plan_.pages.empty()) step_ = Step::kMoveLogStart;
 }
 
 std::span<const PageNo> CollectRound::pages() const {
   const auto rest = std::span(plan_.pages).subspan(made_.size());
-  return rest.first(std::min(rest.size(), pages_per_step_));
+  return rest.first(std::min(rest.size(), pages_per_pass_));
+}
+
+uint64_t CollectRound::bytes_done() const {
+  // After the log's start has moved, the segment no longer counts these bytes.
+  if (step_ > Step::kMoveLogStart || plan_.pages.empty()) return 0;
+  return plan_.bytes / plan_.pages.size() * made_.size();
 }
 
 const std::vector<PageVersion>& CollectRound::AllVersions() const {

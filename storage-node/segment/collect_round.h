@@ -32,7 +32,8 @@ class CollectRound {
     kFinished,
   };
 
-  CollectRound(CollectPlan plan, size_t pages_per_step);
+  // kMakeVersions takes `pages_per_pass` at a time, because it reads the log once for them.
+  CollectRound(CollectPlan plan, size_t pages_per_pass, size_t pages_per_step);
 
   Step step() const { return step_; }
   // Of the step, ascending.
@@ -41,6 +42,9 @@ class CollectRound {
   Lsn through() const { return plan_.through; }
   LogStart to() const { return {.lsn = plan_.through}; }
   size_t page_count() const { return plan_.pages.size(); }
+  // Of the log that goes, and the part of it that corresponds to the versions made so far.
+  uint64_t bytes() const { return plan_.bytes; }
+  uint64_t bytes_done() const;
 
   // Once for each of pages(), in their order: the version made is of this LSN, and `has_older`
   // unless the page is known to have had no stored version. ABORTED: it cannot be one as of
@@ -57,7 +61,7 @@ class CollectRound {
   void NextVersions(Step then);
 
   CollectPlan plan_;
-  size_t pages_per_step_;
+  size_t pages_per_pass_, pages_per_step_;
   Step step_ = Step::kMakeVersions;
   size_t at_ = 0;                       // in AllVersions()
   std::vector<PageVersion> made_;       // in the plan's order

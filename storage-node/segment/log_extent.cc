@@ -1,6 +1,8 @@
 // See log_extent.h.
 #include "storage-node/segment/log_extent.h"
 
+#include <algorithm>
+
 #include "common/base/check.h"
 
 namespace sextant::storage {
@@ -35,6 +37,15 @@ bool LogExtent::ReachesBelow(Lsn lsn, uint32_t Stored::*amount, uint64_t wanted)
     sum += batch.*amount;
   }
   return sum >= wanted;
+}
+
+LogExtent::Prefix LogExtent::Below(Lsn lsn, uint64_t most_bytes) const {
+  Prefix prefix;
+  for (const Stored& batch : stored_) {
+    if (prefix.bytes >= most_bytes || batch.last_lsn > lsn) break;
+    prefix = {prefix.bytes + batch.bytes, std::max(prefix.last_lsn, batch.last_lsn)};
+  }
+  return prefix;
 }
 
 void LogExtent::DropBefore(LogPosition first) {

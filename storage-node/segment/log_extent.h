@@ -30,6 +30,12 @@ class LogExtent {
   bool HoldsBelow(Lsn lsn, uint64_t bytes) const;
   // Whether it holds `pages` or more records that free their page.
   bool FreesBelow(Lsn lsn, uint64_t pages) const;
+  // The first positions that hold nothing above `lsn`, up to the one that reaches `most_bytes`.
+  struct Prefix {
+    uint64_t bytes = 0;
+    Lsn last_lsn;  // the highest in them
+  };
+  Prefix Below(Lsn lsn, uint64_t most_bytes = UINT64_MAX) const;
   // Forgets the positions before `first`.
   void DropBefore(LogPosition first);
 

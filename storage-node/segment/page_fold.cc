@@ -3,10 +3,24 @@
 
 #include <utility>
 
+#include "common/base/coding.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 
 namespace sextant::storage {
+
+bool ReplacesPage(const log::RecordView& record, uint32_t page_bytes) {
+  if (record.header.is_full_image) return true;
+  if (record.payload.size() <= page_bytes) return false;
+  uint64_t covered = 0;
+  for (std::string_view rest = record.payload; !rest.empty();) {
+    uint64_t gap = 0;
+    std::string_view bytes;
+    if (!GetVarint(&rest, &gap) || gap != 0 || !GetSized(&rest, &bytes)) return false;
+    covered += bytes.size();
+  }
+  return covered == page_bytes;
+}
 
 absl::StatusOr<PageFold> PageFold::Start(PageNo page, uint32_t page_bytes,
                                          std::optional<page::PageImage> base) {
@@ -27,7 +41,7 @@ absl::Status PageFold::Apply(const log::RecordView& record) {
         Text("page ", page_, ": lsn ", header.lsn, " is a record of page ", header.page));
   }
   if (header.lsn <= image_.lsn) return absl::OkStatus();
-  if (!header.is_full_image && header.prev_page_lsn != image_.lsn) {
+  if (header.prev_page_lsn != image_.lsn && !ReplacesPage(record, image_.bytes.size())) {
     return absl::DataLossError(Text("page ", page_, ": page chain broken, lsn ", header.lsn,
                                     " is based on ", header.prev_page_lsn,
                                     ", but the page is at lsn ", image_.lsn));

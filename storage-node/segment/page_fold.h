@@ -17,6 +17,10 @@
 
 namespace sextant::storage {
 
+// Whether the record sets every byte of its page, so that no earlier one is needed. A full image
+// that carries the time of its commit is a delta over the whole page (common/page/time_stamp.h).
+bool ReplacesPage(const log::RecordView& record, uint32_t page_bytes);
+
 class PageFold {
  public:
   // Starts from `base`, or from zeros at Lsn{0}. DATA_LOSS: the base is not `page_bytes` long.

@@ -252,6 +252,21 @@ TEST(PageFold, ABrokenChainIsDataLossAndLeavesTheFoldAsItWas) {
   EXPECT_EQ(fold->lsn(), Lsn(9));
 }
 
+TEST(PageFold, OnlyRangesOverTheWholePageNeedNoBase) {
+  const std::string page(kPageBytes, 'y');
+  const std::string_view bytes = page;
+  auto fold = PageFold::Start(kPage, kPageBytes, std::nullopt);
+  ASSERT_TRUE(fold.ok());
+  log::RedoRecord record = Redo(9, 0, {.prev_page = 7});
+  record.payload = page::EncodeRanges({{0, bytes.substr(0, 3)}, {4, bytes.substr(4)}});
+  EXPECT_EQ(fold->Apply(ViewOf(record)).code(), absl::StatusCode::kDataLoss) << "a gap";
+  record.payload = page::EncodeRanges({{0, bytes.substr(0, 3)}, {3, bytes.substr(4)}});
+  EXPECT_EQ(fold->Apply(ViewOf(record)).code(), absl::StatusCode::kDataLoss) << "one byte short";
+  record.payload = page::EncodeRanges({{0, bytes.substr(0, 3)}, {3, bytes.substr(3)}});
+  EXPECT_TRUE(fold->Apply(ViewOf(record)).ok());
+  EXPECT_EQ(std::move(*fold).Take().bytes, page);
+}
+
 TEST(PageFold, RefusesABaseOfAnotherSize) {
   EXPECT_EQ(PageFold::Start(kPage, kPageBytes, page::PageImage{Lsn(1), "short"}).status().code(),
             absl::StatusCode::kDataLoss);

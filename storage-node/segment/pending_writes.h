@@ -30,6 +30,7 @@ struct BatchRecord {
   log::RecordHeader header;
   uint32_t offset = 0;  // from the start of the batch
   uint32_t size = 0;
+  bool replaces_page = false;  // ReplacesPage
 };
 
 // A batch to be stored, and those of its records that the segment wants.

@@ -7,6 +7,7 @@
 #include "common/base/check.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "storage-node/segment/page_fold.h"
 
 namespace sextant::storage {
 namespace {
@@ -144,7 +145,8 @@ std::vector<BatchRecord> Segment::WantedRecords(const log::BatchView& view) cons
   for (const log::BatchView::Entry& entry : view.entries) {
     const log::RecordHeader& header = entry.record.header;
     if (!log_.Wants(header.lsn) || fence_.Annuls(header.lsn, header.epoch)) continue;
-    wanted.push_back({header, entry.offset, entry.size});
+    wanted.push_back({header, entry.offset, entry.size,
+                      ReplacesPage(entry.record, state_.descriptor.geometry.page_bytes)});
   }
   return wanted;
 }
@@ -393,7 +395,7 @@ void Segment::ApplyBatch(const PendingBatch& batch) {
     const bool is_indexed = log_.IsDamaged(header.lsn);  // here again, sound
     log_.Insert({header.lsn, batch.position, record.offset, record.size}, header.prev_pg_lsn,
                 header.epoch);
-    if (!is_indexed) pages_.Add(header.page, header.lsn, header.is_full_image);
+    if (!is_indexed) pages_.Add(header.page, header.lsn, record.replaces_page);
   }
 }
 

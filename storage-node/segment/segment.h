@@ -98,10 +98,15 @@ struct CollectOptions {
   uint64_t min_bytes = 8ull << 20;
   // And takes no more than so many records, so that no step takes long.
   uint64_t max_records = 1 << 20;
-  // One step of a round works on pages of this size together.
+  // Nor much more log than this, whose space comes back only at its end.
+  uint64_t max_bytes = 128ull << 20;
+  // Pages of this size are made together, from one reading of the round's log.
+  uint64_t pass_bytes = 16ull << 20;
+  // Each other step of a round works on pages of this size.
   uint64_t step_bytes = 1 << 20;
-  // A round that would write more bytes of pages than it frees of log waits for more log, up to
-  // this multiple of min_bytes. More records then share each page that it writes.
+  // A round waits until it frees so many times as much log as it writes pages, but for no more
+  // than `max_postponement` times min_bytes. More records then share each page that it writes.
+  uint64_t log_per_page_byte = 1;
   uint64_t max_postponement = 4;
   // Records that free pages take a few bytes. A round is also worth it if those pages are as large
   // as the log that it waits for, or have this size.
@@ -113,6 +118,7 @@ struct CollectOptions {
 struct CollectPlan {
   Lsn through;
   std::vector<PageNo> pages;
+  uint64_t bytes = 0;  // of the log that goes
 };
 
 // Which pages a peer that copies this segment may be given next.
@@ -186,6 +192,8 @@ class Segment {
   // waited for holds, what nobody reads below any more, and what is durable for the volume. Never
   // while the segment may lack what it held.
   std::optional<CollectPlan> PlanCollect(const CollectOptions& options) const;
+  // The bytes of log that could be collected, beyond those for which a round waits.
+  uint64_t CollectBacklog(const CollectOptions& options) const;
   // What makes the version of `page` as of `through`, for somebody who holds it as of `base`.
   PageReadPlan PlanVersion(PageNo page, Lsn through, Lsn base) const;
   // At most `limit` pages of the log's. UNAVAILABLE: not complete through the VDL it was told.
@@ -240,6 +248,8 @@ class Segment {
   std::string Name() const;
 
   // segment_log_start.cc: the beginning of the log
+  Lsn CollectLimit() const;
+  uint64_t BytesWorthARound(const CollectOptions& options) const;
   absl::Status CheckLogStart(const LogStart& to) const;
   void HandOutLogStart(SegmentOutput* out);
   void ApplyLogStart();

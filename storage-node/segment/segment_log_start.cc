@@ -7,22 +7,31 @@
 #include "storage-node/segment/segment.h"
 
 namespace sextant::storage {
-namespace {
-
-uint64_t BytesWorthARound(const CollectOptions& options, uint64_t bytes_of_pages) {
-  // Also keeps the product below from overflowing.
-  if (bytes_of_pages <= options.min_bytes) return options.min_bytes;
-  return std::min(bytes_of_pages, options.min_bytes * options.max_postponement);
-}
-
-}  // namespace
 
 Lsn Segment::read_floor() const {
   return std::max({told_.pgmrpl, log_.start(), state_.read_floor});
 }
 
+Lsn Segment::CollectLimit() const {
+  return std::min({told_.pgmrpl, told_.held_by_all, told_.pg_lsn_at_vdl});
+}
+
+uint64_t Segment::BytesWorthARound(const CollectOptions& options) const {
+  const uint64_t bytes =
+      pages_.page_count() * state_.descriptor.geometry.page_bytes * options.log_per_page_byte;
+  // Also keeps the product below from overflowing.
+  if (bytes <= options.min_bytes) return options.min_bytes;
+  return std::min(bytes, options.min_bytes * options.max_postponement);
+}
+
+uint64_t Segment::CollectBacklog(const CollectOptions& options) const {
+  const uint64_t awaited = BytesWorthARound(options);
+  if (extent_.bytes() <= awaited || MayLackWhatItHeld()) return 0;
+  return std::max(extent_.Below(log_.LastAtOrBelow(CollectLimit())).bytes, awaited) - awaited;
+}
+
 std::optional<CollectPlan> Segment::PlanCollect(const CollectOptions& options) const {
-  const Lsn limit = std::min({told_.pgmrpl, told_.held_by_all, told_.pg_lsn_at_vdl});
+  const Lsn limit = CollectLimit();
   // Pages that a rebuild copied are as of its read floor, and none can be made as of less: a round
   // takes in all that lies below, however much that is.
   const Lsn least = log_.LastAtOrBelow(state_.read_floor);
@@ -35,13 +44,16 @@ std::optional<CollectPlan> Segment::PlanCollect(const CollectOptions& options) c
   // follow.
   const Lsn last = log_.LastAtOrBelow(limit);
   const uint64_t page_bytes = state_.descriptor.geometry.page_bytes;
-  const uint64_t wanted = through == last
-                              ? BytesWorthARound(options, pages_.page_count() * page_bytes)
-                              : options.min_bytes;
+  const uint64_t wanted = through == last ? BytesWorthARound(options) : options.min_bytes;
   const uint64_t frees =
       std::max<uint64_t>(std::min(wanted, options.enough_freed_bytes) / page_bytes, 1);
   if (!extent_.HoldsBelow(last, wanted) && !extent_.FreesBelow(last, frees)) return std::nullopt;
-  return CollectPlan{.through = through, .pages = pages_.PagesThrough(through)};
+  const uint64_t most = std::max(options.max_bytes, wanted);
+  const LogExtent::Prefix prefix = extent_.Below(through, most);
+  const Lsn cut = log_.LastAtOrBelow(prefix.last_lsn);
+  const bool is_cut = prefix.bytes >= most && cut > std::max(log_.start(), least);
+  const Lsn end = is_cut ? cut : through;
+  return CollectPlan{.through = end, .pages = pages_.PagesThrough(end), .bytes = prefix.bytes};
 }
 
 absl::Status Segment::CheckLogStart(const LogStart& to) const {

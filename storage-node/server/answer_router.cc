@@ -7,9 +7,10 @@ namespace sextant::storage {
 
 using Lock = std::lock_guard<std::mutex>;
 
-ReplyToken AnswerRouter::AddStream(StorageNode::AckSink sink) {
+ReplyToken AnswerRouter::AddStream(StorageNode::AckSink sink, bool is_paced) {
   auto stream = std::make_shared<Stream>();
   stream->sink = std::move(sink);
+  stream->is_paced = is_paced;
   Lock lock(mutex_);
   last_token_ = last_token_.Next();
   streams_.emplace(last_token_, std::move(stream));
@@ -53,9 +54,23 @@ void AnswerRouter::DeliverAcks(std::vector<SegmentOutput::Ack> acks) {
   for (auto& [token, its_acks] : by_stream) {
     const std::shared_ptr<Stream> stream = FindStream(token);
     if (stream == nullptr) continue;
+    const absl::Duration delay = stream->is_paced ? scheduler_.TakeAckDelay() : absl::Duration();
     Lock lock(stream->mutex);
-    if (!stream->is_closed) stream->sink(std::move(its_acks));
+    if (stream->is_closed) continue;
+    if (delay == absl::ZeroDuration() && stream->delayed.empty()) {
+      stream->sink(std::move(its_acks));
+    } else {
+      stream->delayed.push_back(std::move(its_acks));
+      timers_.After(delay, [stream] { DeliverOldest(stream.get()); });
+    }
   }
+}
+
+// A later timer may be due first. The writer must still see no SCL fall.
+void AnswerRouter::DeliverOldest(Stream* stream) {
+  Lock lock(stream->mutex);
+  if (!stream->is_closed) stream->sink(std::move(stream->delayed.front()));
+  stream->delayed.pop_front();
 }
 
 void AnswerRouter::DeliverRaise(SegmentOutput::EpochReply reply) {

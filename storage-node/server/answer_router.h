@@ -4,6 +4,7 @@
 // thread. Internal to server/.
 #pragma once
 
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -11,6 +12,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "common/run/timer_queue.h"
 #include "storage-node/segment/segment.h"
 #include "storage-node/server/storage_node.h"
 
@@ -20,7 +22,11 @@ class AnswerRouter {
  public:
   using RaiseDone = std::function<void(absl::StatusOr<protocol::SegmentStatus>)>;
 
-  ReplyToken AddStream(StorageNode::AckSink sink);
+  // `scheduler` outlives the router.
+  explicit AnswerRouter(Scheduler* scheduler) : scheduler_(*scheduler) {}
+
+  // `is_paced`: its acknowledgements wait for as long as the scheduler says, and keep their order.
+  ReplyToken AddStream(StorageNode::AckSink sink, bool is_paced);
   // Returns once no call of the sink is under way; there is none afterwards.
   void RemoveStream(ReplyToken token);
   ReplyToken AddRaise(RaiseDone done);
@@ -38,15 +44,20 @@ class AnswerRouter {
   struct Stream {
     std::mutex mutex;  // held while the sink runs
     StorageNode::AckSink sink;
+    bool is_paced = false;
     bool is_closed = false;
+    std::deque<std::vector<protocol::AppendAck>> delayed;  // each has a timer
   };
+  static void DeliverOldest(Stream* stream);
   std::shared_ptr<Stream> FindStream(ReplyToken token);
 
+  Scheduler& scheduler_;
   std::mutex mutex_;
   ReplyToken last_token_;
   std::map<ReplyToken, std::shared_ptr<Stream>> streams_;
   std::map<ReplyToken, RaiseDone> raises_;
   std::map<ReplyToken, LogStartDone> log_starts_;
+  run::TimerQueue timers_;
 };
 
 }  // namespace sextant::storage

@@ -23,6 +23,13 @@ constexpr absl::Duration kRestAfterFailure = absl::Seconds(10);
 constexpr size_t kSegmentsPerSearch = 64;
 constexpr absl::Duration kRestPerSearch = absl::Milliseconds(10);
 
+// Measuring the backlog visits every segment.
+constexpr absl::Duration kBacklogInterval = absl::Milliseconds(100);
+
+// On a small disk, the log for which rounds wait takes space that the database may need.
+constexpr uint64_t kRoomForLongWaits = 1ull << 30;
+constexpr uint64_t kShortPostponement = 4;
+
 // Versions are written before the log that they replace goes. Where room is short a round is small
 // enough to come to its end, and worth it for little.
 constexpr uint64_t kShortOfRoom = 64ull << 20;
@@ -33,6 +40,8 @@ constexpr uint64_t kIdleRecords = 256;
 constexpr uint64_t kFreedBytesWhenIdle = 1ull << 20;
 
 CollectOptions ForRoom(CollectOptions options, uint64_t room, uint32_t page_bytes) {
+  if (room >= kRoomForLongWaits) return options;
+  options.max_postponement = std::min(options.max_postponement, kShortPostponement);
   if (room >= kShortOfRoom) return options;
   options.max_records = std::min(options.max_records, kBytesOfShortRound / page_bytes);
   options.min_bytes = std::min(options.min_bytes, kBytesOfShortRound / 16);
@@ -43,25 +52,44 @@ CollectOptions ForRoom(CollectOptions options, uint64_t room, uint32_t page_byte
 }  // namespace
 
 CollectTask::CollectTask(CollectOptions options, absl::Duration idle_after, SegmentStore* store,
-                         SegmentReader* reader, NodeCounters* counters, Outside outside)
+                         SegmentReader* reader, Scheduler* scheduler, NodeCounters* counters,
+                         Outside outside)
     : options_(options),
       idle_after_(idle_after),
       store_(store),
       reader_(reader),
+      scheduler_(scheduler),
       counters_(counters),
       outside_(std::move(outside)) {}
 
-UpkeepTask::Step CollectTask::Work(Instant now) {
-  if (round_.has_value() && slot_->is_dropped) round_.reset();
+UpkeepTask::Step CollectTask::Work(Instant now, Shift* shift) {
+  if (round_.has_value() && slot_->is_dropped) EndRound();
   if (!round_.has_value()) Begin(now);
-  if (!round_.has_value()) return {.is_idle = true};
-  const absl::StatusOr<uint64_t> bytes = Carry();
+  if (!round_.has_value()) {
+    // Also after a failure: slower writers would not help a node that cannot collect.
+    scheduler_->SetBacklog(0, store_->RoomLeft());
+    return {.is_idle = true};
+  }
+  if (now >= next_measurement_) MeasureBacklog(now);
+  const absl::StatusOr<uint64_t> bytes = Carry(shift);
+  worked_ += rpc::SteadyNow() - now - shift->rested();
   if (!bytes.ok()) {
     Failed(bytes.status(), now);
     return {.is_idle = true};
   }
   if (round_->step() == CollectRound::Step::kFinished) Finished();
   return {.bytes = *bytes};
+}
+
+// The round's progress counts, or the backlog would fall in large steps and the pace with it.
+void CollectTask::MeasureBacklog(Instant now) {
+  next_measurement_ = now + kBacklogInterval;
+  uint64_t backlog = 0;
+  for (SegmentSlot* slot : outside_.slots()) {
+    std::lock_guard<std::mutex> lock(slot->mutex);
+    backlog += slot->segment.CollectBacklog(options_);
+  }
+  scheduler_->SetBacklog(backlog - std::min(backlog, round_->bytes_done()), store_->RoomLeft());
 }
 
 // The log for which a round waits might not come, and erased pages would keep their space.
@@ -94,22 +122,23 @@ void CollectTask::Begin(Instant now) {
     last_ = slot->id;
     slot_ = slot;
     erased_ = 0;
-    round_.emplace(*std::move(plan), options_.step_bytes / slot->page_bytes);
+    worked_ = absl::ZeroDuration();
+    const size_t pages_per_pass = options_.pass_bytes / slot->page_bytes;
+    round_.emplace(*std::move(plan), pages_per_pass, options_.step_bytes / slot->page_bytes);
+    // A run becomes a file, so short ones would make too many.
+    writer_.emplace(store_, slot->id, /*least_run_pages=*/pages_per_pass / 2 + 1);
     return;
   }
   rests_until_ = now + kRestPerSearch * (slots.size() / kSegmentsPerSearch);
 }
 
-absl::StatusOr<uint64_t> CollectTask::Carry() {
+absl::StatusOr<uint64_t> CollectTask::Carry(Shift* shift) {
   CollectRound& round = *round_;
   switch (round.step()) {
     case CollectRound::Step::kMakeVersions:
-      return MakeVersions();
+      return MakeVersions(shift);
     case CollectRound::Step::kFlush:
-      if (absl::Status status = store_->FlushPages(); !status.ok()) {
-        outside_.on_write_error(status);
-        return status;
-      }
+      RETURN_IF_ERROR(Written(writer_->Flush()));
       round.Done();
       return 0;
     case CollectRound::Step::kReadBack: {
@@ -137,22 +166,21 @@ absl::StatusOr<uint64_t> CollectTask::Carry() {
   return 0;
 }
 
-absl::StatusOr<uint64_t> CollectTask::MakeVersions() {
+absl::Status CollectTask::Written(absl::Status status) const {
+  const bool is_refusal = absl::IsResourceExhausted(status) || absl::IsNotFound(status);
+  if (!status.ok() && !is_refusal) outside_.on_write_error(status);
+  return status;
+}
+
+absl::StatusOr<uint64_t> CollectTask::MakeVersions(Shift* shift) {
   const std::span<const PageNo> pages = round_->pages();
   ASSIGN_OR_RETURN(const std::vector<SegmentReader::Version> versions,
-                   reader_->MakeVersions(slot_, pages, round_->through()));
+                   reader_->MakeVersions(slot_, pages, round_->through(), shift));
+  RETURN_IF_ERROR(Written(writer_->Write(pages, versions, shift)));
   size_t erased = 0;  // their zeros are compressed, so only reading the old version counts
-  for (size_t i = 0; i < pages.size(); ++i) {
-    const SegmentReader::Version& version = versions[i];
+  for (const SegmentReader::Version& version : versions) {
     erased += page::IsBlank(version.image.bytes) ? 1 : 0;
-    if (version.is_new) {
-      if (absl::Status status = store_->WritePage(slot_->id, pages[i], version.image);
-          !status.ok()) {
-        if (!absl::IsResourceExhausted(status)) outside_.on_write_error(status);
-        return status;
-      }
-      counters_->pages_stored.Add();
-    }
+    if (version.is_new) counters_->pages_stored.Add();
     RETURN_IF_ERROR(round_->Made(version.image.lsn, version.had_base));
   }
   erased_ += erased;
@@ -164,7 +192,7 @@ void CollectTask::Failed(const absl::Status& why, Instant now) {
   spdlog::warn("log collection failed; the log is kept{}",
                rpc::Fields("volume", FormatVolumeId(slot_->id.volume), "pg", slot_->id.pg,
                            "through", round_->through(), "error", why));
-  round_.reset();
+  EndRound();
   rests_until_ = now + kRestAfterFailure;
 }
 
@@ -173,7 +201,13 @@ void CollectTask::Finished() {
   spdlog::debug("log collected{}",
                 rpc::Fields("volume", FormatVolumeId(slot_->id.volume), "pg", slot_->id.pg,
                             "log_start", round_->through(), "pages", round_->page_count()));
+  scheduler_->Collected(round_->bytes(), worked_);
+  EndRound();
+}
+
+void CollectTask::EndRound() {
   round_.reset();
+  writer_.reset();
 }
 
 }  // namespace sextant::storage

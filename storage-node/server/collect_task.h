@@ -1,7 +1,8 @@
 // CollectTask: makes page versions in the background and lets the log go that they replace.
 //
 // The shell around CollectRound (storage-node/segment/collect_round.h), which knows the order. One
-// segment at a time, some pages a step. Internal to server/; runs on the upkeep thread.
+// segment at a time, some pages a step. It tells the scheduler the backlog and its own speed.
+// Internal to server/; runs on the upkeep thread.
 #pragma once
 
 #include <functional>
@@ -15,6 +16,7 @@
 #include "storage-node/server/segment_reader.h"
 #include "storage-node/server/segment_slot.h"
 #include "storage-node/server/upkeep_runner.h"
+#include "storage-node/server/version_writer.h"
 #include "storage-node/store/segment_store.h"
 
 namespace sextant::storage {
@@ -29,9 +31,10 @@ class CollectTask : public UpkeepTask {
   };
   // Pointers outlive the task.
   CollectTask(CollectOptions options, absl::Duration idle_after, SegmentStore* store,
-              SegmentReader* reader, NodeCounters* counters, Outside outside);
+              SegmentReader* reader, Scheduler* scheduler, NodeCounters* counters, Outside outside);
 
-  Step Work(Instant now) override;
+  Step Work(Instant now, Shift* shift) override;
+  Patience patience() const override { return Patience::kHigh; }
 
  private:
   // How a segment's read floor has moved.
@@ -45,23 +48,31 @@ class CollectTask : public UpkeepTask {
   // Takes up a segment that has enough to collect, in turn.
   void Begin(Instant now);
   // Carries out the round's step; gives the bytes that took.
-  absl::StatusOr<uint64_t> Carry();
-  absl::StatusOr<uint64_t> MakeVersions();
+  absl::StatusOr<uint64_t> Carry(Shift* shift);
+  absl::StatusOr<uint64_t> MakeVersions(Shift* shift);
+  // A failed write ends the node.
+  absl::Status Written(absl::Status status) const;
+  void MeasureBacklog(Instant now);
   void Failed(const absl::Status& why, Instant now);
   void Finished();
+  void EndRound();
 
   const CollectOptions options_;
   const absl::Duration idle_after_;
   SegmentStore* const store_;
   SegmentReader* const reader_;
+  Scheduler* const scheduler_;
   NodeCounters* const counters_;
   const Outside outside_;
 
   SegmentSlot* slot_ = nullptr;  // whose round it is
   std::optional<CollectRound> round_;
-  size_t erased_ = 0;  // of the round's versions that have yet to be read back
-  SegmentId last_;     // looked at last
+  std::optional<VersionWriter> writer_;  // of that round
+  absl::Duration worked_;                // for it so far, without rests
+  size_t erased_ = 0;                    // of the round's versions that have yet to be read back
+  SegmentId last_;                       // looked at last
   Instant rests_until_;
+  Instant next_measurement_ = Instant::Min();
   std::map<SegmentId, Pace> paces_;
 };
 

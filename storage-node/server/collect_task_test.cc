@@ -21,6 +21,20 @@ using namespace sextant::storage::testing;  // NOLINT: test tools
 using sextant::testing::Await;
 using sextant::testing::RecordChain;
 
+// A round cannot make its first pages while `is_held`.
+class HeldStore final : public MemoryStore {
+ public:
+  HeldStore(std::shared_ptr<MemoryDisk> disk, const std::atomic<bool>* is_held)
+      : MemoryStore(std::move(disk)), is_held_(*is_held) {}
+  FoundPage ReadPage(SegmentId segment, PageNo page, Lsn at_or_below) override {
+    EXPECT_TRUE(Await([this] { return !is_held_; }));
+    return MemoryStore::ReadPage(segment, page, at_or_below);
+  }
+
+ private:
+  const std::atomic<bool>& is_held_;
+};
+
 class CollectTaskTest : public ::testing::Test {
  protected:
   CollectTaskTest() {
@@ -29,17 +43,19 @@ class CollectTaskTest : public ::testing::Test {
     options_.upkeep.interval = absl::Milliseconds(2);
     options_.upkeep.collect.min_bytes = 1;
     options_.upkeep.collect.step_bytes = 3 * kGeometry.page_bytes;
+    options_.upkeep.collect.pass_bytes = 5 * kGeometry.page_bytes;
   }
   ~CollectTaskTest() override { Stop(); }
 
   void Start() {
-    auto node = StorageNode::Open(options_, std::make_unique<MemoryStore>(disk_),
+    auto node = StorageNode::Open(options_, std::make_unique<HeldStore>(disk_, &is_held_),
                                   [](const absl::Status&) {});
     ASSERT_OK(node);
     node_ = *std::move(node);
     stream_ = node_->OpenStream(acks_.Sink());
   }
   void Stop() {
+    is_held_ = false;
     stream_.reset();
     node_.reset();
   }
@@ -87,6 +103,7 @@ class CollectTaskTest : public ::testing::Test {
   }
 
   StorageNodeOptions options_;
+  std::atomic<bool> is_held_ = false;
   std::shared_ptr<MemoryDisk> disk_ = std::make_shared<MemoryDisk>();
   Prng prng_{11};
   RecordChain chain_{kVolume, kGeometry};
@@ -147,6 +164,53 @@ TEST_F(CollectTaskTest, LogAndVersionsLevelOff) {
   ASSERT_OK(store.ScanPages(kSegment, PageNo(0), 100,
                             [&](PageNo, Lsn, const auto&) { ++most_versions; }));
   EXPECT_LE(most_versions, 2 * kGeometry.pages_per_pg) << "2,000 mini-transactions were made";
+}
+
+TEST_F(CollectTaskTest, ALargeBacklogIsCollectedInSeveralRounds) {
+  options_.upkeep.collect.max_bytes = 1;
+  options_.upkeep.collect.max_postponement = 1;
+  StartWithSegment();
+  for (int batch = 0; batch < 5; ++batch) Write(10);
+  Tell(chain_.last_lsn());
+  ASSERT_TRUE(Await([&] { return node_->counters().collect_rounds == 5; }));
+  EXPECT_EQ(Status().log_start, chain_.last_lsn());
+  ExpectAllPages(chain_.last_lsn());
+}
+
+TEST_F(CollectTaskTest, OnlyLogThatCouldGoIsBacklogAndDelaysTheWriter) {
+  is_held_ = true;
+  options_.scheduler = std::make_shared<Scheduler>(
+      PaceOptions{.urgent_bytes = 1, .balance_bytes = 1, .balance_delay = absl::Milliseconds(5)});
+  options_.scheduler->Collected(1, absl::Seconds(1));
+  StartWithSegment();
+  Write(50);
+  Tell(Lsn());
+  Write(50);
+  EXPECT_EQ(node_->scheduler().delayed(), absl::ZeroDuration()) << "a reader holds all of the log";
+  Tell(chain_.last_lsn());
+  ASSERT_TRUE(Await([&] { return node_->scheduler().backlog() > Status().log_bytes / 2; }));
+
+  Acks of_peer;
+  const auto repair = node_->OpenRepairStream(of_peer.Sink());
+  chain_.RandomMtr(&prng_);
+  repair->Append(chain_.Batch(kPg, std::exchange(sent_, chain_.last_lsn())).bytes);
+  ASSERT_TRUE(of_peer.AwaitScl(kPg, sent_));
+  EXPECT_EQ(node_->scheduler().delayed(), absl::ZeroDuration()) << "a repair is never delayed";
+  for (int batch = 0; batch < 100 && node_->scheduler().delayed() == absl::ZeroDuration();
+       ++batch) {
+    Write(1);
+  }
+  EXPECT_GT(node_->scheduler().delayed(), absl::ZeroDuration());
+}
+
+TEST_F(CollectTaskTest, AReadBeginsAtTheLastRecordThatSetsTheWholePage) {
+  StartWithSegment();
+  for (int i = 0; i < 100; ++i) chain_.Write(PageNo(3), i, "early");
+  chain_.Write(PageNo(3), 0, std::string(kGeometry.page_bytes, 'x'));
+  chain_.Write(PageNo(3), 7, "late");
+  Write(0);
+  ExpectAllPages(chain_.last_lsn());
+  EXPECT_EQ(node_->counters().records_applied, 2u);
 }
 
 TEST_F(CollectTaskTest, AMisdirectedVersionIsFoundWhileTheLogCanStillReplaceIt) {

@@ -34,11 +34,13 @@ void MoveInto(std::vector<T>* to, std::vector<T>* from) {
 
 }  // namespace
 
-Committer::Committer(const StorageNodeOptions& options, SegmentStore* store, AnswerRouter* answers,
-                     NodeCounters* counters, StorageNode::FatalHandler on_fatal)
+Committer::Committer(const StorageNodeOptions& options, SegmentStore* store, Scheduler* scheduler,
+                     AnswerRouter* answers, NodeCounters* counters,
+                     StorageNode::FatalHandler on_fatal)
     : max_backlog_bytes_(options.max_pending_bytes),
       observe_commit_(options.observe_commit),
       store_(store),
+      scheduler_(scheduler),
       answers_(answers),
       counters_(counters),
       on_fatal_(std::move(on_fatal)),
@@ -248,6 +250,7 @@ absl::Status Committer::Commit(const StoreWrite& write) {
   if (!status.ok()) return status;
   const absl::Duration took = rpc::SteadyNow() - start;
   is_quick_.store(took < kQuickSync, std::memory_order_relaxed);
+  if (write.TakesRoom()) scheduler_->Served(took);
   counters_->commits.Add();
   if (observe_commit_) observe_commit_(took);
   return status;

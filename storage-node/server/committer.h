@@ -31,8 +31,8 @@ namespace sextant::storage {
 class Committer {
  public:
   // All pointers outlive the committer.
-  Committer(const StorageNodeOptions& options, SegmentStore* store, AnswerRouter* answers,
-            NodeCounters* counters, StorageNode::FatalHandler on_fatal);
+  Committer(const StorageNodeOptions& options, SegmentStore* store, Scheduler* scheduler,
+            AnswerRouter* answers, NodeCounters* counters, StorageNode::FatalHandler on_fatal);
   ~Committer();  // finishes what was queued
 
   // The segment has something to persist or to answer.
@@ -52,11 +52,6 @@ class Committer {
 
   // Takes room for a batch in the backlog, given back when its round is over; false: it is full.
   bool ReserveBacklog(uint64_t bytes);
-  // Something is queued or being committed at this moment.
-  bool IsBusy() {
-    std::lock_guard<std::mutex> lock(mutex_);
-    return !is_waiting_ || is_at_poller_;
-  }
   // After a fatal error nothing is taken or answered any more.
   bool has_failed() const { return has_failed_.load(std::memory_order_acquire); }
 
@@ -115,6 +110,7 @@ class Committer {
   const uint64_t max_backlog_bytes_;
   const std::function<void(absl::Duration)> observe_commit_;
   SegmentStore* const store_;
+  Scheduler* const scheduler_;
   AnswerRouter* const answers_;
   NodeCounters* const counters_;
   const StorageNode::FatalHandler on_fatal_;

@@ -35,7 +35,7 @@ bool IsUnreachable(const absl::Status& status) {
 GossipRunner::GossipRunner(StorageNode* node, PeerNodes peers, GossipRunnerOptions options)
     : node_(node), options_(options), name_(node->name()), budget_(options.bytes_per_second) {
   UsePeers(peers, options_.remote_peers);
-  stream_ = node_->OpenStream([this](std::vector<protocol::AppendAck> acks) {
+  stream_ = node_->OpenRepairStream([this](std::vector<protocol::AppendAck> acks) {
     std::lock_guard<std::mutex> lock(mutex_);
     ack_ = std::move(acks.back());
     changed_.notify_one();
@@ -316,9 +316,15 @@ Lsn GossipRunner::Take(const protocol::SegmentStatus& status, const std::string&
 bool GossipRunner::ServeRebuild(const protocol::SegmentStatus& status, Machines* machines) {
   Rebuild* const rebuild = &machines->rebuild;
   const Rebuild::Duty duty = rebuild->Next(status, PeersOf(status, *machines), rpc::SteadyNow());
-  if (const auto* ask = std::get_if<Rebuild::Ask>(&duty)) return CopyPages(status, *ask, machines);
-  if (const auto* what = std::get_if<Rebuild::ReadBack>(&duty)) {
-    return ReadBack(status, *what, rebuild);
+  const auto* ask = std::get_if<Rebuild::Ask>(&duty);
+  const auto* what = std::get_if<Rebuild::ReadBack>(&duty);
+  if (ask != nullptr || what != nullptr) {
+    Shift shift(&node_->scheduler());
+    const bool has_helped =
+        ask != nullptr ? CopyPages(status, *ask, machines) : ReadBack(status, *what, rebuild);
+    // A member that lacks pages does not rest, because commits may be waiting for it.
+    if (IsMove(status)) shift.Rest();
+    return has_helped;
   }
   if (const auto* finish = std::get_if<Rebuild::Finish>(&duty)) {
     return FinishRebuild(status.segment, *finish, rebuild);

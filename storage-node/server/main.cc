@@ -1,6 +1,7 @@
 // sextant-storage-node: hosts segments of volumes in a data directory and serves them over gRPC.
 #include <prometheus/registry.h>
 #include <spdlog/spdlog.h>
+#include <sys/resource.h>
 #include <unistd.h>
 #include <CLI/CLI.hpp>
 
@@ -95,9 +96,9 @@ void AddFlags(CLI::App* app, Flags* flags) {
   rpc::AddByteSize(app, "--max-wal", &flags->store.max_wal_bytes,
                    "Maximum size of the write-ahead log, which determines the time to start.");
   rpc::AddByteSize(app, "--journal-size", &flags->store.max_journal_bytes,
-                   "Maximum size of the journal, which holds the newest log. With 0, every commit "
-                   "is written to RocksDB.",
-                   {.most = 4ull << 30});
+                   "Maximum size of the journal, which holds the log until it is collected. With "
+                   "0, every commit is written to RocksDB.",
+                   {.most = 64ull << 30});
   rpc::AddByteSize(app, "--max-pending", &flags->node.max_pending_bytes,
                    "Limit on data that waits for the disk; beyond it, batches are refused.",
                    rpc::UpToMemory());
@@ -108,13 +109,24 @@ void AddFlags(CLI::App* app, Flags* flags) {
 
 void AddUpkeepFlags(CLI::App* app, UpkeepOptions* upkeep) {
   upkeep->idle_after = absl::Seconds(3);
+  // Storing a page costs about eight times as much as applying as many bytes of log.
+  upkeep->collect.log_per_page_byte = 8;
+  upkeep->collect.max_postponement = 8;
   app->add_option("--upkeep", upkeep->is_enabled,
                   "Build page versions in the background and delete the log that they replace.")
       ->capture_default_str();
   rpc::AddByteSize(app, "--upkeep-rate", &upkeep->bytes_per_second,
-                   "Maximum rate of background reads and writes, per second.");
+                   "Maximum rate of log collection, per second. With 0, it follows the load.");
   rpc::AddByteSize(app, "--collect-log", &upkeep->collect.min_bytes,
                    "Minimum disk space that deleting a segment's log must free.");
+}
+
+// Each table and each file of the journal stays open, and the usual soft limit is 1,024.
+void AllowAllDescriptors() {
+  rlimit descriptors{};
+  if (::getrlimit(RLIMIT_NOFILE, &descriptors) != 0) return;
+  descriptors.rlim_cur = descriptors.rlim_max;
+  ::setrlimit(RLIMIT_NOFILE, &descriptors);
 }
 
 std::atomic<bool> is_told_to_stop{false};
@@ -184,6 +196,7 @@ LineageFile OpenLineageFile(const std::string& directory, const std::string& lis
 absl::Status Serve(Flags flags, const PeerLists& peers, char** argv) {
   flags.store.node = flags.node.node;
   flags.store.zone = flags.node.zone;
+  flags.node.scheduler = flags.store.scheduler;
   flags.node.copies_keep_history = true;
   flags.repair.expects_moves = true;
   flags.node.upkeep.restart_to_mend_after = absl::Seconds(4);
@@ -246,6 +259,7 @@ int Main(int argc, char** argv) {
   flags.common.log.node = flags.node.node;
   absl::Status usage = rpc::SetUpLogging(flags.common.log);
   rpc::PrepareServerProcess();
+  AllowAllDescriptors();
   flags.peers.config_file = app.get_config_ptr()->as<std::string>();
   const absl::StatusOr<PeerLists> peers = ReadPeerLists(flags.peers);
   usage.Update(peers.status());

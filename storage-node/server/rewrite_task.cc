@@ -5,7 +5,7 @@
 
 namespace sextant::storage {
 
-UpkeepTask::Step RewriteTask::Work(Instant now) {
+UpkeepTask::Step RewriteTask::Work(Instant now, Shift* /*shift*/) {
   if (has_ended_ || !store_->IsMendedByOpening()) return {.is_idle = true};
   if (!due_) {
     constexpr unsigned kSteps = 1024;

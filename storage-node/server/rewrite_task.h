@@ -23,7 +23,7 @@ class RewriteTask : public UpkeepTask {
               std::function<void(absl::Status)> end)
       : after_(after), store_(store), end_(std::move(end)) {}
 
-  Step Work(Instant now) override;
+  Step Work(Instant now, Shift* shift) override;
 
  private:
   const absl::Duration after_;

@@ -31,7 +31,7 @@ ScrubTask::ScrubTask(const UpkeepOptions& options, SegmentStore* store, DamageBo
       slots_(std::move(slots)),
       budget_(options.scrub_bytes_per_second) {}
 
-UpkeepTask::Step ScrubTask::Work(Instant now) {
+UpkeepTask::Step ScrubTask::Work(Instant now, Shift* /*shift*/) {
   if (now < budget_.ready_at()) return {.is_idle = true, .wait = budget_.ready_at() - now};
   const std::vector<SegmentSlot*> slots = slots_();
   if (now >= next_listing_) {

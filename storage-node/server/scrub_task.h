@@ -30,7 +30,7 @@ class ScrubTask : public UpkeepTask {
   ScrubTask(const UpkeepOptions& options, SegmentStore* store, DamageBook* book,
             NodeCounters* counters, std::function<std::vector<SegmentSlot*>()> slots);
 
-  Step Work(Instant now) override;
+  Step Work(Instant now, Shift* shift) override;
 
  private:
   // These return the bytes that were read; nullopt if nothing is due.

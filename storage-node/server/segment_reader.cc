@@ -76,7 +76,7 @@ absl::StatusOr<protocol::ReadPagesReply> SegmentReader::TryReadPages(
   if (!plans->empty() && plans->front().log_start != log_start) {
     return absl::AbortedError("the start of the log has advanced");
   }
-  ASSIGN_OR_RETURN(std::vector<PageFold> folds, MakePages(slot, *plans, &bases));
+  ASSIGN_OR_RETURN(std::vector<PageFold> folds, MakePages(slot, *plans, &bases, /*shift=*/nullptr));
   protocol::ReadPagesReply reply;
   reply.pages.reserve(folds.size());
   for (size_t i = 0; i < folds.size(); ++i) {
@@ -122,7 +122,8 @@ SegmentReader::Base SegmentReader::BaseBelowDamage(const SegmentSlot& slot, Page
 }
 
 absl::StatusOr<std::vector<PageFold>> SegmentReader::MakePages(
-    SegmentSlot* slot, const std::vector<PageReadPlan>& plans, std::vector<Base>* bases) {
+    SegmentSlot* slot, const std::vector<PageReadPlan>& plans, std::vector<Base>* bases,
+    Shift* shift) {
   std::vector<PageFold> folds;
   folds.reserve(plans.size());
   std::vector<PlannedRecord> records;
@@ -145,6 +146,7 @@ absl::StatusOr<std::vector<PageFold>> SegmentReader::MakePages(
     while (end != records.end() && FollowsClosely(std::prev(end)->at, end->at)) ++end;
     RETURN_IF_ERROR(ApplyRun(slot, {first, end}, &folds));
     first = end;
+    if (shift != nullptr) shift->Yield();
   }
   counters_->records_applied.Add(records.size());
   return folds;
@@ -169,17 +171,18 @@ absl::Status SegmentReader::ApplyRun(SegmentSlot* slot, std::span<const PlannedR
 }
 
 absl::StatusOr<std::vector<SegmentReader::Version>> SegmentReader::MakeVersions(
-    SegmentSlot* slot, std::span<const PageNo> pages, Lsn through) {
+    SegmentSlot* slot, std::span<const PageNo> pages, Lsn through, Shift* shift) {
   ASSIGN_OR_RETURN(std::vector<Base> bases, ReadBases(*slot, pages, through, LogStartOf(slot)));
   std::vector<PageReadPlan> plans;
   std::vector<Version> versions;
   for (size_t i = 0; i < pages.size(); ++i) {
     versions.push_back({.had_base = bases[i].image.has_value() || bases[i].is_damaged});
+    shift->Yield();
     // Page by page, so that commits get the lock in between.
     std::lock_guard<std::mutex> lock(slot->mutex);
     plans.push_back(slot->segment.PlanVersion(pages[i], through, bases[i].lsn()));
   }
-  ASSIGN_OR_RETURN(std::vector<PageFold> folds, MakePages(slot, plans, &bases));
+  ASSIGN_OR_RETURN(std::vector<PageFold> folds, MakePages(slot, plans, &bases, shift));
   for (size_t i = 0; i < pages.size(); ++i) {
     versions[i].is_new = folds[i].applied() > 0 || bases[i].is_damaged;
     versions[i].image = std::move(folds[i]).Take();

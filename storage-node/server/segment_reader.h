@@ -16,6 +16,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "storage-node/scheduler/scheduler.h"
 #include "storage-node/segment/page_fold.h"
 #include "storage-node/server/damage_book.h"
 #include "storage-node/server/node_counters.h"
@@ -39,9 +40,11 @@ class SegmentReader {
     bool is_new = false;    // not stored yet, or only damaged
     bool had_base = false;  // some version of the page was stored
   };
-  // The pages as of `through`, for keeping. The log start must not move meanwhile.
+  // The pages as of `through`, for keeping. The log start must not move meanwhile. `shift` yields
+  // between the reads of the log.
   absl::StatusOr<std::vector<Version>> MakeVersions(SegmentSlot* slot,
-                                                    std::span<const PageNo> pages, Lsn through);
+                                                    std::span<const PageNo> pages, Lsn through,
+                                                    Shift* shift);
 
  private:
   struct Base {
@@ -68,10 +71,10 @@ class SegmentReader {
                                               Lsn log_start);
   Base BaseBelowDamage(const SegmentSlot& slot, PageNo page, Lsn read_point, Lsn log_start,
                        const absl::Status& damage);
-  // Takes the images of `bases`.
+  // Takes the images of `bases`. `shift` is null for a request, which does not rest.
   absl::StatusOr<std::vector<PageFold>> MakePages(SegmentSlot* slot,
                                                   const std::vector<PageReadPlan>& plans,
-                                                  std::vector<Base>* bases);
+                                                  std::vector<Base>* bases, Shift* shift);
   // Records that lie close together in one batch. They are verified, and damage is reported.
   absl::Status ApplyRun(SegmentSlot* slot, std::span<const PlannedRecord> run,
                         std::vector<PageFold>* folds);

@@ -34,10 +34,13 @@ class StorageNodeImpl : public StorageNode {
   StorageNodeImpl(StorageNodeOptions options, std::unique_ptr<SegmentStore> store,
                   FatalHandler on_fatal)
       : options_(std::move(options)),
+        scheduler_(options_.scheduler ? options_.scheduler : std::make_shared<Scheduler>()),
         store_(std::move(store)),
+        answers_(scheduler_.get()),
         segments_(&options_, store_.get(), &committer_),
         lineage_(&options_, &segments_),
-        committer_(options_, store_.get(), &answers_, &counters_, std::move(on_fatal)),
+        committer_(options_, store_.get(), scheduler_.get(), &answers_, &counters_,
+                   std::move(on_fatal)),
         claims_(options_.read_lease, &segments_, &committer_, &answers_, &lineage_),
         book_(store_.get(), &counters_, [this] { committer_.CallGapHook(); }),
         reader_(store_.get(), &counters_, &book_, options_.store_page_after_records,
@@ -47,6 +50,7 @@ class StorageNodeImpl : public StorageNode {
   absl::Status Load();
 
   std::unique_ptr<AppendStream> OpenStream(AckSink sink) override;
+  std::unique_ptr<AppendStream> OpenRepairStream(AckSink sink) override;
   protocol::EpochAnswer AnswerProbe(const protocol::EpochProbe& probe) const override {
     return claims_.AnswerProbe(probe);
   }
@@ -92,6 +96,7 @@ class StorageNodeImpl : public StorageNode {
   std::vector<VolumeId> Volumes() const override;
   std::vector<SegmentUsage> Usage() const override;
   StorageNodeCounters counters() const override { return counters_.Read(); }
+  const Scheduler& scheduler() const override { return *scheduler_; }
 
  private:
   class Stream;
@@ -108,6 +113,7 @@ class StorageNodeImpl : public StorageNode {
   SegmentSlot* Find(SegmentId segment) const { return segments_.Find(segment); }
 
   const StorageNodeOptions options_;
+  const std::shared_ptr<Scheduler> scheduler_;
   const std::unique_ptr<SegmentStore> store_;
   NodeCounters counters_;
   AnswerRouter answers_;
@@ -123,15 +129,19 @@ class StorageNodeImpl : public StorageNode {
 
 class StorageNodeImpl::Stream : public AppendStream {
  public:
-  Stream(StorageNodeImpl* node, AckSink sink)
-      : node_(node), token_(node->answers_.AddStream(std::move(sink))) {}
+  Stream(StorageNodeImpl* node, AckSink sink, bool is_paced)
+      : node_(node),
+        is_paced_(is_paced),
+        token_(node->answers_.AddStream(std::move(sink), is_paced)) {}
   ~Stream() override { node_->answers_.RemoveStream(token_); }
   void Append(std::shared_ptr<const std::string> batch) override {
+    if (is_paced_) node_->scheduler_->Received(batch->size());
     node_->Append(token_, std::move(batch));
   }
 
  private:
   StorageNodeImpl* const node_;
+  const bool is_paced_;
   const ReplyToken token_;
 };
 
@@ -158,8 +168,8 @@ void StorageNodeImpl::StartUpkeep() {
       .on_write_error = [this](absl::Status error) { committer_.ReportFatal(std::move(error)); }};
   std::vector<std::unique_ptr<UpkeepTask>> tasks;
   tasks.push_back(std::make_unique<CollectTask>(options_.upkeep.collect, options_.upkeep.idle_after,
-                                                store_.get(), &reader_, &counters_,
-                                                std::move(outside)));
+                                                store_.get(), &reader_, scheduler_.get(),
+                                                &counters_, std::move(outside)));
   tasks.push_back(std::make_unique<ScrubTask>(options_.upkeep, store_.get(), &book_, &counters_,
                                               [this] { return segments_.All(); }));
   if (options_.upkeep.restart_to_mend_after < absl::InfiniteDuration()) {
@@ -167,8 +177,7 @@ void StorageNodeImpl::StartUpkeep() {
         options_.upkeep.restart_to_mend_after, store_.get(),
         [this](absl::Status why) { committer_.ReportFatal(std::move(why)); }));
   }
-  upkeep_ = std::make_unique<UpkeepRunner>(options_.upkeep, std::move(tasks),
-                                           [this] { return committer_.IsBusy(); });
+  upkeep_ = std::make_unique<UpkeepRunner>(options_.upkeep, std::move(tasks), scheduler_.get());
 }
 
 absl::Status StorageNodeImpl::MoveLogStart(SegmentSlot* slot, const LogStart& to) {
@@ -190,7 +199,11 @@ absl::Status StorageNodeImpl::MoveLogStart(SegmentSlot* slot, const LogStart& to
 // --- appending
 
 std::unique_ptr<StorageNode::AppendStream> StorageNodeImpl::OpenStream(AckSink sink) {
-  return std::make_unique<Stream>(this, std::move(sink));
+  return std::make_unique<Stream>(this, std::move(sink), /*is_paced=*/true);
+}
+
+std::unique_ptr<StorageNode::AppendStream> StorageNodeImpl::OpenRepairStream(AckSink sink) {
+  return std::make_unique<Stream>(this, std::move(sink), /*is_paced=*/false);
 }
 
 void StorageNodeImpl::Append(ReplyToken from, std::shared_ptr<const std::string> batch) {
@@ -254,7 +267,9 @@ absl::StatusOr<protocol::ReadPagesReply> StorageNodeImpl::ReadPages(
     const protocol::ReadPagesRequest& request) {
   SegmentSlot* slot = Find(request.segment);
   absl::StatusOr<protocol::ReadPagesReply> reply = NoSuchSegment(request.segment);
+  const Instant start = rpc::SteadyNow();
   if (slot != nullptr) reply = reader_.ReadPages(slot, request);
+  scheduler_->Served(rpc::SteadyNow() - start);
   if (!reply.ok()) counters_.page_read_errors.Add();
   return reply;
 }

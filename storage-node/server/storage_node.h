@@ -23,6 +23,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "common/protocol/storage_messages.h"
+#include "storage-node/scheduler/scheduler.h"
 #include "storage-node/segment/page_repair.h"
 #include "storage-node/segment/rebuild.h"
 #include "storage-node/segment/scrub.h"
@@ -34,8 +35,8 @@ namespace sextant::storage {
 // Background work of a node (upkeep_runner.h).
 struct UpkeepOptions {
   bool is_enabled = true;
-  // Reads and writes about so much a second, and pauses while batches are committed.
-  uint64_t bytes_per_second = 64ull << 20;
+  // Reads and writes at most about so much a second. 0: only the scheduler sets its pace.
+  uint64_t bytes_per_second = 0;
   // Looks for something to do so often.
   absl::Duration interval = absl::Seconds(1);
   CollectOptions collect;
@@ -75,6 +76,8 @@ struct StorageNodeOptions {
   // it gets the newest, and long reads end once all members have been replaced.
   bool copies_keep_history = false;
   LineageFile lineage = {};
+  // The same as that of its store. Null: the node makes one.
+  std::shared_ptr<Scheduler> scheduler = nullptr;
 };
 
 struct SegmentUsage {
@@ -109,7 +112,7 @@ class StorageNode {
   virtual ~StorageNode() = default;  // stops the committer after a last commit
 
   // One peer's stream of batches. Acks come back through `sink`, several at a time, in any order
-  // across segments, on the committer thread or inside Append; none after the stream is destroyed.
+  // across segments, on a thread of the node or inside Append; none after the stream is destroyed.
   class AppendStream {
    public:
     virtual ~AppendStream() = default;
@@ -118,7 +121,10 @@ class StorageNode {
     virtual void Append(std::shared_ptr<const std::string> batch) = 0;
   };
   using AckSink = std::function<void(std::vector<protocol::AppendAck>)>;
+  // For a writer. Its acknowledgements are delayed while collection is far behind (pace.h).
   virtual std::unique_ptr<AppendStream> OpenStream(AckSink sink) = 0;
+  // For log that peers gave, which is never delayed: a copy is missing until it is stored.
+  virtual std::unique_ptr<AppendStream> OpenRepairStream(AckSink sink) = 0;
 
   // Which epoch the segment has promised, now. Waits for nothing but the segment's lock: not for
   // the disk, nor for batches that wait for it.
@@ -183,6 +189,7 @@ class StorageNode {
   // In the order of the segments' ids. It may read the disk, and waits for no commit.
   virtual std::vector<SegmentUsage> Usage() const = 0;
   virtual StorageNodeCounters counters() const = 0;
+  virtual const Scheduler& scheduler() const = 0;
 };
 
 }  // namespace sextant::storage

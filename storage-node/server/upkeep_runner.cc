@@ -7,47 +7,29 @@
 #include "common/rpc/clock.h"
 
 namespace sextant::storage {
-namespace {
-
-// While the committer is at work a step waits so long, in pauses, and no longer.
-constexpr absl::Duration kMaxGiveWay = absl::Milliseconds(4);
-constexpr absl::Duration kPause = absl::Microseconds(500);
-
-}  // namespace
 
 UpkeepRunner::UpkeepRunner(const UpkeepOptions& options,
                            std::vector<std::unique_ptr<UpkeepTask>> tasks,
-                           std::function<bool()> is_busy)
-    : options_(options),
-      tasks_(std::move(tasks)),
-      is_busy_(std::move(is_busy)),
-      budget_(options.bytes_per_second) {
-  task_.Start("upkeep", [this] { return Step(); });
-}
-
-absl::Duration UpkeepRunner::Step() {
-  if (std::exchange(has_begun_, true)) GiveWay();
-  return WorkOnce();
+                           const Scheduler* scheduler)
+    : options_(options), tasks_(std::move(tasks)), scheduler_(scheduler) {
+  if (options.bytes_per_second > 0) budget_.emplace(options.bytes_per_second);
+  task_.Start("upkeep", [this] { return WorkOnce(); });
 }
 
 absl::Duration UpkeepRunner::WorkOnce() {
   absl::Duration wait = options_.interval;
   bool has_worked = false;
   for (const std::unique_ptr<UpkeepTask>& task : tasks_) {
-    const UpkeepTask::Step step = task->Work(rpc::SteadyNow());
+    Shift shift(scheduler_, task->patience());
+    const UpkeepTask::Step step = task->Work(rpc::SteadyNow(), &shift);
     wait = std::min(wait, step.wait);
     if (step.is_idle) continue;
     has_worked = true;
-    budget_.Spend(step.bytes, rpc::SteadyNow());
+    shift.Rest();
+    if (budget_) budget_->Spend(step.bytes, rpc::SteadyNow());
   }
-  return has_worked ? budget_.ready_at() - rpc::SteadyNow() : wait;
-}
-
-void UpkeepRunner::GiveWay() {
-  const Instant end = rpc::SteadyNow() + kMaxGiveWay;
-  while (is_busy_() && rpc::SteadyNow() < end) {
-    if (!task_.Sleep(kPause)) return;
-  }
+  if (!has_worked) return wait;
+  return budget_ ? budget_->ready_at() - rpc::SteadyNow() : absl::ZeroDuration();
 }
 
 }  // namespace sextant::storage

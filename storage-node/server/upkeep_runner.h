@@ -1,15 +1,14 @@
 // UpkeepRunner: the one background thread of a storage node, which carries out its upkeep.
 //
 // Tasks plug in: each does a little at a time and says how many bytes that was. In between the
-// runner gives way: it waits while the committer is at work, a moment at most (a busy node must be
-// kept up too), and until the byte budget allows more. What a task needs, it keeps itself; tasks
-// run on this thread only, in turn. Internal to server/.
+// runner rests as the scheduler says, and as a limit of bytes demands if one is set. What a task
+// needs, it keeps itself; tasks run on this thread only, in turn. Internal to server/.
 //
 // Thread-safety: construct, destroy. The destructor waits for the step that is under way.
 #pragma once
 
-#include <functional>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "common/base/instant.h"
@@ -28,27 +27,25 @@ class UpkeepTask {
     // An idle task that only waits for its budget is asked again after this time.
     absl::Duration wait = absl::InfiniteDuration();
   };
-  // Some milliseconds of work at most, not counting waits for the disk.
-  virtual Step Work(Instant now) = 0;
+  // A step of more than some milliseconds lets `shift` yield in between.
+  virtual Step Work(Instant now, Shift* shift) = 0;
+  virtual Patience patience() const { return Patience::kLow; }
 };
 
 class UpkeepRunner {
  public:
-  // `is_busy`: whether foreground work is under way at this moment.
+  // `scheduler` outlives the runner.
   UpkeepRunner(const UpkeepOptions& options, std::vector<std::unique_ptr<UpkeepTask>> tasks,
-               std::function<bool()> is_busy);
+               const Scheduler* scheduler);
 
  private:
-  absl::Duration Step();
   // One step of every task. Returns the time until the next.
   absl::Duration WorkOnce();
-  void GiveWay();
 
   const UpkeepOptions options_;
   const std::vector<std::unique_ptr<UpkeepTask>> tasks_;
-  const std::function<bool()> is_busy_;
-  RateBudget budget_;
-  bool has_begun_ = false;
+  const Scheduler* const scheduler_;
+  std::optional<RateBudget> budget_;
   run::PeriodicTask task_;  // last: uses all of the above
 };
 

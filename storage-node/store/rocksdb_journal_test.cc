@@ -7,6 +7,8 @@
 #include <sys/mount.h>
 
 #include "common/file/file.h"
+#include "storage-node/store/journal/journal_directory.h"
+#include "storage-node/store/journal/journal_frame.h"
 #include "storage-node/store/witness.h"
 #include "tests/support/await.h"
 #include "tests/support/live_folder.h"
@@ -159,6 +161,17 @@ TEST_F(RocksDbJournalTest, AStopOnAFullDiskKeepsTheJournal) {
   ASSERT_TRUE(Open().ok());
   store_.reset();
   ExpectFormat(4);
+}
+
+TEST_F(RocksDbJournalTest, AFileThatIsNeededAtOnceHasItsSpaceAndReadsAsZeros) {
+  constexpr uint64_t kFileBytes = 1 << 20;
+  JournalDirectory files(parent_ + "/journal", SetAsideFolder(parent_));
+  const std::shared_ptr<JournalFile> file =
+      files.Create({JournalTurn(1), 1}, kFileBytes, [] { return false; }).value();
+  const std::string blocks(kMaxSectorBytes, 'x');
+  ASSERT_TRUE(file->Write(kFileBytes - blocks.size(), blocks).ok());
+  EXPECT_TRUE(file->ReadFromDisk(0, kFileBytes).value() ==
+              std::string(kFileBytes - blocks.size(), '\0') + blocks);
 }
 
 TEST_F(RocksDbJournalTest, AFileSystemWithoutDirectIo) {

@@ -4,6 +4,7 @@
 // (rocksdb_salvage.h) and the witness tells which segments lack something. The node does not start
 // where damaged tables meet damaged witness files: nothing is left to tell what it promised.
 #include <spdlog/spdlog.h>
+#include <sys/resource.h>
 
 #include <algorithm>
 #include <utility>
@@ -198,15 +199,22 @@ absl::StatusOr<Reconciled> ReconcileWith(const RocksDatabase& database,
 
 namespace {
 
-// A small journal has small files. A large one has large files, because each takes two descriptors.
+// Each file takes two descriptors, and RocksDB and the connections get at least half of all.
+uint64_t MostJournalFiles() {
+  rlimit descriptors{};
+  ::getrlimit(RLIMIT_NOFILE, &descriptors);
+  return std::clamp<uint64_t>(descriptors.rlim_cur / 4, 64, 1024);
+}
+
+// A small journal has small files, and a large one has large files.
 JournalOptions JournalOptionsOf(const RocksDbStoreOptions& store) {
   constexpr uint64_t kMinFileBytes = kMaxSectorBytes;
-  JournalOptions journal{.counters = store.journal_counters};
+  JournalOptions journal{.counters = store.journal_counters, .scheduler = store.scheduler};
   const auto share = [&](uint64_t files) {
     return store.max_journal_bytes / files / kMaxSectorBytes * kMaxSectorBytes;
   };
   journal.file_bytes =
-      std::max(std::clamp(share(4), kMinFileBytes, journal.file_bytes), share(journal.max_files));
+      std::max(std::clamp(share(4), kMinFileBytes, journal.file_bytes), share(MostJournalFiles()));
   journal.max_files =
       store.max_journal_bytes == 0
           ? 0

@@ -6,10 +6,13 @@
 #include <array>
 #include <cstdarg>
 #include <cstdio>
+#include <mutex>
+#include <utility>
 
 #include "rocksdb/cache.h"
 #include "rocksdb/env.h"
 #include "rocksdb/filter_policy.h"
+#include "rocksdb/rate_limiter.h"
 #include "rocksdb/slice_transform.h"
 #include "rocksdb/table.h"
 #include "storage-node/store/store_codec.h"
@@ -37,6 +40,33 @@ class ForwardingLogger final : public rocksdb::Logger {
     std::vsnprintf(line.data(), line.size(), format, arguments);
     spdlog::debug("rocksdb: {}", line.data());
   }
+};
+
+// RocksDB asks before each write of a compaction, which is where the compaction takes its rests.
+// Flushes have a higher priority, and so has a compaction once writes are about to wait for it.
+class CompactionPacer final : public rocksdb::RateLimiter {
+ public:
+  explicit CompactionPacer(std::shared_ptr<Scheduler> scheduler)
+      : scheduler_(std::move(scheduler)), shift_(scheduler_.get(), Patience::kHigh) {}
+
+  using RateLimiter::Request;
+  void Request(int64_t /*bytes*/, rocksdb::Env::IOPriority priority,
+               rocksdb::Statistics* /*statistics*/) override {
+    if (priority != rocksdb::Env::IO_LOW) return;
+    const std::lock_guard lock(mutex_);
+    shift_.Yield();
+  }
+  void SetBytesPerSecond(int64_t /*rate*/) override {}
+  int64_t GetSingleBurstBytes() const override { return 1 << 20; }
+  int64_t GetTotalBytesThrough(rocksdb::Env::IOPriority /*priority*/) const override { return 0; }
+  int64_t GetTotalRequests(rocksdb::Env::IOPriority /*priority*/) const override { return 0; }
+  // With 0, RocksDB keeps its own default for the rate of delayed writes.
+  int64_t GetBytesPerSecond() const override { return 0; }
+
+ private:
+  const std::shared_ptr<Scheduler> scheduler_;
+  std::mutex mutex_;  // compactions share one shift, and rest together
+  Shift shift_;
 };
 
 rocksdb::BlockBasedTableOptions TableOptions(const std::shared_ptr<rocksdb::Cache>& cache) {
@@ -82,6 +112,7 @@ rocksdb::DBOptions DatabaseOptions(const RocksDbStoreOptions& options, bool crea
   db.max_bgerror_resume_count = 0;
   db.listeners.push_back(std::move(listener));
   db.max_background_jobs = 2;
+  db.rate_limiter = std::make_shared<CompactionPacer>(options.scheduler);
   db.bytes_per_sync = 1 << 20;  // spreads the write-back of flushes; commits sync beside it
   db.info_log = std::make_shared<ForwardingLogger>();
   db.info_log_level = db.info_log->GetInfoLogLevel();
@@ -137,6 +168,8 @@ std::vector<rocksdb::ColumnFamilyDescriptor> Families(const RocksDbStoreOptions&
   auto pages = FamilyOptions(options.page_memtable_bytes, page_table);
   pages.prefix_extractor.reset(rocksdb::NewFixedPrefixTransform(kPagePrefixBytes));
   pages.memtable_prefix_bloom_size_ratio = 0.05;
+  // Below this size, each compaction of flushed tables rewrites all that lies between their pages.
+  pages.max_bytes_for_level_base = 128 << 20;
   AllowTableRemoval(&pages);
   SampleTables(&pages);
   return {{rocksdb::kDefaultColumnFamilyName, small},

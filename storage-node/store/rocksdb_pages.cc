@@ -16,15 +16,23 @@ namespace {
 
 constexpr Lsn kMaxLsn{UINT64_MAX};
 constexpr PageNo kMaxPage{UINT64_MAX};
-constexpr size_t kReadAheadBytesPerPage = 512;
+constexpr size_t kReadAheadBytesPerPage = 512, kMostPagesAhead = 256;
 constexpr uint64_t kStoredBytesOfZeros = 512;  // at most, of a compressed page with its key
 
-// Whether one walk over all tables costs less than a lookup of each page, which can skip tables.
-bool IsDenseRun(std::span<const PageNo> pages) {
-  constexpr size_t kMinPages = 8;
-  constexpr uint64_t kMaxMeanStep = 4;
-  return pages.size() >= kMinPages && std::ranges::is_sorted(pages) &&
-         pages.back() - pages.front() <= kMaxMeanStep * pages.size();
+// For so many close pages, one walk over all tables costs less than a lookup of each page, which
+// can skip tables.
+constexpr size_t kMinPagesOfWalk = 8;
+
+// The first pages that ascend in small steps on average. A raw volume leaves every other extent
+// out.
+std::span<const PageNo> DenseBeginning(std::span<const PageNo> pages) {
+  constexpr uint64_t kMaxMeanStep = 4, kMaxFirstStep = 64;
+  size_t count = 1;
+  while (count < pages.size() && pages[count - 1] < pages[count] &&
+         pages[count] - pages.front() <= kMaxMeanStep * count + kMaxFirstStep) {
+    ++count;
+  }
+  return pages.first(count);
 }
 
 absl::StatusOr<std::optional<PageNo>> ScanVersions(
@@ -95,20 +103,31 @@ FoundPage RocksDbStore::ReadPage(SegmentId segment, PageNo page, Lsn at_or_below
 
 std::vector<FoundPage> RocksDbStore::ReadPages(SegmentId segment, std::span<const PageNo> pages,
                                                Lsn at_or_below) {
-  if (!IsDenseRun(pages)) return SegmentStore::ReadPages(segment, pages, at_or_below);
   std::vector<FoundPage> found;
   found.reserve(pages.size());
+  while (found.size() < pages.size()) {
+    const std::span<const PageNo> dense = DenseBeginning(pages.subspan(found.size()));
+    if (dense.size() >= kMinPagesOfWalk) {
+      WalkPages(segment, dense, at_or_below, &found);
+    } else {
+      found.push_back(ReadPage(segment, dense.front(), at_or_below));
+    }
+  }
+  return found;
+}
+
+void RocksDbStore::WalkPages(SegmentId segment, std::span<const PageNo> pages, Lsn at_or_below,
+                             std::vector<FoundPage>* found) {
   rocksdb::ReadOptions walk = walk_;
   // Each version is a block, and would be a system call. What is read past the run is wasted.
-  walk.readahead_size = pages.size() * kReadAheadBytesPerPage;
+  walk.readahead_size = std::min(pages.size(), kMostPagesAhead) * kReadAheadBytesPerPage;
   const std::unique_ptr<Cursor> it = OpenPages(segment, walk);
   for (const PageNo page : pages) {
     it->Advance(PageKey(segment, page, at_or_below));
     // The damage that a walk meets may be that of another page.
-    found.push_back(it->status().ok() ? VersionAt(*it, segment, page)
-                                      : ReadPage(segment, page, at_or_below));
+    found->push_back(it->status().ok() ? VersionAt(*it, segment, page)
+                                       : ReadPage(segment, page, at_or_below));
   }
-  return found;
 }
 
 absl::Status RocksDbStore::WritePage(SegmentId segment, PageNo page, const page::PageImage& image) {

@@ -47,6 +47,7 @@ RocksDbStore::RocksDbStore(RocksDbStoreOptions options, std::shared_ptr<FirstErr
       log_tables_(db_, family(kLog)) {
   sync_.sync = true;
   no_wal_.disableWAL = true;
+  (void)RemoveDraft();  // the next run tries again
   dropper_ = std::make_unique<TableDropper>(
       db_, [this](const rocksdb::Status& status) { (void)Written(status, "drop table files"); },
       [this] { return log_tables_.Tidy(witness_->States()); });
@@ -59,6 +60,7 @@ RocksDbStore::RocksDbStore(RocksDbStoreOptions options, std::shared_ptr<FirstErr
                             .log = family(kLog),
                             .pages = family(kPages),
                             .room = room_.get(),
+                            .scheduler = options_.scheduler.get(),
                             .states = [this] { return witness_->States(); },
                             .log_rewritten = [this] { dropper_->Tidy(); }});
   file_checks_ = std::make_unique<RocksDbFileChecks>(
@@ -112,7 +114,11 @@ absl::Status RocksDbStore::Write(const StoreWrite& write, Origin origin) {
   RETURN_IF_ERROR(first_error_->Get());
   rocksdb::WriteBatch batch;
   if (!write.dropped_segments.empty()) may_have_dropped_pages_ = true;
-  for (const SegmentId segment : write.dropped_segments) database_.DropSegment(segment, &batch);
+  for (const SegmentId segment : write.dropped_segments) {
+    database_.DropSegment(segment, &batch);
+    const std::lock_guard lock(drops_mutex_);
+    ++drops_[segment];
+  }
   for (const LogDrop& drop : write.log_drops) {
     batch.DeleteRange(family(kLog), SegmentKey(drop.segment), LogKey(drop.segment, drop.before));
   }

@@ -12,6 +12,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "storage-node/scheduler/scheduler.h"
 #include "storage-node/store/journal/journal_options.h"
 #include "storage-node/store/segment_store.h"
 
@@ -32,8 +33,10 @@ struct RocksDbStoreOptions {
   // Commit is refused (RESOURCE_EXHAUSTED) when less than this would be left: room for the work
   // that must not fail, flushing memtables and compaction.
   uint64_t disk_reserve_bytes = 64ull << 20;
-  uint64_t max_journal_bytes = 256ull << 20;  // 0: every commit goes to RocksDB
+  uint64_t max_journal_bytes = 4ull << 30;  // 0: every commit goes to RocksDB
   std::shared_ptr<JournalCounters> journal_counters = std::make_shared<JournalCounters>();
+  // The node's own, which paces compactions and the store's other background work.
+  std::shared_ptr<Scheduler> scheduler = std::make_shared<Scheduler>();
 
   rocksdb::Env* env = nullptr;           // null: the default one. Tests inject faults here.
   std::function<uint64_t()> free_bytes;  // empty: ask the file system

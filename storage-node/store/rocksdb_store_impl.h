@@ -1,12 +1,14 @@
 // RocksDbStore's insides. Internal to store/; users include rocksdb_store.h.
 //
-// rocksdb_store.cc: commits and the log; rocksdb_pages.cc: page versions; rocksdb_open.cc: opening;
-// rocksdb_salvage.cc: what is damaged.
+// rocksdb_store.cc: commits and the log; rocksdb_pages.cc and rocksdb_page_run.cc: page versions;
+// rocksdb_open.cc: opening; rocksdb_salvage.cc: what is damaged.
 #pragma once
 
 #include <atomic>
 #include <functional>
+#include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <span>
 #include <string>
@@ -112,6 +114,7 @@ class RocksDbStore : public BackingStore {
   std::vector<FoundPage> ReadPages(SegmentId segment, std::span<const PageNo> pages,
                                    Lsn at_or_below) override;
   absl::Status WritePage(SegmentId segment, PageNo page, const page::PageImage& image) override;
+  std::unique_ptr<PageRun> BeginPageRun(SegmentId segment) override;
   absl::Status FlushPages() override;
   bool MayHaveUnflushedPages() override;
   absl::StatusOr<std::optional<page::PageImage>> ReadFlushedPage(SegmentId segment, PageNo page,
@@ -136,11 +139,18 @@ class RocksDbStore : public BackingStore {
  private:
   enum class Origin { kSegments, kJournal };  // of a write
 
+  class TableRun;
+
+  uint64_t DropsOf(SegmentId segment);
+  std::string DraftPath() const;  // of the table that a run writes
+  rocksdb::Status RemoveDraft() const;
   absl::Status CheckRoom(const StoreWrite& write, Origin origin, uint64_t bytes);
   absl::Status Write(const StoreWrite& write, Origin origin);
   // Gives back the room of what a write that is durable dropped.
   void DropTables(const StoreWrite& write);
   std::unique_ptr<Cursor> OpenPages(SegmentId segment, const rocksdb::ReadOptions& how);
+  void WalkPages(SegmentId segment, std::span<const PageNo> pages, Lsn at_or_below,
+                 std::vector<FoundPage>* found);
   // The version at the cursor, if it is one of `page`.
   FoundPage VersionAt(const Cursor& it, SegmentId segment, PageNo page);
   PageRange PagesOfSegment(SegmentId segment) const;
@@ -160,6 +170,9 @@ class RocksDbStore : public BackingStore {
   DataDirectory directory_;
   std::vector<LostPage> lost_;
   std::atomic<bool> may_have_dropped_pages_;  // under a range tombstone
+  // Held while a run adds its table, so that a drop either follows the table or prevents it.
+  std::mutex drops_mutex_;
+  std::map<SegmentId, uint64_t> drops_;  // how often each segment was dropped since the start
   rocksdb::WriteOptions sync_;
   rocksdb::WriteOptions no_wal_;
   rocksdb::ReadOptions walk_;    // of many pages

@@ -140,6 +140,16 @@ struct StoreWrite {
 // bytes that it has read. It must not outlive the store.
 using FileCheck = std::function<uint64_t()>;
 
+// Takes versions of pages that ascend. A run that is destroyed before Finish may store any of them.
+// Errors are those of WritePage, and NOT_FOUND if the segment was dropped meanwhile.
+class PageRun {
+ public:
+  virtual ~PageRun() = default;
+  virtual absl::Status Add(PageNo page, const page::PageImage& image) = 0;
+  // From here on, all versions count as given to WritePage.
+  virtual absl::Status Finish() = 0;
+};
+
 class SegmentStore {
  public:
   virtual ~SegmentStore() = default;
@@ -204,6 +214,9 @@ class SegmentStore {
   // Keeps a materialised version, not synced. A version of that page and LSN is replaced.
   // RESOURCE_EXHAUSTED: no room, nothing was kept.
   virtual absl::Status WritePage(SegmentId segment, PageNo page, const page::PageImage& image) = 0;
+  // A cheaper way for many neighbouring pages that have no version yet; null: there is none now.
+  // Only one run exists at a time, and it must not outlive the store.
+  virtual std::unique_ptr<PageRun> BeginPageRun(SegmentId /*segment*/) { return nullptr; }
   // Once it returns, every version that was given to WritePage before the call survives a power
   // loss. Errors are for ever, as of Commit.
   virtual absl::Status FlushPages() = 0;

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <optional>
 
-#include "common/run/clock.h"
 #include "storage-node/store/rocksdb_store_impl.h"
 #include "storage-node/store/store_codec.h"
 #include "storage-node/store/table_samples.h"
@@ -23,12 +22,8 @@ constexpr uint64_t kRoomToWait = 1ull << 30;
 // With more room than this, replaced page versions wait for RocksDB's compactions.
 constexpr uint64_t kRoomForReplaced = 256ull << 20;
 
-struct Urgency {
-  uint64_t bytes_per_dead_byte;  // a table is rewritten for such a share
-  int rest_per_work;             // and a rest of so many times that work follows
-};
-
-Urgency UrgencyAt(uint64_t room) { return room < kRoomToWait ? Urgency{16, 1} : Urgency{8, 4}; }
+// A table is rewritten if one of so many bytes is dead.
+uint64_t BytesPerDeadByte(uint64_t room) { return room < kRoomToWait ? 16 : 8; }
 
 // By segment: the first key of the log that counts.
 using LogBeginnings = std::map<SegmentId, std::string>;
@@ -232,7 +227,7 @@ std::vector<SpaceReclaimer::Table> SpaceReclaimer::FindTables(rocksdb::ColumnFam
   store_.db->GetColumnFamilyMetaData(family, &listed);
   rocksdb::TablePropertiesCollection properties;
   if (!store_.db->GetPropertiesOfAllTables(family, &properties).ok()) return {};
-  const uint64_t bytes_per_dead_byte = UrgencyAt(store_.room->left()).bytes_per_dead_byte;
+  const uint64_t bytes_per_dead_byte = BytesPerDeadByte(store_.room->left());
   std::vector<Table> tables;
   for (const rocksdb::LevelMetaData& level : listed.levels) {
     for (const rocksdb::SstFileMetaData& file : level.files) {
@@ -254,7 +249,7 @@ std::vector<SpaceReclaimer::Table> SpaceReclaimer::FindTables(rocksdb::ColumnFam
 bool SpaceReclaimer::Rewrite(rocksdb::ColumnFamilyHandle* family, const Table& table,
                              const SkipKeys& skip) {
   if (task_.is_stopping()) return false;
-  const Instant began = run::Now();
+  Shift shift(store_.scheduler);
   // The samples may miss some of what stays.
   const uint64_t written = table.bytes - table.dead_bytes + table.bytes / 8;
   const rocksdb::Status status = RewriteTable(store_.db, family, table.name, skip, [this, written] {
@@ -262,7 +257,7 @@ bool SpaceReclaimer::Rewrite(rocksdb::ColumnFamilyHandle* family, const Table& t
     store_.db->GetIntProperty(rocksdb::DB::Properties::kNumRunningCompactions, &others);
     return others == 0 && store_.room->CheckUpkeep(written).ok();
   });
-  task_.Sleep((run::Now() - began) * UrgencyAt(store_.room->left()).rest_per_work);
+  shift.Rest();
   return !MayPassLater(status);
 }
 

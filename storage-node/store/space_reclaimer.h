@@ -39,6 +39,7 @@ class SpaceReclaimer {
     rocksdb::ColumnFamilyHandle* log = nullptr;
     rocksdb::ColumnFamilyHandle* pages = nullptr;
     DiskRoom* room = nullptr;
+    const Scheduler* scheduler = nullptr;
     std::function<std::vector<SegmentState>()> states;  // durable ones, also of dropped segments
     std::function<void()> log_rewritten;
   };

@@ -78,8 +78,9 @@ class JournalDisk::OpenFiles final : public JournalFiles {
   absl::StatusOr<std::shared_ptr<JournalFile>> Open(const JournalFileName& name) override {
     return std::shared_ptr<JournalFile>(std::make_shared<OpenFile>(&disk_, hooks_, name));
   }
-  absl::StatusOr<std::shared_ptr<JournalFile>> Create(const JournalFileName& name,
-                                                      uint64_t bytes) override {
+  absl::StatusOr<std::shared_ptr<JournalFile>> Create(
+      const JournalFileName& name, uint64_t bytes,
+      const std::function<bool()>& /*has_time*/) override {
     RETURN_IF_ERROR(ChangeNames(Operation::kCreate, [name, bytes](auto* files) {
       (*files)[name] = std::make_shared<std::string>(bytes, '\0');
     }));

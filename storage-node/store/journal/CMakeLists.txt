@@ -3,7 +3,7 @@ sextant_core_library(sextant_journal_core ALONE journal_frame.cc journal_index.c
                      DEPS sextant_store_codec absl::btree absl::inlined_vector)
 sextant_library(sextant_journal SOURCES journal_directory.cc journaled_store.cc ALONE journal.cc journal_damage.cc
                         journal_maintenance.cc
-                DEPS sextant_damaged_files sextant_failpoint sextant_file sextant_journal_core sextant_run spdlog::spdlog)
+                DEPS sextant_damaged_files sextant_failpoint sextant_file sextant_journal_core sextant_run sextant_scheduler spdlog::spdlog)
 
 # The journal's rules, which must catch each of its mutants: compiled once for all.
 if(SEXTANT_BUILD_TESTS)

@@ -79,6 +79,7 @@ class Journal {
   // may take longer until a later call succeeds.
   absl::Status Maintain();
   // Moves everything to the backing store, and removes the files. After the last Commit.
+  // FAILED_PRECONDITION: that is too much, and nothing has changed.
   absl::Status Close();
 
   // These two search for damaged files, which the next Maintain empties and sets aside. The first
@@ -135,7 +136,8 @@ class Journal {
   JournalCounters& counters_;
   std::string frame_bytes_;  // of the thread that commits
   std::atomic<bool> needs_maintenance_ = false;
-  std::map<SegmentId, Lsn> doubted_;  // only Replay changes these two
+  std::atomic<uint64_t> offered_bytes_ = 0;  // of all frames, also those that found no space
+  std::map<SegmentId, Lsn> doubted_;         // only Replay changes these two
   bool is_all_doubted_ = false;
 
   run::TurnLock next_writer_;     // held while waiting for backing_writer_

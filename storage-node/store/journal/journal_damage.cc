@@ -64,8 +64,9 @@ uint64_t Journal::Verify(JournalTurn turn) {
   if (live.empty()) return 0;
   const OpenFile open = open_.at(turn);
   lock.unlock();
-  const uint64_t bytes =
-      std::min(open.file->size(), live.back().place.offset + JournalOptions::kMaxFrameBytes);
+  // No frame is larger than half of its file.
+  const uint64_t size = open.file->size();
+  const uint64_t bytes = std::min(size, live.back().place.offset + size / 2);
   const absl::StatusOr<JournalContents::File> found = ScanFile(open.name, open.file, bytes);
   if (!found.ok()) {
     spdlog::warn("store: a file of the journal was not verified: {}", found.status().ToString());

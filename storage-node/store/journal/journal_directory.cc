@@ -21,7 +21,6 @@
 #include "common/file/file.h"
 #include "storage-node/store/commit_failpoints.h"
 #include "storage-node/store/journal/journal_frame.h"
-#include "storage-node/store/journal/pacing.h"
 #include "storage-node/store/uncached_file.h"
 
 namespace sextant::storage {
@@ -31,7 +30,8 @@ constexpr char kDraft[] = "/new";
 // A commit that finds the disk busy with zeros waits for at most this much.
 constexpr uint64_t kZerosAtOnce = 128 << 10;
 
-absl::Status FillWithZeros(const std::string& path, uint64_t bytes) {
+absl::Status FillWithZeros(const std::string& path, uint64_t bytes,
+                           const std::function<bool()>& has_time) {
   ASSIGN_OR_RETURN(const file::File buffered, file::File::Open(path, O_RDWR | O_CREAT | O_TRUNC));
   AlignedBuffer zeros;
   const auto write = [&](const file::File& file, uint64_t at, uint64_t size) {
@@ -40,11 +40,12 @@ absl::Status FillWithZeros(const std::string& path, uint64_t bytes) {
   const uint64_t head = std::min<uint64_t>(bytes, kMaxSectorBytes);
   RETURN_IF_ERROR(write(buffered, 0, head));  // for UncachedFile to read
   ASSIGN_OR_RETURN(const UncachedFile rest, UncachedFile::Open(path, O_RDWR));
-  for (uint64_t at = head; at < bytes; at += kZerosAtOnce) {
-    const Instant start = run::Now();
+  uint64_t at = head;
+  for (; at < bytes && has_time(); at += kZerosAtOnce) {
     RETURN_IF_ERROR(write(rest.file(), at, std::min(kZerosAtOnce, bytes - at)));
-    PauseAfterWrite(start);
   }
+  const int error = at < bytes ? ::posix_fallocate(buffered.fd(), at, bytes - at) : 0;
+  if (error != 0) return file::Error("extend", path, error);
   return buffered.Sync();
 }
 
@@ -172,11 +173,11 @@ absl::StatusOr<std::shared_ptr<JournalFile>> JournalDirectory::OpenIntact(
       std::make_shared<DiskFile>(std::move(buffered), std::move(uncached), size));
 }
 
-absl::StatusOr<std::shared_ptr<JournalFile>> JournalDirectory::Create(const JournalFileName& name,
-                                                                      uint64_t bytes) {
+absl::StatusOr<std::shared_ptr<JournalFile>> JournalDirectory::Create(
+    const JournalFileName& name, uint64_t bytes, const std::function<bool()>& has_time) {
   RETURN_IF_ERROR(file::MakePrivateDirectory(path_));
   const std::string draft = path_ + kDraft;
-  absl::Status status = FillWithZeros(draft, bytes);
+  absl::Status status = FillWithZeros(draft, bytes, has_time);
   if (status.ok()) status = RenameTo(draft, name);
   if (status.ok()) return OpenIntact(name);
   ::unlink(draft.c_str());

@@ -21,8 +21,8 @@ class JournalDirectory final : public JournalFiles {
 
   absl::StatusOr<std::vector<JournalFileName>> List() override;
   absl::StatusOr<std::shared_ptr<JournalFile>> Open(const JournalFileName& name) override;
-  absl::StatusOr<std::shared_ptr<JournalFile>> Create(const JournalFileName& name,
-                                                      uint64_t bytes) override;
+  absl::StatusOr<std::shared_ptr<JournalFile>> Create(
+      const JournalFileName& name, uint64_t bytes, const std::function<bool()>& has_time) override;
   absl::StatusOr<std::shared_ptr<JournalFile>> Rename(const JournalFileName& from,
                                                       const JournalFileName& to) override;
   absl::Status Remove(const JournalFileName& name) override;

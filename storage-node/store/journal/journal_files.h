@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -53,9 +54,10 @@ class JournalFiles {
   virtual absl::StatusOr<std::vector<JournalFileName>> List() = 0;
   // Whatever is read from the file survives a power loss, also if a killed process wrote it.
   virtual absl::StatusOr<std::shared_ptr<JournalFile>> Open(const JournalFileName& name) = 0;
-  // A file whose blocks are all written, with zeros. RESOURCE_EXHAUSTED: the disk is full.
-  virtual absl::StatusOr<std::shared_ptr<JournalFile>> Create(const JournalFileName& name,
-                                                              uint64_t bytes) = 0;
+  // A file of zeros that has its space. A block that was written before is faster to sync, so the
+  // zeros are written in portions for as long as `has_time`. RESOURCE_EXHAUSTED: the disk is full.
+  virtual absl::StatusOr<std::shared_ptr<JournalFile>> Create(
+      const JournalFileName& name, uint64_t bytes, const std::function<bool()>& has_time) = 0;
   // Returns the file under its new name. One that is open stays readable, also after Remove.
   // NOT_FOUND: the file is missing.
   virtual absl::StatusOr<std::shared_ptr<JournalFile>> Rename(const JournalFileName& from,

@@ -1,13 +1,13 @@
 // Journal: creating, emptying, reusing and removing its files. See journal.h.
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/clock.h"
 #include "storage-node/store/journal/journal.h"
-#include "storage-node/store/journal/pacing.h"
 
 namespace sextant::storage {
 namespace {
@@ -49,6 +49,12 @@ absl::Status Journal::Close() {
   RETURN_IF_ERROR(backing_.error());
   {
     std::lock_guard lock(mutex_);
+    uint64_t live_bytes = 0;
+    for (const auto& [turn, file] : open_) live_bytes += index_.LiveBytes(turn);
+    if (live_bytes > options_.most_bytes_at_stop) {
+      return absl::FailedPreconditionError(
+          Text("moving its ", live_bytes >> 20, " MiB of uncollected log would take too long"));
+    }
     ring_.Seal();
   }
   // One by one, so that each file's space serves the next move.
@@ -94,7 +100,17 @@ void Journal::Exchange(std::optional<JournalTurn> turn, std::optional<OpenFile> 
 
 absl::Status Journal::Create() {
   const JournalFileName name = TakeName();
-  absl::StatusOr<std::shared_ptr<JournalFile>> file = files_.Create(name, options_.file_bytes);
+  std::unique_lock lock(mutex_);
+  // The file must be ready before commits have used up the others. The first one is still filled
+  // if few commits come.
+  const uint64_t due =
+      offered_bytes_ + std::max(ring_.writable_bytes() * 2 / 3, options_.file_bytes / 16);
+  lock.unlock();
+  Shift shift(options_.scheduler.get());
+  absl::StatusOr<std::shared_ptr<JournalFile>> file = files_.Create(name, options_.file_bytes, [&] {
+    shift.Yield();
+    return offered_bytes_ < due;
+  });
   if (absl::IsResourceExhausted(file.status()) || absl::IsNotFound(file.status())) {
     return file.status();
   }
@@ -132,15 +148,14 @@ absl::Status Journal::Remove(JournalTurn turn) {
 // The marks are stored even if no batch is left: they say where the logs continue.
 absl::Status Journal::Empty(JournalTurn turn) {
   const std::shared_ptr<JournalFile> file = FileOf(turn).file;
-  Instant start;  // of the last move
+  Shift shift(options_.scheduler.get());
   for (bool is_first = true;; is_first = false) {
     std::unique_lock lock(mutex_);
     const std::vector<JournalIndex::Entry> entries = index_.FirstOf(turn, kMoveBytes);
     const bool has_space = open_.contains(ring_.first_writable());  // or nobody gains by a pause
     lock.unlock();
     if (entries.empty() && !is_first) return absl::OkStatus();
-    if (has_space && !is_first) PauseAfterWrite(start);
-    start = run::Now();
+    if (has_space) shift.Yield();
     std::vector<JournalIndex::Bytes> batches;
     for (const JournalIndex::Entry& entry : entries) {
       absl::StatusOr<JournalIndex::Bytes> bytes = BytesOf({entry, file});

@@ -1,11 +1,12 @@
 // The sizes of the journal, and what it counts.
 #pragma once
 
-#include <algorithm>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+
+#include "storage-node/scheduler/scheduler.h"
 
 namespace sextant::storage {
 
@@ -21,10 +22,12 @@ struct JournalOptions {
   size_t max_files = 64;               // 0: the journal is only emptied
   uint64_t cache_bytes = 32ull << 20;  // of the newest batches, besides those of writable files
   std::shared_ptr<JournalCounters> counters = std::make_shared<JournalCounters>();
+  std::shared_ptr<Scheduler> scheduler = std::make_shared<Scheduler>();
+  // A stop moves at most so much log to the backing store, because a service manager does not wait.
+  uint64_t most_bytes_at_stop = 256ull << 20;
 
-  // A larger commit gains little from the journal: its bytes cost more than its sync.
-  static constexpr uint64_t kMaxFrameBytes = 256 << 10;
-  uint64_t max_frame_bytes() const { return std::min(kMaxFrameBytes, file_bytes / 2); }
+  // A larger frame could leave most of a file unused.
+  uint64_t max_frame_bytes() const { return file_bytes / 2; }
 };
 
 }  // namespace sextant::storage

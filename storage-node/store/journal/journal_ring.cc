@@ -51,14 +51,20 @@ std::optional<JournalRing::Slot> JournalRing::Reserve(uint64_t bytes) {
 
 // A node that writes next to nothing keeps one file.
 bool JournalRing::IsShort() const {
-  const uint64_t left = writable_.size() * file_bytes_ - offset_;
-  return max_files_ > 0 && left <= std::min<uint64_t>(files(), 2) * file_bytes_ * 3 / 4;
+  return max_files_ > 0 && writable_bytes() <= std::min<uint64_t>(files(), 2) * file_bytes_ * 3 / 4;
+}
+
+// Free space is judged by this size, because the largest journal would not fit many disks.
+uint64_t JournalRing::UsualBytes() const {
+  constexpr size_t kUsualFiles = 64;
+  return std::min(max_files_, kUsualFiles) * file_bytes_;
 }
 
 // Beyond its minimum, the journal takes only space that nothing else will miss.
 bool JournalRing::MayGrow(uint64_t free_bytes) const {
   if (files() >= max_files_) return false;
-  return free_bytes >= (files() < kMinFiles ? 2 : 4 * max_files_) * file_bytes_;
+  if (files() < kMinFiles) return free_bytes >= 2 * file_bytes_;
+  return free_bytes >= std::max(4 * UsualBytes(), files() * file_bytes_);
 }
 
 JournalRing::Step JournalRing::Next(const JournalIndex& index, uint64_t free_bytes) const {
@@ -69,17 +75,24 @@ JournalRing::Step JournalRing::Next(const JournalIndex& index, uint64_t free_byt
     return {kRemove, turn};
   }
   std::optional<JournalTurn> emptiest;
+  uint64_t least_live = UINT64_MAX;
+  size_t spare_files = 0;
+  // Moving less than this costs less than writing the zeros of a new file.
+  const uint64_t cheap_bytes = file_bytes_ / 4;
   for (const auto& [turn, bytes] : full_) {
     if (bytes != file_bytes_) return {kRemove, turn};
-    if (!emptiest || index.LiveBytes(turn) < index.LiveBytes(*emptiest)) emptiest = turn;
+    const uint64_t live = index.LiveBytes(turn);
+    if (live < least_live) emptiest = turn;
+    least_live = std::min(least_live, live);
+    spare_files += live < cheap_bytes ? 1 : 0;
   }
   if (emptiest.has_value()) {
     if (files() > max_files_) return {kRemove, *emptiest};
-    // Moving so little costs less than writing the zeros of a new file.
-    const bool is_cheap = index.LiveBytes(*emptiest) < file_bytes_ / 4;
-    const bool is_disk_short = free_bytes < max_files_ * file_bytes_;
+    const bool is_cheap = least_live < cheap_bytes;
+    const bool is_disk_short = free_bytes < UsualBytes();
     if (is_cheap && is_disk_short && files() > kMinFiles) return {kRemove, *emptiest};
     if (is_cheap && IsShort()) return {kReuse, *emptiest};
+    if (spare_files > std::max(kSpareFiles, files() / 4)) return {kRemove, *emptiest};
   }
   if (!IsShort()) return {};
   if (MayGrow(free_bytes)) return {kCreate};

@@ -20,6 +20,9 @@ class JournalRing {
  public:
   // One that is written, one that is next, and one that is being emptied.
   static constexpr size_t kMinFiles = 3;
+  // So many empty files stay, or a quarter of all, because each round of collection empties
+  // several.
+  static constexpr size_t kSpareFiles = 16;
 
   struct Slot {
     JournalTurn turn;
@@ -53,6 +56,7 @@ class JournalRing {
   JournalTurn first_writable() const {
     return writable_.empty() ? last_turn_.Next() : writable_.front();
   }
+  uint64_t writable_bytes() const { return writable_.size() * file_bytes_ - offset_; }
   // More writable space will be needed soon.
   bool IsShort() const;
   // `free_bytes`: what the store may still use of its disk.
@@ -60,6 +64,7 @@ class JournalRing {
 
  private:
   size_t files() const { return writable_.size() + full_.size(); }
+  uint64_t UsualBytes() const;
   bool MayGrow(uint64_t free_bytes) const;
   void SealFirst();
 

@@ -240,6 +240,30 @@ TEST_F(JournalTest, TheRingShrinksWhenTheDiskIsShortOfSpace) {
   EXPECT_EQ(disk.files.size(), JournalRing::kMinFiles);
 }
 
+TEST_F(JournalTest, TheRingGrowsWithTheLogAndShrinksWhenThatIsCollected) {
+  options.max_files = 1024;
+  Open();
+  Write(800);
+  EXPECT_EQ(counters().moved_bytes, 0u);
+  EXPECT_GE(disk.files.size(), 100u);
+  ASSERT_TRUE(Commit(Collect(0, /*kept=*/20)).ok());
+  ASSERT_TRUE(journal->Maintain().ok());
+  EXPECT_LE(disk.files.size(), JournalRing::kSpareFiles + 6);
+  EXPECT_EQ(counters().moved_bytes, 0u);
+  Open();
+  EXPECT_EQ(Load(), model);
+}
+
+TEST_F(JournalTest, AStopLeavesALargeJournalAsItIs) {
+  options.most_bytes_at_stop = 10'000;
+  Open();
+  Write(4);
+  EXPECT_TRUE(absl::IsFailedPrecondition(journal->Close()));
+  EXPECT_EQ(counters().moved_bytes, 0u);
+  Open();
+  EXPECT_EQ(Load(), model);
+}
+
 TEST_F(JournalTest, AJournalThatIsSwitchedOffIsEmptied) {
   Write(20);
   options.max_files = 0;

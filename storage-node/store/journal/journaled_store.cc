@@ -30,8 +30,7 @@ class JournaledStore final : public SegmentStore {
     if (closed.ok()) return;
     spdlog::warn(
         "store: the journal was not emptied; nothing is lost, but releases before 0.4.0 cannot "
-        "open "
-        "the directory: {}",
+        "open the directory: {}",
         closed.ToString());
   }
 
@@ -98,6 +97,9 @@ class JournaledStore final : public SegmentStore {
   }
   absl::Status WritePage(SegmentId segment, PageNo page, const page::PageImage& image) override {
     return backing_->WritePage(segment, page, image);
+  }
+  std::unique_ptr<PageRun> BeginPageRun(SegmentId segment) override {
+    return backing_->BeginPageRun(segment);
   }
   absl::Status FlushPages() override { return backing_->FlushPages(); }
   bool MayHaveUnflushedPages() override { return backing_->MayHaveUnflushedPages(); }
