@@ -209,6 +209,7 @@ void DrawWarnings(const admin::ClusterStatus& cluster, Canvas* out) {
     out->Add("alert    " + halt, Tone::kBad).EndLine();
   }
   if (!cluster.exposure.empty()) out->Add("warning  " + cluster.exposure, Tone::kBad).EndLine();
+  DrawCollectionBacklog(cluster, out);
   if (cluster.time_zones.empty()) return;
   out->Add(Text("warning  time zones differ (", cluster.time_zones,
                 "): what SQL calls localtime changes with the node. Start all compute nodes "

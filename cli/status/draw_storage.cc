@@ -312,4 +312,36 @@ void DrawQuorum(const admin::ClusterStatus& cluster, Canvas* out) {
   DrawChanges(cluster, out);
 }
 
+// Segments report the size of their log and its LSNs, which gives an estimate with every release.
+void DrawCollectionBacklog(const admin::ClusterStatus& cluster, Canvas* out) {
+  // The defaults of storage nodes: a round waits for the first, and the second limits writers.
+  constexpr double kRoundBytes = 64 << 20, kSlowingBytes = 512 << 20;
+  std::map<uint32_t, uint64_t> held_by_all;
+  for (const admin::StorageNodeView& node : cluster.nodes) {
+    for (const admin::SegmentView& segment : node.segments) {
+      uint64_t& lowest = held_by_all.try_emplace(segment.pg, UINT64_MAX).first->second;
+      lowest = std::min(lowest, segment.scl.value_or(0));
+    }
+  }
+  std::string behind;
+  for (const admin::StorageNodeView& node : cluster.nodes) {
+    double backlog = 0;
+    for (const admin::SegmentView& segment : node.segments) {
+      const v1::SegmentStatus& log = segment.status;
+      const uint64_t limit = std::min({log.pgmrpl(), log.scl(), held_by_all[segment.pg]});
+      if (limit <= log.log_start() || log.is_damaged()) continue;
+      const double share = 1.0 * (limit - log.log_start()) / (log.scl() - log.log_start());
+      backlog += std::max(share * log.log_bytes() - kRoundBytes, 0.0);
+    }
+    if (backlog < kSlowingBytes) continue;
+    behind += Text(behind.empty() ? "" : ", ", node.name, " ", static_cast<uint64_t>(backlog) >> 20,
+                   " MiB");
+  }
+  if (behind.empty()) return;
+  out->Add(Text("warning  log collection is behind (", behind,
+                "): commits slow down if that holds for three members of a group"),
+           Tone::kWarning);
+  out->EndLine();
+}
+
 }  // namespace sextant::cli

@@ -14,4 +14,7 @@ void DrawZones(const admin::ClusterStatus& cluster, const DrawStyle& style, Canv
 // The weakest group, the copysets and the changes of members.
 void DrawQuorum(const admin::ClusterStatus& cluster, Canvas* out);
 
+// Warns of storage nodes whose collection is so far behind that they slow the writer.
+void DrawCollectionBacklog(const admin::ClusterStatus& cluster, Canvas* out);
+
 }  // namespace sextant::cli

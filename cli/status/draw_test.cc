@@ -58,6 +58,22 @@ TEST(DrawTest, AChangeUnderWay) {
   EXPECT_EQ(json["changes"][0]["rebuilt_percent"], 41);
 }
 
+TEST(DrawTest, OnlyLogThatCouldBeCollectedGivesAWarning) {
+  admin::ClusterStatus cluster =
+      admin::MakeClusterStatus({}, {}, {{"127.0.0.1:9", OpenWriter(1, 6)}});
+  v1::SegmentStatus& log = cluster.nodes[0].segments[0].status;
+  log.set_log_start(23);
+  log.set_scl(123);
+  log.set_log_bytes(1000 << 20);
+  log.set_pgmrpl(30);
+  EXPECT_EQ(DrawCluster(cluster, {}).find("collection"), std::string::npos) << "a read holds it";
+  log.set_pgmrpl(98);
+  EXPECT_NE(DrawCluster(cluster, {}).find("log collection is behind (az1-a 686 MiB)"),
+            std::string::npos);
+  cluster.nodes[5].segments[0].scl = 25;
+  EXPECT_EQ(DrawCluster(cluster, {}).find("collection"), std::string::npos) << "a member needs it";
+}
+
 TEST(DrawTest, ThreeZonesSideBySide) {
   const admin::ClusterStatus cluster =
       admin::MakeClusterStatus({}, {}, {{"127.0.0.1:9", OpenWriter(1, 5)}});
