@@ -112,6 +112,8 @@ int Run(Flags* flags) {
   if (run.has_shards) run.replay += " --shards";
   if (run.has_many_groups) run.replay += " --many-groups";
   if (run.damages_ends) run.replay += " --damaged-ends";
+  if (run.has_rebuilds) run.replay += " --rebuilds";
+  if (run.has_rivals) run.replay += " --rivals";
   if (run.has_no_journal) run.replay += " --no-journal";
   if (run.sql_variant != 0) run.replay += " --sql-variant " + std::to_string(run.sql_variant);
   if (run.regions.is_on) run.replay += " --regions";
@@ -178,6 +180,10 @@ int Main(int argc, char** argv) {
                "Follows the rules for large volumes, with up to 300 protection groups");
   app.add_flag("--damaged-ends", flags.run.damages_ends,
                "Damages the last frames of journals often, and nothing else");
+  app.add_flag("--rebuilds", flags.run.has_rebuilds,
+               "Rebuilds members from pages often, on disks that lose page writes");
+  app.add_flag("--rivals", flags.run.has_rivals,
+               "Replaces writers that are cut off often, and nothing else");
   app.add_flag("--no-journal", flags.run.has_no_journal,
                "Runs all storage nodes without a journal, as a third of the seeds do");
   app.add_option("--sql-variant", flags.run.sql_variant,

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <set>
 
+#include "common/base/check.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/thread.h"
@@ -43,6 +44,7 @@ void Store::CountInterrupted() {
 
 absl::Status Store::Commit(const storage::StoreWrite& write) {
   RETURN_IF_ERROR(CheckLife());
+  for (const SegmentId segment : write.dropped_segments) ++drops_[segment];
   disk_.Begin(write);
   run::Pause(disk_.WriteTime());
   RETURN_IF_ERROR(CheckLife());
@@ -112,6 +114,38 @@ absl::Status Store::FlushPages() {
 absl::Status Store::WritePage(SegmentId segment, PageNo page, const page::PageImage& image) {
   RETURN_IF_ERROR(CheckLife());
   return disk_.WritePage(segment, page, image);
+}
+
+// Nothing of a run is on the disk before its end.
+class Store::Run final : public storage::PageRun {
+ public:
+  Run(Store* store, SegmentId segment)
+      : store_(*store), segment_(segment), drops_(store->drops_[segment]) {}
+
+  absl::Status Add(PageNo page, const page::PageImage& image) override {
+    SEXTANT_CHECK(versions_.empty() || versions_.back().first < page) << "pages must ascend";
+    versions_.emplace_back(page, image);
+    return CheckLife();
+  }
+  absl::Status Finish() override {
+    RETURN_IF_ERROR(store_.Read());
+    if (store_.drops_[segment_] != drops_) return absl::NotFoundError("the segment was dropped");
+    for (const auto& [page, image] : versions_) {
+      RETURN_IF_ERROR(store_.WritePage(segment_, page, image));
+    }
+    store_.sim_.Count(Rare::kPageRunStored);
+    return absl::OkStatus();
+  }
+
+ private:
+  Store& store_;
+  const SegmentId segment_;
+  const uint64_t drops_;
+  std::vector<std::pair<PageNo, page::PageImage>> versions_;
+};
+
+std::unique_ptr<storage::PageRun> Store::BeginPageRun(SegmentId segment) {
+  return std::make_unique<Run>(this, segment);
 }
 
 absl::Status Store::DropPageVersions(SegmentId segment, PageNo page, Lsn below) {

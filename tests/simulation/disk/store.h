@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -37,6 +38,7 @@ class Store final : public storage::BackingStore {
   absl::StatusOr<std::optional<page::PageImage>> ReadPage(SegmentId segment, PageNo page,
                                                           Lsn at_or_below) override;
   absl::Status WritePage(SegmentId segment, PageNo page, const page::PageImage& image) override;
+  std::unique_ptr<storage::PageRun> BeginPageRun(SegmentId segment) override;
   absl::Status FlushPages() override;
   absl::StatusOr<std::optional<page::PageImage>> ReadFlushedPage(SegmentId segment, PageNo page,
                                                                  Lsn lsn) override;
@@ -70,6 +72,8 @@ class Store final : public storage::BackingStore {
   void CountInterrupted();
 
  private:
+  class Run;
+
   // Waits for a read, now and then; an error once the process is dead.
   absl::Status Read();
   // A round of collection that fails between the read of a lost page write and the next read has
@@ -78,6 +82,7 @@ class Store final : public storage::BackingStore {
 
   Sim& sim_;
   SimDisk& disk_;
+  std::map<SegmentId, uint64_t> drops_;  // how often each segment was dropped
   bool has_started_ = false;
   bool has_flushed_ = false;    // page versions, since the log was last collected
   bool has_collected_ = false;  // and the versions that this replaced are there yet

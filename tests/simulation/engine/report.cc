@@ -65,6 +65,8 @@ constexpr std::array<std::string_view, kRares> kRareNames = {
     "a writer was asked for the newest when it had been succeeded",
     "a proof failed: the writer was succeeded",
     "a proof failed: too few members answered in time",
+    "new pages were stored as a run",
+    "acknowledgements waited for collection",
     "log collected",
     "killed with page versions made and the log not dropped yet",
     "killed with the log dropped and older page versions still there",

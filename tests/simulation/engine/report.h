@@ -95,6 +95,8 @@ enum class Rare {
   kSucceededWriterAsked,
   kProofRefusedFenced,
   kProofTooLate,
+  kPageRunStored,
+  kWritersSlowed,
   kLogCollected,
   kKilledBeforeLogDrop,
   kKilledAfterLogDrop,

@@ -134,6 +134,17 @@ void DrawJournal(Prng own, StoragePlan* storage) {
   journal.cache_bytes = own.OneIn(2) ? 0 : Spread(&own, 1000, 6);
 }
 
+// In half of the runs a few batches are a large backlog, so that acknowledgements are delayed.
+void DrawPace(Prng own, Plan* plan) {
+  storage::CollectOptions& collect = plan->storage.upkeep.collect;
+  collect.pass_bytes = collect.step_bytes;
+  collect.max_bytes = Spread(&own, 200, 8);
+  if (own.OneIn(2)) return;
+  plan->storage.pace = {.urgent_bytes = Spread(&own, 100, 5),
+                        .balance_bytes = Spread(&own, 200, 5),
+                        .balance_delay = plan->compute.writer.retry_interval / 4};
+}
+
 void DrawPromotions(Prng own, FaultRates* faults) {
   if (own.OneIn(4)) faults->promotion = SpreadMs(&own, 60, 4);
 }
@@ -332,6 +343,7 @@ Plan DrawPlan(Prng* rng, const RegionChoice& regions, bool has_many_groups, bool
   DrawLibrary(Apart(*rng, 6), &plan.sql);
   DrawMtrLimits(Apart(*rng, 10), &plan.compute.mtr_limits);
   DrawJournal(Apart(*rng, 40), &plan.storage);
+  DrawPace(Apart(*rng, 51), &plan);
   DrawLeases(Apart(*rng, 7), &plan.storage.read_lease);
   DrawSelfHelp(Apart(*rng, 8), &plan.compute);
   if (regions.is_on) DrawRegion(Apart(*rng, 9), regions.is_daily, &plan);
@@ -366,6 +378,29 @@ void DrawDamagedEnds(Prng own, Plan* plan) {
   plan->is_beyond_budget = own.OneIn(2);
   plan->max_injured = plan->is_beyond_budget ? quorum::kMembers : 3;
   plan->max_lost = 0;
+}
+
+// Members are away for longer than their peers keep the log, and disks often lose page writes.
+void DrawRebuilds(Prng own, Plan* plan) {
+  plan->faults = {.node_kill = SpreadMs(&own, 60, 2)};
+  plan->disk.lose_page_write_one_in = Spread(&own, 3, 3);
+  plan->compute.writer.max_member_absence = absl::Milliseconds(20);
+  plan->compute.writer.max_retained_bytes = 1 << 11;
+  plan->compute.read_point_grace = absl::Milliseconds(4);
+  plan->storage.upkeep.collect.min_bytes = 200;
+  plan->clients.view_high = absl::Milliseconds(10);
+  plan->sql = {};
+}
+
+// Writers are replaced while they are cut off, and go on answering from their caches.
+void DrawRivals(Prng own, Plan* plan) {
+  plan->faults = {.rival = SpreadMs(&own, 60, 2),
+                  .partition = SpreadMs(&own, 20, 3),
+                  .partition_high = SpreadMs(&own, 200, 2)};
+  plan->disk.EndFaults();
+  plan->compute.cache_bytes = 1 << 20;
+  plan->storage.read_lease = plan->sql.is_on ? absl::ZeroDuration() : SpreadMs(&own, 100, 2);
+  plan->clients.read_one_in = plan->clients.newest_one_in = 2;
 }
 
 // The logs begin behind 4 MiB, and one step of Reclaim frees 1 MiB. Large records consist mostly of

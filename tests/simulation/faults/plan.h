@@ -92,6 +92,9 @@ void PlanStallDrill(Plan* plan);
 // Changes a plan so that its only faults are lost ends of logs, in half of the runs beyond the
 // budget.
 void DrawDamagedEnds(Prng own, Plan* plan);
+// These two change a plan so that a situation is frequent which is rare in a drawn one.
+void DrawRebuilds(Prng own, Plan* plan);
+void DrawRivals(Prng own, Plan* plan);
 // Changes a plan so that the volume is raw, and has record logs in place of SQL.
 void DrawRecords(Prng own, Plan* plan);
 

@@ -39,6 +39,8 @@ Plan PlanFor(Prng* rng, const RunOptions& options) {
   if (options.has_records) DrawRecords(Prng(rng->Next()), &plan);
   if (options.drills_stalls) PlanStallDrill(&plan);
   if (options.damages_ends) DrawDamagedEnds(Prng(rng->Next()), &plan);
+  if (options.has_rebuilds) DrawRebuilds(Prng(rng->Next()), &plan);
+  if (options.has_rivals) DrawRivals(Prng(rng->Next()), &plan);
   plan.sql.variant = options.sql_variant;
   if (options.has_no_journal) plan.storage.journal.reset();
   return plan;

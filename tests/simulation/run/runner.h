@@ -18,6 +18,8 @@ struct RunOptions {
   bool has_many_groups = false;
   bool has_no_journal = false;
   bool damages_ends = false;
+  bool has_rebuilds = false;
+  bool has_rivals = false;
   uint64_t sql_variant = 0;
   bool repairs = false;
   bool drills_stalls = false;

@@ -93,8 +93,9 @@ void StorageHost::SwitchOn() {
 std::unique_ptr<storage::SegmentStore> StorageHost::OpenStore() {
   auto store = std::make_unique<Store>(&sim_, &disk_);
   running_->store = store.get();
-  const std::optional<storage::JournalOptions>& journal = world_.plan->journal;
+  std::optional<storage::JournalOptions> journal = world_.plan->journal;
   if (!journal.has_value()) return store;
+  journal->scheduler = running_->scheduler;
   std::unique_ptr<storage::JournalFiles> files = store->JournalFiles();
   const storage::JournalContents contents = storage::ReadJournal(files.get()).value();
   found_unreadable_end_ = contents.IsEndUnreadable();
@@ -123,13 +124,15 @@ storage::LineageFile StorageHost::OpenLineage() {
 
 // Nothing of it waits: the node is up when this returns.
 void StorageHost::Open() {
+  running_->scheduler = std::make_shared<storage::Scheduler>(world_.plan->pace);
   auto node = storage::StorageNode::Open({.node = member_.node,
                                           .zone = member_.zone,
                                           .store_page_after_records = kStorePageAfterRecords,
                                           .upkeep = world_.plan->upkeep,
                                           .read_lease = world_.plan->read_lease,
                                           .copies_keep_history = world_.plan->copies_keep_history,
-                                          .lineage = OpenLineage()},
+                                          .lineage = OpenLineage(),
+                                          .scheduler = running_->scheduler},
                                          OpenStore(), [this](const absl::Status&) { EndItself(); });
   SEXTANT_CHECK(node.ok()) << node.status().ToString();
   running_->node = *std::move(node);
@@ -204,6 +207,7 @@ void StorageHost::CountWhatItDid() {
   if (gossip.rebuilds > 0) sim_.Count(Rare::kRebuildFinished);
   if (gossip.repaired_pages > 0) sim_.Count(Rare::kPageRepaired);
   if (node.damaged_batches > 0) sim_.Count(Rare::kDamageFoundAtWork);
+  if (running_->scheduler->delayed() > absl::ZeroDuration()) sim_.Count(Rare::kWritersSlowed);
   if (node.collect_failures > 0) sim_.Count(Rare::kCollectMetDamage);
 }
 

@@ -28,6 +28,7 @@ struct StoragePlan {
   uint64_t max_copy_bytes = 2048;                     // several replies for a group's pages
   uint64_t max_log_read_bytes = 4096;  // of a peer: more would take longer than anybody waits
   storage::UpkeepOptions upkeep;
+  storage::PaceOptions pace;
   absl::Duration read_lease;
   // The model of the watchdog reports a disk that has hung so long.
   absl::Duration stuck_after = absl::Milliseconds(100);
@@ -110,6 +111,7 @@ class StorageHost final : public StreamServer {
  private:
   class Peer;
   struct Running {  // a process's memory
+    std::shared_ptr<storage::Scheduler> scheduler;
     std::unique_ptr<storage::StorageNode> node;
     Store* store = nullptr;  // the node's
     std::map<StreamId, std::unique_ptr<storage::StorageNode::AppendStream>> streams;
