@@ -194,7 +194,8 @@ TEST_F(ChangesCommandTest, GoesOnFromTheCommitThroughWhichTheLogIsCollected) {
 }
 
 TEST_F(ChangesCommandTest, RefusesAPositionThatAForcedPromotionHasLost) {
-  ASSERT_TRUE(Up("eu,us", ""));
+  // A reader that replaced the killed mirror would store the commit that is to be lost.
+  ASSERT_TRUE(Up("eu,us", "", "SEXTANT_FAILOVER_AFTER_MS=3600000 "));
   const std::string kept = Commit(kOneColumn);
   ASSERT_TRUE(Await([&] { return Region("us")["vdl"].dump() == kept; }));
   ASSERT_NO_FATAL_FAILURE(Follow("--patience-ms 120000 --from " + kept, "us"));
