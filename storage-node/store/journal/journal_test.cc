@@ -257,7 +257,7 @@ TEST_F(JournalTest, TheRingGrowsWithTheLogAndShrinksWhenThatIsCollected) {
 TEST_F(JournalTest, AStopLeavesALargeJournalAsItIs) {
   options.most_bytes_at_stop = 10'000;
   Open();
-  Write(4);
+  Write(6);
   EXPECT_TRUE(absl::IsFailedPrecondition(journal->Close()));
   EXPECT_EQ(counters().moved_bytes, 0u);
   Open();
