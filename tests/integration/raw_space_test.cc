@@ -37,8 +37,8 @@ class RawSpaceTest : public SextantCommandTest {
   }
 
   void Run(const std::string& command) const {
-    const CommandResult result = RunCommand(
-        Text("SEXTANT_RETAIN_S=1 ", BinaryPath("sextant"), " ", command, " --dir ", dir_));
+    const CommandResult result = RunCommand(Text(
+        "SEXTANT_RETAIN_S=1 ", environment_, BinaryPath("sextant"), " ", command, " --dir ", dir_));
     ASSERT_EQ(result.exit_code, 0) << result.errors;
   }
   std::vector<std::string> Start() const {
@@ -93,29 +93,46 @@ class RawSpaceTest : public SextantCommandTest {
     }
     return absl::OkStatus();
   }
+  void WritePages(client::Volume* volume) {
+    for (uint64_t page = 0; page < kPages;) {
+      std::vector<client::PageEdit> edits;
+      while (edits.size() < 256)
+        edits.push_back({.page = page++, .image = last_page_ = Noise(4096)});
+      ASSERT_OK(volume->Append(std::move(edits)).status());
+    }
+  }
+  void ExpectFreedSpaceBack(client::Volume* volume) {
+    // This node gets the frees from its peers.
+    Run("cluster kill az3-b");
+    ASSERT_OK(volume->Free(0, kPages - kKept));
+    Run("cluster up");
+    EXPECT_TRUE(Await([&] { return FolderBytes() < 16 * kMiB; })) << FolderBytes();
+    EXPECT_EQ(volume->ReadPage(0).value_or(client::Page()).bytes, std::string(4096, '\0'));
+    EXPECT_EQ(volume->ReadPage(kPages - 1).value_or(client::Page()).bytes, last_page_);
+  }
 
+  static constexpr uint64_t kPages = 48 * 256, kKept = 256;
+  std::string environment_;
+  std::string last_page_;
   Prng prng_{7};
   std::string last_record_;
   std::vector<std::string> disks_;
 };
 
 TEST_F(RawSpaceTest, FreedPagesGiveTheirSpaceBackWithoutFurtherWrites) {
-  constexpr uint64_t kPages = 48 * 256, kKept = 256;
+  environment_ = "SEXTANT_JOURNAL_SIZE=1MiB ";  // the log goes to RocksDB
   client::Volume volume(Start());
-  std::string last;
-  for (uint64_t page = 0; page < kPages;) {
-    std::vector<client::PageEdit> edits;
-    while (edits.size() < 256) edits.push_back({.page = page++, .image = last = Noise(4096)});
-    ASSERT_OK(volume.Append(std::move(edits)).status());
-  }
+  ASSERT_NO_FATAL_FAILURE(WritePages(&volume));
   ASSERT_GT(FolderBytes(), 48 * kMiB);
-  // This node gets the frees from its peers.
-  Run("cluster kill az3-b");
-  ASSERT_OK(volume.Free(0, kPages - kKept));
-  Run("cluster up");
-  EXPECT_TRUE(Await([&] { return FolderBytes() < 16 * kMiB; })) << FolderBytes();
-  EXPECT_EQ(volume.ReadPage(0).value_or(client::Page()).bytes, std::string(4096, '\0'));
-  EXPECT_EQ(volume.ReadPage(kPages - 1).value_or(client::Page()).bytes, last);
+  ExpectFreedSpaceBack(&volume);
+}
+
+// An idle segment keeps up to 8 MiB as log, which is in the journal.
+TEST_F(RawSpaceTest, SoDoThoseThatWereStoredAsOneTable) {
+  client::Volume volume(Start());
+  ASSERT_NO_FATAL_FAILURE(WritePages(&volume));
+  ASSERT_TRUE(Await([&] { return FolderBytes() > 40 * kMiB; })) << FolderBytes();
+  ExpectFreedSpaceBack(&volume);
 }
 
 TEST_F(RawSpaceTest, FullDisksRefuseRecordsUntilTheLogIsTrimmed) {
