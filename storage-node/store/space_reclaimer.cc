@@ -92,11 +92,15 @@ void SpaceReclaimer::SegmentDropped(SegmentId segment) {
   task_.WakeNow();
 }
 
+// Pages that are erased before their first round have no version to drop, but their log has space.
 void SpaceReclaimer::LogCollected() {
-  if (store_.room->left() < kRoomToWait) task_.WakeNow();
+  const bool is_erasure = has_zeros_.exchange(false);
+  if (is_erasure) is_erasing_ = true;
+  if (is_erasure || store_.room->left() < kRoomToWait) task_.WakeNow();
 }
 
 void SpaceReclaimer::PageErased(SegmentId segment, PageNo page) {
+  has_zeros_ = true;
   const std::lock_guard lock(mutex_);
   Round& round = rounds_[segment];
   round = {.last_erased = std::max(round.last_erased, page)};

@@ -91,6 +91,7 @@ class SpaceReclaimer {
   Emptied emptied_;
   std::atomic<uint64_t> replaced_bytes_;  // of versions, since all tables were looked at
   std::atomic<bool> is_erasing_{false};   // since the last step began
+  std::atomic<bool> has_zeros_{false};    // were written since the log was last collected
   // Of the task's thread.
   bool has_begun_ = false;
   bool has_erased_ = false;  // and the log of those pages may still take space
