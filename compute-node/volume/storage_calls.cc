@@ -94,12 +94,8 @@ void StorageCalls::Call(const Opening::ReadLog& read) {
 }
 
 void StorageCalls::Call(const Opening::SendBatch& send) {
-  const std::optional<NodeIndex> node = streams_.NodeNamed(send.node);
-  WriterState::Lock lock = state_.lock();
-  const bool is_up = node && streams_.IsUp(*node);
-  lock.unlock();
   // The answer comes as an acknowledgement on the stream.
-  if (is_up) return streams_.peer(*node).SendBatch(send.duty.batch);
+  if (streams_.SendForOpening(send.node, send.duty.batch)) return;
   const protocol::AppendAck ack{
       .segment = {send.duty.batch.header.volume, send.duty.member.pg},
       .status = absl::UnavailableError(Text("storage node ", send.node, " is not connected"))};

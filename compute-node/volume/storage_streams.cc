@@ -18,11 +18,13 @@ bool IsAmongHolders(const std::string& node, const std::set<std::string>& holder
   return holders.empty() || holders.contains(node);
 }
 
+MemberAddress EntryOf(NodeIndex node) { return {PgId(node.value()), 0}; }
+
 }  // namespace
 
 StorageStreams::StorageStreams(WriterState* state, run::TimerQueue* timers,
                                std::vector<std::unique_ptr<StoragePeer>> peers)
-    : state_(*state), timers_(*timers) {
+    : state_(*state), timers_(*timers), opening_stalls_(state->options().writer.retry_interval) {
   for (size_t i = 0; i < peers.size(); ++i) Add(state_.options().nodes[i], std::move(peers[i]));
   const std::set<std::string>& holders = state_.options().holders;
   for (const auto& node : nodes_) node->is_holder = IsAmongHolders(node->member.node, holders);
@@ -32,6 +34,7 @@ void StorageStreams::Add(const volume::Member& member, std::unique_ptr<StoragePe
   std::lock_guard lock(list_mutex_);
   indexes_[member.node] = NodeIndex(static_cast<uint32_t>(nodes_.size()));
   nodes_.push_back(std::make_unique<Node>(member, std::move(peer)));
+  opening_stalls_.AddGroup();
 }
 
 void StorageStreams::SetListed(const std::vector<std::string>& names,
@@ -165,6 +168,24 @@ void StorageStreams::Send(const Sends& sends) {
   for (const auto& [to, probe] : sends.probes) to->SendProbe(probe);
 }
 
+// Recovery repeats its batches, which is in vain on a stream that drops them without an error.
+bool StorageStreams::SendForOpening(const std::string& node, const log::EncodedBatch& batch) {
+  const std::optional<NodeIndex> index = NodeNamed(node);
+  WriterState::Lock lock = state_.lock();
+  if (!index || !IsUp(*index)) return false;
+  opening_stalls_.Tick(rpc::SteadyNow());
+  opening_stalls_.Asked(EntryOf(*index), StallWatch::kRedo);
+  const bool is_replaced =
+      opening_stalls_.IsStalled(EntryOf(*index)) && opening_stalls_.TakeReconnection(node);
+  lock.unlock();
+  if (is_replaced) {
+    Reconnect(node);
+  } else {
+    peer(*index).SendBatch(batch);
+  }
+  return true;
+}
+
 void StorageStreams::Reconnect(const std::string& node) const {
   const std::optional<NodeIndex> index = NodeNamed(node);
   if (!index) return;
@@ -233,6 +254,7 @@ void StorageStreams::OnAck(NodeIndex index, const protocol::AppendAck& ack) {
     if (ack.status.ok()) nodes_[index.value()]->timer.Acked(pg, ack.scl, now);
     quorum_timer_.Acked(PgId(0), state_.writer().vdl(), now);
   } else if (const auto slot = state_.opening().SlotOf(node, pg)) {
+    opening_stalls_.Answered(EntryOf(index), StallWatch::kRedo);
     state_.opening().BatchAcked({pg, *slot}, ack, rpc::SteadyNow());
   }
   state_.FinishStep(std::move(lock));

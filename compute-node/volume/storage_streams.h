@@ -27,6 +27,7 @@
 #include "compute-node/volume/ack_timer.h"
 #include "compute-node/volume/outbox.h"
 #include "compute-node/volume/writer_state.h"
+#include "compute-node/writer/stall_watch.h"
 
 namespace sextant::compute {
 
@@ -68,6 +69,9 @@ class StorageStreams {
   // No event and no answer to a call arrives after it returns.
   void Shutdown();
   void Send(const Sends& sends);
+  // Sends a batch of the recovery, or replaces a stream that has stopped answering such batches.
+  // False: the node is not connected.
+  bool SendForOpening(const std::string& node, const log::EncodedBatch& batch);
   // Ends the stream of a node with a stalled member, and opens a new one.
   void Reconnect(const std::string& node) const;
   // The writer uses a stream once it knows the state of the segments at its end.
@@ -131,7 +135,8 @@ class StorageStreams {
   mutable std::mutex list_mutex_;
   std::vector<std::unique_ptr<Node>> nodes_;             // by NodeIndex
   absl::flat_hash_map<std::string, NodeIndex> indexes_;  // of nodes_, by name
-  AckTimer quorum_timer_;  // follows VDL, so all batches count as group 0
+  AckTimer quorum_timer_;      // follows VDL, so all batches count as group 0
+  StallWatch opening_stalls_;  // has one entry for each node, because members are not settled yet
 };
 
 }  // namespace sextant::compute

@@ -102,6 +102,9 @@ add_test(NAME simulation_many_groups COMMAND sextant-simulator --many-groups --r
 set_tests_properties(simulation_many_groups PROPERTIES TIMEOUT 600 LABELS simulation COST 30)
 add_test(NAME simulation_stalls COMMAND sextant-simulator --stalls --seeds 1-40)
 set_tests_properties(simulation_stalls PROPERTIES TIMEOUT 600 LABELS simulation COST 30)
+# Streams fall silent while a recovery writes its tail back.
+add_test(NAME simulation_stalled_recovery COMMAND sextant-simulator --seed 1798638523428324)
+set_tests_properties(simulation_stalled_recovery PROPERTIES TIMEOUT 600 LABELS simulation)
 add_test(NAME simulation_damaged_ends COMMAND sextant-simulator --damaged-ends --seeds 1-40)
 set_tests_properties(simulation_damaged_ends PROPERTIES TIMEOUT 600 LABELS simulation)
 add_test(NAME simulation_repair COMMAND sextant-simulator --repair --seeds 1-80)
