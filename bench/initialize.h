@@ -8,7 +8,7 @@
 
 namespace sextant::bench {
 
-// Starts Google Benchmark with the options that CLI11 did not know (CLI::App::remaining). False: it
+// Starts Google Benchmark with the options that CLI11 did not know (args::Command::remaining). False: it
 // does not know one either, and has said so on stderr.
 inline bool InitializeBenchmark(char* program, std::vector<std::string> options) {
   std::vector<char*> arguments = {program};

@@ -27,8 +27,8 @@ constexpr char kFooter[] =
     "Exit codes: 0 done, 1 failed, 2 wrong usage, 3 unreachable or unavailable, 4 outcome unknown.";
 
 // Each verb's flags tell whether it needs a cluster, and whether it talks to compute nodes.
-absl::Status FindCluster(const CLI::App& app, Cli* cli) {
-  const CLI::App* verb = &app;
+absl::Status FindCluster(const args::Command& app, Cli* cli) {
+  const args::Command* verb = &app;
   while (!verb->get_subcommands().empty()) verb = verb->get_subcommands().front();
   if (!cli->finds_cluster || verb->get_option_no_throw("--dir") == nullptr) return absl::OkStatus();
   RETURN_IF_ERROR(FindRemoteCluster(&cli->options));
@@ -46,9 +46,8 @@ int Main(int argc, char** argv) {
   if (const absl::Status status = LoadConfigIntoEnvironment(argc, argv); !status.ok()) {
     return Conclude(status);
   }
-  CLI::App app("Sextant: an Aurora-style replicated log, and SQL on it.", "sextant");
+  args::Command app("Sextant: an Aurora-style replicated log, and SQL on it.", "sextant");
   app.require_subcommand(1);
-  app.fallthrough(false);
   // A verb takes its values as soon as it is parsed. Else CLI11 would give SEXTANT_* to the verbs
   // that were not asked for as well, and those share their variables with the one that was.
   app.immediate_callback();
@@ -85,12 +84,9 @@ int Main(int argc, char** argv) {
   AddRouteCommands(&app, &cli);
   AddCertificateCommand(&app, &cli);
   AddMiscCommands(&app, &cli);
-  try {
-    app.parse(argc, argv);
-  } catch (const CLI::Success& success) {
-    return app.exit(success);
-  } catch (const CLI::ParseError& error) {
-    std::cerr << "sextant: " << ExplainUsageError(app, error)
+  if (const std::optional<args::Stop> stop = app.Parse(argc, argv)) {
+    if (stop->kind == args::Stop::kAnswered) return kExitOk;
+    std::cerr << "sextant: " << ExplainUsageError(app, *stop)
               << "\nhint: --help after any command shows its usage\n";
     return kExitUsage;
   }

@@ -8,6 +8,7 @@ sextant_core_library(sextant_base
                      DEPS absl::status absl::statusor absl::strings absl::time)
 
 if(NOT SEXTANT_CLIENT_ONLY)
+  add_subdirectory(args)
   add_subdirectory(failpoint)
   add_subdirectory(json)
   add_subdirectory(placement)

@@ -54,7 +54,7 @@ sextant_library(sextant_frontend
                         http/database_handler.cc http/health_handler.cc
                         planetscale/dialogue.cc planetscale/planetscale_handler.cc
                 ALONE http/http_flags.cc listeners_tls.cc
-                DEPS sextant_protocols sextant_replication sextant_cannot_listen sextant_connect sextant_run Boost::headers OpenSSL::SSL OpenSSL::Crypto
+                DEPS sextant_args sextant_protocols sextant_replication sextant_cannot_listen sextant_connect sextant_run Boost::headers OpenSSL::SSL OpenSSL::Crypto
                      Threads::Threads)
 sextant_test(frontend_test RPC WHOLE
              SOURCES http/http_server_test.cc large_requests_test.cc mysql/mysql_server_test.cc

@@ -1,12 +1,11 @@
 // See listeners_tls.h.
+#include "common/args/command.h"
 #include "frontend/listeners_tls.h"
-
-#include <CLI/CLI.hpp>
 
 namespace sextant::frontend {
 
-void AddListenerTlsFlags(CLI::App* app, ListenerTls* tls) {
-  CLI::Option* const cert =
+void AddListenerTlsFlags(args::Command* app, ListenerTls* tls) {
+  args::Option* const cert =
       app->add_option("--frontend-tls-cert", tls->cert,
                       "PEM file of the certificate that HTTP and MySQL clients are shown, from any "
                       "authority. It is reloaded when it changes. [the file of --tls-cert]")
@@ -20,7 +19,7 @@ void AddListenerTlsFlags(CLI::App* app, ListenerTls* tls) {
                   "such as behind a balancer that terminates TLS.")
       ->type_name("PROTOCOL,...")
       ->delimiter(',')
-      ->check(CLI::IsMember({kHttpProtocol, kMysqlProtocol}));
+      ->check(args::IsMember({kHttpProtocol, kMysqlProtocol}));
 }
 
 }  // namespace sextant::frontend

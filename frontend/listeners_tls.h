@@ -6,9 +6,7 @@
 #include <string_view>
 #include <vector>
 
-namespace CLI {
-class App;
-}  // namespace CLI
+#include "common/args/command.h"
 
 namespace sextant::frontend {
 
@@ -25,6 +23,6 @@ struct ListenerTls {
   }
 };
 
-void AddListenerTlsFlags(CLI::App* app, ListenerTls* tls);
+void AddListenerTlsFlags(args::Command* app, ListenerTls* tls);
 
 }  // namespace sextant::frontend

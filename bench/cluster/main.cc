@@ -2,7 +2,6 @@
 // program.
 #include <benchmark/benchmark.h>
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <iostream>
 
@@ -10,6 +9,7 @@
 #include "bench/cluster/benchmarks.h"
 #include "bench/initialize.h"
 #include "cli/cluster/end_on_signal.h"
+#include "common/args/command.h"
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
 
@@ -17,7 +17,7 @@ namespace sextant::bench {
 namespace {
 
 int Main(int argc, char** argv) {
-  CLI::App app("Measures a cluster of its own. Every --benchmark_... option is Google Benchmark's.",
+  args::Command app("Measures a cluster of its own. Every --benchmark_... option is Google Benchmark's.",
                "sextant-bench-cluster");
   app.allow_extras();
   SuiteOptions options;
@@ -35,7 +35,7 @@ int Main(int argc, char** argv) {
   app.add_option("--rows", options.rows, "Rows of the tables that are written to.")
       ->check(rpc::kAboveZero)
       ->capture_default_str();
-  CLI11_PARSE(app, argc, argv);
+  if (const auto exit_code = app.ParseOrExplain(argc, argv)) return *exit_code;
   if (!InitializeBenchmark(argv[0], app.remaining())) return 2;
 
   const cli::EndOnSignal end_on_signal([&options](int) { EndCluster(options.dir); });

@@ -2,7 +2,6 @@
 // are copies of itself.
 #include <benchmark/benchmark.h>
 
-#include <CLI/CLI.hpp>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -10,6 +9,7 @@
 #include "bench/floor/floor.h"
 #include "bench/floor/replica_processes.h"
 #include "bench/initialize.h"
+#include "common/args/command.h"
 #include "common/rpc/flag_checks.h"
 
 namespace sextant::bench {
@@ -56,7 +56,7 @@ int Main(int argc, char** argv) {
     std::string_view(argv[2]) == "tcp" ? ServeTcpReplica(argv[3], ready_fd)
                                        : ServeGrpcReplica(argv[3], ready_fd);
   }
-  CLI::App app("Measures quorum appends without a database. --benchmark_...: Google Benchmark's.",
+  args::Command app("Measures quorum appends without a database. --benchmark_...: Google Benchmark's.",
                "sextant-bench-floor");
   app.allow_extras();
   Options options;
@@ -65,7 +65,7 @@ int Main(int argc, char** argv) {
   app.add_option("--seconds", options.seconds, "Measures so long, a benchmark.")
       ->check(rpc::kAboveZero)
       ->capture_default_str();
-  CLI11_PARSE(app, argc, argv);
+  if (const auto exit_code = app.ParseOrExplain(argc, argv)) return *exit_code;
   Register("tcp", "tcp", LoadTcp, options);
   Register("tcp-two-hops", "tcp", LoadTcpThroughWriter, options);
   Register("grpc", "grpc", LoadGrpc, options);

@@ -46,8 +46,8 @@ absl::Status AskToAcceptLoss() {
 
 }  // namespace
 
-CLI::Option* AddLossFlags(CLI::App* verb, LossFlags* flags) {
-  CLI::Option* const accept = verb->add_flag(
+args::Option* AddLossFlags(args::Command* verb, LossFlags* flags) {
+  args::Option* const accept = verb->add_flag(
       "--accept-loss", flags->accepts_loss,
       "Takes the best state that is left, down to one copy. It first says which commits may be "
       "missing, and asks.");

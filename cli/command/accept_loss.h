@@ -13,7 +13,7 @@ struct LossFlags {
   bool is_confirmed = false;
 };
 // Returns the option --accept-loss.
-CLI::Option* AddLossFlags(CLI::App* verb, LossFlags* flags);
+args::Option* AddLossFlags(args::Command* verb, LossFlags* flags);
 
 enum class LossUse { kExport, kRepair };
 // The LSN after which the operator accepts that commits may be lost. Nullopt: the flag is absent,

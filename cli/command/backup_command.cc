@@ -322,12 +322,12 @@ absl::Status Restore(const GlobalOptions& options, const BackupFlags& flags) {
 
 }  // namespace
 
-void AddBackupCommands(CLI::App* app, Cli* cli) {
-  CLI::App* noun = AddNoun(app, "backup", "Backs up, archives and restores a volume.");
+void AddBackupCommands(args::Command* app, Cli* cli) {
+  args::Command* noun = AddNoun(app, "backup", "Backs up, archives and restores a volume.");
   noun->footer("docs/guides/backup.md is the manual.");
   const auto flags = std::make_shared<BackupFlags>();
   const auto add = [&](const char* name, const char* help, const char* target_flag, auto work) {
-    CLI::App* const verb = AddVerb(noun, cli, name, help, Target::kNone, work, flags);
+    args::Command* const verb = AddVerb(noun, cli, name, help, Target::kNone, work, flags);
     if (*target_flag != '\0') {
       verb->add_option(target_flag, flags->archive.target, "A folder, or s3://BUCKET/PREFIX.")
           ->required()
@@ -335,19 +335,19 @@ void AddBackupCommands(CLI::App* app, Cli* cli) {
     }
     return verb;
   };
-  const auto add_name = [&](CLI::App* verb, const char* help) {
+  const auto add_name = [&](args::Command* verb, const char* help) {
     verb->add_option("--backup", flags->name, help)->type_name("NAME");
   };
-  const auto add_key = [&](CLI::App* verb, const char* help) {
+  const auto add_key = [&](args::Command* verb, const char* help) {
     verb->add_option("--key-file", flags->archive.key_file, help)->type_name("FILE");
   };
-  const auto add_volume = [&](CLI::App* verb) {
+  const auto add_volume = [&](args::Command* verb) {
     verb->add_option("--volume", flags->archive.volume,
                      "Volume to use, with shards that of shard 0 [the only one in the target].")
         ->type_name("ID");
   };
 
-  CLI::App* start = add(
+  args::Command* start = add(
       "start", "Archives every commit from now on, so that any point in time can be restored.",
       "--to",
       [](const auto& options, const auto& given) { return StartArchive(options, given.archive); });
@@ -361,25 +361,25 @@ void AddBackupCommands(CLI::App* app, Cli* cli) {
   start->add_flag("--take-over", flags->archive.take_over,
                   "Continues the archive of the cluster that this one was copied from. That "
                   "cluster must never run again.");
-  CLI::App* stop =
+  args::Command* stop =
       add("stop", "Archives the last commits and stops archiving; the archived data is kept.", "",
           [](const auto& options, const auto&) { return StopArchive(options); });
   AddGlobalOptions(stop, &cli->options, Target::kDatabase);
 
-  CLI::App* run =
+  args::Command* run =
       add("run", "Backs up the current state, and verifies the backup with a test restore.", "--to",
           RunBackup);
   AddGlobalOptions(run, &cli->options, Target::kDatabase);
-  CLI::App* list =
+  args::Command* list =
       add("list", "Lists archives and backups, and whether they are verified.", "--from", ListAll);
   AddOutputOption(list, &cli->options);
   add_key(list, "Key of an encrypted archive.");
   add_volume(list);
-  CLI::App* prove = add("prove", "Verifies a backup with a test restore, and records the result.",
+  args::Command* prove = add("prove", "Verifies a backup with a test restore, and records the result.",
                         "--from", ProveOne);
   add_name(prove, "Backup to verify [the newest].");
   AddOutputOption(prove, &cli->options);
-  CLI::App* restore =
+  args::Command* restore =
       add("restore", "Restores an archive or a backup to a file, a database or a new cluster.",
           "--from", Restore);
   add_name(restore, "A backup, as `list` names it [the archive; else the newest verified backup].");
@@ -392,17 +392,17 @@ void AddBackupCommands(CLI::App* app, Cli* cli) {
                    "Restores a branch that `list` shows [the current timeline].")
       ->type_name("ID");
   AddOutputOption(restore, &cli->options);
-  CLI::Option* file = restore->add_option(
+  args::Option* file = restore->add_option(
       "--to", flags->file, "SQLite file to create, or sparse file for a raw volume.");
   file->type_name("FILE.db");
   restore->add_flag("--overwrite", flags->overwrite, "Replaces the file if there is one.")
       ->needs(file);
-  CLI::Option* dir = restore->add_option(
+  args::Option* dir = restore->add_option(
       "--dir", flags->new_cluster,
       "Folder of a new local cluster, which is created and started. With --into, that of the "
       "running cluster.");
   dir->type_name("DIR")->excludes(file);
-  CLI::Option* into = restore->add_option(
+  args::Option* into = restore->add_option(
       "--into", flags->into, "Database of the running cluster, which is new or empty.");
   into->type_name("DATABASE")->excludes(file);
   restore->preparse_callback([cli](size_t /*arguments*/) { cli->finds_cluster = false; });

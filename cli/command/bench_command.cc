@@ -44,19 +44,19 @@ absl::Status Benchmark(RunBench run, const GlobalOptions& options, BenchOptions 
   return ErrorAbout("the run ended early", report.ended_early);
 }
 
-void AddBench(CLI::App* noun, Cli* cli, const char* name, const char* help, RunBench run,
+void AddBench(args::Command* noun, Cli* cli, const char* name, const char* help, RunBench run,
               uint32_t value_bytes) {
   auto flags = std::make_shared<BenchOptions>();
   flags->value_bytes = value_bytes;
-  CLI::App* verb =
+  args::Command* verb =
       AddVerb(noun, cli, name, help, Target::kDatabase, std::bind_front(Benchmark, run), flags);
   rpc::AddNumber(verb, "--clients", &flags->clients, "Number of concurrent requests.",
-                 CLI::Range(1, 100000));
+                 args::Range(1, 100000));
   rpc::AddNumber(verb, "--seconds", &flags->seconds, "Seconds to measure.", rpc::kAboveZero);
   rpc::AddNumber(verb, "--warmup", &flags->warmup_seconds, "Seconds to run before measuring.",
                  rpc::kNotNegative);
   rpc::AddNumber(verb, "--value-bytes", &flags->value_bytes, "Bytes written by each commit.",
-                 CLI::Range(1, 65536));
+                 args::Range(1, 65536));
   verb->add_option("--timeout-ms", flags->timeout_ms, "Time limit of each commit.")
       ->capture_default_str();
   rpc::AddNumber(verb, "--rate", &flags->rate,
@@ -65,28 +65,28 @@ void AddBench(CLI::App* noun, Cli* cli, const char* name, const char* help, RunB
   verb->add_option("--seed", flags->seed, "Seed for pages, keys and values [a new one].");
   if (std::string(name) == "records") {
     verb->add_option("--streams", flags->streams, "Number of logs that the clients share [1].")
-        ->check(CLI::Range(0, 1000));
+        ->check(args::Range(0, 1000));
   } else if (std::string(name) == "log") {
     verb->add_option("--streams", flags->streams, "Number of streams that the clients share [1].")
-        ->check(CLI::Range(0, 100000));
+        ->check(args::Range(0, 100000));
     rpc::AddNumber(verb, "--pages", &flags->pages,
                    "Largest number of pages to edit, below the last quarter of the volume.",
                    rpc::kAboveZero);
   } else {
     rpc::AddNumber(verb, "--rows", &flags->rows, "Number of rows in the table.",
-                   CLI::Range(1, 1'000'000'000));
+                   args::Range(1, 1'000'000'000));
     verb->add_option_function<std::string>(
             "--workload", [flags](const std::string& name) { flags->workload = *WorkloadOf(name); },
             "Transaction that every request runs.")
-        ->check(CLI::IsMember(WorkloadNames()))
+        ->check(args::IsMember(WorkloadNames()))
         ->default_str("upsert");
   }
 }
 
 }  // namespace
 
-void AddBenchCommands(CLI::App* app, Cli* cli) {
-  CLI::App* noun = AddNoun(app, "bench", "Measures a running cluster under load.");
+void AddBenchCommands(args::Command* app, Cli* cli) {
+  args::Command* noun = AddNoun(app, "bench", "Measures a running cluster under load.");
   AddBench(noun, cli, "log", "Appends mini-transactions of one random page edit (VolumeService).",
            RunLogBench, 256);
   AddBench(noun, cli, "records", "Appends records in order to logs of its own in a raw volume.",

@@ -163,18 +163,18 @@ absl::Status Purge(const GlobalOptions& options, const BinlogFlags& flags) {
 
 }  // namespace
 
-void AddBinlogCommands(CLI::App* app, Cli* cli) {
-  CLI::App* noun = AddNoun(app, "binlog", "Shows the binlog of a cluster in binlog mode.");
+void AddBinlogCommands(args::Command* app, Cli* cli) {
+  args::Command* noun = AddNoun(app, "binlog", "Shows the binlog of a cluster in binlog mode.");
   const auto flags = std::make_shared<BinlogFlags>();
   AddVerb(noun, cli, "status", "Shows each node's role, position and lag.", Target::kCluster,
           ShowBinlogStatus);
   AddVerb(noun, cli, "list", "Lists the first node's binlog files.", Target::kCluster,
           ListBinlogFiles);
-  CLI::App* dump = AddVerb(noun, cli, "dump", "Prints transactions and their events.",
+  args::Command* dump = AddVerb(noun, cli, "dump", "Prints transactions and their events.",
                            Target::kCluster, Dump, flags);
   dump->add_option("--from", flags->from, "First transaction; 0: the oldest.");
   dump->add_option("--through", flags->through, "Last transaction; 0: the newest.");
-  CLI::App* purge =
+  args::Command* purge =
       AddVerb(noun, cli, "purge", "Deletes binlog files that neither a crash nor a replica needs.",
               Target::kCluster, Purge, flags);
   purge

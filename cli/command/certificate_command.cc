@@ -72,10 +72,10 @@ absl::Status WriteToken(const std::string& folder, absl::Duration life) {
   return file::WriteAtomically(folder + "/token", token);
 }
 
-void AddTokenCommand(CLI::App* app, Cli* cli) {
+void AddTokenCommand(args::Command* app, Cli* cli) {
   static std::string folder = "./tls", expires = "1d";  // live as long as the callback
-  CLI::App* const noun = AddNoun(app, "token", "Makes tokens with which machines join.");
-  CLI::App* const verb = AddVerb(
+  args::Command* const noun = AddNoun(app, "token", "Makes tokens with which machines join.");
+  args::Command* const verb = AddVerb(
       noun, cli, "create",
       "Writes FOLDER/token for `sextant start --token-file`. It also creates the certificate "
       "authority in FOLDER if there is none, and creates or renews FOLDER/operator.pem.",
@@ -88,11 +88,11 @@ void AddTokenCommand(CLI::App* app, Cli* cli) {
       ->capture_default_str();
 }
 
-void AddCertificateCommand(CLI::App* app, Cli* cli) {
+void AddCertificateCommand(args::Command* app, Cli* cli) {
   static CertificateFlags flags;  // lives as long as the callback that reads it
-  CLI::App* const noun =
+  args::Command* const noun =
       AddNoun(app, "certificate", "Makes certificates for a cluster's nodes and operators.");
-  CLI::App* const verb = AddVerb(
+  args::Command* const verb = AddVerb(
       noun, cli, "make",
       "Creates FOLDER/NAME.pem, a certificate with its key, signed by the certificate authority in "
       "FOLDER, which is created if there is none. The certificate grants full access. Running "
@@ -112,7 +112,7 @@ void AddCertificateCommand(CLI::App* app, Cli* cli) {
       ->delimiter(',')
       ->allow_extra_args(false);  // what follows is a name
   rpc::AddNumber(verb, "--days", &flags.days, "Number of days that the certificates are valid.",
-                 CLI::Range(1, 3650));
+                 args::Range(1, 3650));
 }
 
 }  // namespace sextant::cli

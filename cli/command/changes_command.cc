@@ -174,17 +174,17 @@ absl::Status Changes(const GlobalOptions& options, const ChangesFlags& flags) {
   return WithHint(status, can_continue ? Text("continue with --from ", printer.position()) : "");
 }
 
-CLI::Option* AddMoment(CLI::App* verb, const std::string& name, client::Moment* moment,
+args::Option* AddMoment(args::Command* verb, const std::string& name, client::Moment* moment,
                        std::string* position, const std::string& help) {
   const auto parse = [name, moment, position](const std::string& text) {
     if (text == "0") return void(moment->lsn = 0);
     if (text.find('.') < text.find('-') && text.find('-') != std::string::npos) {
       const absl::Status parsed = changes::ParsePosition(text).status();
-      if (!parsed.ok()) throw CLI::ValidationError(name, Text(parsed.message()));
+      if (!parsed.ok()) args::Reject(name, Text(parsed.message()));
       return void(*position = text);
     }
     const absl::StatusOr<client::Moment> parsed = client::ParseMoment(text, absl::Now());
-    if (!parsed.ok()) throw CLI::ValidationError(name, Text(parsed.status().message()));
+    if (!parsed.ok()) args::Reject(name, Text(parsed.status().message()));
     *moment = *parsed;
   };
   return verb->add_option_function<std::string>(name, parse, help)->type_name("LSN|POSITION|TIME");
@@ -192,23 +192,23 @@ CLI::Option* AddMoment(CLI::App* verb, const std::string& name, client::Moment* 
 
 }  // namespace
 
-void AddChangesCommand(CLI::App* app, Cli* cli) {
+void AddChangesCommand(args::Command* app, Cli* cli) {
   auto flags = std::make_shared<ChangesFlags>();
-  CLI::App* const verb =
+  args::Command* const verb =
       AddVerb(app, cli, "changes",
               "Prints row changes as JSON lines, commit by commit, and follows new ones.",
               Target::kDatabase, Changes, flags);
   AddMoment(verb, "--from", &flags->stream.from, &flags->stream.from_position,
             "Begins after this commit: its LSN or, with shards, its position; a time "
             "(2026-11-22T13:45:00Z); or a time before now (-30s). The default is the newest.");
-  CLI::Option* const to = AddMoment(verb, "--to", &flags->stream.to, &flags->stream.to_position,
+  args::Option* const to = AddMoment(verb, "--to", &flags->stream.to, &flags->stream.to_position,
                                     "Ends with the last commit at or before this.");
   verb->add_flag("--no-follow", flags->stream.ends_with_newest, "Ends with the newest commit.")
       ->excludes(to);
   verb->add_flag("--copy", flags->stream.copy, "First prints all tables and rows as of --from.");
   verb->add_option("--table", flags->stream.tables, "Prints only this table. May be repeated.")
       ->type_name("NAME");
-  CLI::Option* const archive =
+  args::Option* const archive =
       verb->add_option("--archive", flags->archive.target,
                        "Folder or S3 address of the archive, for what the cluster no longer keeps.")
           ->type_name("TARGET");
@@ -218,7 +218,7 @@ void AddChangesCommand(CLI::App* app, Cli* cli) {
   verb->add_option("--name", flags->stream.name, "Name of this consumer in the cluster's status.")
       ->capture_default_str();
   rpc::AddNumber(verb, "--patience-ms", &flags->patience_ms, "How long to wait for a writer.",
-                 CLI::PositiveNumber);
+                 rpc::kAboveZero);
 }
 
 }  // namespace sextant::cli

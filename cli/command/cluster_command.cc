@@ -318,21 +318,21 @@ NodeOutcomes SignalTargets(const GlobalOptions& options, const ClusterFlags& fla
 
 // Local machines are found by their processes, because their agents may be down or paused.
 template <typename Work>
-void OnChosen(CLI::App* verb, Cli* cli, Work work, const ClusterFlags* flags) {
+void OnChosen(args::Command* verb, Cli* cli, Work work, const ClusterFlags* flags) {
   verb->callback([=] {
     cli->finds_cluster = !HasMachineList(cli->options.dir);
     cli->run = [=] { return Conclude(work(cli->options, *flags)); };
   });
 }
 
-void AddTargets(CLI::App* verb, ClusterFlags* flags) {
+void AddTargets(args::Command* verb, ClusterFlags* flags) {
   verb->add_option("target", flags->targets,
                    "Nodes (az1-a, writer) or machines (m1), zones (az1), or all.")
       ->required();
 }
 
-void AddZoneOptions(CLI::App* verb, ClusterFlags* flags) {
-  CLI::Option* const latency =
+void AddZoneOptions(args::Command* verb, ClusterFlags* flags) {
+  args::Option* const latency =
       verb->add_option(
               "--zone-latency", flags->zone_latencies,
               "Round-trip time that a relay adds between zones: 1ms for all, az3=10ms for one slow "
@@ -345,8 +345,8 @@ void AddZoneOptions(CLI::App* verb, ClusterFlags* flags) {
       ->needs(latency);
 }
 
-void AddUp(CLI::App* noun, Cli* cli, ClusterFlags* flags) {
-  CLI::App* verb = noun->add_subcommand("up",
+void AddUp(args::Command* noun, Cli* cli, ClusterFlags* flags) {
+  args::Command* verb = noun->add_subcommand("up",
                                         "Starts a cluster of six storage nodes in three zones, a "
                                         "writer and readers, or restarts its stopped nodes.");
   AddGlobalOptions(verb, &cli->options, Target::kClusterInDir);
@@ -354,11 +354,11 @@ void AddUp(CLI::App* noun, Cli* cli, ClusterFlags* flags) {
                    "Runs N machines with an agent each: m1, m2, ... in the three zones in turn. A "
                    "higher number adds machines later.")
       ->type_name("N")
-      ->check(CLI::Range(kFewestLocalMachines, kMostLocalMachines));
+      ->check(args::Range(kFewestLocalMachines, kMostLocalMachines));
   const auto set_size = [flags](const std::string& text) {
     const absl::StatusOr<uint64_t> bytes = ParseByteSize(text);
     if (!bytes.ok())
-      throw CLI::ValidationError("--segment-size", std::string(View(bytes.status().message())));
+      args::Reject("--segment-size", std::string(View(bytes.status().message())));
     flags->settings.segment_bytes = *bytes;
   };
   verb->add_option_function<std::string>("--segment-size", set_size,
@@ -371,18 +371,18 @@ void AddUp(CLI::App* noun, Cli* cli, ClusterFlags* flags) {
   AddPresetOption(verb, &flags->preset);
   verb->add_option("--shards", flags->shards,
                    "Number of shards of an empty database, each with a writer and readers [1].")
-      ->check(CLI::Range(size_t{1}, shard::kMaxShards));
+      ->check(args::Range(size_t{1}, shard::kMaxShards));
   verb->add_option("--spares", flags->settings.spares,
                    "Number of spare storage nodes, one per zone, for `segment replace` (new "
                    "clusters only) [0].")
-      ->check(CLI::Range(0, 3));
+      ->check(args::Range(0, 3));
   verb->add_option("--readers", flags->settings.readers,
                    "Number of readers: reader-1, reader-2, ... (new clusters only) [2].")
-      ->check(CLI::Range(0, 15));
+      ->check(args::Range(0, 15));
   verb->add_option("--read-only-readers", flags->settings.read_only_readers,
                    "Number of further readers for logins with the target read-only: read-only-1, "
                    "... (new clusters only) [0].")
-      ->check(CLI::Range(0, 15));
+      ->check(args::Range(0, 15));
   verb->add_option("--regions", flags->regions,
                    "Starts one cluster per region, in DIR/REGION, all with the same database: the "
                    "first is the primary, and the others replicate its log.")
@@ -398,18 +398,18 @@ void AddUp(CLI::App* noun, Cli* cli, ClusterFlags* flags) {
           "--mode", flags->settings.mode,
           "Kind of replication: log (storage nodes) or binlog (a source and replicas); new "
           "clusters only [log].")
-      ->check(CLI::IsMember({"log", "binlog"}));
+      ->check(args::IsMember({"log", "binlog"}));
   verb->add_option("--replicas", flags->settings.replicas,
                    "Number of replicas: replica-1, replica-2, ... (--mode binlog) [2].")
-      ->check(CLI::Range(0, 15));
+      ->check(args::Range(0, 15));
   verb->add_option("--semi-sync-acks", flags->settings.semi_sync_acks,
                    "Number of replicas that must have synced a commit before it is acknowledged "
                    "(--mode binlog) [0].")
-      ->check(CLI::Range(0, 15));
+      ->check(args::Range(0, 15));
   const auto set_page = [flags](const std::string& text) {
     const absl::StatusOr<uint64_t> bytes = ParseByteSize(text);
     if (!bytes.ok() || *bytes > 65536) {
-      throw CLI::ValidationError("--page-size", "expects a power of two from 512 to 65536");
+      args::Reject("--page-size", "expects a power of two from 512 to 65536");
     }
     flags->settings.page_bytes = static_cast<uint32_t>(*bytes);
   };
@@ -425,22 +425,22 @@ void AddUp(CLI::App* noun, Cli* cli, ClusterFlags* flags) {
                  "Requires a cluster certificate or a user login, and encrypts all connections; "
                  "also works on a stopped cluster that was created without it.");
   verb->add_option("--log-level", flags->log_level, "Lowest level that the nodes log.")
-      ->check(CLI::IsMember({"trace", "debug", "info", "warn", "error", "off"}));
+      ->check(args::IsMember({"trace", "debug", "info", "warn", "error", "off"}));
   verb->add_option("--timeout-ms", flags->timeout_ms, "Time limit for the writer to serve.")
       ->capture_default_str();
   verb->add_flag("--no-wait", flags->no_wait, "Returns without waiting for the writer to serve.");
   OnChosen(verb, cli, RunUp, flags);
 }
 
-void AddDownAndStart(CLI::App* noun, Cli* cli, ClusterFlags* flags) {
-  CLI::App* down = noun->add_subcommand("down", "Stops all processes gracefully; the data stays.");
+void AddDownAndStart(args::Command* noun, Cli* cli, ClusterFlags* flags) {
+  args::Command* down = noun->add_subcommand("down", "Stops all processes gracefully; the data stays.");
   AddGlobalOptions(down, &cli->options, Target::kClusterInDir);
   down->add_option("--grace-ms", flags->grace_ms,
                    "Time after which processes that still run are killed.")
       ->capture_default_str();
   OnChosen(down, cli, RunDown, flags);
 
-  CLI::App* start = noun->add_subcommand("start", "Starts stopped nodes.");
+  args::Command* start = noun->add_subcommand("start", "Starts stopped nodes.");
   AddGlobalOptions(start, &cli->options, Target::kDatabaseInDir);
   AddTargets(start, flags);
   start->add_option("--log-level", flags->log_level, "Lowest level that the nodes log.");
@@ -449,9 +449,9 @@ void AddDownAndStart(CLI::App* noun, Cli* cli, ClusterFlags* flags) {
   OnChosen(start, cli, RunStart, flags);
 }
 
-void AddSignalVerb(CLI::App* noun, Cli* cli, ClusterFlags* flags, const char* name,
+void AddSignalVerb(args::Command* noun, Cli* cli, ClusterFlags* flags, const char* name,
                    const char* help, SignalVerb signal_verb, ProcessState wanted) {
-  CLI::App* verb = noun->add_subcommand(name, help);
+  args::Command* verb = noun->add_subcommand(name, help);
   AddGlobalOptions(verb, &cli->options, Target::kDatabaseInDir);
   AddTargets(verb, flags);
   const auto signal = [=](const GlobalOptions& options, const ClusterFlags& given) {
@@ -462,8 +462,8 @@ void AddSignalVerb(CLI::App* noun, Cli* cli, ClusterFlags* flags, const char* na
 
 }  // namespace
 
-void AddClusterCommands(CLI::App* app, Cli* cli) {
-  CLI::App* noun =
+void AddClusterCommands(args::Command* app, Cli* cli) {
+  args::Command* noun =
       AddNoun(app, "cluster", "Sets up, shows and upgrades a cluster, and runs local ones.");
   static ClusterFlags flags;  // lives as long as the callbacks that read it
   AddSetUpVerbs(noun, cli);

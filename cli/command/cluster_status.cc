@@ -246,8 +246,8 @@ absl::StatusOr<admin::ClusterStatus> GatherStatus(const GlobalOptions& options) 
   return state.is_stopped() ? StatusOfStopped(state) : AskCluster(state);
 }
 
-void AddStatusVerb(CLI::App* noun, Cli* cli, StatusFlags* flags) {
-  CLI::App* const verb =
+void AddStatusVerb(args::Command* noun, Cli* cli, StatusFlags* flags) {
+  args::Command* const verb =
       AddVerb(noun, cli, "status",
               "Shows the zones, each segment's state, SCL and lag, VCL and VDL; for a "
               "folder with regions, the state of each region.",

@@ -16,6 +16,6 @@ struct StatusFlags {
 // one. Fails only where there is no cluster to ask, or none of the endpoints answers.
 absl::StatusOr<admin::ClusterStatus> GatherStatus(const GlobalOptions& options);
 
-void AddStatusVerb(CLI::App* noun, Cli* cli, StatusFlags* flags);
+void AddStatusVerb(args::Command* noun, Cli* cli, StatusFlags* flags);
 
 }  // namespace sextant::cli

@@ -56,9 +56,9 @@ absl::Status RunCompare(const GlobalOptions& global, CompareFlags flags) {
 
 }  // namespace
 
-void AddCompareCommand(CLI::App* app, Cli* cli) {
+void AddCompareCommand(args::Command* app, Cli* cli) {
   const auto flags = std::make_shared<CompareFlags>();
-  CLI::App* const verb = AddVerb(
+  args::Command* const verb = AddVerb(
       app, cli, "compare",
       "Runs the same load on the log and on binlog replication, semi-sync and asynchronous.",
       Target::kClusterInDir, RunCompare, flags);
@@ -67,23 +67,23 @@ void AddCompareCommand(CLI::App* app, Cli* cli) {
   verb->preparse_callback([cli](size_t /*arguments*/) { cli->finds_cluster = false; });
   BenchOptions* load = &flags->options.load;
   rpc::AddNumber(verb, "--clients", &load->clients, "Number of concurrent commits.",
-                 CLI::Range(1, 10000));
+                 args::Range(1, 10000));
   rpc::AddNumber(verb, "--seconds", &load->seconds, "Seconds to measure each path.",
                  rpc::kAboveZero);
   rpc::AddNumber(verb, "--warmup", &load->warmup_seconds, "Seconds to run before measuring.",
                  rpc::kNotNegative);
   rpc::AddNumber(verb, "--rows", &load->rows, "Number of rows in the table.",
-                 CLI::Range(1, 1'000'000'000));
+                 args::Range(1, 1'000'000'000));
   rpc::AddNumber(verb, "--value-bytes", &load->value_bytes, "Bytes written by each commit.",
-                 CLI::Range(1, 65536));
+                 args::Range(1, 65536));
   rpc::AddNumber(verb, "--followers", &flags->options.followers,
-                 "Number of readers, and of replicas.", CLI::Range(1, 8));
+                 "Number of readers, and of replicas.", args::Range(1, 8));
   rpc::AddNumber(verb, "--semi-sync-acks", &flags->options.semi_sync_acks,
-                 "Replicas that a commit waits for in the semi-sync run.", CLI::Range(1, 8));
+                 "Replicas that a commit waits for in the semi-sync run.", args::Range(1, 8));
   rpc::AddNumber(
       verb, "--failures", &flags->options.failures,
       "Number of times the writing node is killed and restarted, and killed and replaced.",
-      CLI::Range(0, 1000));
+      args::Range(0, 1000));
   verb->add_option("--seed", load->seed, "Seed for keys and values [a new one].");
   verb->add_option("--json-file", flags->json_file, "File for the figures, as JSON.")
       ->capture_default_str();

@@ -133,10 +133,10 @@ absl::Status RunConsumerList(const GlobalOptions& options) {
 
 }  // namespace
 
-void AddConsumerCommands(CLI::App* app, Cli* cli) {
+void AddConsumerCommands(args::Command* app, Cli* cli) {
   static ConsumerFlags flags;  // lives as long as the callbacks that read it
-  CLI::App* const noun = AddNoun(app, "consumer", "Keeps the log for consumers of the binlog.");
-  CLI::App* const add =
+  args::Command* const noun = AddNoun(app, "consumer", "Keeps the log for consumers of the binlog.");
+  args::Command* const add =
       AddVerb(noun, cli, "add", "Keeps the log for a consumer, or changes its limits.",
               Target::kDatabase, RunConsumerAdd, &flags);
   add->add_option("--keep", flags.keep,
@@ -147,9 +147,9 @@ void AddConsumerCommands(CLI::App* app, Cli* cli) {
       ->type_name("SIZE");
   AddVerb(noun, cli, "list", "Shows the named consumers and their lag.", Target::kDatabase,
           RunConsumerList);
-  CLI::App* const remove = AddVerb(noun, cli, "remove", "Stops keeping the log for a consumer.",
+  args::Command* const remove = AddVerb(noun, cli, "remove", "Stops keeping the log for a consumer.",
                                    Target::kDatabase, RunConsumerRemove, &flags);
-  for (CLI::App* verb : {add, remove}) {
+  for (args::Command* verb : {add, remove}) {
     verb->add_option("name", flags.name, "The consumer's report_host, or else server-ID.")
         ->required();
   }

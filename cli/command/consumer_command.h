@@ -5,6 +5,6 @@
 
 namespace sextant::cli {
 
-void AddConsumerCommands(CLI::App* app, Cli* cli);
+void AddConsumerCommands(args::Command* app, Cli* cli);
 
 }  // namespace sextant::cli

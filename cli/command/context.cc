@@ -78,11 +78,11 @@ absl::Status PrintResult(const GlobalOptions& options, const nlohmann::ordered_j
   return absl::OkStatus();
 }
 
-CLI::App* AddNoun(CLI::App* app, const char* name, const char* help) {
+args::Command* AddNoun(args::Command* app, const char* name, const char* help) {
   return app->add_subcommand(name, help)->require_subcommand(1);
 }
 
-void AddGlobalOptions(CLI::App* verb, GlobalOptions* options, Target target) {
+void AddGlobalOptions(args::Command* verb, GlobalOptions* options, Target target) {
   if (target == Target::kNone) return;
   verb->add_option("--dir", options->dir, "Folder of the cluster, or of its addresses.")
       ->envname("SEXTANT_DIR")
@@ -104,14 +104,14 @@ void AddGlobalOptions(CLI::App* verb, GlobalOptions* options, Target target) {
   AddAccessOptions(verb, options);
 }
 
-void AddOutputOption(CLI::App* verb, GlobalOptions* options) {
+void AddOutputOption(args::Command* verb, GlobalOptions* options) {
   verb->add_option("--output", options->output, "Output format.")
       ->envname("SEXTANT_OUTPUT")
-      ->check(CLI::IsMember({"table", "json"}))
+      ->check(args::IsMember({"table", "json"}))
       ->capture_default_str();
 }
 
-void AddAccessOptions(CLI::App* verb, GlobalOptions* options) {
+void AddAccessOptions(args::Command* verb, GlobalOptions* options) {
   verb->add_option("--login-file", options->login_file,
                    "File whose first line is USER:PASSWORD; SEXTANT_LOGIN holds it directly.")
       ->envname("SEXTANT_LOGIN_FILE")
@@ -126,9 +126,9 @@ void AddAccessOptions(CLI::App* verb, GlobalOptions* options) {
       ->type_name("FILE");
 }
 
-CLI::Option* AddReadsFrom(CLI::App* verb, std::string* nodes, const char* help) {
+args::Option* AddReadsFrom(args::Command* verb, std::string* nodes, const char* help) {
   return verb->add_option("--reads-from", *nodes, help)
-      ->check(CLI::IsMember({"writer", "reader", "any"}));
+      ->check(args::IsMember({"writer", "reader", "any"}));
 }
 
 client::Preference PreferenceOf(const std::string& nodes) {

@@ -1,7 +1,6 @@
 // What every `sextant` command shares: global options, where the cluster is, errors and exit codes.
 #pragma once
 
-#include <CLI/CLI.hpp>
 #include <functional>
 #include <memory>
 #include <nlohmann/json_fwd.hpp>
@@ -13,6 +12,7 @@
 #include "absl/status/statusor.h"
 #include "cli/cluster/cluster_state.h"
 #include "client/options.h"
+#include "common/args/command.h"
 
 namespace sextant::fleet {
 class RemoteCluster;
@@ -53,46 +53,46 @@ struct Cli {
   std::function<int()> run;
   bool finds_cluster = true;  // false: the verb does that itself
 };
-void AddClusterCommands(CLI::App* app, Cli* cli);
-void AddSqlCommand(CLI::App* app, Cli* cli);
-void AddUpgradeVerb(CLI::App* noun, Cli* cli);  // of `cluster`
-void AddSetUpVerbs(CLI::App* noun, Cli* cli);   // likewise: init, connect, adopt, recover
-void AddNodeCommands(CLI::App* app, Cli* cli);
-void AddFleetCommands(CLI::App* app, Cli* cli);
-void AddTokenCommand(CLI::App* app, Cli* cli);
-void AddBackupCommands(CLI::App* app, Cli* cli);
-void AddBenchCommands(CLI::App* app, Cli* cli);
-void AddVolumeCommands(CLI::App* app, Cli* cli);
-void AddVolumeFileVerbs(CLI::App* noun, Cli* cli);  // volume export, import
-void AddVolumeRepairVerb(CLI::App* noun, Cli* cli);
-void AddSegmentCommands(CLI::App* app, Cli* cli);
-void AddFaultCommands(CLI::App* app, Cli* cli);
-void AddBinlogCommands(CLI::App* app, Cli* cli);
-void AddCompareCommand(CLI::App* app, Cli* cli);
-void AddPingCommand(CLI::App* app, Cli* cli);
-void AddPromoteCommand(CLI::App* app, Cli* cli);
-void AddRouteCommands(CLI::App* app, Cli* cli);
-void AddRegionCommands(CLI::App* app, Cli* cli);
-void AddRejoinVerb(CLI::App* noun, Cli* cli);  // of `region`
-void AddChangesCommand(CLI::App* app, Cli* cli);
-void AddLogCommands(CLI::App* app, Cli* cli);
-void AddPostgresCommands(CLI::App* app, Cli* cli);
-void AddUserCommands(CLI::App* app, Cli* cli);
-void AddShardCommands(CLI::App* app, Cli* cli);
-void AddSessionCommands(CLI::App* app, Cli* cli);
-void AddCertificateCommand(CLI::App* app, Cli* cli);
-void AddMiscCommands(CLI::App* app, Cli* cli);  // version, completion
+void AddClusterCommands(args::Command* app, Cli* cli);
+void AddSqlCommand(args::Command* app, Cli* cli);
+void AddUpgradeVerb(args::Command* noun, Cli* cli);  // of `cluster`
+void AddSetUpVerbs(args::Command* noun, Cli* cli);   // likewise: init, connect, adopt, recover
+void AddNodeCommands(args::Command* app, Cli* cli);
+void AddFleetCommands(args::Command* app, Cli* cli);
+void AddTokenCommand(args::Command* app, Cli* cli);
+void AddBackupCommands(args::Command* app, Cli* cli);
+void AddBenchCommands(args::Command* app, Cli* cli);
+void AddVolumeCommands(args::Command* app, Cli* cli);
+void AddVolumeFileVerbs(args::Command* noun, Cli* cli);  // volume export, import
+void AddVolumeRepairVerb(args::Command* noun, Cli* cli);
+void AddSegmentCommands(args::Command* app, Cli* cli);
+void AddFaultCommands(args::Command* app, Cli* cli);
+void AddBinlogCommands(args::Command* app, Cli* cli);
+void AddCompareCommand(args::Command* app, Cli* cli);
+void AddPingCommand(args::Command* app, Cli* cli);
+void AddPromoteCommand(args::Command* app, Cli* cli);
+void AddRouteCommands(args::Command* app, Cli* cli);
+void AddRegionCommands(args::Command* app, Cli* cli);
+void AddRejoinVerb(args::Command* noun, Cli* cli);  // of `region`
+void AddChangesCommand(args::Command* app, Cli* cli);
+void AddLogCommands(args::Command* app, Cli* cli);
+void AddPostgresCommands(args::Command* app, Cli* cli);
+void AddUserCommands(args::Command* app, Cli* cli);
+void AddShardCommands(args::Command* app, Cli* cli);
+void AddSessionCommands(args::Command* app, Cli* cli);
+void AddCertificateCommand(args::Command* app, Cli* cli);
+void AddMiscCommands(args::Command* app, Cli* cli);  // version, completion
 
 // What a verb works on. With any target it gets --dir and --output (flag, then SEXTANT_* of the
 // environment). With a database it gets --database, and unless only --dir leads there, --endpoints.
 enum class Target { kNone, kClusterInDir, kDatabaseInDir, kCluster, kDatabase };
-void AddGlobalOptions(CLI::App* verb, GlobalOptions* options, Target target);
-void AddOutputOption(CLI::App* verb, GlobalOptions* options);
+void AddGlobalOptions(args::Command* verb, GlobalOptions* options, Target target);
+void AddOutputOption(args::Command* verb, GlobalOptions* options);
 // How to come in there: --login-file, --tls-ca, --tls-cert; --endpoints brings them along.
-void AddAccessOptions(CLI::App* verb, GlobalOptions* options);
+void AddAccessOptions(args::Command* verb, GlobalOptions* options);
 
 // Adds --reads-from, whose value PreferenceOf takes. No value means the writer.
-CLI::Option* AddReadsFrom(CLI::App* verb, std::string* nodes, const char* help);
+args::Option* AddReadsFrom(args::Command* verb, std::string* nodes, const char* help);
 client::Preference PreferenceOf(const std::string& nodes);
 
 // Logs in as SEXTANT_LOGIN or --login-file say, and speaks TLS to --endpoints if there is a
@@ -118,13 +118,13 @@ int Conclude(const absl::Status& status);
 inline int Conclude(int exit_code) { return exit_code; }
 
 // Adds a command that needs a verb.
-CLI::App* AddNoun(CLI::App* app, const char* name, const char* help);
+args::Command* AddNoun(args::Command* app, const char* name, const char* help);
 // Adds a verb that runs `work(options, *flags...)` if it is chosen. That returns a status, or an
 // exit code if it has reported everything itself.
 template <typename Work, typename... Flags>
-CLI::App* AddVerb(CLI::App* noun, Cli* cli, const char* name, const char* help, Target target,
+args::Command* AddVerb(args::Command* noun, Cli* cli, const char* name, const char* help, Target target,
                   Work work, Flags... flags) {
-  CLI::App* const verb = noun->add_subcommand(name, help);
+  args::Command* const verb = noun->add_subcommand(name, help);
   AddGlobalOptions(verb, &cli->options, target);
   return verb->callback(
       [=] { cli->run = [=] { return Conclude(work(cli->options, *flags...)); }; });

@@ -87,23 +87,23 @@ absl::Status ApplyPreset(const GlobalOptions& options, const std::string& preset
   return ChangeSettings(*client::Client(endpoints).NewSession(), changes);
 }
 
-CLI::Option* AddPresetOption(CLI::App* verb, std::string* preset) {
+args::Option* AddPresetOption(args::Command* verb, std::string* preset) {
   return verb
       ->add_option("--preset", *preset,
                    "Gives the database the settings that applications written for MySQL or for "
                    "libSQL expect. innodb is mysql with InnoDB's isolation levels.")
-      ->transform(CLI::IsMember({"innodb", "mysql", "libsql"}, CLI::ignore_case));
+      ->transform(args::IsMemberInAnyCase({"innodb", "mysql", "libsql"}));
 }
 
-void AddDatabaseCommands(CLI::App* app, Cli* cli) {
+void AddDatabaseCommands(args::Command* app, Cli* cli) {
   static DatabaseFlags flags;  // lives as long as the callbacks that read it
-  CLI::App* const noun =
+  args::Command* const noun =
       AddNoun(app, "database", "Creates, lists and drops databases, and changes their settings.");
   AddDatabaseVerbs(noun, cli);
 
   AddVerb(noun, cli, "show", "Shows the settings.", Target::kDatabase, ShowDatabaseSettings);
 
-  CLI::App* const set = AddVerb(
+  args::Command* const set = AddVerb(
       noun, cli, "set", "Changes settings. Open connections use them from their next transaction.",
       Target::kDatabase, SetSettings, &flags);
   set->add_option("settings", flags.assignments, "Settings that `database show` lists.")

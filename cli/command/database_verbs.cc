@@ -169,14 +169,14 @@ absl::Status DropVerb(const GlobalOptions& options, const DatabaseVerbFlags& fla
 
 }  // namespace
 
-void AddDatabaseVerbs(CLI::App* noun, Cli* cli) {
+void AddDatabaseVerbs(args::Command* noun, Cli* cli) {
   const auto flags = std::make_shared<DatabaseVerbFlags>();
-  CLI::App* const create = AddVerb(
+  args::Command* const create = AddVerb(
       noun, cli, "create", "Creates a database with its own writer on the cluster's storage nodes.",
       Target::kClusterInDir, CreateVerb, flags);
   create->add_option("name", flags->name, "Name of the database.")->required();
   create->add_option("--readers", flags->readers, "Number of readers [as many as main has].")
-      ->check(CLI::Range(0, 15));
+      ->check(args::Range(0, 15));
   create->add_option("--page-size", flags->page_bytes, "Size of a page in bytes [that of main].");
   AddEngineOption(create, &flags->engine);
   AddPresetOption(create, &flags->preset);
@@ -187,18 +187,18 @@ void AddDatabaseVerbs(CLI::App* noun, Cli* cli) {
           "Lists the databases with their state, their engine and their writer's addresses.",
           Target::kClusterInDir, ListVerb, flags);
 
-  CLI::App* const scale = AddVerb(noun, cli, "scale", "Changes the number of a database's readers.",
+  args::Command* const scale = AddVerb(noun, cli, "scale", "Changes the number of a database's readers.",
                                   Target::kClusterInDir, ScaleVerb, flags);
   scale->add_option("name", flags->name, "Name of the database, or of a shard.")->required();
-  scale->add_option("--readers", flags->readers, "Number of readers.")->check(CLI::Range(0, 15));
+  scale->add_option("--readers", flags->readers, "Number of readers.")->check(args::Range(0, 15));
   scale
       ->add_option("--read-only-readers", flags->read_only_readers,
                    "Number of further readers for logins with the target read-only.")
-      ->check(CLI::Range(0, 15));
+      ->check(args::Range(0, 15));
   rpc::AddNumber(scale, "--timeout-ms", &flags->timeout_ms, "Time limit for its nodes to serve.",
                  rpc::kAboveZero);
 
-  CLI::App* const drop =
+  args::Command* const drop =
       AddVerb(noun, cli, "drop", "Deletes a database from the storage nodes. Backups stay.",
               Target::kCluster, DropVerb, flags);
   drop->add_option("name", flags->name, "Name of the database.")->required();

@@ -54,12 +54,12 @@ void AwaitMarkEverywhere(const std::vector<std::string>& endpoints, run::Deadlin
 
 }  // namespace
 
-CLI::Option* AddEngineOption(CLI::App* verb, std::string* engine) {
+args::Option* AddEngineOption(args::Command* verb, std::string* engine) {
   return verb
       ->add_option("--engine", *engine,
                    "Makes a new database a SQL database, or a raw volume for record logs and "
                    "other engines [sql].")
-      ->transform(CLI::IsMember({kSqlEngine, kRawEngine}, CLI::ignore_case));
+      ->transform(args::IsMemberInAnyCase({kSqlEngine, kRawEngine}));
 }
 
 absl::Status RefuseWithRaw(const std::string& engine, const char* flag, bool is_given) {

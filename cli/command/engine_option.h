@@ -1,12 +1,12 @@
 // --engine of the commands that create a database: a SQL database, or a raw volume.
 #pragma once
 
-#include <CLI/CLI.hpp>
 #include <string>
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "cli/command/context.h"
+#include "common/args/command.h"
 #include "common/run/deadline.h"
 
 namespace sextant::cli {
@@ -15,7 +15,7 @@ inline constexpr char kSqlEngine[] = "sql";
 inline constexpr char kRawEngine[] = "raw";
 
 // `engine` stays empty if the flag is not given.
-CLI::Option* AddEngineOption(CLI::App* verb, std::string* engine);
+args::Option* AddEngineOption(args::Command* verb, std::string* engine);
 // INVALID_ARGUMENT: the engine is raw, and `flag` is given too.
 absl::Status RefuseWithRaw(const std::string& engine, const char* flag, bool is_given);
 

@@ -140,17 +140,17 @@ int RunLoadOnly(const GlobalOptions& options, const FaultFlags& flags) {
   return TellResult(fault::RunLoad(*endpoints, OptionsOf(flags, flags.directory)));
 }
 
-void AddLoadOptions(CLI::App* verb, FaultFlags* flags) {
+void AddLoadOptions(args::Command* verb, FaultFlags* flags) {
   verb->add_option("--seed", flags->seed,
                    "Seed for faults and load; the same seed gives the same plan.")
       ->capture_default_str();
   rpc::AddNumber(verb, "--clients", &flags->clients,
-                 "Number of writing clients; one more client only reads.", CLI::Range(1, 1000));
+                 "Number of writing clients; one more client only reads.", args::Range(1, 1000));
 }
 
-void AddLoadVerb(CLI::App* noun, Cli* cli) {
+void AddLoadVerb(args::Command* noun, Cli* cli) {
   auto flags = std::make_shared<FaultFlags>();
-  CLI::App* verb = AddVerb(
+  args::Command* verb = AddVerb(
       noun, cli, "load",
       "Runs clients on a running cluster and checks their results, without injecting faults.",
       Target::kCluster, RunLoadOnly, flags);
@@ -159,9 +159,9 @@ void AddLoadVerb(CLI::App* noun, Cli* cli) {
   verb->add_option("--run-dir", flags->directory, "Folder for the history and the figures.");
 }
 
-void AddRunVerb(CLI::App* noun, Cli* cli) {
+void AddRunVerb(args::Command* noun, Cli* cli) {
   auto flags = std::make_shared<FaultFlags>();
-  CLI::App* verb = AddVerb(
+  args::Command* verb = AddVerb(
       noun, cli, "run",
       "Runs a scenario on its own cluster, under load, and checks the clients' results. Scenarios "
       "that begin with binlog- run on a source and two replicas, for comparison.",
@@ -190,19 +190,19 @@ void AddRunVerb(CLI::App* noun, Cli* cli) {
                    "Starts the scenario everything with the programs of an older release in this "
                    "folder, and upgrades them under load.")
       ->type_name("DIR")
-      ->check(CLI::ExistingDirectory);
+      ->check(args::ExistingDirectory());
   verb->preparse_callback([cli](size_t /*arguments*/) { cli->finds_cluster = false; });
 }
 
 }  // namespace
 
-void AddFaultCommands(CLI::App* app, Cli* cli) {
-  CLI::App* noun = AddNoun(app, "fault", "Runs fault scenarios on a temporary cluster.");
-  CLI::App* list = AddVerb(noun, cli, "list", "Lists the scenarios and what they show.",
+void AddFaultCommands(args::Command* app, Cli* cli) {
+  args::Command* noun = AddNoun(app, "fault", "Runs fault scenarios on a temporary cluster.");
+  args::Command* list = AddVerb(noun, cli, "list", "Lists the scenarios and what they show.",
                            Target::kNone, ListScenarios);
   list->add_option("--output", cli->options.output, "Output format.")
       ->envname("SEXTANT_OUTPUT")
-      ->check(CLI::IsMember({"table", "json"}));
+      ->check(args::IsMember({"table", "json"}));
   AddRunVerb(noun, cli);
   AddLoadVerb(noun, cli);
 }

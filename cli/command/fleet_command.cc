@@ -57,30 +57,30 @@ absl::Status SimulateFleet(const GlobalOptions& options, const placement::Scenar
                      DrawSimulatedFleet(scenario, outcome));
 }
 
-void AddFleetSetVerb(CLI::App* noun, Cli* cli) {
+void AddFleetSetVerb(args::Command* noun, Cli* cli) {
   const auto flags = std::make_shared<FleetSettingFlags>();
-  CLI::App* const set =
+  args::Command* const set =
       AddVerb(noun, cli, "set", "Changes when and how fast segments move, and shows the settings.",
               Target::kClusterInDir, SetFleet, flags);
   set->add_option("--replace-after-s", flags->replace_after_s,
                   "Time for which a storage node is silent before it is replaced; 0: never [600].")
-      ->check(CLI::Range(0, 30 * 24 * 3600));
+      ->check(args::Range(0, 30 * 24 * 3600));
   set->add_option("--copies-per-node", flags->copies_per_node,
                   "Number of segments that one storage node copies at once [2].")
-      ->check(CLI::Range(1, 64));
+      ->check(args::Range(1, 64));
   set->add_option("--balance", flags->balance,
                   "Whether segments move to even out the nodes and to separate hosts [on].")
-      ->transform(CLI::IsMember({"on", "off"}, CLI::ignore_case));
+      ->transform(args::IsMemberInAnyCase({"on", "off"}));
 }
 
-void AddFleetSimulateVerb(CLI::App* noun, Cli* cli) {
+void AddFleetSimulateVerb(args::Command* noun, Cli* cli) {
   const auto scenario = std::make_shared<placement::Scenario>();
-  CLI::App* const verb =
+  args::Command* const verb =
       AddVerb(noun, cli, "simulate",
               "Runs the controller's placement on modelled nodes. It needs no cluster.",
               Target::kNone, SimulateFleet, scenario);
   const auto add = [verb](const char* flag, auto& value, const char* help, auto least, auto most) {
-    rpc::AddNumber(verb, flag, &value, help, CLI::Range(least, most));
+    rpc::AddNumber(verb, flag, &value, help, args::Range(least, most));
   };
   add("--nodes", scenario->nodes, "Number of storage nodes, two on each machine.", 6, 1'200);
   add("--volumes", scenario->volumes, "Number of volumes, of very different sizes.", 1, 10'000);
@@ -106,8 +106,8 @@ void AddFleetSimulateVerb(CLI::App* noun, Cli* cli) {
 
 }  // namespace
 
-void AddFleetCommands(CLI::App* app, Cli* cli) {
-  CLI::App* const noun =
+void AddFleetCommands(args::Command* app, Cli* cli) {
+  args::Command* const noun =
       AddNoun(app, "fleet", "Shows, sets and simulates the placement of segments.");
   AddVerb(noun, cli, "status",
           "Shows the use of zones and storage nodes, groups at risk, and moves.",

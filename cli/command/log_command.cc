@@ -180,7 +180,7 @@ int RunLogVerb(const LogVerb& verb, const GlobalOptions& options, const LogFlags
   return verb({options, flags, &logs});
 }
 
-CLI::Option* AddLogName(CLI::App* verb, const char* option, const char* kind, std::string* name,
+args::Option* AddLogName(args::Command* verb, const char* option, const char* kind, std::string* name,
                         const char* help) {
   const auto check = [kind](const std::string& text) {
     return Text(raw::CheckName(kind, text).message());
@@ -189,11 +189,11 @@ CLI::Option* AddLogName(CLI::App* verb, const char* option, const char* kind, st
 }
 
 // CLI11 would take -1 for a large number, and 010 for 8.
-CLI::Option* AddLogNumber(CLI::App* verb, const char* name, std::optional<uint64_t>* number,
+args::Option* AddLogNumber(args::Command* verb, const char* name, std::optional<uint64_t>* number,
                           const char* help) {
   const auto parse = [name, number](const std::string& text) {
     if (absl::SimpleAtoi(text, &number->emplace())) return;
-    throw CLI::ValidationError(name, Text(text, " is not a whole number from 0 up"));
+    args::Reject(name, Text(text, " is not a whole number from 0 up"));
   };
   return verb->add_option_function<std::string>(name, parse, help)->type_name("N");
 }
@@ -201,10 +201,10 @@ CLI::Option* AddLogNumber(CLI::App* verb, const char* name, std::optional<uint64
 // Adds the verbs to their noun. They share the flags, since only one of them is parsed.
 class LogVerbs {
  public:
-  LogVerbs(CLI::App* noun, Cli* cli) : noun_(noun), cli_(cli) {}
+  LogVerbs(args::Command* noun, Cli* cli) : noun_(noun), cli_(cli) {}
 
   void AddAppend() {
-    CLI::App* const verb =
+    args::Command* const verb =
         Add("append", "Appends each line as a record. Creates the log, and fences its last writer.",
             LogAppendVerb);
     verb->add_option("file", flags_->file, "Text file; - or none is standard input.")
@@ -214,8 +214,8 @@ class LogVerbs {
   }
 
   void AddRead() {
-    CLI::App* const verb = Add("read", "Prints each record as a line.", LogReadVerb);
-    CLI::Option* const from = AddLogNumber(verb, "--from", &flags_->position,
+    args::Command* const verb = Add("read", "Prints each record as a line.", LogReadVerb);
+    args::Option* const from = AddLogNumber(verb, "--from", &flags_->position,
                                            "Begins at this position. The default is the start.");
     AddLogName(verb, "--cursor", "cursor", &flags_->cursor,
                "Begins at this cursor, and moves it past what is printed. Creates it if missing.")
@@ -228,19 +228,19 @@ class LogVerbs {
   }
 
   void AddUpkeep() {
-    CLI::App* const list = Add("list", "Shows the logs, and how far each cursor is behind.",
+    args::Command* const list = Add("list", "Shows the logs, and how far each cursor is behind.",
                                WithLogExitCode(LogListVerb));
     list->get_option("log")->required(false);
     AddNodeChoice(list);
-    CLI::App* const trim =
+    args::Command* const trim =
         Add("trim", "Discards the records before a position.", WithLogExitCode(LogTrimVerb));
     AddLogNumber(trim, "--before", &flags_->position, "The first position to keep.")->required();
     trim->add_flag("--force", flags_->is_forced,
                    "Also trims records that a cursor has not passed.");
-    CLI::App* const cursor =
+    args::Command* const cursor =
         Add("cursor", "Sets or removes a consumer's position.", WithLogExitCode(LogCursorVerb));
     AddLogName(cursor, "name", "cursor", &flags_->cursor, "Name of the cursor.")->required();
-    CLI::Option* const set =
+    args::Option* const set =
         AddLogNumber(cursor, "--set", &flags_->position, "Position of the next record to read.");
     cursor->add_flag("--remove", flags_->removes, "Removes the cursor.")->excludes(set);
     Add("delete", "Deletes a log with its records and cursors.", WithLogExitCode(LogDeleteVerb))
@@ -248,31 +248,31 @@ class LogVerbs {
   }
 
  private:
-  CLI::App* Add(const char* name, const char* help, LogVerb run) {
-    CLI::App* const verb = AddVerb(noun_, cli_, name, help, Target::kDatabase,
+  args::Command* Add(const char* name, const char* help, LogVerb run) {
+    args::Command* const verb = AddVerb(noun_, cli_, name, help, Target::kDatabase,
                                    std::bind_front(RunLogVerb, std::move(run)), flags_);
     AddLogName(verb, "log", "log", &flags_->log, "Name of the log.")->required();
     rpc::AddNumber(verb, "--patience-ms", &flags_->patience_ms, "How long to wait for a writer.",
-                   CLI::PositiveNumber);
+                   rpc::kAboveZero);
     return verb;
   }
 
-  void AddNodeChoice(CLI::App* verb) {
+  void AddNodeChoice(args::Command* verb) {
     AddReadsFrom(verb, &flags_->reads_from,
                  "Nodes that answer: writer, reader or any. The last two may be behind, and "
                  "also serve in a following region.")
         ->capture_default_str();
   }
 
-  CLI::App* const noun_;
+  args::Command* const noun_;
   Cli* const cli_;
   const std::shared_ptr<LogFlags> flags_ = std::make_shared<LogFlags>();
 };
 
 }  // namespace
 
-void AddLogCommands(CLI::App* app, Cli* cli) {
-  CLI::App* const noun =
+void AddLogCommands(args::Command* app, Cli* cli) {
+  args::Command* const noun =
       AddNoun(app, "log", "Appends to and reads the record logs of a raw volume.");
   LogVerbs verbs(noun, cli);
   verbs.AddAppend();

@@ -46,24 +46,20 @@ constexpr char kScriptEnd[] = R"sh(  esac
 complete -o default -F _sextant sextant
 )sh";
 
-std::vector<CLI::App*> CommandsOf(CLI::App* app) {
-  return app->get_subcommands([](CLI::App*) { return true; });
-}
-
 // One case per command path: its verbs, or its flags.
-void PrintWords(CLI::App* app, const std::string& path) {
+void PrintWords(args::Command* app, const std::string& path) {
   std::vector<std::string> words;
-  for (CLI::App* child : CommandsOf(app)) words.push_back(child->get_name());
-  for (const CLI::Option* option : app->get_options()) {
+  for (args::Command* child : app->AllSubcommands()) words.push_back(child->get_name());
+  for (const args::Option* option : app->get_options()) {
     for (const std::string& name : option->get_lnames()) words.push_back("--" + name);
   }
   std::cout << "    \"" << path << "\") words=\"" << absl::StrJoin(words, " ") << "\" ;;\n";
-  for (CLI::App* child : CommandsOf(app)) PrintWords(child, path + " " + child->get_name());
+  for (args::Command* child : app->AllSubcommands()) PrintWords(child, path + " " + child->get_name());
 }
 
 // One case per flag that takes one of a few values: CLI11 shows them as "TEXT:{table,json}".
-void PrintValues(CLI::App* app, const std::string& path) {
-  for (const CLI::Option* option : app->get_options()) {
+void PrintValues(args::Command* app, const std::string& path) {
+  for (const args::Option* option : app->get_options()) {
     const std::string type = option->get_type_name();
     const size_t begin = type.find('{'), end = type.find('}');
     if (end == std::string::npos || option->get_lnames().empty()) continue;
@@ -72,10 +68,10 @@ void PrintValues(CLI::App* app, const std::string& path) {
     std::cout << "    \"" << path << " --" << option->get_lnames().front() << "\") words=\""
               << values << "\" ;;\n";
   }
-  for (CLI::App* child : CommandsOf(app)) PrintValues(child, path + " " + child->get_name());
+  for (args::Command* child : app->AllSubcommands()) PrintValues(child, path + " " + child->get_name());
 }
 
-int PrintBashCompletion(CLI::App* app) {
+int PrintBashCompletion(args::Command* app) {
   std::cout << kScriptBegin;
   PrintWords(app, "sextant");
   std::cout << kScriptMiddle;
@@ -118,19 +114,19 @@ absl::Status PrintNodes(const GlobalOptions& options, const NodeKinds& only) {
 
 }  // namespace
 
-void AddMiscCommands(CLI::App* app, Cli* cli) {
+void AddMiscCommands(args::Command* app, Cli* cli) {
   AddVerb(app, cli, "version", "Prints the version.", Target::kNone, [](const GlobalOptions&) {
     std::cout << sql::WithSqliteVersion(rpc::VersionLine("sextant")) << "\n";
     return kExitOk;
   });
-  CLI::App* completion = AddNoun(app, "completion", "Prints a completion script for a shell.");
+  args::Command* completion = AddNoun(app, "completion", "Prints a completion script for a shell.");
   AddVerb(completion, cli, "bash", "For bash: source <(sextant completion bash).", Target::kNone,
           [app](const GlobalOptions&) { return PrintBashCompletion(app); });
   auto only = std::make_shared<NodeKinds>();
-  CLI::App* const nodes =
+  args::Command* const nodes =
       AddVerb(completion, cli, "nodes", "Prints the node names of the cluster in --dir.",
               Target::kDatabaseInDir, PrintNodes, only);
-  CLI::Option* const compute =
+  args::Option* const compute =
       nodes->add_flag("--compute", only->compute, "Prints compute nodes only.");
   nodes->add_flag("--storage", only->storage, "Prints storage nodes only.")->excludes(compute);
 }

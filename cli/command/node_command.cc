@@ -100,8 +100,8 @@ absl::Status RemoveNode(const GlobalOptions& options, const NodeVerbFlags& flags
 
 }  // namespace
 
-void AddNodeCommands(CLI::App* app, Cli* cli) {
-  CLI::App* const noun =
+void AddNodeCommands(args::Command* app, Cli* cli) {
+  args::Command* const noun =
       AddNoun(app, "node", "Lists, restarts, drains and removes machines and their nodes.");
   const auto flags = std::make_shared<NodeVerbFlags>();
   AddVerb(noun, cli, "list",
@@ -112,23 +112,23 @@ void AddNodeCommands(CLI::App* app, Cli* cli) {
           Target::kClusterInDir, ExplainNode, flags)
       ->add_option("name", flags->name, "Name of the machine or the storage node.")
       ->required();
-  CLI::App* const restart =
+  args::Command* const restart =
       AddVerb(noun, cli, "restart", "Restarts one node. For a writer, that is a failover.",
               Target::kClusterInDir, RestartNode, flags);
   restart->add_option("node", flags->name, "Name of the node.")->required();
   rpc::AddNumber(restart, "--timeout-ms", &flags->timeout_ms, "Time limit for it to serve again.",
                  rpc::kAboveZero);
-  CLI::App* const drain =
+  args::Command* const drain =
       AddVerb(noun, cli, "drain", "Moves the segments and compute nodes of machines to others.",
               Target::kClusterInDir, DrainNodes, flags);
   drain->add_option("names", flags->names, "Machines or single storage nodes.")->required();
-  CLI::Option* const wait =
+  args::Option* const wait =
       drain->add_flag("--wait", flags->waits, "Shows the progress until they are empty.");
   drain->add_flag("--undo", flags->is_undo, "Ends the drain. They take segments again.")
       ->excludes(wait);
   drain->add_option("--timeout-ms", flags->drain_timeout_ms, "Time limit of --wait [none].")
       ->check(rpc::kAboveZero);
-  CLI::App* const remove =
+  args::Command* const remove =
       AddVerb(noun, cli, "remove", "Drains a machine, and removes it. The machine may be dead.",
               Target::kClusterInDir, RemoveNode, flags);
   remove->add_option("machine", flags->name, "Name of the machine.")->required();

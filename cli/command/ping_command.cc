@@ -41,8 +41,8 @@ absl::Status Ping(const PingFlags& flags) {
 
 }  // namespace
 
-void AddPingCommand(CLI::App* app, Cli* cli) {
-  CLI::App* verb = app->add_subcommand(
+void AddPingCommand(args::Command* app, Cli* cli) {
+  args::Command* verb = app->add_subcommand(
       "ping", "Asks a storage or compute node whether it serves (gRPC health).");
   auto flags = std::make_shared<PingFlags>();
   verb->add_option("address", flags->address, "The server's gRPC address, HOST:PORT.")

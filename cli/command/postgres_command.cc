@@ -191,9 +191,9 @@ absl::Status RunPostgresVerb(PostgresWork work, const GlobalOptions& options,
   return work({options, flags, &store});
 }
 
-CLI::App* AddPostgresVerb(CLI::App* noun, Cli* cli, const std::shared_ptr<PostgresFlags>& flags,
+args::Command* AddPostgresVerb(args::Command* noun, Cli* cli, const std::shared_ptr<PostgresFlags>& flags,
                           const char* name, const char* help, PostgresWork work) {
-  CLI::App* const verb = AddVerb(noun, cli, name, help, Target::kDatabase,
+  args::Command* const verb = AddVerb(noun, cli, name, help, Target::kDatabase,
                                  std::bind_front(RunPostgresVerb, work), flags);
   verb->get_option("--endpoints")->allow_extra_args(false);  // a positional argument may follow
   verb->add_option("--name", flags->name, "Name of the PostgreSQL server in the volume.")
@@ -202,7 +202,7 @@ CLI::App* AddPostgresVerb(CLI::App* noun, Cli* cli, const std::shared_ptr<Postgr
   return verb;
 }
 
-void AddPostgresAttachFlags(CLI::App* verb, PostgresFlags* flags) {
+void AddPostgresAttachFlags(args::Command* verb, PostgresFlags* flags) {
   verb->add_option("connection", flags->connection,
                    "Connection string or URI of libpq. The PG* variables supply the defaults.");
   verb->add_option("--backup-wal-size", flags->backup_wal_size,
@@ -213,10 +213,10 @@ void AddPostgresAttachFlags(CLI::App* verb, PostgresFlags* flags) {
       ->type_name("PERIOD")
       ->capture_default_str();
   rpc::AddNumber(verb, "--keep-backups", &flags->keep_backups,
-                 "Keeps so many base backups, and the WAL since the oldest.", CLI::Range(1, 1000));
+                 "Keeps so many base backups, and the WAL since the oldest.", args::Range(1, 1000));
 }
 
-void AddPostgresRestoreFlags(CLI::App* verb, PostgresFlags* flags) {
+void AddPostgresRestoreFlags(args::Command* verb, PostgresFlags* flags) {
   verb->add_option("folder", flags->restore.folder, "The new data folder: missing or empty.")
       ->required();
   verb->add_option("--as-of", flags->as_of,
@@ -225,7 +225,7 @@ void AddPostgresRestoreFlags(CLI::App* verb, PostgresFlags* flags) {
       ->type_name("TIME")
       ->check(
           [](const std::string& text) { return Text(ParsePostgresTime(text).status().message()); });
-  CLI::Option* const copy =
+  args::Option* const copy =
       verb->add_flag("--copy", flags->restore.is_copy, "Makes a test copy, and fences nobody.");
   verb->add_flag("--unprotected", flags->restore.is_unprotected,
                  "Lets the restored server commit without waiting for Sextant.")
@@ -237,8 +237,8 @@ void AddPostgresRestoreFlags(CLI::App* verb, PostgresFlags* flags) {
 
 }  // namespace
 
-void AddPostgresCommands(CLI::App* app, Cli* cli) {
-  CLI::App* const noun =
+void AddPostgresCommands(args::Command* app, Cli* cli) {
+  args::Command* const noun =
       AddNoun(app, "postgres", "Stores the WAL and base backups of PostgreSQL in a raw volume.");
   const auto flags = std::make_shared<PostgresFlags>();
   const auto add = std::bind_front(AddPostgresVerb, noun, cli, flags);

@@ -101,9 +101,9 @@ absl::Status RunPromote(const GlobalOptions& options, const PromoteFlags& flags)
 
 }  // namespace
 
-void AddPromoteCommand(CLI::App* app, Cli* cli) {
+void AddPromoteCommand(args::Command* app, Cli* cli) {
   static PromoteFlags flags;  // lives as long as the callback that reads it
-  CLI::App* const verb = AddVerb(
+  args::Command* const verb = AddVerb(
       app, cli, "promote",
       "Promotes a compute node: a reader becomes the writer, and the old writer is fenced; or a "
       "binlog replica becomes the source. In a following region a reader becomes the mirror.",

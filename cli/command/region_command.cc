@@ -91,13 +91,13 @@ absl::Status PromoteAndTell(const GlobalOptions& options, const RegionFlagsOfPro
   return absl::OkStatus();
 }
 
-void AddRelayVerb(CLI::App* noun, Cli* cli) {
+void AddRelayVerb(args::Command* noun, Cli* cli) {
   static std::vector<std::string> links;
   static absl::Duration latency, jitter;
   const auto run = [](const GlobalOptions& options) {  // `cluster up --latency` gives --dir
     return links.empty() ? RunRelay(options.dir) : RunRelay(links, latency, jitter);
   };
-  CLI::App* const relay = AddVerb(
+  args::Command* const relay = AddVerb(
       noun, cli, "relay", "Forwards traffic to a region with a delay, to simulate network latency.",
       Target::kClusterInDir, run);
   relay
@@ -108,7 +108,7 @@ void AddRelayVerb(CLI::App* noun, Cli* cli) {
   const auto add_time = [relay](const char* flag, absl::Duration* time, const char* help) {
     const auto take = [flag, time](const std::string& text) {
       if (absl::ParseDuration(text, time) && *time >= absl::ZeroDuration()) return;
-      throw CLI::ValidationError(flag, text + " is not a duration such as 80ms");
+      args::Reject(flag, text + " is not a duration such as 80ms");
     };
     relay->add_option_function<std::string>(flag, take, help)->type_name("TIME");
   };
@@ -118,8 +118,8 @@ void AddRelayVerb(CLI::App* noun, Cli* cli) {
 
 }  // namespace
 
-void AddRegionCommands(CLI::App* app, Cli* cli) {
-  CLI::App* noun = AddNoun(
+void AddRegionCommands(args::Command* app, Cli* cli) {
+  args::Command* noun = AddNoun(
       app, "region", "Shows the regions of a database, and changes which one is the primary.");
   static RegionFlagsOfPromote flags;  // lives as long as the callback that reads it
   AddVerb(noun, cli, "list", "Shows each region's role and log position.", Target::kCluster,
@@ -128,12 +128,12 @@ void AddRegionCommands(CLI::App* app, Cli* cli) {
   AddRelayVerb(noun, cli);
   AddRejoinVerb(noun, cli);
 
-  CLI::App* const promote = AddVerb(
+  args::Command* const promote = AddVerb(
       noun, cli, "promote",
       "Makes another region the primary: the current one hands over, and no commit is lost.",
       Target::kCluster, PromoteAndTell, &flags);
   promote->add_option("region", flags.region, "The region to promote.")->required();
-  CLI::Option* const force =
+  args::Option* const force =
       promote->add_flag("--force", flags.force,
                         "Promotes the region without a handover, when the primary is lost. "
                         "Acknowledged commits that have not reached this region are lost.");
@@ -141,7 +141,7 @@ void AddRegionCommands(CLI::App* app, Cli* cli) {
       ->add_option("--above-epoch", flags.above_epoch,
                    "Claims a higher epoch than this one, which clients or edges have seen in a "
                    "region that is lost.")
-      ->check(CLI::Range(uint64_t{1}, kHighestEpochToExceed))
+      ->check(args::Range(uint64_t{1}, kHighestEpochToExceed))
       ->needs(force);
   rpc::AddNumber(promote, "--timeout-ms", &flags.timeout_ms, "Time limit.", rpc::kAboveZero);
 }

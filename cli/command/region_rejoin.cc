@@ -327,14 +327,14 @@ absl::Status RejoinAndTell(const GlobalOptions& options, const RejoinFlags& flag
 
 }  // namespace
 
-void AddRejoinVerb(CLI::App* noun, Cli* cli) {
+void AddRejoinVerb(args::Command* noun, Cli* cli) {
   const auto flags = std::make_shared<RejoinFlags>();
-  CLI::App* const verb =
+  args::Command* const verb =
       AddVerb(noun, cli, "rejoin",
               "Makes a region that a forced promotion has replaced follow the primary again.",
               Target::kCluster, RejoinAndTell, flags);
   verb->add_option("region", flags->region, "The region to rejoin.")->required();
-  CLI::Option* const file =
+  args::Option* const file =
       verb->add_option("--export", flags->file, "Saves the region's database in this file first.")
           ->type_name("FILE.db");
   verb->add_flag("--discard", flags->discards, "Destroys commits that only this region has.")

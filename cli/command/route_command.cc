@@ -1,6 +1,5 @@
 // `sextant route ...`: which regions an edge's users read from. Written to the etcd that edges
 // watch.
-#include <CLI/CLI.hpp>
 #include <iostream>
 #include <nlohmann/json.hpp>
 
@@ -12,6 +11,7 @@
 #include "client/routes/etcd_client.h"
 #include "client/routes/everybody.h"
 #include "client/routes/route_record.h"
+#include "common/args/command.h"
 #include "common/auth/user_registry.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -102,26 +102,26 @@ absl::Status ListRoutes(const GlobalOptions& options, const RouteFlags& flags) {
 std::string CheckRouteUser(const std::string& text) {
   if (text == edge::kEverybody) return text;
   const absl::StatusOr<std::string> user = auth::CheckUserName(text);
-  if (!user.ok()) throw CLI::ValidationError(std::string(View(user.status().message())));
+  if (!user.ok()) args::Reject(std::string(View(user.status().message())));
   return *user;
 }
 
 std::string CheckRegion(const std::string& text) {
   const absl::Status name = CheckRegionName(text);
-  if (!name.ok()) throw CLI::ValidationError(std::string(View(name.message())));
+  if (!name.ok()) args::Reject(std::string(View(name.message())));
   return text;
 }
 
 using RouteVerb = absl::Status (*)(const GlobalOptions&, const RouteFlags&);
 
-CLI::App* AddRouteVerb(CLI::App* noun, Cli* cli, RouteFlags* flags, const char* name,
+args::Command* AddRouteVerb(args::Command* noun, Cli* cli, RouteFlags* flags, const char* name,
                        const char* help, RouteVerb run) {
   const auto work = [run](const GlobalOptions& options, const RouteFlags& given) {
     RETURN_IF_ERROR(
         rpc::UseTls({.cert = options.tls_cert, .key = options.tls_cert, .ca = options.tls_ca}));
     return run(options, given);
   };
-  CLI::App* const verb = AddVerb(noun, cli, name, help, Target::kNone, work, flags);
+  args::Command* const verb = AddVerb(noun, cli, name, help, Target::kNone, work, flags);
   AddOutputOption(verb, &cli->options);
   AddAccessOptions(verb, &cli->options);
   AddEtcdOption(verb, flags)->required();
@@ -130,9 +130,9 @@ CLI::App* AddRouteVerb(CLI::App* noun, Cli* cli, RouteFlags* flags, const char* 
 
 }  // namespace
 
-void AddRouteCommands(CLI::App* app, Cli* cli) {
+void AddRouteCommands(args::Command* app, Cli* cli) {
   static RouteFlags flags;  // lives as long as the callbacks that read it
-  CLI::App* const noun =
+  args::Command* const noun =
       AddNoun(app, "route", "Manages the regions that users read from, for edges that use etcd.");
   const auto add = [&](const char* name, const char* help, RouteVerb run) {
     return AddRouteVerb(noun, cli, &flags, name, help, run);
@@ -141,16 +141,16 @@ void AddRouteCommands(CLI::App* app, Cli* cli) {
   const auto take_region = [](const std::string& text) { flags.name = CheckRegion(text); };
   constexpr char kUser[] = "User of the database; '*' means all users without their own route.";
 
-  CLI::App* const set =
+  args::Command* const set =
       add("set", "Gives a user a route. Their next statement follows it, on open connections too.",
           WriteRoute);
   set->add_option_function<std::string>("user", take_user, kUser)->required();
   AddRegionsOfRoute(set, &flags)->required();
 
-  CLI::App* const remove = add("remove", "Removes a user's route.", RemoveRoute);
+  args::Command* const remove = add("remove", "Removes a user's route.", RemoveRoute);
   remove->add_option_function<std::string>("user", take_user, kUser)->required();
 
-  CLI::App* const list = add("list", "Shows routes and regions.", ListRoutes);
+  args::Command* const list = add("list", "Shows routes and regions.", ListRoutes);
   list->get_option("--etcd")->required(false);
   list->add_option(
           "--edge", flags.edge,
@@ -159,7 +159,7 @@ void AddRouteCommands(CLI::App* app, Cli* cli) {
       ->type_name("HOST:PORT")
       ->check(rpc::kAddress);
 
-  CLI::App* const set_region =
+  args::Command* const set_region =
       add("set-region", "Tells all edges where a region's compute nodes are.", WriteRegion);
   set_region->add_option_function<std::string>("name", take_region, "Name of the region.")
       ->required();
@@ -167,7 +167,7 @@ void AddRouteCommands(CLI::App* app, Cli* cli) {
       ->required()
       ->check(rpc::kAddress);
 
-  CLI::App* const remove_region =
+  args::Command* const remove_region =
       add("remove-region",
           "Removes a region from all edges, except those that name it in --region.", RemoveRegion);
   remove_region->add_option_function<std::string>("name", take_region, "Name of the region.")

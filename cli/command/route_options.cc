@@ -9,14 +9,14 @@
 
 namespace sextant::cli {
 
-CLI::Option* AddEtcdOption(CLI::App* verb, RouteFlags* flags) {
+args::Option* AddEtcdOption(args::Command* verb, RouteFlags* flags) {
   return edge::AddEtcdFlags(verb, &flags->etcd, "Members of the etcd that the edges watch.");
 }
 
-CLI::Option* AddRegionsOfRoute(CLI::App* verb, RouteFlags* flags) {
+args::Option* AddRegionsOfRoute(args::Command* verb, RouteFlags* flags) {
   verb->add_option("--days", flags->days,
                    "Number of days that the route is valid. 0: until it is removed.")
-      ->check(CLI::Range(0, 36500));
+      ->check(args::Range(0, 36500));
   return verb->add_option("region", flags->values, "Regions, the nearest first.");
 }
 

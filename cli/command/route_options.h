@@ -2,12 +2,12 @@
 // written to the etcd that edges watch.
 #pragma once
 
-#include <CLI/CLI.hpp>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "client/routes/etcd_options.h"
+#include "common/args/command.h"
 
 namespace sextant::cli {
 
@@ -19,9 +19,9 @@ struct RouteFlags {
   std::string edge;
 };
 
-CLI::Option* AddEtcdOption(CLI::App* verb, RouteFlags* flags);
+args::Option* AddEtcdOption(args::Command* verb, RouteFlags* flags);
 // The regions, which come after the user, and --days.
-CLI::Option* AddRegionsOfRoute(CLI::App* verb, RouteFlags* flags);
+args::Option* AddRegionsOfRoute(args::Command* verb, RouteFlags* flags);
 
 absl::Status PutRoute(const RouteFlags& flags);
 // "reads from ap, eu".

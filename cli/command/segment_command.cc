@@ -208,7 +208,7 @@ absl::Status RunChange(bool is_undo, const GlobalOptions& options, const Segment
            flags.wait ? done : begun + "; see `sextant segment status`", "\n"));
 }
 
-void AddChangeOptions(CLI::App* verb, SegmentFlags* flags) {
+void AddChangeOptions(args::Command* verb, SegmentFlags* flags) {
   verb->add_option("--pg", flags->replacement.pg, "The protection group.")->required();
   verb->add_option("--from", flags->replacement.from, "The storage node to replace.")->required();
   verb->add_flag("--wait", flags->wait, "Waits until the change is finished.");
@@ -217,11 +217,11 @@ void AddChangeOptions(CLI::App* verb, SegmentFlags* flags) {
 
 }  // namespace
 
-void AddSegmentCommands(CLI::App* app, Cli* cli) {
-  CLI::App* noun = AddNoun(app, "segment", "Replaces storage nodes while commits continue.");
+void AddSegmentCommands(args::Command* app, Cli* cli) {
+  args::Command* noun = AddNoun(app, "segment", "Replaces storage nodes while commits continue.");
   auto flags = std::make_shared<SegmentFlags>();
 
-  CLI::App* replace =
+  args::Command* replace =
       AddVerb(noun, cli, "replace",
               "Moves a segment to another storage node in the same "
               "zone, or rebuilds a lost segment on the same node.",
@@ -232,7 +232,7 @@ void AddSegmentCommands(CLI::App* app, Cli* cli) {
   replace->add_flag("--hold", flags->replacement.hold,
                     "Keeps both members until the command is repeated without --hold.");
 
-  CLI::App* undo = AddVerb(noun, cli, "undo", "Reverts a replacement that is not finished.",
+  args::Command* undo = AddVerb(noun, cli, "undo", "Reverts a replacement that is not finished.",
                            Target::kDatabase, std::bind_front(RunChange, /*is_undo=*/true), flags);
   AddChangeOptions(undo, flags.get());
 

@@ -172,17 +172,17 @@ int RunSessionKill(const GlobalOptions& options, const SessionFlags& flags) {
 
 }  // namespace
 
-void AddSessionCommands(CLI::App* app, Cli* cli) {
+void AddSessionCommands(args::Command* app, Cli* cli) {
   static SessionFlags flags;  // lives as long as the callbacks that read it
-  CLI::App* const noun = AddNoun(app, "session", "Lists and kills SQL sessions.");
+  args::Command* const noun = AddNoun(app, "session", "Lists and kills SQL sessions.");
   const auto add_verb = [&](const char* name, const char* help, auto* run) {
-    CLI::App* const verb = AddVerb(noun, cli, name, help, Target::kDatabase, run, &flags);
+    args::Command* const verb = AddVerb(noun, cli, name, help, Target::kDatabase, run, &flags);
     verb->add_option("--node", flags.node, "Asks only this compute node.")->type_name("NAME");
     return verb;
   };
   add_verb("list", "Shows your sessions on all compute nodes. An admin sees those of all users.",
            RunSessionList);
-  CLI::App* const kill =
+  args::Command* const kill =
       add_verb("kill", "Ends a session and rolls back its transaction.", RunSessionKill);
   kill->add_option("id", flags.id, "Id of the session, from `sextant session list`.")->required();
   kill->add_flag("--query", flags.is_only_statement,

@@ -306,17 +306,17 @@ class SetUp {
   std::optional<v1::KnownCluster> saved_;
 };
 
-CLI::App* AddSetUpVerb(CLI::App* noun, Cli* cli, const std::shared_ptr<SetUpFlags>& flags,
+args::Command* AddSetUpVerb(args::Command* noun, Cli* cli, const std::shared_ptr<SetUpFlags>& flags,
                        const char* name, const char* help, absl::Status (SetUp::*run)()) {
   const auto work = [run](const GlobalOptions& options, const SetUpFlags& given) {
     return (SetUp(options, given).*run)();
   };
-  CLI::App* const verb = AddVerb(noun, cli, name, help, Target::kClusterInDir, work, flags);
+  args::Command* const verb = AddVerb(noun, cli, name, help, Target::kClusterInDir, work, flags);
   verb->preparse_callback([cli](size_t /*arguments*/) { cli->finds_cluster = false; });
   verb->add_option("--join", flags->join, "Agents of the cluster [those that --dir names].")
       ->type_name("HOST[:PORT][,...]")
       ->delimiter(',');
-  CLI::Option* const folder =
+  args::Option* const folder =
       verb->add_option("--folder", flags->folder, "Folder of `sextant token create` [./tls].")
           ->type_name("FOLDER");
   verb->add_flag("--insecure", flags->is_insecure, "The agents run without TLS.")->excludes(folder);
@@ -325,9 +325,9 @@ CLI::App* AddSetUpVerb(CLI::App* noun, Cli* cli, const std::shared_ptr<SetUpFlag
   return verb;
 }
 
-void AddInitOptions(CLI::App* verb, SetUpFlags* flags) {
+void AddInitOptions(args::Command* verb, SetUpFlags* flags) {
   rpc::AddNumber(verb, "--readers", &flags->main.readers, "Number of readers of main.",
-                 CLI::Range(0U, fleet::kMaxReaders));
+                 args::Range(0U, fleet::kMaxReaders));
   verb->add_option("--page-size", flags->main.page_bytes, "Size of a page in bytes.")
       ->capture_default_str();
   rpc::AddByteSize(verb, "--segment-size", &flags->main.segment_bytes,
@@ -335,9 +335,9 @@ void AddInitOptions(CLI::App* verb, SetUpFlags* flags) {
   verb->add_option("--protection-groups", flags->main.protection_groups,
                    "Number of protection groups to begin with.")
       ->capture_default_str();
-  CLI::Option* const preset = AddPresetOption(verb, &flags->preset);
-  CLI::Option* const engine = AddEngineOption(verb, &flags->engine);
-  CLI::Option* const region =
+  args::Option* const preset = AddPresetOption(verb, &flags->preset);
+  args::Option* const engine = AddEngineOption(verb, &flags->engine);
+  args::Option* const region =
       verb->add_option("--region", flags->region, "Name of this cluster as one of several regions.")
           ->type_name("NAME");
   verb->add_option("--follow", flags->follow,
@@ -355,16 +355,16 @@ absl::Status InitCluster(const GlobalOptions& options, const SetUpFlags& flags) 
   return SetUp(options, flags).Init();
 }
 
-void AddSetUpVerbs(CLI::App* noun, Cli* cli) {
+void AddSetUpVerbs(args::Command* noun, Cli* cli) {
   const auto flags = std::make_shared<SetUpFlags>();
-  CLI::App* const init = AddSetUpVerb(
+  args::Command* const init = AddSetUpVerb(
       noun, cli, flags, "init",
       "Makes a cluster of running agents, with the database main. Repeating it changes nothing.",
       &SetUp::Init);
   AddInitOptions(init, flags.get());
   AddSetUpVerb(noun, cli, flags, "connect", "Saves in --dir how commands reach a running cluster.",
                &SetUp::Connect);
-  CLI::App* const adopt = AddSetUpVerb(
+  args::Command* const adopt = AddSetUpVerb(
       noun, cli, flags, "adopt",
       "Records existing databases in the catalog, and restarts their nodes without static lists.",
       &SetUp::Adopt);
@@ -372,7 +372,7 @@ void AddSetUpVerbs(CLI::App* noun, Cli* cli) {
       ->type_name("NAME=ID");
   adopt->add_flag("--undo", flags->undoes,
                   "Only prints the static lists with which the nodes run without agents.");
-  for (CLI::App* verb : {init, adopt}) {
+  for (args::Command* verb : {init, adopt}) {
     verb->add_flag("--new", flags->is_new, "Forgets the cluster that --dir names.");
   }
   AddSetUpVerb(noun, cli, flags, "recover",

@@ -209,13 +209,13 @@ absl::Status SweepVerb(const GlobalOptions& options, const ShardFlags& /*flags*/
 
 }  // namespace
 
-void AddShardCommands(CLI::App* app, Cli* cli) {
-  CLI::App* const noun = AddNoun(app, "shard", "Lists and splits the shards of main.");
+void AddShardCommands(args::Command* app, Cli* cli) {
+  args::Command* const noun = AddNoun(app, "shard", "Lists and splits the shards of main.");
   const auto flags = std::make_shared<ShardFlags>();
   AddVerb(noun, cli, "list",
           "Lists the shards with their writers, sizes and slots, and the shard keys.",
           Target::kCluster, ListShards, flags);
-  CLI::App* const split =
+  args::Command* const split =
       AddVerb(noun, cli, "split",
               "Moves half of a shard's slots to a new shard, while the database serves.",
               Target::kClusterInDir, SplitVerb, flags);

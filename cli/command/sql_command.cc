@@ -149,20 +149,18 @@ int RunSql(const GlobalOptions& options, const SqlFlags& flags) {
 
 }  // namespace
 
-void AddSqlCommand(CLI::App* app, Cli* cli) {
+void AddSqlCommand(args::Command* app, Cli* cli) {
   static SqlFlags flags;  // lives as long as the callbacks that read it
-  CLI::App* const noun = AddVerb(
+  args::Command* const noun = AddVerb(
       app, cli, "sql", "Runs SQL from -e, a file or standard input, or as a shell on a terminal.",
       Target::kDatabase, RunSql, &flags);
   noun->add_option("-e,--execute", flags.statements, "Statements to run; may be repeated.")
       ->type_name("SQL")
-      ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
-      ->expected(1)
-      ->allow_extra_args(false);
+      ->TakeOneEachTime();
   noun->add_option("file", flags.file, "File with statements to run (-: standard input).");
   noun->add_option("--mode", flags.mode, "Output format [table on a terminal, else list].")
       ->envname("SEXTANT_MODE")
-      ->check(CLI::IsMember(PrintModes()));
+      ->check(args::IsMember(PrintModes()));
   noun->add_flag("--headers", flags.run.print.headers,
                  "Shows column names (list, csv, tabs, quote).");
   noun->add_option("--separator", flags.run.print.separator,

@@ -17,7 +17,7 @@ namespace {
 backup::RestorePoint ParseAsOf(const std::string& text) {
   const absl::StatusOr<client::Moment> moment = client::ParseMoment(text, absl::Now());
   if (!moment.ok()) {
-    throw CLI::ValidationError("--as-of", std::string(View(moment.status().message())));
+    args::Reject("--as-of", std::string(View(moment.status().message())));
   }
   if (moment->lsn.has_value()) return {.lsn = Lsn(*moment->lsn)};
   return {.time_us = absl::ToUnixMicros(*moment->time)};
@@ -25,7 +25,7 @@ backup::RestorePoint ParseAsOf(const std::string& text) {
 
 }  // namespace
 
-void AddAsOf(CLI::App* verb, const std::string& help,
+void AddAsOf(args::Command* verb, const std::string& help,
              std::function<void(const backup::RestorePoint&)> take) {
   verb->add_option_function<std::string>(
           "--as-of", [take = std::move(take)](const std::string& text) { take(ParseAsOf(text)); },

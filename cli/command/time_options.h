@@ -1,18 +1,18 @@
 // Points in time and long periods as values of flags.
 #pragma once
 
-#include <CLI/CLI.hpp>
 #include <functional>
 #include <string>
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "backup/archive/restore_point.h"
+#include "common/args/command.h"
 
 namespace sextant::cli {
 
 // --as-of: an LSN, an RFC 3339 time, or a time before now ("-1m30s"). `help` ends with a full stop.
-void AddAsOf(CLI::App* verb, const std::string& help,
+void AddAsOf(args::Command* verb, const std::string& help,
              std::function<void(const backup::RestorePoint&)> take);
 
 // "7d", "36h" or "1h30m", from a minute to ten years. Anything else is refused with an example.

@@ -291,23 +291,23 @@ absl::Status RunUpgrade(const GlobalOptions& options, const UpgradeFlags& flags)
 
 }  // namespace
 
-void AddUpgradeVerb(CLI::App* noun, Cli* cli) {
+void AddUpgradeVerb(args::Command* noun, Cli* cli) {
   const auto flags = std::make_shared<UpgradeFlags>();
-  CLI::App* const verb = AddVerb(
+  args::Command* const verb = AddVerb(
       noun, cli, "upgrade",
       "Changes the servers' programs under the running cluster, one node at a time; in a folder "
       "with regions, those of all regions.",
       Target::kClusterInDir, RunUpgrade, flags);
-  CLI::Option* to = verb->add_option("--to", flags->to,
+  args::Option* to = verb->add_option("--to", flags->to,
                                      "Folder of the new programs, on every machine [that of the "
                                      "packages; for a local cluster, of this command].");
   to->type_name("DIR");
-  CLI::Option* back =
+  args::Option* back =
       verb->add_flag("--back", flags->is_back, "Returns to the programs before the last upgrade.");
   back->excludes(to);
   verb->add_flag("--force", flags->is_forced,
                  "Changes to older programs even if they lack a feature that is or may be in use.");
-  CLI::Option* check = verb->add_flag(
+  args::Option* check = verb->add_flag(
       "--check", flags->only_checks, "Only checks whether the change is allowed; changes nothing.");
   verb->add_option("--restart-with", flags->restart_with,
                    "Shell command that replaces the container of one machine, whose name stands "

@@ -29,11 +29,11 @@ size_t Distance(const std::string& a, const std::string& b) {
 
 // As far as the line names nouns and verbs: "sextant cluster".
 struct Named {
-  const CLI::App* command;
+  const args::Command* command;
   std::string path;
 };
 
-Named FollowNames(const CLI::App& app) {
+Named FollowNames(const args::Command& app) {
   Named named{&app, app.get_name()};
   while (!named.command->get_subcommands().empty()) {
     named.command = named.command->get_subcommands().back();
@@ -42,17 +42,17 @@ Named FollowNames(const CLI::App& app) {
   return named;
 }
 
-std::vector<std::string> CommandsOf(const CLI::App& app) {
+std::vector<std::string> CommandsOf(const args::Command& app) {
   std::vector<std::string> names;
-  for (const CLI::App* command : app.get_subcommands([](const CLI::App*) { return true; })) {
+  for (const args::Command* command : app.AllSubcommands()) {
     names.push_back(command->get_name());
   }
   return names;
 }
 
 // The first path on which a command of this name lies one step further down: "cluster status".
-std::string FindBelow(const CLI::App& app, const std::string& name) {
-  for (const CLI::App* noun : app.get_subcommands([](const CLI::App*) { return true; })) {
+std::string FindBelow(const args::Command& app, const std::string& name) {
+  for (const args::Command* noun : app.AllSubcommands()) {
     for (const std::string& verb : CommandsOf(*noun)) {
       if (verb == name) return Text(noun->get_name(), " ", verb);
     }
@@ -74,14 +74,14 @@ std::string NearestWord(const std::string& word, const std::vector<std::string>&
   return nearest != words.end() && Distance(word, *nearest) <= kNear ? *nearest : "";
 }
 
-std::string ExplainUsageError(const CLI::App& app, const CLI::ParseError& error) {
+std::string ExplainUsageError(const args::Command& app, const args::Stop& error) {
   const Named named = FollowNames(app);
   const std::vector<std::string> before = app.remaining(), unknown = named.command->remaining();
   if (named.command != &app && !before.empty()) {
     return Text(before.front(), " goes after the verb: ", named.path, " ", Joined(before));
   }
   const std::vector<std::string> commands = CommandsOf(*named.command);
-  const bool lacks_command = !commands.empty() && error.get_name() == "RequiredError";
+  const bool lacks_command = !commands.empty() && error.kind == args::Stop::kIncomplete;
   if (lacks_command && unknown.empty()) return Text("specify a command:\n", named.command->help());
   if (lacks_command) {  // CLI11 finds that one is missing before it looks at what stands there
     const std::string below = FindBelow(*named.command, unknown.front());
@@ -89,7 +89,7 @@ std::string ExplainUsageError(const CLI::App& app, const CLI::ParseError& error)
     return Text("there is no command '", unknown.front(), "'",
                 meant.empty() ? "" : Text(": did you mean '", meant, "'?"));
   }
-  if (unknown.empty()) return error.what();
+  if (unknown.empty()) return error.message;
   return Text("`", named.path, "` does not take ", Joined(unknown));
 }
 

@@ -344,10 +344,10 @@ absl::Status RunList(const GlobalOptions& options, const UserFlags&) {
   return PrintResult(options, {{"users", json}}, lines);
 }
 
-void AddLimitOptions(CLI::App* verb, UserFlags* flags) {
+void AddLimitOptions(args::Command* verb, UserFlags* flags) {
   const auto take_expiry = [flags](const std::string& text) {
     const absl::StatusOr<absl::Time> expires = ParseExpiry(text, absl::Now());
-    if (!expires.ok()) throw CLI::ValidationError(std::string(View(expires.status().message())));
+    if (!expires.ok()) args::Reject(std::string(View(expires.status().message())));
     flags->expires = *expires;
   };
   verb->add_option_function<std::string>(
@@ -357,18 +357,18 @@ void AddLimitOptions(CLI::App* verb, UserFlags* flags) {
           "--target", [flags](const std::string& name) { flags->target = auth::TargetNamed(name); },
           "Runs the login's statements only on the writer (primary), on ordinary readers (replica) "
           "or on read-only readers (read-only).")
-      ->transform(CLI::IsMember({"any", "primary", "replica", "read-only"}, CLI::ignore_case));
+      ->transform(args::IsMemberInAnyCase({"any", "primary", "replica", "read-only"}));
 }
 
 using RunVerb = absl::Status (*)(const GlobalOptions&, const UserFlags&);
 
-CLI::App* AddUserVerb(CLI::App* noun, Cli* cli, const char* name, const char* help, RunVerb run) {
+args::Command* AddUserVerb(args::Command* noun, Cli* cli, const char* name, const char* help, RunVerb run) {
   static UserFlags flags;  // lives as long as the callbacks that read it
-  CLI::App* const verb = AddVerb(noun, cli, name, help, Target::kDatabase, run, &flags);
+  args::Command* const verb = AddVerb(noun, cli, name, help, Target::kDatabase, run, &flags);
   if (run != RunList) {
     const auto take_name = [](const std::string& text) {
       const absl::StatusOr<std::string> user = auth::CheckUserName(text);
-      if (!user.ok()) throw CLI::ValidationError(std::string(View(user.status().message())));
+      if (!user.ok()) args::Reject(std::string(View(user.status().message())));
       flags.name = *user;
     };
     verb->add_option_function<std::string>("name", take_name, "Name of the user.")->required();
@@ -378,14 +378,14 @@ CLI::App* AddUserVerb(CLI::App* noun, Cli* cli, const char* name, const char* he
                      "reader: reads; writer: also changes data and schema; admin: also manages "
                      "users and the cluster.")
         ->required()
-        ->transform(CLI::IsMember({"reader", "writer", "admin"}, CLI::ignore_case));
+        ->transform(args::IsMemberInAnyCase({"reader", "writer", "admin"}));
   }
   if (run == RunAdd || run == RunRenew) AddLimitOptions(verb, &flags);
   if (run == RunAdd) {
-    CLI::Option* const global = verb->add_flag(
+    args::Option* const global = verb->add_flag(
         "--global", flags.is_global,
         "Gives the user a route, too, as `sextant route set` does, for edges that use etcd.");
-    CLI::Option* const regions = AddRegionsOfRoute(verb, &flags.route);
+    args::Option* const regions = AddRegionsOfRoute(verb, &flags.route);
     regions->needs(global);
     verb->get_option("--days")->needs(global);
     global->needs(regions)->needs(AddEtcdOption(verb, &flags.route));
@@ -412,8 +412,8 @@ absl::Status PrepareNodesForLoginLimits(const GlobalOptions& options) {
   return PrepareForLimits(options, answers);
 }
 
-void AddUserCommands(CLI::App* app, Cli* cli) {
-  CLI::App* const noun = AddNoun(app, "user", "Manages users and their roles.");
+void AddUserCommands(args::Command* app, Cli* cli) {
+  args::Command* const noun = AddNoun(app, "user", "Manages users and their roles.");
   AddUserVerb(noun, cli, "add", "Adds a user, and prints their password once.", RunAdd);
   AddUserVerb(noun, cli, "list", "Shows the users with their roles, targets and expiry.", RunList);
   AddUserVerb(noun, cli, "remove", "Removes a user, and closes their connections immediately.",

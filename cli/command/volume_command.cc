@@ -121,12 +121,12 @@ absl::Status Tail(const GlobalOptions& options, const TailFlags& flags) {
 
 }  // namespace
 
-void AddVolumeCommands(CLI::App* app, Cli* cli) {
-  CLI::App* noun = AddNoun(app, "volume", "Shows, exports, imports and repairs the volume.");
+void AddVolumeCommands(args::Command* app, Cli* cli) {
+  args::Command* noun = AddNoun(app, "volume", "Shows, exports, imports and repairs the volume.");
   AddVerb(noun, cli, "show", "Shows geometry, epoch and watermarks.", Target::kDatabase, Show);
 
   auto flags = std::make_shared<TailFlags>();
-  CLI::App* const tail =
+  args::Command* const tail =
       AddVerb(noun, cli, "tail", "Prints durable redo records, then new ones as they come.",
               Target::kDatabase, Tail, flags);
   tail->add_option("--after", flags->after, "LSN to begin after.")->capture_default_str();

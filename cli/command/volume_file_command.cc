@@ -149,9 +149,9 @@ absl::Status Import(const GlobalOptions& options, const FileFlags& flags) {
 
 }  // namespace
 
-void AddVolumeFileVerbs(CLI::App* noun, Cli* cli) {
+void AddVolumeFileVerbs(args::Command* noun, Cli* cli) {
   const auto flags = std::make_shared<FileFlags>();
-  CLI::App* const to_file = AddVerb(noun, cli, "export",
+  args::Command* const to_file = AddVerb(noun, cli, "export",
                                     "Writes the database to a SQLite file, or a raw volume "
                                     "to a sparse file, as of a single point in time.",
                                     Target::kDatabase, Export, flags);
@@ -170,7 +170,7 @@ void AddVolumeFileVerbs(CLI::App* noun, Cli* cli) {
   AddLossFlags(to_file, &flags->loss)->excludes("--as-of");
   to_file->footer("docs/guides/backup.md tells how to get deleted rows back with it.");
 
-  CLI::App* const from_file =
+  args::Command* const from_file =
       AddVerb(noun, cli, "import", "Loads a SQLite file or a sparse file into an empty volume.",
               Target::kDatabase, Import, flags);
   from_file

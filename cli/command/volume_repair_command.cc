@@ -199,9 +199,9 @@ int RunRepair(const GlobalOptions& options, const RepairFlags& flags) {
 
 }  // namespace
 
-void AddVolumeRepairVerb(CLI::App* noun, Cli* cli) {
+void AddVolumeRepairVerb(args::Command* noun, Cli* cli) {
   const auto flags = std::make_shared<RepairFlags>();
-  CLI::App* const verb =
+  args::Command* const verb =
       AddVerb(noun, cli, "repair",
               "Rebuilds six copies after storage nodes were lost; three copies are enough.",
               Target::kDatabase, RunRepair, flags);

@@ -1,10 +1,10 @@
 // See etcd_options.h.
 #include "client/routes/etcd_options.h"
 
-#include <CLI/CLI.hpp>
 #include <fstream>
 #include <string_view>
 
+#include "common/args/command.h"
 #include "common/base/host_port.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -31,8 +31,8 @@ absl::Status CheckMember(const EtcdOptions& options, const std::string& member) 
 
 }  // namespace
 
-CLI::Option* AddEtcdFlags(CLI::App* app, EtcdOptions* options, const std::string& help) {
-  CLI::Option* const members =
+args::Option* AddEtcdFlags(args::Command* app, EtcdOptions* options, const std::string& help) {
+  args::Option* const members =
       app->add_option("--etcd", options->members,
                       Text(help, " Each may start with http://, or with https:// for TLS."))
           ->type_name("HOST:PORT[,...]")

@@ -6,12 +6,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "common/args/command.h"
 #include "common/rpc/tls.h"
-
-namespace CLI {
-class App;
-class Option;
-}  // namespace CLI
 
 namespace sextant::edge {
 
@@ -26,7 +22,7 @@ struct EtcdOptions {
 };
 
 // Returns the option --etcd, whose text is `help`.
-CLI::Option* AddEtcdFlags(CLI::App* app, EtcdOptions* options, const std::string& help);
+args::Option* AddEtcdFlags(args::Command* app, EtcdOptions* options, const std::string& help);
 
 // INVALID_ARGUMENT: the options contradict each other, or a file cannot be read.
 absl::Status CheckEtcdOptions(const EtcdOptions& options);

@@ -1,41 +1,45 @@
 // Checks of flag values that say what is wrong in a few words.
 #pragma once
 
-#include <CLI/CLI.hpp>
+#include <cmath>
+#include <cstdlib>
 #include <string>
 
+#include "common/args/command.h"
 #include "common/base/host_port.h"
 
 namespace sextant::rpc {
 
+// NaN if `text` is no number.
+inline double NumberIn(const std::string& text) {
+  char* end = nullptr;
+  const double value = std::strtod(text.c_str(), &end);
+  return text.empty() || *end != '\0' ? NAN : value;
+}
+
 // CLI11's own PositiveNumber and NonNegativeNumber answer with the largest double, 309 digits.
-inline const CLI::Validator kAboveZero(
+inline const args::Check kAboveZero = args::CheckBy(
     [](std::string& text) {
-      double value = 0;
-      const bool is_number = CLI::detail::lexical_cast(text, value);
-      return is_number && value > 0 ? std::string() : "must be a number above 0, not " + text;
+      return NumberIn(text) > 0 ? std::string() : "must be a number above 0, not " + text;
     },
     "POSITIVE");
-inline const CLI::Validator kNotNegative(
+inline const args::Check kNotNegative = args::CheckBy(
     [](std::string& text) {
-      double value = 0;
-      const bool is_number = CLI::detail::lexical_cast(text, value);
-      return is_number && value >= 0 ? std::string()
-                                     : "must be 0 or a number above it, not " + text;
+      return NumberIn(text) >= 0 ? std::string() : "must be 0 or a number above it, not " + text;
     },
     "NONNEGATIVE");
 
 // Adds an option whose value must pass `check`. Its help shows what *value holds now as the
 // default.
 template <typename Number>
-CLI::Option* AddNumber(CLI::App* app, const char* name, Number* value, const char* help,
-                       const CLI::Validator& check) {
+args::Option* AddNumber(args::Command* app, const char* name, Number* value, const char* help,
+                       const args::Check& check) {
   return app->add_option(name, *value, help)->check(check)->capture_default_str();
 }
 
 // An address to connect to. Without a port gRPC would try that of HTTPS; of one too large, its
 // lower 16 bits.
-inline const CLI::Validator kAddress(
+inline const args::Check kAddress = args::CheckBy(
     [](std::string& text) {
       if (IsGrpcTarget(text) && !text.ends_with(":0")) return std::string();
       if (text.find(':') == std::string::npos || text.ends_with(':') || text.ends_with(']')) {
@@ -43,7 +47,6 @@ inline const CLI::Validator kAddress(
       }
       if (HostOf(text).empty()) return "'" + text + "' has no host: write HOST:PORT";
       return text.substr(text.rfind(':') + 1) + " is not a valid port (1 to 65535)";
-    },
-    "");
+    });
 
 }  // namespace sextant::rpc

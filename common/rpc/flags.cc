@@ -1,20 +1,17 @@
-// CLI11 with YAML files and the environment above them. See flags.h.
+// Flags with YAML files and the environment above them. See flags.h.
 #include "common/rpc/flags.h"
-
-#include <CLI/CLI.hpp>
 
 #include <unistd.h>
 
 #include <algorithm>
 #include <cstdlib>
-#include <iostream>
-#include <memory>
-#include <sstream>
+#include <functional>
 #include <vector>
 
 #include "common/base/byte_size.h"
 #include "common/base/features.h"
 #include "common/base/host_port.h"
+#include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/failpoint/failpoint.h"
 #include "common/rpc/checked_tls.h"
@@ -23,43 +20,31 @@
 namespace sextant::rpc {
 namespace {
 
-bool IsSetInEnvironment(const CLI::Option& option) {
+bool IsSetInEnvironment(const args::Option& option) {
   const char* value = std::getenv(option.get_envname().c_str());
   return value != nullptr && *value != '\0';
 }
 
-// YAML for CLI11. CLI11 asks the file before the environment and keeps what it finds first, so keys
-// that the environment sets are left out here: that is what puts the environment above the file.
-class YamlConfig : public CLI::Config {
- public:
-  explicit YamlConfig(const CLI::App* app) : app_(app) {}
-
-  std::vector<CLI::ConfigItem> from_config(std::istream& in) const override {
-    std::ostringstream text;
-    text << in.rdbuf();
-    const absl::StatusOr<std::vector<ConfigEntry>> entries = ParseConfig(text.str());
-    if (!entries.ok()) throw CLI::ConfigError(Text("config file: ", entries.status().message()));
-    std::vector<CLI::ConfigItem> items;
-    for (const ConfigEntry& entry : *entries) {
-      const CLI::Option* option = app_->get_option_no_throw("--" + entry.key);
-      if (option == nullptr || !option->get_configurable()) {
-        throw CLI::ConfigError(Text("config file: unknown key \"", entry.key, "\" (line ",
-                                    entry.line, "); ", app_->get_name(),
-                                    " --help lists the flags, which are the keys"));
-      }
-      if (entry.values.empty() || IsSetInEnvironment(*option)) continue;
-      items.push_back({.name = entry.key, .inputs = entry.values});
+// CLI11 asks the file before the environment and keeps what it finds first, so keys that the
+// environment sets are left out here: that is what puts the environment above the file.
+absl::StatusOr<std::vector<args::Setting>> ReadYamlSettings(const args::Command* app,
+                                                            const std::string& text) {
+  ASSIGN_OR_RETURN(const std::vector<ConfigEntry> entries, ParseConfig(text));
+  std::vector<args::Setting> settings;
+  for (const ConfigEntry& entry : entries) {
+    const args::Option* option = app->get_option_no_throw("--" + entry.key);
+    if (option == nullptr || !option->get_configurable()) {
+      return absl::InvalidArgumentError(Text("unknown key \"", entry.key, "\" (line ", entry.line,
+                                             "); ", app->get_name(),
+                                             " --help lists the flags, which are the keys"));
     }
-    return items;
+    if (entry.values.empty() || IsSetInEnvironment(*option)) continue;
+    settings.push_back({entry.key, entry.values});
   }
+  return settings;
+}
 
-  std::string to_config(const CLI::App*, bool, bool, std::string) const override { return ""; }
-
- private:
-  const CLI::App* app_;
-};
-
-void AddTlsFlags(CLI::App* app, TlsFiles* files, const std::string* listen) {
+void AddTlsFlags(args::Command* app, TlsFiles* files, const std::string* listen) {
   app->add_option("--tls-cert", files->cert,
                   "PEM file of this node's certificate: with it, all connections use TLS. It is "
                   "reloaded when it changes.")
@@ -77,13 +62,13 @@ void AddTlsFlags(CLI::App* app, TlsFiles* files, const std::string* listen) {
         is_whole
             ? UseCheckedTls(*files, HostOf(*listen))
             : absl::InvalidArgumentError("a server needs both this flag and --tls-ca, or neither");
-    if (!status.ok()) throw CLI::ValidationError("--tls-cert", std::string(status.message()));
+    if (!status.ok()) args::Reject("--tls-cert", std::string(status.message()));
   });
 }
 
 }  // namespace
 
-void AddCommonFlags(CLI::App* app, CommonFlags* flags) {
+void AddCommonFlags(args::Command* app, CommonFlags* flags) {
   app->add_option("--listen", flags->server.listen,
                   "Address of the gRPC server, HOST:PORT; port 0 picks a free one.")
       ->capture_default_str();
@@ -98,15 +83,15 @@ void AddCommonFlags(CLI::App* app, CommonFlags* flags) {
         for (const std::string& spec : specs) {
           const absl::Status armed = ArmFailpoint(spec);
           if (!armed.ok())
-            throw CLI::ValidationError("--failpoint", std::string(View(armed.message())));
+            args::Reject("--failpoint", std::string(View(armed.message())));
         }
       },
       "A fault for tests: NAME=error|crash|delay:MS|on, with @N from the N-th time on.");
   app->add_option("--log-level", flags->log.level, "Lowest level that is logged.")
-      ->check(CLI::IsMember({"trace", "debug", "info", "warn", "error", "off"}))
+      ->check(args::IsMember({"trace", "debug", "info", "warn", "error", "off"}))
       ->capture_default_str();
   app->add_option("--log-format", flags->log.format, "Format of log lines.")
-      ->check(CLI::IsMember({"text", "json"}))
+      ->check(args::IsMember({"text", "json"}))
       ->capture_default_str();
   AddTlsFlags(app, &flags->tls, &flags->server.listen);
 }
@@ -118,14 +103,14 @@ ByteRange UpToMemory(uint64_t least) {
   return {least, std::max(least, memory / kMiB * kMiB)};
 }
 
-CLI::Option* AddByteSize(CLI::App* app, const std::string& name, uint64_t* bytes,
+args::Option* AddByteSize(args::Command* app, const std::string& name, uint64_t* bytes,
                          const std::string& description, ByteRange range) {
   auto parse = [bytes, name, range](const std::string& text) {
     const absl::StatusOr<uint64_t> parsed = ParseByteSize(text);
     if (!parsed.ok())
-      throw CLI::ValidationError(name, std::string(View(parsed.status().message())));
+      args::Reject(name, std::string(View(parsed.status().message())));
     if (*parsed < range.least || *parsed > range.most) {
-      throw CLI::ValidationError(
+      args::Reject(
           name, Text(text, " is not in the range from ", FormatByteSize(range.least), " to ",
                      FormatByteSize(range.most)));
     }
@@ -136,39 +121,23 @@ CLI::Option* AddByteSize(CLI::App* app, const std::string& name, uint64_t* bytes
       ->default_str(FormatByteSize(*bytes));
 }
 
-std::optional<int> ParseFlags(CLI::App* app, int argc, const char* const* argv) {
-  if (app->get_version_ptr() == nullptr) {
+std::optional<int> ParseFlags(args::Command* app, int argc, const char* const* argv) {
+  if (app->get_option_no_throw("--version") == nullptr) {
     app->set_version_flag("--version", VersionLine(app->get_name()));
   }
-  app->get_version_ptr()->configurable(false);
-  const auto print_features = [] {
+  if (app->get_option_no_throw("--features") == nullptr) {
     std::string line = feature::kListPrefix;
     for (const std::string_view name : feature::kAll) line += Text(" ", name);
-    throw CLI::CallForVersion(line, 0);
-  };
-  if (app->get_option_no_throw("--features") == nullptr) {
-    app->add_flag_callback(
-           "--features", print_features,
-           "Prints the features that `sextant cluster upgrade` compares, and exits.")
-        ->configurable(false);
+    app->AddAnswer("--features", line,
+                   "Prints the features that `sextant cluster upgrade` compares, and exits.");
   }
-  app->set_config("--config", "", "Reads flags from a YAML file (keys are flag names).")
-      ->configurable(false);
-  app->config_formatter(std::make_shared<YamlConfig>(app));
-  app->allow_config_extras(CLI::config_extras_mode::error);
-  for (CLI::Option* option : app->get_options()) {
+  app->AddConfig("Reads flags from a YAML file (keys are flag names).",
+                 std::bind_front(ReadYamlSettings, app));
+  for (args::Option* option : app->get_options()) {
     if (option->get_lnames().empty() || !option->get_configurable()) continue;
     option->envname(EnvironmentName(option->get_lnames().front()));
   }
-  try {
-    app->parse(argc, argv);
-  } catch (const CLI::Success& e) {  // --help, --version
-    return app->exit(e, std::cout, std::cerr);
-  } catch (const CLI::ParseError& e) {
-    std::cerr << app->get_name() << ": " << e.what() << "\n";
-    return kExitUsage;
-  }
-  return std::nullopt;
+  return app->ParseOrExplain(argc, argv);
 }
 
 std::string VersionLine(const std::string& program) { return Text(program, " ", SEXTANT_VERSION); }

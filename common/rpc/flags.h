@@ -8,8 +8,7 @@
 // Durations are integers with the unit in the flag's name (--commit-timeout-ms); sizes take "64KiB"
 // (AddByteSize).
 //
-//   #include <CLI/CLI.hpp>
-//   CLI::App app("Hosts segments of Sextant volumes.", "sextant-storage-node");
+//   args::Command app("Hosts segments of Sextant volumes.", "sextant-storage-node");
 //   rpc::CommonFlags common;
 //   rpc::AddCommonFlags(&app, &common);
 //   app.add_option("--node", node, "Names this node.")->required();
@@ -20,19 +19,15 @@
 #include <optional>
 #include <string>
 
+#include "common/args/command.h"
 #include "common/rpc/logging.h"
 #include "common/rpc/server.h"
 #include "common/rpc/tls.h"
 
-namespace CLI {  // <CLI/CLI.hpp> is for who adds flags: it takes seconds to compile
-class App;
-class Option;
-}  // namespace CLI
-
 namespace sextant::rpc {
 
 inline constexpr int kExitFailure = 1;  // it was asked properly and failed
-inline constexpr int kExitUsage = 2;    // wrong flag, value, environment variable or config file
+using args::kExitUsage;  // wrong flag, value, environment variable or config file
 
 struct CommonFlags {
   ServerOptions server;  // --listen, --metrics-listen, --ready-file
@@ -42,7 +37,7 @@ struct CommonFlags {
 
 // Adds --listen, --metrics-listen, --ready-file, --failpoint, --log-level, --log-format and those
 // of TLS; their defaults are what `flags` holds now.
-void AddCommonFlags(CLI::App* app, CommonFlags* flags);
+void AddCommonFlags(args::Command* app, CommonFlags* flags);
 
 // What a size may be, both ends included.
 struct ByteRange {
@@ -54,13 +49,13 @@ ByteRange UpToMemory(uint64_t least = 0);
 
 // An option whose value is a byte size; the default is what *bytes holds now. Another value than
 // `range` has is a usage error that names it.
-CLI::Option* AddByteSize(CLI::App* app, const std::string& name, uint64_t* bytes,
+args::Option* AddByteSize(args::Command* app, const std::string& name, uint64_t* bytes,
                          const std::string& description, ByteRange range = {});
 
 // Adds --version and --config, then parses. A value: exit with it now (help and version print to
 // stdout and give 0, a usage error prints to stderr and gives kExitUsage). Call after all options
 // were added.
-std::optional<int> ParseFlags(CLI::App* app, int argc, const char* const* argv);
+std::optional<int> ParseFlags(args::Command* app, int argc, const char* const* argv);
 
 // "sextant-storage-node 0.1.0"
 std::string VersionLine(const std::string& program);

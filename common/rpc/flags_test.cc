@@ -1,11 +1,11 @@
 // Where a flag's value comes from, and what wrong input says.
+#include "common/args/command.h"
 #include "common/rpc/flags.h"
 #include "tests/support/temporary_folder.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <stdlib.h>
-#include <CLI/CLI.hpp>
 
 #include <filesystem>
 #include <fstream>
@@ -45,7 +45,7 @@ class FlagsTest : public ::testing::Test {
 
   sextant::testing::TemporaryFolder folder_;
   const std::filesystem::path directory_ = folder_.path();
-  CLI::App app_{"Tests flags.", "sextant-test"};
+  args::Command app_{"Tests flags.", "sextant-test"};
   CommonFlags common_;
   uint64_t segment_size_ = 10ull << 30;
   std::vector<std::string> peers_;
@@ -125,7 +125,7 @@ TEST_F(FlagsTest, ARepeatedKeyIsAUsageErrorEvenIfAFlagOverridesIt) {
 
 TEST_F(FlagsTest, KeysThatOnlyMakeSenseAsFlagsAreRefused) {
   for (const char* key : {"config", "help", "version"}) {
-    CLI::App app("", "sextant-test");
+    args::Command app("", "sextant-test");
     const std::string config = Config(std::string(key) + ": x\n");
     const char* args[] = {"sextant-test", config.c_str()};
     ::testing::internal::CaptureStderr();
@@ -136,7 +136,7 @@ TEST_F(FlagsTest, KeysThatOnlyMakeSenseAsFlagsAreRefused) {
 
 TEST_F(FlagsTest, BrokenConfigFilesAreUsageErrors) {
   for (const char* yaml : {"listen: [", "- a\n- b\n", "just words", "{a: {b: c}}"}) {
-    CLI::App app("", "sextant-test");
+    args::Command app("", "sextant-test");
     const std::string config = Config(yaml);
     const char* args[] = {"sextant-test", config.c_str()};
     ::testing::internal::CaptureStderr();

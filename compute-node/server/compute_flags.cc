@@ -1,9 +1,9 @@
 // See compute_flags.h.
 #include "compute-node/server/compute_flags.h"
 
-#include <CLI/CLI.hpp>
 #include <utility>
 
+#include "common/args/command.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/file/scratch.h"
@@ -15,11 +15,11 @@
 namespace sextant::server {
 namespace {
 
-void AddWriterFlags(CLI::App* app, ComputeFlags* flags) {
+void AddWriterFlags(args::Command* app, ComputeFlags* flags) {
   compute::WriterOptions& writer = flags->volume.writer;
   app->add_option("--lal", flags->volume.recovery.lal,
                   "Limit on how far above VDL LSNs are allocated (back-pressure).")
-      ->check(CLI::PositiveNumber);
+      ->check(rpc::kAboveZero);
   rpc::AddByteSize(app, "--max-unacked-redo", &writer.max_unacked_bytes,
                    "Limit on redo that awaits its write quorum; beyond it, appends are refused.",
                    rpc::UpToMemory());
@@ -27,7 +27,7 @@ void AddWriterFlags(CLI::App* app, ComputeFlags* flags) {
                    "Redo kept in memory for members that are behind.", rpc::UpToMemory());
   app->add_option("--max-batches-in-flight", writer.max_batches_in_flight,
                   "Number of batches in flight below which a partly filled one is sent.")
-      ->check(CLI::Range(1, 1'000'000));
+      ->check(args::Range(1, 1'000'000));
   rpc::AddByteSize(app, "--min-overlap", &writer.min_overlap_bytes,
                    "Size from which a batch is sent while others are in flight.",
                    rpc::UpToMemory());
@@ -43,7 +43,7 @@ void AddWriterFlags(CLI::App* app, ComputeFlags* flags) {
   app->add_option("--read-guard", flags->read_guard,
                   "How a writer confirms that it is still the writer before it answers a read: by "
                   "a lease, or by asking a read quorum each time, which does not depend on clocks.")
-      ->check(CLI::IsMember({"lease", "quorum"}))
+      ->check(args::IsMember({"lease", "quorum"}))
       ->capture_default_str();
   app->add_option("--max-member-absence-s", flags->max_member_absence_s,
                   "How long segments keep their log for an absent member; one that returns "
@@ -73,13 +73,13 @@ void AddWriterFlags(CLI::App* app, ComputeFlags* flags) {
                    rpc::UpToMemory());
 }
 
-void AddBinlogFlags(CLI::App* app, BinlogFlags* flags) {
+void AddBinlogFlags(args::Command* app, BinlogFlags* flags) {
   app->add_option("--data-dir", flags->data_dir,
                   "Folder of the data and the binlog (binlog mode).");
   rpc::AddNumber(app, "--semi-sync-acks", &flags->semi_sync_acks,
                  "Number of replicas that must have synced a commit before it is answered; 0: "
                  "asynchronous.",
-                 CLI::Range(0, 100));
+                 args::Range(0, 100));
   rpc::AddNumber(app, "--semi-sync-fall-back-ms", &flags->fall_back_ms,
                  "Time without acknowledgements after which replication becomes asynchronous; 0: "
                  "never. Commits "
@@ -88,16 +88,16 @@ void AddBinlogFlags(CLI::App* app, BinlogFlags* flags) {
   rpc::AddByteSize(app, "--binlog-file-size", &flags->file_bytes, "Maximum size of a binlog file.");
 }
 
-void AddFailoverFlags(CLI::App* app, FailoverFlags* flags) {
+void AddFailoverFlags(args::Command* app, FailoverFlags* flags) {
   app->add_option("--failover-after-ms", flags->after_ms,
                   "As a reader, takes the writer's place when the storage nodes have not heard "
                   "from a writer for this long [2000].")
-      ->check(CLI::Range(1000, 3'600'000));
+      ->check(args::Range(1000, 3'600'000));
   app->add_option(
          "--failover-priority", flags->priority,
          "Lets readers with a lower number go first, 0 to 15; among equals the one that is "
          "furthest in the log [1].")
-      ->check(CLI::Range(0, 15));
+      ->check(args::Range(0, 15));
   app->add_flag("--no-failover", flags->is_off,
                 "Never takes the writer's place unless told to (`sextant promote`).");
   app->add_flag("--read-only", flags->is_read_only,
@@ -129,7 +129,7 @@ absl::Status CheckBinlogFlags(const ComputeFlags& flags) {
       Text("--role ", flags.role, " uses no storage nodes: leave --storage-node out"));
 }
 
-void AddDatabaseFlags(CLI::App* app, ComputeFlags* flags) {
+void AddDatabaseFlags(args::Command* app, ComputeFlags* flags) {
   app->add_option("--database", flags->database,
                   "Name of the database that this node serves. Any but main needs --volume or "
                   "--fleet-file.")
@@ -253,7 +253,7 @@ absl::Status UseFleetFile(ComputeFlags* flags) {
 
 }  // namespace
 
-void AddComputeFlags(CLI::App* app, ComputeFlags* flags) {
+void AddComputeFlags(args::Command* app, ComputeFlags* flags) {
   flags->common.server.lets_users_in = true;
   rpc::AddCommonFlags(app, &flags->common);
   app->add_option("--node-name", flags->node, "Name of this node.")->capture_default_str();
@@ -268,12 +268,12 @@ void AddComputeFlags(CLI::App* app, ComputeFlags* flags) {
                   "What happens to a value that a MySQL replica cannot hold: it stops the stream, "
                   "or is sent as NULL, and a row with such a key is left out. All nodes need the "
                   "same choice.")
-      ->check(CLI::IsMember({"stop", "null"}))
+      ->check(args::IsMember({"stop", "null"}))
       ->capture_default_str();
   app->add_option("--binlog-file-numbers", flags->binlog_file_numbers,
                   "Bits of the signed number that ends the name of a file for MySQL replicas. With "
                   "32, the rest of the name changes every 2^31 LSNs.")
-      ->check(CLI::IsMember({32, 64}))
+      ->check(args::IsMemberOfNumbers({32, 64}))
       ->capture_default_str();
   frontend::AddListenerTlsFlags(app, &flags->listener_tls);
   AddDatabaseFlags(app, flags);
@@ -287,7 +287,7 @@ void AddComputeFlags(CLI::App* app, ComputeFlags* flags) {
                   "Role of this node: writer or reader; in binlog mode, "
                   "binlog-source or binlog-replica.")
       ->capture_default_str()
-      ->check(CLI::IsMember({"writer", "reader", "binlog-source", "binlog-replica"}));
+      ->check(args::IsMember({"writer", "reader", "binlog-source", "binlog-replica"}));
   app->add_option("--region", flags->region,
                   "Name of this node's region, where there are several.");
   app->add_option("--other-region", flags->lists.other_regions,
@@ -328,9 +328,9 @@ void AddComputeFlags(CLI::App* app, ComputeFlags* flags) {
   app->add_option("--sql-threads", flags->sql_threads,
                   "Number of threads for SQL; long statements get threads of their own. 0: four "
                   "per core, at least eight.")
-      ->check(CLI::Range(0, 1024));
+      ->check(args::Range(0, 1024));
   app->add_option("--sql-max-sessions", flags->sql_max_sessions, "Maximum number of SQL sessions.")
-      ->check(CLI::Range(1, 100'000));
+      ->check(args::Range(1, 100'000));
   app->add_option("--sql-max-execution-ms", flags->sql_max_execution_ms,
                   "Stops a statement that runs for longer, unless its session sets another "
                   "max_execution_time. 0: no limit.")

@@ -86,7 +86,7 @@ struct ComputeFlags {
   bool has_fleet() const { return !fleet_file.empty(); }
 };
 
-void AddComputeFlags(CLI::App* app, ComputeFlags* flags);
+void AddComputeFlags(args::Command* app, ComputeFlags* flags);
 
 // Fills in what follows from the flags. INVALID_ARGUMENT: what is wrong, and what would be right.
 absl::Status CheckComputeFlags(ComputeFlags* flags);

@@ -1,12 +1,12 @@
 // sextant-compute-node: opens a volume over six storage nodes and serves SQL and the log service.
 #include <spdlog/spdlog.h>
-#include <CLI/CLI.hpp>
 
 #include <iostream>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "common/args/command.h"
 #include "common/base/status.h"
 #include "common/rpc/end_process.h"
 #include "common/rpc/flags.h"
@@ -33,7 +33,7 @@ absl::Status Run(ComputeFlags flags) {
 }
 
 int Main(int argc, char** argv) {
-  CLI::App app(
+  args::Command app(
       "Opens a Sextant volume over six storage nodes; serves SQL (SqlService) and the log service "
       "(VolumeService).",
       "sextant-compute-node");
@@ -41,7 +41,7 @@ int Main(int argc, char** argv) {
   AddComputeFlags(&app, &flags);
   app.set_version_flag("--version", sql::WithSqliteVersion(rpc::VersionLine(app.get_name())));
   if (const auto exit_code = rpc::ParseFlags(&app, argc, argv)) return *exit_code;
-  flags.config_file = app.get_config_ptr()->as<std::string>();
+  flags.config_file = app.ConfigFile();
   flags.common.log.process = "compute-node";
   flags.common.log.node = flags.node;
   absl::Status usage = CheckComputeFlags(&flags);

@@ -1,12 +1,12 @@
 // See edge_flags.h.
 #include "edge-node/server/edge_flags.h"
 
-#include <CLI/CLI.hpp>
 #include <map>
 #include <set>
 
 #include "absl/strings/str_split.h"
 #include "client/access.h"
+#include "common/args/command.h"
 #include "common/auth/authorization.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -31,7 +31,7 @@ absl::StatusOr<NamedRegion> ParseRegion(const std::string& text) {
            " is not NAME=HOST:PORT,HOST:PORT, for example eu=10.1.0.1:7010,10.1.0.2:7010"));
 }
 
-void AddReadYourWrites(CLI::App* app, ReadYourWrites* scope) {
+void AddReadYourWrites(args::Command* app, ReadYourWrites* scope) {
   const std::map<std::string, ReadYourWrites> scopes = {{"address", ReadYourWrites::kAddress},
                                                         {"user", ReadYourWrites::kUser},
                                                         {"all", ReadYourWrites::kAll}};
@@ -41,13 +41,13 @@ void AddReadYourWrites(CLI::App* app, ReadYourWrites* scope) {
          "Which writes a read over HTTP is sure to see. address: those of its user from its "
          "address, through this edge. user: the same from any address. all: every write, because "
          "the read goes to the writer.")
-      ->check(CLI::IsMember(scopes))
+      ->check(args::IsMember({"address", "all", "user"}))
       ->default_str("address");
 }
 
 }  // namespace
 
-void AddEdgeFlags(CLI::App* app, EdgeFlags* flags) {
+void AddEdgeFlags(args::Command* app, EdgeFlags* flags) {
   rpc::AddCommonFlags(app, &flags->common);
   app->final_callback(nullptr);  // the other servers' rule for TLS; the edge's is SetUpTls
   app->add_option("--node-name", flags->node, "Name of this node.")->capture_default_str();
@@ -98,7 +98,7 @@ void AddEdgeFlags(CLI::App* app, EdgeFlags* flags) {
   app->add_option("--sql-threads", flags->sql_threads,
                   "Number of threads that wait for compute nodes; more are started when responses "
                   "are slow. 0: four per core, at least eight.")
-      ->check(CLI::Range(0, 1024));
+      ->check(args::Range(0, 1024));
   rpc::AddByteSize(app, "--sql-memory", &flags->sql_memory_bytes,
                    "Memory for the requests, prepared statements and buffered results of all "
                    "clients. By default 4GiB, or half of the machine's memory if that is less.",

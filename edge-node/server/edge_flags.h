@@ -50,7 +50,7 @@ struct EdgeFlags {
 // The values of --region. INVALID_ARGUMENT: one is malformed, or a name is repeated.
 absl::StatusOr<std::vector<NamedRegion>> ParseRegions(const std::vector<std::string>& texts);
 
-void AddEdgeFlags(CLI::App* app, EdgeFlags* flags);
+void AddEdgeFlags(args::Command* app, EdgeFlags* flags);
 // INVALID_ARGUMENT: what no single flag's check has seen. Sets up TLS and the login, too.
 absl::Status CheckEdgeFlags(EdgeFlags* flags);
 

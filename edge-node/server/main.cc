@@ -1,11 +1,11 @@
 // sextant-edge-node: takes clients near to where they are, and has their statements run in regions.
 #include <spdlog/spdlog.h>
-#include <CLI/CLI.hpp>
 
 #include <exception>
 #include <iostream>
 #include <utility>
 
+#include "common/args/command.h"
 #include "common/base/status.h"
 #include "common/rpc/end_process.h"
 #include "common/rpc/flags.h"
@@ -28,14 +28,14 @@ absl::Status Run(EdgeFlags flags) {
 }
 
 int Main(int argc, char** argv) {
-  CLI::App app(
+  args::Command app(
       "A SQL proxy for nearby clients, over HTTP and the MySQL protocol. It sends reads to the "
       "nearest region and writes to the primary region.",
       "sextant-edge-node");
   EdgeFlags flags;
   AddEdgeFlags(&app, &flags);
   if (const auto exit_code = rpc::ParseFlags(&app, argc, argv)) return *exit_code;
-  flags.config_file = app.get_config_ptr()->as<std::string>();
+  flags.config_file = app.ConfigFile();
   flags.common.log.process = "edge-node";
   flags.common.log.node = flags.node;
   absl::Status usage = CheckEdgeFlags(&flags);

@@ -1,9 +1,8 @@
 // See http_flags.h.
 #include "frontend/http/http_flags.h"
 
-#include <CLI/CLI.hpp>
-
 #include "absl/strings/strip.h"
+#include "common/args/command.h"
 
 namespace sextant::frontend {
 namespace {
@@ -24,18 +23,18 @@ std::string NormalizeBaseUrl(std::string& url) {
 
 }  // namespace
 
-void AddHttpFlags(CLI::App* app, HttpFlags* flags) {
+void AddHttpFlags(args::Command* app, HttpFlags* flags) {
   constexpr int kDaySeconds = 24 * 60 * 60;
   app->add_option("--http-base-url", flags->base_url,
                   "URL at which clients reach this very node. libSQL's clients send the later "
                   "requests of a transaction there, past a balancer.")
       ->type_name("URL")
-      ->transform(CLI::Validator(NormalizeBaseUrl, ""));
+      ->transform(args::CheckBy(NormalizeBaseUrl));
   app->add_option("--http-idle-timeout-s", flags->idle_timeout_s,
                   "Time after which an idle HTTP connection is closed. It should exceed that of a "
                   "balancer.")
       ->capture_default_str()
-      ->check(CLI::Range(1, kDaySeconds));
+      ->check(args::Range(1, kDaySeconds));
 }
 
 }  // namespace sextant::frontend

@@ -3,9 +3,7 @@
 
 #include <string>
 
-namespace CLI {
-class App;
-}  // namespace CLI
+#include "common/args/command.h"
 
 namespace sextant::frontend {
 
@@ -15,6 +13,6 @@ struct HttpFlags {
   int idle_timeout_s = 60;
 };
 
-void AddHttpFlags(CLI::App* app, HttpFlags* flags);
+void AddHttpFlags(args::Command* app, HttpFlags* flags);
 
 }  // namespace sextant::frontend

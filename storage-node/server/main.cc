@@ -3,7 +3,6 @@
 #include <spdlog/spdlog.h>
 #include <sys/resource.h>
 #include <unistd.h>
-#include <CLI/CLI.hpp>
 
 #include <array>
 #include <atomic>
@@ -15,6 +14,7 @@
 #include <string>
 #include <utility>
 
+#include "common/args/command.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/file/directory_origin.h"
@@ -49,7 +49,7 @@ struct Flags {
   bool has_redo_channel = true;
 };
 
-void AddRepairFlags(CLI::App* app, Flags* flags) {
+void AddRepairFlags(args::Command* app, Flags* flags) {
   rpc::AddByteSize(
       app, "--repair-rate", &flags->repair.bytes_per_second,
       "Maximum rate at which log, pages and repairs are fetched from peers, per second.");
@@ -59,7 +59,7 @@ void AddRepairFlags(CLI::App* app, Flags* flags) {
                  "Interval at which all stored data is verified.", rpc::kAboveZero);
 }
 
-void AddFlags(CLI::App* app, Flags* flags) {
+void AddFlags(args::Command* app, Flags* flags) {
   rpc::AddCommonFlags(app, &flags->common);
   app->add_option("--node-name", flags->node.node, "Name of this node, for example az1-a.")
       ->required();
@@ -104,10 +104,10 @@ void AddFlags(CLI::App* app, Flags* flags) {
                    rpc::UpToMemory());
   app->add_option("--store-page-after-records", flags->node.store_page_after_records,
                   "Number of applied records from which a page version is stored after a read.")
-      ->check(CLI::Range(0, 1'000'000'000));
+      ->check(args::Range(0, 1'000'000'000));
 }
 
-void AddUpkeepFlags(CLI::App* app, UpkeepOptions* upkeep) {
+void AddUpkeepFlags(args::Command* app, UpkeepOptions* upkeep) {
   upkeep->idle_after = absl::Seconds(3);
   // Storing a page costs about eight times as much as applying as many bytes of log.
   upkeep->collect.log_per_page_byte = 8;
@@ -248,7 +248,7 @@ absl::Status Serve(Flags flags, const PeerLists& peers, char** argv) {
 }
 
 int Main(int argc, char** argv) {
-  CLI::App app("Stores segments of Sextant volumes: their redo log and their pages.",
+  args::Command app("Stores segments of Sextant volumes: their redo log and their pages.",
                "sextant-storage-node");
   Flags flags;
   AddFlags(&app, &flags);
@@ -260,7 +260,7 @@ int Main(int argc, char** argv) {
   absl::Status usage = rpc::SetUpLogging(flags.common.log);
   rpc::PrepareServerProcess();
   AllowAllDescriptors();
-  flags.peers.config_file = app.get_config_ptr()->as<std::string>();
+  flags.peers.config_file = app.ConfigFile();
   const absl::StatusOr<PeerLists> peers = ReadPeerLists(flags.peers);
   usage.Update(peers.status());
   if (!usage.ok()) {

@@ -2,7 +2,6 @@
 #include "cli/fleet/agent/agent_flags.h"
 
 #include <unistd.h>
-#include <CLI/CLI.hpp>
 
 #include <algorithm>
 #include <array>
@@ -11,6 +10,7 @@
 #include "absl/strings/ascii.h"
 #include "cli/fleet/agent/ports.h"
 #include "cli/fleet/client/agent_calls.h"
+#include "common/args/command.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 
@@ -18,15 +18,16 @@ namespace sextant::fleet {
 namespace {
 
 // Servers run in the agent's folder, and a service starts in another one than its command did.
-CLI::Option* AddPath(CLI::App* app, const char* name, std::string* path, const char* type,
+args::Option* AddPath(args::Command* app, const char* name, std::string* path, const char* type,
                      const char* help) {
-  const auto make_absolute = [](const std::string& given) {
-    return given.empty() ? given : std::filesystem::absolute(given).lexically_normal().string();
+  const auto make_absolute = [](std::string& given) {
+    if (!given.empty()) given = std::filesystem::absolute(given).lexically_normal().string();
+    return std::string();
   };
-  return app->add_option(name, *path, help)->transform(make_absolute)->type_name(type);
+  return app->add_option(name, *path, help)->transform(args::CheckBy(make_absolute))->type_name(type);
 }
 
-void AddNetworkFlags(CLI::App* app, AgentFlags* flags) {
+void AddNetworkFlags(args::Command* app, AgentFlags* flags) {
   app->add_option("--listen", flags->listen,
                   "Address of the agent. Its servers listen on the same host, on the 999 ports "
                   "that follow.")
@@ -44,8 +45,8 @@ void AddNetworkFlags(CLI::App* app, AgentFlags* flags) {
       ->type_name("HOST:PORT");
 }
 
-void AddSecurityFlags(CLI::App* app, AgentFlags* flags) {
-  CLI::Option* const token =
+void AddSecurityFlags(args::Command* app, AgentFlags* flags) {
+  args::Option* const token =
       app->add_option("--token-file", flags->token_file,
                       "File from `sextant token create`, or - for standard input. It is needed "
                       "until the machine has a certificate of its own.")
@@ -54,11 +55,11 @@ void AddSecurityFlags(CLI::App* app, AgentFlags* flags) {
                   "Other names for the machine's certificate, such as that of a load balancer.")
       ->type_name("HOST[,...]")
       ->delimiter(',');
-  CLI::Option* const cert =
+  args::Option* const cert =
       AddPath(app, "--tls-cert", &flags->tls_cert, "FILE",
               "PEM file of a certificate and its key from your own authority, in place of a token. "
               "You renew it; it is reloaded when it changes.");
-  CLI::Option* const ca =
+  args::Option* const ca =
       AddPath(app, "--tls-ca", &flags->tls_ca, "FILE", "PEM file of that authority.");
   cert->needs(ca)->excludes(token);
   ca->needs(cert);
@@ -68,10 +69,10 @@ void AddSecurityFlags(CLI::App* app, AgentFlags* flags) {
       ->excludes(cert);
 }
 
-void AddServerFlags(CLI::App* app, AgentFlags* flags) {
+void AddServerFlags(args::Command* app, AgentFlags* flags) {
   app->add_option("--storage-nodes", flags->storage_nodes,
                   "Number of storage nodes on this machine [2; with --adopt, 0].")
-      ->check(CLI::Range(0, kMaxStorageNodes));
+      ->check(args::Range(0, kMaxStorageNodes));
   app->add_flag("--no-compute", flags->has_no_compute, "Takes no compute nodes.");
   app->add_flag("--no-edge", flags->has_no_edge, "Runs no edge.");
   AddPath(app, "--storage-config", &flags->storage_config, "FILE",
@@ -94,7 +95,7 @@ absl::Status CheckListener(const char* flag, int port, const HostPort& bound,
 
 }  // namespace
 
-void AddAgentFlags(CLI::App* app, AgentFlags* flags) {
+void AddAgentFlags(args::Command* app, AgentFlags* flags) {
   app->add_option("--join", flags->join,
                   "Agents of the cluster; this one may be among them. A name may have several "
                   "addresses.")
@@ -117,7 +118,7 @@ void AddAgentFlags(CLI::App* app, AgentFlags* flags) {
   AddNetworkFlags(app, flags);
   AddSecurityFlags(app, flags);
   AddServerFlags(app, flags);
-  CLI::Option* const service = app->add_flag(
+  args::Option* const service = app->add_flag(
       "--service", flags->installs_service,
       "Writes these flags to /etc/sextant/agent.yaml, and starts the systemd service `sextant`.");
   app->add_flag("--background", flags->runs_in_background,
@@ -126,10 +127,10 @@ void AddAgentFlags(CLI::App* app, AgentFlags* flags) {
       ->configurable(false);
   service->configurable(false);
   app->add_option("--log-level", flags->log.level, "Lowest level that is logged.")
-      ->check(CLI::IsMember({"trace", "debug", "info", "warn", "error", "off"}))
+      ->check(args::IsMember({"trace", "debug", "info", "warn", "error", "off"}))
       ->capture_default_str();
   app->add_option("--log-format", flags->log.format, "Format of log lines.")
-      ->check(CLI::IsMember({"text", "json"}))
+      ->check(args::IsMember({"text", "json"}))
       ->capture_default_str();
 }
 

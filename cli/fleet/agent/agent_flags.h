@@ -36,7 +36,7 @@ struct AgentFlags {
   HostPort bound;  // by CheckAgentFlags: `listen`
 };
 
-void AddAgentFlags(CLI::App* app, AgentFlags* flags);
+void AddAgentFlags(args::Command* app, AgentFlags* flags);
 // Fills in what follows from the flags. INVALID_ARGUMENT: what is wrong, and what would be right.
 absl::Status CheckAgentFlags(AgentFlags* flags);
 

@@ -3,7 +3,6 @@
 
 #include <pwd.h>
 #include <unistd.h>
-#include <CLI/CLI.hpp>
 
 #include <cerrno>
 #include <filesystem>
@@ -12,6 +11,7 @@
 #include "cli/fleet/agent/credentials.h"
 #include "cli/fleet/agent/machine_folder.h"
 #include "cli/sql/system_command.h"
+#include "common/args/command.h"
 #include "common/base/check.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -25,14 +25,14 @@ constexpr char kServiceConfig[] = "/etc/sextant/agent.yaml";
 constexpr char kServiceUser[] = "sextant";
 
 // A value in JSON is one in YAML too, whatever characters it has.
-std::string ConfigOf(const CLI::App& app) {
+std::string ConfigOf(const args::Command& app) {
   std::string text =
       "# Settings of the service `sextant`. Keys are the flags of `sextant start --help`.\n";
-  for (const CLI::Option* option : app.get_options()) {
+  for (const args::Option* option : app.get_options()) {
     if (option->count() == 0 || !option->get_configurable()) continue;
     const std::string& key = option->get_lnames().front();
     if (key == "token-file") continue;
-    const CLI::results_t values = option->reduced_results();
+    const std::vector<std::string> values = option->reduced_results();
     text += Text(key, ": ",
                  JsonText(values.size() == 1 ? nlohmann::json(values[0]) : nlohmann::json(values)),
                  "\n");
@@ -67,7 +67,7 @@ absl::Status CheckMayInstallService(const AgentFlags& flags) {
   return absl::OkStatus();
 }
 
-absl::Status InstallService(const CLI::App& app, const AgentFlags& flags) {
+absl::Status InstallService(const args::Command& app, const AgentFlags& flags) {
   const passwd* const user = getpwnam(kServiceUser);
   SEXTANT_CHECK(user != nullptr);
   RETURN_IF_ERROR(MakeMachineFolder(flags.dir));

@@ -11,6 +11,6 @@ absl::Status CheckMayInstallService(const AgentFlags& flags);
 
 // Stores the token, writes the flags that `app` has parsed to the service's configuration file, and
 // starts the service, or restarts it. FAILED_PRECONDITION: it does not start.
-absl::Status InstallService(const CLI::App& app, const AgentFlags& flags);
+absl::Status InstallService(const args::Command& app, const AgentFlags& flags);
 
 }  // namespace sextant::fleet

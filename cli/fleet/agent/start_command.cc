@@ -3,7 +3,6 @@
 
 #include <spdlog/spdlog.h>
 #include <unistd.h>
-#include <CLI/CLI.hpp>
 
 #include <cerrno>
 #include <csignal>
@@ -21,6 +20,7 @@
 #include "cli/fleet/agent/start_checks.h"
 #include "cli/fleet/client/message_file.h"
 #include "cli/fleet/client/remote_cluster.h"
+#include "common/args/command.h"
 #include "common/auth/certificate.h"
 #include "common/base/printable.h"
 #include "common/base/status.h"
@@ -35,10 +35,10 @@ namespace sextant::fleet {
 namespace {
 
 // Servers have flags of the same names, with other meanings. They inherit all other variables.
-std::vector<std::string> VariablesOfAgent(const CLI::App& app) {
+std::vector<std::string> VariablesOfAgent(const args::Command& app) {
   std::vector<std::string> names = cli::CommandVariables();
   names.emplace_back("NOTIFY_SOCKET");
-  for (const CLI::Option* option : app.get_options()) {
+  for (const args::Option* option : app.get_options()) {
     if (!option->get_envname().empty()) names.push_back(option->get_envname());
   }
   return names;
@@ -163,7 +163,7 @@ absl::Status RunAgent(MachineSetup setup, char** argv) {
   return BecomeProgram(folder->state().programs(), argv);
 }
 
-absl::Status Start(const CLI::App& app, AgentFlags flags, int argc, char** argv) {
+absl::Status Start(const args::Command& app, AgentFlags flags, int argc, char** argv) {
   RETURN_IF_ERROR(CheckAgentFlags(&flags));
   ASSIGN_OR_RETURN(std::vector<AdoptedServer> adopted, ReadAdoptedServers(flags));
   if (flags.installs_service) RETURN_IF_ERROR(CheckMayInstallService(flags));
@@ -186,7 +186,7 @@ absl::Status Start(const CLI::App& app, AgentFlags flags, int argc, char** argv)
 }  // namespace
 
 int RunStartCommand(int argc, char** argv) {
-  CLI::App app(kStartHelp, "sextant start");
+  args::Command app(kStartHelp, "sextant start");
   AgentFlags flags;
   AddAgentFlags(&app, &flags);
   if (const auto exit_code = rpc::ParseFlags(&app, argc - 1, argv + 1)) return *exit_code;
@@ -199,7 +199,7 @@ int RunStartCommand(int argc, char** argv) {
   return needs_operator ? rpc::kExitUsage : rpc::kExitFailure;
 }
 
-void DescribeStartCommand(CLI::App* app) {
+void DescribeStartCommand(args::Command* app) {
   static AgentFlags unused;  // lives as long as the options that refer to it
   AddAgentFlags(app->add_subcommand("start", kStartHelp), &unused);
 }

@@ -10,6 +10,6 @@ namespace sextant::fleet {
 int RunStartCommand(int argc, char** argv);
 
 // Only for the help and the completion of `sextant`.
-void DescribeStartCommand(CLI::App* app);
+void DescribeStartCommand(args::Command* app);
 
 }  // namespace sextant::fleet
