@@ -31,6 +31,7 @@ include(SextantTargets)
 include(SextantPublic)
 include(SextantDependencies)
 include(SextantHeaders)
+include(SextantEmbed)
 
 if(SEXTANT_BUILD_TESTS)
   include(SextantMutants)

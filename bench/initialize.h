@@ -8,8 +8,8 @@
 
 namespace sextant::bench {
 
-// Starts Google Benchmark with the options that CLI11 did not know (args::Command::remaining). False: it
-// does not know one either, and has said so on stderr.
+// Starts Google Benchmark with the options that CLI11 did not know (args::Command::remaining).
+// False: it does not know one either, and has said so on stderr.
 inline bool InitializeBenchmark(char* program, std::vector<std::string> options) {
   std::vector<char*> arguments = {program};
   for (std::string& option : options) arguments.push_back(option.data());

@@ -3,6 +3,7 @@ add_subdirectory(fault)
 add_subdirectory(fleet)
 add_subdirectory(machines)
 add_subdirectory(postgres)
+add_subdirectory(report)
 
 find_package(CURL REQUIRED)
 
@@ -12,7 +13,7 @@ find_path(EDIT_INCLUDE_DIR histedit.h REQUIRED)
 sextant_library(sextant_cli RPC
   SOURCES bench/append_load.cc bench/latency_chart.cc bench/log_bench.cc bench/report.cc bench/sql_bench.cc bench/workload.cc
           compare/commit_ledger.cc compare/lag_sampler.cc compare/measure_path.cc compare/report.cc
-          bench/record_bench.cc compare/traffic_meter.cc status/draw.cc status/local_nodes.cc status/machines.cc
+          bench/measure.cc bench/record_bench.cc compare/traffic_meter.cc status/draw.cc status/local_nodes.cc status/machines.cc
           status/draw_logs.cc status/draw_storage.cc status/groups.cc status/placement.cc status/table.cc
           sql/cell_lines.cc sql/completion.cc sql/csv_reader.cc sql/database_file.cc sql/dot_commands.cc sql/dump.cc
           sql/dump_writer.cc sql/error_place.cc sql/import.cc sql/import_source.cc sql/instead_of.cc sql/line_reader.cc
@@ -22,6 +23,10 @@ sextant_library(sextant_cli RPC
           sql/text_decoder.cc sql/value_text.cc sql/virtual_table_loader.cc status/simulated_fleet.cc
   DEPS sextant_client sextant_cluster sextant_cluster_client sextant_proto sextant_json absl::str_format
        sextant_backup sextant_fleet_core sextant_placement_model sextant_schema SQLite::SQLite3 ${EDIT_LIBRARY})
+
+# sextant_quorum_bench: what `sextant bench report` measures and writes.
+sextant_library(sextant_quorum_bench RPC SOURCES bench/disk_floor.cc bench/quorum_report.cc bench/quorum_run.cc
+                DEPS absl::cleanup sextant_cli sextant_report)
 
 # sextant_shard_split: how commands reach and split shards. The simulator runs it too.
 sextant_library(sextant_shard_split RPC SOURCES shard/key_watch.cc shard/sharded_database.cc ALONE shard/split.cc
@@ -44,13 +49,13 @@ sextant_binary(sextant RPC
           command/shard_access.cc command/shard_archive.cc command/shard_command.cc
           command/import_file.cc
           command/locked_cluster.cc command/locked_remote.cc command/node_command.cc command/node_drain.cc
-          command/fleet_command.cc
+          command/fleet_command.cc command/bench_report_command.cc
           command/engine_option.cc
           command/postgres_command.cc
           command/remote.cc command/remote_adoption.cc command/remote_regions.cc command/remote_restart.cc command/set_up_command.cc
           command/log_command.cc log/append_lines.cc log/interruption.cc log/line_records.cc log/log_list.cc log/print_records.cc
   DEPS sextant_agent sextant_archived_changes sextant_archived_shards sextant_shard_split absl::cleanup sextant_backup sextant_edge_routes sextant_binlog_log sextant_cli sextant_cluster_client sextant_cluster
-       sextant_fault_operations sextant_local_machines sextant_postgres sextant_recovery sextant_region_links sextant_rpc sextant_sessions CURL::libcurl)
+       sextant_fault_operations sextant_local_machines sextant_postgres sextant_quorum_bench sextant_recovery sextant_region_links sextant_rpc sextant_sessions CURL::libcurl)
 
 
 sextant_test(cli_test RPC WHOLE
@@ -58,6 +63,7 @@ sextant_test(cli_test RPC WHOLE
                      sql/statement_splitter_test.cc status/draw_test.cc status/follower_status_test.cc status/machines_test.cc
                      status/draw_logs_test.cc status/placement_test.cc status/spread_volume_test.cc
              DEPS sextant_cli sextant_sql_service sextant_sql_testing)
+sextant_test(quorum_bench_test RPC WHOLE SOURCES bench/quorum_test.cc DEPS sextant_quorum_bench)
 sextant_test(cli_command_test RPC
              SOURCES command/archive_history_test.cc
                      command/follower_test.cc
@@ -73,6 +79,8 @@ sextant_test(other_engine_test RPC SOURCES command/other_engine_test.cc command/
 if(TARGET cli_command_test)
   add_test(NAME log_command_test COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/log/log_command_test.py)
   add_test(NAME bench_command_test COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/bench/bench_command_test.py)
+  add_test(NAME report_test COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/report/report_test.py -v)
+  set_tests_properties(report_test PROPERTIES TIMEOUT 900 LABELS integration ENVIRONMENT SEXTANT_BIN_DIR=${SEXTANT_TEST_PROGRAMS})
   set_tests_properties(bench_command_test log_command_test PROPERTIES TIMEOUT 300 LABELS integration
                        ENVIRONMENT SEXTANT_BIN_DIR=${SEXTANT_TEST_PROGRAMS})
   target_compile_definitions(other_engine_test PRIVATE SEXTANT_BINARY="${SEXTANT_TEST_PROGRAMS}/sextant")

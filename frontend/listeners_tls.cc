@@ -1,6 +1,6 @@
 // See listeners_tls.h.
-#include "common/args/command.h"
 #include "frontend/listeners_tls.h"
+#include "common/args/command.h"
 
 namespace sextant::frontend {
 

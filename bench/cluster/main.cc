@@ -17,8 +17,9 @@ namespace sextant::bench {
 namespace {
 
 int Main(int argc, char** argv) {
-  args::Command app("Measures a cluster of its own. Every --benchmark_... option is Google Benchmark's.",
-               "sextant-bench-cluster");
+  args::Command app(
+      "Measures a cluster of its own. Every --benchmark_... option is Google Benchmark's.",
+      "sextant-bench-cluster");
   app.allow_extras();
   SuiteOptions options;
   app.add_option("--dir", options.dir, "Makes its clusters below this folder.")

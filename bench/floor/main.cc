@@ -56,8 +56,9 @@ int Main(int argc, char** argv) {
     std::string_view(argv[2]) == "tcp" ? ServeTcpReplica(argv[3], ready_fd)
                                        : ServeGrpcReplica(argv[3], ready_fd);
   }
-  args::Command app("Measures quorum appends without a database. --benchmark_...: Google Benchmark's.",
-               "sextant-bench-floor");
+  args::Command app(
+      "Measures quorum appends without a database. --benchmark_...: Google Benchmark's.",
+      "sextant-bench-floor");
   app.allow_extras();
   Options options;
   app.add_option("--dir", options.dir, "Has the replicas' files, so it is their disk that counts.")

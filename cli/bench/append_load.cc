@@ -6,12 +6,22 @@
 #include <utility>
 
 #include "common/base/text.h"
+#include "common/run/clock.h"
 
 namespace sextant::cli {
+namespace {
+
+// A failover takes a few seconds. A load gives up if nothing succeeds for this long.
+constexpr absl::Duration kLongestOutage = absl::Seconds(30);
+// Errors that come at once would otherwise take all of a core.
+constexpr absl::Duration kPauseAfterError = absl::Milliseconds(10);
+
+}  // namespace
 
 client::VolumeOptions OptionsOfLoad(const BenchOptions& options) {
-  return {.preference = client::Preference::kOnly,
-          .patience = absl::Seconds(5),
+  const bool follows = options.follows_writer;
+  return {.preference = follows ? client::Preference::kWriter : client::Preference::kOnly,
+          .patience = follows ? kLongestOutage : absl::Seconds(5),
           .append_timeout = absl::Milliseconds(options.timeout_ms)};
 }
 
@@ -27,9 +37,12 @@ std::string DrawValue(Prng* prng, size_t bytes) {
 AppendLoad::AppendLoad(const BenchOptions& options,
                        std::vector<std::unique_ptr<AppendStream>> streams)
     : interval_(options.rate > 0 ? static_cast<int64_t>(1e9 / options.rate) : 0),
+      follows_writer_(options.follows_writer),
       streams_(std::move(streams)),
       clients_(static_cast<size_t>(options.clients)),
-      due_(Clock::now()) {
+      due_(Clock::now()),
+      succeeded_at_(run::Now()),
+      second_end_(succeeded_at_ + absl::Seconds(1)) {
   std::lock_guard lock(mutex_);
   for (size_t i = 0; i < clients_.size(); ++i) {
     clients_[i].stream = streams_[i % streams_.size()].get();
@@ -40,7 +53,7 @@ AppendLoad::AppendLoad(const BenchOptions& options,
 const LoadResult& AppendLoad::Stop() {
   {
     std::lock_guard lock(mutex_);
-    is_stopping_ = true;
+    if (!std::exchange(is_stopping_, true)) CloseSeconds();
   }
   timers_.Shutdown();
   for (const auto& stream : streams_) {
@@ -57,9 +70,14 @@ void AppendLoad::Want(Client* client, Clock::time_point now) {
   if (interval_ == Clock::duration::zero()) return Send(client, now);
   const Clock::time_point due = std::exchange(due_, due_ + interval_);
   if (due <= now) return Send(client, due);
-  timers_.After(absl::FromChrono(due - now), [this, client] {
+  // A timer's own lateness is not counted.
+  After(absl::FromChrono(due - now), [this, client] { Send(client, Clock::now()); });
+}
+
+void AppendLoad::After(absl::Duration delay, std::function<void()> step) {
+  timers_.After(delay, [this, step = std::move(step)] {
     std::lock_guard lock(mutex_);
-    if (!is_stopping_) Send(client, Clock::now());  // a timer's own lateness is not counted
+    if (!is_stopping_) step();
   });
 }
 
@@ -72,25 +90,45 @@ void AppendLoad::Answered(Client* client, const absl::Status& status) {
   const Clock::time_point now = Clock::now();
   std::lock_guard lock(mutex_);
   if (is_stopping_ && absl::IsCancelled(status)) return;  // it was never sent
-  if (!status.ok()) {
-    ++result_.errors;
-    result_.unknown += client::IsOutcomeUnknown(status) ? 1 : 0;
-    if (result_.first_error.empty()) {
-      result_.first_error =
-          Text(View(status.message()), " (code ", static_cast<int>(status.code()), ")");
-    }
-  } else if (is_measuring_) {
-    ++result_.commits;
-    result_.latency_ns.Record(static_cast<uint64_t>((now - client->start).count()));
-  }
   ++answered_;
+  if (!status.ok()) return Failed(client, status);
+  const auto took_ns = static_cast<uint64_t>((now - client->start).count());
+  if (is_measuring_) {
+    ++result_.commits;
+    result_.latency_ns.Record(took_ns);
+  }
   if (is_stopping_ || is_broken_) return;
-  if (!status.ok() && client->stream->IsFinal(status)) {
-    result_.broken = status;
+  succeeded_at_ = run::Now();
+  if (succeeded_at_ >= second_end_) CloseSeconds();
+  second_ns_.Record(took_ns);
+  Want(client, now);
+}
+
+void AppendLoad::Failed(Client* client, const absl::Status& error) {
+  ++result_.errors;
+  result_.unknown += client::IsOutcomeUnknown(error) ? 1 : 0;
+  if (result_.first_error.empty()) {
+    result_.first_error =
+        Text(View(error.message()), " (code ", static_cast<int>(error.code()), ")");
+  }
+  if (is_stopping_ || is_broken_) return;
+  const bool has_lost_node = absl::IsUnavailable(error) || absl::IsFailedPrecondition(error);
+  if (client->stream->EndsAtError() || absl::IsUnauthenticated(error) ||
+      (has_lost_node && !follows_writer_) || run::Now() - succeeded_at_ >= kLongestOutage) {
+    result_.broken = error;
     is_broken_ = true;
     return;
   }
-  Want(client, now);
+  After(kPauseAfterError, [this, client] { Want(client, Clock::now()); });
+}
+
+void AppendLoad::CloseSeconds() {
+  for (const Instant now = run::Now(); second_end_ <= now;
+       second_end_ = second_end_ + absl::Seconds(1)) {
+    result_.timeline.push_back(
+        {second_end_, second_ns_.count(), second_ns_.Percentile(0.5), second_ns_.Percentile(0.99)});
+    second_ns_ = Histogram();
+  }
 }
 
 }  // namespace sextant::cli

@@ -1,8 +1,10 @@
-// AppendLoad: keeps N clients busy with appends through the client library, each with one under
+// AppendLoad: keeps N clients busy with requests through the client library, each with one under
 // way.
 //
-// A client sends its next append from the callback of the last one. Times and rates count as in
-// load_generator.h.
+// A client sends its next request from the callback of the last one. Its time runs from when it
+// wants to send until the answer. With a rate, requests are due at equal intervals, and the next
+// free client takes each. One that is sent late because all clients were busy has waited since it
+// was due, so a server that pauses is charged for everything that it kept waiting.
 #pragma once
 
 #include <atomic>
@@ -15,12 +17,21 @@
 #include <vector>
 
 #include "cli/bench/bench.h"
-#include "cli/bench/load_generator.h"
 #include "client/volume.h"
 #include "common/base/prng.h"
 #include "common/run/timer_queue.h"
 
 namespace sextant::cli {
+
+struct LoadResult {
+  Histogram latency_ns;
+  std::vector<LoadSecond> timeline;
+  uint64_t commits = 0;  // answered without error while measuring
+  uint64_t errors = 0;   // answered with one
+  uint64_t unknown = 0;  // of them: it may have been committed all the same
+  std::string first_error;
+  absl::Status broken;  // the error that has ended the load
+};
 
 // One connection of the load. Its destructor waits for the appends that are under way.
 class AppendStream {
@@ -28,12 +39,11 @@ class AppendStream {
   virtual ~AppendStream() = default;
   // Makes the next append and sends it; one call at a time, for all streams together.
   virtual void Send(std::function<void(const absl::Status&)> done) = 0;
-  // Whether no append can succeed after this error.
-  virtual bool IsFinal(const absl::Status& error) const = 0;
+  // Whether an error ends the stream, whatever its kind.
+  virtual bool EndsAtError() const { return false; }
   virtual client::AppendTransport transport() const = 0;
 };
 
-// The counters of the report are those of one node, so the load does not follow another writer.
 client::VolumeOptions OptionsOfLoad(const BenchOptions& options);
 // Random bytes for one append.
 std::string DrawValue(Prng* prng, size_t bytes);
@@ -62,10 +72,14 @@ class AppendLoad {
 
   void Answered(Client* client, const absl::Status& status);
   // With the mutex.
+  void Failed(Client* client, const absl::Status& error);
+  void CloseSeconds();
+  void After(absl::Duration delay, std::function<void()> step);
   void Want(Client* client, Clock::time_point now);
   void Send(Client* client, Clock::time_point since);
 
   const Clock::duration interval_;  // between appends; zero: as fast as they are answered
+  const bool follows_writer_;
   std::vector<std::unique_ptr<AppendStream>> streams_;
   std::vector<Client> clients_;
   run::TimerQueue timers_;
@@ -76,6 +90,9 @@ class AppendLoad {
   std::recursive_mutex mutex_;  // of what follows; a stream that has failed answers inside Send
   Clock::time_point due_;       // of the next append
   bool is_stopping_ = false;
+  Instant succeeded_at_;
+  Instant second_end_;
+  Histogram second_ns_;
   LoadResult result_;
 };
 

@@ -8,7 +8,9 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "cli/bench/latency_chart.h"
 #include "common/base/histogram.h"
+#include "common/base/instant.h"
 #include "sextant/v1/compute.pb.h"
 
 namespace sextant::cli {
@@ -33,8 +35,15 @@ struct BenchOptions {
   double rate = 0;  // requests a second, of all clients; 0: as fast as they are answered
   uint32_t timeout_ms = 10000;
   std::function<void(bool begins)> on_measuring;  // may be empty; at both ends of what is measured
-  uint64_t seed = 0;          // 0: drawn anew, since the same edits again would change nothing
-  bool reports_part = false;  // a run that ends early returns what it has measured, not an error
+  uint64_t seed = 0;            // 0: drawn anew, since the same edits again would change nothing
+  bool reports_part = false;    // a run that ends early returns what it has measured, not an error
+  bool follows_writer = false;  // false: the load stays at `endpoint`, and a failover ends it
+};
+
+// What was acknowledged in one second of a load, also during its warm-up.
+struct LoadSecond {
+  Instant end;
+  uint64_t commits = 0, p50_ns = 0, p99_ns = 0;
 };
 
 struct BenchReport {
@@ -47,9 +56,10 @@ struct BenchReport {
   uint64_t errors = 0;
   uint64_t unknown = 0;  // of the errors: it may have been committed all the same
   std::string first_error;
-  absl::Status ended_early;  // why the run is shorter than asked for, as after a failover
+  absl::Status ended_early;  // why the run is shorter than asked for
   Histogram latency_ns;
-  // Counters of the compute node over the measured time.
+  std::vector<LoadSecond> timeline;
+  // Counters of the compute node over the measured time. There are none after a failover.
   bool has_counters = false;
   v1::ComputeStatus before, after;
 };
@@ -66,7 +76,7 @@ absl::StatusOr<BenchReport> RunLogBench(const BenchOptions& options, const Bench
 absl::StatusOr<BenchReport> RunRecordBench(const BenchOptions& options,
                                            const BenchProgress& progress);
 
-// Runs options.workload through one SqlService session a client, each transaction one request.
+// Runs options.workload through one client::Session for each client, each transaction one request.
 // In a table of its own, sextant_bench, which is made, filled and dropped.
 absl::StatusOr<BenchReport> RunSqlBench(const BenchOptions& options, const BenchProgress& progress);
 
@@ -76,6 +86,10 @@ struct CommitCosts {
   double redo_bytes = 0, records = 0, sends_per_copy = 0, batches = 0, sent_bytes = 0;
 };
 CommitCosts CostsOf(const BenchReport& report);
+
+// The writer's times of acknowledgements, and their chart. Both are empty if it has measured none.
+std::vector<LatencyRow> AckTimesOf(const BenchReport& report);
+std::string ChartOf(const BenchReport& report);
 
 std::string ReportToJson(const BenchReport& report);
 std::string ReportToText(const BenchReport& report);

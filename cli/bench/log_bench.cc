@@ -13,6 +13,7 @@
 #include "common/base/text.h"
 #include "common/page/scratch.h"
 #include "common/rpc/node_connection.h"
+#include "common/rpc/status.h"
 #include "sextant/v1/volume.grpc.pb.h"
 #include "sql/sqlite/page_one.h"
 
@@ -110,10 +111,6 @@ class PageEditStream final : public AppendStream {
     MarkShortEdit(&edits[0]);
     volume_.AppendAsync(std::move(edits),
                         [done = std::move(done)](const auto& lsn) { done(lsn.status()); });
-  }
-  bool IsFinal(const absl::Status& error) const override {
-    return absl::IsUnavailable(error) || absl::IsFailedPrecondition(error) ||
-           absl::IsUnauthenticated(error);
   }
   client::AppendTransport transport() const override { return volume_.append_transport(); }
 

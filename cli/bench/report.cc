@@ -16,12 +16,13 @@ double Microseconds(const BenchReport& report, double fraction) {
   return static_cast<double>(report.latency_ns.Percentile(fraction)) / 1e3;
 }
 
+}  // namespace
+
 std::vector<LatencyRow> AckTimesOf(const BenchReport& report) {
   if (!report.has_counters || report.options.workload == Workload::kRead) return {};
   return AckTimesBetween(report.before, report.after);
 }
 
-// Empty if the writer has measured nothing.
 std::string ChartOf(const BenchReport& report) {
   std::vector<LatencyRow> rows = AckTimesOf(report);
   if (rows.empty() || report.latency_ns.count() == 0) return "";
@@ -31,8 +32,6 @@ std::string ChartOf(const BenchReport& report) {
   }
   return "\n" + DrawLatencies(rows);
 }
-
-}  // namespace
 
 CommitCosts CostsOf(const BenchReport& report) {
   CommitCosts costs;

@@ -1,31 +1,88 @@
 // `bench sql`: transactions of a workload on a table of their own.
-#include <grpcpp/channel.h>
+#include <mutex>
+#include <utility>
 
 #include "cli/bench/measure.h"
 #include "cli/bench/workload.h"
 #include "client/session.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/rpc/node_connection.h"
-#include "sextant/v1/sql.grpc.pb.h"
+#include "common/run/thread.h"
 
 namespace sextant::cli {
 namespace {
 
-using SqlLoad = LoadGenerator<v1::SqlRequest, v1::SqlResponse>;
+// One client. A session blocks, so it has a thread, as in most programs.
+class SqlStream final : public AppendStream {
+ public:
+  SqlStream(client::Client* cluster, const BenchOptions& options)
+      : session_(cluster->NewSession({.preference = OptionsOfLoad(options).preference,
+                                      .patience = OptionsOfLoad(options).patience})),
+        requests_(options),
+        thread_("sql-client", [this] { Serve(); }) {}
+  ~SqlStream() override {
+    Hand([this] { is_over_ = true; });
+    thread_.join();
+  }
 
-std::string ErrorOf(const v1::SqlResponse& response) {
-  return response.has_error() ? response.error().message() : std::string();
+  void Send(std::function<void(const absl::Status&)> done) override {
+    Hand([&] { done_ = std::move(done); });
+  }
+  client::AppendTransport transport() const override { return client::AppendTransport::kNone; }
+
+ private:
+  template <typename Change>
+  void Hand(const Change& change) {
+    const std::lock_guard lock(mutex_);
+    change();
+    changed_.notify_one();
+  }
+
+  void Serve() {
+    while (true) {
+      std::unique_lock lock(mutex_);
+      changed_.wait(lock, [this] { return done_ != nullptr || is_over_; });
+      if (is_over_) return;
+      const auto done = std::exchange(done_, nullptr);
+      lock.unlock();
+      done(session_->Execute(requests_.Next()).status());
+    }
+  }
+
+  const std::unique_ptr<client::Session> session_;
+  WorkloadRequests requests_;
+  std::mutex mutex_;  // guards done_ and is_over_
+  run::Condition changed_;
+  std::function<void(const absl::Status&)> done_;  // of the request that is to be sent
+  bool is_over_ = false;
+  run::Thread thread_;
+};
+
+absl::Status LoadTable(client::Client* cluster, const BenchProgress& progress,
+                       BenchReport* report) {
+  std::vector<std::unique_ptr<AppendStream>> streams;
+  BenchOptions options = report->options;
+  try {
+    for (int i = 0; i < options.clients; ++i, ++options.seed) {
+      streams.push_back(std::make_unique<SqlStream>(cluster, options));
+    }
+  } catch (const std::system_error&) {
+    return absl::ResourceExhaustedError(
+        Text("this process may have only ", streams.size(), " threads: use fewer --clients"));
+  }
+  AppendLoad load(report->options, std::move(streams));
+  return Measure(&load, progress, report);
 }
 
 // Runs statements at the writer, one after the other, and waits until the endpoint shows them: it
 // may be the mirror of another region.
-absl::Status Execute(const BenchOptions& options, const std::vector<std::string>& statements) {
-  const auto session = client::Client({options.endpoint}).NewSession();
+absl::Status Execute(client::Client* cluster, const BenchOptions& options,
+                     const std::vector<std::string>& statements) {
+  const auto session = cluster->NewSession();
   client::Request request{.timeout = absl::Minutes(1)};
   for (const std::string& sql : statements) request.statements.push_back({sql});
   RETURN_IF_ERROR(session->Execute(std::move(request)).status());
-  if (session->address() == options.endpoint) return absl::OkStatus();
+  if (options.follows_writer || session->address() == options.endpoint) return absl::OkStatus();
   return client::Client({options.endpoint})
       .NewSession({.preference = client::Preference::kOnly, .token = session->token()})
       ->Execute("SELECT count(*) FROM sqlite_schema")
@@ -52,27 +109,10 @@ absl::StatusOr<BenchReport> RunSqlBench(const BenchOptions& options,
   report.options.streams = options.clients;
   RETURN_IF_ERROR(CheckTableIsUnused(options));
   progress(Text("making sextant_bench with ", options.rows, " rows"));
-  RETURN_IF_ERROR(Execute(options, SetUpStatements(options)));
-  v1::SqlService::Stub stub(rpc::ChannelToNode(options.endpoint));
-  WorkloadRequests requests(options);
-  SqlLoad::Hooks hooks;
-  hooks.prepare = [&stub](grpc::ClientContext* context, grpc::CompletionQueue* queue) {
-    return stub.PrepareAsyncSession(context, queue);
-  };
-  hooks.add = [&requests](uint64_t id, v1::SqlRequest* request) {
-    requests.Fill(request);
-    request->set_id(id);
-  };
-  hooks.read = [](const v1::SqlResponse& response, const SqlLoad::Hooks::Answered& answered) {
-    if (!response.is_last()) return;
-    answered(response.id(), ErrorOf(response), response.error().outcome() == v1::SqlError::UNKNOWN);
-  };
-  absl::Status status;
-  {
-    SqlLoad generator(std::move(hooks), options.clients, options.clients, options.rate);
-    status = Measure(&generator, progress, &report);
-  }
-  const absl::Status dropped = Execute(options, {"DROP TABLE IF EXISTS sextant_bench"});
+  client::Client cluster({options.endpoint});
+  RETURN_IF_ERROR(Execute(&cluster, options, SetUpStatements(options)));
+  const absl::Status status = LoadTable(&cluster, progress, &report);
+  const absl::Status dropped = Execute(&cluster, options, {"DROP TABLE IF EXISTS sextant_bench"});
   RETURN_IF_ERROR(status);
   if (report.ended_early.ok()) RETURN_IF_ERROR(dropped);
   if (!dropped.ok()) progress("the table sextant_bench stays until the next run");

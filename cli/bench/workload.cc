@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_join.h"
+#include "cli/bench/append_load.h"
 #include "common/base/text.h"
 
 namespace sextant::cli {
@@ -48,13 +49,6 @@ constexpr char kPutBack[] = "INSERT INTO sextant_bench(id, k, value) VALUES(?1, 
 
 bool HasIndex(Workload workload) {
   return workload == Workload::kIndexedUpdate || workload == Workload::kMix;
-}
-
-v1::SqlStatement* AddStatement(v1::SqlRequest* request, const char* sql, int parameters) {
-  v1::SqlStatement* statement = request->add_statements();
-  statement->set_sql(sql);
-  for (int i = 0; i < parameters; ++i) statement->add_parameters();
-  return statement;
 }
 
 }  // namespace
@@ -116,91 +110,49 @@ std::vector<std::string> SetUpStatements(const BenchOptions& options) {
   return statements;
 }
 
-WorkloadRequests::WorkloadRequests(const BenchOptions& options)
-    : options_(options), prng_(options.seed), value_(options.value_bytes, '\0') {}
-
 int64_t WorkloadRequests::AnyRow() { return static_cast<int64_t>(1 + prng_.Below(options_.rows)); }
 
-const std::string& WorkloadRequests::AnyValue() {
-  for (char& c : value_) c = static_cast<char>(prng_.Next());
-  return value_;
-}
+client::Blob WorkloadRequests::AnyValue() { return {DrawValue(&prng_, options_.value_bytes)}; }
 
-void WorkloadRequests::Build(v1::SqlRequest* request) {
-  request->set_timeout_ms(options_.timeout_ms);
-  switch (options_.workload) {
-    case Workload::kUpsert:
-      AddStatement(request, kUpsert, 2);
-      break;
-    case Workload::kRead:
-      AddStatement(request, kSelect, 1);
-      break;
-    case Workload::kInsert:
-      AddStatement(request, kInsert, 1);
-      break;
-    case Workload::kIndexedUpdate:
-      AddStatement(request, kIndexedUpdate, 2);
-      break;
-    case Workload::kBatch:
-      request->set_atomic(true);
-      for (uint64_t i = 0; i < kRowsOfABatch; ++i) AddStatement(request, kUpsert, 2);
-      break;
-    case Workload::kMix:
-      request->set_atomic(true);
-      for (int i = 0; i < kPointSelects; ++i) AddStatement(request, kSelect, 1);
-      for (const char* range : kRanges) AddStatement(request, range, 2);
-      AddStatement(request, kIndexedUpdate, 2);
-      AddStatement(request, kUpdate, 2);
-      AddStatement(request, kDelete, 1);
-      AddStatement(request, kPutBack, 3);
-      break;
-  }
-}
-
-// The row, then its new value, as far as the statement takes them.
-void WorkloadRequests::FillRow(v1::SqlStatement* statement) {
-  statement->mutable_parameters(0)->set_integer(AnyRow());
-  if (statement->parameters_size() > 1) statement->mutable_parameters(1)->set_blob(AnyValue());
-}
-
-void WorkloadRequests::FillMix(v1::SqlRequest* request) {
-  int at = 0;
-  const auto next = [&] { return request->mutable_statements(at++); };
-  for (int i = 0; i < kPointSelects; ++i) FillRow(next());
-  for (size_t i = 0; i < std::size(kRanges); ++i) {
-    v1::SqlStatement* range = next();
+std::vector<client::Statement> WorkloadRequests::NextMix() {
+  std::vector<client::Statement> mix;
+  for (int i = 0; i < kPointSelects; ++i) mix.push_back({kSelect, {AnyRow()}});
+  for (const char* range : kRanges) {
     const int64_t first = AnyRow();
-    range->mutable_parameters(0)->set_integer(first);
-    range->mutable_parameters(1)->set_integer(first + kRangeRows - 1);
+    mix.push_back({range, {first, first + kRangeRows - 1}});
   }
-  v1::SqlStatement* indexed = next();
-  indexed->mutable_parameters(0)->set_integer(AnyRow());
-  indexed->mutable_parameters(1)->set_integer(AnyRow());
-  FillRow(next());
+  mix.push_back({kIndexedUpdate, {AnyRow(), AnyRow()}});
+  mix.push_back({kUpdate, {AnyRow(), AnyValue()}});
   const int64_t moved = AnyRow();
-  next()->mutable_parameters(0)->set_integer(moved);
-  v1::SqlStatement* put_back = next();
-  put_back->mutable_parameters(0)->set_integer(moved);
-  put_back->mutable_parameters(1)->set_integer(AnyRow());
-  put_back->mutable_parameters(2)->set_blob(AnyValue());
+  mix.push_back({kDelete, {moved}});
+  mix.push_back({kPutBack, {moved, AnyRow(), AnyValue()}});
+  return mix;
 }
 
-void WorkloadRequests::Fill(v1::SqlRequest* request) {
-  if (request->statements_size() == 0) Build(request);
+std::vector<client::Statement> WorkloadRequests::NextStatements() {
   switch (options_.workload) {
+    case Workload::kRead:
+      return {{kSelect, {AnyRow()}}};
     case Workload::kInsert:
-      request->mutable_statements(0)->mutable_parameters(0)->set_blob(AnyValue());
-      break;
+      return {{kInsert, {AnyValue()}}};
     case Workload::kIndexedUpdate:
-      request->mutable_statements(0)->mutable_parameters(0)->set_integer(AnyRow());
-      request->mutable_statements(0)->mutable_parameters(1)->set_integer(AnyRow());
-      break;
+      return {{kIndexedUpdate, {AnyRow(), AnyRow()}}};
     case Workload::kMix:
-      FillMix(request);
+      return NextMix();
+    case Workload::kUpsert:
+    case Workload::kBatch:
       break;
-    default:
-      for (v1::SqlStatement& statement : *request->mutable_statements()) FillRow(&statement);
   }
+  std::vector<client::Statement> upserts(options_.workload == Workload::kBatch ? kRowsOfABatch : 1);
+  for (client::Statement& upsert : upserts) upsert = {kUpsert, {AnyRow(), AnyValue()}};
+  return upserts;
+}
+
+client::Request WorkloadRequests::Next() {
+  client::Request request{.statements = NextStatements(),
+                          .timeout = absl::Milliseconds(options_.timeout_ms)};
+  request.is_atomic = request.statements.size() > 1;
+  return request;
 }
 
 }  // namespace sextant::cli

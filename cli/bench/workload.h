@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "cli/bench/bench.h"
+#include "client/types.h"
 #include "common/base/prng.h"
-#include "sextant/v1/sql.pb.h"
 
 namespace sextant::cli {
 
@@ -22,23 +22,20 @@ std::vector<std::string> SetUpStatements(const BenchOptions& options);
 std::vector<std::string> FillStatements(const std::string& table, const std::string& columns,
                                         uint64_t rows);
 
-// Fills requests, one transaction each. Not thread-safe.
+// Draws requests, one transaction each. Not thread-safe.
 class WorkloadRequests {
  public:
-  explicit WorkloadRequests(const BenchOptions& options);
-  // `request` is empty, or what the last call filled: then only what changes is set.
-  void Fill(v1::SqlRequest* request);
+  explicit WorkloadRequests(const BenchOptions& options) : options_(options), prng_(options.seed) {}
+  client::Request Next();
 
  private:
-  void Build(v1::SqlRequest* request);
-  void FillRow(v1::SqlStatement* statement);
-  void FillMix(v1::SqlRequest* request);
+  std::vector<client::Statement> NextStatements();
+  std::vector<client::Statement> NextMix();
   int64_t AnyRow();
-  const std::string& AnyValue();
+  client::Blob AnyValue();
 
   const BenchOptions options_;
   Prng prng_;
-  std::string value_;
 };
 
 }  // namespace sextant::cli

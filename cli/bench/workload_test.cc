@@ -16,24 +16,25 @@ class Database {
     ASSERT_EQ(sqlite3_exec(db_, sql.c_str(), nullptr, nullptr, nullptr), SQLITE_OK)
         << sql << ": " << sqlite3_errmsg(db_);
   }
-  void Run(const v1::SqlStatement& statement) {
+  void Run(const client::Statement& statement) {
     sqlite3_stmt* stmt = nullptr;
-    ASSERT_EQ(sqlite3_prepare_v2(db_, statement.sql().c_str(), -1, &stmt, nullptr), SQLITE_OK)
+    ASSERT_EQ(sqlite3_prepare_v2(db_, statement.sql.c_str(), -1, &stmt, nullptr), SQLITE_OK)
         << sqlite3_errmsg(db_);
-    EXPECT_EQ(sqlite3_bind_parameter_count(stmt), statement.parameters_size());
-    for (int i = 0; i < statement.parameters_size(); ++i) {
-      const v1::SqlValue& value = statement.parameters(i);
-      if (value.kind_case() == v1::SqlValue::kInteger) {
-        sqlite3_bind_int64(stmt, i + 1, value.integer());
+    EXPECT_EQ(sqlite3_bind_parameter_count(stmt), std::ssize(statement.parameters));
+    for (int i = 0; i < std::ssize(statement.parameters); ++i) {
+      const client::Value& value = statement.parameters[i];
+      if (const auto* integer = std::get_if<int64_t>(&value)) {
+        sqlite3_bind_int64(stmt, i + 1, *integer);
       } else {
-        ASSERT_EQ(value.kind_case(), v1::SqlValue::kBlob) << statement.sql();
-        sqlite3_bind_blob(stmt, i + 1, value.blob().data(), static_cast<int>(value.blob().size()),
+        const auto* blob = std::get_if<client::Blob>(&value);
+        ASSERT_NE(blob, nullptr) << statement.sql;
+        sqlite3_bind_blob(stmt, i + 1, blob->bytes.data(), static_cast<int>(blob->bytes.size()),
                           SQLITE_TRANSIENT);
       }
     }
     int step = SQLITE_ROW;
     while (step == SQLITE_ROW) step = sqlite3_step(stmt);
-    EXPECT_EQ(step, SQLITE_DONE) << statement.sql() << ": " << sqlite3_errmsg(db_);
+    EXPECT_EQ(step, SQLITE_DONE) << statement.sql << ": " << sqlite3_errmsg(db_);
     changes_ += sqlite3_stmt_readonly(stmt) != 0 ? 0 : sqlite3_changes(db_);
     sqlite3_finalize(stmt);
   }
@@ -74,13 +75,13 @@ TEST(Workloads, DoWhatTheySay) {
     Database database;
     for (const std::string& sql : SetUpStatements(options)) database.Run(sql);
     WorkloadRequests requests(options);
-    v1::SqlRequest request;
+    client::Request request;
     for (int i = 0; i < kTransactions; ++i) {
-      requests.Fill(&request);
-      ASSERT_EQ(request.statements_size(), expected.statements);
-      for (const v1::SqlStatement& statement : request.statements()) database.Run(statement);
+      request = requests.Next();
+      ASSERT_EQ(std::ssize(request.statements), expected.statements);
+      for (const client::Statement& statement : request.statements) database.Run(statement);
     }
-    EXPECT_EQ(request.atomic(), expected.statements > 1);
+    EXPECT_EQ(request.is_atomic, expected.statements > 1);
     EXPECT_EQ(database.changes(), kTransactions * expected.changes);
     EXPECT_EQ(database.Rows(), 6000 + kTransactions * expected.new_rows);
   }

@@ -375,8 +375,9 @@ void AddBackupCommands(args::Command* app, Cli* cli) {
   AddOutputOption(list, &cli->options);
   add_key(list, "Key of an encrypted archive.");
   add_volume(list);
-  args::Command* prove = add("prove", "Verifies a backup with a test restore, and records the result.",
-                        "--from", ProveOne);
+  args::Command* prove =
+      add("prove", "Verifies a backup with a test restore, and records the result.", "--from",
+          ProveOne);
   add_name(prove, "Backup to verify [the newest].");
   AddOutputOption(prove, &cli->options);
   args::Command* restore =

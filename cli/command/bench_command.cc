@@ -21,19 +21,21 @@ namespace {
 using RunBench = absl::StatusOr<BenchReport> (*)(const BenchOptions&, const BenchProgress&);
 
 // In a following region, the mirror answers a workload that only reads.
-absl::StatusOr<std::string> ChooseBenchEndpoint(const GlobalOptions& options, Workload workload) {
+absl::Status ChooseBenchEndpoint(const GlobalOptions& options, BenchOptions* bench) {
   ASSIGN_OR_RETURN(const WriterAnswer leader, AskWriter(options));
-  if (rpc::RoleOf(leader.status) != RoleKind::kMirror || workload == Workload::kRead)
-    return leader.address;
+  const bool is_mirror = rpc::RoleOf(leader.status) == RoleKind::kMirror;
+  bench->endpoint = leader.address;
+  bench->follows_writer = !is_mirror || bench->workload != Workload::kRead;
+  if (!is_mirror || !bench->follows_writer) return absl::OkStatus();
   std::cerr << "note: region " << leader.status.region()
             << " is not the primary: this workload runs in the primary region\n";
-  return client::Directory({leader.address}, run::Random64()).FindWriter(absl::Seconds(10));
+  client::Directory directory({leader.address}, run::Random64());
+  ASSIGN_OR_RETURN(bench->endpoint, directory.FindWriter(absl::Seconds(10)));
+  return absl::OkStatus();
 }
 
 absl::Status Benchmark(RunBench run, const GlobalOptions& options, BenchOptions bench) {
-  const absl::StatusOr<std::string> endpoint = ChooseBenchEndpoint(options, bench.workload);
-  if (!endpoint.ok()) return WithHint(endpoint.status(), kSeeClusterStatus);
-  bench.endpoint = *endpoint;
+  RETURN_IF_ERROR(WithHint(ChooseBenchEndpoint(options, &bench), kSeeClusterStatus));
   bench.reports_part = true;
   if (bench.seed == 0) bench.seed = std::random_device{}();
   ProgressLine progress;
@@ -86,13 +88,14 @@ void AddBench(args::Command* noun, Cli* cli, const char* name, const char* help,
 }  // namespace
 
 void AddBenchCommands(args::Command* app, Cli* cli) {
-  args::Command* noun = AddNoun(app, "bench", "Measures a running cluster under load.");
+  args::Command* noun = AddNoun(app, "bench", "Measures a cluster under load.");
+  AddBenchReportVerb(noun, cli);
   AddBench(noun, cli, "log", "Appends mini-transactions of one random page edit (VolumeService).",
            RunLogBench, 256);
   AddBench(noun, cli, "records", "Appends records in order to logs of its own in a raw volume.",
            RunRecordBench, 256);
-  AddBench(noun, cli, "sql", "Runs transactions on a table of its own (SqlService).", RunSqlBench,
-           64);
+  AddBench(noun, cli, "sql", "Runs transactions on a table of its own, through the client library.",
+           RunSqlBench, 64);
 }
 
 }  // namespace sextant::cli

@@ -171,7 +171,7 @@ void AddBinlogCommands(args::Command* app, Cli* cli) {
   AddVerb(noun, cli, "list", "Lists the first node's binlog files.", Target::kCluster,
           ListBinlogFiles);
   args::Command* dump = AddVerb(noun, cli, "dump", "Prints transactions and their events.",
-                           Target::kCluster, Dump, flags);
+                                Target::kCluster, Dump, flags);
   dump->add_option("--from", flags->from, "First transaction; 0: the oldest.");
   dump->add_option("--through", flags->through, "Last transaction; 0: the newest.");
   args::Command* purge =

@@ -175,7 +175,7 @@ absl::Status Changes(const GlobalOptions& options, const ChangesFlags& flags) {
 }
 
 args::Option* AddMoment(args::Command* verb, const std::string& name, client::Moment* moment,
-                       std::string* position, const std::string& help) {
+                        std::string* position, const std::string& help) {
   const auto parse = [name, moment, position](const std::string& text) {
     if (text == "0") return void(moment->lsn = 0);
     if (text.find('.') < text.find('-') && text.find('-') != std::string::npos) {
@@ -202,7 +202,7 @@ void AddChangesCommand(args::Command* app, Cli* cli) {
             "Begins after this commit: its LSN or, with shards, its position; a time "
             "(2026-11-22T13:45:00Z); or a time before now (-30s). The default is the newest.");
   args::Option* const to = AddMoment(verb, "--to", &flags->stream.to, &flags->stream.to_position,
-                                    "Ends with the last commit at or before this.");
+                                     "Ends with the last commit at or before this.");
   verb->add_flag("--no-follow", flags->stream.ends_with_newest, "Ends with the newest commit.")
       ->excludes(to);
   verb->add_flag("--copy", flags->stream.copy, "First prints all tables and rows as of --from.");

@@ -346,9 +346,10 @@ void AddZoneOptions(args::Command* verb, ClusterFlags* flags) {
 }
 
 void AddUp(args::Command* noun, Cli* cli, ClusterFlags* flags) {
-  args::Command* verb = noun->add_subcommand("up",
-                                        "Starts a cluster of six storage nodes in three zones, a "
-                                        "writer and readers, or restarts its stopped nodes.");
+  args::Command* verb =
+      noun->add_subcommand("up",
+                           "Starts a cluster of six storage nodes in three zones, a "
+                           "writer and readers, or restarts its stopped nodes.");
   AddGlobalOptions(verb, &cli->options, Target::kClusterInDir);
   verb->add_option("--machines", flags->machines,
                    "Runs N machines with an agent each: m1, m2, ... in the three zones in turn. A "
@@ -357,8 +358,7 @@ void AddUp(args::Command* noun, Cli* cli, ClusterFlags* flags) {
       ->check(args::Range(kFewestLocalMachines, kMostLocalMachines));
   const auto set_size = [flags](const std::string& text) {
     const absl::StatusOr<uint64_t> bytes = ParseByteSize(text);
-    if (!bytes.ok())
-      args::Reject("--segment-size", std::string(View(bytes.status().message())));
+    if (!bytes.ok()) args::Reject("--segment-size", std::string(View(bytes.status().message())));
     flags->settings.segment_bytes = *bytes;
   };
   verb->add_option_function<std::string>("--segment-size", set_size,
@@ -433,7 +433,8 @@ void AddUp(args::Command* noun, Cli* cli, ClusterFlags* flags) {
 }
 
 void AddDownAndStart(args::Command* noun, Cli* cli, ClusterFlags* flags) {
-  args::Command* down = noun->add_subcommand("down", "Stops all processes gracefully; the data stays.");
+  args::Command* down =
+      noun->add_subcommand("down", "Stops all processes gracefully; the data stays.");
   AddGlobalOptions(down, &cli->options, Target::kClusterInDir);
   down->add_option("--grace-ms", flags->grace_ms,
                    "Time after which processes that still run are killed.")

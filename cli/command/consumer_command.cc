@@ -135,7 +135,8 @@ absl::Status RunConsumerList(const GlobalOptions& options) {
 
 void AddConsumerCommands(args::Command* app, Cli* cli) {
   static ConsumerFlags flags;  // lives as long as the callbacks that read it
-  args::Command* const noun = AddNoun(app, "consumer", "Keeps the log for consumers of the binlog.");
+  args::Command* const noun =
+      AddNoun(app, "consumer", "Keeps the log for consumers of the binlog.");
   args::Command* const add =
       AddVerb(noun, cli, "add", "Keeps the log for a consumer, or changes its limits.",
               Target::kDatabase, RunConsumerAdd, &flags);
@@ -147,8 +148,9 @@ void AddConsumerCommands(args::Command* app, Cli* cli) {
       ->type_name("SIZE");
   AddVerb(noun, cli, "list", "Shows the named consumers and their lag.", Target::kDatabase,
           RunConsumerList);
-  args::Command* const remove = AddVerb(noun, cli, "remove", "Stops keeping the log for a consumer.",
-                                   Target::kDatabase, RunConsumerRemove, &flags);
+  args::Command* const remove =
+      AddVerb(noun, cli, "remove", "Stops keeping the log for a consumer.", Target::kDatabase,
+              RunConsumerRemove, &flags);
   for (args::Command* verb : {add, remove}) {
     verb->add_option("name", flags.name, "The consumer's report_host, or else server-ID.")
         ->required();

@@ -62,6 +62,7 @@ void AddFleetCommands(args::Command* app, Cli* cli);
 void AddTokenCommand(args::Command* app, Cli* cli);
 void AddBackupCommands(args::Command* app, Cli* cli);
 void AddBenchCommands(args::Command* app, Cli* cli);
+void AddBenchReportVerb(args::Command* noun, Cli* cli);
 void AddVolumeCommands(args::Command* app, Cli* cli);
 void AddVolumeFileVerbs(args::Command* noun, Cli* cli);  // volume export, import
 void AddVolumeRepairVerb(args::Command* noun, Cli* cli);
@@ -122,8 +123,8 @@ args::Command* AddNoun(args::Command* app, const char* name, const char* help);
 // Adds a verb that runs `work(options, *flags...)` if it is chosen. That returns a status, or an
 // exit code if it has reported everything itself.
 template <typename Work, typename... Flags>
-args::Command* AddVerb(args::Command* noun, Cli* cli, const char* name, const char* help, Target target,
-                  Work work, Flags... flags) {
+args::Command* AddVerb(args::Command* noun, Cli* cli, const char* name, const char* help,
+                       Target target, Work work, Flags... flags) {
   args::Command* const verb = noun->add_subcommand(name, help);
   AddGlobalOptions(verb, &cli->options, target);
   return verb->callback(

@@ -187,8 +187,9 @@ void AddDatabaseVerbs(args::Command* noun, Cli* cli) {
           "Lists the databases with their state, their engine and their writer's addresses.",
           Target::kClusterInDir, ListVerb, flags);
 
-  args::Command* const scale = AddVerb(noun, cli, "scale", "Changes the number of a database's readers.",
-                                  Target::kClusterInDir, ScaleVerb, flags);
+  args::Command* const scale =
+      AddVerb(noun, cli, "scale", "Changes the number of a database's readers.",
+              Target::kClusterInDir, ScaleVerb, flags);
   scale->add_option("name", flags->name, "Name of the database, or of a shard.")->required();
   scale->add_option("--readers", flags->readers, "Number of readers.")->check(args::Range(0, 15));
   scale

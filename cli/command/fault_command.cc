@@ -72,8 +72,10 @@ fault::RunOptions OptionsOf(const FaultFlags& flags, const std::string& director
   return run;
 }
 
-int TellResult(const absl::StatusOr<fault::RunResult>& result) {
+// The verdict is the last line, where scripts look for it.
+int TellResult(const absl::StatusOr<fault::RunResult>& result, const std::string& directory) {
   if (!result.ok()) return Conclude(result.status());
+  if (!directory.empty()) std::cout << "report: " << directory << "/report.html\n";
   std::cout << fault::Summary(result->facts, result->rounds) << std::flush;
   return result->is_explained() ? kExitOk : kExitFailed;
 }
@@ -82,12 +84,12 @@ int PlayScenario(const fault::Scenario& scenario, const FaultFlags& flags,
                  const std::string& directory) {
   std::cout << scenario.name << ": " << scenario.shows << "\nin " << directory << ", seed "
             << flags.seed << std::endl;
-  return TellResult(fault::RunScenario(scenario, OptionsOf(flags, directory)));
+  return TellResult(fault::RunScenario(scenario, OptionsOf(flags, directory)), directory);
 }
 
 int PlayOperations(const FaultFlags& flags, const char* shows, const std::string& directory) {
   std::cout << flags.scenario << ": " << shows << "\nin " << directory << std::endl;
-  return TellResult(fault::RunOperations(flags.scenario, OptionsOf(flags, directory)));
+  return TellResult(fault::RunOperations(flags.scenario, OptionsOf(flags, directory)), directory);
 }
 
 // Those that this machine cannot play are left out, with a word.
@@ -137,7 +139,7 @@ int RunFaults(const GlobalOptions& /*options*/, const FaultFlags& flags) {
 int RunLoadOnly(const GlobalOptions& options, const FaultFlags& flags) {
   const absl::StatusOr<std::vector<std::string>> endpoints = ComputeEndpoints(options);
   if (!endpoints.ok()) return Conclude(endpoints.status());
-  return TellResult(fault::RunLoad(*endpoints, OptionsOf(flags, flags.directory)));
+  return TellResult(fault::RunLoad(*endpoints, OptionsOf(flags, flags.directory)), flags.directory);
 }
 
 void AddLoadOptions(args::Command* verb, FaultFlags* flags) {
@@ -156,7 +158,8 @@ void AddLoadVerb(args::Command* noun, Cli* cli) {
       Target::kCluster, RunLoadOnly, flags);
   AddLoadOptions(verb, flags.get());
   rpc::AddNumber(verb, "--duration", &flags->duration_s, "Seconds to run.", rpc::kAboveZero);
-  verb->add_option("--run-dir", flags->directory, "Folder for the history and the figures.");
+  verb->add_option("--run-dir", flags->directory,
+                   "Folder for the history, the figures and the report.");
 }
 
 void AddRunVerb(args::Command* noun, Cli* cli) {
@@ -199,7 +202,7 @@ void AddRunVerb(args::Command* noun, Cli* cli) {
 void AddFaultCommands(args::Command* app, Cli* cli) {
   args::Command* noun = AddNoun(app, "fault", "Runs fault scenarios on a temporary cluster.");
   args::Command* list = AddVerb(noun, cli, "list", "Lists the scenarios and what they show.",
-                           Target::kNone, ListScenarios);
+                                Target::kNone, ListScenarios);
   list->add_option("--output", cli->options.output, "Output format.")
       ->envname("SEXTANT_OUTPUT")
       ->check(args::IsMember({"table", "json"}));

@@ -180,8 +180,8 @@ int RunLogVerb(const LogVerb& verb, const GlobalOptions& options, const LogFlags
   return verb({options, flags, &logs});
 }
 
-args::Option* AddLogName(args::Command* verb, const char* option, const char* kind, std::string* name,
-                        const char* help) {
+args::Option* AddLogName(args::Command* verb, const char* option, const char* kind,
+                         std::string* name, const char* help) {
   const auto check = [kind](const std::string& text) {
     return Text(raw::CheckName(kind, text).message());
   };
@@ -190,7 +190,7 @@ args::Option* AddLogName(args::Command* verb, const char* option, const char* ki
 
 // CLI11 would take -1 for a large number, and 010 for 8.
 args::Option* AddLogNumber(args::Command* verb, const char* name, std::optional<uint64_t>* number,
-                          const char* help) {
+                           const char* help) {
   const auto parse = [name, number](const std::string& text) {
     if (absl::SimpleAtoi(text, &number->emplace())) return;
     args::Reject(name, Text(text, " is not a whole number from 0 up"));
@@ -216,7 +216,7 @@ class LogVerbs {
   void AddRead() {
     args::Command* const verb = Add("read", "Prints each record as a line.", LogReadVerb);
     args::Option* const from = AddLogNumber(verb, "--from", &flags_->position,
-                                           "Begins at this position. The default is the start.");
+                                            "Begins at this position. The default is the start.");
     AddLogName(verb, "--cursor", "cursor", &flags_->cursor,
                "Begins at this cursor, and moves it past what is printed. Creates it if missing.")
         ->excludes(from);
@@ -229,7 +229,7 @@ class LogVerbs {
 
   void AddUpkeep() {
     args::Command* const list = Add("list", "Shows the logs, and how far each cursor is behind.",
-                               WithLogExitCode(LogListVerb));
+                                    WithLogExitCode(LogListVerb));
     list->get_option("log")->required(false);
     AddNodeChoice(list);
     args::Command* const trim =
@@ -250,7 +250,7 @@ class LogVerbs {
  private:
   args::Command* Add(const char* name, const char* help, LogVerb run) {
     args::Command* const verb = AddVerb(noun_, cli_, name, help, Target::kDatabase,
-                                   std::bind_front(RunLogVerb, std::move(run)), flags_);
+                                        std::bind_front(RunLogVerb, std::move(run)), flags_);
     AddLogName(verb, "log", "log", &flags_->log, "Name of the log.")->required();
     rpc::AddNumber(verb, "--patience-ms", &flags_->patience_ms, "How long to wait for a writer.",
                    rpc::kAboveZero);

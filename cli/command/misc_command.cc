@@ -54,7 +54,8 @@ void PrintWords(args::Command* app, const std::string& path) {
     for (const std::string& name : option->get_lnames()) words.push_back("--" + name);
   }
   std::cout << "    \"" << path << "\") words=\"" << absl::StrJoin(words, " ") << "\" ;;\n";
-  for (args::Command* child : app->AllSubcommands()) PrintWords(child, path + " " + child->get_name());
+  for (args::Command* child : app->AllSubcommands())
+    PrintWords(child, path + " " + child->get_name());
 }
 
 // One case per flag that takes one of a few values: CLI11 shows them as "TEXT:{table,json}".
@@ -68,7 +69,8 @@ void PrintValues(args::Command* app, const std::string& path) {
     std::cout << "    \"" << path << " --" << option->get_lnames().front() << "\") words=\""
               << values << "\" ;;\n";
   }
-  for (args::Command* child : app->AllSubcommands()) PrintValues(child, path + " " + child->get_name());
+  for (args::Command* child : app->AllSubcommands())
+    PrintValues(child, path + " " + child->get_name());
 }
 
 int PrintBashCompletion(args::Command* app) {

@@ -191,10 +191,11 @@ absl::Status RunPostgresVerb(PostgresWork work, const GlobalOptions& options,
   return work({options, flags, &store});
 }
 
-args::Command* AddPostgresVerb(args::Command* noun, Cli* cli, const std::shared_ptr<PostgresFlags>& flags,
-                          const char* name, const char* help, PostgresWork work) {
+args::Command* AddPostgresVerb(args::Command* noun, Cli* cli,
+                               const std::shared_ptr<PostgresFlags>& flags, const char* name,
+                               const char* help, PostgresWork work) {
   args::Command* const verb = AddVerb(noun, cli, name, help, Target::kDatabase,
-                                 std::bind_front(RunPostgresVerb, work), flags);
+                                      std::bind_front(RunPostgresVerb, work), flags);
   verb->get_option("--endpoints")->allow_extra_args(false);  // a positional argument may follow
   verb->add_option("--name", flags->name, "Name of the PostgreSQL server in the volume.")
       ->type_name("NAME")

@@ -115,7 +115,7 @@ std::string CheckRegion(const std::string& text) {
 using RouteVerb = absl::Status (*)(const GlobalOptions&, const RouteFlags&);
 
 args::Command* AddRouteVerb(args::Command* noun, Cli* cli, RouteFlags* flags, const char* name,
-                       const char* help, RouteVerb run) {
+                            const char* help, RouteVerb run) {
   const auto work = [run](const GlobalOptions& options, const RouteFlags& given) {
     RETURN_IF_ERROR(
         rpc::UseTls({.cert = options.tls_cert, .key = options.tls_cert, .ca = options.tls_ca}));

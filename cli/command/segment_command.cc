@@ -232,8 +232,9 @@ void AddSegmentCommands(args::Command* app, Cli* cli) {
   replace->add_flag("--hold", flags->replacement.hold,
                     "Keeps both members until the command is repeated without --hold.");
 
-  args::Command* undo = AddVerb(noun, cli, "undo", "Reverts a replacement that is not finished.",
-                           Target::kDatabase, std::bind_front(RunChange, /*is_undo=*/true), flags);
+  args::Command* undo =
+      AddVerb(noun, cli, "undo", "Reverts a replacement that is not finished.", Target::kDatabase,
+              std::bind_front(RunChange, /*is_undo=*/true), flags);
   AddChangeOptions(undo, flags.get());
 
   AddVerb(noun, cli, "status",

@@ -307,7 +307,7 @@ class SetUp {
 };
 
 args::Command* AddSetUpVerb(args::Command* noun, Cli* cli, const std::shared_ptr<SetUpFlags>& flags,
-                       const char* name, const char* help, absl::Status (SetUp::*run)()) {
+                            const char* name, const char* help, absl::Status (SetUp::*run)()) {
   const auto work = [run](const GlobalOptions& options, const SetUpFlags& given) {
     return (SetUp(options, given).*run)();
   };

@@ -299,8 +299,8 @@ void AddUpgradeVerb(args::Command* noun, Cli* cli) {
       "with regions, those of all regions.",
       Target::kClusterInDir, RunUpgrade, flags);
   args::Option* to = verb->add_option("--to", flags->to,
-                                     "Folder of the new programs, on every machine [that of the "
-                                     "packages; for a local cluster, of this command].");
+                                      "Folder of the new programs, on every machine [that of the "
+                                      "packages; for a local cluster, of this command].");
   to->type_name("DIR");
   args::Option* back =
       verb->add_flag("--back", flags->is_back, "Returns to the programs before the last upgrade.");

@@ -362,7 +362,8 @@ void AddLimitOptions(args::Command* verb, UserFlags* flags) {
 
 using RunVerb = absl::Status (*)(const GlobalOptions&, const UserFlags&);
 
-args::Command* AddUserVerb(args::Command* noun, Cli* cli, const char* name, const char* help, RunVerb run) {
+args::Command* AddUserVerb(args::Command* noun, Cli* cli, const char* name, const char* help,
+                           RunVerb run) {
   static UserFlags flags;  // lives as long as the callbacks that read it
   args::Command* const verb = AddVerb(noun, cli, name, help, Target::kDatabase, run, &flags);
   if (run != RunList) {

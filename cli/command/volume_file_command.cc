@@ -152,9 +152,9 @@ absl::Status Import(const GlobalOptions& options, const FileFlags& flags) {
 void AddVolumeFileVerbs(args::Command* noun, Cli* cli) {
   const auto flags = std::make_shared<FileFlags>();
   args::Command* const to_file = AddVerb(noun, cli, "export",
-                                    "Writes the database to a SQLite file, or a raw volume "
-                                    "to a sparse file, as of a single point in time.",
-                                    Target::kDatabase, Export, flags);
+                                         "Writes the database to a SQLite file, or a raw volume "
+                                         "to a sparse file, as of a single point in time.",
+                                         Target::kDatabase, Export, flags);
   to_file->add_option("file", flags->file, "File to create.")->required()->type_name("FILE.db");
   AddAsOf(to_file, "Exports the database as of a point in time.",
           [flags](const backup::RestorePoint& moment) { flags->as_of = moment; });

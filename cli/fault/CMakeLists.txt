@@ -35,12 +35,12 @@ sextant_library(sextant_fault_run RPC
                 SOURCES cluster/bit_flips.cc cluster/digests.cc cluster/fault_cluster.cc cluster/fault_edge.cc
                         cluster/fault_regions.cc cluster/inflict.cc cluster/replica_digests.cc cluster/side_process.cc
                         cluster/operator_view.cc cluster/preloaded_faults.cc cluster/stage.cc cluster/wholeness.cc cluster/zones.cc
-                        report/files.cc report/live_line.cc report/plot.cc report/round.cc
+                        report/files.cc report/live_line.cc report/round.cc report/rules.cc
                         run/liveness_watch.cc run/load_run.cc run/round_player.cc run/run.cc
                 ALONE ${SEXTANT_PRELOAD_BYTES}
                 DEPS sextant_cli sextant_client sextant_cluster sextant_cluster_client sextant_edge_routes sextant_fault_core
                      sextant_fault_protocols sextant_fault_load sextant_fault_tools sextant_http_client
-                     sextant_region_links sextant_json absl::str_format)
+                     sextant_region_links sextant_report sextant_json absl::str_format)
 
 # sextant_fault_operations: the scenarios `everything`, `shards`, `machines` and `records`, played through the `sextant` command.
 sextant_library(sextant_fault_operations RPC

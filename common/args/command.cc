@@ -266,6 +266,8 @@ std::vector<std::string> Command::remaining() const { return app_.remaining(); }
 
 using Name = const std::string&;
 using Words = std::vector<std::string>;
+template Option* Command::add_option(Name, bool&, Name);
+template Option* Command::add_option(Name, std::optional<int>&, Name);
 template Option* Command::add_option(Name, double&, Name);
 template Option* Command::add_option(Name, int&, Name);
 template Option* Command::add_option(Name, int64_t&, Name);

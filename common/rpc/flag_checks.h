@@ -33,20 +33,20 @@ inline const args::Check kNotNegative = args::CheckBy(
 // default.
 template <typename Number>
 args::Option* AddNumber(args::Command* app, const char* name, Number* value, const char* help,
-                       const args::Check& check) {
+                        const args::Check& check) {
   return app->add_option(name, *value, help)->check(check)->capture_default_str();
 }
 
-// An address to connect to. Without a port gRPC would try that of HTTPS; of one too large, its
-// lower 16 bits.
-inline const args::Check kAddress = args::CheckBy(
-    [](std::string& text) {
-      if (IsGrpcTarget(text) && !text.ends_with(":0")) return std::string();
-      if (text.find(':') == std::string::npos || text.ends_with(':') || text.ends_with(']')) {
-        return "'" + text + "' has no port: write HOST:PORT";
-      }
-      if (HostOf(text).empty()) return "'" + text + "' has no host: write HOST:PORT";
-      return text.substr(text.rfind(':') + 1) + " is not a valid port (1 to 65535)";
-    });
+// What is wrong with an address to connect to; empty: nothing. Without a port gRPC would try that of
+// HTTPS; of one too large, its lower 16 bits.
+inline std::string FaultOfAddress(const std::string& text) {
+  if (IsGrpcTarget(text) && !text.ends_with(":0")) return "";
+  if (text.find(':') == std::string::npos || text.ends_with(':') || text.ends_with(']')) {
+    return "'" + text + "' has no port: write HOST:PORT";
+  }
+  if (HostOf(text).empty()) return "'" + text + "' has no host: write HOST:PORT";
+  return text.substr(text.rfind(':') + 1) + " is not a valid port (1 to 65535)";
+}
+inline const args::Check kAddress = args::CheckBy(FaultOfAddress);
 
 }  // namespace sextant::rpc

@@ -82,8 +82,7 @@ void AddCommonFlags(args::Command* app, CommonFlags* flags) {
       [](const std::vector<std::string>& specs) {
         for (const std::string& spec : specs) {
           const absl::Status armed = ArmFailpoint(spec);
-          if (!armed.ok())
-            args::Reject("--failpoint", std::string(View(armed.message())));
+          if (!armed.ok()) args::Reject("--failpoint", std::string(View(armed.message())));
         }
       },
       "A fault for tests: NAME=error|crash|delay:MS|on, with @N from the N-th time on.");
@@ -104,15 +103,13 @@ ByteRange UpToMemory(uint64_t least) {
 }
 
 args::Option* AddByteSize(args::Command* app, const std::string& name, uint64_t* bytes,
-                         const std::string& description, ByteRange range) {
+                          const std::string& description, ByteRange range) {
   auto parse = [bytes, name, range](const std::string& text) {
     const absl::StatusOr<uint64_t> parsed = ParseByteSize(text);
-    if (!parsed.ok())
-      args::Reject(name, std::string(View(parsed.status().message())));
+    if (!parsed.ok()) args::Reject(name, std::string(View(parsed.status().message())));
     if (*parsed < range.least || *parsed > range.most) {
-      args::Reject(
-          name, Text(text, " is not in the range from ", FormatByteSize(range.least), " to ",
-                     FormatByteSize(range.most)));
+      args::Reject(name, Text(text, " is not in the range from ", FormatByteSize(range.least),
+                              " to ", FormatByteSize(range.most)));
     }
     *bytes = *parsed;
   };

@@ -27,7 +27,7 @@
 namespace sextant::rpc {
 
 inline constexpr int kExitFailure = 1;  // it was asked properly and failed
-using args::kExitUsage;  // wrong flag, value, environment variable or config file
+using args::kExitUsage;                 // wrong flag, value, environment variable or config file
 
 struct CommonFlags {
   ServerOptions server;  // --listen, --metrics-listen, --ready-file
@@ -50,7 +50,7 @@ ByteRange UpToMemory(uint64_t least = 0);
 // An option whose value is a byte size; the default is what *bytes holds now. Another value than
 // `range` has is a usage error that names it.
 args::Option* AddByteSize(args::Command* app, const std::string& name, uint64_t* bytes,
-                         const std::string& description, ByteRange range = {});
+                          const std::string& description, ByteRange range = {});
 
 // Adds --version and --config, then parses. A value: exit with it now (help and version print to
 // stdout and give 0, a usage error prints to stderr and gives kExitUsage). Call after all options

@@ -1,6 +1,6 @@
 // Where a flag's value comes from, and what wrong input says.
-#include "common/args/command.h"
 #include "common/rpc/flags.h"
+#include "common/args/command.h"
 #include "tests/support/temporary_folder.h"
 
 #include <gmock/gmock.h>

@@ -1,13 +1,7 @@
 # The page that shows a cluster, compiled in.
-set(SEXTANT_CONSOLE_FILES console.html console.css main.js cluster.js fleet.js lists.js logs.js plots.js shards.js text.js)
+set(SEXTANT_CONSOLE_FILES console.html console.css main.js chart.js cluster.js fleet.js lists.js logs.js plots.js shards.js text.js)
 list(TRANSFORM SEXTANT_CONSOLE_FILES PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/page/)
-string(REPLACE ";" "," SEXTANT_CONSOLE_FILE_LIST "${SEXTANT_CONSOLE_FILES}")
-set(SEXTANT_CONSOLE_PAGE ${CMAKE_CURRENT_BINARY_DIR}/console_page_files.cc)
-add_custom_command(
-  OUTPUT ${SEXTANT_CONSOLE_PAGE}
-  COMMAND ${CMAKE_COMMAND} -D FILES=${SEXTANT_CONSOLE_FILE_LIST} -D OUTPUT=${SEXTANT_CONSOLE_PAGE}
-          -P ${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake
-  DEPENDS ${SEXTANT_CONSOLE_FILES} embed.cmake VERBATIM)
+sextant_embed(SEXTANT_CONSOLE_PAGE sextant::frontend::PageFileText ${SEXTANT_CONSOLE_FILES})
 
 # sextant_console: the page and its routes. sextant_cluster_view: the status that it shows.
 sextant_library(sextant_console SOURCES console_handler.cc ALONE ${SEXTANT_CONSOLE_PAGE} DEPS sextant_frontend)

@@ -1,4 +1,4 @@
-// The files of page/, as embed.cmake puts them into the program.
+// The files of page/, as cmake/SextantEmbed.cmake puts them into the program.
 #pragma once
 
 #include <string_view>
@@ -9,6 +9,7 @@ struct PageFile {
   std::string_view name;  // "console.css"
   std::string_view text;  // of a name that there is none of: empty
 };
-PageFile FindPageFile(std::string_view name);
+std::string_view PageFileText(std::string_view name);
+inline PageFile FindPageFile(std::string_view name) { return {name, PageFileText(name)}; }
 
 }  // namespace sextant::frontend

@@ -23,7 +23,7 @@ absl::StatusOr<NamedRegion> ParseRegion(const std::string& text) {
   bool is_whole = equals != std::string::npos && equals > 0;
   if (is_whole) region.addresses = absl::StrSplit(text.substr(equals + 1), ',');
   for (std::string& address : region.addresses) {
-    is_whole &= rpc::kAddress(address).empty();
+    is_whole &= rpc::FaultOfAddress(address).empty();
   }
   if (is_whole) return region;
   return absl::InvalidArgumentError(

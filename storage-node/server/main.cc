@@ -249,7 +249,7 @@ absl::Status Serve(Flags flags, const PeerLists& peers, char** argv) {
 
 int Main(int argc, char** argv) {
   args::Command app("Stores segments of Sextant volumes: their redo log and their pages.",
-               "sextant-storage-node");
+                    "sextant-storage-node");
   Flags flags;
   AddFlags(&app, &flags);
   AddUpkeepFlags(&app, &flags.node.upkeep);

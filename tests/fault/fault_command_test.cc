@@ -133,12 +133,10 @@ TEST(FaultCommandTest, ARunSaysWhatItDidAndKeepsItsFiles) {
   EXPECT_NE(result.output.find("verdict: everything is explained, 2 of 2 rounds"),
             std::string::npos)
       << result.output;
-  for (const char* name : {"history.jsonl", "journal.jsonl", "timeline.csv", "result.json"}) {
+  for (const char* name :
+       {"history.jsonl", "journal.jsonl", "timeline.csv", "result.json", "report.html"}) {
     EXPECT_GT(fs::file_size(run + "/" + name), 0u) << name;
   }
-  // Without gnuplot there is none, and the run says so.
-  EXPECT_TRUE(fs::exists(run + "/plot.svg") ||
-              result.output.find("there is no gnuplot here") != std::string::npos);
   EXPECT_FALSE(fs::exists(run + "/cluster")) << "the data of a good run is kept only by --keep";
   std::ifstream file(run + "/result.json");
   const auto json = nlohmann::json::parse(file);

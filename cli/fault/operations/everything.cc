@@ -72,9 +72,6 @@ absl::StatusOr<Round> PlaySeed(const std::string& scenario, const RunOptions& op
     record = player.record();
   }
   RETURN_IF_ERROR(WriteRound(options.directory, scenario, round, record));
-  if (const absl::Status drawn = DrawPlot(options.directory, scenario, round); !drawn.ok()) {
-    options.say(std::string(View(drawn.message())));
-  }
   return round;
 }
 

@@ -106,7 +106,9 @@ Round OperationsPlayer::Play() {
        {Judge(load_.record(), kBankTotal), copies_.Check(load_.record().lists)}) {
     round_.anomalies.insert(round_.anomalies.end(), found.begin(), found.end());
   }
+  round_.checked.insert(std::begin(kRulesOfHistory), std::end(kRulesOfHistory));
   if (is_played) {
+    round_.checked.insert({Rule::kCopies, Rule::kCommitsResume, Rule::kOperations, Rule::kChanges});
     const absl::StatusOr<std::string> consumed = consumer_.Check(load_.record().lists);
     if (note("changes", consumed.status())) options_.say(*consumed);
   }

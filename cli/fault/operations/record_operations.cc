@@ -121,6 +121,7 @@ void RecordOperations::Conclude(bool is_played, const RunOptions& options, Round
   if (liveness_ != nullptr) liveness_->Finish(round);
   const absl::Status finished = is_played ? load_.Finish() : absl::OkStatus();
   const std::vector<Anomaly> found = load_.Check();
+  round->checked.insert(Rule::kRecords);
   round->anomalies.insert(round->anomalies.end(), found.begin(), found.end());
   if (!finished.ok()) round->anomalies.push_back({"no-last-read", finished.ToString()});
   options.say(load_.Summary());
@@ -140,6 +141,7 @@ Round PlayRecordFaults(Deployment* deployment, const RunOptions& options, uint64
   records.Conclude(played.ok(), options, &round);
   if (played.ok()) played = AwaitTrueHealth(deployment, /*is_idle=*/true);
   if (played.ok()) played = deployment->CheckProcesses();
+  if (played.ok()) round.checked.insert({Rule::kProcesses, Rule::kCommitsResume});
   if (!played.ok()) round.anomalies.push_back({"operation", std::string(View(played.message()))});
   record->samples = records.load().samples();
   Measure(record->samples, &round);

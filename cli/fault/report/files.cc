@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/str_format.h"
+#include "cli/report/page.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/file/atomic_file.h"
@@ -173,6 +174,29 @@ std::string Line(const char* name, const Phase& phase) {
                          Millis(phase.p99), phase.reads);
 }
 
+// The page draws the first round that is not explained, or else the last one.
+Json PageData(const Json& result, const std::vector<Round>& rounds) {
+  Json data = {{"result", result}, {"timeline", Json::array()}, {"rules", Json::array()}};
+  if (rounds.empty()) return data;
+  const Round& round =
+      *std::find_if_not(rounds.begin(), rounds.end() - 1, std::mem_fn(&Round::is_explained));
+  data["round"] = ToJson(round);
+  data["marks"] = report::ToJson(MarksOf(round));
+  constexpr int64_t kTicksInSecond = 1'000'000'000 / kTick;
+  for (const TimePoint& point : round.timeline) {
+    if (&point == &round.timeline.back()) break;  // the load has ended within this tick
+    data["timeline"].push_back({{"seconds", point.seconds},
+                                {"commits_per_second", point.commits * kTicksInSecond},
+                                {"reads_per_second", point.reads * kTicksInSecond},
+                                {"p50_ms", Millis(point.p50)},
+                                {"p99_ms", Millis(point.p99)}});
+  }
+  for (const RuleResult& rule : ResultsOf(round.checked, round.anomalies)) {
+    data["rules"].push_back({{"rule", rule.rule}, {"anomalies", rule.anomalies}});
+  }
+  return data;
+}
+
 }  // namespace
 
 absl::Status WriteRound(const std::string& folder, const std::string& scenario, const Round& round,
@@ -181,7 +205,7 @@ absl::Status WriteRound(const std::string& folder, const std::string& scenario, 
   std::filesystem::create_directories(folder, error);
   if (error) return absl::UnavailableError(Text("cannot make ", folder, ": ", error.message()));
   RETURN_IF_ERROR(Write(folder + "/history.jsonl", HistoryLines(record, round.began)));
-  return Write(folder + "/timeline.csv", TimelineCsv(TimelineOf(record.samples, round)));
+  return Write(folder + "/timeline.csv", TimelineCsv(round.timeline));
 }
 
 absl::Status WriteResult(const std::string& folder, const RunFacts& facts,
@@ -210,6 +234,7 @@ absl::Status WriteResult(const std::string& folder, const RunFacts& facts,
   std::string journal;
   for (const Round& round : rounds) journal += JournalLines(round);
   RETURN_IF_ERROR(Write(folder + "/journal.jsonl", journal));
+  RETURN_IF_ERROR(report::WritePage(folder + "/report.html", "fault.js", PageData(json, rounds)));
   return Write(folder + "/result.json", JsonText(json, 2) + "\n");
 }
 

@@ -1,4 +1,4 @@
-// The files of a run: history.jsonl, journal.jsonl, timeline.csv, result.json, plot.svg
+// The files of a run: history.jsonl, journal.jsonl, timeline.csv, result.json, report.html
 // (docs/guides/fault-tests.md).
 #pragma once
 
@@ -22,14 +22,11 @@ struct RunFacts {
   int clients = 0;
   std::string error;  // why the run ended early; empty: it did not
 };
-// result.json and journal.jsonl: all rounds.
+// Writes result.json, journal.jsonl and report.html, which cover all rounds.
 absl::Status WriteResult(const std::string& folder, const RunFacts& facts,
                          const std::vector<Round>& rounds);
 
 // What a run came to, for people: figures, stalls, what could not be explained.
 std::string Summary(const RunFacts& facts, const std::vector<Round>& rounds);
-
-// Draws plot.svg from timeline.csv, the faults marked. NOT_FOUND: there is no gnuplot here.
-absl::Status DrawPlot(const std::string& folder, const std::string& scenario, const Round& round);
 
 }  // namespace sextant::fault

@@ -8,8 +8,6 @@
 namespace sextant::fault {
 namespace {
 
-constexpr Nanos kTick = 100'000'000;
-
 double Seconds(Nanos nanos) { return static_cast<double>(nanos) * 1e-9; }
 
 // Counts answers, and the latencies of those that committed.
@@ -66,6 +64,7 @@ void Measure(const std::vector<Sample>& samples, Round* round) {
   round->before.seconds = Seconds(round->struck - round->began);
   round->during.seconds = Seconds(round->healed - round->struck);
   round->after.seconds = Seconds(round->ended - round->healed);
+  round->timeline = TimelineOf(samples, *round);
   std::sort(commits.begin(), commits.end());
   Nanos last = round->struck;
   round->stall = 0;
@@ -96,6 +95,20 @@ std::vector<TimePoint> TimelineOf(const std::vector<Sample>& samples, const Roun
     Fill(tallies[i], &timeline[i]);
   }
   return timeline;
+}
+
+std::vector<report::Mark> MarksOf(const Round& round) {
+  std::vector<report::Mark> marks = round.observed;
+  for (auto fault = round.journal.begin(); fault != round.journal.end(); ++fault) {
+    if (fault->is_mend) continue;
+    const auto mend = std::find_if(fault, round.journal.end(), [&](const JournalEntry& entry) {
+      return entry.is_mend && entry.what == fault->what;
+    });
+    const Nanos end = mend == round.journal.end() ? fault->ended : mend->began;
+    marks.push_back({report::Mark::kFault, Seconds(fault->began - round.began),
+                     Seconds(end - round.began), fault->what});
+  }
+  return marks;
 }
 
 }  // namespace sextant::fault

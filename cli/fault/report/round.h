@@ -9,8 +9,12 @@
 
 #include "cli/fault/history/history.h"
 #include "cli/fault/load/record.h"
+#include "cli/fault/report/rules.h"
+#include "cli/report/marks.h"
 
 namespace sextant::fault {
+
+inline constexpr Nanos kTick = 100'000'000;  // of the timeline
 
 struct JournalEntry {
   Nanos began = 0, ended = 0;  // of the harness's own doing it
@@ -28,6 +32,13 @@ struct Phase {
   }
 };
 
+// One point of the time line: all that was answered in 100 ms.
+struct TimePoint {
+  double seconds = 0;  // since the load began
+  int64_t commits = 0, reads = 0, aborted = 0, unknown = 0;
+  Nanos p50 = 0, p99 = 0;  // of the commits
+};
+
 struct Round {
   int number = 1;
   uint64_t seed = 0;
@@ -37,25 +48,25 @@ struct Round {
   Nanos ended = 0;   // the load
   int faults = 0;    // that were inflicted: nodes times steps
   std::vector<JournalEntry> journal;
+  std::vector<report::Mark> observed;  // faults that the run did not inflict itself
   Phase before, during, after;
+  std::vector<TimePoint> timeline;
   Nanos stall = 0;  // longest time without a commit, from the first fault to the end of the load
   std::set<std::string> alerts;    // that named the cause of an outage, together with the status
   std::vector<Anomaly> anomalies;  // of the history, and of what had to go on and did not
+  std::set<Rule> checked;
   bool is_explained() const { return anomalies.empty(); }
 };
 
-// Fills in the phases and the stall.
+// Fills in the phases, the timeline and the stall.
 void Measure(const std::vector<Sample>& samples, Round* round);
 
 // Commits that were asked for and answered between two moments.
 int64_t CommitsWithin(const std::vector<Sample>& samples, Nanos begin, Nanos end);
 
-// One point of the time line: all that was answered in 100 ms.
-struct TimePoint {
-  double seconds = 0;  // since the load began
-  int64_t commits = 0, reads = 0, aborted = 0, unknown = 0;
-  Nanos p50 = 0, p99 = 0;  // of the commits
-};
 std::vector<TimePoint> TimelineOf(const std::vector<Sample>& samples, const Round& round);
+
+// The faults that were observed, and each fault of the journal from its start to its end.
+std::vector<report::Mark> MarksOf(const Round& round);
 
 }  // namespace sextant::fault

@@ -73,5 +73,17 @@ TEST(TimelineTest, OnePointEveryTenthOfASecond) {
   EXPECT_DOUBLE_EQ(timeline[9].seconds, 0.9);
 }
 
+TEST(RulesTest, ListWhatWasCheckedAndEveryAnomaly) {
+  const std::vector<RuleResult> results =
+      ResultsOf({Rule::kTransactions, Rule::kBank},
+                {{"G-single-realtime", "a"}, {"process-ended", "b"}, {"harness", "c"}});
+  std::vector<std::vector<std::string>> anomalies;
+  for (const RuleResult& result : results) anomalies.push_back(result.anomalies);
+  const std::vector<std::vector<std::string>> expected = {
+      {"G-single-realtime: a"}, {}, {"process-ended: b"}, {"harness: c"}};
+  EXPECT_EQ(anomalies, expected);
+  EXPECT_EQ(results[1].rule, "A bank's total is the same in every snapshot.");
+}
+
 }  // namespace
 }  // namespace sextant::fault

@@ -50,6 +50,7 @@ void LivenessWatch::AwaitVerdict(int64_t more, absl::Duration timeout) {
 
 void LivenessWatch::Finish(Round* round) {
   task_.Stop();
+  round->checked.insert(Rule::kOutagesShow);
   round->alerts.insert(check_.alerts().begin(), check_.alerts().end());
   round->anomalies.insert(round->anomalies.end(), check_.anomalies().begin(),
                           check_.anomalies().end());

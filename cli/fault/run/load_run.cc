@@ -6,11 +6,13 @@
 #include "cli/fault/load/load.h"
 #include "cli/fault/report/live_line.h"
 #include "cli/fault/run/run.h"
+#include "cli/report/cluster_watch.h"
 #include "client/admin/status_client.h"
 #include "client/session.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/status_wire.h"
+#include "common/run/clock.h"
 #include "common/run/poll.h"
 
 namespace sextant::fault {
@@ -58,6 +60,7 @@ absl::StatusOr<RunResult> RunLoad(const std::vector<std::string>& endpoints,
   round.began = round.struck = MonotonicNow();
   load.Start();
   {
+    report::ClusterWatch watch(endpoints, run::Now());
     LiveLine live(
         &load, [] { return std::string(); }, options.say);
     live.SetDoing("");
@@ -66,6 +69,7 @@ absl::StatusOr<RunResult> RunLoad(const std::vector<std::string>& endpoints,
     run::PollUntil(options.patience, absl::Milliseconds(10),
                    [&] { return load.commits() >= target; });
     load.Stop();
+    round.observed = watch.Stop();
   }
   round.healed = round.ended = MonotonicNow();
   const auto all = load.ReadAll(options.patience);
@@ -73,6 +77,7 @@ absl::StatusOr<RunResult> RunLoad(const std::vector<std::string>& endpoints,
   for (Anomaly& anomaly : Judge(load.record(), kBankTotal)) {
     round.anomalies.push_back(std::move(anomaly));
   }
+  round.checked.insert(std::begin(kRulesOfHistory), std::end(kRulesOfHistory));
   Measure(load.record().samples, &round);
   RunResult result{{"load", options.seed, 1, options.clients, ""}, {round}};
   if (options.directory.empty()) return result;

@@ -68,8 +68,15 @@ absl::Duration RoundPlayer::Patience() const {
 void RoundPlayer::ExpectPromises(const Step& step) {
   // Some may have been under way when the fault came: more than there are clients must follow.
   const int64_t more = options_.clients + 2;
-  if (scenario_.promises.commits_go_on) Expect("commits-stopped", &Load::commits, more);
-  if (scenario_.promises.reads_go_on) Expect("reads-stopped", &Load::reads, more);
+  if (scenario_.promises.commits_go_on) {
+    round_.checked.insert(Rule::kCommitsGoOn);
+    Expect("commits-stopped", &Load::commits, more);
+  }
+  if (scenario_.promises.reads_go_on) {
+    round_.checked.insert(Rule::kReadsGoOn);
+    Expect("reads-stopped", &Load::reads, more);
+  }
+  if (scenario_.promises.writer_stays) round_.checked.insert(Rule::kWriterStays);
   if (scenario_.promises.ends_or_shows && step.fault != Fault::kSucceed) {
     liveness_->AwaitVerdict(more, Patience());
   }
@@ -87,6 +94,7 @@ uint64_t RoundPlayer::HighestEpoch() const {
 }
 
 void RoundPlayer::CheckProcesses() {
+  round_.checked.insert(Rule::kProcesses);
   for (std::string& end : stage_->UnexpectedEnds()) Complain("process-ended", std::move(end));
 }
 
@@ -145,6 +153,7 @@ absl::Status RoundPlayer::Play(int number, uint64_t seed) {
   const absl::Status status = PlayFaults(plan);
   if (status.ok()) {
     live_->SetDoing("after");
+    round_.checked.insert(Rule::kCommitsResume);
     Expect("commits-do-not-resume", &Load::commits, 10);
     SleepUntil(round_.healed + absl::ToInt64Nanoseconds(options_.duration * 0.3));
   }
@@ -172,11 +181,13 @@ void RoundPlayer::FinishAndJudge() {
   for (Anomaly& anomaly : Judge(load_.record(), kBankTotal)) {
     round_.anomalies.push_back(std::move(anomaly));
   }
+  round_.checked.insert(std::begin(kRulesOfHistory), std::end(kRulesOfHistory));
   if (scenario_.promises.commits_wait) CheckCommitsWaited();
   if (whole.ok()) CompareCopies();
 }
 
 void RoundPlayer::CheckCommitsWaited() {
+  round_.checked.insert(Rule::kCommitsWait);
   // The journal of such a scenario: a fault, its mending, the next fault.
   for (size_t i = 0; i + 1 < round_.journal.size(); i += 2) {
     const JournalEntry& fault = round_.journal[i];
@@ -187,6 +198,7 @@ void RoundPlayer::CheckCommitsWaited() {
 }
 
 void RoundPlayer::CompareCopies() {
+  round_.checked.insert(Rule::kCopies);
   run::Poll poll(Patience(), absl::Milliseconds(50));
   while (true) {
     const auto differences = stage_->CompareCopies();

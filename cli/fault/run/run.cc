@@ -190,9 +190,7 @@ class Run {
   void WriteFiles(const RoundPlayer& player) {
     const absl::Status written =
         WriteRound(options_.directory, scenario_.name, player.round(), player.load().record());
-    const absl::Status drawn =
-        written.ok() ? DrawPlot(options_.directory, scenario_.name, player.round()) : written;
-    if (!drawn.ok()) options_.say(std::string(View(drawn.message())));
+    if (!written.ok()) options_.say(std::string(View(written.message())));
   }
 
   const Scenario& scenario_;

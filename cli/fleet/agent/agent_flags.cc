@@ -19,12 +19,14 @@ namespace {
 
 // Servers run in the agent's folder, and a service starts in another one than its command did.
 args::Option* AddPath(args::Command* app, const char* name, std::string* path, const char* type,
-                     const char* help) {
+                      const char* help) {
   const auto make_absolute = [](std::string& given) {
     if (!given.empty()) given = std::filesystem::absolute(given).lexically_normal().string();
     return std::string();
   };
-  return app->add_option(name, *path, help)->transform(args::CheckBy(make_absolute))->type_name(type);
+  return app->add_option(name, *path, help)
+      ->transform(args::CheckBy(make_absolute))
+      ->type_name(type);
 }
 
 void AddNetworkFlags(args::Command* app, AgentFlags* flags) {

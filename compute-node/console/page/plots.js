@@ -1,16 +1,8 @@
 // The moving plots of the last five minutes, and the history that they are drawn from.
+import { axisFromZero, Chart, lineKey } from "./chart.js";
 import { count, element, millis, setText } from "./text.js";
 
 const kSeconds = 300;
-const kLeft = 48;  // pixels for the labels
-const kBottom = 16;
-const kTop = 6;
-
-const svg = (tag, attributes = {}) => {
-  const made = document.createElementNS("http://www.w3.org/2000/svg", tag);
-  for (const [name, value] of Object.entries(attributes)) made.setAttribute(name, value);
-  return made;
-};
 
 // What all nodes did, second by second.
 export class History {
@@ -66,10 +58,11 @@ const kPlots = [
     lines: [["p50", mostOf("lag_p50_ms")], ["p99", mostOf("lag_p99_ms")]] },
 ];
 
-// 1, 2 or 5 times a power of ten, not below `value`.
-function roundUp(value) {
-  const power = 10 ** Math.floor(Math.log10(value));
-  return [1, 2, 5, 10].find((step) => step * power >= value * 0.9999) * power;
+const styleOf = (line) => (line === 0 ? "first" : "second");
+
+function timeAxis(now, isNarrow) {
+  const labelOf = (minutes) => (minutes === 0 ? "now" : minutes === 5 || (isNarrow && minutes % 2 === 1) ? "" : `−${minutes} min`);
+  return { low: now - kSeconds, high: now, ticks: [5, 4, 3, 2, 1, 0].map((minutes) => [now - 60 * minutes, labelOf(minutes)]) };
 }
 
 class Plot {
@@ -77,71 +70,20 @@ class Plot {
     this.title = title;
     this.show = show;
     this.lines = lines;
-    this.figure = element("figure", "panel");
-    const caption = element("figcaption");
-    caption.append(element("strong", "", title));
-    const values = element("span");
-    this.values = lines.map(([name], i) => {
-      const value = element("span");
-      if (name) {
-        const key = svg("svg", { viewBox: "0 0 20 10", "aria-hidden": "true" });
-        key.append(svg("path", { d: "M1 5H19", class: `line ${i === 0 ? "first" : "second"}` }));
-        value.append(key);
-      }
-      const text = element("span");
-      value.append(text);
-      values.append(value);
-      return text;
-    });
-    caption.append(values);
-    this.drawing = svg("svg", { role: "img" });
-    this.grid = svg("g");
-    this.paths = lines.map((_, i) => svg("path", { class: `line ${i === 0 ? "first" : "second"}` }));
-    this.drawing.append(this.grid, ...this.paths);
-    this.figure.append(caption, this.drawing);
+    this.values = lines.map(() => element("span"));
+    this.chart = new Chart(title, lines.map(([name], i) => {
+      const entry = element("span");
+      entry.append(...(name ? [lineKey(styleOf(i))] : []), this.values[i]);
+      return entry;
+    }));
   }
 
   draw(history, now) {
-    const { clientWidth: width, clientHeight: height } = this.drawing;
-    if (width === 0) return;
     const all = this.lines.map(([, merge]) => history.series(now, merge));
     const most = Math.max(0, ...all.flat().map(([, value]) => value ?? 0));
-    const top = roundUp(Math.max(most, 1));
-    const x = (second) => kLeft + ((second - now + kSeconds) / kSeconds) * (width - kLeft - 2);
-    const y = (value) => kTop + (1 - value / top) * (height - kTop - kBottom);
-    this.drawAxes(x, y, top, now, width, height);
-    all.forEach((points, i) => {
-      let path = "";
-      let isOn = false;
-      for (const [second, value] of points) {
-        if (value !== null) path += `${isOn ? "L" : "M"}${x(second).toFixed(1)} ${y(value).toFixed(1)}`;
-        if (value !== null && !isOn) path += "h0.01";  // a lone point shows, too
-        isOn = value !== null;
-      }
-      this.paths[i].setAttribute("d", path);
-    });
+    this.chart.draw(timeAxis(now, this.chart.drawing.clientWidth < 300), axisFromZero(most, this.show),
+                    all.map((points, i) => ({ style: styleOf(i), points })));
     this.tell(all, most);
-  }
-
-  drawAxes(x, y, top, now, width, height) {
-    const key = `${top} ${width} ${height}`;
-    if (this.axes === key) return;
-    this.axes = key;
-    const parts = [0, top / 2, top].flatMap((value) => {
-      const label = svg("text", { x: kLeft - 6, y: y(value) + 4, "text-anchor": "end" });
-      label.textContent = this.show(value);
-      return [svg("path", { class: "grid", d: `M${kLeft} ${y(value)}H${width}` }), label];
-    });
-    for (const minutes of [5, 4, 3, 2, 1, 0]) {
-      const at = x(now - 60 * minutes);
-      parts.push(svg("path", { class: "grid", d: `M${at} ${kTop}V${height - kBottom}` }));
-      if (minutes === 5 || (width < 300 && minutes % 2 === 1)) continue;
-      const anchor = minutes === 0 ? "end" : "middle";
-      const label = svg("text", { x: at, y: height - 3, "text-anchor": anchor });
-      label.textContent = minutes === 0 ? "now" : `−${minutes} min`;
-      parts.push(label);
-    }
-    this.grid.replaceChildren(...parts);
   }
 
   // The newest values beside the title, and all of it in words.
@@ -152,13 +94,12 @@ class Plot {
       setText(this.values[i], text);
       return text;
     });
-    const label = `${this.title} now: ${words.join(", ")}. Highest of the last five minutes: ${this.show(most)}.`;
-    if (this.drawing.getAttribute("aria-label") !== label) this.drawing.setAttribute("aria-label", label);
+    this.chart.describe(`${this.title} now: ${words.join(", ")}. Highest of the last five minutes: ${this.show(most)}.`);
   }
 }
 
 export function makePlots(place) {
   const plots = kPlots.map((kind) => new Plot(kind));
-  place.replaceChildren(...plots.map((plot) => plot.figure));
+  place.replaceChildren(...plots.map((plot) => plot.chart.figure));
   return { draw: (history, now) => plots.forEach((plot) => plot.draw(history, now)) };
 }

@@ -1,4 +1,4 @@
-# Writes OUTPUT, which has the contents of FILES (separated by commas) and FindPageFile (page_files.h).
+# Writes OUTPUT, which has the contents of FILES (separated by commas) and FUNCTION. See SextantEmbed.cmake.
 string(REPLACE "," ";" files "${FILES}")
 set(arrays "")
 set(rows "")
@@ -11,12 +11,12 @@ foreach(file IN LISTS files)
   string(APPEND rows "    {\"${name}\", kFile${number}, sizeof kFile${number}},\n")
   math(EXPR number "${number} + 1")
 endforeach()
-file(WRITE ${OUTPUT} "// Made by embed.cmake of the files in compute-node/console/page.
-#include \"compute-node/console/page_files.h\"
-
+string(REGEX MATCH "(.*)::(.*)" qualified ${FUNCTION})
+file(WRITE ${OUTPUT} "// Made by cmake/embed_files.cmake.
 #include <cstddef>
+#include <string_view>
 
-namespace sextant::frontend {
+namespace ${CMAKE_MATCH_1} {
 namespace {
 
 ${arrays}
@@ -30,12 +30,12 @@ ${rows}};
 
 }  // namespace
 
-PageFile FindPageFile(std::string_view name) {
+std::string_view ${CMAKE_MATCH_2}(std::string_view name) {
   for (const Embedded& file : kFiles) {
-    if (file.name == name) return {name, {reinterpret_cast<const char*>(file.bytes), file.size}};
+    if (file.name == name) return {reinterpret_cast<const char*>(file.bytes), file.size};
   }
-  return {name, {}};
+  return {};
 }
 
-}  // namespace sextant::frontend
+}  // namespace ${CMAKE_MATCH_1}
 ")

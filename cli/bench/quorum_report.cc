@@ -1,0 +1,203 @@
+// See quorum_report.h.
+#include "cli/bench/quorum_report.h"
+
+#include <algorithm>
+#include <cmath>
+#include <nlohmann/json.hpp>
+
+#include "absl/strings/str_format.h"
+#include "cli/bench/latency_chart.h"
+#include "common/base/text.h"
+#include "common/json/json_text.h"
+
+namespace sextant::cli {
+namespace {
+
+using QuorumDocument = nlohmann::ordered_json;
+
+constexpr char kQuorumFormat[] = "sextant-bench-report-1";
+constexpr double kNanosInMilli = 1e6, kMicrosInMilli = 1e3;
+
+double MillisAt(const Histogram& latency_ns, double fraction) {
+  return static_cast<double>(latency_ns.Percentile(fraction)) / kNanosInMilli;
+}
+
+// The distribution has pairs of 1 / (1 - p) and the latency at p, up to p99.99.
+QuorumDocument LatencyJson(const Histogram& latency, double units_in_milli = kNanosInMilli) {
+  constexpr int kPointsInDecade = 10, kDecades = 4;
+  const auto at = [&](double fraction) {
+    return static_cast<double>(latency.Percentile(fraction)) / units_in_milli;
+  };
+  QuorumDocument distribution = QuorumDocument::array();
+  for (int i = 1; i <= kDecades * kPointsInDecade; ++i) {
+    const double one_in = std::pow(10, static_cast<double>(i) / kPointsInDecade);
+    distribution.push_back({std::round(100 * one_in) / 100, at(1 - 1 / one_in)});
+  }
+  return {{"count", latency.count()},
+          {"p50_ms", at(0.5)},
+          {"p90_ms", at(0.9)},
+          {"p99_ms", at(0.99)},
+          {"p999_ms", at(0.999)},
+          {"p9999_ms", at(0.9999)},
+          {"max_ms", static_cast<double>(latency.max()) / units_in_milli},
+          {"distribution", std::move(distribution)}};
+}
+
+QuorumDocument StepJson(const BenchReport& step) {
+  return {{"rate", step.options.rate},     {"seconds", step.seconds},
+          {"per_second", PerSecond(step)}, {"is_behind", IsBehind(step)},
+          {"errors", step.errors},         {"latency", LatencyJson(step.latency_ns)}};
+}
+
+std::string ZoneOfMember(const v1::ComputeStatus& writer, const std::string& node) {
+  for (const v1::PgProgress& group : writer.pgs()) {
+    for (const v1::MemberProgress& member : group.members()) {
+      if (member.node() == node) return member.zone();
+    }
+  }
+  return "";
+}
+
+QuorumDocument SteadyJson(const QuorumRun& run) {
+  QuorumDocument steady = StepJson(run.steady);
+  steady["is_collecting"] = run.IsCollecting();
+  steady["acknowledgements"] = QuorumDocument::array();
+  for (const LatencyRow& row : AckTimesOf(run.steady)) {
+    steady["acknowledgements"].push_back({{"name", row.name},
+                                          {"zone", ZoneOfMember(run.steady.after, row.name)},
+                                          {"latency", LatencyJson(row.micros, kMicrosInMilli)}});
+  }
+  return steady;
+}
+
+void AddSeconds(const BenchReport& load, Instant began, QuorumDocument* timeline) {
+  for (const LoadSecond& second : load.timeline) {
+    timeline->push_back({{"seconds", absl::ToDoubleSeconds(second.end - began)},
+                         {"commits", second.commits},
+                         {"p50_ms", static_cast<double>(second.p50_ns) / kNanosInMilli},
+                         {"p99_ms", static_cast<double>(second.p99_ns) / kNanosInMilli}});
+  }
+}
+
+std::string LatencyLine(const std::string& name, const Histogram& latency_ns) {
+  return absl::StrFormat("%-26s %8.2f %8.2f %8.2f %8.2f\n", name, MillisAt(latency_ns, 0.5),
+                         MillisAt(latency_ns, 0.99), MillisAt(latency_ns, 0.9999),
+                         static_cast<double>(latency_ns.max()) / kNanosInMilli);
+}
+
+// Whether `value` has all that `model` has, with the same types. Null in `value` stands for a part
+// that was not measured. The model of a list has one element.
+bool HasShapeOf(const QuorumDocument& value, const QuorumDocument& model) {
+  if (model.is_number()) return value.is_number();
+  if (value.type() != model.type()) return false;
+  if (model.is_array()) {
+    return std::ranges::all_of(value, [&](const auto& each) { return HasShapeOf(each, model[0]); });
+  }
+  if (!model.is_object()) return true;
+  for (const auto& [key, part] : model.items()) {
+    if (!value.contains(key)) return false;
+    const bool is_unmeasured = (key == "floor" || key == "outage") && value[key].is_null();
+    if (!is_unmeasured && !HasShapeOf(value[key], part)) return false;
+  }
+  return true;
+}
+
+QuorumDocument ModelOfReport() {
+  QuorumRun run{.floor_ns = Histogram(), .steps = {{}}, .outage = BenchReport(), .marks = {{}}};
+  run.steady.timeline.emplace_back();
+  QuorumDocument model = QuorumJson(run, {.flags = {""}});
+  model["steady"]["acknowledgements"].push_back({{"name", ""}, {"latency", model["floor"]}});
+  return model;
+}
+
+}  // namespace
+
+std::string QuorumText(const QuorumRun& run) {
+  std::string text = absl::StrFormat("%-26s %8s %8s %8s %8s\n", "commits per second, in ms", "p50",
+                                     "p99", "p99.99", "max");
+  if (run.floor_ns.has_value()) text += LatencyLine("the disk's floor", *run.floor_ns);
+  const double highest = HighestRateOf(run.steps);
+  for (const BenchReport& step : run.steps) {
+    const bool is_first = &step == &run.steps.front();
+    if (!is_first && step.options.rate != highest) continue;
+    text += LatencyLine(
+        absl::StrFormat("%.0f, the %s step", step.options.rate, is_first ? "lowest" : "highest"),
+        step.latency_ns);
+  }
+  text +=
+      LatencyLine(absl::StrFormat("%.0f, held", run.steady.options.rate), run.steady.latency_ns);
+  if (run.outage.has_value()) {
+    text +=
+        LatencyLine(absl::StrFormat("%.0f, %s is killed", run.outage->options.rate, kOutageZone),
+                    run.outage->latency_ns);
+  }
+  text += Text(run.steady.errors + (run.outage ? run.outage->errors : 0), " commits failed\n");
+  return text + ChartOf(run.steady);
+}
+
+QuorumDocument QuorumJson(const QuorumRun& run, const RunSetting& setting) {
+  QuorumDocument steps = QuorumDocument::array(), timeline = QuorumDocument::array(), outage;
+  for (const BenchReport& step : run.steps) steps.push_back(StepJson(step));
+  AddSeconds(run.steady, run.began, &timeline);
+  if (run.outage.has_value()) {
+    outage = StepJson(*run.outage);
+    outage["zone"] = kOutageZone;
+    AddSeconds(*run.outage, run.began, &timeline);
+  }
+  const BenchOptions& load = run.steady.options;
+  return {{"format", kQuorumFormat},
+          {"started", setting.started},
+          {"version", setting.version},
+          {"command", setting.command},
+          {"machine",
+           {{"cpu", setting.cpu},
+            {"cores", setting.cores},
+            {"memory_bytes", setting.memory_bytes},
+            {"kernel", setting.kernel}}},
+          {"cluster", {{"is_temporary", setting.is_temporary}, {"flags", setting.flags}}},
+          {"load", {{"clients", load.clients}, {"value_bytes", load.value_bytes}}},
+          {"floor", run.floor_ns ? LatencyJson(*run.floor_ns) : QuorumDocument()},
+          {"highest_rate", HighestRateOf(run.steps)},
+          {"steps", std::move(steps)},
+          {"steady", SteadyJson(run)},
+          {"outage", std::move(outage)},
+          {"timeline", std::move(timeline)},
+          {"marks", report::ToJson(run.marks)}};
+}
+
+absl::StatusOr<QuorumDocument> ParseQuorumJson(std::string_view text) {
+  if (text.starts_with("\xFF\xFE") || text.starts_with("\xFE\xFF")) {
+    return absl::InvalidArgumentError("it is in UTF-16: save it as UTF-8");
+  }
+  QuorumDocument json = TryParseJson<QuorumDocument>(text);
+  if (!json.is_object() || !json.contains("format") || json["format"] != kQuorumFormat) {
+    return absl::InvalidArgumentError("it is not the report.json of `sextant bench report`");
+  }
+  if (HasShapeOf(json, ModelOfReport())) return json;
+  return absl::InvalidArgumentError("a part of this report is missing, or has the wrong type");
+}
+
+std::string PercentileDistribution(const Histogram& latency_ns) {
+  std::string text = absl::StrFormat("%12s %14s %10s %14s\n\n", "Value", "Percentile", "TotalCount",
+                                     "1/(1-Percentile)");
+  const auto total = static_cast<double>(latency_ns.count());
+  const double mean = latency_ns.Mean() / kNanosInMilli;
+  double variance = 0;
+  uint64_t below = 0;
+  for (const Histogram::Bucket& bucket : latency_ns.Buckets()) {
+    const double value =
+        static_cast<double>(std::min(bucket.upper_bound, latency_ns.max())) / kNanosInMilli;
+    below += bucket.count;
+    variance += (value - mean) * (value - mean) * static_cast<double>(bucket.count) / total;
+    const double fraction = static_cast<double>(below) / total;
+    text += absl::StrFormat("%12.3f %2.12f %10d", value, fraction, below);
+    text += fraction < 1 ? absl::StrFormat(" %14.2f\n", 1 / (1 - fraction)) : "\n";
+  }
+  return text + absl::StrFormat(
+                    "#[Mean    = %12.3f, StdDeviation   = %12.3f]\n"
+                    "#[Max     = %12.3f, Total count    = %12d]\n",
+                    mean, std::sqrt(variance),
+                    static_cast<double>(latency_ns.max()) / kNanosInMilli, latency_ns.count());
+}
+
+}  // namespace sextant::cli

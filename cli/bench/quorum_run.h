@@ -1,0 +1,55 @@
+// The measurements of `sextant bench report`: rising steps of load, one held step, and an outage.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "cli/bench/bench.h"
+#include "cli/report/marks.h"
+#include "common/base/histogram.h"
+
+namespace sextant::cli {
+
+inline constexpr char kOutageZone[] = "az2";
+
+struct QuorumPlan {
+  std::vector<std::string> endpoints;  // compute nodes
+  BenchOptions load;                   // its clients and value_bytes count
+  double step_seconds = 0;
+  double hold_seconds = 0;   // the last third is measured
+  double hold_rate = 0;      // 0: HoldRateOf chooses it
+  std::string floor_folder;  // on the cluster's disk; empty: there is none here
+  // Runs "kill" or "start" on kOutageZone. Empty: there is no outage.
+  std::function<absl::Status(const std::string& verb)> change_zone;
+};
+
+struct QuorumRun {
+  std::optional<Histogram> floor_ns;
+  std::vector<BenchReport> steps;  // in the order in which they ran
+  BenchReport steady;
+  std::optional<BenchReport> outage;
+  Instant began;  // the held step, from which the marks count
+  std::vector<report::Mark> marks;
+
+  // Whether the log was being collected when the measured part of the held step began.
+  bool IsCollecting() const;
+};
+
+// The errors are those of RunLogBench.
+absl::StatusOr<QuorumRun> RunQuorumBench(const QuorumPlan& plan, const BenchProgress& progress);
+
+// --- pure
+
+double PerSecond(const BenchReport& step);
+bool IsBehind(const BenchReport& step);
+// The highest rate with which the cluster kept up; 0: there is none.
+double HighestRateOf(const std::vector<BenchReport>& steps);
+// The rate doubles until the cluster is behind. One more step then halves the gap. Empty: the end.
+std::optional<double> NextRateOf(const std::vector<BenchReport>& steps);
+// The highest step that leaves the cluster time to collect its log.
+double HoldRateOf(const std::vector<BenchReport>& steps);
+
+}  // namespace sextant::cli

@@ -1,0 +1,106 @@
+// The steps of `sextant bench report`, its marks, and its files.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <nlohmann/json.hpp>
+
+#include "cli/bench/disk_floor.h"
+#include "cli/bench/quorum_report.h"
+
+namespace sextant::cli {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+
+std::vector<BenchReport> StepsOfClusterWith(double capacity) {
+  std::vector<BenchReport> steps;
+  while (const std::optional<double> rate = NextRateOf(steps)) {
+    steps.push_back({.options = {.rate = *rate},
+                     .seconds = 1,
+                     .commits = static_cast<uint64_t>(std::min(*rate, capacity))});
+  }
+  return steps;
+}
+
+std::vector<double> RatesOf(const std::vector<BenchReport>& steps) {
+  std::vector<double> rates;
+  for (const BenchReport& step : steps) rates.push_back(step.options.rate);
+  return rates;
+}
+
+TEST(QuorumSteps, RiseUntilTheClusterIsBehindAndHoldALowerOne) {
+  const std::vector<BenchReport> steps = StepsOfClusterWith(3300);
+  EXPECT_THAT(RatesOf(steps), ElementsAre(250, 500, 1000, 2000, 4000, 3000));
+  EXPECT_EQ(HighestRateOf(steps), 3000);
+  EXPECT_EQ(HoldRateOf(steps), 1000);
+  EXPECT_EQ(HighestRateOf(StepsOfClusterWith(2500)), 2000);
+}
+
+TEST(QuorumSteps, HoldAShareOfWhatAVerySlowClusterCommits) {
+  const std::vector<BenchReport> steps = StepsOfClusterWith(100);
+  EXPECT_THAT(RatesOf(steps), ElementsAre(250));
+  EXPECT_EQ(HighestRateOf(steps), 0);
+  EXPECT_EQ(HoldRateOf(steps), 40);
+}
+
+TEST(QuorumMarks, JoinObservationsOfOneCondition) {
+  using report::Mark;
+  report::MarkList list;
+  double at = 0;
+  for (const char* fault : {"", "a", "a", "b", "", "b"}) {
+    list.Observe(at, Mark::kFault, fault);
+    list.Observe(at++, Mark::kCollection, "");
+  }
+  std::vector<std::tuple<double, double, std::string>> marks;
+  for (const Mark& mark : list.marks()) marks.emplace_back(mark.from, mark.to, mark.what);
+  EXPECT_THAT(marks,
+              ElementsAre(std::tuple(1, 3, "a"), std::tuple(3, 4, "b"), std::tuple(5, 5, "b")));
+}
+
+TEST(QuorumMarks, OnlyCollectionBeforeTheMeasurementMakesASteadyState) {
+  QuorumRun run{.steady = {.options = {.warmup_seconds = 8}},
+                .marks = {{report::Mark::kFault, 1, 2}, {report::Mark::kCollection, 9, 10}}};
+  EXPECT_FALSE(run.IsCollecting());
+  run.marks.push_back({report::Mark::kCollection, 4, 5});
+  EXPECT_TRUE(run.IsCollecting());
+}
+
+TEST(QuorumFiles, HaveTheColumnsOfHdrHistogram) {
+  Histogram latency_ns;
+  latency_ns.Record((1 << 20) - 1, 3);
+  latency_ns.Record(5'000'000);
+  EXPECT_EQ(PercentileDistribution(latency_ns),
+            "       Value     Percentile TotalCount 1/(1-Percentile)\n\n"
+            "       1.049 0.750000000000          3           4.00\n"
+            "       5.000 1.000000000000          4\n"
+            "#[Mean    =        2.036, StdDeviation   =        1.711]\n"
+            "#[Max     =        5.000, Total count    =            4]\n");
+}
+
+TEST(QuorumFiles, AreReadAgainOrRefusedWithTheCause) {
+  const QuorumRun run{.steps = StepsOfClusterWith(300), .steady = {.seconds = 1}};
+  nlohmann::ordered_json json = QuorumJson(run, {});
+  EXPECT_EQ(ParseQuorumJson(json.dump()).value(), json);
+  EXPECT_EQ(ParseQuorumJson("\xEF\xBB\xBF" + json.dump(2) + "\r\n").value(), json);
+  const auto refusal = [](const std::string& text) {
+    return std::string(ParseQuorumJson(text).status().message());
+  };
+  EXPECT_THAT(refusal("\xFF\xFE{"), HasSubstr("UTF-16"));
+  for (const char* other : {"", "[]", "<!doctype html>", R"({"bench": "log"})"}) {
+    EXPECT_THAT(refusal(other), HasSubstr("not the report.json")) << other;
+  }
+  json["steps"][1]["latency"]["p99_ms"] = "fast";
+  EXPECT_THAT(refusal(json.dump()), HasSubstr("wrong type"));
+}
+
+TEST(DiskFloor, MeasuresOrNamesTheFolder) {
+  const auto floor = MeasureDiskFloor(::testing::TempDir(), 256, absl::ZeroDuration());
+  ASSERT_TRUE(floor.ok()) << floor.status();
+  EXPECT_EQ(floor->count(), 1);
+  EXPECT_THAT(MeasureDiskFloor("/nonexistent", 256, absl::Seconds(1)).status().ToString(),
+              HasSubstr("/nonexistent"));
+}
+
+}  // namespace
+}  // namespace sextant::cli

@@ -1,0 +1,31 @@
+// See marks.h.
+#include "cli/report/marks.h"
+
+#include <nlohmann/json.hpp>
+
+namespace sextant::report {
+
+nlohmann::ordered_json ToJson(const std::vector<Mark>& marks) {
+  nlohmann::ordered_json list = nlohmann::ordered_json::array();
+  for (const Mark& mark : marks) {
+    list.push_back({{"kind", mark.kind == Mark::kFault ? "fault" : "collection"},
+                    {"from", mark.from},
+                    {"to", mark.to},
+                    {"what", mark.what}});
+  }
+  return list;
+}
+
+void MarkList::Observe(double at, Mark::Kind kind, const std::string& what) {
+  if (const auto open = open_.find(kind); open != open_.end()) {
+    Mark& mark = marks_[open->second];
+    mark.to = at;
+    if (mark.what == what) return;
+    open_.erase(open);
+  }
+  if (what.empty()) return;
+  open_[kind] = marks_.size();
+  marks_.push_back({kind, at, at, what});
+}
+
+}  // namespace sextant::report
