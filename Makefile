@@ -3,40 +3,55 @@
 PRESET ?= dev
 JOBS ?= $(shell nproc)
 TEST_JOBS ?= 6
-TARGETS ?= all
+SHIPPED := sextant sextant-storage-node sextant-compute-node sextant-edge-node
+LIBRARIES := sextant_public_client sextant_sqlite
+TARGETS ?= $(SHIPPED)
 BUILD := $(if $(filter dev,$(PRESET)),build,build/$(PRESET))
+CONFIGURE_ALL = cmake --preset $(PRESET) -DSEXTANT_BUILD_TESTS=ON -DSEXTANT_BUILD_BENCH=ON
 
 # Debian's gRPC and Abseil are not instrumented (docs/design/testing.md, "Sanitizers").
 export ASAN_OPTIONS ?= detect_container_overflow=0
 export TSAN_OPTIONS ?= ignore_noninstrumented_modules=1
 
 .DEFAULT_GOAL := help
-.PHONY: help setup build demo test test-compat test-frameworks lint-new bench bench-core bench-full bench-memory bench-micro fuzz lint format docs image compose-test package package-test clean
+.PHONY: help setup build build-all demo test test-compat test-frameworks lint-new bench bench-core bench-full bench-memory bench-micro fuzz lint format docs image compose-test package package-test clean
 
 help: ## Shows this list
 	@sed -nE 's/^([a-z-]+):.*## (.*)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 22
 
-setup: ## Installs the Debian packages that are missing (needs root or sudo only if some are)
+setup: ## Installs the Debian packages for tests and linters too (needs root or sudo if one is missing)
 	@deploy/install-deps.sh
 
-build: setup ## Builds everything; binaries land in build/bin
-	@test -f $(BUILD)/build.ninja || cmake --preset $(PRESET)
+# Only tests and benchmarks need the packages of `make setup`, and a configuration that has them.
+build: ## Builds the four programs into build/bin; TARGETS=all adds the tests and benchmarks
+ifeq ($(filter-out $(SHIPPED) $(LIBRARIES),$(TARGETS)),)
+	@deploy/install-deps.sh --build
+	@test -f $(BUILD)/build.ninja || cmake --preset $(PRESET) -DSEXTANT_BUILD_TESTS=OFF -DSEXTANT_BUILD_BENCH=OFF
+else
+	@deploy/install-deps.sh
+	@test -f $(BUILD)/build.ninja && grep -q '^SEXTANT_BUILD_TESTS:BOOL=ON' $(BUILD)/CMakeCache.txt || $(CONFIGURE_ALL)
+endif
 	@ninja -C $(BUILD) -j $(JOBS) $(TARGETS)
+
+build-all:
+	@$(MAKE) --no-print-directory build TARGETS=all
 
 demo: ## Runs a cluster, real SQL, and the loss of an availability zone; cleans up after itself
 	@deploy/demo.sh
 
-test: build ## Runs every test (unit, integration, lint)
+test: build-all ## Runs the unit, simulation, integration and fault tests, and says what it left out
 	@TEST_SEXTANT_FORBID_WAITS=1 ctest --test-dir $(BUILD) -j $(TEST_JOBS) --output-on-failure
+	@python3 tests/lint/skips.py --list $(BUILD)/Testing/Temporary/LastTest.log
+	@echo "These have their own commands: make test-compat, test-frameworks, compose-test, package-test and lint-new."
 
 test-compat: ## Tests against real outside programs (tests/compat), which it installs
 	@deploy/install-deps.sh --compat
-	@$(MAKE) --no-print-directory build TARGETS="sextant sextant-storage-node sextant-compute-node sextant-edge-node"
+	@$(MAKE) --no-print-directory build
 	@tests/compat/run_all.py $(BUILD)/bin
 
 test-frameworks: ## Runs the first hour with all frameworks and applications, also through an edge and across a failover
 	@deploy/install-deps.sh --frameworks
-	@$(MAKE) --no-print-directory build TARGETS="sextant sextant-storage-node sextant-compute-node sextant-edge-node"
+	@$(MAKE) --no-print-directory build
 	@FRAMEWORKS=all SEXTANT_BIN_DIR=$(BUILD)/bin tests/compat/frameworks_test.py
 
 BENCH_TARGETS := sextant sextant-storage-node sextant-compute-node sextant-bench-floor sextant-bench-cluster sextant-bench-sql
@@ -49,13 +64,13 @@ bench: ## Measures speed: one short round (3 minutes); PRESET=release, ONLY=appe
 
 bench-core: ## Commits, uncached reads and the steady state, beside PostgreSQL (25 minutes); writes bench/results. ONLY=steady
 	@deploy/install-deps.sh --peers
-	@cmake --preset $(PRESET) >/dev/null
+	@$(CONFIGURE_ALL) >/dev/null
 	@$(MAKE) --no-print-directory build TARGETS="$(BENCH_TARGETS) sextant-bench-load"
 	@bench/suite/run.py --core $(BENCH_OPTIONS)
 
 bench-full: ## Everything, beside PostgreSQL, MariaDB and etcd (installs them; 62 minutes); writes bench/results. ROUNDS=3
 	@deploy/install-deps.sh --peers
-	@cmake --preset $(PRESET) >/dev/null
+	@$(CONFIGURE_ALL) >/dev/null
 	@$(MAKE) --no-print-directory build TARGETS="$(BENCH_TARGETS) sextant-bench-load sextant-bench-relay"
 	@bench/suite/run.py $(BENCH_OPTIONS)
 
@@ -63,7 +78,7 @@ bench-memory: ## Watches memory under a steady load for MINUTES=60; writes bench
 	@$(MAKE) --no-print-directory build TARGETS="$(BENCH_TARGETS)"
 	@bench/suite/memory.py --build $(BUILD) --minutes $(or $(MINUTES),60)
 
-bench-micro: build ## Runs the micro benchmarks
+bench-micro: build-all ## Runs the micro benchmarks
 	@for b in $(filter-out %-floor %-relay,$(wildcard $(BUILD)/bench-bin/*)); do echo "== $$b"; "$$b" --benchmark_min_time=0.2 || exit 1; done
 
 fuzz: ## Fuzzes TARGET=record|batch|page_delta|... for SECONDS=60 (docs/design/testing.md)
@@ -73,11 +88,10 @@ lint: setup ## Checks the repository's rules and the format
 	@python3 tests/lint/check.py
 	@deploy/format.sh --check
 
-lint-new: build ## Runs clang-tidy, shellcheck, flake8 and mypy on files that release 0.1.0 did not have
+lint-new: build-all ## Runs clang-tidy, shellcheck, flake8 and mypy on files that release 0.1.0 did not have
 	@python3 tests/lint/new_code.py $(BUILD)
 
-docs: ## Generates the reference of commands and flags from --help
-	@$(MAKE) --no-print-directory build TARGETS="sextant sextant-storage-node sextant-compute-node sextant-edge-node"
+docs: setup build ## Generates the reference of commands and flags from --help
 	@python3 tests/docs/reference.py $(BUILD)/bin
 
 format: setup ## Formats every source file
@@ -86,11 +100,11 @@ format: setup ## Formats every source file
 image: build ## Makes the Docker image sextant:local from the binaries in build/bin
 	@deploy/docker/build-image.sh
 
-compose-test: image ## Brings deploy/docker-compose.yml up, uses it, stops a zone, takes it down
+compose-test: setup image ## Brings deploy/docker-compose.yml up, uses it, stops a zone, takes it down
 	@deploy/compose-test.sh
 
 package: ## Makes Debian packages of the servers, the command and the client libraries, in build/package
-	@$(MAKE) --no-print-directory build TARGETS="sextant sextant-storage-node sextant-compute-node sextant-edge-node sextant_public_client sextant_sqlite"
+	@$(MAKE) --no-print-directory build TARGETS="$(SHIPPED) $(LIBRARIES)"
 	@rm -rf $(BUILD)/package
 	@cpack --config $(BUILD)/CPackConfig.cmake -B $(BUILD)/package >$(BUILD)/package.log || { cat $(BUILD)/package.log; exit 1; }
 	@ls -sh $(BUILD)/package/*.deb

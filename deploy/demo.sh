@@ -4,7 +4,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-make --no-print-directory build TARGETS="sextant sextant-storage-node sextant-compute-node"
+make --no-print-directory build
 PATH="$PWD/build/bin:$PATH"
 export LC_ALL=C.UTF-8 # a bare container has no locale, and the drawing would fall back to ASCII
 

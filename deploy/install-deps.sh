@@ -2,6 +2,7 @@
 # Installs what building, testing and checking Sextant needs, from the packages of Debian 12 or 13.
 #
 #   deploy/install-deps.sh             everything
+#   deploy/install-deps.sh --build     only what compiling the programs needs
 #   deploy/install-deps.sh --runtime   only the libraries that the finished binaries load
 #   deploy/install-deps.sh --peers     what `make bench-full` compares with on top of everything; no service is started
 #   deploy/install-deps.sh --compat    what `make test-compat` runs on top of everything; no service is started
@@ -62,6 +63,7 @@ runtime=(
 packages=("${compiler[@]}" "${libraries[@]}" "${testing[@]}")
 case "${1:-}" in
   "") ;;
+  --build) packages=("${compiler[@]}" "${libraries[@]}") ;;
   --runtime) packages=("${runtime[@]}") ;;
   --fuzz) packages+=("${fuzzing[@]}") ;;
   --peers) packages+=("${peers[@]}") ;;
@@ -69,7 +71,7 @@ case "${1:-}" in
   --frameworks) packages+=("${compat[@]}" "${frameworks[@]}") ;;
   --ci) packages+=("${compat[@]}" "${optional[@]}") ;;
   --list) printf '%s\n' "${packages[@]}"; exit 0 ;;
-  *) echo "usage: $0 [--runtime | --fuzz | --peers | --compat | --frameworks | --ci | --list]" >&2; exit 2 ;;
+  *) echo "usage: $0 [--build | --runtime | --fuzz | --peers | --compat | --frameworks | --ci | --list]" >&2; exit 2 ;;
 esac
 
 fail() { echo "install-deps: $*" >&2; exit 1; }

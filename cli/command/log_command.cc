@@ -185,7 +185,7 @@ args::Option* AddLogName(args::Command* verb, const char* option, const char* ki
   const auto check = [kind](const std::string& text) {
     return Text(raw::CheckName(kind, text).message());
   };
-  return verb->add_option(option, *name, help)->type_name("NAME")->check(check);
+  return verb->add_option(option, *name, help)->type_name("NAME")->check(args::CheckBy(check));
 }
 
 // CLI11 would take -1 for a large number, and 010 for 8.

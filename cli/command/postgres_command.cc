@@ -224,8 +224,9 @@ void AddPostgresRestoreFlags(args::Command* verb, PostgresFlags* flags) {
                    "Restores the state at a time (2026-11-22T13:45:00Z), or at a time before now "
                    "(-30s). The default is the end of the WAL.")
       ->type_name("TIME")
-      ->check(
-          [](const std::string& text) { return Text(ParsePostgresTime(text).status().message()); });
+      ->check(args::CheckBy([](const std::string& text) {
+        return Text(ParsePostgresTime(text).status().message());
+      }));
   args::Option* const copy =
       verb->add_flag("--copy", flags->restore.is_copy, "Makes a test copy, and fences nobody.");
   verb->add_flag("--unprotected", flags->restore.is_unprotected,

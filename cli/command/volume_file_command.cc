@@ -166,8 +166,8 @@ void AddVolumeFileVerbs(args::Command* noun, Cli* cli) {
       ->add_flag("--from-storage", flags->from_storage,
                  "Reads the storage nodes directly; three copies are enough. This is the default "
                  "if no compute node serves.")
-      ->excludes("--as-of");
-  AddLossFlags(to_file, &flags->loss)->excludes("--as-of");
+      ->excludes(to_file->get_option("--as-of"));
+  AddLossFlags(to_file, &flags->loss)->excludes(to_file->get_option("--as-of"));
   to_file->footer("docs/guides/backup.md tells how to get deleted rows back with it.");
 
   args::Command* const from_file =

@@ -5,6 +5,7 @@
 #include <iostream>
 #include <map>
 #include <sstream>
+#include <set>
 #include <utility>
 
 namespace sextant::args {
@@ -275,11 +276,13 @@ template Option* Command::add_option(Name, uint32_t&, Name);
 template Option* Command::add_option(Name, uint64_t&, Name);
 template Option* Command::add_option(Name, std::string&, Name);
 template Option* Command::add_option(Name, Words&, Name);
+template Option* Command::add_option(Name, std::set<std::string>&, Name);
 template Option* Command::add_option(Name, std::optional<uint32_t>&, Name);
 template Option* Command::add_option(Name, std::optional<uint64_t>&, Name);
 template Option* Command::add_option(Name, std::optional<std::string>&, Name);
 template Option* Command::add_option_function(Name, const std::function<void(Name)>&, Name);
 template Option* Command::add_option_function(Name, const std::function<void(const Words&)>&, Name);
+template Check Range(double, double);
 template Check Range(int, int);
 template Check Range(uint32_t, uint32_t);
 template Check Range(uint64_t, uint64_t);

@@ -23,12 +23,11 @@ CMD ["sextant", "--help"]
 
 FROM debian:${DEBIAN}-slim AS compiled
 COPY deploy/install-deps.sh /src/deploy/install-deps.sh
-RUN /src/deploy/install-deps.sh
+RUN /src/deploy/install-deps.sh --build
 COPY . /src
 WORKDIR /src
-RUN cmake --preset release -DSEXTANT_BUILD_TESTS=OFF -DSEXTANT_BUILD_BENCH=OFF \
- && cmake --build build/release --target sextant sextant-storage-node sextant-compute-node sextant-edge-node \
- && strip build/release/bin/*
+# The same command as in CI, and therefore the compiler and the flags that are tested.
+RUN CCACHE_DISABLE=1 make build && strip build/bin/*
 
 FROM runtime
-COPY --from=compiled /src/build/release/bin/ /usr/local/bin/
+COPY --from=compiled /src/build/bin/ /usr/local/bin/

@@ -101,7 +101,7 @@ set_tests_properties(exits PROPERTIES TIMEOUT 600 LABELS integration)
 
 # A table larger than the page cache, by page channels and by gRPC.
 add_test(NAME page_channels
-         COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/page_channels_test.py ${SEXTANT_TEST_PROGRAMS})
+         COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/page_channels_test.py ${SEXTANT_TEST_PROGRAMS} -v)
 set_tests_properties(page_channels PROPERTIES TIMEOUT 600 LABELS integration)
 
 # Servers with a hung disk or a stopped thread.
@@ -111,7 +111,7 @@ set_tests_properties(watchdog PROPERTIES TIMEOUT 600 LABELS integration)
 
 # Several databases on the same storage nodes.
 add_test(NAME databases
-         COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/databases_test.py ${SEXTANT_TEST_PROGRAMS})
+         COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/databases_test.py ${SEXTANT_TEST_PROGRAMS} -v)
 set_tests_properties(databases PROPERTIES TIMEOUT 600 LABELS integration)
 
 # Splits, backups and restores of a sharded database.

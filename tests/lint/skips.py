@@ -3,6 +3,7 @@
 
 `skips.py LOG...` reads CTest's build/Testing/Temporary/LastTest.log, or the output of tests/compat/run_all.py. It finds
 the skips of GoogleTest and of unittest. A script reports one with a line "NAME: skipped, REASON".
+With `--list` before the logs, it only names what was skipped.
 """
 
 import re
@@ -18,8 +19,13 @@ EXPECTED = {
     ("frameworks_test.py", "runs in `make test-frameworks`"),
 }
 
+# The programs and data of earlier releases are not in the repository, so a lone clone leaves their tests out.
+RELEASES = Path(__file__).resolve().parents[3] / "shared" / "releases"
+NEEDS_RELEASE = re.compile(r"\breleases?\b")
+
 HEADING = re.compile(r"^(?:\d+/\d+ Test: (.+)|--- (\S+_test\.py): \d+ s)$", re.MULTILINE)
 GOOGLETEST = re.compile(r"^\[  SKIPPED \] (\S+\.[^\s,]+)|YOU HAVE (\d+ DISABLED TESTS?)", re.MULTILINE)
+GOOGLETEST_REASON = re.compile(r"^\S+: Skipped\n([^[\n].*)\n(?:.*\n)*?\[  SKIPPED \] (\S+\.[^\s,]+)", re.MULTILINE)
 SCRIPT = re.compile(r"^[\w-]+: skipped, (.*)$", re.MULTILINE)
 UNITTEST = re.compile(r"(?:^|\.\.\. )skipped (['\"])(.*)\1$", re.MULTILINE)
 UNITTEST_SUMMARY = re.compile(r"^(?:OK|FAILED) \(.*\bskipped=(\d+)", re.MULTILINE)
@@ -34,26 +40,35 @@ def outputs(log: str) -> Iterator[tuple[str, str]]:
 
 
 def skips(output: str) -> set[str]:
-    """The reasons. GoogleTest's skips go by the names of their cases."""
+    """The reasons. A skip of GoogleTest that gives none goes by the name of its case."""
     reasons = [reason for _, reason in UNITTEST.findall(output)]
     if sum(map(int, UNITTEST_SUMMARY.findall(output))) > len(reasons):
         reasons.append("a case whose reason unittest prints only with -v")
-    return {*reasons, *SCRIPT.findall(output), *(case or disabled for case, disabled in GOOGLETEST.findall(output))}
+    of_case = {case: reason for reason, case in GOOGLETEST_REASON.findall(output)}
+    reasons += [of_case.get(case, case) or disabled for case, disabled in GOOGLETEST.findall(output)]
+    return {*reasons, *SCRIPT.findall(output)}
 
 
-def findings(log: str) -> list[str]:
-    tests = list(outputs(log))
-    if not tests:
+def skipped_tests(log: str) -> list[tuple[str, str]]:
+    return [(test, reason) for test, output in outputs(log) for reason in sorted(skips(output))]
+
+
+def findings(log: str, has_releases: bool = True) -> list[str]:
+    if not any(outputs(log)):
         return ["the log shows no test"]
-    return [f"{test} has skipped: {reason}" for test, output in tests for reason in sorted(skips(output))
-            if (test, reason) not in EXPECTED]
+    return [f"{test} has skipped: {reason}" for test, reason in skipped_tests(log)
+            if (test, reason) not in EXPECTED and (has_releases or not NEEDS_RELEASE.search(reason))]
 
 
-def main(paths: list[str]) -> int:
-    if not paths:
+def main(arguments: list[str]) -> int:
+    logs = {path: Path(path).read_text(encoding="utf-8", errors="replace") for path in arguments if path != "--list"}
+    if not logs:
         sys.exit(__doc__)
-    found = [f"{path}: {finding}" for path in paths
-             for finding in findings(Path(path).read_text(encoding="utf-8", errors="replace"))]
+    for test, reason in (skipped for log in logs.values() for skipped in skipped_tests(log)):
+        print(f"left out, in whole or in part: {test} ({reason})")
+    if "--list" in arguments:
+        return 0
+    found = [f"{path}: {finding}" for path, log in logs.items() for finding in findings(log, RELEASES.exists())]
     print(*found, f"skips: {len(found)} unexpected", sep="\n")
     if found:
         print("The logs give the reasons. `deploy/install-deps.sh --ci` installs what the tests need.")

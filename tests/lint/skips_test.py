@@ -26,14 +26,14 @@ no browser
 EXPECTED_REASON = dict(skips.EXPECTED)["deploy_kubernetes"]
 
 
-def findings_of(name: str, program: str) -> list[str]:
+def findings_of(name: str, program: str, has_releases: bool = True) -> list[str]:
     """Runs the Python program as a passing test, between two others."""
     with tempfile.TemporaryDirectory() as folder:
         Path(folder, "program.py").write_text(program)
         Path(folder, "CTestTestfile.cmake").write_text(
             f"add_test(before true)\nadd_test([[{name}]] {sys.executable} program.py)\nadd_test(after true)\n")
         subprocess.run(["ctest", "--test-dir", folder], capture_output=True, check=True)
-        return skips.findings(Path(folder, "Testing/Temporary/LastTest.log").read_text())
+        return skips.findings(Path(folder, "Testing/Temporary/LastTest.log").read_text(), has_releases)
 
 
 class SkipsTest(unittest.TestCase):
@@ -42,9 +42,17 @@ class SkipsTest(unittest.TestCase):
 
     def test_googletest_after_much_output(self) -> None:
         self.assertEqual(findings_of("all:Suite.Case", f"print('line\\n' * 200000 + {GOOGLETEST!r})"),
-                         ["all:Suite.Case has skipped: Suite.Case"])
+                         ["all:Suite.Case has skipped: no browser"])
+        without_reason = GOOGLETEST.replace("no browser\n", "")
+        self.assertEqual(findings_of("all", f"print({without_reason!r})"), ["all has skipped: Suite.Case"])
         self.assertEqual(findings_of("all", "print('  YOU HAVE 1 DISABLED TEST')"),
                          ["all has skipped: 1 DISABLED TEST"])
+
+    def test_only_a_clone_without_the_releases_may_leave_their_tests_out(self) -> None:
+        of_release = f"print({GOOGLETEST.replace('no browser', 'no release at here')!r})"
+        self.assertEqual(findings_of("old", of_release, has_releases=False), [])
+        self.assertEqual(findings_of("old", of_release), ["old has skipped: no release at here"])
+        self.assertEqual(len(findings_of("browser", f"print({GOOGLETEST!r})", has_releases=False)), 1)
 
     def test_a_script(self) -> None:
         self.assertEqual(findings_of("format", "print('format: skipped, no tool')"), ["format has skipped: no tool"])
