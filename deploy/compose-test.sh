@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Brings deploy/docker-compose.yml up as a project of its own, and uses it as the manual says: zones fail under load, a
-# mariadb shell outlives the writer, the archive is restored, a zone grows, and the database is split. Then it empties
+# Brings deploy/docker-compose.yml up as a project of its own, and uses it as the README and the manual say: zones fail under load,
+# a mariadb shell outlives the writer, the archive is restored, a zone grows, and the database is split. Then it empties
 # the volumes, adopts those of release 0.3.0, upgrades release 0.4.0, and runs binlog mode. Needs the image sextant:local
 # (make image). Non-zero on any surprise.
 set -euo pipefail
@@ -115,6 +115,31 @@ by_grpc() { # address, query; as a program on this host
   docker run --rm --network host -v "$authority:/ca.pem:ro" -e SEXTANT_LOGIN="$login" "$image" \
     sextant sql --endpoints "$1" --tls-ca /ca.pem --mode csv -e "$2"
 }
+
+# The image is at hand, Compose may be of version 1, and there is no terminal.
+follow_readme() (
+  docker() {
+    case "$1 ${2:-}" in
+      "compose build") ;;
+      "compose exec") command "${compose[@]}" exec -T "${@:3}" ;;
+      "compose "*) command "${compose[@]}" "${@:2}" ;;
+      *) command docker "$@" ;;
+    esac
+  }
+  mkdir "$scratch/readme" && ln -s "$PWD" "$scratch/readme/deploy"
+  commands=$(sed -n '/^\$ export COMPOSE_FILE/,/^```$/s/^\$ //p' ../README.md)
+  cd "$scratch/readme"
+  eval "$commands"
+)
+
+say "the commands of the README"
+follow_readme 2>&1 | tee "$scratch/readme.log" | tail -n 8
+for line in "six copies" "0 commits failed" "az: kill az2" "verdict: everything is explained.*"; do
+  grep -qx "$line" "$scratch/readme.log" || fail "the README's commands did not print '$line'"
+done
+grep -q '"name": *"4 of 6"' "$scratch/readme/sextant-report-1/report.html" || fail "the benchmark's page is not on the host"
+grep -q "az2-a is down" "$scratch/readme/sextant-report-2/report.html" || fail "the fault test's page does not show the outage"
+take_down
 
 say "up (${compose[*]})"
 up

@@ -7,6 +7,8 @@
 #   docker compose exec edge sextant sql
 #   docker compose exec edge sextant node list
 #   docker compose up -d --scale az1=3       adds two machines to a zone
+#   deploy/report.sh bench --short           measures quorum writes
+#   deploy/report.sh kill az2                kills a zone under a checked load
 #   deploy/az.sh stop az2                    also start, kill, pause, unpause, cut and heal
 #
 # Everything uses TLS. In a container, `sextant` has the machine's certificate, which may do everything. Programs log in

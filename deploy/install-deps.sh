@@ -36,7 +36,7 @@ libraries=(
   prometheus-cpp-dev libcurl4-openssl-dev libcivetweb-dev libcpp-httplib-dev libjemalloc-dev "$boost" libsystemd-dev
   libmariadb-dev libxxhash-dev libpq-dev
 )
-testing=(libgtest-dev libgmock-dev libboost-context-dev libbenchmark-dev sqlite3 python3 python3-yaml clang-format clang-tidy shellcheck flake8 mypy gnuplot-nox e2fsprogs zstd curl openssl
+testing=(libgtest-dev libgmock-dev libboost-context-dev libbenchmark-dev sqlite3 python3 python3-yaml clang-format clang-tidy shellcheck flake8 mypy e2fsprogs zstd curl openssl
   etcd-server # edge-node/routes
   python3-grpcio python3-protobuf # client/python
   python3-pymysql mariadb-client-core sysbench) # what examples/ need; Go and npm are left out, for their size

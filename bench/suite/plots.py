@@ -1,4 +1,4 @@
-"""The plots of a full run, as SVG, by gnuplot (gnuplot-nox, as tests/fault's)."""
+"""The plots of a full run, as SVG, by gnuplot (gnuplot-nox)."""
 
 import subprocess
 

@@ -12,36 +12,42 @@ sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "tests" / "com
 import support  # noqa: E402
 
 
-class FailoverTest(unittest.TestCase):
-    @classmethod
-    def setUpClass(cls):
-        cls.cluster = support.Sandbox(cls.addClassCleanup).cluster("--readers", 1)
-        cls.cluster.sextant("database", "create", "events", "--engine", "raw")
+def has_answers(line):
+    return line.startswith("measuring") and ": 0 " not in line
 
-    def check_ends_with_results(self, bench, database, *failover):
+
+class FailoverTest(unittest.TestCase):
+    def setUp(self):
+        self.cluster = support.Sandbox(self.addCleanup).cluster("--readers", 1)
+
+    def start(self, bench, database, seconds):
         process = subprocess.Popen(
             [support.BIN / "sextant", "bench", bench, "--dir", self.cluster.folder, "--database", database,
-             "--seconds", "200", "--warmup", "0", "--rate", "100", "--clients", "2", "--output", "json"],
+             "--seconds", str(seconds), "--warmup", "0", "--rate", "100", "--clients", "2", "--output", "json"],
             env=support.environment(None), stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
         self.addCleanup(process.kill)
-        next(line for line in process.stderr if line.startswith("measuring") and ": 0 " not in line)
+        return process
+
+    def check_goes_on(self, processes, database, *failover):
+        for process in processes:
+            next(filter(has_answers, process.stderr))
         self.cluster.sextant(*failover, "--database", database)
-        output, errors = process.communicate(timeout=support.DEADLINE_SECONDS)
-        self.assertNotEqual(process.returncode, 0)
-        self.assertIn("the run ended early", errors)
-        report = json.loads(output)
-        self.assertGreater(report["commits"], 0)
-        self.assertIn(report["ended_early"], errors)
-        self.assertIsNone(report["server"])
+        for process in processes:
+            output, errors = process.communicate(timeout=support.DEADLINE_SECONDS)
+            self.assertEqual(process.returncode, 0, errors)
+            report = json.loads(output)
+            self.assertNotIn("ended_early", report)
+            self.assertIsNone(report["server"], "the counters of two writers cannot be subtracted")
+            progress = [line for line in errors.splitlines() if line.startswith("measuring")]
+            self.assertTrue(any(map(has_answers, progress[-3:])), errors)
 
-    def test_log(self):
-        self.check_ends_with_results("log", "main", "promote")
+    def test_log_and_sql_follow_a_promotion(self):
+        self.check_goes_on([self.start("log", "main", 25), self.start("sql", "main", 25)], "main", "promote")
+        self.assertEqual(self.cluster.sql("SELECT count(*) FROM sqlite_schema WHERE name = 'sextant_bench'"), "0")
 
-    def test_records(self):
-        self.check_ends_with_results("records", "events", "cluster", "kill", "writer")
-
-    def test_sql(self):
-        self.check_ends_with_results("sql", "main", "promote")
+    def test_records_outlive_a_killed_writer(self):
+        self.cluster.sextant("database", "create", "events", "--engine", "raw")
+        self.check_goes_on([self.start("records", "events", 25)], "events", "cluster", "kill", "writer")
 
 
 if __name__ == "__main__":

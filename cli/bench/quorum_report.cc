@@ -113,24 +113,19 @@ QuorumDocument ModelOfReport() {
 }  // namespace
 
 std::string QuorumText(const QuorumRun& run) {
-  std::string text = absl::StrFormat("%-26s %8s %8s %8s %8s\n", "commits per second, in ms", "p50",
+  std::string text = absl::StrFormat("%-26s %8s %8s %8s %8s\n", "latency in ms", "p50",
                                      "p99", "p99.99", "max");
   if (run.floor_ns.has_value()) text += LatencyLine("the disk's floor", *run.floor_ns);
-  const double highest = HighestRateOf(run.steps);
-  for (const BenchReport& step : run.steps) {
-    const bool is_first = &step == &run.steps.front();
-    if (!is_first && step.options.rate != highest) continue;
-    text += LatencyLine(
-        absl::StrFormat("%.0f, the %s step", step.options.rate, is_first ? "lowest" : "highest"),
-        step.latency_ns);
-  }
-  text +=
-      LatencyLine(absl::StrFormat("%.0f, held", run.steady.options.rate), run.steady.latency_ns);
-  if (run.outage.has_value()) {
-    text +=
-        LatencyLine(absl::StrFormat("%.0f, %s is killed", run.outage->options.rate, kOutageZone),
-                    run.outage->latency_ns);
-  }
+  const auto add = [&text](const BenchReport& load, const std::string& what) {
+    text += LatencyLine(absl::StrFormat("%.0f/s, %s", load.options.rate, what), load.latency_ns);
+  };
+  const auto kept_rate = [](const BenchReport& step) {
+    return IsBehind(step) ? 0 : step.options.rate;
+  };
+  add(run.steps.front(), "the lowest step");
+  add(*std::ranges::max_element(run.steps, {}, kept_rate), "the highest step");
+  add(run.steady, "held");
+  if (run.outage.has_value()) add(*run.outage, Text(kOutageZone, " is killed"));
   text += Text(run.steady.errors + (run.outage ? run.outage->errors : 0), " commits failed\n");
   return text + ChartOf(run.steady);
 }

@@ -22,7 +22,7 @@ constexpr double kKeptShare = 0.95;  // of the offered rate
 constexpr double kHeldShare = 0.4;   // of the highest rate
 constexpr double kStepWarmUp = 0.2;  // of a step's time
 // The zone is up, down, and up again for so many steps each.
-constexpr double kStepsBefore = 1, kStepsDown = 2, kStepsAfter = 2;
+constexpr double kStepsBefore = 1, kStepsDown = 2, kStepsAfter = 4;
 
 class QuorumBench {
  public:

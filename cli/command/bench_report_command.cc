@@ -31,8 +31,8 @@
 namespace sextant::cli {
 namespace {
 
-constexpr double kFullStepSeconds = 4,
-                 kFullHoldSeconds = 180;  // three times the default --retain-s
+// The full hold is three times the default --retain-s.
+constexpr double kFullStepSeconds = 4, kFullHoldSeconds = 180;
 constexpr double kShortStepSeconds = 1, kShortHoldSeconds = 12;
 constexpr uint64_t kLargestReportBytes = 64 << 20;
 
@@ -186,10 +186,9 @@ absl::Status CompleteFlags(ReportFlags* flags) {
     RETURN_IF_ERROR(ParseZoneLatencies(flags->zone_latencies, "").status());
   }
   QuorumPlan& plan = flags->plan;
-  if (plan.step_seconds == 0)
-    plan.step_seconds = flags->is_short ? kShortStepSeconds : kFullStepSeconds;
-  if (plan.hold_seconds == 0)
-    plan.hold_seconds = flags->is_short ? kShortHoldSeconds : kFullHoldSeconds;
+  const bool is_short = flags->is_short;
+  if (plan.step_seconds == 0) plan.step_seconds = is_short ? kShortStepSeconds : kFullStepSeconds;
+  if (plan.hold_seconds == 0) plan.hold_seconds = is_short ? kShortHoldSeconds : kFullHoldSeconds;
   std::error_code error;
   for (int number = 1; flags->to.empty(); ++number) {
     const std::string name = Text("sextant-report-", number);

@@ -2,7 +2,7 @@
 """Runs the `console` blocks of the tutorial and the README in an empty folder: `tutorial_test.py BIN`.
 
 Every command must succeed. If a page shows output below a command, the command must print exactly that. A line `...`
-stands for any lines.
+stands for any lines. In the README, figures and charts may differ, and deploy/compose-test.sh runs the block for Docker.
 """
 
 import os
@@ -22,7 +22,7 @@ def steps_of(page):
     """[(command, the lines shown below it)]."""
     steps = []
     for block in re.findall(r"^```console\n(.*?)^```", page.read_text(encoding="utf-8"), re.MULTILINE | re.DOTALL):
-        for line in block.splitlines():
+        for line in [] if "docker compose" in block else block.splitlines():
             if line.startswith("$ "):
                 steps.append((line[2:], []))
             else:
@@ -34,8 +34,14 @@ def pattern_of(lines):
     return "".join(r"(.*\n)*" if line == "..." else re.escape(line) + r"\n" for line in lines)
 
 
+def without_figures(line):
+    words = re.sub(r"\d+", "0", re.sub(r"(?<![\w.-])[\d.]+|[▁-█]", " ", line))
+    return " ".join(words.split())
+
+
 class PageTest(unittest.TestCase):
-    def follow(self, page):
+    def follow(self, page, compared=str):
+        """`compared` gives the part of a line that must be equal."""
         steps = steps_of(page)
         self.assertGreater(len(steps), 3)
         environment = {name: value for name, value in os.environ.items() if not name.startswith("SEXTANT_")}
@@ -53,13 +59,14 @@ class PageTest(unittest.TestCase):
             self.fail(f"`{steps[len(outputs) - 1][0]}` exited with {run.returncode}:\n{outputs[-1]}{run.stderr}")
         for (command, shown), output in zip(steps, outputs):
             if shown:
-                self.assertRegex(output, rf"\A{pattern_of(shown)}\Z", command)
+                pattern = pattern_of(line if line == "..." else compared(line) for line in shown)
+                self.assertRegex("".join(compared(line) + "\n" for line in output.splitlines()), rf"\A{pattern}\Z", command)
 
     def test_tutorial(self):
         self.follow(ROOT / "docs" / "start.md")
 
     def test_readme(self):
-        self.follow(ROOT / "README.md")
+        self.follow(ROOT / "README.md", without_figures)
 
 
 if __name__ == "__main__":

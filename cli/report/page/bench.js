@@ -12,6 +12,7 @@ const ofRuns = (linesOf) => data.flatMap((each, isEarlier) => linesOf(each).map(
   (isEarlier ? { ...line, name: `${line.name}, earlier`, style: `${line.style} earlier` } : line)));
 const rowsOfRuns = (rowsOf) => data.flatMap((each, isEarlier) => rowsOf(each).map(([name, ...cells]) =>
   [isEarlier ? `${name}, earlier` : name, ...cells]));
+const byRate = (steps) => [...steps].sort((a, b) => a.rate - b.rate);
 const curve = (name, style, { distribution }) => ({ name, style, points: distribution });
 const latencyCells = (latency) => [...kPercentiles.map(([, key]) => latency[key]), latency.max_ms].map(millis).map(numeric);
 const kLatencyTitles = [...kPercentiles.map(([name]) => name), "Slowest"].map(numeric);
@@ -30,14 +31,13 @@ function summaryOf({ steady, outage, highest_rate: highest }) {
 addHeading("Quorum writes", [...summaryOf(run), ...data.slice(1).map((earlier) => `Earlier: ${summaryOf(earlier).join(" ")}`)]);
 
 const byLoad = ofRuns(({ steps, floor }) => {
-  const kept = [...steps].sort((a, b) => a.rate - b.rate);
-  const lineOf = (name, style, value) => ({ name, style, points: kept.map((step) => [step.rate, value(step.latency) || null]) });
+  const lineOf = (name, style, value) => ({ name, style, points: byRate(steps).map((step) => [step.rate, value(step.latency) || null]) });
   return [lineOf("p50", "first", (latency) => latency.p50_ms), lineOf("p99", "second", (latency) => latency.p99_ms),
           ...(floor ? [lineOf("the disk's floor, p50", "floor", () => floor.p50_ms)] : [])];
 });
 addChart("Latency against offered load, per second", logAxis(data.flatMap(({ steps }) => steps.map(({ rate }) => rate)), count),
          latencyAxis(byLoad), byLoad);
-addTable("Steps", ["", ...["Offered/s", "Committed/s", "p50", "p99"].map(numeric)], rowsOfRuns(({ steps }) => steps.map((step) =>
+addTable("Steps", ["", ...["Offered/s", "Committed/s", "p50", "p99"].map(numeric)], rowsOfRuns(({ steps }) => byRate(steps).map((step) =>
   [step.is_behind ? "behind" : "kept up",
    ...[count(step.rate), count(step.per_second), millis(step.latency.p50_ms), millis(step.latency.p99_ms)].map(numeric)])));
 
