@@ -113,8 +113,8 @@ QuorumDocument ModelOfReport() {
 }  // namespace
 
 std::string QuorumText(const QuorumRun& run) {
-  std::string text = absl::StrFormat("%-26s %8s %8s %8s %8s\n", "latency in ms", "p50",
-                                     "p99", "p99.99", "max");
+  std::string text =
+      absl::StrFormat("%-26s %8s %8s %8s %8s\n", "latency in ms", "p50", "p99", "p99.99", "max");
   if (run.floor_ns.has_value()) text += LatencyLine("the disk's floor", *run.floor_ns);
   const auto add = [&text](const BenchReport& load, const std::string& what) {
     text += LatencyLine(absl::StrFormat("%.0f/s, %s", load.options.rate, what), load.latency_ns);

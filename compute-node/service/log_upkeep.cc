@@ -92,14 +92,17 @@ void LogUpkeep::Look(const SharedUse& use) {
   if (writes && has_trimmed_pages_ && !is_reclaiming_.exchange(true)) Reclaim(use);
 }
 
-// Each step waits for its quorum and then rests as long as it took, so commits keep their share.
+// Each step waits for its quorum. If others have committed meanwhile, it then rests as long as it
+// took, so that they keep their share.
 void LogUpkeep::Reclaim(const SharedUse& use) {
   const Instant began = run::Now();
   const auto has_worked = std::make_shared<bool>(false);
-  const auto finish = [this, use, began, has_worked](const absl::Status& status) {
+  const auto finish = [this, use, began, has_worked](const absl::Status& status, Lsn lsn) {
     if (status.ok() && *has_worked) {
-      return pool_().After(std::min(run::Now() - began, kLongestReclaimRest),
-                           [this, use] { Reclaim(use); });
+      const absl::Duration rest = (*use)->volume.head() == lsn
+                                      ? absl::ZeroDuration()
+                                      : std::min(run::Now() - began, kLongestReclaimRest);
+      return pool_().After(rest, [this, use] { Reclaim(use); });
     }
     if (absl::IsDataLoss(status)) {
       spdlog::error("trimmed records cannot be freed{}", rpc::Fields("error", status));
@@ -114,8 +117,9 @@ void LogUpkeep::Reclaim(const SharedUse& use) {
       },
       compute::RoomUse::kFrees, timeout,
       [use, timeout, finish](const absl::StatusOr<Lsn>& lsn) {
-        if (!lsn.ok()) return finish(lsn.status());
-        (*use)->volume.WhenDurable(*lsn, timeout, finish);
+        if (!lsn.ok()) return finish(lsn.status(), Lsn());
+        (*use)->volume.WhenDurable(
+            *lsn, timeout, [finish, at = *lsn](const absl::Status& status) { finish(status, at); });
       });
 }
 

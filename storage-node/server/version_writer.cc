@@ -1,6 +1,7 @@
 // See version_writer.h.
 #include "storage-node/server/version_writer.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/base/check.h"
@@ -10,9 +11,12 @@
 namespace sextant::storage {
 namespace {
 
-// The store must see an erased page, to give back the space of its log.
-bool SuitsRun(const SegmentReader::Version& version) {
-  return version.is_new && !version.had_base && !page::IsBlank(version.image.bytes);
+bool IsErased(const SegmentReader::Version& version) { return page::IsBlank(version.image.bytes); }
+
+// Erased pages fill the memtable as whole pages, but count for a few bytes in a table. Compactions
+// would therefore rewrite all of them after every few flushes.
+bool IsErasure(std::span<const SegmentReader::Version> versions) {
+  return 2 * std::ranges::count_if(versions, IsErased) > std::ssize(versions);
 }
 
 // A run that spanned a large gap would overlap the tables in it, which a compaction then rewrites.
@@ -28,8 +32,12 @@ absl::Status VersionWriter::Write(std::span<const PageNo> pages,
                                   std::span<const SegmentReader::Version> versions, Shift* shift) {
   SEXTANT_CHECK(!pages.empty() && pages.size() == versions.size());
   // Logs and tables grow at their ends, so a run is looked for only there.
+  const bool is_erasure = IsErasure(versions);
+  const auto suits_run = [is_erasure](const SegmentReader::Version& version) {
+    return version.is_new && (is_erasure || !version.had_base);
+  };
   size_t run_begin = versions.size();
-  while (run_begin > 0 && SuitsRun(versions[run_begin - 1]) &&
+  while (run_begin > 0 && suits_run(versions[run_begin - 1]) &&
          (run_begin == versions.size() || AreClose(pages[run_begin - 1], pages[run_begin]))) {
     --run_begin;
   }

@@ -1,7 +1,7 @@
 // VersionWriter: stores the page versions that one round of collection makes.
 //
-// A long run of pages that had no version goes to a PageRun, which costs a fraction of what single
-// versions do. Internal to server/; runs on the upkeep thread.
+// A long run of pages that had no version, or that are erased, goes to a PageRun, which costs a
+// fraction of what single versions do. Internal to server/; runs on the upkeep thread.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// RocksDbStore: runs of new pages, which are written as finished tables. See rocksdb_store_impl.h.
+// RocksDbStore: runs of pages, which are written as finished tables. See rocksdb_store_impl.h.
 //
 // Such a table needs no memtable and no flush. If it overlaps no other one, RocksDB puts it into
 // the last level, where no compaction has to touch it.
@@ -9,6 +9,7 @@
 
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/page/scratch.h"
 #include "rocksdb/sst_file_writer.h"
 #include "storage-node/store/rocksdb_store_impl.h"
 #include "storage-node/store/store_codec.h"
@@ -34,6 +35,7 @@ class RocksDbStore::TableRun final : public PageRun {
 
   absl::Status Add(PageNo page, const page::PageImage& image) override {
     if (table_ == nullptr) RETURN_IF_ERROR(Open());
+    if (page::IsBlank(image.bytes)) store_.reclaimer_->PageErased(segment_, page);
     value_.assign(EncodePageCrc(segment_, page, image)).append(image.bytes);
     RETURN_IF_ERROR(Drafted(table_->Put(PageKey(segment_, page, image.lsn), value_)));
     return table_->FileSize() < kRunTableBytes ? absl::OkStatus() : Finish();

@@ -208,6 +208,22 @@ TEST_F(SpaceReclaimerTest, ErasedPagesAndTheirLogGiveTheirSpaceBack) {
   EXPECT_EQ(Page(neighbour_, kItems), zeros);
 }
 
+TEST_F(SpaceReclaimerTest, PagesThatARunErasesGiveTheirSpaceBack) {
+  ASSERT_NO_FATAL_FAILURE(WriteTwoSegments());
+  ASSERT_OK(CollectLog(neighbour_, kItems));
+  const std::string zeros(kItemBytes, '\0');
+  const std::unique_ptr<PageRun> run = store_->BeginPageRun(neighbour_);
+  std::vector<PageVersion> kept;
+  for (uint64_t page = 0; page < kItems; ++page) {
+    ASSERT_OK(run->Add(PageNo(page), {Lsn(kItems), zeros}));
+    kept.push_back({PageNo(page), Lsn(kItems)});
+  }
+  ASSERT_OK(run->Finish());
+  ASSERT_OK(store_->DropOlderVersions(neighbour_, kept));
+  ExpectLessThan(2.25);
+  EXPECT_EQ(Page(neighbour_, 1), zeros);
+}
+
 TEST_F(SpaceReclaimerTest, ATableThatIsLargerThanTheFreeSpaceIsRewrittenIfTheRestFits) {
   constexpr uint64_t kPages = 3 * kItems, kErased = kPages - 16;
   ASSERT_OK(Open());
