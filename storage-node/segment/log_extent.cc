@@ -39,11 +39,14 @@ bool LogExtent::ReachesBelow(Lsn lsn, uint32_t Stored::*amount, uint64_t wanted)
   return sum >= wanted;
 }
 
-LogExtent::Prefix LogExtent::Below(Lsn lsn, uint64_t most_bytes) const {
-  Prefix prefix;
+LogExtent::Prefix LogExtent::Below(Lsn lsn, uint64_t most_bytes, uint64_t page_bytes) const {
+  Prefix prefix{.is_full = most_bytes == 0};
+  uint64_t counted = 0;
   for (const Stored& batch : stored_) {
-    if (prefix.bytes >= most_bytes || batch.last_lsn > lsn) break;
-    prefix = {prefix.bytes + batch.bytes, std::max(prefix.last_lsn, batch.last_lsn)};
+    if (prefix.is_full || batch.last_lsn > lsn) break;
+    counted += batch.bytes + batch.frees * page_bytes;
+    prefix = {prefix.bytes + batch.bytes, std::max(prefix.last_lsn, batch.last_lsn),
+              counted >= most_bytes};
   }
   return prefix;
 }

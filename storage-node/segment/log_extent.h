@@ -31,11 +31,13 @@ class LogExtent {
   // Whether it holds `pages` or more records that free their page.
   bool FreesBelow(Lsn lsn, uint64_t pages) const;
   // The first positions that hold nothing above `lsn`, up to the one that reaches `most_bytes`.
+  // Towards that limit, a record that frees a page counts `page_bytes` more.
   struct Prefix {
     uint64_t bytes = 0;
-    Lsn last_lsn;  // the highest in them
+    Lsn last_lsn;          // the highest in them
+    bool is_full = false;  // they reach the limit
   };
-  Prefix Below(Lsn lsn, uint64_t most_bytes = UINT64_MAX) const;
+  Prefix Below(Lsn lsn, uint64_t most_bytes = UINT64_MAX, uint64_t page_bytes = 0) const;
   // Forgets the positions before `first`.
   void DropBefore(LogPosition first);
 

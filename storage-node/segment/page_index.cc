@@ -87,12 +87,21 @@ std::vector<PageNo> PageIndex::PagesThrough(Lsn lsn) const {
   return pages;
 }
 
-Lsn PageIndex::NewestThrough(PageNo page, Lsn lsn) const {
+PageIndex::Entry PageIndex::NewestEntryThrough(PageNo page, Lsn lsn) const {
   const auto found = pages_.find(page);
-  if (found == pages_.end()) return Lsn();
+  if (found == pages_.end()) return 0;
   const Entries& entries = found->second;
   const auto above = std::upper_bound(entries.begin(), entries.end(), EndOf(lsn));
-  return above == entries.begin() ? Lsn() : LsnOf(*(above - 1));
+  return above == entries.begin() ? 0 : *(above - 1);
+}
+
+Lsn PageIndex::NewestThrough(PageNo page, Lsn lsn) const {
+  return LsnOf(NewestEntryThrough(page, lsn));
+}
+
+Lsn PageIndex::FullImageThrough(PageNo page, Lsn lsn) const {
+  const Entry newest = NewestEntryThrough(page, lsn);
+  return IsFullImage(newest) ? LsnOf(newest) : Lsn();
 }
 
 std::vector<PageNo> PageIndex::PagesFrom(PageNo from, Lsn above, Lsn through, size_t limit) const {

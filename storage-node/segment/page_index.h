@@ -34,6 +34,8 @@ class PageIndex {
   std::vector<PageNo> PagesThrough(Lsn lsn) const;
   // The LSN of the page's newest record at or below `lsn`; Lsn{0} if there is none.
   Lsn NewestThrough(PageNo page, Lsn lsn) const;
+  // The same, but Lsn{0} unless that record is a full image.
+  Lsn FullImageThrough(PageNo page, Lsn lsn) const;
 
   // The records that make `page` as of `through`, oldest first, for somebody who holds the page as
   // of `base` (Lsn{0}: holds nothing): those in (base, through], from the last full image among
@@ -54,6 +56,7 @@ class PageIndex {
   static Entry EndOf(Lsn lsn) { return lsn >= kMaxLsn ? UINT64_MAX : (lsn.value() << 1 | 1); }
 
   using Entries = std::vector<Entry>;
+  Entry NewestEntryThrough(PageNo page, Lsn lsn) const;  // 0: there is none
   Lsn OldestOf(const Entries& entries) const { return LsnOf(entries.front()); }
 
   absl::flat_hash_map<PageNo, Entries> pages_;         // entries ascend, none empty

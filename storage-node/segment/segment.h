@@ -98,7 +98,7 @@ struct CollectOptions {
   uint64_t min_bytes = 8ull << 20;
   // And takes no more than so many records, so that no step takes long.
   uint64_t max_records = 1 << 20;
-  // Nor much more log than this, whose space comes back only at its end.
+  // Nor much more log and freed pages than this, whose space comes back only at its end.
   uint64_t max_bytes = 128ull << 20;
   // Pages of this size are made together, from one reading of the round's log.
   uint64_t pass_bytes = 16ull << 20;
@@ -196,6 +196,9 @@ class Segment {
   uint64_t CollectBacklog(const CollectOptions& options) const;
   // What makes the version of `page` as of `through`, for somebody who holds it as of `base`.
   PageReadPlan PlanVersion(PageNo page, Lsn through, Lsn base) const;
+  // Whether the page's newest record at or below `through` frees it. Its version needs no base
+  // then.
+  bool IsFreedThrough(PageNo page, Lsn through) const;
   // At most `limit` pages of the log's. UNAVAILABLE: not complete through the VDL it was told.
   // Errors for the epoch as above. `keeps_history`: while members change, the pages are as of
   // read_floor(), so that the new member can serve every read and log that the old one could.

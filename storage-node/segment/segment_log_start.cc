@@ -49,9 +49,9 @@ std::optional<CollectPlan> Segment::PlanCollect(const CollectOptions& options) c
       std::max<uint64_t>(std::min(wanted, options.enough_freed_bytes) / page_bytes, 1);
   if (!extent_.HoldsBelow(last, wanted) && !extent_.FreesBelow(last, frees)) return std::nullopt;
   const uint64_t most = std::max(options.max_bytes, wanted);
-  const LogExtent::Prefix prefix = extent_.Below(through, most);
+  const LogExtent::Prefix prefix = extent_.Below(through, most, page_bytes);
   const Lsn cut = log_.LastAtOrBelow(prefix.last_lsn);
-  const bool is_cut = prefix.bytes >= most && cut > std::max(log_.start(), least);
+  const bool is_cut = prefix.is_full && cut > std::max(log_.start(), least);
   const Lsn end = is_cut ? cut : through;
   return CollectPlan{.through = end, .pages = pages_.PagesThrough(end), .bytes = prefix.bytes};
 }

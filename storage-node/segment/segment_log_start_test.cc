@@ -158,6 +158,21 @@ TEST(SegmentLogStart, ARecordThatFreesAPageCountsAsThatPage) {
   EXPECT_TRUE(rig.segment().PlanCollect({.enough_freed_bytes = 3 * kPageBytes}));
 }
 
+TEST(SegmentLogStart, FreedPagesNeedNoBaseAndFillARound) {
+  Rig rig;
+  rig.Send(Batch({Redo(1, 0, {.is_full_image = true})}));
+  for (uint64_t lsn = 2; lsn <= 4; ++lsn) {
+    log::RedoRecord free = Redo(lsn, lsn - 1, {.prev_page = lsn - 1, .is_full_image = true});
+    free.payload.clear();
+    rig.Send(Batch({free}, {.vdl = lsn, .pg_lsn_at_vdl = lsn, .pgmrpl = lsn, .held_by_all = lsn}));
+  }
+  const auto plan = rig.segment().PlanCollect({.min_bytes = 0, .max_bytes = 3 * kPageBytes});
+  ASSERT_TRUE(plan);
+  EXPECT_EQ(plan->through, Lsn(3));
+  EXPECT_FALSE(rig.segment().IsFreedThrough(plan->pages.front(), Lsn(1)));
+  EXPECT_TRUE(rig.segment().IsFreedThrough(plan->pages.front(), Lsn(3)));
+}
+
 TEST(SegmentLogStart, ARoundThatFreesMoreThanItWritesDoesNotWait) {
   Rig rig;
   uint64_t stored = 0;

@@ -92,6 +92,11 @@ PageReadPlan Segment::PlanVersion(PageNo page, Lsn through, Lsn base) const {
           .may_store = through <= told_.pg_lsn_at_vdl && through <= log_.scl()};
 }
 
+bool Segment::IsFreedThrough(PageNo page, Lsn through) const {
+  const Lsn image = pages_.FullImageThrough(page, through);
+  return image != Lsn() && Locate({image}).front().size < state_.descriptor.geometry.page_bytes;
+}
+
 std::vector<RecordLocation> Segment::Locate(const std::vector<Lsn>& lsns) const {
   std::vector<RecordLocation> locations;
   locations.reserve(lsns.size());

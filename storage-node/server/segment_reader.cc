@@ -172,11 +172,19 @@ absl::Status SegmentReader::ApplyRun(SegmentSlot* slot, std::span<const PlannedR
 
 absl::StatusOr<std::vector<SegmentReader::Version>> SegmentReader::MakeVersions(
     SegmentSlot* slot, std::span<const PageNo> pages, Lsn through, Shift* shift) {
-  ASSIGN_OR_RETURN(std::vector<Base> bases, ReadBases(*slot, pages, through, LogStartOf(slot)));
+  std::vector<PageNo> based;  // those that are not freed, whose stored versions count
+  for (const PageNo page : pages) {
+    std::lock_guard<std::mutex> lock(slot->mutex);
+    if (!slot->segment.IsFreedThrough(page, through)) based.push_back(page);
+  }
+  ASSIGN_OR_RETURN(std::vector<Base> found, ReadBases(*slot, based, through, LogStartOf(slot)));
+  std::vector<Base> bases(pages.size());
   std::vector<PageReadPlan> plans;
   std::vector<Version> versions;
-  for (size_t i = 0; i < pages.size(); ++i) {
-    versions.push_back({.had_base = bases[i].image.has_value() || bases[i].is_damaged});
+  for (size_t i = 0, next = 0; i < pages.size(); ++i) {
+    const bool is_freed = next == based.size() || based[next] != pages[i];
+    if (!is_freed) bases[i] = std::move(found[next++]);
+    versions.push_back({.had_base = is_freed || bases[i].image.has_value() || bases[i].is_damaged});
     shift->Yield();
     // Page by page, so that commits get the lock in between.
     std::lock_guard<std::mutex> lock(slot->mutex);

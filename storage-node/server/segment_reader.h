@@ -38,7 +38,7 @@ class SegmentReader {
   struct Version {
     page::PageImage image;
     bool is_new = false;    // not stored yet, or only damaged
-    bool had_base = false;  // some version of the page was stored
+    bool had_base = false;  // some version of the page may be stored
   };
   // The pages as of `through`, for keeping. The log start must not move meanwhile. `shift` yields
   // between the reads of the log.

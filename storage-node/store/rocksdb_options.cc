@@ -14,6 +14,7 @@
 #include "rocksdb/filter_policy.h"
 #include "rocksdb/rate_limiter.h"
 #include "rocksdb/slice_transform.h"
+#include "rocksdb/sst_partitioner.h"
 #include "rocksdb/table.h"
 #include "storage-node/store/store_codec.h"
 #include "storage-node/store/table_removal.h"
@@ -67,6 +68,36 @@ class CompactionPacer final : public rocksdb::RateLimiter {
   const std::shared_ptr<Scheduler> scheduler_;
   std::mutex mutex_;  // compactions share one shift, and rest together
   Shift shift_;
+};
+
+// Ends the tables that a compaction writes after kMostVersionsInTable keys.
+class VersionCounter final : public rocksdb::SstPartitioner {
+ public:
+  const char* Name() const override { return "sextant.VersionCounter"; }
+  rocksdb::PartitionerResult ShouldPartition(const rocksdb::PartitionerRequest& request) override {
+    // A table that is smaller than before is a new one.
+    if (request.current_output_file_size < bytes_) versions_ = 0;
+    bytes_ = request.current_output_file_size;
+    if (++versions_ < kMostVersionsInTable) return rocksdb::kNotRequired;
+    versions_ = 0;
+    return rocksdb::kRequired;
+  }
+  bool CanDoTrivialMove(const rocksdb::Slice& /*first*/, const rocksdb::Slice& /*last*/) override {
+    return true;
+  }
+
+ private:
+  uint64_t versions_ = 0, bytes_ = 0;
+};
+
+class VersionCounters final : public rocksdb::SstPartitionerFactory {
+ public:
+  const char* Name() const override { return "sextant.VersionCounters"; }
+  // The tables of level 0 are ordered by their age, so one must not become two.
+  std::unique_ptr<rocksdb::SstPartitioner> CreatePartitioner(
+      const rocksdb::SstPartitioner::Context& context) const override {
+    return context.output_level == 0 ? nullptr : std::make_unique<VersionCounter>();
+  }
 };
 
 rocksdb::BlockBasedTableOptions TableOptions(const std::shared_ptr<rocksdb::Cache>& cache) {
@@ -170,6 +201,7 @@ std::vector<rocksdb::ColumnFamilyDescriptor> Families(const RocksDbStoreOptions&
   pages.memtable_prefix_bloom_size_ratio = 0.05;
   // Below this size, each compaction of flushed tables rewrites all that lies between their pages.
   pages.max_bytes_for_level_base = 128 << 20;
+  pages.sst_partitioner_factory = std::make_shared<VersionCounters>();
   AllowTableRemoval(&pages);
   SampleTables(&pages);
   return {{rocksdb::kDefaultColumnFamilyName, small},

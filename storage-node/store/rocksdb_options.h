@@ -11,6 +11,11 @@ namespace sextant::storage {
 // Order of the column families in Families() and of the handles after opening.
 enum Family { kDefault, kMeta, kHighWater, kLog, kPages };
 
+// Each version has an entry in its table's index. Erased pages take so few bytes that a table of
+// the usual size would have an index too large for the block cache, which every read then loads
+// again.
+inline constexpr uint64_t kMostVersionsInTable = 32 << 10;
+
 // Takes note of background errors (a failed flush or compaction), which RocksDB would else retry.
 rocksdb::DBOptions DatabaseOptions(const RocksDbStoreOptions& options, bool create,
                                    std::shared_ptr<rocksdb::EventListener> listener);

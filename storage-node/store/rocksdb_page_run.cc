@@ -11,6 +11,7 @@
 #include "common/base/text.h"
 #include "common/page/scratch.h"
 #include "rocksdb/sst_file_writer.h"
+#include "storage-node/store/rocksdb_options.h"
 #include "storage-node/store/rocksdb_store_impl.h"
 #include "storage-node/store/store_codec.h"
 
@@ -38,7 +39,9 @@ class RocksDbStore::TableRun final : public PageRun {
     if (page::IsBlank(image.bytes)) store_.reclaimer_->PageErased(segment_, page);
     value_.assign(EncodePageCrc(segment_, page, image)).append(image.bytes);
     RETURN_IF_ERROR(Drafted(table_->Put(PageKey(segment_, page, image.lsn), value_)));
-    return table_->FileSize() < kRunTableBytes ? absl::OkStatus() : Finish();
+    const bool is_full =
+        ++versions_ == kMostVersionsInTable || table_->FileSize() >= kRunTableBytes;
+    return is_full ? Finish() : absl::OkStatus();
   }
 
   absl::Status Finish() override {
@@ -61,6 +64,7 @@ class RocksDbStore::TableRun final : public PageRun {
  private:
   absl::Status Open() {
     RETURN_IF_ERROR(store_.error());
+    versions_ = 0;
     if (store_.RoomLeft() < kRunTableBytes) return absl::ResourceExhaustedError("the disk is full");
     // A draft that is left may be a second name of a table that counts, and must not be
     // overwritten.
@@ -85,7 +89,8 @@ class RocksDbStore::TableRun final : public PageRun {
   const SegmentId segment_;
   const uint64_t drops_;  // of the segment, when the run began
   std::unique_ptr<rocksdb::SstFileWriter> table_;
-  std::string value_;  // kept for its memory
+  uint64_t versions_ = 0;  // in table_
+  std::string value_;      // kept for its memory
 };
 
 std::unique_ptr<PageRun> RocksDbStore::BeginPageRun(SegmentId segment) {
