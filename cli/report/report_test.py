@@ -15,7 +15,7 @@ import support  # noqa: E402
 
 CHROMIUM = os.environ.get("SEXTANT_CHROMIUM") or shutil.which("chromium")
 # Few commits in flight, so that the steps end early and leave the processors to other tests.
-QUICK = ("bench", "report", "--short", "--clients", 1, "--hold", 3)
+QUICK = ("bench", "report", "--short", "--clients", 1, "--hold", 6)
 MEMBERS = [f"az{zone}-{node}" for zone in "123" for node in "ab"]
 
 
