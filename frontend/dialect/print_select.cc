@@ -36,6 +36,17 @@ bool MayHaveManyRows(const Select& select) {
          (!core.from.empty() && !IsAggregated(core));
 }
 
+// Or a view. A full-text table takes arguments too, so only SQLite's own functions are left out.
+bool IsUserTable(const Source& source, const std::vector<std::string_view>& common_tables) {
+  const std::string name = Upper(source.name);
+  const auto is_it = [&](std::string_view other) { return EqualsIgnoringCase(other, name); };
+  const bool is_function =
+      source.arguments.has_value() &&
+      (name == "JSON_EACH" || name == "JSON_TREE" || name.starts_with("PRAGMA_"));
+  return !is_function && name != "SQLITE_SCHEMA" && name != "SQLITE_MASTER" &&
+         (!source.database.empty() || std::ranges::none_of(common_tables, is_it));
+}
+
 }  // namespace
 
 // SQLite would take the first row, where MySQL fails.
@@ -56,6 +67,7 @@ void SqlWriter::Print(const Select& select) {
     cursor_.Refuse("SQL_CALC_FOUND_ROWS", "count the rows by a second SELECT");
   locks_ |= !select.locking.empty();
   ++queries_;
+  const size_t outer_tables = common_tables_.size();
   Print(select.with);
   bool has_union = false;
   for (const SelectCore& core : select.cores) {
@@ -72,6 +84,7 @@ void SqlWriter::Print(const Select& select) {
   OrderBy(select.limits.order, select.cores.size() > 1);
   LimitClause(select.limits);
   if (!is_definition_) Write(select.locking);
+  common_tables_.resize(outer_tables);
   --queries_;
 }
 
@@ -87,7 +100,7 @@ void SqlWriter::Core(const SelectCore& core) {
   }
   Write(core.is_distinct ? "SELECT DISTINCT " : "SELECT ");
   Print(core.columns);
-  reads_tables_ |= !core.from.empty();
+  has_from_ |= !core.from.empty();
   if (!core.from.empty()) Write(" FROM ");
   Print(core.from);
   if (core.having.has_value() || !core.group.empty()) NeedSchema();
@@ -130,11 +143,13 @@ void SqlWriter::Print(const With& with) {
   if (with.tables.empty()) return;
   NeedSchema();
   Write(with.is_recursive ? "WITH RECURSIVE " : "WITH ");
-  List(with.tables, [this](const CommonTable& table) {
+  List(with.tables, [&](const CommonTable& table) {
+    if (with.is_recursive) common_tables_.push_back(table.name);
     Name(table.name);
     Names(table.columns);
     Write(" AS ", table.materialized);
     Enclosed(true, [&] { Print(*table.select); });
+    if (!with.is_recursive) common_tables_.push_back(table.name);
   });
   Write(" ");
 }
@@ -188,6 +203,7 @@ void SqlWriter::PrintSource(const Source& source) {
     CatalogTable(source);
     alias = source.visible_name();
   } else {
+    reads_tables_ = reads_tables_ || IsUserTable(source, common_tables_);
     TableName(source);
   }
   if (source.arguments.has_value()) {

@@ -113,6 +113,8 @@ class SqlWriter {
   bool needs_schema() const { return needs_schema_; }
   // Whether any query in the statement has FOR UPDATE or FOR SHARE, and whether any has FROM.
   bool locks() const { return locks_; }
+  bool has_from() const { return has_from_; }
+  // Whether a FROM names a table or a view that is not part of the catalog.
   bool reads_tables() const { return reads_tables_; }
   bool has_group_concat() const { return has_group_concat_; }
   const std::string& warning() const { return warning_; }
@@ -232,7 +234,8 @@ class SqlWriter {
   std::vector<BoundLiteral> bound_;  // in the order of their slots
   bool numbers_slots_ = false;       // the text under way may be written again
   bool needs_schema_ = false;
-  bool locks_ = false, reads_tables_ = false;
+  bool locks_ = false, has_from_ = false, reads_tables_ = false;
+  std::vector<std::string_view> common_tables_;  // the names of WITH that are in scope
   bool refuses_zero_divisor_ = false;  // the value under way goes into a column, in strict mode
   bool ignores_errors_ = false, checks_nulls_ = false, replaces_nulls_ = false;
   bool has_group_concat_ = false, refuses_cuts_ = false;

@@ -120,6 +120,7 @@ Plan DataPlan(std::string_view explain, ParsedStatement* parsed) {
             .effects = std::move(effects),
             .is_silent = is_silent,
             .verb = statement.verb,
+            .has_from = out.has_from(),
             .reads_tables = out.reads_tables(),
             .has_group_concat = out.has_group_concat(),
             .has_where = statement.has_where,

@@ -54,7 +54,8 @@ struct Plan {
   SessionCommand command;  // of kCommand
   bool is_silent = false;  // nobody wants its rows
   Verb verb = Verb::kOther;
-  bool reads_tables = false;  // then a kSet belongs to the transaction, as a SELECT does
+  bool has_from = false;      // then a kSet belongs to the transaction, as a SELECT does
+  bool reads_tables = false;  // the catalog does not count
   bool has_group_concat = false;
   bool has_where = false, has_limit = false;
   bool is_plain_insert = false;  // every row that it changes is a new one

@@ -259,6 +259,42 @@ TEST_F(MysqlSessionTest, ASetThatReadsATableBeginsTheTransaction) {
   EXPECT_EQ(Ann("SELECT @a, count(*) FROM t"), "1|1;");
 }
 
+TEST_F(MysqlSessionTest, OnlyAQueryOfATableBeginsTheSnapshot) {
+  Must("ALTER DATABASE SET concurrent_transactions = on, mysql_isolation = on");
+  Must("CREATE VIEW v AS SELECT * FROM t");
+  const std::pair<const char*, bool> queries[] = {
+      {"SELECT 1", false},
+      {"SHOW FULL FIELDS FROM t", false},
+      {"SHOW VARIABLES LIKE 'max_allowed_packet'", false},
+      {"SHOW CREATE TABLE t", false},
+      {"SHOW TABLES", false},
+      {"SELECT column_name FROM information_schema.columns WHERE table_name = 't'", false},
+      {"SET @n = (SELECT count(*) FROM information_schema.tables)", false},
+      {"SELECT * FROM (SELECT 1) one, json_each('[1]'), pragma_table_info('t'), sqlite_schema",
+       false},
+      {"WITH RECURSIVE n(i) AS (SELECT 1 UNION SELECT i + 1 FROM n WHERE i < 3) SELECT * FROM n",
+       false},
+      {"WITH t AS (SELECT 1) SELECT * FROM t", false},
+      {"SELECT * FROM (WITH t AS (SELECT 1) SELECT * FROM t) one, t", true},
+      {"WITH t AS (SELECT 1) SELECT * FROM main.t", true},
+      {"SELECT (SELECT count(*) FROM v) FROM information_schema.tables", true}};
+  for (const char* begin : {"BEGIN", "SET autocommit = 0", "START TRANSACTION READ ONLY"}) {
+    for (const auto& [query, begins_snapshot] : queries) {
+      SCOPED_TRACE(Text(begin, "; ", query));
+      EXPECT_EQ(Bob("DELETE FROM t"), "");
+      ann_ = Connect();
+      Must(begin);
+      EXPECT_EQ(ErrorOf(query), 0);
+      EXPECT_EQ(Bob("INSERT INTO t(n) VALUES (1)"), "");
+      const std::string count = begins_snapshot ? "0;" : "1;";
+      EXPECT_EQ(Ann("SELECT count(*) FROM t"), count);
+      EXPECT_EQ(Bob("INSERT INTO t(n) VALUES (2)"), "");
+      EXPECT_EQ(ErrorOf(query), 0);
+      EXPECT_EQ(Ann("SELECT count(*) FROM t"), count) << "the snapshot stays";
+    }
+  }
+}
+
 TEST_F(MysqlSessionTest, AConsistentSnapshotIsTakenAtOnce) {
   Must("ALTER DATABASE SET concurrent_transactions = on");
   for (const char* mode : {"", ", READ ONLY"}) {

@@ -206,7 +206,7 @@ std::optional<sql::Request> Statements::StartSql(const Run& run) {
     statement.mysql->modes |= kCutsConcat;
     statement.parameters.emplace_back(*concat_limit);
   }
-  if (plan.kind == Plan::kSet && !plan.reads_tables) return Ask({}, std::move(statement));
+  if (plan.kind == Plan::kSet && !plan.has_from) return Ask({}, std::move(statement));
   return AskInTransaction(plan, std::move(statement));
 }
 

@@ -122,8 +122,9 @@ class Statements {
     // It began because autocommit is off; until it writes, losing it loses nothing.
     bool is_implicit = false, has_written = false;
     sql::Isolation isolation = sql::Isolation::kSerializable;  // that the client has asked for
-    bool is_pending = false;    // under READ COMMITTED, it begins with its first write
-    bool sees_commits = false;  // so does each that is chained to it
+    bool is_pending = false;    // the SQL session has not been sent its BEGIN yet
+    bool begins_late = false;   // it was pending at first, as each that is chained to it will be
+    bool sees_commits = false;  // it is READ COMMITTED, and stays pending until its first write
     bool locks_tables = false;  // each COMMIT begins it again, until UNLOCK TABLES
   };
   struct Diagnostic {

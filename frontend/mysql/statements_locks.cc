@@ -68,7 +68,7 @@ bool Statements::TakeLockQuestion(const sql::Response& response, MysqlError* err
 void Statements::TakeLockAnswer(const sql::StatementResult& result) {
   if (!now_.question.has_value() || result.rows.empty() || result.rows[0].empty()) return;
   Run& run = runs_.front();
-  const bool has_one_row = !run.plan.reads_tables && run.plan.verb == Verb::kSelect;
+  const bool has_one_row = !run.plan.has_from && run.plan.verb == Verb::kSelect;
   run.lock_answers.Add(*now_.question, result.rows[0][0], has_one_row);
   now_.question.reset();
 }

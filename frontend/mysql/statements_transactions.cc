@@ -53,7 +53,11 @@ std::optional<sql::Request> Statements::Begin(const SessionCommand& command) {
       transaction_.begin == kBeginReadOnly ||
       (transaction_.begin == "BEGIN" && session_.settings.concurrent_transactions);
   transaction_.sees_commits = !locks_tables && has_snapshot && IsNextReadCommitted();
-  transaction_.is_pending = transaction_.sees_commits;
+  // A node gives a READ ONLY transaction its snapshot with the first statement of any kind.
+  const bool awaits_query = transaction_.begin == kBeginReadOnly && !locks_tables &&
+                            !command.takes_snapshot && session_.settings.mysql_isolation &&
+                            transaction_.isolation == sql::Isolation::kRepeatableRead;
+  transaction_.is_pending = transaction_.begins_late = transaction_.sees_commits || awaits_query;
   ForgetNext();
   std::vector<std::string_view> steps;
   if (in_transaction_) steps.emplace_back("COMMIT");
@@ -79,7 +83,7 @@ std::optional<sql::Request> Statements::EndTransaction(std::string_view end, boo
     EndRun();
     return std::nullopt;
   }
-  transaction_.is_pending = chains && transaction_.sees_commits;
+  transaction_.is_pending = chains && transaction_.begins_late;
   if (transaction_.is_pending) transaction_.has_written = false;
   if (transaction_.is_pending || (!chains && !transaction_.locks_tables)) return Ask({end});
   if (transaction_.begin.empty()) transaction_.begin = "BEGIN";  // a SAVEPOINT began it
@@ -111,12 +115,17 @@ std::optional<MysqlError> Statements::Forbids(const Plan& plan) const {
 }
 
 sql::Request Statements::AskInTransaction(const Plan& plan, sql::Statement statement) {
-  const bool has_data = plan.effect == Plan::kReads || plan.effect == Plan::kWrites;
+  // As in InnoDB, a query of the catalog or of no table begins no transaction and no snapshot.
+  const bool is_tableless = statement.kind.verb == sql::Verb::kSelect &&
+                            plan.effect != Plan::kWrites && !plan.reads_tables;
+  const bool has_data =
+      !is_tableless && (plan.effect == Plan::kReads || plan.effect == Plan::kWrites);
   const bool only_reads = plan.verb == Verb::kSelect && plan.effect == Plan::kReads;
   const bool is_begun = transaction_.is_pending || transaction_.locks_tables;
   std::vector<std::string_view> first;
   if (!in_transaction_ && is_begun) {
-    now_.begins = transaction_.locks_tables || (plan.effect != Plan::kControls && !only_reads);
+    now_.begins = transaction_.locks_tables || (plan.effect != Plan::kControls && !is_tableless &&
+                                                !(only_reads && transaction_.sees_commits));
   } else if (!in_transaction_) {
     transaction_ = {};
     now_.begins = !session_.is_autocommit && has_data && !(only_reads && IsNextReadCommitted());
@@ -126,16 +135,16 @@ sql::Request Statements::AskInTransaction(const Plan& plan, sql::Statement state
       transaction_ = {.begin = IsNextReadOnly() ? kBeginReadOnly : begin,
                       .is_implicit = true,
                       .isolation = NextIsolation(),
+                      .begins_late = IsNextReadCommitted(),
                       .sees_commits = IsNextReadCommitted()};
     }
     if (has_data && (now_.begins || session_.is_autocommit)) ForgetNext();
   }
   if (now_.begins) first.push_back(transaction_.begin);
-  // A statement without tables gives the transaction no snapshot.
-  const bool is_tableless =
-      only_reads && !plan.reads_tables && transaction_.isolation != sql::Isolation::kSerializable;
+  const bool skips_snapshot =
+      is_tableless && transaction_.isolation != sql::Isolation::kSerializable;
   statement.mysql->isolation =
-      is_tableless ? sql::Isolation::kReadCommitted : transaction_.isolation;
+      skips_snapshot ? sql::Isolation::kReadCommitted : transaction_.isolation;
   // As in MySQL, where programs that never say COMMIT after it rely on that.
   if (in_transaction_ && transaction_.is_implicit && plan.effect == Plan::kDefines) {
     first.emplace_back("COMMIT");
@@ -168,11 +177,12 @@ bool Statements::IsNextReadCommitted() const {
 }
 
 bool Statements::BeginsBySettings(const Plan& plan) const {
-  const bool begins =
-      plan.kind == Plan::kCommand
-          ? plan.command.kind == SessionCommand::kBegin || plan.command.chains
-          : !session_.is_autocommit && (plan.kind == Plan::kSql || plan.reads_tables);
-  return begins && NextIsolation() == sql::Isolation::kReadCommitted;
+  const bool begins = plan.kind == Plan::kCommand
+                          ? plan.command.kind == SessionCommand::kBegin || plan.command.chains
+                          : !session_.is_autocommit && (plan.kind == Plan::kSql || plan.has_from);
+  const bool only_reads =
+      plan.kind == Plan::kCommand && (plan.command.begin == kBeginReadOnly || IsNextReadOnly());
+  return begins && (only_reads || NextIsolation() == sql::Isolation::kReadCommitted);
 }
 
 void Statements::ForgetNext() {
@@ -187,7 +197,7 @@ bool Statements::AnswerLost(const Plan& plan) {
   MysqlError error{.number = kConflict, .state = "40001", .message = lost_->why};
   const bool begins = kind == SessionCommand::kBegin;
   const bool unlocks = kind == SessionCommand::kUnlockTables && transaction_.locks_tables;
-  if (plan.kind == Plan::kSql || plan.reads_tables || plan.command.is_upkeep() ||
+  if (plan.kind == Plan::kSql || plan.has_from || plan.command.is_upkeep() ||
       kind == SessionCommand::kLockTables) {
     error.message += "; run ROLLBACK, then retry the transaction";
     Fail(error);
