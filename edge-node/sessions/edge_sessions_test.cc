@@ -96,6 +96,26 @@ TEST_P(EdgeSessionsTest, ReadsGoNearAndWritesFar) {
   EXPECT_EQ(Links("near"), 1u) << "one link serves one statement after the other";
 }
 
+// Only the writer is sure to have every commit that was acknowledged.
+TEST_P(EdgeSessionsTest, AReadCommittedTransactionReadsAtTheWriter) {
+  Sql("ALTER DATABASE SET concurrent_transactions = on, mysql_isolation = on");
+  Sql("CREATE TABLE t(a INT)");
+  Sql("SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED");
+  const auto is_at_writer = [&] {
+    const uint64_t before = regions_.use()["near"].queries;
+    EXPECT_EQ(Sql("SELECT count(*) FROM t"), "0;");
+    return regions_.use()["near"].queries == before;
+  };
+  EXPECT_FALSE(is_at_writer());
+  Sql("START TRANSACTION READ ONLY");
+  EXPECT_FALSE(is_at_writer());
+  for (const char* begin : {"BEGIN", "COMMIT AND CHAIN", "SET autocommit = 0", "COMMIT"}) {
+    EXPECT_EQ(Sql(begin), "");
+    EXPECT_TRUE(is_at_writer()) << begin;
+    EXPECT_TRUE(is_at_writer()) << begin;
+  }
+}
+
 TEST_P(EdgeSessionsTest, TransactionsAndPreparedStatements) {
   Sql("CREATE TABLE t(a INT)");
   EXPECT_EQ(Sql("START TRANSACTION"), "");

@@ -153,6 +153,8 @@ class Statements {
   NextRequest EndTransaction(std::string_view end, bool chains);
   std::optional<MysqlError> Forbids(const Plan& plan) const;
   sql::Request AskInTransaction(const Plan& plan, sql::Statement statement);
+  // Whether the client is in a transaction that may write, of which the SQL session knows nothing.
+  bool AwaitsReadWriteBegin() const;
   bool IsNextReadOnly() const;
   sql::Isolation NextIsolation() const;
   bool IsNextReadCommitted() const;

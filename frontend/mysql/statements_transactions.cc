@@ -141,6 +141,8 @@ sql::Request Statements::AskInTransaction(const Plan& plan, sql::Statement state
     if (has_data && (now_.begins || session_.is_autocommit)) ForgetNext();
   }
   if (now_.begins) first.push_back(transaction_.begin);
+  // An edge sends a transaction to the writer when it sees its BEGIN, which may still be to come.
+  statement.kind.needs_writer |= !in_transaction_ && !now_.begins && AwaitsReadWriteBegin();
   const bool skips_snapshot =
       is_tableless && transaction_.isolation != sql::Isolation::kSerializable;
   statement.mysql->isolation =
@@ -154,6 +156,11 @@ sql::Request Statements::AskInTransaction(const Plan& plan, sql::Statement state
       plan.effect == Plan::kDefines || (plan.effect == Plan::kWrites && session_.is_autocommit);
   if (!transaction_.locks_tables || !commits) return Ask(std::move(first), std::move(statement));
   return Ask(std::move(first), std::move(statement), {"COMMIT", transaction_.begin});
+}
+
+bool Statements::AwaitsReadWriteBegin() const {
+  if (transaction_.is_pending) return transaction_.begin != kBeginReadOnly;
+  return !session_.is_autocommit && !IsNextReadOnly();
 }
 
 bool Statements::IsNextReadOnly() const {
