@@ -228,7 +228,9 @@ Response Reply::MakeResponse(bool is_last) {
       .has_state = connection.is_tainted() || session_.time_limit().has_value() ||
                    session_.has_named_locks(),
       .settings = connection.settings(),
-      .idle_limit_ms = context_.request().shard.has_value() ? IdleLimitMs(context_.options()) : 0};
+      .idle_limit_ms = context_.request().shard.has_value() ? IdleLimitMs(context_.options()) : 0,
+      .is_only_serializable =
+          connection.has_other_schemas() || connection.facts().has_virtual_tables};
 }
 
 }  // namespace sextant::sql

@@ -199,11 +199,21 @@ const std::string* OwnText(const Session& session, std::string_view name) {
   return set != session.variables.end() ? std::get_if<std::string>(&set->second) : nullptr;
 }
 
+std::string ShownIsolation(const Session& session) {
+  using enum sql::Isolation;
+  const sql::Isolation level = session.isolation.value_or(
+      session.settings.mysql_isolation ? kRepeatableRead : kSerializable);
+  return level == kReadCommitted    ? "READ-COMMITTED"
+         : level == kRepeatableRead ? "REPEATABLE-READ"
+                                    : "SERIALIZABLE";
+}
+
 // As SHOW VARIABLES has it.
 std::string ShownValue(const Variable& variable, const Session& session) {
   const std::string_view name = variable.name;
   if (name == "sql_mode")
     return SqlModeInForce(OwnText(session, name), session.settings.mysql_semantics);
+  if (KeyOf(name) == "transaction_isolation") return ShownIsolation(session);
   if (const auto set = session.variables.find(KeyOf(name)); set != session.variables.end()) {
     return variable.use == Variable::kSwitch ? OnOrOff(set->second == sql::Value(int64_t{1}))
                                              : sql::ToText(set->second);
@@ -211,7 +221,6 @@ std::string ShownValue(const Variable& variable, const Session& session) {
   const uint32_t limit_ms = session.max_execution_ms.value_or(session.default_max_execution_ms);
   if (name == "autocommit") return OnOrOff(session.is_autocommit);
   if (name == "foreign_key_checks") return OnOrOff(session.settings.foreign_keys);
-  if (name.ends_with("_isolation") && session.settings.mysql_isolation) return "REPEATABLE-READ";
   if (name == "max_execution_time") return Text(limit_ms);
   if (name == "max_statement_time") return Text(limit_ms / 1000.0);
   if (name == "last_insert_id" || name == "identity") return Text(session.last_insert_id);

@@ -17,6 +17,7 @@
 #include "common/auth/role.h"
 #include "common/base/database.h"
 #include "sql/request/database_settings.h"
+#include "sql/request/types.h"
 #include "sql/request/value.h"
 
 namespace sextant::mysql {
@@ -45,8 +46,9 @@ struct Session {
   std::optional<uint32_t> max_execution_ms;  // unset: the default
   uint32_t default_max_execution_ms = 0;
   bool is_on_reader = false;
-  uint64_t binlog_volume = 0;      // whose binlog this server has; 0: none
-  sql::DatabaseSettings settings;  // as of the last response
+  uint64_t binlog_volume = 0;               // whose binlog this server has; 0: none
+  sql::DatabaseSettings settings;           // as of the last response
+  std::optional<sql::Isolation> isolation;  // the level that is in force; unset: the default
   // User variables as "@name", and the other system variables that are set as "name". Lower case.
   std::map<std::string, sql::Value, std::less<>> variables;
 

@@ -142,7 +142,31 @@ TEST_F(MysqlSessionTest, ASettingHasItsEffectOrIsRefused) {
   EXPECT_THAT(Ann("SHOW WARNINGS"), HasSubstr("mysql_semantics"));
   Must("SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED");
   EXPECT_EQ(Ann("SELECT @@tx_isolation, @@global.tx_isolation, @@read_only"),
-            "READ-COMMITTED|SERIALIZABLE|0;");
+            "SERIALIZABLE|SERIALIZABLE|0;");
+}
+
+TEST_F(MysqlSessionTest, TheIsolationVariableTellsTheLevelInForce) {
+  const auto level = [this] { return Ann("SELECT @@transaction_isolation"); };
+  Must("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ");
+  Must("ALTER DATABASE SET mysql_semantics = on, concurrent_transactions = on");
+  EXPECT_EQ(level(), "SERIALIZABLE;") << "mysql_isolation is off";
+  Must("SET SESSION TRANSACTION ISOLATION LEVEL READ UNCOMMITTED");
+  EXPECT_EQ(level(), "READ-COMMITTED;");
+  Must("ALTER DATABASE SET mysql_isolation = on");
+  Must("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ");
+  EXPECT_EQ(level(), "REPEATABLE-READ;");
+  Must("BEGIN");
+  EXPECT_EQ(level(), "REPEATABLE-READ;");
+  Must("BEGIN CONCURRENT");
+  EXPECT_EQ(level(), "SERIALIZABLE;");
+  Must("COMMIT");
+  EXPECT_EQ(Ann("SHOW VARIABLES LIKE 'tx_isolation'"), "tx_isolation|READ-COMMITTED;");
+  EXPECT_EQ(Bob("CREATE VIRTUAL TABLE words USING fts5(a)"), "");
+  EXPECT_EQ(level(), "SERIALIZABLE;");
+  EXPECT_EQ(Bob("DROP TABLE words"), "");
+  EXPECT_EQ(level(), "READ-COMMITTED;");
+  Must("CREATE TEMPORARY TABLE own (a INT)");
+  EXPECT_EQ(level(), "SERIALIZABLE;");
 }
 
 TEST_F(MysqlSessionTest, ForeignKeyChecksChangeAnywhere) {

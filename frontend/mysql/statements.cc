@@ -217,6 +217,7 @@ absl::StatusOr<std::vector<sql::Value>> Statements::AllParameters(const Run& run
   if (client_ != nullptr && !run.plan.sql.hidden.empty()) {
     session_.is_on_reader = client_->registry().is_read_only();
   }
+  if (!run.plan.sql.hidden.empty()) session_.isolation = IsolationInForce();
   auto next = run.values.begin();
   for (const Hidden& own : run.plan.sql.hidden) {
     while (all.size() < own.position && next != run.values.end()) all.push_back(*next++);
@@ -264,6 +265,7 @@ bool Statements::Take(const sql::Response& response) {
   // An edge that reaches no node answers by itself, and knows no settings.
   if (!response.error.has_value()) {
     session_.settings = response.settings;
+    is_only_serializable_ = response.is_only_serializable;
     knows_settings_ |= now_.stage == Progress::kSettings || now_.stage == Progress::kStatement;
   }
   const bool is_done = response.is_last && !response.error.has_value();

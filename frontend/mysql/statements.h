@@ -158,6 +158,8 @@ class Statements {
   bool IsNextReadOnly() const;
   sql::Isolation NextIsolation() const;
   bool IsNextReadCommitted() const;
+  // Of the open transaction, or else of the next one.
+  sql::Isolation IsolationInForce() const;
   // Whether the statement may begin a transaction whose kind depends on the database's settings.
   bool BeginsBySettings(const Plan& plan) const;
   void ForgetNext();
@@ -196,10 +198,11 @@ class Statements {
 
   bool in_transaction_ = false, has_state_ = false;  // as the SQL session has said
   Transaction transaction_;
-  std::optional<Lost> lost_;     // and the client has not ended it yet
-  bool must_roll_back_ = false;  // first of all, for the session stays
-  bool is_on_old_node_ = false;  // its release ignores sql::MysqlMode
-  bool knows_settings_ = false;  // a response to one of its statements has brought them
+  std::optional<Lost> lost_;           // and the client has not ended it yet
+  bool must_roll_back_ = false;        // first of all, for the session stays
+  bool is_on_old_node_ = false;        // its release ignores sql::MysqlMode
+  bool knows_settings_ = false;        // a response to one of its statements has brought them
+  bool is_only_serializable_ = false;  // as the last response has said
   Lsn position_;
 
   // Of the command under way:

@@ -183,6 +183,15 @@ bool Statements::IsNextReadCommitted() const {
          NextIsolation() == sql::Isolation::kReadCommitted;
 }
 
+sql::Isolation Statements::IsolationInForce() const {
+  const bool is_open = in_transaction_ || transaction_.is_pending;
+  const sql::Isolation chosen = is_open ? transaction_.isolation : NextIsolation();
+  const bool is_obeyed =
+      session_.settings.mysql_isolation ||
+      (session_.settings.mysql_semantics && chosen == sql::Isolation::kReadCommitted);
+  return is_obeyed && !is_only_serializable_ ? chosen : sql::Isolation::kSerializable;
+}
+
 bool Statements::BeginsBySettings(const Plan& plan) const {
   const bool begins = plan.kind == Plan::kCommand
                           ? plan.command.kind == SessionCommand::kBegin || plan.command.chains

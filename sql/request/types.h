@@ -180,7 +180,8 @@ struct Response {
   bool has_state = false;      // of the session: settings, temporary tables, attached databases
   uint32_t session_id = 0;
   DatabaseSettings settings;
-  uint32_t idle_limit_ms = 0;  // only for a router, as in sql.proto
+  uint32_t idle_limit_ms = 0;         // only for a router, as in sql.proto
+  bool is_only_serializable = false;  // the session ignores MysqlMode::isolation
 };
 
 // Where the answers of a request go.

@@ -328,6 +328,7 @@ void ToProto(Response response, v1::SqlResponse* out) {
   out->set_has_state(response.has_state);
   out->set_session_id(response.session_id);
   out->set_idle_limit_ms(response.idle_limit_ms);
+  out->set_is_only_serializable(response.is_only_serializable);
   out->set_database_settings(SettingsToBits(response.settings));
 }
 
@@ -342,7 +343,8 @@ Response FromProto(v1::SqlResponse* in) {
                     .has_state = in->has_state(),
                     .session_id = in->session_id(),
                     .settings = SettingsFromBits(in->database_settings()),
-                    .idle_limit_ms = in->idle_limit_ms()};
+                    .idle_limit_ms = in->idle_limit_ms(),
+                    .is_only_serializable = in->is_only_serializable()};
   response.results.reserve(in->results_size());
   for (v1::StatementResult& result : *in->mutable_results()) {
     response.results.push_back(FromProto(&result));
