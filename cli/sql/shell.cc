@@ -181,6 +181,7 @@ void Shell::RunText(const std::string& text) {
 void Shell::RunReader(LineReader* reader, uint64_t total_bytes) {
   // A file inside a file (.read) has lines of its own.
   StatementSplitter outer = std::exchange(splitter_, {});
+  const bool was_typed = std::exchange(options_.run.is_typed, false);
   ProgressMeter meter(total_bytes);
   runner_.set_on_progress([&](const RunCounters& counters) {
     if (pager_ != nullptr && pager_->is_paging()) return;
@@ -197,6 +198,7 @@ void Shell::RunReader(LineReader* reader, uint64_t total_bytes) {
   FinishInput(/*names_lines=*/true);
   runner_.set_on_progress(nullptr);
   splitter_ = std::move(outer);
+  options_.run.is_typed = was_typed;
 }
 
 absl::Status Shell::RunFile(const std::string& path) {
@@ -238,7 +240,7 @@ void Shell::UsePager() {
 }
 
 void Shell::RunInteractively() {
-  is_interactive_ = true;
+  is_interactive_ = options_.run.is_typed = true;
   UsePager();
   options_.run.print.is_at_prompt = true;
   Prompt prompt([this](std::string_view line) {

@@ -39,6 +39,31 @@ TEST_F(ShellTest, BailStopsAtTheFirstError) {
   EXPECT_FALSE(result_.ok());
 }
 
+TEST_F(ShellTest, ATransientErrorInATransactionStopsTheScriptAndRollsBack) {
+  Run("alter database set concurrent_transactions = on;\n"
+      "create table t(id integer primary key, n); insert into t values(1, 0), (2, 0);\n");
+  Shell holder(Options());
+  holder.RunText("begin; update t set n = 5 where id = 2;");
+  const std::string locked = "select n from t where id = 2 for update nowait;\n";
+  const std::string csv = Write("row.csv", "3,1\n");
+  std::string many;
+  for (int i = 0; i < 300; ++i) many += "update t set n = n + 1 where id = 1;\n";
+  for (const std::string& between :
+       {std::string(".print\n"), many, Text(".import ", csv, " t\n")}) {
+    Run(Text("begin;\nupdate t set n = 1 where id = 1;\n", between, locked,
+             "commit;\ninsert into t values(4, 1);\n"));
+    EXPECT_THAT(err_.str(), HasSubstr("its open transaction is rolled back"));
+    EXPECT_TRUE(absl::IsUnavailable(result_)) << result_;
+    EXPECT_EQ(Run("select sum(n) from t;\n"), "0\n");
+  }
+  EXPECT_EQ(Run(locked + "select 'next';\n"), "next\n") << "outside a transaction it goes on";
+  ShellOptions at_prompt = Options();
+  at_prompt.run.is_typed = true;
+  Shell user(at_prompt);
+  user.RunText("begin concurrent; update t set n = 1 where id = 1;" + locked + "commit;");
+  EXPECT_TRUE(user.runner().in_transaction()) << "a user may repeat the statement";
+}
+
 TEST_F(ShellTest, ManyStatementsTravelInGroupsAndKeepTheirOrder) {
   std::string script = "create table t(a integer primary key);\n";
   for (int i = 1; i <= 2000; ++i) {

@@ -49,6 +49,15 @@ bool RunsAtWriter(const v1::SqlStatement& statement) {
   return sql::Classify(statement.sql()).needs_writer || sql::AsksOwnWrites(statement.sql());
 }
 
+// The statement is not wrong: it has met a lock, a limit or a fault, or it was stopped.
+bool IsTransient(const v1::SqlError& error) {
+  using enum absl::StatusCode;
+  constexpr absl::StatusCode kCodes[] = {kAborted, kCancelled, kDeadlineExceeded,
+                                         kResourceExhausted, kUnavailable};
+  return error.is_retriable() ||
+         std::ranges::count(kCodes, static_cast<absl::StatusCode>(error.code())) > 0;
+}
+
 }  // namespace
 
 StatementRunner::StatementRunner(Connect connect, RunOptions* options, std::ostream* out,
@@ -104,7 +113,7 @@ void StatementRunner::Add(QueuedStatement statement) {
     Report(&statement, std::string(View(status.message())));
     Worsen(status);
     ++counters_.statements;
-    is_stopped_ = options_->bail;
+    is_stopped_ |= options_->bail;
     return;
   }
   if (options_->separates_reads && !collecting_.statements.empty() &&
@@ -253,7 +262,11 @@ void StatementRunner::HandleError(const v1::SqlError& error) {
   std::vector<QueuedStatement>& statements = under_way_.statements;
   const size_t failed = std::min<size_t>(error.statement_index(), statements.size() - 1);
   const bool is_unknown = error.outcome() == v1::SqlError::UNKNOWN;
-  const bool is_over = is_unknown || is_transaction_over_;
+  // A COMMIT that fails may have ended its transaction.
+  const bool breaks_transaction =
+      IsTransient(error) &&
+      (in_transaction_ || sql::Classify(statements[failed].sql.sql()).verb == sql::Verb::kCommit);
+  const bool is_over = is_unknown || is_transaction_over_ || breaks_transaction;
   const bool is_taken_apart = statements[failed].take_apart && !is_over;
   CountDone(failed);
   std::vector<QueuedStatement> rest;
@@ -265,13 +278,24 @@ void StatementRunner::HandleError(const v1::SqlError& error) {
   }
   std::move(statements.begin() + static_cast<long>(failed) + 1, statements.end(),
             std::back_inserter(rest));
-  if (is_over || (options_->bail && !is_taken_apart)) {
+  if (breaks_transaction && !is_transaction_over_) {
+    StopTransaction();
+  } else if (is_over || (options_->bail && !is_taken_apart)) {
     is_stopped_ = true;
   } else if (!rest.empty()) {
     Send({std::move(rest), under_way_.bytes});
   } else {
     counters_.bytes += under_way_.bytes;
   }
+}
+
+void StatementRunner::StopTransaction() {
+  if (std::exchange(is_stopped_, true) || !in_transaction_ || options_->is_typed) return;
+  // If this fails, the session is lost, and the transaction with it.
+  Query("ROLLBACK", {}, nullptr, nullptr).IgnoreError();
+  *err_ << "The script has stopped, and its open transaction is rolled back: retry the whole "
+           "transaction"
+        << std::endl;
 }
 
 // Of the group under way, the first `count`.
@@ -358,6 +382,10 @@ absl::Status StatementRunner::Query(
     in_transaction_ = response.in_transaction();
   } while (!response.is_last());
   if (!response.has_error()) return absl::OkStatus();
+  if (in_transaction_ && IsTransient(response.error())) {
+    Worsen(absl::UnavailableError(response.error().message()));
+    StopTransaction();
+  }
   return absl::Status(static_cast<absl::StatusCode>(response.error().code()),
                       response.error().message());
 }

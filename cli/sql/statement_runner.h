@@ -4,8 +4,8 @@
 // and the server stops at the first error. The runner reports that one and sends the rest again, so
 // that statements run exactly as if sent one by one. While a group is under way the next one is
 // collected. The session follows the writer by itself (client/); a transaction that is lost or that
-// the server has ended, a commit of unknown outcome, or no node at all stops the runner: what came
-// after would build on sand.
+// the server has ended, a transient error in a transaction, a commit of unknown outcome, or no node
+// at all stops the runner, because later statements may depend on what was not done.
 #pragma once
 
 #include <functional>
@@ -27,6 +27,7 @@ struct RunOptions {
   bool bail = false;        // stop at the first error
   bool show_lsn = false;    // after each statement: its commit LSN, on the error stream
   bool show_time = false;   // after each statement: how long it took, on the output stream
+  bool is_typed = false;    // at the prompt, where the user decides what becomes of a transaction
   uint32_t timeout_ms = 0;  // 0: the server's default
   uint64_t as_of_lsn = 0;   // 0: now
   int64_t as_of_time_us = 0;
@@ -110,6 +111,8 @@ class StatementRunner {
   void PrintResults(const v1::SqlResponse& response);
   void BeginResult(const v1::SqlStatement& statement, const v1::StatementResult& result);
   void HandleError(const v1::SqlError& error);
+  // After a transient error in a transaction, whose COMMIT would commit only the other statements.
+  void StopTransaction();
   void CountDone(size_t count);
   void ReportError(const QueuedStatement& statement, const v1::SqlError& error);
   void HandleLostSession(const absl::Status& status);
