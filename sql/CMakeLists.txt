@@ -3,7 +3,7 @@ sextant_core_library(sextant_sql_text
                      SOURCES collation/code_table.cc collation/names.cc collation/unicode_text.cc
                              request/database_settings.cc request/outline.cc request/transaction_rules.cc request/types.cc
                              request/value.cc text/lexer.cc text/locking_clause.cc text/redact.cc text/sqlite_message.cc
-                             text/schema_edit.cc text/statement_text.cc text/virtual_table.cc
+                             text/schema_edit.cc text/statement_text.cc text/table_dialect.cc text/virtual_table.cc
                      ALONE text/statement_kind.cc # so that a test can count its calls
                      DEPS sextant_base sextant_roles)
 # sextant_sql_memory: the budget behind --sql-memory.
@@ -18,7 +18,7 @@ sextant_library(sextant_sessions SOURCES session/client_session.cc session/sessi
 
 sextant_test(sql_text_test RPC WHOLE
              SOURCES collation/unicode_text_test.cc request/wire_test.cc text/lexer_test.cc text/redact_test.cc text/sqlite_message_test.cc
-                     text/statement_kind_test.cc text/statement_text_test.cc
+                     text/statement_kind_test.cc text/statement_text_test.cc text/table_dialect_test.cc
              DEPS sextant_sql_wire SQLite::SQLite3)
 
 if(SEXTANT_CLIENT_ONLY)

@@ -17,6 +17,7 @@
 #include "common/base/text.h"
 #include "sql/schema/shard_key_comment.h"
 #include "sql/shard/own_tables.h"
+#include "sql/text/table_dialect.h"
 #include "sql/text/virtual_table.h"
 
 namespace sextant::cli {
@@ -157,7 +158,9 @@ absl::Status DumpWriter::WriteOrdinaryTable(const Entry& table) {
     options_.warn(Text("Note: ", table.name, " is left out. Its name is reserved by SQLite"));
     return absl::OkStatus();
   } else {
-    write_(DumpedDefinition(table.sql, table.shard_key));
+    // Without a mark, a table of an earlier release would be loaded as one of SQLite's dialect.
+    write_(
+        DumpedDefinition(sql::WithDialect(table.sql, sql::DialectOf(table.sql)), table.shard_key));
   }
   std::vector<std::string> columns, key_types;
   std::set<std::string> taken;

@@ -4,6 +4,7 @@
 
 #include "frontend/dialect/translate.h"
 #include "sql/text/sqlite_message.h"
+#include "sql/text/table_dialect.h"
 #include "tests/support/sql/session_fixture.h"
 
 namespace sextant::sql {
@@ -229,6 +230,20 @@ TEST_F(SchemaChangeTest, AlterColumnReplacesOneDefinition) {
             "CREATE TABLE \"p\"(id INTEGER PRIMARY KEY, b text NOT NULL, z);");
   EXPECT_EQ(Sqlite("SELECT name FROM pragma_index_info('i')"), "b;");
   EXPECT_EQ(Sqlite("ALTER TABLE p ALTER COLUMN y TO y int"), "no such column: \"y\"");
+}
+
+TEST_F(SchemaChangeTest, ATableKeepsItsDialect) {
+  ASSERT_EQ(Mysql("CREATE TABLE m(a INT)"), "");
+  ASSERT_EQ(Sqlite("CREATE TABLE s(\n  `a` INT\n); CREATE TABLE z(\n  a INT\n);"
+                   "ALTER TABLE m RENAME a TO \"b c\"; ALTER TABLE m RENAME TO n;"
+                   "ALTER TABLE z ALTER a TO `a` BIGINT"),
+            "");
+  const auto dialect = [this](const char* table) {
+    return DialectOf(Sqlite(Text("SELECT sql FROM sqlite_schema WHERE name = '", table, "'")));
+  };
+  EXPECT_EQ(dialect("n"), Dialect::kMysql);
+  EXPECT_EQ(dialect("s"), Dialect::kSqlite);
+  EXPECT_EQ(dialect("z"), Dialect::kSqlite);
 }
 
 TEST_F(SchemaChangeTest, TheCatalogHasMysqlsForm) {

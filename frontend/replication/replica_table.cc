@@ -10,6 +10,7 @@
 #include "common/base/text.h"
 #include "sql/schema/mysql_form.h"
 #include "sql/schema/table.h"
+#include "sql/text/table_dialect.h"
 
 namespace sextant::replication {
 namespace {
@@ -32,10 +33,8 @@ absl::Status CheckName(const std::string& name) {
   return absl::InvalidArgumentError(Text(allowed.message(), ", and make a new first copy"));
 }
 
-// MySQL's protocol stores a definition with one column on each line, indented by two spaces, in
-// backticks. RENAME COLUMN may have changed the quotes of some.
 std::optional<schema::Table> MysqlDefinition(const std::string& sql) {
-  if (sql.find("\n  `") == std::string::npos) return std::nullopt;
+  if (sql::DialectOf(sql) != sql::Dialect::kMysql) return std::nullopt;
   absl::StatusOr<schema::Table> table = schema::ReadTable(sql);
   return table.ok() ? std::optional(*std::move(table)) : std::nullopt;
 }

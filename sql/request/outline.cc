@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "sql/text/statement_text.h"
+#include "sql/text/table_dialect.h"
 
 namespace sextant::sql {
 
@@ -24,6 +25,7 @@ void Outline(Statement* statement) {
   }
   std::vector<LockingClause> locking = std::move(kind.locking);  // its sender has taken them off
   kind = Classify(statement->sql);
+  if (kind.verb == Verb::kCreate) statement->sql = WithOwnDialect(std::move(statement->sql));
   if (statement->is_script ||
       (kind.verb != Verb::kSelect && kind.verb != Verb::kExplain && !kind.changes_rows()))
     return;

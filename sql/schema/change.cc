@@ -11,6 +11,7 @@
 #include "sql/schema/fit.h"
 #include "sql/text/sqlite_message.h"
 #include "sql/text/statement_text.h"
+#include "sql/text/table_dialect.h"
 
 namespace sextant::schema {
 namespace {
@@ -282,6 +283,7 @@ absl::Status Change::AlterColumn(SqlReader& in, const Database& database, Steps*
   }
   std::string sql = object->sql;
   sql.replace(old->source.data() - object->sql.data(), old->source.size(), column.source);
+  sql = sql::WithDialect(std::move(sql), sql::DialectOf(object->sql));
   ASSIGN_OR_RETURN(Table after, ReadTable(sql));
   for (const Index& index : before.indexes) {
     if (!index.is_in_table) after.indexes.push_back(index);

@@ -7,6 +7,7 @@
 #include "common/base/text.h"
 #include "sql/schema/fit.h"
 #include "sql/text/sqlite_message.h"
+#include "sql/text/table_dialect.h"
 
 namespace sextant::schema {
 namespace {
@@ -201,7 +202,8 @@ std::string DefinitionsSql(const Table& table) {
   std::vector<std::string> options;
   if (!table.has_rowid) options.emplace_back(" WITHOUT ROWID");
   if (table.is_strict) options.emplace_back(" STRICT");
-  return Text(" (", Note(CollateSql(table.collation) + CommentSql(table.comment)), "\n  ",
+  return Text(" ", sql::MarkOf(sql::Dialect::kMysql), " (",
+              Note(CollateSql(table.collation) + CommentSql(table.comment)), "\n  ",
               absl::StrJoin(all, ",\n  "), "\n)", absl::StrJoin(options, ","));
 }
 
