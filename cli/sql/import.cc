@@ -25,6 +25,9 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/base/utf8.h"
+#include "sql/schema/fit.h"
+#include "sql/schema/table.h"
+#include "sql/text/table_dialect.h"
 
 namespace sextant::cli {
 namespace {
@@ -41,6 +44,23 @@ constexpr char kOtherSeparators[] = {';', '\t', '|'};
 
 std::string SeparatorName(char separator) {
   return separator == '\t' ? "\\t" : std::string(1, separator);
+}
+
+// For each column of MySQL's types that takes a value, the field that stands for NULL. That is the
+// text of .nullvalue, but an empty field is a value where the column can hold an empty string.
+std::vector<std::optional<std::string>> NullTexts(const std::string& definition,
+                                                  const std::string& null) {
+  std::vector<std::optional<std::string>> texts;
+  const schema::Table table = schema::ReadTable(definition).value_or(schema::Table());
+  for (const schema::Column& column : table.columns) {
+    if (!column.generated.sql.empty()) continue;
+    const schema::ColumnType& type = column.type;
+    const bool holds_empty = schema::IsInline(type) || schema::IsLarge(type) ||
+                             type.family == schema::Family::kSet ||
+                             type.family == schema::Family::kOther;
+    texts.push_back(null.empty() && holds_empty ? std::nullopt : std::optional(null));
+  }
+  return texts;
 }
 
 // How many fields a record has, or would have with another separator.
@@ -205,8 +225,27 @@ class Import {
       RETURN_IF_ERROR(CreateTable(names));
     }
     ASSIGN_OR_RETURN(const bool is_plain, IsPlainTable());
-    rows_.emplace(&shell_.runner(), source_.QuotedTable(), columns_, is_plain);
+    ASSIGN_OR_RETURN(const std::string definition, Definition());
+    const sql::Dialect dialect = sql::DialectOf(definition);
+    const bool is_mysql = dialect == sql::Dialect::kMysql;
+    if (is_mysql) null_texts_ = NullTexts(definition, shell_.run_options().print.null);
+    null_texts_.resize(columns_);
+    rows_.emplace(&shell_.runner(),
+                  is_mysql ? "main." + schema::Quoted(source_.table) : source_.QuotedTable(),
+                  columns_, is_plain, dialect);
     return absl::OkStatus();
+  }
+
+  // Empty unless the table is in main. MySQL's protocol cannot reach this session's other tables.
+  absl::StatusOr<std::string> Definition() {
+    std::string definition;
+    RETURN_IF_ERROR(shell_.runner().Query(
+        "SELECT sql FROM main.sqlite_schema WHERE type = 'table' AND name = ?1 COLLATE NOCASE AND"
+        " (lower(?2) = 'main' OR ?2 = '' AND"
+        "  ?1 COLLATE NOCASE NOT IN (SELECT name FROM sqlite_temp_schema))",
+        {source_.table, source_.schema}, nullptr,
+        [&](const v1::Row& row) { definition = PlainText(row.values(0)); }));
+    return definition;
   }
 
   // See RowBatch.
@@ -257,7 +296,7 @@ class Import {
     }
     for (int i = 0; i < columns_; ++i) {
       v1::SqlValue* value = rows_->AddValue();
-      if (i < found) {
+      if (i < found && fields[static_cast<size_t>(i)] != null_texts_[static_cast<size_t>(i)]) {
         value->set_text(fields[static_cast<size_t>(i)]);
       } else {
         value->set_null(true);
@@ -285,6 +324,7 @@ class Import {
   CsvReader reader_;
   const bool owns_transaction_;
   int columns_ = 0;
+  std::vector<std::optional<std::string>> null_texts_;  // by column; nullopt: no field is NULL
   bool is_new_table_ = false;
   Shape last_shape_;
   bool has_warned_of_separator_ = false;

@@ -21,6 +21,34 @@ TEST_F(ShellTest, ImportsCsvIntoAnOldAndANewTable) {
   EXPECT_THAT(err_.str(), HasSubstr("expected 2 columns but found 1"));
 }
 
+TEST_F(ShellTest, ImportConvertsOrRefusesByTheTypesOfMysql) {
+  Run("alter database set mysql_semantics = on;\n"
+      "create table bill /*dialect mysql*/ (id int not null, amount decimal(10,2), "
+      "twice int as (id * 2), due date, note varchar(3));\n");
+  std::string rows =
+      "1,1.005,2024-1-5,a\n2,,,\n3,\\N,\\N,\\N\n4,\"1,300.75\",,\n5,1,31/01/"
+      "2024,\n6,1,,long\n,1,,\n";
+  for (int id = 100; id < 300; ++id) rows += Text(id, ",0.499,,\n");  // these travel together
+  const std::string csv = Write("bill.csv", rows);
+  EXPECT_EQ(Run(Text(".import ", csv,
+                     " bill\nselect id, quote(amount), quote(due), quote(note) from bill "
+                     "where id < 100;\nselect sum(amount) from bill where id >= 100;\n")),
+            "1|1.01|'2024-01-05'|'a'\n2|NULL|NULL|''\n100.0\n");
+  EXPECT_FALSE(result_.ok());
+  for (const char* refusal : {"csv:3: [^\n]*'amount'", "csv:4: [^\n]*'amount'",
+                              "csv:5: [^\n]*'due'", "csv:6: [^\n]*'note'", "csv:7: [^\n]*id"}) {
+    EXPECT_THAT(err_.str(), ::testing::ContainsRegex(refusal));
+  }
+  const std::string nulls = Write("nulls.csv", "3,\\N,\\N,\\N\n");
+  EXPECT_EQ(Run(Text(".nullvalue '\\N'\n.import ", nulls,
+                     " bill\nselect id from bill where note is null;\n")),
+            "3\n");
+  EXPECT_EQ(Run(Text("create table plain(a int, b decimal(10,2), c date, d);\n.import ", nulls,
+                     " plain\nselect b from plain;\n")),
+            "\\N\n")
+      << "SQLite's types take any value";
+}
+
 constexpr char kBom[] = "\xef\xbb\xbf";
 
 std::string Utf16(const std::string& ascii) {

@@ -9,14 +9,16 @@
 #include <vector>
 
 #include "cli/sql/statement_runner.h"
+#include "sql/text/table_dialect.h"
 
 namespace sextant::cli {
 
 class RowBatch {
  public:
   // `table` as SQL names it. `is_plain`: it has no triggers and does not refer to itself. Others
-  // get an INSERT a row, for they could see the difference.
-  RowBatch(StatementRunner* runner, const std::string& table, int columns, bool is_plain);
+  // get an INSERT a row, for they could see the difference. The INSERT is in `dialect`.
+  RowBatch(StatementRunner* runner, const std::string& table, int columns, bool is_plain,
+           sql::Dialect dialect);
 
   // A row: its values, from the first column to the last, then where it stands in the file.
   v1::SqlValue* AddValue() { return joined_.add_parameters(); }
@@ -27,9 +29,8 @@ class RowBatch {
  private:
   StatementRunner& runner_;
   const size_t columns_, full_;
-  const std::string single_;  // one row's INSERT
-  std::string many_;
-  v1::SqlStatement joined_;  // all rows' values
+  v1::SqlStatement single_, many_;  // the INSERT of one row and of `full_` rows, without values
+  v1::SqlStatement joined_;         // all rows' values
   size_t bytes_ = 0;
   std::vector<std::string> places_;
 };
