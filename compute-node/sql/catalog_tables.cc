@@ -16,6 +16,7 @@
 #include "sql/sqlite/describe_table.h"
 #include "sql/sqlite/sqlite_query.h"
 #include "sql/sqlite/value_conversion.h"
+#include "sql/text/virtual_table.h"
 
 namespace sextant::sql {
 namespace {
@@ -55,6 +56,15 @@ int Describe(sqlite3* db, const schema::Database& database, const schema::Object
     table->columns.push_back({.name = column.name, .type = schema::ParseColumnType(column.type)});
   }
   return rc == SQLITE_ERROR || rc == SQLITE_AUTH ? SQLITE_OK : rc;
+}
+
+// Only its virtual table can create and fill it, so a dump must not have it.
+bool IsShadowTable(const schema::Database& database, const schema::Object& table) {
+  const size_t cut = table.name.rfind('_');
+  if (cut == std::string::npos) return false;
+  const schema::Object* const owner = database.Find(table.name.substr(0, cut));
+  return owner != nullptr &&
+         ShadowSuffixes(owner->sql).contains(schema::Lower(table.name.substr(cut + 1)));
 }
 
 schema::Database SettingsOf(Connection& connection) {
@@ -132,6 +142,7 @@ int FilterCatalog(sqlite3_vtab_cursor* base, int, const char*, int count, sqlite
     const bool is_own = std::ranges::count(auth::kInternalTables, object.name) > 0 ||
                         shard::IsOwnDefinition(object.sql);
     if (rc != SQLITE_OK || !is_table || !is_wanted || is_own) continue;
+    if (!source.is_for_consumers && IsShadowTable(*cursor.database, object)) continue;
     schema::Table table;
     rc = Describe(source.connection->db(), *cursor.database, object, &table);
     if (source.is_for_consumers) {

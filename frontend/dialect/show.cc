@@ -19,8 +19,9 @@
 namespace sextant::mysql {
 namespace {
 
-// SQLite's own catalog has these, so they also work with a compute node of an earlier release.
-std::string FromTableNames() {
+// SQLite's own catalog has these, so they also work with a compute node of an earlier release. A
+// node that translates the statement again leaves out the shadow tables of virtual tables.
+std::string FromTableNames(bool is_at_node) {
   std::string sql =
       " FROM main.sqlite_schema WHERE type IN ('table', 'view') AND name NOT LIKE 'sqlite~_%' "
       "ESCAPE '~'";
@@ -29,6 +30,12 @@ std::string FromTableNames() {
   }
   for (const std::string_view definition : shard::kOwnDefinitions) {
     sql += Text(" AND sql <> ", QuoteText(definition));
+  }
+  if (is_at_node) {
+    sql +=
+        " AND (NOT EXISTS (SELECT 1 FROM main.sqlite_schema WHERE type = 'table' AND rootpage = 0) "
+        "OR "
+        "name IN (SELECT TABLE_NAME FROM `information_schema.TABLES`))";
   }
   return sql + " ORDER BY name";
 }
@@ -70,7 +77,9 @@ constexpr ShowRule kShowRules[] = {
      "= ?",
      "Key_name"},
     {"CREATE TABLE",
-     "TABLE_NAME `Table`, DEFINITION `Create Table` FROM $DEFINITIONS$ WHERE TABLE_NAME = ?"},
+     "TABLE_NAME `Table`, ifnull(DEFINITION, mysql_fail('mysql:1235 a dump of the contentless "
+     "table ' || TABLE_NAME || ' is not supported: leave it out, or use .dump of `sextant sql`')) "
+     "`Create Table` FROM $DEFINITIONS$ WHERE TABLE_NAME = ?"},
     {"CREATE VIEW",
      "TABLE_NAME `View`, DEFINITION `Create View`, 'utf8mb4' character_set_client, "
      "'utf8mb4_general_ci' collation_connection FROM $DEFINITIONS$ WHERE VIEW_DEFINITION NOTNULL "
@@ -146,14 +155,27 @@ const ShowRule* TakeShowRule(Cursor& cursor) {
   return kShowRules;
 }
 
-std::string ShowSql(Cursor& cursor, const ShowRule& rule) {
+std::string ShowSql(Cursor& cursor, const ShowRule& rule, bool is_at_node) {
   if (!rule.sql.empty())
-    return absl::StrReplaceAll(CatalogQuery(cursor, rule.sql), {{"#", FromTableNames()}});
+    return absl::StrReplaceAll(CatalogQuery(cursor, rule.sql), {{"#", FromTableNames(is_at_node)}});
   std::string list;
   const auto* const form = std::ranges::find(kListedShowForms, rule.words, &ListedTable::name);
   for (const std::string_view column : NamesOf(form->columns))
     list += Text(list.empty() ? "" : ", ", "NULL ", QuoteName(column));
   return Text("SELECT ", list, " LIMIT 0");
+}
+
+// LIKE or WHERE, around the query.
+void TakeFilter(Cursor& cursor, const ShowRule& rule, bool is_show, std::string* sql) {
+  if (cursor.Accept("WHERE")) {
+    const Expr condition = ParseExpression(cursor);
+    if (cursor.ok())
+      *sql = Text("SELECT * FROM (", *sql, ") WHERE ", ExpressionSql(cursor, condition));
+    return;
+  }
+  if (is_show) cursor.Expect("LIKE");
+  *sql = Text("SELECT * FROM (", *sql, ") WHERE ", WithDatabase(rule.column, cursor.database()),
+              " LIKE ", QuoteText(cursor.ExpectName()), " ESCAPE '\\'");
 }
 
 }  // namespace
@@ -174,7 +196,7 @@ Plan TranslateShow(Cursor& cursor, Schema* schema) {
     if (table != nullptr && table->is_view) rule = FindShowRule("CREATE VIEW");
   }
   std::string& sql = plan.sql.sql;
-  sql = ShowSql(cursor, *rule);
+  sql = ShowSql(cursor, *rule, /*is_at_node=*/schema != nullptr);
   if (!rule->variable.empty())
     plan.sql.hidden.push_back({.fact = Fact::kVariable, .value = std::string(rule->variable)});
   if (rule->sql.ends_with('?')) sql.replace(sql.size() - 1, 1, QuoteText(plan.table));
@@ -183,16 +205,9 @@ Plan TranslateShow(Cursor& cursor, Schema* schema) {
     cursor.ExpectOwnDatabase();
   // A table may have no index, or no column like the pattern.
   if (!cursor.AtEnd() || rule->words == "INDEX") plan.table.clear();
-  if (cursor.AtEnd() || rule->column.empty()) return plan;
-  if (cursor.Accept("WHERE")) {
-    const Expr condition = ParseExpression(cursor);
-    if (cursor.ok())
-      sql = Text("SELECT * FROM (", sql, ") WHERE ", ExpressionSql(cursor, condition));
-    return plan;
-  }
-  if (is_show) cursor.Expect("LIKE");
-  sql = Text("SELECT * FROM (", sql, ") WHERE ", WithDatabase(rule->column, cursor.database()),
-             " LIKE ", QuoteText(cursor.ExpectName()), " ESCAPE '\\'");
+  if (!cursor.AtEnd() && !rule->column.empty()) TakeFilter(cursor, *rule, is_show, &sql);
+  if (rule->sql.ends_with('#') && cursor.parameters() == 0 && cursor.AtEnd())
+    plan.source = cursor.WholeSource();
   return plan;
 }
 

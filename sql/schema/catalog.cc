@@ -5,6 +5,7 @@
 #include "common/base/text.h"
 #include "sql/schema/mysql_form.h"
 #include "sql/schema/steps.h"
+#include "sql/text/virtual_table.h"
 
 namespace sextant::schema {
 namespace {
@@ -24,11 +25,26 @@ bool IsNullable(const Table& table, const Column& column) {
   return !column.is_not_null && !table.IsKey(column.name);
 }
 
+bool IsVirtual(const Object& object) { return SqlReader(object.sql).Is("CREATE VIRTUAL"); }
+
+// A dump has no rows of a FEDERATED table. That suits a virtual table that only shows those of
+// another.
+std::string EngineOf(const Object& object) {
+  return IsVirtual(object) && sql::ShadowSuffixes(object.sql).empty() ? "FEDERATED" : "InnoDB";
+}
+
+// An R-Tree has its rowid as its first column.
+bool IsFullText(const Object& object) {
+  const std::set<std::string> parts =
+      IsVirtual(object) ? sql::ShadowSuffixes(object.sql) : std::set<std::string>();
+  return !parts.empty() && !parts.contains("node");
+}
+
 void AddTable(const Database& database, const Object& object, const Table& table, Rows* rows) {
   if (object.type == "view") {
     rows->push_back({object.name, "VIEW", {}, {}, {}, "VIEW"});
   } else {
-    rows->push_back({object.name, "BASE TABLE", "InnoDB", OrNull(table.next_id),
+    rows->push_back({object.name, "BASE TABLE", EngineOf(object), OrNull(table.next_id),
                      std::string(CollationOf(database, table)), table.comment});
   }
 }
@@ -65,25 +81,29 @@ std::string KeyOf(const Table& table, const Column& column) {
   return key;
 }
 
-void AddColumns(const Database&, const Object&, const Table& table, Rows* rows) {
-  int64_t position = 0;
-  for (const Column& column : table.columns) {
+// A full-text table refers to other rows by its rowid. Dumps keep a column that is INVISIBLE.
+void AddColumns(const Database&, const Object& object, const Table& table, Rows* rows) {
+  const Column rowid{.name = "rowid", .type = ParseColumnType("bigint")};
+  const size_t count = table.columns.size();
+  const bool shows_rowid = IsFullText(object);
+  for (size_t i = 0; i < count + (shows_rowid ? 1 : 0); ++i) {
+    const Column& column = i < count ? table.columns[i] : rowid;
     const ColumnType type = ShownType(column);
     const std::optional<int64_t> characters = MostCharacters(type);
     const int64_t character_bytes = type.is_text() && type.bytes == 0 ? 4 : 1;
     const bool has_fraction = type.family == Family::kDateTime || type.family == Family::kTime;
     const std::string_view collation = CollationOf(column);
-    rows->push_back({table.name, column.name, ++position, OrNull(ShownDefault(column)),
-                     IsNullable(table, column) ? "YES" : "NO", type.name, OrNull(characters),
-                     characters.has_value()
-                         ? sql::Value(std::min<int64_t>(*characters, 0xffffffff) * character_bytes)
-                         : sql::Value(),
-                     OrNull(Precision(type)),
-                     type.family == Family::kInteger ? int64_t{0} : OrNull(type.scale),
-                     has_fraction ? sql::Value(type.length.value_or(0)) : sql::Value(),
-                     TextOrNull(CharsetOf(collation)), TextOrNull(collation), type.Text(),
-                     KeyOf(table, column), ShownExtra(column, table), column.comment,
-                     column.generated.sql.empty() ? "" : ShownExpression(column.generated, table)});
+    rows->push_back(
+        {table.name, column.name, static_cast<int64_t>(i + 1), OrNull(ShownDefault(column)),
+         IsNullable(table, column) ? "YES" : "NO", type.name, OrNull(characters),
+         characters.has_value()
+             ? sql::Value(std::min<int64_t>(*characters, 0xffffffff) * character_bytes)
+             : sql::Value(),
+         OrNull(Precision(type)), type.family == Family::kInteger ? int64_t{0} : OrNull(type.scale),
+         has_fraction ? sql::Value(type.length.value_or(0)) : sql::Value(),
+         TextOrNull(CharsetOf(collation)), TextOrNull(collation), type.Text(), KeyOf(table, column),
+         i < count ? ShownExtra(column, table) : "INVISIBLE", column.comment,
+         column.generated.sql.empty() ? "" : ShownExpression(column.generated, table)});
   }
 }
 
@@ -153,9 +173,16 @@ void AddChecks(const Database&, const Object&, const Table& table, Rows* rows) {
 }
 
 void AddDefinition(const Database& database, const Object& object, const Table& table, Rows* rows) {
+  if (IsVirtual(object)) {
+    // No definition: its rows cannot be read, so a dump would lose them.
+    const bool is_contentless = sql::ModuleOption(object.sql, "CONTENT") == "";
+    rows->push_back({object.name,
+                     is_contentless ? sql::Value() : ShownExpression({.sql = object.sql}, table),
+                     {}});
+    return;
+  }
   if (object.type != "view") {
-    const bool is_virtual = SqlReader(object.sql).Is("CREATE VIRTUAL");
-    rows->push_back({object.name, is_virtual ? object.sql : ShowCreateTable(database, table), {}});
+    rows->push_back({object.name, ShowCreateTable(database, table), {}});
     return;
   }
   const std::string body = ShownBody(object);

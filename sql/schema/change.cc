@@ -238,6 +238,7 @@ absl::Status Change::Alter(SqlReader& in, const Database& database, Steps* steps
   const std::string alter = "ALTER TABLE " + object->Path();
   const absl::StatusOr<Table> before = database.Load(*object);
   if (!before.ok()) {  // SQLite can rename a virtual table
+    if (!in.AcceptAny({"DISABLE KEYS", "ENABLE KEYS"}).empty()) return Finish(in);
     steps->push_back(Text(alter, in.rest()));
     return in.Is("RENAME TO") ? absl::OkStatus() : before.status();
   }
