@@ -57,7 +57,7 @@ void SqlCalls::Start(v1::SqlRequest request, const std::vector<StatementKind>& k
   request_ = std::move(request);
   request_.set_id(next_id_++);
   request_.set_has_control_fields(true);
-  is_sent_ = was_shown_ = has_changed_ = false;
+  is_sent_ = was_shown_ = has_changed_ = has_failed_in_transaction_ = false;
   no_room_ = absl::OkStatus();
   early_.reset();
   done_ = 0;
@@ -249,6 +249,7 @@ std::optional<absl::Status> SqlCalls::ReceiveOrNotify(v1::SqlResponse* response,
 }
 
 void SqlCalls::NoteAnswer(const v1::SqlResponse& response) {
+  has_failed_in_transaction_ = response.has_error() && HasFailedInTransaction(response.error());
   size_t newly_done = 0;
   for (; done_ < response.statements_done() && newly_done < undone_.size(); ++done_) {
     has_changed_ |= undone_[newly_done++].may_change;
@@ -275,6 +276,30 @@ void SqlCalls::NoteAnswer(const v1::SqlResponse& response) {
 bool SqlCalls::HasNotBegun(const v1::SqlError& error) const {
   const size_t failed = error.statement_index() - done_;
   return failed < undone_.size() && undone_[failed].after == StatementKind::kOpen;
+}
+
+// A script may have committed before it failed.
+bool SqlCalls::HasFailedInTransaction(const v1::SqlError& error) const {
+  const size_t failed = error.statement_index() - done_;
+  if (failed >= undone_.size() || error.outcome() != v1::SqlError::NOT_COMMITTED) return false;
+  const bool is_script = request_.statements(static_cast<int>(error.statement_index())).script();
+  const auto end = undone_.begin() + static_cast<std::ptrdiff_t>(failed);
+  return !(is_script && end->may_commit) &&
+         sql::IsOpenAfter(was_in_transaction_, {undone_.begin(), end});
+}
+
+bool SqlCalls::DropFailedTransaction(const v1::SqlError& error) {
+  constexpr int kSqliteInternal = 2;  // the node refuses a statement that has made SQLite crash
+  const auto code = static_cast<absl::StatusCode>(error.code());
+  // A reader refuses a write as a former writer does.
+  const bool is_fenced = code == absl::StatusCode::kFailedPrecondition && place_ == kWriter &&
+                         error.sqlite_code() != kSqliteInternal;
+  if (!has_failed_in_transaction_ || (!is_fenced && code != absl::StatusCode::kUnavailable))
+    return false;
+  Drop(place_);
+  const size_t failed = error.statement_index() - done_;
+  has_lost_transaction_ = failed >= undone_.size() || undone_[failed].after != StatementKind::kNone;
+  return true;
 }
 
 bool SqlCalls::MissesState() const {

@@ -62,6 +62,10 @@ class SqlCalls {
   // After Start: the answer, if it comes whole and well within `patience` and nothing else has to
   // be waited for. False: Receive goes on.
   bool ReceiveNow(absl::Duration patience, v1::SqlResponse* response);
+  // After the last response, if its error says that the node cannot go on with the open
+  // transaction, as after a promotion: closes the session there, and returns true. The transaction
+  // is then lost.
+  bool DropFailedTransaction(const v1::SqlError& error);
   // As it was last given to Start.
   const v1::SqlRequest& request() const { return request_; }
   // Ends the request under way with CANCELLED; from any thread.
@@ -102,6 +106,7 @@ class SqlCalls {
   void NoteNode(const std::string& address);
   void NoteAnswer(const v1::SqlResponse& response);
   bool HasNotBegun(const v1::SqlError& error) const;
+  bool HasFailedInTransaction(const v1::SqlError& error) const;
   // Whether something was lost with an earlier stream that the request would miss.
   bool MissesState() const;
   absl::Status ReportLostState();
@@ -132,6 +137,7 @@ class SqlCalls {
   bool is_in_old_forms_ = false;  // as it was sent last
   bool was_shown_ = false;
   bool is_answered_here_ = false;
+  bool has_failed_in_transaction_ = false;  // as of its last response
   std::optional<v1::SqlResponse> early_;    // has come, and was not taken yet
   bool was_in_transaction_ = false;         // before the first of these:
   std::vector<sql::StatementKind> undone_;  // statements that are not known to be done

@@ -227,6 +227,10 @@ class EdgeBackend final : public sql::SessionBackend,
     for (;;) {
       const std::optional<absl::Status> received = calls_->ReceiveOrNotify(&message, go_on_later);
       if (!received.has_value()) return;
+      if (received->ok() && message.is_last() && message.has_error() &&
+          calls_->DropFailedTransaction(message.error())) {
+        ReportAsRolledBack(calls_->in_transaction(), &message);
+      }
       sql::Response response = received->ok()
                                    ? Relayed(&message)
                                    : BrokenOff(call->id, *received, calls_->in_transaction());

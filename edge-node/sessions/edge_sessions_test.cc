@@ -255,6 +255,30 @@ TEST_P(EdgeSessionsTest, ALostTransactionIsToldUntilItsClientEndsIt) {
   EXPECT_EQ(Sql("SELECT a FROM t"), "4;");
 }
 
+// The former writer still answers, with an error of its own.
+TEST_P(EdgeSessionsTest, APromotionEndsARunningTransactionWithAConflict) {
+  Sql("CREATE TABLE t(a INT)");
+  Sql("INSERT INTO t VALUES(1)");
+  Sql("BEGIN");
+  Sql("INSERT INTO t VALUES(10)");
+  auto waiter = std::async(std::launch::async, [&] {
+    return client_->Query(
+        "WITH RECURSIVE endless(i) AS (SELECT 1 UNION ALL SELECT i FROM endless) SELECT count(*) "
+        "FROM endless");
+  });
+  ASSERT_TRUE(sql::Eventually([&] {
+    const auto listed = client::ListSessions(far_->address(), absl::Minutes(1));
+    return listed.ok() && listed->DebugString().find("endless") != std::string::npos;
+  }));
+  far_->Become("reader", 1);
+  near_->Become("writer", 2);
+  const mysql::Reply reply = waiter.get();
+  EXPECT_EQ(reply.error, 1213) << reply.message;
+  EXPECT_EQ(client_->Query("COMMIT").error, 1213);
+  EXPECT_EQ(Sql("INSERT INTO t VALUES(4)"), "");
+  EXPECT_EQ(Sql("SELECT a FROM t"), "1;4;");
+}
+
 TEST_P(EdgeSessionsTest, WhereAllAreGoneAnErrorNamesThemAndTheConnectionStays) {
   near_->Kill();
   far_->Kill();

@@ -2,6 +2,7 @@
 #include "edge-node/sessions/sql_messages.h"
 
 #include <string>
+#include <utility>
 
 #include "client/errors.h"
 #include "common/base/text.h"
@@ -24,6 +25,18 @@ sql::Response Relayed(v1::SqlResponse* message) {
     response.error->code = CodeAtTheEdge(response.error->code);
   }
   return response;
+}
+
+void ReportAsRolledBack(bool in_transaction, v1::SqlResponse* message) {
+  v1::SqlError error;
+  error.set_code(static_cast<uint32_t>(absl::StatusCode::kAborted));
+  error.set_message(Text("the transaction is rolled back, retry it; ", message->error().message()));
+  error.set_is_retriable(true);
+  error.set_statement_index(message->error().statement_index());
+  *message->mutable_error() = std::move(error);
+  message->set_in_transaction(in_transaction);
+  message->set_is_rolled_back(in_transaction);
+  message->set_has_state(false);
 }
 
 sql::Response BrokenOff(uint64_t id, const absl::Status& why, bool in_transaction) {

@@ -8,7 +8,7 @@ import pymysql
 import lock_clients
 import row_locks_test
 import support
-from lock_clients import DEADLOCK, Error
+from lock_clients import DEADLOCK
 from row_locks_test import add, read
 
 
@@ -84,10 +84,10 @@ class FailoverTest(row_locks_test.Fixture, unittest.TestCase):
         self.b.run("SET innodb_lock_wait_timeout = 3600", add(3))  # so only the failover can end its wait
         self.blocks(self.b, add(1))
         self.cluster.sextant(*command)
-        self.assertIsInstance(self.b.answer(), Error)
+        self.assertEqual(self.b.answer(), DEADLOCK, self.b.message)
         support.wait_until(lambda: self.other.attempt(read(1, "FOR UPDATE NOWAIT")) == [(10,)], "the new writer")
-        self.assertIsInstance(self.a.attempt(add(1)), Error)
-        self.assertIsInstance(self.b.attempt(add(1)), Error)
+        self.assertEqual(self.a.attempt(add(1)), DEADLOCK, self.a.message)
+        self.assertEqual(self.b.attempt(add(1)), DEADLOCK, self.b.message)
         self.a.attempt("COMMIT")
         self.b.attempt("COMMIT")
         self.assertEqual(self.other.run(row_locks_test.ALL), [(1, 10), (2, 20), (3, 30)])
