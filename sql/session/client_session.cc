@@ -135,6 +135,10 @@ absl::Status ClientSession::BeginRequest(Request* request) {
       ResumeUser();
       suspended_user_ = request->ends_sessions_of;
       registry_.Suspend(suspended_user_, *this);
+    } else if (suspended_user_ != user()) {
+      // A router reaches the other shards only with later statements of the transaction. It acts
+      // for this session's user, so a shard would end this session too if that user were named.
+      request->ends_sessions_of = suspended_user_;
     }
   }
   // An admin who changes their own user reaches this node a second time, through its router.

@@ -90,6 +90,22 @@ class RevokedUserTest(unittest.TestCase):
                 connection = self.connect(node["mysql"], login)
                 self.assert_session_ends_without(self.remove_and_write(login, paused), connection)
 
+    def test_a_user_who_holds_the_write_lock_of_another_shard_is_removed(self) -> None:
+        self.start("--shards", 2, "--readers", 0)
+        self.cluster.sql("CREATE TABLE t(id INTEGER PRIMARY KEY, v TEXT); PRAGMA shard_key('t.id')")
+        login = self.add_user("writer")
+        # The router of this node has no session at the first shard for that shard to end.
+        shard = support.Cluster(self.cluster.folder / "databases" / "shard-1").node("writer")
+        connection = self.connect(shard["mysql"], login)
+        key = next(key for key in range(100)
+                   if rows(connection, f"EXPLAIN SHARDS SELECT v FROM t WHERE id = {key}")[0][0] == b"1")
+        rows(connection, "BEGIN")
+        rows(connection, f"INSERT INTO t VALUES({key}, 'held')")
+        self.cluster.sextant("user", "remove", login["user"])
+        with self.assertRaises(pymysql.OperationalError):
+            rows(connection, "COMMIT")
+        self.assertEqual(self.cluster.sql("SELECT count(*) FROM t"), "0")
+
     def test_in_another_region(self) -> None:
         self.start("--regions", "eu,us", "--readers", 0)
         self.primary = support.Cluster(self.cluster.folder / "eu")
