@@ -1,8 +1,9 @@
 # sextant_sql_text: SQL values, their collations, and what clients and servers read from the text of a statement.
 sextant_core_library(sextant_sql_text
                      SOURCES collation/code_table.cc collation/names.cc collation/unicode_text.cc
-                             request/database_settings.cc request/outline.cc request/transaction_rules.cc request/types.cc
-                             request/value.cc text/lexer.cc text/locking_clause.cc text/redact.cc text/sqlite_message.cc
+                             request/database_settings.cc request/outline.cc request/release_f540fe2.cc
+                             request/transaction_rules.cc request/types.cc request/value.cc
+                             text/lexer.cc text/locking_clause.cc text/redact.cc text/sqlite_message.cc
                              text/schema_edit.cc text/statement_text.cc text/table_dialect.cc text/virtual_table.cc
                      ALONE text/statement_kind.cc # so that a test can count its calls
                      DEPS sextant_base sextant_roles)

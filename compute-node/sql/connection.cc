@@ -18,6 +18,7 @@
 #include "compute-node/sql/sql_budget.h"
 #include "compute-node/sql/sql_error.h"
 #include "frontend/dialect/database_translator.h"
+#include "sql/sqlite/column_functions.h"
 #include "sql/sqlite/newer_functions.h"
 #include "sql/sqlite/page_one.h"
 
@@ -165,6 +166,7 @@ void Connection::SetUp(const ConnectionOptions& options) {
   DefineChanges();
   write_watch_ = std::make_unique<WriteWatch>(db_);
   DefineCatalogTables(*this);
+  DefineAskLock(db_, &lock_question_);
   sqlite3_set_authorizer(db_, &Connection::Authorize, this);
   sqlite3_progress_handler(db_, kStepsPerTick, &Connection::Progress, this);
 }

@@ -93,6 +93,10 @@ class Connection {
   // may only find it when it prepares the statement again, in its first step.
   void Warn(std::string_view warning) { warning_ = warning; }
   std::string_view TakeWarning() { return std::exchange(warning_, {}); }
+  // Of the statement that has failed with LockQuestion::kErrorNumber, once.
+  std::shared_ptr<const LockQuestion> TakeLockQuestion() {
+    return std::exchange(lock_question_, nullptr);
+  }
 
   // What the SQL functions of these names tell its user, who takes it along to the next connection.
   struct Writes {
@@ -169,6 +173,7 @@ class Connection {
   std::function<bool()> is_cancelled_;
   StopReason stop_reason_ = StopReason::kNone;
   std::string_view warning_;
+  std::shared_ptr<const LockQuestion> lock_question_;
   ConnectionOptions options_;
   int64_t others_changes_ = 0;    // of SQLite's total_changes(): not its user's
   int64_t total_when_set_ = 0;    // SQLite's total_changes() at SetWrites

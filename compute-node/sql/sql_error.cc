@@ -8,6 +8,7 @@
 #include "common/base/byte_size.h"
 #include "common/base/text.h"
 #include "compute-node/sql/sql_budget.h"
+#include "sql/request/lock_call.h"
 #include "sql/sqlite/newer_functions.h"
 #include "sql/sqlite/temp_file.h"
 #include "sql/text/sqlite_message.h"
@@ -162,6 +163,8 @@ Error ErrorFromSqlite(Connection& connection, int sqlite_code) {
   }
   error.is_retriable = PrimaryCode(sqlite_code) == SQLITE_BUSY;
   error.mysql_number = TakeMysqlNumber(sqlite_code, &error.message);
+  if (error.mysql_number == LockQuestion::kErrorNumber)
+    error.lock_question = connection.TakeLockQuestion();
   return error;
 }
 

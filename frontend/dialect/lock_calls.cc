@@ -2,19 +2,15 @@
 #include "frontend/dialect/lock_calls.h"
 
 #include <algorithm>
-#include <vector>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
-#include "absl/strings/numbers.h"
-#include "absl/strings/str_split.h"
 #include "common/base/text.h"
+#include "sql/request/release_f540fe2.h"
 
 namespace sextant::mysql {
 namespace {
 
-// MySQL has no error with this number.
-constexpr uint16_t kLockQuestionNumber = 9001;
 constexpr int64_t kNullAnswer = -1;
 
 struct LockFunction {
@@ -46,35 +42,25 @@ bool HasLockCall(const Expr& expr) {
   return LockFunctionOf(expr).has_value() || std::ranges::any_of(expr.args, HasLockCall);
 }
 
-std::string LockCallTemplate(const Expr& call) {
+std::string LockCallTemplate(const Expr& call, bool asks_by_text) {
   const std::string answers = Text("$", call.args.size() + 1), place = Text("call", call.slot);
   const std::string name =
       call.args.empty() ? "''" : Text("substr(hex(@1), 1, ", 2 * sql::LockCall::kMaxNameBytes, ")");
+  const sql::LockCall::Function function = LockFunctionOf(call).value_or(sql::LockCall::kGet);
+  const char* const seconds = call.args.size() == 2 ? "ifnull(#2 + 0, 0)" : "0";
+  const std::string question =
+      asks_by_text ? sql::f540fe2::LockQuestionSql(call.slot, function, name, seconds)
+                   : Text("mysql_ask_lock(", call.slot, ", ", int{function}, ", ",
+                          call.args.empty() ? "''" : "@1", ", ", seconds, ")");
   return Text("nullif(coalesce(", answers, " ->> '", place, "', ", answers, " ->> ('", place,
-              "_' || ", name, "), mysql_fail('mysql:", kLockQuestionNumber, " ", place, " ",
-              int{LockFunctionOf(call).value_or(sql::LockCall::kGet)}, " ' || ", name,
-              " || ' ' || ", call.args.size() == 2 ? "ifnull(#2 + 0, 0)" : "0", ")), ", kNullAnswer,
-              ")");
+              "_' || ", name, "), ", question, "), ", kNullAnswer, ")");
 }
 
-std::optional<LockQuestion> LockQuestionOf(const sql::Error& error) {
-  if (error.mysql_number != kLockQuestionNumber) return std::nullopt;
-  const std::vector<std::string> words = absl::StrSplit(error.message, ' ');
-  uint32_t function = 0;
-  if (words.size() < 4 || words[0].size() > 20 ||
-      !std::ranges::all_of(words[0], absl::ascii_isalnum) ||
-      !absl::SimpleAtoi(words[1], &function) || function > sql::LockCall::kIsUsed ||
-      !std::ranges::all_of(words[2], absl::ascii_isxdigit)) {
-    return std::nullopt;
-  }
-  return LockQuestion{words[0], static_cast<sql::LockCall::Function>(function),
-                      absl::HexStringToBytes(words[2]), words[3]};
-}
-
-void LockAnswers::Add(const LockQuestion& question, const sql::Value& answer, bool is_called_once) {
-  const std::string name = "_" + absl::AsciiStrToUpper(absl::BytesToHexString(question.name));
+void LockAnswers::Add(const sql::LockQuestion& question, const sql::Value& answer,
+                      bool is_called_once) {
+  const std::string name = "_" + absl::AsciiStrToUpper(absl::BytesToHexString(question.call.name));
   const auto* const number = std::get_if<int64_t>(&answer);
-  members_ += Text(size_++ > 0 ? ",\"" : "\"", question.place, is_called_once ? "" : name,
+  members_ += Text(size_++ > 0 ? ",\"call" : "\"call", question.place, is_called_once ? "" : name,
                    "\":", number != nullptr ? *number : kNullAnswer);
 }
 

@@ -2,8 +2,8 @@
 //
 // SQLite cannot wait for a lock, and runs a statement again whenever it has to. So such a call only
 // looks its result up in a parameter. If the result is not there, the call fails the statement with
-// a question. The frontend then asks the writer, adds the answer, and runs the statement again.
-// That works the same on a reader, on shards and in a replay.
+// a sql::LockQuestion. The frontend then asks the writer, adds the answer, and runs the statement
+// again. That works the same on a reader, on shards and in a replay.
 #pragma once
 
 #include <cstdint>
@@ -23,20 +23,13 @@ std::optional<sql::LockCall::Function> LockFunctionOf(const Expr& expr);
 bool HasLockCall(const Expr& expr);
 
 // As a template of Function::sql, whose argument after those of the call is the parameter.
-std::string LockCallTemplate(const Expr& call);
-
-struct LockQuestion {
-  std::string place;  // of the call in the statement
-  sql::LockCall::Function function = sql::LockCall::kGet;
-  std::string name, timeout;
-};
-// A function of SQLite can fail only with a text, so this reads the error's message.
-std::optional<LockQuestion> LockQuestionOf(const sql::Error& error);
+// `asks_by_text`: as kAsksLocksByText.
+std::string LockCallTemplate(const Expr& call, bool asks_by_text);
 
 class LockAnswers {
  public:
   // `is_called_once`: the answer holds whatever the name is next time, for that may be random.
-  void Add(const LockQuestion& question, const sql::Value& answer, bool is_called_once);
+  void Add(const sql::LockQuestion& question, const sql::Value& answer, bool is_called_once);
   size_t size() const { return size_; }
   sql::Value parameter() const { return "{" + members_ + "}"; }
 

@@ -5,6 +5,7 @@
 #include "common/base/text.h"
 #include "frontend/dialect/lock_calls.h"
 #include "frontend/dialect/printer.h"
+#include "frontend/dialect/sql_mode.h"
 #include "frontend/dialect/sql_writer.h"
 #include "frontend/dialect/variables.h"
 #include "sql/collation/names.h"
@@ -63,7 +64,7 @@ void SqlWriter::LockCall(const Expr& call) {
     return cursor_.Refuse(Text(call.text, "() in this statement"), "call it in a query of its own");
   Expr with_answers = call;
   with_answers.args.push_back({.kind = Expr::kParameter, .slot = *lock_answers_});
-  Template(LockCallTemplate(call), with_answers);
+  Template(LockCallTemplate(call, cursor_.has_mode(kAsksLocksByText)), with_answers);
 }
 
 bool SqlWriter::CallByOwnRule(const Expr& call, Binding place) {

@@ -149,7 +149,7 @@ std::optional<sql::Request> Statements::Next() {
 std::optional<sql::Request> Statements::Start(const Run& run) {
   const Plan& plan = run.plan;
   if (now_.stage == Progress::kEffects) return StartEffects(plan);
-  if (now_.question.has_value()) return StartLockCall(*now_.question);
+  if (now_.question != nullptr) return StartLockCall(now_.question->call);
   if (run.is_only_described && plan.kind != Plan::kSql) {
     TakeResult({}, /*is_last=*/true);
     return std::nullopt;

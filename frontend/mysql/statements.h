@@ -110,7 +110,7 @@ class Statements {
     int64_t rows = 0;           // that SQLite gave
     sql::StatementResult held;  // the row that the effects need
     size_t locks_done = 0;
-    std::optional<LockQuestion> question;
+    std::shared_ptr<const sql::LockQuestion> question;
     // The result of a statement that asks for locks, until it is known to need no other run.
     std::optional<sql::StatementResult> withheld;
     sql::MemoryReservation withheld_memory;
@@ -179,7 +179,7 @@ class Statements {
 
   // --- statements_locks.cc
   NextRequest StartLockColumn(const LockColumn& lock);
-  NextRequest StartLockCall(const LockQuestion& question);
+  NextRequest StartLockCall(sql::LockCall call);
   // False: it is an error, and no question.
   bool TakeLockQuestion(const sql::Response& response, MysqlError* error);
   void TakeLockAnswer(const sql::StatementResult& result);

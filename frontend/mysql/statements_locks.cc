@@ -1,13 +1,13 @@
 // The part of Statements that makes the calls for named locks: after the statement if they are its
 // columns, and otherwise between its runs (frontend/dialect/lock_calls.h).
-#include <algorithm>
-#include <cmath>
+#include <memory>
 #include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "common/base/text.h"
 #include "frontend/mysql/statements.h"
+#include "sql/request/release_f540fe2.h"
 
 namespace sextant::mysql {
 namespace {
@@ -25,19 +25,17 @@ std::optional<sql::Request> Statements::StartLockColumn(const LockColumn& lock) 
     return std::nullopt;
   }
   const auto name = row.begin() + static_cast<std::ptrdiff_t>(lock.column);
-  const LockQuestion question{.function = lock.function,
-                              .name = *name == sql::Value() ? "" : ValueText(*name),
-                              .timeout = has_timeout ? sql::ToText(name[1]) : ""};
+  sql::LockCall call{.function = lock.function,
+                     .name = *name == sql::Value() ? "" : ValueText(*name)};
+  if (double seconds = 0; has_timeout && absl::SimpleAtod(sql::ToText(name[1]), &seconds))
+    call.timeout_ms = sql::LockCall::TimeoutMs(seconds);
   if (has_timeout) row.erase(name + 1);
-  return StartLockCall(question);
+  return StartLockCall(std::move(call));
 }
 
-std::optional<sql::Request> Statements::StartLockCall(const LockQuestion& question) {
-  sql::LockCall call{.function = question.function,
-                     .name = absl::AsciiStrToLower(question.name),
-                     .client_id = session_.connection_id};
-  if (double seconds = 0; absl::SimpleAtod(question.timeout, &seconds) && !std::isnan(seconds))
-    call.timeout_ms = static_cast<int64_t>(std::clamp(seconds * 1000, -1.0, 1e15));
+std::optional<sql::Request> Statements::StartLockCall(sql::LockCall call) {
+  absl::AsciiStrToLower(&call.name);
+  call.client_id = session_.connection_id;
   const bool is_named = !call.name.empty() && call.name.size() <= kMaxLockNameBytes;
   if (is_named || call.function == sql::LockCall::kReleaseAll) return Ask({}, call.ToStatement());
   Fail(
@@ -48,8 +46,9 @@ std::optional<sql::Request> Statements::StartLockCall(const LockQuestion& questi
 bool Statements::TakeLockQuestion(const sql::Response& response, MysqlError* error) {
   const Run& run = runs_.front();
   if (!run.plan.effects.asks_for_locks || now_.stage != Progress::kStatement) return false;
-  std::optional<LockQuestion> question = LockQuestionOf(*response.error);
-  if (!question.has_value()) return false;
+  std::shared_ptr<const sql::LockQuestion> question = response.error->lock_question;
+  if (question == nullptr) question = sql::f540fe2::ReadLockQuestion(*response.error);
+  if (question == nullptr) return false;
   if (response.is_rolled_back || response.error->outcome != sql::Outcome::kNotCommitted) {
     *error = NumberedError(
         1235, "a lock function is not supported in this write: call it in a query of its own");
@@ -66,7 +65,7 @@ bool Statements::TakeLockQuestion(const sql::Response& response, MysqlError* err
 }
 
 void Statements::TakeLockAnswer(const sql::StatementResult& result) {
-  if (!now_.question.has_value() || result.rows.empty() || result.rows[0].empty()) return;
+  if (now_.question == nullptr || result.rows.empty() || result.rows[0].empty()) return;
   Run& run = runs_.front();
   const bool has_one_row = !run.plan.has_from && run.plan.verb == Verb::kSelect;
   run.lock_answers.Add(*now_.question, result.rows[0][0], has_one_row);

@@ -69,6 +69,7 @@ absl::StatusOr<std::unique_ptr<LocalDb>> LocalDb::Open() {
 void LocalDb::DefineFunctions() {
   sql::DefineNewerFunctions(db_);
   sql::DefineRandomFunctions(db_);
+  sql::DefineAskLock(db_, &lock_question_);
   using Function = void (*)(sqlite3_context*, int, sqlite3_value**);
   const auto define = [this](const char* name, int count, Function function) {
     sqlite3_create_function(db_, name, count, SQLITE_UTF8, &session_, function, nullptr, nullptr);
@@ -115,7 +116,9 @@ int LocalDb::Authorize(void* self, int action, const char* a, const char* b,
 absl::Status LocalDb::LastError() const {
   const int code = sqlite3_extended_errcode(db_);
   RETURN_IF_ERROR(sql::LackOfTemp(code));
-  return SqliteFailure(code, sqlite3_errmsg(db_));
+  sql::Error error = sql::ToError(SqliteFailure(code, sqlite3_errmsg(db_)));
+  if (error.mysql_number == sql::LockQuestion::kErrorNumber) error.lock_question = lock_question_;
+  return sql::ToStatus(error);
 }
 
 absl::StatusOr<LocalDb::Prepared> LocalDb::Prepare(const std::string& sql, Uses* uses) {

@@ -15,6 +15,7 @@
 
 #include "absl/status/statusor.h"
 #include "frontend/router/prover.h"
+#include "sql/request/types.h"
 #include "sql/request/value.h"
 #include "sql/sqlite/sqlite_query.h"
 
@@ -81,6 +82,7 @@ class LocalDb {
   Uses* uses_ = nullptr;
   uint32_t disabled_optimizations_ = 0;
   SessionValues session_;
+  std::shared_ptr<const sql::LockQuestion> lock_question_;  // that was asked last
 };
 
 // "?, ?, ?"

@@ -9,12 +9,14 @@
 
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "frontend/dialect/sql_mode.h"
 #include "frontend/router/failure.h"
 #include "frontend/router/statement_run.h"
 #include "sql/request/lock_call.h"
 #include "sql/request/outline.h"
 #include "sql/request/transaction_rules.h"
 #include "sql/shard/result_parts.h"
+#include "sql/text/sqlite_message.h"
 
 namespace sextant::shard {
 namespace {
@@ -57,6 +59,12 @@ absl::StatusOr<std::string> ParseControl(const sql::Statement& statement) {
 sql::Statement Classified(sql::Statement statement) {
   sql::Outline(&statement);
   return statement;
+}
+
+// A shard of release f540fe2 has refused to compile a call of a lock function.
+bool LacksAskLock(const absl::Status& status) {
+  const sql::SqliteMessage parsed = sql::ParseSqliteMessage(View(status.message()));
+  return parsed.mistake == sql::Mistake::kNoSuchFunction && parsed.subject == "mysql_ask_lock";
 }
 
 bool IsOneStatement(const sql::Request& request) {
@@ -210,6 +218,11 @@ class RouterSession::Impl {
       RETURN_IF_ERROR(CheckNamedLocks());
     }
     Result result = answered.has_value() ? *std::move(answered) : ResultOf(statement);
+    if (!result.ok() && statement.mysql.has_value() && LacksAskLock(result.status())) {
+      sql::Statement again = statement;
+      again.mysql->modes |= mysql::kAsksLocksByText;
+      result = ResultOf(again);
+    }
     if (statement.kind.changes_rows() && !statement.is_only_described) {
       session_.values.changes = result.ok() ? result->changes : 0;
       if (result.ok() && verb == Verb::kInsert)

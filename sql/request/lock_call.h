@@ -2,6 +2,8 @@
 // Its result is the function's. Core.
 #pragma once
 
+#include <algorithm>
+#include <cmath>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -21,6 +23,18 @@ struct LockCall {
   int64_t client_id = 0;   // what kIsUsed tells of the holder
 
   Statement ToStatement() const { return {.lock_call = std::make_shared<LockCall>(*this)}; }
+  static int64_t TimeoutMs(double seconds) {
+    return std::isnan(seconds) ? 0 : static_cast<int64_t>(std::clamp(seconds * 1000, -1.0, 1e15));
+  }
+};
+
+// A call within an expression, which has failed its statement for want of a result
+// (frontend/dialect/lock_calls.h).
+struct LockQuestion {
+  static constexpr uint16_t kErrorNumber = 9002;  // MySQL has no error with this number
+
+  uint32_t place = 0;  // tells the calls of the statement apart
+  LockCall call;
 };
 
 }  // namespace sextant::sql

@@ -31,6 +31,7 @@ struct StepCall;
 namespace sextant::sql {
 
 struct LockCall;
+struct LockQuestion;
 
 // The numbers are sent.
 enum class Isolation : uint8_t { kSerializable = 0, kRepeatableRead = 1, kReadCommitted = 2 };
@@ -159,6 +160,7 @@ struct Error {
   uint16_t mysql_number = 0;           // 0: the codes decide it
   bool is_queue_timeout = false;       // the request timed out before a worker began it; not sent
   bool is_write_lock_timeout = false;  // ClientSession adds the holder to the message; not sent
+  std::shared_ptr<const LockQuestion> lock_question = {};  // whose answer the statement needs
 };
 // An error that is not SQLite's; nothing was committed.
 Error ErrorFromStatus(const absl::Status& status, bool is_retriable);

@@ -7,6 +7,7 @@
 
 #include "common/base/utf8.h"
 #include "common/rpc/pieces.h"
+#include "sql/request/release_f540fe2.h"
 #include "sql/request/wire_control.h"
 
 namespace sextant::sql {
@@ -132,6 +133,9 @@ v1::SqlError::Outcome OutcomeOf(const Error& error) {
 }
 
 void ToProto(Error error, v1::SqlError* out) {
+  if (error.lock_question != nullptr)
+    QuestionToProto(*error.lock_question, out->mutable_lock_question());
+  f540fe2::WriteLockQuestion(&error);
   out->set_code(static_cast<uint32_t>(error.code));
   out->set_sqlite_code(error.sqlite_code);
   if (IsUtf8(error.message)) out->set_message(std::move(error.message));
@@ -198,6 +202,7 @@ Error FromProto(v1::SqlError* in) {
               .is_nothing_done = in->is_nothing_done(),
               .ends_session = in->ends_session()};
   if (in->mysql_number() <= UINT16_MAX) error.mysql_number = in->mysql_number();
+  if (in->has_lock_question()) error.lock_question = QuestionFromProto(in->lock_question());
   if (!in->writer_address().empty()) {
     error.writer = NodeAddress{in->writer_node(), in->writer_address()};
   }

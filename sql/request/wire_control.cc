@@ -113,6 +113,18 @@ shard::StepCall ReadStep(const v1::ShardStep& in) {
       .home_volume = VolumeId(in.home_volume())};
 }
 
+void WriteLockCall(const LockCall& call, v1::LockCall* out) {
+  out->set_function(static_cast<v1::LockCall::Function>(call.function));
+  out->set_name(call.name);
+  out->set_timeout_ms(call.timeout_ms);
+  out->set_client_id(call.client_id);
+}
+
+LockCall ReadLockCall(const v1::LockCall& in) {
+  return {static_cast<LockCall::Function>(in.function()), in.name(), in.timeout_ms(),
+          in.client_id()};
+}
+
 }  // namespace
 
 absl::Status CheckControlFields(const v1::SqlRequest& request) {
@@ -137,12 +149,7 @@ void ControlToProto(const Statement& in, v1::SqlStatement* out) {
   }
   if (in.orders != nullptr) WriteOrders(*in.orders, out->mutable_orders());
   if (in.step != nullptr) WriteStep(*in.step, out->mutable_step());
-  if (in.lock_call == nullptr) return;
-  v1::LockCall* const call = out->mutable_lock_call();
-  call->set_function(static_cast<v1::LockCall::Function>(in.lock_call->function));
-  call->set_name(in.lock_call->name);
-  call->set_timeout_ms(in.lock_call->timeout_ms);
-  call->set_client_id(in.lock_call->client_id);
+  if (in.lock_call != nullptr) WriteLockCall(*in.lock_call, out->mutable_lock_call());
 }
 
 void ControlFromProto(const v1::SqlStatement& in, Statement* out) {
@@ -155,11 +162,17 @@ void ControlFromProto(const v1::SqlStatement& in, Statement* out) {
   if (in.for_update() && in.locking().empty()) out->kind.locking.emplace_back();
   if (in.has_orders()) out->orders = std::make_shared<shard::Orders>(ReadOrders(in.orders()));
   if (in.has_step()) out->step = std::make_shared<shard::StepCall>(ReadStep(in.step()));
-  if (!in.has_lock_call()) return;
-  const v1::LockCall& call = in.lock_call();
-  out->lock_call =
-      std::make_shared<LockCall>(LockCall{static_cast<LockCall::Function>(call.function()),
-                                          call.name(), call.timeout_ms(), call.client_id()});
+  if (in.has_lock_call()) out->lock_call = std::make_shared<LockCall>(ReadLockCall(in.lock_call()));
+}
+
+void QuestionToProto(const LockQuestion& in, v1::LockQuestion* out) {
+  out->set_place(in.place);
+  WriteLockCall(in.call, out->mutable_call());
+}
+
+std::shared_ptr<const LockQuestion> QuestionFromProto(const v1::LockQuestion& in) {
+  if (!IsValid(in.call())) return nullptr;
+  return std::make_shared<LockQuestion>(LockQuestion{in.place(), ReadLockCall(in.call())});
 }
 
 }  // namespace sextant::sql

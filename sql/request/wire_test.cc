@@ -9,6 +9,8 @@
 #include <set>
 #include <string>
 
+#include "sql/request/lock_call.h"
+#include "sql/request/release_f540fe2.h"
 #include "sql/request/wire_control.h"
 #include "sql/shard/step_statement.h"
 
@@ -79,6 +81,24 @@ TEST(Wire, EveryFieldOfAResponseSurvives) {
   const std::string expected = message.DebugString();
   ToProto(FromProto(&message), &message);
   EXPECT_EQ(message.DebugString(), expected);
+}
+
+TEST(Wire, ALockQuestionTravelsInAFieldAndInTheEarlierForm) {
+  const std::string name("a \0\xff", 4);
+  const Error asked{.code = absl::StatusCode::kInvalidArgument,
+                    .mysql_number = LockQuestion::kErrorNumber,
+                    .lock_question = std::make_shared<LockQuestion>(
+                        LockQuestion{7, {LockCall::kIsUsed, name, 1500}})};
+  v1::SqlResponse message;
+  ToProto(Response{.error = ToError(ToStatus(asked))}, &message);
+  const Error arrived = FromProto(&message).error.value_or(Error());
+  for (const auto& question : {arrived.lock_question, f540fe2::ReadLockQuestion(arrived)}) {
+    ASSERT_NE(question, nullptr);
+    EXPECT_EQ(question->place, 7U);
+    EXPECT_EQ(question->call.function, LockCall::kIsUsed);
+    EXPECT_EQ(question->call.name, name);
+    EXPECT_EQ(question->call.timeout_ms, 1500);
+  }
 }
 
 TEST(Wire, DefaultsSetNoField) {

@@ -80,7 +80,28 @@ void FailWithMessage(sqlite3_context* context, int, sqlite3_value** values) {
   sqlite3_result_error(context, std::string(BytesOfArgument(values[0])).c_str(), -1);
 }
 
+void AskLock(sqlite3_context* context, int, sqlite3_value** values) {
+  const int function = sqlite3_value_int(values[1]);
+  if (function < 0 || function > LockCall::kIsUsed)
+    return sqlite3_result_error(context, "no such lock function", -1);
+  const LockCall call{
+      .function = static_cast<LockCall::Function>(function),
+      .name = std::string(BytesOfArgument(values[2]).substr(0, LockCall::kMaxNameBytes)),
+      .timeout_ms = LockCall::TimeoutMs(sqlite3_value_double(values[3]))};
+  *static_cast<std::shared_ptr<const LockQuestion>*>(sqlite3_user_data(context)) =
+      std::make_shared<LockQuestion>(
+          LockQuestion{static_cast<uint32_t>(sqlite3_value_int(values[0])), call});
+  const std::string message = WithMysqlNumber(LockQuestion::kErrorNumber,
+                                              "the statement needs the result of a lock function");
+  sqlite3_result_error(context, message.c_str(), -1);
+}
+
 }  // namespace
+
+void DefineAskLock(sqlite3* db, std::shared_ptr<const LockQuestion>* asked) {
+  sqlite3_create_function(db, "mysql_ask_lock", 4, SQLITE_UTF8 | SQLITE_DIRECTONLY, asked, AskLock,
+                          nullptr, nullptr);
+}
 
 void DefineColumnFunctions(sqlite3* db) {
   constexpr int kFlags = SQLITE_UTF8 | SQLITE_INNOCUOUS;

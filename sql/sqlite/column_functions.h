@@ -8,8 +8,16 @@
 
 #include <sqlite3.h>
 
+#include <memory>
+
+#include "sql/request/lock_call.h"
+
 namespace sextant::sql {
 
 void DefineColumnFunctions(sqlite3* db);
+
+// mysql_ask_lock(place, function, name, seconds) stores its arguments in `asked`, and fails with
+// LockQuestion::kErrorNumber. `asked` outlives the statements of `db`.
+void DefineAskLock(sqlite3* db, std::shared_ptr<const LockQuestion>* asked);
 
 }  // namespace sextant::sql

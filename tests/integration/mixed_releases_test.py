@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Edges, routers and shards of release a761f1c work with those of today. `mixed_releases_test.py PROGRAMS RELEASES`."""
+"""Edges, routers and shards of earlier releases work with those of today. `mixed_releases_test.py PROGRAMS RELEASES`."""
 
 import json
 import subprocess
@@ -10,20 +10,24 @@ from typing import Any
 
 from cluster_testing import PROGRAMS, SMALL, ClusterTest, mariadb, run
 
-RELEASE = Path(sys.argv.pop(1)) / "a761f1c" / "bin.tar.zst"
+RELEASES = Path(sys.argv.pop(1))
 ROWS = ",".join(f"({i}, 10, 'a')" for i in range(1, 21))
 
 
-@unittest.skipUnless(RELEASE.exists(), "the release a761f1c is not here")
-class MixedReleasesTest(ClusterTest):
+class OldCluster(ClusterTest):
+    release = ""
+
     def old(self, *arguments: str, **variables: str) -> str:
         done = run(str(self.root / "bin/sextant"), *arguments, SEXTANT_DIR=str(self.folder), **variables)
         self.assertEqual(done.returncode, 0, done.stderr)
         return done.stdout
 
     def setUp(self) -> None:
+        programs = RELEASES / self.release / "bin.tar.zst"
+        if not programs.exists():
+            self.skipTest(f"the release {self.release} is not here")
         super().setUp()
-        subprocess.run(["tar", "--zstd", "-xf", RELEASE, "-C", self.root], check=True)
+        subprocess.run(["tar", "--zstd", "-xf", programs, "-C", self.root], check=True)
         up = self.old("cluster", "up", "--shards", "2", "--readers", "0", "--edge", "--preset", "mysql", *SMALL,
                       "--output", "json")
         self.edge = json.loads(up)["edge"]["mysql"]
@@ -40,6 +44,34 @@ class MixedReleasesTest(ClusterTest):
         self.old("cluster", "start", node, "--database", database, SEXTANT_BIN_DIR=str(PROGRAMS))
         program = Path(f"/proc/{self.node(node, database)['pid']}/exe").resolve()
         self.assertEqual(program, (PROGRAMS / program.name).resolve())
+
+
+class Release040Test(OldCluster):
+    release = "f540fe2"
+
+    def expect_locks_work(self, database: str) -> None:
+        def ask() -> str:
+            done = mariadb(self.edge, "SELECT count(*) FROM t WHERE GET_LOCK(CONCAT('k ', id), 0.5); "
+                           "SELECT 1 + IS_FREE_LOCK('K 7'); SELECT RELEASE_ALL_LOCKS()", database=database)
+            return done.stdout + done.stderr
+
+        self.until(ask, "20\n1\n20\n")
+
+    def test_lock_functions_in_expressions_cross_releases(self) -> None:
+        for database, key in ("main", "PRAGMA shard_key('t.id');"), ("shop", ""):
+            create = f"CREATE TABLE t(id INT PRIMARY KEY, n INT, s VARCHAR(3)); {key} INSERT INTO t VALUES {ROWS}"
+            self.until(lambda: mariadb(self.edge, "SELECT 1", database=database).stdout, "1\n")
+            self.assertEqual(mariadb(self.edge, create, database=database).stderr, "")
+        self.upgrade("writer", "shop")
+        self.expect_locks_work("shop")
+        self.upgrade("writer", "shard-1")
+        self.expect_locks_work("main")
+        self.upgrade("edge")
+        self.expect_locks_work("main")
+
+
+class MixedReleasesTest(OldCluster):
+    release = "a761f1c"
 
     def expect_the_release_refuses(self, feature: str) -> None:
         self.sextant("cluster", "down")

@@ -12,6 +12,7 @@
 #include "common/base/text.h"
 #include "frontend/dialect/database_translator.h"
 #include "sql/sqlite/builtin_functions.h"
+#include "sql/sqlite/column_functions.h"
 #include "sql/sqlite/mysql_call.h"
 #include "sql/sqlite/newer_functions.h"
 
@@ -21,6 +22,7 @@ class TranslatedDatabase {
  public:
   TranslatedDatabase() : db_(Open(), sqlite3_close), translator_(db_.get()) {
     sql::DefineNewerFunctions(db());
+    sql::DefineAskLock(db(), &lock_question_);
     // The engine's own note the value as well.
     const auto same = [](sqlite3_context* context, int, sqlite3_value** values) {
       sqlite3_result_value(context, values[0]);
@@ -71,6 +73,7 @@ class TranslatedDatabase {
   }
 
  private:
+  std::shared_ptr<const sql::LockQuestion> lock_question_;
   static sqlite3* Open() {
     sqlite3* db = nullptr;
     SEXTANT_CHECK(sqlite3_open(":memory:", &db) == SQLITE_OK);
