@@ -10,6 +10,7 @@
 // Thread-safety: all methods from any thread; none blocks.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <string_view>
 
@@ -54,6 +55,10 @@ class Authenticator {
                                                    std::string_view reply) = 0;
   virtual absl::StatusOr<Login> WithSha2Password(std::string_view user, std::string_view scramble,
                                                  std::string_view reply) = 0;
+
+  // After a refused login, whose user may be newer than this server's list. Calls `done` on any
+  // thread, with true if the list has changed, so that the login is worth another try.
+  virtual void ReadUsersAgain(const std::function<void(bool)>& done) { done(false); }
 
   // For a connection that is open: UNAUTHENTICATED when its login has expired, when its user was
   // removed or has another role, target or secret now, or when it came in without a login and one

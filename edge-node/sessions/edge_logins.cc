@@ -54,10 +54,32 @@ void EdgeLogins::Start() {
       kInterval, [this] { Refresh(); }, changed_);
 }
 
+void EdgeLogins::Stop() {
+  std::unique_lock lock(mutex_);
+  is_stopped_ = true;
+  lock.unlock();
+  cache_.Stop();
+}
+
+// Logins that wait together share one query. None waits while the users cannot be read.
+void EdgeLogins::ReadUsersAgain(const std::function<void(bool)>& done) {
+  std::unique_lock lock(mutex_);
+  if (is_stopped_ || !trouble_.ok()) {
+    lock.unlock();
+    return done(false);
+  }
+  // The change may have come just after the refusal, and before this call.
+  cache_.Refresh(
+      [this, done, asked = run::Now()] { done(changed_at_.load() + kInterval >= asked); });
+}
+
 void EdgeLogins::Refresh() {
   absl::StatusOr<sql::Users> users = Read();
   if (!users.ok()) users = Read();  // elsewhere, if the node is gone
-  if (users.ok() && cache_.Set(*users)) changed_();
+  if (users.ok() && cache_.Set(*users)) {
+    changed_at_ = run::Now();
+    changed_();
+  }
   std::lock_guard lock(mutex_);
   if (!users.ok() && users.status() != trouble_) {
     spdlog::warn("the users cannot be read{}", rpc::Fields("error", users.status()));

@@ -1,12 +1,13 @@
 // EdgeLogins: who may come in at the edge: the users of the database, as the region that writes has
 // them, who have a route.
 //
-// The list of users is read every second. It counts for a minute more when no region can be asked;
-// connections that are open stay open.
+// The list of users is read every second, and after a refused login. It counts for a minute more
+// when no region can be asked; connections that are open stay open.
 //
 // Thread-safety: all methods from any thread.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <mutex>
 #include <string>
@@ -25,7 +26,7 @@ class EdgeLogins final : public auth::Authenticator {
 
   // Begins to read the users, and ends it.
   void Start();
-  void Stop() { cache_.Stop(); }
+  void Stop();
   // OK: the users are known.
   absl::Status CheckKnown() const;
   // OK: they were read within the last seconds, so a region has answered a query.
@@ -43,6 +44,7 @@ class EdgeLogins final : public auth::Authenticator {
                                                  std::string_view reply) override;
   absl::StatusOr<auth::Login> WithSha2Password(std::string_view user, std::string_view scramble,
                                                std::string_view reply) override;
+  void ReadUsersAgain(const std::function<void(bool)>& done) override;
   absl::Status Check(const auth::Login& login) const override { return cache_.book().Check(login); }
 
  private:
@@ -55,8 +57,12 @@ class EdgeLogins final : public auth::Authenticator {
   const std::function<absl::Status()> routes_known_;
   const std::function<void()> changed_;
 
-  mutable std::mutex mutex_;  // of trouble_
+  std::atomic<Instant> changed_at_{
+      Instant::Min()};  // when it has last read other users than before
+
+  mutable std::mutex mutex_;  // of the next two
   absl::Status trouble_;
+  bool is_stopped_ = false;
   sql::UserCache cache_;  // last: its thread uses all of the above
 };
 

@@ -79,7 +79,14 @@ void HranaHandler::HandlePost(HttpRequest request, const std::shared_ptr<HttpAns
                               bool is_cursor) {
   absl::StatusOr<auth::Login> login = LogInByHeader(authenticator_, request.authorization);
   if (absl::IsUnavailable(login.status())) return SendUnserved(*answer, login.status());
-  if (!login.ok()) return SendLoginError(*answer, login.status());
+  if (!login.ok()) {
+    const auto kept = std::make_shared<HttpRequest>(std::move(request));
+    return authenticator_->ReadUsersAgain([this, kept, answer, is_cursor, login](bool has_changed) {
+      if (!has_changed || !LogInByHeader(authenticator_, kept->authorization).ok())
+        return SendLoginError(*answer, login.status());
+      HandlePost(std::move(*kept), answer, is_cursor);
+    });
+  }
   absl::StatusOr<hrana::Body> body =
       is_cursor ? hrana::ParseCursor(request.body) : hrana::ParsePipeline(request.body);
   if (absl::IsResourceExhausted(body.status())) {

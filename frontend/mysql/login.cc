@@ -182,6 +182,7 @@ LoginDialog::Step LoginDialog::Judge(std::string_view reply) {
                     : authenticator_->WithNativePassword(user_, scramble_, reply);
   }
   if (!login.ok()) {
+    denied_ = Denied{std::string(reply), out_};
     return Refuse(absl::IsUnavailable(login.status())
                       ? ShutdownError(View(login.status().message()), false)
                       : DeniedError(Text("user '", user_, "': ", login.status().message())));
@@ -194,6 +195,14 @@ LoginDialog::Step LoginDialog::Judge(std::string_view reply) {
   AppendInteger(0, 2, &ok);
   out_.Add(ok);
   return Step::kDone;
+}
+
+LoginDialog::Step LoginDialog::JudgeAgain() {
+  const Denied denied = denied_.value_or(Denied());
+  out_ = denied.out;
+  const Step step = Judge(denied.reply);
+  denied_.reset();
+  return step;
 }
 
 LoginDialog::Step LoginDialog::Refuse(const MysqlError& error) {

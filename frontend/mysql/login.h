@@ -32,6 +32,10 @@ class LoginDialog {
   Step Take(std::string_view packet, uint8_t number);
   // Begins another login with COM_CHANGE_USER. It goes on as the first one does.
   Step ChangeUser(std::string_view command, uint8_t number);
+  // After kRefused: whether it was for the user or the password. Then this may follow once, in
+  // place of TakeOutput().
+  bool may_judge_again() const { return denied_.has_value(); }
+  Step JudgeAgain();
   std::string TakeOutput() { return out_.Take(); }
 
   // --- once it is done
@@ -59,6 +63,11 @@ class LoginDialog {
   bool has_switched_ = false;  // to method_: the next packet is the reply alone
   bool is_mariadb_binlog_ = false;
   auth::Login login_;
+  struct Denied {
+    std::string reply;
+    PacketWriter out;  // before the refusal
+  };
+  std::optional<Denied> denied_;
 };
 
 }  // namespace sextant::mysql

@@ -214,6 +214,17 @@ void MysqlConnection::GoOnLogin(mysql::LoginDialog::Step step) {
     if (!has_tls()) StartTls(options_.tls.get(), [this] { ReadMore(); });  // no client asks twice
     return;
   }
+  if (!login_->may_judge_again()) return AnswerLogin(step);
+  database_.authenticator->ReadUsersAgain(
+      [this, self = shared_from_this(), step](bool has_changed) {
+        net::post(get_executor(), [this, self, step, has_changed] {
+          AnswerLogin(has_changed ? login_->JudgeAgain() : step);
+        });
+      });
+}
+
+void MysqlConnection::AnswerLogin(mysql::LoginDialog::Step step) {
+  using Step = mysql::LoginDialog::Step;
   Write(login_->TakeOutput(), [this, self = shared_from_this(), step](bool is_written) {
     if (!is_written) return;
     if (step == Step::kRefused) return Leave();

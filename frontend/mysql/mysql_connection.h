@@ -44,6 +44,7 @@ class MysqlConnection final : public Connection, public StatementRunner {
   absl::StatusOr<auth::Authenticator*> Choose(std::string_view database);
   void OnLogin();
   void GoOnLogin(mysql::LoginDialog::Step step);
+  void AnswerLogin(mysql::LoginDialog::Step step);
   void ChangeUser();
   void OpenSession();
   void CheckClosed();

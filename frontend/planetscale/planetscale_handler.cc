@@ -88,7 +88,14 @@ void PlanetscaleHandler::Handle(HttpRequest request, std::shared_ptr<HttpAnswer>
             "requests from web pages are not allowed: query the database from a server"));
   }
   absl::StatusOr<auth::Login> login = LogInByHeader(authenticator_, request.authorization);
-  if (!login.ok()) return SendMysqlLoginError(*answer, login.status());
+  if (!login.ok()) {
+    const auto kept = std::make_shared<HttpRequest>(std::move(request));
+    return authenticator_->ReadUsersAgain([this, kept, answer, login](bool has_changed) {
+      if (!has_changed || !LogInByHeader(authenticator_, kept->authorization).ok())
+        return SendMysqlLoginError(*answer, login.status());
+      Handle(std::move(*kept), answer);
+    });
+  }
   if (method == "Execute") return Execute(std::move(request), *std::move(login), std::move(answer));
   answer->Send(200, Text("{", SessionField({}), "}"));
 }

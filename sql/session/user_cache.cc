@@ -49,6 +49,14 @@ void UserCache::Start(absl::Duration interval, std::function<void()> read,
   });
 }
 
+void UserCache::Stop() {
+  task_.Stop();
+  std::unique_lock lock(mutex_);
+  const auto waiting = std::exchange(waiting_, {});
+  lock.unlock();
+  for (const auto& done : waiting) done();
+}
+
 bool UserCache::Set(const Users& users) {
   const bool has_changed = book_.SetUsers(users);
   read_at_ = run::Now();

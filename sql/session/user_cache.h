@@ -33,7 +33,8 @@ class UserCache {
   // Calls `read` every `interval`. It passes what it has read to Set. Before that, it calls
   // `expired` if a login has.
   void Start(absl::Duration interval, std::function<void()> read, std::function<void()> expired);
-  void Stop() { task_.Stop(); }
+  // Also calls each `done` of Refresh that still waits.
+  void Stop();
   // Returns true when the users become known, and whenever they change.
   bool Set(const Users& users);
   // Reads the users now, and then calls `done`, even if they could not be read.

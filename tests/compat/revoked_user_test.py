@@ -1,11 +1,13 @@
 #!/usr/bin/python3
-"""A removed user gets nothing that is committed after the removal, from any node."""
+"""A removed user gets nothing that is committed after the removal, from any node. A new one gets in."""
 
 import contextlib
 import json
 import os
 import signal
+import ssl
 import unittest
+import urllib.request
 from collections.abc import Iterator
 from typing import Any
 
@@ -89,6 +91,25 @@ class RevokedUserTest(unittest.TestCase):
                 login = self.add_user()
                 connection = self.connect(node["mysql"], login)
                 self.assert_session_ends_without(self.remove_and_write(login, paused), connection)
+
+    def test_a_new_login_works_at_once_on_every_shard_and_at_the_edge(self) -> None:
+        self.start("--shards", 3, "--readers", 0, "--edge")
+        self.cluster.sql("CREATE TABLE t(id INTEGER PRIMARY KEY, v TEXT); PRAGMA shard_key('t.id')")
+        folders = [self.cluster.folder, *sorted((self.cluster.folder / "databases").iterdir())]
+        edge = json.loads((self.cluster.folder / "cluster.json").read_text())["edge"]
+        self.connect(edge["mysql"], self.add_user())
+        for node in [support.Cluster(folder).node("writer") for folder in folders] + [edge] * ROUNDS:
+            with contextlib.closing(binlog_client.connect(node["mysql"], **self.add_user())) as connection:
+                self.assertEqual(rows(connection, "SELECT count(*) FROM t"), [(b"0",)])
+        for path, body in [("v2/pipeline", b'{"requests": []}'),
+                           ("psdb.v1alpha1.Database/CreateSession", b"{}")] * ROUNDS:
+            login = self.add_user()
+            request = urllib.request.Request(f"https://{edge['http']}/{path}", body,
+                                             {"Authorization": f"Bearer {login['password']}"})
+            opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(
+                context=ssl.create_default_context(cafile=login["ssl_ca"])))
+            with opener.open(request) as answer:
+                self.assertEqual(answer.status, 200)
 
     def test_a_user_who_holds_the_write_lock_of_another_shard_is_removed(self) -> None:
         self.start("--shards", 2, "--readers", 0)
