@@ -108,12 +108,12 @@ TEST_F(IsolationTest, AReadThatHasLeftItsSnapshotSaysSo) {
 }
 
 // The replay would take the row that has come before it.
-TEST_F(IsolationTest, NoOtherRowIsCommittedThanAPlainReadHasShown) {
+TEST_F(IsolationTest, NoOtherRowIsCommittedThanTheStatementHasWritten) {
   for (const bool is_shown : {true, false}) {
     At({"BEGIN CONCURRENT", "UPDATE t SET v = -1 WHERE id = (SELECT min(id) FROM t WHERE v > 0)"});
     if (is_shown) At({"SELECT id FROM t WHERE v = -1"});
     Do(b_, {"INSERT INTO t VALUES((SELECT min(id) FROM t) - 1, 5)"});
-    EXPECT_EQ(IsConflict(Run("COMMIT")), is_shown);
+    EXPECT_TRUE(IsConflict(Run("COMMIT")));
   }
 }
 

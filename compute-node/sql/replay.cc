@@ -53,7 +53,9 @@ int RunAgain(Connection& connection, RecordedStatement& recorded, bool are_rows_
     if (rc == SQLITE_OK) connection.row_watch().NoteSavepoint(recorded.statement);
     connection.NoteRun(prepared.kind());
   }
-  if (!are_rows_shown) recorded.written = written;
+  const std::optional<MysqlMode>& mode = recorded.statement.mysql;
+  const bool is_serializable = !mode.has_value() || mode->isolation == Isolation::kSerializable;
+  if (is_serializable && !are_rows_shown) recorded.written = written;
   *is_same = run.Finish(stmt, rc) == recorded.digest && recorded.written == written;
   return rc;
 }

@@ -179,7 +179,6 @@ void RowWatch::OnRow(int operation, const char* database, const char* name, int6
   if (!connection_.settings().mysql_isolation) return;
   if (has_old) KeepRow(before);
   if (has_new) KeepRow(after);
-  if (is_of_trigger) return;
   uint64_t hash = KeyIn(old_row.value_or(0), new_row.value_or(0));
   for (int field = 0; has_new && field < sqlite3_preupdate_count(connection_.db()); ++field) {
     if (sqlite3_value* const value = Read(table, after, field))

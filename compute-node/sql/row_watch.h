@@ -60,7 +60,7 @@ class RowWatch {
 
   // --- Around each run of a statement that may need locks. Without `try_lock`, it is a replay.
   void Begin(const Statement& statement, LockPlan* plan, TryLock try_lock = nullptr);
-  // Returns a hash of the rows that the statement itself has written, if changed rows are kept.
+  // Returns a hash of all rows that the statement has written, if changed rows are kept.
   uint64_t End();
   bool is_watching() const { return plan_ != nullptr; }
   void OnRow(int operation, const char* database, const char* table, int64_t rowid_before,
