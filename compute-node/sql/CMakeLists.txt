@@ -8,9 +8,9 @@ sextant_library(sextant_sql
                         growth_guard.cc raw_rules.cc schema_intent.cc
                         session.cc executor.cc request_context.cc request_run.cc reply.cc write_access.cc dispatcher.cc
                         statement_runner.cc mysql_statement.cc definition_run.cc shard_participation.cc
-                        session_locks.cc table_keys.cc row_watch.cc repeatable_read.cc contention_watch.cc coordinator.cc replay.cc row_ids.cc
-                        transaction_record.cc concurrent_transaction.cc concurrent_catch_up.cc concurrent_row_locks.cc
-                DEPS sextant_raw sextant_sqlite_query sextant_changes sextant_foreign_page_finder sextant_shard_steps sextant_dialect sextant_optimizer_faults sextant_shard_guard sextant_statement_chance sextant_transactions sextant_sql_memory sextant_sql_text sextant_newer_functions sextant_roles sextant_page_one sextant_page_volume sextant_base sextant_run sextant_write_lock absl::btree absl::statusor
+                        session_locks.cc table_keys.cc table_links.cc row_images.cc row_watch.cc repeatable_read.cc contention_watch.cc coordinator.cc replay.cc row_ids.cc
+                        transaction_record.cc concurrent_transaction.cc concurrent_record.cc concurrent_catch_up.cc concurrent_row_locks.cc
+                DEPS sextant_raw sextant_sqlite_query sextant_changes sextant_foreign_page_finder sextant_shard_steps sextant_dialect sextant_optimizer_faults sextant_shard_guard sextant_statement_chance sextant_transactions sextant_sql_memory sextant_sql_text sextant_newer_functions sextant_roles sextant_page_one sextant_page_volume sextant_base sextant_run sextant_write_lock absl::btree absl::flat_hash_set absl::statusor
                      sextant_replication sextant_temp_file SQLite::SQLite3 Threads::Threads)
 target_include_directories(sextant_sql SYSTEM PRIVATE ${XXHASH_INCLUDE_DIR})
 target_compile_definitions(sextant_sql PUBLIC SQLITE_ENABLE_PREUPDATE_HOOK)

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <optional>
+#include <vector>
 
 #include "compute-node/sql/row_ids.h"
 #include "compute-node/sql/statement_cache.h"
@@ -26,6 +27,9 @@ struct Attempt {
   RowIds::Source id_source;
   RecordedStatement recorded;  // also holds the ids and locks of a statement that is not recorded
   std::optional<RecordedRun> recording;
+  std::optional<RowCapture> capture;  // of a recorded write below SERIALIZABLE
+  std::vector<IdBlock> ids_of_triggers;
+  bool is_by_key = false;   // as RowWatch tells; known only below SERIALIZABLE
   bool is_outside = false;  // no transaction was open before it
   bool takes_locks = false;
   // It may have to run again once it has its locks, so none of its rows may be sent yet. Where they

@@ -5,6 +5,7 @@
 #include "common/base/text.h"
 #include "compute-node/sql/concurrent_transaction.h"
 #include "compute-node/sql/request_context.h"
+#include "compute-node/sql/table_references.h"
 #include "sql/text/redact.h"
 
 namespace sextant::sql {
@@ -35,30 +36,64 @@ bool ConcurrentTransaction::IsBehind() const {
          connection().volume_file()->read_point() != session_.executor().engine().head();
 }
 
-// A long transaction spends at most a fifth of its time on them.
-bool ConcurrentTransaction::IsCatchUpCheap() const {
-  return open_.record.is_complete() && !open_.is_outdated &&
-         (open_.record.is_short() ||
-          run::Now() - open_.caught_up_at >= 4 * open_.record.run_time());
+bool ConcurrentTransaction::MayHaveMissedDefinition() const {
+  return session_.executor().coordinator().MayBeDefinedAfter(
+      connection().volume_file()->read_point());
 }
 
-ReplayResult ConcurrentTransaction::ReplayRecord(const RequestContext& context) {
+// Locks show whether the rows that a statement finds are the newest, but not which it misses. A
+// statement by key misses none, or else finds none and looks again.
+bool ConcurrentTransaction::WantsNewest(const Statement& statement) const {
+  const StatementKind& kind = statement.kind;
+  if (IsUncheckedRead(statement)) {
+    return (IsolationOf(statement) == Isolation::kReadCommitted ||
+            !open_.read_snapshot.has_value()) &&
+           !TableReferences(statement.sql).empty();
+  }
+  if (IsolationOf(statement) == Isolation::kSerializable) return !kind.locking.empty();
+  return (kind.changes_rows() || !kind.locking.empty()) &&
+         (MayHaveMissedDefinition() || !connection().row_watch().IsByKey(statement));
+}
+
+// The commit checks what other statements have missed. For these, a long transaction spends at most
+// a fifth of its time on catch-ups.
+bool ConcurrentTransaction::MayCatchUpFor(const Statement& statement) const {
+  if (IsolationOf(statement) == Isolation::kReadCommitted || IsUncheckedRead(statement))
+    return true;
+  const TransactionRecord& record = open_.record;
+  return record.is_complete() && !record.is_outdated() &&
+         (record.is_short() || run::Now() - open_.caught_up_at >= 4 * record.run_time());
+}
+
+// Only a serializable transaction may go on at its snapshot.
+bool ConcurrentTransaction::CatchUpFor(RequestContext& context, const Statement& statement) {
+  return IsolationOf(statement) == Isolation::kSerializable ? TryCatchUp(context)
+                                                            : CatchUp(context);
+}
+
+ReplayResult ConcurrentTransaction::ReplayRecord(const RequestContext& context,
+                                                 bool checks_ranges) {
   session_.executor().contention().Count(&ContentionWatch::Totals::replays);
   VolumeFile& file = *connection().volume_file();
   file.SetPatience(context.wait_left());
   if (open_.read_snapshot.has_value()) open_.read_snapshot->ForgetOwnRows();
-  const ReplayResult result =
-      Replay(connection(), open_.record, session_.holds_write_lock(),
-             [&](sqlite3_stmt* stmt) { session_.SetRunning(stmt, context.TimeLimit()); });
+  const Lsn snapshot = file.read_point();
+  const TransactionCoordinator& coordinator = session_.executor().coordinator();
+  const ReplayResult result = Replay(
+      connection(), open_.record,
+      {.has_write_lock = session_.holds_write_lock(),
+       .checks_ranges = checks_ranges || session_.holds_write_lock(),
+       .has_passed_definition = [&] { return coordinator.MayBeDefinedAfter(snapshot); },
+       .running = [&](sqlite3_stmt* stmt) { session_.SetRunning(stmt, context.TimeLimit()); }});
   if (result.is_same()) session_.MoveSnapshot(file.read_point());
   open_.caught_up_at = run::Now();
   return result;
 }
 
-bool ConcurrentTransaction::CatchUp(RequestContext& context) {
+bool ConcurrentTransaction::CatchUp(RequestContext& context, bool checks_ranges) {
   if (!open_.record.is_complete()) return FailReplay(context, {});
   session_.ReadNewestState();
-  const ReplayResult result = ReplayRecord(context);
+  const ReplayResult result = ReplayRecord(context, checks_ranges);
   return result.is_same() || FailReplay(context, result);
 }
 
@@ -66,14 +101,15 @@ bool ConcurrentTransaction::TryCatchUp(RequestContext& context) {
   VolumeFile& file = *connection().volume_file();
   const std::unique_ptr<compute::ReadView> kept = file.KeepSnapshot();
   if (!open_.record.is_complete()) return FailReplay(context, {});
-  if (kept == nullptr) return !open_.has_written || CatchUp(context);  // else the next read fails
+  if (kept == nullptr)
+    return !open_.record.has_written() || CatchUp(context);  // else the next read fails
   const Lsn position = file.position();
-  if (!open_.is_outdated) {
+  if (!open_.record.is_outdated()) {
     session_.ReadNewestState();
     const ReplayResult result = ReplayRecord(context);
     if (result.changed == nullptr) return result.is_same() || FailReplay(context, result);
-    if (open_.mode == Mode::kDeferred) NoteConflict(result.changed);
-    open_.is_outdated = true;
+    if (!is_concurrent()) NoteConflict(result.changed);
+    open_.record.NoteOutdated();
   }
   file.SetPosition(position);
   file.ReadAt(kept->read_point());

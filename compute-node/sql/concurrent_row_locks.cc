@@ -64,13 +64,16 @@ Task<Attempt::Next> ConcurrentTransaction::LockBeforeReply(RequestContext& conte
     locks().Join()->locks.Release(locks().owner(), *awaited);
   }
   // An error, or the lack of a row, may be due to the snapshot's age alone.
-  const bool is_fruitless = attempt.is_write && (rc != SQLITE_OK || !attempt.has_changed);
+  const LockPlan& plan = attempt.recorded.locks;
+  const bool is_fruitless = attempt.is_write ? rc != SQLITE_OK || !attempt.has_changed
+                                             : attempt.is_by_key && plan.chosen.empty();
   while (locks().TakeFree(&requests) <= snapshot) {
     if (requests.empty()) {
-      const bool looks_again = is_fruitless && !attempt.after.has_value() &&
-                               !WantsNewest(statement) && IsBehind() && IsCatchUpCheap();
+      const bool looks_again = is_fruitless && !attempt.after.has_value() && IsBehind() &&
+                               !WantsNewest(statement) && MayCatchUpFor(statement);
       if (!looks_again && !attempt.has_dropped_rows) co_return Next::kDone;
-      if (attempt.is_write && !TryCatchUp(context)) co_return Next::kFail;
+      if ((attempt.is_write || looks_again) && !CatchUpFor(context, statement))
+        co_return Next::kFail;
       co_return looks_again ? Next::kRunAgain : Next::kRunLocked;
     }
     const bool would_wait = Has(statement, LockingClause::kNoWait);
@@ -98,7 +101,7 @@ Task<Attempt::Next> ConcurrentTransaction::LockUnderWriteLock(
   const bool would_wait = Has(*attempt.source, LockingClause::kNoWait);
   const bool is_undone = attempt.is_outside && attempt.is_write;
   for (locks().TakeFree(&requests); !requests.empty(); locks().TakeFree(&requests)) {
-    if (open_.may_yield && !would_wait) {  // a wait here could close a cycle through other shards
+    if (is_of_router() && !would_wait) {  // a wait here could close a cycle through other shards
       if (locks().Join()->locks.WouldDeadlock(locks().owner(), requests[0])) {
         FailDeadlock(context);
         co_return Next::kFail;
@@ -135,15 +138,15 @@ Task<Attempt::Next> ConcurrentTransaction::LockUnderWriteLock(
 
 // A transaction that has given way has nothing to lose in a deadlock, so it gives way again.
 Task<bool> ConcurrentTransaction::AwaitWanted(RequestContext& context) {
-  const bool is_of_router = open_.has_yielded;
-  const std::vector<LockRequest> wanted = std::exchange(is_of_router ? open_.blocked : wanted_, {});
+  const bool has_yielded = open_.state == State::kRouterYielded;
+  const std::vector<LockRequest> wanted = std::exchange(has_yielded ? open_.blocked : wanted_, {});
   const std::vector<Statement>& statements = context.request().statements;
   std::span<const LockRequest> requests = wanted;
   for (locks().TakeFree(&requests); !requests.empty(); locks().TakeFree(&requests)) {
     const Verdict verdict =
         co_await Await(context, requests[0], statements.at(context.statement_index()).sql);
     if (verdict == Verdict::kGranted) continue;
-    if (verdict == Verdict::kWaiting || is_of_router ||
+    if (verdict == Verdict::kWaiting || has_yielded ||
         !locks().Join()->locks.HoldsAny(locks().owner())) {
       co_return FailToLock(context, verdict, /*would_wait=*/false);
     }
@@ -152,17 +155,18 @@ Task<bool> ConcurrentTransaction::AwaitWanted(RequestContext& context) {
   co_return true;
 }
 
-// A replay may change other rows than the first run, and gives the rows of triggers their ids.
+// A serializable replay may change other rows than the first run. Any replay may give the rows of
+// triggers other rowids.
 Task<bool> ConcurrentTransaction::LockReplayedRows(RequestContext& context) {
   for (;;) {
     const bool has_lock = co_await PrepareToWrite(context);
-    if (!has_lock || (IsBehind() && !CatchUp(context))) co_return false;
+    if (!has_lock || (NeedsLastCatchUp() && !CatchUp(context))) co_return false;
     const std::vector<LockRequest> wanted =
         connection().row_watch().TakeRequests(/*with_ids_of_triggers=*/true);
     std::span<const LockRequest> requests = wanted;
     locks().TakeFree(&requests);
     if (requests.empty()) co_return true;
-    if (!is_concurrent() || open_.keeps_write_lock)
+    if (!is_concurrent())
       co_return context.FailConflict("another transaction has locked a row of it");
     session_.HandOverWriteLock().Release();
     const Verdict verdict = co_await Await(context, requests[0], "COMMIT");
@@ -175,8 +179,9 @@ Task<bool> ConcurrentTransaction::LockReplayedRows(RequestContext& context) {
 Task<LockTable::Verdict> ConcurrentTransaction::Await(RequestContext& context, LockRequest request,
                                                       std::string_view sql) {
   const LockTable::Waiter waiter = session_.holds_write_lock() ? LockTable::Waiter::kHoldsWriteLock
-                                   : open_.has_yielded         ? LockTable::Waiter::kSpansShards
-                                                               : LockTable::Waiter::kPlain;
+                                   : open_.state == State::kRouterYielded
+                                       ? LockTable::Waiter::kSpansShards
+                                       : LockTable::Waiter::kPlain;
   const Instant asked = run::Now();
   const Verdict verdict =
       co_await locks().Await(context, request, waiter, context.row_lock_wait_left());

@@ -16,13 +16,6 @@
 namespace sextant::sql {
 namespace {
 
-// Whether a ROLLBACK undoes all that the statement does, and a replay repeats it cheaply.
-bool IsReplayable(const Statement& statement) {
-  const StatementKind& kind = statement.kind;
-  return !kind.may_change || kind.changes_rows() || kind.verb == Verb::kRelease ||
-         IsTemporaryDefinition(statement.sql);
-}
-
 bool CanReplay(const RequestContext& context) {
   const Request& request = context.request();
   return context.connection().volume_file() != nullptr && !context.options().is_read_only &&
@@ -48,6 +41,27 @@ Connection& ConcurrentTransaction::connection() const { return session_.connecti
 
 SessionLocks& ConcurrentTransaction::locks() const { return session_.locks(); }
 
+void ConcurrentTransaction::Enter(Event event) {
+  const std::optional<State> next = StateAfter(open_.state, event);
+  SEXTANT_CHECK(next.has_value()) << "event " << static_cast<int>(event)
+                                  << " of a transaction in state " << static_cast<int>(open_.state);
+  SEXTANT_CHECK(event == Event::kDropRecord || !KeepsWriteLock(*next) ||
+                session_.holds_write_lock())
+      << "a transaction keeps a write lock that it does not hold";
+  open_.state = *next;
+  if (!is_recorded()) open_.record.Abandon();
+  CheckInvariants();
+}
+
+void ConcurrentTransaction::CheckInvariants() const {
+  SEXTANT_CHECK(is_recorded() || !open_.record.is_complete()) << "a record is never replayed";
+  SEXTANT_CHECK(!is_concurrent() || open_.counted != nullptr) << "single writes would not see it";
+  SEXTANT_CHECK(open_.counted == nullptr || open_.locking == Locking::kRows)
+      << "a concurrent transaction does not lock its rows";
+  SEXTANT_CHECK(open_.state != State::kDeferred || open_.counted == nullptr)
+      << "a concurrent transaction has become deferred";
+}
+
 bool ConcurrentTransaction::IsWanted(const RequestContext& context, Begin begin) {
   if (begin.is_exclusive || !CanReplay(context)) return false;
   return begin.is_concurrent ||
@@ -56,32 +70,28 @@ bool ConcurrentTransaction::IsWanted(const RequestContext& context, Begin begin)
 
 void ConcurrentTransaction::BeginRecord(const RequestContext& context, std::string opener) {
   if (!CanReplay(context)) return;
-  open_.mode = Mode::kDeferred;
+  Enter(Event::kBegin);
   open_.is_routed = context.request().shard.has_value();
   open_.record = TransactionRecord(std::move(opener), connection().writes());
 }
 
 void ConcurrentTransaction::BecomeConcurrent() {
-  SEXTANT_CHECK(open_.mode == Mode::kDeferred && !open_.is_counted);
-  open_.mode = Mode::kConcurrent;
   open_.locking = Locking::kRows;
-  open_.is_counted = true;
+  open_.counted = session_.executor().coordinator().CountConcurrent();
+  Enter(Event::kBecomeConcurrent);
   open_.caught_up_at = run::Now();
   commit_before_ = connection().file().last_commit();
   locks().Join();
   connection().volume_file()->SetWritesPrivately(true);
-  session_.executor().coordinator().CountConcurrent(1);
   session_.executor().contention().Count(&ContentionWatch::Totals::concurrent);
 }
 
 void ConcurrentTransaction::End() {
-  if (open_.locking == Locking::kUndecided && !locks().has_joined() && !is_recorded() &&
-      !open_.may_yield)
+  if (open_.locking == Locking::kUndecided && !locks().has_joined() && open_.state == State::kPlain)
     return;
   const Lsn commit = connection().file().last_commit();
   const bool has_committed = open_.locking != Locking::kUndecided && commit != commit_before_;
   locks().EndTransaction(has_committed ? std::optional(commit) : std::nullopt);
-  if (open_.is_counted) session_.executor().coordinator().CountConcurrent(-1);
   connection().row_watch().Clear();
   connection().volume_file()->SetWritesPrivately(false);
   open_ = Open();
@@ -90,15 +100,14 @@ void ConcurrentTransaction::End() {
 
 // From here on the transaction is recorded under the write lock, so that it can yield.
 bool ConcurrentTransaction::KeepWriteLock(RequestContext& context) {
-  const bool has_yielded = std::exchange(open_.has_yielded, false);
+  const bool has_yielded = open_.state == State::kRouterYielded;
   if (has_yielded) locks().Join()->locks.SetAway(locks().owner(), false);
   const bool has_old_reads = HasOldReadSnapshot();
   open_.read_snapshot.reset();
   if (open_.record.lacks_dormant()) open_.record.Abandon();
   open_.record.SetChecksDormant(true);
-  if ((has_yielded || has_old_reads || IsBehind()) && !CatchUp(context)) return false;
-  open_.keeps_write_lock = open_.may_yield = true;
-  if (is_concurrent()) open_.mode = Mode::kDeferred;
+  if ((has_yielded || has_old_reads || NeedsLastCatchUp()) && !CatchUp(context)) return false;
+  Enter(Event::kRouterLock);
   PublishInserts();
   return true;
 }
@@ -110,21 +119,24 @@ bool ConcurrentTransaction::YieldWriteLock(RequestContext& context) {
   int rc = RunOwnQuery(connection(), "ROLLBACK");
   if (rc == SQLITE_OK) rc = RunOwnQuery(connection(), "BEGIN");
   if (rc != SQLITE_OK) return context.FailStatement(rc, /*was_in_transaction=*/true);
-  open_.keeps_write_lock = false;
-  open_.has_yielded = true;
+  Enter(Event::kRouterYield);
   locks().Join()->locks.SetAway(locks().owner(), true);
   return true;
 }
 
-// The read snapshot has neither the session's temporary tables nor what a virtual table has
-// written. It has no other shards either, so a transaction that spans shards is serializable.
-Isolation ConcurrentTransaction::IsolationOf(const Statement& statement) const {
+// Neither the read snapshot nor row images have the session's temporary tables, or what a virtual
+// table has written.
+Isolation ConcurrentTransaction::ChosenIsolation(const Statement& statement) const {
   const bool may_choose = statement.mysql.has_value() && connection().settings().mysql_isolation &&
                           !connection().has_other_schemas() &&
                           !connection().facts().has_virtual_tables;
-  const Isolation chosen = may_choose ? statement.mysql->isolation : Isolation::kSerializable;
-  return open_.may_yield && chosen == Isolation::kRepeatableRead ? Isolation::kSerializable
-                                                                 : chosen;
+  return may_choose ? statement.mysql->isolation : Isolation::kSerializable;
+}
+
+// The read snapshot has no other shards, so a transaction that spans shards checks its reads.
+Isolation ConcurrentTransaction::IsolationOf(const Statement& statement) const {
+  const Isolation chosen = ChosenIsolation(statement);
+  return is_of_router() && chosen == Isolation::kRepeatableRead ? Isolation::kSerializable : chosen;
 }
 
 bool ConcurrentTransaction::IsUncheckedRead(const Statement& statement) const {
@@ -143,7 +155,6 @@ RepeatableRead* ConcurrentTransaction::FindReadSnapshot(const Statement& stateme
       !IsUncheckedRead(statement) || IsolationOf(statement) != Isolation::kRepeatableRead) {
     return nullptr;
   }
-  open_.record.NoteUncheckedRead();
   const bool has_moved =
       open_.read_snapshot->read_point() != connection().volume_file()->read_point();
   return has_moved ? &*open_.read_snapshot : nullptr;
@@ -164,19 +175,10 @@ Task<bool> ConcurrentTransaction::PrepareStatement(RequestContext& context,
                                                    const Statement& statement) {
   const Verb verb = statement.kind.verb;
   if (verb == Verb::kRollback || verb == Verb::kEmpty) co_return true;
-  if (!is_concurrent()) {
-    // A replay would not restore these. A definition takes the lock and catches up first.
-    const bool outlasts_rollback =
-        statement.kind.may_change &&
-        (verb == Verb::kPragma || verb == Verb::kAttach || verb == Verb::kDetach);
-    if (outlasts_rollback || (open_.may_yield && !IsReplayable(statement))) open_.record.Abandon();
-    co_return true;
-  }
+  CheckInvariants();
+  if (!is_concurrent()) co_return PrepareDeferred(context, statement);
   if (verb == Verb::kCommit) {
-    // A transaction that wrote nothing takes effect at its snapshot.
-    bool ok = !connection().in_write_transaction();
-    open_.read_snapshot.reset();
-    if (!ok) ok = co_await Escalate(context);
+    const bool ok = co_await PrepareCommit(context);
     if (!ok) FailCommit(context);
     co_return ok;
   }
@@ -187,28 +189,42 @@ Task<bool> ConcurrentTransaction::PrepareStatement(RequestContext& context,
     const bool has_lock = co_await Escalate(context);
     co_return has_lock;
   }
-  co_return !WantsNewest(statement) || !IsBehind() || !IsCatchUpCheap() || TryCatchUp(context);
+  co_return !IsBehind() || !MayCatchUpFor(statement) || !WantsNewest(statement) ||
+      CatchUpFor(context, statement);
+}
+
+bool ConcurrentTransaction::PrepareDeferred(RequestContext& context, const Statement& statement) {
+  // A replay would not restore these. A definition takes the lock and catches up first.
+  const Verb verb = statement.kind.verb;
+  const bool outlasts_rollback =
+      statement.kind.may_change &&
+      (verb == Verb::kPragma || verb == Verb::kAttach || verb == Verb::kDetach);
+  if (outlasts_rollback || (is_of_router() && !IsReplayable(statement))) open_.record.Abandon();
+  // A router's transaction stays at its cut.
+  return open_.is_routed || !IsUncheckedRead(statement) || !IsBehind() || !WantsNewest(statement) ||
+         CatchUp(context);
+}
+
+// A transaction that wrote nothing takes effect at its snapshot. Below SERIALIZABLE it must have
+// kept its locks.
+Task<bool> ConcurrentTransaction::PrepareCommit(RequestContext& context) {
+  open_.read_snapshot.reset();
+  const auto relies_on_locks = [](const RecordedStatement& recorded) {
+    return recorded.rerun != RecordedStatement::kAlways;
+  };
+  if (!connection().in_write_transaction() && IsBehind() && MayHaveMissedDefinition() &&
+      std::ranges::any_of(open_.record.statements(), relies_on_locks) && !CatchUp(context)) {
+    co_return false;
+  }
+  bool ok = !connection().in_write_transaction();
+  if (!ok) ok = co_await Escalate(context);
+  co_return ok;
 }
 
 bool ConcurrentTransaction::NeedsWriteLock(const Statement& statement) const {
   if (!IsReplayable(statement)) return statement.kind.verb != Verb::kUnknown;
-  const bool writes = open_.has_written || statement.kind.may_change;
+  const bool writes = open_.record.has_written() || statement.kind.may_change;
   return writes && !IsUncheckedRead(statement) && !open_.record.HasRoomFor(statement);
-}
-
-// Locks show whether the rows that a statement finds are the newest, but not which it misses.
-bool ConcurrentTransaction::WantsNewest(const Statement& statement) const {
-  if (!statement.kind.locking.empty()) return true;
-  const Isolation isolation = IsolationOf(statement);
-  if (isolation == Isolation::kSerializable) return false;
-  switch (statement.kind.verb) {
-    case Verb::kSelect:
-      return isolation == Isolation::kReadCommitted || !open_.read_snapshot.has_value();
-    case Verb::kInsert:
-      return statement.sql.find("SELECT") != std::string::npos;
-    default:
-      return statement.kind.changes_rows();
-  }
 }
 
 // SQLite would keep the transaction open. It could then hold the write lock while its client is
@@ -221,13 +237,12 @@ void ConcurrentTransaction::FailCommit(RequestContext& context) {
 
 Task<bool> ConcurrentTransaction::Escalate(RequestContext& context) {
   const bool has_slow_reads = !open_.record.AreReadsQuick() && !session_.holds_write_lock();
-  if (has_slow_reads && IsBehind() && !CatchUp(context)) co_return false;
+  if (has_slow_reads && NeedsLastCatchUp() && !CatchUp(context, /*checks_ranges=*/true))
+    co_return false;
   const bool has_locks = co_await LockReplayedRows(context);
   // Without its record, it could not go on to another shard from an old snapshot.
   if (!has_locks || (open_.is_routed && !TryRenewReadSnapshot(context))) co_return false;
-  open_.mode = Mode::kPlain;
-  open_.keeps_write_lock = true;
-  open_.record.Abandon();
+  Enter(Event::kEscalate);
   PublishInserts();
   co_return true;
 }
@@ -244,16 +259,20 @@ Task<bool> ConcurrentTransaction::PrepareAttempt(RequestContext& context, Attemp
   }
   Task<bool> locked = is_concurrent() ? Escalate(context) : PrepareToWrite(context);
   const bool has_lock = co_await locked;
-  if (!has_lock ||
-      (open_.record.is_complete() && !open_.is_outdated && IsBehind() && !TryCatchUp(context))) {
+  if (!has_lock || (open_.record.is_complete() && !open_.record.is_outdated() && IsBehind() &&
+                    !TryCatchUp(context))) {
     co_return false;
   }
   if (connection().volume_file() == nullptr) co_return true;
-  if (open_.locking == Locking::kUndecided && !attempt.prepared.kind().controls())
-    ChooseLocking(context);
+  const bool controls = attempt.prepared.kind().controls();
+  if (open_.locking == Locking::kUndecided && !controls) ChooseLocking(context);
+  if (!attempt.takes_locks && !controls &&
+      !IsTemporaryDefinition(sqlite3_sql(attempt.prepared.get()))) {
+    session_.executor().coordinator().NoteDefinition(session_.executor().engine().head());
+  }
   if (!attempt.is_write && IsBehind())
     co_return context.FailConflict("another transaction changed what it has read");
-  open_.keeps_write_lock |= !attempt.is_write;
+  if (!attempt.is_write) Enter(Event::kPin);
   attempt.takes_locks &= open_.locking == Locking::kRows;
   co_return !attempt.takes_locks || Rewrite(context, attempt, &needs_write_lock);
 }
@@ -261,7 +280,7 @@ Task<bool> ConcurrentTransaction::PrepareAttempt(RequestContext& context, Attemp
 // Concurrent transactions that begin meanwhile wait for the lock on the database.
 void ConcurrentTransaction::ChooseLocking(const RequestContext& context) {
   commit_before_ = connection().file().last_commit();
-  const bool is_alone = !session_.executor().coordinator().has_concurrent() && !open_.may_yield &&
+  const bool is_alone = !session_.executor().coordinator().has_concurrent() && !is_of_router() &&
                         (!connection().in_transaction() || BringsCommit(context)) &&
                         locks().Join()->locks.TryAcquire(locks().owner(), {kDatabaseKey});
   open_.locking = is_alone ? Locking::kDatabase : Locking::kRows;
@@ -282,6 +301,8 @@ bool ConcurrentTransaction::Rewrite(RequestContext& context, Attempt& attempt,
                                          ", which is no table or alias of its query"),
                          .mysql_number = 3568});
   }
+  if (const int rc = PlanExactly(context, attempt); rc != SQLITE_OK)
+    return context.FailStatement(rc, was_in_transaction);
   const StatementKind kind = sql.empty() || !attempt.is_write ? source.kind : Classify(sql);
   if (kind.verb == Verb::kInsert && session_.executor().coordinator().has_concurrent()) {
     InsertPlan plan;
@@ -313,122 +334,55 @@ bool ConcurrentTransaction::Rewrite(RequestContext& context, Attempt& attempt,
              "expressions other names than tables have, or simplify it"));
 }
 
+// Prepares a statement below SERIALIZABLE to be repeated with exactly its rows. Those of its
+// triggers get reserved ids. So do those of a holder of the write lock, which would otherwise wait
+// for such ids. Copies of a table on several shards need the same ids, so a router's are left out.
+int ConcurrentTransaction::PlanExactly(const RequestContext& context, Attempt& attempt) {
+  const Statement& source = *attempt.source;
+  LockPlan& plan = attempt.recorded.locks;
+  const Isolation isolation = ChosenIsolation(source);
+  plan.is_exact = isolation != Isolation::kSerializable && open_.record.is_complete() &&
+                  (is_concurrent() || is_of_router());
+  if (plan.is_exact) {
+    uint32_t version = 0;
+    const int rc =
+        session_.snapshot().has_value() ? SQLITE_OK : PinSnapshot(connection(), &version);
+    if (rc != SQLITE_OK) return rc;
+    attempt.is_by_key = connection().row_watch().IsByKey(source);
+    plan.keeps_chosen = !attempt.is_write && plan.names_all_rows &&
+                        (attempt.is_by_key || isolation == Isolation::kReadCommitted);
+  }
+  const bool reserves = is_concurrent() ? plan.is_exact : !context.request().shard.has_value();
+  if (!reserves || !connection().in_transaction() || !MayReserveForTriggers(source))
+    return SQLITE_OK;
+  locks().Join();
+  return connection().row_ids().ReserveForTriggers(
+      source.kind.target.table,
+      {.coordinator = &session_.executor().coordinator(),
+       .owner = locks().owner(),
+       .has_write_lock = session_.holds_write_lock()},
+      &attempt.ids_of_triggers);
+}
+
+bool ConcurrentTransaction::MayReserveForTriggers(const Statement& statement) const {
+  return statement.kind.changes_rows() && connection().settings().mysql_isolation &&
+         !connection().has_other_schemas() && session_.executor().coordinator().has_concurrent();
+}
+
+// Only MySQL's statements are always undone as a whole.
+bool ConcurrentTransaction::NeedsOwnTransaction(const RequestContext& context,
+                                                const Statement& statement) const {
+  return !connection().in_transaction() && statement.mysql.has_value() &&
+         MayReserveForTriggers(statement) && !context.request().shard.has_value() &&
+         !session_.rules().is_rolled_back() &&
+         !connection().row_ids().FindTablesOfTriggers(statement.kind.target.table).empty();
+}
+
 // Reservations must avoid the ids that were inserted under the write lock.
 void ConcurrentTransaction::PublishInserts() {
   if (!session_.holds_write_lock()) return;
   for (const auto& [table, id] : connection().row_watch().TakeInserted())
     locks().Join()->ids.NoteInserted(table, id);
-}
-
-void ConcurrentTransaction::BeginAttempt(Attempt& attempt) {
-  RowWatch& watch = connection().row_watch();
-  attempt.is_outside = !connection().in_transaction();
-  if (attempt.rewritten.get() != nullptr)
-    connection().row_ids().Begin(&attempt.recorded.ids, attempt.id_source);
-  if (attempt.takes_locks) {
-    watch.Begin(*attempt.source, &attempt.recorded.locks,
-                [this](std::span<const LockRequest> requests) {
-                  locks().TakeFree(&requests);
-                  return requests.empty();
-                });
-    const bool runs_once = session_.holds_write_lock() && !open_.may_yield && !attempt.is_outside;
-    attempt.withholds_rows = attempt.after != Next::kRunLocked && !runs_once &&
-                             !(attempt.is_outside && attempt.is_write);
-  } else if (attempt.is_write) {
-    watch.NoteUnwatchedWrite(attempt.prepared.kind());
-  }
-  // A statement that commits by itself knows its rows only when it has run.
-  if (attempt.takes_locks && attempt.is_outside && attempt.is_write) {
-    watch.AddCommitVeto([this, &watch] {
-      wanted_ = watch.TakeRequests(/*with_ids_of_triggers=*/true);
-      std::span<const LockRequest> requests = wanted_;
-      locks().TakeFree(&requests);
-      if (requests.empty()) wanted_.clear();
-      return !wanted_.empty();
-    });
-  }
-  const Verb verb = attempt.prepared.kind().verb;
-  if (!is_recorded() || attempt.source == nullptr || verb == Verb::kCommit ||
-      verb == Verb::kRollback)
-    return;
-  open_.has_written |= attempt.is_write;
-  if (IsUncheckedRead(*attempt.source)) {
-    open_.record.NoteUncheckedRead();
-    if (!IsDormantRead(*attempt.source)) return;
-  } else if (!open_.record.HasRoomFor(*attempt.source)) {
-    return open_.record.Abandon();
-  }
-  attempt.recorded.statement = *attempt.source;
-  attempt.recording.emplace(&connection(), &attempt.recorded, /*may_skip=*/!open_.has_written);
-}
-
-void ConcurrentTransaction::EndAttempt(Attempt& attempt, bool stepped, int rc) {
-  if (attempt.rewritten.get() != nullptr) connection().row_ids().End();
-  if (attempt.takes_locks) attempt.recorded.written = connection().row_watch().End();
-  connection().row_watch().ClearCommitVetoes();
-  if (attempt.is_write && rc != SQLITE_CONSTRAINT_COMMITHOOK) PublishInserts();
-  if (!attempt.recording.has_value()) return;
-  const bool is_stopped = !stepped || !IsRepeatable(rc);
-  if (is_stopped) attempt.recorded.max_rows = attempt.recording->rows();
-  attempt.recorded.digest =
-      attempt.recording->Finish(attempt.running().get(), is_stopped ? SQLITE_OK : rc);
-  attempt.recording.reset();
-}
-
-void ConcurrentTransaction::KeepAttempt(const RequestContext& context, Attempt& attempt,
-                                        bool stepped, int rc) {
-  const StatementKind& kind = attempt.prepared.kind();
-  if (kind.begins() && attempt.is_outside && rc == SQLITE_OK && !attempt.is_write) {
-    return BeginRecord(context, sqlite3_sql(attempt.prepared.get()));
-  }
-  if (kind.verb == Verb::kRollbackTo && open_.read_snapshot.has_value())
-    open_.read_snapshot->ForgetOwnRows();
-  if (!is_recorded() || attempt.source == nullptr || kind.verb == Verb::kCommit ||
-      kind.verb == Verb::kRollback)
-    return;
-  if (rc == SQLITE_OK) connection().row_watch().NoteSavepoint(*attempt.source);
-  if (rc != SQLITE_OK && attempt.takes_locks && !attempt.has_changed)
-    connection().row_watch().NoteUndone();
-  const Isolation isolation = IsolationOf(*attempt.source);
-  RecordedStatement& recorded = attempt.recorded;
-  const bool is_stopped = !stepped || !IsRepeatable(rc);
-  if (IsUncheckedRead(*attempt.source)) {
-    const bool has_read = sqlite3_txn_state(connection().db(), "main") != SQLITE_TXN_NONE;
-    if (isolation == Isolation::kRepeatableRead && has_read && !open_.read_snapshot.has_value()) {
-      open_.read_snapshot.emplace(&session_, open_.is_routed ? &open_.record : nullptr);
-    }
-    if (IsDormantRead(*attempt.source) && recorded.max_rows > 0)
-      open_.record.AddDormant(std::move(recorded));
-    return;
-  }
-  // What was stopped before its first row has shown nothing, and SQLite has undone it. Below
-  // SERIALIZABLE an error is no promise, and at READ COMMITTED a locking read promises only its
-  // rows.
-  const bool is_unchecked =
-      (is_stopped && recorded.max_rows == 0) ||
-      (isolation != Isolation::kSerializable && rc != SQLITE_OK && !attempt.has_changed) ||
-      (isolation == Isolation::kReadCommitted && attempt.takes_locks && !attempt.is_write &&
-       recorded.locks.names_all_rows);
-  if (!is_unchecked && is_stopped && attempt.is_write) open_.record.Abandon();
-  if (!is_unchecked && open_.record.is_complete()) open_.record.Add(std::move(recorded));
-  const bool is_last_catch_up = connection().in_write_transaction() && !open_.may_yield;
-  if (open_.mode == Mode::kDeferred && (is_last_catch_up || !open_.record.AreReadsQuick())) {
-    open_.mode = Mode::kPlain;
-    open_.record.Abandon();
-  }
-}
-
-// "No such table" tells of the schema.
-void ConcurrentTransaction::RecordFailureToPrepare(const Statement& statement, int rc) {
-  TransactionRecord& record = open_.record;
-  if (!record.is_complete() || rc != SQLITE_ERROR || !IsReplayable(statement) ||
-      IsolationOf(statement) != Isolation::kSerializable) {
-    return;
-  }
-  if (!record.HasRoomFor(statement)) return record.Abandon();
-  RecordedStatement recorded{.statement = statement, .is_prepared = false};
-  recorded.digest = RecordedRun(&connection(), &recorded, /*may_skip=*/false).Finish(nullptr, rc);
-  record.Add(std::move(recorded));
 }
 
 }  // namespace sextant::sql

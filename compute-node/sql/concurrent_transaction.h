@@ -1,8 +1,11 @@
 // ConcurrentTransaction: what a session knows of its transaction besides what SQLite knows.
 //
 // A transaction that runs without the write lock records its statements. At COMMIT it takes the
-// lock and catches up with the commits since its snapshot. It is valid there if a replay shows its
-// client the same results. Row locks decide what a statement shows, so that the replay does.
+// lock and catches up with the commits since its snapshot, by a replay.
+// - At SERIALIZABLE the replay runs the statements again, and they must show the same results.
+// - Below that level it applies the rows that they wrote, which are locked. A statement runs again
+//   only to check what no lock protects, and never commits other rows.
+// Its states are in transaction_state.h.
 //
 // Thread-safety: none; it belongs to one session.
 #pragma once
@@ -21,6 +24,7 @@
 #include "compute-node/sql/replay.h"
 #include "compute-node/sql/session_locks.h"
 #include "compute-node/sql/transaction_record.h"
+#include "compute-node/transactions/transaction_state.h"
 #include "sql/text/statement_text.h"
 
 namespace sextant::sql {
@@ -34,9 +38,9 @@ class ConcurrentTransaction {
 
   explicit ConcurrentTransaction(Session* session) : session_(*session) {}
 
-  bool is_concurrent() const { return open_.mode == Mode::kConcurrent; }
-  bool is_recorded() const { return open_.mode != Mode::kPlain; }
-  bool keeps_write_lock() const { return open_.keeps_write_lock; }
+  bool is_concurrent() const { return open_.state == State::kConcurrent; }
+  bool is_recorded() const { return IsRecorded(open_.state); }
+  bool keeps_write_lock() const { return KeepsWriteLock(open_.state); }
 
   static bool IsWanted(const RequestContext& context, Begin begin);
   // `opener` has just begun a transaction without the write lock.
@@ -51,12 +55,16 @@ class ConcurrentTransaction {
   RepeatableRead* FindReadSnapshot(const Statement& statement);
   Task<bool> PrepareStatement(RequestContext& context, const Statement& statement);
   void RecordFailureToPrepare(const Statement& statement, int rc);
+  // Whether a single write must be wrapped in a transaction, to reserve ids for its triggers.
+  bool NeedsOwnTransaction(const RequestContext& context, const Statement& statement) const;
   Task<bool> PrepareAttempt(RequestContext& context, Attempt& attempt);
   void BeginAttempt(Attempt& attempt);
   void EndAttempt(Attempt& attempt, bool stepped, int rc);
   // Takes the locks that the attempt has turned out to need. kDone: its outcome stands.
   Task<Next> LockRows(RequestContext& context, Attempt& attempt, int rc);
   void KeepAttempt(const RequestContext& context, Attempt& attempt, bool stepped, int rc);
+  // Records a write with its row images. It runs queries, so SQLite's error must have been read.
+  bool KeepRows(RequestContext& context, Attempt& attempt, int rc);
   void FailCommit(RequestContext& context);
 
   // A transaction that has the write lock and has shown nothing gives way to a row lock: it rolls
@@ -72,28 +80,18 @@ class ConcurrentTransaction {
   bool YieldWriteLock(RequestContext& context);
 
  private:
-  enum class Mode {
-    kPlain,       // it is never replayed: it has the write lock, or only reads
-    kDeferred,    // it takes the write lock at its first write
-    kConcurrent,  // it writes in its own connection, and takes the write lock to commit
-  };
+  using State = TransactionState;
+  using Event = TransactionEvent;
   enum class Locking {
     kUndecided,
     kRows,
     kDatabase,  // nobody else held a lock, and it is short
   };
   struct Open {
-    Mode mode = Mode::kPlain;
-    TransactionRecord record;       // unless it is plain
-    bool has_written = false;       // or has tried to, be it only to a temporary table
-    bool keeps_write_lock = false;  // until it ends, even before it writes
-    // A router has taken the lock for it, and may yield that to keep the order of shards. It is
-    // recorded all the same. Once it has yielded, only its record is left.
-    bool may_yield = false, has_yielded = false;
-    // A result has changed since its snapshot. It can go on reading, and a commit will fail.
-    bool is_outdated = false;
-    bool is_routed = false;   // by the router of a sharded database
-    bool is_counted = false;  // among the concurrent ones at the coordinator
+    State state = State::kPlain;
+    TransactionRecord record;                 // if the state has one
+    bool is_routed = false;                   // by the router of a sharded database
+    TransactionCoordinator::Counted counted;  // if it is or was concurrent
     Instant caught_up_at;
     Locking locking = Locking::kUndecided;
     std::optional<LockKey> awaited;  // by the statement under way, which may not need it after all
@@ -101,25 +99,37 @@ class ConcurrentTransaction {
     std::optional<RepeatableRead> read_snapshot;
   };
 
+  void Enter(Event event);
+  void CheckInvariants() const;
+  bool is_of_router() const { return IsOfRouter(open_.state); }
+  Isolation ChosenIsolation(const Statement& statement) const;
   Isolation IsolationOf(const Statement& statement) const;
   bool IsUncheckedRead(const Statement& statement) const;
   bool IsDormantRead(const Statement& statement) const;
   bool TakesLocks(const RequestContext& context, const Statement& statement) const;
   bool NeedsWriteLock(const Statement& statement) const;
-  bool WantsNewest(const Statement& statement) const;
+  bool PrepareDeferred(RequestContext& context, const Statement& statement);
+  Task<bool> PrepareCommit(RequestContext& context);
   void ChooseLocking(const RequestContext& context);
   // `needs_write_lock`: no ids can be reserved for the statement.
   bool Rewrite(RequestContext& context, Attempt& attempt, bool* needs_write_lock);
+  int PlanExactly(const RequestContext& context, Attempt& attempt);
+  bool MayReserveForTriggers(const Statement& statement) const;
   void PublishInserts();
   Connection& connection() const;
   SessionLocks& locks() const;
 
   // --- concurrent_catch_up.cc
   bool IsBehind() const;
-  // Whether a catch-up that is not needed keeps the transaction's cost linear.
-  bool IsCatchUpCheap() const;
-  // Moves the transaction to the newest state, or rolls it back.
-  bool CatchUp(RequestContext& context);
+  bool NeedsLastCatchUp() const { return IsBehind() || open_.record.has_unchecked_ranges(); }
+  bool MayHaveMissedDefinition() const;
+  bool WantsNewest(const Statement& statement) const;
+  // Whether the statement's level requires a catch-up, or one keeps the transaction's cost linear.
+  bool MayCatchUpFor(const Statement& statement) const;
+  bool CatchUpFor(RequestContext& context, const Statement& statement);
+  // Moves the transaction to the newest state, or rolls it back. Under the write lock, it always
+  // checks the ranges.
+  bool CatchUp(RequestContext& context, bool checks_ranges = false);
   // The same, but where a result has changed, the transaction stays at its snapshot. Either way, a
   // statement that is not in the record is undone.
   bool TryCatchUp(RequestContext& context);
@@ -127,7 +137,7 @@ class ConcurrentTransaction {
   // Under the write lock. Gives the read snapshot up if the newest state shows the same to all
   // reads.
   bool TryRenewReadSnapshot(RequestContext& context);
-  ReplayResult ReplayRecord(const RequestContext& context);
+  ReplayResult ReplayRecord(const RequestContext& context, bool checks_ranges = false);
   void NoteConflict(const RecordedStatement* changed);
   bool FailReplay(RequestContext& context, const ReplayResult& result);
 

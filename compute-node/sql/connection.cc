@@ -12,6 +12,7 @@
 #include "common/run/watchdog.h"
 #include "compute-node/sql/catalog_tables.h"
 #include "compute-node/sql/crash_book.h"
+#include "compute-node/sql/own_query.h"
 #include "compute-node/sql/pragma_policy.h"
 #include "compute-node/sql/raw_rules.h"
 #include "compute-node/sql/row_observer.h"
@@ -209,6 +210,21 @@ int Connection::RefreshFacts(AsOf as_of) {
   return rc;
 }
 
+// A cached statement could create one again without calling the authorizer.
+void Connection::NoteDroppedSchemas() {
+  if (!has_other_schemas_ || volume_file_ == nullptr || in_transaction() ||
+      sqlite3_db_name(db_, 2) != nullptr) {
+    return;
+  }
+  const Lsn position = file_->position();
+  int64_t has_objects = 0;
+  const int rc = QueryOwnInteger(
+      *this, "SELECT 1 FROM temp.sqlite_schema WHERE name <> 'sqlite_sequence'", {}, &has_objects);
+  file_->SetPosition(position);
+  has_other_schemas_ = rc != SQLITE_OK || has_objects != 0;
+  if (!has_other_schemas_) statements_->Clear();
+}
+
 Connection::Writes Connection::writes() const {
   const int64_t total = sqlite3_total_changes64(db_);
   return {.last_insert_rowid = sqlite3_last_insert_rowid(db_),
@@ -233,12 +249,16 @@ std::optional<bool> Connection::OverrideForeignKeys(std::optional<bool> checks) 
   if (!checks.has_value()) {
     checks = std::exchange(own_foreign_keys_, std::nullopt);
   } else if (!own_foreign_keys_.has_value()) {
-    int is_on = 0;
-    sqlite3_db_config(db_, SQLITE_DBCONFIG_ENABLE_FKEY, -1, &is_on);
-    own_foreign_keys_ = is_on != 0;
+    own_foreign_keys_ = checks_foreign_keys();
   }
   if (checks) sqlite3_db_config(db_, SQLITE_DBCONFIG_ENABLE_FKEY, *checks ? 1 : 0, nullptr);
   return before;
+}
+
+bool Connection::checks_foreign_keys() const {
+  int is_on = 0;
+  sqlite3_db_config(db_, SQLITE_DBCONFIG_ENABLE_FKEY, -1, &is_on);
+  return is_on != 0;
 }
 
 // SQLite's own functions cannot be set.

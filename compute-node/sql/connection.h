@@ -88,6 +88,8 @@ class Connection {
   bool is_tainted() const { return is_tainted_; }
   // The same, but for settings.
   bool has_other_schemas() const { return has_other_schemas_; }
+  // Resets that if they are all gone. No statement may be on loan.
+  void NoteDroppedSchemas();
 
   // What to tell the client of the statement that ran last, once; constant. Empty: nothing. SQLite
   // may only find it when it prepares the statement again, in its first step.
@@ -114,6 +116,7 @@ class Connection {
   // Checks foreign keys or not, also inside a transaction, until it is called with nullopt.
   // Returns the override that was in force.
   std::optional<bool> OverrideForeignKeys(std::optional<bool> checks);
+  bool checks_foreign_keys() const;
 
   // Whether the requests of its user may touch the table of users (common/auth/user_table.h).
   void SetSeesUsers(bool sees_users) { statements_->guard().SetManagesUsers(sees_users); }

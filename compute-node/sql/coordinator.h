@@ -49,8 +49,21 @@ class TransactionCoordinator : public std::enable_shared_from_this<TransactionCo
 
   LockOwner NewOwner() { return LockOwner(++last_owner_); }
   // While no concurrent transaction is open, a short write need not find out which rows it changes.
-  void CountConcurrent(int more) { concurrent_ += more; }
+  // A transaction counts as one while the result lives.
+  struct Uncount {
+    void operator()(TransactionCoordinator* coordinator) const { --coordinator->concurrent_; }
+  };
+  using Counted = std::unique_ptr<TransactionCoordinator, Uncount>;
+  Counted CountConcurrent() {
+    ++concurrent_;
+    return Counted(this);
+  }
   bool has_concurrent() const { return concurrent_ > 0; }
+
+  // A definition takes no row locks, and may renumber or delete locked rows. The holder of the
+  // write lock reports one before it runs, with the LSN that its commit will follow.
+  void NoteDefinition(Lsn head) { defined_below_ = head.value() + 1; }
+  bool MayBeDefinedAfter(Lsn snapshot) const { return snapshot.value() < defined_below_; }
 
   // Whether no transaction, lock or reserved id is left.
   bool is_idle();
@@ -58,7 +71,7 @@ class TransactionCoordinator : public std::enable_shared_from_this<TransactionCo
  private:
   std::mutex mutex_;
   Machines machines_;
-  std::atomic<uint64_t> last_owner_{0};
+  std::atomic<uint64_t> last_owner_{0}, defined_below_{0};
   std::atomic<int> concurrent_{0};
 };
 

@@ -108,10 +108,26 @@ Task<bool> Dispatcher::RunInSqlite(const Statement& statement) {
     co_return true;
   }
   if (!context_.Check(BindParameters(statement, prepared))) co_return false;
-  const bool ok = co_await runner_.Run(prepared, Shown::kYes, &statement);
+  Task<bool> running = transaction.NeedsOwnTransaction(context_, statement)
+                           ? RunInOwnTransaction(prepared, statement)
+                           : runner_.Run(prepared, Shown::kYes, &statement);
+  const bool ok = co_await running;
   if (!ok && statement.kind.verb == Verb::kCommit && transaction.keeps_write_lock()) {
     transaction.FailCommit(context_);
   }
+  co_return ok;
+}
+
+Task<bool> Dispatcher::RunInOwnTransaction(PreparedStatement& prepared,
+                                           const Statement& statement) {
+  bool ok = co_await runner_.RunOwn("BEGIN IMMEDIATE");
+  if (ok) ok = co_await runner_.Run(prepared, Shown::kYes, &statement);
+  if (ok) {
+    ok = co_await runner_.RunOwn("COMMIT");
+    if (!ok) reply_.results().RestartStatement();
+  }
+  if (!ok) session_.RollBack();
+  if (!ok) session_.rules().Forget();
   co_return ok;
 }
 
@@ -133,6 +149,7 @@ Task<bool> Dispatcher::BeginAtomic() {
 Task<bool> Dispatcher::RunBegin(Begin begin, Shown shown) {
   if (shown == Shown::kYes) reply_.results().BeginStatement();
   ConcurrentTransaction& transaction = session_.transaction();
+  connection().NoteDroppedSchemas();
   const bool is_read_only = begin.is_read_only || context_.is_in_past();
   const bool is_concurrent = !is_read_only && ConcurrentTransaction::IsWanted(context_, begin);
   const bool is_deferred =

@@ -33,6 +33,7 @@ class Dispatcher {
   Task<bool> RunMysql(const Statement& statement);
   Task<bool> Dispatch(const Statement& statement);
   Task<bool> RunInSqlite(const Statement& statement);
+  Task<bool> RunInOwnTransaction(PreparedStatement& prepared, const Statement& statement);
   Task<bool> RunBegin(Begin begin, Shown shown);
   Task<bool> RunTimeLimitPragma(TimeLimitPragma pragma, bool is_only_described);
   Task<bool> RunLockCall(const LockCall& call);

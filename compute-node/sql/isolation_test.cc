@@ -88,13 +88,13 @@ TEST_F(IsolationTest, AnOwnRowDoesNotHideTheRowThatHadItsRowid) {
   EXPECT_EQ(At({"UPDATE u SET k = 'y' WHERE k = 'z'", "SELECT * FROM u"}), "a|0;b|2;y|0;");
 }
 
-TEST_F(IsolationTest, OnlyTheCommitReportsThatTheSourceOfAShownWriteHasChanged) {
+TEST_F(IsolationTest, ReadCommittedCommitsAWriteWhoseSourceHasChanged) {
   level_ = Isolation::kReadCommitted;
   const std::string read = "SELECT v FROM t WHERE id = 1";
   At({"BEGIN CONCURRENT", "UPDATE t SET v = (SELECT v FROM t WHERE id = 2) WHERE id = 1", read});
   Do(b_, {"UPDATE t SET v = 21 WHERE id = 2"});
   EXPECT_EQ(At({read}), "20;");
-  EXPECT_FALSE(Run("COMMIT").ok());
+  EXPECT_EQ(At({"COMMIT", read}), "20;");
 }
 
 TEST_F(IsolationTest, AReadThatHasLeftItsSnapshotSaysSo) {
@@ -107,13 +107,227 @@ TEST_F(IsolationTest, AReadThatHasLeftItsSnapshotSaysSo) {
               ::testing::HasSubstr("after the transaction's snapshot"));
 }
 
-// The replay would take the row that has come before it.
+// The statement would now take the row that has come before it.
 TEST_F(IsolationTest, NoOtherRowIsCommittedThanTheStatementHasWritten) {
   for (const bool is_shown : {true, false}) {
     At({"BEGIN CONCURRENT", "UPDATE t SET v = -1 WHERE id = (SELECT min(id) FROM t WHERE v > 0)"});
     if (is_shown) At({"SELECT id FROM t WHERE v = -1"});
     Do(b_, {"INSERT INTO t VALUES((SELECT min(id) FROM t) - 1, 5)"});
     EXPECT_TRUE(IsConflict(Run("COMMIT")));
+  }
+}
+
+TEST_F(IsolationTest, ReadCommittedDeletesTheRowsThatItHadLocked) {
+  level_ = Isolation::kReadCommitted;
+  EXPECT_EQ(At({"BEGIN CONCURRENT", "SELECT id FROM t ORDER BY id LIMIT 2 FOR UPDATE"}), "1;2;");
+  At({"DELETE FROM t WHERE id IN (SELECT id FROM t ORDER BY id LIMIT 2)"});
+  Do(b_, {"INSERT INTO t VALUES(0, 0)"});
+  EXPECT_EQ(At({"COMMIT", "SELECT id FROM t"}), "0;3;");
+}
+
+TEST_F(IsolationTest, RepeatableReadChecksItsRangesAtTheCommitEvenAfterACatchUp) {
+  for (const char* range : {"DELETE FROM t WHERE v = 7", "UPDATE t SET v = 0 WHERE id = 7",
+                            "SELECT v FROM t WHERE id = 7 FOR UPDATE"}) {
+    At({"BEGIN CONCURRENT", range});
+    Do(b_, {"INSERT INTO t VALUES(7, 7)"});
+    At({"UPDATE t SET v = v + 1 WHERE v BETWEEN 10 AND 19"});
+    EXPECT_TRUE(IsConflict(Run("COMMIT"))) << range;
+    Do(b_, {"DELETE FROM t WHERE id = 7"});
+  }
+}
+
+TEST_F(IsolationTest, ReadCommittedShowsEachCommitInALongTransaction) {
+  level_ = Isolation::kReadCommitted;
+  At({"BEGIN CONCURRENT",
+      "UPDATE t SET v = (WITH RECURSIVE n(i) AS (VALUES(1) UNION ALL SELECT i + 1 FROM n "
+      "LIMIT 100000) SELECT count(*) FROM n) WHERE id = 1",
+      "INSERT INTO t WITH RECURSIVE n(i) AS (VALUES(9000) UNION ALL SELECT i + 1 FROM n "
+      "LIMIT 1100) SELECT i, 0 FROM n"});
+  for (int id = 100; id < 160; ++id) {
+    Do(b_, {Text("UPDATE t SET v = ", id, " WHERE id = 2")});
+    EXPECT_EQ(At({"SELECT v FROM t WHERE id = 2"}), Text(id, ";"));
+    for (const std::string column : {"id", "v"}) {
+      const int row = column == "id" ? id : -id;
+      Do(b_, {Text("INSERT INTO t VALUES(", row, ", ", row, ")")});
+      EXPECT_EQ(At({Text("DELETE FROM t WHERE ", column, " = ", row, " RETURNING v")}),
+                Text(row, ";"));
+    }
+  }
+  EXPECT_EQ(At({"COMMIT", "SELECT count(*) FROM t"}), "1103;");
+}
+
+TEST_F(IsolationTest, ADeferredTransactionShowsEachCommitAtReadCommitted) {
+  level_ = Isolation::kReadCommitted;
+  At({"BEGIN DEFERRED", "SELECT v FROM t"});
+  Do(b_, {"DELETE FROM t WHERE id > 1"});
+  EXPECT_EQ(At({"SELECT v FROM t"}), "10;");
+}
+
+TEST_F(IsolationTest, WritesByKeyCatchUpOnlyToCommit) {
+  level_ = Isolation::kReadCommitted;
+  At({"BEGIN CONCURRENT"});
+  for (int i = 0; i < 5; ++i) {
+    At({"SELECT v FROM t WHERE id = 1 FOR UPDATE", "UPDATE t SET v = v + 1 WHERE id = 1"});
+    Do(b_, {"UPDATE t SET v = v + 1 WHERE id = 2"});
+  }
+  EXPECT_EQ(At({"COMMIT", "SELECT v FROM t"}), "15;25;30;");
+  EXPECT_EQ(totals().replays, 1);
+}
+
+TEST_F(IsolationTest, ADroppedTemporaryTableGivesTheLevelBack) {
+  level_ = Isolation::kReadCommitted;
+  for (const bool is_dropped : {true, false}) {
+    At({"CREATE TEMP TABLE scratch(id INTEGER PRIMARY KEY AUTOINCREMENT)"});
+    if (is_dropped) At({"DROP TABLE scratch"});
+    At({"BEGIN CONCURRENT", "UPDATE t SET v = 0 WHERE id = 1", "SELECT v FROM t"});
+    Do(b_, {"UPDATE t SET v = v + 1 WHERE id = 2"});
+    EXPECT_EQ(Run("COMMIT").ok(), is_dropped);
+  }
+}
+
+// What both levels guarantee.
+class BothLevelsTest : public IsolationTest, public ::testing::WithParamInterface<Isolation> {
+ protected:
+  BothLevelsTest() {
+    level_ = GetParam();
+    Do(b_, {"CREATE TABLE other(v)"});
+  }
+  // So that the next commit or catch-up is a replay.
+  void CommitElsewhere() { Do(b_, {"INSERT INTO other VALUES(0)"}); }
+  Request AsMysql(const std::string& sql) const {
+    return {.statements = {{.sql = sql, .mysql = MysqlMode{.isolation = level_}}}};
+  }
+};
+INSTANTIATE_TEST_SUITE_P(, BothLevelsTest,
+                         ::testing::Values(Isolation::kReadCommitted, Isolation::kRepeatableRead));
+
+TEST_P(BothLevelsTest, TheRowOfATriggerKeepsItsIdAndDelaysNobody) {
+  Do(b_,
+     {"CREATE TABLE profile(id INTEGER PRIMARY KEY AUTOINCREMENT, owner, note)",
+      "CREATE TRIGGER g AFTER INSERT ON t BEGIN INSERT INTO profile(owner) VALUES(new.v); END"});
+  EXPECT_EQ(At({"BEGIN CONCURRENT", "INSERT INTO t(v) VALUES('ann')", "SELECT id FROM profile"}),
+            "1;");
+  for (const char* sql : {"INSERT INTO t(v) VALUES('bob')", "BEGIN CONCURRENT",
+                          "INSERT INTO t(v) VALUES('cid')", "COMMIT"}) {
+    EXPECT_EQ(b_.Run(AsMysql(sql)).message(), "") << sql;
+  }
+  EXPECT_EQ(
+      At({"UPDATE profile SET note = 'hers' WHERE id = 1", "COMMIT", "SELECT * FROM profile"}),
+      "1|ann|hers;2|bob|NULL;3|cid|NULL;");
+}
+
+TEST_P(BothLevelsTest, TheHiddenRowidOfATriggersRowGivesWay) {
+  Do(b_, {"CREATE TABLE log(who, n)",
+          "CREATE TRIGGER g AFTER UPDATE ON t BEGIN INSERT INTO log VALUES(new.id, 0); END"});
+  At({"BEGIN CONCURRENT", "UPDATE t SET v = 0 WHERE v = 10"});
+  for (int i = 0; i < 2; ++i) {
+    Do(b_, {"UPDATE t SET v = 0 WHERE id = 2"});
+    At({"UPDATE log SET n = n + 1 WHERE who = 1"});
+  }
+  CommitElsewhere();
+  EXPECT_EQ(At({"COMMIT", "SELECT * FROM log ORDER BY who"}), "1|2;2|0;2|0;");
+}
+
+TEST_P(BothLevelsTest, ARowIsCommittedAsItWasReadOrNotAtAll) {
+  At({"BEGIN CONCURRENT", "INSERT INTO t SELECT 4, v FROM t WHERE id = 1"});
+  Do(b_, {"UPDATE t SET v = 99 WHERE id = 1"});
+  EXPECT_EQ(At({"SELECT v FROM t WHERE id = 4 FOR UPDATE"}), "10;");
+  const bool checks_source = level_ == Isolation::kRepeatableRead;
+  EXPECT_EQ(IsConflict(Run("COMMIT")), checks_source);
+  EXPECT_EQ(Do(b_, {"SELECT v FROM t WHERE id = 4"}), checks_source ? "" : "10;");
+}
+
+TEST_P(BothLevelsTest, AChildSharesTheLockOfItsParent) {
+  Do(b_, {"CREATE TABLE p(k TEXT PRIMARY KEY COLLATE NOCASE, u UNIQUE) WITHOUT ROWID",
+          "INSERT INTO p VALUES('a', 1), ('b', 2)",
+          "CREATE TABLE c(t REFERENCES t ON DELETE CASCADE, k REFERENCES p, u REFERENCES p(u))",
+          "INSERT INTO c VALUES(NULL, NULL, NULL)"});
+  const std::pair<std::string, std::string> cases[] = {
+      {"t WHERE id = 1", "INSERT INTO c(t) VALUES('1')"},
+      {"p WHERE k = 'a'", "UPDATE c SET k = 'A'"},
+      {"p WHERE k = 'b'", "INSERT INTO c(u) VALUES(2)"}};
+  for (const auto& [parent, child] : cases) {
+    At({"BEGIN CONCURRENT", "SELECT 1 FROM " + parent + " FOR UPDATE"});
+    auto waiting = StartWaiting(b_, child);
+    At({"DELETE FROM " + parent, "COMMIT"});
+    EXPECT_THAT(waiting.get().message(), ::testing::HasSubstr("FOREIGN KEY")) << child;
+  }
+  At({"BEGIN CONCURRENT", "INSERT INTO c(t) VALUES(2)"});
+  Do(b_, {"INSERT INTO c(t) VALUES(2)"});
+  auto waiting = StartWaiting(b_, "DELETE FROM t WHERE id = 2");
+  At({"COMMIT"});
+  EXPECT_EQ(waiting.get().message(), "");
+  EXPECT_EQ(At({"SELECT count(t) FROM c"}), "0;");
+}
+
+TEST_P(BothLevelsTest, ACaughtErrorLeavesOnlyWhatItKept) {
+  Do(b_, {"CREATE TRIGGER g AFTER INSERT ON t BEGIN INSERT INTO other VALUES(new.v); END"});
+  At({"BEGIN CONCURRENT"});
+  EXPECT_FALSE(Run("INSERT INTO t VALUES(4, 4), (1, 0)").ok());
+  EXPECT_THAT(Run("INSERT OR FAIL INTO t VALUES(5, 5), (1, 0)").message(),
+              ::testing::HasSubstr("UNIQUE"));
+  At({"UPDATE t SET v = last_insert_rowid() WHERE v = 10"});
+  CommitElsewhere();
+  EXPECT_EQ(At({"COMMIT", "SELECT v FROM t"}), "5;20;30;5;");
+  EXPECT_EQ(At({"SELECT v FROM other ORDER BY v"}), "0;5;");
+}
+
+TEST_P(BothLevelsTest, EveryKindOfTableIsCommittedAsItWasSeen) {
+  const std::string all = "SELECT *, typeof(r) FROM u ORDER BY k";
+  for (const std::string definition :
+       {"(k, r REAL, n UNIQUE ON CONFLICT REPLACE)",
+        "(g AS (n + 1), k INTEGER PRIMARY KEY, r REAL, n UNIQUE, s AS (r) STORED)",
+        "(r REAL, k COLLATE NOCASE PRIMARY KEY, n UNIQUE, g AS (n)) WITHOUT ROWID",
+        "(g AS (n), r, k PRIMARY KEY, n UNIQUE) WITHOUT ROWID",
+        "(k, r, n UNIQUE, rowid, oid, _rowid_)"}) {
+    Do(b_, {"DROP TABLE IF EXISTS u", "CREATE TABLE u" + definition,
+            "INSERT INTO u(k, r, n) VALUES(1, 1, 1), (2, 2.5, 2), (3, x'00', 3), (4, '', 4)",
+            "ALTER TABLE u ADD added DEFAULT 7",
+            "CREATE TRIGGER swap AFTER UPDATE OF n ON u WHEN new.n = 0 BEGIN "
+            "UPDATE u SET n = 1 WHERE n = 2; UPDATE u SET n = 2 WHERE n = 0; END"});
+    // An INSERT that cannot name the rowid would take the write lock.
+    const std::string replace = definition.ends_with("_rowid_)")
+                                    ? "UPDATE OR REPLACE u SET r = random(), n = 4 WHERE k = 5"
+                                    : "REPLACE INTO u(k, r, n) VALUES(6, random(), 4)";
+    const std::string seen =
+        At({"BEGIN CONCURRENT", "UPDATE u SET n = 0 WHERE k = 1", "UPDATE u SET k = 5 WHERE k = 3",
+            replace, "SAVEPOINT s", "DELETE FROM u", "ROLLBACK TO s", "UPDATE u SET r = r",
+            "DELETE FROM t", all});
+    CommitElsewhere();
+    EXPECT_EQ(At({"COMMIT", all}), seen) << definition;
+    EXPECT_EQ(Do(b_, {"SELECT count(*) FROM t"}), "0;");
+  }
+}
+
+TEST_P(BothLevelsTest, ADeferredKeyIsCheckedAfterAReplay) {
+  Do(b_, {"CREATE TABLE c(t REFERENCES t DEFERRABLE INITIALLY DEFERRED)"});
+  for (const bool has_parent : {false, true}) {
+    At({"BEGIN CONCURRENT", "INSERT INTO c VALUES(9)", "DELETE FROM t WHERE id = 1"});
+    if (has_parent) At({"INSERT INTO t VALUES(9, 0)"});
+    CommitElsewhere();
+    EXPECT_EQ(Run("COMMIT").ok(), has_parent);
+  }
+}
+
+TEST_P(BothLevelsTest, AUniqueValueWithoutALockIsAConflict) {
+  Do(b_, {"CREATE UNIQUE INDEX i ON t(abs(v))"});
+  At({"BEGIN CONCURRENT", "REPLACE INTO t VALUES(4, 7)"});
+  Do(b_, {"INSERT INTO t VALUES(5, -7)"});
+  EXPECT_TRUE(IsConflict(Run("COMMIT")));
+}
+
+TEST_P(BothLevelsTest, OnlyADefinitionOfItsOwnTablesEndsATransaction) {
+  const std::pair<std::string, bool> cases[] = {
+      {"CREATE TABLE unrelated(a)", true},
+      {"CREATE INDEX i ON t(v)", true},
+      {"CREATE TRIGGER g AFTER UPDATE ON t BEGIN SELECT 1; END", false},
+      {"CREATE TABLE child(t REFERENCES t)", false},
+      {"ALTER TABLE t RENAME TO u", false}};
+  for (const auto& [definition, commits] : cases) {
+    At({"BEGIN CONCURRENT", "SELECT v FROM t WHERE id = 2 FOR UPDATE",
+        "UPDATE t SET v = v + 1 WHERE id = 1"});
+    Do(b_, {definition});
+    EXPECT_EQ(IsConflict(Run("COMMIT")), !commits) << definition;
   }
 }
 

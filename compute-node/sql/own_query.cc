@@ -5,6 +5,7 @@
 
 #include "compute-node/sql/connection.h"
 #include "compute-node/sql/statement_io.h"
+#include "sql/sqlite/value_conversion.h"
 
 namespace sextant::sql {
 
@@ -18,6 +19,17 @@ int RunOwnQuery(Connection& connection, std::string sql, std::vector<Value> para
   while (connection.Step(prepared.get()) == SQLITE_ROW) {
     if (rows != nullptr) rows->push_back(ReadRow(prepared.get()));
   }
+  return sqlite3_reset(prepared.get());
+}
+
+int VisitOwnQuery(Connection& connection, const std::string& sql, const Row& parameters,
+                  const std::function<void(sqlite3_stmt*)>& on_row) {
+  PreparedStatement prepared;
+  int rc = connection.statements().Prepare(sql, &prepared);
+  for (int i = 0; rc == SQLITE_OK && i < std::ssize(parameters); ++i)
+    rc = BindCopy(prepared.get(), i + 1, parameters[i]);
+  if (rc != SQLITE_OK) return rc;
+  while (connection.Step(prepared.get()) == SQLITE_ROW) on_row(prepared.get());
   return sqlite3_reset(prepared.get());
 }
 

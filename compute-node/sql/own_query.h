@@ -3,7 +3,10 @@
 // All return a SQLite code. After a failure, SQLite may have rolled the open transaction back.
 #pragma once
 
+#include <sqlite3.h>
+
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -16,6 +19,11 @@ class Connection;
 // `rows` may be null.
 int RunOwnQuery(Connection& connection, std::string sql, std::vector<Value> parameters = {},
                 std::vector<Row>* rows = nullptr);
+
+// Calls `on_row` for each row. The parameters are plain question marks. A preupdate hook may run a
+// query that only reads.
+int VisitOwnQuery(Connection& connection, const std::string& sql, const Row& parameters,
+                  const std::function<void(sqlite3_stmt*)>& on_row = nullptr);
 
 // The first value of the first row; 0 if there is none, or it is no integer.
 int QueryOwnInteger(Connection& connection, std::string sql, std::vector<Value> parameters,

@@ -1,6 +1,8 @@
 // See replay.h.
 #include "compute-node/sql/replay.h"
 
+#include <algorithm>
+
 #include "compute-node/sql/own_query.h"
 #include "compute-node/sql/statement_io.h"
 #include "compute-node/sql/translation.h"
@@ -8,90 +10,180 @@
 namespace sextant::sql {
 namespace {
 
-int BeginAgain(Connection& connection, const TransactionRecord& record, uint32_t* schema_version) {
-  int rc = connection.in_transaction() ? RunOwnQuery(connection, "ROLLBACK") : SQLITE_OK;
-  connection.SetWrites(record.writes());  // ROLLBACK keeps the last rowid and the counts
-  connection.row_watch().Clear();
-  if (rc == SQLITE_OK) rc = RunOwnQuery(connection, record.opener());
-  return rc == SQLITE_OK ? PinSnapshot(connection, schema_version) : rc;
-}
-
 bool IsUnaffected(Connection& connection, const RecordedStatement& recorded, uint32_t version) {
   return recorded.reads.has_value() && recorded.reads->schema_version == version &&
          connection.volume_file()->AreUnchanged(recorded.reads->pages);
 }
 
+class Replayer {
+ public:
+  Replayer(Connection& connection, const ReplayOptions& options)
+      : connection_(connection), options_(options), applier_(&connection) {}
+
+  ReplayResult Run(TransactionRecord& record);
+
+ private:
+  // How a statement that ran again compares with its first run.
+  struct Rerun {
+    bool shows_same = false;
+    std::optional<WrittenRows> written;  // nullopt: it could not run
+  };
+
+  bool IsDue(const RecordedStatement& recorded) const;
+  ReplayResult Check(RecordedStatement& recorded);
+  int RunWithEffects(RecordedStatement& recorded, Rerun* rerun);
+  int RunAgain(RecordedStatement& recorded, Rerun* rerun);
+  ReplayResult Apply(RecordedStatement& recorded);
+
+  Connection& connection_;
+  const ReplayOptions& options_;
+  RowApplier applier_;
+  uint32_t schema_version_ = 0;
+  bool has_passed_definition_ = false;
+  uint64_t read_ticks_ = 0;
+};
+
+ReplayResult Replayer::Run(TransactionRecord& record) {
+  int rc = connection_.in_transaction() ? RunOwnQuery(connection_, "ROLLBACK") : SQLITE_OK;
+  connection_.row_watch().Clear();
+  if (rc == SQLITE_OK) rc = RunOwnQuery(connection_, record.opener());
+  if (rc == SQLITE_OK) rc = PinSnapshot(connection_, &schema_version_);
+  if (rc != SQLITE_OK) return {.sqlite_code = rc};
+  has_passed_definition_ = options_.has_passed_definition();
+  bool has_skipped = false;
+  for (RecordedStatement& recorded : record.statements()) {
+    if (!record.Checks(recorded)) continue;
+    const bool is_due = IsDue(recorded);
+    has_skipped |= !is_due && recorded.rerun == RecordedStatement::kAtCommit;
+    const ReplayResult result = is_due ? Check(recorded) : Apply(recorded);
+    if (!result.is_same()) return result;
+  }
+  applier_.KeepMoves();
+  record.SetHasUncheckedRanges(has_skipped);
+  connection_.SetWrites(record.writes());  // ROLLBACK keeps the last rowid and the counts
+  return {};
+}
+
+bool Replayer::IsDue(const RecordedStatement& recorded) const {
+  switch (recorded.rerun) {
+    case RecordedStatement::kAlways:
+      return true;
+    case RecordedStatement::kAtCommit:
+      if (options_.checks_ranges) return true;
+      [[fallthrough]];
+    case RecordedStatement::kAfterDefinition:
+      return has_passed_definition_ || recorded.schema_version != schema_version_;
+    default:
+      return false;
+  }
+}
+
+// A write with images runs only to show that it finds the same rows. Its triggers may then write
+// other ones, such as rows with other ids, and the images replace them.
+ReplayResult Replayer::Check(RecordedStatement& recorded) {
+  if (IsUnaffected(connection_, recorded, schema_version_)) return {};
+  if (!recorded.statement.kind.may_change) read_ticks_ += recorded.ticks;
+  if (options_.has_write_lock && read_ticks_ > TransactionRecord::kMaxReadTicks)
+    return {.changed = &recorded, .is_too_slow = true};
+  const uint32_t version_before = recorded.schema_version;
+  if (version_before != schema_version_) {
+    bool is_current = false;
+    const int rc = IsTranslationCurrent(connection_, recorded.statement, &is_current);
+    if (rc != SQLITE_OK) return {.sqlite_code = rc};
+    if (!is_current) return {.changed = &recorded};
+  }
+  const bool has_images = recorded.images.has_value();
+  int rc = has_images ? RunOwnQuery(connection_, "SAVEPOINT `#check`") : SQLITE_OK;
+  if (rc != SQLITE_OK) return {.sqlite_code = rc};
+  Rerun rerun;
+  rc = RunWithEffects(recorded, &rerun);
+  if (!IsRepeatable(rc)) return {.sqlite_code = rc};
+  // The same error may end the transaction now, if a new trigger says RAISE(ROLLBACK).
+  if (!connection_.in_transaction() || !rerun.written.has_value()) return {.changed = &recorded};
+  const bool is_same = rerun.shows_same && rerun.written == recorded.written;
+  if (!has_images) return {.changed = is_same ? nullptr : &recorded};
+  if (rc != SQLITE_OK || rerun.written->own != recorded.written.own) return {.changed = &recorded};
+  const bool stands = is_same && !applier_.has_moved_rows() &&
+                      std::ranges::none_of(recorded.images->rows, &RowImage::may_move);
+  if (!stands) rc = RunOwnQuery(connection_, "ROLLBACK TO `#check`");
+  if (rc == SQLITE_OK) rc = RunOwnQuery(connection_, "RELEASE `#check`");
+  if (rc != SQLITE_OK || stands) return {.sqlite_code = rc};
+  connection_.row_watch().NoteUndone();
+  recorded.schema_version = version_before;
+  return Apply(recorded);
+}
+
+// Queries and savepoints fire nothing, so they cost no switch.
+int Replayer::RunWithEffects(RecordedStatement& recorded, Rerun* rerun) {
+  const StatementKind& kind = recorded.statement.kind;
+  if (kind.controls() || kind.verb == Verb::kSelect) return RunAgain(recorded, rerun);
+  applier_.SetEffects(true);
+  const std::optional<MysqlMode>& mysql = recorded.statement.mysql;
+  const std::optional<bool> outer =
+      connection_.OverrideForeignKeys(mysql.has_value() ? mysql->foreign_keys : std::nullopt);
+  const int rc = RunAgain(recorded, rerun);
+  connection_.OverrideForeignKeys(outer);
+  return rc;
+}
+
 // Returns the code with which the statement ended.
-int RunAgain(Connection& connection, RecordedStatement& recorded, bool are_rows_shown,
-             bool* is_same, const std::function<void(sqlite3_stmt*)>& running) {
+int Replayer::RunAgain(RecordedStatement& recorded, Rerun* rerun) {
   bool are_ids_free = true;
-  int rc = connection.row_ids().AreFree(recorded.ids, &are_ids_free);
+  int rc = connection_.row_ids().AreFree(recorded.ids, &are_ids_free);
   if (rc != SQLITE_OK || !are_ids_free) return rc;
   PreparedStatement prepared;
-  rc = connection.statements().Prepare(
+  rc = connection_.statements().Prepare(
       recorded.rewritten.empty() ? recorded.statement.sql : recorded.rewritten, &prepared,
       recorded.statement.kind);
   sqlite3_stmt* const stmt = prepared.get();
   if (recorded.is_prepared != (rc == SQLITE_OK)) return rc;
   if (stmt != nullptr && !BindParameters(recorded.statement, prepared).ok()) return SQLITE_RANGE;
-  RecordedRun run(&connection, &recorded, /*may_skip=*/recorded.reads.has_value());
-  uint64_t written = recorded.written;
+  connection_.SetWrites(recorded.writes);
+  RecordedRun run(&connection_, &recorded, /*may_skip=*/recorded.reads.has_value());
+  rerun->written = recorded.written;
   if (stmt != nullptr) {
-    connection.row_ids().Begin(&recorded.ids, {});
-    connection.row_watch().Begin(recorded.statement, &recorded.locks);
+    connection_.row_ids().Begin(&recorded.ids, {});
+    connection_.row_watch().Begin(recorded.statement, &recorded.locks);
     const std::optional<MysqlMode>& mysql = recorded.statement.mysql;
-    if (mysql.has_value()) connection.write_watch().Begin(prepared.kind(), *mysql);
-    connection.shard_guard().Begin(recorded.statement);
-    running(stmt);
-    while (run.rows() < recorded.max_rows && connection.Step(stmt) == SQLITE_ROW) run.AddRow(stmt);
-    running(nullptr);
-    connection.shard_guard().End();
+    if (mysql.has_value()) connection_.write_watch().Begin(prepared.kind(), *mysql);
+    connection_.shard_guard().Begin(recorded.statement);
+    options_.running(stmt);
+    while (run.rows() < recorded.max_rows && connection_.Step(stmt) == SQLITE_ROW) run.AddRow(stmt);
+    options_.running(nullptr);
+    connection_.shard_guard().End();
     rc = sqlite3_reset(stmt);
-    if (mysql.has_value()) connection.write_watch().End();
-    connection.row_ids().End();
-    written = connection.row_watch().End();
-    if (rc == SQLITE_OK) connection.row_watch().NoteSavepoint(recorded.statement);
-    connection.NoteRun(prepared.kind());
+    if (mysql.has_value()) connection_.write_watch().End();
+    connection_.row_ids().End();
+    rerun->written = connection_.row_watch().End();
+    if (rc == SQLITE_OK) connection_.row_watch().NoteSavepoint(recorded.statement);
+    connection_.NoteRun(prepared.kind());
   }
-  const std::optional<MysqlMode>& mode = recorded.statement.mysql;
-  const bool is_serializable = !mode.has_value() || mode->isolation == Isolation::kSerializable;
-  if (is_serializable && !are_rows_shown) recorded.written = written;
-  *is_same = run.Finish(stmt, rc) == recorded.digest && recorded.written == written;
+  rerun->shows_same = run.Finish(stmt, rc) == recorded.digest;
   return rc;
+}
+
+ReplayResult Replayer::Apply(RecordedStatement& recorded) {
+  if (!recorded.images.has_value()) return {};
+  RowWatch& watch = connection_.row_watch();
+  const auto is_redefined = [&watch](const RowImage& image) {
+    return watch.Find(image.table->name)->links.definition != image.table->links.definition;
+  };
+  if (recorded.schema_version != schema_version_ &&
+      std::ranges::any_of(recorded.images->rows, is_redefined)) {
+    return {.changed = &recorded};
+  }
+  watch.BeginImages();
+  const int rc = applier_.Apply(*recorded.images);
+  watch.End();
+  if (!IsRepeatable(rc)) return {.sqlite_code = rc};
+  return {.changed = rc == SQLITE_OK ? nullptr : &recorded};
 }
 
 }  // namespace
 
-ReplayResult Replay(Connection& connection, TransactionRecord& record, bool has_write_lock,
-                    const std::function<void(sqlite3_stmt*)>& running) {
-  uint32_t schema_version = 0;
-  if (const int rc = BeginAgain(connection, record, &schema_version); rc != SQLITE_OK) {
-    return {.sqlite_code = rc};
-  }
-  uint64_t read_ticks = 0;
-  for (size_t count = 0; RecordedStatement & recorded : record.statements()) {
-    const bool are_rows_shown = count++ < record.shown_writes();
-    if (!record.Checks(recorded) || IsUnaffected(connection, recorded, schema_version)) continue;
-    if (!recorded.statement.kind.may_change) read_ticks += recorded.ticks;
-    if (has_write_lock && read_ticks > TransactionRecord::kMaxReadTicks)
-      return {.changed = &recorded, .is_too_slow = true};
-    if (recorded.schema_version != schema_version) {
-      bool is_current = false;
-      const int rc = IsTranslationCurrent(connection, recorded.statement, &is_current);
-      if (rc != SQLITE_OK) return {.sqlite_code = rc};
-      if (!is_current) return {.changed = &recorded};
-    }
-    bool is_same = false;
-    const std::optional<MysqlMode>& mysql = recorded.statement.mysql;
-    const std::optional<bool> outer =
-        connection.OverrideForeignKeys(mysql.has_value() ? mysql->foreign_keys : std::nullopt);
-    const int rc = RunAgain(connection, recorded, are_rows_shown, &is_same, running);
-    connection.OverrideForeignKeys(outer);
-    if (!IsRepeatable(rc)) return {.sqlite_code = rc};
-    // The same error may end the transaction now, if a new trigger says RAISE(ROLLBACK).
-    if (!is_same || !connection.in_transaction()) return {.changed = &recorded};
-  }
-  return {};
+ReplayResult Replay(Connection& connection, TransactionRecord& record,
+                    const ReplayOptions& options) {
+  return Replayer(connection, options).Run(record);
 }
 
 }  // namespace sextant::sql

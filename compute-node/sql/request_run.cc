@@ -50,6 +50,7 @@ Task<void> RequestRun::Run() {
     context_.executor().engine().EndCommitGroup();
   }
   if (!connection().in_transaction()) connection().ReadNewest();
+  connection().NoteDroppedSchemas();
   // For the response. A failure leaves the settings that were known.
   const bool only_asks = request().statements.empty();
   connection().RefreshFacts(only_asks ? Connection::AsOf::kNewest : Connection::AsOf::kLastRead);

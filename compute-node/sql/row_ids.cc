@@ -19,6 +19,9 @@ constexpr char kFindTable[] =
     "WHERE ?2 IN ('', lower(schema)) ORDER BY schema <> 'temp', schema <> 'main'";
 constexpr char kHasSequences[] = "SELECT 1 FROM main.sqlite_schema WHERE name = 'sqlite_sequence'";
 
+// A statement can use more, but another one that runs at the same time may then wait for it.
+constexpr int64_t kIdsOfTriggers = 16;
+
 // All triggers, if the table ?1 has one. Naming the temporary schema would create it.
 std::string ListTriggersSql(bool with_temporary) {
   const auto of = [](const char* schema) {
@@ -133,6 +136,53 @@ int RowIds::AreFree(const ReservedIds& ids, bool* are_free) {
     if (rc != SQLITE_OK || is_taken != 0) return rc;
   }
   return SQLITE_OK;
+}
+
+std::vector<std::shared_ptr<const TableKeys>> RowIds::FindTablesOfTriggers(
+    const std::string& target) {
+  std::vector<std::shared_ptr<const TableKeys>> tables;
+  const std::shared_ptr<const TableKeys> written = connection_.row_watch().Find(target);
+  for (const std::string& name : written->links.filled_by_triggers) {
+    const std::shared_ptr<const TableKeys>& table = connection_.row_watch().Find(name);
+    if (std::ranges::any_of(table->description.columns, &ColumnDescription::is_autoincrement))
+      tables.push_back(table);
+  }
+  return tables;
+}
+
+int RowIds::ReserveForTriggers(const std::string& target, const Source& source,
+                               std::vector<IdBlock>* blocks) {
+  const Connection::Writes writes = connection_.writes();
+  int rc = SQLITE_OK;
+  for (const std::shared_ptr<const TableKeys>& table : FindTablesOfTriggers(target)) {
+    const TableDescription& described = table->description;
+    IdRequest request{
+        .table = table->name, .count = kIdsOfTriggers, .has_write_lock = source.has_write_lock};
+    rc = FindFloor({table->name, described.columns[described.rowid_column].name},
+                   /*may_have_sequence=*/true, &request.floor);
+    if (rc != SQLITE_OK) break;
+    const std::optional<int64_t> first =
+        source.coordinator->access()->ids.Reserve(source.owner, request);
+    if (first.has_value()) blocks->push_back({table->name, *first, *first + (kIdsOfTriggers - 1)});
+    if (!first.has_value() || *first - 1 == request.floor) continue;
+    rc = RunOwnQuery(connection_,
+                     "REPLACE INTO main.sqlite_sequence(rowid, name, seq) "
+                     "VALUES((SELECT rowid FROM main.sqlite_sequence WHERE name = ?1), ?1, ?2)",
+                     {described.name, *first - 1});
+    if (rc != SQLITE_OK) break;
+  }
+  connection_.SetWrites(writes);
+  return rc;
+}
+
+void RowIds::SettleBlocks(const std::vector<IdBlock>& blocks, TransactionCoordinator& coordinator) {
+  const std::map<std::string, int64_t>& inserted = connection_.row_watch().inserted();
+  for (const IdBlock& block : blocks) {
+    const int64_t used = inserted.contains(block.table) ? inserted.at(block.table) : 0;
+    const auto machines = coordinator.access();
+    machines->ids.Return(block.table, block.first, block.last);
+    machines->ids.NoteInserted(block.table, used);
+  }
 }
 
 void RowIds::Begin(ReservedIds* ids, const Source& source) {

@@ -10,12 +10,14 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "compute-node/sql/coordinator.h"
+#include "compute-node/sql/table_keys.h"
 #include "compute-node/transactions/insert_rewrite.h"
 
 namespace sextant::sql {
@@ -26,6 +28,12 @@ class Connection;
 struct ReservedIds {
   std::string table, id_name;
   std::vector<int64_t> by_row;  // 0: the row has none
+};
+
+// The ids that are reserved for the rows that triggers insert into one table.
+struct IdBlock {
+  std::string table;
+  int64_t first = 0, last = 0;
 };
 
 struct InsertPlan {
@@ -56,6 +64,14 @@ class RowIds {
   int Plan(std::string_view insert, const WrittenName& target, InsertPlan* plan);
   // Whether no row has one of the ids. A replayed REPLACE would delete such a row unnoticed.
   int AreFree(const ReservedIds& ids, bool* are_free);
+
+  // SQLite numbers the rows of triggers. In a table with AUTOINCREMENT it starts after the number
+  // in sqlite_sequence, so a block is reserved and that number is raised, inside the transaction.
+  std::vector<std::shared_ptr<const TableKeys>> FindTablesOfTriggers(const std::string& target);
+  int ReserveForTriggers(const std::string& target, const Source& source,
+                         std::vector<IdBlock>* blocks);
+  // After the statement: gives back what was not used, and claims what was used beyond the blocks.
+  void SettleBlocks(const std::vector<IdBlock>& blocks, TransactionCoordinator& coordinator);
 
   // Around a run of a rewritten statement.
   void Begin(ReservedIds* ids, const Source& source);

@@ -4,8 +4,10 @@
 #include <algorithm>
 #include <string_view>
 
+#include "absl/strings/str_join.h"
 #include "common/base/text.h"
 #include "compute-node/sql/connection.h"
+#include "compute-node/sql/own_query.h"
 #include "compute-node/sql/table_references.h"
 #include "compute-node/transactions/insert_rewrite.h"
 #include "compute-node/transactions/locking_query.h"
@@ -20,7 +22,18 @@ bool DeletesAllRows(const Statement& statement) {
   if (statement.kind.verb != Verb::kDelete) return false;
   Lexer lexer(std::string_view(statement.sql).substr(statement.kind.target.end));
   if (lexer.Take("AS")) lexer.Next();
+  if (lexer.Take("NOT") || (lexer.Take("INDEXED") && lexer.Take("BY"))) lexer.Next();
   return IsBlankSql(lexer.rest());
+}
+
+// Selects the name of the parent's row. Its parameters are the child's values.
+std::string FindParentSql(const TableKeys& parent, const TableLinks::ForeignKey& link) {
+  std::vector<std::string> columns =
+      parent.primary_columns.empty() ? parent.row_columns : parent.primary_columns;
+  if (!link.to.empty()) columns.clear();
+  for (const std::string& name : link.to) columns.push_back(QuotedName(name));
+  return Text("SELECT ", absl::StrJoin(parent.row_columns, ","), " FROM ", parent.path, " WHERE ",
+              absl::StrJoin(columns, "=? AND "), "=?");
 }
 
 }  // namespace
@@ -37,14 +50,22 @@ void RowWatch::Install(sqlite3* db) {
 
 // What cannot be described has no keys, and is looked up again the next time.
 const std::shared_ptr<const TableKeys>& RowWatch::Find(const std::string& name) {
-  const uint32_t version = connection_.volume_file()->schema_version();
+  // A transaction keeps its settings when it catches up with a schema that has others.
+  const std::pair version(connection_.volume_file()->schema_version(),
+                          connection_.settings().mysql_isolation);
   if (std::exchange(schema_version_, version) != version) tables_.clear();
   std::shared_ptr<const TableKeys>& known = tables_[name];
   if (known != nullptr) return known;
   TableDescription table;
-  if (DescribeTable(connection_.db(), name, &table) != SQLITE_OK) table = {};
+  TableLinks links;
+  int rc = DescribeTable(connection_.db(), name, &table);
+  if (rc == SQLITE_OK && connection_.settings().mysql_isolation &&
+      table.kind != TableDescription::Kind::kNone) {
+    rc = ReadTableLinks(connection_.db(), name, &links);
+  }
+  if (rc != SQLITE_OK) table = {};
   if (table.kind == TableDescription::Kind::kNone) schema_version_.reset();
-  known = std::make_shared<const TableKeys>(name, std::move(table));
+  known = std::make_shared<const TableKeys>(name, std::move(table), std::move(links));
   return known;
 }
 
@@ -59,12 +80,13 @@ std::string RowWatch::PlanLocks(const Statement& statement, LockPlan* plan) {
       if (std::ranges::count(queries[i].sources, name, &LockedQuery::Source::alias) == 0)
         plan->unknown_table = name;
     }
+    plan->names_all_rows &= !queries[i].has_derived || !statement.kind.locking[i].tables.empty();
     for (const LockedQuery::Source& source : queries[i].sources) {
       if (!source.schema.empty() && source.schema != "main") continue;
       const std::shared_ptr<const TableKeys>& table = Find(source.table);
+      plan->names_all_rows &= !table->row_columns.empty();
       if (table->description.kind == TableDescription::Kind::kNone) continue;
       clause.tables.push_back(table);
-      plan->names_all_rows &= !table->row_columns.empty();
       if (table->row_columns.empty()) queries[i].arguments += ", 0";
       for (const std::string& column : table->row_columns) {
         queries[i].arguments += Text(", ", QuotedName(source.alias), ".", column);
@@ -74,27 +96,80 @@ std::string RowWatch::PlanLocks(const Statement& statement, LockPlan* plan) {
   return WithLockCalls(statement.sql, queries);
 }
 
-void RowWatch::Begin(const Statement& statement, LockPlan* plan, TryLock try_lock) {
+bool RowWatch::IsByKey(const Statement& statement) {
+  const StatementKind& kind = statement.kind;
+  const std::optional<std::vector<std::string>> fixed = FindFixedColumns(statement.sql);
+  if (!fixed.has_value()) return false;
+  const std::vector<std::string> names =
+      kind.changes_rows() ? std::vector{kind.target.table} : TableReferences(statement.sql);
+  if (names.size() != 1) return false;
+  const TableKeys& table = *Find(names[0]);
+  if (table.row_columns.empty() || (kind.changes_rows() && table.links.triggers_read)) return false;
+  return kind.verb == Verb::kInsert || DeletesAllRows(statement) || table.IsUniqueBy(*fixed);
+}
+
+void RowWatch::BeginWith(LockPlan* plan) {
   if (has_own_schema_) tables_.clear();
   plan_ = plan;
-  try_lock_ = std::move(try_lock);
   wholes_.clear();
   last_name_ = nullptr;
   old_values_.Forget();
-  written_ = 0;
+  written_ = {};
   changed_before_ = changed_.size();
+  requests_before_ = requests_.size();
+  ids_before_ = ids_of_triggers_.size();
+}
+
+void RowWatch::Begin(const Statement& statement, LockPlan* plan, TryLock try_lock,
+                     RowCapture* capture) {
+  BeginWith(plan);
+  try_lock_ = std::move(try_lock);
+  capture_ = capture;
   if (!DeletesAllRows(statement)) return;
   const std::shared_ptr<const TableKeys>& table = Find(statement.kind.target.table);
   if (table->description.kind != TableDescription::Kind::kTable) return;
   requests_.insert(requests_.end(),
                    {{.key = kDatabaseKey, .is_shared = true}, {.key = table->key}});
+  NoteEmptied(table);
+  emptied_ = table;
+}
+
+void RowWatch::BeginImages() { BeginWith(&images_plan_); }
+
+// SQLite decides when it compiles a DELETE whether that calls the hook.
+WrittenRows RowWatch::End() {
+  if (emptied_ != nullptr && capture_ != nullptr)
+    capture_->Add(emptied_->key, {.table = emptied_, .kind = RowImage::kDeleteAll});
+  plan_ = nullptr;
+  capture_ = nullptr;
+  emptied_ = nullptr;
+  return written_;
+}
+
+void RowWatch::NoteUndone() {
+  changed_.resize(std::min(changed_.size(), changed_before_));
+  requests_.resize(std::min(requests_.size(), requests_before_));
+  ids_of_triggers_.resize(std::min(ids_of_triggers_.size(), ids_before_));
+}
+
+void RowWatch::NoteEmptied(const std::shared_ptr<const TableKeys>& table) {
   knows_changed_ &= !table->row_columns.empty();
   changed_.push_back({table});
 }
 
-uint64_t RowWatch::End() {
-  plan_ = nullptr;
-  return written_;
+void RowWatch::NoteUnchanged(const std::shared_ptr<const TableKeys>& table, Row name,
+                             const Row& row) {
+  if (!table->primary_columns.empty()) name.clear();
+  for (const std::string& column : table->primary_columns) {
+    const auto found = std::ranges::find(table->plain, column, &TableKeys::PlainColumn::name);
+    name.push_back(row[found - table->plain.begin()]);
+  }
+  changed_.push_back({table, std::move(name)});
+}
+
+void RowWatch::LockAtCommit(const TableKeys& table, int64_t rowid) {
+  ids_of_triggers_.push_back({*KeyOf(table, table.row, {.rowid = rowid})});
+  movable_.insert(ids_of_triggers_.back().key);
 }
 
 void RowWatch::NoteUnwatchedWrite(const StatementKind& kind) {
@@ -151,53 +226,119 @@ void RowWatch::OnRow(int operation, const char* database, const char* name, int6
     if (last_table_ != nullptr && last_table_->description.kind != TableDescription::Kind::kTable)
       last_table_ = nullptr;
   }
+  emptied_ = nullptr;
+  if (capture_ != nullptr && (last_table_ == nullptr || last_table_->row_columns.empty() ||
+                              last_table_->name.starts_with("sqlite_"))) {
+    capture_->GiveUp();
+    capture_ = nullptr;
+  }
   if (last_table_ == nullptr) return;
   const TableKeys& table = *last_table_;
-  const bool has_old = operation != SQLITE_INSERT, has_new = operation != SQLITE_DELETE;
-  const Version before{.rowid = rowid_before}, after{.is_new = true, .rowid = rowid_after};
-  const bool is_of_trigger = sqlite3_preupdate_depth(connection_.db()) > 0;
-  if (!has_old && table.description.has_rowid) {
+  std::optional<Version> before, after;
+  if (operation != SQLITE_INSERT) before = Version{.rowid = rowid_before};
+  if (operation != SQLITE_DELETE) after = Version{.is_new = true, .rowid = rowid_after};
+  if (!before && table.description.has_rowid) {
     int64_t& largest = inserted_[table.name];
     largest = std::max(largest, rowid_after);
   }
+  const bool takes_locks = plan_ != &images_plan_;
   const bool is_counted = CountRow(table, /*is_shared=*/false);
   knows_changed_ &=
       is_counted && !table.row_columns.empty() && connection_.settings().mysql_isolation;
-  if (!is_counted) return;
+  if (!takes_locks) requests_.resize(requests_before_);
+  if (takes_locks && is_counted) RequestRow(before, after);
+  if (takes_locks && after) RequestParents(before, *after);
+  for (const std::optional<Version>& version : {before, after}) {
+    if (version && knows_changed_) KeepRow(*version);
+    if (version && capture_ != nullptr) CaptureRow(*version);
+    if (version && plan_->is_exact) HashRow(*version);
+  }
+}
+
+void RowWatch::RequestRow(std::optional<Version> before, std::optional<Version> after) {
+  const TableKeys& table = *last_table_;
+  const bool may_move = !before && sqlite3_preupdate_depth(connection_.db()) > 0 &&
+                        (plan_->is_exact ? table.has_hidden_rowid() : table.description.has_rowid);
   const auto request = [&](const TableKeys::Index& index) {
     const bool is_row = &index == &table.row;
-    const std::optional<LockKey> old_key = has_old ? KeyOf(table, index, before) : std::nullopt;
-    const std::optional<LockKey> new_key = has_new ? KeyOf(table, index, after) : std::nullopt;
+    const std::optional<LockKey> old_key = before ? KeyOf(table, index, *before) : std::nullopt;
+    const std::optional<LockKey> new_key = after ? KeyOf(table, index, *after) : std::nullopt;
     if (old_key && (is_row || old_key != new_key)) requests_.push_back({*old_key});
-    const bool is_late = is_row && is_of_trigger && !has_old && table.description.has_rowid;
     if (new_key && new_key != old_key)
-      (is_late ? ids_of_triggers_ : requests_).push_back({*new_key});
-    return std::pair(old_key, new_key);
+      (is_row && may_move ? ids_of_triggers_ : requests_).push_back({*new_key});
   };
-  const auto [old_row, new_row] = request(table.row);
+  // No other transaction sees such a row, and a lock would make those wait that choose its rowid.
+  const LockKey row = KeyOf(table, table.row, before ? *before : *after).value_or(0);
+  const bool is_movable =
+      before && (!after || after->rowid == before->rowid) && movable_.contains(row);
+  if (!is_movable) request(table.row);
+  if (may_move && plan_->is_exact) movable_.insert(row);
+  if (!before && !may_move) movable_.erase(row);
   std::ranges::for_each(table.unique, request);
-  if (!connection_.settings().mysql_isolation) return;
-  if (has_old) KeepRow(before);
-  if (has_new) KeepRow(after);
-  uint64_t hash = KeyIn(old_row.value_or(0), new_row.value_or(0));
-  for (int field = 0; has_new && field < sqlite3_preupdate_count(connection_.db()); ++field) {
-    if (sqlite3_value* const value = Read(table, after, field))
-      hash = KeyIn(hash, HashOfValue(value));
+}
+
+// As in InnoDB, a new or changed child shares the lock of its parent. A transaction that deletes
+// the parent therefore sees all children, and its images need no check of foreign keys.
+void RowWatch::RequestParents(std::optional<Version> before, Version after) {
+  const TableKeys& child = *last_table_;
+  if (child.references.empty() || !connection_.checks_foreign_keys()) return;
+  for (size_t i = 0; i < child.references.size(); ++i) {
+    const TableKeys::Index& columns = child.references[i];
+    const std::optional<LockKey> key = KeyOf(child, columns, after);
+    const bool is_known = !columns.parts.empty();
+    if (is_known && (!key || (before && KeyOf(child, columns, *before) == key))) continue;
+    const TableLinks::ForeignKey& link = child.links.foreign_keys[i];
+    const std::shared_ptr<const TableKeys> parent = Find(link.parent);
+    const auto request = [&](sqlite3_stmt* stmt) {
+      const auto value = [stmt](size_t part) { return sqlite3_column_value(stmt, part); };
+      requests_.push_back({.key = parent->row.KeyOf(value).value_or(0), .is_shared = true});
+    };
+    if (!CountRow(*parent, /*is_shared=*/true) && !parent->row.parts.empty()) continue;
+    const bool is_found = is_known && !parent->row_columns.empty() &&
+                          VisitOwnQuery(connection_, FindParentSql(*parent, link),
+                                        ValuesOf(columns.parts, after), request) == SQLITE_OK;
+    if (!is_found) requests_.push_back({parent->key});
   }
-  written_ += hash;
+}
+
+Row RowWatch::ValuesOf(std::span<const TableKeys::Part> parts, Version version) {
+  Row values;
+  for (const TableKeys::Part& part : parts) {
+    sqlite3_value* const value = Read(*last_table_, version, part.field);
+    values.push_back(value != nullptr ? ValueOfArgument(value) : Value());
+  }
+  return values;
 }
 
 void RowWatch::KeepRow(Version version) {
-  if (!knows_changed_) return;
-  Row name;
-  if (last_table_->primary.empty()) name.emplace_back(version.rowid);
-  for (const TableKeys::Part& part : last_table_->primary) {
-    sqlite3_value* const value = Read(*last_table_, version, part.field);
-    name.push_back(value != nullptr ? ValueOfArgument(value) : Value());
-  }
+  Row name =
+      last_table_->primary.empty() ? Row{version.rowid} : ValuesOf(last_table_->primary, version);
   const bool is_known = changed_.size() > changed_before_ && changed_.back().table == last_table_ &&
                         changed_.back().name == name;
   if (!is_known) changed_.push_back({last_table_, std::move(name)});
+}
+
+void RowWatch::CaptureRow(Version version) {
+  const TableKeys& table = *last_table_;
+  const bool is_of_trigger = sqlite3_preupdate_depth(connection_.db()) > 0;
+  capture_->Add(
+      KeyOf(table, table.row, version).value_or(0),
+      {.table = last_table_,
+       .name = table.description.has_rowid ? Row{version.rowid} : ValuesOf(table.primary, version),
+       .kind = version.is_new ? RowImage::kInsert : RowImage::kUpdate,
+       .may_move = version.is_new && is_of_trigger && table.has_hidden_rowid()});
+}
+
+// A sum, because SQLite may visit the rows in another order. Hidden rowids can move.
+void RowWatch::HashRow(Version version) {
+  const TableKeys& table = *last_table_;
+  uint64_t hash = KeyIn(table.key + version.is_new, table.has_hidden_rowid() ? 0 : version.rowid);
+  for (int field = 0; field < sqlite3_preupdate_count(connection_.db()); ++field) {
+    if (sqlite3_value* const value = Read(table, version, field))
+      hash = KeyIn(hash, HashOfValue(value));
+  }
+  written_.all += hash;
+  if (sqlite3_preupdate_depth(connection_.db()) == 0) written_.own += hash;
 }
 
 // A row of an outer join may lack a table, whose values are then NULL.
@@ -208,7 +349,8 @@ void RowWatch::LockRow(sqlite3_context* context, int count, sqlite3_value** valu
   if (self.plan_ == nullptr || number >= self.plan_->clauses.size()) return;
   const LockPlan::Clause& clause = self.plan_->clauses[number];
   const bool is_replay = self.try_lock_ == nullptr;
-  if (is_replay && !clause.skips) return;
+  const bool chooses = clause.skips || self.plan_->keeps_chosen;
+  if (is_replay && !chooses) return;
   const size_t first = self.requests_.size(), first_whole = self.wholes_.size();
   LockKey joined = number;
   size_t next = 1;
@@ -221,9 +363,9 @@ void RowWatch::LockRow(sqlite3_context* context, int count, sqlite3_value** valu
     if (key && !is_replay && self.CountRow(*table, clause.is_shared))
       self.requests_.push_back({*key, clause.is_shared});
   }
-  if (!clause.skips) return;
+  if (!chooses) return;
   if (is_replay) return sqlite3_result_int(context, self.plan_->chosen.contains(joined) ? 1 : 0);
-  if (self.try_lock_(std::span(self.requests_).subspan(first))) {
+  if (!clause.skips || self.try_lock_(std::span(self.requests_).subspan(first))) {
     self.plan_->chosen.insert(joined);
     return;
   }
@@ -244,6 +386,7 @@ void RowWatch::Clear() {
   if (std::exchange(has_own_schema_, false)) tables_.clear();
   requests_ = ids_of_triggers_ = std::vector<LockRequest>();
   rows_of_table_.clear();
+  movable_.clear();
   inserted_.clear();
   changed_ = std::vector<ChangedRow>();
   knows_changed_ = true;

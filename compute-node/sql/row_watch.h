@@ -18,6 +18,7 @@
 #include <utility>
 #include <vector>
 
+#include "compute-node/sql/row_images.h"
 #include "compute-node/sql/table_keys.h"
 #include "compute-node/transactions/lock_table.h"
 #include "sql/request/types.h"
@@ -35,8 +36,20 @@ struct LockPlan {
   };
   std::vector<Clause> clauses;
   std::string unknown_table;   // named after OF
-  bool names_all_rows = true;  // no view or virtual table is among the tables
-  std::set<LockKey> chosen;  // the rows that SKIP LOCKED has not skipped; a replay skips all others
+  bool names_all_rows = true;  // it reads only tables, and no views or subqueries in their place
+  // The statement is below SERIALIZABLE. Its rows must not change in a replay, nor their ids.
+  bool is_exact = false;
+  // The rows that it has locked, with SKIP LOCKED or `keeps_chosen`. A replay skips all others.
+  std::set<LockKey> chosen;
+  bool keeps_chosen = false;
+};
+
+// Hashes of the rows that an exact statement has written.
+struct WrittenRows {
+  uint64_t own = 0;  // without those of triggers and cascades
+  uint64_t all = 0;
+
+  bool operator==(const WrittenRows&) const = default;
 };
 
 struct ChangedRow {
@@ -57,29 +70,41 @@ class RowWatch {
 
   // The statement's text with the calls for its locking clauses.
   std::string PlanLocks(const Statement& statement, LockPlan* plan);
+  // Whether the statement reads only rows that it locks, provided that it finds one. It inserts
+  // given values, names one row by a key or empties its table, and its triggers read nothing.
+  bool IsByKey(const Statement& statement);
+  // `name` is in lower case.
+  const std::shared_ptr<const TableKeys>& Find(const std::string& name);
 
   // --- Around each run of a statement that may need locks. Without `try_lock`, it is a replay.
-  void Begin(const Statement& statement, LockPlan* plan, TryLock try_lock = nullptr);
-  // Returns a hash of all rows that the statement has written, if changed rows are kept.
-  uint64_t End();
+  void Begin(const Statement& statement, LockPlan* plan, TryLock try_lock = nullptr,
+             RowCapture* capture = nullptr);
+  // In place of Begin, for row images. The transaction has their locks already.
+  void BeginImages();
+  WrittenRows End();
   bool is_watching() const { return plan_ != nullptr; }
   void OnRow(int operation, const char* database, const char* table, int64_t rowid_before,
              int64_t rowid_after);
   // A statement that was not watched has written.
   void NoteUnwatchedWrite(const StatementKind& kind);
   // The rows that an error or a ROLLBACK TO has restored count as changed no more.
-  void NoteUndone() { changed_.resize(std::min(changed_.size(), changed_before_)); }
+  void NoteUndone();
   void NoteSavepoint(const Statement& statement);
+  // For the images that do not call the hook. `row` has the plain columns.
+  void NoteEmptied(const std::shared_ptr<const TableKeys>& table);
+  void NoteUnchanged(const std::shared_ptr<const TableKeys>& table, Row name, const Row& row);
+  void LockAtCommit(const TableKeys& table, int64_t rowid);
 
   // --- What the transaction's statements have shown
-  // Since the last call. The ids of rows that triggers insert change in a replay, so they are only
-  // locked `with_ids_of_triggers`, under the write lock.
+  // Since the last call. The rowids of triggers' rows that can change in a replay are only locked
+  // `with_ids_of_triggers`, under the write lock.
   std::vector<LockRequest> TakeRequests(bool with_ids_of_triggers);
   void PutBack(std::span<const LockRequest> requests) {
     requests_.assign(requests.begin(), requests.end());
   }
   // The largest inserted id by table, since the last call.
   std::map<std::string, int64_t> TakeInserted() { return std::exchange(inserted_, {}); }
+  const std::map<std::string, int64_t>& inserted() const { return inserted_; }
   // Kept with the setting mysql_isolation. Null: some are not known.
   const std::vector<ChangedRow>* changed_rows() const {
     return knows_changed_ ? &changed_ : nullptr;
@@ -103,23 +128,29 @@ class RowWatch {
     size_t changed = 0;  // the size of changed_
   };
 
-  const std::shared_ptr<const TableKeys>& Find(const std::string& name);
+  void BeginWith(LockPlan* plan);
   // False: the whole table is requested in place of the row.
   bool CountRow(const TableKeys& table, bool is_shared);
   sqlite3_value* Read(const TableKeys& table, Version version, int field);
   std::optional<LockKey> KeyOf(const TableKeys& table, const TableKeys::Index& index,
                                Version version);
+  void RequestRow(std::optional<Version> before, std::optional<Version> after);
+  void RequestParents(std::optional<Version> before, Version after);
+  Row ValuesOf(std::span<const TableKeys::Part> parts, Version version);
   void KeepRow(Version version);
+  void CaptureRow(Version version);
+  void HashRow(Version version);
   static void LockRow(sqlite3_context* context, int count, sqlite3_value** values);
 
   Connection& connection_;
   std::map<std::string, std::shared_ptr<const TableKeys>> tables_;
-  std::optional<uint32_t> schema_version_;  // of tables_
-  bool has_own_schema_ = false;             // the transaction has changed it
+  std::optional<std::pair<uint32_t, bool>> schema_version_;  // of tables_, and mysql_isolation
+  bool has_own_schema_ = false;                              // the transaction has changed it
   std::vector<std::function<bool()>> vetoes_;
 
   // Of the transaction
   std::vector<LockRequest> requests_, ids_of_triggers_;
+  std::set<LockKey> movable_;  // the rows that it has inserted with RowImage::may_move
   std::map<LockKey, size_t> rows_of_table_;
   std::map<std::string, int64_t> inserted_;
   std::vector<ChangedRow> changed_;
@@ -129,12 +160,15 @@ class RowWatch {
   // Of the statement
   LockPlan* plan_ = nullptr;
   TryLock try_lock_;
-  size_t changed_before_ = 0;
+  RowCapture* capture_ = nullptr;
+  LockPlan images_plan_;                      // is the plan while images are applied
+  std::shared_ptr<const TableKeys> emptied_;  // until the hook is called
+  size_t changed_before_ = 0, requests_before_ = 0, ids_before_ = 0;
   std::vector<LockRequest> wholes_;  // the requests for tables that it has made
   const char* last_name_ = nullptr;  // SQLite's pointer to a table's name is stable in a statement
   std::shared_ptr<const TableKeys> last_table_;  // null: its rows have no locks
   OldValues old_values_;
-  uint64_t written_ = 0;
+  WrittenRows written_;
 };
 
 }  // namespace sextant::sql

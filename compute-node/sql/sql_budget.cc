@@ -56,11 +56,14 @@ void* Resize(void* piece, int bytes) {
 }  // namespace
 
 MemoryWatch::MemoryWatch(std::function<bool()> has_room) : has_room_(std::move(has_room)) {
+  if (watch_has_room != nullptr) return;
   watch_has_room = &has_room_;
   watch_allowance = kWatchedAtOnce;
 }
 
-MemoryWatch::~MemoryWatch() { watch_has_room = nullptr; }
+MemoryWatch::~MemoryWatch() {
+  if (watch_has_room == &has_room_) watch_has_room = nullptr;
+}
 
 const sqlite3_mem_methods& CountedHeap() {
   static const sqlite3_mem_methods methods = {

@@ -23,7 +23,7 @@ const sqlite3_mem_methods& CountedHeap();
 // While it exists, each further MiB that SQLite allocates on this thread needs the consent of
 // `has_room`; without it the allocation fails. The first MiB is free, so that a small statement
 // such as ROLLBACK always runs. This covers what the progress handler cannot: compiling, and single
-// instructions that allocate much. Watches do not nest.
+// instructions that allocate much. A watch within another one has no effect.
 class MemoryWatch {
  public:
   explicit MemoryWatch(std::function<bool()> has_room);

@@ -144,8 +144,10 @@ Task<Attempt::Next> StatementRunner::RunOnce(Attempt& attempt, Shown shown, Inst
   if (!stepped || !context_.Check(refused)) co_return Next::kFail;
   if (rc != SQLITE_OK) {
     const Next next = co_await FailOrRepeat(attempt, rc, was_in_transaction, has_committed);
+    transaction.KeepRows(context_, attempt, rc);
     co_return next;
   }
+  if (!transaction.KeepRows(context_, attempt, rc)) co_return Next::kFail;
   if (shown == Shown::kYes) EndResult(attempt);
   co_return Next::kDone;
 }

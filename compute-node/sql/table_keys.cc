@@ -8,6 +8,7 @@
 #include <string_view>
 #include <utility>
 
+#include "common/base/text.h"
 #include "compute-node/sql/table_references.h"
 #include "compute-node/transactions/insert_rewrite.h"
 #include "sql/collation/names.h"
@@ -17,7 +18,8 @@ namespace sextant::sql {
 namespace {
 
 // Empty if the hook cannot give all parts. It leaves out the virtual columns of a table with
-// rowids. In other tables, it numbers the columns after them in two ways.
+// rowids. In other tables, it numbers the columns after them in two ways. SQLite 3.40 also gives
+// the rowid for the field that has the number of the rowid's column.
 std::vector<TableKeys::Part> PartsOf(const TableDescription& table, const IndexDescription& index) {
   std::vector<TableKeys::Part> parts;
   for (const IndexDescription::Part& part : index.parts) {
@@ -25,9 +27,37 @@ std::vector<TableKeys::Part> PartsOf(const TableDescription& table, const IndexD
     const auto field = std::count_if(table.columns.begin(), table.columns.begin() + part.column,
                                      std::mem_fn(&ColumnDescription::is_stored));
     if (!table.has_rowid && field != part.column) return {};
+    if ((field == table.rowid_column) != (part.column == table.rowid_column)) return {};
     parts.push_back({static_cast<int>(field), part.collation});
   }
   return parts;
+}
+
+void PlanImages(TableKeys* table) {
+  const TableDescription& description = table->description;
+  const bool has_generated =
+      std::ranges::any_of(description.columns, &ColumnDescription::is_generated);
+  std::string columns, marks;
+  for (int i = 0; i < std::ssize(description.columns); ++i) {
+    if (!description.columns[i].is_plain()) continue;
+    const auto has = [i](const IndexDescription& index) { return index.is_unique && index.Has(i); };
+    table->plain.push_back({QuotedName(description.columns[i].name),
+                            has_generated || std::ranges::any_of(description.indexes, has)});
+    columns += Text(columns.empty() ? "" : ",", table->plain.back().name);
+    marks += marks.empty() ? "?" : ",?";
+  }
+  for (size_t i = 0; i < table->row_columns.size(); ++i) {
+    const std::string& collation = table->row.parts[i].collation;
+    table->where_row += Text(i == 0 ? " WHERE " : " AND ", table->row_columns[i], "=?",
+                             collation.empty() ? "" : " COLLATE " + QuotedName(collation));
+  }
+  table->select_row = Text("SELECT ", columns, " FROM ", table->path, table->where_row);
+  if (table->has_hidden_rowid() && !table->row_columns.empty()) {
+    columns += "," + table->row_columns[0];
+    marks += ",?";
+  }
+  table->insert_row =
+      Text("INSERT OR ABORT INTO ", table->path, "(", columns, ") VALUES(", marks, ")");
 }
 
 }  // namespace
@@ -61,11 +91,13 @@ std::optional<LockKey> TableKeys::Index::KeyOf(
   return of_values;
 }
 
-TableKeys::TableKeys(std::string folded_name, TableDescription table)
+TableKeys::TableKeys(std::string folded_name, TableDescription table, TableLinks table_links)
     : name(std::move(folded_name)),
       description(std::move(table)),
+      links(std::move(table_links)),
       key(KeyIn(kDatabaseKey, name)),
-      row{key} {
+      row{key},
+      path("main." + QuotedName(name)) {
   if (description.kind != TableDescription::Kind::kTable) return;
   for (const char* rowid : {"_rowid_", "rowid", "oid"}) {
     if (description.has_rowid && row_columns.empty() && description.Find(rowid) < 0)
@@ -82,9 +114,32 @@ TableKeys::TableKeys(std::string folded_name, TableDescription table)
     for (const IndexDescription::Part& part : index.parts)
       primary_columns.push_back(QuotedName(description.columns[part.column].name));
   }
-  if (description.has_rowid) return;
-  row.parts = primary;
-  row_columns = primary_columns;
+  if (!description.has_rowid) {
+    row.parts = primary;
+    row_columns = primary_columns;
+  }
+  for (const TableLinks::ForeignKey& foreign_key : links.foreign_keys) {
+    IndexDescription columns;
+    for (const std::string& from : foreign_key.from)
+      columns.parts.push_back({description.Find(from)});
+    references.push_back({key, PartsOf(description, columns)});
+  }
+  PlanImages(this);
+}
+
+bool TableKeys::IsUniqueBy(std::span<const std::string> columns) const {
+  const auto is_given = [&](int column) {
+    return column >= 0 &&
+           std::ranges::count(columns, FoldName(description.columns[column].name)) > 0;
+  };
+  const auto is_fixed = [&](const IndexDescription::Part& part) {
+    return is_given(part.column) && description.columns[part.column].collation == part.collation;
+  };
+  return is_given(description.rowid_column) ||
+         std::ranges::any_of(description.indexes, [&](const IndexDescription& index) {
+           return index.is_unique && !index.is_partial &&
+                  std::ranges::all_of(index.parts, is_fixed);
+         });
 }
 
 }  // namespace sextant::sql

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "compute-node/sql/table_links.h"
 #include "compute-node/transactions/ids.h"
 #include "sql/sqlite/describe_table.h"
 
@@ -31,11 +32,21 @@ struct TableKeys {
     std::optional<LockKey> KeyOf(absl::FunctionRef<sqlite3_value*(size_t)> value_of) const;
   };
 
+  struct PlainColumn {
+    std::string name;     // quoted
+    bool is_key = false;  // a unique index or the rowid may depend on it
+  };
+
   // `folded_name` is in lower case.
-  TableKeys(std::string folded_name, TableDescription table);
+  TableKeys(std::string folded_name, TableDescription table, TableLinks table_links);
+
+  bool has_hidden_rowid() const { return description.has_rowid && description.rowid_column < 0; }
+  // Whether at most one row can have given values in these columns.
+  bool IsUniqueBy(std::span<const std::string> columns) const;
 
   std::string name;
   TableDescription description;
+  TableLinks links;  // known only with the setting mysql_isolation
   LockKey key;
   Index row;  // by the rowid, which is its only part, or else by the primary key
   // The quoted names of those parts. Empty: the rows cannot be named, as those of a view.
@@ -44,6 +55,13 @@ struct TableKeys {
   // The parts of the primary key, unless it is the rowid, and their quoted names.
   std::vector<Part> primary;
   std::vector<std::string> primary_columns;
+  // The columns of each of the foreign keys. They have no parts if the hook cannot give them.
+  std::vector<Index> references;
+
+  // For row images. The parameters of `where_row` and `select_row` are the row_columns. Those of
+  // `insert_row` are the plain columns, and then a hidden rowid.
+  std::vector<PlainColumn> plain;
+  std::string path, where_row, select_row, insert_row;
 };
 
 // Equal for values that are equal under the collation.

@@ -10,6 +10,7 @@
 #include "common/run/clock.h"
 #include "compute-node/sql/sql_error.h"
 #include "compute-node/sql/statement_io.h"
+#include "sql/text/statement_text.h"
 
 namespace sextant::sql {
 namespace {
@@ -27,6 +28,12 @@ uint64_t DigestSeed() {
 }
 
 }  // namespace
+
+bool IsReplayable(const Statement& statement) {
+  const StatementKind& kind = statement.kind;
+  return !kind.may_change || kind.changes_rows() || kind.verb == Verb::kRelease ||
+         IsTemporaryDefinition(statement.sql);
+}
 
 bool IsRepeatable(int sqlite_code) {
   switch (PrimaryCode(sqlite_code)) {
@@ -50,6 +57,7 @@ RecordedRun::RecordedRun(Connection* connection, RecordedStatement* recorded, bo
       ticks_before_(connection->ticks()),
       pragmas_before_(connection->pragmas()),
       began_(run::Now()) {
+  recorded_.writes = connection_.writes();
   connection_.SetRepeatable(&repeatable_);
   if (lists_pages_) connection_.volume_file()->ListReads(&pages_);
 }
@@ -137,7 +145,11 @@ ResultDigest RecordedRun::Finish(sqlite3_stmt* stmt, int rc) {
   return Fold();
 }
 
-void TransactionRecord::Abandon() { *this = TransactionRecord(); }
+void TransactionRecord::Abandon() {
+  TransactionRecord empty;
+  empty.has_written_ = has_written_;
+  *this = std::move(empty);
+}
 
 bool TransactionRecord::HasRoomFor(const Statement& statement) const {
   return is_complete_ && memory_.bytes() + SizeOf(statement) <= kMaxBytes;
@@ -148,7 +160,8 @@ size_t TransactionRecord::BytesOf(const RecordedStatement& recorded) {
   const std::optional<MysqlMode>& mysql = recorded.statement.mysql;
   const size_t source = mysql.has_value() ? mysql->source.size() : 0;
   return sizeof(recorded) + SizeOf(recorded.statement) + source + recorded.rewritten.size() +
-         recorded.ids.by_row.size() * sizeof(int64_t) + pages * sizeof(PageVersion);
+         recorded.ids.by_row.size() * sizeof(int64_t) + pages * sizeof(PageVersion) +
+         recorded.locks.chosen.size() * sizeof(LockKey);
 }
 
 void TransactionRecord::AddDormant(RecordedStatement recorded) {
@@ -160,10 +173,23 @@ void TransactionRecord::AddDormant(RecordedStatement recorded) {
 }
 
 void TransactionRecord::Add(RecordedStatement recorded) {
-  if (!memory_.Grow(BytesOf(recorded)).ok()) return Abandon();
-  ticks_ += recorded.ticks;
-  if (!recorded.statement.kind.may_change) read_ticks_ += recorded.ticks;
-  run_time_ += recorded.time;
+  if (recorded.rerun == RecordedStatement::kNever) {  // a conflict still names its text
+    recorded = {.statement = {.sql = std::move(recorded.statement.sql)},
+                .schema_version = recorded.schema_version,
+                .rerun = RecordedStatement::kNever,
+                .images = std::move(recorded.images)};
+  }
+  const size_t image_bytes = recorded.images.has_value() ? recorded.images->bytes : 0;
+  if (!memory_.Grow(BytesOf(recorded)).ok() || !image_memory_.Grow(image_bytes).ok())
+    return Abandon();
+  if (recorded.images.has_value()) images_ += std::ssize(recorded.images->rows);
+  if (!recorded.statement.kind.may_change && recorded.rerun <= RecordedStatement::kAtCommit)
+    read_ticks_ += recorded.ticks;
+  if (recorded.rerun == RecordedStatement::kAlways) {
+    ++reruns_;
+    ticks_ += recorded.ticks;
+    run_time_ += recorded.time;
+  }
   statements_.push_back(std::move(recorded));
 }
 

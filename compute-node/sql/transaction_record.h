@@ -1,5 +1,5 @@
 // TransactionRecord: the statements that a transaction ran without the write lock, with all that is
-// needed to run them again and to see whether the client would have been shown the same.
+// needed to repeat them and to see whether the client would have been shown the same.
 #pragma once
 
 #include <sqlite3.h>
@@ -29,6 +29,14 @@ struct ReadSet {
 };
 
 struct RecordedStatement {
+  // When a replay runs the statement again. Otherwise it applies the images, if there are any.
+  enum Rerun : uint8_t {
+    kAlways,
+    kAtCommit,         // and after a definition: it has read a range, which no lock protects
+    kAfterDefinition,  // which may have taken its rows from under their locks
+    kNever,
+  };
+
   Statement statement;          // as the client sent it, or as it was translated
   uint32_t schema_version = 0;  // of its last run
   std::string rewritten;        // the text that ran, if it is another
@@ -39,7 +47,10 @@ struct RecordedStatement {
   bool is_dormant = false;         // see TransactionRecord
   uint64_t max_rows = UINT64_MAX;  // a read that was stopped has shown only so many
   ResultDigest digest{};
-  uint64_t written = 0;  // as RowWatch::End tells
+  Connection::Writes writes;  // before it
+  WrittenRows written;
+  Rerun rerun = kAlways;
+  std::optional<RowImages> images;
   // The cost of its last run. Ticks are those of Connection::ticks().
   uint64_t ticks = 0;
   absl::Duration time;
@@ -83,6 +94,8 @@ class TransactionRecord {
  public:
   // A transaction that writes takes the write lock beyond this size.
   static constexpr size_t kMaxBytes = 32 << 20;
+  // A write has no row images if they would pass this size.
+  static constexpr size_t kMaxImageBytes = 256 << 20;
   // Under the write lock, a replay repeats queries of at most so much work.
   static constexpr uint64_t kMaxReadTicks = 10'000'000 / Connection::kStepsPerTick;
 
@@ -97,13 +110,22 @@ class TransactionRecord {
   void Abandon();
 
   bool HasRoomFor(const Statement& statement) const;
+  size_t room_for_images() const { return kMaxImageBytes - image_memory_.bytes(); }
   bool AreReadsQuick() const { return read_ticks_ <= kMaxReadTicks; }
-  // Whether a replay costs little in any case. The other tells about how long it takes.
-  bool is_short() const { return statements_.size() <= 100 && ticks_ <= 25; }
-  absl::Duration run_time() const { return run_time_; }
-  // A read that is not recorded may have shown what the statements so far have written.
-  void NoteUncheckedRead() { shown_writes_ = statements_.size(); }
-  size_t shown_writes() const { return shown_writes_; }
+  // Whether a catch-up costs little in any case. The other tells about how long it takes.
+  bool is_short() const { return reruns_ <= 100 && ticks_ <= 25 && images_ <= 1000; }
+  absl::Duration run_time() const { return run_time_ + images_ * absl::Microseconds(5); }
+
+  // It has written or tried to, be it only to a temporary table. This outlasts Abandon.
+  bool has_written() const { return has_written_; }
+  void NoteWrite() { has_written_ = true; }
+  // A result has changed since its snapshot. It can go on reading, and a commit will fail.
+  bool is_outdated() const { return is_outdated_; }
+  void NoteOutdated() { is_outdated_ = true; }
+  // The last replay has left out statements that a commit must run again.
+  bool has_unchecked_ranges() const { return has_unchecked_ranges_; }
+  void SetHasUncheckedRanges(bool has) { has_unchecked_ranges_ = has; }
+
   // Abandons the record if --sql-memory has no room.
   void Add(RecordedStatement recorded);
   // A read that a replay checks only while that is asked for. It may find no room.
@@ -115,7 +137,9 @@ class TransactionRecord {
   }
 
   const std::string& opener() const { return opener_; }
+  // After the last statement that was not undone.
   const Connection::Writes& writes() const { return writes_; }
+  void SetWrites(const Connection::Writes& writes) { writes_ = writes; }
   std::vector<RecordedStatement>& statements() { return statements_; }
 
  private:
@@ -124,13 +148,16 @@ class TransactionRecord {
   std::string opener_;
   Connection::Writes writes_;
   bool is_complete_ = false, lacks_dormant_ = false, checks_dormant_ = false;
+  bool has_written_ = false, is_outdated_ = false, has_unchecked_ranges_ = false;
   std::vector<RecordedStatement> statements_;
   uint64_t ticks_ = 0, read_ticks_ = 0;
   absl::Duration run_time_;
-  size_t shown_writes_ = 0;
-  MemoryReservation memory_;
+  int64_t reruns_ = 0, images_ = 0;  // of each catch-up
+  MemoryReservation memory_, image_memory_;
 };
 
+// Whether a ROLLBACK undoes all that the statement does, and a replay repeats it cheaply.
+bool IsReplayable(const Statement& statement);
 // Whether a statement that ends with this code would end so again on the same data.
 bool IsRepeatable(int sqlite_code);
 

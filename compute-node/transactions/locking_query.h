@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -28,6 +29,7 @@ struct LockedQuery {
     std::string schema, table, alias;  // in lower case; the alias is the table's name by default
   };
   std::vector<Source> sources;  // those that the clause locks
+  bool has_derived = false;     // a subquery is among them, whose rows the function cannot name
   size_t where = 0;             // the offset after WHERE; 0: it has none
   size_t end = 0;               // the offset of the end of its FROM and WHERE
   size_t limit = 0;             // the offset after a LIMIT that a number follows; 0: it has none
@@ -38,5 +40,9 @@ struct LockedQuery {
 std::vector<LockedQuery> FindLockedQueries(std::string_view sql,
                                            std::span<const LockingClause> clauses);
 std::string WithLockCalls(std::string_view sql, std::span<const LockedQuery> queries);
+
+// The columns that the statement's WHERE requires to equal one value each, in lower case. nullopt:
+// it reads several tables or has a subquery, or it is an INSERT that can leave rows out.
+std::optional<std::vector<std::string>> FindFixedColumns(std::string_view sql);
 
 }  // namespace sextant::sql

@@ -1,7 +1,8 @@
-// Tests of IdReservations.
+// Tests of IdReservations, and of the states of a transaction.
 #include <gtest/gtest.h>
 
 #include "compute-node/transactions/id_reservations.h"
+#include "compute-node/transactions/transaction_state.h"
 
 namespace sextant::sql {
 namespace {
@@ -26,6 +27,25 @@ TEST(IdReservations, TheLockHolderAvoidsOnlyOpenReservations) {
   ids.Release(LockOwner(1));
   ids.Release(LockOwner(2));
   EXPECT_EQ(ids.Reserve(LockOwner(3), locked), 11);
+}
+
+TEST(TransactionState, OnlyABeginGivesARecordAndOnlyAYieldGivesUpTheWriteLock) {
+  using enum TransactionEvent;
+  for (int number = 0; number <= static_cast<int>(TransactionState::kRouterExclusive); ++number) {
+    const auto state = static_cast<TransactionState>(number);
+    EXPECT_TRUE(StateAfter(state, kRouterLock).has_value()) << "a router may lock at any time";
+    EXPECT_EQ(StateAfter(state, kRouterYield).has_value(), IsRecorded(state)) << number;
+    EXPECT_EQ(StateAfter(state, kEscalate).has_value(), IsRecorded(state)) << number;
+    for (const TransactionEvent event :
+         {kBegin, kBecomeConcurrent, kPin, kEscalate, kDropRecord, kRouterLock, kRouterYield}) {
+      const std::optional<TransactionState> next = StateAfter(state, event);
+      if (!next.has_value()) continue;
+      EXPECT_TRUE(IsRecorded(state) || !IsRecorded(*next) || event == kBegin) << number;
+      EXPECT_TRUE(!KeepsWriteLock(state) || KeepsWriteLock(*next) || event == kRouterYield)
+          << number;
+      EXPECT_LE(IsOfRouter(state), IsOfRouter(*next)) << number;
+    }
+  }
 }
 
 }  // namespace

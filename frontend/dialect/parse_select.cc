@@ -161,6 +161,16 @@ void ParseLocking(Cursor& in, Select* select) {
   }
 }
 
+// A clause behind a query in parentheses belongs to that query.
+void MoveLockingInward(Select* select) {
+  std::shared_ptr<const Select>& nested = select->cores.back().nested;
+  if (nested == nullptr || select->locking.empty()) return;
+  Select inner = *nested;
+  inner.locking += std::exchange(select->locking, {});
+  MoveLockingInward(&inner);
+  nested = std::make_shared<Select>(std::move(inner));
+}
+
 // Everything after the first operand.
 Select FinishSelect(Cursor& in, Select select) {
   for (;;) {
@@ -176,6 +186,7 @@ Select FinishSelect(Cursor& in, Select select) {
   select.limits = ParseLimits(in);
   ParseInto(in, &select);
   ParseLocking(in, &select);
+  MoveLockingInward(&select);
   ParseInto(in, &select);
   return select;
 }

@@ -187,6 +187,7 @@ class LockingReadCases(Fixture):
         for query, write in [(join, add(1)), (join, "UPDATE extra SET id = 8 WHERE id = 7"),
                              (f"SELECT ({read(1, 'FOR UPDATE')})", add(1)),
                              (f"SELECT * FROM ({read(1, 'FOR UPDATE')}) AS derived", add(1)),
+                             (f"({read(1)}) FOR UPDATE", add(1)),
                              (f"SET @n = ({read(1, 'FOR UPDATE')})", add(1))]:
             with self.subTest(query=query, write=write):
                 self.begin()
@@ -312,6 +313,30 @@ class SextantTest(SharedCases, unittest.TestCase):
         self.other.run("INSERT INTO item VALUES (4, 40, 'four')")
         self.assertEqual(self.a.attempt("COMMIT"), DEADLOCK)
         self.assertEqual(self.other.value(read(1)), 10)
+
+    def test_a_query_whose_rows_cannot_be_locked_is_checked(self):
+        self.other.run("CREATE OR REPLACE VIEW items AS SELECT * FROM item")
+        for query in [f"SELECT n FROM ({read(1)}) AS derived", f"WITH one AS ({read(1)}) SELECT n FROM one",
+                      "SELECT n FROM items WHERE id = 1"]:
+            with self.subTest(query):
+                self.begin(READ_COMMITTED)
+                n = self.a.value(query + " FOR UPDATE")
+                self.other.run(add(1))
+                self.assertEqual(self.a.attempt(f"UPDATE item SET n = {n + 100} WHERE id = 1", "COMMIT"), DEADLOCK)
+
+    def test_a_lock_that_a_definition_takes_away_is_a_conflict(self):
+        for definition in [["ALTER TABLE loose MODIFY id INT AUTO_INCREMENT PRIMARY KEY"],
+                           ["TRUNCATE loose", "INSERT INTO loose VALUES (1, 0)"],
+                           ["CREATE TABLE copy AS SELECT * FROM loose ORDER BY id",
+                            "RENAME TABLE loose TO former, copy TO loose"]]:
+            for last in "UPDATE loose SET n = 100 WHERE id = 1", "COMMIT":
+                with self.subTest(definition[0], last=last):
+                    self.begin(READ_COMMITTED)
+                    self.other.run("DROP TABLE IF EXISTS loose, former", "CREATE TABLE loose (id INT NOT NULL, n INT)",
+                                   "INSERT INTO loose VALUES (7, 0), (1, 0)")
+                    self.a.run("SELECT n FROM loose WHERE id = 1 FOR UPDATE")
+                    self.other.run(*definition, "UPDATE loose SET n = n + 1 WHERE id = 1")
+                    self.assertEqual(self.a.attempt(last), DEADLOCK)
 
     def test_serializable_and_begin_concurrent_check_plain_reads(self):
         for begin in ["BEGIN CONCURRENT"], [f"SET TRANSACTION ISOLATION LEVEL {SERIALIZABLE}", "BEGIN"]:
