@@ -247,12 +247,14 @@ void RowWatch::OnRow(int operation, const char* database, const char* name, int6
       is_counted && !table.row_columns.empty() && connection_.settings().mysql_isolation;
   if (!takes_locks) requests_.resize(requests_before_);
   if (takes_locks && is_counted) RequestRow(before, after);
-  if (takes_locks && after) RequestParents(before, *after);
+  // Queries come last, because one that fails invalidates the cursor on the old row.
   for (const std::optional<Version>& version : {before, after}) {
     if (version && knows_changed_) KeepRow(*version);
-    if (version && capture_ != nullptr) CaptureRow(*version);
     if (version && plan_->is_exact) HashRow(*version);
   }
+  if (before && capture_ != nullptr) CaptureRow(*before);
+  if (after && capture_ != nullptr) CaptureRow(*after);
+  if (takes_locks && after) RequestParents(before, *after);
 }
 
 void RowWatch::RequestRow(std::optional<Version> before, std::optional<Version> after) {
