@@ -5,7 +5,6 @@ Each seed draws a schema with triggers, cascades, unique keys and generated ids,
 A transaction reads all tables after each statement, which tells what it has written. SEEDS=FIRST-LAST sets the seeds.
 """
 
-import collections
 import itertools
 import os
 import random
@@ -29,12 +28,10 @@ Rows = dict[Key, Any]
 
 
 def read_all(client: Client) -> Rows:
-    """A row without an id is its own key. It is never changed."""
+    """A row without an id is its own key. It is never changed, and has a random code."""
     rows: Rows = {}
-    copies: collections.Counter[Any] = collections.Counter()
     for row in client.run(" UNION ALL ".join(f"SELECT '{name}', id, ref, code, n, tag FROM {name}" for name in TABLES)):
-        copies[row] += 1
-        key = row[:2] if row[1] is not None else (*row, copies[row])
+        key = row[:2] if row[1] is not None else row
         assert key not in rows, f"two rows have the id {key}"
         rows[key] = row[2:]
     return rows
@@ -66,13 +63,13 @@ class Schema:
         key = "AUTO_INCREMENT PRIMARY KEY" if name in self.generated else "PRIMARY KEY" if name in PARENTS else ""
         parts = [f"id INT {key}", COLUMNS, *(["UNIQUE (code)"] if name in self.unique else [])]
         if PARENTS.get(name):
-            on_delete = self.draw.choice(["CASCADE", "CASCADE", "SET NULL", "RESTRICT"])
+            on_delete = self.draw.choice(["CASCADE", "CASCADE", "SET NULL", "NO ACTION"])
             parts.append(f"FOREIGN KEY (ref) REFERENCES {PARENTS[name]} (id) ON DELETE {on_delete} "
-                         f"ON UPDATE {self.draw.choice(['CASCADE', 'RESTRICT'])}")
+                         f"ON UPDATE {self.draw.choice(['CASCADE', 'NO ACTION'])}")
         return f"CREATE TABLE {name} ({', '.join(parts)})"
 
     def triggers(self, name: str, parent: str) -> list[str]:
-        bodies = [(event, f"INSERT INTO log (ref, tag) VALUES ({row}.id, {row}.tag)")
+        bodies = [(event, f"INSERT INTO log (ref, code, tag) VALUES ({row}.id, FLOOR(RAND() * 2e9), {row}.tag)")
                   for event, row in [("INSERT", "NEW"), ("UPDATE", "NEW"), ("DELETE", "OLD")]]
         if parent:
             bodies.append(("INSERT", f"UPDATE {parent} SET n = n + 1, tag = NEW.tag WHERE id = NEW.ref"))
