@@ -118,6 +118,7 @@ by_grpc() { # address, query; as a program on this host
 
 # The image is at hand, Compose may be of version 1, and there is no terminal.
 follow_readme() (
+  # shellcheck disable=SC2317 # the README calls it
   docker() {
     case "$1 ${2:-}" in
       "compose build") ;;

@@ -4,8 +4,8 @@
 #include <CLI/CLI.hpp>
 #include <iostream>
 #include <map>
-#include <sstream>
 #include <set>
+#include <sstream>
 #include <utility>
 
 namespace sextant::args {

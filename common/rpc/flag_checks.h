@@ -37,8 +37,8 @@ args::Option* AddNumber(args::Command* app, const char* name, Number* value, con
   return app->add_option(name, *value, help)->check(check)->capture_default_str();
 }
 
-// What is wrong with an address to connect to; empty: nothing. Without a port gRPC would try that of
-// HTTPS; of one too large, its lower 16 bits.
+// What is wrong with an address to connect to; empty: nothing. Without a port gRPC would try that
+// of HTTPS; of one too large, its lower 16 bits.
 inline std::string FaultOfAddress(const std::string& text) {
   if (IsGrpcTarget(text) && !text.ends_with(":0")) return "";
   if (text.find(':') == std::string::npos || text.ends_with(':') || text.ends_with(']')) {

@@ -23,6 +23,9 @@ def help_text(programs: Path, command: list[str]) -> str:
     environment = {name: value for name, value in os.environ.items() if not name.startswith("SEXTANT_")}
     text = subprocess.run([*command, "--help"], executable=programs / command[0], env=environment, text=True,
                           capture_output=True, check=True).stdout
+    # CLI11 lists these options in the order of their addresses in memory.
+    text = re.sub(r"(Needs:|Excludes:)((?: --[\w-]+)+)",
+                  lambda found: " ".join([found[1], *sorted(found[2].split())]), text)
     return "\n".join(line.rstrip() for line in text.strip().splitlines())
 
 

@@ -2,7 +2,7 @@
 """Runs the `console` blocks of the tutorial and the README in an empty folder: `tutorial_test.py BIN`.
 
 Every command must succeed. If a page shows output below a command, the command must print exactly that. A line `...`
-stands for any lines. In the README, figures and charts may differ, and deploy/compose-test.sh runs the block for Docker.
+stands for any lines. In the README, figures and charts may differ. deploy/compose-test.sh runs its block for Docker.
 """
 
 import os
@@ -60,7 +60,8 @@ class PageTest(unittest.TestCase):
         for (command, shown), output in zip(steps, outputs):
             if shown:
                 pattern = pattern_of(line if line == "..." else compared(line) for line in shown)
-                self.assertRegex("".join(compared(line) + "\n" for line in output.splitlines()), rf"\A{pattern}\Z", command)
+                printed = "".join(compared(line) + "\n" for line in output.split("\n")[:-1])
+                self.assertRegex(printed, rf"\A{pattern}\Z", command)
 
     def test_tutorial(self):
         self.follow(ROOT / "docs" / "start.md")

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Edges, routers and shards of earlier releases work with those of today. `mixed_releases_test.py PROGRAMS RELEASES`."""
+"""Edges, routers and shards of earlier releases work with ours. `mixed_releases_test.py PROGRAMS RELEASES`."""
 
 import json
 import subprocess
