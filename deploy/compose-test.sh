@@ -135,7 +135,8 @@ follow_readme() (
 
 say "the commands of the README"
 follow_readme 2>&1 | tee "$scratch/readme.log" | tail -n 8
-for line in "six copies" "0 commits failed" "az: kill az2" "verdict: everything is explained.*"; do
+for line in "six copies" "0 commits failed" "az: kill az2" "  seen from .*az2-a is down.*" \
+  "verdict: everything is explained.*"; do
   grep -qx "$line" "$scratch/readme.log" || fail "the README's commands did not print '$line'"
 done
 grep -q '"name": *"4 of 6"' "$scratch/readme/sextant-report-1/report.html" || fail "the benchmark's page is not on the host"

@@ -35,7 +35,12 @@ bench() {
   local flags=() earlier
   while (($# > 0)); do
     case "$1" in
-      --compare=*) set -- --compare "${1#*=}" "${@:2}" ;;
+      --compare=* | --to=*) set -- "${1%%=*}" "${1#*=}" "${@:2}" ;;
+      --to)
+        report=${2:-}
+        [[ -n "$report" && "$report" != */* && "$report" != .* ]] || fail "--to: name a folder in the current one"
+        shift 2
+        ;;
       --compare)
         earlier=${2:-}
         [[ ! -d "$earlier" ]] || earlier+=/report.json

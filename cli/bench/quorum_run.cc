@@ -70,8 +70,9 @@ class QuorumBench {
     const double total = options.warmup_seconds + options.seconds;
     const Instant began = run::Now();
     return RunLogBench(options, [&](const std::string& text) {
-      progress_(absl::StrFormat("%s at %.0f/s, %.0f of %.0f s, %s", phase, options.rate,
-                                absl::ToDoubleSeconds(run::Now() - began), total, text));
+      const double done = std::min(absl::ToDoubleSeconds(run::Now() - began), total);
+      progress_(absl::StrFormat("%s at %.0f/s, %.0f of %.0f s, %s", phase, options.rate, done,
+                                total, text));
     });
   }
 

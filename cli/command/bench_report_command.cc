@@ -112,7 +112,13 @@ RunSetting SettingOfThisMachine() {
 
 absl::StatusOr<QuorumRun> RunOnOwnCluster(const GlobalOptions& options, QuorumPlan plan,
                                           const BenchProgress& progress) {
-  RETURN_IF_ERROR(WithHint(AskWriterOfVolume(options).status(), kSeeClusterStatus));
+  const absl::StatusOr<WriterAnswer> writer = AskWriterOfVolume(options);
+  if (!writer.ok()) return WithHint(writer.status(), kSeeClusterStatus);
+  if (writer->status.is_shard()) {
+    return absl::InvalidArgumentError(
+        "a shard takes no page edits. Measure the same storage nodes with `sextant database create "
+        "bench --engine raw`, and then --database bench");
+  }
   ASSIGN_OR_RETURN(const std::vector<ComputeNodeAnswer> nodes, AskAllComputeNodes(options));
   for (const ComputeNodeAnswer& node : nodes) plan.endpoints.push_back(node.address);
   if (options.endpoints.empty()) plan.floor_folder = options.dir;
@@ -134,6 +140,7 @@ absl::StatusOr<QuorumRun> RunOnTemporaryCluster(const ReportFlags& flags, RunSet
     sextant.End();
     std::error_code ignored;
     if (take_down().ok()) std::filesystem::remove_all(folder, ignored);
+    rmdir(flags.to.c_str());  // only if it is empty
   });
   setting->flags = ServerVariables();
   if (flags.is_short && std::getenv("SEXTANT_RETAIN_S") == nullptr) {
@@ -226,8 +233,10 @@ absl::Status RunBenchReport(const GlobalOptions& options, ReportFlags flags) {
   RETURN_IF_ERROR(report::WritePage(flags.to + "/report.html", "bench.js", runs));
   if (!run->IsCollecting()) {
     std::cerr << "note: no collection of the log was seen before the held step was measured; for "
-                 "the steady state, give a --hold of three times the cluster's --retain-s\n";
+                 "the steady state, give --hold 180, or three times the cluster's --retain-s\n";
   }
+  const std::string faults = report::FaultLines(run->marks, flags.plan.hold_seconds);
+  if (!faults.empty()) std::cerr << "note: the held step met faults\n" << faults;
   if (IsBehind(run->steady)) std::cerr << "note: the cluster fell behind the held rate\n";
   return PrintResult(options, runs[0],
                      Text(QuorumText(*run), "\nreport: ", flags.to, "/report.html\n"));

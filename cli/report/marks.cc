@@ -3,6 +3,8 @@
 
 #include <nlohmann/json.hpp>
 
+#include "absl/strings/str_format.h"
+
 namespace sextant::report {
 
 nlohmann::ordered_json ToJson(const std::vector<Mark>& marks) {
@@ -14,6 +16,15 @@ nlohmann::ordered_json ToJson(const std::vector<Mark>& marks) {
                     {"what", mark.what}});
   }
   return list;
+}
+
+std::string FaultLines(const std::vector<Mark>& marks, double end) {
+  std::string lines;
+  for (const Mark& mark : marks) {
+    if (mark.kind != Mark::kFault || mark.from >= end) continue;
+    lines += absl::StrFormat("  seen from %.1f to %.1f s: %s\n", mark.from, mark.to, mark.what);
+  }
+  return lines;
 }
 
 void MarkList::Observe(double at, Mark::Kind kind, const std::string& what) {

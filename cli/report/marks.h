@@ -15,6 +15,8 @@ struct Mark {
   std::string what;
 };
 nlohmann::ordered_json ToJson(const std::vector<Mark>& marks);
+// One line for each fault that begins before `end`.
+std::string FaultLines(const std::vector<Mark>& marks, double end);
 
 // Joins consecutive observations of one condition into a mark.
 class MarkList {

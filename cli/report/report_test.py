@@ -94,6 +94,11 @@ class ReportTest(unittest.TestCase):
             self.assertIn(cause, refused.stderr)
             self.assertFalse((self.sandbox.folder / "report").exists())
 
+    def test_a_sharded_database_names_the_way_out(self):
+        cluster = self.sandbox.cluster("--shards", 2, "--readers", 0)
+        refused = cluster.sextant(*QUICK, "--to", self.sandbox.folder / "report", check=False)
+        self.assertIn("--engine raw", refused.stderr)
+
     def test_the_page_of_a_fault_run(self):
         support.sextant("fault", "run", "az-outage", "--duration", 4, "--dir", self.sandbox.folder)
         page = self.show(self.sandbox.folder)

@@ -187,7 +187,6 @@ Json PageData(const Json& result, const std::vector<Round>& rounds) {
     if (&point == &round.timeline.back()) break;  // the load has ended within this tick
     data["timeline"].push_back({{"seconds", point.seconds},
                                 {"commits_per_second", point.commits * kTicksInSecond},
-                                {"reads_per_second", point.reads * kTicksInSecond},
                                 {"p50_ms", Millis(point.p50)},
                                 {"p99_ms", Millis(point.p99)}});
   }
@@ -241,16 +240,21 @@ absl::Status WriteResult(const std::string& folder, const RunFacts& facts,
 std::string Summary(const RunFacts& facts, const std::vector<Round>& rounds) {
   const Totals totals = TotalsOf(rounds);
   std::string text;
-  if (rounds.size() == 1) {
+  // A plain load injects no faults, so it has no phases, and only observes.
+  const bool is_plain_load = facts.scenario == "load" && rounds.size() == 1;
+  if (is_plain_load) {
+    text += Line("load", rounds[0].during) +
+            report::FaultLines(rounds[0].observed, rounds[0].during.seconds);
+  } else if (rounds.size() == 1) {
     text += Line("before", rounds[0].before) + Line("during", rounds[0].during) +
             Line("after", rounds[0].after);
   }
   text +=
       absl::StrFormat("  longest time without a commit: p50 %.0f ms, p99 %.0f ms (n = %d)\n",
                       Millis(StallAt(rounds, 0.5)), Millis(StallAt(rounds, 0.99)), rounds.size());
-  text +=
-      absl::StrFormat("  %d commits, %d reads, %d aborted, %d of unknown outcome; %d faults\n",
-                      totals.commits, totals.reads, totals.aborted, totals.unknown, totals.faults);
+  text += absl::StrFormat("  %d commits, %d reads, %d aborted, %d of unknown outcome%s\n",
+                          totals.commits, totals.reads, totals.aborted, totals.unknown,
+                          is_plain_load ? "" : Text("; ", totals.faults, " faults"));
   for (const Round& round : rounds) {
     for (const std::string& alert : round.alerts) {
       text += Text("  round ", round.number, ": the status and ", alert, " named an outage\n");

@@ -17,9 +17,13 @@ const curve = (name, style, { distribution }) => ({ name, style, points: distrib
 const latencyCells = (latency) => [...kPercentiles.map(([, key]) => latency[key]), latency.max_ms].map(millis).map(numeric);
 const kLatencyTitles = [...kPercentiles.map(([name]) => name), "Slowest"].map(numeric);
 
-function summaryOf({ steady, outage, highest_rate: highest }) {
+function summaryOf({ steady, outage, marks, highest_rate: highest }) {
   const lines = [`At ${count(steady.per_second)} commits a second, a quorum write takes ${millis(steady.latency.p50_ms)} (p50) ` +
-                 `and ${millis(steady.latency.p99_ms)} (p99). The highest step that the cluster kept up with is ${count(highest)} a second.`];
+                 `and ${millis(steady.latency.p99_ms)} (p99). ` +
+                 (highest > 0 ? `The highest step that the cluster kept up with is ${count(highest)} a second.` : "The cluster kept up with no step.")];
+  // The measured third follows two thirds of warm-up.
+  const during = marks.filter(({ kind, from }) => kind === "fault" && from < 3 * steady.seconds);
+  if (during.length > 0) lines.push(`The held step met faults: ${during.map(({ what }) => what).join("; ")}.`);
   if (!steady.is_collecting) lines.push("No collection of the log was seen before these figures, so they are not those of the steady state.");
   if (steady.is_behind) lines.push(`The cluster fell behind the held rate of ${count(steady.rate)} a second.`);
   if (outage) {
@@ -56,7 +60,7 @@ const byMember = ofRuns((each) => {
   return quorum ? [curve(quorum.name, "plain thick", quorum.latency),
                    ...shown.map(({ name, zone, latency }) => curve(name, `zone${zones.indexOf(zone) % 3}`, latency))] : [];
 });
-addChart("Acknowledgements by percentile, as the writer measures them", kPercentileAxis, latencyAxis(byMember), byMember);
+if (byMember.length > 0) addChart("Acknowledgements by percentile, as the writer measures them", kPercentileAxis, latencyAxis(byMember), byMember);
 
 addTable("Percentiles", ["", numeric("Samples"), ...kLatencyTitles], rowsOfRuns(({ steady, outage, floor }) =>
   [["commit", steady.latency], ["commit while a zone fails", outage?.latency],

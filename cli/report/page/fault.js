@@ -15,16 +15,15 @@ addHeading(`Fault test: ${result.scenario}`, [
 
 if (round) {
   const lineOf = (name, style, value) => ({ name, style, points: timeline.map((point) => [point.seconds, value(point)]) });
-  addTimeline([lineOf("commits", "first", (point) => point.commits_per_second),
-               lineOf("reads", "zone0", (point) => point.reads_per_second)],
+  addTimeline([lineOf("commits", "first", (point) => point.commits_per_second)],
               [lineOf("p50", "first", (point) => point.p50_ms || null), lineOf("p99", "second", (point) => point.p99_ms || null)],
               marks);
   const phases = ["before", "during", "after"].filter((name) => round[name].seconds > 0);
-  addTable("Figures", ["", ...["Seconds", "Commits/s", "p50", "p99", "Aborted", "Unknown"].map(numeric)],
+  addTable("Figures", ["", ...["Seconds", "Reads", "Commits/s", "p50", "p99", "Aborted", "Unknown"].map(numeric)],
            phases.map((name) => {
              const phase = round[name];
              return [phases.length > 1 ? `${name} the faults` : "the whole load",
-                     ...[count(phase.seconds), count(phase.commits_per_second), millis(phase.commit_p50_ms),
+                     ...[count(phase.seconds), count(phase.reads), count(phase.commits_per_second), millis(phase.commit_p50_ms),
                          millis(phase.commit_p99_ms), count(phase.aborted), count(phase.unknown)].map(numeric)];
            }), "whole");
 }
