@@ -284,8 +284,11 @@ bool SqlCalls::HasFailedInTransaction(const v1::SqlError& error) const {
   if (failed >= undone_.size() || error.outcome() != v1::SqlError::NOT_COMMITTED) return false;
   const bool is_script = request_.statements(static_cast<int>(error.statement_index())).script();
   const auto end = undone_.begin() + static_cast<std::ptrdiff_t>(failed);
-  return !(is_script && end->may_commit) &&
-         sql::IsOpenAfter(was_in_transaction_, {undone_.begin(), end});
+  if (is_script && end->may_commit) return false;
+  // A node that cannot return the results of a request names its first statement, which may be
+  // BEGIN.
+  const bool has_begun = end->after == StatementKind::kOpen && !error.is_retriable();
+  return has_begun || sql::IsOpenAfter(was_in_transaction_, {undone_.begin(), end});
 }
 
 bool SqlCalls::DropFailedTransaction(const v1::SqlError& error) {
