@@ -104,16 +104,16 @@ class DumpTest(unittest.TestCase):
 
     def test_a_dump_with_virtual_tables_loads_and_finds_the_same(self):
         self.load(SEXTANT, b"""
-            CREATE TABLE outer_content (id INT PRIMARY KEY, title TEXT);
-            INSERT INTO outer_content VALUES (2, 'pear'), (5, 'apple');
+            CREATE TABLE own_posts (id INT PRIMARY KEY, title TEXT);
+            INSERT INTO own_posts VALUES (2, 'pear'), (5, 'apple');
             CREATE VIRTUAL TABLE own USING fts5(title, tokenize = 'porter');
-            CREATE VIRTUAL TABLE `outer` USING fts5(title, content = 'outer_content', content_rowid = 'id');
+            CREATE VIRTUAL TABLE `outer` USING fts5(title, content = 'own_posts', content_rowid = 'id');
             CREATE VIRTUAL TABLE old USING fts4(title);
             CREATE VIRTUAL TABLE words USING fts5vocab(own, 'row');
             CREATE VIRTUAL TABLE box USING rtree(id, low, high);
-            INSERT INTO own (rowid, title) SELECT * FROM outer_content;
-            INSERT INTO `outer` (rowid, title) SELECT * FROM outer_content;
-            INSERT INTO old (rowid, title) SELECT * FROM outer_content;
+            INSERT INTO own (rowid, title) SELECT * FROM own_posts;
+            INSERT INTO `outer` (rowid, title) SELECT * FROM own_posts;
+            INSERT INTO old (rowid, title) SELECT * FROM own_posts;
             INSERT INTO box VALUES (5, 1, 2)""")
         for options in [], ["--single-transaction"]:
             self.load(SEXTANT, self.pipe("mariadb-dump", SEXTANT, *options))
@@ -121,7 +121,7 @@ class DumpTest(unittest.TestCase):
                 SELECT rowid FROM own WHERE own MATCH 'apples'; SELECT rowid FROM `outer` WHERE title MATCH 'apple';
                 SELECT rowid FROM old WHERE old MATCH 'apple'; SELECT id FROM box WHERE low < 2;
                 SELECT count(*) FROM words; SHOW TABLES""")
-            self.assertEqual(found.split(), b"5 5 5 5 2 box old outer outer_content own words".split())
+            self.assertEqual(found.split(), b"5 5 5 5 2 box old outer own own_posts words".split())
 
     def test_a_dump_that_would_lose_a_contentless_table_fails(self):
         self.load(SEXTANT, b"CREATE VIRTUAL TABLE bare USING fts5(title, content = '')")

@@ -119,7 +119,7 @@ class RevokedUserTest(unittest.TestCase):
         shard = support.Cluster(self.cluster.folder / "databases" / "shard-1").node("writer")
         connection = self.connect(shard["mysql"], login)
         key = next(key for key in range(100)
-                   if rows(connection, f"EXPLAIN SHARDS SELECT v FROM t WHERE id = {key}")[0][0] == b"1")
+                   if rows(connection, f"EXPLAIN SHARDS SELECT v FROM t WHERE id = {key}")[0][1].endswith(b"1"))
         rows(connection, "BEGIN")
         rows(connection, f"INSERT INTO t VALUES({key}, 'held')")
         self.cluster.sextant("user", "remove", login["user"])
