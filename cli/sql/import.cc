@@ -141,7 +141,11 @@ class Import {
       if (!has_record) break;
       const bool is_blank =
           fields.size() == 1 && absl::StripAsciiWhitespace(fields[0]).empty() && columns_ > 1;
-      if (is_blank) continue;
+      // A spreadsheet saves an empty row so. An AUTO_INCREMENT key would make a row of it.
+      const bool is_empty =
+          is_mysql_ && columns_ > 1 &&
+          std::ranges::all_of(fields, [](const std::string& field) { return field.empty(); });
+      if (is_blank || is_empty) continue;
       if (++rows == 1 && columns_ > 1) RETURN_IF_ERROR(CheckSeparator(fields));
       if (is_new_table_ && rows <= kRecordsAfterTitle) RETURN_IF_ERROR(CheckForTitle(fields));
       AddRow(fields, /*is_first=*/rows == 1);
@@ -227,11 +231,11 @@ class Import {
     ASSIGN_OR_RETURN(const bool is_plain, IsPlainTable());
     ASSIGN_OR_RETURN(const std::string definition, Definition());
     const sql::Dialect dialect = sql::DialectOf(definition);
-    const bool is_mysql = dialect == sql::Dialect::kMysql;
-    if (is_mysql) null_texts_ = NullTexts(definition, shell_.run_options().print.null);
+    is_mysql_ = dialect == sql::Dialect::kMysql;
+    if (is_mysql_) null_texts_ = NullTexts(definition, shell_.run_options().print.null);
     null_texts_.resize(columns_);
     rows_.emplace(&shell_.runner(),
-                  is_mysql ? "main." + schema::Quoted(source_.table) : source_.QuotedTable(),
+                  is_mysql_ ? "main." + schema::Quoted(source_.table) : source_.QuotedTable(),
                   columns_, is_plain, dialect);
     return absl::OkStatus();
   }
@@ -325,6 +329,7 @@ class Import {
   const bool owns_transaction_;
   int columns_ = 0;
   std::vector<std::optional<std::string>> null_texts_;  // by column; nullopt: no field is NULL
+  bool is_mysql_ = false;                               // the table's dialect
   bool is_new_table_ = false;
   Shape last_shape_;
   bool has_warned_of_separator_ = false;

@@ -27,7 +27,7 @@ TEST_F(ShellTest, ImportConvertsOrRefusesByTheTypesOfMysql) {
       "twice int as (id * 2), due date, note varchar(3));\n");
   std::string rows =
       "1,1.005,2024-1-5,a\n2,,,\n3,\\N,\\N,\\N\n4,\"1,300.75\",,\n5,1,31/01/"
-      "2024,\n6,1,,long\n,1,,\n";
+      "2024,\n6,1,,long\n,1,,\n,,,\n";
   for (int id = 100; id < 300; ++id) rows += Text(id, ",0.499,,\n");  // these travel together
   const std::string csv = Write("bill.csv", rows);
   EXPECT_EQ(Run(Text(".import ", csv,
@@ -39,6 +39,7 @@ TEST_F(ShellTest, ImportConvertsOrRefusesByTheTypesOfMysql) {
                               "csv:5: [^\n]*'due'", "csv:6: [^\n]*'note'", "csv:7: [^\n]*id"}) {
     EXPECT_THAT(err_.str(), ::testing::ContainsRegex(refusal));
   }
+  EXPECT_THAT(err_.str(), Not(HasSubstr("csv:8:"))) << "an empty row is skipped";
   const std::string nulls = Write("nulls.csv", "3,\\N,\\N,\\N\n");
   EXPECT_EQ(Run(Text(".nullvalue '\\N'\n.import ", nulls,
                      " bill\nselect id from bill where note is null;\n")),
