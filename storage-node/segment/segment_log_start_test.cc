@@ -166,6 +166,7 @@ TEST(SegmentLogStart, FreedPagesNeedNoBaseAndFillARound) {
     free.payload.clear();
     rig.Send(Batch({free}, {.vdl = lsn, .pg_lsn_at_vdl = lsn, .pgmrpl = lsn, .held_by_all = lsn}));
   }
+  rig.Settle();
   const auto plan = rig.segment().PlanCollect({.min_bytes = 0, .max_bytes = 3 * kPageBytes});
   ASSERT_TRUE(plan);
   EXPECT_EQ(plan->through, Lsn(3));
