@@ -283,8 +283,8 @@ TEST_P(BothLevelsTest, EveryKindOfTableIsCommittedAsItWasSeen) {
     Do(b_, {"DROP TABLE IF EXISTS u", "CREATE TABLE u" + definition,
             "INSERT INTO u(k, r, n) VALUES(1, 1, 1), (2, 2.5, 2), (3, x'00', 3), (4, '', 4)",
             "ALTER TABLE u ADD added DEFAULT 7",
-            "CREATE TRIGGER swap AFTER UPDATE OF n ON u WHEN new.n = 0 BEGIN "
-            "UPDATE u SET n = 1 WHERE n = 2; UPDATE u SET n = 2 WHERE n = 0; END"});
+            ("CREATE TRIGGER swap AFTER UPDATE OF n ON u WHEN new.n = 0 BEGIN "
+             "UPDATE u SET n = 1 WHERE n = 2; UPDATE u SET n = 2 WHERE n = 0; END")});
     // An INSERT that cannot name the rowid would take the write lock.
     const std::string replace = definition.ends_with("_rowid_)")
                                     ? "UPDATE OR REPLACE u SET r = random(), n = 4 WHERE k = 5"
