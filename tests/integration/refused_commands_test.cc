@@ -45,6 +45,7 @@ const std::vector<GuardedCommand>& GuardedCommands() {
       {"backup stop", "", kAdmin},
       {"backup run", "--to backups", kAdmin},
       {"bench log", "--seconds 1 --warmup 0", kAdmin},
+      {"bench report", "--short", kAdmin},
       {"bench records", "--seconds 1 --warmup 0", kAdmin},  // this volume is not raw
       {"log append", "orders /dev/null", kAdmin},
       {"log read", "orders", kAdmin},
