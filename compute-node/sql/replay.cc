@@ -2,10 +2,13 @@
 #include "compute-node/sql/replay.h"
 
 #include <algorithm>
+#include <string>
 
+#include "common/base/text.h"
 #include "compute-node/sql/own_query.h"
 #include "compute-node/sql/statement_io.h"
 #include "compute-node/sql/translation.h"
+#include "sql/sqlite/value_conversion.h"
 
 namespace sextant::sql {
 namespace {
@@ -13,6 +16,12 @@ namespace {
 bool IsUnaffected(Connection& connection, const RecordedStatement& recorded, uint32_t version) {
   return recorded.reads.has_value() && recorded.reads->schema_version == version &&
          connection.volume_file()->AreUnchanged(recorded.reads->pages);
+}
+
+// Whether they change one row that has only its rowid as a name, and fire nothing.
+bool IsPlainUpdate(const RowImages& images) {
+  return images.rows.size() == 1 && !images.has_effects && !images.rows[0].columns.empty() &&
+         images.rows[0].table->primary_columns.empty();
 }
 
 class Replayer {
@@ -34,12 +43,16 @@ class Replayer {
   int RunWithEffects(RecordedStatement& recorded, Rerun* rerun);
   int RunAgain(RecordedStatement& recorded, Rerun* rerun);
   ReplayResult Apply(RecordedStatement& recorded);
+  int UpdateLockedRow(const RowImage& image);
 
   Connection& connection_;
   const ReplayOptions& options_;
   RowApplier applier_;
   uint32_t schema_version_ = 0;
   bool has_passed_definition_ = false;
+  bool has_written_again_ = false;  // which may give rows other hidden rowids
+  PreparedStatement update_;        // for the table and the columns of `updated_`
+  const RowImage* updated_ = nullptr;
   uint64_t read_ticks_ = 0;
 };
 
@@ -118,6 +131,7 @@ int Replayer::RunWithEffects(RecordedStatement& recorded, Rerun* rerun) {
   const StatementKind& kind = recorded.statement.kind;
   if (kind.controls() || kind.verb == Verb::kSelect) return RunAgain(recorded, rerun);
   applier_.SetEffects(true);
+  has_written_again_ = true;
   const std::optional<MysqlMode>& mysql = recorded.statement.mysql;
   const std::optional<bool> outer =
       connection_.OverrideForeignKeys(mysql.has_value() ? mysql->foreign_keys : std::nullopt);
@@ -172,11 +186,45 @@ ReplayResult Replayer::Apply(RecordedStatement& recorded) {
       std::ranges::any_of(recorded.images->rows, is_redefined)) {
     return {.changed = &recorded};
   }
-  watch.BeginImages();
-  const int rc = applier_.Apply(*recorded.images);
-  watch.End();
+  const bool has_kept_rows = recorded.schema_version == schema_version_ &&
+                             !has_passed_definition_ && !has_written_again_ &&
+                             !applier_.has_moved_rows();
+  int rc = SQLITE_OK;
+  if (has_kept_rows && IsPlainUpdate(*recorded.images)) {
+    rc = UpdateLockedRow(recorded.images->rows[0]);
+  } else {
+    watch.BeginImages();
+    rc = applier_.Apply(*recorded.images);
+    watch.End();
+  }
   if (!IsRepeatable(rc)) return {.sqlite_code = rc};
   return {.changed = rc == SQLITE_OK ? nullptr : &recorded};
+}
+
+// Long transactions mostly consist of such updates, and other writers wait for their replay. The
+// lock has kept the row as it was, so this needs neither a comparison nor the hook.
+int Replayer::UpdateLockedRow(const RowImage& image) {
+  const TableKeys& table = *image.table;
+  int rc = SQLITE_OK;
+  if (updated_ == nullptr || updated_->table != image.table || updated_->columns != image.columns) {
+    std::string sql = Text("UPDATE OR ABORT ", table.path, " SET ");
+    for (const int place : image.columns) sql.append(table.plain[place].name).append("=?,");
+    sql.pop_back();
+    update_.Drop();
+    rc = connection_.statements().Prepare(sql + table.where_row, &update_);
+    updated_ = &image;
+  }
+  int index = 0;
+  for (const Row* values : {&image.values, &image.name}) {
+    for (const Value& value : *values) {
+      if (rc == SQLITE_OK) rc = BindCopy(update_.get(), ++index, value);
+    }
+  }
+  if (rc != SQLITE_OK) return rc;
+  connection_.Step(update_.get());
+  rc = sqlite3_reset(update_.get());
+  connection_.row_watch().NoteUnchanged(image.table, image.name, {});
+  return rc == SQLITE_OK && sqlite3_changes(connection_.db()) != 1 ? SQLITE_CONSTRAINT : rc;
 }
 
 }  // namespace
