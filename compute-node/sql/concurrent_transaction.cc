@@ -2,7 +2,9 @@
 #include "compute-node/sql/concurrent_transaction.h"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
+#include <vector>
 
 #include "common/base/check.h"
 #include "common/base/text.h"
@@ -33,6 +35,14 @@ bool BringsCommit(const RequestContext& context) {
   return request.is_atomic ||
          std::ranges::any_of(std::span(request.statements).subspan(context.statement_index()),
                              commits);
+}
+
+// Freeing statements takes a quarter as long as replaying them, and other writers wait meanwhile.
+void FreeIfLong(std::vector<RecordedStatement>* statements, run::WorkerPool* pool) {
+  constexpr size_t kFreedInAMillisecond = 500;
+  if (statements->size() <= kFreedInAMillisecond) return;
+  pool->Post([spent = std::make_shared<std::vector<RecordedStatement>>(
+                  std::exchange(*statements, {}))] { spent->clear(); });
 }
 
 }  // namespace
@@ -242,6 +252,7 @@ Task<bool> ConcurrentTransaction::Escalate(RequestContext& context) {
   const bool has_locks = co_await LockReplayedRows(context);
   // Without its record, it could not go on to another shard from an old snapshot.
   if (!has_locks || (open_.is_routed && !TryRenewReadSnapshot(context))) co_return false;
+  FreeIfLong(&open_.record.statements(), &context.pool());
   Enter(Event::kEscalate);
   PublishInserts();
   co_return true;
