@@ -59,6 +59,11 @@ constexpr std::pair<sql::Mistake, uint16_t> kMistakes[] = {
 
 uint16_t NumberOf(const sql::Error& error) {
   if (error.outcome == sql::Outcome::kUnknown) return 1180;
+  // SQLite reports RESTRICT with the code of a trigger's error.
+  if (error.sqlite_code == SQLITE_CONSTRAINT_TRIGGER &&
+      error.message.starts_with("FOREIGN KEY constraint failed")) {
+    return 1451;
+  }
   for (const auto& [sqlite_code, number] : kSqliteCodes) {
     if (sqlite_code == error.sqlite_code) return number;
   }

@@ -169,6 +169,15 @@ TEST_F(MysqlSessionTest, TheIsolationVariableTellsTheLevelInForce) {
   EXPECT_EQ(level(), "SERIALIZABLE;");
 }
 
+TEST_F(MysqlSessionTest, RestrictIsAnErrorOfTheParent) {
+  Must("CREATE TABLE u (t_id INT REFERENCES t(id) ON DELETE RESTRICT ON UPDATE RESTRICT)");
+  Must("SET foreign_key_checks = 1");
+  Must("INSERT INTO t(id) VALUES (1)");
+  Must("INSERT INTO u VALUES (1)");
+  EXPECT_EQ(ErrorOf("DELETE FROM t"), 1451);
+  EXPECT_EQ(ErrorOf("UPDATE t SET id = 2"), 1451);
+}
+
 TEST_F(MysqlSessionTest, ForeignKeyChecksChangeAnywhere) {
   Must("CREATE TABLE u (t_id INT REFERENCES t(id))");
   Must("INSERT INTO t(id) VALUES (1)");
