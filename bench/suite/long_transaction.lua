@@ -1,5 +1,6 @@
 -- sysbench: thread 0 updates rows of oltp_read_write's table one by one, in one transaction. Until it has committed,
--- the other threads commit single updates of other rows. Each statement is an event.
+-- the other threads commit single updates of other rows. Each update is an event. The COMMIT is none, so the
+-- longest event tells how long it has stopped the others.
 sysbench.cmdline.options = {
   table_size = {"Number of rows", 200000},
   updates = {"Statements of the long transaction, at most half of the rows", 1000},
@@ -30,5 +31,6 @@ function event()
   else
     connection:query("COMMIT")
     assert(io.open(sysbench.opt.done_file, "w")):close()
+    return true
   end
 end

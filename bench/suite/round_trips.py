@@ -35,13 +35,13 @@ def failed_percent(output: str) -> float:
 
 
 def long_figures(output: str, updates: int) -> dict[str, float]:
-    """Of long_transaction.lua, whose events are the updates, their commit, and the short writers' statements."""
+    """Of long_transaction.lua, whose events are its updates and the short writers' statements."""
     found = re.search(r"total time: +([\d.]+)s.*number of events: +(\d+).*max: +([\d.]+)", output, re.DOTALL)
     if found is None:
         raise children.Failed("sysbench prints no figures")
     seconds, events, longest_ms = map(float, found.groups())
     return {"seconds": seconds, "us_per_update": 1e6 * seconds / updates, "longest_ms": longest_ms,
-            "per_second": (events - updates - 1) / seconds}
+            "per_second": (events - updates) / seconds}
 
 
 class RoundTrips:

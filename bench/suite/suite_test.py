@@ -54,7 +54,7 @@ class FiguresTest(unittest.TestCase):
         self.assertEqual(round_trips.failed_percent(output), 10)
 
     def test_separates_a_long_transaction_from_the_short_ones(self):
-        output = "total time:   2.0000s\ntotal number of events:   1601\nmin:  0.05\nmax:   31.50\n"
+        output = "total time:   2.0000s\ntotal number of events:   1600\nmin:  0.05\nmax:   31.50\n"
         self.assertEqual(round_trips.long_figures(output, 1000),
                          {"seconds": 2, "us_per_update": 2000, "longest_ms": 31.5, "per_second": 300})
 
