@@ -25,7 +25,10 @@ sextant() { docker exec -w "$inside" "$edge" sextant "$@"; }
 
 clean_up() {
   [[ -z "$killed" ]] || az start "$killed"
-  if docker exec "$edge" test -d "$inside/$report"; then docker cp "$edge:$inside/$report" . >/dev/null 2>&1; fi
+  if docker exec "$edge" test -d "$inside/$report" && ! docker cp "$edge:$inside/$report" . >/dev/null; then
+    echo "report.sh: the report could not be copied here; it is in $edge:$inside" >&2
+    exit 1
+  fi
   docker exec "$edge" rm -rf "$inside"
 }
 trap clean_up EXIT
