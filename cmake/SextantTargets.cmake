@@ -130,8 +130,8 @@ function(sextant_test name)
   sextant_units(units ${name} ${ARG_SOURCES})
   add_executable(${name} ${units})
   target_compile_options(${name} PRIVATE -O1) # takes a third less time to compile
-  target_link_libraries(${name} PRIVATE sextant_options ${ARG_DEPS} GTest::gmock GTest::gtest
-                                        GTest::gtest_main)
+  target_link_libraries(${name} PRIVATE sextant_options ${ARG_DEPS} sextant_test_folders
+                                        GTest::gmock GTest::gtest GTest::gtest_main)
   if(ARG_RPC)
     sextant_reads_headers(${name} rpc_test)
   else()

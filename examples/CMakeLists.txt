@@ -18,6 +18,4 @@ set_tests_properties(example_replicated_store PROPERTIES TIMEOUT 300 LABELS inte
 
 sextant_test(examples_test WHOLE SOURCES examples_test.cc ${PROJECT_SOURCE_DIR}/tests/integration/command.cc
              DEPS sextant_base TIMEOUT 900 LABELS integration)
-target_compile_definitions(examples_test PRIVATE SEXTANT_BIN_DIR="${SEXTANT_TEST_PROGRAMS}"
-                           SEXTANT_TEST_BIN="${PROJECT_BINARY_DIR}/test-bin" SEXTANT_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 add_dependencies(examples_test example_cpp example_engine sextant_test_programs)

@@ -7,6 +7,7 @@
 
 #include "common/base/text.h"
 #include "tests/integration/command.h"
+#include "tests/support/folders.h"
 #include "tests/support/temporary_folder.h"
 
 namespace sextant::testing {
@@ -57,8 +58,8 @@ class ExamplesTest : public ::testing::Test {
   // In a copy of its folder, where its packages are installed.
   static CommandResult Run(const std::string& example, const std::string& command) {
     const std::string copy = Text(folder_->path(), "/", example);
-    return RunCommand(Text("cp -r ", SEXTANT_SOURCE_DIR, "/examples/", example, " ", copy,
-                           " && cd ", copy, " && ", command));
+    return RunCommand(Text("cp -r ", SourceFolder(), "/examples/", example, " ", copy, " && cd ",
+                           copy, " && ", command));
   }
   // False: the registry cannot be reached. It is not asked again then, for that takes long.
   static bool InstallPackages(const std::string& example) {
@@ -81,13 +82,13 @@ TemporaryFolder* ExamplesTest::folder_ = nullptr;
   if (!Has(command)) GTEST_SKIP() << "needs " << package
 
 TEST_F(ExamplesTest, Cpp) {
-  ExpectRows(RunCommand(Text(SEXTANT_TEST_BIN, "/example_cpp ", AddressOf("listen"))));
+  ExpectRows(RunCommand(Text(BuildFolder(), "/test-bin/example_cpp ", AddressOf("listen"))));
 }
 
 TEST_F(ExamplesTest, Engine) {
   // Beside the database that the other examples make.
-  const std::string engine =
-      Text("FIRST_PAGE=8000 ", SEXTANT_TEST_BIN, "/example_engine ", AddressOf("listen"), " ");
+  const std::string engine = Text("FIRST_PAGE=8000 ", BuildFolder(), "/test-bin/example_engine ",
+                                  AddressOf("listen"), " ");
   ExpectRows(RunCommand(engine + "put bob 250"), "");
   ExpectRows(RunCommand(engine + "put ann 1250"), "");
   ExpectRows(RunCommand(engine + "get ann"), "1250\n");
@@ -119,8 +120,8 @@ TEST_F(ExamplesTest, Sysbench) {
   NEEDS("sysbench --version", "sysbench");
   for (const char* test : {"oltp_read_write", "oltp_point_select"}) {
     const CommandResult result =
-        RunCommand(Text(SEXTANT_SOURCE_DIR, "/examples/sysbench/run.sh 127.0.0.1 ", MysqlPort(),
-                        " ", test, " --table-size=100 --threads=2 --events=50 --time=60"));
+        RunCommand(Text(SourceFolder(), "/examples/sysbench/run.sh 127.0.0.1 ", MysqlPort(), " ",
+                        test, " --table-size=100 --threads=2 --events=50 --time=60"));
     EXPECT_EQ(result.exit_code, 0) << result.output << result.errors;
     EXPECT_THAT(result.output, HasSubstr("total number of events:              50"));
   }
@@ -146,7 +147,7 @@ TEST_F(ExamplesTest, Planetscale) {
   const std::string go = Text("cd ", folder_->path(), "/planetscale && ");
   const std::string url = Text(" http://", AddressOf("http"));
   ExpectRows(RunCommand(Text(go, "npm start --", url)));
-  ExpectRows(RunCommand(Text(go, "cp ", SEXTANT_SOURCE_DIR,
+  ExpectRows(RunCommand(Text(go, "cp ", SourceFolder(),
                              "/tests/integration/planetscale_client.js . && node "
                              "planetscale_client.js",
                              url)),

@@ -15,6 +15,7 @@
 
 #include "common/base/text.h"
 #include "compute-node/service/sql_service.h"
+#include "tests/support/folders.h"
 #include "tests/support/sql/memory_volume.h"
 #include "tests/support/sql/sql_client.h"
 #include "tests/support/temporary_folder.h"
@@ -104,8 +105,8 @@ class PromptTest : public ::testing::Test {
     environment.push_back("TERM=dumb");
     environment.push_back("PAGER=");  // unless `environment` has another before it
     auto terminal = std::make_unique<Terminal>(
-        std::vector<std::string>{SEXTANT_BINARY, "sql", "--mode", "list", "--endpoints",
-                                 Text("127.0.0.1:", port_)},
+        std::vector<std::string>{testing::ProgramFolder() + "/sextant", "sql", "--mode", "list",
+                                 "--endpoints", Text("127.0.0.1:", port_)},
         environment);
     terminal->Shown("sextant> ");
     return terminal;

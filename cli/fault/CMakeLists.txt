@@ -57,6 +57,3 @@ sextant_test(fault_test RPC WHOLE
                      load/record_test.cc load/store_client_test.cc
                      report/round_test.cc scenario/operations_test.cc scenario/scenario_test.cc
              DEPS sextant_fault_run sextant_testing yaml-cpp)
-if(TARGET fault_test)
-  target_compile_definitions(fault_test PRIVATE SEXTANT_PROMETHEUS_DIR="${PROJECT_SOURCE_DIR}/deploy/prometheus")
-endif()

@@ -14,6 +14,3 @@ sextant_library(sextant_router_backend SOURCES delivery.cc router_backend.cc DEP
 sextant_test(router_differential_test WHOLE SOURCES differential_test.cc DEPS sextant_shard_router)
 sextant_test(router_session_test WHOLE SOURCES chinook_test.cc migration_test.cc prover_test.cc router_session_test.cc streaming_test.cc
              DEPS sextant_router_backend absl::cleanup)
-if(SEXTANT_BUILD_TESTS)
-  target_compile_definitions(router_session_test PRIVATE SEXTANT_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
-endif()

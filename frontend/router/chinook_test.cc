@@ -9,6 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "sql/text/statement_text.h"
+#include "tests/support/folders.h"
 #include "tests/support/sql/test_shards.h"
 
 namespace sextant::shard {
@@ -16,7 +17,7 @@ namespace {
 
 std::string ChinookFile(const std::string& name) {
   const std::string command =
-      Text("zstd -dcf " SEXTANT_SOURCE_DIR "/tests/integration/chinook/", name);
+      Text("zstd -dcf ", testing::SourceFolder(), "/tests/integration/chinook/", name);
   FILE* const pipe = popen(command.c_str(), "r");
   std::string text;
   std::array<char, 4096> buffer{};

@@ -1,8 +1,6 @@
 # Whole clusters of processes under faults: each scenario once, as `sextant fault run` plays it.
 add_library(sextant_fault_testing STATIC fault_testing.cc)
-target_link_libraries(sextant_fault_testing PUBLIC sextant_options sextant_fault_run sextant_testing)
-target_compile_definitions(sextant_fault_testing PUBLIC
-  SEXTANT_BIN_DIR="${SEXTANT_TEST_PROGRAMS}" SEXTANT_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+target_link_libraries(sextant_fault_testing PUBLIC sextant_options sextant_fault_run sextant_testing sextant_test_folders)
 sextant_reads_headers(sextant_fault_testing shell)
 add_dependencies(sextant_fault_testing sextant_test_programs)
 

@@ -4,6 +4,8 @@
 #include <cstdlib>
 #include <iostream>
 
+#include "tests/support/folders.h"
+
 namespace sextant::testing {
 namespace {
 
@@ -15,7 +17,7 @@ int NumberFromEnvironment(const char* name, int otherwise) {
 }  // namespace
 
 fault::RunOptions ShortRun(const std::string& directory) {
-  setenv("SEXTANT_BIN_DIR", SEXTANT_BIN_DIR, /*overwrite=*/1);
+  setenv("SEXTANT_BIN_DIR", testing::ProgramFolder().c_str(), /*overwrite=*/1);
   fault::RunOptions options;
   options.directory = directory;
   options.duration = absl::Seconds(3);

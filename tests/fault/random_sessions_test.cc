@@ -19,6 +19,7 @@
 #include "common/base/text.h"
 #include "tests/fault/random_session.h"
 #include "tests/support/await.h"
+#include "tests/support/folders.h"
 #include "tests/support/status_matchers.h"
 #include "tests/support/temporary_folder.h"
 
@@ -43,7 +44,7 @@ class RandomSessionsTest : public ::testing::Test {
   }
 
   void Up(fault::FaultClusterOptions options) {
-    setenv("SEXTANT_BIN_DIR", SEXTANT_BIN_DIR, /*overwrite=*/1);
+    setenv("SEXTANT_BIN_DIR", testing::ProgramFolder().c_str(), /*overwrite=*/1);
     options.directory = folder_.path() + "/cluster";
     options.compute_flags = {"--max-idle-write-ms", "100", "--no-failover"};
     auto cluster = fault::FaultCluster::Make(std::move(options));

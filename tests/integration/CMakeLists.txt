@@ -2,10 +2,7 @@
 add_library(sextant_integration STATIC
   command.cc embedded_sql_cluster.cc ledger.cc process_cluster.cc sql_client.cc)
 target_link_libraries(sextant_integration PUBLIC sextant_options sextant_client sextant_embedded sextant_sql_service
-                      sextant_cluster sextant_testing)
-target_compile_definitions(sextant_integration PUBLIC
-  SEXTANT_BIN_DIR="${SEXTANT_TEST_PROGRAMS}" SEXTANT_SOURCE_DIR="${PROJECT_SOURCE_DIR}"
-  SEXTANT_RELEASES="${PROJECT_SOURCE_DIR}/../shared/releases")
+                      sextant_cluster sextant_testing sextant_test_folders)
 sextant_reads_headers(sextant_integration shell)
 add_dependencies(sextant_integration sextant_test_programs)
 
@@ -23,39 +20,28 @@ sextant_test(connections_test RPC
              DEPS sextant_access sextant_client sextant_cluster sextant_edge_routes sextant_http_client
                   sextant_mysql_client sextant_testing nlohmann_json::nlohmann_json
              TIMEOUT 600 LABELS integration)
-target_compile_definitions(connections_test PRIVATE SEXTANT_BIN_DIR="${SEXTANT_TEST_PROGRAMS}"
-                           SEXTANT_RELEASES="${PROJECT_SOURCE_DIR}/../shared/releases")
 add_dependencies(connections_test sextant_test_programs)
 
 # Erasure and a large VACUUM in real processes.
 sextant_test(disk_space_test SOURCES disk_space_test.cc command.cc DEPS sextant_testing nlohmann_json::nlohmann_json
              TIMEOUT 300 LABELS integration)
-target_compile_definitions(disk_space_test PRIVATE SEXTANT_BIN_DIR="${SEXTANT_TEST_PROGRAMS}"
-                           SEXTANT_RELEASES="${PROJECT_SOURCE_DIR}/../shared/releases")
 add_dependencies(disk_space_test sextant_test_programs)
 
 # Trimmed records and freed pages, also on full disks.
 sextant_test(raw_space_test SOURCES raw_space_test.cc command.cc
              DEPS sextant_client sextant_cluster sextant_testing nlohmann_json::nlohmann_json TIMEOUT 400 LABELS integration)
-target_compile_definitions(raw_space_test PRIVATE SEXTANT_BIN_DIR="${SEXTANT_TEST_PROGRAMS}"
-                           SEXTANT_RELEASES="${PROJECT_SOURCE_DIR}/../shared/releases")
 add_dependencies(raw_space_test sextant_test_programs)
 
 # Appends of the client library, by its channel and by gRPC.
 sextant_test(append_processes_test SOURCES append_processes_test.cc command.cc
              DEPS sextant_client sextant_cluster sextant_testing nlohmann_json::nlohmann_json
              TIMEOUT 300 LABELS integration)
-target_compile_definitions(append_processes_test PRIVATE SEXTANT_BIN_DIR="${SEXTANT_TEST_PROGRAMS}"
-                           SEXTANT_RELEASES="${PROJECT_SOURCE_DIR}/../shared/releases")
 add_dependencies(append_processes_test sextant_test_programs)
 
 # Raw volumes with users, with regions, and beside an older release.
 sextant_test(raw_database_test RPC SOURCES raw_database_test.cc command.cc
              DEPS sextant_client sextant_cluster sextant_testing nlohmann_json::nlohmann_json
              TIMEOUT 300 LABELS integration)
-target_compile_definitions(raw_database_test PRIVATE SEXTANT_BIN_DIR="${SEXTANT_TEST_PROGRAMS}"
-                           SEXTANT_BINARY="${SEXTANT_TEST_PROGRAMS}/sextant"
-                           SEXTANT_RELEASES="${PROJECT_SOURCE_DIR}/../shared/releases")
 add_dependencies(raw_database_test sextant_test_programs)
 
 # One process for the whole table, whose cells share a cluster.
@@ -67,15 +53,12 @@ sextant_test(entrances_test RPC WHOLE
              DEPS sextant_client sextant_cluster sextant_http_client sextant_mysql_client sextant_testing
                   nlohmann_json::nlohmann_json
              TIMEOUT 1200 LABELS integration)
-target_compile_definitions(entrances_test PRIVATE SEXTANT_BIN_DIR="${SEXTANT_TEST_PROGRAMS}")
 add_dependencies(entrances_test sextant_test_programs)
 
 # The traditional path has no storage nodes, and its tests need none of the clusters above.
 add_library(sextant_binlog_processes INTERFACE)
 target_link_libraries(sextant_binlog_processes INTERFACE sextant_client sextant_cluster sextant_binlog_testing
                       sextant_rpc sextant_testing)
-target_compile_definitions(sextant_binlog_processes INTERFACE SEXTANT_BIN_DIR="${SEXTANT_TEST_PROGRAMS}"
-                           SEXTANT_RELEASES="${PROJECT_SOURCE_DIR}/../shared/releases")
 sextant_test(binlog_test RPC
              SOURCES binlog_power_loss_test.cc binlog_release_test.cc binlog_reseed_test.cc binlog_test.cc
                      command.cc sql_client.cc

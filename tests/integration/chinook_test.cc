@@ -12,6 +12,7 @@
 #include "tests/integration/cluster.h"
 #include "tests/integration/command.h"
 #include "tests/support/await.h"
+#include "tests/support/folders.h"
 #include "tests/support/status_matchers.h"
 #include "tests/support/temporary_folder.h"
 
@@ -63,9 +64,9 @@ class ChinookTest : public ::testing::Test {
   std::string data() const { return folder_.path() + "/chinook.sql"; }
   std::string reference() const { return folder_.path() + "/reference.db"; }
 
-  const std::string kData = SEXTANT_SOURCE_DIR "/tests/integration/chinook/chinook.sql.zst";
-  const std::string kSetup = SEXTANT_SOURCE_DIR "/tests/integration/chinook/setup.sql";
-  const std::string kQueries = SEXTANT_SOURCE_DIR "/tests/integration/chinook/queries.sql";
+  const std::string kData = SourceFolder() + "/tests/integration/chinook/chinook.sql.zst";
+  const std::string kSetup = SourceFolder() + "/tests/integration/chinook/setup.sql";
+  const std::string kQueries = SourceFolder() + "/tests/integration/chinook/queries.sql";
   TemporaryFolder folder_;
   std::string directory_;
   std::string expected_;  // what the SQLite shell answers

@@ -8,6 +8,7 @@
 #include <sstream>
 
 #include "common/base/text.h"
+#include "tests/support/folders.h"
 #include "tests/support/temporary_folder.h"
 
 namespace sextant::testing {
@@ -31,7 +32,7 @@ CommandResult RunCommand(const std::string& command) {
 
 std::string BinaryPath(const std::string& name) {
   const char* const chosen = std::getenv("SEXTANT_BIN_DIR");
-  return Text(chosen != nullptr ? chosen : SEXTANT_BIN_DIR, "/", name);
+  return Text(chosen != nullptr ? chosen : ProgramFolder(), "/", name);
 }
 
 bool IsLogCollected(const std::string& directory) {

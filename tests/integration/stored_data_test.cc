@@ -15,6 +15,7 @@
 #include "common/base/text.h"
 #include "tests/integration/command.h"
 #include "tests/support/await.h"
+#include "tests/support/folders.h"
 #include "tests/support/releases.h"
 #include "tests/support/status_matchers.h"
 #include "tests/support/temporary_folder.h"
@@ -33,7 +34,7 @@ void PrintTo(const StoredData& data, std::ostream* out) { *out << data.name; }
 std::vector<StoredData> AllStoredData() {
   std::vector<StoredData> all;
   for (const auto& entry :
-       std::filesystem::directory_iterator(SEXTANT_SOURCE_DIR "/tests/fixtures")) {
+       std::filesystem::directory_iterator(SourceFolder() + "/tests/fixtures")) {
     if (entry.path().extension() != ".zst") continue;
     all.push_back({"fixture_" + entry.path().stem().stem().string(), entry.path(), ""});
   }

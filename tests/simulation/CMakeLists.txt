@@ -52,9 +52,11 @@ target_include_directories(sextant_simulator_main PRIVATE ${CLI11_INCLUDE_DIR})
 function(sextant_simulator target mutant)
   set(SEXTANT_FILES_A_UNIT 1) # a mutant's sources are made while building
   sextant_binary(${target} SOURCES run/build_info.cc ${ARGN} DEPS sextant_simulator_main sextant_allocator)
-  target_compile_definitions(${target} PRIVATE SEXTANT_COMMIT="${SEXTANT_COMMIT}" SEXTANT_MUTANT="${mutant}")
+  target_compile_definitions(${target} PRIVATE SEXTANT_MUTANT="${mutant}")
 endfunction()
-set_source_files_properties(run/build_info.cc PROPERTIES SKIP_PRECOMPILE_HEADERS ON) # it reads next to none
+# This file reads next to no headers. It alone names the commit, or each commit would compile all mutants again.
+set_source_files_properties(run/build_info.cc PROPERTIES SKIP_PRECOMPILE_HEADERS ON
+                            COMPILE_DEFINITIONS SEXTANT_COMMIT="${SEXTANT_COMMIT}")
 sextant_simulator(sextant-simulator "")
 
 # Built when their tests run, or when asked for: they take a tenth of all that there is to compile.

@@ -1,4 +1,7 @@
 # For tests and benchmarks only; nothing that ships links it.
+sextant_library(sextant_test_folders SOURCES folders.cc)
+target_compile_definitions(sextant_test_folders PRIVATE SEXTANT_SOURCE_DIR="${PROJECT_SOURCE_DIR}"
+                           SEXTANT_BUILD_DIR="${PROJECT_BINARY_DIR}" SEXTANT_BIN_DIR="${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
 sextant_library(sextant_testing SOURCES record_chain.cc DEPS sextant_base)
 sextant_library(sextant_store_memory SOURCES memory_store.cc DEPS sextant_store_codec Threads::Threads)
 sextant_library(sextant_journal_disk SOURCES journal_disk.cc DEPS sextant_journal_core)

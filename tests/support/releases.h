@@ -1,4 +1,4 @@
-// The releases that tests run beside the present programs: every folder in SEXTANT_RELEASES.
+// The releases that tests run beside the present programs: every folder in ../shared/releases.
 //
 // Each has bin.tar.zst, data.tar.zst, queries.sql and flags.txt, which lists its commands and
 // flags.
@@ -14,10 +14,12 @@
 #include <string_view>
 #include <vector>
 
+#include "tests/support/folders.h"
+
 namespace sextant::testing {
 
 inline std::string ReleaseFolder(const std::string& commit) {
-  return SEXTANT_RELEASES "/" + commit;
+  return SourceFolder() + "/../shared/releases/" + commit;
 }
 
 // The commits of the releases whose flags.txt contains `flag`. Without any, the result is {"none"},
@@ -25,7 +27,7 @@ inline std::string ReleaseFolder(const std::string& commit) {
 inline std::vector<std::string> Releases(std::string_view flag = "") {
   std::vector<std::string> commits;
   std::error_code no_folder;
-  for (const auto& entry : std::filesystem::directory_iterator(SEXTANT_RELEASES, no_folder)) {
+  for (const auto& entry : std::filesystem::directory_iterator(ReleaseFolder(""), no_folder)) {
     std::ifstream file(entry.path() / "flags.txt");
     const std::string flags(std::istreambuf_iterator<char>(file), {});
     if (entry.is_directory() && flags.find(flag) != std::string::npos) {

@@ -8,6 +8,7 @@
 #include <functional>
 
 #include "common/base/text.h"
+#include "tests/support/folders.h"
 
 namespace sextant::fault {
 namespace {
@@ -132,7 +133,7 @@ TEST(OutageAlertsTest, EachHoldsForItsMetrics) {
 }
 
 YAML::Node ShippedRule(const char* kind, const std::string& name) {
-  const YAML::Node file = YAML::LoadFile(SEXTANT_PROMETHEUS_DIR "/alerts.yml");
+  const YAML::Node file = YAML::LoadFile(testing::SourceFolder() + "/deploy/prometheus/alerts.yml");
   for (const auto& rule : file["groups"][0]["rules"]) {
     if (rule[kind].IsDefined() && rule[kind].as<std::string>() == name) return rule;
   }
