@@ -1,8 +1,11 @@
 // `sextant postgres`: keeps the WAL and base backups of a server (docs/guides/postgres.md).
+#include <unistd.h>
+
 #include <functional>
 #include <iostream>
 #include <memory>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -10,12 +13,14 @@
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "cli/command/context.h"
+#include "cli/command/postgres_status.h"
 #include "cli/command/terminal.h"
 #include "cli/command/time_options.h"
 #include "cli/postgres/attach.h"
+#include "cli/postgres/fetch.h"
+#include "cli/postgres/promote.h"
 #include "cli/postgres/restore.h"
 #include "cli/postgres/store.h"
-#include "client/moment_text.h"
 #include "common/base/byte_size.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -29,9 +34,12 @@ struct PostgresFlags {
   std::string name = "main";
   std::vector<std::string> connection;  // words, so that no usage error repeats a password
   std::string backup_wal_size, backup_every = "24h";
-  size_t keep_backups = postgres::BackupPolicy().keep;
+  std::optional<uint64_t> keep_backups;
+  std::string keep, new_generation;
   postgres::RestoreOptions restore;
   std::string as_of;
+  std::string wal_file, wal_path;
+  int timeout_ms = 60000;
   bool yes = false;
 };
 
@@ -41,15 +49,27 @@ struct PostgresCall {
   postgres::Store* store;
 };
 
+absl::StatusOr<postgres::BackupPolicy> PostgresBackupPolicy(const PostgresFlags& flags) {
+  postgres::BackupPolicy policy;
+  ASSIGN_OR_RETURN(policy.interval, ParsePeriod("--backup-every", flags.backup_every));
+  if (flags.keep_backups.has_value()) {
+    policy.keep_count = *flags.keep_backups;
+    policy.keep_period = absl::ZeroDuration();
+  }
+  if (!flags.keep.empty()) {
+    ASSIGN_OR_RETURN(policy.keep_period, ParsePeriod("--keep", flags.keep));
+  }
+  if (flags.backup_wal_size.empty()) return policy;
+  ASSIGN_OR_RETURN(policy.wal_bytes, ParseByteSize(flags.backup_wal_size));
+  if (policy.wal_bytes >= 1 << 20) return policy;
+  return absl::InvalidArgumentError("--backup-wal-size must be at least 1MiB");
+}
+
 absl::Status AttachPostgres(const PostgresCall& call) {
   postgres::AttachOptions attach{.connection_string = absl::StrJoin(call.flags.connection, " ")};
-  attach.backups.keep = call.flags.keep_backups;
-  ASSIGN_OR_RETURN(attach.backups.interval, ParsePeriod("--backup-every", call.flags.backup_every));
-  if (!call.flags.backup_wal_size.empty()) {
-    ASSIGN_OR_RETURN(attach.backups.wal_bytes, ParseByteSize(call.flags.backup_wal_size));
-    if (attach.backups.wal_bytes < 1 << 20) {
-      return absl::InvalidArgumentError("--backup-wal-size must be at least 1MiB");
-    }
+  ASSIGN_OR_RETURN(attach.backups, PostgresBackupPolicy(call.flags));
+  if (!call.flags.new_generation.empty()) {
+    ASSIGN_OR_RETURN(attach.new_generation, postgres::ParseLsn(call.flags.new_generation));
   }
   attach.report = [&call](const char* event, const std::string& message) {
     const std::string time = postgres::TimeText(absl::Now());
@@ -60,22 +80,28 @@ absl::Status AttachPostgres(const PostgresCall& call) {
   return postgres::Attach(call.store, attach);
 }
 
-absl::StatusOr<absl::Time> ParsePostgresTime(const std::string& text) {
-  const absl::Time now = absl::Now();
-  ASSIGN_OR_RETURN(const client::Moment moment, client::ParseMoment(text, now));
-  if (moment.time.has_value() && *moment.time <= now) return *moment.time;
-  return absl::InvalidArgumentError(
-      "--as-of takes a time in the past, such as 2026-11-22T13:45:00Z or -30s");
+absl::Status ConfirmPostgresRestore(const std::string& danger) {
+  if (isatty(STDIN_FILENO) != 1) return absl::InvalidArgumentError(danger + ". Confirm with --yes");
+  std::cerr << "warning: " << danger << "\nContinue? [y/N] " << std::flush;
+  std::string answer;
+  std::getline(std::cin, answer);
+  if (answer == "y" || answer == "yes") return absl::OkStatus();
+  return absl::FailedPreconditionError("the restore was not confirmed, so nothing was done");
 }
 
 void PrintRestoredPostgres(const postgres::RestoreOptions& options,
                            const postgres::Restored& restored) {
   std::cout << "restored base backup " << restored.backup_id << " and the WAL up to "
-            << postgres::LsnText(restored.lsn) << " (" << postgres::TimeText(restored.time) << ")\n"
+            << postgres::LsnText(restored.lsn) << " (last commit by "
+            << postgres::TimeText(restored.time) << ")\n"
             << (options.is_copy ? "this is a test copy, and the original server is not fenced\n"
                                 : "the old server is fenced\n")
             << "start PostgreSQL " << restored.major_version << " as the folder's owner: pg_ctl -D "
             << options.folder << " start\n";
+  if (!restored.has_configuration) {
+    std::cout
+        << "the backup lacks configuration files: check postgresql.conf and pg_hba.conf first\n";
+  }
   if (options.is_copy) {
     std::cout << "beside the original server, give it another port: -o \"-p PORT\"\n";
     return;
@@ -88,9 +114,15 @@ void PrintRestoredPostgres(const postgres::RestoreOptions& options,
 absl::Status RestorePostgres(const PostgresCall& call) {
   postgres::RestoreOptions options = call.flags.restore;
   if (!call.flags.as_of.empty()) {
-    ASSIGN_OR_RETURN(options.as_of, ParsePostgresTime(call.flags.as_of));
+    ASSIGN_OR_RETURN(options.target, postgres::ParseAsOf(call.flags.as_of, absl::Now()));
   }
   ProgressLine progress;
+  if (!call.flags.yes) {
+    options.confirm = [&progress](const std::string& danger) {
+      progress.Clear();
+      return ConfirmPostgresRestore(danger);
+    };
+  }
   options.progress = [&progress](const std::string& text) { progress.Show(text); };
   ASSIGN_OR_RETURN(const postgres::Restored restored, postgres::Restore(call.store, options));
   progress.Clear();
@@ -108,64 +140,33 @@ absl::Status RestorePostgres(const PostgresCall& call) {
   return absl::OkStatus();
 }
 
-nlohmann::ordered_json PostgresStatusJson(const std::string& name, const postgres::Stored& stored) {
-  const postgres::Catalog catalog = stored.catalog.value_or(postgres::Catalog());
-  const postgres::WalChunk last = stored.last.value_or(postgres::WalChunk());
-  nlohmann::ordered_json json = {{"name", name},
-                                 {"version", catalog.major_version},
-                                 {"system_id", Text(catalog.system_id)},
-                                 {"timeline", last.timeline},
-                                 {"awaited_timeline", nullptr},
-                                 {"wal_end", postgres::LsnText(last.end())},
-                                 {"wal_bytes", stored.wal_bytes},
-                                 {"restorable", nullptr},
-                                 {"backups", nlohmann::ordered_json::array()}};
-  if (catalog.restored_timeline > last.timeline) {
-    json["awaited_timeline"] = catalog.restored_timeline;
-  }
-  if (NewestBackupFor(catalog, HistoryOf(catalog, last.timeline), last.end()) != nullptr) {
-    json["restorable"] = {{"from", postgres::TimeText(catalog.backups.front().time)},
-                          {"to", postgres::TimeText(last.sent)}};
-  }
-  for (const postgres::BaseBackup& backup : catalog.backups) {
-    json["backups"].push_back({{"id", backup.id},
-                               {"time", postgres::TimeText(backup.time)},
-                               {"timeline", backup.timeline},
-                               {"end", postgres::LsnText(backup.end)},
-                               {"bytes", backup.bytes}});
-  }
-  return json;
+absl::Status ShowPostgres(const PostgresCall& call) {
+  return PrintPostgresStatus(call.store, call.options.json());
 }
 
-absl::Status ShowPostgres(const PostgresCall& call) {
-  ASSIGN_OR_RETURN(const postgres::Stored stored, call.store->LoadExisting());
-  const nlohmann::ordered_json json = PostgresStatusJson(call.flags.name, stored);
-  if (call.options.json()) {
-    PrintJson(json);
-    return absl::OkStatus();
-  }
-  const auto text = [](const nlohmann::ordered_json& value) {
-    return value.is_string() ? value.get<std::string>() : Text(value.get<uint64_t>());
-  };
-  std::cout << "server      " << call.flags.name << ": PostgreSQL " << text(json["version"])
-            << ", system identifier " << text(json["system_id"]) << "\nWAL         timeline "
-            << text(json["timeline"]) << " up to " << text(json["wal_end"]) << ", "
-            << (stored.wal_bytes >> 20) << " MiB stored\n";
-  if (const auto& awaited = json["awaited_timeline"]; !awaited.is_null()) {
-    std::cout << "fenced      until the restored server with timeline " << text(awaited)
-              << " is attached\n";
-  }
-  const auto& range = json["restorable"];
-  std::cout << "restorable  "
-            << (range.is_null() ? "no: there is no usable base backup"
-                                : Text("from ", text(range["from"]), " to ", text(range["to"])))
-            << "\n";
-  for (const auto& backup : json["backups"]) {
-    std::cout << "backup      " << text(backup["id"]) << " of " << text(backup["time"])
-              << ", timeline " << text(backup["timeline"]) << ", "
-              << (backup["bytes"].get<uint64_t>() >> 20) << " MiB before compression\n";
-  }
-  return absl::OkStatus();
+absl::Status BackUpPostgres(const PostgresCall& call) {
+  ASSIGN_OR_RETURN(const postgres::BaseBackup backup, postgres::RequestBackup(call.store));
+  const std::string time = postgres::TimeText(backup.time);
+  return PrintResult(call.options, {{"id", backup.id}, {"time", time}, {"bytes", backup.bytes}},
+                     Text("base backup ", backup.id, " of ", time,
+                          " is complete: ", backup.bytes >> 20, " MiB\n"));
+}
+
+absl::Status FetchPostgres(const PostgresCall& call) {
+  return postgres::Fetch(call.store, call.flags.wal_file, call.flags.wal_path);
+}
+
+absl::Status PromotePostgres(const PostgresCall& call) {
+  ASSIGN_OR_RETURN(
+      const postgres::ReadyStandby ready,
+      postgres::PreparePromotion(call.store, {absl::StrJoin(call.flags.connection, " "),
+                                              absl::Milliseconds(call.flags.timeout_ms)}));
+  const std::string lsn = postgres::LsnText(ready.replayed);
+  return PrintResult(
+      call.options, {{"fenced_timeline", ready.fenced_timeline}, {"replayed", lsn}},
+      Text("timeline ", ready.fenced_timeline,
+           " is fenced, and the standby has replayed every acknowledged commit, up to ", lsn,
+           "\nit is ready for pg_ctl promote\n"));
 }
 
 absl::Status DeletePostgres(const PostgresCall& call) {
@@ -187,7 +188,10 @@ absl::Status RunPostgresVerb(PostgresWork work, const GlobalOptions& options,
   RETURN_IF_ERROR(postgres::CheckServerName(flags.name));
   RETURN_IF_ERROR(CheckMode(options, "log"));
   ASSIGN_OR_RETURN(std::vector<std::string> endpoints, ComputeEndpoints(options));
-  postgres::Store store(std::move(endpoints), flags.name);
+  client::VolumeOptions volume;
+  // A standby cannot turn to its primary while its restore_command waits for the volume.
+  if (work == FetchPostgres) volume.patience = absl::Seconds(5);
+  postgres::Store store(client::RecordLogs(std::move(endpoints), volume), flags.name);
   return work({options, flags, &store});
 }
 
@@ -205,7 +209,8 @@ args::Command* AddPostgresVerb(args::Command* noun, Cli* cli,
 
 void AddPostgresAttachFlags(args::Command* verb, PostgresFlags* flags) {
   verb->add_option("connection", flags->connection,
-                   "Connection string or URI of libpq. The PG* variables supply the defaults.");
+                   "Connection string or URI of libpq. With several hosts, it follows the primary. "
+                   "The PG* variables supply the defaults.");
   verb->add_option("--backup-wal-size", flags->backup_wal_size,
                    "Takes a base backup after so much WAL [the size of the last one, at least "
                    "1GiB].")
@@ -213,20 +218,44 @@ void AddPostgresAttachFlags(args::Command* verb, PostgresFlags* flags) {
   verb->add_option("--backup-every", flags->backup_every, "Takes a base backup at least so often.")
       ->type_name("PERIOD")
       ->capture_default_str();
-  rpc::AddNumber(verb, "--keep-backups", &flags->keep_backups,
-                 "Keeps so many base backups, and the WAL since the oldest.", args::Range(1, 1000));
+  verb->add_option(
+          "--keep", flags->keep,
+          "Keeps the base backups and the WAL that restore any time of this period [1d, or "
+          "none with --keep-backups].")
+      ->type_name("PERIOD");
+  verb->add_option("--keep-backups", flags->keep_backups,
+                   "Keeps at least so many base backups, and the WAL since the oldest [2].")
+      ->check(args::Range(1, 1000));
+  verb->add_option(
+          "--new-generation", flags->new_generation,
+          "Accepts a refused server, if the stored WAL ends at this position. Commits that "
+          "the server lacks are given up.")
+      ->type_name("LSN")
+      ->check(args::CheckBy([](const std::string& text) {
+        return postgres::ParseLsn(text).ok() ? "" : "write a WAL position, such as 0/3000128";
+      }));
 }
 
 void AddPostgresRestoreFlags(args::Command* verb, PostgresFlags* flags) {
   verb->add_option("folder", flags->restore.folder, "The new data folder: missing or empty.")
       ->required();
-  verb->add_option("--as-of", flags->as_of,
-                   "Restores the state at a time (2026-11-22T13:45:00Z), or at a time before now "
-                   "(-30s). The default is the end of the WAL.")
-      ->type_name("TIME")
-      ->check(args::CheckBy([](const std::string& text) {
-        return Text(ParsePostgresTime(text).status().message());
-      }));
+  args::Option* const as_of =
+      verb->add_option(
+              "--as-of", flags->as_of,
+              "Restores the state at a time (2026-11-22 13:45:00+01), a time before now (-30s, "
+              "-1d) or a WAL position (0/3000128). The default is the end of the WAL.")
+          ->type_name("TIME|LSN")
+          ->check(args::CheckBy([](const std::string& text) {
+            return Text(postgres::ParseAsOf(text, absl::Now()).status().message());
+          }));
+  verb->add_option("--restore-point", flags->restore.target.restore_point,
+                   "Restores the state at the last pg_create_restore_point of this name.")
+      ->type_name("NAME")
+      ->check(
+          args::CheckBy([](const std::string& name) { return name.empty() ? "it is empty" : ""; }))
+      ->excludes(as_of);
+  verb->add_flag("--yes", flags->yes,
+                 "Fences a server that is running and attached without asking.");
   args::Option* const copy =
       verb->add_flag("--copy", flags->restore.is_copy, "Makes a test copy, and fences nobody.");
   verb->add_flag("--unprotected", flags->restore.is_unprotected,
@@ -235,6 +264,20 @@ void AddPostgresRestoreFlags(args::Command* verb, PostgresFlags* flags) {
   verb->add_option("--owner", flags->restore.owner,
                    "User who gets the folder [postgres for root, otherwise the caller].")
       ->type_name("USER");
+}
+
+void AddPostgresFetchFlags(args::Command* verb, PostgresFlags* flags) {
+  verb->add_option("file", flags->wal_file, "Name of the WAL file: %f.")->required();
+  verb->add_option("path", flags->wal_path, "Where to write it: %p.")->required();
+}
+
+void AddPostgresPromoteFlags(args::Command* verb, PostgresFlags* flags) {
+  verb->add_option(
+      "connection", flags->connection,
+      "Connection string or URI of the standby. The PG* variables supply the defaults.");
+  rpc::AddNumber(verb, "--timeout-ms", &flags->timeout_ms,
+                 "Gives up when the replay has made no progress for so long.",
+                 args::Range(1, 86'400'000));
 }
 
 }  // namespace
@@ -251,6 +294,16 @@ void AddPostgresCommands(args::Command* app, Cli* cli) {
   AddPostgresRestoreFlags(
       add("restore", "Builds a data folder from the volume, and fences the old server.",
           RestorePostgres),
+      flags.get());
+  add("backup", "Has the running attach take a base backup now, and waits for it.", BackUpPostgres);
+  AddPostgresFetchFlags(
+      add("fetch", "Gives a WAL file to a standby, as its restore_command.", FetchPostgres),
+      flags.get());
+  AddPostgresPromoteFlags(
+      add("promote",
+          "Fences the primary, and waits until a standby has every acknowledged commit. Run it "
+          "before pg_ctl promote, or as Patroni's pre_promote.",
+          PromotePostgres),
       flags.get());
   add("status", "Shows the timeline, the base backups and the restorable times.", ShowPostgres);
   add("delete", "Deletes the WAL and the base backups of a server.", DeletePostgres)

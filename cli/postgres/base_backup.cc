@@ -1,12 +1,15 @@
 // See base_backup.h. BASE_BACKUP answers with its start, the tablespaces, a stream, and its end.
 #include "cli/postgres/base_backup.h"
 
+#include <algorithm>
+#include <iterator>
 #include <optional>
 #include <string>
 #include <string_view>
 
 #include "absl/strings/numbers.h"
 #include "cli/postgres/core/settings.h"
+#include "cli/postgres/core/tar_reader.h"
 #include "cli/postgres/store.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -24,8 +27,19 @@ absl::Status RefuseTablespaces(const Connection::Rows& tablespaces) {
   return absl::OkStatus();
 }
 
+struct ConfigurationCounter final : TarReader::Sink {
+  absl::Status AddFolder(const std::string& /*path*/) override { return absl::OkStatus(); }
+  absl::Status AddFile(const std::string& path) override {
+    files += std::ranges::count(kConfigurationFiles, path);
+    return absl::OkStatus();
+  }
+  absl::Status AppendToFile(std::string_view /*bytes*/) override { return absl::OkStatus(); }
+  size_t files = 0;
+};
+
 // Returns the size of the archive.
-absl::StatusOr<uint64_t> CopyArchive(Connection* connection, client::RecordWriter* writer,
+absl::StatusOr<uint64_t> CopyArchive(Connection* connection, TarReader* tar,
+                                     client::RecordWriter* writer,
                                      const std::function<void(uint64_t)>& progress) {
   uint64_t copied = 0;
   std::string pending;
@@ -35,6 +49,7 @@ absl::StatusOr<uint64_t> CopyArchive(Connection* connection, client::RecordWrite
     if (message.has_value() && message->starts_with('d')) pending += message->substr(1);
     while (pending.size() >= (has_ended ? 1 : kBackupChunkBytes)) {
       const std::string_view chunk = std::string_view(pending).substr(0, kBackupChunkBytes);
+      RETURN_IF_ERROR(tar->Read(chunk));
       RETURN_IF_ERROR(Store::AppendToBackup(chunk, writer));
       copied += chunk.size();
       pending.erase(0, chunk.size());
@@ -46,8 +61,8 @@ absl::StatusOr<uint64_t> CopyArchive(Connection* connection, client::RecordWrite
 
 }  // namespace
 
-absl::StatusOr<BaseBackup> CopyBaseBackup(Connection* connection, client::RecordWriter* writer,
-                                          const std::function<void(uint64_t)>& progress) {
+absl::StatusOr<CopiedBackup> CopyBaseBackup(Connection* connection, client::RecordWriter* writer,
+                                            const std::function<void(uint64_t)>& progress) {
   BaseBackup backup;
   for (const char* const name : kStoredSettings) {
     ASSIGN_OR_RETURN(const std::string value, connection->Show(name));
@@ -62,11 +77,14 @@ absl::StatusOr<BaseBackup> CopyBaseBackup(Connection* connection, client::Record
   ASSIGN_OR_RETURN(const Connection::Rows tablespaces, connection->NextResult(2));
   RETURN_IF_ERROR(RefuseTablespaces(tablespaces));
   RETURN_IF_ERROR(connection->NextResult().status());
-  ASSIGN_OR_RETURN(backup.bytes, CopyArchive(connection, writer, progress));
+  ConfigurationCounter counter;
+  TarReader tar(&counter);
+  ASSIGN_OR_RETURN(backup.bytes, CopyArchive(connection, &tar, writer, progress));
   ASSIGN_OR_RETURN(const Connection::Rows end, connection->NextResult(1));
   ASSIGN_OR_RETURN(backup.end, ParseLsn(end[0][0]));
   RETURN_IF_ERROR(connection->Finish());  // reports damaged pages
-  return backup;
+  RETURN_IF_ERROR(tar.Finish());
+  return CopiedBackup{backup, counter.files == std::size(kConfigurationFiles)};
 }
 
 }  // namespace sextant::postgres

@@ -11,9 +11,13 @@
 
 namespace sextant::postgres {
 
-// Sets all fields but `id`, `wal_position` and `time`. `progress` gets the bytes copied so far.
-// UNIMPLEMENTED: the server has a tablespace.
-absl::StatusOr<BaseBackup> CopyBaseBackup(Connection* connection, client::RecordWriter* writer,
-                                          const std::function<void(uint64_t)>& progress);
+struct CopiedBackup {
+  BaseBackup backup;               // without `id`, `wal_position`, `time` and `is_checked`
+  bool has_configuration = false;  // the archive has all of kConfigurationFiles
+};
+
+// `progress` gets the bytes copied so far. UNIMPLEMENTED: the server has a tablespace.
+absl::StatusOr<CopiedBackup> CopyBaseBackup(Connection* connection, client::RecordWriter* writer,
+                                            const std::function<void(uint64_t)>& progress);
 
 }  // namespace sextant::postgres

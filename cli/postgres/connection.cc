@@ -4,12 +4,15 @@
 #include <libpq-fe.h>
 #include <poll.h>
 
+#include <algorithm>
+#include <map>
 #include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "cli/postgres/core/wal_decoder.h"
 #include "common/base/byte_size.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -33,49 +36,115 @@ absl::StatusCode CodeOfSqlState(std::string_view state) {
   return absl::StatusCode::kUnavailable;
 }
 
-}  // namespace
+using ConnectionOptions = std::map<std::string, std::string>;
 
-absl::Status CheckConnectionString(const std::string& text) {
-  // libpq's own messages quote the string, or the part of a password that it took for the host.
-  PQconninfoOption* const options = PQconninfoParse(text.c_str(), nullptr);
-  bool is_valid = options != nullptr;
+// Frees the list.
+ConnectionOptions TakeOptions(PQconninfoOption* list) {
+  ConnectionOptions options;
+  for (const PQconninfoOption* at = list; at != nullptr && at->keyword != nullptr; ++at) {
+    if (at->val != nullptr) options[at->keyword] = at->val;
+  }
+  PQconninfoFree(list);
+  return options;
+}
+
+// libpq's own messages quote the string, or the part of a password that it took for the host.
+absl::StatusOr<ConnectionOptions> ParseOptions(const std::string& text) {
+  PQconninfoOption* const list = PQconninfoParse(text.c_str(), nullptr);
+  bool is_valid = list != nullptr;
+  const ConnectionOptions options = TakeOptions(list);
   const bool is_uri = text.starts_with("postgres://") || text.starts_with("postgresql://");
-  for (const PQconninfoOption* option = options; is_valid && option->keyword != nullptr; ++option) {
-    const std::string_view key = option->keyword, value = option->val != nullptr ? option->val : "";
-    if (key == "port") is_valid = value.find_first_not_of("0123456789,") == std::string_view::npos;
+  for (const auto& [key, value] : options) {
+    if (key == "port") is_valid &= value.find_first_not_of("0123456789,") == std::string::npos;
     if (is_uri && (key == "host" || key == "dbname")) {
-      is_valid = value.find('@', 1) == std::string_view::npos;
+      is_valid &= value.find('@', 1) == std::string::npos;
     }
   }
-  PQconninfoFree(options);
-  if (is_valid) return absl::OkStatus();
+  if (is_valid) return options;
   return absl::InvalidArgumentError(
       "the connection string is not valid. Write host=HOST port=PORT user=USER, or "
       "postgresql://USER@HOST:PORT with percent-encoding. Put the password in ~/.pgpass");
 }
 
-absl::StatusOr<std::unique_ptr<Connection>> Connection::Open(const std::string& connection_string,
+}  // namespace
+
+absl::StatusOr<std::vector<ServerAddress>> ParseConnectionString(const std::string& text) {
+  ASSIGN_OR_RETURN(ConnectionOptions options, ParseOptions(text));
+  ServerAddress whole{.connection_string = text};
+  if (const std::string name = options["dbname"]; !name.empty() && name != "replication") {
+    whole.database = name;
+  }
+  if (options.contains("service")) return std::vector{whole};  // only libpq knows its hosts
+  options.merge(TakeOptions(PQconndefaults()));
+  const auto split = [&](const char* key) -> std::vector<std::string> {
+    return absl::StrSplit(options[key], ',');
+  };
+  std::vector<std::string> hosts = split("host"), hostaddrs = split("hostaddr"),
+                           ports = split("port");
+  const size_t count = std::max(hosts.size(), hostaddrs.size());
+  if (count == 1) return std::vector{whole};
+  for (std::vector<std::string>* const list : {&hosts, &hostaddrs, &ports}) {
+    if (list->size() == 1) list->resize(count, std::string(list->front()));
+    if (list->size() == count) continue;
+    return absl::InvalidArgumentError("the lists of hosts and of ports have different lengths");
+  }
+  std::vector<ServerAddress> addresses(count, whole);
+  for (size_t i = 0; i < count; ++i) {
+    addresses[i].host = hosts[i];
+    addresses[i].hostaddr = hostaddrs[i];
+    addresses[i].port = ports[i].empty() ? "5432" : ports[i];
+  }
+  return addresses;
+}
+
+absl::StatusOr<std::unique_ptr<Connection>> Connection::Open(const ServerAddress& address,
+                                                             Protocol protocol,
                                                              const std::string& application,
                                                              const std::atomic<bool>* stop) {
-  // The connection string takes the place of "dbname", and overrides what stands before it.
-  const char* const keys[] = {
-      "connect_timeout", "keepalives_idle", "keepalives_interval", "tcp_user_timeout",
-      "dbname",          "replication",     "application_name",    nullptr};
-  const char* const values[] = {
-      "10", "5", "2", "20000", connection_string.c_str(), "true", application.c_str(), nullptr};
-  for (bool was_running = false;; was_running = true) {  // it may have started meanwhile
-    std::unique_ptr<Connection> opened(new Connection(PQconnectdbParams(keys, values, 1), stop));
+  const bool is_physical = protocol == Protocol::kReplication;
+  // The connection string takes the place of the first "dbname", and overrides what is before it.
+  // A physical connection has no database, and ~/.pgpass lists it under "replication".
+  const std::pair<const char*, const char*> parameters[] = {
+      {"connect_timeout", "10"},
+      {"keepalives_idle", "5"},
+      {"keepalives_interval", "2"},
+      {"tcp_user_timeout", "20000"},
+      {"dbname", address.connection_string.c_str()},
+      {"host", address.host.c_str()},
+      {"hostaddr", address.hostaddr.c_str()},
+      {"port", address.port.c_str()},
+      {"password", address.password.c_str()},
+      {"replication", is_physical                  ? "true"
+                      : protocol == Protocol::kSql ? "false"
+                                                   : "database"},
+      {"application_name", application.c_str()},
+      {"dbname", is_physical ? "replication" : address.database.c_str()},
+      {nullptr, nullptr}};
+  std::vector<const char*> keys, values;
+  for (const auto& [key, value] : parameters) {
+    keys.push_back(key);
+    values.push_back(value);
+  }
+  const char*& database = values[values.size() - 2];
+  for (bool was_running = false;;) {
+    std::unique_ptr<Connection> opened(
+        new Connection(PQconnectdbParams(keys.data(), values.data(), 1), stop));
     if (PQstatus(opened->connection_) == CONNECTION_OK) {
       PQsetnonblocking(opened->connection_, 1);
       PQsetNoticeProcessor(
           opened->connection_, [](void*, const char*) {}, nullptr);
       return opened;
     }
+    if (is_physical && *database != '\0' && PQconnectionNeedsPassword(opened->connection_) != 0) {
+      database = "";  // the file may list it under the database of the string, or of the user
+      continue;
+    }
     const absl::Status error = opened->Error();
-    const PGPing ping = PQpingParams(keys, values, 1);
+    const PGPing ping = PQpingParams(keys.data(), values.data(), 1);
     if (ping == PQPING_NO_ATTEMPT) return absl::UnauthenticatedError(error.message());
     if (ping != PQPING_OK) return error;
-    if (was_running) return absl::UnauthenticatedError(error.message());
+    // It may have started meanwhile.
+    if (std::exchange(was_running, true)) return absl::UnauthenticatedError(error.message());
   }
 }
 
@@ -132,37 +201,57 @@ absl::Status Connection::Finish() {
   }
 }
 
-absl::StatusOr<std::vector<std::string>> Connection::Query(const std::string& command,
-                                                           size_t columns) {
+absl::StatusOr<Connection::Rows> Connection::Select(const std::string& command, size_t columns) {
   RETURN_IF_ERROR(Send(command));
-  const absl::StatusOr<Rows> rows = NextResult(columns);
+  absl::StatusOr<Rows> rows = NextResult(columns);
   const absl::Status finished = Finish();
   RETURN_IF_ERROR(rows.status());
   RETURN_IF_ERROR(finished);
-  return rows->front();
+  return rows;
 }
+
+absl::StatusOr<std::string> Connection::Value(const std::string& command) {
+  ASSIGN_OR_RETURN(const Rows rows, Select(command, 1));
+  return rows[0][0];
+}
+
+std::string Connection::Literal(std::string_view text) const {
+  const std::unique_ptr<char, void (*)(void*)> quoted(
+      PQescapeLiteral(connection_, text.data(), text.size()), PQfreemem);
+  return quoted != nullptr ? quoted.get() : "";
+}
+
+std::string Connection::password() const { return PQpass(connection_); }
 
 absl::StatusOr<std::string> Connection::Show(std::string_view setting) {
-  const auto row = Query(Text("SHOW ", setting), 1);
-  if (absl::IsNotFound(row.status())) return "";
-  RETURN_IF_ERROR(row.status());
-  return row->front();
+  absl::StatusOr<std::string> value = Value(Text("SHOW ", setting));
+  if (absl::IsNotFound(value.status())) return "";
+  return value;
 }
 
-absl::StatusOr<ServerFacts> Connection::Describe() {
+absl::StatusOr<bool> Connection::IsStandby() {
+  ASSIGN_OR_RETURN(const std::string is_standby, Show("in_hot_standby"));
+  return is_standby == "on";
+}
+
+absl::StatusOr<ServerFacts> Connection::Describe(const std::string& slot) {
   ServerFacts server{.major_version = static_cast<uint64_t>(PQserverVersion(connection_) / 10000)};
   if (server.major_version < kOldestVersion) {
     return absl::UnimplementedError(Text("the server is PostgreSQL ", server.major_version,
                                          ". Upgrade it to ", kOldestVersion, " or later"));
   }
-  ASSIGN_OR_RETURN(const std::string is_standby, Show("in_hot_standby"));
-  if (is_standby != "off") {
-    return absl::UnavailableError("PostgreSQL is in recovery, and only a primary can be attached");
+  ASSIGN_OR_RETURN(const std::string page_bytes, Show("wal_block_size"));
+  if (page_bytes != Text(kWalPageBytes)) {
+    return absl::UnimplementedError(
+        Text("the server was built with a wal_block_size other than ", kWalPageBytes));
   }
+  ASSIGN_OR_RETURN(const Rows found, Select(Text("READ_REPLICATION_SLOT ", slot), 2));
+  server.slot = ParseLsn(found[0][1]).value_or(0);
   ASSIGN_OR_RETURN(server.restore_id, Show("sextant.restore_id"));
   ASSIGN_OR_RETURN(const std::string size, Show("wal_segment_size"));  // "16MB"
   ASSIGN_OR_RETURN(server.segment_bytes, ParseByteSize(size.substr(0, size.size() - 1)));
-  ASSIGN_OR_RETURN(const auto system, Query("IDENTIFY_SYSTEM", 3));
+  ASSIGN_OR_RETURN(const Rows identity, Select("IDENTIFY_SYSTEM", 3));
+  const std::vector<std::string>& system = identity[0];
   Timeline timeline = 0;
   if (!absl::SimpleAtoi(system[0], &server.system_id) || !absl::SimpleAtoi(system[1], &timeline) ||
       server.segment_bytes == 0) {
@@ -171,17 +260,33 @@ absl::StatusOr<ServerFacts> Connection::Describe() {
   ASSIGN_OR_RETURN(server.flushed, ParseLsn(system[2]));
   server.history = {Span()};
   if (timeline == 1) return server;
-  ASSIGN_OR_RETURN(const auto file, Query(Text("TIMELINE_HISTORY ", timeline), 2));
-  ASSIGN_OR_RETURN(server.history, ParseHistory(timeline, file[1]));
+  ASSIGN_OR_RETURN(const Rows file, Select(Text("TIMELINE_HISTORY ", timeline), 2));
+  ASSIGN_OR_RETURN(server.history, ParseHistory(timeline, file[0][1]));
   return server;
 }
 
-absl::Status Connection::EnsureSlot(const std::string& slot) {
-  ASSIGN_OR_RETURN(const auto found, Query(Text("READ_REPLICATION_SLOT ", slot), 1));
-  if (!found.front().empty()) return absl::OkStatus();
+absl::Status Connection::ReplaceSlot(const std::string& slot) {
+  const absl::Status dropped = Select(Text("DROP_REPLICATION_SLOT ", slot)).status();
+  if (!absl::IsNotFound(dropped)) RETURN_IF_ERROR(dropped);
   const absl::Status made =
-      Query(Text("CREATE_REPLICATION_SLOT ", slot, " PHYSICAL (RESERVE_WAL)"), 1).status();
+      Select(Text("CREATE_REPLICATION_SLOT ", slot, " PHYSICAL (RESERVE_WAL)")).status();
   return absl::IsAlreadyExists(made) ? absl::OkStatus() : made;
+}
+
+absl::Status Connection::StartStream(std::string_view slot, Timeline timeline, WalLsn lsn) {
+  RETURN_IF_ERROR(Send(Text("START_REPLICATION ", slot.empty() ? "" : "SLOT ", slot, " PHYSICAL ",
+                            LsnText(lsn), " TIMELINE ", timeline)));
+  const absl::Status started = NextResult().status();
+  // Somebody has dropped the slot just now, and the next session creates it again.
+  return absl::IsNotFound(started) ? absl::UnavailableError(started.message()) : started;
+}
+
+absl::Status Connection::EndStream() {
+  if (PQputCopyEnd(connection_, nullptr) <= 0 || PQflush(connection_) < 0) return Error();
+  for (;;) {
+    ASSIGN_OR_RETURN(const std::optional<std::string_view> message, AwaitMessage());
+    if (!message.has_value()) return Finish();
+  }
 }
 
 absl::Status Connection::Wait() const {

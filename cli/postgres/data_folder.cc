@@ -90,6 +90,13 @@ absl::Status DataFolder::Write(const std::string& path, std::string_view content
   return AppendToFile(content);
 }
 
+absl::Status DataFolder::ZeroFrom(const std::string& path, uint64_t offset) const {
+  ASSIGN_OR_RETURN(const file::File file, file::File::Open(Text(path_, "/", path), O_WRONLY));
+  ASSIGN_OR_RETURN(const uint64_t size, file.Size());
+  RETURN_IF_ERROR(file.Truncate(offset));
+  return file.Truncate(size);
+}
+
 absl::Status DataFolder::MakeReadOnly(const std::string& folder) const {
   const std::string full = Text(path_, "/", folder);
   if (chmod(full.c_str(), 0500) != 0) return file::Error("change the mode of", full, errno);

@@ -37,6 +37,8 @@ class DataFolder final : public TarReader::Sink {
   // Nullopt if there is no such file.
   absl::StatusOr<std::optional<std::string>> Read(const std::string& path) const;
   absl::Status Write(const std::string& path, std::string_view content);
+  // Replaces the content from `offset` on with zeros.
+  absl::Status ZeroFrom(const std::string& path, uint64_t offset) const;
   absl::Status MakeReadOnly(const std::string& folder) const;
 
   // Makes the folder durable, requests a recovery, and hands the folder to its owner.

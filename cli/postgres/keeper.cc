@@ -1,7 +1,9 @@
 // See keeper.h.
 #include "cli/postgres/keeper.h"
 
-#include "cli/postgres/base_backup.h"
+#include <algorithm>
+
+#include "cli/postgres/configuration.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/clock.h"
@@ -13,31 +15,62 @@ namespace {
 // The stream wakes nobody, so that a commit does not pay for it.
 constexpr absl::Duration kKeeperTick = absl::Milliseconds(100);
 constexpr absl::Duration kSettingsInterval = absl::Seconds(1);
+constexpr absl::Duration kRequestInterval = absl::Milliseconds(500);
 constexpr absl::Duration kBackupProgressInterval = absl::Seconds(10);
 
 }  // namespace
 
+absl::Status Keeper::Begin() {
+  ForgetExpired();
+  Prune();  // first, because a full volume takes no catalog
+  RETURN_IF_ERROR(session_.store->OfferRequests());
+  return Store::SaveCatalog(catalog_, session_.catalog_writer);
+}
+
 absl::Status Keeper::Run() {
-  Prune();
   RETURN_IF_ERROR(AwaitDurable(session_.server->flushed).status());
+  // The stored WAL of this timeline now keeps earlier ones out.
+  if (std::exchange(catalog_.fenced_timeline, 0) != 0) {
+    RETURN_IF_ERROR(Store::SaveCatalog(catalog_, session_.catalog_writer));
+  }
   for (; !session_.stop->load(); run::Pause(kKeeperTick)) {
     CheckProtection();
-    if (run::Now() >= next_backup_ &&
-        IsBackupDue(session_.options->backups, UsableBackup(), catalog_.segment_bytes,
-                    session_.stream->durable().lsn, run::WallTime())) {
-      RETURN_IF_ERROR(BackUp());
-    }
+    if (WantsBackup()) RETURN_IF_ERROR(BackUp());
   }
   return absl::OkStatus();
 }
 
+void Keeper::TakeRequests() {
+  for (Instant next = run::Now(); !session_.stop->load(); run::Pause(kKeeperTick)) {
+    if (run::Now() < next) continue;
+    const uint64_t id = session_.store->TakeRequests().value_or(0);  // the stream reports outages
+    requested_id_ = std::max(requested_id_.load(), id);
+    next = run::Now() + kRequestInterval;
+  }
+}
+
 absl::StatusOr<std::unique_ptr<Connection>> Keeper::Connect() const {
-  return Connection::Open(session_.options->connection_string, "sextant postgres attach",
-                          session_.stop);
+  return Connection::Open(*session_.address, Connection::Protocol::kReplication,
+                          "sextant postgres attach", session_.stop);
 }
 
 const BaseBackup* Keeper::UsableBackup() const {
-  return NewestBackupFor(catalog_, session_.server->history, session_.stream->durable().lsn);
+  return NewestBackupFor(catalog_.current(), session_.server->history,
+                         session_.stream->durable().lsn);
+}
+
+bool Keeper::WantsBackup() {
+  if (requested_id_ == catalog_.next_backup_id) {
+    backup_backoff_.Reset();
+    return true;
+  }
+  if (run::Now() < next_backup_) return false;
+  const WalStream::Durable durable = session_.stream->durable();
+  const BaseBackup* const last = UsableBackup();
+  return last == nullptr || !last->is_checked || last->id < requested_id_ ||
+         last->start < durable.tablespace ||
+         IsBackupDue(session_.options->backups, last, session_.server->segment_bytes, durable.lsn,
+                     run::WallTime());
 }
 
 absl::StatusOr<WalStream::Durable> Keeper::AwaitDurable(WalLsn lsn) const {
@@ -53,7 +86,8 @@ absl::Status Keeper::BackUp() {
   RETURN_IF_ERROR(Store::SaveCatalog(catalog_, session_.catalog_writer));
   const absl::StatusOr<BaseBackup> backup = TakeBackup(id);
   if (backup.ok()) {
-    AddBackup(session_.options->backups, *backup, &catalog_);
+    catalog_.current().backups.push_back(*backup);
+    ForgetExpired();
     RETURN_IF_ERROR(Store::SaveCatalog(catalog_, session_.catalog_writer));
     backup_backoff_.Reset();
     tablespace_.clear();
@@ -86,9 +120,11 @@ absl::StatusOr<BaseBackup> Keeper::TakeBackup(uint64_t id) {
   // A backup begins with a new segment, so it needs no WAL that is stored already.
   const WalStream::Durable before = session_.stream->durable();
   ASSIGN_OR_RETURN(const std::unique_ptr<Connection> connection, Connect());
-  ASSIGN_OR_RETURN(const ServerFacts source, connection->Describe());
-  if (source.system_id != catalog_.system_id || source.restore_id != catalog_.restore_id ||
-      source.history != session_.server->history) {
+  ASSIGN_OR_RETURN(const ServerFacts source,
+                   connection->Describe(StandbyName(session_.store->name())));
+  const ServerFacts& server = *session_.server;
+  if (source.system_id != server.system_id || source.restore_id != server.restore_id ||
+      source.history != server.history) {
     return absl::UnavailableError("the connection string has led to another server");
   }
   ASSIGN_OR_RETURN(const Store::Writer writer, session_.store->OpenBackup(id));
@@ -99,15 +135,47 @@ absl::StatusOr<BaseBackup> Keeper::TakeBackup(uint64_t id) {
     session_.options->report("backup", Text(id, " has copied ", bytes >> 20, " MiB"));
     next_report = run::Now() + kBackupProgressInterval;
   };
-  ASSIGN_OR_RETURN(BaseBackup backup, CopyBaseBackup(connection.get(), writer.get(), progress));
-  if (SegmentStart(backup.start, catalog_.segment_bytes) < before.lsn) {
+  ASSIGN_OR_RETURN(const CopiedBackup copied,
+                   CopyBaseBackup(connection.get(), writer.get(), progress));
+  RETURN_IF_ERROR(StoreConfiguration(*connection, copied, writer.get()));
+  BaseBackup backup = copied.backup;
+  if (SegmentStart(backup.start, server.segment_bytes) < before.lsn) {
     return absl::UnavailableError("it did not begin with a new WAL segment");
   }
   ASSIGN_OR_RETURN(const WalStream::Durable after, AwaitDurable(backup.end));
   backup.id = id;
   backup.wal_position = before.position;
   backup.time = after.sent;
+  backup.is_checked = true;
   return backup;
+}
+
+absl::Status Keeper::StoreConfiguration(const Connection& source, const CopiedBackup& copied,
+                                        client::RecordWriter* writer) {
+  ServerAddress address = *session_.address;
+  address.password = source.password();  // ~/.pgpass may have it only for replication
+  Configuration configuration = ReadConfiguration(address, copied.has_configuration, session_.stop);
+  for (const auto& [name, content] : configuration.files) {
+    const std::string record =
+        Text(name, "\n", name == "postgresql.conf" ? copied.backup.settings : "", content);
+    if (record.size() <= kBackupChunkBytes) {
+      RETURN_IF_ERROR(Store::AppendToBackup(record, writer));
+    } else {
+      configuration.missing.Update(absl::OutOfRangeError(Text(name, " is too large")));
+    }
+  }
+  if (configuration.missing.ok()) return absl::OkStatus();
+  session_.options->report(
+      "warning", Text("the backup lacks some of the configuration outside the data folder. Let the "
+                      "role read it, as in \"Configuration\" in the guide to PostgreSQL (",
+                      configuration.missing.message(), ")"));
+  return absl::OkStatus();
+}
+
+void Keeper::ForgetExpired() {
+  ForgetBefore(FirstKeptPosition(session_.options->backups, catalog_, session_.server->history,
+                                 run::WallTime()),
+               &catalog_);
 }
 
 void Keeper::Prune() {
@@ -124,8 +192,11 @@ absl::StatusOr<std::string> Keeper::WhyNotProtected() {
   ASSIGN_OR_RETURN(const std::string names,
                    settings_connection_->Show("synchronous_standby_names"));
   ASSIGN_OR_RETURN(const std::string commit, settings_connection_->Show("synchronous_commit"));
-  if (UsableBackup() == nullptr) return "there is no base backup yet";
+  const BaseBackup* const backup = UsableBackup();
+  if (backup == nullptr) return "there is no base backup yet";
   if (!tablespace_.empty()) return tablespace_;
+  if (backup->start < session_.stream->durable().tablespace) return "a tablespace was created";
+  if (!backup->is_checked) return "release 0.4.0 did not check the WAL, so a new backup is needed";
   return WhyCommitsDoNotWait(StandbyName(session_.store->name()), names, commit);
 }
 

@@ -11,6 +11,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "cli/postgres/attach.h"
+#include "cli/postgres/base_backup.h"
 #include "cli/postgres/connection.h"
 #include "cli/postgres/store.h"
 #include "cli/postgres/wal_stream.h"
@@ -24,6 +25,7 @@ class Keeper {
   struct Session {
     Store* store = nullptr;
     const AttachOptions* options = nullptr;
+    const ServerAddress* address = nullptr;
     const ServerFacts* server = nullptr;
     const WalStream* stream = nullptr;
     client::RecordWriter* catalog_writer = nullptr;
@@ -33,16 +35,24 @@ class Keeper {
   Keeper(const Session& session, Catalog catalog)
       : session_(session), catalog_(std::move(catalog)) {}
 
+  // Before any WAL is stored. Deletes what the policy does not keep, and then stores the catalog.
+  absl::Status Begin();
   // Until the session stops, or must stop.
   absl::Status Run();
+  // Until the session stops, on another thread, because a backup can keep Run waiting for long.
+  void TakeRequests();
 
  private:
   absl::StatusOr<std::unique_ptr<Connection>> Connect() const;
   const BaseBackup* UsableBackup() const;
   // Returns the end of the durable WAL, once it has reached `lsn`.
   absl::StatusOr<WalStream::Durable> AwaitDurable(WalLsn lsn) const;
+  bool WantsBackup();
   absl::Status BackUp();
   absl::StatusOr<BaseBackup> TakeBackup(uint64_t id);
+  absl::Status StoreConfiguration(const Connection& source, const CopiedBackup& copied,
+                                  client::RecordWriter* writer);
+  void ForgetExpired();
   void Prune();
   // Empty if commits are protected.
   absl::StatusOr<std::string> WhyNotProtected();
@@ -50,6 +60,7 @@ class Keeper {
 
   const Session session_;
   Catalog catalog_;
+  std::atomic<uint64_t> requested_id_ = 0;  // a backup with at least this id is wanted
   std::unique_ptr<Connection> settings_connection_;
   std::optional<std::string> reported_;  // of WhyNotProtected
   std::string tablespace_;               // why the last backup was refused

@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "cli/postgres/continuity.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/clock.h"
@@ -18,37 +19,22 @@ constexpr absl::Duration kFenceCheckInterval = absl::Seconds(1);
 
 }  // namespace
 
-WalStream::WalStream(Connection* connection, const Admission& admission, std::string slot)
+WalStream::WalStream(Connection* connection, const Admission& admission, WalDecoder decoder)
     : timeline_(admission.timeline),
-      slot_(std::move(slot)),
-      first_(admission.lsn),
-      overlap_(admission.overlap),
-      received_(admission.lsn - admission.overlap.size()),
+      has_backups_(!admission.catalog.current().backups.empty()),
+      decoder_(std::move(decoder)),
+      received_{.lsn = admission.lsn},
       connection_(connection) {}
 
-absl::Status WalStream::Start() {
-  RETURN_IF_ERROR(connection_->EnsureSlot(slot_));
-  RETURN_IF_ERROR(connection_->Send(Text("START_REPLICATION SLOT ", slot_, " PHYSICAL ",
-                                         LsnText(received_), " TIMELINE ", timeline_)));
-  RETURN_IF_ERROR(connection_->NextResult().status());
-  for (;;) {
-    ASSIGN_OR_RETURN(const bool has_more, TakeMessages());
-    if (overlap_.empty()) return absl::OkStatus();
-    if (has_ended_) {
-      RETURN_IF_ERROR(EndOfStream());
-      return absl::UnavailableError("PostgreSQL has ended the stream");
-    }
-    if (!has_more) RETURN_IF_ERROR(connection_->Wait());
-    RETURN_IF_ERROR(connection_->Receive());
-  }
-}
-
 absl::Status WalStream::Run(client::RecordWriter* writer) {
-  Confirm(absl::OkStatus(), {.lsn = first_, .position = writer->end()});
+  received_.position = writer->end();
+  Confirm(absl::OkStatus(), received_);
   const absl::Status pumped = Pump(writer);
   RETURN_IF_ERROR(writer->Flush());
   RETURN_IF_ERROR(pumped);
-  return EndOfStream();
+  RETURN_IF_ERROR(gap_);
+  const absl::Status end = connection_->NextResult().status();
+  return absl::IsOutOfRange(end) ? WalIsGone(received_.lsn) : end;
 }
 
 WalStream::Durable WalStream::durable() const {
@@ -60,14 +46,15 @@ absl::Status WalStream::Pump(client::RecordWriter* writer) {
   Instant next_check = run::Now();
   for (bool has_more = true;;) {
     if (const Instant now = run::Now(); !append_.records.empty() || now >= next_check) {
-      const Durable end{received_, writer->end() + append_.records.size(), sent_};
-      writer->AppendAsync(append_, [this, end](const absl::StatusOr<uint64_t>& position) {
-        Confirm(position.status(), end);
-      });
+      received_.position = writer->end() + append_.records.size();
+      writer->AppendAsync(append_,
+                          [this, end = received_](const absl::StatusOr<uint64_t>& position) {
+                            Confirm(position.status(), end);
+                          });
       append_.records.clear();
       next_check = now + kFenceCheckInterval;
     }
-    if (has_ended_) return absl::OkStatus();
+    if (has_ended_ || !gap_.ok()) return absl::OkStatus();
     if (!has_more) RETURN_IF_ERROR(connection_->Wait());
     std::lock_guard lock(mutex_);
     RETURN_IF_ERROR(failure_);
@@ -77,7 +64,7 @@ absl::Status WalStream::Pump(client::RecordWriter* writer) {
 }
 
 absl::StatusOr<bool> WalStream::TakeMessages() {
-  while (append_.records.size() < kMostChunksInAppend) {
+  while (append_.records.size() < kMostChunksInAppend && gap_.ok()) {
     ASSIGN_OR_RETURN(const std::optional<std::string_view> bytes, connection_->NextMessage());
     has_ended_ = !bytes.has_value();
     if (!bytes.has_value() || bytes->empty()) return false;
@@ -91,28 +78,26 @@ absl::StatusOr<bool> WalStream::TakeMessages() {
 }
 
 absl::Status WalStream::TakeWal(WalChunk chunk) {
-  if (chunk.lsn != received_) {
+  if (chunk.lsn != received_.lsn) {
     return absl::DataLossError(Text("PostgreSQL sent the WAL at ", LsnText(chunk.lsn),
-                                    " in place of that at ", LsnText(received_)));
+                                    " in place of that at ", LsnText(received_.lsn)));
   }
-  received_ = chunk.end();
-  if (const size_t known = std::min(overlap_.size(), chunk.bytes.size()); known > 0) {
-    if (chunk.bytes.compare(0, known, overlap_, 0, known) != 0) {
-      return Diverged(Text("it has other WAL at ", LsnText(chunk.lsn)));
-    }
-    overlap_.erase(0, known);
-    chunk.bytes.erase(0, known);
-    chunk.lsn += known;
-  }
+  WalLsn end = chunk.end();
+  const absl::StatusOr<bool> decoded = decoder_.Feed(chunk.bytes, [&](const WalRecord& record) {
+    if (record.kind == WalRecord::kNewTablespace) received_.tablespace = record.end;
+    // A server that streams has a higher level again, so backups of this session do not care.
+    if (record.kind != WalRecord::kMinimalLevel || !has_backups_) return true;
+    gap_ = WalGap(Text("the server ran with wal_level=minimal from ", LsnText(record.start)));
+    end = std::max(chunk.lsn, record.start);
+    return false;
+  });
+  if (!decoded.ok()) return Diverged(View(decoded.status().message()));
+  chunk.bytes.resize(end - chunk.lsn);
   if (chunk.bytes.empty()) return absl::OkStatus();
-  sent_ = chunk.sent;
+  received_.lsn = end;
+  received_.sent = chunk.sent;
   append_.records.push_back(EncodeChunk(chunk));
   return absl::OkStatus();
-}
-
-absl::Status WalStream::EndOfStream() {
-  const absl::Status end = connection_->NextResult().status();
-  return absl::IsOutOfRange(end) ? WalIsGone(received_, slot_) : end;
 }
 
 void WalStream::Confirm(const absl::Status& appended, const Durable& end) {

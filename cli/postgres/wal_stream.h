@@ -1,4 +1,4 @@
-// WalStream: appends the WAL of one replication connection, and confirms what is durable.
+// WalStream: checks and appends the WAL of one replication stream, and confirms what is durable.
 //
 // The thread that receives WAL appends it, and the thread that receives the answer confirms it. So
 // a commit wakes two threads here. Appends do not wait for earlier ones.
@@ -12,6 +12,7 @@
 #include "absl/time/time.h"
 #include "cli/postgres/connection.h"
 #include "cli/postgres/core/admission.h"
+#include "cli/postgres/core/wal_decoder.h"
 #include "client/record_logs.h"
 
 namespace sextant::postgres {
@@ -23,33 +24,32 @@ class WalStream {
     WalLsn lsn = 0;
     uint64_t position = 0;  // of the next record
     absl::Time sent;        // of the last record
+    WalLsn tablespace = 0;  // where the stream has last created one
   };
 
-  WalStream(Connection* connection, const Admission& admission, std::string slot);
+  // The connection streams from the admission's LSN, and the decoder is there.
+  WalStream(Connection* connection, const Admission& admission, WalDecoder decoder);
 
-  // Takes the slot, and compares the overlap. Stores and confirms nothing.
-  absl::Status Start();
-  // Returns OK at the end of a timeline and when the server shuts down, after all appends.
+  // Returns OK at the end of a timeline and when the server shuts down, after all appends. Returns
+  // a gap or a refusal (admission.h) in place of storing WAL that could not be replayed.
   absl::Status Run(client::RecordWriter* writer);
   // From any thread. Its LSN is 0 before Run.
   Durable durable() const;
 
  private:
   absl::Status Pump(client::RecordWriter* writer);
-  // With the mutex, or before Run. Adds the WAL that has come to `append_`. Returns whether more
+  // With the mutex. Adds the WAL that has come to `append_`. Returns whether more
   // may have come.
   absl::StatusOr<bool> TakeMessages();
   absl::Status TakeWal(WalChunk chunk);
-  absl::Status EndOfStream();
   void Confirm(const absl::Status& appended, const Durable& end);
 
   const Timeline timeline_;
-  const std::string slot_;
-  const WalLsn first_;
-  // --- of the thread that calls Start and Run
-  std::string overlap_;  // what is still to be compared
-  WalLsn received_;
-  absl::Time sent_;
+  const bool has_backups_;
+  // --- of the thread that calls Run
+  WalDecoder decoder_;
+  Durable received_;
+  absl::Status gap_;
   client::RecordAppend append_;
   bool has_ended_ = false;
 

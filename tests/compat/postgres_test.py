@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""`sextant postgres` with a real PostgreSQL: faults under load, fencing, restores to a time, and refusals."""
+"""`sextant postgres` with a real PostgreSQL: faults under load, fencing, restores, promotions and refusals."""
 
 import itertools
 import json
@@ -16,6 +16,7 @@ from postgres_servers import Attach, Postgres
 LEDGER_CLIENTS = 3
 PGBENCH_CLIENTS = 2
 NUMBERS = itertools.count()
+FIRST_RELEASE = support.ROOT.parent / "shared" / "releases" / "f540fe2" / "bin.tar.zst"
 
 
 class Case(unittest.TestCase):
@@ -38,15 +39,15 @@ class Case(unittest.TestCase):
     def status(self):
         return json.loads(self.command("status", "--output", "json").stdout)
 
-    def attach(self, server, *options, address=None):
-        attach = Attach([support.BIN / "sextant", "postgres", "attach", "--name", self.name, *options, *self.volume,
-                         address or server.address], self.sandbox.folder / f"attach{next(NUMBERS)}.log")
+    def attach(self, server, *options, address=None, programs=support.BIN, env=None):
+        attach = Attach([programs / "sextant", "postgres", "attach", "--name", self.name, *options, *self.volume,
+                         address or server.address], self.sandbox.folder / f"attach{next(NUMBERS)}.log", env)
         self.addCleanup(attach.stop)
         return attach
 
     def restore(self, *options):
         server = self.server()
-        self.command("restore", server.data, *options)
+        self.command("restore", server.data, "--yes", *options)
         return server.start()
 
 
@@ -167,6 +168,10 @@ class SecureClusterTest(Case):
     def write_segments(server, count):
         server.sql(*["SELECT pg_logical_emit_message(false, '', ''), pg_switch_wal()", "CHECKPOINT"] * count)
 
+    def await_stored(self, server, lsn):
+        support.wait_until(lambda: server.sql(f"SELECT '{self.status()['wal_end']}'::pg_lsn >= '{lsn}'") == "t",
+                           f"the WAL up to {lsn}")
+
     def logs(self):
         listed = support.sextant("log", "list", *self.volume, "--output", "json").stdout
         return {log["name"].split("/", 2)[2]: log for log in json.loads(listed)["logs"]
@@ -179,6 +184,8 @@ class SecureClusterTest(Case):
         self.insert(copy, "x")
         self.assert_words(copy, "ax")
         self.assertIn("test copy", self.attach(copy).await_failure())
+        unconfirmed = self.command("restore", self.server().data, check=False)
+        self.assertIn("is running and attached", unconfirmed.stderr)
         self.insert(old, "b")
 
         new = self.restore()
@@ -247,7 +254,7 @@ class SecureClusterTest(Case):
         attach.await_line("4 is complete")
         self.insert(server, "d")
         logs = self.logs()
-        self.assertEqual(set(logs), {"catalog", "wal", "base/3", "base/4"})
+        self.assertEqual(set(logs), {"catalog", "requests", "wal", "base/3", "base/4"})
         self.assertGreater(logs["wal"]["start"], 0)
         refused = self.command("restore", self.sandbox.folder / "none", "--as-of", early, check=False)
         self.assertIn("no base backup leads to that time", refused.stderr)
@@ -258,6 +265,7 @@ class SecureClusterTest(Case):
         self.assertEqual(self.command("delete", check=False).returncode, 2)
         self.command("delete", "--yes")
         attach.await_failure()
+        self.assertIn("Another volume may protect it", self.attach(server).await_failure())
         self.assertEqual(self.logs(), {})
 
     def test_restarts_and_a_promoted_standby_continue_the_wal(self):
@@ -285,11 +293,14 @@ class SecureClusterTest(Case):
         self.assertIn("lacks the stored timeline 2", self.attach(server.start()).await_failure())
         self.assert_words(self.restore(), "abcde")
 
-    def test_refuses_another_server_another_history_and_a_gap(self):
+    def test_refuses_another_server_and_another_history(self):
         server, attach = self.protected()
         server.stop()
-        twin = self.copy_of(server)
+        twin, behind = self.copy_of(server), self.copy_of(server)
         self.insert(server.start(), "a")
+        (behind.data / "standby.signal").touch()
+        behind.start().sql("SELECT pg_promote()")
+        self.assertIn("commits are stored after that", self.attach(behind).await_failure())
         self.assertIn("another server", self.attach(self.server().create().start()).await_failure())
         self.assertIn("its timeline 1 ends at", self.attach(twin.start()).await_failure())
         twin.sql("SET synchronous_commit = local", "INSERT INTO t SELECT 'x' FROM generate_series(1, 3000)")
@@ -297,12 +308,163 @@ class SecureClusterTest(Case):
         self.insert(server, "b")
         self.assertIsNone(attach.process.poll())
 
+    def test_a_return_to_a_snapshot_is_refused_at_a_segment_boundary(self):
+        server, attach = self.protected()
+        server.stop()
+        snapshot = self.copy_of(server)
+        self.insert(server.start(), "a")
+        server.sql("SELECT pg_switch_wal()")
+        self.await_stored(server, server.sql("SELECT pg_current_wal_flush_lsn()"))
+        server.destroy()
         attach.kill()
-        support.wait_until(lambda: server.sql("SELECT active FROM pg_replication_slots") == "f", "a free slot")
-        server.sql(f"SELECT pg_drop_replication_slot('{self.standby}')")
+        end = self.status()["wal_end"]
+
+        snapshot.start().sql("SET synchronous_commit = local", "INSERT INTO t VALUES ('b')", "SELECT pg_switch_wal()",
+                             "INSERT INTO t VALUES ('c')")
+        self.assertRegex(self.attach(snapshot).await_failure(), f"history diverges.* --new-generation {end}")
+        self.attach(snapshot, "--new-generation", end).await_protection()
+        self.assert_words(self.restore("--copy"), "bc")
+        self.assert_words(self.restore("--copy", "--as-of", self.status()["earlier_restorable"][0]["to"]), "a")
+
+    def test_a_gap_and_the_minimal_level_each_begin_a_generation(self):
+        def detach():
+            attach.kill()
+            support.wait_until(lambda: server.sql("SELECT active FROM pg_replication_slots") == "f", "a free slot")
+            server.sql(f"SELECT pg_drop_replication_slot('{self.standby}')")
+
+        server, attach = self.protected()
+        self.insert(server, "a")
+        detach()
+        in_gap = server.sql("SET synchronous_commit = local", "INSERT INTO t VALUES ('b')", "SELECT now()")
         self.write_segments(server, 3)
-        self.assertIn("would have a gap", self.attach(server).await_failure())
-        self.assert_words(self.restore(), "ab")
+        attach = self.attach(server).await_line("the server has removed its WAL").await_protection()
+        refused = self.command("restore", self.sandbox.folder / "none", "--as-of", in_gap, check=False)
+        self.assertIn("no base backup leads to that time", refused.stderr)
+
+        server.set("wal_keep_size", "64MB")
+        detach()
+        server.stop()
+        server.start("wal_level=minimal", "max_wal_senders=0", "synchronous_commit=local")
+        server.sql("BEGIN", "TRUNCATE t", "INSERT INTO t VALUES ('c')", "COMMIT")
+        server.stop()
+        self.attach(server.start()).await_line("wal_level=minimal").await_protection()
+        self.insert(server, "d")
+        self.assert_words(self.restore("--copy"), "cd")
+
+        first = self.restore("--as-of", self.status()["earlier_restorable"][-1]["to"])
+        self.attach(first).await_protection()
+        self.insert(first, "e")
+        self.assert_words(self.restore("--copy"), "ae")
+
+    def test_targets_are_commit_times_positions_and_restore_points(self):
+        server, attach = self.protected()
+        attach.kill()
+        local = "SET synchronous_commit = local"
+        time = server.sql(local, "INSERT INTO t VALUES ('a')", "SET timezone = 'Asia/Kolkata'", "SELECT now()")
+        lsn = server.sql(local, "INSERT INTO t VALUES ('b')", "SELECT pg_current_wal_lsn()")
+        self.write_segments(server, 1)
+        server.sql(local, "INSERT INTO t VALUES ('c')", "SELECT pg_create_restore_point('before')", "DELETE FROM t")
+        self.attach(server).await_protection()
+        self.assertEqual(json.loads(self.command("backup", "--output", "json").stdout)["id"], 2)
+        for words, *target in (("a", "--as-of", time), ("ab", "--as-of", lsn), ("abc", "--restore-point", "before")):
+            self.assert_words(self.restore("--copy", *target), words)
+
+    def test_a_replay_that_stops_short_is_noticed(self):
+        server, _ = self.protected()
+        for word in "ab":
+            self.insert(server, word)
+            self.write_segments(server, 1)
+        self.insert(server, "c")
+        new = self.server()
+        self.command("restore", new.data, "--yes")
+        segment = sorted((new.data / "sextant_recovery").glob("0*"))[-2]
+        segment.rename(new.home / "moved")
+        self.assertRaisesRegex(AssertionError, "could not restore file", new.start)
+        segment.write_bytes(bytes((new.home / "moved").stat().st_size))
+        self.assertIn("the server's replay has ended at", self.attach(new.start()).await_failure())
+
+    def standby_of(self, primary, *settings):
+        standby = self.server()
+        standby.run("pg_basebackup", "-D", standby.data, "-d", primary.address, "-R", "-c", "fast", "-N")
+        return standby.start("wal_keep_size=64MB", *settings)
+
+    def fetch_for(self, standby):
+        """The user of PostgreSQL may have no access to the programs under test and to their files."""
+        words = [shutil.copy(word, standby.home) if isinstance(word, os.PathLike) else word
+                 for word in (support.BIN / "sextant", "postgres", "fetch", "--name", self.name, *self.volume)]
+        for file in standby.home.iterdir():
+            postgres_servers.give(file)
+        return " ".join(words)
+
+    def test_standbys_take_over_from_behind_from_inside_a_record_and_from_ahead(self):
+        first, attach = self.protected()
+        attach.kill()
+        second, third = self.standby_of(first), self.standby_of(first)
+        hosts = f"host={first.home},{second.home},{third.home} port={first.port},{second.port},{third.port}"
+        attach = self.attach(first, address=f"{hosts} user={postgres_servers.USER}").await_protection()
+        for standby in (second, third):
+            standby.set("primary_conninfo", "host=/nonexistent")
+            support.wait_until(lambda: standby.sql("SELECT count(*) FROM pg_stat_wal_receiver WHERE status = "
+                                                   "'streaming'") == "0", "the end of the stream")
+        self.insert(first, "a")
+        self.write_segments(first, 1)
+        self.insert(first, "b")
+        # The WAL writer flushes only the whole pages of this record.
+        inside = first.sql("SELECT pg_current_wal_insert_lsn() + 90000")
+        large = "SELECT pg_logical_emit_message(true, '', repeat('x', 100000))"
+        self.sandbox.server(*first.psql(), "-c", "BEGIN", "-c", large, "-c", "SELECT pg_sleep(600)")
+        self.await_stored(first, inside)
+
+        self.assertIn("has no restore_command", self.command("promote", second.address, check=False).stderr)
+        self.assertIsNone(self.status()["fenced_timeline"])
+        second.set("restore_command", f"{self.fetch_for(second)} %f %p")
+        self.command("promote", second.address)
+        self.assert_words(second, "ab")
+        self.assertIn("/nonexistent", second.sql("SHOW primary_conninfo"))
+        lost = self.start_waiting_commit(first, "x")
+        attach.await_line("this server is fenced")
+        second.sql("SELECT pg_promote()")
+        attach.await_line(f"Z protected: {second.home}")
+        self.insert(second, "c")
+        self.assertIsNone(lost.poll())
+
+        # The third follows through the volume, and then streams more than the volume gets.
+        fetch = self.fetch_for(third)
+        third.set("restore_command", f"{fetch} %f %p")
+        third.set("primary_conninfo", second.address)
+        attach.kill()
+        name = second.sql("SET synchronous_commit = local", "INSERT INTO t VALUES ('d')",
+                          "SELECT pg_walfile_name(pg_current_wal_lsn())")
+        support.wait_until(lambda: third.sql("SELECT count(*) FROM t") == "4", "the standby's replay")
+        second.destroy()
+        shorter = support.run(*fetch.split(), name, third.data / "pg_wal" / "fetched", check=False)
+        self.assertIn("the standby has all of", shorter.stderr)
+        self.command("promote", third.address)
+        third.sql("SELECT pg_promote()")
+        self.attach(third).await_protection()
+        self.insert(third, "e")
+        self.assert_words(self.restore("--copy"), "abcde")
+
+    def test_a_server_of_the_first_release_is_restored_and_attached(self):
+        if not FIRST_RELEASE.exists():
+            self.skipTest("no release 0.4.0")
+        support.run("tar", "--zstd", "-xf", FIRST_RELEASE, "-C", self.sandbox.folder, "bin/sextant")
+        released = self.sandbox.folder / "bin"
+        first = self.copy_of(self.template).start()
+        first.set("synchronous_standby_names", self.standby)
+        self.attach(first, programs=released).await_protection()
+        self.insert(first, "a")
+        second = self.server()
+        support.run(released / "sextant", "postgres", "restore", second.data, "--name", self.name, *self.volume)
+        self.assert_words(self.restore("--copy"), "a")
+        attach = self.attach(second.start()).await_line("2 is complete").await_protection()
+        self.insert(second, "b")
+        attach.kill()
+
+        third = self.restore()
+        self.attach(third, programs=released).await_protection()
+        self.insert(third, "c")
+        self.assert_words(self.restore("--copy"), "abc")
 
     def test_a_login_that_may_only_read_leaves_no_slot(self):
         server = self.copy_of(self.template).start()
@@ -346,7 +508,11 @@ class SecureClusterTest(Case):
         for name in ("postgresql.conf", "pg_hba.conf", "pg_ident.conf"):
             shutil.move(server.data / name, server.home)
         (server.home / "pg_hba.conf").write_text("local all all trust\n"
-                                                 "hostssl replication ann 127.0.0.0/8 scram-sha-256\n")
+                                                 "hostssl replication,postgres ann 127.0.0.0/8 scram-sha-256\n")
+        with (server.home / "postgresql.conf").open("a") as settings:
+            settings.write("include 'site.conf'\n")
+        (server.home / "site.conf").write_text("shared_preload_libraries = pg_stat_statements\n"
+                                               "shop.name = 'Ann''s'\n")
         support.sextant("certificate", "make", "pg", "--host", support.HOST, "--folder", self.sandbox.folder / "tls")
         pem = shutil.copy(self.sandbox.folder / "tls" / "pg.pem", server.home)
         postgres_servers.give(pem)
@@ -364,8 +530,14 @@ class SecureClusterTest(Case):
             refused = self.command("attach", *address.split(), check=False)
             self.assertIn(words, refused.stderr)
             self.assertNotIn("secret", refused.stdout + refused.stderr)
-        attach = self.attach(server, address=f"postgresql://ann:right-secret@{at}?sslmode=require")
-        attach.await_protection()
+        passwords = self.sandbox.folder / "pgpass"
+        passwords.touch(0o600)
+        passwords.write_text(f"{at}:replication:ann:right-secret\n")
+        attach = self.attach(server, address=f"postgresql://ann@{at}?sslmode=require", env={"PGPASSFILE": passwords})
+        attach.await_line("the backup lacks some of the configuration").await_protection()
+        guide = (support.ROOT / "docs" / "guides" / "postgres.md").read_text().replace("replicator", "ann")
+        server.sql(*(line for line in guide.splitlines() if line.startswith("    GRANT ")))
+        self.command("backup")
         self.insert(server, "a")
         server.sql("BEGIN", "INSERT INTO t VALUES ('b')", "PREPARE TRANSACTION 'b'")
 
@@ -375,6 +547,8 @@ class SecureClusterTest(Case):
         new = self.restore("--unprotected")
         new.sql("COMMIT PREPARED 'b'")
         self.assert_words(new, "ab")
+        self.assertEqual(new.sql("SHOW shared_preload_libraries", "SHOW shop.name"), "pg_stat_statements\nAnn's")
+        self.assertEqual((new.data / "pg_hba.conf").read_text(), (server.home / "pg_hba.conf").read_text())
         self.assertNotIn("secret", attach.await_failure())
 
 

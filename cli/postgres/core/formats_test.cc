@@ -8,6 +8,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_format.h"
 #include "cli/postgres/core/catalog.h"
+#include "cli/postgres/core/restore_target.h"
 #include "cli/postgres/core/settings.h"
 #include "cli/postgres/core/tar_reader.h"
 #include "cli/postgres/core/wal.h"
@@ -46,18 +47,55 @@ TEST(PostgresWal, RefusesShortAndUnknownMessages) {
   }
 }
 
+TEST(PostgresWal, ParsesTheNamesThatARestoreCommandGets) {
+  EXPECT_EQ(ParseWalFileName("000000050000000100000002", 1 << 20).value().segment, 0x100200000);
+  EXPECT_EQ(ParseWalFileName("0000000A.history", 1 << 20).value().timeline, 10);
+  for (const char* name :
+       {"", "0000000A", "00000001000000010000000x", "../../../../../../etc/ab"}) {
+    EXPECT_FALSE(ParseWalFileName(name, 1 << 20).has_value()) << name;
+  }
+}
+
 TEST(PostgresCatalog, IsDecodedOnlyWhenWholeAndOfAKnownVersion) {
-  const Catalog catalog{7,  15,
-                        64, "id",
-                        3,  {{2, {1, 9}}},
-                        5,  {{4, 2, 10, 11, 12, absl::FromUnixMicros(13), 14, "s"}}};
+  const Generation first{
+      7, 15, 64, {{2, {1, 9}}}, {{4, 2, 10, 11, 12, absl::FromUnixMicros(13), 14, "s"}}};
+  Catalog catalog{{first}, "id", 3, 0, 5};
+  // As release 0.4.0 stores it.
+  EXPECT_EQ(absl::BytesToHexString(EncodeCatalog(catalog)),
+            "01070f400305026964010201090104020a0b0c0d0e0173");
+  EXPECT_EQ(*DecodeCatalog(EncodeCatalog(catalog)), catalog);
+  catalog.current().backups[0].is_checked = true;
+  EXPECT_EQ(EncodeCatalog(catalog)[0], 1);
+  BeginGeneration({8, 17, 64}, 20, &catalog);
+  catalog.fenced_timeline = 1;
   const std::string record = EncodeCatalog(catalog);
-  EXPECT_EQ(absl::BytesToHexString(record), "01070f400305026964010201090104020a0b0c0d0e0173");
   EXPECT_EQ(*DecodeCatalog(record), catalog);
   for (size_t size = 0; size < record.size(); ++size) {
     EXPECT_FALSE(DecodeCatalog(record.substr(0, size)).ok()) << size;
   }
-  EXPECT_TRUE(absl::IsUnimplemented(DecodeCatalog("\2" + record.substr(1)).status()));
+  EXPECT_TRUE(absl::IsUnimplemented(DecodeCatalog("\3" + record.substr(1)).status()));
+}
+
+TEST(PostgresCatalog, AFenceFitsIntoTheNameOfACursor) {
+  const RestoreFence fence = ParseFenceName(FenceName({"restore-1", 3, {2, 99}})).value();
+  EXPECT_EQ(FenceName(fence), "restore-1/3/2/99");
+  EXPECT_FALSE(ParseFenceName("billing").has_value());
+}
+
+TEST(PostgresRestoreTarget, TakesWhatPostgresPrints) {
+  const absl::Time now = absl::FromUnixSeconds(1'795'000'000);  // 2026-11-18 11:06:40
+  const auto time = [now](const char* text) {
+    return TimeText(ParseAsOf(text, now).value_or(RestoreTarget()).time.value_or(now));
+  };
+  for (const char* text : {"2026-11-17 12:06:00+01", "2026-11-17 16:36:00.0+05:30", "-1d40s",
+                           "2026-11-17T11:06:00Z", "2026-11-17 11:06 UTC", "-24h40s"}) {
+    EXPECT_EQ(time(text), "2026-11-17T11:06:00.000000Z") << text;
+  }
+  EXPECT_EQ(time("-1d"), "2026-11-17T11:06:40.000000Z");
+  EXPECT_EQ(ParseAsOf("1/A0", now)->lsn, 0x1000000A0);
+  for (const char* text : {"", "17", "-", "--1d", "-d", "2026-11-17 11:06", "2027-01-01 00:00Z"}) {
+    EXPECT_FALSE(ParseAsOf(text, now).ok()) << text;
+  }
 }
 
 TEST(PostgresSettings, ARestoreReplacesThoseOfTheLastOne) {

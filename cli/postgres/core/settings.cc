@@ -41,8 +41,10 @@ std::string SettingLine(std::string_view name, std::string_view value) {
 
 std::string RecoverySettings(Timeline timeline) {
   const std::string file = Text(kRecoveryFolder, "/%f");
-  // Status 1 would end the recovery early, as if there were no more WAL. Status 255 aborts it.
-  const std::string fetch = Text("test -f ", file, " && { cp ", file, " \"%p\" || exit 255; }");
+  // Status 1 ends the recovery, as if there were no more WAL. Status 255 aborts it.
+  const std::string fetch =
+      Text("grep -qx %f ", kRecoveryFolder, "/", kRecoveryListFile, "; case $? in 0) cp ", file,
+           " \"%p\" || exit 255;; 1) exit 1;; *) exit 255;; esac");
   return SettingLines(
       {{"restore_command", fetch},
        {"recovery_end_command", Text("chmod u+w ", kTablespaceLinks, "; rm -r ", kRecoveryFolder)},

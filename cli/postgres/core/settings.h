@@ -11,11 +11,15 @@ namespace sextant::postgres {
 // In the data folder. It holds the WAL and the settings of the recovery, which deletes it.
 inline constexpr char kRecoveryFolder[] = "sextant_recovery";
 inline constexpr char kRecoverySettingsFile[] = "recovery.conf";
+inline constexpr char kRecoveryListFile[] = "files";  // the names of the WAL files, one a line
 // Read-only until the recovery ends. A replay of CREATE TABLESPACE then fails. Otherwise it would
 // link to the files of the original server, and write to them.
 inline constexpr char kTablespaceLinks[] = "pg_tblspc";
 
-// Stored with a base backup, for servers whose configuration lies outside the data folder.
+// Stored after a base backup if they lie outside the data folder, and the server shows them.
+inline constexpr const char* kConfigurationFiles[] = {"postgresql.conf", "pg_hba.conf",
+                                                      "pg_ident.conf"};
+// Stored in the catalog, in case the server does not. A replication connection can read these.
 inline constexpr const char* kStoredSettings[] = {
     "port",      "max_connections", "max_locks_per_transaction", "max_prepared_transactions",
     "wal_level", "max_wal_senders", "max_replication_slots",     "max_worker_processes",
@@ -32,7 +36,7 @@ inline constexpr char kDefaultHba[] =
 
 std::string SettingLine(std::string_view name, std::string_view value);
 
-// Replays all WAL of the recovery folder, whatever targets the server's own files name.
+// Replays all listed WAL, whatever targets the server's own files name, and fails without a file.
 std::string RecoverySettings(Timeline timeline);
 
 struct RestoredRole {

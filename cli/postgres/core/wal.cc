@@ -15,7 +15,6 @@
 namespace sextant::postgres {
 namespace {
 
-constexpr absl::Time kPostgresEpoch = absl::FromUnixSeconds(946'684'800);  // 2000-01-01
 constexpr size_t kWalHeaderBytes = 25;
 constexpr size_t kKeepaliveBytes = 18;
 
@@ -79,12 +78,28 @@ std::string HistoryFile(const History& history) {
 
 std::string HistoryFileName(Timeline timeline) { return absl::StrFormat("%08X.history", timeline); }
 
-std::string SegmentFileName(const History& history, WalLsn lsn, uint64_t segment_bytes) {
+Timeline TimelineOfSegment(const History& history, WalLsn lsn, uint64_t segment_bytes) {
   Timeline timeline = history.front().timeline;
   for (const Span& span : history) {
     if (SegmentStart(span.begin, segment_bytes) <= lsn) timeline = span.timeline;
   }
-  return absl::StrFormat("%08X%08X%08X", timeline, lsn >> 32, (lsn & UINT32_MAX) / segment_bytes);
+  return timeline;
+}
+
+std::string SegmentFileName(const History& history, WalLsn lsn, uint64_t segment_bytes) {
+  return absl::StrFormat("%08X%08X%08X", TimelineOfSegment(history, lsn, segment_bytes), lsn >> 32,
+                         (lsn & UINT32_MAX) / segment_bytes);
+}
+
+std::optional<WalFile> ParseWalFileName(std::string_view name, uint64_t segment_bytes) {
+  const auto read = [name](size_t at, uint32_t* number) {
+    return name.size() >= at + 8 && absl::SimpleHexAtoi(Text(name.substr(at, 8)), number);
+  };
+  uint32_t timeline = 0, high = 0, low = 0;
+  if (!read(0, &timeline)) return std::nullopt;
+  if (name == HistoryFileName(timeline)) return WalFile{timeline};
+  if (name.size() != 24 || !read(8, &high) || !read(16, &low)) return std::nullopt;
+  return WalFile{timeline, (WalLsn{high} << 32) + low * segment_bytes};
 }
 
 std::string EncodeChunk(const WalChunk& chunk) {

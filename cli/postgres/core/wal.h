@@ -16,6 +16,8 @@ namespace sextant::postgres {
 using WalLsn = uint64_t;
 using Timeline = uint32_t;
 
+inline constexpr absl::Time kPostgresEpoch = absl::FromUnixSeconds(946'684'800);  // 2000-01-01
+
 std::string LsnText(WalLsn lsn);  // "1/A0000028"
 absl::StatusOr<WalLsn> ParseLsn(std::string_view text);
 
@@ -41,8 +43,17 @@ const Span* FindSpan(const History& history, Timeline timeline);
 absl::StatusOr<History> ParseHistory(Timeline timeline, std::string_view file);
 std::string HistoryFile(const History& history);
 std::string HistoryFileName(Timeline timeline);
-// The file in which recovery looks for `lsn`. A segment with a fork belongs to the new timeline.
+// The timeline in whose file recovery looks for `lsn`. A segment with a fork belongs to the new
+// one.
+Timeline TimelineOfSegment(const History& history, WalLsn lsn, uint64_t segment_bytes);
 std::string SegmentFileName(const History& history, WalLsn lsn, uint64_t segment_bytes);
+
+// What a restore_command is asked for.
+struct WalFile {
+  Timeline timeline = 0;
+  std::optional<WalLsn> segment;  // its start; nullopt for the history file
+};
+std::optional<WalFile> ParseWalFileName(std::string_view name, uint64_t segment_bytes);
 
 // One record of the WAL's log: what the server has sent in one message.
 struct WalChunk {
