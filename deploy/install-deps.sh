@@ -42,7 +42,7 @@ testing=(libgtest-dev libgmock-dev libboost-context-dev libbenchmark-dev sqlite3
   python3-pymysql mariadb-client-core sysbench) # what examples/ need; Go and npm are left out, for their size
 fuzzing=(libclang-rt-19-dev)
 # The outside programs that tests/compat starts.
-compat=(haproxy etcd-client iproute2 "$postgresql"
+compat=(haproxy etcd-client iproute2 "$postgresql" patroni python3-etcd
   python3-pip python3-setuptools python3-wheel
   mariadb-server-core mariadb-client python3-django python3-mysqldb python3-alembic ruby-activerecord ruby-mysql2)
 # The console's browser test, the example in Go, and promtool for the alerts.
@@ -112,7 +112,7 @@ fi
 apt install -y --no-install-recommends "${missing[@]}" >/dev/null 2> >(grep -v '^debconf:' >&2) ||
   fail "apt-get could not install: ${missing[*]}"
 # Tests start these servers themselves: none is to run from the next start of the machine on.
-for package in etcd-server haproxy prometheus; do
+for package in etcd-server haproxy patroni prometheus; do
   if [[ " ${missing[*]} " == *" $package "* ]] && command -v systemctl >/dev/null; then
     "${root[@]}" systemctl --quiet disable "${package%-server}" 2>/dev/null || true
   fi
