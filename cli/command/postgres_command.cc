@@ -94,8 +94,9 @@ void PrintRestoredPostgres(const postgres::RestoreOptions& options,
   std::cout << "restored base backup " << restored.backup_id << " and the WAL up to "
             << postgres::LsnText(restored.lsn) << " (last commit by "
             << postgres::TimeText(restored.time) << ")\n"
-            << (options.is_copy ? "this is a test copy, and the original server is not fenced\n"
-                                : "the old server is fenced\n")
+            << (options.is_copy
+                    ? "this is a test copy, and the original server is not fenced\n"
+                    : "the old server is fenced, unless it is attached to another volume\n")
             << "start PostgreSQL " << restored.major_version << " as the folder's owner: pg_ctl -D "
             << options.folder << " start\n";
   if (!restored.has_configuration) {
@@ -161,6 +162,7 @@ absl::Status PromotePostgres(const PostgresCall& call) {
       const postgres::ReadyStandby ready,
       postgres::PreparePromotion(call.store, {absl::StrJoin(call.flags.connection, " "),
                                               absl::Milliseconds(call.flags.timeout_ms)}));
+  if (!ready.warning.empty()) std::cerr << "warning: " << ready.warning << "\n";
   const std::string lsn = postgres::LsnText(ready.replayed);
   return PrintResult(
       call.options, {{"fenced_timeline", ready.fenced_timeline}, {"replayed", lsn}},

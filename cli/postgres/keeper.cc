@@ -17,6 +17,10 @@ constexpr absl::Duration kKeeperTick = absl::Milliseconds(100);
 constexpr absl::Duration kSettingsInterval = absl::Seconds(1);
 constexpr absl::Duration kRequestInterval = absl::Milliseconds(500);
 constexpr absl::Duration kBackupProgressInterval = absl::Seconds(10);
+// An idle stream appends every second, and a failover in Sextant takes a few seconds.
+constexpr absl::Duration kLongestSilence = absl::Seconds(8);
+constexpr char kSilent[] =
+    "the volume does not answer, so commits wait: see `sextant cluster status`";
 
 }  // namespace
 
@@ -202,6 +206,10 @@ absl::StatusOr<std::string> Keeper::WhyNotProtected() {
 
 void Keeper::CheckProtection() {
   if (run::Now() < next_check_) return;
+  if (run::Now() - session_.stream->durable().confirmed > kLongestSilence) {
+    if (std::exchange(reported_, kSilent) != kSilent) session_.options->report("waiting", kSilent);
+    return;
+  }
   absl::StatusOr<std::string> why = WhyNotProtected();
   next_check_ = run::Now() + kSettingsInterval;
   if (!why.ok()) {

@@ -62,7 +62,7 @@ class Keeper {
   Catalog catalog_;
   std::atomic<uint64_t> requested_id_ = 0;  // a backup with at least this id is wanted
   std::unique_ptr<Connection> settings_connection_;
-  std::optional<std::string> reported_;  // of WhyNotProtected
+  std::optional<std::string> reported_;  // why commits are not protected, or wait
   std::string tablespace_;               // why the last backup was refused
   Instant next_check_, next_backup_;
   Backoff backup_backoff_{absl::Seconds(2), absl::Minutes(10)};

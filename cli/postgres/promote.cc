@@ -28,14 +28,16 @@ class Promotion {
 
   absl::StatusOr<ReadyStandby> Run() {
     RETURN_IF_ERROR(LoadEnd());
-    RETURN_IF_ERROR(CheckCanCatchUp());
-    absl::Status status = Fence();
+    absl::Status status = CatchUp();
+    const char* const outcome = status.ok() ? "The old primary may be fenced: repeat the command, "
+                                              "for this standby or another one"
+                                            : "Nothing was fenced";
+    if (status.ok()) status = Fence();
     if (status.ok()) status = AwaitReplay();
+    if (status.ok()) status = MakeCommitsWait();
     status.Update(ResumeStreaming());
-    if (status.ok()) return ReadyStandby{fenced_, replayed_};
-    return absl::Status(status.code(), Text(status.message(),
-                                            ". The old primary may be fenced: repeat the command, "
-                                            "for this standby or another one"));
+    if (status.ok()) return ReadyStandby{fenced_, replayed_, warning_};
+    return absl::Status(status.code(), Text(status.message(), ". ", outcome));
   }
 
  private:
@@ -86,23 +88,27 @@ class Promotion {
     return true;
   }
 
-  absl::Status CheckCanCatchUp() {
+  // Replays what is stored so far, which shows that the standby can also get the rest.
+  absl::Status CatchUp() {
+    ASSIGN_OR_RETURN(const std::string is_superuser, standby_->Show("is_superuser"));
+    if (is_superuser != "on") {
+      return absl::FailedPreconditionError("connect to the standby as a superuser");
+    }
     ASSIGN_OR_RETURN(const bool has_caught_up, HasCaughtUp());
     if (has_caught_up) return absl::OkStatus();
     ASSIGN_OR_RETURN(const std::string command, standby_->Show("restore_command"));
     if (command.empty()) {
       return absl::FailedPreconditionError(
           "the standby lacks stored WAL, and has no restore_command: set it to 'sextant postgres "
-          "fetch %f %p'. Nothing was fenced");
+          "fetch %f %p'");
     }
     const History history = HistoryOf(generation(), stored_timeline());
     const Span* const span = FindSpan(history, server_.history.back().timeline);
     const WalLsn next = SegmentStart(std::min(server_.flushed, end_ - 1), server_.segment_bytes);
     ASSIGN_OR_RETURN(const std::string first, wal().Bytes(history, next, next + 1));
-    if (span != nullptr && replayed_ <= span->end && !first.empty()) return absl::OkStatus();
+    if (span != nullptr && replayed_ <= span->end && !first.empty()) return AwaitReplay();
     return absl::FailedPreconditionError(
-        Text("no stored WAL continues the standby's, which ends at ", LsnText(server_.flushed),
-             ". Nothing was fenced"));
+        Text("no stored WAL continues the standby's, which ends at ", LsnText(server_.flushed)));
   }
 
   // In the order that store.h explains. A later timeline may have been attached meanwhile.
@@ -135,7 +141,7 @@ class Promotion {
                                            ". Its log shows whether restore_command fails"));
       }
       woken = now;
-      // Without the privileges for this, PostgreSQL's own timeouts do the same later.
+      // If this fails, PostgreSQL's own timeouts do the same later.
       Wake().IgnoreError();
     }
   }
@@ -156,6 +162,21 @@ class Promotion {
     return standby_->Select("SELECT pg_reload_conf()").status();
   }
 
+  // A standby can lack the setting of its primary. Patroni does not apply a change that arrives
+  // while it builds the standby.
+  absl::Status MakeCommitsWait() {
+    const std::string name = StandbyName(store_->name());
+    ASSIGN_OR_RETURN(const std::string names, standby_->Show("synchronous_standby_names"));
+    ASSIGN_OR_RETURN(const std::string commit, standby_->Show("synchronous_commit"));
+    warning_ = WhyCommitsDoNotWait(name, names.empty() ? name : names, commit);
+    if (!names.empty()) return absl::OkStatus();
+    const std::string set = Text("ALTER SYSTEM SET synchronous_standby_names = '", name, "'");
+    if (warning_.empty())
+      warning_ = "commits would not have waited for Sextant, so this ran " + set;
+    RETURN_IF_ERROR(standby_->Select(set).status());
+    return standby_->Select("SELECT pg_reload_conf()").status();
+  }
+
   absl::Status ResumeStreaming() {
     if (resume_.empty()) return absl::OkStatus();
     RETURN_IF_ERROR(standby_->Select(resume_).status());
@@ -171,6 +192,7 @@ class Promotion {
   WalLsn replayed_ = 0;
   Timeline fenced_ = 0;
   std::string resume_;  // the statement that undoes Wake
+  std::string warning_;
 };
 
 }  // namespace

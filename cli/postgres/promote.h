@@ -17,6 +17,7 @@ struct PromoteOptions {
 struct ReadyStandby {
   Timeline fenced_timeline = 0;
   WalLsn replayed = 0;
+  std::string warning;  // about its settings; empty if they made commits wait for Sextant
 };
 
 // Fences the primary, and waits until the standby has replayed every stored record. It leaves the

@@ -105,6 +105,7 @@ void WalStream::Confirm(const absl::Status& appended, const Durable& end) {
   failure_.Update(appended);
   if (!failure_.ok()) return;
   durable_ = end;
+  durable_.confirmed = run::Now();
   // The receiving thread learns from the connection why it takes no more.
   connection_->SendMessage(FeedbackMessage(end.lsn, run::WallTime())).IgnoreError();
 }

@@ -14,6 +14,7 @@
 #include "cli/postgres/core/admission.h"
 #include "cli/postgres/core/wal_decoder.h"
 #include "client/record_logs.h"
+#include "common/base/instant.h"
 
 namespace sextant::postgres {
 
@@ -25,6 +26,7 @@ class WalStream {
     uint64_t position = 0;  // of the next record
     absl::Time sent;        // of the last record
     WalLsn tablespace = 0;  // where the stream has last created one
+    Instant confirmed;      // when the volume has last answered an append
   };
 
   // The connection streams from the admission's LSN, and the decoder is there.

@@ -290,8 +290,19 @@ class SecureClusterTest(Case):
         standby.sql("SELECT pg_promote()")
         attach.await_protection()
         self.insert(standby, "e")
-        self.assertIn("lacks the stored timeline 2", self.attach(server.start()).await_failure())
+        self.assertIn("is fenced: it lacks the stored timeline 2", self.attach(server.start()).await_failure())
         self.assert_words(self.restore(), "abcde")
+
+    def test_attach_says_that_commits_wait_while_the_volume_has_no_quorum(self):
+        server, attach = self.protected()
+        self.cluster.sextant("cluster", "kill", "az1", "az2")
+        try:
+            commit = self.start_waiting_commit(server, "a")
+            attach.await_line("waiting: the volume does not answer")
+        finally:
+            self.cluster.sextant("cluster", "start", "az1", "az2")
+        attach.await_protection(2)
+        self.assertEqual(commit.wait(support.DEADLINE_SECONDS), 0)
 
     def test_refuses_another_server_and_another_history(self):
         server, attach = self.protected()
@@ -398,6 +409,7 @@ class SecureClusterTest(Case):
 
     def test_standbys_take_over_from_behind_from_inside_a_record_and_from_ahead(self):
         first, attach = self.protected()
+        first.sql("CREATE ROLE plain LOGIN REPLICATION")
         attach.kill()
         second, third = self.standby_of(first), self.standby_of(first)
         hosts = f"host={first.home},{second.home},{third.home} port={first.port},{second.port},{third.port}"
@@ -416,9 +428,15 @@ class SecureClusterTest(Case):
         self.await_stored(first, inside)
 
         self.assertIn("has no restore_command", self.command("promote", second.address, check=False).stderr)
+        plain = self.command("promote", second.address, "user=plain", "dbname=postgres", check=False)
+        self.assertIn("as a superuser", plain.stderr)
+        second.set("restore_command", "false")
+        stuck = self.command("promote", second.address, "--timeout-ms", "1000", check=False)
+        self.assertRegex(stuck.stderr, "replay stays at .* Nothing was fenced")
         self.assertIsNone(self.status()["fenced_timeline"])
         second.set("restore_command", f"{self.fetch_for(second)} %f %p")
-        self.command("promote", second.address)
+        second.set("synchronous_standby_names", "")
+        self.assertIn("would not have waited", self.command("promote", second.address).stderr)
         self.assert_words(second, "ab")
         self.assertIn("/nonexistent", second.sql("SHOW primary_conninfo"))
         lost = self.start_waiting_commit(first, "x")

@@ -98,6 +98,10 @@ absl::StatusOr<Admission> BeginRestored(Catalog catalog, const ServerFacts& serv
 absl::StatusOr<Admission> Continue(Catalog catalog, const WalChunk& last,
                                    const ServerFacts& server) {
   const Span* span = FindSpan(server.history, last.timeline);
+  if (server.history.back().timeline < last.timeline) {
+    return Refusal(Text("this server is fenced: it lacks the stored timeline ", last.timeline,
+                        " of a promoted standby. Stop it, or make it a standby of that server"));
+  }
   if (span == nullptr) return Diverged(Text("it lacks the stored timeline ", last.timeline));
   const WalLsn lsn = std::min(span->end, last.end());
   if (server.flushed < lsn) {

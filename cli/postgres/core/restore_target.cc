@@ -47,10 +47,16 @@ absl::StatusOr<RestoreTarget> ParseAsOf(std::string_view text, absl::Time now) {
   if (text.starts_with('-')) {
     if (const auto age = ParseAge(std::string(text.substr(1)))) time = now - *age;
   }
-  if (time.has_value() && *time <= now) return RestoreTarget{.time = time};
+  if (!time.has_value()) {
+    return absl::InvalidArgumentError(
+        Text("'", text,
+             "' is not a valid time with an offset from UTC, such as '2026-11-22 "
+             "13:45:00+01', a time before now, such as -30s, -1m or -1d, or a WAL position, such "
+             "as 0/3000128"));
+  }
+  if (*time <= now) return RestoreTarget{.time = time};
   return absl::InvalidArgumentError(
-      "--as-of takes a time in the past with its zone, such as '2026-11-22 13:45:00+01', a time "
-      "before now, such as -30s or -1d, or a WAL position, such as 0/3000128");
+      Text(TimeText(*time), " is in the future: it is now ", TimeText(now)));
 }
 
 std::string TimeText(absl::Time time) {
