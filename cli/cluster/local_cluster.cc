@@ -161,7 +161,9 @@ constexpr const char* kNeverNamed[] = {feature::kFleet,
                                        feature::kMysqlBinaryCollation,
                                        feature::kUnicodeCollations,
                                        feature::kNamedConsumers,
-                                       feature::kNewerMysqlFunctions};
+                                       feature::kNewerMysqlFunctions,
+                                       feature::kClusterArchive,
+                                       feature::kAgentRejoin};
 
 Names OfLocalCluster(Names features, const ClusterState& state) {
   Names used = state.features.value_or(Names());

@@ -15,6 +15,7 @@
 #include "cli/command/database_views.h"
 #include "cli/command/engine_option.h"
 #include "cli/command/user_table.h"
+#include "cli/fleet/client/remote_cluster.h"
 #include "client/admin/status_client.h"
 #include "client/session.h"
 #include "client/volume.h"
@@ -268,6 +269,12 @@ absl::StatusOr<std::vector<admin::FeatureLoss>> LossesAt(const GlobalOptions& op
                             .is_region = !leader->region().empty(),
                             .is_binlog = IsBinlogRole(rpc::RoleOf(*leader)),
                             .has_agents = has_agents};
+  if (has_agents) {
+    const fleet::Catalog& catalog = options.remote->catalog();
+    facts.has_cluster_archive = catalog.has_archive();
+    facts.is_rejoining = std::ranges::count(catalog.databases(), fleet::DatabaseRecord::REJOINING,
+                                            &fleet::DatabaseRecord::state) > 0;
+  }
   std::vector<std::string> storage;
   for (const v1::StorageEndpoint& node : leader->storage_endpoints()) {
     storage.push_back(node.address());

@@ -241,6 +241,18 @@ FeatureLoss LossOfReadOnlyReaders(const ClusterFacts& facts) {
   return {LossKind::kCannotStart, "the programs have no read-only readers"};
 }
 
+FeatureLoss LossOfClusterArchive(const ClusterFacts& facts) {
+  if (!facts.has_cluster_archive) return {};
+  return {LossKind::kInUse,
+          "the programs would archive neither the catalog nor new databases. Run `sextant backup "
+          "stop`, and then `sextant backup start --database NAME` for each database"};
+}
+
+FeatureLoss LossOfAgentRejoin(const ClusterFacts& facts) {
+  if (!facts.is_rejoining) return {};
+  return {LossKind::kCannotStart, "`sextant region rejoin` has not finished: repeat it first"};
+}
+
 struct FeatureCheck {
   std::string_view feature;
   FeatureLoss (*loss)(const ClusterFacts&);
@@ -271,6 +283,8 @@ constexpr FeatureCheck kFeatureChecks[] = {
     {feature::kLoginLimits, LossOfLoginLimits},
     {feature::kReadOnlyReaders, LossOfReadOnlyReaders},
     {feature::kNewerMysqlFunctions, LossOfNewerMysqlFunctions},
+    {feature::kClusterArchive, LossOfClusterArchive},
+    {feature::kAgentRejoin, LossOfAgentRejoin},
 };
 
 static_assert(std::ranges::equal(kFeatureChecks, feature::kAll, {}, &FeatureCheck::feature),

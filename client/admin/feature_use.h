@@ -20,6 +20,8 @@ struct ClusterFacts {
   bool is_region = false;
   bool is_binlog = false;
   bool has_agents = false;
+  bool has_cluster_archive = false;
+  bool is_rejoining = false;
   // The folder of a local cluster lists the databases other than `main`; separated by commas.
   bool has_database_list = false;
   std::string databases;

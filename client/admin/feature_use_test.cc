@@ -76,6 +76,13 @@ TEST(FeatureUseTest, LimitsOfLoginsAreNotIgnored) {
                                      {feature::kReadOnlyReaders, Kind::kCannotStart}}));
 }
 
+TEST(FeatureUseTest, TheCatalogsRecordsAreNotIgnored) {
+  ClusterFacts facts = PlainCluster();
+  facts.has_cluster_archive = facts.is_rejoining = true;
+  EXPECT_EQ(Obstacles(facts), (Kinds{{feature::kClusterArchive, Kind::kInUse},
+                                     {feature::kAgentRejoin, Kind::kCannotStart}}));
+}
+
 TEST(FeatureUseTest, NamesEachFeatureInUse) {
   ClusterFacts facts = PlainCluster();
   facts.users = 2;

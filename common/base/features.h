@@ -33,6 +33,8 @@ inline constexpr char kNamedConsumers[] = "named-consumers";
 inline constexpr char kLoginLimits[] = "login-limits";
 inline constexpr char kReadOnlyReaders[] = "read-only-readers";
 inline constexpr char kNewerMysqlFunctions[] = "newer-mysql-functions";
+inline constexpr char kClusterArchive[] = "cluster-archive";
+inline constexpr char kAgentRejoin[] = "agent-rejoin";
 
 // Release bc3070b has these, and no --features flag. The list is closed.
 inline constexpr std::string_view kOfBc3070b[] = {kUsers,   kTls,      kArchive,
@@ -63,6 +65,8 @@ inline constexpr std::string_view kAll[] = {
     kLoginLimits,
     kReadOnlyReaders,
     kNewerMysqlFunctions,
+    kClusterArchive,
+    kAgentRejoin,
 };
 
 // The output of --features is one line: this word, then the names, separated by spaces.
