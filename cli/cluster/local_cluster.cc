@@ -163,7 +163,8 @@ constexpr const char* kNeverNamed[] = {feature::kFleet,
                                        feature::kNamedConsumers,
                                        feature::kNewerMysqlFunctions,
                                        feature::kClusterArchive,
-                                       feature::kAgentRejoin};
+                                       feature::kAgentRejoin,
+                                       feature::kRevocations};
 
 Names OfLocalCluster(Names features, const ClusterState& state) {
   Names used = state.features.value_or(Names());

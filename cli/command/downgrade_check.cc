@@ -272,6 +272,7 @@ absl::StatusOr<std::vector<admin::FeatureLoss>> LossesAt(const GlobalOptions& op
   if (has_agents) {
     const fleet::Catalog& catalog = options.remote->catalog();
     facts.has_cluster_archive = catalog.has_archive();
+    facts.has_revocations = facts.is_secure && catalog.has_revoked();
     facts.is_rejoining = std::ranges::count(catalog.databases(), fleet::DatabaseRecord::REJOINING,
                                             &fleet::DatabaseRecord::state) > 0;
   }

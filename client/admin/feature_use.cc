@@ -253,6 +253,12 @@ FeatureLoss LossOfAgentRejoin(const ClusterFacts& facts) {
   return {LossKind::kCannotStart, "`sextant region rejoin` has not finished: repeat it first"};
 }
 
+FeatureLoss LossOfRevocations(const ClusterFacts& facts) {
+  if (!facts.has_revocations) return {};
+  return {LossKind::kInUse,
+          "the programs would accept revoked tokens and the certificates of removed machines"};
+}
+
 struct FeatureCheck {
   std::string_view feature;
   FeatureLoss (*loss)(const ClusterFacts&);
@@ -285,6 +291,7 @@ constexpr FeatureCheck kFeatureChecks[] = {
     {feature::kNewerMysqlFunctions, LossOfNewerMysqlFunctions},
     {feature::kClusterArchive, LossOfClusterArchive},
     {feature::kAgentRejoin, LossOfAgentRejoin},
+    {feature::kRevocations, LossOfRevocations},
 };
 
 static_assert(std::ranges::equal(kFeatureChecks, feature::kAll, {}, &FeatureCheck::feature),

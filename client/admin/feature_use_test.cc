@@ -78,9 +78,10 @@ TEST(FeatureUseTest, LimitsOfLoginsAreNotIgnored) {
 
 TEST(FeatureUseTest, TheCatalogsRecordsAreNotIgnored) {
   ClusterFacts facts = PlainCluster();
-  facts.has_cluster_archive = facts.is_rejoining = true;
+  facts.has_cluster_archive = facts.is_rejoining = facts.has_revocations = true;
   EXPECT_EQ(Obstacles(facts), (Kinds{{feature::kClusterArchive, Kind::kInUse},
-                                     {feature::kAgentRejoin, Kind::kCannotStart}}));
+                                     {feature::kAgentRejoin, Kind::kCannotStart},
+                                     {feature::kRevocations, Kind::kInUse}}));
 }
 
 TEST(FeatureUseTest, NamesEachFeatureInUse) {

@@ -35,6 +35,7 @@ inline constexpr char kReadOnlyReaders[] = "read-only-readers";
 inline constexpr char kNewerMysqlFunctions[] = "newer-mysql-functions";
 inline constexpr char kClusterArchive[] = "cluster-archive";
 inline constexpr char kAgentRejoin[] = "agent-rejoin";
+inline constexpr char kRevocations[] = "revocations";
 
 // Release bc3070b has these, and no --features flag. The list is closed.
 inline constexpr std::string_view kOfBc3070b[] = {kUsers,   kTls,      kArchive,
@@ -67,6 +68,7 @@ inline constexpr std::string_view kAll[] = {
     kNewerMysqlFunctions,
     kClusterArchive,
     kAgentRejoin,
+    kRevocations,
 };
 
 // The output of --features is one line: this word, then the names, separated by spaces.
