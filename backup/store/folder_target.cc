@@ -16,6 +16,14 @@ namespace {
 
 namespace fs = std::filesystem;
 
+absl::Status MakeWithParents(const std::string& folder) {
+  const std::string parent = fs::path(folder).parent_path().string();
+  if (!parent.empty() && parent != folder && access(parent.c_str(), F_OK) != 0) {
+    RETURN_IF_ERROR(MakeWithParents(parent));
+  }
+  return file::MakePrivateDirectory(folder);
+}
+
 }  // namespace
 
 absl::Status FolderTarget::Put(const std::string& name, std::string_view bytes) {
@@ -31,7 +39,7 @@ absl::Status FolderTarget::Put(const std::string& name, std::string_view bytes) 
 }
 
 absl::StatusOr<uint64_t> FolderTarget::Identify(bool may_create) {
-  if (may_create) RETURN_IF_ERROR(file::MakePrivateDirectory(folder_));
+  if (may_create) RETURN_IF_ERROR(MakeWithParents(folder_));
   const std::optional<uint64_t> identity = file::IdentityOfDirectory(folder_);
   if (!identity) return file::Error("find", folder_, errno);
   return *identity;
@@ -76,7 +84,7 @@ absl::StatusOr<std::set<std::string>> FolderTarget::ListFolders() {
 }
 
 absl::Status FolderTarget::CreateFolder(const std::string& name) {
-  RETURN_IF_ERROR(file::MakePrivateDirectory(folder_));
+  RETURN_IF_ERROR(MakeWithParents(folder_));
   if (mkdir(PathOf(name).c_str(), S_IRWXU) == 0) return file::SyncDirectory(folder_);
   return errno == EEXIST ? absl::AlreadyExistsError(PathOf(name) + " exists already")
                          : file::Error("make", PathOf(name), errno);

@@ -9,19 +9,20 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <random>
-#include <set>
 #include <utility>
 
-#include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "backup/files/foreign_pages.h"
 #include "backup/files/write_setting.h"
+#include "backup/store/name_mark.h"
 #include "backup/store/s3_target.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/shard_archive.h"
 #include "cli/command/time_options.h"
+#include "cli/fleet/client/catalog_archive.h"
 #include "client/admin/status_client.h"
 #include "client/volume.h"
+#include "common/base/database.h"
 #include "common/base/message_parts.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -124,6 +125,11 @@ absl::Status AboutShard(size_t number, size_t shards, const absl::Status& status
 absl::Status StartOnFirstShard(const GlobalOptions& options, ArchiveSetting setting,
                                bool takes_over) {
   ASSIGN_OR_RETURN(const WriterAnswer writer, AskArchivingWriter(options));
+  if (writer.status.database() == kCatalogDatabase && setting.key_file.empty()) {
+    return absl::InvalidArgumentError(
+        "the catalog's volume may hold the authority's key, so its archive needs --key-file. "
+        "`sextant backup start` without --database archives the catalog without that key");
+  }
   client::Volume volume({writer.address},
                         {.preference = client::Preference::kOnly, .is_physical = true});
   // The writer of an older release refuses this page if its volume is a shard.
@@ -137,20 +143,15 @@ absl::Status StartOnFirstShard(const GlobalOptions& options, ArchiveSetting sett
                               writer.status.page_bytes(), setting);
 }
 
-struct StoppedArchive {
-  std::string to;  // empty: the volume was not archived
-  uint64_t lsn = 0;
-  bool is_complete = false;
-};
-
-// `name`: of the archive, for a warning.
-absl::StatusOr<StoppedArchive> StopOnVolume(const GlobalOptions& options, const std::string& name) {
+absl::StatusOr<StoppedArchive> StopOnVolume(const GlobalOptions& options, const std::string& name,
+                                            const std::string& only_to) {
   ASSIGN_OR_RETURN(const WriterAnswer writer, AskArchivingWriter(options));
   const VolumeId volume(writer.status.volume());
   const uint32_t page_bytes = writer.status.page_bytes();
   // The volume says whether it is archived. A writer that has just opened it may not know yet.
   ASSIGN_OR_RETURN(const std::optional<ArchiveSetting> setting,
                    backup::ReadSetting(writer.address, volume, page_bytes));
+  if (!only_to.empty() && (!setting || setting->to != only_to)) return StoppedArchive();
   const uint64_t vdl = writer.status.vdl();
   v1::ArchiveProgress last;
   if (setting && !setting->is_suspended) {
@@ -189,7 +190,7 @@ absl::StatusOr<bool> AwaitRestorable(const std::vector<GlobalOptions>& shards,
   return true;
 }
 
-absl::Status StartArchive(const GlobalOptions& options, const ArchiveFlags& flags) {
+absl::StatusOr<ArchiveSetting> NewArchiveSetting(const ArchiveFlags& flags) {
   RETURN_IF_ERROR(backup::CheckTarget(flags.target));
   ArchiveSetting setting;
   setting.to = backup::IsS3(flags.target) ? flags.target : WholePath(flags.target);
@@ -197,12 +198,24 @@ absl::Status StartArchive(const GlobalOptions& options, const ArchiveFlags& flag
   ASSIGN_OR_RETURN(setting.keep, ParsePeriod("--keep", flags.keep));
   std::random_device entropy;
   setting.request = std::uniform_int_distribution<uint64_t>(2)(entropy);
+  return setting;
+}
+
+absl::StatusOr<std::vector<GlobalOptions>> SetArchive(const GlobalOptions& options,
+                                                      const ArchiveSetting& setting,
+                                                      bool takes_over) {
   RETURN_IF_ERROR(PrepareShardsForArchive(options));
   ASSIGN_OR_RETURN(std::vector<GlobalOptions> shards, OptionsOfShards(options));
-  RETURN_IF_ERROR(StartOnFirstShard(shards[0], setting, flags.take_over));
+  RETURN_IF_ERROR(StartOnFirstShard(shards[0], setting, takes_over));
   // A split that commits from now on passes the setting on. One that came before is in the map.
   ASSIGN_OR_RETURN(shards, OptionsOfShards(options));
-  RETURN_IF_ERROR(ExtendArchive(shards, flags.take_over));
+  RETURN_IF_ERROR(ExtendArchive(shards, takes_over));
+  return shards;
+}
+
+absl::Status StartArchive(const GlobalOptions& options, const ArchiveFlags& flags) {
+  ASSIGN_OR_RETURN(const ArchiveSetting setting, NewArchiveSetting(flags));
+  ASSIGN_OR_RETURN(const auto shards, SetArchive(options, setting, flags.take_over));
   ASSIGN_OR_RETURN(const bool is_restorable, AwaitRestorable(shards, setting));
   if (options.json()) {
     PrintJson(Json({{"archive", setting.to}, {"restorable", is_restorable}}));
@@ -210,25 +223,28 @@ absl::Status StartArchive(const GlobalOptions& options, const ArchiveFlags& flag
   }
   std::cout << (shards.size() == 1 ? "the volume is" : Text("all ", shards.size(), " shards are"))
             << " archived to " << setting.to << "\n";
-  if (!is_restorable) {
-    std::cout
-        << "the present state cannot be restored until its snapshot is complete: `sextant cluster "
-           "status` shows its progress\n";
-  }
+  if (!is_restorable) std::cout << kSnapshotIsIncomplete;
   return absl::OkStatus();
 }
 
-absl::Status StopArchive(const GlobalOptions& options) {
+absl::StatusOr<StoppedArchive> UnsetArchive(const GlobalOptions& options, const std::string& name,
+                                            const std::string& only_to) {
   ASSIGN_OR_RETURN(std::vector<GlobalOptions> shards, OptionsOfShards(options));
-  ASSIGN_OR_RETURN(StoppedArchive stopped, StopOnVolume(shards[0], "the archive"));
-  ASSIGN_OR_RETURN(shards, OptionsOfShards(options));  // as in StartArchive
+  ASSIGN_OR_RETURN(StoppedArchive stopped, StopOnVolume(shards[0], name, only_to));
+  ASSIGN_OR_RETURN(shards, OptionsOfShards(options));  // as in SetArchive
   for (size_t i = 1; i < shards.size(); ++i) {
-    const auto also = StopOnVolume(shards[i], Text("the archive of shard ", i));
+    const auto also = StopOnVolume(shards[i], Text("the archive of shard ", i), only_to);
     RETURN_IF_ERROR(AboutShard(i, shards.size(), also.status()));
     if (stopped.to.empty()) stopped.to = also->to;
     stopped.is_complete &= also->is_complete;
   }
-  const char* const what = shards.size() == 1 ? "the volume" : "the database";
+  stopped.shards = shards.size();
+  return stopped;
+}
+
+absl::Status StopArchive(const GlobalOptions& options) {
+  ASSIGN_OR_RETURN(const StoppedArchive stopped, UnsetArchive(options, "the archive"));
+  const char* const what = stopped.shards == 1 ? "the volume" : "the database";
   return PrintResult(
       options, {{"stopped", stopped.to}, {"lsn", stopped.lsn}, {"complete", stopped.is_complete}},
       stopped.to.empty()
@@ -269,25 +285,42 @@ absl::StatusOr<std::vector<std::unique_ptr<Archive>>> OpenArchives(const Archive
   return archives;
 }
 
-absl::StatusOr<backup::ArchivedShards> OpenDatabaseArchive(const ArchiveFlags& flags) {
+absl::StatusOr<std::map<VolumeId, backup::ArchivedShards>> OpenDatabaseArchives(
+    const ArchiveFlags& flags) {
   ASSIGN_OR_RETURN(std::vector<std::unique_ptr<Archive>> archives, OpenArchives(flags));
-  backup::ArchivedShards database;
-  std::set<std::string> firsts;
+  std::map<VolumeId, backup::ArchivedShards> databases;
   for (std::unique_ptr<Archive>& archive : archives) {
     const VolumeId volume = archive->volume();
     const std::optional<backup::ShardMark> mark = backup::ShardMarkOf(*archive);
-    firsts.insert(FormatVolumeId(mark ? mark->first : volume));
-    (mark ? database.others[volume] : database.first) = std::move(archive);
+    (mark ? databases[mark->first].others[volume] : databases[volume].first) = std::move(archive);
   }
-  if (firsts.size() > 1) {
-    return absl::InvalidArgumentError(
-        Text(flags.target, " holds archives of several volumes: choose one with --volume: ",
-             absl::StrJoin(firsts, " ")));
+  return databases;
+}
+
+absl::StatusOr<backup::ArchivedShards> OpenDatabaseArchive(const ArchiveFlags& flags) {
+  ASSIGN_OR_RETURN(auto databases, OpenDatabaseArchives(flags));
+  if (databases.empty()) return backup::ArchivedShards();
+  const auto is_named = [](const auto& each) { return IsNamedVolume(each.first); };
+  if (databases.size() > 1 && !std::ranges::all_of(databases, is_named)) {
+    // Up to release 0.4.0, the command that now archives a cluster archived only main.
+    ASSIGN_OR_RETURN(const auto store, backup::OpenTarget(flags.target));
+    ASSIGN_OR_RETURN(const auto clusters, fleet::ListArchivedClusters(store.get()));
+    if (clusters.size() == 1) std::erase_if(databases, is_named);
   }
-  if (database.first != nullptr || firsts.empty()) return database;
+  if (databases.size() > 1) {
+    std::string choices;
+    for (const auto& [volume, database] : databases) {
+      const std::string name = database.first ? backup::DatabaseNameOf(*database.first) : "";
+      choices += Text(" ", FormatVolumeId(volume), name.empty() ? "" : " (" + name + ")");
+    }
+    return absl::InvalidArgumentError(Text(
+        flags.target, " holds archives of several volumes: choose one with --volume:", choices));
+  }
+  const auto& [volume, database] = *databases.begin();
+  if (database.first != nullptr) return database;
   return absl::FailedPreconditionError(
       Text("that is only the archive of a shard: a restore begins with the archive of volume ",
-           *firsts.begin(), ", which is shard 0"));
+           FormatVolumeId(volume), ", which is shard 0"));
 }
 
 }  // namespace sextant::cli

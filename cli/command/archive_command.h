@@ -1,6 +1,7 @@
 // The continuous archive in `sextant backup`: begun and ended, and found for a restore.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -23,8 +24,30 @@ struct ArchiveFlags {
   bool take_over = false;
 };
 
+inline constexpr char kSnapshotIsIncomplete[] =
+    "the present state cannot be restored until its snapshot is complete: `sextant cluster status` "
+    "shows its progress\n";
+
+// The commands for one database.
 absl::Status StartArchive(const GlobalOptions& options, const ArchiveFlags& flags);
 absl::Status StopArchive(const GlobalOptions& options);
+
+absl::StatusOr<backup::ArchiveSetting> NewArchiveSetting(const ArchiveFlags& flags);
+// Stores the setting in all shards of the database, and returns those.
+absl::StatusOr<std::vector<GlobalOptions>> SetArchive(const GlobalOptions& options,
+                                                      const backup::ArchiveSetting& setting,
+                                                      bool takes_over);
+
+struct StoppedArchive {
+  std::string to;  // empty: the volume was not archived
+  uint64_t lsn = 0;
+  bool is_complete = false;
+  size_t shards = 1;
+};
+// Archives the last commits, and removes the setting from all shards. `name`: of the archive, for a
+// warning. With `only_to`, an archive in another target goes on.
+absl::StatusOr<StoppedArchive> UnsetArchive(const GlobalOptions& options, const std::string& name,
+                                            const std::string& only_to = "");
 
 // Until the present state of all these shards can be restored, or a writer says why it cannot.
 // False: the target works, and a snapshot is still being taken.
@@ -35,7 +58,11 @@ absl::StatusOr<bool> AwaitRestorable(const std::vector<GlobalOptions>& shards,
 // there is none. INVALID_ARGUMENT: it is no target, or the key file is none.
 absl::StatusOr<std::vector<std::unique_ptr<backup::Archive>>> OpenArchives(
     const ArchiveFlags& flags);
-// The same for the only database among them. Without any archive, `first` is null.
+// The same, by the volume of each database's shard 0. Without an archive of that, `first` is null.
+absl::StatusOr<std::map<VolumeId, backup::ArchivedShards>> OpenDatabaseArchives(
+    const ArchiveFlags& flags);
+// The only database among them, or main in the archive of a cluster. Without any archive, `first`
+// is null.
 absl::StatusOr<backup::ArchivedShards> OpenDatabaseArchive(const ArchiveFlags& flags);
 
 }  // namespace sextant::cli

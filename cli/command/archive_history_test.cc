@@ -173,9 +173,15 @@ TEST_F(ArchiveHistoryTest, StartAndStopReportTheTargetThatTheyName) {
   Must("prod", "cluster up --readers 0");
   Insert("prod", "first");
   const std::string start = "backup start --to " + Path("disk/archive");
+  fs::create_symlink("/dev/null", Path("disk"));  // no folder can be made in it
   EXPECT_EQ(At("prod", start).exit_code, kExitUnavailable);
-  fs::create_directory(Path("disk"));
+  fs::remove(Path("disk"));
   Must("prod", start);
+  const Ran above = Sextant("backup list --from " + Path("disk"));
+  EXPECT_EQ(above.exit_code, kExitFailed);
+  EXPECT_THAT(above.text, HasSubstr(Path("disk/archive")));
+  EXPECT_THAT(Sextant("backup list --from " + Path("disk/archive")).text,
+              HasSubstr("database main"));
   EXPECT_EQ(Restored("", "disk/archive"), "first ok ");
   Insert("prod", "last");
   Must("prod", "backup stop");

@@ -11,7 +11,10 @@
 
 #include "absl/time/time.h"
 #include "backup/shards/archived_shards.h"
+#include "backup/store/name_mark.h"
+#include "cli/fleet/client/catalog_archive.h"
 #include "cli/sql/progress_meter.h"
+#include "common/base/status.h"
 #include "common/base/text.h"
 
 namespace sextant::cli {
@@ -91,6 +94,8 @@ void PrintArchive(const Archive& archive, const Inventory& inventory) {
     std::cout << "shard " << mark->number << " of " << FormatVolumeId(mark->first) << ", ";
   }
   std::cout << DecimalSize(inventory.bytes);
+  const std::string database = backup::DatabaseNameOf(archive);
+  if (!database.empty()) std::cout << ", database " << database;
   if (inventory.timeline) std::cout << ", timeline " << FormatTimeline(*inventory.timeline);
   std::cout << "\n";
   for (const Window& window : inventory.windows) {
@@ -128,6 +133,8 @@ Json ArchiveToJson(const Archive& archive, const Inventory& inventory) {
   if (const std::optional<backup::ShardMark> mark = backup::ShardMarkOf(archive)) {
     json["shard"] = {{"number", mark->number}, {"of", FormatVolumeId(mark->first)}};
   }
+  const std::string database = backup::DatabaseNameOf(archive);
+  json["database"] = database.empty() ? Json(nullptr) : Json(database);
   json["timeline"] = inventory.timeline ? Json(FormatTimeline(*inventory.timeline)) : Json(nullptr);
   json["trouble"] = std::string(inventory.doubt.message());
   json["reaches"] = WindowsJson(inventory.windows);
@@ -199,6 +206,40 @@ Json ShardedArchiveToJson(const ShardedArchive& archive) {
   return {{"volume", FormatVolumeId(archive.first)},
           {"shards", archive.shards},
           {"reaches", std::move(reaches)}};
+}
+
+absl::StatusOr<Json> ArchivedClustersJson(const std::shared_ptr<backup::ObjectStore>& store,
+                                          const std::string& key_file) {
+  ASSIGN_OR_RETURN(const backup::Sealer sealer, backup::Sealer::Make(key_file));
+  ASSIGN_OR_RETURN(const std::vector<uint64_t> clusters, fleet::ListArchivedClusters(store.get()));
+  Json list = Json::array();
+  for (const uint64_t cluster : clusters) {
+    const auto newest = fleet::CatalogArchive(store, sealer, cluster).Find(0);
+    Json json = {{"cluster", fleet::FormatClusterId(cluster)},
+                 {"trouble", std::string(newest.status().message())}};
+    if (newest.ok()) {
+      json["changed"] = TimeText(newest->time_us);
+      for (const fleet::DatabaseRecord& database : newest->catalog.databases()) {
+        json["databases"][database.name()] = FormatVolumeId(VolumeId(database.volume()));
+      }
+    }
+    list.push_back(std::move(json));
+  }
+  return list;
+}
+
+void PrintArchivedClusters(const Json& clusters) {
+  for (const Json& cluster : clusters) {
+    std::cout << "catalog of cluster " << cluster.value("cluster", "");
+    if (!cluster.contains("databases")) {
+      std::cout << " cannot be read: " << cluster.value("trouble", "") << "\n";
+      continue;
+    }
+    std::cout << ", last changed " << cluster.value("changed", "") << "\n";
+    for (const auto& database : cluster["databases"].items()) {
+      std::cout << "  " << database.value().get<std::string>() << "  " << database.key() << "\n";
+    }
+  }
 }
 
 void WarnOfArchive(const Inventory& inventory) {

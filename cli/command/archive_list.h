@@ -28,6 +28,11 @@ std::vector<ShardedArchive> FindShardedArchives(
 void PrintShardedArchive(const ShardedArchive& archive);
 nlohmann::ordered_json ShardedArchiveToJson(const ShardedArchive& archive);
 
+// The newest catalog of each cluster in the target.
+absl::StatusOr<nlohmann::ordered_json> ArchivedClustersJson(
+    const std::shared_ptr<backup::ObjectStore>& store, const std::string& key_file);
+void PrintArchivedClusters(const nlohmann::ordered_json& clusters);
+
 // On standard error: what keeps the newest state from being restored, or from being trusted.
 void WarnOfArchive(const backup::Inventory& inventory);
 // On standard error: the point that was asked for, and gave `restored`, may lie on a branch.

@@ -3,7 +3,9 @@
 #include <iostream>
 #include <memory>
 #include <nlohmann/json.hpp>
+#include <set>
 
+#include "absl/strings/str_join.h"
 #include "backup/files/sqlite_check.h"
 #include "backup/files/sqlite_file.h"
 #include "backup/full/backup.h"
@@ -14,8 +16,10 @@
 #include "backup/store/target.h"
 #include "cli/command/archive_command.h"
 #include "cli/command/archive_list.h"
+#include "cli/command/cluster_archive.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
+#include "cli/command/remote.h"
 #include "cli/command/restore_cluster.h"
 #include "cli/command/shard_access.h"
 #include "cli/command/time_options.h"
@@ -145,6 +149,27 @@ absl::Status RunBackup(const GlobalOptions& options, const BackupFlags& flags) {
   return Prove(options, *std::move(taken));
 }
 
+// The operator may have named the parent of the folder that holds the archive.
+absl::Status ExplainEmptyTarget(const std::string& target, backup::ObjectStore* store) {
+  std::vector<std::string> below;
+  for (const std::string& folder : store->ListFolders().value_or(std::set<std::string>())) {
+    const std::string path = Text(target, target.ends_with('/') ? "" : "/", folder);
+    const auto inner = backup::OpenTarget(path);
+    if (!inner.ok()) continue;
+    if (!backup::ListVolumes(inner->get()).value_or(std::vector<VolumeId>()).empty() ||
+        !backup::ListBackups(*inner).value_or(std::vector<Backup>()).empty()) {
+      below.push_back(path);
+    }
+  }
+  const std::string none = Text("there is no archive and no backup in ", target);
+  if (!below.empty()) {
+    return absl::NotFoundError(
+        Text(none, " itself: give --from as one of ", absl::StrJoin(below, ", ")));
+  }
+  std::cerr << none << "\n";
+  return absl::OkStatus();
+}
+
 absl::Status ListAll(const GlobalOptions& options, const BackupFlags& flags) {
   ASSIGN_OR_RETURN(const auto archives, OpenArchives(flags.archive));
   std::vector<backup::Inventory> inventories;
@@ -153,9 +178,14 @@ absl::Status ListAll(const GlobalOptions& options, const BackupFlags& flags) {
   }
   ASSIGN_OR_RETURN(const auto store, backup::OpenTarget(flags.archive.target));
   ASSIGN_OR_RETURN(const std::vector<Backup> backups, backup::ListBackups(store));
+  ASSIGN_OR_RETURN(const Json clusters, ArchivedClustersJson(store, flags.archive.key_file));
+  if (archives.empty() && backups.empty() && clusters.empty() && flags.archive.volume.empty()) {
+    RETURN_IF_ERROR(ExplainEmptyTarget(flags.archive.target, store.get()));
+  }
   const std::vector<ShardedArchive> sharded = FindShardedArchives(archives, inventories);
   if (options.json()) {
     Json json = {{"backups", BackupsJson(backups)}, {"archives", Json::array()}};
+    if (!clusters.empty()) json["clusters"] = clusters;
     for (const ShardedArchive& one : sharded) json["sharded"].push_back(ShardedArchiveToJson(one));
     for (size_t i = 0; i < archives.size(); ++i) {
       json["archives"].push_back(ArchiveToJson(*archives[i], inventories[i]));
@@ -164,6 +194,7 @@ absl::Status ListAll(const GlobalOptions& options, const BackupFlags& flags) {
   } else {
     for (size_t i = 0; i < archives.size(); ++i) PrintArchive(*archives[i], inventories[i]);
     for (const ShardedArchive& one : sharded) PrintShardedArchive(one);
+    PrintArchivedClusters(clusters);
     PrintBackups(options, backups);
   }
   for (const backup::Inventory& inventory : inventories) WarnOfArchive(inventory);
@@ -193,10 +224,6 @@ struct Source {
   std::optional<bool> was_secure;  // its cluster; unset: not recorded
 };
 
-void WarnOfDatabase(const std::string& fault) {
-  if (!fault.empty()) std::cerr << backup::IntegrityWarning(fault) << "\n";
-}
-
 Source SourceOf(const Backup& backup) {
   return {backup.name,
           [backup](file::AtomicFile* file) -> absl::StatusOr<WrittenDatabase> {
@@ -208,24 +235,6 @@ Source SourceOf(const Backup& backup) {
             return WrittenDatabase{.first = backup.manifest->database};
           },
           backup.manifest->is_secure};
-}
-
-absl::StatusOr<WrittenDatabase> WriteFromArchive(const backup::ArchivedShards& archives,
-                                                 const backup::RestorePoint& moment,
-                                                 const file::AtomicFile& file) {
-  ProgressMeter meter(0);
-  ASSIGN_OR_RETURN(std::vector<backup::RestoredShard> shards,
-                   backup::RestoreShards(archives, moment, file.partial(), meter.ForBytes()));
-  WrittenDatabase written{.first = shards[0].restored.database};
-  WarnOfBranch(*archives.first, moment, written.first.lsn);
-  for (backup::RestoredShard& shard : shards) {
-    if (!shard.restored.is_verified) {
-      std::cerr << "warning: the snapshot used for this restore is not verified\n";
-    }
-    WarnOfDatabase(shard.restored.warning);
-    if (shard.scratch != nullptr) written.others.push_back(std::move(shard.scratch));
-  }
-  return written;
 }
 
 Source SourceOf(const backup::ArchivedShards& archives, const backup::RestorePoint& moment) {
@@ -292,7 +301,12 @@ absl::StatusOr<WrittenDatabase> RestoreSource(const Source& source, GlobalOption
   const char* const usual = std::getenv("SEXTANT_DIR");
   if (usual != nullptr && *usual != '\0') options.dir = usual;
   if (!flags.new_cluster.empty()) options.dir = flags.new_cluster;
-  return RestoreInto(options, flags.into, absl::Milliseconds(flags.timeout_ms), source.write);
+  RETURN_IF_ERROR(FindRemoteCluster(&options));
+  ASSIGN_OR_RETURN(
+      WrittenDatabase written,
+      RestoreInto(options, flags.into, absl::Milliseconds(flags.timeout_ms), source.write));
+  AwaitArchiveOfNew(options, flags.into);
+  return written;
 }
 
 absl::Status Restore(const GlobalOptions& options, const BackupFlags& flags) {
@@ -342,15 +356,18 @@ void AddBackupCommands(args::Command* app, Cli* cli) {
     verb->add_option("--key-file", flags->archive.key_file, help)->type_name("FILE");
   };
   const auto add_volume = [&](args::Command* verb) {
-    verb->add_option("--volume", flags->archive.volume,
-                     "Volume to use, with shards that of shard 0 [the only one in the target].")
+    verb->add_option(
+            "--volume", flags->archive.volume,
+            "Volume to use, with shards that of shard 0 [the only one in the target, or main].")
         ->type_name("ID");
   };
 
-  args::Command* start = add(
-      "start", "Archives every commit from now on, so that any point in time can be restored.",
-      "--to",
-      [](const auto& options, const auto& given) { return StartArchive(options, given.archive); });
+  args::Command* start = add("start",
+                             "Archives every commit from now on. Under agents and without "
+                             "--database, it covers the whole cluster.",
+                             "--to", [](const auto& options, const auto& given) {
+                               return StartClusterArchive(options, given.archive);
+                             });
   AddGlobalOptions(start, &cli->options, Target::kDatabase);
   start->add_option("--keep", flags->archive.keep, "Retention period of the archive: 7d, 36h, 90m.")
       ->type_name("TIME")
@@ -363,7 +380,7 @@ void AddBackupCommands(args::Command* app, Cli* cli) {
                   "cluster must never run again.");
   args::Command* stop =
       add("stop", "Archives the last commits and stops archiving; the archived data is kept.", "",
-          [](const auto& options, const auto&) { return StopArchive(options); });
+          [](const auto& options, const auto&) { return StopClusterArchive(options); });
   AddGlobalOptions(stop, &cli->options, Target::kDatabase);
 
   args::Command* run =

@@ -16,6 +16,7 @@
 #include "cli/command/region_list.h"
 #include "cli/command/remote.h"
 #include "cli/command/terminal.h"
+#include "cli/fleet/core/archiving.h"
 #include "cli/status/draw.h"
 #include "cli/status/local_nodes.h"
 #include "cli/status/machines.h"
@@ -117,10 +118,14 @@ absl::StatusOr<admin::ClusterStatus> AskRemoteCluster(GlobalOptions options) {
 
 std::string DrawFleetAndMachines(const fleet::FleetState& state) {
   const v1::PlacementReport* const report = fleet::PlacementOf(state);
+  std::string warnings;
+  for (const std::string& warning : fleet::ArchiveWarnings(state)) {
+    warnings += Text("warning: ", Printable(warning), "\n");
+  }
   return Text("\n",
               report != nullptr ? DrawPlacementSummary(*report)
                                 : "fleet    unknown: no controller is heard\n",
-              "\n", DrawMachines(state));
+              "\n", DrawMachines(state), warnings);
 }
 
 bool IsStopped(const admin::ClusterStatus& cluster) {
@@ -143,6 +148,7 @@ std::string Render(const GlobalOptions& options, const admin::ClusterStatus& clu
       const v1::PlacementReport* const report = fleet::PlacementOf(options.remote->state());
       json["fleet"] = report != nullptr ? PlacementJson(*report) : nlohmann::ordered_json();
       json["machines"] = MachinesJson(options.remote->state());
+      json["archive_warnings"] = fleet::ArchiveWarnings(options.remote->state());
     }
     return PrintableLines(JsonText(json, watch ? kOneLine : 2)) + "\n";
   }

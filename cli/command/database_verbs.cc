@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "absl/time/clock.h"
+#include "cli/command/cluster_archive.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/database_command.h"
 #include "cli/command/database_views.h"
@@ -84,10 +85,12 @@ absl::Status CreateVerb(const GlobalOptions& options, const DatabaseVerbFlags& f
   if (shard::IsShardName(flags.name)) {
     return absl::InvalidArgumentError("names that begin with shard- are those of shards");
   }
-  ASSIGN_OR_RETURN(const auto cluster, LockCluster(options, "database create"));
+  ASSIGN_OR_RETURN(auto cluster, LockCluster(options, "database create"));
   RETURN_IF_ERROR(CreateWithEngine(options, flags, cluster.get()));
   ASSIGN_OR_RETURN(const GlobalOptions created, cluster->OptionsOf(flags.name));
   if (!flags.preset.empty()) RETURN_IF_ERROR(ApplyPreset(created, flags.preset));
+  cluster = nullptr;
+  AwaitArchiveOfNew(options, flags.name);
   RETURN_IF_ERROR(PrintDatabase(options, flags.name));
   std::cerr << flags.name << " has no users yet"
             << (rpc::IsTlsOn() ? "" : ", so everybody may use it") << ": `sextant user add NAME "

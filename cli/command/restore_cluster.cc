@@ -8,9 +8,11 @@
 
 #include "absl/time/clock.h"
 #include "backup/files/page_loader.h"
+#include "backup/files/sqlite_check.h"
 #include "backup/shards/merge.h"
 #include "cli/cluster/local_cluster.h"
 #include "cli/cluster/security.h"
+#include "cli/command/archive_list.h"
 #include "cli/command/cluster_start.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/downgrade_check.h"
@@ -19,6 +21,7 @@
 #include "cli/command/remote.h"
 #include "cli/command/shard_access.h"
 #include "cli/command/shard_login.h"
+#include "cli/sql/progress_meter.h"
 #include "client/session.h"
 #include "client/volume.h"
 #include "common/auth/user_table.h"
@@ -131,9 +134,8 @@ absl::Status CheckIsEmpty(const LockedCluster& cluster, const std::string& name)
   const absl::StatusOr<client::Page> first =
       client::Volume(endpoints, {.is_physical = true}).ReadPage(0);
   if (first.ok() && raw::IsRawHeader(first->bytes)) return backup::CheckIsUnused(*first);
-  ASSIGN_OR_RETURN(const client::Value objects, client::Client(endpoints).NewSession()->QueryOne(
-                                                    "SELECT count(*) FROM main.sqlite_schema"));
-  if (objects == client::Value(int64_t{0})) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const bool is_empty, IsEmptyDatabase(options));
+  if (is_empty) return absl::OkStatus();
   return absl::FailedPreconditionError(
       Text("the database ", name, " exists and has tables or users: choose a new name for --into"));
 }
@@ -146,6 +148,39 @@ uint64_t WrittenDatabase::bytes() const {
     bytes += other->partial().Size().value_or(0);
   }
   return bytes;
+}
+
+void WarnOfDatabase(const std::string& fault) {
+  if (!fault.empty()) std::cerr << backup::IntegrityWarning(fault) << "\n";
+}
+
+absl::StatusOr<WrittenDatabase> WriteFromArchive(const backup::ArchivedShards& archives,
+                                                 const backup::RestorePoint& moment,
+                                                 const file::AtomicFile& file) {
+  ProgressMeter meter(0);
+  ASSIGN_OR_RETURN(std::vector<backup::RestoredShard> shards,
+                   backup::RestoreShards(archives, moment, file.partial(), meter.ForBytes()));
+  WrittenDatabase written{.first = shards[0].restored.database};
+  WarnOfBranch(*archives.first, moment, written.first.lsn);
+  for (backup::RestoredShard& shard : shards) {
+    if (!shard.restored.is_verified) {
+      std::cerr << "warning: the snapshot used for this restore is not verified\n";
+    }
+    WarnOfDatabase(shard.restored.warning);
+    if (shard.scratch != nullptr) written.others.push_back(std::move(shard.scratch));
+  }
+  return written;
+}
+
+absl::StatusOr<bool> IsEmptyDatabase(const GlobalOptions& options) {
+  ASSIGN_OR_RETURN(const std::vector<std::string> endpoints, ComputeEndpoints(options));
+  const absl::StatusOr<client::Page> first =
+      client::Volume(endpoints, {.is_physical = true}).ReadPage(0);
+  if (first.ok() && raw::IsRawHeader(first->bytes)) return false;
+  const absl::StatusOr<client::Value> objects =
+      client::Client(endpoints).NewSession()->QueryOne("SELECT count(*) FROM main.sqlite_schema");
+  RETURN_IF_ERROR(objects.status());
+  return *objects == client::Value(int64_t{0});
 }
 
 absl::Status MergeWrittenShards(const file::AtomicFile& file, WrittenDatabase* database) {
@@ -190,13 +225,13 @@ absl::StatusOr<WrittenDatabase> RestoreCluster(const NewCluster& wanted,
   return written;
 }
 
-absl::StatusOr<WrittenDatabase> RestoreInto(GlobalOptions options, const std::string& name,
-                                            absl::Duration timeout, const WriteDatabase& write) {
+absl::StatusOr<WrittenDatabase> RestoreInto(const GlobalOptions& options, const std::string& name,
+                                            absl::Duration timeout, const WriteDatabase& write,
+                                            std::optional<uint32_t> readers) {
   RETURN_IF_ERROR(CheckDatabaseName(name));
   if (shard::IsShardName(name)) {
     return absl::InvalidArgumentError("names that begin with shard- are those of shards");
   }
-  RETURN_IF_ERROR(FindRemoteCluster(&options));
   ASSIGN_OR_RETURN(const auto cluster, LockCluster(options, "backup restore"));
   RETURN_IF_ERROR(cluster->DropIfHidden(name));
   const bool is_new = !cluster->VolumeOf(name).has_value();
@@ -210,9 +245,9 @@ absl::StatusOr<WrittenDatabase> RestoreInto(GlobalOptions options, const std::st
   if (name != kMainDatabase) RETURN_IF_ERROR(MergeWrittenShards(scratch, &written));
   RETURN_IF_ERROR(RestoreFurtherShards(cluster.get(), scratch, written, timeout));
   if (is_new) {
-    RETURN_IF_ERROR(
-        cluster->Create({.name = name, .page_bytes = database.page_bytes, .is_hidden = true},
-                        absl::Now() + timeout));
+    RETURN_IF_ERROR(cluster->Create(
+        {.name = name, .readers = readers, .page_bytes = database.page_bytes, .is_hidden = true},
+        absl::Now() + timeout));
   }
   ASSIGN_OR_RETURN(const GlobalOptions target, cluster->OptionsOf(name));
   ASSIGN_OR_RETURN(const WriterAnswer writer, AskWriterOfVolume(target));

@@ -11,6 +11,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "backup/files/database_scan.h"
+#include "backup/shards/archived_shards.h"
 #include "cli/command/context.h"
 #include "common/file/atomic_file.h"
 
@@ -35,6 +36,16 @@ struct WrittenDatabase {
 };
 using WriteDatabase = std::function<absl::StatusOr<WrittenDatabase>(file::AtomicFile*)>;
 
+// Prints what the integrity check has found, if anything.
+void WarnOfDatabase(const std::string& fault);
+// Writes shard 0 into `file`, and the further shards beside it.
+absl::StatusOr<WrittenDatabase> WriteFromArchive(const backup::ArchivedShards& archives,
+                                                 const backup::RestorePoint& moment,
+                                                 const file::AtomicFile& file);
+
+// Whether it has no tables and no users, and is no raw volume.
+absl::StatusOr<bool> IsEmptyDatabase(const GlobalOptions& options);
+
 // Makes `file` the whole database, on one shard.
 absl::Status MergeWrittenShards(const file::AtomicFile& file, WrittenDatabase* database);
 
@@ -45,7 +56,8 @@ absl::StatusOr<WrittenDatabase> RestoreCluster(const NewCluster& wanted,
 
 // Creates the database `name` of the cluster that `options` name, unless it exists and is empty,
 // and imports likewise. Only main gets shards. FAILED_PRECONDITION: it holds something.
-absl::StatusOr<WrittenDatabase> RestoreInto(GlobalOptions options, const std::string& name,
-                                            absl::Duration timeout, const WriteDatabase& write);
+absl::StatusOr<WrittenDatabase> RestoreInto(const GlobalOptions& options, const std::string& name,
+                                            absl::Duration timeout, const WriteDatabase& write,
+                                            std::optional<uint32_t> readers = {});
 
 }  // namespace sextant::cli

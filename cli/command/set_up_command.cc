@@ -1,4 +1,6 @@
-// `sextant cluster init`, `connect`, `adopt` and `recover`: the verbs that find agents by --join.
+// `sextant cluster init`, `connect`, `adopt`, `recover` and `restore`: the verbs that find agents
+// by
+// --join.
 #include "cli/command/set_up_command.h"
 
 #include <unistd.h>
@@ -54,18 +56,21 @@ class SetUp {
 
   absl::Status Init() {
     RETURN_IF_ERROR(CheckInitFlags());
-    RETURN_IF_ERROR(Reach());
-    RETURN_IF_ERROR(CheckSavedCluster());
-    const bool had_main = fleet::FindDatabase(cluster().catalog(), kMainDatabase) != nullptr;
-    if (!had_main) RETURN_IF_ERROR(Await([this] { return CheckNothingToAdopt(cluster()); }));
-    RETURN_IF_ERROR(Found(/*renews=*/false));
-    RETURN_IF_ERROR(Await([this] { return AddMain(); }));
-    RETURN_IF_ERROR(AwaitDatabase(&cluster(), kMainDatabase, deadline_));
-    RETURN_IF_ERROR(SelectRemoteDatabase(&options_));
+    ASSIGN_OR_RETURN(const bool had_main, FoundWith(flags_.main));
     RETURN_IF_ERROR(ApplyEngine(options_, flags_.engine, deadline_));
     if (!flags_.preset.empty()) RETURN_IF_ERROR(ApplyPreset(options_, flags_.preset));
     RETURN_IF_ERROR(AwaitMachines());
     return PrintSetUp(had_main ? "was set up already" : "is set up");
+  }
+
+  absl::Status Restore() {
+    ASSIGN_OR_RETURN(const ClusterRestore restore, ClusterRestore::Prepare(flags_.restore));
+    const absl::Duration timeout = absl::Milliseconds(flags_.timeout_ms);
+    deadline_ = absl::Now() + timeout;  // a large archive takes long to list
+    RETURN_IF_ERROR(FoundWith(restore.main()).status());
+    RETURN_IF_ERROR(AwaitMachines());
+    RETURN_IF_ERROR(restore.Run(options_, timeout));
+    return PrintSetUp("is restored");
   }
 
   absl::Status Adopt() {
@@ -218,12 +223,24 @@ class SetUp {
     });
   }
 
-  absl::Status AddMain() {
+  // Returns whether the cluster already had a database main.
+  absl::StatusOr<bool> FoundWith(const fleet::NewDatabase& main) {
+    RETURN_IF_ERROR(Reach());
+    RETURN_IF_ERROR(CheckSavedCluster());
+    const bool had_main = fleet::FindDatabase(cluster().catalog(), kMainDatabase) != nullptr;
+    if (!had_main) RETURN_IF_ERROR(Await([this] { return CheckNothingToAdopt(cluster()); }));
+    RETURN_IF_ERROR(Found(/*renews=*/false));
+    RETURN_IF_ERROR(Await([&] { return AddMain(main); }));
+    RETURN_IF_ERROR(AwaitDatabase(&cluster(), kMainDatabase, deadline_));
+    RETURN_IF_ERROR(SelectRemoteDatabase(&options_));
+    return had_main;
+  }
+
+  absl::Status AddMain(fleet::NewDatabase wanted) {
     // Machines may have come since the first check.
     if (fleet::FindDatabase(cluster().catalog(), kMainDatabase) == nullptr) {
       RETURN_IF_ERROR(CheckNothingToAdopt(cluster()));
     }
-    fleet::NewDatabase wanted = flags_.main;
     wanted.volume = VolumeId(run::Random64() | 1);
     if (IsNamedVolume(wanted.volume)) return absl::UnavailableError("drawing another volume id");
     FollowedRegions followed;
@@ -302,7 +319,7 @@ class SetUp {
 
   GlobalOptions options_;
   const SetUpFlags flags_;
-  const run::Deadline deadline_;
+  run::Deadline deadline_;
   std::optional<v1::KnownCluster> saved_;
 };
 
@@ -372,7 +389,11 @@ void AddSetUpVerbs(args::Command* noun, Cli* cli) {
       ->type_name("NAME=ID");
   adopt->add_flag("--undo", flags->undoes,
                   "Only prints the static lists with which the nodes run without agents.");
-  for (args::Command* verb : {init, adopt}) {
+  args::Command* const restore = AddSetUpVerb(
+      noun, cli, flags, "restore",
+      "Makes a cluster of new agents, with all databases of an archived cluster.", &SetUp::Restore);
+  AddClusterRestoreOptions(restore, &flags->restore);
+  for (args::Command* verb : {init, adopt, restore}) {
     verb->add_flag("--new", flags->is_new, "Forgets the cluster that --dir names.");
   }
   AddSetUpVerb(noun, cli, flags, "recover",

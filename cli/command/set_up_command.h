@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "cli/command/cluster_restore.h"
 #include "cli/command/context.h"
 #include "cli/fleet/core/creation.h"
 #include "common/base/database.h"
@@ -17,6 +18,7 @@ struct SetUpFlags {
   bool is_insecure = false, is_new = false, undoes = false;
   fleet::NewDatabase main{.name = kMainDatabase};
   std::string preset, engine, region;
+  ClusterRestoreFlags restore;
   int timeout_ms = 120'000;
 };
 

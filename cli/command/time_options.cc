@@ -14,10 +14,13 @@
 namespace sextant::cli {
 namespace {
 
-backup::RestorePoint ParseAsOf(const std::string& text) {
+backup::RestorePoint ParseAsOf(const std::string& text, bool takes_lsn) {
   const absl::StatusOr<client::Moment> moment = client::ParseMoment(text, absl::Now());
   if (!moment.ok()) {
     args::Reject("--as-of", std::string(View(moment.status().message())));
+  }
+  if (moment->lsn.has_value() && !takes_lsn) {
+    args::Reject("--as-of", "each database has LSNs of its own: give a time");
   }
   if (moment->lsn.has_value()) return {.lsn = Lsn(*moment->lsn)};
   return {.time_us = absl::ToUnixMicros(*moment->time)};
@@ -26,11 +29,15 @@ backup::RestorePoint ParseAsOf(const std::string& text) {
 }  // namespace
 
 void AddAsOf(args::Command* verb, const std::string& help,
-             std::function<void(const backup::RestorePoint&)> take) {
+             std::function<void(const backup::RestorePoint&)> take, bool takes_lsn) {
   verb->add_option_function<std::string>(
-          "--as-of", [take = std::move(take)](const std::string& text) { take(ParseAsOf(text)); },
-          help + " An LSN, a time (2026-11-22T13:45:00Z), or a time before now (-30s).")
-      ->type_name("LSN|TIME");
+          "--as-of",
+          [take = std::move(take), takes_lsn](const std::string& text) {
+            take(ParseAsOf(text, takes_lsn));
+          },
+          Text(help, takes_lsn ? " An LSN, a" : " A",
+               " time (2026-11-22T13:45:00Z), or a time before now (-30s)."))
+      ->type_name(takes_lsn ? "LSN|TIME" : "TIME");
 }
 
 absl::StatusOr<absl::Duration> ParsePeriod(const char* flag, const std::string& text) {

@@ -13,7 +13,7 @@ namespace sextant::cli {
 
 // --as-of: an LSN, an RFC 3339 time, or a time before now ("-1m30s"). `help` ends with a full stop.
 void AddAsOf(args::Command* verb, const std::string& help,
-             std::function<void(const backup::RestorePoint&)> take);
+             std::function<void(const backup::RestorePoint&)> take, bool takes_lsn = true);
 
 // "7d", "36h" or "1h30m", from a minute to ten years. Anything else is refused with an example.
 absl::StatusOr<absl::Duration> ParsePeriod(const char* flag, const std::string& text);

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "backup/archive/maintenance.h"
+#include "backup/store/name_mark.h"
 #include "backup/store/patient_target.h"
 #include "backup/store/secure_mark.h"
 #include "common/base/status.h"
@@ -135,6 +136,9 @@ absl::Status ArchiveSession::Ship() {
   if (!is_due) return shipped_;
   is_log_held_ &= needs_snapshot_;
   if (shipped_.ok() && rpc::IsTlsOn()) shipped_ = MarkSecure(archive_.get());
+  if (shipped_.ok() && !options_.database.empty()) {
+    shipped_ = MarkName(options_.database, archive_.get());
+  }
   if (shipped_.ok() && !is_log_held_) {
     shipped_ = shipper_->Step();
     is_log_gone_ |= absl::IsOutOfRange(shipped_);

@@ -34,6 +34,7 @@ struct ArchiverOptions {
   absl::Duration interval = absl::Seconds(2);
   // Between checks of the target (target_watch.h).
   absl::Duration check_interval = absl::Seconds(5);
+  std::string database = {};  // its name, which the archive records unless it is empty
 };
 
 struct ArchiveProgress {

@@ -95,7 +95,9 @@ absl::Status WriterRole::Start() {
   eraser_ = std::make_unique<sql::FreePageEraser>(
       volume_.get(), &attached_.write_lock(),
       [this](Lsn after) { return volume_->PagesChangedAfter(after); });
-  archiver_ = std::make_unique<backup::Archiver>(volume_.get(), &attached_.write_lock());
+  archiver_ = std::make_unique<backup::Archiver>(
+      volume_.get(), &attached_.write_lock(),
+      backup::ArchiverOptions{.database = context_.flags.database});
   if (has_other_regions_) WatchOtherRegions(takes_region);
   return absl::OkStatus();
 }

@@ -57,6 +57,13 @@ Words Backups::WithKey(Words arguments) const {
   return arguments;
 }
 
+// The checks expect no other database in the target.
+Words Backups::OfMain(Words arguments) const {
+  arguments.insert(arguments.end(), {"--dir", deployment_->primary()});
+  if (deployment_->plan().has_agents()) arguments.insert(arguments.end(), {"--database", "main"});
+  return arguments;
+}
+
 absl::StatusOr<Lsn> Backups::PrimaryVdl() {
   ASSIGN_OR_RETURN(const v1::ComputeStatus writer,
                    deployment_->AwaitLeader(deployment_->primary()));
@@ -69,14 +76,13 @@ absl::Status Backups::StartArchive() {
     for (int i = 0; i < 4; ++i) key << absl::StrFormat("%016x", run::Random64());
   }
   is_started_ = true;
-  return deployment_->sextant().Run(
-      WithKey({"backup", "start", "--to", kTarget, "--dir", deployment_->primary()}));
+  return deployment_->sextant().Run(WithKey(OfMain({"backup", "start", "--to", kTarget})));
 }
 
 absl::Status Backups::StopArchive() {
   RETURN_IF_ERROR(AwaitArchived().status());
   const Nanos before = MonotonicNow();
-  RETURN_IF_ERROR(deployment_->sextant().Run({"backup", "stop", "--dir", deployment_->primary()}));
+  RETURN_IF_ERROR(deployment_->sextant().Run(OfMain({"backup", "stop"})));
   is_started_ = false;
   return Restore(WithKey({"--from", kTarget}),
                  {.name = "the stopped archive", .complete_at = before})

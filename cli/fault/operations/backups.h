@@ -52,6 +52,7 @@ class Backups {
   };
 
   Words WithKey(Words arguments) const;
+  Words OfMain(Words arguments) const;
   absl::StatusOr<Lsn> PrimaryVdl();
   static Point PresentTime();
   absl::StatusOr<Lsn> AwaitShardArchived(const std::string& shard, Lsn present);

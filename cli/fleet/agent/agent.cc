@@ -81,6 +81,7 @@ Agent::~Agent() {
   supervision_.Stop();
   controller_.Stop();
   placer_.Stop();
+  archive_keeper_.Stop();
   exchanger_.Stop();
 }
 
@@ -114,6 +115,7 @@ absl::Status Agent::Start() {
   renewals_.Start("renewal", [this] { return Renew(); });
   controller_.Start();
   placer_.Start();
+  archive_keeper_.Start();
   return absl::OkStatus();
 }
 
@@ -174,6 +176,7 @@ MachineReport Agent::ReportOn(const ServerPlan& plan) {
   }
   for (const ServerSpec& spec : plan.servers) *machine.add_servers() = supervisor_.Describe(spec);
   ObserveDisks(setup_, &machine);
+  archive_keeper_.AddTo(&machine);
   return machine;
 }
 

@@ -10,6 +10,7 @@
 
 #include "absl/status/statusor.h"
 #include "cli/fleet/agent/agent_service.h"
+#include "cli/fleet/agent/archive_keeper.h"
 #include "cli/fleet/agent/controller.h"
 #include "cli/fleet/agent/exchanger.h"
 #include "cli/fleet/agent/machine_folder.h"
@@ -55,6 +56,7 @@ class Agent final : private AgentControl {
   Exchanger exchanger_;
   Controller controller_;
   Placer placer_{&exchanger_};
+  ArchiveKeeper archive_keeper_{&exchanger_};
   AgentService service_{&exchanger_, this};
   std::unique_ptr<rpc::Server> server_;
   rpc::StatusPoller poller_;

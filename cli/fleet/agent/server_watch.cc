@@ -62,11 +62,21 @@ void NoteStorageStatus(const v1::NodeStatus& status, ServerReport* server) {
   server->set_directory(status.directory());
 }
 
+void NoteArchive(const v1::ArchiveProgress& progress, v1::ArchiveReport* archive) {
+  archive->set_to(progress.to());
+  archive->set_request(progress.request());
+  archive->set_is_admitted(!progress.timeline().empty() && progress.trouble().empty());
+  archive->set_is_restorable(progress.lsn() != 0);
+  archive->set_behind_seconds(static_cast<uint32_t>(progress.behind_seconds()));
+  archive->set_trouble(Printable(progress.trouble()));
+}
+
 void NoteComputeStatus(const v1::ComputeStatus& status, ServerReport* server) {
   server->set_role(status.role());
   server->set_is_open(rpc::HasOpenVolume(status));
   server->set_could_lead(rpc::PhaseOf(status) == NodePhase::kFollowing &&
                          status.reader().failover().may_lead());
+  if (status.has_archive()) NoteArchive(status.archive(), server->mutable_archive());
   if (server->is_static()) server->set_volume(status.volume());
   if (NoteStuckParts(status, server)) return;
   if (server->state() == ServerReport::SERVING || rpc::IsOpen(status)) return;

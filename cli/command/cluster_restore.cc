@@ -1,0 +1,245 @@
+// See cluster_restore.h.
+#include "cli/command/cluster_restore.h"
+
+#include <algorithm>
+#include <iostream>
+#include <optional>
+
+#include "absl/strings/str_join.h"
+#include "absl/time/clock.h"
+#include "cli/command/archive_command.h"
+#include "cli/command/remote.h"
+#include "cli/command/restore_cluster.h"
+#include "cli/command/time_options.h"
+#include "cli/fleet/client/catalog_archive.h"
+#include "cli/fleet/core/archiving.h"
+#include "cli/fleet/core/records.h"
+#include "common/base/database.h"
+#include "common/base/message_parts.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+
+namespace sextant::cli {
+namespace {
+
+// The archive of an idle database is up to ten seconds behind the others.
+constexpr absl::Duration kUsualSpread = absl::Minutes(1);
+
+absl::StatusOr<uint64_t> ChooseArchivedCluster(const std::shared_ptr<backup::ObjectStore>& store,
+                                               const ClusterRestoreFlags& flags) {
+  ASSIGN_OR_RETURN(const std::vector<uint64_t> clusters, fleet::ListArchivedClusters(store.get()));
+  std::vector<std::string> ids;
+  for (const uint64_t cluster : clusters) {
+    ids.push_back(fleet::FormatClusterId(cluster));
+    if (flags.cluster.empty() ? clusters.size() == 1 : flags.cluster == ids.back()) return cluster;
+  }
+  if (ids.empty()) {
+    return absl::NotFoundError(
+        Text(flags.from,
+             " has no archive of a whole cluster. `sextant backup list` shows what it has, and "
+             "`sextant backup restore --into` restores single databases"));
+  }
+  return absl::InvalidArgumentError(Text("choose one of the clusters in ", flags.from,
+                                         " with --cluster: ", absl::StrJoin(ids, " "),
+                                         ". `sextant backup list` describes them"));
+}
+
+// Only the restore itself finds out which further shards it needs.
+absl::Status CheckCovers(const backup::ArchivedShards& shards, const backup::RestorePoint& moment) {
+  if (shards.first == nullptr) return absl::NotFoundError("the target has no archive of it");
+  RETURN_IF_ERROR(shards.first->CheckCurrent());
+  return backup::RoutesTo(shards.first->catalog(), moment).status();
+}
+
+std::string StartCommandOf(const v1::ArchiveRecord& archive) {
+  return Text("sextant backup start --to ", archive.to(), " --keep ",
+              absl::FormatDuration(absl::Seconds(archive.keep_seconds())),
+              archive.key_file().empty() ? "" : " --key-file ", archive.key_file());
+}
+
+}  // namespace
+
+absl::StatusOr<ClusterRestore> ClusterRestore::Prepare(const ClusterRestoreFlags& flags) {
+  ClusterRestore restore(flags);
+  RETURN_IF_ERROR(restore.ReadCatalog());
+  RETURN_IF_ERROR(restore.FindArchives());
+  if (flags.as_of.is_now()) restore.WarnOfEarlyEnds();
+  return restore;
+}
+
+absl::Status ClusterRestore::ReadCatalog() {
+  ASSIGN_OR_RETURN(const auto store, backup::OpenTarget(flags_.from));
+  ASSIGN_OR_RETURN(const backup::Sealer sealer, backup::Sealer::Make(flags_.key_file));
+  ASSIGN_OR_RETURN(const uint64_t cluster, ChooseArchivedCluster(store, flags_));
+  const fleet::CatalogArchive catalogs(store, sealer, cluster);
+  ASSIGN_OR_RETURN(const fleet::CatalogArchive::Found found, catalogs.Find(flags_.as_of.time_us));
+  archived_ = found.catalog;
+  if (fleet::FindDatabase(archived_, kMainDatabase) == nullptr) {
+    return absl::DataLossError("the archived catalog lacks the database main");
+  }
+  // Going back in time must not make a revoked certificate valid again.
+  if (const auto newest = catalogs.Find(0); newest.ok()) {
+    *archived_.mutable_revoked() = newest->catalog.revoked();
+  } else {
+    std::cerr << "warning: certificates that were revoked after that time will be valid: "
+              << View(newest.status().message()) << "\n";
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ClusterRestore::FindArchives() {
+  for (const std::string& name : flags_.skip) {
+    const fleet::DatabaseRecord* const database = fleet::FindDatabase(&archived_, name);
+    if (database != nullptr && fleet::IsClientDatabase(*database)) continue;
+    return absl::InvalidArgumentError(Text("--skip: the archived cluster has no database ", name));
+  }
+  ASSIGN_OR_RETURN(auto found,
+                   OpenDatabaseArchives({.target = flags_.from, .key_file = flags_.key_file}));
+  std::string gaps;
+  for (const fleet::DatabaseRecord& database : archived_.databases()) {
+    const std::string& name = database.name();
+    if (!fleet::IsClientDatabase(database) || std::ranges::count(flags_.skip, name) > 0) continue;
+    archives_[name] = found[VolumeId(database.volume())];
+    const absl::Status covered = CheckCovers(archives_[name], flags_.as_of);
+    if (!covered.ok()) gaps += Text("  ", name, ": ", covered.message(), "\n");
+  }
+  if (gaps.empty()) return absl::OkStatus();
+  return absl::OutOfRangeError(
+      Text("not all databases can be restored:\n", gaps,
+           "Nothing was changed. Choose another time with --as-of, or leave them out with --skip"));
+}
+
+// The archive of one database may have been stopped or failing long before the others ended.
+void ClusterRestore::WarnOfEarlyEnds() const {
+  std::map<std::string, int64_t> ends;
+  int64_t last_us = 0;
+  for (const auto& [name, shards] : archives_) {
+    ends[name] = backup::Windows(shards.first->catalog()).back().last_us;
+    last_us = std::max(last_us, ends[name]);
+  }
+  if (ends.empty()) return;
+  std::cerr << "the archive ends at " << fleet::FormatArchiveTime(last_us) << "\n";
+  for (const auto& [name, end_us] : ends) {
+    if (absl::Microseconds(last_us - end_us) <= kUsualSpread) continue;
+    std::cerr << "warning: the archive of " << name << " already ends at "
+              << fleet::FormatArchiveTime(end_us) << "\n";
+  }
+}
+
+fleet::NewDatabase ClusterRestore::main() const {
+  const fleet::DatabaseRecord& main = *fleet::FindDatabase(archived_, kMainDatabase);
+  return {.name = kMainDatabase,
+          .readers = main.readers(),
+          .page_bytes = main.page_bytes(),
+          .segment_bytes = main.segment_bytes()};
+}
+
+absl::StatusOr<bool> ClusterRestore::Begin(const GlobalOptions& options) const {
+  ASSIGN_OR_RETURN(const bool is_empty, IsEmptyDatabase(options));
+  v1::RestoreRecord own;
+  own.set_cluster(archived_.stamp().cluster());
+  own.set_time_us(flags_.as_of.time_us);
+  RETURN_IF_ERROR(options.remote->Update([&](fleet::Catalog* catalog) {
+    const bool is_new =
+        is_empty && std::ranges::count_if(catalog->databases(), fleet::IsClientDatabase) == 1;
+    if (is_new) *catalog->mutable_restore() = own;
+    if (!catalog->has_restore()) {
+      return absl::FailedPreconditionError(
+          "these machines already have a cluster with data. Name new machines with --join, or "
+          "restore single databases with `sextant backup restore --into`");
+    }
+    const v1::RestoreRecord& begun = catalog->restore();
+    if (fleet::AreEqual(begun, own)) return absl::OkStatus();
+    return absl::FailedPreconditionError(
+        Text("another restore has begun on these machines: finish it with --cluster ",
+             fleet::FormatClusterId(begun.cluster()),
+             begun.time_us() == 0 ? " and without --as-of"
+                                  : " --as-of " + fleet::FormatArchiveTime(begun.time_us())));
+  }));
+  return is_empty;
+}
+
+absl::Status ClusterRestore::RestoreOne(const GlobalOptions& options,
+                                        const fleet::DatabaseRecord& database,
+                                        absl::Duration timeout) const {
+  const auto archive = archives_.find(database.name());
+  if (archive == archives_.end()) return absl::OkStatus();
+  std::cerr << "restoring " << database.name() << "\n";
+  const auto write = [&](file::AtomicFile* file) {
+    return WriteFromArchive(archive->second, flags_.as_of, *file);
+  };
+  const auto restored = RestoreInto(options, database.name(), timeout, write, database.readers());
+  return ErrorAbout(Text("cannot restore ", database.name(),
+                         " (repeat the command to continue, perhaps with --skip)"),
+                    restored.status());
+}
+
+absl::Status ClusterRestore::ApplySettings(fleet::RemoteCluster* cluster,
+                                           absl::Duration timeout) const {
+  RETURN_IF_ERROR(cluster->Update([this](fleet::Catalog* catalog) {
+    for (const fleet::DatabaseRecord& wanted : archived_.databases()) {
+      fleet::DatabaseRecord* const database = fleet::FindDatabase(catalog, wanted.name());
+      if (database == nullptr) continue;
+      database->set_readers(wanted.readers());
+      database->set_read_only_readers(wanted.read_only_readers());
+    }
+    *catalog->mutable_placement() = archived_.placement();
+    return absl::OkStatus();
+  }));
+  for (const fleet::DatabaseRecord& wanted : archived_.databases()) {
+    const fleet::DatabaseRecord* const made =
+        fleet::FindDatabase(cluster->catalog(), wanted.name());
+    if (made == nullptr || made->is_hidden()) continue;
+    RETURN_IF_ERROR(AwaitDatabase(cluster, wanted.name(), absl::Now() + timeout));
+  }
+  return cluster->Update([](fleet::Catalog* catalog) {
+    catalog->clear_restore();
+    return absl::OkStatus();
+  });
+}
+
+absl::Status ClusterRestore::Run(const GlobalOptions& options, absl::Duration timeout) const {
+  fleet::RemoteCluster& cluster = *options.remote;
+  ASSIGN_OR_RETURN(const bool is_main_empty, Begin(options));
+  std::vector<fleet::DatabaseRecord> databases(archived_.databases().begin(),
+                                               archived_.databases().end());
+  std::ranges::stable_partition(databases,
+                                [](const auto& each) { return each.name() == kMainDatabase; });
+  for (const fleet::DatabaseRecord& database : databases) {
+    if (!fleet::IsClientDatabase(database)) continue;
+    RETURN_IF_ERROR(cluster.Refresh());
+    const fleet::DatabaseRecord* const made =
+        fleet::FindDatabase(cluster.catalog(), database.name());
+    const bool is_done =
+        database.name() == kMainDatabase ? !is_main_empty : made != nullptr && !made->is_hidden();
+    if (is_done) {
+      std::cerr << database.name() << " has its data already\n";
+    } else {
+      RETURN_IF_ERROR(RestoreOne(options, database, timeout));
+    }
+  }
+  RETURN_IF_ERROR(ApplySettings(&cluster, timeout));
+  // The new cluster may be a trial beside the original, so it does not take the target by itself.
+  std::cerr << "the new cluster has no archive yet. The original's command was: "
+            << StartCommandOf(archived_.archive()) << "\n";
+  return absl::OkStatus();
+}
+
+void AddClusterRestoreOptions(args::Command* verb, ClusterRestoreFlags* flags) {
+  verb->add_option("--from", flags->from, "The archive: a folder, or s3://BUCKET/PREFIX.")
+      ->required()
+      ->type_name("TARGET");
+  AddAsOf(
+      verb, "Restores the cluster as of a point in time.",
+      [flags](const backup::RestorePoint& moment) { flags->as_of = moment; },
+      /*takes_lsn=*/false);
+  verb->add_option("--key-file", flags->key_file, "Key of an encrypted archive.")
+      ->type_name("FILE");
+  verb->add_option("--cluster", flags->cluster, "Cluster to restore [the only one in the target].")
+      ->type_name("ID");
+  verb->add_option("--skip", flags->skip, "Databases to leave out. A skipped main stays empty.")
+      ->type_name("NAME[,...]")
+      ->delimiter(',');
+}
+
+}  // namespace sextant::cli
