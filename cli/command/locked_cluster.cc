@@ -39,7 +39,6 @@ class LockedLocalCluster final : public LockedCluster {
     }
     ClusterSettings settings = cluster_.state().settings;
     settings.readers = wanted.readers.value_or(settings.readers);
-    if (shard::IsShardName(wanted.name)) settings.read_only_readers = 0;
     settings.page_bytes = wanted.page_bytes.value_or(settings.page_bytes);
     settings.protection_groups = 1;
     RETURN_IF_ERROR(volume::ValidateNewVolume(settings.page_bytes, settings.segment_bytes, 1));

@@ -129,13 +129,15 @@ class LockedRemoteCluster final : public LockedCluster {
     if (is_unfinished) return absl::OkStatus();
     ASSIGN_OR_RETURN(
         DatabaseRecord database,
-        fleet::PlaceDatabase({.name = wanted.name,
-                              .volume = volume,
-                              .readers = wanted.readers.value_or(main->readers()),
-                              .page_bytes = wanted.page_bytes.value_or(main->page_bytes()),
-                              .segment_bytes = main->segment_bytes(),
-                              .is_hidden = wanted.is_hidden},
-                             *catalog, cluster_.machines()));
+        fleet::PlaceDatabase(
+            {.name = wanted.name,
+             .volume = volume,
+             .readers = wanted.readers.value_or(main->readers()),
+             .read_only_readers = shard::IsShardName(wanted.name) ? main->read_only_readers() : 0,
+             .page_bytes = wanted.page_bytes.value_or(main->page_bytes()),
+             .segment_bytes = main->segment_bytes(),
+             .is_hidden = wanted.is_hidden},
+            *catalog, cluster_.machines()));
     return fleet::AddDatabase(std::move(database), catalog);
   }
 

@@ -11,7 +11,6 @@
 #include "cli/command/engine_option.h"
 #include "cli/command/shard_access.h"
 #include "cli/command/shard_archive.h"
-#include "cli/command/user_command.h"
 #include "cli/fleet/client/remote_cluster.h"
 #include "cli/shard/split.h"
 #include "cli/sql/progress_meter.h"
@@ -93,10 +92,7 @@ absl::StatusOr<Split> PlanSplit(LockedCluster* cluster, ShardedDatabase* databas
                                 const ShardFlags& flags) {
   ASSIGN_OR_RETURN(const GlobalOptions main, cluster->OptionsOf(kMainDatabase));
   const shard::ShardMap& map = database->map();
-  if (map.shards.size() == 1) {
-    RETURN_IF_ERROR(CheckMayHaveShards(main));
-    RETURN_IF_ERROR(CheckUsersMayHaveShards(main));
-  }
+  if (map.shards.size() == 1) RETURN_IF_ERROR(CheckMayHaveShards(main));
   Split split{.source = shard::ShardNumber(flags.source.value_or(0))};
   if (flags.key.has_value()) {
     ASSIGN_OR_RETURN(split.slot, SlotOfKey(database, *flags.key));

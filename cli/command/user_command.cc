@@ -183,12 +183,6 @@ absl::Status Add(UserTable& table, const UserFlags& flags, const std::string& se
   return table.Put(user);
 }
 
-absl::Status TargetWithShards(const std::string& user, auth::Target target) {
-  return absl::FailedPreconditionError(Text(
-      "a sharded database cannot serve the target ", auth::TargetName(target),
-      ", because all its statements run on writers: give ", user, " the target any or primary"));
-}
-
 absl::Status OlderRelease(const std::string& node, std::string_view lack) {
   return absl::FailedPreconditionError(
       Text(node, " runs a release ", lack, ": run `sextant cluster upgrade` first"));
@@ -211,9 +205,6 @@ absl::Status EnsureNodesObey(const GlobalOptions& options, const UserFlags& flag
   ASSIGN_OR_RETURN(const std::vector<ComputeNodeAnswer> answers, AskAllComputeNodes(options));
   for (const ComputeNodeAnswer& answer : answers) {
     if (!answer.status.ok()) continue;
-    if (answer.status->is_shard() && auth::OnlyReads(limits.target)) {
-      return TargetWithShards(flags.name, limits.target);
-    }
     if (!rpc::IsTlsOn() && !answer.status->takes_edges()) {
       return OlderRelease(answer.status->node(), "without users, and would admit everybody");
     }
@@ -399,14 +390,6 @@ args::Command* AddUserVerb(args::Command* noun, Cli* cli, const char* name, cons
 }
 
 }  // namespace
-
-absl::Status CheckUsersMayHaveShards(const GlobalOptions& options) {
-  ASSIGN_OR_RETURN(const std::vector<User> users, ListUsers(options));
-  for (const User& user : users) {
-    if (auth::OnlyReads(user.limits.target)) return TargetWithShards(user.name, user.limits.target);
-  }
-  return absl::OkStatus();
-}
 
 absl::Status PrepareNodesForLoginLimits(const GlobalOptions& options) {
   ASSIGN_OR_RETURN(const std::vector<ComputeNodeAnswer> answers, AskAllComputeNodes(options));

@@ -24,6 +24,7 @@ using shard::ShardNumber;
 using shard::Step;
 
 constexpr int kSqliteBusySnapshot = 517;
+constexpr char kOpenSnapshot[] = "SELECT 1 FROM main.sqlite_schema LIMIT 1";
 
 bool MayWrite(const sql::Statement& statement) {
   const sql::StatementKind kind = sql::KindOfWhole(statement);
@@ -109,6 +110,27 @@ absl::StatusOr<std::vector<Lsn>> ClusterShards::TakeCut() {
       .message = "the shards did not answer quickly enough for a consistent read: retry"});
   RollBackExcept({});
   return absl::Status(error.code, error.message);
+}
+
+absl::StatusOr<Lsn> ClusterShards::AskReadPoint(ShardNumber shard) {
+  const shard::Reply reply = std::move(Send({{shard, {{.sql = kOpenSnapshot}}}})[0]);
+  if (reply.error.has_value()) return absl::Status(reply.error->code, reply.error->message);
+  return sessions_[shard].link->newest_seen();
+}
+
+absl::Status ClusterShards::BeginCutAt(const std::vector<Lsn>& cut) {
+  std::vector<Exchange> exchanges;
+  for (const ShardNumber shard : shard::NumbersOfShards(cut.size())) {
+    ReadAt(shard, cut[shard.value()]);
+    exchanges.push_back({shard, {{.sql = "BEGIN READ ONLY"}, {.sql = kOpenSnapshot}}});
+  }
+  for (const shard::Reply& reply : Send(std::move(exchanges))) {
+    if (!reply.error.has_value()) continue;
+    RollBackExcept({});
+    return {reply.error->code, reply.error->message};
+  }
+  cut_ = cut;
+  return absl::OkStatus();
 }
 
 std::vector<shard::Reply> ClusterShards::RunAtCut(std::vector<Call> calls) {

@@ -45,6 +45,14 @@ class ClusterShards final : public shard::Shards {
   // Opens a cut unless one is open, and returns its LSN on each shard. Until EndCut, the shards
   // keep their pages as of these LSNs.
   absl::StatusOr<std::vector<Lsn>> TakeCut();
+  // An LSN of the shard that includes every commit that any client has been told of.
+  absl::StatusOr<Lsn> AskReadPoint(shard::ShardNumber shard);
+
+  // --- If the directory leads to readers (reader_shards.h)
+  // Outside a cut, the calls on that shard read as of this LSN.
+  void ReadAt(shard::ShardNumber shard, Lsn point) { read_points_[shard] = point; }
+  // Opens the cut that the writers have given.
+  absl::Status BeginCutAt(const std::vector<Lsn>& cut);
 
  private:
   class Rows;
@@ -103,6 +111,7 @@ class ClusterShards final : public shard::Shards {
 
   std::vector<Lsn> cut_;  // empty: none is open
   std::set<shard::ShardNumber> read_at_cut_;
+  std::map<shard::ShardNumber, Lsn> read_points_;  // empty on writers
 
   shard::LockOrder order_;
   std::set<shard::ShardNumber> writers_;

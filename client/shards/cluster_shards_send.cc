@@ -116,6 +116,10 @@ void ClusterShards::Start(ShardLink& link, Exchange* exchange) {
   sql::Request request = template_;
   request.statements = std::move(exchange->statements);
   request.is_atomic = exchange->is_atomic;
+  const auto point = read_points_.find(exchange->shard);
+  if (point != read_points_.end() && !link.in_transaction()) {
+    request.as_of_lsn = request.min_lsn = point->second;
+  }
   const absl::Duration patience =
       request.timeout > absl::ZeroDuration() ? request.timeout : kDefaultPatience;
   if (link.has_unread_rows()) Watch(link);

@@ -242,6 +242,8 @@ void ShardLink::SetRowsAside(size_t most_bytes) {
   }
 }
 
+Lsn ShardLink::newest_seen() const { return Lsn(calls_->token()); }
+
 void ShardLink::Cancel() { calls_->Cancel(); }
 
 void ShardLink::KeepAlive(std::shared_ptr<const IdleSince> client, run::WorkerPool* keepers) {

@@ -61,6 +61,8 @@ class ShardLink {
   void NoteIdle() { was_idle_ = true; }
 
   VolumeId volume() const { return volume_; }
+  // The highest LSN that an answer has shown. Only after Receive, and without unread rows.
+  Lsn newest_seen() const;
   // Also if the transaction is lost, until it is ended.
   bool in_transaction() const { return in_transaction_; }
   // The next request would have to wait for them.

@@ -6,7 +6,6 @@
 #include <memory>
 
 #include "client/database_login.h"
-#include "client/shards/cluster_shards.h"
 #include "common/rpc/logging.h"
 #include "common/rpc/tls.h"
 #include "sql/shard/shard_name.h"
@@ -18,17 +17,15 @@ ShardRouting::ShardRouting(const ComputeFlags* flags, const NodeDirectory* nodes
     : flags_(*flags),
       nodes_(*nodes),
       bound_(*bound),
-      directory_(client::ShardDirectory::OverNetwork(
-                     [this](VolumeId volume) { return FindNodes(volume); }),
-                 [this] { UseLogins(); }),
+      shards_([this](VolumeId volume) { return FindNodes(volume); }, [this] { UseLogins(); }),
       routers_(
           [this](const sql::SessionClient& client) {
-            return std::make_unique<client::ClusterShards>(&directory_, client.identity());
+            return shards_.Open(client.identity(), client.login.target);
           },
           absl::Milliseconds(flags->max_idle_read_ms)) {}
 
 sql::ShardEngine::Options ShardRouting::EngineOptions() {
-  return {.ask_home = [this](VolumeId volume) { return directory_.AskHome(volume); },
+  return {.ask_home = [this](VolumeId volume) { return shards_.writers().AskHome(volume); },
           .report_trouble =
               [](const absl::Status& trouble) {
                 spdlog::warn("the writer cannot finish a commit across shards yet{}",

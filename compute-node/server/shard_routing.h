@@ -10,7 +10,7 @@
 
 #include "absl/status/statusor.h"
 #include "client/database_list.h"
-#include "client/shards/shard_link.h"
+#include "client/shards/reader_shards.h"
 #include "compute-node/server/compute_flags.h"
 #include "compute-node/server/node_directory.h"
 #include "compute-node/sql/shard_engine.h"
@@ -35,7 +35,7 @@ class ShardRouting {
   const ComputeFlags& flags_;
   const NodeDirectory& nodes_;
   const std::string& bound_;
-  client::ShardDirectory directory_;
+  client::ShardsByTarget shards_;
   shard::RouterBackends routers_;
 };
 

@@ -66,12 +66,16 @@ Task<void> RequestRun::RunStatements() {
   const StatementKind& first = request().statements.empty() ? none : request().statements[0].kind;
   // A transaction can be rolled back however late it is. It must not be begun or committed late,
   // for its client may have given up.
-  if ((!first.rolls_back() && !context_.CheckNotLate()) || (context_.is_in_past() && !GoBack())) {
+  bool may_run = first.rolls_back() || context_.CheckNotLate();
+  if (may_run && context_.is_in_past() && request().shard.has_value()) {
+    may_run = co_await shard_.CatchUp();
+  }
+  if (!may_run || (context_.is_in_past() && !GoBack())) {
     context_.NoteIfNotBegun(first);
     co_return;
   }
-  bool may_run = !request().manages_users ||
-                 context_.Check(auth::CheckMay(request().role, auth::Permission::kManageUsers));
+  may_run = !request().manages_users ||
+            context_.Check(auth::CheckMay(request().role, auth::Permission::kManageUsers));
   if (may_run && request().shard.has_value()) may_run = co_await shard_.Enter();
   if (!may_run) co_return;
   connection().SetSeesUsers(request().manages_users);
@@ -170,6 +174,11 @@ bool RequestRun::GoBack() {
   }
   const absl::StatusOr<Lsn> snapshot =
       connection().ReadAsOf(request().as_of_lsn, request().as_of_time);
+  if (snapshot.ok() && request().shard.has_value() && request().as_of_lsn != *snapshot) {
+    // An earlier commit may lack its part of a transaction across shards.
+    return context_.Check(absl::AbortedError("the reader has skipped that commit: retry"),
+                          /*is_retriable=*/true);
+  }
   if (snapshot.ok()) reply_.NoteSnapshot(*snapshot);
   return context_.Check(snapshot.status(), absl::IsUnavailable(snapshot.status()));
 }

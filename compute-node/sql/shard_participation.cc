@@ -25,15 +25,16 @@ using shard::Step;
 // A router asks for no longer hold, and a mistake must not stop the replies.
 constexpr absl::Duration kLongestCutHold = absl::Seconds(1);
 
+bool IsStep(const Statement& statement) { return statement.step != nullptr; }
+
 // A step reads under the write lock or at a cut, and settings read nothing. Their router may hold
 // the locks of higher shards, so they must not wait for a prepared commit.
 bool NeedsReadFloor(const Request& request) {
-  const auto is_step = [](const Statement& statement) { return statement.step != nullptr; };
   const auto is_setting = [](const Statement& statement) {
     return statement.lock_call != nullptr ||
            (statement.kind.verb == Verb::kPragma && statement.kind.may_change);
   };
-  return std::ranges::none_of(request.statements, is_step) &&
+  return std::ranges::none_of(request.statements, IsStep) &&
          !std::ranges::all_of(request.statements, is_setting);
 }
 
@@ -63,9 +64,20 @@ bool ShardParticipation::CheckStep(const absl::Status& status) {
                                     absl::IsResourceExhausted(status) || absl::IsAborted(status));
 }
 
+Task<bool> ShardParticipation::CatchUp() {
+  const absl::Status reached =
+      co_await context_.AwaitDurable(context_.request().min_lsn, &context_.pool());
+  co_return CheckStep(reached);
+}
+
 Task<bool> ShardParticipation::Enter() {
   ShardEngine* const engine = context_.options().shard;
-  if (engine == nullptr) co_return context_.Fail(NotTheWriter(context_.options()));
+  if (engine == nullptr) {
+    // A reader knows nothing of prepared commits, so it needs an LSN that the writer has named.
+    const bool has_point = context_.is_in_past() || session_.is_in_past();
+    if (has_point && std::ranges::none_of(context_.request().statements, IsStep)) co_return true;
+    co_return context_.Fail(NotTheWriter(context_.options()));
+  }
   const VolumeId wanted = context_.request().shard->volume;
   if (wanted != VolumeId() && wanted != engine->volume_id()) {
     co_return context_.Check(absl::InvalidArgumentError(

@@ -16,6 +16,8 @@ class ShardParticipation {
   ShardParticipation(RequestContext& context, Reply& reply)
       : context_(context), session_(context.session()), reply_(reply) {}
 
+  // Before a router's request goes back to its LSN, which this node may not have received yet.
+  Task<bool> CatchUp();
   // Before the statements of a router's request.
   Task<bool> Enter();
   Task<bool> RunStep(const shard::StepCall& call);

@@ -5,17 +5,16 @@
 #include <utility>
 
 #include "client/database_list.h"
-#include "client/shards/cluster_shards.h"
 #include "sql/shard/shard_name.h"
 
 namespace sextant::edge {
 
 EdgeShards::EdgeShards(std::string databases_file)
     : databases_file_(std::move(databases_file)),
-      directory_(client::ShardDirectory::OverNetwork(
-          [this](VolumeId volume) { return client::ReadNodesOfShard(databases_file_, volume); })),
+      shards_(
+          [this](VolumeId volume) { return client::ReadNodesOfShard(databases_file_, volume); }),
       routers_([this](const sql::SessionClient& client) {
-        return std::make_unique<client::ClusterShards>(&directory_, client.identity());
+        return shards_.Open(client.identity(), client.login.target);
       }) {}
 
 std::shared_ptr<sql::SessionBackend> EdgeShards::OpenRouter(const sql::SessionClient& client) {

@@ -8,7 +8,7 @@
 #include <memory>
 #include <string>
 
-#include "client/shards/shard_link.h"
+#include "client/shards/reader_shards.h"
 #include "frontend/router/router_backend.h"
 
 namespace sextant::edge {
@@ -27,7 +27,7 @@ class EdgeShards {
  private:
   const std::string databases_file_;
   std::atomic<bool> has_shards_{false};
-  client::ShardDirectory directory_;
+  client::ShardsByTarget shards_;
   shard::RouterBackends routers_;
 };
 

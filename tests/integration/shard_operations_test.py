@@ -295,17 +295,39 @@ class ShardOperationsTest(ClusterTest):
                          "5|2|1|2\n")
         self.assertEqual(mariadb(writer, "SHOW TABLES").stdout.split(), ["commits", "k", "o", "sextant_shard_notes"])
 
+    def test_logins_with_a_target_read_on_readers(self) -> None:
+        self.sextant("cluster", "up", "--secure", "--readers", "1", "--read-only-readers", "1", *SMALL)
+        self.sql(SCHEMA)
+        logins = {target: self.sextant("user", "add", name, "--role", "reader", "--target", target).strip()
+                  for name, target in (("bob", "replica"), ("eve", "read-only"))}
+        self.sextant("shard", "split", "0")
+        nodes = ("--endpoints", ",".join(self.json("database", "list")["databases"][0]["endpoints"]),
+                 "--tls-ca", str(self.folder / "tls" / "ca.pem"))
+        report = f"PRAGMA foreign_keys = ON; {TOTALS}; BEGIN; {TOTALS}; {TOTALS}; COMMIT;" * 5
+        with self.transfers():
+            for login in logins.values():
+                self.assertEqual(set(self.sql(report, *nodes, SEXTANT_LOGIN=login).split()),
+                                 {"|".join(map(str, WHOLE))})
+        balances = "".join(f"SELECT balance FROM account WHERE id = {i};" for i in range(8))
+        self.sql("UPDATE account SET balance = 5 WHERE id < 8")
+        for login in logins.values():
+            self.assertEqual(self.sql(balances, *nodes, SEXTANT_LOGIN=login), "5\n" * 8)
+            self.assertNotEqual(self.attempt("sql", "-e", "DELETE FROM account", *nodes,
+                                             SEXTANT_LOGIN=login).returncode, 0)
+
+        # No other node stands in for the one of the target.
+        self.sextant("cluster", "kill", "read-only-1", "--database", "shard-1")
+        self.assertEqual(self.sql(balances, *nodes, SEXTANT_LOGIN=logins["replica"]), "5\n" * 8)
+        self.assertIn("which the login's target requires",
+                      self.attempt("sql", "-e", TOTALS, "--timeout-ms", "1000", *nodes,
+                                   SEXTANT_LOGIN=logins["read-only"]).stderr)
+
     def test_a_database_with_users_is_split(self) -> None:
         self.sextant("cluster", "up", "--readers", "0", *SMALL)
         self.sql(SCHEMA)
         login = "ann:" + self.json("user", "add", "ann", "--role", "admin")["password"]
-        on_replicas = ["user", "add", "bob", "--role", "reader", "--target", "replica"]
-        self.sextant(*on_replicas, SEXTANT_LOGIN=login)
-        self.assertIn("give bob the target", self.attempt("shard", "split", "0", SEXTANT_LOGIN=login).stderr)
-        self.sextant("user", "remove", "bob", SEXTANT_LOGIN=login)
         self.sextant("shard", "split", "0", SEXTANT_LOGIN=login)
         self.expect_whole(SEXTANT_LOGIN=login)
-        self.assertIn("give bob the target", self.attempt(*on_replicas, SEXTANT_LOGIN=login).stderr)
 
         # Admins change their own users.
         login = "ann:" + self.json("user", "renew", "ann", SEXTANT_LOGIN=login)["password"]
