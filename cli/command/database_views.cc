@@ -47,9 +47,11 @@ ListedDatabase ListRemote(const fleet::DatabaseRecord& database, const fleet::Re
   const std::vector<fleet::PlacedServer> nodes = fleet::ComputeNodesOf(database, reports);
   ListedDatabase listed{{.name = database.name(),
                          .state = database.state() == fleet::DatabaseRecord::DROPPING ? "dropping"
-                                  : !fleet::HasVolume(database)                       ? "creating"
-                                  : database.is_hidden()                              ? "restoring"
-                                                                                      : "no-writer",
+                                  : database.state() == fleet::DatabaseRecord::REJOINING
+                                      ? "rejoining"
+                                  : !fleet::HasVolume(database) ? "creating"
+                                  : database.is_hidden()        ? "restoring"
+                                                                : "no-writer",
                          .volume = VolumeId(database.volume()),
                          .endpoints = fleet::AddressesOf(nodes)}};
   if (database.is_hidden()) return listed;

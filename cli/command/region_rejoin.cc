@@ -3,6 +3,8 @@
 // Each run decides from what the storage nodes hold, so an interrupted one can be repeated. Compute
 // nodes are started only on segments that keep another region's log, or on none: a region that
 // wrote must not get the chance to write again.
+#include "cli/command/region_rejoin.h"
+
 #include <grpcpp/channel.h>
 
 #include <filesystem>
@@ -19,6 +21,7 @@
 #include "cli/command/cluster_start.h"
 #include "cli/command/context.h"
 #include "cli/command/region_list.h"
+#include "cli/command/remote.h"
 #include "cli/command/storage_export.h"
 #include "cli/sql/progress_meter.h"
 #include "client/admin/compute_client.h"
@@ -41,41 +44,6 @@ namespace {
 constexpr absl::Duration kRejoinPoll = absl::Milliseconds(100);
 constexpr absl::Duration kRejoinStopGrace = absl::Seconds(10);
 constexpr char kRejoinLogLevel[] = "info";
-
-struct RejoinFlags {
-  std::string region;
-  std::string file;  // to export to; empty: none
-  bool discards = false;
-  int timeout_ms = 600'000;
-};
-
-// The region that writes.
-struct PrimaryRegion {
-  std::string name;
-  protocol::VolumeClaim claim;
-};
-
-absl::StatusOr<PrimaryRegion> FindPrimaryRegion(const admin::RegionViews& views,
-                                                const std::string& of) {
-  for (const auto& [name, view] : views) {
-    if (!view.writes()) continue;
-    if (name == of) {
-      return absl::FailedPreconditionError(
-          Text("region ", of,
-               " is the primary: run `sextant region promote` to make another region the primary"));
-    }
-    grpc::ClientContext context;
-    context.set_deadline(absl::ToChronoTime(absl::Now() + admin::kControlTimeout));
-    v1::VolumeClaim answer;
-    const auto stub = v1::RedoService::NewStub(rpc::ChannelToNode(view.address));
-    RETURN_IF_ERROR(rpc::FromGrpc(stub->GetClaim(&context, {}, &answer), view.address));
-    ASSIGN_OR_RETURN(protocol::VolumeClaim claim, rpc::FromProto(answer));
-    return PrimaryRegion{name, std::move(claim)};
-  }
-  return absl::UnavailableError(
-      Text("there is no primary region for ", of, " to follow, and nothing was changed. Start the ",
-           "primary region; if it is lost, run `sextant region promote REGION --force`"));
-}
 
 bool FollowsPrimary(const admin::RegionView& view, const PrimaryRegion& primary) {
   return view.mirrors() && view.status.mirror().trouble().empty() &&
@@ -105,11 +73,11 @@ class Rejoin {
  private:
   std::vector<std::string> Nodes(bool compute) const;
   std::string NotePath() const { return cluster_.dir() + "/rejoin"; }
-  // FAILED_PRECONDITION: commits would be destroyed without the operator's consent.
-  absl::StatusOr<compute::RejoinPlan> Plan() const;
+  absl::StatusOr<compute::RejoinPlan> Plan() const {
+    return PlanRejoinOf(cluster_.state().StorageAddresses(), primary_, flags_);
+  }
   absl::Status Export(VolumeEpoch epoch);
   absl::Status EmptyStorage();
-  // False: the region's mirror has found that it is replaced.
   absl::StatusOr<bool> AwaitFollowing() const;
 
   const GlobalOptions world_;
@@ -125,24 +93,6 @@ std::vector<std::string> Rejoin::Nodes(bool compute) const {
     if (node.is_compute() == compute) names.push_back(node.name);
   }
   return names;
-}
-
-absl::StatusOr<compute::RejoinPlan> Rejoin::Plan() const {
-  const auto answers =
-      admin::AskStorageNodes(cluster_.state().StorageAddresses(), admin::kControlTimeout);
-  std::vector<protocol::NodeStatus> nodes;
-  for (const auto& answer : answers) {
-    if (!answer.ok()) continue;
-    ASSIGN_OR_RETURN(protocol::NodeStatus node, rpc::FromProto(*answer));
-    nodes.push_back(std::move(node));
-  }
-  const compute::RejoinPlan plan =
-      compute::PlanRejoin(nodes, answers.size() - nodes.size(), primary_.claim);
-  if (!plan.loses_commits || flags_.discards || !flags_.file.empty()) return plan;
-  return absl::FailedPreconditionError(
-      Text("region ", flags_.region, " may have commits that ", primary_.name,
-           " lacks, and rejoining destroys them. Add --export FILE.db to save its database first, "
-           "or --discard"));
 }
 
 absl::Status Rejoin::Export(VolumeEpoch epoch) {
@@ -200,28 +150,17 @@ absl::Status Rejoin::EmptyStorage() {
 }
 
 absl::StatusOr<bool> Rejoin::AwaitFollowing() const {
-  std::string seen;
-  run::Deadline tell_at = absl::Now();
-  for (run::Poll poll(absl::Milliseconds(flags_.timeout_ms), kRejoinPoll); poll.Next();) {
+  return AwaitRegionFollowing(primary_, flags_, [this]() -> absl::StatusOr<admin::RegionViews> {
     ASSIGN_OR_RETURN(admin::RegionViews views, RegionsOf(world_));
+    const NodeState& node = cluster_.state().writer();
     const admin::RegionView& view = views[flags_.region];
-    if (FollowsPrimary(view, primary_)) return true;
-    if (view.is_replaced()) return false;
-    if (const NodeState& node = cluster_.state().writer();
-        StateOf(node.process) == ProcessState::kStopped) {
-      return absl::UnavailableError(Text(node.name, " of ", flags_.region,
-                                         " has ended: repeat the command. The end of its log:\n",
-                                         LogTail(cluster_.dir(), node.name)));
+    if (view.mirrors() || view.is_replaced() || StateOf(node.process) != ProcessState::kStopped) {
+      return views;
     }
-    const std::string& trouble = view.status.mirror().trouble();
-    seen = Text(admin::DoesWhat(view), ", at lsn ", view.status.vdl(), " of ", primary_.claim.vdl,
-                trouble.empty() ? "" : ": ", trouble);
-    if (absl::Now() < tell_at) continue;
-    tell_at = absl::Now() + absl::Seconds(5);
-    std::cerr << "waiting for " << flags_.region << " (" << seen << ")\n";
-  }
-  return absl::UnavailableError(Text("region ", flags_.region, " does not follow yet (", seen,
-                                     "). It keeps retrying; repeat the command to wait for it"));
+    return absl::UnavailableError(Text(node.name, " of ", flags_.region,
+                                       " has ended: repeat the command. The end of its log:\n",
+                                       LogTail(cluster_.dir(), node.name)));
+  });
 }
 
 // A follower that is ahead takes two rounds if it was stopped: its mirror finds that out first.
@@ -250,18 +189,7 @@ absl::Status Rejoin::Run() {
       Text("region ", flags_.region, " was replaced again meanwhile: repeat the command"));
 }
 
-absl::Status RejoinByHand(const std::string& region, bool has_agents) {
-  if (has_agents) {
-    return absl::FailedPreconditionError(Text(
-        "`region rejoin` cannot empty the disks of other machines. In region ", region,
-        ":\n  1. save its database: sextant volume export FILE.db --from-storage --dir ITS_DIR\n"
-        "  2. stop all agents, and empty their folders\n"
-        "  3. start them again with a token\n"
-        "  4. sextant cluster init --dir ITS_DIR --new --region ",
-        region,
-        " --follow AGENTS_OF_THE_PRIMARY\n"
-        "This command exits with 0 once the region follows"));
-  }
+absl::Status RejoinByHand(const std::string& region) {
   return absl::FailedPreconditionError(
       Text("`region rejoin` cannot empty the storage nodes of a cluster that is named by "
            "--endpoints. In region ",
@@ -274,7 +202,8 @@ absl::Status RejoinByHand(const std::string& region, bool has_agents) {
            "This command exits with 0 once the region follows"));
 }
 
-absl::Status RejoinAndTell(const GlobalOptions& options, const RejoinFlags& flags) {
+absl::StatusOr<Rejoined> RejoinWithoutAgents(const GlobalOptions& options,
+                                             const RejoinFlags& flags) {
   GlobalOptions world = options;
   if (const auto own = LoadState(options.dir); options.endpoints.empty() && own.ok()) {
     if (own->region.empty())
@@ -287,7 +216,7 @@ absl::Status RejoinAndTell(const GlobalOptions& options, const RejoinFlags& flag
         Text("no region '", flags.region, "': `sextant region list` shows the regions"));
   }
   ASSIGN_OR_RETURN(const PrimaryRegion primary, FindPrimaryRegion(views, flags.region));
-  bool has_emptied = false, has_exported = false;
+  Rejoined done{.primary = primary.name};
   if (options.endpoints.empty()) {
     ASSIGN_OR_RETURN(const std::vector<Region> regions, LoadRegions(world.dir));
     ASSIGN_OR_RETURN(
@@ -297,8 +226,8 @@ absl::Status RejoinAndTell(const GlobalOptions& options, const RejoinFlags& flag
     RETURN_IF_ERROR(cluster.EnsureOwnAddresses());
     Rejoin rejoin(world, flags, primary, std::move(cluster));
     RETURN_IF_ERROR(rejoin.Run());
-    has_emptied = rejoin.has_emptied();
-    has_exported = rejoin.has_exported();
+    done.has_emptied = rejoin.has_emptied();
+    done.has_exported = rejoin.has_exported();
   } else {
     // Under load a follower is always a little behind, so it is asked after the primary.
     ASSIGN_OR_RETURN(admin::RegionViews later, RegionsOf(world));
@@ -306,19 +235,28 @@ absl::Status RejoinAndTell(const GlobalOptions& options, const RejoinFlags& flag
     if (view.mirrors() && view.outdated_by == 0 && !FollowsPrimary(view, primary)) {
       return absl::UnavailableError(Text("region ", flags.region, " has not caught up yet"));
     }
-    if (!FollowsPrimary(view, primary))
-      return RejoinByHand(flags.region, options.remote != nullptr);
+    if (!FollowsPrimary(view, primary)) return RejoinByHand(flags.region);
   }
+  return done;
+}
+
+absl::Status RejoinAndTell(GlobalOptions options, const RejoinFlags& flags) {
+  RETURN_IF_ERROR(FindRemoteCluster(&options));
+  ASSIGN_OR_RETURN(const Rejoined done, options.remote != nullptr
+                                            ? RejoinUnderAgents(options.remote.get(), flags)
+                                            : RejoinWithoutAgents(options, flags));
   if (options.json()) {
     PrintJson({{"region", flags.region},
-               {"follows", primary.name},
-               {"emptied", has_emptied},
-               {"exported", has_exported ? nlohmann::ordered_json(flags.file) : nullptr}});
+               {"follows", done.primary},
+               {"emptied", done.has_emptied},
+               {"exported", done.has_exported ? nlohmann::ordered_json(flags.file) : nullptr}});
     return absl::OkStatus();
   }
-  std::cout << "region " << flags.region << " follows " << primary.name << "\n";
-  if (has_exported) {
+  std::cout << "region " << flags.region << " follows " << done.primary << "\n";
+  if (done.has_exported) {
     std::cout << "its former database is in " << flags.file << "\n";
+  } else if (!flags.file.empty() && done.has_emptied) {
+    std::cout << "an earlier run had begun to empty it, so this one exported nothing\n";
   } else if (!flags.file.empty()) {
     std::cout << "this run had no data to discard, and exported nothing\n";
   }
@@ -327,12 +265,76 @@ absl::Status RejoinAndTell(const GlobalOptions& options, const RejoinFlags& flag
 
 }  // namespace
 
+absl::StatusOr<PrimaryRegion> FindPrimaryRegion(const admin::RegionViews& views,
+                                                const std::string& of) {
+  for (const auto& [name, view] : views) {
+    if (!view.writes()) continue;
+    if (name == of) {
+      return absl::FailedPreconditionError(
+          Text("region ", of,
+               " is the primary: run `sextant region promote` to make another region the primary"));
+    }
+    grpc::ClientContext context;
+    context.set_deadline(absl::ToChronoTime(absl::Now() + admin::kControlTimeout));
+    v1::VolumeClaim answer;
+    const auto stub = v1::RedoService::NewStub(rpc::ChannelToNode(view.address));
+    RETURN_IF_ERROR(rpc::FromGrpc(stub->GetClaim(&context, {}, &answer), view.address));
+    ASSIGN_OR_RETURN(protocol::VolumeClaim claim, rpc::FromProto(answer));
+    return PrimaryRegion{name, std::move(claim)};
+  }
+  return absl::UnavailableError(
+      Text("there is no primary region for ", of, " to follow, and nothing was changed. Start the ",
+           "primary region; if it is lost, run `sextant region promote REGION --force`"));
+}
+
+absl::StatusOr<compute::RejoinPlan> PlanRejoinOf(const std::vector<std::string>& storage_nodes,
+                                                 const PrimaryRegion& primary,
+                                                 const RejoinFlags& flags) {
+  const auto answers = admin::AskStorageNodes(storage_nodes, admin::kControlTimeout);
+  std::vector<protocol::NodeStatus> nodes;
+  for (const auto& answer : answers) {
+    if (!answer.ok()) continue;
+    ASSIGN_OR_RETURN(protocol::NodeStatus node, rpc::FromProto(*answer));
+    nodes.push_back(std::move(node));
+  }
+  const compute::RejoinPlan plan =
+      compute::PlanRejoin(nodes, answers.size() - nodes.size(), primary.claim);
+  if (!plan.loses_commits || flags.discards || !flags.file.empty()) return plan;
+  return absl::FailedPreconditionError(
+      Text("region ", flags.region, " may have commits that ", primary.name,
+           " lacks, and rejoining destroys them. Add --export FILE.db to save its database first, "
+           "or --discard"));
+}
+
+absl::StatusOr<bool> AwaitRegionFollowing(
+    const PrimaryRegion& primary, const RejoinFlags& flags,
+    const std::function<absl::StatusOr<admin::RegionViews>()>& observe) {
+  std::string seen;
+  run::Deadline tell_at = absl::Now();
+  for (run::Poll poll(absl::Milliseconds(flags.timeout_ms), kRejoinPoll); poll.Next();) {
+    ASSIGN_OR_RETURN(admin::RegionViews views, observe());
+    const admin::RegionView& view = views[flags.region];
+    if (FollowsPrimary(view, primary)) return true;
+    if (view.is_replaced()) return false;
+    const std::string& trouble = view.status.mirror().trouble();
+    seen = Text(admin::DoesWhat(view), ", at lsn ", view.status.vdl(), " of ", primary.claim.vdl,
+                trouble.empty() ? "" : ": ", trouble);
+    if (absl::Now() < tell_at) continue;
+    tell_at = absl::Now() + absl::Seconds(5);
+    std::cerr << "waiting for " << flags.region << " (" << seen << ")\n";
+  }
+  return absl::UnavailableError(Text("region ", flags.region, " does not follow yet (", seen,
+                                     "). It keeps retrying; repeat the command to wait for it"));
+}
+
 void AddRejoinVerb(args::Command* noun, Cli* cli) {
   const auto flags = std::make_shared<RejoinFlags>();
   args::Command* const verb =
       AddVerb(noun, cli, "rejoin",
               "Makes a region that a forced promotion has replaced follow the primary again.",
               Target::kCluster, RejoinAndTell, flags);
+  // The region's compute nodes may be stopped.
+  verb->preparse_callback([cli](size_t /*arguments*/) { cli->finds_cluster = false; });
   verb->add_option("region", flags->region, "The region to rejoin.")->required();
   args::Option* const file =
       verb->add_option("--export", flags->file, "Saves the region's database in this file first.")

@@ -41,6 +41,9 @@ void UseLoginsOfDatabases(const GlobalOptions& options) {
 absl::Status WhatDatabaseLacks(const fleet::RemoteCluster& cluster, const std::string& name) {
   const fleet::DatabaseRecord* const database = fleet::FindDatabase(cluster.catalog(), name);
   if (database == nullptr) return fleet::NoSuchDatabase(name);
+  if (database->state() == fleet::DatabaseRecord::REJOINING) {
+    return absl::FailedPreconditionError("`sextant region rejoin` has not finished: repeat it");
+  }
   if (!fleet::HasVolume(*database)) {
     std::string why;
     for (const fleet::MachineReport& machine : cluster.machines()) {

@@ -13,14 +13,6 @@
 namespace sextant::cli {
 namespace {
 
-absl::StatusOr<std::unique_ptr<fleet::RemoteCluster>> ReachRegion(const v1::RegionRecord& region) {
-  v1::KnownCluster known;
-  *known.mutable_join() = region.join();
-  auto cluster = std::make_unique<fleet::RemoteCluster>(std::move(known), "");
-  RETURN_IF_ERROR(cluster->Refresh());
-  return cluster;
-}
-
 absl::Status AddRegion(const v1::RegionRecord& added, fleet::Catalog* catalog) {
   if (catalog->region().empty() || catalog->region() == added.name()) {
     return absl::FailedPreconditionError(
@@ -41,6 +33,14 @@ absl::Status AddRegion(const v1::RegionRecord& added, fleet::Catalog* catalog) {
 }
 
 }  // namespace
+
+absl::StatusOr<std::unique_ptr<fleet::RemoteCluster>> ReachRegion(const v1::RegionRecord& region) {
+  v1::KnownCluster known;
+  *known.mutable_join() = region.join();
+  auto cluster = std::make_unique<fleet::RemoteCluster>(std::move(known), "");
+  RETURN_IF_ERROR(cluster->Refresh());
+  return cluster;
+}
 
 absl::Status NameRegion(const std::string& name, fleet::Catalog* catalog) {
   if (!catalog->region().empty() && catalog->region() != name) {

@@ -1,6 +1,7 @@
 // Regions of agents. Each has a catalog of its own, which names the agents of the others.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -8,6 +9,9 @@
 #include "cli/fleet/client/remote_cluster.h"
 
 namespace sextant::cli {
+
+// UNAVAILABLE: none of its agents answers.
+absl::StatusOr<std::unique_ptr<fleet::RemoteCluster>> ReachRegion(const v1::RegionRecord& region);
 
 // Does nothing if it has that name. FAILED_PRECONDITION: it has another one.
 absl::Status NameRegion(const std::string& name, fleet::Catalog* catalog);

@@ -72,12 +72,13 @@ absl::Status RemoteRestart::AwaitAllHealthy() {
 }
 
 absl::Status RemoteRestart::RestartServer(const std::string& machine,
-                                          const fleet::ServerReport& server) {
+                                          const fleet::ServerReport& server, bool discards_main) {
   std::cerr << "restarting " << server.name() << " on " << machine << "\n";
   v1::RestartRequest request;
   request.set_server(server.name());
   request.set_volume(server.volume());
   request.set_pid(server.pid());
+  request.set_discards_main(discards_main);
   request.set_grace_ms(static_cast<uint32_t>(absl::ToInt64Milliseconds(grace_)));
   const fleet::MachineReport* const agent = fleet::FindNamed(cluster_.machines(), machine);
   if (agent == nullptr) return absl::AbortedError(Text(machine, " was removed meanwhile"));

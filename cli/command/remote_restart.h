@@ -29,7 +29,8 @@ class RemoteRestart {
   absl::Status RestartMachines(const std::string& command);
 
   // At once, whatever its role and the state of the others. Waits until it serves again.
-  absl::Status RestartServer(const std::string& machine, const fleet::ServerReport& server);
+  absl::Status RestartServer(const std::string& machine, const fleet::ServerReport& server,
+                             bool discards_main = false);
 
  private:
   struct Server {

@@ -6,6 +6,7 @@
 
 #include <array>
 #include <atomic>
+#include <cerrno>
 #include <climits>
 #include <csignal>
 #include <iostream>
@@ -15,9 +16,11 @@
 #include <utility>
 
 #include "common/args/command.h"
+#include "common/base/database.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/file/directory_origin.h"
+#include "common/file/file.h"
 #include "common/file/stamped_file.h"
 #include "common/rpc/end_process.h"
 #include "common/rpc/flag_checks.h"
@@ -27,6 +30,7 @@
 #include "common/rpc/metric_values.h"
 #include "common/rpc/server.h"
 #include "common/rpc/server_watchdog.h"
+#include "common/volume/discard_order.h"
 #include "storage-node/server/disk_probe.h"
 #include "storage-node/server/gossip_peers.h"
 #include "storage-node/server/gossip_runner.h"
@@ -179,6 +183,22 @@ absl::StatusOr<std::unique_ptr<SegmentStore>> OpenStore(const RocksDbStoreOption
   }
 }
 
+// What earlier drops have left goes too, because its promises are of the discarded history.
+absl::Status ObeyDiscardOrder(const std::string& directory, SegmentStore* store) {
+  const std::string order = volume::DiscardOrderPath(directory);
+  if (access(order.c_str(), F_OK) != 0) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const std::vector<SegmentState> states, store->LoadStates());
+  StoreWrite write;
+  for (const SegmentState& state : states) {
+    if (!IsNamedVolume(state.segment.volume)) write.dropped_segments.push_back(state.segment);
+  }
+  if (!write.dropped_segments.empty()) RETURN_IF_ERROR(store->Commit(write));
+  spdlog::warn("the segments of main are discarded, so that the region can rejoin{}",
+               rpc::Fields("segments", write.dropped_segments.size()));
+  if (unlink(order.c_str()) != 0) return file::Error("delete", order, errno);
+  return file::SyncDirectory(directory);
+}
+
 LineageFile OpenLineageFile(const std::string& directory, const std::string& listen) {
   const std::string path = directory + "/LINEAGE";
   std::array<char, HOST_NAME_MAX + 1> host{};
@@ -207,6 +227,7 @@ absl::Status Serve(Flags flags, const PeerLists& peers, char** argv) {
 
   flags.store.on_error = [argv](const absl::Status& error) { Die(error, argv); };
   ASSIGN_OR_RETURN(std::unique_ptr<SegmentStore> store, OpenStore(flags.store));
+  RETURN_IF_ERROR(ObeyDiscardOrder(flags.store.directory, store.get()));
   const DiskProbe disk_probe(flags.store.directory);
   flags.node.copy_id = file::CopyIdOfDirectory(flags.store.directory);
   flags.node.lineage = OpenLineageFile(flags.store.directory, flags.common.server.listen);

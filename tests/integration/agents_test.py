@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
 """Clusters of agents on one machine. `agents_test.py PROGRAMS [CLASS...]`. tests/compat/hosts_test.py has hosts."""
 
+import contextlib
 import json
 import os
 import shutil
 import signal
+import sqlite3
 import subprocess
 import unittest
 
@@ -269,17 +271,29 @@ class Regions(AgentsTest):
         self.until(lambda: self.sql(COUNT), "3")
         self.sextant("cluster", "upgrade")
 
+        # Only us gets the next commit.
+        self.power_off(*THREE)
+        self.sql("INSERT INTO t VALUES(-1)", "--dir", "us")
         self.power_off("m4", "m5", "m6")
-        self.assertEqual(self.sql(COUNT), "3")
-        self.sextant("region", "promote", "eu", "--force")
+        self.start_three()
+        self.until(lambda: self.attempt("region", "promote", "eu", "--force").returncode, 0)
         self.sql("INSERT INTO t VALUES(4)")
-        self.assertIn("--new --region us", self.refusal("region", "rejoin", "us", "--discard"))
         for name, zone in zip(("m4", "m5", "m6"), "abc"):
-            shutil.rmtree(self.root / name)
             self.start(name, zone, "--join", there)
-        self.sextant("cluster", "init", "--dir", "us", "--new", "--region", "us", "--follow", self.join)
-        self.until(lambda: self.attempt("region", "rejoin", "us").returncode, 0)
-        self.assertEqual(self.sql(COUNT, "--dir", "us"), "4")
+        self.until_in("is replaced", lambda: self.attempt("region", "list").stdout)
+        self.until(lambda: self.attempt("fleet", "set", "--dir", "us").returncode, 0)
+        self.assertIn("Add --export", self.refusal("region", "rejoin", "us"))
+        with subprocess.Popen([PROGRAMS / "sextant", "region", "rejoin", "us", "--export", "us.db"], cwd=self.root,
+                              env=ENVIRONMENT, text=True, stderr=subprocess.PIPE) as interrupted:
+            assert interrupted.stderr is not None
+            self.assertIn("restarting m5-a on m5\n", iter(interrupted.stderr.readline, ""))
+            interrupted.kill()
+        self.assertIn("rejoining", self.sextant("database", "list", "--dir", "us"))
+        self.sextant("region", "rejoin", "us", "--export", "us.db", "--dir", "us")
+        with contextlib.closing(sqlite3.connect(self.root / "us.db")) as export:
+            self.assertEqual(export.execute("SELECT group_concat(x) FROM t").fetchone(), ("1,2,3,-1",))
+        self.sextant("region", "promote", "us")
+        self.assertEqual(self.sql("INSERT INTO t VALUES(5); SELECT group_concat(x) FROM t", "--dir", "us"), "1,2,3,4,5")
 
 
 if __name__ == "__main__":

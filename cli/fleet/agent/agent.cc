@@ -29,9 +29,11 @@
 #include "common/base/printable.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/file/atomic_file.h"
 #include "common/fleet/placement_file.h"
 #include "common/rpc/checked_tls.h"
 #include "common/rpc/logging.h"
+#include "common/volume/discard_order.h"
 
 namespace sextant::fleet {
 namespace {
@@ -177,6 +179,10 @@ MachineReport Agent::ReportOn(const ServerPlan& plan) {
   for (const ServerSpec& spec : plan.servers) *machine.add_servers() = supervisor_.Describe(spec);
   ObserveDisks(setup_, &machine);
   archive_keeper_.AddTo(&machine);
+  machine.set_has_surplus_servers(
+      std::ranges::any_of(supervisor_.RunningKeys(), [&](const auto& key) {
+        return std::ranges::count(plan.servers, key, &ServerSpec::key) == 0;
+      }));
   return machine;
 }
 
@@ -291,6 +297,25 @@ absl::StatusOr<v1::Programs> Agent::UsePrograms(const v1::UseProgramsRequest& re
   return programs;
 }
 
+absl::Status Agent::RestartWithoutMain(const v1::RestartRequest& request) {
+  const FleetState state = exchanger_.State();
+  const DatabaseRecord* const main = FindDatabase(state.catalog(), kMainDatabase);
+  if (main == nullptr || !main->is_emptying()) {
+    return absl::FailedPreconditionError("the catalog does not say that main is to be emptied");
+  }
+  // An earlier release would leave the order for a later start.
+  ASSIGN_OR_RETURN(const cli::Binaries programs, cli::FindBinaries(folder_.state().programs()));
+  ASSIGN_OR_RETURN(const cli::FeatureSet features, cli::FeaturesOf(programs));
+  if (!features.contains(feature::kAgentRejoin)) {
+    return absl::FailedPreconditionError(
+        Text("the programs in ", programs.folder, " cannot empty a storage node: upgrade them"));
+  }
+  return supervisor_.Restart(request, [&] {
+    return file::WriteAtomically(volume::DiscardOrderPath(DataFolderOf(setup_, request.server())),
+                                 "");
+  });
+}
+
 absl::Status Agent::Restart(const v1::RestartRequest& request) {
   if (request.server().empty()) {
     if (setup_.flags.shares_dir) {
@@ -301,7 +326,8 @@ absl::Status Agent::Restart(const v1::RestartRequest& request) {
     End(absl::OkStatus());
     return absl::OkStatus();
   }
-  RETURN_IF_ERROR(supervisor_.Restart(request));
+  RETURN_IF_ERROR(request.discards_main() ? RestartWithoutMain(request)
+                                          : supervisor_.Restart(request));
   supervision_.WakeNow();
   return absl::OkStatus();
 }

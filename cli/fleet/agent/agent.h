@@ -40,6 +40,7 @@ class Agent final : private AgentControl {
   absl::StatusOr<v1::Programs> UsePrograms(const v1::UseProgramsRequest& request) override;
   absl::Status Restart(const v1::RestartRequest& request) override;
 
+  absl::Status RestartWithoutMain(const v1::RestartRequest& request);
   absl::Duration Supervise();
   ServerPlan Plan(const FleetState& state, std::vector<std::string>* troubles);
   absl::Status WriteLocations(FleetState state, const MachineReport& own) const;

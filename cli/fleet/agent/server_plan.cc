@@ -228,7 +228,10 @@ class ServerPlanner {
       const auto is_this = [&](const Assignment& node) {
         return node.node() == server.name() && node.machine() == state_.name();
       };
-      if (database == nullptr || std::ranges::none_of(database->compute_nodes(), is_this)) return;
+      if (database == nullptr || !HasVolume(*database) ||
+          std::ranges::none_of(database->compute_nodes(), is_this)) {
+        return;
+      }
       server.set_volume(database->volume());
     }
     Add(KeyOf(adopted), server, FleetFlags(server, SettingsPath(setup_.dir, adopted)));

@@ -83,13 +83,6 @@ void NoteComputeStatus(const v1::ComputeStatus& status, ServerReport* server) {
   server->set_trouble(Printable(status.detail().empty() ? status.phase() : status.detail()));
 }
 
-std::string DataFolderOf(const MachineSetup& setup, const std::string& node) {
-  for (const AdoptedServer& adopted : setup.adopted) {
-    if (adopted.server.name() == node && !adopted.data_dir.empty()) return adopted.data_dir;
-  }
-  return cli::DataPath(setup.dir, node);
-}
-
 // Returns false if the folder does not exist yet.
 template <typename Report>
 bool NoteSpace(const std::string& folder, Report* report) {
@@ -102,6 +95,13 @@ bool NoteSpace(const std::string& folder, Report* report) {
 }
 
 }  // namespace
+
+std::string DataFolderOf(const MachineSetup& setup, const std::string& node) {
+  for (const AdoptedServer& adopted : setup.adopted) {
+    if (adopted.server.name() == node && !adopted.data_dir.empty()) return adopted.data_dir;
+  }
+  return cli::DataPath(setup.dir, node);
+}
 
 void ObserveDisks(const MachineSetup& setup, MachineReport* machine) {
   for (ServerReport& server : *machine->mutable_servers()) {

@@ -12,6 +12,7 @@
 
 #include "cli/cluster/programs.h"
 #include "common/base/printable.h"
+#include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/logging.h"
 #include "common/run/clock.h"
@@ -178,16 +179,23 @@ bool Supervisor::is_changing() const {
   });
 }
 
-absl::Status Supervisor::Restart(const v1::RestartRequest& request) {
+absl::Status Supervisor::Restart(const v1::RestartRequest& request,
+                                 const std::function<absl::Status()>& prepare) {
   const std::lock_guard lock(mutex_);
   for (auto& [key, process] : processes_) {
     if (!process.wanted.has_value()) continue;
     const ServerReport& server = process.wanted->server;
     const bool is_of_volume = server.volume() == request.volume() || server.is_static();
     if (server.name() != request.server() || !is_of_volume) continue;
+    const bool is_meant =
+        process.id.pid != 0 && process.id.pid == static_cast<pid_t>(request.pid());
+    if (prepare != nullptr) {
+      if (!is_meant) return absl::AbortedError(server.name() + " has just restarted: try again");
+      RETURN_IF_ERROR(prepare());
+    }
     process.delays.Reset();
     process.next_start = Instant::Min();
-    if (process.id.pid != 0 && process.id.pid == static_cast<pid_t>(request.pid())) {
+    if (is_meant) {
       AskToStop(&process, run::Now() + absl::Milliseconds(request.grace_ms()));
     }
     return absl::OkStatus();

@@ -9,6 +9,7 @@
 #include <sys/types.h>
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <mutex>
 #include <optional>
@@ -39,7 +40,9 @@ class Supervisor {
   bool is_changing() const;
 
   // NOT_FOUND: no such server is wanted.
-  absl::Status Restart(const v1::RestartRequest& request);
+  // `prepare` runs first, if it is given. ABORTED: the server then has another process.
+  absl::Status Restart(const v1::RestartRequest& request,
+                       const std::function<absl::Status()>& prepare = nullptr);
   // Waits for the edge, then the compute nodes, and then the storage nodes to end.
   void StopAll();
 
