@@ -69,6 +69,11 @@ void AddFlags(args::Command* app, Flags* flags) {
       ->required();
   app->add_option("--zone", flags->node.zone, "Availability zone of this node, for example az1.")
       ->required();
+  app->add_option("--former-zone", flags->store.former_zones,
+                  "Zones that the node had before it was drained. A data directory of one of them "
+                  "gets the zone of --zone.")
+      ->type_name("NAME[,...]")
+      ->delimiter(',');
   app->add_option("--data-dir", flags->store.directory,
                   "Folder of log and pages. It is created if missing, and refused if it belongs to "
                   "another node.")

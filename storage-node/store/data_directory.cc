@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
@@ -113,7 +114,9 @@ absl::StatusOr<DataDirectory> DataDirectory::Open(const std::string& path,
                               kDirectoryFormat, " and ", kFormatWithJournal,
                               "; use the binary that wrote it"));
   }
-  if (fields["node"] != owner.node || fields["zone"] != owner.zone) {
+  const bool has_moved = fields["zone"] != owner.zone;
+  if (fields["node"] != owner.node ||
+      (has_moved && std::ranges::count(owner.former_zones, fields["zone"]) == 0)) {
     return Refused(path, Text("belongs to node ", fields["node"], " in zone ", fields["zone"],
                               ", not to ", owner.node, " in ", owner.zone));
   }
@@ -121,6 +124,7 @@ absl::StatusOr<DataDirectory> DataDirectory::Open(const std::string& path,
   file::RestrictToOwner(path);  // older releases left it open
   DataDirectory directory(path, owner, id, /*is_new=*/fields["state"] != "ready");
   directory.has_journal_ = has_journal;
+  if (has_moved) RETURN_IF_ERROR(WriteMarker(path, directory.MarkerText(!directory.is_new_)));
   return directory;
 }
 

@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -18,6 +19,7 @@ namespace sextant::storage {
 struct DirectoryOwner {
   std::string node;
   std::string zone;
+  std::vector<std::string> former_zones = {};  // a directory of one of these gets `zone`
 };
 
 class DataDirectory {

@@ -381,8 +381,9 @@ absl::StatusOr<std::unique_ptr<SegmentStore>> OpenRocksDbStore(const RocksDbStor
   if (!seen.marker.empty()) {
     RETURN_IF_ERROR(DataDirectory::MendMarker(options.directory, seen.marker));
   }
-  ASSIGN_OR_RETURN(DataDirectory directory,
-                   DataDirectory::Open(options.directory, {options.node, options.zone}));
+  ASSIGN_OR_RETURN(
+      DataDirectory directory,
+      DataDirectory::Open(options.directory, {options.node, options.zone, options.former_zones}));
   auto store = Opening(options, std::move(directory)).Open();
   // No space for the marker: the caller waits as it does if RocksDB finds none.
   if (absl::IsResourceExhausted(store.status()))

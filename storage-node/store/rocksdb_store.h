@@ -10,6 +10,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "storage-node/scheduler/scheduler.h"
@@ -26,6 +27,7 @@ struct RocksDbStoreOptions {
   std::string directory;
   std::string node;  // the directory must be this node's
   std::string zone;
+  std::vector<std::string> former_zones;  // as in DirectoryOwner
   uint64_t block_cache_bytes = 64ull << 20;
   uint64_t log_memtable_bytes = 32ull << 20;  // up to three of them, of each kind
   uint64_t page_memtable_bytes = 16ull << 20;

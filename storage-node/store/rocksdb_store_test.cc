@@ -183,6 +183,14 @@ TEST_F(RocksDbStoreTest, AnotherNodesDirectoryIsRefused) {
   EXPECT_THAT(std::string(status.message()), HasSubstr("belongs to node az1-a in zone az1"));
   options_.node = "az1-a";
   EXPECT_TRUE(Open().ok());
+  store_.reset();
+  options_.zone = "az2";
+  EXPECT_FALSE(Open().ok());
+  options_.former_zones = {"az1"};
+  EXPECT_TRUE(Open().ok());
+  store_.reset();
+  options_.former_zones.clear();
+  EXPECT_TRUE(Open().ok());
 }
 
 TEST_F(RocksDbStoreTest, AnotherFormatIsRefused) {
