@@ -206,6 +206,13 @@ absl::StatusOr<std::string> IssueCertificate(const std::string& authority, const
   return ContentOf(both.get());
 }
 
+bool IsIssuedBy(const std::string& path, const std::string& authority) {
+  const Certificate certificate = ReadCertificateFile(path),
+                    issuer = ReadCertificateFile(authority);
+  return certificate != nullptr && issuer != nullptr &&
+         X509_check_issued(issuer.get(), certificate.get()) == X509_V_OK;
+}
+
 std::optional<absl::Time> ExpiryOfCertificate(const std::string& path) {
   const Certificate certificate = ReadCertificateFile(path);
   tm end{};

@@ -36,6 +36,8 @@ absl::StatusOr<std::string> IssueCertificate(const std::string& authority, const
                                              const std::vector<std::string>& hosts,
                                              absl::Duration life);
 
+// Whether the first certificate in the file `authority` has signed that in the file `path`.
+bool IsIssuedBy(const std::string& path, const std::string& authority);
 // When the certificate in the file `path` expires; nothing if it cannot be read.
 std::optional<absl::Time> ExpiryOfCertificate(const std::string& path);
 // The names and addresses of the certificate in the file `path`; none if it cannot be read.

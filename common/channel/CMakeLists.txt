@@ -1,6 +1,6 @@
 # sextant_frames: bytes to frames, pure. sextant_channel: sockets and the thread that reads them.
 sextant_core_library(sextant_frames SOURCES calls.cc frames.cc DEPS sextant_base absl::str_format)
-sextant_library(sextant_channel SOURCES call_sender.cc connection.cc loop.cc shared_port.cc sockets.cc tls_end.cc wire.cc
+sextant_library(sextant_channel SOURCES call_sender.cc connection.cc loop.cc peer_certificate.cc shared_port.cc sockets.cc tls_end.cc wire.cc
                 DEPS sextant_frames sextant_run OpenSSL::SSL OpenSSL::Crypto)
 
 # sextant_append_frames: the payloads of the append channel.

@@ -12,6 +12,7 @@
 #include "common/base/check.h"
 #include "common/base/text.h"
 #include "common/channel/frames.h"
+#include "common/channel/peer_certificate.h"
 
 namespace sextant::channel {
 namespace {
@@ -92,9 +93,11 @@ absl::StatusOr<size_t> TlsEnd::Decrypt(std::string_view bytes, char* to) {
     written += read;
     if (result == 1) continue;
     const int error = SSL_get_error(ssl_.get(), result);
-    if (error == SSL_ERROR_WANT_READ || error == SSL_ERROR_ZERO_RETURN) return written;
+    const bool is_whole = error == SSL_ERROR_WANT_READ || error == SSL_ERROR_ZERO_RETURN;
+    const absl::Status why_not = is_whole ? CheckNotRevoked(ssl_.get()) : WhyNot();
+    if (why_not.ok()) return written;
     is_broken_ = true;
-    return WhyNot();
+    return why_not;
   }
 }
 
@@ -110,6 +113,9 @@ absl::Status TlsEnd::WhyNot() const {
 }
 
 void TlsEnd::Encrypt(std::string_view bytes) {
+  // A revoked peer that only listens gets nothing more.
+  is_broken_ |= !CheckNotRevoked(ssl_.get()).ok();
+  if (is_broken_) return;
   size_t written = 0;
   ERR_clear_error();
   if (encrypted_with_key_ > kBytesAKey && SSL_version(ssl_.get()) >= TLS1_3_VERSION) {

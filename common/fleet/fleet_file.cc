@@ -81,6 +81,12 @@ absl::StatusOr<FleetFile> FleetFromJson(const Json& json) {
     ASSIGN_OR_RETURN(region.storage_nodes, NodesFromJson(entry.at("storage_nodes")));
     ASSIGN_OR_RETURN(region.compute_nodes, NodesFromJson(entry.at("compute_nodes")));
   }
+  if (json.contains("revoked")) {
+    const Json& revoked = json.at("revoked");
+    revoked.at("holders").get_to(file.revoked.holders);
+    revoked.at("tokens_before").get_to(file.revoked.tokens_before);
+    revoked.at("kept_holders").get_to(file.revoked.kept_holders);
+  }
   return file;
 }
 
@@ -107,6 +113,11 @@ std::string FleetFileText(const FleetFile& file) {
     json["other_regions"].push_back({{"name", region.name},
                                      {"storage_nodes", NodesToJson(region.storage_nodes)},
                                      {"compute_nodes", NodesToJson(region.compute_nodes)}});
+  }
+  if (file.revoked != auth::Revocations()) {
+    json["revoked"] = {{"holders", file.revoked.holders},
+                       {"tokens_before", file.revoked.tokens_before},
+                       {"kept_holders", file.revoked.kept_holders}};
   }
   return JsonText(json, 2) + "\n";
 }

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "common/auth/revocation.h"
 #include "common/base/ids.h"
 
 namespace sextant::fleet {
@@ -46,6 +47,7 @@ struct FleetFile {
   std::vector<DatabaseLocation> databases;
   std::string region;  // of this cluster; empty: there is only one
   std::vector<RegionLocation> other_regions;
+  auth::Revocations revoked;
   bool operator==(const FleetFile&) const = default;
 
   // Null if there is none.

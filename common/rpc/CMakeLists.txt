@@ -1,5 +1,5 @@
 # sextant_connect: what a client needs of this folder; nothing of a server.
-sextant_library(sextant_connect RPC SOURCES channel.cc tls_context.cc status.cc steady_waits.cc tls.cc
+sextant_library(sextant_connect RPC SOURCES channel.cc revoked_callers.cc tls_context.cc status.cc steady_waits.cc tls.cc
                 DEPS sextant_base sextant_channel sextant_run gRPC::grpc++ OpenSSL::SSL OpenSSL::Crypto)
 # sextant_node_status: requests the status of nodes, reads it, and finds a node by it.
 sextant_library(sextant_node_status RPC SOURCES node_connection.cc status_poller.cc status_wire.cc

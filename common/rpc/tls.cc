@@ -16,7 +16,10 @@
 #include "common/base/check.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/channel/peer_certificate.h"
 #include "common/rpc/outside_tls.h"
+#include "common/rpc/revoked_callers.h"
+#include "common/rpc/status.h"
 #include "common/rpc/stop_signals_blocked.h"
 #include "common/rpc/tls_context.h"
 
@@ -67,8 +70,9 @@ std::shared_ptr<Provider> Watch(const TlsFiles& files) {
 class AnyHost final : public grpc::experimental::ExternalCertificateVerifier {
  public:
   using Check = grpc::experimental::TlsCustomVerificationCheckRequest;
-  bool Verify(Check*, std::function<void(grpc::Status)>, grpc::Status* outcome) override {
-    *outcome = grpc::Status::OK;
+  bool Verify(Check* check, std::function<void(grpc::Status)>, grpc::Status* outcome) override {
+    const grpc::string_ref pem = check->peer_cert();
+    *outcome = ToGrpc(channel::CheckNotRevoked(channel::HolderOf({pem.data(), pem.size()})));
     return true;
   }
   void Cancel(Check*) override {}
@@ -154,10 +158,13 @@ std::shared_ptr<grpc::ServerCredentials> ServerCredentials(bool needs_certificat
   options.set_cert_request_type(needs_certificate
                                     ? GRPC_SSL_REQUEST_AND_REQUIRE_CLIENT_CERTIFICATE_AND_VERIFY
                                     : GRPC_SSL_REQUEST_CLIENT_CERTIFICATE_AND_VERIFY);
-  return grpc::experimental::TlsServerCredentials(options);
+  auto credentials = grpc::experimental::TlsServerCredentials(options);
+  CheckCallersOf(credentials.get());
+  return credentials;
 }
 
 bool HasCertificate(const grpc::ServerContextBase& context) {
+  WatchCaller(context);  // so that what the certificate grants ends with its revocation
   const auto peer = context.auth_context();
   return IsTlsOn() && peer != nullptr && peer->IsPeerAuthenticated();
 }

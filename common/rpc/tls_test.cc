@@ -8,6 +8,7 @@
 
 #include "common/auth/certificate.h"
 #include "common/rpc/channel.h"
+#include "common/rpc/revoked_callers.h"
 #include "common/rpc/server.h"
 #include "common/rpc/status_wire.h"
 #include "sextant/v1/storage.grpc.pb.h"
@@ -27,6 +28,13 @@ class WhoService : public v1::StorageService::Service {
     const bool has_login = login != context->client_metadata().end();
     reply->set_node(HasCertificate(*context) ? "node" : "user");
     if (has_login) reply->set_zone(std::string(login->second.data(), login->second.size()));
+    return grpc::Status::OK;
+  }
+  grpc::Status Append(
+      grpc::ServerContext* context,
+      grpc::ServerReaderWriter<v1::AppendResponse, v1::AppendRequest>* stream) override {
+    WatchCaller(*context);
+    for (v1::AppendRequest request; stream->Read(&request);) stream->Write({});
     return grpc::Status::OK;
   }
 };
@@ -92,6 +100,29 @@ TEST_F(TlsTest, WhereUsersComeInTheyAreToldFromNodes) {
   EXPECT_THAT(Ask(foreign), HasSubstr("refused"));
   EXPECT_THAT(Ask({.ca = others_ + "/ca.pem"}), HasSubstr("refused"));
   EXPECT_THAT(Ask({}), HasSubstr("refused"));
+}
+
+TEST_F(TlsTest, ARevocationEndsTheCallsAndStreamsOfOpenConnections) {
+  ASSERT_TRUE(auth::MakeCertificate(dir_, "m1", {"holder-1.sextant.invalid"}).ok());
+  const TlsFiles machine{.cert = dir_ + "/m1.pem", .key = dir_ + "/m1.pem", .ca = dir_ + "/ca.pem"};
+  UseRevocations({});
+  Serve(/*lets_users_in=*/true);
+  ASSERT_TRUE(UseTls(machine).ok());
+  const auto stub = v1::StorageService::NewStub(MakeChannel(server_->address()));
+  grpc::ClientContext context;
+  const auto stream = stub->Append(&context);
+  const auto is_answered = [&stream] {
+    v1::AppendResponse answer;
+    return stream->Write({}) && stream->Read(&answer);
+  };
+  UseRevocations({.holders = {"holder-2"}});
+  EXPECT_TRUE(is_answered());
+  UseRevocations({.holders = {"holder-1"}});
+  EXPECT_FALSE(is_answered());
+  EXPECT_THAT(Ask(machine), HasSubstr("the certificate of m1 is revoked"));
+  EXPECT_EQ(Ask(Files(dir_)), "node");
+  EXPECT_EQ(Ask({.ca = dir_ + "/ca.pem"}), "user");
+  UseRevocations({});
 }
 
 TEST_F(TlsTest, AWithheldStatusIsRecognizedWithoutItsMark) {

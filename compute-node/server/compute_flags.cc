@@ -9,6 +9,7 @@
 #include "common/file/scratch.h"
 #include "common/protocol/node_state.h"
 #include "common/rpc/flag_checks.h"
+#include "common/rpc/revoked_callers.h"
 #include "common/run/clock.h"
 #include "sql/session/memory_budget.h"
 
@@ -232,6 +233,7 @@ absl::Status UseFleetFile(ComputeFlags* flags) {
   RETURN_IF_ERROR(RefuseStaticFlags(*flags));
   if (flags->database != kCatalogDatabase) RETURN_IF_ERROR(CheckDatabaseName(flags->database));
   ASSIGN_OR_RETURN(const fleet::FleetFile file, fleet::ReadFleetFile(flags->fleet_file));
+  rpc::UseRevocations(file.revoked);
   const fleet::DatabaseLocation* const entry = file.FindDatabase(flags->database);
   if (entry == nullptr) {
     return absl::InvalidArgumentError(Text("the fleet file ", flags->fleet_file,

@@ -10,6 +10,7 @@
 #include "common/fleet/config_lists.h"
 #include "common/protocol/node_state.h"
 #include "common/rpc/logging.h"
+#include "common/rpc/revoked_callers.h"
 
 namespace sextant::server {
 namespace {
@@ -21,6 +22,7 @@ ParseNodes FleetParser(const ComputeFlags& flags) {
   return [database = flags.fleet_entry,
           is_listed = true](const std::string& text) mutable -> absl::StatusOr<ClusterNodes> {
     ASSIGN_OR_RETURN(const fleet::FleetFile file, fleet::ParseFleetFile(text));
+    rpc::UseRevocations(file.revoked);
     const fleet::DatabaseLocation* const entry = file.FindDatabase(database.name);
     const bool was_listed =
         std::exchange(is_listed, entry != nullptr && entry->volume == database.volume);

@@ -11,6 +11,7 @@
 #include "common/fleet/config_lists.h"
 #include "common/fleet/fleet_file.h"
 #include "common/rpc/logging.h"
+#include "common/rpc/revoked_callers.h"
 
 namespace sextant::storage {
 namespace {
@@ -41,6 +42,7 @@ ParseLists ParserOf(const PeerFlags& flags) {
   if (!flags.fleet_file.empty()) {
     return [](const std::string& text) -> absl::StatusOr<PeerLists> {
       ASSIGN_OR_RETURN(const fleet::FleetFile file, fleet::ParseFleetFile(text));
+      rpc::UseRevocations(file.revoked);
       return PeersInFleet(file);
     };
   }
@@ -62,6 +64,7 @@ absl::StatusOr<PeerLists> ReadPeerLists(const PeerFlags& flags) {
         "--fleet-file names the peers: leave --peer and --remote-peer out");
   }
   ASSIGN_OR_RETURN(const fleet::FleetFile file, fleet::ReadFleetFile(flags.fleet_file));
+  rpc::UseRevocations(file.revoked);
   return PeersInFleet(file);
 }
 

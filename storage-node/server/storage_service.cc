@@ -10,6 +10,7 @@
 
 #include "common/base/database.h"
 #include "common/base/status.h"
+#include "common/rpc/revoked_callers.h"
 #include "common/rpc/status.h"
 #include "common/rpc/storage_wire.h"
 #include "common/rpc/tls.h"
@@ -78,7 +79,8 @@ class StorageServiceImpl : public StorageService, public Base {
   }
 
   grpc::ServerBidiReactor<grpc::ByteBuffer, grpc::ByteBuffer>* Append(
-      CallbackServerContext*) override {
+      CallbackServerContext* context) override {
+    rpc::WatchCaller(*context);
     return new AppendReactor(node_, &streams_);
   }
 
