@@ -50,7 +50,7 @@ sextant_binary(sextant RPC
           command/import_file.cc
           command/locked_cluster.cc command/locked_remote.cc command/node_command.cc command/node_drain.cc
           command/fleet_command.cc command/bench_report_command.cc
-          command/engine_option.cc
+          command/access_command.cc command/engine_option.cc
           command/cluster_archive.cc command/cluster_restore.cc command/remote_rejoin.cc
           command/postgres_command.cc command/postgres_status.cc
           command/remote.cc command/remote_adoption.cc command/remote_regions.cc command/remote_restart.cc command/set_up_command.cc

@@ -5,6 +5,7 @@
 #include <iostream>
 
 #include "absl/time/clock.h"
+#include "cli/command/access_command.h"
 #include "cli/command/context.h"
 #include "cli/command/time_options.h"
 #include "cli/fleet/client/token.h"
@@ -74,7 +75,8 @@ absl::Status WriteToken(const std::string& folder, absl::Duration life) {
 
 void AddTokenCommand(args::Command* app, Cli* cli) {
   static std::string folder = "./tls", expires = "1d";  // live as long as the callback
-  args::Command* const noun = AddNoun(app, "token", "Makes tokens with which machines join.");
+  args::Command* const noun =
+      AddNoun(app, "token", "Makes and revokes tokens with which machines join.");
   args::Command* const verb = AddVerb(
       noun, cli, "create",
       "Writes FOLDER/token for `sextant start --token-file`. It also creates the certificate "
@@ -86,12 +88,14 @@ void AddTokenCommand(args::Command* app, Cli* cli) {
   verb->add_option("--expires", expires, "How long the token is valid: 90m, 36h, 7d.")
       ->type_name("TIME")
       ->capture_default_str();
+  AddRevokeVerb(noun, cli);
 }
 
 void AddCertificateCommand(args::Command* app, Cli* cli) {
   static CertificateFlags flags;  // lives as long as the callback that reads it
-  args::Command* const noun =
-      AddNoun(app, "certificate", "Makes certificates for a cluster's nodes and operators.");
+  args::Command* const noun = AddNoun(
+      app, "certificate",
+      "Makes certificates for a cluster's nodes and operators, and replaces their authority.");
   args::Command* const verb = AddVerb(
       noun, cli, "make",
       "Creates FOLDER/NAME.pem, a certificate with its key, signed by the certificate authority in "
@@ -113,6 +117,7 @@ void AddCertificateCommand(args::Command* app, Cli* cli) {
       ->allow_extra_args(false);  // what follows is a name
   rpc::AddNumber(verb, "--days", &flags.days, "Number of days that the certificates are valid.",
                  args::Range(1, 3650));
+  AddRotateVerb(noun, cli);
 }
 
 }  // namespace sextant::cli

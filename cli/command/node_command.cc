@@ -1,4 +1,5 @@
-// `sextant node list`, `explain`, `restart`, `drain` and `remove`.
+// `sextant node list`, `explain`, `restart`, `stop`, `start`, `drain`, `move` and `remove`.
+#include <functional>
 #include <memory>
 #include <nlohmann/json.hpp>
 
@@ -7,6 +8,8 @@
 #include "cli/command/node_drain.h"
 #include "cli/command/remote.h"
 #include "cli/command/remote_restart.h"
+#include "cli/fleet/agent/agent_flags.h"
+#include "cli/fleet/client/agent_calls.h"
 #include "cli/fleet/core/records.h"
 #include "cli/status/machines.h"
 #include "cli/status/placement.h"
@@ -18,11 +21,11 @@ namespace sextant::cli {
 namespace {
 
 struct NodeVerbFlags {
-  std::string name;
+  std::string name, zone;
   std::vector<std::string> names;
   int timeout_ms = 60'000;
   std::optional<int> drain_timeout_ms;
-  bool waits = false, is_undo = false;
+  bool waits = false, is_undo = false, is_without_disk = false;
 
   absl::Time drain_deadline() const {
     return drain_timeout_ms.has_value() ? absl::Now() + absl::Milliseconds(*drain_timeout_ms)
@@ -36,26 +39,58 @@ absl::Status ListNodes(const GlobalOptions& options, const NodeVerbFlags& /*flag
                      DrawMachinesAndServers(cluster->state()));
 }
 
-absl::Status RestartNode(const GlobalOptions& options, const NodeVerbFlags& flags) {
-  ASSIGN_OR_RETURN(fleet::RemoteCluster* const cluster, NeedAgents(options));
-  std::vector<std::pair<std::string, fleet::ServerReport>> found;
-  for (const fleet::MachineReport& machine : cluster->machines()) {
+// `name`: NODE or DATABASE/NODE. The result is valid until the next refresh.
+absl::StatusOr<fleet::PlacedServer> FindNode(const fleet::RemoteCluster& cluster,
+                                             const std::string& name) {
+  std::vector<fleet::PlacedServer> found;
+  for (const fleet::MachineReport& machine : cluster.machines()) {
     for (const fleet::ServerReport& server : machine.servers()) {
-      if (server.name() == flags.name ||
-          Text(server.database(), "/", server.name()) == flags.name) {
-        found.emplace_back(machine.name(), server);
+      if (server.name() == name || Text(server.database(), "/", server.name()) == name) {
+        found.push_back({&machine, &server});
       }
     }
   }
-  if (found.size() != 1) {
-    return absl::InvalidArgumentError(
-        found.empty()
-            ? Text("no node is called '", flags.name, "': `sextant node list` shows the nodes")
-            : Text("several databases have a node ", flags.name, ": write DATABASE/", flags.name));
-  }
+  if (found.size() == 1) return found.front();
+  return absl::InvalidArgumentError(
+      found.empty() ? Text("no node is called '", name, "': `sextant node list` shows the nodes")
+                    : Text("several databases have a node ", name, ": write DATABASE/", name));
+}
+
+absl::Status RestartNode(const GlobalOptions& options, const NodeVerbFlags& flags) {
+  ASSIGN_OR_RETURN(fleet::RemoteCluster* const cluster, NeedAgents(options));
+  ASSIGN_OR_RETURN(const fleet::PlacedServer node, FindNode(*cluster, flags.name));
+  const std::string machine = node.machine->name();
+  const fleet::ServerReport server = *node.server;
+  if (server.is_held())
+    return absl::FailedPreconditionError(Text(flags.name, ": ", server.trouble()));
   RemoteRestart restart(cluster, absl::Milliseconds(flags.timeout_ms), absl::Seconds(10));
-  RETURN_IF_ERROR(restart.RestartServer(found[0].first, found[0].second));
+  RETURN_IF_ERROR(restart.RestartServer(machine, server));
   return PrintResult(options, {{"restarted", flags.name}}, Text("restarted ", flags.name, "\n"));
+}
+
+absl::Status SetNodeRunning(bool runs, const GlobalOptions& options, const NodeVerbFlags& flags) {
+  ASSIGN_OR_RETURN(fleet::RemoteCluster* const cluster, NeedAgents(options));
+  ASSIGN_OR_RETURN(const fleet::PlacedServer node, FindNode(*cluster, flags.name));
+  v1::SetRunningRequest request;
+  request.set_server(node.server->name());
+  request.set_database(node.server->database());
+  request.set_runs(runs);
+  request.set_accepts_folder(flags.is_without_disk);
+  RETURN_IF_ERROR(fleet::SetRunning(node.machine->address(), request));
+  const auto is_done = [&]() -> absl::Status {
+    ASSIGN_OR_RETURN(const fleet::PlacedServer now, FindNode(*cluster, flags.name));
+    const fleet::ServerReport& server = *now.server;
+    if (runs ? now.is_serving() && !server.is_held() : server.is_held() && server.pid() == 0) {
+      return absl::OkStatus();
+    }
+    if (!runs) return absl::UnavailableError(Text(flags.name, " has not stopped yet"));
+    return absl::UnavailableError(Text(flags.name, " does not serve yet",
+                                       server.trouble().empty() ? "" : ": ", server.trouble()));
+  };
+  RETURN_IF_ERROR(cluster->Await(absl::Now() + absl::Milliseconds(flags.timeout_ms), is_done,
+                                 ReportLastingWaits()));
+  const char* const done = runs ? "started" : "stopped";
+  return PrintResult(options, {{done, flags.name}}, Text(done, " ", flags.name, "\n"));
 }
 
 absl::Status ExplainNode(const GlobalOptions& options, const NodeVerbFlags& flags) {
@@ -98,11 +133,34 @@ absl::Status RemoveNode(const GlobalOptions& options, const NodeVerbFlags& flags
   return PrintResult(options, {{"removed", flags.name}}, Text("removed ", flags.name, "\n"));
 }
 
+absl::Status MoveNode(const GlobalOptions& options, const NodeVerbFlags& flags) {
+  RETURN_IF_ERROR(fleet::CheckLabel("--zone", flags.zone));
+  ASSIGN_OR_RETURN(fleet::RemoteCluster* const cluster, NeedAgents(options));
+  RETURN_IF_ERROR(MoveMachine(cluster, flags.name, flags.zone, flags.drain_deadline()));
+  return PrintResult(options, {{"moved", flags.name}, {"zone", flags.zone}},
+                     Text(flags.name, " is in zone ", flags.zone, "\n"));
+}
+
+void AddStopAndStart(args::Command* noun, Cli* cli, const std::shared_ptr<NodeVerbFlags>& flags) {
+  args::Command* const stop = AddVerb(
+      noun, cli, "stop", "Stops one node until `node start`, also across restarts of its machine.",
+      Target::kClusterInDir, std::bind_front(SetNodeRunning, /*runs=*/false), flags);
+  args::Command* const start =
+      AddVerb(noun, cli, "start", "Starts a stopped node, and waits until it serves.",
+              Target::kClusterInDir, std::bind_front(SetNodeRunning, /*runs=*/true), flags);
+  for (args::Command* verb : {stop, start}) {
+    verb->add_option("node", flags->name, "Name of the node.")->required();
+    rpc::AddNumber(verb, "--timeout-ms", &flags->timeout_ms, "Time limit.", rpc::kAboveZero);
+  }
+  start->add_flag("--without-disk", flags->is_without_disk,
+                  "Starts a storage node in its folder although its disk is not mounted there.");
+}
+
 }  // namespace
 
 void AddNodeCommands(args::Command* app, Cli* cli) {
-  args::Command* const noun =
-      AddNoun(app, "node", "Lists, restarts, drains and removes machines and their nodes.");
+  args::Command* const noun = AddNoun(
+      app, "node", "Lists, stops, starts, drains, moves and removes machines and their nodes.");
   const auto flags = std::make_shared<NodeVerbFlags>();
   AddVerb(noun, cli, "list",
           "Lists the machines and their nodes, with versions, disks and certificates.",
@@ -118,6 +176,7 @@ void AddNodeCommands(args::Command* app, Cli* cli) {
   restart->add_option("node", flags->name, "Name of the node.")->required();
   rpc::AddNumber(restart, "--timeout-ms", &flags->timeout_ms, "Time limit for it to serve again.",
                  rpc::kAboveZero);
+  AddStopAndStart(noun, cli, flags);
   args::Command* const drain =
       AddVerb(noun, cli, "drain", "Moves the segments and compute nodes of machines to others.",
               Target::kClusterInDir, DrainNodes, flags);
@@ -127,6 +186,13 @@ void AddNodeCommands(args::Command* app, Cli* cli) {
   drain->add_flag("--undo", flags->is_undo, "Ends the drain. They take segments again.")
       ->excludes(wait);
   drain->add_option("--timeout-ms", flags->drain_timeout_ms, "Time limit of --wait [none].")
+      ->check(rpc::kAboveZero);
+  args::Command* const move =
+      AddVerb(noun, cli, "move", "Drains a machine, and gives it another zone.",
+              Target::kClusterInDir, MoveNode, flags);
+  move->add_option("machine", flags->name, "Name of the machine.")->required();
+  move->add_option("--zone", flags->zone, "Its new zone.")->type_name("NAME")->required();
+  move->add_option("--timeout-ms", flags->drain_timeout_ms, "Time limit [none].")
       ->check(rpc::kAboveZero);
   args::Command* const remove =
       AddVerb(noun, cli, "remove", "Drains a machine, and removes it. The machine may be dead.",

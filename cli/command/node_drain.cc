@@ -2,9 +2,12 @@
 #include "cli/command/node_drain.h"
 
 #include <functional>
+#include <iostream>
 #include <vector>
 
 #include "cli/command/remote.h"
+#include "cli/fleet/client/agent_calls.h"
+#include "cli/fleet/client/authority.h"
 #include "cli/fleet/client/survey.h"
 #include "cli/fleet/core/records.h"
 #include "cli/status/placement.h"
@@ -57,6 +60,36 @@ absl::Status AwaitObserved(fleet::RemoteCluster* cluster, const fleet::DrainName
   return absl::UnavailableError(Text("the drain is not finished, and goes on: ", left));
 }
 
+// A controller of release 0.4.0 does not record them.
+void RecordCertificates(const fleet::Reports& reports, fleet::Catalog* catalog) {
+  for (fleet::MachineRecord& record : *catalog->mutable_machines()) {
+    const fleet::MachineReport* const report = fleet::FindNamed(reports, record.name());
+    if (report != nullptr && report->id() == record.id())
+      record.set_certificate(report->certificate());
+  }
+}
+
+// The other agents refuse its certificate, so it gets the catalog from none of them. It deletes the
+// authority's key when it has that.
+void TellRemoved(const fleet::MachineReport& machine, const fleet::Catalog& catalog) {
+  fleet::FleetState told;
+  *told.mutable_stamp() = catalog.stamp();
+  *told.mutable_catalog() = catalog;
+  absl::StatusOr<fleet::FleetState> answer;
+  if (fleet::IsLive(machine)) {
+    answer = rpc::StatusPoller().PollAll({machine.address()}, fleet::ExchangeOf(told))[0].status;
+  }
+  if (!machine.can_sign() || (answer.ok() && answer->sender() == machine.name())) return;
+  std::cerr << "warning: the disk of " << machine.name() << " may still hold the authority's key: "
+            << "erase it, or run `sextant certificate rotate`\n";
+}
+
+// The machine may have been the signer of its zone.
+void ReplaceSigner(const fleet::RemoteCluster& cluster) {
+  const absl::Status shared = fleet::ShareAuthority(cluster);
+  if (!shared.ok()) std::cerr << "warning: " << View(shared.message()) << "\n";
+}
+
 }  // namespace
 
 absl::Status StartDrain(fleet::RemoteCluster* cluster, const fleet::DrainNames& names) {
@@ -79,14 +112,51 @@ absl::Status RemoveMachine(fleet::RemoteCluster* cluster, const std::string& mac
   fleet::Catalog without = cluster->catalog();
   RETURN_IF_ERROR(fleet::RemoveMachine(machine, &without));
   RETURN_IF_ERROR(StartDrain(cluster, {machine}));
-  return AwaitObserved(cluster, {machine}, deadline, [&](const fleet::Observations& seen) {
+  fleet::MachineReport last;
+  const auto remove = [&](const fleet::Observations& seen) {
+    if (const auto* const report = fleet::FindNamed(cluster->machines(), machine)) last = *report;
     return cluster->Update([&](fleet::Catalog* catalog) {
       // After an unknown outcome the change may find its own effect.
       if (fleet::FindMachine(*catalog, machine) == nullptr) return absl::OkStatus();
       RETURN_IF_ERROR(fleet::CheckDrained({machine}, *catalog, cluster->machines(), seen));
+      RecordCertificates(cluster->machines(), catalog);
       return fleet::RemoveMachine(machine, catalog);
     });
-  });
+  };
+  RETURN_IF_ERROR(AwaitObserved(cluster, {machine}, deadline, remove));
+  TellRemoved(last, cluster->catalog());
+  if (cluster->Refresh().ok()) ReplaceSigner(*cluster);
+  return absl::OkStatus();
+}
+
+absl::Status MoveMachine(fleet::RemoteCluster* cluster, const std::string& machine,
+                         const std::string& zone, run::Deadline deadline) {
+  fleet::Catalog moved = cluster->catalog();
+  RETURN_IF_ERROR(fleet::RemoveMachine(machine, &moved));
+  const auto is_there = [&](const fleet::Catalog& catalog) {
+    const fleet::MachineRecord* const record = fleet::FindMachine(catalog, machine);
+    return record != nullptr && record->zone() == zone;
+  };
+  if (!is_there(cluster->catalog())) {
+    moved = cluster->catalog();
+    RETURN_IF_ERROR(fleet::ChangeZone(machine, zone, cluster->machines(), &moved));
+    RETURN_IF_ERROR(StartDrain(cluster, {machine}));
+    RETURN_IF_ERROR(AwaitObserved(cluster, {machine}, deadline, [&](const auto& seen) {
+      return cluster->Update([&](fleet::Catalog* catalog) {
+        if (is_there(*catalog)) return absl::OkStatus();
+        RETURN_IF_ERROR(fleet::CheckDrained({machine}, *catalog, cluster->machines(), seen));
+        return fleet::ChangeZone(machine, zone, cluster->machines(), catalog);
+      });
+    }));
+  }
+  const auto is_up = [&]() -> absl::Status {
+    const auto* const report = fleet::ReportOf(cluster->catalog(), cluster->machines(), machine);
+    if (report != nullptr && fleet::IsLive(*report)) return absl::OkStatus();
+    return absl::UnavailableError(Text("waiting for ", machine, " to answer in zone ", zone));
+  };
+  RETURN_IF_ERROR(cluster->Await(deadline, is_up, ReportWaits()));
+  ReplaceSigner(*cluster);
+  return absl::OkStatus();
 }
 
 }  // namespace sextant::cli

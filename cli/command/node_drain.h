@@ -20,5 +20,8 @@ absl::Status AwaitDrain(fleet::RemoteCluster* cluster, const fleet::DrainNames& 
 // Both of those, and then takes the machine out of the catalog. It may be dead.
 absl::Status RemoveMachine(fleet::RemoteCluster* cluster, const std::string& machine,
                            run::Deadline deadline);
+// Drains it, and waits until it is up in `zone`.
+absl::Status MoveMachine(fleet::RemoteCluster* cluster, const std::string& machine,
+                         const std::string& zone, run::Deadline deadline);
 
 }  // namespace sextant::cli

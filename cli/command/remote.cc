@@ -129,10 +129,20 @@ fleet::Progress ReportWaits() {
   };
 }
 
+fleet::Progress ReportLastingWaits() {
+  return [due = run::Deadline(absl::InfiniteFuture()),
+          last = std::string()](const std::string& line) mutable {
+    if (std::exchange(last, line) != line) due = absl::Now() + absl::Seconds(2);
+    if (absl::Now() < due) return;
+    std::cerr << line << "\n";
+    due = absl::InfiniteFuture();
+  };
+}
+
 absl::Status AwaitDatabase(fleet::RemoteCluster* cluster, const std::string& name,
                            run::Deadline deadline) {
   return cluster->Await(
-      deadline, [&] { return WhatDatabaseLacks(*cluster, name); }, ReportWaits());
+      deadline, [&] { return WhatDatabaseLacks(*cluster, name); }, ReportLastingWaits());
 }
 
 absl::StatusOr<v1::PlacementReport> AwaitPlacement(fleet::RemoteCluster* cluster) {

@@ -23,6 +23,9 @@ absl::StatusOr<fleet::RemoteCluster*> NeedAgents(const GlobalOptions& options);
 
 // Tells on standard error what a command is waiting for, at most every two seconds.
 fleet::Progress ReportWaits();
+// The same for reasons that have lasted two seconds. A start passes through states that read like
+// errors, such as a writer that is fenced.
+fleet::Progress ReportLastingWaits();
 // Until the database has a writer, and as many compute nodes as it wants, which all serve.
 absl::Status AwaitDatabase(fleet::RemoteCluster* cluster, const std::string& name,
                            run::Deadline deadline);

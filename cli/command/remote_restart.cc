@@ -50,6 +50,10 @@ std::vector<std::string> RemoteRestart::Databases() const {
 absl::Status RemoteRestart::AwaitAllHealthy() {
   const auto all_live = [this]() -> absl::Status {
     for (const fleet::MachineReport& machine : cluster_.Members()) {
+      const auto held = std::ranges::find_if(machine.servers(), &fleet::ServerReport::is_held);
+      if (held != machine.servers().end()) {
+        return absl::FailedPreconditionError(Text(held->name(), ": ", held->trouble()));
+      }
       if (fleet::IsLive(machine)) continue;
       return absl::UnavailableError(
           Text(machine.name(), " does not answer: start it, or run `sextant node remove`"));

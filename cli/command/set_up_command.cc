@@ -20,7 +20,9 @@
 #include "cli/command/remote_restart.h"
 #include "cli/fleet/agent/agent_flags.h"
 #include "cli/fleet/client/agent_calls.h"
+#include "cli/fleet/client/authority.h"
 #include "cli/fleet/client/held_lock.h"
+#include "cli/fleet/core/access.h"
 #include "cli/fleet/core/creation.h"
 #include "cli/fleet/core/records.h"
 #include "cli/status/machines.h"
@@ -128,7 +130,7 @@ class SetUp {
  private:
   RemoteCluster& cluster() const { return *options_.remote; }
   absl::Status Await(const std::function<absl::Status()>& check) {
-    return cluster().Await(deadline_, check, ReportWaits());
+    return cluster().Await(deadline_, check, ReportLastingWaits());
   }
 
   // The flags come first, then what an earlier command has saved, and then ./tls.
@@ -209,18 +211,51 @@ class SetUp {
     return volume::ValidateNewVolume(main.page_bytes, main.segment_bytes, main.protection_groups);
   }
 
-  // With the authority's key in the catalog, machines renew their certificates.
   absl::Status Found(bool renews) {
-    RETURN_IF_ERROR(fleet::FoundCatalog(&cluster(), renews, deadline_, ReportWaits()));
+    const bool has_folder = rpc::IsTlsOn() && options_.tls_ca.empty();
+    if (has_folder && cluster().catalog().stamp().cluster() == 0) {
+      RETURN_IF_ERROR(Await([this] { return ReplaceTokens(); }));
+    }
+    RETURN_IF_ERROR(fleet::FoundCatalog(&cluster(), renews, deadline_, ReportLastingWaits()));
     RETURN_IF_ERROR(cluster().Save());
-    if (!rpc::IsTlsOn() || !options_.tls_ca.empty()) return absl::OkStatus();
-    const absl::StatusOr<std::string> authority = auth::ExportAuthority(
-        std::filesystem::path(cluster().known().tls_ca()).parent_path().string());
+    return has_folder ? Await([this] { return ShareKey(); }) : absl::OkStatus();
+  }
+
+  // A machine restarts its nodes with its first certificate, which is best done before the plan.
+  absl::Status ReplaceTokens() const {
+    if (!Authority().ok()) return absl::OkStatus();
+    RETURN_IF_ERROR(fleet::ShareAuthority(cluster()));
+    const bool has_signer = !fleet::SignersOf(cluster().state()).empty() ||
+                            !fleet::SignersToAdd(cluster().state()).empty();
+    for (const fleet::MachineReport& machine : cluster().machines()) {
+      if (!has_signer || !fleet::IsLive(machine) || machine.authorities() == 0) continue;
+      const auto is_starting = [](const fleet::ServerReport& server) {
+        return server.kind() == fleet::ServerReport::STORAGE && server.trouble().empty() &&
+               server.state() != fleet::ServerReport::SERVING;
+      };
+      if (!machine.is_renewal_due() && std::ranges::none_of(machine.servers(), is_starting))
+        continue;
+      return absl::UnavailableError(
+          Text("waiting for the agent of ", machine.name(),
+               machine.troubles().empty() ? "" : ": " + machine.troubles(0)));
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status ShareKey() const {
+    const absl::StatusOr<std::string> authority = Authority();
     if (!authority.ok()) return absl::OkStatus();  // a machine that needs it says so
-    return Await([&]() -> absl::Status {
-      ASSIGN_OR_RETURN(const auto store, cluster().OpenStore());
-      return store->WriteAuthority(*authority);
-    });
+    RETURN_IF_ERROR(fleet::ShareAuthority(cluster()));
+    if (!fleet::NeedsKeyInCatalog(cluster().state())) return absl::OkStatus();
+    ASSIGN_OR_RETURN(const auto store, cluster().OpenStore());
+    RETURN_IF_ERROR(store->WriteAuthority(*authority));
+    std::cerr << "warning: agents of release 0.4.0 need the authority's key in the catalog, where "
+                 "every token can read it\n";
+    return absl::OkStatus();
+  }
+
+  absl::StatusOr<std::string> Authority() const {
+    return auth::ExportAuthority(fleet::AuthorityFolderOf(cluster()));
   }
 
   // Returns whether the cluster already had a database main.
@@ -291,7 +326,7 @@ class SetUp {
           return absl::UnavailableError(Text("waiting for the agent of ", machine.name(), why));
         }
         for (const fleet::ServerReport& server : machine.servers()) {
-          if (server.state() == fleet::ServerReport::SERVING) continue;
+          if (server.state() == fleet::ServerReport::SERVING || server.is_held()) continue;
           return absl::UnavailableError(Text(server.name(), " does not serve yet",
                                              server.trouble().empty() ? "" : ": ",
                                              server.trouble()));

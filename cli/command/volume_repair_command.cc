@@ -10,8 +10,10 @@
 #include "cli/command/accept_loss.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
+#include "cli/fleet/client/remote_cluster.h"
 #include "client/admin/compute_client.h"
 #include "client/admin/status_client.h"
+#include "common/base/database.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
@@ -68,12 +70,16 @@ class Repairer {
   std::string address_;
 };
 
-int FailRepair(const absl::Status& status) {
-  return Conclude(
-      WithHint(status, absl::IsUnavailable(status)
-                           ? "a repair needs a running compute node (`sextant cluster start "
-                             "writer --no-wait`); repeating the command continues it"
-                           : ""));
+int FailRepair(const GlobalOptions& options, const absl::Status& status) {
+  if (!absl::IsUnavailable(status)) return Conclude(status);
+  return Conclude(WithHint(
+      status,
+      Text("a repair needs a running compute node (",
+           options.remote != nullptr
+               ? "`sextant node list` shows them; new ones start once `--database _catalog` "
+                 "is repaired"
+               : "`sextant cluster start writer --no-wait`",
+           "); repeating the command continues it")));
 }
 
 // The command that declares every missing node lost; empty if none is missing.
@@ -184,16 +190,32 @@ void WarnOfSilentComputeNodes(const GlobalOptions& options) {
   }
 }
 
+// The catalog usually has its copies on the same nodes.
+void AdviseOnCatalog(const GlobalOptions& options) {
+  if (options.remote == nullptr || options.database == kCatalogDatabase) return;
+  GlobalOptions catalog = options;
+  catalog.database = kCatalogDatabase;
+  catalog.endpoints =
+      options.remote->EndpointsOf(kCatalogDatabase).value_or(std::vector<std::string>());
+  if (catalog.endpoints.empty()) return;
+  const absl::StatusOr<RepairReport> report = Repairer(catalog).Call({});
+  const std::string command = report.ok() ? RepairCommandFor(catalog, *report) : "";
+  if (command.empty() || report->state() != RepairReport::NO_WRITE_QUORUM) return;
+  std::cerr << "warning: the catalog cannot be written either. If its nodes are lost, run:\n  "
+            << command << "\n";
+}
+
 int RunRepair(const GlobalOptions& options, const RepairFlags& flags) {
   const absl::StatusOr<std::optional<Lsn>> accepted =
       AcceptLoss(options, flags.loss, LossUse::kRepair);
-  if (!accepted.ok()) return FailRepair(accepted.status());
+  if (!accepted.ok()) return FailRepair(options, accepted.status());
   const bool only_reports = flags.lost.empty() && !accepted->has_value();
   const absl::StatusOr<RepairReport> report =
       only_reports ? Repairer(options).Call({}) : AwaitRepair(options, flags, *accepted);
-  if (!report.ok()) return FailRepair(report.status());
+  if (!report.ok()) return FailRepair(options, report.status());
   if (!flags.lost.empty()) WarnOfSilentComputeNodes(options);
   PrintRepairReport(options, *report);
+  AdviseOnCatalog(options);
   return report->state() == RepairReport::WHOLE ? kExitOk : kExitFailed;
 }
 

@@ -8,6 +8,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_format.h"
 #include "absl/time/time.h"
+#include "cli/fleet/core/access.h"
 #include "cli/fleet/core/records.h"
 #include "cli/fleet/core/reports.h"
 #include "cli/status/table.h"
@@ -120,8 +121,14 @@ std::string MachineWarnings(const fleet::FleetState& state) {
   } else if (std::ranges::none_of(fleet::ComputeNodesOf(*own, state.machines()),
                                   &fleet::PlacedServer::is_open)) {
     warnings.emplace_back(
-        "no writer of the catalog is seen, so machines cannot join and compute nodes are not "
-        "replaced. Databases do not depend on it");
+        "no writer of the catalog is seen, so nodes are not replaced, and a database that has lost "
+        "all its compute nodes stays down. `sextant volume repair --database _catalog` says what "
+        "it lacks");
+  }
+  if (own != nullptr && fleet::SignersOf(state).size() < 2 && !fleet::SignersToAdd(state).empty()) {
+    warnings.emplace_back(
+        "fewer than two machines have the authority's key, without which certificates are not "
+        "renewed: run `sextant cluster init` with your tls folder");
   }
   std::string text;
   for (const std::string& warning : warnings) text += Text("warning: ", Printable(warning), "\n");
@@ -173,6 +180,7 @@ nlohmann::ordered_json MachinesJson(const fleet::FleetState& state) {
                         {"disk_bytes", machine.disk_bytes()},
                         {"disk_free_bytes", machine.disk_free_bytes()},
                         {"certificate_expiry", expiry.empty() ? Json() : Json(expiry)},
+                        {"signs", machine.can_sign()},
                         {"troubles", std::vector<std::string>(machine.troubles().begin(),
                                                               machine.troubles().end())},
                         {"nodes", std::move(nodes)}});

@@ -64,6 +64,9 @@ class FleetTest(Fleet):
     def restart_everything(self) -> None:
         for name in list(self.network.holders):
             self.network.power_off(name)
+        # These are still the names of --join.
+        for name in OLD:
+            self.network.delete_name(name)
         for name in NEW:
             self.start(name, has_token=False)
         self.start(EDGE, "--storage-nodes", "0", "--no-compute", has_token=False)
@@ -81,7 +84,7 @@ class FleetTest(Fleet):
         self.until(self.is_at_rest, True)
 
     def follow_from_a_second_region(self) -> None:
-        here, self.join = self.join, "m10,m11,m12"
+        here, self.join = ",".join(NEW), "m10,m11,m12"
         for name in self.join.split(","):
             self.start(name)
         self.sextant("cluster", "init", "--dir", "us", "--join", self.join, "--readers", "0", "--region", "us",

@@ -93,7 +93,6 @@ class Fleet(AgentsOnHosts):
         self.sextant("node", "drain", *OLD, "--wait")
         for name in OLD:
             self.sextant("node", "remove", name)
-        self.join = ",".join(NEW)
 
     def check_inserts(self, load: list[Inserts]) -> int:
         """Stops them. Returns the number of rows."""

@@ -46,6 +46,10 @@ class Network:
         lines = [f"{address} {name}\n" for name, address in self.addresses.items()]
         self.names.write_text("127.0.0.1 localhost\n" + "".join(lines))
 
+    def delete_name(self, name: str) -> None:
+        del self.addresses[name]
+        self.write_names()
+
     def on(self, name: str, *command: str) -> list[str]:
         """The command line that runs `command` on that host, as ssh would."""
         return ["nsenter", "--target", str(self.first_process[name]), "--net", "--uts", "--pid", "--mount", *command]

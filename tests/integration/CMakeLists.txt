@@ -137,6 +137,12 @@ foreach(name Machines Databases LostState Certificates Regions)
            COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/agents_test.py ${SEXTANT_TEST_PROGRAMS} ${name})
   set_tests_properties(agents.${name} PROPERTIES PROCESSORS 3 TIMEOUT 900 LABELS integration)
 endforeach()
+foreach(name Revocation Release040)
+  add_test(NAME agent_access.${name}
+           COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/agent_access_test.py ${SEXTANT_TEST_PROGRAMS}
+                   ${PROJECT_SOURCE_DIR}/../shared/releases ${name} -v)
+  set_tests_properties(agent_access.${name} PROPERTIES PROCESSORS 3 TIMEOUT 900 LABELS integration)
+endforeach()
 add_test(NAME adoption
          COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/adoption_test.py ${SEXTANT_TEST_PROGRAMS}
                  ${PROJECT_SOURCE_DIR}/../shared/releases -v)

@@ -8,6 +8,7 @@ import shutil
 import signal
 import sqlite3
 import subprocess
+import tempfile
 import unittest
 
 from agents_testing import THREE, AgentsTest
@@ -39,9 +40,20 @@ class Machines(AgentsTest):
 
         self.sextant("node", "restart", "m1-edge")
         self.assertEqual(self.sql(COUNT, "--dir", "m3"), "2")
+        self.sextant("node", "stop", "m1-b")
+        self.assertEqual(len(self.server_pids("m1")), len(servers["m1"]) - 1)
+        self.assertIn("m1-b: it is stopped until", self.refusal("cluster", "upgrade"))
         self.agents["m1"].terminate()
         self.assertEqual(self.agents["m1"].wait(PATIENCE_S), 0)
         self.assertEqual(self.server_pids("m1"), [])
+
+        self.start("m1", "a")
+        self.until(lambda: self.nodes()["m1-a"]["pid"] not in [0, *servers["m1"]], True)
+        self.assertEqual(self.nodes()["m1-b"]["state"], "stopped")
+        self.sextant("node", "start", "m1-b")
+        self.until(lambda: self.serving("main"), ["m1", "m2", "m3"])
+        self.sextant("node", "stop", next(name for name, node in self.nodes("main").items() if node["role"] == "writer"))
+        self.assertEqual(self.sql("INSERT INTO t VALUES(3); " + COUNT), "3")
 
     def test_a_machine_that_does_not_fit_is_refused_and_harms_nobody(self) -> None:
         self.set_up_cluster()
@@ -80,19 +92,23 @@ class Machines(AgentsTest):
         self.set_up_cluster()
         self.sql("CREATE TABLE t(x); INSERT INTO t VALUES(1)")
         others = {name: node["pid"] for name, node in self.nodes().items() if node["machine"] != "m1"}
-        self.start("m4", "a")
+        self.start("m4", "b")
         self.until(lambda: self.nodes().get("m4-b", {}).get("state"), "serving")
         self.until(lambda: self.machines()["m4"]["state"], "up")
-        self.sextant("node", "remove", "m1")
+        self.assertIn("d would be a fourth", self.refusal("node", "move", "m4", "--zone", "d"))
+        self.sextant("node", "move", "m4", "--zone", "a")
+        self.until(lambda: [self.nodes()[name]["state"] for name in ("m4-a", "m4-b")], ["serving"] * 2)
+        self.until(lambda: self.attempt("node", "remove", "m1").stdout, "removed m1\n")
         self.assertEqual(self.agents["m1"].wait(PATIENCE_S), 2)
         self.assertIn("was removed", self.log("m1"))
+        self.assertEqual([(self.root / name / "tls/signer.pem").exists() for name in ("m1", "m4")], [False, True])
         self.until(lambda: self.serving("main"), ["m2", "m3", "m4"])
         self.until_in("6 of 6 segments", lambda: self.sextant("cluster", "status"))
         self.assertEqual({name: self.nodes()[name]["pid"] for name in others}, others)
         # Without m2, the new copies are needed for every quorum.
         self.power_off("m2", "m3", "m4")
         self.start("m3", "c")
-        self.start("m4", "a")
+        self.start("m4", "b")
         self.until(lambda: self.serving("main"), ["m3", "m4"])
         self.assertEqual(self.sql("INSERT INTO t VALUES(2); " + COUNT), "2")
 
@@ -179,6 +195,37 @@ class LostState(AgentsTest):
         self.start_three()
         self.until(lambda: self.serving("main"), ["m1", "m2", "m3"])
         self.assertEqual(self.sql(COUNT), "1")
+
+    def test_a_disk_is_missed_and_its_loss_with_a_zone_is_repaired(self) -> None:
+        # Links to another file system stand for mounted disks.
+        disk = tempfile.mkdtemp(dir="/dev/shm")
+        self.addCleanup(shutil.rmtree, disk)
+        folder = self.root / "m2" / "m2-a"
+        folder.parent.mkdir()
+        folder.symlink_to(disk)
+        self.set_up_cluster("--readers", "1")
+        self.sql("CREATE TABLE t(x); INSERT INTO t VALUES(1)")
+        self.until_in('"disks"', (self.root / "m2" / "agents.json").read_text)
+        self.power_off("m1", "m2")
+        folder.unlink()
+        folder.mkdir()
+        self.start("m2", "b")
+        self.until_in("m2-a: its disk is not mounted at /dev/shm", lambda: self.attempt("node", "list").stdout)
+
+        self.start("m4", "a")
+        self.start("m5", "b", "--storage-nodes", "1")
+        self.until(lambda: [self.nodes().get(name, {}).get("state") for name in ("m2-b", "m4-a", "m4-b", "m5-a")],
+                   ["serving"] * 4)
+        self.assertEqual(self.machines()["m4"]["state"], "joining")
+        lost = "--lost m1-a,m1-b,m2-a"
+        self.until_in(f"{lost} --dir ./sextant-data --database _catalog",
+                      lambda: self.attempt("volume", "repair").stderr)
+        for database in ("main", "_catalog"):
+            self.until(lambda: self.attempt("volume", "repair", *lost.split(), "--database", database).returncode, 0)
+        self.assertEqual(self.sql("INSERT INTO t VALUES(2); " + COUNT), "2")
+        self.until(lambda: self.machines()["m4"]["state"], "up")
+        self.assertEqual(list(folder.iterdir()), [])
+        self.sextant("node", "start", "--without-disk", "m2-a")
 
     def test_databases_do_without_the_catalog_until_it_is_recovered(self) -> None:
         self.set_up_cluster()

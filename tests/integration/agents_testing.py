@@ -27,6 +27,7 @@ class AgentsTest(unittest.TestCase):
         self.network = f"127.{random.randint(1, 254)}.{random.randint(0, 255)}"
         self.join = self.hosts("m1", "m2", "m3")
         self.access = ["--token-file", "tls/token"]
+        self.programs = PROGRAMS  # of the agents that are started next
         self.agents: dict[str, "subprocess.Popen[bytes]"] = {}
         self.addCleanup(lambda: self.power_off(*self.agents))
 
@@ -44,7 +45,7 @@ class AgentsTest(unittest.TestCase):
     def start(self, name: str, zone: str, *flags: str) -> None:
         with open(self.root / f"{name}.log", "ab") as log:
             self.agents[name] = subprocess.Popen(
-                [str(PROGRAMS / "sextant"), *self.start_command(name, zone, *self.access, *flags)], cwd=self.root,
+                [str(self.programs / "sextant"), *self.start_command(name, zone, *self.access, *flags)], cwd=self.root,
                 env=ENVIRONMENT | {"SEXTANT_JOURNAL_SIZE": "0"}, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
     def start_three(self, *flags: str) -> None:

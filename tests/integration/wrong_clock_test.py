@@ -15,6 +15,7 @@ from datetime import datetime, timezone
 from typing import Any
 from unittest import mock
 
+from agents_testing import AgentsTest
 from cluster_testing import ENVIRONMENT, run
 from servers_testing import COUNT, SIX, ServersTest, zone_of
 
@@ -140,6 +141,24 @@ class WrongClockTest(ServersTest):
             self.sextant("writer", *make, "second")
         verified = run("openssl", "verify", "-CAfile", f"{self.root}/tls/ca.pem", f"{self.root}/tls/second.pem")
         self.assertEqual(verified.returncode, 0, verified.stderr)
+
+
+class JoinTest(AgentsTest):
+    def test_a_machine_with_a_wrong_clock_is_refused(self) -> None:
+        self.sextant("token", "create")
+        alone = ("--storage-nodes", "0", "--no-edge")
+        self.start("m1", "a", *alone)
+        self.until_in("agent listens", lambda: self.log("m1"))
+        for seconds, reason in ((7200, "clock of this machine is .* ahead of that of m1"),
+                                (-1800, "clock of this machine is .* behind that of m1"),
+                                (-7200, "check this machine's clock")):
+            (self.root / "shift").write_bytes(struct.pack("q", seconds))
+            done = self.attempt(*self.start_command("m2", "b", *alone, *self.access),
+                                LD_PRELOAD=LIBRARY, CLOCK_SHIFT=str(self.root / "shift"),
+                                ASAN_OPTIONS="verify_asan_link_order=0")
+            self.assertRegex(done.stderr, reason)
+        self.start("m2", "b", *alone)
+        self.until_in("agent listens", lambda: self.log("m2"))
 
 
 if __name__ == "__main__":

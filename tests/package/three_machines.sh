@@ -27,12 +27,18 @@ has_booted() { [[ "$(on "$1" systemctl is-system-running)" =~ running|degraded ]
 is_whole() { # six storage nodes, three edges, and three compute nodes for each of main and the catalog
   (($(sextant node list | grep -c ' serving ') == 15)) && sextant cluster status | grep "6 of 6 segments"
 }
+add_disk() { # for m3-a, with the owner of a new file system. It is not mounted again at a boot.
+  on 3 mkdir -p /disk/lost+found /var/lib/sextant/m3-a
+  on 3 mount --bind /disk /var/lib/sextant/m3-a
+}
+misses_disk() { sextant node list | grep "m3-a: its disk is not mounted"; }
 trap '(($? == 0)) || for m in 1 2 3; do on $m journalctl --no-pager -n 20 -u sextant >&2; done' EXIT
 
 say "three agents make a cluster with TLS"
 token=$(sextant token create --folder tls)
 for m in 1 2 3; do
   await "systemd on m$m" has_booted $m
+  ((m != 3)) || add_disk
   on 1 cat "$token" </dev/null | on $m sextant start --service --join m1,m2,m3 --zone "zone$m" --token-file -
 done
 sextant cluster init --join m1,m2,m3 --folder tls
@@ -68,6 +74,9 @@ expect "servers" "" "$(servers 3)"
 await "commit without m3" sql "UPDATE account SET cents = 300"
 docker restart "${containers[2]}" >/dev/null
 await "agent after the reboot" on 3 systemctl is-active sextant
+await "warning of the missing disk" misses_disk
+expect "files under its mount point" "" "$(on 3 ls /var/lib/sextant/m3-a)"
+add_disk
 await "whole cluster" is_whole
 expect "cents" 300 "$(sql 'SELECT cents FROM account')"
 

@@ -8,7 +8,6 @@
 #include <algorithm>
 #include <csignal>
 #include <nlohmann/json.hpp>
-#include <set>
 #include <utility>
 
 #include "absl/time/clock.h"
@@ -16,19 +15,23 @@
 #include "cli/cluster/programs.h"
 #include "cli/fleet/agent/agent_metrics.h"
 #include "cli/fleet/agent/credentials.h"
+#include "cli/fleet/agent/node_folders.h"
 #include "cli/fleet/agent/own_address.h"
 #include "cli/fleet/agent/server_watch.h"
 #include "cli/fleet/client/agent_calls.h"
 #include "cli/fleet/client/message_file.h"
+#include "cli/fleet/core/access.h"
 #include "cli/fleet/core/locations.h"
 #include "cli/fleet/core/records.h"
 #include "cli/status/placement.h"
 #include "client/database_login.h"
 #include "common/base/database.h"
 #include "common/base/features.h"
+#include "common/base/message_parts.h"
 #include "common/base/printable.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/channel/peer_certificate.h"
 #include "common/file/atomic_file.h"
 #include "common/fleet/placement_file.h"
 #include "common/rpc/checked_tls.h"
@@ -37,22 +40,6 @@
 
 namespace sextant::fleet {
 namespace {
-
-std::vector<std::string> HostsOfMachine(const MachineSetup& setup, const std::string& host) {
-  std::vector<std::string> hosts = {host, "localhost", "127.0.0.1"};
-  if (CheckLabel("", HostName()).ok()) hosts.push_back(HostName());
-  hosts.insert(hosts.end(), setup.flags.tls_hosts.begin(), setup.flags.tls_hosts.end());
-  for (const AdoptedServer& adopted : setup.adopted) {
-    hosts.insert(hosts.end(), adopted.hosts.begin(), adopted.hosts.end());
-  }
-  // Clients know a machine by the same names as other agents do.
-  for (const std::string& address : setup.flags.join) {
-    const std::vector<std::string> found = LookUp(HostOf(address));
-    if (std::ranges::count(found, host) > 0) hosts.push_back(HostOf(address));
-  }
-  const std::set<std::string> unique(hosts.begin(), hosts.end());
-  return {unique.begin(), unique.end()};
-}
 
 absl::Status WritePlacementForConsoles(const std::string& dir, const FleetState& state) {
   const v1::PlacementReport* const report = PlacementOf(state);
@@ -73,7 +60,7 @@ Agent::Agent(MachineSetup setup, MachineFolder* folder, v1::KnownCluster known, 
                         supervision_.WakeNow();
                         controller_.WakeNow();
                       },
-                  .end = [this](const absl::Status& why) { End(why); }}),
+                  .end = [this](const absl::Status& why) { End(why, Ending::kStop); }}),
       controller_(&exchanger_, [this] { supervision_.WakeNow(); }),
       host_(std::move(host)) {}
 
@@ -85,6 +72,9 @@ Agent::~Agent() {
   placer_.Stop();
   archive_keeper_.Stop();
   exchanger_.Stop();
+  MachineReport own;
+  own.set_id(folder_.state().id());
+  if (IsRemoved(exchanger_.State().catalog(), own)) certifier_.DeleteKey();
 }
 
 std::string Agent::host() const {
@@ -100,6 +90,7 @@ absl::Status Agent::Start() {
   for (const AdoptedServer& adopted : setup_.adopted) {
     RETURN_IF_ERROR(UpdateFile(SettingsPath(setup_.dir, adopted), adopted.settings));
   }
+  channel::UseRevocations(RevocationsOf(exchanger_.State().catalog(), exchanger_.OtherRegions()));
   std::vector<std::string> ignored;
   exchanger_.Publish(ReportOn(Plan(exchanger_.State(), &ignored)));
   const HostPort& bound = setup_.flags.bound;
@@ -121,18 +112,21 @@ absl::Status Agent::Start() {
   return absl::OkStatus();
 }
 
-absl::Status Agent::Stop() {
+absl::Status Agent::Stop(Ending ending) {
   renewals_.RequestStop();
   supervision_.Stop();
-  if (!wants_restart_) supervisor_.StopAll();
+  if (ending != Ending::kRestart) {
+    supervisor_.StopAll(/*keeps_static=*/ending == Ending::kNewCredentials);
+  }
   const std::lock_guard lock(mutex_);
   return error_;
 }
 
-void Agent::End(const absl::Status& why) {
+void Agent::End(const absl::Status& why, Ending ending) {
   {
     const std::lock_guard lock(mutex_);
     error_.Update(why);
+    ending_ = error_.ok() ? ending : Ending::kStop;
   }
   kill(getpid(), SIGTERM);  // the main thread waits for that
 }
@@ -157,6 +151,7 @@ ServerPlan Agent::Plan(const FleetState& state, std::vector<std::string>* troubl
   ServerPlan plan;
   note(folder_.Change([&](v1::MachineState* next) { plan = PlanServers(setup_, now, next); }));
   note(plan.trouble);
+  note(holds_.Apply(now, &plan));
   return plan;
 }
 
@@ -171,7 +166,12 @@ MachineReport Agent::ReportOn(const ServerPlan& plan) {
   machine.set_version(rpc::VersionLine("").substr(1));
   machine.set_takes_compute_nodes(!setup_.flags.has_no_compute);
   machine.set_memory_bytes(rpc::UpToMemory().most);
-  machine.set_is_renewal_due(is_renewal_due_);
+  certifier_.Describe(&machine);
+  {
+    const std::lock_guard lock(mutex_);
+    machine.set_is_renewal_due(is_renewal_due_);
+    machine.set_authorities(authorities_);
+  }
   machine.set_has_login(HasLogin());
   if (const std::optional<absl::Time> expiry = rpc::ExpiryOfTlsInUse()) {
     machine.set_certificate_expiry(absl::ToUnixSeconds(*expiry));
@@ -186,10 +186,11 @@ MachineReport Agent::ReportOn(const ServerPlan& plan) {
   return machine;
 }
 
-absl::Status Agent::WriteLocations(FleetState state, const MachineReport& own) const {
+absl::Status Agent::WriteLocations(FleetState state, const MachineReport& own) {
   PutNamed(own, state.mutable_machines());
-  RETURN_IF_ERROR(UpdateFile(FleetFilePath(setup_.dir),
-                             FleetFileText(FleetFileOf(state, exchanger_.OtherRegions()))));
+  const FleetFile file = FleetFileOf(state, exchanger_.OtherRegions());
+  if (channel::UseRevocations(file.revoked)) exchanger_.Reconnect();
+  RETURN_IF_ERROR(UpdateFile(FleetFilePath(setup_.dir), FleetFileText(file)));
   const std::vector<client::DatabaseEntry> list = DatabaseListOf(state, LoginsPath(setup_.dir));
   if (setup_.flags.is_insecure) std::ranges::for_each(list, client::UseLoginOf);
   return UpdateFile(cli::DatabaseListPath(setup_.dir), client::DatabaseListText(list));
@@ -224,47 +225,66 @@ absl::Duration Agent::Supervise() {
 
 absl::Duration Agent::Renew() {
   // The address of a machine may change while it runs, and a lookup may block.
-  if (const std::optional<std::string> found = FindOwnHost(setup_.flags)) {
+  if (const std::optional<std::string> found = FindOwnHost(setup_.flags, exchanger_.State())) {
     const std::lock_guard lock(mutex_);
     host_ = *found;
   }
-  const absl::Status outcome = RenewIfDue();
-  if (is_renewal_due_.exchange(!outcome.ok()) == outcome.ok()) supervision_.WakeNow();
-  const std::lock_guard lock(mutex_);
-  unrenewed_ = absl::OkStatus();
-  if (outcome.ok()) return absl::Seconds(5);
-  if (!absl::IsNotFound(outcome)) {
-    unrenewed_ = {outcome.code(), Text("cannot renew its certificate: ", outcome.message())};
+  const uint32_t authorities = certifier_.authorities();
+  const bool had_token = HolderOfFile(setup_.tls.cert).kind == auth::Holder::Kind::kToken;
+  const absl::StatusOr<bool> has_renewed = RenewIfDue();
+  if (had_token && has_renewed.value_or(false)) {
+    End(absl::OkStatus(), Ending::kNewCredentials);
+    return absl::InfiniteDuration();
   }
+  std::unique_lock lock(mutex_);
+  const bool has_changed = authorities != authorities_ || has_renewed.value_or(false);
+  lock.unlock();
+  // A server checks the files within a second, and uses them within another.
+  if (has_changed) renewals_.Sleep(absl::Milliseconds(2100));
+  lock.lock();
+  const absl::Status& outcome = has_renewed.status();
+  if (has_changed || is_renewal_due_ == outcome.ok()) supervision_.WakeNow();
+  authorities_ = authorities;
+  is_renewal_due_ = !outcome.ok();
+  unrenewed_ = absl::IsNotFound(outcome) ? absl::OkStatus()
+                                         : ErrorAbout("cannot renew its certificate", outcome);
+  if (outcome.ok()) return absl::Seconds(5);
   return absl::Milliseconds(absl::IsNotFound(outcome) ? 200 : 500);
 }
 
-// NOT_FOUND: the cluster is still being set up.
-absl::Status Agent::RenewIfDue() {
-  if (setup_.flags.is_insecure || !setup_.flags.tls_cert.empty()) return absl::OkStatus();
-  const v1::MachineState machine = folder_.state();
-  const WantedCertificate wanted{setup_.dir, machine.name(), HostsOfMachine(setup_, host())};
-  if (!IsRenewalDue(wanted)) return absl::OkStatus();
+// Returns whether there is a new certificate. NOT_FOUND: the cluster is still being set up.
+absl::StatusOr<bool> Agent::RenewIfDue() {
+  if (!certifier_.IsDue(host())) return false;
   const FleetState state = exchanger_.State();
-  const MachineRecord* const record = FindMachine(state.catalog(), machine.name());
-  if (state.stamp().version() == 0 || record == nullptr || record->id() != machine.id()) {
+  const MachineReport& own = *FindNamed(state.machines(), state.sender());
+  const bool may_be_signed = state.stamp().version() > 0 || !SignersOf(state).empty();
+  if (!may_be_signed || (own.start() == 0 && state.machines_size() > 1) ||
+      !CheckMayJoin(state.catalog(), own).ok()) {
     return absl::NotFoundError("the machine has not joined");
   }
-  const std::vector<std::string> endpoints = AddressesOf(
-      ComputeNodesOf(*FindDatabase(state.catalog(), kCatalogDatabase), state.machines()));
-  if (endpoints.empty()) return absl::UnavailableError("the catalog has no compute node");
-  CatalogStore store(state.stamp(), endpoints,
-                     {.connect_patience = absl::Seconds(2), .patience = absl::Seconds(2)});
-  ASSIGN_OR_RETURN(const std::string authority, store.ReadAuthority());
-  if (authority.empty()) {
-    return absl::FailedPreconditionError(
-        "the catalog lacks the authority's key: run `sextant cluster init` with its folder");
-  }
-  RETURN_IF_ERROR(RenewCertificate(wanted, authority));
-  spdlog::info("the machine has a new certificate");
-  // A server checks the file within a second, and shows it to clients within another.
-  renewals_.Sleep(absl::Milliseconds(2100));
+  certifier_.TakeKeyFromCatalog(state);
+  RETURN_IF_ERROR(certifier_.Renew(state, own.name(), host()));
+  return true;
+}
+
+absl::StatusOr<v1::SignResponse> Agent::Sign(const auth::Holder& caller,
+                                             const v1::SignRequest& request) {
+  return certifier_.Sign(caller, request);
+}
+
+absl::Status Agent::UseAuthority(const v1::UseAuthorityRequest& request) {
+  RETURN_IF_ERROR(certifier_.UseAuthority(request));
+  supervision_.WakeNow();
+  renewals_.WakeNow();
   return absl::OkStatus();
+}
+
+absl::Status Agent::SetRunning(const v1::SetRunningRequest& request) {
+  const FleetState state = exchanger_.State();
+  const absl::Status saved =
+      holds_.SetRunning(request, *FindNamed(state.machines(), state.sender()));
+  supervision_.WakeNow();
+  return saved;
 }
 
 absl::StatusOr<v1::Programs> Agent::UsePrograms(const v1::UseProgramsRequest& request) {
@@ -322,8 +342,7 @@ absl::Status Agent::Restart(const v1::RestartRequest& request) {
       return absl::FailedPreconditionError(
           "an agent with --share-dir restarts only with its container: use --restart-with");
     }
-    wants_restart_ = true;
-    End(absl::OkStatus());
+    End(absl::OkStatus(), Ending::kRestart);
     return absl::OkStatus();
   }
   RETURN_IF_ERROR(request.discards_main() ? RestartWithoutMain(request)

@@ -11,8 +11,10 @@
 #include "absl/status/statusor.h"
 #include "cli/fleet/agent/agent_service.h"
 #include "cli/fleet/agent/archive_keeper.h"
+#include "cli/fleet/agent/certifier.h"
 #include "cli/fleet/agent/controller.h"
 #include "cli/fleet/agent/exchanger.h"
+#include "cli/fleet/agent/holds.h"
 #include "cli/fleet/agent/machine_folder.h"
 #include "cli/fleet/agent/placer.h"
 #include "cli/fleet/agent/server_plan.h"
@@ -30,29 +32,43 @@ class Agent final : private AgentControl {
 
   // UNAVAILABLE: it cannot listen. No server has been started then.
   absl::Status Start();
-  // After a stop signal. Stops the servers too, unless the agent is to restart. Returns why it has
-  // ended by itself, if it has.
-  absl::Status Stop();
-  bool wants_restart() const { return wants_restart_; }
+
+  enum class Ending {
+    kStop,     // with the servers
+    kRestart,  // as another program, while the servers keep running
+    // The machine has its first certificate. Connections that were made with the token would fail
+    // when that is revoked, so the agent and the servers start again.
+    kNewCredentials,
+  };
+  // What a stop signal means now.
+  Ending ending() const { return ending_; }
+  // Returns why it has ended by itself, if it has.
+  absl::Status Stop(Ending ending);
 
  private:
   // --- AgentControl
   absl::StatusOr<v1::Programs> UsePrograms(const v1::UseProgramsRequest& request) override;
   absl::Status Restart(const v1::RestartRequest& request) override;
+  absl::Status SetRunning(const v1::SetRunningRequest& request) override;
+  absl::StatusOr<v1::SignResponse> Sign(const auth::Holder& caller,
+                                        const v1::SignRequest& request) override;
+  absl::Status UseAuthority(const v1::UseAuthorityRequest& request) override;
 
   absl::Status RestartWithoutMain(const v1::RestartRequest& request);
   absl::Duration Supervise();
   ServerPlan Plan(const FleetState& state, std::vector<std::string>* troubles);
-  absl::Status WriteLocations(FleetState state, const MachineReport& own) const;
+  absl::Status WriteLocations(FleetState state, const MachineReport& own);
   MachineReport ReportOn(const ServerPlan& plan);
   absl::Duration Renew();
-  absl::Status RenewIfDue();
-  void End(const absl::Status& why);
+  absl::StatusOr<bool> RenewIfDue();
+  void End(const absl::Status& why, Ending ending);
   std::string host() const;
   bool HasLogin() const;
 
   const MachineSetup setup_;
   MachineFolder& folder_;
+  Certifier certifier_{&setup_};
+  Holds holds_{&setup_, &folder_};
   Supervisor supervisor_;
   Exchanger exchanger_;
   Controller controller_;
@@ -61,11 +77,12 @@ class Agent final : private AgentControl {
   AgentService service_{&exchanger_, this};
   std::unique_ptr<rpc::Server> server_;
   rpc::StatusPoller poller_;
-  std::atomic<bool> wants_restart_ = false;
-  std::atomic<bool> is_renewal_due_ = true;
+  std::atomic<Ending> ending_ = Ending::kStop;
 
   mutable std::mutex mutex_;  // of what follows
   std::string host_;
+  bool is_renewal_due_ = true;  // with these authorities, which the servers have loaded
+  uint32_t authorities_ = certifier_.authorities();
   absl::Status unrenewed_;
   absl::Status error_;
   run::PeriodicTask supervision_, renewals_;  // last: they use the others

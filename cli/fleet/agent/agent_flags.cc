@@ -100,11 +100,12 @@ absl::Status CheckListener(const char* flag, int port, const HostPort& bound,
 void AddAgentFlags(args::Command* app, AgentFlags* flags) {
   app->add_option("--join", flags->join,
                   "Agents of the cluster; this one may be among them. A name may have several "
-                  "addresses.")
+                  "addresses. It is needed until the machine has joined.")
       ->type_name("HOST[:PORT][,...]")
-      ->delimiter(',')
-      ->required();
-  app->add_option("--zone", flags->zone, "Availability zone of this machine, one of three.")
+      ->delimiter(',');
+  app->add_option(
+         "--zone", flags->zone,
+         "Availability zone of this machine, one of three. `sextant node move` changes it.")
       ->type_name("NAME")
       ->required();
   app->add_option("--name", flags->name, "Name of this machine [its host name at the first start].")

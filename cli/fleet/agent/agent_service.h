@@ -1,8 +1,10 @@
-// AgentService (proto/sextant/v1/fleet.proto). With TLS, only holders of a certificate reach it.
+// AgentService (proto/sextant/v1/fleet.proto). With TLS, only holders of a certificate reach it,
+// and it refuses those that are revoked.
 #pragma once
 
 #include "absl/status/statusor.h"
 #include "cli/fleet/agent/exchanger.h"
+#include "common/auth/revocation.h"
 #include "sextant/v1/fleet.grpc.pb.h"
 
 namespace sextant::fleet {
@@ -12,6 +14,10 @@ class AgentControl {
   virtual ~AgentControl() = default;
   virtual absl::StatusOr<v1::Programs> UsePrograms(const v1::UseProgramsRequest& request) = 0;
   virtual absl::Status Restart(const v1::RestartRequest& request) = 0;
+  virtual absl::Status SetRunning(const v1::SetRunningRequest& request) = 0;
+  virtual absl::StatusOr<v1::SignResponse> Sign(const auth::Holder& caller,
+                                                const v1::SignRequest& request) = 0;
+  virtual absl::Status UseAuthority(const v1::UseAuthorityRequest& request) = 0;
 };
 
 class AgentService final : public v1::AgentService::Service {
@@ -26,6 +32,12 @@ class AgentService final : public v1::AgentService::Service {
                            v1::Programs* programs) override;
   grpc::Status Restart(grpc::ServerContext* context, const v1::RestartRequest* request,
                        v1::RestartResponse* response) override;
+  grpc::Status SetRunning(grpc::ServerContext* context, const v1::SetRunningRequest* request,
+                          v1::RestartResponse* response) override;
+  grpc::Status Sign(grpc::ServerContext* context, const v1::SignRequest* request,
+                    v1::SignResponse* response) override;
+  grpc::Status UseAuthority(grpc::ServerContext* context, const v1::UseAuthorityRequest* request,
+                            v1::UseAuthorityResponse* response) override;
 
  private:
   Exchanger& exchanger_;

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "cli/fleet/client/volume_creation.h"
+#include "cli/fleet/core/access.h"
 #include "cli/fleet/core/plan.h"
 #include "cli/fleet/core/scheduler.h"
 #include "client/admin/compute_client.h"
@@ -54,6 +55,19 @@ absl::Status RelieveWriter(const ServerReport& reader, const FleetState& state) 
     return PromoteNode(reader);
   }
   return absl::OkStatus();
+}
+
+// A machine that is due to renew may still want the key, to sign in its zone.
+absl::Status EraseKey(const FleetState& state, CatalogStore* store) {
+  const auto renews = [](const MachineReport& each) {
+    return IsLive(each) && each.is_renewal_due();
+  };
+  if (NeedsKeyInCatalog(state) || SignersOf(state).empty() ||
+      std::ranges::any_of(state.machines(), renews)) {
+    return absl::OkStatus();
+  }
+  ASSIGN_OR_RETURN(const std::string key, store->ReadAuthority());
+  return key.empty() ? absl::OkStatus() : store->WriteAuthority("");
 }
 
 void LogAssignments(const Catalog& before, const Catalog& after) {
@@ -159,6 +173,7 @@ absl::Status Controller::Control(FleetState state) {
                             created.ok() ? catalog_.Commit(finish, &state) : created));
   }
   for (const VolumeId volume : duties.erase) first.Update(Erase(volume, &state));
+  first.Update(EraseKey(state, &catalog_.store()));
   return first;
 }
 

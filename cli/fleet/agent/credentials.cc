@@ -1,14 +1,16 @@
 // See credentials.h.
 #include "cli/fleet/agent/credentials.h"
 
+#include <algorithm>
 #include <filesystem>
 
+#include "absl/time/clock.h"
 #include "cli/fleet/client/remote_cluster.h"
 #include "cli/fleet/client/token.h"
 #include "common/auth/certificate.h"
-#include "common/auth/member_name.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/channel/peer_certificate.h"
 #include "common/file/atomic_file.h"
 #include "common/rpc/checked_tls.h"
 #include "common/rpc/outside_tls.h"
@@ -16,7 +18,6 @@
 namespace sextant::fleet {
 namespace {
 
-constexpr absl::Duration kMachineCertificateLife = absl::Hours(24 * 365);
 constexpr absl::Duration kRenewAfter = absl::Hours(24 * 30);
 constexpr char kMachineFile[] = "machine";
 
@@ -30,13 +31,19 @@ absl::Status CheckCredentials(const rpc::TlsFiles& files) {
   return rpc::VerifyCertificate(files, rpc::Dates::kChecked);
 }
 
-absl::Status ReplaceCertificate(const std::string& path, const std::string& text,
-                                const std::string& authority_path) {
+// The new file, which has passed the checks and is not committed yet.
+absl::StatusOr<file::AtomicFile> DraftCertificate(const std::string& path, const std::string& text,
+                                                  const std::string& authority_path) {
   ASSIGN_OR_RETURN(file::AtomicFile next, file::AtomicFile::Create(path, file::Existing::kReplace));
   RETURN_IF_ERROR(next.Append(text));
   const std::string& partial = next.partial().path();
   RETURN_IF_ERROR(CheckCredentials({.cert = partial, .key = partial, .ca = authority_path}));
-  return next.Commit();
+  return next;
+}
+
+bool IsOld(const std::string& path) {
+  return auth::ExpiryOfCertificate(path).value_or(absl::InfinitePast()) <
+         absl::Now() + kMachineCertificateLife - kRenewAfter;
 }
 
 bool HasJoined(const std::string& dir) {
@@ -46,16 +53,19 @@ bool HasJoined(const std::string& dir) {
 absl::Status StoreToken(const std::string& text, const std::string& dir) {
   const rpc::TlsFiles files = FilesIn(dir);
   ASSIGN_OR_RETURN(const TokenParts token, SplitToken(text));
-  if (HasJoined(dir) && file::Read(files.ca).value_or(token.authority) != token.authority) {
+  // It has two authorities while one replaces the other.
+  const std::string trusted =
+      HasJoined(dir) ? file::Read(files.ca).value_or(token.authority) : token.authority;
+  if (std::ranges::count(PemBlocksOf(trusted), token.authority) == 0) {
     return absl::InvalidArgumentError(
         Text("it is from another authority than ", files.ca,
              ", which this machine's cluster uses. To change the authority, delete that file"));
   }
   ASSIGN_OR_RETURN(file::AtomicFile authority,
                    file::AtomicFile::Create(files.ca, file::Existing::kReplace, file::kPublic));
-  RETURN_IF_ERROR(authority.Append(token.authority));
-  const absl::Status stored =
-      ReplaceCertificate(files.cert, token.certificate, authority.partial().path());
+  RETURN_IF_ERROR(authority.Append(trusted));
+  auto draft = DraftCertificate(files.cert, token.certificate, authority.partial().path());
+  const absl::Status stored = draft.ok() ? draft->Commit() : draft.status();
   if (!absl::IsInvalidArgument(stored)) return stored.ok() ? authority.Commit() : stored;
   const std::string_view why = View(stored.message());
   return absl::InvalidArgumentError(
@@ -74,7 +84,7 @@ absl::StatusOr<rpc::TlsFiles> PrepareCredentials(const AgentFlags& flags, const 
   }
   const rpc::TlsFiles files = FilesIn(dir);
   const absl::Status present = CheckCredentials(files);
-  if (present.ok() && !auth::IsCertificateFor(files.cert, kTokenName)) return files;
+  if (present.ok() && HolderOfFile(files.cert).kind != auth::Holder::Kind::kToken) return files;
   if (!flags.token_file.empty()) {
     const auto text = file::Read(flags.token_file == "-" ? "/dev/stdin" : flags.token_file);
     const absl::Status stored = text.ok() ? StoreToken(*text, dir) : text.status();
@@ -94,19 +104,34 @@ absl::StatusOr<rpc::TlsFiles> PrepareCredentials(const AgentFlags& flags, const 
                  "--token-file with a token from `sextant token create`"));
 }
 
-bool IsRenewalDue(const WantedCertificate& wanted) {
-  return auth::IsCertificateFor(FilesIn(wanted.dir).cert, kTokenName) ||
-         !auth::IsCertificateGood(wanted.dir + "/tls", kMachineFile, wanted.hosts,
+auth::Holder HolderOfFile(const std::string& path) {
+  return channel::HolderOf(path.empty() ? "" : file::Read(path).value_or(""));
+}
+
+bool IsRenewalDue(const std::string& dir, const std::vector<std::string>& hosts) {
+  const rpc::TlsFiles files = FilesIn(dir);
+  return HolderOfFile(files.cert).kind != auth::Holder::Kind::kMachine ||
+         !auth::IsIssuedBy(files.cert, files.ca) ||
+         !auth::IsCertificateGood(dir + "/tls", kMachineFile, hosts,
                                   kMachineCertificateLife - kRenewAfter);
 }
 
-absl::Status RenewCertificate(const WantedCertificate& wanted, const std::string& authority) {
-  std::vector<std::string> hosts = wanted.hosts;
-  hosts.emplace_back(auth::kMemberName);
-  ASSIGN_OR_RETURN(const std::string text, auth::IssueCertificate(authority, wanted.machine, hosts,
-                                                                  kMachineCertificateLife));
-  const rpc::TlsFiles files = FilesIn(wanted.dir);
-  return ReplaceCertificate(files.cert, text, files.ca);
+absl::Status StoreCertificate(const std::string& dir, const std::string& text) {
+  const rpc::TlsFiles files = FilesIn(dir);
+  ASSIGN_OR_RETURN(file::AtomicFile draft, DraftCertificate(files.cert, text, files.ca));
+  if (!IsOld(draft.partial().path())) return draft.Commit();
+  return absl::FailedPreconditionError(
+      "a new one is a month old by this machine's clock: check the clocks of the machines");
+}
+
+absl::Status StoreAuthorities(const std::string& dir, const std::string& text) {
+  const rpc::TlsFiles files = FilesIn(dir);
+  ASSIGN_OR_RETURN(file::AtomicFile next,
+                   file::AtomicFile::Create(files.ca, file::Existing::kReplace, file::kPublic));
+  RETURN_IF_ERROR(next.Append(text));
+  RETURN_IF_ERROR(
+      CheckCredentials({.cert = files.cert, .key = files.key, .ca = next.partial().path()}));
+  return next.Commit();
 }
 
 }  // namespace sextant::fleet

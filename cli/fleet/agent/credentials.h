@@ -1,12 +1,14 @@
-// The certificate of a machine: from its token at first, and then from the authority in the
-// catalog. All servers of the machine use the same files, and reload them.
+// The TLS files of a machine: its token at first, and then a certificate of its own. All servers of
+// the machine use the same files, and reload them.
 #pragma once
 
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "cli/fleet/agent/agent_flags.h"
+#include "common/auth/revocation.h"
 #include "common/rpc/tls.h"
 
 namespace sextant::fleet {
@@ -15,15 +17,16 @@ namespace sextant::fleet {
 // the machine has a valid certificate of its own. INVALID_ARGUMENT: it has none that can be used.
 absl::StatusOr<rpc::TlsFiles> PrepareCredentials(const AgentFlags& flags, const std::string& dir);
 
-struct WantedCertificate {
-  std::string dir;  // of the machine
-  std::string machine;
-  std::vector<std::string> hosts;
-};
-// Whether the certificate is a token, is a month old, or lacks one of the names.
-bool IsRenewalDue(const WantedCertificate& wanted);
-// `authority`: with its key. The file stays as it is unless the machine's authority accepts the new
-// certificate.
-absl::Status RenewCertificate(const WantedCertificate& wanted, const std::string& authority);
+inline constexpr absl::Duration kMachineCertificateLife = absl::Hours(24 * 365);
+
+// Of the certificate in that file. Its id is empty if there is none.
+auth::Holder HolderOfFile(const std::string& path);
+
+// Whether the machine's certificate has no id, is a month old, lacks one of the names, or is not
+// from the first of its authorities.
+bool IsRenewalDue(const std::string& dir, const std::vector<std::string>& hosts);
+// With both, the file stays as it is unless the authorities accept the certificate afterwards.
+absl::Status StoreCertificate(const std::string& dir, const std::string& text);
+absl::Status StoreAuthorities(const std::string& dir, const std::string& text);
 
 }  // namespace sextant::fleet

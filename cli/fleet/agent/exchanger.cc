@@ -4,6 +4,7 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
+#include <ctime>
 #include <utility>
 
 #include "absl/strings/str_join.h"
@@ -29,6 +30,13 @@ constexpr absl::Duration kLookUpInterval = absl::Seconds(3);
 std::string StuckTrouble() {
   const std::vector<std::string> parts = run::StuckParts();
   return parts.empty() ? "" : "its agent is stuck: " + Printable(absl::StrJoin(parts, ", "));
+}
+
+// The agent follows a change of its zone.
+absl::Status CheckMayStay(const Catalog& catalog, MachineReport own) {
+  const MachineRecord* const record = FindMachine(catalog, own.name());
+  if (record != nullptr && record->id() == own.id()) own.set_zone(record->zone());
+  return CheckMayJoin(catalog, own);
 }
 
 }  // namespace
@@ -102,6 +110,13 @@ void Exchanger::Learn(const Catalog& catalog) {
   Merge(told).IgnoreError();
 }
 
+void Exchanger::Reconnect() {
+  std::unique_lock lock(mutex_);
+  const std::set<std::string> addresses = std::exchange(connected_, {});
+  lock.unlock();
+  for (const std::string& address : addresses) poller_.Forget(address);
+}
+
 absl::Status Exchanger::Merge(const FleetState& heard) {
   std::unique_lock lock(mutex_);
   ASSIGN_OR_RETURN(const bool has_changed, gossip_.Merge(heard, run::Now()));
@@ -114,6 +129,7 @@ absl::StatusOr<FleetState> Exchanger::Answer(const FleetState& heard) {
   RETURN_IF_ERROR(Merge(heard));
   const std::lock_guard lock(mutex_);
   FleetState state = gossip_.StateFor(heard.stamp(), run::Now());
+  state.set_clock(std::time(nullptr));
   // The thread that publishes reports may be the stuck one.
   if (const std::string stuck = StuckTrouble(); !stuck.empty() && heard.sender().empty()) {
     for (MachineReport& machine : *state.mutable_machines()) {
@@ -203,6 +219,7 @@ void Exchanger::NoteOutcome(const std::string& address, const absl::Status& outc
   if (!outcome.ok()) poller_.Forget(address);
   const std::lock_guard lock(mutex_);
   if (outcome.ok()) {
+    connected_.insert(address);
     if (failures_.erase(address) > 0)
       spdlog::info("an agent answers{}", rpc::Fields("at", address));
   } else if (failures_.insert_or_assign(address, Printable(View(outcome.message()))).second) {
@@ -218,7 +235,7 @@ absl::Duration Exchanger::ExchangeRound() {
     messages[address] = gossip_.StateFor(stamp, run::Now());
   }
   const std::optional<MachineReport> rival = gossip_.rival();
-  const absl::Status refusal = CheckMayJoin(state.catalog(), own_);
+  const absl::Status refusal = CheckMayStay(state.catalog(), own_);
   lock.unlock();
   for (auto& [address, message] : messages) {
     poller_.Start(
@@ -226,6 +243,10 @@ absl::Duration Exchanger::ExchangeRound() {
           NoteOutcome(answer.address, answer.status.ok()
                                           ? Merge(*answer.status)
                                           : AgentError(answer.address, answer.status.status()));
+          if (!absl::IsUnauthenticated(answer.status.status())) return;
+          listener_.end(absl::FailedPreconditionError(
+              Text(answer.status.status().message(), ". To add this machine again, start it with ",
+                   "an empty folder and a new token")));
         });
   }
   AskRegions(state.catalog());

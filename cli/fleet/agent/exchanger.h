@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <mutex>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -39,6 +40,8 @@ class Exchanger {
 
   void Publish(MachineReport own);
   void Learn(const Catalog& catalog);
+  // Drops the connections, so that the certificates of the other agents are checked again.
+  void Reconnect();
   // See AgentService.
   absl::StatusOr<FleetState> Answer(const FleetState& heard);
   absl::StatusOr<Catalog> Offer(const Catalog& plan);
@@ -64,6 +67,7 @@ class Exchanger {
   std::map<std::string, Gossip> regions_;
   std::vector<std::string> join_addresses_;
   std::map<std::string, std::vector<std::string>> region_addresses_;
+  std::set<std::string> connected_;              // addresses
   std::map<std::string, std::string> failures_;  // by address
   absl::Status unsaved_;
   bool has_news_to_save_ = true;

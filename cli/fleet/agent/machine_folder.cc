@@ -1,6 +1,7 @@
 // See machine_folder.h.
 #include "cli/fleet/agent/machine_folder.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <utility>
 
@@ -57,6 +58,12 @@ std::string FirstNameOf(const AgentFlags& flags) {
   return flags.name.empty() ? host.substr(0, host.find('.')) : flags.name;
 }
 
+std::string NameOfMachine(const AgentFlags& flags) {
+  v1::MachineState state;
+  const bool is_known = ReadMessageFile(MachineStatePath(flags.dir), &state).ok();
+  return is_known && CheckLabel("", state.name()).ok() ? state.name() : FirstNameOf(flags);
+}
+
 MachineFolder::MachineFolder(std::string path, cli::FolderLock lock, v1::MachineState state)
     : path_(std::move(path)),
       lock_(std::move(lock)),
@@ -89,10 +96,13 @@ absl::StatusOr<std::unique_ptr<MachineFolder>> MachineFolder::OpenAt(const std::
   } else {
     RETURN_IF_ERROR(read);
   }
-  if (state.zone() != flags.zone || (!flags.name.empty() && state.name() != flags.name)) {
+  const bool has_zone =
+      state.zone() == flags.zone || std::ranges::count(state.former_zones(), flags.zone) > 0;
+  if (!has_zone || (!flags.name.empty() && state.name() != flags.name)) {
     return absl::InvalidArgumentError(
         Text(path, " belongs to the machine ", state.name(), " in zone ", state.zone(),
-             ": correct --name and --zone, or start with an empty folder"));
+             ": correct --name and --zone, or start with an empty folder. `sextant node move` "
+             "changes the zone of a machine"));
   }
   return std::unique_ptr<MachineFolder>(
       new MachineFolder(path, *std::move(lock), std::move(state)));

@@ -1,6 +1,6 @@
 // MachineFolder: the folder of an agent, locked while the agent lives.
 //
-//   machine.json    its name, zone and id, its programs and ports
+//   machine.json    its name, zone and id, its programs and ports, and its stopped servers
 //   agents.json     what it knows of the cluster; commands with --dir read it too
 //   fleet.json, databases.json   where the nodes are, for its servers
 //   NODE/           the data of a storage node
@@ -28,6 +28,8 @@ absl::Status MakeMachineFolder(const std::string& dir);
 bool IsNewMachineFolder(const std::string& dir);
 // --name, or else the first part of the host name.
 std::string FirstNameOf(const AgentFlags& flags);
+// The name that the folder has, or else that one.
+std::string NameOfMachine(const AgentFlags& flags);
 
 class MachineFolder {
  public:

@@ -8,6 +8,7 @@
 #include <array>
 
 #include "cli/fleet/client/agent_calls.h"
+#include "cli/fleet/core/records.h"
 #include "common/rpc/server.h"
 
 namespace sextant::fleet {
@@ -34,11 +35,7 @@ std::optional<std::string> SourceTowards(const std::string& numeric_host) {
   return is_found ? std::optional<std::string>(text.data()) : std::nullopt;
 }
 
-}  // namespace
-
-std::optional<std::string> FindOwnHost(const AgentFlags& flags) {
-  if (!flags.advertise.empty()) return flags.advertise;
-  if (!IsWildcard(flags.bound.host)) return flags.bound.host;
+std::optional<std::string> SourceTowardsJoin(const AgentFlags& flags) {
   // Debian gives a machine's own name a loopback address. That counts only if all names have one.
   std::optional<std::string> loopback;
   bool is_any_elsewhere = false;
@@ -56,6 +53,24 @@ std::optional<std::string> FindOwnHost(const AgentFlags& flags) {
     }
   }
   return is_any_elsewhere ? std::nullopt : loopback;
+}
+
+}  // namespace
+
+std::optional<std::string> FindOwnHost(const AgentFlags& flags, const v1::FleetState& known) {
+  if (!flags.advertise.empty()) return flags.advertise;
+  if (!IsWildcard(flags.bound.host)) return flags.bound.host;
+  const MachineReport* const own = FindNamed(known.machines(), known.sender());
+  std::optional<std::string> towards_peer;
+  for (const MachineReport& peer : known.machines()) {
+    if (&peer == own) continue;
+    std::optional<std::string> source = SourceTowards(HostOf(peer.address()));
+    if (own != nullptr && source == HostOf(own->address())) return source;
+    if (!towards_peer.has_value() && !rpc::IsLocalAddress(peer.address())) towards_peer = source;
+  }
+  std::optional<std::string> towards_join = SourceTowardsJoin(flags);
+  const bool is_local = towards_join && rpc::IsLocalAddress(JoinHostPort(*towards_join, 1));
+  return towards_peer.has_value() && (is_local || !towards_join) ? towards_peer : towards_join;
 }
 
 }  // namespace sextant::fleet

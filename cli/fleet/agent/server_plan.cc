@@ -7,6 +7,7 @@
 #include <set>
 #include <utility>
 
+#include "absl/strings/str_join.h"
 #include "cli/cluster/databases.h"
 #include "cli/fleet/agent/own_address.h"
 #include "cli/fleet/agent/ports.h"
@@ -74,6 +75,11 @@ class ServerPlanner {
                               .log_file = cli::LogPath(setup_.dir, log),
                               .drop_environment = setup_.own_variables,
                               .directory = setup_.dir};
+    // Release 0.4.0 would refuse the flag, and an adopted node has its first zone in its settings.
+    if (kind == ServerReport::STORAGE && !state_.former_zones().empty()) {
+      launch.add_environment = {"SEXTANT_ZONE=" + state_.zone(),
+                                "SEXTANT_FORMER_ZONE=" + absl::StrJoin(state_.former_zones(), ",")};
+    }
     server.set_listen(Announced(server.listen()));
     server.set_metrics(Announced(server.metrics()));
     server.set_http(Announced(server.http()));

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "absl/strings/str_join.h"
-#include "cli/cluster/cluster_state.h"
+#include "cli/fleet/agent/node_folders.h"
 #include "cli/fleet/client/survey.h"
 #include "client/admin/status_client.h"
 #include "common/base/printable.h"
@@ -96,13 +96,6 @@ bool NoteSpace(const std::string& folder, Report* report) {
 
 }  // namespace
 
-std::string DataFolderOf(const MachineSetup& setup, const std::string& node) {
-  for (const AdoptedServer& adopted : setup.adopted) {
-    if (adopted.server.name() == node && !adopted.data_dir.empty()) return adopted.data_dir;
-  }
-  return cli::DataPath(setup.dir, node);
-}
-
 void ObserveDisks(const MachineSetup& setup, MachineReport* machine) {
   for (ServerReport& server : *machine->mutable_servers()) {
     if (server.kind() != ServerReport::STORAGE) continue;
@@ -110,6 +103,7 @@ void ObserveDisks(const MachineSetup& setup, MachineReport* machine) {
     struct stat status {};
     if (stat(folder.c_str(), &status) != 0 || !NoteSpace(folder, &server)) continue;
     server.set_disk(status.st_dev);
+    server.set_mount(MountOf(setup, server.name()));
     if (machine->disk_bytes() > 0 && server.disk_free_bytes() >= machine->disk_free_bytes())
       continue;
     machine->set_disk_bytes(server.disk_bytes());

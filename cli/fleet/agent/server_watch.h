@@ -7,8 +7,6 @@
 
 namespace sextant::fleet {
 
-std::string DataFolderOf(const MachineSetup& setup, const std::string& node);
-
 // Fills in what those answer that run. It waits for at most a second.
 void ObserveServers(rpc::StatusPoller* poller, MachineReport* machine);
 

@@ -2,14 +2,17 @@
 #include "cli/fleet/agent/service_unit.h"
 
 #include <pwd.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <filesystem>
 #include <nlohmann/json.hpp>
 
+#include "cli/cluster/cluster_state.h"
 #include "cli/fleet/agent/credentials.h"
 #include "cli/fleet/agent/machine_folder.h"
+#include "cli/fleet/agent/server_plan.h"
 #include "cli/sql/system_command.h"
 #include "common/args/command.h"
 #include "common/base/check.h"
@@ -51,6 +54,21 @@ absl::Status GiveToService(const std::string& dir, const passwd& user) {
   return absl::OkStatus();
 }
 
+// A new file system belongs to root. The folder of a node may be a link to one.
+absl::Status GiveDisksToService(const AgentFlags& flags, const passwd& user) {
+  const std::string name = NameOfMachine(flags);
+  for (int i = 0; i < flags.storage_nodes.value_or(0); ++i) {
+    const std::string path = cli::DataPath(flags.dir, StorageNodeName(name, i));
+    // The service could otherwise get any folder by a link of its own.
+    struct stat entry {};
+    if (lstat(path.c_str(), &entry) != 0 || entry.st_uid != 0) continue;
+    if (chown(path.c_str(), user.pw_uid, user.pw_gid) != 0) {
+      return file::Error("change the owner of", path, errno);
+    }
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::Status CheckMayInstallService(const AgentFlags& flags) {
@@ -73,6 +91,7 @@ absl::Status InstallService(const args::Command& app, const AgentFlags& flags) {
   RETURN_IF_ERROR(MakeMachineFolder(flags.dir));
   RETURN_IF_ERROR(PrepareCredentials(flags, flags.dir).status());
   RETURN_IF_ERROR(GiveToService(flags.dir, *user));
+  RETURN_IF_ERROR(GiveDisksToService(flags, *user));
   RETURN_IF_ERROR(file::WriteAtomically(kServiceConfig, ConfigOf(app), file::kPublic));
   std::error_code error;  // the umask may have closed it to the service
   std::filesystem::permissions(kServiceConfig, std::filesystem::perms{file::kPublic}, error);

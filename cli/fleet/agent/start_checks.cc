@@ -1,6 +1,7 @@
 // See start_checks.h.
 #include "cli/fleet/agent/start_checks.h"
 
+#include <ctime>
 #include <iostream>
 #include <set>
 #include <utility>
@@ -12,6 +13,7 @@
 #include "cli/fleet/agent/own_address.h"
 #include "cli/fleet/client/agent_calls.h"
 #include "cli/fleet/client/remote_cluster.h"
+#include "cli/fleet/core/access.h"
 #include "cli/fleet/core/records.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -21,6 +23,21 @@
 
 namespace sextant::fleet {
 namespace {
+
+constexpr absl::Duration kMostClockDifference = absl::Minutes(5);
+constexpr absl::Duration kFirstExchangeTimeout = absl::Seconds(2);
+
+// OpenSSL checks certificates by std::time.
+absl::Status CheckClock(const FleetState& answer) {
+  const absl::Duration ahead = absl::Seconds(std::time(nullptr) - answer.clock());
+  if (answer.clock() == 0 || absl::AbsDuration(ahead) <= kMostClockDifference) {
+    return absl::OkStatus();
+  }
+  return absl::UnavailableError(
+      Text("the clock of this machine is ", absl::FormatDuration(absl::AbsDuration(ahead)),
+           ahead > absl::ZeroDuration() ? " ahead of" : " behind", " that of ", answer.sender(),
+           ": correct the wrong one, and start again"));
+}
 
 // A server would refuse its file at every start, but only in its own log.
 absl::Status CheckConfigKeys(const std::string& path, const std::string& program) {
@@ -49,7 +66,8 @@ absl::Status CheckServerConfigs(const AgentFlags& flags) {
 
 absl::Status CheckNewMachineFits(const AgentFlags& flags) {
   if (!IsNewMachineFolder(flags.dir)) return absl::OkStatus();
-  if (!FindOwnHost(flags).has_value()) {
+  if (flags.join.empty()) return absl::InvalidArgumentError(kNeedsJoin);
+  if (!FindOwnHost(flags, {}).has_value()) {
     return absl::InvalidArgumentError(Text("no address or no route is known for --join ",
                                            absl::StrJoin(flags.join, ","),
                                            ": check the names, or give --advertise"));
@@ -60,6 +78,8 @@ absl::Status CheckNewMachineFits(const AgentFlags& flags) {
   RETURN_IF_ERROR(rpc::UseTls(tls));
   v1::KnownCluster known;
   known.mutable_join()->Assign(flags.join.begin(), flags.join.end());
+  // The error of a service would be only in the journal.
+  if (flags.installs_service) RETURN_IF_ERROR(AskBeforeJoining(known).status());
   RemoteCluster cluster(std::move(known), "");
   if (const absl::Status reached = cluster.Refresh(); !reached.ok()) {
     // It may be the first machine.
@@ -78,6 +98,28 @@ absl::Status CheckNewMachineFits(const AgentFlags& flags) {
   return absl::FailedPreconditionError(Text("the machine at ", namesake->address(),
                                             " is already called ", own.name(),
                                             ": give another --name"));
+}
+
+absl::StatusOr<FleetState> AskBeforeJoining(const v1::KnownCluster& known) {
+  std::vector<std::string> addresses = ResolveAgents({known.join().begin(), known.join().end()});
+  for (const MachineReport& peer : known.state().machines()) addresses.push_back(peer.address());
+  ExchangeQuery query = ExchangeOf({});
+  query.timeout = kFirstExchangeTimeout;
+  // One agent with the same time is enough, because the clock of another may be the wrong one.
+  std::optional<FleetState> agreed;
+  absl::Status wrong_clock, revoked;
+  rpc::StatusPoller().PollEach(addresses, query, [&](const rpc::Answer<FleetState>& answer) {
+    if (absl::IsUnauthenticated(answer.status.status())) revoked = answer.status.status();
+    if (!answer.status.ok()) return false;
+    const absl::Status clock = CheckClock(*answer.status);
+    wrong_clock.Update(clock);
+    if (clock.ok()) agreed = *answer.status;
+    return clock.ok() && (agreed->stamp().cluster() != 0 || !SignersOf(*agreed).empty());
+  });
+  if (agreed.has_value()) return *std::move(agreed);
+  if (!revoked.ok()) return absl::FailedPreconditionError(revoked.message());
+  RETURN_IF_ERROR(wrong_clock);
+  return FleetState();
 }
 
 }  // namespace sextant::fleet

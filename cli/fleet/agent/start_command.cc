@@ -87,13 +87,13 @@ absl::Status CheckStorageFolders(const MachineSetup& setup, const std::string& m
 }
 
 // CANCELLED: a stop signal has come.
-absl::StatusOr<std::string> AwaitOwnHost(const AgentFlags& flags) {
+absl::StatusOr<std::string> AwaitOwnHost(const AgentFlags& flags, const FleetState& saved) {
   for (bool is_first = true;; is_first = false) {
-    if (std::optional<std::string> host = FindOwnHost(flags)) return *std::move(host);
+    if (std::optional<std::string> host = FindOwnHost(flags, saved)) return *std::move(host);
     if (is_first) {
       spdlog::warn(
-          "waiting for a name of --join to be known and to have a route; --advertise "
-          "avoids that{}",
+          "waiting for a route to a known machine or to a name of --join; --advertise avoids "
+          "that{}",
           rpc::Fields("join", absl::StrJoin(flags.join, ",")));
     }
     if (rpc::AwaitStopSignal(absl::Seconds(1)).has_value()) return absl::CancelledError();
@@ -118,9 +118,32 @@ absl::StatusOr<v1::KnownCluster> KnownClusterOf(const MachineSetup& setup) {
   if (!absl::IsNotFound(read)) RETURN_IF_ERROR(read);
   known.set_format(kMessageFileFormat);
   known.mutable_join()->Assign(setup.flags.join.begin(), setup.flags.join.end());
+  if (known.join().empty() && known.state().stamp().cluster() == 0) {
+    return absl::InvalidArgumentError(kNeedsJoin);
+  }
   known.set_tls_ca(setup.tls.ca);
   known.set_tls_cert(setup.tls.cert);
   return known;
+}
+
+// The files may be those of another machine, and its removal would revoke them.
+absl::Status CheckHolder(const MachineSetup& setup, const std::string& machine) {
+  const auth::Holder holder = HolderOfFile(setup.tls.cert);
+  if (holder.kind != auth::Holder::Kind::kMachine || holder.name == machine)
+    return absl::OkStatus();
+  return absl::InvalidArgumentError(Text(setup.tls.cert, " is the certificate of ", holder.name,
+                                         ", not of ", machine,
+                                         ": delete it, and give --token-file with a new token"));
+}
+
+// A machine that gets its certificate here makes no lasting connection with its token.
+absl::Status PrepareToJoin(const MachineSetup& setup, const v1::KnownCluster& known,
+                           const std::string& machine, const std::string& host) {
+  const bool has_token = HolderOfFile(setup.tls.cert).kind == auth::Holder::Kind::kToken;
+  if (!has_token && known.state().stamp().cluster() != 0) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const FleetState cluster, AskBeforeJoining(known));
+  if (!has_token || !Certifier(&setup).Renew(cluster, machine, host).ok()) return absl::OkStatus();
+  return UseCredentials(setup.tls, host);
 }
 
 // So that the next program does not find the signal that has ended this one.
@@ -130,6 +153,22 @@ void DiscardStopSignal() {
   sigaddset(&signals, SIGTERM);
   const timespec no_time{};
   sigtimedwait(&signals, nullptr, &no_time);
+}
+
+absl::StatusOr<Agent::Ending> RunUntilStopped(const MachineSetup& setup, MachineFolder* folder) {
+  ASSIGN_OR_RETURN(v1::KnownCluster known, KnownClusterOf(setup));
+  ASSIGN_OR_RETURN(const std::string host, AwaitOwnHost(setup.flags, known.state()));
+  RETURN_IF_ERROR(UseCredentials(setup.tls, host));
+  RETURN_IF_ERROR(PrepareToJoin(setup, known, folder->state().name(), host));
+  const rpc::ServerWatchdog watchdog({.folder = setup.dir});
+  Agent agent(setup, folder, std::move(known), host);
+  RETURN_IF_ERROR(agent.Start());
+  rpc::WaitForStopSignal({folder->path()});
+  const Agent::Ending ending = agent.ending();
+  spdlog::info(ending == Agent::Ending::kStop ? "agent is stopping" : "agent is restarting");
+  if (ending != Agent::Ending::kStop) DiscardStopSignal();
+  RETURN_IF_ERROR(agent.Stop(ending));
+  return ending;
 }
 
 absl::Status RunAgent(MachineSetup setup, char** argv) {
@@ -147,19 +186,12 @@ absl::Status RunAgent(MachineSetup setup, char** argv) {
   }
   RETURN_IF_ERROR(CheckStorageFolders(setup, machine.name()));
   ASSIGN_OR_RETURN(setup.tls, PrepareCredentials(setup.flags, setup.dir));
-  ASSIGN_OR_RETURN(v1::KnownCluster known, KnownClusterOf(setup));
-  ASSIGN_OR_RETURN(std::string host, AwaitOwnHost(setup.flags));
-  RETURN_IF_ERROR(UseCredentials(setup.tls, host));
-  {
-    const rpc::ServerWatchdog watchdog({.folder = setup.dir});
-    Agent agent(std::move(setup), folder.get(), std::move(known), std::move(host));
-    RETURN_IF_ERROR(agent.Start());
-    rpc::WaitForStopSignal({folder->path()});
-    spdlog::info(agent.wants_restart() ? "agent is restarting" : "agent is stopping");
-    if (agent.wants_restart()) DiscardStopSignal();
-    RETURN_IF_ERROR(agent.Stop());
-    if (!agent.wants_restart()) return absl::OkStatus();
+  RETURN_IF_ERROR(CheckHolder(setup, machine.name()));
+  Agent::Ending ending = Agent::Ending::kNewCredentials;
+  while (ending == Agent::Ending::kNewCredentials) {
+    ASSIGN_OR_RETURN(ending, RunUntilStopped(setup, folder.get()));
   }
+  if (ending == Agent::Ending::kStop) return absl::OkStatus();
   return BecomeProgram(folder->state().programs(), argv);
 }
 

@@ -68,7 +68,9 @@ void Supervisor::Reconcile(const std::vector<ServerSpec>& wanted) {
   const std::lock_guard lock(mutex_);
   const Instant now = run::Now();
   for (auto& [key, process] : processes_) process.wanted.reset();
-  for (const ServerSpec& spec : wanted) processes_[spec.key].wanted = spec;
+  for (const ServerSpec& spec : wanted) {
+    if (!spec.server.is_held()) processes_[spec.key].wanted = spec;
+  }
   for (auto& [key, process] : processes_) {
     if (process.id.pid != 0 && cli::WaitForExit(process.id, absl::ZeroDuration())) {
       NoteExit(&process, now);
@@ -144,7 +146,8 @@ ServerReport Supervisor::Describe(const ServerSpec& spec) {
   if (found == processes_.end()) return server;
   Process& process = found->second;
   server.set_crashes(process.crashes);
-  if (process.id.pid == 0 || run::Now() < process.started_at + kStableAfter) {
+  if (!server.is_held() &&
+      (process.id.pid == 0 || run::Now() < process.started_at + kStableAfter)) {
     server.set_trouble(process.last_words);
   }
   if (process.id.pid == 0) return server;
@@ -203,7 +206,7 @@ absl::Status Supervisor::Restart(const v1::RestartRequest& request,
   return absl::NotFoundError(Text("this machine runs no server ", request.server()));
 }
 
-void Supervisor::StopAll() {
+void Supervisor::StopAll(bool keeps_static) {
   const std::lock_guard lock(mutex_);
   for (const ServerReport::Kind kind :
        {ServerReport::EDGE, ServerReport::COMPUTE, ServerReport::STORAGE}) {
@@ -211,6 +214,8 @@ void Supervisor::StopAll() {
     std::vector<cli::ProcessId> asked;
     for (auto& [key, process] : processes_) {
       if (process.wanted.has_value() && process.wanted->server.kind() != kind) continue;
+      if (keeps_static && (!process.wanted.has_value() || process.wanted->server.is_static()))
+        continue;
       AskToStop(&process, deadline);
       asked.push_back(std::exchange(process.id, {}));
     }

@@ -30,8 +30,8 @@ class Supervisor {
  public:
   explicit Supervisor(std::string dir);
 
-  // Starts what is wanted and does not run, with a growing delay after crashes. Stops the others.
-  // It does not wait for a process.
+  // Starts what is wanted, is not held and does not run, with a growing delay after crashes. Stops
+  // the others. It does not wait for a process.
   void Reconcile(const std::vector<ServerSpec>& wanted);
   // `spec.server`, with what is known of its process.
   ServerReport Describe(const ServerSpec& spec);
@@ -43,8 +43,9 @@ class Supervisor {
   // `prepare` runs first, if it is given. ABORTED: the server then has another process.
   absl::Status Restart(const v1::RestartRequest& request,
                        const std::function<absl::Status()>& prepare = nullptr);
-  // Waits for the edge, then the compute nodes, and then the storage nodes to end.
-  void StopAll();
+  // Waits for the edge, then the compute nodes, and then the storage nodes to end. With
+  // `keeps_static`, those stay that may have the TLS files of their own configuration.
+  void StopAll(bool keeps_static);
 
  private:
   struct Process {

@@ -23,8 +23,9 @@ constexpr absl::Duration kRequestTimeout = absl::Seconds(30);
 
 template <typename Response, typename Request>
 absl::StatusOr<Response> CallAgent(const std::string& address, const char* method,
-                                   const Request& request) {
-  const rpc::StatusQuery<Request, Response> query{method, request, kRequestTimeout};
+                                   const Request& request,
+                                   absl::Duration timeout = kRequestTimeout) {
+  const rpc::StatusQuery<Request, Response> query{method, request, timeout};
   absl::StatusOr<Response> answer = rpc::StatusPoller().PollAll({address}, query)[0].status;
   if (!answer.ok()) return AgentError(address, answer.status());
   return answer;
@@ -111,6 +112,22 @@ absl::StatusOr<v1::Programs> UsePrograms(const std::string& address,
 
 absl::Status Restart(const std::string& address, const v1::RestartRequest& request) {
   return CallAgent<v1::RestartResponse>(address, "/sextant.v1.AgentService/Restart", request)
+      .status();
+}
+
+absl::Status SetRunning(const std::string& address, const v1::SetRunningRequest& request) {
+  return CallAgent<v1::RestartResponse>(address, "/sextant.v1.AgentService/SetRunning", request)
+      .status();
+}
+
+absl::StatusOr<v1::SignResponse> Sign(const std::string& address, const v1::SignRequest& request) {
+  return CallAgent<v1::SignResponse>(address, "/sextant.v1.AgentService/Sign", request,
+                                     kExchangeTimeout);
+}
+
+absl::Status UseAuthority(const std::string& address, const v1::UseAuthorityRequest& request) {
+  return CallAgent<v1::UseAuthorityResponse>(address, "/sextant.v1.AgentService/UseAuthority",
+                                             request)
       .status();
 }
 

@@ -99,8 +99,9 @@ absl::Status RemoteCluster::Ask(const std::vector<std::string>& addresses, Wait 
                                     : AgentError(answer.address, answer.status.status());
     if (!answer.status.ok()) poller_.Forget(answer.address);
     if (absl::IsFailedPrecondition(merged)) refusal = merged;
-    // Of all failures, one of TLS tells most.
-    if (!outcome.ok() && (merged.ok() || !rpc::MayBeTlsMismatch(outcome))) outcome = merged;
+    // Of all failures, a revocation or one of TLS tells most.
+    const bool tells_most = absl::IsUnauthenticated(outcome) || rpc::MayBeTlsMismatch(outcome);
+    if (!outcome.ok() && (merged.ok() || !tells_most)) outcome = merged;
     // An agent that has just started knows little.
     return merged.ok() && wait == Wait::kFirst && answer.status->stamp().cluster() != 0 &&
            std::ranges::all_of(answer.status->machines(), &MachineReport::was_heard);

@@ -6,16 +6,15 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_split.h"
+#include "absl/time/clock.h"
 #include "common/auth/certificate.h"
 #include "common/auth/member_name.h"
+#include "common/auth/revocation.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 
 namespace sextant::fleet {
-namespace {
 
-// The blocks of a text in PEM, as OpenSSL writes them. An editor or a YAML file may have added a
-// byte order mark, indentation or other line ends.
 std::vector<std::string> PemBlocksOf(const std::string& text) {
   std::vector<std::string> blocks;
   std::string block;
@@ -31,12 +30,14 @@ std::vector<std::string> PemBlocksOf(const std::string& text) {
   return blocks;
 }
 
-}  // namespace
+std::string TokenMark(int64_t time) { return Text(auth::kTokenPrefix, time, auth::kMarkSuffix); }
 
 absl::StatusOr<std::string> MakeToken(const std::string& folder, absl::Duration life) {
   ASSIGN_OR_RETURN(const std::string authority, auth::ExportAuthority(folder));
+  const std::vector<std::string> names = {auth::kMemberName,
+                                          TokenMark(absl::ToUnixMicros(absl::Now()))};
   ASSIGN_OR_RETURN(const std::string certificate,
-                   auth::IssueCertificate(authority, kTokenName, {auth::kMemberName}, life));
+                   auth::IssueCertificate(authority, auth::kTokenName, names, life));
   return certificate + PemBlocksOf(authority).front();
 }
 

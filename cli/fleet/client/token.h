@@ -3,17 +3,19 @@
 // it verifies the cluster from its first connection on, and needs no port without TLS.
 #pragma once
 
+#include <cstdint>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 
 namespace sextant::fleet {
 
-inline constexpr char kTokenName[] = "join-token";  // that the certificate is for
-
 // The text of a token from the authority in `folder`.
 absl::StatusOr<std::string> MakeToken(const std::string& folder, absl::Duration life);
+// The name by which a certificate tells auth::Holder::token_time.
+std::string TokenMark(int64_t time);
 
 struct TokenParts {
   std::string certificate;  // with its key
@@ -21,5 +23,9 @@ struct TokenParts {
 };
 // INVALID_ARGUMENT: it is not a whole token.
 absl::StatusOr<TokenParts> SplitToken(const std::string& text);
+
+// The blocks of a text in PEM, as OpenSSL writes them. An editor or a YAML file may have added a
+// byte order mark, indentation or other line ends.
+std::vector<std::string> PemBlocksOf(const std::string& text);
 
 }  // namespace sextant::fleet

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_join.h"
+#include "cli/fleet/core/access.h"
 #include "cli/fleet/core/records.h"
 #include "common/base/database.h"
 #include "common/base/text.h"
@@ -20,10 +21,27 @@ MachineRecord RecordOf(const MachineReport& machine) {
   record.set_zone(machine.zone());
   record.set_id(machine.id());
   record.set_address(machine.address());
+  record.set_certificate(machine.certificate());
   for (const ServerReport& server : machine.servers()) {
     if (server.kind() == ServerReport::STORAGE) record.add_storage_nodes(server.name());
   }
   return record;
+}
+
+// A node that does not serve keeps the disk that it had.
+void RecordDisks(const MachineReport& machine, const MachineRecord* known, MachineRecord* record) {
+  for (const ServerReport& server : machine.servers()) {
+    if (server.kind() != ServerReport::STORAGE) continue;
+    if (server.state() != ServerReport::SERVING || server.is_held()) {
+      const auto* const before = known ? FindNamed(known->disks(), server.name()) : nullptr;
+      if (before != nullptr) *record->add_disks() = *before;
+    } else if (!server.mount().empty()) {
+      MachineRecord::Disk& disk = *record->add_disks();
+      disk.set_name(server.name());
+      disk.set_mount(server.mount());
+      disk.set_directory(server.directory());
+    }
+  }
 }
 
 absl::Status CheckStorageNames(const Catalog& catalog, const MachineRecord& joining) {
@@ -115,6 +133,7 @@ absl::Status CheckMayJoin(const Catalog& catalog, const MachineReport& machine) 
 void Admit(const MachineReport& machine, Catalog* catalog) {
   MachineRecord record = RecordOf(machine);
   const MachineRecord* const known = FindMachine(*catalog, machine.name());
+  RecordDisks(machine, known, &record);
   if (known != nullptr && AreEqual(*known, record)) return;
   if (CheckMayJoin(*catalog, machine).ok())
     PutNamed(std::move(record), catalog->mutable_machines());
@@ -140,6 +159,7 @@ absl::Status RemoveMachine(std::string_view name, Catalog* catalog) {
     }
   }
   catalog->add_removed_machines(machine->id());
+  RevokeMachine(*machine, catalog);
   EraseIf(catalog->mutable_draining_machines(), [name](const auto& each) { return each == name; });
   EraseIf(catalog->mutable_draining_nodes(), [machine](const std::string& node) {
     return std::ranges::count(machine->storage_nodes(), node) > 0;

@@ -140,6 +140,22 @@ absl::Status UndoDrain(const DrainNames& names, Catalog* catalog) {
   return absl::OkStatus();
 }
 
+absl::Status ChangeZone(const std::string& machine, const std::string& zone, const Reports& reports,
+                        Catalog* catalog) {
+  const MachineReport* const report = ReportOf(*catalog, reports, machine);
+  if (report == nullptr || !IsLive(*report) || !report->has_certificate()) {
+    return absl::FailedPreconditionError(
+        Text(machine, " must be up, with an agent that is newer than release 0.4.0"));
+  }
+  MachineReport moved = *report;
+  moved.set_zone(zone);
+  Catalog without = *catalog;
+  EraseIf(without.mutable_machines(), [&](const auto& each) { return each.name() == machine; });
+  RETURN_IF_ERROR(CheckMayJoin(without, moved));
+  FindNamed(*catalog->mutable_machines(), machine)->set_zone(zone);
+  return UndoDrain({machine}, catalog);
+}
+
 absl::Status CheckDrained(const DrainNames& names, const Catalog& catalog, const Reports& reports,
                           const Observations& observations) {
   ASSIGN_OR_RETURN(const std::vector<std::string> nodes, StorageNodesNamed(catalog, names));

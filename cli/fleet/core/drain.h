@@ -26,4 +26,9 @@ absl::Status UndoDrain(const DrainNames& names, Catalog* catalog);
 absl::Status CheckDrained(const DrainNames& names, const Catalog& catalog, const Reports& reports,
                           const Observations& observations);
 
+// Gives a drained machine another zone, and ends its drain. Its agent follows the catalog.
+// FAILED_PRECONDITION: it does not answer, its agent is too old, or the zone would be a fourth.
+absl::Status ChangeZone(const std::string& machine, const std::string& zone, const Reports& reports,
+                        Catalog* catalog);
+
 }  // namespace sextant::fleet

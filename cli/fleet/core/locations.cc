@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "cli/fleet/core/access.h"
 #include "cli/fleet/core/reports.h"
 #include "common/base/database.h"
 #include "common/base/text.h"
@@ -18,6 +19,21 @@ std::vector<NodeLocation> LocationsOf(const std::vector<PlacedServer>& servers) 
     locations.push_back({each.server->name(), each.machine->zone(), each.server->listen()});
   }
   return locations;
+}
+
+// A catalog that has lost copies can record no machine, and its repair needs the new ones.
+std::vector<PlacedServer> StorageNodesWithJoining(const FleetState& state) {
+  std::optional<Catalog> with_joining;
+  for (const MachineReport& machine : state.machines()) {
+    const bool is_joining = state.stamp().version() > 0 && machine.start() > 0 &&
+                            machine.stamp().cluster() == state.stamp().cluster() &&
+                            FindMachine(state.catalog(), machine.name()) == nullptr;
+    if (!is_joining) continue;
+    if (!with_joining.has_value()) with_joining = state.catalog();
+    Admit(machine, &*with_joining);
+  }
+  return StorageNodesOf(with_joining.has_value() ? *with_joining : state.catalog(),
+                        state.machines());
 }
 
 // A region that has not answered yet is listed too, because the number of a region depends on the
@@ -37,8 +53,9 @@ RegionLocation LocationOfRegion(const std::string& name, const std::vector<Fleet
 
 FleetFile FleetFileOf(const FleetState& state, const std::vector<FleetState>& other_regions) {
   const Catalog& catalog = state.catalog();
-  FleetFile file{.storage_nodes = LocationsOf(StorageNodesOf(catalog, state.machines())),
-                 .region = catalog.region()};
+  FleetFile file{.storage_nodes = LocationsOf(StorageNodesWithJoining(state)),
+                 .region = catalog.region(),
+                 .revoked = RevocationsOf(catalog, other_regions)};
   for (const DatabaseRecord& database : catalog.databases()) {
     if (database.compute_nodes().empty()) continue;
     DatabaseLocation& location = file.databases.emplace_back();

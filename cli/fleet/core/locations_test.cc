@@ -24,6 +24,22 @@ TEST(LocationsTest, TheFleetFileHasRecordedNodesAtTheirReportedAddresses) {
   EXPECT_TRUE(ParseFleetFile(FleetFileText(file)).value() == file);
 }
 
+TEST(LocationsTest, AMachineThatWaitsForTheCatalogHasPlacesForARepair) {
+  Cluster cluster(3);
+  for (const int number : {4, 5}) {
+    MachineReport joining = Machine(number);
+    *joining.mutable_stamp() = cluster.catalog.stamp();
+    PutNamed(joining, &cluster.reports);
+  }
+  cluster.machine("m5").set_zone("a fourth");
+  cluster.catalog.mutable_revoked()->add_holders("holder-1");
+  cluster.catalog.mutable_revoked()->set_tokens_before(int64_t{1} << 60);
+  const FleetFile file = FleetFileOf(cluster.State(), {});
+  ASSERT_EQ(file.storage_nodes.size(), 8u);
+  EXPECT_EQ(file.storage_nodes.back().name, "m4-b");
+  EXPECT_TRUE(ParseFleetFile(FleetFileText(file)).value() == file);
+}
+
 TEST(LocationsTest, ClientsAreNotSentToTheCatalogOrToARestore) {
   Cluster cluster(3);
   cluster.Add("shop", DatabaseRecord::READY);

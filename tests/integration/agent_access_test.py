@@ -1,0 +1,171 @@
+#!/usr/bin/env python3
+"""Access to a cluster of agents is taken away. `agent_access_test.py PROGRAMS RELEASES [CLASS...]`."""
+
+import json
+import shutil
+import subprocess
+import sys
+import threading
+import unittest
+from pathlib import Path
+
+from agents_testing import THREE, AgentsTest
+from cluster_testing import ENVIRONMENT, PATIENCE_S, PROGRAMS, mariadb, run
+
+RELEASES = Path(sys.argv.pop(1))
+
+
+class AccessTest(AgentsTest):
+    def signers(self) -> list[str]:
+        return [name for name, machine in self.machines().items() if machine["signs"]]
+
+    def key_in_catalog(self) -> bool:
+        return "PRIVATE KEY" in self.sql("SELECT pem FROM authority", "--database", "_catalog")
+
+    def add(self, name: str, zone: str) -> None:
+        self.start(name, zone, "--storage-nodes", "0", "--no-compute", "--no-edge")
+        self.until(lambda: self.machines().get(name, {}).get("state"), "up")
+
+    def keep(self, path: str, name: str) -> str:
+        return str(shutil.copy(self.root / path, self.root / name))
+
+    def as_holder(self, certificate: str) -> list[str]:
+        return ["--tls-ca", str(self.root / "tls/ca.pem"), "--tls-cert", certificate]
+
+    def writer(self) -> str:
+        return str(next(node["listen"] for node in self.nodes("main").values() if node["role"] == "writer"))
+
+    def accepted_by(self, certificate: str) -> list[str]:
+        """Which of an agent, a storage node and a compute node."""
+        known = json.loads((self.root / "sextant-data/agents.json").read_text())
+        (self.root / "holder").mkdir(exist_ok=True)
+        (self.root / "holder/agents.json").write_text(json.dumps(known | {"tls_cert": certificate}))
+        commands = {"agent": ["node", "list", "--dir", "holder"],
+                    "storage": ["ping", f"{self.host('m2')}:7100", *self.as_holder(certificate)],
+                    "compute": ["sql", "--endpoints", self.writer(), "--patience-ms", "2000", "-e", "SELECT 1",
+                                *self.as_holder(certificate)]}
+        return [kind for kind, command in commands.items() if self.attempt(*command).returncode == 0]
+
+
+class Revocation(AccessTest):
+    def remove_a_machine(self) -> None:
+        self.add("m4", "a")
+        certificate = self.keep("m4/tls/machine.pem", "m4.pem")
+        self.assertEqual(self.accepted_by(certificate), ["agent", "storage", "compute"])
+        self.power_off("m4")
+        self.sextant("node", "remove", "m4")
+        self.until(lambda: self.accepted_by(certificate), [])
+        self.start("m4", "a", "--storage-nodes", "0", "--no-compute", "--no-edge")
+        self.assertEqual(self.agents["m4"].wait(PATIENCE_S), 2)
+        self.assertIn("its machine was removed", self.log("m4"))
+
+    def revoke_a_token(self) -> None:
+        token = self.keep("tls/token", "leaked")
+        self.assertEqual(self.accepted_by(token), ["agent", "storage", "compute"])
+        session = subprocess.Popen(
+            [str(PROGRAMS / "sextant"), "sql", "--endpoints", self.writer(), "--patience-ms", "2000",
+             *self.as_holder(token)], env=ENVIRONMENT, text=True, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL,
+            stderr=subprocess.PIPE)
+        self.addCleanup(session.kill)
+        assert session.stdin is not None
+        print("CREATE TABLE opened(x);", file=session.stdin, flush=True)
+        self.until(lambda: self.attempt("sql", "-e", "SELECT * FROM opened").returncode, 0)
+        self.sextant("token", "revoke")
+        self.until(lambda: self.accepted_by(token), [])
+        session.communicate("INSERT INTO opened VALUES(1);\n", PATIENCE_S)
+        self.assertNotEqual(session.returncode, 0)
+        self.assertEqual(self.sql("SELECT count(*) FROM opened"), "0")
+        self.assertIn("the token is revoked", self.refusal(*self.start_command("m5", "a", *self.access)))
+        self.sextant("token", "create")
+        self.add("m5", "a")
+
+    def replace_the_authority(self) -> None:
+        operator = self.keep("tls/operator.pem", "operator.pem")
+        self.assertIn("run `sextant certificate rotate` first", self.refusal("certificate", "rotate", "--finish"))
+        self.sextant("certificate", "rotate")
+        self.keep("tls/ca.pem", "client.pem")
+        self.sextant("certificate", "rotate", "--finish")
+        self.assertEqual(self.accepted_by(operator), [])
+        self.assertEqual(self.accepted_by(str(self.root / "tls/operator.pem")), ["agent", "storage", "compute"])
+        self.assertEqual(self.signers(), list(THREE))
+        self.add("m6", "b")
+
+    def test_access_ends_and_no_commit_fails(self) -> None:
+        self.set_up_cluster("--readers", "1")
+        self.assertEqual(self.signers(), list(THREE))
+        self.assertFalse(self.key_in_catalog())
+        self.sql("CREATE TABLE t(x)")
+        password = self.sextant("user", "add", "app", "--role", "writer").strip().split(":")[1]
+        client = ("--user", "app", f"--password={password}", "--ssl-verify-server-cert", "--ssl-ca",
+                  self.keep("tls/ca.pem", "client.pem"))
+        errors: list[str] = []
+        is_over = threading.Event()
+
+        def insert() -> None:
+            while not is_over.wait(0.3):
+                edge = self.host(f"m{len(errors) % 3 + 1}")
+                errors.append(mariadb(f"{edge}:3306", "INSERT INTO t VALUES(1)", *client).stderr)
+
+        servers = {name: self.server_pids(name) for name in THREE}
+        load = threading.Thread(target=insert)
+        load.start()
+        try:
+            self.remove_a_machine()
+            self.revoke_a_token()
+            self.replace_the_authority()
+        finally:
+            is_over.set()
+            load.join()
+        self.assertEqual(set(errors), {""})
+        self.assertEqual({name: self.server_pids(name) for name in THREE}, servers)
+        self.assertFalse((self.root / "m5/tls/signer.pem").exists())
+        # The next writer makes all its connections with the new certificates.
+        self.sextant("promote", next(name for name, node in self.nodes("main").items() if node["role"] == "reader"))
+        self.assertEqual(self.sql("SELECT count(*) FROM t"), str(len(errors)))
+
+
+class Release040(AccessTest):
+    def setUp(self) -> None:
+        programs = RELEASES / "f540fe2" / "bin.tar.zst"
+        if not programs.exists():
+            self.skipTest("the release f540fe2 is not here")
+        super().setUp()
+        subprocess.run(["tar", "--zstd", "-xf", programs, "-C", self.root], check=True)
+
+    def old(self, *arguments: str) -> None:
+        done = run("env", "-C", str(self.root), "bin/sextant", *arguments)
+        self.assertEqual(done.returncode, 0, done.stderr)
+
+    def test_its_agents_and_tokens_work_and_the_key_leaves_its_catalog(self) -> None:
+        self.old("token", "create")
+        self.programs = self.root / "bin"
+        self.start_three("--no-edge")
+        self.old("cluster", "init", "--join", self.join, "--segment-size", "64MiB", "--readers", "0")
+        self.programs = PROGRAMS
+        self.add("m4", "a")
+        self.until(self.signers, ["m4"])
+        self.assertTrue(self.key_in_catalog())
+        earlier = self.keep("m1/tls/machine.pem", "m1.pem")
+
+        self.power_off(*THREE)
+        self.start_three("--no-edge")
+        self.until(lambda: self.serving("_catalog"), list(THREE))
+        self.until(self.key_in_catalog, False)
+        self.assertLessEqual({"m2", "m3"}, set(self.signers()))
+        self.assertNotEqual(Path(earlier).read_text(), (self.root / "m1/tls/machine.pem").read_text())
+
+        self.programs = self.root / "bin"
+        self.add("m5", "b")
+        self.assertIn("need the authority's key in the catalog", self.attempt("cluster", "init").stderr)
+        self.assertIn("has a new certificate", self.log("m5"))
+        self.sextant("node", "remove", "m5")
+        self.assertEqual(self.agents["m5"].wait(PATIENCE_S), 2)
+        self.until(lambda: self.accepted_by(str(self.root / "m5/tls/machine.pem")), [])
+        self.sextant("token", "revoke")
+        self.until(lambda: self.accepted_by(str(self.root / "tls/token")), [])
+        self.sql("CREATE TABLE t(x)")
+        self.assertIn("revocations", self.refusal("cluster", "upgrade", "--check", "--to", str(self.root / "bin")))
+
+
+if __name__ == "__main__":
+    unittest.main()
