@@ -188,7 +188,11 @@ absl::Status StopClusterArchive(const GlobalOptions& options) {
     const absl::StatusOr<GlobalOptions> named = OptionsOfNamed(options, database.name());
     const absl::StatusOr<StoppedArchive> stopped =
         named.ok() ? UnsetArchive(*named, "the archive of " + database.name(), to) : named.status();
-    failure.Update(ErrorAbout(database.name() + " is still archived", stopped.status()));
+    const std::string lack =
+        admin::IsLoginRejected(stopped.status())
+            ? Text(" until ", options.dir, "/logins/", database.name(), " has an admin's login")
+            : "";
+    failure.Update(ErrorAbout(Text(database.name(), " stays archived", lack), stopped.status()));
     if (stopped.ok() && !stopped->to.empty()) is_complete &= stopped->is_complete;
   }
   ASSIGN_OR_RETURN(const StoppedArchive main, UnsetArchive(options, "the archive of main"));

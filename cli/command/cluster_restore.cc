@@ -12,6 +12,7 @@
 #include "cli/command/restore_cluster.h"
 #include "cli/command/time_options.h"
 #include "cli/fleet/client/catalog_archive.h"
+#include "cli/fleet/core/access.h"
 #include "cli/fleet/core/archiving.h"
 #include "cli/fleet/core/records.h"
 #include "common/base/database.h"
@@ -149,7 +150,10 @@ absl::StatusOr<bool> ClusterRestore::Begin(const GlobalOptions& options) const {
           "restore single databases with `sextant backup restore --into`");
     }
     const v1::RestoreRecord& begun = catalog->restore();
-    if (fleet::AreEqual(begun, own)) return absl::OkStatus();
+    if (fleet::AreEqual(begun, own)) {
+      fleet::RestoreRevocations(archived_.revoked(), options.remote->state(), catalog);
+      return absl::OkStatus();
+    }
     return absl::FailedPreconditionError(
         Text("another restore has begun on these machines: finish it with --cluster ",
              fleet::FormatClusterId(begun.cluster()),

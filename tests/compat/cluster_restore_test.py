@@ -127,6 +127,8 @@ class ClusterRestoreTest(agents_on_hosts.AgentsOnHosts):
         self.start_minio()
         self.fill_the_original()
         earlier = self.archived_moment()
+        shutil.copy(self.root / "tls" / "token", self.root / "leaked-token")
+        self.sextant("token", "revoke")
         self.sextant("database", "drop", "old", "--yes")
         self.sql("UPDATE account SET balance = 20")
         self.sql("INSERT INTO item VALUES(2)", "shop")
@@ -172,6 +174,8 @@ class ClusterRestoreTest(agents_on_hosts.AgentsOnHosts):
         self.until(lambda: self.query("m7", "shop", "SELECT x FROM item"), [(1,)])
         self.assertEqual(self.sql("SELECT x FROM t; PRAGMA page_size", "old"), "7\n8192\n")
         self.assertEqual(self.sextant("log", "read", "orders", "--database", "events"), "first\n")
+        self.assertIn("revoked", self.refusal("start", "--background", "--join", self.join, "--zone", "a", "--name",
+                                              "intruder", "--dir", "intruder", "--token-file", "leaked-token"))
         self.say("an interrupted restore to a time is finished")
 
 
