@@ -2,8 +2,20 @@
 sextant_core_library(sextant_placement
                      SOURCES balance.cc choice.cc layout.cc pace.cc vacate.cc
                      # ALONE: mutants replace them
-                     ALONE fleet.cc moves.cc placement.cc
+                     ALONE fleet.cc moves.cc placement.cc space_watch.cc
                      DEPS sextant_base)
 # sextant_placement_model: modelled nodes under it, for `sextant fleet simulate`.
 sextant_core_library(sextant_placement_model SOURCES model.cc risk.cc simulation.cc DEPS sextant_placement)
-sextant_test(placement_test WHOLE SOURCES placement_test.cc DEPS sextant_placement_model)
+sextant_test(placement_test WHOLE SOURCES placement_test.cc rest_test.cc DEPS sextant_placement_model)
+
+# The model must find that this mutant never stops moving.
+if(SEXTANT_BUILD_TESTS)
+  sextant_mutants(mutants ${CMAKE_CURRENT_SOURCE_DIR}/mutants.json ${CMAKE_CURRENT_SOURCE_DIR})
+  add_executable(placement_mutant_G5 rest_test.cc ${G5_SOURCES})
+  target_link_libraries(placement_mutant_G5 PRIVATE sextant_placement_model GTest::gmock GTest::gtest_main)
+  sextant_reads_headers(placement_mutant_G5 test)
+  set_target_properties(placement_mutant_G5 PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/test-bin)
+  add_test(NAME placement_mutant_G5
+           COMMAND sh -c "\"$<TARGET_FILE:placement_mutant_G5>\" --gtest_filter='*StopsMoving' 2>&1 | grep 'the moves do not end'")
+  set_tests_properties(placement_mutant_G5 PROPERTIES TIMEOUT 120)
+endif()

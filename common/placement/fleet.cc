@@ -16,15 +16,14 @@ constexpr uint64_t kKeptByNode = 128 << 20, kKeptAtMost = 448 << 20;
 
 }  // namespace
 
-// What other files take of the disk does not count, so a node on a shared disk has space too.
 int64_t Node::reserve() const {
-  const uint64_t space = stored + free;
-  const uint64_t kept = std::min((space + kKeptByNode) / 2, kKeptAtMost);
-  return static_cast<int64_t>(std::max(kept, space / 100 * kReservePercent));
+  const uint64_t kept = std::min((space() + kKeptByNode) / 2, kKeptAtMost);
+  return static_cast<int64_t>(std::max(kept, space() / 100 * kReservePercent));
 }
 
 int Closeness(const Node& a, const Node& b) {
-  return a.machine == b.machine ? 2 : a.host == b.host ? 1 : 0;
+  if (a.machine == b.machine && !a.is_on_large_machine) return 2;
+  return a.host == b.host && !a.is_on_large_host ? 1 : 0;
 }
 
 Copyset::Copyset(const Nodes& nodes) : nodes_(nodes) {

@@ -37,24 +37,32 @@ struct Node {
   std::string name;
   int zone = 0;  // below quorum::kZones
   std::string machine, host;
+  uint64_t disk = 0;  // equal for the nodes of a machine that share a file system
   // Its part of its disk, of the free space there, and the size of its segments.
   uint64_t capacity = 1, free = 0, stored = 0;
   bool is_up = false;
   bool is_draining = false;  // a node that has been removed is, too
-  // Placement keeps these two. The caller stores the first.
+  // Placement keeps the rest. The caller stores the first.
   bool is_leaving = false;
   absl::Duration silence;
+  uint64_t reclaimable = 0;  // taken now, and expected to be free soon
+  // Whether its machine or its host has so much of the zone's capacity that it must hold both
+  // copies of most groups.
+  bool is_on_large_machine = false, is_on_large_host = false;
 
   bool takes_segments() const { return is_up && !is_draining && !is_leaving; }
-  // The free space that placement leaves alone, and what there is beyond that.
+  // What other files take of the disk does not count, so a node on a shared disk has space too.
+  uint64_t space() const { return stored + free + reclaimable; }
+  // The free space that placement leaves alone, and what there is beyond that at this moment.
   int64_t reserve() const;
   int64_t spare() const { return static_cast<int64_t>(free) - reserve(); }
   // Sizes are estimates, so decisions about free space that could undo each other are this far
   // apart.
-  int64_t margin() const { return static_cast<int64_t>((stored + free) / 20); }
+  int64_t margin() const { return static_cast<int64_t>(space() / 20); }
 };
 
-// 2 for nodes of one machine, 1 for those of one host, and otherwise 0.
+// 2 for nodes of one machine, 1 for those of one host, and otherwise 0. A large machine or host
+// does not count.
 int Closeness(const Node& a, const Node& b);
 
 // Six nodes, two in each zone.

@@ -2,6 +2,7 @@
 #include "common/placement/layout.h"
 
 #include <algorithm>
+#include <string>
 
 #include "common/base/check.h"
 
@@ -11,6 +12,27 @@ namespace {
 constexpr uint64_t kLeastWeight = 1 << 20;
 // Loads may differ by ten points, and in a zone that is less than half full by a fifth of the mean.
 constexpr double kMostTolerance = 0.1, kToleranceOfMean = 0.2;
+// If copies are kept apart, the others store half of the zone's bytes. With less than a quarter of
+// its capacity, they would be more than three times as full.
+constexpr double kLargeShare = 0.75;
+
+void MarkLargeMachinesAndHosts(int zone, Fleet* fleet) {
+  const std::vector<NodeId> nodes = fleet->NodesIn(zone);
+  std::map<std::string, double> machines, hosts;
+  double total = 0;
+  for (const NodeId id : nodes) {
+    const Node& node = fleet->node(id);
+    const double capacity = node.is_leaving ? 0 : static_cast<double>(node.capacity);
+    machines[node.machine] += capacity;
+    hosts[node.host] += capacity;
+    total += capacity;
+  }
+  for (const NodeId id : nodes) {
+    Node& node = fleet->node(id);
+    node.is_on_large_machine = machines[node.machine] > kLargeShare * total;
+    node.is_on_large_host = hosts[node.host] > kLargeShare * total;
+  }
+}
 
 }  // namespace
 
@@ -30,6 +52,7 @@ Layout::Layout(Fleet* fleet, const Policy& policy)
     : fleet_(*fleet), policy_(policy), uses_(fleet->nodes.size()) {
   const auto staying = std::ranges::count(fleet_.nodes, false, &Node::is_leaving);
   max_copysets_ = std::max<size_t>(staying * policy.copysets_per_node / quorum::kMembers, 1);
+  for (int zone = 0; zone < quorum::kZones; ++zone) MarkLargeMachinesAndHosts(zone, fleet);
   for (Volume& volume : fleet_.volumes) {
     for (size_t pg = 0; pg < volume.groups.size(); ++pg) {
       Group& group = volume.groups[pg];
@@ -56,7 +79,8 @@ void Layout::CountHeld(const Group& group) {
 
 int64_t Layout::Headroom(NodeId node) const {
   const Use& use = uses_[node.value()];
-  return fleet_.node(node).spare() + use.held - use.planned;
+  const auto reclaimable = static_cast<int64_t>(fleet_.node(node).reclaimable);
+  return fleet_.node(node).spare() + reclaimable + use.held - use.planned;
 }
 
 double Layout::Load(NodeId node, int64_t more) const {

@@ -1,5 +1,6 @@
 // Layout: the groups of a fleet by the copysets that they are to lie on, and how full each node
-// will be then. It changes the targets in the fleet, which must outlive it. Core.
+// will be then. It changes the targets in the fleet, which must outlive it, and marks the large
+// machines and hosts there. Core.
 #pragma once
 
 #include <cstdint>
@@ -39,8 +40,10 @@ class Layout {
   bool MayAddCopyset() const { return copysets_.size() < max_copysets_ - max_copysets_ / 4; }
   bool MayAddCopysetForRepair() const { return copysets_.size() < max_copysets_; }
 
+  // The bytes of the groups that it has now, and of those that it is to have.
+  int64_t Held(NodeId node) const { return uses_[node.value()].held; }
   int64_t Planned(NodeId node) const { return uses_[node.value()].planned; }
-  // Of that, what it has yet to copy.
+  // Of the latter, what it has yet to copy.
   int64_t Arriving(NodeId node) const { return uses_[node.value()].arriving; }
   // What more it may be given. Negative: it has too much.
   int64_t Headroom(NodeId node) const;

@@ -15,6 +15,12 @@ namespace {
 // Copies that end within this time share a step, which keeps a year of a large fleet quick. A
 // repair therefore seems to take a little longer than it does.
 constexpr absl::Duration kLeastStep = absl::Seconds(10);
+// A compaction writes its tables before it deletes the old ones. It rewrites up to half of what the
+// node stores. Real nodes have taken 100 to 400 MiB for some seconds.
+constexpr uint64_t kMostCompactionBytes = 400 << 20;
+constexpr absl::Duration kCompactionTime = kLeastStep;
+// No plan needs so many moves for each segment.
+constexpr size_t kEndlessMovesPerSegment = 20;
 
 }  // namespace
 
@@ -24,6 +30,7 @@ NodeId Model::AddNode(int zone, const std::string& machine, uint64_t capacity) {
                           .zone = zone,
                           .machine = machine,
                           .host = machine,
+                          .disk = id.value(),
                           .capacity = capacity,
                           .free = capacity,
                           .is_up = true});
@@ -69,6 +76,12 @@ void Model::Observe() {
     }
   }
   for (Node& node : fleet_.nodes) node.free = node.capacity - std::min(node.stored, node.capacity);
+  std::erase_if(compactions_, [this](const auto& each) { return each.second.end <= now_; });
+  for (const auto& [id, compaction] : compactions_) {
+    Node& node = fleet_.node(id);
+    const uint64_t taken = compaction.dropped + std::min(node.stored / 2, kMostCompactionBytes);
+    node.free -= std::min(node.free, taken);
+  }
 }
 
 const Moves& Model::Decide() {
@@ -110,6 +123,7 @@ bool Model::Advance(Instant limit) {
     return static_cast<double>(repair_rate_) / copies.at(move.to);
   };
   absl::Duration step = moves_.undo.empty() ? absl::InfiniteDuration() : kLeastStep;
+  if (!compactions_.empty()) step = kCompactionTime;
   for (const Move& move : copying_) {
     const double seconds = static_cast<double>(move.bytes - move.copied) / rate_of(move);
     step = std::min(step, absl::Seconds(std::ceil(seconds)));
@@ -124,6 +138,7 @@ bool Model::Advance(Instant limit) {
   if (step == absl::InfiniteDuration() && limit == Instant::Max()) return false;
   const bool is_due = step != absl::InfiniteDuration();
   step = std::min(std::max(step, kLeastStep), limit - now_);
+  now_ = now_ + step;
   for (const Move& move : std::exchange(copying_, {})) {
     Members& members = MembersOf(move.segment);
     const auto change = std::ranges::find(members.changes, move.from, &Change::from);
@@ -132,18 +147,27 @@ bool Model::Advance(Instant limit) {
                  static_cast<uint64_t>(rate_of(move) * absl::ToDoubleSeconds(step)));
     moved_[static_cast<size_t>(move.cause)] += bytes;
     change->copied = move.copied + bytes;
-    if (change->copied < move.bytes) continue;
-    members.nodes = members.nodes.Exchanged(move.from, move.to);
-    members.changes.erase(change);
-    members.epoch = members.epoch.Next();
+    if (change->copied == move.bytes) FinishMove(move);
   }
-  now_ = now_ + step;
   return is_due;
 }
 
+void Model::FinishMove(const Move& move) {
+  Members& members = MembersOf(move.segment);
+  members.nodes = members.nodes.Exchanged(move.from, move.to);
+  members.changes.erase(std::ranges::find(members.changes, move.from, &Change::from));
+  members.epoch = members.epoch.Next();
+  for (const NodeId node : {move.from, move.to}) compactions_[node].end = now_ + kCompactionTime;
+  compactions_[move.from].dropped += move.bytes;
+}
+
 void Model::Settle() {
+  size_t segments = 0, begun = 0;
+  for (const Volume& volume : fleet_.volumes) segments += volume.groups.size() * quorum::kMembers;
   do {
-    Decide();
+    begun += Decide().begin.size();
+    SEXTANT_CHECK(begun <= kEndlessMovesPerSegment * segments)
+        << "the moves do not end: " << begun << " have begun for " << segments << " segments";
   } while (Advance(Instant::Max()));
 }
 

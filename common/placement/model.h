@@ -2,7 +2,8 @@
 // and for tests. Core.
 //
 // A node copies at a fixed rate, which its copies share. A node that returns is complete at once,
-// and the controller sees everything without delay.
+// and the controller sees everything without delay. After a move, both nodes need temporary space
+// for compactions, and the old segment stays for as long.
 #pragma once
 
 #include <array>
@@ -42,7 +43,8 @@ class Model {
   // Until the next time at which it could decide otherwise, but not beyond `limit`. Returns false
   // if there is no such time.
   bool Advance(Instant limit);
-  // Decides and advances until nothing moves and no node waits to be replaced.
+  // Decides and advances until nothing moves and no node waits to be replaced. Nothing is written
+  // meanwhile, so it is a broken invariant if the moves do not end.
   void Settle();
 
   const MovedBytes& moved() const { return moved_; }
@@ -50,7 +52,13 @@ class Model {
   int fewest_copies() const { return fewest_copies_; }
 
  private:
+  struct Compaction {
+    Instant end;
+    uint64_t dropped = 0;  // the bytes of the segments that it removes
+  };
+
   void Observe();
+  void FinishMove(const Move& move);
   Members& MembersOf(SegmentId segment);
   // Of the copies that can go on: how many each node has.
   std::map<NodeId, int> CountCopies();
@@ -62,6 +70,7 @@ class Model {
   Placement placement_;
   Moves moves_;
   std::vector<Move> copying_;
+  std::map<NodeId, Compaction> compactions_;  // under way
   Instant now_;
   MovedBytes moved_{};
   int fewest_copies_ = quorum::kMembers;

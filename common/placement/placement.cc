@@ -61,6 +61,7 @@ void Placement::Plan(const Policy& policy, Instant now, Fleet* fleet) {
   NoteSilences(now, fleet);
   const std::vector<NodeId> staying = DecideWhoLeaves(policy, fleet);
   Layout layout(fleet, policy);
+  spaces_.Observe(layout, now, fleet);
   for (Volume& volume : fleet->volumes) PlaceNewGroups(&volume, &layout);
   for (const NodeId node : staying) Reclaim(node, &layout);
   if (policy.replace_after > absl::ZeroDuration()) ReplaceLostSegments(&layout);

@@ -2,8 +2,9 @@
 //
 // A controller reads a Fleet from the catalog and from what writers and storage nodes report, calls
 // Plan, commits the targets and the nodes' `is_leaving`, and only then asks for NextMoves
-// (moves.h). The machine itself keeps only since when nodes are silent, so any controller can
-// continue another one's work. docs/design/placement.md has the rules.
+// (moves.h). The machine itself keeps only since when nodes are silent and how much space the disks
+// have had lately, so any controller can continue another one's work. docs/design/placement.md has
+// the rules.
 #pragma once
 
 #include <cstdint>
@@ -13,18 +14,20 @@
 
 #include "common/base/instant.h"
 #include "common/placement/fleet.h"
+#include "common/placement/space_watch.h"
 
 namespace sextant::placement {
 
 class Placement {
  public:
-  // Changes the targets of groups, and `is_leaving` and `silence` of nodes.
+  // Changes the targets of groups, and those fields of nodes that placement keeps.
   void Plan(const Policy& policy, Instant now, Fleet* fleet);
 
  private:
   void NoteSilences(Instant now, Fleet* fleet);
 
   std::map<std::string, Instant> silent_since_;  // by node
+  SpaceWatch spaces_;
 };
 
 // The bytes on `nodes` for which no other node has space, if they were drained too. Any group

@@ -108,6 +108,24 @@ TEST(PlacementTest, ANewMachineTakesItsShareByTheSizeOfItsDisk) {
   EXPECT_FALSE(test.SharesMachines());
 }
 
+TEST(PlacementTest, TwoMachinesOfAZoneHoldOneCopyEachUnlessOneIsMuchLarger) {
+  for (const auto& [disk, share] : {std::pair(50, 50), {34, 50}, {33, 25}, {10, 9}}) {
+    SCOPED_TRACE(disk);
+    TestFleet test(3);
+    test.Write(100, kGiB / 8);
+    test.AddMachines(3, disk * kGiB);
+    test.Settle();
+    const auto percent = [&] {
+      const double small = test.node(6).stored + test.node(7).stored;
+      return 100 * small / (small + test.node(0).stored + test.node(1).stored);
+    };
+    EXPECT_NEAR(percent(), share, 3);
+    EXPECT_EQ(test.SharesMachines(), share < 50);
+    test.Write(60, kGiB / 8);
+    EXPECT_NEAR(percent(), share, 4);
+  }
+}
+
 TEST(PlacementTest, WithoutBalancingOnlyFullNodesGiveGroupsAway) {
   TestFleet test(6, {.balances = false});
   test.Write(80);
@@ -238,7 +256,7 @@ TEST(PlacementTest, TheTimeLeftFollowsFromTheProgress) {
   EXPECT_FALSE(pace.TimeLeft(test.Decide(), test.now()).has_value());
   test.Advance(Instant::Max());
   const Instant expected = test.now() + pace.TimeLeft(test.Decide(), test.now()).value();
-  test.Settle();
+  while (!test.Decide().empty()) test.Advance(Instant::Max());
   EXPECT_LT(absl::AbsDuration(expected - test.now()), absl::Seconds(15));
 }
 

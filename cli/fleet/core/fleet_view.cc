@@ -20,6 +20,7 @@ void NoteDiskOf(const MachineReport& machine, const ServerReport& server, placem
       std::ranges::count_if(machine.servers(), [&server](const ServerReport& other) {
         return other.kind() == ServerReport::STORAGE && other.disk() == server.disk();
       }));
+  node->disk = server.disk();
   node->capacity = std::max<uint64_t>(server.disk_bytes() / sharers, 1);
   node->free = server.disk_free_bytes() / sharers;
 }
