@@ -11,6 +11,7 @@
 #include "cli/fleet/client/survey.h"
 #include "cli/fleet/core/records.h"
 #include "cli/status/placement.h"
+#include "client/admin/compute_client.h"
 #include "common/base/printable.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -90,14 +91,33 @@ void ReplaceSigner(const fleet::RemoteCluster& cluster) {
   if (!shared.ok()) std::cerr << "warning: " << View(shared.message()) << "\n";
 }
 
+// No request is recorded once the drain has begun. One that outlasts its own time limit and the
+// writer's was left by a command that has ended.
+absl::Status AwaitMoveRequests(fleet::RemoteCluster* cluster, const fleet::DrainNames& names) {
+  ASSIGN_OR_RETURN(const auto nodes, fleet::StorageNodesNamed(cluster->catalog(), names));
+  const fleet::Progress progress = ReportWaits();
+  for (run::Poll poll(2 * admin::kControlTimeout, kDrainPoll); poll.Next();) {
+    if (fleet::MoveRequestsTo(nodes, cluster->catalog()).empty()) return absl::OkStatus();
+    progress("a `sextant segment replace` has not had its answer");
+    cluster->Refresh().IgnoreError();
+  }
+  return cluster->Update([&nodes](fleet::Catalog* catalog) {
+    for (const uint64_t id : fleet::MoveRequestsTo(nodes, *catalog)) {
+      fleet::EraseMoveRequest(id, catalog);
+    }
+    return absl::OkStatus();
+  });
+}
+
 }  // namespace
 
 absl::Status StartDrain(fleet::RemoteCluster* cluster, const fleet::DrainNames& names) {
   fleet::Survey survey;
   survey.AskAll(cluster->state());
-  return cluster->Update([&](fleet::Catalog* catalog) {
+  RETURN_IF_ERROR(cluster->Update([&](fleet::Catalog* catalog) {
     return fleet::BeginDrain(names, cluster->machines(), survey.observations(), catalog);
-  });
+  }));
+  return AwaitMoveRequests(cluster, names);
 }
 
 absl::Status AwaitDrain(fleet::RemoteCluster* cluster, const fleet::DrainNames& names,

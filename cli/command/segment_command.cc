@@ -5,11 +5,13 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/time/clock.h"
 #include "cli/command/cluster_status.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
 #include "cli/fleet/client/remote_cluster.h"
+#include "cli/fleet/core/drain.h"
 #include "cli/fleet/core/targets.h"
 #include "cli/status/groups.h"
 #include "client/admin/change_outcome.h"
@@ -21,6 +23,7 @@
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
 #include "common/rpc/status_wire.h"
+#include "common/run/clock.h"
 #include "common/run/deadline.h"
 #include "common/run/poll.h"
 
@@ -165,6 +168,29 @@ void RecordInCatalog(const GlobalOptions& options, const admin::SegmentReplaceme
             << View(recorded.message()) << "\n";
 }
 
+// Lets a drain of the new node wait for the request (cli/fleet/core/drain.h). Segments must be
+// replaceable while the catalog is down, so then only its last copy is checked.
+absl::Status RecordRequest(uint64_t id, const std::string& node, fleet::RemoteCluster* cluster) {
+  const auto record = std::bind_front(fleet::RecordMoveRequest, id, node);
+  cluster->Refresh().IgnoreError();
+  if (fleet::HasCatalogWriter(cluster->state())) {
+    absl::Status recorded = cluster->Update(record);
+    if (!absl::IsUnavailable(recorded)) return recorded;
+  }
+  fleet::Catalog copy = cluster->catalog();
+  return record(&copy);
+}
+
+// A record that stays only delays a drain.
+void EraseRequest(uint64_t id, fleet::RemoteCluster* cluster) {
+  if (std::ranges::count(cluster->catalog().move_requests(), id, &v1::MoveRequest::id) == 0) return;
+  const auto erase = [id](fleet::Catalog* catalog) {
+    fleet::EraseMoveRequest(id, catalog);
+    return absl::OkStatus();
+  };
+  cluster->Update(erase).IgnoreError();
+}
+
 // Asks for the change; the slot that the member had then. UNAVAILABLE means to ask again: an
 // earlier step, a segment that is being dropped, or a mirror that first reopens its volume.
 absl::StatusOr<std::optional<uint32_t>> Request(const GlobalOptions& options,
@@ -172,9 +198,17 @@ absl::StatusOr<std::optional<uint32_t>> Request(const GlobalOptions& options,
                                                 run::Deadline deadline) {
   const admin::SegmentReplacement& wish = flags.replacement;
   const run::Deadline reopened_by = std::min<absl::Time>(deadline, absl::Now() + kReopenPatience);
+  const bool is_recorded = options.remote != nullptr && !is_undo && wish.from != wish.to;
+  const uint64_t id = run::Random64();
   absl::Status status;
+  const absl::Cleanup erase = [&] {
+    const bool is_answered = !absl::IsUnavailable(status) && !absl::IsDeadlineExceeded(status);
+    if (is_recorded && is_answered) EraseRequest(id, options.remote.get());
+  };
   for (run::Poll poll(deadline, kPollInterval); poll.Next();) {
     const absl::StatusOr<WriterAnswer> writer = AskWriterOfVolume(options);
+    if (writer.ok() && is_recorded)
+      RETURN_IF_ERROR(RecordRequest(id, wish.to, options.remote.get()));
     status = writer.status();
     if (writer.ok()) {
       status = is_undo ? admin::UndoReplace({writer->address}, wish.pg, wish.from,
@@ -190,7 +224,7 @@ absl::StatusOr<std::optional<uint32_t>> Request(const GlobalOptions& options,
     const bool insists = flags.wait || (is_mirror && absl::Now() < reopened_by);
     if (!absl::IsUnavailable(status) || !insists) break;
   }
-  return status;
+  return absl::Status(status);  // a copy, because `erase` reads it afterwards
 }
 
 absl::Status RunChange(bool is_undo, const GlobalOptions& options, const SegmentFlags& flags) {

@@ -91,6 +91,8 @@ class Fleet(AgentsOnHosts):
 
     def remove_old_machines(self) -> None:
         self.sextant("node", "drain", *OLD, "--wait")
+        refused = self.spawn("segment", "replace", "--pg", "0", "--from", "m4-a", "--to", "m1-a").communicate()[1]
+        self.assertIn("m1-a is drained", refused)
         for name in OLD:
             self.sextant("node", "remove", name)
 

@@ -156,6 +156,37 @@ absl::Status ChangeZone(const std::string& machine, const std::string& zone, con
   return UndoDrain({machine}, catalog);
 }
 
+absl::Status RecordMoveRequest(uint64_t id, const std::string& node, Catalog* catalog) {
+  const MachineRecord* const machine = MachineOfNode(*catalog, node);
+  if (machine == nullptr) return absl::OkStatus();  // the writer says what is wrong
+  const bool is_whole = IsDraining(*catalog, machine->name());
+  if (is_whole || std::ranges::count(catalog->draining_nodes(), node) > 0) {
+    return absl::FailedPreconditionError(
+        Text(node, " is drained, and takes no segments: choose another node, or run `sextant node ",
+             "drain --undo ", is_whole ? machine->name() : node, "`"));
+  }
+  if (std::ranges::count(catalog->move_requests(), id, &v1::MoveRequest::id) == 0) {
+    v1::MoveRequest& request = *catalog->add_move_requests();
+    request.set_id(id);
+    request.set_node(node);
+  }
+  return absl::OkStatus();
+}
+
+void EraseMoveRequest(uint64_t id, Catalog* catalog) {
+  EraseIf(catalog->mutable_move_requests(),
+          [id](const v1::MoveRequest& request) { return request.id() == id; });
+}
+
+std::vector<uint64_t> MoveRequestsTo(const std::vector<std::string>& nodes,
+                                     const Catalog& catalog) {
+  std::vector<uint64_t> ids;
+  for (const v1::MoveRequest& request : catalog.move_requests()) {
+    if (std::ranges::count(nodes, request.node()) > 0) ids.push_back(request.id());
+  }
+  return ids;
+}
+
 absl::Status CheckDrained(const DrainNames& names, const Catalog& catalog, const Reports& reports,
                           const Observations& observations) {
   ASSIGN_OR_RETURN(const std::vector<std::string> nodes, StorageNodesNamed(catalog, names));

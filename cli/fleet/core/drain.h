@@ -21,6 +21,15 @@ absl::Status BeginDrain(const DrainNames& names, const Reports& reports,
                         const Observations& observations, Catalog* catalog);
 absl::Status UndoDrain(const DrainNames& names, Catalog* catalog);
 
+// A writer does not show a request for a move before it has accepted it. So a command records its
+// request first, and a drain that begins later waits for it. FAILED_PRECONDITION: `node` is being
+// drained.
+absl::Status RecordMoveRequest(uint64_t id, const std::string& node, Catalog* catalog);
+// The request has had its answer.
+void EraseMoveRequest(uint64_t id, Catalog* catalog);
+// The ids of those that would give one of `nodes` a segment.
+std::vector<uint64_t> MoveRequestsTo(const std::vector<std::string>& nodes, const Catalog& catalog);
+
 // OK if it is observed that they have no segment that counts and no compute node, and the catalog
 // gives them none. UNAVAILABLE: what is left. ABORTED: the drain has been undone.
 absl::Status CheckDrained(const DrainNames& names, const Catalog& catalog, const Reports& reports,

@@ -85,6 +85,7 @@ TEST_F(FleetViewTest, AGroupIsTakenAsItIsFoundAndKeepsItsTargetWithoutAWriter) {
   const v1::PlacementReport report = Place();
   EXPECT_THAT(report.groups_by_copies(), ElementsAre(0, 0, 0, 0, 0, 0, 1));
   EXPECT_EQ(report.nodes(0).capacity_bytes(), 50 * kGibibyte);
+  EXPECT_EQ(report.databases(0).bytes(), 10 * kGibibyte);
   seen_.leaders.clear();
   const v1::PlacementReport blind = Place();
   EXPECT_THAT(blind.unobserved(), ElementsAre(kCatalogDatabase));
@@ -177,6 +178,20 @@ TEST_F(FleetViewTest, ADrainEndsOnlyWhenItsEndIsObserved) {
   EXPECT_TRUE(absl::IsUnavailable(state()));
   ASSERT_TRUE(UndoDrain({"m1"}, &catalog).ok());
   EXPECT_TRUE(absl::IsAborted(state()));
+}
+
+TEST_F(FleetViewTest, ARequestForAMoveIsRecordedBeforeADrainOrRefusedAfterIt) {
+  ASSERT_TRUE(RecordMoveRequest(7, "m4-a", &catalog).ok());
+  ASSERT_TRUE(RecordMoveRequest(7, "m4-a", &catalog).ok());
+  ASSERT_TRUE(BeginDrain({"m4"}, reports, seen_, &catalog).ok());
+  EXPECT_THAT(MoveRequestsTo({"m4-a", "m4-b"}, catalog), ElementsAre(7));
+  EXPECT_THAT(MoveRequestsTo({"m4-b"}, catalog), ElementsAre());
+  for (const uint64_t id : {7, 8}) {
+    EXPECT_THAT(std::string(RecordMoveRequest(id, "m4-a", &catalog).message()),
+                HasSubstr("drain --undo m4`"));
+  }
+  EraseMoveRequest(7, &catalog);
+  EXPECT_TRUE(catalog.move_requests().empty());
 }
 
 TEST_F(FleetViewTest, ADrainedMachineKeepsItsComputeNodesUntilOthersServeAndLead) {

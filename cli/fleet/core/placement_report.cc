@@ -54,6 +54,7 @@ class PlacementReporter {
   v1::PlacementReport Report(const placement::Moves& moves) && {
     for (placement::NodeId id; id.value() < view_.fleet.nodes.size(); id = id.Next()) AddNode(id);
     CountGroups();
+    AddDatabases();
     AddMoves(moves);
     for (placement::NodeId id; id.value() < view_.fleet.nodes.size(); id = id.Next()) Explain(id);
     ExplainWaits(moves);
@@ -107,6 +108,18 @@ class PlacementReporter {
       group.set_database(view_.databases[database]);
       group.set_pg(pg);
       group.set_copies(static_cast<uint32_t>(copies));
+    }
+  }
+
+  void AddDatabases() {
+    for (size_t i = 0; i < view_.databases.size(); ++i) {
+      const placement::Volume& volume = view_.fleet.volumes[i];
+      if (!volume.is_observed()) continue;
+      v1::PlacementReport::Database& database = *report_.add_databases();
+      database.set_name(view_.databases[i]);
+      for (const placement::Group& group : volume.groups) {
+        database.set_bytes(database.bytes() + group.bytes);
+      }
     }
   }
 

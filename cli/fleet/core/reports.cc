@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cli/fleet/core/records.h"
+#include "common/base/database.h"
 
 namespace sextant::fleet {
 
@@ -69,6 +70,12 @@ std::optional<PlacedServer> ServerOf(const DatabaseRecord& database, const Assig
     }
   }
   return std::nullopt;
+}
+
+bool HasCatalogWriter(const FleetState& state) {
+  const DatabaseRecord* const own = FindDatabase(state.catalog(), kCatalogDatabase);
+  return own != nullptr &&
+         std::ranges::any_of(ComputeNodesOf(*own, state.machines()), &PlacedServer::is_open);
 }
 
 std::vector<std::string> HoldersOf(const DatabaseRecord& database, const Catalog& catalog,

@@ -42,6 +42,8 @@ std::vector<PlacedServer> ComputeNodesOf(const DatabaseRecord& database, const R
 std::optional<PlacedServer> ServerOf(const DatabaseRecord& database, const Assignment& node,
                                      const Reports& reports);
 
+bool HasCatalogWriter(const FleetState& state);
+
 // The storage nodes that have a segment of the database or are to get one, in order.
 std::vector<std::string> HoldersOf(const DatabaseRecord& database, const Catalog& catalog,
                                    const Reports& reports);
