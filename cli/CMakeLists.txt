@@ -20,7 +20,7 @@ sextant_library(sextant_cli RPC
           sql/local_database.cc sql/output_commands.cc sql/output_file.cc sql/pager.cc sql/parameters.cc sql/plan_printer.cc
           sql/progress_meter.cc sql/prompt.cc sql/row_batch.cc sql/row_printer.cc sql/schema_commands.cc sql/schema_text.cc
           sql/shell.cc sql/statement_runner.cc sql/statement_splitter.cc sql/system_command.cc sql/table_printer.cc
-          sql/text_decoder.cc sql/value_text.cc sql/virtual_table_loader.cc status/simulated_fleet.cc
+          sql/text_decoder.cc sql/value_text.cc sql/virtual_table_loader.cc status/simulated_fleet.cc status/overview.cc
   DEPS sextant_client sextant_cluster sextant_cluster_client sextant_proto sextant_json absl::str_format
        sextant_backup sextant_fleet_core sextant_placement_model sextant_schema SQLite::SQLite3 ${EDIT_LIBRARY})
 
@@ -51,7 +51,7 @@ sextant_binary(sextant RPC
           command/locked_cluster.cc command/locked_remote.cc command/node_command.cc command/node_drain.cc
           command/fleet_command.cc command/bench_report_command.cc
           command/access_command.cc command/engine_option.cc
-          command/cluster_archive.cc command/cluster_restore.cc command/remote_rejoin.cc
+          command/cluster_archive.cc command/cluster_restore.cc command/remote_rejoin.cc command/events_command.cc
           command/postgres_command.cc command/postgres_status.cc
           command/remote.cc command/remote_adoption.cc command/remote_regions.cc command/remote_restart.cc command/set_up_command.cc
           command/log_command.cc log/append_lines.cc log/interruption.cc log/line_records.cc log/log_list.cc log/print_records.cc

@@ -16,6 +16,7 @@
 #include "cli/command/context.h"
 #include "cli/command/database_command.h"
 #include "cli/command/engine_option.h"
+#include "cli/command/events_command.h"
 #include "cli/command/named_databases.h"
 #include "cli/command/region_relay.h"
 #include "cli/command/region_start.h"
@@ -478,6 +479,7 @@ void AddClusterCommands(args::Command* app, Cli* cli) {
   AddSignalVerb(noun, cli, &flags, "resume", "Resumes paused nodes (SIGCONT).", ResumeNodes,
                 ProcessState::kRunning);
   AddStatusVerb(noun, cli, &flags.status);
+  AddEventsVerb(noun, cli);
   AddUpgradeVerb(noun, cli);
 }
 

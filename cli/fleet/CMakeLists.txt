@@ -1,7 +1,7 @@
 # sextant_fleet_core: the rules of a cluster of agents. They do no I/O, and their values are Protobuf's messages.
 sextant_library(sextant_fleet_core RPC
                 SOURCES core/access.cc core/archiving.cc core/catalog.cc core/drain.cc core/fleet_view.cc core/locations.cc
-                        core/placement_report.cc core/reports.cc core/targets.cc
+                        core/placement_report.cc core/reports.cc core/targets.cc core/events.cc
                 # ALONE: mutants replace them
                 ALONE core/adoption.cc core/creation.cc core/gossip.cc core/plan.cc core/scheduler.cc core/writer_watch.cc
                 DEPS sextant_database_list sextant_fleet_file sextant_fleet_proto sextant_placement sextant_proto
@@ -9,7 +9,7 @@ sextant_library(sextant_fleet_core RPC
 sextant_test(fleet_core_test RPC WHOLE
              SOURCES core/access_test.cc core/adoption_test.cc core/creation_test.cc core/fleet_view_test.cc core/gossip_test.cc
                      core/large_fleet_test.cc core/locations_test.cc core/plan_test.cc core/scheduler_test.cc
-                     core/writer_watch_test.cc core/archiving_test.cc
+                     core/writer_watch_test.cc core/archiving_test.cc core/events_test.cc
              DEPS sextant_fleet_core)
 # sextant_fleet_client: how commands and agents reach agents and the catalog.
 sextant_library(sextant_fleet_client RPC
@@ -26,5 +26,5 @@ sextant_library(sextant_agent RPC
                         agent/certifier.cc agent/controller.cc agent/credentials.cc agent/exchanger.cc agent/holds.cc agent/machine_folder.cc
                         agent/node_folders.cc agent/own_address.cc agent/own_catalog.cc agent/placer.cc agent/server_plan.cc agent/server_watch.cc
                         agent/service_unit.cc agent/start_checks.cc agent/start_command.cc agent/supervisor.cc
-                        agent/archive_keeper.cc
+                        agent/archive_keeper.cc agent/event_recorder.cc
                 DEPS sextant_catalog_archive sextant_cli sextant_cluster sextant_fleet_client)

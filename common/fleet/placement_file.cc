@@ -22,10 +22,11 @@ constexpr absl::Duration kPlacementFileLife = absl::Seconds(10);
 }  // namespace
 
 absl::Status WritePlacementFile(const std::string& path, const nlohmann::ordered_json& report,
-                                absl::Time now) {
+                                const nlohmann::ordered_json& overview, absl::Time now) {
   const nlohmann::ordered_json content = {{"format", kPlacementFileFormat},
                                           {"observed_ms", absl::ToUnixMillis(now)},
-                                          {"report", report}};
+                                          {"report", report},
+                                          {"overview", overview}};
   const std::string partial = path + ".partial";
   ASSIGN_OR_RETURN(const file::File file, file::File::Open(partial, O_WRONLY | O_CREAT | O_TRUNC));
   RETURN_IF_ERROR(file.Write(JsonText(content)));
@@ -44,8 +45,7 @@ absl::StatusOr<nlohmann::ordered_json> ReadPlacementFile(const std::string& path
   if (absl::AbsDuration(now - observed) > kPlacementFileLife) {
     return absl::UnavailableError("the agent of this node's machine does not report");
   }
-  if (!content["report"].is_object()) return absl::UnavailableError("no controller is heard");
-  return absl::StatusOr<nlohmann::ordered_json>(absl::in_place, std::move(content["report"]));
+  return absl::StatusOr<nlohmann::ordered_json>(absl::in_place, std::move(content));
 }
 
 }  // namespace sextant::fleet

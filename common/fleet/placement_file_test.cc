@@ -14,10 +14,11 @@ namespace {
 
 class PlacementFileTest : public ::testing::Test {
  protected:
-  // The report as text, or why there is none.
+  // The report and the overview as text, or why there is none.
   std::string ReadAfter(int seconds) const {
-    const auto report = ReadPlacementFile(path_, written_ + absl::Seconds(seconds));
-    return report.ok() ? report->dump() : std::string(report.status().message());
+    const auto file = ReadPlacementFile(path_, written_ + absl::Seconds(seconds));
+    if (!file.ok()) return std::string(file.status().message());
+    return file->at("report").dump() + file->at("overview").dump();
   }
 
   const testing::TemporaryFolder folder_;
@@ -26,12 +27,12 @@ class PlacementFileTest : public ::testing::Test {
 };
 
 TEST_F(PlacementFileTest, AReportIsUnknownOnceItIsOldOrWithdrawn) {
-  ASSERT_TRUE(WritePlacementFile(path_, {{"moves_left", 3}}, written_).ok());
-  EXPECT_EQ(ReadAfter(10), R"({"moves_left":3})");
+  ASSERT_TRUE(WritePlacementFile(path_, {{"moves_left", 3}}, {{"events", 1}}, written_).ok());
+  EXPECT_EQ(ReadAfter(10), R"({"moves_left":3}{"events":1})");
   EXPECT_THAT(ReadAfter(11), ::testing::HasSubstr("does not report"));
   EXPECT_THAT(ReadAfter(-11), ::testing::HasSubstr("does not report")) << "the clock was set back";
-  ASSERT_TRUE(WritePlacementFile(path_, nullptr, written_).ok());
-  EXPECT_EQ(ReadAfter(0), "no controller is heard");
+  ASSERT_TRUE(WritePlacementFile(path_, nullptr, {{"events", 2}}, written_).ok());
+  EXPECT_EQ(ReadAfter(0), R"(null{"events":2})");
 }
 
 TEST_F(PlacementFileTest, AMissingOrDamagedFileIsNoReport) {

@@ -1,5 +1,6 @@
 # The page that shows a cluster, compiled in.
-set(SEXTANT_CONSOLE_FILES console.html console.css main.js chart.js cluster.js fleet.js lists.js logs.js plots.js shards.js text.js)
+set(SEXTANT_CONSOLE_FILES console.html console.css main.js chart.js cluster.js fleet.js lists.js logs.js overview.js plots.js
+    shards.js text.js)
 list(TRANSFORM SEXTANT_CONSOLE_FILES PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/page/)
 sextant_embed(SEXTANT_CONSOLE_PAGE sextant::frontend::PageFileText ${SEXTANT_CONSOLE_FILES})
 

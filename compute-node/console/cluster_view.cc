@@ -111,9 +111,12 @@ ViewJson ShardsJson(const std::vector<ShardAnswers>& shards) {
 }
 
 void AddFleetJson(const std::string& placement_file, ViewJson* json) {
-  const absl::StatusOr<ViewJson> report = fleet::ReadPlacementFile(placement_file, absl::Now());
-  (*json)["fleet"] = report.ok() ? *report : ViewJson();
-  (*json)["fleet_trouble"] = View(report.status().message());
+  absl::StatusOr<ViewJson> file = fleet::ReadPlacementFile(placement_file, absl::Now());
+  const bool lacks_report = file.ok() && !(*file)["report"].is_object();
+  (*json)["fleet"] = file.ok() && !lacks_report ? std::move((*file)["report"]) : ViewJson();
+  (*json)["fleet_trouble"] =
+      lacks_report ? "no controller is heard" : View(file.status().message());
+  (*json)["overview"] = file.ok() ? std::move((*file)["overview"]) : ViewJson();
 }
 
 void AddTo(admin::RegionViews* regions, const std::vector<admin::ComputeNodeAnswer>& answers) {

@@ -7,6 +7,7 @@
 import http.client
 import json
 import os
+import re
 import ssl
 import sys
 import unittest
@@ -89,6 +90,16 @@ class WithoutUsersTest(ConsoleCase):
                          [(name, {"up": 2}) for name in ("z1", "z2", "z3")])
         eventually(lambda: "2 with 6 copies" in self.agents.run("cluster", "status"))
 
+    def test_the_machines_databases_and_events_are_shown(self) -> None:
+        def look() -> Any:
+            overview = self.ask("/console/status").json().get("overview")
+            return (overview and all(each["writer"] and each["bytes"] for each in overview["databases"])
+                    and any("is the writer of main" in event["text"] for event in overview["events"]) and overview)
+        overview = eventually(look)
+        self.assertEqual([machine["zone"] for machine in overview["machines"]], ["z1", "z2", "z3"])
+        self.assertEqual([database["name"] for database in overview["databases"]], ["_catalog", "main"])
+        self.assertIn("is the writer of main", self.agents.run("cluster", "events", "--since", "1h"))
+
     def test_nothing_can_be_changed_and_only_the_console_is_passed_on(self) -> None:
         body = json.dumps({"node": self.cluster()["readers"][0]["name"]})
         self.assertIn("read-only", self.ask("/console/promote", {"X-Sextant-Console": "1"}, body).body)
@@ -143,6 +154,8 @@ class LostNodeTest(ConsoleCase):
         agent.terminate()
         agent.wait()
         self.assertNotEqual(eventually(lambda: self.ask("/console/status", port=8081).json().get("node")), lost)
+        silent = next(machine["name"] for machine in machines if lost in [node["name"] for node in machine["nodes"]])
+        eventually(lambda: re.search(f"warning +{silent} in zone .* has not answered", self.agents.run("cluster", "events")))
 
 
 if __name__ == "__main__":

@@ -23,6 +23,7 @@
 #include "cli/fleet/core/access.h"
 #include "cli/fleet/core/locations.h"
 #include "cli/fleet/core/records.h"
+#include "cli/status/overview.h"
 #include "cli/status/placement.h"
 #include "client/database_login.h"
 #include "common/base/database.h"
@@ -45,7 +46,8 @@ absl::Status WritePlacementForConsoles(const std::string& dir, const FleetState&
   const v1::PlacementReport* const report = PlacementOf(state);
   return WritePlacementFile(
       PlacementFilePath(dir),
-      report != nullptr ? cli::PlacementJson(*report) : nlohmann::ordered_json(), absl::Now());
+      report != nullptr ? cli::PlacementJson(*report) : nlohmann::ordered_json(),
+      cli::OverviewJson(state), absl::Now());
 }
 
 }  // namespace
@@ -71,6 +73,7 @@ Agent::~Agent() {
   controller_.Stop();
   placer_.Stop();
   archive_keeper_.Stop();
+  events_.Stop();
   exchanger_.Stop();
   MachineReport own;
   own.set_id(folder_.state().id());
@@ -109,6 +112,7 @@ absl::Status Agent::Start() {
   controller_.Start();
   placer_.Start();
   archive_keeper_.Start();
+  events_.Start();
   return absl::OkStatus();
 }
 
@@ -206,6 +210,7 @@ absl::Duration Agent::Supervise() {
   MachineReport own = ReportOn(plan);
   ObserveServers(&poller_, &own);
   if (auto placement = placer_.report()) *own.mutable_placement() = *std::move(placement);
+  events_.AddNewest(&own);
   std::unique_lock lock(mutex_);
   for (const absl::Status& status : {written, unrenewed_, controller_.trouble()}) {
     if (!status.ok()) troubles.emplace_back(status.message());

@@ -13,6 +13,7 @@
 #include "cli/fleet/agent/archive_keeper.h"
 #include "cli/fleet/agent/certifier.h"
 #include "cli/fleet/agent/controller.h"
+#include "cli/fleet/agent/event_recorder.h"
 #include "cli/fleet/agent/exchanger.h"
 #include "cli/fleet/agent/holds.h"
 #include "cli/fleet/agent/machine_folder.h"
@@ -74,6 +75,7 @@ class Agent final : private AgentControl {
   Controller controller_;
   Placer placer_{&exchanger_};
   ArchiveKeeper archive_keeper_{&exchanger_};
+  EventRecorder events_{&exchanger_};
   AgentService service_{&exchanger_, this};
   std::unique_ptr<rpc::Server> server_;
   rpc::StatusPoller poller_;

@@ -125,4 +125,57 @@ absl::Status CatalogStore::CheckLock(int64_t lock) {
       "this command was silent for so long that another one has taken the cluster's lock");
 }
 
+absl::Status CatalogStore::InitializeEvents() {
+  const absl::StatusOr<client::Reply> stored = session_->Batch(
+      {{"CREATE TABLE IF NOT EXISTS events(id INTEGER PRIMARY KEY, at_ms INT NOT NULL, "
+        "subject TEXT NOT NULL, text TEXT NOT NULL, is_trouble INT NOT NULL) STRICT"},
+       {"CREATE TABLE IF NOT EXISTS event_baseline(one INTEGER PRIMARY KEY, record BLOB) STRICT"}});
+  return stored.ok() ? absl::OkStatus() : CatalogError(stored.status());
+}
+
+// Without a baseline, the next events describe the whole cluster again.
+absl::StatusOr<v1::EventBaseline> CatalogStore::ReadEventBaseline() {
+  ASSIGN_OR_RETURN(const client::Reply reply, Run("SELECT record FROM event_baseline"));
+  const client::Blob* const record =
+      reply.rows().empty() ? nullptr : std::get_if<client::Blob>(&reply.rows()[0].front());
+  v1::EventBaseline baseline;
+  if (record == nullptr || !baseline.ParseFromString(record->bytes)) baseline.Clear();
+  return baseline;
+}
+
+absl::Status CatalogStore::AppendEvents(const std::vector<v1::FleetEvent>& events,
+                                        const v1::EventBaseline& baseline) {
+  std::vector<client::Statement> statements = {
+      {"REPLACE INTO event_baseline VALUES(1, ?1)", {client::Blob{baseline.SerializeAsString()}}}};
+  for (const v1::FleetEvent& event : events) {
+    statements.push_back(
+        {"INSERT INTO events VALUES(NULL, ?1, ?2, ?3, ?4)",
+         {event.at_ms(), event.subject(), event.text(), int64_t{event.is_trouble() ? 1 : 0}}});
+  }
+  statements.push_back(
+      {"DELETE FROM events WHERE id <= (SELECT max(id) FROM events) - ?1", {kKeptEvents}});
+  const absl::StatusOr<client::Reply> stored = session_->Batch(std::move(statements));
+  return stored.ok() ? absl::OkStatus() : CatalogError(stored.status());
+}
+
+absl::StatusOr<std::vector<v1::FleetEvent>> CatalogStore::ReadEvents(absl::Time since,
+                                                                     int64_t most) {
+  std::vector<v1::FleetEvent> events;
+  ASSIGN_OR_RETURN(const client::Reply tables,
+                   Run("SELECT 1 FROM sqlite_schema WHERE name = 'events'"));
+  if (tables.rows().empty()) return events;
+  ASSIGN_OR_RETURN(const client::Reply reply,
+                   Run("SELECT at_ms, subject, text, is_trouble FROM events WHERE at_ms >= ?1 "
+                       "ORDER BY id DESC LIMIT ?2",
+                       {absl::ToUnixMillis(since), most}));
+  for (auto row = reply.rows().rbegin(); row != reply.rows().rend(); ++row) {
+    v1::FleetEvent& event = events.emplace_back();
+    event.set_at_ms(std::get<int64_t>((*row)[0]));
+    event.set_subject(client::ToText((*row)[1]));
+    event.set_text(client::ToText((*row)[2]));
+    event.set_is_trouble(std::get<int64_t>((*row)[3]) != 0);
+  }
+  return events;
+}
+
 }  // namespace sextant::fleet

@@ -28,6 +28,9 @@ struct CommandLock {
   bool operator==(const CommandLock&) const = default;
 };
 
+// Older ones are deleted.
+inline constexpr int64_t kKeptEvents = 100'000;
+
 class CatalogStore {
  public:
   // `endpoints`: compute nodes of the catalog that `stamp` is a version of.
@@ -49,6 +52,15 @@ class CatalogStore {
   absl::StatusOr<bool> SwapLock(const CommandLock& expected, const CommandLock& next);
   // ABORTED: another command has taken it.
   absl::Status CheckLock(int64_t lock);
+
+  // Creates the tables of events if the catalog lacks them. Only ReadEvents works without them.
+  absl::Status InitializeEvents();
+  absl::StatusOr<v1::EventBaseline> ReadEventBaseline();
+  // In one transaction.
+  absl::Status AppendEvents(const std::vector<v1::FleetEvent>& events,
+                            const v1::EventBaseline& baseline);
+  // The last `most` of those since then, the oldest first.
+  absl::StatusOr<std::vector<v1::FleetEvent>> ReadEvents(absl::Time since, int64_t most);
 
  private:
   absl::StatusOr<Catalog> Read();

@@ -1,5 +1,5 @@
 // The storage of all databases, as the controller reports it: use, groups at risk, and moves.
-import { bytes, fillRows, plural, setText } from "./text.js";
+import { bytes, duration, fillRows, plural, setText } from "./text.js";
 
 const kMarks = { up: "ok", silent: "warn", lost: "bad", draining: "busy", drained: "none" };
 
@@ -11,11 +11,6 @@ const countUnobserved = ({ unobserved }) => plural(unobserved.length, "database 
 function use({ stored_bytes: stored, capacity_bytes: capacity }) {
   if (stored === null || capacity === 0) return number("unknown");
   return number(`${bytes(stored)} of ${bytes(capacity)}, ${Math.floor((100 * stored) / capacity)} %`);
-}
-
-function duration(seconds) {
-  if (seconds < 120) return plural(Math.max(seconds, 1), "second");
-  return seconds < 7200 ? plural(Math.round(seconds / 60), "minute") : plural(Math.round(seconds / 3600), "hour");
 }
 
 // [mark, text] for each line above the tables.

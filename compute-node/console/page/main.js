@@ -3,6 +3,7 @@ import { judge, showComputeNodes, showCopysets, showRegions, showZones } from ".
 import { judgeFleet, showFleet } from "./fleet.js";
 import { Events, showContention, showStatements, showWaiting, watchScrolling } from "./lists.js";
 import { showLogs } from "./logs.js";
+import { judgeOverview, showOverview } from "./overview.js";
 import { History, makePlots } from "./plots.js";
 import { judgeShards, showShards } from "./shards.js";
 import { clock, element, setMark, setText } from "./text.js";
@@ -108,8 +109,9 @@ function show(status) {
   const second = Math.floor(now / 1000) - 1;  // the last that every node has told of
   document.querySelector("main").hidden = false;
   document.querySelector("main").classList.remove("stale");
-  showState(judgeFleet(judgeShards(judge(cluster), shards), status.fleet));
+  showState(judgeOverview(judgeFleet(judgeShards(judge(cluster), shards), status.fleet), status.overview));
   setText($("source"), `from ${node}, ${clock(now)}`);
+  showOverview($("overview"), status);
   plots.draw(history, second);
   showZones($("zones"), cluster);
   showCopysets($("copysets"), cluster);

@@ -88,6 +88,11 @@ export function bytes(value) {
   return `${digits(value)} ${units[unit]}`;
 }
 
+export function duration(seconds) {
+  if (seconds < 120) return plural(Math.max(seconds, 1), "second");
+  return seconds < 7200 ? plural(Math.round(seconds / 60), "minute") : plural(Math.round(seconds / 3600), "hour");
+}
+
 export function clock(unixMillis) {
   return new Date(unixMillis).toLocaleTimeString("en-GB");
 }

@@ -1,0 +1,56 @@
+// See events_command.h.
+#include "cli/command/events_command.h"
+
+#include <iostream>
+#include <memory>
+#include <nlohmann/json.hpp>
+
+#include "absl/time/clock.h"
+#include "cli/command/remote.h"
+#include "cli/command/time_options.h"
+#include "cli/fleet/core/events.h"
+#include "cli/status/overview.h"
+#include "common/base/status.h"
+
+namespace sextant::cli {
+namespace {
+
+struct EventFlags {
+  std::string since = "24h";
+};
+
+absl::StatusOr<std::vector<fleet::FleetEvent>> EventsSince(const fleet::RemoteCluster& cluster,
+                                                           absl::Time since) {
+  std::vector<fleet::FleetEvent> reported = fleet::ReportedEvents(cluster.machines());
+  if (reported.empty() || fleet::HasCatalogWriter(cluster.state())) {
+    ASSIGN_OR_RETURN(const std::unique_ptr<fleet::CatalogStore> store, cluster.OpenStore());
+    return store->ReadEvents(since, fleet::kKeptEvents);
+  }
+  std::cerr << "warning: the catalog has no writer, so these are only the last events that its "
+               "controller has reported\n";
+  std::erase_if(reported, [since](const fleet::FleetEvent& event) {
+    return absl::FromUnixMillis(event.at_ms()) < since;
+  });
+  return reported;
+}
+
+absl::Status ShowEvents(const GlobalOptions& options, const EventFlags& flags) {
+  ASSIGN_OR_RETURN(const absl::Duration period, ParsePeriod("--since", flags.since));
+  ASSIGN_OR_RETURN(const fleet::RemoteCluster* const cluster, NeedAgents(options));
+  ASSIGN_OR_RETURN(const std::vector<fleet::FleetEvent> events,
+                   EventsSince(*cluster, absl::Now() - period));
+  return PrintResult(options, {{"events", EventsJson(events)}}, DrawEvents(events));
+}
+
+}  // namespace
+
+void AddEventsVerb(args::Command* noun, Cli* cli) {
+  const auto flags = std::make_shared<EventFlags>();
+  AddVerb(noun, cli, "events", "Lists what has happened to machines, nodes and databases.",
+          Target::kClusterInDir, ShowEvents, flags)
+      ->add_option("--since", flags->since,
+                   "How far back the list reaches, such as 90m or 7d [24h].")
+      ->type_name("PERIOD");
+}
+
+}  // namespace sextant::cli

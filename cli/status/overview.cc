@@ -1,0 +1,95 @@
+// See overview.h.
+#include "cli/status/overview.h"
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+
+#include "absl/strings/ascii.h"
+#include "absl/time/time.h"
+#include "cli/fleet/core/events.h"
+#include "cli/fleet/core/records.h"
+#include "cli/status/machines.h"
+#include "cli/status/table.h"
+
+namespace sextant::cli {
+namespace {
+
+// Null if there is none. Just after a failover, the report of the dead machine still claims one.
+const fleet::PlacedServer* FreshestWriter(const std::vector<fleet::PlacedServer>& nodes) {
+  const fleet::PlacedServer* writer = nullptr;
+  for (const fleet::PlacedServer& node : nodes) {
+    if (!node.is_open()) continue;
+    if (writer == nullptr || node.machine->silence_ms() < writer->machine->silence_ms()) {
+      writer = &node;
+    }
+  }
+  return writer;
+}
+
+nlohmann::ordered_json RecordedDatabaseJson(const fleet::DatabaseRecord& database,
+                                            const fleet::Reports& reports,
+                                            const v1::PlacementReport* placement) {
+  const std::vector<fleet::PlacedServer> nodes = fleet::ComputeNodesOf(database, reports);
+  nlohmann::ordered_json json = {
+      {"name", database.name()},
+      {"state", absl::AsciiStrToLower(fleet::DatabaseRecord::State_Name(database.state()))},
+      {"compute_nodes", 1 + database.readers() + database.read_only_readers()},
+      {"serving", std::ranges::count_if(nodes, &fleet::PlacedServer::is_serving)},
+      {"bytes", nullptr},
+      {"writer", nullptr},
+      {"archive", nullptr}};
+  if (placement != nullptr) {
+    const auto* const size = fleet::FindInOrder(placement->databases(), database.name());
+    if (size != nullptr) json["bytes"] = size->bytes();
+  }
+  const fleet::PlacedServer* const writer = FreshestWriter(nodes);
+  if (writer == nullptr) return json;
+  const fleet::ServerReport& server = *writer->server;
+  json["writer"] = {{"name", server.name()},
+                    {"machine", writer->machine->name()},
+                    {"role", server.role()},
+                    {"http", server.http()}};
+  if (!server.has_archive()) return json;
+  json["archive"] = {{"to", server.archive().to()},
+                     {"is_restorable", server.archive().is_restorable()},
+                     {"behind_seconds", server.archive().behind_seconds()},
+                     {"trouble", server.archive().trouble()}};
+  return json;
+}
+
+}  // namespace
+
+nlohmann::ordered_json OverviewJson(const fleet::FleetState& state) {
+  const v1::PlacementReport* const placement = fleet::PlacementOf(state);
+  nlohmann::ordered_json databases = nlohmann::ordered_json::array();
+  for (const fleet::DatabaseRecord& database : state.catalog().databases()) {
+    databases.push_back(RecordedDatabaseJson(database, state.machines(), placement));
+  }
+  return {{"machines", MachinesJson(state)},
+          {"databases", std::move(databases)},
+          {"events", EventsJson(fleet::ReportedEvents(state.machines()))}};
+}
+
+std::string DrawEvents(const std::vector<v1::FleetEvent>& events) {
+  if (events.empty()) return "no events\n";
+  std::vector<TextRow> rows = {{"time (UTC)", "level", "event"}};
+  for (const v1::FleetEvent& event : events) {
+    rows.push_back({absl::FormatTime("%Y-%m-%d %H:%M:%S", absl::FromUnixMillis(event.at_ms()),
+                                     absl::UTCTimeZone()),
+                    event.is_trouble() ? "warning" : "info", event.text()});
+  }
+  return AlignedRows(rows);
+}
+
+nlohmann::ordered_json EventsJson(const std::vector<v1::FleetEvent>& events) {
+  nlohmann::ordered_json list = nlohmann::ordered_json::array();
+  for (const v1::FleetEvent& event : events) {
+    list.push_back({{"at_ms", event.at_ms()},
+                    {"subject", event.subject()},
+                    {"text", event.text()},
+                    {"trouble", event.is_trouble()}});
+  }
+  return list;
+}
+
+}  // namespace sextant::cli
