@@ -155,7 +155,8 @@ class LostNodeTest(ConsoleCase):
         agent.wait()
         self.assertNotEqual(eventually(lambda: self.ask("/console/status", port=8081).json().get("node")), lost)
         silent = next(machine["name"] for machine in machines if lost in [node["name"] for node in machine["nodes"]])
-        eventually(lambda: re.search(f"warning +{silent} in zone .* has not answered", self.agents.run("cluster", "events")))
+        event = re.compile(f"warning +{silent} in zone .* has not answered")
+        eventually(lambda: event.search(self.agents.run("cluster", "events")))
 
 
 if __name__ == "__main__":
