@@ -52,7 +52,8 @@ class Machines(AgentsTest):
         self.assertEqual(self.nodes()["m1-b"]["state"], "stopped")
         self.sextant("node", "start", "m1-b")
         self.until(lambda: self.serving("main"), ["m1", "m2", "m3"])
-        self.sextant("node", "stop", next(name for name, node in self.nodes("main").items() if node["role"] == "writer"))
+        writer = next(name for name, node in self.nodes("main").items() if node["role"] == "writer")
+        self.sextant("node", "stop", writer)
         self.assertEqual(self.sql("INSERT INTO t VALUES(3); " + COUNT), "3")
 
     def test_a_machine_that_does_not_fit_is_refused_and_harms_nobody(self) -> None:
