@@ -35,12 +35,14 @@ END
 echo "--- install"
 docker build -q --network host --build-arg DEBIAN="$release" -t sextant:package-test "$context" >"$context/log" 2>&1 || { cat "$context/log" >&2; exit 1; }
 
-# systemd wants a part of the control groups to write to: its own, for the container has a view of its own.
+# systemd wants a part of the control groups to write to: its own, for the container has a view of its own. Mounts
+# are shared as on a real machine, so that a service sees a disk that is mounted after its start.
 boot() { # name, options of docker run
   docker run -d --name "$@" --cgroupns private --cap-add SYS_ADMIN --stop-signal SIGRTMIN+3 \
     --security-opt seccomp=unconfined --security-opt apparmor=unconfined --tmpfs /run --tmpfs /run/lock \
     -e container=docker -v "$PWD:/src:ro" sextant:package-test \
-    sh -c 'mount -o remount,rw /sys/fs/cgroup; mount -o remount,rw /sys/fs/cgroup/systemd; exec /lib/systemd/systemd' >/dev/null
+    sh -c 'mount --make-rshared /; mount -o remount,rw /sys/fs/cgroup; mount -o remount,rw /sys/fs/cgroup/systemd
+           exec /lib/systemd/systemd' >/dev/null
 }
 hosts=() number=0
 for name in az1-a az1-b az2-a az2-b az3-a az3-b; do hosts+=(--add-host "$name:127.0.1.$((++number))"); done
