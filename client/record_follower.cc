@@ -5,13 +5,18 @@
 #include <iterator>
 #include <utility>
 
+#include "absl/strings/cord.h"
+#include "absl/strings/numbers.h"
 #include "client/resumed_stream.h"
 #include "common/base/status.h"
+#include "common/base/text.h"
 #include "common/raw/limits.h"
 #include "sextant/v1/log.grpc.pb.h"
 
 namespace sextant::client {
 namespace {
+
+constexpr char kDivergedAt[] = "diverged_at";
 
 class RecordFollower final : public RecordReader {
  public:
@@ -20,6 +25,7 @@ class RecordFollower final : public RecordReader {
       : calls_(std::move(calls)), refusal_(raw::CheckName("log", log)) {
     request_.set_log(log);
     request_.set_follow(options.follows);
+    request_.set_history(options.history);
     if (!options.cursor.empty()) {
       refusal_.Update(raw::CheckName("cursor", options.cursor));
       request_.set_cursor(options.cursor);
@@ -35,7 +41,8 @@ class RecordFollower final : public RecordReader {
   absl::StatusOr<RecordBatch> Next() override {
     RETURN_IF_ERROR(refusal_);
     while (!stream_.IsCancelled()) {
-      if (request_.position() >= end_) return RecordBatch{end_, {}, response_.end()};
+      if (request_.position() >= end_)
+        return RecordBatch{end_, {}, response_.end(), request_.history()};
       if (!stream_.Read(&response_)) {
         const grpc::Status end = stream_.Drop();
         RETURN_IF_ERROR(ExplainedByEnd(end, Resume()));
@@ -64,18 +71,26 @@ class RecordFollower final : public RecordReader {
       return v1::LogService::Stub(node.channel).Read(context, request_);
     });
     if (!is_open) return {.status = absl::CancelledError("")};
-    if (stream_.Read(&response_)) return {};
+    if (stream_.Read(&response_)) return {.status = CheckFirstResponse()};
     VolumeCalls::Tried tried = TriedRead(stream_.Drop(), node);
     if (tried.status.ok()) tried.status = absl::UnavailableError("the node ended the stream");
     return tried;
   }
 
+  absl::Status CheckFirstResponse() {
+    if (!response_.has_diverged_at()) return absl::OkStatus();
+    stream_.Drop();
+    return DivergedError(request_.log(), response_.diverged_at());
+  }
+
   RecordBatch TakeResponse() {
     if (request_.id() == 0 && !request_.follow()) end_ = response_.end();
     request_.set_id(response_.id());
+    request_.set_history(response_.history());
     auto& records = *response_.mutable_records();
     const uint64_t count = std::min<uint64_t>(records.size(), end_ - response_.position());
-    RecordBatch batch{.position = response_.position(), .end = response_.end()};
+    RecordBatch batch{
+        .position = response_.position(), .end = response_.end(), .history = request_.history()};
     batch.records.reserve(count);
     std::move(records.begin(), records.begin() + static_cast<int>(count),
               std::back_inserter(batch.records));
@@ -92,6 +107,21 @@ class RecordFollower final : public RecordReader {
 };
 
 }  // namespace
+
+absl::Status DivergedError(const std::string& log, uint64_t position) {
+  absl::Status error = absl::OutOfRangeError(
+      Text("a forced promotion or a restore has lost the records of log ", log, " from position ",
+           position, " on, which this consumer has read: undo their effects, and read from there"));
+  error.SetPayload(kDivergedAt, absl::Cord(Text(position)));
+  return error;
+}
+
+std::optional<uint64_t> DivergedAt(const absl::Status& error) {
+  const auto payload = error.GetPayload(kDivergedAt);
+  uint64_t position = 0;
+  if (!payload.has_value() || !absl::SimpleAtoi(std::string(*payload), &position)) return {};
+  return position;
+}
 
 std::unique_ptr<RecordReader> FollowRecords(std::shared_ptr<VolumeCalls> calls,
                                             const std::string& log, const ReadOptions& options) {

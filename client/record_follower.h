@@ -13,4 +13,7 @@ namespace sextant::client {
 std::unique_ptr<RecordReader> FollowRecords(std::shared_ptr<VolumeCalls> calls,
                                             const std::string& log, const ReadOptions& options);
 
+// The error that DivergedAt recognizes.
+absl::Status DivergedError(const std::string& log, uint64_t position);
+
 }  // namespace sextant::client

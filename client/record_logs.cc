@@ -64,13 +64,15 @@ LogFacts FactsOf(const v1::LogDescription& log) {
 }
 
 absl::Status StoreCursor(VolumeCalls* calls, const std::string& log, const std::string& cursor,
-                         std::optional<uint64_t> position) {
+                         std::optional<uint64_t> position, const CursorOptions& options) {
   RETURN_IF_ERROR(raw::CheckName("cursor", cursor));
   v1::SetCursorRequest request;
   request.set_log(log);
   request.set_cursor(cursor);
   if (position.has_value()) request.set_position(*position);
+  request.set_history(options.history);
   ASSIGN_OR_RETURN(const auto response, ChangeLog(calls, &LogStub::SetCursor, request));
+  if (response.has_diverged_at()) return DivergedError(log, response.diverged_at());
   calls->Observe(response.commit_lsn());
   return absl::OkStatus();
 }
@@ -103,12 +105,12 @@ absl::Status RecordLogs::Trim(const std::string& log, uint64_t before, bool forc
 }
 
 absl::Status RecordLogs::SetCursor(const std::string& log, const std::string& cursor,
-                                   uint64_t position) {
-  return StoreCursor(calls_.get(), log, cursor, position);
+                                   uint64_t position, const CursorOptions& options) {
+  return StoreCursor(calls_.get(), log, cursor, position, options);
 }
 
 absl::Status RecordLogs::RemoveCursor(const std::string& log, const std::string& cursor) {
-  return StoreCursor(calls_.get(), log, cursor, std::nullopt);
+  return StoreCursor(calls_.get(), log, cursor, std::nullopt, {});
 }
 
 absl::Status RecordLogs::Delete(const std::string& log) {

@@ -38,6 +38,10 @@ struct RecordAppend {
 // longer use the volume.
 inline bool IsFenced(const absl::Status& error) { return absl::IsPermissionDenied(error); }
 
+// If a call has failed because a forced promotion or a restore has lost records that the caller has
+// read: the position of the first lost record. Those before it are still in the log, or trimmed.
+std::optional<uint64_t> DivergedAt(const absl::Status& error);
+
 // The one writer of a log, until the next one opens it. The log always is a prefix of what the
 // writer was given. So after an error, all later appends fail too: open the log again, and see
 // where it ends. Thread-safe. The destructor waits for the appends that are under way.
@@ -67,13 +71,20 @@ struct RecordBatch {
   uint64_t position = 0;  // of the first record
   std::vector<std::string> records;
   uint64_t end = 0;  // of the log, as the node knew it
+  // Identifies these records and all earlier ones. Keep it with any position up to their end.
+  std::string history = {};
 };
 
 struct ReadOptions {
   // At most one of these two. Neither, or a cursor that does not exist, is the start of the log.
   std::optional<uint64_t> position = {};
   std::string cursor = {};
-  bool follows = false;  // waits for new records at the end
+  bool follows = false;      // waits for new records at the end
+  std::string history = {};  // that belongs to `position`
+};
+
+struct CursorOptions {
+  std::string history = {};  // that belongs to the new position
 };
 
 // By one thread at a time, except for Cancel.
@@ -81,7 +92,7 @@ class RecordReader {
  public:
   virtual ~RecordReader() = default;
   // The next records, all of which are durable. A reader that does not follow returns none at the
-  // end. OUT_OF_RANGE: the position is trimmed, or beyond the end.
+  // end. OUT_OF_RANGE: the position is trimmed or beyond the end, or see DivergedAt.
   virtual absl::StatusOr<RecordBatch> Next() = 0;
   // Ends a call that is under way, and all later ones, with CANCELLED.
   virtual void Cancel() = 0;
@@ -111,8 +122,9 @@ class RecordLogs {
   // Discards the records before a position. OUT_OF_RANGE: it is beyond the end. ABORTED: a cursor
   // is before it, and `force` is false.
   absl::Status Trim(const std::string& log, uint64_t before, bool force = false);
-  // OUT_OF_RANGE: the position is trimmed, or beyond the end.
-  absl::Status SetCursor(const std::string& log, const std::string& cursor, uint64_t position);
+  // OUT_OF_RANGE: the position is trimmed or beyond the end, or see DivergedAt.
+  absl::Status SetCursor(const std::string& log, const std::string& cursor, uint64_t position,
+                         const CursorOptions& options = {});
   absl::Status RemoveCursor(const std::string& log, const std::string& cursor);
   // It is no error if there is no such log.
   absl::Status Delete(const std::string& log);

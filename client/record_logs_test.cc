@@ -184,6 +184,21 @@ TEST_F(RawVolumeTest, AFollowerDoesNotGoOnInANewLogOfTheSameName) {
   EXPECT_THAT(follower->Next().status(), StatusIs(StatusCode::kNotFound));
 }
 
+// A log that is made again has other records at the same positions, as a restored one has.
+TEST_F(RawVolumeTest, APositionOfAnotherHistoryIsRefusedForReadsAndCursors) {
+  ASSERT_OK((*logs_.Open("a"))->Append({.records = {"old"}}).status());
+  const std::string history = logs_.Read("a")->Next()->history;
+  Lead(&b_);
+  ASSERT_OK((*logs_.Open("a"))->Append({.records = {"later"}}).status());
+  EXPECT_THAT(*ReadAll("a", {.position = 1, .history = history}), ElementsAre("later"));
+  EXPECT_OK(logs_.SetCursor("a", "c", 1, {.history = history}));
+  ASSERT_OK(logs_.Delete("a"));
+  ASSERT_OK((*logs_.Open("a"))->Append({.records = {"new", "newer"}}).status());
+  EXPECT_EQ(DivergedAt(ReadAll("a", {.position = 1, .history = history}).status()), 0u);
+  EXPECT_EQ(DivergedAt(logs_.SetCursor("a", "c", 1, {.history = history})), 0u);
+  EXPECT_TRUE(logs_.Describe("a")->cursors.empty());
+}
+
 TEST_F(RawVolumeTest, ManyIdleFollowersAtAReaderTakeNoThreadAndAllGetTheNextRecord) {
   const std::unique_ptr<RecordWriter> writer = *logs_.Open("a");
   ASSERT_OK(writer->Append({.records = {"0"}}).status());

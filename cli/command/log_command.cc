@@ -109,7 +109,8 @@ int LogReadVerb(const LogCall& call) {
   if (call.options.json()) options.format = RecordFormat::kJson;
   const absl::Status status = PrintRecords(call.logs, flags.log, options);
   if (status.ok()) return ExitCodeUnlessInterrupted(kExitOk);
-  if (!absl::IsOutOfRange(status) || flags.cursor.empty()) return LogExitCode(status);
+  const bool is_trimmed = absl::IsOutOfRange(status) && !client::DivergedAt(status).has_value();
+  if (!is_trimmed || flags.cursor.empty()) return LogExitCode(status);
   return LogExitCode(status, Text("move the cursor with `sextant log cursor ", flags.log, " ",
                                   flags.cursor, " --set POSITION`"));
 }

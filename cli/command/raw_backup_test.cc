@@ -123,12 +123,17 @@ TEST_F(RawBackupTest, RecordsAndPagesComeBackFromEveryKindOfCopy) {
 
   ExpectRestore("then", Text("--from ", archive, " --as-of ", time), at_time);
   ExpectRestore("full", Text("--from ", root_, "/full"), at_backup);
+  const client::RecordBatch read = logs.Read("events", {.position = 119})->Next().value();
+  client::RecordLogs older(NodesOf(DatabasePath(dir(), "full")));
+  const auto resumed = older.Read("events", {.position = 120, .history = read.history});
+  EXPECT_EQ(client::DivergedAt(resumed->Next().status()), 40U);
   Must("database create", "imported --readers 0");
   Must("volume import", root_ + "/by-storage --database imported");
   ExpectContent(DatabasePath(dir(), "imported"), at_backup);
   EXPECT_THAT(Run("backup restore", Text("--from ", archive, " --into full")).text,
               ::testing::HasSubstr("raw already"));
 
+  const uint64_t last_term = logs.Describe("events").value().term;
   Must("cluster kill", "all");
   const Ran restored = Sextant(Text("backup restore --from ", archive, " --dir ", second_));
   ASSERT_EQ(restored.exit_code, kExitOk) << restored.text;
@@ -136,6 +141,7 @@ TEST_F(RawBackupTest, RecordsAndPagesComeBackFromEveryKindOfCopy) {
   const auto writer = client::RecordLogs(NodesOf(second_)).Open("events");
   ASSERT_OK(writer.status());
   EXPECT_EQ((*writer)->Append({.records = {"after the restore"}}).value(), 120U);
+  EXPECT_GT((*writer)->term(), last_term + 1'000'000) << "the original may have used the next ones";
 }
 
 TEST_F(RawBackupTest, AnEngineOnPageZeroOfAPlainVolumeComesBack) {

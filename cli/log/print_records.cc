@@ -136,6 +136,7 @@ class OutputCursor {
     return logs_->SetCursor(log_, name_, position_);
   }
 
+  void SetHistory(std::string history) { history_ = std::move(history); }
   bool IsDue() const { return absl::Now() >= due_; }
 
   absl::Status MoveTo(uint64_t position) {
@@ -145,13 +146,14 @@ class OutputCursor {
     due_ = absl::Now() + kCursorPeriod;
     // Pipes and terminals cannot be synced.
     if (fdatasync(STDOUT_FILENO) != 0 && errno != EINVAL && errno != EROFS) return OutputError();
-    return logs_->SetCursor(log_, name_, position);
+    return logs_->SetCursor(log_, name_, position, {.history = history_});
   }
 
  private:
   client::RecordLogs* const logs_;
   const std::string log_, name_;
   uint64_t position_ = 0;
+  std::string history_;  // of the last batch
   run::Deadline due_ = absl::Now() + kCursorPeriod;
 };
 
@@ -162,6 +164,7 @@ absl::Status CopyRecords(client::RecordReader* reader, uint64_t limit, RecordPri
     if (batch.records.empty()) break;
     const size_t count = std::min<uint64_t>(batch.records.size(), limit);
     limit -= count;
+    cursor->SetHistory(batch.history);
     RETURN_IF_ERROR(printer->Print(batch.position, std::span(batch.records).first(count)));
     if (printer->written() == batch.end || cursor->IsDue()) {
       RETURN_IF_ERROR(cursor->MoveTo(printer->written()));

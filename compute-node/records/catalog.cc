@@ -5,6 +5,7 @@
 #include <cstddef>
 
 #include "common/base/crc32c.h"
+#include "common/base/prng.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/raw/limits.h"
@@ -12,8 +13,23 @@
 namespace sextant::records {
 namespace {
 
-// A term shows the epoch in which it began: 3,000,001 is the first of epoch 3.
 constexpr uint64_t kTermsPerEpoch = 1'000'000;
+// More than the terms of 40 forced promotions, which the original volume may have had since.
+constexpr uint64_t kTermLeap = uint64_t{1} << 44;
+
+// A backup of release 0.4.0, or one without logs, does not name its volume. So each volume also
+// begins at a place of its own within an epoch.
+uint64_t NextTerm(TermSource source, Directory* directory) {
+  const uint64_t spread = Prng(source.volume.value()).Next();
+  const bool is_restored = directory->volume == VolumeId()
+                               ? directory->last_term / kTermsPerEpoch > source.epoch.value()
+                               : directory->volume != source.volume;
+  if (is_restored) directory->term_base = directory->last_term + kTermLeap + spread % kTermLeap;
+  directory->volume = source.volume;
+  const uint64_t floor =
+      directory->term_base + source.epoch.value() * kTermsPerEpoch + spread % (kTermsPerEpoch / 2);
+  return directory->last_term = std::max(directory->last_term, floor) + 1;
+}
 
 uint64_t BucketAddress(uint64_t bucket) { return kBucketsAddress + bucket * sizeof(Extent); }
 uint64_t NextLinkAddress(Extent home) { return AddressOf(home) + offsetof(Head, next_in_bucket); }
@@ -43,7 +59,7 @@ absl::StatusOr<RecordLog> FindLog(LogSpace* space, std::string_view name) {
   return absl::NotFoundError(Text("there is no log ", name, ": `sextant log list` shows the logs"));
 }
 
-absl::StatusOr<RecordLog> OpenLog(LogSpace* space, std::string_view name, VolumeEpoch epoch) {
+absl::StatusOr<RecordLog> OpenLog(LogSpace* space, std::string_view name, TermSource source) {
   ASSIGN_OR_RETURN(ChainLink link, FindLink(space, name));
   const bool is_new = link.home == kNoExtent;
   if (is_new) {
@@ -53,8 +69,7 @@ absl::StatusOr<RecordLog> OpenLog(LogSpace* space, std::string_view name, Volume
   ASSIGN_OR_RETURN(Directory directory, space->LoadDirectory());
   ASSIGN_OR_RETURN(RecordLog log, RecordLog::Load(space, link.home));
   Head head = log.head();
-  directory.last_term = std::max(directory.last_term, epoch.value() * kTermsPerEpoch) + 1;
-  head.term = directory.last_term;
+  head.term = NextTerm(source, &directory);
   head.term_start = head.end.position;
   if (is_new) {
     head.id = head.term;

@@ -16,9 +16,15 @@ namespace sextant::records {
 // NOT_FOUND: there is no such log.
 absl::StatusOr<RecordLog> FindLog(LogSpace* space, std::string_view name);
 
-// Creates the log if it is missing, and gives it a new term. `epoch` is the volume's: a promoted
-// region may lack the newest terms, and must not give them out again.
-absl::StatusOr<RecordLog> OpenLog(LogSpace* space, std::string_view name, VolumeEpoch epoch);
+// A promoted region or a restored volume may lack the newest terms, and must not give them out
+// again. The first has a higher epoch, and the second another id.
+struct TermSource {
+  VolumeId volume;
+  VolumeEpoch epoch;
+};
+
+// Creates the log if it is missing, and gives it a new term.
+absl::StatusOr<RecordLog> OpenLog(LogSpace* space, std::string_view name, TermSource source);
 
 // It is no error if there is no such log.
 absl::Status DeleteLog(LogSpace* space, std::string_view name);

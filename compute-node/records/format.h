@@ -5,6 +5,7 @@
 #pragma once
 
 #include <array>
+#include <cstddef>
 #include <cstdint>
 #include <string_view>
 
@@ -29,6 +30,9 @@ struct Directory {
   Extent last_extent;       // the highest that was ever used
   Extent first_free;        // a free extent has the number of the next one, and then zeros
   Extent first_to_reclaim;  // the home of a log with trimmed extents
+  // Release 0.4.0 neither reads nor changes what follows.
+  VolumeId volume;         // that gave out the last term; a restored volume has another id
+  uint64_t term_base = 0;  // is added to the terms of a restored volume
 };
 // A hash table of the logs' homes, by the CRC32C of their names.
 inline constexpr uint64_t kBucketsAddress = 64 << 10;
@@ -66,7 +70,21 @@ struct Head {
   Extent next_to_reclaim;
   Extent next_in_bucket;
   Name name;
+  // Release 0.4.0 neither reads nor changes what follows.
+  uint64_t writer = 0;    // of the last run
+  uint64_t last_run = 0;  // its number
 };
+
+// The records that one writer of the volume has appended. Run 0 is all zeros, and stands for the
+// writers that stored no run. A ring holds the last runs.
+struct Run {
+  bool operator==(const Run&) const = default;
+
+  uint64_t writer = 0;  // a random number
+  uint64_t start = 0;   // the position of its first record
+};
+inline constexpr uint64_t kRunsOffset = 32 << 10;
+inline constexpr uint64_t kRuns = 1024;
 
 // The stream is cut into chunks, each of which fills an extent. Index extents list the chunks, and
 // a ring in the home lists the index extents.
@@ -85,8 +103,9 @@ struct StoredCursor {
 };
 inline constexpr uint64_t kCursorsOffset = 128 << 10;
 
-static_assert(sizeof(Directory) == 40 && sizeof(Head) == 200 && sizeof(IndexEntry) == 32 &&
-              sizeof(StoredCursor) == 112);
+static_assert(sizeof(Directory) == 56 && offsetof(Head, writer) == 200 &&
+              sizeof(IndexEntry) == 32 && sizeof(StoredCursor) == 112);
+static_assert(kRunsOffset + kRuns * sizeof(Run) <= kRingOffset);
 static_assert(kRingOffset + kRingSize * sizeof(Extent) <= kCursorsOffset &&
               kCursorsOffset + raw::kMaxCursors * sizeof(StoredCursor) <= kExtentBytes);
 

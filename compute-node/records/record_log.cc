@@ -43,7 +43,7 @@ absl::StatusOr<bool> RecordLog::Append(const AppendRequest& request) {
       std::min<uint64_t>(head_.end.position - request.position, request.records.size());
   RETURN_IF_ERROR(CheckRepeated(request, repeated));
   if (repeated == request.records.size()) return false;
-  RETURN_IF_ERROR(AddRecords(request.records.subspan(repeated)));
+  RETURN_IF_ERROR(AddRecords(request, request.records.subspan(repeated)));
   if (request.trim_before <= head_.start.position) return true;
   ASSIGN_OR_RETURN(const std::optional<Cursor> cursor, FirstCursor());
   const uint64_t limit = cursor.has_value() ? cursor->position : head_.end.position;
@@ -74,9 +74,11 @@ absl::Status RecordLog::CheckRepeated(const AppendRequest& request, uint64_t cou
 
 // All chunks are allocated before a byte is written, so that the source learns of all missing data
 // pages at once.
-absl::Status RecordLog::AddRecords(std::span<const std::string_view> records) {
+absl::Status RecordLog::AddRecords(const AppendRequest& request,
+                                   std::span<const std::string_view> records) {
   ChunkIndex index(space_, home_);
   Head head = head_;
+  RETURN_IF_ERROR(History::Continue(space_, home_, request.writer, &head));
   std::string bytes;
   uint64_t chunks = ChunksOf(head.end.offset);
   for (const std::string_view record : records) {

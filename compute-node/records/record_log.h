@@ -12,6 +12,7 @@
 
 #include "absl/status/statusor.h"
 #include "compute-node/records/format.h"
+#include "compute-node/records/history.h"
 #include "compute-node/records/log_space.h"
 #include "compute-node/records/record_index.h"
 
@@ -28,6 +29,7 @@ struct AppendRequest {
   std::span<const std::string_view> records;
   uint64_t trim_before = 0;  // also trims up to there, or up to the first cursor
   bool has_edits = false;    // pages change with it, so it cannot be completed in part
+  uint64_t writer = 0;       // a random number of the volume's writer (history.h)
 };
 
 class RecordLog {
@@ -47,6 +49,7 @@ class RecordLog {
   absl::Status SetCursor(std::string_view name, std::optional<uint64_t> position);
 
   absl::StatusOr<std::vector<Cursor>> Cursors() const;
+  absl::StatusOr<History> LoadHistory() const { return History::Load(space_, home_, head_); }
   // OUT_OF_RANGE: the position is trimmed, or beyond the end.
   absl::Status CheckHeld(uint64_t position) const;
   absl::StatusOr<RecordReader> ReadFrom(uint64_t position) const;
@@ -65,7 +68,7 @@ class RecordLog {
   std::string Title() const;
   // Whether the records of the request that lie before the end are the ones that the log has.
   absl::Status CheckRepeated(const AppendRequest& request, uint64_t count) const;
-  absl::Status AddRecords(std::span<const std::string_view> records);
+  absl::Status AddRecords(const AppendRequest& request, std::span<const std::string_view> records);
   absl::Status MoveStart(uint64_t position);
   // The cursor with the lowest position among those that are not trimmed.
   absl::StatusOr<std::optional<Cursor>> FirstCursor() const;

@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -71,7 +72,7 @@ class MemoryLogs : public PageSource {
   uint64_t Open(const std::string& name, uint64_t epoch = 1) {
     uint64_t term = 0;
     EXPECT_OK(Change([&](LogSpace* space) -> absl::Status {
-      ASSIGN_OR_RETURN(const RecordLog log, OpenLog(space, name, VolumeEpoch(epoch)));
+      ASSIGN_OR_RETURN(const RecordLog log, OpenLog(space, name, {volume, VolumeEpoch(epoch)}));
       term = log.head().term;
       return absl::OkStatus();
     }));
@@ -106,6 +107,10 @@ class MemoryLogs : public PageSource {
     RETURN_IF_ERROR(status);
     return records;
   }
+  // Only for questions, with pages that are not missed.
+  RecordLog Find(const std::string& name) {
+    return *FindLog(&space_.emplace(*LogSpace::Open(this)), name);
+  }
   bool ReclaimOnce() {
     bool has_worked = false;
     EXPECT_OK(Change([&](LogSpace* space) -> absl::Status {
@@ -131,6 +136,7 @@ class MemoryLogs : public PageSource {
   }
   uint64_t stored_bytes() const { return pages_.size() * zeros_->bytes.size(); }
 
+  VolumeId volume{7};
   bool misses_pages = false;
   uint64_t reads = 0;
 
@@ -145,6 +151,7 @@ class MemoryLogs : public PageSource {
   std::map<PageNo, PageRef> pages_;
   std::set<PageNo> fetched_;
   std::vector<PageNo> missing_;
+  std::optional<LogSpace> space_;
 };
 
 class RecordLogTest : public ::testing::Test {
@@ -192,6 +199,50 @@ TEST_F(RecordLogTest, OpeningFencesEarlierTermsAlsoThoseOfADeletedLog) {
 TEST_F(RecordLogTest, ALaterEpochGivesOutNoTermThatItMayHaveLost) {
   MemoryLogs mirror;
   EXPECT_GT(mirror.Open("a", /*epoch=*/2), logs_.Open("a", /*epoch=*/1));
+}
+
+TEST_F(RecordLogTest, ARestoredVolumeRepeatsNoTerm) {
+  MemoryLogs restored = logs_, again = logs_;
+  restored.volume = VolumeId(8);
+  again.volume = VolumeId(9);
+  const uint64_t lost = logs_.Open("a", /*epoch=*/400'000), first = restored.Open("a");
+  EXPECT_GT(first, lost);
+  EXPECT_NE(again.Open("a"), first);
+  MemoryLogs mirror = restored;
+  EXPECT_GT(mirror.Open("a", /*epoch=*/2), restored.Open("a"));
+  MemoryLogs from_empty_backup;
+  from_empty_backup.volume = VolumeId(8);
+  EXPECT_NE(from_empty_backup.Open("a"), term_);
+}
+
+TEST_F(RecordLogTest, AConsumerOfLostRecordsLearnsWhereTheHistoriesPart) {
+  const auto append = [this](MemoryLogs* logs, uint64_t writer, const Records& records) {
+    const uint64_t end = logs->Find("a").head().end.position;
+    ASSERT_OK(logs->Append("a", {.term = term_, .position = end, .writer = writer}, records));
+  };
+  append(&logs_, 0, {"of release 0.4.0"});
+  MemoryLogs oldest = logs_;
+  append(&logs_, 11, {"common"});
+  MemoryLogs promoted = logs_;
+  append(&logs_, 11, {"lost"});
+  append(&logs_, 12, {"lost after a failover"});
+  const std::string token = logs_.Find("a").LoadHistory()->TokenAt(4);
+  const auto divergence = [&token](MemoryLogs* logs, uint64_t position) {
+    return *logs->Find("a").LoadHistory()->FindDivergence(token, position);
+  };
+  EXPECT_EQ(divergence(&promoted, 4), 2u);
+  append(&promoted, 21, {"new", "new", "new"});
+  EXPECT_EQ(divergence(&promoted, 4), 2u);
+  EXPECT_EQ(divergence(&promoted, 3), 2u);
+  EXPECT_EQ(divergence(&promoted, 2), std::nullopt);
+  append(&oldest, 31, {"new", "new", "new"});
+  EXPECT_EQ(divergence(&oldest, 4), 1u);
+  for (uint64_t writer = 100; writer < 100 + kRuns + 3; ++writer) {
+    append(&logs_, writer, {"after a plain failover"});
+    ASSERT_EQ(divergence(&logs_, 4), std::nullopt) << writer;
+  }
+  EXPECT_THAT(logs_.Find("a").LoadHistory()->FindDivergence("x", 1).status(),
+              StatusIs(StatusCode::kInvalidArgument));
 }
 
 TEST_F(RecordLogTest, ACursorHoldsTheLogUnlessTheTrimIsForced) {

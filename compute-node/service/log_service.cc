@@ -25,6 +25,19 @@ absl::Status Describe(const records::RecordLog& log, v1::LogDescription* out) {
   return DescribeLog(log, out);
 }
 
+absl::Status ChangeCursor(records::LogSpace* space, const v1::SetCursorRequest& request,
+                          v1::SetCursorResponse* response) {
+  response->Clear();
+  ASSIGN_OR_RETURN(records::RecordLog log, records::FindLog(space, request.log()));
+  if (!request.has_position()) return log.SetCursor(request.cursor(), std::nullopt);
+  ASSIGN_OR_RETURN(const records::History history, log.LoadHistory());
+  ASSIGN_OR_RETURN(const std::optional<uint64_t> divergence,
+                   history.FindDivergence(request.history(), request.position()));
+  if (!divergence.has_value()) return log.SetCursor(request.cursor(), request.position());
+  response->set_diverged_at(*divergence);
+  return absl::OkStatus();
+}
+
 // The page token is the next bucket of the catalog.
 absl::Status FillList(VolumeBackend* backend, const v1::ListLogsRequest& request,
                       v1::ListLogsResponse* response) {
@@ -88,7 +101,7 @@ grpc::ServerUnaryReactor* LogService::Commit(grpc::CallbackServerContext* contex
   grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
   backend.appender.value().ChangeLogs(
       [&backend, change = std::move(change)](records::LogSpace* space) {
-        return change(space, backend.volume.epoch());
+        return change(space, {backend.volume.volume(), backend.volume.epoch()});
       },
       room, backend.options.commit_timeout,
       [use = std::move(use), context, reactor, timeout = backend.options.commit_timeout,
@@ -102,8 +115,8 @@ grpc::ServerUnaryReactor* LogService::Commit(grpc::CallbackServerContext* contex
 grpc::ServerUnaryReactor* LogService::Open(grpc::CallbackServerContext* context,
                                            const v1::OpenLogRequest* request,
                                            v1::OpenLogResponse* response) {
-  const auto open = [request, response](records::LogSpace* space, VolumeEpoch epoch) {
-    const absl::StatusOr<records::RecordLog> log = records::OpenLog(space, request->log(), epoch);
+  const auto open = [request, response](records::LogSpace* space, records::TermSource source) {
+    const absl::StatusOr<records::RecordLog> log = records::OpenLog(space, request->log(), source);
     if (!log.ok()) return log.status();
     response->set_term(log->head().term);
     response->set_start(log->head().start.position);
@@ -116,7 +129,7 @@ grpc::ServerUnaryReactor* LogService::Open(grpc::CallbackServerContext* context,
 grpc::ServerUnaryReactor* LogService::Trim(grpc::CallbackServerContext* context,
                                            const v1::TrimLogRequest* request,
                                            v1::TrimLogResponse* response) {
-  const auto trim = [request](records::LogSpace* space, VolumeEpoch) -> absl::Status {
+  const auto trim = [request](records::LogSpace* space, records::TermSource) -> absl::Status {
     ASSIGN_OR_RETURN(records::RecordLog log, records::FindLog(space, request->log()));
     return log.Trim(request->before(), request->force());
   };
@@ -128,11 +141,8 @@ grpc::ServerUnaryReactor* LogService::Trim(grpc::CallbackServerContext* context,
 grpc::ServerUnaryReactor* LogService::SetCursor(grpc::CallbackServerContext* context,
                                                 const v1::SetCursorRequest* request,
                                                 v1::SetCursorResponse* response) {
-  const auto set = [request](records::LogSpace* space, VolumeEpoch) -> absl::Status {
-    ASSIGN_OR_RETURN(records::RecordLog log, records::FindLog(space, request->log()));
-    return log.SetCursor(request->cursor(), request->has_position()
-                                                ? std::optional(request->position())
-                                                : std::nullopt);
+  const auto set = [request, response](records::LogSpace* space, records::TermSource) {
+    return ChangeCursor(space, *request, response);
   };
   return Commit(context, compute::RoomUse::kFrees, set,
                 [response](uint64_t lsn) { response->set_commit_lsn(lsn); });
@@ -141,7 +151,7 @@ grpc::ServerUnaryReactor* LogService::SetCursor(grpc::CallbackServerContext* con
 grpc::ServerUnaryReactor* LogService::Delete(grpc::CallbackServerContext* context,
                                              const v1::DeleteLogRequest* request,
                                              v1::DeleteLogResponse* response) {
-  const auto remove = [request](records::LogSpace* space, VolumeEpoch) {
+  const auto remove = [request](records::LogSpace* space, records::TermSource) {
     return records::DeleteLog(space, request->log());
   };
   return Commit(context, compute::RoomUse::kFrees, remove,

@@ -9,6 +9,7 @@
 #include <mutex>
 
 #include "common/run/worker_pool.h"
+#include "compute-node/records/catalog.h"
 #include "compute-node/service/log_upkeep.h"
 #include "compute-node/service/log_watch.h"
 #include "compute-node/service/volume_service.h"
@@ -45,7 +46,7 @@ class LogService final : public v1::LogService::CallbackService {
                                  v1::ListLogsResponse* response) override;
 
  private:
-  using Change = std::function<absl::Status(records::LogSpace*, VolumeEpoch)>;
+  using Change = std::function<absl::Status(records::LogSpace*, records::TermSource)>;
   // Commits the change, tells `committed` its LSN, and finishes the call when it is durable.
   grpc::ServerUnaryReactor* Commit(grpc::CallbackServerContext* context, compute::RoomUse room,
                                    Change change, std::function<void(uint64_t)> committed);

@@ -2,6 +2,7 @@
 #include "compute-node/service/record_stream.h"
 
 #include <algorithm>
+#include <optional>
 #include <vector>
 
 #include "common/base/status.h"
@@ -91,6 +92,20 @@ void RecordStream::WaitForRecords() {
   if (!why_ending_.ok()) watch_->Forget(page, this);
 }
 
+absl::StatusOr<bool> RecordStream::ReportDivergence(const records::History& history, uint64_t end) {
+  if (!request_.history().empty() && !request_.has_position()) {
+    return absl::InvalidArgumentError("a history belongs to a position: give both");
+  }
+  ASSIGN_OR_RETURN(const std::optional<uint64_t> divergence,
+                   history.FindDivergence(request_.history(), request_.position()));
+  const VolumeBackend& backend = watch_->backend();
+  const bool may_lag = backend.writer == nullptr || backend.options.is_mirror;
+  if (!divergence.has_value() || (may_lag && *divergence == end)) return false;
+  response_.set_diverged_at(*divergence);
+  end_ = next_.position;
+  return true;
+}
+
 absl::StatusOr<records::RecordReader> RecordStream::Begin(const records::RecordLog& log) {
   uint64_t position = request_.has_position() ? request_.position() : log.head().start.position;
   if (request_.has_cursor()) {
@@ -116,10 +131,15 @@ absl::Status RecordStream::FillResponse() {
     return absl::NotFoundError(
         Text("log ", request_.log(), " was deleted, and its name belongs to a new log"));
   }
+  response_.Clear();
+  ASSIGN_OR_RETURN(const records::History history, log.LoadHistory());
+  if (is_first) {
+    ASSIGN_OR_RETURN(const bool has_diverged, ReportDivergence(history, log.head().end.position));
+    if (has_diverged) return absl::OkStatus();
+  }
   ASSIGN_OR_RETURN(records::RecordReader reader, is_first ? Begin(log) : log.ReadFrom(next_));
   const records::Mark first = reader.mark();
   const uint64_t end = std::min(end_, log.head().end.position);
-  response_.Clear();
   response_.set_position(first.position);
   response_.set_end(log.head().end.position);
   response_.set_id(id_);
@@ -128,6 +148,7 @@ absl::Status RecordStream::FillResponse() {
     RETURN_IF_ERROR(reader.Next(response_.add_records()));
   }
   next_ = reader.mark();
+  response_.set_history(history.TokenAt(next_.position));
   return absl::OkStatus();
 }
 

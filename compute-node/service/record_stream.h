@@ -43,6 +43,8 @@ class RecordStream final : public grpc::ServerWriteReactor<v1::ReadLogRecordsRes
   // Sends a response, waits for the log, or finishes.
   void Step();
   absl::Status FillResponse();
+  // True: the response says so, and is the last one.
+  absl::StatusOr<bool> ReportDivergence(const records::History& history, uint64_t end);
   absl::StatusOr<records::RecordReader> Begin(const records::RecordLog& log);
   void WaitForRecords();
 

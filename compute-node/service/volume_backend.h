@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "absl/time/time.h"
+#include "common/run/clock.h"
 #include "compute-node/service/attachment.h"
 #include "compute-node/service/client_read_points.h"
 #include "compute-node/service/engine_pages.h"
@@ -35,7 +36,7 @@ struct VolumeBackend {
   VolumeBackend(compute::WriterVolume* volume, compute::WriteLock* write_lock,
                 VolumeServiceOptions options)
       : volume(*volume), writer(volume), options(options) {
-    appender.emplace(volume, write_lock);
+    appender.emplace(volume, write_lock, run::Random64());
   }
   // Of a reader; outlives the backend.
   VolumeBackend(compute::ServedVolume* volume, VolumeServiceOptions options)

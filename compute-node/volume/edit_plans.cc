@@ -183,7 +183,8 @@ absl::StatusOr<bool> EditPlans::PlanRecords(size_t index, records::PageSource* p
                                                   .position = append.position,
                                                   .records = records,
                                                   .trim_before = append.trim_before,
-                                                  .has_edits = mtrs.front().edit_count > 0}));
+                                                  .has_edits = mtrs.front().edit_count > 0,
+                                                  .writer = writer_}));
   AddChanges(std::move(space), plan);
   return is_new;
 }

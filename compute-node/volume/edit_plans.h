@@ -15,10 +15,10 @@ namespace sextant::compute {
 
 class EditPlans final : public MtrSeries {
  public:
-  // `timeout`: of the mini-transactions that name none.
-  EditPlans(WriterVolume* volume, std::shared_ptr<const page::EditBatch> batch,
+  // `timeout`: of the mini-transactions that name none. `writer`: as in records::AppendRequest.
+  EditPlans(WriterVolume* volume, uint64_t writer, std::shared_ptr<const page::EditBatch> batch,
             absl::Duration timeout)
-      : volume_(*volume), batch_(std::move(batch)), default_timeout_(timeout) {}
+      : volume_(*volume), writer_(writer), batch_(std::move(batch)), default_timeout_(timeout) {}
 
   size_t size() const override { return batch_->mtrs().size(); }
   absl::Duration TimeoutAt(size_t index) const override;
@@ -35,6 +35,7 @@ class EditPlans final : public MtrSeries {
                          MtrPlan* plan) const;
 
   WriterVolume& volume_;
+  const uint64_t writer_;
   const std::shared_ptr<const page::EditBatch> batch_;
   const absl::Duration default_timeout_;
   size_t prefetched_ = 0;  // of the batch's edits

@@ -36,7 +36,7 @@ class OneLogChange final : public MtrSeries {
 void MtrAppender::AppendAll(std::shared_ptr<const page::EditBatch> batch, absl::Duration timeout,
                             Progress progress) {
   AppendSeries(&volume_, &write_lock_,
-               std::make_unique<EditPlans>(&volume_, std::move(batch), timeout),
+               std::make_unique<EditPlans>(&volume_, id_, std::move(batch), timeout),
                std::move(progress));
 }
 

@@ -35,9 +35,10 @@ class MtrAppender {
   // all have one. Calls do not overlap, and none is made under the write lock.
   using Progress = std::function<void(std::span<const absl::StatusOr<Lsn>>)>;
 
-  // Both outlive the appender and every append under way.
-  MtrAppender(WriterVolume* volume, WriteLock* write_lock)
-      : volume_(*volume), write_lock_(*write_lock) {}
+  // Both outlive the appender and every append under way. `id` marks its records in the history
+  // of a log. It is random, because a copy of a cluster's disks has the same volume and epochs.
+  MtrAppender(WriterVolume* volume, WriteLock* write_lock, uint64_t id = 0)
+      : volume_(*volume), write_lock_(*write_lock), id_(id) {}
 
   // Appends each mini-transaction of `batch`, in order. One that fails does not stop the rest.
   // `timeout`: for the write lock and for each page, of those that name none. `progress` runs
@@ -54,6 +55,7 @@ class MtrAppender {
  private:
   WriterVolume& volume_;
   WriteLock& write_lock_;
+  const uint64_t id_;
 };
 
 }  // namespace sextant::compute

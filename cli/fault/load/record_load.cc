@@ -53,7 +53,8 @@ size_t RecordLoad::Add(std::vector<Entry>* list, Entry entry) {
 // No fault explains these.
 void RecordLoad::NoteError(const std::string& who, const absl::Status& error) {
   if (absl::IsDataLoss(error) || absl::IsAlreadyExists(error) || absl::IsInternal(error) ||
-      absl::IsInvalidArgument(error) || absl::IsNotFound(error)) {
+      absl::IsInvalidArgument(error) || absl::IsNotFound(error) ||
+      client::DivergedAt(error).has_value()) {
     Add(&history_.errors, Text(who, ": ", error.ToString()));
   }
 }

@@ -27,6 +27,12 @@ class OutOfRange(Error):
     """The position is trimmed or beyond the end, or the read point is no longer kept."""
 
 
+class Diverged(OutOfRange):
+    """A forced promotion or a restore has lost records that the caller has read, from `position` on."""
+
+    position = 0
+
+
 class InvalidArgument(Error, ValueError):
     """The call or a setting is wrong, or the volume is not raw."""
 
@@ -80,6 +86,13 @@ def is_nothing_done(failure: grpc.RpcError) -> bool:
 
 def is_transient(error: Error) -> bool:
     return isinstance(error, (Unavailable, ResourceExhausted))
+
+
+def diverged(log: str, position: int) -> Diverged:
+    error = Diverged(f"a forced promotion or a restore has lost the records of log {log} from position {position} on, "
+                     "which this consumer has read: undo their effects, and read from there")
+    error.position = position
+    return error
 
 
 def unknown_outcome(cause: Error) -> OutcomeUnknown:

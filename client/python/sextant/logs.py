@@ -6,19 +6,28 @@ from typing import Any, NamedTuple
 from sextant.v1 import log_pb2
 
 from .client import Client
-from .errors import InvalidArgument
+from .errors import InvalidArgument, diverged
 from .writer import RecordWriter
 
 
-class Record(NamedTuple):
+# Programs unpack these tuples, so their lengths stay. Further values are attributes of the subclasses.
+class _Record(NamedTuple):
     position: int
     data: bytes
 
 
-class RecordBatch(NamedTuple):
+class Record(_Record):
+    history: bytes = b""  # identifies it and all earlier records: keep it with `position + 1`
+
+
+class _RecordBatch(NamedTuple):
     position: int  # of the first record
     records: list[bytes]
     end: int  # of the log, as the node knew it
+
+
+class RecordBatch(_RecordBatch):
+    history: bytes = b""  # as that of its records
 
 
 class LogFacts(NamedTuple):
@@ -44,29 +53,39 @@ class RecordLogs(Client):
         return RecordWriter(self._calls, log, opened.term, opened.start, opened.end)
 
     def read(self, log: str, position: int | None = None, *, cursor: str | None = None,
-             follow: bool = False) -> Generator[Record, None, None]:
+             follow: bool = False, history: bytes = b"") -> Generator[Record, None, None]:
         """The durable records from a position, from a cursor, or else from the start. It moves no cursor.
 
         With `follow` it waits for new records. Otherwise it stops at the end that the log had at first.
+        `history` is that of the record before `position`. Diverged: the log has lost records that were read.
         """
-        for batch in self.read_batches(log, position, cursor=cursor, follow=follow):
-            yield from map(Record._make, enumerate(batch.records, batch.position))
+        for batch in self.read_batches(log, position, cursor=cursor, follow=follow, history=history):
+            for index, data in enumerate(batch.records):
+                record = Record(batch.position + index, data)
+                record.history = batch.history
+                yield record
 
     def read_batches(self, log: str, position: int | None = None, *, cursor: str | None = None,
-                     follow: bool = False) -> Generator[RecordBatch, None, None]:
+                     follow: bool = False, history: bytes = b"") -> Generator[RecordBatch, None, None]:
         """As `read`, in the batches in which the records arrive. No batch is empty."""
         if position is not None and cursor is not None:
             raise InvalidArgument("read from a position or from a cursor, not both")
-        request = log_pb2.ReadLogRecordsRequest(log=log, position=position, cursor=cursor, follow=follow)
+        request = log_pb2.ReadLogRecordsRequest(log=log, position=position, cursor=cursor, follow=follow,
+                                                history=history)
         stop = 1 << 64
         for answer in self._calls.stream("LogService/Read", request, log_pb2.ReadLogRecordsResponse):
+            if answer.HasField("diverged_at"):
+                raise diverged(log, answer.diverged_at)
+            request.history = answer.history
             if not follow:
                 stop = min(stop, answer.end)
             records = answer.records[:min(len(answer.records), stop - answer.position)]
             request.id = answer.id
             request.position = answer.position + len(records)
             if records:
-                yield RecordBatch(answer.position, records, answer.end)
+                batch = RecordBatch(answer.position, records, answer.end)
+                batch.history = answer.history
+                yield batch
             if request.position >= stop:
                 return
 
@@ -75,10 +94,12 @@ class RecordLogs(Client):
         request = log_pb2.TrimLogRequest(log=log, before=before, force=force)
         self._calls.change("LogService/Trim", request, log_pb2.TrimLogResponse)
 
-    def set_cursor(self, log: str, cursor: str, position: int) -> None:
-        """Stores the position of the next record that a consumer wants."""
-        request = log_pb2.SetCursorRequest(log=log, cursor=cursor, position=position)
-        self._calls.change("LogService/SetCursor", request, log_pb2.SetCursorResponse)
+    def set_cursor(self, log: str, cursor: str, position: int, *, history: bytes = b"") -> None:
+        """Stores the position of the next record that a consumer wants. `history` is as in `read`."""
+        request = log_pb2.SetCursorRequest(log=log, cursor=cursor, position=position, history=history)
+        answer = self._calls.change("LogService/SetCursor", request, log_pb2.SetCursorResponse)
+        if answer.HasField("diverged_at"):
+            raise diverged(log, answer.diverged_at)
 
     def remove_cursor(self, log: str, cursor: str) -> None:
         request = log_pb2.SetCursorRequest(log=log, cursor=cursor)

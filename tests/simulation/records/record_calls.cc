@@ -20,7 +20,8 @@ class ObservedPlans final : public compute::MtrSeries {
  public:
   ObservedPlans(ComputeHost* host, std::shared_ptr<const page::EditBatch> batch,
                 absl::Duration timeout)
-      : volume_(host->observed()), plans_(&host->volume(), std::move(batch), timeout) {}
+      : volume_(host->observed()),
+        plans_(&host->volume(), host->epoch().value(), std::move(batch), timeout) {}
 
   size_t size() const override { return plans_.size(); }
   absl::Duration TimeoutAt(size_t index) const override { return plans_.TimeoutAt(index); }

@@ -12,6 +12,7 @@
 #include "absl/time/time.h"
 #include "cli/fault/history/record_history.h"
 #include "common/page/edit_batch.h"
+#include "compute-node/records/catalog.h"
 #include "compute-node/volume/mtr_appender.h"
 #include "tests/simulation/compute/compute_host.h"
 
@@ -21,6 +22,10 @@ struct CallAnswer {
   fault::Outcome outcome = fault::Outcome::kUnknown;
   absl::Status error;
 };
+
+inline records::TermSource TermSourceOf(ComputeHost* host) {
+  return {host->volume().volume(), host->epoch()};
+}
 
 // One answer for each mini-transaction.
 std::vector<CallAnswer> AppendAt(ComputeHost* host, std::shared_ptr<const page::EditBatch> batch,

@@ -135,7 +135,7 @@ void RecordClients::Open(std::function<void(const fault::RecordHistory::Open&)> 
               timeout = DrawTimeout()](ComputeHost* host) -> Answered {
     fault::RecordHistory::Open open{.invoked = invoked};
     const auto change = [&](records::LogSpace* space) -> absl::Status {
-      ASSIGN_OR_RETURN(const auto log, records::OpenLog(space, log_, host->epoch()));
+      ASSIGN_OR_RETURN(const auto log, records::OpenLog(space, log_, TermSourceOf(host)));
       open.term = log.head().term;
       open.end = log.head().end.position;
       return absl::OkStatus();
