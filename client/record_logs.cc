@@ -10,6 +10,7 @@
 #include "client/volume_calls.h"
 #include "common/base/status.h"
 #include "common/raw/limits.h"
+#include "common/run/clock.h"
 #include "sextant/v1/log.grpc.pb.h"
 
 namespace sextant::client {
@@ -17,13 +18,20 @@ namespace {
 
 using LogStub = v1::LogService::Stub;
 
+// What a refusal says about an earlier attempt whose outcome is unknown.
+enum class Refusal {
+  kSettles,  // the repetition of a change that took effect would have succeeded
+  kSaysNothing,
+};
+
 // Each of these changes is harmless when it is repeated.
 template <typename Request, typename Response>
 absl::StatusOr<Response> ChangeLog(VolumeCalls* calls,
                                    grpc::Status (LogStub::*method)(grpc::ClientContext*,
                                                                    const Request&, Response*),
-                                   const Request& request) {
-  RETURN_IF_ERROR(raw::CheckName("log", request.log()));
+                                   const std::string& log, const Request& request,
+                                   Refusal refusal = Refusal::kSaysNothing) {
+  RETURN_IF_ERROR(raw::CheckName("log", log));
   Response response;
   bool may_be_done = false;
   const absl::Status status = calls->Repeat(Preference::kWriter, [&](const VolumeNode& node) {
@@ -36,6 +44,8 @@ absl::StatusOr<Response> ChangeLog(VolumeCalls* calls,
     return TriedRead(said, node);
   });
   if (status.ok()) return response;
+  const bool is_refused = absl::IsAborted(status) || absl::IsOutOfRange(status);
+  if (is_refused && refusal == Refusal::kSettles) return status;
   return may_be_done ? UnknownOutcome(status) : status;
 }
 
@@ -66,15 +76,36 @@ LogFacts FactsOf(const v1::LogDescription& log) {
 absl::Status StoreCursor(VolumeCalls* calls, const std::string& log, const std::string& cursor,
                          std::optional<uint64_t> position, const CursorOptions& options) {
   RETURN_IF_ERROR(raw::CheckName("cursor", cursor));
-  v1::SetCursorRequest request;
+  v1::SetCursorIfRequest conditional;
+  conditional.set_expected(options.expected.value_or(0));
+  v1::SetCursorRequest& request = *conditional.mutable_change();
   request.set_log(log);
   request.set_cursor(cursor);
   if (position.has_value()) request.set_position(*position);
   request.set_history(options.history);
-  ASSIGN_OR_RETURN(const auto response, ChangeLog(calls, &LogStub::SetCursor, request));
+  ASSIGN_OR_RETURN(const auto response,
+                   options.expected.has_value()
+                       ? ChangeLog(calls, &LogStub::SetCursorIf, log, conditional)
+                       : ChangeLog(calls, &LogStub::SetCursor, log, request));
   if (response.has_diverged_at()) return DivergedError(log, response.diverged_at());
   calls->Observe(response.commit_lsn());
   return absl::OkStatus();
+}
+
+absl::StatusOr<v1::OpenLogResponse> BeginTerm(VolumeCalls* calls, const std::string& log,
+                                              const OpenOptions& options) {
+  if (!options.replaces.has_value()) {
+    v1::OpenLogRequest request;
+    request.set_log(log);
+    return ChangeLog(calls, &LogStub::Open, log, request);
+  }
+  v1::OpenLogIfRequest request;
+  request.set_log(log);
+  request.set_replaces(*options.replaces);
+  request.set_opener(run::Random64());
+  auto opened = ChangeLog(calls, &LogStub::OpenIf, log, request, Refusal::kSettles);
+  if (!absl::IsAborted(opened.status())) return opened;
+  return absl::PermissionDeniedError(opened.status().message());
 }
 
 }  // namespace
@@ -82,10 +113,9 @@ absl::Status StoreCursor(VolumeCalls* calls, const std::string& log, const std::
 RecordLogs::RecordLogs(std::vector<std::string> endpoints, const VolumeOptions& options)
     : calls_(std::make_shared<VolumeCalls>(std::move(endpoints), options)) {}
 
-absl::StatusOr<std::unique_ptr<RecordWriter>> RecordLogs::Open(const std::string& log) {
-  v1::OpenLogRequest request;
-  request.set_log(log);
-  ASSIGN_OR_RETURN(const auto opened, ChangeLog(calls_.get(), &LogStub::Open, request));
+absl::StatusOr<std::unique_ptr<RecordWriter>> RecordLogs::Open(const std::string& log,
+                                                               const OpenOptions& options) {
+  ASSIGN_OR_RETURN(const auto opened, BeginTerm(calls_.get(), log, options));
   return WriteRecords(
       calls_, {.name = log, .term = opened.term(), .start = opened.start(), .end = opened.end()});
 }
@@ -99,7 +129,8 @@ absl::Status RecordLogs::Trim(const std::string& log, uint64_t before, bool forc
   request.set_log(log);
   request.set_before(before);
   request.set_force(force);
-  ASSIGN_OR_RETURN(const auto response, ChangeLog(calls_.get(), &LogStub::Trim, request));
+  ASSIGN_OR_RETURN(const auto response,
+                   ChangeLog(calls_.get(), &LogStub::Trim, log, request, Refusal::kSettles));
   calls_->Observe(response.commit_lsn());
   return absl::OkStatus();
 }
@@ -116,7 +147,7 @@ absl::Status RecordLogs::RemoveCursor(const std::string& log, const std::string&
 absl::Status RecordLogs::Delete(const std::string& log) {
   v1::DeleteLogRequest request;
   request.set_log(log);
-  ASSIGN_OR_RETURN(const auto response, ChangeLog(calls_.get(), &LogStub::Delete, request));
+  ASSIGN_OR_RETURN(const auto response, ChangeLog(calls_.get(), &LogStub::Delete, log, request));
   calls_->Observe(response.commit_lsn());
   return absl::OkStatus();
 }

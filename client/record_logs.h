@@ -35,7 +35,7 @@ struct RecordAppend {
 };
 
 // Whether an append has failed because another writer has opened the log, or its user may no
-// longer use the volume.
+// longer use the volume. Test it before IsOutcomeUnknown: after a failover both can be true.
 inline bool IsFenced(const absl::Status& error) { return absl::IsPermissionDenied(error); }
 
 // If a call has failed because a forced promotion or a restore has lost records that the caller has
@@ -43,8 +43,9 @@ inline bool IsFenced(const absl::Status& error) { return absl::IsPermissionDenie
 std::optional<uint64_t> DivergedAt(const absl::Status& error);
 
 // The one writer of a log, until the next one opens it. The log always is a prefix of what the
-// writer was given. So after an error, all later appends fail too: open the log again, and see
-// where it ends. Thread-safe. The destructor waits for the appends that are under way.
+// writer was given. So after an error, all later appends fail too. Unless it is fenced, open the
+// log again with `replaces = term()`, and see where it ends. Thread-safe. The destructor waits for
+// the appends that are under way.
 class RecordWriter {
  public:
   virtual ~RecordWriter() = default;
@@ -67,6 +68,11 @@ class RecordWriter {
   virtual absl::Status Flush() = 0;
 };
 
+struct OpenOptions {
+  // The term that the log must have, or 0 if it must not exist. Otherwise Open fails as IsFenced.
+  std::optional<uint64_t> replaces = {};
+};
+
 struct RecordBatch {
   uint64_t position = 0;  // of the first record
   std::vector<std::string> records;
@@ -85,6 +91,8 @@ struct ReadOptions {
 
 struct CursorOptions {
   std::string history = {};  // that belongs to the new position
+  // ABORTED, unless the cursor is here. One that does not exist stands for the start of the log.
+  std::optional<uint64_t> expected = {};
 };
 
 // By one thread at a time, except for Cancel.
@@ -117,7 +125,8 @@ class RecordLogs {
   explicit RecordLogs(std::vector<std::string> endpoints, const VolumeOptions& options = {});
 
   // Creates the log if it is missing, and fences its earlier writers.
-  absl::StatusOr<std::unique_ptr<RecordWriter>> Open(const std::string& log);
+  absl::StatusOr<std::unique_ptr<RecordWriter>> Open(const std::string& log,
+                                                     const OpenOptions& options = {});
   std::unique_ptr<RecordReader> Read(const std::string& log, const ReadOptions& options = {});
   // Discards the records before a position. OUT_OF_RANGE: it is beyond the end. ABORTED: a cursor
   // is before it, and `force` is false.

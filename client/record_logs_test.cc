@@ -104,6 +104,16 @@ TEST_F(RawVolumeTest, ARivalFencesTheWriterAndItsPageEdits) {
   EXPECT_THAT(*ReadAll("a"), ElementsAre("1", "2"));
 }
 
+TEST_F(RawVolumeTest, AConditionKeepsAStaleLeaderAndAStaleConsumerOut) {
+  const uint64_t first = (*logs_.Open("a", {.replaces = 0}))->term();
+  const std::unique_ptr<RecordWriter> second = *logs_.Open("a", {.replaces = first});
+  EXPECT_TRUE(IsFenced(logs_.Open("a", {.replaces = first}).status()));
+  ASSERT_OK(second->Append({.records = {"0", "1"}}).status());
+  ASSERT_OK(logs_.SetCursor("a", "c", 2, {.expected = 0}));
+  EXPECT_THAT(logs_.SetCursor("a", "c", 1, {.expected = 0}), StatusIs(StatusCode::kAborted));
+  EXPECT_EQ(logs_.Describe("a")->cursors.at(0).position, 2u);
+}
+
 TEST_F(RawVolumeTest, ARepeatedAppendDoesNotApplyItsEditsAgain) {
   v1::AppendMtrRequest request;
   request.mutable_records()->set_log("a");

@@ -35,7 +35,7 @@ struct LogFlags {
   std::string log, cursor;
   std::string file = "-";
   std::string reads_from = "writer";
-  std::optional<uint64_t> position, limit;
+  std::optional<uint64_t> position, limit, replaces, expected;
   bool is_binary = false, follows = false, is_forced = false, removes = false;
   bool is_confirmed = false;
   int64_t patience_ms = 30'000;
@@ -73,18 +73,20 @@ std::string AppendedText(const std::string& log, const AppendedLines& lines) {
 std::string HowToResume(const std::string& log, const AppendedLines& lines) {
   const std::string durable = Counted(lines.durable, "line is durable", "lines are durable");
   if (lines.unknown == 0) return Text(durable, "; continue with line ", lines.durable + 1);
-  const std::string settle =
-      client::IsFenced(lines.status)
-          ? ""
-          : Text("`sextant log append ", log, " /dev/null` settles the outcome, and ");
+  const std::string settle = client::IsFenced(lines.status)
+                                 ? ""
+                                 : Text("`sextant log append ", log, " /dev/null --replaces ",
+                                        lines.term.value_or(0), "` settles the outcome, and ");
   return Text(durable, ", and up to ", lines.unknown, " more may be; ", settle,
               "`sextant log read ", log, " --from ", lines.position + lines.durable,
               "` shows which");
 }
 
 int LogAppendVerb(const LogCall& call) {
-  const std::string& log = call.flags.log;
-  const AppendedLines lines = AppendLines(call.logs, log, call.flags.file, call.flags.is_binary);
+  const LogFlags& flags = call.flags;
+  const std::string& log = flags.log;
+  const AppendedLines lines =
+      AppendLines(call.logs, log, {flags.file, flags.is_binary, {flags.replaces}});
   if (!lines.term.has_value()) return LogExitCode(lines.status, "nothing was appended");
   call.Print({{"log", log},
               {"term", *lines.term},
@@ -138,7 +140,8 @@ absl::Status LogCursorVerb(const LogCall& call) {
   const LogFlags& flags = call.flags;
   const std::string title = Text("cursor ", flags.cursor, " of ", flags.log);
   if (flags.position.has_value()) {
-    RETURN_IF_ERROR(call.logs->SetCursor(flags.log, flags.cursor, *flags.position));
+    RETURN_IF_ERROR(call.logs->SetCursor(flags.log, flags.cursor, *flags.position,
+                                         {.expected = flags.expected}));
     return call.Print({{"log", flags.log}, {"cursor", flags.cursor}, {"position", *flags.position}},
                       Text("Set ", title, " to position ", *flags.position, "."));
   }
@@ -212,6 +215,8 @@ class LogVerbs {
         ->type_name("FILE");
     verb->add_flag("--binary", flags_->is_binary,
                    "Stores the bytes between line feeds unchanged, also if they are not text.");
+    AddLogNumber(verb, "--replaces", &flags_->replaces,
+                 "Fails unless the log has this term. With 0, the log must not exist.");
   }
 
   void AddRead() {
@@ -243,6 +248,9 @@ class LogVerbs {
     AddLogName(cursor, "name", "cursor", &flags_->cursor, "Name of the cursor.")->required();
     args::Option* const set =
         AddLogNumber(cursor, "--set", &flags_->position, "Position of the next record to read.");
+    AddLogNumber(cursor, "--expect", &flags_->expected,
+                 "Fails unless the cursor is at this position.")
+        ->needs(set);
     cursor->add_flag("--remove", flags_->removes, "Removes the cursor.")->excludes(set);
     Add("delete", "Deletes a log with its records and cursors.", WithLogExitCode(LogDeleteVerb))
         ->add_flag("--yes", flags_->is_confirmed, "Confirms that the records are to be deleted.");

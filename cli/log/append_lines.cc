@@ -140,19 +140,20 @@ AppendedLines SendLines(const LineInput& input, client::RecordWriter* writer) {
 }
 
 absl::StatusOr<AppendedLines> OpenAndSend(client::RecordLogs* logs, const std::string& log,
-                                          const std::string& path, bool is_binary) {
-  ASSIGN_OR_RETURN(const LineInput input, OpenLineInput(path, is_binary));
+                                          const LineAppendOptions& options) {
+  ASSIGN_OR_RETURN(const LineInput input, OpenLineInput(options.path, options.is_binary));
   if (input.size.has_value()) RETURN_IF_ERROR(CheckLines(input));
-  ASSIGN_OR_RETURN(const std::unique_ptr<client::RecordWriter> writer, logs->Open(log));
+  ASSIGN_OR_RETURN(const std::unique_ptr<client::RecordWriter> writer,
+                   logs->Open(log, options.open));
   CatchInterruptions();
   return SendLines(input, writer.get());
 }
 
 }  // namespace
 
-AppendedLines AppendLines(client::RecordLogs* logs, const std::string& log, const std::string& path,
-                          bool is_binary) {
-  const absl::StatusOr<AppendedLines> appended = OpenAndSend(logs, log, path, is_binary);
+AppendedLines AppendLines(client::RecordLogs* logs, const std::string& log,
+                          const LineAppendOptions& options) {
+  const absl::StatusOr<AppendedLines> appended = OpenAndSend(logs, log, options);
   return appended.ok() ? *appended : AppendedLines{appended.status(), std::nullopt};
 }
 

@@ -18,9 +18,15 @@ struct AppendedLines {
   uint64_t unknown = 0;  // lines after those, of which the first few or all may be in the log
 };
 
-// `path` is "-" for standard input. A regular file is checked to its end before the log is opened,
-// so a bad line appends nothing and fences no writer.
-AppendedLines AppendLines(client::RecordLogs* logs, const std::string& log, const std::string& path,
-                          bool is_binary);
+struct LineAppendOptions {
+  std::string path;  // "-" is standard input
+  bool is_binary = false;
+  client::OpenOptions open;
+};
+
+// A regular file is checked to its end before the log is opened, so a bad line appends nothing and
+// fences no writer.
+AppendedLines AppendLines(client::RecordLogs* logs, const std::string& log,
+                          const LineAppendOptions& options);
 
 }  // namespace sextant::cli

@@ -163,7 +163,11 @@ class LinesTest(LogCase):
         first.stdin.write(b"late\n")
         first.wait(support.DEADLINE_SECONDS)
         self.assertRegex(self.finish(first, 1)[1], "fenced.*\n.*1 line is durable")
-        self.assertEqual(self.log("read", self.name), b"first\nsecond\n")
+        self.assertIn("another writer", self.refusal(1, "append", self.name, "--replaces", 5, stdin=b"stale\n"))
+        self.log("append", self.name, "--replaces", self.facts()["term"], stdin=b"third\n")
+        self.assertEqual(self.log("read", self.name), b"first\nsecond\nthird\n")
+        self.log("cursor", self.name, "c", "--set", 2, "--expect", 0)
+        self.assertIn("is at position 2", self.refusal(1, "cursor", self.name, "c", "--set", 1, "--expect", 0))
 
     def test_a_cursor_passes_only_what_was_written(self):
         self.log("append", self.name, stdin=numbered(100000))

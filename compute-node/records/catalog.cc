@@ -81,6 +81,25 @@ absl::StatusOr<RecordLog> OpenLog(LogSpace* space, std::string_view name, TermSo
   return log;
 }
 
+absl::StatusOr<RecordLog> OpenLogIf(LogSpace* space, std::string_view name, TermSource source,
+                                    OpenCondition condition) {
+  absl::StatusOr<RecordLog> found = FindLog(space, name);
+  if (!found.ok() && (condition.replaces != 0 || !absl::IsNotFound(found.status()))) return found;
+  if (found.ok() && found->head().term != condition.replaces) {
+    const Head& head = found->head();
+    const bool is_repeated = head.opener == condition.opener && head.opener_term == head.term;
+    if (is_repeated && condition.opener != 0) return found;
+    return absl::AbortedError(Text("log ", name, " has term ", head.term, ", not ",
+                                   condition.replaces, ": another writer has opened it"));
+  }
+  ASSIGN_OR_RETURN(RecordLog log, OpenLog(space, name, source));
+  Head head = log.head();
+  head.opener = condition.opener;
+  head.opener_term = head.term;
+  RETURN_IF_ERROR(log.SetHead(head));
+  return log;
+}
+
 absl::Status DeleteLog(LogSpace* space, std::string_view name) {
   ASSIGN_OR_RETURN(const ChainLink link, FindLink(space, name));
   if (link.home == kNoExtent) return absl::OkStatus();

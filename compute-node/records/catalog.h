@@ -26,6 +26,14 @@ struct TermSource {
 // Creates the log if it is missing, and gives it a new term.
 absl::StatusOr<RecordLog> OpenLog(LogSpace* space, std::string_view name, TermSource source);
 
+struct OpenCondition {
+  uint64_t replaces = 0;  // the term that the log must have; 0: it must be missing
+  uint64_t opener = 0;    // a random number, which a repetition of the call has too
+};
+// A repetition changes nothing. ABORTED: the log has another term.
+absl::StatusOr<RecordLog> OpenLogIf(LogSpace* space, std::string_view name, TermSource source,
+                                    OpenCondition condition);
+
 // It is no error if there is no such log.
 absl::Status DeleteLog(LogSpace* space, std::string_view name);
 

@@ -73,6 +73,8 @@ struct Head {
   // Release 0.4.0 neither reads nor changes what follows.
   uint64_t writer = 0;    // of the last run
   uint64_t last_run = 0;  // its number
+  uint64_t opener = 0;    // of the last conditional Open, to recognize its repetition
+  uint64_t opener_term = 0;
 };
 
 // The records that one writer of the volume has appended. Run 0 is all zeros, and stands for the

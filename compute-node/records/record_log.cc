@@ -149,6 +149,20 @@ absl::StatusOr<std::vector<Cursor>> RecordLog::Cursors() const {
   return cursors;
 }
 
+absl::StatusOr<uint64_t> RecordLog::PositionOf(std::string_view cursor) const {
+  RETURN_IF_ERROR(raw::CheckName("cursor", cursor));
+  ASSIGN_OR_RETURN(const std::vector<Cursor> cursors, Cursors());
+  const auto found = std::ranges::find(cursors, cursor, &Cursor::name);
+  return found == cursors.end() ? head_.start.position : found->position;
+}
+
+absl::Status RecordLog::CheckCursor(std::string_view cursor, uint64_t expected) const {
+  ASSIGN_OR_RETURN(const uint64_t position, PositionOf(cursor));
+  if (position == expected) return absl::OkStatus();
+  return absl::AbortedError(Text("cursor ", cursor, " of ", Title(), " is at position ", position,
+                                 ", not ", expected, ": read from the cursor again"));
+}
+
 absl::StatusOr<std::optional<Cursor>> RecordLog::FirstCursor() const {
   ASSIGN_OR_RETURN(std::vector<Cursor> cursors, Cursors());
   std::erase_if(cursors, [this](const Cursor& c) { return c.position < head_.start.position; });

@@ -49,6 +49,10 @@ class RecordLog {
   absl::Status SetCursor(std::string_view name, std::optional<uint64_t> position);
 
   absl::StatusOr<std::vector<Cursor>> Cursors() const;
+  // A cursor that does not exist stands for the start.
+  absl::StatusOr<uint64_t> PositionOf(std::string_view cursor) const;
+  // ABORTED: the cursor is elsewhere.
+  absl::Status CheckCursor(std::string_view cursor, uint64_t expected) const;
   absl::StatusOr<History> LoadHistory() const { return History::Load(space_, home_, head_); }
   // OUT_OF_RANGE: the position is trimmed, or beyond the end.
   absl::Status CheckHeld(uint64_t position) const;

@@ -201,6 +201,29 @@ TEST_F(RecordLogTest, ALaterEpochGivesOutNoTermThatItMayHaveLost) {
   EXPECT_GT(mirror.Open("a", /*epoch=*/2), logs_.Open("a", /*epoch=*/1));
 }
 
+TEST_F(RecordLogTest, AConditionalOpenReplacesOnlyItsTermAndMayBeRepeated) {
+  uint64_t term = 0;
+  const auto open = [&](const std::string& name, OpenCondition condition) {
+    return logs_.Change([&](LogSpace* space) -> absl::Status {
+      ASSIGN_OR_RETURN(const RecordLog log,
+                       OpenLogIf(space, name, {logs_.volume, VolumeEpoch(1)}, condition));
+      term = log.head().term;
+      return absl::OkStatus();
+    });
+  };
+  EXPECT_THAT(open("a", {0, 51}), StatusIs(StatusCode::kAborted));
+  ASSERT_OK(open("a", {term_, 51}));
+  const uint64_t second = term;
+  EXPECT_GT(second, term_);
+  EXPECT_THAT(open("a", {term_, 52}), StatusIs(StatusCode::kAborted));
+  ASSERT_OK(open("a", {term_, 51}));
+  EXPECT_EQ(term, second);
+  logs_.Open("a");
+  EXPECT_THAT(open("a", {term_, 51}), StatusIs(StatusCode::kAborted));
+  EXPECT_THAT(open("b", {second, 53}), StatusIs(StatusCode::kNotFound));
+  EXPECT_OK(open("b", {0, 53}));
+}
+
 TEST_F(RecordLogTest, ARestoredVolumeRepeatsNoTerm) {
   MemoryLogs restored = logs_, again = logs_;
   restored.volume = VolumeId(8);

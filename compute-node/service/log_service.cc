@@ -25,17 +25,29 @@ absl::Status Describe(const records::RecordLog& log, v1::LogDescription* out) {
   return DescribeLog(log, out);
 }
 
+absl::Status AnswerOpen(const absl::StatusOr<records::RecordLog>& log,
+                        v1::OpenLogResponse* response) {
+  RETURN_IF_ERROR(log.status());
+  response->set_term(log->head().term);
+  response->set_start(log->head().start.position);
+  response->set_end(log->head().term_start);
+  return absl::OkStatus();
+}
+
 absl::Status ChangeCursor(records::LogSpace* space, const v1::SetCursorRequest& request,
-                          v1::SetCursorResponse* response) {
+                          std::optional<uint64_t> expected, v1::SetCursorResponse* response) {
   response->Clear();
   ASSIGN_OR_RETURN(records::RecordLog log, records::FindLog(space, request.log()));
-  if (!request.has_position()) return log.SetCursor(request.cursor(), std::nullopt);
   ASSIGN_OR_RETURN(const records::History history, log.LoadHistory());
   ASSIGN_OR_RETURN(const std::optional<uint64_t> divergence,
                    history.FindDivergence(request.history(), request.position()));
-  if (!divergence.has_value()) return log.SetCursor(request.cursor(), request.position());
-  response->set_diverged_at(*divergence);
-  return absl::OkStatus();
+  if (divergence.has_value()) {
+    response->set_diverged_at(*divergence);
+    return absl::OkStatus();
+  }
+  if (expected.has_value()) RETURN_IF_ERROR(log.CheckCursor(request.cursor(), *expected));
+  return log.SetCursor(request.cursor(),
+                       request.has_position() ? std::optional(request.position()) : std::nullopt);
 }
 
 // The page token is the next bucket of the catalog.
@@ -116,12 +128,17 @@ grpc::ServerUnaryReactor* LogService::Open(grpc::CallbackServerContext* context,
                                            const v1::OpenLogRequest* request,
                                            v1::OpenLogResponse* response) {
   const auto open = [request, response](records::LogSpace* space, records::TermSource source) {
-    const absl::StatusOr<records::RecordLog> log = records::OpenLog(space, request->log(), source);
-    if (!log.ok()) return log.status();
-    response->set_term(log->head().term);
-    response->set_start(log->head().start.position);
-    response->set_end(log->head().end.position);
-    return absl::OkStatus();
+    return AnswerOpen(records::OpenLog(space, request->log(), source), response);
+  };
+  return Commit(context, compute::RoomUse::kReuses, open, [](uint64_t) {});
+}
+
+grpc::ServerUnaryReactor* LogService::OpenIf(grpc::CallbackServerContext* context,
+                                             const v1::OpenLogIfRequest* request,
+                                             v1::OpenLogResponse* response) {
+  const auto open = [request, response](records::LogSpace* space, records::TermSource source) {
+    const records::OpenCondition condition{request->replaces(), request->opener()};
+    return AnswerOpen(records::OpenLogIf(space, request->log(), source, condition), response);
   };
   return Commit(context, compute::RoomUse::kReuses, open, [](uint64_t) {});
 }
@@ -142,7 +159,17 @@ grpc::ServerUnaryReactor* LogService::SetCursor(grpc::CallbackServerContext* con
                                                 const v1::SetCursorRequest* request,
                                                 v1::SetCursorResponse* response) {
   const auto set = [request, response](records::LogSpace* space, records::TermSource) {
-    return ChangeCursor(space, *request, response);
+    return ChangeCursor(space, *request, std::nullopt, response);
+  };
+  return Commit(context, compute::RoomUse::kFrees, set,
+                [response](uint64_t lsn) { response->set_commit_lsn(lsn); });
+}
+
+grpc::ServerUnaryReactor* LogService::SetCursorIf(grpc::CallbackServerContext* context,
+                                                  const v1::SetCursorIfRequest* request,
+                                                  v1::SetCursorResponse* response) {
+  const auto set = [request, response](records::LogSpace* space, records::TermSource) {
+    return ChangeCursor(space, request->change(), request->expected(), response);
   };
   return Commit(context, compute::RoomUse::kFrees, set,
                 [response](uint64_t lsn) { response->set_commit_lsn(lsn); });

@@ -30,6 +30,9 @@ class LogService final : public v1::LogService::CallbackService {
   grpc::ServerUnaryReactor* Open(grpc::CallbackServerContext* context,
                                  const v1::OpenLogRequest* request,
                                  v1::OpenLogResponse* response) override;
+  grpc::ServerUnaryReactor* OpenIf(grpc::CallbackServerContext* context,
+                                   const v1::OpenLogIfRequest* request,
+                                   v1::OpenLogResponse* response) override;
   grpc::ServerWriteReactor<v1::ReadLogRecordsResponse>* Read(
       grpc::CallbackServerContext* context, const v1::ReadLogRecordsRequest* request) override;
   grpc::ServerUnaryReactor* Trim(grpc::CallbackServerContext* context,
@@ -38,6 +41,9 @@ class LogService final : public v1::LogService::CallbackService {
   grpc::ServerUnaryReactor* SetCursor(grpc::CallbackServerContext* context,
                                       const v1::SetCursorRequest* request,
                                       v1::SetCursorResponse* response) override;
+  grpc::ServerUnaryReactor* SetCursorIf(grpc::CallbackServerContext* context,
+                                        const v1::SetCursorIfRequest* request,
+                                        v1::SetCursorResponse* response) override;
   grpc::ServerUnaryReactor* Delete(grpc::CallbackServerContext* context,
                                    const v1::DeleteLogRequest* request,
                                    v1::DeleteLogResponse* response) override;

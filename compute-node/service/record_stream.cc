@@ -109,10 +109,7 @@ absl::StatusOr<bool> RecordStream::ReportDivergence(const records::History& hist
 absl::StatusOr<records::RecordReader> RecordStream::Begin(const records::RecordLog& log) {
   uint64_t position = request_.has_position() ? request_.position() : log.head().start.position;
   if (request_.has_cursor()) {
-    RETURN_IF_ERROR(raw::CheckName("cursor", request_.cursor()));
-    ASSIGN_OR_RETURN(const std::vector<records::Cursor> cursors, log.Cursors());
-    const auto cursor = std::ranges::find(cursors, request_.cursor(), &records::Cursor::name);
-    if (cursor != cursors.end()) position = cursor->position;
+    ASSIGN_OR_RETURN(position, log.PositionOf(request_.cursor()));
   }
   id_ = log.head().id;
   head_page_ = log.head_page();

@@ -108,8 +108,23 @@ class CallsTest(unittest.TestCase):
             self.assertRaises(sextant.Fenced, late.result)
             self.assertRaises(sextant.Fenced, old.append, [])
             self.assertRaises(sextant.Fenced, old.close)
+            self.assertRaises(sextant.Fenced, self.logs.open, "fenced", replaces=old.term)
             self.assertEqual(new.append([b"new"]), 1)
         self.assertEqual(data(self.logs.read("fenced")), [b"old", b"new"])
+        self.logs.open("fenced", replaces=new.term).close()
+
+    def test_cursors_with_a_condition_or_a_history(self):
+        with self.logs.open("history") as writer:
+            writer.append([b"old"])
+        old = next(self.logs.read("history"))
+        self.logs.set_cursor("history", "c", 1, history=old.history, expected=0)
+        self.assertRaises(sextant.Conflict, self.logs.set_cursor, "history", "c", 0, expected=0)
+        self.logs.delete("history")
+        self.logs.open("history").close()
+        self.assertRaises(sextant.Diverged, self.logs.set_cursor, "history", "c", 1, history=old.history)
+        with self.assertRaises(sextant.Diverged) as raised:
+            next(self.logs.read("history", 1, history=old.history))
+        self.assertEqual(raised.exception.position, 0)
 
     def test_pages_alone_and_with_records(self):
         volume, edit = self.volume, sextant.PageEdit
@@ -196,6 +211,23 @@ class FailureTest(unittest.TestCase):
         unknown = sum(isinstance(future.exception(), sextant.OutcomeUnknown) for future in futures)
         with sextant.RecordLogs(options["endpoints"]) as patient, patient.open("log") as again:
             self.assertLessEqual(again.end, unknown)
+            self.check_fenced_while_in_doubt(patient, again)
+
+    def check_fenced_while_in_doubt(self, logs, writer):
+        """The answers are lost with their stream, and a rival opens the log before the appends are repeated."""
+        def lose_answers(pipeline, count):
+            patch.stop()
+            logs.open("log").close()
+            pipeline._call.cancel()
+            raise pipeline._call
+
+        patch = mock.patch("sextant.pipeline.Pipeline._succeed", lose_answers)
+        patch.start()
+        with writer._pipeline._changed:  # so they leave in one message
+            check, append = writer.append_async([]), writer.append_async([b"in doubt"])
+        self.assertIs(type(check.exception()), sextant.Fenced)
+        self.assertIs(type(append.exception()), sextant.FencedOutcomeUnknown)
+        self.assertRaises(sextant.FencedOutcomeUnknown, writer.flush)
 
 
 if __name__ == "__main__":

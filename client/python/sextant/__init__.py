@@ -9,14 +9,14 @@
 docs/reference/client.md is the manual.
 """
 
-from .errors import (Closed, Conflict, Diverged, Error, Fenced, InvalidArgument, NotFound, OutcomeUnknown, OutOfRange,
-                     PermissionDenied, ResourceExhausted, Unavailable)
+from .errors import (Closed, Conflict, Diverged, Error, Fenced, FencedOutcomeUnknown, InvalidArgument, NotFound,
+                     OutcomeUnknown, OutOfRange, PermissionDenied, ResourceExhausted, Unavailable)
 from .logs import LogFacts, Record, RecordBatch, RecordLogs
 from .volume import Page, PageEdit, Volume, VolumeFacts
 from .writer import RecordWriter
 
 __all__ = [
-    "Closed", "Conflict", "Diverged", "Error", "Fenced", "InvalidArgument", "LogFacts",
+    "Closed", "Conflict", "Diverged", "Error", "Fenced", "FencedOutcomeUnknown", "InvalidArgument", "LogFacts",
     "NotFound", "OutOfRange", "OutcomeUnknown", "Page", "PageEdit", "PermissionDenied", "Record", "RecordBatch",
     "RecordLogs", "RecordWriter", "ResourceExhausted", "Unavailable", "Volume", "VolumeFacts",
 ]

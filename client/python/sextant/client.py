@@ -73,7 +73,9 @@ class Calls:
             except grpc.RpcError as failure:
                 attempts.failed(node, error_of_call(failure, node.address))
 
-    def change(self, method: str, request: Any, response: Any, *, is_repeatable: bool = True) -> Any:
+    def change(self, method: str, request: Any, response: Any, *, is_repeatable: bool = True,
+               settling: tuple[type[Error], ...] = ()) -> Any:
+        """`settling`: the refusals that the repetition of a change which took effect cannot get."""
         attempts = self.attempts()
         may_be_done = False
         try:
@@ -89,7 +91,7 @@ class Calls:
                     raise error
                 attempts.failed(node, error)
         except Error as last:
-            if may_be_done:
+            if may_be_done and not isinstance(last, settling):
                 raise unknown_outcome(last)
             raise
 

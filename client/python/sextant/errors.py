@@ -12,11 +12,15 @@ class OutcomeUnknown(Error):
 
 
 class Fenced(Error):
-    """Another writer has opened the log."""
+    """Another writer has opened the log. Do not open it again."""
+
+
+class FencedOutcomeUnknown(Fenced, OutcomeUnknown):
+    """The writer is fenced, and the append may have taken effect before that."""
 
 
 class Conflict(Error):
-    """A page is no longer at its `base_lsn`, or a cursor prevents a trim."""
+    """A page is no longer at its `base_lsn`, a cursor prevents a trim, or a cursor is not where expected."""
 
 
 class NotFound(Error):
@@ -96,6 +100,7 @@ def diverged(log: str, position: int) -> Diverged:
 
 
 def unknown_outcome(cause: Error) -> OutcomeUnknown:
-    error = OutcomeUnknown(f"{cause}: whether the change took effect is unknown; check the data before you retry")
+    kind = FencedOutcomeUnknown if isinstance(cause, Fenced) else OutcomeUnknown
+    error = kind(f"{cause}: whether the change took effect is unknown; check the data before you retry")
     error.__cause__ = cause
     return error

@@ -1,12 +1,13 @@
 """The named record logs of a raw volume. A position is the number of a record, from 0."""
 
+import secrets
 from collections.abc import Generator
 from typing import Any, NamedTuple
 
 from sextant.v1 import log_pb2
 
 from .client import Client
-from .errors import InvalidArgument, diverged
+from .errors import Conflict, Fenced, InvalidArgument, OutOfRange, diverged
 from .writer import RecordWriter
 
 
@@ -47,9 +48,19 @@ def _facts_of(log: Any) -> LogFacts:
 class RecordLogs(Client):
     """Writes, reads and trims record logs. Client describes the arguments."""
 
-    def open(self, log: str) -> RecordWriter:
-        """Creates the log if it is missing, and fences its earlier writers."""
-        opened = self._calls.change("LogService/Open", log_pb2.OpenLogRequest(log=log), log_pb2.OpenLogResponse)
+    def open(self, log: str, *, replaces: int | None = None) -> RecordWriter:
+        """Creates the log if it is missing, and fences its earlier writers.
+
+        `replaces` is the term that the log must have, or 0 if it must not exist. Fenced: it has another one.
+        """
+        if replaces is None:
+            opened = self._calls.change("LogService/Open", log_pb2.OpenLogRequest(log=log), log_pb2.OpenLogResponse)
+        else:
+            request = log_pb2.OpenLogIfRequest(log=log, replaces=replaces, opener=secrets.randbits(64))
+            try:
+                opened = self._calls.change("LogService/OpenIf", request, log_pb2.OpenLogResponse, settling=(Conflict,))
+            except Conflict as conflict:
+                raise Fenced(str(conflict)) from None
         return RecordWriter(self._calls, log, opened.term, opened.start, opened.end)
 
     def read(self, log: str, position: int | None = None, *, cursor: str | None = None,
@@ -92,12 +103,20 @@ class RecordLogs(Client):
     def trim(self, log: str, before: int, *, force: bool = False) -> None:
         """Discards the records before a position. Conflict: a cursor is before it, and `force` is false."""
         request = log_pb2.TrimLogRequest(log=log, before=before, force=force)
-        self._calls.change("LogService/Trim", request, log_pb2.TrimLogResponse)
+        self._calls.change("LogService/Trim", request, log_pb2.TrimLogResponse, settling=(Conflict, OutOfRange))
 
-    def set_cursor(self, log: str, cursor: str, position: int, *, history: bytes = b"") -> None:
-        """Stores the position of the next record that a consumer wants. `history` is as in `read`."""
+    def set_cursor(self, log: str, cursor: str, position: int, *, history: bytes = b"",
+                   expected: int | None = None) -> None:
+        """Stores the position of the next record that a consumer wants. `history` is as in `read`.
+
+        Conflict: the cursor is not at `expected`. One that does not exist stands for the start of the log.
+        """
         request = log_pb2.SetCursorRequest(log=log, cursor=cursor, position=position, history=history)
-        answer = self._calls.change("LogService/SetCursor", request, log_pb2.SetCursorResponse)
+        if expected is None:
+            answer = self._calls.change("LogService/SetCursor", request, log_pb2.SetCursorResponse)
+        else:
+            conditional = log_pb2.SetCursorIfRequest(change=request, expected=expected)
+            answer = self._calls.change("LogService/SetCursorIf", conditional, log_pb2.SetCursorResponse)
         if answer.HasField("diverged_at"):
             raise diverged(log, answer.diverged_at)
 

@@ -35,7 +35,7 @@ class Pipeline:
     """Its own thread connects and takes the answers, and one of gRPC sends. Thread-safe."""
 
     def __init__(self, calls: Calls) -> None:
-        self.failure: Error | None = None  # of the first append that has failed
+        self.failure: Error | None = None  # of the appends that have failed
         self._calls = calls
         self._changed = threading.Condition()  # guards what follows
         self._unsent: collections.deque[_Append] = collections.deque()
@@ -171,10 +171,12 @@ class Pipeline:
             appends = list(self._unsent)
             self._unsent.clear()
             self._refusal = self._refusal or error
-        for append in appends:
-            failure = unknown_outcome(error) if append.may_be_appended else copy.copy(error)
-            self.failure = self.failure or failure
-            append.future.set_exception(failure)
+        # An append without records changes nothing, so its outcome is known.
+        doubts = [append.may_be_appended and append.count > 0 for append in appends]
+        if appends:
+            self.failure = unknown_outcome(error) if any(doubts) else copy.copy(error)
+        for append, is_in_doubt in zip(appends, doubts):
+            append.future.set_exception(unknown_outcome(error) if is_in_doubt else copy.copy(error))
         self._release(appends)
 
     def _release(self, appends: list[_Append]) -> None:

@@ -19,7 +19,7 @@ class RecordWriter:
     """The one writer of a log, until the next one opens it. RecordLogs.open makes it. Thread-safe.
 
     The log is always a prefix of what the writer has accepted. So after an append has failed, all later ones
-    fail too: open the log again, and see where it ends.
+    fail too. Unless it is fenced, open the log again with `replaces=term`, and see where it ends.
     """
 
     def __init__(self, calls: Calls, log: str, term: int, start: int, end: int) -> None:
