@@ -70,6 +70,7 @@ LogFacts FactsOf(const v1::LogDescription& log) {
   for (const auto& cursor : log.cursors())
     facts.cursors.push_back({cursor.name(), cursor.position()});
   std::ranges::sort(facts.cursors, {}, &LogFacts::Cursor::name);
+  facts.is_shared = log.is_shared();
   return facts;
 }
 
@@ -118,6 +119,13 @@ absl::StatusOr<std::unique_ptr<RecordWriter>> RecordLogs::Open(const std::string
   ASSIGN_OR_RETURN(const auto opened, BeginTerm(calls_.get(), log, options));
   return WriteRecords(
       calls_, {.name = log, .term = opened.term(), .start = opened.start(), .end = opened.end()});
+}
+
+absl::StatusOr<std::unique_ptr<RecordWriter>> RecordLogs::Join(const std::string& log) {
+  v1::JoinLogRequest request;
+  request.set_log(log);
+  ASSIGN_OR_RETURN(const auto joined, ChangeLog(calls_.get(), &LogStub::Join, log, request));
+  return WriteRecords(calls_, {.name = log, .term = joined.producer()});
 }
 
 std::unique_ptr<RecordReader> RecordLogs::Read(const std::string& log, const ReadOptions& options) {

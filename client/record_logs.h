@@ -46,6 +46,9 @@ std::optional<uint64_t> DivergedAt(const absl::Status& error);
 // writer was given. So after an error, all later appends fail too. Unless it is fenced, open the
 // log again with `replaces = term()`, and see where it ends. Thread-safe. The destructor waits for
 // the appends that are under way.
+//
+// A producer of a shared log has the same interface. Its term is its id, and its positions count
+// its own records from 0. After an error, join the log again. IsFenced: the log has forgotten it.
 class RecordWriter {
  public:
   virtual ~RecordWriter() = default;
@@ -117,6 +120,7 @@ struct LogFacts {
   uint64_t end = 0;
   uint64_t bytes = 0;           // of the records from start to end, with their lengths
   std::vector<Cursor> cursors;  // by name
+  bool is_shared = false;
 };
 
 class RecordLogs {
@@ -124,9 +128,12 @@ class RecordLogs {
   // VolumeOptions::preference says where Read, Describe and List go. A reader may be behind.
   explicit RecordLogs(std::vector<std::string> endpoints, const VolumeOptions& options = {});
 
-  // Creates the log if it is missing, and fences its earlier writers.
+  // Creates the log if it is missing, and fences its earlier writers. ALREADY_EXISTS: it is shared.
   absl::StatusOr<std::unique_ptr<RecordWriter>> Open(const std::string& log,
                                                      const OpenOptions& options = {});
+  // Creates the log as a shared one if it is missing, and returns one more producer.
+  // ALREADY_EXISTS: the log is not shared.
+  absl::StatusOr<std::unique_ptr<RecordWriter>> Join(const std::string& log);
   std::unique_ptr<RecordReader> Read(const std::string& log, const ReadOptions& options = {});
   // Discards the records before a position. OUT_OF_RANGE: it is beyond the end. ABORTED: a cursor
   // is before it, and `force` is false.

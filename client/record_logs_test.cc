@@ -1,6 +1,7 @@
 // Record logs through the client, over both transports, at a reader and across failovers.
 #include "client/record_logs.h"
 
+#include <array>
 #include <atomic>
 #include <filesystem>
 #include <iterator>
@@ -69,6 +70,27 @@ TEST_P(RecordTransportTest, PipelinedRecordsAreThereOnceAndInOrderAcrossFailover
   for (size_t i = 0; i < kCount; ++i) ASSERT_EQ(positions[i], i);
   EXPECT_TRUE(*ReadAll("a") == sent);
   EXPECT_TRUE(followed == sent);
+}
+
+TEST_P(RecordTransportTest, SoAreThoseOfEachProducer) {
+  const std::array producers = {*logs_.Join("s"), *logs_.Join("s"), *logs_.Join("s")};
+  constexpr int kCount = 900;
+  for (int i = 0; i < kCount; ++i) {
+    for (size_t p = 0; p < producers.size(); ++p) {
+      producers[p]->AppendAsync({.records = {Text(p, i)}}, nullptr);
+      if (i % 300 == 100) {
+        EXPECT_OK(producers[p]->Flush());
+      }
+    }
+    if (i % 300 == 299) Lead(leader_ == &a_ ? &b_ : &a_);
+  }
+  for (const auto& producer : producers) EXPECT_OK(producer->Flush());
+  const std::vector<std::string> records = *ReadAll("s");
+  std::array<int, 3> next{};
+  for (const std::string& record : records) {
+    ASSERT_EQ(record.substr(1), Text(next.at(record[0] - '0')++));
+  }
+  EXPECT_THAT(next, ElementsAre(kCount, kCount, kCount));
 }
 
 TEST_P(RecordTransportTest, AFailedAppendStopsThoseBehindItAndChangesNoPage) {

@@ -25,7 +25,8 @@ std::vector<std::string> WorkloadNames();
 struct BenchOptions {
   std::string endpoint;
   int clients = 16;
-  int streams = 0;  // not for sql: a SQL session is a stream; 0: one that all clients share
+  int streams = 0;         // not for sql: a SQL session is a stream; 0: one that all clients share
+  bool is_shared = false;  // records: the streams are the producers of one log
   double seconds = 10;
   double warmup_seconds = 2;
   uint32_t value_bytes = 0;               // of each edit or row

@@ -45,8 +45,9 @@ absl::Status LoadLogs(client::RecordLogs* logs, const std::vector<std::string>& 
                       const BenchProgress& progress, BenchReport* report) {
   Prng prng(report->options.seed);
   std::vector<std::unique_ptr<AppendStream>> streams;
-  for (const std::string& name : names) {
-    ASSIGN_OR_RETURN(std::unique_ptr<client::RecordWriter> writer, logs->Open(name));
+  for (int i = 0; i < report->options.streams; ++i) {
+    ASSIGN_OR_RETURN(std::unique_ptr<client::RecordWriter> writer,
+                     report->options.is_shared ? logs->Join(names[0]) : logs->Open(names[i]));
     streams.push_back(std::make_unique<RecordAppendStream>(logs, std::move(writer),
                                                            report->options.value_bytes, &prng));
   }
@@ -67,8 +68,8 @@ absl::StatusOr<BenchReport> RunRecordBench(const BenchOptions& options,
         "more than 16 MiB would be in flight on one log: use fewer --clients or more --streams");
   }
   const std::string run = absl::StrFormat("%016x", run::Random64());
-  std::vector<std::string> names(streams);
-  for (int i = 0; i < streams; ++i) names[i] = Text("sextant-bench/", run, "-", i);
+  std::vector<std::string> names(options.is_shared ? 1 : streams);
+  for (size_t i = 0; i < names.size(); ++i) names[i] = Text("sextant-bench/", run, "-", i);
   client::RecordLogs logs({options.endpoint}, OptionsOfLoad(options));
   absl::Status status = LoadLogs(&logs, names, progress, &report);
   for (const std::string& name : names) {

@@ -68,6 +68,7 @@ void AddBench(args::Command* noun, Cli* cli, const char* name, const char* help,
   if (std::string(name) == "records") {
     verb->add_option("--streams", flags->streams, "Number of logs that the clients share [1].")
         ->check(args::Range(0, 1000));
+    verb->add_flag("--shared", flags->is_shared, "Makes the streams producers of one shared log.");
   } else if (std::string(name) == "log") {
     verb->add_option("--streams", flags->streams, "Number of streams that the clients share [1].")
         ->check(args::Range(0, 100000));

@@ -37,7 +37,7 @@ struct LogFlags {
   std::string reads_from = "writer";
   std::optional<uint64_t> position, limit, replaces, expected;
   bool is_binary = false, follows = false, is_forced = false, removes = false;
-  bool is_confirmed = false;
+  bool is_confirmed = false, is_shared = false;
   int64_t patience_ms = 30'000;
 };
 
@@ -64,7 +64,7 @@ int ExitCodeUnlessInterrupted(int code) {
 std::string AppendedText(const std::string& log, const AppendedLines& lines) {
   const std::string text =
       Text("Appended ", Counted(lines.durable, "record", "records"), " to ", log);
-  if (lines.durable == 0) return text + ".";
+  if (lines.durable == 0 || lines.is_shared) return text + ".";
   if (lines.durable == 1) return Text(text, ", at position ", lines.position, ".");
   return Text(text, ", at positions ", lines.position, " to ", lines.position + lines.durable - 1,
               ".");
@@ -73,12 +73,13 @@ std::string AppendedText(const std::string& log, const AppendedLines& lines) {
 std::string HowToResume(const std::string& log, const AppendedLines& lines) {
   const std::string durable = Counted(lines.durable, "line is durable", "lines are durable");
   if (lines.unknown == 0) return Text(durable, "; continue with line ", lines.durable + 1);
+  const std::string doubt = Text(durable, ", and up to ", lines.unknown, " more may be; ");
+  if (lines.is_shared) return Text(doubt, "look for them with `sextant log read ", log, "`");
   const std::string settle = client::IsFenced(lines.status)
                                  ? ""
                                  : Text("`sextant log append ", log, " /dev/null --replaces ",
                                         lines.term.value_or(0), "` settles the outcome, and ");
-  return Text(durable, ", and up to ", lines.unknown, " more may be; ", settle,
-              "`sextant log read ", log, " --from ", lines.position + lines.durable,
+  return Text(doubt, settle, "`sextant log read ", log, " --from ", lines.position + lines.durable,
               "` shows which");
 }
 
@@ -86,11 +87,12 @@ int LogAppendVerb(const LogCall& call) {
   const LogFlags& flags = call.flags;
   const std::string& log = flags.log;
   const AppendedLines lines =
-      AppendLines(call.logs, log, {flags.file, flags.is_binary, {flags.replaces}});
+      AppendLines(call.logs, log, {flags.file, flags.is_binary, {flags.replaces}, flags.is_shared});
   if (!lines.term.has_value()) return LogExitCode(lines.status, "nothing was appended");
+  using Json = nlohmann::ordered_json;
   call.Print({{"log", log},
-              {"term", *lines.term},
-              {"position", lines.position},
+              {lines.is_shared ? "producer" : "term", *lines.term},
+              {"position", lines.is_shared ? Json() : Json(lines.position)},
               {"records", lines.durable},
               {"unknown", lines.unknown}},
              AppendedText(log, lines))
@@ -208,15 +210,20 @@ class LogVerbs {
   LogVerbs(args::Command* noun, Cli* cli) : noun_(noun), cli_(cli) {}
 
   void AddAppend() {
-    args::Command* const verb =
-        Add("append", "Appends each line as a record. Creates the log, and fences its last writer.",
-            LogAppendVerb);
+    args::Command* const verb = Add("append",
+                                    "Appends each line as a record. Creates the log. Fences its "
+                                    "last writer, unless the log is shared.",
+                                    LogAppendVerb);
     verb->add_option("file", flags_->file, "Text file; - or none is standard input.")
         ->type_name("FILE");
     verb->add_flag("--binary", flags_->is_binary,
                    "Stores the bytes between line feeds unchanged, also if they are not text.");
+    args::Option* const shared =
+        verb->add_flag("--shared", flags_->is_shared,
+                       "Creates the log for many producers. Fails if it exists and is not shared.");
     AddLogNumber(verb, "--replaces", &flags_->replaces,
-                 "Fails unless the log has this term. With 0, the log must not exist.");
+                 "Fails unless the log has this term. With 0, the log must not exist.")
+        ->excludes(shared);
   }
 
   void AddRead() {

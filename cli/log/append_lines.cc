@@ -143,10 +143,15 @@ absl::StatusOr<AppendedLines> OpenAndSend(client::RecordLogs* logs, const std::s
                                           const LineAppendOptions& options) {
   ASSIGN_OR_RETURN(const LineInput input, OpenLineInput(options.path, options.is_binary));
   if (input.size.has_value()) RETURN_IF_ERROR(CheckLines(input));
-  ASSIGN_OR_RETURN(const std::unique_ptr<client::RecordWriter> writer,
-                   logs->Open(log, options.open));
+  auto writer = options.is_shared ? logs->Join(log) : logs->Open(log, options.open);
+  const bool exists_as_shared = absl::IsAlreadyExists(writer.status()) && !options.is_shared &&
+                                !options.open.replaces.has_value();
+  if (exists_as_shared) writer = logs->Join(log);
+  RETURN_IF_ERROR(writer.status());
   CatchInterruptions();
-  return SendLines(input, writer.get());
+  AppendedLines lines = SendLines(input, writer->get());
+  lines.is_shared = options.is_shared || exists_as_shared;
+  return lines;
 }
 
 }  // namespace

@@ -169,6 +169,19 @@ class LinesTest(LogCase):
         self.log("cursor", self.name, "c", "--set", 2, "--expect", 0)
         self.assertIn("is at position 2", self.refusal(1, "cursor", self.name, "c", "--set", 1, "--expect", 0))
 
+    def test_three_pipes_share_a_log(self):
+        self.assertIn(b"0 records", self.log("append", self.name, "--shared"))
+        producers = [self.spawn("append", self.name) for _ in range(3)]
+        for turn in range(6):
+            producers[turn % 3].stdin.write(numbered(1, turn))
+            self.await_end(turn + 1)
+        for producer in producers:
+            self.assertEqual(self.finish(producer)[0].decode(), f"Appended 2 records to {self.name}.\n")
+        self.assertEqual(self.log("read", self.name), numbered(6))
+        self.assertIn(b"shared", self.log("list", self.name))
+        self.log("append", self.name + "-led")
+        self.assertIn("not created as a shared log", self.refusal(1, "append", self.name + "-led", "--shared"))
+
     def test_a_cursor_passes_only_what_was_written(self):
         self.log("append", self.name, stdin=numbered(100000))
         read = ("read", self.name, "--cursor", "c")

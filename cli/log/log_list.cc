@@ -25,7 +25,7 @@ std::string LogTables(const std::vector<client::LogFacts>& logs) {
   std::vector<TextRow> cursors = {{"LOG", "CURSOR", "POSITION", "BEHIND"}};
   for (const client::LogFacts& log : logs) {
     rows.push_back({log.name, Text(log.start), Text(log.end), Text(log.end - log.start),
-                    RoundedSize(log.bytes), Text(log.term)});
+                    RoundedSize(log.bytes), log.is_shared ? "shared" : Text(log.term)});
     for (const client::LogFacts::Cursor& cursor : log.cursors) {
       const uint64_t missed = MissedRecords(log, cursor);
       cursors.push_back(
@@ -53,6 +53,7 @@ nlohmann::ordered_json LogsJson(const std::vector<client::LogFacts>& logs) {
                    {"records", log.end - log.start},
                    {"bytes", log.bytes},
                    {"term", log.term},
+                   {"shared", log.is_shared},
                    {"cursors", std::move(cursors)}});
   }
   return {{"logs", std::move(all)}};

@@ -69,6 +69,10 @@ absl::StatusOr<RecordLog> OpenLog(LogSpace* space, std::string_view name, TermSo
   ASSIGN_OR_RETURN(Directory directory, space->LoadDirectory());
   ASSIGN_OR_RETURN(RecordLog log, RecordLog::Load(space, link.home));
   Head head = log.head();
+  if (head.is_shared != 0) {
+    return absl::AlreadyExistsError(
+        Text("log ", name, " is shared, so it has no leader: join it as a producer"));
+  }
   head.term = NextTerm(source, &directory);
   head.term_start = head.end.position;
   if (is_new) {
@@ -98,6 +102,21 @@ absl::StatusOr<RecordLog> OpenLogIf(LogSpace* space, std::string_view name, Term
   head.opener_term = head.term;
   RETURN_IF_ERROR(log.SetHead(head));
   return log;
+}
+
+absl::StatusOr<uint64_t> JoinLog(LogSpace* space, std::string_view name, TermSource source,
+                                 uint64_t random) {
+  absl::StatusOr<RecordLog> log = FindLog(space, name);
+  if (absl::IsNotFound(log.status())) {
+    ASSIGN_OR_RETURN(log, OpenLog(space, name, source));
+    Head head = log->head();
+    head.is_shared = 1;
+    RETURN_IF_ERROR(log->SetHead(head));
+  }
+  RETURN_IF_ERROR(log.status());
+  if (log->head().is_shared != 0) return log->AddProducer(random);
+  return absl::AlreadyExistsError(
+      Text("log ", name, " was not created as a shared log: open it, or use another name"));
 }
 
 absl::Status DeleteLog(LogSpace* space, std::string_view name) {

@@ -23,7 +23,7 @@ struct TermSource {
   VolumeEpoch epoch;
 };
 
-// Creates the log if it is missing, and gives it a new term.
+// Creates the log if it is missing, and gives it a new term. ALREADY_EXISTS: it is shared.
 absl::StatusOr<RecordLog> OpenLog(LogSpace* space, std::string_view name, TermSource source);
 
 struct OpenCondition {
@@ -33,6 +33,11 @@ struct OpenCondition {
 // A repetition changes nothing. ABORTED: the log has another term.
 absl::StatusOr<RecordLog> OpenLogIf(LogSpace* space, std::string_view name, TermSource source,
                                     OpenCondition condition);
+
+// Creates the log as a shared one if it is missing, and returns the id of a new producer.
+// ALREADY_EXISTS: the log is not shared.
+absl::StatusOr<uint64_t> JoinLog(LogSpace* space, std::string_view name, TermSource source,
+                                 uint64_t random);
 
 // It is no error if there is no such log.
 absl::Status DeleteLog(LogSpace* space, std::string_view name);

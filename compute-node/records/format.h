@@ -75,7 +75,18 @@ struct Head {
   uint64_t last_run = 0;  // its number
   uint64_t opener = 0;    // of the last conditional Open, to recognize its repetition
   uint64_t opener_term = 0;
+  uint64_t is_shared = 0;      // producers append to it, and nobody has its term
+  uint64_t producer_uses = 0;  // counts their joins and appends
 };
+
+// The first slots share a page with the head, so that an append changes no further page.
+struct Producer {
+  uint64_t id = 0;        // its remainder by kMaxProducers is its slot; 0: the slot is free
+  uint64_t records = 0;   // that the log has got from it
+  uint64_t last_use = 0;  // Head::producer_uses at that time
+};
+inline constexpr uint64_t kProducersOffset = 1536;
+inline constexpr uint64_t kMaxProducers = 1000;
 
 // The records that one writer of the volume has appended. Run 0 is all zeros, and stands for the
 // writers that stored no run. A ring holds the last runs.
@@ -107,6 +118,7 @@ inline constexpr uint64_t kCursorsOffset = 128 << 10;
 
 static_assert(sizeof(Directory) == 56 && offsetof(Head, writer) == 200 &&
               sizeof(IndexEntry) == 32 && sizeof(StoredCursor) == 112);
+static_assert(kProducersOffset + kMaxProducers * sizeof(Producer) <= kRunsOffset);
 static_assert(kRunsOffset + kRuns * sizeof(Run) <= kRingOffset);
 static_assert(kRingOffset + kRingSize * sizeof(Extent) <= kCursorsOffset &&
               kCursorsOffset + raw::kMaxCursors * sizeof(StoredCursor) <= kExtentBytes);

@@ -28,7 +28,7 @@ absl::Status RecordLog::SetHead(const Head& head) {
   return space_->Store(AddressOf(home_), head_);
 }
 
-absl::StatusOr<bool> RecordLog::Append(const AppendRequest& request) {
+absl::StatusOr<uint64_t> RecordLog::AdmitLeader(const AppendRequest& request) const {
   if (request.term != head_.term) {
     return absl::PermissionDeniedError(Text("term ", request.term, " of ", Title(),
                                             " is fenced: another writer has opened the log",
@@ -42,6 +42,12 @@ absl::StatusOr<bool> RecordLog::Append(const AppendRequest& request) {
   const uint64_t repeated =
       std::min<uint64_t>(head_.end.position - request.position, request.records.size());
   RETURN_IF_ERROR(CheckRepeated(request, repeated));
+  return repeated;
+}
+
+absl::StatusOr<bool> RecordLog::Append(const AppendRequest& request) {
+  ASSIGN_OR_RETURN(const uint64_t repeated,
+                   head_.is_shared != 0 ? AdmitProducer(request) : AdmitLeader(request));
   if (repeated == request.records.size()) return false;
   RETURN_IF_ERROR(AddRecords(request, request.records.subspan(repeated)));
   if (request.trim_before <= head_.start.position) return true;

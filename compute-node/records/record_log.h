@@ -23,6 +23,7 @@ struct Cursor {
   uint64_t position = 0;
 };
 
+// In a shared log, `term` is the id of a producer, and `position` counts that producer's records.
 struct AppendRequest {
   uint64_t term = 0;
   uint64_t position = 0;
@@ -44,6 +45,8 @@ class RecordLog {
 
   // False: an earlier attempt has appended all of it.
   absl::StatusOr<bool> Append(const AppendRequest& request);
+  // Returns the id of a new producer of a shared log. It may replace the one that was idle longest.
+  absl::StatusOr<uint64_t> AddProducer(uint64_t random);
   absl::Status Trim(uint64_t before, bool passes_cursors);
   // No position removes the cursor.
   absl::Status SetCursor(std::string_view name, std::optional<uint64_t> position);
@@ -70,6 +73,9 @@ class RecordLog {
       : space_(space), home_(home), head_(head) {}
 
   std::string Title() const;
+  // Each returns how many records of the request an earlier attempt has appended.
+  absl::StatusOr<uint64_t> AdmitLeader(const AppendRequest& request) const;
+  absl::StatusOr<uint64_t> AdmitProducer(const AppendRequest& request);
   // Whether the records of the request that lie before the end are the ones that the log has.
   absl::Status CheckRepeated(const AppendRequest& request, uint64_t count) const;
   absl::Status AddRecords(const AppendRequest& request, std::span<const std::string_view> records);

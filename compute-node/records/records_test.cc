@@ -78,6 +78,15 @@ class MemoryLogs : public PageSource {
     }));
     return term;
   }
+  absl::StatusOr<uint64_t> Join(const std::string& name) {
+    const uint64_t random = prng_.Next();
+    uint64_t id = 0;
+    RETURN_IF_ERROR(Change([&](LogSpace* space) -> absl::Status {
+      ASSIGN_OR_RETURN(id, JoinLog(space, name, {volume, VolumeEpoch(1)}, random));
+      return absl::OkStatus();
+    }));
+    return id;
+  }
   absl::Status Append(const std::string& name, AppendRequest request, const Records& records) {
     const std::vector<std::string_view> views(records.begin(), records.end());
     request.records = views;
@@ -152,6 +161,7 @@ class MemoryLogs : public PageSource {
   std::set<PageNo> fetched_;
   std::vector<PageNo> missing_;
   std::optional<LogSpace> space_;
+  Prng prng_{1};
 };
 
 class RecordLogTest : public ::testing::Test {
@@ -266,6 +276,44 @@ TEST_F(RecordLogTest, AConsumerOfLostRecordsLearnsWhereTheHistoriesPart) {
   }
   EXPECT_THAT(logs_.Find("a").LoadHistory()->FindDivergence("x", 1).status(),
               StatusIs(StatusCode::kInvalidArgument));
+}
+
+TEST_F(RecordLogTest, EachProducersRecordsAreThereOnceAndInOrder) {
+  logs_.misses_pages = true;
+  const uint64_t x = *logs_.Join("s"), y = *logs_.Join("s");
+  ASSERT_OK(logs_.Append("s", {x, 0}, {"x0", "x1"}));
+  ASSERT_OK(logs_.Append("s", {y, 0}, {"y0"}));
+  EXPECT_OK(logs_.Append("s", {x, 0}, {"x0"}));
+  EXPECT_THAT(logs_.Append("s", {y, 2}, {"y2"}), StatusIs(StatusCode::kOutOfRange));
+  EXPECT_THAT(logs_.Append("s", {.term = x, .position = 1, .has_edits = true}, {"x1", "x2"}),
+              StatusIs(StatusCode::kAlreadyExists));
+  EXPECT_OK(logs_.Append("s", {x, 1}, {"x1", "x2"}));
+  EXPECT_THAT(*logs_.Read("s", 0), ElementsAre("x0", "x1", "y0", "x2"));
+  ASSERT_OK(logs_.Trim("s", 4));
+  EXPECT_OK(logs_.Append("s", {y, 0}, {"y0"}));
+  EXPECT_THAT(*logs_.Read("s", 4), ElementsAre());
+}
+
+TEST_F(RecordLogTest, ALogHasALeaderOrProducers) {
+  EXPECT_THAT(logs_.Join("a").status(), StatusIs(StatusCode::kAlreadyExists));
+  ASSERT_OK(logs_.Join("s").status());
+  EXPECT_THAT(logs_.Change([](LogSpace* space) { return OpenLog(space, "s", {}).status(); }),
+              StatusIs(StatusCode::kAlreadyExists));
+  EXPECT_THAT(logs_.Append("s", {logs_.Find("s").head().term, 0}, {"x"}),
+              StatusIs(StatusCode::kPermissionDenied));
+}
+
+TEST_F(RecordLogTest, TheProducerThatWasIdleLongestIsForgottenAndRepeatsNothing) {
+  const uint64_t busy = *logs_.Join("s"), idle = *logs_.Join("s");
+  ASSERT_OK(logs_.Append("s", {idle, 0}, {"idle"}));
+  for (uint64_t count = 2; count < kMaxProducers; ++count) ASSERT_OK(logs_.Join("s").status());
+  ASSERT_OK(logs_.Append("s", {busy, 0}, {"busy"}));
+  EXPECT_OK(logs_.Append("s", {idle, 0}, {"idle"}));
+  const uint64_t newest = *logs_.Join("s");
+  EXPECT_THAT(logs_.Append("s", {idle, 0}, {"idle"}), StatusIs(StatusCode::kPermissionDenied));
+  EXPECT_OK(logs_.Append("s", {newest, 0}, {"newest"}));
+  EXPECT_OK(logs_.Append("s", {busy, 1}, {"busy"}));
+  EXPECT_THAT(*logs_.Read("s", 0), ElementsAre("idle", "busy", "newest", "busy"));
 }
 
 TEST_F(RecordLogTest, ACursorHoldsTheLogUnlessTheTrimIsForced) {

@@ -7,6 +7,7 @@
 
 #include "common/base/status.h"
 #include "common/rpc/nothing_done.h"
+#include "common/run/clock.h"
 #include "compute-node/records/catalog.h"
 #include "compute-node/service/log_description.h"
 #include "compute-node/service/log_view.h"
@@ -22,6 +23,7 @@ constexpr size_t kListResponseBytes = 256 << 10;
 
 absl::Status Describe(const records::RecordLog& log, v1::LogDescription* out) {
   out->set_id(log.head().id);
+  out->set_is_shared(log.head().is_shared != 0);
   return DescribeLog(log, out);
 }
 
@@ -141,6 +143,18 @@ grpc::ServerUnaryReactor* LogService::OpenIf(grpc::CallbackServerContext* contex
     return AnswerOpen(records::OpenLogIf(space, request->log(), source, condition), response);
   };
   return Commit(context, compute::RoomUse::kReuses, open, [](uint64_t) {});
+}
+
+grpc::ServerUnaryReactor* LogService::Join(grpc::CallbackServerContext* context,
+                                           const v1::JoinLogRequest* request,
+                                           v1::JoinLogResponse* response) {
+  const auto join = [request, response, random = run::Random64()](records::LogSpace* space,
+                                                                  records::TermSource source) {
+    const absl::StatusOr<uint64_t> id = records::JoinLog(space, request->log(), source, random);
+    response->set_producer(id.value_or(0));
+    return id.status();
+  };
+  return Commit(context, compute::RoomUse::kReuses, join, [](uint64_t) {});
 }
 
 grpc::ServerUnaryReactor* LogService::Trim(grpc::CallbackServerContext* context,

@@ -33,6 +33,9 @@ class LogService final : public v1::LogService::CallbackService {
   grpc::ServerUnaryReactor* OpenIf(grpc::CallbackServerContext* context,
                                    const v1::OpenLogIfRequest* request,
                                    v1::OpenLogResponse* response) override;
+  grpc::ServerUnaryReactor* Join(grpc::CallbackServerContext* context,
+                                 const v1::JoinLogRequest* request,
+                                 v1::JoinLogResponse* response) override;
   grpc::ServerWriteReactor<v1::ReadLogRecordsResponse>* Read(
       grpc::CallbackServerContext* context, const v1::ReadLogRecordsRequest* request) override;
   grpc::ServerUnaryReactor* Trim(grpc::CallbackServerContext* context,

@@ -113,6 +113,13 @@ class CallsTest(unittest.TestCase):
         self.assertEqual(data(self.logs.read("fenced")), [b"old", b"new"])
         self.logs.open("fenced", replaces=new.term).close()
 
+    def test_producers_share_a_log(self):
+        with self.logs.join("shared") as first, self.logs.join("shared") as second:
+            self.assertEqual([first.append([b"a"]), second.append([b"b"]), first.append([b"c"])], [0, 0, 1])
+        self.assertEqual(data(self.logs.read("shared")), [b"a", b"b", b"c"])
+        self.assertTrue(self.logs.describe("shared").is_shared)
+        self.assertRaisesRegex(sextant.Error, "is shared", self.logs.open, "shared")
+
     def test_cursors_with_a_condition_or_a_history(self):
         with self.logs.open("history") as writer:
             writer.append([b"old"])

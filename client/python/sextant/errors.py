@@ -12,7 +12,10 @@ class OutcomeUnknown(Error):
 
 
 class Fenced(Error):
-    """Another writer has opened the log. Do not open it again."""
+    """Another writer has opened the log. Do not open it again.
+
+    For a producer: the shared log has forgotten it.
+    """
 
 
 class FencedOutcomeUnknown(Fenced, OutcomeUnknown):

@@ -31,7 +31,7 @@ class RecordBatch(_RecordBatch):
     history: bytes = b""  # as that of its records
 
 
-class LogFacts(NamedTuple):
+class _LogFacts(NamedTuple):
     name: str
     term: int
     start: int  # the first position that is not trimmed
@@ -40,9 +40,15 @@ class LogFacts(NamedTuple):
     cursors: dict[str, int]
 
 
+class LogFacts(_LogFacts):
+    is_shared: bool = False
+
+
 def _facts_of(log: Any) -> LogFacts:
     cursors = dict(sorted((cursor.name, cursor.position) for cursor in log.cursors))
-    return LogFacts(log.name, log.term, log.start, log.end, log.bytes, cursors)
+    facts = LogFacts(log.name, log.term, log.start, log.end, log.bytes, cursors)
+    facts.is_shared = log.is_shared
+    return facts
 
 
 class RecordLogs(Client):
@@ -62,6 +68,11 @@ class RecordLogs(Client):
             except Conflict as conflict:
                 raise Fenced(str(conflict)) from None
         return RecordWriter(self._calls, log, opened.term, opened.start, opened.end)
+
+    def join(self, log: str) -> RecordWriter:
+        """Creates the log as a shared one if it is missing, and returns one more producer."""
+        joined = self._calls.change("LogService/Join", log_pb2.JoinLogRequest(log=log), log_pb2.JoinLogResponse)
+        return RecordWriter(self._calls, log, joined.producer, 0, 0)
 
     def read(self, log: str, position: int | None = None, *, cursor: str | None = None,
              follow: bool = False, history: bytes = b"") -> Generator[Record, None, None]:

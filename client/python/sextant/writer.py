@@ -20,6 +20,9 @@ class RecordWriter:
 
     The log is always a prefix of what the writer has accepted. So after an append has failed, all later ones
     fail too. Unless it is fenced, open the log again with `replaces=term`, and see where it ends.
+
+    RecordLogs.join makes a producer of a shared log. Its term is its id, and its positions count its own records
+    from 0. After a failure, join the log again.
     """
 
     def __init__(self, calls: Calls, log: str, term: int, start: int, end: int) -> None:
