@@ -4,7 +4,7 @@
 sextant_core_library(sextant_fault_core
                      SOURCES history/copies.cc history/dependency_graph.cc history/history_cut.cc history/list_append.cc
                              history/liveness.cc history/outage_alerts.cc history/record_draws.cc history/record_history.cc
-                             history/registers.cc scenario/binlog_catalogue.cc scenario/catalogue.cc
+                             history/producer_history.cc history/registers.cc scenario/binlog_catalogue.cc scenario/catalogue.cc
                              scenario/disk_catalogue.cc scenario/draw.cc scenario/failover_catalogue.cc
                              scenario/operations.cc scenario/partial_catalogue.cc scenario/region_catalogue.cc
                              scenario/scenario.cc
@@ -48,7 +48,7 @@ sextant_library(sextant_fault_operations RPC
                         operations/everything.cc operations/node_operations.cc operations/player.cc
                         operations/status_checks.cc operations/change_consumer.cc operations/agent_deployment.cc
                         operations/machine_operations.cc operations/static_deployment.cc
-                        load/record_load.cc operations/partial_failures.cc operations/record_operations.cc
+                        load/producer_load.cc load/record_load.cc operations/partial_failures.cc operations/record_operations.cc
                 DEPS sextant_change_stream sextant_fault_run sextant_local_machines SQLite::SQLite3)
 
 sextant_test(fault_test RPC WHOLE

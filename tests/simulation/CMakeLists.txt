@@ -17,7 +17,7 @@ sextant_library(sextant_simulation RPC
                         placement/controller_host.cc placement/fleet_events.cc placement/fleet_file_source.cc
                         placement/fleet_plan.cc placement/fleet_view.cc placement/sim_fleet.cc
                         run/day.cc run/edge.cc run/evening.cc run/last_look.cc run/promotion.cc run/stalls.cc
-                        records/record_calls.cc records/record_clients.cc records/record_consumers.cc
+                        records/record_calls.cc records/record_clients.cc records/record_consumers.cc records/record_producers.cc
                         repair/export_check.cc repair/triple_loss.cc
                         sql/sql_clients.cc sql/sql_door.cc sql/sql_line.cc sql/sql_transport.cc
                         storage/storage_host.cc

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "absl/strings/str_join.h"
+#include "cli/fault/history/producer_history.h"
 
 namespace sextant::fault {
 namespace {
@@ -132,6 +133,20 @@ TEST_F(RecordHistoryTest, ACursorIsWhereItsLastMovePutIt) {
   }
   last().cursors.clear();
   EXPECT_EQ(Found(), "record-trim");
+}
+
+TEST(ProducerHistory, EachProducerHasAPrefixOfItsRecordsWithAllThatWereAcknowledged) {
+  const std::string a0 = ProducedRecord(0, 0), a1 = ProducedRecord(0, 1), b0 = ProducedRecord(1, 0);
+  const auto is_explained = [](const std::vector<std::string>& log) {
+    return !CheckProducers({{2, 2}, {1, 0}}, log).has_value();
+  };
+  EXPECT_TRUE(is_explained({a0, b0, a1}));
+  EXPECT_TRUE(is_explained({a0, a1}));
+  EXPECT_FALSE(is_explained({a0, b0}));
+  EXPECT_FALSE(is_explained({a1, a0}));
+  EXPECT_FALSE(is_explained({a0, a1, a1}));
+  EXPECT_FALSE(is_explained({a0, a1, b0, ProducedRecord(1, 1)}));
+  EXPECT_FALSE(is_explained({a0, a1, ProducedRecord(2, 0)}));
 }
 
 }  // namespace

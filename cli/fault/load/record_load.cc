@@ -70,6 +70,7 @@ absl::Status RecordLoad::Start() {
         "consumer", [this, &consumer, seed = seeds.Next()] { Consume(&consumer, Prng(seed)); });
   }
   writing_threads_.emplace_back("trimmer", [this, seed = seeds.Next()] { Tend(Prng(seed)); });
+  producers_.Start(seeds.Next());
   return absl::OkStatus();
 }
 
@@ -83,12 +84,14 @@ void RecordLoad::Stop() {
   }
   JoinAll(&writing_threads_);
   JoinAll(&reading_threads_);
+  producers_.Stop();
 }
 
 absl::Status RecordLoad::Finish() {
   is_writing_ = false;
   JoinAll(&writing_threads_);
   client::RecordLogs logs(options_.find_nodes(), {.patience = options_.timeout});
+  RETURN_IF_ERROR(producers_.Finish(&logs));
   ASSIGN_OR_RETURN(const auto last, Open(&logs));
   RETURN_IF_ERROR(ReadCopy("the final log", options_.find_nodes(), MonotonicNow()));
   for (const Consumer& consumer : consumers_) {
@@ -265,7 +268,9 @@ absl::StatusOr<client::LogFacts> RecordLoad::Inspect(const std::string& name,
 
 std::vector<Anomaly> RecordLoad::Check() {
   Stop();
-  return CheckRecords(history_);
+  std::vector<Anomaly> anomalies = CheckRecords(history_);
+  if (auto anomaly = producers_.anomaly()) anomalies.push_back(*std::move(anomaly));
+  return anomalies;
 }
 
 std::vector<Sample> RecordLoad::samples() const {
@@ -286,7 +291,8 @@ std::string RecordLoad::Summary() const {
   const auto last =
       history_.descriptions.empty() ? RecordHistory::Description() : history_.descriptions.back();
   return Text("the record log had ", history_.opens.size(), " terms and ", acknowledged_.load(),
-              " acknowledged appends; ", last.start, " of its ", last.end, " records are trimmed");
+              " acknowledged appends; ", last.start, " of its ", last.end, " records are trimmed; ",
+              producers_.Summary());
 }
 
 }  // namespace sextant::fault

@@ -2,6 +2,7 @@
 //
 // Two rival leaders keep opening the log and pipeline appends. Two consumers follow it, at the
 // writer and at a reader, and move their cursors. A fifth client describes and trims it.
+// Beside them, a ProducerLoad works on a second log.
 #pragma once
 
 #include <array>
@@ -19,6 +20,7 @@
 #include "absl/time/time.h"
 #include "cli/fault/history/liveness.h"
 #include "cli/fault/history/record_history.h"
+#include "cli/fault/load/producer_load.h"
 #include "cli/fault/load/record.h"
 #include "client/record_logs.h"
 #include "common/base/prng.h"
@@ -95,6 +97,8 @@ class RecordLoad {
 
   mutable std::mutex mutex_;  // of what follows
   RecordHistory history_;
+
+  ProducerLoad producers_{[this] { return Connect(); }, options_.rest + absl::Milliseconds(10)};
 };
 
 }  // namespace sextant::fault

@@ -131,6 +131,7 @@ absl::StatusOr<LogSight> ReadLogAt(compute::PageVolume* volume, const LogRead& r
        reader.mark().position < end && sight.batch.records.size() < read.most_records;) {
     RETURN_IF_ERROR(reader.Next(&record));
     sight.batch.records.push_back(fault::DigestOfRecord(record));
+    if (read.keeps_records) sight.records.push_back(record);
   }
   return sight;
 }

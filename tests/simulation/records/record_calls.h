@@ -38,12 +38,14 @@ struct LogRead {
   uint64_t edited_page = 0;  // of the engine
   uint64_t position = 0;     // the log's start, if that is higher
   uint64_t most_records = 0;
+  bool keeps_records = false;
 };
 // All of it is as of one read point.
 struct LogSight {
   fault::RecordHistory::Description description;
   fault::RecordHistory::Batch batch;
   fault::Cells cells{};
+  std::vector<std::string> records;  // of the batch, if they are kept
 };
 // As of the node's VDL. UNAVAILABLE: a page could not be read.
 absl::StatusOr<LogSight> ReadLogAt(compute::PageVolume* volume, const LogRead& read);

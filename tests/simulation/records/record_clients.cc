@@ -23,6 +23,7 @@ RecordClients::RecordClients(Sim* sim, const RecordPlan& plan, int number,
     : sim_(*sim),
       plan_(plan),
       log_(Text("log-", number)),
+      shared_log_(Text("shared-", number)),
       edited_page_(static_cast<uint64_t>(number)),
       writers_(std::move(writers)),
       readers_(std::move(readers)) {}
@@ -31,6 +32,9 @@ void RecordClients::Start() {
   for (Leader& leader : leaders_) Repeat(plan_.think, [this, &leader] { Lead(&leader); });
   for (Consumer& consumer : consumers_) {
     Repeat(6 * plan_.think, [this, &consumer] { Consume(&consumer); });
+  }
+  for (size_t number = 0; number < producers_.size(); ++number) {
+    Repeat(4 * plan_.think, [this, number] { Produce(number); });
   }
   Repeat(10 * plan_.think, [this] { Trim(); });
   Repeat(10 * plan_.think, [this] { Reclaim(); });

@@ -3,6 +3,7 @@
 // Two rival leaders open the log and pipeline appends. Their messages are late, lost, repeated and
 // out of order, and go to any node that takes itself for the writer. Two consumers read at writers
 // and readers and move their cursors, and the log is trimmed and reclaimed behind them.
+// Three producers send such messages to a second log, which is shared.
 #pragma once
 
 #include <array>
@@ -15,6 +16,7 @@
 #include <utility>
 #include <vector>
 
+#include "cli/fault/history/producer_history.h"
 #include "cli/fault/history/record_draws.h"
 #include "tests/simulation/compute/reading_host.h"
 #include "tests/simulation/records/record_calls.h"
@@ -35,7 +37,7 @@ class RecordClients {
   void Check();
 
  private:
-  enum class Phase { kMarking, kWorking, kFencing, kReading, kDone };
+  enum class Phase { kMarking, kWorking, kFencing, kReading, kReadingShared, kDone };
   struct Leader {
     uint64_t term = 0;  // 0: it is fenced
     uint64_t end = 0;
@@ -51,6 +53,13 @@ class RecordClients {
   struct Consumer {
     std::string name;
     uint64_t position = 0;
+  };
+  struct Producer {
+    uint64_t id = 0;             // 0: it has not joined
+    std::vector<uint64_t> ends;  // of its appends
+    fault::ProducerCounts counts;
+    bool has_resumed = false;  // an append was acknowledged after the faults
+    Instant quiet_until;
   };
   // Runs on the node, and returns what the client does with the answer.
   using Answered = std::function<void()>;
@@ -74,6 +83,12 @@ class RecordClients {
   void Send(Leader* leader, const std::vector<size_t>& appends);
   void TakeAnswer(Leader* leader, size_t index, fault::Nanos invoked, const CallAnswer& answer);
 
+  // --- producers (record_producers.cc)
+  void Produce(size_t number);
+  void Join(Producer* producer);
+  void SendProduced(size_t number, size_t first_append);
+  void CheckSharedLog();
+
   // --- consumers and trims (record_consumers.cc)
   void Consume(Consumer* consumer);
   void ReadAtWriter(const std::string& who, const LogRead& read,
@@ -87,7 +102,7 @@ class RecordClients {
 
   Sim& sim_;
   const RecordPlan plan_;
-  const std::string log_;
+  const std::string log_, shared_log_;
   const uint64_t edited_page_;
   const std::vector<ComputeHost*> writers_;
   const std::vector<ReadingHost*> readers_;
@@ -95,6 +110,7 @@ class RecordClients {
   Phase phase_ = Phase::kMarking;
   bool has_faults_ = true;
   std::array<Leader, 2> leaders_;
+  std::array<Producer, 3> producers_;
   std::array<Consumer, 2> consumers_{{{"first"}, {"second"}}};
   uint64_t known_start_ = 0, known_end_ = 0;  // the highest that a consumer has seen
   uint64_t sent_bytes_ = 0;

@@ -115,13 +115,15 @@ void RecordClients::Reclaim() {
 
 void RecordClients::Conclude() {
   Check();
-  if (phase_ == Phase::kFencing) {
+  if (phase_ == Phase::kFencing && std::ranges::all_of(producers_, &Producer::has_resumed)) {
     Open([this](const auto&) { phase_ = std::max(phase_, Phase::kReading); });
   } else if (phase_ == Phase::kReading) {
     ReadAtWriter("the last read", {log_, edited_page_, 0, UINT64_MAX}, [this](const LogSight&) {
-      phase_ = Phase::kDone;
+      phase_ = std::max(phase_, Phase::kReadingShared);
       Check();
     });
+  } else if (phase_ == Phase::kReadingShared) {
+    CheckSharedLog();
   }
 }
 
