@@ -24,27 +24,35 @@ class RecordFollower final : public RecordReader {
                  const ReadOptions& options)
       : calls_(std::move(calls)), refusal_(raw::CheckName("log", log)) {
     request_.set_log(log);
-    request_.set_follow(options.follows);
+    request_.set_follow(options.follows || options.timeout.has_value());
+    request_.set_with_times(true);
     request_.set_history(options.history);
     if (!options.cursor.empty()) {
       refusal_.Update(raw::CheckName("cursor", options.cursor));
       request_.set_cursor(options.cursor);
     }
-    if (!options.position.has_value()) return;
-    if (request_.has_cursor()) {
-      refusal_.Update(
-          absl::InvalidArgumentError("read from a position or from a cursor, not both"));
+    if (options.position.has_value()) request_.set_position(*options.position);
+    if (options.since.has_value()) request_.set_since_us(absl::ToUnixMicros(*options.since));
+    if (options.last.has_value()) request_.set_last(*options.last);
+    if (options.timeout.has_value()) {
+      request_.set_timeout_ms(std::max<int64_t>(absl::ToInt64Milliseconds(*options.timeout), 0));
     }
-    request_.set_position(*options.position);
+    const int starts = options.position.has_value() + !options.cursor.empty() +
+                       options.since.has_value() + options.last.has_value();
+    if (starts <= 1) return;
+    refusal_.Update(absl::InvalidArgumentError(
+        "read from a position, from a cursor, from a time or from the end: give one of them"));
   }
 
   absl::StatusOr<RecordBatch> Next() override {
     RETURN_IF_ERROR(refusal_);
     while (!stream_.IsCancelled()) {
-      if (request_.position() >= end_)
-        return RecordBatch{end_, {}, response_.end(), request_.history()};
+      if (request_.position() >= end_) return RecordBatch{end_, {}, log_end_, request_.history()};
       if (!stream_.Read(&response_)) {
         const grpc::Status end = stream_.Drop();
+        if (std::exchange(is_open_, false) && end.ok() && request_.has_timeout_ms()) {
+          return RecordBatch{request_.position(), {}, log_end_, request_.history()};
+        }
         RETURN_IF_ERROR(ExplainedByEnd(end, Resume()));
       }
       RecordBatch batch = TakeResponse();
@@ -78,9 +86,15 @@ class RecordFollower final : public RecordReader {
   }
 
   absl::Status CheckFirstResponse() {
-    if (!response_.has_diverged_at()) return absl::OkStatus();
+    const bool is_ignored =
+        response_.history().empty() &&
+        (request_.has_since_us() || request_.has_last() || request_.has_timeout_ms());
+    is_open_ = !response_.has_diverged_at() && !is_ignored;
+    if (is_open_) return absl::OkStatus();
     stream_.Drop();
-    return DivergedError(request_.log(), response_.diverged_at());
+    if (response_.has_diverged_at()) return DivergedError(request_.log(), response_.diverged_at());
+    return absl::UnimplementedError(
+        "the node's release cannot read from a time, from the end or with a timeout: upgrade it");
   }
 
   RecordBatch TakeResponse() {
@@ -94,6 +108,11 @@ class RecordFollower final : public RecordReader {
     batch.records.reserve(count);
     std::move(records.begin(), records.begin() + static_cast<int>(count),
               std::back_inserter(batch.records));
+    batch.times.resize(count);
+    for (int i = 0; i < std::min(static_cast<int>(count), response_.times_us_size()); ++i) {
+      if (response_.times_us(i) != 0) batch.times[i] = absl::FromUnixMicros(response_.times_us(i));
+    }
+    log_end_ = batch.end;
     request_.set_position(batch.position + count);
     return batch;
   }
@@ -102,6 +121,8 @@ class RecordFollower final : public RecordReader {
   absl::Status refusal_;
   v1::ReadLogRecordsRequest request_;  // for the rest
   uint64_t end_ = UINT64_MAX;          // of the log at the first response, unless it follows
+  uint64_t log_end_ = 0;               // at the last response
+  bool is_open_ = false;               // the stream has had its first response
   v1::ReadLogRecordsResponse response_;
   ResumedStream<v1::ReadLogRecordsResponse> stream_;
 };

@@ -22,6 +22,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "client/volume.h"
 
 namespace sextant::client {
@@ -82,14 +83,21 @@ struct RecordBatch {
   uint64_t end = 0;  // of the log, as the node knew it
   // Identifies these records and all earlier ones. Keep it with any position up to their end.
   std::string history = {};
+  // Of each record's commit. Release 0.4.0 neither stores nor sends them.
+  std::vector<std::optional<absl::Time>> times = {};
 };
 
 struct ReadOptions {
-  // At most one of these two. Neither, or a cursor that does not exist, is the start of the log.
+  // At most one of `position`, `cursor`, `since` and `last`. None of them, or a cursor that does
+  // not exist, is the start of the log.
   std::optional<uint64_t> position = {};
   std::string cursor = {};
-  bool follows = false;      // waits for new records at the end
-  std::string history = {};  // that belongs to `position`
+  bool follows = false;                  // waits for new records at the end
+  std::string history = {};              // that belongs to `position`
+  std::optional<absl::Time> since = {};  // the first record of this time or later
+  std::optional<uint64_t> last = {};     // so many records before the end
+  // Follows the log, and Next returns no records when the log has had no new one for so long.
+  std::optional<absl::Duration> timeout = {};
 };
 
 struct CursorOptions {

@@ -207,6 +207,23 @@ TEST_F(RawVolumeTest, CursorsAreStoredListedAndShownInTheStatus) {
   EXPECT_THAT(ReadAll("b", {.position = 4}).status(), StatusIs(StatusCode::kOutOfRange));
 }
 
+TEST_F(RawVolumeTest, AReadBeginsAtATimeOrNearTheEndAndGoesOnAfterItsTimeout) {
+  const std::unique_ptr<RecordWriter> writer = *logs_.Open("a");
+  for (const char* record : {"0", "1", "2"})
+    ASSERT_OK(writer->Append({.records = {record}}).status());
+  const absl::Time second = logs_.Read("a")->Next()->times.at(1).value_or(absl::InfinitePast());
+  EXPECT_THAT(*ReadAll("a", {.since = second}), ElementsAre("1", "2"));
+  EXPECT_THAT(*ReadAll("a", {.since = absl::InfiniteFuture()}), ElementsAre());
+  EXPECT_THAT(*ReadAll("a", {.last = 1}), ElementsAre("2"));
+  EXPECT_THAT(*ReadAll("a", {.last = 9}), ElementsAre("0", "1", "2"));
+  EXPECT_THAT(ReadAll("a", {.position = 0, .last = 1}).status(),
+              StatusIs(StatusCode::kInvalidArgument));
+  const auto reader = logs_.Read("a", {.last = 0, .timeout = absl::Milliseconds(20)});
+  EXPECT_THAT(reader->Next()->records, ElementsAre());
+  ASSERT_OK(writer->Append({.records = {"3"}}).status());
+  EXPECT_THAT(reader->Next()->records, ElementsAre("3"));
+}
+
 TEST_F(RawVolumeTest, AFollowerDoesNotGoOnInANewLogOfTheSameName) {
   ASSERT_OK((*logs_.Open("a"))->Append({.records = {"old"}}).status());
   const std::unique_ptr<RecordReader> follower = logs_.Read("a", {.follows = true});

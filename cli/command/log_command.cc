@@ -13,12 +13,14 @@
 #include <vector>
 
 #include "absl/strings/numbers.h"
+#include "absl/time/clock.h"
 #include "cli/command/context.h"
 #include "cli/log/append_lines.h"
 #include "cli/log/interruption.h"
 #include "cli/log/log_list.h"
 #include "cli/log/print_records.h"
 #include "client/errors.h"
+#include "client/moment_text.h"
 #include "client/record_logs.h"
 #include "common/base/message_parts.h"
 #include "common/base/status.h"
@@ -35,7 +37,8 @@ struct LogFlags {
   std::string log, cursor;
   std::string file = "-";
   std::string reads_from = "writer";
-  std::optional<uint64_t> position, limit, replaces, expected;
+  std::optional<uint64_t> position, limit, replaces, expected, last, timeout_ms;
+  std::optional<absl::Time> since;
   bool is_binary = false, follows = false, is_forced = false, removes = false;
   bool is_confirmed = false, is_shared = false;
   int64_t patience_ms = 30'000;
@@ -109,6 +112,11 @@ int LogReadVerb(const LogCall& call) {
   const LogFlags& flags = call.flags;
   RecordPrintOptions options{{flags.position, flags.cursor, flags.follows},
                              flags.limit.value_or(UINT64_MAX)};
+  options.read.since = flags.since;
+  options.read.last = flags.last;
+  if (flags.timeout_ms.has_value()) {
+    options.read.timeout = absl::Milliseconds(std::min<uint64_t>(*flags.timeout_ms, INT64_MAX));
+  }
   if (flags.is_binary && isatty(STDOUT_FILENO) != 1) options.format = RecordFormat::kBinary;
   if (call.options.json()) options.format = RecordFormat::kJson;
   const absl::Status status = PrintRecords(call.logs, flags.log, options);
@@ -204,6 +212,18 @@ args::Option* AddLogNumber(args::Command* verb, const char* name, std::optional<
   return verb->add_option_function<std::string>(name, parse, help)->type_name("N");
 }
 
+args::Option* AddSince(args::Command* verb, std::optional<absl::Time>* since) {
+  const auto parse = [since](const std::string& text) {
+    *since = client::ParseMoment(text, absl::Now()).value_or(client::Moment()).time;
+    if (since->has_value()) return;
+    args::Reject("--since", Text(text, " is not a time such as 2026-11-22T13:45:00Z or -10m"));
+  };
+  return verb
+      ->add_option_function<std::string>(
+          "--since", parse, "Begins at a time (2026-11-22T13:45:00Z), or a time before now (-10m).")
+      ->type_name("TIME");
+}
+
 // Adds the verbs to their noun. They share the flags, since only one of them is parsed.
 class LogVerbs {
  public:
@@ -230,10 +250,19 @@ class LogVerbs {
     args::Command* const verb = Add("read", "Prints each record as a line.", LogReadVerb);
     args::Option* const from = AddLogNumber(verb, "--from", &flags_->position,
                                             "Begins at this position. The default is the start.");
-    AddLogName(verb, "--cursor", "cursor", &flags_->cursor,
-               "Begins at this cursor, and moves it past what is printed. Creates it if missing.")
-        ->excludes(from);
+    args::Option* const cursor =
+        AddLogName(
+            verb, "--cursor", "cursor", &flags_->cursor,
+            "Begins at this cursor, and moves it past what is printed. Creates it if missing.")
+            ->excludes(from);
+    args::Option* const last =
+        AddLogNumber(verb, "--last", &flags_->last, "Begins this many records before the end.")
+            ->excludes(from)
+            ->excludes(cursor);
+    AddSince(verb, &flags_->since)->excludes(from)->excludes(cursor)->excludes(last);
     verb->add_flag("--follow", flags_->follows, "Waits for new records at the end.");
+    AddLogNumber(verb, "--timeout-ms", &flags_->timeout_ms,
+                 "Follows the log, and ends when it has had no new record for this long.");
     AddLogNumber(verb, "--limit", &flags_->limit, "Ends after this many records.");
     verb->add_flag("--binary", flags_->is_binary,
                    "Writes records to a file or a pipe without escapes.");

@@ -169,6 +169,15 @@ class LinesTest(LogCase):
         self.log("cursor", self.name, "c", "--set", 2, "--expect", 0)
         self.assertIn("is at position 2", self.refusal(1, "cursor", self.name, "c", "--set", 1, "--expect", 0))
 
+    def test_reads_from_a_time_and_from_the_end(self):
+        for number in range(3):
+            self.log("append", self.name, stdin=numbered(1, number))
+        second = json.loads(self.log("read", self.name, "--output", "json").splitlines()[1])["time"]
+        self.assertEqual(self.log("read", self.name, "--since", second), numbered(2, 1))
+        self.assertEqual(self.log("read", self.name, "--since", "-24h"), numbered(3))
+        self.assertEqual(self.log("read", self.name, "--last", 1, "--timeout-ms", 20), numbered(1, 2))
+        self.assertIn("is not a time", self.refusal(2, "read", self.name, "--since", 5))
+
     def test_three_pipes_share_a_log(self):
         self.assertIn(b"0 records", self.log("append", self.name, "--shared"))
         producers = [self.spawn("append", self.name) for _ in range(3)]

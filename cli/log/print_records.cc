@@ -11,7 +11,7 @@
 #include <iostream>
 #include <memory>
 #include <nlohmann/json.hpp>
-#include <span>
+#include <optional>
 #include <string_view>
 #include <utility>
 
@@ -37,9 +37,14 @@ bool IsLineOfText(std::string_view record) {
   return record.find('\n') == std::string_view::npos && PrintableLines(record) == record;
 }
 
-std::string RecordJson(uint64_t position, const std::string& record) {
+std::string RecordJson(const client::RecordBatch& batch, size_t index) {
+  const std::string& record = batch.records[index];
   nlohmann::ordered_json line;
-  line["position"] = position;
+  line["position"] = batch.position + index;
+  line["time"] = nullptr;
+  if (const std::optional<absl::Time>& time = batch.times[index]) {
+    line["time"] = absl::FormatTime("%Y-%m-%dT%H:%M:%E6SZ", *time, absl::UTCTimeZone());
+  }
   if (IsUtf8(record)) {
     line["text"] = record;
   } else {
@@ -82,11 +87,12 @@ class RecordPrinter {
   uint64_t written() const { return written_; }
 
   // A pipe takes PIPE_BUF bytes whole or not at all, so a signal cuts no shorter line.
-  absl::Status Print(uint64_t position, std::span<const std::string> records) {
+  absl::Status Print(const client::RecordBatch& batch, size_t count) {
     std::string lines;
-    for (const std::string& record : records) {
+    uint64_t position = batch.position;
+    for (size_t index = 0; index < count; ++index) {
       const size_t before = lines.size();
-      Format(position, record, &lines);
+      Format(batch, index, &lines);
       if (lines.size() > PIPE_BUF && before > 0) RETURN_IF_ERROR(Write(&lines, before, position));
       ++position;
     }
@@ -94,15 +100,17 @@ class RecordPrinter {
   }
 
  private:
-  void Format(uint64_t position, const std::string& record, std::string* lines) {
+  void Format(const client::RecordBatch& batch, size_t index, std::string* lines) {
+    const std::string& record = batch.records[index];
     if (format_ == RecordFormat::kJson) {
-      *lines += RecordJson(position, record);
+      *lines += RecordJson(batch, index);
     } else if (format_ == RecordFormat::kBinary || IsLineOfText(record)) {
       *lines += record;
     } else {
       *lines += Printable(record);
       if (!std::exchange(has_warned_, true)) {
-        std::cerr << "sextant: record " << position << " is not a line of text. Such records are "
+        std::cerr << "sextant: record " << batch.position + index
+                  << " is not a line of text. Such records are "
                   << "printed with escapes; --output json prints them exactly.\n";
       }
     }
@@ -165,7 +173,7 @@ absl::Status CopyRecords(client::RecordReader* reader, uint64_t limit, RecordPri
     const size_t count = std::min<uint64_t>(batch.records.size(), limit);
     limit -= count;
     cursor->SetHistory(batch.history);
-    RETURN_IF_ERROR(printer->Print(batch.position, std::span(batch.records).first(count)));
+    RETURN_IF_ERROR(printer->Print(batch, count));
     if (printer->written() == batch.end || cursor->IsDue()) {
       RETURN_IF_ERROR(cursor->MoveTo(printer->written()));
     }

@@ -12,7 +12,7 @@ namespace sextant::cli {
 enum class RecordFormat {
   kText,    // a record that is not a line of text is printed with escapes
   kBinary,  // unchanged, and a line feed
-  kJson,    // {"position": N, "text": ...}, or "base64" for a record that is not UTF-8
+  kJson,    // {"position": N, "time": ..., "text": ...}, or "base64" if it is not UTF-8
 };
 
 struct RecordPrintOptions {

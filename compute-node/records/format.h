@@ -58,6 +58,23 @@ struct Name {
   std::array<char, 104> bytes{};
 };
 
+// The time of the records from `position` up to the next entry, in microseconds of Unix time.
+struct TimeEntry {
+  uint64_t position = 0;
+  int64_t time_us = 0;  // negative: it is not known, and not later than the absolute value
+};
+// The newest entries share a page with the head, so that an append changes no further page. Each
+// full block moves to a stream of entries, which is stored as a log without a name.
+struct Times {
+  Extent home;          // of that stream
+  uint64_t first = 0;   // the entries before this one are dropped
+  uint64_t count = 0;   // of all entries so far
+  uint64_t end = 0;     // the position up to which the last entry counts
+  int64_t last_us = 0;  // as in that entry
+};
+inline constexpr uint64_t kNewestTimesOffset = 512;
+inline constexpr uint64_t kTimesPerBlock = 64;
+
 struct Head {
   Mark start;
   Mark end;
@@ -77,6 +94,7 @@ struct Head {
   uint64_t opener_term = 0;
   uint64_t is_shared = 0;      // producers append to it, and nobody has its term
   uint64_t producer_uses = 0;  // counts their joins and appends
+  Times times;
 };
 
 // The first slots share a page with the head, so that an append changes no further page.
@@ -118,6 +136,8 @@ inline constexpr uint64_t kCursorsOffset = 128 << 10;
 
 static_assert(sizeof(Directory) == 56 && offsetof(Head, writer) == 200 &&
               sizeof(IndexEntry) == 32 && sizeof(StoredCursor) == 112);
+static_assert(sizeof(Head) <= kNewestTimesOffset &&
+              kNewestTimesOffset + kTimesPerBlock * sizeof(TimeEntry) <= kProducersOffset);
 static_assert(kProducersOffset + kMaxProducers * sizeof(Producer) <= kRunsOffset);
 static_assert(kRunsOffset + kRuns * sizeof(Run) <= kRingOffset);
 static_assert(kRingOffset + kRingSize * sizeof(Extent) <= kCursorsOffset &&

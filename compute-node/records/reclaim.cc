@@ -35,6 +35,11 @@ absl::StatusOr<bool> Reclaim(LogSpace* space) {
     released.Update(index.Release(head.first_chunk));
   }
   RETURN_IF_ERROR(released);
+  if (step_end == end) {
+    TimeIndex times = log.time_index();
+    RETURN_IF_ERROR(is_deleted ? times.DropAll() : times.DropBefore(head.start.position));
+    head.times = times.times();
+  }
   RETURN_IF_ERROR(log.SetHead(head));
   if (!is_deleted || step_end < end) return true;
   if (end % kChunksPerIndex != 0) RETURN_IF_ERROR(index.ReleaseIndex(end));

@@ -15,7 +15,7 @@ namespace sextant::records {
 absl::StatusOr<RecordLog> RecordLog::Load(LogSpace* space, Extent home) {
   ASSIGN_OR_RETURN(const Head head, space->Load<Head>(AddressOf(home)));
   if (head.start.position > head.end.position || head.start.offset > head.end.offset ||
-      head.cursor_count > raw::kMaxCursors) {
+      head.cursor_count > raw::kMaxCursors || head.times.first > head.times.count) {
     return DamagedError("the head of a log");
   }
   return RecordLog(space, home, head);
@@ -107,6 +107,9 @@ absl::Status RecordLog::AddRecords(const AppendRequest& request,
     offset += piece.size();
   }
   RETURN_IF_ERROR(written);
+  TimeIndex times = time_index();
+  RETURN_IF_ERROR(times.Add(head_.end.position, head.end.position, request.time_us));
+  head.times = times.times();
   return SetHead(head);
 }
 

@@ -15,6 +15,7 @@
 #include "compute-node/records/history.h"
 #include "compute-node/records/log_space.h"
 #include "compute-node/records/record_index.h"
+#include "compute-node/records/time_index.h"
 
 namespace sextant::records {
 
@@ -31,6 +32,7 @@ struct AppendRequest {
   uint64_t trim_before = 0;  // also trims up to there, or up to the first cursor
   bool has_edits = false;    // pages change with it, so it cannot be completed in part
   uint64_t writer = 0;       // a random number of the volume's writer (history.h)
+  int64_t time_us = 0;       // of the commit, by that writer's clock
 };
 
 class RecordLog {
@@ -52,6 +54,7 @@ class RecordLog {
   absl::Status SetCursor(std::string_view name, std::optional<uint64_t> position);
 
   absl::StatusOr<std::vector<Cursor>> Cursors() const;
+  TimeIndex time_index() const { return {space_, home_, head_.times}; }
   // A cursor that does not exist stands for the start.
   absl::StatusOr<uint64_t> PositionOf(std::string_view cursor) const;
   // ABORTED: the cursor is elsewhere.

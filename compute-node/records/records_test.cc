@@ -338,6 +338,53 @@ TEST_F(RecordLogTest, TheNumberOfCursorsIsLimited) {
   EXPECT_OK(logs_.SetCursor("a", "c7", 0));
 }
 
+TEST_F(RecordLogTest, TimesNeverFallAndThoseOfAnEarlierReleaseAreUnknown) {
+  // Release 0.4.0 leaves the times as they are.
+  const auto append_without_time = [this](uint64_t position) {
+    const Times times = logs_.Find("a").head().times;
+    ASSERT_OK(logs_.Append("a", {term_, position}, {"old"}));
+    ASSERT_OK(logs_.With("a", [&times](RecordLog* log) {
+      Head head = log->head();
+      head.times = times;
+      return log->SetHead(head);
+    }));
+  };
+  append_without_time(0);
+  ASSERT_OK(logs_.Append("a", {.term = term_, .position = 1, .time_us = 10}, {"1", "2"}));
+  ASSERT_OK(logs_.Append("a", {.term = term_, .position = 3, .time_us = 5}, {"3"}));
+  append_without_time(4);
+  ASSERT_OK(logs_.Append("a", {.term = term_, .position = 5, .time_us = 20}, {"5"}));
+  append_without_time(6);
+  TimeIndex times = logs_.Find("a").time_index();
+  EXPECT_THAT(*times.TimesOf(0, 7), ElementsAre(0, 10, 10, 10, 0, 20, 0));
+  EXPECT_THAT(*times.TimesOf(2, 3), ElementsAre(10));
+  EXPECT_THAT(*times.TimesOf(6, 7), ElementsAre(0));
+  EXPECT_EQ(*times.FirstSince(10), 0u);
+  EXPECT_EQ(*times.FirstSince(11), 4u);
+  EXPECT_EQ(*times.FirstSince(21), 6u);
+}
+
+TEST_F(RecordLogTest, ATimeIsFoundWithoutAScanAndIsFreedWithItsRecords) {
+  constexpr uint64_t kCount = 40'000;  // their times fill more than two chunks
+  const Records records = {std::string(30, 'r')};
+  for (uint64_t at = 0; at < kCount; ++at) {
+    const auto time_us = static_cast<int64_t>(10 * at + 10);
+    ASSERT_OK(logs_.Append("a", {.term = term_, .position = at, .time_us = time_us}, records));
+  }
+  logs_.reads = 0;
+  EXPECT_EQ(*logs_.Find("a").time_index().FirstSince(123'455), 12'345u);
+  EXPECT_LT(logs_.reads, 20u);
+  EXPECT_THAT(*logs_.Find("a").time_index().TimesOf(16'383, 16'385), ElementsAre(163'840, 163'850));
+  ASSERT_OK(logs_.Trim("a", kCount - 100));
+  logs_.ReclaimAll();
+  EXPECT_EQ(logs_.CountUsedExtents(), 6u) << "a home, an index and a chunk, and so for the times";
+  EXPECT_THAT(*logs_.Find("a").time_index().TimesOf(kCount - 100, kCount - 99),
+              ElementsAre(399'010));
+  ASSERT_OK(logs_.Delete("a"));
+  logs_.ReclaimAll();
+  EXPECT_EQ(logs_.CountUsedExtents(), 0u);
+}
+
 TEST_F(RecordLogTest, ASeekReadsAboutOneChunk) {
   const Records records(1000, std::string(100, 'r'));
   for (uint64_t at = 0; at < 200'000; at += records.size()) {
@@ -397,7 +444,9 @@ void PlayOneStep(Prng* prng, const std::string& name, MemoryLogs* logs, ModelLog
   if (model->term == 0 || prng->OneIn(20)) model->term = logs->Open(name);
   const Records records = DrawRecords(prng);
   for (uint64_t attempts = prng->Between(1, 2); attempts > 0; --attempts) {
-    ASSERT_OK(logs->Append(name, {model->term, model->end()}, records));
+    const auto time_us = static_cast<int64_t>(1 + model->end());
+    ASSERT_OK(logs->Append(
+        name, {.term = model->term, .position = model->end(), .time_us = time_us}, records));
   }
   model->records.insert(model->records.end(), records.begin(), records.end());
   if (prng->OneIn(25)) {

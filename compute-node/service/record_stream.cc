@@ -8,6 +8,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/status.h"
+#include "common/run/clock.h"
 #include "compute-node/records/catalog.h"
 #include "compute-node/service/log_view.h"
 
@@ -17,6 +18,18 @@ namespace {
 // With one more record, a response stays below the 4 MiB that gRPC's clients accept by default.
 constexpr uint64_t kRecordResponseBytes = 1 << 20;
 constexpr int kRecordsPerResponse = 16384;
+constexpr uint64_t kLongestTimeoutMs = uint64_t{1} << 40;  // so that no Instant overflows
+
+absl::StatusOr<uint64_t> FirstPosition(const v1::ReadLogRecordsRequest& request,
+                                       const records::RecordLog& log) {
+  const uint64_t start = log.head().start.position, end = log.head().end.position;
+  if (request.has_position()) return request.position();
+  if (request.has_cursor()) return log.PositionOf(request.cursor());
+  if (request.has_last()) return end - std::min(end - start, request.last());
+  if (!request.has_since_us()) return start;
+  ASSIGN_OR_RETURN(const uint64_t position, log.time_index().FirstSince(request.since_us()));
+  return std::max(position, start);
+}
 
 }  // namespace
 
@@ -50,6 +63,10 @@ void RecordStream::Wake() {
 
 void RecordStream::OnWriteDone(bool ok) {
   if (!ok) OnCancel();
+  if (request_.has_timeout_ms()) {
+    timeout_at_ =
+        run::Now() + absl::Milliseconds(std::min(request_.timeout_ms(), kLongestTimeoutMs));
+  }
   PostStep();
 }
 
@@ -77,6 +94,10 @@ void RecordStream::Step() {
 
 // The next step may begin as soon as the mutex is released.
 void RecordStream::WaitForRecords() {
+  if (run::Now() >= timeout_at_) {
+    End(absl::DeadlineExceededError("the read has timed out"));
+    return Finish(grpc::Status::OK);
+  }
   response_ = {};  // an idle stream keeps no memory
   const PageNo page = head_page_;
   const Lsn seen = read_point_;
@@ -84,12 +105,24 @@ void RecordStream::WaitForRecords() {
     std::lock_guard lock(mutex_);
     if (!why_ending_.ok()) return PostStep();
     is_waiting_ = true;
+    WakeAtTimeout();
   }
   watch_->Await(page, seen, this, [weak = weak_self_] {
     if (const std::shared_ptr<RecordStream> self = weak.lock()) self->Wake();
   });
   std::lock_guard lock(mutex_);
   if (!why_ending_.ok()) watch_->Forget(page, this);
+}
+
+void RecordStream::WakeAtTimeout() {
+  if (!request_.has_timeout_ms() || std::exchange(has_timer_, true)) return;
+  watch_->pool().After(timeout_at_ - run::Now(), [weak = weak_self_] {
+    const std::shared_ptr<RecordStream> self = weak.lock();
+    if (self == nullptr) return;
+    std::lock_guard lock(self->mutex_);
+    self->has_timer_ = false;
+    if (std::exchange(self->is_waiting_, false)) self->PostStep();
+  });
 }
 
 absl::StatusOr<bool> RecordStream::ReportDivergence(const records::History& history, uint64_t end) {
@@ -107,10 +140,7 @@ absl::StatusOr<bool> RecordStream::ReportDivergence(const records::History& hist
 }
 
 absl::StatusOr<records::RecordReader> RecordStream::Begin(const records::RecordLog& log) {
-  uint64_t position = request_.has_position() ? request_.position() : log.head().start.position;
-  if (request_.has_cursor()) {
-    ASSIGN_OR_RETURN(position, log.PositionOf(request_.cursor()));
-  }
+  ASSIGN_OR_RETURN(const uint64_t position, FirstPosition(request_, log));
   id_ = log.head().id;
   head_page_ = log.head_page();
   if (!request_.follow()) end_ = log.head().end.position;
@@ -146,6 +176,10 @@ absl::Status RecordStream::FillResponse() {
   }
   next_ = reader.mark();
   response_.set_history(history.TokenAt(next_.position));
+  if (!request_.with_times()) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const std::vector<int64_t> times,
+                   log.time_index().TimesOf(first.position, next_.position));
+  response_.mutable_times_us()->Add(times.begin(), times.end());
   return absl::OkStatus();
 }
 

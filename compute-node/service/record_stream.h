@@ -11,6 +11,7 @@
 #include <mutex>
 #include <utility>
 
+#include "common/base/instant.h"
 #include "compute-node/records/record_log.h"
 #include "compute-node/service/log_watch.h"
 #include "sextant/v1/log.grpc.pb.h"
@@ -47,6 +48,8 @@ class RecordStream final : public grpc::ServerWriteReactor<v1::ReadLogRecordsRes
   absl::StatusOr<bool> ReportDivergence(const records::History& history, uint64_t end);
   absl::StatusOr<records::RecordReader> Begin(const records::RecordLog& log);
   void WaitForRecords();
+  // With the mutex. One timer serves all waits that begin before it is due.
+  void WakeAtTimeout();
 
   grpc::CallbackServerContext& context_;
   const std::shared_ptr<LogWatch> watch_;
@@ -62,9 +65,11 @@ class RecordStream final : public grpc::ServerWriteReactor<v1::ReadLogRecordsRes
   uint64_t end_ = UINT64_MAX;  // where the stream ends
   PageNo head_page_;
   Lsn read_point_;  // of the last look
+  Instant timeout_at_ = Instant::Max();
 
   std::mutex mutex_;  // of what follows
   bool is_waiting_ = false;
+  bool has_timer_ = false;
   absl::Status why_ending_;
 };
 

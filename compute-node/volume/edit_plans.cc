@@ -12,6 +12,7 @@
 #include "common/page/scratch.h"
 #include "common/raw/layout.h"
 #include "common/raw/limits.h"
+#include "common/run/clock.h"
 #include "compute-node/records/catalog.h"
 
 namespace sextant::compute {
@@ -184,7 +185,8 @@ absl::StatusOr<bool> EditPlans::PlanRecords(size_t index, records::PageSource* p
                                                   .records = records,
                                                   .trim_before = append.trim_before,
                                                   .has_edits = mtrs.front().edit_count > 0,
-                                                  .writer = writer_}));
+                                                  .writer = writer_,
+                                                  .time_us = absl::ToUnixMicros(run::WallTime())}));
   AddChanges(std::move(space), plan);
   return is_new;
 }

@@ -120,6 +120,14 @@ class CallsTest(unittest.TestCase):
         self.assertTrue(self.logs.describe("shared").is_shared)
         self.assertRaisesRegex(sextant.Error, "is shared", self.logs.open, "shared")
 
+    def test_reads_from_a_time_and_from_the_end(self):
+        with self.logs.open("timed") as writer:
+            for record in (b"0", b"1", b"2"):
+                writer.append([record])
+        second = next(self.logs.read("timed", 1)).time
+        self.assertEqual(data(self.logs.read("timed", since=second)), [b"1", b"2"])
+        self.assertEqual(data(self.logs.read("timed", last=1, timeout=0.02)), [b"2"])
+
     def test_cursors_with_a_condition_or_a_history(self):
         with self.logs.open("history") as writer:
             writer.append([b"old"])

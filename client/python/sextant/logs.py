@@ -1,7 +1,7 @@
 """The named record logs of a raw volume. A position is the number of a record, from 0."""
 
 import secrets
-from collections.abc import Generator
+from collections.abc import Generator, Sequence
 from typing import Any, NamedTuple
 
 from sextant.v1 import log_pb2
@@ -19,6 +19,7 @@ class _Record(NamedTuple):
 
 class Record(_Record):
     history: bytes = b""  # identifies it and all earlier records: keep it with `position + 1`
+    time: float | None = None  # the Unix time of its commit; release 0.4.0 has none
 
 
 class _RecordBatch(NamedTuple):
@@ -29,6 +30,7 @@ class _RecordBatch(NamedTuple):
 
 class RecordBatch(_RecordBatch):
     history: bytes = b""  # as that of its records
+    times: Sequence[float | None] = ()
 
 
 class _LogFacts(NamedTuple):
@@ -74,30 +76,40 @@ class RecordLogs(Client):
         joined = self._calls.change("LogService/Join", log_pb2.JoinLogRequest(log=log), log_pb2.JoinLogResponse)
         return RecordWriter(self._calls, log, joined.producer, 0, 0)
 
-    def read(self, log: str, position: int | None = None, *, cursor: str | None = None,
-             follow: bool = False, history: bytes = b"") -> Generator[Record, None, None]:
-        """The durable records from a position, from a cursor, or else from the start. It moves no cursor.
+    def read(self, log: str, position: int | None = None, *, cursor: str | None = None, since: float | None = None,
+             last: int | None = None, follow: bool = False, timeout: float | None = None,
+             history: bytes = b"") -> Generator[Record, None, None]:
+        """The durable records from a position, a cursor, a Unix time, `last` records before the end, or the start.
 
-        With `follow` it waits for new records. Otherwise it stops at the end that the log had at first.
+        It moves no cursor. With `follow` it waits for new records. With `timeout` it does so until the log has had
+        none for so many seconds. Otherwise it stops at the end that the log had at first.
         `history` is that of the record before `position`. Diverged: the log has lost records that were read.
         """
-        for batch in self.read_batches(log, position, cursor=cursor, follow=follow, history=history):
+        for batch in self.read_batches(log, position, cursor=cursor, since=since, last=last, follow=follow,
+                                       timeout=timeout, history=history):
             for index, data in enumerate(batch.records):
                 record = Record(batch.position + index, data)
-                record.history = batch.history
+                record.history, record.time = batch.history, batch.times[index]
                 yield record
 
     def read_batches(self, log: str, position: int | None = None, *, cursor: str | None = None,
-                     follow: bool = False, history: bytes = b"") -> Generator[RecordBatch, None, None]:
+                     since: float | None = None, last: int | None = None, follow: bool = False,
+                     timeout: float | None = None, history: bytes = b"") -> Generator[RecordBatch, None, None]:
         """As `read`, in the batches in which the records arrive. No batch is empty."""
-        if position is not None and cursor is not None:
-            raise InvalidArgument("read from a position or from a cursor, not both")
-        request = log_pb2.ReadLogRecordsRequest(log=log, position=position, cursor=cursor, follow=follow,
-                                                history=history)
+        if sum(start is not None for start in (position, cursor, since, last)) > 1:
+            raise InvalidArgument("read from a position, from a cursor, from a time or from the end: give one of them")
+        follow = follow or timeout is not None
+        request = log_pb2.ReadLogRecordsRequest(
+            log=log, position=position, cursor=cursor, since_us=None if since is None else round(1e6 * since),
+            last=last, follow=follow, timeout_ms=None if timeout is None else max(0, round(1000 * timeout)),
+            history=history, with_times=True)
         stop = 1 << 64
         for answer in self._calls.stream("LogService/Read", request, log_pb2.ReadLogRecordsResponse):
             if answer.HasField("diverged_at"):
                 raise diverged(log, answer.diverged_at)
+            if not answer.history and any(map(request.HasField, ("since_us", "last", "timeout_ms"))):
+                raise InvalidArgument("the node's release cannot read from a time, from the end or with a timeout: "
+                                      "upgrade it")
             request.history = answer.history
             if not follow:
                 stop = min(stop, answer.end)
@@ -107,6 +119,7 @@ class RecordLogs(Client):
             if records:
                 batch = RecordBatch(answer.position, records, answer.end)
                 batch.history = answer.history
+                batch.times = [us / 1e6 if us else None for us in answer.times_us[:len(records)] or [0] * len(records)]
                 yield batch
             if request.position >= stop:
                 return
