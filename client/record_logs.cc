@@ -71,6 +71,10 @@ LogFacts FactsOf(const v1::LogDescription& log) {
     facts.cursors.push_back({cursor.name(), cursor.position()});
   std::ranges::sort(facts.cursors, {}, &LogFacts::Cursor::name);
   facts.is_shared = log.is_shared();
+  const v1::LogRetention& limits = log.retention();
+  facts.retention = {absl::Milliseconds(limits.max_age_ms()), limits.max_bytes(),
+                     limits.passes_cursors()};
+  facts.held_by = log.held_by();
   return facts;
 }
 
@@ -150,6 +154,23 @@ absl::Status RecordLogs::SetCursor(const std::string& log, const std::string& cu
 
 absl::Status RecordLogs::RemoveCursor(const std::string& log, const std::string& cursor) {
   return StoreCursor(calls_.get(), log, cursor, std::nullopt, {});
+}
+
+absl::Status RecordLogs::SetRetention(const std::string& log, const Retention& retention) {
+  if (retention.max_age < absl::ZeroDuration()) {
+    return absl::InvalidArgumentError("the age of a retention cannot be negative");
+  }
+  v1::SetRetentionRequest request;
+  request.set_log(log);
+  v1::LogRetention& limits = *request.mutable_retention();
+  limits.set_max_age_ms(
+      absl::ToInt64Milliseconds(absl::Ceil(retention.max_age, absl::Milliseconds(1))));
+  limits.set_max_bytes(retention.max_bytes);
+  limits.set_passes_cursors(retention.passes_cursors);
+  ASSIGN_OR_RETURN(const auto response,
+                   ChangeLog(calls_.get(), &LogStub::SetRetention, log, request));
+  calls_->Observe(response.commit_lsn());
+  return absl::OkStatus();
 }
 
 absl::Status RecordLogs::Delete(const std::string& log) {

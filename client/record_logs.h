@@ -117,6 +117,15 @@ class RecordReader {
   virtual void Cancel() = 0;
 };
 
+// The writer trims the records that are beyond either limit. Zero is no limit.
+struct Retention {
+  bool has_limit() const { return max_age > absl::ZeroDuration() || max_bytes > 0; }
+
+  absl::Duration max_age = {};
+  uint64_t max_bytes = 0;       // as LogFacts::bytes, to within 256 KiB
+  bool passes_cursors = false;  // also trims records that a cursor has not passed
+};
+
 struct LogFacts {
   struct Cursor {
     std::string name;
@@ -129,6 +138,8 @@ struct LogFacts {
   uint64_t bytes = 0;           // of the records from start to end, with their lengths
   std::vector<Cursor> cursors;  // by name
   bool is_shared = false;
+  Retention retention = {};
+  std::string held_by = {};  // the cursor that keeps records beyond those limits, if there is one
 };
 
 class RecordLogs {
@@ -150,6 +161,8 @@ class RecordLogs {
   absl::Status SetCursor(const std::string& log, const std::string& cursor, uint64_t position,
                          const CursorOptions& options = {});
   absl::Status RemoveCursor(const std::string& log, const std::string& cursor);
+  // Replaces all of the setting.
+  absl::Status SetRetention(const std::string& log, const Retention& retention);
   // It is no error if there is no such log.
   absl::Status Delete(const std::string& log);
 

@@ -15,6 +15,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/time/clock.h"
 #include "cli/command/context.h"
+#include "cli/command/time_options.h"
 #include "cli/log/append_lines.h"
 #include "cli/log/interruption.h"
 #include "cli/log/log_list.h"
@@ -22,6 +23,7 @@
 #include "client/errors.h"
 #include "client/moment_text.h"
 #include "client/record_logs.h"
+#include "common/base/byte_size.h"
 #include "common/base/message_parts.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -34,7 +36,7 @@ namespace {
 constexpr int kExitBySignal = 128;  // and the signal's number
 
 struct LogFlags {
-  std::string log, cursor;
+  std::string log, cursor, max_age, max_size;
   std::string file = "-";
   std::string reads_from = "writer";
   std::optional<uint64_t> position, limit, replaces, expected, last, timeout_ms;
@@ -166,6 +168,26 @@ absl::Status LogCursorVerb(const LogCall& call) {
                     Text("Removed ", title, "."));
 }
 
+absl::Status LogRetentionVerb(const LogCall& call) {
+  const LogFlags& flags = call.flags;
+  client::Retention retention{.passes_cursors = flags.is_forced};
+  if (!flags.max_age.empty()) {
+    ASSIGN_OR_RETURN(retention.max_age, ParsePeriod("--max-age", flags.max_age));
+  }
+  if (!flags.max_size.empty()) {
+    ASSIGN_OR_RETURN(retention.max_bytes, ParseByteSize(flags.max_size));
+    // A forgotten unit would discard the log.
+    if (retention.max_bytes < raw::kMaxRecordBytes) {
+      return absl::InvalidArgumentError(Text("--max-size ", flags.max_size, " is less than 1MiB"));
+    }
+  }
+  if (retention.has_limit() == flags.removes) {
+    return absl::InvalidArgumentError("give --max-age, --max-size or both, or else --remove");
+  }
+  RETURN_IF_ERROR(call.logs->SetRetention(flags.log, retention));
+  return LogListVerb(call);
+}
+
 absl::Status LogDeleteVerb(const LogCall& call) {
   const std::string& name = call.flags.log;
   ASSIGN_OR_RETURN(const client::LogFacts log, call.logs->Describe(name));
@@ -270,7 +292,7 @@ class LogVerbs {
   }
 
   void AddUpkeep() {
-    args::Command* const list = Add("list", "Shows the logs, and how far each cursor is behind.",
+    args::Command* const list = Add("list", "Shows the logs, their cursors and their retention.",
                                     WithLogExitCode(LogListVerb));
     list->get_option("log")->required(false);
     AddNodeChoice(list);
@@ -290,6 +312,20 @@ class LogVerbs {
     cursor->add_flag("--remove", flags_->removes, "Removes the cursor.")->excludes(set);
     Add("delete", "Deletes a log with its records and cursors.", WithLogExitCode(LogDeleteVerb))
         ->add_flag("--yes", flags_->is_confirmed, "Confirms that the records are to be deleted.");
+  }
+
+  void AddRetention() {
+    args::Command* const verb =
+        Add("retention", "Replaces the limits to which a log is trimmed automatically.",
+            WithLogExitCode(LogRetentionVerb));
+    verb->add_option("--max-age", flags_->max_age, "Trims older records, such as 7d or 90m.")
+        ->type_name("PERIOD");
+    verb->add_option("--max-size", flags_->max_size,
+                     "Trims the oldest records beyond this size, such as 10GiB.")
+        ->type_name("SIZE");
+    verb->add_flag("--past-cursors", flags_->is_forced,
+                   "Also trims records that a cursor has not passed.");
+    verb->add_flag("--remove", flags_->removes, "Removes the limits.");
   }
 
  private:
@@ -323,6 +359,7 @@ void AddLogCommands(args::Command* app, Cli* cli) {
   verbs.AddAppend();
   verbs.AddRead();
   verbs.AddUpkeep();
+  verbs.AddRetention();
 }
 
 }  // namespace sextant::cli

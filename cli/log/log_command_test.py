@@ -178,6 +178,20 @@ class LinesTest(LogCase):
         self.assertEqual(self.log("read", self.name, "--last", 1, "--timeout-ms", 20), numbered(1, 2))
         self.assertIn("is not a time", self.refusal(2, "read", self.name, "--since", 5))
 
+    def test_retention_trims_up_to_a_cursor_and_names_it(self):
+        self.log("append", self.name, stdin=(b"x" * 997 + b"\n") * 3000)
+        self.log("cursor", self.name, "slow", "--set", 100)
+        self.assertIn("less than 1MiB", self.refusal(2, "retention", self.name, "--max-size", 10))
+        self.assertIn("--remove", self.refusal(2, "retention", self.name))
+        self.assertRegex(self.log("retention", self.name, "--max-size", "1MiB", "--max-age", "7d").decode(),
+                         r"168h +1MiB +no +cursor slow")
+        support.wait_until(lambda: self.facts()["start"] == 100, "the trim to the cursor")
+        self.log("retention", self.name, "--max-size", "1MiB", "--past-cursors")
+        support.wait_until(lambda: self.facts()["start"] > 100, "the trim past the cursor")
+        self.assertIn(self.facts()["bytes"], range(LIMIT, LIMIT + (256 << 10)))
+        self.log("retention", self.name, "--remove")
+        self.assertIsNone(self.facts()["retention"])
+
     def test_three_pipes_share_a_log(self):
         self.assertIn(b"0 records", self.log("append", self.name, "--shared"))
         producers = [self.spawn("append", self.name) for _ in range(3)]

@@ -7,14 +7,33 @@
 #include <utility>
 
 #include "cli/status/table.h"
+#include "common/base/byte_size.h"
 #include "common/base/text.h"
 
 namespace sextant::cli {
 namespace {
 
-// The records that a forced trim has discarded before the cursor's consumer read them.
+// The records that a forced trim or the retention has discarded before the cursor's consumer read
+// them.
 uint64_t MissedRecords(const client::LogFacts& log, const client::LogFacts::Cursor& cursor) {
   return log.start - std::min(log.start, cursor.position);
+}
+
+TextRow RetentionRow(const client::LogFacts& log) {
+  const client::Retention& limits = log.retention;
+  return {
+      log.name, limits.max_age == absl::ZeroDuration() ? "-" : absl::FormatDuration(limits.max_age),
+      limits.max_bytes == 0 ? "-" : FormatByteSize(limits.max_bytes),
+      limits.passes_cursors ? "yes" : "no", log.held_by.empty() ? "-" : "cursor " + log.held_by};
+}
+
+nlohmann::ordered_json RetentionJson(const client::LogFacts& log) {
+  if (!log.retention.has_limit()) return nullptr;
+  return {{"max_age_ms", absl::ToInt64Milliseconds(log.retention.max_age)},
+          {"max_bytes", log.retention.max_bytes},
+          {"past_cursors", log.retention.passes_cursors},
+          {"held_by",
+           log.held_by.empty() ? nlohmann::ordered_json() : nlohmann::ordered_json(log.held_by)}};
 }
 
 }  // namespace
@@ -23,7 +42,9 @@ std::string LogTables(const std::vector<client::LogFacts>& logs) {
   if (logs.empty()) return "There are no logs. `sextant log append NAME` creates one.\n";
   std::vector<TextRow> rows = {{"LOG", "START", "END", "RECORDS", "SIZE", "TERM"}};
   std::vector<TextRow> cursors = {{"LOG", "CURSOR", "POSITION", "BEHIND"}};
+  std::vector<TextRow> limits = {{"LOG", "MAX AGE", "MAX SIZE", "PAST CURSORS", "HELD BY"}};
   for (const client::LogFacts& log : logs) {
+    if (log.retention.has_limit()) limits.push_back(RetentionRow(log));
     rows.push_back({log.name, Text(log.start), Text(log.end), Text(log.end - log.start),
                     RoundedSize(log.bytes), log.is_shared ? "shared" : Text(log.term)});
     for (const client::LogFacts::Cursor& cursor : log.cursors) {
@@ -33,7 +54,8 @@ std::string LogTables(const std::vector<client::LogFacts>& logs) {
            Text(log.end - cursor.position, missed > 0 ? Text(" (", missed, " trimmed)") : "")});
     }
   }
-  return AlignedRows(rows) + (cursors.size() > 1 ? "\n" + AlignedRows(cursors) : "");
+  return AlignedRows(rows) + (cursors.size() > 1 ? "\n" + AlignedRows(cursors) : "") +
+         (limits.size() > 1 ? "\n" + AlignedRows(limits) : "");
 }
 
 nlohmann::ordered_json LogsJson(const std::vector<client::LogFacts>& logs) {
@@ -54,6 +76,7 @@ nlohmann::ordered_json LogsJson(const std::vector<client::LogFacts>& logs) {
                    {"bytes", log.bytes},
                    {"term", log.term},
                    {"shared", log.is_shared},
+                   {"retention", RetentionJson(log)},
                    {"cursors", std::move(cursors)}});
   }
   return {{"logs", std::move(all)}};

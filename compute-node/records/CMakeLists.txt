@@ -1,5 +1,5 @@
 # sextant_records: record logs on the pages of a raw volume.
 sextant_core_library(sextant_records SOURCES catalog.cc history.cc log_space.cc producers.cc reclaim.cc record_index.cc
-                             record_log.cc time_index.cc
+                             record_log.cc retention.cc time_index.cc
                      DEPS sextant_base sextant_raw absl::btree)
 sextant_test(records_test WHOLE SOURCES records_test.cc DEPS sextant_records sextant_testing)

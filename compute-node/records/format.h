@@ -31,8 +31,9 @@ struct Directory {
   Extent first_free;        // a free extent has the number of the next one, and then zeros
   Extent first_to_reclaim;  // the home of a log with trimmed extents
   // Release 0.4.0 neither reads nor changes what follows.
-  VolumeId volume;         // that gave out the last term; a restored volume has another id
-  uint64_t term_base = 0;  // is added to the terms of a restored volume
+  VolumeId volume;             // that gave out the last term; a restored volume has another id
+  uint64_t term_base = 0;      // is added to the terms of a restored volume
+  uint64_t has_retention = 0;  // a log has had one
 };
 // A hash table of the logs' homes, by the CRC32C of their names.
 inline constexpr uint64_t kBucketsAddress = 64 << 10;
@@ -75,6 +76,13 @@ struct Times {
 inline constexpr uint64_t kNewestTimesOffset = 512;
 inline constexpr uint64_t kTimesPerBlock = 64;
 
+// 0 is no limit.
+struct Retention {
+  uint64_t max_age_ms = 0;
+  uint64_t max_bytes = 0;
+  uint64_t passes_cursors = 0;
+};
+
 struct Head {
   Mark start;
   Mark end;
@@ -95,6 +103,7 @@ struct Head {
   uint64_t is_shared = 0;      // producers append to it, and nobody has its term
   uint64_t producer_uses = 0;  // counts their joins and appends
   Times times;
+  Retention retention;
 };
 
 // The first slots share a page with the head, so that an append changes no further page.
@@ -134,7 +143,7 @@ struct StoredCursor {
 };
 inline constexpr uint64_t kCursorsOffset = 128 << 10;
 
-static_assert(sizeof(Directory) == 56 && offsetof(Head, writer) == 200 &&
+static_assert(offsetof(Directory, volume) == 40 && offsetof(Head, writer) == 200 &&
               sizeof(IndexEntry) == 32 && sizeof(StoredCursor) == 112);
 static_assert(sizeof(Head) <= kNewestTimesOffset &&
               kNewestTimesOffset + kTimesPerBlock * sizeof(TimeEntry) <= kProducersOffset);

@@ -59,6 +59,8 @@ class RecordLog {
   absl::StatusOr<uint64_t> PositionOf(std::string_view cursor) const;
   // ABORTED: the cursor is elsewhere.
   absl::Status CheckCursor(std::string_view cursor, uint64_t expected) const;
+  // The cursor with the lowest position among those that are not trimmed.
+  absl::StatusOr<std::optional<Cursor>> FirstCursor() const;
   absl::StatusOr<History> LoadHistory() const { return History::Load(space_, home_, head_); }
   // OUT_OF_RANGE: the position is trimmed, or beyond the end.
   absl::Status CheckHeld(uint64_t position) const;
@@ -83,8 +85,6 @@ class RecordLog {
   absl::Status CheckRepeated(const AppendRequest& request, uint64_t count) const;
   absl::Status AddRecords(const AppendRequest& request, std::span<const std::string_view> records);
   absl::Status MoveStart(uint64_t position);
-  // The cursor with the lowest position among those that are not trimmed.
-  absl::StatusOr<std::optional<Cursor>> FirstCursor() const;
   uint64_t CursorAddress(uint64_t slot) const;
 
   LogSpace* space_;

@@ -16,6 +16,7 @@
 #include "common/page/scratch.h"
 #include "compute-node/records/catalog.h"
 #include "compute-node/records/reclaim.h"
+#include "compute-node/records/retention.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/support/status_matchers.h"
@@ -98,6 +99,24 @@ class MemoryLogs : public PageSource {
   absl::Status SetCursor(const std::string& name, const std::string& cursor,
                          std::optional<uint64_t> position) {
     return With(name, [&](RecordLog* log) { return log->SetCursor(cursor, position); });
+  }
+  absl::Status Limit(const std::string& name, Retention retention, int64_t now_us = 0) {
+    return Change([&](LogSpace* space) -> absl::Status {
+      ASSIGN_OR_RETURN(RecordLog log, FindLog(space, name));
+      return SetRetention(space, &log, retention, now_us);
+    });
+  }
+  // Returns the start, and the cursor that holds the log.
+  std::string RetainAt(const std::string& name, int64_t now_us) {
+    std::string result;
+    EXPECT_OK(Change([&](LogSpace* space) -> absl::Status {
+      ASSIGN_OR_RETURN(RecordLog log, FindLog(space, name));
+      RETURN_IF_ERROR(Retain(space, &log, now_us));
+      ASSIGN_OR_RETURN(const DueTrim due, FindDueTrim(space, log, now_us));
+      result = Text(log.head().start.position, due.held_by);
+      return absl::OkStatus();
+    }));
+    return result;
   }
   absl::Status Delete(const std::string& name) {
     return Change([&](LogSpace* space) { return DeleteLog(space, name); });
@@ -383,6 +402,38 @@ TEST_F(RecordLogTest, ATimeIsFoundWithoutAScanAndIsFreedWithItsRecords) {
   ASSERT_OK(logs_.Delete("a"));
   logs_.ReclaimAll();
   EXPECT_EQ(logs_.CountUsedExtents(), 0u);
+}
+
+TEST_F(RecordLogTest, RetentionByAgeStopsAtACursorUnlessItMayPass) {
+  for (uint64_t at = 0; at < 5; ++at) {
+    const auto time_us = static_cast<int64_t>(1000 * at + 1000);
+    ASSERT_OK(logs_.Append("a", {.term = term_, .position = at, .time_us = time_us}, {"r"}));
+  }
+  EXPECT_EQ(logs_.RetainAt("a", 99'000), "0");
+  ASSERT_OK(logs_.Limit("a", {.max_age_ms = UINT64_MAX}));
+  EXPECT_EQ(logs_.RetainAt("a", 99'000), "0");
+  ASSERT_OK(logs_.Limit("a", {.max_age_ms = 10}));
+  ASSERT_OK(logs_.SetCursor("a", "slow", 2));
+  EXPECT_EQ(logs_.RetainAt("a", 11'000), "0");
+  EXPECT_EQ(logs_.RetainAt("a", 11'001), "1");
+  EXPECT_EQ(logs_.RetainAt("a", 12'001), "2");
+  EXPECT_EQ(logs_.RetainAt("a", 99'000), "2slow");
+  ASSERT_OK(logs_.Limit("a", {.max_age_ms = 10, .passes_cursors = 1}));
+  EXPECT_EQ(logs_.RetainAt("a", 99'000), "5");
+}
+
+TEST_F(RecordLogTest, ALogWithASizeLimitLevelsOff) {
+  constexpr uint64_t kLimit = 1 << 20;
+  logs_.misses_pages = true;
+  ASSERT_OK(logs_.Limit("a", {.max_bytes = kLimit}));
+  const Records records(50, std::string(998, 'r'));  // with its length, each has 1,000 bytes
+  for (uint64_t at = 0; at < 10 * kLimit / 1000; at += records.size()) {
+    ASSERT_OK(logs_.Append("a", {term_, at}, records));
+    const uint64_t kept = at + records.size() - std::stoull(logs_.RetainAt("a", 0));
+    ASSERT_GE(kept, std::min(at, kLimit / 1000));
+    logs_.ReclaimAll();
+    ASSERT_LT(logs_.stored_bytes(), kLimit + 2 * kExtentBytes);
+  }
 }
 
 TEST_F(RecordLogTest, ASeekReadsAboutOneChunk) {

@@ -9,6 +9,7 @@
 #include "common/rpc/nothing_done.h"
 #include "common/run/clock.h"
 #include "compute-node/records/catalog.h"
+#include "compute-node/records/retention.h"
 #include "compute-node/service/log_description.h"
 #include "compute-node/service/log_view.h"
 #include "compute-node/service/record_stream.h"
@@ -21,9 +22,17 @@ namespace {
 constexpr int kLogWorkers = 4;
 constexpr size_t kListResponseBytes = 256 << 10;
 
-absl::Status Describe(const records::RecordLog& log, v1::LogDescription* out) {
+absl::Status Describe(records::LogSpace* space, const records::RecordLog& log,
+                      v1::LogDescription* out) {
   out->set_id(log.head().id);
   out->set_is_shared(log.head().is_shared != 0);
+  const records::Retention& limits = log.head().retention;
+  out->mutable_retention()->set_max_age_ms(limits.max_age_ms);
+  out->mutable_retention()->set_max_bytes(limits.max_bytes);
+  out->mutable_retention()->set_passes_cursors(limits.passes_cursors != 0);
+  ASSIGN_OR_RETURN(const records::DueTrim due,
+                   records::FindDueTrim(space, log, absl::ToUnixMicros(run::WallTime())));
+  out->set_held_by(due.held_by);
   return DescribeLog(log, out);
 }
 
@@ -59,7 +68,7 @@ absl::Status FillList(VolumeBackend* backend, const v1::ListLogsRequest& request
   response->set_read_point(view->read_point().value());
   if (!request.log().empty()) {
     ASSIGN_OR_RETURN(const records::RecordLog log, records::FindLog(view->space(), request.log()));
-    return Describe(log, response->add_logs());
+    return Describe(view->space(), log, response->add_logs());
   }
   uint64_t bucket = request.page_token();
   for (size_t bytes = 0; bucket < records::kBuckets && bytes < kListResponseBytes;) {
@@ -67,7 +76,7 @@ absl::Status FillList(VolumeBackend* backend, const v1::ListLogsRequest& request
                      records::ListLogs(view->space(), &bucket, /*count=*/1));
     for (const records::RecordLog& log : logs) {
       v1::LogDescription* const description = response->add_logs();
-      RETURN_IF_ERROR(Describe(log, description));
+      RETURN_IF_ERROR(Describe(view->space(), log, description));
       bytes += description->ByteSizeLong();
     }
   }
@@ -184,6 +193,20 @@ grpc::ServerUnaryReactor* LogService::SetCursorIf(grpc::CallbackServerContext* c
                                                   v1::SetCursorResponse* response) {
   const auto set = [request, response](records::LogSpace* space, records::TermSource) {
     return ChangeCursor(space, request->change(), request->expected(), response);
+  };
+  return Commit(context, compute::RoomUse::kFrees, set,
+                [response](uint64_t lsn) { response->set_commit_lsn(lsn); });
+}
+
+grpc::ServerUnaryReactor* LogService::SetRetention(grpc::CallbackServerContext* context,
+                                                   const v1::SetRetentionRequest* request,
+                                                   v1::SetRetentionResponse* response) {
+  const auto set = [request](records::LogSpace* space, records::TermSource) -> absl::Status {
+    ASSIGN_OR_RETURN(records::RecordLog log, records::FindLog(space, request->log()));
+    const v1::LogRetention& limits = request->retention();
+    return records::SetRetention(
+        space, &log, {limits.max_age_ms(), limits.max_bytes(), limits.passes_cursors() ? 1U : 0U},
+        absl::ToUnixMicros(run::WallTime()));
   };
   return Commit(context, compute::RoomUse::kFrees, set,
                 [response](uint64_t lsn) { response->set_commit_lsn(lsn); });

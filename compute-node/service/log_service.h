@@ -47,6 +47,9 @@ class LogService final : public v1::LogService::CallbackService {
   grpc::ServerUnaryReactor* SetCursorIf(grpc::CallbackServerContext* context,
                                         const v1::SetCursorIfRequest* request,
                                         v1::SetCursorResponse* response) override;
+  grpc::ServerUnaryReactor* SetRetention(grpc::CallbackServerContext* context,
+                                         const v1::SetRetentionRequest* request,
+                                         v1::SetRetentionResponse* response) override;
   grpc::ServerUnaryReactor* Delete(grpc::CallbackServerContext* context,
                                    const v1::DeleteLogRequest* request,
                                    v1::DeleteLogResponse* response) override;

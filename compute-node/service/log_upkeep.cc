@@ -11,8 +11,10 @@
 #include "common/base/status.h"
 #include "common/rpc/logging.h"
 #include "common/run/clock.h"
+#include "common/run/outcome.h"
 #include "compute-node/records/catalog.h"
 #include "compute-node/records/reclaim.h"
+#include "compute-node/records/retention.h"
 #include "compute-node/service/log_description.h"
 #include "compute-node/service/log_view.h"
 
@@ -21,6 +23,7 @@ namespace {
 
 constexpr size_t kLogsInStatus = 100;
 constexpr size_t kCursorsInStatus = 1000;
+constexpr size_t kLogsRetainedPerTick = 1000;
 constexpr absl::Duration kLongestReclaimRest = absl::Milliseconds(200);
 
 absl::StatusOr<v1::RawVolumeProgress> Summarize(LogView* view) {
@@ -37,6 +40,23 @@ absl::StatusOr<v1::RawVolumeProgress> Summarize(LogView* view) {
     RETURN_IF_ERROR(DescribeLog(log, summary.add_logs()));
   }
   return summary;
+}
+
+absl::Status RetainLog(VolumeBackend* backend, const std::string& name, int64_t now_us) {
+  const absl::Duration timeout = backend->options.commit_timeout;
+  const run::Outcome<absl::Status> done;
+  backend->appender.value().ChangeLogs(
+      [&name, now_us](records::LogSpace* space) -> absl::Status {
+        ASSIGN_OR_RETURN(records::RecordLog log, records::FindLog(space, name));
+        return records::Retain(space, &log, now_us);
+      },
+      compute::RoomUse::kFrees, timeout,
+      [backend, timeout, done](const absl::StatusOr<Lsn>& lsn) {
+        if (!lsn.ok()) return done.Set(lsn.status());
+        backend->volume.WhenDurable(*lsn, timeout,
+                                    [done](const absl::Status& status) { done.Set(status); });
+      });
+  return done.Take();
 }
 
 }  // namespace
@@ -77,6 +97,7 @@ void LogUpkeep::Look(const SharedUse& use) {
     ASSIGN_OR_RETURN(v1::RawVolumeProgress summary, Summarize(view.get()));
     summary.set_log_count(directory.log_count);
     has_trimmed_pages_ = directory.first_to_reclaim != records::kNoExtent;
+    has_retention_ = directory.has_retention != 0;
     std::lock_guard lock(mutex_);
     summary_ = std::move(summary);
     return absl::OkStatus();
@@ -90,6 +111,38 @@ void LogUpkeep::Look(const SharedUse& use) {
   }
   const bool writes = backend.appender.has_value() && !backend.options.is_mirror;
   if (writes && has_trimmed_pages_ && !is_reclaiming_.exchange(true)) Reclaim(use);
+  if (!writes || !has_retention_ || is_retaining_.exchange(true)) return;
+  pool_().Post([this, use] {
+    if (const absl::Status status = Retain(&**use); absl::IsDataLoss(status)) {
+      spdlog::error("the retention of a log cannot be applied{}", rpc::Fields("error", status));
+    }
+    is_retaining_ = false;
+  });
+}
+
+// A view finds the logs that are due, so that the others cost no time under the write lock.
+absl::Status LogUpkeep::Retain(VolumeBackend* backend) {
+  const int64_t now_us = absl::ToUnixMicros(run::WallTime());
+  ASSIGN_OR_RETURN(std::unique_ptr<LogView> view, LogView::Open(&backend->volume));
+  next_bucket_ %= records::kBuckets;
+  ASSIGN_OR_RETURN(const std::vector<records::RecordLog> logs,
+                   records::ListLogs(view->space(), &next_bucket_, kLogsRetainedPerTick));
+  absl::Status status;
+  std::vector<std::string> names;
+  for (const records::RecordLog& log : logs) {
+    const absl::StatusOr<records::DueTrim> due = records::FindDueTrim(view->space(), log, now_us);
+    status.Update(due.status());
+    if (due.ok() && due->before > log.head().start.position) {
+      names.emplace_back(log.head().name.view());
+    }
+  }
+  view = nullptr;
+  for (const std::string& name : names) {
+    const absl::Status trimmed = RetainLog(backend, name, now_us);
+    status.Update(trimmed);
+    if (!trimmed.ok() && !absl::IsDataLoss(trimmed)) break;  // a later tick tries again
+  }
+  return status;
 }
 
 // Each step waits for its quorum. If others have committed meanwhile, it then rests as long as it

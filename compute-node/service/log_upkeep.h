@@ -1,5 +1,5 @@
 // LogUpkeep: the background work on record logs. It reads their summary for the status, and on the
-// writer it frees the pages of trimmed records. Internal to server/.
+// writer it applies their retention and frees the pages of trimmed records. Internal to server/.
 //
 // Thread-safe. Its work keeps the backend, so it ends before the backend does.
 #pragma once
@@ -30,12 +30,17 @@ class LogUpkeep {
  private:
   void Look(const SharedUse& use);
   void NoteTrouble(const absl::Status& trouble);
+  // Blocks.
+  absl::Status Retain(VolumeBackend* backend);
   void Reclaim(const SharedUse& use);
 
   const std::function<run::WorkerPool&()> pool_;
   std::atomic<bool> is_looking_{false};
   std::atomic<bool> is_reclaiming_{false};
   std::atomic<bool> has_trimmed_pages_{false};  // as of the summary
+  std::atomic<bool> has_retention_{false};      // likewise
+  std::atomic<bool> is_retaining_{false};
+  uint64_t next_bucket_ = 0;  // of the catalog, for Retain
   mutable std::mutex mutex_;
   std::optional<v1::RawVolumeProgress> summary_;
 };

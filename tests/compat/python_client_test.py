@@ -120,13 +120,18 @@ class CallsTest(unittest.TestCase):
         self.assertTrue(self.logs.describe("shared").is_shared)
         self.assertRaisesRegex(sextant.Error, "is shared", self.logs.open, "shared")
 
-    def test_reads_from_a_time_and_from_the_end(self):
+    def test_times_and_retention(self):
         with self.logs.open("timed") as writer:
             for record in (b"0", b"1", b"2"):
                 writer.append([record])
         second = next(self.logs.read("timed", 1)).time
         self.assertEqual(data(self.logs.read("timed", since=second)), [b"1", b"2"])
         self.assertEqual(data(self.logs.read("timed", last=1, timeout=0.02)), [b"2"])
+        self.logs.set_cursor("timed", "slow", 1)
+        self.logs.set_retention("timed", sextant.Retention(max_age=0.001))
+        support.wait_until(lambda: self.logs.describe("timed").start == 1, "the trim to the cursor")
+        support.wait_until(lambda: self.logs.describe("timed").held_by == "slow", "the cursor to hold the log")
+        self.assertEqual(self.logs.describe("timed").retention, (0.001, 0, False))
 
     def test_cursors_with_a_condition_or_a_history(self):
         with self.logs.open("history") as writer:

@@ -52,6 +52,7 @@ const std::vector<GuardedCommand>& GuardedCommands() {
       {"log list", "", kAdmin},
       {"log trim", "orders --before 1", kAdmin},
       {"log cursor", "orders billing --set 0", kAdmin},
+      {"log retention", "orders --remove", kAdmin},
       {"log delete", "orders --yes", kAdmin},
       {"postgres attach", "host=/nonexistent", kAdmin},
       {"postgres restore", "restored", kAdmin},

@@ -11,12 +11,12 @@ docs/reference/client.md is the manual.
 
 from .errors import (Closed, Conflict, Diverged, Error, Fenced, FencedOutcomeUnknown, InvalidArgument, NotFound,
                      OutcomeUnknown, OutOfRange, PermissionDenied, ResourceExhausted, Unavailable)
-from .logs import LogFacts, Record, RecordBatch, RecordLogs
+from .logs import LogFacts, Record, RecordBatch, RecordLogs, Retention
 from .volume import Page, PageEdit, Volume, VolumeFacts
 from .writer import RecordWriter
 
 __all__ = [
     "Closed", "Conflict", "Diverged", "Error", "Fenced", "FencedOutcomeUnknown", "InvalidArgument", "LogFacts",
     "NotFound", "OutOfRange", "OutcomeUnknown", "Page", "PageEdit", "PermissionDenied", "Record", "RecordBatch",
-    "RecordLogs", "RecordWriter", "ResourceExhausted", "Unavailable", "Volume", "VolumeFacts",
+    "RecordLogs", "RecordWriter", "ResourceExhausted", "Retention", "Unavailable", "Volume", "VolumeFacts",
 ]

@@ -1,5 +1,6 @@
 """The named record logs of a raw volume. A position is the number of a record, from 0."""
 
+import math
 import secrets
 from collections.abc import Generator, Sequence
 from typing import Any, NamedTuple
@@ -33,6 +34,14 @@ class RecordBatch(_RecordBatch):
     times: Sequence[float | None] = ()
 
 
+class Retention(NamedTuple):
+    """The writer trims the records that are beyond either limit. Zero is no limit."""
+
+    max_age: float = 0  # in seconds
+    max_bytes: int = 0  # as LogFacts.bytes, to within 256 KiB
+    passes_cursors: bool = False  # also trims records that a cursor has not passed
+
+
 class _LogFacts(NamedTuple):
     name: str
     term: int
@@ -44,12 +53,16 @@ class _LogFacts(NamedTuple):
 
 class LogFacts(_LogFacts):
     is_shared: bool = False
+    retention: Retention = Retention()
+    held_by: str | None = None  # the cursor that keeps records beyond those limits
 
 
 def _facts_of(log: Any) -> LogFacts:
     cursors = dict(sorted((cursor.name, cursor.position) for cursor in log.cursors))
     facts = LogFacts(log.name, log.term, log.start, log.end, log.bytes, cursors)
     facts.is_shared = log.is_shared
+    facts.retention = Retention(log.retention.max_age_ms / 1000, log.retention.max_bytes, log.retention.passes_cursors)
+    facts.held_by = log.held_by or None
     return facts
 
 
@@ -147,6 +160,15 @@ class RecordLogs(Client):
     def remove_cursor(self, log: str, cursor: str) -> None:
         request = log_pb2.SetCursorRequest(log=log, cursor=cursor)
         self._calls.change("LogService/SetCursor", request, log_pb2.SetCursorResponse)
+
+    def set_retention(self, log: str, retention: Retention) -> None:
+        """Replaces all of the setting."""
+        if retention.max_age < 0 or retention.max_bytes < 0:
+            raise InvalidArgument("the limits of a retention cannot be negative")
+        limits = log_pb2.LogRetention(max_age_ms=math.ceil(1000 * retention.max_age), max_bytes=retention.max_bytes,
+                                      passes_cursors=retention.passes_cursors)
+        request = log_pb2.SetRetentionRequest(log=log, retention=limits)
+        self._calls.change("LogService/SetRetention", request, log_pb2.SetRetentionResponse)
 
     def delete(self, log: str) -> None:
         """Deletes a log with its records and cursors. It is no error if there is none."""
