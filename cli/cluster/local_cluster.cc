@@ -164,7 +164,8 @@ constexpr const char* kNeverNamed[] = {feature::kFleet,
                                        feature::kNewerMysqlFunctions,
                                        feature::kClusterArchive,
                                        feature::kAgentRejoin,
-                                       feature::kRevocations};
+                                       feature::kRevocations,
+                                       feature::kLogSettings};
 
 Names OfLocalCluster(Names features, const ClusterState& state) {
   Names used = state.features.value_or(Names());

@@ -17,6 +17,7 @@
 #include "cli/command/user_table.h"
 #include "cli/fleet/client/remote_cluster.h"
 #include "client/admin/status_client.h"
+#include "client/record_logs.h"
 #include "client/session.h"
 #include "client/volume.h"
 #include "common/auth/user_table.h"
@@ -90,6 +91,18 @@ absl::StatusOr<std::string> LimitedUsers(client::Session& session) {
   return names;
 }
 
+absl::StatusOr<std::string> LogsWithSettings(const std::vector<std::string>& endpoints,
+                                             client::Preference preference) {
+  client::RecordLogs logs(endpoints, {.preference = preference, .patience = kFactTimeout});
+  ASSIGN_OR_RETURN(const std::vector<client::LogFacts> all, logs.List());
+  std::string names;
+  for (const client::LogFacts& log : all) {
+    if (log.is_shared || log.retention.has_limit())
+      names += Text(names.empty() ? "" : ", ", log.name);
+  }
+  return names;
+}
+
 // Adds the names that one more database has.
 void AddNames(const std::string& database, const absl::StatusOr<std::string>& more,
               absl::StatusOr<std::string>* names) {
@@ -105,7 +118,11 @@ void ObserveOtherDatabase(const DatabaseView& database, admin::ClusterFacts* fac
       client::Client(database.endpoints)
           .NewSession({.connect_patience = kFactTimeout, .patience = kFactTimeout});
   AddNames(database.name, LimitedUsers(*session), &facts->limited_users);
-  if (facts->is_raw[database.name].value_or(false)) return;
+  if (facts->is_raw[database.name].value_or(false)) {
+    return AddNames(database.name,
+                    LogsWithSettings(database.endpoints, client::Preference::kWriter),
+                    &facts->logs_with_settings);
+  }
   AddNames(database.name, CollationUsers(*session), &facts->collation_users);
   AddNames(database.name, CallersOf(kIsNewerMysqlFunction, *session), &facts->newer_mysql_callers);
 }
@@ -169,10 +186,13 @@ void ObserveDatabase(std::vector<ComputeNodeAnswer> answers, admin::ClusterFacts
     facts->shards = CountShards(*session);
     facts->limited_users = LimitedUsers(*session);
     const std::string& name = leader.status->database();
-    facts->is_raw[name.empty() ? kMainDatabase : name] =
-        leader.status->knows_raw_volumes() && !facts->is_binlog
-            ? IsRawAt({leader.address}, client::Preference::kOnly)
-            : false;
+    absl::StatusOr<bool>& is_raw = facts->is_raw[name.empty() ? kMainDatabase : name];
+    is_raw = leader.status->knows_raw_volumes() && !facts->is_binlog
+                 ? IsRawAt({leader.address}, client::Preference::kOnly)
+                 : false;
+    if (is_raw.value_or(false)) {
+      facts->logs_with_settings = LogsWithSettings({leader.address}, client::Preference::kOnly);
+    }
   } else {
     facts->users = absl::UnavailableError("no compute node has the database open");
     facts->archive = facts->users.status();

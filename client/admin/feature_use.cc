@@ -259,6 +259,17 @@ FeatureLoss LossOfRevocations(const ClusterFacts& facts) {
           "the programs would accept revoked tokens and the certificates of removed machines"};
 }
 
+FeatureLoss LossOfLogSettings(const ClusterFacts& facts) {
+  if (!facts.logs_with_settings.ok()) {
+    return Undetermined("record logs are shared or have a retention",
+                        facts.logs_with_settings.status());
+  }
+  if (facts.logs_with_settings->empty()) return {};
+  return {LossKind::kInUse,
+          Text("the programs would refuse the producers or ignore the retention of these logs: ",
+               *facts.logs_with_settings)};
+}
+
 struct FeatureCheck {
   std::string_view feature;
   FeatureLoss (*loss)(const ClusterFacts&);
@@ -292,6 +303,7 @@ constexpr FeatureCheck kFeatureChecks[] = {
     {feature::kClusterArchive, LossOfClusterArchive},
     {feature::kAgentRejoin, LossOfAgentRejoin},
     {feature::kRevocations, LossOfRevocations},
+    {feature::kLogSettings, LossOfLogSettings},
 };
 
 static_assert(std::ranges::equal(kFeatureChecks, feature::kAll, {}, &FeatureCheck::feature),

@@ -42,6 +42,8 @@ struct ClusterFacts {
   absl::StatusOr<int64_t> shards = absl::UnknownError("no node was queried");
   // Whether each database is a raw volume, by its name.
   std::map<std::string, absl::StatusOr<bool>> is_raw;
+  // The record logs of those volumes that are shared or have a retention, separated by commas.
+  absl::StatusOr<std::string> logs_with_settings = std::string();
   std::vector<absl::StatusOr<v1::ComputeStatus>> compute_nodes;
   std::vector<absl::StatusOr<v1::NodeStatus>> storage_nodes;
 };

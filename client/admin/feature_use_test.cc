@@ -68,6 +68,12 @@ TEST(FeatureUseTest, ARawVolumeCannotBeGivenUp) {
   EXPECT_EQ(Obstacles(facts), (Kinds{{"raw-volumes", Kind::kCannotStart}}));
 }
 
+TEST(FeatureUseTest, SharedLogsAndRetentionAreNotIgnored) {
+  ClusterFacts facts = PlainCluster();
+  facts.logs_with_settings = "app";
+  EXPECT_EQ(Obstacles(facts), (Kinds{{feature::kLogSettings, Kind::kInUse}}));
+}
+
 TEST(FeatureUseTest, LimitsOfLoginsAreNotIgnored) {
   ClusterFacts facts = PlainCluster();
   facts.limited_users = "ann";

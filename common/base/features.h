@@ -36,6 +36,7 @@ inline constexpr char kNewerMysqlFunctions[] = "newer-mysql-functions";
 inline constexpr char kClusterArchive[] = "cluster-archive";
 inline constexpr char kAgentRejoin[] = "agent-rejoin";
 inline constexpr char kRevocations[] = "revocations";
+inline constexpr char kLogSettings[] = "log-settings";
 
 // Release bc3070b has these, and no --features flag. The list is closed.
 inline constexpr std::string_view kOfBc3070b[] = {kUsers,   kTls,      kArchive,
@@ -69,6 +70,7 @@ inline constexpr std::string_view kAll[] = {
     kClusterArchive,
     kAgentRejoin,
     kRevocations,
+    kLogSettings,
 };
 
 // The output of --features is one line: this word, then the names, separated by spaces.
