@@ -135,13 +135,14 @@ grpc::ServerUnaryReactor* LogService::Commit(grpc::CallbackServerContext* contex
   return reactor;
 }
 
+// A leader must be replaceable on a full disk.
 grpc::ServerUnaryReactor* LogService::Open(grpc::CallbackServerContext* context,
                                            const v1::OpenLogRequest* request,
                                            v1::OpenLogResponse* response) {
   const auto open = [request, response](records::LogSpace* space, records::TermSource source) {
     return AnswerOpen(records::OpenLog(space, request->log(), source), response);
   };
-  return Commit(context, compute::RoomUse::kReuses, open, [](uint64_t) {});
+  return Commit(context, compute::RoomUse::kFrees, open, [](uint64_t) {});
 }
 
 grpc::ServerUnaryReactor* LogService::OpenIf(grpc::CallbackServerContext* context,
@@ -151,7 +152,7 @@ grpc::ServerUnaryReactor* LogService::OpenIf(grpc::CallbackServerContext* contex
     const records::OpenCondition condition{request->replaces(), request->opener()};
     return AnswerOpen(records::OpenLogIf(space, request->log(), source, condition), response);
   };
-  return Commit(context, compute::RoomUse::kReuses, open, [](uint64_t) {});
+  return Commit(context, compute::RoomUse::kFrees, open, [](uint64_t) {});
 }
 
 grpc::ServerUnaryReactor* LogService::Join(grpc::CallbackServerContext* context,

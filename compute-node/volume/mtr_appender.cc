@@ -1,6 +1,7 @@
 // See mtr_appender.h.
 #include "compute-node/volume/mtr_appender.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "compute-node/volume/batch_append.h"
@@ -8,6 +9,10 @@
 
 namespace sextant::compute {
 namespace {
+
+uint64_t CountLogs(records::LogSpace* space) {
+  return space->LoadDirectory().value_or(records::Directory()).log_count;
+}
 
 class OneLogChange final : public MtrSeries {
  public:
@@ -18,10 +23,13 @@ class OneLogChange final : public MtrSeries {
   absl::Duration TimeoutAt(size_t) const override { return timeout_; }
   MtrPlan Plan(size_t, records::PageSource* pages) override {
     absl::StatusOr<records::LogSpace> space = records::LogSpace::Open(pages);
-    MtrPlan plan{.refusal = space.ok() ? change_(&*space) : space.status(),
-                 .room = use_,
-                 .reads_logs = true};
-    if (plan.refusal.ok()) AddChanges(*std::move(space), &plan);
+    if (!space.ok()) return {.refusal = space.status(), .reads_logs = true};
+    const uint64_t logs_before = CountLogs(&*space);
+    MtrPlan plan{.refusal = change_(&*space), .room = use_, .reads_logs = true};
+    if (!plan.refusal.ok()) return plan;
+    // New logs must not take the room that is left for fences and deletions.
+    if (CountLogs(&*space) > logs_before) plan.room = std::max(use_, RoomUse::kReuses);
+    AddChanges(*std::move(space), &plan);
     return plan;
   }
 

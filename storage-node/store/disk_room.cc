@@ -9,6 +9,7 @@
 
 #include "common/base/text.h"
 #include "storage-node/store/data_directory.h"
+#include "storage-node/store/overdraft.h"
 #include "storage-node/store/rocksdb_options.h"
 
 namespace sextant::storage {
@@ -28,6 +29,10 @@ constexpr uint64_t kIdleLogBytes = 8ull << 20;
 constexpr uint64_t kRoomForDeletes = 32ull << 20;
 // Twice as many as start a compaction.
 constexpr size_t kManyFlushedTables = 8;
+// So many nodes can share a disk without spending the same free space.
+constexpr uint64_t kMostSharers = 8;
+// Smaller tables would only be many.
+constexpr uint64_t kLeastFlushBytes = 1ull << 20;
 
 rocksdb::FlushOptions InBackground() {
   rocksdb::FlushOptions how;
@@ -99,11 +104,39 @@ absl::Status DiskRoom::Check(uint64_t bytes, uint64_t kept) {
                                            free, " bytes free, ", kept, " kept in reserve"));
 }
 
+absl::Status DiskRoom::CheckBatch(uint64_t bytes) {
+  const absl::Status status = Check(bytes, kept_from_batches_);
+  if (status.ok() || bytes > Overdraft(last_free_)) return status;
+  overdrawn_ += bytes;
+  return absl::OkStatus();
+}
+
+// Other nodes on the disk cannot see what this one has in memory, so it keeps only its share there.
+bool DiskRoom::NotePageVersion(uint64_t bytes) {
+  const uint64_t free = last_free_;
+  const uint64_t share = (free - std::min(free, options_.disk_reserve_bytes / 4)) / kMostSharers;
+  if (share >= kIdleLogBytes) return false;
+  if ((unflushed_versions_ += bytes) < std::max(share, kLeastFlushBytes)) return false;
+  unflushed_versions_ = 0;
+  return true;
+}
+
+uint64_t DiskRoom::RoomBeyondReserve(uint64_t free) const {
+  return free - std::min<uint64_t>(free, kept_from_batches_);
+}
+
+// It may take half of the room that is kept for flushes beyond the content of the memory.
+uint64_t DiskRoom::Overdraft(uint64_t free) const {
+  if (free + options_.disk_reserve_bytes / 8 < kept_from_upkeep_ + in_memory_) return 0;
+  const uint64_t limit = OverdraftLimit(options_.disk_reserve_bytes);
+  return limit - std::min<uint64_t>(limit, overdrawn_);
+}
+
 // Every commit asks after its write, which has just looked.
 uint64_t DiskRoom::left() const {
   const uint64_t last = last_free_;
   const uint64_t free = last >= kPlenty && !options_.free_bytes ? last : Free();
-  return free - std::min<uint64_t>(free, kept_from_batches_);
+  return std::max(RoomBeyondReserve(free), Overdraft(free));
 }
 
 // RocksDB flushes all that it finds in its write-ahead logs before it deletes them or anything
@@ -154,6 +187,7 @@ void DiskRoom::Look() {
   kept_from_upkeep_ = for_flushes;
   kept_from_batches_ = for_upkeep + (has_ballast_ ? 0 : kWithoutBallast);
   in_memory_ -= counted;
+  if (RoomBeyondReserve(free) > kMostOverdraftBytes) overdrawn_ = 0;
   tables_->SetMaxAllowedSpaceUsage(tables_->GetTotalSize() + kCompactionBufferBytes +
                                    for_compactions);
   if (is_cramped_ && free >= for_flushes + kBallastBytes) EndCramped();

@@ -11,7 +11,9 @@
 //                  is given to them, and to opening the store.
 //
 // What compactions need rises after the last batch too, as its log becomes page versions. That
-// never takes the last of the batches' room, because deleting data takes batches.
+// never takes the last of the batches' room, because deleting data takes batches. Other files, or
+// other nodes on the disk, can take that room. The store then accepts a small overdraft of batches,
+// which suffices to fence a log and to begin deleting.
 //
 // A store that is opened where not even its memtables could be flushed is *cramped*: it keeps them
 // and their write-ahead logs until there is room.
@@ -51,8 +53,10 @@ class DiskRoom {
   void Stop();
 
   // RESOURCE_EXHAUSTED: there is no room for a batch of so many bytes, or for what upkeep writes.
-  absl::Status CheckBatch(uint64_t bytes) { return Check(bytes, kept_from_batches_); }
+  absl::Status CheckBatch(uint64_t bytes);
   absl::Status CheckUpkeep(uint64_t bytes) { return Check(bytes, kept_from_upkeep_); }
+  // Counts a new page version. True: the earlier ones are to be flushed first.
+  bool NotePageVersion(uint64_t bytes);
   // Gives the ballast away if a promise may need it.
   void MakeRoomForPromise();
   // Has the write-ahead logs released within a second, as when room is short.
@@ -63,6 +67,8 @@ class DiskRoom {
  private:
   uint64_t Free() const;
   absl::Status Check(uint64_t bytes, uint64_t kept);
+  uint64_t RoomBeyondReserve(uint64_t free) const;
+  uint64_t Overdraft(uint64_t free) const;
   void Look();
   // `spare`: the free bytes beyond the reserve. `allowed`: those that compactions may write now.
   void KeepForCompactions(uint64_t spare, uint64_t allowed);
@@ -84,6 +90,8 @@ class DiskRoom {
   bool is_stop_lifted_ = false;
   std::atomic<uint64_t> kept_from_batches_, kept_from_upkeep_;
   std::atomic<uint64_t> in_memory_{0};  // taken in since the last look, and yet to be flushed
+  std::atomic<uint64_t> overdrawn_{0};  // since the batches last had room
+  std::atomic<uint64_t> unflushed_versions_{0};  // bytes, counted only while room is short
   mutable std::atomic<uint64_t> last_free_{0};
 
   std::atomic<bool> must_release_logs_{false};

@@ -133,7 +133,9 @@ void RocksDbStore::WalkPages(SegmentId segment, std::span<const PageNo> pages, L
 absl::Status RocksDbStore::WritePage(SegmentId segment, PageNo page, const page::PageImage& image) {
   RETURN_IF_ERROR(first_error_->Get());
   const bool is_erased = page::IsBlank(image.bytes);
-  RETURN_IF_ERROR(room_->CheckUpkeep(is_erased ? kStoredBytesOfZeros : image.bytes.size()));
+  const uint64_t stored_bytes = is_erased ? kStoredBytesOfZeros : image.bytes.size();
+  RETURN_IF_ERROR(room_->CheckUpkeep(stored_bytes));
+  if (room_->NotePageVersion(stored_bytes)) RETURN_IF_ERROR(FlushPages());
   dropper_->AwaitSegment(segment);
   const std::string key = PageKey(segment, page, image.lsn);
   const std::string crc = EncodePageCrc(segment, page, image);

@@ -3,8 +3,11 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <chrono>
+#include <thread>
 
 #include "absl/cleanup/cleanup.h"
+#include "storage-node/store/overdraft.h"
 #include "tests/support/await.h"
 #include "tests/support/rocksdb_store_testing.h"
 
@@ -50,7 +53,8 @@ class RocksDbRoomTest : public RocksDbStoreTest {
     return store_->Commit({.states = {state}, .log_drops = {{segment_, state.first_position}}});
   }
   bool AwaitRoom() {
-    return sextant::testing::Await([this] { return Append(next_, "small").ok(); });
+    const std::string beyond_overdraft = Noise(&prng_, 20'000);
+    return sextant::testing::Await([&] { return Append(next_, beyond_overdraft).ok(); });
   }
 
   Prng prng_{5};
@@ -135,6 +139,29 @@ TEST_F(RocksDbRoomTest, PageVersionsAreRefusedBeforeFlushesLackRoom) {
   EXPECT_TRUE(Promise(1).ok());
 }
 
+TEST_F(RocksDbRoomTest, AFewSmallBatchesPassWhenOthersHaveTakenTheReserve) {
+  std::atomic<uint64_t> free = 1024 * kMiB;
+  options_.free_bytes = [&free] { return free.load(); };
+  const absl::Cleanup close = [this] { store_.reset(); };
+  ASSERT_TRUE(Open().ok());
+  for (int shortage = 0; shortage < 2; ++shortage) {
+    free = 20 * kMiB;
+    ASSERT_EQ(store_->RoomLeft(), kMostOverdraftBytes);
+    EXPECT_FALSE(Append(next_, Noise(&prng_, 2 * kMiB)).ok());
+    int accepted = 0;
+    for (; accepted < 20 && Append(next_, Noise(&prng_, 100'000)).ok(); ++accepted) ++next_;
+    EXPECT_EQ(accepted, 10);
+    ASSERT_TRUE(sextant::testing::Await([&] {
+      free = 1024 * kMiB;
+      std::this_thread::sleep_for(std::chrono::milliseconds(100));
+      free = 20 * kMiB;
+      return store_->RoomLeft() == kMostOverdraftBytes;
+    }));
+  }
+  free = kMiB;
+  EXPECT_EQ(store_->RoomLeft(), 0u);
+}
+
 // The log of a full disk has become page versions, and their compaction does not fit.
 TEST_F(RocksDbRoomTest, ACompactionThatLacksRoomStopsNoDeletes) {
   std::atomic<uint64_t> free = 1024 * kMiB;
@@ -148,7 +175,8 @@ TEST_F(RocksDbRoomTest, ACompactionThatLacksRoomStopsNoDeletes) {
   ASSERT_TRUE(store_->FlushPages().ok());
   ASSERT_TRUE(Open().ok());
   free = 14 * kMiB;
-  EXPECT_EQ(store_->RoomLeft(), 0u) << "room that was kept for the compaction stays so";
+  EXPECT_EQ(store_->RoomLeft(), OverdraftLimit(8 * kMiB))
+      << "room that was kept for the compaction stays so";
 
   ASSERT_TRUE(Open().ok());
   EXPECT_EQ(store_->RoomLeft(), 4 * kMiB);

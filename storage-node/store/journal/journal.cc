@@ -9,6 +9,7 @@
 #include "common/base/text.h"
 #include "common/run/watchdog.h"
 #include "storage-node/store/commit_failpoints.h"
+#include "storage-node/store/overdraft.h"
 #include "storage-node/store/store_codec.h"
 
 namespace sextant::storage {
@@ -125,7 +126,7 @@ absl::StatusOr<bool> Journal::Append(const StoreWrite& write) {
   for (const LogAppend& append : write.log) bytes += append.batch->size();
   if (bytes > options_.max_frame_bytes()) return false;
   // The backing store decides what a full disk still takes.
-  if (bytes > backing_.RoomLeft()) return false;
+  if (bytes + kMostOverdraftBytes > backing_.RoomLeft()) return false;
   std::optional<JournalFrame> frame = Describe(write);
   if (!frame.has_value()) return false;
   EncodeFrame(write.log, &*frame, &frame_bytes_);
