@@ -106,6 +106,36 @@ class HostsTest(AgentsOnHosts):
         self.begin_ledger("shop")
         self.assertLessEqual(before.items(), {node["name"]: node["pid"] for node in self.nodes()}.items())
 
+    def share_a_log(self) -> None:
+        """Runs the example of the guide to record logs on three hosts, through a change of the writer."""
+        self.sextant("database", "create", "events", "--engine", "raw", "--readers", "1")
+        self.sextant("log", "append", "app", "--shared", "/dev/null", "--database", "events")
+        lines = {name: [f"{name} {number}\n" for number in range(1000)] for name in MACHINES[:3]}
+        producers = []
+        for name, own in lines.items():
+            (self.root / f"{name}.log").write_text("".join(own[:10]))
+            pipeline = (f"cd {self.root}; tail -F {name}.log | sed -u {len(own)}q | "
+                        f"{support.BIN.resolve()}/sextant log append app --database events")
+            producers.append(subprocess.Popen(self.network.on(name, "sh", "-c", pipeline), env=ENVIRONMENT, text=True,
+                                              stdout=subprocess.PIPE, stderr=subprocess.PIPE))
+
+        def stored() -> list[str]:
+            return self.observe("log", "read", "app", "--database", "events").splitlines(keepends=True)
+
+        self.until(lambda: len(stored()), 30)
+        reader = next(node["name"] for node in self.nodes("events") if node["role"] == "reader")
+        promotion = self.spawn("promote", reader, "--database", "events")
+        for first in range(10, 1000, 10):
+            for name, own in lines.items():
+                with (self.root / f"{name}.log").open("a") as file:
+                    file.writelines(own[first:first + 10])
+            time.sleep(0.02)
+        for command in (promotion, *producers):
+            self.finish(command)
+        records = stored()
+        self.assertEqual({name: [line for line in records if line.startswith(name)] for name in lines}, lines)
+        self.sextant("database", "drop", "events", "--yes")
+
     def kill_the_controller(self) -> None:
         name = self.machine_of_writer("_catalog")
         agent = json.loads((self.root / name / "run" / "agent.json").read_text())["pid"]
@@ -168,6 +198,8 @@ class HostsTest(AgentsOnHosts):
         self.say("three hosts are set up")
         self.grow()
         self.say("a fourth has joined")
+        self.share_a_log()
+        self.say("three hosts have appended to one log")
         load = self.spawn("fault", "load", "--clients", "2", "--duration", "40")
         self.addCleanup(load.communicate)
         self.addCleanup(load.kill)

@@ -135,6 +135,22 @@ TEST_F(RawSpaceTest, SoDoThoseThatWereStoredAsOneTable) {
   ExpectFreedSpaceBack(&volume);
 }
 
+TEST_F(RawSpaceTest, ALogWithRetentionKeepsLittleOfTenTimesItsSize) {
+  constexpr uint64_t kLimitMiB = 8;
+  client::RecordLogs logs(Start());
+  ASSERT_OK(logs.Open("log").status());
+  ASSERT_OK(logs.SetRetention("log", {.max_bytes = kLimitMiB * kMiB}));
+  ASSERT_OK(AppendRecords(&logs, 10 * kLimitMiB));
+  const auto is_trimmed = [&] {
+    const absl::StatusOr<client::LogFacts> facts = logs.Describe("log");
+    return facts.ok() && facts->bytes <= (kLimitMiB + 1) * kMiB;
+  };
+  ASSERT_TRUE(Await(is_trimmed));
+  Run("cluster down");  // moves the log that is left from the journal into the folder
+  Run("cluster up");
+  EXPECT_TRUE(Await([&] { return FolderBytes() < 3 * kLimitMiB * kMiB; })) << FolderBytes();
+}
+
 TEST_F(RawSpaceTest, FullDisksRefuseRecordsUntilTheLogIsTrimmed) {
   if (unshare(CLONE_NEWNS) != 0 || mount("none", "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0) {
     GTEST_SKIP() << "only root can mount small disks";
