@@ -7,12 +7,11 @@ import shutil
 import signal
 import subprocess
 import tempfile
-import time
 import unittest
 from pathlib import Path
 from typing import Any, Callable
 
-from cluster_testing import ENVIRONMENT, PATIENCE_S, PROGRAMS
+from cluster_testing import ENVIRONMENT, PATIENCE_S, PROGRAMS, poll
 
 THREE = {"m1": "a", "m2": "b", "m3": "c"}
 Done = subprocess.CompletedProcess[str]
@@ -114,10 +113,7 @@ class AgentsTest(unittest.TestCase):
         return sorted(node["machine"] for node in self.nodes(database, *flags).values() if node["state"] == "serving")
 
     def until(self, observe: Callable[[], Any], wanted: Any) -> None:
-        deadline = time.monotonic() + PATIENCE_S
-        while (seen := observe()) != wanted and time.monotonic() < deadline:
-            time.sleep(0.1)
-        self.assertEqual(seen, wanted)
+        self.assertEqual(poll(observe, wanted), wanted)
 
     def until_in(self, wanted: str, observe: Callable[[], str]) -> None:
         self.until(lambda: wanted if wanted in (seen := observe()) else seen, wanted)

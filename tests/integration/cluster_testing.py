@@ -28,6 +28,18 @@ def mariadb(address: str, sql: str, *flags: str, database: str = "main") -> "sub
     return run("mariadb", "--no-defaults", "--host", host, "--port", port, "-N", *flags, database, "-e", sql)
 
 
+def poll(observe: Callable[[], Any], wanted: Any) -> Any:
+    """Returns the last observation. The pauses grow with the load, because the servers need the processor too."""
+    deadline = time.monotonic() + PATIENCE_S
+    while True:
+        asked = time.monotonic()
+        seen = observe()
+        answered = time.monotonic()
+        if seen == wanted or answered > deadline:
+            return seen
+        time.sleep(min(2.0, 0.1 + 2 * (answered - asked)))
+
+
 class ClusterTest(unittest.TestCase):
     def setUp(self) -> None:
         self.root = Path(tempfile.mkdtemp(prefix="sextant-cluster-"))
@@ -47,7 +59,4 @@ class ClusterTest(unittest.TestCase):
         return json.loads(self.sextant(*arguments, "--output", "json", **variables))
 
     def until(self, observe: Callable[[], Any], wanted: Any) -> None:
-        deadline = time.monotonic() + PATIENCE_S
-        while (seen := observe()) != wanted and time.monotonic() < deadline:
-            time.sleep(0.05)
-        self.assertEqual(seen, wanted)
+        self.assertEqual(poll(observe, wanted), wanted)

@@ -6,12 +6,11 @@ import shutil
 import struct
 import subprocess
 import tempfile
-import time
 import unittest
 from pathlib import Path
 from typing import Any, Callable
 
-from cluster_testing import ENVIRONMENT, PATIENCE_S, PROGRAMS, run
+from cluster_testing import ENVIRONMENT, PATIENCE_S, PROGRAMS, poll, run
 
 PROTO = Path(__file__).resolve().parents[2] / "proto"
 SIX = ["az1-a", "az1-b", "az2-a", "az2-b", "az3-a", "az3-b"]
@@ -108,10 +107,7 @@ class ServersTest(unittest.TestCase):
         self.until(lambda: self.attempt(node, *command).stderr.count("sextant:"), 0)
 
     def until(self, observe: Callable[[], Any], wanted: Any) -> None:
-        deadline = time.monotonic() + PATIENCE_S
-        while (seen := observe()) != wanted and time.monotonic() < deadline:
-            time.sleep(0.05)
-        self.assertEqual(seen, wanted)
+        self.assertEqual(poll(observe, wanted), wanted)
 
     def until_in(self, wanted: str, observe: Callable[[], str]) -> None:
         self.until(lambda: wanted if wanted in (seen := observe()) else seen, wanted)
