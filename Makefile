@@ -39,8 +39,8 @@ build-all:
 demo: ## Runs a cluster, real SQL, and the loss of an availability zone; cleans up after itself
 	@deploy/demo.sh
 
-test: build-all ## Runs the unit, simulation, integration and fault tests, and says what it left out
-	@TEST_SEXTANT_FORBID_WAITS=1 ctest --test-dir $(BUILD) -j $(TEST_JOBS) --output-on-failure
+test: build-all ## Runs the unit, simulation, integration and fault tests, and says what it left out; CTEST_FLAGS="-R sql"
+	@TEST_SEXTANT_FORBID_WAITS=1 ctest --test-dir $(BUILD) -j $(TEST_JOBS) --output-on-failure $(CTEST_FLAGS)
 	@python3 tests/lint/skips.py --list $(BUILD)/Testing/Temporary/LastTest.log
 	@echo "These have their own commands: make test-compat, test-frameworks, compose-test, package-test and lint-new."
 

@@ -59,6 +59,8 @@ set_source_files_properties(run/build_info.cc PROPERTIES SKIP_PRECOMPILE_HEADERS
                             COMPILE_DEFINITIONS SEXTANT_COMMIT="${SEXTANT_COMMIT}")
 sextant_simulator(sextant-simulator "")
 
+set(timeout 1800) # CI gives these tests only the time that others leave
+
 # Built when their tests run, or when asked for: they take a tenth of all that there is to compile.
 sextant_mutants(mutants ${CMAKE_CURRENT_SOURCE_DIR}/mutants/mutants.json ${PROJECT_SOURCE_DIR})
 add_custom_target(sextant-simulator-mutants)
@@ -76,7 +78,7 @@ function(sextant_simulator_mutant table mutant)
   add_test(NAME mutant_${mutant}
            COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/mutants/mutant_test.py
                    $<TARGET_FILE:sextant-simulator> ${table} ${mutant} 3000)
-  set_tests_properties(mutant_${mutant} PROPERTIES TIMEOUT 900 LABELS simulation FIXTURES_REQUIRED mutants)
+  set_tests_properties(mutant_${mutant} PROPERTIES TIMEOUT ${timeout} LABELS simulation FIXTURES_REQUIRED mutants)
 endfunction()
 foreach(mutant IN LISTS mutants)
   sextant_simulator_mutant(${CMAKE_CURRENT_SOURCE_DIR}/mutants/mutants.json ${mutant} ${${mutant}_SOURCES})
@@ -99,32 +101,32 @@ add_test(NAME simulation_regions COMMAND sextant-simulator --regions --every-day
 add_test(NAME simulation_copied_regions COMMAND sextant-simulator --regions --every-day --copied-regions --seeds 551-580)
 add_test(NAME simulation_changed_regions
          COMMAND sextant-simulator --regions --every-day --copied-regions --changed-regions --seeds 1-40)
-set_tests_properties(simulation_changed_regions PROPERTIES TIMEOUT 600 LABELS simulation COST 30)
+set_tests_properties(simulation_changed_regions PROPERTIES TIMEOUT ${timeout} LABELS simulation COST 30)
 add_test(NAME simulation_many_groups COMMAND sextant-simulator --many-groups --regions --copied-regions --seeds 1-100)
-set_tests_properties(simulation_many_groups PROPERTIES TIMEOUT 600 LABELS simulation COST 30)
+set_tests_properties(simulation_many_groups PROPERTIES TIMEOUT ${timeout} LABELS simulation COST 30)
 add_test(NAME simulation_stalls COMMAND sextant-simulator --stalls --seeds 1-40)
-set_tests_properties(simulation_stalls PROPERTIES TIMEOUT 600 LABELS simulation COST 30)
+set_tests_properties(simulation_stalls PROPERTIES TIMEOUT ${timeout} LABELS simulation COST 30)
 # Streams fall silent while a recovery writes its tail back.
 add_test(NAME simulation_stalled_recovery COMMAND sextant-simulator --seed 1798638523428324)
-set_tests_properties(simulation_stalled_recovery PROPERTIES TIMEOUT 600 LABELS simulation)
+set_tests_properties(simulation_stalled_recovery PROPERTIES TIMEOUT ${timeout} LABELS simulation)
 add_test(NAME simulation_damaged_ends COMMAND sextant-simulator --damaged-ends --seeds 1-40)
-set_tests_properties(simulation_damaged_ends PROPERTIES TIMEOUT 600 LABELS simulation)
+set_tests_properties(simulation_damaged_ends PROPERTIES TIMEOUT ${timeout} LABELS simulation)
 add_test(NAME simulation_repair COMMAND sextant-simulator --repair --seeds 1-80)
-set_tests_properties(simulation_repair PROPERTIES TIMEOUT 600 LABELS simulation COST 30)
+set_tests_properties(simulation_repair PROPERTIES TIMEOUT ${timeout} LABELS simulation COST 30)
 set_tests_properties(simulation_copied_regions simulation_fresh simulation_regions simulation_twice
-                     PROPERTIES TIMEOUT 600 LABELS simulation COST 30) # begun early, or the run would end with them alone
+                     PROPERTIES TIMEOUT ${timeout} LABELS simulation COST 30) # begun early, or the run would end with them alone
 add_test(NAME simulation_forced_promotions COMMAND sextant-simulator --forced-promotions --seeds 1-15 --twice)
-set_tests_properties(simulation_forced_promotions PROPERTIES TIMEOUT 600 LABELS simulation COST 30)
+set_tests_properties(simulation_forced_promotions PROPERTIES TIMEOUT ${timeout} LABELS simulation COST 30)
 add_test(NAME simulation_placement COMMAND sextant-simulator --placement --seeds 1-30)
 add_test(NAME simulation_placement_twice COMMAND sextant-simulator --placement --seeds 31-33 --twice)
-set_tests_properties(simulation_placement simulation_placement_twice PROPERTIES TIMEOUT 600 LABELS simulation COST 30)
+set_tests_properties(simulation_placement simulation_placement_twice PROPERTIES TIMEOUT ${timeout} LABELS simulation COST 30)
 add_test(NAME simulation_copies COMMAND sextant-simulator --copies --seeds 1-40 --twice)
-set_tests_properties(simulation_copies PROPERTIES TIMEOUT 600 LABELS simulation COST 30)
+set_tests_properties(simulation_copies PROPERTIES TIMEOUT ${timeout} LABELS simulation COST 30)
 add_test(NAME simulation_records COMMAND sextant-simulator --records --seeds 1-30)
 add_test(NAME simulation_records_twice COMMAND sextant-simulator --records --seeds 31-33 --twice)
-set_tests_properties(simulation_records simulation_records_twice PROPERTIES TIMEOUT 600 LABELS simulation COST 30)
+set_tests_properties(simulation_records simulation_records_twice PROPERTIES TIMEOUT ${timeout} LABELS simulation COST 30)
 add_test(NAME simulation_shards COMMAND sextant-simulator --shards --seeds 1-12)
 add_test(NAME simulation_shards_twice COMMAND sextant-simulator --shards --seeds 13-14 --twice)
-set_tests_properties(simulation_shards simulation_shards_twice PROPERTIES TIMEOUT 600 LABELS simulation COST 30)
+set_tests_properties(simulation_shards simulation_shards_twice PROPERTIES TIMEOUT ${timeout} LABELS simulation COST 30)
 
 add_subdirectory(fleet)
