@@ -91,6 +91,8 @@ class WithoutUsersTest(ConsoleCase):
         eventually(lambda: "2 with 6 copies" in self.agents.run("cluster", "status"))
 
     def test_the_machines_databases_and_events_are_shown(self) -> None:
+        self.agents.run("sql", "-e", "CREATE TABLE gives_main_a_size(x)")
+
         def look() -> Any:
             overview = self.ask("/console/status").json().get("overview")
             return (overview and all(each["writer"] and each["bytes"] for each in overview["databases"])
