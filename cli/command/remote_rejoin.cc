@@ -36,7 +36,9 @@ absl::StatusOr<admin::RegionViews> ObserveRegions(const std::vector<fleet::Remot
     if (nodes.ok()) addresses.insert(addresses.end(), nodes->begin(), nodes->end());
   }
   if (addresses.empty()) return admin::RegionViews();
-  return admin::PollRegions(std::move(addresses));
+  absl::StatusOr<admin::RegionViews> views = admin::PollRegions(std::move(addresses));
+  // A moment in which no node answers must not end a wait.
+  return absl::IsUnavailable(views.status()) ? admin::RegionViews() : std::move(views);
 }
 
 // Lets the compute nodes run again, unless the operator has given the data up.
