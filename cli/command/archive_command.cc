@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <cstdlib>
 #include <filesystem>
 #include <functional>
 #include <iostream>
@@ -167,6 +168,13 @@ absl::StatusOr<StoppedArchive> StopOnVolume(const GlobalOptions& options, const 
   return StoppedArchive{setting ? setting->to : "", last.lsn(), setting && is_complete};
 }
 
+// Under agents these commands usually cover the cluster, and the variable is easily forgotten.
+void WarnOfDatabaseVariable(const GlobalOptions& options) {
+  if (options.remote == nullptr || std::getenv("SEXTANT_DATABASE") == nullptr) return;
+  std::cerr << "warning: this concerns one database only. For the whole cluster, unset "
+               "SEXTANT_DATABASE\n";
+}
+
 }  // namespace
 
 // The shards' first snapshots are of different moments, so a cut needs the log up to a later one.
@@ -214,6 +222,7 @@ absl::StatusOr<std::vector<GlobalOptions>> SetArchive(const GlobalOptions& optio
 }
 
 absl::Status StartArchive(const GlobalOptions& options, const ArchiveFlags& flags) {
+  WarnOfDatabaseVariable(options);
   ASSIGN_OR_RETURN(const ArchiveSetting setting, NewArchiveSetting(flags));
   ASSIGN_OR_RETURN(const auto shards, SetArchive(options, setting, flags.take_over));
   ASSIGN_OR_RETURN(const bool is_restorable, AwaitRestorable(shards, setting));
@@ -243,6 +252,7 @@ absl::StatusOr<StoppedArchive> UnsetArchive(const GlobalOptions& options, const 
 }
 
 absl::Status StopArchive(const GlobalOptions& options) {
+  WarnOfDatabaseVariable(options);
   ASSIGN_OR_RETURN(const StoppedArchive stopped, UnsetArchive(options, "the archive"));
   const char* const what = stopped.shards == 1 ? "the volume" : "the database";
   return PrintResult(

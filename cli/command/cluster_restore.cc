@@ -35,6 +35,7 @@ absl::StatusOr<uint64_t> ChooseArchivedCluster(const std::shared_ptr<backup::Obj
     if (flags.cluster.empty() ? clusters.size() == 1 : flags.cluster == ids.back()) return cluster;
   }
   if (ids.empty()) {
+    RETURN_IF_ERROR(store->ListFolders().status());  // names a folder that is missing
     return absl::NotFoundError(
         Text(flags.from,
              " has no archive of a whole cluster. `sextant backup list` shows what it has, and "
@@ -207,8 +208,8 @@ absl::Status ClusterRestore::Run(const GlobalOptions& options, absl::Duration ti
   ASSIGN_OR_RETURN(const bool is_main_empty, Begin(options));
   std::vector<fleet::DatabaseRecord> databases(archived_.databases().begin(),
                                                archived_.databases().end());
-  std::ranges::stable_partition(databases,
-                                [](const auto& each) { return each.name() == kMainDatabase; });
+  std::ranges::stable_sort(databases, {},
+                           [](const auto& each) { return each.name() != kMainDatabase; });
   for (const fleet::DatabaseRecord& database : databases) {
     if (!fleet::IsClientDatabase(database)) continue;
     RETURN_IF_ERROR(cluster.Refresh());
@@ -224,7 +225,8 @@ absl::Status ClusterRestore::Run(const GlobalOptions& options, absl::Duration ti
   }
   RETURN_IF_ERROR(ApplySettings(&cluster, timeout));
   // The new cluster may be a trial beside the original, so it does not take the target by itself.
-  std::cerr << "the new cluster has no archive yet. The original's command was: "
+  std::cerr << "the new cluster has no archive yet. Give it a target of its own. The original's "
+               "command was: "
             << StartCommandOf(archived_.archive()) << "\n";
   return absl::OkStatus();
 }

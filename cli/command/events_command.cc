@@ -35,7 +35,9 @@ absl::StatusOr<std::vector<fleet::FleetEvent>> EventsSince(const fleet::RemoteCl
 }
 
 absl::Status ShowEvents(const GlobalOptions& options, const EventFlags& flags) {
-  ASSIGN_OR_RETURN(const absl::Duration period, ParsePeriod("--since", flags.since));
+  // Other commands write the past with a minus sign.
+  const std::string age = flags.since.substr(flags.since.starts_with('-') ? 1 : 0);
+  ASSIGN_OR_RETURN(const absl::Duration period, ParsePeriod("--since", age));
   ASSIGN_OR_RETURN(const fleet::RemoteCluster* const cluster, NeedAgents(options));
   ASSIGN_OR_RETURN(const std::vector<fleet::FleetEvent> events,
                    EventsSince(*cluster, absl::Now() - period));

@@ -201,7 +201,7 @@ class SetUp {
                    "--dir, or change to theirs with `sextant cluster connect`")
             : Text(options_.dir,
                    " names a cluster that these agents do not know. Check that their "
-                   "disks are mounted. To begin again with a new cluster, give --new"));
+                   "disks are mounted. If that cluster is lost, or to begin again, give --new"));
   }
 
   absl::Status CheckInitFlags() const {

@@ -138,6 +138,7 @@ class ClusterRestoreTest(agents_on_hosts.AgentsOnHosts):
         self.assertEqual(sorted(each["database"] for each in listed), ["events", "main", "old", "shard-1", "shop"])
         self.assertEqual([each["holes"] for each in listed], [[]] * len(listed))
         self.assertIn("already have a cluster with data", self.refusal("cluster", "restore", "--from", ARCHIVE))
+        self.assertIn("No such file or directory", self.refusal("cluster", "restore", "--from", "mistyped"))
         shape = self.shape()
         self.lose_everything()
         self.say("everything is lost")
