@@ -84,7 +84,7 @@ absl::StatusOr<std::set<std::string>> FolderTarget::ListFolders() {
 }
 
 absl::Status FolderTarget::CreateFolder(const std::string& name) {
-  RETURN_IF_ERROR(MakeWithParents(folder_));
+  RETURN_IF_ERROR(file::MakePrivateDirectory(folder_));
   if (mkdir(PathOf(name).c_str(), S_IRWXU) == 0) return file::SyncDirectory(folder_);
   return errno == EEXIST ? absl::AlreadyExistsError(PathOf(name) + " exists already")
                          : file::Error("make", PathOf(name), errno);
