@@ -170,7 +170,8 @@ void RecordInCatalog(const GlobalOptions& options, const admin::SegmentReplaceme
 
 // Lets a drain of the new node wait for the request (cli/fleet/core/drain.h). Segments must be
 // replaceable while the catalog is down, so then only its last copy is checked.
-absl::Status RecordRequest(uint64_t id, const std::string& node, fleet::RemoteCluster* cluster) {
+absl::Status RecordMoveRequest(uint64_t id, const std::string& node,
+                               fleet::RemoteCluster* cluster) {
   const auto record = std::bind_front(fleet::RecordMoveRequest, id, node);
   cluster->Refresh().IgnoreError();
   if (fleet::HasCatalogWriter(cluster->state())) {
@@ -208,7 +209,7 @@ absl::StatusOr<std::optional<uint32_t>> Request(const GlobalOptions& options,
   for (run::Poll poll(deadline, kPollInterval); poll.Next();) {
     const absl::StatusOr<WriterAnswer> writer = AskWriterOfVolume(options);
     if (writer.ok() && is_recorded)
-      RETURN_IF_ERROR(RecordRequest(id, wish.to, options.remote.get()));
+      RETURN_IF_ERROR(RecordMoveRequest(id, wish.to, options.remote.get()));
     status = writer.status();
     if (writer.ok()) {
       status = is_undo ? admin::UndoReplace({writer->address}, wish.pg, wish.from,
