@@ -3,8 +3,6 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
-#include <chrono>
-#include <thread>
 
 #include "absl/cleanup/cleanup.h"
 #include "storage-node/store/overdraft.h"
@@ -152,10 +150,10 @@ TEST_F(RocksDbRoomTest, AFewSmallBatchesPassWhenOthersHaveTakenTheReserve) {
     for (; accepted < 20 && Append(next_, Noise(&prng_, 100'000)).ok(); ++accepted) ++next_;
     EXPECT_EQ(accepted, 10);
     ASSERT_TRUE(sextant::testing::Await([&] {
-      free = 1024 * kMiB;
-      std::this_thread::sleep_for(std::chrono::milliseconds(100));
       free = 20 * kMiB;
-      return store_->RoomLeft() == kMostOverdraftBytes;
+      const bool is_renewed = store_->RoomLeft() == kMostOverdraftBytes;
+      free = 1024 * kMiB;  // for the store to see between two questions
+      return is_renewed;
     }));
   }
   free = kMiB;

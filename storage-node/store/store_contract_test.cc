@@ -10,6 +10,7 @@
 
 #include "common/base/prng.h"
 #include "common/base/text.h"
+#include "storage-node/store/overdraft.h"
 #include "storage-node/store/rocksdb_store.h"
 #include "tests/support/memory_store.h"
 #include "tests/support/temporary_folder.h"
@@ -433,6 +434,8 @@ TEST_P(StoreContractTest, RunsOfPagesAreReadAndDroppedAsSinglePagesAre) {
   }
 }
 
+std::string BeyondOverdraft() { return std::string(kMostOverdraftBytes + 1, 'x'); }
+
 TEST_P(StoreContractTest, AFullDiskStillCollectsGarbage) {
   ASSERT_TRUE(Append(a_, 1, "batch").ok());
   harness_->SetFull(true);
@@ -440,14 +443,14 @@ TEST_P(StoreContractTest, AFullDiskStillCollectsGarbage) {
       store_->Commit({.states = {FullState(a_)}, .log_drops = {{a_, LogPosition(2)}}}).ok());
   EXPECT_TRUE(store_->Commit({.dropped_segments = {b_}}).ok());
   StoreWrite both{.log_drops = {{a_, LogPosition(2)}}};
-  both.log = {{a_, LogPosition(2), Bytes("refused")}};
+  both.log = {{a_, LogPosition(2), Bytes(BeyondOverdraft())}};
   EXPECT_EQ(store_->Commit(both).code(), absl::StatusCode::kResourceExhausted);
 }
 
 TEST_P(StoreContractTest, FullDiskRefusesAndRecovers) {
   ASSERT_TRUE(Append(a_, 1, "kept").ok());
   harness_->SetFull(true);
-  EXPECT_EQ(Append(a_, 2, "refused").code(), absl::StatusCode::kResourceExhausted);
+  EXPECT_EQ(Append(a_, 2, BeyondOverdraft()).code(), absl::StatusCode::kResourceExhausted);
   EXPECT_THAT(Scan(a_), ::testing::ElementsAre("1=kept"));
   harness_->SetFull(false);
   EXPECT_TRUE(Append(a_, 2, "second").ok());
