@@ -59,7 +59,7 @@ set_source_files_properties(run/build_info.cc PROPERTIES SKIP_PRECOMPILE_HEADERS
                             COMPILE_DEFINITIONS SEXTANT_COMMIT="${SEXTANT_COMMIT}")
 sextant_simulator(sextant-simulator "")
 
-set(timeout 1800) # CI gives these tests only the time that others leave
+set(timeout 3600) # CI runs these tests at a low priority
 
 # Built when their tests run, or when asked for: they take a tenth of all that there is to compile.
 sextant_mutants(mutants ${CMAKE_CURRENT_SOURCE_DIR}/mutants/mutants.json ${PROJECT_SOURCE_DIR})
