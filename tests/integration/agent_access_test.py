@@ -151,7 +151,7 @@ class Release040(AccessTest):
         self.start_three("--no-edge")
         self.until(lambda: self.serving("_catalog"), list(THREE))
         self.until(self.key_in_catalog, False)
-        self.assertLessEqual({"m2", "m3"}, set(self.signers()))
+        self.until(lambda: {"m2", "m3"} - set(self.signers()), set())
         self.assertNotEqual(Path(earlier).read_text(), (self.root / "m1/tls/machine.pem").read_text())
 
         self.programs = self.root / "bin"

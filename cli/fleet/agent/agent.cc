@@ -259,15 +259,18 @@ absl::Duration Agent::Renew() {
 
 // Returns whether there is a new certificate. NOT_FOUND: the cluster is still being set up.
 absl::StatusOr<bool> Agent::RenewIfDue() {
-  if (!certifier_.IsDue(host())) return false;
+  const bool is_due = certifier_.IsDue(host());
   const FleetState state = exchanger_.State();
   const MachineReport& own = *FindNamed(state.machines(), state.sender());
   const bool may_be_signed = state.stamp().version() > 0 || !SignersOf(state).empty();
   if (!may_be_signed || (own.start() == 0 && state.machines_size() > 1) ||
       !CheckMayJoin(state.catalog(), own).ok()) {
+    if (!is_due) return false;
     return absl::NotFoundError("the machine has not joined");
   }
+  // The catalog may have been down when another machine renewed this one's certificate.
   certifier_.TakeKeyFromCatalog(state);
+  if (!is_due) return false;
   RETURN_IF_ERROR(certifier_.Renew(state, own.name(), host()));
   return true;
 }

@@ -94,7 +94,7 @@ void Certifier::TakeKeyFromCatalog(const FleetState& state) {
   };
   const bool is_wanted =
       SignersOf(state).empty() || std::ranges::any_of(SignersToAdd(state), is_own);
-  if (!is_wanted || state.stamp().version() == 0 || !Signer().empty()) return;
+  if (!is_used() || !is_wanted || state.stamp().version() == 0 || !Signer().empty()) return;
   const std::vector<std::string> endpoints = AddressesOf(
       ComputeNodesOf(*FindDatabase(state.catalog(), kCatalogDatabase), state.machines()));
   if (endpoints.empty()) return;

@@ -57,12 +57,13 @@ absl::Status RelieveWriter(const ServerReport& reader, const FleetState& state) 
   return absl::OkStatus();
 }
 
-// A machine that is due to renew may still want the key, to sign in its zone.
+// The key stays until each zone has taken it. A machine that is due to renew may not yet report
+// that it can.
 absl::Status EraseKey(const FleetState& state, CatalogStore* store) {
   const auto renews = [](const MachineReport& each) {
     return IsLive(each) && each.is_renewal_due();
   };
-  if (NeedsKeyInCatalog(state) || SignersOf(state).empty() ||
+  if (NeedsKeyInCatalog(state) || SignersOf(state).empty() || !SignersToAdd(state).empty() ||
       std::ranges::any_of(state.machines(), renews)) {
     return absl::OkStatus();
   }
