@@ -19,7 +19,7 @@ sextant_library(sextant_cli RPC
           sql/dump_writer.cc sql/error_place.cc sql/import.cc sql/import_source.cc sql/instead_of.cc sql/line_reader.cc
           sql/local_database.cc sql/output_commands.cc sql/output_file.cc sql/pager.cc sql/parameters.cc sql/plan_printer.cc
           sql/progress_meter.cc sql/prompt.cc sql/row_batch.cc sql/row_printer.cc sql/schema_commands.cc sql/schema_text.cc
-          sql/shell.cc sql/statement_runner.cc sql/statement_splitter.cc sql/system_command.cc sql/table_printer.cc
+          sql/shell.cc sql/statement_runner.cc sql/statement_splitter.cc sql/table_printer.cc
           sql/text_decoder.cc sql/value_text.cc sql/virtual_table_loader.cc status/simulated_fleet.cc status/overview.cc
   DEPS sextant_client sextant_cluster sextant_cluster_client sextant_proto sextant_json absl::str_format
        sextant_backup sextant_fleet_core sextant_placement_model sextant_schema SQLite::SQLite3 ${EDIT_LIBRARY})

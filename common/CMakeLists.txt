@@ -22,6 +22,7 @@ add_subdirectory(channel)
 add_subdirectory(rpc)
 if(NOT SEXTANT_CLIENT_ONLY)
   add_subdirectory(fleet)
+  add_subdirectory(process)
 endif()
 
 sextant_test(common_test WHOLE

@@ -19,8 +19,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "cli/cluster/home.h"
-#include "cli/cluster/process.h"
 #include "common/base/database.h"
+#include "common/process/process.h"
 
 namespace sextant::cli {
 

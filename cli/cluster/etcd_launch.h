@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/cluster/process.h"
+#include "common/process/process.h"
 
 namespace sextant::edge {
 

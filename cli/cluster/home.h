@@ -6,7 +6,7 @@
 
 #include <string>
 
-#include "cli/cluster/process.h"
+#include "common/process/process.h"
 
 namespace sextant::cli {
 

@@ -9,7 +9,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "cli/cluster/process.h"
+#include "common/process/process.h"
 
 namespace sextant::cli {
 

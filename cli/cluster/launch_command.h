@@ -7,7 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "cli/cluster/cluster_state.h"
-#include "cli/cluster/process.h"
+#include "common/process/process.h"
 
 namespace sextant::cli {
 

@@ -10,11 +10,11 @@
 #include "cli/command/rolling_restart.h"
 #include "cli/fleet/client/agent_calls.h"
 #include "cli/fleet/core/records.h"
-#include "cli/sql/system_command.h"
 #include "client/admin/status_client.h"
 #include "common/base/message_parts.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/process/system_command.h"
 #include "common/rpc/status_wire.h"
 
 namespace sextant::cli {

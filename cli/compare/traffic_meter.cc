@@ -19,9 +19,9 @@
 #include <string>
 #include <utility>
 
-#include "cli/cluster/process.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/process/process.h"
 
 namespace sextant::cli {
 namespace {

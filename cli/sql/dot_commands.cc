@@ -13,10 +13,10 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_join.h"
 #include "cli/sql/shell.h"
-#include "cli/sql/system_command.h"
 #include "cli/sql/value_text.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/process/system_command.h"
 #include "common/rpc/flags.h"
 
 namespace sextant::cli {

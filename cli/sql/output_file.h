@@ -9,7 +9,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "cli/sql/system_command.h"
+#include "common/process/system_command.h"
 
 namespace sextant::cli {
 

@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "cli/sql/system_command.h"
+#include "common/process/system_command.h"
 
 namespace sextant::cli {
 

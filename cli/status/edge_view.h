@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "cli/cluster/process.h"
+#include "common/process/process.h"
 
 namespace sextant::cli {
 

@@ -16,8 +16,8 @@
 #include <vector>
 
 #include "cli/cluster/addresses.h"
-#include "cli/cluster/process.h"
 #include "common/base/text.h"
+#include "common/process/process.h"
 #include "common/rpc/channel.h"
 #include "common/rpc/status.h"
 #include "sextant/v1/binlog.grpc.pb.h"

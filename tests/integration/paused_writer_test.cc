@@ -18,8 +18,8 @@
 
 #include "cli/cluster/cluster_state.h"
 #include "cli/cluster/launch_command.h"
-#include "cli/cluster/process.h"
 #include "common/base/text.h"
+#include "common/process/process.h"
 #include "common/rpc/channel.h"
 #include "common/rpc/status.h"
 #include "sextant/v1/volume.grpc.pb.h"

@@ -5,8 +5,8 @@
 #include <string>
 
 #include "cli/cluster/latencies.h"
-#include "cli/cluster/process.h"
 #include "common/base/text.h"
+#include "common/process/process.h"
 #include "tests/integration/sextant_command_testing.h"
 
 namespace sextant::testing {

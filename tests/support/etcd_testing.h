@@ -10,9 +10,9 @@
 
 #include "cli/cluster/addresses.h"
 #include "cli/cluster/etcd_launch.h"
-#include "cli/cluster/process.h"
 #include "client/routes/etcd_client.h"
 #include "common/base/check.h"
+#include "common/process/process.h"
 #include "tests/support/await.h"
 #include "tests/support/temporary_folder.h"
 

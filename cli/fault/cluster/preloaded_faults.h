@@ -10,9 +10,9 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "cli/cluster/process.h"
 #include "cli/fault/cluster/preload_control.h"
 #include "cli/fault/scenario/scenario.h"
+#include "common/process/process.h"
 
 namespace sextant::fault {
 

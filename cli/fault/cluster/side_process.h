@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
-#include "cli/cluster/process.h"
+#include "common/process/process.h"
 
 namespace sextant::fault {
 

@@ -13,13 +13,13 @@
 #include "cli/fleet/agent/credentials.h"
 #include "cli/fleet/agent/machine_folder.h"
 #include "cli/fleet/agent/server_plan.h"
-#include "cli/sql/system_command.h"
 #include "common/args/command.h"
 #include "common/base/check.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/file/atomic_file.h"
 #include "common/json/json_text.h"
+#include "common/process/system_command.h"
 
 namespace sextant::fleet {
 namespace {

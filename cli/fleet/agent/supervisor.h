@@ -19,10 +19,10 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
-#include "cli/cluster/process.h"
 #include "cli/fleet/agent/server_plan.h"
 #include "common/base/backoff.h"
 #include "common/base/instant.h"
+#include "common/process/process.h"
 
 namespace sextant::fleet {
 

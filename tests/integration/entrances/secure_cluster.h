@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "cli/cluster/cluster_state.h"
-#include "cli/cluster/process.h"
+#include "common/process/process.h"
 #include "tests/integration/command.h"
 #include "tests/integration/entrances/entrances.h"
 #include "tests/support/temporary_folder.h"

@@ -1,5 +1,5 @@
 // See system_command.h.
-#include "cli/sql/system_command.h"
+#include "common/process/system_command.h"
 
 #include <fcntl.h>
 #include <signal.h>

@@ -1,5 +1,5 @@
 // Process identity: a pid counts only together with its start time.
-#include "cli/cluster/process.h"
+#include "common/process/process.h"
 
 #include <gtest/gtest.h>
 #include <signal.h>

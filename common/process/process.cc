@@ -1,5 +1,5 @@
 // Processes by pid and start time, over /proc and posix_spawn.
-#include "cli/cluster/process.h"
+#include "common/process/process.h"
 
 #include <fcntl.h>
 #include <signal.h>
