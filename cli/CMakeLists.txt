@@ -1,4 +1,3 @@
-add_subdirectory(cluster)
 add_subdirectory(fault)
 add_subdirectory(fleet)
 add_subdirectory(machines)

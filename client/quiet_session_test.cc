@@ -5,7 +5,7 @@
 
 #include <filesystem>
 
-#include "cli/cluster/relay.h"
+#include "local-cluster/relay.h"
 #include "tests/support/await.h"
 #include "tests/support/two_nodes_testing.h"
 

@@ -14,7 +14,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "cli/cluster/local_cluster.h"
+#include "local-cluster/local_cluster.h"
 #include "sextant/v1/compute.pb.h"
 
 namespace sextant::bench {

@@ -8,10 +8,10 @@
 #include "bench/cluster/bench_cluster.h"
 #include "bench/cluster/benchmarks.h"
 #include "bench/initialize.h"
-#include "cli/cluster/end_on_signal.h"
 #include "common/args/command.h"
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
+#include "local-cluster/end_on_signal.h"
 
 namespace sextant::bench {
 namespace {

@@ -6,8 +6,8 @@
 #include <string>
 
 #include "absl/time/time.h"
-#include "cli/cluster/relay.h"
 #include "common/base/status.h"
+#include "local-cluster/relay.h"
 
 namespace {
 

@@ -12,9 +12,6 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "cli/bench/quorum_report.h"
-#include "cli/cluster/end_on_signal.h"
-#include "cli/cluster/launch_command.h"
-#include "cli/cluster/zone_latencies.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
 #include "cli/command/terminal.h"
@@ -27,6 +24,9 @@
 #include "common/json/json_text.h"
 #include "common/rpc/flag_checks.h"
 #include "common/rpc/flags.h"
+#include "local-cluster/end_on_signal.h"
+#include "local-cluster/launch_command.h"
+#include "local-cluster/zone_latencies.h"
 
 namespace sextant::cli {
 namespace {

@@ -8,15 +8,15 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_replace.h"
-#include "cli/cluster/launch_command.h"
-#include "cli/cluster/regions.h"
-#include "cli/cluster/security.h"
 #include "cli/command/cluster_edge.h"
 #include "client/admin/status_client.h"
 #include "common/base/host_port.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/status_wire.h"
+#include "local-cluster/launch_command.h"
+#include "local-cluster/regions.h"
+#include "local-cluster/security.h"
 
 namespace sextant::cli {
 namespace {

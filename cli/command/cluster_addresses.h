@@ -4,8 +4,8 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "cli/cluster/local_cluster.h"
 #include "cli/command/context.h"
+#include "local-cluster/local_cluster.h"
 
 namespace sextant::cli {
 

@@ -6,9 +6,6 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/time/clock.h"
-#include "cli/cluster/local_cluster.h"
-#include "cli/cluster/regions.h"
-#include "cli/cluster/zone_latencies.h"
 #include "cli/command/cluster_addresses.h"
 #include "cli/command/cluster_machines.h"
 #include "cli/command/cluster_start.h"
@@ -26,6 +23,9 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/deadline.h"
+#include "local-cluster/local_cluster.h"
+#include "local-cluster/regions.h"
+#include "local-cluster/zone_latencies.h"
 #include "sql/shard/shard_name.h"
 
 namespace sextant::cli {

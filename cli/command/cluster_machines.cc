@@ -7,8 +7,6 @@
 #include <utility>
 
 #include "absl/time/clock.h"
-#include "cli/cluster/local_edge.h"
-#include "cli/cluster/security.h"
 #include "cli/command/certificate_command.h"
 #include "cli/command/locked_cluster.h"
 #include "cli/command/remote.h"
@@ -21,6 +19,8 @@
 #include "common/base/text.h"
 #include "common/file/file.h"
 #include "common/rpc/tls.h"
+#include "local-cluster/local_edge.h"
+#include "local-cluster/security.h"
 
 namespace sextant::cli {
 namespace {

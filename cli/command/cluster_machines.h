@@ -8,10 +8,10 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
-#include "cli/cluster/local_cluster.h"
 #include "cli/command/context.h"
 #include "cli/command/named_databases.h"
 #include "common/run/deadline.h"
+#include "local-cluster/local_cluster.h"
 
 namespace sextant::cli {
 

@@ -6,7 +6,6 @@
 
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
-#include "cli/cluster/programs.h"
 #include "cli/command/cluster_edge.h"
 #include "cli/command/named_databases.h"
 #include "cli/command/terminal.h"
@@ -14,6 +13,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/poll.h"
+#include "local-cluster/programs.h"
 
 namespace sextant::cli {
 namespace {

@@ -6,8 +6,8 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
-#include "cli/cluster/local_cluster.h"
 #include "common/run/deadline.h"
+#include "local-cluster/local_cluster.h"
 
 namespace sextant::cli {
 

@@ -9,7 +9,6 @@
 
 #include "absl/strings/str_replace.h"
 #include "absl/time/clock.h"
-#include "cli/cluster/regions.h"
 #include "cli/command/cluster_edge.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/database_views.h"
@@ -28,6 +27,7 @@
 #include "common/base/text.h"
 #include "common/json/json_text.h"
 #include "common/rpc/flag_checks.h"
+#include "local-cluster/regions.h"
 
 namespace sextant::cli {
 namespace {

@@ -5,8 +5,6 @@
 #include <iostream>
 
 #include "absl/strings/cord.h"
-#include "cli/cluster/databases.h"
-#include "cli/cluster/security.h"
 #include "client/access.h"
 #include "client/admin/status_client.h"
 #include "common/base/printable.h"
@@ -15,6 +13,8 @@
 #include "common/json/json_text.h"
 #include "common/rpc/flag_checks.h"
 #include "common/rpc/tls.h"
+#include "local-cluster/databases.h"
+#include "local-cluster/security.h"
 
 namespace sextant::cli {
 namespace {

@@ -10,9 +10,9 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "cli/cluster/cluster_state.h"
 #include "client/options.h"
 #include "common/args/command.h"
+#include "local-cluster/cluster_state.h"
 
 namespace sextant::fleet {
 class RemoteCluster;

@@ -6,7 +6,6 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/str_format.h"
-#include "cli/cluster/databases.h"
 #include "cli/command/engine_option.h"
 #include "cli/fleet/client/remote_cluster.h"
 #include "client/admin/database_state.h"
@@ -14,6 +13,7 @@
 #include "client/volume.h"
 #include "common/base/status.h"
 #include "common/rpc/status_wire.h"
+#include "local-cluster/databases.h"
 #include "sql/shard/shard_name.h"
 
 namespace sextant::cli {

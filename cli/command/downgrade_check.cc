@@ -8,8 +8,6 @@
 #include <variant>
 
 #include "backup/archive/setting.h"
-#include "cli/cluster/databases.h"
-#include "cli/cluster/programs.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/database_command.h"
 #include "cli/command/database_views.h"
@@ -28,6 +26,8 @@
 #include "common/rpc/status_wire.h"
 #include "common/rpc/tls.h"
 #include "common/run/poll.h"
+#include "local-cluster/databases.h"
+#include "local-cluster/programs.h"
 #include "sql/shard/shard_map.h"
 #include "sql/shard/shard_name.h"
 

@@ -6,11 +6,11 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "cli/cluster/cluster_state.h"
-#include "cli/cluster/launch_command.h"
-#include "cli/cluster/programs.h"
 #include "cli/command/context.h"
 #include "client/admin/feature_use.h"
+#include "local-cluster/cluster_state.h"
+#include "local-cluster/launch_command.h"
+#include "local-cluster/programs.h"
 
 namespace sextant::cli {
 

@@ -8,7 +8,7 @@
 #include <filesystem>
 #include <vector>
 
-#include "cli/cluster/cluster_state.h"
+#include "local-cluster/cluster_state.h"
 #include "tests/support/command_testing.h"
 #include "tests/support/live_folder.h"
 

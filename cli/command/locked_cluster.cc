@@ -4,12 +4,12 @@
 #include <algorithm>
 #include <utility>
 
-#include "cli/cluster/programs.h"
 #include "cli/command/named_databases.h"
 #include "cli/command/shard_login.h"
 #include "common/base/features.h"
 #include "common/base/status.h"
 #include "common/volume/new_volume.h"
+#include "local-cluster/programs.h"
 #include "sql/shard/shard_name.h"
 
 namespace sextant::cli {

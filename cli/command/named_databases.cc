@@ -8,8 +8,6 @@
 
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
-#include "cli/cluster/programs.h"
-#include "cli/cluster/regions.h"
 #include "cli/command/cluster_start.h"
 #include "cli/command/context.h"
 #include "cli/command/edge_routes.h"
@@ -21,6 +19,8 @@
 #include "common/base/text.h"
 #include "common/quorum/quorum.h"
 #include "common/run/poll.h"
+#include "local-cluster/programs.h"
+#include "local-cluster/regions.h"
 #include "sql/shard/shard_name.h"
 
 namespace sextant::cli {

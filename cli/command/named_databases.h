@@ -8,9 +8,9 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "cli/cluster/databases.h"
-#include "cli/cluster/local_cluster.h"
 #include "common/run/deadline.h"
+#include "local-cluster/databases.h"
+#include "local-cluster/local_cluster.h"
 
 namespace sextant::cli {
 

@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "absl/strings/str_format.h"
-#include "cli/cluster/regions.h"
 #include "client/admin/region_json.h"
 #include "client/admin/status_client.h"
 #include "common/base/node_address.h"
@@ -19,6 +18,7 @@
 #include "common/json/json_text.h"
 #include "common/quorum/quorum.h"
 #include "common/rpc/status_wire.h"
+#include "local-cluster/regions.h"
 
 namespace sextant::cli {
 namespace {

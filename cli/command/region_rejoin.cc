@@ -16,8 +16,6 @@
 #include <utility>
 
 #include "absl/time/clock.h"
-#include "cli/cluster/local_cluster.h"
-#include "cli/cluster/regions.h"
 #include "cli/command/cluster_start.h"
 #include "cli/command/context.h"
 #include "cli/command/region_list.h"
@@ -36,6 +34,8 @@
 #include "common/rpc/storage_wire.h"
 #include "common/run/deadline.h"
 #include "common/run/poll.h"
+#include "local-cluster/local_cluster.h"
+#include "local-cluster/regions.h"
 #include "sextant/v1/redo.grpc.pb.h"
 
 namespace sextant::cli {

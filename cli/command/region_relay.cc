@@ -8,15 +8,15 @@
 
 #include <filesystem>
 
-#include "cli/cluster/latencies.h"
-#include "cli/cluster/region_links.h"
-#include "cli/cluster/regions.h"
-#include "cli/cluster/relay.h"
-#include "cli/cluster/zone_latencies.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/file/file.h"
 #include "common/run/poll.h"
+#include "local-cluster/latencies.h"
+#include "local-cluster/region_links.h"
+#include "local-cluster/regions.h"
+#include "local-cluster/relay.h"
+#include "local-cluster/zone_latencies.h"
 
 namespace sextant::cli {
 namespace {

@@ -1,5 +1,5 @@
 // The relay that puts regions at a distance, `sextant region relay`: between those of one machine
-// (cli/cluster/latencies.h), where `sextant cluster up --latency` starts it in the background, or
+// (local-cluster/latencies.h), where `sextant cluster up --latency` starts it in the background, or
 // in front of one region. With `--zone-latency` it stands between the zones of one cluster.
 #pragma once
 
@@ -8,8 +8,8 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
-#include "cli/cluster/latencies.h"
-#include "cli/cluster/local_cluster.h"
+#include "local-cluster/latencies.h"
+#include "local-cluster/local_cluster.h"
 
 namespace sextant::cli {
 

@@ -6,12 +6,12 @@
 #include <set>
 #include <utility>
 
-#include "cli/cluster/latencies.h"
-#include "cli/cluster/regions.h"
 #include "cli/command/cluster_start.h"
 #include "cli/command/region_relay.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "local-cluster/latencies.h"
+#include "local-cluster/regions.h"
 
 namespace sextant::cli {
 namespace {

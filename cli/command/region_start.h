@@ -6,9 +6,9 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
-#include "cli/cluster/local_cluster.h"
 #include "cli/command/context.h"
 #include "common/run/deadline.h"
+#include "local-cluster/local_cluster.h"
 
 namespace sextant::cli {
 

@@ -10,8 +10,6 @@
 #include "backup/files/page_loader.h"
 #include "backup/files/sqlite_check.h"
 #include "backup/shards/merge.h"
-#include "cli/cluster/local_cluster.h"
-#include "cli/cluster/security.h"
 #include "cli/command/archive_list.h"
 #include "cli/command/cluster_start.h"
 #include "cli/command/compute_nodes.h"
@@ -33,6 +31,8 @@
 #include "common/rpc/tls.h"
 #include "common/run/clock.h"
 #include "common/run/poll.h"
+#include "local-cluster/local_cluster.h"
+#include "local-cluster/security.h"
 #include "sql/shard/shard_name.h"
 #include "sql/sqlite/sqlite_query.h"
 

@@ -7,8 +7,6 @@
 #include <utility>
 #include <vector>
 
-#include "cli/cluster/databases.h"
-#include "cli/cluster/programs.h"
 #include "cli/command/cluster_start.h"
 #include "cli/command/downgrade_check.h"
 #include "client/admin/compute_client.h"
@@ -19,6 +17,8 @@
 #include "common/base/text.h"
 #include "common/rpc/status_wire.h"
 #include "common/run/poll.h"
+#include "local-cluster/databases.h"
+#include "local-cluster/programs.h"
 
 namespace sextant::cli {
 namespace {

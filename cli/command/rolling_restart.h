@@ -11,9 +11,9 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "cli/cluster/local_cluster.h"
 #include "cli/command/compute_nodes.h"
 #include "common/protocol/node_state.h"
+#include "local-cluster/local_cluster.h"
 
 namespace sextant::cli {
 

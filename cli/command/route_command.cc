@@ -4,7 +4,6 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/str_join.h"
-#include "cli/cluster/regions.h"
 #include "cli/command/context.h"
 #include "cli/command/edge_routes.h"
 #include "cli/command/route_options.h"
@@ -18,6 +17,7 @@
 #include "common/json/json_text.h"
 #include "common/rpc/flag_checks.h"
 #include "common/rpc/tls.h"
+#include "local-cluster/regions.h"
 
 namespace sextant::cli {
 namespace {

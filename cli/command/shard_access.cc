@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "cli/cluster/databases.h"
 #include "cli/command/engine_option.h"
 #include "cli/command/shard_archive.h"
 #include "cli/fleet/client/remote_cluster.h"
@@ -13,6 +12,7 @@
 #include "common/base/message_parts.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "local-cluster/databases.h"
 #include "sql/shard/shard_name.h"
 
 namespace sextant::cli {

@@ -5,12 +5,12 @@
 #include <filesystem>
 #include <iostream>
 
-#include "cli/cluster/databases.h"
 #include "cli/command/user_transaction.h"
 #include "common/auth/secret.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/file/atomic_file.h"
+#include "local-cluster/databases.h"
 #include "sql/shard/shard_name.h"
 
 namespace sextant::cli {

@@ -8,11 +8,6 @@
 #include <memory>
 #include <utility>
 
-#include "cli/cluster/databases.h"
-#include "cli/cluster/local_cluster.h"
-#include "cli/cluster/local_edge.h"
-#include "cli/cluster/programs.h"
-#include "cli/cluster/regions.h"
 #include "cli/command/context.h"
 #include "cli/command/downgrade_check.h"
 #include "cli/command/named_databases.h"
@@ -29,6 +24,11 @@
 #include "common/rpc/channel.h"
 #include "common/rpc/flag_checks.h"
 #include "common/rpc/status_wire.h"
+#include "local-cluster/databases.h"
+#include "local-cluster/local_cluster.h"
+#include "local-cluster/local_edge.h"
+#include "local-cluster/programs.h"
+#include "local-cluster/regions.h"
 #include "sql/shard/shard_name.h"
 
 namespace sextant::cli {

@@ -9,7 +9,6 @@
 
 #include "absl/strings/str_format.h"
 #include "absl/time/clock.h"
-#include "cli/cluster/databases.h"
 #include "cli/command/cluster_edge.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
@@ -30,6 +29,7 @@
 #include "common/base/text.h"
 #include "common/rpc/tls.h"
 #include "common/run/clock.h"
+#include "local-cluster/databases.h"
 #include "sql/shard/shard_name.h"
 
 namespace sextant::cli {

@@ -11,8 +11,8 @@
 
 #include "absl/status/statusor.h"
 #include "cli/bench/bench.h"
-#include "cli/cluster/local_cluster.h"
 #include "cli/compare/traffic_meter.h"
+#include "local-cluster/local_cluster.h"
 
 namespace sextant::cli {
 

@@ -7,8 +7,6 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
-#include "cli/cluster/addresses.h"
-#include "cli/cluster/local_cluster.h"
 #include "cli/fleet/agent/ports.h"
 #include "cli/fleet/client/message_file.h"
 #include "cli/fleet/client/remote_cluster.h"
@@ -18,6 +16,8 @@
 #include "common/file/file.h"
 #include "common/json/json_text.h"
 #include "common/quorum/quorum.h"
+#include "local-cluster/addresses.h"
+#include "local-cluster/local_cluster.h"
 
 namespace sextant::cli {
 namespace {

@@ -13,7 +13,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "cli/cluster/cluster_state.h"
+#include "local-cluster/cluster_state.h"
 
 namespace sextant::cli {
 

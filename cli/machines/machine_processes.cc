@@ -10,12 +10,12 @@
 
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
-#include "cli/cluster/addresses.h"
-#include "cli/cluster/launch_command.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/file/file.h"
 #include "common/run/poll.h"
+#include "local-cluster/addresses.h"
+#include "local-cluster/launch_command.h"
 
 namespace sextant::cli {
 namespace {

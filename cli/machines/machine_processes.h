@@ -9,9 +9,9 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "cli/cluster/local_cluster.h"
 #include "cli/machines/machine_list.h"
 #include "common/run/deadline.h"
+#include "local-cluster/local_cluster.h"
 
 namespace sextant::cli {
 

@@ -1,8 +1,8 @@
 // The nodes of a local cluster, with the state of their processes.
 #pragma once
 
-#include "cli/cluster/cluster_state.h"
 #include "client/admin/cluster_status.h"
+#include "local-cluster/cluster_state.h"
 
 namespace sextant::cli {
 

@@ -7,8 +7,8 @@
 #include <future>
 
 #include "absl/time/clock.h"
-#include "cli/cluster/relay.h"
 #include "common/base/text.h"
+#include "local-cluster/relay.h"
 #include "sql/session/memory_budget.h"
 #include "tests/support/await.h"
 #include "tests/support/two_nodes_testing.h"

@@ -8,8 +8,8 @@
 #include <nlohmann/json.hpp>
 #include <sstream>
 
-#include "cli/cluster/cluster_state.h"
 #include "common/base/text.h"
+#include "local-cluster/cluster_state.h"
 #include "tests/fault/fault_testing.h"
 #include "tests/integration/command.h"
 #include "tests/support/await.h"

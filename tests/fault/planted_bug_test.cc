@@ -6,8 +6,8 @@
 #include <functional>
 #include <iostream>
 
-#include "cli/cluster/cluster_state.h"
 #include "common/file/file.h"
+#include "local-cluster/cluster_state.h"
 #include "tests/fault/fault_testing.h"
 #include "tests/support/status_matchers.h"
 

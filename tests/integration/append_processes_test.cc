@@ -9,13 +9,13 @@
 #include <string>
 #include <vector>
 
-#include "cli/cluster/cluster_state.h"
-#include "cli/cluster/databases.h"
-#include "cli/cluster/security.h"
 #include "client/access.h"
 #include "client/channel_socket.h"
 #include "client/volume.h"
 #include "common/base/text.h"
+#include "local-cluster/cluster_state.h"
+#include "local-cluster/databases.h"
+#include "local-cluster/security.h"
 #include "tests/integration/command.h"
 #include "tests/support/await.h"
 #include "tests/support/releases.h"

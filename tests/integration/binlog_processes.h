@@ -15,11 +15,11 @@
 #include <thread>
 #include <vector>
 
-#include "cli/cluster/addresses.h"
 #include "common/base/text.h"
 #include "common/process/process.h"
 #include "common/rpc/channel.h"
 #include "common/rpc/status.h"
+#include "local-cluster/addresses.h"
 #include "sextant/v1/binlog.grpc.pb.h"
 #include "sextant/v1/compute.grpc.pb.h"
 #include "tests/integration/command.h"

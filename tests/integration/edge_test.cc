@@ -10,8 +10,8 @@
 #include <nlohmann/json.hpp>
 #include <thread>
 
-#include "cli/cluster/cluster_state.h"
 #include "common/base/text.h"
+#include "local-cluster/cluster_state.h"
 #include "tests/integration/command.h"
 #include "tests/support/await.h"
 #include "tests/support/etcd_testing.h"

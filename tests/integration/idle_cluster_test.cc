@@ -11,11 +11,11 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "absl/time/time.h"
-#include "cli/cluster/cluster_state.h"
 #include "common/base/text.h"
 #include "common/file/file.h"
 #include "common/run/clock.h"
 #include "common/run/thread.h"
+#include "local-cluster/cluster_state.h"
 #include "tests/integration/sextant_command_testing.h"
 #include "tests/support/status_matchers.h"
 

@@ -11,9 +11,9 @@
 #include <iterator>
 #include <string>
 
-#include "cli/cluster/cluster_state.h"
 #include "common/base/text.h"
 #include "common/rpc/channel.h"
+#include "local-cluster/cluster_state.h"
 #include "sextant/v1/compute.grpc.pb.h"
 #include "tests/integration/command.h"
 #include "tests/support/await.h"

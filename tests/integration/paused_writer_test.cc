@@ -16,12 +16,12 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
-#include "cli/cluster/cluster_state.h"
-#include "cli/cluster/launch_command.h"
 #include "common/base/text.h"
 #include "common/process/process.h"
 #include "common/rpc/channel.h"
 #include "common/rpc/status.h"
+#include "local-cluster/cluster_state.h"
+#include "local-cluster/launch_command.h"
 #include "sextant/v1/volume.grpc.pb.h"
 #include "tests/integration/cluster.h"
 #include "tests/integration/command.h"

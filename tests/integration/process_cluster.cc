@@ -1,9 +1,9 @@
 // The cluster of real binaries, driven as a user drives it: by the `sextant` command.
 #include <utility>
 
-#include "cli/cluster/cluster_state.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "local-cluster/cluster_state.h"
 #include "tests/integration/cluster.h"
 #include "tests/integration/command.h"
 

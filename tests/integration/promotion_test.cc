@@ -13,10 +13,10 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/time/clock.h"
-#include "cli/cluster/cluster_state.h"
 #include "cli/fault/load/load.h"
 #include "client/session.h"
 #include "common/base/text.h"
+#include "local-cluster/cluster_state.h"
 #include "tests/integration/cluster.h"
 #include "tests/integration/command.h"
 #include "tests/integration/ledger.h"

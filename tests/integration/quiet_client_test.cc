@@ -2,10 +2,10 @@
 // nodes are processes: a server in this process would read the client's sockets for it.
 #include <gtest/gtest.h>
 
-#include "cli/cluster/local_cluster.h"
 #include "client/session.h"
 #include "client/volume.h"
 #include "common/base/text.h"
+#include "local-cluster/local_cluster.h"
 #include "tests/integration/command.h"
 #include "tests/support/status_matchers.h"
 #include "tests/support/temporary_folder.h"

@@ -8,10 +8,10 @@
 #include <string>
 #include <vector>
 
-#include "cli/cluster/cluster_state.h"
-#include "cli/cluster/security.h"
 #include "client/access.h"
 #include "client/record_logs.h"
+#include "local-cluster/cluster_state.h"
+#include "local-cluster/security.h"
 #include "tests/integration/command.h"
 #include "tests/support/await.h"
 #include "tests/support/region_command_testing.h"

@@ -11,12 +11,12 @@
 #include <system_error>
 #include <vector>
 
-#include "cli/cluster/cluster_state.h"
 #include "client/record_logs.h"
 #include "client/volume.h"
 #include "common/base/prng.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "local-cluster/cluster_state.h"
 #include "tests/integration/sextant_command_testing.h"
 #include "tests/support/await.h"
 #include "tests/support/status_matchers.h"

@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
-#include "cli/cluster/cluster_state.h"
-#include "cli/cluster/security.h"
 #include "common/auth/role.h"
 #include "common/base/text.h"
+#include "local-cluster/cluster_state.h"
+#include "local-cluster/security.h"
 #include "tests/integration/command.h"
 #include "tests/support/releases.h"
 #include "tests/support/temporary_folder.h"

@@ -11,8 +11,8 @@
 #include <string>
 #include <vector>
 
-#include "cli/cluster/cluster_state.h"
 #include "common/base/text.h"
+#include "local-cluster/cluster_state.h"
 #include "tests/integration/cluster.h"
 #include "tests/integration/command.h"
 #include "tests/integration/ledger.h"

@@ -11,8 +11,6 @@
 #include <iterator>
 
 #include "absl/time/clock.h"
-#include "cli/cluster/cluster_state.h"
-#include "cli/cluster/security.h"
 #include "client/access.h"
 #include "client/channel_stream.h"
 #include "client/session.h"
@@ -21,6 +19,8 @@
 #include "common/base/text.h"
 #include "common/file/file.h"
 #include "common/rpc/channel.h"
+#include "local-cluster/cluster_state.h"
+#include "local-cluster/security.h"
 #include "sextant/v1/compute.grpc.pb.h"
 #include "sextant/v1/storage.grpc.pb.h"
 #include "tests/integration/command.h"

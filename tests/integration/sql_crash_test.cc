@@ -3,7 +3,7 @@
 
 #include <cstdlib>
 
-#include "cli/cluster/cluster_state.h"
+#include "local-cluster/cluster_state.h"
 #include "tests/integration/cluster.h"
 #include "tests/integration/sql_client.h"
 #include "tests/support/await.h"

@@ -5,9 +5,9 @@
 #include <cstdlib>
 #include <nlohmann/json.hpp>
 
-#include "cli/cluster/cluster_state.h"
 #include "client/session.h"
 #include "common/base/text.h"
+#include "local-cluster/cluster_state.h"
 #include "tests/integration/cluster.h"
 #include "tests/integration/command.h"
 #include "tests/integration/ledger.h"

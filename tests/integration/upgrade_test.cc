@@ -13,9 +13,9 @@
 #include <iterator>
 #include <utility>
 
-#include "cli/cluster/cluster_state.h"
 #include "client/admin/status_client.h"
 #include "common/base/text.h"
+#include "local-cluster/cluster_state.h"
 #include "tests/integration/command.h"
 #include "tests/integration/ledger.h"
 #include "tests/support/await.h"

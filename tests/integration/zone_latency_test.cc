@@ -4,9 +4,9 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
-#include "cli/cluster/latencies.h"
 #include "common/base/text.h"
 #include "common/process/process.h"
+#include "local-cluster/latencies.h"
 #include "tests/integration/sextant_command_testing.h"
 
 namespace sextant::testing {

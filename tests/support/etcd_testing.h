@@ -8,11 +8,11 @@
 #include <string>
 #include <vector>
 
-#include "cli/cluster/addresses.h"
-#include "cli/cluster/etcd_launch.h"
 #include "client/routes/etcd_client.h"
 #include "common/base/check.h"
 #include "common/process/process.h"
+#include "local-cluster/addresses.h"
+#include "local-cluster/etcd_launch.h"
 #include "tests/support/await.h"
 #include "tests/support/temporary_folder.h"
 

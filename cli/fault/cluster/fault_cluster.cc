@@ -9,10 +9,6 @@
 
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
-#include "cli/cluster/addresses.h"
-#include "cli/cluster/launch_command.h"
-#include "cli/cluster/local_cluster.h"
-#include "cli/cluster/regions.h"
 #include "cli/fault/cluster/digests.h"
 #include "cli/fault/cluster/inflict.h"
 #include "client/admin/compute_client.h"
@@ -21,6 +17,10 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/poll.h"
+#include "local-cluster/addresses.h"
+#include "local-cluster/launch_command.h"
+#include "local-cluster/local_cluster.h"
+#include "local-cluster/regions.h"
 
 namespace sextant::fault {
 namespace {

@@ -16,12 +16,12 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "cli/cluster/cluster_state.h"
-#include "cli/cluster/relay.h"
 #include "cli/fault/cluster/disks.h"
 #include "cli/fault/cluster/preloaded_faults.h"
 #include "cli/fault/cluster/stage.h"
 #include "client/admin/status_client.h"
+#include "local-cluster/cluster_state.h"
+#include "local-cluster/relay.h"
 #include "sextant/v1/compute.pb.h"
 
 namespace sextant::fault {

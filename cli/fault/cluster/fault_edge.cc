@@ -10,15 +10,15 @@
 #include <utility>
 
 #include "absl/strings/str_join.h"
-#include "cli/cluster/addresses.h"
-#include "cli/cluster/etcd_launch.h"
-#include "cli/cluster/launch_command.h"
 #include "client/routes/etcd_client.h"
 #include "client/routes/route_record.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/json/json_text.h"
 #include "common/run/poll.h"
+#include "local-cluster/addresses.h"
+#include "local-cluster/etcd_launch.h"
+#include "local-cluster/launch_command.h"
 
 namespace sextant::fault {
 namespace {

@@ -11,9 +11,9 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "cli/cluster/regions.h"
 #include "cli/fault/cluster/side_process.h"
 #include "cli/fault/scenario/scenario.h"
+#include "local-cluster/regions.h"
 
 namespace sextant::fault {
 

@@ -8,8 +8,6 @@
 #include <utility>
 
 #include "absl/time/clock.h"
-#include "cli/cluster/region_links.h"
-#include "cli/cluster/regions.h"
 #include "cli/fault/cluster/digests.h"
 #include "cli/fault/cluster/inflict.h"
 #include "client/admin/region_promotion.h"
@@ -19,6 +17,8 @@
 #include "common/base/text.h"
 #include "common/rpc/status_wire.h"
 #include "common/run/poll.h"
+#include "local-cluster/region_links.h"
+#include "local-cluster/regions.h"
 
 namespace sextant::fault {
 namespace {

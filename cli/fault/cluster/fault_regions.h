@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
-#include "cli/cluster/latencies.h"
 #include "cli/fault/cluster/fault_cluster.h"
 #include "cli/fault/cluster/fault_edge.h"
+#include "local-cluster/latencies.h"
 
 namespace sextant::fault {
 

@@ -4,9 +4,9 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "cli/cluster/cluster_state.h"
 #include "cli/fault/history/outage_alerts.h"
 #include "cli/fault/scenario/scenario.h"
+#include "local-cluster/cluster_state.h"
 
 namespace sextant::fault {
 

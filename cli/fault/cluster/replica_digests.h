@@ -1,5 +1,5 @@
 // Digests of the traditional path: do source and replicas hold the same database? Internal to
-// cli/cluster/.
+// local-cluster/.
 #pragma once
 
 #include <string>

@@ -10,9 +10,9 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "cli/cluster/cluster_state.h"
 #include "cli/fault/history/history_cut.h"
 #include "cli/fault/scenario/scenario.h"
+#include "local-cluster/cluster_state.h"
 
 namespace sextant::fault {
 

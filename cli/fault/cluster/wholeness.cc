@@ -1,5 +1,4 @@
 // FaultCluster: whether the leader serves, and everybody has what there is. See fault_cluster.h.
-#include "cli/cluster/local_cluster.h"
 #include "cli/fault/cluster/fault_cluster.h"
 #include "client/admin/member_health.h"
 #include "client/admin/status_client.h"
@@ -7,6 +6,7 @@
 #include "common/base/text.h"
 #include "common/rpc/status_wire.h"
 #include "common/run/poll.h"
+#include "local-cluster/local_cluster.h"
 
 namespace sextant::fault {
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/cluster/cluster_state.h"
+#include "local-cluster/cluster_state.h"
 
 namespace sextant::fault {
 

@@ -6,12 +6,12 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
-#include "cli/cluster/security.h"
 #include "client/access.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/status_wire.h"
 #include "common/run/poll.h"
+#include "local-cluster/security.h"
 
 namespace sextant::fault {
 

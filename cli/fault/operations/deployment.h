@@ -17,11 +17,11 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "cli/cluster/cluster_state.h"
 #include "cli/fault/cluster/preloaded_faults.h"
 #include "cli/fault/operations/command_line.h"
 #include "cli/fault/scenario/operations.h"
 #include "client/admin/status_client.h"
+#include "local-cluster/cluster_state.h"
 
 namespace sextant::fault {
 

@@ -7,14 +7,14 @@
 #include <mutex>
 #include <utility>
 
-#include "cli/cluster/end_on_signal.h"
-#include "cli/cluster/launch_command.h"
 #include "cli/fault/operations/agent_deployment.h"
 #include "cli/fault/operations/player.h"
 #include "cli/fault/operations/record_operations.h"
 #include "cli/fault/operations/static_deployment.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "local-cluster/end_on_signal.h"
+#include "local-cluster/launch_command.h"
 
 namespace sextant::fault {
 namespace {

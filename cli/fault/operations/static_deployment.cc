@@ -5,10 +5,10 @@
 #include <utility>
 #include <vector>
 
-#include "cli/cluster/databases.h"
-#include "cli/cluster/local_cluster.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "local-cluster/databases.h"
+#include "local-cluster/local_cluster.h"
 
 namespace sextant::fault {
 

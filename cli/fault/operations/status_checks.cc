@@ -3,10 +3,10 @@
 
 #include <algorithm>
 
-#include "cli/cluster/security.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/status_wire.h"
+#include "local-cluster/security.h"
 
 namespace sextant::fault {
 namespace {

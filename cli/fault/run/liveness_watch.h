@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "cli/cluster/cluster_state.h"
 #include "cli/fault/history/liveness.h"
 #include "cli/fault/report/round.h"
 #include "common/run/periodic_task.h"
+#include "local-cluster/cluster_state.h"
 
 namespace sextant::fault {
 

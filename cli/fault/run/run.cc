@@ -6,7 +6,6 @@
 #include <cstring>
 #include <filesystem>
 
-#include "cli/cluster/end_on_signal.h"
 #include "cli/fault/cluster/disks.h"
 #include "cli/fault/cluster/fault_cluster.h"
 #include "cli/fault/cluster/fault_regions.h"
@@ -16,6 +15,7 @@
 #include "common/base/file_system_entry.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "local-cluster/end_on_signal.h"
 
 namespace sextant::fault {
 namespace {

@@ -88,7 +88,7 @@ struct Topology {
 
 // What a scenario needs of the cluster, beyond processes.
 struct Needs {
-  bool links = false;       // every link through a relay (cli/cluster)
+  bool links = false;       // every link through a relay (local-cluster)
   bool disks = false;       // a file system for each node that keeps data, which takes root
   bool standby = false;     // a second compute node that may take over
   int readers = 0;          // compute nodes that read, while clients read from them

@@ -11,8 +11,6 @@
 #include <utility>
 
 #include "absl/time/clock.h"
-#include "cli/cluster/databases.h"
-#include "cli/cluster/programs.h"
 #include "cli/fleet/agent/agent_metrics.h"
 #include "cli/fleet/agent/credentials.h"
 #include "cli/fleet/agent/node_folders.h"
@@ -38,6 +36,8 @@
 #include "common/rpc/checked_tls.h"
 #include "common/rpc/logging.h"
 #include "common/volume/discard_order.h"
+#include "local-cluster/databases.h"
+#include "local-cluster/programs.h"
 
 namespace sextant::fleet {
 namespace {

@@ -5,13 +5,13 @@
 #include <filesystem>
 #include <utility>
 
-#include "cli/cluster/cluster_state.h"
 #include "cli/fleet/client/message_file.h"
 #include "cli/fleet/client/remote_cluster.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/file/file.h"
 #include "common/run/clock.h"
+#include "local-cluster/cluster_state.h"
 
 namespace sextant::fleet {
 namespace {

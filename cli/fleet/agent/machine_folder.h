@@ -15,8 +15,8 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "cli/cluster/folder_lock.h"
 #include "cli/fleet/agent/agent_flags.h"
+#include "local-cluster/folder_lock.h"
 #include "sextant/v1/fleet.pb.h"
 
 namespace sextant::fleet {

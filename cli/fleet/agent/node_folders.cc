@@ -7,9 +7,9 @@
 #include <filesystem>
 
 #include "absl/strings/match.h"
-#include "cli/cluster/cluster_state.h"
 #include "common/base/text.h"
 #include "common/file/file.h"
+#include "local-cluster/cluster_state.h"
 
 namespace sextant::fleet {
 namespace {

@@ -8,7 +8,6 @@
 #include <utility>
 
 #include "absl/strings/str_join.h"
-#include "cli/cluster/databases.h"
 #include "cli/fleet/agent/own_address.h"
 #include "cli/fleet/agent/ports.h"
 #include "cli/fleet/client/agent_calls.h"
@@ -16,6 +15,7 @@
 #include "cli/fleet/core/scheduler.h"
 #include "common/base/database.h"
 #include "common/base/text.h"
+#include "local-cluster/databases.h"
 #include "sql/shard/shard_name.h"
 
 namespace sextant::fleet {

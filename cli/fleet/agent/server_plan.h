@@ -5,11 +5,11 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "cli/cluster/launch_command.h"
 #include "cli/fleet/agent/adopted.h"
 #include "cli/fleet/agent/agent_flags.h"
 #include "cli/fleet/core/catalog.h"
 #include "common/rpc/tls.h"
+#include "local-cluster/launch_command.h"
 
 namespace sextant::fleet {
 

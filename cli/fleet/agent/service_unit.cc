@@ -9,7 +9,6 @@
 #include <filesystem>
 #include <nlohmann/json.hpp>
 
-#include "cli/cluster/cluster_state.h"
 #include "cli/fleet/agent/credentials.h"
 #include "cli/fleet/agent/machine_folder.h"
 #include "cli/fleet/agent/server_plan.h"
@@ -20,6 +19,7 @@
 #include "common/file/atomic_file.h"
 #include "common/json/json_text.h"
 #include "common/process/system_command.h"
+#include "local-cluster/cluster_state.h"
 
 namespace sextant::fleet {
 namespace {

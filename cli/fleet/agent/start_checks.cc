@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "absl/strings/str_join.h"
-#include "cli/cluster/programs.h"
 #include "cli/fleet/agent/credentials.h"
 #include "cli/fleet/agent/machine_folder.h"
 #include "cli/fleet/agent/own_address.h"
@@ -20,6 +19,7 @@
 #include "common/file/file.h"
 #include "common/rpc/config_file.h"
 #include "common/rpc/status.h"
+#include "local-cluster/programs.h"
 
 namespace sextant::fleet {
 namespace {

@@ -12,7 +12,6 @@
 
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
-#include "cli/cluster/local_cluster.h"
 #include "cli/fleet/agent/agent.h"
 #include "cli/fleet/agent/credentials.h"
 #include "cli/fleet/agent/own_address.h"
@@ -30,6 +29,7 @@
 #include "common/rpc/log_queue.h"
 #include "common/rpc/server_watchdog.h"
 #include "common/rpc/tls_context.h"
+#include "local-cluster/local_cluster.h"
 
 namespace sextant::fleet {
 namespace {

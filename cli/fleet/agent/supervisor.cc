@@ -10,12 +10,12 @@
 #include <fstream>
 #include <utility>
 
-#include "cli/cluster/programs.h"
 #include "common/base/printable.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/logging.h"
 #include "common/run/clock.h"
+#include "local-cluster/programs.h"
 
 namespace sextant::fleet {
 namespace {

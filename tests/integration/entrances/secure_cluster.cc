@@ -8,9 +8,9 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
-#include "cli/cluster/addresses.h"
-#include "cli/cluster/security.h"
 #include "common/base/text.h"
+#include "local-cluster/addresses.h"
+#include "local-cluster/security.h"
 #include "tests/support/await.h"
 #include "tests/support/status_matchers.h"
 

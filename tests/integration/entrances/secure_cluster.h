@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "cli/cluster/cluster_state.h"
 #include "common/process/process.h"
+#include "local-cluster/cluster_state.h"
 #include "tests/integration/command.h"
 #include "tests/integration/entrances/entrances.h"
 #include "tests/support/temporary_folder.h"

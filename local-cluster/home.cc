@@ -1,0 +1,37 @@
+// Home by statx and /proc.
+#include "local-cluster/home.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+
+#include <filesystem>
+#include <fstream>
+
+#include "common/base/text.h"
+
+namespace sextant::cli {
+
+namespace fs = std::filesystem;
+
+Home HomeOf(const std::string& dir) {
+  Home home;
+  std::ifstream("/proc/sys/kernel/random/boot_id") >> home.boot;
+  struct statx folder {};
+  struct statvfs disk {};
+  // Not the number of the device: on some file systems it changes from one start to the next.
+  if (statx(AT_FDCWD, dir.c_str(), 0, STATX_INO | STATX_BTIME, &folder) == 0 &&
+      statvfs(dir.c_str(), &disk) == 0) {
+    home.folder = Text(disk.f_fsid, "-", folder.stx_ino, "-", folder.stx_btime.tv_sec, ".",
+                       folder.stx_btime.tv_nsec);
+  }
+  return home;
+}
+
+bool IsStartedFor(ProcessId process, const std::string& ready_path) {
+  const fs::path named = ValueOfFlag(CommandOf(process.pid), "--ready-file");
+  std::error_code ignored;
+  return fs::equivalent(named.parent_path(), fs::path(ready_path).parent_path(), ignored);
+}
+
+}  // namespace sextant::cli

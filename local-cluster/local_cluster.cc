@@ -1,0 +1,508 @@
+// LocalCluster: the folder, and starting and stopping processes in order.
+#include "local-cluster/local_cluster.h"
+
+#include <algorithm>
+#include <csignal>
+#include <deque>
+#include <filesystem>
+#include <fstream>
+#include <map>
+#include <nlohmann/json.hpp>
+
+#include "absl/time/clock.h"
+#include "common/base/byte_size.h"
+#include "common/base/check.h"
+#include "common/base/features.h"
+#include "common/base/file_system_entry.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "common/file/directory_origin.h"
+#include "common/file/file.h"
+#include "common/json/json_text.h"
+#include "common/run/poll.h"
+#include "common/volume/new_volume.h"
+#include "local-cluster/addresses.h"
+#include "local-cluster/databases.h"
+#include "local-cluster/launch_command.h"
+#include "local-cluster/local_edge.h"
+#include "local-cluster/programs.h"
+#include "local-cluster/regions.h"
+#include "local-cluster/security.h"
+#include "local-cluster/zone_latencies.h"
+
+namespace sextant::cli {
+namespace {
+
+namespace fs = std::filesystem;
+using Names = std::vector<std::string>;
+
+constexpr absl::Duration kEdgeGrace = absl::Seconds(10);
+
+bool Contains(const Names& names, const std::string& name) {
+  return std::find(names.begin(), names.end(), name) != names.end();
+}
+
+}  // namespace
+
+fs::path AbsoluteFolderPath(const std::string& dir) {
+  std::error_code ignored;  // the path is empty then, and its first use fails
+  const fs::path path = fs::absolute(dir, ignored).lexically_normal();
+  return path.has_filename() ? path : path.parent_path();
+}
+
+absl::StatusOr<std::string> PrepareFolder(const std::string& dir) {
+  std::error_code error;
+  const fs::path path = AbsoluteFolderPath(dir);
+  fs::create_directories(path, error);
+  if (error) return CannotUse("create", dir, error);
+  if (fs::exists(path / "cluster.json", error)) return path.string();
+  if (const absl::Status other = LoadState(dir).status(); absl::IsFailedPrecondition(other)) {
+    return other;
+  }
+  for (const fs::directory_entry& entry : fs::directory_iterator(path, error)) {
+    const std::string name = entry.path().filename().string();
+    if (name == kLockFileName || IsFileSystemEntry(name)) continue;
+    return absl::InvalidArgumentError(
+        Text(dir, " holds no cluster but is not empty (", entry.path().filename().string(),
+             "): nothing was touched; name an empty or new folder with --dir"));
+  }
+  if (error) return CannotUse("read", dir, error);
+  return path.string();
+}
+
+absl::Status CheckSettings(const ClusterSettings& has, const RequestedSettings& wants,
+                           const std::string& dir) {
+  const auto print_number = [](uint64_t number) { return std::to_string(number); };
+  const auto check = [&dir](const char* flag, uint64_t is, auto wanted, auto print) {
+    if (!wanted || uint64_t{*wanted} == is) return absl::OkStatus();
+    return absl::InvalidArgumentError(Text("the cluster in ", dir, " was made with ", flag, " ",
+                                           print(is), ", not ", print(*wanted),
+                                           ": leave the flag out, or name another folder with "
+                                           "--dir"));
+  };
+  if (wants.mode.has_value() && *wants.mode != has.mode) {
+    return absl::InvalidArgumentError(Text("the cluster in ", dir, " was made with --mode ",
+                                           has.mode, ": name another folder with --dir"));
+  }
+  RETURN_IF_ERROR(check("--replicas", has.replicas, wants.replicas, print_number));
+  RETURN_IF_ERROR(
+      check("--semi-sync-acks", has.semi_sync_acks, wants.semi_sync_acks, print_number));
+  RETURN_IF_ERROR(check("--segment-size", has.segment_bytes, wants.segment_bytes, FormatByteSize));
+  RETURN_IF_ERROR(check("--page-size", has.page_bytes, wants.page_bytes, FormatByteSize));
+  RETURN_IF_ERROR(check("--spares", has.spares, wants.spares, print_number));
+  RETURN_IF_ERROR(check("--readers", has.readers, wants.readers, print_number));
+  RETURN_IF_ERROR(
+      check("--read-only-readers", has.read_only_readers, wants.read_only_readers, print_number));
+  return check("--protection-groups", has.protection_groups, wants.protection_groups, print_number);
+}
+
+absl::Status CheckRoom(const std::string& dir) {
+  constexpr uint64_t kReserve = 64ull << 20;  // of a storage node, unless told otherwise
+  std::error_code error;
+  const uint64_t free = fs::space(dir, error).available;
+  if (error || free >= 2 * kReserve) return absl::OkStatus();
+  const uint64_t tenths = free * 10 >> 20;
+  return absl::ResourceExhaustedError(
+      Text("not enough free space in ", dir, ": ", tenths / 10, ".", tenths % 10,
+           " MiB free, each node keeps ", FormatByteSize(kReserve),
+           " in reserve and a new cluster needs ", FormatByteSize(2 * kReserve),
+           ". Free some space, or name another --dir"));
+}
+
+absl::StatusOr<ClusterSettings> NewSettings(const RequestedSettings& requested) {
+  ClusterSettings settings;
+  settings.segment_bytes = requested.segment_bytes.value_or(settings.segment_bytes);
+  settings.page_bytes = requested.page_bytes.value_or(settings.page_bytes);
+  settings.spares = requested.spares.value_or(settings.spares);
+  settings.mode = requested.mode.value_or(settings.mode);
+  settings.readers =
+      requested.readers.value_or(settings.is_binlog() ? 0 : requested.default_readers);
+  settings.read_only_readers = requested.read_only_readers.value_or(0);
+  if (settings.is_binlog() && settings.read_only_readers > 0) {
+    return absl::InvalidArgumentError("--read-only-readers does not work with --mode binlog");
+  }
+  settings.replicas = requested.replicas.value_or(settings.replicas);
+  settings.semi_sync_acks = requested.semi_sync_acks.value_or(settings.semi_sync_acks);
+  if (settings.semi_sync_acks > settings.replicas) {
+    return absl::InvalidArgumentError(Text("--semi-sync-acks ", settings.semi_sync_acks, " of ",
+                                           settings.replicas,
+                                           " replicas: no commit could complete"));
+  }
+  settings.protection_groups = requested.protection_groups.value_or(settings.protection_groups);
+  RETURN_IF_ERROR(volume::ValidateNewVolume(settings.page_bytes, settings.segment_bytes,
+                                            settings.protection_groups));
+  return settings;
+}
+
+namespace {
+
+absl::StatusOr<ClusterState> CreateState(const std::string& dir,
+                                         const RequestedSettings& requested) {
+  ASSIGN_OR_RETURN(const ClusterSettings settings, NewSettings(requested));
+  ClusterState state = NewClusterState(settings);
+  state.region = requested.region;
+  state.features.emplace();  // nothing has run on it
+  state.is_volume_created = !requested.makes_volume;
+  RETURN_IF_ERROR(GiveAddresses(&state));
+  std::error_code error;
+  for (const char* folder : {"logs", "run"}) fs::create_directories(fs::path(dir) / folder, error);
+  if (error)
+    return absl::UnavailableError(Text("cannot create folders in ", dir, ": ", error.message()));
+  RETURN_IF_ERROR(SaveState(dir, &state));
+  return state;
+}
+
+// Release a761f1c refuses a folder that names a feature which its programs lack. So later features
+// are named only from their first use on, and never if a local cluster does no harm without them.
+constexpr const char* kNamedOnceUsed[] = {feature::kRawVolumes, feature::kShardArchive,
+                                          feature::kLoginLimits, feature::kReadOnlyReaders};
+constexpr const char* kNeverNamed[] = {feature::kFleet,
+                                       feature::kMysqlIsolation,
+                                       feature::kMysqlBinaryCollation,
+                                       feature::kUnicodeCollations,
+                                       feature::kNamedConsumers,
+                                       feature::kNewerMysqlFunctions,
+                                       feature::kClusterArchive,
+                                       feature::kAgentRejoin,
+                                       feature::kRevocations,
+                                       feature::kLogSettings};
+
+Names OfLocalCluster(Names features, const ClusterState& state) {
+  Names used = state.features.value_or(Names());
+  if (state.settings.read_only_readers > 0) used.emplace_back(feature::kReadOnlyReaders);
+  for (const char* name : kNeverNamed) std::erase(features, name);
+  for (const char* name : kNamedOnceUsed) {
+    if (std::ranges::count(used, name) == 0) std::erase(features, name);
+  }
+  return features;
+}
+
+// Whether the ready file was written by this very process.
+bool IsReady(const std::string& path, pid_t pid) {
+  const nlohmann::json json = TryParseJson(file::Read(path).value_or(""));
+  return json.is_object() && json.value("pid", 0) == pid;
+}
+
+bool WaitForState(ProcessId process, ProcessState state) {
+  return run::PollUntil(absl::Seconds(5), absl::Milliseconds(2),
+                        [&] { return StateOf(process) == state; });
+}
+
+// Sends `signal` to every one of `names` that lives, then waits until each is in `state`.
+std::vector<NodeOutcome> SignalNodes(const ClusterState& cluster, const Names& names, int signal,
+                                     ProcessState state, const std::string& did) {
+  std::vector<NodeOutcome> outcomes;
+  for (const NodeState* server : cluster.servers()) {
+    const NodeState& node = *server;
+    if (!Contains(names, node.name)) continue;
+    const ProcessState before = StateOf(node.process);
+    if (before == state || before == ProcessState::kStopped) {
+      const bool is_ok = before == state;
+      outcomes.push_back(
+          {node.name, is_ok ? Text("was ", ToString(before)) : "is not running", is_ok});
+      continue;
+    }
+    const absl::Status sent = Signal(node.process, signal);
+    outcomes.push_back({node.name, sent.ok() ? did : std::string(View(sent.message())), sent.ok()});
+  }
+  for (const NodeState* server : cluster.servers()) {
+    const NodeState& node = *server;
+    const auto is_signalled = [&](const NodeOutcome& o) {
+      return o.node == node.name && o.did == did;
+    };
+    const auto outcome = std::find_if(outcomes.begin(), outcomes.end(), is_signalled);
+    if (outcome == outcomes.end() || WaitForState(node.process, state)) continue;
+    *outcome = {node.name, Text("is still ", ToString(StateOf(node.process))), false};
+  }
+  return outcomes;
+}
+
+}  // namespace
+
+LocalCluster::LocalCluster(std::string dir, FolderLock lock, ClusterState state, Progress progress)
+    : dir_(std::move(dir)),
+      lock_(std::move(lock)),
+      state_(std::move(state)),
+      progress_(std::move(progress)) {}
+
+absl::StatusOr<LocalCluster> LocalCluster::OpenOrCreate(const std::string& dir,
+                                                        const RequestedSettings& requested,
+                                                        Progress progress) {
+  // Before anything is touched.
+  RETURN_IF_ERROR(FindBinaries().status());
+  std::error_code unreadable;  // PrepareFolder says so
+  if (!fs::exists(StatePath(dir), unreadable)) RETURN_IF_ERROR(NewSettings(requested).status());
+  ASSIGN_OR_RETURN(const std::string path, PrepareFolder(dir));
+  ASSIGN_OR_RETURN(FolderLock lock, FolderLock::Take(path, absl::ZeroDuration()));
+  ClusterState state;
+  if (fs::exists(StatePath(path))) {
+    ASSIGN_OR_RETURN(state, LoadState(path));
+    RETURN_IF_ERROR(CheckSettings(state.settings, requested, dir));
+    ASSIGN_OR_RETURN(const std::vector<DatabaseFolder> databases, LoadDatabases(path));
+    const bool runs = !state.is_stopped() || std::ranges::any_of(databases, &DatabaseFolder::runs);
+    if (requested.is_secure && !state.is_secure && runs) {
+      return absl::FailedPreconditionError(
+          Text("the nodes in ", dir,
+               " run without TLS, so nodes with TLS could not connect to them: run `sextant "
+               "cluster down` first"));
+    }
+  } else {
+    RETURN_IF_ERROR(CheckRoom(path));
+    ASSIGN_OR_RETURN(state, CreateState(path, requested));
+  }
+  LocalCluster cluster(path, std::move(lock), std::move(state), std::move(progress));
+  RETURN_IF_ERROR(cluster.SetEdge(requested.has_edge));
+  if (requested.is_secure && !cluster.state_.is_secure) {
+    RETURN_IF_ERROR(cluster.EnsureOwnAddresses());  // the certificates name them
+    cluster.state_.is_secure = true;
+    RETURN_IF_ERROR(EnsureCertificates(path, cluster.state_));
+    RETURN_IF_ERROR(SaveState(path, &cluster.state_));
+  }
+  return cluster;
+}
+
+absl::StatusOr<LocalCluster> LocalCluster::Open(const std::string& dir, absl::Duration patience,
+                                                Progress progress) {
+  RETURN_IF_ERROR(
+      LoadState(dir).status());  // before the lock file could be made in a stranger's folder
+  const std::string path = AbsoluteFolderPath(dir).string();
+  ASSIGN_OR_RETURN(FolderLock lock, FolderLock::Take(path, patience));
+  ASSIGN_OR_RETURN(ClusterState state, LoadState(path));
+  return LocalCluster(path, std::move(lock), std::move(state), std::move(progress));
+}
+
+absl::Status LocalCluster::SetEdge(std::optional<bool> is_wanted) {
+  if (!is_wanted.value_or(false) && !state_.edge.has_value()) return absl::OkStatus();
+  RETURN_IF_ERROR(EnsureOwnAddresses());  // saving the state forgets that the folder is a copy
+  if (is_wanted.value_or(true)) {
+    ASSIGN_OR_RETURN(state_.edge, WantedEdge(state_));
+  } else if (const NodeOutcome stop = Stop({kEdgeName}, kEdgeGrace).front(); stop.is_ok) {
+    state_.edge.reset();
+  } else {
+    return absl::UnavailableError(Text("the edge ", stop.did));
+  }
+  return SaveState(dir_, &state_);
+}
+
+NodeState* LocalCluster::FindNode(const std::string& name) {
+  for (NodeState* node : state_.servers()) {
+    if (node->name == name) return node;
+  }
+  SEXTANT_CHECK(false) << "no node " << name;
+  return nullptr;
+}
+
+absl::Status LocalCluster::EnsureOwnAddresses() {
+  // A file of an old release does not tell whether it was copied; the original's ports do, if it
+  // runs.
+  const auto is_taken = [](const NodeState& node) {
+    return !CanListen(node.listen) || !CanListen(node.metrics);
+  };
+  const bool is_old_copy = state_.home.folder.empty() && state_.is_stopped() &&
+                           std::any_of(state_.nodes.begin(), state_.nodes.end(), is_taken);
+  if (!state_.is_copy && !is_old_copy) {
+    // An old release made the folder, or wrote it last.
+    return state_.writer().http.empty() ? AssignListeners(&state_) : absl::OkStatus();
+  }
+  for (const NodeState& node : state_.nodes) {
+    // A storage directory of an older release cannot tell that it is a copy.
+    const std::string data = DataPath(dir_, node.name);
+    std::error_code absent;
+    if (fs::exists(data + "/SEXTANT", absent) && !file::MarkDirectoryAsCopy(data)) {
+      return absl::UnavailableError(Text("cannot mark ", data, " as a copy"));
+    }
+  }
+  RETURN_IF_ERROR(GiveAddresses(&state_));
+  progress_(
+      Text(dir_, " is a copy of another cluster's folder: its nodes get addresses of their own"));
+  RETURN_IF_ERROR(SaveState(dir_, &state_));
+  // Its routers must not reach the shards of the original.
+  return WriteDatabaseList(ClusterFolder(dir_, state_));
+}
+
+absl::Status LocalCluster::LaunchNode(NodeState* node, const std::string& programs,
+                                      const std::string& log_level, const Names& flags,
+                                      const Names& environment) {
+  ASSIGN_OR_RETURN(const Binaries binaries, FindBinaries(programs));
+  std::error_code ignored;  // if it cannot be removed, its pid will not match
+  fs::remove(ReadyPath(dir_, node->name), ignored);
+  ASSIGN_OR_RETURN(Names all_flags,
+                   node->is_edge() ? EdgeFlags(dir_, state_) : RegionFlags(dir_, state_, *node));
+  all_flags.insert(all_flags.end(), flags.begin(), flags.end());
+  ASSIGN_OR_RETURN(const Latencies zones, LoadLatencies(ClusterFolder(dir_, state_)));
+  const auto route = [&](const NodeState& from, const NodeState& to) {
+    return RouteBetweenZones(zones, state_, from, to);
+  };
+  ASSIGN_OR_RETURN(
+      node->process,
+      Launch(
+          NodeLaunch(binaries, dir_, state_, *node, log_level,
+                     {.route = route, .flags = std::move(all_flags), .environment = environment})));
+  const absl::Status saved = SaveState(dir_, &state_);
+  if (!saved.ok()) (void)Signal(node->process, SIGKILL);  // nobody could find it to stop it
+  return saved;
+}
+
+absl::StatusOr<std::vector<NodeOutcome>> LocalCluster::Start(const Names& names,
+                                                             const std::string& log_level,
+                                                             absl::Duration timeout,
+                                                             const Names& flags,
+                                                             const Names& environment) {
+  const run::Deadline deadline = absl::Now() + timeout;
+  RETURN_IF_ERROR(CheckMayStart(state_));
+  RETURN_IF_ERROR(EnsureOwnAddresses());
+  if (state_.is_secure) RETURN_IF_ERROR(EnsureCertificates(dir_, state_));
+  std::vector<NodeOutcome> outcomes;
+  std::map<const NodeState*, uint64_t> started;  // and where the log of this start begins
+  for (const std::string& name : names) {
+    NodeState* node = FindNode(name);
+    const ProcessState before = StateOf(node->process);
+    if (before == ProcessState::kPaused) {
+      outcomes.push_back({name, Text("is paused: `sextant cluster resume ", name, "` wakes it"),
+                          /*is_ok=*/false});
+    }
+    if (before == ProcessState::kRunning) outcomes.push_back({name, "was running already"});
+    if (before != ProcessState::kStopped) continue;
+    started[node] = SizeOfLog(LogPath(dir_, name));
+    RETURN_IF_ERROR(LaunchNode(node, state_.programs, log_level, flags, environment));
+    progress_(Text("starting ", name, " (pid ", node->process.pid, ", ", node->listen, ")"));
+    outcomes.push_back({name, "started"});
+  }
+  for (const auto& [node, log_begin] : started) {
+    RETURN_IF_ERROR(AwaitReady(dir_, *node, deadline, log_begin));
+  }
+  return outcomes;
+}
+
+absl::Status LocalCluster::StartAsBefore(const std::string& name, absl::Duration timeout,
+                                         const Names& environment) {
+  NodeState* const node = FindNode(name);
+  const uint64_t log_begin = SizeOfLog(LogPath(dir_, name));
+  RETURN_IF_ERROR(LaunchNode(node, state_.programs_before, "", {}, environment));
+  return AwaitReady(dir_, *node, absl::Now() + timeout, log_begin);
+}
+
+void LocalCluster::StopGroup(const Names& names, bool (*belongs)(const NodeState&),
+                             absl::Duration grace, std::vector<NodeOutcome>* outcomes) {
+  std::vector<const NodeState*> asked;
+  for (const NodeState* server : state_.servers()) {
+    const NodeState& node = *server;
+    if (!belongs(node) || !Contains(names, node.name)) continue;
+    if (!AskToStop(node.process).ok()) {
+      outcomes->push_back({node.name, "was stopped"});
+      continue;
+    }
+    progress_(Text("stopping ", node.name, " (pid ", node.process.pid, ")"));
+    asked.push_back(&node);
+  }
+  const run::Deadline deadline = absl::Now() + grace;
+  for (const NodeState* node : asked) {
+    outcomes->push_back(
+        OutcomeOfStop(node->name, AwaitStop(node->process, deadline - absl::Now())));
+  }
+}
+
+std::vector<NodeOutcome> LocalCluster::Stop(const Names& names, absl::Duration grace) {
+  std::vector<NodeOutcome> outcomes;
+  const auto stop = [&](bool (*belongs)(const NodeState&)) {
+    StopGroup(names, belongs, grace, &outcomes);
+  };
+  stop([](const NodeState& node) { return node.is_edge(); });
+  stop([](const NodeState& node) { return node.is_compute(); });
+  stop([](const NodeState& node) { return !node.zone.empty(); });
+  return outcomes;
+}
+
+// Empty: no node runs, or its program was replaced where it lies.
+std::string LocalCluster::RunningPrograms() const {
+  for (const NodeState& node : state_.nodes) {
+    if (StateOf(node.process) == ProcessState::kStopped) continue;
+    std::error_code error;
+    const fs::path program = fs::read_symlink(Text("/proc/", node.process.pid, "/exe"), error);
+    if (!error && fs::exists(program, error)) return program.parent_path().string();
+  }
+  return "";
+}
+
+absl::Status LocalCluster::UsePrograms(const std::string& folder, Names features) {
+  ASSIGN_OR_RETURN(const Binaries next, FindBinaries(folder));
+  RETURN_IF_ERROR(EnsureOwnAddresses());  // saving the state forgets that the folder is a copy
+  const std::string now = state_.is_stopped() ? state_.programs : RunningPrograms();
+  if (!now.empty() && now != next.folder) state_.programs_before = now;
+  state_.programs = folder;
+  state_.features = OfLocalCluster(std::move(features), state_);
+  return SaveState(dir_, &state_);
+}
+
+absl::Status LocalCluster::RecordFeatures(Names features) {
+  features = OfLocalCluster(std::move(features), state_);
+  if (state_.features == features) return absl::OkStatus();
+  RETURN_IF_ERROR(EnsureOwnAddresses());  // saving the state forgets that the folder is a copy
+  state_.features = std::move(features);
+  return SaveState(dir_, &state_);
+}
+
+absl::Status LocalCluster::RecordUse(const std::string& feature) {
+  ASSIGN_OR_RETURN(FeatureSet features, RecordedFeatures(state_));
+  if (!features.insert(feature).second) return absl::OkStatus();
+  RETURN_IF_ERROR(EnsureOwnAddresses());  // saving the state forgets that the folder is a copy
+  state_.features.emplace(features.begin(), features.end());
+  return SaveState(dir_, &state_);
+}
+
+absl::Status LocalCluster::MarkDropping() {
+  RETURN_IF_ERROR(EnsureOwnAddresses());  // saving the state forgets that the folder is a copy
+  state_.database->is_dropping = true;
+  RETURN_IF_ERROR(SaveState(dir_, &state_));
+  return WriteDatabaseList(ClusterFolder(dir_, state_));
+}
+
+absl::Status LocalCluster::MarkVolumeCreated() {
+  if (state_.is_volume_created) return absl::OkStatus();
+  state_.is_volume_created = true;
+  return SaveState(dir_, &state_);
+}
+
+std::vector<NodeOutcome> KillNodes(const ClusterState& state, const Names& names) {
+  return SignalNodes(state, names, SIGKILL, ProcessState::kStopped, "killed");
+}
+std::vector<NodeOutcome> PauseNodes(const ClusterState& state, const Names& names) {
+  return SignalNodes(state, names, SIGSTOP, ProcessState::kPaused, "paused");
+}
+std::vector<NodeOutcome> ResumeNodes(const ClusterState& state, const Names& names) {
+  return SignalNodes(state, names, SIGCONT, ProcessState::kRunning, "resumed");
+}
+
+NodeOutcome OutcomeOfStop(const std::string& node, Ending ending) {
+  if (ending == Ending::kStillRuns) return {node, "does not end", /*is_ok=*/false};
+  return {node, ending == Ending::kKilled ? "killed after the grace time" : "stopped"};
+}
+
+absl::Status AwaitReady(const std::string& dir, const NodeState& node, run::Deadline deadline,
+                        uint64_t log_begin) {
+  bool has_ended = false;
+  for (run::Poll poll(deadline, absl::Milliseconds(5)); !has_ended && poll.Next();) {
+    if (IsReady(ReadyPath(dir, node.name), node.process.pid)) return absl::OkStatus();
+    has_ended = WaitForExit(node.process, absl::ZeroDuration());
+  }
+  const std::string what =
+      has_ended ? " ended while it was starting"
+                : Text(" runs (pid ", node.process.pid, ") but did not open its ports");
+  return absl::UnavailableError(Text(node.name, what, ". The end of ", LogPath(dir, node.name),
+                                     ":\n", LogTail(dir, node.name, 12, log_begin)));
+}
+
+std::string LogTail(const std::string& dir, const std::string& node, int lines, uint64_t begin) {
+  std::ifstream file(LogPath(dir, node));
+  file.seekg(static_cast<std::streamoff>(begin));
+  std::deque<std::string> last;
+  for (std::string line; std::getline(file, line);) {
+    last.push_back("  " + line + "\n");
+    if (static_cast<int>(last.size()) > lines) last.pop_front();
+  }
+  std::string text;
+  for (const std::string& line : last) text += line;
+  return text;
+}
+
+}  // namespace sextant::cli
