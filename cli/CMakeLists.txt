@@ -2,7 +2,6 @@ add_subdirectory(fault)
 add_subdirectory(fleet)
 add_subdirectory(machines)
 add_subdirectory(postgres)
-add_subdirectory(report)
 
 find_package(CURL REQUIRED)
 
@@ -12,16 +11,15 @@ find_path(EDIT_INCLUDE_DIR histedit.h REQUIRED)
 sextant_library(sextant_cli RPC
   SOURCES bench/append_load.cc bench/latency_chart.cc bench/log_bench.cc bench/report.cc bench/sql_bench.cc bench/workload.cc
           compare/commit_ledger.cc compare/lag_sampler.cc compare/measure_path.cc compare/report.cc
-          bench/measure.cc bench/record_bench.cc compare/traffic_meter.cc status/draw.cc status/local_nodes.cc status/machines.cc
-          status/draw_logs.cc status/draw_storage.cc status/groups.cc status/placement.cc status/table.cc
+          bench/measure.cc bench/record_bench.cc compare/traffic_meter.cc
           sql/cell_lines.cc sql/completion.cc sql/csv_reader.cc sql/database_file.cc sql/dot_commands.cc sql/dump.cc
           sql/dump_writer.cc sql/error_place.cc sql/import.cc sql/import_source.cc sql/instead_of.cc sql/line_reader.cc
           sql/local_database.cc sql/output_commands.cc sql/output_file.cc sql/pager.cc sql/parameters.cc sql/plan_printer.cc
-          sql/progress_meter.cc sql/prompt.cc sql/row_batch.cc sql/row_printer.cc sql/schema_commands.cc sql/schema_text.cc
+          sql/prompt.cc sql/row_batch.cc sql/row_printer.cc sql/schema_commands.cc sql/schema_text.cc
           sql/shell.cc sql/statement_runner.cc sql/statement_splitter.cc sql/table_printer.cc
-          sql/text_decoder.cc sql/value_text.cc sql/virtual_table_loader.cc status/simulated_fleet.cc status/overview.cc
+          sql/text_decoder.cc sql/value_text.cc sql/virtual_table_loader.cc
   DEPS sextant_client sextant_cluster sextant_cluster_client sextant_proto sextant_json absl::str_format
-       sextant_backup sextant_fleet_core sextant_placement_model sextant_schema SQLite::SQLite3 ${EDIT_LIBRARY})
+       sextant_backup sextant_fleet_status sextant_schema SQLite::SQLite3 ${EDIT_LIBRARY})
 
 # sextant_quorum_bench: what `sextant bench report` measures and writes.
 sextant_library(sextant_quorum_bench RPC SOURCES bench/disk_floor.cc bench/quorum_report.cc bench/quorum_run.cc
@@ -60,8 +58,7 @@ sextant_binary(sextant RPC
 
 sextant_test(cli_test RPC WHOLE
              SOURCES bench/latency_chart_test.cc bench/workload_test.cc sql/dot_commands_test.cc sql/dump_test.cc sql/import_test.cc sql/row_printer_test.cc sql/shell_test.cc
-                     sql/statement_splitter_test.cc status/draw_test.cc status/follower_status_test.cc status/machines_test.cc
-                     status/draw_logs_test.cc status/placement_test.cc status/spread_volume_test.cc
+                     sql/statement_splitter_test.cc
              DEPS sextant_cli sextant_sql_service sextant_sql_testing)
 sextant_test(quorum_bench_test RPC WHOLE SOURCES bench/quorum_test.cc DEPS sextant_quorum_bench)
 sextant_test(cli_command_test RPC

@@ -1,6 +1,7 @@
 // The result of `sextant bench report` as text, as JSON and in HdrHistogram's format. Pure.
 //
-// docs/guides/benchmarks.md describes the JSON, from which cli/report/page/bench.js draws the page.
+// docs/guides/benchmarks.md describes the JSON, from which status/report/page/bench.js draws the
+// page.
 #pragma once
 
 #include <cstdint>

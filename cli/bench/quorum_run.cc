@@ -7,12 +7,12 @@
 
 #include "absl/strings/str_format.h"
 #include "cli/bench/disk_floor.h"
-#include "cli/report/cluster_watch.h"
 #include "client/session.h"
 #include "common/base/check.h"
 #include "common/base/status.h"
 #include "common/run/clock.h"
 #include "common/run/thread.h"
+#include "status/report/cluster_watch.h"
 
 namespace sextant::cli {
 namespace {

@@ -8,8 +8,8 @@
 
 #include "absl/status/statusor.h"
 #include "cli/bench/bench.h"
-#include "cli/report/marks.h"
 #include "common/base/histogram.h"
+#include "status/report/marks.h"
 
 namespace sextant::cli {
 

@@ -13,9 +13,9 @@
 #include "backup/shards/archived_shards.h"
 #include "backup/store/name_mark.h"
 #include "cli/fleet/client/catalog_archive.h"
-#include "cli/sql/progress_meter.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "status/progress_meter.h"
 
 namespace sextant::cli {
 namespace {

@@ -23,11 +23,11 @@
 #include "cli/command/restore_cluster.h"
 #include "cli/command/shard_access.h"
 #include "cli/command/time_options.h"
-#include "cli/sql/progress_meter.h"
 #include "common/base/ids.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/file/atomic_file.h"
+#include "status/progress_meter.h"
 
 namespace sextant::cli {
 namespace {

@@ -16,7 +16,6 @@
 #include "cli/command/context.h"
 #include "cli/command/terminal.h"
 #include "cli/fault/operations/command_line.h"
-#include "cli/report/page.h"
 #include "common/base/message_parts.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -27,6 +26,7 @@
 #include "local-cluster/end_on_signal.h"
 #include "local-cluster/launch_command.h"
 #include "local-cluster/zone_latencies.h"
+#include "status/report/page.h"
 
 namespace sextant::cli {
 namespace {

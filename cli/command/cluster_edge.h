@@ -6,9 +6,9 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
-#include "cli/status/edge_view.h"
 #include "common/run/deadline.h"
 #include "local-cluster/local_cluster.h"
+#include "status/edge_view.h"
 
 namespace sextant::cli {
 

@@ -9,6 +9,8 @@
 
 #include "absl/strings/str_replace.h"
 #include "absl/time/clock.h"
+#include "agent/status/machines.h"
+#include "agent/status/placement.h"
 #include "cli/command/cluster_edge.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/database_views.h"
@@ -16,10 +18,6 @@
 #include "cli/command/remote.h"
 #include "cli/command/terminal.h"
 #include "cli/fleet/core/archiving.h"
-#include "cli/status/draw.h"
-#include "cli/status/local_nodes.h"
-#include "cli/status/machines.h"
-#include "cli/status/placement.h"
 #include "client/admin/cluster_poll.h"
 #include "client/admin/status_client.h"
 #include "common/base/printable.h"
@@ -28,6 +26,8 @@
 #include "common/json/json_text.h"
 #include "common/rpc/flag_checks.h"
 #include "local-cluster/regions.h"
+#include "status/draw.h"
+#include "status/local_nodes.h"
 
 namespace sextant::cli {
 namespace {

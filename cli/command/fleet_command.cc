@@ -3,10 +3,10 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 
+#include "agent/status/placement.h"
+#include "agent/status/simulated_fleet.h"
 #include "cli/command/remote.h"
 #include "cli/fleet/core/fleet_view.h"
-#include "cli/status/placement.h"
-#include "cli/status/simulated_fleet.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/placement/simulation.h"

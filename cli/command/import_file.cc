@@ -9,11 +9,11 @@
 #include "backup/files/volume_import.h"
 #include "cli/command/engine_option.h"
 #include "cli/command/user_command.h"
-#include "cli/sql/progress_meter.h"
 #include "common/auth/user_table.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "sql/sqlite/sqlite_query.h"
+#include "status/progress_meter.h"
 
 namespace sextant::cli {
 namespace {

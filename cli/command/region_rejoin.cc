@@ -21,7 +21,6 @@
 #include "cli/command/region_list.h"
 #include "cli/command/remote.h"
 #include "cli/command/storage_export.h"
-#include "cli/sql/progress_meter.h"
 #include "client/admin/compute_client.h"
 #include "client/admin/status_client.h"
 #include "common/base/status.h"
@@ -37,6 +36,7 @@
 #include "local-cluster/local_cluster.h"
 #include "local-cluster/regions.h"
 #include "sextant/v1/redo.grpc.pb.h"
+#include "status/progress_meter.h"
 
 namespace sextant::cli {
 namespace {

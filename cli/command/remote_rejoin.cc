@@ -17,10 +17,10 @@
 #include "cli/fleet/client/held_lock.h"
 #include "cli/fleet/core/creation.h"
 #include "cli/fleet/core/records.h"
-#include "cli/sql/progress_meter.h"
 #include "common/base/database.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "status/progress_meter.h"
 
 namespace sextant::cli {
 namespace {

@@ -19,7 +19,6 @@
 #include "cli/command/remote.h"
 #include "cli/command/shard_access.h"
 #include "cli/command/shard_login.h"
-#include "cli/sql/progress_meter.h"
 #include "client/session.h"
 #include "client/volume.h"
 #include "common/auth/user_table.h"
@@ -35,6 +34,7 @@
 #include "local-cluster/security.h"
 #include "sql/shard/shard_name.h"
 #include "sql/sqlite/sqlite_query.h"
+#include "status/progress_meter.h"
 
 namespace sextant::cli {
 namespace {

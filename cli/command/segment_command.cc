@@ -13,7 +13,6 @@
 #include "cli/fleet/client/remote_cluster.h"
 #include "cli/fleet/core/drain.h"
 #include "cli/fleet/core/targets.h"
-#include "cli/status/groups.h"
 #include "client/admin/change_outcome.h"
 #include "client/admin/cluster_status.h"
 #include "client/admin/compute_client.h"
@@ -26,6 +25,7 @@
 #include "common/run/clock.h"
 #include "common/run/deadline.h"
 #include "common/run/poll.h"
+#include "status/groups.h"
 
 namespace sextant::cli {
 namespace {

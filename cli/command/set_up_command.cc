@@ -12,6 +12,7 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/time/clock.h"
+#include "agent/status/machines.h"
 #include "cli/command/database_command.h"
 #include "cli/command/engine_option.h"
 #include "cli/command/remote.h"
@@ -25,7 +26,6 @@
 #include "cli/fleet/core/access.h"
 #include "cli/fleet/core/creation.h"
 #include "cli/fleet/core/records.h"
-#include "cli/status/machines.h"
 #include "common/auth/certificate.h"
 #include "common/base/status.h"
 #include "common/base/text.h"

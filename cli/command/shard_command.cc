@@ -13,7 +13,6 @@
 #include "cli/command/shard_archive.h"
 #include "cli/fleet/client/remote_cluster.h"
 #include "cli/shard/split.h"
-#include "cli/sql/progress_meter.h"
 #include "client/session.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -22,6 +21,7 @@
 #include "sql/shard/shard_name.h"
 #include "sql/shard/slot.h"
 #include "sql/shard/split_plan.h"
+#include "status/progress_meter.h"
 
 namespace sextant::cli {
 namespace {

@@ -15,12 +15,12 @@
 #include "cli/command/time_options.h"
 #include "cli/fleet/client/remote_cluster.h"
 #include "cli/sql/shell.h"
-#include "cli/status/draw.h"
 #include "client/session.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
 #include "common/run/thread.h"
+#include "status/draw.h"
 
 namespace sextant::cli {
 namespace {

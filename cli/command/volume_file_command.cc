@@ -18,11 +18,11 @@
 #include "cli/command/shard_access.h"
 #include "cli/command/storage_export.h"
 #include "cli/command/time_options.h"
-#include "cli/sql/progress_meter.h"
 #include "client/volume.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/status_wire.h"
+#include "status/progress_meter.h"
 
 namespace sextant::cli {
 namespace {

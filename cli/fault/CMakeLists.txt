@@ -38,7 +38,7 @@ sextant_library(sextant_fault_run RPC
                         report/files.cc report/live_line.cc report/round.cc report/rules.cc
                         run/liveness_watch.cc run/load_run.cc run/round_player.cc run/run.cc
                 ALONE ${SEXTANT_PRELOAD_BYTES}
-                DEPS sextant_cli sextant_client sextant_cluster sextant_cluster_client sextant_edge_routes sextant_fault_core
+                DEPS sextant_status sextant_client sextant_cluster sextant_cluster_client sextant_edge_routes sextant_fault_core
                      sextant_fault_protocols sextant_fault_load sextant_fault_tools sextant_http_client
                      sextant_region_links sextant_report sextant_json absl::str_format)
 

@@ -27,4 +27,4 @@ sextant_library(sextant_agent RPC
                         agent/node_folders.cc agent/own_address.cc agent/own_catalog.cc agent/placer.cc agent/server_plan.cc agent/server_watch.cc
                         agent/service_unit.cc agent/start_checks.cc agent/start_command.cc agent/supervisor.cc
                         agent/archive_keeper.cc agent/event_recorder.cc
-                DEPS sextant_catalog_archive sextant_cli sextant_cluster sextant_fleet_client)
+                DEPS sextant_catalog_archive sextant_cluster sextant_fleet_client sextant_fleet_status)

@@ -17,13 +17,13 @@
 #include "cli/command/terminal.h"
 #include "cli/log/interruption.h"
 #include "cli/log/line_records.h"
-#include "cli/status/table.h"
 #include "client/errors.h"
 #include "common/base/message_parts.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/file/file.h"
 #include "common/run/deadline.h"
+#include "status/table.h"
 
 namespace sextant::cli {
 namespace {

@@ -6,9 +6,9 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "cli/status/table.h"
 #include "common/base/byte_size.h"
 #include "common/base/text.h"
+#include "status/table.h"
 
 namespace sextant::cli {
 namespace {

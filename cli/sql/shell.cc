@@ -14,12 +14,12 @@
 #include "absl/strings/strip.h"
 #include "cli/sql/completion.h"
 #include "cli/sql/dot_commands.h"
-#include "cli/sql/progress_meter.h"
 #include "cli/sql/prompt.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/base/utf8.h"
 #include "sql/text/statement_kind.h"
+#include "status/progress_meter.h"
 
 namespace sextant::cli {
 namespace {

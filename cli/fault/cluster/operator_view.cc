@@ -11,11 +11,11 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_join.h"
-#include "cli/status/draw.h"
 #include "client/admin/cluster_poll.h"
 #include "common/base/text.h"
 #include "common/json/json_text.h"
 #include "common/run/poll.h"
+#include "status/draw.h"
 
 namespace sextant::fault {
 namespace {

@@ -8,11 +8,11 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/str_format.h"
-#include "cli/report/page.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/file/atomic_file.h"
 #include "common/json/json_text.h"
+#include "status/report/page.h"
 
 namespace sextant::fault {
 namespace {

@@ -10,7 +10,7 @@
 #include "cli/fault/history/history.h"
 #include "cli/fault/load/record.h"
 #include "cli/fault/report/rules.h"
-#include "cli/report/marks.h"
+#include "status/report/marks.h"
 
 namespace sextant::fault {
 

@@ -6,7 +6,6 @@
 #include "cli/fault/load/load.h"
 #include "cli/fault/report/live_line.h"
 #include "cli/fault/run/run.h"
-#include "cli/report/cluster_watch.h"
 #include "client/admin/status_client.h"
 #include "client/session.h"
 #include "common/base/status.h"
@@ -14,6 +13,7 @@
 #include "common/rpc/status_wire.h"
 #include "common/run/clock.h"
 #include "common/run/poll.h"
+#include "status/report/cluster_watch.h"
 
 namespace sextant::fault {
 namespace {

@@ -11,6 +11,8 @@
 #include <utility>
 
 #include "absl/time/clock.h"
+#include "agent/status/overview.h"
+#include "agent/status/placement.h"
 #include "cli/fleet/agent/agent_metrics.h"
 #include "cli/fleet/agent/credentials.h"
 #include "cli/fleet/agent/node_folders.h"
@@ -21,8 +23,6 @@
 #include "cli/fleet/core/access.h"
 #include "cli/fleet/core/locations.h"
 #include "cli/fleet/core/records.h"
-#include "cli/status/overview.h"
-#include "cli/status/placement.h"
 #include "client/database_login.h"
 #include "common/base/database.h"
 #include "common/base/features.h"

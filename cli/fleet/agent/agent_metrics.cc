@@ -5,9 +5,9 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "agent/status/placement.h"
 #include "cli/fleet/core/records.h"
 #include "cli/fleet/core/reports.h"
-#include "cli/status/placement.h"
 #include "common/base/host_port.h"
 #include "common/json/json_text.h"
 #include "common/quorum/quorum.h"

@@ -1,4 +1,4 @@
-// A chart of lines, for the console and for the reports of the command (cli/report).
+// A chart of lines, for the console and for the reports of the command (status/report).
 import { element } from "./text.js";
 
 const kLeft = 56;  // pixels for the labels

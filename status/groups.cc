@@ -1,5 +1,5 @@
 // See groups.h.
-#include "cli/status/groups.h"
+#include "status/groups.h"
 
 #include <algorithm>
 #include <map>

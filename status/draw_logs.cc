@@ -1,5 +1,5 @@
 // See draw_logs.h. The logs and cursors that need attention come first, because few are shown.
-#include "cli/status/draw_logs.h"
+#include "status/draw_logs.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -7,10 +7,10 @@
 #include <utility>
 #include <vector>
 
-#include "cli/status/table.h"
 #include "client/admin/record_log_status.h"
 #include "common/base/message_parts.h"
 #include "common/base/text.h"
+#include "status/table.h"
 
 namespace sextant::cli {
 namespace {

@@ -1,5 +1,5 @@
 // See progress_meter.h.
-#include "cli/sql/progress_meter.h"
+#include "status/progress_meter.h"
 
 #include <unistd.h>
 

@@ -1,13 +1,13 @@
 // See simulated_fleet.h.
-#include "cli/status/simulated_fleet.h"
+#include "agent/status/simulated_fleet.h"
 
 #include <nlohmann/json.hpp>
 #include <vector>
 
 #include "absl/strings/str_format.h"
-#include "cli/status/table.h"
 #include "common/base/message_parts.h"
 #include "common/base/text.h"
+#include "status/table.h"
 
 namespace sextant::cli {
 namespace {

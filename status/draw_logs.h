@@ -1,8 +1,8 @@
 // Draws the record logs of a raw volume, in a few lines however many there are. Pure.
 #pragma once
 
-#include "cli/status/canvas.h"
 #include "client/admin/cluster_status.h"
+#include "status/canvas.h"
 
 namespace sextant::cli {
 

@@ -6,11 +6,11 @@
 #include <string>
 #include <vector>
 
-#include "cli/report/marks.h"
 #include "common/base/instant.h"
 #include "common/rpc/status_poller.h"
 #include "common/run/periodic_task.h"
 #include "sextant/v1/compute.pb.h"
+#include "status/report/marks.h"
 
 namespace sextant::report {
 

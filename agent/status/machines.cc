@@ -1,5 +1,5 @@
 // See machines.h.
-#include "cli/status/machines.h"
+#include "agent/status/machines.h"
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
@@ -11,10 +11,10 @@
 #include "cli/fleet/core/access.h"
 #include "cli/fleet/core/records.h"
 #include "cli/fleet/core/reports.h"
-#include "cli/status/table.h"
 #include "common/base/database.h"
 #include "common/base/printable.h"
 #include "common/base/text.h"
+#include "status/table.h"
 
 namespace sextant::cli {
 namespace {

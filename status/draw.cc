@@ -1,5 +1,5 @@
 // Drawing: the volume, the compute nodes and the edge. draw_storage.cc has the storage nodes.
-#include "cli/status/draw.h"
+#include "status/draw.h"
 
 #include <sys/ioctl.h>
 #include <unistd.h>
@@ -12,10 +12,6 @@
 
 #include "absl/strings/str_format.h"
 #include "absl/time/time.h"
-#include "cli/status/canvas.h"
-#include "cli/status/draw_logs.h"
-#include "cli/status/draw_storage.h"
-#include "cli/status/local_nodes.h"
 #include "client/admin/named_consumers.h"
 #include "common/base/byte_size.h"
 #include "common/base/ids.h"
@@ -23,6 +19,10 @@
 #include "common/base/printable.h"
 #include "common/base/text.h"
 #include "common/rpc/status_wire.h"
+#include "status/canvas.h"
+#include "status/draw_logs.h"
+#include "status/draw_storage.h"
+#include "status/local_nodes.h"
 
 namespace sextant::cli {
 namespace {

@@ -1,9 +1,9 @@
 // Draws the storage nodes and protection groups of a ClusterStatus. Pure.
 #pragma once
 
-#include "cli/status/canvas.h"
-#include "cli/status/draw.h"
 #include "client/admin/cluster_status.h"
+#include "status/canvas.h"
+#include "status/draw.h"
 
 namespace sextant::cli {
 

@@ -6,10 +6,10 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
-#include "cli/status/draw.h"
-#include "cli/status/groups.h"
 #include "client/admin/cluster_poll.h"
 #include "client/admin/database_state.h"
+#include "status/draw.h"
+#include "status/groups.h"
 
 namespace sextant::cli {
 namespace {

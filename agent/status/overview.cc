@@ -1,15 +1,15 @@
 // See overview.h.
-#include "cli/status/overview.h"
+#include "agent/status/overview.h"
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/ascii.h"
 #include "absl/time/time.h"
+#include "agent/status/machines.h"
 #include "cli/fleet/core/events.h"
 #include "cli/fleet/core/records.h"
-#include "cli/status/machines.h"
-#include "cli/status/table.h"
+#include "status/table.h"
 
 namespace sextant::cli {
 namespace {

@@ -1,5 +1,5 @@
 // See placement.h.
-#include "cli/status/placement.h"
+#include "agent/status/placement.h"
 
 #include <algorithm>
 #include <map>
@@ -10,11 +10,11 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
-#include "cli/status/table.h"
 #include "common/base/message_parts.h"
 #include "common/base/printable.h"
 #include "common/base/text.h"
 #include "common/quorum/quorum.h"
+#include "status/table.h"
 
 namespace sextant::cli {
 namespace {

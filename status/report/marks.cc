@@ -1,5 +1,5 @@
 // See marks.h.
-#include "cli/report/marks.h"
+#include "status/report/marks.h"
 
 #include <nlohmann/json.hpp>
 

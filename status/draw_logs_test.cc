@@ -1,5 +1,5 @@
 // The record logs in the text and the JSON of `cluster status`.
-#include "cli/status/draw_logs.h"
+#include "status/draw_logs.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

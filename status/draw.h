@@ -3,8 +3,8 @@
 
 #include <string>
 
-#include "cli/status/edge_view.h"
 #include "client/admin/cluster_status.h"
+#include "status/edge_view.h"
 
 namespace sextant::cli {
 

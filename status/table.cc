@@ -1,11 +1,11 @@
 // See table.h.
-#include "cli/status/table.h"
+#include "status/table.h"
 
 #include <algorithm>
 
 #include "absl/strings/str_format.h"
-#include "cli/sql/progress_meter.h"
 #include "common/base/printable.h"
+#include "status/progress_meter.h"
 
 namespace sextant::cli {
 

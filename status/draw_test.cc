@@ -1,11 +1,11 @@
 // The drawing, held against whole outputs.
-#include "cli/status/draw.h"
+#include "status/draw.h"
 
 #include <gtest/gtest.h>
 
 #include <nlohmann/json.hpp>
 
-#include "cli/status/local_nodes.h"
+#include "status/local_nodes.h"
 
 namespace sextant::cli {
 namespace {

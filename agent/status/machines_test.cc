@@ -1,5 +1,5 @@
 // The table of machines shows as healthy only what is observed.
-#include "cli/status/machines.h"
+#include "agent/status/machines.h"
 
 #include "cli/fleet/core/fleet_testing.h"
 #include "gmock/gmock.h"

@@ -1,5 +1,5 @@
 // See cluster_watch.h.
-#include "cli/report/cluster_watch.h"
+#include "status/report/cluster_watch.h"
 
 #include <set>
 #include <utility>

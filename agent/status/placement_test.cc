@@ -1,5 +1,5 @@
 // The controller's report as text and as JSON.
-#include "cli/status/placement.h"
+#include "agent/status/placement.h"
 
 #include <gmock/gmock.h>
 #include <google/protobuf/text_format.h>

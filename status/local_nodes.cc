@@ -1,5 +1,5 @@
 // See local_nodes.h.
-#include "cli/status/local_nodes.h"
+#include "status/local_nodes.h"
 
 #include <string>
 

@@ -1,5 +1,5 @@
 // See page.h.
-#include "cli/report/page.h"
+#include "status/report/page.h"
 
 #include <nlohmann/json.hpp>
 

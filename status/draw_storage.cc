@@ -1,5 +1,5 @@
 // See draw_storage.h.
-#include "cli/status/draw_storage.h"
+#include "status/draw_storage.h"
 
 #include <algorithm>
 #include <map>
@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "absl/strings/str_join.h"
-#include "cli/status/local_nodes.h"
 #include "common/base/message_parts.h"
 #include "common/quorum/quorum.h"
 #include "common/rpc/status_wire.h"
+#include "status/local_nodes.h"
 
 namespace sextant::cli {
 namespace {
