@@ -1,6 +1,4 @@
 add_subdirectory(fault)
-add_subdirectory(fleet)
-add_subdirectory(machines)
 add_subdirectory(postgres)
 
 find_package(CURL REQUIRED)

@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "absl/synchronization/mutex.h"
+#include "agent/server/start_command.h"
 #include "cli/command/config_file.h"
 #include "cli/command/consumer_command.h"
 #include "cli/command/context.h"
@@ -11,7 +12,6 @@
 #include "cli/command/remote.h"
 #include "cli/command/terminal.h"
 #include "cli/command/usage_error.h"
-#include "cli/fleet/agent/start_command.h"
 #include "common/base/status.h"
 #include "common/rpc/end_process.h"
 #include "common/rpc/flags.h"

@@ -4,7 +4,7 @@
 #include <nlohmann/json_fwd.hpp>
 #include <string>
 
-#include "cli/fleet/core/catalog.h"
+#include "agent/core/catalog.h"
 
 namespace sextant::cli {
 

@@ -1,7 +1,7 @@
 // The table of machines shows as healthy only what is observed.
 #include "agent/status/machines.h"
 
-#include "cli/fleet/core/fleet_testing.h"
+#include "agent/core/fleet_testing.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 

@@ -6,9 +6,9 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/time/time.h"
+#include "agent/core/events.h"
+#include "agent/core/records.h"
 #include "agent/status/machines.h"
-#include "cli/fleet/core/events.h"
-#include "cli/fleet/core/records.h"
 #include "status/table.h"
 
 namespace sextant::cli {

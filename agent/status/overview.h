@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/fleet/core/catalog.h"
+#include "agent/core/catalog.h"
 
 namespace sextant::cli {
 

@@ -4,7 +4,7 @@
 #include <nlohmann/json_fwd.hpp>
 #include <string>
 
-#include "common/placement/simulation.h"
+#include "agent/placement/simulation.h"
 
 namespace sextant::cli {
 

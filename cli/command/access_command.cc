@@ -8,12 +8,12 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/time/clock.h"
+#include "agent/client/authority.h"
+#include "agent/core/access.h"
+#include "agent/server/credentials.h"
 #include "cli/command/certificate_command.h"
 #include "cli/command/remote.h"
 #include "cli/command/remote_regions.h"
-#include "cli/fleet/agent/credentials.h"
-#include "cli/fleet/client/authority.h"
-#include "cli/fleet/core/access.h"
 #include "common/base/message_parts.h"
 #include "common/base/status.h"
 #include "common/base/text.h"

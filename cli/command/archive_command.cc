@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "absl/time/clock.h"
+#include "agent/client/catalog_archive.h"
 #include "backup/files/foreign_pages.h"
 #include "backup/files/write_setting.h"
 #include "backup/store/name_mark.h"
@@ -20,7 +21,6 @@
 #include "cli/command/compute_nodes.h"
 #include "cli/command/shard_archive.h"
 #include "cli/command/time_options.h"
-#include "cli/fleet/client/catalog_archive.h"
 #include "client/admin/status_client.h"
 #include "client/volume.h"
 #include "common/base/database.h"

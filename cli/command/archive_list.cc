@@ -10,9 +10,9 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "agent/client/catalog_archive.h"
 #include "backup/shards/archived_shards.h"
 #include "backup/store/name_mark.h"
-#include "cli/fleet/client/catalog_archive.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "status/progress_meter.h"

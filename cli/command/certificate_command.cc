@@ -5,10 +5,10 @@
 #include <iostream>
 
 #include "absl/time/clock.h"
+#include "agent/client/token.h"
 #include "cli/command/access_command.h"
 #include "cli/command/context.h"
 #include "cli/command/time_options.h"
-#include "cli/fleet/client/token.h"
 #include "common/auth/certificate.h"
 #include "common/auth/member_name.h"
 #include "common/base/status.h"

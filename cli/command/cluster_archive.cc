@@ -10,9 +10,9 @@
 
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
+#include "agent/client/catalog_archive.h"
+#include "agent/core/archiving.h"
 #include "cli/command/remote.h"
-#include "cli/fleet/client/catalog_archive.h"
-#include "cli/fleet/core/archiving.h"
 #include "client/admin/status_client.h"
 #include "common/base/database.h"
 #include "common/base/message_parts.h"

@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/time/clock.h"
+#include "agent/local/machine_list.h"
 #include "cli/command/cluster_addresses.h"
 #include "cli/command/cluster_machines.h"
 #include "cli/command/cluster_start.h"
@@ -18,7 +19,6 @@
 #include "cli/command/region_relay.h"
 #include "cli/command/region_start.h"
 #include "cli/command/shard_access.h"
-#include "cli/machines/machine_list.h"
 #include "common/base/byte_size.h"
 #include "common/base/status.h"
 #include "common/base/text.h"

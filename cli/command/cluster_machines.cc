@@ -7,13 +7,13 @@
 #include <utility>
 
 #include "absl/time/clock.h"
+#include "agent/core/records.h"
+#include "agent/local/machine_processes.h"
 #include "cli/command/certificate_command.h"
 #include "cli/command/locked_cluster.h"
 #include "cli/command/remote.h"
 #include "cli/command/set_up_command.h"
 #include "cli/command/shard_access.h"
-#include "cli/fleet/core/records.h"
-#include "cli/machines/machine_processes.h"
 #include "common/auth/certificate.h"
 #include "common/base/status.h"
 #include "common/base/text.h"

@@ -11,10 +11,10 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "agent/core/creation.h"
 #include "backup/archive/restore_point.h"
 #include "backup/shards/archived_shards.h"
 #include "cli/command/context.h"
-#include "cli/fleet/core/creation.h"
 
 namespace sextant::cli {
 

@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_replace.h"
 #include "absl/time/clock.h"
+#include "agent/core/archiving.h"
 #include "agent/status/machines.h"
 #include "agent/status/placement.h"
 #include "cli/command/cluster_edge.h"
@@ -17,7 +18,6 @@
 #include "cli/command/region_list.h"
 #include "cli/command/remote.h"
 #include "cli/command/terminal.h"
-#include "cli/fleet/core/archiving.h"
 #include "client/admin/cluster_poll.h"
 #include "client/admin/status_client.h"
 #include "common/base/printable.h"

@@ -6,8 +6,8 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/str_format.h"
+#include "agent/client/remote_cluster.h"
 #include "cli/command/engine_option.h"
-#include "cli/fleet/client/remote_cluster.h"
 #include "client/admin/database_state.h"
 #include "client/admin/whole_archive.h"
 #include "client/volume.h"

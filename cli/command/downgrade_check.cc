@@ -7,13 +7,13 @@
 #include <utility>
 #include <variant>
 
+#include "agent/client/remote_cluster.h"
 #include "backup/archive/setting.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/database_command.h"
 #include "cli/command/database_views.h"
 #include "cli/command/engine_option.h"
 #include "cli/command/user_table.h"
-#include "cli/fleet/client/remote_cluster.h"
 #include "client/admin/status_client.h"
 #include "client/record_logs.h"
 #include "client/session.h"

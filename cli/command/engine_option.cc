@@ -7,11 +7,11 @@
 
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
+#include "agent/client/remote_cluster.h"
+#include "agent/core/reports.h"
 #include "backup/files/raw_volume.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/locked_cluster.h"
-#include "cli/fleet/client/remote_cluster.h"
-#include "cli/fleet/core/reports.h"
 #include "client/admin/status_client.h"
 #include "client/volume.h"
 #include "common/base/database.h"

@@ -6,10 +6,10 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/time/clock.h"
+#include "agent/core/events.h"
 #include "agent/status/overview.h"
 #include "cli/command/remote.h"
 #include "cli/command/time_options.h"
-#include "cli/fleet/core/events.h"
 #include "common/base/status.h"
 
 namespace sextant::cli {

@@ -3,13 +3,13 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 
+#include "agent/core/fleet_view.h"
+#include "agent/placement/simulation.h"
 #include "agent/status/placement.h"
 #include "agent/status/simulated_fleet.h"
 #include "cli/command/remote.h"
-#include "cli/fleet/core/fleet_view.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/placement/simulation.h"
 #include "common/rpc/flag_checks.h"
 #include "common/rpc/flags.h"
 

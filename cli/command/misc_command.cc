@@ -5,8 +5,8 @@
 #include <set>
 
 #include "absl/strings/str_join.h"
+#include "agent/client/remote_cluster.h"
 #include "cli/command/context.h"
-#include "cli/fleet/client/remote_cluster.h"
 #include "common/base/status.h"
 #include "common/rpc/flags.h"
 #include "sql/sqlite/version.h"

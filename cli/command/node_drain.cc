@@ -5,12 +5,12 @@
 #include <iostream>
 #include <vector>
 
+#include "agent/client/agent_calls.h"
+#include "agent/client/authority.h"
+#include "agent/client/survey.h"
+#include "agent/core/records.h"
 #include "agent/status/placement.h"
 #include "cli/command/remote.h"
-#include "cli/fleet/client/agent_calls.h"
-#include "cli/fleet/client/authority.h"
-#include "cli/fleet/client/survey.h"
-#include "cli/fleet/core/records.h"
 #include "client/admin/compute_client.h"
 #include "common/base/printable.h"
 #include "common/base/status.h"

@@ -6,8 +6,8 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
-#include "cli/fleet/client/remote_cluster.h"
-#include "cli/fleet/core/drain.h"
+#include "agent/client/remote_cluster.h"
+#include "agent/core/drain.h"
 #include "common/run/deadline.h"
 
 namespace sextant::cli {

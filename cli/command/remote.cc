@@ -10,8 +10,8 @@
 #include <utility>
 
 #include "absl/time/clock.h"
-#include "cli/fleet/core/locations.h"
-#include "cli/machines/machine_processes.h"
+#include "agent/core/locations.h"
+#include "agent/local/machine_processes.h"
 #include "client/admin/status_client.h"
 #include "client/database_login.h"
 #include "common/base/status.h"

@@ -5,9 +5,9 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "agent/client/founding.h"
+#include "agent/client/remote_cluster.h"
 #include "cli/command/context.h"
-#include "cli/fleet/client/founding.h"
-#include "cli/fleet/client/remote_cluster.h"
 #include "common/run/deadline.h"
 
 namespace sextant::cli {

@@ -6,7 +6,7 @@
 #include <set>
 #include <utility>
 
-#include "cli/fleet/core/adoption.h"
+#include "agent/core/adoption.h"
 #include "client/admin/status_client.h"
 #include "common/base/database.h"
 #include "common/base/status.h"

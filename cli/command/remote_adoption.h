@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "cli/fleet/client/remote_cluster.h"
+#include "agent/client/remote_cluster.h"
 
 namespace sextant::cli {
 

@@ -4,7 +4,7 @@
 #include <memory>
 #include <utility>
 
-#include "cli/fleet/core/records.h"
+#include "agent/core/records.h"
 #include "common/base/database.h"
 #include "common/base/status.h"
 #include "common/base/text.h"

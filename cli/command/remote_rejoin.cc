@@ -9,14 +9,14 @@
 #include <utility>
 
 #include "absl/time/clock.h"
+#include "agent/client/held_lock.h"
+#include "agent/core/creation.h"
+#include "agent/core/records.h"
 #include "cli/command/region_rejoin.h"
 #include "cli/command/remote.h"
 #include "cli/command/remote_regions.h"
 #include "cli/command/remote_restart.h"
 #include "cli/command/storage_export.h"
-#include "cli/fleet/client/held_lock.h"
-#include "cli/fleet/core/creation.h"
-#include "cli/fleet/core/records.h"
 #include "common/base/database.h"
 #include "common/base/status.h"
 #include "common/base/text.h"

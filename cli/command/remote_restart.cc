@@ -6,10 +6,10 @@
 
 #include "absl/strings/str_replace.h"
 #include "absl/time/clock.h"
+#include "agent/client/agent_calls.h"
+#include "agent/core/records.h"
 #include "cli/command/remote.h"
 #include "cli/command/rolling_restart.h"
-#include "cli/fleet/client/agent_calls.h"
-#include "cli/fleet/core/records.h"
 #include "client/admin/status_client.h"
 #include "common/base/message_parts.h"
 #include "common/base/status.h"

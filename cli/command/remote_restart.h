@@ -8,7 +8,7 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
-#include "cli/fleet/client/remote_cluster.h"
+#include "agent/client/remote_cluster.h"
 
 namespace sextant::cli {
 

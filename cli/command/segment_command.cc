@@ -7,12 +7,12 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/time/clock.h"
+#include "agent/client/remote_cluster.h"
+#include "agent/core/drain.h"
+#include "agent/core/targets.h"
 #include "cli/command/cluster_status.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
-#include "cli/fleet/client/remote_cluster.h"
-#include "cli/fleet/core/drain.h"
-#include "cli/fleet/core/targets.h"
 #include "client/admin/change_outcome.h"
 #include "client/admin/cluster_status.h"
 #include "client/admin/compute_client.h"
@@ -168,7 +168,7 @@ void RecordInCatalog(const GlobalOptions& options, const admin::SegmentReplaceme
             << View(recorded.message()) << "\n";
 }
 
-// Lets a drain of the new node wait for the request (cli/fleet/core/drain.h). Segments must be
+// Lets a drain of the new node wait for the request (agent/core/drain.h). Segments must be
 // replaceable while the catalog is down, so then only its last copy is checked.
 absl::Status RecordMoveRequest(uint64_t id, const std::string& node,
                                fleet::RemoteCluster* cluster) {

@@ -5,9 +5,9 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "agent/core/creation.h"
 #include "cli/command/cluster_restore.h"
 #include "cli/command/context.h"
-#include "cli/fleet/core/creation.h"
 #include "common/base/database.h"
 
 namespace sextant::cli {

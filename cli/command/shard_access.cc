@@ -3,10 +3,10 @@
 
 #include <algorithm>
 
+#include "agent/client/remote_cluster.h"
+#include "agent/core/locations.h"
 #include "cli/command/engine_option.h"
 #include "cli/command/shard_archive.h"
-#include "cli/fleet/client/remote_cluster.h"
-#include "cli/fleet/core/locations.h"
 #include "cli/shard/split.h"
 #include "client/admin/status_client.h"
 #include "common/base/message_parts.h"

@@ -6,12 +6,12 @@
 
 #include "absl/strings/str_format.h"
 #include "absl/time/clock.h"
+#include "agent/client/remote_cluster.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/downgrade_check.h"
 #include "cli/command/engine_option.h"
 #include "cli/command/shard_access.h"
 #include "cli/command/shard_archive.h"
-#include "cli/fleet/client/remote_cluster.h"
 #include "cli/shard/split.h"
 #include "client/session.h"
 #include "common/base/status.h"

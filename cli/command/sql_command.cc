@@ -8,12 +8,12 @@
 #include <optional>
 #include <thread>
 
+#include "agent/client/remote_cluster.h"
 #include "cli/command/cluster_status.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
 #include "cli/command/region_reads.h"
 #include "cli/command/time_options.h"
-#include "cli/fleet/client/remote_cluster.h"
 #include "cli/sql/shell.h"
 #include "client/session.h"
 #include "common/base/status.h"

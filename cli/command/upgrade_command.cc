@@ -8,15 +8,15 @@
 #include <memory>
 #include <utility>
 
+#include "agent/client/agent_calls.h"
+#include "agent/client/held_lock.h"
+#include "agent/core/reports.h"
 #include "cli/command/context.h"
 #include "cli/command/downgrade_check.h"
 #include "cli/command/named_databases.h"
 #include "cli/command/remote.h"
 #include "cli/command/remote_restart.h"
 #include "cli/command/rolling_restart.h"
-#include "cli/fleet/client/agent_calls.h"
-#include "cli/fleet/client/held_lock.h"
-#include "cli/fleet/core/reports.h"
 #include "client/database_login.h"
 #include "common/base/message_parts.h"
 #include "common/base/status.h"

@@ -7,10 +7,10 @@
 
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
+#include "agent/client/remote_cluster.h"
 #include "cli/command/accept_loss.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
-#include "cli/fleet/client/remote_cluster.h"
 #include "client/admin/compute_client.h"
 #include "client/admin/status_client.h"
 #include "common/base/database.h"

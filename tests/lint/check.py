@@ -40,7 +40,7 @@ SQL_FOLDERS = ("sql/", "frontend/", "compute-node/sql/", "compute-node/transacti
 UNRESTRICTED_FOLDERS = ("tests", "bench", "examples")
 
 CORE_FOLDERS = ("common/base/", "common/log/", "common/quorum/", "common/volume/", "common/page/",
-                "common/placement/", "common/raw/", "compute-node/records/",
+                "agent/placement/", "common/raw/", "compute-node/records/",
                 "common/protocol/", "storage-node/segment/", "common/recovery/", "compute-node/writer/",
                 "compute-node/redo/", "compute-node/failover/", "sql/binlog/",
                 "sql/shard/commit/",

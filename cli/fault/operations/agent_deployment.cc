@@ -5,7 +5,7 @@
 #include <csignal>
 #include <vector>
 
-#include "cli/machines/machine_processes.h"
+#include "agent/local/machine_processes.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/channel.h"

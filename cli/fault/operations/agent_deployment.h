@@ -10,8 +10,8 @@
 #include <string>
 #include <utility>
 
+#include "agent/client/remote_cluster.h"
 #include "cli/fault/operations/deployment.h"
-#include "cli/fleet/client/remote_cluster.h"
 #include "common/run/periodic_task.h"
 
 namespace sextant::fault {

@@ -10,8 +10,8 @@
 #include <utility>
 #include <vector>
 
-#include "common/placement/fleet.h"
-#include "common/placement/moves.h"
+#include "agent/placement/fleet.h"
+#include "agent/placement/moves.h"
 #include "tests/simulation/check/facts.h"
 
 namespace sextant::simulation {

@@ -18,7 +18,7 @@ fleet_simulator(fleet_simulation)
 add_test(NAME fleet_simulation COMMAND fleet_simulation)
 set_tests_properties(fleet_simulation PROPERTIES TIMEOUT ${timeout} LABELS simulation COST 30)
 
-sextant_mutants(mutants ${CMAKE_CURRENT_SOURCE_DIR}/mutants.json ${PROJECT_SOURCE_DIR}/cli/fleet/core)
+sextant_mutants(mutants ${CMAKE_CURRENT_SOURCE_DIR}/mutants.json ${PROJECT_SOURCE_DIR}/agent/core)
 foreach(mutant IN LISTS mutants)
   fleet_simulator(fleet_mutant_${mutant} ${${mutant}_SOURCES})
   sextant_reads_headers(fleet_mutant_${mutant} rpc)

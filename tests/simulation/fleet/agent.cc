@@ -5,10 +5,10 @@
 #include <memory>
 #include <utility>
 
-#include "cli/fleet/core/locations.h"
-#include "cli/fleet/core/plan.h"
-#include "cli/fleet/core/records.h"
-#include "cli/fleet/core/scheduler.h"
+#include "agent/core/locations.h"
+#include "agent/core/plan.h"
+#include "agent/core/records.h"
+#include "agent/core/scheduler.h"
 #include "common/base/database.h"
 #include "common/protocol/node_state.h"
 #include "tests/simulation/fleet/controller.h"

@@ -1,4 +1,4 @@
-// The model of an agent. It makes the calls to cli/fleet/core that cli/fleet/agent makes, once a
+// The model of an agent. It makes the calls to agent/core that agent/server makes, once a
 // second.
 #pragma once
 

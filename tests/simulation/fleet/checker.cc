@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "cli/fleet/core/reports.h"
+#include "agent/core/reports.h"
 #include "common/base/database.h"
 #include "common/base/text.h"
 

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "cli/fleet/core/catalog.h"
+#include "agent/core/catalog.h"
 #include "common/protocol/storage_messages.h"
 #include "tests/simulation/engine/event_loop.h"
 

@@ -5,10 +5,10 @@
 #include <memory>
 #include <utility>
 
-#include "cli/fleet/core/adoption.h"
-#include "cli/fleet/core/creation.h"
-#include "cli/fleet/core/plan.h"
-#include "cli/fleet/core/records.h"
+#include "agent/core/adoption.h"
+#include "agent/core/creation.h"
+#include "agent/core/plan.h"
+#include "agent/core/records.h"
 #include "common/base/status.h"
 #include "tests/simulation/fleet/agent.h"
 #include "tests/simulation/fleet/servers.h"

@@ -5,9 +5,9 @@
 #include <functional>
 #include <utility>
 
-#include "cli/fleet/core/creation.h"
-#include "cli/fleet/core/plan.h"
-#include "cli/fleet/core/scheduler.h"
+#include "agent/core/creation.h"
+#include "agent/core/plan.h"
+#include "agent/core/scheduler.h"
 #include "common/base/database.h"
 #include "tests/simulation/fleet/servers.h"
 

@@ -5,7 +5,7 @@
 #include <functional>
 #include <string>
 
-#include "cli/fleet/core/plan.h"
+#include "agent/core/plan.h"
 #include "tests/simulation/fleet/agent.h"
 #include "tests/simulation/fleet/faults.h"
 #include "tests/simulation/fleet/servers.h"

@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "cli/fleet/core/plan.h"
-#include "cli/fleet/core/records.h"
+#include "agent/core/plan.h"
+#include "agent/core/records.h"
 #include "common/base/database.h"
 
 namespace sextant::fleet::model {

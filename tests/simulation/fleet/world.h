@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "cli/fleet/core/gossip.h"
+#include "agent/core/gossip.h"
 #include "common/base/prng.h"
 #include "common/base/text.h"
 #include "common/fleet/fleet_file.h"

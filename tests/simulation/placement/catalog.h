@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "common/placement/fleet.h"
+#include "agent/placement/fleet.h"
 #include "tests/simulation/engine/observer.h"
 #include "tests/simulation/engine/sim.h"
 

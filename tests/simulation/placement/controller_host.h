@@ -1,5 +1,5 @@
 // ControllerHost: a simulated controller. The product's own placement decides; this class is its
-// process, in the place of the one in cli/fleet.
+// process, in the place of the one in agent.
 //
 // A round asks a writer for its groups, reads the catalog, plans, commits the plan, and requests
 // the moves. Any time may pass between these steps, and before a request arrives.
@@ -11,8 +11,8 @@
 #include <set>
 #include <vector>
 
-#include "common/placement/moves.h"
-#include "common/placement/placement.h"
+#include "agent/placement/moves.h"
+#include "agent/placement/placement.h"
 #include "tests/simulation/check/placement_checker.h"
 #include "tests/simulation/faults/plan.h"
 #include "tests/simulation/placement/catalog.h"

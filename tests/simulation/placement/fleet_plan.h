@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "agent/placement/fleet.h"
 #include "common/base/prng.h"
-#include "common/placement/fleet.h"
 #include "common/volume/membership.h"
 
 namespace sextant::simulation {

@@ -5,8 +5,8 @@
 #include <optional>
 #include <vector>
 
+#include "agent/placement/member_state.h"
 #include "common/base/check.h"
-#include "common/placement/member_state.h"
 
 namespace sextant::simulation {
 namespace {

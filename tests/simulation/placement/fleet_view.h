@@ -3,7 +3,7 @@
 
 #include <set>
 
-#include "common/placement/fleet.h"
+#include "agent/placement/fleet.h"
 #include "compute-node/writer/writer.h"
 #include "tests/simulation/placement/catalog.h"
 #include "tests/simulation/placement/fleet_plan.h"

@@ -1,0 +1,148 @@
+// See authority.h.
+#include "agent/client/authority.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <set>
+
+#include "absl/strings/str_join.h"
+#include "agent/client/agent_calls.h"
+#include "agent/client/token.h"
+#include "agent/core/access.h"
+#include "common/auth/certificate.h"
+#include "common/auth/member_name.h"
+#include "common/base/crc32c.h"
+#include "common/base/message_parts.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "common/file/atomic_file.h"
+
+namespace sextant::fleet {
+namespace {
+
+absl::Status GiveKey(const std::string& authority, const RemoteCluster& cluster) {
+  const std::vector<std::string> blocks = PemBlocksOf(authority);
+  v1::UseAuthorityRequest request;
+  request.set_signer(blocks.front() + blocks.back());
+  for (const MachineReport* machine : SignersToAdd(cluster.state())) {
+    RETURN_IF_ERROR(ErrorAbout("cannot give the authority's key to " + machine->name(),
+                               UseAuthority(machine->address(), request)));
+  }
+  return absl::OkStatus();
+}
+
+// A machine that misses a step would be locked out by the next one.
+absl::Status CheckTakesPart(const MachineReport& machine) {
+  if (!IsLive(machine)) {
+    return absl::UnavailableError(
+        Text(machine.name(), " does not answer: start it, or run `sextant node remove`"));
+  }
+  if (machine.authorities() != 0) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      Text(machine.name(), machine.has_certificate()
+                               ? " does not get its certificate from the cluster"
+                               : " runs release 0.4.0: run `sextant cluster upgrade` first"));
+}
+
+// Until `check` is OK for each machine of each region. It is called for all in every round.
+template <typename Check>
+absl::Status AwaitEachMachine(const Rotation& rotation, const Check& check) {
+  for (RemoteCluster* region : rotation.regions) {
+    const auto check_all = [&] {
+      absl::Status first;
+      for (const MachineReport& machine : region->machines()) first.Update(check(machine));
+      return first;
+    };
+    RETURN_IF_ERROR(region->Await(rotation.deadline, check_all, rotation.progress));
+  }
+  return absl::OkStatus();
+}
+
+// Until the servers of all machines trust exactly these.
+absl::Status TrustEverywhere(const Rotation& rotation, const std::string& trusted) {
+  RETURN_IF_ERROR(AwaitEachMachine(rotation, CheckTakesPart));
+  v1::UseAuthorityRequest request;
+  request.set_trusted(trusted);
+  std::set<uint64_t> told;
+  return AwaitEachMachine(rotation, [&](const MachineReport& machine) -> absl::Status {
+    if (!told.contains(machine.id())) {
+      RETURN_IF_ERROR(ErrorAbout(machine.name(), UseAuthority(machine.address(), request)));
+      told.insert(machine.id());
+    }
+    if (machine.authorities() == ChecksumOfAuthorities(trusted)) return absl::OkStatus();
+    return absl::UnavailableError(Text("waiting for ", machine.name(), " to load the authorities"));
+  });
+}
+
+absl::Status CheckHasRenewed(const MachineReport& machine) {
+  if (!machine.is_renewal_due()) return absl::OkStatus();
+  return absl::UnavailableError(Text("waiting for the new certificate of ", machine.name(),
+                                     machine.troubles().empty() ? "" : ": " + machine.troubles(0)));
+}
+
+// The certificates in FOLDER/ca.pem besides `next`.
+absl::StatusOr<std::string> OtherAuthorities(const std::string& folder, const std::string& next) {
+  ASSIGN_OR_RETURN(const std::string text, file::Read(folder + "/ca.pem"));
+  std::vector<std::string> blocks = PemBlocksOf(text);
+  std::erase(blocks, next);
+  return absl::StrJoin(blocks, "");
+}
+
+}  // namespace
+
+uint32_t ChecksumOfAuthorities(const std::string& text) {
+  return Crc32c(absl::StrJoin(PemBlocksOf(text), "")) | 1;
+}
+
+std::string AuthorityFolderOf(const RemoteCluster& cluster) {
+  return std::filesystem::path(cluster.known().tls_ca()).parent_path().string();
+}
+
+absl::Status ShareAuthority(const RemoteCluster& cluster) {
+  if (cluster.known().tls_ca().empty()) return absl::OkStatus();
+  const absl::StatusOr<std::string> authority = auth::ExportAuthority(AuthorityFolderOf(cluster));
+  return authority.ok() ? GiveKey(*authority, cluster) : absl::OkStatus();
+}
+
+absl::Status BeginRotation(const Rotation& rotation) {
+  const std::string folder = AuthorityFolderOf(*rotation.regions.front());
+  RETURN_IF_ERROR(auth::ExportAuthority(folder).status());
+  RETURN_IF_ERROR(AwaitEachMachine(rotation, CheckTakesPart));
+  RETURN_IF_ERROR(auth::MakeAuthority(folder + "/next"));
+  ASSIGN_OR_RETURN(const std::string next, file::Read(folder + "/next/ca.pem"));
+  ASSIGN_OR_RETURN(std::string trusted, file::Read(folder + "/ca.pem"));
+  if (std::ranges::count(PemBlocksOf(trusted), next) == 0) trusted += next;
+  RETURN_IF_ERROR(file::WriteAtomically(folder + "/ca.pem", trusted, file::kPublic));
+  return TrustEverywhere(rotation, trusted);
+}
+
+absl::Status FinishRotation(const Rotation& rotation) {
+  const std::string folder = AuthorityFolderOf(*rotation.regions.front());
+  const absl::StatusOr<std::string> authority = auth::ExportAuthority(folder + "/next");
+  if (!authority.ok()) {
+    return absl::FailedPreconditionError(
+        Text(folder, " has no new authority: run `sextant certificate rotate` first"));
+  }
+  // Machines may have joined since the first step.
+  RETURN_IF_ERROR(BeginRotation(rotation));
+  const std::vector<std::string> next = PemBlocksOf(*authority);
+  ASSIGN_OR_RETURN(const std::string old, OtherAuthorities(folder, next.front()));
+  ASSIGN_OR_RETURN(
+      const std::string own,
+      auth::IssueCertificate(*authority, "operator", {auth::kMemberName}, auth::kCertificateLife));
+  RETURN_IF_ERROR(file::WriteAtomically(rotation.regions.front()->known().tls_cert(), own));
+  RETURN_IF_ERROR(file::WriteAtomically(folder + "/ca-key.pem", next.back()));
+  RETURN_IF_ERROR(file::WriteAtomically(folder + "/ca.pem", next.front() + old, file::kPublic));
+  // Each machine now deletes the old key, and wants a certificate of the first authority.
+  RETURN_IF_ERROR(TrustEverywhere(rotation, next.front() + old));
+  for (const RemoteCluster* region : rotation.regions)
+    RETURN_IF_ERROR(GiveKey(*authority, *region));
+  RETURN_IF_ERROR(AwaitEachMachine(rotation, CheckHasRenewed));
+  RETURN_IF_ERROR(file::WriteAtomically(folder + "/ca.pem", next.front(), file::kPublic));
+  RETURN_IF_ERROR(TrustEverywhere(rotation, next.front()));
+  std::error_code error;
+  std::filesystem::remove_all(folder + "/next", error);
+  return error ? file::Error("delete", folder + "/next", error.value()) : absl::OkStatus();
+}
+
+}  // namespace sextant::fleet

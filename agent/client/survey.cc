@@ -1,0 +1,78 @@
+// See survey.h.
+#include "agent/client/survey.h"
+
+#include <utility>
+#include <vector>
+
+#include "client/admin/status_client.h"
+#include "common/rpc/status_wire.h"
+
+namespace sextant::fleet {
+namespace {
+
+// A node that is late counts as silent, and a dead one delays each round by this much.
+constexpr absl::Duration kSurveyTimeout = absl::Seconds(2);
+
+}  // namespace
+
+void Survey::AskAll(const FleetState& state) {
+  AskStorageNodes(state);
+  observations_.leaders.clear();
+  std::set<uint64_t> volumes;
+  for (const DatabaseRecord& database : state.catalog().databases()) {
+    volumes.insert(database.volume());
+  }
+  AskLeaders(state, volumes);
+}
+
+// A node whose agent is dead is asked too, because servers outlive their agent. If it did not
+// answer last time, it gets little time, so that it does not hold up its own repair.
+void Survey::AskStorageNodes(const FleetState& state) {
+  const std::vector<PlacedServer> nodes = StorageNodesOf(state.catalog(), state.machines());
+  std::vector<run::Outcome<absl::StatusOr<v1::Usage>>> answers(nodes.size());
+  for (size_t i = 0; i < nodes.size(); ++i) {
+    const bool is_expected =
+        nodes[i].is_serving() || observations_.usage.contains(nodes[i].server->name());
+    UsageQuery query{.method = kUsageMethod, .timeout = kSurveyTimeout / (is_expected ? 1 : 8)};
+    query.request.set_lists_segments(true);
+    poller_.Start(nodes[i].server->listen(), query,
+                  [outcome = answers[i]](rpc::Answer<v1::Usage> answer) {
+                    outcome.Set(std::move(answer.status));
+                  });
+  }
+  observations_.usage.clear();
+  for (size_t i = 0; i < nodes.size(); ++i) {
+    const ServerReport& node = *nodes[i].server;
+    absl::StatusOr<v1::Usage> usage = answers[i].Take();
+    // A node that has returned would otherwise be found only after gRPC's back-off.
+    if (absl::IsUnavailable(usage.status())) poller_.Forget(node.listen());
+    if (usage.ok() && usage->node() == node.name())
+      observations_.usage[node.name()] = *std::move(usage);
+  }
+}
+
+void Survey::AskLeaders(const FleetState& state, const std::set<uint64_t>& volumes) {
+  std::vector<const DatabaseRecord*> databases;
+  std::vector<std::string> addresses;
+  for (const DatabaseRecord& database : state.catalog().databases()) {
+    if (!volumes.contains(database.volume())) continue;
+    observations_.leaders.erase(database.volume());
+    for (const PlacedServer& node : ComputeNodesOf(database, state.machines())) {
+      if (!node.is_open()) continue;
+      databases.push_back(&database);
+      addresses.push_back(node.server->listen());
+    }
+  }
+  std::vector<admin::ComputeNodeAnswer> answers = admin::AskEach(
+      addresses, {.method = rpc::kComputeStatusMethod, .timeout = kSurveyTimeout}, &poller_);
+  for (size_t i = 0; i < answers.size(); ++i) {
+    absl::StatusOr<v1::ComputeStatus>& status = answers[i].status;
+    if (absl::IsUnavailable(status.status())) poller_.Forget(addresses[i]);
+    if (!status.ok() || !rpc::HasOpenVolume(*status)) continue;
+    if (status->volume() != databases[i]->volume()) continue;
+    Observations::Leader& leader = observations_.leaders[status->volume()];
+    if (status->epoch() >= leader.status.epoch()) leader = {addresses[i], *std::move(status)};
+  }
+}
+
+}  // namespace sextant::fleet

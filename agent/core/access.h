@@ -1,0 +1,32 @@
+// Which certificates a cluster refuses, and which machines hold the key of its authority. Pure.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "agent/core/reports.h"
+#include "common/auth/revocation.h"
+
+namespace sextant::fleet {
+
+// What the servers of this region apply. All regions share one authority.
+auth::Revocations RevocationsOf(const Catalog& catalog,
+                                const std::vector<FleetState>& other_regions);
+
+// Adds the certificates of a machine that is still recorded. RemoveMachine calls it.
+void RevokeMachine(const MachineRecord& machine, Catalog* catalog);
+// Revokes the tokens that were made before `time`. The recorded machines of `regions`, which
+// include this one, keep their certificates.
+void RevokeTokens(int64_t time, const std::vector<FleetState>& regions, Catalog* catalog);
+// For a cluster that is restored with the same authority, once its machines have certificates.
+void RestoreRevocations(const v1::Revoked& archived, const FleetState& state, Catalog* catalog);
+
+// The machines that have the key, whether they are heard or not.
+std::vector<const MachineReport*> SignersOf(const FleetState& state);
+// A machine for each zone in which no live one has the key.
+std::vector<const MachineReport*> SignersToAdd(const FleetState& state);
+// Whether an agent may be of release 0.4.0, which signs with the key that it reads in the catalog.
+bool NeedsKeyInCatalog(const FleetState& state);
+
+}  // namespace sextant::fleet

@@ -1,0 +1,78 @@
+// Gossip is a state machine: what one agent or command knows of its cluster, which is the newest
+// catalog and the newest report of each machine. Pure.
+//
+// Reports need no catalog, so machines find each other while the catalog is down. A machine that
+// the catalog does not record is forgotten after five minutes of silence.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "agent/core/catalog.h"
+#include "common/base/instant.h"
+#include "common/base/prng.h"
+
+namespace sextant::fleet {
+
+class Gossip {
+ public:
+  // `saved`: an earlier State(). None of its machines counts as live until it is heard again.
+  Gossip(const FleetState& saved, Instant now);
+
+  // Makes this the gossip of that machine, and replaces its report. The counters and the stamp are
+  // filled in here. Returns whether anything has changed that other agents act on.
+  bool Publish(MachineReport own, Instant now);
+
+  // Returns whether anything has changed that an agent acts on. FAILED_PRECONDITION: the sender
+  // belongs to another cluster, and nothing is taken.
+  absl::StatusOr<bool> Merge(const FleetState& heard, Instant now);
+  // Takes the plan unless a catalog of its generation or of another cluster is known.
+  void Offer(const Catalog& plan);
+
+  // A newer report with this machine's name, from another folder or another address. The agent
+  // asks that one's address, and calls SettleName.
+  const std::optional<MachineReport>& rival() const { return rival_; }
+  // `answer`: from the rival's address; empty if there was none. Of two machines that both answer,
+  // the one that the catalog records keeps the name, and of two clones the one that has not moved.
+  // Returns false if this one must end.
+  bool SettleName(const MachineReport& rival, const FleetState& answer);
+  // The address of a clone of this machine that has called in the last five minutes; else empty.
+  std::string CloneAddress(Instant now) const;
+
+  const Catalog& catalog() const { return catalog_; }
+  FleetState State(Instant now) const;
+  // The same for somebody who has `known`: without a catalog that is no news.
+  FleetState StateFor(const CatalogStamp& known, Instant now) const;
+  // Up to `count` other machines, at random.
+  std::vector<MachineReport> ChoosePeers(size_t count, Prng* prng) const;
+
+ private:
+  struct Entry {
+    MachineReport report;
+    Instant heard_at;
+  };
+
+  bool MergeCatalog(const Catalog& heard);
+  bool MergeReport(const MachineReport& heard, Instant now);
+  bool MergeOwnReport(const MachineReport& heard);
+  bool IsOfClone(const MachineReport& report) const;
+  void TakeName();
+  void SetCatalog(const Catalog& catalog);
+  bool Belongs(const MachineReport& machine) const;
+  bool IsRecorded(const MachineReport& machine) const;
+  bool IsForgotten(const std::string& name, absl::Duration silence) const;
+  // Of two reports with one name.
+  bool IsLater(const MachineReport& report, const MachineReport& than) const;
+
+  Catalog catalog_;
+  std::map<std::string, Entry> machines_;  // by name
+  std::string own_name_;                   // empty: this is a command
+  std::optional<MachineReport> rival_;
+  bool has_moved_ = false;  // this agent has started at another address than the previous one
+  std::optional<Entry> clone_;
+};
+
+}  // namespace sextant::fleet

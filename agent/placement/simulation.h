@@ -1,0 +1,49 @@
+// The life of a modelled fleet (model.h): volumes grow, disks fail and are exchanged a day later,
+// machines reboot, and zones go out. Core.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "agent/placement/model.h"
+#include "agent/placement/risk.h"
+
+namespace sextant::placement {
+
+struct Scenario {
+  int nodes = 300;
+  int volumes = 1'000;
+  int days = 365;
+  int fill_percent = 60;  // at the end; half of it at the beginning
+  uint64_t disk_bytes = 2ULL << 40;
+  uint64_t segment_bytes = 10ULL << 30;
+  uint64_t repair_rate = 64 << 20;
+  // In a year: of each disk, of each machine, and of the fleet.
+  double disk_failures = 0.04, reboots = 4, zone_outages = 1;
+  Policy policy;
+  uint64_t seed = 1;
+};
+
+struct Outcome {
+  // At the end.
+  size_t groups = 0, copysets = 0;
+  uint64_t stored = 0;
+  double least_use = 0, most_use = 0;
+  Risk risk, risk_at_random;  // the latter if each group had a copyset of its own
+
+  double worst_spread = 0;  // of the nodes' use, on a day without moves
+  int disk_failures = 0, reboots = 0, zone_outages = 0;
+  MovedBytes moved{};
+  std::vector<absl::Duration> repair_times;  // ascending
+  int most_repairing = 0;
+  absl::Duration without_write_quorum, without_read_quorum;
+};
+
+// `on_day` gets -1 while the volumes are filled. INVALID_ARGUMENT: the scenario is too large, or
+// cannot be.
+absl::StatusOr<Outcome> Simulate(const Scenario& scenario, const std::function<void(int)>& on_day);
+
+}  // namespace sextant::placement

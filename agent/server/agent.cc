@@ -1,0 +1,359 @@
+// See agent.h.
+#include "agent/server/agent.h"
+
+#include <prometheus/registry.h>
+#include <spdlog/spdlog.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <csignal>
+#include <nlohmann/json.hpp>
+#include <utility>
+
+#include "absl/time/clock.h"
+#include "agent/client/agent_calls.h"
+#include "agent/client/message_file.h"
+#include "agent/core/access.h"
+#include "agent/core/locations.h"
+#include "agent/core/records.h"
+#include "agent/server/agent_metrics.h"
+#include "agent/server/credentials.h"
+#include "agent/server/node_folders.h"
+#include "agent/server/own_address.h"
+#include "agent/server/server_watch.h"
+#include "agent/status/overview.h"
+#include "agent/status/placement.h"
+#include "client/database_login.h"
+#include "common/base/database.h"
+#include "common/base/features.h"
+#include "common/base/message_parts.h"
+#include "common/base/printable.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "common/channel/peer_certificate.h"
+#include "common/file/atomic_file.h"
+#include "common/fleet/placement_file.h"
+#include "common/rpc/checked_tls.h"
+#include "common/rpc/logging.h"
+#include "common/volume/discard_order.h"
+#include "local-cluster/databases.h"
+#include "local-cluster/programs.h"
+
+namespace sextant::fleet {
+namespace {
+
+absl::Status WritePlacementForConsoles(const std::string& dir, const FleetState& state) {
+  const v1::PlacementReport* const report = PlacementOf(state);
+  return WritePlacementFile(
+      PlacementFilePath(dir),
+      report != nullptr ? cli::PlacementJson(*report) : nlohmann::ordered_json(),
+      cli::OverviewJson(state), absl::Now());
+}
+
+}  // namespace
+
+Agent::Agent(MachineSetup setup, MachineFolder* folder, v1::KnownCluster known, std::string host)
+    : setup_(std::move(setup)),
+      folder_(*folder),
+      supervisor_(setup_.dir),
+      exchanger_(std::move(known), setup_.dir,
+                 {.changed =
+                      [this] {
+                        supervision_.WakeNow();
+                        controller_.WakeNow();
+                      },
+                  .end = [this](const absl::Status& why) { End(why, Ending::kStop); }}),
+      controller_(&exchanger_, [this] { supervision_.WakeNow(); }),
+      host_(std::move(host)) {}
+
+Agent::~Agent() {
+  if (server_ != nullptr) server_->Stop(/*grace_ms=*/200);
+  renewals_.Stop();
+  supervision_.Stop();
+  controller_.Stop();
+  placer_.Stop();
+  archive_keeper_.Stop();
+  events_.Stop();
+  exchanger_.Stop();
+  MachineReport own;
+  own.set_id(folder_.state().id());
+  if (IsRemoved(exchanger_.State().catalog(), own)) certifier_.DeleteKey();
+}
+
+std::string Agent::host() const {
+  const std::lock_guard lock(mutex_);
+  return host_;
+}
+
+bool Agent::HasLogin() const {
+  return access(Text(LoginsPath(setup_.dir), "/", kMainDatabase).c_str(), R_OK) == 0;
+}
+
+absl::Status Agent::Start() {
+  for (const AdoptedServer& adopted : setup_.adopted) {
+    RETURN_IF_ERROR(UpdateFile(SettingsPath(setup_.dir, adopted), adopted.settings));
+  }
+  channel::UseRevocations(RevocationsOf(exchanger_.State().catalog(), exchanger_.OtherRegions()));
+  std::vector<std::string> ignored;
+  exchanger_.Publish(ReportOn(Plan(exchanger_.State(), &ignored)));
+  const HostPort& bound = setup_.flags.bound;
+  const rpc::ServerOptions options{.listen = setup_.flags.listen,
+                                   .metrics_listen = JoinHostPort(bound.host, bound.port + 1),
+                                   .ready_file = cli::ReadyPath(setup_.dir, "agent"),
+                                   .status = [this] { return ScrapeTargets(exchanger_.State()); }};
+  ASSIGN_OR_RETURN(server_,
+                   rpc::Server::Start(options, {&service_}, nullptr, {AgentMetrics(&exchanger_)}));
+  server_->SetReady(true);
+  spdlog::info("agent listens{}", rpc::Fields("listen", server_->address(), "advertise", host(),
+                                              "zone", setup_.flags.zone, "dir", setup_.dir));
+  exchanger_.Start();
+  supervision_.Start("supervision", [this] { return Supervise(); });
+  renewals_.Start("renewal", [this] { return Renew(); });
+  controller_.Start();
+  placer_.Start();
+  archive_keeper_.Start();
+  events_.Start();
+  return absl::OkStatus();
+}
+
+absl::Status Agent::Stop(Ending ending) {
+  renewals_.RequestStop();
+  supervision_.Stop();
+  if (ending != Ending::kRestart) {
+    supervisor_.StopAll(/*keeps_static=*/ending == Ending::kNewCredentials);
+  }
+  const std::lock_guard lock(mutex_);
+  return error_;
+}
+
+void Agent::End(const absl::Status& why, Ending ending) {
+  {
+    const std::lock_guard lock(mutex_);
+    error_.Update(why);
+    ending_ = error_.ok() ? ending : Ending::kStop;
+  }
+  kill(getpid(), SIGTERM);  // the main thread waits for that
+}
+
+ServerPlan Agent::Plan(const FleetState& state, std::vector<std::string>* troubles) {
+  const auto note = [troubles](const absl::Status& status) {
+    if (!status.ok()) troubles->emplace_back(status.message());
+  };
+  const v1::MachineState machine = folder_.state();
+  const absl::StatusOr<cli::Binaries> found = cli::FindBinaries(machine.programs());
+  note(found.status());
+  const MachineReport* const own = FindNamed(state.machines(), machine.name());
+  // Servers keep running while a package is being replaced.
+  const MachineNow now{.catalog = state.catalog(),
+                       .host = host(),
+                       .programs = found.value_or(cli::Binaries()),
+                       .owns_name = own != nullptr && own->id() == machine.id() && own->start() > 0,
+                       .has_catalog_volume = IsPlan(state.stamp()) &&
+                                             controller_.created_volume() == state.stamp().volume(),
+                       .has_edge_login = HasLogin(),
+                       .running = supervisor_.RunningKeys()};
+  ServerPlan plan;
+  note(folder_.Change([&](v1::MachineState* next) { plan = PlanServers(setup_, now, next); }));
+  note(plan.trouble);
+  note(holds_.Apply(now, &plan));
+  return plan;
+}
+
+MachineReport Agent::ReportOn(const ServerPlan& plan) {
+  const v1::MachineState state = folder_.state();
+  MachineReport machine;
+  machine.set_name(state.name());
+  machine.set_zone(state.zone());
+  machine.set_id(state.id());
+  machine.set_address(JoinHostPort(host(), setup_.flags.bound.port));
+  machine.set_host_id(setup_.flags.host_id);
+  machine.set_version(rpc::VersionLine("").substr(1));
+  machine.set_takes_compute_nodes(!setup_.flags.has_no_compute);
+  machine.set_memory_bytes(rpc::UpToMemory().most);
+  certifier_.Describe(&machine);
+  {
+    const std::lock_guard lock(mutex_);
+    machine.set_is_renewal_due(is_renewal_due_);
+    machine.set_authorities(authorities_);
+  }
+  machine.set_has_login(HasLogin());
+  if (const std::optional<absl::Time> expiry = rpc::ExpiryOfTlsInUse()) {
+    machine.set_certificate_expiry(absl::ToUnixSeconds(*expiry));
+  }
+  for (const ServerSpec& spec : plan.servers) *machine.add_servers() = supervisor_.Describe(spec);
+  ObserveDisks(setup_, &machine);
+  archive_keeper_.AddTo(&machine);
+  machine.set_has_surplus_servers(
+      std::ranges::any_of(supervisor_.RunningKeys(), [&](const auto& key) {
+        return std::ranges::count(plan.servers, key, &ServerSpec::key) == 0;
+      }));
+  return machine;
+}
+
+absl::Status Agent::WriteLocations(FleetState state, const MachineReport& own) {
+  PutNamed(own, state.mutable_machines());
+  const FleetFile file = FleetFileOf(state, exchanger_.OtherRegions());
+  if (channel::UseRevocations(file.revoked)) exchanger_.Reconnect();
+  RETURN_IF_ERROR(UpdateFile(FleetFilePath(setup_.dir), FleetFileText(file)));
+  const std::vector<client::DatabaseEntry> list = DatabaseListOf(state, LoginsPath(setup_.dir));
+  if (setup_.flags.is_insecure) std::ranges::for_each(list, client::UseLoginOf);
+  return UpdateFile(cli::DatabaseListPath(setup_.dir), client::DatabaseListText(list));
+}
+
+absl::Duration Agent::Supervise() {
+  const FleetState state = exchanger_.State();
+  std::vector<std::string> troubles = exchanger_.Troubles();
+  const ServerPlan plan = Plan(state, &troubles);
+  absl::Status written = WriteLocations(state, ReportOn(plan));
+  written.Update(WritePlacementForConsoles(setup_.dir, state));
+  supervisor_.Reconcile(plan.servers);
+  MachineReport own = ReportOn(plan);
+  ObserveServers(&poller_, &own);
+  if (auto placement = placer_.report()) *own.mutable_placement() = *std::move(placement);
+  events_.AddNewest(&own);
+  std::unique_lock lock(mutex_);
+  for (const absl::Status& status : {written, unrenewed_, controller_.trouble()}) {
+    if (!status.ok()) troubles.emplace_back(status.message());
+  }
+  lock.unlock();
+  if (const absl::Status refusal = rpc::TlsFilesRefusal(); !refusal.ok()) {
+    troubles.push_back(Text("its changed TLS files are refused: ", refusal.message()));
+  }
+  for (const std::string& trouble : troubles) own.add_troubles(Printable(trouble));
+  const bool all_serve = std::ranges::all_of(own.servers(), [](const ServerReport& server) {
+    return server.state() == ServerReport::SERVING || server.kind() == ServerReport::EDGE;
+  });
+  exchanger_.Publish(std::move(own));
+  if (!supervisor_.is_changing()) return absl::Seconds(1);
+  return absl::Milliseconds(all_serve ? 200 : 40);
+}
+
+absl::Duration Agent::Renew() {
+  // The address of a machine may change while it runs, and a lookup may block.
+  if (const std::optional<std::string> found = FindOwnHost(setup_.flags, exchanger_.State())) {
+    const std::lock_guard lock(mutex_);
+    host_ = *found;
+  }
+  const uint32_t authorities = certifier_.authorities();
+  const bool had_token = HolderOfFile(setup_.tls.cert).kind == auth::Holder::Kind::kToken;
+  const absl::StatusOr<bool> has_renewed = RenewIfDue();
+  if (had_token && has_renewed.value_or(false)) {
+    End(absl::OkStatus(), Ending::kNewCredentials);
+    return absl::InfiniteDuration();
+  }
+  std::unique_lock lock(mutex_);
+  const bool has_changed = authorities != authorities_ || has_renewed.value_or(false);
+  lock.unlock();
+  // A server checks the files within a second, and uses them within another.
+  if (has_changed) renewals_.Sleep(absl::Milliseconds(2100));
+  lock.lock();
+  const absl::Status& outcome = has_renewed.status();
+  if (has_changed || is_renewal_due_ == outcome.ok()) supervision_.WakeNow();
+  authorities_ = authorities;
+  is_renewal_due_ = !outcome.ok();
+  unrenewed_ = absl::IsNotFound(outcome) ? absl::OkStatus()
+                                         : ErrorAbout("cannot renew its certificate", outcome);
+  if (outcome.ok()) return absl::Seconds(5);
+  return absl::Milliseconds(absl::IsNotFound(outcome) ? 200 : 500);
+}
+
+// Returns whether there is a new certificate. NOT_FOUND: the cluster is still being set up.
+absl::StatusOr<bool> Agent::RenewIfDue() {
+  if (!certifier_.IsDue(host())) return false;
+  const FleetState state = exchanger_.State();
+  const MachineReport& own = *FindNamed(state.machines(), state.sender());
+  const bool may_be_signed = state.stamp().version() > 0 || !SignersOf(state).empty();
+  if (!may_be_signed || (own.start() == 0 && state.machines_size() > 1) ||
+      !CheckMayJoin(state.catalog(), own).ok()) {
+    return absl::NotFoundError("the machine has not joined");
+  }
+  certifier_.TakeKeyFromCatalog(state);
+  RETURN_IF_ERROR(certifier_.Renew(state, own.name(), host()));
+  return true;
+}
+
+absl::StatusOr<v1::SignResponse> Agent::Sign(const auth::Holder& caller,
+                                             const v1::SignRequest& request) {
+  return certifier_.Sign(caller, request);
+}
+
+absl::Status Agent::UseAuthority(const v1::UseAuthorityRequest& request) {
+  RETURN_IF_ERROR(certifier_.UseAuthority(request));
+  supervision_.WakeNow();
+  renewals_.WakeNow();
+  return absl::OkStatus();
+}
+
+absl::Status Agent::SetRunning(const v1::SetRunningRequest& request) {
+  const FleetState state = exchanger_.State();
+  const absl::Status saved =
+      holds_.SetRunning(request, *FindNamed(state.machines(), state.sender()));
+  supervision_.WakeNow();
+  return saved;
+}
+
+absl::StatusOr<v1::Programs> Agent::UsePrograms(const v1::UseProgramsRequest& request) {
+  const v1::MachineState state = folder_.state();
+  if (request.is_back() && state.programs_before().empty()) {
+    return absl::FailedPreconditionError(
+        "no upgrade to another folder is known: name the programs with --to");
+  }
+  const std::string folder = request.is_back() ? state.programs_before() : request.folder();
+  ASSIGN_OR_RETURN(const cli::Binaries next, cli::FindBinaries(folder));
+  for (const std::string& program : {next.edge_node(), next.folder + "/sextant"}) {
+    if (access(program.c_str(), X_OK) != 0) return absl::NotFoundError("there is no " + program);
+  }
+  ASSIGN_OR_RETURN(const cli::FeatureSet features, cli::FeaturesOf(next));
+  v1::Programs programs;
+  programs.set_folder(next.folder);
+  programs.set_version(cli::VersionOf(next.compute_node));
+  for (const std::string& name : features) programs.add_features(name);
+  if (request.only_checks()) return programs;
+  if (!features.contains(feature::kFleet)) {
+    return absl::FailedPreconditionError(
+        Text("the programs in ", next.folder, " cannot run under an agent"));
+  }
+  const std::string present = cli::FindBinaries(state.programs()).value_or(next).folder;
+  RETURN_IF_ERROR(folder_.Change([&](v1::MachineState* changed) {
+    if (present != next.folder) changed->set_programs_before(present);
+    changed->set_programs(folder);
+  }));
+  supervision_.WakeNow();
+  return programs;
+}
+
+absl::Status Agent::RestartWithoutMain(const v1::RestartRequest& request) {
+  const FleetState state = exchanger_.State();
+  const DatabaseRecord* const main = FindDatabase(state.catalog(), kMainDatabase);
+  if (main == nullptr || !main->is_emptying()) {
+    return absl::FailedPreconditionError("the catalog does not say that main is to be emptied");
+  }
+  // An earlier release would leave the order for a later start.
+  ASSIGN_OR_RETURN(const cli::Binaries programs, cli::FindBinaries(folder_.state().programs()));
+  ASSIGN_OR_RETURN(const cli::FeatureSet features, cli::FeaturesOf(programs));
+  if (!features.contains(feature::kAgentRejoin)) {
+    return absl::FailedPreconditionError(
+        Text("the programs in ", programs.folder, " cannot empty a storage node: upgrade them"));
+  }
+  return supervisor_.Restart(request, [&] {
+    return file::WriteAtomically(volume::DiscardOrderPath(DataFolderOf(setup_, request.server())),
+                                 "");
+  });
+}
+
+absl::Status Agent::Restart(const v1::RestartRequest& request) {
+  if (request.server().empty()) {
+    if (setup_.flags.shares_dir) {
+      return absl::FailedPreconditionError(
+          "an agent with --share-dir restarts only with its container: use --restart-with");
+    }
+    End(absl::OkStatus(), Ending::kRestart);
+    return absl::OkStatus();
+  }
+  RETURN_IF_ERROR(request.discards_main() ? RestartWithoutMain(request)
+                                          : supervisor_.Restart(request));
+  supervision_.WakeNow();
+  return absl::OkStatus();
+}
+
+}  // namespace sextant::fleet

@@ -1,0 +1,47 @@
+// AgentService (proto/sextant/v1/fleet.proto). With TLS, only holders of a certificate reach it,
+// and it refuses those that are revoked.
+#pragma once
+
+#include "absl/status/statusor.h"
+#include "agent/server/exchanger.h"
+#include "common/auth/revocation.h"
+#include "sextant/v1/fleet.grpc.pb.h"
+
+namespace sextant::fleet {
+
+class AgentControl {
+ public:
+  virtual ~AgentControl() = default;
+  virtual absl::StatusOr<v1::Programs> UsePrograms(const v1::UseProgramsRequest& request) = 0;
+  virtual absl::Status Restart(const v1::RestartRequest& request) = 0;
+  virtual absl::Status SetRunning(const v1::SetRunningRequest& request) = 0;
+  virtual absl::StatusOr<v1::SignResponse> Sign(const auth::Holder& caller,
+                                                const v1::SignRequest& request) = 0;
+  virtual absl::Status UseAuthority(const v1::UseAuthorityRequest& request) = 0;
+};
+
+class AgentService final : public v1::AgentService::Service {
+ public:
+  AgentService(Exchanger* exchanger, AgentControl* control)
+      : exchanger_(*exchanger), control_(*control) {}
+
+  grpc::Status Exchange(grpc::ServerContext* context, const FleetState* heard,
+                        FleetState* answer) override;
+  grpc::Status OfferPlan(grpc::ServerContext* context, const Catalog* plan, Catalog* kept) override;
+  grpc::Status UsePrograms(grpc::ServerContext* context, const v1::UseProgramsRequest* request,
+                           v1::Programs* programs) override;
+  grpc::Status Restart(grpc::ServerContext* context, const v1::RestartRequest* request,
+                       v1::RestartResponse* response) override;
+  grpc::Status SetRunning(grpc::ServerContext* context, const v1::SetRunningRequest* request,
+                          v1::RestartResponse* response) override;
+  grpc::Status Sign(grpc::ServerContext* context, const v1::SignRequest* request,
+                    v1::SignResponse* response) override;
+  grpc::Status UseAuthority(grpc::ServerContext* context, const v1::UseAuthorityRequest* request,
+                            v1::UseAuthorityResponse* response) override;
+
+ private:
+  Exchanger& exchanger_;
+  AgentControl& control_;
+};
+
+}  // namespace sextant::fleet
