@@ -1,4 +1,3 @@
-add_subdirectory(fault)
 add_subdirectory(postgres)
 
 find_package(CURL REQUIRED)

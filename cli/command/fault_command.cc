@@ -7,11 +7,11 @@
 
 #include "absl/strings/str_format.h"
 #include "cli/command/context.h"
-#include "cli/fault/operations/everything.h"
-#include "cli/fault/run/run.h"
-#include "cli/fault/scenario/operations.h"
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
+#include "fault/operations/everything.h"
+#include "fault/run/run.h"
+#include "fault/scenario/operations.h"
 
 namespace sextant::cli {
 namespace {

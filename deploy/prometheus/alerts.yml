@@ -1,6 +1,6 @@
 # Each alert means that a person should act, and says what to do. What heals by itself has time to.
 # An outage has only five seconds, which outlast a failover. `sextant fault` evaluates those rules too
-# (cli/fault/history/outage_alerts.cc).
+# (fault/history/outage_alerts.cc).
 # Several nodes may take themselves for the writer for a moment: what the best of them says counts.
 groups:
   - name: sextant

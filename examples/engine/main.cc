@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "absl/strings/str_split.h"
-#include "cli/fault/store/store.h"
 #include "client/access.h"
 #include "common/base/status.h"
+#include "examples/engine/store/store.h"
 
 namespace {
 

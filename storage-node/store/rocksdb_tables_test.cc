@@ -7,7 +7,7 @@
 
 #include <set>
 
-#include "cli/fault/cluster/file_damage.h"
+#include "fault/cluster/file_damage.h"
 #include "rocksdb/db.h"
 #include "tests/support/live_folder.h"
 #include "tests/support/rocksdb_store_testing.h"

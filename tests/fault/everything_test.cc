@@ -4,8 +4,8 @@
 #include <fstream>
 #include <nlohmann/json.hpp>
 
-#include "cli/fault/scenario/operations.h"
 #include "common/base/text.h"
+#include "fault/scenario/operations.h"
 #include "tests/fault/fault_testing.h"
 #include "tests/integration/command.h"
 #include "tests/support/temporary_folder.h"

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "cli/fault/run/run.h"
+#include "fault/run/run.h"
 #include "tests/support/temporary_folder.h"
 
 namespace sextant::testing {

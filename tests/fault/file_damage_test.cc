@@ -11,10 +11,10 @@
 #include <vector>
 
 #include "absl/time/clock.h"
-#include "cli/fault/cluster/fault_cluster.h"
-#include "cli/fault/cluster/file_damage.h"
 #include "client/admin/status_client.h"
 #include "common/base/text.h"
+#include "fault/cluster/fault_cluster.h"
+#include "fault/cluster/file_damage.h"
 #include "tests/fault/fault_testing.h"
 #include "tests/integration/sql_client.h"
 #include "tests/support/await.h"

@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "absl/strings/str_join.h"
-#include "cli/fault/load/clock.h"
-#include "cli/fault/load/statements.h"
 #include "common/base/text.h"
+#include "fault/load/clock.h"
+#include "fault/load/statements.h"
 
 namespace sextant::testing {
 namespace {

@@ -1,7 +1,7 @@
 // RandomSession: a SQL client that does what careless clients do, drawn from a seed, and writes
-// down what it was told, for cli/fault/history to judge.
+// down what it was told, for fault/history to judge.
 //
-// It works on the lists of cli/fault/load: single statements, atomic requests, transactions with
+// It works on the lists of fault/load: single statements, atomic requests, transactions with
 // nested savepoints. It gives calls up, leaves them little time, is silent for longer than it may
 // be, goes away, and says the next statement after an error as if there had been none.
 #pragma once
@@ -13,9 +13,9 @@
 #include <thread>
 #include <vector>
 
-#include "cli/fault/history/history.h"
 #include "client/session.h"
 #include "common/base/prng.h"
+#include "fault/history/history.h"
 
 namespace sextant::testing {
 

@@ -11,12 +11,12 @@
 #include <memory>
 
 #include "absl/time/clock.h"
-#include "cli/fault/cluster/fault_cluster.h"
-#include "cli/fault/history/list_append.h"
-#include "cli/fault/load/clock.h"
-#include "cli/fault/load/load.h"
-#include "cli/fault/load/statements.h"
 #include "common/base/text.h"
+#include "fault/cluster/fault_cluster.h"
+#include "fault/history/list_append.h"
+#include "fault/load/clock.h"
+#include "fault/load/load.h"
+#include "fault/load/statements.h"
 #include "tests/fault/random_session.h"
 #include "tests/support/await.h"
 #include "tests/support/folders.h"

@@ -6,8 +6,8 @@
 
 #include <memory>
 
-#include "cli/fault/cluster/disks.h"
 #include "common/base/prng.h"
+#include "fault/cluster/disks.h"
 #include "tests/integration/binlog_processes.h"
 
 namespace sextant::testing {

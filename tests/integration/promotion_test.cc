@@ -1,5 +1,5 @@
 // Promotion on real processes: a writer killed under load and a reader promoted in its place, with
-// nothing acknowledged lost and histories that the judges of cli/fault/ can explain; tokens and
+// nothing acknowledged lost and histories that the judges of fault/ can explain; tokens and
 // time travel across nodes. Driven by the `sextant` command, as an operator would.
 //
 // SEXTANT_ROUNDS=n kills and promotes n times.
@@ -13,9 +13,9 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/time/clock.h"
-#include "cli/fault/load/load.h"
 #include "client/session.h"
 #include "common/base/text.h"
+#include "fault/load/load.h"
 #include "local-cluster/cluster_state.h"
 #include "tests/integration/cluster.h"
 #include "tests/integration/command.h"

@@ -5,12 +5,12 @@
 #include <span>
 #include <utility>
 
-#include "cli/fault/history/record_draws.h"
 #include "common/base/status.h"
 #include "common/run/outcome.h"
 #include "compute-node/records/catalog.h"
 #include "compute-node/volume/batch_append.h"
 #include "compute-node/volume/edit_plans.h"
+#include "fault/history/record_draws.h"
 
 namespace sextant::simulation {
 namespace {

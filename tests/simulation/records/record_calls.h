@@ -10,10 +10,10 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "cli/fault/history/record_history.h"
 #include "common/page/edit_batch.h"
 #include "compute-node/records/catalog.h"
 #include "compute-node/volume/mtr_appender.h"
+#include "fault/history/record_history.h"
 #include "tests/simulation/compute/compute_host.h"
 
 namespace sextant::simulation {

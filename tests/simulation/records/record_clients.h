@@ -16,8 +16,8 @@
 #include <utility>
 #include <vector>
 
-#include "cli/fault/history/producer_history.h"
-#include "cli/fault/history/record_draws.h"
+#include "fault/history/producer_history.h"
+#include "fault/history/record_draws.h"
 #include "tests/simulation/compute/reading_host.h"
 #include "tests/simulation/records/record_calls.h"
 #include "tests/simulation/records/record_plan.h"

@@ -4,7 +4,7 @@
 #include <cstdint>
 
 #include "absl/time/time.h"
-#include "cli/fault/history/record_draws.h"
+#include "fault/history/record_draws.h"
 
 namespace sextant::simulation {
 

@@ -8,7 +8,7 @@
 #include <sstream>
 #include <utility>
 
-#include "cli/fault/history/list_append.h"
+#include "fault/history/list_append.h"
 #include "sql/shard/slot.h"
 
 namespace sextant::simulation {

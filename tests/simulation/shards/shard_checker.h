@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/fault/history/history.h"
+#include "fault/history/history.h"
 #include "sql/request/types.h"
 #include "sql/shard/shard_map.h"
 #include "tests/simulation/engine/sim.h"

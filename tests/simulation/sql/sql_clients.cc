@@ -3,9 +3,9 @@
 
 #include <utility>
 
-#include "cli/fault/load/library_stream.h"
 #include "client/directory.h"
 #include "common/run/thread.h"
+#include "fault/load/library_stream.h"
 #include "tests/simulation/sql/sql_transport.h"
 
 namespace sextant::simulation {

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "cli/fault/load/load.h"
 #include "client/transport.h"
+#include "fault/load/load.h"
 #include "tests/simulation/engine/life.h"
 #include "tests/simulation/sql/sql_door.h"
 

@@ -1,0 +1,198 @@
+// See deployment.h.
+#include "fault/operations/deployment.h"
+
+#include <filesystem>
+#include <fstream>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "client/access.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "common/rpc/status_wire.h"
+#include "common/run/poll.h"
+#include "local-cluster/security.h"
+
+namespace sextant::fault {
+
+Words Joined(Words words, const Words& more) {
+  words.insert(words.end(), more.begin(), more.end());
+  return words;
+}
+
+Deployment::Deployment(const std::string& folder, const std::string& programs, OperationsPlan plan,
+                       absl::Duration timeout)
+    : folder_(folder),
+      plan_(std::move(plan)),
+      timeout_(timeout),
+      sextant_(programs + "/sextant", folder, 2 * timeout),
+      primary_(regions().front()) {
+  // The log is collected early, so that repairs and archives cannot rely on it.
+  for (const char* setting :
+       {"SEXTANT_COLLECT_LOG=64KiB", "SEXTANT_RETAIN_S=2", "SEXTANT_READER_HOLD_S=5"}) {
+    sextant_.Export(setting);
+  }
+}
+
+Words Deployment::regions() const {
+  return plan_.has_regions ? Words{"world/eu", "world/us"} : Words{"cluster"};
+}
+
+Words Deployment::ShardsOf(const std::string& region) const {
+  const std::lock_guard lock(mutex_);
+  return Joined({region}, shards_);
+}
+
+Words Deployment::VolumesOf(const std::string& region) const {
+  return Joined(ShardsOf(region), plan_.has_records ? Words{raw_volume()} : Words());
+}
+
+std::string Deployment::raw_volume() const { return cli::DatabasePath(root(), kRawDatabase); }
+
+void Deployment::SetShards(Words shards) {
+  const std::lock_guard lock(mutex_);
+  shards_ = std::move(shards);
+}
+
+cli::ClusterState Deployment::state(const std::string& region) const {
+  const std::lock_guard lock(mutex_);
+  return states_.at(region);
+}
+
+void Deployment::SetState(const std::string& volume, cli::ClusterState state) {
+  const std::lock_guard lock(mutex_);
+  states_[volume] = std::move(state);
+}
+
+std::string Deployment::secondary() const {
+  return primary_ == regions().front() ? regions().back() : regions().front();
+}
+
+absl::Status Deployment::Create(const std::string& programs) {
+  if (plan_.has_partial_failures) {
+    ASSIGN_OR_RETURN(preloaded_, PreloadedFaults::Make(Path("preload")));
+    for (const std::string& variable : preloaded_->environment()) sextant_.Export(variable);
+  }
+  Words up = {"cluster",   "up", "--dir",          root(),
+              "--readers", "1",  "--segment-size", Text(plan_.segment_bytes)};
+  up = Joined(
+      up, plan_.has_agents() ? Words{"--machines", Text(plan_.machines)} : Words{"--spares", "1"});
+  if (plan_.has_regions) up = Joined(up, {"--regions", "eu,us"});
+  if (plan_.has_shards()) up = Joined(up, {"--shards", Text(plan_.shards)});
+  if (plan_.protection == Protection::kTls) up.emplace_back("--secure");
+  RETURN_IF_ERROR(sextant_.Output(up, {"SEXTANT_BIN_DIR=" + programs}).status());
+  client::Access access;
+  if (plan_.protection == Protection::kTls) {
+    access.tls_ca = cli::AuthorityPath(Path(primary_));
+    access.tls_cert = cli::OperatorPath(Path(primary_));
+  } else if (plan_.protection == Protection::kUsers) {
+    ASSIGN_OR_RETURN(const std::string login,
+                     sextant_.Output({"user", "add", "ada", "--role", "admin", "--dir", primary_}));
+    std::ofstream(Path("ada.login")) << login;
+    if (plan_.has_agents()) std::ofstream(Path(root() + "/logins/main")) << login;
+    sextant_.Export("SEXTANT_LOGIN_FILE=ada.login");
+    access.login = std::string(absl::StripAsciiWhitespace(login));
+  }
+  if (plan_.has_records) {
+    RETURN_IF_ERROR(
+        sextant_.Run({"database", "create", kRawDatabase, "--engine", "raw", "--dir", root()}));
+  }
+  RETURN_IF_ERROR(client::UseAccess(access));
+  return FindNodes();
+}
+
+void Deployment::KillAll() {
+  sextant_.End();
+  KillServers();
+}
+
+std::vector<cli::ClusterState> Deployment::states() const {
+  std::vector<cli::ClusterState> all;
+  for (const std::string& region : regions()) all.push_back(state(region));
+  return all;
+}
+
+Words Deployment::Nodes(const std::string& region,
+                        const std::function<bool(const cli::NodeState&)>& is_meant) const {
+  Words names;
+  for (const cli::NodeState& node : state(region).nodes) {
+    if (is_meant(node)) names.push_back(node.name);
+  }
+  return names;
+}
+
+Words Deployment::Endpoints() const {
+  Words all;
+  for (const std::string& region : regions()) {
+    for (const std::string& volume : ShardsOf(region)) {
+      all = Joined(all, state(volume).ComputeAddresses());
+    }
+  }
+  return all;
+}
+
+std::string Deployment::EndpointOf(const std::string& region, const std::string& node) const {
+  for (const cli::NodeState& each : state(region).nodes) {
+    if (each.name == node) return each.listen;
+  }
+  return "";
+}
+
+absl::Status Deployment::Kill(const std::string& region, const Words& nodes) {
+  for (const std::string& node : nodes) NoteDown(region, node);
+  return sextant_.Run(Joined({"cluster", "kill", "--dir", region}, nodes));
+}
+
+absl::Status Deployment::Start(const std::string& region, const Words& nodes) {
+  RETURN_IF_ERROR(sextant_.Run(Joined({"cluster", "start", "--no-wait", "--dir", region}, nodes)));
+  for (const std::string& node : nodes) down_.erase({region, node});
+  return absl::OkStatus();
+}
+
+absl::Status Deployment::Wipe(const std::string& region, const Words& nodes) {
+  for (const std::string& node : nodes) {
+    std::error_code error;
+    std::filesystem::remove_all(DataFolderOf(region, node), error);
+    if (error) return absl::UnavailableError(Text("cannot empty ", node, ": ", error.message()));
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<v1::ComputeStatus> Deployment::Leader(const std::string& region) {
+  const RoleKind role =
+      region == primary_ || !plan_.has_regions ? RoleKind::kWriter : RoleKind::kMirror;
+  absl::StatusOr<v1::ComputeStatus> leader;
+  std::string seen;
+  for (auto& answer : admin::AskComputeNodes(state(region).ComputeAddresses())) {
+    if (!answer.ok()) continue;
+    seen += Text("; ", answer->node(), " is ", answer->role(), ", ", answer->phase(), " ",
+                 answer->detail());
+    if (!rpc::IsOpenAs(*answer, role)) continue;
+    if (!leader.ok() || answer->epoch() > leader->epoch()) leader = std::move(answer);
+  }
+  if (leader.ok()) return leader;
+  return absl::UnavailableError(Text(region, " has no open ", NameOf(role), seen));
+}
+
+absl::StatusOr<v1::ComputeStatus> Deployment::AwaitLeader(const std::string& region) {
+  absl::StatusOr<v1::ComputeStatus> leader;
+  RETURN_IF_ERROR(Await([&] { return (leader = Leader(region)).status(); }));
+  return leader;
+}
+
+absl::Status Deployment::Await(const std::function<absl::Status()>& check) const {
+  absl::Status status;
+  for (run::Poll poll(timeout_, absl::Milliseconds(200)); poll.Next();) {
+    status = check();
+    if (status.ok()) return status;
+    RETURN_IF_ERROR(CheckProcesses());
+  }
+  return absl::DeadlineExceededError(
+      Text("after ", absl::FormatDuration(timeout_), ": ", status.message()));
+}
+
+std::string RegionName(const std::string& region) {
+  return std::filesystem::path(region).filename().string();
+}
+
+}  // namespace sextant::fault

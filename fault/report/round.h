@@ -1,0 +1,72 @@
+// What a round of a scenario came to: the journal of its faults, figures before, during and after,
+// and everything that was wrong. Plain data, and how the figures are made of the samples.
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "fault/history/history.h"
+#include "fault/load/record.h"
+#include "fault/report/rules.h"
+#include "status/report/marks.h"
+
+namespace sextant::fault {
+
+inline constexpr Nanos kTick = 100'000'000;  // of the timeline
+
+struct JournalEntry {
+  Nanos began = 0, ended = 0;  // of the harness's own doing it
+  std::string what;            // "kill az1-a az1-b"
+  bool is_mend = false;
+};
+
+// Of the requests that were answered in one phase of a round.
+struct Phase {
+  double seconds = 0;
+  int64_t commits = 0, reads = 0, aborted = 0, unknown = 0;
+  Nanos p50 = 0, p99 = 0;  // of the commits; 0: there was none
+  double commits_per_second() const {
+    return seconds > 0 ? static_cast<double>(commits) / seconds : 0;
+  }
+};
+
+// One point of the time line: all that was answered in 100 ms.
+struct TimePoint {
+  double seconds = 0;  // since the load began
+  int64_t commits = 0, reads = 0, aborted = 0, unknown = 0;
+  Nanos p50 = 0, p99 = 0;  // of the commits
+};
+
+struct Round {
+  int number = 1;
+  uint64_t seed = 0;
+  Nanos began = 0;   // the load
+  Nanos struck = 0;  // the first fault began
+  Nanos healed = 0;  // the last one was mended
+  Nanos ended = 0;   // the load
+  int faults = 0;    // that were inflicted: nodes times steps
+  std::vector<JournalEntry> journal;
+  std::vector<report::Mark> observed;  // faults that the run did not inflict itself
+  Phase before, during, after;
+  std::vector<TimePoint> timeline;
+  Nanos stall = 0;  // longest time without a commit, from the first fault to the end of the load
+  std::set<std::string> alerts;    // that named the cause of an outage, together with the status
+  std::vector<Anomaly> anomalies;  // of the history, and of what had to go on and did not
+  std::set<Rule> checked;
+  bool is_explained() const { return anomalies.empty(); }
+};
+
+// Fills in the phases, the timeline and the stall.
+void Measure(const std::vector<Sample>& samples, Round* round);
+
+// Commits that were asked for and answered between two moments.
+int64_t CommitsWithin(const std::vector<Sample>& samples, Nanos begin, Nanos end);
+
+std::vector<TimePoint> TimelineOf(const std::vector<Sample>& samples, const Round& round);
+
+// The faults that were observed, and each fault of the journal from its start to its end.
+std::vector<report::Mark> MarksOf(const Round& round);
+
+}  // namespace sextant::fault

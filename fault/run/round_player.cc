@@ -1,0 +1,214 @@
+// See round_player.h.
+#include "fault/run/round_player.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/time/clock.h"
+#include "client/admin/status_client.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "common/run/poll.h"
+#include "fault/cluster/fault_edge.h"
+#include "fault/cluster/inflict.h"
+#include "fault/cluster/operator_view.h"
+#include "fault/cluster/zones.h"
+#include "fault/load/clock.h"
+
+namespace sextant::fault {
+namespace {
+
+// Once something is wrong, the rest is only looked at.
+constexpr absl::Duration kLittlePatience = absl::Seconds(2);
+constexpr absl::Duration kLookInterval = absl::Milliseconds(200);
+
+void SleepUntil(Nanos at) {
+  const Nanos left = at - MonotonicNow();
+  if (left > 0) absl::SleepFor(absl::Nanoseconds(left));
+}
+
+}  // namespace
+
+RoundPlayer::RoundPlayer(const Scenario& scenario, const RunOptions& options, Stage* stage,
+                         LoadOptions load)
+    : scenario_(scenario), options_(options), stage_(stage), load_(std::move(load)) {}
+
+void RoundPlayer::Complain(std::string kind, std::string detail) {
+  round_.anomalies.push_back({std::move(kind), std::move(detail)});
+}
+
+void RoundPlayer::Expect(const char* kind, int64_t (Load::*counter)() const, int64_t more) {
+  const int64_t target = (load_.*counter)() + more;
+  const absl::Time begin = absl::Now();
+  absl::Time next_look = begin;
+  for (run::Poll poll(Patience(), absl::Milliseconds(2)); (load_.*counter)() < target;) {
+    if (absl::Now() >= next_look) {  // a process that has ended may be what it waits for
+      CheckProcesses();
+      next_look += kLookInterval;
+    }
+    if (!poll.Next()) {
+      return Complain(kind, Text("not ", more, " more in ", absl::FormatDuration(Patience())));
+    }
+  }
+}
+
+void RoundPlayer::ExpectCollection() {
+  // What an edge suffers has nothing to do with it, and its clients write little.
+  if (stage_->is_binlog() || stage_->edge() != nullptr) return;
+  // Segments look once a second.
+  if (run::PollUntil(Patience(), absl::Milliseconds(100), [&] { return stage_->HasCollected(); }))
+    return;
+  Complain("log-not-collected", "no segment collects its log");
+}
+
+absl::Duration RoundPlayer::Patience() const {
+  return round_.anomalies.empty() ? options_.patience : kLittlePatience;
+}
+
+void RoundPlayer::ExpectPromises(const Step& step) {
+  // Some may have been under way when the fault came: more than there are clients must follow.
+  const int64_t more = options_.clients + 2;
+  if (scenario_.promises.commits_go_on) {
+    round_.checked.insert(Rule::kCommitsGoOn);
+    Expect("commits-stopped", &Load::commits, more);
+  }
+  if (scenario_.promises.reads_go_on) {
+    round_.checked.insert(Rule::kReadsGoOn);
+    Expect("reads-stopped", &Load::reads, more);
+  }
+  if (scenario_.promises.writer_stays) round_.checked.insert(Rule::kWriterStays);
+  if (scenario_.promises.ends_or_shows && step.fault != Fault::kSucceed) {
+    liveness_->AwaitVerdict(more, Patience());
+  }
+  if (scenario_.promises.writer_stays && HighestEpoch() != first_epoch_) {
+    Complain("needless-failover", Text("the epoch has risen during ", Describe(step)));
+  }
+}
+
+uint64_t RoundPlayer::HighestEpoch() const {
+  uint64_t epoch = 0;
+  for (const auto& node : admin::AskComputeNodes(stage_->ComputeEndpoints(), options_.patience)) {
+    if (node.ok()) epoch = std::max(epoch, node->epoch());
+  }
+  return epoch;
+}
+
+void RoundPlayer::CheckProcesses() {
+  round_.checked.insert(Rule::kProcesses);
+  for (std::string& end : stage_->UnexpectedEnds()) Complain("process-ended", std::move(end));
+}
+
+absl::Status RoundPlayer::DoMoment(const Plan& plan, const Moment& moment) {
+  const Step& step = plan[moment.step];
+  const std::string what = Describe(step);
+  if (moment.is_mend) ExpectPromises(step);
+  live_->SetDoing(Text(moment.is_mend ? "mends: " : "", what));
+  JournalEntry entry{MonotonicNow(), 0, what, moment.is_mend};
+  const absl::Status done = moment.is_mend ? stage_->Mend(step) : stage_->Inflict(step);
+  entry.ended = MonotonicNow();
+  round_.journal.push_back(std::move(entry));
+  if (!moment.is_mend) round_.faults += static_cast<int>(step.targets.size());
+  if (!done.ok()) {
+    return absl::Status(done.code(),
+                        Text(moment.is_mend ? "mending " : "", what, ": ", done.message()));
+  }
+  if (!moment.is_mend) {
+    const absl::Status shown = AwaitShownInStatus(stage_->states().front(), step, Patience());
+    if (!shown.ok()) Complain("looks-healthy", std::string(View(shown.message())));
+  }
+  if (std::optional<HistoryCut> cut = stage_->TakeCut()) load_.BeginHistory(*std::move(cut));
+  CheckProcesses();
+  return done;
+}
+
+absl::Status RoundPlayer::PlayFaults(const Plan& plan) {
+  if (scenario_.promises.writer_stays) first_epoch_ = HighestEpoch();
+  round_.struck = MonotonicNow();
+  absl::Status status;
+  for (const Moment& moment : MomentsOf(plan)) {
+    SleepUntil(round_.struck + absl::ToInt64Nanoseconds(moment.at));
+    status = DoMoment(plan, moment);
+    if (!status.ok()) break;
+  }
+  round_.healed = MonotonicNow();
+  return status;
+}
+
+absl::Status RoundPlayer::Play(int number, uint64_t seed) {
+  round_.number = number;
+  round_.seed = seed;
+  Prng prng(seed);
+  const Plan plan = scenario_.plan(stage_->topology(), options_.duration * 0.4, &prng);
+  round_.began = MonotonicNow();
+  load_.Start();
+  live_ = std::make_unique<LiveLine>(
+      &load_, [states = stage_->states()] { return ZonesLine(states); }, options_.say);
+  liveness_ = std::make_unique<LivenessWatch>(
+      LivenessWatch::Sources{.progress = [this] { return load_.progress(); },
+                             .volumes = [states = stage_->states()] { return states; },
+                             .edge = stage_->edge() != nullptr ? stage_->edge()->metrics() : ""});
+  Expect("no-commits", &Load::commits, options_.commits_before);
+  ExpectCollection();
+  SleepUntil(round_.began + absl::ToInt64Nanoseconds(options_.duration * 0.3));
+  const absl::Status status = PlayFaults(plan);
+  if (status.ok()) {
+    live_->SetDoing("after");
+    round_.checked.insert(Rule::kCommitsResume);
+    Expect("commits-do-not-resume", &Load::commits, 10);
+    SleepUntil(round_.healed + absl::ToInt64Nanoseconds(options_.duration * 0.3));
+  }
+  liveness_->Finish(&round_);
+  load_.Stop();
+  round_.ended = MonotonicNow();
+  live_.reset();
+  CheckProcesses();
+  if (status.ok()) FinishAndJudge();
+  Measure(load_.record().samples, &round_);
+  return status;
+}
+
+void RoundPlayer::FinishAndJudge() {
+  const absl::Status retired = stage_->RetireOldLeader();
+  if (!retired.ok()) Complain("harness", retired.ToString());
+  const absl::Status whole = stage_->AwaitWhole(Patience(), /*idle=*/true);
+  if (!whole.ok()) Complain("not-whole", std::string(View(whole.message())));
+  const absl::StatusOr<uint32_t> all = load_.ReadAll(Patience());
+  if (all.ok()) {
+    checksum_ = *all;
+  } else {
+    Complain("no-last-read", all.status().ToString());
+  }
+  for (Anomaly& anomaly : Judge(load_.record(), kBankTotal)) {
+    round_.anomalies.push_back(std::move(anomaly));
+  }
+  round_.checked.insert(std::begin(kRulesOfHistory), std::end(kRulesOfHistory));
+  if (scenario_.promises.commits_wait) CheckCommitsWaited();
+  if (whole.ok()) CompareCopies();
+}
+
+void RoundPlayer::CheckCommitsWaited() {
+  round_.checked.insert(Rule::kCommitsWait);
+  // The journal of such a scenario: a fault, its mending, the next fault.
+  for (size_t i = 0; i + 1 < round_.journal.size(); i += 2) {
+    const JournalEntry& fault = round_.journal[i];
+    const int64_t answered =
+        CommitsWithin(load_.record().samples, fault.ended, round_.journal[i + 1].began);
+    if (answered > 0) Complain("commits-did-not-wait", Text(answered, " after ", fault.what));
+  }
+}
+
+void RoundPlayer::CompareCopies() {
+  round_.checked.insert(Rule::kCopies);
+  run::Poll poll(Patience(), absl::Milliseconds(50));
+  while (true) {
+    const auto differences = stage_->CompareCopies();
+    if (differences.ok()) {
+      for (const std::string& line : *differences) Complain("digests", line);
+      return;
+    }
+    // A member may still mend a damaged page, and rightly refuses to show it until then.
+    if (!poll.Next()) return Complain("no-digests", differences.status().ToString());
+  }
+}
+
+}  // namespace sextant::fault

@@ -1,0 +1,85 @@
+// Scenarios in which a reader takes the writer's place by itself.
+#include "fault/scenario/catalogue.h"
+
+#include <utility>
+
+#include "fault/scenario/draw.h"
+
+namespace sextant::fault {
+namespace {
+
+constexpr Needs kByThemselves{.readers = 2, .promotes = true, .fails_over = true};
+constexpr Needs kOverLinks{.links = true, .readers = 2, .promotes = true, .fails_over = true};
+
+// The writer is harmed, and is so until one of `successors` leads.
+Plan Succeeded(Step harm, std::vector<std::string> successors) {
+  return {std::move(harm), {.fault = Fault::kSucceed, .targets = std::move(successors)}};
+}
+
+Plan Paused(const Topology& topology, absl::Duration span, Prng* prng) {
+  return Succeeded(
+      {.fault = Fault::kPause, .targets = {topology.writer}, .lasting = Share(span, 10, 60, prng)},
+      topology.readers);
+}
+
+// Clients and readers still reach it.
+Plan CutOffFromStorage(const Topology& topology, absl::Duration span, Prng* prng) {
+  return Succeeded({.fault = Fault::kPartition,
+                    .targets = {topology.writer},
+                    .others = topology.StorageNodes(),
+                    .lasting = Share(span, 10, 60, prng)},
+                   topology.readers);
+}
+
+// Storage nodes hear it, so that nobody takes its place.
+Plan CutOffFromReaders(const Topology& topology, absl::Duration span, Prng*) {
+  return Throughout(
+      span, {.fault = Fault::kPartition, .targets = {topology.writer}, .others = topology.readers});
+}
+
+}  // namespace
+
+Plan WriterKilled(const Topology& topology, absl::Duration span, Prng* prng) {
+  return Succeeded(
+      {.fault = Fault::kKill, .targets = {topology.writer}, .lasting = Share(span, 10, 60, prng)},
+      topology.readers);
+}
+
+Plan ZoneLost(const Topology& topology, absl::Duration span, Prng* prng) {
+  std::vector<std::string> targets = topology.zones[prng->Below(topology.zones.size())].nodes;
+  const std::string& successor = PickOf(topology.readers, prng);
+  targets.push_back(topology.writer);
+  for (const std::string& reader : topology.readers) {
+    if (reader != successor) targets.push_back(reader);
+  }
+  return Succeeded(
+      {.fault = Fault::kKill, .targets = std::move(targets), .lasting = Share(span, 10, 60, prng)},
+      {successor});
+}
+
+std::vector<Scenario> FailoverScenarios() {
+  return {
+      {"failover",
+       "The writer dies and a reader takes over automatically; the old writer comes back and "
+       "reads.",
+       WriterKilled, kByThemselves},
+      {"failover-pause",
+       "The writer is paused, a reader takes over automatically, the old writer resumes as a "
+       "reader.",
+       Paused, kByThemselves},
+      {"failover-cut-off",
+       "The writer reaches no storage node: a reader takes its place, and clients go there.",
+       CutOffFromStorage, kOverLinks},
+      {"failover-zone",
+       "A zone dies with the writer and a reader in it: the other reader takes over, on four of "
+       "six copies.",
+       ZoneLost, kByThemselves},
+      {"readers-cut-off",
+       "No reader reaches the writer: no failover happens, and commits continue.",
+       CutOffFromReaders,
+       kOverLinks,
+       {true, true}},
+  };
+}
+
+}  // namespace sextant::fault
