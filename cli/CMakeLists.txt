@@ -1,5 +1,3 @@
-add_subdirectory(postgres)
-
 find_package(CURL REQUIRED)
 
 # sextant_cli: what the command does, without its flags.

@@ -16,16 +16,16 @@
 #include "cli/command/postgres_status.h"
 #include "cli/command/terminal.h"
 #include "cli/command/time_options.h"
-#include "cli/postgres/attach.h"
-#include "cli/postgres/fetch.h"
-#include "cli/postgres/promote.h"
-#include "cli/postgres/restore.h"
-#include "cli/postgres/store.h"
 #include "common/base/byte_size.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/json/json_text.h"
 #include "common/rpc/flag_checks.h"
+#include "postgres/attach.h"
+#include "postgres/fetch.h"
+#include "postgres/promote.h"
+#include "postgres/restore.h"
+#include "postgres/store.h"
 
 namespace sextant::cli {
 namespace {

@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "cli/command/context.h"
-#include "cli/postgres/periods.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "postgres/periods.h"
 
 namespace sextant::cli {
 namespace {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "absl/status/status.h"
-#include "cli/postgres/store.h"
+#include "postgres/store.h"
 
 namespace sextant::cli {
 

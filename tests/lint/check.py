@@ -45,7 +45,7 @@ CORE_FOLDERS = ("common/base/", "common/log/", "common/quorum/", "common/volume/
                 "compute-node/redo/", "compute-node/failover/", "sql/binlog/",
                 "sql/shard/commit/",
                 "compute-node/binlog/replication/", "backup/archive/", "fault/history/", "fault/scenario/",
-                "cli/postgres/core/", "storage-node/scheduler/pace")
+                "postgres/core/", "storage-node/scheduler/pace")
 # Headers outside those folders that hold only core types.
 CORE_HEADERS = {"storage-node/store/segment_store.h"}
 IMPURE = re.compile(
