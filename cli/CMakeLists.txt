@@ -4,9 +4,8 @@ find_package(CURL REQUIRED)
 find_library(EDIT_LIBRARY edit REQUIRED)  # libedit-dev
 find_path(EDIT_INCLUDE_DIR histedit.h REQUIRED)
 sextant_library(sextant_cli RPC
-  SOURCES bench/append_load.cc bench/latency_chart.cc bench/log_bench.cc bench/report.cc bench/sql_bench.cc bench/workload.cc
-          compare/commit_ledger.cc compare/lag_sampler.cc compare/measure_path.cc compare/report.cc
-          bench/measure.cc bench/record_bench.cc compare/traffic_meter.cc
+  SOURCES
+         
           sql/cell_lines.cc sql/completion.cc sql/csv_reader.cc sql/database_file.cc sql/dot_commands.cc sql/dump.cc
           sql/dump_writer.cc sql/error_place.cc sql/import.cc sql/import_source.cc sql/instead_of.cc sql/line_reader.cc
           sql/local_database.cc sql/output_commands.cc sql/output_file.cc sql/pager.cc sql/parameters.cc sql/plan_printer.cc
@@ -15,10 +14,6 @@ sextant_library(sextant_cli RPC
           sql/text_decoder.cc sql/value_text.cc sql/virtual_table_loader.cc
   DEPS sextant_client sextant_cluster sextant_cluster_client sextant_proto sextant_json absl::str_format
        sextant_backup sextant_fleet_status sextant_schema SQLite::SQLite3 ${EDIT_LIBRARY})
-
-# sextant_quorum_bench: what `sextant bench report` measures and writes.
-sextant_library(sextant_quorum_bench RPC SOURCES bench/disk_floor.cc bench/quorum_report.cc bench/quorum_run.cc
-                DEPS absl::cleanup sextant_cli sextant_report)
 
 # sextant_shard_split: how commands reach and split shards. The simulator runs it too.
 sextant_library(sextant_shard_split RPC SOURCES shard/key_watch.cc shard/sharded_database.cc ALONE shard/split.cc
@@ -52,10 +47,9 @@ sextant_binary(sextant RPC
 
 
 sextant_test(cli_test RPC WHOLE
-             SOURCES bench/latency_chart_test.cc bench/workload_test.cc sql/dot_commands_test.cc sql/dump_test.cc sql/import_test.cc sql/row_printer_test.cc sql/shell_test.cc
+             SOURCES sql/dot_commands_test.cc sql/dump_test.cc sql/import_test.cc sql/row_printer_test.cc sql/shell_test.cc
                      sql/statement_splitter_test.cc
              DEPS sextant_cli sextant_sql_service sextant_sql_testing)
-sextant_test(quorum_bench_test RPC WHOLE SOURCES bench/quorum_test.cc DEPS sextant_quorum_bench)
 sextant_test(cli_command_test RPC
              SOURCES command/archive_history_test.cc
                      command/follower_test.cc
@@ -70,10 +64,7 @@ sextant_test(other_engine_test RPC SOURCES command/other_engine_test.cc command/
              DEPS sextant_client sextant_cluster TIMEOUT 300 LABELS integration)
 if(TARGET cli_command_test)
   add_test(NAME log_command_test COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/log/log_command_test.py)
-  add_test(NAME bench_command_test COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/bench/bench_command_test.py)
-  add_test(NAME report_test COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/report/report_test.py -v)
-  set_tests_properties(report_test PROPERTIES TIMEOUT 900 LABELS integration ENVIRONMENT SEXTANT_BIN_DIR=${SEXTANT_TEST_PROGRAMS})
-  set_tests_properties(bench_command_test log_command_test PROPERTIES TIMEOUT 300 LABELS integration
+  set_tests_properties(log_command_test PROPERTIES TIMEOUT 300 LABELS integration
                        ENVIRONMENT SEXTANT_BIN_DIR=${SEXTANT_TEST_PROGRAMS})
   add_dependencies(other_engine_test sextant_test_programs)
   add_dependencies(changes_command_test sextant_test_programs)

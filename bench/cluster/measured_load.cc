@@ -5,7 +5,7 @@
 
 #include <chrono>
 
-#include "cli/compare/traffic_meter.h"
+#include "bench/generators/compare/traffic_meter.h"
 #include "common/base/status.h"
 
 namespace sextant::bench {

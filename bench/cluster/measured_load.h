@@ -1,4 +1,4 @@
-// A load of cli/bench on a cluster, with what it cost the cluster's processes, as counters.
+// A load of bench/generators on a cluster, with what it cost the cluster's processes, as counters.
 #pragma once
 
 #include <benchmark/benchmark.h>
@@ -8,7 +8,7 @@
 #include "absl/status/status.h"
 #include "bench/cluster/bench_cluster.h"
 #include "bench/cluster/benchmarks.h"
-#include "cli/bench/bench.h"
+#include "bench/generators/bench.h"
 
 namespace sextant::bench {
 

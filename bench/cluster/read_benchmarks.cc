@@ -3,7 +3,7 @@
 #include <variant>
 
 #include "bench/cluster/measured_load.h"
-#include "cli/bench/workload.h"
+#include "bench/generators/workload.h"
 #include "client/session.h"
 #include "client/volume.h"
 #include "common/base/prng.h"

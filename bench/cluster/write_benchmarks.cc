@@ -1,8 +1,8 @@
 // Writes: records appended to the log service, transactions of SQL, and the same on the traditional
 // path; and with members dead or slow.
 #include "bench/cluster/measured_load.h"
-#include "cli/compare/compare.h"
-#include "cli/compare/lag_sampler.h"
+#include "bench/generators/compare/compare.h"
+#include "bench/generators/compare/lag_sampler.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 

@@ -4,7 +4,7 @@
 #include <memory>
 #include <random>
 
-#include "cli/bench/bench.h"
+#include "bench/generators/bench.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
 #include "cli/command/terminal.h"

@@ -5,9 +5,9 @@
 #include <memory>
 #include <random>
 
+#include "bench/generators/compare/compare.h"
 #include "cli/command/context.h"
 #include "cli/command/terminal.h"
-#include "cli/compare/compare.h"
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
 

@@ -2,8 +2,8 @@
 #include <mutex>
 #include <utility>
 
-#include "cli/bench/measure.h"
-#include "cli/bench/workload.h"
+#include "bench/generators/measure.h"
+#include "bench/generators/workload.h"
 #include "client/session.h"
 #include "common/base/status.h"
 #include "common/base/text.h"

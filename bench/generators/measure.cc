@@ -1,5 +1,5 @@
 // See measure.h.
-#include "cli/bench/measure.h"
+#include "bench/generators/measure.h"
 
 #include <chrono>
 #include <thread>

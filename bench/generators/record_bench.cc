@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "absl/strings/str_format.h"
-#include "cli/bench/append_load.h"
-#include "cli/bench/measure.h"
+#include "bench/generators/append_load.h"
+#include "bench/generators/measure.h"
 #include "client/record_logs.h"
 #include "common/base/status.h"
 #include "common/base/text.h"

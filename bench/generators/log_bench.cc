@@ -6,8 +6,8 @@
 
 #include "absl/time/clock.h"
 #include "backup/files/foreign_pages.h"
-#include "cli/bench/append_load.h"
-#include "cli/bench/measure.h"
+#include "bench/generators/append_load.h"
+#include "bench/generators/measure.h"
 #include "common/base/prng.h"
 #include "common/base/status.h"
 #include "common/base/text.h"

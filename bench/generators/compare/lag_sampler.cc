@@ -1,5 +1,5 @@
 // See lag_sampler.h.
-#include "cli/compare/lag_sampler.h"
+#include "bench/generators/compare/lag_sampler.h"
 
 #include <algorithm>
 #include <utility>

@@ -16,7 +16,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/bench/bench.h"
+#include "bench/generators/bench.h"
 #include "client/volume.h"
 #include "common/base/prng.h"
 #include "common/run/timer_queue.h"

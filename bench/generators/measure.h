@@ -2,8 +2,8 @@
 #pragma once
 
 #include "absl/status/status.h"
-#include "cli/bench/append_load.h"
-#include "cli/bench/bench.h"
+#include "bench/generators/append_load.h"
+#include "bench/generators/bench.h"
 
 namespace sextant::cli {
 

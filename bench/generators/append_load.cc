@@ -1,5 +1,5 @@
 // See append_load.h.
-#include "cli/bench/append_load.h"
+#include "bench/generators/append_load.h"
 
 #include <algorithm>
 #include <cstring>

@@ -4,8 +4,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "cli/bench/disk_floor.h"
-#include "cli/bench/quorum_report.h"
+#include "bench/generators/disk_floor.h"
+#include "bench/generators/quorum_report.h"
 
 namespace sextant::cli {
 namespace {

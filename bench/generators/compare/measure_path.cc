@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "absl/time/clock.h"
-#include "cli/compare/commit_ledger.h"
-#include "cli/compare/compare.h"
-#include "cli/compare/lag_sampler.h"
+#include "bench/generators/compare/commit_ledger.h"
+#include "bench/generators/compare/compare.h"
+#include "bench/generators/compare/lag_sampler.h"
 #include "client/admin/compute_client.h"
 #include "client/admin/status_client.h"
 #include "client/session.h"

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "cli/bench/bench.h"
+#include "bench/generators/bench.h"
 #include "common/base/histogram.h"
 #include "status/report/marks.h"
 

@@ -1,12 +1,12 @@
 // See workload.h.
-#include "cli/bench/workload.h"
+#include "bench/generators/workload.h"
 
 #include <algorithm>
 #include <array>
 #include <utility>
 
 #include "absl/strings/str_join.h"
-#include "cli/bench/append_load.h"
+#include "bench/generators/append_load.h"
 #include "common/base/text.h"
 
 namespace sextant::cli {

@@ -1,5 +1,5 @@
 // See traffic_meter.h.
-#include "cli/compare/traffic_meter.h"
+#include "bench/generators/compare/traffic_meter.h"
 
 #include <linux/inet_diag.h>
 #include <linux/netlink.h>

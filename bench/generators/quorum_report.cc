@@ -1,12 +1,12 @@
 // See quorum_report.h.
-#include "cli/bench/quorum_report.h"
+#include "bench/generators/quorum_report.h"
 
 #include <algorithm>
 #include <cmath>
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/str_format.h"
-#include "cli/bench/latency_chart.h"
+#include "bench/generators/latency_chart.h"
 #include "common/base/text.h"
 #include "common/json/json_text.h"
 

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "cli/bench/bench.h"
-#include "cli/compare/traffic_meter.h"
+#include "bench/generators/bench.h"
+#include "bench/generators/compare/traffic_meter.h"
 #include "local-cluster/local_cluster.h"
 
 namespace sextant::cli {

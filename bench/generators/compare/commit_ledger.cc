@@ -1,5 +1,5 @@
 // See commit_ledger.h.
-#include "cli/compare/commit_ledger.h"
+#include "bench/generators/compare/commit_ledger.h"
 
 #include <utility>
 #include <variant>

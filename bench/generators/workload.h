@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/bench/bench.h"
+#include "bench/generators/bench.h"
 #include "client/types.h"
 #include "common/base/prng.h"
 

@@ -1,5 +1,5 @@
 // Each workload's statements, run by SQLite itself: they are valid, and change what they say.
-#include "cli/bench/workload.h"
+#include "bench/generators/workload.h"
 
 #include <gtest/gtest.h>
 #include <sqlite3.h>

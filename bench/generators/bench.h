@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "cli/bench/latency_chart.h"
+#include "bench/generators/latency_chart.h"
 #include "common/base/histogram.h"
 #include "common/base/instant.h"
 #include "sextant/v1/compute.pb.h"

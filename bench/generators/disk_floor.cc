@@ -1,5 +1,5 @@
 // See disk_floor.h.
-#include "cli/bench/disk_floor.h"
+#include "bench/generators/disk_floor.h"
 
 #include <unistd.h>
 

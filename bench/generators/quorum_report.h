@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "cli/bench/quorum_run.h"
+#include "bench/generators/quorum_run.h"
 
 namespace sextant::cli {
 

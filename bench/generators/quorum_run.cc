@@ -1,12 +1,12 @@
 // See quorum_run.h.
-#include "cli/bench/quorum_run.h"
+#include "bench/generators/quorum_run.h"
 
 #include <algorithm>
 #include <cmath>
 #include <utility>
 
 #include "absl/strings/str_format.h"
-#include "cli/bench/disk_floor.h"
+#include "bench/generators/disk_floor.h"
 #include "client/session.h"
 #include "common/base/check.h"
 #include "common/base/status.h"

@@ -3,7 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/str_format.h"
-#include "cli/compare/compare.h"
+#include "bench/generators/compare/compare.h"
 #include "common/base/text.h"
 #include "common/json/json_text.h"
 

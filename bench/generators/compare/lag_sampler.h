@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/compare/compare.h"
+#include "bench/generators/compare/compare.h"
 #include "common/run/periodic_task.h"
 
 namespace sextant::cli {

@@ -2,8 +2,8 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/str_format.h"
-#include "cli/bench/bench.h"
-#include "cli/bench/latency_chart.h"
+#include "bench/generators/bench.h"
+#include "bench/generators/latency_chart.h"
 #include "common/base/node_address.h"
 #include "common/base/text.h"
 #include "common/json/json_text.h"

@@ -1,5 +1,5 @@
 // See latency_chart.h.
-#include "cli/bench/latency_chart.h"
+#include "bench/generators/latency_chart.h"
 
 #include <algorithm>
 #include <array>

@@ -1,5 +1,5 @@
 // The chart shows only what was measured between two statuses, on one axis.
-#include "cli/bench/latency_chart.h"
+#include "bench/generators/latency_chart.h"
 
 #include <map>
 
