@@ -15,10 +15,6 @@ sextant_library(sextant_cli RPC
   DEPS sextant_client sextant_cluster sextant_cluster_client sextant_proto sextant_json absl::str_format
        sextant_backup sextant_fleet_status sextant_schema SQLite::SQLite3 ${EDIT_LIBRARY})
 
-# sextant_shard_split: how commands reach and split shards. The simulator runs it too.
-sextant_library(sextant_shard_split RPC SOURCES shard/key_watch.cc shard/sharded_database.cc ALONE shard/split.cc
-                DEPS sextant_backup sextant_change_stream sextant_cluster_shards absl::cleanup)
-
 sextant_binary(sextant RPC
   SOURCES command/archive_list.cc
           main.cc command/archive_command.cc command/time_options.cc command/backup_command.cc command/bench_command.cc command/binlog_command.cc command/certificate_command.cc command/cluster_command.cc command/cluster_start.cc

@@ -18,8 +18,6 @@ sextant_test(dialect_test WHOLE SOURCES dialect/dialect_test.cc dialect/dialect_
                                         dialect/literals_test.cc
              DEPS sextant_dialect sextant_newer_functions)
 
-add_subdirectory(router)
-
 # sextant_protocols: all of them without I/O; what clients ask as SQL, and what it answers in their words.
 sextant_library(sextant_protocols
                 SOURCES hrana/batch_run.cc hrana/cursor.cc hrana/errors.cc hrana/pipeline.cc hrana/request.cc

@@ -16,7 +16,6 @@
 #include "cli/command/named_databases.h"
 #include "cli/command/remote.h"
 #include "cli/command/shard_access.h"
-#include "cli/shard/split.h"
 #include "client/admin/status_client.h"
 #include "client/volume.h"
 #include "common/base/status.h"
@@ -24,6 +23,7 @@
 #include "common/rpc/flag_checks.h"
 #include "common/rpc/tls.h"
 #include "common/run/deadline.h"
+#include "shards/split/split.h"
 #include "sql/shard/shard_name.h"
 
 namespace sextant::cli {

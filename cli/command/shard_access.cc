@@ -7,12 +7,12 @@
 #include "agent/core/locations.h"
 #include "cli/command/engine_option.h"
 #include "cli/command/shard_archive.h"
-#include "cli/shard/split.h"
 #include "client/admin/status_client.h"
 #include "common/base/message_parts.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "local-cluster/databases.h"
+#include "shards/split/split.h"
 #include "sql/shard/shard_name.h"
 
 namespace sextant::cli {

@@ -8,8 +8,8 @@
 #include "absl/time/time.h"
 #include "cli/command/context.h"
 #include "cli/command/locked_cluster.h"
-#include "cli/shard/sharded_database.h"
 #include "common/run/deadline.h"
+#include "shards/split/sharded_database.h"
 
 namespace sextant::cli {
 

@@ -12,8 +12,8 @@
 #include "absl/status/statusor.h"
 #include "backup/archive/setting.h"
 #include "cli/command/context.h"
-#include "cli/shard/sharded_database.h"
 #include "client/volume.h"
+#include "shards/split/sharded_database.h"
 
 namespace sextant::cli {
 

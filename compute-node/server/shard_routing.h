@@ -14,7 +14,7 @@
 #include "compute-node/server/compute_flags.h"
 #include "compute-node/server/node_directory.h"
 #include "compute-node/sql/shard_engine.h"
-#include "frontend/router/router_backend.h"
+#include "shards/router/router_backend.h"
 
 namespace sextant::server {
 

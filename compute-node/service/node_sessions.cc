@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "common/base/status.h"
-#include "frontend/router/router_backend.h"
+#include "shards/router/router_backend.h"
 
 namespace sextant::server {
 namespace {

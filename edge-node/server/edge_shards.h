@@ -9,7 +9,7 @@
 #include <string>
 
 #include "client/shards/reader_shards.h"
-#include "frontend/router/router_backend.h"
+#include "shards/router/router_backend.h"
 
 namespace sextant::edge {
 

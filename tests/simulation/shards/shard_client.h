@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "client/shards/cluster_shards.h"
-#include "frontend/router/router_session.h"
+#include "shards/router/router_session.h"
 #include "tests/simulation/shards/shard_checker.h"
 
 namespace sextant::simulation {

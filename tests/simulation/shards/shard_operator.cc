@@ -4,9 +4,9 @@
 #include <string>
 #include <utility>
 
-#include "cli/shard/split.h"
 #include "common/base/status.h"
 #include "common/run/thread.h"
+#include "shards/split/split.h"
 #include "sql/shard/slot.h"
 #include "sql/shard/split_plan.h"
 #include "tests/simulation/shards/shard_reach.h"

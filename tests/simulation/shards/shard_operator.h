@@ -1,11 +1,11 @@
 // ShardOperator runs one command after the other, each as a process of its own. The commands call
-// the product's cli/shard in the order of cli/command/shard_command.cc.
+// the product's shards/split in the order of cli/command/shard_command.cc.
 #pragma once
 
 #include <memory>
 #include <vector>
 
-#include "cli/shard/sharded_database.h"
+#include "shards/split/sharded_database.h"
 #include "tests/simulation/engine/life.h"
 #include "tests/simulation/shards/shard_checker.h"
 

@@ -13,7 +13,7 @@
 
 #include "common/base/check.h"
 #include "common/base/text.h"
-#include "frontend/router/router_session.h"
+#include "shards/router/router_session.h"
 #include "sql/shard/guard.h"
 #include "sql/shard/result_parts.h"
 #include "sql/shard/shards.h"
