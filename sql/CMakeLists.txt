@@ -38,7 +38,6 @@ if(SQLite3_FOUND)
   add_subdirectory(changes/shards)
 endif()
 if(NOT SEXTANT_CLIENT_ONLY)
-  add_subdirectory(binlog)
   add_subdirectory(sqlite)
   # sextant_release_a761f1c: control data in the forms of that release, for a rolling upgrade.
   sextant_library(sextant_release_a761f1c RPC SOURCES request/release_a761f1c.cc DEPS sextant_shard_map sextant_sql_wire)

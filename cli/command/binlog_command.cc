@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <vector>
 
+#include "binlog-mode/log/describe.h"
 #include "cli/command/context.h"
 #include "client/admin/status_client.h"
 #include "common/base/status.h"
@@ -13,7 +14,6 @@
 #include "common/rpc/node_connection.h"
 #include "common/rpc/status.h"
 #include "sextant/v1/binlog.grpc.pb.h"
-#include "sql/binlog/describe.h"
 
 namespace sextant::cli {
 namespace {

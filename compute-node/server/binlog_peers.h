@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "binlog-mode/replication/pledge.h"
 #include "common/rpc/status_poller.h"
-#include "compute-node/binlog/replication/pledge.h"
 #include "compute-node/server/compute_flags.h"
 #include "sextant/v1/binlog.grpc.pb.h"
 

@@ -5,12 +5,12 @@
 
 #include <utility>
 
+#include "binlog-mode/replication/failover.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/file/file.h"
 #include "common/rpc/logging.h"
 #include "common/rpc/status.h"
-#include "compute-node/binlog/replication/failover.h"
 #include "compute-node/server/binlog_replica_role.h"
 
 namespace sextant::server {

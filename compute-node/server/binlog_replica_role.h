@@ -9,9 +9,9 @@
 #include <memory>
 #include <mutex>
 
+#include "binlog-mode/engine/replica_engine.h"
+#include "binlog-mode/replication/failover.h"
 #include "common/run/periodic_task.h"
-#include "compute-node/binlog/engine/replica_engine.h"
-#include "compute-node/binlog/replication/failover.h"
 #include "compute-node/server/attached_volume.h"
 #include "compute-node/server/binlog_peers.h"
 #include "compute-node/server/role.h"

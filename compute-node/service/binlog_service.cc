@@ -9,13 +9,13 @@
 #include <utility>
 
 #include "absl/time/clock.h"
+#include "binlog-mode/engine/position_table.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/file/file.h"
 #include "common/rpc/logging.h"
 #include "common/rpc/status.h"
 #include "common/run/thread.h"
-#include "compute-node/binlog/engine/position_table.h"
 #include "compute-node/service/admission.h"
 
 namespace sextant::server {

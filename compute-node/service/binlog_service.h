@@ -8,8 +8,8 @@
 #include <memory>
 #include <string>
 
+#include "binlog-mode/engine/source_engine.h"
 #include "common/auth/authenticator.h"
-#include "compute-node/binlog/engine/source_engine.h"
 #include "compute-node/service/attachment.h"
 #include "sextant/v1/binlog.grpc.pb.h"
 

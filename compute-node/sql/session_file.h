@@ -1,7 +1,7 @@
 // SessionFile: what a session needs of the database behind its connection, whatever that is.
 //
 // Two kinds: a volume's (volume_file.h), where SQLite's own file calls mark transactions; and a
-// plain SQLite file's (compute-node/binlog/engine), which needs to see each statement. Positions
+// plain SQLite file's (binlog-mode/engine), which needs to see each statement. Positions
 // are LSNs there and transaction numbers here; a session only compares them.
 //
 // Thread-safety: none; a connection is used by one thread at a time.

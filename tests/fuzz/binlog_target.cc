@@ -1,7 +1,7 @@
 // Fuzzes the binlog codec: any bytes decode or are one of three errors, and what decodes encodes to
 // the same bytes again.
+#include "binlog-mode/log/transaction.h"
 #include "common/base/check.h"
-#include "sql/binlog/transaction.h"
 #include "tests/fuzz/fuzz_target.h"
 
 namespace sextant::fuzz {

@@ -42,9 +42,9 @@ UNRESTRICTED_FOLDERS = ("tests", "bench", "examples")
 CORE_FOLDERS = ("common/base/", "common/log/", "common/quorum/", "common/volume/", "common/page/",
                 "agent/placement/", "common/raw/", "compute-node/records/",
                 "common/protocol/", "storage-node/segment/", "common/recovery/", "compute-node/writer/",
-                "compute-node/redo/", "compute-node/failover/", "sql/binlog/",
+                "compute-node/redo/", "compute-node/failover/", "binlog-mode/log/",
                 "sql/shard/commit/",
-                "compute-node/binlog/replication/", "backup/archive/", "fault/history/", "fault/scenario/",
+                "binlog-mode/replication/", "backup/archive/", "fault/history/", "fault/scenario/",
                 "postgres/core/", "storage-node/scheduler/pace")
 # Headers outside those folders that hold only core types.
 CORE_HEADERS = {"storage-node/store/segment_store.h"}

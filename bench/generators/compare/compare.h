@@ -1,7 +1,7 @@
 // The comparison: one workload on both paths, each on a cluster of its own on this machine.
 //
 // The log path is six storage nodes, a writer and readers; the traditional one is a source and
-// replicas, each with a full copy (compute-node/binlog). For each: load, with the kernel's counts
+// replicas, each with a full copy (binlog-mode). For each: load, with the kernel's counts
 // of what was written and sent; kill -9 of the writing node and its restart; kill -9 and promotion.
 #pragma once
 

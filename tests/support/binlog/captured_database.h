@@ -9,12 +9,12 @@
 #include <utility>
 #include <vector>
 
+#include "binlog-mode/engine/local_data.h"
+#include "binlog-mode/engine/local_file.h"
+#include "binlog-mode/engine/position_table.h"
+#include "binlog-mode/engine/row_apply.h"
 #include "common/base/check.h"
 #include "common/base/text.h"
-#include "compute-node/binlog/engine/local_data.h"
-#include "compute-node/binlog/engine/local_file.h"
-#include "compute-node/binlog/engine/position_table.h"
-#include "compute-node/binlog/engine/row_apply.h"
 #include "sql/text/statement_text.h"
 #include "tests/support/binlog/database_digest.h"
 #include "tests/support/temporary_folder.h"

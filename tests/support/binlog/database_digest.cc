@@ -5,9 +5,9 @@
 #include <bit>
 #include <vector>
 
+#include "binlog-mode/engine/sqlite_statement.h"
 #include "common/base/check.h"
 #include "common/base/text.h"
-#include "compute-node/binlog/engine/sqlite_statement.h"
 
 namespace sextant::binlog {
 namespace {

@@ -8,8 +8,8 @@
 #include <string>
 #include <utility>
 
-#include "compute-node/binlog/engine/replica_engine.h"
-#include "compute-node/binlog/engine/source_engine.h"
+#include "binlog-mode/engine/replica_engine.h"
+#include "binlog-mode/engine/source_engine.h"
 #include "tests/support/binlog/database_digest.h"
 #include "tests/support/sql/sql_client.h"
 #include "tests/support/status_matchers.h"
