@@ -1,19 +1,17 @@
 find_package(CURL REQUIRED)
 
-# sextant_cli: what the command does, without its flags.
+# sextant_cli: the SQL shell.
 find_library(EDIT_LIBRARY edit REQUIRED)  # libedit-dev
 find_path(EDIT_INCLUDE_DIR histedit.h REQUIRED)
 sextant_library(sextant_cli RPC
-  SOURCES
-         
-          sql/cell_lines.cc sql/completion.cc sql/csv_reader.cc sql/database_file.cc sql/dot_commands.cc sql/dump.cc
+  SOURCES sql/cell_lines.cc sql/completion.cc sql/csv_reader.cc sql/database_file.cc sql/dot_commands.cc sql/dump.cc
           sql/dump_writer.cc sql/error_place.cc sql/import.cc sql/import_source.cc sql/instead_of.cc sql/line_reader.cc
           sql/local_database.cc sql/output_commands.cc sql/output_file.cc sql/pager.cc sql/parameters.cc sql/plan_printer.cc
           sql/prompt.cc sql/row_batch.cc sql/row_printer.cc sql/schema_commands.cc sql/schema_text.cc
           sql/shell.cc sql/statement_runner.cc sql/statement_splitter.cc sql/table_printer.cc
           sql/text_decoder.cc sql/value_text.cc sql/virtual_table_loader.cc
-  DEPS sextant_client sextant_cluster sextant_cluster_client sextant_proto sextant_json absl::str_format
-       sextant_backup sextant_fleet_status sextant_schema SQLite::SQLite3 ${EDIT_LIBRARY})
+  DEPS sextant_client sextant_cluster_client sextant_proto sextant_json absl::str_format sextant_backup sextant_process
+       sextant_schema sextant_status SQLite::SQLite3 ${EDIT_LIBRARY})
 
 sextant_binary(sextant RPC
   SOURCES command/archive_list.cc
