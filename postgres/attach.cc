@@ -103,9 +103,9 @@ class Attachment {
   // Ends the wait for a dead server once it has been restored. The read also follows a failover in
   // Sextant, so that the next session does not begin with a search for the writer.
   absl::Status CheckNotReplaced() {
-    const absl::StatusOr<std::optional<Catalog>> loaded = store_->LoadCatalog();
+    const absl::StatusOr<std::optional<ServerCatalog>> loaded = store_->LoadCatalog();
     if (!loaded.ok() || !restore_id_.has_value() || !is_only_host_) return absl::OkStatus();
-    const std::optional<Catalog>& catalog = *loaded;
+    const std::optional<ServerCatalog>& catalog = *loaded;
     if (catalog.has_value() && catalog->restore_id == restore_id_) return absl::OkStatus();
     return absl::PermissionDeniedError("fenced: the server was restored or deleted");
   }
@@ -115,7 +115,7 @@ class Attachment {
     // Two volumes that take turns at one slot would each lack acknowledged commits.
     if (!stored.catalog.has_value() && !has_made_slot_) {
       run::Pause(kFirstCatalogDelay);
-      ASSIGN_OR_RETURN(const std::optional<Catalog> catalog, store_->LoadCatalog());
+      ASSIGN_OR_RETURN(const std::optional<ServerCatalog> catalog, store_->LoadCatalog());
       if (catalog.has_value()) return absl::AbortedError("another attach has just begun");
       return absl::PermissionDeniedError(
           Text("the server has the slot ", standby_, ", and this volume does not know the server. ",

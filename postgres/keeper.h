@@ -32,7 +32,7 @@ class Keeper {
     const std::atomic<bool>* stop = nullptr;
   };
 
-  Keeper(const Session& session, Catalog catalog)
+  Keeper(const Session& session, ServerCatalog catalog)
       : session_(session), catalog_(std::move(catalog)) {}
 
   // Before any WAL is stored. Deletes what the policy does not keep, and then stores the catalog.
@@ -59,7 +59,7 @@ class Keeper {
   void CheckProtection();
 
   const Session session_;
-  Catalog catalog_;
+  ServerCatalog catalog_;
   std::atomic<uint64_t> requested_id_ = 0;  // a backup with at least this id is wanted
   std::unique_ptr<Connection> settings_connection_;
   std::optional<std::string> reported_;  // why commits are not protected, or wait

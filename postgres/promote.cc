@@ -116,7 +116,7 @@ class Promotion {
     while (fenced_ < stored_timeline()) {
       ASSIGN_OR_RETURN(const Store::Writer writer, store_->OpenCatalog());
       ASSIGN_OR_RETURN(stored_, store_->LoadExisting());
-      Catalog catalog = stored_.catalog.value();
+      ServerCatalog catalog = stored_.catalog.value();
       catalog.fenced_timeline = fenced_ =
           std::max(stored_.last.value_or(WalChunk()).timeline, server_.history.back().timeline);
       RETURN_IF_ERROR(Store::SaveCatalog(catalog, writer.get()));

@@ -140,7 +140,7 @@ class Restorer {
     RETURN_IF_ERROR(ExtractWal(wal));
     fence_.target = {plan_.history.back().timeline, wal->end()};
     RETURN_IF_ERROR(SaveFence());
-    ASSIGN_OR_RETURN(const std::optional<Catalog> saved, store_->LoadCatalog());
+    ASSIGN_OR_RETURN(const std::optional<ServerCatalog> saved, store_->LoadCatalog());
     const bool holds = saved.has_value() && saved->restore_id == fence_.restore_id;
     return holds ? absl::OkStatus() : Overtaken();
   }
@@ -149,7 +149,7 @@ class Restorer {
   absl::Status SaveFence() {
     ASSIGN_OR_RETURN(const Store::Writer writer, store_->OpenCatalog());
     ASSIGN_OR_RETURN(const Stored now, store_->LoadExisting());
-    Catalog catalog = now.catalog.value();
+    ServerCatalog catalog = now.catalog.value();
     // The restored server cannot continue a generation that has ended.
     const bool has_ended = catalog.current().wal_start > plan_.backup.wal_position;
     if (!std::exchange(has_fenced_, true)) {

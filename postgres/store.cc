@@ -42,7 +42,7 @@ absl::Status Store::ReadRecords(
   }
 }
 
-absl::StatusOr<std::optional<Catalog>> Store::LoadCatalog() {
+absl::StatusOr<std::optional<ServerCatalog>> Store::LoadCatalog() {
   std::string last;
   uint64_t end = 0;
   const absl::Status status =
@@ -52,8 +52,8 @@ absl::StatusOr<std::optional<Catalog>> Store::LoadCatalog() {
         return true;
       });
   if (!status.ok() && !absl::IsNotFound(status)) return status;
-  if (end == 0) return std::optional<Catalog>();
-  ASSIGN_OR_RETURN(Catalog catalog, DecodeCatalog(last));
+  if (end == 0) return std::optional<ServerCatalog>();
+  ASSIGN_OR_RETURN(ServerCatalog catalog, DecodeCatalog(last));
   ASSIGN_OR_RETURN(const client::LogFacts log, Describe("catalog"));
   for (const client::LogFacts::Cursor& cursor : log.cursors) {
     const std::optional<RestoreFence> fence = ParseFenceName(cursor.name);
@@ -187,7 +187,7 @@ absl::StatusOr<Store::Writer> Store::OpenBackup(uint64_t id) {
   return logs_.Open(log);
 }
 
-absl::Status Store::SaveCatalog(const Catalog& catalog, client::RecordWriter* writer) {
+absl::Status Store::SaveCatalog(const ServerCatalog& catalog, client::RecordWriter* writer) {
   return writer->Append({.records = {EncodeCatalog(catalog)}, .trim_before = writer->end()})
       .status();
 }
@@ -208,7 +208,7 @@ absl::Status Store::AppendToBackup(std::string_view bytes, client::RecordWriter*
   return writer->Append(append).status();
 }
 
-absl::Status Store::Prune(const Catalog& catalog) {
+absl::Status Store::Prune(const ServerCatalog& catalog) {
   std::vector<BaseBackup> kept;
   for (const Generation& generation : catalog.generations) {
     kept.insert(kept.end(), generation.backups.begin(), generation.backups.end());
@@ -235,7 +235,7 @@ absl::Status Store::Prune(const Catalog& catalog) {
 absl::Status Store::DeleteAll() {
   // The catalog goes last, so that the command can be repeated. Until then it lists no backup.
   ASSIGN_OR_RETURN(const Writer writer, OpenCatalog());
-  ASSIGN_OR_RETURN(std::optional<Catalog> catalog, LoadCatalog());
+  ASSIGN_OR_RETURN(std::optional<ServerCatalog> catalog, LoadCatalog());
   if (catalog.has_value()) {
     ForgetBefore(UINT64_MAX, &*catalog);
     const absl::Status saved = SaveCatalog(*catalog, writer.get());

@@ -40,7 +40,7 @@ class Store {
   const std::string& name() const { return name_; }
 
   // --- These fence nobody.
-  absl::StatusOr<std::optional<Catalog>> LoadCatalog();
+  absl::StatusOr<std::optional<ServerCatalog>> LoadCatalog();
   absl::StatusOr<Stored> Load();
   // The same, but NOT_FOUND with the names that exist if there is no catalog.
   absl::StatusOr<Stored> LoadExisting();
@@ -69,14 +69,14 @@ class Store {
   absl::StatusOr<Writer> OpenWal() { return logs_.Open(Log("wal")); }
   absl::StatusOr<Writer> OpenBackup(uint64_t id);
 
-  static absl::Status SaveCatalog(const Catalog& catalog, client::RecordWriter* writer);
+  static absl::Status SaveCatalog(const ServerCatalog& catalog, client::RecordWriter* writer);
   // For a volume without space for a catalog. The fence applies to the last stored catalog.
   absl::Status SaveFenceAsCursor(const RestoreFence& fence);
   static absl::Status AppendToBackup(std::string_view bytes, client::RecordWriter* writer);
   // Deletes the backups and the WAL that a catalog does not need. That takes no space, and the
   // catalog need not be stored: Load leaves out backups whose WAL is gone. A catalog that is out of
   // date deletes nothing that a later one needs.
-  absl::Status Prune(const Catalog& catalog);
+  absl::Status Prune(const ServerCatalog& catalog);
   absl::Status DeleteAll();
 
  private:

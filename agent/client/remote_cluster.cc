@@ -64,7 +64,7 @@ absl::Status RemoteCluster::Take(const FleetState& heard) {
       std::exchange(has_saved_reports_, false)) {
     FleetState without;
     *without.mutable_catalog() = gossip_.catalog();
-    gossip_ = Gossip(without, run::Now());
+    gossip_ = MachineGossip(without, run::Now());
   }
   return gossip_.Merge(heard, run::Now()).status();
 }
@@ -127,7 +127,7 @@ void RemoteCluster::Follow(const Catalog& catalog) {
   *told.mutable_machines() = machines();
   *told.mutable_stamp() = catalog.stamp();
   *told.mutable_catalog() = catalog;
-  gossip_ = Gossip(FleetState(), run::Now());
+  gossip_ = MachineGossip(FleetState(), run::Now());
   gossip_.Merge(told, run::Now()).IgnoreError();
   NoteState();
 }

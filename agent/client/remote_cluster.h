@@ -67,7 +67,7 @@ class RemoteCluster {
 
   v1::KnownCluster known_;
   const std::string dir_;
-  Gossip gossip_;
+  MachineGossip gossip_;
   bool has_saved_reports_;
   rpc::StatusPoller poller_;
 };

@@ -39,14 +39,14 @@ bool AreOfTwoClusters(const CatalogStamp& a, const CatalogStamp& b) {
 
 }  // namespace
 
-Gossip::Gossip(const FleetState& saved, Instant now) : catalog_(saved.catalog()) {
+MachineGossip::MachineGossip(const FleetState& saved, Instant now) : catalog_(saved.catalog()) {
   for (MachineReport report : saved.machines()) {
     report.set_was_heard(false);
     machines_[report.name()] = {report, now};
   }
 }
 
-bool Gossip::Publish(MachineReport own, Instant now) {
+bool MachineGossip::Publish(MachineReport own, Instant now) {
   Entry& entry = machines_[own.name()];
   const bool is_first = std::exchange(own_name_, own.name()).empty();
   const bool is_known = entry.report.id() == own.id();
@@ -62,7 +62,7 @@ bool Gossip::Publish(MachineReport own, Instant now) {
   return Overwrite(own, &entry.report);
 }
 
-absl::StatusOr<bool> Gossip::Merge(const FleetState& heard, Instant now) {
+absl::StatusOr<bool> MachineGossip::Merge(const FleetState& heard, Instant now) {
   bool has_changed = heard.has_catalog() && MergeCatalog(heard.catalog());
   if (AreOfTwoClusters(heard.stamp(), catalog_.stamp())) {
     // A plan may still turn out to be defeated, so its holder gets an answer.
@@ -89,7 +89,7 @@ absl::StatusOr<bool> Gossip::Merge(const FleetState& heard, Instant now) {
   return has_changed;
 }
 
-bool Gossip::MergeCatalog(const Catalog& heard) {
+bool MachineGossip::MergeCatalog(const Catalog& heard) {
   // A plan comes only by an offer, except to a command, which may have to finish it.
   if (IsPlan(heard.stamp()) && !own_name_.empty()) return false;
   const bool is_taken = AreOfTwoClusters(heard.stamp(), catalog_.stamp())
@@ -99,12 +99,12 @@ bool Gossip::MergeCatalog(const Catalog& heard) {
   return is_taken;
 }
 
-void Gossip::Offer(const Catalog& plan) {
+void MachineGossip::Offer(const Catalog& plan) {
   if (AreOfTwoClusters(plan.stamp(), catalog_.stamp())) return;
   if (plan.stamp().generation() > catalog_.stamp().generation()) SetCatalog(plan);
 }
 
-void Gossip::SetCatalog(const Catalog& catalog) {
+void MachineGossip::SetCatalog(const Catalog& catalog) {
   const bool is_joining = catalog_.stamp().cluster() != catalog.stamp().cluster();
   catalog_ = catalog;
   std::erase_if(machines_, [this](const auto& each) {
@@ -118,17 +118,17 @@ void Gossip::SetCatalog(const Catalog& catalog) {
   if (is_joining && !IsRecorded(own)) own.set_start(0);
 }
 
-bool Gossip::IsRecorded(const MachineReport& machine) const {
+bool MachineGossip::IsRecorded(const MachineReport& machine) const {
   const MachineRecord* const record = FindMachine(catalog_, machine.name());
   return record != nullptr && record->id() == machine.id();
 }
 
-bool Gossip::IsForgotten(const std::string& name, absl::Duration silence) const {
+bool MachineGossip::IsForgotten(const std::string& name, absl::Duration silence) const {
   return silence >= kForgetAfter && name != own_name_ && catalog_.stamp().version() > 0 &&
          FindMachine(catalog_, name) == nullptr;
 }
 
-bool Gossip::IsLater(const MachineReport& report, const MachineReport& than) const {
+bool MachineGossip::IsLater(const MachineReport& report, const MachineReport& than) const {
   if (report.id() == than.id()) {
     return std::pair(report.start(), report.sequence()) > std::pair(than.start(), than.sequence());
   }
@@ -140,7 +140,7 @@ bool Gossip::IsLater(const MachineReport& report, const MachineReport& than) con
   return report.start() > 0 && order(report) > order(than);
 }
 
-bool Gossip::Belongs(const MachineReport& machine) const {
+bool MachineGossip::Belongs(const MachineReport& machine) const {
   // A machine that must end for its zone does not displace the one that has the name.
   const MachineRecord* const record = FindMachine(catalog_, machine.name());
   if (record != nullptr && record->zone() != machine.zone()) return false;
@@ -148,7 +148,7 @@ bool Gossip::Belongs(const MachineReport& machine) const {
          !IsRemoved(catalog_, machine);
 }
 
-bool Gossip::MergeReport(const MachineReport& heard, Instant now) {
+bool MachineGossip::MergeReport(const MachineReport& heard, Instant now) {
   const absl::Duration silence = absl::Milliseconds(heard.silence_ms());
   if (IsForgotten(heard.name(), silence)) return false;
   const Instant heard_at = now + -silence;
@@ -167,7 +167,7 @@ bool Gossip::MergeReport(const MachineReport& heard, Instant now) {
   return false;
 }
 
-bool Gossip::MergeOwnReport(const MachineReport& heard) {
+bool MachineGossip::MergeOwnReport(const MachineReport& heard) {
   MachineReport& own = machines_.at(own_name_).report;
   if (heard.id() != own.id() || heard.address() != own.address()) {
     const bool is_rival = own.start() == 0 || IsLater(heard, own);
@@ -179,7 +179,7 @@ bool Gossip::MergeOwnReport(const MachineReport& heard) {
   return true;
 }
 
-bool Gossip::SettleName(const MachineReport& rival, const FleetState& answer) {
+bool MachineGossip::SettleName(const MachineReport& rival, const FleetState& answer) {
   const MachineReport* const there = FindNamed(answer.machines(), answer.sender());
   const MachineReport& own = machines_.at(own_name_).report;
   const bool is_same_folder = rival.id() == own.id();
@@ -201,23 +201,23 @@ bool Gossip::SettleName(const MachineReport& rival, const FleetState& answer) {
   return true;
 }
 
-bool Gossip::IsOfClone(const MachineReport& report) const {
+bool MachineGossip::IsOfClone(const MachineReport& report) const {
   if (own_name_.empty() || report.name() != own_name_) return false;
   const MachineReport& own = machines_.at(own_name_).report;
   return report.id() == own.id() && report.address() != own.address();
 }
 
-std::string Gossip::CloneAddress(Instant now) const {
+std::string MachineGossip::CloneAddress(Instant now) const {
   return clone_ && now - clone_->heard_at < kForgetAfter ? clone_->report.address() : "";
 }
 
-void Gossip::TakeName() {
+void MachineGossip::TakeName() {
   MachineReport& own = machines_.at(own_name_).report;
   own.set_start(std::max(own.start(), rival_.has_value() ? rival_->start() : 0) + 1);
   rival_.reset();
 }
 
-FleetState Gossip::StateFor(const CatalogStamp& known, Instant now) const {
+FleetState MachineGossip::StateFor(const CatalogStamp& known, Instant now) const {
   FleetState state;
   *state.mutable_stamp() = catalog_.stamp();
   if (IsNewer(catalog_.stamp(), known) || AreOfTwoClusters(catalog_.stamp(), known)) {
@@ -232,9 +232,9 @@ FleetState Gossip::StateFor(const CatalogStamp& known, Instant now) const {
   return state;
 }
 
-FleetState Gossip::State(Instant now) const { return StateFor(CatalogStamp(), now); }
+FleetState MachineGossip::State(Instant now) const { return StateFor(CatalogStamp(), now); }
 
-std::vector<MachineReport> Gossip::ChoosePeers(size_t count, Prng* prng) const {
+std::vector<MachineReport> MachineGossip::ChoosePeers(size_t count, Prng* prng) const {
   std::vector<const MachineReport*> others;
   for (const auto& [name, entry] : machines_) {
     if (name != own_name_) others.push_back(&entry.report);

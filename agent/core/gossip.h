@@ -1,5 +1,5 @@
-// Gossip is a state machine: what one agent or command knows of its cluster, which is the newest
-// catalog and the newest report of each machine. Pure.
+// MachineGossip is a state machine: what one agent or command knows of its cluster, which is the
+// newest catalog and the newest report of each machine. Pure.
 //
 // Reports need no catalog, so machines find each other while the catalog is down. A machine that
 // the catalog does not record is forgotten after five minutes of silence.
@@ -17,10 +17,10 @@
 
 namespace sextant::fleet {
 
-class Gossip {
+class MachineGossip {
  public:
   // `saved`: an earlier State(). None of its machines counts as live until it is heard again.
-  Gossip(const FleetState& saved, Instant now);
+  MachineGossip(const FleetState& saved, Instant now);
 
   // Makes this the gossip of that machine, and replaces its report. The counters and the stamp are
   // filled in here. Returns whether anything has changed that other agents act on.

@@ -1,4 +1,4 @@
-// Gossip: which reports count as live, who keeps a name, and who is refused.
+// MachineGossip: which reports count as live, who keeps a name, and who is refused.
 #include "agent/core/gossip.h"
 
 #include "agent/core/fleet_testing.h"
@@ -12,26 +12,26 @@ namespace {
 Instant Second(int seconds) { return Instant() + absl::Seconds(seconds); }
 
 // An agent that has started from `saved`, with the folder `id`.
-Gossip AgentOf(int number, const FleetState& saved, uint64_t id = 0) {
+MachineGossip AgentOf(int number, const FleetState& saved, uint64_t id = 0) {
   MachineReport own = Machine(number);
   if (id != 0) own.set_id(id);
-  Gossip agent(saved, Second(0));
+  MachineGossip agent(saved, Second(0));
   agent.Publish(own, Second(0));
   return agent;
 }
 
-void Exchange(Gossip* caller, Gossip* callee) {
+void Exchange(MachineGossip* caller, MachineGossip* callee) {
   ASSERT_OK(callee->Merge(caller->State(Second(0)), Second(0)));
   ASSERT_OK(caller->Merge(callee->State(Second(0)), Second(0)));
 }
 
-MachineReport KnownTo(const Gossip& agent, const std::string& name, int second = 0) {
+MachineReport KnownTo(const MachineGossip& agent, const std::string& name, int second = 0) {
   return *FindNamed(agent.State(Second(second)).machines(), name);
 }
 
 TEST(GossipTest, AMachineIsLiveOnlyAfterItWasHeard) {
   const FleetState saved = Cluster(3).State();
-  Gossip m1 = AgentOf(1, saved), m2 = AgentOf(2, saved);
+  MachineGossip m1 = AgentOf(1, saved), m2 = AgentOf(2, saved);
   EXPECT_FALSE(IsLive(KnownTo(m1, "m2")));
   Exchange(&m1, &m2);
   EXPECT_TRUE(IsLive(KnownTo(m1, "m2")));
@@ -41,7 +41,7 @@ TEST(GossipTest, AMachineIsLiveOnlyAfterItWasHeard) {
 }
 
 TEST(GossipTest, AnEmptyFolderTakesTheNameIfNobodyAnswers) {
-  Gossip m1 = AgentOf(1, Cluster(3).State()), wiped = AgentOf(2, FleetState(), /*id=*/20);
+  MachineGossip m1 = AgentOf(1, Cluster(3).State()), wiped = AgentOf(2, FleetState(), /*id=*/20);
   Exchange(&wiped, &m1);
   EXPECT_EQ(KnownTo(m1, "m2").id(), 2u);
   ASSERT_TRUE(wiped.rival().has_value());
@@ -52,8 +52,8 @@ TEST(GossipTest, AnEmptyFolderTakesTheNameIfNobodyAnswers) {
 
 TEST(GossipTest, ASecondMachineDoesNotGetTheNameThroughANewAgent) {
   const FleetState saved = Cluster(3).State();
-  Gossip m1(saved, Second(0)), second = AgentOf(2, FleetState(), /*id=*/20);
-  Gossip m4 = AgentOf(4, FleetState());
+  MachineGossip m1(saved, Second(0)), second = AgentOf(2, FleetState(), /*id=*/20);
+  MachineGossip m4 = AgentOf(4, FleetState());
   Exchange(&second, &m4);
   ASSERT_EQ(KnownTo(second, "m2").start(), KnownTo(m1, "m2").start());
   Exchange(&second, &m1);
@@ -64,24 +64,24 @@ TEST(GossipTest, ASecondMachineDoesNotGetTheNameThroughANewAgent) {
 }
 
 TEST(GossipTest, OfTwoNewMachinesWithOneNameOneStays) {
-  Gossip a = AgentOf(1, FleetState()), b = AgentOf(1, FleetState(), /*id=*/10);
+  MachineGossip a = AgentOf(1, FleetState()), b = AgentOf(1, FleetState(), /*id=*/10);
   Exchange(&a, &b);
   EXPECT_FALSE(a.SettleName(KnownTo(b, "m1"), b.State(Second(0))));
   EXPECT_TRUE(b.SettleName(KnownTo(a, "m1"), a.State(Second(0))));
 }
 
 // An agent that has started from the folder of m2, at another address.
-Gossip MovedAgent(const FleetState& saved) {
+MachineGossip MovedAgent(const FleetState& saved) {
   MachineReport own = Machine(2);
   own.set_address("elsewhere:7000");
-  Gossip agent(saved, Second(0));
+  MachineGossip agent(saved, Second(0));
   agent.Publish(own, Second(0));
   return agent;
 }
 
 TEST(GossipTest, ACloneEndsAndItsOriginalNamesIt) {
   const FleetState saved = Cluster(3).State();
-  Gossip m1 = AgentOf(1, saved), m2 = AgentOf(2, saved), clone = MovedAgent(saved);
+  MachineGossip m1 = AgentOf(1, saved), m2 = AgentOf(2, saved), clone = MovedAgent(saved);
   Exchange(&m2, &m1);
   Exchange(&clone, &m1);
   EXPECT_EQ(KnownTo(m1, "m2").address(), Machine(2).address());
@@ -97,7 +97,7 @@ TEST(GossipTest, ACloneEndsAndItsOriginalNamesIt) {
 
 TEST(GossipTest, AMovedMachineTakesItsNameAndYieldsIfTheOriginalRuns) {
   const FleetState saved = Cluster(3).State();
-  Gossip m1 = AgentOf(1, saved), m2 = AgentOf(2, saved), moved = MovedAgent(saved);
+  MachineGossip m1 = AgentOf(1, saved), m2 = AgentOf(2, saved), moved = MovedAgent(saved);
   Exchange(&moved, &m1);
   ASSERT_TRUE(moved.rival().has_value());
   EXPECT_TRUE(moved.SettleName(MachineReport(*moved.rival()), FleetState()));
@@ -109,7 +109,7 @@ TEST(GossipTest, AMovedMachineTakesItsNameAndYieldsIfTheOriginalRuns) {
 
 TEST(GossipTest, AMachineOfAnotherZoneDoesNotGetTheName) {
   Cluster cluster(3);
-  Gossip m1 = AgentOf(1, cluster.State());
+  MachineGossip m1 = AgentOf(1, cluster.State());
   cluster.machine("m2").set_id(20);
   cluster.machine("m2").set_zone("az3");
   ASSERT_OK(m1.Merge(cluster.State(), Second(0)));
@@ -119,13 +119,13 @@ TEST(GossipTest, AMachineOfAnotherZoneDoesNotGetTheName) {
 TEST(GossipTest, AnotherClusterIsRefused) {
   Cluster other(4);
   other.catalog = FirstVersionOf(PlanOf(other.reports, /*seed=*/2));
-  Gossip m1 = AgentOf(1, Cluster(3).State());
+  MachineGossip m1 = AgentOf(1, Cluster(3).State());
   EXPECT_TRUE(absl::IsFailedPrecondition(m1.Merge(other.State(), Second(0)).status()));
   EXPECT_EQ(m1.State(Second(0)).machines_size(), 3);
 }
 
 TEST(GossipTest, ASilentMachineIsForgottenUnlessItIsRecorded) {
-  Gossip m1 = AgentOf(1, Cluster(3).State()), m4 = AgentOf(4, FleetState());
+  MachineGossip m1 = AgentOf(1, Cluster(3).State()), m4 = AgentOf(4, FleetState());
   Exchange(&m4, &m1);
   const FleetState of_peer = m1.State(Second(300));
   ASSERT_EQ(of_peer.machines_size(), 4);

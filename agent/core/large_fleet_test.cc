@@ -51,7 +51,7 @@ TEST(LargeFleetTest, AnExchangeGrowsInProportionAndRepeatsNoCatalog) {
   std::map<int, size_t> bytes;
   for (const int machines : {30, 300}) {
     const FleetState state = ScheduledCluster(machines).State();
-    Gossip agent(FleetState{}, Instant());
+    MachineGossip agent(FleetState{}, Instant());
     EXPECT_TRUE(agent.Merge(state, Instant()).value());
     const FleetState message = agent.StateFor(state.stamp(), Instant());
     EXPECT_FALSE(message.has_catalog());

@@ -26,7 +26,7 @@ TEST(PlanTest, ACommandContinuesWithThePlanThatItMeets) {
 
 TEST(PlanTest, AnAgentKeepsItsFirstPlan) {
   const Reports reports = ReportsOfMachines(1, 3);
-  Gossip agent{FleetState(), Instant()};
+  MachineGossip agent{FleetState(), Instant()};
   agent.Offer(PlanOf(reports));
   agent.Offer(PlanOf(reports, /*seed=*/2));
   EXPECT_TRUE(AreEqual(agent.catalog(), PlanOf(reports)));

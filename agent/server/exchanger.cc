@@ -150,7 +150,7 @@ absl::StatusOr<Catalog> Exchanger::Offer(const Catalog& plan) {
     return absl::FailedPreconditionError(
         Text("the plan is not for the present folder of ", own_.name()));
   }
-  Gossip next = gossip_;
+  MachineGossip next = gossip_;
   next.Offer(plan);
   v1::KnownCluster known = known_;
   *known.mutable_state() = next.State(run::Now());
@@ -269,7 +269,7 @@ void Exchanger::AskRegions(const Catalog& catalog) {
       return FindNamed(catalog.other_regions(), region.first) == nullptr;
     });
     for (const v1::RegionRecord& record : catalog.other_regions()) {
-      const Gossip& region =
+      const MachineGossip& region =
           regions_.try_emplace(record.name(), FleetState(), run::Now()).first->second;
       std::vector<std::string> addresses = region_addresses_[record.name()];
       if (addresses.empty()) addresses.assign(record.join().begin(), record.join().end());
@@ -289,7 +289,7 @@ void Exchanger::AskRegions(const Catalog& catalog) {
       if (region == regions_.end()) return;
       // A region that was set up anew is another cluster.
       if (region->second.catalog().stamp().cluster() != answer.status->stamp().cluster()) {
-        region->second = Gossip(FleetState(), run::Now());
+        region->second = MachineGossip(FleetState(), run::Now());
       }
       if (!region->second.Merge(*answer.status, run::Now()).value_or(false)) return;
       has_news_to_save_ = true;

@@ -1,4 +1,4 @@
-// Exchanger: the driver of an agent's Gossip. Every second, and at once after a change, it
+// Exchanger: the driver of an agent's MachineGossip. Every second, and at once after a change, it
 // exchanges state with three other agents and with one of each other region.
 //
 // Thread-safety: all methods from any thread.
@@ -62,9 +62,9 @@ class Exchanger {
   std::mutex save_mutex_;     // before mutex_
   mutable std::mutex mutex_;  // of what follows
   v1::KnownCluster known_;    // without its state
-  Gossip gossip_;
+  MachineGossip gossip_;
   MachineReport own_;
-  std::map<std::string, Gossip> regions_;
+  std::map<std::string, MachineGossip> regions_;
   std::vector<std::string> join_addresses_;
   std::map<std::string, std::vector<std::string>> region_addresses_;
   std::set<std::string> connected_;              // addresses

@@ -50,7 +50,7 @@ Admission AdmitInSameRegion(const Extents& timelines, TimelineId owner,
 
 }  // namespace
 
-Admission Admit(const Catalog& all, const std::optional<History>& current,
+Admission Admit(const ArchiveCatalog& all, const std::optional<History>& current,
                 const Applicant& applicant) {
   const TimelineId self = applicant.history.timeline;
   const bool has_owner = !all.histories.empty();

@@ -25,7 +25,7 @@ enum class Admission {
 };
 
 // `current`: the content of the newest history file, if there is one and it can be read.
-Admission Admit(const Catalog& all, const std::optional<History>& current,
+Admission Admit(const ArchiveCatalog& all, const std::optional<History>& current,
                 const Applicant& applicant);
 
 }  // namespace sextant::backup

@@ -50,7 +50,7 @@ bool IsAfterStep(const LogChunk& chunk, const StepNote& note) {
 }
 
 // `note` is that chunk, but for its size. It may be gone.
-void SetAside(const LogChunk& note, Catalog* catalog) {
+void SetAside(const LogChunk& note, ArchiveCatalog* catalog) {
   const auto chunk = std::ranges::find_if(catalog->log, [&note](const LogChunk& each) {
     return each.after == note.after && NameOf(each) == NameOf(note);
   });
@@ -59,7 +59,7 @@ void SetAside(const LogChunk& note, Catalog* catalog) {
   if (is_there) catalog->log.erase(chunk);
 }
 
-absl::Status NoRoute(const Catalog& catalog) {
+absl::Status NoRoute(const ArchiveCatalog& catalog) {
   std::string windows;
   for (const Window& window : Windows(catalog)) {
     windows += Text(windows.empty() ? "" : ", and ", "LSN ", window.first, " to ", window.last,
@@ -71,7 +71,7 @@ absl::Status NoRoute(const Catalog& catalog) {
 }
 
 // The newest commit that any object bears witness to.
-Lsn NewestKnown(const Catalog& catalog) {
+Lsn NewestKnown(const ArchiveCatalog& catalog) {
   Lsn newest = catalog.snapshots.empty() ? Lsn() : catalog.snapshots.back().id.lsn;
   for (const LogChunk& chunk : catalog.log) newest = std::max(newest, chunk.through);
   for (const LogChunk& chunk : catalog.damaged) newest = std::max(newest, chunk.through);
@@ -104,7 +104,7 @@ uint64_t Snapshot::bytes() const {
   return bytes;
 }
 
-uint64_t Catalog::bytes() const {
+uint64_t ArchiveCatalog::bytes() const {
   uint64_t bytes = 0;
   for (const LogChunk& chunk : log) bytes += chunk.bytes;
   for (const LogChunk& chunk : damaged) bytes += chunk.bytes;
@@ -112,8 +112,8 @@ uint64_t Catalog::bytes() const {
   return bytes;
 }
 
-Catalog MakeCatalog(const std::vector<StoredObject>& objects) {
-  Catalog catalog;
+ArchiveCatalog MakeCatalog(const std::vector<StoredObject>& objects) {
+  ArchiveCatalog catalog;
   std::map<SnapshotId, Snapshot> snapshots;
   std::vector<LogChunk> notes;  // of damage; without sizes
   for (const StoredObject& object : objects) {
@@ -152,7 +152,7 @@ Catalog MakeCatalog(const std::vector<StoredObject>& objects) {
   return catalog;
 }
 
-Chain ChainFrom(const Catalog& catalog, const SnapshotId& snapshot) {
+Chain ChainFrom(const ArchiveCatalog& catalog, const SnapshotId& snapshot) {
   Chain chain{.reach = snapshot.lsn, .time_us = snapshot.time_us};
   auto next = catalog.log.begin();
   auto note = catalog.steps.begin();
@@ -181,7 +181,7 @@ Chain ChainFrom(const Catalog& catalog, const SnapshotId& snapshot) {
   }
 }
 
-std::vector<Window> Windows(const Catalog& catalog) {
+std::vector<Window> Windows(const ArchiveCatalog& catalog) {
   std::vector<Window> windows;
   for (const Snapshot& snapshot : catalog.snapshots) {
     if (!snapshot.is_usable()) continue;
@@ -199,7 +199,7 @@ std::vector<Window> Windows(const Catalog& catalog) {
   return windows;
 }
 
-std::vector<Hole> Holes(const Catalog& catalog) {
+std::vector<Hole> Holes(const ArchiveCatalog& catalog) {
   std::vector<Hole> holes;
   const std::vector<Window> windows = Windows(catalog);
   for (size_t i = 0; i < windows.size(); ++i) {
@@ -217,7 +217,7 @@ std::vector<Hole> Holes(const Catalog& catalog) {
   return holes;
 }
 
-absl::StatusOr<log::ClockSpan> SpanOf(const Catalog& catalog, const RestorePoint& moment) {
+absl::StatusOr<log::ClockSpan> SpanOf(const ArchiveCatalog& catalog, const RestorePoint& moment) {
   const auto first = std::ranges::find_if(catalog.snapshots, &Snapshot::is_usable);
   if (moment.time_us == 0 || first == catalog.snapshots.end()) return log::ClockSpan();
   std::vector<log::ClockStep> steps;
@@ -232,7 +232,8 @@ absl::StatusOr<log::ClockSpan> SpanOf(const Catalog& catalog, const RestorePoint
   return log::SpanOfTime(steps, first->id.time_us, moment.time_us);
 }
 
-absl::StatusOr<std::vector<Route>> RoutesTo(const Catalog& catalog, const RestorePoint& moment) {
+absl::StatusOr<std::vector<Route>> RoutesTo(const ArchiveCatalog& catalog,
+                                            const RestorePoint& moment) {
   ASSIGN_OR_RETURN(const log::ClockSpan span, SpanOf(catalog, moment));
   std::vector<Route> routes;
   Lsn furthest;

@@ -1,4 +1,5 @@
-// Catalog: what an archive holds, by the names of its objects, and what can be made of it. Core.
+// ArchiveCatalog: what an archive holds, by the names of its objects, and what can be made of it.
+// Core.
 //
 // A list may be old, and two writers may have archived the same log: chunks may overlap, which is
 // harmless, for what is durable never changes. Chains, windows and routes assume one history, so
@@ -31,7 +32,7 @@ struct HalfWritten {
   VolumeEpoch epoch;
 };
 
-struct Catalog {
+struct ArchiveCatalog {
   std::vector<LogChunk> log;        // ascending by `after`
   std::vector<LogChunk> damaged;    // log that was found to be
   std::vector<Snapshot> snapshots;  // ascending by LSN
@@ -42,7 +43,7 @@ struct Catalog {
   uint64_t bytes() const;
 };
 // Names that are none of ours are left out.
-Catalog MakeCatalog(const std::vector<StoredObject>& objects);
+ArchiveCatalog MakeCatalog(const std::vector<StoredObject>& objects);
 
 // The log from one commit on, as far as it goes without a gap.
 struct Chain {
@@ -51,7 +52,7 @@ struct Chain {
   int64_t time_us = 0;           // what was durable by then lies at or below it
   int64_t set_back_us = 0;       // the time that the clock was last set back to; 0: it never was
 };
-Chain ChainFrom(const Catalog& catalog, const SnapshotId& snapshot);
+Chain ChainFrom(const ArchiveCatalog& catalog, const SnapshotId& snapshot);
 
 // Every commit from the first to the last can be restored.
 struct Window {
@@ -59,7 +60,7 @@ struct Window {
   int64_t first_us = 0, last_us = 0;
   bool is_verified = false;  // a snapshot of it was
 };
-std::vector<Window> Windows(const Catalog& catalog);
+std::vector<Window> Windows(const ArchiveCatalog& catalog);
 
 // The commits after a window cannot be restored, although the archive shows that they existed.
 struct Hole {
@@ -67,11 +68,11 @@ struct Hole {
   Lsn before;       // where the log or the next window resumes
   Lsn log_through;  // the end of the log behind the hole that no snapshot leads to; 0: none
 };
-std::vector<Hole> Holes(const Catalog& catalog);
+std::vector<Hole> Holes(const ArchiveCatalog& catalog);
 
 // The commits among which the moment lies: all, unless it is a time and the clock was set back.
 // OUT_OF_RANGE: the time is in doubt.
-absl::StatusOr<log::ClockSpan> SpanOf(const Catalog& catalog, const RestorePoint& moment);
+absl::StatusOr<log::ClockSpan> SpanOf(const ArchiveCatalog& catalog, const RestorePoint& moment);
 
 // A way to a moment: the pages of a snapshot, then the log.
 struct Route {
@@ -80,6 +81,7 @@ struct Route {
 };
 // All of them, the best first; each is enough. OUT_OF_RANGE: there is none, and what there is.
 // DATA_LOSS: the newest state is asked for, and it lies behind a hole.
-absl::StatusOr<std::vector<Route>> RoutesTo(const Catalog& catalog, const RestorePoint& moment);
+absl::StatusOr<std::vector<Route>> RoutesTo(const ArchiveCatalog& catalog,
+                                            const RestorePoint& moment);
 
 }  // namespace sextant::backup

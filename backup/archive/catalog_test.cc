@@ -1,4 +1,4 @@
-// Catalog: which moments a list of names reaches, and by which way.
+// ArchiveCatalog: which moments a list of names reaches, and by which way.
 #include "backup/archive/catalog.h"
 
 #include <gmock/gmock.h>
@@ -32,14 +32,14 @@ class List {
     objects_.push_back({name, 100});
     return *this;
   }
-  Catalog catalog() const { return MakeCatalog(objects_); }
+  ArchiveCatalog catalog() const { return MakeCatalog(objects_); }
 
  private:
   std::vector<StoredObject> objects_;
 };
 
 TEST(CatalogTest, FollowsTheLogOverPiecesThatOverlap) {
-  const Catalog catalog =
+  const ArchiveCatalog catalog =
       List().Add(Pages(10)).Add(Log(10, 20)).Add(Log(15, 40, 2)).Add(Log(20, 30)).catalog();
   const auto routes = RoutesTo(catalog, {});
   ASSERT_OK(routes);
@@ -53,7 +53,7 @@ TEST(CatalogTest, FollowsTheLogOverPiecesThatOverlap) {
 }
 
 TEST(CatalogTest, KnowsAGapAndSaysWhatThereIs) {
-  const Catalog catalog =
+  const ArchiveCatalog catalog =
       List().Add(Pages(10)).Add(Log(10, 20)).Add(Log(25, 30)).Add(Pages(25)).catalog();
   const std::vector<Window> windows = Windows(catalog);
   ASSERT_EQ(windows.size(), 2u);
@@ -89,7 +89,7 @@ TEST(CatalogTest, TheNewestStateIsNotTheOneBeforeAHole) {
 TEST(CatalogTest, AnyLaterObjectShowsThatTheLastPieceIsMissing) {
   for (const std::string& witness :
        {NameOf(Log(30, 30)), DamagedNameOf(Log(20, 30)), PagesName(Pages(30), 0)}) {
-    const Catalog catalog = List().Add(Pages(10)).Add(Log(10, 20)).Add(witness).catalog();
+    const ArchiveCatalog catalog = List().Add(Pages(10)).Add(Log(10, 20)).Add(witness).catalog();
     EXPECT_THAT(RoutesTo(catalog, {}), StatusIs(absl::StatusCode::kDataLoss)) << witness;
     EXPECT_EQ(Holes(catalog).size(), 1u) << witness;
   }
@@ -126,7 +126,8 @@ TEST(CatalogTest, PrefersWhatIsProvedAndLeavesOutWhatIsDamaged) {
 
 TEST(CatalogTest, ASnapshotIsOneWithItsIndex) {
   const SnapshotId id = Pages(10);
-  const Catalog catalog = List().Add(PagesName(id, 0)).Add(FolderOf(id) + kVerified).catalog();
+  const ArchiveCatalog catalog =
+      List().Add(PagesName(id, 0)).Add(FolderOf(id) + kVerified).catalog();
   EXPECT_FALSE(catalog.snapshots.front().is_usable());
   EXPECT_FALSE(catalog.snapshots.front().is_verified);
   EXPECT_THAT(RoutesTo(catalog, {}), StatusIs(absl::StatusCode::kOutOfRange));
@@ -160,7 +161,7 @@ class WrongClockTest : public ::testing::Test {
     return RoutesTo(list_.catalog(), {.time_us = time * kMinute});
   }
   Lsn OldestKept(int64_t horizon) const {
-    const Catalog catalog = list_.catalog();
+    const ArchiveCatalog catalog = list_.catalog();
     return Kept(catalog, horizon * kMinute).front()->id.lsn;
   }
 

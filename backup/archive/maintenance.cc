@@ -12,14 +12,14 @@ constexpr absl::Duration kShortestInterval = absl::Minutes(10);
 constexpr int kSnapshotsInKeep = 7;
 constexpr uint64_t kMuchLog = 256 << 20;  // stored; more where the database is larger
 
-const Snapshot* NewestUsable(const Catalog& catalog) {
+const Snapshot* NewestUsable(const ArchiveCatalog& catalog) {
   const auto newest = std::find_if(catalog.snapshots.rbegin(), catalog.snapshots.rend(),
                                    [](const Snapshot& snapshot) { return snapshot.is_usable(); });
   return newest == catalog.snapshots.rend() ? nullptr : &*newest;
 }
 
 // The newest that is verified and not younger than the horizon: every kept moment can begin there.
-const Snapshot* Oldest(const Catalog& catalog, int64_t horizon_us) {
+const Snapshot* Oldest(const ArchiveCatalog& catalog, int64_t horizon_us) {
   const Snapshot* oldest = nullptr;
   for (const Snapshot& snapshot : catalog.snapshots) {
     const int64_t time_us = snapshot.id.time_us + UnwitnessedUs(catalog, snapshot.id.lsn);
@@ -59,7 +59,7 @@ class Sweep {
 };
 
 // Log that is in a longer chunk as well, and signs of life that something came after.
-void DropCovered(const Catalog& catalog, Sweep* sweep) {
+void DropCovered(const ArchiveCatalog& catalog, Sweep* sweep) {
   Lsn reach, last;
   int64_t alive_us = 0;
   for (const LogChunk& chunk : catalog.log) last = std::max(last, chunk.through);
@@ -89,7 +89,7 @@ void DropCovered(const Catalog& catalog, Sweep* sweep) {
 
 }  // namespace
 
-MaintenanceTask NextMaintenanceTask(const Catalog& catalog, Lsn reach, int64_t now_us,
+MaintenanceTask NextMaintenanceTask(const ArchiveCatalog& catalog, Lsn reach, int64_t now_us,
                                     absl::Duration keep) {
   const Snapshot* const newest = NewestUsable(catalog);
   if (newest == nullptr) return MaintenanceTask::kTakeSnapshot;
@@ -108,7 +108,7 @@ MaintenanceTask NextMaintenanceTask(const Catalog& catalog, Lsn reach, int64_t n
   return is_due ? MaintenanceTask::kTakeSnapshot : MaintenanceTask::kNone;
 }
 
-int64_t UnwitnessedUs(const Catalog& catalog, Lsn since) {
+int64_t UnwitnessedUs(const ArchiveCatalog& catalog, Lsn since) {
   int64_t sum_us = 0;
   for (const StepNote& note : catalog.steps) {
     if (note.step.after < since || note.step.is_back()) continue;
@@ -117,7 +117,7 @@ int64_t UnwitnessedUs(const Catalog& catalog, Lsn since) {
   return sum_us;
 }
 
-std::vector<const Snapshot*> Kept(const Catalog& catalog, int64_t horizon_us) {
+std::vector<const Snapshot*> Kept(const ArchiveCatalog& catalog, int64_t horizon_us) {
   std::vector<const Snapshot*> kept;
   const Snapshot* const oldest = Oldest(catalog, horizon_us);
   for (const Snapshot& snapshot : catalog.snapshots) {
@@ -127,7 +127,8 @@ std::vector<const Snapshot*> Kept(const Catalog& catalog, int64_t horizon_us) {
   return kept;
 }
 
-std::vector<std::string> Needless(const Catalog& catalog, int64_t horizon_us, VolumeEpoch own,
+std::vector<std::string> Needless(const ArchiveCatalog& catalog, int64_t horizon_us,
+                                  VolumeEpoch own,
                                   const std::optional<std::set<std::string>>& referenced) {
   Sweep sweep(own, referenced);
   for (const HalfWritten& half : catalog.halves) {

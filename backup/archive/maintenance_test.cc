@@ -35,7 +35,7 @@ class Sample {
     end_ = at;
   }
 
-  Catalog catalog() const {
+  ArchiveCatalog catalog() const {
     std::vector<StoredObject> objects;
     for (const auto& [name, bytes] : objects_) objects.push_back({name, bytes});
     return MakeCatalog(objects);
@@ -85,7 +85,7 @@ class Sample {
 };
 
 // By its best way, all of which is there.
-bool IsReached(const Sample& history, const Catalog& catalog, const RestorePoint& moment) {
+bool IsReached(const Sample& history, const ArchiveCatalog& catalog, const RestorePoint& moment) {
   const auto routes = RoutesTo(catalog, moment);
   if (!routes.ok()) return false;
   for (const std::string& name : history.Named({&routes->front().snapshot})) {
@@ -96,7 +96,7 @@ bool IsReached(const Sample& history, const Catalog& catalog, const RestorePoint
 
 std::vector<RestorePoint> ReachedSince(const Sample& history, uint64_t begin) {
   std::vector<RestorePoint> reached;
-  const Catalog catalog = history.catalog();
+  const ArchiveCatalog catalog = history.catalog();
   for (uint64_t lsn = begin; lsn <= history.end(); ++lsn) {
     for (const RestorePoint& moment :
          {RestorePoint{.lsn = Lsn(lsn)}, RestorePoint{.time_us = Sample::Time(lsn)}}) {
@@ -113,14 +113,14 @@ TEST(UpkeepTest, NothingThatIsDeletedIsMissedWhereverItStops) {
     Sample history(seed);
     const uint64_t begin = Prng(seed).Below(history.end());
     const std::vector<RestorePoint> kept = ReachedSince(history, begin);
-    const Catalog catalog = history.catalog();
+    const ArchiveCatalog catalog = history.catalog();
     const auto named = history.Named(Kept(catalog, Sample::Time(begin)));
     const std::vector<std::string> needless =
         Needless(catalog, Sample::Time(begin), VolumeEpoch(history.epoch()), named);
     for (size_t i = 0; i < needless.size(); ++i) {
       history.Delete(needless[i]);
       if (i % 5 != 0 && i + 1 != needless.size()) continue;
-      const Catalog left = history.catalog();
+      const ArchiveCatalog left = history.catalog();
       for (const RestorePoint& moment : kept) {
         ASSERT_TRUE(IsReached(history, left, moment))
             << "LSN " << moment.lsn << " or time " << moment.time_us << " after " << needless[i];

@@ -93,7 +93,7 @@ std::optional<History> HistoryOfAncestor(const History& history, TimelineId ance
   return History{.timeline = ancestor, .ancestors = {history.ancestors.begin(), found}};
 }
 
-History GuessHistory(const Catalog& all, TimelineId timeline) {
+History GuessHistory(const ArchiveCatalog& all, TimelineId timeline) {
   History history{.timeline = timeline};
   for (const auto& [other, extent] : TimelinesIn(all)) {
     if (other.epoch < timeline.epoch) history.ancestors.push_back({other, extent.last});
@@ -143,7 +143,7 @@ absl::StatusOr<History> DecodeHistory(std::string_view bytes) {
   return history;
 }
 
-std::map<TimelineId, TimelineExtent> TimelinesIn(const Catalog& all) {
+std::map<TimelineId, TimelineExtent> TimelinesIn(const ArchiveCatalog& all) {
   std::map<TimelineId, TimelineExtent> timelines;
   const auto note = [&timelines](TimelineId timeline, Lsn lsn, int64_t time_us) {
     TimelineExtent& extent = timelines[timeline];
@@ -162,11 +162,11 @@ std::map<TimelineId, TimelineExtent> TimelinesIn(const Catalog& all) {
   return timelines;
 }
 
-Catalog OnTimeline(const Catalog& all, const History& history) {
-  Catalog catalog{.log = PartsOn(history, all.log),
-                  .damaged = PartsOn(history, all.damaged),
-                  .halves = all.halves,
-                  .histories = all.histories};
+ArchiveCatalog OnTimeline(const ArchiveCatalog& all, const History& history) {
+  ArchiveCatalog catalog{.log = PartsOn(history, all.log),
+                         .damaged = PartsOn(history, all.damaged),
+                         .halves = all.halves,
+                         .histories = all.histories};
   for (const Snapshot& snapshot : all.snapshots) {
     if (IsOn(history, snapshot.id)) catalog.snapshots.push_back(snapshot);
   }
@@ -176,7 +176,7 @@ Catalog OnTimeline(const Catalog& all, const History& history) {
   return catalog;
 }
 
-std::vector<TimelineId> BranchesOf(const Catalog& all, const History& history) {
+std::vector<TimelineId> BranchesOf(const ArchiveCatalog& all, const History& history) {
   std::vector<TimelineId> branches;
   for (const auto& [timeline, extent] : TimelinesIn(all)) {
     if (extent.last > history.EndOf(timeline).value_or(Lsn())) branches.push_back(timeline);
@@ -184,7 +184,7 @@ std::vector<TimelineId> BranchesOf(const Catalog& all, const History& history) {
   return branches;
 }
 
-std::vector<std::string> ExpiredBranches(const Catalog& all, const History& history,
+std::vector<std::string> ExpiredBranches(const ArchiveCatalog& all, const History& history,
                                          int64_t horizon_us) {
   std::vector<std::string> names;
   const bool is_verified = std::ranges::any_of(all.snapshots, [&](const Snapshot& snapshot) {

@@ -48,7 +48,7 @@ History MakeHistory(TimelineId self, const std::vector<volume::Truncation>& trun
 std::optional<History> HistoryOfAncestor(const History& history, TimelineId ancestor);
 // For a timeline without a history file: all objects of lower epochs. Only replay can then find a
 // splice.
-History GuessHistory(const Catalog& all, TimelineId timeline);
+History GuessHistory(const ArchiveCatalog& all, TimelineId timeline);
 // The last commit that both have; 0: none is known.
 Lsn ForkOf(const History& one, const History& other);
 
@@ -62,15 +62,15 @@ struct TimelineExtent {
   int64_t last_us = 0;  // the newest time in any of its names
   bool has_history = false;
 };
-std::map<TimelineId, TimelineExtent> TimelinesIn(const Catalog& all);
+std::map<TimelineId, TimelineExtent> TimelinesIn(const ArchiveCatalog& all);
 
 // The objects of one history. A chunk that goes on beyond a fork is cut there.
-Catalog OnTimeline(const Catalog& all, const History& history);
+ArchiveCatalog OnTimeline(const ArchiveCatalog& all, const History& history);
 // The timelines with commits that `history` does not have.
-std::vector<TimelineId> BranchesOf(const Catalog& all, const History& history);
+std::vector<TimelineId> BranchesOf(const ArchiveCatalog& all, const History& history);
 // The objects outside `history` whose timeline has been silent since `horizon_us`, and history
 // files of that age. Nothing goes before `history` has a verified snapshot.
-std::vector<std::string> ExpiredBranches(const Catalog& all, const History& history,
+std::vector<std::string> ExpiredBranches(const ArchiveCatalog& all, const History& history,
                                          int64_t horizon_us);
 
 }  // namespace sextant::backup

@@ -60,8 +60,8 @@ class TimelineTest : public ::testing::Test {
     Add(folder + kIndex);
     Add(folder + kVerified);
   }
-  Catalog All() const { return MakeCatalog(objects_); }
-  Catalog Current() const { return OnTimeline(All(), *current_); }
+  ArchiveCatalog All() const { return MakeCatalog(objects_); }
+  ArchiveCatalog Current() const { return OnTimeline(All(), *current_); }
   Admission Judge(const Applicant& writer) const { return Admit(All(), current_, writer); }
 
   std::vector<StoredObject> objects_;

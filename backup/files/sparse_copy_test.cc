@@ -11,7 +11,7 @@
 #include "backup/files/volume_export.h"
 #include "backup/files/volume_import.h"
 #include "backup/full/backup.h"
-#include "backup/restore/page_file.h"
+#include "backup/restore/restored_file.h"
 #include "common/base/prng.h"
 #include "common/base/status.h"
 #include "common/file/atomic_file.h"
@@ -86,7 +86,7 @@ TEST_F(SparseFileTest, RefusesEveryCutAndEveryChangedByte) {
 
 TEST_F(SparseFileTest, APageFileHoldsOnlyUsedPages) {
   const file::AtomicFile scratch = *file::AtomicFile::Create(path_, file::Existing::kReplace);
-  PageFile pages(scratch.partial(), 16, /*is_sparse=*/true);
+  RestoredFile pages(scratch.partial(), 16, /*is_sparse=*/true);
   UsedPages model;
   Prng prng(1);
   for (int step = 0; step < 3000; ++step) {
@@ -105,7 +105,7 @@ TEST_F(SparseFileTest, APageFileHoldsOnlyUsedPages) {
 
 TEST_F(SparseFileTest, AComparisonFindsPagesThatOnlyOneSideHas) {
   const file::AtomicFile scratch = *file::AtomicFile::Create(path_, file::Existing::kReplace);
-  PageFile pages(scratch.partial(), 1, /*is_sparse=*/true);
+  RestoredFile pages(scratch.partial(), 1, /*is_sparse=*/true);
   ASSERT_OK(pages.Write(3, "a"));
   ASSERT_OK(pages.Write(700, "b"));
   const auto compare = [&pages](const UsedPages& other) {

@@ -48,7 +48,7 @@ absl::Status TellAlong(const Route& route, const RestorePoint& start, const file
         "this archive is of a raw volume or of another engine, and has no rows: restore it with "
         "`sextant backup restore`");
   }
-  PageFile file(scratch, index.page_bytes);
+  RestoredFile file(scratch, index.page_bytes);
   RETURN_IF_ERROR(file.Clear());
   RETURN_IF_ERROR(LoadPages(*archive, index, &file, unpaced));
   Replay replay(*archive, route.snapshot.id, index, &file);

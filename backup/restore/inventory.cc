@@ -10,7 +10,7 @@
 namespace sextant::backup {
 namespace {
 
-absl::Status FindMissingPages(const Archive& archive, Catalog* catalog,
+absl::Status FindMissingPages(const Archive& archive, ArchiveCatalog* catalog,
                               std::map<SnapshotId, std::string>* missing) {
   for (Snapshot& snapshot : catalog->snapshots) {
     if (!snapshot.is_usable()) continue;
@@ -31,7 +31,7 @@ absl::Status FindMissingPages(const Archive& archive, Catalog* catalog,
   return absl::OkStatus();
 }
 
-absl::StatusOr<std::vector<Branch>> FindBranches(const Archive& archive, const Catalog& all,
+absl::StatusOr<std::vector<Branch>> FindBranches(const Archive& archive, const ArchiveCatalog& all,
                                                  const History& current) {
   std::vector<History> histories;
   for (const TimelineId timeline : BranchesOf(all, current)) {
@@ -47,7 +47,7 @@ absl::StatusOr<std::vector<Branch>> FindBranches(const Archive& archive, const C
              other.EndOf(branch.timeline).value_or(Lsn()) >= branch.last;
     });
     if (is_part_of_another) continue;
-    Catalog catalog = OnTimeline(all, history);
+    ArchiveCatalog catalog = OnTimeline(all, history);
     std::map<SnapshotId, std::string> missing;
     RETURN_IF_ERROR(FindMissingPages(archive, &catalog, &missing));
     branch.windows = Windows(catalog);
@@ -60,7 +60,7 @@ absl::StatusOr<std::vector<Branch>> FindBranches(const Archive& archive, const C
 }  // namespace
 
 absl::StatusOr<Inventory> TakeInventory(const Archive& archive) {
-  const Catalog all = archive.all();
+  const ArchiveCatalog all = archive.all();
   Inventory inventory{
       .doubt = archive.CheckCurrent(), .bytes = all.bytes(), .catalog = archive.catalog()};
   RETURN_IF_ERROR(FindMissingPages(archive, &inventory.catalog, &inventory.missing_pages));

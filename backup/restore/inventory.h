@@ -26,7 +26,7 @@ struct Inventory {
   absl::Status doubt;                  // Archive::CheckCurrent
   uint64_t bytes = 0;                  // of all timelines
   // Of the current timeline. A snapshot that lacks pages counts as damaged.
-  Catalog catalog;
+  ArchiveCatalog catalog;
   std::map<SnapshotId, std::string> missing_pages;  // the path of the first that each lacks
   std::vector<Window> windows;
   std::vector<Hole> holes;

@@ -67,7 +67,7 @@ absl::Status Splice(Lsn lsn, std::string_view relation, Lsn expected, Lsn found)
 
 }  // namespace
 
-absl::Status LoadPages(const Archive& archive, const PageIndex& index, PageFile* file,
+absl::Status LoadPages(const Archive& archive, const PageIndex& index, RestoredFile* file,
                        const Pace& pace) {
   return VisitPieces(archive, index, pace, [file](uint64_t first, std::string_view pages) {
     return file->Write(first, pages);
@@ -76,7 +76,8 @@ absl::Status LoadPages(const Archive& archive, const PageIndex& index, PageFile*
 
 absl::StatusOr<std::optional<uint64_t>> FirstDifference(const Archive& archive,
                                                         const PageIndex& index,
-                                                        const PageFile& file, const Pace& pace) {
+                                                        const RestoredFile& file,
+                                                        const Pace& pace) {
   if (index.is_sparse) {
     SparseComparison comparison(file);
     RETURN_IF_ERROR(VisitPieces(archive, index, pace, [&](uint64_t number, std::string_view page) {
@@ -101,7 +102,7 @@ absl::StatusOr<std::optional<uint64_t>> FirstDifference(const Archive& archive,
 // The pages that a chunk of the log changes: written once for all its commits.
 class Replay::Changes {
  public:
-  Changes(PageFile* file, PageLsns* written)
+  Changes(RestoredFile* file, PageLsns* written)
       : file_(*file), written_(*written), zeros_(file->page_bytes(), '\0') {}
 
   // A change of bytes fits only the version of the page that it was made on.
@@ -141,7 +142,7 @@ class Replay::Changes {
  private:
   const std::string& OrZeros(const std::string& page) const { return page.empty() ? zeros_ : page; }
 
-  PageFile& file_;
+  RestoredFile& file_;
   PageLsns& written_;
   const std::string zeros_;
   PageLsns lsns_;
@@ -242,7 +243,7 @@ std::vector<LogChunk> ListAgain(const SnapshotId& snapshot, const RestorePoint& 
 namespace {
 
 // Returns the commit that the file then shows.
-absl::StatusOr<Lsn> Follow(const Route& route, const RestorePoint& moment, PageFile* file,
+absl::StatusOr<Lsn> Follow(const Route& route, const RestorePoint& moment, RestoredFile* file,
                            const PageIndex& index, const Progress& progress,
                            const AroundReplay& around, Archive* archive) {
   uint64_t done = 0, of = index.bytes();
@@ -269,8 +270,8 @@ absl::StatusOr<Lsn> Follow(const Route& route, const RestorePoint& moment, PageF
   return replay.lsn();
 }
 
-absl::StatusOr<CopiedDatabase> WriteSparseFile(const PageFile& pages, Lsn lsn, const file::File& to,
-                                               const Progress& progress) {
+absl::StatusOr<CopiedDatabase> WriteSparseFile(const RestoredFile& pages, Lsn lsn,
+                                               const file::File& to, const Progress& progress) {
   RETURN_IF_ERROR(to.Truncate(0));
   uint64_t size = 0;
   const auto append = [&](std::string_view piece) {
@@ -290,12 +291,12 @@ absl::StatusOr<CopiedDatabase> RestoreAlong(const Route& route, const RestorePoi
   ASSIGN_OR_RETURN(const PageIndex index, archive->GetIndex(route.snapshot.id));
   if (index.is_sparse) {
     ASSIGN_OR_RETURN(const file::AtomicFile scratch, CreateScratchFile(to.path() + ".pages"));
-    PageFile file(scratch.partial(), index.page_bytes, /*is_sparse=*/true);
+    RestoredFile file(scratch.partial(), index.page_bytes, /*is_sparse=*/true);
     ASSIGN_OR_RETURN(const Lsn lsn,
                      Follow(route, moment, &file, index, progress, nullptr, archive));
     return WriteSparseFile(file, lsn, to, progress);
   }
-  PageFile file(to, index.page_bytes);
+  RestoredFile file(to, index.page_bytes);
   ASSIGN_OR_RETURN(const Lsn lsn, Follow(route, moment, &file, index, progress, around, archive));
   ASSIGN_OR_RETURN(const uint64_t pages, file.Finish());
   return CopiedDatabase{index.page_bytes, pages, lsn};

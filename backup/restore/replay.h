@@ -16,7 +16,7 @@
 #include "backup/archive/restore_point.h"
 #include "backup/archive/time_limit.h"
 #include "backup/files/database_scan.h"
-#include "backup/restore/page_file.h"
+#include "backup/restore/restored_file.h"
 #include "backup/store/archive.h"
 
 namespace sextant::backup {
@@ -26,17 +26,18 @@ namespace sextant::backup {
 using Pace = std::function<absl::Status(uint64_t bytes)>;
 
 // Writes the snapshot's pages into the file. DATA_LOSS: a chunk is damaged or gone.
-absl::Status LoadPages(const Archive& archive, const PageIndex& index, PageFile* file,
+absl::Status LoadPages(const Archive& archive, const PageIndex& index, RestoredFile* file,
                        const Pace& pace);
 // The first page of the database in which the file and the snapshot differ.
 absl::StatusOr<std::optional<uint64_t>> FirstDifference(const Archive& archive,
                                                         const PageIndex& index,
-                                                        const PageFile& file, const Pace& pace);
+                                                        const RestoredFile& file, const Pace& pace);
 
 // Takes a file with a snapshot's pages on to later commits. Archive and file outlive it.
 class Replay {
  public:
-  Replay(const Archive& archive, const SnapshotId& snapshot, const PageIndex& index, PageFile* file)
+  Replay(const Archive& archive, const SnapshotId& snapshot, const PageIndex& index,
+         RestoredFile* file)
       : archive_(archive),
         snapshot_(snapshot),
         pages_(index.end()),
@@ -74,7 +75,7 @@ class Replay {
   const Archive& archive_;
   const SnapshotId snapshot_;
   const uint64_t pages_;
-  PageFile& file_;
+  RestoredFile& file_;
   Lsn lsn_;
   TimeLimit limit_;
   log::ClockSpan span_;  // of the moment

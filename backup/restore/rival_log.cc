@@ -61,7 +61,7 @@ bool IsDifferentIn(const RecordPrints& own, const RecordPrints& rival, Lsn after
 absl::Status CheckNoRivalLog(const Archive& archive, const std::vector<LogChunk>& log, Lsn after,
                              Lsn through) {
   if (std::ranges::all_of(log, &LogChunk::tag)) return absl::OkStatus();
-  const Catalog catalog = archive.catalog();
+  const ArchiveCatalog catalog = archive.catalog();
   for (const LogChunk& chunk : log) {
     if (chunk.tag != 0) continue;
     std::optional<RecordPrints> own;

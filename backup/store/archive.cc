@@ -61,7 +61,7 @@ std::set<std::string> Archive::TakeResized() {
   return std::exchange(resized_, {});
 }
 
-Catalog Archive::all() const {
+ArchiveCatalog Archive::all() const {
   std::vector<StoredObject> objects;
   {
     std::lock_guard lock(mutex_);
@@ -70,7 +70,7 @@ Catalog Archive::all() const {
   return MakeCatalog(objects);
 }
 
-Catalog Archive::catalog() const {
+ArchiveCatalog Archive::catalog() const {
   const std::optional<History> followed = history();
   return followed ? OnTimeline(all(), *followed) : all();
 }
@@ -179,7 +179,7 @@ absl::Status Archive::Reopen() {
 }
 
 absl::Status Archive::FollowCurrent() {
-  const Catalog objects = all();
+  const ArchiveCatalog objects = all();
   std::optional<History> current;
   absl::Status doubt;
   if (!objects.histories.empty()) {
@@ -209,7 +209,7 @@ absl::StatusOr<History> Archive::GetHistory(const HistoryId& id) const {
 }
 
 absl::StatusOr<History> Archive::HistoryOf(TimelineId timeline) const {
-  const Catalog objects = all();
+  const ArchiveCatalog objects = all();
   std::vector<HistoryId> files(objects.histories.rbegin(), objects.histories.rend());
   std::stable_partition(files.begin(), files.end(),
                         [&](const HistoryId& id) { return id.timeline == timeline; });

@@ -42,9 +42,9 @@ class Archive {
   VolumeId volume() const { return volume_; }
   const Sealer& sealer() const { return sealer_; }
   // The objects of the history that is followed.
-  Catalog catalog() const;
+  ArchiveCatalog catalog() const;
   // The objects of all timelines.
-  Catalog all() const;
+  ArchiveCatalog all() const;
   bool Has(const std::string& name) const;
   // Ascending.
   std::vector<std::string> NamesWith(const std::string& prefix) const;

@@ -257,7 +257,7 @@ void WarnOfArchive(const Inventory& inventory) {
 void WarnOfBranch(const Archive& archive, const backup::RestorePoint& moment, Lsn restored) {
   const std::optional<backup::History> history = archive.history();
   if (!history) return;
-  const backup::Catalog all = archive.all();
+  const backup::ArchiveCatalog all = archive.all();
   for (const backup::LogChunk& piece : all.log) {
     const Lsn after = std::max(piece.after, history->EndOf(piece.timeline()).value_or(Lsn()));
     // A restore by time that ends at a fork may have been meant for the commits after it.

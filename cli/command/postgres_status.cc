@@ -18,7 +18,7 @@ absl::StatusOr<nlohmann::ordered_json> PostgresStatusJson(postgres::Store* store
   ASSIGN_OR_RETURN(const postgres::Stored stored, store->LoadExisting());
   ASSIGN_OR_RETURN(const auto ranges, postgres::RestorableTimes(store, stored));
   ASSIGN_OR_RETURN(const std::vector<std::string> newer_names, store->NewerNames(stored));
-  const postgres::Catalog& catalog = stored.catalog.value();
+  const postgres::ServerCatalog& catalog = stored.catalog.value();
   const postgres::Generation& current = catalog.current();
   const postgres::WalChunk last = stored.last.value_or(postgres::WalChunk());
   nlohmann::ordered_json json = {{"name", store->name()},

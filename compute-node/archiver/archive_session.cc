@@ -39,7 +39,7 @@ constexpr uint64_t kUnknownBytes = UINT64_MAX;
 int64_t NowUs() { return absl::ToUnixMicros(run::WallTime()); }
 
 // A snapshot must not seem older than its commit, although the clock was set back after that.
-int64_t TimeBeforeSteps(const Catalog& catalog, const ArchivedPoint& point) {
+int64_t TimeBeforeSteps(const ArchiveCatalog& catalog, const ArchivedPoint& point) {
   int64_t time_us = point.time_us;
   for (const StepNote& note : catalog.steps) {
     if (note.step.after == point.lsn) time_us = std::max(time_us, note.step.from_us);
@@ -246,7 +246,7 @@ void ArchiveSession::ContinueMaintenance(const absl::Status& trouble) {
   }
   if (!trouble.ok() || is_assessment_due_ || !shipper_->is_even() || now < next_check_) return;
   next_check_ = now + kMaintenanceInterval;
-  const Catalog catalog = archive_->catalog();
+  const ArchiveCatalog catalog = archive_->catalog();
   const MaintenanceTask task =
       needs_snapshot_ || !is_whole_
           ? MaintenanceTask::kTakeSnapshot
@@ -317,7 +317,7 @@ absl::Status ArchiveSession::StartSnapshot() {
 
 absl::Status ArchiveSession::Verify(const SnapshotId& id, const Pace& pace) {
   const auto find = [&] {
-    const Catalog catalog = archive_->catalog();
+    const ArchiveCatalog catalog = archive_->catalog();
     const auto found = std::ranges::find(catalog.snapshots, id, &Snapshot::id);
     return found != catalog.snapshots.end() ? *found : Snapshot{.id = id};  // the target lost it
   };

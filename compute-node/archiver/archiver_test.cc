@@ -132,7 +132,7 @@ TEST_F(ArchiverTest, FindsADamagedPieceAndTakesAnotherSnapshot) {
   }
   StartArchiver();
   ASSERT_TRUE(testing::Await([&] {
-    const Catalog catalog = OpenArchive()->catalog();
+    const ArchiveCatalog catalog = OpenArchive()->catalog();
     return std::ranges::any_of(catalog.snapshots, &Snapshot::is_damaged);
   }));
   EXPECT_TRUE(testing::Await([&] { return HasVerified(1); })) << "after a pause";

@@ -154,7 +154,7 @@ absl::Status LogShipper::TakeTime(log::RedoRecord* last) {
 absl::StatusOr<std::optional<int64_t>> LogShipper::TimeOfPoint() const {
   const absl::StatusOr<int64_t> known = volume_.history().CommitTimeOf(point_.lsn);
   if (known.ok()) return *known;
-  const Catalog catalog = archive_.catalog();
+  const ArchiveCatalog catalog = archive_.catalog();
   for (const LogChunk& chunk : catalog.log) {
     if (chunk.through != point_.lsn) continue;
     const absl::StatusOr<std::string> bytes = archive_.Get(NameOf(chunk));

@@ -38,7 +38,7 @@ absl::Status Prune(compute::WriterVolume* volume, Archive* archive, int64_t hori
   volume->WhenCurrent(kCurrentTimeout,
                       [current](const absl::Status& status) { current.Set(status); });
   RETURN_IF_ERROR(current.Take());
-  const Catalog catalog = archive->catalog();
+  const ArchiveCatalog catalog = archive->catalog();
   ASSIGN_OR_RETURN(const std::optional<std::set<std::string>> named,
                    PagesThatAreNamed(*archive, Kept(catalog, horizon_us)));
   std::vector<std::string> names = Needless(catalog, horizon_us, volume->epoch(), named);

@@ -9,7 +9,7 @@ namespace sextant::backup {
 absl::StatusOr<Restorable> RestoreCheck::Run() {
   Restorable found;
   RETURN_IF_ERROR(MarkResized(&found));
-  const Catalog catalog = archive_.catalog();
+  const ArchiveCatalog catalog = archive_.catalog();
   found.holes = Holes(catalog).size();
   for (auto it = catalog.snapshots.rbegin(); it != catalog.snapshots.rend(); ++it) {
     if (!it->is_usable()) continue;

@@ -22,7 +22,7 @@ struct Tip {
   bool is_sparse = false;
 };
 
-absl::StatusOr<std::optional<Tip>> ReadTip(const Archive& archive, const Catalog& catalog,
+absl::StatusOr<std::optional<Tip>> ReadTip(const Archive& archive, const ArchiveCatalog& catalog,
                                            std::vector<LogBase>* bases) {
   const Snapshot* newest = nullptr;
   Tip tip;
@@ -44,7 +44,7 @@ absl::StatusOr<std::optional<Tip>> ReadTip(const Archive& archive, const Catalog
 }
 
 // Whether a snapshot may be taken at the end of a chain that could be of another history.
-absl::StatusOr<bool> IsOwnCommit(compute::WriterVolume* volume, const Catalog& catalog,
+absl::StatusOr<bool> IsOwnCommit(compute::WriterVolume* volume, const ArchiveCatalog& catalog,
                                  const History& history, const Chain& chain) {
   const bool is_cut = !chain.chunks.empty() && !chain.chunks.back().cut_from.empty();
   const auto is_beyond = [&](const LogChunk& chunk) { return chunk.through > chain.reach; };
@@ -82,7 +82,7 @@ absl::StatusOr<ArchivedPoint> PastPoint(compute::WriterVolume* volume, Lsn lsn) 
 absl::StatusOr<StartingPoint> FindStartingPoint(compute::WriterVolume* volume,
                                                 const Archive& archive, bool is_log_gone,
                                                 Lsn wanted) {
-  const Catalog catalog = archive.catalog();
+  const ArchiveCatalog catalog = archive.catalog();
   const History history = archive.history().value_or(History());
   StartingPoint start;
   ASSIGN_OR_RETURN(const std::optional<Tip> tip, ReadTip(archive, catalog, &start.bases));
@@ -110,7 +110,7 @@ absl::StatusOr<StartingPoint> FindStartingPoint(compute::WriterVolume* volume,
     ASSIGN_OR_RETURN(start.is_sparse, NeedsSparseSnapshots(volume));
   }
   // A release without timelines restores from the newest snapshot, so one must follow each fork.
-  const Catalog all = archive.all();
+  const ArchiveCatalog all = archive.all();
   const bool is_at_fork = std::ranges::any_of(all.log, [&](const LogChunk& chunk) {
     return chunk.through >
            std::max(start.point.lsn, history.EndOf(chunk.timeline()).value_or(Lsn()));

@@ -25,7 +25,7 @@ constexpr absl::Duration kListingPause = absl::Milliseconds(500);
 // What may be referred to: of a snapshot that is verified, for a chunk that was damaged there would
 // be damaged for ever; and of this writer (backup/archive/page_index.h).
 std::optional<PageIndex> IndexBefore(const Archive& archive, const SnapshotId& id) {
-  const Catalog catalog = archive.catalog();
+  const ArchiveCatalog catalog = archive.catalog();
   if (catalog.snapshots.empty()) return std::nullopt;
   const Snapshot& last = catalog.snapshots.back();
   if (!last.is_verified || last.id.timeline() != id.timeline()) return std::nullopt;

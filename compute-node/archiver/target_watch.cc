@@ -20,7 +20,7 @@ constexpr size_t kObjectsPerRequest = 1000;
 constexpr absl::Duration kSilenceLimit = absl::Seconds(30);
 constexpr absl::Duration kConfirmTimeout = absl::Seconds(10);
 
-bool HoldsArchive(const Catalog& all) {
+bool HoldsArchive(const ArchiveCatalog& all) {
   return !all.histories.empty() || std::ranges::any_of(all.snapshots, &Snapshot::is_whole);
 }
 
@@ -82,7 +82,7 @@ absl::Status TargetWatch::Survey(uint64_t expected) {
   is_full_ |= *place != place_;
   RETURN_IF_ERROR(archive_.Refresh(is_full_ ? "" : kHistoryFolder));
   if (target_.Identify(/*may_create=*/false) != place) return NotMounted(target_);
-  const Catalog all = archive_.all();
+  const ArchiveCatalog all = archive_.all();
   if (expected != 0 && *place != expected && !HoldsArchive(all)) return NotMounted(target_);
   place_ = *place;
   target_.Pin(place_);
@@ -119,7 +119,7 @@ absl::Status TargetWatch::Decide() {
     is_admitted_ = has_joined_ = true;
     return keeper_.Record(place_);
   }
-  const Catalog all = archive_.all();
+  const ArchiveCatalog all = archive_.all();
   was_emptied_ |= has_begun_ && !has_joined_ && !HoldsArchive(all);
   const Applicant applicant{.history = OwnHistory(all),
                             .lineage = keeper_.lineage(),
@@ -131,7 +131,7 @@ absl::Status TargetWatch::Decide() {
   return Refusal(admission, setting_);
 }
 
-History TargetWatch::OwnHistory(const Catalog& all) const {
+History TargetWatch::OwnHistory(const ArchiveCatalog& all) const {
   std::vector<TimelineId> known = keeper_.lineage().timelines;
   // The page keeps only the latest timelines. The history file of one of them has the others.
   if (current_ && std::ranges::count(known, current_->timeline) > 0) {
@@ -146,7 +146,7 @@ History TargetWatch::OwnHistory(const Catalog& all) const {
 }
 
 // The volume learns of the timeline before the archive does, so every successor recognises it.
-absl::Status TargetWatch::Join(const Catalog& all, History history) {
+absl::Status TargetWatch::Join(const ArchiveCatalog& all, History history) {
   RETURN_IF_ERROR(keeper_.Record(place_));
   const run::Outcome<absl::Status> is_writer;
   volume_.WhenCurrent(kConfirmTimeout,

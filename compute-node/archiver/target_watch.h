@@ -59,8 +59,8 @@ class TargetWatch {
   absl::Status Survey(uint64_t expected);
   bool Review(const absl::Status& surveyed);
   absl::Status Decide();
-  absl::Status Join(const Catalog& all, History history);
-  History OwnHistory(const Catalog& all) const;
+  absl::Status Join(const ArchiveCatalog& all, History history);
+  History OwnHistory(const ArchiveCatalog& all) const;
 
   compute::WriterVolume& volume_;
   SettingKeeper& keeper_;

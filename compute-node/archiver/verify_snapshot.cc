@@ -38,15 +38,15 @@ class Verifier {
     const absl::StatusOr<PageIndex> index = archive_.GetIndex(snapshot_.id);
     if (absl::IsDataLoss(index.status())) return NoteDamage(index.status().message());
     RETURN_IF_ERROR(index.status());
-    PageFile file(scratch.partial(), volume_.geometry().page_bytes, index->is_sparse);
+    RestoredFile file(scratch.partial(), volume_.geometry().page_bytes, index->is_sparse);
     RETURN_IF_ERROR(FollowFromBefore(*index, &file));
     return Check(*index, point(), scratch.partial().path(), &file);
   }
 
  private:
   // From the verified snapshot before, along the log, to this one.
-  absl::Status FollowFromBefore(const PageIndex& index, PageFile* file) {
-    const Catalog catalog = archive_.catalog();
+  absl::Status FollowFromBefore(const PageIndex& index, RestoredFile* file) {
+    const ArchiveCatalog catalog = archive_.catalog();
     const Snapshot* before = nullptr;
     for (const Snapshot& each : catalog.snapshots) {
       if (each.is_verified && each.id < snapshot_.id) before = &each;
@@ -74,7 +74,7 @@ class Verifier {
   }
 
   absl::Status Check(const PageIndex& index, const ArchivedPoint& point, const std::string& path,
-                     PageFile* file) {
+                     RestoredFile* file) {
     RETURN_IF_ERROR(file->Clear());
     const absl::Status loaded = LoadPages(archive_, index, file, pace_);
     if (absl::IsDataLoss(loaded)) return NoteDamagedPages(snapshot_.id, index);
@@ -122,7 +122,7 @@ class Verifier {
   }
 
   absl::StatusOr<std::optional<uint64_t>> FirstUnlikeVolume(const ArchivedPoint& point,
-                                                            const PageFile& file) {
+                                                            const RestoredFile& file) {
     ASSIGN_OR_RETURN(const uint64_t pages, CountDatabasePages(&volume_, point));
     point.view->SetPatience(kCompareTimeout);
     for (uint64_t first = 0; first < pages; first += kPagesAtOnce) {
@@ -143,7 +143,7 @@ class Verifier {
   }
 
   absl::StatusOr<std::optional<uint64_t>> FirstUnlikeUsedPages(const ArchivedPoint& point,
-                                                               const PageFile& file,
+                                                               const RestoredFile& file,
                                                                uint64_t* count) {
     SparseComparison comparison(file);
     const auto compare = [&](uint64_t number, std::string_view page) {
@@ -162,7 +162,7 @@ class Verifier {
       const absl::Status read = archive_.Get(chunk.name).status();
       if (absl::IsDataLoss(read)) damaged[chunk.name] = read;
     }
-    const Catalog catalog = archive_.catalog();
+    const ArchiveCatalog catalog = archive_.catalog();
     for (const Snapshot* each : Kept(catalog, 0)) {
       const absl::StatusOr<PageIndex> named = archive_.GetIndex(each->id);
       if (!named.ok()) continue;

@@ -149,7 +149,7 @@ bool ConsoleHandler::IsOwnHost(const std::string& host) const {
 // HTTP only they know.
 void ConsoleHandler::SendFile(const std::string& name, const std::string& host,
                               HttpAnswer& answer) const {
-  const PageFile file = FindPageFile(name);
+  const ConsoleFile file = FindPageFile(name);
   if (file.text.empty()) return Refuse(answer, 404, Text("the console has no ", name));
   HttpHeaders headers = Guards("no-cache");
   headers.emplace_back("Content-Type", TypeOf(name));

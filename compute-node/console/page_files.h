@@ -5,11 +5,11 @@
 
 namespace sextant::frontend {
 
-struct PageFile {
+struct ConsoleFile {
   std::string_view name;  // "console.css"
   std::string_view text;  // of a name that there is none of: empty
 };
 std::string_view PageFileText(std::string_view name);
-inline PageFile FindPageFile(std::string_view name) { return {name, PageFileText(name)}; }
+inline ConsoleFile FindPageFile(std::string_view name) { return {name, PageFileText(name)}; }
 
 }  // namespace sextant::frontend

@@ -25,7 +25,7 @@ class NodeBackend final : public sql::SessionBackend {
     session_->SetRoute([this](sql::Request request, std::shared_ptr<sql::ResponseSink> sink,
                               std::function<void()> finished) {
       is_routed_ = true;
-      Router()->Execute(std::move(request), std::move(sink), std::move(finished));
+      ShardRouter()->Execute(std::move(request), std::move(sink), std::move(finished));
     });
   }
   ~NodeBackend() override { session_->Close(); }
@@ -42,7 +42,7 @@ class NodeBackend final : public sql::SessionBackend {
       return Refuse(request, sink, finished,
                     absl::InvalidArgumentError("orders and steps are for one shard: set `shard`"));
     } else if (NeedsRouter(request)) {
-      return Router()->Execute(std::move(request), std::move(sink), std::move(finished));
+      return ShardRouter()->Execute(std::move(request), std::move(sink), std::move(finished));
     }
     session_->Execute(std::move(request), std::move(sink), std::move(finished));
   }
@@ -69,7 +69,7 @@ class NodeBackend final : public sql::SessionBackend {
            shard::RouterBackends::IsNeededFor(request);
   }
 
-  std::shared_ptr<shard::RouterBackend> Router() {
+  std::shared_ptr<shard::RouterBackend> ShardRouter() {
     std::lock_guard lock(mutex_);
     if (router_ != nullptr) return router_;
     router_ = routers_->Open(client_);

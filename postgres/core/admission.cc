@@ -25,13 +25,13 @@ absl::Status Verdict(const char* verdict, std::string_view why) {
 }
 
 // pg_upgrade gives the server a new system identifier, and keeps its position in the WAL.
-bool IsUpgrade(const Catalog& catalog, const WalChunk& last, const ServerFacts& server) {
+bool IsUpgrade(const ServerCatalog& catalog, const WalChunk& last, const ServerFacts& server) {
   return server.major_version > catalog.current().major_version && server.flushed >= last.end() &&
          last.timeline >= catalog.restored_timeline &&
          std::ranges::count(catalog.generations, server.system_id, &Generation::system_id) == 0;
 }
 
-absl::Status CheckSystem(const Catalog& catalog, const std::optional<WalChunk>& last,
+absl::Status CheckSystem(const ServerCatalog& catalog, const std::optional<WalChunk>& last,
                          const ServerFacts& server) {
   const Generation& current = catalog.current();
   if (server.system_id == current.system_id) return absl::OkStatus();
@@ -45,7 +45,8 @@ absl::Status CheckSystem(const Catalog& catalog, const std::optional<WalChunk>& 
 }
 
 // `stored` is the newest timeline whose WAL is stored.
-absl::Status CheckNotFenced(const Catalog& catalog, Timeline stored, const ServerFacts& server) {
+absl::Status CheckNotFenced(const ServerCatalog& catalog, Timeline stored,
+                            const ServerFacts& server) {
   const Timeline timeline = server.history.back().timeline;
   if (timeline < catalog.restored_timeline) {
     return Refusal(Text("this server is fenced: it is on timeline ", timeline,
@@ -68,7 +69,7 @@ absl::Status CheckNotFenced(const Catalog& catalog, Timeline stored, const Serve
 }
 
 // A fork after the stored timelines is not binding: its server never had a commit acknowledged.
-absl::Status CheckForks(const Catalog& catalog, Timeline stored, const ServerFacts& server) {
+absl::Status CheckForks(const ServerCatalog& catalog, Timeline stored, const ServerFacts& server) {
   for (const Span& span : server.history) {
     const auto known = catalog.current().forks.find(span.timeline);
     if (known == catalog.current().forks.end() || known->second.lsn == span.begin) continue;
@@ -86,7 +87,7 @@ absl::Status CheckForks(const Catalog& catalog, Timeline stored, const ServerFac
 }
 
 // A restored server has all earlier WAL from the volume. It may leave out what came after its fork.
-absl::StatusOr<Admission> BeginRestored(Catalog catalog, const ServerFacts& server) {
+absl::StatusOr<Admission> BeginRestored(ServerCatalog catalog, const ServerFacts& server) {
   const Span* const span = FindSpan(server.history, catalog.restored_timeline);
   if (span == nullptr) {
     return Diverged(Text("it lacks timeline ", catalog.restored_timeline, " of the last restore"));
@@ -95,7 +96,7 @@ absl::StatusOr<Admission> BeginRestored(Catalog catalog, const ServerFacts& serv
 }
 
 // A promoted standby forks after its last whole record, which may be before the stored end.
-absl::StatusOr<Admission> Continue(Catalog catalog, const WalChunk& last,
+absl::StatusOr<Admission> Continue(ServerCatalog catalog, const WalChunk& last,
                                    const ServerFacts& server) {
   const Span* span = FindSpan(server.history, last.timeline);
   if (server.history.back().timeline < last.timeline) {
@@ -112,7 +113,7 @@ absl::StatusOr<Admission> Continue(Catalog catalog, const WalChunk& last,
   return Admission{Admission::kContinues, std::move(catalog), span->timeline, lsn};
 }
 
-Admission BeginWithSegment(Catalog catalog, const ServerFacts& server) {
+Admission BeginWithSegment(ServerCatalog catalog, const ServerFacts& server) {
   return {Admission::kNewGeneration, std::move(catalog), server.history.back().timeline,
           SegmentStart(server.flushed, server.segment_bytes)};
 }
@@ -151,7 +152,7 @@ bool IsRequired(std::string_view standby, std::string_view setting) {
 
 absl::StatusOr<Admission> Admit(const Stored& stored, const ServerFacts& server) {
   if (!stored.catalog.has_value()) return AdmitAsNewGeneration(stored, server);
-  Catalog catalog = *stored.catalog;
+  ServerCatalog catalog = *stored.catalog;
   const Timeline newest = stored.last.has_value() ? stored.last->timeline : 0;
   RETURN_IF_ERROR(CheckSystem(catalog, stored.last, server));
   RETURN_IF_ERROR(CheckNotFenced(catalog, newest, server));
@@ -163,7 +164,7 @@ absl::StatusOr<Admission> Admit(const Stored& stored, const ServerFacts& server)
 }
 
 Admission AdmitAsNewGeneration(const Stored& stored, const ServerFacts& server) {
-  Catalog catalog = stored.catalog.value_or(Catalog());
+  ServerCatalog catalog = stored.catalog.value_or(ServerCatalog());
   Generation next{server.system_id, server.major_version, server.segment_bytes};
   AddHistory(server.history, &next);
   BeginGeneration(std::move(next), stored.wal_end, &catalog);

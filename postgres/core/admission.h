@@ -26,7 +26,7 @@ struct ServerFacts {
 
 // What the volume holds under a name.
 struct Stored {
-  std::optional<Catalog> catalog;
+  std::optional<ServerCatalog> catalog;
   std::optional<WalChunk> last;         // the newest record of the current generation
   uint64_t wal_start = 0, wal_end = 0;  // positions in that log
   uint64_t wal_bytes = 0;
@@ -40,7 +40,7 @@ struct Admission {
   };
 
   Kind kind = kContinues;
-  Catalog catalog;  // to be stored before any WAL
+  ServerCatalog catalog;  // to be stored before any WAL
   Timeline timeline = 0;
   WalLsn lsn = 0;  // the first byte to store
 };

@@ -93,7 +93,7 @@ bool ReadForksAndBackups(FieldReader* in, Generation* generation) {
 
 }  // namespace
 
-std::string EncodeCatalog(const Catalog& catalog) {
+std::string EncodeCatalog(const ServerCatalog& catalog) {
   const Generation& current = catalog.current();
   const bool is_plain =
       catalog.generations.size() == 1 && current.wal_start == 0 && catalog.fenced_timeline == 0;
@@ -114,7 +114,7 @@ std::string EncodeCatalog(const Catalog& catalog) {
   return out;
 }
 
-absl::StatusOr<Catalog> DecodeCatalog(std::string_view record) {
+absl::StatusOr<ServerCatalog> DecodeCatalog(std::string_view record) {
   const absl::Status damaged = absl::DataLossError("the catalog of the server is damaged");
   FieldReader in(record);
   const uint64_t version = in.Number();
@@ -122,7 +122,7 @@ absl::StatusOr<Catalog> DecodeCatalog(std::string_view record) {
     return absl::UnimplementedError(Text("the catalog of the server has the unknown format ",
                                          version, ": use a newer release of sextant"));
   }
-  Catalog catalog{.generations = {ReadIdentity(&in)}};
+  ServerCatalog catalog{.generations = {ReadIdentity(&in)}};
   catalog.restored_timeline = in.Number();
   catalog.next_backup_id = in.Number();
   catalog.restore_id = in.String();
@@ -159,7 +159,7 @@ void AddHistory(const History& history, Generation* generation) {
   }
 }
 
-Timeline UnusedTimeline(const Catalog& catalog) {
+Timeline UnusedTimeline(const ServerCatalog& catalog) {
   // The standby for which the last primary was fenced takes the next timeline.
   Timeline used = std::max(catalog.restored_timeline, catalog.fenced_timeline + 1);
   for (const Generation& generation : catalog.generations) {
@@ -168,7 +168,7 @@ Timeline UnusedTimeline(const Catalog& catalog) {
   return used + 1;
 }
 
-void BeginGeneration(Generation next, uint64_t position, Catalog* catalog) {
+void BeginGeneration(Generation next, uint64_t position, ServerCatalog* catalog) {
   catalog->current().wal_end = position;
   if (catalog->current().backups.empty()) catalog->generations.pop_back();
   next.backups.clear();
@@ -177,7 +177,7 @@ void BeginGeneration(Generation next, uint64_t position, Catalog* catalog) {
   catalog->generations.push_back(std::move(next));
 }
 
-void ApplyFence(const RestoreFence& fence, Catalog* catalog) {
+void ApplyFence(const RestoreFence& fence, ServerCatalog* catalog) {
   catalog->restore_id = fence.restore_id;
   catalog->restored_timeline = fence.timeline;
   catalog->fenced_timeline = 0;
@@ -224,7 +224,7 @@ bool IsBackupDue(const BackupPolicy& policy, const BaseBackup* last, uint64_t se
   return lsn > since && lsn - since >= limit;
 }
 
-uint64_t FirstKeptPosition(const BackupPolicy& policy, const Catalog& catalog,
+uint64_t FirstKeptPosition(const BackupPolicy& policy, const ServerCatalog& catalog,
                            const History& history, absl::Time now) {
   const bool has_period = policy.keep_period > absl::ZeroDuration();
   const absl::Time cutoff = has_period ? now - policy.keep_period : absl::InfiniteFuture();
@@ -244,7 +244,7 @@ uint64_t FirstKeptPosition(const BackupPolicy& policy, const Catalog& catalog,
   return std::min(all[first]->wal_position, needed != nullptr ? needed->wal_position : UINT64_MAX);
 }
 
-void ForgetBefore(uint64_t position, Catalog* catalog) {
+void ForgetBefore(uint64_t position, ServerCatalog* catalog) {
   for (Generation& generation : catalog->generations) {
     std::erase_if(generation.backups,
                   [position](const BaseBackup& backup) { return backup.wal_position < position; });

@@ -1,4 +1,5 @@
-// Catalog: what a volume knows about one PostgreSQL server, apart from its WAL and files. Core.
+// ServerCatalog: what a volume knows about one PostgreSQL server, apart from its WAL and files.
+// Core.
 #pragma once
 
 #include <cstdint>
@@ -44,7 +45,7 @@ struct Generation {
   bool operator==(const Generation&) const = default;
 };
 
-struct Catalog {
+struct ServerCatalog {
   std::vector<Generation> generations = {{}};  // oldest first, and never empty
   // The setting sextant.restore_id of the last restored server. Until its WAL is stored, only the
   // setting tells it from test copies and promoted standbys, which can have the same history.
@@ -57,19 +58,19 @@ struct Catalog {
 
   Generation& current() { return generations.back(); }
   const Generation& current() const { return generations.back(); }
-  bool operator==(const Catalog&) const = default;
+  bool operator==(const ServerCatalog&) const = default;
 };
 
 // Writes the format of release 0.4.0 whenever that can express the catalog.
-std::string EncodeCatalog(const Catalog& catalog);
-absl::StatusOr<Catalog> DecodeCatalog(std::string_view record);
+std::string EncodeCatalog(const ServerCatalog& catalog);
+absl::StatusOr<ServerCatalog> DecodeCatalog(std::string_view record);
 
 History HistoryOf(const Generation& generation, Timeline timeline);
 void AddHistory(const History& history, Generation* generation);
 // A timeline that no attached or restored server has had.
-Timeline UnusedTimeline(const Catalog& catalog);
+Timeline UnusedTimeline(const ServerCatalog& catalog);
 // Ends the current generation before a position of the WAL's log, and begins one without backups.
-void BeginGeneration(Generation next, uint64_t position, Catalog* catalog);
+void BeginGeneration(Generation next, uint64_t position, ServerCatalog* catalog);
 
 // What a restore changes in the catalog.
 struct RestoreFence {
@@ -77,7 +78,7 @@ struct RestoreFence {
   Timeline timeline = 0;
   Fork target;  // its parent is 0 while the target is unknown
 };
-void ApplyFence(const RestoreFence& fence, Catalog* catalog);
+void ApplyFence(const RestoreFence& fence, ServerCatalog* catalog);
 // A full volume takes no record, but it takes a cursor with such a name.
 std::string FenceName(const RestoreFence& fence);
 std::optional<RestoreFence> ParseFenceName(std::string_view name);
@@ -98,9 +99,9 @@ struct BackupPolicy {
 bool IsBackupDue(const BackupPolicy& policy, const BaseBackup* last, uint64_t segment_bytes,
                  WalLsn lsn, absl::Time now);
 // The position in the WAL's log from which the policy keeps backups. `history` is the server's.
-uint64_t FirstKeptPosition(const BackupPolicy& policy, const Catalog& catalog,
+uint64_t FirstKeptPosition(const BackupPolicy& policy, const ServerCatalog& catalog,
                            const History& history, absl::Time now);
 // Forgets the backups that need WAL before that position, and generations that are left empty.
-void ForgetBefore(uint64_t position, Catalog* catalog);
+void ForgetBefore(uint64_t position, ServerCatalog* catalog);
 
 }  // namespace sextant::postgres

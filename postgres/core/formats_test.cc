@@ -59,7 +59,7 @@ TEST(PostgresWal, ParsesTheNamesThatARestoreCommandGets) {
 TEST(PostgresCatalog, IsDecodedOnlyWhenWholeAndOfAKnownVersion) {
   const Generation first{
       7, 15, 64, {{2, {1, 9}}}, {{4, 2, 10, 11, 12, absl::FromUnixMicros(13), 14, "s"}}};
-  Catalog catalog{{first}, "id", 3, 0, 5};
+  ServerCatalog catalog{{first}, "id", 3, 0, 5};
   // As release 0.4.0 stores it.
   EXPECT_EQ(absl::BytesToHexString(EncodeCatalog(catalog)),
             "01070f400305026964010201090104020a0b0c0d0e0173");

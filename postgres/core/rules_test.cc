@@ -31,7 +31,7 @@ class PostgresAdmission : public testing::Test {
   }
   void ForkAt(WalLsn lsn) { server_.history = {{1, 0, lsn}, {2, lsn}}; }
 
-  Catalog catalog_{{{7, 15, 100}}};
+  ServerCatalog catalog_{{{7, 15, 100}}};
   WalChunk last_{.timeline = 1, .lsn = 198, .bytes = "abcdef"};
   ServerFacts server_{7, 15, 100, "", {Span()}, 350};
 };
@@ -144,7 +144,7 @@ TEST(PostgresBackups, ABackupOfAnAbandonedBranchIsNotUsed) {
 
 TEST(PostgresBackups, AreKeptForAPeriodByCountAndForTheCurrentTimeline) {
   const auto hour = [](int hours) { return absl::UnixEpoch() + absl::Hours(hours); };
-  Catalog catalog;
+  ServerCatalog catalog;
   for (const int id : {1, 2, 3, 4}) {
     const WalLsn start = 100 * id;
     catalog.current().backups.push_back({start / 100, 1, start, start + 1, start / 10, hour(id)});

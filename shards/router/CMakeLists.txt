@@ -6,7 +6,7 @@ sextant_library(sextant_router_plans
                 DEPS sextant_prover sextant_shard_guard sextant_newer_functions sextant_optimizer_faults sextant_temp_file)
 # sextant_shard_router: sessions that run those routes on shards.
 sextant_library(sextant_shard_router
-                SOURCES catalog.cc changes.cc copies.cc definitions.cc gather.cc inserts.cc pragmas.cc reads.cc router_session.cc scan.cc
+                SOURCES changes.cc copies.cc definitions.cc gather.cc inserts.cc pragmas.cc reads.cc router_schema.cc router_session.cc scan.cc
                         statement_run.cc transaction.cc writes.cc
                 DEPS sextant_router_plans sextant_dialect sextant_roles sextant_run sextant_sql_memory)
 sextant_library(sextant_router_backend SOURCES delivery.cc router_backend.cc DEPS sextant_shard_router sextant_sessions sextant_run)

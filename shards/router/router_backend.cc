@@ -73,7 +73,7 @@ class RouterBackends::Backend final : public RouterBackend {
 
  private:
   struct State {
-    State(Router* router, std::unique_ptr<Shards> made)
+    State(ShardRouter* router, std::unique_ptr<Shards> made)
         : shards(std::move(made)), session(router, shards.get()) {}
 
     const std::unique_ptr<Shards> shards;
@@ -134,7 +134,7 @@ std::shared_ptr<RouterBackend> RouterBackends::Open(const sql::SessionClient& cl
   std::unique_ptr<Shards> shards = make_shards_(client);
   const std::lock_guard lock(mutex_);
   if (pool_ == nullptr) {
-    router_ = std::make_unique<Router>();
+    router_ = std::make_unique<ShardRouter>();
     pool_ = std::make_unique<run::WorkerPool>("router", kRouterThreads);
   }
   // The threads of the channel also serve this node's own shard, so they could wait for themselves.

@@ -55,7 +55,7 @@ class RouterBackends {
   std::atomic<int> busy_ = 0;  // requests under way
   std::mutex mutex_;           // of what follows
   std::set<Backend*> open_;
-  std::unique_ptr<Router> router_;
+  std::unique_ptr<ShardRouter> router_;
   std::unique_ptr<run::WorkerPool> pool_;
 };
 

@@ -76,12 +76,12 @@ bool IsOneStatement(const sql::Request& request) {
 
 }  // namespace
 
-struct Router::State {
+struct ShardRouter::State {
   SharedCatalog catalog;
 };
 
-Router::Router() : state_(std::make_unique<State>()) {}
-Router::~Router() = default;
+ShardRouter::ShardRouter() : state_(std::make_unique<State>()) {}
+ShardRouter::~ShardRouter() = default;
 
 bool IsForRouter(const sql::Statement& statement) {
   std::string_view rest = statement.sql;
@@ -364,7 +364,7 @@ class RouterSession::Impl {
   absl::Status why_interrupted_;
 };
 
-RouterSession::RouterSession(Router* router, Shards* shards)
+RouterSession::RouterSession(ShardRouter* router, Shards* shards)
     : impl_(std::make_unique<Impl>(&router->state_->catalog, shards)) {}
 
 RouterSession::~RouterSession() = default;

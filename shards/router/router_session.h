@@ -13,10 +13,10 @@ namespace sextant::shard {
 
 // What the sessions of one database share: its map, its schema and the routes of statements.
 // Thread-safe. Outlives its sessions.
-class Router {
+class ShardRouter {
  public:
-  Router();
-  ~Router();
+  ShardRouter();
+  ~ShardRouter();
 
  private:
   friend class RouterSession;
@@ -31,7 +31,7 @@ bool IsForRouter(const sql::Statement& statement);
 class RouterSession {
  public:
   // `shards` outlives the session.
-  RouterSession(Router* router, Shards* shards);
+  RouterSession(ShardRouter* router, Shards* shards);
   ~RouterSession();
 
   // Takes a response that is not the last, and waits for the client. An error stops the statement.

@@ -119,7 +119,7 @@ StatementRun::Result StatementRun::InMysqlTerms(Result result) const {
 }
 
 bool StatementRun::SendAhead(sql::Statement statement) {
-  Catalog& catalog = *transaction_.catalog();
+  RouterSchema& catalog = *transaction_.catalog();
   AddSourceIfNeeded(schema(), &statement);
   if (statement.mysql.has_value() && !statement.mysql->source.empty()) {
     translation_ = catalog.FindTranslation(*statement.mysql);

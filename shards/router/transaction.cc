@@ -108,7 +108,7 @@ absl::Status Transaction::RollBackToMark(size_t index) {
   return status;
 }
 
-void Transaction::Use(std::shared_ptr<Catalog> catalog) {
+void Transaction::Use(std::shared_ptr<RouterSchema> catalog) {
   SEXTANT_CHECK(catalog != nullptr);
   if (catalog == catalog_) return;
   if (catalog_ == nullptr || catalog_->map() != catalog->map()) shards_.UseMap(catalog->map());
@@ -122,7 +122,7 @@ absl::Status Transaction::Load(Scope scope, ShardNumber shard) {
                      Send(scope, {{shard, std::move(queries)}}, /*has_prologue=*/false));
     return std::move(answers[0]);
   };
-  ASSIGN_OR_RETURN(std::shared_ptr<Catalog> loaded, Catalog::Load(ask));
+  ASSIGN_OR_RETURN(std::shared_ptr<RouterSchema> loaded, RouterSchema::Load(ask));
   Use(std::move(loaded));
   return absl::OkStatus();
 }
@@ -139,7 +139,7 @@ absl::Status Transaction::BeginStatement() {
   is_confirmed_ = !was_fresh_;
   if (!was_fresh_) return absl::OkStatus();
   const std::optional<ShardNumber> outdated_at = std::exchange(outdated_at_, std::nullopt);
-  std::shared_ptr<Catalog> newest = shared_.newest();
+  std::shared_ptr<RouterSchema> newest = shared_.newest();
   // With one shard, changes of the schema pass no router and leave the version as it is.
   if (newest == nullptr || newest->map().shards.size() == 1 ||
       (outdated_at.has_value() && newest == catalog_)) {
@@ -275,7 +275,7 @@ absl::StatusOr<sql::StatementResult> Transaction::ReadMore(std::unique_ptr<MoreR
 
 bool Transaction::BeginAhead() {
   if (is_open() || outdated_at_.has_value()) return false;
-  std::shared_ptr<Catalog> newest = shared_.newest();
+  std::shared_ptr<RouterSchema> newest = shared_.newest();
   if (newest == nullptr || newest->map().shards.size() == 1) return false;
   Use(std::move(newest));
   return runs_alone();

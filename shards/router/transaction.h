@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "shards/router/catalog.h"
+#include "shards/router/router_schema.h"
 #include "shards/router/scan.h"
 #include "sql/shard/shards.h"
 #include "sql/text/statement_text.h"
@@ -53,7 +53,7 @@ class Transaction {
   bool is_lost() const { return is_lost_; }
 
   // Null before the first statement.
-  Catalog* catalog() const { return catalog_.get(); }
+  RouterSchema* catalog() const { return catalog_.get(); }
   // One that is in use already, if there is one.
   ShardNumber AnyShard();
   // For work that will need all shards: it then takes their locks in order.
@@ -87,8 +87,8 @@ class Transaction {
 
  private:
   struct Mark {
-    std::string name;                  // empty: that of a statement
-    std::shared_ptr<Catalog> catalog;  // null: the transaction had not changed it
+    std::string name;                       // empty: that of a statement
+    std::shared_ptr<RouterSchema> catalog;  // null: the transaction had not changed it
   };
   struct Joined {
     size_t marks = 0;    // the savepoints that it has
@@ -97,7 +97,7 @@ class Transaction {
   };
 
   absl::Status Load(Scope scope, ShardNumber shard);
-  void Use(std::shared_ptr<Catalog> catalog);
+  void Use(std::shared_ptr<RouterSchema> catalog);
   std::vector<sql::Statement> Prologue(Scope scope, ShardNumber shard);
   absl::StatusOr<Answers> Send(Scope scope, std::vector<Call> calls, bool has_prologue);
   absl::StatusOr<size_t> FindMark(const std::string& name) const;
@@ -108,7 +108,7 @@ class Transaction {
 
   SharedCatalog& shared_;
   Shards& shards_;
-  std::shared_ptr<Catalog> catalog_;
+  std::shared_ptr<RouterSchema> catalog_;
   ShardNumber ahead_at_;
   std::optional<ShardNumber> outdated_at_;  // that shard has a newer version
 
@@ -118,7 +118,7 @@ class Transaction {
   bool is_writing_ = false;  // calls have Scope::kTransaction
   bool may_have_deferred_writes_ = false;
   bool has_changed_catalog_ = false;
-  std::shared_ptr<Catalog> committed_catalog_;  // from before that
+  std::shared_ptr<RouterSchema> committed_catalog_;  // from before that
   std::vector<Mark> marks_;
   std::vector<std::string> own_settings_;
   std::set<std::string> temporary_tables_;

@@ -159,7 +159,7 @@ class ArchiverTest : public ::testing::Test {
   }
   bool IsArchived(Lsn lsn) { return archiver_->status().progress.lsn >= lsn; }
   bool HasVerified(size_t count) {
-    const Catalog catalog = OpenArchive()->catalog();
+    const ArchiveCatalog catalog = OpenArchive()->catalog();
     return std::ranges::count_if(catalog.snapshots, &Snapshot::is_verified) >=
            static_cast<ptrdiff_t>(count);
   }

@@ -89,7 +89,7 @@ void Commands::SetUpStaticCluster() {
 
 FleetState Commands::Survey(int side) {
   const Instant now = world_.loop.now();
-  Gossip gossip(FleetState(), now);
+  MachineGossip gossip(FleetState(), now);
   const size_t first = world_.random.Below(world_.hosts.size());
   for (size_t i = 0; i < world_.hosts.size(); ++i) {
     Host* const host =

@@ -68,7 +68,7 @@ struct Host {
 
   // The agent.
   simulation::ProcessId process;
-  std::optional<Gossip> gossip;  // absent: it does not run
+  std::optional<MachineGossip> gossip;  // absent: it does not run
   bool has_news = false;
   uint64_t created_volume = 0;
   bool was_refused = false;  // it has ended because its machine was removed

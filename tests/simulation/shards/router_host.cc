@@ -41,7 +41,7 @@ void RouterHost::Kill() {
 void RouterHost::Run(bool creates) {
   ShardReach reach(&world_, {process_, [this] { Kill(); }, world_.plan.of_clients});
   client::ShardDirectory directory(reach.Finders());
-  shard::Router router;
+  shard::ShardRouter router;
   if (creates) {
     is_done_ = ShardClient(&world_, &router, &directory, name_).CreateTables();
     return;

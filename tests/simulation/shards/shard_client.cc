@@ -26,7 +26,7 @@ std::string WhereKeyIsAmong(size_t count) {
 
 }  // namespace
 
-ShardClient::ShardClient(ShardWorld* world, shard::Router* router,
+ShardClient::ShardClient(ShardWorld* world, shard::ShardRouter* router,
                          client::ShardDirectory* directory, std::string node)
     : world_(*world),
       sim_(world->sim),

@@ -17,7 +17,7 @@ struct ShardWorld;
 
 class ShardClient {
  public:
-  ShardClient(ShardWorld* world, shard::Router* router, client::ShardDirectory* directory,
+  ShardClient(ShardWorld* world, shard::ShardRouter* router, client::ShardDirectory* directory,
               std::string node);
 
   // These return whether they have committed.

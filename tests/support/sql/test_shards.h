@@ -304,7 +304,7 @@ class RoutedClient {
   RouterSession& session() { return session_; }
 
  private:
-  Router router_;
+  ShardRouter router_;
   TestShards shards_;
   RouterSession session_{&router_, &shards_};
 };

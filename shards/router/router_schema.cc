@@ -1,5 +1,5 @@
 // See catalog.h.
-#include "shards/router/catalog.h"
+#include "shards/router/router_schema.h"
 
 #include <algorithm>
 #include <utility>
@@ -37,7 +37,7 @@ std::vector<SchemaObject> ObjectsOf(const std::vector<sql::Row>& rows) {
 }
 
 // The map and the settings may have no tables, so each reading shows what the next must ask for.
-absl::Status ReadSchema(const Catalog::Ask& ask, Schema* schema) {
+absl::Status ReadSchema(const RouterSchema::Ask& ask, Schema* schema) {
   bool asks_map = false;
   bool asks_settings = false;
   bool asks_former = false;
@@ -84,7 +84,7 @@ mysql::DatabaseTranslator::Identities IdentitiesOf(const Schema& schema) {
 
 }  // namespace
 
-Catalog::Catalog()
+RouterSchema::RouterSchema()
     : plain_([this] { return OpenPlain(schema_); }),
       models_([this] { return Model::Open(schema_); }),
       gatherers_([this] { return Gatherer::Open(schema_); }),
@@ -95,8 +95,8 @@ Catalog::Catalog()
       plans_(kCacheBytes, kMaxEntryBytes),
       translations_(kCacheBytes, kMaxEntryBytes) {}
 
-absl::StatusOr<std::shared_ptr<Catalog>> Catalog::Load(const Ask& ask) {
-  std::shared_ptr<Catalog> catalog(new Catalog);
+absl::StatusOr<std::shared_ptr<RouterSchema>> RouterSchema::Load(const Ask& ask) {
+  std::shared_ptr<RouterSchema> catalog(new RouterSchema);
   RETURN_IF_ERROR(ReadSchema(ask, &catalog->schema_));
   ASSIGN_OR_RETURN(const auto plain, catalog->plain_.Take());
   RETURN_IF_ERROR(DescribeTables(*plain, &catalog->schema_));
@@ -104,8 +104,8 @@ absl::StatusOr<std::shared_ptr<Catalog>> Catalog::Load(const Ask& ask) {
   return catalog;
 }
 
-absl::StatusOr<std::shared_ptr<const Plan>> Catalog::PlanFor(const std::string& sql,
-                                                             const sql::StatementKind& kind) {
+absl::StatusOr<std::shared_ptr<const Plan>> RouterSchema::PlanFor(const std::string& sql,
+                                                                  const sql::StatementKind& kind) {
   if (auto known = FindPlan(sql)) return known;
   ASSIGN_OR_RETURN(const auto plain, plain_.Take());
   ASSIGN_OR_RETURN(const auto model, models_.Take());
@@ -118,13 +118,13 @@ absl::StatusOr<std::shared_ptr<const Plan>> Catalog::PlanFor(const std::string& 
   return plan;
 }
 
-mysql::DatabaseTranslator::State Catalog::TranslatorState() const {
+mysql::DatabaseTranslator::State RouterSchema::TranslatorState() const {
   return {.has_mysql_semantics = schema_.settings.mysql_semantics,
           .may_have_temporary_tables = false,
           .identities = &identities_};
 }
 
-absl::StatusOr<mysql::Translation> Catalog::Translate(const sql::MysqlMode& mode) {
+absl::StatusOr<mysql::Translation> RouterSchema::Translate(const sql::MysqlMode& mode) {
   if (mysql::Translation known = FindTranslation(mode); known.typed != nullptr) return known;
   ASSIGN_OR_RETURN(const auto translating, translators_.Take());
   mysql::DatabaseTranslator& translator = translating->translator;
@@ -136,7 +136,7 @@ absl::StatusOr<mysql::Translation> Catalog::Translate(const sql::MysqlMode& mode
 }
 
 // A translator knows the table only after it has translated the statement.
-void Catalog::ExplainFailure(const sql::MysqlMode& mode, sql::Error* error) {
+void RouterSchema::ExplainFailure(const sql::MysqlMode& mode, sql::Error* error) {
   const auto translating = translators_.Take();
   if (!translating.ok()) return;
   mysql::DatabaseTranslator& translator = (*translating)->translator;
@@ -144,17 +144,17 @@ void Catalog::ExplainFailure(const sql::MysqlMode& mode, sql::Error* error) {
   if (made.ok() && made->typed != nullptr) translator.Explain(*made->typed, {}, error);
 }
 
-absl::Status Catalog::CheckRules() {
+absl::Status RouterSchema::CheckRules() {
   ASSIGN_OR_RETURN(const auto plain, plain_.Take());
   return shard::CheckRules(schema_, *plain);
 }
 
-std::shared_ptr<Catalog> SharedCatalog::newest() const {
+std::shared_ptr<RouterSchema> SharedCatalog::newest() const {
   const std::lock_guard lock(mutex_);
   return newest_;
 }
 
-void SharedCatalog::Publish(std::shared_ptr<Catalog> catalog) {
+void SharedCatalog::Publish(std::shared_ptr<RouterSchema> catalog) {
   const std::lock_guard lock(mutex_);
   newest_.swap(catalog);
 }

@@ -1,4 +1,4 @@
-// Catalog: one version of a database's schema, and all that the router derives from it.
+// RouterSchema: one version of a database's schema, and all that the router derives from it.
 //
 // Thread-safe.
 #pragma once
@@ -21,12 +21,12 @@
 
 namespace sextant::shard {
 
-class Catalog {
+class RouterSchema {
  public:
   // Runs queries on one shard, in one snapshot.
   using Ask =
       std::function<absl::StatusOr<std::vector<sql::StatementResult>>(std::vector<sql::Statement>)>;
-  static absl::StatusOr<std::shared_ptr<Catalog>> Load(const Ask& ask);
+  static absl::StatusOr<std::shared_ptr<RouterSchema>> Load(const Ask& ask);
 
   const Schema& schema() const { return schema_; }
   const ShardMap& map() const { return schema_.map; }
@@ -52,7 +52,7 @@ class Catalog {
     mysql::DatabaseTranslator translator{plain->db()};
   };
 
-  Catalog();
+  RouterSchema();
   mysql::DatabaseTranslator::State TranslatorState() const;
 
   Schema schema_;
@@ -70,14 +70,14 @@ class Catalog {
 class SharedCatalog {
  public:
   // Null before the first is published.
-  std::shared_ptr<Catalog> newest() const;
-  void Publish(std::shared_ptr<Catalog> catalog);
+  std::shared_ptr<RouterSchema> newest() const;
+  void Publish(std::shared_ptr<RouterSchema> catalog);
   // Counts up, to spread what any shard can do.
   uint32_t NextTurn() { return turn_.fetch_add(1, std::memory_order_relaxed); }
 
  private:
   mutable std::mutex mutex_;
-  std::shared_ptr<Catalog> newest_;
+  std::shared_ptr<RouterSchema> newest_;
   std::atomic<uint32_t> turn_ = 0;
 };
 

@@ -1,4 +1,4 @@
-// PageFile: the pages of a database in a file, in the making.
+// RestoredFile: the pages of a database in a file, in the making.
 #pragma once
 
 #include <cstdint>
@@ -13,11 +13,11 @@
 
 namespace sextant::backup {
 
-class PageFile {
+class RestoredFile {
  public:
   // `file` is open for reading and writing, and outlives this object.
   // With `is_sparse` it holds only the used pages, in an order that only this object knows.
-  PageFile(const file::File& file, uint32_t page_bytes, bool is_sparse = false)
+  RestoredFile(const file::File& file, uint32_t page_bytes, bool is_sparse = false)
       : file_(file), page_bytes_(page_bytes), is_sparse_(is_sparse) {}
 
   uint32_t page_bytes() const { return page_bytes_; }
@@ -38,10 +38,10 @@ class PageFile {
   PageSlots slots_;
 };
 
-// Compares a sparse PageFile with the used pages of a volume.
+// Compares a sparse RestoredFile with the used pages of a volume.
 class SparseComparison {
  public:
-  explicit SparseComparison(const PageFile& file) : file_(file) {}
+  explicit SparseComparison(const RestoredFile& file) : file_(file) {}
 
   // In ascending order.
   absl::Status Take(uint64_t number, std::string_view page);
@@ -51,7 +51,7 @@ class SparseComparison {
   }
 
  private:
-  const PageFile& file_;
+  const RestoredFile& file_;
   uint64_t next_ = 0;
   std::optional<uint64_t> differs_;
 };

@@ -1,5 +1,5 @@
 // See page_file.h.
-#include "backup/restore/page_file.h"
+#include "backup/restore/restored_file.h"
 
 #include <algorithm>
 
@@ -10,7 +10,7 @@
 
 namespace sextant::backup {
 
-absl::StatusOr<std::string> PageFile::Read(uint64_t first, uint64_t count) const {
+absl::StatusOr<std::string> RestoredFile::Read(uint64_t first, uint64_t count) const {
   if (!is_sparse_) {
     ASSIGN_OR_RETURN(std::string pages, file_.ReadAt(first * page_bytes_, count * page_bytes_));
     pages.resize(count * page_bytes_);
@@ -27,7 +27,7 @@ absl::StatusOr<std::string> PageFile::Read(uint64_t first, uint64_t count) const
   return pages;
 }
 
-absl::Status PageFile::Write(uint64_t first, std::string_view pages) {
+absl::Status RestoredFile::Write(uint64_t first, std::string_view pages) {
   if (!is_sparse_) return file_.WriteAt(first * page_bytes_, pages);
   for (uint64_t number = first; !pages.empty(); pages.remove_prefix(page_bytes_), ++number) {
     const std::string_view image = pages.substr(0, page_bytes_);
@@ -40,12 +40,12 @@ absl::Status PageFile::Write(uint64_t first, std::string_view pages) {
   return absl::OkStatus();
 }
 
-absl::Status PageFile::Clear() {
+absl::Status RestoredFile::Clear() {
   slots_ = PageSlots();
   return file_.Truncate(0);
 }
 
-absl::StatusOr<uint64_t> PageFile::Finish() {
+absl::StatusOr<uint64_t> RestoredFile::Finish() {
   ASSIGN_OR_RETURN(const std::string first, Read(0, 1));
   RETURN_IF_ERROR(sql::CheckPageOne(first, page_bytes_));
   const uint64_t pages = sql::DatabasePages(first);
