@@ -10,12 +10,12 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "agent/client/catalog_archive.h"
 #include "backup/shards/archived_shards.h"
 #include "backup/store/name_mark.h"
-#include "cli/fleet/client/catalog_archive.h"
-#include "cli/sql/progress_meter.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "status/progress_meter.h"
 
 namespace sextant::cli {
 namespace {
@@ -257,7 +257,7 @@ void WarnOfArchive(const Inventory& inventory) {
 void WarnOfBranch(const Archive& archive, const backup::RestorePoint& moment, Lsn restored) {
   const std::optional<backup::History> history = archive.history();
   if (!history) return;
-  const backup::Catalog all = archive.all();
+  const backup::ArchiveCatalog all = archive.all();
   for (const backup::LogChunk& piece : all.log) {
     const Lsn after = std::max(piece.after, history->EndOf(piece.timeline()).value_or(Lsn()));
     // A restore by time that ends at a fork may have been meant for the commits after it.

@@ -11,15 +11,10 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
-#include "cli/bench/quorum_report.h"
-#include "cli/cluster/end_on_signal.h"
-#include "cli/cluster/launch_command.h"
-#include "cli/cluster/zone_latencies.h"
+#include "bench/generators/quorum_report.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
 #include "cli/command/terminal.h"
-#include "cli/fault/operations/command_line.h"
-#include "cli/report/page.h"
 #include "common/base/message_parts.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -27,6 +22,11 @@
 #include "common/json/json_text.h"
 #include "common/rpc/flag_checks.h"
 #include "common/rpc/flags.h"
+#include "fault/operations/command_line.h"
+#include "local-cluster/end_on_signal.h"
+#include "local-cluster/launch_command.h"
+#include "local-cluster/zone_latencies.h"
+#include "status/report/page.h"
 
 namespace sextant::cli {
 namespace {

@@ -6,9 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/time/clock.h"
-#include "cli/cluster/local_cluster.h"
-#include "cli/cluster/regions.h"
-#include "cli/cluster/zone_latencies.h"
+#include "agent/local/machine_list.h"
 #include "cli/command/cluster_addresses.h"
 #include "cli/command/cluster_machines.h"
 #include "cli/command/cluster_start.h"
@@ -21,11 +19,13 @@
 #include "cli/command/region_relay.h"
 #include "cli/command/region_start.h"
 #include "cli/command/shard_access.h"
-#include "cli/machines/machine_list.h"
 #include "common/base/byte_size.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/deadline.h"
+#include "local-cluster/local_cluster.h"
+#include "local-cluster/regions.h"
+#include "local-cluster/zone_latencies.h"
 #include "sql/shard/shard_name.h"
 
 namespace sextant::cli {

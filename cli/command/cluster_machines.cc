@@ -7,20 +7,20 @@
 #include <utility>
 
 #include "absl/time/clock.h"
-#include "cli/cluster/local_edge.h"
-#include "cli/cluster/security.h"
+#include "agent/core/records.h"
+#include "agent/local/machine_processes.h"
 #include "cli/command/certificate_command.h"
 #include "cli/command/locked_cluster.h"
 #include "cli/command/remote.h"
 #include "cli/command/set_up_command.h"
 #include "cli/command/shard_access.h"
-#include "cli/fleet/core/records.h"
-#include "cli/machines/machine_processes.h"
 #include "common/auth/certificate.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/file/file.h"
 #include "common/rpc/tls.h"
+#include "local-cluster/local_edge.h"
+#include "local-cluster/security.h"
 
 namespace sextant::cli {
 namespace {

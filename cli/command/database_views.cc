@@ -6,14 +6,14 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/str_format.h"
-#include "cli/cluster/databases.h"
+#include "agent/client/remote_cluster.h"
 #include "cli/command/engine_option.h"
-#include "cli/fleet/client/remote_cluster.h"
 #include "client/admin/database_state.h"
 #include "client/admin/whole_archive.h"
 #include "client/volume.h"
 #include "common/base/status.h"
 #include "common/rpc/status_wire.h"
+#include "local-cluster/databases.h"
 #include "sql/shard/shard_name.h"
 
 namespace sextant::cli {

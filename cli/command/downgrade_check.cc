@@ -7,15 +7,13 @@
 #include <utility>
 #include <variant>
 
+#include "agent/client/remote_cluster.h"
 #include "backup/archive/setting.h"
-#include "cli/cluster/databases.h"
-#include "cli/cluster/programs.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/database_command.h"
 #include "cli/command/database_views.h"
 #include "cli/command/engine_option.h"
 #include "cli/command/user_table.h"
-#include "cli/fleet/client/remote_cluster.h"
 #include "client/admin/status_client.h"
 #include "client/record_logs.h"
 #include "client/session.h"
@@ -28,6 +26,8 @@
 #include "common/rpc/status_wire.h"
 #include "common/rpc/tls.h"
 #include "common/run/poll.h"
+#include "local-cluster/databases.h"
+#include "local-cluster/programs.h"
 #include "sql/shard/shard_map.h"
 #include "sql/shard/shard_name.h"
 

@@ -16,14 +16,11 @@
 #include <utility>
 
 #include "absl/time/clock.h"
-#include "cli/cluster/local_cluster.h"
-#include "cli/cluster/regions.h"
 #include "cli/command/cluster_start.h"
 #include "cli/command/context.h"
 #include "cli/command/region_list.h"
 #include "cli/command/remote.h"
 #include "cli/command/storage_export.h"
-#include "cli/sql/progress_meter.h"
 #include "client/admin/compute_client.h"
 #include "client/admin/status_client.h"
 #include "common/base/status.h"
@@ -36,7 +33,10 @@
 #include "common/rpc/storage_wire.h"
 #include "common/run/deadline.h"
 #include "common/run/poll.h"
+#include "local-cluster/local_cluster.h"
+#include "local-cluster/regions.h"
 #include "sextant/v1/redo.grpc.pb.h"
+#include "status/progress_meter.h"
 
 namespace sextant::cli {
 namespace {

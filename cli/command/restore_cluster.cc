@@ -10,8 +10,6 @@
 #include "backup/files/page_loader.h"
 #include "backup/files/sqlite_check.h"
 #include "backup/shards/merge.h"
-#include "cli/cluster/local_cluster.h"
-#include "cli/cluster/security.h"
 #include "cli/command/archive_list.h"
 #include "cli/command/cluster_start.h"
 #include "cli/command/compute_nodes.h"
@@ -21,7 +19,6 @@
 #include "cli/command/remote.h"
 #include "cli/command/shard_access.h"
 #include "cli/command/shard_login.h"
-#include "cli/sql/progress_meter.h"
 #include "client/session.h"
 #include "client/volume.h"
 #include "common/auth/user_table.h"
@@ -33,8 +30,11 @@
 #include "common/rpc/tls.h"
 #include "common/run/clock.h"
 #include "common/run/poll.h"
+#include "local-cluster/local_cluster.h"
+#include "local-cluster/security.h"
 #include "sql/shard/shard_name.h"
 #include "sql/sqlite/sqlite_query.h"
+#include "status/progress_meter.h"
 
 namespace sextant::cli {
 namespace {

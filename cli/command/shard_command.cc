@@ -6,22 +6,22 @@
 
 #include "absl/strings/str_format.h"
 #include "absl/time/clock.h"
+#include "agent/client/remote_cluster.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/downgrade_check.h"
 #include "cli/command/engine_option.h"
 #include "cli/command/shard_access.h"
 #include "cli/command/shard_archive.h"
-#include "cli/fleet/client/remote_cluster.h"
-#include "cli/shard/split.h"
-#include "cli/sql/progress_meter.h"
 #include "client/session.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/channel.h"
 #include "common/rpc/status_wire.h"
+#include "shards/split/split.h"
 #include "sql/shard/shard_name.h"
 #include "sql/shard/slot.h"
 #include "sql/shard/split_plan.h"
+#include "status/progress_meter.h"
 
 namespace sextant::cli {
 namespace {

@@ -8,20 +8,15 @@
 #include <memory>
 #include <utility>
 
-#include "cli/cluster/databases.h"
-#include "cli/cluster/local_cluster.h"
-#include "cli/cluster/local_edge.h"
-#include "cli/cluster/programs.h"
-#include "cli/cluster/regions.h"
+#include "agent/client/agent_calls.h"
+#include "agent/client/held_lock.h"
+#include "agent/core/reports.h"
 #include "cli/command/context.h"
 #include "cli/command/downgrade_check.h"
 #include "cli/command/named_databases.h"
 #include "cli/command/remote.h"
 #include "cli/command/remote_restart.h"
 #include "cli/command/rolling_restart.h"
-#include "cli/fleet/client/agent_calls.h"
-#include "cli/fleet/client/held_lock.h"
-#include "cli/fleet/core/reports.h"
 #include "client/database_login.h"
 #include "common/base/message_parts.h"
 #include "common/base/status.h"
@@ -29,6 +24,11 @@
 #include "common/rpc/channel.h"
 #include "common/rpc/flag_checks.h"
 #include "common/rpc/status_wire.h"
+#include "local-cluster/databases.h"
+#include "local-cluster/local_cluster.h"
+#include "local-cluster/local_edge.h"
+#include "local-cluster/programs.h"
+#include "local-cluster/regions.h"
 #include "sql/shard/shard_name.h"
 
 namespace sextant::cli {

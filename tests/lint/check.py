@@ -40,12 +40,12 @@ SQL_FOLDERS = ("sql/", "frontend/", "compute-node/sql/", "compute-node/transacti
 UNRESTRICTED_FOLDERS = ("tests", "bench", "examples")
 
 CORE_FOLDERS = ("common/base/", "common/log/", "common/quorum/", "common/volume/", "common/page/",
-                "common/placement/", "common/raw/", "compute-node/records/",
+                "agent/placement/", "common/raw/", "compute-node/records/",
                 "common/protocol/", "storage-node/segment/", "common/recovery/", "compute-node/writer/",
-                "compute-node/redo/", "compute-node/failover/", "sql/binlog/",
+                "compute-node/redo/", "compute-node/failover/", "binlog-mode/log/",
                 "sql/shard/commit/",
-                "compute-node/binlog/replication/", "backup/archive/", "cli/fault/history/", "cli/fault/scenario/",
-                "cli/postgres/core/", "storage-node/scheduler/pace")
+                "binlog-mode/replication/", "backup/archive/", "fault/history/", "fault/scenario/",
+                "postgres/core/", "storage-node/scheduler/pace")
 # Headers outside those folders that hold only core types.
 CORE_HEADERS = {"storage-node/store/segment_store.h"}
 IMPURE = re.compile(

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "client/shards/cluster_shards.h"
-#include "frontend/router/router_session.h"
+#include "shards/router/router_session.h"
 #include "tests/simulation/shards/shard_checker.h"
 
 namespace sextant::simulation {
@@ -17,7 +17,7 @@ struct ShardWorld;
 
 class ShardClient {
  public:
-  ShardClient(ShardWorld* world, shard::Router* router, client::ShardDirectory* directory,
+  ShardClient(ShardWorld* world, shard::ShardRouter* router, client::ShardDirectory* directory,
               std::string node);
 
   // These return whether they have committed.

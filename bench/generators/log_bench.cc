@@ -1,0 +1,144 @@
+// `bench log`: the log service without SQL.
+#include <grpcpp/channel.h>
+
+#include <algorithm>
+#include <optional>
+
+#include "absl/time/clock.h"
+#include "backup/files/foreign_pages.h"
+#include "bench/generators/append_load.h"
+#include "bench/generators/measure.h"
+#include "common/base/prng.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "common/page/scratch.h"
+#include "common/rpc/node_connection.h"
+#include "common/rpc/status.h"
+#include "sextant/v1/volume.grpc.pb.h"
+#include "sql/sqlite/page_one.h"
+
+namespace sextant::cli {
+namespace {
+
+// Keeps the benchmark away from the pages of other engines.
+absl::Status CheckPagesAreScratch(client::Volume* volume, uint64_t first, uint64_t count) {
+  std::optional<uint64_t> used;
+  RETURN_IF_ERROR(backup::VisitWritten(volume, first, first + count,
+                                       [&used](uint64_t number, const client::Page& page) {
+                                         if (!page::IsBlankOrScratch(page.bytes)) used = number;
+                                         return !used;
+                                       }));
+  if (!used) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      Text("the benchmark would overwrite pages ", first, " to ", first + count - 1, ", and page ",
+           *used, " holds data that it did not write: use an empty volume or fewer --pages"));
+}
+
+// `edit` has one range of random bytes. If that is too short to identify a scratch page
+// (common/page/scratch.h), this adds the mark at the start of the page and moves the range behind
+// it.
+void MarkShortEdit(client::PageEdit* edit) {
+  client::PageEdit::Range& value = edit->ranges.front();
+  if (value.bytes.size() >= page::kScratchMarkBytes) return;
+  value.offset = std::max<uint32_t>(value.offset, page::kScratchMarkBytes);
+  edit->ranges.insert(edit->ranges.begin(), {.offset = 0, .bytes = page::ScratchMark()});
+}
+
+struct PageSpan {
+  uint64_t first = 0;
+  uint64_t count = 0;
+  uint32_t page_bytes = 0;
+};
+
+// Pages where no database is, far from its beginning. Not in the last quarter: writing there would
+// make the volume grow by a group with every run.
+absl::StatusOr<PageSpan> ChoosePages(const BenchOptions& options) {
+  client::Volume node({options.endpoint}, {.preference = client::Preference::kOnly});
+  ASSIGN_OR_RETURN(const client::VolumeFacts volume, node.Facts());
+  ASSIGN_OR_RETURN(const client::Page header, node.ReadPage(0));
+  const uint64_t database =
+      sql::IsSqliteDatabase(header.bytes) ? sql::DatabasePages(header.bytes) : 0;
+  const uint64_t count = std::min(options.pages, volume.page_count / 2);
+  const uint64_t first = volume.page_count - volume.page_count / 4 - count;
+  if (count == 0 || database > first) {
+    return absl::FailedPreconditionError(
+        Text("the volume has ", volume.page_count, " pages and its database ", database,
+             ": no room for ", options.pages,
+             " pages of the benchmark; use an empty volume or fewer --pages"));
+  }
+  if (options.value_bytes > volume.page_bytes) {
+    return absl::InvalidArgumentError(
+        Text("--value-bytes ", options.value_bytes, " is more than a page of ", volume.page_bytes));
+  }
+  RETURN_IF_ERROR(CheckPagesAreScratch(&node, first, count));
+  return PageSpan{first, count, volume.page_bytes};
+}
+
+// Loads the pages into the writer's cache. An edit without bytes reads its page and appends
+// nothing.
+absl::Status WarmPages(const std::string& endpoint, const PageSpan& span) {
+  constexpr uint64_t kPagesPerCall = 128;
+  constexpr uint64_t kMostBytes = 256 << 20;  // more would not stay in a cache of the usual size
+  const uint64_t count = std::min(span.count, kMostBytes / span.page_bytes);
+  v1::VolumeService::Stub stub(rpc::ChannelToNode(endpoint));
+  for (uint64_t done = 0; done < count;) {
+    v1::AppendMtrRequest request;
+    for (const uint64_t end = std::min(done + kPagesPerCall, count); done < end; ++done) {
+      request.add_edits()->set_page(span.first + done);
+    }
+    grpc::ClientContext context;
+    context.set_deadline(absl::ToChronoTime(absl::Now() + absl::Seconds(10)));
+    v1::AppendMtrResponse response;
+    RETURN_IF_ERROR(rpc::FromGrpc(stub.Append(&context, request, &response), endpoint));
+  }
+  return absl::OkStatus();
+}
+
+class PageEditStream final : public AppendStream {
+ public:
+  PageEditStream(const BenchOptions& options, const PageSpan& span, Prng* prng)
+      : span_(span),
+        bytes_(options.value_bytes),
+        prng_(*prng),
+        volume_({options.endpoint}, OptionsOfLoad(options)) {}
+
+  void Send(std::function<void(const absl::Status&)> done) override {
+    std::vector<client::PageEdit> edits(1);
+    edits[0].page = span_.first + prng_.Below(span_.count);
+    client::PageEdit::Range& range = edits[0].ranges.emplace_back();
+    range.offset = static_cast<uint32_t>(prng_.Below(span_.page_bytes - bytes_ + 1));
+    range.bytes = DrawValue(&prng_, bytes_);
+    MarkShortEdit(&edits[0]);
+    volume_.AppendAsync(std::move(edits),
+                        [done = std::move(done)](const auto& lsn) { done(lsn.status()); });
+  }
+  client::AppendTransport transport() const override { return volume_.append_transport(); }
+
+ private:
+  const PageSpan span_;
+  const uint32_t bytes_;
+  Prng& prng_;
+  client::Volume volume_;
+};
+
+}  // namespace
+
+absl::StatusOr<BenchReport> RunLogBench(const BenchOptions& options,
+                                        const BenchProgress& progress) {
+  BenchReport report;
+  report.name = "log";
+  report.options = options;
+  const int streams = options.streams > 0 ? options.streams : 1;
+  report.options.streams = std::min(streams, options.clients);
+  ASSIGN_OR_RETURN(const PageSpan span, ChoosePages(options));
+  Prng prng(options.seed);
+  if (options.warmup_seconds > 0) RETURN_IF_ERROR(WarmPages(options.endpoint, span));
+  std::vector<std::unique_ptr<AppendStream>> connections(report.options.streams);
+  for (auto& stream : connections) stream = std::make_unique<PageEditStream>(options, span, &prng);
+  AppendLoad load(report.options, std::move(connections));
+  RETURN_IF_ERROR(Measure(&load, progress, &report));
+  report.transport = load.transport();
+  return report;
+}
+
+}  // namespace sextant::cli

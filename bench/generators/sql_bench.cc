@@ -1,0 +1,122 @@
+// `bench sql`: transactions of a workload on a table of their own.
+#include <mutex>
+#include <utility>
+
+#include "bench/generators/measure.h"
+#include "bench/generators/workload.h"
+#include "client/session.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "common/run/thread.h"
+
+namespace sextant::cli {
+namespace {
+
+// One client. A session blocks, so it has a thread, as in most programs.
+class SqlStream final : public AppendStream {
+ public:
+  SqlStream(client::Client* cluster, const BenchOptions& options)
+      : session_(cluster->NewSession({.preference = OptionsOfLoad(options).preference,
+                                      .patience = OptionsOfLoad(options).patience})),
+        requests_(options),
+        thread_("sql-client", [this] { Serve(); }) {}
+  ~SqlStream() override {
+    Hand([this] { is_over_ = true; });
+    thread_.join();
+  }
+
+  void Send(std::function<void(const absl::Status&)> done) override {
+    Hand([&] { done_ = std::move(done); });
+  }
+  client::AppendTransport transport() const override { return client::AppendTransport::kNone; }
+
+ private:
+  template <typename Change>
+  void Hand(const Change& change) {
+    const std::lock_guard lock(mutex_);
+    change();
+    changed_.notify_one();
+  }
+
+  void Serve() {
+    while (true) {
+      std::unique_lock lock(mutex_);
+      changed_.wait(lock, [this] { return done_ != nullptr || is_over_; });
+      if (is_over_) return;
+      const auto done = std::exchange(done_, nullptr);
+      lock.unlock();
+      done(session_->Execute(requests_.Next()).status());
+    }
+  }
+
+  const std::unique_ptr<client::Session> session_;
+  WorkloadRequests requests_;
+  std::mutex mutex_;  // guards done_ and is_over_
+  run::Condition changed_;
+  std::function<void(const absl::Status&)> done_;  // of the request that is to be sent
+  bool is_over_ = false;
+  run::Thread thread_;
+};
+
+absl::Status LoadTable(client::Client* cluster, const BenchProgress& progress,
+                       BenchReport* report) {
+  std::vector<std::unique_ptr<AppendStream>> streams;
+  BenchOptions options = report->options;
+  try {
+    for (int i = 0; i < options.clients; ++i, ++options.seed) {
+      streams.push_back(std::make_unique<SqlStream>(cluster, options));
+    }
+  } catch (const std::system_error&) {
+    return absl::ResourceExhaustedError(
+        Text("this process may have only ", streams.size(), " threads: use fewer --clients"));
+  }
+  AppendLoad load(report->options, std::move(streams));
+  return Measure(&load, progress, report);
+}
+
+// Runs statements at the writer, one after the other, and waits until the endpoint shows them: it
+// may be the mirror of another region.
+absl::Status Execute(client::Client* cluster, const BenchOptions& options,
+                     const std::vector<std::string>& statements) {
+  const auto session = cluster->NewSession();
+  client::Request request{.timeout = absl::Minutes(1)};
+  for (const std::string& sql : statements) request.statements.push_back({sql});
+  RETURN_IF_ERROR(session->Execute(std::move(request)).status());
+  if (options.follows_writer || session->address() == options.endpoint) return absl::OkStatus();
+  return client::Client({options.endpoint})
+      .NewSession({.preference = client::Preference::kOnly, .token = session->token()})
+      ->Execute("SELECT count(*) FROM sqlite_schema")
+      .status();
+}
+
+// The table of an interrupted run is replaced, but not a user's table of that name.
+absl::Status CheckTableIsUnused(const BenchOptions& options) {
+  const auto session = client::Client({options.endpoint}).NewSession();
+  ASSIGN_OR_RETURN(const client::Reply reply, session->Execute(ForeignTableQuery()));
+  if (reply.results.at(0).rows.empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      "the database has a table sextant_bench that no benchmark made: rename or drop it");
+}
+
+}  // namespace
+
+absl::StatusOr<BenchReport> RunSqlBench(const BenchOptions& options,
+                                        const BenchProgress& progress) {
+  BenchReport report;
+  report.name = "sql";
+  if (options.workload == Workload::kRead) report.unit = "reads";
+  report.options = options;
+  report.options.streams = options.clients;
+  RETURN_IF_ERROR(CheckTableIsUnused(options));
+  progress(Text("making sextant_bench with ", options.rows, " rows"));
+  client::Client cluster({options.endpoint});
+  RETURN_IF_ERROR(Execute(&cluster, options, SetUpStatements(options)));
+  const absl::Status status = LoadTable(&cluster, progress, &report);
+  const absl::Status dropped = Execute(&cluster, options, {"DROP TABLE IF EXISTS sextant_bench"});
+  RETURN_IF_ERROR(status);
+  if (report.ended_early.ok()) RETURN_IF_ERROR(dropped);
+  if (!dropped.ok()) progress("the table sextant_bench stays until the next run");
+  return report;
+}
+
+}  // namespace sextant::cli

@@ -1,0 +1,158 @@
+// See workload.h.
+#include "bench/generators/workload.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "absl/strings/str_join.h"
+#include "bench/generators/append_load.h"
+#include "common/base/text.h"
+
+namespace sextant::cli {
+namespace {
+
+constexpr std::array<std::pair<Workload, std::string_view>, 6> kNames = {{
+    {Workload::kUpsert, "upsert"},
+    {Workload::kRead, "read"},
+    {Workload::kInsert, "insert"},
+    {Workload::kIndexedUpdate, "indexed-update"},
+    {Workload::kMix, "mix"},
+    {Workload::kBatch, "batch"},
+}};
+
+constexpr char kUpsert[] =
+    "INSERT INTO sextant_bench(id, value) VALUES(?1, ?2) "
+    "ON CONFLICT(id) DO UPDATE SET value = excluded.value";
+constexpr char kTable[] = "CREATE TABLE sextant_bench(id INTEGER PRIMARY KEY, value BLOB)";
+constexpr char kIndexedTable[] =
+    "CREATE TABLE sextant_bench(id INTEGER PRIMARY KEY, k INTEGER NOT NULL, value BLOB)";
+// What sextant-bench-load leaves behind.
+constexpr char kLoadTable[] = "CREATE TABLE sextant_bench(id INTEGER PRIMARY KEY, value TEXT)";
+constexpr char kSelect[] = "SELECT value FROM sextant_bench WHERE id = ?1";
+constexpr char kInsert[] = "INSERT INTO sextant_bench(value) VALUES(?1)";
+constexpr char kIndexedUpdate[] = "UPDATE sextant_bench SET k = ?2 WHERE id = ?1";
+
+// As sysbench's oltp_read_write: ten point selects, four ranges of a hundred rows, an indexed
+// update, another one, a row deleted and put back.
+constexpr int kPointSelects = 10;
+constexpr int64_t kRangeRows = 100;
+constexpr const char* kRanges[] = {
+    "SELECT value FROM sextant_bench WHERE id BETWEEN ?1 AND ?2",
+    "SELECT sum(k) FROM sextant_bench WHERE id BETWEEN ?1 AND ?2",
+    "SELECT value FROM sextant_bench WHERE id BETWEEN ?1 AND ?2 ORDER BY value",
+    "SELECT DISTINCT value FROM sextant_bench WHERE id BETWEEN ?1 AND ?2 ORDER BY value",
+};
+constexpr char kUpdate[] = "UPDATE sextant_bench SET value = ?2 WHERE id = ?1";
+constexpr char kDelete[] = "DELETE FROM sextant_bench WHERE id = ?1";
+constexpr char kPutBack[] = "INSERT INTO sextant_bench(id, k, value) VALUES(?1, ?2, ?3)";
+
+bool HasIndex(Workload workload) {
+  return workload == Workload::kIndexedUpdate || workload == Workload::kMix;
+}
+
+}  // namespace
+
+std::string_view NameOf(Workload workload) {
+  return std::find_if(kNames.begin(), kNames.end(),
+                      [&](const auto& entry) { return entry.first == workload; })
+      ->second;
+}
+
+std::vector<std::string> WorkloadNames() {
+  std::vector<std::string> names;
+  for (const auto& [workload, name] : kNames) names.emplace_back(name);
+  return names;
+}
+
+absl::StatusOr<Workload> WorkloadOf(std::string_view name) {
+  for (const auto& [workload, its_name] : kNames) {
+    if (its_name == name) return workload;
+  }
+  return absl::NotFoundError(Text("no workload ", std::string(name), "; there are ",
+                                  std::string(absl::StrJoin(WorkloadNames(), ", "))));
+}
+
+std::vector<std::string> FillStatements(const std::string& table, const std::string& columns,
+                                        uint64_t rows) {
+  constexpr uint64_t kRowsAtOnce = 5000;
+  std::vector<std::string> statements;
+  for (uint64_t first = 1; first <= rows; first += kRowsAtOnce) {
+    statements.push_back(Text("WITH RECURSIVE n(i) AS (SELECT ", first,
+                              " UNION ALL SELECT i + 1 FROM n WHERE i < ",
+                              std::min(rows, first + kRowsAtOnce - 1), ") INSERT INTO ", table,
+                              " SELECT ", columns, " FROM n"));
+  }
+  return statements;
+}
+
+std::string ForeignTableQuery() {
+  return Text("SELECT 1 FROM sqlite_schema WHERE lower(name) = 'sextant_bench' AND sql NOT IN ('",
+              kTable, "', '", kIndexedTable, "', '", kLoadTable, "')");
+}
+
+std::vector<std::string> SetUpStatements(const BenchOptions& options) {
+  const std::string value = Text("randomblob(", options.value_bytes, ")");
+  std::vector<std::string> statements = {"DROP TABLE IF EXISTS sextant_bench"};
+  const auto fill = [&](const std::string& columns) {
+    for (std::string& statement : FillStatements("sextant_bench", columns, options.rows)) {
+      statements.push_back(std::move(statement));
+    }
+  };
+  if (HasIndex(options.workload)) {
+    statements.emplace_back(kIndexedTable);
+    fill(Text("i, abs(random()) % ", options.rows, ", ", value));
+    statements.push_back("CREATE INDEX sextant_bench_k ON sextant_bench(k)");
+  } else {
+    statements.emplace_back(kTable);
+    fill(Text("i, ", value));
+  }
+  return statements;
+}
+
+int64_t WorkloadRequests::AnyRow() { return static_cast<int64_t>(1 + prng_.Below(options_.rows)); }
+
+client::Blob WorkloadRequests::AnyValue() { return {DrawValue(&prng_, options_.value_bytes)}; }
+
+std::vector<client::Statement> WorkloadRequests::NextMix() {
+  std::vector<client::Statement> mix;
+  for (int i = 0; i < kPointSelects; ++i) mix.push_back({kSelect, {AnyRow()}});
+  for (const char* range : kRanges) {
+    const int64_t first = AnyRow();
+    mix.push_back({range, {first, first + kRangeRows - 1}});
+  }
+  mix.push_back({kIndexedUpdate, {AnyRow(), AnyRow()}});
+  mix.push_back({kUpdate, {AnyRow(), AnyValue()}});
+  const int64_t moved = AnyRow();
+  mix.push_back({kDelete, {moved}});
+  mix.push_back({kPutBack, {moved, AnyRow(), AnyValue()}});
+  return mix;
+}
+
+std::vector<client::Statement> WorkloadRequests::NextStatements() {
+  switch (options_.workload) {
+    case Workload::kRead:
+      return {{kSelect, {AnyRow()}}};
+    case Workload::kInsert:
+      return {{kInsert, {AnyValue()}}};
+    case Workload::kIndexedUpdate:
+      return {{kIndexedUpdate, {AnyRow(), AnyRow()}}};
+    case Workload::kMix:
+      return NextMix();
+    case Workload::kUpsert:
+    case Workload::kBatch:
+      break;
+  }
+  std::vector<client::Statement> upserts(options_.workload == Workload::kBatch ? kRowsOfABatch : 1);
+  for (client::Statement& upsert : upserts) upsert = {kUpsert, {AnyRow(), AnyValue()}};
+  return upserts;
+}
+
+client::Request WorkloadRequests::Next() {
+  client::Request request{.statements = NextStatements(),
+                          .timeout = absl::Milliseconds(options_.timeout_ms)};
+  request.is_atomic = request.statements.size() > 1;
+  return request;
+}
+
+}  // namespace sextant::cli

@@ -1,0 +1,63 @@
+// See progress_meter.h.
+#include "status/progress_meter.h"
+
+#include <unistd.h>
+
+#include <iostream>
+
+#include "absl/strings/str_format.h"
+#include "absl/time/clock.h"
+
+namespace sextant::cli {
+
+std::string DecimalSize(uint64_t bytes) {
+  const double size = static_cast<double>(bytes);
+  return bytes < 100'000 ? absl::StrFormat("%.1f kB", size / 1e3)
+                         : absl::StrFormat("%.1f MB", size / 1e6);
+}
+
+ProgressMeter::ProgressMeter(uint64_t total_bytes)
+    : is_terminal_(isatty(STDERR_FILENO) == 1),
+      total_bytes_(total_bytes),
+      start_(absl::Now()),
+      drawn_(start_ + absl::Milliseconds(300)) {}
+
+ProgressMeter::~ProgressMeter() {
+  if (is_drawn_) std::clog << "\r\x1b[K" << std::flush;
+}
+
+bool ProgressMeter::IsTime() {
+  if (!is_terminal_) return false;
+  const absl::Time now = absl::Now();
+  if (now - drawn_ < absl::Milliseconds(200)) return false;
+  drawn_ = now;
+  is_drawn_ = true;
+  return true;
+}
+
+void ProgressMeter::Show(uint64_t statements, uint64_t bytes) {
+  if (!IsTime()) return;
+  std::string text = absl::StrFormat("%d statements, %.1f MB, %.0f statements/s", statements,
+                                     static_cast<double>(bytes) / 1e6,
+                                     static_cast<double>(statements) / SecondsSoFar());
+  if (total_bytes_ > 0) {
+    text += absl::StrFormat(", %d %%", 100 * bytes / total_bytes_);
+  }
+  std::clog << "\r\x1b[K" << text << std::flush;
+}
+
+std::function<void(uint64_t bytes, uint64_t of)> ProgressMeter::ForBytes() {
+  return [this](uint64_t bytes, uint64_t of) { ShowBytes(bytes, of); };
+}
+
+void ProgressMeter::ShowBytes(uint64_t bytes, uint64_t of) {
+  if (!IsTime()) return;
+  const double megabytes = static_cast<double>(bytes) / 1e6;
+  const std::string total =
+      of == 0 ? "" : absl::StrFormat(" of %.1f", static_cast<double>(of) / 1e6);
+  std::clog << "\r\x1b[K"
+            << absl::StrFormat("%.1f%s MB, %.1f MB/s", megabytes, total, megabytes / SecondsSoFar())
+            << std::flush;
+}
+
+}  // namespace sextant::cli
