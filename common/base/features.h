@@ -37,6 +37,7 @@ inline constexpr char kClusterArchive[] = "cluster-archive";
 inline constexpr char kAgentRejoin[] = "agent-rejoin";
 inline constexpr char kRevocations[] = "revocations";
 inline constexpr char kLogSettings[] = "log-settings";
+inline constexpr char kBranches[] = "branches";
 
 // Release bc3070b has these, and no --features flag. The list is closed.
 inline constexpr std::string_view kOfBc3070b[] = {kUsers,   kTls,      kArchive,
@@ -71,6 +72,7 @@ inline constexpr std::string_view kAll[] = {
     kAgentRejoin,
     kRevocations,
     kLogSettings,
+    kBranches,
 };
 
 // The output of --features is one line: this word, then the names, separated by spaces.
