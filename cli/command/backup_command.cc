@@ -1,4 +1,4 @@
-// `sextant backup start|stop|run|list|prove|restore`: backups of a volume, and its archive.
+// `sextant backup start|stop|run|list|verify|restore`: backups of a volume, and its archive.
 #include <filesystem>
 #include <iostream>
 #include <memory>
@@ -50,7 +50,7 @@ struct BackupFlags {
 std::string StateOf(const Backup& backup) {
   if (absl::IsNotFound(backup.manifest.status())) return "UNFINISHED: cut off, or being made";
   if (!backup.is_whole()) return Text("DAMAGED: ", View(backup.manifest.status().message()));
-  if (!backup.proof) return "NOT PROVED: `sextant backup prove` tries it";
+  if (!backup.proof) return "NOT PROVED: `sextant backup verify` tries it";
   if (!backup.proof->fault.empty()) return "DAMAGED: " + backup.proof->fault;
   const std::string& warning = backup.proof->warning;
   return "proved " +
@@ -91,8 +91,8 @@ void PrintBackups(const GlobalOptions& options, const std::vector<Backup>& backu
   }
 }
 
-// Notes what proving it gives, and shows it. DATA_LOSS: it cannot be restored.
-absl::Status Prove(const GlobalOptions& options, Backup backup) {
+// DATA_LOSS: the backup cannot be restored.
+absl::Status VerifyAndPrint(const GlobalOptions& options, Backup backup) {
   {
     ProgressMeter meter(0);
     RETURN_IF_ERROR(backup::VerifyBackup(&backup, meter.ForBytes()));
@@ -136,7 +136,7 @@ absl::Status RunBackup(const GlobalOptions& options, const BackupFlags& flags) {
   ASSIGN_OR_RETURN(const std::unique_ptr<ShardedDatabase> sharded, OpenIfSharded(options));
   if (sharded != nullptr) {
     ASSIGN_OR_RETURN(Backup merged, BackUpShards(sharded.get(), store));
-    return Prove(options, std::move(merged));
+    return VerifyAndPrint(options, std::move(merged));
   }
   ASSIGN_OR_RETURN(const WriterAnswer writer, AskWriterOfVolume(options));
   RETURN_IF_ERROR(CheckOwnTarget(store, VolumeId(writer.status.volume())));
@@ -146,7 +146,7 @@ absl::Status RunBackup(const GlobalOptions& options, const BackupFlags& flags) {
     return backup::TakeBackup(writer.address, volume, store, meter.ForBytes());
   }();
   RETURN_IF_ERROR(taken.status());
-  return Prove(options, *std::move(taken));
+  return VerifyAndPrint(options, *std::move(taken));
 }
 
 // The operator may have named the parent of the folder that holds the archive.
@@ -203,7 +203,7 @@ absl::Status ListAll(const GlobalOptions& options, const BackupFlags& flags) {
   return absl::OkStatus();
 }
 
-absl::Status ProveOne(const GlobalOptions& options, const BackupFlags& flags) {
+absl::Status VerifyOne(const GlobalOptions& options, const BackupFlags& flags) {
   ASSIGN_OR_RETURN(const auto store, backup::OpenTarget(flags.archive.target));
   std::string name = flags.name;
   if (name.empty()) {
@@ -214,7 +214,7 @@ absl::Status ProveOne(const GlobalOptions& options, const BackupFlags& flags) {
   }
   ASSIGN_OR_RETURN(Backup backup, backup::FindBackup(store, name));
   RETURN_IF_ERROR(backup.manifest.status());
-  return Prove(options, std::move(backup));
+  return VerifyAndPrint(options, std::move(backup));
 }
 
 // A database that is to be restored, and what it is called.
@@ -392,11 +392,13 @@ void AddBackupCommands(args::Command* app, Cli* cli) {
   AddOutputOption(list, &cli->options);
   add_key(list, "Key of an encrypted archive.");
   add_volume(list);
-  args::Command* prove =
-      add("prove", "Verifies a backup with a test restore, and records the result.", "--from",
-          ProveOne);
-  add_name(prove, "Backup to verify [the newest].");
-  AddOutputOption(prove, &cli->options);
+  for (const auto& [name, help] :
+       {std::pair("verify", "Verifies a backup with a test restore, and records the result."),
+        std::pair("prove", "The earlier name of `verify`.")}) {
+    args::Command* const verify = add(name, help, "--from", VerifyOne);
+    add_name(verify, "Backup to verify [the newest].");
+    AddOutputOption(verify, &cli->options);
+  }
   args::Command* restore =
       add("restore", "Restores an archive or a backup to a file, a database or a new cluster.",
           "--from", Restore);

@@ -217,8 +217,8 @@ void AddChangesCommand(args::Command* app, Cli* cli) {
       ->needs(archive);
   verb->add_option("--name", flags->stream.name, "Name of this consumer in the cluster's status.")
       ->capture_default_str();
-  rpc::AddNumber(verb, "--patience-ms", &flags->patience_ms, "How long to wait for a writer.",
-                 rpc::kAboveZero);
+  rpc::AddNumber(verb, "--retry-timeout-ms,--patience-ms", &flags->patience_ms,
+                 "How long to wait for a writer.", rpc::kAboveZero);
 }
 
 }  // namespace sextant::cli

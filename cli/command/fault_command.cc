@@ -181,7 +181,7 @@ void AddRunVerb(args::Command* noun, Cli* cli) {
                  rpc::kAboveZero);
   verb->add_option("--dir", flags->directory,
                    "Folder for the run's files [./sextant-fault/SCENARIO-SEED].");
-  verb->add_flag("--doors", flags->doors,
+  verb->add_flag("--protocols,--doors", flags->doors,
                  "Spreads the clients over gRPC, HTTP and the MySQL protocol.");
   verb->add_flag("--engine", flags->engine,
                  "Adds two clients that keep keys and values on the log service, without SQL.");

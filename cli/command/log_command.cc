@@ -333,8 +333,8 @@ class LogVerbs {
     args::Command* const verb = AddVerb(noun_, cli_, name, help, Target::kDatabase,
                                         std::bind_front(RunLogVerb, std::move(run)), flags_);
     AddLogName(verb, "log", "log", &flags_->log, "Name of the log.")->required();
-    rpc::AddNumber(verb, "--patience-ms", &flags_->patience_ms, "How long to wait for a writer.",
-                   rpc::kAboveZero);
+    rpc::AddNumber(verb, "--retry-timeout-ms,--patience-ms", &flags_->patience_ms,
+                   "How long to wait for a writer.", rpc::kAboveZero);
     return verb;
   }
 

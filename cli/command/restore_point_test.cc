@@ -94,8 +94,9 @@ TEST_F(RestorePointTest, ADatabaseThatFailsIntegrityCheckIsRestoredWithAWarning)
   const std::string single = root_ + "/single";
   for (const Ran& ran :
        {Restore(archive_), Sextant("backup list --from " + archive_),
-        Run("backup run", "--to " + single), Sextant("backup prove --from " + single),
-        Sextant("backup list --from " + single), Restore(single)}) {
+        Run("backup run", "--to " + single), Sextant("backup verify --from " + single),
+        Sextant("backup prove --from " + single), Sextant("backup list --from " + single),
+        Restore(single)}) {
     EXPECT_EQ(ran.exit_code, kExitOk) << ran.text;
     EXPECT_THAT(ran.text, ::testing::ContainsRegex("warning: .*no such collation sequence"));
   }

@@ -181,7 +181,7 @@ void AddSqlCommand(args::Command* app, Cli* cli) {
             flags.run.as_of_time_us = moment.time_us;
           });
   noun->add_option(
-          "--patience-ms", flags.patience_ms,
+          "--retry-timeout-ms,--patience-ms", flags.patience_ms,
           "Timeout for finding a new writer and retrying statements that are safe to repeat.")
       ->check(rpc::kNotNegative)
       ->default_str(std::to_string(kDefaultRetryTimeoutMs));
@@ -191,7 +191,7 @@ void AddSqlCommand(args::Command* app, Cli* cli) {
       ->capture_default_str();
   noun->add_option(
           "--connect-timeout-ms", flags.connect_timeout_ms,
-          "Time limit for the first connection. A longer --patience-ms raises the default.")
+          "Time limit for the first connection. A longer --retry-timeout-ms raises the default.")
       ->default_str(std::to_string(kDefaultConnectTimeoutMs));
 }
 

@@ -75,7 +75,7 @@ TEST_F(VolumeRepairTest, AZoneAndOneMoreNodeLoseTheirDisks) {
   EXPECT_TRUE(StatusShows("sextant volume repair --lost az1-b,az3-a,az3-b"));
   EXPECT_THAT(Do("cluster status").text, HasSubstr("3 of 4 members"));
   EXPECT_TRUE(Await([&] {
-    return Do("sql", "--patience-ms 500 -e 'SELECT 1'").text.find("volume repair") !=
+    return Do("sql", "--retry-timeout-ms 500 -e 'SELECT 1'").text.find("volume repair") !=
            std::string::npos;
   }));
   EXPECT_TRUE(Export() == before);
