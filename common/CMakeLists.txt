@@ -26,7 +26,7 @@ endif()
 
 sextant_test(common_test WHOLE
              SOURCES base/check_test.cc base/coding_test.cc base/crc32c_test.cc base/histogram_test.cc base/host_port_test.cc
-                     base/node_address_test.cc
+                     base/format_test.cc base/node_address_test.cc
                      base/printable_test.cc base/values_test.cc json/json_text_test.cc log/batch_test.cc log/clock_steps_test.cc log/format_test.cc
                      log/record_test.cc page/delta_test.cc protocol/mtr_codec_test.cc quorum/quorum_test.cc
                      volume/region_claim_test.cc volume/truncations_test.cc volume/volume_model_test.cc
