@@ -1,6 +1,7 @@
 # How targets are declared, and the rule that keeps the core pure.
 #
-#   sextant_core_library(name SOURCES ... [ALONE ...] DEPS ...)   pure: no I/O, threads, clocks, gRPC, RocksDB, SQLite
+#   sextant_core_library(name [PROTOBUF] SOURCES ... [ALONE ...] DEPS ...)
+#                                                                 pure: no I/O, threads, clocks, gRPC, RocksDB, SQLite
 #   sextant_library(name [RPC] SOURCES ... [ALONE ...] DEPS ...)  a shell: may link anything
 #   sextant_test(name [RPC] SOURCES ... DEPS ...)                 a GoogleTest binary, registered with CTest
 #   sextant_binary(name [RPC] SOURCES ... DEPS ...)               an executable in build/bin
@@ -9,7 +10,8 @@
 # headers of gRPC or of our messages, which then come precompiled (SextantHeaders.cmake).
 #
 # A core library may link only other core libraries and the few Abseil targets listed here; anything
-# else stops the configure step with a message that names the offending arrow.
+# else stops the configure step with a message that names the offending arrow. PROTOBUF also allows our messages,
+# as values. tests/lint/check.py reads these calls and checks the includes, so a call must spell out its sources.
 
 include(SextantSystem)
 include(SextantUnits)
@@ -68,9 +70,15 @@ set(SEXTANT_CORE_EXTERNALS
     absl::flat_hash_map absl::flat_hash_set absl::inlined_vector absl::optional)
 
 function(sextant_core_library name)
-  cmake_parse_arguments(ARG "" "" "SOURCES;ALONE;DEPS" ${ARGN})
+  cmake_parse_arguments(ARG "PROTOBUF" "" "SOURCES;ALONE;DEPS" ${ARGN})
+  set(allowed ${SEXTANT_CORE_EXTERNALS})
+  set(headers core)
+  if(ARG_PROTOBUF)
+    list(APPEND allowed sextant_proto sextant_fleet_proto)
+    set(headers rpc)
+  endif()
   foreach(dep IN LISTS ARG_DEPS)
-    if(dep IN_LIST SEXTANT_CORE_EXTERNALS)
+    if(dep IN_LIST allowed)
       continue()
     endif()
     get_property(is_core TARGET ${dep} PROPERTY SEXTANT_CORE)
@@ -83,7 +91,7 @@ function(sextant_core_library name)
     sextant_units(units ${name} ${ARG_SOURCES})
     add_library(${name} STATIC ${units} ${ARG_ALONE})
     target_link_libraries(${name} PUBLIC sextant_options ${ARG_DEPS})
-    sextant_reads_headers(${name} core)
+    sextant_reads_headers(${name} ${headers})
   else()
     add_library(${name} INTERFACE)
     target_link_libraries(${name} INTERFACE sextant_options ${ARG_DEPS})
