@@ -15,44 +15,54 @@ Finding = namedtuple("Finding", "path line message")
 
 SKIPPED_FOLDERS = {"build", ".git", ".cache", "sextant-data", "__pycache__"}
 SOURCE_ENDINGS = (".h", ".cc", ".proto")
-TEXT_ENDINGS = SOURCE_ENDINGS + (".md", ".txt", ".cmake", ".py", ".sh", ".yml", ".yaml", ".sql", ".json")
+TEXT_ENDINGS = SOURCE_ENDINGS + (".inc", ".md", ".txt", ".cmake", ".py", ".sh", ".yml", ".yaml", ".sql", ".json")
 PLAIN_NAMES = {"Makefile", "Dockerfile", "run"}
 THIS_FILE = "tests/lint/check.py"
+ARCHITECTURE = "docs/design/architecture.md"
+CHECKOUT = os.path.abspath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../.."))
 
-# The top-level folders that the product code of each folder may include, beside its own. Tests, benchmarks and examples
+# The folders that the product code of each folder may include, beside its own. The other tests, benchmarks and examples
 # may include everything. docs/design/architecture.md draws this table.
+LIBRARIES = ("client/", "sql/", "common/", "proto/")
 MAY_INCLUDE = {
-    "storage-node": ("common", "proto"),
-    "compute-node": ("backup", "client", "frontend", "sql", "common", "proto"),
-    "edge-node": ("client", "frontend", "sql", "common", "proto"),
-    "cli": ("backup", "client", "frontend", "sql", "common", "proto"),
-    "backup": ("client", "sql", "common", "proto"),
-    "client": ("sql", "common", "proto"),
-    "frontend": ("sql", "common"),
-    "sql": ("common", "proto"),
-    "common": ("proto",),
-    "proto": (),
+    "cli/": ("agent/", "backup/", "bench/generators/", "binlog-mode/log/", "fault/", "frontend/", "local-cluster/",
+             "postgres/", "shards/", "status/", *LIBRARIES),
+    "storage-node/": ("common/", "proto/"),
+    "compute-node/": ("backup/", "binlog-mode/", "frontend/", "shards/router/", *LIBRARIES),
+    "edge-node/": ("frontend/", "shards/router/", *LIBRARIES),
+    "agent/": ("backup/", "local-cluster/", "status/", *LIBRARIES),
+    "fault/": ("agent/client/", "agent/core/", "agent/local/", "examples/engine/store/", "frontend/", "local-cluster/",
+               "status/", *LIBRARIES),
+    "bench/generators/": ("backup/", "local-cluster/", "status/", *LIBRARIES),
+    "examples/engine/store/": ("client/", "common/"),
+    "postgres/": ("client/", "common/"),
+    "binlog-mode/": ("compute-node/sql/", "compute-node/volume/", "sql/", "common/"),
+    "shards/split/": ("backup/", *LIBRARIES),
+    "shards/router/": ("frontend/", "sql/", "common/"),
+    "status/": ("local-cluster/", *LIBRARIES),
+    "local-cluster/": LIBRARIES,
+    "backup/": LIBRARIES,
+    "client/": ("sql/", "common/", "proto/"),
+    "frontend/": ("sql/", "common/"),
+    "sql/": ("common/", "proto/"),
+    "common/": ("proto/",),
+    "proto/": (),
 }
 # The parts of the compute node that belong to the log. Like common/ and storage-node/, they know no SQL.
 LOG_FOLDERS = ("compute-node/failover/", "compute-node/pages/", "compute-node/records/", "compute-node/redo/",
                "compute-node/volume/", "compute-node/writer/")
 SQL_FOLDERS = ("sql/", "frontend/", "compute-node/sql/", "compute-node/transactions/")
-UNRESTRICTED_FOLDERS = ("tests", "bench", "examples")
+UNRESTRICTED_FOLDERS = ("tests/", "bench/", "examples/")
+TOP_FOLDERS = {folder.split("/")[0] for folder in (*MAY_INCLUDE, *UNRESTRICTED_FOLDERS)}
 
-CORE_FOLDERS = ("common/base/", "common/log/", "common/quorum/", "common/volume/", "common/page/",
-                "agent/placement/", "common/raw/", "compute-node/records/",
-                "common/protocol/", "storage-node/segment/", "common/recovery/", "compute-node/writer/",
-                "compute-node/redo/", "compute-node/failover/", "binlog-mode/log/",
-                "sql/shard/commit/",
-                "binlog-mode/replication/", "backup/archive/", "fault/history/", "fault/scenario/",
-                "postgres/core/", "storage-node/scheduler/pace")
-# Headers outside those folders that hold only core types.
-CORE_HEADERS = {"storage-node/store/segment_store.h"}
 IMPURE = re.compile(
     r"#include\s+[<\"](grpc|rocksdb/|sqlite3|google/protobuf|spdlog/|prometheus/|absl/synchronization|"
+    r"absl/random/|absl/time/clock\.h|"
     r"(thread|mutex|shared_mutex|condition_variable|atomic|future|chrono|random|filesystem|fstream|"
     r"unistd\.h|time\.h|ctime|unordered_map|unordered_set)>|.*\.pb\.h)"
     r"|absl::Now\(|std::this_thread|\brand\(\)|\bgetenv\(")
+# A core library that says PROTOBUF may include these. The headers of services end in .grpc.pb.h, and do not match.
+MESSAGES = re.compile(r'#include [<"](google/protobuf/\w+\.h|sextant/v1/\w+\.pb\.h)')
 
 # A file of this project in a comment. Files of others are written <so.h>, and generated ones end in .pb.h.
 CITED_PATH = re.compile(r"(?<![\w./<*-])(?:[\w-]+/)*[\w-]+\.(?:h|cc|proto|py|sh|md|cmake)\b")
@@ -86,34 +96,88 @@ def project_include(line):
     include = re.match(r'#include "(([^/]+)/.*)"', line)
     if include and include[2] == "sextant":
         return "proto/" + include[1]
-    return include[1] if include and include[2] in (*MAY_INCLUDE, *UNRESTRICTED_FOLDERS) else None
+    return include[1] if include and include[2] in TOP_FOLDERS else None
+
+
+def core_sources(tree):
+    """{source of a sextant_core_library: whether the call says PROTOBUF}."""
+    lists = {path: lines for path, lines in tree.files.items() if os.path.basename(path) == "CMakeLists.txt"}
+    if not lists and tree.root != CHECKOUT:  # An excerpt without build files is checked as a part of this checkout.
+        return {path: protobuf for path, protobuf in core_sources(Tree(CHECKOUT)).items() if path in tree.files}
+    sources = {}
+    for path, lines in lists.items():
+        text = " ".join(line.split("#")[0] for line in lines)
+        for call in re.findall(r"\bsextant_core_library\(([^)]*)\)", text):
+            words = call.split()
+            sources.update({os.path.normpath(os.path.join(os.path.dirname(path), word)): "PROTOBUF" in words
+                            for word in words if word.endswith(".cc")})
+    return sources
+
+
+def core_files(tree):
+    """{core file: whether it may use Protobuf's messages}.
+
+    The core consists of the sources of core libraries, the headers of folders that have no other sources, and all
+    headers that these reach. The header of a driver's source is never part of it.
+    """
+    roots = core_sources(tree)
+    drivers = {path for path, _ in tree.sources((".cc",)) if path not in roots and not path.endswith("_test.cc")}
+    mixed_folders = {os.path.dirname(path) for path in drivers}
+    pure_folders = {os.path.dirname(path): protobuf for path, protobuf in roots.items()
+                    if os.path.dirname(path) not in mixed_folders}
+    roots.update({path: pure_folders[os.path.dirname(path)] for path, _ in tree.sources((".h",))
+                  if os.path.dirname(path) in pure_folders})
+    files = {}
+    for protobuf in (False, True):  # A header that both kinds of library reach gets the stricter rule.
+        pending = [path for path in roots if roots[path] == protobuf]
+        while pending:
+            path = pending.pop()
+            if path in tree.files and path not in files and os.path.splitext(path)[0] + ".cc" not in drivers:
+                files[path] = protobuf
+                pending.extend(filter(None, map(project_include, tree.files[path])))
+    return files
 
 
 def core_is_pure(tree):
-    """Core folders hold state machines: nothing that does I/O, waits, or asks the clock or chance."""
-    for path, lines in tree.sources((".h", ".cc")):
-        if not path.startswith(CORE_FOLDERS) or path.endswith("_test.cc"):
-            continue
-        for number, line in enumerate(lines, 1):
+    """Core libraries hold state machines: nothing that does I/O, waits, or asks the clock or chance."""
+    core = core_files(tree)
+    for path, protobuf in sorted(core.items()):
+        for number, line in enumerate(tree.files[path], 1):
+            if protobuf and MESSAGES.match(line):
+                continue
+            ours = project_include(line)
             if IMPURE.search(line.split("//")[0]):
                 yield Finding(path, number, "core code may not use this: " + line.strip())
-            ours = project_include(line)
-            if ours and not ours.startswith(CORE_FOLDERS) and ours not in CORE_HEADERS:
-                yield Finding(path, number, "core code may include core folders only, not " + ours)
+            elif ours and ours not in core:
+                yield Finding(path, number, "core code may include core headers only, not " + ours)
+
+
+def state_machines_are_core(tree):
+    """Each name in the architecture's table of machines is declared by a core header of its folder."""
+    core = core_files(tree)
+    in_table = False
+    for number, line in enumerate(tree.files.get(ARCHITECTURE, []), 1):
+        in_table = line.startswith("| machine | folder |") or (in_table and line.startswith("|"))
+        names, folder = line.split("|")[1:3] if in_table else ("", "")
+        for name in re.findall(r"(\w+)`", names):
+            declares = re.compile(rf"(enum class|class|struct) {name}\b[^;]*$|\w.* {name}\(")
+            headers = (path for path in core if path.startswith(folder.strip(" `/") + "/") and path.endswith(".h"))
+            if not any(declares.match(text) for path in headers for text in tree.files[path]):
+                yield Finding(ARCHITECTURE, number, f"no core library in {folder.strip()} declares {name}")
 
 
 def includes_run_downwards(tree):
     for path, lines in tree.sources((".h", ".cc")):
-        folder = path.split("/")[0]
-        if folder in UNRESTRICTED_FOLDERS or path.endswith(("_test.cc", "_testing.h")):
+        folder = next((folder for folder in MAY_INCLUDE if path.startswith(folder)), None)
+        if path.endswith(("_test.cc", "_testing.h")) or (not folder and path.startswith(UNRESTRICTED_FOLDERS)):
             continue
-        if folder not in MAY_INCLUDE:
-            yield Finding(path, 0, f"{folder}/ is not in the table MAY_INCLUDE")
+        if not folder:
+            yield Finding(path, 0, "its folder is not in the table MAY_INCLUDE")
             continue
         for number, line in enumerate(lines, 1):
             ours = project_include(line)
-            if ours and (ours.split("/")[0] not in (folder, *MAY_INCLUDE[folder]) or ours.endswith("_testing.h")):
-                yield Finding(path, number, f"{folder}/ may not include {ours}")
+            if ours and (not ours.startswith((folder, *MAY_INCLUDE[folder])) or ours.endswith("_testing.h")):
+                yield Finding(path, number, f"{folder} may not include {ours}")
 
 
 def the_log_knows_no_sql(tree):
@@ -290,10 +354,10 @@ def no_machine_paths(tree):
                 yield Finding(path, number, "names a path of one machine: " + line.strip())
 
 
-RULES = [core_is_pure, includes_run_downwards, the_log_knows_no_sql, files_say_what_they_are_for,
-         folders_have_readmes, files_are_small, functions_are_short, classes_are_small, nothing_is_left_to_do,
-         grpc_codes_stay_in_rpc, json_is_written_in_one_place, sources_are_built, tests_do_not_sleep,
-         markdown_links_resolve, cited_paths_exist, no_machine_paths]
+RULES = [core_is_pure, state_machines_are_core, includes_run_downwards, the_log_knows_no_sql,
+         files_say_what_they_are_for, folders_have_readmes, files_are_small, functions_are_short, classes_are_small,
+         nothing_is_left_to_do, grpc_codes_stay_in_rpc, json_is_written_in_one_place, sources_are_built,
+         tests_do_not_sleep, markdown_links_resolve, cited_paths_exist, no_machine_paths]
 
 
 def list_what_grows(tree):
@@ -308,7 +372,7 @@ def list_what_grows(tree):
 
 
 def main():
-    root = sys.argv[1] if len(sys.argv) > 1 else os.path.join(os.path.dirname(os.path.abspath(__file__)), "../..")
+    root = sys.argv[1] if len(sys.argv) > 1 else CHECKOUT
     tree = Tree(os.path.abspath(root))
     list_what_grows(tree)
     count = 0

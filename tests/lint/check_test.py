@@ -13,11 +13,13 @@ CLEAN = {
     "common/log/a.h": "// A thing: what it is for, in one line. Core.\n#pragma once\n",
     "common/log/a.cc": "// A thing: how it does it, in one line. Core.\n#include \"common/log/a.h\"\n",
 }
+HEADER = "// A thing: what it is for, in one line.\n#pragma once\n"
+TABLE = "| machine | folder | input |\n|---|---|---|\n| `log::Thing` | common/log | ticks |\n"
 
 
-def findings(changes):
+def findings(changes, base=CLEAN):
     with tempfile.TemporaryDirectory() as root:
-        for path, text in {**CLEAN, **changes}.items():
+        for path, text in {**base, **changes}.items():
             os.makedirs(os.path.join(root, os.path.dirname(path)), exist_ok=True)
             with open(os.path.join(root, path), "w", encoding="utf-8") as f:
                 f.write(text)
@@ -40,6 +42,7 @@ class CheckTest(unittest.TestCase):
         head = "// A thing: what it is for, in one line. Core.\n"
         cases = {
             "core_is_pure": {"common/log/a.cc": head + "#include <thread>\n"},
+            "state_machines_are_core": {check.ARCHITECTURE: TABLE},
             "includes_run_downwards": {"cli/README.md": "# cli\n",
                                        "cli/b.h": head + '#pragma once\n#include "edge-node/router/router.h"\n'},
             "the_log_knows_no_sql": {"compute-node/README.md": "# compute-node\n",
@@ -67,6 +70,72 @@ class CheckTest(unittest.TestCase):
     def test_core_may_not_include_a_shell(self):
         shell = "// Includes what it may not, one line. Core.\n#include \"common/rpc/server.h\"\n"
         self.assertEqual(findings({"common/log/a.cc": shell}), ["core_is_pure"])
+
+    def test_the_build_says_which_sources_are_core(self):
+        for call, expected in (("sextant_core_library(y SOURCES b.cc)", ["core_is_pure"]),
+                               ("sextant_core_library(y\n  # ALONE (for mutants)\n  ALONE b.cc)", ["core_is_pure"]),
+                               ("sextant_core_library(y)\nsextant_library(z SOURCES b.cc)", [])):
+            with self.subTest(call):
+                self.assertEqual(findings({"common/new/CMakeLists.txt": call,
+                                           "common/new/b.cc": "// Starts a thread.\n#include <thread>\n"}), expected)
+
+    def test_headers_that_the_core_reaches_are_core(self):
+        chain = {"common/log/a.h": HEADER + '#include "common/x/b.h"\n',
+                 "common/x/b.h": HEADER + '#include "common/x/c.h"\n', "common/x/c.h": HEADER}
+        self.assertEqual(findings({**chain, "common/x/unreached.h": HEADER + "#include <mutex>\n"}), [])
+        self.assertEqual(findings({**chain, "common/x/c.h": HEADER + "#include <mutex>\n"}), ["core_is_pure"])
+        driver = {"common/x/CMakeLists.txt": "sextant_library(y SOURCES c.cc)", "common/x/c.cc": "// Reads files.\n"}
+        self.assertEqual(findings({**chain, **driver}), ["core_is_pure"])
+
+    def test_all_headers_of_a_folder_without_drivers_are_core(self):
+        header = {"common/log/b.h": HEADER + "#include <mutex>\n"}
+        self.assertEqual(findings(header), ["core_is_pure"])
+        calls = CLEAN["common/log/CMakeLists.txt"] + "sextant_library(y SOURCES b.cc)\n"
+        driver = {"common/log/CMakeLists.txt": calls, "common/log/b.cc": "// Takes a lock.\n"}
+        self.assertEqual(findings({**header, **driver}), [])
+
+    def test_protobuf_allows_messages_and_nothing_else(self):
+        declared = {"common/log/CMakeLists.txt": "sextant_core_library(x PROTOBUF SOURCES a.cc)"}
+        messages = {"common/log/a.h": HEADER + '#include "sextant/v1/fleet.pb.h"\n#include <google/protobuf/map.h>\n'}
+        self.assertEqual(findings({**declared, **messages}), [])
+        self.assertEqual(findings(messages), ["core_is_pure"])
+        for include in ('"sextant/v1/fleet.grpc.pb.h"', "<grpcpp/grpcpp.h>", "<google/protobuf/io/printer.h>",
+                        "<thread>", "<chrono>", '"absl/time/clock.h"', "<random>", "<fstream>"):
+            with self.subTest(include):
+                self.assertEqual(findings({**declared, "common/log/a.h": f"{HEADER}#include {include}\n"}),
+                                 ["core_is_pure"])
+        other = {"common/x/CMakeLists.txt": "sextant_core_library(y SOURCES b.cc)",
+                 "common/x/b.cc": '// Has no PROTOBUF.\n#include "common/log/a.h"\n'}
+        self.assertEqual(findings({**declared, **messages, **other}), ["core_is_pure"])
+
+    def test_an_excerpt_has_the_core_libraries_of_this_checkout(self):
+        text = "// Starts a thread.\n#include <thread>\n"
+        self.assertIn("core_is_pure", findings({"compute-node/writer/writer.cc": text}, base={}))
+        self.assertNotIn("core_is_pure", findings({"common/run/worker_pool.cc": text}, base={}))
+
+    def test_a_machine_of_the_architecture_must_be_in_a_core_library(self):
+        machine = {check.ARCHITECTURE: TABLE, "common/log/a.h": HEADER + "class Thing {\n};\n"}
+        self.assertEqual(findings(machine), [])
+        self.assertEqual(findings({**machine, "common/log/CMakeLists.txt": "sextant_library(x SOURCES a.cc)"}),
+                         ["state_machines_are_core"])
+
+    def test_rules_for_parts_of_folders(self):
+        for path, included, allowed in (("agent/a.h", "cli/b.h", False), ("cli/a.h", "agent/server/b.h", True),
+                                        ("edge-node/a.h", "shards/router/b.h", True),
+                                        ("edge-node/a.h", "shards/split/b.h", False),
+                                        ("binlog-mode/a.h", "compute-node/sql/b.h", True),
+                                        ("binlog-mode/a.h", "compute-node/writer/b.h", False),
+                                        ("bench/generators/a.h", "tests/support/b.h", False),
+                                        ("bench/micro/a.h", "tests/support/b.h", True),
+                                        ("examples/engine/store/a.h", "sql/b.h", False),
+                                        ("unknown/a.h", "common/log/a.h", False)):
+            with self.subTest(path=path, included=included):
+                changes = {path.split("/")[0] + "/README.md": "# x\n", path: f'{HEADER}#include "{included}"\n'}
+                self.assertEqual(findings(changes), [] if allowed else ["includes_run_downwards"])
+
+    def test_no_product_folder_may_include_the_command(self):
+        self.assertEqual([folder for folder, allowed in check.MAY_INCLUDE.items()
+                          if any(other.startswith("cli/") for other in allowed)], [])
 
     def test_only_tests_include_test_support(self):
         text = '// Includes test support, in one line.\n#include "tests/support/await.h"\n'
