@@ -18,6 +18,9 @@ from concurrent.futures import ThreadPoolExecutor
 from clean_sources import CleanSources
 
 RELEASE = "2d756be"
+# The folders moved after this commit. Git finds no rename of a file that was both rewritten and moved, so the
+# comparison with the release takes two steps.
+BEFORE_MOVES = "7a7f7d27"
 ROOT = os.path.abspath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../.."))
 CACHE = os.path.join(os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache"), "sextant-lint")
 # Precompiled headers (cmake/SextantHeaders.cmake): without them a source has only what it includes.
@@ -28,13 +31,21 @@ def run(command: list[str]) -> subprocess.CompletedProcess[str]:
     return subprocess.run(command, cwd=ROOT, text=True, capture_output=True, check=False)
 
 
-def new_files() -> list[str]:
-    """What was added since the release; files that only moved are none of it."""
-    diff = run(["git", "diff", "--find-renames=40%", "-l0", "--diff-filter=A", "--name-only", RELEASE])
+def origins(*commits: str) -> dict[str, str | None]:
+    """{file that was added or renamed: its earlier path, or None}."""
+    diff = run(["git", "diff", "--find-renames=40%", "-l0", "--diff-filter=AR", "--name-status", *commits])
     if diff.returncode != 0:
         sys.exit(f"new_code: the history of this checkout does not reach {RELEASE}, so nobody can tell what is new: "
                  "clone it whole (git fetch --unshallow)")
-    return [path for path in diff.stdout.split("\n") if os.path.isfile(os.path.join(ROOT, path))]
+    rows = (line.split("\t") for line in diff.stdout.splitlines())
+    return {row[-1]: None if row[0] == "A" else row[1] for row in rows}
+
+
+def new_files() -> list[str]:
+    """What was added since the release; files that only moved are none of it."""
+    earlier = {path for path, origin in origins(RELEASE, BEFORE_MOVES).items() if origin is None}
+    later = {path for path, origin in origins(BEFORE_MOVES).items() if origin is None or origin in earlier}
+    return sorted(path for path in earlier | later if os.path.isfile(os.path.join(ROOT, path)))
 
 
 def members(source: str) -> list[str]:
