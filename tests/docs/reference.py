@@ -10,12 +10,18 @@ import os
 import re
 import subprocess
 import sys
+from collections import Counter
 from collections.abc import Iterator
 from pathlib import Path
 
 REFERENCE = Path(__file__).resolve().parents[2] / "docs" / "reference"
 SERVERS = ("sextant-storage-node", "sextant-compute-node", "sextant-edge-node")
 NOTICE = "`make docs` generates this page from `--help`. Do not edit it."
+# An option is its first line, with its names, and the deeper indented lines of its description.
+OPTION = re.compile(r"^  (-[\w,-]+).*\n(?: {3,}\S.*\n)*", re.MULTILINE)
+HELP_NAMES = "-h,--help"
+# A reference costs the reader a jump, which pays only for an option that at least so many commands have.
+SHARING_COMMANDS = 5
 
 
 def help_text(programs: Path, command: list[str]) -> str:
@@ -26,25 +32,53 @@ def help_text(programs: Path, command: list[str]) -> str:
     # CLI11 lists these options in the order of their addresses in memory.
     text = re.sub(r"(Needs:|Excludes:)((?: --[\w-]+)+)",
                   lambda found: " ".join([found[1], *sorted(found[2].split())]), text)
-    return "\n".join(line.rstrip() for line in text.strip().splitlines())
+    return "".join(line.rstrip() + "\n" for line in text.strip().splitlines())
 
 
-def section(command: list[str], text: str) -> str:
-    return f"{'#' * max(2, len(command))} {' '.join(command)}\n\n```text\n{text}\n```\n"
-
-
-def command_sections(programs: Path, command: list[str]) -> Iterator[str]:
+def command_texts(programs: Path, command: list[str]) -> Iterator[tuple[str, str]]:
     text = help_text(programs, command)
-    yield section(command, text)
+    yield " ".join(command), text
     listed = text.partition("\nSubcommands:\n")[2].partition("\n\n")[0]
     for name in re.findall(r"^  (\S+)", listed, re.MULTILINE):
-        yield from command_sections(programs, [*command, name])
+        yield from command_texts(programs, [*command, name])
+
+
+def shared_options(texts: dict[str, str], sharers: int) -> dict[str, str]:
+    """{names: text}. A reference gives only the names, so only the commonest form of an option is shared."""
+    counts = Counter((found[1], found[0]) for text in texts.values() for found in OPTION.finditer(text))
+    shared: dict[str, str] = {}
+    for (names, option), count in counts.most_common():
+        if count >= sharers:
+            shared.setdefault(names, option)
+    return shared
+
+
+def section(command: str, text: str, shared: dict[str, str]) -> str:
+    options = [found for found in OPTION.finditer(text) if shared.get(found[1]) == found[0]]
+    for found in options:
+        text = text.replace(found[0], "")
+    text = re.sub(r"\nOptions:\n(?! )", "", text)
+    names = ", ".join(f"`{found[1].split(',')[0]}`" for found in options if found[1] != HELP_NAMES)
+    reference = f"\n[Shared options](#shared-options): {names}.\n" if names else ""
+    return f"{'#' * max(2, len(command.split()))} {command}\n\n```text\n{text}```\n{reference}"
+
+
+def page_of(title: str, texts: dict[str, str], sharers: int) -> str:
+    shared = shared_options(texts, sharers)
+    # Subcommands inherit the last paragraph of their program's help, so only the program keeps it.
+    program = next(iter(texts))
+    footer = "\n" + texts[program].rpartition("\n\n")[2]
+    sections = (section(command, text if command == program else text.replace(footer, ""), shared)
+                for command, text in texts.items())
+    return "\n".join([f"# {title}\n\n{NOTICE}\n", *sections,
+                      "## Shared options\n\nEach section above names those that it takes, except `--help`.\n",
+                      f"```text\n{''.join(shared.values())}```\n"])
 
 
 def pages(programs: Path) -> dict[str, str]:
-    servers = (section([name], help_text(programs, [name])) for name in SERVERS)
-    return {"commands.md": "\n".join([f"# Commands\n\n{NOTICE}\n", *command_sections(programs, ["sextant"])]),
-            "servers.md": "\n".join([f"# Server flags\n\n{NOTICE}\n", *servers])}
+    servers = {name: help_text(programs, [name]) for name in SERVERS}
+    return {"commands.md": page_of("Commands", dict(command_texts(programs, ["sextant"])), SHARING_COMMANDS),
+            "servers.md": page_of("Server flags", servers, sharers=2)}
 
 
 def content(page: str) -> str:
