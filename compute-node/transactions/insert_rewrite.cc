@@ -147,10 +147,4 @@ bool InsertsInto(std::string_view sql, std::string_view table) {
   return false;
 }
 
-std::string QuotedName(std::string_view name) {
-  std::string quoted = "\"";
-  for (const char c : name) quoted.append(c == '"' ? 2 : 1, c);
-  return quoted + '"';
-}
-
 }  // namespace sextant::sql

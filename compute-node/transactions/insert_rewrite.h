@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "sql/text/quote.h"
 #include "sql/text/statement_kind.h"
 
 namespace sextant::sql {
@@ -22,16 +23,15 @@ struct RowidTable {
 
 struct RewrittenInsert {
   std::string sql;
-  int rows = 0;  // 0: they are those of a query
+  int rows = 0;  // This is 0 if a query gives the rows.
 };
-// `sql` is a valid INSERT or REPLACE. nullopt: its rows are VALUES joined with a query.
+// `sql` is a valid INSERT or REPLACE. Returns nullopt if it joins VALUES with a query.
 std::optional<RewrittenInsert> NameRowIds(std::string_view sql, const WrittenName& target,
                                           const RowidTable& table);
 
 // Whether the text, such as that of a trigger, inserts into the table.
 bool InsertsInto(std::string_view sql, std::string_view table);
 
-// A name in double quotes.
-std::string QuotedName(std::string_view name);
+inline std::string QuotedName(std::string_view name) { return InQuotes(name, '"'); }
 
 }  // namespace sextant::sql
