@@ -2,6 +2,7 @@
 #include <memory>
 #include <string>
 
+#include "common/base/check.h"
 #include "common/base/text.h"
 #include "compute-node/sql/concurrent_transaction.h"
 #include "compute-node/sql/request_context.h"
@@ -11,7 +12,11 @@
 namespace sextant::sql {
 namespace {
 
-// In place of a statement's shape, where there was no replay.
+// A long transaction catches up by choice only after this multiple of a replay's duration. It thus
+// spends at most a fifth of its time on replays, and its cost stays linear in its length.
+constexpr int kReplayTimesBetweenCatchUps = 4;
+
+// The list of conflicts shows this text in place of a statement if there was no replay.
 constexpr char kNotReplayed[] = "(a transaction that could not be replayed)";
 
 std::string WhyConflict(const ReplayResult& result) {
@@ -41,28 +46,29 @@ bool ConcurrentTransaction::MayHaveMissedDefinition() const {
       connection().volume_file()->read_point());
 }
 
-// Locks show whether the rows that a statement finds are the newest, but not which it misses. A
-// statement by key misses none, or else finds none and looks again.
+// Locks show whether the rows that a statement finds are the newest, but not which rows it misses.
+// A statement by key misses no row, or else finds none and runs again.
 bool ConcurrentTransaction::WantsNewest(const Statement& statement) const {
   const StatementKind& kind = statement.kind;
   if (IsUncheckedRead(statement)) {
-    return (IsolationOf(statement) == Isolation::kReadCommitted ||
-            !open_.read_snapshot.has_value()) &&
-           !TableReferences(statement.sql).empty();
+    const bool takes_new_snapshot =
+        IsolationOf(statement) == Isolation::kReadCommitted || !open_.read_snapshot.has_value();
+    return takes_new_snapshot && !TableReferences(statement.sql).empty();
   }
   if (IsolationOf(statement) == Isolation::kSerializable) return !kind.locking.empty();
   return (kind.changes_rows() || !kind.locking.empty()) &&
          (MayHaveMissedDefinition() || !connection().row_watch().IsByKey(statement));
 }
 
-// The commit checks what other statements have missed. For these, a long transaction spends at most
-// a fifth of its time on catch-ups.
+// No later check could repair a stale plain query, or a stale statement at READ COMMITTED. Any
+// other statement may skip its catch-up, because the commit checks what it has missed.
 bool ConcurrentTransaction::MayCatchUpFor(const Statement& statement) const {
   if (IsolationOf(statement) == Isolation::kReadCommitted || IsUncheckedRead(statement))
     return true;
   const TransactionRecord& record = open_.record;
-  return record.is_complete() && !record.is_outdated() &&
-         (record.is_short() || run::Now() - open_.caught_up_at >= 4 * record.run_time());
+  if (!record.is_complete() || record.is_outdated()) return false;
+  return record.is_short() ||
+         run::Now() - open_.caught_up_at >= kReplayTimesBetweenCatchUps * record.run_time();
 }
 
 // Only a serializable transaction may go on at its snapshot.
@@ -101,8 +107,8 @@ bool ConcurrentTransaction::TryCatchUp(RequestContext& context) {
   VolumeFile& file = *connection().volume_file();
   const std::unique_ptr<compute::ReadView> kept = file.KeepSnapshot();
   if (!open_.record.is_complete()) return FailReplay(context, {});
-  if (kept == nullptr)
-    return !open_.record.has_written() || CatchUp(context);  // else the next read fails
+  // The old snapshot cannot be kept. Without a catch-up, the transaction's next read fails.
+  if (kept == nullptr) return !open_.record.has_written() || CatchUp(context);
   const Lsn position = file.position();
   if (!open_.record.is_outdated()) {
     session_.ReadNewestState();
@@ -124,6 +130,7 @@ bool ConcurrentTransaction::HasOldReadSnapshot() const {
 }
 
 bool ConcurrentTransaction::TryRenewReadSnapshot(RequestContext& context) {
+  SEXTANT_CHECK(session_.holds_write_lock()) << "a commit could outdate the renewed snapshot";
   if (!HasOldReadSnapshot() || !open_.record.is_complete() || open_.record.lacks_dormant())
     return true;
   open_.record.SetChecksDormant(true);

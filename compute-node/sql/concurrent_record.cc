@@ -3,6 +3,7 @@
 #include <span>
 #include <utility>
 
+#include "common/base/check.h"
 #include "compute-node/sql/concurrent_transaction.h"
 #include "compute-node/sql/request_context.h"
 
@@ -16,20 +17,28 @@ bool ViolatesDeferredKey(const Connection& connection) {
   return violations != 0;
 }
 
-// For a statement below SERIALIZABLE; a write has images. At READ COMMITTED it promises only its
-// own rows. At REPEATABLE READ it also promises that no other row belongs to its range.
+// Whether something other than the data ended the attempt, such as a timeout or its client.
+bool WasStopped(bool stepped, int rc) { return !stepped || !IsRepeatable(rc); }
+
+// The statement is below SERIALIZABLE, and has images if it writes. At READ COMMITTED a statement
+// promises only its own rows. At REPEATABLE READ it also promises that its range has no other row.
 RecordedStatement::Rerun RerunOf(const Attempt& attempt, Isolation isolation) {
   const LockPlan& plan = attempt.recorded.locks;
   const bool has_found = attempt.is_write ? attempt.has_changed : !plan.chosen.empty();
-  if (!plan.names_all_rows ||
-      (isolation == Isolation::kRepeatableRead && !(attempt.is_by_key && has_found))) {
-    return RecordedStatement::kAtCommit;
-  }
+  const bool promises_range =
+      isolation == Isolation::kRepeatableRead && !(attempt.is_by_key && has_found);
+  if (!plan.names_all_rows || promises_range) return RecordedStatement::kAtCommit;
   return !plan.clauses.empty() && has_found ? RecordedStatement::kAfterDefinition
                                             : RecordedStatement::kNever;
 }
 
 }  // namespace
+
+bool ConcurrentTransaction::MayRecord(const Attempt& attempt) const {
+  const Verb verb = attempt.prepared.kind().verb;
+  const bool ends_transaction = verb == Verb::kCommit || verb == Verb::kRollback;
+  return is_recorded() && attempt.source != nullptr && !ends_transaction;
+}
 
 void ConcurrentTransaction::BeginAttempt(Attempt& attempt) {
   RowWatch& watch = connection().row_watch();
@@ -46,13 +55,14 @@ void ConcurrentTransaction::BeginAttempt(Attempt& attempt) {
     watch.Begin(*attempt.source, &attempt.recorded.locks, try_lock,
                 attempt.capture.has_value() ? &*attempt.capture : nullptr);
     const bool runs_once = session_.holds_write_lock() && !is_of_router() && !attempt.is_outside;
-    attempt.withholds_rows = attempt.after != Next::kRunLocked && !runs_once &&
-                             !(attempt.is_outside && attempt.is_write);
+    attempt.withholds_rows =
+        attempt.after != Next::kRunLocked && !runs_once && !IsAutocommitWrite(attempt);
   } else if (attempt.is_write) {
     watch.NoteUnwatchedWrite(attempt.prepared.kind());
   }
-  // A statement that commits by itself knows its rows only when it has run.
-  if (attempt.takes_locks && attempt.is_outside && attempt.is_write) {
+  // The rows of a write outside a transaction are known only when SQLite commits it. The commit
+  // hook therefore takes the locks, and turns the commit into a rollback if one is held.
+  if (attempt.takes_locks && IsAutocommitWrite(attempt)) {
     watch.AddCommitVeto([this, &watch] {
       wanted_ = watch.TakeRequests(/*with_ids_of_triggers=*/true);
       std::span<const LockRequest> requests = wanted_;
@@ -61,10 +71,7 @@ void ConcurrentTransaction::BeginAttempt(Attempt& attempt) {
       return !wanted_.empty();
     });
   }
-  const Verb verb = attempt.prepared.kind().verb;
-  if (!is_recorded() || attempt.source == nullptr || verb == Verb::kCommit ||
-      verb == Verb::kRollback)
-    return;
+  if (!MayRecord(attempt)) return;
   if (attempt.is_write) open_.record.NoteWrite();
   if (IsUncheckedRead(*attempt.source)) {
     if (!IsDormantRead(*attempt.source)) return;
@@ -83,7 +90,7 @@ void ConcurrentTransaction::EndAttempt(Attempt& attempt, bool stepped, int rc) {
   connection().row_ids().SettleBlocks(attempt.ids_of_triggers, session_.executor().coordinator());
   if (attempt.is_write && rc != SQLITE_CONSTRAINT_COMMITHOOK) PublishInserts();
   if (!attempt.recording.has_value()) return;
-  const bool is_stopped = !stepped || !IsRepeatable(rc);
+  const bool is_stopped = WasStopped(stepped, rc);
   if (is_stopped) attempt.recorded.max_rows = attempt.recording->rows();
   attempt.recorded.digest =
       attempt.recording->Finish(attempt.running().get(), is_stopped ? SQLITE_OK : rc);
@@ -98,16 +105,14 @@ void ConcurrentTransaction::KeepAttempt(const RequestContext& context, Attempt& 
   }
   if (kind.verb == Verb::kRollbackTo && open_.read_snapshot.has_value())
     open_.read_snapshot->ForgetOwnRows();
-  if (!is_recorded() || attempt.source == nullptr || kind.verb == Verb::kCommit ||
-      kind.verb == Verb::kRollback)
-    return;
+  if (!MayRecord(attempt)) return;
   open_.record.SetWrites(connection().writes());
   if (rc == SQLITE_OK) connection().row_watch().NoteSavepoint(*attempt.source);
   if (rc != SQLITE_OK && attempt.takes_locks && !attempt.has_changed)
     connection().row_watch().NoteUndone();
   const Isolation isolation = IsolationOf(*attempt.source);
   RecordedStatement& recorded = attempt.recorded;
-  const bool is_stopped = !stepped || !IsRepeatable(rc);
+  const bool is_stopped = WasStopped(stepped, rc);
   if (IsUncheckedRead(*attempt.source)) {
     const bool has_read = sqlite3_txn_state(connection().db(), "main") != SQLITE_TXN_NONE;
     if (isolation == Isolation::kRepeatableRead && has_read && !open_.read_snapshot.has_value()) {
@@ -117,23 +122,25 @@ void ConcurrentTransaction::KeepAttempt(const RequestContext& context, Attempt& 
       open_.record.AddDormant(std::move(recorded));
     return;
   }
-  // What was stopped before its first row has shown nothing, and SQLite has undone it. Below
-  // SERIALIZABLE an error is no promise.
+  // SQLite has undone a statement that was stopped before its first row. Below SERIALIZABLE, a
+  // replay need not repeat an error.
+  const bool has_shown_nothing = is_stopped && recorded.max_rows == 0;
+  const bool has_only_failed = rc != SQLITE_OK && !attempt.has_changed;
   const bool is_unchecked =
-      (is_stopped && recorded.max_rows == 0) ||
-      (isolation != Isolation::kSerializable && rc != SQLITE_OK && !attempt.has_changed);
+      has_shown_nothing || (has_only_failed && isolation != Isolation::kSerializable);
   if (is_unchecked) attempt.capture.reset();
   if (!is_unchecked && is_stopped && attempt.is_write) open_.record.Abandon();
   if (recorded.locks.is_exact && !attempt.is_write && rc == SQLITE_OK) {
     recorded.rerun = RerunOf(attempt, ChosenIsolation(*attempt.source));
     recorded.locks.keeps_chosen &= recorded.rerun == RecordedStatement::kAfterDefinition;
   }
-  if (!is_unchecked && open_.record.is_complete() && !attempt.capture.has_value() &&
-      recorded.rerun != RecordedStatement::kNever) {
+  const bool runs_again = !is_unchecked && recorded.rerun != RecordedStatement::kNever;
+  const bool awaits_images = attempt.capture.has_value();  // KeepRows records such a write.
+  if (runs_again && !awaits_images && open_.record.is_complete())
     open_.record.Add(std::move(recorded));
-  }
-  const bool is_last_catch_up = connection().in_write_transaction() && !is_of_router();
-  if (!is_concurrent() && (is_last_catch_up || !open_.record.AreReadsQuick()))
+  // A deferred transaction that has written keeps the write lock, unless its router yields.
+  const bool stays_newest = connection().in_write_transaction() && !is_of_router();
+  if (!is_concurrent() && (stays_newest || !open_.record.AreReadsQuick()))
     Enter(Event::kDropRecord);
 }
 
@@ -141,6 +148,7 @@ void ConcurrentTransaction::KeepAttempt(const RequestContext& context, Attempt& 
 bool ConcurrentTransaction::KeepRows(RequestContext& context, Attempt& attempt, int rc) {
   if (!attempt.capture.has_value() || !open_.record.is_complete()) return true;
   RecordedStatement& recorded = attempt.recorded;
+  SEXTANT_CHECK(attempt.is_write && recorded.locks.is_exact) << "only an exact write has images";
   if (ViolatesDeferredKey(connection())) attempt.capture->GiveUp();
   if (const int read = attempt.capture->Finish(rc != SQLITE_OK, &recorded.images);
       read != SQLITE_OK) {
@@ -158,7 +166,7 @@ bool ConcurrentTransaction::KeepRows(RequestContext& context, Attempt& attempt, 
   return true;
 }
 
-// "No such table" tells of the schema.
+// An error such as "no such table" shows the client a part of the schema, so a replay checks it.
 void ConcurrentTransaction::RecordFailureToPrepare(const Statement& statement, int rc) {
   TransactionRecord& record = open_.record;
   if (!record.is_complete() || rc != SQLITE_ERROR || !IsReplayable(statement) ||

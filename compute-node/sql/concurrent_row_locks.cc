@@ -19,6 +19,8 @@ namespace {
 
 using Verdict = LockTable::Verdict;
 
+constexpr int kMysqlLockNoWait = 3572;
+
 bool Has(const Statement& statement, LockingClause::OnConflict on_conflict) {
   return std::ranges::count(statement.kind.locking, on_conflict, &LockingClause::on_conflict) > 0;
 }
@@ -29,15 +31,17 @@ Task<Attempt::Next> ConcurrentTransaction::LockRows(RequestContext& context, Att
                                                     int rc) {
   SEXTANT_CHECK(attempt.takes_locks);
   const Statement& statement = *attempt.source;
-  const bool is_vetoed = attempt.is_outside && attempt.is_write && has_given_way();
-  const bool is_over = !connection().in_transaction() && (attempt.is_write || !attempt.is_outside);
-  if (!is_vetoed && (is_over || !IsRepeatable(rc) || attempt.after == Next::kRunLocked))
-    co_return Next::kDone;
+  const bool is_vetoed = IsAutocommitWrite(attempt) && has_given_way();
+  const bool has_ended =
+      !connection().in_transaction() && (attempt.is_write || !attempt.is_outside);
+  const bool has_all_locks = attempt.after == Next::kRunLocked;
+  if (!is_vetoed && (has_ended || has_all_locks || !IsRepeatable(rc))) co_return Next::kDone;
   std::vector<LockRequest> requests =
       is_vetoed ? std::exchange(wanted_, {})
                 : connection().row_watch().TakeRequests(session_.holds_write_lock());
   // In place of a lock on the gap, equal statements that find no row wait for each other.
-  if (requests.empty() && is_concurrent() && !attempt.is_write && rc == SQLITE_OK &&
+  const bool is_empty_query = requests.empty() && !attempt.is_write && rc == SQLITE_OK;
+  if (is_empty_query && is_concurrent() &&
       statement.kind.locking[0].on_conflict == LockingClause::kWait &&
       IsolationOf(statement) != Isolation::kReadCommitted) {
     requests.push_back({Fingerprint(statement), statement.kind.locking[0].is_shared});
@@ -56,9 +60,11 @@ Task<Attempt::Next> ConcurrentTransaction::LockBeforeReply(RequestContext& conte
                                                            Attempt& attempt,
                                                            std::span<const LockRequest> requests,
                                                            int rc) {
+  SEXTANT_CHECK(!session_.holds_write_lock());
   const Statement& statement = *attempt.source;
   const Lsn snapshot = connection().volume_file()->read_point();
-  // As where workers take the first job of a queue.
+  // This attempt may not need the row that the last one waited for, as when another worker has
+  // taken the first job of a queue.
   if (const auto awaited = std::exchange(open_.awaited, std::nullopt);
       awaited.has_value() && std::ranges::count(requests, *awaited, &LockRequest::key) == 0) {
     locks().Join()->locks.Release(locks().owner(), *awaited);
@@ -93,15 +99,17 @@ Task<Attempt::Next> ConcurrentTransaction::LockBeforeReply(RequestContext& conte
   co_return attempt.is_outside || CatchUp(context) ? Next::kRunAgain : Next::kFail;
 }
 
-// No commit can come between, so the statement's result stands once it has its locks. But their
-// holders may need the write lock to end, so it waits with that lock only if it has no other way.
+// No commit can come between, so the statement's result stands once it has its locks. The holders
+// of those locks may need the write lock to end. The statement therefore waits with the write lock
+// only if its transaction can neither yield nor give way.
 Task<Attempt::Next> ConcurrentTransaction::LockUnderWriteLock(
     RequestContext& context, Attempt& attempt, std::span<const LockRequest> requests) {
+  SEXTANT_CHECK(session_.holds_write_lock());
   const std::span<const LockRequest> all = requests;
   const bool would_wait = Has(*attempt.source, LockingClause::kNoWait);
-  const bool is_undone = attempt.is_outside && attempt.is_write;
+  const bool is_undone = IsAutocommitWrite(attempt);  // The commit hook has rolled it back.
   for (locks().TakeFree(&requests); !requests.empty(); locks().TakeFree(&requests)) {
-    if (is_of_router() && !would_wait) {  // a wait here could close a cycle through other shards
+    if (is_of_router() && !would_wait) {  // A wait here could close a cycle through other shards.
       if (locks().Join()->locks.WouldDeadlock(locks().owner(), requests[0])) {
         FailDeadlock(context);
         co_return Next::kFail;
@@ -122,8 +130,8 @@ Task<Attempt::Next> ConcurrentTransaction::LockUnderWriteLock(
     if (!would_wait) verdict = co_await Await(context, requests[0], attempt.source->sql);
     if (verdict == Verdict::kGranted) continue;
     FailToLock(context, verdict, would_wait);
-    if (attempt.is_write &&
-        connection().in_transaction()) {  // the statement alone cannot be undone
+    // Without a replay, the write cannot be undone alone.
+    if (attempt.is_write && connection().in_transaction()) {
       session_.RollBack();
       if (!context.request().is_atomic)
         session_.rules().NoteFailedStatement(context.error()->message);
@@ -150,7 +158,7 @@ Task<bool> ConcurrentTransaction::AwaitWanted(RequestContext& context) {
         !locks().Join()->locks.HoldsAny(locks().owner())) {
       co_return FailToLock(context, verdict, /*would_wait=*/false);
     }
-    locks().EndTransaction(std::nullopt);  // and waits for the same lock without any
+    locks().EndTransaction(std::nullopt);  // The loop then waits again, holding no lock.
   }
   co_return true;
 }
@@ -199,7 +207,7 @@ bool ConcurrentTransaction::FailToLock(RequestContext& context, Verdict verdict,
     return context.Fail(
         {.code = absl::StatusCode::kDeadlineExceeded,
          .message = "another transaction has locked a row, and the statement says NOWAIT",
-         .mysql_number = 3572});
+         .mysql_number = kMysqlLockNoWait});
   }
   return context.Fail(
       {.code = absl::StatusCode::kDeadlineExceeded,

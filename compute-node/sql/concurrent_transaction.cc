@@ -18,11 +18,16 @@
 namespace sextant::sql {
 namespace {
 
+constexpr int kMysqlUnresolvedTableLock = 3568;
+
 bool CanReplay(const RequestContext& context) {
   const Request& request = context.request();
-  return context.connection().volume_file() != nullptr && !context.options().is_read_only &&
-         !context.is_in_past() && !request.is_atomic && !request.manages_users &&
-         !context.is_one_shot() && auth::CheckMay(request.role, auth::Permission::kWriteRows).ok();
+  const bool has_writable_volume = context.connection().volume_file() != nullptr &&
+                                   !context.options().is_read_only && !context.is_in_past();
+  const bool is_interactive =
+      !request.is_atomic && !request.manages_users && !context.is_one_shot();
+  return has_writable_volume && is_interactive &&
+         auth::CheckMay(request.role, auth::Permission::kWriteRows).ok();
 }
 
 // A request that brings its COMMIT along holds the write lock over no round trip.
@@ -65,7 +70,8 @@ void ConcurrentTransaction::Enter(Event event) {
 
 void ConcurrentTransaction::CheckInvariants() const {
   SEXTANT_CHECK(is_recorded() || !open_.record.is_complete()) << "a record is never replayed";
-  SEXTANT_CHECK(!is_concurrent() || open_.counted != nullptr) << "single writes would not see it";
+  SEXTANT_CHECK(!is_concurrent() || open_.counted != nullptr)
+      << "single writes would not see a concurrent transaction";
   SEXTANT_CHECK(open_.counted == nullptr || open_.locking == Locking::kRows)
       << "a concurrent transaction does not lock its rows";
   SEXTANT_CHECK(open_.state != State::kDeferred || open_.counted == nullptr)
@@ -108,7 +114,7 @@ void ConcurrentTransaction::End() {
   wanted_.clear();
 }
 
-// From here on the transaction is recorded under the write lock, so that it can yield.
+// From here on the transaction is recorded under the write lock, so that the router can yield.
 bool ConcurrentTransaction::KeepWriteLock(RequestContext& context) {
   const bool has_yielded = open_.state == State::kRouterYielded;
   if (has_yielded) locks().Join()->locks.SetAway(locks().owner(), false);
@@ -154,8 +160,6 @@ bool ConcurrentTransaction::IsUncheckedRead(const Statement& statement) const {
          IsolationOf(statement) != Isolation::kSerializable;
 }
 
-// Of an unchecked read: whether it must be checked after all, if the transaction goes on to another
-// shard.
 bool ConcurrentTransaction::IsDormantRead(const Statement& statement) const {
   return open_.is_routed && IsolationOf(statement) == Isolation::kRepeatableRead;
 }
@@ -174,15 +178,17 @@ RepeatableRead* ConcurrentTransaction::FindReadSnapshot(const Statement& stateme
 bool ConcurrentTransaction::TakesLocks(const RequestContext& context,
                                        const Statement& statement) const {
   if (connection().volume_file() == nullptr || context.request().manages_users) return false;
-  return statement.kind.changes_rows() ||
-         (!statement.kind.locking.empty() && statement.kind.verb == Verb::kSelect &&
-          !context.options().is_read_only && !context.is_in_past() && !session_.is_in_past() &&
-          !session_.is_read_only() &&
-          auth::CheckMay(context.request().role, auth::Permission::kWriteRows).ok());
+  if (statement.kind.changes_rows()) return true;
+  if (statement.kind.locking.empty() || statement.kind.verb != Verb::kSelect) return false;
+  const bool is_read_only = context.options().is_read_only || session_.is_read_only();
+  const bool is_in_past = context.is_in_past() || session_.is_in_past();
+  return !is_read_only && !is_in_past &&
+         auth::CheckMay(context.request().role, auth::Permission::kWriteRows).ok();
 }
 
 Task<bool> ConcurrentTransaction::PrepareStatement(RequestContext& context,
                                                    const Statement& statement) {
+  SEXTANT_CHECK(is_recorded());
   const Verb verb = statement.kind.verb;
   if (verb == Verb::kRollback || verb == Verb::kEmpty) co_return true;
   CheckInvariants();
@@ -199,33 +205,35 @@ Task<bool> ConcurrentTransaction::PrepareStatement(RequestContext& context,
     const bool has_lock = co_await Escalate(context);
     co_return has_lock;
   }
-  co_return !IsBehind() || !MayCatchUpFor(statement) || !WantsNewest(statement) ||
-      CatchUpFor(context, statement);
+  const bool catches_up = IsBehind() && MayCatchUpFor(statement) && WantsNewest(statement);
+  co_return !catches_up || CatchUpFor(context, statement);
 }
 
 bool ConcurrentTransaction::PrepareDeferred(RequestContext& context, const Statement& statement) {
-  // A replay would not restore these. A definition takes the lock and catches up first.
+  // A replay would not restore what outlasts a rollback. A definition takes the write lock and
+  // catches up first.
   const Verb verb = statement.kind.verb;
   const bool outlasts_rollback =
       statement.kind.may_change &&
       (verb == Verb::kPragma || verb == Verb::kAttach || verb == Verb::kDetach);
   if (outlasts_rollback || (is_of_router() && !IsReplayable(statement))) open_.record.Abandon();
   // A router's transaction stays at its cut.
-  return open_.is_routed || !IsUncheckedRead(statement) || !IsBehind() || !WantsNewest(statement) ||
-         CatchUp(context);
+  const bool catches_up =
+      !open_.is_routed && IsUncheckedRead(statement) && IsBehind() && WantsNewest(statement);
+  return !catches_up || CatchUp(context);
 }
 
-// A transaction that wrote nothing takes effect at its snapshot. Below SERIALIZABLE it must have
-// kept its locks.
+// A transaction that wrote nothing takes effect at its snapshot. Below SERIALIZABLE, a replay must
+// first show that no definition has taken rows from under its locks.
 Task<bool> ConcurrentTransaction::PrepareCommit(RequestContext& context) {
   open_.read_snapshot.reset();
   const auto relies_on_locks = [](const RecordedStatement& recorded) {
     return recorded.rerun != RecordedStatement::kAlways;
   };
-  if (!connection().in_write_transaction() && IsBehind() && MayHaveMissedDefinition() &&
-      std::ranges::any_of(open_.record.statements(), relies_on_locks) && !CatchUp(context)) {
-    co_return false;
-  }
+  const bool may_have_lost_locks = !connection().in_write_transaction() && IsBehind() &&
+                                   MayHaveMissedDefinition() &&
+                                   std::ranges::any_of(open_.record.statements(), relies_on_locks);
+  if (may_have_lost_locks && !CatchUp(context)) co_return false;
   bool ok = !connection().in_write_transaction();
   if (!ok) ok = co_await Escalate(context);
   co_return ok;
@@ -237,8 +245,8 @@ bool ConcurrentTransaction::NeedsWriteLock(const Statement& statement) const {
   return writes && !IsUncheckedRead(statement) && !open_.record.HasRoomFor(statement);
 }
 
-// SQLite would keep the transaction open. It could then hold the write lock while its client is
-// idle, or be committed by the next BEGIN of a MySQL client.
+// SQLite would keep the transaction open. The transaction could then hold the write lock while its
+// client is idle, or be committed by the next BEGIN of a MySQL client.
 void ConcurrentTransaction::FailCommit(RequestContext& context) {
   if (connection().in_transaction()) context.error()->message += "; the transaction is rolled back";
   session_.RollBack();
@@ -250,7 +258,7 @@ Task<bool> ConcurrentTransaction::Escalate(RequestContext& context) {
   if (has_slow_reads && NeedsLastCatchUp() && !CatchUp(context, /*checks_ranges=*/true))
     co_return false;
   const bool has_locks = co_await LockReplayedRows(context);
-  // Without its record, it could not go on to another shard from an old snapshot.
+  // Without its record, the transaction could not go on to another shard from an old snapshot.
   if (!has_locks || (open_.is_routed && !TryRenewReadSnapshot(context))) co_return false;
   FreeIfLong(&open_.record.statements(), &context.pool());
   Enter(Event::kEscalate);
@@ -262,7 +270,8 @@ Task<bool> ConcurrentTransaction::PrepareAttempt(RequestContext& context, Attemp
   attempt.takes_locks = attempt.source != nullptr && TakesLocks(context, *attempt.source);
   if (!attempt.is_write && !attempt.takes_locks) co_return true;
   bool needs_write_lock = attempt.source == nullptr || attempt.source->kind.verb == Verb::kUnknown;
-  if (is_concurrent() || (!attempt.is_write && !connection().in_transaction())) {
+  const bool is_single_query = !attempt.is_write && !connection().in_transaction();
+  if (is_concurrent() || is_single_query) {
     if (!is_concurrent()) session_.ReadNewestState();
     if (attempt.takes_locks && !Rewrite(context, attempt, &needs_write_lock)) co_return false;
     if (!needs_write_lock) co_return true;
@@ -270,17 +279,16 @@ Task<bool> ConcurrentTransaction::PrepareAttempt(RequestContext& context, Attemp
   }
   Task<bool> locked = is_concurrent() ? Escalate(context) : PrepareToWrite(context);
   const bool has_lock = co_await locked;
-  if (!has_lock || (open_.record.is_complete() && !open_.record.is_outdated() && IsBehind() &&
-                    !TryCatchUp(context))) {
-    co_return false;
-  }
+  if (!has_lock) co_return false;
+  const bool can_catch_up = open_.record.is_complete() && !open_.record.is_outdated();
+  if (can_catch_up && IsBehind() && !TryCatchUp(context)) co_return false;
   if (connection().volume_file() == nullptr) co_return true;
   const bool controls = attempt.prepared.kind().controls();
   if (open_.locking == Locking::kUndecided && !controls) ChooseLocking(context);
-  if (!attempt.takes_locks && !controls &&
-      !IsTemporaryDefinition(sqlite3_sql(attempt.prepared.get()))) {
+  const bool is_definition = !attempt.takes_locks && !controls &&
+                             !IsTemporaryDefinition(sqlite3_sql(attempt.prepared.get()));
+  if (is_definition)
     session_.executor().coordinator().NoteDefinition(session_.executor().engine().head());
-  }
   if (!attempt.is_write && IsBehind())
     co_return context.FailConflict("another transaction changed what it has read");
   if (!attempt.is_write) Enter(Event::kPin);
@@ -288,17 +296,21 @@ Task<bool> ConcurrentTransaction::PrepareAttempt(RequestContext& context, Attemp
   co_return !attempt.takes_locks || Rewrite(context, attempt, &needs_write_lock);
 }
 
-// Concurrent transactions that begin meanwhile wait for the lock on the database.
+// One lock on the database spares a short transaction the cost of finding its rows. Concurrent
+// transactions that begin meanwhile wait for that lock.
 void ConcurrentTransaction::ChooseLocking(const RequestContext& context) {
+  SEXTANT_CHECK(open_.counted == nullptr) << "a concurrent transaction always locks its rows";
   commit_before_ = connection().file().last_commit();
-  const bool is_alone = !session_.executor().coordinator().has_concurrent() && !is_of_router() &&
-                        (!connection().in_transaction() || BringsCommit(context)) &&
-                        locks().Join()->locks.TryAcquire(locks().owner(), {kDatabaseKey});
-  open_.locking = is_alone ? Locking::kDatabase : Locking::kRows;
+  const bool is_alone = !session_.executor().coordinator().has_concurrent() && !is_of_router();
+  const bool wants_database = is_alone && (!connection().in_transaction() || BringsCommit(context));
+  const bool has_database =
+      wants_database && locks().Join()->locks.TryAcquire(locks().owner(), {kDatabaseKey});
+  open_.locking = has_database ? Locking::kDatabase : Locking::kRows;
 }
 
 bool ConcurrentTransaction::Rewrite(RequestContext& context, Attempt& attempt,
                                     bool* needs_write_lock) {
+  SEXTANT_CHECK(attempt.takes_locks && attempt.source != nullptr);
   const Statement& source = *attempt.source;
   RecordedStatement& recorded = attempt.recorded;
   const bool was_in_transaction = connection().in_transaction();
@@ -310,7 +322,7 @@ bool ConcurrentTransaction::Rewrite(RequestContext& context, Attempt& attempt,
     return context.Fail({.code = absl::StatusCode::kInvalidArgument,
                          .message = Text("the locking clause names ", recorded.locks.unknown_table,
                                          ", which is no table or alias of its query"),
-                         .mysql_number = 3568});
+                         .mysql_number = kMysqlUnresolvedTableLock});
   }
   if (const int rc = PlanExactly(context, attempt); rc != SQLITE_OK)
     return context.FailStatement(rc, was_in_transaction);
@@ -345,9 +357,10 @@ bool ConcurrentTransaction::Rewrite(RequestContext& context, Attempt& attempt,
              "expressions other names than tables have, or simplify it"));
 }
 
-// Prepares a statement below SERIALIZABLE to be repeated with exactly its rows. Those of its
-// triggers get reserved ids. So do those of a holder of the write lock, which would otherwise wait
-// for such ids. Copies of a table on several shards need the same ids, so a router's are left out.
+// Prepares a statement below SERIALIZABLE to be repeated with exactly its rows, so the rows of its
+// triggers get reserved ids. A holder of the write lock reserves such ids too, or it would wait for
+// those of others. Under a router it reserves none, because the copies of a table on several shards
+// need the same ids.
 int ConcurrentTransaction::PlanExactly(const RequestContext& context, Attempt& attempt) {
   const Statement& source = *attempt.source;
   LockPlan& plan = attempt.recorded.locks;

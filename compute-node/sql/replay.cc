@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <string>
 
+#include "common/base/check.h"
 #include "common/base/text.h"
 #include "compute-node/sql/own_query.h"
 #include "compute-node/sql/statement_io.h"
@@ -18,7 +19,7 @@ bool IsUnaffected(Connection& connection, const RecordedStatement& recorded, uin
          connection.volume_file()->AreUnchanged(recorded.reads->pages);
 }
 
-// Whether they change one row that has only its rowid as a name, and fire nothing.
+// Whether the images update one row that has only its rowid as a name, and fire nothing.
 bool IsPlainUpdate(const RowImages& images) {
   return images.rows.size() == 1 && !images.has_effects && !images.rows[0].columns.empty() &&
          images.rows[0].table->primary_columns.empty();
@@ -35,7 +36,7 @@ class Replayer {
   // How a statement that ran again compares with its first run.
   struct Rerun {
     bool shows_same = false;
-    std::optional<WrittenRows> written;  // nullopt: it could not run
+    std::optional<WrittenRows> written;  // This is nullopt if the statement could not run.
   };
 
   bool IsDue(const RecordedStatement& recorded) const;
@@ -50,13 +51,14 @@ class Replayer {
   RowApplier applier_;
   uint32_t schema_version_ = 0;
   bool has_passed_definition_ = false;
-  bool has_written_again_ = false;  // which may give rows other hidden rowids
-  PreparedStatement update_;        // for the table and the columns of `updated_`
+  bool has_written_again_ = false;  // A write that ran again may give rows other hidden rowids.
+  PreparedStatement update_;        // This updates the table and the columns of `updated_`.
   const RowImage* updated_ = nullptr;
   uint64_t read_ticks_ = 0;
 };
 
 ReplayResult Replayer::Run(TransactionRecord& record) {
+  SEXTANT_CHECK(record.is_complete()) << "a replay would leave statements out";
   int rc = connection_.in_transaction() ? RunOwnQuery(connection_, "ROLLBACK") : SQLITE_OK;
   connection_.row_watch().Clear();
   if (rc == SQLITE_OK) rc = RunOwnQuery(connection_, record.opener());
@@ -92,8 +94,9 @@ bool Replayer::IsDue(const RecordedStatement& recorded) const {
 }
 
 // A write with images runs only to show that it finds the same rows. Its triggers may then write
-// other ones, such as rows with other ids, and the images replace them.
+// other rows, such as rows with other ids, and the images replace those.
 ReplayResult Replayer::Check(RecordedStatement& recorded) {
+  SEXTANT_CHECK(recorded.rerun != RecordedStatement::kNever) << "the record has only the text";
   if (IsUnaffected(connection_, recorded, schema_version_)) return {};
   if (!recorded.statement.kind.may_change) read_ticks_ += recorded.ticks;
   if (options_.has_write_lock && read_ticks_ > TransactionRecord::kMaxReadTicks)
@@ -126,7 +129,7 @@ ReplayResult Replayer::Check(RecordedStatement& recorded) {
   return Apply(recorded);
 }
 
-// Queries and savepoints fire nothing, so they cost no switch.
+// Queries and savepoints fire nothing, so they need neither triggers nor foreign keys switched on.
 int Replayer::RunWithEffects(RecordedStatement& recorded, Rerun* rerun) {
   const StatementKind& kind = recorded.statement.kind;
   if (kind.controls() || kind.verb == Verb::kSelect) return RunAgain(recorded, rerun);
@@ -178,6 +181,7 @@ int Replayer::RunAgain(RecordedStatement& recorded, Rerun* rerun) {
 
 ReplayResult Replayer::Apply(RecordedStatement& recorded) {
   if (!recorded.images.has_value()) return {};
+  SEXTANT_CHECK(recorded.rerun != RecordedStatement::kAlways) << "a serializable write has images";
   RowWatch& watch = connection_.row_watch();
   const auto is_redefined = [&watch](const RowImage& image) {
     return watch.Find(image.table->name)->links.definition != image.table->links.definition;
@@ -202,8 +206,10 @@ ReplayResult Replayer::Apply(RecordedStatement& recorded) {
 }
 
 // Long transactions mostly consist of such updates, and other writers wait for their replay. The
-// lock has kept the row as it was, so this needs neither a comparison nor the hook.
+// lock has kept the row as it was. Unlike RowApplier, this therefore neither reads and compares the
+// row nor calls the hook, and keeps its prepared statement from one row to the next.
 int Replayer::UpdateLockedRow(const RowImage& image) {
+  SEXTANT_CHECK(image.kind == RowImage::kUpdate && image.columns.size() == image.values.size());
   const TableKeys& table = *image.table;
   int rc = SQLITE_OK;
   if (updated_ == nullptr || updated_->table != image.table || updated_->columns != image.columns) {

@@ -1,6 +1,6 @@
 // Replay: rolls a transaction back, and repeats its record on the connection's next snapshot.
 //
-// It applies the row images of a statement that has them, and runs any other statement again.
+// A replay applies the row images of a statement that has them, and runs any other statement again.
 #pragma once
 
 #include <sqlite3.h>
@@ -14,20 +14,20 @@ namespace sextant::sql {
 
 struct ReplayOptions {
   bool has_write_lock = false;
-  bool checks_ranges = false;  // as a commit must
-  // Whether a change that takes no row locks lies between the two snapshots. It is called when the
-  // new one is fixed.
+  bool checks_ranges = false;  // A commit must check what no row lock protects.
+  // Whether a change that takes no row locks lies between the two snapshots. The replay calls this
+  // once the new snapshot is fixed.
   std::function<bool()> has_passed_definition;
-  // Is told of each statement before it runs, and of null after it.
+  // The replay calls this with each statement before the run, and with null after the run.
   std::function<void(sqlite3_stmt*)> running;
 };
 
 struct ReplayResult {
-  // Not SQLITE_OK: the replay could not be done, for a reason other than the data.
+  // An error means that the replay could not be done, for a reason other than the data.
   int sqlite_code = SQLITE_OK;
-  // The first statement whose client would have been shown something else; null: there is none.
+  // This is the first statement whose client would have been shown something else, or null.
   const RecordedStatement* changed = nullptr;
-  bool is_too_slow = false;  // that statement was not even run
+  bool is_too_slow = false;  // That statement is too slow to run under the write lock.
 
   bool is_same() const { return sqlite_code == SQLITE_OK && changed == nullptr; }
 };

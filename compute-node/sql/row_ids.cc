@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/check.h"
 #include "common/base/text.h"
 #include "compute-node/sql/connection.h"
 #include "compute-node/sql/own_query.h"
@@ -13,16 +14,17 @@
 namespace sextant::sql {
 namespace {
 
-// In the order in which SQLite looks for a name. The last column: it is a rowid table of main.
+// The query tells whether a name means a rowid table of main. It searches in SQLite's order.
 constexpr char kFindTable[] =
     "SELECT schema = 'main' AND type = 'table' AND NOT wr FROM pragma_table_list(?1) "
     "WHERE ?2 IN ('', lower(schema)) ORDER BY schema <> 'temp', schema <> 'main'";
 constexpr char kHasSequences[] = "SELECT 1 FROM main.sqlite_schema WHERE name = 'sqlite_sequence'";
 
-// A statement can use more, but another one that runs at the same time may then wait for it.
+// A statement reserves this many ids in each table that its triggers fill. A larger block would
+// leave larger gaps. Triggers can use more ids, but a concurrent statement may then wait for them.
 constexpr int64_t kIdsOfTriggers = 16;
 
-// All triggers, if the table ?1 has one. Naming the temporary schema would create it.
+// Lists all triggers if the table ?1 has one. Naming the temporary schema would create that schema.
 std::string ListTriggersSql(bool with_temporary) {
   const auto of = [](const char* schema) {
     return Text("SELECT tbl_name, sql FROM ", schema, ".sqlite_schema WHERE type = 'trigger'");
@@ -44,6 +46,7 @@ int RowIds::Plan(std::string_view insert, const WrittenName& target, InsertPlan*
   if (const int rc = FindTable(target, &table); rc != SQLITE_OK) return rc;
   plan->kind = table->kind;
   if (table->kind != InsertPlan::kRewritten) return SQLITE_OK;
+  SEXTANT_CHECK(!table->names.id_names.empty()) << "a rewritten INSERT must name the rowid";
   std::optional<RewrittenInsert> rewritten = NameRowIds(insert, target, table->names);
   if (!rewritten.has_value()) {
     plan->kind = InsertPlan::kUnreservable;
@@ -199,6 +202,7 @@ void RowIds::End() {
 
 void RowIds::ReturnUnused() {
   if (last_used_ >= last_reserved_) return;
+  SEXTANT_CHECK(source_.coordinator != nullptr) << "a replay has reserved ids";
   source_.coordinator->access()->ids.Return(ids_->table, last_used_ + 1, last_reserved_);
   last_reserved_ = last_used_;
 }
@@ -237,6 +241,7 @@ int64_t RowIds::IdOf(size_t row) {
     last_used_ = *first - 1;
     last_reserved_ = last_used_ + request.count;
   }
+  SEXTANT_CHECK(last_used_ < last_reserved_) << "a row would get an id that is not reserved";
   id = ++last_used_;
   return id;
 }

@@ -3,7 +3,7 @@
 // The statement is rewritten (insert_rewrite.h) to call a function, which this class defines.
 // Methods that return an int return a SQLite code, as in own_query.h.
 //
-// Thread-safety: none; it belongs to one connection.
+// Thread-safety: none; the object belongs to one connection.
 #pragma once
 
 #include <sqlite3.h>
@@ -43,7 +43,7 @@ struct InsertPlan {
     kUnreservable,  // SQLite numbers the rows, which is only safe under the write lock
   };
   Kind kind = kUnchanged;
-  std::string sql;  // of kRewritten, as are the following
+  std::string sql;  // This field and the following ones are set only for kRewritten.
   ReservedIds ids;
   int64_t floor = 0;  // as in IdRequest
 };
@@ -52,7 +52,7 @@ class RowIds {
  public:
   // Where new ids come from.
   struct Source {
-    TransactionCoordinator* coordinator = nullptr;  // null: a replay, which reserves none
+    TransactionCoordinator* coordinator = nullptr;  // A replay has none, and reserves no ids.
     LockOwner owner;
     bool has_write_lock = false;
     int64_t floor = 0;
@@ -65,15 +65,15 @@ class RowIds {
   // Whether no row has one of the ids. A replayed REPLACE would delete such a row unnoticed.
   int AreFree(const ReservedIds& ids, bool* are_free);
 
-  // SQLite numbers the rows of triggers. In a table with AUTOINCREMENT it starts after the number
-  // in sqlite_sequence, so a block is reserved and that number is raised, inside the transaction.
+  // SQLite numbers the rows of triggers. With AUTOINCREMENT, SQLite starts after the number in
+  // sqlite_sequence, so the transaction reserves a block and raises that number in its own pages.
   std::vector<std::shared_ptr<const TableKeys>> FindTablesOfTriggers(const std::string& target);
   int ReserveForTriggers(const std::string& target, const Source& source,
                          std::vector<IdBlock>* blocks);
   // After the statement: gives back what was not used, and claims what was used beyond the blocks.
   void SettleBlocks(const std::vector<IdBlock>& blocks, TransactionCoordinator& coordinator);
 
-  // Around a run of a rewritten statement.
+  // These calls enclose each run of a rewritten statement.
   void Begin(ReservedIds* ids, const Source& source);
   void End();
 
@@ -93,10 +93,10 @@ class RowIds {
   void ReturnUnused();
 
   Connection& connection_;
-  std::optional<uint32_t> schema_version_;  // of tables_; nullopt: they are not to be used again
+  std::optional<uint32_t> schema_version_;  // Without it, `tables_` is not used again.
   std::map<std::pair<std::string, std::string>, Table> tables_;
 
-  ReservedIds* ids_ = nullptr;  // null: no rewritten statement runs
+  ReservedIds* ids_ = nullptr;  // This is set while a rewritten statement runs.
   Source source_;
   size_t rows_of_query_ = 0;
   int64_t last_used_ = 0, last_reserved_ = 0;  // the ids between them are still free

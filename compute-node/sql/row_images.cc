@@ -5,6 +5,7 @@
 #include <bit>
 #include <string>
 
+#include "common/base/check.h"
 #include "common/base/text.h"
 #include "compute-node/sql/connection.h"
 #include "compute-node/sql/own_query.h"
@@ -37,7 +38,7 @@ uint64_t HashOfRow(const Row& row) {
   return hash;
 }
 
-// Leaves `row` empty if there is none.
+// Leaves `row` empty if no row has that name.
 int FindRow(Connection& connection, const TableKeys& table, const Row& name, Row* row) {
   row->clear();
   return VisitOwnQuery(connection, table.select_row, name,
@@ -61,6 +62,7 @@ void Compare(Row after, RowImage* image) {
     image->values = std::move(after);
     return;
   }
+  SEXTANT_CHECK(after.empty() || after.size() == before.size()) << "one query has read both rows";
   if (after.empty()) image->kind = RowImage::kDelete;
   for (int place = 0; place < std::ssize(after); ++place) {
     if (after[place] == before[place]) continue;
@@ -77,6 +79,7 @@ void RowCapture::Count(const Row& row) {
 }
 
 void RowCapture::Add(LockKey key, RowImage image) {
+  SEXTANT_CHECK(image.kind != RowImage::kDelete) << "only Finish knows which rows are gone";
   if (!is_complete_ || !known_.insert(key).second) return;
   if (image.kind == RowImage::kUpdate) {
     const int rc = FindRow(connection_, *image.table, image.name, &image.values);
@@ -143,6 +146,7 @@ Row RowApplier::NameOf(RowImage& image) {
 
 // Rows may have exchanged unique values. Such a row is deleted, and left in `postponed`.
 int RowApplier::Change(RowImage& image, std::optional<Row>* postponed) {
+  SEXTANT_CHECK(image.kind != RowImage::kInsert && image.columns.size() == image.values.size());
   const TableKeys& table = *image.table;
   if (image.kind == RowImage::kDeleteAll) {
     connection_.row_watch().NoteEmptied(image.table);

@@ -34,8 +34,8 @@ struct RowImage {
   // gets another one.
   bool may_move = false;
   uint64_t before = 0;       // a hash of the row's plain columns, if it existed
-  std::vector<int> columns;  // those that an update has changed, as places among the plain ones
-  Row values;                // of these, or of all plain columns of a new row
+  std::vector<int> columns;  // An update has changed these of the table's plain columns.
+  Row values;                // These belong to `columns`, or to all plain columns of a new row.
 };
 
 struct RowImages {
@@ -50,12 +50,12 @@ class RowCapture {
   RowCapture(Connection* connection, size_t max_bytes)
       : connection_(*connection), max_bytes_(max_bytes) {}
 
-  // From the hook, before the row changes. `image` has its table and name, and is an insert if no
-  // row has that name yet.
+  // The hook calls this before the row changes. `image` has its table and name, and is an insert if
+  // no row has that name yet.
   void Add(LockKey key, RowImage image);
   // The statement has changed something that no image describes.
   void GiveUp() { is_complete_ = false; }
-  // After the statement. Leaves `images` empty if it has given up.
+  // Reads the rows after the statement. Leaves `images` empty if the capture has given up.
   int Finish(bool has_failed, std::optional<RowImages>* images);
 
  private:
@@ -77,13 +77,12 @@ class RowApplier {
   RowApplier(const RowApplier&) = delete;
   RowApplier& operator=(const RowApplier&) = delete;
 
-  // SQLITE_CONSTRAINT: a row is not as the statement found it, or a key is taken.
+  // Returns SQLITE_CONSTRAINT if a row is not as the statement found it, or a key is taken.
   int Apply(RowImages& images);
   // Switches triggers and foreign keys. Each switch makes SQLite compile all statements again.
   void SetEffects(bool has_effects);
   bool has_moved_rows() const { return !renamed_.empty(); }
-  // Call when all have been applied. The images then name the rows that have moved by their new
-  // rowids.
+  // Gives the images the new rowids of the rows that have moved. All images must have been applied.
   void KeepMoves();
 
  private:

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "absl/strings/str_join.h"
+#include "common/base/check.h"
 #include "common/base/text.h"
 #include "compute-node/sql/connection.h"
 #include "compute-node/sql/own_query.h"
@@ -48,7 +49,7 @@ void RowWatch::Install(sqlite3* db) {
                           nullptr, nullptr);
 }
 
-// What cannot be described has no keys, and is looked up again the next time.
+// A table that cannot be described has no keys, and is looked up again the next time.
 const std::shared_ptr<const TableKeys>& RowWatch::Find(const std::string& name) {
   // A transaction keeps its settings when it catches up with a schema that has others.
   const std::pair version(connection_.volume_file()->schema_version(),
@@ -122,6 +123,8 @@ void RowWatch::BeginWith(LockPlan* plan) {
 
 void RowWatch::Begin(const Statement& statement, LockPlan* plan, TryLock try_lock,
                      RowCapture* capture) {
+  SEXTANT_CHECK(capture == nullptr || (plan->is_exact && try_lock != nullptr))
+      << "only the first run of an exact statement captures images";
   BeginWith(plan);
   try_lock_ = std::move(try_lock);
   capture_ = capture;
@@ -159,6 +162,7 @@ void RowWatch::NoteEmptied(const std::shared_ptr<const TableKeys>& table) {
 
 void RowWatch::NoteUnchanged(const std::shared_ptr<const TableKeys>& table, Row name,
                              const Row& row) {
+  SEXTANT_CHECK(table->primary_columns.empty() || row.size() == table->plain.size());
   if (!table->primary_columns.empty()) name.clear();
   for (const std::string& column : table->primary_columns) {
     const auto found = std::ranges::find(table->plain, column, &TableKeys::PlainColumn::name);
@@ -220,6 +224,7 @@ std::optional<LockKey> RowWatch::KeyOf(const TableKeys& table, const TableKeys::
 
 void RowWatch::OnRow(int operation, const char* database, const char* name, int64_t rowid_before,
                      int64_t rowid_after) {
+  SEXTANT_CHECK(is_watching());
   if (std::exchange(last_name_, name) != name) {
     last_table_ = std::string_view(database) == "main" ? Find(FoldName(name)) : nullptr;
     // A virtual table keeps its own tables in order when it is replayed.
@@ -227,8 +232,9 @@ void RowWatch::OnRow(int operation, const char* database, const char* name, int6
       last_table_ = nullptr;
   }
   emptied_ = nullptr;
-  if (capture_ != nullptr && (last_table_ == nullptr || last_table_->row_columns.empty() ||
-                              last_table_->name.starts_with("sqlite_"))) {
+  const bool can_have_image = last_table_ != nullptr && !last_table_->row_columns.empty() &&
+                              !last_table_->name.starts_with("sqlite_");
+  if (capture_ != nullptr && !can_have_image) {
     capture_->GiveUp();
     capture_ = nullptr;
   }
@@ -259,7 +265,8 @@ void RowWatch::OnRow(int operation, const char* database, const char* name, int6
 
 void RowWatch::RequestRow(std::optional<Version> before, std::optional<Version> after) {
   const TableKeys& table = *last_table_;
-  const bool may_move = !before && sqlite3_preupdate_depth(connection_.db()) > 0 &&
+  const bool is_insert_of_trigger = !before && sqlite3_preupdate_depth(connection_.db()) > 0;
+  const bool may_move = is_insert_of_trigger &&
                         (plan_->is_exact ? table.has_hidden_rowid() : table.description.has_rowid);
   const auto request = [&](const TableKeys::Index& index) {
     const bool is_row = &index == &table.row;
@@ -269,7 +276,7 @@ void RowWatch::RequestRow(std::optional<Version> before, std::optional<Version> 
     if (new_key && new_key != old_key)
       (is_row && may_move ? ids_of_triggers_ : requests_).push_back({*new_key});
   };
-  // No other transaction sees such a row, and a lock would make those wait that choose its rowid.
+  // No other transaction sees a movable row, and a lock would stall those that choose its rowid.
   const LockKey row = KeyOf(table, table.row, before ? *before : *after).value_or(0);
   const bool is_movable =
       before && (!after || after->rowid == before->rowid) && movable_.contains(row);
@@ -331,7 +338,8 @@ void RowWatch::CaptureRow(Version version) {
        .may_move = version.is_new && is_of_trigger && table.has_hidden_rowid()});
 }
 
-// A sum, because SQLite may visit the rows in another order. Hidden rowids can move.
+// The hashes are added up, because SQLite may visit the rows in another order. Hidden rowids can
+// move, so they do not count.
 void RowWatch::HashRow(Version version) {
   const TableKeys& table = *last_table_;
   uint64_t hash = KeyIn(table.key + version.is_new, table.has_hidden_rowid() ? 0 : version.rowid);

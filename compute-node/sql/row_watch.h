@@ -1,7 +1,7 @@
 // RowWatch: finds out which locks a connection's statements need. SQLite's preupdate hook names the
 // rows that they change, and a function the rows of their locking clauses (locking_query.h).
 //
-// Thread-safety: none; it belongs to one connection.
+// Thread-safety: none; the object belongs to one connection.
 #pragma once
 
 #include <sqlite3.h>
@@ -35,11 +35,11 @@ struct LockPlan {
     std::vector<std::shared_ptr<const TableKeys>> tables;
   };
   std::vector<Clause> clauses;
-  std::string unknown_table;   // named after OF
-  bool names_all_rows = true;  // it reads only tables, and no views or subqueries in their place
+  std::string unknown_table;   // The clause names this table after OF, and its query does not.
+  bool names_all_rows = true;  // The query reads only tables, and no views or subqueries.
   // The statement is below SERIALIZABLE. Its rows must not change in a replay, nor their ids.
   bool is_exact = false;
-  // The rows that it has locked, with SKIP LOCKED or `keeps_chosen`. A replay skips all others.
+  // The query has locked these rows, with SKIP LOCKED or `keeps_chosen`. A replay skips all others.
   std::set<LockKey> chosen;
   bool keeps_chosen = false;
 };
@@ -59,7 +59,8 @@ struct ChangedRow {
 
 class RowWatch {
  public:
-  // A transaction locks so many rows of a table, and then the whole table.
+  // A transaction locks at most this many rows of a table, and then the whole table. This bounds
+  // the memory of its locks and of its list of changed rows.
   static constexpr size_t kMaxRowsOfTable = 100'000;
   // Takes all the locks if they are free.
   using TryLock = std::function<bool(std::span<const LockRequest>)>;
@@ -70,16 +71,17 @@ class RowWatch {
 
   // The statement's text with the calls for its locking clauses.
   std::string PlanLocks(const Statement& statement, LockPlan* plan);
-  // Whether the statement reads only rows that it locks, provided that it finds one. It inserts
-  // given values, names one row by a key or empties its table, and its triggers read nothing.
+  // Whether the statement reads only rows that it locks, provided that it finds one. Such a
+  // statement inserts given values, names one row by a key or empties its table, and its triggers
+  // read nothing.
   bool IsByKey(const Statement& statement);
   // `name` is in lower case.
   const std::shared_ptr<const TableKeys>& Find(const std::string& name);
 
-  // --- Around each run of a statement that may need locks. Without `try_lock`, it is a replay.
+  // --- Around each run of a statement that may need locks. A replay passes no `try_lock`.
   void Begin(const Statement& statement, LockPlan* plan, TryLock try_lock = nullptr,
              RowCapture* capture = nullptr);
-  // In place of Begin, for row images. The transaction has their locks already.
+  // Row images begin with this call instead, because the transaction has their locks already.
   void BeginImages();
   WrittenRows End();
   bool is_watching() const { return plan_ != nullptr; }
@@ -90,14 +92,14 @@ class RowWatch {
   // The rows that an error or a ROLLBACK TO has restored count as changed no more.
   void NoteUndone();
   void NoteSavepoint(const Statement& statement);
-  // For the images that do not call the hook. `row` has the plain columns.
+  // These calls report the images that do not call the hook. `row` has the plain columns.
   void NoteEmptied(const std::shared_ptr<const TableKeys>& table);
   void NoteUnchanged(const std::shared_ptr<const TableKeys>& table, Row name, const Row& row);
   void LockAtCommit(const TableKeys& table, int64_t rowid);
 
   // --- What the transaction's statements have shown
-  // Since the last call. The rowids of triggers' rows that can change in a replay are only locked
-  // `with_ids_of_triggers`, under the write lock.
+  // Returns the requests since the last call. A replay can change the rowids of some triggers'
+  // rows, so those are locked only `with_ids_of_triggers`, under the write lock.
   std::vector<LockRequest> TakeRequests(bool with_ids_of_triggers);
   void PutBack(std::span<const LockRequest> requests) {
     requests_.assign(requests.begin(), requests.end());
@@ -105,11 +107,11 @@ class RowWatch {
   // The largest inserted id by table, since the last call.
   std::map<std::string, int64_t> TakeInserted() { return std::exchange(inserted_, {}); }
   const std::map<std::string, int64_t>& inserted() const { return inserted_; }
-  // Kept with the setting mysql_isolation. Null: some are not known.
+  // The list is kept with the setting mysql_isolation. Returns null if some rows are not known.
   const std::vector<ChangedRow>* changed_rows() const {
     return knows_changed_ ? &changed_ : nullptr;
   }
-  // When the transaction ends, or is replayed.
+  // The end of the transaction and each replay call this.
   void Clear();
 
   // Where `veto` returns true, a commit becomes a rollback with SQLITE_CONSTRAINT_COMMITHOOK.
@@ -129,7 +131,7 @@ class RowWatch {
   };
 
   void BeginWith(LockPlan* plan);
-  // False: the whole table is requested in place of the row.
+  // Returns false if the whole table is requested in place of the row.
   bool CountRow(const TableKeys& table, bool is_shared);
   sqlite3_value* Read(const TableKeys& table, Version version, int field);
   std::optional<LockKey> KeyOf(const TableKeys& table, const TableKeys::Index& index,
@@ -145,12 +147,12 @@ class RowWatch {
   Connection& connection_;
   std::map<std::string, std::shared_ptr<const TableKeys>> tables_;
   std::optional<std::pair<uint32_t, bool>> schema_version_;  // of tables_, and mysql_isolation
-  bool has_own_schema_ = false;                              // the transaction has changed it
+  bool has_own_schema_ = false;  // The transaction has changed the schema.
   std::vector<std::function<bool()>> vetoes_;
 
   // Of the transaction
   std::vector<LockRequest> requests_, ids_of_triggers_;
-  std::set<LockKey> movable_;  // the rows that it has inserted with RowImage::may_move
+  std::set<LockKey> movable_;  // These rows were inserted with RowImage::may_move.
   std::map<LockKey, size_t> rows_of_table_;
   std::map<std::string, int64_t> inserted_;
   std::vector<ChangedRow> changed_;
@@ -161,12 +163,12 @@ class RowWatch {
   LockPlan* plan_ = nullptr;
   TryLock try_lock_;
   RowCapture* capture_ = nullptr;
-  LockPlan images_plan_;                      // is the plan while images are applied
-  std::shared_ptr<const TableKeys> emptied_;  // until the hook is called
+  LockPlan images_plan_;                      // `plan_` points here while images are applied.
+  std::shared_ptr<const TableKeys> emptied_;  // A DELETE may empty this table without the hook.
   size_t changed_before_ = 0, requests_before_ = 0, ids_before_ = 0;
-  std::vector<LockRequest> wholes_;  // the requests for tables that it has made
+  std::vector<LockRequest> wholes_;  // These requests for tables and the database are made already.
   const char* last_name_ = nullptr;  // SQLite's pointer to a table's name is stable in a statement
-  std::shared_ptr<const TableKeys> last_table_;  // null: its rows have no locks
+  std::shared_ptr<const TableKeys> last_table_;  // This is null if that table has no row locks.
   OldValues old_values_;
   WrittenRows written_;
 };

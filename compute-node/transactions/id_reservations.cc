@@ -3,9 +3,12 @@
 
 #include <algorithm>
 
+#include "common/base/check.h"
+
 namespace sextant::sql {
 
 std::optional<int64_t> IdReservations::Reserve(LockOwner owner, const IdRequest& request) {
+  SEXTANT_CHECK(request.count > 0);
   Table& table = tables_[request.table];
   const bool has_other_owners = table.owners.size() > table.owners.count(owner);
   const bool sees_all_ids = request.has_write_lock && !has_other_owners;
@@ -17,6 +20,7 @@ std::optional<int64_t> IdReservations::Reserve(LockOwner owner, const IdRequest&
 }
 
 void IdReservations::Return(const std::string& table, int64_t first, int64_t last) {
+  SEXTANT_CHECK(first <= last);
   const auto found = tables_.find(table);
   if (found != tables_.end() && found->second.highest == last) found->second.highest = first - 1;
 }

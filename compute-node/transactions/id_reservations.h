@@ -18,12 +18,12 @@ struct IdRequest {
   std::string table;  // in lower case
   int64_t floor = 0;  // the largest id that the table has or had, as the transaction sees it
   int64_t count = 1;
-  bool has_write_lock = false;  // then it sees every commit
+  bool has_write_lock = false;  // The transaction then sees every commit.
 };
 
 class IdReservations {
  public:
-  // The first of `count` consecutive ids. nullopt: there are not so many above the largest.
+  // Returns the first of `count` consecutive ids, or nullopt if they would pass INT64_MAX.
   std::optional<int64_t> Reserve(LockOwner owner, const IdRequest& request);
   // The ids from `first` to `last` were not needed. They are given out again if none follows them.
   void Return(const std::string& table, int64_t first, int64_t last);
@@ -37,8 +37,8 @@ class IdReservations {
 
  private:
   struct Table {
-    int64_t highest = 0;         // that was reserved or inserted
-    std::set<LockOwner> owners;  // of reserved ids that are not committed
+    int64_t highest = 0;         // This is the highest id that was reserved or inserted.
+    std::set<LockOwner> owners;  // These owners have reserved ids and not committed them.
   };
   std::map<std::string, Table> tables_;
 };

@@ -10,14 +10,14 @@
 
 namespace sextant::sql {
 
-// A session, and so its open transaction. Unique within one executor; 0: none.
+// An owner is a session, and so its open transaction. Ids are unique in one executor; 0 is nobody.
 using LockOwner = StrongInt<struct LockOwnerTag, uint64_t>;
 
-// What a lock is taken on. Keys are hashes: two things may have the same, which only costs a wait.
+// A key is the hash of what is locked. Two things may have the same key, which only costs a wait.
 using LockKey = uint64_t;
 
-// Whoever locks a row shares the locks of its table and of the database. So one lock on a table
-// stands for all its rows.
+// The owner of a row lock shares the locks of the row's table and of the database. One exclusive
+// lock on a table therefore stands for all its rows.
 inline constexpr LockKey kDatabaseKey = 0;
 
 // The key of a part of `whole`, such as a table of the database or a row of a table.

@@ -8,9 +8,11 @@
 namespace sextant::sql {
 namespace {
 
+// This bounds the remembered commits to a few megabytes. Only a transaction that stays open while
+// others commit this many keys can meet a forgotten one.
 constexpr size_t kCommitsOfGeneration = 100'000;
 
-// Under this key, commits are remembered that only shared the lock.
+// Commits that only shared a lock are remembered under this key.
 LockKey SharedKey(LockKey key) { return ~key; }
 
 }  // namespace
@@ -52,13 +54,14 @@ LockTable::Verdict LockTable::Acquire(LockOwner owner, LockRequest request, Wait
     writer_ = owner;
   }
   for (std::vector<LockOwner> cycle; !(cycle = FindCycle(owner)).empty();) {
-    // The one that waits for the owner holds nothing that a rollback would release, if the next in
-    // the cycle wants a named lock of it.
+    // A rollback breaks the cycle only if the next member wants a row lock of the victim.
+    const LockOwner victim = cycle[0];
     const std::optional<LockRequest>& wanted = owners_.at(cycle[1]).awaited;
-    if (owner == writer_ && wanted.has_value() && !wanted->is_named && !request.is_named) {
-      CancelWait(cycle[0]);
-      owners_.at(cycle[0]).is_victim = true;
-      woken_.push_back(cycle[0]);
+    const bool rollback_breaks_cycle = wanted.has_value() && !wanted->is_named;
+    if (owner == writer_ && !request.is_named && rollback_breaks_cycle) {
+      CancelWait(victim);
+      owners_.at(victim).is_victim = true;
+      woken_.push_back(victim);
       continue;
     }
     const bool are_named = std::ranges::all_of(cycle, [this](LockOwner member) {
@@ -116,6 +119,7 @@ void LockTable::CancelWait(LockOwner owner) {
 
 void LockTable::AdmitWaiters(LockKey key) {
   const auto found = locks_.find(key);
+  SEXTANT_CHECK(found != locks_.end());
   Lock& lock = found->second;
   auto next = lock.waiters.begin();
   for (; next != lock.waiters.end(); ++next) {
@@ -138,9 +142,9 @@ std::vector<LockOwner> LockTable::HoldersAhead(LockOwner owner) const {
   return others;
 }
 
-// Whoever waits for a lock waits for its holders, directly or behind other waiters. What an owner
-// waits for on another shard is unknown, so it counts as waiting for all that went away after it.
-// Write locks order the departures alike on all shards, so only the last of a cycle fails.
+// A waiter waits for the lock's holders, directly or behind other waiters. This table cannot see
+// other shards, so an owner that is away counts as waiting for all waiters that went away later.
+// Write locks order the departures alike on all shards, so only the last owner of a cycle fails.
 std::vector<LockOwner> LockTable::AwaitedBy(LockOwner owner) const {
   const auto found = owners_.find(owner);
   if (found == owners_.end()) return {};

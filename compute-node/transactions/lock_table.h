@@ -2,6 +2,9 @@
 //
 // No lock is ever taken away. A wait that would close a cycle is refused at once. The cycle may
 // lead through row locks, named locks and the write lock, and through other shards.
+//
+// Invariants: an exclusive lock has one holder; an owner waits for at most one thing, and is in the
+// queue of a lock exactly while it waits for that lock; every lock in the table has a holder.
 #pragma once
 
 #include <cstddef>
@@ -21,7 +24,7 @@ namespace sextant::sql {
 struct LockRequest {
   LockKey key = 0;
   bool is_shared = false;
-  bool is_named = false;  // it outlasts its owner's transactions
+  bool is_named = false;  // A named lock (GET_LOCK) outlasts its owner's transactions.
 
   bool operator==(const LockRequest&) const = default;
 };
@@ -31,53 +34,55 @@ class LockTable {
   enum class Verdict : uint8_t {
     kGranted,
     kWaiting,
-    kDeadlock,       // the owner must roll its transaction back
-    kNamedDeadlock,  // of named locks alone, which no rollback releases
+    kDeadlock,       // The owner must roll its transaction back.
+    kNamedDeadlock,  // The cycle has only named locks, which no rollback releases.
   };
-  // Who else waits for an owner while it waits.
+  // The kind of a waiter tells the search for cycles which other owners wait for that waiter.
   enum class Waiter : uint8_t {
     kPlain,
-    kHoldsWriteLock,  // all that wait for the write lock
-    kSpansShards,     // perhaps all that went away before it
+    kHoldsWriteLock,  // Every owner that waits for the write lock waits for this one.
+    kSpansShards,     // Owners that went away earlier may wait for this one on another shard.
   };
 
   bool TryAcquire(LockOwner owner, LockRequest request);
 
   // --- An owner waits for one thing at a time, until EndWait.
-  // One that shares a lock and wants it alone waits before the others. The holder of the write lock
-  // cannot be replayed, so in a deadlock over rows another owner fails in its place.
+  // An owner that upgrades its shared lock goes to the front of the queue. The holder of the write
+  // lock cannot be replayed, so in a deadlock over rows another owner fails in its place.
   Verdict Acquire(LockOwner owner, LockRequest request, Waiter waiter = Waiter::kPlain);
   // The write lock itself is granted elsewhere.
   Verdict AwaitWriteLock(LockOwner owner);
-  // kWaiting: it has not got the lock, and asks for it no longer.
+  // Returns kWaiting if the owner has not got the lock. Its request is then withdrawn.
   Verdict EndWait(LockOwner owner);
   bool IsWaiting(LockOwner owner) const;
   // The owners whose waits have been decided since the last call.
   std::vector<LockOwner> TakeWoken() { return std::exchange(woken_, {}); }
-  // Whether a wait of an owner that spans shards would end in a deadlock. It asks before it yields
-  // its write locks, so that no other member of the cycle can fail as well.
+  // Whether a wait of an owner that spans shards would end in a deadlock. The owner asks before it
+  // yields its write locks, so that no other member of the cycle can fail as well.
   bool WouldDeadlock(LockOwner owner, LockRequest request);
-  // While it is set, the owner may wait on another shard. It goes away under the write lock.
+  // An owner is away while it has yielded this shard's write lock, and may wait on another shard.
+  // The owner goes away before it releases that lock, which thus orders the departures.
   void SetAway(LockOwner owner, bool is_away);
 
   void Release(LockOwner owner, LockKey key);
-  // All but its named locks pass to an owner that has none.
+  // The owner's locks, except the named ones, pass to `heir`, which must have none.
   void HandOver(LockOwner owner, LockOwner heir);
-  // Releases all but its named locks. `commit`: its LSN, if it has committed a change.
+  // Releases all but the owner's named locks. `commit` is set if the owner has committed a change.
   void EndTransaction(LockOwner owner, std::optional<Lsn> commit);
 
   // No commit above this LSN was made under a lock that conflicts with the request.
   Lsn LastCommit(LockRequest request) const;
   bool Holds(LockOwner owner, LockKey key) const;
-  bool HoldsAny(LockOwner owner) const { return owners_.contains(owner); }  // but named locks
-  // Of a named lock; 0: nobody holds it.
+  // Named locks do not count.
+  bool HoldsAny(LockOwner owner) const { return owners_.contains(owner); }
+  // Returns the holder of a named lock, or 0 if the lock is free.
   LockOwner HolderOf(LockKey key) const;
   // The holders of the lock that the owner has asked for.
   std::vector<LockOwner> HoldersAhead(LockOwner owner) const;
   bool empty() const { return locks_.empty() && owners_.empty(); }
 
  private:
-  static constexpr uint64_t kPresent = UINT64_MAX;
+  static constexpr uint64_t kPresent = UINT64_MAX;  // An owner with this `away_since` is not away.
 
   struct Lock {
     absl::InlinedVector<LockOwner, 2> holders;
@@ -85,13 +90,15 @@ class LockTable {
     std::vector<LockOwner> waiters;
   };
   struct Owner {
-    std::vector<LockKey> held;  // without the named locks
+    std::vector<LockKey> held;  // Named locks are not listed.
     std::optional<LockRequest> awaited;
     Waiter waiter = Waiter::kPlain;
-    bool awaits_write_lock = false, is_victim = false;
+    bool awaits_write_lock = false;
+    bool is_victim = false;          // The wait was cancelled in favour of the write lock's holder.
     uint64_t away_since = kPresent;  // a value of `departures_`
   };
-  using Commits = absl::flat_hash_map<LockKey, Lsn>;  // never iterated
+  // The hash maps are never iterated, so their order cannot make a simulation differ.
+  using Commits = absl::flat_hash_map<LockKey, Lsn>;
 
   static bool Admits(const Lock& lock, LockOwner owner, LockRequest request);
   void Admit(Lock* lock, LockOwner owner, LockRequest request);
@@ -100,18 +107,19 @@ class LockTable {
   void Unlock(LockOwner owner, LockKey key);
   void ForgetIfIdle(LockOwner owner);
   std::vector<LockOwner> AwaitedBy(LockOwner owner) const;
-  // The owners of a cycle, from the one that waits for `owner` back to `owner`; empty: there is
-  // none.
+  // Returns the owners of a cycle, or none. The first waits for `owner`, each further one waits for
+  // the one before it, and the last is `owner`.
   std::vector<LockOwner> FindCycle(LockOwner owner) const;
   void NoteCommit(LockKey key, Lsn lsn);
   Lsn LastCommitOf(LockKey key) const;
 
-  absl::flat_hash_map<LockKey, Lock> locks_;  // never iterated
+  absl::flat_hash_map<LockKey, Lock> locks_;
   std::map<LockOwner, Owner> owners_;
-  LockOwner writer_;  // holds the write lock, and waits; 0: nobody does
+  LockOwner writer_;  // This is the holder of the write lock while it waits for a lock, or else 0.
   std::vector<LockOwner> woken_;
   uint64_t departures_ = 0;
-  // Two generations are remembered, and of the rest only the newest LSN.
+  // The last commit of each key is kept for two generations. Older keys count as committed at
+  // `newest_forgotten_`, which can cause a needless catch-up but never hides a commit.
   Commits recent_, older_;
   Lsn newest_, newest_of_older_, newest_forgotten_;
 };

@@ -3,8 +3,8 @@
 //
 // The call is the last condition of the query's WHERE. SQLite evaluates a correlated subquery after
 // the other conditions, so the function sees only rows that match. A sort would lock them all, so
-// the planner is kept from preferring one to an index: it learns that the condition always holds,
-// and not the number after LIMIT.
+// the planner must not prefer a sort to an index. The rewritten text therefore tells the planner
+// that the condition always holds, and hides the number after LIMIT.
 #pragma once
 
 #include <cstddef>
@@ -24,25 +24,26 @@ inline constexpr char kLockFunction[] = "sextant_lock";
 
 // The query that a locking clause belongs to.
 struct LockedQuery {
-  // A name in its FROM. It may also be that of a view or of a common table expression.
+  // A source is a name in the query's FROM: a table, a view or a common table expression.
   struct Source {
     std::string schema, table, alias;  // in lower case; the alias is the table's name by default
   };
   std::vector<Source> sources;  // those that the clause locks
   bool has_derived = false;     // a subquery is among them, whose rows the function cannot name
-  size_t where = 0;             // the offset after WHERE; 0: it has none
+  size_t where = 0;             // the offset after WHERE, or 0 without a WHERE
   size_t end = 0;               // the offset of the end of its FROM and WHERE
-  size_t limit = 0;             // the offset after a LIMIT that a number follows; 0: it has none
-  std::string arguments = {};   // for the function, each after a comma; empty: it is not called
+  size_t limit = 0;             // the offset after a LIMIT that a number follows, or else 0
+  std::string arguments = {};   // Each follows a comma. Without any, the function is not called.
 };
 
-// One for each clause.
+// Returns one query for each clause.
 std::vector<LockedQuery> FindLockedQueries(std::string_view sql,
                                            std::span<const LockingClause> clauses);
 std::string WithLockCalls(std::string_view sql, std::span<const LockedQuery> queries);
 
-// The columns that the statement's WHERE requires to equal one value each, in lower case. nullopt:
-// it reads several tables or has a subquery, or it is an INSERT that can leave rows out.
+// Returns the columns that the WHERE requires to equal one value each, in lower case. Returns
+// nullopt if the statement reads several tables, has a subquery, or is an INSERT that can skip
+// rows.
 std::optional<std::vector<std::string>> FindFixedColumns(std::string_view sql);
 
 }  // namespace sextant::sql
