@@ -21,7 +21,7 @@ absl::Status SessionInboxes::Take(const channel::Frame& frame) {
   const std::optional<channel::CallFrame> call = channel::ParseCall(frame);
   const auto found = call.has_value() ? inboxes_.find(call->id) : inboxes_.end();
   if (call.has_value() && (found == inboxes_.end() || !found->second.end.why.ok())) {
-    return absl::OkStatus();  // the node has not heard of its end yet
+    return absl::OkStatus();  // The node does not know yet that the session has ended.
   }
   if (!call.has_value() || !Store(call->body, &found->second)) {
     return absl::UnavailableError("the node sent an unexpected response");
@@ -33,6 +33,7 @@ absl::Status SessionInboxes::Take(const channel::Frame& frame) {
 }
 
 bool SessionInboxes::Store(const channel::Frame& frame, Inbox* inbox) {
+  SEXTANT_CHECK(inbox->end.why.ok()) << "a frame would replace the reason of a session's end";
   if (frame.kind == FrameKind::kSessionHello) return inbox->has_hello = true;
   if (frame.kind == FrameKind::kSessionResponse || frame.kind == FrameKind::kCallPart) {
     if (!inbox->next_answer.Add(frame.payload)) return false;
@@ -54,6 +55,7 @@ bool SessionInboxes::Store(const channel::Frame& frame, Inbox* inbox) {
 std::function<void()> SessionInboxes::Wake(Inbox* inbox) {
   if (inbox->next_answer.is_empty() || !inbox->end.why.ok()) inbox->changed.notify_all();
   if (inbox->ready == nullptr || !inbox->Has(Awaited::kAnswer)) return nullptr;
+  SEXTANT_CHECK(waiters_ > 0);
   --waiters_;
   return std::exchange(inbox->ready, nullptr);
 }
@@ -82,6 +84,7 @@ void SessionInboxes::Remove(CallId id) {
 }
 
 bool SessionInboxes::EndOne(CallId id, const absl::Status& why) {
+  SEXTANT_CHECK(!why.ok()) << "the session would count as open";
   std::unique_lock lock(mutex_);
   const auto found = inboxes_.find(id);
   if (found == inboxes_.end() || !found->second.end.why.ok()) return false;
@@ -118,6 +121,7 @@ std::optional<std::string> SessionInboxes::TakeAnswer(CallId id) {
   if (inbox.answers.empty()) return std::nullopt;
   std::string answer = std::move(inbox.answers.front());
   inbox.answers.pop_front();
+  SEXTANT_CHECK(inbox.memory.bytes() >= answer.size()) << "an answer was not counted";
   inbox.memory.Set(inbox.memory.bytes() - answer.size());
   return answer;
 }

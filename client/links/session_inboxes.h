@@ -1,4 +1,4 @@
-// SessionInboxes: what has come for the sessions of one shared SQL channel, until they take it.
+// SessionInboxes: keeps the node's answers on one shared link until their sessions take them.
 //
 // Thread-safety: all methods from any thread.
 #pragma once
@@ -22,21 +22,21 @@ namespace sextant::client {
 class SessionInboxes {
  public:
   struct End {
-    absl::Status why;         // OK: the session goes on
-    bool is_orderly = false;  // the node has said that what it did not answer was not begun
+    absl::Status why;         // This is OK while the session is open.
+    bool is_orderly = false;  // The node has said that unanswered requests were not begun.
   };
   enum class Awaited : uint8_t { kHello, kAnswer };
 
-  // --- for the connection. An error ends it.
+  // --- For the connection. An error from Take ends the connection.
   absl::Status Take(const channel::Frame& frame);
   void EndAll(const absl::Status& why);
 
-  // --- for sessions
+  // --- For sessions
   channel::CallId Add();
   void Remove(channel::CallId id);
-  // False: it has ended before.
+  // Returns false if the session has ended before.
   bool EndOne(channel::CallId id, const absl::Status& why);
-  // Whether that, or the end, has come by `deadline`.
+  // Returns whether the awaited frame, or the end of the session, has come by `deadline`.
   bool Await(channel::CallId id, Awaited awaited, Instant deadline);
   // As SqlStream::WhenAnswered.
   bool WhenAnswered(channel::CallId id, const std::function<void()>& ready);
@@ -45,10 +45,10 @@ class SessionInboxes {
 
   struct Facts {
     size_t sessions = 0;
-    uint64_t frames = 0;      // that have come
-    bool is_awaited = false;  // a session waits for the node
+    uint64_t frames = 0;      // This counts all frames from the node.
+    bool is_awaited = false;  // A session waits for the node.
     bool is_over = false;
-    Instant refused_at = Instant::Min();  // when the node last refused a session
+    Instant refused_at = Instant::Min();  // The node last refused a session at this time.
   };
   Facts facts();
 
@@ -67,16 +67,17 @@ class SessionInboxes {
     run::Condition changed;
   };
 
+  // Returns false if the frame breaks the protocol.
   bool Store(const channel::Frame& frame, Inbox* inbox);
-  // Returns what is to be called without the lock.
+  // Returns the session's callback if that is due. The caller runs it without the mutex.
   std::function<void()> Wake(Inbox* inbox);
 
-  std::mutex mutex_;  // of what follows
+  std::mutex mutex_;  // The mutex guards the members below.
   std::map<channel::CallId, Inbox> inboxes_;
   channel::CallId last_id_;
   absl::Status why_over_;
   uint64_t frames_ = 0;
-  int waiters_ = 0;
+  int waiters_ = 0;  // This counts the threads in Await and the callbacks of WhenAnswered.
   Instant refused_at_ = Instant::Min();
 };
 

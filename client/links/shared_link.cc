@@ -25,17 +25,27 @@ namespace {
 using channel::FrameKind;
 using Awaited = SessionInboxes::Awaited;
 
-// In ticks without a frame. A link on which nobody waits is never taken for lost, so that an open
-// transaction outlasts a pause of its node. Its life signs keep it known to routers on the way.
-constexpr int kAskAwaitedAfter = 2, kLostAfter = 5, kAskIdleEvery = 15;
-// Whoever waits reads the connection itself for so long.
+// While a session waits, a ping tells a slow statement from a lost node. The node has the ticks
+// between these two limits to answer the ping.
+constexpr int kSilentTicksUntilPing = 2, kSilentTicksUntilLost = 5;
+// An idle link never counts as lost, so that an open transaction outlasts a pause of its node. The
+// pings of an idle link only keep firewalls and NAT devices from forgetting the connection.
+constexpr int kTicksBetweenIdlePings = 15;
+// A waiting session reads the connection itself for this long, because a hand-off from the loop's
+// thread would be a large part of a point read.
 constexpr absl::Duration kOwnRead = absl::Milliseconds(1);
+// For this long after a refusal, Open waits for consent, so that an edge can choose another region.
 constexpr absl::Duration kRefusalRemembered = absl::Seconds(10);
-// A session's rate is at most its window for each round trip.
+// A session gets at most its window in each round trip. A handshake this slow shows a distant node,
+// whose sessions need a larger window for the same rate.
 constexpr absl::Duration kFarHandshake = absl::Milliseconds(20);
 constexpr int64_t kFarWindow = 8 << 20;
+static_assert(kFarWindow >= channel::kFirstCredit);
+// A session returns credit in steps of this size. Small answers then cost no further frame, and the
+// node has the rest of the window to send meanwhile.
+constexpr int64_t kCreditStep = channel::kFirstCredit / 4;
 
-// The node's first frame.
+// A greeting is what the node says in its first frame.
 struct Greeting {
   absl::Status refusal;
   bool is_shared = false;
@@ -121,7 +131,7 @@ class SharedLink::Session final : public FrameStream {
     const std::optional<std::string> answer = inboxes_.TakeAnswer(id_);
     if (!answer.has_value()) return false;
     owed_ += std::ssize(*answer);
-    if (owed_ >= channel::kFirstCredit / 4) {
+    if (owed_ >= kCreditStep) {
       std::string credit;
       PutVarint(&credit, static_cast<uint64_t>(std::exchange(owed_, 0)));
       link_->sender_->Send(id_, FrameKind::kSessionCredit, std::move(credit));
@@ -141,7 +151,7 @@ class SharedLink::Session final : public FrameStream {
   const std::shared_ptr<SharedLink> link_;
   SessionInboxes& inboxes_;
   const channel::CallId id_;
-  int64_t owed_;  // credit that the node has not been given yet
+  int64_t owed_;  // The node has not been given this credit yet.
   absl::Status end_;
 };
 
@@ -200,11 +210,11 @@ bool SharedLink::Tick() {
   const bool is_silent = std::exchange(frames_seen_, now.frames) == now.frames;
   idle_ticks_ = is_silent ? idle_ticks_ + 1 : 0;
   awaited_ticks_ = is_silent && now.is_awaited ? awaited_ticks_ + 1 : 0;
-  const bool is_lost = awaited_ticks_ >= kLostAfter;
+  const bool is_lost = awaited_ticks_ >= kSilentTicksUntilLost;
+  const bool is_idle_ping_due = is_silent && idle_ticks_ % kTicksBetweenIdlePings == 0;
   if (is_lost) {
     connection_->End(absl::UnavailableError("the node does not answer"));
-  } else if (awaited_ticks_ == kAskAwaitedAfter ||
-             (is_silent && idle_ticks_ % kAskIdleEvery == 0)) {
+  } else if (awaited_ticks_ == kSilentTicksUntilPing || is_idle_ping_due) {
     connection_->Send(FrameKind::kLifeSign, std::make_shared<const std::string>());
   }
   return is_lost;

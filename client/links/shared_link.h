@@ -1,7 +1,7 @@
 // SharedLink: one connection to a compute node that carries many sessions (docs/design/formats.md,
-// "Channels"). It closes when it and all its sessions are gone.
+// "Channels"). Each session keeps its link alive, and the connection closes with the link.
 //
-// Thread-safety: all methods from any thread, but Tick from one. A session as any SqlStream.
+// Thread-safety: all methods from any thread, but Tick from one. Sessions follow SqlStream's rules.
 #pragma once
 
 #include <cstdint>
@@ -20,18 +20,18 @@ namespace sextant::client {
 
 class SharedLink : public std::enable_shared_from_this<SharedLink> {
  public:
-  // Null: the node shares no connection with this client. An error: why it refuses or does not
-  // answer. `loop` outlives the link.
+  // Returns null if the node shares no connection with this client, and an error if the node
+  // refuses or does not answer. `loop` outlives the link.
   static absl::StatusOr<std::shared_ptr<SharedLink>> Connect(const SessionTarget& target,
                                                              channel::Loop* loop, Instant deadline);
   ~SharedLink();
   SharedLink(const SharedLink&) = delete;
 
-  // A session is used without a wait for the node's consent, and a refusal then ends it in order.
-  // Only a node that has refused one lately is waited for.
+  // Open waits for the node's consent only if the node has refused a session lately. Otherwise a
+  // refusal ends the session later, and says that none of its requests has run.
   absl::StatusOr<std::unique_ptr<SqlStream>> Open(bool needs_writer, Instant deadline);
-  // Every second: asks a silent node for a life sign, and ends the link if none comes. Returns
-  // whether it has ended the link.
+  // The owner calls Tick every second. Tick pings a silent node, and ends the link if no frame
+  // comes while a session waits. Returns whether it has ended the link.
   bool Tick();
   const std::string& address() const { return address_; }
   SessionInboxes::Facts facts() const { return inboxes_->facts(); }
@@ -46,9 +46,10 @@ class SharedLink : public std::enable_shared_from_this<SharedLink> {
   const std::shared_ptr<channel::Connection> connection_;
   const std::shared_ptr<SessionInboxes> inboxes_;
   const std::shared_ptr<channel::CallSender> sender_;
-  const int64_t window_;  // the bytes of answers that may be under way to one session
+  const int64_t window_;  // At most about this many bytes are under way to one session.
   uint64_t frames_seen_ = 0;
-  int idle_ticks_ = 0, awaited_ticks_ = 0;  // without a frame
+  int idle_ticks_ = 0;     // This counts the ticks since the last frame.
+  int awaited_ticks_ = 0;  // This counts the latest of those at which a session was waiting.
 };
 
 }  // namespace sextant::client

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/time/clock.h"
+#include "common/base/check.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/clock.h"
@@ -12,10 +13,13 @@
 namespace sextant::client {
 namespace {
 
+// SharedLink counts a node's silence in ticks of this length.
 constexpr absl::Duration kLinkTick = absl::Seconds(1);
+// One thread connects to all nodes in the background, so a silent node must not hold it for long.
 constexpr absl::Duration kWarmingTimeout = absl::Seconds(3);
+// A node that nobody has wanted for this long may have left the cluster, so its links close.
 constexpr absl::Duration kUnwantedLimit = absl::Minutes(10);
-// Then the node may have been upgraded.
+// A node that shares no connection is tried again after this long, because it may get an upgrade.
 constexpr absl::Duration kUnsharedRemembered = absl::Seconds(30);
 
 size_t SessionsOf(const std::shared_ptr<SharedLink>& link) { return link->facts().sessions; }
@@ -56,7 +60,7 @@ SharedLinks::Node& SharedLinks::Want(const std::string& address) {
   return node;
 }
 
-// Of many that find no link, one connects and the others wait for it.
+// If several threads find no link, one connects and the others wait for that link.
 absl::StatusOr<std::shared_ptr<SharedLink>> SharedLinks::Choose(const SessionTarget& target,
                                                                 Instant deadline) {
   for (std::unique_lock lock(mutex_);;) {
@@ -80,6 +84,8 @@ absl::Status SharedLinks::AddLink(const SessionTarget& target, Instant deadline)
       SharedLink::Connect(target, &loop_, deadline);
   std::lock_guard lock(mutex_);
   Node& node = nodes_.at(target.address);
+  SEXTANT_CHECK(node.is_connecting && node.links.size() < kLinksOfNode)
+      << "two threads have added links to one node";
   node.is_connecting = false;
   connected_.notify_all();
   if (!link.ok()) return link.status();
@@ -127,8 +133,8 @@ void SharedLinks::Tick() {
   for (const std::weak_ptr<SharedLink>& known : all_) {
     const std::shared_ptr<SharedLink> link = known.lock();
     if (link == nullptr || !link->Tick()) continue;
-    // The node's other links take the same way, and each would cost a session the same wait. Those
-    // that have replaced a retired link are newer than its silence.
+    // The node's other links take the same route, and each would cost a session the same wait. The
+    // loss of a retired link says nothing about the newer links that have replaced it.
     const auto node = nodes_.find(link->address());
     if (node != nodes_.end() && std::ranges::count(node->second.links, link) > 0) {
       node->second.links.clear();

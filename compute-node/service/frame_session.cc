@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "common/base/check.h"
 #include "common/rpc/frame_message.h"
 
 namespace sextant::server {
@@ -10,7 +11,7 @@ namespace {
 
 // A larger request is decoded by a worker, because the loop's thread serves other clients too.
 constexpr size_t kMaxInlineFrameBytes = 16 << 10;
-// Of frames that wait for that worker: the largest request, and one frame behind it.
+// The frames that wait for that worker may hold the largest request, and one frame behind it.
 constexpr size_t kMaxBacklogBytes = rpc::kMaxPiecedBytes + channel::kMaxPayloadBytes;
 
 }  // namespace
@@ -74,6 +75,7 @@ void FrameSession::DecodeBacklog() {
     }
     backlog_memory_.Set(backlog_memory_.bytes() - payload.size() - sizeof(std::string));
   }
+  SEXTANT_CHECK(backlog_memory_.bytes() == 0) << "an empty backlog has reserved memory";
   if (!has_ended_) return;
   lock.unlock();
   OnMessage(false);
@@ -90,7 +92,7 @@ void FrameSession::Write(const v1::SqlResponse& message) {
 
 void FrameSession::Finish(const absl::Status& why) {
   wire_->Finish(why);
-  // Not destroyed here: the session's event may be running, and Leave waits for that.
+  // A worker destroys the session, because Leave waits for an event that may be running here.
   pool().Post([self = std::move(self_)] {});
 }
 

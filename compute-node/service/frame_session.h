@@ -15,7 +15,7 @@
 
 namespace sextant::server {
 
-// What carries the frames of one session to its client.
+// A wire carries the frames of one session to its client.
 class SessionWire {
  public:
   virtual ~SessionWire() = default;
@@ -31,7 +31,7 @@ class SessionWire {
 // What a node says of itself when it accepts a hello.
 v1::SqlHello HelloOfNode();
 
-// It holds itself from Start until it has finished.
+// The session keeps itself alive from Start until Finish.
 class FrameSession final : public std::enable_shared_from_this<FrameSession>, private SessionCall {
  public:
   FrameSession(std::shared_ptr<SessionWire> wire, SessionOrigin origin)
@@ -39,7 +39,7 @@ class FrameSession final : public std::enable_shared_from_this<FrameSession>, pr
   ~FrameSession() override { Leave(); }
 
   void Start();
-  // The payload of a request, on the thread of the connection. An error is the client's fault.
+  // Takes the payload of a request, on the connection's thread. An error is the client's fault.
   absl::Status Take(std::string_view request);
   // The client is gone.
   void Ended();
@@ -60,7 +60,7 @@ class FrameSession final : public std::enable_shared_from_this<FrameSession>, pr
   std::atomic<bool> is_reading_{false};
   bool expects_piece_ = false;  // the last piece of a large request may be small
 
-  std::mutex backlog_mutex_;  // of what follows
+  std::mutex backlog_mutex_;  // The mutex guards the members below.
   std::list<std::string> backlog_;
   sql::MemoryReservation backlog_memory_;
   bool has_ended_ = false;

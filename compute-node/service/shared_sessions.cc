@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "common/base/check.h"
 #include "common/base/coding.h"
 #include "common/rpc/frame_message.h"
 #include "compute-node/service/channel_end.h"
@@ -44,8 +45,9 @@ class SharedSessions::Wire final : public SessionWire, public std::enable_shared
     if (shared_->Remove(id_) == nullptr) return;
     shared_->sender_->Send(id_, FrameKind::kSessionEnd, EndOf(why).SerializeAsString());
   }
-  // The caller may hold locks of the session.
+  // A worker closes the session, because the caller may hold the session's mutexes.
   void Cut(const absl::Status& why) override {
+    SEXTANT_CHECK(!why.ok()) << "the frame of a cut must carry an error";
     shared_->sender_->Send(id_, FrameKind::kCallError, channel::CallErrorBody(why));
     pool_.Post([shared = shared_, id = id_] { shared->Close(id); });
   }
@@ -61,26 +63,31 @@ class SharedSessions::Wire final : public SessionWire, public std::enable_shared
   }
 
  private:
+  // The client chooses its credit. This limit keeps the sum from overflowing, and bounds the bytes
+  // that one session can have under way.
   static constexpr int64_t kMostCredit = 64 << 20;
 
+  // Applies `change` under the mutex, and then reports the pending response if its wait is over.
   template <typename Changer>
   void Change(const Changer& change) {
     std::unique_lock lock(mutex_);
     change();
-    const bool is_well = !is_closed_;
-    if (sent_ == nullptr || (is_well && (!is_taken_ || credit_ <= 0))) return;
+    const bool is_open = !is_closed_;
+    const bool may_send_more = is_taken_ && credit_ > 0;
+    if (sent_ == nullptr || (is_open && !may_send_more)) return;
     const std::function<void(bool)> sent = std::exchange(sent_, nullptr);
     lock.unlock();
-    sent(is_well);
+    sent(is_open);
   }
 
   const std::shared_ptr<SharedSessions> shared_;
   const CallId id_;
   run::WorkerPool& pool_;
-  std::mutex mutex_;  // of what follows
-  int64_t credit_ = channel::kFirstCredit;
-  std::function<void(bool)> sent_;
-  bool is_taken_ = false, is_closed_ = false;
+  std::mutex mutex_;                        // The mutex guards the members below.
+  int64_t credit_ = channel::kFirstCredit;  // A response is sent whole, so this can be negative.
+  std::function<void(bool)> sent_;          // This is set while a response is pending.
+  bool is_taken_ = false;                   // The connection has taken all of that response.
+  bool is_closed_ = false;
 };
 
 SharedSessions::SharedSessions(SqlService* service, channel::Connection* connection,
@@ -95,7 +102,7 @@ absl::Status SharedSessions::Take(const channel::Frame& frame) {
   if (!call.has_value()) return UnexpectedSqlMessage();
   if (frame.kind == FrameKind::kSessionHello) return Open(*call);
   const std::shared_ptr<Entry> entry = Find(call->id);
-  if (entry == nullptr) return absl::OkStatus();  // its client has not heard of its end yet
+  if (entry == nullptr) return absl::OkStatus();  // The client may not know of the end yet.
   std::string_view body = call->body.payload;
   if (frame.kind == FrameKind::kSessionRequest || frame.kind == FrameKind::kCallPart) {
     const absl::Status taken = TakeRequest(call->body, entry.get());
@@ -125,7 +132,9 @@ absl::Status SharedSessions::Open(const channel::CallFrame& call) {
   const auto session = std::make_shared<FrameSession>(wire, *std::move(origin));
   {
     std::lock_guard lock(mutex_);
-    entries_[call.id] = std::make_shared<Entry>(Entry{wire, session});
+    const bool is_new =
+        entries_.emplace(call.id, std::make_shared<Entry>(Entry{wire, session})).second;
+    SEXTANT_CHECK(is_new) << "two threads open sessions on one connection";
   }
   session->Start();
   return absl::OkStatus();

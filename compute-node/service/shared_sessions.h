@@ -1,4 +1,6 @@
-// SharedSessions: the sessions on one shared SQL channel (docs/design/formats.md, "Channels").
+// SharedSessions: the node's side of one shared link (docs/design/formats.md, "Channels"). It
+// passes each frame to the session that the frame names. client/links/shared_link.h has the
+// client's side.
 //
 // Thread-safety: Take and Ended on the thread of the connection. Sessions send from any thread.
 #pragma once
@@ -30,14 +32,14 @@ class SharedSessions : public std::enable_shared_from_this<SharedSessions> {
   struct Entry {
     std::shared_ptr<Wire> wire;
     std::shared_ptr<FrameSession> session;
-    channel::PartJoiner request = {};  // of the connection's thread
+    channel::PartJoiner request = {};  // Only the connection's thread uses the last two fields.
     sql::MemoryReservation memory = {};
   };
 
   absl::Status Open(const channel::CallFrame& call);
   static absl::Status TakeRequest(const channel::Frame& frame, Entry* entry);
   std::shared_ptr<Entry> Find(channel::CallId id);
-  // Null: the session is over already.
+  // Returns null if the session is over already.
   std::shared_ptr<Entry> Remove(channel::CallId id);
   void Close(channel::CallId id);
 
@@ -45,7 +47,7 @@ class SharedSessions : public std::enable_shared_from_this<SharedSessions> {
   const std::string address_;
   const bool has_certificate_;
   const std::shared_ptr<channel::CallSender> sender_;
-  std::mutex mutex_;  // of what follows
+  std::mutex mutex_;  // The mutex guards the member below.
   std::map<channel::CallId, std::shared_ptr<Entry>> entries_;
 };
 
