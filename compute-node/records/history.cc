@@ -19,6 +19,7 @@ uint64_t RunAddress(Extent home, uint64_t number) {
 
 absl::StatusOr<History> History::Load(LogSpace* space, Extent home, const Head& head) {
   History history;
+  history.last_run_ = head.last_run;
   history.end_ = head.end.position;
   for (uint64_t number = head.last_run - std::min(head.last_run, kRuns - 1);
        number <= head.last_run; ++number) {

@@ -24,6 +24,10 @@ class History {
   // the head.
   static absl::Status Continue(LogSpace* space, Extent home, uint64_t writer, Head* head);
 
+  // Whether the log has exactly the loaded runs. TokenAt is then valid for newer records too.
+  bool HasRunsOf(const Head& head) const {
+    return head.last_run == last_run_ && head.writer == runs_.back().writer;
+  }
   // The token for the records before `position`. It is never empty.
   std::string TokenAt(uint64_t position) const;
   // The first position at which this log lacks the record that the token stands for, if that is
@@ -35,6 +39,7 @@ class History {
   uint64_t CommonEnd(const std::vector<Run>& theirs) const;
 
   std::vector<Run> runs_;  // the oldest first
+  uint64_t last_run_ = 0;  // as in Head
   uint64_t end_ = 0;       // of the last run
 };
 

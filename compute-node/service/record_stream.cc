@@ -159,7 +159,11 @@ absl::Status RecordStream::FillResponse() {
         Text("log ", request_.log(), " was deleted, and its name belongs to a new log"));
   }
   response_.Clear();
-  ASSIGN_OR_RETURN(const records::History history, log.LoadHistory());
+  if (!history_.has_value() || !history_->HasRunsOf(log.head())) {
+    ASSIGN_OR_RETURN(records::History loaded, log.LoadHistory());
+    history_.emplace(std::move(loaded));
+  }
+  const records::History& history = *history_;
   if (is_first) {
     ASSIGN_OR_RETURN(const bool has_diverged, ReportDivergence(history, log.head().end.position));
     if (has_diverged) return absl::OkStatus();

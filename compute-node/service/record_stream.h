@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <utility>
 
 #include "common/base/instant.h"
@@ -62,7 +63,8 @@ class RecordStream final : public grpc::ServerWriteReactor<v1::ReadLogRecordsRes
   v1::ReadLogRecordsResponse response_;
   uint64_t id_ = 0;  // of the log; 0: the stream has not begun
   records::Mark next_;
-  uint64_t end_ = UINT64_MAX;  // where the stream ends
+  std::optional<records::History> history_;  // Only a new run makes the stream load this again.
+  uint64_t end_ = UINT64_MAX;                // where the stream ends
   PageNo head_page_;
   Lsn read_point_;  // of the last look
   Instant timeout_at_ = Instant::Max();
