@@ -146,6 +146,13 @@ class Promotion {
     }
   }
 
+  absl::Status Reload() { return standby_->Select("SELECT pg_reload_conf()").status(); }
+
+  absl::Status AlterAndReload(const std::string& alter_system) {
+    RETURN_IF_ERROR(standby_->Select(alter_system).status());
+    return Reload();
+  }
+
   // PostgreSQL runs restore_command only after streaming has failed, which takes a minute or more
   // if the primary is silent. A reload also ends its pause between two attempts.
   absl::Status Wake() {
@@ -159,7 +166,7 @@ class Promotion {
                     ? Text("ALTER SYSTEM SET primary_conninfo = ", standby_->Literal(was[0][0]))
                     : "ALTER SYSTEM RESET primary_conninfo";
     }
-    return standby_->Select("SELECT pg_reload_conf()").status();
+    return Reload();  // `resume_` is set first, so that a failed reload is undone too
   }
 
   // A standby can lack the setting of its primary. Patroni does not apply a change that arrives
@@ -173,14 +180,12 @@ class Promotion {
     const std::string set = Text("ALTER SYSTEM SET synchronous_standby_names = '", name, "'");
     if (warning_.empty())
       warning_ = "commits would not have waited for Sextant, so this ran " + set;
-    RETURN_IF_ERROR(standby_->Select(set).status());
-    return standby_->Select("SELECT pg_reload_conf()").status();
+    return AlterAndReload(set);
   }
 
   absl::Status ResumeStreaming() {
     if (resume_.empty()) return absl::OkStatus();
-    RETURN_IF_ERROR(standby_->Select(resume_).status());
-    return standby_->Select("SELECT pg_reload_conf()").status();
+    return AlterAndReload(resume_);
   }
 
   Store* const store_;
