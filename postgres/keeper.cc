@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "common/base/format.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/clock.h"
@@ -108,7 +109,7 @@ absl::Status Keeper::BackUp() {
     }
   }
   if (backup.ok()) {
-    session_.options->report("backup", Text(id, " is complete: ", backup->bytes >> 20, " MiB"));
+    session_.options->report("backup", Text(id, " is complete: ", SizeText(backup->bytes)));
   } else {
     session_.options->report(
         "warning",
@@ -136,7 +137,7 @@ absl::StatusOr<BaseBackup> Keeper::TakeBackup(uint64_t id) {
   const auto progress = [&](uint64_t bytes) {
     CheckProtection();
     if (run::Now() < next_report) return;
-    session_.options->report("backup", Text(id, " has copied ", bytes >> 20, " MiB"));
+    session_.options->report("backup", Text(id, " has copied ", SizeText(bytes)));
     next_report = run::Now() + kBackupProgressInterval;
   };
   ASSIGN_OR_RETURN(const CopiedBackup copied,

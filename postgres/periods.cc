@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "common/base/format.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "postgres/stored_wal.h"
@@ -156,7 +157,7 @@ absl::StatusOr<RestorePlan> PlanRestore(Store* store, const Stored& stored,
   if (is_to_end) message += ". `sextant postgres attach` takes one";
   for (const TimeRange& range : ranges) {
     message += Text(&range == &ranges.front() ? ". --as-of takes times" : ", and", " from ",
-                    TimeText(range.from), " to ", TimeText(range.to));
+                    UtcText(range.from, 6), " to ", UtcText(range.to, 6));
   }
   return is_to_end ? absl::FailedPreconditionError(message) : absl::OutOfRangeError(message);
 }

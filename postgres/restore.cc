@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "common/base/format.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/clock.h"
@@ -96,7 +97,7 @@ class Restorer {
     const absl::Status read = store_->ReadBackup(plan_.backup.id, [&](std::string_view bytes) {
       if (done >= plan_.backup.bytes) return ExtractConfigurationFile(bytes);
       done += bytes.size();
-      Show("base backup: ", done >> 20, " of ", plan_.backup.bytes >> 20, " MiB");
+      Show("base backup: ", SizeText(done), " of ", SizeText(plan_.backup.bytes));
       return tar.Read(bytes);
     });
     RETURN_IF_ERROR(absl::IsNotFound(read) ? Overtaken() : read);
@@ -120,7 +121,7 @@ class Restorer {
     const absl::Status read =
         StoredWal(store_, stored_, plan_.generation)
             .Read(plan_.history, wal->next(), UINT64_MAX, [&](WalLsn lsn, std::string_view bytes) {
-              Show("WAL: ", (lsn - start) >> 20, " MiB");
+              Show("WAL: ", SizeText(lsn - start));
               return wal->Add(lsn, bytes);
             });
     return absl::IsOutOfRange(read) ? Overtaken() : read;

@@ -14,6 +14,7 @@
 #include "absl/time/time.h"
 #include "client/admin/named_consumers.h"
 #include "common/base/byte_size.h"
+#include "common/base/format.h"
 #include "common/base/ids.h"
 #include "common/base/message_parts.h"
 #include "common/base/printable.h"
@@ -170,8 +171,7 @@ void DrawHold(const admin::HoldView& view, Canvas* out) {
   constexpr double kLong = 5;  // seconds; everything that reads holds something for a moment
   if (hold.seconds() < kLong) return;
   const std::string age = absl::FormatDuration(absl::Seconds(std::floor(hold.seconds())));
-  out->Add("log held ")
-      .Add(Text("for ", age, ", ", hold.held_bytes() >> 20, " MiB"), Tone::kWarning);
+  out->Add("log held ").Add(Text("for ", age, ", ", SizeText(hold.held_bytes())), Tone::kWarning);
   out->Add("  by " + view.node);
   if (!hold.client().empty()) {
     out->Add(Text(", client ", hold.client(), hold.is_running() ? ", runs " : ", idle after ",

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "client/admin/record_log_status.h"
+#include "common/base/format.h"
 #include "common/base/message_parts.h"
 #include "common/base/text.h"
 #include "status/table.h"
@@ -56,7 +57,7 @@ void DrawCursor(const ShownLog& log, const ShownLog::Cursor& cursor, Canvas* out
 
 void DrawRecordLog(const ShownLog& log, Canvas* out) {
   out->Add(Text("log      ", log.name(), "  start ", log.start(), "  end ", log.end(), "  ",
-                RoundedSize(log.bytes())));
+                SizeText(log.bytes())));
   out->EndLine();
   const auto shown = MostUrgent(log.cursors(), kShownCursors, [&log](const auto& cursor) {
     return UrgencyOfCursor(log, cursor);

@@ -35,15 +35,15 @@ TEST(DrawLogsTest, ManyLogsTakeFewLinesAndTheWorstComeFirst) {
   }
   EXPECT_EQ(DrawnLogs(cluster),
             "engine   raw, 300 record logs, 295 not shown: see `sextant log list`\n"
-            "log      f  start 10  end 50  4.0 kB\n"
+            "log      f  start 10  end 50  3.91 KiB\n"
             "         cursor c4  46 records behind, 6 of them trimmed\n"
             "         cursor c2  1 record behind\n"
             "         cursor c1  at the end\n"
             "         1 more cursor is not shown\n"
-            "log      a  start 0  end 0  0.0 kB\n"
-            "log      b  start 0  end 0  0.0 kB\n"
-            "log      c  start 0  end 0  0.0 kB\n"
-            "log      d  start 0  end 0  0.0 kB\n");
+            "log      a  start 0  end 0  0 B\n"
+            "log      b  start 0  end 0  0 B\n"
+            "log      c  start 0  end 0  0 B\n"
+            "log      d  start 0  end 0  0 B\n");
   EXPECT_EQ(admin::RawVolumeJson(cluster)["logs"][5]["cursors"][3].dump(),
             R"({"name":"c4","position":4,"behind":46,"trimmed":6})");
 }

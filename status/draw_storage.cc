@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/strings/str_join.h"
+#include "common/base/format.h"
 #include "common/base/message_parts.h"
 #include "common/quorum/quorum.h"
 #include "common/rpc/status_wire.h"
@@ -334,8 +335,8 @@ void DrawCollectionBacklog(const admin::ClusterStatus& cluster, Canvas* out) {
       backlog += std::max(share * log.log_bytes() - kRoundBytes, 0.0);
     }
     if (backlog < kSlowingBytes) continue;
-    behind += Text(behind.empty() ? "" : ", ", node.name, " ", static_cast<uint64_t>(backlog) >> 20,
-                   " MiB");
+    behind +=
+        Text(behind.empty() ? "" : ", ", node.name, " ", SizeText(static_cast<uint64_t>(backlog)));
   }
   if (behind.empty()) return;
   out->Add(Text("warning  log collection is behind (", behind,

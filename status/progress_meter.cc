@@ -7,14 +7,9 @@
 
 #include "absl/strings/str_format.h"
 #include "absl/time/clock.h"
+#include "common/base/format.h"
 
 namespace sextant::cli {
-
-std::string DecimalSize(uint64_t bytes) {
-  const double size = static_cast<double>(bytes);
-  return bytes < 100'000 ? absl::StrFormat("%.1f kB", size / 1e3)
-                         : absl::StrFormat("%.1f MB", size / 1e6);
-}
 
 ProgressMeter::ProgressMeter(uint64_t total_bytes)
     : is_terminal_(isatty(STDERR_FILENO) == 1),
@@ -37,9 +32,9 @@ bool ProgressMeter::IsTime() {
 
 void ProgressMeter::Show(uint64_t statements, uint64_t bytes) {
   if (!IsTime()) return;
-  std::string text = absl::StrFormat("%d statements, %.1f MB, %.0f statements/s", statements,
-                                     static_cast<double>(bytes) / 1e6,
-                                     static_cast<double>(statements) / SecondsSoFar());
+  std::string text =
+      absl::StrFormat("%d statements, %s, %.0f statements/s", statements, SizeText(bytes),
+                      static_cast<double>(statements) / SecondsSoFar());
   if (total_bytes_ > 0) {
     text += absl::StrFormat(", %d %%", 100 * bytes / total_bytes_);
   }
@@ -52,12 +47,9 @@ std::function<void(uint64_t bytes, uint64_t of)> ProgressMeter::ForBytes() {
 
 void ProgressMeter::ShowBytes(uint64_t bytes, uint64_t of) {
   if (!IsTime()) return;
-  const double megabytes = static_cast<double>(bytes) / 1e6;
-  const std::string total =
-      of == 0 ? "" : absl::StrFormat(" of %.1f", static_cast<double>(of) / 1e6);
-  std::clog << "\r\x1b[K"
-            << absl::StrFormat("%.1f%s MB, %.1f MB/s", megabytes, total, megabytes / SecondsSoFar())
-            << std::flush;
+  const auto rate = static_cast<uint64_t>(static_cast<double>(bytes) / SecondsSoFar());
+  std::clog << "\r\x1b[K" << SizeText(bytes) << (of == 0 ? "" : " of " + SizeText(of)) << ", "
+            << SizeText(rate) << "/s" << std::flush;
 }
 
 }  // namespace sextant::cli

@@ -4,14 +4,10 @@
 
 #include <cstdint>
 #include <functional>
-#include <string>
 
 #include "absl/time/time.h"
 
 namespace sextant::cli {
-
-// "203.8 MB"; below a tenth of that unit in kB.
-std::string DecimalSize(uint64_t bytes);
 
 class ProgressMeter {
  public:

@@ -3,9 +3,7 @@
 
 #include <algorithm>
 
-#include "absl/strings/str_format.h"
 #include "common/base/printable.h"
-#include "status/progress_meter.h"
 
 namespace sextant::cli {
 
@@ -23,12 +21,6 @@ std::string AlignedRows(const std::vector<TextRow>& rows) {
     }
   }
   return text;
-}
-
-std::string RoundedSize(uint64_t bytes) {
-  const auto size = static_cast<double>(bytes);
-  if (size >= 1e12) return absl::StrFormat("%.1f TB", size / 1e12);
-  return size >= 1e9 ? absl::StrFormat("%.1f GB", size / 1e9) : DecimalSize(bytes);
 }
 
 }  // namespace sextant::cli

@@ -7,16 +7,12 @@
 #include <utility>
 
 #include "absl/time/time.h"
+#include "common/base/format.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 
 namespace sextant::backup {
 namespace {
-
-std::string TimeText(int64_t time_us) {
-  return absl::FormatTime("%Y-%m-%dT%H:%M:%E3SZ", absl::FromUnixMicros(time_us),
-                          absl::UTCTimeZone());
-}
 
 bool IsAfterBegin(const SnapshotId& id, const RestorePoint& moment, const log::ClockSpan& span) {
   if (moment.time_us == 0) return moment.is_now() || id.lsn <= moment.lsn;
@@ -63,7 +59,8 @@ absl::Status NoRoute(const ArchiveCatalog& catalog) {
   std::string windows;
   for (const Window& window : Windows(catalog)) {
     windows += Text(windows.empty() ? "" : ", and ", "LSN ", window.first, " to ", window.last,
-                    " (", TimeText(window.first_us), " to ", TimeText(window.last_us), ")");
+                    " (", UtcText(absl::FromUnixMicros(window.first_us), 3), " to ",
+                    UtcText(absl::FromUnixMicros(window.last_us), 3), ")");
   }
   return absl::OutOfRangeError(
       windows.empty() ? "the archive holds no complete snapshot yet"

@@ -3,6 +3,7 @@
 
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "sql/text/quote.h"
 #include "sql/text/redact.h"
 
 namespace sextant::binlog {
@@ -74,15 +75,7 @@ int Bind(sqlite3_stmt* stmt, int index, const Value& value) {
   return sqlite3_bind_null(stmt, index);
 }
 
-std::string Quoted(std::string_view name) {
-  std::string quoted = "\"";
-  for (const char c : name) {
-    if (c == '"') quoted.push_back('"');
-    quoted.push_back(c);
-  }
-  quoted.push_back('"');
-  return quoted;
-}
+std::string Quoted(std::string_view name) { return sql::InQuotes(name, '"'); }
 
 std::string_view ColumnText(sqlite3_stmt* stmt, int column) {
   const auto* text = reinterpret_cast<const char*>(sqlite3_column_text(stmt, column));

@@ -6,6 +6,7 @@
 #include "binlog-mode/engine/sqlite_statement.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "sql/text/quote.h"
 
 namespace sextant::binlog {
 namespace {
@@ -19,17 +20,6 @@ struct Described {
   int key_place = 0;  // in the primary key, from 1; 0: not in it
   int hidden = kPlain;
 };
-
-// 'text' with its quotes doubled.
-std::string Literal(std::string_view text) {
-  std::string quoted = "'";
-  for (const char c : text) {
-    if (c == '\'') quoted.push_back('\'');
-    quoted.push_back(c);
-  }
-  quoted.push_back('\'');
-  return quoted;
-}
 
 bool IsEqual(std::string_view a, std::string_view b) {
   return a.size() == b.size() &&
@@ -69,9 +59,10 @@ absl::StatusOr<int> FindRowidColumn(sqlite3* db, std::string_view table,
   }
   if (only_key < 0 || !IsEqual(columns[only_key].type, "integer")) return -1;
   // A primary key of its own has an index; the rowid has none.
-  ASSIGN_OR_RETURN(const int64_t has_index,
-                   QueryInteger(db, Text("SELECT count(*) FROM pragma_index_list(", Literal(table),
-                                         ", 'main') WHERE origin = 'pk'")));
+  ASSIGN_OR_RETURN(
+      const int64_t has_index,
+      QueryInteger(db, Text("SELECT count(*) FROM pragma_index_list(", sql::InQuotes(table, '\''),
+                            ", 'main') WHERE origin = 'pk'")));
   return has_index > 0 ? -1 : only_key;
 }
 
@@ -118,11 +109,11 @@ bool MayBeReal(const std::string& type) {
 
 // What only a primary key with a tree of its own has.
 absl::Status DescribeKey(sqlite3* db, const std::vector<Described>& columns, TableShape* shape) {
-  ASSIGN_OR_RETURN(
-      const StatementPtr stmt,
-      Prepare(db, Text("SELECT x.cid, x.coll FROM pragma_index_list(", Literal(shape->name),
-                       ", 'main') AS i, ", "pragma_index_xinfo(i.name, 'main') AS x ",
-                       "WHERE i.origin = 'pk' AND x.key = 1")));
+  ASSIGN_OR_RETURN(const StatementPtr stmt,
+                   Prepare(db, Text("SELECT x.cid, x.coll FROM pragma_index_list(",
+                                    sql::InQuotes(shape->name, '\''), ", 'main') AS i, ",
+                                    "pragma_index_xinfo(i.name, 'main') AS x ",
+                                    "WHERE i.origin = 'pk' AND x.key = 1")));
   int rc = 0;
   while ((rc = sqlite3_step(stmt.get())) == SQLITE_ROW) {
     const int number = sqlite3_column_int(stmt.get(), 0);
@@ -168,7 +159,7 @@ std::string TableShape::KeysSql() const {
 absl::StatusOr<TableShape> ReadTableShape(sqlite3* db, std::string_view table) {
   ASSIGN_OR_RETURN(const std::vector<Described> columns, Describe(db, table));
   TableShape shape{.name = std::string(table)};
-  const std::string name = Literal(table);
+  const std::string name = sql::InQuotes(table, '\'');
   ASSIGN_OR_RETURN(
       const int64_t is_without_rowid,
       QueryInteger(db, Text("SELECT wr FROM pragma_table_list(", name, ") WHERE schema = 'main'")));

@@ -6,7 +6,9 @@
 
 #include "absl/strings/str_format.h"
 #include "absl/time/time.h"
+#include "common/base/format.h"
 #include "common/base/text.h"
+#include "sql/text/quote.h"
 
 namespace sextant::binlog {
 namespace {
@@ -59,22 +61,15 @@ std::string DescribeValue(const Value& value) {
   const auto* text = std::get_if<TextValue>(&value);
   if (text == nullptr) return "NULL";
   if (!IsPrintable(text->bytes)) return Text("CAST(", Hex(text->bytes), " AS TEXT)");
-  std::string quoted = "'";
-  for (const char c : text->bytes) {
-    if (c == '\'') quoted.push_back('\'');
-    quoted.push_back(c);
-  }
-  return quoted + "'";
+  return sql::InQuotes(text->bytes, '\'');
 }
 
 std::string Describe(const TransactionView& transaction) {
   const GtidEvent& header = transaction.header;
   std::string text =
       Text(FormatGtid(header.gtid), "  ",
-           absl::FormatTime("%Y-%m-%dT%H:%M:%E6SZ",
-                            absl::FromUnixMicros(static_cast<int64_t>(header.commit_micros)),
-                            absl::UTCTimeZone()),
-           "  ", transaction.bytes.size(), " bytes\n");
+           UtcText(absl::FromUnixMicros(static_cast<int64_t>(header.commit_micros)), 6), "  ",
+           transaction.bytes.size(), " bytes\n");
   std::vector<std::string_view> tables;
   for (const Event& event : transaction.events) {
     if (const auto* table = std::get_if<TableEvent>(&event)) {

@@ -11,6 +11,7 @@
 #include "cli/sql/value_text.h"
 #include "common/base/text.h"
 #include "common/json/json_text.h"
+#include "sql/text/quote.h"
 
 namespace sextant::cli {
 namespace {
@@ -76,12 +77,7 @@ class DelimitedPrinter : public RowPrinter {
       return c > ' ' && c < 0x7f && c != '"' && c != '\'';
     });
     if (is_plain && !text.empty() && text.find(separator_) == std::string::npos) return text;
-    std::string quoted = "\"";
-    for (char c : text) {
-      quoted += c;
-      if (c == '"') quoted += c;
-    }
-    return quoted + "\"";
+    return sql::InQuotes(text, '"');
   }
 
   const PrintOptions options_;

@@ -6,8 +6,11 @@
 #include <cctype>
 #include <cmath>
 
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_replace.h"
 #include "common/base/text.h"
 #include "common/json/json_text.h"
+#include "sql/text/quote.h"
 
 namespace sextant::cli {
 namespace {
@@ -27,13 +30,7 @@ std::string ExactReal(double real) {
 std::string_view UpToNul(const std::string& bytes) { return bytes.c_str(); }
 
 std::string HexLiteral(std::string_view bytes) {
-  static constexpr char kHex[] = "0123456789abcdef";
-  std::string text = "X'";
-  for (char c : bytes) {
-    text += kHex[static_cast<unsigned char>(c) >> 4];
-    text += kHex[static_cast<unsigned char>(c) & 15];
-  }
-  return text + "'";
+  return Text("X'", absl::BytesToHexString({bytes.data(), bytes.size()}), "'");
 }
 
 // A stand-in for a line end that the text does not contain.
@@ -45,31 +42,19 @@ std::string StandIn(std::string_view text, const char* short_form, const char* l
   return candidate;
 }
 
-std::string ReplaceAll(std::string_view text, char what, const std::string& with) {
-  std::string result;
-  for (char c : text) {
-    if (c == what) {
-      result += with;
-    } else {
-      result += c;
-    }
-  }
-  return result;
-}
-
 std::string QuotedOnOneLine(std::string_view text) {
   const bool has_newline = text.find('\n') != std::string_view::npos;
   const bool has_return = text.find('\r') != std::string_view::npos;
   std::string inner(text), before, after;
   if (has_newline) {
     const std::string mark = StandIn(text, "\\n", "\\012");
-    inner = ReplaceAll(inner, '\n', mark);
+    inner = absl::StrReplaceAll(inner, {{"\n", mark}});
     before = "replace(";
     after = Text(",'", mark, "',char(10))");
   }
   if (has_return) {
     const std::string mark = StandIn(text, "\\r", "\\015");
-    inner = ReplaceAll(inner, '\r', mark);
+    inner = absl::StrReplaceAll(inner, {{"\r", mark}});
     before = "replace(" + before;
     after = Text(",'", mark, "',char(13))") + after;
   }
@@ -78,14 +63,7 @@ std::string QuotedOnOneLine(std::string_view text) {
 
 }  // namespace
 
-std::string QuotedText(std::string_view text) {
-  std::string quoted = "'";
-  for (char c : text) {
-    quoted += c;
-    if (c == '\'') quoted += c;
-  }
-  return quoted + "'";
-}
+std::string QuotedText(std::string_view text) { return sql::InQuotes(text, '\''); }
 
 std::string PlainText(const v1::SqlValue& value, std::string_view null) {
   switch (value.kind_case()) {
@@ -162,20 +140,10 @@ std::string JsonString(std::string_view text) {
 }
 
 std::string JsonText(const v1::SqlValue& value) {
-  switch (value.kind_case()) {
-    case v1::SqlValue::kInteger:
-      return std::to_string(value.integer());
-    case v1::SqlValue::kReal:
-      return ExactReal(value.real());
-    case v1::SqlValue::kText:
-      return JsonString(value.text());
-    case v1::SqlValue::kBlob:
-      return JsonString(value.blob());
-    case v1::SqlValue::kNull:
-    case v1::SqlValue::KIND_NOT_SET:
-      break;
-  }
-  return "null";
+  if (IsNull(value)) return "null";
+  if (value.kind_case() == v1::SqlValue::kText) return JsonString(value.text());
+  if (value.kind_case() == v1::SqlValue::kBlob) return JsonString(value.blob());
+  return SqlLiteral(value);
 }
 
 std::string QuotedName(std::string_view name) {
@@ -186,12 +154,7 @@ std::string QuotedName(std::string_view name) {
   if (is_plain && sqlite3_keyword_check(name.data(), static_cast<int>(name.size())) == 0) {
     return std::string(name);
   }
-  std::string quoted = "\"";
-  for (char c : name) {
-    quoted += c;
-    if (c == '"') quoted += c;
-  }
-  return quoted + "\"";
+  return sql::InQuotes(name, '"');
 }
 
 }  // namespace sextant::cli

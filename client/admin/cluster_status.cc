@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_join.h"
 #include "client/admin/member_health.h"
+#include "common/base/format.h"
 #include "common/base/node_address.h"
 #include "common/base/printable.h"
 #include "common/base/text.h"
@@ -304,8 +305,8 @@ std::string DescribeChange(const ChangeView& change) {
   std::string text = Text(progress.from(), " -> ", progress.to(), ": SCL ", progress.scl(), " of ",
                           progress.target());
   if (change.rebuilt_percent) {
-    text += Text(", pages copied ", *change.rebuilt_percent, " % (", change.copied_bytes >> 20,
-                 " MiB)");
+    text += Text(", pages copied ", *change.rebuilt_percent, " % (", SizeText(change.copied_bytes),
+                 ")");
   }
   if (progress.is_held()) text += ", held";
   return text;

@@ -4,26 +4,23 @@
 #include <cmath>
 #include <nlohmann/json.hpp>
 
-#include "absl/strings/str_format.h"
 #include "absl/time/time.h"
 #include "common/base/byte_size.h"
+#include "common/base/format.h"
 #include "common/base/text.h"
 
 namespace sextant::admin {
 
 std::string NamedConsumerText(const v1::NamedConsumers::Consumer& consumer) {
-  const auto mib = [](uint64_t bytes) {
-    return absl::StrFormat("%.1f MiB", static_cast<double>(bytes) / (1 << 20));
-  };
   const auto time = [](double seconds) {
     return absl::FormatDuration(absl::Seconds(std::floor(seconds)));
   };
   const std::string lag = consumer.is_lost()          ? "lost: it needs a new first copy"
                           : !consumer.has_lag_bytes() ? "lag not known yet"
                                                       : Text("lag ", time(consumer.lag_seconds()),
-                                                             ", ", mib(consumer.lag_bytes()));
+                                                             ", ", SizeText(consumer.lag_bytes()));
   return Text(consumer.name(), "  LSN ", consumer.lsn(), "  ", lag, "  keeps ",
-              consumer.has_kept_bytes() ? mib(consumer.kept_bytes()) + " of " : "up to ",
+              consumer.has_kept_bytes() ? SizeText(consumer.kept_bytes()) + " of " : "up to ",
               FormatByteSize(consumer.max_bytes()), " for ",
               time(static_cast<double>(consumer.keep_seconds())));
 }

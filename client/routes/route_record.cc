@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/numbers.h"
+#include "common/base/format.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/json/json_text.h"
@@ -36,7 +37,7 @@ absl::StatusOr<std::vector<std::string>> TextsOf(const Json& json, const char* n
 std::string ToValue(const RouteRecord& record) {
   Json json = {{"regions", record.regions}};
   if (record.expires.has_value()) {
-    json["expires"] = absl::FormatTime("%Y-%m-%dT%H:%M:%SZ", *record.expires, absl::UTCTimeZone());
+    json["expires"] = UtcText(*record.expires);
   }
   return JsonText(json);
 }

@@ -1,6 +1,7 @@
 // See login_limits.h.
 #include "common/auth/login_limits.h"
 
+#include "common/base/format.h"
 #include "common/base/text.h"
 
 namespace sextant::auth {
@@ -27,10 +28,9 @@ std::optional<Target> TargetNamed(std::string_view name) {
 
 absl::Status LoginLimits::CheckTime(std::string_view user, absl::Time now) const {
   if (now < expires) return absl::OkStatus();
-  return absl::UnauthenticatedError(
-      Text("the login of ", user, " expired at ",
-           absl::FormatTime("%Y-%m-%dT%H:%M:%SZ", expires, absl::UTCTimeZone()),
-           ": an admin can renew it with `sextant user renew ", user, " --expires`"));
+  return absl::UnauthenticatedError(Text("the login of ", user, " expired at ", UtcText(expires),
+                                         ": an admin can renew it with `sextant user renew ", user,
+                                         " --expires`"));
 }
 
 absl::Status LoginLimits::CheckNode(std::string_view user, Target node) const {

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "absl/time/time.h"
+#include "common/base/format.h"
 #include "common/base/text.h"
 
 namespace sextant::log {
@@ -36,10 +37,7 @@ std::vector<ClockStep> TrueSteps(const std::vector<ClockStep>& steps) {
 }
 
 absl::Status TimeInDoubt(const std::vector<ClockStep>& steps, bool is_skipped) {
-  const auto shown = [](int64_t time_us) {
-    return absl::FormatTime("%Y-%m-%dT%H:%M:%SZ", absl::FromUnixMicros(time_us),
-                            absl::UTCTimeZone());
-  };
+  const auto shown = [](int64_t time_us) { return UtcText(absl::FromUnixMicros(time_us)); };
   std::string list;
   for (size_t i = steps.size() - std::min(steps.size(), kMostNamedSteps); i < steps.size(); ++i) {
     list += Text(list.empty() ? "" : ", and ", "after LSN ", steps[i].after, " from ",

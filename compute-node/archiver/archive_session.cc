@@ -10,6 +10,7 @@
 #include "backup/store/name_mark.h"
 #include "backup/store/patient_target.h"
 #include "backup/store/secure_mark.h"
+#include "common/base/format.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/logging.h"
@@ -212,9 +213,8 @@ absl::Status ArchiveSession::Assess() {
 void ArchiveSession::NoteLoss(const std::string& what) {
   spdlog::warn("the archive has a hole{}", rpc::Fields("target", setting_.to, "cause", what));
   std::lock_guard lock(mutex_);
-  progress_.loss =
-      Text("at ", absl::FormatTime("%Y-%m-%dT%H:%M:%SZ", run::WallTime(), absl::UTCTimeZone()),
-           " the writer found that ", what, ": `sextant backup list` shows what can be restored");
+  progress_.loss = Text("at ", UtcText(run::WallTime()), " the writer found that ", what,
+                        ": `sextant backup list` shows what can be restored");
 }
 
 void ArchiveSession::Publish() {

@@ -12,17 +12,10 @@
 #include "frontend/dialect/parser.h"
 #include "frontend/dialect/sql_writer.h"
 #include "frontend/dialect/types.h"
+#include "sql/text/quote.h"
 
 namespace sextant::mysql {
 namespace {
-
-std::string InQuotes(std::string_view text, char quote) {
-  std::string quoted(1, quote);
-  quoted.reserve(text.size() + 2);
-  for (const char c : text) quoted.append(c == quote ? 2 : 1, c);
-  quoted.push_back(quote);
-  return quoted;
-}
 
 SqlWriter DefinitionOf(Cursor& cursor, const Select& select, Schema* schema, Typer::Stars stars) {
   SqlWriter out(cursor, schema, /*is_definition=*/true);
@@ -33,14 +26,14 @@ SqlWriter DefinitionOf(Cursor& cursor, const Select& select, Schema* schema, Typ
 
 }  // namespace
 
-std::string QuoteName(std::string_view name) { return InQuotes(name, '`'); }
+std::string QuoteName(std::string_view name) { return sql::InQuotes(name, '`'); }
 
 std::string QuoteBytes(std::string_view bytes) {
   return Text("X'", absl::BytesToHexString({bytes.data(), bytes.size()}), "'");
 }
 
 std::string QuoteText(std::string_view text) {
-  if (text.find('\0') == std::string::npos) return InQuotes(text, '\'');
+  if (text.find('\0') == std::string::npos) return sql::InQuotes(text, '\'');
   return Text("CAST(", QuoteBytes(text), " AS TEXT)");
 }
 

@@ -7,6 +7,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_format.h"
+#include "common/base/format.h"
 #include "postgres/core/catalog.h"
 #include "postgres/core/restore_target.h"
 #include "postgres/core/settings.h"
@@ -85,7 +86,7 @@ TEST(PostgresCatalog, AFenceFitsIntoTheNameOfACursor) {
 TEST(PostgresRestoreTarget, TakesWhatPostgresPrints) {
   const absl::Time now = absl::FromUnixSeconds(1'795'000'000);  // 2026-11-18 11:06:40
   const auto time = [now](const char* text) {
-    return TimeText(ParseAsOf(text, now).value_or(RestoreTarget()).time.value_or(now));
+    return UtcText(ParseAsOf(text, now).value_or(RestoreTarget()).time.value_or(now), 6);
   };
   for (const char* text : {"2026-11-17 12:06:00+01", "2026-11-17 16:36:00.0+05:30", "-1d40s",
                            "2026-11-17T11:06:00Z", "2026-11-17 11:06 UTC", "-24h40s"}) {

@@ -4,6 +4,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_replace.h"
+#include "common/base/format.h"
 #include "common/base/text.h"
 
 namespace sextant::postgres {
@@ -56,11 +57,7 @@ absl::StatusOr<RestoreTarget> ParseAsOf(std::string_view text, absl::Time now) {
   }
   if (*time <= now) return RestoreTarget{.time = time};
   return absl::InvalidArgumentError(
-      Text(TimeText(*time), " is in the future: it is now ", TimeText(now)));
-}
-
-std::string TimeText(absl::Time time) {
-  return absl::FormatTime("%Y-%m-%dT%H:%M:%E6SZ", time, absl::UTCTimeZone());
+      Text(UtcText(*time, 6), " is in the future: it is now ", UtcText(now, 6)));
 }
 
 }  // namespace sextant::postgres

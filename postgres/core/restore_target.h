@@ -23,7 +23,5 @@ struct RestoreTarget {
 
 // Takes a timestamp of PostgreSQL or RFC 3339, a time before `now` ("-1d12h"), or an LSN.
 absl::StatusOr<RestoreTarget> ParseAsOf(std::string_view text, absl::Time now);
-// As ParseAsOf takes it.
-std::string TimeText(absl::Time time);
 
 }  // namespace sextant::postgres

@@ -9,6 +9,7 @@
 
 #include "common/base/coding.h"
 #include "common/base/crc32c.h"
+#include "common/base/format.h"
 #include "postgres/core/restore_target.h"
 
 namespace sextant::postgres {
@@ -136,7 +137,7 @@ TEST_F(PostgresDecoder, TellsCommitsRestorePointsAndTheMinimalLevel) {
   using enum WalRecord::Kind;
   EXPECT_THAT(kinds,
               testing::ElementsAre(kCommit, kCommit, kOther, kRestorePoint, kMinimalLevel, kOther));
-  EXPECT_EQ(TimeText(records_[0].time), "2000-01-01T00:00:05.000000Z");
+  EXPECT_EQ(UtcText(records_[0].time, 6), "2000-01-01T00:00:05.000000Z");
   EXPECT_EQ(records_[1].time, records_[0].time);
   EXPECT_EQ(records_[3].name, "before");
 }

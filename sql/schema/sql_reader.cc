@@ -9,6 +9,7 @@
 #include "absl/strings/str_replace.h"
 #include "common/base/text.h"
 #include "sql/request/types.h"
+#include "sql/text/quote.h"
 
 namespace sextant::schema {
 namespace {
@@ -38,11 +39,7 @@ bool IsSameName(std::string_view a, std::string_view b) {
 
 std::string Lower(std::string_view text) { return absl::AsciiStrToLower(Text(text)); }
 
-std::string Quoted(std::string_view text, char quote) {
-  std::string quoted(1, quote);
-  for (const char c : text) quoted.append(c == quote ? 2 : 1, c);
-  return quoted + quote;
-}
+std::string Quoted(std::string_view text, char quote) { return sql::InQuotes(text, quote); }
 
 std::string MysqlLiteral(std::string_view text) {
   return absl::StrReplaceAll(Quoted(text, '\''), {{"\\", "\\\\"}, {"\n", "\\n"}, {"\r", "\\r"}});

@@ -6,9 +6,9 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
-#include "absl/strings/str_replace.h"
 #include "common/base/text.h"
 #include "sql/sqlite/sqlite_query.h"
+#include "sql/text/quote.h"
 
 namespace sextant::sql {
 namespace {
@@ -17,10 +17,7 @@ using TableKind = TableDescription::Kind;
 
 SqliteQuery AskPragma(sqlite3* db, const char* pragma, const std::string& name,
                       const std::string& schema = "main") {
-  const auto quoted = [](const std::string& text) {
-    return Text("'", absl::StrReplaceAll(text, {{"'", "''"}}), "'");
-  };
-  return {db, Text("PRAGMA ", quoted(schema), ".", pragma, "(", quoted(name), ")")};
+  return {db, Text("PRAGMA ", InQuotes(schema, '\''), ".", pragma, "(", InQuotes(name, '\''), ")")};
 }
 
 int DescribeIndexes(sqlite3* db, TableDescription* table) {

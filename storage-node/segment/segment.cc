@@ -378,7 +378,7 @@ void Segment::Apply(PendingWrite write) {
 
 void Segment::ApplyBatch(const PendingBatch& batch) {
   const auto frees = std::ranges::count_if(batch.records, [this](const BatchRecord& record) {
-    return record.header.is_full_image && record.size < state_.descriptor.geometry.page_bytes;
+    return record.header.is_full_image && FreesPage(record.size);
   });
   extent_.Store(batch.position, batch.records.empty() ? Lsn() : batch.records.back().header.lsn,
                 static_cast<uint32_t>(batch.stored_bytes), static_cast<uint32_t>(frees));

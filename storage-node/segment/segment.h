@@ -244,6 +244,10 @@ class Segment {
   void HandOut(SegmentOutput* out);
   void Apply(PendingWrite write);
   void ApplyBatch(const PendingBatch& batch);
+  // A full image that is smaller than a page has no content: its record frees the page.
+  bool FreesPage(uint32_t full_image_bytes) const {
+    return full_image_bytes < state_.descriptor.geometry.page_bytes;
+  }
   void ApplyState(SegmentState state);
   void Refuse(ReplyToken to, absl::Status why);
   void ReplyToRaise(const PendingRaise& raise);

@@ -94,7 +94,7 @@ PageReadPlan Segment::PlanVersion(PageNo page, Lsn through, Lsn base) const {
 
 bool Segment::IsFreedThrough(PageNo page, Lsn through) const {
   const Lsn image = pages_.FullImageThrough(page, through);
-  return image != Lsn() && Locate({image}).front().size < state_.descriptor.geometry.page_bytes;
+  return image != Lsn() && FreesPage(Locate({image}).front().size);
 }
 
 std::vector<RecordLocation> Segment::Locate(const std::vector<Lsn>& lsns) const {

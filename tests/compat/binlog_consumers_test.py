@@ -213,7 +213,8 @@ class KeptTest(BinlogCase):
         self.fail_over_and_restart()
         support.wait_until(lambda: self.named()[0]["lag_bytes"] is not None, "the lag")
         self.assertAlmostEqual(self.named()[0]["lag_bytes"], 500000, delta=30000)
-        self.assertRegex(self.cluster.sextant("cluster", "status").stdout, r"log kept for server-7 .* lag \d+.*0.5 MiB")
+        self.assertRegex(self.cluster.sextant("cluster", "status").stdout,
+                         r"log kept for server-7 .* lag \d+.* (4[5-9]|5[0-5])\d KiB")
         writer = json.loads(self.cluster.sextant("cluster", "status", "--output", "json").stdout)["writer"]["name"]
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(
                 f"http://{self.cluster.node(writer)['metrics']}/metrics") as metrics:
