@@ -10,19 +10,19 @@ namespace sextant::storage {
 
 class BackingStore : public SegmentStore {
  public:
-  // Commit for batches and marks that leave the journal; never called during a Commit. It may use
-  // the disk's reserve, because the batches were accepted before.
+  // Commits batches and marks that leave the journal, and is never called during a Commit. The
+  // write may use the disk's reserve, because the batches were accepted before.
   virtual absl::Status Adopt(const StoreWrite& write) = 0;
-  // The journal holds these marks. The store may remember them, without a sync, so that it notices
-  // if the journal loses its end. May be called during Adopt.
+  // Reports marks that the journal holds, possibly during Adopt. The store may remember them,
+  // without a sync, in order to notice if the journal loses its end.
   virtual void NoteMarks(const std::vector<LogHighWater>& marks) = 0;
   // The journal's files are gone, and the store holds everything.
   virtual absl::Status JournalRemoved() = 0;
 
-  // Somebody has deleted the store itself. Nothing can be saved, and no file should come back.
+  // Whether the store itself was deleted. Nothing can be saved then, and no file should come back.
   virtual bool IsErased() const { return false; }
 
-  // The first failed write or sync, of the store or of the journal.
+  // Returns the error of the first failed write or sync, of the store or of the journal.
   virtual absl::Status error() const = 0;
   // A write of the journal has failed. Returns error().
   virtual absl::Status Fail(absl::Status error) = 0;

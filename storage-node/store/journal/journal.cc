@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/check.h"
 #include "common/base/crc32c.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -48,9 +49,12 @@ Journal::Journal(JournalOptions options, JournalFiles* files, BackingStore* back
       files_(*files),
       backing_(*backing),
       counters_(*options_.counters),
-      ring_(options_.file_bytes, options_.max_files) {}
+      ring_(options_.file_bytes, options_.max_files) {
+  SEXTANT_CHECK(options_.file_bytes > 0 && options_.file_bytes % kJournalBlockBytes == 0);
+}
 
 absl::Status Journal::Replay(const JournalContents& contents) {
+  SEXTANT_CHECK(open_.empty()) << "the journal is already in use";
   ASSIGN_OR_RETURN(std::vector<SegmentState> states, backing_.LoadStates());
   index_.Apply({.states = std::move(states)});
   counters_.file_bytes = 0;
@@ -63,7 +67,7 @@ absl::Status Journal::Replay(const JournalContents& contents) {
     }
     if (!unreadable.empty()) MarkDamaged(name.turn, "the disk cannot read all of it");
     if (scanned.damaged_blocks > 0) MarkDamaged(name.turn, "a frame is not intact");
-    // A crash may have torn such a frame, so it is kept without an error.
+    // A crash may have torn the frame in doubt, so its file is set aside without an error.
     if (!scanned.doubted_marks.empty()) ring_.MarkDamaged(name.turn);
   }
   for (const auto& [incarnation, mark] : contents.Marks()) {
@@ -75,7 +79,7 @@ absl::Status Journal::Replay(const JournalContents& contents) {
   return NoteDoubts(contents);
 }
 
-// A frame whose positions were used again is from an earlier crash.
+// A bad frame whose positions were used again was torn by an earlier crash, and leaves no doubt.
 absl::Status Journal::NoteDoubts(const JournalContents& contents) {
   is_all_doubted_ = contents.IsEndUnreadable();
   for (const JournalContents::File& file : contents.files) {
@@ -138,7 +142,7 @@ absl::StatusOr<bool> Journal::Append(const StoreWrite& write) {
   offered_bytes_ += frame_bytes_.size();
   const std::optional<JournalRing::Slot> slot = ring_.Reserve(frame_bytes_.size());
   if (!slot.has_value()) return false;
-  const OpenFile& file = open_.at(slot->turn);  // stays until EndWrite
+  const OpenFile& file = open_.at(slot->turn);  // The ring keeps this file until EndWrite.
   lock.unlock();
   SealFrame(file.name.salt, &frame_bytes_);
   const run::Watched watched(run::Task::kDisk);
@@ -160,13 +164,14 @@ absl::StatusOr<bool> Journal::Append(const StoreWrite& write) {
   return true;
 }
 
-// A move that has just released the lock cannot take it again before a commit that waits.
+// The outer lock makes the inner one fair: consecutive moves cannot starve a commit that waits.
 std::unique_lock<run::TurnLock> Journal::LockBacking() {
   std::lock_guard next(next_writer_);
   return std::unique_lock(backing_writer_);
 }
 
-// The marks go along, so that no state says that a log begins behind its mark.
+// The write also stores the marks that only the journal has. Otherwise the loss of a frame could
+// leave a segment whose log begins beyond its mark.
 absl::Status Journal::CommitToBacking(const StoreWrite& write) {
   const auto writing = LockBacking();
   StoreWrite whole = write;

@@ -4,6 +4,14 @@
 // commit goes to the backing store, and so does one for which the ring has no space. The log of a
 // segment is what the two hold together. docs/design/protocol.md, "Journal", has the rules.
 //
+// A frame (journal_frame.h) holds the batches of one commit. A mark is the last position and the
+// SCL of a segment's log; a position at or below the mark without a batch is damage. A turn is one
+// use of a file. JournalRing chooses the files, JournalIndex locates the batches, and JournalMarks
+// tracks the marks that the backing store lacks.
+//
+// Invariants: the backing store holds a file's live batches and all marks before the file is reused
+// or removed; no two frames share a sector; nothing is committed after a failed write.
+//
 // Thread-safety: Commit by one thread at a time; Maintain and Close by one thread at a time; the
 // reads and Verify by any thread.
 #pragma once
@@ -42,11 +50,12 @@ struct JournalContents {
   };
   std::vector<File> files;
 
-  // A frame in doubt raises the LSN of its marks and not their position. Such a mark names no
-  // missing batch, and keeps the doubt after the frame is gone.
+  // Returns the highest mark of each incarnation. A bad frame at the end of a file is in doubt: it
+  // may have been acknowledged. Such a frame raises the LSN of its marks and not their position, so
+  // the mark names no missing batch, and keeps the doubt after the frame is gone.
   std::vector<JournalMark> Marks() const;
   // Whether a frame behind the last intact one has a damaged table, or would begin in a sector that
-  // cannot be read. Nothing in the journal then says what it held.
+  // cannot be read. Nothing in the journal then says what that frame held.
   bool IsEndUnreadable() const;
 };
 
@@ -64,7 +73,7 @@ class Journal {
   Journal(JournalOptions options, JournalFiles* files, BackingStore* backing);
   absl::Status Replay(const JournalContents& contents);
 
-  // As those of SegmentStore, for the journal and the backing store together.
+  // These methods are those of SegmentStore, for the journal and the backing store together.
   absl::Status Commit(const StoreWrite& write);
   absl::StatusOr<std::optional<LogHighWater>> LoadHighWater(SegmentId segment);
   Lsn DoubtedThrough(SegmentId segment) const;
@@ -75,17 +84,17 @@ class Journal {
 
   // Whether the last Commit may have left work for Maintain.
   bool needs_maintenance() const { return needs_maintenance_; }
-  // Creates, reuses and removes files until the ring is as it should be. After an error, commits
-  // may take longer until a later call succeeds.
+  // Creates, reuses and removes files until JournalRing::Next has no further step. After an error,
+  // commits may take longer until a later call succeeds.
   absl::Status Maintain();
-  // Moves everything to the backing store, and removes the files. After the last Commit.
-  // FAILED_PRECONDITION: that is too much, and nothing has changed.
+  // Moves everything to the backing store, and removes the files. No Commit may follow.
+  // FAILED_PRECONDITION: the live batches exceed most_bytes_at_stop, and nothing has changed.
   absl::Status Close();
 
-  // These two search for damaged files, which the next Maintain empties and sets aside. The first
-  // belongs to the thread that calls Maintain.
+  // FindMissingFiles and Verify search for damaged files, which the next Maintain empties and sets
+  // aside. Only the thread that calls Maintain may call FindMissingFiles.
   void FindMissingFiles();
-  // Returns the bytes that it has read.
+  // Returns the number of bytes read.
   uint64_t Verify(JournalTurn turn);
   std::vector<JournalTurn> Turns() const;
 
@@ -103,7 +112,7 @@ class Journal {
   // journal.cc
   absl::Status NoteDoubts(const JournalContents& contents);
   std::optional<JournalFrame> Describe(const StoreWrite& write) const;
-  // False: the write is not for the journal, and nothing was written.
+  // Returns false, and writes nothing, if the write must go to the backing store.
   absl::StatusOr<bool> Append(const StoreWrite& write);
   std::unique_lock<run::TurnLock> LockBacking();
   absl::Status CommitToBacking(const StoreWrite& write);
@@ -124,7 +133,7 @@ class Journal {
   absl::Status Create();
   absl::Status Reuse(JournalTurn turn);
   absl::Status Remove(JournalTurn turn);
-  // Afterwards the backing store holds everything that matters of a full file.
+  // Moves the live batches of a full file, and all marks, to the backing store.
   absl::Status Empty(JournalTurn turn);
   // A null element of `bytes` is a damaged batch.
   absl::Status Move(const std::vector<JournalIndex::Entry>& entries,
@@ -134,10 +143,12 @@ class Journal {
   JournalFiles& files_;
   BackingStore& backing_;
   JournalCounters& counters_;
-  std::string frame_bytes_;  // of the thread that commits
+  std::string frame_bytes_;  // scratch of the thread that commits
   std::atomic<bool> needs_maintenance_ = false;
-  std::atomic<uint64_t> offered_bytes_ = 0;  // of all frames, also those that found no space
-  std::map<SegmentId, Lsn> doubted_;         // only Replay changes these two
+  // Create measures the load by the size of all frames, including those that found no space.
+  std::atomic<uint64_t> offered_bytes_ = 0;
+  // Only Replay changes the doubts, so readers need no lock.
+  std::map<SegmentId, Lsn> doubted_;
   bool is_all_doubted_ = false;
 
   run::TurnLock next_writer_;     // held while waiting for backing_writer_

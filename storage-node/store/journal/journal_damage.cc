@@ -21,7 +21,7 @@ absl::StatusOr<JournalContents::File> ScanFile(const JournalFileName& name,
                                std::move(found.unreadable)};
 }
 
-// The next frame follows the last one, or begins a later turn.
+// A lost frame would lie directly behind the last intact one, or at the start of a later file.
 bool JournalContents::IsEndUnreadable() const {
   for (auto file = files.rbegin(); file != files.rend(); ++file) {
     const std::vector<ScannedFile::Found>& frames = file->scanned.frames;
@@ -57,14 +57,14 @@ void Journal::FindMissingFiles() {
   }
 }
 
-// A batch needs its whole frame at the next start, so its own checksum is not enough.
+// The next start accepts a batch only in an intact frame, so the batch's checksum is not enough.
 uint64_t Journal::Verify(JournalTurn turn) {
   std::unique_lock lock(mutex_);
   const std::vector<JournalIndex::Entry> live = index_.FirstOf(turn, UINT64_MAX);
   if (live.empty()) return 0;
   const OpenFile open = open_.at(turn);
   lock.unlock();
-  // No frame is larger than half of its file.
+  // No frame is larger than half of its file, so the scan includes the last live frame.
   const uint64_t size = open.file->size();
   const uint64_t bytes = std::min(size, live.back().place.offset + size / 2);
   const absl::StatusOr<JournalContents::File> found = ScanFile(open.name, open.file, bytes);

@@ -26,8 +26,9 @@
 namespace sextant::storage {
 namespace {
 
+// A new file has this name until it is complete, so that a start never lists half a file.
 constexpr char kDraft[] = "/new";
-// A commit that finds the disk busy with zeros waits for at most this much.
+// Zeros are written in small chunks, because a commit's sync waits for the chunk in progress.
 constexpr uint64_t kZerosAtOnce = 128 << 10;
 
 absl::Status FillWithZeros(const std::string& path, uint64_t bytes,
@@ -38,7 +39,8 @@ absl::Status FillWithZeros(const std::string& path, uint64_t bytes,
     return file.WriteAt(at, {zeros.Get(size), size});
   };
   const uint64_t head = std::min<uint64_t>(bytes, kMaxSectorBytes);
-  RETURN_IF_ERROR(write(buffered, 0, head));  // for UncachedFile to read
+  // UncachedFile finds the sector size by reading the start of the file.
+  RETURN_IF_ERROR(write(buffered, 0, head));
   ASSIGN_OR_RETURN(const UncachedFile rest, UncachedFile::Open(path, O_RDWR));
   uint64_t at = head;
   for (; at < bytes && has_time(); at += kZerosAtOnce) {
@@ -57,7 +59,7 @@ class DiskFile final : public JournalFile {
   uint64_t size() const override { return size_; }
   uint32_t sector_bytes() const override { return uncached_.sector_bytes(); }
 
-  // It asks for no times: Linux would then change the inode with the next write.
+  // The statx calls request no timestamps, because the next write would then change the inode.
   bool IsInPlace() const override {
     struct statx open = {}, named = {};
     if (::statx(buffered_.fd(), "", AT_EMPTY_PATH, STATX_INO, &open) != 0) return false;
@@ -95,7 +97,7 @@ class DiskFile final : public JournalFile {
   const uint64_t size_;
 };
 
-// Stands for a file whose inode is damaged.
+// UnreadableFile represents a file whose inode is damaged, so that the start can set it aside.
 class UnreadableFile final : public JournalFile {
  public:
   explicit UnreadableFile(const absl::Status& why) : error_(absl::DataLossError(why.message())) {}

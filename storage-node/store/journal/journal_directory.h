@@ -1,7 +1,7 @@
 // JournalDirectory: the journal's files in a directory, which exists only while it has files.
 //
-// A frame is one direct write that also syncs. Where the file system has no direct I/O, it is a
-// write and an fdatasync. Only ReadFromDisk passes the page cache by.
+// A frame takes one direct write that also syncs, or a write and an fdatasync where the file system
+// has no direct I/O. Read uses the page cache, and ReadFromDisk bypasses it.
 #pragma once
 
 #include <memory>

@@ -93,7 +93,7 @@ bool BeginsFrame(std::string_view bytes, uint64_t salt) {
   return GetHeaderAndTable(&rest, salt, &frame);
 }
 
-// `end`: the blocks behind the last intact frame.
+// Searches `end`, the blocks behind the last intact frame, for the remains of frames of this turn.
 void FindDoubts(std::string_view end, uint64_t salt, ScannedFile* scanned) {
   for (size_t at = 0; at < end.size(); at += kJournalBlockBytes) {
     std::string_view rest = end.substr(at);
@@ -136,6 +136,7 @@ void EncodeFrame(std::span<const LogAppend> log, JournalFrame* frame, std::strin
 }
 
 void SealFrame(uint64_t salt, std::string* bytes) {
+  SEXTANT_CHECK(bytes->size() >= kFrameHeaderBytes) << "the frame is not encoded";
   uint32_t table_bytes = 0;
   std::memcpy(&table_bytes, bytes->data() + kTableSizeAt, sizeof table_bytes);
   std::memcpy(bytes->data() + kSaltAt, &salt, sizeof salt);
@@ -158,6 +159,7 @@ std::optional<JournalFrame> DecodeFrame(std::string_view bytes, uint64_t salt) {
 }
 
 ScannedFile ScanFrames(std::string_view file, uint64_t salt, uint32_t sector_bytes) {
+  SEXTANT_CHECK(sector_bytes > 0 && sector_bytes % kJournalBlockBytes == 0) << sector_bytes;
   ScannedFile scanned;
   uint32_t skipped = 0;
   size_t end = 0;

@@ -17,6 +17,7 @@
 namespace sextant::storage {
 
 inline constexpr uint32_t kJournalBlockBytes = 4096;
+// UncachedFile looks for a disk's sector size up to this limit.
 inline constexpr uint32_t kMaxSectorBytes = 64 << 10;
 
 constexpr uint64_t WholeSectors(uint64_t bytes, uint32_t sector_bytes) {
@@ -34,7 +35,7 @@ struct FrameBatch {
   bool operator==(const FrameBatch&) const = default;
 };
 
-// What a frame says, without the bytes of its batches.
+// JournalFrame is the table of a frame: everything except the bytes of its batches.
 struct JournalFrame {
   std::vector<JournalMark> marks;
   std::vector<FrameBatch> batches;
@@ -49,7 +50,7 @@ void EncodeFrame(std::span<const LogAppend> log, JournalFrame* frame, std::strin
 // Makes an encoded frame valid in the file that has this salt.
 void SealFrame(uint64_t salt, std::string* bytes);
 
-// The frame at the start of `bytes`; nullopt unless all of it is intact and has this salt.
+// Returns the frame at the start of `bytes`, or nullopt unless it is intact and has this salt.
 std::optional<JournalFrame> DecodeFrame(std::string_view bytes, uint64_t salt);
 
 struct ScannedFile {
@@ -58,15 +59,16 @@ struct ScannedFile {
     JournalFrame frame;
   };
   std::vector<Found> frames;
-  // Blocks before the last intact frame that belong to no intact frame. A crash cannot leave any.
+  // Counts the sectors before the last intact frame that begin outside of any intact frame. They
+  // prove damage, because a crash can tear only the last frame.
   uint32_t damaged_blocks = 0;
   // What lies behind the last intact frame was torn by a crash, or acknowledged and then damaged.
   std::vector<JournalMark> doubted_marks;  // of such frames, where the table is intact
   bool has_doubted_table = false;          // such a frame has a table that cannot be read
 };
 
-// Every intact frame of a file, also those behind damage. The rest of a frame's last sector is
-// padding.
+// Finds every intact frame of a file, also those behind damage. The rest of a frame's last sector
+// is padding.
 ScannedFile ScanFrames(std::string_view file, uint64_t salt,
                        uint32_t sector_bytes = kJournalBlockBytes);
 

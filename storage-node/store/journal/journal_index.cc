@@ -39,8 +39,10 @@ void JournalIndex::Erase(Places* places, Places::iterator first, Places::iterato
   for (auto it = first; it != end; ++it) {
     const Place& place = it->second;
     File& file = files_.at(place.turn);
+    SEXTANT_CHECK(file.live_bytes >= place.size) << "turn " << place.turn;
     file.live_bytes -= place.size;
     if (place.cached == nullptr) continue;
+    SEXTANT_CHECK(file.cached_bytes >= place.size) << "turn " << place.turn;
     file.cached_bytes -= place.size;
     cached_bytes_ -= place.size;
   }
@@ -60,6 +62,7 @@ bool JournalIndex::Covers(SegmentId segment, LogPosition position) const {
 
 void JournalIndex::Add(const FrameBatch& batch, JournalTurn turn, uint32_t frame_offset,
                        Bytes cached) {
+  SEXTANT_CHECK(cached == nullptr || cached->size() == batch.size);
   const auto found = logs_.find(batch.segment);
   if (found == logs_.end()) return;
   Log& log = found->second;
@@ -135,7 +138,7 @@ std::vector<JournalIndex::Entry> JournalIndex::FirstOf(JournalTurn turn, uint64_
     const Written batch = batches[i];
     const Place* place = PlaceOf(turn, batch);
     if (place == nullptr && i == 0) {
-      batches.pop_front();
+      batches.pop_front();  // Later calls then need not skip the batch again.
       continue;
     }
     ++i;
@@ -161,6 +164,7 @@ std::vector<JournalIndex::Bytes> JournalIndex::Evict(uint64_t budget, JournalTur
         evicted.push_back(std::exchange(place->cached, nullptr));
       }
     }
+    SEXTANT_CHECK(cached_bytes_ >= file.cached_bytes) << "turn " << turn;
     cached_bytes_ -= std::exchange(file.cached_bytes, 0);
   }
   return evicted;

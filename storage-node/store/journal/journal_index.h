@@ -35,31 +35,31 @@ class JournalIndex {
     Place place;
   };
 
-  // Takes in the states and drops of a write that the backing store holds.
+  // Applies the states and drops of a write that the backing store holds.
   void Apply(const StoreWrite& write);
-  // nullopt: there is no such segment.
+  // Returns nullopt if the segment does not exist.
   std::optional<IncarnationId> IncarnationOf(SegmentId segment) const;
 
   // Whether the segment exists, and its log begins at or before that position.
   bool Covers(SegmentId segment, LogPosition position) const;
 
-  // Takes in a batch of the frame at that offset, unless it is not live.
+  // Indexes a batch of the frame at `frame_offset`, if the batch is live.
   void Add(const FrameBatch& batch, JournalTurn turn, uint32_t frame_offset, Bytes cached);
-  // The batch was moved.
+  // Forgets a live batch that has moved to the backing store.
   void Remove(const Entry& entry);
-  // The file has no live batches, and its turn is over.
+  // Forgets a file that is reused or removed. The file must have no live batches.
   void EndTurn(JournalTurn turn);
 
   std::optional<Entry> Find(SegmentId segment, LogPosition position) const;
   // Whether the batch is still live in that place.
   bool Holds(const Entry& entry) const;
   std::vector<LogPosition> PositionsFrom(SegmentId segment, LogPosition from) const;
-  // The first live batches of a file, until they reach `bytes`.
+  // Returns the first live batches of a file, until their size reaches `bytes`.
   std::vector<Entry> FirstOf(JournalTurn turn, uint64_t bytes);
   uint64_t LiveBytes(JournalTurn turn) const;
 
   // Gives up the cached batches of the oldest files before `end`, until at most `budget` bytes are
-  // cached. The caller frees them.
+  // cached. The batches are returned, so that the caller can free them outside of its lock.
   std::vector<Bytes> Evict(uint64_t budget, JournalTurn end);
 
  private:
@@ -69,7 +69,7 @@ class JournalIndex {
     LogPosition first_position;
     Places places;
   };
-  // One file can hold the same position of two incarnations.
+  // The offset identifies a batch, because one file can hold the same position of two incarnations.
   struct Written {
     SegmentId segment;
     LogPosition position;
@@ -81,7 +81,7 @@ class JournalIndex {
     uint64_t cached_bytes = 0;
   };
 
-  // Null unless the batch is live.
+  // Returns null unless the batch is live.
   Place* PlaceOf(JournalTurn turn, const Written& batch);
   void Erase(Places* places, Places::iterator first, Places::iterator end);
   void DropBefore(SegmentId segment, LogPosition before);

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/check.h"
+#include "common/base/format.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/clock.h"
@@ -12,8 +14,15 @@
 namespace sextant::storage {
 namespace {
 
-// A promise waits for at most one such write of the backing store.
+// Batches move in small writes, because a commit to the backing store, such as that of a new epoch,
+// waits for the write in progress.
 constexpr uint64_t kMoveBytes = 256 << 10;
+// A new file must be ready before commits have used up the others. Create therefore stops writing
+// zeros when commits have taken two thirds of the writable space.
+constexpr uint64_t kThirdsUsedWhileFilling = 2;
+// Create allows commits at least a sixteenth of a file. The first file, which has no writable space
+// before it, then still gets its zeros under a light load.
+constexpr uint64_t kLeastUsedDivisor = 16;
 
 }  // namespace
 
@@ -53,12 +62,13 @@ absl::Status Journal::Close() {
     for (const auto& [turn, file] : open_) live_bytes += index_.LiveBytes(turn);
     if (live_bytes > options_.most_bytes_at_stop) {
       return absl::FailedPreconditionError(
-          Text("moving its ", live_bytes >> 20, " MiB of uncollected log would take too long"));
+          Text("moving its ", SizeText(live_bytes), " of uncollected log would take too long"));
     }
     ring_.Seal();
   }
-  // One by one, so that each file's space serves the next move.
+  // The files are removed one by one, so that each file's space serves the next move.
   for (const JournalTurn turn : Turns()) RETURN_IF_ERROR(Remove(turn));
+  SEXTANT_CHECK(Turns().empty()) << "a file was added during the stop";
   RETURN_IF_ERROR(files_.RemoveAll());
   return backing_.JournalRemoved();
 }
@@ -71,7 +81,7 @@ std::vector<JournalTurn> Journal::Turns() const {
 }
 
 JournalFileName Journal::TakeName() {
-  const uint64_t salt = run::Random64() | 1;  // never that of a block of zeros
+  const uint64_t salt = run::Random64() | 1;  // A block of zeros must never match the salt.
   std::lock_guard lock(mutex_);
   return {ring_.TakeTurn(), salt};
 }
@@ -101,10 +111,9 @@ void Journal::Exchange(std::optional<JournalTurn> turn, std::optional<OpenFile> 
 absl::Status Journal::Create() {
   const JournalFileName name = TakeName();
   std::unique_lock lock(mutex_);
-  // The file must be ready before commits have used up the others. The first one is still filled
-  // if few commits come.
   const uint64_t due =
-      offered_bytes_ + std::max(ring_.writable_bytes() * 2 / 3, options_.file_bytes / 16);
+      offered_bytes_ + std::max(ring_.writable_bytes() * kThirdsUsedWhileFilling / 3,
+                                options_.file_bytes / kLeastUsedDivisor);
   lock.unlock();
   Shift shift(options_.scheduler.get());
   absl::StatusOr<std::shared_ptr<JournalFile>> file = files_.Create(name, options_.file_bytes, [&] {
@@ -119,7 +128,7 @@ absl::Status Journal::Create() {
   return absl::OkStatus();
 }
 
-// With the new name, the frames of the old turn stop counting.
+// The new name has a new salt, which invalidates all old frames. The file is emptied before that.
 absl::Status Journal::Reuse(JournalTurn turn) {
   const OpenFile old = FileOf(turn);
   const JournalFileName name = TakeName();
@@ -133,12 +142,13 @@ absl::Status Journal::Reuse(JournalTurn turn) {
 }
 
 absl::Status Journal::Remove(JournalTurn turn) {
-  const OpenFile old = FileOf(turn);  // closed last, outside the lock: that frees its blocks
+  // Closing a removed file frees its blocks, so this reference closes it outside of the lock.
+  const OpenFile old = FileOf(turn);
   RETURN_IF_ERROR(Empty(turn));
   if (!IsDamaged(turn)) {
     if (absl::Status status = files_.Remove(old.name); !status.ok()) return Fail(status);
   } else if (const absl::Status status = files_.SetAside(old.name); !status.ok()) {
-    // It is empty, so it does no harm where it is. The next start tries again.
+    // The file has no live batches, so leaving it does no harm. The next start tries again.
     spdlog::warn("store: a damaged file stays in the journal's folder: {}", status.ToString());
   }
   Exchange(turn, std::nullopt);
@@ -152,9 +162,10 @@ absl::Status Journal::Empty(JournalTurn turn) {
   for (bool is_first = true;; is_first = false) {
     std::unique_lock lock(mutex_);
     const std::vector<JournalIndex::Entry> entries = index_.FirstOf(turn, kMoveBytes);
-    const bool has_space = open_.contains(ring_.first_writable());  // or nobody gains by a pause
+    const bool has_space = open_.contains(ring_.first_writable());
     lock.unlock();
     if (entries.empty() && !is_first) return absl::OkStatus();
+    // A pause helps commits only while they have a file to write to.
     if (has_space) shift.Yield();
     std::vector<JournalIndex::Bytes> batches;
     for (const JournalIndex::Entry& entry : entries) {
@@ -172,13 +183,15 @@ absl::Status Journal::Empty(JournalTurn turn) {
 
 absl::Status Journal::Move(const std::vector<JournalIndex::Entry>& entries,
                            const std::vector<JournalIndex::Bytes>& bytes) {
-  const auto writing = LockBacking();  // nothing is dropped meanwhile
+  SEXTANT_CHECK(entries.size() == bytes.size());
+  const auto writing = LockBacking();  // No commit can drop a batch until the move has ended.
   std::unique_lock lock(mutex_);
   StoreWrite write{.high_water = marks_.AllUnstored()};
   std::vector<const JournalIndex::Entry*> live;
   uint64_t moved = 0;
   for (size_t i = 0; i < entries.size(); ++i) {
-    const bool is_live = index_.Holds(entries[i]);  // it may have been dropped while it was read
+    // A commit may have dropped the batch while Empty read it.
+    const bool is_live = index_.Holds(entries[i]);
     if (is_live) live.push_back(&entries[i]);
     if (!is_live || bytes[i] == nullptr) continue;
     write.log.push_back({entries[i].segment, entries[i].position, bytes[i]});

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/container/inlined_vector.h"
+#include "common/base/check.h"
 
 namespace sextant::storage {
 
@@ -19,6 +20,7 @@ std::vector<JournalMark> JournalMarks::ForFrame(std::vector<JournalMark> own) co
 }
 
 void JournalMarks::Written(std::vector<JournalMark> marks, size_t own) {
+  SEXTANT_CHECK(own <= marks.size());
   for (size_t i = 0; i < own; ++i) Raise(marks[i].mark);
   marks.resize(std::min(marks.size(), std::max(own, kRepeated)));
   repeated_ = std::move(marks);
@@ -48,7 +50,7 @@ std::vector<LogHighWater> JournalMarks::AllUnstored(std::span<const SegmentId> d
 void JournalMarks::Stored(const StoreWrite& write) {
   for (const SegmentId segment : write.dropped_segments) unstored_.erase(segment);
   for (const LogHighWater& stored : write.high_water) {
-    // A frame may have raised it while the write was under way.
+    // A frame may have raised the mark while the write was under way.
     const auto known = unstored_.find(stored.segment);
     if (known != unstored_.end() && HigherMark(known->second, stored) == stored) {
       unstored_.erase(known);

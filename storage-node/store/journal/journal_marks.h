@@ -17,20 +17,21 @@ namespace sextant::storage {
 
 class JournalMarks {
  public:
-  // A frame repeats all own marks of the previous one, and older ones up to this total.
+  // A frame repeats the marks of all batches of the previous frame, and older marks up to this
+  // total. The limit keeps the frames of a node with many segments small.
   static constexpr size_t kRepeated = 16;
 
-  // The marks of a frame whose batches have the marks `own`; these come first.
+  // Returns the marks of the next frame: first `own`, those of its batches, then the repeated ones.
   std::vector<JournalMark> ForFrame(std::vector<JournalMark> own) const;
-  // A frame is durable. `marks`: from ForFrame, with that many of its own.
+  // Records a durable frame. `marks` comes from ForFrame, and the first `own` are not repeated.
   void Written(std::vector<JournalMark> marks, size_t own);
 
-  // The backing store may lack this mark.
+  // Records a mark that the backing store may lack. Such a mark is "unstored".
   void Raise(const LogHighWater& mark);
   std::optional<LogHighWater> Unstored(SegmentId segment) const;
-  // All of those, except for the segments in `dropped`.
+  // Returns the unstored marks of all segments except those in `dropped`.
   std::vector<LogHighWater> AllUnstored(std::span<const SegmentId> dropped = {}) const;
-  // The backing store holds this write.
+  // Forgets the marks that the backing store has received with this write.
   void Stored(const StoreWrite& write);
 
  private:

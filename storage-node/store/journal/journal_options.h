@@ -23,7 +23,7 @@ struct JournalOptions {
   uint64_t cache_bytes = 32ull << 20;  // of the newest batches, besides those of writable files
   std::shared_ptr<JournalCounters> counters = std::make_shared<JournalCounters>();
   std::shared_ptr<Scheduler> scheduler = std::make_shared<Scheduler>();
-  // A stop moves at most so much log to the backing store, because a service manager does not wait.
+  // A stop leaves a larger journal in place, because a service manager would not wait for the move.
   uint64_t most_bytes_at_stop = 256ull << 20;
 
   // A larger frame could leave most of a file unused.

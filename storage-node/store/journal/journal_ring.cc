@@ -6,14 +6,36 @@
 #include "common/base/check.h"
 
 namespace sextant::storage {
+namespace {
+
+// The ring gets another writable file when three quarters of two files are left, so that the file
+// is ready before commits need it. A ring of one file waits until a quarter of that file is used,
+// so a node that writes almost nothing keeps one file.
+constexpr uint64_t kFilesAhead = 2, kQuartersAhead = 3;
+// Free space is compared with a journal of at most this many files, because the largest journal
+// would not fit on many disks.
+constexpr size_t kUsualFiles = 64;
+// The ring grows only while this many usual journals fit into the free space, and shrinks when not
+// even one does. The gap keeps the ring from creating and removing files in turn.
+constexpr uint64_t kUsualJournalsToGrow = 4;
+// Below kMinFiles, the ring needs only the space for the new file and as much again for the store.
+constexpr uint64_t kFreeFilesToStart = 2;
+// Moving less than a quarter of a file costs less than writing the zeros of a new file.
+constexpr uint64_t kCheapMoveDivisor = 4;
+// A large ring keeps a quarter of its files as spares (see kSpareFiles).
+constexpr size_t kSpareDivisor = 4;
+
+}  // namespace
 
 void JournalRing::AddFull(JournalTurn turn, uint64_t bytes) {
+  SEXTANT_CHECK(writable_.empty()) << "only the start adds full files";
   full_[turn] = bytes;
   last_turn_ = std::max(last_turn_, turn);
 }
 
 void JournalRing::AddWritable(JournalTurn turn) {
   SEXTANT_CHECK(turn == last_turn_) << "turn " << turn << " is not the newest";
+  SEXTANT_CHECK(!writable_.empty() || offset_ == 0) << "turn " << turn << " begins at " << offset_;
   writable_.push_back(turn);
 }
 
@@ -26,6 +48,7 @@ void JournalRing::Forget(JournalTurn turn) {
 bool JournalRing::MarkDamaged(JournalTurn turn) {
   if (!writable_.empty() && writable_.front() == turn) SealFirst();
   if (std::erase(writable_, turn) > 0) full_[turn] = file_bytes_;
+  SEXTANT_CHECK(full_.contains(turn)) << "turn " << turn << " is not in the ring";
   return damaged_.insert(turn).second;
 }
 
@@ -49,22 +72,23 @@ std::optional<JournalRing::Slot> JournalRing::Reserve(uint64_t bytes) {
   return slot;
 }
 
-// A node that writes next to nothing keeps one file.
-bool JournalRing::IsShort() const {
-  return max_files_ > 0 && writable_bytes() <= std::min<uint64_t>(files(), 2) * file_bytes_ * 3 / 4;
+void JournalRing::EndWrite() {
+  SEXTANT_CHECK(being_written_.has_value());
+  being_written_.reset();
 }
 
-// Free space is judged by this size, because the largest journal would not fit many disks.
-uint64_t JournalRing::UsualBytes() const {
-  constexpr size_t kUsualFiles = 64;
-  return std::min(max_files_, kUsualFiles) * file_bytes_;
+bool JournalRing::IsShort() const {
+  const uint64_t ahead = std::min<uint64_t>(files(), kFilesAhead) * file_bytes_;
+  return max_files_ > 0 && writable_bytes() <= ahead * kQuartersAhead / 4;
 }
+
+uint64_t JournalRing::UsualBytes() const { return std::min(max_files_, kUsualFiles) * file_bytes_; }
 
 // Beyond its minimum, the journal takes only space that nothing else will miss.
 bool JournalRing::MayGrow(uint64_t free_bytes) const {
   if (files() >= max_files_) return false;
-  if (files() < kMinFiles) return free_bytes >= 2 * file_bytes_;
-  return free_bytes >= std::max(4 * UsualBytes(), files() * file_bytes_);
+  if (files() < kMinFiles) return free_bytes >= kFreeFilesToStart * file_bytes_;
+  return free_bytes >= std::max(kUsualJournalsToGrow * UsualBytes(), files() * file_bytes_);
 }
 
 JournalRing::Step JournalRing::Next(const JournalIndex& index, uint64_t free_bytes) const {
@@ -77,9 +101,9 @@ JournalRing::Step JournalRing::Next(const JournalIndex& index, uint64_t free_byt
   std::optional<JournalTurn> emptiest;
   uint64_t least_live = UINT64_MAX;
   size_t spare_files = 0;
-  // Moving less than this costs less than writing the zeros of a new file.
-  const uint64_t cheap_bytes = file_bytes_ / 4;
+  const uint64_t cheap_bytes = file_bytes_ / kCheapMoveDivisor;
   for (const auto& [turn, bytes] : full_) {
+    // A file of another size was cut short, or dates from a start with other options.
     if (bytes != file_bytes_) return {kRemove, turn};
     const uint64_t live = index.LiveBytes(turn);
     if (live < least_live) emptiest = turn;
@@ -92,11 +116,12 @@ JournalRing::Step JournalRing::Next(const JournalIndex& index, uint64_t free_byt
     const bool is_disk_short = free_bytes < UsualBytes();
     if (is_cheap && is_disk_short && files() > kMinFiles) return {kRemove, *emptiest};
     if (is_cheap && IsShort()) return {kReuse, *emptiest};
-    if (spare_files > std::max(kSpareFiles, files() / 4)) return {kRemove, *emptiest};
+    if (spare_files > std::max(kSpareFiles, files() / kSpareDivisor)) return {kRemove, *emptiest};
   }
   if (!IsShort()) return {};
   if (MayGrow(free_bytes)) return {kCreate};
-  // The newest batches are still in memory, and the older ones are the first to be collected.
+  // A ring that cannot grow reuses its newest full file. Those batches are still in memory, and the
+  // older ones are the first to be collected.
   if (!full_.empty()) return {kReuse, full_.rbegin()->first};
   return {kAwaitSpace};
 }

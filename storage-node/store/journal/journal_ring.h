@@ -18,10 +18,10 @@ namespace sextant::storage {
 
 class JournalRing {
  public:
-  // One that is written, one that is next, and one that is being emptied.
+  // The ring needs a file that is being written, the next file, and a file that is being emptied.
   static constexpr size_t kMinFiles = 3;
-  // So many empty files stay, or a quarter of all, because each round of collection empties
-  // several.
+  // The ring keeps this many nearly empty files, or a quarter of all if that is more. Each round of
+  // collection empties several files, which the log then needs again.
   static constexpr size_t kSpareFiles = 16;
 
   struct Slot {
@@ -34,32 +34,33 @@ class JournalRing {
     JournalTurn turn;  // of the file to reuse or to remove
   };
 
-  // `max_files` 0: nothing is written, and all files are removed.
+  // If `max_files` is 0, nothing is written, and all files are removed.
   JournalRing(uint64_t file_bytes, size_t max_files)
       : file_bytes_(file_bytes), max_files_(max_files) {}
 
   void AddFull(JournalTurn turn, uint64_t bytes);
   void AddWritable(JournalTurn turn);
   void Forget(JournalTurn turn);
-  // All files become full.
+  // Makes all files full.
   void Seal();
-  // The file becomes full, and is the next to be removed. False: it was known to be damaged.
+  // Makes the file full, and the next to be removed. Returns false if the damage was known.
   bool MarkDamaged(JournalTurn turn);
   bool IsDamaged(JournalTurn turn) const { return damaged_.contains(turn); }
   bool has_damage() const { return !damaged_.empty(); }
   JournalTurn TakeTurn() { return last_turn_ = last_turn_.Next(); }
 
-  // Takes so many bytes; nullopt: no writable file has them. The file stays until EndWrite.
+  // Reserves the space for a frame, or returns nullopt if no writable file has enough. Next does
+  // not remove the frame's file before EndWrite.
   std::optional<Slot> Reserve(uint64_t bytes);
-  void EndWrite() { being_written_.reset(); }
+  void EndWrite();
   // All earlier turns are full.
   JournalTurn first_writable() const {
     return writable_.empty() ? last_turn_.Next() : writable_.front();
   }
   uint64_t writable_bytes() const { return writable_.size() * file_bytes_ - offset_; }
-  // More writable space will be needed soon.
+  // Whether more writable space will be needed soon.
   bool IsShort() const;
-  // `free_bytes`: what the store may still use of its disk.
+  // Chooses the next step of maintenance. `free_bytes` is what the store may still use of its disk.
   Step Next(const JournalIndex& index, uint64_t free_bytes) const;
 
  private:

@@ -12,7 +12,9 @@
 namespace sextant::storage {
 namespace {
 
+// Maintenance pauses after an error, or every commit on a full disk would repeat the attempt.
 constexpr absl::Duration kMaintenanceRetry = absl::Seconds(1);
+// Writes to a deleted file still succeed, so only a periodic check notices the loss.
 constexpr absl::Duration kMissingFileCheck = absl::Seconds(1);
 
 class JournaledStore final : public SegmentStore {
@@ -140,7 +142,7 @@ class JournaledStore final : public SegmentStore {
       spdlog::warn("store: the journal cannot get empty space, so commits may take longer: {}",
                    status.ToString());
     }
-    maintenance_.Sleep(kMaintenanceRetry);  // which commits do not shorten
+    maintenance_.Sleep(kMaintenanceRetry);  // Commits do not end this sleep.
     return absl::ZeroDuration();
   }
 
@@ -148,8 +150,9 @@ class JournaledStore final : public SegmentStore {
   const std::unique_ptr<BackingStore> backing_;
   Journal journal_;
   bool is_started_ = false;
-  bool is_stalled_ = false;              // of the maintenance thread
-  Instant next_check_ = Instant::Min();  // likewise
+  // Only the maintenance thread uses these two.
+  bool is_stalled_ = false;
+  Instant next_check_ = Instant::Min();
   run::PeriodicTask maintenance_;
 };
 

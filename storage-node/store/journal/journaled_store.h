@@ -1,6 +1,6 @@
 // JournaledStore: a backing store with a journal in front of its log, as one SegmentStore.
 //
-// It maintains the journal on a thread of its own, and empties it when it is destroyed.
+// The store maintains the journal on a thread of its own. Its destructor empties the journal.
 #pragma once
 
 #include <memory>
@@ -10,7 +10,7 @@
 
 namespace sextant::storage {
 
-// `contents`: what ReadJournal has found in `files`.
+// `contents` is what ReadJournal has found in `files`.
 absl::StatusOr<std::unique_ptr<SegmentStore>> OpenJournaledStore(
     JournalOptions options, std::unique_ptr<JournalFiles> files, const JournalContents& contents,
     std::unique_ptr<BackingStore> backing);
