@@ -8,14 +8,36 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/check.h"
+
 namespace sextant::placement {
 namespace {
 
-// Bytes that one node is to give to another.
+// An optional shift must carry a sixteenth of the wanted bytes. A smaller one would spend moves,
+// and perhaps a copyset, on almost no gain.
+constexpr int64_t kLeastShiftDivisor = 16;
+// The cost of a shift is the number of bytes by which it misses the wanted ones, plus two
+// penalties. A new copyset adds to the risk of the whole fleet, and costs half the wanted bytes.
+constexpr int64_t kNewCopysetCostDivisor = 2;
+// Bringing two copies onto one host or machine costs twice the wanted bytes. That is more than any
+// shortfall and a new copyset together, so a smaller shift that keeps the copies apart wins.
+constexpr int64_t kCloserCopiesCostFactor = 2;
+// Balancing begins at the tolerance and ends at half of it, so a slight growth does not restart it.
+constexpr double kEndToleranceDivisor = 2;
+// A transfer aims at no less than a quarter of the tolerance, even if one of its nodes is at the
+// mean already. Two equal nodes that differ by half the tolerance meet after such a step.
+constexpr double kLeastStepDivisor = 4;
+// Groups are indivisible, so a transfer may exceed the bytes that equalize its nodes. Twice as many
+// would only swap the loads. At this factor the difference still halves, so balancing ends.
+constexpr double kMostOvershoot = 1.5;
+
+// A transfer is a number of bytes that one node is to give to another node of its zone.
 struct Transfer {
   NodeId from, to;
   int64_t wanted = 0, most = 0;
-  bool is_needed = false;  // otherwise it respects hosts, repairs and the number of copysets
+  // A needed transfer relieves a full node. Only an optional one respects hosts, repairs and the
+  // number of copysets.
+  bool is_needed = false;
 };
 
 // A repair keeps the targets that were chosen for it, and so does a copy that has begun.
@@ -24,8 +46,9 @@ bool IsFreeToMove(const Group& group, NodeId from) {
          !group.members->IsCandidate(from);
 }
 
-// The groups of the copyset that come closest to the transfer. There may be none.
+// Returns the groups of the copyset whose weight comes closest to the transfer. There may be none.
 Layout::Items Pick(const Layout& layout, const Copyset& copyset, const Transfer& transfer) {
+  SEXTANT_CHECK(copyset.Contains(transfer.from)) << "node " << transfer.from;
   const Layout::Bundle& bundle = layout.copysets().at(copyset);
   Layout::Items items = bundle.items;
   std::erase_if(items, [&transfer](const Layout::Item& item) {
@@ -37,7 +60,7 @@ Layout::Items Pick(const Layout& layout, const Copyset& copyset, const Transfer&
     const bool fits = items.size() == bundle.items.size() && bundle.weight <= transfer.most;
     return fits ? items : Layout::Items();
   }
-  // A group that is on the other node already, or not yet on this one, costs no further copy.
+  // A group that is on `to` already, or not yet on `from`, costs no further copy and comes first.
   std::ranges::stable_sort(items, {}, [&transfer](const Layout::Item& item) {
     return std::tuple(!item.group->IsOn(transfer.to), item.group->IsOn(transfer.from),
                       -item.weight);
@@ -54,9 +77,12 @@ Layout::Items Pick(const Layout& layout, const Copyset& copyset, const Transfer&
   return smallest.weight <= transfer.most ? Layout::Items{smallest} : Layout::Items();
 }
 
-// Retargets groups of one copyset. Returns false if none has any that are worth it.
+// A shift retargets groups of the one copyset that serves the transfer at the lowest cost. Returns
+// false if no copyset has suitable groups.
 bool Shift(const Transfer& transfer, Layout* layout) {
   const Fleet& fleet = layout->fleet();
+  SEXTANT_CHECK(fleet.node(transfer.from).zone == fleet.node(transfer.to).zone);
+  SEXTANT_CHECK(fleet.node(transfer.to).takes_segments()) << "node " << transfer.to;
   Layout::Items best;
   Copyset best_target;
   int64_t best_cost = 0;
@@ -68,13 +94,14 @@ bool Shift(const Transfer& transfer, Layout* layout) {
     if (comes_closer && !transfer.is_needed) continue;
     Layout::Items picked = Pick(*layout, copyset, transfer);
     const int64_t weight = WeightOf(picked);
-    if (picked.empty() || (!transfer.is_needed && weight < transfer.wanted / 16)) continue;
+    const bool is_too_small = !transfer.is_needed && weight < transfer.wanted / kLeastShiftDivisor;
+    if (picked.empty() || is_too_small) continue;
     const Copyset target = copyset.Exchanged(transfer.from, transfer.to);
     const bool adds_copyset =
         weight < layout->copysets().at(copyset).weight && !layout->copysets().contains(target);
     const int64_t cost = std::abs(weight - transfer.wanted) +
-                         (adds_copyset ? transfer.wanted / 2 : 0) +
-                         (comes_closer ? 2 * transfer.wanted : 0);
+                         (adds_copyset ? transfer.wanted / kNewCopysetCostDivisor : 0) +
+                         (comes_closer ? kCloserCopiesCostFactor * transfer.wanted : 0);
     if (!best.empty() && cost >= best_cost) continue;
     best = std::move(picked);
     best_target = target;
@@ -85,7 +112,7 @@ bool Shift(const Transfer& transfer, Layout* layout) {
   return true;
 }
 
-// Those that take segments, the emptiest first.
+// Returns the nodes of the zone that take segments, the emptiest first.
 std::vector<NodeId> ByLoad(const Layout& layout, int zone) {
   std::vector<NodeId> nodes = layout.fleet().NodesIn(zone);
   std::erase_if(nodes, [&](NodeId node) { return !layout.fleet().node(node).takes_segments(); });
@@ -93,8 +120,7 @@ std::vector<NodeId> ByLoad(const Layout& layout, int zone) {
   return nodes;
 }
 
-// Neither node passes the mean by much, or a third one would have to make up for that. At `most`
-// the two still differ by less than before, so shifts cannot go on for ever.
+// Neither node should pass the zone's mean by much, or a third node would have to make up for that.
 Transfer TransferBetween(const Layout& layout, NodeId from, NodeId to) {
   const Node& giver = layout.fleet().node(from);
   const auto from_bytes = static_cast<double>(giver.capacity);
@@ -103,11 +129,13 @@ Transfer TransferBetween(const Layout& layout, NodeId from, NodeId to) {
   const double equalizing = (layout.Load(from) - layout.Load(to)) / (1 / from_bytes + 1 / to_bytes);
   const double to_mean =
       std::min((layout.Load(from) - mean) * from_bytes, (mean - layout.Load(to)) * to_bytes);
-  const double step = layout.Tolerance(giver.zone) / 4 * std::min(from_bytes, to_bytes);
+  const double step =
+      layout.Tolerance(giver.zone) / kLeastStepDivisor * std::min(from_bytes, to_bytes);
   return {.from = from,
           .to = to,
           .wanted = static_cast<int64_t>(std::min(equalizing, std::max(to_mean, step))),
-          .most = std::min(static_cast<int64_t>(1.5 * equalizing), layout.AmpleHeadroom(to))};
+          .most = std::min(static_cast<int64_t>(kMostOvershoot * equalizing),
+                           layout.AmpleHeadroom(to))};
 }
 
 bool ShiftOnce(int zone, double tolerance, Layout* layout) {
@@ -121,7 +149,7 @@ bool ShiftOnce(int zone, double tolerance, Layout* layout) {
   return false;
 }
 
-// Nodes of `to` that `from` lacks; nothing if one of them cannot take `weight` more.
+// Counts the nodes of `to` that `from` lacks. Returns nullopt if `to` cannot take `weight` more.
 std::optional<int> Distance(const Layout& layout, const Copyset& from, const Copyset& to,
                             int64_t weight) {
   int distance = 0;
@@ -134,7 +162,7 @@ std::optional<int> Distance(const Layout& layout, const Copyset& from, const Cop
   return distance;
 }
 
-// The merge that copies the fewest bytes.
+// Makes the merge that copies the fewest bytes. Returns false if no merge is possible.
 bool MergeOnce(Layout* layout) {
   std::optional<std::tuple<int64_t, Copyset, Copyset>> best;
   for (const auto& [from, bundle] : layout->copysets()) {
@@ -175,7 +203,7 @@ void SeparateCopies(int zone, Layout* layout) {
   std::vector<Copyset> close;
   for (const auto& each : layout->copysets()) {
     const auto [a, b] = each.first.InZone(zone);
-    if (Closeness(fleet.node(a), fleet.node(b)) > 0) close.push_back(each.first);
+    if (Closeness(fleet.node(a), fleet.node(b)) > kApart) close.push_back(each.first);
   }
   for (const Copyset& copyset : close) {
     auto [from, partner] = copyset.InZone(zone);
@@ -198,7 +226,7 @@ void SeparateCopies(int zone, Layout* layout) {
 void EvenOut(int zone, Layout* layout) {
   const double tolerance = layout->Tolerance(zone);
   if (!ShiftOnce(zone, tolerance, layout)) return;
-  while (ShiftOnce(zone, tolerance / 2, layout)) {
+  while (ShiftOnce(zone, tolerance / kEndToleranceDivisor, layout)) {
   }
 }
 

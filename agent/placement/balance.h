@@ -1,13 +1,13 @@
-// New targets that no failure asks for: they relieve full nodes, separate copies, even out the
-// nodes, and keep the copysets few. With equal sizes, each ends in a layout that it leaves alone.
-// Core.
+// The rules that change targets without a failure: they relieve full nodes, separate copies, even
+// out the nodes, and keep the copysets few. While sizes do not change, each rule reaches a layout
+// that it leaves alone. Core.
 #pragma once
 
 #include "agent/placement/layout.h"
 
 namespace sextant::placement {
 
-// A node that has too much gives groups to any node of its zone that has space.
+// A node without headroom gives groups to any node of its zone that has space.
 void RelieveFullNodes(int zone, Layout* layout);
 
 // The two nodes that a copyset has in the zone come to lie on different hosts, or at least on

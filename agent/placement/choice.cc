@@ -6,12 +6,23 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/check.h"
 #include "common/base/prng.h"
 
 namespace sextant::placement {
 namespace {
 
-// In each zone the two nodes that have space, are far apart, and come first by `rank`.
+// A copyset is about as empty as the emptiest if its mean load is within a quarter of the
+// tolerance. A volume then keeps to few copysets, and the imbalance is too small to cause moves.
+constexpr double kEmptyEnoughDivisor = 4;
+// A new volume avoids nodes that are more than half the tolerance above the mean, because balancing
+// is likely to take groups from them next.
+constexpr double kTooFullDivisor = 2;
+// A new group is still cheap to move while it has less than half of its expected bytes.
+constexpr int64_t kNearlyEmptyDivisor = 2;
+
+// Chooses two nodes in each zone. Space counts first, then the distance between the two, and then
+// the lower `rank`.
 template <typename Rank>
 std::optional<Copyset> Compose(const Layout& layout, int64_t weight, const Rank& rank) {
   const Fleet& fleet = layout.fleet();
@@ -22,17 +33,20 @@ std::optional<Copyset> Compose(const Layout& layout, int64_t weight, const Rank&
     if (nodes.size() < 2) return std::nullopt;
     for (const bool is_second : {false, true}) {
       const auto best = std::ranges::min_element(nodes, {}, [&](NodeId node) {
-        const int closeness = is_second ? Closeness(fleet.node(node), fleet.node(six.back())) : 0;
+        const int closeness =
+            is_second ? Closeness(fleet.node(node), fleet.node(six.back())) : kApart;
         return std::tuple(layout.Headroom(node) < weight, closeness, rank(node));
       });
       six.push_back(*best);
       nodes.erase(best);
     }
   }
-  return fleet.CopysetOf(six);
+  const std::optional<Copyset> copyset = fleet.CopysetOf(six);
+  SEXTANT_CHECK(copyset.has_value());
+  return copyset;
 }
 
-// Of `candidates`, the first that is about as empty as the emptiest. Nothing: none has space.
+// Returns the first candidate that is about as empty as the emptiest, or nullopt if none has space.
 std::optional<Copyset> FirstEmptyEnough(const Layout& layout, int64_t weight,
                                         const std::vector<Copyset>& candidates) {
   const auto fits = [&](NodeId node) {
@@ -48,13 +62,13 @@ std::optional<Copyset> FirstEmptyEnough(const Layout& layout, int64_t weight,
   if (loads.empty()) return std::nullopt;
   double enough = std::ranges::min_element(loads)->first;
   for (int zone = 0; zone < quorum::kZones; ++zone) {
-    enough += layout.Tolerance(zone) / 4 / quorum::kZones;
+    enough += layout.Tolerance(zone) / kEmptyEnoughDivisor / quorum::kZones;
   }
   return std::ranges::find_if(loads, [enough](const auto& each) { return each.first <= enough; })
       ->second;
 }
 
-// Those with the fewest groups first.
+// The copysets with the fewest groups come first.
 std::vector<Copyset> CopysetsInUse(const Layout& layout) {
   std::vector<std::pair<size_t, Copyset>> counted;
   for (const auto& [copyset, bundle] : layout.copysets()) {
@@ -67,7 +81,8 @@ std::vector<Copyset> CopysetsInUse(const Layout& layout) {
   return copysets;
 }
 
-// A volume needs all its groups, so it keeps to the copysets that it has while those will do.
+// A volume needs all its groups, so each further copyset adds to its risk. The volume's own
+// copysets therefore come first, then the others in use, and a new one last.
 std::optional<Copyset> ChooseForNewGroup(const Layout& layout, const Volume& volume, size_t pg) {
   const int64_t weight = WeightOf(volume, pg);
   std::vector<Copyset> candidates;
@@ -92,7 +107,7 @@ std::optional<Copyset> ChooseForNewVolume(Fleet fleet, const Policy& policy, Vol
   }
   std::array<double, quorum::kZones> too_full{};
   for (int zone = 0; zone < quorum::kZones; ++zone) {
-    too_full[zone] = layout.MeanLoad(zone) + layout.Tolerance(zone) / 2;
+    too_full[zone] = layout.MeanLoad(zone) + layout.Tolerance(zone) / kTooFullDivisor;
   }
   // Chance decides among equals, so that a node has other partners in each of its copysets.
   return Compose(layout, 0, [&](NodeId node) {
@@ -109,11 +124,12 @@ void PlaceNewGroups(Volume* volume, Layout* layout) {
     Copyset target = group.members->Afterwards();
     if (pg > 0) {
       const Group& before = volume->groups[pg - 1];
-      // It was added while that group was on its way.
+      // If the previous group was moving when the writer added this one, both get one target.
       const bool is_between = !layout->copysets().contains(target) && before.members.has_value() &&
                               before.target != before.members->nodes;
       if (is_between) target = before.target.value_or(target);
-      if (layout->policy().balances && static_cast<int64_t>(group.bytes) < weight / 2) {
+      const bool is_nearly_empty = static_cast<int64_t>(group.bytes) < weight / kNearlyEmptyDivisor;
+      if (layout->policy().balances && is_nearly_empty) {
         target = ChooseForNewGroup(*layout, *volume, pg).value_or(target);
       }
     }

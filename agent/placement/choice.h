@@ -8,12 +8,12 @@
 
 namespace sextant::placement {
 
-// Among the emptier nodes, and on full ones if there are no others. The fleet need not have the
-// sizes of its groups. Nothing: a zone has no two nodes that take segments.
+// Chooses among the emptier nodes, and takes full ones if there are no others. The fleet need not
+// have the sizes of its groups. Returns nullopt if a zone lacks two nodes that take segments.
 std::optional<Copyset> ChooseForNewVolume(Fleet fleet, const Policy& policy, VolumeId volume);
 
-// Gives each group without a target one. A writer adds a group on the members of the one before
-// it. While the group is nearly empty, it is cheap to move, so it goes where there is more space.
+// Gives each new group a target. A writer adds a group on the members of the previous group. A
+// nearly empty group is cheap to move, so it goes where there is more space.
 void PlaceNewGroups(Volume* volume, Layout* layout);
 
 }  // namespace sextant::placement

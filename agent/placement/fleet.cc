@@ -9,6 +9,7 @@
 namespace sextant::placement {
 namespace {
 
+// The reserve gives groups space to grow while their moves are under way.
 constexpr uint64_t kReservePercent = 15;
 // A node refuses to grow when 128 MiB are left beside what its next compaction needs. On a small
 // disk that is as much again as it stores, up to about 300 MiB (storage-node/store/disk_room.h).
@@ -22,8 +23,8 @@ int64_t Node::reserve() const {
 }
 
 int Closeness(const Node& a, const Node& b) {
-  if (a.machine == b.machine && !a.is_on_large_machine) return 2;
-  return a.host == b.host && !a.is_on_large_host ? 1 : 0;
+  if (a.machine == b.machine && !a.is_on_large_machine) return kOnOneMachine;
+  return a.host == b.host && !a.is_on_large_host ? kOnOneHost : kApart;
 }
 
 Copyset::Copyset(const Nodes& nodes) : nodes_(nodes) {
@@ -35,6 +36,11 @@ Copyset::Copyset(const Nodes& nodes) : nodes_(nodes) {
 
 size_t Copyset::Find(NodeId node) const {
   return static_cast<size_t>(std::ranges::find(nodes_, node) - nodes_.begin());
+}
+
+NodeId Copyset::PartnerOf(NodeId node) const {
+  SEXTANT_CHECK(Contains(node)) << "node " << node;
+  return nodes_[Find(node) ^ 1];
 }
 
 Copyset Copyset::Exchanged(NodeId from, NodeId to) const {

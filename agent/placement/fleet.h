@@ -1,7 +1,7 @@
 // Fleet: the storage nodes and volumes of a cluster, as placement sees them. Core.
 //
-// All of it may be stale or wrong. Placement only asks writers for changes of members, and those
-// are safe whoever asks (docs/design/placement.md).
+// Every observation here may be stale or wrong. Placement only asks writers for changes of members,
+// and those are safe for any requester (docs/design/placement.md).
 #pragma once
 
 #include <array>
@@ -17,17 +17,19 @@
 namespace sextant::placement {
 
 struct Policy {
-  // How long a node must be silent to be replaced. Zero: none is.
+  // A node is replaced when it has been silent for this long. Zero turns replacement off.
   absl::Duration replace_after = absl::Minutes(10);
-  // Segments that one node may be copying at once.
+  // One node copies at most this many segments at once.
   uint32_t copies_per_node = 2;
   // Whether groups move to even out the nodes, and to separate copies on one host.
   bool balances = true;
-  // On average over all nodes.
+  // A node is in at most this many copysets, on average. With fewer copysets, failures are less
+  // likely to take a quorum. With more, more nodes share a repair.
   uint32_t copysets_per_node = 8;
 };
 
-// A move to a node that has been silent for so long is given up.
+// A move is given up when its new node has been silent for this long. That is much sooner than a
+// replacement, because only an unfinished copy is lost.
 inline constexpr absl::Duration kCandidateTimeout = absl::Seconds(30);
 
 // An index into Fleet::nodes.
@@ -38,47 +40,49 @@ struct Node {
   int zone = 0;  // below quorum::kZones
   std::string machine, host;
   uint64_t disk = 0;  // equal for the nodes of a machine that share a file system
-  // Its part of its disk, of the free space there, and the size of its segments.
+  // Nodes that share a disk have equal parts of its capacity and of its free space. `stored` is the
+  // size of this node's segments.
   uint64_t capacity = 1, free = 0, stored = 0;
   bool is_up = false;
-  bool is_draining = false;  // a node that has been removed is, too
-  // Placement keeps the rest. The caller stores the first.
-  bool is_leaving = false;
+  bool is_draining = false;  // also true for a node that has been removed
+  // Placement::Plan sets the remaining fields. The caller stores only `is_leaving` in the catalog.
+  bool is_leaving = false;  // drained, or silent for too long
   absl::Duration silence;
   uint64_t reclaimable = 0;  // taken now, and expected to be free soon
-  // Whether its machine or its host has so much of the zone's capacity that it must hold both
+  // A machine or host is large if it has so much of the zone's capacity that it must hold both
   // copies of most groups.
   bool is_on_large_machine = false, is_on_large_host = false;
 
   bool takes_segments() const { return is_up && !is_draining && !is_leaving; }
   // What other files take of the disk does not count, so a node on a shared disk has space too.
   uint64_t space() const { return stored + free + reclaimable; }
-  // The free space that placement leaves alone, and what there is beyond that at this moment.
+  // Placement leaves the reserve free. The spare bytes are what is free beyond it at this moment.
   int64_t reserve() const;
   int64_t spare() const { return static_cast<int64_t>(free) - reserve(); }
-  // Sizes are estimates, so decisions about free space that could undo each other are this far
-  // apart.
-  int64_t margin() const { return static_cast<int64_t>(space() / 20); }
+  // Sizes are estimates, so decisions about free space that could undo each other are 5% of the
+  // space apart.
+  static constexpr uint64_t kMarginDivisor = 20;
+  int64_t margin() const { return static_cast<int64_t>(space() / kMarginDivisor); }
 };
 
-// 2 for nodes of one machine, 1 for those of one host, and otherwise 0. A large machine or host
-// does not count.
+// Closeness ranks how likely two nodes are to fail together. Large machines and hosts are exempt.
+inline constexpr int kApart = 0, kOnOneHost = 1, kOnOneMachine = 2;
 int Closeness(const Node& a, const Node& b);
 
-// Six nodes, two in each zone.
+// A copyset is the six nodes that hold a group, two in each zone.
 class Copyset {
  public:
   using Nodes = std::array<NodeId, quorum::kMembers>;
 
   Copyset() = default;
-  // `nodes`: the two of zone 0, then those of zone 1 and zone 2.
+  // `nodes` lists the two nodes of zone 0, then those of zone 1 and zone 2.
   explicit Copyset(const Nodes& nodes);
 
   const Nodes& nodes() const { return nodes_; }
   std::array<NodeId, 2> InZone(int zone) const { return {nodes_[2 * zone], nodes_[2 * zone + 1]}; }
   bool Contains(NodeId node) const { return Find(node) < nodes_.size(); }
-  // The other one of its zone.
-  NodeId PartnerOf(NodeId node) const { return nodes_.at(Find(node) ^ 1); }
+  // Returns the other node of the copyset in the zone of `node`.
+  NodeId PartnerOf(NodeId node) const;
   // `to` must be in the zone of `from`.
   Copyset Exchanged(NodeId from, NodeId to) const;
 
@@ -98,27 +102,27 @@ struct Change {
   uint64_t copied = 0;   // bytes
 };
 
-// A protection group as its writer reports it.
+// Members describes a protection group as its writer reports it.
 struct Members {
   MembershipEpoch epoch;
   bool is_in_effect = true;
   Copyset nodes;                // without the candidates of `changes`
-  std::vector<NodeId> missing;  // of those: silent, damaged, or without their segment
-  std::vector<NodeId> lagging;  // of those: they answer, and are not complete
+  std::vector<NodeId> missing;  // members that are silent, damaged, or without their segment
+  std::vector<NodeId> lagging;  // members that answer, and are not complete
   std::vector<Change> changes;
-  std::vector<NodeId> lost;  // of the missing: they answer, and do not have their segment
+  std::vector<NodeId> lost;  // missing members that answer, and do not have their segment
 
   int copies() const { return quorum::kMembers - static_cast<int>(missing.size()); }
   bool IsMissing(NodeId node) const;
   bool IsCandidate(NodeId node) const;
-  // As they will be when the changes are finished.
+  // Returns the members as they will be when the changes are finished.
   Copyset Afterwards() const;
 };
 
 struct Group {
   uint64_t bytes = 0;              // of one copy
   std::optional<Members> members;  // absent: its writer has not answered
-  std::optional<Copyset> target;   // where it is to lie; absent: it is new
+  std::optional<Copyset> target;   // where the group is to lie; absent: the group is new
 
   bool IsOn(NodeId node) const { return members.has_value() && members->nodes.Contains(node); }
 };
@@ -138,7 +142,7 @@ struct Fleet {
   Node& node(NodeId id) { return nodes[id.value()]; }
   std::vector<NodeId> NodesIn(int zone) const;
   std::optional<NodeId> Find(const std::string& name) const;
-  // Nothing unless there are two in each zone.
+  // Returns nullopt unless `six` has two different nodes of each zone.
   std::optional<Copyset> CopysetOf(const std::vector<NodeId>& six) const;
 
   // Whether most of the zone is silent, apart from nodes that have been given up.

@@ -9,11 +9,13 @@
 namespace sextant::placement {
 namespace {
 
+// Empty groups get this weight, or all of them could gather on one node and fill it later.
 constexpr uint64_t kLeastWeight = 1 << 20;
 // Loads may differ by ten points, and in a zone that is less than half full by a fifth of the mean.
+// With points alone, a new machine would stay empty in a fleet that is nearly empty.
 constexpr double kMostTolerance = 0.1, kToleranceOfMean = 0.2;
-// If copies are kept apart, the others store half of the zone's bytes. With less than a quarter of
-// its capacity, they would be more than three times as full.
+// A machine or host is large above this share of its zone's capacity. If copies were kept apart,
+// the other machines would store half of the zone's bytes, and be more than three times as full.
 constexpr double kLargeShare = 0.75;
 
 void MarkLargeMachinesAndHosts(int zone, Fleet* fleet) {
@@ -37,6 +39,7 @@ void MarkLargeMachinesAndHosts(int zone, Fleet* fleet) {
 }  // namespace
 
 int64_t WeightOf(const Volume& volume, size_t pg) {
+  SEXTANT_CHECK(pg < volume.groups.size()) << "group " << pg;
   const bool will_fill = pg > 0 && pg + 1 == volume.groups.size();
   return static_cast<int64_t>(std::max(
       {kLeastWeight, volume.groups[pg].bytes, will_fill ? volume.groups[pg - 1].bytes : 0}));
@@ -144,6 +147,7 @@ void Layout::Retarget(const Items& items, const Copyset& target) {
   }
   std::erase_if(bundle.items, [&before](const Item& item) { return item.group->target != before; });
   if (!bundle.items.empty()) return;
+  SEXTANT_CHECK(bundle.weight == 0) << "a bundle without groups weighs " << bundle.weight;
   copysets_.erase(before);
   for (const NodeId node : before.nodes()) uses_[node.value()].copysets.erase(before);
 }

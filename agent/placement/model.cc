@@ -19,7 +19,7 @@ constexpr absl::Duration kLeastStep = absl::Seconds(10);
 // node stores. Real nodes have taken 100 to 400 MiB for some seconds.
 constexpr uint64_t kMostCompactionBytes = 400 << 20;
 constexpr absl::Duration kCompactionTime = kLeastStep;
-// No plan needs so many moves for each segment.
+// No plan needs this many moves for each segment, so Settle takes more for an endless cycle.
 constexpr size_t kEndlessMovesPerSegment = 20;
 
 }  // namespace
@@ -142,6 +142,7 @@ bool Model::Advance(Instant limit) {
   for (const Move& move : std::exchange(copying_, {})) {
     Members& members = MembersOf(move.segment);
     const auto change = std::ranges::find(members.changes, move.from, &Change::from);
+    SEXTANT_CHECK(change != members.changes.end()) << "node " << move.from;
     const uint64_t bytes =
         std::min(move.bytes - move.copied,
                  static_cast<uint64_t>(rate_of(move) * absl::ToDoubleSeconds(step)));

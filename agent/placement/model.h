@@ -33,22 +33,22 @@ class Model {
 
   // The machine is a host of its own.
   NodeId AddNode(int zone, const std::string& machine, uint64_t capacity);
-  // With one empty group. Returns false if a zone lacks two nodes.
+  // Adds a volume with one empty group. Returns false if a zone lacks two nodes.
   bool AddVolume();
-  // As a writer does: empty, on the members of the last one.
+  // Adds an empty group on the members of the last one, as a writer does.
   void AddGroup(size_t volume);
 
   // The controller decides, and its requests take effect.
   const Moves& Decide();
-  // Until the next time at which it could decide otherwise, but not beyond `limit`. Returns false
-  // if there is no such time.
+  // Advances to the next time at which the controller could decide otherwise, but not beyond
+  // `limit`. Returns false if there is no such time.
   bool Advance(Instant limit);
   // Decides and advances until nothing moves and no node waits to be replaced. Nothing is written
   // meanwhile, so it is a broken invariant if the moves do not end.
   void Settle();
 
   const MovedBytes& moved() const { return moved_; }
-  // The fewest that any group has, as of the last decision.
+  // Returns the fewest copies that any group has, as of the last decision.
   int fewest_copies() const { return fewest_copies_; }
 
  private:
@@ -60,7 +60,7 @@ class Model {
   void Observe();
   void FinishMove(const Move& move);
   Members& MembersOf(SegmentId segment);
-  // Of the copies that can go on: how many each node has.
+  // Counts, for each node, the copies that can make progress.
   std::map<NodeId, int> CountCopies();
   bool CanCopy(const Move& move);
 

@@ -6,6 +6,8 @@
 #include <tuple>
 #include <utility>
 
+#include "common/base/check.h"
+
 namespace sextant::placement {
 namespace {
 
@@ -13,9 +15,11 @@ int CountOthers(const std::vector<NodeId>& nodes, NodeId node) {
   return static_cast<int>(std::ssize(nodes) - std::ranges::count(nodes, node));
 }
 
-// How many members may be unable to write while one is replaced: the candidate is not able yet.
+// A candidate acknowledges nothing until it has copied the segment. Of the other five members, only
+// this many may therefore be unable to write during a move.
 constexpr int kSpareMembers = quorum::kMembers - 1 - quorum::kWriteQuorum;
 
+// Mover collects the moves that each group needs, and then lets the most urgent ones begin.
 class Mover {
  public:
   Mover(const Fleet& fleet, const Policy& policy)
@@ -23,7 +27,7 @@ class Mover {
     for (int zone = 0; zone < quorum::kZones; ++zone) is_out_[zone] = fleet.IsZoneOut(zone);
   }
 
-  void Look(SegmentId segment, uint64_t bytes, const Members& members, const Copyset& target) {
+  void AddGroup(SegmentId segment, uint64_t bytes, const Members& members, const Copyset& target) {
     if (!members.is_in_effect || !members.changes.empty()) changing_.insert(segment);
     for (const Change& change : members.changes) {
       Move move = MoveOf(segment, bytes, members, change.from, change.to);
@@ -58,7 +62,8 @@ class Mover {
       move.obstacle = ObstacleTo(move, *members);
       (move.obstacle == Obstacle::kNone ? moves_.begin : moves_.waiting).push_back(move);
       if (move.obstacle != Obstacle::kNone) continue;
-      changing_.insert(move.segment);
+      const bool is_only_change = changing_.insert(move.segment).second;
+      SEXTANT_CHECK(is_only_change) << "a second change of group " << move.segment.pg;
       NoteIncoming(move);
     }
     return std::move(moves_);
@@ -71,10 +76,11 @@ class Mover {
   };
   struct Incoming {
     uint32_t copies = 0;
-    int64_t bytes = 0;  // that they have yet to write
+    int64_t bytes = 0;  // that the copies have yet to write
   };
 
-  // A missing member is paired first, and with a node that answers.
+  // Pairs the nodes that leave the zone's part of a group with those that join it. A missing member
+  // is paired first, and with a node that answers, so that its repair does not wait.
   std::vector<std::pair<NodeId, NodeId>> Exchanges(const Copyset& present, const Copyset& target,
                                                    int zone, const Members& members) const {
     std::vector<NodeId> from, to;
@@ -106,12 +112,13 @@ class Mover {
   }
 
   void NoteIncoming(const Move& move) {
+    SEXTANT_CHECK(move.copied <= move.bytes);
     Incoming& incoming = incoming_[move.to.value()];
     ++incoming.copies;
     incoming.bytes += static_cast<int64_t>(move.bytes - move.copied);
   }
 
-  // A repair that somebody else has asked for goes on, as long as it can end.
+  // Whether to undo a move. A repair that placement has not planned continues if it can finish.
   bool IsInVain(const Move& move, const Members& members, const Copyset& target) const {
     const Node& candidate = fleet_.node(move.to);
     if (!members.is_in_effect) return false;
@@ -167,7 +174,7 @@ Moves NextMoves(const Fleet& fleet, const Policy& policy) {
       const Members& members = *group.members;
       if (members.changes.empty() && members.lost.empty() && members.nodes == *group.target)
         continue;
-      mover.Look({volume.id, PgId(pg)}, group.bytes, members, *group.target);
+      mover.AddGroup({volume.id, PgId(pg)}, group.bytes, members, *group.target);
     }
   }
   return std::move(mover).Finish();

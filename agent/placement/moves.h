@@ -9,7 +9,8 @@
 
 namespace sextant::placement {
 
-// In the order of urgency. kOperator: the change is held, or placement has not asked for it.
+// Causes are in the order of urgency. kOperator is a change that an operator holds, or that
+// placement has not requested.
 enum class Cause { kRepair, kDrain, kHost, kBalance, kOperator };
 const char* NameOf(Cause cause);
 
@@ -18,10 +19,10 @@ enum class Obstacle {
   kNoQuorum,      // fewer than four of the other members are complete
   kDegraded,      // another member is missing, and the move is no repair
   kZoneOut,       // most of the zone is silent
-  kTargetSilent,  // the node that is to get the segment
-  kNoSpace,       // on that node, for now
+  kTargetSilent,  // the new node does not answer
+  kNoSpace,       // the new node lacks the free space at this moment
   kChanging,      // the group has another change under way
-  kThrottle,      // that node is copying enough other segments
+  kThrottle,      // the new node is copying enough other segments
 };
 
 // One segment of a group goes to another node of its zone, or is rebuilt on the node that lost it.
@@ -45,7 +46,7 @@ struct Moves {
   }
 };
 
-// `fleet`: as Placement::Plan has left it.
+// `fleet` must be as Placement::Plan has left it.
 Moves NextMoves(const Fleet& fleet, const Policy& policy);
 
 }  // namespace sextant::placement

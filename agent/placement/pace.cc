@@ -6,6 +6,7 @@
 namespace sextant::placement {
 namespace {
 
+// The window smooths the bursts in which moves end, and still follows a change of the copy rate.
 constexpr absl::Duration kWindow = absl::Minutes(1);
 // The steps of a change take about as long as copying this much.
 constexpr uint64_t kBytesOfChange = 8 << 20;

@@ -1,5 +1,5 @@
-// Pace is a state machine: it estimates the time that the moves will take from that of the last
-// minute's. Core.
+// Pace is a state machine: it estimates how long the remaining moves will take, from the progress
+// in the last minute. Core.
 #pragma once
 
 #include <cstdint>
@@ -14,13 +14,13 @@ namespace sextant::placement {
 
 class Pace {
  public:
-  // Nothing while no move has made progress.
+  // Returns nullopt while no move has made progress.
   std::optional<absl::Duration> TimeLeft(const Moves& moves, Instant now);
 
  private:
   struct Sample {
     Instant at;
-    uint64_t done;  // since the first sample
+    uint64_t done;  // bytes of work since the first sample
   };
 
   std::deque<Sample> samples_;

@@ -30,8 +30,8 @@ class Placement {
   SpaceWatch spaces_;
 };
 
-// The bytes on `nodes` for which no other node has space, if they were drained too. Any group
-// counts with at least 1 MiB.
+// Returns the bytes that no other node would have space for if `nodes` were drained too. Every
+// group counts with at least 1 MiB.
 int64_t BytesWithoutSpace(Fleet fleet, const Policy& policy, const std::vector<NodeId>& nodes);
 
 }  // namespace sextant::placement

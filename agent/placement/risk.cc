@@ -5,13 +5,17 @@
 #include <bit>
 #include <vector>
 
+#include "common/base/check.h"
+
 namespace sextant::placement {
 namespace {
 
 double Binomial(double n, int k) { return k == 0 ? 1 : Binomial(n - 1, k - 1) * n / k; }
 
-// The different sets of `size` nodes that lie within a copyset, at the positions of `allowed`.
+// Counts the different sets of `size` nodes that lie within a copyset. `allowed` has one bit for
+// each position in a copyset that such a set may use.
 double CountFatalSets(const std::set<Copyset>& copysets, int size, unsigned allowed) {
+  SEXTANT_CHECK(size <= quorum::kWriteQuorum) << size;
   std::vector<std::array<uint32_t, quorum::kWriteQuorum>> fatal;
   for (const Copyset& copyset : copysets) {
     for (unsigned chosen = 0; chosen < 1U << quorum::kMembers; ++chosen) {

@@ -7,14 +7,15 @@
 
 namespace sextant::placement {
 
-// Probabilities, given that so many nodes fail at once. They are counted, not sampled.
+// Each field is the probability that some group loses its write or read quorum, given that the
+// named number of nodes fails at once. The cases are counted, not sampled.
 struct Risk {
   double write_by_three = 0;
   double read_by_four = 0;
   double read_by_zone_and_two = 0;
 };
 
-// Of the fleet's nodes that are not leaving.
+// Only the nodes that are not leaving count.
 Risk RiskOf(const Fleet& fleet, const std::set<Copyset>& copysets);
 
 }  // namespace sextant::placement

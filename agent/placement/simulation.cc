@@ -18,7 +18,10 @@ constexpr absl::Duration kDay = absl::Hours(24), kYear = absl::Hours(365 * 24);
 constexpr absl::Duration kMeanReboot = absl::Minutes(5), kZoneOutage = absl::Hours(2);
 // The logarithms of the volumes' sizes have this standard deviation.
 constexpr double kSizeDeviation = 1.5;
+// A larger fleet would take too long to simulate.
 constexpr uint64_t kMostGroups = 100'000;
+// A disk must hold several groups, or they are too coarse to balance.
+constexpr uint64_t kLeastSegmentsPerDisk = 8;
 
 double BytesOfVolumes(const Scenario& scenario) {
   return static_cast<double>(scenario.disk_bytes) * scenario.nodes * scenario.fill_percent / 100 /
@@ -57,7 +60,7 @@ class Simulation {
   }
 
  private:
-  // A place for a disk, which is exchanged when it has failed.
+  // A bay holds one disk. A failed disk is exchanged, and the bay then has a new node.
   struct Bay {
     NodeId node;
     int outages = 0;  // of its machine and its zone
@@ -94,8 +97,9 @@ class Simulation {
     for (double& size : sizes_) size *= BytesOfVolumes(scenario_) / sum;
   }
 
-  // Towards that part of their final sizes. As a writer does, a volume adds a group when the last
-  // quarter of its last one is written. Returns whether any volume has not reached its size.
+  // Grows the volumes towards `part` of their final sizes. As a writer does, a volume adds a group
+  // when the last quarter of its last one is written. Returns whether any volume has not reached
+  // its size.
   bool Grow(double part) {
     bool is_behind = false;
     const uint64_t segment = scenario_.segment_bytes;
@@ -200,7 +204,7 @@ class Simulation {
     outcome_.worst_spread = std::max(outcome_.worst_spread, outcome_.most_use - outcome_.least_use);
   }
 
-  // Two different nodes of each zone.
+  // Draws two different nodes of each zone.
   Copyset DrawCopyset(const std::array<std::vector<NodeId>, quorum::kZones>& zones) {
     Copyset::Nodes nodes;
     for (size_t zone = 0; zone < zones.size(); ++zone) {
@@ -261,7 +265,7 @@ absl::StatusOr<Outcome> Simulate(const Scenario& scenario, const std::function<v
   if (!std::isfinite(scenario.disk_failures + scenario.reboots + scenario.zone_outages)) {
     return absl::InvalidArgumentError("a rate of failures is not a number");
   }
-  if (scenario.segment_bytes > scenario.disk_bytes / 8) {
+  if (scenario.segment_bytes > scenario.disk_bytes / kLeastSegmentsPerDisk) {
     return absl::InvalidArgumentError(
         "a disk must hold eight segments: give a smaller segment size");
   }

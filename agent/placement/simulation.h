@@ -21,14 +21,14 @@ struct Scenario {
   uint64_t disk_bytes = 2ULL << 40;
   uint64_t segment_bytes = 10ULL << 30;
   uint64_t repair_rate = 64 << 20;
-  // In a year: of each disk, of each machine, and of the fleet.
+  // These rates are events in a year: of each disk, of each machine, and of the fleet.
   double disk_failures = 0.04, reboots = 4, zone_outages = 1;
   Policy policy;
   uint64_t seed = 1;
 };
 
 struct Outcome {
-  // At the end.
+  // The first fields describe the fleet at the end.
   size_t groups = 0, copysets = 0;
   uint64_t stored = 0;
   double least_use = 0, most_use = 0;
@@ -43,7 +43,7 @@ struct Outcome {
 };
 
 // `on_day` gets -1 while the volumes are filled. INVALID_ARGUMENT: the scenario is too large, or
-// cannot be.
+// is impossible.
 absl::StatusOr<Outcome> Simulate(const Scenario& scenario, const std::function<void(int)>& on_day);
 
 }  // namespace sextant::placement

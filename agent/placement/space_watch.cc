@@ -4,12 +4,15 @@
 #include <algorithm>
 #include <vector>
 
+#include "common/base/check.h"
+
 namespace sextant::placement {
 
 // The nodes of a disk are measured together, because what one of them stores is not free for the
 // others. The segments count with their planned sizes, so a copy that is no member any more, or
 // that has more log than the others, is reclaimable too.
 void SpaceWatch::Observe(const Layout& layout, Instant now, Fleet* fleet) {
+  SEXTANT_CHECK(&layout.fleet() == fleet);
   std::map<Disk, std::vector<NodeId>> sharers;
   for (NodeId id; id.value() < fleet->nodes.size(); id = id.Next()) {
     sharers[{fleet->node(id).machine, fleet->node(id).disk}].push_back(id);
@@ -27,6 +30,7 @@ void SpaceWatch::Observe(const Layout& layout, Instant now, Fleet* fleet) {
     samples.push_back({now, space});
     while (now - samples.front().at > kReclaimTime) samples.pop_front();
     const uint64_t most = std::min(samples.front().space, capacity);
+    SEXTANT_CHECK(most >= space) << most << " of " << space;
     for (const NodeId id : nodes) fleet->node(id).reclaimable = (most - space) / nodes.size();
   }
 }

@@ -18,7 +18,7 @@
 
 namespace sextant::placement {
 
-// Space that is taken for so long counts as gone.
+// Space that stays taken for this long counts as gone. Compactions and deletions end much sooner.
 inline constexpr absl::Duration kReclaimTime = absl::Minutes(5);
 
 class SpaceWatch {
@@ -32,7 +32,7 @@ class SpaceWatch {
     Instant at;
     uint64_t space;
   };
-  // Only those that no later one reaches, so the first is the largest.
+  // A sample is kept only while it exceeds all later ones, so the first is the largest.
   using Samples = std::deque<Sample>;
 
   std::map<Disk, Samples> disks_;

@@ -10,16 +10,23 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/check.h"
+
 namespace sextant::placement {
 namespace {
 
-// A node that gives up groups. For a repair, speed counts more than balance.
+// A remainder of up to half a part joins the last part, because it is not worth another copyset.
+constexpr int64_t kRemainderDivisor = 2;
+
+// A leaver is a node that gives up groups. For a repair, speed counts more than balance.
 struct Leaver {
   NodeId id;
   bool is_repair;
 };
 
-// The node to take the place of `leaving` in a copyset, with space for at least `least` bytes.
+// Chooses the node that replaces `leaving` in a copyset, among those with space for `least` bytes.
+// The distance from the other copy counts first, then space for all `wanted` bytes, then for a
+// repair the bytes that the node has yet to copy, and last the load.
 std::optional<NodeId> Successor(const Layout& layout, const Copyset& copyset, Leaver leaving,
                                 int64_t least, int64_t wanted) {
   const Fleet& fleet = layout.fleet();
@@ -31,7 +38,7 @@ std::optional<NodeId> Successor(const Layout& layout, const Copyset& copyset, Le
   if (nodes.empty()) return std::nullopt;
   const Node& partner = fleet.node(copyset.PartnerOf(leaving.id));
   return *std::ranges::min_element(nodes, {}, [&](NodeId node) {
-    return std::tuple(partner.is_leaving ? 0 : Closeness(fleet.node(node), partner),
+    return std::tuple(partner.is_leaving ? kApart : Closeness(fleet.node(node), partner),
                       layout.Headroom(node) < wanted, leaving.is_repair ? layout.Arriving(node) : 0,
                       layout.Load(node, wanted));
   });
@@ -43,7 +50,8 @@ void Distribute(const Copyset& copyset, Leaver leaving, Layout::Items items, int
   std::ranges::stable_sort(items, std::greater(), &Layout::Item::weight);
   while (!items.empty()) {
     const int64_t all = WeightOf(items);
-    const int64_t wanted = layout->MayAddCopysetForRepair() && all > part + part / 2 ? part : all;
+    const bool splits = layout->MayAddCopysetForRepair() && all > part + part / kRemainderDivisor;
+    const int64_t wanted = splits ? part : all;
     const std::optional<NodeId> to =
         Successor(*layout, copyset, leaving, items.back().weight, wanted);
     if (!to.has_value()) return;
@@ -66,10 +74,11 @@ void VacateIf(Leaver node, const std::function<bool(const Group&)>& is_meant, La
     std::erase_if(items, [&](const Layout::Item& item) { return !is_meant(*item.group); });
     bundles.emplace_back(copyset, std::move(items));
   }
-  // The small ones fill the gaps.
+  // The largest bundles go first, so that the small ones can fill the gaps.
   std::ranges::stable_sort(bundles, std::greater(),
                            [](const auto& each) { return WeightOf(each.second); });
   const int64_t parts = node.is_repair ? layout->policy().copysets_per_node : 1;
+  SEXTANT_CHECK(parts > 0);
   const int64_t part = std::max<int64_t>(layout->Planned(node.id) / parts, 1);
   for (auto& [copyset, items] : bundles) Distribute(copyset, node, std::move(items), part, layout);
 }
@@ -77,12 +86,14 @@ void VacateIf(Leaver node, const std::function<bool(const Group&)>& is_meant, La
 }  // namespace
 
 void Vacate(NodeId node, Layout* layout) {
+  SEXTANT_CHECK(layout->fleet().node(node).is_leaving) << "node " << node;
   VacateIf(
       {node, !layout->fleet().node(node).is_up}, [](const Group& /*group*/) { return true; },
       layout);
 }
 
 void Divert(NodeId node, Layout* layout) {
+  SEXTANT_CHECK(!layout->fleet().node(node).is_up) << "node " << node;
   VacateIf(
       {node, /*is_repair=*/true},
       [node](const Group& group) { return group.members.has_value() && !group.IsOn(node); },
@@ -106,6 +117,7 @@ void ReplaceLostSegments(Layout* layout) {
 }
 
 void Reclaim(NodeId node, Layout* layout) {
+  SEXTANT_CHECK(!layout->fleet().node(node).is_leaving) << "node " << node;
   std::map<std::pair<Copyset, NodeId>, Layout::Items> by_successor;
   for (const auto& [copyset, bundle] : layout->copysets()) {
     if (copyset.Contains(node)) continue;

@@ -5,18 +5,19 @@
 
 namespace sextant::placement {
 
-// Each copyset of the node gets another node of its zone. What a silent node held goes to many, so
-// that they copy at once. Groups for which no node has space keep their targets.
+// Replaces a leaving node in each of its copysets by another node of its zone. The groups of a
+// silent node go to many nodes, which copy in parallel. Groups for which no node has space keep
+// their targets.
 void Vacate(NodeId node, Layout* layout);
 
-// The same only for the groups that have not arrived on the node yet.
+// Replaces a silent node only for the groups that have not arrived on it yet.
 void Divert(NodeId node, Layout* layout);
 
-// The same for the segments that nodes have lost with a disk. Many nodes rebuild them sooner than
-// one.
+// Gives other nodes the segments that were lost with a disk, because many nodes rebuild them sooner
+// than one.
 void ReplaceLostSegments(Layout* layout);
 
-// The groups that are still on the node stay there.
+// Lets a node that no longer leaves keep the groups that are still on it.
 void Reclaim(NodeId node, Layout* layout);
 
 }  // namespace sextant::placement
