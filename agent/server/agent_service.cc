@@ -2,9 +2,11 @@
 #include "agent/server/agent_service.h"
 
 #include <algorithm>
+#include <type_traits>
 #include <utility>
 
 #include "common/base/database.h"
+#include "common/base/status.h"
 #include "common/channel/peer_certificate.h"
 #include "common/rpc/revoked_callers.h"
 #include "common/rpc/status.h"
@@ -29,67 +31,72 @@ absl::Status CheckCatalog(const Catalog& catalog) {
   return absl::InvalidArgumentError("the catalog is not complete");
 }
 
-absl::Status CheckCaller(const grpc::ServerContext& context) {
-  return channel::CheckNotRevoked(rpc::HolderOfCaller(context));
+// Every method does its work through this function, so that no revoked caller reaches the agent.
+// The agent does not let gRPC refuse such callers, because Exchange must see the refusal.
+template <typename Work>
+std::invoke_result_t<Work> UnlessRevoked(const grpc::ServerContext& context, const Work& work) {
+  RETURN_IF_ERROR(channel::CheckNotRevoked(rpc::HolderOfCaller(context)));
+  return work();
 }
 
 }  // namespace
 
 grpc::Status AgentService::Exchange(grpc::ServerContext* context, const FleetState* heard,
                                     FleetState* answer) {
-  absl::Status checked = CheckCaller(*context);
-  // An agent ends when its own cluster refuses it, which another one must not bring about.
-  if (!checked.ok() && heard->stamp().cluster() != 0 &&
+  absl::StatusOr<FleetState> state = UnlessRevoked(*context, [&]() -> absl::StatusOr<FleetState> {
+    if (heard->has_catalog()) RETURN_IF_ERROR(CheckCatalog(heard->catalog()));
+    return exchanger_.Answer(*heard);
+  });
+  // An agent ends when its own cluster refuses it, which another cluster must not bring about.
+  if (absl::IsUnauthenticated(state.status()) && heard->stamp().cluster() != 0 &&
       heard->stamp().cluster() != exchanger_.State().stamp().cluster()) {
-    checked = absl::FailedPreconditionError("the clusters differ");
+    state = absl::FailedPreconditionError("the clusters differ");
   }
-  if (heard->has_catalog()) checked.Update(CheckCatalog(heard->catalog()));
-  return ReplyWith(checked.ok() ? exchanger_.Answer(*heard) : checked, answer);
+  return ReplyWith(std::move(state), answer);
 }
 
 grpc::Status AgentService::OfferPlan(grpc::ServerContext* context, const Catalog* plan,
                                      Catalog* kept) {
-  absl::Status checked = CheckCaller(*context);
-  checked.Update(CheckCatalog(*plan));
-  return ReplyWith(checked.ok() ? exchanger_.Offer(*plan) : checked, kept);
+  const auto offer = [&]() -> absl::StatusOr<Catalog> {
+    RETURN_IF_ERROR(CheckCatalog(*plan));
+    return exchanger_.Offer(*plan);
+  };
+  return ReplyWith(UnlessRevoked(*context, offer), kept);
 }
 
 grpc::Status AgentService::UsePrograms(grpc::ServerContext* context,
                                        const v1::UseProgramsRequest* request,
                                        v1::Programs* programs) {
-  const absl::Status checked = CheckCaller(*context);
-  return ReplyWith(checked.ok() ? control_.UsePrograms(*request) : checked, programs);
+  const auto use = [&] { return control_.UsePrograms(*request); };
+  return ReplyWith(UnlessRevoked(*context, use), programs);
 }
 
 grpc::Status AgentService::Restart(grpc::ServerContext* context, const v1::RestartRequest* request,
                                    v1::RestartResponse* /*response*/) {
-  const absl::Status checked = CheckCaller(*context);
-  return rpc::ToGrpc(checked.ok() ? control_.Restart(*request) : checked);
+  return rpc::ToGrpc(UnlessRevoked(*context, [&] { return control_.Restart(*request); }));
 }
 
 grpc::Status AgentService::SetRunning(grpc::ServerContext* context,
                                       const v1::SetRunningRequest* request,
                                       v1::RestartResponse* /*response*/) {
-  const absl::Status checked = CheckCaller(*context);
-  return rpc::ToGrpc(checked.ok() ? control_.SetRunning(*request) : checked);
+  return rpc::ToGrpc(UnlessRevoked(*context, [&] { return control_.SetRunning(*request); }));
 }
 
 grpc::Status AgentService::Sign(grpc::ServerContext* context, const v1::SignRequest* request,
                                 v1::SignResponse* response) {
-  const absl::Status checked = CheckCaller(*context);
-  return ReplyWith(checked.ok() ? control_.Sign(rpc::HolderOfCaller(*context), *request) : checked,
-                   response);
+  const auto sign = [&] { return control_.Sign(rpc::HolderOfCaller(*context), *request); };
+  return ReplyWith(UnlessRevoked(*context, sign), response);
 }
 
 grpc::Status AgentService::UseAuthority(grpc::ServerContext* context,
                                         const v1::UseAuthorityRequest* request,
                                         v1::UseAuthorityResponse* /*response*/) {
-  absl::Status checked = CheckCaller(*context);
-  // An authority of the caller's own would outlast its revocation.
-  if (rpc::HolderOfCaller(*context).kind != auth::Holder::Kind::kOther) {
-    checked.Update(absl::PermissionDeniedError("this needs the certificate of an operator"));
-  }
-  return rpc::ToGrpc(checked.ok() ? control_.UseAuthority(*request) : checked);
+  return rpc::ToGrpc(UnlessRevoked(*context, [&] {
+    // An authority of the caller's own would outlast its revocation.
+    return rpc::HolderOfCaller(*context).kind == auth::Holder::Kind::kOther
+               ? control_.UseAuthority(*request)
+               : absl::PermissionDeniedError("this needs the certificate of an operator");
+  }));
 }
 
 }  // namespace sextant::fleet
