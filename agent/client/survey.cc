@@ -57,8 +57,7 @@ void Survey::AskLeaders(const FleetState& state, const std::set<uint64_t>& volum
   for (const DatabaseRecord& database : state.catalog().databases()) {
     if (!volumes.contains(database.volume())) continue;
     observations_.leaders.erase(database.volume());
-    for (const PlacedServer& node : ComputeNodesOf(database, state.machines())) {
-      if (!node.is_open()) continue;
+    for (const PlacedServer& node : WritersOf(database, state.machines())) {
       databases.push_back(&database);
       addresses.push_back(node.server->listen());
     }

@@ -2,7 +2,6 @@
 #include "agent/core/archiving.h"
 
 #include <algorithm>
-#include <optional>
 #include <utility>
 
 #include "common/base/database.h"
@@ -15,14 +14,6 @@ namespace {
 bool HoldsClientData(const DatabaseRecord& database) {
   const bool exists = HasVolume(database) || database.state() == DatabaseRecord::REJOINING;
   return exists && !database.is_hidden() && CheckDatabaseName(database.name()).ok();
-}
-
-std::optional<PlacedServer> ReportingWriter(const DatabaseRecord& database,
-                                            const Reports& reports) {
-  for (const PlacedServer& node : ComputeNodesOf(database, reports)) {
-    if (node.is_open() && node.server->has_archive()) return node;
-  }
-  return std::nullopt;
 }
 
 // Empty: there is nothing to warn of.
@@ -71,8 +62,10 @@ Catalog ArchivedPartOf(const Catalog& catalog) {
 }
 
 const v1::ArchiveReport* ArchiveOf(const DatabaseRecord& database, const Reports& reports) {
-  const std::optional<PlacedServer> writer = ReportingWriter(database, reports);
-  return writer.has_value() ? &writer->server->archive() : nullptr;
+  for (const PlacedServer& writer : WritersOf(database, reports)) {
+    if (writer.server->has_archive()) return &writer.server->archive();
+  }
+  return nullptr;
 }
 
 const DatabaseRecord* FindAdmitted(const FleetState& state) {
@@ -92,9 +85,8 @@ std::vector<PlacedServer> WritersToArchive(const FleetState& state) {
   for (const DatabaseRecord& database : state.catalog().databases()) {
     if (!IsClientDatabase(database) || database.name() == kMainDatabase) continue;
     if (database.archive_request() == state.catalog().archive().request()) continue;
-    const std::vector<PlacedServer> nodes = ComputeNodesOf(database, state.machines());
-    const auto writer = std::ranges::find_if(nodes, &PlacedServer::is_open);
-    if (writer != nodes.end()) writers.push_back(*writer);
+    const std::vector<PlacedServer> found = WritersOf(database, state.machines());
+    if (!found.empty()) writers.push_back(found.front());
   }
   return writers;
 }

@@ -223,16 +223,15 @@ class EventFinder {
     Note(kRecordAspect, Text(database.volume(), " ", phase),
          Text("the database ", name, " has the state ", phase));
     if (database.state() != DatabaseRecord::READY) return;
-    std::vector<PlacedServer> writers = ComputeNodesOf(database, state_.machines());
-    const bool are_all_known = std::ranges::all_of(writers, [](const PlacedServer& node) {
+    const std::vector<PlacedServer> nodes = ComputeNodesOf(database, state_.machines());
+    const bool are_all_known = std::ranges::all_of(nodes, [](const PlacedServer& node) {
       return node.machine->was_heard() ||
              absl::Milliseconds(node.machine->silence_ms()) >= kLiveWithin;
     });
-    std::erase_if(writers, [](const PlacedServer& node) { return !node.is_open(); });
-    if (writers.empty() && are_all_known) Note("writer", "none", name + " has no writer", true);
-    std::erase_if(writers, [](const PlacedServer& node) {
-      return absl::Milliseconds(node.machine->silence_ms()) >= kFreshReport;
-    });
+    if (are_all_known && WritersOf(database, state_.machines()).empty()) {
+      Note("writer", "none", name + " has no writer", true);
+    }
+    const std::vector<PlacedServer> writers = WritersOf(database, state_.machines(), kFreshReport);
     if (writers.size() == 1) CheckWriter(name, writers.front());
   }
 

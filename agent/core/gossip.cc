@@ -7,17 +7,20 @@
 
 #include "agent/core/plan.h"
 #include "agent/core/records.h"
+#include "common/base/check.h"
 #include "common/base/text.h"
 
 namespace sextant::fleet {
 namespace {
 
-// For so long a machine that the catalog does not record is remembered after its last sign of life.
+// A machine that the catalog does not record is forgotten after this much silence. Every exchange
+// carries all reports, so those of machines that never joined must not accumulate.
 constexpr absl::Duration kForgetAfter = absl::Minutes(5);
 // Reports of a running machine reach all others within this time, also by way of a third.
 constexpr absl::Duration kRelayTime = absl::Seconds(3);
 
-// Returns whether anything differs besides what changes all the time.
+// Replaces `report` by `next`. Returns whether they differ in more than the fields that change all
+// the time, because only such a difference is worth an immediate exchange.
 bool Overwrite(const MachineReport& next, MachineReport* report) {
   report->set_sequence(next.sequence());
   report->set_disk_free_bytes(next.disk_free_bytes());
@@ -47,6 +50,7 @@ MachineGossip::MachineGossip(const FleetState& saved, Instant now) : catalog_(sa
 }
 
 bool MachineGossip::Publish(MachineReport own, Instant now) {
+  SEXTANT_CHECK(own_name_.empty() || own_name_ == own.name()) << own_name_ << ", " << own.name();
   Entry& entry = machines_[own.name()];
   const bool is_first = std::exchange(own_name_, own.name()).empty();
   const bool is_known = entry.report.id() == own.id();
@@ -82,15 +86,21 @@ absl::StatusOr<bool> MachineGossip::Merge(const FleetState& heard, Instant now) 
                  }) > 0;
   const bool is_from_other_agent = !heard.sender().empty() && heard.sender() != own_name_;
   if (!own_name_.empty() && is_from_other_agent && !rival_.has_value() &&
-      machines_.at(own_name_).report.start() == 0) {
+      OwnReport().start() == 0) {
     TakeName();
     has_changed = true;
   }
   return has_changed;
 }
 
+MachineReport& MachineGossip::OwnReport() {
+  const auto own = machines_.find(own_name_);
+  SEXTANT_CHECK(!own_name_.empty() && own != machines_.end()) << "no report was published";
+  return own->second.report;
+}
+
 bool MachineGossip::MergeCatalog(const Catalog& heard) {
-  // A plan comes only by an offer, except to a command, which may have to finish it.
+  // An agent takes a plan only by Offer. A command learns plans here, because it may finish them.
   if (IsPlan(heard.stamp()) && !own_name_.empty()) return false;
   const bool is_taken = AreOfTwoClusters(heard.stamp(), catalog_.stamp())
                             ? IsPlanDefeated(catalog_, heard)
@@ -111,10 +121,11 @@ void MachineGossip::SetCatalog(const Catalog& catalog) {
     return each.first != own_name_ && !Belongs(each.second.report);
   });
   if (own_name_.empty()) return;
-  MachineReport& own = machines_[own_name_].report;
+  MachineReport& own = OwnReport();
   *own.mutable_stamp() = catalog_.stamp();
   own.set_sequence(own.sequence() + 1);
-  // It may have taken its name on the word of an agent that knew nothing either.
+  // The machine must take its name again. It may have got the name from an agent that did not know
+  // the cluster either.
   if (is_joining && !IsRecorded(own)) own.set_start(0);
 }
 
@@ -141,7 +152,8 @@ bool MachineGossip::IsLater(const MachineReport& report, const MachineReport& th
 }
 
 bool MachineGossip::Belongs(const MachineReport& machine) const {
-  // A machine that must end for its zone does not displace the one that has the name.
+  // A machine with a recorded name and another zone must end, so it does not displace the recorded
+  // machine.
   const MachineRecord* const record = FindMachine(catalog_, machine.name());
   if (record != nullptr && record->zone() != machine.zone()) return false;
   return !machine.name().empty() && !AreOfTwoClusters(machine.stamp(), catalog_.stamp()) &&
@@ -149,6 +161,7 @@ bool MachineGossip::Belongs(const MachineReport& machine) const {
 }
 
 bool MachineGossip::MergeReport(const MachineReport& heard, Instant now) {
+  SEXTANT_CHECK(heard.name() != own_name_) << "a peer would overwrite the report of " << own_name_;
   const absl::Duration silence = absl::Milliseconds(heard.silence_ms());
   if (IsForgotten(heard.name(), silence)) return false;
   const Instant heard_at = now + -silence;
@@ -168,20 +181,20 @@ bool MachineGossip::MergeReport(const MachineReport& heard, Instant now) {
 }
 
 bool MachineGossip::MergeOwnReport(const MachineReport& heard) {
-  MachineReport& own = machines_.at(own_name_).report;
+  MachineReport& own = OwnReport();
   if (heard.id() != own.id() || heard.address() != own.address()) {
     const bool is_rival = own.start() == 0 || IsLater(heard, own);
     if (is_rival && !(rival_.has_value() && IsLater(*rival_, heard))) rival_ = heard;
     return false;
   }
   if (own.start() == 0 || !IsLater(heard, own)) return false;
-  own.set_start(heard.start() + 1);  // the last start was not saved
+  own.set_start(heard.start() + 1);  // The agent's previous start did not reach its disk.
   return true;
 }
 
 bool MachineGossip::SettleName(const MachineReport& rival, const FleetState& answer) {
   const MachineReport* const there = FindNamed(answer.machines(), answer.sender());
-  const MachineReport& own = machines_.at(own_name_).report;
+  const MachineReport& own = OwnReport();
   const bool is_same_folder = rival.id() == own.id();
   // The old address may still lead to this machine.
   if (there != nullptr && there->id() == rival.id() && (!is_same_folder || IsOfClone(*there))) {

@@ -3,6 +3,11 @@
 //
 // Reports need no catalog, so machines find each other while the catalog is down. A machine that
 // the catalog does not record is forgotten after five minutes of silence.
+//
+// A report has the id of its machine's folder and two counters, `start` and `sequence`. A start of
+// 0 means that the folder has not taken its name yet. A rival is another folder with this machine's
+// name, and a clone is a copy of this machine's folder at another address. docs/design/fleet.md,
+// "Exchange", has the rules.
 #pragma once
 
 #include <map>
@@ -19,11 +24,11 @@ namespace sextant::fleet {
 
 class MachineGossip {
  public:
-  // `saved`: an earlier State(). None of its machines counts as live until it is heard again.
+  // `saved` is an earlier State(). None of its machines counts as live until it is heard again.
   MachineGossip(const FleetState& saved, Instant now);
 
-  // Makes this the gossip of that machine, and replaces its report. The counters and the stamp are
-  // filled in here. Returns whether anything has changed that other agents act on.
+  // Replaces the report of the agent's own machine, whose name must not change. Publish fills in
+  // the counters and the stamp. Returns whether anything has changed that other agents act on.
   bool Publish(MachineReport own, Instant now);
 
   // Returns whether anything has changed that an agent acts on. FAILED_PRECONDITION: the sender
@@ -32,21 +37,21 @@ class MachineGossip {
   // Takes the plan unless a catalog of its generation or of another cluster is known.
   void Offer(const Catalog& plan);
 
-  // A newer report with this machine's name, from another folder or another address. The agent
-  // asks that one's address, and calls SettleName.
+  // The rival is a newer report with this machine's name, from another folder or another address.
+  // The agent must query the rival's address, and then call SettleName.
   const std::optional<MachineReport>& rival() const { return rival_; }
-  // `answer`: from the rival's address; empty if there was none. Of two machines that both answer,
-  // the one that the catalog records keeps the name, and of two clones the one that has not moved.
-  // Returns false if this one must end.
+  // `answer` comes from the rival's address, and is empty if nobody has answered. Of two running
+  // machines, the one that the catalog records keeps the name, and of two clones the one that has
+  // not moved. Returns false if this agent must end.
   bool SettleName(const MachineReport& rival, const FleetState& answer);
-  // The address of a clone of this machine that has called in the last five minutes; else empty.
+  // Returns the address of a clone that has called in the last five minutes, or an empty string.
   std::string CloneAddress(Instant now) const;
 
   const Catalog& catalog() const { return catalog_; }
   FleetState State(Instant now) const;
-  // The same for somebody who has `known`: without a catalog that is no news.
+  // Returns State() for a peer that has `known`. The catalog is left out unless the peer needs it.
   FleetState StateFor(const CatalogStamp& known, Instant now) const;
-  // Up to `count` other machines, at random.
+  // Returns up to `count` other machines, chosen at random.
   std::vector<MachineReport> ChoosePeers(size_t count, Prng* prng) const;
 
  private:
@@ -55,6 +60,7 @@ class MachineGossip {
     Instant heard_at;
   };
 
+  MachineReport& OwnReport();
   bool MergeCatalog(const Catalog& heard);
   bool MergeReport(const MachineReport& heard, Instant now);
   bool MergeOwnReport(const MachineReport& heard);
@@ -64,7 +70,7 @@ class MachineGossip {
   bool Belongs(const MachineReport& machine) const;
   bool IsRecorded(const MachineReport& machine) const;
   bool IsForgotten(const std::string& name, absl::Duration silence) const;
-  // Of two reports with one name.
+  // Orders two reports that have the same name.
   bool IsLater(const MachineReport& report, const MachineReport& than) const;
 
   Catalog catalog_;

@@ -7,6 +7,7 @@
 #include "agent/core/creation.h"
 #include "agent/core/records.h"
 #include "agent/core/scheduler.h"
+#include "common/base/check.h"
 #include "common/base/database.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -22,8 +23,9 @@ absl::StatusOr<Catalog> DrawPlan(const Catalog& previous, const Reports& reports
   stamp.set_volume(NamedVolume(static_cast<uint32_t>(prng->Next())).value());
   stamp.set_version(0);
   plan.clear_acceptors();
-  // `previous` may be stale, and such a volume in use by now. Its record would let the controller
-  // create it again on empty disks. Without a record it is reported, and can be adopted.
+  // `previous` may be stale, so a volume that it shows as CREATING may be in use by now. The record
+  // would let the controller create that volume again on empty disks. A volume without a record is
+  // reported, and can be adopted.
   EraseIf(plan.mutable_databases(), [](const DatabaseRecord& database) {
     return database.state() == DatabaseRecord::CREATING;
   });
@@ -57,6 +59,7 @@ absl::StatusOr<Catalog> DrawPlan(const Catalog& previous, const Reports& reports
     return absl::UnavailableError("no machine takes compute nodes: start one without --no-compute");
   }
   PutNamed(std::move(own), plan.mutable_databases());
+  SEXTANT_CHECK(IsPlan(plan.stamp()));
   return plan;
 }
 
@@ -73,12 +76,13 @@ const std::string* OfferRound::next() const {
 }
 
 absl::Status OfferRound::Answered(Catalog kept) {
+  SEXTANT_CHECK(next() != nullptr) << "no offer was due";
   const std::string acceptor = *next();
   if (kept.stamp().cluster() != catalog_.stamp().cluster() && catalog_.stamp().generation() > 1) {
     return absl::FailedPreconditionError(
         Text(acceptor, " belongs to another cluster: stop it, or start it with an empty folder"));
   }
-  // If this acceptor has taken another plan, all before it in that plan have too.
+  // If this acceptor has taken another plan, so have the acceptors before it in that plan.
   catalog_ = std::move(kept);
   const auto& acceptors = catalog_.acceptors();
   accepted_ = static_cast<int>(std::ranges::upper_bound(acceptors, acceptor) - acceptors.begin());
@@ -126,7 +130,7 @@ bool MayCreateCatalog(const FleetState& state) {
 }
 
 bool IsPlanDefeated(const Catalog& plan, const Catalog& stored) {
-  // A later generation may follow a catalog that was stored, and must never be given up.
+  // A plan of a later generation may carry a stored catalog's records, so it is never given up.
   if (!IsPlan(plan.stamp()) || plan.stamp().generation() > 1 || stored.stamp().version() == 0) {
     return false;
   }
@@ -136,6 +140,7 @@ bool IsPlanDefeated(const Catalog& plan, const Catalog& stored) {
 }
 
 Catalog FirstVersionOf(Catalog plan) {
+  SEXTANT_CHECK(IsPlan(plan.stamp())) << "version " << plan.stamp().version();
   plan.mutable_stamp()->set_version(1);
   plan.clear_acceptors();
   FindDatabase(&plan, kCatalogDatabase)->set_state(DatabaseRecord::READY);

@@ -15,14 +15,15 @@
 
 namespace sextant::fleet {
 
-// The first plan of a cluster if `previous` is empty. Otherwise the next generation, which keeps
-// all that `previous` records but unfinished creations, drops its volume and has a new one. Every
-// live machine is an acceptor. UNAVAILABLE: the machines do not suffice yet. FAILED_PRECONDITION:
-// one cannot join the others.
+// Returns the first plan of a cluster if `previous` is empty, and otherwise the next generation.
+// That generation keeps the records of `previous` except unfinished creations, and replaces the
+// catalog's volume. Every live machine is an acceptor. UNAVAILABLE: the machines do not suffice
+// yet. FAILED_PRECONDITION: a machine cannot join the others.
 absl::StatusOr<Catalog> DrawPlan(const Catalog& previous, const Reports& reports, Prng* prng);
 
-// What a command offers that has heard of `known`: that plan, so that it is finished, or else a new
-// one. With `renews`, a plan that has lost an acceptor is followed by the next generation.
+// Returns what a command offers after it has heard of `known`. A known plan or catalog is kept, so
+// that an interrupted founding is finished. With `renews`, the next generation follows a stored
+// catalog, or a plan that has lost an acceptor.
 absl::StatusOr<Catalog> PlanToOffer(const Catalog& known, const Reports& reports, bool renews,
                                     Prng* prng);
 
@@ -31,9 +32,10 @@ class OfferRound {
  public:
   explicit OfferRound(Catalog plan) : catalog_(std::move(plan)) {}
 
-  // The acceptor to offer catalog() to. Null: all have accepted it, or it is a stored one.
+  // Returns the acceptor that gets the next offer, or null if all have accepted or catalog() is
+  // stored already.
   const std::string* next() const;
-  // `kept`: that acceptor's answer. FAILED_PRECONDITION: a recovery has met another cluster.
+  // Takes the answer of next(). FAILED_PRECONDITION: a recovery has met another cluster.
   absl::Status Answered(Catalog kept);
   const Catalog& catalog() const { return catalog_; }
 
@@ -42,10 +44,10 @@ class OfferRound {
   int accepted_ = 0;
 };
 
-// The first acceptor that does not report the plan; null if all do.
+// Returns the first acceptor that does not report the plan, or null if all do.
 const std::string* NextAcceptor(const Catalog& plan, const Reports& reports);
-// Null if each acceptor lives, with the folder and the data directories that the plan names, and
-// has taken no other plan.
+// Returns an acceptor that keeps the plan from finishing: one that is not live, lacks the folder or
+// a data directory that the plan names, or has taken another plan. Returns null if there is none.
 const std::string* LostAcceptor(const Catalog& plan, const Reports& reports);
 
 // Whether the agent with this state is to create the volume of its plan now.
@@ -54,7 +56,7 @@ bool MayCreateCatalog(const FleetState& state);
 // Whether `stored`, of another cluster, proves that `plan` will never be accepted by all.
 bool IsPlanDefeated(const Catalog& plan, const Catalog& stored);
 
-// The first version that is stored of a plan.
+// Returns the plan as the first version of the stored catalog.
 Catalog FirstVersionOf(Catalog plan);
 
 }  // namespace sextant::fleet

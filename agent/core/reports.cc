@@ -72,10 +72,18 @@ std::optional<PlacedServer> ServerOf(const DatabaseRecord& database, const Assig
   return std::nullopt;
 }
 
+std::vector<PlacedServer> WritersOf(const DatabaseRecord& database, const Reports& reports,
+                                    absl::Duration heard_within) {
+  std::vector<PlacedServer> nodes = ComputeNodesOf(database, reports);
+  std::erase_if(nodes, [heard_within](const PlacedServer& node) {
+    return !node.is_open() || absl::Milliseconds(node.machine->silence_ms()) >= heard_within;
+  });
+  return nodes;
+}
+
 bool HasCatalogWriter(const FleetState& state) {
   const DatabaseRecord* const own = FindDatabase(state.catalog(), kCatalogDatabase);
-  return own != nullptr &&
-         std::ranges::any_of(ComputeNodesOf(*own, state.machines()), &PlacedServer::is_open);
+  return own != nullptr && !WritersOf(*own, state.machines()).empty();
 }
 
 std::vector<std::string> HoldersOf(const DatabaseRecord& database, const Catalog& catalog,

@@ -16,6 +16,9 @@ using Reports = google::protobuf::RepeatedPtrField<MachineReport>;
 // Agents exchange reports every second. These times only decide where work goes.
 inline constexpr absl::Duration kLiveWithin = absl::Seconds(10);
 inline constexpr absl::Duration kDeadAfter = absl::Seconds(30);
+// An agent replaces nodes only while it hears machines of this many zones. If it hears one zone
+// alone, it is more likely cut off than the other zones are dead.
+inline constexpr size_t kLeastLiveZones = 2;
 
 bool IsLive(const MachineReport& machine);
 bool IsDead(const MachineReport& machine);
@@ -42,6 +45,10 @@ std::vector<PlacedServer> ComputeNodesOf(const DatabaseRecord& database, const R
 std::optional<PlacedServer> ServerOf(const DatabaseRecord& database, const Assignment& node,
                                      const Reports& reports);
 
+// Returns the compute nodes that report the volume open, and were heard within that time. Just
+// after a failover there can be two, because the dead machine's last report still claims a writer.
+std::vector<PlacedServer> WritersOf(const DatabaseRecord& database, const Reports& reports,
+                                    absl::Duration heard_within = kLiveWithin);
 bool HasCatalogWriter(const FleetState& state);
 
 // The storage nodes that have a segment of the database or are to get one, in order.

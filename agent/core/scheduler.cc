@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "agent/core/records.h"
+#include "common/base/check.h"
 #include "common/base/database.h"
 #include "common/base/text.h"
 #include "common/protocol/node_state.h"
@@ -17,7 +18,11 @@
 namespace sextant::fleet {
 namespace {
 
-// The machines of a catalog, as one step of the scheduler sees them.
+// Moving a compute node evens out two zones only if their counts differ by two. With a difference
+// of one, the move would merely swap the counts.
+constexpr int kUnevenDifference = 2;
+
+// Machines holds the machines of a catalog, as one step of the scheduler sees them.
 class Machines {
  public:
   struct Machine {
@@ -42,8 +47,7 @@ class Machines {
       entry.second.gibibytes = std::max<uint64_t>(report->memory_bytes() >> 30, 1);
       candidates_[record.zone()].push_back(&entry);
     }
-    // An agent that hears of one zone alone is more likely cut off than the others are dead.
-    can_replace_ = !candidates_.empty() && live_zones.size() > 1;
+    can_replace_ = !candidates_.empty() && live_zones.size() >= kLeastLiveZones;
     has_regions_ = !catalog.other_regions().empty();
     for (const DatabaseRecord& database : catalog.databases()) {
       for (const Assignment& node : database.compute_nodes()) {
@@ -52,12 +56,17 @@ class Machines {
     }
   }
 
-  // Null if it has been removed.
+  // Returns null if the machine has been removed from the catalog.
   Machine* Find(const std::string& name) {
     const auto found = by_name_.find(name);
     return found == by_name_.end() ? nullptr : &found->second;
   }
-  // Those that can take a compute node, by zone.
+  Machine& Of(const Assignment& node) {
+    Machine* const machine = Find(node.machine());
+    SEXTANT_CHECK(machine != nullptr) << "Spread::Step has kept " << node.node();
+    return *machine;
+  }
+  // Returns the machines that can take a compute node, by zone.
   const std::map<std::string, std::vector<Entry*>>& candidates() const { return candidates_; }
   bool can_replace() const { return can_replace_; }
   bool has_regions() const { return has_regions_; }
@@ -68,7 +77,8 @@ class Machines {
   bool can_replace_ = false, has_regions_ = false;
 };
 
-// Spreads the read-only readers of one database, or its other compute nodes.
+// Spread distributes one kind of a database's compute nodes: the read-only readers, or the writer
+// with the readers that may replace it.
 class Spread {
  public:
   Spread(const Reports& reports, Machines* machines, DatabaseRecord* database, bool is_read_only)
@@ -77,6 +87,8 @@ class Spread {
         database_(*database),
         is_read_only_(is_read_only) {}
 
+  // The nodes of removed and lost machines are dropped first. The nodes of draining machines do not
+  // count as present, so they get replacements, and they stay until those serve.
   void Step() {
     EraseIf(database_.mutable_compute_nodes(), [this](const Assignment& node) {
       const Machines::Machine* const machine = machines_.Find(node.machine());
@@ -84,8 +96,7 @@ class Spread {
     });
     others_ =
         SetAside([this](const Assignment& node) { return node.is_read_only() != is_read_only_; });
-    draining_ = SetAside(
-        [this](const Assignment& node) { return machines_.Find(node.machine())->is_draining; });
+    draining_ = SetAside([this](const Assignment& node) { return machines_.Of(node).is_draining; });
     EvenOut();
     // With regions nobody is promoted (see DutiesOf), so a failover replaces the leader.
     const bool are_replaced = !draining_.empty() && Surplus() >= 0 && AllServe();
@@ -97,7 +108,7 @@ class Spread {
   }
 
  private:
-  // They do not count towards the nodes that the database wants.
+  // Takes nodes out of the record for this step, so that they do not count towards the wanted ones.
   template <typename Predicate>
   std::vector<Assignment> SetAside(const Predicate& is_meant) {
     std::vector<Assignment> aside;
@@ -110,7 +121,7 @@ class Spread {
     if (Surplus() > 0) return DropSurplusNode();
     if (machines_.candidates().empty()) return;
     while (Surplus() < 0) AddNode();
-    // One node at a time, and the new one serves before the old one stops.
+    // A node moves by adding one here. A later step drops the surplus, once the new node serves.
     if (IsUneven() && AllServe()) AddNode();
   }
 
@@ -119,9 +130,7 @@ class Spread {
                                           : database_.readers() + 1);
   }
   int Surplus() const { return database_.compute_nodes_size() - Wanted(); }
-  const std::string& ZoneOf(const Assignment& node) const {
-    return machines_.Find(node.machine())->zone;
-  }
+  const std::string& ZoneOf(const Assignment& node) const { return machines_.Of(node).zone; }
   int CountInZone(const std::string& zone) const {
     return static_cast<int>(std::ranges::count_if(
         database_.compute_nodes(), [&](const Assignment& node) { return ZoneOf(node) == zone; }));
@@ -130,7 +139,7 @@ class Spread {
     return static_cast<int>(
         std::ranges::count(database_.compute_nodes(), machine, &Assignment::machine));
   }
-  // In a zone that can take another node.
+  // Returns the fewest nodes that the database has in a zone that can take another one.
   int FewestInZone() const {
     int fewest = database_.compute_nodes_size();
     for (const auto& each : machines_.candidates()) {
@@ -141,10 +150,12 @@ class Spread {
   bool IsUneven() const {
     const int fewest = FewestInZone();
     return std::ranges::any_of(database_.compute_nodes(), [&](const Assignment& node) {
-      return CountInZone(ZoneOf(node)) >= fewest + 2;
+      return CountInZone(ZoneOf(node)) >= fewest + kUnevenDifference;
     });
   }
 
+  // The zone with the fewest of the database's nodes counts first, then the machine with the
+  // fewest, and then the most memory for each compute node.
   Machines::Entry& BestCandidate() const {
     std::vector<Machines::Entry*> candidates;
     const int fewest = FewestInZone();
@@ -152,6 +163,7 @@ class Spread {
       if (CountInZone(zone) > fewest) continue;
       candidates.insert(candidates.end(), in_zone.begin(), in_zone.end());
     }
+    SEXTANT_CHECK(!candidates.empty());
     return **std::ranges::min_element(candidates, {}, [this](const Machines::Entry* each) {
       const Machines::Machine& machine = each->second;
       return std::pair(CountOnMachine(each->first), (machine.nodes + 1) / machine.gibibytes);
@@ -160,9 +172,10 @@ class Spread {
 
   void AddNode() {
     Machines::Entry& best = BestCandidate();
+    SEXTANT_CHECK(!best.second.is_lost && !best.second.is_draining) << best.first;
     ++best.second.nodes;
     std::string name;
-    do {  // an adopted node may have such a name
+    do {  // An adopted node may already have the next name.
       database_.set_last_number(database_.last_number() + 1);
       name = Text(database_.name(), "-", database_.last_number());
     } while (std::ranges::count(database_.compute_nodes(), name, &Assignment::node) > 0 ||
@@ -188,19 +201,22 @@ class Spread {
                                [this](const Assignment& node) { return Serves(node); });
   }
 
-  // The writer stays, because a promotion ends sessions.
+  // The writer stays, because a promotion ends sessions. Of the others, a node in the fullest zone
+  // goes first, then one that does not serve, and then one that shares its machine.
   void DropSurplusNode() {
     auto& nodes = *database_.mutable_compute_nodes();
     const auto rank = [this](const Assignment& node) {
       return std::tuple(!Leads(node), CountInZone(ZoneOf(node)), !Serves(node),
                         CountOnMachine(node.machine()));
     };
-    // Of equals the youngest, which has the fewest sessions and the coldest cache.
+    // Of equal nodes the youngest goes, because it has the fewest sessions and the coldest cache.
     const auto worst = std::ranges::max_element(nodes.rbegin(), nodes.rend(), {}, rank);
     const auto serving = std::ranges::count_if(
         nodes, [&](const Assignment& node) { return &node != &*worst && Serves(node); });
     if (Serves(*worst) && serving < Wanted()) return;
-    --machines_.Find(worst->machine())->nodes;
+    Machines::Machine& machine = machines_.Of(*worst);
+    SEXTANT_CHECK(machine.nodes > 0) << worst->node() << " was not counted";
+    --machine.nodes;
     nodes.erase(std::next(worst).base());
   }
 
@@ -222,8 +238,8 @@ bool IsReadOnly(const DatabaseRecord& database, const PlacedServer& node) {
   return found != database.compute_nodes().end() && found->is_read_only();
 }
 
-// The reader to promote, if the writer is on a machine that is drained. Equal reports give the same
-// one, and none once it has been promoted.
+// Chooses the reader to promote if the writer is on a draining machine, as soon as the writer's
+// replacement serves. The same reports give the same reader, so a repeated request does no harm.
 std::optional<PlacedServer> Relief(const DatabaseRecord& database, const Catalog& catalog,
                                    const Reports& reports) {
   std::vector<PlacedServer> readers;
@@ -272,9 +288,7 @@ void Schedule(const Reports& reports, Catalog* catalog) {
   for (DatabaseRecord& database : *catalog->mutable_databases()) {
     if (database.state() == DatabaseRecord::CREATING) FollowNewDirectories(directories, &database);
     if (!HasVolume(database)) continue;
-    if (std::ranges::any_of(ComputeNodesOf(database, reports), &PlacedServer::is_open)) {
-      database.set_state(DatabaseRecord::READY);
-    }
+    if (!WritersOf(database, reports).empty()) database.set_state(DatabaseRecord::READY);
     SpreadAll(reports, &machines, &database);
   }
 }

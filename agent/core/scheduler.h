@@ -13,19 +13,19 @@
 
 namespace sextant::fleet {
 
-// Changes the catalog towards what its databases want. Equal reports lead to a catalog that does
-// not change any more.
+// Admits new machines, and moves each database one step towards the compute nodes that it wants.
+// Repeated with the same reports, the calls reach a catalog that no longer changes.
 void Schedule(const Reports& reports, Catalog* catalog);
 
-// Only the part of that which gives one database of the catalog its compute nodes.
+// Gives a new database, which has no compute nodes yet, its nodes by the rules of Schedule.
 void AssignComputeNodes(const Reports& reports, const Catalog& catalog, DatabaseRecord* database);
 
-// Whether agents start the compute nodes that are assigned to them. `has_catalog_volume`: the agent
-// has a plan, and has seen all segments of its volume.
+// Whether agents start the compute nodes that are assigned to them. `has_catalog_volume` says that
+// the agent has a plan, and has seen all segments of the plan's volume.
 bool MayRun(const DatabaseRecord& database, bool has_catalog_volume);
 
-// What a committed catalog asks of the storage and compute nodes. Each duty may be repeated, also
-// late and by a controller that has been replaced.
+// Duties are the actions that a committed catalog requires on storage and compute nodes. Each
+// action is safe to repeat, also late and by a controller that has been replaced.
 struct Duties {
   std::vector<DatabaseRecord> create;  // volumes; then FinishCreation
   std::vector<VolumeId> erase;         // then FinishDrop
@@ -34,7 +34,8 @@ struct Duties {
 };
 Duties DutiesOf(const Catalog& catalog, const Reports& reports);
 
-// The compute node that opens a new volume; nothing while it does not answer, or if one tries.
+// Chooses the compute node that opens a new volume, preferring a machine with few writers. Returns
+// nullopt unless all compute nodes of the database are live readers.
 std::optional<PlacedServer> FirstWriter(const DatabaseRecord& database, const Reports& reports);
 
 // Records that all segments exist as `created` describes them.

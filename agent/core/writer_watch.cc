@@ -13,13 +13,12 @@ namespace sextant::fleet {
 std::vector<PlacedServer> WriterWatch::Step(const Catalog& catalog, const Reports& reports,
                                             Instant now) {
   const std::map<uint64_t, Instant> before = std::exchange(unwatched_since_, {});
-  // An agent that hears of one zone alone is probably cut off itself.
   std::set<std::string> live_zones;
   for (const MachineReport& machine : reports) {
     if (IsLive(machine)) live_zones.insert(machine.zone());
   }
   std::vector<PlacedServer> readers;
-  if (live_zones.size() < 2 || !catalog.other_regions().empty()) return readers;
+  if (live_zones.size() < kLeastLiveZones || !catalog.other_regions().empty()) return readers;
   for (const DatabaseRecord& database : catalog.databases()) {
     std::vector<PlacedServer> nodes = ComputeNodesOf(database, reports);
     std::erase_if(nodes, [](const PlacedServer& node) { return !IsLive(*node.machine); });
@@ -30,7 +29,7 @@ std::vector<PlacedServer> WriterWatch::Step(const Catalog& catalog, const Report
         nodes, [](const PlacedServer& node) { return node.server->could_lead(); });
     if (next == nodes.end() || std::ranges::any_of(nodes, leads)) continue;
     const Instant since = before.contains(database.volume()) ? before.at(database.volume()) : now;
-    if (now - since >= kPatience) {
+    if (now - since >= kPromoteAfter) {
       readers.push_back(*next);
     } else {
       unwatched_since_[database.volume()] = since;

@@ -34,9 +34,9 @@ class WriterWatchTest : public ::testing::Test, protected Cluster {
 TEST_F(WriterWatchTest, OneReaderIsPromotedWhenTheWritersAgentStaysSilent) {
   EXPECT_EQ(PromotedAfter(absl::Hours(1)), "");
   Silence("m1");
-  EXPECT_EQ(PromotedAfter(WriterWatch::kPatience / 2), "");
-  EXPECT_EQ(PromotedAfter(WriterWatch::kPatience / 2), "m2");
-  EXPECT_EQ(PromotedAfter(WriterWatch::kPatience / 2), "") << "the promotion gets its time";
+  EXPECT_EQ(PromotedAfter(WriterWatch::kPromoteAfter / 2), "");
+  EXPECT_EQ(PromotedAfter(WriterWatch::kPromoteAfter / 2), "m2");
+  EXPECT_EQ(PromotedAfter(WriterWatch::kPromoteAfter / 2), "") << "the promotion gets its time";
 }
 
 TEST_F(WriterWatchTest, ReadersThatFollowNobodyAreLeftToTheFailover) {
