@@ -7,6 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "agent/core/records.h"
 #include "agent/placement/placement.h"
+#include "common/base/format.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 
@@ -49,7 +50,8 @@ absl::Status CheckZoneHasSpace(const FleetView& view, const placement::Policy& p
   if (bytes == 0) return absl::OkStatus();
   return absl::FailedPreconditionError(
       Text("the other storage nodes of zone ", view.zones[zone], " lack the free space for ",
-           bytes >> 20, " MiB of segments: start another machine there first, or delete data"));
+           SizeText(static_cast<uint64_t>(bytes)),
+           " of segments: start another machine there first, or delete data"));
 }
 
 absl::Status CheckComputeNodesCanMove(const Catalog& catalog, const Reports& reports) {

@@ -158,7 +158,7 @@ TEST_F(FleetViewTest, ADrainIsRefusedWithoutNodesOrSpace) {
   for (ServerReport& node : *machine("m4").mutable_servers()) {
     node.set_disk_free_bytes(20 * kGibibyte);
   }
-  EXPECT_THAT(refusal({"m1"}), HasSubstr("lack the free space for 20480 MiB"));
+  EXPECT_THAT(refusal({"m1"}), HasSubstr("lack the free space for 20 GiB"));
   EXPECT_TRUE(AreEqual(catalog, before));
 }
 

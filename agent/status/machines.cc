@@ -6,12 +6,12 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/str_format.h"
 #include "absl/time/time.h"
 #include "agent/core/access.h"
 #include "agent/core/records.h"
 #include "agent/core/reports.h"
 #include "common/base/database.h"
+#include "common/base/format.h"
 #include "common/base/printable.h"
 #include "common/base/text.h"
 #include "status/table.h"
@@ -56,21 +56,20 @@ std::string KindName(const ServerReport& server) {
   return absl::AsciiStrToLower(ServerReport::Kind_Name(server.kind()));
 }
 
-std::string ExpiryText(const MachineReport& machine, const char* format) {
+std::string ExpiryText(const MachineReport& machine) {
   if (!machine.has_certificate_expiry()) return "";
-  return absl::FormatTime(format, absl::FromUnixSeconds(machine.certificate_expiry()),
-                          absl::UTCTimeZone());
+  return UtcText(absl::FromUnixSeconds(machine.certificate_expiry()));
 }
 
 std::string MachineTable(const fleet::FleetState& state) {
   std::vector<TextRow> rows = {
       {"machine", "zone", "state", "version", "disk free", "certificate until", "address"}};
   for (const MachineReport& machine : state.machines()) {
+    const std::string expiry = ExpiryText(machine);
     rows.push_back(
         {machine.name(), machine.zone(), MachineStateName(state, machine), machine.version(),
-         absl::StrFormat("%.1f of %.1f GB", static_cast<double>(machine.disk_free_bytes()) / 1e9,
-                         static_cast<double>(machine.disk_bytes()) / 1e9),
-         ExpiryText(machine, "%Y-%m-%d"), machine.address()});
+         Text(SizeText(machine.disk_free_bytes()), " of ", SizeText(machine.disk_bytes())),
+         expiry.substr(0, expiry.find('T')), machine.address()});
   }
   return AlignedRows(rows);
 }
@@ -118,8 +117,7 @@ std::string MachineWarnings(const fleet::FleetState& state) {
   const fleet::DatabaseRecord* const own = fleet::FindDatabase(state.catalog(), kCatalogDatabase);
   if (state.stamp().version() == 0 || own == nullptr) {
     warnings.emplace_back("the cluster has no catalog yet: run `sextant cluster init`");
-  } else if (std::ranges::none_of(fleet::ComputeNodesOf(*own, state.machines()),
-                                  &fleet::PlacedServer::is_open)) {
+  } else if (!fleet::HasCatalogWriter(state)) {
     warnings.emplace_back(
         "no writer of the catalog is seen, so nodes are not replaced, and a database that has lost "
         "all its compute nodes stays down. `sextant volume repair --database _catalog` says what "
@@ -171,7 +169,7 @@ nlohmann::ordered_json MachinesJson(const fleet::FleetState& state) {
     Json nodes = Json::array();
     for (const ServerReport& server : machine.servers())
       nodes.push_back(ServerJson(machine, server));
-    const std::string expiry = ExpiryText(machine, "%Y-%m-%dT%H:%M:%SZ");
+    const std::string expiry = ExpiryText(machine);
     machines.push_back({{"name", machine.name()},
                         {"zone", machine.zone()},
                         {"state", MachineStateName(state, machine)},

@@ -14,18 +14,6 @@
 namespace sextant::cli {
 namespace {
 
-// Null if there is none. Just after a failover, the report of the dead machine still claims one.
-const fleet::PlacedServer* FreshestWriter(const std::vector<fleet::PlacedServer>& nodes) {
-  const fleet::PlacedServer* writer = nullptr;
-  for (const fleet::PlacedServer& node : nodes) {
-    if (!node.is_open()) continue;
-    if (writer == nullptr || node.machine->silence_ms() < writer->machine->silence_ms()) {
-      writer = &node;
-    }
-  }
-  return writer;
-}
-
 nlohmann::ordered_json RecordedDatabaseJson(const fleet::DatabaseRecord& database,
                                             const fleet::Reports& reports,
                                             const v1::PlacementReport* placement) {
@@ -42,8 +30,10 @@ nlohmann::ordered_json RecordedDatabaseJson(const fleet::DatabaseRecord& databas
     const auto* const size = fleet::FindInOrder(placement->databases(), database.name());
     if (size != nullptr) json["bytes"] = size->bytes();
   }
-  const fleet::PlacedServer* const writer = FreshestWriter(nodes);
-  if (writer == nullptr) return json;
+  const std::vector<fleet::PlacedServer> writers = fleet::WritersOf(database, reports);
+  const auto writer = std::ranges::min_element(
+      writers, {}, [](const fleet::PlacedServer& node) { return node.machine->silence_ms(); });
+  if (writer == writers.end()) return json;
   const fleet::ServerReport& server = *writer->server;
   json["writer"] = {{"name", server.name()},
                     {"machine", writer->machine->name()},

@@ -10,6 +10,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
+#include "common/base/format.h"
 #include "common/base/message_parts.h"
 #include "common/base/printable.h"
 #include "common/base/text.h"
@@ -55,8 +56,8 @@ uint64_t CopiedPercent(const ReportedMove& move) {
 
 std::string UseText(uint64_t stored, uint64_t capacity) {
   if (capacity == 0) return "unknown";
-  return Text(PercentOf(stored, capacity), " % (", RoundedSize(stored), " of ",
-              RoundedSize(capacity), ")");
+  return Text(PercentOf(stored, capacity), " % (", SizeText(stored), " of ", SizeText(capacity),
+              ")");
 }
 
 std::string UseText(const ReportedNode& node) {
@@ -157,7 +158,7 @@ std::string MoveTable(const std::vector<ReportedMove>& moves) {
   std::vector<TextRow> rows = {{"moving", "pg", "from", "to", "cause", "copied"}};
   for (const ReportedMove& move : moves) {
     rows.push_back({move.database(), Text(move.pg()), move.from(), move.to(), move.cause(),
-                    Text(CopiedPercent(move), " % of ", RoundedSize(move.bytes()))});
+                    Text(CopiedPercent(move), " % of ", SizeText(move.bytes()))});
   }
   return "\n" + AlignedRows(rows);
 }
@@ -209,8 +210,7 @@ std::string MovesLeftText(const PlacementReport& report) {
                 absl::FormatDuration(absl::Seconds(std::max<uint64_t>(report.seconds_left(), 1)))
           : "time unknown";
   return Text(Counted(report.moves_left(), "move", "moves"), " left (",
-              RoundedSize(report.bytes_left()), "), ", report.moves_under_way(), " under way, ",
-              time);
+              SizeText(report.bytes_left()), "), ", report.moves_under_way(), " under way, ", time);
 }
 
 std::string DrawPlacement(const PlacementReport& report) {
@@ -242,7 +242,7 @@ std::string DrawPlacementNode(const PlacementReport& report, const ReportedNode&
       node.machine().empty() ? "of a removed machine" : "on " + node.machine();
   std::string use = UseText(node);
   if (IsUseKnown(node) && node.leaving() + node.arriving() > 0) {
-    use += Text(", ", RoundedSize(node.planned_bytes()), " after the moves");
+    use += Text(", ", SizeText(node.planned_bytes()), " after the moves");
   }
   std::string text =
       Text(LabelledLine("node", Text(node.name(), " ", machine, " in zone ", node.zone(), ": ",

@@ -15,7 +15,7 @@ std::string DrawPlacementSummary(const v1::PlacementReport& report);
 // The node's figures and moves, and why its segments stay or wait.
 std::string DrawPlacementNode(const v1::PlacementReport& report,
                               const v1::PlacementReport::Node& node);
-// "14 moves left (1.2 GB), 2 under way, about 3m20s", without a line feed.
+// "14 moves left (1.2 GiB), 2 under way, about 3m20s", without a line feed.
 std::string MovesLeftText(const v1::PlacementReport& report);
 
 nlohmann::ordered_json PlacementJson(const v1::PlacementReport& report);

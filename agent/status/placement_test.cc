@@ -34,28 +34,28 @@ v1::PlacementReport ReportOfARepair() {
 TEST(DrawPlacementTest, TheWholeReport) {
   EXPECT_EQ(DrawPlacement(ReportOfARepair()),
             "fleet    3 storage nodes: 2 up, 1 lost\n"
-            "use      39 % (800.4 GB of 2.0 TB), by node 10 to 40 %\n"
+            "use      39 % (745 GiB of 1.82 TiB), by node 10 to 40 %\n"
             "groups   6 with 6 copies, 2 with 5 copies, 1 with 4 copies\n"
             "unknown  the groups of shop: no writer answers\n"
-            "moves    3 moves left (1.6 GB), 2 under way, about 3m20s\n"
+            "moves    3 moves left (1.49 GiB), 2 under way, about 3m20s\n"
             "copysets 2 (limit 16)\n"
             "warning  zone a lacks room\n"
             "\n"
-            "zone  nodes         use                        segments\n"
-            "a     1 up, 1 lost  10 % (400.0 MB of 4.0 GB)  3\n"
-            "b     1 up          40 % (800.0 GB of 2.0 TB)  9\n"
+            "zone  nodes         use                         segments\n"
+            "a     1 up, 1 lost  10 % (381 MiB of 3.73 GiB)  3\n"
+            "b     1 up          40 % (745 GiB of 1.82 TiB)  9\n"
             "\n"
-            "node  machine  zone  state  use                        segments  leaving  arriving\n"
-            "m1-a  m1       a     lost   unknown                    3         3        0\n"
-            "m4-a  m4       a     up     10 % (400.0 MB of 4.0 GB)  0         0        3\n"
-            "m2-a  m2       b     up     40 % (800.0 GB of 2.0 TB)  9         0        0\n"
+            "node  machine  zone  state  use                         segments  leaving  arriving\n"
+            "m1-a  m1       a     lost   unknown                     3         3        0\n"
+            "m4-a  m4       a     up     10 % (381 MiB of 3.73 GiB)  0         0        3\n"
+            "m2-a  m2       b     up     40 % (745 GiB of 1.82 TiB)  9         0        0\n"
             "\n"
             "at risk  pg  copies\n"
             "main     7   4\n"
             "and 2 more\n"
             "\n"
             "moving  pg  from  to    cause   copied\n"
-            "main    7   m1-a  m4-a  repair  40 % of 1.0 GB\n"
+            "main    7   m1-a  m4-a  repair  40 % of 954 MiB\n"
             "and 1 more\n");
 }
 
@@ -83,16 +83,16 @@ TEST(DrawPlacementTest, ANodeHasItsReasonsAndOnlyItsOwnMoves) {
             "reason   2 segments wait\n"
             "\n"
             "moving  pg  from  to    cause   copied\n"
-            "main    7   m1-a  m4-a  repair  40 % of 1.0 GB\n");
+            "main    7   m1-a  m4-a  repair  40 % of 954 MiB\n");
   EXPECT_THAT(DrawPlacementNode(report, report.nodes(2)),
-              ::testing::HasSubstr("10 % (400.0 MB of 4.0 GB), 2.0 GB after the moves\n"));
+              ::testing::HasSubstr("10 % (381 MiB of 3.73 GiB), 1.86 GiB after the moves\n"));
   EXPECT_THAT(DrawPlacementNode(report, report.nodes(1)), ::testing::EndsWith("copysets 0\n"));
 }
 
 TEST(DrawPlacementTest, WhatIsNotObservedIsNotShownAsWell) {
   v1::PlacementReport report = ReportOfARepair();
   report.clear_seconds_left();
-  EXPECT_EQ(MovesLeftText(report), "3 moves left (1.6 GB), 2 under way, time unknown");
+  EXPECT_EQ(MovesLeftText(report), "3 moves left (1.49 GiB), 2 under way, time unknown");
   EXPECT_TRUE(PlacementJson(report)["seconds_left"].is_null());
   report.set_moves_left(0);
   EXPECT_EQ(MovesLeftText(report), "no moves known");

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_format.h"
+#include "common/base/format.h"
 #include "common/base/message_parts.h"
 #include "common/base/text.h"
 #include "status/table.h"
@@ -37,7 +38,7 @@ std::string DrawSimulatedFleet(const placement::Scenario& scenario,
                                const placement::Outcome& outcome) {
   std::string moved;
   for (const Cause cause : kSimulatedCauses) {
-    moved += Text(moved.empty() ? "" : ", ", RoundedSize(outcome.moved[static_cast<int>(cause)]),
+    moved += Text(moved.empty() ? "" : ", ", SizeText(outcome.moved[static_cast<int>(cause)]),
                   " for ", NameOf(cause));
   }
   const placement::Risk &risk = outcome.risk, &random = outcome.risk_at_random;
@@ -46,7 +47,7 @@ std::string DrawSimulatedFleet(const placement::Scenario& scenario,
       Counted(scenario.volumes, "volume", "volumes"), ", ", Counted(scenario.days, "day", "days"),
       ", seed ", scenario.seed, "\n\n",
       AlignedRows({{"groups", Text(outcome.groups, " in ", outcome.copysets, " copysets, ",
-                                   RoundedSize(outcome.stored), " in all copies")},
+                                   SizeText(outcome.stored), " in all copies")},
                    {"use of a node",
                     Text(PointsText(outcome.least_use), "% to ", PointsText(outcome.most_use),
                          "% at the end; on no day more than ", PointsText(outcome.worst_spread),
