@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "absl/strings/str_format.h"
+#include "common/base/format.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/clock.h"
@@ -229,9 +230,7 @@ absl::StatusOr<nlohmann::json> Backups::List() {
 
 absl::Status Backups::RestorePoint(const Point& point, bool is_by_time,
                                    const nlohmann::json& list) {
-  const std::string as_of =
-      is_by_time ? absl::FormatTime("%Y-%m-%dT%H:%M:%E6SZ", point.time, absl::UTCTimeZone())
-                 : Text(point.before);
+  const std::string as_of = is_by_time ? UtcText(point.time, 6) : Text(point.before);
   DatabaseCopy copy{.name = "as of " + as_of};
   if (is_by_time) {
     copy.as_of_time = point.monotonic;

@@ -240,9 +240,7 @@ absl::Status WriteResult(const std::string& folder, const RunFacts& facts,
 std::string Summary(const RunFacts& facts, const std::vector<Round>& rounds) {
   const Totals totals = TotalsOf(rounds);
   std::string text;
-  // A plain load injects no faults, so it has no phases, and only observes.
-  const bool is_plain_load = facts.scenario == "load" && rounds.size() == 1;
-  if (is_plain_load) {
+  if (facts.is_plain_load) {
     text += Line("load", rounds[0].during) +
             report::FaultLines(rounds[0].observed, rounds[0].during.seconds);
   } else if (rounds.size() == 1) {
@@ -254,7 +252,7 @@ std::string Summary(const RunFacts& facts, const std::vector<Round>& rounds) {
                       Millis(StallAt(rounds, 0.5)), Millis(StallAt(rounds, 0.99)), rounds.size());
   text += absl::StrFormat("  %d commits, %d reads, %d aborted, %d of unknown outcome%s\n",
                           totals.commits, totals.reads, totals.aborted, totals.unknown,
-                          is_plain_load ? "" : Text("; ", totals.faults, " faults"));
+                          facts.is_plain_load ? "" : Text("; ", totals.faults, " faults"));
   for (const Round& round : rounds) {
     for (const std::string& alert : round.alerts) {
       text += Text("  round ", round.number, ": the status and ", alert, " named an outage\n");

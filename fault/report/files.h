@@ -20,7 +20,8 @@ struct RunFacts {
   uint64_t seed = 0;
   int rounds_wanted = 1;
   int clients = 0;
-  std::string error;  // why the run ended early; empty: it did not
+  std::string error;           // why the run ended early; empty: it did not
+  bool is_plain_load = false;  // of `fault load`, which injects no faults and so has no phases
 };
 // Writes result.json, journal.jsonl and report.html, which cover all rounds.
 absl::Status WriteResult(const std::string& folder, const RunFacts& facts,

@@ -79,7 +79,7 @@ absl::StatusOr<RunResult> RunLoad(const std::vector<std::string>& endpoints,
   }
   round.checked.insert(std::begin(kRulesOfHistory), std::end(kRulesOfHistory));
   Measure(load.record().samples, &round);
-  RunResult result{{"load", options.seed, 1, options.clients, ""}, {round}};
+  RunResult result{{"load", options.seed, 1, options.clients, "", /*is_plain_load=*/true}, {round}};
   if (options.directory.empty()) return result;
   RETURN_IF_ERROR(WriteRound(options.directory, "load", round, load.record()));
   RETURN_IF_ERROR(WriteResult(options.directory, result.facts, result.rounds));
