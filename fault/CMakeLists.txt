@@ -32,7 +32,7 @@ add_subdirectory(load)
 # sextant_fault_run: scenarios, played and reported.
 sextant_library(sextant_fault_run RPC
                 SOURCES cluster/bit_flips.cc cluster/digests.cc cluster/fault_cluster.cc cluster/fault_edge.cc
-                        cluster/fault_regions.cc cluster/inflict.cc cluster/replica_digests.cc cluster/side_process.cc
+                        cluster/fault_regions.cc cluster/harness.cc cluster/inflict.cc cluster/links.cc cluster/replica_digests.cc
                         cluster/operator_view.cc cluster/preloaded_faults.cc cluster/stage.cc cluster/wholeness.cc cluster/zones.cc
                         report/files.cc report/live_line.cc report/round.cc report/rules.cc
                         run/liveness_watch.cc run/load_run.cc run/round_player.cc run/run.cc

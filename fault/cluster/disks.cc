@@ -120,6 +120,17 @@ absl::Status Disks::RestorePower(const std::string& name, uint64_t seed) {
   return Mount(name, folder);
 }
 
+absl::Status Disks::Unpack(const std::string& name) {
+  const std::string folder = mounts_.at(name), copy = folder + ".copy";
+  RETURN_IF_ERROR(Run({"cp", "-a", folder, copy}));
+  if (umount2(folder.c_str(), MNT_DETACH) != 0 || rename(copy.c_str(), folder.c_str()) != 0 ||
+      unlink(Image(name).c_str()) != 0) {
+    return Failed(Text("unpack ", folder));
+  }
+  mounts_.erase(name);
+  return absl::OkStatus();
+}
+
 absl::Status Disks::FillUp(const std::string& name, uint64_t free_bytes) {
   const std::string path = mounts_.at(name) + kFiller;
   const int fd = open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);

@@ -38,6 +38,9 @@ class Disks {
   // left of its cache.
   absl::Status RestorePower(const std::string& name, uint64_t seed = 0);
 
+  // Replaces the disk by an ordinary folder with its files, which outlives this process.
+  absl::Status Unpack(const std::string& name);
+
   // Leaves so many bytes free.
   absl::Status FillUp(const std::string& name, uint64_t free_bytes);
   absl::Status GiveBack(const std::string& name);

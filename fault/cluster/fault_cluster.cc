@@ -14,7 +14,7 @@
 #include "common/base/check.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/run/poll.h"
+#include "common/file/file.h"
 #include "fault/cluster/digests.h"
 #include "fault/cluster/inflict.h"
 #include "local-cluster/addresses.h"
@@ -26,22 +26,12 @@ namespace sextant::fault {
 namespace {
 
 namespace fs = std::filesystem;
-using Names = std::vector<std::string>;
 
 constexpr absl::Duration kStartTimeout = absl::Seconds(60);
 constexpr absl::Duration kStopTimeout = absl::Seconds(60);
 // A watchdog must not end a server that was stuck for a shorter time.
 constexpr absl::Duration kWatchdogMayEnd = absl::Seconds(15);
 constexpr char kStandbyName[] = "standby";
-
-absl::Status AllOk(const std::vector<cli::NodeOutcome>& outcomes) {
-  for (const cli::NodeOutcome& outcome : outcomes) {
-    if (!outcome.is_ok) {
-      return absl::InternalError(Text(outcome.node, " ", outcome.did));
-    }
-  }
-  return absl::OkStatus();
-}
 
 }  // namespace
 
@@ -50,15 +40,13 @@ absl::StatusOr<std::unique_ptr<FaultCluster>> FaultCluster::Make(FaultClusterOpt
   std::unique_ptr<FaultCluster> cluster(new FaultCluster(std::move(options)));
   RETURN_IF_ERROR(cluster->MakeFolder());
   if (cluster->options_.has_disks) RETURN_IF_ERROR(cluster->MakeDisks());
-  if (cluster->options_.has_links) RETURN_IF_ERROR(cluster->MakeLinks());
+  if (cluster->options_.has_links) RETURN_IF_ERROR(cluster->MakeLinks(/*by_host=*/false));
   if (cluster->options_.has_preload) {
     ASSIGN_OR_RETURN(cluster->preloaded_,
                      PreloadedFaults::Make(cluster->options_.directory + "/preload"));
   }
   return cluster;
 }
-
-FaultCluster::~FaultCluster() { EndAll(); }
 
 absl::Status FaultCluster::MakeFolder() {
   std::error_code error;
@@ -102,16 +90,18 @@ absl::Status FaultCluster::MakeDisks() {
   return absl::OkStatus();
 }
 
-absl::Status FaultCluster::MakeLinks() {
-  ASSIGN_OR_RETURN(relay_, Relay::Start());
-  for (const cli::NodeState& from : state_.nodes) {
-    for (const cli::NodeState& to : state_.nodes) {
-      if (from.name == to.name) continue;
-      ASSIGN_OR_RETURN(link_ports_[std::make_pair(from.name, to.name)],
-                       relay_->AddLink(from.name, to.name, to.listen));
-    }
+std::vector<Harness::Server> FaultCluster::Servers() const {
+  std::vector<Server> servers;
+  for (const cli::NodeState& node : state_.nodes) {
+    servers.push_back({node.name, node.listen, options_.directory, node.name, node.process,
+                       /*must_run=*/node.process.pid != 0});
   }
-  return absl::OkStatus();
+  return servers;
+}
+
+absl::Status FaultCluster::WithLog(const std::string& node, const absl::Status& status) const {
+  if (status.ok()) return status;
+  return {status.code(), Text(status.message(), ":\n", cli::LogTail(options_.directory, node))};
 }
 
 Topology FaultCluster::topology() const {
@@ -146,7 +136,7 @@ cli::NodeState* FaultCluster::Find(const std::string& name) {
   return nullptr;
 }
 
-absl::Status FaultCluster::Launch(cli::NodeState* node, const Names& flags) {
+absl::Status FaultCluster::LaunchNode(cli::NodeState* node, const Names& flags) {
   ASSIGN_OR_RETURN(const cli::Binaries binaries, cli::FindBinaries());
   std::error_code ignored;
   fs::remove(cli::ReadyPath(options_.directory, node->name), ignored);
@@ -156,16 +146,16 @@ absl::Status FaultCluster::Launch(cli::NodeState* node, const Names& flags) {
   const Names& more = node->is_compute() ? options_.compute_flags : options_.storage_flags;
   changes.flags.insert(changes.flags.end(), more.begin(), more.end());
   if (preloaded_ != nullptr) changes.environment = preloaded_->environment();
-  changes.route = [this](const cli::NodeState& from, const cli::NodeState& to) {
-    const auto port = link_ports_.find(std::make_pair(from.name, to.name));
-    return port == link_ports_.end() ? to.listen : Text("127.0.0.1:", port->second);
+  absl::Status linked;
+  changes.route = [&](const cli::NodeState& from, const cli::NodeState& to) {
+    const absl::StatusOr<int> port = links_ == nullptr ? 0 : links_->PortOf(from.listen, to.listen);
+    linked.Update(port.status());
+    return port.value_or(0) == 0 ? to.listen : Text("127.0.0.1:", *port);
   };
   const cli::LaunchOptions launch =
       cli::NodeLaunch(binaries, options_.directory, state_, *node, /*log_level=*/"", changes);
-  std::lock_guard lock(launch_mutex_);
-  if (is_ended_) return absl::CancelledError("the run was ended");
-  ASSIGN_OR_RETURN(node->process, cli::Launch(launch));
-  up_.insert(node->name);
+  RETURN_IF_ERROR(linked);
+  RETURN_IF_ERROR(Launch(node->name, launch, &node->process));
   return cli::SaveState(options_.directory, &state_);
 }
 
@@ -184,55 +174,27 @@ absl::Status FaultCluster::Start(const Names& names, const Names& flags) {
   for (const std::string& name : names) {
     cli::NodeState* node = Find(name);
     if (cli::StateOf(node->process) != cli::ProcessState::kStopped) continue;
-    RETURN_IF_ERROR(Launch(node, flags));
+    RETURN_IF_ERROR(LaunchNode(node, flags));
     started.push_back(name);
   }
   for (const std::string& name : started) {
     const cli::NodeState& node = *Find(name);
     const absl::Status ready = cli::AwaitReady(options_.directory, node, deadline);
-    if (cli::StateOf(node.process) == cli::ProcessState::kStopped) up_.erase(name);
+    if (cli::StateOf(node.process) == cli::ProcessState::kStopped) ExpectEnd(name);
     RETURN_IF_ERROR(ready);
   }
   return absl::OkStatus();
 }
 
 absl::Status FaultCluster::Stop(const std::string& name) {
-  up_.erase(name);
-  const cli::NodeState& node = *Find(name);
-  RETURN_IF_ERROR(cli::Signal(node.process, SIGTERM));
-  if (cli::WaitForExit(node.process, kStopTimeout)) return absl::OkStatus();
-  return absl::DeadlineExceededError(
-      Text(name, " does not stop:\n", cli::LogTail(options_.directory, name)));
-}
-
-absl::Status FaultCluster::Kill(const Names& names) {
-  Names alive;
-  for (const std::string& name : names) {
-    up_.erase(name);
-    if (cli::StateOf(Find(name)->process) != cli::ProcessState::kStopped) alive.push_back(name);
-  }
-  // A process may end by itself just before: then there is nothing to complain of.
-  (void)cli::KillNodes(state_, alive);
-  for (const std::string& name : alive) {
-    if (!cli::WaitForExit(Find(name)->process, kStopTimeout)) {
-      return absl::InternalError(Text(name, " survives SIGKILL"));
-    }
-  }
-  return absl::OkStatus();
-}
-
-absl::Status FaultCluster::Pause(const Names& names) {
-  return AllOk(cli::PauseNodes(state_, names));
-}
-
-absl::Status FaultCluster::Resume(const Names& names) {
-  return AllOk(cli::ResumeNodes(state_, names));
+  RETURN_IF_ERROR(cli::Signal(Find(name)->process, SIGTERM));
+  return AwaitExit(name, kStopTimeout);
 }
 
 absl::Status FaultCluster::AwaitExit(const std::string& name, absl::Duration timeout) {
-  up_.erase(name);
+  ExpectEnd(name);
   if (cli::WaitForExit(Find(name)->process, timeout)) return absl::OkStatus();
-  return absl::DeadlineExceededError(Text(name, " has not ended"));
+  return WithLog(name, absl::DeadlineExceededError(Text(name, " has not ended")));
 }
 
 absl::Status FaultCluster::TakeOver() {
@@ -249,30 +211,28 @@ absl::Status FaultCluster::Promote(const Names& names) {
   Names endpoints;
   for (const std::string& name : names) endpoints.push_back(Find(name)->listen);
   const absl::Time deadline = absl::Now() + kStartTimeout;
-  absl::Status status = absl::UnavailableError("no candidate for leader answers");
-  for (run::Poll poll(deadline, absl::Milliseconds(20)); poll.Next();) {
+  absl::Status leads;
+  RETURN_IF_ERROR(Await(kStartTimeout, absl::Milliseconds(20), [&]() -> absl::Status {
     // The best may be between two streams, and know nobody to ask; or another one is it by now.
     const std::optional<size_t> best = admin::MostAdvanced(admin::AskComputeNodes(endpoints));
-    if (best.has_value()) {
-      const auto answer = admin::Promote(endpoints[*best], /*is_forced=*/false, absl::Seconds(10));
-      if (answer.ok()) {
-        leader_ = names[*best];
-        return admin::WaitUntilLeads(endpoints[*best], answer->role(), deadline);
-      }
-      status = answer.status();
-    }
-  }
-  return status;
+    if (!best.has_value()) return absl::UnavailableError("no candidate for leader answers");
+    ASSIGN_OR_RETURN(const auto answer,
+                     admin::Promote(endpoints[*best], /*is_forced=*/false, absl::Seconds(10)));
+    leader_ = names[*best];
+    leads = admin::WaitUntilLeads(endpoints[*best], answer.role(), deadline);
+    return absl::OkStatus();
+  }));
+  return leads;
 }
 
 absl::Status FaultCluster::AwaitSuccessor(const Names& names) {
   Names endpoints;
   for (const std::string& name : names) endpoints.push_back(Find(name)->listen);
-  for (run::Poll poll(kStartTimeout, absl::Milliseconds(10)); poll.Next();) {
+  const auto check = [&] {
     if (FollowTheLead(endpoints, &poller_)) return absl::OkStatus();
-  }
-  return absl::DeadlineExceededError(
-      Text("no node took over from ", leader_, ":\n", cli::LogTail(options_.directory, names[0])));
+    return absl::UnavailableError(Text("no node took over from ", leader_));
+  };
+  return WithLog(names[0], Await(kStartTimeout, absl::Milliseconds(10), check));
 }
 
 absl::Status FaultCluster::FillAnew(absl::Duration patience) {
@@ -280,22 +240,9 @@ absl::Status FaultCluster::FillAnew(absl::Duration patience) {
   for (const cli::NodeState& node : state_.nodes) all.push_back(node.name);
   RETURN_IF_ERROR(Kill(all));
   for (const std::string& node : topology().StorageNodes()) {
-    std::error_code error;
-    fs::remove_all(DataFolder(node), error);
-    if (error) return absl::UnavailableError(Text("cannot empty ", node, ": ", error.message()));
+    RETURN_IF_ERROR(file::RemoveDirectory(DataFolder(node)));
   }
   return StartAll(patience);
-}
-
-size_t FaultCluster::EndAll() {
-  std::lock_guard lock(launch_mutex_);
-  is_ended_ = true;
-  size_t count = 0;
-  for (const cli::NodeState& node : state_.nodes) {
-    count += cli::Signal(node.process, SIGKILL).ok() ? 1 : 0;
-  }
-  for (const cli::NodeState& node : state_.nodes) cli::WaitForExit(node.process, kStopTimeout);
-  return count;
 }
 
 absl::Status FaultCluster::RetireOldLeader() {
@@ -309,18 +256,6 @@ absl::Status FaultCluster::RetireOldLeader() {
 absl::Status FaultCluster::Inflict(const Step& step) { return fault::Inflict(step, this); }
 absl::Status FaultCluster::Mend(const Step& step) { return fault::Mend(step, this); }
 absl::StatusOr<Names> FaultCluster::CompareCopies() const { return CompareMembers({this}); }
-
-absl::Status FaultCluster::SetLinks(const Names& from, const Names& to, const LinkFault& fault) {
-  const LinkFault reverse{fault.back, fault.there, fault.is_cut};
-  for (const std::string& a : from) {
-    for (const std::string& b : to) {
-      if (a == b) continue;
-      RETURN_IF_ERROR(relay_->Set(a, b, fault));
-      RETURN_IF_ERROR(relay_->Set(b, a, reverse));
-    }
-  }
-  return absl::OkStatus();
-}
 
 std::vector<cli::ProcessId> FaultCluster::ProcessesOf(const Names& names) {
   std::vector<cli::ProcessId> processes;
@@ -340,24 +275,11 @@ absl::Status FaultCluster::MendInside(const Step& step) {
   RETURN_IF_ERROR(preloaded_->Mend(step, ProcessesOf(step.targets)));
   if (!MakesStuck(step.fault)) return absl::OkStatus();
   if (run::Now() - stuck_since_[step.targets.front()] < kWatchdogMayEnd) {
-    up_.insert(step.targets.begin(), step.targets.end());
+    for (const std::string& name : step.targets) ExpectRunning(name);
     return absl::OkStatus();
   }
   RETURN_IF_ERROR(Kill(step.targets));
   return Start(step.targets);
-}
-
-std::vector<std::string> FaultCluster::UnexpectedEnds() {
-  Names ends;
-  for (const cli::NodeState& node : state_.nodes) {
-    if (up_.count(node.name) == 0) continue;
-    if (cli::StateOf(node.process) != cli::ProcessState::kStopped) continue;
-    cli::WaitForExit(node.process, absl::ZeroDuration());  // reaps it
-    up_.erase(node.name);
-    ends.push_back(
-        Text(node.name, " exited unexpectedly:\n", cli::LogTail(options_.directory, node.name)));
-  }
-  return ends;
 }
 
 }  // namespace sextant::fault

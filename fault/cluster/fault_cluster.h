@@ -8,8 +8,6 @@
 
 #include <map>
 #include <memory>
-#include <mutex>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -17,11 +15,9 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "client/admin/status_client.h"
-#include "fault/cluster/disks.h"
-#include "fault/cluster/preloaded_faults.h"
+#include "fault/cluster/harness.h"
 #include "fault/cluster/stage.h"
 #include "local-cluster/cluster_state.h"
-#include "local-cluster/relay.h"
 #include "sextant/v1/compute.pb.h"
 
 namespace sextant::fault {
@@ -45,11 +41,11 @@ struct FaultClusterOptions {
   bool makes_volume = true;  // false: it begins with the log of another region
 };
 
-class FaultCluster final : public Stage {
+class FaultCluster final : public Stage, public Harness {
  public:
   // Makes the folder, the disks and the links; starts nothing.
   static absl::StatusOr<std::unique_ptr<FaultCluster>> Make(FaultClusterOptions options);
-  ~FaultCluster() override;
+  ~FaultCluster() override { EndServers(); }
 
   const FaultClusterOptions& options() const { return options_; }
   const cli::ClusterState& state() const { return state_; }
@@ -70,12 +66,7 @@ class FaultCluster final : public Stage {
                      const std::vector<std::string>& flags = {});
   // SIGTERM, and waits.
   absl::Status Stop(const std::string& name);
-  absl::Status Kill(const std::vector<std::string>& names);
-  absl::Status Pause(const std::vector<std::string>& names);
-  absl::Status Resume(const std::vector<std::string>& names);
-  // It is to end by itself from now on.
-  void ExpectEnd(const std::string& name) { up_.erase(name); }
-  // Waits until it has. DEADLINE_EXCEEDED: it has not.
+  // Waits until it has ended by itself. DEADLINE_EXCEEDED: it has not.
   absl::Status AwaitExit(const std::string& name, absl::Duration timeout);
   // The standby starts, and leads once it serves; the old leader is left as it is.
   absl::Status TakeOver();
@@ -84,19 +75,16 @@ class FaultCluster final : public Stage {
   // One of `names` takes the writer's place by itself, and leads once it serves.
   absl::Status AwaitSuccessor(const std::vector<std::string>& names);
   absl::Status RetireOldLeader() override;
-  size_t EndAll() override;
+  size_t EndAll() override { return EndServers(); }
 
   // Kills everything, and starts it with storage nodes that have lost their data.
   absl::Status FillAnew(absl::Duration patience);
 
   absl::Status Inflict(const Step& step) override;
   absl::Status Mend(const Step& step) override;
-  absl::Status SetLinks(const std::vector<std::string>& from, const std::vector<std::string>& to,
-                        const LinkFault& fault);
   // The faults of preloaded_faults.h. Mending restarts a server that its watchdog may have ended.
   absl::Status InflictInside(const Step& step);
   absl::Status MendInside(const Step& step);
-  Disks& disks() { return *disks_; }
   std::string DataFolder(const std::string& node) const {
     return cli::DataPath(options_.directory, node);
   }
@@ -105,7 +93,7 @@ class FaultCluster final : public Stage {
   absl::Status AwaitServing(absl::Duration timeout);
   absl::Status AwaitWhole(absl::Duration timeout, bool idle) override;
   bool HasCollected() const override;
-  std::vector<std::string> UnexpectedEnds() override;
+  std::vector<std::string> UnexpectedEnds() override { return TakeUnexpectedEnds(); }
   absl::StatusOr<std::vector<std::string>> CompareCopies() const override;
   // That of its nodes which leads now, if one does. In a region that reads: its mirror.
   void FindLeader() { FollowTheLead(ComputeEndpoints()); }
@@ -114,10 +102,12 @@ class FaultCluster final : public Stage {
   explicit FaultCluster(FaultClusterOptions options) : options_(std::move(options)) {}
   absl::Status MakeFolder();
   absl::Status MakeDisks();
-  absl::Status MakeLinks();
+  std::vector<Server> Servers() const override;
   cli::NodeState* Find(const std::string& name);
   std::vector<cli::ProcessId> ProcessesOf(const std::vector<std::string>& names);
-  absl::Status Launch(cli::NodeState* node, const std::vector<std::string>& flags);
+  absl::Status LaunchNode(cli::NodeState* node, const std::vector<std::string>& flags);
+  // Adds the end of the node's log to an error.
+  absl::Status WithLog(const std::string& node, const absl::Status& status) const;
   std::string WhatIsMissing(bool idle);
   // That of the nodes at `endpoints` which says that it is the open writer, or mirror, leads from
   // now on; false: none says so.
@@ -126,18 +116,11 @@ class FaultCluster final : public Stage {
   std::string WhatReplicasLack(const v1::ComputeStatus& source, bool idle) const;
 
   FaultClusterOptions options_;
-  std::mutex launch_mutex_;  // of the processes in state_, while they are started or all ended
-  bool is_ended_ = false;
   cli::ClusterState state_;
   std::string leader_;
-  std::set<std::string> up_;  // should be running, or paused
   // For polling nodes that should be up. A new connection each time costs more than the clients do.
   mutable rpc::StatusPoller poller_;
-  std::unique_ptr<Disks> disks_;
-  std::unique_ptr<PreloadedFaults> preloaded_;
   std::map<std::string, Instant> stuck_since_;  // by node
-  std::unique_ptr<Relay> relay_;
-  std::map<std::pair<std::string, std::string>, int> link_ports_;  // from, to
 };
 
 }  // namespace sextant::fault

@@ -2,7 +2,6 @@
 #include "fault/cluster/fault_edge.h"
 
 #include <httplib.h>
-#include <signal.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -15,7 +14,6 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/json/json_text.h"
-#include "common/run/poll.h"
 #include "local-cluster/addresses.h"
 #include "local-cluster/etcd_launch.h"
 #include "local-cluster/launch_command.h"
@@ -23,22 +21,14 @@
 namespace sextant::fault {
 namespace {
 
-using Names = std::vector<std::string>;
-using Json = nlohmann::json;
-
 constexpr size_t kMysql = 0, kHttp = 1, kListen = 2, kMetrics = 3, kEtcdClients = 4, kEtcdPeers = 5;
 constexpr absl::Duration kEdgeTimeout = absl::Seconds(60);
+constexpr absl::Duration kEdgeInterval = absl::Milliseconds(20);
 // Clients wait for it through every fault: it is to end by an answer.
 constexpr char kPatienceMs[] = "10000";
 
-template <typename IsDone>
-absl::Status Await(absl::Duration timeout, const std::string& what, const IsDone& is_done) {
-  if (run::PollUntil(timeout, absl::Milliseconds(20), is_done)) return absl::OkStatus();
-  return absl::DeadlineExceededError(what);
-}
-
 // The regions of everybody's route, in the order that counts now.
-Names OrderOf(const Json& status) {
+Names OrderOf(const nlohmann::json& status) {
   const auto path = "/routes/*/regions"_json_pointer;
   return status.contains(path) ? status[path].get<Names>() : Names{""};
 }
@@ -49,7 +39,7 @@ bool FaultEdge::CanStart() { return std::filesystem::exists(edge::kEtcd); }
 
 absl::StatusOr<std::unique_ptr<FaultEdge>> FaultEdge::Make(std::string directory) {
   std::error_code error;
-  std::filesystem::create_directories(directory, error);
+  std::filesystem::create_directories(directory + "/logs", error);
   if (error) return absl::UnavailableError(Text("cannot make ", directory, ": ", error.message()));
   std::unique_ptr<FaultEdge> edge(new FaultEdge(std::move(directory)));
   ASSIGN_OR_RETURN(edge->addresses_, cli::PickAddresses(kEtcdPeers + 1));
@@ -62,11 +52,18 @@ std::vector<cli::Region> FaultEdge::places() const {
   return {edge, etcd};
 }
 
+std::vector<Harness::Server> FaultEdge::Servers() const {
+  return {{kEdge, addresses_[kListen], directory_, kEdge, edge_, /*must_run=*/edge_.pid != 0},
+          {kEtcd, addresses_[kEtcdClients], directory_, kEtcd, etcd_, /*must_run=*/etcd_.pid != 0}};
+}
+
 absl::Status FaultEdge::StartEtcd() {
-  RETURN_IF_ERROR(etcd_.Start(
-      edge::EtcdLaunch(directory_, {addresses_[kEtcdClients], addresses_[kEtcdPeers]})));
-  return Await(kEdgeTimeout, "the etcd does not answer", [&] {
-    return edge::EtcdClient({addresses_[kEtcdClients]}).Read(edge::kRoutes).ok();
+  cli::LaunchOptions launch =
+      edge::EtcdLaunch(directory_, {addresses_[kEtcdClients], addresses_[kEtcdPeers]});
+  launch.log_file = cli::LogPath(directory_, kEtcd);
+  RETURN_IF_ERROR(Launch(kEtcd, launch, &etcd_));
+  return Await(kEdgeTimeout, kEdgeInterval, [&] {
+    return edge::EtcdClient({addresses_[kEtcdClients]}).Read(edge::kRoutes).status();
   });
 }
 
@@ -98,7 +95,8 @@ absl::Status FaultEdge::Start(const std::vector<cli::Region>& regions, const Rea
   command.insert(command.end(), {"--etcd", reach(etcd, etcd.state.nodes.front())});
   RETURN_IF_ERROR(StartEtcd());
   RETURN_IF_ERROR(SetRoute(names));
-  RETURN_IF_ERROR(edge_.Start({.command = command, .log_file = directory_ + "/edge.log"}));
+  RETURN_IF_ERROR(
+      Launch(kEdge, {.command = command, .log_file = cli::LogPath(directory_, kEdge)}, &edge_));
   return AwaitWhole(kEdgeTimeout);
 }
 
@@ -116,9 +114,9 @@ absl::Status FaultEdge::Inflict(const Step& step) {
     case Fault::kSetRoute:
       return SetRoute(step.targets);
     case Fault::kKill:
-      return etcd_.Kill();
+      return Kill({kEtcd});
     case Fault::kPause:
-      return etcd_.Send(SIGSTOP);
+      return Pause({kEtcd});
     default:
       return absl::InternalError("this fault does not apply to etcd");
   }
@@ -126,21 +124,24 @@ absl::Status FaultEdge::Inflict(const Step& step) {
 
 absl::Status FaultEdge::Mend(const Step& step) {
   if (step.fault == Fault::kKill) return StartEtcd();
-  return step.fault == Fault::kPause ? etcd_.Send(SIGCONT) : absl::OkStatus();
+  return step.fault == Fault::kPause ? Resume({kEtcd}) : absl::OkStatus();
 }
 
-Json FaultEdge::Status() const {
+nlohmann::json FaultEdge::Status() const {
   const httplib::Result answer = httplib::Client("http://" + addresses_[kMetrics]).Get("/status");
-  return answer ? TryParseJson(answer->body) : Json();
+  return answer ? TryParseJson(answer->body) : nlohmann::json();
 }
 
 absl::Status FaultEdge::AwaitFurther(const std::string& region) {
-  return Await(kEdgeTimeout, Text("the edge goes to ", region, " first, though it is far away"),
-               [&] { return OrderOf(Status()).front() != region; });
+  return Await(kEdgeTimeout, kEdgeInterval, [&] {
+    if (OrderOf(Status()).front() != region) return absl::OkStatus();
+    return absl::UnavailableError(
+        Text("the edge goes to ", region, " first, though it is far away"));
+  });
 }
 
 std::string FaultEdge::WhatIsMissing() const {
-  const Json status = Status();
+  const nlohmann::json status = Status();
   if (!status.is_object()) return "it does not answer";
   if (status.value("users", "") != "known") return "it knows no users";
   const Names route = OrderOf(status);
@@ -154,18 +155,10 @@ std::string FaultEdge::WhatIsMissing() const {
 }
 
 absl::Status FaultEdge::AwaitWhole(absl::Duration timeout) {
-  std::string missing;
-  const absl::Status whole =
-      Await(timeout, "", [&] { return (missing = WhatIsMissing()).empty(); });
-  return whole.ok() ? whole : absl::DeadlineExceededError(Text("the edge: ", missing));
-}
-
-Names FaultEdge::UnexpectedEnds() {
-  Names ends;
-  for (SideProcess* process : {&edge_, &etcd_}) {
-    if (std::string end = process->UnexpectedEnd(); !end.empty()) ends.push_back(std::move(end));
-  }
-  return ends;
+  return Await(timeout, kEdgeInterval, [&] {
+    const std::string missing = WhatIsMissing();
+    return missing.empty() ? absl::OkStatus() : absl::UnavailableError(Text("the edge: ", missing));
+  });
 }
 
 }  // namespace sextant::fault

@@ -11,18 +11,19 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "fault/cluster/side_process.h"
+#include "fault/cluster/harness.h"
 #include "fault/scenario/scenario.h"
 #include "local-cluster/regions.h"
 
 namespace sextant::fault {
 
-class FaultEdge {
+class FaultEdge final : public Harness {
  public:
   // Whether there is an etcd on this machine.
   static bool CanStart();
   // Makes its folder; starts nothing.
   static absl::StatusOr<std::unique_ptr<FaultEdge>> Make(std::string directory);
+  ~FaultEdge() override { EndServers(); }
 
   // Where clients find it.
   const std::string& mysql() const { return addresses_[0]; }
@@ -35,7 +36,6 @@ class FaultEdge {
   using Reach = std::function<std::string(const cli::Region& place, const cli::NodeState& node)>;
   // The nearest region first.
   absl::Status Start(const std::vector<cli::Region>& regions, const Reach& reach);
-  size_t EndAll() { return (edge_.End() ? 1 : 0) + (etcd_.End() ? 1 : 0); }
 
   // Steps whose targets are the etcd, or regions of a route.
   absl::Status Inflict(const Step& step);
@@ -45,10 +45,10 @@ class FaultEdge {
   absl::Status AwaitFurther(const std::string& region);
   // Until the edge has what the etcd has, and hears every region.
   absl::Status AwaitWhole(absl::Duration timeout);
-  std::vector<std::string> UnexpectedEnds();
 
  private:
   explicit FaultEdge(std::string directory) : directory_(std::move(directory)) {}
+  std::vector<Server> Servers() const override;
   absl::Status StartEtcd();
   // All users read from these from now on. The etcd keeps no older change: who has missed one must
   // read the whole.
@@ -59,7 +59,7 @@ class FaultEdge {
   const std::string directory_;
   std::vector<std::string> addresses_;  // MySQL, HTTP, gRPC, metrics; the etcd's two
   std::vector<std::string> route_;
-  SideProcess edge_{kEdge}, etcd_{kEtcd};
+  cli::ProcessId edge_, etcd_;
 };
 
 }  // namespace sextant::fault

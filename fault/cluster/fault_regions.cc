@@ -23,8 +23,6 @@
 namespace sextant::fault {
 namespace {
 
-using Names = std::vector<std::string>;
-
 constexpr char kFirst[] = "eu";
 constexpr char kSecond[] = "us";
 constexpr absl::Duration kThereAndBack = absl::Milliseconds(10);
@@ -88,7 +86,7 @@ absl::Status FaultRegions::StartAll(absl::Duration patience) {
 }
 
 size_t FaultRegions::EndAll() {
-  size_t count = edge_ == nullptr ? 0 : edge_->EndAll();
+  size_t count = edge_ == nullptr ? 0 : edge_->EndServers();
   for (const auto& region : regions_) count += region->EndAll();
   return count;
 }
@@ -231,10 +229,10 @@ std::string FaultRegions::WhatIsMissing() const {
 absl::Status FaultRegions::AwaitWhole(absl::Duration timeout, bool idle) {
   const absl::Time deadline = absl::Now() + timeout;
   RETURN_IF_ERROR(writing_->AwaitWhole(timeout, idle));
-  run::Poll poll(deadline, absl::Milliseconds(20));
-  for (std::string missing; idle && !(missing = WhatIsMissing()).empty();) {
-    if (!poll.Next()) return absl::DeadlineExceededError(missing);
-  }
+  RETURN_IF_ERROR(writing_->Await(deadline - absl::Now(), absl::Milliseconds(20), [&] {
+    const std::string missing = idle ? WhatIsMissing() : "";
+    return missing.empty() ? absl::OkStatus() : absl::UnavailableError(missing);
+  }));
   for (const auto& region : regions_) {
     const absl::Status whole = region->AwaitWhole(deadline - absl::Now(), idle);
     RETURN_IF_ERROR(ErrorAbout("region " + region->options().region, whole));
@@ -248,7 +246,7 @@ Names FaultRegions::UnexpectedEnds() {
     for (const std::string& end : region->UnexpectedEnds()) ends.push_back(region->FullName(end));
   }
   if (edge_ == nullptr) return ends;
-  for (std::string& end : edge_->UnexpectedEnds()) ends.push_back(std::move(end));
+  for (std::string& end : edge_->TakeUnexpectedEnds()) ends.push_back(std::move(end));
   return ends;
 }
 

@@ -13,25 +13,8 @@ namespace {
 constexpr absl::Duration kWholeTimeout = absl::Seconds(120);
 constexpr absl::Duration kEndTimeout = absl::Seconds(120);
 
-absl::Status CutPower(const Step& step, FaultCluster* cluster) {
-  if (CachedImages* const caches = cluster->disks().caches()) {
-    caches->CutPower(step.targets);
-    return cluster->Kill(step.targets);
-  }
-  // Stopped first: a sync that is under way when its file system shuts down may be told that it
-  // succeeded, and a machine without power tells nobody.
-  RETURN_IF_ERROR(cluster->Pause(step.targets));
-  // All at the same moment, as far as system calls allow: what one of them still syncs later than
-  // the others it would have had in a real outage, too.
-  for (const std::string& node : step.targets) RETURN_IF_ERROR(cluster->disks().CutPower(node));
-  return cluster->Kill(step.targets);
-}
-
 absl::Status RestorePower(const Step& step, FaultCluster* cluster) {
-  Prng prng(step.seed);
-  for (const std::string& node : step.targets) {
-    RETURN_IF_ERROR(cluster->disks().RestorePower(node, prng.Next()));
-  }
+  RETURN_IF_ERROR(cluster->RestorePower(step.targets, step.seed));
   return cluster->Start(step.targets);
 }
 
@@ -133,7 +116,7 @@ absl::Status Inflict(const Step& step, FaultCluster* cluster) {
     case Fault::kDiskDies:
       return KillDisks(step, cluster);
     case Fault::kPowerLoss:
-      return CutPower(step, cluster);
+      return cluster->CutPower(step.targets, /*disks=*/step.targets);
     case Fault::kSlowDisk:
       RETURN_IF_ERROR(cluster->Kill(step.targets));
       return cluster->Start(step.targets, {"--failpoint", step.failpoint});

@@ -1,10 +1,12 @@
 // The library that LD_PRELOAD loads into servers, to make one of them fail halfway.
 //
 // It replaces a few functions of the C library, so it needs no privileges and also works with the
-// servers of earlier releases. preloaded_faults.h controls it. Other programs are not affected.
+// servers of earlier releases. preloaded_faults.h and links.h control it. Other programs are not
+// affected.
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <linux/futex.h>
+#include <netinet/in.h>
 #include <pthread.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
@@ -68,6 +70,33 @@ int WaitForWallTime(timespec deadline, const Wait& wait) {
   return error == ETIMEDOUT && (is_far || offset != control->clock_offset_s) ? 0 : error;
 }
 
+// Replaces an IPv4 address by the one that the harness at `name` gives for it. gRPC maps such
+// addresses to IPv6, where the port is at the same place. Returns false if there is no answer.
+bool Redirect(const char* name, sockaddr_in6* address) {
+  const bool is_ipv4 = address->sin6_family == AF_INET;
+  if (!is_ipv4 && !IN6_IS_ADDR_V4MAPPED(&address->sin6_addr)) return true;
+  void* const host = is_ipv4 ? &address->sin6_flowinfo : &address->sin6_addr.s6_addr32[3];
+  sockaddr_in to{};
+  to.sin_port = address->sin6_port;
+  std::memcpy(&to.sin_addr, host, sizeof to.sin_addr);
+  const sockaddr_un harness = RedirectAddress(name);
+  const int fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
+  const bool is_answered =
+      connect(fd, reinterpret_cast<const sockaddr*>(&harness), sizeof harness) == 0 &&
+      send(fd, &to, sizeof to, MSG_NOSIGNAL) == sizeof to &&
+      TEMP_FAILURE_RETRY(read(fd, &to, sizeof to)) == sizeof to;
+  close(fd);
+  address->sin6_port = to.sin_port;
+  std::memcpy(host, &to.sin_addr, sizeof to.sin_addr);
+  return is_answered;
+}
+
+bool IsTcp(int fd) {
+  int protocol = 0;
+  socklen_t size = sizeof protocol;
+  return getsockopt(fd, SOL_SOCKET, SO_PROTOCOL, &protocol, &size) == 0 && protocol == IPPROTO_TCP;
+}
+
 // The harness reports a server that has not made its file.
 __attribute__((constructor)) void MapControl() {
   const char* const folder = std::getenv(kPreloadFolderVariable);
@@ -88,7 +117,9 @@ __attribute__((constructor)) void MapControl() {
 }  // namespace sextant::fault
 
 using sextant::fault::control;
+using sextant::fault::IsTcp;
 using sextant::fault::Original;
+using sextant::fault::Redirect;
 using sextant::fault::WaitForWallTime;
 using sextant::fault::WaitWhile;
 using sextant::fault::WasSilenced;
@@ -121,6 +152,17 @@ ssize_t recv(int fd, void* bytes, size_t size, int flags) {
     ++control->hits;
   }
   errno = ECONNRESET;
+  return -1;
+}
+
+int connect(int fd, const sockaddr* to, socklen_t size) {
+  const auto dial = Original<connect>("connect");
+  const char* const harness = std::getenv(sextant::fault::kRedirectVariable);
+  sockaddr_in6 instead{};
+  if (harness == nullptr || size > sizeof instead || !IsTcp(fd)) return dial(fd, to, size);
+  std::memcpy(&instead, to, size);
+  if (Redirect(harness, &instead)) return dial(fd, reinterpret_cast<sockaddr*>(&instead), size);
+  errno = ENETUNREACH;
   return -1;
 }
 

@@ -3,15 +3,29 @@
 // Each server maps a file of its own, which is named by its process id.
 #pragma once
 
+#include <sys/socket.h>
+#include <sys/un.h>
+
 #include <array>
 #include <atomic>
 #include <csignal>
 #include <cstdint>
+#include <cstring>
 
 namespace sextant::fault {
 
 // Names the folder of those files.
 inline constexpr char kPreloadFolderVariable[] = "FAULT_PRELOAD_FOLDER";
+
+// Names the socket at which a server asks where to connect instead (links.h). The request and the
+// answer are one sockaddr_in each.
+inline constexpr char kRedirectVariable[] = "FAULT_PRELOAD_REDIRECT";
+// The address is abstract, because the path of a run's folder may be too long for a socket.
+inline sockaddr_un RedirectAddress(const char* name) {
+  sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
+  std::strncpy(address.sun_path + 1, name, sizeof address.sun_path - 2);
+  return address;
+}
 
 // The thread that gets this signal stays in its handler while `is_thread_stopped` is set.
 inline int StopThreadSignal() { return SIGRTMAX - 1; }

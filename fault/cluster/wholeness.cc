@@ -4,23 +4,20 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/status_wire.h"
-#include "common/run/poll.h"
 #include "fault/cluster/fault_cluster.h"
 #include "local-cluster/local_cluster.h"
 
 namespace sextant::fault {
 
 absl::Status FaultCluster::AwaitServing(absl::Duration timeout) {
-  for (run::Poll poll(timeout, absl::Milliseconds(10)); poll.Next();) {
-    const absl::StatusOr<bool> is_serving =
-        admin::IsServing(Find(leader_)->listen, rpc::kStatusTimeout, &poller_);
-    if (is_serving.ok() && *is_serving) {
-      state_.is_volume_created = true;
-      return cli::SaveState(options_.directory, &state_);
-    }
-  }
-  return absl::DeadlineExceededError(
-      Text(leader_, " does not serve:\n", cli::LogTail(options_.directory, leader_)));
+  const auto check = [this] {
+    const auto serves = admin::IsServing(Find(leader_)->listen, rpc::kStatusTimeout, &poller_);
+    return serves.value_or(false) ? absl::OkStatus()
+                                  : absl::UnavailableError(Text(leader_, " does not serve"));
+  };
+  RETURN_IF_ERROR(WithLog(leader_, Await(timeout, absl::Milliseconds(10), check)));
+  state_.is_volume_created = true;
+  return cli::SaveState(options_.directory, &state_);
 }
 
 std::string FaultCluster::WhatIsMissing(bool idle) {
@@ -79,12 +76,11 @@ bool FaultCluster::HasCollected() const {
 
 absl::Status FaultCluster::AwaitWhole(absl::Duration timeout, bool idle) {
   RETURN_IF_ERROR(AwaitServing(timeout));
-  std::string missing;
-  for (run::Poll poll(timeout, absl::Milliseconds(20)); poll.Next();) {
-    missing = WhatIsMissing(idle);
+  return Await(timeout, absl::Milliseconds(20), [&] {
+    const std::string missing = WhatIsMissing(idle);
     if (missing.empty()) return absl::OkStatus();
-  }
-  return absl::DeadlineExceededError(Text("the cluster did not fully recover: ", missing));
+    return absl::UnavailableError(Text("the cluster did not fully recover: ", missing));
+  });
 }
 
 }  // namespace sextant::fault

@@ -111,7 +111,7 @@ std::map<std::string, Words> AgentDeployment::MachinesByZone() const {
   const fleet::FleetState known = fleet();
   std::map<std::string, Words> zones;
   for (const fleet::MachineRecord& machine : known.catalog().machines()) {
-    if (!IsNotedDown(root(), machine.name())) zones[machine.zone()].push_back(machine.name());
+    if (!IsMachineDown(machine.name())) zones[machine.zone()].push_back(machine.name());
   }
   return zones;
 }
@@ -129,7 +129,7 @@ std::string AgentDeployment::MachineOf(const std::string& node) const {
 }
 
 bool AgentDeployment::IsDown(const std::string& /*region*/, const std::string& node) const {
-  return IsNotedDown(root(), MachineOf(node));
+  return IsMachineDown(MachineOf(node));
 }
 
 absl::StatusOr<cli::ProcessId> AgentDeployment::ProcessOf(const std::string& /*region*/,
@@ -146,30 +146,39 @@ std::string AgentDeployment::DataFolderOf(const std::string& /*region*/,
   return machine.empty() ? FolderOf(node) : cli::DataPath(FolderOf(machine), node);
 }
 
+std::vector<Harness::Server> AgentDeployment::Servers() const {
+  std::vector<cli::MachineProcess> processes = cli::ProcessesOfMachines(Path(root()));
+  const fleet::FleetState known = fleet();
+  for (const fleet::MachineReport& machine : known.machines()) {
+    if (cli::FindProcess(processes, machine.name(), cli::kAgentName).pid != 0) continue;
+    processes.push_back({{}, machine.name(), cli::kAgentName});
+  }
+  std::vector<Server> servers;
+  for (const auto& [process, machine, node] : processes) {
+    // An agent starts and stops the other servers as it sees fit.
+    servers.push_back({NameIn(root(), machine),
+                       cli::ValueOfFlag(cli::CommandOf(process.pid), "--listen"), FolderOf(machine),
+                       node, process, /*must_run=*/node == cli::kAgentName});
+  }
+  return servers;
+}
+
 absl::Status AgentDeployment::CheckProcesses() const {
-  const std::vector<cli::MachineProcess> running = cli::ProcessesOfMachines(Path(root()));
-  for (const cli::MachineProcess& process : running) {
-    if (!IsNotedDown(root(), process.machine)) continue;
+  for (const cli::MachineProcess& process : cli::ProcessesOfMachines(Path(root()))) {
+    if (!IsMachineDown(process.machine)) continue;
     return absl::InternalError(Text(process.machine, " is down, but its ", process.node, " runs"));
   }
   const fleet::FleetState known = fleet();
   for (const fleet::MachineReport& machine : known.machines()) {
-    if (IsNotedDown(root(), machine.name())) continue;
-    const auto ended = [&](const std::string& node) {
-      return absl::InternalError(Text(machine.name(), "/", node, " has ended:\n",
-                                      cli::LogTail(FolderOf(machine.name()), node)));
-    };
-    if (cli::FindProcess(running, machine.name(), cli::kAgentName).pid == 0) {
-      return ended(cli::kAgentName);
-    }
+    if (IsMachineDown(machine.name())) continue;
     for (const fleet::ServerReport& server : machine.servers()) {
       const auto killed = crashes_.find({server.name(), machine.start()});
-      if (server.crashes() > (killed == crashes_.end() ? 0 : killed->second)) {
-        return ended(server.name());
-      }
+      if (server.crashes() <= (killed == crashes_.end() ? 0 : killed->second)) continue;
+      return absl::InternalError(Text(machine.name(), "/", server.name(), " has ended:\n",
+                                      cli::LogTail(FolderOf(machine.name()), server.name())));
     }
   }
-  return absl::OkStatus();
+  return Harness::CheckProcesses();
 }
 
 absl::Status AgentDeployment::AddMachine() {
@@ -189,7 +198,7 @@ absl::Status AgentDeployment::RemoveMachine(const std::string& machine) {
     if (process.machine != machine || cli::WaitForExit(process.id, timeout())) continue;
     return absl::InternalError(Text(machine, " was removed, but its ", process.node, " runs"));
   }
-  NoteDown(root(), machine);
+  ExpectEnd(NameIn(root(), machine));
   return absl::OkStatus();
 }
 
@@ -204,12 +213,6 @@ absl::Status AgentDeployment::Crash(const std::string& node) {
   ++crashes_[{node, machine->start()}];
   cli::WaitForExit(process, timeout());
   return absl::OkStatus();
-}
-
-void AgentDeployment::KillServers() {
-  watch_.RequestStop();
-  const absl::StatusOr<cli::MachineList> list = cli::LoadMachineList(Path(root()));
-  if (list.ok()) cli::BringMachinesTo(cli::ProcessState::kStopped, *list, list->machines);
 }
 
 }  // namespace sextant::fault

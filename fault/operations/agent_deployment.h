@@ -46,7 +46,8 @@ class AgentDeployment final : public Deployment {
   absl::Status Crash(const std::string& node);
 
  private:
-  void KillServers() override;
+  std::vector<Server> Servers() const override;
+  bool IsMachineDown(const std::string& name) const { return IsEndExpected(NameIn(root(), name)); }
   std::string DataFolderOf(const std::string& region, const std::string& node) const override;
   std::string FolderOf(const std::string& machine) const { return Path(root() + "/" + machine); }
   std::string VolumeNamed(const std::string& database) const;

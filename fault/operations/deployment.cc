@@ -6,11 +6,12 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/str_join.h"
 #include "client/access.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/file/file.h"
 #include "common/rpc/status_wire.h"
-#include "common/run/poll.h"
 #include "local-cluster/security.h"
 
 namespace sextant::fault {
@@ -69,9 +70,19 @@ std::string Deployment::secondary() const {
 }
 
 absl::Status Deployment::Create(const std::string& programs) {
-  if (plan_.has_partial_failures) {
+  if (plan_.has_partial_failures || plan_.has_links) {
     ASSIGN_OR_RETURN(preloaded_, PreloadedFaults::Make(Path("preload")));
     for (const std::string& variable : preloaded_->environment()) sextant_.Export(variable);
+  }
+  if (plan_.has_links) {
+    RETURN_IF_ERROR(MakeLinks(/*by_host=*/plan_.has_agents()));
+    ASSIGN_OR_RETURN(std::string variable, links_->ServeRedirects());
+    sextant_.Export(std::move(variable));
+  }
+  if (plan_.has_disk) {
+    constexpr uint64_t kSparseBytes = 16ULL << 30;
+    disks_ = std::make_unique<Disks>(Path("disks"));
+    RETURN_IF_ERROR(disks_->Add(root(), Path(root()), kSparseBytes));
   }
   Words up = {"cluster",   "up", "--dir",          root(),
               "--readers", "1",  "--segment-size", Text(plan_.segment_bytes)};
@@ -103,7 +114,7 @@ absl::Status Deployment::Create(const std::string& programs) {
 
 void Deployment::KillAll() {
   sextant_.End();
-  KillServers();
+  EndServers();
 }
 
 std::vector<cli::ClusterState> Deployment::states() const {
@@ -138,23 +149,44 @@ std::string Deployment::EndpointOf(const std::string& region, const std::string&
   return "";
 }
 
+Names Deployment::NamesIn(const std::string& region, Words nodes) {
+  for (std::string& node : nodes) node = NameIn(region, node);
+  return nodes;
+}
+
 absl::Status Deployment::Kill(const std::string& region, const Words& nodes) {
-  for (const std::string& node : nodes) NoteDown(region, node);
-  return sextant_.Run(Joined({"cluster", "kill", "--dir", region}, nodes));
+  sextant_.Note(Text(region, ": kill ", absl::StrJoin(nodes, " ")));
+  return Harness::Kill(NamesIn(region, nodes));
 }
 
 absl::Status Deployment::Start(const std::string& region, const Words& nodes) {
   RETURN_IF_ERROR(sextant_.Run(Joined({"cluster", "start", "--no-wait", "--dir", region}, nodes)));
-  for (const std::string& node : nodes) down_.erase({region, node});
+  for (const std::string& node : nodes) ExpectRunning(NameIn(region, node));
   return absl::OkStatus();
+}
+
+absl::Status Deployment::SetLinksOf(const std::string& region, const Words& nodes,
+                                    const LinkFault& fault) {
+  const Names names = NamesIn(region, nodes);
+  Names others = Running();
+  for (const std::string& name : names) std::erase(others, name);
+  return SetLinks(names, others, fault);
 }
 
 absl::Status Deployment::Wipe(const std::string& region, const Words& nodes) {
   for (const std::string& node : nodes) {
-    std::error_code error;
-    std::filesystem::remove_all(DataFolderOf(region, node), error);
-    if (error) return absl::UnavailableError(Text("cannot empty ", node, ": ", error.message()));
+    RETURN_IF_ERROR(file::RemoveDirectory(DataFolderOf(region, node)));
   }
+  return absl::OkStatus();
+}
+
+absl::Status Deployment::CyclePower() {
+  sextant_.Note("all servers lose power");
+  const Names names = Running();
+  RETURN_IF_ERROR(CutPower(names, {root()}));
+  RETURN_IF_ERROR(RestorePower({root()}, /*seed=*/0));
+  RETURN_IF_ERROR(sextant_.Run({"cluster", "up", "--dir", root()}));
+  for (const std::string& name : names) ExpectRunning(name);
   return absl::OkStatus();
 }
 
@@ -181,14 +213,7 @@ absl::StatusOr<v1::ComputeStatus> Deployment::AwaitLeader(const std::string& reg
 }
 
 absl::Status Deployment::Await(const std::function<absl::Status()>& check) const {
-  absl::Status status;
-  for (run::Poll poll(timeout_, absl::Milliseconds(200)); poll.Next();) {
-    status = check();
-    if (status.ok()) return status;
-    RETURN_IF_ERROR(CheckProcesses());
-  }
-  return absl::DeadlineExceededError(
-      Text("after ", absl::FormatDuration(timeout_), ": ", status.message()));
+  return Harness::Await(timeout_, absl::Milliseconds(200), check);
 }
 
 std::string RegionName(const std::string& region) {

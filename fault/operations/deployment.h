@@ -8,9 +8,7 @@
 
 #include <functional>
 #include <map>
-#include <memory>
 #include <mutex>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -18,7 +16,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "client/admin/status_client.h"
-#include "fault/cluster/preloaded_faults.h"
+#include "fault/cluster/harness.h"
 #include "fault/operations/command_line.h"
 #include "fault/scenario/operations.h"
 #include "local-cluster/cluster_state.h"
@@ -29,21 +27,20 @@ namespace sextant::fault {
 inline constexpr char kStaging[] = "staging";
 inline constexpr char kRawDatabase[] = "logs";
 
-class Deployment {
+class Deployment : public Harness {
  public:
   // `programs`: the folder of `sextant` and the servers.
   Deployment(const std::string& folder, const std::string& programs, OperationsPlan plan,
              absl::Duration timeout);
-  virtual ~Deployment() = default;
 
   // Starts it with the servers in `programs`, and gives this process the right to use it.
   absl::Status Create(const std::string& programs);
   // From any thread: kills every server, and starts nothing any more.
   void KillAll();
+  // After KillAll: makes the cluster's files outlive this process.
+  absl::Status KeepFiles() { return disks_ == nullptr ? absl::OkStatus() : disks_->Unpack(root()); }
 
   CommandLine& sextant() { return sextant_; }
-  // Only if the plan has partial failures.
-  PreloadedFaults& preloaded() { return *preloaded_; }
   const OperationsPlan& plan() const { return plan_; }
   absl::Duration timeout() const { return timeout_; }
   std::string Path(const std::string& name) const { return folder_ + "/" + name; }
@@ -75,17 +72,19 @@ class Deployment {
   Words Endpoints() const;
   std::string EndpointOf(const std::string& region, const std::string& node) const;
 
-  // Under agents, these two take machines.
+  // Under agents, these take machines.
   absl::Status Kill(const std::string& region, const Words& nodes);
   // Returns when their ports are open.
   absl::Status Start(const std::string& region, const Words& nodes);
+  // Sets the links between them and all other servers. Clients and commands still reach both sides.
+  absl::Status SetLinksOf(const std::string& region, const Words& nodes, const LinkFault& fault);
   // Deletes the data of nodes or machines that are down.
   absl::Status Wipe(const std::string& region, const Words& nodes);
+  // All servers die together, lose what they have not synced, and start again.
+  absl::Status CyclePower();
   virtual bool IsDown(const std::string& region, const std::string& node) const = 0;
   virtual absl::StatusOr<cli::ProcessId> ProcessOf(const std::string& region,
                                                    const std::string& node) const = 0;
-  // An error names a node that has ended though it was not killed, with the end of its log.
-  virtual absl::Status CheckProcesses() const = 0;
 
   // The status of the region's open writer, or of its open mirror if it is not the primary.
   absl::StatusOr<v1::ComputeStatus> Leader(const std::string& region);
@@ -96,24 +95,22 @@ class Deployment {
  protected:
   void SetState(const std::string& volume, cli::ClusterState state);
   void SetShards(Words shards);
-  void NoteDown(const std::string& region, const std::string& node) { down_.emplace(region, node); }
-  bool IsNotedDown(const std::string& region, const std::string& node) const {
-    return down_.contains({region, node});
+  // The name of a node or a machine in the Harness.
+  static std::string NameIn(const std::string& region, const std::string& node) {
+    return region + "/" + node;
   }
 
  private:
-  virtual void KillServers() = 0;
+  static Names NamesIn(const std::string& region, Words nodes);
   virtual std::string DataFolderOf(const std::string& region, const std::string& node) const = 0;
 
   const std::string folder_;
   const OperationsPlan plan_;
   const absl::Duration timeout_;
   CommandLine sextant_;
-  std::unique_ptr<PreloadedFaults> preloaded_;
   std::string primary_;
-  std::set<std::pair<std::string, std::string>> down_;  // region and node
-  mutable std::mutex mutex_;                            // of what follows
-  Words shards_;                                        // but for shard 0
+  mutable std::mutex mutex_;  // of what follows
+  Words shards_;              // but for shard 0
   std::map<std::string, cli::ClusterState> states_;
 };
 

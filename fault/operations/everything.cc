@@ -38,6 +38,12 @@ class CurrentDeployment {
     const std::lock_guard lock(mutex_);
     if (deployment_ != nullptr) deployment_->KillAll();
   }
+  // Also unmounts its disk, so that its folder can be deleted or read.
+  absl::Status Remove(bool keeps_files) {
+    const std::lock_guard lock(mutex_);
+    const std::unique_ptr<Deployment> last = std::move(deployment_);
+    return last != nullptr && keeps_files ? last->KeepFiles() : absl::OkStatus();
+  }
 
  private:
   std::mutex mutex_;
@@ -45,14 +51,14 @@ class CurrentDeployment {
 };
 
 absl::StatusOr<Round> PlaySeed(const std::string& scenario, const RunOptions& options,
-                               uint64_t seed, const std::string& folder,
+                               uint64_t seed, bool has_disk, const std::string& folder,
                                CurrentDeployment* current) {
   ASSIGN_OR_RETURN(const cli::Binaries binaries, cli::FindBinaries());
   const std::string programs = fs::absolute(binaries.folder).string();
   RETURN_IF_ERROR(MakeEmptyFolder(folder + "/copies"));
   const OperationsPlan plan =
-      scenario == kShards     ? DrawShardFaults(seed)
-      : scenario == kMachines ? DrawMachineChanges(seed)
+      scenario == kShards     ? DrawShardFaults(seed, has_disk)
+      : scenario == kMachines ? DrawMachineChanges(seed, has_disk)
       : scenario == kRecords  ? DrawRecordFaults(seed)
                               : DrawOperations(seed, /*begins_old=*/!options.upgrades_from.empty());
   options.say(Text("seed ", seed, ": ", DescribeDeployment(plan), "; ", plan.actions.size(),
@@ -83,6 +89,8 @@ absl::StatusOr<RunResult> RunOperations(const std::string& scenario, const RunOp
         "the scenario ", scenario, " takes none of --doors, --engine and --storage-failpoint"));
   }
   RETURN_IF_ERROR(MakeEmptyFolder(options.directory));
+  const std::string no_disk = scenario == kShards || scenario == kMachines ? Disks::Prepare() : "";
+  if (!no_disk.empty()) options.say(Text("the loss of power is left out: ", no_disk));
   CurrentDeployment current;
   const cli::EndOnSignal end_on_signal([&](int signal) {
     current.KillAll();
@@ -94,7 +102,8 @@ absl::StatusOr<RunResult> RunOperations(const std::string& scenario, const RunOp
     const uint64_t seed = options.seed + static_cast<uint64_t>(number) - 1;
     const std::string folder =
         fs::absolute(Text(options.directory, "/seed-", seed)).lexically_normal().string();
-    absl::StatusOr<Round> round = PlaySeed(scenario, options, seed, folder, &current);
+    absl::StatusOr<Round> round =
+        PlaySeed(scenario, options, seed, no_disk.empty(), folder, &current);
     current.KillAll();
     if (round.ok()) {
       round->number = number;
@@ -103,8 +112,12 @@ absl::StatusOr<RunResult> RunOperations(const std::string& scenario, const RunOp
       result.facts.error = round.status().ToString();
     }
     RETURN_IF_ERROR(WriteResult(options.directory, result.facts, result.rounds));
+    const bool keeps_files = !result.is_explained() || options.keeps_cluster;
+    if (const absl::Status removed = current.Remove(keeps_files); !removed.ok()) {
+      options.say(removed.ToString());
+    }
     std::error_code ignored;
-    if (result.is_explained() && !options.keeps_cluster) fs::remove_all(folder, ignored);
+    if (!keeps_files) fs::remove_all(folder, ignored);
   }
   return result;
 }

@@ -76,6 +76,13 @@ absl::Status MachineOperations::StartZone() {
   return RebuildLostSegments();
 }
 
+absl::Status MachineOperations::CutOffZone(Prng* prng) {
+  const std::map<std::string, Words> machines = deployment_.MachinesByZone();
+  const std::string zone = PickOf(ZonesWith(machines, 1), prng);
+  RETURN_IF_ERROR(nodes_.CutOff(zone, machines.at(zone)));
+  return RebuildLostSegments();
+}
+
 // The controller may move a segment meanwhile, so a refusal counts only if the segment stays lost.
 absl::Status MachineOperations::RebuildLostSegments() {
   return deployment_.Await([this]() -> absl::Status {

@@ -27,6 +27,7 @@ class MachineOperations {
   absl::Status KillReader(const std::string& volume);
   absl::Status KillZone(Prng* prng);
   absl::Status StartZone();
+  absl::Status CutOffZone(Prng* prng);
   // Of one storage node, or of a whole machine.
   absl::Status LoseDisk(Prng* prng);
   absl::Status Repair(Prng* prng);

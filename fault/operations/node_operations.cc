@@ -10,6 +10,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/status_wire.h"
+#include "fault/cluster/inflict.h"
 #include "fault/load/clock.h"
 #include "fault/scenario/draw.h"
 
@@ -94,6 +95,32 @@ absl::Status NodeOperations::StartZone() {
     for (const std::string& node : zone_nodes_) RETURN_IF_ERROR(ReplaceLostSegments(volume, node));
   }
   return absl::OkStatus();
+}
+
+absl::Status NodeOperations::CutOff(const std::string& zone, const Words& servers) {
+  const std::string region = deployment_.primary();
+  deployment_.sextant().Note(Text(zone, " is cut off"));
+  RETURN_IF_ERROR(
+      deployment_.SetLinksOf(region, servers, *LinkFaultOf({.fault = Fault::kPartition})));
+  // A writer in the zone still reaches the members there, so this also waits for its successor.
+  for (const std::string& shard : deployment_.ShardsOf(region)) {
+    RETURN_IF_ERROR(deployment_.Await([&]() -> absl::Status {
+      ASSIGN_OR_RETURN(const v1::ComputeStatus leader, deployment_.Leader(shard));
+      for (const v1::MemberProgress& member : leader.pgs(0).members()) {
+        if (member.zone() != zone || rpc::StateOf(member) != MemberState::kStreaming) continue;
+        return absl::UnavailableError(Text(shard, ": ", member.node(), " is cut off, but streams"));
+      }
+      return absl::OkStatus();
+    }));
+  }
+  RETURN_IF_ERROR(AwaitCommits());
+  return deployment_.SetLinksOf(region, servers, {});
+}
+
+absl::Status NodeOperations::CutOffZone(Prng* prng) {
+  const std::string zone = PickOf(Zones(), prng);
+  return CutOff(zone, deployment_.Nodes(deployment_.primary(),
+                                        [&](const auto& node) { return node.zone == zone; }));
 }
 
 absl::Status NodeOperations::ReplaceInPlace(const std::string& region, uint32_t pg,

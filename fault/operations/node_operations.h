@@ -27,6 +27,9 @@ class NodeOperations {
   absl::Status RestartAll(Prng* prng);
   absl::Status KillZone(const std::string& region, Prng* prng);
   absl::Status StartZone();
+  // Stalls the links of `servers`, which are all of `zone`, until commits go on without them.
+  absl::Status CutOff(const std::string& zone, const Words& servers);
+  absl::Status CutOffZone(Prng* prng);
   absl::Status LoseDisk(const std::string& region, Prng* prng);
   absl::Status ReplaceSegment(const std::string& region, Prng* prng);
   absl::Status Repair(Prng* prng);

@@ -156,6 +156,8 @@ absl::Status OperationsPlayer::PerformOnMachines(Operation operation, Prng* prng
       return machines_->KillZone(prng);
     case Operation::kStartZone:
       return machines_->StartZone();
+    case Operation::kCutOffZone:
+      return machines_->CutOffZone(prng);
     case Operation::kLoseDisk:
       return machines_->LoseDisk(prng);
     case Operation::kRepair:
@@ -209,6 +211,10 @@ absl::Status OperationsPlayer::Perform(Operation operation, Prng* prng) {
       return nodes_.KillZone(region, prng);
     case Operation::kStartZone:
       return nodes_.StartZone();
+    case Operation::kCutOffZone:
+      return nodes_.CutOffZone(prng);
+    case Operation::kLosePower:
+      return deployment_.CyclePower();
     case Operation::kLoseDisk:
       return nodes_.LoseDisk(region, prng);
     case Operation::kReplaceSegment:

@@ -8,7 +8,6 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "local-cluster/databases.h"
-#include "local-cluster/local_cluster.h"
 
 namespace sextant::fault {
 
@@ -37,7 +36,7 @@ bool StaticDeployment::IsDown(const std::string& region, const std::string& node
   const cli::ClusterState of = state(region);
   const auto named = std::ranges::find(of.nodes, node, &cli::NodeState::name);
   const bool is_shared = named != of.nodes.end() && !of.Owns(*named);
-  return IsNotedDown(is_shared ? primary() : region, node);
+  return IsEndExpected(NameIn(is_shared ? primary() : region, node));
 }
 
 absl::StatusOr<cli::ProcessId> StaticDeployment::ProcessOf(const std::string& region,
@@ -48,33 +47,33 @@ absl::StatusOr<cli::ProcessId> StaticDeployment::ProcessOf(const std::string& re
   return named->process;
 }
 
-absl::Status StaticDeployment::CheckProcesses() const {
-  for (const std::string& region : regions()) {
-    for (const std::string& volume : VolumesOf(region)) {
-      ASSIGN_OR_RETURN(const cli::ClusterState state, cli::LoadState(Path(volume)));
-      for (const cli::NodeState& node : state.nodes) {
-        if (IsDown(volume, node.name)) continue;
-        if (cli::StateOf(node.process) != cli::ProcessState::kStopped) continue;
-        return absl::InternalError(
-            Text(volume, "/", node.name, " has ended:\n", cli::LogTail(Path(volume), node.name)));
+std::vector<Harness::Server> StaticDeployment::Servers() const {
+  std::vector<Server> servers;
+  for (const std::string& cluster : Joined(regions(), {kStaging})) {
+    // The copy of the folder and restored databases run only for a while.
+    const Words lasting = cluster == kStaging ? Words() : VolumesOf(cluster);
+    const auto add = [&](const std::string& volume, const cli::ClusterState& state) {
+      for (const cli::NodeState* node : state.servers()) {
+        servers.push_back({NameIn(volume, node->name), node->listen, Path(volume), node->name,
+                           node->process, /*must_run=*/std::ranges::count(lasting, volume) > 0});
       }
-    }
-  }
-  return absl::OkStatus();
-}
-
-void StaticDeployment::KillServers() {
-  Words folders = Joined(regions(), {kStaging});
-  for (const std::string& cluster : {root(), std::string(kStaging)}) {
+    };
+    if (const auto state = cli::LoadState(Path(cluster)); state.ok()) add(cluster, *state);
     for (const cli::DatabaseFolder& database :
          cli::LoadDatabases(Path(cluster)).value_or(std::vector<cli::DatabaseFolder>())) {
-      folders.push_back(cli::DatabasePath(cluster, database.name));
+      add(cli::DatabasePath(cluster, database.name), database.state);
     }
   }
-  for (const std::string& region : folders) {
-    const absl::StatusOr<cli::ClusterState> state = cli::LoadState(Path(region));
-    if (state.ok()) (void)cli::KillNodes(*state, cli::ResolveTargets(*state, {"all"}).value());
+  return servers;
+}
+
+absl::Status StaticDeployment::CheckProcesses() const {
+  // Servers leaves out a folder that it cannot read.
+  for (const std::string& region : regions()) {
+    RETURN_IF_ERROR(cli::LoadState(Path(region)).status());
+    RETURN_IF_ERROR(cli::LoadDatabases(Path(region)).status());
   }
+  return Harness::CheckProcesses();
 }
 
 std::string StaticDeployment::DataFolderOf(const std::string& region,

@@ -19,7 +19,7 @@ class StaticDeployment final : public Deployment {
   absl::Status CheckProcesses() const override;
 
  private:
-  void KillServers() override;
+  std::vector<Server> Servers() const override;
   std::string DataFolderOf(const std::string& region, const std::string& node) const override;
 };
 

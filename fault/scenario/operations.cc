@@ -5,6 +5,7 @@
 #include <array>
 #include <utility>
 
+#include "common/base/format.h"
 #include "common/base/prng.h"
 #include "common/base/text.h"
 
@@ -24,6 +25,8 @@ enum Fact : unsigned {
   kHasShards = 1U << 5,
   kHasAgents = 1U << 6,
   kHasRecords = 1U << 7,
+  kHasLinks = 1U << 8,
+  kHasDisk = 1U << 9,
 };
 
 struct OperationRule {
@@ -73,6 +76,8 @@ constexpr auto kOperationRules = std::to_array<OperationRule>({
     {Operation::kPauseLogWriter, "pause the writer of the log", kHasRecords, kHasAgents},
     {Operation::kReplaceLogSegment, "replace a segment of the log", kHasRecords,
      kHasAgents | kIsZoneDown},
+    {Operation::kCutOffZone, "cut a zone off", kHasLinks, kIsZoneDown},
+    {Operation::kLosePower, "lose power", kHasDisk, kIsZoneDown},
 });
 
 using Rules = std::vector<const OperationRule*>;
@@ -88,13 +93,15 @@ void Shuffle(Rules* rules, Prng* prng) {
 unsigned FactsOf(const OperationsPlan& plan) {
   return (plan.has_regions ? kHasRegions : 0U) | (plan.has_shards() ? kHasShards : 0U) |
          (plan.has_agents() ? kHasAgents : 0U) | (plan.has_records ? kHasRecords : 0U) |
+         (plan.has_links ? kHasLinks : 0U) | (plan.has_disk ? kHasDisk : 0U) |
          (plan.protection != Protection::kNone ? kIsProtected : 0U);
 }
 
 Rules ShuffledRules(const OperationsPlan& plan, Prng* prng) {
+  constexpr unsigned kOfShape = kHasShards | kHasAgents | kHasRecords | kHasLinks | kHasDisk;
   Rules rules;
   for (const OperationRule& rule : kOperationRules) {
-    if ((rule.needs & (kHasShards | kHasAgents | kHasRecords) & ~FactsOf(plan)) != 0) continue;
+    if ((rule.needs & kOfShape & ~FactsOf(plan)) != 0) continue;
     // Most operations are to meet an archive.
     const bool comes_first = rule.operation == Operation::kStartArchive;
     rules.insert(rules.end(), static_cast<size_t>(rule.times - (comes_first ? 1 : 0)), &rule);
@@ -116,6 +123,15 @@ void AddActions(Rules left, Prng* prng, OperationsPlan* plan) {
     facts ^= (*next)->toggles;
     left.erase(next);
   }
+}
+
+// These are drawn last, so the other actions of a seed do not depend on `has_disk`.
+void AddPartitionAndPowerLoss(bool has_disk, Prng* prng, OperationsPlan* plan) {
+  plan->has_links = true;
+  plan->has_disk = has_disk;
+  Rules rules = {RuleOf(Operation::kCutOffZone), RuleOf(Operation::kLosePower)};
+  Shuffle(&rules, prng);
+  AddActions(std::move(rules), prng, plan);
 }
 
 }  // namespace
@@ -147,7 +163,7 @@ OperationsPlan DrawOperations(uint64_t seed, bool begins_old) {
   return plan;
 }
 
-OperationsPlan DrawShardFaults(uint64_t seed) {
+OperationsPlan DrawShardFaults(uint64_t seed, bool has_disk) {
   Prng prng(seed);
   OperationsPlan plan{.shards = 3, .segment_bytes = 64 << 20};
   Rules rules(3, RuleOf(Operation::kKillLeader));
@@ -157,10 +173,11 @@ OperationsPlan DrawShardFaults(uint64_t seed) {
   }
   Shuffle(&rules, &prng);
   AddActions(std::move(rules), &prng, &plan);
+  AddPartitionAndPowerLoss(has_disk, &prng, &plan);
   return plan;
 }
 
-OperationsPlan DrawMachineChanges(uint64_t seed) {
+OperationsPlan DrawMachineChanges(uint64_t seed, bool has_disk) {
   Prng prng(seed);
   OperationsPlan plan{.machines = 3, .segment_bytes = kTinySegmentBytes};
   Rules rules = {RuleOf(Operation::kUndoDrain), RuleOf(Operation::kRemoveMachine),
@@ -168,6 +185,7 @@ OperationsPlan DrawMachineChanges(uint64_t seed) {
   Shuffle(&rules, &prng);
   rules.insert(rules.begin(), {RuleOf(Operation::kGrow), RuleOf(Operation::kJoinMachine)});
   AddActions(std::move(rules), &prng, &plan);
+  AddPartitionAndPowerLoss(has_disk, &prng, &plan);
   return plan;
 }
 
@@ -193,7 +211,7 @@ std::string DescribeDeployment(const OperationsPlan& plan) {
   return Text(shape, plan.has_agents() ? Text(" on ", plan.machines, " machines") : "",
               plan.has_records ? ", a record log" : "", protection,
               plan.encrypts_archive ? ", encrypted archive" : "", ", segments of ",
-              plan.segment_bytes >> 20, " MiB");
+              SizeText(plan.segment_bytes));
 }
 
 }  // namespace sextant::fault

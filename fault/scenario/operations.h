@@ -17,10 +17,12 @@ inline constexpr char kEverythingShows[] =
     "Backups, regions, repairs, upgrades, users and faults, in a random order.";
 inline constexpr char kShards[] = "shards";
 inline constexpr char kShardsShows[] =
-    "Commits across shards stay whole through killed writers, routers, a zone and a split.";
+    "Commits across shards stay whole through killed writers, routers, a zone, a split, a "
+    "partition and a loss of power.";
 inline constexpr char kMachines[] = "machines";
 inline constexpr char kMachinesShows[] =
-    "Commits continue while machines join, are drained, die and are replaced.";
+    "Commits continue while machines join, are drained, die, are replaced, are cut off and lose "
+    "power.";
 inline constexpr char kRecords[] = "records";
 inline constexpr char kRecordsShows[] =
     "A record log stays exact through rival leaders, a killed and a paused writer, and a lost "
@@ -62,6 +64,8 @@ enum class Operation {
   kRestoreLog,      // from a backup and from an archive
   kPauseLogWriter,
   kReplaceLogSegment,
+  kCutOffZone,  // and connect it again
+  kLosePower,   // everywhere at once
 };
 std::string_view NameOf(Operation operation);
 
@@ -76,6 +80,8 @@ struct OperationsPlan {
   bool has_regions = false;
   bool has_records = false;           // a raw database beside main
   bool has_partial_failures = false;  // the operations kSilenceChannels to kStepClock
+  bool has_links = false;             // servers reach each other through a relay
+  bool has_disk = false;              // all files are on one disk that can lose power
   int shards = 1;                     // at first
   int machines = 0;                   // at first; 0: the nodes have static lists, and no agents
   Protection protection = Protection::kNone;
@@ -91,10 +97,11 @@ struct OperationsPlan {
 // the archive is on and its target mounted.
 // `begins_old`: with the programs of an earlier release, so without shards, agents and records.
 OperationsPlan DrawOperations(uint64_t seed, bool begins_old = false);
-// Only faults, and a split.
-OperationsPlan DrawShardFaults(uint64_t seed);
-// The database grows over several groups, and then only machines come and go.
-OperationsPlan DrawMachineChanges(uint64_t seed);
+// Only faults, and a split. This plan and the next end with a zone that is cut off and, if they
+// have a disk, with a loss of power.
+OperationsPlan DrawShardFaults(uint64_t seed, bool has_disk = true);
+// The database grows over several groups, and then machines come and go.
+OperationsPlan DrawMachineChanges(uint64_t seed, bool has_disk = true);
 // Only faults of the raw database's writer, and of a zone.
 OperationsPlan DrawRecordFaults(uint64_t seed);
 

@@ -76,7 +76,7 @@ TEST(OperationsTest, AnEarlierReleaseGetsNeitherShardsNorAgents) {
 
 TEST(OperationsTest, MachinesGoThroughEveryChange) {
   for (uint64_t seed = 1; seed <= 100; ++seed) {
-    EXPECT_EQ(DrawMachineChanges(seed).actions.size(), 5U) << seed;
+    EXPECT_EQ(DrawMachineChanges(seed).actions.size(), 7U) << seed;
   }
 }
 
@@ -88,7 +88,8 @@ TEST(OperationsTest, ARecordLogSuffersEveryFault) {
 
 TEST(OperationsTest, ShardsSufferEveryFault) {
   for (uint64_t seed = 1; seed <= 100; ++seed) {
-    EXPECT_EQ(DrawShardFaults(seed).actions.size(), 7U) << seed;
+    EXPECT_EQ(DrawShardFaults(seed).actions.size(), 9U) << seed;
+    EXPECT_EQ(DrawShardFaults(seed, /*has_disk=*/false).actions.size(), 8U) << seed;
   }
 }
 

@@ -4,7 +4,10 @@
 #include <fstream>
 #include <nlohmann/json.hpp>
 
+#include "absl/strings/match.h"
 #include "common/base/text.h"
+#include "common/file/file.h"
+#include "fault/cluster/disks.h"
 #include "fault/scenario/operations.h"
 #include "tests/fault/fault_testing.h"
 #include "tests/integration/command.h"
@@ -24,6 +27,20 @@ void ExpectExplained(const char* scenario, uint64_t seed, const fault::Operation
   EXPECT_EQ(result["verdict"], "explained");
   EXPECT_EQ(result["faults"], plan.actions.size());
   EXPECT_GT(result["commits"], 0);
+  const std::string journal = file::Read(directory + "/journal.jsonl").value_or("");
+  EXPECT_EQ(absl::StrContains(journal, "cut a zone off"), plan.has_links) << journal;
+  EXPECT_EQ(absl::StrContains(journal, "lose power"), plan.has_disk) << journal;
+}
+
+// Without root the scenario leaves the loss of power out, and the test ends as skipped.
+void ExpectExplainedWithPowerLoss(const char* scenario,
+                                  fault::OperationsPlan (*draw)(uint64_t, bool)) {
+  const std::string no_disk = fault::Disks::Prepare();
+  const uint64_t seed = ShortRun("").seed;
+  const fault::OperationsPlan plan = draw(seed, no_disk.empty());
+  ASSERT_TRUE(plan.has_links);
+  ExpectExplained(scenario, seed, plan);
+  if (!plan.has_disk) GTEST_SKIP() << "played without the loss of power: " << no_disk;
 }
 
 TEST(EverythingTest, AllFeaturesWorkTogether) {
@@ -39,13 +56,11 @@ TEST(EverythingTest, AllFeaturesWorkWithShards) {
 }
 
 TEST(ShardFaultsTest, MoneyMovesThroughKillsAndASplit) {
-  const uint64_t seed = ShortRun("").seed;
-  ExpectExplained(fault::kShards, seed, fault::DrawShardFaults(seed));
+  ExpectExplainedWithPowerLoss(fault::kShards, fault::DrawShardFaults);
 }
 
 TEST(MachineChangesTest, CommitsContinueThroughJoinsDrainsAndADeath) {
-  const uint64_t seed = ShortRun("").seed;
-  ExpectExplained(fault::kMachines, seed, fault::DrawMachineChanges(seed));
+  ExpectExplainedWithPowerLoss(fault::kMachines, fault::DrawMachineChanges);
 }
 
 TEST(RecordFaultsTest, EveryAcknowledgedRecordIsThereOnceAndInOrder) {
