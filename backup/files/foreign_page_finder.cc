@@ -6,6 +6,7 @@
 #include <cstdint>
 
 #include "backup/archive/setting.h"
+#include "common/base/big_endian.h"
 #include "common/base/coding.h"
 #include "common/page/scratch.h"
 #include "sql/sqlite/page_one.h"
@@ -19,19 +20,15 @@ constexpr uint64_t kFreeListPagesPerGap = 8;
 // A page links to none that lies further behind it. Text read as a page number is much larger.
 constexpr uint32_t kMaxLinkDistance = 1 << 24;
 
-uint32_t BigEndian16(std::string_view page, size_t offset) {
-  return static_cast<uint8_t>(page[offset]) * 256U + static_cast<uint8_t>(page[offset + 1]);
-}
-
 bool IsTreePage(std::string_view page) {
   const bool is_interior = page[0] == 2 || page[0] == 5;
   if (!is_interior && page[0] != 10 && page[0] != 13) return false;
   const uint32_t header_bytes = is_interior ? 12 : 8;
-  const uint32_t cells = BigEndian16(page, 3);
-  const uint32_t content = BigEndian16(page, 5) == 0 ? 65536 : BigEndian16(page, 5);
+  const uint32_t cells = GetBigEndian(page, 3, 2);
+  const uint32_t content = GetBigEndian(page, 5, 2) == 0 ? 65536 : GetBigEndian(page, 5, 2);
   if (content < header_bytes + 2 * cells || content > page.size()) return false;
   for (uint32_t cell = 0; cell < cells; ++cell) {
-    const uint32_t offset = BigEndian16(page, header_bytes + 2 * cell);
+    const uint32_t offset = GetBigEndian(page, header_bytes + 2 * cell, 2);
     if (offset < content || offset >= page.size()) return false;
   }
   return true;

@@ -9,6 +9,7 @@
 #include <cstring>
 #include <memory>
 
+#include "absl/strings/escaping.h"
 #include "common/base/check.h"
 #include "common/base/coding.h"
 #include "common/base/crc32c.h"
@@ -76,10 +77,7 @@ Digest DigestOf(std::string_view bytes) {
 }
 
 std::string HexOf(const Digest& digest) {
-  constexpr char kHex[] = "0123456789abcdef";
-  std::string hex;
-  for (const uint8_t byte : digest) hex += {kHex[byte >> 4], kHex[byte & 15]};
-  return hex;
+  return absl::BytesToHexString({reinterpret_cast<const char*>(digest.data()), digest.size()});
 }
 
 absl::StatusOr<Sealer> Sealer::Make(const std::string& key_file) {

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "absl/time/clock.h"
+#include "client/admin/member_health.h"
 #include "client/admin/status_client.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -182,14 +183,7 @@ absl::Status BenchCluster::AwaitWhole() {
   return Await("the segments' catching up", [this]() -> std::string {
     const auto status = WriterStatus();
     if (!status.ok()) return std::string(View(status.status().message()));
-    for (const v1::PgProgress& pg : status->pgs()) {
-      for (const v1::MemberProgress& member : pg.members()) {
-        if (member.state() == "streaming" && member.scl() >= pg.last_lsn()) continue;
-        return Text(member.node(), " is ", member.state(), ", SCL ", member.scl(), " of ",
-                    pg.last_lsn());
-      }
-    }
-    return "";
+    return admin::WhatMembersLack(*status, /*is_idle=*/true);
   });
 }
 

@@ -39,7 +39,6 @@ class QuorumWindow {
   }
 
   uint64_t completed() const { return completed_; }
-  bool is_idle() const { return in_flight_.empty(); }
   const Histogram& latency_ns() const { return latency_ns_; }
   // Forgets what was measured, so that a warm-up does not count.
   void Restart() { latency_ns_ = Histogram(); }

@@ -23,14 +23,12 @@
 #include "binlog-mode/files/binlog_store.h"
 #include "binlog-mode/replication/pledge.h"
 #include "binlog-mode/replication/source_machine.h"
+#include "sql/sqlite/sqlite_query.h"
 
 namespace sextant::binlog {
 
 // A connection to a plain file, closed with it.
-struct CloseDatabase {
-  void operator()(sqlite3* db) const { sqlite3_close(db); }
-};
-using DatabasePtr = std::unique_ptr<sqlite3, CloseDatabase>;
+using DatabasePtr = sql::SqliteDatabase;
 // WAL mode, synchronous=NORMAL: synced at checkpoints, which are made by hand, and never by
 // closing: the data file must not get ahead of the binlog, and the last connection to a copy that
 // was replaced would delete the WAL of the new one, which has the same name.

@@ -45,7 +45,7 @@ class LocalFile final : public sql::SessionFile {
       const sql::ConnectionOptions& options);
 
   // --- SessionFile
-  void SetHoldsWriteLock(bool holds) override { holds_write_lock_ = holds; }
+  void SetHoldsWriteLock(bool) override {}
   Lsn position() const override;
   void SetPosition(Lsn position) override { position_ = position; }
   Lsn last_commit() const override { return last_commit_; }
@@ -68,7 +68,6 @@ class LocalFile final : public sql::SessionFile {
   sqlite3* const db_;
   std::unique_ptr<RowCapture> capture_;
   StatementPtr begin_, commit_, rollback_;
-  bool holds_write_lock_ = false;
   bool is_alone_ = false;
   bool is_running_ = false;
   StatementKind began_with_ = StatementKind::kRead;  // the open transaction, or the next

@@ -3,19 +3,16 @@
 
 #include <sqlite3.h>
 
-#include <memory>
 #include <string>
 #include <string_view>
 
 #include "absl/status/statusor.h"
 #include "binlog-mode/log/event.h"
+#include "sql/sqlite/sqlite_query.h"
 
 namespace sextant::binlog {
 
-struct FinalizeStatement {
-  void operator()(sqlite3_stmt* stmt) const { sqlite3_finalize(stmt); }
-};
-using StatementPtr = std::unique_ptr<sqlite3_stmt, FinalizeStatement>;
+using StatementPtr = sql::SqliteStatement;
 
 // UNAVAILABLE, with SQLite's words.
 absl::Status SqliteError(sqlite3* db, std::string_view doing);

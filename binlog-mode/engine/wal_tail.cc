@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "common/base/big_endian.h"
 #include "common/base/status.h"
 #include "common/file/file.h"
 
@@ -21,21 +22,15 @@ constexpr size_t kPageBytesAt = 8, kSaltAt = 16;   // in the file's header
 constexpr size_t kCommitAt = 4, kFrameSaltAt = 8;  // in a frame's
 constexpr size_t kSaltBytes = 8;
 
-uint32_t BigEndian(std::string_view bytes, size_t at) {
-  uint32_t number = 0;
-  for (size_t i = 0; i < 4; ++i) number = number << 8 | static_cast<uint8_t>(bytes[at + i]);
-  return number;
-}
-
 // Where each commit ends.
 std::vector<size_t> FindCommits(std::string_view wal) {
   std::vector<size_t> ends;
   if (wal.size() < kHeaderBytes) return ends;
-  const size_t frame_bytes = kFrameHeaderBytes + BigEndian(wal, kPageBytesAt);
+  const size_t frame_bytes = kFrameHeaderBytes + GetBigEndian(wal, kPageBytesAt, 4);
   const std::string_view salt = wal.substr(kSaltAt, kSaltBytes);
   for (size_t at = kHeaderBytes; at + frame_bytes <= wal.size(); at += frame_bytes) {
     if (wal.substr(at + kFrameSaltAt, kSaltBytes) != salt) break;  // left over from an earlier use
-    if (BigEndian(wal, at + kCommitAt) != 0) ends.push_back(at + frame_bytes);
+    if (GetBigEndian(wal, at + kCommitAt, 4) != 0) ends.push_back(at + frame_bytes);
   }
   return ends;
 }

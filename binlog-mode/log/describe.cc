@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_format.h"
 #include "absl/time/time.h"
 #include "common/base/format.h"
@@ -14,13 +15,7 @@ namespace sextant::binlog {
 namespace {
 
 std::string Hex(std::string_view bytes) {
-  static constexpr char kDigits[] = "0123456789abcdef";
-  std::string text = "x'";
-  for (const unsigned char byte : bytes) {
-    text.push_back(kDigits[byte >> 4]);
-    text.push_back(kDigits[byte & 15]);
-  }
-  return text + "'";
+  return Text("x'", absl::BytesToHexString(Text(bytes)), "'");
 }
 
 bool IsPrintable(std::string_view text) {

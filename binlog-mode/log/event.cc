@@ -23,14 +23,6 @@ uint64_t ZigZag(int64_t v) {
 }
 int64_t UnZigZag(uint64_t v) { return static_cast<int64_t>(v >> 1) ^ -static_cast<int64_t>(v & 1); }
 
-void PutString(std::string_view text, std::string* out) {
-  PutVarint(out, text.size());
-  out->append(text);
-}
-bool GetString(std::string_view* in, std::string_view* text) {
-  uint64_t size = 0;
-  return GetVarint(in, &size) && GetBytes(in, size, text);
-}
 bool GetByte(std::string_view* in, uint8_t* byte) {
   if (in->empty()) return false;
   *byte = static_cast<uint8_t>(in->front());
@@ -131,14 +123,14 @@ std::string Body(const TableEvent& e) {
   PutVarint(&out, e.index);
   out.push_back(static_cast<char>(e.has_rowid ? kFlagRowid : 0));
   PutVarint(&out, e.columns);
-  PutString(e.name, &out);
+  PutSized(&out, e.name);
   return out;
 }
 bool Get(std::string_view* in, TableEvent* e) {
   uint8_t flags = 0;
   if (!GetVarint(in, &e->index) || !GetByte(in, &flags) || (flags & ~kFlagRowid) != 0) return false;
   e->has_rowid = (flags & kFlagRowid) != 0;
-  return GetVarint(in, &e->columns) && GetString(in, &e->name);
+  return GetVarint(in, &e->columns) && GetSized(in, &e->name);
 }
 
 std::string Body(const RowEvent& e) {
@@ -183,7 +175,7 @@ std::string Body(const SequenceEvent& e) {
   std::string out;
   out.push_back(static_cast<char>((e.before.has_value() ? kFlagBefore : 0) |
                                   (e.after.has_value() ? kFlagAfter : 0)));
-  PutString(e.table, &out);
+  PutSized(&out, e.table);
   if (e.before.has_value()) PutValue(*e.before, &out);
   if (e.after.has_value()) PutValue(*e.after, &out);
   return out;
@@ -191,7 +183,7 @@ std::string Body(const SequenceEvent& e) {
 bool Get(std::string_view* in, SequenceEvent* e) {
   uint8_t flags = 0;
   if (!GetByte(in, &flags) || (flags & ~(kFlagBefore | kFlagAfter)) != 0) return false;
-  if (!GetString(in, &e->table)) return false;
+  if (!GetSized(in, &e->table)) return false;
   if ((flags & kFlagBefore) != 0 && !GetValue(in, &e->before.emplace())) return false;
   return (flags & kFlagAfter) == 0 || GetValue(in, &e->after.emplace());
 }
@@ -273,10 +265,10 @@ void PutValue(const Value& value, std::string* out) {
     PutFixed64(out, bits);
   } else if (const auto* text = std::get_if<TextValue>(&value)) {
     out->push_back(kText);
-    PutString(text->bytes, out);
+    PutSized(out, text->bytes);
   } else {
     out->push_back(kBlob);
-    PutString(std::get<BlobValue>(value).bytes, out);
+    PutSized(out, std::get<BlobValue>(value).bytes);
   }
 }
 
@@ -302,11 +294,11 @@ bool GetValue(std::string_view* in, Value* value) {
       return true;
     }
     case kText:
-      if (!GetString(in, &bytes)) return false;
+      if (!GetSized(in, &bytes)) return false;
       *value = TextValue{bytes};
       return true;
     case kBlob:
-      if (!GetString(in, &bytes)) return false;
+      if (!GetSized(in, &bytes)) return false;
       *value = BlobValue{bytes};
       return true;
     default:
@@ -319,7 +311,7 @@ void FrameEvent(EventType type, std::string_view body, std::string* out) {
   const size_t start = out->size();
   PutFixed32(out, 0);
   out->push_back(static_cast<char>(type));
-  PutString(body, out);
+  PutSized(out, body);
   const uint32_t crc = Crc32c(std::string_view(*out).substr(start + 4));
   std::memcpy(out->data() + start, &crc, sizeof crc);
 }

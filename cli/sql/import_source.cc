@@ -70,7 +70,7 @@ absl::StatusOr<ImportSource> ParseImport(const std::vector<std::string>& argumen
     } else if (option == "-ascii") {
       is_ascii = true;
     } else if (option == "-v") {
-      source.is_verbose = true;
+      continue;  // sqlite3's option has no effect here
     } else if (option == "-schema" && has_value) {
       source.schema = arguments[++i];
     } else if (option == "-skip" && has_value) {

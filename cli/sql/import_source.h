@@ -18,7 +18,6 @@ struct ImportSource {
   char row_end = '\n';
   bool has_quotes = true;  // a field may stand in double quotes
   bool is_separator_asked = false;
-  bool is_verbose = false;
 
   // As SQL names it.
   std::string QuotedTable() const;

@@ -36,8 +36,6 @@ v1::SqlValue ValueOf(sqlite3_stmt* statement, int column) {
 
 }  // namespace
 
-void LocalDatabase::Close::operator()(sqlite3* database) const { sqlite3_close(database); }
-
 absl::StatusOr<LocalDatabase> LocalDatabase::Open(const std::string& path, Access access) {
   sqlite3* handle = nullptr;
   const int flags =

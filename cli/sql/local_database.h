@@ -2,15 +2,13 @@
 #pragma once
 
 #include <functional>
-#include <memory>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "sextant/v1/sql.pb.h"
-
-struct sqlite3;
+#include "sql/sqlite/sqlite_query.h"
 
 namespace sextant::cli {
 
@@ -25,12 +23,9 @@ class LocalDatabase {
   absl::Status Run(const std::string& sql);
 
  private:
-  struct Close {
-    void operator()(sqlite3* database) const;
-  };
   explicit LocalDatabase(sqlite3* database) : database_(database) {}
 
-  std::unique_ptr<sqlite3, Close> database_;
+  sql::SqliteDatabase database_;
 };
 
 }  // namespace sextant::cli

@@ -74,7 +74,6 @@ class StatementRunner {
   const absl::Status& worst() const { return worst_; }
   const RunCounters& counters() const { return counters_; }
   bool in_transaction() const { return in_transaction_; }
-  uint64_t last_lsn() const { return last_lsn_; }
 
   // Called after each group, for a progress display.
   void set_on_progress(std::function<void(const RunCounters&)> on_progress) {

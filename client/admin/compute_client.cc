@@ -3,8 +3,8 @@
 
 #include <grpcpp/grpcpp.h>
 
-#include "absl/time/clock.h"
 #include "client/admin/status_client.h"
+#include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/node_connection.h"
 #include "common/rpc/status_wire.h"
@@ -67,10 +67,9 @@ absl::StatusOr<v1::RepairVolumeResponse> RepairVolume(const std::string& endpoin
   if (accept_loss_after) request.set_accept_loss_after(accept_loss_after->value());
   for (const std::string& node : lost) request.add_lost(node);
   v1::RepairVolumeResponse response;
-  const absl::Status status = AtOneOf({endpoint}, timeout, [&](auto* stub, auto* context) {
+  RETURN_IF_ERROR(AtOneOf({endpoint}, timeout, [&](auto* stub, auto* context) {
     return stub->RepairVolume(context, request, &response);
-  });
-  if (!status.ok()) return status;
+  }));
   return response;
 }
 
@@ -82,11 +81,10 @@ absl::StatusOr<v1::PromoteResponse> Promote(const std::string& endpoint, bool is
   request.set_above_epoch(above_epoch);
   request.set_force(is_forced);
   v1::PromoteResponse response;
-  const absl::Status status = AtOneOf({endpoint}, timeout, [&](auto* stub, auto* context) {
+  RETURN_IF_ERROR(AtOneOf({endpoint}, timeout, [&](auto* stub, auto* context) {
     if (!authorization.empty()) context->AddMetadata("authorization", authorization);
     return stub->Promote(context, request, &response);
-  });
-  if (!status.ok()) return status;
+  }));
   return response;
 }
 

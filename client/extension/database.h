@@ -38,7 +38,6 @@ class Database {
   // Starts no further fetches, and waits for those under way until `deadline`.
   void StopFetchingAhead(Instant deadline);
 
-  PageSource& source() { return *source_; }
   ReadHolds& holds() { return holds_; }
 
  private:

@@ -8,7 +8,6 @@
 #include <utility>
 
 #include "absl/time/clock.h"
-#include "client/extension/complaint.h"
 #include "client/extension/forked.h"
 #include "client/extension/sqlite.h"
 #include "common/base/status.h"
@@ -58,12 +57,6 @@ const sqlite3_io_methods kMethods = {
     .xFileControl = [](sqlite3_file*, int, void*) { return SQLITE_NOTFOUND; },
     .xSectorSize = [](sqlite3_file*) { return 4096; },
     .xDeviceCharacteristics = [](sqlite3_file*) { return 0; },
-    .xShmMap = nullptr,
-    .xShmLock = nullptr,
-    .xShmBarrier = nullptr,
-    .xShmUnmap = nullptr,
-    .xFetch = nullptr,
-    .xUnfetch = nullptr,
 };
 
 sqlite3_vfs* Default() {
@@ -111,7 +104,6 @@ sqlite3_vfs MakeVfs(const Opener* opener) {
       .iVersion = 2,
       .szOsFile = std::max<int>(Default()->szOsFile, sizeof(FileHandle)),
       .mxPathname = std::max(Default()->mxPathname, 1024),
-      .pNext = nullptr,
       .zName = "sextant",
       .pAppData = const_cast<Opener*>(opener),
       .xOpen = Open,

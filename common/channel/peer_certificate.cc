@@ -13,6 +13,7 @@
 #include <memory>
 #include <mutex>
 
+#include "absl/strings/escaping.h"
 #include "common/auth/member_name.h"
 
 namespace sextant::channel {
@@ -38,11 +39,8 @@ std::string_view BytesOf(const ASN1_STRING* text) {
 }
 
 std::string SerialIdOf(const X509* certificate) {
-  std::string id = "serial-";
-  for (const unsigned char byte : BytesOf(X509_get0_serialNumber(certificate))) {
-    id += {"0123456789abcdef"[byte >> 4], "0123456789abcdef"[byte & 15]};
-  }
-  return id;
+  return "serial-" +
+         absl::BytesToHexString(std::string(BytesOf(X509_get0_serialNumber(certificate))));
 }
 
 void NoteMark(std::string_view name, auth::Holder* holder) {

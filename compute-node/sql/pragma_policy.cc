@@ -2,20 +2,13 @@
 #include "compute-node/sql/pragma_policy.h"
 
 #include <algorithm>
-#include <cctype>
 #include <optional>
 
 #include "common/base/text.h"
+#include "compute-node/sql/table_references.h"
 
 namespace sextant::sql {
 namespace {
-
-std::string Lower(std::string_view text) {
-  std::string lower(text);
-  std::transform(lower.begin(), lower.end(), lower.begin(),
-                 [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  return lower;
-}
 
 // Settings that are fixed on a volume, and their values. Programs set them when they begin, out of
 // habit: they are told what is in force, as SQLite does where it cannot change a mode.
@@ -51,14 +44,14 @@ constexpr RefusedSetting kRefusedSettings[] = {
 }  // namespace
 
 bool IsOff(std::string_view value) {
-  const std::string lower = Lower(value);
+  const std::string lower = FoldName(value);
   return lower == "0" || lower == "off" || lower == "false" || lower == "no";
 }
 
 PragmaVerdict JudgePragma(std::string_view name, const char* value) {
   if (value == nullptr) return {};
-  const std::string lower_name = Lower(name);
-  const std::string lower_value = Lower(value);
+  const std::string lower_name = FoldName(name);
+  const std::string lower_value = FoldName(value);
   // Accepted, and without effect. Waiting for the write ticket has the request's deadline: a busy
   // handler would block a worker. Temporary tables are in memory as long as they are small.
   if (lower_name == "busy_timeout" || lower_name == "temp_store") {

@@ -9,28 +9,16 @@
 #include "common/base/text.h"
 #include "sql/schema/column_type.h"
 #include "sql/shard/orders.h"
+#include "sql/sqlite/value_conversion.h"
 
 namespace sextant::sql {
 namespace {
 
 constexpr size_t kValueOverheadBytes = 16;
 
-// The values stay alive and unchanged until the statement is reset: SQLite needs no copy.
-int Bind(sqlite3_stmt* stmt, int index, const Value& value) {
-  if (const auto* i = std::get_if<int64_t>(&value)) return sqlite3_bind_int64(stmt, index, *i);
-  if (const auto* d = std::get_if<double>(&value)) return sqlite3_bind_double(stmt, index, *d);
-  if (const auto* text = std::get_if<std::string>(&value)) {
-    return sqlite3_bind_text64(stmt, index, text->data(), text->size(), SQLITE_STATIC, SQLITE_UTF8);
-  }
-  if (const auto* blob = std::get_if<Blob>(&value)) {
-    const char* bytes = blob->bytes.empty() ? "" : blob->bytes.data();
-    return sqlite3_bind_blob64(stmt, index, bytes, blob->bytes.size(), SQLITE_STATIC);
-  }
-  return sqlite3_bind_null(stmt, index);
-}
-
 absl::Status BindAt(sqlite3_stmt* stmt, int slot, int index, const Value* value) {
-  const int rc = value != nullptr ? Bind(stmt, slot, *value) : SQLITE_OK;
+  // The values stay alive and unchanged until the statement is reset: SQLite needs no copy.
+  const int rc = value != nullptr ? BindValue(stmt, slot, *value, SQLITE_STATIC) : SQLITE_OK;
   if (rc == SQLITE_OK) return absl::OkStatus();
   std::string message = Text("parameter ", index, ": ", sqlite3_errstr(rc));
   if (rc == SQLITE_TOOBIG) {

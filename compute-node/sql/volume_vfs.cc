@@ -58,10 +58,6 @@ const sqlite3_io_methods kMethods = {
         [](sqlite3_file*) {
           return SQLITE_IOCAP_POWERSAFE_OVERWRITE | SQLITE_IOCAP_UNDELETABLE_WHEN_OPEN;
         },
-    .xShmMap = nullptr,
-    .xShmLock = nullptr,
-    .xShmBarrier = nullptr,
-    .xShmUnmap = nullptr,
     .xFetch = [](sqlite3_file* f, sqlite3_int64 at, int n,
                  void** page) { return Of(f).Fetch(at, n, page); },
     .xUnfetch = [](sqlite3_file* f, sqlite3_int64, void* page) { return Of(f).Unfetch(page); },
@@ -114,7 +110,6 @@ sqlite3_vfs MakeVfs(const char* name, VolumeVfs* owner) {
       .iVersion = 2,
       .szOsFile = std::max<int>(TempFileHandleBytes(), sizeof(FileHandle)),
       .mxPathname = 512,
-      .pNext = nullptr,
       .zName = name,
       .pAppData = owner,
       .xOpen = Open,

@@ -20,6 +20,7 @@
 #include "frontend/dialect/translate.h"
 #include "frontend/dialect/translation_cache.h"
 #include "sql/schema/database.h"
+#include "sql/sqlite/sqlite_query.h"
 
 namespace sextant::mysql {
 
@@ -49,10 +50,7 @@ class DatabaseTranslator : private Schema {
   void Explain(const TypedSql& typed, const KeyValues& key_values, sql::Error* error);
 
  private:
-  struct Finalize {
-    void operator()(sqlite3_stmt* stmt) const { sqlite3_finalize(stmt); }
-  };
-  using Statement = std::unique_ptr<sqlite3_stmt, Finalize>;
+  using Statement = sql::SqliteStatement;
 
   const TableInfo* Find(std::string_view name) override;
   bool has_mysql_semantics() const override { return state_.has_mysql_semantics; }

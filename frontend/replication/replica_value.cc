@@ -8,6 +8,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
 #include "absl/time/civil_time.h"
+#include "common/base/big_endian.h"
 #include "common/base/printable.h"
 #include "common/base/text.h"
 #include "common/base/utf8.h"
@@ -20,16 +21,12 @@ namespace {
 
 using mysql::AppendInteger;
 
-void AppendBigEndian(uint64_t value, size_t bytes, std::string* out) {
-  while (bytes-- > 0) out->push_back(static_cast<char>(value >> (8 * bytes)));
-}
-
 bool AppendWhole(int64_t value, const schema::ColumnType& type, std::string* out) {
   if (!schema::Fits(value, type)) return false;
   if (type.family == schema::Family::kYear) {
     AppendInteger(value == 0 ? 0 : value - 1900, 1, out);
   } else if (type.family == schema::Family::kBit) {
-    AppendBigEndian(value, (*type.length + 7) / 8, out);
+    PutBigEndian(out, value, (*type.length + 7) / 8);
   } else {
     AppendInteger(value, type.bytes, out);
   }
@@ -53,7 +50,7 @@ bool AppendDecimal(std::string_view text, const schema::ColumnType& type, std::s
         at == 0 && whole % kGroup != 0 ? whole % kGroup : std::min(kGroup, digits.size() - at);
     uint32_t group = 0;
     for (const size_t end = at + count; at < end; ++at) group = 10 * group + (digits[at] - '0');
-    AppendBigEndian(is_negative ? ~group : group, kBytesOfDigits[count], out);
+    PutBigEndian(out, is_negative ? ~group : group, kBytesOfDigits[count]);
   }
   (*out)[begin] ^= '\x80';
   return true;
@@ -78,7 +75,7 @@ bool AppendMoment(const std::string& text, const schema::ColumnType& type, std::
   const uint64_t clock = time->hour << 12 | time->minute << 6 | time->second;
   if (is_time) {
     const uint64_t size = (clock << (8 * bytes)) + fraction, zero = 0x800000ull << (8 * bytes);
-    AppendBigEndian(time->is_negative ? zero - size : zero + size, 3 + bytes, out);
+    PutBigEndian(out, time->is_negative ? zero - size : zero + size, 3 + bytes);
     return true;
   }
   const absl::CivilSecond civil(time->year, time->month, time->day, time->hour, time->minute,
@@ -86,12 +83,12 @@ bool AppendMoment(const std::string& text, const schema::ColumnType& type, std::
   if (type.family == schema::Family::kDate) {
     AppendInteger(time->year << 9 | time->month << 5 | time->day, 3, out);
   } else if (type.name == "timestamp") {
-    AppendBigEndian(time->is_zero() ? 0 : civil - absl::CivilSecond(1970), 4, out);
+    PutBigEndian(out, time->is_zero() ? 0 : civil - absl::CivilSecond(1970), 4);
   } else {
     const uint64_t day = (time->year * 13 + time->month) << 5 | time->day;
-    AppendBigEndian(uint64_t{1} << 39 | day << 17 | clock, 5, out);
+    PutBigEndian(out, uint64_t{1} << 39 | day << 17 | clock, 5);
   }
-  AppendBigEndian(fraction, bytes, out);
+  PutBigEndian(out, fraction, bytes);
   return true;
 }
 

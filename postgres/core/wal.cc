@@ -3,10 +3,10 @@
 
 #include <algorithm>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
+#include "common/base/big_endian.h"
 #include "common/base/coding.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -17,16 +17,6 @@ namespace {
 
 constexpr size_t kWalHeaderBytes = 25;
 constexpr size_t kKeepaliveBytes = 18;
-
-uint64_t BigEndianAt(std::string_view bytes, size_t offset) {
-  uint64_t value = 0;
-  for (const char byte : bytes.substr(offset, 8)) value = value << 8 | static_cast<uint8_t>(byte);
-  return value;
-}
-
-void PutBigEndian(std::string* out, uint64_t value) {
-  for (int shift = 56; shift >= 0; shift -= 8) out->push_back(static_cast<char>(value >> shift));
-}
 
 }  // namespace
 
@@ -131,15 +121,15 @@ absl::StatusOr<SenderMessage> ParseSenderMessage(Timeline timeline, std::string_
   if (!message.starts_with('w') || message.size() < kWalHeaderBytes) {
     return absl::DataLossError("PostgreSQL sent an unknown message in the replication stream");
   }
-  const auto sent = absl::Microseconds(static_cast<int64_t>(BigEndianAt(message, 17)));
-  return SenderMessage{.wal = WalChunk{timeline, BigEndianAt(message, 1), kPostgresEpoch + sent,
+  const auto sent = absl::Microseconds(static_cast<int64_t>(GetBigEndian(message, 17, 8)));
+  return SenderMessage{.wal = WalChunk{timeline, GetBigEndian(message, 1, 8), kPostgresEpoch + sent,
                                        std::string(message.substr(kWalHeaderBytes))}};
 }
 
 std::string FeedbackMessage(WalLsn durable, absl::Time now) {
   std::string message = "r";
-  for (int i = 0; i < 3; ++i) PutBigEndian(&message, durable);
-  PutBigEndian(&message, absl::ToInt64Microseconds(now - kPostgresEpoch));
+  for (int i = 0; i < 3; ++i) PutBigEndian(&message, durable, 8);
+  PutBigEndian(&message, absl::ToInt64Microseconds(now - kPostgresEpoch), 8);
   message.push_back('\0');  // asks for no reply
   return message;
 }

@@ -7,6 +7,7 @@
 #include <cstring>
 #include <utility>
 
+#include "common/base/big_endian.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 
@@ -19,12 +20,6 @@ constexpr uint32_t kMinUsableBytes = 480;
 constexpr uint64_t kMaxRecordBytes = (uint64_t{1} << 31) - 1;
 constexpr uint64_t kLockByte = uint64_t{1} << 30;  // its page is never used
 constexpr uint64_t kOverflowAhead = 64;
-
-uint64_t BigEndian(std::string_view bytes, size_t at, size_t size) {
-  uint64_t value = 0;
-  for (size_t i = 0; i < size; ++i) value = value << 8 | static_cast<uint8_t>(bytes[at + i]);
-  return value;
-}
 
 PageNumber PageNumberAt(std::string_view bytes, size_t at) {
   PageNumber number = 0;
@@ -55,11 +50,11 @@ bool TakeValue(uint64_t type, std::string_view* in, sql::Value* value) {
   } else if (type >= 8) {
     *value = static_cast<int64_t>(type - 8);
   } else if (type == 7) {
-    const auto real = std::bit_cast<double>(BigEndian(*in, 0, size));
+    const auto real = std::bit_cast<double>(GetBigEndian(*in, 0, size));
     *value = std::isnan(real) ? sql::Value() : real;
   } else if (type > 0) {
     const uint64_t unused_bits = 64 - 8 * size;
-    *value = static_cast<int64_t>(BigEndian(*in, 0, size) << unused_bits) >> unused_bits;
+    *value = static_cast<int64_t>(GetBigEndian(*in, 0, size) << unused_bits) >> unused_bits;
   }
   in->remove_prefix(size);
   return true;
@@ -79,7 +74,7 @@ absl::StatusOr<Node> Node::Parse(PageNumber number, PageBytes bytes, uint32_t us
   node.number_ = number;
   const uint32_t header = number == 1 ? kFileHeaderBytes : 0;
   node.kind_ = static_cast<uint8_t>(node.page_[header]);
-  node.count_ = static_cast<uint32_t>(BigEndian(node.page_, header + 3, 2));
+  node.count_ = static_cast<uint32_t>(GetBigEndian(node.page_, header + 3, 2));
   node.pointers_ = header + (node.is_leaf() ? 8 : 12);
   const int tree = node.kind_ & ~kLeaf;
   if (tree != 2 && tree != 5) return DamagedPage(number, "it is not a b-tree page");
@@ -88,7 +83,7 @@ absl::StatusOr<Node> Node::Parse(PageNumber number, PageBytes bytes, uint32_t us
 }
 
 inline std::string_view Node::BytesOfCell(uint32_t index) const {
-  const uint64_t offset = BigEndian(page_, pointers_ + 2 * index, 2);
+  const uint64_t offset = GetBigEndian(page_, pointers_ + 2 * index, 2);
   const bool is_inside = offset >= pointers_ + 2 * count_ && offset + 4 <= page_.size();
   return is_inside ? page_.substr(offset) : std::string_view();
 }
@@ -100,7 +95,7 @@ PageNumber Node::ChildAt(uint32_t index) const {
 }
 
 size_t Node::OffsetOfChild(uint32_t index) const {
-  return index == count_ ? pointers_ - 4 : BigEndian(page_, pointers_ + 2 * index, 2);
+  return index == count_ ? pointers_ - 4 : GetBigEndian(page_, pointers_ + 2 * index, 2);
 }
 
 std::optional<Cell> Node::CellAt(uint32_t index) const {
@@ -136,15 +131,15 @@ absl::StatusOr<Database> Database::Open(PageView& view) {
     return absl::FailedPreconditionError(
         "the volume holds no SQLite database, so it has no rows: use `sextant volume tail`");
   }
-  const uint64_t page_bytes = BigEndian(page, 16, 2);
-  database.usable_ = static_cast<uint32_t>(page.size() - BigEndian(page, 20, 1));
+  const uint64_t page_bytes = GetBigEndian(page, 16, 2);
+  database.usable_ = static_cast<uint32_t>(page.size() - GetBigEndian(page, 20, 1));
   database.page_count_ = PageNumberAt(page, 28);
   database.has_pointer_map_ = PageNumberAt(page, 52) != 0;
   if ((page_bytes == 1 ? 65536 : page_bytes) != page.size() || database.usable_ < kMinUsableBytes ||
       database.page_count_ == 0) {
     return DamagedPage(1, "its header gives a wrong size");
   }
-  if (BigEndian(page, 56, 4) > 1) {
+  if (GetBigEndian(page, 56, 4) > 1) {
     return absl::UnimplementedError(
         "row changes are not available for a UTF-16 database: dump it and load it as UTF-8");
   }

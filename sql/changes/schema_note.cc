@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "absl/strings/str_split.h"
+#include "common/base/big_endian.h"
 #include "common/base/status.h"
 
 namespace sextant::changes {
@@ -14,12 +15,6 @@ constexpr size_t kSchemaVersionOffset = 40, kTreeOfPageOne = 100;
 constexpr size_t kPointerOffset = 72;
 constexpr std::string_view kNoteMark = "SxE1";
 enum PointerField : size_t { kVersionField = 76, kPageField = 80, kAtField = 84, kSizeField = 88 };
-
-uint32_t NumberAt(std::string_view page, size_t offset, size_t bytes) {
-  uint32_t number = 0;
-  for (const unsigned char byte : page.substr(offset, bytes)) number = number << 8 | byte;
-  return number;
-}
 
 void SetNumber(size_t offset, uint64_t number, std::string* page) {
   for (size_t i = 0; i < 4; ++i) (*page)[offset + i] = static_cast<char>(number >> (24 - 8 * i));
@@ -41,13 +36,13 @@ std::optional<size_t> FindUnusedBytes(PageNo number, std::string_view page, size
   const size_t header = number == PageNo(0) ? kTreeOfPageOne : 0;
   const bool is_leaf = page[header] == kTableLeaf;
   if (!is_leaf && header == 0) return std::nullopt;
-  const size_t gap = header + (is_leaf ? 8 : 12) + size_t{2} * NumberAt(page, header + 3, 2);
-  const size_t cells = (NumberAt(page, header + 5, 2) + 0xffff) % 0x10000 + 1;  // 0 means 65536
+  const size_t gap = header + (is_leaf ? 8 : 12) + size_t{2} * GetBigEndian(page, header + 3, 2);
+  const size_t cells = (GetBigEndian(page, header + 5, 2) + 0xffff) % 0x10000 + 1;  // 0 means 65536
   if (gap + bytes <= cells && cells <= page.size()) return gap;
-  for (size_t block = NumberAt(page, header + 1, 2), last = 0;
+  for (size_t block = GetBigEndian(page, header + 1, 2), last = 0;
        block > last && block + 4 + bytes <= page.size();
-       last = block, block = NumberAt(page, block, 2)) {
-    if (NumberAt(page, block + 2, 2) >= 4 + bytes) return block + 4;
+       last = block, block = GetBigEndian(page, block, 2)) {
+    if (GetBigEndian(page, block + 2, 2) >= 4 + bytes) return block + 4;
   }
   return std::nullopt;
 }
@@ -62,7 +57,7 @@ void PointToNote(uint32_t schema_version, PageNo page, size_t offset, std::strin
 }
 
 uint32_t SchemaVersionOf(std::string_view page_one) {
-  return NumberAt(page_one, kSchemaVersionOffset, 4);
+  return GetBigEndian(page_one, kSchemaVersionOffset, 4);
 }
 
 // Later commits keep the pointer, and an import may bring one. So the commit must have changed the
@@ -72,14 +67,14 @@ absl::StatusOr<std::optional<sql::SchemaEdits>> ReadSchemaNote(PageView& before,
   ASSIGN_OR_RETURN(const PageBytes one, after.Read(PageNo(0)));
   const uint32_t version = SchemaVersionOf(*old_one);
   if (one->compare(kPointerOffset, kNoteMark.size(), kNoteMark) != 0 ||
-      NumberAt(*one, kVersionField, 4) != version || SchemaVersionOf(*one) == version) {
+      GetBigEndian(*one, kVersionField, 4) != version || SchemaVersionOf(*one) == version) {
     return std::nullopt;
   }
-  ASSIGN_OR_RETURN(const PageBytes page, after.Read(PageNo(NumberAt(*one, kPageField, 4))));
-  const size_t offset = NumberAt(*one, kAtField, 4);
+  ASSIGN_OR_RETURN(const PageBytes page, after.Read(PageNo(GetBigEndian(*one, kPageField, 4))));
+  const size_t offset = GetBigEndian(*one, kAtField, 4);
   if (offset > page->size()) return std::nullopt;
   const std::vector<std::string> names =
-      absl::StrSplit(page->substr(offset, NumberAt(*one, kSizeField, 4)), '\0');
+      absl::StrSplit(page->substr(offset, GetBigEndian(*one, kSizeField, 4)), '\0');
   sql::SchemaEdits edits;
   for (size_t i = 0; i + 3 < names.size(); i += 3) {
     edits.push_back({names[i], names[i + 1], names[i + 2]});

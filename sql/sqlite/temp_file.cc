@@ -1,8 +1,6 @@
 // See temp_file.h.
 #include "sql/sqlite/temp_file.h"
 
-#include <algorithm>
-
 #include "common/base/byte_size.h"
 #include "common/base/check.h"
 #include "common/base/text.h"
@@ -85,12 +83,6 @@ const sqlite3_io_methods kTempMethods = {
     .xSectorSize = [](sqlite3_file* f) { return Real(f)->pMethods->xSectorSize(Real(f)); },
     .xDeviceCharacteristics =
         [](sqlite3_file* f) { return Real(f)->pMethods->xDeviceCharacteristics(Real(f)); },
-    .xShmMap = nullptr,
-    .xShmLock = nullptr,
-    .xShmBarrier = nullptr,
-    .xShmUnmap = nullptr,
-    .xFetch = nullptr,
-    .xUnfetch = nullptr,
 };
 
 }  // namespace

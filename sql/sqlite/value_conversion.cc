@@ -31,16 +31,15 @@ void SetFunctionResult(sqlite3_context* context, const Value& value) {
   }
 }
 
-int BindCopy(sqlite3_stmt* statement, int index, const Value& value) {
+int BindValue(sqlite3_stmt* statement, int index, const Value& value,
+              sqlite3_destructor_type lifetime) {
   if (const auto* i = std::get_if<int64_t>(&value)) return sqlite3_bind_int64(statement, index, *i);
   if (const auto* d = std::get_if<double>(&value)) return sqlite3_bind_double(statement, index, *d);
   if (const auto* t = std::get_if<std::string>(&value)) {
-    return sqlite3_bind_text64(statement, index, t->data(), t->size(), SQLITE_TRANSIENT,
-                               SQLITE_UTF8);
+    return sqlite3_bind_text64(statement, index, t->data(), t->size(), lifetime, SQLITE_UTF8);
   }
   if (const auto* b = std::get_if<Blob>(&value)) {
-    return sqlite3_bind_blob64(statement, index, b->bytes.data(), b->bytes.size(),
-                               SQLITE_TRANSIENT);
+    return sqlite3_bind_blob64(statement, index, b->bytes.data(), b->bytes.size(), lifetime);
   }
   return sqlite3_bind_null(statement, index);
 }

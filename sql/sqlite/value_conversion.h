@@ -13,7 +13,11 @@ Value ValueOfArgument(sqlite3_value* value);
 void SetFunctionResult(sqlite3_context* context, const Value& value);
 
 // Returns a SQLite code.
-int BindCopy(sqlite3_stmt* statement, int index, const Value& value);
+int BindValue(sqlite3_stmt* statement, int index, const Value& value,
+              sqlite3_destructor_type lifetime);
+inline int BindCopy(sqlite3_stmt* statement, int index, const Value& value) {
+  return BindValue(statement, index, value, SQLITE_TRANSIENT);
+}
 
 // The row that the statement is on.
 Row CopyOfRow(sqlite3_stmt* statement);

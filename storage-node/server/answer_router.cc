@@ -73,28 +73,20 @@ void AnswerRouter::DeliverOldest(Stream* stream) {
   stream->delayed.pop_front();
 }
 
+// The lock is released before the caller runs the callback.
+template <typename Done>
+Done AnswerRouter::Take(std::map<ReplyToken, Done>* waiting, ReplyToken token) {
+  Lock lock(mutex_);
+  auto found = waiting->extract(token);
+  return found.empty() ? Done() : std::move(found.mapped());
+}
+
 void AnswerRouter::DeliverRaise(SegmentOutput::EpochReply reply) {
-  RaiseDone done;
-  {
-    Lock lock(mutex_);
-    const auto found = raises_.find(reply.to);
-    if (found == raises_.end()) return;
-    done = std::move(found->second);
-    raises_.erase(found);
-  }
-  done(std::move(reply.reply));
+  if (const RaiseDone done = Take(&raises_, reply.to)) done(std::move(reply.reply));
 }
 
 void AnswerRouter::DeliverLogStart(SegmentOutput::LogStartReply reply) {
-  LogStartDone done;
-  {
-    Lock lock(mutex_);
-    const auto found = log_starts_.find(reply.to);
-    if (found == log_starts_.end()) return;
-    done = std::move(found->second);
-    log_starts_.erase(found);
-  }
-  done(std::move(reply.status));
+  if (const LogStartDone done = Take(&log_starts_, reply.to)) done(std::move(reply.status));
 }
 
 void AnswerRouter::AbandonAll(const absl::Status& why) {

@@ -48,6 +48,8 @@ class AnswerRouter {
     bool is_closed = false;
     std::deque<std::vector<protocol::AppendAck>> delayed;  // each has a timer
   };
+  template <typename Done>
+  Done Take(std::map<ReplyToken, Done>* waiting, ReplyToken token);
   static void DeliverOldest(Stream* stream);
   std::shared_ptr<Stream> FindStream(ReplyToken token);
 

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "common/base/big_endian.h"
 #include "common/base/coding.h"
 #include "common/base/crc32c.h"
 #include "common/base/text.h"
@@ -14,23 +15,6 @@ namespace {
 constexpr uint32_t kFormatWithCopyGoal = 5;
 // The same followed by a pending term, for as long as a state has one.
 constexpr uint32_t kFormatWithTerm = 6;
-
-void PutBigEndian(std::string* out, uint64_t value, int bytes) {
-  for (int shift = 8 * (bytes - 1); shift >= 0; shift -= 8) {
-    out->push_back(static_cast<char>(value >> shift));
-  }
-}
-
-uint64_t GetBigEndian(std::string_view in) {
-  uint64_t value = 0;
-  for (const char c : in) value = value << 8 | static_cast<unsigned char>(c);
-  return value;
-}
-
-void PutText(std::string* out, std::string_view text) {
-  PutVarint(out, text.size());
-  out->append(text);
-}
 
 // Prefixes `body` with the CRC over key and body.
 std::string Seal(std::string_view key, std::string_view body) {
@@ -70,8 +54,7 @@ class Reader {
   }
   std::string Text() {
     std::string_view text;
-    const uint64_t size = Varint();
-    ok_ = ok_ && GetBytes(&in_, size, &text);
+    ok_ = ok_ && GetSized(&in_, &text);
     return ok_ ? std::string(text) : std::string();
   }
   bool ok() const { return ok_; }
@@ -126,8 +109,8 @@ void EncodeStateBody(const SegmentState& state, std::string* out) {
   PutVarint(out, state.membership.epoch.value());
   PutVarint(out, state.membership.members.size());
   for (const volume::Member& member : state.membership.members) {
-    PutText(out, member.node);
-    PutText(out, member.zone);
+    PutSized(out, member.node);
+    PutSized(out, member.zone);
   }
   PutVarint(out, state.membership.base.bits());
   PutVarint(out, state.membership.changes.size());
@@ -203,8 +186,7 @@ std::string SegmentKey(SegmentId segment) {
 }
 
 SegmentId ParseSegmentKey(std::string_view key) {
-  return {VolumeId(GetBigEndian(key.substr(0, 8))),
-          PgId(static_cast<uint32_t>(GetBigEndian(key.substr(8, 4))))};
+  return {VolumeId(GetBigEndian(key, 0, 8)), PgId(static_cast<uint32_t>(GetBigEndian(key, 8, 4)))};
 }
 
 std::string LogKey(SegmentId segment, LogPosition position) {
@@ -227,15 +209,15 @@ std::string PageKey(SegmentId segment, PageNo page, Lsn lsn) {
 bool ParseLogKey(std::string_view key, SegmentId segment, LogPosition* position) {
   if (key.size() != kSegmentKeyBytes + 8) return false;
   if (key.substr(0, kSegmentKeyBytes) != SegmentKey(segment)) return false;
-  *position = LogPosition(GetBigEndian(key.substr(kSegmentKeyBytes)));
+  *position = LogPosition(GetBigEndian(key, kSegmentKeyBytes, 8));
   return true;
 }
 
 bool ParsePageKey(std::string_view key, SegmentId segment, PageNo* page, Lsn* lsn) {
   if (key.size() != kPagePrefixBytes + 8) return false;
   if (key.substr(0, kSegmentKeyBytes) != SegmentKey(segment)) return false;
-  *page = PageNo(GetBigEndian(key.substr(kSegmentKeyBytes, 8)));
-  *lsn = Lsn(~GetBigEndian(key.substr(kPagePrefixBytes)));
+  *page = PageNo(GetBigEndian(key, kSegmentKeyBytes, 8));
+  *lsn = Lsn(~GetBigEndian(key, kPagePrefixBytes, 8));
   return true;
 }
 
