@@ -1,7 +1,6 @@
 // See append_link.h.
 #include "client/append_link.h"
 
-#include <algorithm>
 #include <optional>
 #include <utility>
 

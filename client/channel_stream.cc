@@ -3,7 +3,6 @@
 
 #include <utility>
 
-#include "absl/time/clock.h"
 #include "client/channel_socket.h"
 #include "common/base/status.h"
 #include "common/base/text.h"

@@ -1,7 +1,6 @@
 // See shard_logs.h.
 #include "client/shard_logs.h"
 
-#include <algorithm>
 #include <atomic>
 #include <optional>
 #include <string>

@@ -1,8 +1,6 @@
 // See recovery_wal.h.
 #include "postgres/recovery_wal.h"
 
-#include <algorithm>
-
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "postgres/core/settings.h"

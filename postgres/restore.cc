@@ -1,7 +1,6 @@
 // See restore.h.
 #include "postgres/restore.h"
 
-#include <algorithm>
 #include <memory>
 #include <string_view>
 #include <utility>

@@ -11,7 +11,6 @@
 #include "common/base/format.h"
 #include "common/base/message_parts.h"
 #include "common/base/text.h"
-#include "status/table.h"
 
 namespace sextant::cli {
 namespace {

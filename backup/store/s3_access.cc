@@ -2,7 +2,6 @@
 #include "backup/store/s3_access.h"
 
 #include <cstdlib>
-#include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_split.h"

@@ -2,7 +2,6 @@
 // port on loopback, and runs until its standard input is closed.
 #include <iostream>
 #include <limits>
-#include <memory>
 #include <string>
 
 #include "absl/time/time.h"

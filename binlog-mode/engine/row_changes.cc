@@ -2,7 +2,6 @@
 #include "binlog-mode/engine/row_changes.h"
 
 #include <bit>
-#include <utility>
 
 #include "common/base/status.h"
 #include "common/base/text.h"

@@ -11,7 +11,6 @@
 #include "cli/sql/dot_commands.h"
 #include "cli/sql/shell.h"
 #include "cli/sql/value_text.h"
-#include "common/base/status.h"
 #include "common/base/text.h"
 #include "sql/text/lexer.h"
 

@@ -1,6 +1,5 @@
 // The cluster's status as JSON, for the console's page and `cluster status --output json`.
 #include <nlohmann/json.hpp>
-#include <optional>
 #include <vector>
 
 #include "client/admin/cluster_status.h"

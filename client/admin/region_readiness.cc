@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "absl/strings/str_join.h"
-#include "absl/time/clock.h"
 #include "client/admin/status_client.h"
 #include "common/base/text.h"
 #include "common/quorum/quorum.h"

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <iterator>
 #include <set>
-#include <utility>
 
 #include "client/admin/discovery.h"
 #include "client/admin/status_client.h"

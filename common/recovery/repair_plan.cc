@@ -6,7 +6,6 @@
 #include <tuple>
 #include <utility>
 
-#include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/volume/region_claim.h"
 

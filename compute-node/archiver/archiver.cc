@@ -8,7 +8,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/base/status.h"
 #include "common/rpc/logging.h"
 #include "common/run/clock.h"
 

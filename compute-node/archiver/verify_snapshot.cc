@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <map>
 #include <optional>
-#include <utility>
 
 #include "absl/time/time.h"
 #include "backup/archive/maintenance.h"
@@ -16,7 +15,6 @@
 #include "common/run/clock.h"
 #include "compute-node/archiver/snapshot.h"
 #include "spdlog/spdlog.h"
-#include "sql/sqlite/page_one.h"
 
 namespace sextant::backup {
 namespace {

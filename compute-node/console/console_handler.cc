@@ -10,7 +10,6 @@
 #include "absl/strings/ascii.h"
 #include "common/auth/authorization.h"
 #include "common/base/host_port.h"
-#include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/json/json_text.h"
 #include "compute-node/console/page_files.h"

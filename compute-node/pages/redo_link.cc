@@ -1,7 +1,6 @@
 // See redo_link.h.
 #include "compute-node/pages/redo_link.h"
 
-#include <mutex>
 #include <utility>
 
 #include "absl/container/inlined_vector.h"

@@ -10,7 +10,6 @@
 #include <map>
 #include <mutex>
 #include <tuple>
-#include <utility>
 
 #include "common/base/status.h"
 #include "common/base/text.h"

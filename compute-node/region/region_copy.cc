@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "common/base/status.h"
-#include "common/base/text.h"
 #include "common/quorum/quorum.h"
 #include "common/run/clock.h"
 #include "common/run/outcome.h"

@@ -3,8 +3,6 @@
 
 #include <spdlog/spdlog.h>
 
-#include <memory>
-
 #include "client/database_login.h"
 #include "common/rpc/logging.h"
 #include "common/rpc/tls.h"

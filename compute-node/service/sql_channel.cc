@@ -9,7 +9,6 @@
 #include <utility>
 
 #include "common/base/node_address.h"
-#include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/channel/sockets.h"
 #include "common/rpc/frame_message.h"

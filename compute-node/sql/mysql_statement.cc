@@ -1,8 +1,6 @@
 // See mysql_statement.h.
 #include "compute-node/sql/mysql_statement.h"
 
-#include <algorithm>
-#include <string>
 #include <utility>
 
 #include "common/base/text.h"

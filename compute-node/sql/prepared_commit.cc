@@ -2,7 +2,6 @@
 #include "compute-node/sql/prepared_commit.h"
 
 #include <algorithm>
-#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>

@@ -3,7 +3,6 @@
 
 #include <utility>
 
-#include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/checked_tls.h"
 

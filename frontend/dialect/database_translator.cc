@@ -1,7 +1,6 @@
 // See database_translator.h.
 #include "frontend/dialect/database_translator.h"
 
-#include <algorithm>
 #include <set>
 #include <utility>
 

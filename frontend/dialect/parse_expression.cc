@@ -1,6 +1,5 @@
 // See parser.h: expressions.
 #include <algorithm>
-#include <optional>
 #include <utility>
 
 #include "common/base/text.h"

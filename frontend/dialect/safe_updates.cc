@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <span>
-#include <string_view>
 
 #include "frontend/dialect/name_list.h"
 #include "frontend/dialect/schema.h"

@@ -4,8 +4,6 @@
 #include <string>
 
 #include "absl/strings/numbers.h"
-#include "common/base/text.h"
-#include "frontend/dialect/variables.h"
 
 namespace sextant::mysql {
 namespace {

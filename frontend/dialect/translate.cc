@@ -6,7 +6,6 @@
 
 #include "absl/strings/ascii.h"
 #include "common/base/status.h"
-#include "common/base/text.h"
 #include "frontend/dialect/definitions.h"
 #include "frontend/dialect/parser.h"
 #include "frontend/dialect/printer.h"

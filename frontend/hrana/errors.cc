@@ -5,7 +5,6 @@
 
 #include <utility>
 
-#include "common/base/text.h"
 #include "frontend/hrana/values.h"
 
 namespace sextant::hrana {

@@ -1,7 +1,6 @@
 // See conversation.h.
 #include "frontend/mysql/conversation.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "common/base/text.h"

@@ -2,7 +2,6 @@
 // LOCK TABLES imply.
 #include <utility>
 
-#include "common/base/text.h"
 #include "frontend/mysql/statements.h"
 
 namespace sextant::mysql {

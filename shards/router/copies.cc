@@ -4,7 +4,6 @@
 
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "shards/router/failure.h"
 #include "shards/router/key_changes.h"
 #include "shards/router/statement_run.h"
 #include "sql/schema/sql_reader.h"

@@ -17,7 +17,6 @@
 #include "sql/schema/sql_reader.h"
 #include "sql/shard/result_parts.h"
 #include "sql/shard/slot.h"
-#include "sql/sqlite/column_functions.h"
 #include "sql/sqlite/value_conversion.h"
 
 namespace sextant::shard {

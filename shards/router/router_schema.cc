@@ -6,7 +6,6 @@
 
 #include "common/auth/user_table.h"
 #include "common/base/status.h"
-#include "common/base/text.h"
 #include "shards/router/failure.h"
 #include "shards/router/rules.h"
 #include "sql/shard/own_tables.h"

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "common/base/status.h"
-#include "common/base/text.h"
 #include "common/run/clock.h"
 #include "shards/router/failure.h"
 #include "shards/router/statement_run.h"

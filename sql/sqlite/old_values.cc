@@ -1,7 +1,6 @@
 // See old_values.h.
 #include "sql/sqlite/old_values.h"
 
-#include <algorithm>
 #include <string_view>
 #include <utility>
 #include <vector>

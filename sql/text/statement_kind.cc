@@ -2,7 +2,6 @@
 #include "sql/text/statement_kind.h"
 
 #include <cstddef>
-#include <optional>
 #include <utility>
 
 #include "sql/text/lexer.h"

@@ -1,10 +1,7 @@
 // See statement_text.h.
 #include "sql/text/statement_text.h"
 
-#include <utility>
-
 #include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
 
 namespace sextant::sql {
 
