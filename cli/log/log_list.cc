@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "common/base/byte_size.h"
+#include "common/base/format.h"
 #include "common/base/text.h"
 #include "status/table.h"
 
@@ -46,7 +47,7 @@ std::string LogTables(const std::vector<client::LogFacts>& logs) {
   for (const client::LogFacts& log : logs) {
     if (log.retention.has_limit()) limits.push_back(RetentionRow(log));
     rows.push_back({log.name, Text(log.start), Text(log.end), Text(log.end - log.start),
-                    RoundedSize(log.bytes), log.is_shared ? "shared" : Text(log.term)});
+                    SizeText(log.bytes), log.is_shared ? "shared" : Text(log.term)});
     for (const client::LogFacts::Cursor& cursor : log.cursors) {
       const uint64_t missed = MissedRecords(log, cursor);
       cursors.push_back(
