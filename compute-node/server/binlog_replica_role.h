@@ -29,7 +29,7 @@ class BinlogReplicaRole final : public Role, private BinlogNode {
   void FillStatus(v1::ComputeStatus* status, uint32_t max_pgs) const override;
   std::vector<prometheus::MetricFamily> Metrics() const override;
   // FAILED_PRECONDITION: transactions that clients were told of might be lost. Asks the other nodes
-  // to pledge (binlog/replication/pledge.h), and takes seconds where some do not answer.
+  // to pledge (binlog-mode/replication/pledge.h), and takes seconds where some do not answer.
   absl::StatusOr<PromotionAnswer> Promotion(bool is_forced) override;
   std::optional<ComputeNodeAddress> Writer() const override;
 
