@@ -4,21 +4,18 @@
 #include <algorithm>
 #include <vector>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_format.h"
 #include "absl/time/time.h"
+#include "common/base/format.h"
 #include "common/base/text.h"
+#include "sql/text/quote.h"
 
 namespace sextant::binlog {
 namespace {
 
 std::string Hex(std::string_view bytes) {
-  static constexpr char kDigits[] = "0123456789abcdef";
-  std::string text = "x'";
-  for (const unsigned char byte : bytes) {
-    text.push_back(kDigits[byte >> 4]);
-    text.push_back(kDigits[byte & 15]);
-  }
-  return text + "'";
+  return Text("x'", absl::BytesToHexString(Text(bytes)), "'");
 }
 
 bool IsPrintable(std::string_view text) {
@@ -59,22 +56,15 @@ std::string DescribeValue(const Value& value) {
   const auto* text = std::get_if<TextValue>(&value);
   if (text == nullptr) return "NULL";
   if (!IsPrintable(text->bytes)) return Text("CAST(", Hex(text->bytes), " AS TEXT)");
-  std::string quoted = "'";
-  for (const char c : text->bytes) {
-    if (c == '\'') quoted.push_back('\'');
-    quoted.push_back(c);
-  }
-  return quoted + "'";
+  return sql::InQuotes(text->bytes, '\'');
 }
 
 std::string Describe(const TransactionView& transaction) {
   const GtidEvent& header = transaction.header;
   std::string text =
       Text(FormatGtid(header.gtid), "  ",
-           absl::FormatTime("%Y-%m-%dT%H:%M:%E6SZ",
-                            absl::FromUnixMicros(static_cast<int64_t>(header.commit_micros)),
-                            absl::UTCTimeZone()),
-           "  ", transaction.bytes.size(), " bytes\n");
+           UtcText(absl::FromUnixMicros(static_cast<int64_t>(header.commit_micros)), 6), "  ",
+           transaction.bytes.size(), " bytes\n");
   std::vector<std::string_view> tables;
   for (const Event& event : transaction.events) {
     if (const auto* table = std::get_if<TableEvent>(&event)) {
