@@ -12,6 +12,7 @@
 
 #include "absl/strings/str_format.h"
 #include "absl/time/time.h"
+#include "client/admin/branches.h"
 #include "client/admin/named_consumers.h"
 #include "common/base/byte_size.h"
 #include "common/base/format.h"
@@ -180,6 +181,15 @@ void DrawHold(const admin::HoldView& view, Canvas* out) {
   out->EndLine();
 }
 
+void DrawBranch(const v1::BranchProgress& branch, Canvas* out) {
+  out->Add(Text("branch   of ", branch.parent(), " at LSN ", branch.lsn(), "  "));
+  out->Add(admin::BranchProgressText(branch), branch.state() == v1::BranchProgress::LOST
+                                                  ? Tone::kBad
+                                              : branch.trouble().empty() ? Tone::kPlain
+                                                                         : Tone::kWarning);
+  out->EndLine();
+}
+
 void DrawConsumers(const admin::ComputeNodeView& node, Canvas* out) {
   for (const v1::NamedConsumers::Consumer& named : node.status.named_consumers().consumers()) {
     out->Add("log kept for " + admin::NamedConsumerText(named),
@@ -260,6 +270,7 @@ std::string DrawCluster(const admin::ClusterStatus& cluster, const DrawStyle& st
     DrawReader(reader, cluster.is_binlog, &out);
   DrawNextWriter(cluster, &out);
   DrawArchive(cluster.writer.status.archive(), &out);
+  if (cluster.writer.status.has_branch()) DrawBranch(cluster.writer.status.branch(), &out);
   DrawRecordLogs(cluster, &out);
   DrawConsumers(cluster.writer, &out);
   for (const admin::ComputeNodeView& reader : cluster.readers) DrawConsumers(reader, &out);

@@ -2,6 +2,7 @@
 #include <nlohmann/json.hpp>
 #include <vector>
 
+#include "client/admin/branches.h"
 #include "client/admin/cluster_status.h"
 #include "client/admin/named_consumers.h"
 #include "client/admin/record_log_status.h"
@@ -206,6 +207,7 @@ nlohmann::ordered_json ClusterJson(const ClusterStatus& cluster) {
   json["different_time_zones"] = cluster.time_zones;
   json["clocks"] = cluster.clocks ? ClocksJson(*cluster.clocks) : Json(nullptr);
   json["read_holds"] = JsonArray(cluster.holds, HoldJson);
+  json["branch"] = writer.has_branch() ? BranchJson(writer.branch()) : Json(nullptr);
   json["named_consumers"] = NamedConsumersJson(cluster.writer.status);
   Json& consumers = json["consumers"] = Json::array();
   AddConsumersJson(cluster.writer, &consumers);

@@ -270,6 +270,12 @@ FeatureLoss LossOfLogSettings(const ClusterFacts& facts) {
                *facts.logs_with_settings)};
 }
 
+FeatureLoss LossOfBranches(const ClusterFacts& facts) {
+  if (!facts.has_branches) return {};
+  return {LossKind::kCannotStart,
+          "the programs have no branches: drop those that `sextant branch list` shows"};
+}
+
 struct FeatureCheck {
   std::string_view feature;
   FeatureLoss (*loss)(const ClusterFacts&);
@@ -304,6 +310,7 @@ constexpr FeatureCheck kFeatureChecks[] = {
     {feature::kAgentRejoin, LossOfAgentRejoin},
     {feature::kRevocations, LossOfRevocations},
     {feature::kLogSettings, LossOfLogSettings},
+    {feature::kBranches, LossOfBranches},
 };
 
 static_assert(std::ranges::equal(kFeatureChecks, feature::kAll, {}, &FeatureCheck::feature),

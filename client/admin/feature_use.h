@@ -23,6 +23,7 @@ struct ClusterFacts {
   bool has_cluster_archive = false;
   bool is_rejoining = false;
   bool has_revocations = false;
+  bool has_branches = false;
   // The folder of a local cluster lists the databases other than `main`; separated by commas.
   bool has_database_list = false;
   std::string databases;

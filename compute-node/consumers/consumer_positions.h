@@ -55,6 +55,7 @@ class ConsumerPositions {
   void Expire(Lsn floor, absl::Time now, bool has_all);
   std::optional<Lsn> KeptFrom() const;
   bool has_named() const { return !named_.empty(); }
+  bool HasNamed(const std::string& name) const { return named_.contains(name); }
 
   // Those that were sent writes since their positions were stored.
   std::vector<NamedConsumer> Unstored() const;

@@ -8,6 +8,7 @@
 #include "common/rpc/clock.h"
 #include "common/run/idle.h"
 #include "common/run/outcome.h"
+#include "compute-node/pages/inherited_pages.h"
 
 namespace sextant::compute {
 namespace {
@@ -58,8 +59,9 @@ std::vector<StoragePeer*> PeersOf(const std::vector<std::unique_ptr<StoragePeer>
   return plain;
 }
 
-VolumeReads::VolumeReads(PageCache* cache, PageFetcher* fetcher, ReadSource* source)
-    : cache_(*cache), fetcher_(*fetcher), source_(*source) {}
+VolumeReads::VolumeReads(PageCache* cache, PageFetcher* fetcher, ReadSource* source,
+                         ParentVolume* parent)
+    : cache_(*cache), fetcher_(*fetcher), source_(*source), parent_(parent) {}
 
 void VolumeReads::Read(PgId pg, PageNo page, Lsn at, Instant deadline, Done done) {
   if (PageRef hit = cache_.Get(page, at)) return done(std::move(hit));
@@ -173,7 +175,9 @@ void VolumeReads::StartFetch(PgId pg, std::vector<PageNo> pages, Lsn at, Instant
   request.deadline = deadline;
   request.complete = [this, grant = *grant] { return source_.CompleteNodes(grant); };
   fetcher_.Fetch(std::move(request), [this, fetch](absl::StatusOr<protocol::ReadPagesReply> reply) {
-    FetchDone(*fetch, std::move(reply));
+    if (parent_ == nullptr || !reply.ok()) return FetchDone(*fetch, std::move(reply));
+    InheritPages(this, fetch->grant, fetch->pages, *std::move(reply), fetch->deadline,
+                 [this, fetch](auto whole) { FetchDone(*fetch, std::move(whole)); });
   });
 }
 
@@ -227,6 +231,7 @@ void VolumeReads::Shutdown() {
     flights.swap(flights_);
   }
   cache_.StopLoads();
+  if (parent_ != nullptr) parent_->Shutdown();
   for (auto& [page, waiters] : flights) {
     for (Waiter& waiter : waiters) {
       if (waiter.done) waiter.done(ShutDownError());

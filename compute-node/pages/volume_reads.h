@@ -21,6 +21,7 @@
 #include "compute-node/pages/page_cache.h"
 #include "compute-node/pages/page_fetcher.h"
 #include "compute-node/pages/page_volume.h"
+#include "compute-node/pages/parent_volume.h"
 
 namespace sextant::compute {
 
@@ -31,6 +32,7 @@ struct ReadGrant {
   Lsn read_point;  // at or below VDL; held open until EndRead
   Lsn pg_lsn;      // a segment with this SCL is complete for the read point
   uint32_t page_bytes = 0;
+  volume::Geometry geometry;
 };
 
 class ReadSource {
@@ -59,8 +61,11 @@ class VolumeReads {
  public:
   using Done = std::function<void(absl::StatusOr<PageRef>)>;
 
-  // All outlive this object.
-  VolumeReads(PageCache* cache, PageFetcher* fetcher, ReadSource* source);
+  // All outlive this object. Only a branch has a `parent`.
+  VolumeReads(PageCache* cache, PageFetcher* fetcher, ReadSource* source,
+              ParentVolume* parent = nullptr);
+
+  ParentVolume* parent() const { return parent_; }
 
   // `page` (of `pg`) as of `at`. Calls back inside the call on a hit, else on a transport's thread
   // or the page file's.
@@ -95,6 +100,7 @@ class VolumeReads {
   PageCache& cache_;
   PageFetcher& fetcher_;
   ReadSource& source_;
+  ParentVolume* const parent_;
   std::mutex mutex_;
   std::map<PageNo, std::vector<Waiter>> flights_;  // being fetched, and for whom
   bool is_shut_down_ = false;

@@ -149,8 +149,13 @@ void AddDatabaseFlags(args::Command* app, ComputeFlags* flags) {
                   "the console.")
       ->type_name("FILE");
   app->add_option("--databases", flags->databases_file,
-                  "JSON file with the compute nodes of all shards. It is reloaded when it changes.")
+                  "JSON file with the compute nodes of all shards, or of a branch's parent. It is "
+                  "reloaded when it changes.")
       ->type_name("FILE");
+  app->add_option("--branch-of", flags->branch_text,
+                  "Name, volume and commit of the database from which this one is a branch. "
+                  "`sextant branch create` sets it.")
+      ->type_name("NAME:ID:LSN");
 }
 
 absl::Status CheckPageFile(compute::PageFileOptions* options) {
@@ -363,6 +368,13 @@ absl::Status CheckComputeFlags(ComputeFlags* flags) {
   const bool is_binlog = IsBinlogRole(ParseRole(flags->role));
   if (!is_binlog) RETURN_IF_ERROR(CheckPageFile(&flags->volume.page_file));
   RETURN_IF_ERROR(flags->has_fleet() ? UseFleetFile(flags) : UseStaticLists(flags));
+  if (!flags->branch_text.empty()) {
+    flags->branch = volume::ParseBranchOrigin(flags->branch_text);
+    if (!flags->branch || flags->databases_file.empty() || flags->database == kMainDatabase) {
+      return absl::InvalidArgumentError(
+          "--branch-of takes NAME:ID:LSN, and needs --databases and a --database other than main");
+    }
+  }
   if (flags->failover.is_read_only && ParseRole(flags->role) != RoleKind::kReader) {
     return absl::InvalidArgumentError("--read-only is for a reader: add --role reader");
   }

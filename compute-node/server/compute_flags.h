@@ -9,6 +9,7 @@
 #include "absl/status/status.h"
 #include "common/base/database.h"
 #include "common/rpc/flags.h"
+#include "common/volume/branch_origin.h"
 #include "common/volume/descriptor.h"
 #include "common/volume/geometry.h"
 #include "compute-node/server/cluster_nodes.h"
@@ -53,7 +54,9 @@ struct ComputeFlags {
   std::string database = kMainDatabase;
   std::string databases_file;  // where the shards are; empty: there is only one
   std::string placement_file;  // for the console; empty: it shows no fleet
-  std::string volume_text;     // of a named database, or to pin that of main
+  std::string branch_text;
+  std::optional<volume::BranchOrigin> branch;
+  std::string volume_text;  // of a named database, or to pin that of main
   bool create_volume = false;
   uint32_t page_bytes = 4096;
   uint64_t segment_bytes = volume::kDefaultSegmentBytes;

@@ -378,6 +378,10 @@ void Node::FillStatus(v1::ComputeStatus* status, uint32_t max_pgs) const {
   const NodeDirectory::Snapshot nodes = nodes_.Get();
   status->set_region(nodes->region);
   if (flags_.database != kMainDatabase) status->set_database(flags_.database);
+  if (flags_.branch.has_value()) {
+    status->mutable_branch()->set_parent(flags_.branch->parent);
+    status->mutable_branch()->set_lsn(flags_.branch->lsn.value());
+  }
   distances_.Fill(status);
   status->mutable_clock()->set_time_us(absl::ToUnixMicros(run::WallTime()));
   status->set_utc_offset(absl::FormatTime("%z", absl::Now(), absl::LocalTimeZone()));

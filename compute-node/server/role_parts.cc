@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "compute-node/branch/grpc_parent.h"
 #include "compute-node/pages/grpc_storage_peer.h"
 #include "sql/sqlite/temp_file.h"
 
@@ -59,6 +60,11 @@ std::vector<compute::NodeSource::NewNode> FirstNodesOf(compute::NodeSource* sour
   return source->TakeChange().value_or(compute::NodeSource::Change()).added;
 }
 
+std::shared_ptr<compute::ParentVolume> ParentOf(const ComputeFlags& flags) {
+  if (!flags.branch.has_value()) return nullptr;
+  return compute::MakeGrpcParent(flags.database, *flags.branch, flags.databases_file);
+}
+
 }  // namespace
 
 std::vector<std::unique_ptr<compute::StoragePeer>> MakePeers(
@@ -73,6 +79,7 @@ std::vector<std::unique_ptr<compute::StoragePeer>> MakePeers(
   options->has_founders = source->nodes().has_founders;
   options->recovery.region = source->nodes().NumberOfRegion();
   options->node_source = source;
+  options->parent = ParentOf(context.flags);
   return peers;
 }
 
@@ -84,6 +91,7 @@ std::vector<std::unique_ptr<compute::StoragePeer>> MakePeers(
     options->storage_nodes.push_back(node.member.node);
     peers.push_back(std::move(node.peer));
   }
+  options->parent = ParentOf(context.flags);
   return peers;
 }
 

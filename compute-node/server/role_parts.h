@@ -15,7 +15,7 @@
 namespace sextant::server {
 
 // Both put the present storage nodes into `options`, with a source of later ones, and return their
-// peers. The first also sets the region.
+// peers. They set the parent of a branch, and the first also sets the region.
 std::vector<std::unique_ptr<compute::StoragePeer>> MakePeers(const RoleContext& context,
                                                              run::TimerQueue* timers,
                                                              compute::WriterVolumeOptions* options);

@@ -48,6 +48,17 @@ void FillArchiveProgress(const backup::ArchiverStatus& status, v1::ArchiveProgre
   out->set_is_refused(status.progress.is_refused);
 }
 
+void FillBranchProgress(const compute::BranchCopier::Progress& progress, v1::BranchProgress* out) {
+  out->set_state(progress.copied_lsn.has_value()      ? v1::BranchProgress::COPIED
+                 : absl::IsDataLoss(progress.trouble) ? v1::BranchProgress::LOST
+                 : progress.is_known                  ? v1::BranchProgress::COPYING
+                                                      : v1::BranchProgress::UNKNOWN);
+  out->set_copied_bytes(progress.copied_bytes);
+  out->set_total_bytes(progress.total_bytes);
+  out->set_copied_lsn(progress.copied_lsn.value_or(Lsn()).value());
+  out->set_trouble(std::string(progress.trouble.message()));
+}
+
 void AddShardMetrics(const sql::ShardEngine& shard, std::vector<prometheus::MetricFamily>* out) {
   if (!shard.has_prepared()) return;
   const sql::ShardEngine::Stats stats = shard.stats();
@@ -86,6 +97,7 @@ absl::Status WriterRole::Start() {
   if (takes_region) options.recovery.above = context_.handover.above_epoch;
   auto peers = MakePeers(context_, &timers_, &options);
   has_other_regions_ = options.recovery.region.has_value();
+  compute::ParentVolume* const parent = options.parent.get();
   ASSIGN_OR_RETURN(volume_, compute::WriterVolume::Make(std::move(options), std::move(peers)));
   shard_ = std::make_unique<sql::ShardEngine>(volume_.get(), &attached_.write_lock(),
                                               context_.shards.EngineOptions());
@@ -98,6 +110,10 @@ absl::Status WriterRole::Start() {
   archiver_ = std::make_unique<backup::Archiver>(
       volume_.get(), &attached_.write_lock(),
       backup::ArchiverOptions{.database = context_.flags.database});
+  if (parent != nullptr) {
+    copier_ = std::make_unique<compute::BranchCopier>(volume_.get(), volume_.get(),
+                                                      &attached_.write_lock(), parent);
+  }
   if (has_other_regions_) WatchOtherRegions(takes_region);
   return absl::OkStatus();
 }
@@ -194,6 +210,7 @@ void WriterRole::StopVolume() {
   volume_->Shutdown();
   shard_->Stop();
   eraser_.reset();
+  if (copier_ != nullptr) copier_->Stop();
   archiver_->Stop();
 }
 
@@ -234,6 +251,7 @@ void WriterRole::FillStatus(v1::ComputeStatus* status, uint32_t max_pgs) const {
   FillWriterStatus(volume_->status(max_pgs), status);
   if (max_pgs == rpc::kAllPgs) AddAckTimes(*volume_, status);
   FillArchiveProgress(archiver_->status(), status->mutable_archive());
+  if (copier_ != nullptr) FillBranchProgress(copier_->progress(), status->mutable_branch());
   attached_.AddReadHolds(status);
 }
 

@@ -8,6 +8,7 @@
 #include "common/run/clock.h"
 #include "common/run/timer_queue.h"
 #include "compute-node/archiver/archiver.h"
+#include "compute-node/branch/branch_copier.h"
 #include "compute-node/region/region_watch.h"
 #include "compute-node/server/attached_volume.h"
 #include "compute-node/server/role.h"
@@ -53,10 +54,11 @@ class WriterRole final : public Role {
   std::unique_ptr<compute::WriterVolume> volume_;
   std::unique_ptr<sql::ShardEngine> shard_;  // uses the volume
   AttachedVolume attached_{context_};
-  std::unique_ptr<sql::FreePageEraser> eraser_;  // uses volume and write lock
-  std::unique_ptr<backup::Archiver> archiver_;   // uses volume and write lock
-  rpc::StatusPoller region_poller_;              // to the other regions
-  std::unique_ptr<RegionWatch> region_watch_;    // uses volume and write lock; null: one region
+  std::unique_ptr<sql::FreePageEraser> eraser_;    // uses volume and write lock
+  std::unique_ptr<backup::Archiver> archiver_;     // uses volume and write lock
+  std::unique_ptr<compute::BranchCopier> copier_;  // uses them too; null: it is no branch
+  rpc::StatusPoller region_poller_;                // to the other regions
+  std::unique_ptr<RegionWatch> region_watch_;      // uses volume and write lock; null: one region
 };
 
 }  // namespace sextant::server

@@ -9,7 +9,7 @@ sextant_library(sextant_volume_wire RPC SOURCES volume_wire.cc DEPS sextant_writ
 
 # sextant_log_services: the volume, redo and binlog services.
 sextant_library(sextant_log_services RPC
-                SOURCES append_channel.cc append_mtr_stream.cc append_pipeline.cc binlog_service.cc hold_stream.cc redo_service.cc
+                SOURCES append_channel.cc append_mtr_stream.cc append_pipeline.cc binlog_service.cc branch_stream.cc hold_stream.cc redo_service.cc
                         client_read_points.cc consumer_keeper.cc scan_stream.cc tail_stream.cc volume_service.cc written_stream.cc
                         engine_pages.cc log_service.cc log_upkeep.cc log_view.cc log_watch.cc record_stream.cc
                 DEPS sextant_consumer_positions sextant_sql_service sextant_volume_wire sextant_binlog_node sextant_writer_volume

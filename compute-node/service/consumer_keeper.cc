@@ -13,6 +13,7 @@
 #include "common/rpc/logging.h"
 #include "common/run/clock.h"
 #include "common/run/outcome.h"
+#include "common/volume/branch_origin.h"
 #include "compute-node/sql/free_list.h"
 #include "sql/request/database_settings.h"
 #include "sql/request/named_consumer.h"
@@ -52,7 +53,28 @@ void ConsumerKeeper::Report(const v1::ReportConsumerRequest& report) {
   if (knows_named_) volume_.KeepForConsumers(positions_.KeptFrom());
 }
 
+absl::Status ConsumerKeeper::Release(const std::string& name) {
+  if (!name.starts_with(volume::kBranchHoldPrefix)) {
+    return absl::InvalidArgumentError("only a branch can release its consumer");
+  }
+  std::lock_guard lock(mutex_);
+  if (!knows_named_) return absl::UnavailableError("the writer has not read its consumers yet");
+  if (!positions_.HasNamed(name)) return absl::OkStatus();
+  released_.insert(name);
+  task_.WakeNow();
+  return absl::UnavailableError("the consumer is being removed");
+}
+
+// Whoever has released one asks until it is gone, so a failure needs no handling here.
+void ConsumerKeeper::RemoveReleased() {
+  std::unique_lock lock(mutex_);
+  const std::set<std::string> released = std::exchange(released_, {});
+  lock.unlock();
+  for (const std::string& name : released) Query(sql::kRemoveConsumer, {name}).IgnoreError();
+}
+
 absl::Duration ConsumerKeeper::Step() {
+  RemoveReleased();
   const Lsn floor = volume_.status(/*max_pgs=*/0).progress.pgmrpl;
   const absl::Status named = ReadNamed(floor);
   if (MayPass(named) && !knows_named_) return kKeeperInterval;
@@ -116,8 +138,12 @@ absl::Status ConsumerKeeper::ReadNamed(Lsn floor) {
   for (const sql::Row& page : *pages) pages_.emplace_back(NumberOf(page[0]) - 1);
   std::vector<compute::NamedConsumer> named;
   for (const sql::Row& row : rows) {
-    named.push_back({sql::ToText(row[0]), absl::Seconds(NumberOf(row[1])), NumberOf(row[2])});
-    if (NumberOf(row[3]) != volume_.volume().value()) continue;
+    const std::string name = sql::ToText(row[0]);
+    const bool is_of_this_volume = NumberOf(row[3]) == volume_.volume().value();
+    // A copy of a parent has none of its branches.
+    if (!is_of_this_volume && name.starts_with(volume::kBranchHoldPrefix)) continue;
+    named.push_back({name, absl::Seconds(NumberOf(row[1])), NumberOf(row[2])});
+    if (!is_of_this_volume) continue;
     named.back().position = {Lsn(NumberOf(row[4])), Lsn(NumberOf(row[5]))};
   }
   std::lock_guard lock(mutex_);

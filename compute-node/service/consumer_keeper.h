@@ -9,6 +9,7 @@
 
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -38,6 +39,8 @@ class ConsumerKeeper {
 
   // What the report needs is held when it returns.
   void Report(const v1::ReportConsumerRequest& report);
+  // Removes the consumer that stands for a branch. UNAVAILABLE: it is not gone yet, so ask again.
+  absl::Status Release(const std::string& name);
   void FillStatus(v1::ComputeStatus* status) const;
 
  private:
@@ -49,6 +52,7 @@ class ConsumerKeeper {
   absl::StatusOr<bool> FollowLog(Lsn floor);
   bool IsUpkeep(const log::RedoRecord& record) const;  // with the mutex
   void StorePositions();
+  void RemoveReleased();
   bool HasBinlog();
   // The wall time of the start and the time that has elapsed since, so no step of the clock counts.
   absl::Time SteadyTime() const { return started_ + (run::Now() - started_at_); }
@@ -76,6 +80,7 @@ class ConsumerKeeper {
   bool has_all_ = false;      // the log that is kept was read
   bool has_reports_ = false;
   Lsn floor_;
+  std::set<std::string> released_;  // These are still to be removed.
 
   run::PeriodicTask task_;  // last: it uses the others
 };

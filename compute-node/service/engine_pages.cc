@@ -26,7 +26,7 @@ void EnginePages::Find(bool is_physical, absl::Duration patience, Found found) {
                           view.reset();  // a view goes before its volume may
                           if (!page.ok()) return found(page.status());
                           const auto map = raw::PagesOfEngine((*page)->bytes);
-                          if (map.ok() && (*page)->lsn != Lsn()) {
+                          if (map.ok() && compute::LsnForClients(**page) != Lsn()) {
                             kind_ = map->is_identity() ? Kind::kPlain : Kind::kRaw;
                           }
                           found(map);

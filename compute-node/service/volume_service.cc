@@ -13,6 +13,7 @@
 #include "common/rpc/tls.h"
 #include "compute-node/service/admission.h"
 #include "compute-node/service/append_mtr_stream.h"
+#include "compute-node/service/branch_stream.h"
 #include "compute-node/service/consumer_keeper.h"
 #include "compute-node/service/hold_stream.h"
 #include "compute-node/service/refused_call.h"
@@ -52,7 +53,7 @@ void SendPage(grpc::ServerUnaryReactor* reactor, SharedUse use,
                                   view.reset();
                                   if (!page.ok()) return Finish(reactor, &use, page.status());
                                   response->set_image((*page)->bytes);
-                                  response->set_page_lsn((*page)->lsn.value());
+                                  response->set_page_lsn(compute::LsnForClients(**page).value());
                                   response->set_read_point(read_point.value());
                                   // A page as of an LSN never changes; which one is the latest may.
                                   if (is_latest) return FinishWhenCurrent(reactor, std::move(use));
@@ -130,6 +131,14 @@ absl::StatusOr<VolumeUse> VolumeService::AdmitAppends(const Proof& proof,
 absl::StatusOr<VolumeUse> VolumeService::TakeOfWriter(const grpc::ServerContextBase& context,
                                                       Permission in_raw, auth::Login* login) {
   return OnlyOfWriter(Take(context, in_raw, login));
+}
+
+// Without TLS a node cannot show who it is (AdmitNode).
+absl::StatusOr<VolumeUse> VolumeService::TakeForNode(const grpc::ServerContextBase& context,
+                                                     auth::Login* login) {
+  if (rpc::IsTlsOn()) return TakeOfWriter(context, Permission::kUseLog, login);
+  login->is_by_certificate = true;
+  return OnlyOfWriter(TakeAsExpected(ExpectationOf(context), *login));
 }
 
 void VolumeService::AwaitUnused(VolumeBackend* backend, absl::Duration patience) {
@@ -292,13 +301,20 @@ grpc::ServerWriteReactor<v1::HoldResponse>* VolumeService::Hold(
 grpc::ServerUnaryReactor* VolumeService::ReportConsumer(grpc::CallbackServerContext* context,
                                                         const v1::ReportConsumerRequest* request,
                                                         v1::ReportConsumerResponse* /*response*/) {
-  // Without TLS a reader cannot show who it is (AdmitNode).
   auth::Login login;
-  const absl::StatusOr<VolumeUse> use =
-      rpc::IsTlsOn() ? TakeOfWriter(*context, Permission::kUseLog, &login)
-                     : OnlyOfWriter(TakeAsExpected(ExpectationOf(*context), login));
-  if (use.ok() && (*use)->keeper != nullptr) (*use)->keeper->Report(*request);
-  return FinishNow(context, use.status());
+  const absl::StatusOr<VolumeUse> use = TakeForNode(*context, &login);
+  if (!use.ok() || (*use)->keeper == nullptr) return FinishNow(context, use.status());
+  if (request->is_released()) return FinishNow(context, (*use)->keeper->Release(request->name()));
+  (*use)->keeper->Report(*request);
+  return FinishNow(context, absl::OkStatus());
+}
+
+grpc::ServerWriteReactor<v1::ReadForBranchResponse>* VolumeService::ReadForBranch(
+    grpc::CallbackServerContext* context, const v1::ReadForBranchRequest* request) {
+  auth::Login login;
+  absl::StatusOr<VolumeUse> use = TakeForNode(*context, &login);
+  if (use.ok()) return BranchStream::Start(context, *std::move(use), *request, std::move(login));
+  return new RefusedCall<grpc::ServerWriteReactor<v1::ReadForBranchResponse>>(use.status());
 }
 
 }  // namespace sextant::server

@@ -58,6 +58,8 @@ class VolumeService final : public v1::VolumeService::CallbackService {
   // For what a reader does not do: it names the writer.
   absl::StatusOr<VolumeUse> TakeOfWriter(const grpc::ServerContextBase& context,
                                          auth::Permission in_raw, auth::Login* login);
+  // The same for another compute node.
+  absl::StatusOr<VolumeUse> TakeForNode(const grpc::ServerContextBase& context, auth::Login* login);
   // For AppendChannel: lets in whom AppendStream would. `login`: who that is.
   absl::StatusOr<VolumeUse> AdmitAppends(const Proof& proof, const Expectation& expected,
                                          auth::Login* login);
@@ -89,6 +91,8 @@ class VolumeService final : public v1::VolumeService::CallbackService {
   grpc::ServerUnaryReactor* ReportConsumer(grpc::CallbackServerContext* context,
                                            const v1::ReportConsumerRequest* request,
                                            v1::ReportConsumerResponse* response) override;
+  grpc::ServerWriteReactor<v1::ReadForBranchResponse>* ReadForBranch(
+      grpc::CallbackServerContext* context, const v1::ReadForBranchRequest* request) override;
 
  private:
   // Unless the call expects another node or role.

@@ -47,7 +47,7 @@ absl::Status WrittenStream::SendAll(compute::WrittenPages written) {
       bytes += image.bytes.size();
       v1::ScanWrittenResponse::Page* const page = response.add_pages();
       page->set_page(map_.CountAmong(number.value()));
-      page->set_page_lsn(image.lsn.value());
+      page->set_page_lsn(compute::LsnForClients(image).value());
       if (!request_.without_images()) page->set_image(std::move(image.bytes));
     }
     RETURN_IF_ERROR(Send(response));

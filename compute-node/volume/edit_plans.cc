@@ -74,7 +74,7 @@ std::string Apply(const EditBatch& batch, const EditBatch::Edit& edit, const std
 // Nodes remember whether a volume is raw, and the archiver trusts its setting.
 absl::Status CheckReservedPages(const EditBatch::Edit& edit, const PageWrite& write) {
   const page::PageImage& base = *write.base;
-  if (write.page == raw::kHeaderPage && base.lsn != Lsn() &&
+  if (write.page == raw::kHeaderPage && LsnForClients(base) != Lsn() &&
       raw::IsRawHeader(write.after) != raw::IsRawHeader(base.bytes)) {
     return absl::InvalidArgumentError(
         "only a volume that was never written can become raw, and it stays so: create a new "
@@ -211,9 +211,9 @@ absl::Status EditPlans::PlanEdits(const EditBatch::Mtr& mtr, records::PageSource
   for (size_t i = 0; i < edits.size(); ++i) {
     PageWrite& write = plan->writes[first + i];
     const page::PageImage& base = *write.base;
-    if (edits[i].base_lsn.value_or(base.lsn) != base.lsn) {
-      return absl::AbortedError(Text("page ", edits[i].page, " is now at lsn ", base.lsn, ", not ",
-                                     edits[i].base_lsn.value_or(Lsn())));
+    if (edits[i].base_lsn.has_value() && edits[i].base_lsn != LsnForClients(base)) {
+      return absl::AbortedError(Text("page ", edits[i].page, " is now at lsn ", LsnForClients(base),
+                                     ", not ", edits[i].base_lsn.value_or(Lsn())));
     }
     write.after = Apply(*batch_, edits[i], base.bytes);
     // Other volumes may lie on storage nodes that do not know the record which frees a page.

@@ -53,6 +53,7 @@ struct ReaderVolumeOptions {
   // Names of all storage nodes that may hold segments, in the order of the peers.
   std::vector<std::string> storage_nodes;
   std::shared_ptr<NodeSource> node_source;  // of later ones; may be null
+  std::shared_ptr<ParentVolume> parent;     // null unless the volume is a branch
   RedoReader::Options machine;
   PageFetcher::Options fetch;
   uint64_t page_cache_bytes = 256ull << 20;

@@ -39,7 +39,7 @@ absl::StatusOr<std::unique_ptr<ReadView>> ReaderVolume::OpenView(Lsn read_point)
 absl::StatusOr<WrittenPages> ReaderVolume::ReadWritten(const ReadView& view, PageNo from) {
   RETURN_IF_ERROR(CheckView(view));
   const auto peer_of = [this](NodeIndex node) -> StoragePeer& { return fetcher_.peer(node); };
-  return FetchWrittenPages(this, peer_of, geometry(), view.read_point(), from);
+  return FetchWrittenPages(this, &reads_, peer_of, geometry(), view.read_point(), from);
 }
 
 HeldLog::Held ReaderVolume::HeldAbove(Lsn read_point) const {
@@ -119,6 +119,7 @@ absl::StatusOr<ReadGrant> ReaderVolume::BeginRead(PgId pg, Lsn at) {
   // As much as the group needs at the read point, or more, but never more than that asks for.
   grant.pg_lsn = std::min(tails_[pg.value()], at);
   grant.page_bytes = shape_.descriptor.geometry.page_bytes;
+  grant.geometry = shape_.descriptor.geometry;
   points_.Open(at);
   return grant;
 }

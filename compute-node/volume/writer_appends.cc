@@ -11,6 +11,7 @@
 #include "common/rpc/clock.h"
 #include "common/rpc/logging.h"
 #include "common/run/thread.h"
+#include "compute-node/pages/inherited_pages.h"
 #include "spdlog/spdlog.h"
 
 namespace sextant::compute {
@@ -52,6 +53,9 @@ absl::StatusOr<Lsn> WriterAppends::Append(std::vector<PageWrite> writes, bool is
     const size_t end = std::min(begin + part, size);
     WriterState::Lock lock = state_.lock();
     if (state_.is_shut_down()) return ShuttingDownError();
+    if (is_branch() && state_.writer().next_lsn() == kInheritedLsn) {
+      state_.writer().SkipTo(kInheritedLsn + 1);
+    }
     RETURN_IF_ERROR(begin == 0 ? CheckFirstPart(mtr) : CheckLaterPart());
     AppendPart(&mtr, begin, end);
     JoinGroup(mtr.bytes, size > part ? 0 : waiting);
@@ -70,8 +74,10 @@ absl::StatusOr<WriterAppends::Prepared> WriterAppends::Prepare(
   std::erase_if(mtr.writes, [&](const PageWrite& write) {
     const bool frees = write.after.empty();
     if (!write.base || (!frees && write.after.size() != page_bytes)) return false;  // refused below
-    page::Diff diff =
-        frees ? page::Diff{.is_full_image = true} : page::DiffPages(write.base->bytes, write.after);
+    // Segments have zeros for an inherited page, so no delta fits, and even equal bytes are news.
+    const bool is_whole = frees || (is_branch() && IsInherited(*write.base));
+    page::Diff diff = is_whole ? page::Diff{.is_full_image = true, .payload = write.after}
+                               : page::DiffPages(write.base->bytes, write.after);
     if (frees ? page::IsBlank(write.base->bytes) : diff.payload.empty()) return true;
     mtr.bytes += diff.payload.size() + kRecordOverheadBytes;
     mtr.pages.push_back(write.page);
@@ -99,6 +105,12 @@ bool WriterAppends::IsNewest(PageNo page, Lsn lsn) const {
 
 absl::Status WriterAppends::CheckFirstPart(const Prepared& mtr) const {
   for (const PageWrite& write : mtr.writes) {
+    // Any write of the mark would end the copy. The copier's own has an inherited base.
+    if (is_branch() && write.page == CopyMarkPage(state_.writer().geometry()) &&
+        write.base->lsn == Lsn() && !IsInherited(*write.base)) {
+      return absl::InvalidArgumentError(
+          "a branch can have an archive once its copy has ended: `sextant branch list` shows it");
+    }
     const auto newest = written_.find(write.page);
     if (newest != written_.end() && newest->second.lsn != write.base->lsn) {
       return absl::AbortedError(Text("page ", write.page, " was changed at lsn ",

@@ -49,6 +49,7 @@ class WriterAppends {
     uint32_t deltas = 0;  // since the last full image
   };
 
+  bool is_branch() const { return state_.options().parent != nullptr; }
   absl::StatusOr<Prepared> Prepare(std::vector<PageWrite> writes) const;
   // With the mutex.
   absl::Status CheckFirstPart(const Prepared& mtr) const;

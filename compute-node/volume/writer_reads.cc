@@ -25,7 +25,7 @@ WriterReads::WriterReads(WriterState* state, const StorageStreams* streams,
       growth_(*growth),
       points_(*points),
       cache_(*cache),
-      reads_(cache, fetcher, this) {}
+      reads_(cache, fetcher, this, state->options().parent.get()) {}
 
 absl::StatusOr<std::unique_ptr<ReadView>> WriterReads::OpenView(Lsn read_point) {
   RETURN_IF_ERROR(state_.CheckOpen());
@@ -87,7 +87,7 @@ absl::StatusOr<WrittenPages> WriterReads::ReadWritten(const ReadView& view, Page
   RETURN_IF_ERROR(state_.CheckOpen());
   RETURN_IF_ERROR(points_.CheckKept(view.read_point()));
   const auto peer_of = [this](NodeIndex node) -> StoragePeer& { return streams_.peer(node); };
-  return FetchWrittenPages(this, peer_of, growth_.geometry(), view.read_point(), from);
+  return FetchWrittenPages(this, &reads_, peer_of, growth_.geometry(), view.read_point(), from);
 }
 
 absl::StatusOr<ReadGrant> WriterReads::BeginRead(PgId pg, Lsn at) {
@@ -104,6 +104,7 @@ absl::StatusOr<ReadGrant> WriterReads::BeginRead(PgId pg, Lsn at) {
   // but never more than the read point itself asks for.
   grant.pg_lsn = std::min(writer.DurableTail(pg), grant.read_point);
   grant.page_bytes = recovered.descriptor.geometry.page_bytes;
+  grant.geometry = writer.geometry();
   points_.Open(grant.read_point);
   return grant;
 }

@@ -15,6 +15,7 @@
 #include "compute-node/pages/node_source.h"
 #include "compute-node/pages/page_cache.h"
 #include "compute-node/pages/page_fetcher.h"
+#include "compute-node/pages/parent_volume.h"
 #include "compute-node/redo/followers.h"
 #include "compute-node/volume/mtr_encoder.h"
 #include "compute-node/writer/writer.h"
@@ -37,6 +38,7 @@ struct WriterVolumeOptions {
   VolumeId id;
   // Only the volume `id` is opened, also for `main`. It is waited for, on whichever nodes it lies.
   bool is_pinned = false;
+  std::shared_ptr<ParentVolume> parent;  // null unless the volume is a branch
   WriterOptions writer;
   Recovery::Options recovery;
   PageFetcher::Options fetch;

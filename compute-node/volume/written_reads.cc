@@ -7,6 +7,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/outcome.h"
+#include "compute-node/pages/inherited_pages.h"
 
 namespace sextant::compute {
 namespace {
@@ -33,7 +34,7 @@ SegmentReads ReadsOf(StoragePeer* peer) {
 }  // namespace
 
 absl::StatusOr<WrittenPages> FetchWrittenPages(
-    ReadSource* source, const std::function<StoragePeer&(NodeIndex)>& peer_of,
+    ReadSource* source, VolumeReads* reads, const std::function<StoragePeer&(NodeIndex)>& peer_of,
     const volume::Geometry& geometry, Lsn read_point, PageNo from) {
   ASSIGN_OR_RETURN(const PgId pg, GroupOfPage(geometry, from));
   ASSIGN_OR_RETURN(const ReadGrant grant, source->BeginRead(pg, read_point));
@@ -47,6 +48,9 @@ absl::StatusOr<WrittenPages> FetchWrittenPages(
   absl::Status error = absl::UnavailableError("no complete segment is connected");
   for (const NodeIndex node : source->CompleteNodes(grant)) {
     absl::StatusOr<WrittenPages> written = ReadWrittenPages(ReadsOf(&peer_of(node)), request);
+    if (written.ok() && reads->parent() != nullptr) {
+      return AddInheritedPages(reads, grant, from, *std::move(written));
+    }
     if (written.ok()) return written;
     error = written.status();
   }

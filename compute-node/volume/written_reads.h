@@ -12,7 +12,7 @@ namespace sextant::compute {
 
 // See ServedVolume::ReadWritten. `peer_of` gives the peers of the nodes that `source` names.
 absl::StatusOr<WrittenPages> FetchWrittenPages(
-    ReadSource* source, const std::function<StoragePeer&(NodeIndex)>& peer_of,
+    ReadSource* source, VolumeReads* reads, const std::function<StoragePeer&(NodeIndex)>& peer_of,
     const volume::Geometry& geometry, Lsn read_point, PageNo from);
 
 }  // namespace sextant::compute

@@ -78,8 +78,16 @@ function setEmpty(table, rows) {
   table.nextElementSibling.hidden = rows.length > 0;
 }
 
+function branchCondition({ parent, lsn, state, copied_bytes: copied, total_bytes: total, trouble }) {
+  const origin = `a branch of ${parent} at LSN ${lsn}`;
+  if (trouble) return [state === "lost" ? "bad" : "warn", `${origin}: ${trouble}`];
+  if (state === "copied") return ["good", `${origin}, which needs its parent no more`];
+  if (state !== "copying") return ["busy", origin];
+  return ["busy", `${origin}: ${bytes(copied)}${total ? ` of ${bytes(total)}` : ""} copied`];
+}
+
 // What lasts: it stands above the events.
-function conditions({ halt, exposure, changes, archive, read_holds: holds }) {
+function conditions({ halt, exposure, changes, archive, branch, read_holds: holds }) {
   const now = [];
   const replacements = new Map();
   for (const { from, to, rebuilt_percent: percent = 100 } of changes) {
@@ -91,6 +99,7 @@ function conditions({ halt, exposure, changes, archive, read_holds: holds }) {
     const part = least < 100 ? `, at least ${least} % copied` : "";
     now.push(["busy", `${name} in ${plural(groups, "protection group")}${part}`]);
   }
+  if (branch) now.push(branchCondition(branch));
   if (archive?.trouble) now.push(["bad", `the log is not archived: ${archive.trouble}`]);
   else if (archive && !archive.lsn) now.push(["warn", "the archive holds nothing that can be restored yet"]);
   if (archive?.loss) now.push(["warn", `the archive has a hole: ${archive.loss}`]);
