@@ -9,6 +9,7 @@
 #include "absl/time/time.h"
 #include "agent/core/records.h"
 #include "common/base/database.h"
+#include "common/base/format.h"
 #include "common/base/message_parts.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -84,18 +85,16 @@ absl::StatusOr<CatalogArchive::Found> CatalogArchive::Find(int64_t time_us) cons
     ASSIGN_OR_RETURN(Catalog catalog, Get(*version));
     return Found{std::move(catalog), version->time_us};
   }
-  return absl::OutOfRangeError(versions.empty()
-                                   ? target_->PathOf(FolderOfCluster(cluster_)) + " has no catalog"
-                                   : Text("the archive has the cluster's catalog only since ",
-                                          FormatArchiveTime(versions.front().time_us)));
+  return absl::OutOfRangeError(
+      versions.empty() ? target_->PathOf(FolderOfCluster(cluster_)) + " has no catalog"
+                       : Text("the archive has the cluster's catalog only since ",
+                              UtcText(absl::FromUnixMicros(versions.front().time_us), 6)));
 }
 
 absl::StatusOr<std::vector<uint64_t>> ListArchivedClusters(backup::ObjectStore* store) {
   std::vector<uint64_t> clusters;
-  const absl::StatusOr<std::set<std::string>> folders = store->ListFolders();
-  if (absl::IsNotFound(folders.status())) return clusters;
-  RETURN_IF_ERROR(folders.status());
-  for (const std::string& folder : *folders) {
+  ASSIGN_OR_RETURN(const std::set<std::string> folders, store->ListFolders());
+  for (const std::string& folder : folders) {
     const uint64_t cluster = HexAt(folder, kClusterFolderPrefix.size());
     if (folder == FolderOfCluster(cluster)) clusters.push_back(cluster);
   }
@@ -103,11 +102,6 @@ absl::StatusOr<std::vector<uint64_t>> ListArchivedClusters(backup::ObjectStore* 
 }
 
 std::string FormatClusterId(uint64_t cluster) { return Hex(cluster); }
-
-std::string FormatArchiveTime(int64_t time_us) {
-  return absl::FormatTime("%Y-%m-%dT%H:%M:%E6SZ", absl::FromUnixMicros(time_us),
-                          absl::UTCTimeZone());
-}
 
 backup::ArchiveSetting SettingOf(const v1::ArchiveRecord& archive) {
   return {.to = archive.to(),

@@ -50,11 +50,9 @@ class CatalogArchive {
   const uint64_t cluster_;
 };
 
-// The ids of the clusters whose catalogs the target has.
+// The ids of the clusters whose catalogs the target has. NOT_FOUND: its folder is missing.
 absl::StatusOr<std::vector<uint64_t>> ListArchivedClusters(backup::ObjectStore* store);
 std::string FormatClusterId(uint64_t cluster);  // 16 hex digits
-// To the microsecond, as --as-of takes it.
-std::string FormatArchiveTime(int64_t time_us);
 
 // The setting of each volume under that record.
 backup::ArchiveSetting SettingOf(const v1::ArchiveRecord& archive);

@@ -9,13 +9,12 @@
 #include <utility>
 #include <vector>
 
-#include "absl/time/time.h"
 #include "agent/client/catalog_archive.h"
 #include "backup/shards/archived_shards.h"
 #include "backup/store/name_mark.h"
+#include "common/base/format.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "status/progress_meter.h"
 
 namespace sextant::cli {
 namespace {
@@ -28,10 +27,6 @@ using backup::Inventory;
 using backup::Snapshot;
 using backup::Window;
 using Json = nlohmann::ordered_json;
-
-std::string TimeText(int64_t time_us) {
-  return absl::FormatTime("%Y-%m-%dT%H:%M:%SZ", absl::FromUnixMicros(time_us), absl::UTCTimeZone());
-}
 
 std::string StateOfSnapshot(const Archive& archive, const Inventory& inventory,
                             const Snapshot& snapshot) {
@@ -50,11 +45,8 @@ std::string StateOfSnapshot(const Archive& archive, const Inventory& inventory,
 
 // To the microsecond: the whole second before the first commit cannot be restored.
 std::string TimesOfWindow(const Window& window) {
-  const auto exact = [](int64_t time_us) {
-    return absl::FormatTime("%Y-%m-%dT%H:%M:%E6SZ", absl::FromUnixMicros(time_us),
-                            absl::UTCTimeZone());
-  };
-  return Text("from ", exact(window.first_us), " to ", exact(window.last_us));
+  return Text("from ", UtcText(absl::FromUnixMicros(window.first_us), 6), " to ",
+              UtcText(absl::FromUnixMicros(window.last_us), 6));
 }
 
 std::string WindowText(const Window& window) {
@@ -75,8 +67,8 @@ Json WindowsJson(const std::vector<Window>& windows) {
   for (const Window& window : windows) {
     list.push_back({{"first_lsn", window.first.value()},
                     {"last_lsn", window.last.value()},
-                    {"first_time", TimeText(window.first_us)},
-                    {"last_time", TimeText(window.last_us)},
+                    {"first_time", UtcText(absl::FromUnixMicros(window.first_us))},
+                    {"last_time", UtcText(absl::FromUnixMicros(window.last_us))},
                     {"first_time_us", window.first_us},
                     {"last_time_us", window.last_us},
                     {"proved", window.is_verified}});
@@ -93,7 +85,7 @@ void PrintArchive(const Archive& archive, const Inventory& inventory) {
   if (const std::optional<backup::ShardMark> mark = backup::ShardMarkOf(archive)) {
     std::cout << "shard " << mark->number << " of " << FormatVolumeId(mark->first) << ", ";
   }
-  std::cout << DecimalSize(inventory.bytes);
+  std::cout << SizeText(inventory.bytes);
   const std::string database = backup::DatabaseNameOf(archive);
   if (!database.empty()) std::cout << ", database " << database;
   if (inventory.timeline) std::cout << ", timeline " << FormatTimeline(*inventory.timeline);
@@ -107,12 +99,13 @@ void PrintArchive(const Archive& archive, const Inventory& inventory) {
   for (const backup::StepNote& note : inventory.catalog.steps) {
     if (!note.step.is_back()) continue;
     std::cout << "  clock SET BACK after LSN " << note.step.after << " from "
-              << TimeText(note.step.from_us) << " to " << TimeText(note.step.to_us)
+              << UtcText(absl::FromUnixMicros(note.step.from_us)) << " to "
+              << UtcText(absl::FromUnixMicros(note.step.to_us))
               << ": times that it skipped or repeated are refused\n";
   }
   for (const Snapshot& snapshot : inventory.catalog.snapshots) {
-    std::cout << "  snapshot " << TimeText(snapshot.id.time_us) << "  LSN " << snapshot.id.lsn
-              << "  " << DecimalSize(snapshot.bytes()) << "  "
+    std::cout << "  snapshot " << UtcText(absl::FromUnixMicros(snapshot.id.time_us)) << "  LSN "
+              << snapshot.id.lsn << "  " << SizeText(snapshot.bytes()) << "  "
               << StateOfSnapshot(archive, inventory, snapshot) << "\n";
   }
   for (const backup::LogChunk& piece : inventory.catalog.damaged) {
@@ -147,7 +140,7 @@ Json ArchiveToJson(const Archive& archive, const Inventory& inventory) {
   json["snapshots"] = Json::array();
   for (const Snapshot& snapshot : inventory.catalog.snapshots) {
     json["snapshots"].push_back({{"lsn", snapshot.id.lsn.value()},
-                                 {"time", TimeText(snapshot.id.time_us)},
+                                 {"time", UtcText(absl::FromUnixMicros(snapshot.id.time_us))},
                                  {"stored_bytes", snapshot.bytes()},
                                  {"proved", snapshot.is_verified},
                                  {"state", StateOfSnapshot(archive, inventory, snapshot)}});
@@ -218,7 +211,7 @@ absl::StatusOr<Json> ArchivedClustersJson(const std::shared_ptr<backup::ObjectSt
     Json json = {{"cluster", fleet::FormatClusterId(cluster)},
                  {"trouble", std::string(newest.status().message())}};
     if (newest.ok()) {
-      json["changed"] = TimeText(newest->time_us);
+      json["changed"] = UtcText(absl::FromUnixMicros(newest->time_us));
       for (const fleet::DatabaseRecord& database : newest->catalog.databases()) {
         json["databases"][database.name()] = FormatVolumeId(VolumeId(database.volume()));
       }

@@ -7,7 +7,6 @@
 
 #include "absl/strings/str_join.h"
 #include "backup/files/sqlite_check.h"
-#include "backup/files/sqlite_file.h"
 #include "backup/full/backup.h"
 #include "backup/restore/replay.h"
 #include "backup/shards/merge.h"
@@ -23,6 +22,7 @@
 #include "cli/command/restore_cluster.h"
 #include "cli/command/shard_access.h"
 #include "cli/command/time_options.h"
+#include "common/base/format.h"
 #include "common/base/ids.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -84,8 +84,8 @@ void PrintBackups(const GlobalOptions& options, const std::vector<Backup>& backu
     std::cout << backup.name;
     if (backup.is_whole()) {
       std::cout << "  LSN " << backup.manifest->database.lsn << "  "
-                << DecimalSize(backup.manifest->database.bytes()) << " in "
-                << DecimalSize(backup.manifest->StoredBytes());
+                << SizeText(backup.manifest->database.bytes()) << " in "
+                << SizeText(backup.manifest->StoredBytes());
     }
     std::cout << "  " << StateOf(backup) << "\n";
   }

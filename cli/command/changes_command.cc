@@ -13,6 +13,7 @@
 #include "cli/command/context.h"
 #include "client/change_stream.h"
 #include "client/moment_text.h"
+#include "common/base/format.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/base/utf8.h"
@@ -101,7 +102,7 @@ class LinePrinter final : public client::ChangeListener {
 
   absl::Status OnCommit(uint64_t lsn, std::optional<absl::Time> time) override {
     Json line = {{"lsn", lsn}, {"op", "commit"}, {"time", nullptr}};
-    if (time) line["time"] = absl::FormatTime("%Y-%m-%dT%H:%M:%E6SZ", *time, absl::UTCTimeZone());
+    if (time) line["time"] = UtcText(*time, 6);
     return PrintEnd(lsn, std::move(line));
   }
   absl::Status OnPosition(uint64_t lsn) override {

@@ -16,6 +16,7 @@
 #include "cli/command/restore_cluster.h"
 #include "cli/command/time_options.h"
 #include "common/base/database.h"
+#include "common/base/format.h"
 #include "common/base/message_parts.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -35,7 +36,6 @@ absl::StatusOr<uint64_t> ChooseArchivedCluster(const std::shared_ptr<backup::Obj
     if (flags.cluster.empty() ? clusters.size() == 1 : flags.cluster == ids.back()) return cluster;
   }
   if (ids.empty()) {
-    RETURN_IF_ERROR(store->ListFolders().status());  // names a folder that is missing
     return absl::NotFoundError(
         Text(flags.from,
              " has no archive of a whole cluster. `sextant backup list` shows what it has, and "
@@ -120,11 +120,11 @@ void ClusterRestore::WarnOfEarlyEnds() const {
     last_us = std::max(last_us, ends[name]);
   }
   if (ends.empty()) return;
-  std::cerr << "the archive ends at " << fleet::FormatArchiveTime(last_us) << "\n";
+  std::cerr << "the archive ends at " << UtcText(absl::FromUnixMicros(last_us), 6) << "\n";
   for (const auto& [name, end_us] : ends) {
     if (absl::Microseconds(last_us - end_us) <= kUsualSpread) continue;
     std::cerr << "warning: the archive of " << name << " already ends at "
-              << fleet::FormatArchiveTime(end_us) << "\n";
+              << UtcText(absl::FromUnixMicros(end_us), 6) << "\n";
   }
 }
 
@@ -155,11 +155,11 @@ absl::StatusOr<bool> ClusterRestore::Begin(const GlobalOptions& options) const {
       fleet::RestoreRevocations(archived_.revoked(), options.remote->state(), catalog);
       return absl::OkStatus();
     }
-    return absl::FailedPreconditionError(
-        Text("another restore has begun on these machines: finish it with --cluster ",
-             fleet::FormatClusterId(begun.cluster()),
-             begun.time_us() == 0 ? " and without --as-of"
-                                  : " --as-of " + fleet::FormatArchiveTime(begun.time_us())));
+    return absl::FailedPreconditionError(Text(
+        "another restore has begun on these machines: finish it with --cluster ",
+        fleet::FormatClusterId(begun.cluster()),
+        begun.time_us() == 0 ? " and without --as-of"
+                             : " --as-of " + UtcText(absl::FromUnixMicros(begun.time_us()), 6)));
   }));
   return is_empty;
 }

@@ -17,6 +17,7 @@
 #include "cli/command/terminal.h"
 #include "cli/command/time_options.h"
 #include "common/base/byte_size.h"
+#include "common/base/format.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/json/json_text.h"
@@ -72,7 +73,7 @@ absl::Status AttachPostgres(const PostgresCall& call) {
     ASSIGN_OR_RETURN(attach.new_generation, postgres::ParseLsn(call.flags.new_generation));
   }
   attach.report = [&call](const char* event, const std::string& message) {
-    const std::string time = postgres::TimeText(absl::Now());
+    const std::string time = UtcText(absl::Now(), 6);
     const nlohmann::ordered_json line = {{"time", time}, {"event", event}, {"message", message}};
     std::cout << (call.options.json() ? JsonText(line) : Text(time, " ", event, ": ", message))
               << std::endl;
@@ -92,8 +93,8 @@ absl::Status ConfirmPostgresRestore(const std::string& danger) {
 void PrintRestoredPostgres(const postgres::RestoreOptions& options,
                            const postgres::Restored& restored) {
   std::cout << "restored base backup " << restored.backup_id << " and the WAL up to "
-            << postgres::LsnText(restored.lsn) << " (last commit by "
-            << postgres::TimeText(restored.time) << ")\n"
+            << postgres::LsnText(restored.lsn) << " (last commit by " << UtcText(restored.time, 6)
+            << ")\n"
             << (options.is_copy
                     ? "this is a test copy, and the original server is not fenced\n"
                     : "the old server is fenced, unless it is attached to another volume\n")
@@ -135,7 +136,7 @@ absl::Status RestorePostgres(const PostgresCall& call) {
              {"version", restored.major_version},
              {"backup", restored.backup_id},
              {"lsn", postgres::LsnText(restored.lsn)},
-             {"time", postgres::TimeText(restored.time)},
+             {"time", UtcText(restored.time, 6)},
              {"new_timeline", restored.new_timeline},
              {"fenced", !options.is_copy}});
   return absl::OkStatus();
@@ -147,10 +148,10 @@ absl::Status ShowPostgres(const PostgresCall& call) {
 
 absl::Status BackUpPostgres(const PostgresCall& call) {
   ASSIGN_OR_RETURN(const postgres::BaseBackup backup, postgres::RequestBackup(call.store));
-  const std::string time = postgres::TimeText(backup.time);
+  const std::string time = UtcText(backup.time, 6);
   return PrintResult(call.options, {{"id", backup.id}, {"time", time}, {"bytes", backup.bytes}},
                      Text("base backup ", backup.id, " of ", time,
-                          " is complete: ", backup.bytes >> 20, " MiB\n"));
+                          " is complete: ", SizeText(backup.bytes), "\n"));
 }
 
 absl::Status FetchPostgres(const PostgresCall& call) {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "cli/command/context.h"
+#include "common/base/format.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "postgres/periods.h"
@@ -39,8 +40,8 @@ absl::StatusOr<nlohmann::ordered_json> PostgresStatusJson(postgres::Store* store
     json["fenced_timeline"] = catalog.fenced_timeline;
   }
   for (const postgres::TimeRange& range : ranges) {
-    const nlohmann::ordered_json times = {{"from", postgres::TimeText(range.from)},
-                                          {"to", postgres::TimeText(range.to)}};
+    const nlohmann::ordered_json times = {{"from", UtcText(range.from, 6)},
+                                          {"to", UtcText(range.to, 6)}};
     if (range.to == last.sent) {
       json["restorable"] = times;
     } else {
@@ -50,7 +51,7 @@ absl::StatusOr<nlohmann::ordered_json> PostgresStatusJson(postgres::Store* store
   for (const postgres::Generation& generation : catalog.generations) {
     for (const postgres::BaseBackup& backup : generation.backups) {
       json["backups"].push_back({{"id", backup.id},
-                                 {"time", postgres::TimeText(backup.time)},
+                                 {"time", UtcText(backup.time, 6)},
                                  {"version", generation.major_version},
                                  {"timeline", backup.timeline},
                                  {"end", postgres::LsnText(backup.end)},
@@ -67,7 +68,7 @@ void PrintPostgresStatusLines(const nlohmann::ordered_json& json) {
   std::cout << "server      " << text(json["name"]) << ": PostgreSQL " << text(json["version"])
             << ", system identifier " << text(json["system_id"]) << "\nWAL         timeline "
             << text(json["timeline"]) << " up to " << text(json["wal_end"]) << ", "
-            << (json["wal_bytes"].get<uint64_t>() >> 20) << " MiB stored\n";
+            << SizeText(json["wal_bytes"].get<uint64_t>()) << " stored\n";
   if (const auto& awaited = json["awaited_timeline"]; !awaited.is_null()) {
     std::cout << "fenced      until the restored server with timeline " << text(awaited)
               << " is attached\n";
@@ -86,8 +87,8 @@ void PrintPostgresStatusLines(const nlohmann::ordered_json& json) {
   for (const auto& backup : json["backups"]) {
     std::cout << "backup      " << text(backup["id"]) << " of " << text(backup["time"])
               << ", PostgreSQL " << text(backup["version"]) << ", timeline "
-              << text(backup["timeline"]) << ", " << (backup["bytes"].get<uint64_t>() >> 20)
-              << " MiB before compression\n";
+              << text(backup["timeline"]) << ", " << SizeText(backup["bytes"].get<uint64_t>())
+              << " before compression\n";
   }
   for (const auto& name : json["newer_names"]) {
     std::cout << "warning     --name " << text(name) << " has later WAL of this server\n";

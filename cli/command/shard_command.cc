@@ -13,6 +13,7 @@
 #include "cli/command/shard_access.h"
 #include "cli/command/shard_archive.h"
 #include "client/session.h"
+#include "common/base/format.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/channel.h"
@@ -63,7 +64,7 @@ void PrintShard(const nlohmann::ordered_json& shard) {
       "%-5d  %-9s  %-9s  %9s  %10s  %5.1f %%  %s%s\n", shard["shard"].get<int>(),
       shard["database"].get<std::string>(),
       has_writer ? shard["writer"].get<std::string>() : "none",
-      shard["bytes"].is_null() ? "-" : DecimalSize(shard["bytes"].get<uint64_t>()),
+      shard["bytes"].is_null() ? "-" : SizeText(shard["bytes"].get<uint64_t>()),
       has_writer ? Text(shard["commits"].get<uint64_t>()) : "-",
       shard["slot_count"].get<double>() / 655.36, shard["slots"].get<std::string>(),
       shard["swept"].get<bool>() ? "" : "  not swept: run `sextant shard sweep`");

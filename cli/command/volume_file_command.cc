@@ -19,6 +19,7 @@
 #include "cli/command/storage_export.h"
 #include "cli/command/time_options.h"
 #include "client/volume.h"
+#include "common/base/format.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/status_wire.h"
@@ -43,15 +44,17 @@ struct FileFlags {
 absl::Status PrintCopied(const GlobalOptions& options, const backup::CopiedDatabase& copied,
                          const std::string& file, const char* how, absl::Duration time) {
   const double seconds = absl::ToDoubleSeconds(time);
-  return PrintResult(options,
-                     {{"file", file},
-                      {"pages", copied.pages},
-                      {"bytes", copied.bytes()},
-                      {"lsn", copied.lsn.value()},
-                      {"seconds", seconds}},
-                     absl::StrFormat("%s %s: %s as of LSN %d, in %.1f s (%.0f MB/s)\n", how, file,
-                                     DecimalSize(copied.bytes()), copied.lsn.value(), seconds,
-                                     static_cast<double>(copied.bytes()) / 1e6 / seconds));
+  return PrintResult(
+      options,
+      {{"file", file},
+       {"pages", copied.pages},
+       {"bytes", copied.bytes()},
+       {"lsn", copied.lsn.value()},
+       {"seconds", seconds}},
+      absl::StrFormat("%s %s: %s as of LSN %d, in %.1f s (%s/s)\n", how, file,
+                      SizeText(copied.bytes()), copied.lsn.value(), seconds,
+                      SizeText(static_cast<uint64_t>(static_cast<double>(copied.bytes()) /
+                                                     std::max(seconds, 1e-3)))));
 }
 
 using Exported = absl::StatusOr<backup::CopiedDatabase>;

@@ -18,12 +18,12 @@
 #include "cli/log/interruption.h"
 #include "cli/log/line_records.h"
 #include "client/errors.h"
+#include "common/base/format.h"
 #include "common/base/message_parts.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/file/file.h"
 #include "common/run/deadline.h"
-#include "status/table.h"
 
 namespace sextant::cli {
 namespace {
@@ -70,7 +70,7 @@ class InputProgress {
   void Show(uint64_t lines, const char* state, uint64_t bytes) {
     if (!is_shown_ || absl::Now() < next_) return;
     next_ = absl::Now() + absl::Milliseconds(kIdleInputMs);
-    line_.Show(Text(Counted(lines, "line ", "lines "), state, ", ", RoundedSize(bytes), " read",
+    line_.Show(Text(Counted(lines, "line ", "lines "), state, ", ", SizeText(bytes), " read",
                     size_ > 0 ? Text(" (", 100 * bytes / size_, " %)") : ""));
   }
 

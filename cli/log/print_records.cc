@@ -18,6 +18,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/time/clock.h"
 #include "cli/log/interruption.h"
+#include "common/base/format.h"
 #include "common/base/printable.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -43,7 +44,7 @@ std::string RecordJson(const client::RecordBatch& batch, size_t index) {
   line["position"] = batch.position + index;
   line["time"] = nullptr;
   if (const std::optional<absl::Time>& time = batch.times[index]) {
-    line["time"] = absl::FormatTime("%Y-%m-%dT%H:%M:%E6SZ", *time, absl::UTCTimeZone());
+    line["time"] = UtcText(*time, 6);
   }
   if (IsUtf8(record)) {
     line["text"] = record;
