@@ -6,7 +6,6 @@
 #include "absl/synchronization/mutex.h"
 #include "agent/server/start_command.h"
 #include "cli/command/config_file.h"
-#include "cli/command/consumer_command.h"
 #include "cli/command/context.h"
 #include "cli/command/database_command.h"
 #include "cli/command/remote.h"

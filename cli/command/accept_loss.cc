@@ -8,7 +8,6 @@
 
 #include "cli/command/storage_export.h"
 #include "common/base/status.h"
-#include "common/base/text.h"
 
 namespace sextant::cli {
 namespace {

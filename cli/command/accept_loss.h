@@ -5,6 +5,7 @@
 
 #include "absl/status/statusor.h"
 #include "cli/command/context.h"
+#include "common/log/lsn.h"
 
 namespace sextant::cli {
 

@@ -1,7 +1,5 @@
 // `sextant token revoke` and `certificate rotate`. Both act on all regions, which share an
 // authority.
-#include "cli/command/access_command.h"
-
 #include <algorithm>
 #include <iostream>
 #include <memory>
@@ -27,37 +25,21 @@ struct AccessFlags {
   int timeout_ms = 60'000;
 };
 
-struct SecureRegions {
-  std::vector<fleet::RemoteCluster*> all;  // the command's own comes first
-  std::vector<std::unique_ptr<fleet::RemoteCluster>> others;
-};
-
-absl::StatusOr<SecureRegions> ReachSecureRegions(const GlobalOptions& options) {
+absl::StatusOr<ReachedRegions> ReachSecureRegions(const GlobalOptions& options) {
   ASSIGN_OR_RETURN(fleet::RemoteCluster* const own, NeedAgents(options));
   if (own->known().tls_ca().empty()) {
     return absl::FailedPreconditionError("this cluster runs without TLS");
   }
-  SecureRegions regions{.all = {own}};
-  for (const v1::RegionRecord& record : own->catalog().other_regions()) {
-    auto region = ReachRegion(record);
-    RETURN_IF_ERROR(ErrorAbout("region " + record.name(), region.status()));
-    regions.all.push_back(regions.others.emplace_back(*std::move(region)).get());
+  ReachedRegions regions = ReachAllRegions(own);
+  for (const auto& [name, region] : regions.others) {
+    RETURN_IF_ERROR(ErrorAbout("region " + name, region.status()));
   }
   return regions;
 }
 
-// Until the agents that go on running have the revocation.
-absl::Status AwaitRevocation(fleet::RemoteCluster* region, run::Deadline deadline) {
-  const fleet::CatalogStamp stamp = region->catalog().stamp();
-  const auto check = [&]() -> absl::Status {
-    for (const fleet::MachineReport& machine : region->Members()) {
-      if (!fleet::IsLive(machine) || machine.certificate() == auth::kTokenName) continue;
-      if (!fleet::IsNewer(stamp, machine.stamp())) continue;
-      return absl::UnavailableError(Text("waiting for the agent of ", machine.name()));
-    }
-    return absl::OkStatus();
-  };
-  return region->Await(deadline, check, ReportWaits());
+// The revocation shuts out an agent that has only a token.
+bool MayNeverConfirm(const fleet::MachineReport& machine) {
+  return !fleet::IsLive(machine) || machine.certificate() == auth::kTokenName;
 }
 
 void WarnAboutRevocation(const fleet::RemoteCluster& region) {
@@ -75,7 +57,7 @@ void WarnAboutRevocation(const fleet::RemoteCluster& region) {
 
 absl::Status RunRevoke(const GlobalOptions& options, const AccessFlags& flags) {
   const run::Deadline deadline = absl::Now() + absl::Milliseconds(flags.timeout_ms);
-  ASSIGN_OR_RETURN(const SecureRegions regions, ReachSecureRegions(options));
+  ASSIGN_OR_RETURN(const ReachedRegions regions, ReachSecureRegions(options));
   // The clock may have been set back since the last token was made.
   const auth::Holder last =
       fleet::HolderOfFile(fleet::AuthorityFolderOf(*regions.all[0]) + "/token");
@@ -92,7 +74,7 @@ absl::Status RunRevoke(const GlobalOptions& options, const AccessFlags& flags) {
     }));
   }
   for (fleet::RemoteCluster* region : regions.all) {
-    RETURN_IF_ERROR(AwaitRevocation(region, deadline));
+    RETURN_IF_ERROR(AwaitCatalogAtAgents(region, deadline, MayNeverConfirm));
   }
   return PrintResult(options, {{"revoked", true}},
                      "all tokens are revoked; check that `sextant node list` shows only your "
@@ -100,7 +82,7 @@ absl::Status RunRevoke(const GlobalOptions& options, const AccessFlags& flags) {
 }
 
 absl::Status RunRotate(const GlobalOptions& options, const AccessFlags& flags) {
-  ASSIGN_OR_RETURN(const SecureRegions regions, ReachSecureRegions(options));
+  ASSIGN_OR_RETURN(const ReachedRegions regions, ReachSecureRegions(options));
   const fleet::Rotation rotation{regions.all, absl::Now() + absl::Milliseconds(flags.timeout_ms),
                                  ReportLastingWaits()};
   const std::string folder = fleet::AuthorityFolderOf(*regions.all[0]);

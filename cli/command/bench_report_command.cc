@@ -76,7 +76,7 @@ std::string CommandThatRepeats(const GlobalOptions& options, const ReportFlags& 
   const auto add = [&words](const char* flag, const std::string& value) {
     if (!value.empty()) words.push_back(Text(flag, " ", ShellWord(value)));
   };
-  if (flags.has_cluster && (options.remote != nullptr || options.endpoints.empty())) {
+  if (flags.has_cluster && !options.has_given_endpoints()) {
     add("--dir", options.dir);
   } else {
     add("--endpoints", absl::StrJoin(options.endpoints, ","));

@@ -6,7 +6,6 @@
 
 #include "absl/time/clock.h"
 #include "agent/client/token.h"
-#include "cli/command/access_command.h"
 #include "cli/command/context.h"
 #include "cli/command/time_options.h"
 #include "common/auth/certificate.h"

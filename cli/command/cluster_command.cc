@@ -14,7 +14,6 @@
 #include "cli/command/context.h"
 #include "cli/command/database_command.h"
 #include "cli/command/engine_option.h"
-#include "cli/command/events_command.h"
 #include "cli/command/named_databases.h"
 #include "cli/command/region_relay.h"
 #include "cli/command/region_start.h"

@@ -98,8 +98,7 @@ absl::Status WhatMachineLacks(const fleet::RemoteCluster& cluster, const std::st
   for (const fleet::ServerReport& server : report->servers()) {
     if (server.state() == fleet::ServerReport::SERVING) continue;
     if (server.kind() == fleet::ServerReport::EDGE && !has_main) continue;
-    return absl::UnavailableError(Text(server.name(), " on ", name, " does not serve yet",
-                                       server.trouble().empty() ? "" : ": ", server.trouble()));
+    return NotServingYet(Text(server.name(), " on ", name), server);
   }
   return absl::OkStatus();
 }

@@ -49,15 +49,15 @@ absl::Status WaitUntilServing(const LocalCluster& cluster, const NodeState& node
            LogPath(cluster.dir(), node.name), ":\n", LogTail(cluster.dir(), node.name)));
 }
 
-Names NamesOf(const ClusterState& state, bool (*belongs)(const NodeState&)) {
+}  // namespace
+
+Names NamesOfNodes(const ClusterState& state, bool compute) {
   Names names;
   for (const NodeState& node : state.nodes) {
-    if (belongs(node)) names.push_back(node.name);
+    if (node.is_compute() == compute) names.push_back(node.name);
   }
   return names;
 }
-
-}  // namespace
 
 absl::Status WaitForComputeNodes(LocalCluster* cluster, const Names& names,
                                  run::Deadline deadline) {
@@ -91,10 +91,8 @@ absl::Status StartAll(LocalCluster* cluster, const std::string& log_level, bool 
   // Only an edge or shards need it, and they report its absence.
   WriteDatabaseList(cluster->dir()).IgnoreError();
   const absl::Duration timeout = deadline - absl::Now();
-  const Names storage =
-      NamesOf(cluster->state(), [](const NodeState& node) { return !node.is_compute(); });
-  const Names compute =
-      NamesOf(cluster->state(), [](const NodeState& node) { return node.is_compute(); });
+  const Names storage = NamesOfNodes(cluster->state(), /*compute=*/false);
+  const Names compute = NamesOfNodes(cluster->state(), /*compute=*/true);
   RETURN_IF_ERROR(cluster->Start(storage, log_level, timeout).status());
   RETURN_IF_ERROR(cluster->Start(compute, log_level, timeout).status());
   // Shard 0 may need another one to finish a commit. A failure is reported once main serves.

@@ -11,6 +11,8 @@
 
 namespace sextant::cli {
 
+std::vector<std::string> NamesOfNodes(const ClusterState& state, bool compute);  // or storage
+
 // Waits for those of `names` that serve SQL, the writer before the readers, and the edge last: a
 // reader serves when it has found somebody to follow. UNAVAILABLE: one does not serve by then, or
 // has ended. PERMISSION_DENIED: the edge needs a login.

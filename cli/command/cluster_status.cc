@@ -4,21 +4,14 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <future>
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/str_replace.h"
 #include "absl/time/clock.h"
-#include "agent/core/archiving.h"
-#include "agent/status/machines.h"
-#include "agent/status/placement.h"
+#include "cli/command/cluster.h"
 #include "cli/command/cluster_edge.h"
-#include "cli/command/compute_nodes.h"
-#include "cli/command/database_views.h"
 #include "cli/command/region_list.h"
-#include "cli/command/remote.h"
 #include "cli/command/terminal.h"
-#include "client/admin/cluster_poll.h"
 #include "client/admin/status_client.h"
 #include "common/base/printable.h"
 #include "common/base/status.h"
@@ -31,102 +24,6 @@
 
 namespace sextant::cli {
 namespace {
-
-bool IsRunning(const ClusterState& state, const std::string& address) {
-  return std::ranges::any_of(state.nodes, [&](const NodeState& node) {
-    return node.listen == address && StateOf(node.process) == ProcessState::kRunning;
-  });
-}
-
-// Asks those again that had no answer in time though they run: they may be busy. One that is paused
-// delays nobody.
-template <typename Ask>
-auto AskBusy(const ClusterState& state, const std::vector<std::string>& addresses, const Ask& ask) {
-  constexpr int kRounds = 5;
-  auto answers = ask(addresses);
-  for (int round = 1; round < kRounds; ++round) {
-    std::vector<size_t> late;
-    std::vector<std::string> again;
-    for (size_t i = 0; i < answers.size(); ++i) {
-      if (!admin::IsLate(answers[i].status()) || !IsRunning(state, addresses[i])) continue;
-      late.push_back(i);
-      again.push_back(addresses[i]);
-    }
-    if (late.empty()) break;
-    auto more = ask(again);
-    for (size_t i = 0; i < late.size(); ++i) answers[late[i]] = std::move(more[i]);
-  }
-  return answers;
-}
-
-admin::ClusterStatus AskCluster(const ClusterState& state) {
-  std::future<std::vector<admin::StorageAnswer>> storage = std::async(std::launch::async, [&state] {
-    return AskBusy(state, state.StorageAddresses(), [&state](const auto& addresses) {
-      return admin::AskStorageNodesOf(state.volume(), addresses);
-    });
-  });
-  const std::vector<std::string> addresses = state.ComputeAddresses();
-  auto statuses =
-      AskBusy(state, addresses, [](const auto& some) { return admin::AskComputeNodes(some); });
-  std::vector<ComputeNodeAnswer> compute;
-  for (size_t i = 0; i < addresses.size(); ++i) {
-    compute.push_back({addresses[i], std::move(statuses[i])});
-  }
-  return admin::MakeClusterStatus(LocalNodes(state), storage.get(), compute);
-}
-
-// Nobody is asked: whoever answers at its addresses is not of this folder.
-admin::ClusterStatus StatusOfStopped(const ClusterState& state) {
-  const absl::Status stopped = absl::UnavailableError("it is stopped");
-  std::vector<ComputeNodeAnswer> compute;
-  for (const std::string& address : state.ComputeAddresses()) compute.push_back({address, stopped});
-  return admin::MakeClusterStatus(
-      LocalNodes(state),
-      std::vector<admin::StorageAnswer>(state.StorageAddresses().size(), stopped), compute);
-}
-
-// The nodes are asked even if no agent answers, for they outlive their agents.
-absl::StatusOr<admin::ClusterStatus> AskRemoteCluster(GlobalOptions options) {
-  options.remote->Refresh().IgnoreError();
-  RETURN_IF_ERROR(SelectRemoteDatabase(&options));
-  const fleet::FleetState& state = options.remote->state();
-  const fleet::DatabaseRecord& database = *fleet::FindDatabase(
-      state.catalog(), options.database.empty() ? kMainDatabase : options.database);
-  admin::KnownNodes known{.has_agents = true};
-  for (const fleet::PlacedServer& node : fleet::StorageNodesOf(state.catalog(), state.machines())) {
-    known.storage.push_back({{.name = node.server->name(), .address = node.server->listen()},
-                             node.machine->zone(),
-                             {}});
-  }
-  const std::vector<fleet::PlacedServer> compute =
-      fleet::ComputeNodesOf(database, state.machines());
-  for (const fleet::PlacedServer& node : compute) {
-    known.compute.push_back({.name = node.server->name(), .address = node.server->listen()});
-  }
-  constexpr absl::Duration kTimeout = absl::Seconds(3);
-  const auto ask_storage = [&](const std::vector<std::string>& addresses) {
-    return admin::AskStorageNodesOf(VolumeId(database.volume()), addresses, kTimeout);
-  };
-  const auto ask_compute = [&] {
-    return admin::AskEach(fleet::AddressesOf(compute),
-                          {.method = rpc::kComputeStatusMethod, .timeout = kTimeout});
-  };
-  const auto holders = fleet::HoldersOf(database, state.catalog(), state.machines());
-  return admin::PollCluster(std::move(known), {holders.begin(), holders.end()},
-                            {ask_storage, ask_compute});
-}
-
-std::string DrawFleetAndMachines(const fleet::FleetState& state) {
-  const v1::PlacementReport* const report = fleet::PlacementOf(state);
-  std::string warnings;
-  for (const std::string& warning : fleet::ArchiveWarnings(state)) {
-    warnings += Text("warning: ", Printable(warning), "\n");
-  }
-  return Text("\n",
-              report != nullptr ? DrawPlacementSummary(*report)
-                                : "fleet    unknown: no controller is heard\n",
-              "\n", DrawMachines(state), warnings);
-}
 
 bool IsStopped(const admin::ClusterStatus& cluster) {
   const auto is_stopped = [](const auto& node) {
@@ -144,12 +41,7 @@ std::string Render(const GlobalOptions& options, const admin::ClusterStatus& clu
     nlohmann::ordered_json json = admin::ClusterJson(cluster);
     if (edge.has_value()) json["edge"] = EdgeJson(*edge);
     if (!others.empty()) json["databases"] = DatabasesJson(others);
-    if (options.remote != nullptr) {
-      const v1::PlacementReport* const report = fleet::PlacementOf(options.remote->state());
-      json["fleet"] = report != nullptr ? PlacementJson(*report) : nlohmann::ordered_json();
-      json["machines"] = MachinesJson(options.remote->state());
-      json["archive_warnings"] = fleet::ArchiveWarnings(options.remote->state());
-    }
+    ClusterOf(options)->AddMachinesTo(&json);
     return PrintableLines(JsonText(json, watch ? kOneLine : 2)) + "\n";
   }
   if (IsStopped(cluster) && (!edge.has_value() || edge->process == ProcessState::kStopped)) {
@@ -159,8 +51,7 @@ std::string Render(const GlobalOptions& options, const admin::ClusterStatus& clu
   }
   const DrawStyle style = StyleOfStdout();
   return DrawCluster(cluster, style) + (edge.has_value() ? DrawEdge(*edge, style) : "") +
-         (others.empty() ? "" : "\n" + DrawDatabases(others)) +
-         (options.remote == nullptr ? "" : DrawFleetAndMachines(options.remote->state()));
+         (others.empty() ? "" : "\n" + DrawDatabases(others)) + ClusterOf(options)->MachinesText();
 }
 
 // Only the folder of a local cluster tells of an edge.
@@ -193,10 +84,10 @@ absl::Status AppendStatus(const GlobalOptions& options, bool watch, std::string*
       return admin::FirstRefusal(views);
     }
   }
-  ASSIGN_OR_RETURN(admin::ClusterStatus cluster, GatherStatus(options));
+  ASSIGN_OR_RETURN(admin::ClusterStatus cluster, ClusterOf(options)->GatherStatus());
   std::vector<DatabaseView> others;
   if (options.endpoints.empty() || (options.remote != nullptr && options.database.empty())) {
-    ASSIGN_OR_RETURN(others, ObserveNamedDatabases(options));
+    ASSIGN_OR_RETURN(others, ObserveDatabases(options, /*with_main=*/false));
   }
   if (cluster.writer.status.has_archive()) {
     AddShardsToArchive(others, cluster.writer.status.mutable_archive());
@@ -239,18 +130,6 @@ absl::Status RunStatus(const GlobalOptions& options, const StatusFlags& flags) {
 }
 
 }  // namespace
-
-absl::StatusOr<admin::ClusterStatus> GatherStatus(const GlobalOptions& options) {
-  if (options.remote != nullptr) return AskRemoteCluster(options);
-  if (!options.endpoints.empty()) {
-    ASSIGN_OR_RETURN(const std::vector<ComputeNodeAnswer> compute, AskAllComputeNodes(options));
-    RETURN_IF_ERROR(compute[admin::FindWriter(compute)].status.status());
-    return admin::MakeClusterStatus({}, {}, compute);
-  }
-  ASSIGN_OR_RETURN(const ClusterState state, LoadState(options.dir));
-  RETURN_IF_ERROR(SpeakTo(options.dir, state));
-  return state.is_stopped() ? StatusOfStopped(state) : AskCluster(state);
-}
 
 void AddStatusVerb(args::Command* noun, Cli* cli, StatusFlags* flags) {
   args::Command* const verb =

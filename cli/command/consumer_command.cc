@@ -1,6 +1,4 @@
-// See consumer_command.h.
-#include "cli/command/consumer_command.h"
-
+// `sextant consumer ...`: for which consumers of the binlog the log is kept, and their lag.
 #include <algorithm>
 #include <iostream>
 #include <nlohmann/json.hpp>
@@ -9,6 +7,7 @@
 #include <vector>
 
 #include "cli/command/compute_nodes.h"
+#include "cli/command/context.h"
 #include "cli/command/time_options.h"
 #include "client/admin/named_consumers.h"
 #include "client/session.h"

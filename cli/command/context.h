@@ -44,6 +44,8 @@ struct GlobalOptions {
   // Set while this command holds the lock of the local cluster that `dir` belongs to.
   LocalCluster* locked = nullptr;
   bool json() const { return output == "json"; }
+  bool has_given_endpoints() const { return !endpoints.empty() && remote == nullptr; }
+  std::string database_or_main() const { return database.empty() ? kMainDatabase : database; }
 };
 
 // Each noun's file adds itself to the app. The verb that was chosen leaves what is to be run in
@@ -57,9 +59,11 @@ void AddClusterCommands(args::Command* app, Cli* cli);
 void AddSqlCommand(args::Command* app, Cli* cli);
 void AddUpgradeVerb(args::Command* noun, Cli* cli);  // of `cluster`
 void AddSetUpVerbs(args::Command* noun, Cli* cli);   // likewise: init, connect, adopt, recover
+void AddEventsVerb(args::Command* noun, Cli* cli);
 void AddNodeCommands(args::Command* app, Cli* cli);
 void AddFleetCommands(args::Command* app, Cli* cli);
 void AddTokenCommand(args::Command* app, Cli* cli);
+void AddRevokeVerb(args::Command* noun, Cli* cli);  // of `token`
 void AddBackupCommands(args::Command* app, Cli* cli);
 void AddBenchCommands(args::Command* app, Cli* cli);
 void AddBenchReportVerb(args::Command* noun, Cli* cli);
@@ -76,12 +80,14 @@ void AddRouteCommands(args::Command* app, Cli* cli);
 void AddRegionCommands(args::Command* app, Cli* cli);
 void AddRejoinVerb(args::Command* noun, Cli* cli);  // of `region`
 void AddChangesCommand(args::Command* app, Cli* cli);
+void AddConsumerCommands(args::Command* app, Cli* cli);
 void AddLogCommands(args::Command* app, Cli* cli);
 void AddPostgresCommands(args::Command* app, Cli* cli);
 void AddUserCommands(args::Command* app, Cli* cli);
 void AddShardCommands(args::Command* app, Cli* cli);
 void AddSessionCommands(args::Command* app, Cli* cli);
 void AddCertificateCommand(args::Command* app, Cli* cli);
+void AddRotateVerb(args::Command* noun, Cli* cli);   // of `certificate`
 void AddMiscCommands(args::Command* app, Cli* cli);  // version, completion
 
 // What a verb works on. With any target it gets --dir and --output (flag, then SEXTANT_* of the

@@ -154,7 +154,7 @@ absl::Status DropVerb(const GlobalOptions& options, const DatabaseVerbFlags& fla
     return absl::InvalidArgumentError(
         Text("this deletes all data of ", flags.name, " except its backups: confirm with --yes"));
   }
-  if (options.endpoints.empty() || options.remote != nullptr) {
+  if (!options.has_given_endpoints()) {
     ASSIGN_OR_RETURN(const auto cluster, LockCluster(options, "database drop"));
     const std::optional<VolumeId> volume = cluster->VolumeOf(flags.name);
     if (shard::IsShardName(flags.name) && volume.has_value()) {

@@ -6,78 +6,17 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/str_format.h"
-#include "agent/client/remote_cluster.h"
+#include "cli/command/cluster.h"
 #include "cli/command/engine_option.h"
 #include "client/admin/database_state.h"
 #include "client/admin/whole_archive.h"
 #include "client/volume.h"
 #include "common/base/status.h"
 #include "common/rpc/status_wire.h"
-#include "local-cluster/databases.h"
 #include "sql/shard/shard_name.h"
 
 namespace sextant::cli {
 namespace {
-
-// A database before any node is asked.
-struct ListedDatabase {
-  DatabaseView view;
-  std::vector<NodeState> running;  // the compute nodes to ask; without any, the view is complete
-};
-
-ListedDatabase ListLocal(const ClusterState& state) {
-  ListedDatabase listed{{.name = state.database.has_value() ? state.database->name : kMainDatabase,
-                         .state = "stopped",
-                         .volume = state.volume(),
-                         .endpoints = state.ComputeAddresses()}};
-  if (state.database.has_value() && state.database->is_dropping) {
-    listed.view.state = "dropping";
-    return listed;
-  }
-  // Whoever answers at the address of a stopped node is not of this folder.
-  for (const NodeState& node : state.nodes) {
-    if (node.is_compute() && StateOf(node.process) != ProcessState::kStopped) {
-      listed.running.push_back(node);
-    }
-  }
-  return listed;
-}
-
-ListedDatabase ListRemote(const fleet::DatabaseRecord& database, const fleet::Reports& reports) {
-  const std::vector<fleet::PlacedServer> nodes = fleet::ComputeNodesOf(database, reports);
-  ListedDatabase listed{{.name = database.name(),
-                         .state = database.state() == fleet::DatabaseRecord::DROPPING ? "dropping"
-                                  : database.state() == fleet::DatabaseRecord::REJOINING
-                                      ? "rejoining"
-                                  : !fleet::HasVolume(database) ? "creating"
-                                  : database.is_hidden()        ? "restoring"
-                                                                : "no-writer",
-                         .volume = VolumeId(database.volume()),
-                         .endpoints = fleet::AddressesOf(nodes)}};
-  if (database.is_hidden()) return listed;
-  for (const fleet::PlacedServer& node : nodes) {
-    listed.running.push_back({.name = node.server->name(),
-                              .listen = node.server->listen(),
-                              .http = node.server->http(),
-                              .mysql = node.server->mysql()});
-  }
-  return listed;
-}
-
-absl::StatusOr<std::vector<ListedDatabase>> ListNamed(const GlobalOptions& options) {
-  std::vector<ListedDatabase> list;
-  if (options.remote != nullptr) {
-    for (const fleet::DatabaseRecord& database : options.remote->catalog().databases()) {
-      if (database.name() == kMainDatabase || !CheckDatabaseName(database.name()).ok()) continue;
-      list.push_back(ListRemote(database, options.remote->machines()));
-    }
-    return list;
-  }
-  ASSIGN_OR_RETURN(const std::vector<DatabaseFolder> databases, LoadDatabases(options.dir));
-  list.reserve(databases.size());
-  for (const DatabaseFolder& database : databases) list.push_back(ListLocal(database.state));
-  return list;
-}
 
 // A node reports a raw volume only a moment after it has opened it, so a writer that reports none
 // is asked.
@@ -119,7 +58,11 @@ DatabaseView ViewOfDatabase(const ListedDatabase& listed) {
   return view;
 }
 
-std::vector<DatabaseView> ViewsOf(const std::vector<ListedDatabase>& list) {
+}  // namespace
+
+absl::StatusOr<std::vector<DatabaseView>> ObserveDatabases(const GlobalOptions& options,
+                                                           bool with_main) {
+  ASSIGN_OR_RETURN(const auto list, ClusterOf(options)->Databases(with_main));
   std::vector<std::future<DatabaseView>> asked;
   asked.reserve(list.size());
   for (const ListedDatabase& listed : list) {
@@ -129,25 +72,6 @@ std::vector<DatabaseView> ViewsOf(const std::vector<ListedDatabase>& list) {
   views.reserve(list.size());
   for (std::future<DatabaseView>& view : asked) views.push_back(view.get());
   return views;
-}
-
-}  // namespace
-
-absl::StatusOr<std::vector<DatabaseView>> ObserveDatabases(const GlobalOptions& options) {
-  ASSIGN_OR_RETURN(std::vector<ListedDatabase> list, ListNamed(options));
-  if (options.remote == nullptr) {
-    ASSIGN_OR_RETURN(const ClusterState cluster, LoadState(options.dir));
-    RETURN_IF_ERROR(SpeakTo(options.dir, cluster));
-    list.insert(list.begin(), ListLocal(cluster));
-  } else if (const auto* main = fleet::FindDatabase(options.remote->catalog(), kMainDatabase)) {
-    list.insert(list.begin(), ListRemote(*main, options.remote->machines()));
-  }
-  return ViewsOf(list);
-}
-
-absl::StatusOr<std::vector<DatabaseView>> ObserveNamedDatabases(const GlobalOptions& options) {
-  ASSIGN_OR_RETURN(const std::vector<ListedDatabase> list, ListNamed(options));
-  return ViewsOf(list);
 }
 
 void AddShardsToArchive(const std::vector<DatabaseView>& databases, v1::ArchiveProgress* archive) {

@@ -25,10 +25,15 @@ struct DatabaseView {
   bool is_shard = false;
 };
 
+// A database before any node is asked.
+struct ListedDatabase {
+  DatabaseView view;
+  std::vector<NodeState> running;  // the compute nodes to ask; without any, the view is complete
+};
+
 // Asks the compute nodes of all databases at once. The first is main.
-absl::StatusOr<std::vector<DatabaseView>> ObserveDatabases(const GlobalOptions& options);
-// All but main.
-absl::StatusOr<std::vector<DatabaseView>> ObserveNamedDatabases(const GlobalOptions& options);
+absl::StatusOr<std::vector<DatabaseView>> ObserveDatabases(const GlobalOptions& options,
+                                                           bool with_main = true);
 
 // Makes the status of main's archive that of all its shards.
 void AddShardsToArchive(const std::vector<DatabaseView>& databases, v1::ArchiveProgress* archive);

@@ -136,7 +136,7 @@ absl::StatusOr<bool> IsRawAt(const std::vector<std::string>& endpoints,
 
 // Shards are never raw, and a database gets the mark only after it was created.
 absl::Status ObserveOtherEngines(const GlobalOptions& options, admin::ClusterFacts* facts) {
-  ASSIGN_OR_RETURN(const std::vector<DatabaseView> databases, ObserveNamedDatabases(options));
+  ASSIGN_OR_RETURN(const auto databases, ObserveDatabases(options, /*with_main=*/false));
   for (const DatabaseView& database : databases) {
     if (shard::IsShardName(database.name) || database.state == "creating") continue;
     absl::StatusOr<bool>& is_raw = facts->is_raw[database.name];
@@ -169,6 +169,14 @@ void AwaitOpenLeader(std::vector<ComputeNodeAnswer>* answers) {
   });
 }
 
+void MarkUnknown(const std::string& database, const absl::Status& why, admin::ClusterFacts* facts) {
+  facts->users = facts->shards = why;
+  facts->archive = facts->mysql_callers = facts->newer_mysql_callers = why;
+  facts->collation_users = facts->limited_users = why;
+  facts->settings = why;
+  facts->is_raw[database] = why;
+}
+
 // Only the writer or mirror is asked for data: a reader may be behind.
 void ObserveDatabase(std::vector<ComputeNodeAnswer> answers, admin::ClusterFacts* facts) {
   AwaitOpenLeader(&answers);
@@ -194,14 +202,8 @@ void ObserveDatabase(std::vector<ComputeNodeAnswer> answers, admin::ClusterFacts
       facts->logs_with_settings = LogsWithSettings({leader.address}, client::Preference::kOnly);
     }
   } else {
-    facts->users = absl::UnavailableError("no compute node has the database open");
-    facts->archive = facts->users.status();
-    facts->settings = facts->users.status();
-    facts->mysql_callers = facts->newer_mysql_callers = facts->users.status();
-    facts->collation_users = facts->users.status();
-    facts->shards = facts->users.status();
-    facts->limited_users = facts->users.status();
-    facts->is_raw["the database"] = facts->users.status();
+    MarkUnknown("the database", absl::UnavailableError("no compute node has the database open"),
+                facts);
   }
   for (ComputeNodeAnswer& answer : answers) {
     facts->has_read_only_readers |= answer.status.ok() && answer.status->is_read_only();
@@ -233,14 +235,7 @@ admin::ClusterFacts ObserveCluster(const ClusterState& state,
   }
   if (state.is_stopped()) {  // whoever answers at its addresses is not of this folder
     const absl::Status stopped = absl::UnavailableError("the cluster is stopped; start it first");
-    facts.users = stopped;
-    facts.archive = stopped;
-    facts.settings = stopped;
-    facts.mysql_callers = facts.newer_mysql_callers = stopped;
-    facts.collation_users = stopped;
-    facts.shards = stopped;
-    facts.limited_users = stopped;
-    facts.is_raw[kMainDatabase] = stopped;
+    MarkUnknown(kMainDatabase, stopped, &facts);
     facts.compute_nodes.assign(state.ComputeAddresses().size(), stopped);
     facts.storage_nodes.assign(state.StorageAddresses().size(), stopped);
     return facts;
@@ -278,47 +273,8 @@ absl::StatusOr<std::vector<admin::FeatureLoss>> IgnoredSettings(const ClusterSta
   return losses;
 }
 
-absl::StatusOr<std::vector<admin::FeatureLoss>> LossesAt(const GlobalOptions& options,
-                                                         const FeatureSet& has) {
-  const bool has_agents = options.remote != nullptr;
-  ASSIGN_OR_RETURN(std::vector<ComputeNodeAnswer> answers,
-                   AskAllComputeNodes({.endpoints = options.endpoints}));
-  const absl::StatusOr<v1::ComputeStatus>& leader = answers[admin::FindWriter(answers)].status;
-  RETURN_IF_ERROR(leader.status());
-  admin::ClusterFacts facts{.is_secure = rpc::IsTlsOn(),
-                            .is_region = !leader->region().empty(),
-                            .is_binlog = IsBinlogRole(rpc::RoleOf(*leader)),
-                            .has_agents = has_agents};
-  if (has_agents) {
-    const fleet::Catalog& catalog = options.remote->catalog();
-    facts.has_cluster_archive = catalog.has_archive();
-    facts.has_revocations = facts.is_secure && catalog.has_revoked();
-    facts.is_rejoining = std::ranges::count(catalog.databases(), fleet::DatabaseRecord::REJOINING,
-                                            &fleet::DatabaseRecord::state) > 0;
-  }
-  std::vector<std::string> storage;
-  for (const v1::StorageEndpoint& node : leader->storage_endpoints()) {
-    storage.push_back(node.address());
-  }
-  if (storage.empty()) {
-    facts.storage_nodes.emplace_back(absl::UnavailableError("the node reports no storage nodes"));
-  } else {
-    facts.storage_nodes = admin::AskStorageNodes(storage, kFactTimeout);
-  }
-  const uint64_t volume = leader->volume();
-  ObserveDatabase(std::move(answers), &facts);
-  if (!has_agents) {
-    NoteOtherVolumes(volume, &facts);
-  } else if (!MissingFeatures({std::begin(feature::kAll), std::end(feature::kAll)}, has).empty()) {
-    RETURN_IF_ERROR(ObserveOtherEngines(options, &facts));
-  }
-  return admin::FindLosses(
-      MissingFeatures({std::begin(feature::kAll), std::end(feature::kAll)}, has), facts);
-}
-
 }  // namespace
 
-// Read from the volume: a mirror's status does not show it, nor that of a writer that just opened.
 bool KnowsJournal(const std::string& version) {
   return !version.empty() && !version.starts_with("0.1.") && !version.starts_with("0.2.") &&
          !version.starts_with("0.3.");
@@ -328,6 +284,7 @@ bool RefusesJournal(std::string_view log) {
   return log.find("has format 7") != std::string_view::npos;
 }
 
+// Read from the volume: a mirror's status does not show it, nor that of a writer that just opened.
 absl::StatusOr<int64_t> CountUsers(const std::string& address) {
   const auto session = client::Client({address}).NewSession(
       {.preference = client::Preference::kOnly, .patience = kFactTimeout});
@@ -364,15 +321,43 @@ absl::StatusOr<std::vector<admin::FeatureLoss>> LossesOf(const std::string& dir,
   return losses;
 }
 
-absl::StatusOr<std::vector<admin::FeatureLoss>> LossesOf(const std::vector<std::string>& endpoints,
-                                                         const Binaries& target) {
-  ASSIGN_OR_RETURN(const FeatureSet has, FeaturesOf(target));
-  return LossesAt({.endpoints = endpoints}, has);
-}
-
-absl::StatusOr<std::vector<admin::FeatureLoss>> LossesUnderAgents(const GlobalOptions& options,
-                                                                  const FeatureSet& has) {
-  return LossesAt(options, has);
+absl::StatusOr<std::vector<admin::FeatureLoss>> LossesAt(const GlobalOptions& options,
+                                                         const FeatureSet& has) {
+  const bool has_agents = options.remote != nullptr;
+  ASSIGN_OR_RETURN(std::vector<ComputeNodeAnswer> answers,
+                   AskAllComputeNodes({.endpoints = options.endpoints}));
+  const absl::StatusOr<v1::ComputeStatus>& leader = answers[admin::FindWriter(answers)].status;
+  RETURN_IF_ERROR(leader.status());
+  admin::ClusterFacts facts{.is_secure = rpc::IsTlsOn(),
+                            .is_region = !leader->region().empty(),
+                            .is_binlog = IsBinlogRole(rpc::RoleOf(*leader)),
+                            .has_agents = has_agents};
+  if (has_agents) {
+    const fleet::Catalog& catalog = options.remote->catalog();
+    facts.has_cluster_archive = catalog.has_archive();
+    facts.has_revocations = facts.is_secure && catalog.has_revoked();
+    facts.is_rejoining = std::ranges::count(catalog.databases(), fleet::DatabaseRecord::REJOINING,
+                                            &fleet::DatabaseRecord::state) > 0;
+  }
+  std::vector<std::string> storage;
+  for (const v1::StorageEndpoint& node : leader->storage_endpoints()) {
+    storage.push_back(node.address());
+  }
+  if (storage.empty()) {
+    facts.storage_nodes.emplace_back(absl::UnavailableError("the node reports no storage nodes"));
+  } else {
+    facts.storage_nodes = admin::AskStorageNodes(storage, kFactTimeout);
+  }
+  const uint64_t volume = leader->volume();
+  ObserveDatabase(std::move(answers), &facts);
+  const FeatureSet missing =
+      MissingFeatures({std::begin(feature::kAll), std::end(feature::kAll)}, has);
+  if (!has_agents) {
+    NoteOtherVolumes(volume, &facts);
+  } else if (!missing.empty()) {
+    RETURN_IF_ERROR(ObserveOtherEngines(options, &facts));
+  }
+  return admin::FindLosses(missing, facts);
 }
 
 absl::Status RefuseLosses(const std::vector<admin::FeatureLoss>& losses, const Binaries& target,

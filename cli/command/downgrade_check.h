@@ -19,14 +19,10 @@ absl::StatusOr<std::vector<admin::FeatureLoss>> LossesOf(const std::string& dir,
                                                          const ClusterState& state,
                                                          const Binaries& target);
 
-// The same for the cluster of the compute nodes at `endpoints`, whose programs cannot be run here.
-// They are assumed to have the features of this release.
-absl::StatusOr<std::vector<admin::FeatureLoss>> LossesOf(const std::vector<std::string>& endpoints,
-                                                         const Binaries& target);
-
-// The same for programs that have the features `has`, and agents that run them.
-absl::StatusOr<std::vector<admin::FeatureLoss>> LossesUnderAgents(const GlobalOptions& options,
-                                                                  const FeatureSet& has);
+// The same for programs with the features `has`, under agents or at --endpoints. The present
+// programs cannot be run here, so they are assumed to have the features of this release.
+absl::StatusOr<std::vector<admin::FeatureLoss>> LossesAt(const GlobalOptions& options,
+                                                         const FeatureSet& has);
 
 // Prints the losses that do not prevent the change as warnings, after `prefix`. FAILED_PRECONDITION
 // lists the others.

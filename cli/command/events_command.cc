@@ -1,6 +1,4 @@
-// See events_command.h.
-#include "cli/command/events_command.h"
-
+// `sextant cluster events`: what has happened to the machines, nodes and databases of agents.
 #include <iostream>
 #include <memory>
 #include <nlohmann/json.hpp>
@@ -35,9 +33,8 @@ absl::StatusOr<std::vector<fleet::FleetEvent>> EventsSince(const fleet::RemoteCl
 }
 
 absl::Status ShowEvents(const GlobalOptions& options, const EventFlags& flags) {
-  // Other commands write the past with a minus sign.
-  const std::string age = flags.since.substr(flags.since.starts_with('-') ? 1 : 0);
-  ASSIGN_OR_RETURN(const absl::Duration period, ParsePeriod("--since", age));
+  ASSIGN_OR_RETURN(const absl::Duration period,
+                   ParsePeriod("--since", flags.since, /*is_past=*/true));
   ASSIGN_OR_RETURN(const fleet::RemoteCluster* const cluster, NeedAgents(options));
   ASSIGN_OR_RETURN(const std::vector<fleet::FleetEvent> events,
                    EventsSince(*cluster, absl::Now() - period));

@@ -2,11 +2,9 @@
 #include <algorithm>
 #include <iostream>
 #include <memory>
-#include <set>
 
 #include "absl/strings/str_join.h"
-#include "agent/client/remote_cluster.h"
-#include "cli/command/context.h"
+#include "cli/command/cluster.h"
 #include "common/base/status.h"
 #include "common/rpc/flags.h"
 #include "sql/sqlite/version.h"
@@ -82,35 +80,10 @@ int PrintBashCompletion(args::Command* app) {
   return kExitOk;
 }
 
-struct NodeKinds {
-  bool compute = false, storage = false;  // only these; neither: whatever can be a target
-};
-
-absl::Status PrintRemoteNodes(const fleet::RemoteCluster& cluster, const NodeKinds& only) {
-  for (const fleet::MachineReport& machine : cluster.machines()) {
-    if (!only.compute && !only.storage) std::cout << machine.name() << "\n";
-    for (const fleet::ServerReport& server : machine.servers()) {
-      if (only.compute && server.kind() != fleet::ServerReport::COMPUTE) continue;
-      if (only.storage && server.kind() != fleet::ServerReport::STORAGE) continue;
-      std::cout << server.name() << "\n";
-    }
-  }
-  return absl::OkStatus();
-}
-
 // What a verb may be given as a target in the cluster of --dir.
 absl::Status PrintNodes(const GlobalOptions& options, const NodeKinds& only) {
-  if (options.remote != nullptr) return PrintRemoteNodes(*options.remote, only);
-  ASSIGN_OR_RETURN(const ClusterState state, LoadState(options.dir));
-  const bool are_targets = !only.compute && !only.storage;
-  std::set<std::string> names;
-  for (const NodeState& node : state.nodes) {
-    if (are_targets || node.is_compute() == only.compute) names.insert(node.name);
-    if (are_targets && !node.is_compute()) names.insert(node.zone);
-  }
-  if (are_targets && state.edge.has_value()) names.insert(kEdgeName);
-  if (are_targets) names.insert("all");
-  std::cout << absl::StrJoin(names, "\n") << "\n";
+  ASSIGN_OR_RETURN(const std::vector<std::string> names, ClusterOf(options)->NodeNames(only));
+  for (const std::string& name : names) std::cout << name << "\n";
   return absl::OkStatus();
 }
 

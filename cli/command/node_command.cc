@@ -12,7 +12,6 @@
 #include "agent/status/placement.h"
 #include "cli/command/node_drain.h"
 #include "cli/command/remote.h"
-#include "cli/command/remote_restart.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
@@ -59,12 +58,11 @@ absl::StatusOr<fleet::PlacedServer> FindNode(const fleet::RemoteCluster& cluster
 absl::Status RestartNode(const GlobalOptions& options, const NodeVerbFlags& flags) {
   ASSIGN_OR_RETURN(fleet::RemoteCluster* const cluster, NeedAgents(options));
   ASSIGN_OR_RETURN(const fleet::PlacedServer node, FindNode(*cluster, flags.name));
-  const std::string machine = node.machine->name();
-  const fleet::ServerReport server = *node.server;
-  if (server.is_held())
-    return absl::FailedPreconditionError(Text(flags.name, ": ", server.trouble()));
-  RemoteRestart restart(cluster, absl::Milliseconds(flags.timeout_ms), absl::Seconds(10));
-  RETURN_IF_ERROR(restart.RestartServer(machine, server));
+  if (node.server->is_held()) {
+    return absl::FailedPreconditionError(Text(flags.name, ": ", node.server->trouble()));
+  }
+  RETURN_IF_ERROR(RestartAtAgent(cluster, {node.machine->name(), *node.server},
+                                 {.timeout = absl::Milliseconds(flags.timeout_ms)}));
   return PrintResult(options, {{"restarted", flags.name}}, Text("restarted ", flags.name, "\n"));
 }
 
@@ -84,8 +82,7 @@ absl::Status SetNodeRunning(bool runs, const GlobalOptions& options, const NodeV
       return absl::OkStatus();
     }
     if (!runs) return absl::UnavailableError(Text(flags.name, " has not stopped yet"));
-    return absl::UnavailableError(Text(flags.name, " does not serve yet",
-                                       server.trouble().empty() ? "" : ": ", server.trouble()));
+    return NotServingYet(flags.name, server);
   };
   RETURN_IF_ERROR(cluster->Await(absl::Now() + absl::Milliseconds(flags.timeout_ms), is_done,
                                  ReportLastingWaits()));

@@ -37,9 +37,8 @@ std::string NumberIfKnown(const v1::ComputeStatus& status, uint64_t number) {
 std::string AdviceFor(const admin::RegionView& region, const GlobalOptions& options) {
   if (region.is_replaced()) {
     return Text("  run: sextant region rejoin ", region.name,
-                options.endpoints.empty() || options.remote != nullptr
-                    ? Text(" --dir ", options.dir)
-                    : Text(" --endpoints ", WithoutNode(region.address)),
+                options.has_given_endpoints() ? Text(" --endpoints ", WithoutNode(region.address))
+                                              : Text(" --dir ", options.dir),
                 " --export FILE.db\n");
   }
   if (region.outdated_by == 0 || rpc::RoleOf(region.status) != RoleKind::kWriter) return "";

@@ -66,12 +66,12 @@ class Rejoin {
         primary_(std::move(primary)),
         cluster_(std::move(cluster)) {}
 
-  absl::Status Run();
-  bool has_emptied() const { return has_emptied_; }
-  bool has_exported() const { return has_exported_; }
+  absl::StatusOr<Rejoined> Run();
 
  private:
-  std::vector<std::string> Nodes(bool compute) const;
+  std::vector<std::string> Nodes(bool compute) const {
+    return NamesOfNodes(cluster_.state(), compute);
+  }
   std::string NotePath() const { return cluster_.dir() + "/rejoin"; }
   absl::StatusOr<compute::RejoinPlan> Plan() const {
     return PlanRejoinOf(cluster_.state().StorageAddresses(), primary_, flags_);
@@ -84,16 +84,8 @@ class Rejoin {
   const RejoinFlags flags_;
   const PrimaryRegion primary_;
   LocalCluster cluster_;
-  bool has_emptied_ = false, has_exported_ = false;
+  Rejoined done_{.primary = primary_.name};
 };
-
-std::vector<std::string> Rejoin::Nodes(bool compute) const {
-  std::vector<std::string> names;
-  for (const NodeState& node : cluster_.state().nodes) {
-    if (node.is_compute() == compute) names.push_back(node.name);
-  }
-  return names;
-}
 
 absl::Status Rejoin::Export(VolumeEpoch epoch) {
   ExportNote note;
@@ -125,7 +117,7 @@ absl::Status Rejoin::Export(VolumeEpoch epoch) {
                         .status());
     RETURN_IF_ERROR(write_note(true));
   }
-  has_exported_ = true;
+  done_.has_exported = true;
   return absl::OkStatus();
 }
 
@@ -145,7 +137,7 @@ absl::Status Rejoin::EmptyStorage() {
   }
   std::filesystem::remove_all(discarded, error);
   if (error) return CannotUse("delete", discarded, error);
-  has_emptied_ = true;
+  done_.has_emptied = true;
   return absl::OkStatus();
 }
 
@@ -164,11 +156,11 @@ absl::StatusOr<bool> Rejoin::AwaitFollowing() const {
 }
 
 // A follower that is ahead takes two rounds if it was stopped: its mirror finds that out first.
-absl::Status Rejoin::Run() {
+absl::StatusOr<Rejoined> Rejoin::Run() {
   constexpr int kRounds = 3;
   const absl::Duration timeout = absl::Minutes(2);  // for a process to start
   RETURN_IF_ERROR(cluster_.MarkVolumeCreated());
-  for (int round = 0; round < kRounds && !has_emptied_; ++round) {
+  for (int round = 0; round < kRounds && !done_.has_emptied; ++round) {
     // A node that cannot start counts as silent.
     cluster_.Start(Nodes(/*compute=*/false), kRejoinLogLevel, timeout).IgnoreError();
     ASSIGN_OR_RETURN(compute::RejoinPlan plan, Plan());
@@ -183,7 +175,7 @@ absl::Status Rejoin::Run() {
     if (!follows) continue;
     std::error_code ignored;
     std::filesystem::remove(NotePath(), ignored);
-    return absl::OkStatus();
+    return done_;
   }
   return absl::UnavailableError(
       Text("region ", flags_.region, " was replaced again meanwhile: repeat the command"));
@@ -216,7 +208,6 @@ absl::StatusOr<Rejoined> RejoinWithoutAgents(const GlobalOptions& options,
         Text("no region '", flags.region, "': `sextant region list` shows the regions"));
   }
   ASSIGN_OR_RETURN(const PrimaryRegion primary, FindPrimaryRegion(views, flags.region));
-  Rejoined done{.primary = primary.name};
   if (options.endpoints.empty()) {
     ASSIGN_OR_RETURN(const std::vector<Region> regions, LoadRegions(world.dir));
     ASSIGN_OR_RETURN(
@@ -224,20 +215,16 @@ absl::StatusOr<Rejoined> RejoinWithoutAgents(const GlobalOptions& options,
         LocalCluster::Open(std::ranges::find(regions, flags.region, &Region::name)->dir,
                            admin::kControlTimeout, [](const std::string&) {}));
     RETURN_IF_ERROR(cluster.EnsureOwnAddresses());
-    Rejoin rejoin(world, flags, primary, std::move(cluster));
-    RETURN_IF_ERROR(rejoin.Run());
-    done.has_emptied = rejoin.has_emptied();
-    done.has_exported = rejoin.has_exported();
-  } else {
-    // Under load a follower is always a little behind, so it is asked after the primary.
-    ASSIGN_OR_RETURN(admin::RegionViews later, RegionsOf(world));
-    const admin::RegionView& view = later[flags.region];
-    if (view.mirrors() && view.outdated_by == 0 && !FollowsPrimary(view, primary)) {
-      return absl::UnavailableError(Text("region ", flags.region, " has not caught up yet"));
-    }
-    if (!FollowsPrimary(view, primary)) return RejoinByHand(flags.region);
+    return Rejoin(world, flags, primary, std::move(cluster)).Run();
   }
-  return done;
+  // Under load a follower is always a little behind, so it is asked after the primary.
+  ASSIGN_OR_RETURN(admin::RegionViews later, RegionsOf(world));
+  const admin::RegionView& view = later[flags.region];
+  if (view.mirrors() && view.outdated_by == 0 && !FollowsPrimary(view, primary)) {
+    return absl::UnavailableError(Text("region ", flags.region, " has not caught up yet"));
+  }
+  if (!FollowsPrimary(view, primary)) return RejoinByHand(flags.region);
+  return Rejoined{.primary = primary.name};
 }
 
 absl::Status RejoinAndTell(GlobalOptions options, const RejoinFlags& flags) {

@@ -1,4 +1,4 @@
-// How commands find a cluster of agents, and wait for it.
+// How commands find a cluster of agents, ask it, restart its servers and wait for it.
 #pragma once
 
 #include <string>
@@ -7,7 +7,7 @@
 #include "absl/time/time.h"
 #include "agent/client/founding.h"
 #include "agent/client/remote_cluster.h"
-#include "cli/command/context.h"
+#include "cli/command/cluster.h"
 #include "common/run/deadline.h"
 
 namespace sextant::cli {
@@ -20,6 +20,14 @@ absl::Status FindRemoteCluster(GlobalOptions* options);
 absl::Status SelectRemoteDatabase(GlobalOptions* options);
 // FAILED_PRECONDITION: the command works only with agents. UNAVAILABLE: none answers.
 absl::StatusOr<fleet::RemoteCluster*> NeedAgents(const GlobalOptions& options);
+std::unique_ptr<Cluster> ClusterOfAgents(const GlobalOptions& options);
+
+// The copies outlast a refresh.
+std::vector<ClusterServer> CopiesOf(const std::vector<fleet::PlacedServer>& servers);
+// Restarts the node at once, whatever its role, and waits until it serves again.
+absl::Status RestartAtAgent(fleet::RemoteCluster* cluster, const ClusterServer& node,
+                            const RestartOptions& options, bool discards_main = false);
+absl::Status NotServingYet(const std::string& name, const fleet::ServerReport& server);
 
 // Tells on standard error what a command is waiting for, at most every two seconds.
 fleet::Progress ReportWaits();

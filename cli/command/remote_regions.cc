@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "agent/core/records.h"
+#include "cli/command/remote.h"
 #include "common/base/database.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -32,14 +33,37 @@ absl::Status AddRegion(const v1::RegionRecord& added, fleet::Catalog* catalog) {
       Text("a database has at most ", volume::kMaxRegions, " regions"));
 }
 
-}  // namespace
-
 absl::StatusOr<std::unique_ptr<fleet::RemoteCluster>> ReachRegion(const v1::RegionRecord& region) {
   v1::KnownCluster known;
   *known.mutable_join() = region.join();
   auto cluster = std::make_unique<fleet::RemoteCluster>(std::move(known), "");
   RETURN_IF_ERROR(cluster->Refresh());
   return cluster;
+}
+
+}  // namespace
+
+ReachedRegions ReachAllRegions(fleet::RemoteCluster* own) {
+  ReachedRegions regions{.all = {own}};
+  for (const v1::RegionRecord& record : own->catalog().other_regions()) {
+    const auto& region = regions.others[record.name()] = ReachRegion(record);
+    if (region.ok()) regions.all.push_back(region->get());
+  }
+  return regions;
+}
+
+absl::Status AwaitCatalogAtAgents(fleet::RemoteCluster* region, run::Deadline deadline,
+                                  bool (*is_exempt)(const fleet::MachineReport&)) {
+  const fleet::CatalogStamp stamp = region->catalog().stamp();
+  const auto check = [&]() -> absl::Status {
+    for (const fleet::MachineReport& machine : region->Members()) {
+      if ((is_exempt != nullptr && is_exempt(machine)) || !fleet::IsNewer(stamp, machine.stamp()))
+        continue;
+      return absl::UnavailableError(Text("waiting for the agent of ", machine.name()));
+    }
+    return absl::OkStatus();
+  };
+  return region->Await(deadline, check, ReportWaits());
 }
 
 absl::Status NameRegion(const std::string& name, fleet::Catalog* catalog) {

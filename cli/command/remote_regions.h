@@ -1,6 +1,7 @@
 // Regions of agents. Each has a catalog of its own, which names the agents of the others.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -10,8 +11,15 @@
 
 namespace sextant::cli {
 
-// UNAVAILABLE: none of its agents answers.
-absl::StatusOr<std::unique_ptr<fleet::RemoteCluster>> ReachRegion(const v1::RegionRecord& region);
+struct ReachedRegions {
+  std::map<std::string, absl::StatusOr<std::unique_ptr<fleet::RemoteCluster>>> others;
+  std::vector<fleet::RemoteCluster*> all;  // `own`, and then the others that answer
+};
+ReachedRegions ReachAllRegions(fleet::RemoteCluster* own);
+
+// Waits until each agent that is not exempt has the catalog that `region` knows now.
+absl::Status AwaitCatalogAtAgents(fleet::RemoteCluster* region, run::Deadline deadline,
+                                  bool (*is_exempt)(const fleet::MachineReport&) = nullptr);
 
 // Does nothing if it has that name. FAILED_PRECONDITION: it has another one.
 absl::Status NameRegion(const std::string& name, fleet::Catalog* catalog);

@@ -11,11 +11,9 @@
 #include "absl/time/clock.h"
 #include "agent/client/held_lock.h"
 #include "agent/core/creation.h"
-#include "agent/core/records.h"
 #include "cli/command/region_rejoin.h"
 #include "cli/command/remote.h"
 #include "cli/command/remote_regions.h"
-#include "cli/command/remote_restart.h"
 #include "cli/command/storage_export.h"
 #include "common/base/database.h"
 #include "common/base/status.h"
@@ -152,23 +150,11 @@ class RemoteRejoin {
   absl::Status EmptyStorage() {
     RETURN_IF_ERROR(Await([this] { return CheckMachines(/*needs_main_stopped=*/true); }));
     std::cerr << "emptying the storage nodes of " << flags_.region << "\n";
-    std::vector<std::pair<std::string, fleet::ServerReport>> nodes;
-    for (const fleet::PlacedServer& node : StorageNodes()) {
-      nodes.emplace_back(node.machine->name(), *node.server);
-    }
+    const std::vector<ClusterServer> nodes = CopiesOf(StorageNodes());
     // An agent obeys only while its own catalog says so.
-    const fleet::CatalogStamp stamp = region_.catalog().stamp();
-    RETURN_IF_ERROR(Await([&] {
-      const auto has_catalog = [&](const auto& each) {
-        return !fleet::IsNewer(stamp, each.stamp());
-      };
-      return std::ranges::all_of(region_.Members(), has_catalog)
-                 ? absl::OkStatus()
-                 : absl::UnavailableError("waiting for the agents to learn of the rejoin");
-    }));
-    RemoteRestart restart(&region_, kRejoinStepTimeout, /*grace=*/absl::Seconds(10));
-    for (const auto& [machine, node] : nodes) {
-      RETURN_IF_ERROR(restart.RestartServer(machine, node, /*discards_main=*/true));
+    RETURN_IF_ERROR(AwaitCatalogAtAgents(&region_, absl::Now() + kRejoinStepTimeout));
+    for (const ClusterServer& node : nodes) {
+      RETURN_IF_ERROR(RestartAtAgent(&region_, node, {kRejoinStepTimeout}, /*discards_main=*/true));
     }
     return absl::OkStatus();
   }
@@ -199,22 +185,17 @@ class RemoteRejoin {
 }  // namespace
 
 absl::StatusOr<Rejoined> RejoinUnderAgents(fleet::RemoteCluster* known, const RejoinFlags& flags) {
-  std::vector<std::unique_ptr<fleet::RemoteCluster>> others;
-  std::vector<fleet::RemoteCluster*> all = {known};
+  const ReachedRegions regions = ReachAllRegions(known);
   fleet::RemoteCluster* region = known->catalog().region() == flags.region ? known : nullptr;
-  for (const v1::RegionRecord& record : known->catalog().other_regions()) {
-    auto reached = ReachRegion(record);
-    if (record.name() == flags.region) {
-      RETURN_IF_ERROR(reached.status());
-      region = reached->get();
-    }
-    if (reached.ok()) all.push_back(others.emplace_back(*std::move(reached)).get());
+  if (const auto other = regions.others.find(flags.region); other != regions.others.end()) {
+    RETURN_IF_ERROR(other->second.status());
+    region = other->second->get();
   }
   if (region == nullptr) {
     return absl::InvalidArgumentError(
         Text("no region '", flags.region, "': `sextant region list` shows the regions"));
   }
-  const auto observe = [&all] { return ObserveRegions(all); };
+  const auto observe = [&regions] { return ObserveRegions(regions.all); };
   ASSIGN_OR_RETURN(const auto lock, fleet::HeldLock::Take(*region, "region rejoin"));
   const absl::StatusOr<admin::RegionViews> views = observe();
   const absl::StatusOr<PrimaryRegion> primary =

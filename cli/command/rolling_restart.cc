@@ -1,14 +1,12 @@
 // See rolling_restart.h.
 #include "cli/command/rolling_restart.h"
 
-#include <cstdlib>
+#include <algorithm>
 #include <iostream>
 #include <optional>
 #include <utility>
 #include <vector>
 
-#include "cli/command/cluster_start.h"
-#include "cli/command/downgrade_check.h"
 #include "client/admin/compute_client.h"
 #include "client/admin/member_health.h"
 #include "client/admin/status_client.h"
@@ -17,73 +15,73 @@
 #include "common/base/text.h"
 #include "common/rpc/status_wire.h"
 #include "common/run/poll.h"
-#include "local-cluster/databases.h"
-#include "local-cluster/programs.h"
 
 namespace sextant::cli {
 namespace {
 
 constexpr absl::Duration kRestartPoll = absl::Milliseconds(20);
 
-// A node keeps the settings of its environment, unless this command's environment has others.
-absl::StatusOr<std::vector<std::string>> KeptSettings(const NodeState& node) {
-  ASSIGN_OR_RETURN(const Environment settings, SettingsOf(node));
-  std::vector<std::string> kept;
-  for (const auto& [name, value] : settings) {
-    if (std::getenv(name.c_str()) == nullptr) kept.push_back(Text(name, "=", value));
+std::vector<ClusterServer> ServersToRestart(const Cluster& cluster, fleet::ServerReport::Kind kind,
+                                            const RestartOptions& options,
+                                            const std::string& database = "") {
+  std::vector<ClusterServer> servers = cluster.Servers(kind, database);
+  std::erase_if(servers, [&options](const ClusterServer& server) {
+    return options.only_outdated && !server.report.needs_restart();
+  });
+  return servers;
+}
+
+absl::Status RestartAndAwait(Cluster& cluster, const ClusterServer& server,
+                             const RestartOptions& options, const std::string& database = "",
+                             bool is_mirror = false) {
+  const auto step = [&]() -> absl::Status {
+    RETURN_IF_ERROR(cluster.Restart(server, is_mirror, options));
+    if (server.report.kind() == fleet::ServerReport::EDGE) return absl::OkStatus();
+    if (server.report.kind() == fleet::ServerReport::STORAGE) {
+      return cluster.AwaitAllHealthy(options.timeout);
+    }
+    ASSIGN_OR_RETURN(const auto addresses, cluster.EndpointsOf(database));  // ports may change
+    return AwaitHealthy(addresses, options.timeout).status();
+  };
+  return cluster.ExplainStopAt(server, step());
+}
+
+absl::Status RestartComputeNodes(Cluster& cluster, const std::string& database,
+                                 const RestartOptions& options) {
+  ASSIGN_OR_RETURN(std::vector<std::string> addresses, cluster.EndpointsOf(database));
+  ASSIGN_OR_RETURN(const WriterAnswer leader, AwaitLeader(addresses, options.timeout));
+  std::vector<ClusterServer> nodes =
+      ServersToRestart(cluster, fleet::ServerReport::COMPUTE, options, database);
+  const auto follows = [&leader](const ClusterServer& node) {
+    return node.report.listen() != leader.address;
+  };
+  std::stable_partition(nodes.begin(), nodes.end(), follows);
+  for (const ClusterServer& node : nodes) {
+    const std::optional<RoleKind> role = follows(node) ? std::nullopt : rpc::RoleOf(leader.status);
+    // A new mirror does not fence the old one, so a reader replaces it only when it has stopped.
+    if (role == RoleKind::kWriter) {
+      ASSIGN_OR_RETURN(addresses, cluster.EndpointsOf(database));
+      RETURN_IF_ERROR(PromoteReader(addresses, RoleKind::kWriter, options.timeout));
+    }
+    RETURN_IF_ERROR(RestartAndAwait(cluster, node, options, database, role == RoleKind::kMirror));
   }
-  return kept;
+  return absl::OkStatus();
 }
 
 }  // namespace
 
-absl::Status RollingRestart::Run() {
-  const std::vector<NodeState>& nodes = cluster_.state().nodes;
-  for (const NodeState& node : nodes) {
-    if (!node.is_compute() && cluster_.state().Owns(node)) RETURN_IF_ERROR(Restart(node));
+absl::Status RestartServersInTurn(Cluster& cluster, const RestartOptions& options) {
+  for (const auto& node : ServersToRestart(cluster, fleet::ServerReport::STORAGE, options)) {
+    RETURN_IF_ERROR(RestartAndAwait(cluster, node, options));
   }
-  ASSIGN_OR_RETURN(const WriterAnswer leader,
-                   AwaitLeader(cluster_.state().ComputeAddresses(), timeout_));
-  for (const NodeState& node : nodes) {
-    if (node.is_compute() && node.listen != leader.address) RETURN_IF_ERROR(Restart(node));
+  for (const std::string& database : cluster.DatabasesToRestart()) {
+    const absl::Status restarted = RestartComputeNodes(cluster, database, options);
+    RETURN_IF_ERROR(database.empty() ? restarted : ErrorAbout(database, restarted));
   }
-  if (rpc::RoleOf(leader.status) == RoleKind::kWriter)
-    RETURN_IF_ERROR(PromoteReader(RoleKind::kWriter));
-  for (const NodeState& node : nodes) {
-    if (node.listen != leader.address) continue;
-    RETURN_IF_ERROR(Restart(node, /*is_mirror=*/rpc::RoleOf(leader.status) == RoleKind::kMirror));
+  for (const auto& edge : ServersToRestart(cluster, fleet::ServerReport::EDGE, options)) {
+    RETURN_IF_ERROR(RestartAndAwait(cluster, edge, options));
   }
-  const std::optional<NodeState>& edge = cluster_.state().edge;
-  return edge.has_value() ? Restart(*edge) : absl::OkStatus();
-}
-
-absl::Status RollingRestart::Restart(const NodeState& node, bool is_mirror) {
-  if (StateOf(node.process) != ProcessState::kRunning) return absl::OkStatus();
-  const absl::Status status = [&]() -> absl::Status {
-    ASSIGN_OR_RETURN(const std::vector<std::string> settings, KeptSettings(node));
-    cluster_.Stop({node.name}, grace_);
-    // Not before the stop: a new mirror does not fence the old one, as a new writer does.
-    const absl::Status replaced = is_mirror ? PromoteReader(RoleKind::kMirror) : absl::OkStatus();
-    RETURN_IF_ERROR(StartAgain(node, settings));
-    RETURN_IF_ERROR(replaced);
-    RETURN_IF_ERROR(WaitForComputeNodes(&cluster_, {node.name}, Deadline()));
-    RETURN_IF_ERROR(AwaitHealthy().status());
-    return node.zone.empty() ? absl::OkStatus() : AwaitNamedDatabases();
-  }();
-  return ErrorAbout(
-      Text("the upgrade stopped at ", node.name, ", the nodes after it run the old programs"),
-      status);
-}
-
-// A node that is down would keep the command from continuing, and from going back.
-absl::Status RollingRestart::StartAgain(const NodeState& node,
-                                        const std::vector<std::string>& settings) {
-  absl::Status started = cluster_.Start({node.name}, "", timeout_, {}, settings).status();
-  if (!RefusesJournal(View(started.message()))) return started;
-  RETURN_IF_ERROR(cluster_.StartAsBefore(node.name, timeout_, settings));
-  return absl::FailedPreconditionError(
-      "it did not empty its journal when it stopped, and runs its previous programs again: wait "
-      "until its log is collected, raise --timeout-ms, or free space on its disk");
+  return absl::OkStatus();
 }
 
 absl::StatusOr<WriterAnswer> AwaitLeader(const std::vector<std::string>& addresses,
@@ -100,16 +98,6 @@ absl::StatusOr<WriterAnswer> AwaitLeader(const std::vector<std::string>& address
     }
   }
   return absl::UnavailableError(seen);
-}
-
-absl::Status RollingRestart::AwaitNamedDatabases() const {
-  ASSIGN_OR_RETURN(const std::vector<DatabaseFolder> databases, LoadDatabases(cluster_.dir()));
-  for (const DatabaseFolder& database : databases) {
-    if (!database.runs()) continue;
-    RETURN_IF_ERROR(ErrorAbout(
-        database.name, cli::AwaitHealthy(database.state.ComputeAddresses(), timeout_).status()));
-  }
-  return absl::OkStatus();
 }
 
 absl::StatusOr<WriterAnswer> AwaitHealthy(const std::vector<std::string>& addresses,

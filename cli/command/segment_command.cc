@@ -10,7 +10,7 @@
 #include "agent/client/remote_cluster.h"
 #include "agent/core/drain.h"
 #include "agent/core/targets.h"
-#include "cli/command/cluster_status.h"
+#include "cli/command/cluster.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
 #include "client/admin/change_outcome.h"
@@ -18,6 +18,7 @@
 #include "client/admin/compute_client.h"
 #include "client/admin/status_client.h"
 #include "common/base/database.h"
+#include "common/base/format.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
@@ -79,7 +80,7 @@ absl::Status ShowStatus(const GlobalOptions& options) {
     PrintJson(Json({{"pgs", json}}));
     return absl::OkStatus();
   }
-  const absl::StatusOr<admin::ClusterStatus> cluster = GatherStatus(options);
+  const absl::StatusOr<admin::ClusterStatus> cluster = ClusterOf(options)->GatherStatus();
   const auto draw = options.remote != nullptr ? DrawGroupsByCopyset : DrawGroups;
   std::cout << draw(status, cluster.ok() ? cluster->changes : std::vector<admin::ChangeView>());
   return absl::OkStatus();
@@ -92,7 +93,7 @@ class ProgressPrinter {
     const absl::Time now = absl::Now();
     if (now < next_at_) return;
     next_at_ = now + kShowInterval;
-    const absl::StatusOr<admin::ClusterStatus> cluster = GatherStatus(options);
+    const absl::StatusOr<admin::ClusterStatus> cluster = ClusterOf(options)->GatherStatus();
     if (!cluster.ok()) return;
     for (const admin::ChangeView& change : cluster->changes) {
       if (change.pg == wish.pg && change.progress.from() == wish.from) Print(change, now);
@@ -107,7 +108,7 @@ class ProgressPrinter {
     if (change.copied_bytes > copied_bytes_ && copied_bytes_ > 0) {
       const double seconds = absl::ToDoubleSeconds(now - copied_at_);
       const double bytes = static_cast<double>(change.copied_bytes - copied_bytes_);
-      text += Text(", ", static_cast<int64_t>(bytes / seconds / (1 << 10)), " KiB/s");
+      text += Text(", ", SizeText(static_cast<uint64_t>(bytes / seconds)), "/s");
     }
     copied_bytes_ = change.copied_bytes;
     copied_at_ = now;
@@ -159,9 +160,8 @@ void RecordInCatalog(const GlobalOptions& options, const admin::SegmentReplaceme
     to = wish.from;
   }
   if (from == to) return;
-  const std::string database = options.database.empty() ? kMainDatabase : options.database;
   const absl::Status recorded = options.remote->Update([&](fleet::Catalog* catalog) {
-    return fleet::RecordMove(database, wish.pg, from, to, catalog);
+    return fleet::RecordMove(options.database_or_main(), wish.pg, from, to, catalog);
   });
   if (recorded.ok()) return;
   std::cerr << "warning: the catalog has not recorded the change, so the controller may revert it: "

@@ -1,6 +1,4 @@
-// `sextant cluster init`, `connect`, `adopt`, `recover` and `restore`: the verbs that find agents
-// by
-// --join.
+// `sextant cluster init`, `connect`, `adopt`, `recover` and `restore`, which find agents by --join.
 #include "cli/command/set_up_command.h"
 
 #include <unistd.h>
@@ -25,7 +23,7 @@
 #include "cli/command/remote.h"
 #include "cli/command/remote_adoption.h"
 #include "cli/command/remote_regions.h"
-#include "cli/command/remote_restart.h"
+#include "cli/command/rolling_restart.h"
 #include "common/auth/certificate.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -102,9 +100,10 @@ class SetUp {
     };
     RETURN_IF_ERROR(cluster().Update(record, lock->id()));
     RETURN_IF_ERROR(AwaitMachines());
-    RemoteRestart restart(&cluster(), absl::Milliseconds(flags_.timeout_ms), absl::Seconds(10));
-    RETURN_IF_ERROR(restart.AwaitAllHealthy());
-    RETURN_IF_ERROR(restart.RestartServers(&fleet::ServerReport::needs_restart));
+    const absl::Duration timeout = absl::Milliseconds(flags_.timeout_ms);
+    const std::unique_ptr<Cluster> adopted = ClusterOf(options_);
+    RETURN_IF_ERROR(adopted->AwaitAllHealthy(timeout));
+    RETURN_IF_ERROR(RestartServersInTurn(*adopted, {.timeout = timeout, .only_outdated = true}));
     return PrintSetUp("is adopted");
   }
 
@@ -327,9 +326,7 @@ class SetUp {
         }
         for (const fleet::ServerReport& server : machine.servers()) {
           if (server.state() == fleet::ServerReport::SERVING || server.is_held()) continue;
-          return absl::UnavailableError(Text(server.name(), " does not serve yet",
-                                             server.trouble().empty() ? "" : ": ",
-                                             server.trouble()));
+          return NotServingYet(server.name(), server);
         }
       }
       return absl::OkStatus();

@@ -3,15 +3,12 @@
 
 #include <algorithm>
 
-#include "agent/client/remote_cluster.h"
-#include "agent/core/locations.h"
+#include "cli/command/cluster.h"
 #include "cli/command/engine_option.h"
 #include "cli/command/shard_archive.h"
-#include "client/admin/status_client.h"
 #include "common/base/message_parts.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "local-cluster/databases.h"
 #include "shards/split/split.h"
 #include "sql/shard/shard_name.h"
 
@@ -20,34 +17,9 @@ namespace {
 
 using DatabaseList = std::vector<client::DatabaseEntry>;
 
-absl::StatusOr<DatabaseList> ListAtEndpoints(const std::vector<std::string>& endpoints) {
-  DatabaseList list;
-  const auto answers = admin::AskEach(endpoints, rpc::BriefComputeQuery(absl::Seconds(5)));
-  for (const admin::ComputeNodeAnswer& answer : answers) {
-    if (!answer.status.ok()) continue;
-    const std::string& name = answer.status->database();
-    list.push_back(
-        {name.empty() ? kMainDatabase : name, VolumeId(answer.status->volume()), {answer.address}});
-  }
-  if (list.empty()) return answers.front().status.status();
-  return list;
-}
-
 // Empty: the command is about a named database, which has no shards.
 absl::StatusOr<DatabaseList> ListShardVolumes(const GlobalOptions& options) {
-  DatabaseList list;
-  if (options.remote != nullptr) {
-    if (!options.database.empty() && shard::DatabaseOfClients(options.database) != kMainDatabase) {
-      return list;
-    }
-    list = fleet::DatabaseListOf(options.remote->state(), /*logins=*/"");
-  } else if (!options.endpoints.empty()) {
-    ASSIGN_OR_RETURN(list, ListAtEndpoints(options.endpoints));
-  } else {
-    ASSIGN_OR_RETURN(const ClusterState state, LoadRunningCluster(options));
-    if (state.database.has_value() && !shard::IsShardName(state.database->name)) return list;
-    ASSIGN_OR_RETURN(list, ListDatabases(ClusterFolder(options.dir, state)));
-  }
+  ASSIGN_OR_RETURN(DatabaseList list, ClusterOf(options)->VolumesOfMain());
   std::erase_if(list, [](const client::DatabaseEntry& entry) {
     return shard::DatabaseOfClients(entry.name) != kMainDatabase;
   });

@@ -62,7 +62,7 @@ absl::StatusOr<std::vector<GlobalOptions>> OptionsOfEach(const ShardedDatabase& 
 absl::StatusOr<std::vector<GlobalOptions>> OptionsOfShards(const GlobalOptions& options) {
   ASSIGN_OR_RETURN(const std::unique_ptr<ShardedDatabase> database, OpenIfSharded(options));
   if (database != nullptr) return OptionsOfEach(*database);
-  if (options.endpoints.empty() || options.remote != nullptr) return std::vector{options};
+  if (!options.has_given_endpoints()) return std::vector{options};
   const absl::StatusOr<WriterAnswer> writer = AskWriter(options);
   if (!writer.ok() || !writer->status.is_shard()) return std::vector{options};
   return absl::FailedPreconditionError(

@@ -8,8 +8,7 @@
 #include <optional>
 #include <thread>
 
-#include "agent/client/remote_cluster.h"
-#include "cli/command/cluster_status.h"
+#include "cli/command/cluster.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
 #include "cli/command/region_reads.h"
@@ -52,21 +51,9 @@ client::SessionOptions SessionOptionsOf(const SqlFlags& flags) {
 }
 
 absl::Status PrintClusterStatus(const GlobalOptions& options, std::ostream& out) {
-  ASSIGN_OR_RETURN(const admin::ClusterStatus cluster, GatherStatus(options));
+  ASSIGN_OR_RETURN(const admin::ClusterStatus cluster, ClusterOf(options)->GatherStatus());
   out << DrawCluster(cluster, StyleOfStdout());
   return cluster.refusal;
-}
-
-// Empty: reads are not confined to a region.
-std::string RegionToReadIn(const GlobalOptions& options, const SqlFlags& flags) {
-  if (!flags.node.empty() || flags.reads_from == "writer") return "";
-  if (options.remote != nullptr) {
-    const fleet::Catalog& catalog = options.remote->catalog();
-    return catalog.other_regions().empty() ? "" : catalog.region();
-  }
-  if (!options.endpoints.empty()) return "";
-  const absl::StatusOr<ClusterState> state = LoadState(options.dir);
-  return state.ok() ? state->region : "";  // connecting reports the error
 }
 
 ShellOptions MakeShellOptions(const GlobalOptions& options, const SqlFlags& flags) {
@@ -77,7 +64,8 @@ ShellOptions MakeShellOptions(const GlobalOptions& options, const SqlFlags& flag
                          : isatty(STDOUT_FILENO) == 1 ? "table"
                                                       : "list";
   shell.print_status = [options](std::ostream& out) { return PrintClusterStatus(options, out); };
-  const std::string region = RegionToReadIn(options, flags);
+  const bool reads_in_region = flags.node.empty() && flags.reads_from != "writer";
+  const std::string region = reads_in_region ? ClusterOf(options)->RegionName() : "";
   shell.run.separates_reads = !region.empty();
   shell.connect = [options, flags, region]() -> absl::StatusOr<std::unique_ptr<client::SqlCalls>> {
     if (!flags.node.empty()) {

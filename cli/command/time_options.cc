@@ -40,9 +40,10 @@ void AddAsOf(args::Command* verb, const std::string& help,
       ->type_name(takes_lsn ? "LSN|TIME" : "TIME");
 }
 
-absl::StatusOr<absl::Duration> ParsePeriod(const char* flag, const std::string& text) {
+absl::StatusOr<absl::Duration> ParsePeriod(const char* flag, const std::string& text,
+                                           bool is_past) {
   std::string plain;
-  for (const char c : text) {
+  for (const char c : text.substr(is_past && text.starts_with('-') ? 1 : 0)) {
     if (c != ' ') plain += static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
   }
   double days = 0;

@@ -16,6 +16,8 @@ void AddAsOf(args::Command* verb, const std::string& help,
              std::function<void(const backup::RestorePoint&)> take, bool takes_lsn = true);
 
 // "7d", "36h" or "1h30m", from a minute to ten years. Anything else is refused with an example.
-absl::StatusOr<absl::Duration> ParsePeriod(const char* flag, const std::string& text);
+// A period that `is_past` may have a minus sign, as a time before now has.
+absl::StatusOr<absl::Duration> ParsePeriod(const char* flag, const std::string& text,
+                                           bool is_past = false);
 
 }  // namespace sextant::cli

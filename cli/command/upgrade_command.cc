@@ -8,19 +8,21 @@
 #include <memory>
 #include <utility>
 
+#include "absl/strings/str_replace.h"
 #include "agent/client/agent_calls.h"
 #include "agent/client/held_lock.h"
+#include "agent/core/records.h"
 #include "agent/core/reports.h"
 #include "cli/command/context.h"
 #include "cli/command/downgrade_check.h"
 #include "cli/command/named_databases.h"
 #include "cli/command/remote.h"
-#include "cli/command/remote_restart.h"
 #include "cli/command/rolling_restart.h"
 #include "client/database_login.h"
 #include "common/base/message_parts.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/process/system_command.h"
 #include "common/rpc/channel.h"
 #include "common/rpc/flag_checks.h"
 #include "common/rpc/status_wire.h"
@@ -46,13 +48,14 @@ struct UpgradeFlags {
   bool only_checks = false;
   int timeout_ms = 60'000;  // of one node
   int grace_ms = 10'000;
+  absl::Duration timeout() const { return absl::Milliseconds(timeout_ms); }
 };
 
-// A storage node that is killed keeps its journal, so it gets more time if that matters.
-UpgradeFlags ForVersion(UpgradeFlags flags, const std::string& version) {
-  if (KnowsJournal(version)) return flags;
-  flags.grace_ms += std::min(flags.timeout_ms, INT_MAX - std::max(flags.grace_ms, 0));
-  return flags;
+// A storage node that is killed keeps its journal, so it gets more time if `version` knows none.
+RestartOptions RestartOptionsFor(const UpgradeFlags& flags, const std::string& version) {
+  const absl::Duration more = KnowsJournal(version) ? absl::ZeroDuration() : flags.timeout();
+  const absl::Duration grace = absl::Milliseconds(flags.grace_ms) + more;
+  return {.timeout = flags.timeout(), .grace = std::min(grace, absl::Milliseconds(INT_MAX))};
 }
 
 // A cluster, one of the regions, or a named database.
@@ -63,9 +66,6 @@ struct UpgradedCluster {
 
   absl::Status Named(const absl::Status& status) const {
     return status.ok() ? status : absl::Status(status.code(), Text(prefix, status.message()));
-  }
-  RollingRestart Restarts(const UpgradeFlags& flags) {
-    return {&cluster, absl::Milliseconds(flags.timeout_ms), absl::Milliseconds(flags.grace_ms)};
   }
 };
 
@@ -132,25 +132,29 @@ absl::Status CheckCluster(UpgradedCluster* each, const Binaries& target,
                    LossesOf(each->cluster.dir(), state, target));
   RETURN_IF_ERROR(RefuseLosses(losses, target, flags.is_forced, each->prefix));
   if (state.is_stopped()) return absl::OkStatus();
-  ASSIGN_OR_RETURN(const WriterAnswer leader, each->Restarts(flags).AwaitHealthy());
+  ASSIGN_OR_RETURN(const WriterAnswer leader,
+                   AwaitHealthy(state.ComputeAddresses(), flags.timeout()));
   each->writes = rpc::RoleOf(leader.status) != RoleKind::kMirror;
   return state.settings.is_binlog() ? absl::OkStatus() : CheckAdmin(each->cluster, leader.address);
 }
 
 // A following region can wait for its nodes without delaying a commit, so it tries the programs
 // first.
-absl::Status RestartClusters(std::vector<UpgradedCluster>* clusters, const UpgradeFlags& flags) {
+absl::Status RestartClusters(std::vector<UpgradedCluster>* clusters,
+                             const RestartOptions& options) {
   for (const bool writes : {false, true}) {
     for (UpgradedCluster& each : *clusters) {
       if (each.writes != writes || each.cluster.state().is_stopped()) continue;
       RETURN_IF_ERROR(SpeakTo(each.cluster.dir(), each.cluster.state()));
-      RETURN_IF_ERROR(each.Named(each.Restarts(flags).Run()));
+      RETURN_IF_ERROR(
+          each.Named(RestartServersInTurn(*ClusterOf({.locked = &each.cluster}), options)));
     }
   }
   // The mirrors open their volumes again for the new writer.
   for (UpgradedCluster& each : *clusters) {
     if (each.writes || each.cluster.state().is_stopped()) continue;
-    RETURN_IF_ERROR(each.Named(each.Restarts(flags).AwaitHealthy().status()));
+    RETURN_IF_ERROR(each.Named(
+        AwaitHealthy(each.cluster.state().ComputeAddresses(), options.timeout).status()));
   }
   return absl::OkStatus();
 }
@@ -192,14 +196,16 @@ absl::Status UpgradeFolder(const std::string& dir, const UpgradeFlags& flags, st
   // A second --back would turn round again.
   *hint = flags.is_back ? Text("run it with --to ", target.folder, " to continue")
                         : "run it again to continue, or with --back to revert";
-  RETURN_IF_ERROR(RestartClusters(&clusters, ForVersion(flags, VersionOf(target.storage_node))));
+  RETURN_IF_ERROR(
+      RestartClusters(&clusters, RestartOptionsFor(flags, VersionOf(target.storage_node))));
   PrintUpgraded(clusters, programs);
   return absl::OkStatus();
 }
 
 absl::Status CheckEndpoints(const std::vector<std::string>& endpoints, const UpgradeFlags& flags) {
   ASSIGN_OR_RETURN(const Binaries target, FindBinaries(AbsoluteFolder(flags.to)));
-  ASSIGN_OR_RETURN(const std::vector<admin::FeatureLoss> losses, LossesOf(endpoints, target));
+  ASSIGN_OR_RETURN(const FeatureSet has, FeaturesOf(target));
+  ASSIGN_OR_RETURN(const auto losses, LossesAt({.endpoints = endpoints}, has));
   RETURN_IF_ERROR(RefuseLosses(losses, target, flags.is_forced));
   return PrintChecked(target);
 }
@@ -220,9 +226,8 @@ absl::StatusOr<std::string> CheckMachines(const GlobalOptions& options, const Up
              ": install the same release on all machines first"));
   }
   if (!first.has_value()) return absl::UnavailableError("no machine is known");
-  ASSIGN_OR_RETURN(
-      const std::vector<admin::FeatureLoss> losses,
-      LossesUnderAgents(options, {first->features().begin(), first->features().end()}));
+  ASSIGN_OR_RETURN(const std::vector<admin::FeatureLoss> losses,
+                   LossesAt(options, {first->features().begin(), first->features().end()}));
   RETURN_IF_ERROR(RefuseLosses(losses, {.folder = first->folder()}, flags.is_forced));
   return first->version();
 }
@@ -239,17 +244,88 @@ absl::Status CheckJournals(const fleet::RemoteCluster& cluster) {
   return absl::OkStatus();
 }
 
+// A machine's name becomes part of a shell's command, and a report may hold anything.
+bool IsPlainName(const std::string& name) {
+  return std::ranges::all_of(name,
+                             [](unsigned char c) { return std::isalnum(c) != 0 || c == '-'; });
+}
+
+absl::Status AwaitNextStart(fleet::RemoteCluster* cluster, const fleet::MachineReport& before,
+                            absl::Duration timeout) {
+  const auto has_started = [&]() -> absl::Status {
+    const fleet::MachineReport* const now = fleet::FindNamed(cluster->machines(), before.name());
+    const auto serves = [](const fleet::ServerReport& server) {
+      return server.state() == fleet::ServerReport::SERVING;
+    };
+    if (now != nullptr && now->start() > before.start() && fleet::IsLive(*now) &&
+        std::ranges::all_of(now->servers(), serves)) {
+      return absl::OkStatus();
+    }
+    return absl::UnavailableError(Text(before.name(), " has not come back with all its nodes yet"));
+  };
+  return cluster->Await(absl::Now() + timeout, has_started, ReportWaits());
+}
+
+absl::Status RestartAgents(fleet::RemoteCluster* cluster, absl::Duration timeout) {
+  for (const fleet::MachineReport& machine : cluster->Members()) {
+    std::cerr << "restarting the agent of " << machine.name() << "\n";
+    // The agent may end before its answer has left.
+    const absl::Status asked = fleet::Restart(machine.address(), {});
+    if (!absl::IsUnavailable(asked) && !absl::IsCancelled(asked)) RETURN_IF_ERROR(asked);
+    RETURN_IF_ERROR(AwaitNextStart(cluster, machine, timeout));
+  }
+  return absl::OkStatus();
+}
+
+// Promotes a reader elsewhere for each writer on the machine, where there is one.
+absl::Status MoveWritersFrom(const fleet::RemoteCluster& cluster, const std::string& machine,
+                             absl::Duration timeout) {
+  for (const fleet::DatabaseRecord& database : cluster.catalog().databases()) {
+    std::vector<fleet::PlacedServer> nodes = fleet::ComputeNodesOf(database, cluster.machines());
+    if (!fleet::HasVolume(database) || nodes.empty()) continue;
+    ASSIGN_OR_RETURN(const WriterAnswer leader, AwaitLeader(fleet::AddressesOf(nodes), timeout));
+    std::erase_if(nodes, [&](const auto& node) { return node.machine->name() == machine; });
+    const std::vector<std::string> others = fleet::AddressesOf(nodes);
+    if (rpc::RoleOf(leader.status) != RoleKind::kWriter ||
+        std::ranges::count(others, leader.address) > 0) {
+      continue;
+    }
+    RETURN_IF_ERROR(ErrorAbout(database.name(), PromoteReader(others, RoleKind::kWriter, timeout)));
+  }
+  return absl::OkStatus();
+}
+
+// The shell runs `command` for each machine, whose name stands for {}.
+absl::Status RestartMachines(const GlobalOptions& options, const std::string& command,
+                             absl::Duration timeout) {
+  fleet::RemoteCluster* const cluster = options.remote.get();
+  for (const fleet::MachineReport& machine : cluster->Members()) {
+    if (!IsPlainName(machine.name())) {
+      return absl::FailedPreconditionError(Text("'", machine.name(), "' is not a machine's name"));
+    }
+    RETURN_IF_ERROR(MoveWritersFrom(*cluster, machine.name(), timeout));
+    const std::string line = absl::StrReplaceAll(command, {{"{}", machine.name()}});
+    std::cerr << "running: " << line << "\n";
+    ASSIGN_OR_RETURN(const auto shell, SystemCommand::Start(line, SystemCommand::Pipe::kNone));
+    if (const int exit_code = shell->Wait(); exit_code != 0) {
+      return absl::FailedPreconditionError(Text("`", line, "` has failed with ", exit_code));
+    }
+    RETURN_IF_ERROR(AwaitNextStart(cluster, machine, timeout));
+    RETURN_IF_ERROR(ClusterOf(options)->AwaitAllHealthy(timeout));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status UpgradeMachines(const GlobalOptions& options, const UpgradeFlags& flags,
                              std::string* hint) {
   fleet::RemoteCluster& cluster = *options.remote;
   ASSIGN_OR_RETURN(const auto lock, fleet::HeldLock::Take(cluster, "cluster upgrade"));
-  const absl::Duration timeout = absl::Milliseconds(flags.timeout_ms);
-  RemoteRestart restart(&cluster, timeout, absl::Milliseconds(flags.grace_ms));
+  const std::unique_ptr<Cluster> servers = ClusterOf(options);
   const absl::Status journals = CheckJournals(cluster);
-  if (journals.ok()) RETURN_IF_ERROR(restart.AwaitAllHealthy());
+  if (journals.ok()) RETURN_IF_ERROR(servers->AwaitAllHealthy(flags.timeout()));
   if (!flags.restart_with.empty()) {
     *hint = "run it again to restart all machines again";
-    RETURN_IF_ERROR(restart.RestartMachines(flags.restart_with));
+    RETURN_IF_ERROR(RestartMachines(options, flags.restart_with, flags.timeout()));
     std::cout << "every machine was restarted: `sextant node list` shows their versions\n";
     return absl::OkStatus();
   }
@@ -267,14 +343,13 @@ absl::Status UpgradeMachines(const GlobalOptions& options, const UpgradeFlags& f
   for (const fleet::MachineReport& machine : cluster.Members()) {
     RETURN_IF_ERROR(fleet::UsePrograms(machine.address(), request).status());
   }
-  if (!journals.ok()) RETURN_IF_ERROR(restart.AwaitAllHealthy());
-  const absl::Duration grace = absl::Milliseconds(ForVersion(flags, version).grace_ms);
-  if (absl::Status status = RemoteRestart(&cluster, timeout, grace).RestartServers();
-      !status.ok()) {
+  if (!journals.ok()) RETURN_IF_ERROR(servers->AwaitAllHealthy(flags.timeout()));
+  absl::Status status = RestartServersInTurn(*servers, RestartOptionsFor(flags, version));
+  if (!status.ok()) {
     if (!CheckJournals(cluster).ok()) *hint = kUndoDowngrade;
     return status;
   }
-  RETURN_IF_ERROR(restart.RestartAgents());
+  RETURN_IF_ERROR(RestartAgents(&cluster, flags.timeout()));
   std::cout << "every node runs version " << version << "\n";
   return absl::OkStatus();
 }

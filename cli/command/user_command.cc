@@ -25,6 +25,7 @@
 #include "common/auth/user_registry.h"
 #include "common/auth/user_table.h"
 #include "common/base/features.h"
+#include "common/base/format.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/tls.h"
@@ -163,12 +164,11 @@ absl::Status Done(const GlobalOptions& options, const std::string& name, const s
 
 // The end of a sentence about a user.
 std::string DescribeLimits(const auth::LoginLimits& limits) {
-  return Text(limits.target == auth::Target::kAny
-                  ? ""
-                  : Text(", with the target ", auth::TargetName(limits.target)),
-              limits.expires == absl::InfiniteFuture()
-                  ? ""
-                  : Text(", until ", FormatExpiry(limits.expires)));
+  return Text(
+      limits.target == auth::Target::kAny
+          ? ""
+          : Text(", with the target ", auth::TargetName(limits.target)),
+      limits.expires == absl::InfiniteFuture() ? "" : Text(", until ", UtcText(limits.expires)));
 }
 
 absl::Status Add(UserTable& table, const UserFlags& flags, const std::string& secret) {
@@ -215,8 +215,7 @@ absl::Status EnsureNodesObey(const GlobalOptions& options, const UserFlags& flag
 // The edge of a secure cluster has a certificate instead.
 void RemindOfEdge(const GlobalOptions& options) {
   if (options.remote != nullptr && !rpc::IsTlsOn() && rpc::LoginInUse().empty()) {
-    std::cerr << HowToLogAgentsIn(options.database.empty() ? kMainDatabase : options.database)
-              << "\n";
+    std::cerr << HowToLogAgentsIn(options.database_or_main()) << "\n";
   }
   if (!options.endpoints.empty() || !rpc::LoginInUse().empty()) return;
   const absl::StatusOr<ClusterState> state = LoadState(options.dir);
@@ -309,8 +308,7 @@ std::string ListedLine(const User& user) {
   if (limits.target != auth::Target::kAny)
     line += Text(" target ", auth::TargetName(limits.target), " ");
   if (limits.expires != absl::InfiniteFuture()) {
-    line += Text(limits.expires > absl::Now() ? " expires " : " expired ",
-                 FormatExpiry(limits.expires));
+    line += Text(limits.expires > absl::Now() ? " expires " : " expired ", UtcText(limits.expires));
   }
   return line.erase(line.find_last_not_of(' ') + 1) + "\n";
 }
@@ -324,7 +322,7 @@ absl::Status RunList(const GlobalOptions& options, const UserFlags&) {
     const auth::LoginLimits& limits = user.limits;
     Json& entry = json.emplace_back(Json{{"user", user.name}, {"role", auth::RoleName(user.role)}});
     if (limits.target != auth::Target::kAny) entry["target"] = auth::TargetName(limits.target);
-    if (limits.expires != absl::InfiniteFuture()) entry["expires"] = FormatExpiry(limits.expires);
+    if (limits.expires != absl::InfiniteFuture()) entry["expires"] = UtcText(limits.expires);
     lines += ListedLine(user);
   }
   if (!options.json() && lines.empty()) {

@@ -7,6 +7,7 @@
 #include "absl/strings/match.h"
 #include "cli/command/time_options.h"
 #include "common/auth/user_table.h"
+#include "common/base/format.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "sql/session/user_cache.h"
@@ -79,13 +80,9 @@ absl::StatusOr<absl::Time> ParseExpiry(const std::string& text, absl::Time now) 
   }
   if (*time <= now) {
     return absl::InvalidArgumentError(
-        Text("--expires ", text, " is not in the future: it is ", FormatExpiry(now), " now"));
+        Text("--expires ", text, " is not in the future: it is ", UtcText(now), " now"));
   }
   return absl::UnixEpoch() + absl::Ceil(*time - absl::UnixEpoch(), absl::Seconds(1));
-}
-
-std::string FormatExpiry(absl::Time expires) {
-  return absl::FormatTime("%Y-%m-%dT%H:%M:%SZ", expires, absl::UTCTimeZone());
 }
 
 }  // namespace sextant::cli

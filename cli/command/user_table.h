@@ -30,7 +30,5 @@ class UserTable {
 // "never", a period from `now` ("30d", "1h30m"), a date (its first moment in UTC) or an RFC 3339
 // time. INVALID_ARGUMENT: it is none of these, or not in the future.
 absl::StatusOr<absl::Time> ParseExpiry(const std::string& text, absl::Time now);
-// In RFC 3339's form.
-std::string FormatExpiry(absl::Time expires);
 
 }  // namespace sextant::cli

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <iostream>
 
-#include "cli/command/compute_nodes.h"
+#include "common/base/format.h"
 #include "common/base/status.h"
 
 namespace sextant::cli {
@@ -22,7 +22,7 @@ void WarnIfAllAdminsExpire(const std::vector<User>& users) {
     if (user.role == Role::kAdmin) last = std::max(last, user.limits.expires);
   }
   if (last == absl::InfinitePast() || last == absl::InfiniteFuture()) return;
-  std::cerr << "warning: the last admin's login expires at " << FormatExpiry(last)
+  std::cerr << "warning: the last admin's login expires at " << UtcText(last)
             << "; from then on, users can be managed only with the cluster's certificate\n";
 }
 

@@ -89,9 +89,9 @@ std::string RepairCommandFor(const GlobalOptions& options, const RepairReport& r
   if (nodes.empty() || report.state() == RepairReport::NO_READ_QUORUM) return "";
   const bool has_database = options.remote != nullptr && !options.database.empty();
   return Text("sextant volume repair --lost ", absl::StrJoin(nodes, ","),
-              options.endpoints.empty() || options.remote != nullptr
-                  ? Text(" --dir ", options.dir)
-                  : Text(" --endpoints ", absl::StrJoin(options.endpoints, ",")),
+              options.has_given_endpoints()
+                  ? Text(" --endpoints ", absl::StrJoin(options.endpoints, ","))
+                  : Text(" --dir ", options.dir),
               has_database ? " --database " + options.database : "");
 }
 
