@@ -81,7 +81,7 @@ function setEmpty(table, rows) {
 function branchCondition({ parent, lsn, state, copied_bytes: copied, total_bytes: total, trouble }) {
   const origin = `a branch of ${parent} at LSN ${lsn}`;
   if (trouble) return [state === "lost" ? "bad" : "warn", `${origin}: ${trouble}`];
-  if (state === "copied") return ["good", `${origin}, which needs its parent no more`];
+  if (state === "copied") return ["ok", `${origin}, which needs its parent no more`];
   if (state !== "copying") return ["busy", origin];
   return ["busy", `${origin}: ${bytes(copied)}${total ? ` of ${bytes(total)}` : ""} copied`];
 }
