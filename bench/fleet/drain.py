@@ -7,16 +7,13 @@ All hosts share this machine's cores, so the start of the new ones is measured a
 """
 
 import argparse
-import pathlib
 import statistics
 import sys
 import time
 from typing import Callable
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tests" / "compat"))
-
-import hosts  # noqa: E402  (it is there)
-from fleet_testing import NEW, Fleet, Inserts  # noqa: E402
+from harness import hosts
+from harness.fleet import NEW, Fleet, Inserts
 
 
 def report(name: str, load: list[Inserts], begin: float, end: float) -> float:

@@ -2,14 +2,10 @@
 """`sextant bench` when the writer changes under it."""
 
 import json
-import pathlib
 import subprocess
-import sys
 import unittest
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "tests" / "compat"))
-
-import support  # noqa: E402
+import harness
 
 
 def has_answers(line):
@@ -18,13 +14,13 @@ def has_answers(line):
 
 class FailoverTest(unittest.TestCase):
     def setUp(self):
-        self.cluster = support.Sandbox(self.addCleanup).cluster("--readers", 1)
+        self.cluster = harness.Sandbox(self.addCleanup).cluster("--readers", 1)
 
     def start(self, bench, database, seconds):
         process = subprocess.Popen(
-            [support.BIN / "sextant", "bench", bench, "--dir", self.cluster.folder, "--database", database,
+            [harness.BIN / "sextant", "bench", bench, "--dir", self.cluster.folder, "--database", database,
              "--seconds", str(seconds), "--warmup", "0", "--rate", "100", "--clients", "2", "--output", "json"],
-            env=support.environment(None), stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+            env=harness.environment(None), stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
         self.addCleanup(process.kill)
         return process
 
@@ -33,7 +29,7 @@ class FailoverTest(unittest.TestCase):
             next(filter(has_answers, process.stderr))
         self.cluster.sextant(*failover, "--database", database)
         for process in processes:
-            output, errors = process.communicate(timeout=support.DEADLINE_SECONDS)
+            output, errors = process.communicate(timeout=harness.DEADLINE_SECONDS)
             self.assertEqual(process.returncode, 0, errors)
             report = json.loads(output)
             self.assertNotIn("ended_early", report)
@@ -51,4 +47,4 @@ class FailoverTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    support.main()
+    harness.main()

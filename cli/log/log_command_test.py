@@ -4,17 +4,13 @@
 import base64
 import json
 import os
-import pathlib
 import pty
 import signal
 import subprocess
-import sys
 import threading
 import unittest
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "tests" / "compat"))
-
-import support  # noqa: E402
+import harness
 
 LIMIT = 1 << 20
 
@@ -26,7 +22,7 @@ def numbered(count, first=0):
 class LogCase(unittest.TestCase):
     @classmethod
     def start(cls, *options):
-        cls.sandbox = support.Sandbox(cls.addClassCleanup)
+        cls.sandbox = harness.Sandbox(cls.addClassCleanup)
         cls.cluster = cls.sandbox.cluster(*options)
         cls.cluster.sextant("database", "create", "events", "--engine", "raw", *cls.DATABASE)
         cls.env = {"SEXTANT_DIR": str(cls.cluster.folder), "SEXTANT_DATABASE": "events"}
@@ -36,8 +32,8 @@ class LogCase(unittest.TestCase):
 
     def spawn(self, *words, env=None, **streams):
         streams = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": subprocess.PIPE, **streams}
-        process = subprocess.Popen([support.BIN / "sextant", "log", *map(str, words)], bufsize=0,
-                                   env=support.environment(env or self.env),
+        process = subprocess.Popen([harness.BIN / "sextant", "log", *map(str, words)], bufsize=0,
+                                   env=harness.environment(env or self.env),
                                    preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL), **streams)
         self.addCleanup(process.__exit__, None, None, None)
         self.addCleanup(process.kill)
@@ -45,7 +41,7 @@ class LogCase(unittest.TestCase):
 
     def finish(self, process, code=0, stdin=None):
         """Returns the output and the errors."""
-        out, errors = process.communicate(stdin, timeout=support.DEADLINE_SECONDS)
+        out, errors = process.communicate(stdin, timeout=harness.DEADLINE_SECONDS)
         self.assertEqual(process.returncode, code, errors)
         return out, (errors or b"").decode()
 
@@ -63,7 +59,7 @@ class LogCase(unittest.TestCase):
         return {cursor["name"]: cursor["position"] for cursor in self.facts()["cursors"]}
 
     def await_end(self, end):
-        support.wait_until(lambda: self.facts()["end"] == end, f"{end} records")
+        harness.wait_until(lambda: self.facts()["end"] == end, f"{end} records")
 
     def file(self, content):
         path = self.sandbox.folder / "lines.txt"
@@ -148,7 +144,7 @@ class LinesTest(LogCase):
         self.assertEqual(following.stdout.readline(), b"one\n")
         appending.stdin.write(b"o\nhalf a li")
         self.assertEqual(following.stdout.readline(), b"two\n")
-        support.wait_until(lambda: self.cursors() == {"c": 2}, "the cursor to move")
+        harness.wait_until(lambda: self.cursors() == {"c": 2}, "the cursor to move")
         for process in (appending, following):
             process.send_signal(signal.SIGINT)
         self.assertIn("2 lines are durable", self.finish(appending, 130)[1])
@@ -161,7 +157,7 @@ class LinesTest(LogCase):
         self.await_end(1)
         self.log("append", self.name, stdin=b"second\n")
         first.stdin.write(b"late\n")
-        first.wait(support.DEADLINE_SECONDS)
+        first.wait(harness.DEADLINE_SECONDS)
         self.assertRegex(self.finish(first, 1)[1], "fenced.*\n.*1 line is durable")
         self.assertIn("another writer", self.refusal(1, "append", self.name, "--replaces", 5, stdin=b"stale\n"))
         self.log("append", self.name, "--replaces", self.facts()["term"], stdin=b"third\n")
@@ -185,9 +181,9 @@ class LinesTest(LogCase):
         self.assertIn("--remove", self.refusal(2, "retention", self.name))
         self.assertRegex(self.log("retention", self.name, "--max-size", "1MiB", "--max-age", "7d").decode(),
                          r"168h +1MiB +no +cursor slow")
-        support.wait_until(lambda: self.facts()["start"] == 100, "the trim to the cursor")
+        harness.wait_until(lambda: self.facts()["start"] == 100, "the trim to the cursor")
         self.log("retention", self.name, "--max-size", "1MiB", "--past-cursors")
-        support.wait_until(lambda: self.facts()["start"] > 100, "the trim past the cursor")
+        harness.wait_until(lambda: self.facts()["start"] > 100, "the trim past the cursor")
         self.assertIn(self.facts()["bytes"], range(LIMIT, LIMIT + (256 << 10)))
         self.log("retention", self.name, "--remove")
         self.assertIsNone(self.facts()["retention"])
@@ -220,7 +216,7 @@ class LinesTest(LogCase):
         self.assertEqual(out, numbered(self.cursors()["c"]))
         closed = self.spawn(*read)
         closed.stdout.close()
-        self.assertEqual((closed.wait(support.DEADLINE_SECONDS), closed.stderr.read()), (0, b""))
+        self.assertEqual((closed.wait(harness.DEADLINE_SECONDS), closed.stderr.read()), (0, b""))
         self.assertEqual(out + self.log(*read), numbered(100000))
         self.assertEqual(self.log(*read), b"")
 
@@ -229,7 +225,7 @@ class LinesTest(LogCase):
         following = self.spawn("read", self.name, "--follow")
         following.stdout.readline()
         following.stdout.close()
-        self.assertEqual(following.wait(support.DEADLINE_SECONDS), 0)
+        self.assertEqual(following.wait(harness.DEADLINE_SECONDS), 0)
 
 
 class RefusalsTest(LogCase):
@@ -242,24 +238,24 @@ class RefusalsTest(LogCase):
 
     @classmethod
     def add_user(cls, name, role, env):
-        login = support.sextant("user", "add", name, "--role", role, env=env).stdout.strip()
+        login = harness.sextant("user", "add", name, "--role", role, env=env).stdout.strip()
         return {**cls.env, "SEXTANT_LOGIN": login}
 
     def errors(self, *words, env):
-        result = support.sextant(*words, env=env, check=False)
+        result = harness.sextant(*words, env=env, check=False)
         self.assertEqual(result.returncode, 1, result.stderr)
         return result.stderr
 
     def test_a_follower_is_told_that_its_user_was_removed(self):
         self.log("append", self.name, stdin=numbered(1), env=self.admin)
         following = self.spawn("read", self.name, "--follow", env=self.add_user("rita", "reader", self.admin))
-        as_tom = support.environment(self.add_user("tom", "admin", self.admin))
-        tail = subprocess.Popen([support.BIN / "sextant", "volume", "tail"], stdout=subprocess.PIPE, bufsize=0,
+        as_tom = harness.environment(self.add_user("tom", "admin", self.admin))
+        tail = subprocess.Popen([harness.BIN / "sextant", "volume", "tail"], stdout=subprocess.PIPE, bufsize=0,
                                 stderr=subprocess.PIPE, env=as_tom)
         self.addCleanup(tail.kill)
         for user, process in (("rita", following), ("tom", tail)):
             process.stdout.readline()
-            support.sextant("user", "remove", user, env=self.admin)
+            harness.sextant("user", "remove", user, env=self.admin)
             self.assertIn(f"the user {user} was removed", self.finish(process, 1)[1])
 
     def test_a_writer_is_told_what_a_backup_needs(self):
@@ -270,7 +266,7 @@ class RefusalsTest(LogCase):
     def test_many_wrong_logins_are_not_taken_for_back_pressure(self):
         wrong = {**self.env, "SEXTANT_LOGIN": "ada:wrong"}
         for words in (("log", "list"), ("volume", "tail")):
-            support.wait_until(lambda: "too many failed logins" in self.errors(*words, env=wrong), "many logins")
+            harness.wait_until(lambda: "too many failed logins" in self.errors(*words, env=wrong), "many logins")
 
     def test_an_edge_is_not_a_compute_node(self):
         edge = json.loads((self.cluster.folder / "cluster.json").read_text())["edge"]["listen"]
@@ -317,4 +313,4 @@ class SecureFailoverTest(LogCase):
 
 
 if __name__ == "__main__":
-    support.main()
+    harness.main()

@@ -1,6 +1,6 @@
 """The extension in programs that know nothing of Sextant: Debian's sqlite3 shell and Python, on a local cluster.
 
-python3 cluster_test.py SEXTANT EXTENSION FOREIGN     the command, sextant.so, and a library that has symbols of its own
+python3 cluster_test.py BIN EXTENSION FOREIGN     the programs, sextant.so, and a library that has symbols of its own
 """
 
 import json
@@ -8,53 +8,32 @@ import os
 import sqlite3
 import subprocess
 import sys
-import tempfile
 import threading
 import unittest
 from collections.abc import Iterator
 from contextlib import closing, contextmanager
 
-SEXTANT, EXTENSION, FOREIGN = sys.argv[1:4]
+import harness
+
+EXTENSION, FOREIGN = sys.argv[1:3]
 ROWS = 20_000  # of 300 bytes
 
-
-class Cluster:
-    """Six storage nodes, a writer and a reader."""
-
-    def __init__(self) -> None:
-        self.folder = tempfile.TemporaryDirectory()
-        self.addresses: dict[str, str] = {}
-
-    def start(self) -> None:
-        self.run("cluster", "up", "--readers", "1", "--segment-size", "64MiB")
-        with open(os.path.join(self.folder.name, "cluster.json"), encoding="utf-8") as file:
-            nodes = json.load(file)["nodes"]
-        self.addresses = {node["name"]: node["listen"] for node in nodes}
-
-    def run(self, *command: str) -> str:
-        done = subprocess.run([SEXTANT, *command, "--dir", self.folder.name], capture_output=True, text=True,
-                              check=False)
-        if done.returncode != 0:
-            raise AssertionError(f"sextant {' '.join(command)}: {done.stdout}{done.stderr}")
-        return done.stdout
-
-    def sql(self, text: str) -> str:
-        return self.run("sql", "--mode", "list", "-e", text).strip()
-
-    def uri(self, node: str = "writer", more: str = "") -> str:
-        return f"file:{self.addresses[node]}?vfs=sextant{more}"
-
-    def close(self) -> None:
-        self.run("cluster", "down")
-        self.folder.cleanup()
+cluster = None
 
 
-cluster = Cluster()
+def address_of(node: str) -> str:
+    return str(cluster.node(node)["listen"])
+
+
+def writer_uri(more: str = "") -> str:
+    return f"file:{address_of('writer')}?vfs=sextant{more}"
 
 
 def setUpModule() -> None:
-    unittest.addModuleCleanup(cluster.close)
-    cluster.start()
+    global cluster
+    cluster = harness.Cluster(harness.Sandbox(unittest.addModuleCleanup).folder, timeout=300)
+    unittest.addModuleCleanup(cluster.stop)
+    cluster.sextant("cluster", "up", "--readers", 1, *harness.SMALL)
     cluster.sql("CREATE TABLE big(id INTEGER PRIMARY KEY, text);"
                 f"WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < {ROWS})"
                 "INSERT INTO big SELECT i, printf('%0300d', i) FROM n;"
@@ -82,21 +61,21 @@ class ShellTest(unittest.TestCase):
                               text=True, check=False, env={**os.environ, **environment})
 
     def test_reads(self) -> None:
-        done = self.shell(f".open '{cluster.uri()}'", "SELECT count(*) FROM big", "PRAGMA integrity_check")
+        done = self.shell(f".open '{writer_uri()}'", "SELECT count(*) FROM big", "PRAGMA integrity_check")
         self.assertEqual((done.stdout, done.stderr, done.returncode), (f"{ROWS}\nok\n", "", 0))
 
     def test_has_the_unicode_collations(self) -> None:
         cluster.sql("CREATE TABLE author(name TEXT COLLATE sextant_uca_400 UNIQUE); INSERT INTO author VALUES('Émile')")
-        done = self.shell(f".open '{cluster.uri()}'", "SELECT name FROM author WHERE name = 'emile'")
+        done = self.shell(f".open '{writer_uri()}'", "SELECT name FROM author WHERE name = 'emile'")
         self.assertEqual((done.stdout, done.stderr), ("Émile\n", ""))
 
     def test_says_where_to_write(self) -> None:
-        done = self.shell(f".open '{cluster.uri()}'", "DELETE FROM big")
-        self.assertIn(f"sextant sql --endpoints {cluster.addresses['writer']}", done.stderr)
+        done = self.shell(f".open '{writer_uri()}'", "DELETE FROM big")
+        self.assertIn(f"sextant sql --endpoints {address_of('writer')}", done.stderr)
         self.assertIn("readonly database", done.stderr)
 
     def test_keeps_to_itself(self) -> None:
-        done = self.shell(f".open '{cluster.uri()}'", "SELECT count(*) FROM big", LD_PRELOAD=FOREIGN)
+        done = self.shell(f".open '{writer_uri()}'", "SELECT count(*) FROM big", LD_PRELOAD=FOREIGN)
         self.assertEqual((done.stdout, done.returncode), (f"{ROWS}\n", 0), done.stderr)
         symbols = subprocess.run(["nm", "-D", "--defined-only", EXTENSION.replace("sextant.so", "sextant-client.so")],
                                  capture_output=True, text=True, check=True).stdout.split("\n")
@@ -123,7 +102,7 @@ class PythonTest(unittest.TestCase):
         writer.start()
         seen: set[int] = set()
         try:
-            with connect(cluster.uri()) as db:
+            with connect(writer_uri()) as db:
                 while len(seen) < 5 and not failures:
                     db.execute("BEGIN")
                     ann = one(db, "SELECT cents FROM account WHERE name = 'ann'")
@@ -140,12 +119,12 @@ class PythonTest(unittest.TestCase):
 
     def test_as_of(self) -> None:
         cluster.sql("CREATE TABLE past(a); INSERT INTO past VALUES('before')")
-        lsn = json.loads(cluster.run("cluster", "status", "--output", "json"))["volume"]["vdl"]
+        lsn = json.loads(cluster.sextant("cluster", "status", "--output", "json").stdout)["volume"]["vdl"]
         cluster.sql("UPDATE past SET a = 'after'")
-        with connect(cluster.uri(more=f"&as_of={lsn}")) as db:
+        with connect(writer_uri(more=f"&as_of={lsn}")) as db:
             self.assertEqual(one(db, "SELECT a FROM past"), "before")
         with self.assertRaisesRegex(sqlite3.OperationalError, "snapshot too old"):
-            with connect(cluster.uri(more="&as_of=2001-01-01T00:00:00Z")):
+            with connect(writer_uri(more="&as_of=2001-01-01T00:00:00Z")):
                 pass
 
     def run_program(self, text: str) -> subprocess.CompletedProcess[str]:
@@ -153,7 +132,7 @@ class PythonTest(unittest.TestCase):
         start = ("import os, sqlite3, sys\nloader = sqlite3.connect(':memory:')\nloader.enable_load_extension(True)\n"
                  "loader.load_extension(sys.argv[1])\nopen_it = lambda: sqlite3.connect(sys.argv[2], uri=True)\n"
                  "count = lambda db: db.execute('SELECT count(*) FROM account').fetchone()[0]\n")
-        return subprocess.run(["/usr/bin/python3", "-c", start + text, EXTENSION, cluster.uri()], capture_output=True,
+        return subprocess.run(["/usr/bin/python3", "-c", start + text, EXTENSION, writer_uri()], capture_output=True,
                               text=True, check=False)
 
     def test_a_child_leaves_its_parent_alone(self) -> None:
@@ -181,20 +160,20 @@ if child != 0:
         self.assertEqual((done.stdout, done.stderr, done.returncode), ("1\n2\n2\n0\n", "", 0))
 
     def test_nodes_that_go(self) -> None:
-        both = cluster.uri().replace("?", f",{cluster.addresses['reader-1']}?")
+        both = writer_uri().replace("?", f",{address_of('reader-1')}?")
         with connect(both) as db:
             db.execute("BEGIN")
             before = one(db, "SELECT sum(cents) FROM account")
             cluster.sql("CREATE TABLE gone(a); INSERT INTO gone VALUES(1)")
-            cluster.run("cluster", "kill", "az1-a")
-            cluster.run("cluster", "kill", "writer")
+            cluster.sextant("cluster", "kill", "az1-a")
+            cluster.sextant("cluster", "kill", "writer")
             # Pages that nobody has read yet, as of the time before; the reader takes the writer's place.
             self.assertEqual(one(db, "SELECT count(*) FROM big WHERE text > ''"), ROWS)
             self.assertEqual(one(db, "SELECT count(*) FROM sqlite_schema WHERE name = 'gone'"), 0)
             self.assertEqual(one(db, "SELECT sum(cents) FROM account"), before)
             db.execute("COMMIT")
             self.assertEqual(one(db, "SELECT a FROM gone"), 1)
-        cluster.run("cluster", "up")
+        cluster.sextant("cluster", "up")
 
 
 if __name__ == "__main__":

@@ -4,16 +4,13 @@
 import itertools
 import json
 import os
-import pathlib
 import signal
 import subprocess
 import sys
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "tests" / "compat"))
-
-import support  # noqa: E402
+import harness
 
 PROGRAM = sys.argv.pop(1)
 
@@ -24,14 +21,14 @@ def value_of(key):
 
 class StoreTest(unittest.TestCase):
     def setUp(self):
-        self.cluster = support.Sandbox(self.addCleanup).cluster("--engine", "raw", "--readers", 1)
+        self.cluster = harness.Sandbox(self.addCleanup).cluster("--engine", "raw", "--readers", 1)
         self.acknowledged = []
 
     def replica(self):
         """Returns a function that runs a command at a new replica, and returns the answer."""
         process = subprocess.Popen([PROGRAM, *(self.cluster.node(name)["listen"] for name in ("writer", "reader-1"))],
                                    stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, bufsize=1,
-                                   env=support.environment(None))
+                                   env=harness.environment(None))
         self.addCleanup(process.__exit__, None, None, None)
         self.addCleanup(process.kill)
 
@@ -52,7 +49,7 @@ class StoreTest(unittest.TestCase):
 
     def await_writes(self, count):
         wanted = len(self.acknowledged) + count
-        support.wait_until(lambda: len(self.acknowledged) >= wanted, "writes")
+        harness.wait_until(lambda: len(self.acknowledged) >= wanted, "writes")
 
     def test_a_change_of_leader_fences_the_old_one_and_loses_no_write(self):
         first, second, stopped = self.replica(), self.replica(), self.replica()
@@ -66,7 +63,7 @@ class StoreTest(unittest.TestCase):
         os.kill(self.cluster.node("writer")["pid"], signal.SIGKILL)
         self.await_writes(20)
         self.assertEqual(second("lead"), "ok")
-        refused, answer = writing.result(support.DEADLINE_SECONDS)
+        refused, answer = writing.result(harness.DEADLINE_SECONDS)
         self.assertRegex(answer, "^fenced: ")
 
         self.assertEqual(second("put last before"), "ok")
@@ -85,4 +82,4 @@ class StoreTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    support.main()
+    harness.main()

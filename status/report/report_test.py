@@ -3,15 +3,11 @@
 
 import json
 import os
-import pathlib
 import re
 import shutil
-import sys
 import unittest
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "tests" / "compat"))
-
-import support  # noqa: E402
+import harness
 
 CHROMIUM = os.environ.get("SEXTANT_CHROMIUM") or shutil.which("chromium")
 # Few commits in flight, so that the steps end early and leave the processors to other tests.
@@ -25,7 +21,7 @@ def read_report(folder):
 
 class ReportTest(unittest.TestCase):
     def setUp(self):
-        self.sandbox = support.Sandbox(self.addCleanup)
+        self.sandbox = harness.Sandbox(self.addCleanup)
 
     def show(self, folder):
         """The page after its script has run, without that script and its data."""
@@ -33,7 +29,7 @@ class ReportTest(unittest.TestCase):
         self.assertNotRegex(page.read_text(), r"""(src|href)=|@import|url\(|fetch\(""", "it needs no network")
         if CHROMIUM is None:
             self.skipTest("there is no chromium on PATH, nor in SEXTANT_CHROMIUM")
-        browser = support.run(
+        browser = harness.run(
             CHROMIUM, *(["--no-sandbox"] if os.geteuid() == 0 else []), "--headless", "--disable-gpu",
             "--no-first-run", "--disable-background-networking", "--disable-component-update", "--disable-sync",
             f"--user-data-dir={self.sandbox.folder}/browser", "--enable-logging=stderr", "--dump-dom", page.as_uri())
@@ -52,7 +48,7 @@ class ReportTest(unittest.TestCase):
 
     def test_a_temporary_cluster_and_then_the_users_own(self):
         first, second = self.sandbox.folder / "first", self.sandbox.folder / "second"
-        run = support.sextant(*QUICK, "--step", 2, "--rate", 20, "--zone-latency", "az3=40ms", "--to", first)
+        run = harness.sextant(*QUICK, "--step", 2, "--rate", 20, "--zone-latency", "az3=40ms", "--to", first)
         self.assertIn("step at 250/s", run.stderr)
         self.assertEqual(sorted(path.name for path in first.iterdir()), ["latency.hgrm", "report.html", "report.json"])
         report = read_report(first)
@@ -89,7 +85,7 @@ class ReportTest(unittest.TestCase):
                              (["--compare", self.sandbox.folder / "missing"], "No such file"),
                              (["--zone-latency", "slow"], "slow"),
                              (["--zone-latency", "1ms", "--dir", self.sandbox.folder], "temporary cluster")]:
-            refused = support.sextant(*QUICK, "--to", self.sandbox.folder / "report", *flags, check=False)
+            refused = harness.sextant(*QUICK, "--to", self.sandbox.folder / "report", *flags, check=False)
             self.assertNotEqual(refused.returncode, 0)
             self.assertIn(cause, refused.stderr)
             self.assertFalse((self.sandbox.folder / "report").exists())
@@ -100,7 +96,7 @@ class ReportTest(unittest.TestCase):
         self.assertIn("--engine raw", refused.stderr)
 
     def test_the_page_of_a_fault_run(self):
-        support.sextant("fault", "run", "az-outage", "--duration", 4, "--dir", self.sandbox.folder)
+        harness.sextant("fault", "run", "az-outage", "--duration", 4, "--dir", self.sandbox.folder)
         page = self.show(self.sandbox.folder)
         for text in ["Everything is explained", "All copies become complete and equal.", "Rate over time"]:
             self.assertIn(text, page)
@@ -109,4 +105,4 @@ class ReportTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    support.main()
+    harness.main()

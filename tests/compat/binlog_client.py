@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 
 import pymysql
 
-import support
+import harness
 
 QUERY, ROTATE, FORMAT, XID, TABLE_MAP, HEARTBEAT = 2, 4, 15, 16, 19, 27
 BINLOG_DUMP, STOPS_AT_END = 18, 1
@@ -72,4 +72,4 @@ def let_pass(address: str, seconds: int) -> None:
     """Returns when the node's clock has gone on for longer than that, so that its retention has too."""
     with contextlib.closing(connect(address)) as connection:
         end = int(rows(connection, "SELECT UNIX_TIMESTAMP()")[0][0]) + seconds
-        support.wait_until(lambda: int(rows(connection, "SELECT UNIX_TIMESTAMP()")[0][0]) > end, "the node's clock")
+        harness.wait_until(lambda: int(rows(connection, "SELECT UNIX_TIMESTAMP()")[0][0]) > end, "the node's clock")

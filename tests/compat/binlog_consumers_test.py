@@ -10,7 +10,7 @@ import urllib.request
 import pymysql
 
 import binlog_client
-import support
+import harness
 from binlog_client import changes, newest, rows, statements
 from binlog_test import BinlogCase
 
@@ -63,7 +63,7 @@ STATEMENTS = {
 class ToldTest(BinlogCase):
     @classmethod
     def setUpClass(cls):
-        cls.cluster = support.Sandbox(cls.addClassCleanup).cluster("--readers", 0, "--preset", "mysql")
+        cls.cluster = harness.Sandbox(cls.addClassCleanup).cluster("--readers", 0, "--preset", "mysql")
 
     def setUp(self):
         self.client = self.connect()
@@ -163,7 +163,7 @@ class ToldTest(BinlogCase):
 
 class KeptTest(BinlogCase):
     def setUp(self):
-        self.cluster = support.Sandbox(self.addCleanup).cluster(
+        self.cluster = harness.Sandbox(self.addCleanup).cluster(
             "--readers", 1, env={"SEXTANT_RETAIN_S": "1", "SEXTANT_READER_HOLD_S": "1"})
         self.cluster.sql("CREATE TABLE t(a)")
 
@@ -201,17 +201,17 @@ class KeptTest(BinlogCase):
             self.assertEqual(self.files(node)[-2:], [saved[0], newest(self.address())[0]])
         self.assertEqual(changes(self.address("reader-1"), saved), [])
         self.cluster.sql("INSERT INTO t VALUES(2)")
-        support.wait_until(lambda: saved[0] not in self.files("writer"), "the collection")
+        harness.wait_until(lambda: saved[0] not in self.files("writer"), "the collection")
 
     def test_a_named_consumer_is_kept_within_its_size(self):
         self.cluster.sextant("consumer", "add", "server-7", "--max-size", "1MiB")
         self.assertIn("1MiB for 24h", self.cluster.sextant("consumer", "add", "server-7", "--keep", "1d").stdout)
         saved = self.consume_a_commit()
         stored = "SELECT value ->> 'sent' > {} FROM sqlite_sextant_settings WHERE name = 'consumer:server-7'"
-        support.wait_until(lambda: self.cluster.sql(stored.format(saved[0].split(".")[1])) == "1", "the position")
+        harness.wait_until(lambda: self.cluster.sql(stored.format(saved[0].split(".")[1])) == "1", "the position")
         self.cluster.sql("INSERT INTO t VALUES(randomblob(500000))")
         self.fail_over_and_restart()
-        support.wait_until(lambda: self.named()[0]["lag_bytes"] is not None, "the lag")
+        harness.wait_until(lambda: self.named()[0]["lag_bytes"] is not None, "the lag")
         self.assertAlmostEqual(self.named()[0]["lag_bytes"], 500000, delta=30000)
         self.assertRegex(self.cluster.sextant("cluster", "status").stdout,
                          r"log kept for server-7 .* lag \d+.* (4[5-9]|5[0-5])\d KiB")
@@ -223,7 +223,7 @@ class KeptTest(BinlogCase):
         binlog_client.let_pass(self.address(), 3)
         self.assertIn(saved[0], self.files("reader-1"))
         self.cluster.sql("INSERT INTO t VALUES(randomblob(700000))")
-        support.wait_until(lambda: self.named()[0]["lost"], "the limit")
+        harness.wait_until(lambda: self.named()[0]["lost"], "the limit")
         self.assertIsNone(self.named()[0]["lag_seconds"])
         self.assertLessEqual(self.named()[0]["kept_bytes"], 1 << 20)
         self.assert_refused("no longer kept", self.address(writer), saved)
@@ -234,4 +234,4 @@ class KeptTest(BinlogCase):
 
 
 if __name__ == "__main__":
-    support.main()
+    harness.main()

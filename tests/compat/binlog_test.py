@@ -11,10 +11,10 @@ import urllib.request
 import pymysql
 
 import binlog_client
+import harness
 import mysql_servers
-import outside
-import support
 from binlog_client import changes, newest, rows
+from harness import outside
 
 FATAL = 1236
 
@@ -46,7 +46,7 @@ class BinlogCase(unittest.TestCase):
 class BinlogTest(BinlogCase):
     @classmethod
     def setUpClass(cls):
-        cls.sandbox = support.Sandbox(cls.addClassCleanup)
+        cls.sandbox = harness.Sandbox(cls.addClassCleanup)
         cls.cluster = cls.sandbox.cluster("--readers", 1, "--edge")
 
     def setUp(self):
@@ -56,7 +56,7 @@ class BinlogTest(BinlogCase):
     def write(self, sql):
         """Returns when the reader has it."""
         self.cluster.sql(sql)
-        support.wait_until(lambda: newest(self.address("reader-1")) == newest(self.address()), "the reader")
+        harness.wait_until(lambda: newest(self.address("reader-1")) == newest(self.address()), "the reader")
 
     def test_any_node_goes_on_at_any_event(self):
         self.write("INSERT INTO t VALUES(1, 1); ALTER TABLE t ADD w DEFAULT 'x'; UPDATE t SET n = 2; DELETE FROM t")
@@ -83,7 +83,7 @@ class BinlogTest(BinlogCase):
         self.write("INSERT INTO t VALUES(7, 'seven')")
         text = r"at lsn \d+, the row \(7\) has a value in t.n that a MySQL BIGINT cannot hold.*--binlog-misfits"
         self.assert_refused(text, self.address("reader-1"), self.start)
-        dump = support.run(*mysql_servers.client("mariadb-dump", self.address()), "--master-data", check=False)
+        dump = harness.run(*mysql_servers.client("mariadb-dump", self.address()), "--master-data", check=False)
         self.assertNotEqual(dump.returncode, 0)
         self.assertRegex(dump.stderr, text)
         start = newest(self.address())
@@ -110,7 +110,7 @@ class BinlogTest(BinlogCase):
     def test_mariadb_binlog_prints_the_rows(self):
         self.write("INSERT INTO t VALUES(1, -5); UPDATE t SET n = 6; DELETE FROM t")
         host, port = self.address("reader-1").split(":")
-        output = support.run(outside.debian("mariadb-binlog"), "--no-defaults", "--read-from-remote-server",
+        output = harness.run(outside.debian("mariadb-binlog"), "--no-defaults", "--read-from-remote-server",
                              "--to-last-log", "--verify-binlog-checksum", "--verbose", f"--host={host}",
                              f"--port={port}", "--user=root", self.start[0]).stdout
         self.assertRegex(output, r"(?s)### INSERT INTO `main`.`t`.*@2=-5.*### UPDATE.*@2=6.*### DELETE")
@@ -120,7 +120,7 @@ class BinlogTest(BinlogCase):
         self.write("INSERT INTO t VALUES(1, 1)")
         xid = next(event for event in stream if event.kind == binlog_client.XID)
         next(event for event in stream if event.kind == binlog_client.HEARTBEAT)
-        command = self.sandbox.server(support.BIN / "sextant", "changes", "--dir", self.cluster.folder)
+        command = self.sandbox.server(harness.BIN / "sextant", "changes", "--dir", self.cluster.folder)
         command.wait_until(lambda: len(self.consumers()) == 2, "both consumers")
         by_protocol = {consumer["protocol"]: consumer for consumer in self.consumers()}
         self.assertEqual(by_protocol["grpc"]["node"], "writer")
@@ -133,12 +133,12 @@ class BinlogTest(BinlogCase):
                           metrics.read().decode())
         stream.close()
         command.stop()
-        support.wait_until(lambda: not self.consumers(), "the consumers to leave")
+        harness.wait_until(lambda: not self.consumers(), "the consumers to leave")
 
     def test_a_consumer_that_takes_nothing_lags(self):
         next(self.follow("writer", self.start))
         self.write("ALTER TABLE t ADD b BLOB; INSERT INTO t VALUES(1, 1, zeroblob(30000000)); DELETE FROM t")
-        support.wait_until(lambda: any(consumer["lag_ms"] > 0 for consumer in self.consumers()), "a lag")
+        harness.wait_until(lambda: any(consumer["lag_ms"] > 0 for consumer in self.consumers()), "a lag")
 
     def test_the_catalog_of_a_consumer_has_the_columns_of_the_events(self):
         client = self.connect()
@@ -172,7 +172,7 @@ class BinlogTest(BinlogCase):
         self.write("CREATE TABLE twins(k TEXT PRIMARY KEY); INSERT INTO twins VALUES('a'), (x'61')")
         text = r"two rows of twins have the key \(a\)"
         self.assert_refused(text, self.address(), self.start)
-        dump = support.run(*mysql_servers.client("mariadb-dump", self.address()), "--master-data", check=False)
+        dump = harness.run(*mysql_servers.client("mariadb-dump", self.address()), "--master-data", check=False)
         self.assertRegex(dump.stderr, text)
 
     def test_an_edge_refuses(self):
@@ -184,7 +184,7 @@ class BinlogTest(BinlogCase):
 
 class OtherClustersTest(BinlogCase):
     def start(self, *options, env=None):
-        self.cluster = support.Sandbox(self.addCleanup).cluster(*options, env=env)
+        self.cluster = harness.Sandbox(self.addCleanup).cluster(*options, env=env)
 
     def test_binlog_mode_refuses(self):
         self.start("--mode", "binlog", "--replicas", 0)
@@ -196,7 +196,7 @@ class OtherClustersTest(BinlogCase):
         start = newest(self.address())
         self.cluster.sql("INSERT INTO t VALUES(1)")
         connection = self.connect()
-        support.wait_until(lambda: rows(connection, "SHOW BINARY LOGS")[0][0].decode() > start[0], "the collection")
+        harness.wait_until(lambda: rows(connection, "SHOW BINARY LOGS")[0][0].decode() > start[0], "the collection")
         self.assert_refused(f"no longer kept; the oldest file is {newest(self.address())[0]}", self.address(), start)
         self.assert_refused("no position is given", self.address(), ("", 4))
 
@@ -233,13 +233,13 @@ class OtherClustersTest(BinlogCase):
                 return newest(self.address("reader-1"), password=password, **tls) == position
             return False
 
-        support.wait_until(has_arrived, "the reader")
+        harness.wait_until(has_arrived, "the reader")
         stream, seen = self.follow("reader-1", ("", 4), password=password, **tls), b""
         while (event := next(stream)).kind != binlog_client.XID:
             seen += event.body
         self.assertIn(b"kept", seen)
         self.assertNotRegex(seen, b"misfit|ann|_sextant")
-        support.wait_until(lambda: [(c["user"], c["misfits"]) for c in self.consumers()] == [("ann", 3)], "the counts")
+        harness.wait_until(lambda: [(c["user"], c["misfits"]) for c in self.consumers()] == [("ann", 3)], "the counts")
         copier = self.connect(password=password, **tls)
         rows(copier, "FLUSH TABLES WITH READ LOCK")
         rows(copier, "SHOW MASTER STATUS")
@@ -253,7 +253,7 @@ class OtherClustersTest(BinlogCase):
 
     def test_a_forced_promotion_refuses_the_positions_that_it_has_lost(self):
         self.start("--regions", "eu,us", "--readers", 0)
-        eu, us = (support.Cluster(self.cluster.folder / region) for region in ("eu", "us"))
+        eu, us = (harness.Cluster(self.cluster.folder / region) for region in ("eu", "us"))
         there, here = eu.node("writer")["mysql"], us.node("writer")["mysql"]
         eu.sql("CREATE TABLE t(a)")
         first = newest(there)
@@ -265,7 +265,7 @@ class OtherClustersTest(BinlogCase):
                 return newest(here) == kept
             return False
 
-        support.wait_until(has_arrived, "the following region")
+        harness.wait_until(has_arrived, "the following region")
         self.assertEqual([e.position for e in changes(here, first)], [e.position for e in changes(there, first)])
         os.kill(us.node("writer")["pid"], signal.SIGKILL)
         eu.sql("INSERT INTO t VALUES(2)")
@@ -283,4 +283,4 @@ class OtherClustersTest(BinlogCase):
 
 
 if __name__ == "__main__":
-    support.main()
+    harness.main()

@@ -11,11 +11,9 @@ from typing import Any
 
 import pymysql
 
-import agents_on_hosts
-import hosts
-import outside
+import harness
 import s3
-import support
+from harness import agents_on_hosts, hosts, outside
 from minio_test import VERSION
 
 ADDRESS = "10.0.0.1:9000"
@@ -26,13 +24,13 @@ ACCOUNTS = "SELECT count(*), sum(balance) FROM account"
 class ClusterRestoreTest(agents_on_hosts.AgentsOnHosts):
     def start_minio(self) -> None:
         minio = outside.conda_forge("minio-server", VERSION, "minio")
-        sandbox = support.Sandbox(self.addCleanup)
+        sandbox = harness.Sandbox(self.addCleanup)
         sandbox.server(minio, "server", sandbox.folder / "data", "--address", ADDRESS, "--quiet", address=ADDRESS,
                        env={"MINIO_ROOT_USER": s3.KEY_ID, "MINIO_ROOT_PASSWORD": s3.SECRET, "MINIO_UPDATE": "off",
                             "MINIO_BROWSER": "off", "MINIO_CI_CD": "1", "HOME": str(sandbox.folder)})
         service = s3.Service(ADDRESS)
         service.make_bucket("bucket")
-        agents_on_hosts.ENVIRONMENT.update(service.env)
+        harness.ENVIRONMENT.update(service.env)
 
     def json(self, *arguments: str) -> Any:
         return json.loads(self.sextant(*arguments, "--output", "json"))

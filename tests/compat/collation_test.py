@@ -11,8 +11,8 @@ import sqlite3
 import unicodedata
 import unittest
 
+import harness
 import mysql_servers
-import support
 from differential.answers import Session
 
 IS_MYSQL = os.environ.get("ORACLE") == "mysql"
@@ -24,7 +24,7 @@ CODES = [*range(0xD800), *range(0xE000, 0x10000), *range(0x10400, 0x10450), *ran
 
 def setUpModule():
     global SANDBOX, CLUSTER
-    SANDBOX = support.Sandbox(unittest.addModuleCleanup)
+    SANDBOX = harness.Sandbox(unittest.addModuleCleanup)
     CLUSTER = SANDBOX.cluster("--readers", 0, "--preset", "mysql")
 
 
@@ -154,7 +154,7 @@ class TableTest(Base):
 
 class ShardTest(Base):
     def test_equal_keys_meet_on_one_shard_also_after_a_split(self):
-        cluster = support.Sandbox(self.addCleanup).cluster("--readers", 0, "--preset", "mysql")
+        cluster = harness.Sandbox(self.addCleanup).cluster("--readers", 0, "--preset", "mysql")
         session = self.session(cluster.node("writer")["mysql"])
         names = [f"{name}{i}" for name in ("Émile", "Иван", "ann") for i in range(20)]
         for table, collation in (("t", "unicode_ci"), ("old", "nocase_ci"), ("plain", "nocase_ci")):
@@ -182,4 +182,4 @@ class ShardTest(Base):
 
 
 if __name__ == "__main__":
-    support.main()
+    harness.main()

@@ -11,8 +11,8 @@ import random
 import unittest
 from typing import Any
 
+import harness
 import lock_clients
-import support
 from lock_clients import DEADLOCK, DUPLICATE, READ_COMMITTED, REPEATABLE_READ, Client, Error, Server
 
 FIRST_SEED, LAST_SEED = map(int, os.environ.get("SEEDS", "1-6").split("-"))
@@ -215,11 +215,11 @@ class Run:
 
 
 class CommittedRowsTest(unittest.TestCase):
-    cluster: support.Cluster
+    cluster: harness.Cluster
 
     @classmethod
     def setUpClass(cls) -> None:
-        cls.cluster = support.Sandbox(cls.addClassCleanup).cluster("--readers", 0, "--preset", "innodb", "--edge")
+        cls.cluster = harness.Sandbox(cls.addClassCleanup).cluster("--readers", 0, "--preset", "innodb", "--edge")
 
     def play(self, server: Server, seeds: range) -> None:
         for seed in seeds:
@@ -241,4 +241,4 @@ class CommittedRowsTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    support.main()
+    harness.main()

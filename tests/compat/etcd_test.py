@@ -4,19 +4,19 @@
 import json
 import unittest
 
-import outside
-import support
+import harness
+from harness import outside
 
 
 class EtcdTest(unittest.TestCase):
     def setUp(self) -> None:
         etcd = outside.debian("etcd")
-        self.sandbox = support.Sandbox(self.addCleanup)
+        self.sandbox = harness.Sandbox(self.addCleanup)
         self.tls = self.sandbox.folder / "tls"
-        support.sextant("certificate", "make", "etcd", "--host", support.HOST, "--folder", self.tls)
+        harness.sextant("certificate", "make", "etcd", "--host", harness.HOST, "--folder", self.tls)
         self.ca, self.pem = self.tls / "ca.pem", self.tls / "etcd.pem"
-        self.addresses = [support.free_address() for _ in range(3)]
-        peers = {f"m{i}": f"http://{support.free_address()}" for i in range(3)}
+        self.addresses = [harness.free_address() for _ in range(3)]
+        peers = {f"m{i}": f"http://{harness.free_address()}" for i in range(3)}
         self.members = [
             self.sandbox.server(
                 etcd, "--name", name, "--data-dir", self.sandbox.folder / name, "--enable-grpc-gateway=false",
@@ -30,22 +30,22 @@ class EtcdTest(unittest.TestCase):
                                     "--etcd-ca", self.ca, "--etcd-cert", self.pem]
         self.change("set", "ann", "eu")
 
-    def route(self, *words: str) -> support.Result:
-        return support.sextant("route", *words, *self.flags, check=False)
+    def route(self, *words: str) -> harness.Result:
+        return harness.sextant("route", *words, *self.flags, check=False)
 
     def change(self, *words: str) -> None:
         """The members may be electing a leader."""
-        support.wait_until(lambda: self.route(*words).returncode == 0, f"route {' '.join(words)}")
+        harness.wait_until(lambda: self.route(*words).returncode == 0, f"route {' '.join(words)}")
 
     def require_a_login(self) -> None:
         etcdctl = [outside.debian("etcdctl"), "--endpoints", f"https://{self.addresses[0]}", "--cacert", self.ca,
                    "--cert", self.pem, "--key", self.pem, "--command-timeout", "60s"]
         for words in ("user add root:se:cret", "user grant-role root root", "auth enable"):
-            support.run(*etcdctl, *words.split(), env={"ETCDCTL_API": "3"})
+            harness.run(*etcdctl, *words.split(), env={"ETCDCTL_API": "3"})
 
     def test_commands_and_an_edge_outlive_the_first_member(self) -> None:
         for members in (self.addresses[0], f"http://{self.addresses[0]}", f"https://{self.addresses[0]}"):
-            refused = support.sextant("route", "list", "--etcd", members, check=False)
+            refused = harness.sextant("route", "list", "--etcd", members, check=False)
             self.assertEqual(refused.returncode, 3)
             self.assertIn("--etcd-ca", refused.stderr)
 
@@ -57,21 +57,21 @@ class EtcdTest(unittest.TestCase):
         self.assertIn("authentication failed", self.route("list").stderr)
         login.write_text("root:se:cret\n")
 
-        status = support.free_address()
-        self.sandbox.server(support.BIN / "sextant-edge-node", *self.flags, "--http-listen", f"{support.HOST}:0",
+        status = harness.free_address()
+        self.sandbox.server(harness.BIN / "sextant-edge-node", *self.flags, "--http-listen", f"{harness.HOST}:0",
                             "--metrics-listen", status, address=status)
 
         def users_at_the_edge() -> set[str]:
-            answer = support.sextant("route", "list", "--edge", status, "--output", "json").stdout
+            answer = harness.sextant("route", "list", "--edge", status, "--output", "json").stdout
             return {user for user in ("ann", "bob") if f'"{user}"' in answer}
 
-        support.wait_until(lambda: users_at_the_edge() == {"ann"}, "the first route at the edge")
+        harness.wait_until(lambda: users_at_the_edge() == {"ann"}, "the first route at the edge")
         self.members[0].process.kill()
         self.change("set", "bob", "eu")
         self.change("remove", "ann")
         self.assertEqual(list(json.loads(self.route("list", "--output", "json").stdout)["routes"]), ["bob"])
-        support.wait_until(lambda: users_at_the_edge() == {"bob"}, "the changed routes at the edge")
+        harness.wait_until(lambda: users_at_the_edge() == {"bob"}, "the changed routes at the edge")
 
 
 if __name__ == "__main__":
-    support.main()
+    harness.main()

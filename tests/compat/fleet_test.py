@@ -7,8 +7,8 @@ import subprocess
 import time
 import unittest
 
-import hosts
-from fleet_testing import EDGE, NEW, OLD, Fleet
+from harness import hosts
+from harness.fleet import EDGE, NEW, OLD, Fleet
 
 DISK_MIB = int(os.environ.get("FLEET_TEST_DISK_MIB", "320"))
 CONTENTS = "SELECT count(*) FROM ledger; SELECT count(*), sum(length(x)) FROM bulk; PRAGMA integrity_check"

@@ -11,9 +11,9 @@ import shlex
 import shutil
 import unittest
 
+import harness
 import mysql_servers
-import outside
-import support
+from harness import outside
 
 ALL = os.environ.get("FRAMEWORKS") == "all"
 not_in_ci = unittest.skipUnless(ALL, "runs in `make test-frameworks`")
@@ -23,9 +23,9 @@ PYTHON = "/usr/bin/python3"
 
 class AtTheWriterTest(unittest.TestCase):
     def setUp(self):
-        self.sandbox = support.Sandbox(self.addCleanup)
+        self.sandbox = harness.Sandbox(self.addCleanup)
         # Some programs write migrations beside themselves.
-        self.folder = shutil.copytree(support.HERE / "frameworks", self.sandbox.folder / "frameworks")
+        self.folder = shutil.copytree(outside.COMPAT / "frameworks", self.sandbox.folder / "frameworks")
 
     def start(self, preset):
         """The addresses by protocol, and the shell command of the step "failover"."""
@@ -38,10 +38,10 @@ class AtTheWriterTest(unittest.TestCase):
     def hour(self, *command, preset="innodb", folder="."):
         addresses, failover = self.start(preset)
         url = f"mysql://root@{addresses['mysql']}/main" if preset == "innodb" else f"http://{addresses['http']}"
-        support.run("env", "--chdir", self.folder / folder, *command, env={"DATABASE_URL": url, "FAILOVER": failover})
+        harness.run("env", "--chdir", self.folder / folder, *command, env={"DATABASE_URL": url, "FAILOVER": failover})
 
     def node_hour(self, script, preset="innodb"):
-        (self.folder / "node_modules").symlink_to(outside.npm_packages(support.HERE / "frameworks"))
+        (self.folder / "node_modules").symlink_to(outside.npm_packages(outside.COMPAT / "frameworks"))
         self.hour("node", "--test-reporter=spec", script, preset=preset)
 
     def jdbc_hour(self, *options):
@@ -107,23 +107,23 @@ class ThroughAnEdgeTest(AtTheWriterTest):
     def start(self, preset):
         cluster = self.sandbox.cluster("--readers", 1, "--preset", preset)
         nodes = ",".join(cluster.node(name)["listen"] for name in ("writer", "reader-1"))
-        edge = {protocol: support.free_address() for protocol in ("mysql", "http")}
-        self.sandbox.server(support.BIN / "sextant-edge-node", "--mysql-listen", edge["mysql"], "--http-listen",
+        edge = {protocol: harness.free_address() for protocol in ("mysql", "http")}
+        self.sandbox.server(harness.BIN / "sextant-edge-node", "--mysql-listen", edge["mysql"], "--http-listen",
                             edge["http"], "--region", f"here={nodes}", address=edge["mysql"])
-        kill = [support.BIN / "sextant", "cluster", "kill", "writer", "--dir", cluster.folder]
+        kill = [harness.BIN / "sextant", "cluster", "kill", "writer", "--dir", cluster.folder]
         return edge, shlex.join(map(str, kill))
 
 
 @unittest.skipIf(mysql_servers.AGAINST_MYSQL, "MySQL has no shards")
 class OnShardsTest(unittest.TestCase):
     def test_rails_through_an_edge(self):
-        sandbox = support.Sandbox(self.addCleanup)
+        sandbox = harness.Sandbox(self.addCleanup)
         cluster = sandbox.cluster("--shards", 3, "--readers", 1, "--preset", "innodb", "--edge")
         edge = json.loads((cluster.folder / "cluster.json").read_text())["edge"]
-        kill = [support.BIN / "sextant", "cluster", "kill", "writer", "--dir", cluster.folder]
-        support.run(outside.debian("ruby"), support.HERE / "frameworks" / "rails_shards.rb",
+        kill = [harness.BIN / "sextant", "cluster", "kill", "writer", "--dir", cluster.folder]
+        harness.run(outside.debian("ruby"), outside.COMPAT / "frameworks" / "rails_shards.rb",
                     env={"DATABASE_URL": f"mysql://root@{edge['mysql']}/main", "FAILOVER": shlex.join(map(str, kill))})
 
 
 if __name__ == "__main__":
-    support.main()
+    harness.main()

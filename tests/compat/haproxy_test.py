@@ -7,8 +7,8 @@ import pathlib
 import signal
 import unittest
 
-import outside
-import support
+import harness
+from harness import outside
 
 NODES = ("writer", "reader-1", "reader-2")
 
@@ -23,11 +23,11 @@ def command_line(pid: int) -> list[str]:
 class HaproxyTest(unittest.TestCase):
     def start(self, *options: str) -> None:
         haproxy = outside.debian("haproxy")
-        self.sandbox = support.Sandbox(self.addCleanup)
+        self.sandbox = harness.Sandbox(self.addCleanup)
         self.cluster = self.sandbox.cluster(*options)
         own = [self.cluster.node(name)["listen"] for name in NODES]
         self.host = own[0].rsplit(":", 1)[0]  # which the nodes' certificates name
-        self.address = f"{self.host}:{support.free_port(self.host)}"
+        self.address = f"{self.host}:{harness.free_port(self.host)}"
         self.access: list[object] = []
         config = self.sandbox.folder / "haproxy.cfg"
         config.write_text("\n".join([
@@ -37,8 +37,8 @@ class HaproxyTest(unittest.TestCase):
             *(f"  server {name} {address}" for name, address in zip(NODES, own)), ""]))
         self.sandbox.server(haproxy, "-db", "-f", config, address=self.address)
 
-    def sextant(self, *words: object, check: bool = True) -> support.Result:
-        return support.sextant(*words, "--endpoints", self.address, *self.access, check=check)
+    def sextant(self, *words: object, check: bool = True) -> harness.Result:
+        return harness.sextant(*words, "--endpoints", self.address, *self.access, check=check)
 
     def sql(self, text: str, *options: str) -> str:
         return self.sextant("sql", "--patience-ms", 60000, "-e", text, *options).stdout.strip()
@@ -53,14 +53,14 @@ class HaproxyTest(unittest.TestCase):
     def writes(self, name: str) -> bool:
         """Asks the node at its own address."""
         address = self.cluster.node(name)["listen"]
-        return support.sextant("sql", "--endpoints", address, *self.access, "--node", name, "--patience-ms", 1000,
+        return harness.sextant("sql", "--endpoints", address, *self.access, "--node", name, "--patience-ms", 1000,
                                "-e", "INSERT INTO t VALUES(0)", check=False).returncode == 0
 
     def promote(self, name: str) -> None:
         self.assertIn(f"{name} is the writer", self.sextant("promote", name).stdout)
-        support.wait_until(lambda: self.writes(name), f"a commit at {name}")
+        harness.wait_until(lambda: self.writes(name), f"a commit at {name}")
 
-    def hide_own_addresses(self) -> dict[str, support.Server]:
+    def hide_own_addresses(self) -> dict[str, harness.Server]:
         """Restarts the compute nodes so that they, and thus their clients, know only the balancer's address."""
         commands = {name: command_line(self.cluster.node(name)["pid"]) for name in NODES}
         for name in NODES:
@@ -71,7 +71,7 @@ class HaproxyTest(unittest.TestCase):
                 own = f"{other}={self.cluster.node(other)['listen']}"
                 command[command.index(own)] = f"{other}={self.address}"
             listen = self.cluster.node(name)["listen"]
-            support.wait_until(lambda: not support.is_open(listen), f"the end of {name}")
+            harness.wait_until(lambda: not harness.is_open(listen), f"the end of {name}")
             servers[name] = self.sandbox.server(*command, address=listen)
         return servers
 
@@ -94,27 +94,27 @@ class HaproxyTest(unittest.TestCase):
         self.promote("reader-2")
         login = self.sandbox.folder / "login"
         login.write_text(self.sextant("user", "add", "ann", "--role", "admin").stdout)
-        http = f"{self.host}:{support.free_port(self.host)}"
-        self.sandbox.server(support.BIN / "sextant-edge-node", "--region", f"eu={self.address}", "--http-listen", http,
+        http = f"{self.host}:{harness.free_port(self.host)}"
+        self.sandbox.server(harness.BIN / "sextant-edge-node", "--region", f"eu={self.address}", "--http-listen", http,
                             "--tls-ca", tls / "ca.pem", "--tls-cert", tls / "writer.pem", address=http)
 
         def insert_through_the_edge() -> bool:
             request = {"requests": [{"type": "execute", "stmt": {"sql": sql}}
                                     for sql in ("BEGIN", "INSERT INTO t VALUES(2)", "COMMIT")]}
-            answer = support.run(outside.debian("curl"), "-s", "--cacert", tls / "ca.pem", "-d", json.dumps(request),
+            answer = harness.run(outside.debian("curl"), "-s", "--cacert", tls / "ca.pem", "-d", json.dumps(request),
                                  "-u", login.read_text().strip(), f"https://{http}/v2/pipeline").stdout
             return [result["type"] for result in json.loads(answer).get("results", [])] == ["ok"] * 3
 
-        support.wait_until(insert_through_the_edge, "a transaction through the edge")
+        harness.wait_until(insert_through_the_edge, "a transaction through the edge")
         servers["reader-2"].process.kill()
         self.access = ["--tls-ca", tls / "ca.pem", "--login-file", login]
         self.run_transactions()
-        support.wait_until(insert_through_the_edge, "a transaction through the edge after the failover")
+        harness.wait_until(insert_through_the_edge, "a transaction through the edge after the failover")
         self.sql("INSERT INTO t VALUES('last')")
         for name in ("writer", "reader-1"):
-            support.wait_until(lambda: self.sql("SELECT a FROM t WHERE a = 'last'", "--node", name) == "last",
+            harness.wait_until(lambda: self.sql("SELECT a FROM t WHERE a = 'last'", "--node", name) == "last",
                                f"the last commit at {name}")
 
 
 if __name__ == "__main__":
-    support.main()
+    harness.main()

@@ -11,10 +11,9 @@ import time
 import unittest
 from pathlib import Path
 
-import hosts
-import outside
-import support
-from agents_on_hosts import ENVIRONMENT, AgentsOnHosts
+import harness
+from harness import ENVIRONMENT, hosts, outside
+from harness.agents_on_hosts import AgentsOnHosts
 
 MACHINES = ("m1", "m2", "m3", "m4")
 PROGRAMS = ("sextant", "sextant-storage-node", "sextant-compute-node", "sextant-edge-node")
@@ -115,7 +114,7 @@ class HostsTest(AgentsOnHosts):
         for name, own in lines.items():
             (self.root / f"{name}.log").write_text("".join(own[:10]))
             pipeline = (f"cd {self.root}; tail -F {name}.log | sed -u {len(own)}q | "
-                        f"{support.BIN.resolve()}/sextant log append app --database events")
+                        f"{harness.BIN.resolve()}/sextant log append app --database events")
             producers.append(subprocess.Popen(self.network.on(name, "sh", "-c", pipeline), env=ENVIRONMENT, text=True,
                                               stdout=subprocess.PIPE, stderr=subprocess.PIPE))
 
@@ -184,7 +183,7 @@ class HostsTest(AgentsOnHosts):
         newer = self.root / "newer"
         newer.mkdir()
         for program in PROGRAMS:
-            shutil.copy(support.BIN / program, newer)
+            shutil.copy(harness.BIN / program, newer)
         count = len(self.nodes())
         self.sextant("cluster", "upgrade", "--to", str(newer))
         running = [os.readlink(path) for path in Path("/proc").glob("[0-9]*/exe") if path.exists()]

@@ -8,8 +8,8 @@ import subprocess
 import sys
 import unittest
 
-import outside
-import support
+import harness
+from harness import outside
 
 UNSHARE = ["unshare", "--net", "--map-root-user"]
 INSIDE = "IPV6_TEST_HAS_NAMESPACE"
@@ -21,10 +21,10 @@ QUERY = json.dumps({"requests": [{"type": "execute", "stmt": {"sql": "SELECT 41 
 @unittest.skipUnless(INSIDE in os.environ, "no network namespace can be made")
 class Ipv6Test(unittest.TestCase):
     def setUp(self) -> None:
-        support.run(outside.debian("ip"), "link", "set", "lo", "up")
+        harness.run(outside.debian("ip"), "link", "set", "lo", "up")
         if not os.path.exists("/proc/net/if_inet6"):
             self.skipTest("the kernel has no IPv6")
-        self.sandbox = support.Sandbox(self.addCleanup)
+        self.sandbox = harness.Sandbox(self.addCleanup)
 
     def start(self, host: str, *options: object) -> None:
         """A compute node that needs no storage nodes, and an edge."""
@@ -32,19 +32,19 @@ class Ipv6Test(unittest.TestCase):
             flags = {"--listen": GRPC, "--metrics-listen": METRICS, "--http-listen": HTTP, "--mysql-listen": MYSQL}
             return [f"{flag}={host}:{port + offset}" for flag, port in flags.items()]
 
-        self.sandbox.server(support.BIN / "sextant-compute-node", "--role", "binlog-source", "--data-dir",
+        self.sandbox.server(harness.BIN / "sextant-compute-node", "--role", "binlog-source", "--data-dir",
                             self.sandbox.folder / "data", *listen(0), *options, address=f"[::1]:{METRICS}")
-        self.sandbox.server(support.BIN / "sextant-edge-node", "--region", f"eu=[::1]:{GRPC}", *listen(EDGE), *options,
+        self.sandbox.server(harness.BIN / "sextant-edge-node", "--region", f"eu=[::1]:{GRPC}", *listen(EDGE), *options,
                             address=f"[::1]:{METRICS + EDGE}")
 
     def curl(self, *words: object) -> str:
-        return support.run(outside.debian("curl"), "-fsSg", "--retry", 20, "--retry-delay", 1, *words).stdout
+        return harness.run(outside.debian("curl"), "-fsSg", "--retry", 20, "--retry-delay", 1, *words).stdout
 
     def check_ports(self, host: str) -> None:
         node = ("--endpoints", f"{host}:{GRPC}")
-        self.assertEqual(support.sextant("sql", *node, "--patience-ms", 60000, "-e", "SELECT 1").stdout, "1\n")
+        self.assertEqual(harness.sextant("sql", *node, "--patience-ms", 60000, "-e", "SELECT 1").stdout, "1\n")
         self.assertIn("<html", self.curl(f"http://{host}:{HTTP}/"))
-        support.sextant("route", "list", "--edge", f"{host}:{METRICS + EDGE}")
+        harness.sextant("route", "list", "--edge", f"{host}:{METRICS + EDGE}")
         for offset in (0, EDGE):
             self.curl(f"http://{host}:{METRICS + offset}/metrics")
             self.assertIn('"42"', self.curl("-d", QUERY, f"http://{host}:{HTTP + offset}/v2/pipeline"))
@@ -53,8 +53,8 @@ class Ipv6Test(unittest.TestCase):
 
     def check_client_addresses(self, host: str) -> None:
         node = ("--endpoints", f"{host}:{GRPC}")
-        shell = support.run(support.BIN / "sextant", "sql", *node,
-                            stdin=f"BEGIN;\n.system {support.BIN}/sextant session list --endpoints '{node[1]}'\n")
+        shell = harness.run(harness.BIN / "sextant", "sql", *node,
+                            stdin=f"BEGIN;\n.system {harness.BIN}/sextant session list --endpoints '{node[1]}'\n")
         self.assertIn(f" {host}:", shell.stdout)
 
     def test_a_listener_at_all_addresses_takes_both_families(self) -> None:
@@ -69,17 +69,17 @@ class Ipv6Test(unittest.TestCase):
 
     def test_a_certificate_names_an_ipv6_address(self) -> None:
         tls = self.sandbox.folder / "tls"
-        support.sextant("certificate", "make", "node", "--host", "::1", "--folder", tls)
+        harness.sextant("certificate", "make", "node", "--host", "::1", "--folder", tls)
         access = ("--tls-ca", tls / "ca.pem", "--tls-cert", tls / "node.pem")
         self.start("[::1]", *access)
         node = ("--endpoints", f"[::1]:{GRPC}", *access)
-        support.sextant("sql", *node, "--patience-ms", 60000, "-e", "SELECT 1")
-        login = support.sextant("user", "add", "ann", "--role", "reader", *node).stdout.strip()
+        harness.sextant("sql", *node, "--patience-ms", 60000, "-e", "SELECT 1")
+        login = harness.sextant("user", "add", "ann", "--role", "reader", *node).stdout.strip()
         self.assertIn('"42"', self.curl("--cacert", tls / "ca.pem", "-u", login, "--retry-all-errors", "-d", QUERY,
                                         f"https://[::1]:{HTTP + EDGE}/v2/pipeline"))
 
 
 if __name__ == "__main__":
     if INSIDE not in os.environ and subprocess.run([*UNSHARE, "true"], check=False).returncode == 0:
-        os.execvpe(UNSHARE[0], [*UNSHARE, sys.executable, *sys.argv], {**os.environ, INSIDE: "yes"})
-    support.main()
+        os.execvpe(UNSHARE[0], [*UNSHARE, sys.executable, *sys.orig_argv[1:]], {**os.environ, INSIDE: "yes"})
+    harness.main()

@@ -10,8 +10,8 @@ Sextant must give MariaDB's result or a stricter one:
 import collections
 import unittest
 
+import harness
 import lock_clients
-import support
 from lock_clients import DEADLOCK, READ_COMMITTED, REPEATABLE_READ, SERIALIZABLE, Error
 
 READ_UNCOMMITTED = "READ UNCOMMITTED"
@@ -141,7 +141,7 @@ class HermitageTest(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        sandbox = support.Sandbox(cls.addClassCleanup)
+        sandbox = harness.Sandbox(cls.addClassCleanup)
         cls.mariadb = lock_clients.mariadb(sandbox)
         cls.sextant = lock_clients.sextant(sandbox.cluster("--readers", 0, "--preset", "innodb"))
         for server in cls.mariadb, cls.sextant:
@@ -176,4 +176,4 @@ class HermitageTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    support.main()
+    harness.main()

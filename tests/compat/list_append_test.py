@@ -15,8 +15,8 @@ import unittest
 
 import pymysql
 
+import harness
 import lock_clients
-import support
 from list_append import Transaction, anomalies
 
 CLIENTS = 6
@@ -81,7 +81,7 @@ class Load:
             try:
                 for fault in [*faults, self.is_over.set]:
                     goal = self.commits() + COMMITS
-                    support.wait_until(lambda: self.commits() >= goal or any(w.done() for w in workers), "commits")
+                    harness.wait_until(lambda: self.commits() >= goal or any(w.done() for w in workers), "commits")
                     fault()
             finally:
                 self.is_over.set()
@@ -93,7 +93,7 @@ class Load:
 
 class FailoverTest(unittest.TestCase):
     def test_the_history_is_strictly_serializable(self):
-        cluster = support.Sandbox(self.addCleanup).cluster("--readers", 1, "--preset", "innodb", "--edge")
+        cluster = harness.Sandbox(self.addCleanup).cluster("--readers", 1, "--preset", "innodb", "--edge")
 
         def kill_the_writer():
             name = next(name for name in ("writer", "reader-1") if lock_clients.Server(
@@ -132,4 +132,4 @@ class CheckerTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    support.main()
+    harness.main()

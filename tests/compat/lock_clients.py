@@ -13,8 +13,8 @@ from typing import Any, NamedTuple
 import pymysql
 
 import binlog_client
+import harness
 import mysql_servers
-import support
 
 READ_COMMITTED, REPEATABLE_READ, SERIALIZABLE = "READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"
 # Most statements have answered by then, which saves a question to the server.
@@ -95,7 +95,7 @@ class Server:
             return client.run(*statements)
 
 
-def waits(cluster: support.Cluster, databases: Sequence[str] = ("main",)) -> dict[int, list[int]]:
+def waits(cluster: harness.Cluster, databases: Sequence[str] = ("main",)) -> dict[int, list[int]]:
     """For each session that waits, the sessions that it waits for. Nodes that are down are left out."""
     lists = [cluster.sextant("session", "list", "--output", "json", "--database", name, check=False).stdout
              for name in databases]
@@ -103,13 +103,13 @@ def waits(cluster: support.Cluster, databases: Sequence[str] = ("main",)) -> dic
             if session["waits_for"]}
 
 
-def sextant(cluster: support.Cluster, login: dict[str, Any] | None = None) -> Server:
+def sextant(cluster: harness.Cluster, login: dict[str, Any] | None = None) -> Server:
     """The cluster's edge if it has one, and otherwise its writer."""
     node = json.loads((cluster.folder / "cluster.json").read_text()).get("edge") or cluster.node("writer")
     return Server(node["mysql"], lambda client: client.id in waits(cluster), login)
 
 
-def mariadb(sandbox: support.Sandbox) -> Server:
+def mariadb(sandbox: harness.Sandbox) -> Server:
     def is_waiting(client: Client) -> bool:
         # information_schema.innodb_trx is a copy, which is not refreshed while it is polled.
         transactions = server.run("SHOW ENGINE INNODB STATUS")[0][2].split("LIST OF TRANSACTIONS")[1]

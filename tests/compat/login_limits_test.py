@@ -14,23 +14,23 @@ from typing import Any
 import pymysql
 
 import binlog_client
-import support
+import harness
 from binlog_client import rows
 
 ACCESS_DENIED = 1045
 
 
-def edge_of(cluster: support.Cluster) -> dict[str, Any]:
+def edge_of(cluster: harness.Cluster) -> dict[str, Any]:
     return dict(json.loads((cluster.folder / "cluster.json").read_text())["edge"])
 
 
 class SecureClusterTest(unittest.TestCase):
-    cluster: support.Cluster
+    cluster: harness.Cluster
     ca: str
 
     @classmethod
     def setUpClass(cls) -> None:
-        cls.cluster = support.Sandbox(cls.addClassCleanup).cluster("--secure", "--edge", "--readers", 1,
+        cls.cluster = harness.Sandbox(cls.addClassCleanup).cluster("--secure", "--edge", "--readers", 1,
                                                                    "--read-only-readers", 1)
         cls.ca = str(next(cls.cluster.folder.rglob("ca.pem")))
         cls.cluster.sql("CREATE TABLE t(id INTEGER PRIMARY KEY); INSERT INTO t VALUES(1)")
@@ -48,13 +48,13 @@ class SecureClusterTest(unittest.TestCase):
                 connections.append(binlog_client.connect(address, **login))
             return bool(connections)
 
-        support.wait_until(is_let_in, "a login")
+        harness.wait_until(is_let_in, "a login")
         self.addCleanup(connections[0].close)
         return connections[0]
 
-    def shell(self, login: dict[str, Any], sql: str) -> support.Result:
+    def shell(self, login: dict[str, Any], sql: str) -> harness.Result:
         env = {"SEXTANT_LOGIN": f"{login['user']}:{login['password']}", "SEXTANT_TLS_CA": self.ca}
-        return support.sextant("sql", "--endpoints", self.cluster.node("writer")["listen"], "-e", sql, env=env,
+        return harness.sextant("sql", "--endpoints", self.cluster.node("writer")["listen"], "-e", sql, env=env,
                                check=False)
 
     def nodes_of(self, connection: Any, login: dict[str, Any]) -> list[str]:
@@ -88,7 +88,7 @@ class SecureClusterTest(unittest.TestCase):
         rows(connections[2], "INSERT INTO t VALUES(2)")
         with self.assertRaises(pymysql.OperationalError):
             list(stream)
-        support.wait_until(lambda: "brief" not in self.cluster.sextant("session", "list").stdout, "the sessions' end")
+        harness.wait_until(lambda: "brief" not in self.cluster.sextant("session", "list").stdout, "the sessions' end")
         for door, connection in zip(doors, connections):
             with self.assertRaises(pymysql.OperationalError):
                 rows(connection, "COMMIT")
@@ -132,7 +132,7 @@ class SecureClusterTest(unittest.TestCase):
 class OpenClusterTest(unittest.TestCase):
     def test_two_thousand_transactions_take_a_few_connections(self) -> None:
         resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
-        cluster = support.Sandbox(self.addCleanup).cluster("--edge", "--readers", 0,
+        cluster = harness.Sandbox(self.addCleanup).cluster("--edge", "--readers", 0,
                                                            env={"SEXTANT_SQL_MAX_SESSIONS": "2100"})
         cluster.sql("CREATE TABLE t(id INTEGER PRIMARY KEY)")
         edge = edge_of(cluster)
@@ -142,25 +142,25 @@ class OpenClusterTest(unittest.TestCase):
                 rows(connection, "START TRANSACTION READ ONLY")
                 rows(connection, "SELECT * FROM t")
             self.assertEqual(cluster.sextant("session", "list").stdout.count("idle in transaction"), 2000)
-            sockets = support.run("ss", "-Htnp", "state", "established", "dst", cluster.node("writer")["listen"])
+            sockets = harness.run("ss", "-Htnp", "state", "established", "dst", cluster.node("writer")["listen"])
             self.assertIn(sockets.stdout.count(f"pid={edge['pid']},"), range(1, 9))
 
     def test_the_shell_of_each_region_finds_the_node_of_a_target(self) -> None:
-        world = support.Sandbox(self.addCleanup).cluster("--regions", "eu,us", "--readers", 1, "--read-only-readers", 1)
-        primary = support.Cluster(world.folder / "eu")
+        world = harness.Sandbox(self.addCleanup).cluster("--regions", "eu,us", "--readers", 1, "--read-only-readers", 1)
+        primary = harness.Cluster(world.folder / "eu")
         primary.sql("CREATE TABLE t(id INTEGER PRIMARY KEY); INSERT INTO t VALUES(1)")
         primary.env = {"SEXTANT_LOGIN": primary.sextant("user", "add", "root", "--role", "admin").stdout.strip()}
         for target in ("primary", "replica", "read-only"):
             login = primary.sextant("user", "add", target, "--role", "reader", "--target", target).stdout.strip()
             for region in ("eu", "us"):
-                shell = support.Cluster(world.folder / region, {"SEXTANT_LOGIN": login})
-                support.wait_until(lambda: shell.sextant("sql", "-e", "SELECT * FROM t", check=False).stdout == "1\n",
+                shell = harness.Cluster(world.folder / region, {"SEXTANT_LOGIN": login})
+                harness.wait_until(lambda: shell.sextant("sql", "-e", "SELECT * FROM t", check=False).stdout == "1\n",
                                    f"a read in {region} with the target {target}")
                 for _ in range(4):  # any other node would refuse
                     self.assertEqual(shell.sql("SELECT * FROM t"), "1")
 
     def test_without_a_certificate_one_admin_never_expires(self) -> None:
-        cluster = support.Sandbox(self.addCleanup).cluster("--readers", 0)
+        cluster = harness.Sandbox(self.addCleanup).cluster("--readers", 0)
         first = ["user", "add", "root", "--role", "admin"]
         self.assertIn("would expire", cluster.sextant(*first, "--expires", "1d", check=False).stderr)
         cluster.env = {"SEXTANT_LOGIN": cluster.sextant(*first).stdout.strip()}
@@ -175,4 +175,4 @@ class OpenClusterTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    support.main()
+    harness.main()

@@ -5,16 +5,16 @@ import base64
 import hashlib
 import re
 
-import outside
+import harness
 import s3
-import support
+from harness import outside
 
 VERSION = "2025.01.20.14.49.07"
 
 
 def make_certificate(folder):
     """Under the names that MinIO looks for."""
-    support.sextant("certificate", "make", "minio", "--host", support.HOST, "--folder", folder)
+    harness.sextant("certificate", "make", "minio", "--host", harness.HOST, "--folder", folder)
     blocks = re.findall(r"-----BEGIN.*?-----END.*?\n", (folder / "minio.pem").read_text(), re.DOTALL)
     (folder / "public.crt").write_text("".join(block for block in blocks if "CERTIFICATE" in block))
     (folder / "private.key").write_text("".join(block for block in blocks if "PRIVATE KEY" in block))
@@ -24,8 +24,8 @@ class MinioTest(s3.Cases):
     @classmethod
     def setUpClass(cls):
         minio = outside.conda_forge("minio-server", VERSION, "minio")
-        sandbox = support.Sandbox(cls.addClassCleanup)
-        tls, address = sandbox.folder / "tls", support.free_address()
+        sandbox = harness.Sandbox(cls.addClassCleanup)
+        tls, address = sandbox.folder / "tls", harness.free_address()
         make_certificate(tls)
         sandbox.server(minio, "server", sandbox.folder / "data", "--address", address, "--certs-dir", tls, "--quiet",
                        address=address, env={"MINIO_ROOT_USER": s3.KEY_ID, "MINIO_ROOT_PASSWORD": s3.SECRET,
@@ -35,7 +35,7 @@ class MinioTest(s3.Cases):
         cls.service.make_bucket("bucket")
 
     def test_an_unknown_authority_is_refused(self):
-        result = support.sextant("backup", "list", "--from", "s3://bucket/archive", check=False,
+        result = harness.sextant("backup", "list", "--from", "s3://bucket/archive", check=False,
                                  env={**self.service.env, "AWS_CA_BUNDLE": ""})
         self.assertNotEqual(result.returncode, 0)
         self.assertIn("AWS_CA_BUNDLE", result.stderr)
@@ -68,7 +68,7 @@ class MinioTest(s3.Cases):
         self.assertIn("SignatureDoesNotMatch", cluster.sextant("backup", "start", "--to", target, check=False).stderr)
         self.assertRegex(status(), r"archive +failing")
         credentials.write_text(profile + s3.SECRET)
-        support.wait_until(lambda: "TMPDIR" in status(), "the missing folder in the status")
+        harness.wait_until(lambda: "TMPDIR" in status(), "the missing folder in the status")
         scratch.mkdir()
         self.wait_until_proved(target)
         self.assertEqual(self.backup("list", "--from", target).count("  snapshot "), 1)
@@ -76,4 +76,4 @@ class MinioTest(s3.Cases):
 
 
 if __name__ == "__main__":
-    support.main()
+    harness.main()

@@ -9,9 +9,9 @@ import unittest
 
 import pymysql
 
-import support
+import harness
 
-LISTS = re.sub(r'"\s+"', "", (support.ROOT / "frontend/dialect/mysql_lists.h").read_text())
+LISTS = re.sub(r'"\s+"', "", (harness.ROOT / "frontend/dialect/mysql_lists.h").read_text())
 NOT_SUPPORTED = 1235
 
 
@@ -33,7 +33,7 @@ class AtTheWriterTest(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        cls.address = cls.start(support.Sandbox(cls.addClassCleanup))
+        cls.address = cls.start(harness.Sandbox(cls.addClassCleanup))
 
     def setUp(self):
         self.cursor = self.connect()
@@ -166,4 +166,4 @@ class OnShardsTest(AtTheWriterTest):
 
 
 if __name__ == "__main__":
-    support.main()
+    harness.main()

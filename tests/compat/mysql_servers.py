@@ -6,14 +6,14 @@ With AGAINST=mysql a real MySQL 8.0 takes Sextant's place, which checks what the
 import getpass
 import os
 
-import outside
-import support
+import harness
+from harness import outside
 
 AGAINST_MYSQL = os.environ.get("AGAINST") == "mysql"
 
 
-def _serve(sandbox: support.Sandbox, program: object, *options: str) -> str:
-    address = support.free_address()
+def _serve(sandbox: harness.Sandbox, program: object, *options: str) -> str:
+    address = harness.free_address()
     host, port = address.split(":")
     setup = sandbox.folder / f"{port}.sql"
     setup.write_text("FLUSH PRIVILEGES;\nCREATE DATABASE main CHARACTER SET utf8mb4;\n"
@@ -22,7 +22,7 @@ def _serve(sandbox: support.Sandbox, program: object, *options: str) -> str:
                             f"--socket={sandbox.folder / port}.sock", "--skip-name-resolve", "--skip-log-bin",
                             "--character-set-server=utf8mb4", "--default-time-zone=+00:00",
                             "--innodb-flush-log-at-trx-commit=0", "--innodb-file-per-table=0", address=address)
-    server.wait_until(lambda: support.run(*client("mariadb", address), "-e", "DO 1", check=False).returncode == 0,
+    server.wait_until(lambda: harness.run(*client("mariadb", address), "-e", "DO 1", check=False).returncode == 0,
                       "a login")
     return address
 
@@ -34,22 +34,22 @@ def client(program: str, address: str) -> list[str]:
             f"--port={port}", "--user=root", "main"]
 
 
-def mariadb(sandbox: support.Sandbox) -> str:
+def mariadb(sandbox: harness.Sandbox) -> str:
     options = ["--no-defaults", f"--datadir={sandbox.folder / 'mariadb'}", f"--user={getpass.getuser()}",
                "--innodb-log-file-size=8M", "--debug-no-sync"]
-    support.run(outside.debian("mariadb-install-db"), *options, "--skip-test-db")
+    harness.run(outside.debian("mariadb-install-db"), *options, "--skip-test-db")
     return _serve(sandbox, outside.debian("mariadbd"), *options)
 
 
-def mysql(sandbox: support.Sandbox, version: str = "8.0.33") -> str:
+def mysql(sandbox: harness.Sandbox, version: str = "8.0.33") -> str:
     program = outside.conda_forge("mysql-server", version, "mysqld")
     options = ["--no-defaults", f"--datadir={sandbox.folder / 'mysql'}", f"--user={getpass.getuser()}"]
-    support.run(program, *options, "--initialize-insecure")
+    harness.run(program, *options, "--initialize-insecure")
     return _serve(sandbox, program, *options, "--mysqlx=OFF", "--collation-server=utf8mb4_0900_ai_ci",
                   *(["--default-authentication-plugin=mysql_native_password"] if version < "8.4" else []))
 
 
-def sextant(sandbox: support.Sandbox) -> str:
+def sextant(sandbox: harness.Sandbox) -> str:
     if AGAINST_MYSQL:
         return mysql(sandbox)
     return str(sandbox.cluster("--readers", 0, "--preset", "mysql").node("writer")["mysql"])

@@ -10,17 +10,17 @@ import re
 import subprocess
 import unittest
 
+import harness
 import mysql_servers
-import support
 from differential import cases, compare
 from differential.answers import Session
 
-PAGE = support.ROOT / "docs" / "reference" / "mysql.md"
+PAGE = harness.ROOT / "docs" / "reference" / "mysql.md"
 
 
 def setUpModule():
     global SEXTANT, MARIADB
-    sandbox = support.Sandbox(unittest.addModuleCleanup)
+    sandbox = harness.Sandbox(unittest.addModuleCleanup)
     SEXTANT, MARIADB = mysql_servers.sextant(sandbox), mysql_servers.mariadb(sandbox)
 
 
@@ -69,7 +69,7 @@ class DumpTest(unittest.TestCase):
 
     def pipe(self, program, address, *options, script=b""):
         result = subprocess.run([*mysql_servers.client(program, address), *options], input=script, capture_output=True,
-                                timeout=support.DEADLINE_SECONDS, check=False)
+                                timeout=harness.DEADLINE_SECONDS, check=False)
         self.assertEqual((result.returncode, result.stderr.decode(errors="replace")), (0, ""))
         return result.stdout
 
@@ -125,10 +125,10 @@ class DumpTest(unittest.TestCase):
 
     def test_a_dump_that_would_lose_a_contentless_table_fails(self):
         self.load(SEXTANT, b"CREATE VIRTUAL TABLE bare USING fts5(title, content = '')")
-        result = support.run(*mysql_servers.client("mariadb-dump", SEXTANT), check=False)
+        result = harness.run(*mysql_servers.client("mariadb-dump", SEXTANT), check=False)
         self.assertNotEqual(result.returncode, 0)
         self.assertIn("contentless table bare", result.stderr)
 
 
 if __name__ == "__main__":
-    support.main()
+    harness.main()

@@ -11,8 +11,8 @@ import unittest
 
 import pymysql
 
+import harness
 import lock_clients
-import support
 
 CLIENTS = 8
 TRANSACTIONS = int(os.environ.get("TRANSACTIONS", 20))
@@ -132,7 +132,7 @@ class Orders:
 class NoRetryTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        sandbox = support.Sandbox(cls.addClassCleanup)
+        sandbox = harness.Sandbox(cls.addClassCleanup)
         cls.mariadb = lock_clients.mariadb(sandbox)
         cls.sextant = lock_clients.sextant(sandbox.cluster("--readers", 0, "--preset", "innodb"))
 
@@ -177,4 +177,4 @@ class NoRetryTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    support.main()
+    harness.main()

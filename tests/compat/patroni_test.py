@@ -12,13 +12,12 @@ import time
 import unittest
 from pathlib import Path
 
-import hosts
-import outside
+import harness
 import postgres_servers
-import support
-from agents_on_hosts import AgentsOnHosts
+from harness import hosts, outside
+from harness.agents_on_hosts import AgentsOnHosts
 
-GUIDE = (support.ROOT / "docs" / "guides" / "postgres-failover.md").read_text()
+GUIDE = (harness.ROOT / "docs" / "guides" / "postgres-failover.md").read_text()
 SCALE = os.environ.get("PGBENCH_SCALE", "1")
 ETCD = "10.0.0.1:2379"
 AS_SUPERUSER = {"PGUSER": "postgres", "PGPASSWORD": "CHANGE-ME-1", "PGDATABASE": "postgres", "PGCONNECT_TIMEOUT": "5"}
@@ -36,7 +35,7 @@ def psql(host: str) -> list[object]:
 
 def query(host: str, statement: str) -> str:
     """Empty while the server does not answer."""
-    return support.run(*psql(host), "-c", statement, env=AS_SUPERUSER, check=False).stdout.strip()
+    return harness.run(*psql(host), "-c", statement, env=AS_SUPERUSER, check=False).stdout.strip()
 
 
 class Pair:
@@ -56,7 +55,7 @@ class Pair:
 class PatroniTest(AgentsOnHosts):
     def setUp(self) -> None:
         super().setUp()
-        self.programs: list[support.Server] = []
+        self.programs: list[harness.Server] = []
         self.addCleanup(self.stop_all)
         self.protected = Pair("db1", "db2", self.root)
         self.control = Pair("db3", "db4", self.root)
@@ -75,9 +74,9 @@ class PatroniTest(AgentsOnHosts):
                 if arguments == ("fleet", "status") and log.name.startswith(("attach", "patroni"))]
         return super().observe(*arguments) + "".join(logs)
 
-    def run_program(self, name: str, *command: object, env: support.Environment = None) -> None:
-        path = {"PATH": f"{support.BIN}:{os.environ['PATH']}"}
-        self.programs.append(support.Server(command, self.root / f"{name}.log", {**path, **(env or {})}))
+    def run_program(self, name: str, *command: object, env: harness.Environment = None) -> None:
+        path = {"PATH": f"{harness.BIN}:{os.environ['PATH']}"}
+        self.programs.append(harness.Server(command, self.root / f"{name}.log", {**path, **(env or {})}))
 
     def adapted(self, text: str, host: str = "") -> str:
         """The hosts share one file system, so each gets folders of its own."""
@@ -131,12 +130,12 @@ class PatroniTest(AgentsOnHosts):
         for name in ("m1", "m2"):
             self.run_program(f"attach-{name}", *self.network.on(name, *attach), env={"PGPASSFILE": str(passwords)})
         self.await_report("attached: db1")
-        support.run(*self.adapted(from_guide(r"\n    (patronictl .*?)\n"), "db1").split())
+        harness.run(*self.adapted(from_guide(r"\n    (patronictl .*?)\n"), "db1").split())
         self.await_report("Z protected: db1")
 
     def start_load(self, pair: Pair, scale: str) -> None:
         pgbench = postgres_servers.program("pgbench")
-        support.run(pgbench, "-iq", "-s", scale, "-h", pair.primary, env=AS_SUPERUSER)
+        harness.run(pgbench, "-iq", "-s", scale, "-h", pair.primary, env=AS_SUPERUSER)
         query(pair.primary, "CREATE TABLE ledger(id int PRIMARY KEY)")
         self.until(lambda: query(pair.standby, "SELECT count(*) FROM ledger"), "0")
         script = self.root / f"ledger-{pair.primary}.sql"
@@ -177,9 +176,9 @@ class PatroniTest(AgentsOnHosts):
 
         # Patroni reports the end of its ttl, which does not depend on Sextant or on the data.
         log = self.root / "patroni-db2.log"
-        support.wait_until(lambda: "by acquiring session lock" in log.read_text(), "the leader lock")
+        harness.wait_until(lambda: "by acquiring session lock" in log.read_text(), "the leader lock")
         elected_at = time.monotonic()
-        support.wait_until(lambda: query("db2", "INSERT INTO ledger VALUES (0) RETURNING id") == "0", "a commit")
+        harness.wait_until(lambda: query("db2", "INSERT INTO ledger VALUES (0) RETURNING id") == "0", "a commit")
         self.say(f"at scale {SCALE}, db2 is elected after {elected_at - failed_at:.1f} s, "
                  f"and commits {time.monotonic() - elected_at:.1f} s later")
         self.await_report("Z protected: db2")
@@ -204,7 +203,7 @@ class PatroniTest(AgentsOnHosts):
         self.start_patroni(self.protected, "db1")
         self.until(lambda: query("db1", "SELECT pg_is_in_recovery() FROM ledger WHERE id = 0"), "t")
         patronictl = [outside.debian("patronictl"), "-c", self.root / "db2" / "config.yml"]
-        self.until(lambda: "Successfully" in support.run(*patronictl, "switchover", "--force", "--candidate", "db1",
+        self.until(lambda: "Successfully" in harness.run(*patronictl, "switchover", "--force", "--candidate", "db1",
                                                          check=False).stdout, True)
         self.until(lambda: query("db1", "INSERT INTO ledger VALUES (-1) RETURNING id"), "-1")
         self.await_report("db1:5432: PostgreSQL " + query("db1", "SHOW server_version_num")[:2] + " streams timeline 3")

@@ -3,16 +3,16 @@
 
 import unittest
 
-import outside
-import support
+import harness
+from harness import outside
 
 
 class PlanetscaleTest(unittest.TestCase):
     def test_dates_compare_as_the_reference_says(self):
         client = outside.node("planetscale_dates.js")
-        cluster = support.Sandbox(self.addCleanup).cluster("--readers", 0)
-        support.run(*client, f"http://{cluster.node('writer')['http']}")
+        cluster = harness.Sandbox(self.addCleanup).cluster("--readers", 0)
+        harness.run(*client, f"http://{cluster.node('writer')['http']}")
 
 
 if __name__ == "__main__":
-    support.main()
+    harness.main()

@@ -12,7 +12,7 @@ import signal
 import unittest
 from collections.abc import Callable
 
-import support
+import harness
 
 IS_ROOT = os.geteuid() == 0
 USER = "postgres" if IS_ROOT else getpass.getuser()
@@ -37,7 +37,7 @@ def give(path: pathlib.Path) -> None:
 class Postgres:
     """A server in a sandbox. It listens on a Unix socket there, and trusts everybody."""
 
-    def __init__(self, sandbox: support.Sandbox, add_cleanup: Callable[[Callable[[], object]], None],
+    def __init__(self, sandbox: harness.Sandbox, add_cleanup: Callable[[Callable[[], object]], None],
                  name: str) -> None:
         sandbox.folder.chmod(0o755)
         self.home = sandbox.folder / name
@@ -45,12 +45,12 @@ class Postgres:
         give(self.home)
         self.data = self.home / "data"
         self.config = self.data
-        self.port = support.free_port()
+        self.port = harness.free_port()
         self.address = f"host={self.home} port={self.port} user={USER} dbname=postgres"
         add_cleanup(lambda: self.run("pg_ctl", "-D", self.data, "-m", "immediate", "stop", check=False))
 
-    def run(self, name: str, *words: object, check: bool = True) -> support.Result:
-        return support.run(*AS_USER, program(name), *words, check=check)
+    def run(self, name: str, *words: object, check: bool = True) -> harness.Result:
+        return harness.run(*AS_USER, program(name), *words, check=check)
 
     def create(self, *options: str) -> "Postgres":
         self.run("initdb", "-D", self.data, "--auth=trust", "--no-sync", "--locale=C", "--data-checksums", *options)
@@ -61,7 +61,7 @@ class Postgres:
         settings = ("listen_addresses=", "fsync=off", "shared_buffers=16MB", *settings)
         options = "".join(f" -c {setting}" for setting in settings)
         log = self.home / "log"
-        started = self.run("pg_ctl", "-D", self.config, "-l", log, "-t", support.DEADLINE_SECONDS, "-o",
+        started = self.run("pg_ctl", "-D", self.config, "-l", log, "-t", harness.DEADLINE_SECONDS, "-o",
                            f"-k {self.home} -p {self.port}{options}", "start", check=False)
         assert started.returncode == 0, log.read_text()
 
@@ -69,7 +69,7 @@ class Postgres:
             assert (self.data / "postmaster.pid").exists(), log.read_text()
             return self.run("pg_isready", "-d", self.address, check=False).returncode == 0
 
-        support.wait_until(is_ready, "the end of the recovery")
+        harness.wait_until(is_ready, "the end of the recovery")
         return self
 
     def stop(self, mode: str = "fast") -> None:
@@ -89,7 +89,7 @@ class Postgres:
         return [*AS_USER, program("psql"), "-XAtq", "-v", "ON_ERROR_STOP=1", self.address]
 
     def sql(self, *statements: str) -> str:
-        return support.run(*self.psql(), *(word for text in statements for word in ("-c", text))).stdout.strip()
+        return harness.run(*self.psql(), *(word for text in statements for word in ("-c", text))).stdout.strip()
 
     def set(self, name: str, value: str) -> None:
         self.sql(f"ALTER SYSTEM SET {name} = '{value}'", "SELECT pg_reload_conf()")
@@ -101,7 +101,7 @@ class Postgres:
         return int(self.sql("SELECT pg_walfile_name(pg_current_wal_lsn())")[:8], 16)
 
 
-class Attach(support.Server):
+class Attach(harness.Server):
     def await_line(self, text: str, count: int = 1) -> "Attach":
         self.wait_until(lambda: self.log.read_text().count(text) >= count, f"'{text}'")
         return self
@@ -115,6 +115,6 @@ class Attach(support.Server):
 
     def await_failure(self) -> str:
         """Returns its output."""
-        status = self.process.wait(support.DEADLINE_SECONDS)
+        status = self.process.wait(harness.DEADLINE_SECONDS)
         assert status == 1, f"status {status}: {self.log.read_text()}"
         return self.log.read_text()

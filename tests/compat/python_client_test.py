@@ -11,22 +11,22 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
-import support
+import harness
 
 sextant = None
 
 
 def setUpModule():
     global sextant
-    folder = support.Sandbox(unittest.addModuleCleanup).folder
+    folder = harness.Sandbox(unittest.addModuleCleanup).folder
     for part in ("client/python", "proto"):  # pip builds in the folder of the sources
-        shutil.copytree(support.ROOT / part, folder / part, ignore=shutil.ignore_patterns("build", "*.egg-info"))
-    shutil.copy(support.ROOT / "CMakeLists.txt", folder)
-    support.run(sys.executable, "-m", "pip", "install", "--no-index", "--no-deps", "--no-build-isolation",
+        shutil.copytree(harness.ROOT / part, folder / part, ignore=shutil.ignore_patterns("build", "*.egg-info"))
+    shutil.copy(harness.ROOT / "CMakeLists.txt", folder)
+    harness.run(sys.executable, "-m", "pip", "install", "--no-index", "--no-deps", "--no-build-isolation",
                 "--target", folder / "site", folder / "client/python")
     sys.path.insert(0, str(folder / "site"))
     sextant = importlib.import_module("sextant")
-    unittest.enterModuleContext(mock.patch.dict(os.environ, support.environment(None), clear=True))
+    unittest.enterModuleContext(mock.patch.dict(os.environ, harness.environment(None), clear=True))
 
 
 def data(records):
@@ -53,15 +53,15 @@ def without_quorum(cluster):
 class CallsTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.cluster = support.Sandbox(cls.addClassCleanup).cluster("--engine", "raw", "--readers", 1)
+        cls.cluster = harness.Sandbox(cls.addClassCleanup).cluster("--engine", "raw", "--readers", 1)
         cls.reader = cls.cluster.node("reader-1")["listen"]  # it names the writer
         cls.logs = cls.enterClassContext(sextant.RecordLogs([cls.reader]))
         cls.volume = cls.enterClassContext(sextant.Volume(cls.reader))
 
     def test_the_manuals_program(self):
-        manual = (support.ROOT / "docs/reference/client.md").read_text()
+        manual = (harness.ROOT / "docs/reference/client.md").read_text()
         program = manual.split("```python\n")[1].split("```")[0]
-        result = support.run(sys.executable, "-c", program,
+        result = harness.run(sys.executable, "-c", program,
                              env={"PYTHONPATH": sys.path[0], "SEXTANT_ENDPOINTS": self.reader})
         self.assertEqual(result.stdout, "0 b'one'\n1 b'two'\n2 b'three'\n")
 
@@ -91,7 +91,7 @@ class CallsTest(unittest.TestCase):
         self.assertRaisesRegex(sextant.InvalidArgument, "HOST:PORT", sextant.RecordLogs, "http://host:1")
         self.assertRaisesRegex(sextant.InvalidArgument, "serves the database main",
                                sextant.RecordLogs(self.reader, database="other").list)
-        self.assertRaises(sextant.Unavailable, sextant.RecordLogs(support.free_address(), patience=0.1).list)
+        self.assertRaises(sextant.Unavailable, sextant.RecordLogs(harness.free_address(), patience=0.1).list)
         with self.logs.open("refused") as writer:
             self.assertRaises(TypeError, writer.append, b"bytes")
             self.assertRaises(TypeError, writer.append, ["text"])
@@ -129,8 +129,8 @@ class CallsTest(unittest.TestCase):
         self.assertEqual(data(self.logs.read("timed", last=1, timeout=0.02)), [b"2"])
         self.logs.set_cursor("timed", "slow", 1)
         self.logs.set_retention("timed", sextant.Retention(max_age=0.001))
-        support.wait_until(lambda: self.logs.describe("timed").start == 1, "the trim to the cursor")
-        support.wait_until(lambda: self.logs.describe("timed").held_by == "slow", "the cursor to hold the log")
+        harness.wait_until(lambda: self.logs.describe("timed").start == 1, "the trim to the cursor")
+        harness.wait_until(lambda: self.logs.describe("timed").held_by == "slow", "the cursor to hold the log")
         self.assertEqual(self.logs.describe("timed").retention, (0.001, 0, False))
 
     def test_cursors_with_a_condition_or_a_history(self):
@@ -173,12 +173,12 @@ class CallsTest(unittest.TestCase):
             writer.append([b"two"])
             self.assertEqual(next(records), (1, b"two"))
             waiting = self.enterContext(ThreadPoolExecutor()).submit(next, records)
-        self.assertRaises(sextant.Closed, waiting.result, support.DEADLINE_SECONDS)
+        self.assertRaises(sextant.Closed, waiting.result, harness.DEADLINE_SECONDS)
 
 
 class FailureTest(unittest.TestCase):
     def start(self, *options):
-        self.sandbox = support.Sandbox(self.addCleanup)
+        self.sandbox = harness.Sandbox(self.addCleanup)
         self.cluster = self.sandbox.cluster("--engine", "raw", *options)
 
     def test_pipelined_appends_and_readers_survive_a_killed_writer(self):
@@ -208,7 +208,7 @@ class FailureTest(unittest.TestCase):
         futures += [writer.append_async([record]) for record in records[5000:]]
         writer.close()
         self.assertEqual([future.result() for future in futures], list(range(6000)))
-        self.assertTrue(seen + following.result(support.DEADLINE_SECONDS) == list(enumerate(records)))
+        self.assertTrue(seen + following.result(harness.DEADLINE_SECONDS) == list(enumerate(records)))
         self.assertTrue(data(read + list(bounded)) == records[:4000])
         self.assertEqual(logs.describe("log").end, 6000)
         volume.append([sextant.PageEdit(1, ranges=[(0, b"on the new writer")])])
@@ -251,4 +251,4 @@ class FailureTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    support.main()
+    harness.main()

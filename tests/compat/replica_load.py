@@ -10,7 +10,7 @@ from typing import Any
 import pymysql
 
 import binlog_client
-import support
+import harness
 
 
 def _text(chance: random.Random, most: int) -> str:
@@ -100,7 +100,7 @@ class Load(threading.Thread):
 
     def wait_for(self, commits: int) -> None:
         wanted = self.commits + commits
-        support.wait_until(lambda: self.commits >= wanted, "commits of the load")
+        harness.wait_until(lambda: self.commits >= wanted, "commits of the load")
 
     def run(self) -> None:
         while not self._is_over.wait(0.01):

@@ -7,18 +7,18 @@ import shlex
 import unittest
 
 import binlog_client
+import harness
 import mysql_servers
-import outside
-import support
 from binlog_client import rows
+from harness import outside
 
 MYSQL = "8.4.2"
-MANUAL = (support.ROOT / "docs" / "guides" / "replicas.md").read_text()
+MANUAL = (harness.ROOT / "docs" / "guides" / "replicas.md").read_text()
 
 
 class ReplicaSetupTest(unittest.TestCase):
     def setUp(self) -> None:
-        self.sandbox = support.Sandbox(self.addCleanup)
+        self.sandbox = harness.Sandbox(self.addCleanup)
         self.cluster = self.sandbox.cluster("--readers", 0)
 
     def follow_manual(self, section: str, dump_program: object, replica: str) -> dict[str, bytes]:
@@ -28,12 +28,12 @@ class ReplicaSetupTest(unittest.TestCase):
         text = re.sub(r"\bPORT\b", port, text.replace("NODE", host))
         dump, *statements = re.findall(r"^    (.*)$", text, re.MULTILINE)
         self.cluster.sql("CREATE TABLE t(n INTEGER PRIMARY KEY); INSERT INTO t VALUES(1)")
-        copy = support.run(dump_program, "--no-defaults", *shlex.split(dump.split(">")[0])[1:]).stdout
+        copy = harness.run(dump_program, "--no-defaults", *shlex.split(dump.split(">")[0])[1:]).stdout
         script = "\n".join(["DROP DATABASE main;", *statements]).replace("SOURCE first.sql;", copy)
-        support.run(*mysql_servers.client("mariadb", replica), stdin=script)
+        harness.run(*mysql_servers.client("mariadb", replica), stdin=script)
         self.cluster.sql("INSERT INTO t VALUES(2)")
         with contextlib.closing(binlog_client.connect(replica)) as connection, connection.cursor() as cursor:
-            support.wait_until(lambda: rows(connection, "SELECT n FROM t") == [(b"1",), (b"2",)], "the replica")
+            harness.wait_until(lambda: rows(connection, "SELECT n FROM t") == [(b"1",), (b"2",)], "the replica")
             cursor.execute("SHOW REPLICA STATUS")
             return {field[0]: value for field, value in zip(cursor.description, cursor.fetchone())}
 
@@ -47,4 +47,4 @@ class ReplicaSetupTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    support.main()
+    harness.main()

@@ -14,11 +14,11 @@ import unittest
 from pymysql.constants import FIELD_TYPE
 
 import binlog_client
+import harness
 import mysql_servers
-import outside
 import replica_load
-import support
 from binlog_client import rows
+from harness import outside
 
 NODES = ["writer", "reader-1", "reader-2"]
 SEED = int(os.environ.get("SEED", 1))
@@ -37,7 +37,7 @@ class ReplicaTest(unittest.TestCase):
     maxDiff = 3000
 
     def setUp(self):
-        self.sandbox = support.Sandbox(self.addCleanup)
+        self.sandbox = harness.Sandbox(self.addCleanup)
         start = mysql_servers.mysql if os.environ.get("REPLICA") == "mysql" else mysql_servers.mariadb
         self.replica_address = start(self.sandbox)
         self.replica = self.connect(self.replica_address)
@@ -79,7 +79,7 @@ class ReplicaTest(unittest.TestCase):
 
     def seed(self, node):
         def pipe(*command, script=b""):
-            result = subprocess.run(command, input=script, capture_output=True, timeout=support.DEADLINE_SECONDS,
+            result = subprocess.run(command, input=script, capture_output=True, timeout=harness.DEADLINE_SECONDS,
                                     check=False)
             self.assertEqual((result.returncode, result.stderr.decode(errors="replace")), (0, ""))
             return result.stdout
@@ -144,14 +144,14 @@ class ReplicaTest(unittest.TestCase):
         self.cluster.sql("CREATE TABLE done(id INTEGER PRIMARY KEY); INSERT INTO done VALUES(1)")
 
         file, offset = binlog_client.newest(self.address(self.writer()))
-        support.wait_until(lambda: self.has_applied(file, offset), "the replica")
+        harness.wait_until(lambda: self.has_applied(file, offset), "the replica")
         self.assertGreater(load.schema_changes, 10)
         self.assert_equal_rows(source)
         types = [row[1].decode() for row in rows(self.replica, "SHOW COLUMNS FROM typed")][1:]
         self.assertEqual([kind.split("(")[0].split()[0] for kind in types],
                          [kind.split("(")[0].split()[0] for kind in replica_load.TYPES])
 
-        self.assertEqual(capture.process.wait(support.DEADLINE_SECONDS), 0, capture.log.read_text()[-2000:])
+        self.assertEqual(capture.process.wait(harness.DEADLINE_SECONDS), 0, capture.log.read_text()[-2000:])
         commits = [json.loads(line) for line in capture.log.read_text().splitlines()]
         last = int(self.cluster.sql("SELECT n FROM ledger"))
         self.assertEqual([commit["steps"] for commit in commits], [[[n, n + 1]] for n in range(last)])
@@ -161,7 +161,7 @@ class ReplicaTest(unittest.TestCase):
 
     def catch_up(self):
         file, offset = binlog_client.newest(self.address(self.writer()))
-        support.wait_until(lambda: self.has_applied(file, offset), "the replica")
+        harness.wait_until(lambda: self.has_applied(file, offset), "the replica")
         self.assert_equal_rows(self.connect(self.edge))
 
     def test_a_replica_follows_schema_changes_through_an_outage_a_restart_and_a_pause(self):
@@ -195,4 +195,4 @@ class ReplicaTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    support.main()
+    harness.main()

@@ -14,7 +14,7 @@ from typing import Any
 import pymysql
 
 import binlog_client
-import support
+import harness
 from binlog_client import rows
 
 # Nodes also read their users periodically, which can hide the fault in one round.
@@ -23,7 +23,7 @@ ROUNDS = 3
 
 class RevokedUserTest(unittest.TestCase):
     def start(self, *options: object) -> None:
-        self.sandbox = support.Sandbox(self.addCleanup)
+        self.sandbox = harness.Sandbox(self.addCleanup)
         self.cluster = self.sandbox.cluster("--secure", *options)
         self.primary = self.cluster
         self.names = (f"user{number}" for number in range(100))
@@ -43,7 +43,7 @@ class RevokedUserTest(unittest.TestCase):
                 connections.append(binlog_client.connect(address, **login))
             return bool(connections)
 
-        support.wait_until(is_let_in, "a login")
+        harness.wait_until(is_let_in, "a login")
         self.addCleanup(connections[0].close)
         return connections[0]
 
@@ -98,7 +98,7 @@ class RevokedUserTest(unittest.TestCase):
         folders = [self.cluster.folder, *sorted((self.cluster.folder / "databases").iterdir())]
         edge = json.loads((self.cluster.folder / "cluster.json").read_text())["edge"]
         self.connect(edge["mysql"], self.add_user())
-        for node in [support.Cluster(folder).node("writer") for folder in folders] + [edge] * ROUNDS:
+        for node in [harness.Cluster(folder).node("writer") for folder in folders] + [edge] * ROUNDS:
             with contextlib.closing(binlog_client.connect(node["mysql"], **self.add_user())) as connection:
                 self.assertEqual(rows(connection, "SELECT count(*) FROM t"), [(b"0",)])
         for path, body in [("v2/pipeline", b'{"requests": []}'),
@@ -116,7 +116,7 @@ class RevokedUserTest(unittest.TestCase):
         self.cluster.sql("CREATE TABLE t(id INTEGER PRIMARY KEY, v TEXT); PRAGMA shard_key('t.id')")
         login = self.add_user("writer")
         # The router of this node has no session at the first shard for that shard to end.
-        shard = support.Cluster(self.cluster.folder / "databases" / "shard-1").node("writer")
+        shard = harness.Cluster(self.cluster.folder / "databases" / "shard-1").node("writer")
         connection = self.connect(shard["mysql"], login)
         key = next(key for key in range(100)
                    if rows(connection, f"EXPLAIN SHARDS SELECT v FROM t WHERE id = {key}")[0][1].endswith(b"1"))
@@ -129,9 +129,9 @@ class RevokedUserTest(unittest.TestCase):
 
     def test_in_another_region(self) -> None:
         self.start("--regions", "eu,us", "--readers", 0)
-        self.primary = support.Cluster(self.cluster.folder / "eu")
+        self.primary = harness.Cluster(self.cluster.folder / "eu")
         self.primary.sql("CREATE TABLE t(id INTEGER PRIMARY KEY, v TEXT)")
-        mirror = support.Cluster(self.cluster.folder / "us").node("writer")
+        mirror = harness.Cluster(self.cluster.folder / "us").node("writer")
         for _ in range(ROUNDS):
             login = self.add_user()
             stream = self.follow(mirror["mysql"], login)
@@ -139,4 +139,4 @@ class RevokedUserTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    support.main()
+    harness.main()

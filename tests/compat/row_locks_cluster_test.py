@@ -5,9 +5,9 @@ import unittest
 
 import pymysql
 
+import harness
 import lock_clients
 import row_locks_test
-import support
 from lock_clients import DEADLOCK
 from row_locks_test import add, read
 
@@ -15,12 +15,12 @@ from row_locks_test import add, read
 class EdgeTest(row_locks_test.OneRowCases, row_locks_test.SeveralRowsCases, unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cluster = support.Sandbox(cls.addClassCleanup).cluster("--readers", 0, "--preset", "innodb", "--edge",
+        cluster = harness.Sandbox(cls.addClassCleanup).cluster("--readers", 0, "--preset", "innodb", "--edge",
                                                                "--secure")
         user, password = cluster.sextant("user", "add", "ann", "--role", "writer").stdout.strip().split(":")
         cls.server = lock_clients.sextant(cluster, {"user": user, "password": password,
                                                     "ssl_ca": str(next(cluster.folder.rglob("ca.pem")))})
-        support.wait_until(cls.is_let_in, "a login")
+        harness.wait_until(cls.is_let_in, "a login")
 
     @classmethod
     def is_let_in(cls):
@@ -33,7 +33,7 @@ class EdgeTest(row_locks_test.OneRowCases, row_locks_test.SeveralRowsCases, unit
 class ShardsTest(row_locks_test.OneRowCases, unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cluster = support.Sandbox(cls.addClassCleanup).cluster("--readers", 0, "--preset", "innodb", "--shards", 2)
+        cluster = harness.Sandbox(cls.addClassCleanup).cluster("--readers", 0, "--preset", "innodb", "--shards", 2)
         # A router has sessions of its own at the shards, and these cases have one waiter at a time.
         cls.server = lock_clients.Server(cluster.node("writer")["mysql"],
                                          lambda _: bool(lock_clients.waits(cluster, ["main", "shard-1"])))
@@ -75,7 +75,7 @@ class ShardsTest(row_locks_test.OneRowCases, unittest.TestCase):
 
 class FailoverTest(row_locks_test.Fixture, unittest.TestCase):
     def setUp(self):
-        self.cluster = support.Sandbox(self.addCleanup).cluster("--readers", 1, "--preset", "innodb", "--edge")
+        self.cluster = harness.Sandbox(self.addCleanup).cluster("--readers", 1, "--preset", "innodb", "--edge")
         self.server = lock_clients.sextant(self.cluster)
         super().setUp()
 
@@ -85,7 +85,7 @@ class FailoverTest(row_locks_test.Fixture, unittest.TestCase):
         self.blocks(self.b, add(1))
         self.cluster.sextant(*command)
         self.assertEqual(self.b.answer(), DEADLOCK, self.b.message)
-        support.wait_until(lambda: self.other.attempt(read(1, "FOR UPDATE NOWAIT")) == [(10,)], "the new writer")
+        harness.wait_until(lambda: self.other.attempt(read(1, "FOR UPDATE NOWAIT")) == [(10,)], "the new writer")
         self.assertEqual(self.a.attempt(add(1)), DEADLOCK, self.a.message)
         self.assertEqual(self.b.attempt(add(1)), DEADLOCK, self.b.message)
         self.a.attempt("COMMIT")
@@ -100,4 +100,4 @@ class FailoverTest(row_locks_test.Fixture, unittest.TestCase):
 
 
 if __name__ == "__main__":
-    support.main()
+    harness.main()

@@ -3,8 +3,8 @@
 
 import unittest
 
+import harness
 import lock_clients
-import support
 from lock_clients import DEADLOCK, DUPLICATE, NOT_WAITED, READ_COMMITTED, SERIALIZABLE, TIMEOUT, Error
 
 ALL = "SELECT id, n FROM item ORDER BY id"
@@ -264,13 +264,13 @@ class MariadbTest(SharedCases, unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        cls.server = lock_clients.mariadb(support.Sandbox(cls.addClassCleanup))
+        cls.server = lock_clients.mariadb(harness.Sandbox(cls.addClassCleanup))
 
 
 class SextantTest(SharedCases, unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.cluster = support.Sandbox(cls.addClassCleanup).cluster("--readers", 0, "--preset", "innodb")
+        cls.cluster = harness.Sandbox(cls.addClassCleanup).cluster("--readers", 0, "--preset", "innodb")
         cls.server = lock_clients.sextant(cls.cluster)
 
     def test_the_list_of_sessions_names_the_holder(self):
@@ -347,4 +347,4 @@ class SextantTest(SharedCases, unittest.TestCase):
 
 
 if __name__ == "__main__":
-    support.main()
+    harness.main()

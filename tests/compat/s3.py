@@ -13,7 +13,7 @@ import unittest
 from collections.abc import Mapping
 from concurrent.futures import ThreadPoolExecutor
 
-import support
+import harness
 
 KEY_ID, SECRET, REGION = "test-key", "test-secret/+=", "us-east-1"
 KEYS_IN_A_PAGE = 1000
@@ -50,12 +50,12 @@ class Service:
 
     def _connect(self) -> http.client.HTTPConnection:
         if self.tls is None:
-            return http.client.HTTPConnection(self.address, timeout=support.DEADLINE_SECONDS)
-        return http.client.HTTPSConnection(self.address, timeout=support.DEADLINE_SECONDS, context=self.tls)
+            return http.client.HTTPConnection(self.address, timeout=harness.DEADLINE_SECONDS)
+        return http.client.HTTPSConnection(self.address, timeout=harness.DEADLINE_SECONDS, context=self.tls)
 
     def make_bucket(self, name: str, headers: Mapping[str, str] | None = None) -> None:
         """Waits for a service that has just started."""
-        support.wait_until(lambda: self.request("PUT", f"/{name}", headers=headers) == 200, f"the bucket {name}")
+        harness.wait_until(lambda: self.request("PUT", f"/{name}", headers=headers) == 200, f"the bucket {name}")
 
 
 class Cases(unittest.TestCase):
@@ -64,13 +64,13 @@ class Cases(unittest.TestCase):
     service: Service
 
     def setUp(self) -> None:
-        self.sandbox = support.Sandbox(self.addCleanup)
+        self.sandbox = harness.Sandbox(self.addCleanup)
 
     def backup(self, *words: object) -> str:
-        return support.sextant("backup", *words, env=self.service.env).stdout
+        return harness.sextant("backup", *words, env=self.service.env).stdout
 
     def wait_until_proved(self, target: str) -> None:
-        support.wait_until(lambda: " proved " in support.sextant("backup", "list", "--from", target, check=False,
+        harness.wait_until(lambda: " proved " in harness.sextant("backup", "list", "--from", target, check=False,
                                                                  env=self.service.env).stdout, "a verified snapshot")
 
     def restored_rows(self, target: str) -> int:
@@ -112,7 +112,7 @@ class Cases(unittest.TestCase):
         self.assertEqual(self.restored_rows("s3://bucket/shards"), 100)
 
     def test_a_wrong_secret_is_reported(self) -> None:
-        result = support.sextant("backup", "list", "--from", "s3://bucket/archive", check=False,
+        result = harness.sextant("backup", "list", "--from", "s3://bucket/archive", check=False,
                                  env={**self.service.env, "AWS_SECRET_ACCESS_KEY": "wrong"})
         self.assertNotEqual(result.returncode, 0)
         self.assertIn("403 SignatureDoesNotMatch", result.stderr)

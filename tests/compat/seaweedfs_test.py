@@ -3,9 +3,9 @@
 
 import json
 
-import outside
+import harness
 import s3
-import support
+from harness import outside
 
 VERSION = "4.18"
 
@@ -14,15 +14,15 @@ class SeaweedfsTest(s3.Cases):
     @classmethod
     def setUpClass(cls):
         weed = outside.conda_forge("seaweedfs", VERSION, "weed")
-        sandbox = support.Sandbox(cls.addClassCleanup)
+        sandbox = harness.Sandbox(cls.addClassCleanup)
         identities = sandbox.folder / "identities.json"
         identities.write_text(json.dumps({"identities": [{
             "name": "test", "credentials": [{"accessKey": s3.KEY_ID, "secretKey": s3.SECRET}], "actions": ["Admin"]}]}))
-        ports = {name: support.free_port() for part in ("master", "volume", "filer", "s3")
+        ports = {name: harness.free_port() for part in ("master", "volume", "filer", "s3")
                  for name in (f"{part}.port", f"{part}.port.grpc")}
-        address = f"{support.HOST}:{ports['s3.port']}"
+        address = f"{harness.HOST}:{ports['s3.port']}"
         server = sandbox.server(
-            weed, f"-logdir={sandbox.folder}", "server", f"-dir={sandbox.folder}", f"-ip={support.HOST}",
+            weed, f"-logdir={sandbox.folder}", "server", f"-dir={sandbox.folder}", f"-ip={harness.HOST}",
             *(f"-{name}={port}" for name, port in ports.items()), "-master.volumeSizeLimitMB=16",
             "-volume.minFreeSpace=0", "-volume.max=32", f"-filer.localSocket={sandbox.folder}/filer.sock", "-s3",
             f"-s3.config={identities}", f"-s3.localSocket={sandbox.folder}/s3.sock", "-s3.port.iceberg=0",
@@ -33,4 +33,4 @@ class SeaweedfsTest(s3.Cases):
 
 
 if __name__ == "__main__":
-    support.main()
+    harness.main()

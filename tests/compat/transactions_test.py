@@ -12,14 +12,14 @@ import unittest
 
 import pymysql
 
-import support
+import harness
 
 CONFLICT, OUTCOME_UNKNOWN = 1213, 1180
 THREADS = 10
 
 
 def request(address, method, path, body=None):
-    with contextlib.closing(http.client.HTTPConnection(address, timeout=support.DEADLINE_SECONDS)) as connection:
+    with contextlib.closing(http.client.HTTPConnection(address, timeout=harness.DEADLINE_SECONDS)) as connection:
         connection.request(method, path, body and json.dumps(body), {"Content-Type": "application/json"})
         return connection.getresponse().read().decode()
 
@@ -35,7 +35,7 @@ def ask(connection, sql, *values):
 class TransactionsTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.cluster = support.Sandbox(cls.addClassCleanup).cluster("--edge", "--preset", "mysql")
+        cls.cluster = harness.Sandbox(cls.addClassCleanup).cluster("--edge", "--preset", "mysql")
         cls.edge = json.loads((cls.cluster.folder / "cluster.json").read_text())["edge"]
 
     def setUp(self):
@@ -115,4 +115,4 @@ class TransactionsTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    support.main()
+    harness.main()

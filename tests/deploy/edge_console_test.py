@@ -6,16 +6,15 @@
 
 import http.client
 import json
-import os
 import re
 import ssl
-import sys
 import unittest
 from typing import Any, NamedTuple, Optional
 
-from agents import PATIENCE_S, Agents, eventually
+from harness import BIN, DEADLINE_SECONDS, eventually
+from harness.agents import Agents
 
-bin_folder = "build/bin"
+ZONES = {"m1": "z1", "m2": "z2", "m3": "z3"}
 
 
 class Reply(NamedTuple):
@@ -33,16 +32,15 @@ class ConsoleCase(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls) -> None:
-        cls.agents = Agents(bin_folder)
-        cls.addClassCleanup(cls.agents.end)
-        cls.agents.start(cls.IS_SECURE)
+        cls.agents = Agents(cls.addClassCleanup, ZONES, cls.IS_SECURE)
+        cls.agents.set_up_cluster()
 
     def ask(self, path: str, headers: Optional[dict[str, str]] = None, body: Optional[str] = None,
             port: int = 8080) -> Reply:
-        edge = http.client.HTTPConnection(self.agents.hosts[0], port, timeout=PATIENCE_S)
+        edge = http.client.HTTPConnection(self.agents.host("m1"), port, timeout=DEADLINE_SECONDS)
         if self.IS_SECURE:
-            tls = ssl.create_default_context(cafile=os.path.join(self.agents.folder, "tls/ca.pem"))
-            edge = http.client.HTTPSConnection(self.agents.hosts[0], port, timeout=PATIENCE_S, context=tls)
+            tls = ssl.create_default_context(cafile=self.agents.root / "tls/ca.pem")
+            edge = http.client.HTTPSConnection(self.agents.host("m1"), port, timeout=DEADLINE_SECONDS, context=tls)
         self.addCleanup(edge.close)
         edge.request("GET" if body is None else "POST", path, body, headers or {})
         answer = edge.getresponse()
@@ -57,9 +55,9 @@ class ConsoleCase(unittest.TestCase):
 
     def start_edge(self, port: int, *flags: str) -> None:
         """One more, with a static list."""
-        host = self.agents.hosts[0]
-        self.agents.launch([self.agents.sextant + "-edge-node", f"--http-listen={host}:{port}", *flags,
-                            "--region=local=" + ",".join(f"{each}:7200" for each in self.agents.hosts)])
+        host = self.agents.host("m1")
+        self.agents.launch(f"edge-{port}", BIN / "sextant-edge-node", f"--http-listen={host}:{port}", *flags,
+                           "--region=local=" + ",".join(f"{self.agents.host(name)}:7200" for name in ZONES))
         eventually(lambda: self.ask("/health/reader", port=port).status == 200)
 
 
@@ -70,7 +68,7 @@ class WithoutUsersTest(ConsoleCase):
             direct, passed = self.ask(path, port=7202), self.ask(path)
             self.assertEqual((passed.status, passed.body), (200, direct.body))
             policy = passed.headers.pop("Content-Security-Policy")
-            self.assertIn(self.agents.hosts[1], direct.headers.pop("Content-Security-Policy"))
+            self.assertIn(self.agents.host("m2"), direct.headers.pop("Content-Security-Policy"))
             self.assertRegex(policy, "^default-src 'none'; .* connect-src 'self'; .* frame-ancestors 'none'$")
             self.assertEqual(passed.headers, direct.headers)
 
@@ -88,10 +86,10 @@ class WithoutUsersTest(ConsoleCase):
         fleet = eventually(look)
         self.assertEqual([(zone["name"], zone["nodes"]) for zone in fleet["zones"]],
                          [(name, {"up": 2}) for name in ("z1", "z2", "z3")])
-        eventually(lambda: "2 with 6 copies" in self.agents.run("cluster", "status"))
+        eventually(lambda: "2 with 6 copies" in self.agents.sextant("cluster", "status"))
 
     def test_the_machines_databases_and_events_are_shown(self) -> None:
-        self.agents.run("sql", "-e", "CREATE TABLE gives_main_a_size(x)")
+        self.agents.sextant("sql", "-e", "CREATE TABLE gives_main_a_size(x)")
 
         def look() -> Any:
             overview = self.ask("/console/status").json().get("overview")
@@ -100,7 +98,7 @@ class WithoutUsersTest(ConsoleCase):
         overview = eventually(look)
         self.assertEqual([machine["zone"] for machine in overview["machines"]], ["z1", "z2", "z3"])
         self.assertEqual([database["name"] for database in overview["databases"]], ["_catalog", "main"])
-        self.assertIn("is the writer of main", self.agents.run("cluster", "events", "--since", "1h"))
+        self.assertIn("is the writer of main", self.agents.sextant("cluster", "events", "--since", "1h"))
 
     def test_nothing_can_be_changed_and_only_the_console_is_passed_on(self) -> None:
         body = json.dumps({"node": self.cluster()["readers"][0]["name"]})
@@ -122,7 +120,7 @@ class WithUsersTest(ConsoleCase):
     IS_SECURE = True
 
     def login(self, name: str, role: str) -> dict[str, str]:
-        password = self.agents.run("user", "add", name, "--role", role).split()[-1].partition(":")[2]
+        password = self.agents.sextant("user", "add", name, "--role", role).split()[-1].partition(":")[2]
         headers = {"Authorization": "Bearer " + password}
         eventually(lambda: self.ask("/console/access", headers).json().get("role") == role)
         return headers
@@ -150,18 +148,16 @@ class LostNodeTest(ConsoleCase):
         self.cluster()
         self.start_edge(8081)
         lost = eventually(lambda: self.ask("/console/status", port=8081).json().get("node"))
-        machines = json.loads(self.agents.run("node", "list", "--output", "json"))["machines"]
-        agent, = (process for process, machine in zip(self.agents.processes, machines)
+        machines = json.loads(self.agents.sextant("node", "list", "--output", "json"))["machines"]
+        agent, = (process for process, machine in zip(self.agents.agents.values(), machines)
                   if lost in [node["name"] for node in machine["nodes"]])
         agent.terminate()
         agent.wait()
         self.assertNotEqual(eventually(lambda: self.ask("/console/status", port=8081).json().get("node")), lost)
         silent = next(machine["name"] for machine in machines if lost in [node["name"] for node in machine["nodes"]])
         event = re.compile(f"warning +{silent} in zone .* has not answered")
-        eventually(lambda: event.search(self.agents.run("cluster", "events")))
+        eventually(lambda: event.search(self.agents.sextant("cluster", "events")))
 
 
 if __name__ == "__main__":
-    if len(sys.argv) > 1:
-        bin_folder = sys.argv.pop(1)
     unittest.main(verbosity=2)

@@ -6,12 +6,11 @@
 
 import copy
 import json
-import os
 import re
-import sys
 import unittest
 
-from manifests import (ROOT, Manifests, Object, container, expand, flags, is_restricted, known_flags, labels, pod_spec,
+from harness import BIN
+from manifests import (Manifests, Object, container, expand, flags, is_restricted, known_flags, labels, pod_spec,
                        selects)
 
 PROGRAMS = ("sextant-storage-node", "sextant-compute-node", "sextant-edge-node")
@@ -20,7 +19,6 @@ KUSTOMIZATION, of_kind, environment = MANIFESTS.kustomization, MANIFESTS.of_kind
 SETS = of_kind("StatefulSet")
 EDGE, = of_kind("Deployment")
 OWNERS = [*SETS, EDGE]
-bin_folder = os.path.join(ROOT, "build/bin")
 
 
 def pods(owner: Object) -> list[str]:
@@ -143,7 +141,7 @@ class KubernetesTest(unittest.TestCase):
         self.assertEqual(files, needed)
 
     def test_the_programs_know_every_flag(self) -> None:
-        known = {program: known_flags(os.path.join(bin_folder, program)) for program in PROGRAMS}
+        known = {program: known_flags(str(BIN / program)) for program in PROGRAMS}
         for owner in OWNERS:
             node = container(owner)
             used = {flag for flag, _ in flags(node["command"])}
@@ -157,6 +155,4 @@ class KubernetesTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if len(sys.argv) > 1:
-        bin_folder = sys.argv.pop(1)
     unittest.main(verbosity=2)

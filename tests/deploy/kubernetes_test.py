@@ -5,24 +5,22 @@
 """
 
 import json
-import os
 import re
 import ssl
-import sys
 import unittest
 import urllib.request
 
 import yaml
 
-from agents import Agents, eventually
-from manifests import (ROOT, SCHEMA, Manifests, Object, container, expand, flags, is_restricted, known_flags, labels,
+from harness import BIN, eventually
+from harness.agents import Agents
+from manifests import (SCHEMA, Manifests, Object, container, expand, flags, is_restricted, known_flags, labels,
                        pod_spec, read, selects)
 
 MANIFESTS = Manifests("deploy/kubernetes")
 SETS = MANIFESTS.of_kind("StatefulSet")
 ZONES = [owner for owner in SETS if "zone" in labels(owner)]
 SERVICES = {found["metadata"]["name"]: found["spec"] for found in MANIFESTS.of_kind("Service")}
-bin_folder = os.path.join(ROOT, "build/bin")
 
 
 def command_of(zone: Object) -> list[str]:
@@ -83,8 +81,8 @@ class ObjectsTest(unittest.TestCase):
             self.assertNotRegex(json.dumps(pod_spec(owner)), r"\binit\b|initContainers")
 
     def test_the_programs_know_every_variable(self) -> None:
-        known = known_flags(os.path.join(bin_folder, "sextant"), "start")
-        known |= known_flags(os.path.join(bin_folder, "sextant-compute-node"))
+        known = known_flags(str(BIN / "sextant"), "start")
+        known |= known_flags(str(BIN / "sextant-compute-node"))
         for owner in SETS:
             self.assertLessEqual(set(re.findall(r"SEXTANT_\w+", json.dumps(owner))), known)
 
@@ -101,32 +99,31 @@ class ObjectsTest(unittest.TestCase):
 
 class PodsTest(unittest.TestCase):
     def test_the_commands_make_a_cluster_that_passes_the_probes(self) -> None:
-        agents = Agents(bin_folder)
-        self.addCleanup(agents.end)
-        agents.run("token", "create")
-        join = "--join=" + ",".join(agents.hosts)
+        agents = Agents(self.addCleanup)
+        hosts = agents.join.split(",")
+        agents.sextant("token", "create")
+        join = "--join=" + agents.join
 
         def local(word: str, host: str) -> str:
             """Each pod has an address and mounts of its own."""
-            word = word.replace("127.0.0.1", host).replace("/data/", f"{agents.folder}/{host}/")
+            word = word.replace("127.0.0.1", host).replace("/data/", f"{agents.root}/{host}/")
             return join if word.startswith("--join=") else word.replace("/token/", "tls/")
-        for zone, host in zip(ZONES, agents.hosts):
-            agents.launch([agents.sextant, *(local(word, host) for word in command_of(zone)[1:]), "--listen=" + host],
-                          {name: local(value, host) for name, value in MANIFESTS.environment(zone, "pod").items()})
+        for zone, host in zip(ZONES, hosts):
+            arguments = [local(word, host) for word in command_of(zone)[1:]]
+            agents.launch(host, BIN / "sextant", *arguments, "--listen=" + host,
+                          env={name: local(value, host) for name, value in MANIFESTS.environment(zone, "pod").items()})
         node = container(ZONES[0])
         ports = {port["name"]: port["containerPort"] for port in node["ports"]}
 
         def is_alive(host: str) -> bool:
-            try:
-                return bool(agents.run(*(local(word, host) for word in node["livenessProbe"]["exec"]["command"][1:])))
-            except AssertionError:
-                return False
-        eventually(lambda: all(map(is_alive, agents.hosts)))  # also before `init`, which may come much later
-        agents.run("cluster", "init", join, "--folder", "tls")
+            done = agents.attempt(*(local(word, host) for word in node["livenessProbe"]["exec"]["command"][1:]))
+            return done.returncode == 0 and bool(done.stdout)
+        eventually(lambda: all(map(is_alive, hosts)))  # also before `init`, which may come much later
+        agents.sextant("cluster", "init", join, "--folder", "tls")
         probe = node["readinessProbe"]["httpGet"]
         self.assertEqual(probe["path"], "/health/reader")
-        tls = ssl.create_default_context(cafile=os.path.join(agents.folder, "tls/ca.pem"))
-        for machine in json.loads(agents.run("node", "list", "--output", "json"))["machines"]:
+        tls = ssl.create_default_context(cafile=agents.root / "tls/ca.pem")
+        for machine in json.loads(agents.sextant("node", "list", "--output", "json"))["machines"]:
             host = machine["address"].partition(":")[0]
             self.assertTrue(is_alive(host))
             url = f"{probe['scheme']}://{host}:{ports[probe['port']]}{probe['path']}"
@@ -138,6 +135,4 @@ class PodsTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if len(sys.argv) > 1:
-        bin_folder = sys.argv.pop(1)
     unittest.main(verbosity=2)

@@ -7,12 +7,12 @@ Every metric and label that a panel or an alert names must be there. With promto
 checks the syntax of all expressions too, and runs the alerts' unit tests, alerts_test.yml.
 """
 
+import contextlib
 import json
 import os
 import re
 import shutil
 import subprocess
-import sys
 import tempfile
 import time
 import unittest
@@ -22,16 +22,16 @@ from typing import Any
 
 import yaml
 
-from agents import Agents, eventually
+from harness import DEADLINE_SECONDS, ROOT, SMALL, Cluster, Sandbox, eventually, poll
+from harness.agents import Agents
 
-ROOT = os.path.abspath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../.."))
 PROMETHEUS = os.path.join(ROOT, "deploy/prometheus")
 PROMTOOL = shutil.which("promtool")
 # What Prometheus adds to the samples of a node (prometheus.yml).
 TARGET_LABELS = {"job", "instance", "zone"}
-PATIENCE_S = 120
 CERTIFICATE_LIFE_S = 825 * 24 * 3600  # docs/guides/security.md
-bin_folder = os.path.join(ROOT, "build/bin")
+
+Samples = dict[str, list[tuple[set[str], float]]]
 
 
 def load(path: str) -> Any:
@@ -61,90 +61,60 @@ def labels_in(expression: str, text: str) -> set[str]:
             | set(re.findall(r"{{\s*(?:\$labels\.)?(\w+)\s*}}", text)))
 
 
-def samples_at(addresses: list[str]) -> dict[str, list[tuple[set[str], float]]]:
+def samples_at(addresses: list[str]) -> Samples:
     """The samples of those servers by name: their labels and values."""
-    found: dict[str, list[tuple[set[str], float]]] = {}
+    found: Samples = {}
     for address in addresses:
-        with urllib.request.urlopen(f"http://{address}/metrics", timeout=PATIENCE_S) as answer:
+        with urllib.request.urlopen(f"http://{address}/metrics", timeout=DEADLINE_SECONDS) as answer:
             for name, labels, value in re.findall(r"^(\w+)(?:{(.*)})? (\S+)", answer.read().decode(), re.MULTILINE):
                 found.setdefault(name, []).append((set(re.findall(r"(\w+)=\"", labels)), float(value)))
     return found
 
 
-class Cluster:
-    """A secure one with an edge and a continuous archive, so that no metric is missing."""
-
-    def __init__(self) -> None:
-        self.folder = tempfile.mkdtemp(prefix="sextant-monitoring-")
-        self.nodes: list[dict[str, Any]] = []
-
-    def start(self) -> None:
-        self.run("cluster", "up", "--secure", "--edge", "--segment-size", "64MiB")
-        with open(os.path.join(self.folder, "data/cluster.json"), encoding="utf-8") as file:
-            manifest = json.load(file)
-        self.nodes = [*manifest["nodes"], manifest["edge"]]
-        self.run("sql", "-e", "CREATE TABLE t (v TEXT)")
-        os.mkdir(os.path.join(self.folder, "archive"))
-        self.run("backup", "start", "--to", os.path.join(self.folder, "archive"))
-
-    def run(self, *arguments: str, folder: str = "data") -> None:
-        command = [os.path.join(bin_folder, "sextant"), *arguments, "--dir", os.path.join(self.folder, folder)]
-        done = subprocess.run(command, text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False,
-                              timeout=PATIENCE_S)
-        if done.returncode != 0:
-            raise RuntimeError(f"sextant {' '.join(arguments)}: {done.stdout}")
-
-    def metrics(self) -> dict[str, list[tuple[set[str], float]]]:
-        return samples_at([node["metrics"] for node in self.nodes])
-
-    def end(self) -> None:
-        if os.path.exists(os.path.join(self.folder, "data/cluster.json")):
-            self.run("cluster", "down")
-        shutil.rmtree(self.folder)
+def samples_of(cluster: Cluster) -> Samples:
+    manifest = json.loads((cluster.folder / "cluster.json").read_text())
+    return samples_at([node["metrics"] for node in [*manifest["nodes"], manifest.get("edge")] if node])
 
 
-def mirror_metrics() -> dict[str, list[tuple[set[str], float]]]:
+def mirror_metrics() -> Samples:
     """Those that only the mirror of a following region has."""
-    world = Cluster()
-    try:
-        world.run("cluster", "up", "--regions", "eu,us", "--readers", "0", "--segment-size", "64MiB")
-        with open(os.path.join(world.folder, "data/us/cluster.json"), encoding="utf-8") as file:
-            world.nodes = json.load(file)["nodes"]
-        deadline = time.monotonic() + PATIENCE_S
-        while "sextant_region_lag_seconds" not in (found := world.metrics()) and time.monotonic() < deadline:
-            world.run("sql", "-e", "DROP TABLE IF EXISTS t; CREATE TABLE t (v TEXT)", folder="data/eu")
+    with contextlib.ExitStack() as stack:
+        world = Sandbox(stack.callback).cluster("--regions", "eu,us", "--readers", "0", *SMALL)
+
+        def after_a_commit() -> Samples:
+            Cluster(world.folder / "eu").sql("DROP TABLE IF EXISTS t; CREATE TABLE t (v TEXT)")
+            return samples_of(Cluster(world.folder / "us"))
+        found = poll(after_a_commit, lambda found: "sextant_region_lag_seconds" in found)
         return {name: samples for name, samples in found.items() if name.startswith("sextant_region_")}
-    finally:
-        world.run("cluster", "down")
-        world.end()
 
 
-def agent_metrics() -> dict[str, list[tuple[set[str], float]]]:
-    agents = Agents(bin_folder)
-    try:
-        agents.start(is_secure=False)
+def agent_metrics() -> Samples:
+    with contextlib.ExitStack() as stack:
+        agents = Agents(stack.callback, is_secure=False)
+        agents.set_up_cluster()
 
         def with_one_controller() -> Any:
-            found = samples_at([f"{host}:7001" for host in agents.hosts])
+            found = samples_at([f"{agents.host(name)}:7001" for name in agents.zones])
             return len(found.get("sextant_fleet_node_stored_bytes", [])) == 6 and found
         return eventually(with_one_controller)
-    finally:
-        agents.end()
 
 
 class MetricsTest(unittest.TestCase):
     def test_every_metric_and_label_that_is_named_exists(self) -> None:
         of_others = mirror_metrics() | agent_metrics()
-        cluster = Cluster()
-        self.addCleanup(cluster.end)
-        cluster.start()
+        # The cluster has TLS, an edge and a continuous archive, so that no metric is missing.
+        sandbox = Sandbox(self.addCleanup)
+        cluster = sandbox.cluster("--secure", "--edge", *SMALL)
+        cluster.sql("CREATE TABLE t (v TEXT)")
+        (sandbox.folder / "archive").mkdir()
+        cluster.sextant("backup", "start", "--to", sandbox.folder / "archive")
         needed = set().union(*(metrics_in(expression) for _, expression, _ in uses()))
         self.assertGreater(len(needed), 20)
-        deadline = time.monotonic() + PATIENCE_S
-        there = cluster.metrics() | of_others
-        while needed - set(there) and time.monotonic() < deadline:
-            cluster.run("sql", "-e", "INSERT INTO t VALUES ('x')")  # readers tell their lag behind new commits alone
-            there = cluster.metrics() | of_others
+
+        def after_a_commit() -> Samples:
+            cluster.sql("INSERT INTO t VALUES ('x')")  # readers tell their lag behind new commits alone
+            return samples_of(cluster) | of_others
+        there = poll(after_a_commit, lambda there: needed <= set(there))
         self.assertEqual(needed - set(there), set())
         for where, expression, text in uses():
             known = TARGET_LABELS.union(*(labels for name in metrics_in(expression) for labels, _ in there[name]))
@@ -207,18 +177,16 @@ class PromtoolTest(unittest.TestCase):
         self.check("config", config)
 
     def test_prometheus_finds_every_agent_and_server(self) -> None:
-        agents = Agents(bin_folder)
-        self.addCleanup(agents.end)
-        agents.start()
-        host = agents.hosts[0]
+        agents = Agents(self.addCleanup, {"m1": "z1", "m2": "z2", "m3": "z3"})
+        agents.set_up_cluster()
+        host = agents.host("m1")
         config = load("deploy/prometheus/prometheus.yml") | {"global": {"scrape_interval": "1s"}, "rule_files": []}
-        with open(os.path.join(agents.folder, "prometheus.yml"), "w", encoding="utf-8") as file:
-            file.write(yaml.safe_dump(config).replace("//edge:", f"//{host}:"))
-        agents.launch(["prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=samples",
-                       f"--web.listen-address={host}:9090"])
+        (agents.root / "prometheus.yml").write_text(yaml.safe_dump(config).replace("//edge:", f"//{host}:"))
+        agents.launch("prometheus", "prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=samples",
+                      f"--web.listen-address={host}:9090")
 
         def scraped() -> list[dict[str, str]]:
-            with urllib.request.urlopen(f"http://{host}:9090/api/v1/targets", timeout=PATIENCE_S) as answer:
+            with urllib.request.urlopen(f"http://{host}:9090/api/v1/targets", timeout=DEADLINE_SECONDS) as answer:
                 targets = json.load(answer)["data"]["activeTargets"]
             return [each["labels"] for each in targets] if all(each["health"] == "up" for each in targets) else []
         found = eventually(scraped)
@@ -235,6 +203,4 @@ class PromtoolTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if len(sys.argv) > 1:
-        bin_folder = sys.argv.pop(1)
     unittest.main(verbosity=2)

@@ -13,34 +13,22 @@ import re
 import shutil
 import subprocess
 import sys
-import tempfile
-import time
 import unittest
 import urllib.request
 from typing import Any, Callable
 
 import yaml
 
-ROOT = os.path.abspath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../.."))
-PATIENCE = 180  # seconds, for what takes a moment
-bin_folder = os.path.join(ROOT, "build/bin")
+from harness import BIN, ROOT, Result, Sandbox, environment, run, wait_until
+
+TIMEOUT_SECONDS = 180
 
 Service = dict[str, Any]
 
 
 def await_true(what: str, holds: Callable[[], Any]) -> Any:
     """What `holds` gave when that was true; a question that failed, as to a busy node, is asked again."""
-    deadline = time.monotonic() + PATIENCE
-    while True:
-        try:
-            if value := holds():
-                return value
-            last = ""
-        except AssertionError as failure:
-            last = f": {failure}"
-        if time.monotonic() > deadline:
-            raise AssertionError(f"not within {PATIENCE} s: {what}{last}")
-        time.sleep(0.1)
+    return wait_until(holds, f"'{what}'", TIMEOUT_SECONDS, ignoring=(AssertionError,))
 
 
 class Containers:
@@ -68,19 +56,17 @@ class Containers:
         text = re.sub(r"\$\{\w+:-([^}]*)\}", r"\1", text)
         return re.sub(r"(?<![\w.-])(0\.0\.0\.0|127\.0\.0\.1|" + "|".join(self.hosts) + r"):(\d+)\b", address, text)
 
-    def run(self, name: str, command: str) -> subprocess.CompletedProcess[str]:
+    def run(self, name: str, command: str) -> Result:
         """As `docker compose exec`."""
         words = self.here(command, name).split()
-        return subprocess.run([self.program(words[0]), *words[1:]], text=True, capture_output=True, check=False,
-                              stdin=subprocess.DEVNULL, env=self.environment(name), timeout=PATIENCE)
+        return run(self.program(words[0]), *words[1:], env=self.environment(name), check=False, timeout=TIMEOUT_SECONDS)
 
     def program(self, name: str) -> str:
-        return os.path.join(bin_folder, name) if name.startswith("sextant") else str(shutil.which(name))
+        return str(BIN / name) if name.startswith("sextant") else str(shutil.which(name))
 
     def environment(self, name: str) -> dict[str, str]:
-        mine = {key: value for key, value in os.environ.items() if not key.startswith("SEXTANT_")}
-        mine.update({key: self.here(value, name) for key, value in self.services[name].get("environment", {}).items()})
-        return mine
+        variables = self.services[name].get("environment", {})
+        return environment({key: self.here(value, name) for key, value in variables.items()})
 
     def start(self, name: str) -> None:
         if name in self.processes:
@@ -118,10 +104,7 @@ class Containers:
 
 class RegionsTest(unittest.TestCase):
     def setUp(self) -> None:
-        # pylint: disable-next=consider-using-with
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.containers = Containers(folder.name)
+        self.containers = Containers(str(Sandbox(self.addCleanup).folder))
         self.addCleanup(self.end)
         for name in self.containers.services:
             self.containers.start(name)
@@ -152,7 +135,7 @@ class RegionsTest(unittest.TestCase):
             request.add_header("Authorization", "Bearer " + token)
         try:
             opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-            with opener.open(request, timeout=PATIENCE) as answer:
+            with opener.open(request, timeout=TIMEOUT_SECONDS) as answer:
                 return json.load(answer)
         except OSError:
             return None
@@ -222,8 +205,6 @@ class RegionsTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if len(sys.argv) > 1 and os.path.isdir(sys.argv[1]):
-        bin_folder = os.path.abspath(sys.argv.pop(1))
     if shutil.which("etcd") is None:
         print("regions: skipped, etcd-server is not installed")
         sys.exit(0)

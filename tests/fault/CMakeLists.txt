@@ -17,4 +17,4 @@ add_test(NAME archive_moments
          COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/archive_moments.py
                  --faults kill-writer,promote,kill-all --moments 24)
 set_tests_properties(archive_moments PROPERTIES TIMEOUT 600 LABELS integration
-                     ENVIRONMENT SEXTANT=${SEXTANT_TEST_PROGRAMS}/sextant)
+                     ENVIRONMENT SEXTANT_BIN_DIR=${SEXTANT_TEST_PROGRAMS})

@@ -7,7 +7,7 @@ Starts a local cluster in a temporary folder and archives it. Four clients inser
 A restore as of an LSN must have exactly the commits that were acknowledged with an LSN up to it. A restore as of a
 time must have every commit acknowledged before that time, and none sent after it. Most times lie shortly before a
 fault. A refusal is right only inside a gap, and only an outage of the target may cause a gap.
-SEXTANT: the binary (build/bin/sextant).
+SEXTANT_BIN_DIR names the folder of the programs (build/bin).
 """
 
 import argparse
@@ -26,12 +26,14 @@ import threading
 import time
 from typing import Any, Callable
 
-SEXTANT = os.environ.get("SEXTANT", str(pathlib.Path(__file__).resolve().parents[2] / "build/bin/sextant"))
+import harness
+
 CLIENTS = 4
 FAULTS = ["kill-writer", "promote", "kill-all", "outage"]
 COMMITS_BETWEEN_FAULTS = 600
 MAX_SNAPSHOT_AGE_S = 8
 DEADLINE_S = 180
+COMMAND_SECONDS = 600
 
 
 def now_us() -> int:
@@ -43,66 +45,54 @@ def time_text(us: int) -> str:
 
 
 def wait_until(what: str, condition: Callable[[], bool]) -> None:
-    deadline = time.monotonic() + DEADLINE_S
-    while not condition():
-        if time.monotonic() > deadline:
-            sys.exit(f"timed out waiting until {what}")
-        time.sleep(0.1)
+    harness.wait_until(condition, f"'{what}'", DEADLINE_S)
 
 
-def run(*arguments: str) -> subprocess.CompletedProcess[str]:
-    settings = {"SEXTANT_MAX_SNAPSHOT_AGE_S": str(MAX_SNAPSHOT_AGE_S), "SEXTANT_RETAIN_S": "1"}
-    return subprocess.run([SEXTANT, *arguments], stdin=subprocess.DEVNULL, text=True, capture_output=True,
-                          check=False, env={**settings, **os.environ})
-
-
-def must(*arguments: str) -> str:
-    done = run(*arguments)
-    if done.returncode != 0:
-        sys.exit(f"sextant {' '.join(arguments)}: {done.stderr}")
-    return done.stdout
-
-
-class Cluster:
+class ArchivedCluster(harness.Cluster):
     def __init__(self, folder: pathlib.Path) -> None:
-        self.dir = str(folder / "cluster")
+        settings = {"SEXTANT_MAX_SNAPSHOT_AGE_S": str(MAX_SNAPSHOT_AGE_S), "SEXTANT_RETAIN_S": "1"}
+        super().__init__(folder / "cluster", settings, COMMAND_SECONDS)
         self.disk = folder / "disk"
-        self.archive = str(self.disk / "archive")
-        self.restored = str(folder / "restored.db")
+        self.archive = self.disk / "archive"
+        self.restored = folder / "restored.db"
 
     def start(self) -> None:
         self.disk.mkdir()
-        must("cluster", "up", "--dir", self.dir)
-        must("sql", "--dir", self.dir, "-e", "CREATE TABLE t(client, n, filler)")
-        must("backup", "start", "--dir", self.dir, "--to", self.archive)
+        self.sextant("cluster", "up")
+        self.sql("CREATE TABLE t(client, n, filler)")
+        self.sextant("backup", "start", "--to", self.archive)
         wait_until("the first snapshot is whole", lambda: bool(self.reaches()))
 
     def inflict(self, fault: str) -> None:
         if fault == "kill-writer":
             writer = self.writer()
-            must("cluster", "kill", writer, "--dir", self.dir)
+            self.sextant("cluster", "kill", writer)
             wait_until("a reader takes over", lambda: self.writer() not in ("", writer))
         elif fault == "promote":
-            must("promote", "--dir", self.dir)
+            self.sextant("promote")
         elif fault == "kill-all":
-            must("cluster", "kill", "all", "--dir", self.dir)
+            self.sextant("cluster", "kill", "all")
         else:
             away = self.disk.rename(self.disk.with_name("away"))
             time.sleep(2 * MAX_SNAPSHOT_AGE_S)  # the length of the fault
             away.rename(self.disk)
-        must("cluster", "up", "--dir", self.dir)
+        self.sextant("cluster", "up")
 
     def writer(self) -> str:
-        status = json.loads(run("cluster", "status", "--dir", self.dir, "--output", "json").stdout or "{}")
+        status = json.loads(self.sextant("cluster", "status", "--output", "json", check=False).stdout or "{}")
         return str((status.get("writer") or {}).get("name", ""))
 
+    def from_archive(self, *words: object, check: bool = True) -> harness.Result:
+        return harness.sextant("backup", *words, "--from", self.archive, env=self.env, check=check,
+                               timeout=self.timeout)
+
     def reaches(self) -> list[dict[str, Any]]:
-        listed = json.loads(must("backup", "list", "--from", self.archive, "--output", "json"))
+        listed = json.loads(self.from_archive("list", "--output", "json").stdout)
         return [reach for archive in listed["archives"] for reach in archive["reaches"]]
 
     def rows_as_of(self, point: str) -> dict[int, int] | str:
         """The last row of each client, or the refusal."""
-        done = run("backup", "restore", "--from", self.archive, "--as-of", point, "--to", self.restored, "--overwrite")
+        done = self.from_archive("restore", "--as-of", point, "--to", self.restored, "--overwrite", check=False)
         if done.returncode != 0:
             return done.stderr.strip()
         with contextlib.closing(sqlite3.connect(self.restored)) as database:
@@ -120,7 +110,7 @@ class Commit:
 class Load:
     """The clients, and what each of them saw."""
 
-    def __init__(self, cluster: Cluster) -> None:
+    def __init__(self, cluster: ArchivedCluster) -> None:
         self.commits: list[list[Commit]] = [[] for _ in range(CLIENTS)]
         self.stopping = threading.Event()
         self.threads = [threading.Thread(target=self.write, args=(cluster, client)) for client in range(CLIENTS)]
@@ -132,10 +122,11 @@ class Load:
         for thread in self.threads:
             thread.join()
 
-    def write(self, cluster: Cluster, client: int) -> None:
+    def write(self, cluster: ArchivedCluster, client: int) -> None:
         own = self.commits[client]
         while not self.stopping.wait(0.1):
-            with subprocess.Popen([SEXTANT, "sql", "--dir", cluster.dir, "--show-lsn", "--bail"], text=True, bufsize=1,
+            with subprocess.Popen([harness.BIN / "sextant", "sql", "--dir", cluster.folder, "--show-lsn", "--bail"],
+                                  text=True, bufsize=1, env=harness.ENVIRONMENT,
                                   stdin=subprocess.PIPE, stderr=subprocess.PIPE) as shell:
                 assert shell.stdin and shell.stderr
                 while not self.stopping.wait(0.01):
@@ -170,7 +161,7 @@ class Load:
         return True
 
 
-def check_lsn(cluster: Cluster, load: Load, rng: random.Random) -> bool:
+def check_lsn(cluster: ArchivedCluster, load: Load, rng: random.Random) -> bool:
     reach = rng.choice(cluster.reaches())
     lsns = [commit.lsn for commit in load.acknowledged() if reach["first_lsn"] <= commit.lsn <= reach["last_lsn"]]
     lsn = max(rng.choice(lsns or [0]) - rng.randint(0, 1), int(reach["first_lsn"]))
@@ -183,7 +174,7 @@ def is_in_gap(us: int, reaches: list[dict[str, Any]]) -> bool:
     return any(before["last_time_us"] < us < after["first_time_us"] for before, after in pairs)
 
 
-def check_time(cluster: Cluster, load: Load, us: int) -> bool:
+def check_time(cluster: ArchivedCluster, load: Load, us: int) -> bool:
     rows = cluster.rows_as_of(time_text(us))
     if isinstance(rows, str) and is_in_gap(us, cluster.reaches()):
         return True
@@ -191,7 +182,7 @@ def check_time(cluster: Cluster, load: Load, us: int) -> bool:
                          lambda commit: 0 < commit.acknowledged_us < us, lambda commit: commit.sent_us > us)
 
 
-def play(cluster: Cluster, faults: list[str], moments: int, rng: random.Random) -> bool:
+def play(cluster: ArchivedCluster, faults: list[str], moments: int, rng: random.Random) -> bool:
     cluster.start()
     load = Load(cluster)
     wrong, fault_times, first_us = 0, [], now_us()
@@ -207,7 +198,7 @@ def play(cluster: Cluster, faults: list[str], moments: int, rng: random.Random) 
         load.stop()
     last = max(load.acknowledged(), key=lambda commit: commit.lsn)
     wait_until("the last commit is archived", lambda: int(cluster.reaches()[-1]["last_lsn"]) >= last.lsn)
-    must("cluster", "kill", "all", "--dir", cluster.dir)
+    cluster.sextant("cluster", "kill", "all")
     for moment in range(moments):
         if moment % 4 == 0:
             wrong += not check_lsn(cluster, load, rng)
@@ -231,11 +222,11 @@ def main() -> int:
     if not set(faults) <= set(FAULTS):
         parser.error(f"--faults takes {', '.join(FAULTS)}")
     with tempfile.TemporaryDirectory() as folder:
-        cluster = Cluster(pathlib.Path(folder))
+        cluster = ArchivedCluster(pathlib.Path(folder))
         try:
             return 0 if play(cluster, faults, flags.moments, random.Random(flags.seed)) else 1
         finally:
-            run("cluster", "kill", "all", "--dir", cluster.dir)
+            cluster.sextant("cluster", "kill", "all", check=False)
 
 
 if __name__ == "__main__":

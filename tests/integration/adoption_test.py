@@ -7,8 +7,8 @@ import threading
 import unittest
 from pathlib import Path
 
-from agents_testing import THREE, AgentsTest
-from cluster_testing import ENVIRONMENT
+from harness import ENVIRONMENT
+from harness.agents import THREE, AgentsTest
 
 RELEASE = Path(sys.argv.pop(1)) / "a761f1c" / "bin.tar.zst"
 STORAGE = {f"az{number}-{letter}": (f"m{number}", port) for number in (1, 2, 3)

@@ -9,8 +9,8 @@ import threading
 import unittest
 from pathlib import Path
 
-from agents_testing import THREE, AgentsTest
-from cluster_testing import ENVIRONMENT, PATIENCE_S, PROGRAMS, mariadb, run
+from harness import BIN, DEADLINE_SECONDS, ENVIRONMENT, attempt, mariadb
+from harness.agents import THREE, AgentsTest
 
 RELEASES = Path(sys.argv.pop(1))
 
@@ -56,14 +56,14 @@ class Revocation(AccessTest):
         self.sextant("node", "remove", "m4")
         self.until(lambda: self.accepted_by(certificate), [])
         self.start("m4", "a", "--storage-nodes", "0", "--no-compute", "--no-edge")
-        self.assertEqual(self.agents["m4"].wait(PATIENCE_S), 2)
+        self.assertEqual(self.agents["m4"].wait(DEADLINE_SECONDS), 2)
         self.assertIn("its machine was removed", self.log("m4"))
 
     def revoke_a_token(self) -> None:
         token = self.keep("tls/token", "leaked")
         self.assertEqual(self.accepted_by(token), ["agent", "storage", "compute"])
         session = subprocess.Popen(
-            [str(PROGRAMS / "sextant"), "sql", "--endpoints", self.writer(), "--patience-ms", "2000",
+            [str(BIN / "sextant"), "sql", "--endpoints", self.writer(), "--patience-ms", "2000",
              *self.as_holder(token)], env=ENVIRONMENT, text=True, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL,
             stderr=subprocess.PIPE)
         self.addCleanup(session.kill)
@@ -72,7 +72,7 @@ class Revocation(AccessTest):
         self.until(lambda: self.attempt("sql", "-e", "SELECT * FROM opened").returncode, 0)
         self.sextant("token", "revoke")
         self.until(lambda: self.accepted_by(token), [])
-        session.communicate("INSERT INTO opened VALUES(1);\n", PATIENCE_S)
+        session.communicate("INSERT INTO opened VALUES(1);\n", DEADLINE_SECONDS)
         self.assertNotEqual(session.returncode, 0)
         self.assertEqual(self.sql("SELECT count(*) FROM opened"), "0")
         self.assertIn("the token is revoked", self.refusal(*self.start_command("m5", "a", *self.access)))
@@ -133,7 +133,7 @@ class Release040(AccessTest):
         subprocess.run(["tar", "--zstd", "-xf", programs, "-C", self.root], check=True)
 
     def old(self, *arguments: str) -> None:
-        done = run("env", "-C", str(self.root), "bin/sextant", *arguments)
+        done = attempt("env", "-C", str(self.root), "bin/sextant", *arguments)
         self.assertEqual(done.returncode, 0, done.stderr)
 
     def test_its_agents_and_tokens_work_and_the_key_leaves_its_catalog(self) -> None:
@@ -141,7 +141,7 @@ class Release040(AccessTest):
         self.programs = self.root / "bin"
         self.start_three("--no-edge")
         self.old("cluster", "init", "--join", self.join, "--segment-size", "64MiB", "--readers", "0")
-        self.programs = PROGRAMS
+        self.programs = BIN
         self.add("m4", "a")
         self.until(self.signers, ["m4"])
         self.assertTrue(self.key_in_catalog())
@@ -159,7 +159,7 @@ class Release040(AccessTest):
         self.assertIn("need the authority's key in the catalog", self.attempt("cluster", "init").stderr)
         self.assertIn("has a new certificate", self.log("m5"))
         self.sextant("node", "remove", "m5")
-        self.assertEqual(self.agents["m5"].wait(PATIENCE_S), 2)
+        self.assertEqual(self.agents["m5"].wait(DEADLINE_SECONDS), 2)
         self.until(lambda: self.accepted_by(str(self.root / "m5/tls/machine.pem")), [])
         self.sextant("token", "revoke")
         self.until(lambda: self.accepted_by(str(self.root / "tls/token")), [])

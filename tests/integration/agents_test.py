@@ -11,8 +11,8 @@ import subprocess
 import tempfile
 import unittest
 
-from agents_testing import THREE, AgentsTest
-from cluster_testing import ENVIRONMENT, PATIENCE_S, PROGRAMS, mariadb
+from harness import BIN, DEADLINE_SECONDS, ENVIRONMENT, mariadb
+from harness.agents import THREE, AgentsTest
 
 COUNT = "SELECT count(*) FROM t"
 
@@ -44,7 +44,7 @@ class Machines(AgentsTest):
         self.assertEqual(len(self.server_pids("m1")), len(servers["m1"]) - 1)
         self.assertIn("m1-b: it is stopped until", self.refusal("cluster", "upgrade"))
         self.agents["m1"].terminate()
-        self.assertEqual(self.agents["m1"].wait(PATIENCE_S), 0)
+        self.assertEqual(self.agents["m1"].wait(DEADLINE_SECONDS), 0)
         self.assertEqual(self.server_pids("m1"), [])
 
         self.start("m1", "a")
@@ -61,13 +61,13 @@ class Machines(AgentsTest):
         self.start("m4", "d")
         self.start("m5", "a", "--name", "m1")
         for name, reason in (("m4", "d would be a fourth"), ("m5", "is already called m1")):
-            self.assertEqual(self.agents[name].wait(PATIENCE_S), 2)
+            self.assertEqual(self.agents[name].wait(DEADLINE_SECONDS), 2)
             self.assertIn(reason, self.log(name))
             self.assertEqual(self.server_pids(name), [])
         changing = shutil.ignore_patterns("m1-[ab]", "run", "*.partial")
         shutil.copytree(self.root / "m1", self.root / "m8", ignore=changing)
         self.start("m8", "a", "--name", "m1")
-        self.assertEqual(self.agents["m8"].wait(PATIENCE_S), 2)
+        self.assertEqual(self.agents["m8"].wait(DEADLINE_SECONDS), 2)
         self.assertIn("have copies of the folder of m1", self.log("m8"))
         self.until_in(f"at {self.host('m1')}:7000 and at {self.host('m8')}:7000",
                       lambda: self.attempt("node", "list").stdout)
@@ -100,7 +100,7 @@ class Machines(AgentsTest):
         self.sextant("node", "move", "m4", "--zone", "a")
         self.until(lambda: [self.nodes()[name]["state"] for name in ("m4-a", "m4-b")], ["serving"] * 2)
         self.until(lambda: self.attempt("node", "remove", "m1").stdout, "removed m1\n")
-        self.assertEqual(self.agents["m1"].wait(PATIENCE_S), 2)
+        self.assertEqual(self.agents["m1"].wait(DEADLINE_SECONDS), 2)
         self.assertIn("was removed", self.log("m1"))
         self.assertEqual([(self.root / name / "tls/signer.pem").exists() for name in ("m1", "m4")], [False, True])
         self.until(lambda: self.serving("main"), ["m2", "m3", "m4"])
@@ -152,7 +152,7 @@ class Databases(AgentsTest):
     def test_a_command_takes_the_lock_only_from_one_that_has_ended(self) -> None:
         self.set_up_cluster("--readers", "0")
         upgrade = ["cluster", "upgrade", "--restart-with", "touch began; while test -e began; do sleep 0.1; done"]
-        with subprocess.Popen([str(PROGRAMS / "sextant"), *upgrade], cwd=self.root, env=ENVIRONMENT) as holder:
+        with subprocess.Popen([str(BIN / "sextant"), *upgrade], cwd=self.root, env=ENVIRONMENT) as holder:
             try:
                 self.until((self.root / "began").exists, True)
                 self.assertIn("`sextant cluster upgrade`", self.refusal("database", "create", "shop"))
@@ -331,7 +331,7 @@ class Regions(AgentsTest):
         self.until_in("is replaced", lambda: self.attempt("region", "list").stdout)
         self.until(lambda: self.attempt("fleet", "set", "--dir", "us").returncode, 0)
         self.assertIn("Add --export", self.refusal("region", "rejoin", "us"))
-        with subprocess.Popen([PROGRAMS / "sextant", "region", "rejoin", "us", "--export", "us.db"], cwd=self.root,
+        with subprocess.Popen([BIN / "sextant", "region", "rejoin", "us", "--export", "us.db"], cwd=self.root,
                               env=ENVIRONMENT, text=True, stderr=subprocess.PIPE) as interrupted:
             assert interrupted.stderr is not None
             self.assertIn("restarting m5-a on m5\n", iter(interrupted.stderr.readline, ""))

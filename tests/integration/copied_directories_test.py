@@ -8,8 +8,8 @@ import re
 import shutil
 import unittest
 
-from cluster_testing import PATIENCE_S
-from servers_testing import COUNT, FILL, SIX, ServersTest, zone_of
+from harness import DEADLINE_SECONDS
+from harness.servers import COUNT, FILL, SIX, ServersTest, zone_of
 
 AZ1, AZ2, AZ3 = SIX[:2], SIX[2:4], SIX[4:]
 INSERT = "INSERT INTO t VALUES (1)"
@@ -101,7 +101,7 @@ class CopiedDirectoriesTest(ServersTest):
         self.address["az1-a"] = original
         self.configure()
         self.kill("clone-az1-a")
-        self.assertEqual(self.processes["az1-a"].wait(PATIENCE_S), 2)
+        self.assertEqual(self.processes["az1-a"].wait(DEADLINE_SECONDS), 2)
         self.assertTrue(re.search("has taken over as node az1-a at .* so the one at", self.log("az1-a")))
         self.assertEqual(self.sql("writer", COUNT), "200")
 

@@ -14,7 +14,7 @@ import unittest
 from pathlib import Path
 from typing import Any
 
-from cluster_testing import PATIENCE_S, PROGRAMS, SMALL, ClusterTest, mariadb, run
+from harness import BIN, DEADLINE_SECONDS, SMALL, ClusterTest, attempt, mariadb
 
 RELEASE = Path(__file__).resolve().parents[3] / "shared/releases/bc3070b/bin.tar.zst"
 WHO = "SELECT name FROM who"
@@ -22,7 +22,7 @@ WHO = "SELECT name FROM who"
 
 def call(address: str, path: str, body: Any = None, login: str = "") -> tuple[int, str]:
     headers = {"Authorization": "Basic " + base64.b64encode(login.encode()).decode()} if login else {}
-    with contextlib.closing(http.client.HTTPConnection(address, timeout=PATIENCE_S)) as connection:
+    with contextlib.closing(http.client.HTTPConnection(address, timeout=DEADLINE_SECONDS)) as connection:
         connection.request("GET" if body is None else "POST", path, body and json.dumps(body), headers)
         answer = connection.getresponse()
         return answer.status, answer.read().decode()
@@ -113,7 +113,7 @@ class DatabasesTest(ClusterTest):
         self.refused("backups of another database", "backup", "run", "--to", backups)
         self.sextant("database", "drop", "shop", "--yes")
         self.until(lambda: libsql(edge["http"], "/db/shop", login), 404)
-        done = run(str(PROGRAMS / "sextant"), "backup", "restore", "--from", backups, "--to", str(restored))
+        done = attempt(BIN / "sextant", "backup", "restore", "--from", backups, "--to", str(restored))
         self.assertEqual(done.returncode, 0, done.stderr)
         self.sextant("database", "create", "shop")
         self.assertEqual(mariadb(edge["mysql"], "SHOW TABLES", database="shop").stdout, "")
@@ -183,11 +183,11 @@ class DatabasesTest(ClusterTest):
         shop = self.create("shop")
         self.sextant("database", "drop", "shop", "--yes", "--endpoints", shop["endpoints"][0])
         storage = [f"--storage-node={node['name']}@{node['zone']}={node['listen']}" for node in nodes if node["zone"]]
-        compute = (str(PROGRAMS / "sextant-compute-node"), "--database", "shop", "--create-volume", *storage)
-        self.assertIn("was dropped", run(*compute, "--volume", shop["volume"]).stderr)
+        compute = (str(BIN / "sextant-compute-node"), "--database", "shop", "--create-volume", *storage)
+        self.assertIn("was dropped", attempt(*compute, "--volume", shop["volume"]).stderr)
         self.assertEqual([node["name"] for node in nodes if node["zone"] and self.holds(node, shop["volume"])], [])
-        self.assertIn("give all of its compute nodes --volume", run(*compute).stderr)
-        self.assertIn("does not work with regions", run(*compute, "--region", "eu").stderr)
+        self.assertIn("give all of its compute nodes --volume", attempt(*compute).stderr)
+        self.assertIn("does not work with regions", attempt(*compute, "--region", "eu").stderr)
 
     def test_a_secure_cluster_and_its_copy_keep_their_databases_apart(self) -> None:
         self.sextant("cluster", "up", "--secure", "--edge", "--readers", "0", *SMALL)
@@ -217,16 +217,16 @@ class DatabasesTest(ClusterTest):
 
     @unittest.skipUnless(RELEASE.exists(), "the programs of release bc3070b are not there")
     def test_a_released_cluster_is_main_and_goes_back_only_without_other_databases(self) -> None:
-        self.assertEqual(run("tar", "-C", str(self.root), "-xf", str(RELEASE)).returncode, 0)
+        self.assertEqual(attempt("tar", "-C", str(self.root), "-xf", str(RELEASE)).returncode, 0)
         old = str(self.root / "bin")
-        done = run(old + "/sextant", "cluster", "up", "--dir", str(self.folder), "--readers", "1", *SMALL)
+        done = attempt(old + "/sextant", "cluster", "up", "--dir", str(self.folder), "--readers", "1", *SMALL)
         self.assertEqual(done.returncode, 0, done.stderr)
         self.mark("main")
         self.assertEqual(list(self.listed()), ["main"])
         self.refused("run `sextant cluster upgrade` first", "database", "create", "shop")
         self.sextant("cluster", "upgrade")
         before = self.create("shop")
-        self.assertEqual(run(old + "/sextant", "sql", "--dir", str(self.folder), "-e", WHO).stdout, "main\n")
+        self.assertEqual(attempt(old + "/sextant", "sql", "--dir", str(self.folder), "-e", WHO).stdout, "main\n")
         self.refused("drop these databases first: shop", "cluster", "upgrade", "--to", old, "--force")
         self.refused(before["volume"], "cluster", "upgrade", "--to", old, "--check",
                      "--endpoints", self.listed()["main"]["endpoints"][0])

@@ -5,7 +5,7 @@ import json
 import sys
 import unittest
 
-from cluster_testing import PROGRAMS, SMALL, ClusterTest, run
+from harness import BIN, SMALL, ClusterTest, attempt
 
 EXITING_CLIENT, *EXTENSION = sys.argv[1:]
 # The module ssl sets OpenSSL up before the extension is loaded. The scan ends while pages are fetched ahead.
@@ -22,7 +22,7 @@ print(db.execute("SELECT count(*) FROM (SELECT length(v || '') FROM big LIMIT 30
 class Exits(ClusterTest):
     def repeat(self, times: int, *command: str, **variables: str) -> str:
         for _ in range(times):
-            done = run(*command, **variables)
+            done = attempt(*command, **variables)
             self.assertEqual(done.returncode, 0, f"{command}: {done.stderr}")
         return done.stdout
 
@@ -46,7 +46,7 @@ class Exits(ClusterTest):
 
     def test_a_command_whose_links_still_connect(self) -> None:
         self.sextant("cluster", "up", "--secure", "--shards", "2", "--readers", "0", *SMALL)
-        self.assertIn("shard-1", self.repeat(40, str(PROGRAMS / "sextant"), "shard", "list", "--dir", str(self.folder)))
+        self.assertIn("shard-1", self.repeat(40, str(BIN / "sextant"), "shard", "list", "--dir", str(self.folder)))
 
 
 if __name__ == "__main__":

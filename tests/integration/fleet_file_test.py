@@ -12,8 +12,8 @@ import subprocess
 import unittest
 from typing import Any
 
-from cluster_testing import ENVIRONMENT, PATIENCE_S, PROGRAMS, mariadb, run
-from servers_testing import COUNT, FILL, SIX, ServersTest, call_storage, zone_of
+from harness import BIN, DEADLINE_SECONDS, ENVIRONMENT, attempt, mariadb
+from harness.servers import COUNT, FILL, SIX, ServersTest, call_storage, zone_of
 
 VOLUMES = {"main": "00000000000000a1", "_catalog": "5e87a9db00000001"}
 US_SIX = [f"us-{name}" for name in SIX]
@@ -152,18 +152,18 @@ class OpeningTest(FleetTest):
         self.until_in("segment dropped", lambda: self.log(SIX[1]))
 
     def test_flags_that_name_nodes_are_refused(self) -> None:
-        compute = (str(PROGRAMS / "sextant-compute-node"), "--fleet-file", self.file)
+        compute = (str(BIN / "sextant-compute-node"), "--fleet-file", self.file)
         for flag in ("--storage-node=a@z=h:1", "--spare-node=a@z=h:1", "--compute-node=a=h:1", "--volume=1",
                      "--create-volume", "--region=eu", "--other-region=us=h:1"):
-            self.assertIn(f"leave {flag.split('=')[0]} out", run(*compute, flag).stderr)
-        self.assertIn("does not list the database shop", run(*compute, "--database", "shop").stderr)
-        self.assertIn("not a valid database name", run(compute[0], "--database", "_catalog").stderr)
+            self.assertIn(f"leave {flag.split('=')[0]} out", attempt(*compute, flag).stderr)
+        self.assertIn("does not list the database shop", attempt(*compute, "--database", "shop").stderr)
+        self.assertIn("not a valid database name", attempt(compute[0], "--database", "_catalog").stderr)
 
 
 class ChangeTest(FleetTest):
     def test_a_session_outlives_a_change_of_every_storage_address_and_a_bad_file(self) -> None:
         self.start_cluster("--no-failover")
-        with subprocess.Popen([str(PROGRAMS / "sextant"), "sql", "--mode", "list", "--endpoints", self.address["one"]],
+        with subprocess.Popen([str(BIN / "sextant"), "sql", "--mode", "list", "--endpoints", self.address["one"]],
                               env=ENVIRONMENT, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as shell:
             assert shell.stdin is not None and shell.stdout is not None
             print("CREATE TEMP TABLE mine(x); INSERT INTO mine VALUES(7); SELECT 1;", file=shell.stdin, flush=True)
@@ -178,7 +178,7 @@ class ChangeTest(FleetTest):
                 self.start_storage(name, listen=address)
             self.publish()
             self.until_in("6 of 6 segments", lambda: self.status("one"))
-            output = shell.communicate("INSERT INTO t SELECT x FROM mine; SELECT x FROM mine;", PATIENCE_S)[0]
+            output = shell.communicate("INSERT INTO t SELECT x FROM mine; SELECT x FROM mine;", DEADLINE_SECONDS)[0]
         self.assertEqual(output, "7\n")
         self.until(lambda: self.read_at("two", COUNT), "202")
         for name in ("one", "two"):
@@ -213,7 +213,7 @@ class ChangeTest(FleetTest):
         self.until_in("http://localhost:*", lambda: self.console("one", "/console/")[0])
 
     def console(self, node: str, path: str) -> tuple[str, str]:
-        connection = http.client.HTTPConnection(self.logged_address(node, "http"), timeout=PATIENCE_S)
+        connection = http.client.HTTPConnection(self.logged_address(node, "http"), timeout=DEADLINE_SECONDS)
         self.addCleanup(connection.close)
         connection.request("GET", path)
         response = connection.getresponse()
@@ -236,10 +236,10 @@ class ChangeTest(FleetTest):
         self.until(lambda: mariadb(edge, COUNT).stdout, "201\n")
 
     def test_a_router_follows_the_nodes_of_a_shard(self) -> None:
-        sextant = (str(PROGRAMS / "sextant"), "cluster")
+        sextant = (str(BIN / "sextant"), "cluster")
         folder = ("--dir", str(self.root / "cluster"))
-        self.addCleanup(run, *sextant, "down", "--grace-ms", "1", *folder)
-        up = run(*sextant, "up", "--shards", "2", "--readers", "0", "--segment-size", "64MiB", *folder)
+        self.addCleanup(attempt, *sextant, "down", "--grace-ms", "1", *folder)
+        up = attempt(*sextant, "up", "--shards", "2", "--readers", "0", "--segment-size", "64MiB", *folder)
         self.assertEqual(up.returncode, 0, up.stderr)
         right = (self.root / "cluster" / "databases.json").read_text()
         main, shard = (entry["nodes"][0] for entry in json.loads(right)["databases"])

@@ -6,7 +6,7 @@ import shutil
 import unittest
 from typing import Any
 
-from cluster_testing import SMALL, ClusterTest
+from harness import SMALL, ClusterTest
 
 
 class LocalMachines(ClusterTest):

@@ -8,7 +8,7 @@ import unittest
 from pathlib import Path
 from typing import Any
 
-from cluster_testing import PROGRAMS, SMALL, ClusterTest, mariadb, run
+from harness import BIN, SMALL, ClusterTest, attempt, mariadb
 
 RELEASES = Path(sys.argv.pop(1))
 ROWS = ",".join(f"({i}, 10, 'a')" for i in range(1, 21))
@@ -18,7 +18,7 @@ class OldCluster(ClusterTest):
     release = ""
 
     def old(self, *arguments: str, **variables: str) -> str:
-        done = run(str(self.root / "bin/sextant"), *arguments, SEXTANT_DIR=str(self.folder), **variables)
+        done = attempt(str(self.root / "bin/sextant"), *arguments, SEXTANT_DIR=str(self.folder), **variables)
         self.assertEqual(done.returncode, 0, done.stderr)
         return done.stdout
 
@@ -41,9 +41,9 @@ class OldCluster(ClusterTest):
 
     def upgrade(self, node: str, database: str = "main") -> None:
         self.old("cluster", "kill", node, "--database", database)
-        self.old("cluster", "start", node, "--database", database, SEXTANT_BIN_DIR=str(PROGRAMS))
+        self.old("cluster", "start", node, "--database", database, SEXTANT_BIN_DIR=str(BIN))
         program = Path(f"/proc/{self.node(node, database)['pid']}/exe").resolve()
-        self.assertEqual(program, (PROGRAMS / program.name).resolve())
+        self.assertEqual(program, (BIN / program.name).resolve())
 
 
 class Release040Test(OldCluster):
@@ -75,7 +75,7 @@ class MixedReleasesTest(OldCluster):
 
     def expect_the_release_refuses(self, feature: str) -> None:
         self.sextant("cluster", "down")
-        refused = run(str(self.root / "bin/sextant"), "cluster", "up", SEXTANT_DIR=str(self.folder))
+        refused = attempt(str(self.root / "bin/sextant"), "cluster", "up", SEXTANT_DIR=str(self.folder))
         self.assertIn(f"lack: {feature}. No node was started", refused.stderr)
 
     def expect_all_works(self, address: str, database: str = "main") -> None:

@@ -6,29 +6,20 @@
 
 import http.client
 import json
-import os
-import socket
 import ssl
 import subprocess
 import unittest
 from pathlib import Path
 from typing import Optional
 
-from cluster_testing import ENVIRONMENT, PATIENCE_S, PROGRAMS, SMALL, ClusterTest, mariadb, run
-
-
-def free_address() -> str:
-    """On a loopback address of this process's own, where no other test looks for ports."""
-    with socket.socket() as probe:
-        probe.bind((f"127.255.{os.getpid() >> 8 & 255}.{os.getpid() % 254 + 1}", 0))
-        return "{}:{}".format(*probe.getsockname())
+from harness import BIN, DEADLINE_SECONDS, ENVIRONMENT, SMALL, ClusterTest, attempt, free_address, mariadb
 
 
 def health(address: str, path: str, authority: Optional[Path] = None) -> tuple[int, str]:
     """Status and body; 0 if nobody answers, or the certificate is not of the authority."""
-    connection = http.client.HTTPConnection(address, timeout=PATIENCE_S)
+    connection = http.client.HTTPConnection(address, timeout=DEADLINE_SECONDS)
     if authority is not None:
-        connection = http.client.HTTPSConnection(address, timeout=PATIENCE_S,
+        connection = http.client.HTTPSConnection(address, timeout=DEADLINE_SECONDS,
                                                  context=ssl.create_default_context(cafile=authority))
     try:
         connection.request("GET", path)
@@ -67,7 +58,7 @@ class LocalEdgeTest(ClusterTest):
         commands = [line for line in again.splitlines() if line.startswith("  ")]
         self.assertEqual([command.split()[0] for command in commands], ["mariadb", "curl"])
         for command in commands:
-            self.assertEqual(run("sh", "-c", command).returncode, 0, command)
+            self.assertEqual(attempt("sh", "-c", command).returncode, 0, command)
 
         self.sextant("cluster", "kill", "az1", "az2-a")
         self.until(lambda: "only 3 segments take redo" in health(nodes["reader-1"]["http"], "/health/writer")[1], True)
@@ -121,7 +112,7 @@ class CertificatesTest(ClusterTest):
         """Its addresses for HTTP and MySQL."""
         addresses = free_address(), free_address()
         edge = subprocess.Popen(
-            [str(PROGRAMS / "sextant-edge-node"), "--http-listen", addresses[0], "--mysql-listen", addresses[1],
+            [str(BIN / "sextant-edge-node"), "--http-listen", addresses[0], "--mysql-listen", addresses[1],
              "--region", "near=" + writer, "--tls-ca", str(self.folder / "tls/ca.pem"), *flags],
             env=ENVIRONMENT | variables, stderr=subprocess.DEVNULL)
         self.addCleanup(edge.wait)
@@ -173,8 +164,8 @@ class CertificatesTest(ClusterTest):
                              (("--frontend-tls-cert", str(public / "ca.pem")), "a certificate and its key"),
                              (("--frontend-tls-key", str(public / "db.pem")), "requires --frontend-tls-cert"),
                              (("--frontend-plaintext", "grpc"), "grpc not in")):
-            done = run(str(PROGRAMS / "sextant-edge-node"), "--http-listen", "127.0.0.1:0", "--region",
-                       "near=" + free_address(), *flags)
+            done = attempt(BIN / "sextant-edge-node", "--http-listen", "127.0.0.1:0", "--region",
+                           "near=" + free_address(), *flags)
             self.assertNotEqual(done.returncode, 0)
             self.assertIn(error, done.stderr)
 

@@ -14,7 +14,7 @@ from contextlib import closing
 from pathlib import Path
 from typing import Any
 
-from cluster_testing import PATIENCE_S, PROGRAMS, SMALL, ClusterTest, run
+from harness import BIN, DEADLINE_SECONDS, SMALL, ClusterTest, attempt
 
 RELEASES = Path(__file__).resolve().parents[3] / "shared" / "releases"
 ROWS = 6000
@@ -27,7 +27,7 @@ SCAN = "SELECT count(*) AS good, sum(n) AS changes FROM t WHERE CAST(trim(filler
 
 def metric(node: Any, name: str) -> float:
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-    with opener.open(f"http://{node['metrics']}/metrics", timeout=PATIENCE_S) as page:
+    with opener.open(f"http://{node['metrics']}/metrics", timeout=DEADLINE_SECONDS) as page:
         found = re.findall(rf"^{name}(?:{{.*}})? (\S+)$", page.read().decode(), re.MULTILINE)
     return sum(map(float, found))
 
@@ -137,8 +137,8 @@ class PageChannelTest(ClusterTest):
             self.folder = world
 
     def test_a_page_file_needs_a_folder(self) -> None:
-        refused = run(str(PROGRAMS / "sextant-compute-node"), "--page-file", "1MiB",
-                      "--page-file-dir", str(self.root / "none"))
+        refused = attempt(BIN / "sextant-compute-node", "--page-file", "1MiB",
+                          "--page-file-dir", str(self.root / "none"))
         self.assertEqual(refused.returncode, 2)
         self.assertIn("--page-file needs a writable folder", refused.stderr)
 
@@ -155,9 +155,9 @@ class PageChannelTest(ClusterTest):
             with self.subTest(archive.parent.name):
                 old = self.root / archive.parent.name
                 old.mkdir()
-                self.assertEqual(run("tar", "-C", str(old), "-xf", str(archive)).returncode, 0)
+                self.assertEqual(attempt("tar", "-C", str(old), "-xf", str(archive)).returncode, 0)
                 (old / "bin/sextant-compute-node").unlink()
-                (old / "bin/sextant-compute-node").symlink_to(PROGRAMS / "sextant-compute-node")
+                (old / "bin/sextant-compute-node").symlink_to(BIN / "sextant-compute-node")
                 self.folder = old / "data"
                 try:
                     self.start("--readers", "0", SEXTANT_BIN_DIR=str(old / "bin"))

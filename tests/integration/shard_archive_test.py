@@ -12,7 +12,7 @@ import threading
 import time
 import unittest
 
-from cluster_testing import SMALL, ClusterTest
+from harness import SMALL, ClusterTest
 
 ACCOUNTS = 40
 SCHEMA = """

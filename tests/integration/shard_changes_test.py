@@ -9,7 +9,7 @@ import threading
 import unittest
 from datetime import datetime, timezone
 
-from cluster_testing import ENVIRONMENT, PROGRAMS, SMALL, ClusterTest
+from harness import BIN, ENVIRONMENT, SMALL, ClusterTest
 
 ACCOUNTS = 300
 SCHEMA = """
@@ -119,7 +119,7 @@ class ShardChangesTest(ClusterTest):
     @contextlib.contextmanager
     def following(self, replica, *flags):
         """Gives a function that applies the next commits. The stream is killed in the end."""
-        command = [PROGRAMS / "sextant", "changes", "--dir", self.folder, "--patience-ms", "120000", *flags]
+        command = [BIN / "sextant", "changes", "--dir", self.folder, "--patience-ms", "120000", *flags]
         with subprocess.Popen(command, env=ENVIRONMENT | self.login, text=True, stdout=subprocess.PIPE) as stream:
             def follow(is_over):
                 while not is_over():

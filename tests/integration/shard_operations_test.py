@@ -16,7 +16,7 @@ import unittest
 from pathlib import Path
 from typing import Any, Iterator, TextIO
 
-from cluster_testing import ENVIRONMENT, PROGRAMS, SMALL, ClusterTest, mariadb, run
+from harness import BIN, ENVIRONMENT, SMALL, ClusterTest, attempt, mariadb
 
 ACCOUNTS = 3000
 SCHEMA = """
@@ -122,7 +122,7 @@ class ShardOperationsTest(ClusterTest):
         self.sextant("backup", "run", "--to", backups)
         self.sextant("cluster", "down")
         self.folder = self.root / "restored"
-        done = run(str(PROGRAMS / "sextant"), "backup", "restore", "--from", backups, "--dir", str(self.folder))
+        done = attempt(BIN / "sextant", "backup", "restore", "--from", backups, "--dir", str(self.folder))
         self.assertEqual(done.returncode, 0, done.stderr)
         self.expect_whole()
         self.sextant("shard", "split", "0")
@@ -154,7 +154,7 @@ class ShardOperationsTest(ClusterTest):
         self.sql(dump, "--database", "copy")
         self.assertEqual(self.sql(query, "--database", "copy"), rows)
         self.sql(f".backup {self.root / 'copy.db'}")
-        self.assertEqual(run("sqlite3", str(self.root / "copy.db"), query).stdout, rows)
+        self.assertEqual(attempt("sqlite3", str(self.root / "copy.db"), query).stdout, rows)
         self.sql("DROP TABLE o; CREATE TABLE o(id INTEGER PRIMARY KEY AUTOINCREMENT, t INT NOT NULL);"
                  "PRAGMA shard_key('o.t');" + data)
         self.assertEqual(self.sql(query), rows)
@@ -200,8 +200,8 @@ class ShardOperationsTest(ClusterTest):
 
         def dump() -> tuple[Path, Path]:
             files = self.root / "mysql.sql", self.root / "shell.sql"
-            done = run("mariadb-dump", "--no-defaults", "--host", host, "--port", port, "--single-transaction",
-                       "--result-file", str(files[0]), "main")
+            done = attempt("mariadb-dump", "--no-defaults", "--host", host, "--port", port, "--single-transaction",
+                           "--result-file", str(files[0]), "main")
             self.assertEqual(done.returncode, 0, done.stderr)
             files[1].write_text(self.sql(".dump"))
             return files
@@ -239,7 +239,7 @@ class ShardOperationsTest(ClusterTest):
         """Gives the split's messages. Their pipe is full, so it stands behind its first checks until they are read."""
         source, sink = os.pipe()
         os.write(sink, b"\n" * fcntl.fcntl(sink, fcntl.F_GETPIPE_SZ))
-        with subprocess.Popen([PROGRAMS / "sextant", "shard", "split", "0", "--dir", self.folder], env=ENVIRONMENT,
+        with subprocess.Popen([BIN / "sextant", "shard", "split", "0", "--dir", self.folder], env=ENVIRONMENT,
                               stdout=subprocess.DEVNULL, stderr=sink) as split, open(source) as messages:
             os.close(sink)
             self.until((self.folder / "databases" / "shard-1").exists, True)
@@ -258,7 +258,7 @@ class ShardOperationsTest(ClusterTest):
 
         # This commit comes after the copy, while the split waits for the write lock.
         with self.failing_split("NULL or a fraction") as messages, subprocess.Popen(
-                [PROGRAMS / "sextant", "sql", "--dir", self.folder], env=ENVIRONMENT, text=True,
+                [BIN / "sextant", "sql", "--dir", self.folder], env=ENVIRONMENT, text=True,
                 stdin=subprocess.PIPE, stdout=subprocess.PIPE) as shell:
             assert shell.stdin is not None and shell.stdout is not None
             print("BEGIN IMMEDIATE; UPDATE o SET t = 1.5 WHERE t = 1; SELECT 'open';", file=shell.stdin, flush=True)

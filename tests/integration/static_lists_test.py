@@ -9,8 +9,8 @@ import signal
 import socket
 import unittest
 
-from cluster_testing import mariadb
-from servers_testing import COUNT, FILL, SIX, ServersTest, zone_of
+from harness import mariadb
+from harness.servers import COUNT, FILL, SIX, ServersTest, zone_of
 
 
 class StaticListsTest(ServersTest):

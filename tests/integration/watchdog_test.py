@@ -13,7 +13,7 @@ import urllib.request
 from pathlib import Path
 from typing import Any
 
-from cluster_testing import PATIENCE_S, PROGRAMS, SMALL, ClusterTest, run
+from harness import BIN, DEADLINE_SECONDS, SMALL, ClusterTest, attempt
 
 PTRACE_SEIZE, PTRACE_INTERRUPT, PTRACE_DETACH, WAIT_FOR_THREADS = 0x4206, 0x4207, 17, 0x40000000
 LIBC = ctypes.CDLL(None, use_errno=True)
@@ -21,14 +21,14 @@ LIBC = ctypes.CDLL(None, use_errno=True)
 
 def get(url: str) -> tuple[int, str]:
     try:
-        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(url, timeout=PATIENCE_S) as page:
+        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(url, timeout=DEADLINE_SECONDS) as page:
             return page.status, page.read().decode()
     except urllib.error.HTTPError as error:
         return error.code, error.read().decode()
 
 
 def ping(address: str) -> str:
-    done = run(str(PROGRAMS / "sextant"), "ping", address)
+    done = attempt(BIN / "sextant", "ping", address)
     return done.stdout + done.stderr
 
 

@@ -15,9 +15,9 @@ from datetime import datetime, timezone
 from typing import Any
 from unittest import mock
 
-from agents_testing import AgentsTest
-from cluster_testing import ENVIRONMENT, run
-from servers_testing import COUNT, SIX, ServersTest, zone_of
+from harness import ENVIRONMENT, attempt
+from harness.agents import AgentsTest
+from harness.servers import COUNT, SIX, ServersTest, zone_of
 
 LIBRARY = sys.argv.pop(1)
 YEAR = 365 * 24 * 3600
@@ -139,7 +139,7 @@ class WrongClockTest(ServersTest):
         self.shift(YEAR)
         with self.shifted():
             self.sextant("writer", *make, "second")
-        verified = run("openssl", "verify", "-CAfile", f"{self.root}/tls/ca.pem", f"{self.root}/tls/second.pem")
+        verified = attempt("openssl", "verify", "-CAfile", f"{self.root}/tls/ca.pem", f"{self.root}/tls/second.pem")
         self.assertEqual(verified.returncode, 0, verified.stderr)
 
 

@@ -6,7 +6,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-import outside
+from harness import outside
 
 INSIDE = "HOSTS_TEST_HAS_NAMESPACE"
 # All processes of the test end with it.
@@ -20,7 +20,7 @@ def is_inside() -> bool:
 def enter_namespaces() -> None:
     """Runs this script again where it reaches nothing but its own hosts, if the kernel allows that."""
     if not is_inside() and subprocess.run([*UNSHARE, "true"], check=False).returncode == 0:
-        os.execvpe(UNSHARE[0], [*UNSHARE, sys.executable, *sys.argv], os.environ | {INSIDE: "1"})
+        os.execvpe(UNSHARE[0], [*UNSHARE, sys.executable, *sys.orig_argv[1:]], os.environ | {INSIDE: "1"})
 
 
 def ip(*words: str) -> list[str]:

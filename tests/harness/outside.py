@@ -12,9 +12,10 @@ import subprocess
 import unittest
 from collections.abc import Iterator
 
-import support
+from harness.programs import BIN, ROOT
 
-FOLDER = pathlib.Path(os.environ.get("SEXTANT_COMPAT_DIR") or support.BIN.parent / "compat").resolve()
+FOLDER = pathlib.Path(os.environ.get("SEXTANT_COMPAT_DIR") or BIN.parent / "compat").resolve()
+COMPAT = ROOT / "tests" / "compat"
 INSTALL_SECONDS = 600
 
 
@@ -89,10 +90,10 @@ def npm_packages(folder: pathlib.Path) -> pathlib.Path:
 
 
 def node(script: str) -> list[str]:
-    """The command that runs a script of this folder, which may import the packages of package.json."""
+    """The command that runs a script of tests/compat, which may import the packages of package.json."""
     # Node looks for packages beside the script.
-    link = npm_packages(support.HERE).parent / script
+    link = npm_packages(COMPAT).parent / script
     with _locked(link.parent.name):
         link.unlink(missing_ok=True)
-        link.symlink_to(support.HERE / script)
+        link.symlink_to(COMPAT / script)
     return ["node", "--preserve-symlinks-main", str(link)]

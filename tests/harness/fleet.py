@@ -8,7 +8,7 @@ from typing import Any
 
 import pymysql
 
-from agents_on_hosts import AgentsOnHosts
+from harness.agents_on_hosts import AgentsOnHosts
 
 OLD, NEW = ("m1", "m2", "m3"), ("m4", "m5", "m6")
 EDGE = "m9"  # it stays when the others go

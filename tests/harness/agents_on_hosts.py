@@ -1,20 +1,17 @@
 """For tests that run agents with TLS on hosts of their own (hosts.py)."""
 
 import json
-import os
-import shutil
 import subprocess
-import tempfile
 import time
 import unittest
-from pathlib import Path
 from typing import Any, Callable
 
-import hosts
-import support
+from harness import hosts
+from harness.cluster import Sandbox
+from harness.programs import BIN, ENVIRONMENT, run
+from harness.waiting import poll
 
-PATIENCE_S = 180
-ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith("SEXTANT_")}
+TIMEOUT_SECONDS = 180
 
 
 @unittest.skipUnless(hosts.is_inside(), "no network namespace can be made")
@@ -22,8 +19,7 @@ class AgentsOnHosts(unittest.TestCase):
     """The machine mN has the address 10.0.1.N, and the zones a, b and c take turns."""
 
     def setUp(self) -> None:
-        self.root = Path(tempfile.mkdtemp(prefix="sextant-hosts-"))
-        self.addCleanup(shutil.rmtree, self.root)
+        self.root = Sandbox(self.addCleanup).folder
         self.network = hosts.Network(self.root)
         self.addCleanup(self.network.close)
         for name in ("compute.yaml", "storage.yaml"):
@@ -35,11 +31,11 @@ class AgentsOnHosts(unittest.TestCase):
         print(f"{time.monotonic() - self.began:5.1f} s: {text}", flush=True)
 
     def spawn(self, *arguments: str) -> "subprocess.Popen[str]":
-        return subprocess.Popen([str(support.BIN.resolve() / "sextant"), *arguments], cwd=self.root, env=ENVIRONMENT,
+        return subprocess.Popen([str(BIN / "sextant"), *arguments], cwd=self.root, env=ENVIRONMENT,
                                 text=True, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
 
     def finish(self, command: "subprocess.Popen[str]") -> str:
-        output, errors = command.communicate(timeout=3 * PATIENCE_S)
+        output, errors = command.communicate(timeout=3 * TIMEOUT_SECONDS)
         self.assertEqual(command.returncode, 0, f"{command.args!r}: {output}{errors}")
         return output
 
@@ -47,30 +43,25 @@ class AgentsOnHosts(unittest.TestCase):
         return self.finish(self.spawn(*arguments))
 
     def observe(self, *arguments: str) -> str:
-        return self.spawn(*arguments).communicate(timeout=PATIENCE_S)[0]
+        return self.spawn(*arguments).communicate(timeout=TIMEOUT_SECONDS)[0]
 
     def sql(self, text: str, database: str = "main") -> str:
         return self.sextant("sql", "--mode", "list", "--database", database, "-e", text)
 
     def until(self, observe: Callable[[], Any], wanted: Any) -> None:
-        deadline = time.monotonic() + PATIENCE_S
-        while (seen := observe()) != wanted and time.monotonic() < deadline:
-            time.sleep(0.5)
+        seen = poll(observe, lambda seen: bool(seen == wanted), TIMEOUT_SECONDS, pause=0.5)
         self.assertEqual(seen, wanted,
                          "" if seen == wanted else self.observe("node", "list") + self.observe("fleet", "status"))
 
     def start(self, name: str, *flags: str, subnet: int = 1, has_token: bool = True) -> None:
         if name not in self.network.holders:
             self.network.boot(name, f"10.0.{subnet}.{name[1:]}")
-        started = subprocess.run(
-            self.network.on(name, str(support.BIN.resolve() / "sextant"), "start", "--background", "--join", self.join,
-                            "--zone", "abc"[(int(name[1:]) - 1) % 3], "--dir", str(self.root / name),
-                            "--compute-config", str(self.root / "compute.yaml"),
-                            "--storage-config", str(self.root / "storage.yaml"),
-                            *(["--token-file", "-"] if has_token else []), *flags),
-            input=(self.root / "tls" / "token").read_text(), env=ENVIRONMENT, text=True, capture_output=True,
-            check=False, timeout=PATIENCE_S)
-        self.assertEqual(started.returncode, 0, started.stderr)
+        run(*self.network.on(name, str(BIN / "sextant"), "start", "--background", "--join", self.join,
+                             "--zone", "abc"[(int(name[1:]) - 1) % 3], "--dir", str(self.root / name),
+                             "--compute-config", str(self.root / "compute.yaml"),
+                             "--storage-config", str(self.root / "storage.yaml"),
+                             *(["--token-file", "-"] if has_token else []), *flags),
+            stdin=(self.root / "tls" / "token").read_text(), timeout=TIMEOUT_SECONDS)
 
     def nodes(self, database: str = "") -> list[Any]:
         machines = json.loads(self.observe("node", "list", "--output", "json") or "{}").get("machines", [])

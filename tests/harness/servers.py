@@ -2,17 +2,14 @@
 
 import json
 import re
-import shutil
 import struct
 import subprocess
-import tempfile
-import unittest
-from pathlib import Path
-from typing import Any, Callable
 
-from cluster_testing import ENVIRONMENT, PATIENCE_S, PROGRAMS, poll, run
+from harness.cluster import Sandbox
+from harness.programs import BIN, ENVIRONMENT, ROOT, Result, attempt
+from harness.waiting import DEADLINE_SECONDS, Case
 
-PROTO = Path(__file__).resolve().parents[2] / "proto"
+PROTO = ROOT / "proto"
 SIX = ["az1-a", "az1-b", "az2-a", "az2-b", "az3-a", "az3-b"]
 FILL = ("CREATE TABLE t(x); WITH RECURSIVE c(i) AS (VALUES(1) UNION ALL SELECT i + 1 FROM c WHERE i < 200) "
         "INSERT INTO t SELECT printf('%900d', i) FROM c")
@@ -27,7 +24,7 @@ def call_storage(address: str, method: str, request: str, response_type: str) ->
     """One call of the StorageService. Both messages are in Protobuf's text format."""
     def pipe(data: bytes, *command: str) -> bytes:
         return subprocess.run(command, input=data, env=ENVIRONMENT, capture_output=True, check=True,
-                              timeout=PATIENCE_S).stdout
+                              timeout=DEADLINE_SECONDS).stdout
 
     protoc = ("protoc", f"-I{PROTO}", "sextant/v1/storage.proto")
     message = pipe(request.encode(), *protoc, f"--encode=sextant.v1.{method}Request")
@@ -38,10 +35,9 @@ def call_storage(address: str, method: str, request: str, response_type: str) ->
     return pipe(answer[5:], *protoc, f"--decode=sextant.v1.{response_type}").decode()
 
 
-class ServersTest(unittest.TestCase):
+class ServersTest(Case):
     def setUp(self) -> None:
-        self.root = Path(tempfile.mkdtemp(prefix="sextant-servers-"))
-        self.addCleanup(shutil.rmtree, self.root)
+        self.root = Sandbox(self.addCleanup).folder
         self.processes: dict[str, "subprocess.Popen[bytes]"] = {}
         self.address: dict[str, str] = {}
         self.addCleanup(lambda: self.kill(*self.processes))
@@ -51,7 +47,7 @@ class ServersTest(unittest.TestCase):
         ready.unlink(missing_ok=True)
         with open(self.root / f"{name}.log", "ab") as log:
             process = self.processes[name] = subprocess.Popen(
-                [str(PROGRAMS / f"sextant-{kind}-node"), "--listen", listen, "--ready-file", str(ready), *flags],
+                [str(BIN / f"sextant-{kind}-node"), "--listen", listen, "--ready-file", str(ready), *flags],
                 env=ENVIRONMENT, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
         def has_started() -> bool:
@@ -83,8 +79,8 @@ class ServersTest(unittest.TestCase):
         (self.root / "draft").write_text(text)
         return str((self.root / "draft").replace(self.root / name))
 
-    def attempt(self, node: str, *arguments: str) -> "subprocess.CompletedProcess[str]":
-        return run(str(PROGRAMS / "sextant"), *arguments, SEXTANT_ENDPOINTS=self.address[node])
+    def attempt(self, node: str, *arguments: str) -> Result:
+        return attempt(BIN / "sextant", *arguments, SEXTANT_ENDPOINTS=self.address[node])
 
     def sextant(self, node: str, *arguments: str) -> str:
         done = self.attempt(node, *arguments)
@@ -105,9 +101,3 @@ class ServersTest(unittest.TestCase):
     def replace(self, node: str, old: str, new: str) -> None:
         command = ("segment", "replace", "--pg", "0", "--from", old, "--to", new, "--wait")
         self.until(lambda: self.attempt(node, *command).stderr.count("sextant:"), 0)
-
-    def until(self, observe: Callable[[], Any], wanted: Any) -> None:
-        self.assertEqual(poll(observe, wanted), wanted)
-
-    def until_in(self, wanted: str, observe: Callable[[], str]) -> None:
-        self.until(lambda: wanted if wanted in (seen := observe()) else seen, wanted)

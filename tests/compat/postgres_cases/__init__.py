@@ -1,0 +1,1 @@
+"""The parts of postgres_test.py. It joins their classes, so that all cases share one cluster."""

@@ -1,0 +1,151 @@
+"""Restores of `sextant postgres`: fencing, targets, and the backups that they begin with."""
+
+import json
+import os
+import signal
+
+import harness
+from postgres_cases.base import SecureCase
+
+FIRST_RELEASE = harness.ROOT.parent / "shared" / "releases" / "f540fe2" / "bin.tar.zst"
+
+
+class Restores(SecureCase):
+    def test_a_restore_fences_the_old_server_and_a_copy_does_not(self) -> None:
+        old, attach = self.protected()
+        self.insert(old, "a")
+        copy = self.restore("--copy")
+        self.insert(copy, "x")
+        self.assert_words(copy, "ax")
+        self.assertIn("test copy", self.attach(copy).await_failure())
+        unconfirmed = self.command("restore", self.server().data, check=False)
+        self.assertIn("is running and attached", unconfirmed.stderr)
+        self.insert(old, "b")
+
+        new = self.restore()
+        self.assertIn("fenced", attach.await_failure())
+        lost = self.start_waiting_commit(old, "y")
+        self.assertIn("this server is fenced", self.attach(old).await_failure())
+        self.assertIn("test copy", self.attach(copy).await_failure())
+        self.assertEqual(self.status()["awaited_timeline"], 2)
+
+        kept = self.start_waiting_commit(new, "c")
+        attach = self.attach(new).await_protection()
+        self.assertEqual(kept.wait(harness.DEADLINE_SECONDS), 0)
+        self.assertIn("this server is fenced", self.attach(old).await_failure())
+        self.insert(new, "d")
+        self.assertIsNone(lost.poll())
+
+        new.destroy()
+        third = self.restore("--unprotected")
+        self.assertIn("fenced", attach.await_failure())
+        self.insert(third, "e")
+        self.assert_words(third, "abcde")
+        self.assertFalse((third.data / "sextant_recovery").exists())
+
+    def test_restores_to_times_on_several_timelines(self) -> None:
+        first, _ = self.protected()
+        after_a = self.insert(first, "a")
+        self.write_segments(first, 1)
+        after_b = self.insert(first, "b")
+
+        second = self.restore("--as-of", after_a)
+        self.attach(second).await_protection()
+        after_c = self.insert(second, "c")
+        self.insert(second, "d")
+        self.assert_words(second, "acd")
+
+        never_attached = self.restore("--as-of", after_b)
+        self.assert_words(never_attached, "ab")
+        fourth = self.restore("--as-of", after_c)
+        self.assertIn("this server is fenced", self.attach(never_attached).await_failure())
+        self.attach(fourth).await_protection()
+        self.insert(fourth, "e")
+        fifth = self.restore()
+        self.assert_words(fifth, "ace")
+        self.assertEqual([server.timeline() for server in (first, second, never_attached, fourth, fifth)],
+                         [1, 2, 3, 4, 5])
+
+    def test_old_and_interrupted_backups_and_their_wal_are_deleted(self) -> None:
+        options = ("--backup-wal-size", "2MiB", "--keep-backups", 2)
+        server, attach = self.protected(*options)
+        early = self.insert(server, "a")
+        # The next backup cannot begin while the checkpointer is stopped.
+        checkpointer = int(server.sql("SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'"))
+        os.kill(checkpointer, signal.SIGSTOP)
+        try:
+            server.sql(*["SELECT pg_logical_emit_message(false, '', ''), pg_switch_wal()"] * 2)
+            attach.wait_until(lambda: "base/2" in self.logs(), "the second backup")
+            self.insert(server, "b")
+            attach.kill()
+        finally:
+            os.kill(checkpointer, signal.SIGCONT)
+        self.assertEqual([backup["id"] for backup in self.status()["backups"]], [1])
+
+        attach = self.attach(server, *options).await_line("3 is complete")
+        middle = self.insert(server, "c")
+        self.write_segments(server, 2)
+        attach.await_line("4 is complete")
+        self.insert(server, "d")
+        logs = self.logs()
+        self.assertEqual(set(logs), {"catalog", "requests", "wal", "base/3", "base/4"})
+        self.assertGreater(logs["wal"]["start"], 0)
+        refused = self.command("restore", self.sandbox.folder / "none", "--as-of", early, check=False)
+        self.assertIn("no base backup leads to that time", refused.stderr)
+        self.assert_words(self.restore("--copy", "--as-of", self.status()["restorable"]["from"]), "ab")
+        self.assert_words(self.restore("--copy", "--as-of", middle), "abc")
+        self.assert_words(self.restore("--copy"), "abcd")
+
+        self.assertEqual(self.command("delete", check=False).returncode, 2)
+        self.command("delete", "--yes")
+        attach.await_failure()
+        self.assertIn("Another volume may protect it", self.attach(server).await_failure())
+        self.assertEqual(self.logs(), {})
+
+    def test_targets_are_commit_times_positions_and_restore_points(self) -> None:
+        server, attach = self.protected()
+        attach.kill()
+        local = "SET synchronous_commit = local"
+        time = server.sql(local, "INSERT INTO t VALUES ('a')", "SET timezone = 'Asia/Kolkata'", "SELECT now()")
+        lsn = server.sql(local, "INSERT INTO t VALUES ('b')", "SELECT pg_current_wal_lsn()")
+        self.write_segments(server, 1)
+        server.sql(local, "INSERT INTO t VALUES ('c')", "SELECT pg_create_restore_point('before')", "DELETE FROM t")
+        self.attach(server).await_protection()
+        self.assertEqual(json.loads(self.command("backup", "--output", "json").stdout)["id"], 2)
+        for words, *target in (("a", "--as-of", time), ("ab", "--as-of", lsn), ("abc", "--restore-point", "before")):
+            self.assert_words(self.restore("--copy", *target), words)
+
+    def test_a_replay_that_stops_short_is_noticed(self) -> None:
+        server, _ = self.protected()
+        for word in "ab":
+            self.insert(server, word)
+            self.write_segments(server, 1)
+        self.insert(server, "c")
+        new = self.server()
+        self.command("restore", new.data, "--yes")
+        segment = sorted((new.data / "sextant_recovery").glob("0*"))[-2]
+        segment.rename(new.home / "moved")
+        self.assertRaisesRegex(AssertionError, "could not restore file", new.start)
+        segment.write_bytes(bytes((new.home / "moved").stat().st_size))
+        self.assertIn("the server's replay has ended at", self.attach(new.start()).await_failure())
+
+    def test_a_server_of_the_first_release_is_restored_and_attached(self) -> None:
+        if not FIRST_RELEASE.exists():
+            self.skipTest("no release 0.4.0")
+        harness.run("tar", "--zstd", "-xf", FIRST_RELEASE, "-C", self.sandbox.folder, "bin/sextant")
+        released = self.sandbox.folder / "bin"
+        first = self.copy_of(self.template).start()
+        first.set("synchronous_standby_names", self.standby)
+        self.attach(first, programs=released).await_protection()
+        self.insert(first, "a")
+        second = self.server()
+        harness.run(released / "sextant", "postgres", "restore", second.data, "--name", self.name, *self.volume)
+        self.assert_words(self.restore("--copy"), "a")
+        attach = self.attach(second.start()).await_line("2 is complete").await_protection()
+        self.insert(second, "b")
+        attach.kill()
+
+        third = self.restore()
+        self.attach(third, programs=released).await_protection()
+        self.insert(third, "c")
+        self.assert_words(self.restore("--copy"), "abc")
