@@ -5,10 +5,10 @@
 #include <string>
 #include <utility>
 
-#include "absl/strings/numbers.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "client/moment_text.h"
+#include "common/base/format.h"
 #include "common/base/text.h"
 
 namespace sextant::cli {
@@ -46,17 +46,12 @@ absl::StatusOr<absl::Duration> ParsePeriod(const char* flag, const std::string& 
   for (const char c : text.substr(is_past && text.starts_with('-') ? 1 : 0)) {
     if (c != ' ') plain += static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
   }
-  double days = 0;
-  absl::Duration period;
-  const bool is_days =
-      plain.ends_with('d') && absl::SimpleAtod(plain.substr(0, plain.size() - 1), &days);
-  if (is_days) {
-    period = days * absl::Hours(24);
-  } else if (!absl::ParseDuration(plain, &period)) {
+  const std::optional<absl::Duration> period = ParseDuration(plain);
+  if (!period.has_value()) {
     return absl::InvalidArgumentError(
         Text(flag, " ", text, " is not a duration such as 7d, 36h or 90m"));
   }
-  if (period >= absl::Minutes(1) && period <= absl::Hours(24 * 3660)) return period;
+  if (*period >= absl::Minutes(1) && *period <= absl::Hours(24 * 3660)) return *period;
   return absl::InvalidArgumentError(Text(flag, " ", text, " is not between 1m and 3660d"));
 }
 

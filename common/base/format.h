@@ -4,8 +4,10 @@
 #include <cmath>
 #include <cstdint>
 #include <iterator>
+#include <optional>
 #include <string>
 
+#include "absl/strings/numbers.h"
 #include "absl/time/time.h"
 #include "common/base/text.h"
 
@@ -25,6 +27,18 @@ inline std::string SizeText(uint64_t bytes) {
 // Writes RFC 3339 in UTC, cut after `digits` decimals of the second: "2026-01-02T03:04:05.678Z".
 inline std::string UtcText(absl::Time time, int digits = 0) {
   return absl::FormatTime(Text("%Y-%m-%dT%H:%M:%E", digits, "SZ"), time, absl::UTCTimeZone());
+}
+
+// Reads "1d12h" or "90m". Abseil knows no days.
+inline std::optional<absl::Duration> ParseDuration(std::string text) {
+  double days = 0;
+  if (const size_t unit = text.find('d'); unit != std::string::npos) {
+    if (!absl::SimpleAtod(text.substr(0, unit), &days) || !(days >= 0)) return std::nullopt;
+    text = unit + 1 < text.size() ? text.substr(unit + 1) : "0";
+  }
+  absl::Duration rest;
+  if (!absl::ParseDuration(text, &rest)) return std::nullopt;
+  return days * absl::Hours(24) + rest;
 }
 
 }  // namespace sextant

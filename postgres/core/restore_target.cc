@@ -2,25 +2,12 @@
 #include "postgres/core/restore_target.h"
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_replace.h"
 #include "common/base/format.h"
 #include "common/base/text.h"
 
 namespace sextant::postgres {
 namespace {
-
-// Abseil knows no days.
-std::optional<absl::Duration> ParseAge(std::string text) {
-  double days = 0;
-  if (const size_t unit = text.find('d'); unit != std::string::npos) {
-    if (!absl::SimpleAtod(text.substr(0, unit), &days) || !(days >= 0)) return std::nullopt;
-    text = unit + 1 < text.size() ? text.substr(unit + 1) : "0";
-  }
-  absl::Duration rest;
-  if (!absl::ParseDuration(text, &rest)) return std::nullopt;
-  return days * absl::Hours(24) + rest;
-}
 
 // A time without a zone is refused, because the server's zone may differ from the user's.
 std::optional<absl::Time> ParseTimestamp(const std::string& text) {
@@ -46,7 +33,7 @@ absl::StatusOr<RestoreTarget> ParseAsOf(std::string_view text, absl::Time now) {
   }
   std::optional<absl::Time> time = ParseTimestamp(std::string(text));
   if (text.starts_with('-')) {
-    if (const auto age = ParseAge(std::string(text.substr(1)))) time = now - *age;
+    if (const auto age = ParseDuration(std::string(text.substr(1)))) time = now - *age;
   }
   if (!time.has_value()) {
     return absl::InvalidArgumentError(
