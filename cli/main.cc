@@ -73,6 +73,7 @@ int Main(int argc, char** argv) {
   AddPingCommand(&app, &cli);
   AddSqlCommand(&app, &cli);
   AddChangesCommand(&app, &cli);
+  AddBranchCommands(&app, &cli);
   AddConsumerCommands(&app, &cli);
   AddLogCommands(&app, &cli);
   AddDatabaseCommands(&app, &cli);

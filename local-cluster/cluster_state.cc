@@ -54,10 +54,14 @@ NodeState NodeFromJson(const Json& json) {
 }
 
 Json DatabaseToJson(const NamedDatabase& database) {
-  return {{"name", database.name},
-          {"volume", FormatVolumeId(database.volume)},
-          {"founders", database.founders},
-          {"is_dropping", database.is_dropping}};
+  Json json = {{"name", database.name},
+               {"volume", FormatVolumeId(database.volume)},
+               {"founders", database.founders},
+               {"is_dropping", database.is_dropping}};
+  if (const auto& branch = database.branch) {
+    json["branch"] = {{"of", branch->origin.ToText()}, {"expires", branch->expires}};
+  }
+  return json;
 }
 
 absl::StatusOr<NamedDatabase> DatabaseFromJson(const Json& json) {
@@ -67,6 +71,11 @@ absl::StatusOr<NamedDatabase> DatabaseFromJson(const Json& json) {
       .founders = json.at("founders").get<std::vector<std::string>>(),
       .is_dropping = json.at("is_dropping").get<bool>()};
   RETURN_IF_ERROR(CheckDatabaseName(database.name));
+  if (json.contains("branch")) {
+    const auto origin = volume::ParseBranchOrigin(json.at("branch").at("of").get<std::string>());
+    if (!origin) return absl::InvalidArgumentError("it does not name the parent of the branch");
+    database.branch = {*origin, json.at("branch").at("expires").get<int64_t>()};
+  }
   if (IsNamedVolume(database.volume)) return database;
   return absl::InvalidArgumentError("it does not name the volume of a named database");
 }

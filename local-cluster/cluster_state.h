@@ -20,6 +20,7 @@
 #include "absl/status/statusor.h"
 #include "common/base/database.h"
 #include "common/process/process.h"
+#include "common/volume/branch_origin.h"
 #include "local-cluster/home.h"
 
 namespace sextant::cli {
@@ -69,6 +70,7 @@ struct NamedDatabase {
   std::vector<std::string> founders;  // the six storage nodes that the volume was made on
   bool is_dropping = false;
   bool is_cluster_copy = false;  // the storage nodes' addresses are still those of the original
+  std::optional<volume::Branch> branch;
 };
 
 struct ClusterState {

@@ -49,9 +49,11 @@ absl::StatusOr<std::vector<DatabaseFolder>> LoadDatabases(const std::string& dir
 
 absl::Status MakeDatabaseFolder(const std::string& dir, const ClusterState& cluster,
                                 const std::string& name, const ClusterSettings& settings,
-                                std::vector<std::string> founders) {
+                                std::vector<std::string> founders,
+                                const std::optional<volume::Branch>& branch) {
   ClusterState state = NewClusterState(settings);
   state.database = {name, NamedVolume(static_cast<uint32_t>(run::Random64())), std::move(founders)};
+  state.database->branch = branch;
   ShareFrom(cluster, &state);
   RETURN_IF_ERROR(GiveAddresses(&state));
   const std::string folder = DatabasePath(dir, name);

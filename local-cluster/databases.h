@@ -31,7 +31,8 @@ absl::StatusOr<std::vector<DatabaseFolder>> LoadDatabases(const std::string& dir
 // cluster's lock. `founders`: two storage nodes of each zone.
 absl::Status MakeDatabaseFolder(const std::string& dir, const ClusterState& cluster,
                                 const std::string& name, const ClusterSettings& settings,
-                                std::vector<std::string> founders);
+                                std::vector<std::string> founders,
+                                const std::optional<volume::Branch>& branch = {});
 
 // FAILED_PRECONDITION: the nodes of this named database must not run now.
 absl::Status CheckMayStart(const ClusterState& state);

@@ -27,7 +27,10 @@ std::vector<std::string> DatabaseFlags(const ClusterState& state) {
       state.features.has_value() && std::ranges::count(*state.features, feature::kShards) > 0 &&
       !state.settings.is_binlog() && state.region.empty() &&
       (!state.database.has_value() || shard::IsShardName(state.database->name));
-  if (may_have_shards) {
+  const bool is_branch = state.database.has_value() && state.database->branch.has_value();
+  if (is_branch)
+    flags.insert(flags.end(), {"--branch-of", state.database->branch->origin.ToText()});
+  if (may_have_shards || is_branch) {
     flags.insert(flags.end(),
                  {"--databases", DatabaseListPath(state.database.has_value() ? "../.." : ".")});
   }

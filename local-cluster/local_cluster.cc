@@ -155,7 +155,8 @@ absl::StatusOr<ClusterState> CreateState(const std::string& dir,
 // Release a761f1c refuses a folder that names a feature which its programs lack. So later features
 // are named only from their first use on, and never if a local cluster does no harm without them.
 constexpr const char* kNamedOnceUsed[] = {feature::kRawVolumes, feature::kShardArchive,
-                                          feature::kLoginLimits, feature::kReadOnlyReaders};
+                                          feature::kLoginLimits, feature::kReadOnlyReaders,
+                                          feature::kBranches};
 constexpr const char* kNeverNamed[] = {feature::kFleet,
                                        feature::kMysqlIsolation,
                                        feature::kMysqlBinaryCollation,

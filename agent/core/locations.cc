@@ -73,16 +73,24 @@ FleetFile FleetFileOf(const FleetState& state, const std::vector<FleetState>& ot
   return file;
 }
 
-std::vector<client::DatabaseEntry> DatabaseListOf(const FleetState& state,
-                                                  const std::string& logins) {
+std::vector<client::DatabaseEntry> DatabaseListOf(
+    const FleetState& state, const std::string& logins,
+    const std::function<bool(const std::string& path)>& is_missing) {
   std::vector<client::DatabaseEntry> list;
   for (const DatabaseRecord& database : state.catalog().databases()) {
     const std::string& name = database.name();
     std::vector<std::string> nodes = AddressesOf(ComputeNodesOf(database, state.machines()));
     if (name == kCatalogDatabase || database.is_hidden() || nodes.empty()) continue;
     // All shards have the users of main.
+    std::string login = Text(logins, "/", shard::DatabaseOfClients(name));
+    const auto& all = state.catalog().databases();
+    for (auto heir = std::ranges::find(all, name, &DatabaseRecord::name);
+         heir != all.end() && heir->has_branch() && is_missing != nullptr && is_missing(login);
+         heir = std::ranges::find(all, heir->branch().parent_volume(), &DatabaseRecord::volume)) {
+      login = Text(logins, "/", heir->branch().parent());
+    }
     list.push_back({name, name == kMainDatabase ? VolumeId() : VolumeId(database.volume()),
-                    std::move(nodes), Text(logins, "/", shard::DatabaseOfClients(name))});
+                    std::move(nodes), std::move(login)});
   }
   return list;
 }

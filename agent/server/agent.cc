@@ -195,7 +195,9 @@ absl::Status Agent::WriteLocations(FleetState state, const MachineReport& own) {
   const FleetFile file = FleetFileOf(state, exchanger_.OtherRegions());
   if (channel::UseRevocations(file.revoked)) exchanger_.Reconnect();
   RETURN_IF_ERROR(UpdateFile(FleetFilePath(setup_.dir), FleetFileText(file)));
-  const std::vector<client::DatabaseEntry> list = DatabaseListOf(state, LoginsPath(setup_.dir));
+  const std::vector<client::DatabaseEntry> list =
+      DatabaseListOf(state, LoginsPath(setup_.dir),
+                     [](const std::string& path) { return !file::Read(path).ok(); });
   if (setup_.flags.is_insecure) std::ranges::for_each(list, client::UseLoginOf);
   return UpdateFile(cli::DatabaseListPath(setup_.dir), client::DatabaseListText(list));
 }

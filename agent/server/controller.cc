@@ -11,6 +11,7 @@
 #include "agent/core/access.h"
 #include "agent/core/plan.h"
 #include "agent/core/scheduler.h"
+#include "agent/server/branch_upkeep.h"
 #include "client/admin/compute_client.h"
 #include "client/admin/status_client.h"
 #include "client/admin/volume_deletion.h"
@@ -173,6 +174,11 @@ absl::Status Controller::Control(FleetState state) {
     first.Update(ErrorAbout("cannot create " + database.name(),
                             created.ok() ? catalog_.Commit(finish, &state) : created));
   }
+  for (const VolumeId volume : FindExpiredBranches(state)) {
+    spdlog::info("a branch has expired{}", rpc::Fields("volume", FormatVolumeId(volume)));
+    first.Update(
+        catalog_.Commit([volume](Catalog* next) { return BeginDrop(volume, next); }, &state));
+  }
   for (const VolumeId volume : duties.erase) first.Update(Erase(volume, &state));
   first.Update(EraseKey(state, &catalog_.store()));
   return first;
@@ -190,6 +196,9 @@ absl::Status Controller::Erase(VolumeId volume, FleetState* state) {
     recorded += machine.storage_nodes_size();
   }
   if (std::ssize(nodes) < recorded) return absl::OkStatus();
+  if (const DatabaseRecord* const dropped = FindVolume(state->mutable_catalog(), volume)) {
+    ReleaseParentOf(*dropped, *state);
+  }
   const auto finish = [volume](Catalog* catalog) {
     FinishDrop(volume, catalog);
     return absl::OkStatus();

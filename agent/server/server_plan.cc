@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_join.h"
 #include "agent/client/agent_calls.h"
+#include "agent/core/branches.h"
 #include "agent/core/records.h"
 #include "agent/core/scheduler.h"
 #include "agent/server/own_address.h"
@@ -162,6 +163,10 @@ class ServerPlanner {
     }
     Words flags = FleetFlags(server, flags_.compute_config);
     if (node.is_read_only()) flags.emplace_back("--read-only");
+    if (const std::optional<volume::Branch> branch = BranchOf(database)) {
+      flags.insert(flags.end(), {"--branch-of", branch->origin.ToText(), "--databases",
+                                 cli::DatabaseListPath(setup_.dir)});
+    }
     if (is_catalog) {
       flags.insert(flags.end(), {"--page-cache", "16MiB", "--page-file", "0", "--sql-threads", "2",
                                  "--no-failover=false", "--require-login=false"});

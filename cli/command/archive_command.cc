@@ -18,6 +18,7 @@
 #include "backup/files/write_setting.h"
 #include "backup/store/name_mark.h"
 #include "backup/store/s3_target.h"
+#include "cli/command/branches.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/shard_archive.h"
 #include "cli/command/time_options.h"
@@ -125,6 +126,7 @@ absl::Status AboutShard(size_t number, size_t shards, const absl::Status& status
 
 absl::Status StartOnFirstShard(const GlobalOptions& options, ArchiveSetting setting,
                                bool takes_over) {
+  RETURN_IF_ERROR(AwaitOwnPages(options, "the archive"));
   ASSIGN_OR_RETURN(const WriterAnswer writer, AskArchivingWriter(options));
   if (writer.status.database() == kCatalogDatabase && setting.key_file.empty()) {
     return absl::InvalidArgumentError(

@@ -77,6 +77,7 @@ ListedDatabase ListLocal(const ClusterState& state) {
                          .state = "stopped",
                          .volume = state.volume(),
                          .endpoints = state.ComputeAddresses()}};
+  if (state.database.has_value()) listed.view.branch = state.database->branch;
   if (state.database.has_value() && state.database->is_dropping) {
     listed.view.state = "dropping";
     return listed;

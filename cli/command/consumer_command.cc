@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "cli/command/branches.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
 #include "cli/command/time_options.h"
@@ -67,21 +68,6 @@ absl::Status PrintConsumers(const GlobalOptions& options, const v1::ComputeStatu
   return PrintResult(options, {{"consumers", admin::NamedConsumersJson(writer)}}, lines);
 }
 
-// In a database without the table of settings they are all off, so setting one only creates it.
-absl::Status WriteConsumer(const GlobalOptions& options, const char* sql,
-                           std::vector<client::Value> parameters) {
-  ASSIGN_OR_RETURN(const std::vector<std::string> endpoints, ComputeEndpoints(options));
-  const auto session = client::Client(endpoints).NewSession();
-  ASSIGN_OR_RETURN(const client::Reply tables, session->Execute(sql::kHasSettingsTable));
-  if (tables.rows()[0][0] == client::Value(int64_t{0})) {
-    RETURN_IF_ERROR(session->Execute(sql::AlterDatabaseSql({{"foreign_keys", false}})).status());
-  }
-  client::Request request;
-  request.statements.push_back({sql, std::move(parameters)});
-  request.manages_users = true;
-  return session->Execute(std::move(request)).status();
-}
-
 absl::Status RunConsumerAdd(const GlobalOptions& options, const ConsumerFlags& flags) {
   constexpr size_t kMaxNameBytes = 64;
   if (flags.name.empty() || flags.name.size() > kMaxNameBytes ||
@@ -131,6 +117,21 @@ absl::Status RunConsumerList(const GlobalOptions& options) {
 }
 
 }  // namespace
+
+// In a database without the table of settings they are all off, so setting one only creates it.
+absl::Status WriteConsumer(const GlobalOptions& options, const char* sql,
+                           std::vector<client::Value> parameters) {
+  ASSIGN_OR_RETURN(const std::vector<std::string> endpoints, ComputeEndpoints(options));
+  const auto session = client::Client(endpoints).NewSession();
+  ASSIGN_OR_RETURN(const client::Reply tables, session->Execute(sql::kHasSettingsTable));
+  if (tables.rows()[0][0] == client::Value(int64_t{0})) {
+    RETURN_IF_ERROR(session->Execute(sql::AlterDatabaseSql({{"foreign_keys", false}})).status());
+  }
+  client::Request request;
+  request.statements.push_back({sql, std::move(parameters)});
+  request.manages_users = true;
+  return session->Execute(std::move(request)).status();
+}
 
 void AddConsumerCommands(args::Command* app, Cli* cli) {
   static ConsumerFlags flags;  // lives as long as the callbacks that read it

@@ -65,6 +65,7 @@ void AddFleetCommands(args::Command* app, Cli* cli);
 void AddTokenCommand(args::Command* app, Cli* cli);
 void AddRevokeVerb(args::Command* noun, Cli* cli);  // of `token`
 void AddBackupCommands(args::Command* app, Cli* cli);
+void AddBranchCommands(args::Command* app, Cli* cli);
 void AddBenchCommands(args::Command* app, Cli* cli);
 void AddBenchReportVerb(args::Command* noun, Cli* cli);
 void AddVolumeCommands(args::Command* app, Cli* cli);

@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "absl/time/clock.h"
+#include "cli/command/branches.h"
 #include "cli/command/cluster_archive.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/database_command.h"
@@ -41,20 +42,16 @@ absl::Status PrintDatabases(const GlobalOptions& options,
   return PrintResult(options, {{"databases", DatabasesJson(databases)}}, DrawDatabases(databases));
 }
 
-absl::StatusOr<std::vector<DatabaseView>> ObserveWholeCluster(GlobalOptions options) {
-  options.dir = WholeCluster(options.dir);
-  return ObserveDatabases(options);
-}
-
 absl::Status PrintDatabase(const GlobalOptions& options, const std::string& name) {
-  ASSIGN_OR_RETURN(std::vector<DatabaseView> databases, ObserveWholeCluster(options));
+  ASSIGN_OR_RETURN(std::vector<DatabaseView> databases, ObserveDatabases(OfWholeCluster(options)));
   std::erase_if(databases, [&name](const DatabaseView& each) { return each.name != name; });
   return PrintDatabases(options, databases);
 }
 
 // An interrupted `create --engine raw` leaves a database that serves, and that was never written.
 bool MayLackOnlyMark(const GlobalOptions& options, const std::string& name) {
-  const absl::StatusOr<std::vector<DatabaseView>> databases = ObserveWholeCluster(options);
+  const absl::StatusOr<std::vector<DatabaseView>> databases =
+      ObserveDatabases(OfWholeCluster(options));
   if (name == kMainDatabase || !databases.ok()) return false;
   const auto found = std::ranges::find(*databases, name, &DatabaseView::name);
   if (found == databases->end() || found->writer.name.empty()) return false;
@@ -100,7 +97,9 @@ absl::Status CreateVerb(const GlobalOptions& options, const DatabaseVerbFlags& f
 
 absl::Status ListVerb(const GlobalOptions& options, const DatabaseVerbFlags& /*flags*/) {
   if (options.remote != nullptr) RETURN_IF_ERROR(options.remote->Refresh());
-  ASSIGN_OR_RETURN(const std::vector<DatabaseView> databases, ObserveWholeCluster(options));
+  DropExpiredBranches(options);
+  ASSIGN_OR_RETURN(const std::vector<DatabaseView> databases,
+                   ObserveDatabases(OfWholeCluster(options)));
   RETURN_IF_ERROR(PrintDatabases(options, databases));
   if (options.remote != nullptr) WarnOfUnknownVolumes(*options.remote);
   return absl::OkStatus();
@@ -134,6 +133,11 @@ absl::Status DropAtEndpoints(GlobalOptions options, const DatabaseVerbFlags& fla
   options.database = flags.name;
   RETURN_IF_ERROR(SelectDatabase(&options));
   ASSIGN_OR_RETURN(const WriterAnswer node, AskWriter(options));
+  for (const auto& consumer : node.status.named_consumers().consumers()) {
+    if (!consumer.name().starts_with(volume::kBranchHoldPrefix)) continue;
+    return absl::FailedPreconditionError(
+        Text(flags.name, " has a branch that may need it: repeat the command without --endpoints"));
+  }
   std::vector<std::string> names, addresses;
   for (const v1::StorageEndpoint& storage : node.status.storage_endpoints()) {
     names.push_back(storage.node());
@@ -162,7 +166,7 @@ absl::Status DropVerb(const GlobalOptions& options, const DatabaseVerbFlags& fla
       ASSIGN_OR_RETURN(const auto database, OpenShards(main));
       RETURN_IF_ERROR(CheckIsNoShard(database.get(), *volume));
     }
-    RETURN_IF_ERROR(cluster->Drop(flags.name, flags.is_forced));
+    RETURN_IF_ERROR(DropUnlessNeeded(options, cluster.get(), flags.name, flags.is_forced));
   } else {
     RETURN_IF_ERROR(DropAtEndpoints(options, flags));
   }

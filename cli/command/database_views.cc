@@ -55,6 +55,8 @@ DatabaseView ViewOfDatabase(const ListedDatabase& listed) {
   view.vdl = observed.writer->status->vdl();
   view.archive = observed.writer->status->archive();
   view.is_shard = observed.writer->status->is_shard();
+  view.progress = observed.writer->status->branch();
+  view.consumers = observed.writer->status->named_consumers();
   return view;
 }
 

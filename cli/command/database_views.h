@@ -23,6 +23,9 @@ struct DatabaseView {
   // As its writer reports them. The volume that a split is filling is no shard yet.
   std::optional<v1::ArchiveProgress> archive;
   bool is_shard = false;
+  std::optional<volume::Branch> branch;
+  v1::BranchProgress progress;  // of a branch
+  v1::NamedConsumers consumers;
 };
 
 // A database before any node is asked.

@@ -232,6 +232,8 @@ admin::ClusterFacts ObserveCluster(const ClusterState& state,
   facts.has_read_only_readers = state.settings.read_only_readers > 0;
   for (const DatabaseFolder& database : databases) {
     facts.databases += Text(facts.databases.empty() ? "" : ", ", database.name);
+    facts.has_branches |=
+        database.state.database.has_value() && database.state.database->branch.has_value();
   }
   if (state.is_stopped()) {  // whoever answers at its addresses is not of this folder
     const absl::Status stopped = absl::UnavailableError("the cluster is stopped; start it first");
@@ -335,6 +337,8 @@ absl::StatusOr<std::vector<admin::FeatureLoss>> LossesAt(const GlobalOptions& op
   if (has_agents) {
     const fleet::Catalog& catalog = options.remote->catalog();
     facts.has_cluster_archive = catalog.has_archive();
+    facts.has_branches =
+        std::ranges::any_of(catalog.databases(), &fleet::DatabaseRecord::has_branch);
     facts.has_revocations = facts.is_secure && catalog.has_revoked();
     facts.is_rejoining = std::ranges::count(catalog.databases(), fleet::DatabaseRecord::REJOINING,
                                             &fleet::DatabaseRecord::state) > 0;

@@ -2,13 +2,17 @@
 #include "cli/command/locked_cluster.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <utility>
 
 #include "cli/command/named_databases.h"
 #include "cli/command/shard_login.h"
 #include "common/base/features.h"
 #include "common/base/status.h"
+#include "common/file/atomic_file.h"
+#include "common/file/file.h"
 #include "common/volume/new_volume.h"
+#include "local-cluster/databases.h"
 #include "local-cluster/programs.h"
 #include "sql/shard/shard_name.h"
 
@@ -40,15 +44,34 @@ class LockedLocalCluster final : public LockedCluster {
     ClusterSettings settings = cluster_.state().settings;
     settings.readers = wanted.readers.value_or(settings.readers);
     settings.page_bytes = wanted.page_bytes.value_or(settings.page_bytes);
-    settings.protection_groups = 1;
-    RETURN_IF_ERROR(volume::ValidateNewVolume(settings.page_bytes, settings.segment_bytes, 1));
-    return CreateDatabase(cluster_, wanted.name, settings, deadline);
+    settings.protection_groups = wanted.protection_groups;
+    RETURN_IF_ERROR(volume::ValidateNewVolume(settings.page_bytes, settings.segment_bytes,
+                                              settings.protection_groups));
+    return CreateDatabase(cluster_, wanted.name, settings, wanted.branch, deadline);
   }
   absl::Status Drop(const std::string& name, bool is_forced) override {
     return DropDatabase(cluster_, name, is_forced);
   }
   absl::Status EnsureShardLogin() override {
     return cli::EnsureShardLogin({.dir = cluster_.dir()});
+  }
+  absl::Status PrepareForBranch(const std::string& name, const std::string& parent,
+                                const std::string& login) override {
+    ASSIGN_OR_RETURN(FeatureSet features, RecordedFeatures(cluster_.state()));
+    if (!features.contains(feature::kBranches)) {
+      ASSIGN_OR_RETURN(const Binaries programs, FindBinaries(cluster_.state().programs));
+      ASSIGN_OR_RETURN(features, FeaturesOf(programs));
+    }
+    if (!features.contains(feature::kBranches)) {
+      return absl::FailedPreconditionError(
+          "the cluster's programs have no branches: run `sextant cluster upgrade` first");
+    }
+    RETURN_IF_ERROR(cluster_.RecordUse(feature::kBranches));
+    const std::string text = file::Read(LoginPath(FolderOf(parent))).value_or(login);
+    if (cluster_.state().is_secure || text.empty()) return absl::OkStatus();
+    std::error_code reported_below;
+    std::filesystem::create_directories(FolderOf(name), reported_below);
+    return file::WriteAtomically(LoginPath(FolderOf(name)), text);
   }
 
  private:

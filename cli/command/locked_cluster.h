@@ -20,6 +20,8 @@ struct WantedDatabase {
   std::string name;
   std::optional<uint32_t> readers, page_bytes;
   bool is_hidden = false;  // edges do not serve it until Reveal; a local cluster hides none
+  uint32_t protection_groups = 1;
+  std::optional<volume::Branch> branch;
 };
 
 class LockedCluster {
@@ -44,6 +46,10 @@ class LockedCluster {
 
   // With users and without TLS, shards need a login with which they reach each other.
   virtual absl::Status EnsureShardLogin() = 0;
+  // FAILED_PRECONDITION: a server or an agent would take a branch for an empty database. Without
+  // TLS, edges read the users of the branch `name` with `login`, unless they have one for `parent`.
+  virtual absl::Status PrepareForBranch(const std::string& name, const std::string& parent,
+                                        const std::string& login) = 0;
   // ABORTED: another command has taken the lock, because this one was silent.
   virtual absl::Status CheckLock() { return {}; }
 };

@@ -6,6 +6,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "agent/client/held_lock.h"
+#include "agent/core/branches.h"
 #include "agent/core/creation.h"
 #include "cli/command/downgrade_check.h"
 #include "cli/command/locked_cluster.h"
@@ -45,7 +46,8 @@ class LockedRemoteCluster final : public LockedCluster {
     const VolumeId volume = NamedVolume(static_cast<uint32_t>(run::Random64() | 1));
     RETURN_IF_ERROR(Update([&](Catalog* catalog) { return Add(wanted, volume, catalog); }));
     RETURN_IF_ERROR(AwaitDatabase(&cluster_, wanted.name, deadline));
-    if (!shard::IsShardName(wanted.name)) {  // it has no users, unlike a shard after its copy
+    // It has no users, unlike a branch, and unlike a shard after its copy.
+    if (!shard::IsShardName(wanted.name) && !wanted.branch.has_value()) {
       for (const std::string& node : cluster_.EndpointsOf(wanted.name).value_or(Addresses())) {
         rpc::UseLoginAt(node, "");
       }
@@ -102,6 +104,17 @@ class LockedRemoteCluster final : public LockedCluster {
     return absl::FailedPreconditionError(HowToLogAgentsIn(kMainDatabase));
   }
 
+  // Agents use the parent's login by themselves (DatabaseListOf).
+  absl::Status PrepareForBranch(const std::string& /*name*/, const std::string& /*parent*/,
+                                const std::string& /*login*/) override {
+    for (const fleet::MachineReport& machine : cluster_.Members()) {
+      if (!machine.version().starts_with("0.4.")) continue;
+      return absl::FailedPreconditionError(Text(
+          "the agent of ", machine.name(), " is of a release without branches: upgrade it first"));
+    }
+    return absl::OkStatus();
+  }
+
   absl::Status CheckLock() override { return lock_->Check(); }
 
   // What the holder of the lock decides on must be the committed catalog.
@@ -136,8 +149,10 @@ class LockedRemoteCluster final : public LockedCluster {
              .read_only_readers = shard::IsShardName(wanted.name) ? main->read_only_readers() : 0,
              .page_bytes = wanted.page_bytes.value_or(main->page_bytes()),
              .segment_bytes = main->segment_bytes(),
+             .protection_groups = wanted.protection_groups,
              .is_hidden = wanted.is_hidden},
             *catalog, cluster_.machines()));
+    if (wanted.branch.has_value()) fleet::SetBranch(*wanted.branch, &database);
     return fleet::AddDatabase(std::move(database), catalog);
   }
 

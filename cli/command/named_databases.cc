@@ -171,7 +171,8 @@ absl::Status StartDatabases(const std::string& dir, const std::string& log_level
 }
 
 absl::Status CreateDatabase(const LocalCluster& cluster, const std::string& name,
-                            const ClusterSettings& settings, run::Deadline deadline) {
+                            const ClusterSettings& settings,
+                            const std::optional<volume::Branch>& branch, run::Deadline deadline) {
   RETURN_IF_ERROR(CheckDatabaseName(name));
   RETURN_IF_ERROR(CheckMayHaveDatabases(cluster.state()));
   const std::string dir = DatabasePath(cluster.dir(), name);
@@ -182,8 +183,8 @@ absl::Status CreateDatabase(const LocalCluster& cluster, const std::string& name
   }
   if (absl::IsNotFound(before.status())) {
     ASSIGN_OR_RETURN(std::vector<std::string> founders, ChooseFounders(cluster.state()));
-    RETURN_IF_ERROR(
-        MakeDatabaseFolder(cluster.dir(), cluster.state(), name, settings, std::move(founders)));
+    RETURN_IF_ERROR(MakeDatabaseFolder(cluster.dir(), cluster.state(), name, settings,
+                                       std::move(founders), branch));
   }
   RETURN_IF_ERROR(StartDatabase(dir, name, "", /*no_wait=*/false, deadline).status());
   return shard::IsShardName(name) ? absl::OkStatus()

@@ -13,6 +13,7 @@
 #include "absl/time/clock.h"
 #include "agent/client/agent_calls.h"
 #include "agent/core/archiving.h"
+#include "agent/core/branches.h"
 #include "agent/core/locations.h"
 #include "agent/core/records.h"
 #include "agent/local/machine_processes.h"
@@ -26,6 +27,7 @@
 #include "common/base/printable.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/file/file.h"
 #include "common/rpc/tls.h"
 #include "sql/shard/shard_name.h"
 
@@ -37,9 +39,11 @@ void UseLoginsOfDatabases(const GlobalOptions& options) {
   const fleet::RemoteCluster& cluster = *options.remote;
   const std::string selected = options.database_or_main();
   for (const client::DatabaseEntry& database :
-       fleet::DatabaseListOf(cluster.state(), options.dir + "/logins")) {
+       fleet::DatabaseListOf(cluster.state(), options.dir + "/logins",
+                             [](const std::string& path) { return !file::Read(path).ok(); })) {
     const bool is_selected =
-        shard::DatabaseOfClients(database.name) == shard::DatabaseOfClients(selected);
+        shard::DatabaseOfClients(database.name) == shard::DatabaseOfClients(selected) ||
+        database.login_file.ends_with("/" + selected);  // A branch has its parent's users.
     if (!is_selected || rpc::LoginInUse().empty()) client::UseLoginOf(database);
   }
   for (const std::string& node :
@@ -87,6 +91,7 @@ ListedDatabase ListRemote(const fleet::DatabaseRecord& database, const fleet::Re
                                                                 : "no-writer",
                          .volume = VolumeId(database.volume()),
                          .endpoints = fleet::AddressesOf(nodes)}};
+  listed.view.branch = fleet::BranchOf(database);
   if (database.is_hidden()) return listed;
   for (const fleet::PlacedServer& node : nodes) {
     listed.running.push_back({.name = node.server->name(),

@@ -40,8 +40,8 @@ void AddAsOf(args::Command* verb, const std::string& help,
       ->type_name(takes_lsn ? "LSN|TIME" : "TIME");
 }
 
-absl::StatusOr<absl::Duration> ParsePeriod(const char* flag, const std::string& text,
-                                           bool is_past) {
+absl::StatusOr<absl::Duration> ParsePeriod(const char* flag, const std::string& text, bool is_past,
+                                           absl::Duration least) {
   std::string plain;
   for (const char c : text.substr(is_past && text.starts_with('-') ? 1 : 0)) {
     if (c != ' ') plain += static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
@@ -51,8 +51,9 @@ absl::StatusOr<absl::Duration> ParsePeriod(const char* flag, const std::string& 
     return absl::InvalidArgumentError(
         Text(flag, " ", text, " is not a duration such as 7d, 36h or 90m"));
   }
-  if (*period >= absl::Minutes(1) && *period <= absl::Hours(24 * 3660)) return *period;
-  return absl::InvalidArgumentError(Text(flag, " ", text, " is not between 1m and 3660d"));
+  if (*period >= least && *period <= absl::Hours(24 * 3660)) return *period;
+  return absl::InvalidArgumentError(
+      Text(flag, " ", text, " is not between ", absl::FormatDuration(least), " and 3660d"));
 }
 
 }  // namespace sextant::cli

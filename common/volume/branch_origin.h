@@ -10,6 +10,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
+#include "absl/time/time.h"
 #include "common/base/database.h"
 #include "common/base/text.h"
 #include "common/log/lsn.h"
@@ -47,6 +48,10 @@ inline std::optional<BranchOrigin> ParseBranchOrigin(const std::string& text) {
 struct Branch {
   BranchOrigin origin;
   int64_t expires = 0;  // in Unix seconds; 0: never
+
+  bool IsExpiredAt(absl::Time now) const {
+    return expires != 0 && now >= absl::FromUnixSeconds(expires);
+  }
 };
 
 }  // namespace sextant::volume

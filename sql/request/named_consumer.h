@@ -12,6 +12,11 @@ inline constexpr char kAddConsumer[] =
     "INSERT INTO main.sqlite_sextant_settings "
     "VALUES('consumer:' || ?1, json_object('keep_s', ?2, 'max_bytes', ?3)) "
     "ON CONFLICT DO UPDATE SET value = json_patch(value, excluded.value)";
+// The consumer of a branch stays at one commit. ?2: bytes. ?3: the volume. ?4: the LSN.
+inline constexpr char kAddBranchHold[] =
+    "INSERT INTO main.sqlite_sextant_settings VALUES('consumer:' || ?1, json_object("
+    "'keep_s', 100 * 365 * 86400, 'max_bytes', ?2, 'volume', ?3, 'unconfirmed', ?4, 'sent', ?4)) "
+    "ON CONFLICT DO UPDATE SET value = excluded.value";
 inline constexpr char kRemoveConsumer[] =
     "DELETE FROM main.sqlite_sextant_settings WHERE name = 'consumer:' || ?1";
 

@@ -1,0 +1,33 @@
+// What other commands do about branches.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "cli/command/compute_nodes.h"
+#include "cli/command/database_views.h"
+#include "cli/command/locked_cluster.h"
+#include "client/types.h"
+
+namespace sextant::cli {
+
+// Returns once the database needs no parent, and tells of the wait meanwhile.
+// `purpose` is what waits, such as "an archive". FAILED_PRECONDITION: the parent is lost.
+absl::Status AwaitOwnPages(const GlobalOptions& options, const char* purpose);
+
+// Drops any database, unless a branch still needs it. A branch lets go of its parent.
+absl::Status DropUnlessNeeded(const GlobalOptions& options, LockedCluster* cluster,
+                              const std::string& name, bool is_forced);
+
+// A local cluster has no controller, so its commands do this. A failure is only a warning.
+void DropExpiredBranches(const GlobalOptions& options);
+
+// `options` with the folder of the whole cluster, in place of that of one database.
+GlobalOptions OfWholeCluster(GlobalOptions options);
+
+// Runs a statement of sql/request/named_consumer.h (consumer_command.cc).
+absl::Status WriteConsumer(const GlobalOptions& options, const char* sql,
+                           std::vector<client::Value> parameters);
+
+}  // namespace sextant::cli
