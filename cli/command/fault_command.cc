@@ -49,6 +49,7 @@ int ListScenarios(const GlobalOptions& options) {
   add(fault::kShards, fault::kShardsShows, "");
   add(fault::kMachines, fault::kMachinesShows, "");
   add(fault::kRecords, fault::kRecordsShows, "");
+  add(fault::kBranches, fault::kBranchesShows, "");
   add(fault::kEverything, fault::kEverythingShows, "");
   if (options.json()) PrintJson(list);
   return kExitOk;
@@ -120,6 +121,8 @@ int RunFaults(const GlobalOptions& /*options*/, const FaultFlags& flags) {
     return PlayOperations(flags, fault::kShardsShows, directory);
   if (flags.scenario == fault::kMachines)
     return PlayOperations(flags, fault::kMachinesShows, directory);
+  if (flags.scenario == fault::kBranches)
+    return PlayOperations(flags, fault::kBranchesShows, directory);
   if (flags.scenario == fault::kRecords)
     return PlayOperations(flags, fault::kRecordsShows, directory);
   if (flags.scenario == "all") return PlayAll(flags, directory);

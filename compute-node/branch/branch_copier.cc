@@ -9,7 +9,9 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/message_parts.h"
 #include "common/base/status.h"
+#include "common/failpoint/failpoint.h"
 #include "common/raw/layout.h"
 #include "common/rpc/logging.h"
 #include "common/run/clock.h"
@@ -35,6 +37,8 @@ constexpr absl::Duration kOldReadsTime = absl::Minutes(5);
 constexpr absl::Duration kCopyTimeout = absl::Seconds(10);
 constexpr absl::Duration kCopyRetryInterval = absl::Milliseconds(200);
 constexpr absl::Duration kReleaseInterval = absl::Seconds(1);
+
+Failpoint branch_copy("branch-copy");  // before each append of the copy
 
 // A page of zeros is appended only over an inherited base.
 PageWrite MarkOfCopy(const volume::Geometry& geometry) {
@@ -74,6 +78,7 @@ absl::StatusOr<absl::Duration> BranchCopier::Copy() {
   const Instant began = run::Now();
   if (queue_.empty()) RETURN_IF_ERROR(FillQueue());
   if (!queue_.empty()) {
+    RETURN_IF_ERROR(branch_copy.Hit());
     ASSIGN_OR_RETURN(own_commit_, AppendFromQueue());
     const run::Outcome<absl::Status> durable;
     pages_.WhenDurable(own_commit_, kCopyTimeout,

@@ -1,4 +1,4 @@
-# The manifests of release 0.3.0, with static lists, for clusters that run them (docs/guides/kubernetes.md):
+# The manifests of release 0.3.0, with static lists, for clusters that run them (docs/reference/static-lists.md):
 #
 #   sextant certificate make az{1,2,3}-{0,1}.storage {writer-0,reader-0,reader-1}.compute.sextant \
 #     --host localhost,127.0.0.1,sextant,sextant.sextant --folder deploy/kubernetes-static/tls

@@ -4,7 +4,7 @@
 # elsewhere. The volumes then keep it there, so their StorageClass must wait for the pod (WaitForFirstConsumer).
 #
 # Pods change when they are deleted (OnDelete): each StatefulSet for itself would restart one at once, and three of six
-# cannot commit. docs/guides/kubernetes.md has the commands.
+# cannot commit. docs/reference/static-lists.md has the commands.
 
 # A name for each pod, az1-0.storage, also before it is ready: its peers may be what it waits for.
 apiVersion: v1

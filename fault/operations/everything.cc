@@ -59,6 +59,7 @@ absl::StatusOr<Round> PlaySeed(const std::string& scenario, const RunOptions& op
   const OperationsPlan plan =
       scenario == kShards     ? DrawShardFaults(seed, has_disk)
       : scenario == kMachines ? DrawMachineChanges(seed, has_disk)
+      : scenario == kBranches ? DrawBranch(seed)
       : scenario == kRecords  ? DrawRecordFaults(seed)
                               : DrawOperations(seed, /*begins_old=*/!options.upgrades_from.empty());
   options.say(Text("seed ", seed, ": ", DescribeDeployment(plan), "; ", plan.actions.size(),
@@ -86,7 +87,7 @@ absl::StatusOr<Round> PlaySeed(const std::string& scenario, const RunOptions& op
 absl::StatusOr<RunResult> RunOperations(const std::string& scenario, const RunOptions& options) {
   if (options.has_doors || options.has_engine || !options.storage_flags.empty()) {
     return absl::InvalidArgumentError(Text(
-        "the scenario ", scenario, " takes none of --doors, --engine and --storage-failpoint"));
+        "the scenario ", scenario, " takes none of --protocols, --engine and --storage-failpoint"));
   }
   RETURN_IF_ERROR(MakeEmptyFolder(options.directory));
   const std::string no_disk = scenario == kShards || scenario == kMachines ? Disks::Prepare() : "";

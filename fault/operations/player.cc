@@ -13,6 +13,7 @@
 #include "fault/cluster/digests.h"
 #include "fault/cluster/zones.h"
 #include "fault/load/clock.h"
+#include "fault/operations/branch_trial.h"
 #include "fault/operations/partial_failures.h"
 #include "fault/operations/status_checks.h"
 
@@ -250,6 +251,8 @@ absl::Status OperationsPlayer::Perform(Operation operation, Prng* prng) {
       return records_->PauseWriter();
     case Operation::kReplaceLogSegment:
       return nodes_.ReplaceSegment(deployment_.raw_volume(), prng);
+    case Operation::kBranch:
+      return Branch(prng);
     case Operation::kJoinMachine:
     case Operation::kUndoDrain:
     case Operation::kRemoveMachine:
@@ -316,6 +319,20 @@ absl::Status OperationsPlayer::Split(Prng* prng) {
         {"shard", "split", Text(prng->Below(shards)), "--dir", deployment_.primary()}));
     return deployment_.FindNodes();
   });
+}
+
+absl::Status OperationsPlayer::Branch(Prng* prng) {
+  const auto perform = [this, prng](Operation operation) {
+    return [=, this] {
+      return machines_ != nullptr ? PerformOnMachines(operation, prng) : Perform(operation, prng);
+    };
+  };
+  const auto kill_writer = [this, prng](const std::string& volume) {
+    return machines_ != nullptr ? machines_->KillLeader(volume, prng) : nodes_.KillLeader(volume);
+  };
+  return TryBranch(&deployment_, &copies_,
+                   {kill_writer, perform(Operation::kKillZone), perform(Operation::kStartZone)},
+                   prng);
 }
 
 absl::Status OperationsPlayer::Upgrade() {

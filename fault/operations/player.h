@@ -39,6 +39,7 @@ class OperationsPlayer {
   absl::Status CheckAtRest();
   absl::Status CheckShardsAtRest();
 
+  absl::Status Branch(Prng* prng);
   absl::Status Upgrade();
   absl::Status Split(Prng* prng);
   absl::Status ChangeUsers();

@@ -8,6 +8,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "local-cluster/databases.h"
+#include "sql/shard/shard_name.h"
 
 namespace sextant::fault {
 
@@ -26,7 +27,7 @@ absl::Status StaticDeployment::FindNodes() {
   for (const cli::DatabaseFolder& folder : folders) {
     const std::string volume = cli::DatabasePath(primary(), folder.name);
     SetState(volume, folder.state);
-    if (volume != raw_volume()) shards.push_back(volume);
+    if (shard::IsShardName(folder.name)) shards.push_back(volume);
   }
   SetShards(std::move(shards));
   return absl::OkStatus();

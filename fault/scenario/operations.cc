@@ -78,6 +78,7 @@ constexpr auto kOperationRules = std::to_array<OperationRule>({
      kHasAgents | kIsZoneDown},
     {Operation::kCutOffZone, "cut a zone off", kHasLinks, kIsZoneDown},
     {Operation::kLosePower, "lose power", kHasDisk, kIsZoneDown},
+    {.operation = Operation::kBranch, .name = "try a branch", .times = 0},  // See InsertBranch.
 });
 
 using Rules = std::vector<const OperationRule*>;
@@ -134,6 +135,19 @@ void AddPartitionAndPowerLoss(bool has_disk, Prng* prng, OperationsPlan* plan) {
   AddActions(std::move(rules), prng, plan);
 }
 
+// It is drawn last, so that a seed keeps the order of its other operations.
+void InsertBranch(Prng* prng, OperationsPlan* plan) {
+  auto& actions = plan->actions;
+  const auto find = [&actions](Operation operation) {
+    return std::ranges::find(actions, operation, &OperationsPlan::Action::operation);
+  };
+  auto place = actions.begin() + 1 + static_cast<ptrdiff_t>(prng->Below(actions.size()));
+  if (place > find(Operation::kKillZone) && place <= find(Operation::kStartZone)) {
+    place = find(Operation::kKillZone);
+  }
+  actions.insert(place, {Operation::kBranch, prng->Next()});
+}
+
 }  // namespace
 
 std::string_view NameOf(Operation operation) { return RuleOf(operation)->name; }
@@ -160,6 +174,7 @@ OperationsPlan DrawOperations(uint64_t seed, bool begins_old) {
     plan.segment_bytes = kSegmentBytes.back();
   }
   AddActions(ShuffledRules(plan, &prng), &prng, &plan);
+  if (!begins_old && !plan.has_regions && !plan.has_shards()) InsertBranch(&prng, &plan);
   return plan;
 }
 
@@ -199,6 +214,14 @@ OperationsPlan DrawRecordFaults(uint64_t seed) {
   Shuffle(&rules, &prng);
   AddActions(std::move(rules), &prng, &plan);
   return plan;
+}
+
+OperationsPlan DrawBranch(uint64_t seed) {
+  constexpr std::array kProtections = {Protection::kNone, Protection::kTls, Protection::kUsers};
+  return {.machines = seed % 2 == 0 ? 3 : 0,
+          .protection = kProtections[seed % kProtections.size()],
+          .segment_bytes = 2ULL << 30,
+          .actions = {{Operation::kBranch, seed}}};
 }
 
 std::string DescribeDeployment(const OperationsPlan& plan) {

@@ -1,5 +1,5 @@
-// The plans of the scenarios `everything`, `shards`, `machines` and `records`: a deployment, and
-// operator actions and faults in a random order. Core.
+// The plans of the scenarios `everything`, `shards`, `machines`, `records` and `branches`: a
+// deployment, and operator actions and faults in a random order. Core.
 //
 // A feature joins the scenario with an Operation, a row in the table of operations.cc that says
 // when it is possible, and a case in fault/operations/player.cc that performs it.
@@ -27,6 +27,9 @@ inline constexpr char kRecords[] = "records";
 inline constexpr char kRecordsShows[] =
     "A record log stays exact through rival leaders, a killed and a paused writer, and a lost "
     "zone.";
+inline constexpr char kBranches[] = "branches";
+inline constexpr char kBranchesShows[] =
+    "A branch and its parent each keep their own history through killed writers and a lost zone.";
 
 enum class Operation {
   kStartArchive,
@@ -66,6 +69,7 @@ enum class Operation {
   kReplaceLogSegment,
   kCutOffZone,  // and connect it again
   kLosePower,   // everywhere at once
+  kBranch,      // with killed writers and a lost zone during its copy
 };
 std::string_view NameOf(Operation operation);
 
@@ -104,6 +108,8 @@ OperationsPlan DrawShardFaults(uint64_t seed, bool has_disk = true);
 OperationsPlan DrawMachineChanges(uint64_t seed, bool has_disk = true);
 // Only faults of the raw database's writer, and of a zone.
 OperationsPlan DrawRecordFaults(uint64_t seed);
+// Only a branch.
+OperationsPlan DrawBranch(uint64_t seed);
 
 // "two regions, TLS, segments of 256 MiB"
 std::string DescribeDeployment(const OperationsPlan& plan);

@@ -46,6 +46,18 @@ TEST(OperationsTest, EveryPlanHasWhatItsDeploymentAllows) {
   }
 }
 
+TEST(OperationsTest, EveryClusterThatCanHaveABranchGetsOneWhileNoZoneIsDown) {
+  for (uint64_t seed = 1; seed <= 500; ++seed) {
+    const OperationsPlan plan = DrawOperations(seed);
+    int zones_down = 0, branches = 0;
+    for (const Operation operation : OperationsOf(seed)) {
+      zones_down += (operation == Operation::kKillZone) - (operation == Operation::kStartZone);
+      branches += operation == Operation::kBranch && zones_down == 0;
+    }
+    EXPECT_EQ(branches, plan.has_regions || plan.has_shards() ? 0 : 1) << seed;
+  }
+}
+
 TEST(OperationsTest, WhatIsBegunIsEnded) {
   for (uint64_t seed = 1; seed <= 500; ++seed) {
     const std::vector<Operation> operations = OperationsOf(seed);

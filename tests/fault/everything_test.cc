@@ -63,6 +63,11 @@ TEST(MachineChangesTest, CommitsContinueThroughJoinsDrainsAndADeath) {
   ExpectExplainedWithPowerLoss(fault::kMachines, fault::DrawMachineChanges);
 }
 
+TEST(BranchFaultsTest, EachSideKeepsItsOwnHistory) {
+  const uint64_t seed = ShortRun("").seed;
+  ExpectExplained(fault::kBranches, seed, fault::DrawBranch(seed));
+}
+
 TEST(RecordFaultsTest, EveryAcknowledgedRecordIsThereOnceAndInOrder) {
   const uint64_t seed = ShortRun("").seed;
   ExpectExplained(fault::kRecords, seed, fault::DrawRecordFaults(seed));

@@ -3,7 +3,8 @@ find_package(Boost 1.74 CONFIG REQUIRED COMPONENTS context)
 # The simulator: a library of its parts, and the binary. Mutants: the same with one source file of the
 # code under test replaced (docs/design/testing.md).
 sextant_library(sextant_simulation RPC
-                SOURCES check/collect_checker.cc check/commit_checker.cc check/durable_index.cc
+                SOURCES branches/branch_checker.cc branches/branch_run.cc
+                        check/collect_checker.cc check/commit_checker.cc check/durable_index.cc
                         check/endpoint_checker.cc check/history.cc check/membership_checker.cc check/mirror_checker.cc
                         check/page_checker.cc check/placement_checker.cc check/reader_checker.cc check/recovery_checker.cc check/refusal_check.cc check/segment_checker.cc
                         clients/clients.cc clients/reader_clients.cc compute/compute_host.cc compute/compute_plan.cc compute/compute_regions.cc compute/node_link.cc
@@ -21,7 +22,7 @@ sextant_library(sextant_simulation RPC
                         repair/export_check.cc repair/triple_loss.cc
                         sql/sql_clients.cc sql/sql_door.cc sql/sql_line.cc sql/sql_transport.cc
                         storage/storage_host.cc
-                DEPS sextant_client sextant_failover sextant_fault_load sextant_journal sextant_journal_disk sextant_placement sextant_reader_volume sextant_region_book sextant_region_mirror sextant_sql_service sextant_storage_node sextant_store_codec sextant_writer_volume Boost::context
+                DEPS sextant_branch_copier sextant_client sextant_failover sextant_fault_load sextant_journal sextant_journal_disk sextant_placement sextant_reader_volume sextant_region_book sextant_region_mirror sextant_sql_service sextant_storage_node sextant_store_codec sextant_writer_volume Boost::context
                      absl::btree absl::flat_hash_map)
 
 block()
@@ -122,6 +123,8 @@ add_test(NAME simulation_placement_twice COMMAND sextant-simulator --placement -
 set_tests_properties(simulation_placement simulation_placement_twice PROPERTIES TIMEOUT ${timeout} LABELS simulation COST 30)
 add_test(NAME simulation_copies COMMAND sextant-simulator --copies --seeds 1-40 --twice)
 set_tests_properties(simulation_copies PROPERTIES TIMEOUT ${timeout} LABELS simulation COST 30)
+add_test(NAME simulation_branches COMMAND sextant-simulator --branches --seeds 1-40 --twice)
+set_tests_properties(simulation_branches PROPERTIES TIMEOUT ${timeout} LABELS simulation)
 add_test(NAME simulation_records COMMAND sextant-simulator --records --seeds 1-30)
 add_test(NAME simulation_records_twice COMMAND sextant-simulator --records --seeds 31-33 --twice)
 set_tests_properties(simulation_records simulation_records_twice PROPERTIES TIMEOUT ${timeout} LABELS simulation COST 30)

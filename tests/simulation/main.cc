@@ -93,7 +93,7 @@ std::set<Rare> NotWanted(const RunOptions& run) {
     const bool is_of_shards = rare >= Rare::kCommitAcrossShards;
     const bool is_forced = !is_of_shards && rare >= Rare::kRegionPromotedByForce;
     const bool is_of_fleet = rare >= Rare::kMovedForRepair && rare < Rare::kRegionPromotedByForce;
-    if (run.has_copies || is_of_shards != run.has_shards) rares.insert(rare);
+    if (run.has_copies || run.is_branch || is_of_shards != run.has_shards) rares.insert(rare);
     if (is_forced != regions.is_forced || is_of_fleet != run.has_fleet) rares.insert(rare);
   }
   return rares;
@@ -107,6 +107,7 @@ int Run(Flags* flags) {
   if (run.repairs) run.replay += " --repair";
   if (run.drills_stalls) run.replay += " --stalls";
   if (run.has_fleet) run.replay += " --placement";
+  if (run.is_branch) run.replay += " --branches";
   if (run.has_copies) run.replay += " --copies";
   if (run.has_records) run.replay += " --records";
   if (run.has_shards) run.replay += " --shards";
@@ -208,6 +209,10 @@ int Main(int argc, char** argv) {
                "Silences connections and hangs disks after the faults of each run, and checks "
                "that each fault ends or shows")
       ->excludes("--forced-promotions", "--placement", "--shards");
+  app.add_flag("--branches", flags.run.is_branch,
+               "Makes the volume a branch, which reads and copies the pages of a parent")
+      ->excludes("--regions", "--repair", "--forced-promotions", "--placement", "--records",
+                 "--many-groups", "--no-journal", "--sql-variant", "--shards", "--stalls");
   app.add_flag("--copies", flags.run.has_copies,
                "Restores, clones or moves the data directories of storage nodes")
       ->excludes("--regions", "--repair", "--forced-promotions", "--placement", "--records",

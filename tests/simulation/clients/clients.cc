@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/base/status.h"
+#include "common/page/scratch.h"
 #include "common/run/outcome.h"
 
 namespace sextant::simulation {
@@ -80,6 +81,7 @@ PageNo Clients::DrawPage(uint64_t end) {
 
 std::string Clients::Change(const std::string& before) {
   std::string after = before;
+  if (sim_.Happens(plan_.zeros_one_in)) return after.assign(after.size(), '\0');
   const bool is_full = sim_.Happens(plan_.full_image_one_in);
   const size_t size = is_full ? after.size() : 1 + sim_.rng.Below(24);
   const size_t offset = is_full ? 0 : sim_.rng.Below(after.size() - size);
@@ -152,6 +154,7 @@ absl::StatusOr<Lsn> Clients::Append(ComputeHost* host, const std::vector<PageNo>
     if (size == 0) continue;
     bytes += size + kRecordOverheadBytes;
     changed.push_back(page);
+    if (plan_.zeros_one_in > 0 && page::IsBlank(after) && sim_.rng.OneIn(2)) after.clear();
     writes.push_back({page, base, std::move(after)});
   }
   if (writes.empty()) return absl::CancelledError("nothing has changed");

@@ -28,6 +28,7 @@ struct ClientPlan {
   uint64_t beyond_one_in = 8;
   absl::Duration group_interval = {};  // one more of them is used after each; zero: all at once
   uint64_t full_image_one_in = 8;
+  uint64_t zeros_one_in = 0;  // Such a change writes zeros, or frees the page.
   absl::Duration timeout_high = absl::Milliseconds(300);
   absl::Duration view_high = absl::Milliseconds(100);
 };

@@ -96,6 +96,8 @@ void ComputeHost::Open() {
   } else {
     for (NodeNo node = 0; node < std::ssize(world_.nodes); ++node) peers.push_back(MakePeer(node));
   }
+  if (world_.make_parent) options.parent = world_.make_parent();
+  compute::ParentVolume* const parent = options.parent.get();
   auto volume = compute::WriterVolume::Make(std::move(options), std::move(peers));
   SEXTANT_CHECK(volume.ok()) << volume.status().ToString();
   running_->volume = *std::move(volume);
@@ -105,6 +107,11 @@ void ComputeHost::Open() {
       std::make_unique<SqlDoor>(&sim_, life_.get(), process_, *world_.sql, running_->pages.get(),
                                 running_->write_lock.get(), /*is_read_only=*/false);
   running_->volume->Start();
+  if (parent == nullptr) return;
+  running_->copied_pages = std::make_unique<ObservedVolume>(&sim_, this, &this->volume());
+  running_->copied_pages->before_append = world_.on_copy;
+  running_->copier = std::make_unique<compute::BranchCopier>(
+      &this->volume(), running_->copied_pages.get(), &write_lock(), parent);
 }
 
 void ComputeHost::Kill() {
@@ -118,6 +125,7 @@ void ComputeHost::Kill() {
     running_->write_lock->Shutdown();
     running_->sql->Close(absl::UnavailableError("the node stops"));
     running_->volume->Shutdown();
+    running_->copier = nullptr;
     running_->errands.AwaitAll();
     running_->sql->Stop();
     running_->sql = nullptr;

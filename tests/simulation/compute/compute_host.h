@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "compute-node/branch/branch_copier.h"
 #include "compute-node/failover/failover.h"
 #include "compute-node/volume/write_lock.h"
 #include "compute-node/volume/writer_volume.h"
@@ -33,6 +34,9 @@ class ComputeHost {
     std::vector<StorageHost*> nodes;  // the six to found it on, then spares
     const SqlPlan* sql = nullptr;
     const FleetListing* fleet_file = nullptr;  // null: it knows all of `nodes`
+    // These are set if the volume is a branch.
+    std::function<std::shared_ptr<compute::ParentVolume>()> make_parent;
+    ObservedVolume::Watch on_copy;
   };
   ComputeHost(World world, ComputeNo compute);
 
@@ -105,6 +109,8 @@ class ComputeHost {
     std::unique_ptr<compute::WriteLock> write_lock;
     std::unique_ptr<ObservedVolume> pages;
     std::unique_ptr<SqlDoor> sql;
+    std::unique_ptr<ObservedVolume> copied_pages;
+    std::unique_ptr<compute::BranchCopier> copier;
     Errands errands;
     std::map<RedoStreamId, RedoStream> redo;
     std::map<Lsn, int> views;

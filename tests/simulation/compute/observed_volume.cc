@@ -47,8 +47,9 @@ ObservedVolume::Changes ObservedVolume::ChangesOf(const std::vector<compute::Pag
   for (const compute::PageWrite& write : writes) {
     const bool frees = write.after.empty();
     const std::string& before = write.base->bytes;
-    page::Diff diff =
-        frees ? page::Diff{.is_full_image = true} : page::DiffPages(before, write.after);
+    page::Diff diff = frees || compute::IsInherited(*write.base)
+                          ? page::Diff{.is_full_image = true, .payload = write.after}
+                          : page::DiffPages(before, write.after);
     if (frees ? page::IsBlank(before) : diff.payload.empty()) continue;
     mtr.changes.push_back(
         {write.page, write.base->lsn, diff.is_full_image, std::move(diff.payload)});
@@ -65,6 +66,7 @@ void ObservedVolume::Report(const Changes& mtr, Lsn commit) {
 
 absl::StatusOr<Lsn> ObservedVolume::Append(std::vector<compute::PageWrite> writes) {
   if (Life::IsOver()) return DeadError();
+  if (before_append) before_append(host_.epoch(), writes);
   Expect({});
   const Changes mtr = ChangesOf(writes);
   ASSIGN_OR_RETURN(const Lsn commit, volume_.Append(std::move(writes)));

@@ -50,6 +50,9 @@ class ObservedVolume final : public compute::PageVolume {
     volume_.WhenCurrent(timeout, std::move(done));
   }
 
+  using Watch = std::function<void(VolumeEpoch, const std::vector<compute::PageWrite>&)>;
+  Watch before_append;  // may be null
+
   // --- for appends that go to the WriterVolume directly, under the write lock
   // These writes are the next mini-transaction, unless it is refused.
   void Expect(const std::vector<compute::PageWrite>& writes);

@@ -63,6 +63,7 @@ void ReaderHost::Open() {
   options.reconnect_interval = plan.reconnect_high;
   options.stream_timeout = 4 * (plan.call_timeout + plan.followers.heartbeat);
   options.read_point_grace = plan.read_point_grace;
+  if (world_.make_parent) options.parent = world_.make_parent();
   auto redo = std::make_unique<RedoLink>(world_.links, life_.get(), process_, world_.computes,
                                          [this] { Published(); });
   running_->redo = redo.get();

@@ -25,6 +25,7 @@ class ReaderHost final : public ReadingHost {
     std::vector<ComputeHost*> computes;
     const SqlPlan* sql = nullptr;
     const FleetListing* fleet_file = nullptr;  // null: it knows all of `nodes`
+    std::function<std::shared_ptr<compute::ParentVolume>()> make_parent;  // only of a branch
   };
   ReaderHost(World world, ReaderNo reader);
 

@@ -14,6 +14,7 @@
 #include "common/base/check.h"
 #include "common/base/text.h"
 #include "spdlog/spdlog.h"
+#include "tests/simulation/branches/branch_run.h"
 #include "tests/simulation/copies/copies_run.h"
 #include "tests/simulation/fencing/fencing_run.h"
 #include "tests/simulation/run/day.h"
@@ -38,6 +39,7 @@ std::string Note(const RunOptions& options, uint64_t seed, std::string_view what
 
 Report Play(const RunOptions& options, uint64_t seed, bool is_verbose) {
   if (options.has_shards) return RunShards(seed, is_verbose);
+  if (options.is_branch) return RunBranch(seed, is_verbose);
   if (options.has_copies) return RunCopies(seed, is_verbose);
   if (options.regions.is_forced) return FencingRun(seed, is_verbose).Run();
   return Day(seed, is_verbose, options).Run(options.repairs);
