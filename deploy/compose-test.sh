@@ -224,6 +224,12 @@ await "reader on a new machine" has_reader_on_new_machine
 expect "storage nodes" 10 "$(sextant node list | awk '$3 == "storage" && $5 == "serving"' | wc -l)"
 expect "rows by gRPC" 1,2,3,4,5,6,7 "$(by_grpc "$(port grpc 7200)" "$rows" | last)"
 
+say "a branch serves through the edge, and leaves its parent alone"
+sextant branch create trial --readers 0
+expect "rows of the branch" 1,2,3 "$(mariadb_shell -D trial -e "DELETE FROM t WHERE id > 3; $rows")"
+expect "rows of its parent" 1,2,3,4,5,6,7 "$(mariadb_shell -e "$rows")"
+sextant database drop trial --yes
+
 say "the database is split as in the tutorial for shards, and serves at the same addresses"
 sql "CREATE TABLE customers(id INTEGER PRIMARY KEY, name TEXT);
   CREATE TABLE orders(id INTEGER PRIMARY KEY AUTOINCREMENT, customer INT NOT NULL REFERENCES customers, total);

@@ -101,6 +101,30 @@ class AtTheWriterTest(unittest.TestCase):
         self.jdbc_hour("useServerPrepStmts=true")
 
 
+@unittest.skipIf(mysql_servers.AGAINST_MYSQL, "MySQL has no branches")
+class OnABranchTest(unittest.TestCase):
+    def test_the_migration_of_the_guide_leaves_the_parent_alone(self):
+        sandbox = harness.Sandbox(self.addCleanup)
+        site = shutil.copytree(outside.COMPAT / "frameworks/django_site", sandbox.folder / "site")
+        (site / "manage.py").write_text("from django.core import management\nmanagement.execute_from_command_line()\n")
+        cluster = sandbox.cluster("--readers", 0, "--preset", "innodb", "--edge")
+        edge = json.loads((cluster.folder / "cluster.json").read_text())["edge"]["mysql"]
+        env = {"DATABASE_URL": f"mysql://root@{edge}/main", "DJANGO_SETTINGS_MODULE": "settings",
+               "SEXTANT_DIR": str(cluster.folder), "PATH": f"{harness.BIN}:/usr/bin:/bin"}
+
+        def shell(script, **more):
+            return harness.run("bash", "-ec", script, env=env | more, cwd=site).stdout
+
+        shell("python3 manage.py makemigrations shop; python3 manage.py migrate", FIRST_SCHEMA="1")
+        cluster.sql("INSERT INTO shop_tag(name) VALUES('new')")
+        shell("python3 manage.py makemigrations shop --noinput --name second")
+        schema = cluster.sql("SELECT sql FROM sqlite_schema")
+        guide = (harness.ROOT / "docs/guides/branches.md").read_text().split("## Try a migration")[1].split("\n## ")[0]
+        commands = "\n".join(line for line in guide.splitlines() if line.startswith("    "))
+        self.assertRegex(shell(commands.replace("127.0.0.1:3306", edge)), r"OK\n[^$]*shop\W+0002_second")
+        self.assertEqual(cluster.sql("SELECT sql FROM sqlite_schema"), schema)
+
+
 @not_in_ci
 @unittest.skipIf(mysql_servers.AGAINST_MYSQL, "MySQL has no edge")
 class ThroughAnEdgeTest(AtTheWriterTest):

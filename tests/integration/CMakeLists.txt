@@ -97,6 +97,12 @@ add_test(NAME databases
          COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/databases_test.py ${SEXTANT_TEST_PROGRAMS} -v)
 set_tests_properties(databases PROPERTIES TIMEOUT 600 LABELS integration)
 
+foreach(name IN ITEMS Local UnderAgents)
+  add_test(NAME branches.${name}
+           COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/branches_test.py ${SEXTANT_TEST_PROGRAMS} ${name} -v)
+  set_tests_properties(branches.${name} PROPERTIES TIMEOUT 600 LABELS integration)
+endforeach()
+
 # Splits, backups and restores of a sharded database.
 add_test(NAME shard_operations
          COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/shard_operations_test.py ${SEXTANT_TEST_PROGRAMS})

@@ -1,0 +1,159 @@
+#!/usr/bin/env python3
+"""Makes, uses and drops branches, as an operator does. `branches_test.py PROGRAMS [CLASS...]`."""
+
+import json
+import unittest
+
+from harness import BIN, ClusterTest, Server, attempt, mariadb
+from harness.agents import AgentsTest
+
+# The nodes that a command starts with this variable never copy a page.
+STALLED = {"SEXTANT_FAILPOINT": "branch-copy=error"}
+FILL = ("CREATE TABLE t(k INTEGER PRIMARY KEY, v); WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n "
+        "WHERE i < 300) INSERT INTO t SELECT i, printf('%.*c', 9000, 'a') FROM n")
+TOTAL = "SELECT count(*) || '/' || sum(length(v)) FROM t"
+WHOLE = "300/2700000"
+
+
+class Local(ClusterTest):
+    def sql(self, text, database="main", **variables):
+        return self.sextant("sql", "--mode", "list", "--database", database, "-e", text, **variables).strip()
+
+    def refusal(self, *arguments, **variables):
+        done = self.attempt(*arguments, **variables)
+        self.assertNotEqual(done.returncode, 0, done.stdout)
+        return done.stderr
+
+    def states(self, **variables):
+        listed = self.json("branch", "list", **variables)["branches"]
+        return {each["name"]: each["branch"]["state"] for each in listed}
+
+    def restart(self, database, **variables):
+        self.sextant("cluster", "kill", "all", "--database", database)
+        self.sextant("cluster", "start", "all", "--database", database, **variables)
+
+    def test_a_branch_needs_its_parent_until_it_is_copied(self):
+        self.sextant("cluster", "up", "--readers", "0", SEXTANT_RETAIN_S="1", SEXTANT_COLLECT_LOG="64KiB")
+        self.sextant("database", "create", "shop", SEXTANT_RETAIN_S="1")
+        self.sql(FILL, "shop")
+        self.sextant("database", "set", "--database", "shop", "foreign_keys=on")
+        point = self.json("branch", "create", "trial", "--database", "shop", "--readers", "1", **STALLED)
+        lsn = point["branches"][0]["branch"]["lsn"]
+        self.sql("UPDATE t SET v = 'parent'; VACUUM", "shop")
+        self.assertEqual(self.sql("PRAGMA foreign_keys", "trial"), "1")
+        self.sql("UPDATE t SET v = zeroblob(9000) WHERE k <= 10; DELETE FROM t WHERE k > 290", "trial")
+        self.assertIn(f"branch   of shop at LSN {lsn}  copying", self.sextant("cluster", "status", "--database", "trial"))
+        self.assertIn(f"log kept for branch/trial/{lsn}", self.sextant("cluster", "status", "--database", "shop"))
+        self.assertIn("may still need shop", self.refusal("database", "drop", "shop", "--yes"))
+
+        self.sextant("cluster", "down")
+        self.sextant("cluster", "up", "--no-wait")
+        self.restart("shop", SEXTANT_RETAIN_S="1")
+        self.restart("trial", **STALLED)
+        self.sextant("promote", "reader-1", "--database", "trial")
+        self.assertEqual(self.sql(TOTAL, "trial"), "290/2610000")
+        self.assertEqual(self.sql(TOTAL, "shop"), "300/1800")
+
+    def test_an_archive_and_a_second_branch_wait_for_the_copy(self):
+        self.sextant("cluster", "up", "--readers", "0")
+        self.sextant("database", "create", "shop")
+        self.sql(FILL, "shop")
+        self.sextant("branch", "create", "trial", "--database", "shop", **STALLED)
+        self.sql("DELETE FROM t WHERE k > 100; VACUUM", "trial")
+        self.sextant("backup", "run", "--database", "trial", "--to", str(self.root / "full"))
+        for command in (["backup", "start", "--to", self.root / "archive"], ["branch", "create", "second"]):
+            waiting = Server([BIN / "sextant", *command, "--dir", self.folder, "--database", "trial"], self.root / "log")
+            waiting.wait_until(lambda: "waits until the copy" in waiting.log.read_text(), "a word about the wait")
+            waiting.stop()
+            waiting.log.unlink()
+        self.restart("trial", SEXTANT_RETAIN_S="1")
+        self.sextant("branch", "create", "second", "--database", "trial")
+        self.sextant("backup", "start", "--database", "trial", "--to", str(self.root / "archive"))
+        self.until(lambda: self.json("consumer", "list", "--database", "shop")["consumers"], [])
+        self.sextant("database", "drop", "shop", "--yes")
+        # The database grows again over the pages that the VACUUM has cut off.
+        self.restart("trial")
+        self.sql("INSERT INTO t SELECT k + 100, v FROM t; INSERT INTO t SELECT k + 200, v FROM t WHERE k <= 100", "trial")
+        self.assertEqual(self.sql(f"{TOTAL}; PRAGMA integrity_check", "trial"), f"{WHOLE}\nok")
+        self.assertEqual(self.sql(TOTAL, "second"), "100/900000")
+
+    def test_a_branch_that_has_lost_its_parent_gives_an_error(self):
+        self.sextant("cluster", "up", "--readers", "0", SEXTANT_RETAIN_S="1", SEXTANT_READER_HOLD_S="1")
+        self.sql(FILL)
+        self.sextant("branch", "create", "trial", "--max-log", "64KiB", **STALLED)
+        self.sql("UPDATE t SET v = randomblob(9000)")
+        self.until(lambda: self.json("consumer", "list")["consumers"][0]["lost"], True)
+        self.assertIn("no longer has", self.refusal("sql", "--database", "trial", "-e", TOTAL))
+        self.assertIn("backup restore --from TARGET --as-of 1 --into old", self.refusal("branch", "create", "old",
+                                                                                        "--as-of", "1"))
+        self.sextant("database", "drop", "trial", "--yes")
+        self.assertEqual(self.json("consumer", "list")["consumers"], [])
+
+    def test_a_branch_has_the_users_of_an_earlier_point_and_expires(self):
+        self.sextant("cluster", "up", "--readers", "0", "--edge")
+        login = self.sextant("user", "add", "ann", "--role", "admin").strip()
+        admin = {"SEXTANT_LOGIN": login}
+        self.sql(FILL, **admin)
+        lsn = self.json("database", "list", **admin)["databases"][0]["writer"]["vdl"]
+        self.sql("DELETE FROM t", **admin)
+        self.sextant("branch", "create", "trial", "--as-of", str(lsn), **admin)
+        self.assertIn("login", self.refusal("sql", "--database", "trial", "-e", TOTAL))
+        edge = json.loads((self.folder / "cluster.json").read_text())["edge"]["mysql"]
+        asked = mariadb(edge, "SELECT count(*) FROM t", "-u", "ann", "-p" + login.split(":")[1], database="trial")
+        self.assertEqual(asked.stdout, "300\n", asked.stderr)
+        self.assertIn("already has", self.refusal("branch", "create", "trial", **admin))
+        self.sextant("branch", "create", "brief", "--expires", "1s", **admin)
+        self.until(lambda: self.states(**admin), {"trial": "copied"})
+
+    def test_a_raw_branch_has_the_pages_and_the_logs(self):
+        self.sextant("cluster", "up", "--readers", "0", "--engine", "raw")
+        (self.root / "lines").write_text("one\ntwo\n")
+
+        def append(database):
+            done = attempt("sh", "-c", f"{BIN}/sextant log append orders --database {database} <{self.root}/lines",
+                           SEXTANT_DIR=str(self.folder))
+            self.assertEqual(done.returncode, 0, done.stderr)
+
+        def engine(database, *words):
+            listed = {each["name"]: each for each in self.json("database", "list")["databases"]}
+            done = attempt(BIN.parent / "test-bin/example_engine", listed[database]["endpoints"][0], *words)
+            self.assertEqual(done.returncode, 0, done.stderr)
+            return done.stdout.strip()
+
+        append("main")
+        engine("main", "put", "colour", "red")
+        self.sextant("branch", "create", "trial", **STALLED)
+        engine("main", "put", "colour", "blue")
+        engine("trial", "put", "size", "small")
+        append("trial")
+        self.restart("trial")
+        self.until(self.states, {"trial": "copied"})
+        self.assertEqual([engine(name, "get", "colour") for name in ("main", "trial")], ["blue", "red"])
+        self.assertEqual(self.sextant("log", "read", "orders", "--database", "trial"), "one\ntwo\n" * 2)
+        self.assertEqual(self.sextant("log", "read", "orders"), "one\ntwo\n")
+
+
+class UnderAgents(AgentsTest):
+    def states(self):
+        listed = json.loads(self.sextant("branch", "list", "--output", "json"))["branches"]
+        return {each["name"]: each["branch"]["state"] for each in listed}
+
+    def test_a_branch_joins_the_archive_and_expires_by_itself(self):
+        self.set_up_cluster("--readers", "0")
+        self.sql(FILL)
+        password = self.sextant("user", "add", "app", "--role", "writer").strip().split(":")[1]
+        self.sextant("backup", "start", "--to", "archive")
+        self.sextant("branch", "create", "trial")
+        asked = mariadb(f"{self.host('m2')}:3306", "DELETE FROM t WHERE k > 7; SELECT count(*) FROM t", "-u", "app",
+                        f"-p{password}", "--ssl-ca", str(self.root / "tls/ca.pem"), database="trial")
+        self.assertEqual(asked.stdout, "7\n", asked.stderr)
+        self.assertEqual(self.sql(TOTAL), WHOLE)
+        self.sextant("branch", "create", "brief", "--expires", "15s")
+        self.until(self.states, {"trial": "copied"})
+        self.assertNotIn("branch/brief", self.sextant("consumer", "list"))
+        status = ("cluster", "status", "--database", "trial", "--output", "json")
+        self.until(lambda: (json.loads(self.attempt(*status).stdout)["archive"] or {}).get("up_to_date"), True)
+
+
+if __name__ == "__main__":
+    unittest.main()
