@@ -80,7 +80,7 @@ mariadb_shell() {
   local address
   address=$(port edge 3306)
   MYSQL_PWD=${login#app:} mariadb --no-defaults --host 127.0.0.1 --port "${address##*:}" --user app \
-    --ssl-ca "$authority" --ssl-verify-server-cert --skip-column-names "$@" main
+    --ssl-ca "$authority" --ssl-verify-server-cert --skip-column-names "$@" "${database:-main}"
 }
 # Gives statements to the mariadb shell until the last one prints what is wanted. An error ends no session.
 in_shell() { # statements, wanted
@@ -226,7 +226,7 @@ expect "rows by gRPC" 1,2,3,4,5,6,7 "$(by_grpc "$(port grpc 7200)" "$rows" | las
 
 say "a branch serves through the edge, and leaves its parent alone"
 sextant branch create trial --readers 0
-expect "rows of the branch" 1,2,3 "$(mariadb_shell -D trial -e "DELETE FROM t WHERE id > 3; $rows")"
+expect "rows of the branch" 1,2,3 "$(database=trial mariadb_shell -e "DELETE FROM t WHERE id > 3; $rows")"
 expect "rows of its parent" 1,2,3,4,5,6,7 "$(mariadb_shell -e "$rows")"
 sextant database drop trial --yes
 
