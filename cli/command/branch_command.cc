@@ -9,6 +9,7 @@
 #include "agent/client/remote_cluster.h"
 #include "cli/command/branches.h"
 #include "cli/command/cluster.h"
+#include "cli/command/remote.h"
 #include "cli/command/shard_access.h"
 #include "cli/command/time_options.h"
 #include "client/access.h"
@@ -147,7 +148,8 @@ absl::Status AwaitHold(const GlobalOptions& parent, const std::string& hold,
       "branch list`");
 }
 
-absl::Status CreateBranch(const GlobalOptions& parent, const BranchFlags& flags) {
+absl::Status CreateBranch(GlobalOptions parent, const BranchFlags& flags) {
+  if (parent.remote != nullptr) RETURN_IF_ERROR(SelectRemoteDatabase(&parent));
   RETURN_IF_ERROR(CheckMayBranch(parent, flags.name));
   ASSIGN_OR_RETURN(const uint64_t max_log, ParseByteSize(flags.max_log));
   std::optional<absl::Duration> life;
