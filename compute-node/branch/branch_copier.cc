@@ -29,7 +29,8 @@ constexpr size_t kCopiedBytesPerStep = 192 << 10;
 constexpr int kRestUnderLoad = 9;
 constexpr absl::Duration kLongestRest = absl::Milliseconds(500);
 constexpr absl::Duration kLoadMemory = absl::Seconds(2);
-// The copy leaves this much space to the other databases on the same disks.
+// Each step asks for room as if it were this large. That leaves 576 MiB of the disks to the other
+// databases (writer/writer_room.cc).
 constexpr uint64_t kSparedDiskBytes = 256 << 20;
 // Reads from before the end of the copy still need the parent. They get at most this long, because
 // a consumer of the branch may keep their log for days.

@@ -151,6 +151,15 @@ void NodeLink::ReadLog(const protocol::ReadLogRequest& request, absl::Duration t
       std::move(done));
 }
 
+void NodeLink::CopyPages(const protocol::CopyPagesRequest& request, absl::Duration timeout,
+                         const compute::Done<protocol::CopyPagesReply>& done) {
+  protocol::CopyPagesRequest smaller = request;
+  smaller.max_bytes = std::min(request.max_bytes, world_.plan->max_log_read_bytes);
+  Call<protocol::CopyPagesReply>(
+      timeout,
+      [node = &node_, smaller](auto answer) { node->CopyPages(smaller, std::move(answer)); }, done);
+}
+
 void NodeLink::ReadPages(const protocol::ReadPagesRequest& request, absl::Duration timeout,
                          compute::Done<protocol::ReadPagesReply> done) {
   Call<protocol::ReadPagesReply>(

@@ -47,6 +47,8 @@ class NodeLink final : public compute::StoragePeer {
                   compute::Done<protocol::SegmentStatus> done) override;
   void ReadLog(const protocol::ReadLogRequest& request, absl::Duration timeout,
                compute::Done<protocol::ReadLogReply> done) override;
+  void CopyPages(const protocol::CopyPagesRequest& request, absl::Duration timeout,
+                 const compute::Done<protocol::CopyPagesReply>& done) override;
   void ReadPages(const protocol::ReadPagesRequest& request, absl::Duration timeout,
                  compute::Done<protocol::ReadPagesReply> done) override;
   void Shutdown() override;
