@@ -160,10 +160,15 @@ class ViewBuilder {
     members.nodes = *nodes;
     for (const v1::ChangeProgress& change : pg.changes()) {
       if (!ids_.contains(change.from()) || !ids_.contains(change.to())) return std::nullopt;
-      const NodeId to = ids_.at(change.to());
+      const NodeId from = ids_.at(change.from()), to = ids_.at(change.to());
+      // Placement requires that each change replaces a member, and leaves a valid copyset.
+      const auto replaced = std::ranges::find(six, from);
+      if (replaced == six.end()) return std::nullopt;
+      *replaced = to;
+      if (!view_.fleet.CopysetOf(six).has_value()) return std::nullopt;
       const auto copy = std::ranges::find(sizes, to, &Sizes::value_type::first);
       members.changes.push_back(
-          {ids_.at(change.from()), to, change.is_held(), copy == sizes.end() ? 0 : copy->second});
+          {from, to, change.is_held(), copy == sizes.end() ? 0 : copy->second});
     }
     return members;
   }

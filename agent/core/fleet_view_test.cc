@@ -147,6 +147,30 @@ TEST_F(FleetViewTest, AnOperatorsMoveIsUndoneUnlessItIsRecordedOrHeld) {
   EXPECT_EQ(catalog.copysets_size(), 1);
 }
 
+TEST_F(FleetViewTest, AReportWithAnImpossibleChangeCountsAsNoAnswer) {
+  AddMember("m4-a", "az1");
+  const auto place_with_changes_from = [&](const std::vector<std::string>& nodes) {
+    group().clear_changes();
+    for (const std::string& from : nodes) {
+      v1::ChangeProgress& change = *group().add_changes();
+      change.set_from(from);
+      change.set_to("m4-a");
+    }
+    return Place();
+  };
+  const auto is_dropped = ElementsAre(kCatalogDatabase);
+  EXPECT_THAT(place_with_changes_from({"m4-b"}).unobserved(), is_dropped) << "no member";
+  EXPECT_THAT(place_with_changes_from({"m2-a"}).unobserved(), is_dropped) << "another zone";
+  EXPECT_THAT(place_with_changes_from({"m1-a", "m1-a"}).unobserved(), is_dropped) << "leaves twice";
+  EXPECT_THAT(place_with_changes_from({"m1-a", "m1-b"}).unobserved(), is_dropped) << "joins twice";
+  EXPECT_THAT(place_with_changes_from({"m1-a"}).unobserved(), ElementsAre());
+
+  // A node may replace itself.
+  group().mutable_members(6)->set_node("m1-a");
+  group().mutable_changes(0)->set_to("m1-a");
+  EXPECT_THAT(Place().unobserved(), ElementsAre());
+}
+
 TEST_F(FleetViewTest, ADrainIsRefusedWithoutNodesOrSpace) {
   const Catalog before = catalog;
   const auto refusal = [&](const DrainNames& names) {
