@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "absl/time/time.h"
 #include "agent/core/catalog.h"
 #include "common/rpc/status_poller.h"
 

@@ -2,7 +2,6 @@
 #include "agent/client/catalog_archive.h"
 
 #include <algorithm>
-#include <optional>
 #include <set>
 #include <string_view>
 

@@ -12,7 +12,6 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "absl/time/time.h"
 #include "agent/client/catalog_store.h"
 #include "agent/core/gossip.h"
 #include "agent/core/reports.h"

@@ -28,27 +28,18 @@ void Survey::AskAll(const FleetState& state) {
 // A node whose agent is dead is asked too, because servers outlive their agent. If it did not
 // answer last time, it gets little time, so that it does not hold up its own repair.
 void Survey::AskStorageNodes(const FleetState& state) {
-  const std::vector<PlacedServer> nodes = StorageNodesOf(state.catalog(), state.machines());
-  std::vector<run::Outcome<absl::StatusOr<v1::Usage>>> answers(nodes.size());
-  for (size_t i = 0; i < nodes.size(); ++i) {
-    const bool is_expected =
-        nodes[i].is_serving() || observations_.usage.contains(nodes[i].server->name());
+  const auto earlier = std::exchange(observations_.usage, {});
+  Questions questions(&poller_);
+  for (const PlacedServer& node : StorageNodesOf(state.catalog(), state.machines())) {
+    const std::string& name = node.server->name();
+    const bool is_expected = node.is_serving() || earlier.contains(name);
     UsageQuery query{.method = kUsageMethod, .timeout = kSurveyTimeout / (is_expected ? 1 : 8)};
     query.request.set_lists_segments(true);
-    poller_.Start(nodes[i].server->listen(), query,
-                  [outcome = answers[i]](rpc::Answer<v1::Usage> answer) {
-                    outcome.Set(std::move(answer.status));
-                  });
+    questions.Ask(node.server->listen(), query, [this, name](v1::Usage usage) {
+      if (usage.node() == name) observations_.usage[name] = std::move(usage);
+    });
   }
-  observations_.usage.clear();
-  for (size_t i = 0; i < nodes.size(); ++i) {
-    const ServerReport& node = *nodes[i].server;
-    absl::StatusOr<v1::Usage> usage = answers[i].Take();
-    // A node that has returned would otherwise be found only after gRPC's back-off.
-    if (absl::IsUnavailable(usage.status())) poller_.Forget(node.listen());
-    if (usage.ok() && usage->node() == node.name())
-      observations_.usage[node.name()] = *std::move(usage);
-  }
+  questions.Finish();
 }
 
 void Survey::AskLeaders(const FleetState& state, const std::set<uint64_t>& volumes) {

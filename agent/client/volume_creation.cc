@@ -4,13 +4,11 @@
 #include <algorithm>
 #include <map>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "agent/core/creation.h"
 #include "client/admin/status_client.h"
 #include "common/base/status.h"
-#include "common/base/text.h"
 #include "common/rpc/storage_wire.h"
 
 namespace sextant::fleet {

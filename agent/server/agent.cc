@@ -1,7 +1,6 @@
 // See agent.h.
 #include "agent/server/agent.h"
 
-#include <prometheus/registry.h>
 #include <spdlog/spdlog.h>
 #include <unistd.h>
 
@@ -275,11 +274,6 @@ absl::StatusOr<bool> Agent::RenewIfDue() {
   if (!is_due) return false;
   RETURN_IF_ERROR(certifier_.Renew(state, own.name(), host()));
   return true;
-}
-
-absl::StatusOr<v1::SignResponse> Agent::Sign(const auth::Holder& caller,
-                                             const v1::SignRequest& request) {
-  return certifier_.Sign(caller, request);
 }
 
 absl::Status Agent::UseAuthority(const v1::UseAuthorityRequest& request) {

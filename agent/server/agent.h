@@ -25,11 +25,11 @@
 
 namespace sextant::fleet {
 
-class Agent final : private AgentControl {
+class Agent {
  public:
   // The process uses setup.tls already. `known`: what the folder has of the cluster.
   Agent(MachineSetup setup, MachineFolder* folder, v1::KnownCluster known, std::string host);
-  ~Agent() override;
+  ~Agent();
 
   // UNAVAILABLE: it cannot listen. No server has been started then.
   absl::Status Start();
@@ -46,15 +46,13 @@ class Agent final : private AgentControl {
   // Returns why it has ended by itself, if it has.
   absl::Status Stop(Ending ending);
 
- private:
-  // --- AgentControl
-  absl::StatusOr<v1::Programs> UsePrograms(const v1::UseProgramsRequest& request) override;
-  absl::Status Restart(const v1::RestartRequest& request) override;
-  absl::Status SetRunning(const v1::SetRunningRequest& request) override;
-  absl::StatusOr<v1::SignResponse> Sign(const auth::Holder& caller,
-                                        const v1::SignRequest& request) override;
-  absl::Status UseAuthority(const v1::UseAuthorityRequest& request) override;
+  // See AgentService.
+  absl::StatusOr<v1::Programs> UsePrograms(const v1::UseProgramsRequest& request);
+  absl::Status Restart(const v1::RestartRequest& request);
+  absl::Status SetRunning(const v1::SetRunningRequest& request);
+  absl::Status UseAuthority(const v1::UseAuthorityRequest& request);
 
+ private:
   absl::Status RestartWithoutMain(const v1::RestartRequest& request);
   absl::Duration Supervise();
   ServerPlan Plan(const FleetState& state, std::vector<std::string>* troubles);
@@ -76,7 +74,7 @@ class Agent final : private AgentControl {
   Placer placer_{&exchanger_};
   ArchiveKeeper archive_keeper_{&exchanger_};
   EventRecorder events_{&exchanger_};
-  AgentService service_{&exchanger_, this};
+  AgentService service_{&exchanger_, &certifier_, this};
   std::unique_ptr<rpc::Server> server_;
   rpc::StatusPoller poller_;
   std::atomic<Ending> ending_ = Ending::kStop;

@@ -5,6 +5,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "agent/server/agent.h"
 #include "common/base/database.h"
 #include "common/base/status.h"
 #include "common/channel/peer_certificate.h"
@@ -67,24 +68,24 @@ grpc::Status AgentService::OfferPlan(grpc::ServerContext* context, const Catalog
 grpc::Status AgentService::UsePrograms(grpc::ServerContext* context,
                                        const v1::UseProgramsRequest* request,
                                        v1::Programs* programs) {
-  const auto use = [&] { return control_.UsePrograms(*request); };
+  const auto use = [&] { return agent_.UsePrograms(*request); };
   return ReplyWith(UnlessRevoked(*context, use), programs);
 }
 
 grpc::Status AgentService::Restart(grpc::ServerContext* context, const v1::RestartRequest* request,
                                    v1::RestartResponse* /*response*/) {
-  return rpc::ToGrpc(UnlessRevoked(*context, [&] { return control_.Restart(*request); }));
+  return rpc::ToGrpc(UnlessRevoked(*context, [&] { return agent_.Restart(*request); }));
 }
 
 grpc::Status AgentService::SetRunning(grpc::ServerContext* context,
                                       const v1::SetRunningRequest* request,
                                       v1::RestartResponse* /*response*/) {
-  return rpc::ToGrpc(UnlessRevoked(*context, [&] { return control_.SetRunning(*request); }));
+  return rpc::ToGrpc(UnlessRevoked(*context, [&] { return agent_.SetRunning(*request); }));
 }
 
 grpc::Status AgentService::Sign(grpc::ServerContext* context, const v1::SignRequest* request,
                                 v1::SignResponse* response) {
-  const auto sign = [&] { return control_.Sign(rpc::HolderOfCaller(*context), *request); };
+  const auto sign = [&] { return certifier_.Sign(rpc::HolderOfCaller(*context), *request); };
   return ReplyWith(UnlessRevoked(*context, sign), response);
 }
 
@@ -94,7 +95,7 @@ grpc::Status AgentService::UseAuthority(grpc::ServerContext* context,
   return rpc::ToGrpc(UnlessRevoked(*context, [&] {
     // An authority of the caller's own would outlast its revocation.
     return rpc::HolderOfCaller(*context).kind == auth::Holder::Kind::kOther
-               ? control_.UseAuthority(*request)
+               ? agent_.UseAuthority(*request)
                : absl::PermissionDeniedError("this needs the certificate of an operator");
   }));
 }

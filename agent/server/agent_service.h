@@ -2,28 +2,18 @@
 // and it refuses those that are revoked.
 #pragma once
 
-#include "absl/status/statusor.h"
+#include "agent/server/certifier.h"
 #include "agent/server/exchanger.h"
-#include "common/auth/revocation.h"
 #include "sextant/v1/fleet.grpc.pb.h"
 
 namespace sextant::fleet {
 
-class AgentControl {
- public:
-  virtual ~AgentControl() = default;
-  virtual absl::StatusOr<v1::Programs> UsePrograms(const v1::UseProgramsRequest& request) = 0;
-  virtual absl::Status Restart(const v1::RestartRequest& request) = 0;
-  virtual absl::Status SetRunning(const v1::SetRunningRequest& request) = 0;
-  virtual absl::StatusOr<v1::SignResponse> Sign(const auth::Holder& caller,
-                                                const v1::SignRequest& request) = 0;
-  virtual absl::Status UseAuthority(const v1::UseAuthorityRequest& request) = 0;
-};
+class Agent;
 
 class AgentService final : public v1::AgentService::Service {
  public:
-  AgentService(Exchanger* exchanger, AgentControl* control)
-      : exchanger_(*exchanger), control_(*control) {}
+  AgentService(Exchanger* exchanger, const Certifier* certifier, Agent* agent)
+      : exchanger_(*exchanger), certifier_(*certifier), agent_(*agent) {}
 
   grpc::Status Exchange(grpc::ServerContext* context, const FleetState* heard,
                         FleetState* answer) override;
@@ -41,7 +31,8 @@ class AgentService final : public v1::AgentService::Service {
 
  private:
   Exchanger& exchanger_;
-  AgentControl& control_;
+  const Certifier& certifier_;
+  Agent& agent_;
 };
 
 }  // namespace sextant::fleet

@@ -5,7 +5,6 @@
 #include <string>
 
 #include "agent/core/branches.h"
-#include "agent/core/records.h"
 #include "agent/core/reports.h"
 #include "client/admin/branches.h"
 #include "client/admin/status_client.h"

@@ -8,7 +8,6 @@
 #include <cstdint>
 #include <functional>
 #include <mutex>
-#include <string>
 
 #include "absl/status/status.h"
 #include "agent/core/writer_watch.h"

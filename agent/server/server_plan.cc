@@ -144,7 +144,7 @@ class ServerPlanner {
 
   void AddComputeNode(const DatabaseRecord& database, const v1::Assignment& node) {
     const std::string& name = node.node();
-    if (FindAdopted(database.name(), name) != nullptr) return;
+    if (IsAdopted(database.name(), name)) return;
     const std::string key = Text(name, ".", FormatVolumeId(VolumeId(database.volume())));
     const std::optional<int> slot = SlotOf(key, database.name() == kMainDatabase);
     if (!slot.has_value()) {
@@ -215,11 +215,10 @@ class ServerPlanner {
     });
   }
 
-  const AdoptedServer* FindAdopted(const std::string& database, const std::string& name) const {
-    const auto found = std::ranges::find_if(setup_.adopted, [&](const AdoptedServer& adopted) {
+  bool IsAdopted(const std::string& database, const std::string& name) const {
+    return std::ranges::any_of(setup_.adopted, [&](const AdoptedServer& adopted) {
       return adopted.server.database() == database && adopted.server.name() == name;
     });
-    return found == setup_.adopted.end() ? nullptr : &*found;
   }
 
   // It keeps its lists until the catalog has its database. From then on the catalog decides.

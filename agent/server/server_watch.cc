@@ -4,9 +4,6 @@
 #include <sys/stat.h>
 
 #include <filesystem>
-#include <functional>
-#include <utility>
-#include <vector>
 
 #include "absl/strings/str_join.h"
 #include "agent/client/survey.h"
@@ -19,33 +16,6 @@ namespace sextant::fleet {
 namespace {
 
 constexpr int kServing = 1;  // in gRPC's health service
-
-// Questions that are under way at once. Their answers are used on the caller's thread.
-class Questions {
- public:
-  explicit Questions(rpc::StatusPoller* poller) : poller_(*poller) {}
-
-  template <typename Request, typename Response, typename Use>
-  void Ask(const std::string& address, const rpc::StatusQuery<Request, Response>& query, Use use) {
-    const run::Outcome<absl::StatusOr<Response>> outcome;
-    poller_.Start(address, query, [outcome](rpc::Answer<Response> answer) {
-      outcome.Set(std::move(answer.status));
-    });
-    waits_.emplace_back([this, address, outcome, use] {
-      const absl::StatusOr<Response> answer = outcome.Take();
-      if (answer.ok()) return use(*answer);
-      // A server that is starting would otherwise be found only after gRPC's back-off.
-      if (absl::IsUnavailable(answer.status())) poller_.Forget(address);
-    });
-  }
-  void Finish() const {
-    for (const std::function<void()>& wait : waits_) wait();
-  }
-
- private:
-  rpc::StatusPoller& poller_;
-  std::vector<std::function<void()>> waits_;
-};
 
 // Returns whether the server reports stuck parts.
 template <typename Status>

@@ -49,9 +49,7 @@ void RotateLog(const std::string& path) {
 
 }  // namespace
 
-Supervisor::Supervisor(std::string dir) : dir_(std::move(dir)) { FindRunning(); }
-
-void Supervisor::FindRunning() {
+Supervisor::Supervisor(std::string dir) : dir_(std::move(dir)) {
   for (const auto& [id, command] : cli::FindCommands("--ready-file")) {
     // As that process sees the path, which may be in another mount namespace.
     const fs::path ready =

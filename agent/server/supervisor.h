@@ -60,7 +60,6 @@ class Supervisor {
     std::string last_words;  // before it crashed
   };
 
-  void FindRunning();
   static void NoteExit(Process* process, Instant now);
   static void Launch(Process* process, Instant now);
   static void AskToStop(Process* process, Instant kill_at);

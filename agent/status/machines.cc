@@ -179,8 +179,7 @@ nlohmann::ordered_json MachinesJson(const fleet::FleetState& state) {
                         {"disk_free_bytes", machine.disk_free_bytes()},
                         {"certificate_expiry", expiry.empty() ? Json() : Json(expiry)},
                         {"signs", machine.can_sign()},
-                        {"troubles", std::vector<std::string>(machine.troubles().begin(),
-                                                              machine.troubles().end())},
+                        {"troubles", machine.troubles()},
                         {"nodes", std::move(nodes)}});
   }
   return machines;

@@ -64,6 +64,12 @@ std::string UseText(const ReportedNode& node) {
   return IsUseKnown(node) ? UseText(node.stored_bytes(), node.capacity_bytes()) : "unknown";
 }
 
+// "up", "silent", "lost", "draining" or "drained".
+std::string PlacementStateName(ReportedNode::State state) {
+  const std::string& name = ReportedNode::State_Name(state);
+  return name.empty() ? "unknown" : absl::AsciiStrToLower(name);
+}
+
 // "11 up, 1 silent".
 std::string StatesText(const NodeTotals& totals) {
   std::vector<std::string> parts;
@@ -163,11 +169,6 @@ std::string MoveTable(const std::vector<ReportedMove>& moves) {
   return "\n" + AlignedRows(rows);
 }
 
-template <typename List>
-nlohmann::ordered_json ListJson(const List& list) {
-  return std::vector<typename List::value_type>(list.begin(), list.end());
-}
-
 nlohmann::ordered_json ZoneUseJson(const std::string& zone, const NodeTotals& totals) {
   nlohmann::ordered_json states = nlohmann::ordered_json::object();
   for (const auto& [state, count] : totals.states) states[PlacementStateName(state)] = count;
@@ -193,11 +194,6 @@ nlohmann::ordered_json MoveJson(const ReportedMove& move) {
 
 bool IsUseKnown(const ReportedNode& node) {
   return node.state() != ReportedNode::SILENT && node.state() != ReportedNode::LOST;
-}
-
-std::string PlacementStateName(ReportedNode::State state) {
-  const std::string& name = ReportedNode::State_Name(state);
-  return name.empty() ? "unknown" : absl::AsciiStrToLower(name);
 }
 
 std::string MovesLeftText(const PlacementReport& report) {
@@ -272,7 +268,7 @@ nlohmann::ordered_json PlacementNodeJson(const ReportedNode& node) {
           {"leaving", node.leaving()},
           {"arriving", node.arriving()},
           {"copysets", node.copysets()},
-          {"reasons", ListJson(node.reasons())}};
+          {"reasons", node.reasons()}};
 }
 
 nlohmann::ordered_json PlacementJson(const PlacementReport& report) {
@@ -288,9 +284,9 @@ nlohmann::ordered_json PlacementJson(const PlacementReport& report) {
   for (const ReportedMove& move : report.moves()) moves.push_back(MoveJson(move));
   return {{"zones", std::move(zones)},
           {"nodes", std::move(nodes)},
-          {"groups_by_copies", ListJson(report.groups_by_copies())},
+          {"groups_by_copies", report.groups_by_copies()},
           {"at_risk", std::move(at_risk)},
-          {"unobserved", ListJson(report.unobserved())},
+          {"unobserved", report.unobserved()},
           {"moves", std::move(moves)},
           {"moves_under_way", report.moves_under_way()},
           {"moves_left", report.moves_left()},
@@ -298,7 +294,7 @@ nlohmann::ordered_json PlacementJson(const PlacementReport& report) {
           {"seconds_left", report.has_seconds_left() ? Json(report.seconds_left()) : Json()},
           {"copysets", report.copysets()},
           {"max_copysets", report.max_copysets()},
-          {"troubles", ListJson(report.troubles())}};
+          {"troubles", report.troubles()}};
 }
 
 }  // namespace sextant::cli

@@ -23,7 +23,5 @@ nlohmann::ordered_json PlacementNodeJson(const v1::PlacementReport::Node& node);
 
 // Whether the node has answered, so that its `stored_bytes` mean something.
 bool IsUseKnown(const v1::PlacementReport::Node& node);
-// "up", "silent", "lost", "draining" or "drained".
-std::string PlacementStateName(v1::PlacementReport::Node::State state);
 
 }  // namespace sextant::cli
