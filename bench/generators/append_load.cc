@@ -34,15 +34,14 @@ std::string DrawValue(Prng* prng, size_t bytes) {
   return value;
 }
 
-AppendLoad::AppendLoad(const BenchOptions& options,
-                       std::vector<std::unique_ptr<AppendStream>> streams)
-    : interval_(options.rate > 0 ? static_cast<int64_t>(1e9 / options.rate) : 0),
-      follows_writer_(options.follows_writer),
+AppendLoad::AppendLoad(std::vector<std::unique_ptr<AppendStream>> streams, BenchReport* report)
+    : interval_(report->options.rate > 0 ? static_cast<int64_t>(1e9 / report->options.rate) : 0),
       streams_(std::move(streams)),
-      clients_(static_cast<size_t>(options.clients)),
+      clients_(static_cast<size_t>(report->options.clients)),
       due_(Clock::now()),
       succeeded_at_(run::Now()),
-      second_end_(succeeded_at_ + absl::Seconds(1)) {
+      second_end_(succeeded_at_ + absl::Seconds(1)),
+      report_(*report) {
   std::lock_guard lock(mutex_);
   for (size_t i = 0; i < clients_.size(); ++i) {
     clients_[i].stream = streams_[i % streams_.size()].get();
@@ -50,7 +49,7 @@ AppendLoad::AppendLoad(const BenchOptions& options,
   }
 }
 
-const LoadResult& AppendLoad::Stop() {
+void AppendLoad::Stop() {
   {
     std::lock_guard lock(mutex_);
     if (!std::exchange(is_stopping_, true)) CloseSeconds();
@@ -60,10 +59,9 @@ const LoadResult& AppendLoad::Stop() {
     const client::AppendTransport used = stream->transport();
     if (used == client::AppendTransport::kNone) continue;
     const char* const name = used == client::AppendTransport::kChannel ? "channel" : "grpc";
-    transport_ = transport_.empty() || transport_ == name ? name : "mixed";
+    report_.transport = report_.transport.empty() || report_.transport == name ? name : "mixed";
   }
   streams_.clear();
-  return result_;
 }
 
 void AppendLoad::Want(Client* client, Clock::time_point now) {
@@ -94,8 +92,8 @@ void AppendLoad::Answered(Client* client, const absl::Status& status) {
   if (!status.ok()) return Failed(client, status);
   const auto took_ns = static_cast<uint64_t>((now - client->start).count());
   if (is_measuring_) {
-    ++result_.commits;
-    result_.latency_ns.Record(took_ns);
+    ++report_.commits;
+    report_.latency_ns.Record(took_ns);
   }
   if (is_stopping_ || is_broken_) return;
   succeeded_at_ = run::Now();
@@ -105,17 +103,18 @@ void AppendLoad::Answered(Client* client, const absl::Status& status) {
 }
 
 void AppendLoad::Failed(Client* client, const absl::Status& error) {
-  ++result_.errors;
-  result_.unknown += client::IsOutcomeUnknown(error) ? 1 : 0;
-  if (result_.first_error.empty()) {
-    result_.first_error =
+  ++report_.errors;
+  report_.unknown += client::IsOutcomeUnknown(error) ? 1 : 0;
+  if (report_.first_error.empty()) {
+    report_.first_error =
         Text(View(error.message()), " (code ", static_cast<int>(error.code()), ")");
   }
   if (is_stopping_ || is_broken_) return;
   const bool has_lost_node = absl::IsUnavailable(error) || absl::IsFailedPrecondition(error);
   if (client->stream->EndsAtError() || absl::IsUnauthenticated(error) ||
-      (has_lost_node && !follows_writer_) || run::Now() - succeeded_at_ >= kLongestOutage) {
-    result_.broken = error;
+      (has_lost_node && !report_.options.follows_writer) ||
+      run::Now() - succeeded_at_ >= kLongestOutage) {
+    report_.ended_early = error;
     is_broken_ = true;
     return;
   }
@@ -125,7 +124,7 @@ void AppendLoad::Failed(Client* client, const absl::Status& error) {
 void AppendLoad::CloseSeconds() {
   for (const Instant now = run::Now(); second_end_ <= now;
        second_end_ = second_end_ + absl::Seconds(1)) {
-    result_.timeline.push_back(
+    report_.timeline.push_back(
         {second_end_, second_ns_.count(), second_ns_.Percentile(0.5), second_ns_.Percentile(0.99)});
     second_ns_ = Histogram();
   }

@@ -23,16 +23,6 @@
 
 namespace sextant::cli {
 
-struct LoadResult {
-  Histogram latency_ns;
-  std::vector<LoadSecond> timeline;
-  uint64_t commits = 0;  // answered without error while measuring
-  uint64_t errors = 0;   // answered with one
-  uint64_t unknown = 0;  // of them: it may have been committed all the same
-  std::string first_error;
-  absl::Status broken;  // the error that has ended the load
-};
-
 // One connection of the load. Its destructor waits for the appends that are under way.
 class AppendStream {
  public:
@@ -50,18 +40,17 @@ std::string DrawValue(Prng* prng, size_t bytes);
 
 class AppendLoad {
  public:
-  // The clients are spread evenly over the streams.
-  AppendLoad(const BenchOptions& options, std::vector<std::unique_ptr<AppendStream>> streams);
+  // The clients are spread evenly over the streams. The load follows the report's options, and
+  // counts its answers there.
+  AppendLoad(std::vector<std::unique_ptr<AppendStream>> streams, BenchReport* report);
   ~AppendLoad() { Stop(); }
   AppendLoad(const AppendLoad&) = delete;
 
   void SetMeasuring(bool measuring) { is_measuring_ = measuring; }
   uint64_t answered() const { return answered_; }
   bool is_broken() const { return is_broken_; }
-  // No new appends; waits for those under way. The result is then final.
-  const LoadResult& Stop();
-  // After Stop: "channel", "grpc", or "mixed" where the streams differ.
-  const std::string& transport() const { return transport_; }
+  // No new appends; waits for those under way. The report's counts are then final.
+  void Stop();
 
  private:
   using Clock = std::chrono::steady_clock;
@@ -79,11 +68,9 @@ class AppendLoad {
   void Send(Client* client, Clock::time_point since);
 
   const Clock::duration interval_;  // between appends; zero: as fast as they are answered
-  const bool follows_writer_;
   std::vector<std::unique_ptr<AppendStream>> streams_;
   std::vector<Client> clients_;
   run::TimerQueue timers_;
-  std::string transport_;
   std::atomic<bool> is_measuring_{false}, is_broken_{false};
   std::atomic<uint64_t> answered_{0};
 
@@ -93,7 +80,11 @@ class AppendLoad {
   Instant succeeded_at_;
   Instant second_end_;
   Histogram second_ns_;
-  LoadResult result_;
+  BenchReport& report_;
 };
+
+// Runs a load on the streams to its end, and fills the report's figures.
+absl::Status Measure(std::vector<std::unique_ptr<AppendStream>> streams,
+                     const BenchProgress& progress, BenchReport* report);
 
 }  // namespace sextant::cli

@@ -63,6 +63,11 @@ struct BenchReport {
   // Counters of the compute node over the measured time. There are none after a failover.
   bool has_counters = false;
   v1::ComputeStatus before, after;
+
+  double PerSecond() const { return static_cast<double>(commits) / seconds; }
+  double Microseconds(double fraction) const {
+    return static_cast<double>(latency_ns.Percentile(fraction)) / 1e3;
+  }
 };
 
 using BenchProgress = std::function<void(const std::string&)>;

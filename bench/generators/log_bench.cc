@@ -7,7 +7,6 @@
 #include "absl/time/clock.h"
 #include "backup/files/foreign_pages.h"
 #include "bench/generators/append_load.h"
-#include "bench/generators/measure.h"
 #include "common/base/prng.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -125,19 +124,14 @@ class PageEditStream final : public AppendStream {
 
 absl::StatusOr<BenchReport> RunLogBench(const BenchOptions& options,
                                         const BenchProgress& progress) {
-  BenchReport report;
-  report.name = "log";
-  report.options = options;
-  const int streams = options.streams > 0 ? options.streams : 1;
-  report.options.streams = std::min(streams, options.clients);
+  BenchReport report{.name = "log", .options = options};
+  report.options.streams = std::min(std::max(options.streams, 1), options.clients);
   ASSIGN_OR_RETURN(const PageSpan span, ChoosePages(options));
   Prng prng(options.seed);
   if (options.warmup_seconds > 0) RETURN_IF_ERROR(WarmPages(options.endpoint, span));
   std::vector<std::unique_ptr<AppendStream>> connections(report.options.streams);
   for (auto& stream : connections) stream = std::make_unique<PageEditStream>(options, span, &prng);
-  AppendLoad load(report.options, std::move(connections));
-  RETURN_IF_ERROR(Measure(&load, progress, &report));
-  report.transport = load.transport();
+  RETURN_IF_ERROR(Measure(std::move(connections), progress, &report));
   return report;
 }
 

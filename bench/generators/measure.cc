@@ -1,11 +1,10 @@
-// See measure.h.
-#include "bench/generators/measure.h"
-
+// The course of a benchmark, whatever it loads: warm up, measure, count, stop (append_load.h).
 #include <chrono>
 #include <thread>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_format.h"
+#include "bench/generators/append_load.h"
 #include "client/admin/status_client.h"
 #include "common/rpc/status_wire.h"
 #include "common/run/poll.h"
@@ -36,25 +35,27 @@ bool WatchFor(const AppendLoad& load, double seconds, const char* phase,
 
 }  // namespace
 
-absl::Status Measure(AppendLoad* load, const BenchProgress& progress, BenchReport* report) {
+absl::Status Measure(std::vector<std::unique_ptr<AppendStream>> streams,
+                     const BenchProgress& progress, BenchReport* report) {
   using Clock = std::chrono::steady_clock;
   const BenchOptions& options = report->options;
-  if (WatchFor(*load, options.warmup_seconds, "warm-up", progress)) {
+  AppendLoad load(std::move(streams), report);
+  if (WatchFor(load, options.warmup_seconds, "warm-up", progress)) {
     auto before = admin::AskComputeNodes({options.endpoint}, kCountersTimeout)[0];
     if (options.on_measuring) options.on_measuring(true);
     const auto start = Clock::now();
-    load->SetMeasuring(true);
-    const uint64_t answered = load->answered();
-    WatchFor(*load, options.seconds, "measuring", progress);
+    load.SetMeasuring(true);
+    const uint64_t answered = load.answered();
+    WatchFor(load, options.seconds, "measuring", progress);
     // A measurement that is shorter than one request lasts until that is answered.
     run::PollUntil(absl::Seconds(10), absl::Milliseconds(1),
-                   [&] { return load->answered() > answered || load->is_broken(); });
-    load->SetMeasuring(false);
+                   [&] { return load.answered() > answered || load.is_broken(); });
+    load.SetMeasuring(false);
     report->seconds = std::chrono::duration<double>(Clock::now() - start).count();
     if (options.on_measuring) options.on_measuring(false);
     // A node that is no longer the writer has lost its counters, and may not answer.
     absl::StatusOr<v1::ComputeStatus> after;
-    if (!load->is_broken()) after = admin::AskComputeNodes({options.endpoint}, kCountersTimeout)[0];
+    if (!load.is_broken()) after = admin::AskComputeNodes({options.endpoint}, kCountersTimeout)[0];
     report->has_counters = before.ok() && after.ok() && before->epoch() == after->epoch() &&
                            rpc::RoleOf(*before) == rpc::RoleOf(*after);
     if (report->has_counters) {
@@ -62,20 +63,11 @@ absl::Status Measure(AppendLoad* load, const BenchProgress& progress, BenchRepor
       report->after = *std::move(after);
     }
   }
-  const LoadResult& result = load->Stop();
-  report->commits = result.commits;
-  report->errors = result.errors;
-  report->unknown = result.unknown;
-  report->first_error = result.first_error;
-  report->latency_ns = result.latency_ns;
-  report->timeline = result.timeline;
-  report->ended_early = result.broken;
-  if (!result.broken.ok() && (!options.reports_part || result.commits == 0)) return result.broken;
-  if (result.commits == 0) {
-    return absl::UnavailableError(result.first_error.empty() ? "no request completed in time"
-                                                             : result.first_error);
-  }
-  return absl::OkStatus();
+  load.Stop();
+  if (report->commits > 0) return options.reports_part ? absl::OkStatus() : report->ended_early;
+  if (!report->ended_early.ok()) return report->ended_early;
+  return absl::UnavailableError(report->first_error.empty() ? "no request completed in time"
+                                                            : report->first_error);
 }
 
 }  // namespace sextant::cli

@@ -44,9 +44,9 @@ QuorumDocument LatencyJson(const Histogram& latency, double units_in_milli = kNa
 }
 
 QuorumDocument StepJson(const BenchReport& step) {
-  return {{"rate", step.options.rate},     {"seconds", step.seconds},
-          {"per_second", PerSecond(step)}, {"is_behind", IsBehind(step)},
-          {"errors", step.errors},         {"latency", LatencyJson(step.latency_ns)}};
+  return {{"rate", step.options.rate},      {"seconds", step.seconds},
+          {"per_second", step.PerSecond()}, {"is_behind", IsBehind(step)},
+          {"errors", step.errors},          {"latency", LatencyJson(step.latency_ns)}};
 }
 
 std::string ZoneOfMember(const v1::ComputeStatus& writer, const std::string& node) {

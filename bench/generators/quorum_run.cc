@@ -117,11 +117,7 @@ absl::StatusOr<QuorumRun> RunQuorumBench(const QuorumPlan& plan, const BenchProg
   return QuorumBench(plan, progress).Run();
 }
 
-double PerSecond(const BenchReport& step) {
-  return static_cast<double>(step.commits) / step.seconds;
-}
-
-bool IsBehind(const BenchReport& step) { return PerSecond(step) < kKeptShare * step.options.rate; }
+bool IsBehind(const BenchReport& step) { return step.PerSecond() < kKeptShare * step.options.rate; }
 
 double HighestRateOf(const std::vector<BenchReport>& steps) {
   double highest = 0;
@@ -141,7 +137,7 @@ std::optional<double> NextRateOf(const std::vector<BenchReport>& steps) {
 
 double HoldRateOf(const std::vector<BenchReport>& steps) {
   SEXTANT_CHECK(!steps.empty());
-  const double limit = kHeldShare * std::max(HighestRateOf(steps), PerSecond(steps.front()));
+  const double limit = kHeldShare * std::max(HighestRateOf(steps), steps.front().PerSecond());
   double rate = std::min(std::ceil(limit), kFirstRate);
   for (const BenchReport& step : steps) {
     if (step.options.rate <= limit) rate = std::max(rate, step.options.rate);

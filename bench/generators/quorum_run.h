@@ -43,7 +43,6 @@ absl::StatusOr<QuorumRun> RunQuorumBench(const QuorumPlan& plan, const BenchProg
 
 // --- pure
 
-double PerSecond(const BenchReport& step);
 bool IsBehind(const BenchReport& step);
 // The highest rate with which the cluster kept up; 0: there is none.
 double HighestRateOf(const std::vector<BenchReport>& steps);

@@ -7,7 +7,6 @@
 
 #include "absl/strings/str_format.h"
 #include "bench/generators/append_load.h"
-#include "bench/generators/measure.h"
 #include "client/record_logs.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -51,10 +50,7 @@ absl::Status LoadLogs(client::RecordLogs* logs, const std::vector<std::string>& 
     streams.push_back(std::make_unique<RecordAppendStream>(logs, std::move(writer),
                                                            report->options.value_bytes, &prng));
   }
-  AppendLoad load(report->options, std::move(streams));
-  RETURN_IF_ERROR(Measure(&load, progress, report));
-  report->transport = load.transport();
-  return absl::OkStatus();
+  return Measure(std::move(streams), progress, report);
 }
 
 }  // namespace

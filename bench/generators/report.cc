@@ -10,13 +10,6 @@
 #include "common/quorum/quorum.h"
 
 namespace sextant::cli {
-namespace {
-
-double Microseconds(const BenchReport& report, double fraction) {
-  return static_cast<double>(report.latency_ns.Percentile(fraction)) / 1e3;
-}
-
-}  // namespace
 
 std::vector<LatencyRow> AckTimesOf(const BenchReport& report) {
   if (!report.has_counters || report.options.workload == Workload::kRead) return {};
@@ -65,15 +58,15 @@ std::string ReportToJson(const BenchReport& report) {
                {"warmup_seconds", options.warmup_seconds},
                {"seconds", report.seconds},
                {report.unit, report.commits},
-               {report.unit + "_per_second", static_cast<double>(report.commits) / report.seconds},
+               {report.unit + "_per_second", report.PerSecond()},
                {"errors", report.errors},
                {"unknown", report.unknown},
                {"first_error", report.first_error}};
   json["latency_us"] = {{"mean", report.latency_ns.Mean() / 1e3},
-                        {"p50", Microseconds(report, 0.5)},
-                        {"p90", Microseconds(report, 0.9)},
-                        {"p99", Microseconds(report, 0.99)},
-                        {"p999", Microseconds(report, 0.999)},
+                        {"p50", report.Microseconds(0.5)},
+                        {"p90", report.Microseconds(0.9)},
+                        {"p99", report.Microseconds(0.99)},
+                        {"p999", report.Microseconds(0.999)},
                         {"max", static_cast<double>(report.latency_ns.max()) / 1e3}};
   if (report.name == "sql") json["workload"] = NameOf(options.workload);
   if (!report.transport.empty()) json["transport"] = report.transport;
@@ -102,10 +95,9 @@ std::string ReportToText(const BenchReport& report) {
       "%s: %d clients, %.1f s, %d %s, %.0f %s/s, %d errors\n"
       "latency (us)  mean %.0f  p50 %.0f  p90 %.0f  p99 %.0f  p99.9 %.0f  max %.0f\n",
       report.name, report.options.clients, report.seconds, report.commits, report.unit,
-      static_cast<double>(report.commits) / report.seconds, report.unit, report.errors,
-      report.latency_ns.Mean() / 1e3, Microseconds(report, 0.5), Microseconds(report, 0.9),
-      Microseconds(report, 0.99), Microseconds(report, 0.999),
-      static_cast<double>(report.latency_ns.max()) / 1e3);
+      report.PerSecond(), report.unit, report.errors, report.latency_ns.Mean() / 1e3,
+      report.Microseconds(0.5), report.Microseconds(0.9), report.Microseconds(0.99),
+      report.Microseconds(0.999), static_cast<double>(report.latency_ns.max()) / 1e3);
   if (report.has_counters && report.options.workload != Workload::kRead) {
     const CommitCosts costs = CostsOf(report);
     text += absl::StrFormat(

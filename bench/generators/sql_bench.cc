@@ -2,7 +2,7 @@
 #include <mutex>
 #include <utility>
 
-#include "bench/generators/measure.h"
+#include "bench/generators/append_load.h"
 #include "bench/generators/workload.h"
 #include "client/session.h"
 #include "common/base/status.h"
@@ -70,8 +70,7 @@ absl::Status LoadTable(client::Client* cluster, const BenchProgress& progress,
     return absl::ResourceExhaustedError(
         Text("this process may have only ", streams.size(), " threads: use fewer --clients"));
   }
-  AppendLoad load(report->options, std::move(streams));
-  return Measure(&load, progress, report);
+  return Measure(std::move(streams), progress, report);
 }
 
 // Runs statements at the writer, one after the other, and waits until the endpoint shows them: it
@@ -102,10 +101,8 @@ absl::Status CheckTableIsUnused(const BenchOptions& options) {
 
 absl::StatusOr<BenchReport> RunSqlBench(const BenchOptions& options,
                                         const BenchProgress& progress) {
-  BenchReport report;
-  report.name = "sql";
+  BenchReport report{.name = "sql", .options = options};
   if (options.workload == Workload::kRead) report.unit = "reads";
-  report.options = options;
   report.options.streams = options.clients;
   RETURN_IF_ERROR(CheckTableIsUnused(options));
   progress(Text("making sextant_bench with ", options.rows, " rows"));

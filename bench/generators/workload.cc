@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <array>
-#include <utility>
 
 #include "absl/strings/str_join.h"
 #include "bench/generators/append_load.h"
@@ -12,14 +11,8 @@
 namespace sextant::cli {
 namespace {
 
-constexpr std::array<std::pair<Workload, std::string_view>, 6> kNames = {{
-    {Workload::kUpsert, "upsert"},
-    {Workload::kRead, "read"},
-    {Workload::kInsert, "insert"},
-    {Workload::kIndexedUpdate, "indexed-update"},
-    {Workload::kMix, "mix"},
-    {Workload::kBatch, "batch"},
-}};
+// In the order of the enum.
+constexpr std::array kNames = {"upsert", "read", "insert", "indexed-update", "mix", "batch"};
 
 constexpr char kUpsert[] =
     "INSERT INTO sextant_bench(id, value) VALUES(?1, ?2) "
@@ -53,24 +46,15 @@ bool HasIndex(Workload workload) {
 
 }  // namespace
 
-std::string_view NameOf(Workload workload) {
-  return std::find_if(kNames.begin(), kNames.end(),
-                      [&](const auto& entry) { return entry.first == workload; })
-      ->second;
-}
+std::string_view NameOf(Workload workload) { return kNames.at(static_cast<size_t>(workload)); }
 
-std::vector<std::string> WorkloadNames() {
-  std::vector<std::string> names;
-  for (const auto& [workload, name] : kNames) names.emplace_back(name);
-  return names;
-}
+std::vector<std::string> WorkloadNames() { return {kNames.begin(), kNames.end()}; }
 
 absl::StatusOr<Workload> WorkloadOf(std::string_view name) {
-  for (const auto& [workload, its_name] : kNames) {
-    if (its_name == name) return workload;
-  }
-  return absl::NotFoundError(Text("no workload ", std::string(name), "; there are ",
-                                  std::string(absl::StrJoin(WorkloadNames(), ", "))));
+  const auto found = std::ranges::find(kNames, name);
+  if (found != kNames.end()) return static_cast<Workload>(found - kNames.begin());
+  return absl::NotFoundError(
+      Text("no workload ", name, "; there are ", absl::StrJoin(kNames, ", ")));
 }
 
 std::vector<std::string> FillStatements(const std::string& table, const std::string& columns,
@@ -93,20 +77,13 @@ std::string ForeignTableQuery() {
 
 std::vector<std::string> SetUpStatements(const BenchOptions& options) {
   const std::string value = Text("randomblob(", options.value_bytes, ")");
-  std::vector<std::string> statements = {"DROP TABLE IF EXISTS sextant_bench"};
-  const auto fill = [&](const std::string& columns) {
-    for (std::string& statement : FillStatements("sextant_bench", columns, options.rows)) {
-      statements.push_back(std::move(statement));
-    }
-  };
-  if (HasIndex(options.workload)) {
-    statements.emplace_back(kIndexedTable);
-    fill(Text("i, abs(random()) % ", options.rows, ", ", value));
-    statements.push_back("CREATE INDEX sextant_bench_k ON sextant_bench(k)");
-  } else {
-    statements.emplace_back(kTable);
-    fill(Text("i, ", value));
-  }
+  const bool has_index = HasIndex(options.workload);
+  const std::string key = has_index ? Text("abs(random()) % ", options.rows, ", ") : "";
+  std::vector<std::string> statements =
+      FillStatements("sextant_bench", Text("i, ", key, value), options.rows);
+  statements.insert(statements.begin(),
+                    {"DROP TABLE IF EXISTS sextant_bench", has_index ? kIndexedTable : kTable});
+  if (has_index) statements.push_back("CREATE INDEX sextant_bench_k ON sextant_bench(k)");
   return statements;
 }
 

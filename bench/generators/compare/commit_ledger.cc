@@ -29,13 +29,11 @@ absl::StatusOr<uint64_t> CommitLedger::CountLost(const std::vector<std::string>&
                                                  const std::set<int64_t>& answered) {
   const auto session = client::Client(endpoints).NewSession();
   ASSIGN_OR_RETURN(const client::Reply reply, session->Execute("SELECT n FROM sextant_ledger"));
-  std::set<int64_t> held;
+  std::set<int64_t> lost = answered;
   for (const client::Row& row : reply.rows()) {
-    if (const auto* n = std::get_if<int64_t>(&row[0])) held.insert(*n);
+    if (const auto* n = std::get_if<int64_t>(&row[0])) lost.erase(*n);
   }
-  uint64_t lost = 0;
-  for (const int64_t n : answered) lost += held.contains(n) ? 0 : 1;
-  return lost;
+  return lost.size();
 }
 
 CommitLedger::CommitLedger(std::vector<std::string> endpoints, int clients, int64_t first)

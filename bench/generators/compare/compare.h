@@ -5,7 +5,6 @@
 // of what was written and sent; kill -9 of the writing node and its restart; kill -9 and promotion.
 #pragma once
 
-#include <functional>
 #include <string>
 #include <vector>
 
@@ -48,9 +47,8 @@ struct ComparePath {
 };
 std::vector<ComparePath> PathsToCompare(const CompareOptions& options);
 
-using CompareProgress = std::function<void(const std::string&)>;
 absl::StatusOr<PathReport> MeasurePath(const ComparePath& path, const CompareOptions& options,
-                                       const CompareProgress& progress);
+                                       const BenchProgress& progress);
 
 std::string CompareToJson(const CompareOptions& options, const std::vector<PathReport>& reports);
 std::string CompareToText(const std::vector<PathReport>& reports);

@@ -1,4 +1,5 @@
 // MeasurePath: one path's cluster, from up to down.
+#include <algorithm>
 #include <filesystem>
 #include <memory>
 #include <utility>
@@ -33,11 +34,8 @@ bool Follows(const absl::StatusOr<v1::ComputeStatus>& status) {
 
 class PathRun {
  public:
-  PathRun(const ComparePath& path, const CompareOptions& options, CompareProgress progress)
-      : path_(path), options_(options), progress_(std::move(progress)) {
-    report_.name = path.name;
-    report_.what = path.what;
-  }
+  PathRun(const ComparePath& path, const CompareOptions& options, BenchProgress progress)
+      : path_(path), options_(options), progress_(std::move(progress)) {}
   ~PathRun() {
     if (cluster_ != nullptr) cluster_->Stop(Names(), absl::Seconds(5));
   }
@@ -84,12 +82,9 @@ class PathRun {
   // One leads, all others follow it.
   absl::Status AwaitFollowers() {
     return Await("waiting for the followers to catch up", [&] {
-      size_t following = 0, leading = 0;
-      for (const auto& status : admin::AskComputeNodes(Endpoints())) {
-        following += Follows(status) ? 1 : 0;
-        leading += Leads(status) ? 1 : 0;
-      }
-      return leading == 1 && following + 1 == Endpoints().size();
+      const auto nodes = admin::AskComputeNodes(Endpoints());
+      return std::ranges::count_if(nodes, Leads) == 1 &&
+             std::ranges::count_if(nodes, Follows) + 1 == std::ssize(nodes);
     });
   }
 
@@ -98,10 +93,8 @@ class PathRun {
     for (const NodeState& node : cluster_->state().nodes) processes.push_back(node.process.pid);
     TrafficMeter meter(processes);
     ASSIGN_OR_RETURN(const std::string writer, client::Client(Endpoints()).FindWriter(kPatience));
-    std::vector<std::string> followers;
-    for (const std::string& address : Endpoints()) {
-      if (address != writer) followers.push_back(address);
-    }
+    std::vector<std::string> followers = Endpoints();
+    std::erase(followers, writer);
     absl::Status measured;
     std::unique_ptr<LagSampler> sampler;
     BenchOptions load = options_.load;
@@ -124,44 +117,40 @@ class PathRun {
 
   absl::StatusOr<std::string> Leader() {
     std::string name;
-    const std::vector<std::string> endpoints = Endpoints();
     RETURN_IF_ERROR(Await("finding the leader", [&] {
-      const auto answers = admin::AskComputeNodes(endpoints);
-      for (size_t i = 0; i < answers.size(); ++i) {
-        if (Leads(answers[i])) name = answers[i]->node();
+      for (const auto& node : admin::AskComputeNodes(Endpoints())) {
+        if (Leads(node)) name = node->node();
       }
       return !name.empty();
     }));
     return name;
   }
 
-  absl::Status AwaitCommits(const CommitLedger& ledger) {
-    return Await("commits before the kill",
-                 [&] { return ledger.answered() >= kCommitsBeforeAKill; });
-  }
-
-  // The first commit asked for after `since` that is answered, in ms since then.
-  absl::StatusOr<double> AwaitAnswer(const CommitLedger& ledger, absl::Time since) {
+  // Kills the leader under the ledger's load, calls `recover`, and stops the ledger. Returns the ms
+  // from the kill until the first commit is answered that was asked for after it.
+  absl::StatusOr<double> TimeOutage(const std::string& leader, CommitLedger* ledger,
+                                    const std::function<absl::Status()>& recover) {
+    RETURN_IF_ERROR(Await("commits before the kill",
+                          [&] { return ledger->answered() >= kCommitsBeforeAKill; }));
+    const absl::Time killed = absl::Now();
+    KillNodes(cluster_->state(), {leader});
+    RETURN_IF_ERROR(recover());
     std::optional<absl::Time> answered;
     RETURN_IF_ERROR(Await("the first commit after the kill", [&] {
-      answered = ledger.FirstAnswered(since);
+      answered = ledger->FirstAnswered(killed);
       return answered.has_value();
     }));
-    return absl::ToDoubleMilliseconds(*answered - since);
+    ledger->Stop();
+    next_ = ledger->next();
+    return absl::ToDoubleMilliseconds(*answered - killed);
   }
 
   absl::Status Restart() {
     ASSIGN_OR_RETURN(const std::string leader, Leader());
     Say(Text("kill -9 of ", leader, ", and its restart"));
     CommitLedger ledger(Endpoints(), kLedgerClients, next_);
-    RETURN_IF_ERROR(AwaitCommits(ledger));
-    const absl::Time killed = absl::Now();
-    KillNodes(cluster_->state(), {leader});
-    RETURN_IF_ERROR(cluster_->Start({leader}, "warn", kPatience).status());
-    ASSIGN_OR_RETURN(const double ms, AwaitAnswer(ledger, killed));
-    report_.restart_ms.push_back(ms);
-    ledger.Stop();
-    next_ = ledger.next();
+    const auto restart = [&] { return cluster_->Start({leader}, "warn", kPatience).status(); };
+    ASSIGN_OR_RETURN(report_.restart_ms.emplace_back(), TimeOutage(leader, &ledger, restart));
     return AwaitFollowers();
   }
 
@@ -169,14 +158,9 @@ class PathRun {
     ASSIGN_OR_RETURN(const std::string leader, Leader());
     Say(Text("kill -9 of ", leader, ", and a promotion"));
     CommitLedger ledger(Endpoints(), kLedgerClients, next_);
-    RETURN_IF_ERROR(AwaitCommits(ledger));
-    const absl::Time killed = absl::Now();
-    KillNodes(cluster_->state(), {leader});
-    RETURN_IF_ERROR(PromoteBest());
-    ASSIGN_OR_RETURN(const double ms, AwaitAnswer(ledger, killed));
-    report_.failover_ms.push_back(ms);
+    const auto promote = [this] { return PromoteBest(); };
+    ASSIGN_OR_RETURN(report_.failover_ms.emplace_back(), TimeOutage(leader, &ledger, promote));
     const std::set<int64_t>& answered = ledger.Stop();
-    next_ = ledger.next();
     ASSIGN_OR_RETURN(const uint64_t lost, CommitLedger::CountLost(Endpoints(), answered));
     report_.answered += answered.size();
     report_.lost += lost;
@@ -196,8 +180,8 @@ class PathRun {
 
   const ComparePath& path_;
   const CompareOptions& options_;
-  const CompareProgress progress_;
-  PathReport report_;
+  const BenchProgress progress_;
+  PathReport report_{.name = path_.name, .what = path_.what};
   std::unique_ptr<LocalCluster> cluster_;
   int64_t next_ = 1;
 };
@@ -220,7 +204,7 @@ std::vector<ComparePath> PathsToCompare(const CompareOptions& options) {
 }
 
 absl::StatusOr<PathReport> MeasurePath(const ComparePath& path, const CompareOptions& options,
-                                       const CompareProgress& progress) {
+                                       const BenchProgress& progress) {
   return PathRun(path, options, progress).Run();
 }
 

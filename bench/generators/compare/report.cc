@@ -10,16 +10,8 @@
 namespace sextant::cli {
 namespace {
 
-double CommitMicroseconds(const PathReport& path, double fraction) {
-  return static_cast<double>(path.load.latency_ns.Percentile(fraction)) / 1e3;
-}
-
 double PerCommit(const PathReport& path, uint64_t count) {
   return static_cast<double>(count) / static_cast<double>(std::max<uint64_t>(path.load.commits, 1));
-}
-
-double CommitsPerSecond(const PathReport& path) {
-  return static_cast<double>(path.load.commits) / std::max(path.load.seconds, 1e-9);
 }
 
 std::string Range(const std::vector<double>& values) {
@@ -33,49 +25,31 @@ std::string Lag(const PathReport& path, double fraction) {
                                      : absl::StrFormat("%.1f", path.lag.Percentile(fraction));
 }
 
-using Cell = std::function<std::string(const PathReport&)>;
-struct Figure {
-  std::string name;
-  Cell cell;
-};
-
-std::vector<Figure> Figures() {
-  const auto number = [](const char* format, auto value) {
-    return [format, value](const PathReport& path) {
-      return format[2] == '1' ? absl::StrFormat("%.1f", value(path))
-                              : absl::StrFormat("%.0f", value(path));
-    };
-  };
-  return {
-      {"commit p50, us", number("%.0f", [](auto& p) { return CommitMicroseconds(p, 0.5); })},
-      {"commit p99, us", number("%.0f", [](auto& p) { return CommitMicroseconds(p, 0.99); })},
-      {"commits/s", number("%.0f", [](auto& p) { return CommitsPerSecond(p); })},
-      {"network bytes a commit",
-       number("%.0f", [](auto& p) { return PerCommit(p, p.traffic.network_bytes); })},
-      {"network writes a commit",
-       number("%.1f", [](auto& p) { return PerCommit(p, p.traffic.network_writes); })},
-      {"disk bytes a commit",
-       number("%.0f", [](auto& p) { return PerCommit(p, p.traffic.disk_bytes); })},
-      {"follower lag p50, ms", [](const PathReport& p) { return Lag(p, 0.5); }},
-      {"follower lag p99, ms", [](const PathReport& p) { return Lag(p, 0.99); }},
-      {"kill -9 and restart, ms", [](const PathReport& p) { return Range(p.restart_ms); }},
-      {"kill -9 and promotion, ms", [](const PathReport& p) { return Range(p.failover_ms); }},
-      {"answered commits lost",
-       [](const PathReport& p) { return Text(p.lost, " of ", p.answered); }},
-  };
-}
+std::string Whole(double value) { return absl::StrFormat("%.0f", value); }
 
 }  // namespace
 
 std::string CompareToText(const std::vector<PathReport>& reports) {
-  std::string text = absl::StrFormat("%-27s", "");
-  for (const PathReport& path : reports) text += absl::StrFormat("%16s", path.name);
-  text += "\n";
-  for (const Figure& figure : Figures()) {
-    text += absl::StrFormat("%-27s", figure.name);
-    for (const PathReport& path : reports) text += absl::StrFormat("%16s", figure.cell(path));
+  std::string text;
+  const auto row = [&](const char* name, std::string (*cell)(const PathReport&)) {
+    text += absl::StrFormat("%-27s", name);
+    for (const PathReport& path : reports) text += absl::StrFormat("%16s", cell(path));
     text += "\n";
-  }
+  };
+  row("", [](auto& p) { return p.name; });
+  row("commit p50, us", [](auto& p) { return Whole(p.load.Microseconds(0.5)); });
+  row("commit p99, us", [](auto& p) { return Whole(p.load.Microseconds(0.99)); });
+  row("commits/s", [](auto& p) { return Whole(p.load.PerSecond()); });
+  row("network bytes a commit",
+      [](auto& p) { return Whole(PerCommit(p, p.traffic.network_bytes)); });
+  row("network writes a commit",
+      [](auto& p) { return absl::StrFormat("%.1f", PerCommit(p, p.traffic.network_writes)); });
+  row("disk bytes a commit", [](auto& p) { return Whole(PerCommit(p, p.traffic.disk_bytes)); });
+  row("follower lag p50, ms", [](auto& p) { return Lag(p, 0.5); });
+  row("follower lag p99, ms", [](auto& p) { return Lag(p, 0.99); });
+  row("kill -9 and restart, ms", [](auto& p) { return Range(p.restart_ms); });
+  row("kill -9 and promotion, ms", [](auto& p) { return Range(p.failover_ms); });
+  row("answered commits lost", [](auto& p) { return Text(p.lost, " of ", p.answered); });
   for (const PathReport& path : reports) {
     text += absl::StrFormat("%s: %s\n", path.name, path.what);
   }
@@ -103,9 +77,9 @@ std::string CompareToJson(const CompareOptions& options, const std::vector<PathR
                      {"commits", path.load.commits},
                      {"seconds", path.load.seconds},
                      {"errors", path.load.errors},
-                     {"commits_per_second", CommitsPerSecond(path)},
-                     {"commit_p50_us", CommitMicroseconds(path, 0.5)},
-                     {"commit_p99_us", CommitMicroseconds(path, 0.99)},
+                     {"commits_per_second", path.load.PerSecond()},
+                     {"commit_p50_us", path.load.Microseconds(0.5)},
+                     {"commit_p99_us", path.load.Microseconds(0.99)},
                      {"network_bytes_per_commit", PerCommit(path, path.traffic.network_bytes)},
                      {"network_writes_per_commit", PerCommit(path, path.traffic.network_writes)},
                      {"disk_bytes_per_commit", PerCommit(path, path.traffic.disk_bytes)},
