@@ -30,8 +30,7 @@ std::string EncodePageIndex(const PageIndex& index) {
   PutVarint(&out, index.pages_in_chunk);
   for (const PageChunk& chunk : index.chunks) {
     if (index.is_sparse) PutVarint(&out, chunk.number);
-    PutVarint(&out, chunk.name.size());
-    out += chunk.name;
+    PutSized(&out, chunk.name);
     out.append(reinterpret_cast<const char*>(chunk.digest.data()), chunk.digest.size());
   }
   return out;
@@ -55,14 +54,10 @@ absl::StatusOr<PageIndex> DecodePageIndex(std::string_view bytes) {
   }
   index.page_bytes = static_cast<uint32_t>(page_bytes);
   while (!bytes.empty()) {
-    uint64_t size = 0;
     std::string_view name, digest;
     PageChunk chunk;
     if (index.is_sparse && !GetVarint(&bytes, &chunk.number)) return damaged;
-    if (!GetVarint(&bytes, &size) || !GetBytes(&bytes, size, &name) ||
-        !GetBytes(&bytes, chunk.digest.size(), &digest)) {
-      return damaged;
-    }
+    if (!GetSized(&bytes, &name) || !GetBytes(&bytes, chunk.digest.size(), &digest)) return damaged;
     chunk.name = std::string(name);
     std::memcpy(chunk.digest.data(), digest.data(), digest.size());
     index.chunks.push_back(std::move(chunk));

@@ -21,15 +21,9 @@ constexpr size_t kMostCopyIds = 18;
 constexpr size_t kLeastTimelines = 4;
 constexpr size_t kMostTimelines = 127;  // the count takes one byte
 
-void PutText(const std::string& text, std::string* out) {
-  PutVarint(out, text.size());
-  *out += text;
-}
-
 bool GetText(std::string_view* in, std::string* text) {
-  uint64_t size = 0;
   std::string_view bytes;
-  if (!GetVarint(in, &size) || !GetBytes(in, size, &bytes)) return false;
+  if (!GetSized(in, &bytes)) return false;
   *text = std::string(bytes);
   return true;
 }
@@ -142,8 +136,8 @@ absl::StatusOr<std::string> EncodeSetting(VolumeId volume,
   // Every release ignores the setting of another volume.
   PutFixed64(&page, stored.is_suspended ? ~volume.value() : volume.value());
   PutVarint(&page, static_cast<uint64_t>(absl::ToInt64Seconds(stored.keep)));
-  PutText(stored.to, &page);
-  PutText(stored.key_file, &page);
+  PutSized(&page, stored.to);
+  PutSized(&page, stored.key_file);
   PutVarint(&page, kExtension);
   PutFixed64(&page, stored.request);
   PutVarint(&page, stored.take_over_in.value());

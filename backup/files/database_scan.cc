@@ -42,10 +42,10 @@ class Scanner {
     return status_.ok() && (sparse_ || copied_.pages < pages_);
   }
   // The whole database; or what is wrong.
-  absl::StatusOr<CopiedDatabase> Finish(uint64_t read_point) {
+  absl::StatusOr<CopiedDatabase> Finish(Lsn read_point) {
     RETURN_IF_ERROR(status_);
-    if (sparse_) return sparse_->Finish(Lsn(read_point));
-    copied_.lsn = Lsn(read_point);
+    if (sparse_) return sparse_->Finish(read_point);
+    copied_.lsn = read_point;
     if (copied_.pages >= pages_) return copied_;
     return absl::DataLossError(
         Text("the volume ends before its database does, at page ", copied_.pages));
@@ -124,7 +124,7 @@ absl::StatusOr<CopiedDatabase> ScanPages(const PageSource& source, const Progres
   ASSIGN_OR_RETURN(const Lsn read_point, source([&scanner](uint64_t number, std::string_view page) {
                      return scanner.Take(number, page);
                    }));
-  return scanner.Finish(read_point.value());
+  return scanner.Finish(read_point);
 }
 
 }  // namespace sextant::backup

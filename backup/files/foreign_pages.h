@@ -4,7 +4,6 @@
 
 #include <cstdint>
 
-#include "absl/status/statusor.h"
 #include "backup/files/database_scan.h"
 #include "backup/files/foreign_page_finder.h"
 #include "client/volume.h"

@@ -4,28 +4,21 @@
 #include <sqlite3.h>
 
 #include <algorithm>
-#include <memory>
 
 #include "sql/sqlite/newer_functions.h"
+#include "sql/sqlite/sqlite_query.h"
 
 namespace sextant::backup {
 
 std::string FaultOfDatabase(const std::string& path) {
-  sqlite3* opened = nullptr;
-  const int code = sqlite3_open_v2(path.c_str(), &opened, SQLITE_OPEN_READONLY, "unix");
-  const std::unique_ptr<sqlite3, int (*)(sqlite3*)> database(opened, sqlite3_close);
+  sql::SqliteDatabase db;
+  const int code = sql::OpenSqlite(path, SQLITE_OPEN_READONLY, &db, "unix");
   if (code != SQLITE_OK) return sqlite3_errstr(code);
-  sql::DefineNewerFunctions(opened);  // its schema may name them
+  sql::DefineNewerFunctions(db.get());  // its schema may name them
+  sql::SqliteQuery check(db.get(), "PRAGMA integrity_check(10)");
   std::string found;
-  const auto take = [](void* to, int, char** values, char**) {
-    auto* const text = static_cast<std::string*>(to);
-    if (!text->empty()) *text += "; ";
-    *text += values[0] != nullptr ? values[0] : "";
-    return 0;
-  };
-  if (sqlite3_exec(opened, "PRAGMA integrity_check(10)", take, &found, nullptr) != SQLITE_OK) {
-    return sqlite3_errmsg(opened);
-  }
+  while (check.Next()) found += (found.empty() ? "" : "; ") + check.TextAt(0);
+  if (check.code() != SQLITE_OK) return sqlite3_errmsg(db.get());
   std::ranges::replace(found, '\n', ' ');
   return found == "ok" ? "" : found;
 }

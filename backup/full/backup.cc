@@ -30,8 +30,7 @@ constexpr size_t kChunkBytes = 16 << 20;
 // Other folders in there are not ours.
 bool IsBackupName(const std::string& name) {
   absl::Time time;
-  std::string error;
-  return absl::ParseTime(kNameFormat, name, &time, &error);
+  return absl::ParseTime(kNameFormat, name, &time, nullptr);
 }
 
 Backup Load(const std::shared_ptr<ObjectStore>& store, const std::string& name) {

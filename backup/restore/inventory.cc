@@ -35,8 +35,7 @@ absl::StatusOr<std::vector<Branch>> FindBranches(const Archive& archive, const A
                                                  const History& current) {
   std::vector<History> histories;
   for (const TimelineId timeline : BranchesOf(all, current)) {
-    ASSIGN_OR_RETURN(History history, archive.HistoryOf(timeline));
-    histories.push_back(std::move(history));
+    ASSIGN_OR_RETURN(histories.emplace_back(), archive.HistoryOf(timeline));
   }
   const std::map<TimelineId, TimelineExtent> extents = TimelinesIn(all);
   std::vector<Branch> branches;

@@ -11,6 +11,7 @@
 #include "backup/restore/ordered_fetch.h"
 #include "backup/restore/rival_log.h"
 #include "backup/store/scratch_file.h"
+#include "common/base/message_parts.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/page/delta.h"
@@ -19,12 +20,6 @@ namespace sextant::backup {
 namespace {
 
 constexpr size_t kAhead = 4;
-
-std::vector<std::string> NamesOf(const PageIndex& index) {
-  std::vector<std::string> names;
-  for (const PageChunk& chunk : index.chunks) names.push_back(chunk.name);
-  return names;
-}
 
 using TakePiece = std::function<absl::Status(uint64_t first, std::string_view pages)>;
 
@@ -40,7 +35,9 @@ absl::Status VisitNumbered(std::string_view pages, uint32_t page_bytes, const Ta
 // sparse snapshot come one by one.
 absl::Status VisitPieces(const Archive& archive, const PageIndex& index, const Pace& pace,
                          const TakePiece& take) {
-  OrderedFetch chunks(archive, NamesOf(index), kAhead);
+  std::vector<std::string> names;
+  for (const PageChunk& chunk : index.chunks) names.push_back(chunk.name);
+  OrderedFetch chunks(archive, std::move(names), kAhead);
   for (size_t i = 0; i < index.chunks.size(); ++i) {
     ASSIGN_OR_RETURN(const std::string pages, chunks.Next());
     const bool is_sound =
@@ -207,8 +204,7 @@ absl::Status Replay::Run(const std::vector<LogChunk>& log, const RestorePoint& m
     if (!read.ok()) {
       lsn_ = lsn;
       limit_ = limit;
-      return absl::Status(read.code(),
-                          Text(archive_.PathOf(NameOf(chunk)), ": ", View(read.message())));
+      return ErrorAbout(archive_.PathOf(NameOf(chunk)), read);
     }
     RETURN_IF_ERROR(changes.Write());
     RETURN_IF_ERROR(pace(chunk.bytes));

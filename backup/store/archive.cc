@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "common/base/message_parts.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 
@@ -131,8 +132,7 @@ absl::StatusOr<std::string> Archive::Get(const std::string& name) const {
   ASSIGN_OR_RETURN(const std::string sealed, GetRequired(target_.get(), folder_ + name));
   absl::StatusOr<std::string> bytes = SealerOf(name).Open(folder_ + name, sealed);
   if (bytes.ok()) return bytes;
-  return absl::Status(bytes.status().code(),
-                      Text(PathOf(name), ": ", View(bytes.status().message())));
+  return ErrorAbout(PathOf(name), bytes.status());
 }
 
 absl::Status Archive::Delete(const std::string& name) {

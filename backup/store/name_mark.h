@@ -4,17 +4,11 @@
 #include <string>
 #include <string_view>
 
-#include "absl/status/status.h"
 #include "backup/store/archive.h"
 
 namespace sextant::backup {
 
 inline constexpr std::string_view kNameMarkPrefix = "database-";
-
-inline absl::Status MarkName(const std::string& database, Archive* archive) {
-  const std::string name = std::string(kNameMarkPrefix) + database;
-  return archive->Has(name) ? absl::OkStatus() : archive->Put(name, "database\n");
-}
 
 // Empty: only releases up to 0.4.0 have written the archive.
 inline std::string DatabaseNameOf(const Archive& archive) {

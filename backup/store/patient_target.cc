@@ -14,8 +14,8 @@ constexpr absl::Duration kBetweenChecks = absl::Milliseconds(200);
 
 }  // namespace
 
-template <typename Result>
-Result PatientTarget::Await(std::function<Result(Target&)> call) const {
+template <typename Call, typename Result>
+Result PatientTarget::Await(Call call) const {
   const run::Outcome<Result> outcome;
   std::thread([target = target_, call = std::move(call), outcome] {
     run::NameThisThread("store-call");
@@ -30,26 +30,24 @@ Result PatientTarget::Await(std::function<Result(Target&)> call) const {
 }
 
 absl::Status PatientTarget::Put(const std::string& name, std::string_view bytes) {
-  return Await<absl::Status>(
+  return Await(
       [name, bytes = std::string(bytes)](Target& target) { return target.Put(name, bytes); });
 }
 
 absl::StatusOr<std::string> PatientTarget::Get(const std::string& name) {
-  return Await<absl::StatusOr<std::string>>([name](Target& target) { return target.Get(name); });
+  return Await([name](Target& target) { return target.Get(name); });
 }
 
 absl::StatusOr<std::vector<StoredObject>> PatientTarget::List(const std::string& prefix) {
-  return Await<absl::StatusOr<std::vector<StoredObject>>>(
-      [prefix](Target& target) { return target.List(prefix); });
+  return Await([prefix](Target& target) { return target.List(prefix); });
 }
 
 absl::StatusOr<uint64_t> PatientTarget::Identify(bool may_create) {
-  return Await<absl::StatusOr<uint64_t>>(
-      [may_create](Target& target) { return target.Identify(may_create); });
+  return Await([may_create](Target& target) { return target.Identify(may_create); });
 }
 
 absl::Status PatientTarget::Delete(const std::string& name) {
-  return Await<absl::Status>([name](Target& target) { return target.Delete(name); });
+  return Await([name](Target& target) { return target.Delete(name); });
 }
 
 }  // namespace sextant::backup

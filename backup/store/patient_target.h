@@ -30,8 +30,8 @@ class PatientTarget final : public Target {
   }
 
  private:
-  template <typename Result>
-  Result Await(std::function<Result(Target&)> call) const;
+  template <typename Call, typename Result = std::invoke_result_t<Call, Target&>>
+  Result Await(Call call) const;
 
   const std::shared_ptr<Target> target_;
   const std::function<absl::Status()> goes_on_;

@@ -2,15 +2,14 @@
 #include "backup/store/s3_target.h"
 
 #include <curl/curl.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <cctype>
-#include <cstdlib>
 #include <set>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_replace.h"
@@ -24,17 +23,10 @@ namespace {
 
 constexpr std::string_view kScheme = "s3://";
 
-std::string Encoded(std::string_view text) {
-  constexpr char kHex[] = "0123456789ABCDEF";
-  std::string out;
-  for (const char c : text) {
-    if (std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '-' || c == '.' || c == '_' ||
-        c == '~') {
-      out += c;
-    } else {
-      out += {'%', kHex[static_cast<unsigned char>(c) >> 4], kHex[c & 15]};
-    }
-  }
+std::string Encoded(const std::string& text) {
+  char* const escaped = curl_easy_escape(nullptr, text.c_str(), static_cast<int>(text.size()));
+  std::string out = escaped;
+  curl_free(escaped);
   return out;
 }
 
@@ -190,11 +182,7 @@ class S3Target final : public ObjectStore {
 
 }  // namespace
 
-bool IsS3(const std::string& text) {
-  std::string scheme = text.substr(0, kScheme.size());
-  for (char& c : scheme) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return scheme == kScheme;
-}
+bool IsS3(const std::string& text) { return absl::StartsWithIgnoreCase(text, Text(kScheme)); }
 
 absl::StatusOr<S3Place> ParseS3(const std::string& text) {
   std::string rest = text.substr(kScheme.size());

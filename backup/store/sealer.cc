@@ -6,7 +6,6 @@
 #include <openssl/rand.h>
 #include <zstd.h>
 
-#include <cstring>
 #include <memory>
 
 #include "absl/strings/escaping.h"

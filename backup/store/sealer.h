@@ -5,7 +5,6 @@
 // the key has changed.
 #pragma once
 
-#include <array>
 #include <optional>
 #include <string>
 #include <string_view>

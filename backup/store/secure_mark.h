@@ -3,16 +3,11 @@
 
 #include <optional>
 
-#include "absl/status/status.h"
 #include "backup/store/archive.h"
 
 namespace sextant::backup {
 
 inline constexpr char kSecureMark[] = "secure";
-
-inline absl::Status MarkSecure(Archive* archive) {
-  return archive->Has(kSecureMark) ? absl::OkStatus() : archive->Put(kSecureMark, "tls\n");
-}
 
 // nullopt: only a release without this object has written the archive. It had no timelines either.
 inline std::optional<bool> WasSecure(const Archive& archive) {

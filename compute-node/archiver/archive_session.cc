@@ -16,7 +16,6 @@
 #include "common/rpc/logging.h"
 #include "common/rpc/tls.h"
 #include "common/run/clock.h"
-#include "compute-node/archiver/pace.h"
 #include "compute-node/archiver/prune.h"
 #include "compute-node/archiver/snapshot.h"
 #include "compute-node/archiver/starting_point.h"
@@ -128,7 +127,9 @@ absl::Status ArchiveSession::Open() {
 absl::Status ArchiveSession::Ship() {
   if (is_log_gone_ && !tasks_.is_busy()) shipper_ = nullptr;
   const bool is_due = run::Now() >= next_ship_;
-  if (is_due) shipped_ = MarkShard();
+  if (is_due) {
+    shipped_ = setting_.shard ? Mark(NameOf(*setting_.shard), "shard\n") : absl::OkStatus();
+  }
   if (is_due && shipped_.ok() && shipper_ == nullptr) shipped_ = Begin();
   // A loss must show even while the log cannot be stored.
   if (shipper_ != nullptr && (is_due || is_assessment_valid_) && is_assessment_due_) {
@@ -136,9 +137,9 @@ absl::Status ArchiveSession::Ship() {
   }
   if (!is_due) return shipped_;
   is_log_held_ &= needs_snapshot_;
-  if (shipped_.ok() && rpc::IsTlsOn()) shipped_ = MarkSecure(archive_.get());
+  if (shipped_.ok() && rpc::IsTlsOn()) shipped_ = Mark(kSecureMark, "tls\n");
   if (shipped_.ok() && !options_.database.empty()) {
-    shipped_ = MarkName(options_.database, archive_.get());
+    shipped_ = Mark(Text(kNameMarkPrefix, options_.database), "database\n");
   }
   if (shipped_.ok() && !is_log_held_) {
     shipped_ = shipper_->Step();
@@ -151,10 +152,8 @@ absl::Status ArchiveSession::Ship() {
   return shipped_;
 }
 
-absl::Status ArchiveSession::MarkShard() {
-  if (!setting_.shard.has_value()) return absl::OkStatus();
-  const std::string name = NameOf(*setting_.shard);
-  return archive_->Has(name) ? absl::OkStatus() : archive_->Put(name, "shard\n");
+absl::Status ArchiveSession::Mark(const std::string& name, std::string_view content) {
+  return archive_->Has(name) ? absl::OkStatus() : archive_->Put(name, content);
 }
 
 absl::Status ArchiveSession::Begin() {
@@ -332,12 +331,23 @@ absl::Status ArchiveSession::Verify(const SnapshotId& id, const Pace& pace) {
   return Prune(&volume_, archive_.get(), HorizonUs(), pace);
 }
 
+// The pace shows the bytes that are done. While commits come in, it works half of the time.
 Pace ArchiveSession::Tell(const std::string& what, uint64_t of) {
   Say(what);
-  return LeisurelyPace(volume_, goes_on_, [this, what, of](uint64_t bytes) {
-    if (of == kUnknownBytes) return Say(Text(what, ", ", bytes / 1'000'000, " MB"));
-    if (of > 0) Say(Text(what, ", ", bytes * 100 / of, " %"));
-  });
+  return [this, what, of, last = run::Now(), head = volume_.head(),
+          done = uint64_t{0}](uint64_t bytes) mutable {
+    constexpr absl::Duration kLongestYield = absl::Seconds(1);
+    done += bytes;
+    if (of == kUnknownBytes) {
+      Say(Text(what, ", ", done / 1'000'000, " MB"));
+    } else if (of > 0) {
+      Say(Text(what, ", ", done * 100 / of, " %"));
+    }
+    if (volume_.head() != head) run::Pause(std::min(run::Now() - last, kLongestYield));
+    head = volume_.head();
+    last = run::Now();
+    return goes_on_();
+  };
 }
 
 void ArchiveSession::Say(std::string doing) {

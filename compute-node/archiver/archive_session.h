@@ -71,7 +71,7 @@ class ArchiveSession {
  private:
   absl::Status Open();
   absl::Status Ship();
-  absl::Status MarkShard();
+  absl::Status Mark(const std::string& name, std::string_view content);
   absl::Status Begin();
   absl::Status Assess();
   void NoteLoss(const std::string& what);

@@ -7,8 +7,8 @@
 #include "common/base/status.h"
 #include "common/page/time_stamp.h"
 #include "common/run/clock.h"
-#include "common/run/outcome.h"
 #include "compute-node/archiver/foreign_page_check.h"
+#include "compute-node/archiver/target_watch.h"
 
 namespace sextant::backup {
 namespace {
@@ -215,10 +215,7 @@ absl::Status LogShipper::PutWhole(LogChunk chunk) {
 absl::Status LogShipper::PutSignOfLife() {
   const protocol::DurableStep complete = volume_.history().CompleteThrough();
   // A writer that was succeeded does not know what has been committed since.
-  const run::Outcome<absl::Status> current;
-  volume_.WhenCurrent(kAnswerTimeout,
-                      [current](const absl::Status& status) { current.Set(status); });
-  RETURN_IF_ERROR(current.Take());
+  RETURN_IF_ERROR(ConfirmWriter(&volume_));
   if (complete.vdl != point_.lsn) return absl::OkStatus();
   clock_.Read(point_.lsn, complete.time_us);
   RETURN_IF_ERROR(PutSteps());

@@ -8,12 +8,10 @@
 
 #include "backup/archive/maintenance.h"
 #include "common/base/status.h"
-#include "common/run/outcome.h"
+#include "compute-node/archiver/target_watch.h"
 
 namespace sextant::backup {
 namespace {
-
-constexpr absl::Duration kCurrentTimeout = absl::Seconds(10);
 
 // nullopt: not all indexes can be read, for they are damaged or encrypted with another key.
 absl::StatusOr<std::optional<std::set<std::string>>> PagesThatAreNamed(
@@ -34,10 +32,7 @@ absl::StatusOr<std::optional<std::set<std::string>>> PagesThatAreNamed(
 
 absl::Status Prune(compute::WriterVolume* volume, Archive* archive, int64_t horizon_us,
                    const Pace& pace) {
-  const run::Outcome<absl::Status> current;
-  volume->WhenCurrent(kCurrentTimeout,
-                      [current](const absl::Status& status) { current.Set(status); });
-  RETURN_IF_ERROR(current.Take());
+  RETURN_IF_ERROR(ConfirmWriter(volume));
   const ArchiveCatalog catalog = archive->catalog();
   ASSIGN_OR_RETURN(const std::optional<std::set<std::string>> named,
                    PagesThatAreNamed(*archive, Kept(catalog, horizon_us)));

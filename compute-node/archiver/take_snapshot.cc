@@ -24,14 +24,12 @@ constexpr absl::Duration kListingPause = absl::Milliseconds(500);
 
 // What may be referred to: of a snapshot that is verified, for a chunk that was damaged there would
 // be damaged for ever; and of this writer (backup/archive/page_index.h).
-std::optional<PageIndex> IndexBefore(const Archive& archive, const SnapshotId& id) {
+PageIndex IndexBefore(const Archive& archive, const SnapshotId& id) {
   const ArchiveCatalog catalog = archive.catalog();
-  if (catalog.snapshots.empty()) return std::nullopt;
+  if (catalog.snapshots.empty()) return {};
   const Snapshot& last = catalog.snapshots.back();
-  if (!last.is_verified || last.id.timeline() != id.timeline()) return std::nullopt;
-  absl::StatusOr<PageIndex> index = archive.GetIndex(last.id);
-  if (!index.ok()) return std::nullopt;
-  return *std::move(index);
+  if (!last.is_verified || last.id.timeline() != id.timeline()) return {};
+  return archive.GetIndex(last.id).value_or(PageIndex());
 }
 
 // The pages [first, first + count), and asks for as many that follow.
@@ -60,7 +58,7 @@ class SnapshotWriter {
  public:
   SnapshotWriter(Archive* archive, const SnapshotId& id, PageIndex* index)
       : archive_(*archive), id_(id), index_(*index) {
-    const PageIndex before = IndexBefore(*archive, id).value_or(PageIndex());
+    const PageIndex before = IndexBefore(*archive, id);
     if (before.is_sparse != index->is_sparse) return;
     for (size_t i = 0; i < before.chunks.size(); ++i) {
       before_[before.is_sparse ? before.chunks[i].number : i] = before.chunks[i];

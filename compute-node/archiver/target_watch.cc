@@ -33,6 +33,13 @@ std::string TakeOverCommand(const ArchiveSetting& setting) {
 
 }  // namespace
 
+absl::Status ConfirmWriter(compute::WriterVolume* volume) {
+  const run::Outcome<absl::Status> current;
+  volume->WhenCurrent(kConfirmTimeout,
+                      [current](const absl::Status& status) { current.Set(status); });
+  return current.Take();
+}
+
 absl::Status Refusal(Admission admission, const ArchiveSetting& setting) {
   if (admission == Admission::kReplaced) {
     return absl::FailedPreconditionError(
@@ -93,17 +100,15 @@ absl::Status TargetWatch::Survey(uint64_t expected) {
   return absl::IsDataLoss(current.status()) ? absl::OkStatus() : current.status();
 }
 
-bool TargetWatch::Review(const absl::Status& surveyed) {
+bool TargetWatch::Review(absl::Status surveyed) {
   is_admitted_ = is_refused_ = false;
   const bool is_current = current_ && current_->timeline == keeper_.timeline();
   if (surveyed.ok() && !is_current && !is_full_) {
     // The decision needs all objects.
     is_full_ = true;
-    const absl::Status again = Survey(keeper_.lineage().place);
-    verdict_ = again.ok() ? Decide() : again;
-  } else {
-    verdict_ = surveyed.ok() ? Decide() : surveyed;
+    surveyed = Survey(keeper_.lineage().place);
   }
+  verdict_ = surveyed.ok() ? Decide() : surveyed;
   const auto requests = static_cast<int64_t>(archive_.object_count() / kObjectsPerRequest);
   next_check_ = run::Now() + interval_;
   overdue_at_ = next_check_ + kSilenceLimit + requests * absl::Seconds(1);
@@ -148,10 +153,7 @@ History TargetWatch::OwnHistory(const ArchiveCatalog& all) const {
 // The volume learns of the timeline before the archive does, so every successor recognises it.
 absl::Status TargetWatch::Join(const ArchiveCatalog& all, History history) {
   RETURN_IF_ERROR(keeper_.Record(place_));
-  const run::Outcome<absl::Status> is_writer;
-  volume_.WhenCurrent(kConfirmTimeout,
-                      [is_writer](const absl::Status& status) { is_writer.Set(status); });
-  RETURN_IF_ERROR(is_writer.Take());
+  RETURN_IF_ERROR(ConfirmWriter(&volume_));
   const HistoryId id{.sequence = all.histories.empty() ? 1 : all.histories.back().sequence + 1,
                      .timeline = history.timeline,
                      .time_us = absl::ToUnixMicros(run::WallTime())};

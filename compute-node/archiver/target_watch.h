@@ -19,6 +19,9 @@
 
 namespace sextant::backup {
 
+// Waits until the storage nodes confirm that no other writer has taken over.
+absl::Status ConfirmWriter(compute::WriterVolume* volume);
+
 // FAILED_PRECONDITION: why the writer does not archive, and what the operator can do.
 absl::Status Refusal(Admission admission, const ArchiveSetting& setting);
 
@@ -57,7 +60,7 @@ class TargetWatch {
  private:
   absl::Status CheckFirstShardIsThere();
   absl::Status Survey(uint64_t expected);
-  bool Review(const absl::Status& surveyed);
+  bool Review(absl::Status surveyed);
   absl::Status Decide();
   absl::Status Join(const ArchiveCatalog& all, History history);
   History OwnHistory(const ArchiveCatalog& all) const;
