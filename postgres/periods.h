@@ -1,7 +1,6 @@
 // Which states can be restored, and from which base backup. `status` and `restore` both ask here.
 #pragma once
 
-#include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"

@@ -34,7 +34,7 @@ class Promotion {
     if (status.ok()) status = Fence();
     if (status.ok()) status = AwaitReplay();
     if (status.ok()) status = MakeCommitsWait();
-    status.Update(ResumeStreaming());
+    if (!resume_.empty()) status.Update(AlterAndReload(resume_));
     if (status.ok()) return ReadyStandby{fenced_, replayed_, warning_};
     return absl::Status(status.code(), Text(status.message(), ". ", outcome));
   }
@@ -180,11 +180,6 @@ class Promotion {
     if (warning_.empty())
       warning_ = "commits would not have waited for Sextant, so this ran " + set;
     return AlterAndReload(set);
-  }
-
-  absl::Status ResumeStreaming() {
-    if (resume_.empty()) return absl::OkStatus();
-    return AlterAndReload(resume_);
   }
 
   Store* const store_;

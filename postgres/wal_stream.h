@@ -6,7 +6,6 @@
 
 #include <cstdint>
 #include <mutex>
-#include <string>
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"

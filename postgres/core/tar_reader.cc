@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "common/base/big_endian.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 
@@ -21,11 +22,8 @@ constexpr size_t kTypeAt = 156;
 
 // Octal, or binary after a byte 0x80.
 uint64_t TarNumber(std::string_view field) {
+  if (field.front() == '\x80') return GetBigEndian(field, 1, field.size() - 1);
   uint64_t number = 0;
-  if (field.front() == '\x80') {
-    for (const char byte : field.substr(1)) number = number << 8 | static_cast<uint8_t>(byte);
-    return number;
-  }
   for (const char digit : field) {
     if (digit < '0' || digit > '7') break;
     number = number * 8 + (digit - '0');
