@@ -25,7 +25,7 @@ std::vector<std::string> NamesInSchema(Shell* shell) {
           "SELECT name FROM sqlite_schema WHERE substr(name, 1, 7) <> 'sqlite_' "
           "UNION SELECT c.name FROM sqlite_schema AS t, pragma_table_info(t.name) AS c "
           "WHERE t.type = 'table'",
-          {}, nullptr, [&](const v1::Row& row) { names.push_back(PlainText(row.values(0))); })
+          {}, [&](const v1::Row& row) { names.push_back(PlainText(row.values(0))); })
       .IgnoreError();
   return names;
 }

@@ -36,19 +36,12 @@ absl::Status LoadFile(Shell* shell, const std::string& file) {
     if (is_well()) shell->QueueStatement(sql, file);
   };
   write("BEGIN EXCLUSIVE");
-  const absl::Status status = Copy(
-      shell,
-      [&](const std::string& sql, const auto& text_parameters, const auto& on_row) {
-        return database.Query(sql, text_parameters, on_row);
-      },
-      write);
+  const absl::Status status = Copy(shell, std::bind_front(&LocalDatabase::Query, &database), write);
   runner.Flush();
   const bool commits = status.ok() && is_well();
   if (commits) write("COMMIT");
   runner.Flush();
-  if (runner.in_transaction()) {
-    runner.Query("ROLLBACK", {}, nullptr, [](const v1::Row&) {}).IgnoreError();
-  }
+  if (runner.in_transaction()) runner.Query("ROLLBACK").IgnoreError();
   if (status.ok() && is_well()) return status;
   if (commits && absl::IsDeadlineExceeded(runner.worst())) {
     return absl::DeadlineExceededError(
@@ -87,7 +80,7 @@ absl::Status Restore(Shell* shell, const std::string& file) {
   }
   bool checks_keys = false;
   const auto ask = [&](const char* pragma) {
-    return runner.Query(pragma, {}, nullptr,
+    return runner.Query(pragma, {},
                         [&](const v1::Row& row) { checks_keys = row.values(0).integer() != 0; });
   };
   RETURN_IF_ERROR(ask("PRAGMA foreign_keys"));

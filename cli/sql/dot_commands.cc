@@ -35,8 +35,7 @@ struct DotCommand {
 absl::Status Read(Shell* shell, const Words& words) { return shell->RunFile(words[1]); }
 
 absl::Status Print(Shell* shell, const Words& words) {
-  for (size_t i = 1; i < words.size(); ++i) shell->out() << (i > 1 ? " " : "") << words[i];
-  shell->out() << "\n";
+  shell->out() << absl::StrJoin(words.begin() + 1, words.end(), " ") << "\n";
   return absl::OkStatus();
 }
 
@@ -64,7 +63,7 @@ absl::Status SetPlans(Shell* shell, const Words& words) {
 absl::Status ShowVersion(Shell* shell, const Words&) {
   shell->out() << rpc::VersionLine("sextant") << "\n";
   return shell->runner().Query(
-      "SELECT sqlite_version() || ' ' || sqlite_source_id()", {}, nullptr,
+      "SELECT sqlite_version() || ' ' || sqlite_source_id()", {},
       [&](const v1::Row& row) { shell->out() << "SQLite " << PlainText(row.values(0)) << "\n"; });
 }
 
@@ -84,9 +83,8 @@ absl::Status ChangeFolder(Shell*, const Words& words) {
 
 absl::Status RunOutside(Shell* shell, const Words& words) {
   shell->out().flush();
-  const Words arguments(words.begin() + 1, words.end());
-  ASSIGN_OR_RETURN(const auto command,
-                   SystemCommand::Start(absl::StrJoin(arguments, " "), SystemCommand::Pipe::kNone));
+  const std::string line = absl::StrJoin(words.begin() + 1, words.end(), " ");
+  ASSIGN_OR_RETURN(const auto command, SystemCommand::Start(line, SystemCommand::Pipe::kNone));
   const int code = command->Wait();
   return code == 0 ? absl::OkStatus() : absl::UnknownError(Text("the command ended with ", code));
 }
@@ -163,10 +161,8 @@ const std::vector<DotCommand>& Commands() {
 const DotCommand* Find(const std::string& name) {
   const DotCommand* found = nullptr;
   for (const DotCommand& command : Commands()) {
-    const std::string full = command.name;
-    if (full == name) return &command;
-    const bool is_prefix = name.size() >= 1 && full.compare(0, name.size(), name) == 0;
-    if (is_prefix && found == nullptr) found = &command;
+    if (command.name == name) return &command;
+    if (found == nullptr && !name.empty() && absl::StartsWith(command.name, name)) found = &command;
   }
   return found;
 }

@@ -21,15 +21,10 @@ bool IsOfStatistics(const std::string& sql) {
 absl::Status AtOneReadPoint(
     Shell* shell, const std::function<absl::Status(const DumpWriter::Query& query)>& read) {
   StatementRunner& runner = shell->runner();
-  const DumpWriter::Query query = [&](const std::string& sql, const auto& text_parameters,
-                                      const auto& on_row) {
-    return runner.Query(sql, text_parameters, nullptr, on_row);
-  };
-  const auto ignore = [](const v1::Row&) {};
   const bool owns_transaction = !runner.in_transaction();
-  if (owns_transaction) RETURN_IF_ERROR(query("BEGIN READ ONLY", {}, ignore));
-  const absl::Status status = read(query);
-  if (owns_transaction && runner.in_transaction()) query("ROLLBACK", {}, ignore).IgnoreError();
+  if (owns_transaction) RETURN_IF_ERROR(runner.Query("BEGIN READ ONLY"));
+  const absl::Status status = read(std::bind_front(&StatementRunner::Query, &runner));
+  if (owns_transaction && runner.in_transaction()) runner.Query("ROLLBACK").IgnoreError();
   return status;
 }
 

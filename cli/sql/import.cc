@@ -86,7 +86,7 @@ class Import {
     StatementRunner& runner = shell_.runner();
     runner.Flush();
     if (status.ok() && !runner.is_stopped()) return status;
-    if (owns_transaction_ && runner.in_transaction()) Ask("ROLLBACK").IgnoreError();
+    if (owns_transaction_ && runner.in_transaction()) runner.Query("ROLLBACK").IgnoreError();
     std::string message(View(status.message()));
     if (status.ok()) message = Text(source_.file, ": the import was interrupted");
     return absl::Status(status.ok() ? absl::StatusCode::kAborted : status.code(),
@@ -94,10 +94,6 @@ class Import {
   }
 
  private:
-  absl::Status Ask(const std::string& sql) {
-    return shell_.runner().Query(sql, {}, nullptr, [](const v1::Row&) {});
-  }
-
   std::string WhereToGoOn() const {
     if (absl::IsDeadlineExceeded(shell_.runner().worst())) {
       return Text(". The first ", committed_, " records are loaded, and possibly up to ",
@@ -133,7 +129,7 @@ class Import {
       if (!has_record) break;
     }
     committed_ = source_.skip;
-    if (owns_transaction_) RETURN_IF_ERROR(Ask("BEGIN EXCLUSIVE"));
+    if (owns_transaction_) RETURN_IF_ERROR(shell_.runner().Query("BEGIN EXCLUSIVE"));
     RETURN_IF_ERROR(FindColumns());
     int rows = 0;
     while (!shell_.runner().is_stopped()) {
@@ -219,7 +215,6 @@ class Import {
     RETURN_IF_ERROR(shell_.runner().Query(
         Text("SELECT count(*) FROM pragma_table_info(?1", source_.schema.empty() ? ")" : ", ?2)"),
         source_.schema.empty() ? Fields{source_.table} : Fields{source_.table, source_.schema},
-        nullptr,
         [&](const v1::Row& row) { columns_ = static_cast<int>(row.values(0).integer()); }));
     if (columns_ == 0) {
       Fields names;
@@ -247,7 +242,7 @@ class Import {
         "SELECT sql FROM main.sqlite_schema WHERE type = 'table' AND name = ?1 COLLATE NOCASE AND"
         " (lower(?2) = 'main' OR ?2 = '' AND"
         "  ?1 COLLATE NOCASE NOT IN (SELECT name FROM sqlite_temp_schema))",
-        {source_.table, source_.schema}, nullptr,
+        {source_.table, source_.schema},
         [&](const v1::Row& row) { definition = PlainText(row.values(0)); }));
     return definition;
   }
@@ -260,8 +255,7 @@ class Import {
         " (SELECT tbl_name FROM sqlite_schema WHERE type = 'trigger' OR rootpage = 0"
         "  UNION ALL SELECT tbl_name FROM sqlite_temp_schema WHERE type = 'trigger'"
         "  UNION ALL SELECT \"table\" FROM pragma_foreign_key_list(?1))",
-        {source_.table}, nullptr,
-        [&](const v1::Row& row) { is_plain = row.values(0).integer() == 1; }));
+        {source_.table}, [&](const v1::Row& row) { is_plain = row.values(0).integer() == 1; }));
     return is_plain;
   }
 
@@ -281,12 +275,11 @@ class Import {
     }
     columns_ = static_cast<int>(names.size());
     is_new_table_ = true;
-    return Ask(Text("CREATE TABLE ", source_.QuotedTable(), "(",
-                    absl::StrJoin(names, ", ",
-                                  [](std::string* out, const std::string& name) {
-                                    *out += QuotedName(name) + " TEXT";
-                                  }),
-                    ")"));
+    const auto define = [](std::string* out, const std::string& name) {
+      *out += QuotedName(name) + " TEXT";
+    };
+    return shell_.runner().Query(
+        Text("CREATE TABLE ", source_.QuotedTable(), "(", absl::StrJoin(names, ", ", define), ")"));
   }
 
   // Missing fields are NULL, surplus ones are dropped, both with a word.

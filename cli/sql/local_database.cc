@@ -3,8 +3,6 @@
 
 #include <sqlite3.h>
 
-#include "sql/sqlite/collations.h"
-
 namespace sextant::cli {
 namespace {
 
@@ -37,14 +35,12 @@ v1::SqlValue ValueOf(sqlite3_stmt* statement, int column) {
 }  // namespace
 
 absl::StatusOr<LocalDatabase> LocalDatabase::Open(const std::string& path, Access access) {
-  sqlite3* handle = nullptr;
   const int flags =
       access == Access::kRead ? SQLITE_OPEN_READONLY : SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE;
   // Nobody else uses a new file, and on NFS SQLite's lock would conflict with that of AtomicFile.
   const char* const vfs = access == Access::kCreate ? "unix-none" : nullptr;
-  int code = sqlite3_open_v2(path.c_str(), &handle, flags, vfs);
-  LocalDatabase database(handle);
-  if (code == SQLITE_OK) code = sql::DefineCollations(handle);
+  LocalDatabase database;
+  const int code = sql::OpenSqlite(path, flags, &database.database_, vfs);
   if (code == SQLITE_OK) return database;
   return absl::NotFoundError(path + ": " + sqlite3_errstr(code));
 }

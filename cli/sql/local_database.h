@@ -23,7 +23,7 @@ class LocalDatabase {
   absl::Status Run(const std::string& sql);
 
  private:
-  explicit LocalDatabase(sqlite3* database) : database_(database) {}
+  LocalDatabase() = default;
 
   sql::SqliteDatabase database_;
 };

@@ -3,6 +3,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
+#include "absl/strings/str_join.h"
 #include "cli/sql/dot_commands.h"
 #include "cli/sql/shell.h"
 #include "cli/sql/value_text.h"
@@ -78,7 +79,7 @@ absl::Status SetMode(Shell* shell, const Words& words) {
   wanted.wraps_words = wanted.quotes = false;
   wanted.insert_table = "table";
   RETURN_IF_ERROR(TakeModeOptions(words, &wanted));
-  if (auto printer = MakeRowPrinter(wanted, &shell->out()); !printer.ok()) return printer.status();
+  RETURN_IF_ERROR(MakeRowPrinter(wanted, &shell->out()).status());
   if (wanted.mode == "column" && !wanted.has_no_headers) wanted.headers = true;
   if (words[1][0] != '-') UseSeparatorsOfMode(&wanted);
   print = wanted;
@@ -126,8 +127,7 @@ absl::Status SetPager(Shell* shell, const Words& words) {
     return absl::OkStatus();
   }
   bool is_on = true;
-  std::string command = words[1];
-  for (size_t i = 2; i < words.size(); ++i) command += " " + words[i];
+  const std::string command = absl::StrJoin(words.begin() + 1, words.end(), " ");
   if (!SetBool(command, &is_on).ok()) {
     if (!IsThere(command)) return absl::NotFoundError(Text("there is no program ", words[1]));
     pager->set_pager(command);

@@ -8,6 +8,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
+#include "absl/strings/str_replace.h"
 #include "cli/sql/dot_commands.h"
 #include "cli/sql/shell.h"
 #include "cli/sql/value_text.h"
@@ -28,11 +29,7 @@ std::optional<v1::SqlValue> ValueOfLiteral(const sql::Token& literal) {
   inner.remove_suffix(1);
   v1::SqlValue value;
   if (!is_blob) {
-    std::string* text = value.mutable_text();
-    for (size_t i = 0; i < inner.size(); ++i) {
-      *text += inner[i];
-      i += inner[i] == '\'';  // it is doubled
-    }
+    value.set_text(absl::StrReplaceAll(std::string(inner), {{"''", "'"}}));  // quotes are doubled
     return value;
   }
   if (inner.size() % 2 != 0 || inner.find_first_not_of("0123456789abcdefABCDEF") != inner.npos) {
@@ -180,9 +177,8 @@ absl::Status SetParameter(Shell* shell, const std::vector<std::string>& argument
   }
   // An expression, or where it is none, text: as the sqlite3 shell takes it.
   v1::SqlValue value;
-  const absl::Status status =
-      shell->runner().Query(Text("SELECT ", arguments[2]), {}, nullptr,
-                            [&](const v1::Row& row) { value = row.values(0); });
+  const absl::Status status = shell->runner().Query(
+      Text("SELECT ", arguments[2]), {}, [&](const v1::Row& row) { value = row.values(0); });
   if (absl::IsUnavailable(status)) return status;
   if (!status.ok()) value.set_text(arguments[2]);
   values[name] = value;

@@ -4,7 +4,6 @@
 #include <fcntl.h>
 #include <histedit.h>
 #include <langinfo.h>
-#include <unistd.h>
 
 #include <clocale>
 #include <cstdio>

@@ -2,10 +2,10 @@
 #include "cli/sql/row_printer.h"
 
 #include <algorithm>
-#include <cstdio>
 #include <string_view>
 #include <utility>
 
+#include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "cli/sql/value_text.h"
@@ -26,9 +26,7 @@ std::string EscapedInQuotes(const std::string& text) {
     if (place != std::string_view::npos) {
       quoted += {'\\', kNames[place]};
     } else if (byte < ' ' || byte >= 0x7f) {
-      char buffer[8];
-      std::snprintf(buffer, sizeof buffer, "\\%03o", byte);
-      quoted += buffer;
+      quoted += absl::StrFormat("\\%03o", byte);
     } else {
       quoted += c;
     }
@@ -51,7 +49,6 @@ class DelimitedPrinter : public RowPrinter {
     }
     out_ << line << options_.row_end;
   }
-  void End() override {}
 
  private:
   // With the first row: a result of no rows shows no names.
@@ -126,7 +123,6 @@ class InsertPrinter : public RowPrinter {
     start_ = Text("INSERT INTO ", table_, names, " ");
   }
   void Row(const v1::Row& row) override { out_ << start_ << ValuesText(row) << ";\n"; }
-  void End() override {}
 
  private:
   const std::string table_;
@@ -146,7 +142,6 @@ class HtmlPrinter : public RowPrinter {
     for (const v1::SqlValue& value : row.values()) cells.push_back(PlainText(value, options_.null));
     PrintCells(cells, "TD");
   }
-  void End() override {}
 
  private:
   void PrintCells(const std::vector<std::string>& cells, const char* tag) {
@@ -183,7 +178,6 @@ class LinePrinter : public RowPrinter {
            << PlainText(row.values(i), null_) << "\n";
     }
   }
-  void End() override {}
 
  private:
   const std::string null_;

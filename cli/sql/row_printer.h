@@ -41,7 +41,7 @@ class RowPrinter {
   virtual ~RowPrinter() = default;
   virtual void Begin(const std::vector<std::string>& columns) = 0;
   virtual void Row(const v1::Row& row) = 0;
-  virtual void End() = 0;
+  virtual void End() {}
 };
 
 // What stands between values.

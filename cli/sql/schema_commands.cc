@@ -31,7 +31,7 @@ bool LeaveOut(Shell* shell, const v1::SqlValue& tbl_name, const v1::SqlValue& ty
 absl::StatusOr<std::vector<std::string>> DatabaseNames(Shell* shell) {
   std::vector<std::string> names;
   RETURN_IF_ERROR(shell->runner().Query(
-      "SELECT name FROM pragma_database_list ORDER BY seq", {}, nullptr,
+      "SELECT name FROM pragma_database_list ORDER BY seq", {},
       [&](const v1::Row& row) { names.push_back(PlainText(row.values(0))); }));
   return names;
 }
@@ -57,7 +57,7 @@ absl::Status ListNames(Shell* shell, const std::string& query, const std::string
   ASSIGN_OR_RETURN(const std::string sql, OfAllDatabases(shell, query));
   std::vector<std::string> names;
   RETURN_IF_ERROR(
-      shell->runner().Query(Text(sql, " ORDER BY 1"), {pattern}, nullptr, [&](const v1::Row& row) {
+      shell->runner().Query(Text(sql, " ORDER BY 1"), {pattern}, [&](const v1::Row& row) {
         if (LeaveOut(shell, row.values(1), row.values(2), row.values(3))) return;
         names.push_back(PlainText(row.values(0)));
       }));
@@ -95,7 +95,7 @@ absl::StatusOr<std::string> ColumnsOf(Shell* shell, const std::string& schema,
                                       const std::string& name) {
   std::vector<std::string> columns;
   RETURN_IF_ERROR(shell->runner().Query(
-      "SELECT name FROM pragma_table_info(?1, ?2)", {name, schema}, nullptr,
+      "SELECT name FROM pragma_table_info(?1, ?2)", {name, schema},
       [&](const v1::Row& row) { columns.push_back(QuotedName(PlainText(row.values(0)))); }));
   if (columns.empty()) return std::string();
   return Text(schema == "main" ? "" : SchemaName(schema) + ".", QuotedName(name), "(",
@@ -129,7 +129,7 @@ absl::Status PrintSchema(Shell* shell, const SchemaOptions& options) {
       options.has_system_tables ? "" : kNotSqlites);
   ASSIGN_OR_RETURN(const std::string sql, OfAllDatabases(shell, query));
   std::vector<SchemaEntry> entries;
-  RETURN_IF_ERROR(shell->runner().Query(sql, {options.pattern}, nullptr, [&](const v1::Row& row) {
+  RETURN_IF_ERROR(shell->runner().Query(sql, {options.pattern}, [&](const v1::Row& row) {
     if (LeaveOut(shell, row.values(4), row.values(1), row.values(3))) return;
     entries.push_back({PlainText(row.values(0)), PlainText(row.values(1)), PlainText(row.values(2)),
                        PlainText(row.values(3))});
@@ -167,7 +167,7 @@ absl::Status ShowFullSchema(Shell* shell, const Words& words) {
   std::vector<std::string> tables;
   RETURN_IF_ERROR(shell->runner().Query(
       "SELECT name FROM sqlite_schema WHERE name IN ('sqlite_stat1','sqlite_stat4') ORDER BY 1", {},
-      nullptr, [&](const v1::Row& row) { tables.push_back(PlainText(row.values(0))); }));
+      [&](const v1::Row& row) { tables.push_back(PlainText(row.values(0))); }));
   if (tables.empty()) {
     shell->out() << "/* No STAT tables available */\n";
     return absl::OkStatus();
@@ -175,7 +175,7 @@ absl::Status ShowFullSchema(Shell* shell, const Words& words) {
   shell->out() << "ANALYZE sqlite_schema;\n";
   for (const std::string& table : tables) {
     RETURN_IF_ERROR(
-        shell->runner().Query(Text("SELECT * FROM ", table), {}, nullptr, [&](const v1::Row& row) {
+        shell->runner().Query(Text("SELECT * FROM ", table), {}, [&](const v1::Row& row) {
           shell->out() << "INSERT INTO " << table << " " << ValuesText(row) << ";\n";
         }));
   }

@@ -104,7 +104,7 @@ void Shell::ExplainFirst(const Statement& statement) {
 
 void Shell::ShowChanges() {
   runner_
-      .Query("SELECT changes(), total_changes()", {}, nullptr,
+      .Query("SELECT changes(), total_changes()", {},
              [this](const v1::Row& row) {
                out() << "changes: " << row.values(0).integer()
                      << "   total_changes: " << row.values(1).integer() << "\n";

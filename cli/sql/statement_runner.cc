@@ -21,12 +21,6 @@
 namespace sextant::cli {
 namespace {
 
-std::vector<std::string> ColumnNames(const v1::StatementResult& result) {
-  std::vector<std::string> names;
-  for (const v1::ColumnInfo& column : result.columns()) names.push_back(column.name());
-  return names;
-}
-
 // What a request cannot carry would end the session for all that follows.
 absl::Status CheckSendable(const v1::SqlStatement& statement) {
   if (statement.sql().size() >= rpc::kMaxMessageBytes) {
@@ -144,13 +138,8 @@ void StatementRunner::Flush() {
 }
 
 void StatementRunner::Finish() {
+  if (!collecting_.statements.empty()) SendCollected();
   Wait();
-  if (!is_stopped_ && !collecting_.statements.empty()) {
-    Send(std::move(collecting_));
-    collecting_ = {};
-    Wait();
-  }
-  collecting_ = {};
 }
 
 void StatementRunner::Send(Group group) {
@@ -174,19 +163,16 @@ void StatementRunner::Wait() {
   while (is_under_way_) {
     is_under_way_ = false;
     const absl::Time start = absl::Now();
-    v1::SqlError error;
-    bool has_error = false;
-    const absl::Status status = ReadResponses(&error, &has_error);
+    std::optional<v1::SqlError> error;
+    const absl::Status status = ReadResponses(&error);
     if (!status.ok()) {
       HandleLostSession(status);
-    } else if (has_error) {
-      HandleError(error);
+    } else if (error.has_value()) {
+      HandleError(*error);
     } else {
-      counters_.bytes += under_way_.bytes;
       CountDone(under_way_.statements.size());
+      if (options_->show_lsn) *err_ << "-- lsn " << last_lsn_ << std::endl;
     }
-    if (options_->show_lsn && status.ok() && !has_error)
-      *err_ << "-- lsn " << last_lsn_ << std::endl;
     if (options_->show_time) {
       *out_ << "Run Time: real "
             << absl::StrFormat("%.3f", absl::ToDoubleSeconds(absl::Now() - start)) << "\n";
@@ -195,24 +181,21 @@ void StatementRunner::Wait() {
   }
 }
 
-absl::Status StatementRunner::ReadResponses(v1::SqlError* error, bool* has_error) {
+absl::Status StatementRunner::ReadResponses(std::optional<v1::SqlError>* error) {
   v1::SqlResponse response;
   printer_ = nullptr;
   results_begun_ = 0;
   do {
     RETURN_IF_ERROR(Receive(&response));
     PrintResults(response);
-    if (response.has_error()) {
-      *error = response.error();
-      *has_error = true;
-    }
+    if (response.has_error()) *error = response.error();
   } while (!response.is_last());
   if (printer_ != nullptr) printer_->End();
   printer_ = nullptr;
   // ABORTED without a transaction: the COMMIT of one that the server had ended.
   is_transaction_over_ = response.is_rolled_back() ||
-                         (in_transaction_ && !response.in_transaction() && *has_error &&
-                          error->code() == static_cast<uint32_t>(absl::StatusCode::kAborted));
+                         (in_transaction_ && !response.in_transaction() && error->has_value() &&
+                          (*error)->code() == static_cast<uint32_t>(absl::StatusCode::kAborted));
   in_transaction_ = response.in_transaction();
   if (response.commit_lsn() != 0) last_lsn_ = response.commit_lsn();
   return absl::OkStatus();
@@ -239,8 +222,7 @@ void StatementRunner::BeginResult(const v1::SqlStatement& statement,
   const sql::StatementKind kind = sql::Classify(statement.sql());
   printer_ = nullptr;
   if (result.columns().empty()) {  // and no rows
-    if (!print.is_at_prompt) return;
-    if (kind.changes_rows()) {
+    if (print.is_at_prompt && kind.changes_rows()) {
       *out_ << "(" << result.changes() << (result.changes() == 1 ? " row" : " rows")
             << " changed)\n";
     }
@@ -255,7 +237,9 @@ void StatementRunner::BeginResult(const v1::SqlStatement& statement,
   } else {
     printer_ = MakeTablePrinter(print, out_);
   }
-  printer_->Begin(ColumnNames(result));
+  std::vector<std::string> names;
+  for (const v1::ColumnInfo& column : result.columns()) names.push_back(column.name());
+  printer_->Begin(names);
 }
 
 void StatementRunner::HandleError(const v1::SqlError& error) {
@@ -283,16 +267,14 @@ void StatementRunner::HandleError(const v1::SqlError& error) {
   } else if (is_over || (options_->bail && !is_taken_apart)) {
     is_stopped_ = true;
   } else if (!rest.empty()) {
-    Send({std::move(rest), under_way_.bytes});
-  } else {
-    counters_.bytes += under_way_.bytes;
+    Send({std::move(rest)});
   }
 }
 
 void StatementRunner::StopTransaction() {
   if (std::exchange(is_stopped_, true) || !in_transaction_ || options_->is_typed) return;
   // If this fails, the session is lost, and the transaction with it.
-  Query("ROLLBACK", {}, nullptr, nullptr).IgnoreError();
+  Query("ROLLBACK").IgnoreError();
   *err_ << "The script has stopped, and its open transaction is rolled back: retry the whole "
            "transaction"
         << std::endl;
@@ -358,10 +340,9 @@ void StatementRunner::Worsen(const absl::Status& status) {
   if (weight(status) > weight(worst_)) worst_ = status;
 }
 
-absl::Status StatementRunner::Query(
-    const std::string& sql, const std::vector<std::string>& text_parameters,
-    const std::function<void(const std::vector<std::string>& columns)>& on_columns,
-    const std::function<void(const v1::Row&)>& on_row) {
+absl::Status StatementRunner::Query(const std::string& sql,
+                                    const std::vector<std::string>& text_parameters,
+                                    const std::function<void(const v1::Row&)>& on_row) {
   Finish();
   RETURN_IF_ERROR(EnsureSession());
   v1::SqlRequest request;
@@ -376,8 +357,7 @@ absl::Status StatementRunner::Query(
       return absl::UnavailableError(status.message());
     }
     for (const v1::StatementResult& result : response.results()) {
-      if (!result.is_continuation() && on_columns) on_columns(ColumnNames(result));
-      for (const v1::Row& row : result.rows()) on_row(row);
+      if (on_row) std::ranges::for_each(result.rows(), on_row);
     }
     in_transaction_ = response.in_transaction();
   } while (!response.is_last());

@@ -11,6 +11,7 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <ostream>
 #include <string>
 #include <vector>
@@ -39,7 +40,6 @@ struct RunOptions {
 
 struct RunCounters {
   uint64_t statements = 0;  // done, with success or error
-  uint64_t bytes = 0;       // of their text
   uint64_t errors = 0;
 };
 
@@ -88,9 +88,8 @@ class StatementRunner {
 
   // For the shell's own queries: runs one statement and hands over its rows instead of printing
   // them.
-  absl::Status Query(const std::string& sql, const std::vector<std::string>& text_parameters,
-                     const std::function<void(const std::vector<std::string>& columns)>& on_columns,
-                     const std::function<void(const v1::Row&)>& on_row);
+  absl::Status Query(const std::string& sql, const std::vector<std::string>& text_parameters = {},
+                     const std::function<void(const v1::Row&)>& on_row = nullptr);
 
  private:
   struct Group {
@@ -105,8 +104,8 @@ class StatementRunner {
   void Send(Group group);
   void Wait();
   void Finish();  // Flush() without showing anything yet
-  // Reads the responses of the group under way; the index of the statement that failed, or -1.
-  absl::Status ReadResponses(v1::SqlError* error, bool* has_error);
+  // Reads the responses of the group under way; `error` is set if one of its statements failed.
+  absl::Status ReadResponses(std::optional<v1::SqlError>* error);
   void PrintResults(const v1::SqlResponse& response);
   void BeginResult(const v1::SqlStatement& statement, const v1::StatementResult& result);
   void HandleError(const v1::SqlError& error);

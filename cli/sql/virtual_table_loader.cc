@@ -101,11 +101,7 @@ absl::Status VirtualTableLoader::Finish(const Write& write) {
   LocalDatabase database = *std::move(database_);
   database_.reset();
   shadows_.clear();
-  DumpWriter writer(
-      [&](const std::string& sql, const auto& text_parameters, const auto& on_row) {
-        return database.Query(sql, text_parameters, on_row);
-      },
-      write, {});
+  DumpWriter writer(std::bind_front(&LocalDatabase::Query, &database), write, {});
   ASSIGN_OR_RETURN(const std::vector<std::string> empty, writer.WriteVirtualTables());
   if (empty.empty()) return absl::OkStatus();
   return absl::FailedPreconditionError(
