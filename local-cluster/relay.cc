@@ -19,7 +19,6 @@
 #include <deque>
 #include <map>
 #include <mutex>
-#include <set>
 #include <utility>
 #include <vector>
 
@@ -124,13 +123,11 @@ struct Connection {
   bool has_event = true;  // since it was last served
 };
 
-}  // namespace
-
-class Relay::Loop {
+class EpollRelay final : public Relay {
  public:
-  Loop()
+  EpollRelay()
       : epoll_(::epoll_create1(EPOLL_CLOEXEC)), wake_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {}
-  ~Loop() {
+  ~EpollRelay() override {
     if (thread_.joinable()) {
       is_stopping_ = true;
       Wake();
@@ -142,7 +139,7 @@ class Relay::Loop {
     ::close(wake_);
   }
 
-  absl::Status Start() {
+  absl::Status StartThread() {
     if (epoll_ < 0 || wake_ < 0) return SocketFailed("epoll");
     Watch(wake_, EPOLLIN);
     thread_ = run::Thread("relay", [this] { Run(); });
@@ -150,7 +147,7 @@ class Relay::Loop {
   }
 
   absl::StatusOr<int> AddLink(const std::string& from, const std::string& to,
-                              const std::string& target, const std::string& listen) {
+                              const std::string& target, const std::string& listen) override {
     ASSIGN_OR_RETURN(const SocketAddress target_address, ParseSocketAddress(target));
     ASSIGN_OR_RETURN(SocketAddress address, ParseSocketAddress(listen));
     ASSIGN_OR_RETURN(const int listener, Listen(address));
@@ -168,7 +165,8 @@ class Relay::Loop {
     return address.port();
   }
 
-  absl::Status Set(const std::string& from, const std::string& to, const LinkFault& fault) {
+  absl::Status Set(const std::string& from, const std::string& to,
+                   const LinkFault& fault) override {
     std::lock_guard lock(mutex_);
     const auto link = links_.find({from, to});
     if (link == links_.end()) {
@@ -179,13 +177,13 @@ class Relay::Loop {
     return absl::OkStatus();
   }
 
-  void HealAll() {
+  void HealAll() override {
     std::lock_guard lock(mutex_);
     for (const auto& [name, link] : links_) link->fault = {};
     Wake();
   }
 
-  uint64_t passed_bytes() {
+  uint64_t passed_bytes() const override {
     std::lock_guard lock(mutex_);  // held from where bytes are sent to where they are counted
     return passed_bytes_;
   }
@@ -288,9 +286,8 @@ class Relay::Loop {
     for (Connection* const connection : open) {
       const LinkFault& fault = connection->link->fault;
       if (fault.is_cut || !Move(connection, &connection->there, fault.there) ||
-          !Move(connection, &connection->back, fault.back)) {
-        Reset(connection);
-      } else if (connection->there.has_told && connection->back.has_told) {
+          !Move(connection, &connection->back, fault.back) ||
+          (connection->there.has_told && connection->back.has_told)) {
         Reset(connection);
       } else {
         SetInterest(connection);
@@ -391,7 +388,7 @@ class Relay::Loop {
 
   const int epoll_, wake_;
   std::atomic<bool> is_stopping_{false};
-  std::mutex mutex_;  // of all below
+  mutable std::mutex mutex_;  // of all below
   uint64_t passed_bytes_ = 0;
   Prng prng_{1};
   std::map<std::pair<std::string, std::string>, std::unique_ptr<Link>> links_;  // from, to
@@ -401,26 +398,12 @@ class Relay::Loop {
   run::Thread thread_;
 };
 
-Relay::Relay(std::unique_ptr<Loop> loop) : loop_(std::move(loop)) {}
-Relay::~Relay() = default;
+}  // namespace
 
 absl::StatusOr<std::unique_ptr<Relay>> Relay::Start() {
-  auto loop = std::make_unique<Loop>();
-  if (const absl::Status started = loop->Start(); !started.ok()) return started;
-  return std::unique_ptr<Relay>(new Relay(std::move(loop)));
+  auto relay = std::make_unique<EpollRelay>();
+  RETURN_IF_ERROR(relay->StartThread());
+  return relay;
 }
-
-absl::StatusOr<int> Relay::AddLink(const std::string& from, const std::string& to,
-                                   const std::string& target, const std::string& listen) {
-  return loop_->AddLink(from, to, target, listen);
-}
-
-absl::Status Relay::Set(const std::string& from, const std::string& to, const LinkFault& fault) {
-  return loop_->Set(from, to, fault);
-}
-
-void Relay::HealAll() { loop_->HealAll(); }
-
-uint64_t Relay::passed_bytes() const { return loop_->passed_bytes(); }
 
 }  // namespace sextant::fault

@@ -34,27 +34,23 @@ class Relay {
  public:
   // UNAVAILABLE: no thread or descriptors left.
   static absl::StatusOr<std::unique_ptr<Relay>> Start();
-  ~Relay();  // cuts everything
-  Relay(const Relay&) = delete;
+  virtual ~Relay() = default;  // cuts everything
 
   // The port, of loopback unless `listen` says otherwise, on which `from` reaches `target`
   // ("127.0.0.1:4711"), which listens for `to`. ALREADY_EXISTS: that link is there; UNAVAILABLE: no
   // port is left; INVALID_ARGUMENT: that is no address.
-  absl::StatusOr<int> AddLink(const std::string& from, const std::string& to,
-                              const std::string& target, const std::string& listen = "127.0.0.1:0");
+  virtual absl::StatusOr<int> AddLink(const std::string& from, const std::string& to,
+                                      const std::string& target,
+                                      const std::string& listen = "127.0.0.1:0") = 0;
 
   // From now on, also for connections that are open. NOT_FOUND: there is no such link.
-  absl::Status Set(const std::string& from, const std::string& to, const LinkFault& fault);
+  virtual absl::Status Set(const std::string& from, const std::string& to,
+                           const LinkFault& fault) = 0;
   // Everything passes again.
-  void HealAll();
+  virtual void HealAll() = 0;
 
   // Bytes passed on since the start, both directions. For what a run reports.
-  uint64_t passed_bytes() const;
-
- private:
-  class Loop;
-  explicit Relay(std::unique_ptr<Loop> loop);
-  std::unique_ptr<Loop> loop_;
+  virtual uint64_t passed_bytes() const = 0;
 };
 
 }  // namespace sextant::fault
