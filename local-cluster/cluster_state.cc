@@ -113,11 +113,9 @@ absl::Status OverwriteInPlace(const std::string& path, std::string_view text) {
 }  // namespace
 
 const NodeState& ClusterState::writer() const {
-  for (const NodeState& node : nodes) {
-    if (node.is_writer()) return node;
-  }
-  SEXTANT_CHECK(false) << "a cluster state without a writer";
-  return nodes.front();
+  const auto writer = std::ranges::find_if(nodes, &NodeState::is_writer);
+  SEXTANT_CHECK(writer != nodes.end()) << "a cluster state without a writer";
+  return *writer;
 }
 
 std::vector<const NodeState*> ClusterState::servers() const { return ServersOf(*this); }
@@ -149,31 +147,23 @@ std::vector<std::string> ClusterState::ComputeAddresses() const {
 ClusterState NewClusterState(const ClusterSettings& settings) {
   ClusterState state;
   state.settings = settings;
-  const auto add = [&](std::string name, std::string zone) {
-    NodeState node;
-    node.name = std::move(name);
-    node.zone = std::move(zone);
-    state.nodes.push_back(std::move(node));
-  };
   const auto add_readers = [&](const char* prefix, uint32_t count) {
     for (uint32_t i = 1; i <= count; ++i) {
-      add(Text(prefix, i), "");
-      state.nodes.back().is_reader = true;
+      state.nodes.push_back({.name = Text(prefix, i), .is_reader = true});
     }
   };
   if (settings.is_binlog()) {
-    add(kSourceName, "");
+    state.nodes.push_back({kSourceName});
     add_readers("replica-", settings.replicas);
     return state;
   }
   for (const char* zone : {"az1", "az2", "az3"}) {
-    for (const char* suffix : {"-a", "-b"}) add(Text(zone, suffix), zone);
+    for (const char* suffix : {"-a", "-b"}) state.nodes.push_back({Text(zone, suffix), zone});
   }
   for (uint32_t i = 1; i <= settings.spares; ++i) {
-    add(Text("az", i, "-c"), Text("az", i));
-    state.nodes.back().is_spare = true;
+    state.nodes.push_back({.name = Text("az", i, "-c"), .zone = Text("az", i), .is_spare = true});
   }
-  add(kWriterName, "");
+  state.nodes.push_back({kWriterName});
   add_readers("reader-", settings.readers);
   add_readers(kReadOnlyPrefix, settings.read_only_readers);
   return state;
@@ -256,8 +246,7 @@ absl::StatusOr<ClusterState> StateFromJson(const std::string& text) {
     }
     for (const Json& node : json.at("nodes")) state.nodes.push_back(NodeFromJson(node));
     if (json.contains("edge")) state.edge = NodeFromJson(json.at("edge"));
-    const auto is_writer = [](const NodeState& node) { return node.is_writer(); };
-    if (std::count_if(state.nodes.begin(), state.nodes.end(), is_writer) != 1) {
+    if (std::ranges::count_if(state.nodes, &NodeState::is_writer) != 1) {
       return absl::InvalidArgumentError("it does not name exactly one writer");
     }
     return state;

@@ -60,7 +60,6 @@ std::vector<std::string> NodeCommand(const Binaries& binaries, const std::string
   if (node.is_edge()) {
     flag("--http-listen", node.http);
     flag("--mysql-listen", node.mysql);
-    command.insert(command.end(), changes.flags.begin(), changes.flags.end());
     return command;
   }
   if (!node.is_compute()) {
@@ -71,7 +70,6 @@ std::vector<std::string> NodeCommand(const Binaries& binaries, const std::string
         flag("--peer", Text(peer.name, "=", address_of(peer)));
       }
     }
-    command.insert(command.end(), changes.flags.begin(), changes.flags.end());
     return command;
   }
   if (state.settings.is_binlog()) {
@@ -101,7 +99,6 @@ std::vector<std::string> NodeCommand(const Binaries& binaries, const std::string
     flag("--segment-size", std::to_string(state.settings.segment_bytes));
     flag("--protection-groups", std::to_string(state.settings.protection_groups));
   }
-  command.insert(command.end(), changes.flags.begin(), changes.flags.end());
   return command;
 }
 
@@ -179,6 +176,7 @@ LaunchOptions NodeLaunch(const Binaries& binaries, const std::string& dir,
                        .drop_environment = CommandVariables(),
                        .add_environment = changes.environment,
                        .directory = dir};
+  launch.command.insert(launch.command.end(), changes.flags.begin(), changes.flags.end());
   if (HasOwnListeners(state)) {
     launch.drop_environment.insert(launch.drop_environment.end(), {kHttpVariable, kMysqlVariable});
   }

@@ -9,6 +9,7 @@
 #include <map>
 #include <nlohmann/json.hpp>
 
+#include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "common/base/byte_size.h"
 #include "common/base/check.h"
@@ -189,35 +190,6 @@ bool WaitForState(ProcessId process, ProcessState state) {
                         [&] { return StateOf(process) == state; });
 }
 
-// Sends `signal` to every one of `names` that lives, then waits until each is in `state`.
-std::vector<NodeOutcome> SignalNodes(const ClusterState& cluster, const Names& names, int signal,
-                                     ProcessState state, const std::string& did) {
-  std::vector<NodeOutcome> outcomes;
-  for (const NodeState* server : cluster.servers()) {
-    const NodeState& node = *server;
-    if (!Contains(names, node.name)) continue;
-    const ProcessState before = StateOf(node.process);
-    if (before == state || before == ProcessState::kStopped) {
-      const bool is_ok = before == state;
-      outcomes.push_back(
-          {node.name, is_ok ? Text("was ", ToString(before)) : "is not running", is_ok});
-      continue;
-    }
-    const absl::Status sent = Signal(node.process, signal);
-    outcomes.push_back({node.name, sent.ok() ? did : std::string(View(sent.message())), sent.ok()});
-  }
-  for (const NodeState* server : cluster.servers()) {
-    const NodeState& node = *server;
-    const auto is_signalled = [&](const NodeOutcome& o) {
-      return o.node == node.name && o.did == did;
-    };
-    const auto outcome = std::find_if(outcomes.begin(), outcomes.end(), is_signalled);
-    if (outcome == outcomes.end() || WaitForState(node.process, state)) continue;
-    *outcome = {node.name, Text("is still ", ToString(StateOf(node.process))), false};
-  }
-  return outcomes;
-}
-
 }  // namespace
 
 LocalCluster::LocalCluster(std::string dir, FolderLock lock, ClusterState state, Progress progress)
@@ -262,8 +234,8 @@ absl::StatusOr<LocalCluster> LocalCluster::OpenOrCreate(const std::string& dir,
   return cluster;
 }
 
-absl::StatusOr<LocalCluster> LocalCluster::Open(const std::string& dir, absl::Duration patience,
-                                                Progress progress) {
+absl::StatusOr<LocalCluster> LocalCluster::Open(const std::string& dir, Progress progress,
+                                                absl::Duration patience) {
   RETURN_IF_ERROR(
       LoadState(dir).status());  // before the lock file could be made in a stranger's folder
   const std::string path = AbsoluteFolderPath(dir).string();
@@ -383,30 +355,24 @@ absl::Status LocalCluster::StartAsBefore(const std::string& name, absl::Duration
   return AwaitReady(dir_, *node, absl::Now() + timeout, log_begin);
 }
 
-void LocalCluster::StopGroup(const Names& names, bool (*belongs)(const NodeState&),
-                             absl::Duration grace, std::vector<NodeOutcome>* outcomes) {
-  std::vector<const NodeState*> asked;
-  for (const NodeState* server : state_.servers()) {
-    const NodeState& node = *server;
-    if (!belongs(node) || !Contains(names, node.name)) continue;
-    if (!AskToStop(node.process).ok()) {
-      outcomes->push_back({node.name, "was stopped"});
-      continue;
-    }
-    progress_(Text("stopping ", node.name, " (pid ", node.process.pid, ")"));
-    asked.push_back(&node);
-  }
-  const run::Deadline deadline = absl::Now() + grace;
-  for (const NodeState* node : asked) {
-    outcomes->push_back(
-        OutcomeOfStop(node->name, AwaitStop(node->process, deadline - absl::Now())));
-  }
-}
-
 std::vector<NodeOutcome> LocalCluster::Stop(const Names& names, absl::Duration grace) {
   std::vector<NodeOutcome> outcomes;
   const auto stop = [&](bool (*belongs)(const NodeState&)) {
-    StopGroup(names, belongs, grace, &outcomes);
+    std::vector<const NodeState*> asked;
+    for (const NodeState* node : state_.servers()) {
+      if (!belongs(*node) || !Contains(names, node->name)) continue;
+      if (!AskToStop(node->process).ok()) {
+        outcomes.push_back({node->name, "was stopped"});
+        continue;
+      }
+      progress_(Text("stopping ", node->name, " (pid ", node->process.pid, ")"));
+      asked.push_back(node);
+    }
+    const run::Deadline deadline = absl::Now() + grace;
+    for (const NodeState* node : asked) {
+      const Ending ending = AwaitStop(node->process, deadline - absl::Now());
+      outcomes.push_back(OutcomeOfStop(node->name, ending));
+    }
   };
   stop([](const NodeState& node) { return node.is_edge(); });
   stop([](const NodeState& node) { return node.is_compute(); });
@@ -464,14 +430,36 @@ absl::Status LocalCluster::MarkVolumeCreated() {
   return SaveState(dir_, &state_);
 }
 
+// Sends the signal to every one of `names` that lives, then waits until each is in `state`.
+std::vector<NodeOutcome> SignalNodes(const ClusterState& cluster, const Names& names,
+                                     ProcessState state) {
+  const auto [signal, did] = state == ProcessState::kStopped  ? std::pair(SIGKILL, "killed")
+                             : state == ProcessState::kPaused ? std::pair(SIGSTOP, "paused")
+                                                              : std::pair(SIGCONT, "resumed");
+  std::vector<NodeOutcome> outcomes;
+  std::map<size_t, ProcessId> signalled;  // by the index of its outcome
+  for (const NodeState* node : cluster.servers()) {
+    if (!Contains(names, node->name)) continue;
+    const ProcessState before = StateOf(node->process);
+    if (before == state) {
+      outcomes.push_back({node->name, Text("was ", ToString(before))});
+    } else if (before == ProcessState::kStopped) {
+      outcomes.push_back({node->name, "is not running", /*is_ok=*/false});
+    } else {
+      const absl::Status sent = Signal(node->process, signal);
+      if (sent.ok()) signalled[outcomes.size()] = node->process;
+      outcomes.push_back({node->name, sent.ok() ? did : Text(sent.message()), sent.ok()});
+    }
+  }
+  for (const auto& [index, process] : signalled) {
+    if (WaitForState(process, state)) continue;
+    outcomes[index] = {outcomes[index].node, Text("is still ", ToString(StateOf(process))), false};
+  }
+  return outcomes;
+}
+
 std::vector<NodeOutcome> KillNodes(const ClusterState& state, const Names& names) {
-  return SignalNodes(state, names, SIGKILL, ProcessState::kStopped, "killed");
-}
-std::vector<NodeOutcome> PauseNodes(const ClusterState& state, const Names& names) {
-  return SignalNodes(state, names, SIGSTOP, ProcessState::kPaused, "paused");
-}
-std::vector<NodeOutcome> ResumeNodes(const ClusterState& state, const Names& names) {
-  return SignalNodes(state, names, SIGCONT, ProcessState::kRunning, "resumed");
+  return SignalNodes(state, names, ProcessState::kStopped);
 }
 
 NodeOutcome OutcomeOfStop(const std::string& node, Ending ending) {
@@ -489,21 +477,23 @@ absl::Status AwaitReady(const std::string& dir, const NodeState& node, run::Dead
   const std::string what =
       has_ended ? " ended while it was starting"
                 : Text(" runs (pid ", node.process.pid, ") but did not open its ports");
-  return absl::UnavailableError(Text(node.name, what, ". The end of ", LogPath(dir, node.name),
-                                     ":\n", LogTail(dir, node.name, 12, log_begin)));
+  return absl::UnavailableError(Text(node.name, what, ". ", EndOfLog(dir, node.name, log_begin)));
 }
 
-std::string LogTail(const std::string& dir, const std::string& node, int lines, uint64_t begin) {
+std::string LogTail(const std::string& dir, const std::string& node, uint64_t begin) {
+  constexpr size_t kLines = 12;
   std::ifstream file(LogPath(dir, node));
   file.seekg(static_cast<std::streamoff>(begin));
   std::deque<std::string> last;
   for (std::string line; std::getline(file, line);) {
     last.push_back("  " + line + "\n");
-    if (static_cast<int>(last.size()) > lines) last.pop_front();
+    if (last.size() > kLines) last.pop_front();
   }
-  std::string text;
-  for (const std::string& line : last) text += line;
-  return text;
+  return absl::StrJoin(last, "");
+}
+
+std::string EndOfLog(const std::string& dir, const std::string& node, uint64_t begin) {
+  return Text("The end of ", LogPath(dir, node), ":\n", LogTail(dir, node, begin));
 }
 
 }  // namespace sextant::cli

@@ -73,8 +73,9 @@ class LocalCluster {
                                                    const RequestedSettings& requested,
                                                    Progress progress);
   // Opens an existing one; waits up to `patience` for the lock.
-  static absl::StatusOr<LocalCluster> Open(const std::string& dir, absl::Duration patience,
-                                           Progress progress);
+  static absl::StatusOr<LocalCluster> Open(
+      const std::string& dir, Progress progress = [](const std::string&) {},
+      absl::Duration patience = absl::Seconds(30));
 
   const ClusterState& state() const { return state_; }
   const std::string& dir() const { return dir_; }
@@ -116,8 +117,6 @@ class LocalCluster {
   absl::Status LaunchNode(NodeState* node, const std::string& programs,
                           const std::string& log_level, const std::vector<std::string>& flags,
                           const std::vector<std::string>& environment);
-  void StopGroup(const std::vector<std::string>& names, bool (*belongs)(const NodeState&),
-                 absl::Duration grace, std::vector<NodeOutcome>* outcomes);
 
   std::string dir_;
   FolderLock lock_;
@@ -127,21 +126,20 @@ class LocalCluster {
 
 // Signals, without the lock: SIGKILL, SIGSTOP, SIGCONT. They wait until the process is in the new
 // state.
+std::vector<NodeOutcome> SignalNodes(const ClusterState& cluster,
+                                     const std::vector<std::string>& names, ProcessState state);
 std::vector<NodeOutcome> KillNodes(const ClusterState& state,
                                    const std::vector<std::string>& names);
-std::vector<NodeOutcome> PauseNodes(const ClusterState& state,
-                                    const std::vector<std::string>& names);
-std::vector<NodeOutcome> ResumeNodes(const ClusterState& state,
-                                     const std::vector<std::string>& names);
 
 // Waits until the process of `node` has opened its ports. UNAVAILABLE: it ended, or has not by
 // `deadline`; the message has the end of its log, in which this start begins at `log_begin`.
 absl::Status AwaitReady(const std::string& dir, const NodeState& node, run::Deadline deadline,
                         uint64_t log_begin = 0);
 
-// The last `lines` lines of a node's log from the byte `begin` on, indented, for messages. Empty
-// where there is none.
-std::string LogTail(const std::string& dir, const std::string& node, int lines = 12,
-                    uint64_t begin = 0);
+// The last lines of a node's log from the byte `begin` on, indented, for messages. Empty where
+// there is none.
+std::string LogTail(const std::string& dir, const std::string& node, uint64_t begin = 0);
+// The same lines after "The end of PATH:".
+std::string EndOfLog(const std::string& dir, const std::string& node, uint64_t begin = 0);
 
 }  // namespace sextant::cli

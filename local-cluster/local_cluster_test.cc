@@ -135,9 +135,11 @@ TEST_F(LocalClusterTest, PausesAZoneAndResumesIt) {
   ASSERT_TRUE(cluster.ok()) << cluster.status();
   ASSERT_TRUE(cluster->Start(AllNames(cluster->state()), "", kGenerous).ok());
   const auto zone = *ResolveTargets(cluster->state(), {"az3"});
-  for (const auto& outcome : PauseNodes(cluster->state(), zone)) EXPECT_EQ(outcome.did, "paused");
+  for (const auto& outcome : SignalNodes(cluster->state(), zone, ProcessState::kPaused))
+    EXPECT_EQ(outcome.did, "paused");
   EXPECT_EQ(CountIn(cluster->state(), ProcessState::kPaused), 2);
-  for (const auto& outcome : ResumeNodes(cluster->state(), zone)) EXPECT_EQ(outcome.did, "resumed");
+  for (const auto& outcome : SignalNodes(cluster->state(), zone, ProcessState::kRunning))
+    EXPECT_EQ(outcome.did, "resumed");
   EXPECT_EQ(CountIn(cluster->state(), ProcessState::kPaused), 0);
 }
 

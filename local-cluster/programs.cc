@@ -5,7 +5,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <cctype>
 #include <cerrno>
 #include <csignal>
@@ -109,9 +108,8 @@ absl::StatusOr<FeatureSet> FeaturesOf(const ClusterState& state) {
 }
 
 FeatureSet MissingFeatures(const FeatureSet& had, const FeatureSet& has) {
-  FeatureSet missing;
-  std::set_difference(had.begin(), had.end(), has.begin(), has.end(),
-                      std::inserter(missing, missing.end()));
+  FeatureSet missing = had;
+  for (const std::string& name : has) missing.erase(name);
   return missing;
 }
 

@@ -42,14 +42,12 @@ void ProgressMeter::Show(uint64_t statements, uint64_t bytes) {
 }
 
 std::function<void(uint64_t bytes, uint64_t of)> ProgressMeter::ForBytes() {
-  return [this](uint64_t bytes, uint64_t of) { ShowBytes(bytes, of); };
-}
-
-void ProgressMeter::ShowBytes(uint64_t bytes, uint64_t of) {
-  if (!IsTime()) return;
-  const auto rate = static_cast<uint64_t>(static_cast<double>(bytes) / SecondsSoFar());
-  std::clog << "\r\x1b[K" << SizeText(bytes) << (of == 0 ? "" : " of " + SizeText(of)) << ", "
-            << SizeText(rate) << "/s" << std::flush;
+  return [this](uint64_t bytes, uint64_t of) {
+    if (!IsTime()) return;
+    const auto rate = static_cast<uint64_t>(static_cast<double>(bytes) / SecondsSoFar());
+    std::clog << "\r\x1b[K" << SizeText(bytes) << (of == 0 ? "" : " of " + SizeText(of)) << ", "
+              << SizeText(rate) << "/s" << std::flush;
+  };
 }
 
 }  // namespace sextant::cli

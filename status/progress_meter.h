@@ -21,7 +21,6 @@ class ProgressMeter {
 
  private:
   bool IsTime();
-  void ShowBytes(uint64_t bytes, uint64_t of);
   double SecondsSoFar() const { return absl::ToDoubleSeconds(drawn_ - start_); }
 
   const bool is_terminal_;

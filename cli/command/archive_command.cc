@@ -2,7 +2,6 @@
 #include "cli/command/archive_command.h"
 
 #include <algorithm>
-#include <cctype>
 #include <cstdlib>
 #include <filesystem>
 #include <functional>
@@ -37,7 +36,6 @@ namespace {
 
 using backup::Archive;
 using backup::ArchiveSetting;
-using Json = nlohmann::ordered_json;
 
 // For the writer to notice the setting, and to reach the target.
 constexpr absl::Duration kWriterTimeout = absl::Seconds(20);
@@ -228,14 +226,10 @@ absl::Status StartArchive(const GlobalOptions& options, const ArchiveFlags& flag
   ASSIGN_OR_RETURN(const ArchiveSetting setting, NewArchiveSetting(flags));
   ASSIGN_OR_RETURN(const auto shards, SetArchive(options, setting, flags.take_over));
   ASSIGN_OR_RETURN(const bool is_restorable, AwaitRestorable(shards, setting));
-  if (options.json()) {
-    PrintJson(Json({{"archive", setting.to}, {"restorable", is_restorable}}));
-    return absl::OkStatus();
-  }
-  std::cout << (shards.size() == 1 ? "the volume is" : Text("all ", shards.size(), " shards are"))
-            << " archived to " << setting.to << "\n";
-  if (!is_restorable) std::cout << kSnapshotIsIncomplete;
-  return absl::OkStatus();
+  return PrintResult(
+      options, {{"archive", setting.to}, {"restorable", is_restorable}},
+      Text(shards.size() == 1 ? "the volume is" : Text("all ", shards.size(), " shards are"),
+           " archived to ", setting.to, "\n", is_restorable ? "" : kSnapshotIsIncomplete));
 }
 
 absl::StatusOr<StoppedArchive> UnsetArchive(const GlobalOptions& options, const std::string& name,

@@ -8,7 +8,6 @@
 #include "absl/strings/str_join.h"
 #include "backup/files/sqlite_check.h"
 #include "backup/full/backup.h"
-#include "backup/restore/replay.h"
 #include "backup/shards/merge.h"
 #include "backup/store/scratch_file.h"
 #include "backup/store/secure_mark.h"
@@ -287,24 +286,21 @@ absl::StatusOr<WrittenDatabase> RestoreFile(const Source& source, const BackupFl
   return database;
 }
 
-NewCluster NewClusterOf(const Source& source, const BackupFlags& flags) {
-  return {.dir = flags.new_cluster,
-          .is_secure = flags.is_secure.has_value() ? flags.is_secure : source.was_secure,
-          .timeout = absl::Milliseconds(flags.timeout_ms)};
-}
-
 absl::StatusOr<WrittenDatabase> RestoreSource(const Source& source, GlobalOptions options,
                                               const BackupFlags& flags) {
   if (!flags.file.empty()) return RestoreFile(source, flags);
-  if (flags.into.empty()) return RestoreCluster(NewClusterOf(source, flags), source.write);
+  const absl::Duration timeout = absl::Milliseconds(flags.timeout_ms);
+  if (flags.into.empty()) {
+    const auto is_secure = flags.is_secure.has_value() ? flags.is_secure : source.was_secure;
+    return RestoreCluster({flags.new_cluster, is_secure, timeout}, source.write);
+  }
   // Without --into this flag names a new folder, so it has no variable.
   const char* const usual = std::getenv("SEXTANT_DIR");
   if (usual != nullptr && *usual != '\0') options.dir = usual;
   if (!flags.new_cluster.empty()) options.dir = flags.new_cluster;
   RETURN_IF_ERROR(FindRemoteCluster(&options));
-  ASSIGN_OR_RETURN(
-      WrittenDatabase written,
-      RestoreInto(options, flags.into, absl::Milliseconds(flags.timeout_ms), source.write));
+  ASSIGN_OR_RETURN(WrittenDatabase written,
+                   RestoreInto(options, flags.into, timeout, source.write));
   AwaitArchiveOfNew(options, flags.into);
   return written;
 }

@@ -1,7 +1,6 @@
 // `sextant changes`: row changes as JSON lines, which docs/guides/changes.md describes.
 #include <cerrno>
 #include <cmath>
-#include <cstdlib>
 #include <iostream>
 #include <nlohmann/json.hpp>
 

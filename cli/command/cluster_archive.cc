@@ -28,12 +28,6 @@ bool IsAboutCluster(const GlobalOptions& options) {
   return options.remote != nullptr && options.database.empty();
 }
 
-absl::StatusOr<GlobalOptions> OptionsOfNamed(GlobalOptions options, const std::string& name) {
-  options.database = name;
-  RETURN_IF_ERROR(SelectRemoteDatabase(&options));
-  return options;
-}
-
 std::vector<fleet::DatabaseRecord> DatabasesBesideMain(const fleet::Catalog& catalog) {
   std::vector<fleet::DatabaseRecord> databases;
   for (const fleet::DatabaseRecord& database : catalog.databases()) {
@@ -119,7 +113,8 @@ class ClusterArchiveStart {
  private:
   absl::Status Set(const fleet::DatabaseRecord& database) {
     const v1::ArchiveReport* const before = fleet::ArchiveOf(database, cluster_.machines());
-    ASSIGN_OR_RETURN(const GlobalOptions options, OptionsOfNamed(options_, database.name()));
+    ASSIGN_OR_RETURN(const GlobalOptions options,
+                     OptionsOfRemoteDatabase(options_, database.name()));
     ASSIGN_OR_RETURN(auto shards, SetArchive(options, setting_, takes_over_));
     shards_[database.name()] = std::move(shards);
     volumes_.emplace_back(database.volume());
@@ -185,7 +180,7 @@ absl::Status StopClusterArchive(const GlobalOptions& options) {
   absl::Status failure;
   bool is_complete = true;
   for (const fleet::DatabaseRecord& database : DatabasesBesideMain(cluster.catalog())) {
-    const absl::StatusOr<GlobalOptions> named = OptionsOfNamed(options, database.name());
+    const absl::StatusOr<GlobalOptions> named = OptionsOfRemoteDatabase(options, database.name());
     const absl::StatusOr<StoppedArchive> stopped =
         named.ok() ? UnsetArchive(*named, "the archive of " + database.name(), to) : named.status();
     const std::string lack =
@@ -211,7 +206,7 @@ void AwaitArchiveOfNew(const GlobalOptions& options, const std::string& database
   fleet::RemoteCluster& cluster = *options.remote;
   const backup::ArchiveSetting setting = fleet::SettingOf(cluster.catalog().archive());
   const auto await = [&]() -> absl::StatusOr<bool> {
-    ASSIGN_OR_RETURN(const GlobalOptions named, OptionsOfNamed(options, database));
+    ASSIGN_OR_RETURN(const GlobalOptions named, OptionsOfRemoteDatabase(options, database));
     if (fleet::FindAdmitted(cluster.state()) == nullptr) return false;
     RETURN_IF_ERROR(AwaitArchivedCatalog(&cluster, kControllerTimeout));
     return AwaitRestorable({named}, setting);

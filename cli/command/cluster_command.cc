@@ -10,7 +10,6 @@
 #include "cli/command/cluster_addresses.h"
 #include "cli/command/cluster_machines.h"
 #include "cli/command/cluster_start.h"
-#include "cli/command/cluster_status.h"
 #include "cli/command/context.h"
 #include "cli/command/database_command.h"
 #include "cli/command/engine_option.h"
@@ -45,7 +44,6 @@ struct ClusterFlags {
   bool no_wait = false;
   int timeout_ms = 60000;
   int grace_ms = 10000;
-  StatusFlags status;
 };
 
 void PrintProgress(const std::string& line) { std::cerr << line << std::endl; }
@@ -255,8 +253,7 @@ int RunDown(const GlobalOptions& options, const ClusterFlags& flags) {
   if (HasRegions(options.dir).value_or(false)) {
     return PrintOutcomes(options, StopRegions(options.dir, grace, PrintProgress));
   }
-  absl::StatusOr<LocalCluster> cluster =
-      LocalCluster::Open(options.dir, absl::Seconds(30), PrintProgress);
+  absl::StatusOr<LocalCluster> cluster = LocalCluster::Open(options.dir, PrintProgress);
   if (!cluster.ok()) return Conclude(cluster.status());
   const absl::StatusOr<Names> names = ResolveTargets(cluster->state(), {"all"});
   std::vector<NodeOutcome> outcomes;
@@ -276,8 +273,7 @@ bool MeansAllDatabases(const GlobalOptions& options, const ClusterFlags& flags) 
 
 NodeOutcomes StartTargets(const GlobalOptions& options, const ClusterFlags& flags) {
   if (HasMachineList(options.dir)) return StartMachines(options, flags.targets, RequestOf(flags));
-  ASSIGN_OR_RETURN(LocalCluster cluster,
-                   LocalCluster::Open(options.dir, absl::Seconds(30), PrintProgress));
+  ASSIGN_OR_RETURN(LocalCluster cluster, LocalCluster::Open(options.dir, PrintProgress));
   RETURN_IF_ERROR(SpeakTo(cluster.dir(), cluster.state()));
   ASSIGN_OR_RETURN(const Names names, ResolveTargets(cluster.state(), flags.targets));
   RETURN_IF_ERROR(CheckPrograms(&cluster));
@@ -299,18 +295,17 @@ int RunStart(const GlobalOptions& options, const ClusterFlags& flags) {
   return PrintOutcomes(options, StartTargets(options, flags));
 }
 
-using SignalVerb = std::vector<NodeOutcome> (*)(const ClusterState&, const Names&);
-
-NodeOutcomes SignalTargets(const GlobalOptions& options, const ClusterFlags& flags, SignalVerb verb,
+NodeOutcomes SignalTargets(const GlobalOptions& options, const ClusterFlags& flags,
                            ProcessState wanted) {
   if (HasMachineList(options.dir)) return SignalMachines(options, flags.targets, wanted);
   ASSIGN_OR_RETURN(const ClusterState state, LoadState(options.dir));
   ASSIGN_OR_RETURN(const Names names, ResolveTargets(state, flags.targets));
-  std::vector<NodeOutcome> outcomes = verb(state, names);
+  std::vector<NodeOutcome> outcomes = SignalNodes(state, names, wanted);
   if (MeansAllDatabases(options, flags)) {
-    RETURN_IF_ERROR(ForEachDatabase(options.dir, &outcomes, [verb](const DatabaseFolder& database) {
-      return verb(database.state, *ResolveTargets(database.state, {"all"}));
-    }));
+    RETURN_IF_ERROR(
+        ForEachDatabase(options.dir, &outcomes, [wanted](const DatabaseFolder& database) {
+          return SignalNodes(database.state, *ResolveTargets(database.state, {"all"}), wanted);
+        }));
   }
   if (state.is_stopped()) StopRelay(options.dir);
   return outcomes;
@@ -318,8 +313,11 @@ NodeOutcomes SignalTargets(const GlobalOptions& options, const ClusterFlags& fla
 
 // Local machines are found by their processes, because their agents may be down or paused.
 template <typename Work>
-void OnChosen(args::Command* verb, Cli* cli, Work work, const ClusterFlags* flags) {
-  verb->callback([=] {
+args::Command* AddProcessVerb(args::Command* noun, Cli* cli, const char* name, const char* help,
+                              Target target, Work work, const ClusterFlags* flags) {
+  args::Command* const verb = noun->add_subcommand(name, help);
+  AddGlobalOptions(verb, &cli->options, target);
+  return verb->callback([=] {
     cli->finds_cluster = !HasMachineList(cli->options.dir);
     cli->run = [=] { return Conclude(work(cli->options, *flags)); };
   });
@@ -346,11 +344,10 @@ void AddZoneOptions(args::Command* verb, ClusterFlags* flags) {
 }
 
 void AddUp(args::Command* noun, Cli* cli, ClusterFlags* flags) {
-  args::Command* verb =
-      noun->add_subcommand("up",
-                           "Starts a cluster of six storage nodes in three zones, a "
-                           "writer and readers, or restarts its stopped nodes.");
-  AddGlobalOptions(verb, &cli->options, Target::kClusterInDir);
+  args::Command* verb = AddProcessVerb(noun, cli, "up",
+                                       "Starts a cluster of six storage nodes in three zones, a "
+                                       "writer and readers, or restarts its stopped nodes.",
+                                       Target::kClusterInDir, RunUp, flags);
   verb->add_option("--machines", flags->machines,
                    "Runs N machines with an agent each: m1, m2, ... in the three zones in turn. A "
                    "higher number adds machines later.")
@@ -429,36 +426,30 @@ void AddUp(args::Command* noun, Cli* cli, ClusterFlags* flags) {
   verb->add_option("--timeout-ms", flags->timeout_ms, "Time limit for the writer to serve.")
       ->capture_default_str();
   verb->add_flag("--no-wait", flags->no_wait, "Returns without waiting for the writer to serve.");
-  OnChosen(verb, cli, RunUp, flags);
 }
 
 void AddDownAndStart(args::Command* noun, Cli* cli, ClusterFlags* flags) {
   args::Command* down =
-      noun->add_subcommand("down", "Stops all processes gracefully; the data stays.");
-  AddGlobalOptions(down, &cli->options, Target::kClusterInDir);
+      AddProcessVerb(noun, cli, "down", "Stops all processes gracefully; the data stays.",
+                     Target::kClusterInDir, RunDown, flags);
   down->add_option("--grace-ms", flags->grace_ms,
                    "Time after which processes that still run are killed.")
       ->capture_default_str();
-  OnChosen(down, cli, RunDown, flags);
 
-  args::Command* start = noun->add_subcommand("start", "Starts stopped nodes.");
-  AddGlobalOptions(start, &cli->options, Target::kDatabaseInDir);
+  args::Command* start = AddProcessVerb(noun, cli, "start", "Starts stopped nodes.",
+                                        Target::kDatabaseInDir, RunStart, flags);
   AddTargets(start, flags);
   start->add_option("--log-level", flags->log_level, "Lowest level that the nodes log.");
   start->add_option("--timeout-ms", flags->timeout_ms, "Time limit.")->capture_default_str();
   start->add_flag("--no-wait", flags->no_wait, "Returns without waiting for the writer to serve.");
-  OnChosen(start, cli, RunStart, flags);
 }
 
 void AddSignalVerb(args::Command* noun, Cli* cli, ClusterFlags* flags, const char* name,
-                   const char* help, SignalVerb signal_verb, ProcessState wanted) {
-  args::Command* verb = noun->add_subcommand(name, help);
-  AddGlobalOptions(verb, &cli->options, Target::kDatabaseInDir);
-  AddTargets(verb, flags);
+                   const char* help, ProcessState wanted) {
   const auto signal = [=](const GlobalOptions& options, const ClusterFlags& given) {
-    return PrintOutcomes(options, SignalTargets(options, given, signal_verb, wanted));
+    return PrintOutcomes(options, SignalTargets(options, given, wanted));
   };
-  OnChosen(verb, cli, signal, flags);
+  AddTargets(AddProcessVerb(noun, cli, name, help, Target::kDatabaseInDir, signal, flags), flags);
 }
 
 }  // namespace
@@ -470,14 +461,14 @@ void AddClusterCommands(args::Command* app, Cli* cli) {
   AddSetUpVerbs(noun, cli);
   AddUp(noun, cli, &flags);
   AddDownAndStart(noun, cli, &flags);
-  AddSignalVerb(noun, cli, &flags, "kill", "Kills nodes (SIGKILL), like a crash.", KillNodes,
+  AddSignalVerb(noun, cli, &flags, "kill", "Kills nodes (SIGKILL), like a crash.",
                 ProcessState::kStopped);
   AddSignalVerb(noun, cli, &flags, "pause",
-                "Pauses nodes (SIGSTOP): they keep their ports and stop answering.", PauseNodes,
+                "Pauses nodes (SIGSTOP): they keep their ports and stop answering.",
                 ProcessState::kPaused);
-  AddSignalVerb(noun, cli, &flags, "resume", "Resumes paused nodes (SIGCONT).", ResumeNodes,
+  AddSignalVerb(noun, cli, &flags, "resume", "Resumes paused nodes (SIGCONT).",
                 ProcessState::kRunning);
-  AddStatusVerb(noun, cli, &flags.status);
+  AddStatusVerb(noun, cli);
   AddEventsVerb(noun, cli);
   AddUpgradeVerb(noun, cli);
 }

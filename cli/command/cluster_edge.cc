@@ -65,9 +65,7 @@ absl::Status WaitForEdge(const LocalCluster& cluster, run::Deadline deadline) {
   const std::string what = edge.process == ProcessState::kRunning
                                ? Text("does not serve yet (", edge.trouble, ")")
                                : Text("is ", ToString(edge.process));
-  return absl::UnavailableError(Text("the edge ", what, ". The end of ",
-                                     LogPath(cluster.dir(), kEdgeName), ":\n",
-                                     LogTail(cluster.dir(), kEdgeName)));
+  return absl::UnavailableError(Text("the edge ", what, ". ", EndOfLog(cluster.dir(), kEdgeName)));
 }
 
 std::string HowToLogEdgeIn(const std::string& dir) {

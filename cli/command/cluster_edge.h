@@ -5,7 +5,6 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "absl/time/time.h"
 #include "common/run/deadline.h"
 #include "local-cluster/local_cluster.h"
 #include "status/edge_view.h"

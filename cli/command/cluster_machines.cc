@@ -115,10 +115,8 @@ absl::Status AwaitLocalMachines(const MachineList& list, const LocalMachines& ma
     const std::vector<MachineProcess> running = ProcessesOfMachines(list.dir);
     for (const LocalMachine& machine : machines) {
       if (FindProcess(running, machine.name, kAgentName).pid == 0) {
-        const std::string folder = list.FolderOf(machine);
-        return absl::AbortedError(Text("the agent of ", machine.name, " ended. The end of ",
-                                       LogPath(folder, kAgentName), ":\n",
-                                       LogTail(folder, kAgentName)));
+        return absl::AbortedError(Text("the agent of ", machine.name, " ended. ",
+                                       EndOfLog(list.FolderOf(machine), kAgentName)));
       }
       RETURN_IF_ERROR(WhatMachineLacks(cluster, machine.name));
     }

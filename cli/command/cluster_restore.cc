@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <iostream>
-#include <optional>
 
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"

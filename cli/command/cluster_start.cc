@@ -29,9 +29,8 @@ absl::Status WaitUntilServing(const LocalCluster& cluster, const NodeState& node
     const absl::StatusOr<bool> serving = admin::IsServing(node.listen);
     if (serving.ok() && *serving) return absl::OkStatus();
     if (StateOf(node.process) == ProcessState::kStopped) {
-      return absl::UnavailableError(Text(node.name, " ended. The end of ",
-                                         LogPath(cluster.dir(), node.name), ":\n",
-                                         LogTail(cluster.dir(), node.name)));
+      return absl::UnavailableError(
+          Text(node.name, " ended. ", EndOfLog(cluster.dir(), node.name)));
     }
     if (const auto answer = admin::AskRoles({node.listen})[0]; answer.ok()) {
       if (answer->replaced_by() != 0) {
@@ -44,9 +43,9 @@ absl::Status WaitUntilServing(const LocalCluster& cluster, const NodeState& node
       if (std::exchange(seen, now) != now) progress.Show(node.name + ": " + seen);
     }
   }
-  return absl::UnavailableError(
-      Text(node.name, " does not serve yet (", seen, "). The processes keep running. The end of ",
-           LogPath(cluster.dir(), node.name), ":\n", LogTail(cluster.dir(), node.name)));
+  return absl::UnavailableError(Text(node.name, " does not serve yet (", seen,
+                                     "). The processes keep running. ",
+                                     EndOfLog(cluster.dir(), node.name)));
 }
 
 }  // namespace

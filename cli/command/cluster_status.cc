@@ -1,6 +1,4 @@
-// Gathering and printing the status, once or until interrupted.
-#include "cli/command/cluster_status.h"
-
+// `sextant cluster status`: gathers a ClusterStatus and prints it, once or until interrupted.
 #include <unistd.h>
 
 #include <algorithm>
@@ -10,6 +8,7 @@
 #include "absl/time/clock.h"
 #include "cli/command/cluster.h"
 #include "cli/command/cluster_edge.h"
+#include "cli/command/context.h"
 #include "cli/command/region_list.h"
 #include "cli/command/terminal.h"
 #include "client/admin/status_client.h"
@@ -24,6 +23,11 @@
 
 namespace sextant::cli {
 namespace {
+
+struct StatusFlags {
+  bool watch = false;
+  int interval_ms = 1000;
+};
 
 bool IsStopped(const admin::ClusterStatus& cluster) {
   const auto is_stopped = [](const auto& node) {
@@ -96,13 +100,6 @@ absl::Status AppendStatus(const GlobalOptions& options, bool watch, std::string*
   return cluster.refusal;
 }
 
-absl::Status ShowClusterStatus(const GlobalOptions& options) {
-  std::string text;
-  absl::Status status = AppendStatus(options, /*watch=*/false, &text);
-  WriteUnescaped(text);
-  return status;
-}
-
 // Outlasts an outage. A rejected login ends it, so that a monitor notices.
 absl::Status WatchClusterStatus(const GlobalOptions& options, absl::Duration interval) {
   const bool clears = !options.json() && isatty(STDOUT_FILENO) == 1;
@@ -125,13 +122,17 @@ absl::Status WatchClusterStatus(const GlobalOptions& options, absl::Duration int
 }
 
 absl::Status RunStatus(const GlobalOptions& options, const StatusFlags& flags) {
-  return flags.watch ? WatchClusterStatus(options, absl::Milliseconds(flags.interval_ms))
-                     : ShowClusterStatus(options);
+  if (flags.watch) return WatchClusterStatus(options, absl::Milliseconds(flags.interval_ms));
+  std::string text;
+  absl::Status status = AppendStatus(options, /*watch=*/false, &text);
+  WriteUnescaped(text);
+  return status;
 }
 
 }  // namespace
 
-void AddStatusVerb(args::Command* noun, Cli* cli, StatusFlags* flags) {
+void AddStatusVerb(args::Command* noun, Cli* cli) {
+  const auto flags = std::make_shared<StatusFlags>();
   args::Command* const verb =
       AddVerb(noun, cli, "status",
               "Shows the zones, each segment's state, SCL and lag, VCL and VDL; for a "

@@ -4,7 +4,6 @@
 #include <functional>
 #include <memory>
 #include <nlohmann/json_fwd.hpp>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -59,6 +58,7 @@ void AddClusterCommands(args::Command* app, Cli* cli);
 void AddSqlCommand(args::Command* app, Cli* cli);
 void AddUpgradeVerb(args::Command* noun, Cli* cli);  // of `cluster`
 void AddSetUpVerbs(args::Command* noun, Cli* cli);   // likewise: init, connect, adopt, recover
+void AddStatusVerb(args::Command* noun, Cli* cli);
 void AddEventsVerb(args::Command* noun, Cli* cli);
 void AddNodeCommands(args::Command* app, Cli* cli);
 void AddFleetCommands(args::Command* app, Cli* cli);

@@ -290,16 +290,12 @@ bool RefusesJournal(std::string_view log) {
 absl::StatusOr<int64_t> CountUsers(const std::string& address) {
   const auto session = client::Client({address}).NewSession(
       {.preference = client::Preference::kOnly, .patience = kFactTimeout});
-  const auto count = [&session](std::string sql) -> absl::StatusOr<int64_t> {
-    client::Request request;
-    request.statements.push_back({std::move(sql)});
-    request.manages_users = true;
-    ASSIGN_OR_RETURN(const client::Reply reply, session->Execute(std::move(request)));
-    return std::get<int64_t>(reply.rows()[0][0]);
-  };
-  ASSIGN_OR_RETURN(const int64_t tables, count(auth::kHasUserTable));
-  if (tables == 0) return 0;
-  return count(Text("SELECT count(*) FROM main.", auth::kUserTable));
+  UserTable table(session.get());
+  ASSIGN_OR_RETURN(const client::Reply tables, table.Ask(auth::kHasUserTable));
+  if (std::get<int64_t>(tables.rows()[0][0]) == 0) return 0;
+  ASSIGN_OR_RETURN(const client::Reply users,
+                   table.Ask(Text("SELECT count(*) FROM main.", auth::kUserTable)));
+  return std::get<int64_t>(users.rows()[0][0]);
 }
 
 // A node answers a request that manages users only after it has read them again.

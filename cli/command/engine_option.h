@@ -4,7 +4,6 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "absl/time/time.h"
 #include "cli/command/context.h"
 #include "common/args/command.h"
 #include "common/run/deadline.h"

@@ -13,10 +13,6 @@
 namespace sextant::cli {
 namespace {
 
-struct EventFlags {
-  std::string since = "24h";
-};
-
 absl::StatusOr<std::vector<fleet::FleetEvent>> EventsSince(const fleet::RemoteCluster& cluster,
                                                            absl::Time since) {
   std::vector<fleet::FleetEvent> reported = fleet::ReportedEvents(cluster.machines());
@@ -32,9 +28,8 @@ absl::StatusOr<std::vector<fleet::FleetEvent>> EventsSince(const fleet::RemoteCl
   return reported;
 }
 
-absl::Status ShowEvents(const GlobalOptions& options, const EventFlags& flags) {
-  ASSIGN_OR_RETURN(const absl::Duration period,
-                   ParsePeriod("--since", flags.since, /*is_past=*/true));
+absl::Status ShowEvents(const GlobalOptions& options, const std::string& since) {
+  ASSIGN_OR_RETURN(const absl::Duration period, ParsePeriod("--since", since, /*is_past=*/true));
   ASSIGN_OR_RETURN(const fleet::RemoteCluster* const cluster, NeedAgents(options));
   ASSIGN_OR_RETURN(const std::vector<fleet::FleetEvent> events,
                    EventsSince(*cluster, absl::Now() - period));
@@ -44,11 +39,10 @@ absl::Status ShowEvents(const GlobalOptions& options, const EventFlags& flags) {
 }  // namespace
 
 void AddEventsVerb(args::Command* noun, Cli* cli) {
-  const auto flags = std::make_shared<EventFlags>();
+  const auto since = std::make_shared<std::string>("24h");
   AddVerb(noun, cli, "events", "Lists what has happened to machines, nodes and databases.",
-          Target::kClusterInDir, ShowEvents, flags)
-      ->add_option("--since", flags->since,
-                   "How far back the list reaches, such as 90m or 7d [24h].")
+          Target::kClusterInDir, ShowEvents, since)
+      ->add_option("--since", *since, "How far back the list reaches, such as 90m or 7d [24h].")
       ->type_name("PERIOD");
 }
 

@@ -1,6 +1,4 @@
 // `sextant fault list|run`: bad days for a cluster of its own, and whether all was explained.
-#include <unistd.h>
-
 #include <iostream>
 #include <memory>
 #include <nlohmann/json.hpp>
@@ -30,6 +28,14 @@ struct FaultFlags {
   std::string upgrade_from;
 };
 
+// The scenarios that fault::RunOperations plays, and what they show.
+constexpr std::pair<const char*, const char*> kOperationScenarios[] = {
+    {fault::kShards, fault::kShardsShows},
+    {fault::kMachines, fault::kMachinesShows},
+    {fault::kRecords, fault::kRecordsShows},
+    {fault::kBranches, fault::kBranchesShows},
+    {fault::kEverything, fault::kEverythingShows}};
+
 std::string NeedsOf(const fault::Scenario& scenario) {
   return scenario.needs.disks ? "root" : scenario.needs.edge ? "etcd" : "";
 }
@@ -46,11 +52,7 @@ int ListScenarios(const GlobalOptions& options) {
   for (const fault::Scenario& scenario : fault::Scenarios()) {
     add(scenario.name, scenario.shows, NeedsOf(scenario));
   }
-  add(fault::kShards, fault::kShardsShows, "");
-  add(fault::kMachines, fault::kMachinesShows, "");
-  add(fault::kRecords, fault::kRecordsShows, "");
-  add(fault::kBranches, fault::kBranchesShows, "");
-  add(fault::kEverything, fault::kEverythingShows, "");
+  for (const auto& [name, shows] : kOperationScenarios) add(name, shows, "");
   if (options.json()) PrintJson(list);
   return kExitOk;
 }
@@ -111,20 +113,13 @@ int RunFaults(const GlobalOptions& /*options*/, const FaultFlags& flags) {
   const std::string directory = flags.directory.empty()
                                     ? Text("./sextant-fault/", flags.scenario, "-", flags.seed)
                                     : flags.directory;
-  if (flags.scenario == fault::kEverything)
-    return PlayOperations(flags, fault::kEverythingShows, directory);
-  if (!flags.upgrade_from.empty()) {
+  if (!flags.upgrade_from.empty() && flags.scenario != fault::kEverything) {
     return Conclude(
         absl::InvalidArgumentError("--upgrade-from is only for the scenario everything"));
   }
-  if (flags.scenario == fault::kShards)
-    return PlayOperations(flags, fault::kShardsShows, directory);
-  if (flags.scenario == fault::kMachines)
-    return PlayOperations(flags, fault::kMachinesShows, directory);
-  if (flags.scenario == fault::kBranches)
-    return PlayOperations(flags, fault::kBranchesShows, directory);
-  if (flags.scenario == fault::kRecords)
-    return PlayOperations(flags, fault::kRecordsShows, directory);
+  for (const auto& [name, shows] : kOperationScenarios) {
+    if (flags.scenario == name) return PlayOperations(flags, shows, directory);
+  }
   if (flags.scenario == "all") return PlayAll(flags, directory);
   const fault::Scenario* const scenario = fault::FindScenario(flags.scenario);
   if (scenario == nullptr) {

@@ -106,8 +106,7 @@ absl::Status RecordFeatureUse(const GlobalOptions& options, const std::string& f
       (state->features.has_value() && std::ranges::count(*state->features, feature) > 0)) {
     return absl::OkStatus();
   }
-  ASSIGN_OR_RETURN(LocalCluster cluster,
-                   LocalCluster::Open(dir, absl::Seconds(30), [](const std::string&) {}));
+  ASSIGN_OR_RETURN(LocalCluster cluster, LocalCluster::Open(dir));
   return cluster.RecordUse(feature);
 }
 

@@ -8,7 +8,6 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "absl/time/time.h"
 #include "cli/command/context.h"
 #include "common/run/deadline.h"
 #include "local-cluster/local_cluster.h"

@@ -36,10 +36,7 @@ class LockedRemoteCluster final : public LockedCluster {
   }
 
   absl::StatusOr<GlobalOptions> OptionsOf(const std::string& name) const override {
-    GlobalOptions options = options_;
-    options.database = name;
-    RETURN_IF_ERROR(SelectRemoteDatabase(&options));
-    return options;
+    return OptionsOfRemoteDatabase(options_, name);
   }
 
   absl::Status Create(const WantedDatabase& wanted, run::Deadline deadline) override {

@@ -26,12 +26,9 @@
 namespace sextant::cli {
 namespace {
 
-constexpr absl::Duration kLockPatience = absl::Seconds(30);
-
 absl::StatusOr<LocalCluster> OpenDatabase(const std::string& dir, const std::string& name) {
-  return LocalCluster::Open(dir, kLockPatience, [name](const std::string& line) {
-    std::cerr << name << ": " << line << "\n";
-  });
+  return LocalCluster::Open(
+      dir, [name](const std::string& line) { std::cerr << name << ": " << line << "\n"; });
 }
 
 std::vector<std::string> OwnNodes(const LocalCluster& database) {
@@ -131,7 +128,7 @@ absl::StatusOr<LocalCluster> LockRunningCluster(const std::string& dir) {
         "a cluster with regions has only the database main, on one shard");
   }
   RETURN_IF_ERROR(LoadRunningCluster(whole).status());
-  return LocalCluster::Open(whole.dir, absl::Seconds(30), [](const std::string&) {});
+  return LocalCluster::Open(whole.dir);
 }
 
 absl::Status ForEachDatabase(const std::string& dir, std::vector<NodeOutcome>* outcomes,
@@ -222,10 +219,7 @@ absl::Status DropDatabase(const LocalCluster& cluster, const std::string& name, 
   for (const NodeOutcome& stop : database.Stop(OwnNodes(database), absl::Seconds(10))) {
     if (!stop.is_ok) return absl::UnavailableError(Text(name, "/", stop.node, " ", stop.did));
   }
-  std::vector<std::string> names;
-  for (const NodeState& node : cluster.state().nodes) {
-    if (!node.is_compute()) names.push_back(node.name);
-  }
+  const std::vector<std::string> names = NamesOfNodes(cluster.state(), /*compute=*/false);
   RETURN_IF_ERROR(DeleteFromStorage(database.state().volume(), names,
                                     cluster.state().StorageAddresses(), is_forced));
   std::error_code error;

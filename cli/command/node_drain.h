@@ -5,7 +5,6 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "absl/time/time.h"
 #include "agent/client/remote_cluster.h"
 #include "agent/core/drain.h"
 #include "common/run/deadline.h"

@@ -269,20 +269,6 @@ void AddPostgresRestoreFlags(args::Command* verb, PostgresFlags* flags) {
       ->type_name("USER");
 }
 
-void AddPostgresFetchFlags(args::Command* verb, PostgresFlags* flags) {
-  verb->add_option("file", flags->wal_file, "Name of the WAL file: %f.")->required();
-  verb->add_option("path", flags->wal_path, "Where to write it: %p.")->required();
-}
-
-void AddPostgresPromoteFlags(args::Command* verb, PostgresFlags* flags) {
-  verb->add_option(
-      "connection", flags->connection,
-      "Connection string or URI of the standby. The PG* variables supply the defaults.");
-  rpc::AddNumber(verb, "--timeout-ms", &flags->timeout_ms,
-                 "Gives up when the replay has made no progress for so long.",
-                 args::Range(1, 86'400'000));
-}
-
 }  // namespace
 
 void AddPostgresCommands(args::Command* app, Cli* cli) {
@@ -299,15 +285,21 @@ void AddPostgresCommands(args::Command* app, Cli* cli) {
           RestorePostgres),
       flags.get());
   add("backup", "Has the running attach take a base backup now, and waits for it.", BackUpPostgres);
-  AddPostgresFetchFlags(
-      add("fetch", "Gives a WAL file to a standby, as its restore_command.", FetchPostgres),
-      flags.get());
-  AddPostgresPromoteFlags(
+  args::Command* const fetch =
+      add("fetch", "Gives a WAL file to a standby, as its restore_command.", FetchPostgres);
+  fetch->add_option("file", flags->wal_file, "Name of the WAL file: %f.")->required();
+  fetch->add_option("path", flags->wal_path, "Where to write it: %p.")->required();
+  args::Command* const promote =
       add("promote",
           "Fences the primary, and waits until a standby has every acknowledged commit. Run it "
           "before pg_ctl promote, or as Patroni's pre_promote.",
-          PromotePostgres),
-      flags.get());
+          PromotePostgres);
+  promote->add_option(
+      "connection", flags->connection,
+      "Connection string or URI of the standby. The PG* variables supply the defaults.");
+  rpc::AddNumber(promote, "--timeout-ms", &flags->timeout_ms,
+                 "Gives up when the replay has made no progress for so long.",
+                 args::Range(1, 86'400'000));
   add("status", "Shows the timeline, the base backups and the restorable times.", ShowPostgres);
   add("delete", "Deletes the WAL and the base backups of a server.", DeletePostgres)
       ->add_flag("--yes", flags->yes, "Confirms the deletion.");

@@ -36,7 +36,6 @@
 #include "local-cluster/local_cluster.h"
 #include "local-cluster/regions.h"
 #include "sextant/v1/redo.grpc.pb.h"
-#include "status/progress_meter.h"
 
 namespace sextant::cli {
 namespace {
@@ -111,10 +110,8 @@ absl::Status Rejoin::Export(VolumeEpoch epoch) {
   if (!is_own || !note.is_done || !std::filesystem::exists(file)) {
     RETURN_IF_ERROR(write_note(false));
     std::cerr << "exporting the database of " << flags_.region << " to " << flags_.file << "\n";
-    ProgressMeter meter(0);
-    RETURN_IF_ERROR(ExportFromStorage({cluster_.state().StorageAddresses()}, file,
-                                      file::Existing::kReplace, meter.ForBytes())
-                        .status());
+    const StoredVolume stored{cluster_.state().StorageAddresses()};
+    RETURN_IF_ERROR(ExportFromStorage(stored, file, file::Existing::kReplace).status());
     RETURN_IF_ERROR(write_note(true));
   }
   done_.has_exported = true;
@@ -210,10 +207,10 @@ absl::StatusOr<Rejoined> RejoinWithoutAgents(const GlobalOptions& options,
   ASSIGN_OR_RETURN(const PrimaryRegion primary, FindPrimaryRegion(views, flags.region));
   if (options.endpoints.empty()) {
     ASSIGN_OR_RETURN(const std::vector<Region> regions, LoadRegions(world.dir));
-    ASSIGN_OR_RETURN(
-        LocalCluster cluster,
-        LocalCluster::Open(std::ranges::find(regions, flags.region, &Region::name)->dir,
-                           admin::kControlTimeout, [](const std::string&) {}));
+    ASSIGN_OR_RETURN(LocalCluster cluster,
+                     LocalCluster::Open(
+                         std::ranges::find(regions, flags.region, &Region::name)->dir,
+                         [](const std::string&) {}, admin::kControlTimeout));
     RETURN_IF_ERROR(cluster.EnsureOwnAddresses());
     return Rejoin(world, flags, primary, std::move(cluster)).Run();
   }

@@ -33,11 +33,6 @@ sigset_t BlockEnds() {
   return ends;
 }
 
-void AwaitEnd(const sigset_t& ends) {
-  int signal = 0;
-  sigwait(&ends, &signal);
-}
-
 // The nodes exit when their folder is deleted, and the relay must not outlive them.
 absl::Status AwaitEndOrRemoval(const sigset_t& ends, const std::string& dir) {
   ASSIGN_OR_RETURN(const file::File folder, file::File::Open(dir, O_RDONLY | O_DIRECTORY));
@@ -120,7 +115,8 @@ absl::Status RunRelay(const std::vector<std::string>& links, absl::Duration roun
     RETURN_IF_ERROR(relay->AddLink(listen, target, target, listen).status());
     RETURN_IF_ERROR(relay->Set(listen, target, {.there = way, .back = way}));
   }
-  AwaitEnd(ends);
+  int signal = 0;
+  sigwait(&ends, &signal);
   return absl::OkStatus();
 }
 

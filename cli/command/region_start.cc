@@ -72,8 +72,7 @@ absl::Status EnsureRelayFor(LocalCluster* cluster) {
   // The other regions of a copied folder still have the original's addresses.
   for (const Region& region : regions) {
     if (!region.state.is_copy || region.name == cluster->state().region) continue;
-    ASSIGN_OR_RETURN(LocalCluster copy,
-                     LocalCluster::Open(region.dir, absl::Seconds(30), [](const std::string&) {}));
+    ASSIGN_OR_RETURN(LocalCluster copy, LocalCluster::Open(region.dir));
     RETURN_IF_ERROR(copy.EnsureOwnAddresses());
   }
   RETURN_IF_ERROR(cluster->EnsureOwnAddresses());
@@ -148,8 +147,7 @@ absl::StatusOr<std::vector<NodeOutcome>> StopRegions(const std::string& dir, abs
   ASSIGN_OR_RETURN(const std::vector<Region> regions, LoadRegions(dir));
   std::vector<NodeOutcome> outcomes;
   for (const Region& region : regions) {
-    ASSIGN_OR_RETURN(LocalCluster cluster,
-                     LocalCluster::Open(region.dir, absl::Seconds(30), progress));
+    ASSIGN_OR_RETURN(LocalCluster cluster, LocalCluster::Open(region.dir, progress));
     ASSIGN_OR_RETURN(const std::vector<std::string> names,
                      ResolveTargets(cluster.state(), {"all"}));
     for (NodeOutcome& outcome : cluster.Stop(names, grace)) {

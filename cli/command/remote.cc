@@ -334,6 +334,12 @@ absl::Status SelectRemoteDatabase(GlobalOptions* options) {
   return absl::OkStatus();
 }
 
+absl::StatusOr<GlobalOptions> OptionsOfRemoteDatabase(GlobalOptions options, std::string name) {
+  options.database = std::move(name);
+  RETURN_IF_ERROR(SelectRemoteDatabase(&options));
+  return options;
+}
+
 absl::StatusOr<fleet::RemoteCluster*> NeedAgents(const GlobalOptions& options) {
   if (options.remote == nullptr) {
     return absl::FailedPreconditionError(

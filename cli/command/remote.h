@@ -4,7 +4,6 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "absl/time/time.h"
 #include "agent/client/founding.h"
 #include "agent/client/remote_cluster.h"
 #include "cli/command/cluster.h"
@@ -18,6 +17,7 @@ namespace sextant::cli {
 absl::Status FindRemoteCluster(GlobalOptions* options);
 // Sets options->endpoints to the compute nodes of --database.
 absl::Status SelectRemoteDatabase(GlobalOptions* options);
+absl::StatusOr<GlobalOptions> OptionsOfRemoteDatabase(GlobalOptions options, std::string name);
 // FAILED_PRECONDITION: the command works only with agents. UNAVAILABLE: none answers.
 absl::StatusOr<fleet::RemoteCluster*> NeedAgents(const GlobalOptions& options);
 std::unique_ptr<Cluster> ClusterOfAgents(const GlobalOptions& options);

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <map>
 #include <set>
-#include <utility>
 
 #include "agent/core/adoption.h"
 #include "client/admin/status_client.h"

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <filesystem>
 #include <iostream>
-#include <memory>
 #include <utility>
 
 #include "absl/time/clock.h"
@@ -18,7 +17,6 @@
 #include "common/base/database.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "status/progress_meter.h"
 
 namespace sextant::cli {
 namespace {
@@ -138,10 +136,8 @@ class RemoteRejoin {
     RETURN_IF_ERROR(plan().status());  // an outdated writer may have committed meanwhile
     if (!flags_.file.empty()) {
       std::cerr << "exporting the database of " << flags_.region << " to " << flags_.file << "\n";
-      ProgressMeter meter(0);
-      RETURN_IF_ERROR(ExportFromStorage({fleet::AddressesOf(StorageNodes())}, flags_.file,
-                                        file::Existing::kKeep, meter.ForBytes())
-                          .status());
+      const StoredVolume stored{fleet::AddressesOf(StorageNodes())};
+      RETURN_IF_ERROR(ExportFromStorage(stored, flags_.file, file::Existing::kKeep).status());
       done->has_exported = true;
     }
     return ChangeMain([](auto* main) { main->set_is_emptying(true); });

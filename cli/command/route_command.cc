@@ -41,8 +41,8 @@ absl::Status WriteRegion(const GlobalOptions& options, const RouteFlags& flags) 
   return DidRoute(options, flags.name, Text("is at ", absl::StrJoin(flags.values, ", ")));
 }
 
-absl::Status RemoveRecord(const GlobalOptions& options, const RouteFlags& flags,
-                          std::string_view kind, const char* what) {
+absl::Status RemoveRecord(std::string_view kind, const char* what, const GlobalOptions& options,
+                          const RouteFlags& flags) {
   ASSIGN_OR_RETURN(const bool was_there,
                    edge::EtcdClient(flags.etcd).Remove(Text(kind, flags.name)));
   if (!was_there) {
@@ -50,13 +50,6 @@ absl::Status RemoveRecord(const GlobalOptions& options, const RouteFlags& flags,
                                     " in etcd: `sextant route list` shows the routes and regions"));
   }
   return DidRoute(options, flags.name, Text("has no ", what, " any more"));
-}
-
-absl::Status RemoveRoute(const GlobalOptions& options, const RouteFlags& flags) {
-  return RemoveRecord(options, flags, edge::kRoutes, "route");
-}
-absl::Status RemoveRegion(const GlobalOptions& options, const RouteFlags& flags) {
-  return RemoveRecord(options, flags, edge::kRegions, "address");
 }
 
 // A record that is not understood is shown as it is.
@@ -112,10 +105,10 @@ std::string CheckRegion(const std::string& text) {
   return text;
 }
 
-using RouteVerb = absl::Status (*)(const GlobalOptions&, const RouteFlags&);
+using RouteVerb = std::function<absl::Status(const GlobalOptions&, const RouteFlags&)>;
 
 args::Command* AddRouteVerb(args::Command* noun, Cli* cli, RouteFlags* flags, const char* name,
-                            const char* help, RouteVerb run) {
+                            const char* help, const RouteVerb& run) {
   const auto work = [run](const GlobalOptions& options, const RouteFlags& given) {
     RETURN_IF_ERROR(
         rpc::UseTls({.cert = options.tls_cert, .key = options.tls_cert, .ca = options.tls_ca}));
@@ -134,7 +127,7 @@ void AddRouteCommands(args::Command* app, Cli* cli) {
   static RouteFlags flags;  // lives as long as the callbacks that read it
   args::Command* const noun =
       AddNoun(app, "route", "Manages the regions that users read from, for edges that use etcd.");
-  const auto add = [&](const char* name, const char* help, RouteVerb run) {
+  const auto add = [&](const char* name, const char* help, const RouteVerb& run) {
     return AddRouteVerb(noun, cli, &flags, name, help, run);
   };
   const auto take_user = [](const std::string& text) { flags.name = CheckRouteUser(text); };
@@ -147,7 +140,8 @@ void AddRouteCommands(args::Command* app, Cli* cli) {
   set->add_option_function<std::string>("user", take_user, kUser)->required();
   AddRegionsOfRoute(set, &flags)->required();
 
-  args::Command* const remove = add("remove", "Removes a user's route.", RemoveRoute);
+  args::Command* const remove = add("remove", "Removes a user's route.",
+                                    std::bind_front(RemoveRecord, edge::kRoutes, "route"));
   remove->add_option_function<std::string>("user", take_user, kUser)->required();
 
   args::Command* const list = add("list", "Shows routes and regions.", ListRoutes);
@@ -167,9 +161,9 @@ void AddRouteCommands(args::Command* app, Cli* cli) {
       ->required()
       ->check(rpc::kAddress);
 
-  args::Command* const remove_region =
-      add("remove-region",
-          "Removes a region from all edges, except those that name it in --region.", RemoveRegion);
+  args::Command* const remove_region = add(
+      "remove-region", "Removes a region from all edges, except those that name it in --region.",
+      std::bind_front(RemoveRecord, edge::kRegions, "address"));
   remove_region->add_option_function<std::string>("name", take_region, "Name of the region.")
       ->required();
 }

@@ -17,7 +17,6 @@
 #include "client/admin/cluster_status.h"
 #include "client/admin/compute_client.h"
 #include "client/admin/status_client.h"
-#include "common/base/database.h"
 #include "common/base/format.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -43,11 +42,6 @@ struct SegmentFlags {
   int timeout_ms = 600'000;
 };
 
-absl::StatusOr<v1::ComputeStatus> AskWriterStatus(const GlobalOptions& options) {
-  ASSIGN_OR_RETURN(WriterAnswer writer, AskWriterOfVolume(options));
-  return std::move(writer.status);
-}
-
 Json PgJson(const v1::PgProgress& pg) {
   Json json = {{"pg", pg.pg()},
                {"membership", pg.membership()},
@@ -69,7 +63,8 @@ Json PgJson(const v1::PgProgress& pg) {
 }
 
 absl::Status ShowStatus(const GlobalOptions& options) {
-  ASSIGN_OR_RETURN(const v1::ComputeStatus status, AskWriterStatus(options));
+  ASSIGN_OR_RETURN(const WriterAnswer writer, AskWriterOfVolume(options));
+  const v1::ComputeStatus& status = writer.status;
   if (status.pgs().empty()) {
     return absl::UnavailableError(Text("the members are unknown, because no writer is open: ",
                                        status.node(), " is ", status.role(), ", ", status.phase()));
@@ -134,9 +129,9 @@ absl::Status WaitUntilOver(const GlobalOptions& options, const admin::SegmentRep
                            bool is_undo, std::optional<uint32_t> slot, run::Deadline deadline) {
   ProgressPrinter printer;
   for (run::Poll poll(deadline, kPollInterval); poll.Next();) {
-    const absl::StatusOr<v1::ComputeStatus> status = AskWriterStatus(options);
-    if (admin::IsLoginRejected(status.status())) return status.status();
-    if (const v1::PgProgress* pg = status.ok() ? GroupOf(*status, wish.pg) : nullptr) {
+    const absl::StatusOr<WriterAnswer> writer = AskWriterOfVolume(options);
+    if (admin::IsLoginRejected(writer.status())) return writer.status();
+    if (const v1::PgProgress* pg = writer.ok() ? GroupOf(writer->status, wish.pg) : nullptr) {
       const bool is_under_way =
           std::ranges::count(pg->changes(), wish.from, &v1::ChangeProgress::from) > 0;
       if (pg->is_in_effect() && !is_under_way) return admin::CheckOutcome(*pg, wish, is_undo, slot);

@@ -335,18 +335,14 @@ class SetUp {
 
   absl::Status PrintSetUp(const char* outcome) const {
     RETURN_IF_ERROR(cluster().Save());
-    if (options_.json()) {
-      PrintJson({{"machines", MachinesJson(cluster().state())}});
-      return absl::OkStatus();
-    }
-    std::cout << DrawMachines(cluster().state()) << "the cluster " << outcome
-              << "; commands find it by --dir " << options_.dir << "\n";
+    std::string text = Text(DrawMachines(cluster().state()), "the cluster ", outcome,
+                            "; commands find it by --dir ", options_.dir, "\n");
     for (const fleet::PlacedServer& edge :
          fleet::EdgesOf(cluster().catalog(), cluster().machines())) {
-      std::cout << "clients in zone " << edge.machine->zone() << ": MySQL at "
-                << edge.server->mysql() << ", HTTP at " << edge.server->http() << "\n";
+      text += Text("clients in zone ", edge.machine->zone(), ": MySQL at ", edge.server->mysql(),
+                   ", HTTP at ", edge.server->http(), "\n");
     }
-    return absl::OkStatus();
+    return PrintResult(options_, {{"machines", MachinesJson(cluster().state())}}, text);
   }
 
   GlobalOptions options_;

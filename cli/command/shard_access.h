@@ -5,7 +5,6 @@
 #include <memory>
 
 #include "absl/status/statusor.h"
-#include "absl/time/time.h"
 #include "cli/command/context.h"
 #include "cli/command/locked_cluster.h"
 #include "common/run/deadline.h"

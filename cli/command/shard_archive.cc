@@ -30,7 +30,10 @@ absl::StatusOr<std::optional<backup::ArchiveSetting>> InheritedSetting(const Glo
   return setting;
 }
 
-absl::Status WriteSettingAt(const WriterAnswer& writer, const backup::ArchiveSetting& setting) {
+absl::Status WriteSettingAt(const GlobalOptions& shard, backup::ArchiveSetting setting,
+                            bool takes_over = false) {
+  ASSIGN_OR_RETURN(const WriterAnswer writer, AskWriter(shard));
+  if (takes_over) setting.take_over_in = VolumeEpoch(writer.status.epoch());
   return backup::WriteSetting(writer.address, VolumeId(writer.status.volume()),
                               writer.status.page_bytes(), setting);
 }
@@ -92,11 +95,7 @@ absl::Status ExtendArchive(const std::vector<GlobalOptions>& shards, bool takes_
     ASSIGN_OR_RETURN(std::optional<backup::ArchiveSetting> setting,
                      InheritedSetting(shards[0], number));
     if (!setting.has_value()) break;
-    const absl::Status written = [&]() -> absl::Status {
-      ASSIGN_OR_RETURN(const WriterAnswer writer, AskWriter(shards[number]));
-      if (takes_over) setting->take_over_in = VolumeEpoch(writer.status.epoch());
-      return WriteSettingAt(writer, *setting);
-    }();
+    const absl::Status written = WriteSettingAt(shards[number], *std::move(setting), takes_over);
     RETURN_IF_ERROR(ErrorAbout(
         Text("shard ", number, " is not archived until `sextant backup start` succeeds"), written));
   }
@@ -108,8 +107,7 @@ absl::Status NewShardArchive::Prepare() {
   if (!inherited.has_value()) return absl::OkStatus();
   RETURN_IF_ERROR(CheckNodesCountCommits({first_, added_}));
   // A setting without a target starts nothing. The volume grows for it now, and not in the pause.
-  ASSIGN_OR_RETURN(const WriterAnswer writer, AskWriter(added_));
-  return WriteSettingAt(writer, backup::ArchiveSetting());
+  return WriteSettingAt(added_, backup::ArchiveSetting());
 }
 
 absl::Status NewShardArchive::Begin() {
@@ -120,8 +118,7 @@ absl::Status NewShardArchive::Begin() {
   volume_ = std::make_unique<client::Volume>(nodes);
   ASSIGN_OR_RETURN(split_after_, volume_->Hold());
   setting_->shard->split_after = Lsn(split_after_->lsn());
-  ASSIGN_OR_RETURN(const WriterAnswer writer, AskWriter(added_));
-  return WriteSettingAt(writer, *setting_);
+  return WriteSettingAt(added_, *setting_);
 }
 
 void NewShardArchive::Await() {

@@ -13,7 +13,6 @@
 #include "backup/archive/setting.h"
 #include "cli/command/context.h"
 #include "client/volume.h"
-#include "shards/split/sharded_database.h"
 
 namespace sextant::cli {
 

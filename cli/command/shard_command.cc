@@ -58,9 +58,9 @@ nlohmann::ordered_json ShardJson(ShardedDatabase* database, shard::ShardNumber n
   return json;
 }
 
-void PrintShard(const nlohmann::ordered_json& shard) {
+std::string ShardLine(const nlohmann::ordered_json& shard) {
   const bool has_writer = !shard["writer"].is_null();
-  std::cout << absl::StrFormat(
+  return absl::StrFormat(
       "%-5d  %-9s  %-9s  %9s  %10s  %5.1f %%  %s%s\n", shard["shard"].get<int>(),
       shard["database"].get<std::string>(),
       has_writer ? shard["writer"].get<std::string>() : "none",
@@ -76,16 +76,12 @@ absl::Status ListShards(const GlobalOptions& options, const ShardFlags& /*flags*
   for (const shard::ShardNumber number : database->map().numbers()) {
     shards.push_back(ShardJson(database.get(), number));
   }
-  if (options.json()) {
-    PrintJson({{"shards", std::move(shards)}, {"keys", database->map().keys}});
-    return absl::OkStatus();
-  }
-  std::cout << "shard  database   writer          size     commits    share  slots\n";
-  for (const nlohmann::ordered_json& shard : shards) PrintShard(shard);
+  std::string text = "shard  database   writer          size     commits    share  slots\n";
+  for (const nlohmann::ordered_json& shard : shards) text += ShardLine(shard);
   for (const auto& [table, key] : database->map().keys) {
-    std::cout << table << " is sharded by " << key << "\n";
+    text += Text(table, " is sharded by ", key, "\n");
   }
-  return absl::OkStatus();
+  return PrintResult(options, {{"shards", shards}, {"keys", database->map().keys}}, text);
 }
 
 // Everything that can refuse a split, before a volume is made for it.

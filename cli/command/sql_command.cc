@@ -16,7 +16,6 @@
 #include "cli/sql/shell.h"
 #include "client/session.h"
 #include "common/base/status.h"
-#include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
 #include "common/run/thread.h"
 #include "status/draw.h"
@@ -82,10 +81,7 @@ ShellOptions MakeShellOptions(const GlobalOptions& options, const SqlFlags& flag
 // Ctrl-C ends what runs (at the prompt it is a key like others: prompt.h); where that does not
 // help, a second one ends the shell. A thread of its own waits for the signal: no handler could do
 // either safely.
-void WatchForInterrupts(Shell* shell) {
-  sigset_t interrupt;
-  sigemptyset(&interrupt);
-  sigaddset(&interrupt, SIGINT);
+void WatchForInterrupts(Shell* shell, const sigset_t& interrupt) {
   termios terminal{};
   tcgetattr(STDIN_FILENO, &terminal);
   std::thread([shell, interrupt, terminal] {
@@ -106,7 +102,7 @@ int RunPrompt(const GlobalOptions& options, const SqlFlags& flags) {
   sigaddset(&interrupt, SIGINT);
   pthread_sigmask(SIG_BLOCK, &interrupt, nullptr);
   static Shell* const shell = new Shell(MakeShellOptions(options, flags));  // outlives the watcher
-  WatchForInterrupts(shell);
+  WatchForInterrupts(shell, interrupt);
   shell->RunInteractively();
   return shell->exit_code().value_or(kExitOk);
 }

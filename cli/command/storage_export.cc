@@ -18,6 +18,7 @@
 #include "common/rpc/status.h"
 #include "common/rpc/storage_wire.h"
 #include "sextant/v1/storage.grpc.pb.h"
+#include "status/progress_meter.h"
 
 namespace sextant::cli {
 namespace {
@@ -159,12 +160,12 @@ absl::StatusOr<std::optional<LastResort>> FindLastResort(const StoredVolume& sto
 absl::StatusOr<backup::CopiedDatabase> ExportFromStorage(const StoredVolume& stored,
                                                          const std::string& path,
                                                          file::Existing existing,
-                                                         const backup::Progress& progress,
                                                          std::optional<Lsn> accepted) {
   GrpcStorageReader storage(stored);
+  ProgressMeter meter(0);
   return backup::ExportPages(
       [&](const backup::TakePage& take) { return ScanStorage(&storage, accepted, take); }, path,
-      existing, progress);
+      existing, meter.ForBytes());
 }
 
 }  // namespace sextant::cli

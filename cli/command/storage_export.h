@@ -36,6 +36,6 @@ absl::StatusOr<std::optional<LastResort>> FindLastResort(const StoredVolume& sto
 // left, if that reaches this LSN.
 absl::StatusOr<backup::CopiedDatabase> ExportFromStorage(
     const StoredVolume& stored, const std::string& path, file::Existing existing,
-    const backup::Progress& progress, std::optional<Lsn> accepted = std::nullopt);
+    std::optional<Lsn> accepted = std::nullopt);
 
 }  // namespace sextant::cli

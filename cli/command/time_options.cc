@@ -1,10 +1,10 @@
 // See time_options.h.
 #include "cli/command/time_options.h"
 
-#include <cctype>
 #include <string>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "client/moment_text.h"
@@ -42,10 +42,8 @@ void AddAsOf(args::Command* verb, const std::string& help,
 
 absl::StatusOr<absl::Duration> ParsePeriod(const char* flag, const std::string& text, bool is_past,
                                            absl::Duration least) {
-  std::string plain;
-  for (const char c : text.substr(is_past && text.starts_with('-') ? 1 : 0)) {
-    if (c != ' ') plain += static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  }
+  std::string plain = absl::AsciiStrToLower(text.substr(is_past && text.starts_with('-') ? 1 : 0));
+  std::erase(plain, ' ');
   const std::optional<absl::Duration> period = ParseDuration(plain);
   if (!period.has_value()) {
     return absl::InvalidArgumentError(

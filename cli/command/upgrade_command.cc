@@ -83,8 +83,7 @@ absl::StatusOr<std::vector<UpgradedCluster>> LockClusters(const std::string& dir
   for (const Region& region : regions) {
     const std::string prefix = region.name.empty() ? "" : region.name + ": ";
     const auto print = [prefix](const std::string& line) { std::cerr << prefix << line << "\n"; };
-    ASSIGN_OR_RETURN(LocalCluster cluster,
-                     LocalCluster::Open(region.dir, absl::Seconds(30), print));
+    ASSIGN_OR_RETURN(LocalCluster cluster, LocalCluster::Open(region.dir, print));
     clusters.push_back({std::move(cluster), prefix});
   }
   return clusters;

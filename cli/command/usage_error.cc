@@ -2,6 +2,7 @@
 #include "cli/command/usage_error.h"
 
 #include <algorithm>
+#include <functional>
 #include <numeric>
 #include <utility>
 #include <vector>
@@ -60,25 +61,20 @@ std::string FindBelow(const args::Command& app, const std::string& name) {
   return "";
 }
 
-std::string Joined(const std::vector<std::string>& words) {
-  return std::string(absl::StrJoin(words, " "));
+// The one of `words` that `word` was probably meant to be; empty: none is near.
+std::string NearestWord(const std::string& word, const std::vector<std::string>& words) {
+  const auto nearest = std::ranges::min_element(words, {}, std::bind_front(Distance, word));
+  return nearest != words.end() && Distance(word, *nearest) <= kNear ? *nearest : "";
 }
 
 }  // namespace
-
-std::string NearestWord(const std::string& word, const std::vector<std::string>& words) {
-  const auto nearer = [&word](const std::string& a, const std::string& b) {
-    return Distance(word, a) < Distance(word, b);
-  };
-  const auto nearest = std::min_element(words.begin(), words.end(), nearer);
-  return nearest != words.end() && Distance(word, *nearest) <= kNear ? *nearest : "";
-}
 
 std::string ExplainUsageError(const args::Command& app, const args::Stop& error) {
   const Named named = FollowNames(app);
   const std::vector<std::string> before = app.remaining(), unknown = named.command->remaining();
   if (named.command != &app && !before.empty()) {
-    return Text(before.front(), " goes after the verb: ", named.path, " ", Joined(before));
+    return Text(before.front(), " goes after the verb: ", named.path, " ",
+                absl::StrJoin(before, " "));
   }
   const std::vector<std::string> commands = CommandsOf(*named.command);
   const bool lacks_command = !commands.empty() && error.kind == args::Stop::kIncomplete;
@@ -90,7 +86,7 @@ std::string ExplainUsageError(const args::Command& app, const args::Stop& error)
                 meant.empty() ? "" : Text(": did you mean '", meant, "'?"));
   }
   if (unknown.empty()) return error.message;
-  return Text("`", named.path, "` does not take ", Joined(unknown));
+  return Text("`", named.path, "` does not take ", absl::StrJoin(unknown, " "));
 }
 
 }  // namespace sextant::cli

@@ -23,7 +23,6 @@
 #include "client/session_admin.h"
 #include "common/auth/secret.h"
 #include "common/auth/user_registry.h"
-#include "common/auth/user_table.h"
 #include "common/base/features.h"
 #include "common/base/format.h"
 #include "common/base/status.h"
@@ -58,10 +57,6 @@ struct UserFlags {
     return user;
   }
 };
-
-absl::Status NoSuchUser(const std::string& name) {
-  return absl::NotFoundError(Text("there is no user ", name, ": `sextant user list` shows them"));
-}
 
 // Who has a certificate needs no admin to manage users.
 bool HasCertificate() { return !rpc::TlsInUse().cert.empty(); }
@@ -115,7 +110,9 @@ absl::StatusOr<std::optional<User>> Revise(UserTable& table, const std::string& 
                                            const Revision& revision) {
   ASSIGN_OR_RETURN(const std::vector<User> users, table.List());
   const auto user = std::ranges::find(users, name, &User::name);
-  if (user == users.end()) return NoSuchUser(name);
+  if (user == users.end()) {
+    return absl::NotFoundError(Text("there is no user ", name, ": `sextant user list` shows them"));
+  }
   ASSIGN_OR_RETURN(std::optional<User> next, revision(*user, users));
   RETURN_IF_ERROR(CheckChange(users, name, next));
   return next;
@@ -314,7 +311,8 @@ std::string ListedLine(const User& user) {
 }
 
 absl::Status RunList(const GlobalOptions& options, const UserFlags&) {
-  const absl::StatusOr<std::vector<User>> users = ListUsers(options);
+  ASSIGN_OR_RETURN(const std::vector<std::string> endpoints, ComputeEndpoints(options));
+  const auto users = UserTable(client::Client(endpoints).NewSession().get()).List();
   if (!users.ok()) return ByOutcome(users.status());
   Json json = Json::array();
   std::string lines;

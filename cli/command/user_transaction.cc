@@ -53,9 +53,4 @@ absl::Status ChangeUsers(const GlobalOptions& options, const UserChange& change)
   return CommitUserChange(*client::Client(endpoints).NewSession(), /*user=*/"", change);
 }
 
-absl::StatusOr<std::vector<User>> ListUsers(const GlobalOptions& options) {
-  ASSIGN_OR_RETURN(const auto endpoints, ComputeEndpoints(options));
-  return UserTable(client::Client(endpoints).NewSession().get()).List();
-}
-
 }  // namespace sextant::cli

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "absl/status/statusor.h"
+#include "absl/status/status.h"
 #include "cli/command/context.h"
 #include "cli/command/user_table.h"
 
@@ -18,7 +18,6 @@ absl::Status ChangeUsers(const GlobalOptions& options, const UserChange& change)
 // one of them may hold.
 absl::Status CommitUserChange(client::Session& session, const std::string& user,
                               const UserChange& change);
-absl::StatusOr<std::vector<auth::User>> ListUsers(const GlobalOptions& options);
 
 bool IsLastingAdmin(const auth::User& user);
 // Only who has a certificate can come to this.

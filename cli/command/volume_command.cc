@@ -49,21 +49,16 @@ absl::Status Show(const GlobalOptions& options) {
     return absl::UnavailableError(
         Text("the volume is not open: ", status.phase(), " ", status.detail()));
   }
-  if (options.json()) {
-    PrintJson(ShowJson(status));
-    return absl::OkStatus();
-  }
-  std::cout << "volume      " << FormatVolumeId(VolumeId(status.volume())) << "\npages       "
-            << FormatByteSize(status.page_bytes()) << " each\nsegments    " << status.pgs_size()
-            << " protection group(s) of " << FormatByteSize(status.segment_bytes())
-            << "\nepoch       " << status.epoch() << "\nhead        " << status.head()
-            << "\nVCL         " << status.vcl() << "\nVDL         " << status.vdl()
-            << "\nPGMRPL      " << status.pgmrpl() << "\n";
+  std::string text =
+      Text("volume      ", FormatVolumeId(VolumeId(status.volume())), "\npages       ",
+           FormatByteSize(status.page_bytes()), " each\nsegments    ", status.pgs_size(),
+           " protection group(s) of ", FormatByteSize(status.segment_bytes()), "\nepoch       ",
+           status.epoch(), "\nhead        ", status.head(), "\nVCL         ", status.vcl(),
+           "\nVDL         ", status.vdl(), "\nPGMRPL      ", status.pgmrpl(), "\n");
   for (const v1::PgProgress& pg : status.pgs()) {
-    std::cout << absl::StrFormat("pg %-8d last LSN %d, PGCL %d\n", pg.pg(), pg.last_lsn(),
-                                 pg.pgcl());
+    text += absl::StrFormat("pg %-8d last LSN %d, PGCL %d\n", pg.pg(), pg.last_lsn(), pg.pgcl());
   }
-  return absl::OkStatus();
+  return PrintResult(options, ShowJson(status), text);
 }
 
 void PrintRecord(const GlobalOptions& options, const client::LogRecord& record, bool is_cpl) {

@@ -68,8 +68,7 @@ Exported ExportByStorage(const GlobalOptions& options, const FileFlags& flags) {
   ASSIGN_OR_RETURN(const StoredVolume stored, StorageEndpoints(options));
   ASSIGN_OR_RETURN(const std::optional<Lsn> accepted,
                    AcceptLoss(options, flags.loss, LossUse::kExport));
-  ProgressMeter meter(0);
-  return ExportFromStorage(stored, flags.file, flags.existing(), meter.ForBytes(), accepted);
+  return ExportFromStorage(stored, flags.file, flags.existing(), accepted);
 }
 
 Exported ExportShards(ShardedDatabase* database, const FileFlags& flags) {

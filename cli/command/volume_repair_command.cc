@@ -7,10 +7,10 @@
 
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
-#include "agent/client/remote_cluster.h"
 #include "cli/command/accept_loss.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
+#include "cli/command/remote.h"
 #include "client/admin/compute_client.h"
 #include "client/admin/status_client.h"
 #include "common/base/database.h"
@@ -193,13 +193,10 @@ void WarnOfSilentComputeNodes(const GlobalOptions& options) {
 // The catalog usually has its copies on the same nodes.
 void AdviseOnCatalog(const GlobalOptions& options) {
   if (options.remote == nullptr || options.database == kCatalogDatabase) return;
-  GlobalOptions catalog = options;
-  catalog.database = kCatalogDatabase;
-  catalog.endpoints =
-      options.remote->EndpointsOf(kCatalogDatabase).value_or(std::vector<std::string>());
-  if (catalog.endpoints.empty()) return;
-  const absl::StatusOr<RepairReport> report = Repairer(catalog).Call({});
-  const std::string command = report.ok() ? RepairCommandFor(catalog, *report) : "";
+  const absl::StatusOr<GlobalOptions> catalog = OptionsOfRemoteDatabase(options, kCatalogDatabase);
+  if (!catalog.ok() || catalog->endpoints.empty()) return;
+  const absl::StatusOr<RepairReport> report = Repairer(*catalog).Call({});
+  const std::string command = report.ok() ? RepairCommandFor(*catalog, *report) : "";
   if (command.empty() || report->state() != RepairReport::NO_WRITE_QUORUM) return;
   std::cerr << "warning: the catalog cannot be written either. If its nodes are lost, run:\n  "
             << command << "\n";
