@@ -228,9 +228,7 @@ std::vector<HoldView> HoldsOf(const std::vector<ComputeNodeAnswer>& compute) {
       hold.set_held_bytes(reader.held_bytes());
     }
   }
-  std::stable_sort(holds.begin(), holds.end(), [](const HoldView& a, const HoldView& b) {
-    return a.hold.read_point() < b.hold.read_point();
-  });
+  std::ranges::stable_sort(holds, {}, [](const HoldView& view) { return view.hold.read_point(); });
   return holds;
 }
 
@@ -284,9 +282,7 @@ ClusterStatus MakeClusterStatus(KnownNodes known, const std::vector<StorageAnswe
   cluster.time_zones = DifferentTimeZones(compute);
   cluster.clocks = SkewOf(storage, compute);
   cluster.refusal = FirstRefusal(compute);
-  std::sort(cluster.nodes.begin(), cluster.nodes.end(), [](const auto& a, const auto& b) {
-    return std::tie(a.zone, a.name) < std::tie(b.zone, b.name);
-  });
+  std::ranges::sort(cluster.nodes, {}, [](auto& node) { return std::tie(node.zone, node.name); });
   return cluster;
 }
 

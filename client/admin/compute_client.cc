@@ -14,17 +14,24 @@
 namespace sextant::admin {
 namespace {
 
+using ComputeStub = v1::ComputeService::Stub;
+
 constexpr absl::Duration kPromotePoll = absl::Milliseconds(10);
 
 // Until an endpoint answers with something else than that it cannot be reached.
-template <typename Call>
-absl::Status AtOneOf(const std::vector<std::string>& endpoints, absl::Duration timeout, Call call) {
+template <typename Request, typename Response>
+absl::StatusOr<Response> AtOneOf(const std::vector<std::string>& endpoints, absl::Duration timeout,
+                                 grpc::Status (ComputeStub::*method)(grpc::ClientContext*,
+                                                                     const Request&, Response*),
+                                 const Request& request, const std::string& authorization = "") {
   absl::Status status = absl::UnavailableError("no compute node is known");
   for (const std::string& endpoint : endpoints) {
+    Response response;
     status = rpc::CallNode(endpoint, timeout, [&](const auto& channel, auto* context) {
-      v1::ComputeService::Stub stub(channel);
-      return call(&stub, context);
+      if (!authorization.empty()) context->AddMetadata("authorization", authorization);
+      return (ComputeStub(channel).*method)(context, request, &response);
     });
+    if (status.ok()) return response;
     if (!absl::IsUnavailable(status)) return status;
   }
   return status;
@@ -40,10 +47,7 @@ absl::Status ReplaceSegment(const std::vector<std::string>& endpoints,
   request.set_to(replacement.to);
   request.set_hold(replacement.hold);
   if (replacement.expected) request.set_expected_membership(replacement.expected->value());
-  return AtOneOf(endpoints, timeout, [&request](auto* stub, auto* context) {
-    v1::ReplaceSegmentResponse response;
-    return stub->ReplaceSegment(context, request, &response);
-  });
+  return AtOneOf(endpoints, timeout, &ComputeStub::ReplaceSegment, request).status();
 }
 
 absl::Status UndoReplace(const std::vector<std::string>& endpoints, uint32_t pg,
@@ -53,10 +57,7 @@ absl::Status UndoReplace(const std::vector<std::string>& endpoints, uint32_t pg,
   request.set_pg(pg);
   request.set_from(from);
   if (expected) request.set_expected_membership(expected->value());
-  return AtOneOf(endpoints, timeout, [&request](auto* stub, auto* context) {
-    v1::UndoReplaceResponse response;
-    return stub->UndoReplace(context, request, &response);
-  });
+  return AtOneOf(endpoints, timeout, &ComputeStub::UndoReplace, request).status();
 }
 
 absl::StatusOr<v1::RepairVolumeResponse> RepairVolume(const std::string& endpoint,
@@ -66,11 +67,7 @@ absl::StatusOr<v1::RepairVolumeResponse> RepairVolume(const std::string& endpoin
   v1::RepairVolumeRequest request;
   if (accept_loss_after) request.set_accept_loss_after(accept_loss_after->value());
   for (const std::string& node : lost) request.add_lost(node);
-  v1::RepairVolumeResponse response;
-  RETURN_IF_ERROR(AtOneOf({endpoint}, timeout, [&](auto* stub, auto* context) {
-    return stub->RepairVolume(context, request, &response);
-  }));
-  return response;
+  return AtOneOf({endpoint}, timeout, &ComputeStub::RepairVolume, request);
 }
 
 absl::StatusOr<v1::PromoteResponse> Promote(const std::string& endpoint, bool is_forced,
@@ -80,12 +77,7 @@ absl::StatusOr<v1::PromoteResponse> Promote(const std::string& endpoint, bool is
   v1::PromoteRequest request;
   request.set_above_epoch(above_epoch);
   request.set_force(is_forced);
-  v1::PromoteResponse response;
-  RETURN_IF_ERROR(AtOneOf({endpoint}, timeout, [&](auto* stub, auto* context) {
-    if (!authorization.empty()) context->AddMetadata("authorization", authorization);
-    return stub->Promote(context, request, &response);
-  }));
-  return response;
+  return AtOneOf({endpoint}, timeout, &ComputeStub::Promote, request, authorization);
 }
 
 absl::Status WaitUntilLeads(const std::string& address, const std::string& role,
@@ -119,11 +111,7 @@ absl::StatusOr<std::string> WaitUntilOpenAs(const std::string& address,
 absl::Status StepDown(const std::string& endpoint, VolumeEpoch epoch, absl::Duration timeout) {
   v1::StepDownRequest request;
   request.set_epoch(epoch.value());
-  absl::Status asked = AtOneOf({endpoint}, timeout, [&request](auto* stub, auto* context) {
-    v1::StepDownResponse response;
-    return stub->StepDown(context, request, &response);
-  });
-  if (!asked.ok()) return asked;
+  RETURN_IF_ERROR(AtOneOf({endpoint}, timeout, &ComputeStub::StepDown, request).status());
   rpc::StatusPoller poller;
   for (run::Poll poll(timeout, kPromotePoll); poll.Next();) {
     const auto status = AskRoles({endpoint}, rpc::kStatusTimeout, &poller).front();
@@ -133,10 +121,7 @@ absl::Status StepDown(const std::string& endpoint, VolumeEpoch epoch, absl::Dura
 }
 
 absl::Status HandOver(const std::string& endpoint, absl::Duration timeout) {
-  return AtOneOf({endpoint}, timeout, [](auto* stub, auto* context) {
-    v1::HandOverResponse response;
-    return stub->HandOver(context, v1::HandOverRequest(), &response);
-  });
+  return AtOneOf({endpoint}, timeout, &ComputeStub::HandOver, v1::HandOverRequest()).status();
 }
 
 std::optional<size_t> MostAdvanced(const std::vector<absl::StatusOr<v1::ComputeStatus>>& answers) {

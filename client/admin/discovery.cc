@@ -176,11 +176,7 @@ Answers AskLeaders(const std::vector<std::string>& addresses, const rpc::Compute
 
 std::vector<absl::StatusOr<v1::ComputeStatus>> AskLeaderRoles(
     const std::vector<std::string>& addresses, rpc::StatusPoller* poller) {
-  std::vector<absl::StatusOr<v1::ComputeStatus>> statuses;
-  for (ComputeNodeAnswer& answer : AskLeaders(addresses, rpc::BriefComputeQuery(), poller)) {
-    statuses.push_back(std::move(answer.status));
-  }
-  return statuses;
+  return StatusesOf(AskLeaders(addresses, rpc::BriefComputeQuery(), poller));
 }
 
 }  // namespace sextant::admin

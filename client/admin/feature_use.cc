@@ -131,19 +131,13 @@ FeatureLoss LossOfMysqlBinaryCollation(const ClusterFacts& facts) {
           "ignore case"};
 }
 
-FeatureLoss LossOfCallers(const absl::StatusOr<std::string>& callers) {
+template <absl::StatusOr<std::string> ClusterFacts::*kCallers>
+FeatureLoss LossOfCallers(const ClusterFacts& facts) {
+  const absl::StatusOr<std::string>& callers = facts.*kCallers;
   if (!callers.ok()) return Undetermined("the schema calls MySQL's functions", callers.status());
   if (callers->empty()) return {};
   return {LossKind::kInUse,
           Text("the programs lack functions of MySQL that these call: ", *callers)};
-}
-
-FeatureLoss LossOfMysqlFunctions(const ClusterFacts& facts) {
-  return LossOfCallers(facts.mysql_callers);
-}
-
-FeatureLoss LossOfNewerMysqlFunctions(const ClusterFacts& facts) {
-  return LossOfCallers(facts.newer_mysql_callers);
 }
 
 FeatureLoss LossOfDatabases(const ClusterFacts& facts) {
@@ -293,7 +287,7 @@ constexpr FeatureCheck kFeatureChecks[] = {
     {feature::kRegionClaims, LossOfRegionClaims},
     {feature::kMirrorTerms, LossOfMirrorTerms},
     {feature::kDatabaseSettings, LossOfSettings},
-    {feature::kMysqlFunctions, LossOfMysqlFunctions},
+    {feature::kMysqlFunctions, LossOfCallers<&ClusterFacts::mysql_callers>},
     {feature::kDatabases, LossOfDatabases},
     {feature::kShards, LossOfShards},
     {feature::kFleet, LossOfFleet},
@@ -305,7 +299,7 @@ constexpr FeatureCheck kFeatureChecks[] = {
     {feature::kNamedConsumers, LossOfNamedConsumers},
     {feature::kLoginLimits, LossOfLoginLimits},
     {feature::kReadOnlyReaders, LossOfReadOnlyReaders},
-    {feature::kNewerMysqlFunctions, LossOfNewerMysqlFunctions},
+    {feature::kNewerMysqlFunctions, LossOfCallers<&ClusterFacts::newer_mysql_callers>},
     {feature::kClusterArchive, LossOfClusterArchive},
     {feature::kAgentRejoin, LossOfAgentRejoin},
     {feature::kRevocations, LossOfRevocations},

@@ -1,33 +1,31 @@
 // See named_consumers.h.
 #include "client/admin/named_consumers.h"
 
-#include <cmath>
 #include <nlohmann/json.hpp>
 
 #include "absl/time/time.h"
 #include "common/base/byte_size.h"
 #include "common/base/format.h"
+#include "common/base/message_parts.h"
 #include "common/base/text.h"
 #include "common/volume/branch_origin.h"
 
 namespace sextant::admin {
 
 std::string NamedConsumerText(const v1::NamedConsumers::Consumer& consumer) {
-  const auto time = [](double seconds) {
-    return absl::FormatDuration(absl::Seconds(std::floor(seconds)));
-  };
   const std::string kept = Text(
       "keeps ", consumer.has_kept_bytes() ? SizeText(consumer.kept_bytes()) + " of " : "up to ",
       FormatByteSize(consumer.max_bytes()));
   if (consumer.name().starts_with(volume::kBranchHoldPrefix)) {
     return Text(consumer.name(), "  ", consumer.is_lost() ? "lost: drop the branch" : kept);
   }
-  const std::string lag = consumer.is_lost()          ? "lost: it needs a new first copy"
-                          : !consumer.has_lag_bytes() ? "lag not known yet"
-                                                      : Text("lag ", time(consumer.lag_seconds()),
-                                                             ", ", SizeText(consumer.lag_bytes()));
+  const std::string lag = consumer.is_lost() ? "lost: it needs a new first copy"
+                          : !consumer.has_lag_bytes()
+                              ? "lag not known yet"
+                              : Text("lag ", WholeSeconds(absl::Seconds(consumer.lag_seconds())),
+                                     ", ", SizeText(consumer.lag_bytes()));
   return Text(consumer.name(), "  LSN ", consumer.lsn(), "  ", lag, "  ", kept, " for ",
-              time(static_cast<double>(consumer.keep_seconds())));
+              WholeSeconds(absl::Seconds(static_cast<double>(consumer.keep_seconds()))));
 }
 
 nlohmann::ordered_json NamedConsumersJson(const v1::ComputeStatus& writer) {

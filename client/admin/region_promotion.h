@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "absl/time/time.h"
 #include "client/admin/region_views.h"
 #include "common/run/deadline.h"
 

@@ -1,6 +1,7 @@
 // See status_client.h.
 #include "client/admin/status_client.h"
 
+#include <algorithm>
 #include <tuple>
 #include <utility>
 
@@ -45,13 +46,6 @@ auto PollNodes(const std::vector<std::string>& addresses, const Query& query,
                                    : rpc::StatusPoller().PollAll(addresses, query);
   for (auto& answer : answers) MarkLateness(&answer);
   return answers;
-}
-
-template <typename Response>
-std::vector<absl::StatusOr<Response>> StatusesOf(std::vector<rpc::Answer<Response>> answers) {
-  std::vector<absl::StatusOr<Response>> statuses;
-  for (rpc::Answer<Response>& answer : answers) statuses.push_back(std::move(answer.status));
-  return statuses;
 }
 
 }  // namespace
@@ -138,11 +132,7 @@ size_t FindWriter(const std::vector<ComputeNodeAnswer>& answers) {
                       is_writer && rpc::PhaseOf(status) != NodePhase::kFenced,
                       is_writer ? claim.epoch.value() : 0, true);
   };
-  size_t best = 0;
-  for (size_t i = 1; i < answers.size(); ++i) {
-    if (rank(answers[i]) > rank(answers[best])) best = i;
-  }
-  return best;
+  return std::ranges::max_element(answers, {}, rank) - answers.begin();
 }
 
 absl::StatusOr<bool> IsServing(const std::string& address, absl::Duration timeout,

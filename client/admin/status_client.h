@@ -7,6 +7,7 @@
 
 #include <functional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -19,6 +20,13 @@
 namespace sextant::admin {
 
 using ComputeNodeAnswer = rpc::Answer<v1::ComputeStatus>;
+
+template <typename Response>
+std::vector<absl::StatusOr<Response>> StatusesOf(std::vector<rpc::Answer<Response>> answers) {
+  std::vector<absl::StatusOr<Response>> statuses;
+  for (rpc::Answer<Response>& answer : answers) statuses.push_back(std::move(answer.status));
+  return statuses;
+}
 
 // The answers stand in the order of `addresses`. UNAVAILABLE means that a node cannot be reached or
 // is late. A withheld status is an error too. Without a `poller`, each request opens a connection.
