@@ -36,10 +36,8 @@ void SendJson(HttpAnswer& answer, int status, std::string body) {
   answer.Send(status, std::move(body), std::move(headers));
 }
 
-std::string Dump(const Json& json) { return JsonText(json); }
-
 void Refuse(HttpAnswer& answer, int status, std::string_view message) {
-  SendJson(answer, status, Dump({{"message", message}}));
+  SendJson(answer, status, JsonText(Json{{"message", message}}));
 }
 
 int HttpStatusOf(const absl::Status& status) {
@@ -182,7 +180,7 @@ void ConsoleHandler::TellAccess(const HttpRequest& request, HttpAnswer& answer) 
       told["trouble"] = std::string(View(login.status().message()));
     }
   }
-  SendJson(answer, 200, Dump(told));
+  SendJson(answer, 200, JsonText(told));
 }
 
 void ConsoleHandler::TellStatus(HttpRequest request, const std::shared_ptr<HttpAnswer>& answer) {
@@ -218,7 +216,7 @@ void ConsoleHandler::Promote(HttpRequest request, const std::shared_ptr<HttpAnsw
   node_.Promote(body["node"], std::move(request.authorization),
                 [answer](const absl::StatusOr<std::string>& warning) {
                   if (!warning.ok()) return Refuse(*answer, warning.status());
-                  SendJson(*answer, 200, Dump({{"warning", *warning}}));
+                  SendJson(*answer, 200, JsonText(Json{{"warning", *warning}}));
                 });
 }
 

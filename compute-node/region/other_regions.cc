@@ -118,13 +118,41 @@ class GrpcOriginLog final : public OriginLog {
         channel_(rpc::ChannelToNode(address, rpc::DialUnlimited)),
         volume_(v1::VolumeService::NewStub(channel_)) {}
 
-  absl::StatusOr<protocol::VolumeClaim> Claim() override;
-  void Begin(Lsn after) override;
-  absl::StatusOr<v1::TailResponse> Next() override;
-  void Cancel() override;
+  absl::StatusOr<protocol::VolumeClaim> Claim() override {
+    const std::shared_ptr<grpc::ClientContext> context = NewContext();
+    context->set_deadline(std::chrono::system_clock::now() + kClaimTimeout);
+    v1::VolumeClaim claim;
+    RETURN_IF_ERROR(rpc::FromGrpc(
+        v1::RedoService::NewStub(channel_)->GetClaim(context.get(), {}, &claim), address_));
+    return rpc::FromProto(claim);
+  }
+  void Begin(Lsn after) override {
+    v1::TailRequest request;
+    request.set_after_lsn(after.value());
+    request.set_with_times(true);
+    request.set_physical(true);
+    tail_ = nullptr;
+    tail_ = volume_->Tail(NewContext().get(), request);
+  }
+  absl::StatusOr<v1::TailResponse> Next() override {
+    v1::TailResponse next;
+    if (tail_->Read(&next)) return next;
+    const absl::Status ended = rpc::FromGrpc(tail_->Finish(), address_);
+    return ended.ok() ? absl::UnavailableError("the other region's log has ended") : ended;
+  }
+  void Cancel() override {
+    std::lock_guard lock(mutex_);
+    is_cancelled_ = true;
+    if (context_ != nullptr) context_->TryCancel();
+  }
 
  private:
-  std::shared_ptr<grpc::ClientContext> NewContext();
+  std::shared_ptr<grpc::ClientContext> NewContext() {
+    std::lock_guard lock(mutex_);
+    context_ = std::make_shared<grpc::ClientContext>();
+    if (is_cancelled_) context_->TryCancel();
+    return context_;
+  }
 
   const std::string address_;
   const std::shared_ptr<grpc::Channel> channel_;
@@ -134,44 +162,6 @@ class GrpcOriginLog final : public OriginLog {
   std::shared_ptr<grpc::ClientContext> context_;  // of the newest call
   bool is_cancelled_ = false;
 };
-
-std::shared_ptr<grpc::ClientContext> GrpcOriginLog::NewContext() {
-  std::lock_guard lock(mutex_);
-  context_ = std::make_shared<grpc::ClientContext>();
-  if (is_cancelled_) context_->TryCancel();
-  return context_;
-}
-
-absl::StatusOr<protocol::VolumeClaim> GrpcOriginLog::Claim() {
-  const std::shared_ptr<grpc::ClientContext> context = NewContext();
-  context->set_deadline(std::chrono::system_clock::now() + kClaimTimeout);
-  v1::VolumeClaim claim;
-  RETURN_IF_ERROR(rpc::FromGrpc(
-      v1::RedoService::NewStub(channel_)->GetClaim(context.get(), {}, &claim), address_));
-  return rpc::FromProto(claim);
-}
-
-void GrpcOriginLog::Begin(Lsn after) {
-  v1::TailRequest request;
-  request.set_after_lsn(after.value());
-  request.set_with_times(true);
-  request.set_physical(true);
-  tail_ = nullptr;
-  tail_ = volume_->Tail(NewContext().get(), request);
-}
-
-absl::StatusOr<v1::TailResponse> GrpcOriginLog::Next() {
-  v1::TailResponse next;
-  if (tail_->Read(&next)) return next;
-  const absl::Status ended = rpc::FromGrpc(tail_->Finish(), address_);
-  return ended.ok() ? absl::UnavailableError("the other region's log has ended") : ended;
-}
-
-void GrpcOriginLog::Cancel() {
-  std::lock_guard lock(mutex_);
-  is_cancelled_ = true;
-  if (context_ != nullptr) context_->TryCancel();
-}
 
 }  // namespace
 

@@ -68,18 +68,11 @@ const BinlogPeer* BinlogPeers::FindSource(const std::vector<BinlogPeer>& peers, 
   return best;
 }
 
-uint64_t BinlogPeers::HighestTenure(const std::vector<BinlogPeer>& peers) {
+uint64_t BinlogPeers::Highest(const std::vector<BinlogPeer>& peers,
+                              uint64_t (v1::BinlogStatus::*field)() const) {
   uint64_t highest = 0;
   for (const BinlogPeer& peer : peers) {
-    if (peer.is_reachable()) highest = std::max<uint64_t>(highest, peer.status.tenure());
-  }
-  return highest;
-}
-
-uint64_t BinlogPeers::HighestPledge(const std::vector<BinlogPeer>& peers) {
-  uint64_t highest = 0;
-  for (const BinlogPeer& peer : peers) {
-    if (peer.is_reachable()) highest = std::max<uint64_t>(highest, peer.status.pledged());
+    if (peer.is_reachable()) highest = std::max(highest, (peer.status.*field)());
   }
   return highest;
 }

@@ -44,10 +44,9 @@ class BinlogPeers {
   std::vector<BinlogPeer> AskToPledge(const binlog::Pledge& pledge, absl::Duration timeout) const;
   // The source of the highest tenure, not below `tenure`, among those asked; null: none answers.
   static const BinlogPeer* FindSource(const std::vector<BinlogPeer>& peers, uint64_t tenure);
-  // That anybody among those asked has heard of; 0: nobody answers.
-  static uint64_t HighestTenure(const std::vector<BinlogPeer>& peers);
-  // That anybody among those asked has pledged; 0: nobody.
-  static uint64_t HighestPledge(const std::vector<BinlogPeer>& peers);
+  // The highest tenure that anybody among those asked has heard of, or has pledged; 0: nobody has.
+  static uint64_t Highest(const std::vector<BinlogPeer>& peers,
+                          uint64_t (v1::BinlogStatus::*field)() const);
 
  private:
   template <typename Request>

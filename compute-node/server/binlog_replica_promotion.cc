@@ -87,9 +87,9 @@ absl::StatusOr<binlog::Pledge> BinlogReplicaRole::Claim() {
     if (copy_ == nullptr) return NoCopy();
     if (claim_ != 0) return absl::FailedPreconditionError("this node is being promoted already");
     const NodeState state = copy_->data->state();
-    pledge.tenure =
-        1 + std::max({state.tenure, state.pledges.highest, BinlogPeers::HighestTenure(others),
-                      BinlogPeers::HighestPledge(others)});
+    pledge.tenure = 1 + std::max({state.tenure, state.pledges.highest,
+                                  BinlogPeers::Highest(others, &v1::BinlogStatus::tenure),
+                                  BinlogPeers::Highest(others, &v1::BinlogStatus::pledged)});
     claim_ = pledge.tenure;
   }
   if (absl::Status status = Pledge(pledge); !status.ok()) {

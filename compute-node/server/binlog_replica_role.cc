@@ -2,13 +2,10 @@
 // and being promoted: binlog_replica_promotion.cc.
 #include "compute-node/server/binlog_replica_role.h"
 
-#include <spdlog/spdlog.h>
-
 #include <utility>
 
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/rpc/logging.h"
 #include "compute-node/server/compute_metrics.h"
 
 namespace sextant::server {
@@ -23,7 +20,7 @@ absl::Status BinlogReplicaRole::Start() {
   const binlog::NodeState state = copy()->data->state();
   if (state.source != binlog::SourceId(0)) {
     const std::vector<BinlogPeer> others = peers_.AskPatiently();
-    if (BinlogPeers::HighestTenure(others) <= state.tenure) {
+    if (BinlogPeers::Highest(others, &v1::BinlogStatus::tenure) <= state.tenure) {
       context_.host.ChangeRole(RoleKind::kBinlogSource,
                                absl::UnavailableError("this node is the source: connect again"));
       return absl::OkStatus();

@@ -43,7 +43,7 @@ absl::Status BinlogSourceRole::Start() {
 std::string BinlogSourceRole::WhyNotToLead() const {
   const binlog::NodeState state = data_->state();
   const std::vector<BinlogPeer> others = peers_.AskPatiently();
-  const uint64_t heard = BinlogPeers::HighestTenure(others);
+  const uint64_t heard = BinlogPeers::Highest(others, &v1::BinlogStatus::tenure);
   const bool is_first = state.tenure == 0 && data_->store().history().is_empty();
   if (is_first && heard > 0) {
     return "the other nodes have had a source, and this folder is new";

@@ -277,11 +277,10 @@ void AddComputeFlags(args::Command* app, ComputeFlags* flags) {
                   "same choice.")
       ->check(args::IsMember({"stop", "null"}))
       ->capture_default_str();
-  app->add_option("--binlog-file-numbers", flags->binlog_file_numbers,
-                  "Bits of the signed number that ends the name of a file for MySQL replicas. With "
-                  "32, the rest of the name changes every 2^31 LSNs.")
-      ->check(args::IsMemberOfNumbers({32, 64}))
-      ->capture_default_str();
+  rpc::AddNumber(app, "--binlog-file-numbers", &flags->binlog_file_numbers,
+                 "Bits of the signed number that ends the name of a file for MySQL replicas. With "
+                 "32, the rest of the name changes every 2^31 LSNs.",
+                 args::IsMemberOfNumbers({32, 64}));
   frontend::AddListenerTlsFlags(app, &flags->listener_tls);
   AddDatabaseFlags(app, flags);
   app->add_option("--sql-channel", flags->has_sql_channel,

@@ -4,13 +4,11 @@
 #include <algorithm>
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "absl/status/status.h"
 #include "common/base/database.h"
 #include "common/rpc/flags.h"
 #include "common/volume/branch_origin.h"
-#include "common/volume/descriptor.h"
 #include "common/volume/geometry.h"
 #include "compute-node/server/cluster_nodes.h"
 #include "compute-node/volume/writer_volume.h"

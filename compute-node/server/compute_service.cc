@@ -115,8 +115,7 @@ grpc::ServerUnaryReactor* ComputeService::UndoReplace(grpc::CallbackServerContex
                                                       const v1::UndoReplaceRequest* request,
                                                       v1::UndoReplaceResponse*) {
   const absl::Status admitted = AdmitCommand(context);
-  if (!admitted.ok()) return FinishNow(context, admitted);
-  return FinishNow(context, node_.UndoReplace(*request));
+  return FinishNow(context, admitted.ok() ? node_.UndoReplace(*request) : admitted);
 }
 
 grpc::ServerUnaryReactor* ComputeService::Promote(grpc::CallbackServerContext* context,

@@ -2,6 +2,7 @@
 #include "compute-node/server/mirror_role.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "client/admin/discovery.h"
@@ -160,9 +161,7 @@ std::vector<prometheus::MetricFamily> MirrorRole::Metrics() const {
   FillStatus(&status, /*max_pgs=*/0);
   std::vector<prometheus::MetricFamily> families = MirrorMetrics(status);
   if (copy == nullptr) return families;
-  for (prometheus::MetricFamily& family : WriterMetrics(copy->volume())) {
-    families.push_back(std::move(family));
-  }
+  std::ranges::move(WriterMetrics(copy->volume()), std::back_inserter(families));
   families.push_back(static_cast<const ServedCopy&>(*copy).attached().SessionsMetric());
   return families;
 }

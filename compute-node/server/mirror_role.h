@@ -5,7 +5,6 @@
 #pragma once
 
 #include <atomic>
-#include <memory>
 
 #include "common/rpc/status_poller.h"
 #include "compute-node/region/region_mirror.h"

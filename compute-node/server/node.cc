@@ -1,7 +1,6 @@
 // See node.h.
 #include "compute-node/server/node.h"
 
-#include <prometheus/collectable.h>
 #include <signal.h>
 #include <spdlog/spdlog.h>
 #include <unistd.h>
@@ -106,8 +105,9 @@ absl::Status Node::Start() {
            &binlog_service_},
           registry_,
           {rpc::LiveMetrics([this] { return Metrics(); }),
-           rpc::LiveGauge("sextant_sql_channels", "SQL channels that are open",
-                          [this] { return OpenChannels(); }),
+           rpc::LiveGauge(
+               "sextant_sql_channels", "SQL channels that are open",
+               [this] { return sql_channel_ != nullptr ? sql_channel_->open_connections() : 0; }),
            rpc::LiveGauge("sextant_append_channels", "Append channels that are open", [this] {
              return append_channel_ != nullptr ? append_channel_->open_connections() : 0;
            })}));
@@ -125,10 +125,6 @@ absl::Status Node::Start() {
   seconds_.Start(
       "every-second", [this] { return WatchActivity(); }, WatchActivity());
   return absl::OkStatus();
-}
-
-size_t Node::OpenChannels() const {
-  return sql_channel_ != nullptr ? sql_channel_->open_connections() : 0;
 }
 
 frontend::HealthChecks Node::MakeHealthChecks() {
@@ -360,8 +356,8 @@ void Node::Fail(const absl::Status& error) {
   ::kill(::getpid(), SIGTERM);
 }
 
-template <typename Result>
-Result Node::WithRole(const std::function<Result(Role&)>& use, Result otherwise) const {
+template <typename Use, typename Result>
+Result Node::WithRole(const Use& use, Result otherwise) const {
   std::shared_lock lock(role_mutex_);
   return role_ != nullptr ? use(*role_) : otherwise;
 }
@@ -435,17 +431,15 @@ void Node::ReplaceSegment(const v1::ReplaceSegmentRequest& request,
 }
 
 absl::Status Node::UndoReplace(const v1::UndoReplaceRequest& request) {
-  return WithRole<absl::Status>([&](Role& role) { return role.UndoReplace(request); },
-                                BetweenRoles());
+  return WithRole([&](Role& role) { return role.UndoReplace(request); }, BetweenRoles());
 }
 
 absl::Status Node::HandOver() {
-  return WithRole<absl::Status>([](Role& role) { return role.HandOver(); }, BetweenRoles());
+  return WithRole([](Role& role) { return role.HandOver(); }, BetweenRoles());
 }
 
 absl::Status Node::StepDown(VolumeEpoch epoch) {
-  return WithRole<absl::Status>([epoch](Role& role) { return role.BecomeReader(epoch); },
-                                BetweenRoles());
+  return WithRole([epoch](Role& role) { return role.BecomeReader(epoch); }, BetweenRoles());
 }
 
 absl::Status Node::Promote(const v1::PromoteRequest& request, v1::PromoteResponse* response) {
@@ -463,8 +457,7 @@ absl::Status Node::Promote(const v1::PromoteRequest& request, v1::PromoteRespons
       answer = PromotionAnswer{kind_};
     }
   }
-  answer = WithRole<absl::StatusOr<PromotionAnswer>>(
-      [&request](Role& role) { return role.Promotion(request.force()); }, answer);
+  answer = WithRole([&request](Role& role) { return role.Promotion(request.force()); }, answer);
   RETURN_IF_ERROR(answer.status());
   response->set_role(NameOf(answer->next));
   response->set_warning(answer->warning);

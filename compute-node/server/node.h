@@ -76,7 +76,6 @@ class Node final : public NodeControl, private RoleHost {
 
   absl::Status StartListeners();
   frontend::HealthChecks MakeHealthChecks();
-  size_t OpenChannels() const;
   std::vector<prometheus::MetricFamily> Metrics() const;
   // Every second.
   absl::Duration WatchActivity();
@@ -91,8 +90,8 @@ class Node final : public NodeControl, private RoleHost {
   // Tells SQL clients why the volume is not open.
   void ExplainWait(const v1::ComputeStatus& status);
   // `otherwise` while the node is between two roles.
-  template <typename Result>
-  Result WithRole(const std::function<Result(Role&)>& use, Result otherwise) const;
+  template <typename Use, typename Result>
+  Result WithRole(const Use& use, Result otherwise) const;
 
   // Users came, went or changed, or are known for the first time.
   void UsersChanged();

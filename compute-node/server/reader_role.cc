@@ -1,12 +1,9 @@
 // See reader_role.h.
 #include "compute-node/server/reader_role.h"
 
-#include <spdlog/spdlog.h>
-
 #include <utility>
 
 #include "common/base/node_address.h"
-#include "common/base/status.h"
 #include "common/rpc/region_wire.h"
 #include "compute-node/server/reader_report.h"
 #include "compute-node/server/role_parts.h"

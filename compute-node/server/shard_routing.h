@@ -4,7 +4,6 @@
 // Thread-safety: all methods from any thread.
 #pragma once
 
-#include <cstdint>
 #include <string>
 #include <vector>
 

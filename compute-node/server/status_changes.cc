@@ -2,7 +2,6 @@
 #include "compute-node/server/status_changes.h"
 
 #include <algorithm>
-#include <iterator>
 #include <map>
 #include <set>
 #include <string>

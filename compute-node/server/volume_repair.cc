@@ -23,10 +23,6 @@ using RepairResponse = v1::RepairVolumeResponse;
 constexpr absl::Duration kSurveyTimeout = absl::Seconds(3);
 constexpr size_t kGroupsAtOnce = 32;
 
-bool IsOpenWriter(const v1::ComputeStatus& status) {
-  return rpc::IsOpenAs(status, RoleKind::kWriter);
-}
-
 // Both the storage nodes and the writer must say so. A replacement that the operator holds may
 // stay.
 bool HasSixCopies(const compute::GroupCopies& group, const v1::PgProgress& progress) {
@@ -41,7 +37,7 @@ bool HasSixCopies(const compute::GroupCopies& group, const v1::PgProgress& progr
 }
 
 size_t CountFinished(const compute::Survey& survey, const v1::ComputeStatus& own) {
-  if (!IsOpenWriter(own)) return 0;
+  if (!rpc::IsOpenAs(own, RoleKind::kWriter)) return 0;
   return static_cast<size_t>(std::ranges::count_if(own.pgs(), [&](const v1::PgProgress& pg) {
     return pg.pg() < survey.groups.size() && HasSixCopies(survey.groups[pg.pg()], pg);
   }));
@@ -144,7 +140,7 @@ absl::Status VolumeRepair::Step(const v1::RepairVolumeRequest& request, RepairRe
   if (survey.is_mirror) return repairable;
   const NodeNames needed = compute::NodesToDeclare(survey, found.silent);
   response->set_state(RepairStateOf(survey, found.own));
-  response->set_is_open(IsOpenWriter(found.own));
+  response->set_is_open(rpc::IsOpenAs(found.own, RoleKind::kWriter));
   std::vector<uint32_t> groups(quorum::kMembers + 1);
   for (const compute::GroupCopies& group : survey.groups) ++groups[group.CountWhole()];
   response->mutable_groups_by_copies()->Add(groups.begin(), groups.end());

@@ -39,19 +39,11 @@ MetricFamily MemberLag(const compute::VolumeStatus& status) {
                    });
 }
 
-MetricFamily StreamingMembers(const compute::VolumeStatus& status) {
-  return PerMember(status, "sextant_member_is_streaming",
-                   "1 while a segment receives the redo stream and counts toward the write quorum",
-                   [](const compute::PgProgress&, const compute::MemberProgress& member) {
-                     return member.state == compute::MemberState::kStreaming ? 1.0 : 0.0;
-                   });
-}
-
-MetricFamily StalledMembers(const compute::VolumeStatus& status) {
-  return PerMember(status, "sextant_member_is_stalled",
-                   "1 while a segment's node is there, and has owed an answer for three seconds",
-                   [](const compute::PgProgress&, const compute::MemberProgress& member) {
-                     return member.state == compute::MemberState::kStalled ? 1.0 : 0.0;
+MetricFamily MembersIn(compute::MemberState state, const compute::VolumeStatus& status,
+                       std::string name, std::string help) {
+  return PerMember(status, std::move(name), std::move(help),
+                   [state](const compute::PgProgress&, const compute::MemberProgress& member) {
+                     return member.state == state ? 1.0 : 0.0;
                    });
 }
 
@@ -105,8 +97,10 @@ std::vector<MetricFamily> WriterMetrics(const compute::WriterVolume& volume) {
       Gauge("sextant_retained_redo_bytes", "Redo kept for members that are behind",
             p.retained_bytes),
       MemberLag(status),
-      StreamingMembers(status),
-      StalledMembers(status),
+      MembersIn(compute::MemberState::kStreaming, status, "sextant_member_is_streaming",
+                "1 while a segment receives the redo stream and counts toward the write quorum"),
+      MembersIn(compute::MemberState::kStalled, status, "sextant_member_is_stalled",
+                "1 while a segment's node is there, and has owed an answer for three seconds"),
       Total("sextant_commits_total", "Mini-transactions appended", c.mtrs),
       Total("sextant_redo_records_total", "Redo records appended", c.records),
       Total("sextant_redo_bytes_total", "Encoded bytes of appended redo records, counting one copy",

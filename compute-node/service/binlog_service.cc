@@ -31,6 +31,7 @@ absl::Status NotBinlog() {
   return absl::UnavailableError("this node has no binlog, or is changing its role: ask again");
 }
 
+absl::Status NotSource() { return absl::FailedPreconditionError("this node is not the source"); }
 absl::Status ClientGone() { return absl::CancelledError("the other side went away"); }
 
 // One piece in messages of bounded size.
@@ -63,59 +64,58 @@ void FillState(const binlog::NodeState& state, v1::BinlogStatus* status) {
 BinlogService::BinlogService(auth::Authenticator* authenticator)
     : authenticator_(authenticator), node_(NotBinlog()) {}
 
-absl::StatusOr<BinlogService::NodeUse> BinlogService::Take(const grpc::ServerContext& context) {
-  RETURN_IF_ERROR(AdmitNode(authenticator_, context, auth::Permission::kUseLog));
-  return node_.Take();
+template <typename Handler>
+grpc::Status BinlogService::WithNode(const grpc::ServerContext& context, const Handler& handle) {
+  const absl::Status admitted = AdmitNode(authenticator_, context, auth::Permission::kUseLog);
+  if (!admitted.ok()) return rpc::ToGrpc(admitted);
+  const auto node = node_.Take();
+  return rpc::ToGrpc(node.ok() ? handle(**node) : node.status());
 }
 
 grpc::Status BinlogService::Follow(grpc::ServerContext* context, FollowStream* stream) {
-  absl::StatusOr<NodeUse> node = Take(*context);
-  if (!node.ok()) return rpc::ToGrpc(node.status());
-  binlog::SourceEngine* const source = (*node)->source();
-  if (source == nullptr) {
-    return rpc::ToGrpc(absl::FailedPreconditionError("this node is not the source"));
-  }
-  v1::BinlogFollowRequest first;
-  if (!stream->Read(&first) || !first.has_hello()) return rpc::ToGrpc(ClientGone());
-  const absl::StatusOr<binlog::GtidSet> received = binlog::GtidSet::Parse(first.hello().received());
-  if (!received.ok()) return rpc::ToGrpc(received.status());
-  v1::BinlogStatus self;
-  (*node)->FillStatus(&self);
-  v1::BinlogFollowResponse welcome;
-  welcome.mutable_welcome()->set_node(self.node());
-  welcome.mutable_welcome()->set_tenure(self.tenure());
-  welcome.mutable_welcome()->set_history(self.history());
-  welcome.mutable_welcome()->set_acks(self.acks());
-  welcome.mutable_welcome()->set_begun(source->data().state().begun.value());
-  if (!stream->Write(welcome)) return rpc::ToGrpc(ClientGone());
-  const binlog::ReplicaCopy replica{first.hello().node(),
-                                    binlog::ReplicaId(first.hello().replica())};
-  const absl::StatusOr<TxnSeq> from = source->Join(replica, *received);
-  if (!from.ok()) return rpc::ToGrpc(from.status());
-  absl::StatusOr<binlog::BinlogReader> reader =
-      binlog::BinlogReader::At(&source->data().store(), *from);
-  if (!reader.ok()) {  // purged: said before the stream can only be broken off
-    source->Leave(replica);
-    return rpc::ToGrpc(reader.status());
-  }
-  spdlog::info("a replica follows{}",
-               rpc::Fields("node", first.hello().node(), "from", from->value()));
-  run::Thread acks("binlog-acks", [&] {
-    v1::BinlogFollowRequest request;
-    while (stream->Read(&request)) {
-      const absl::Status acked = source->Acked(replica, TxnSeq(request.acked_through()));
-      if (acked.ok()) continue;
-      spdlog::warn("a replica sent an invalid acknowledgement{}", rpc::Fields("error", acked));
-      break;
+  return WithNode(*context, [&](BinlogNode& node) -> absl::Status {
+    binlog::SourceEngine* const source = node.source();
+    if (source == nullptr) return NotSource();
+    v1::BinlogFollowRequest first;
+    if (!stream->Read(&first) || !first.has_hello()) return ClientGone();
+    ASSIGN_OR_RETURN(const auto received, binlog::GtidSet::Parse(first.hello().received()));
+    v1::BinlogStatus self;
+    node.FillStatus(&self);
+    v1::BinlogFollowResponse welcome;
+    welcome.mutable_welcome()->set_node(self.node());
+    welcome.mutable_welcome()->set_tenure(self.tenure());
+    welcome.mutable_welcome()->set_history(self.history());
+    welcome.mutable_welcome()->set_acks(self.acks());
+    welcome.mutable_welcome()->set_begun(source->data().state().begun.value());
+    if (!stream->Write(welcome)) return ClientGone();
+    const binlog::ReplicaCopy replica{first.hello().node(),
+                                      binlog::ReplicaId(first.hello().replica())};
+    ASSIGN_OR_RETURN(const TxnSeq from, source->Join(replica, received));
+    absl::StatusOr<binlog::BinlogReader> reader =
+        binlog::BinlogReader::At(&source->data().store(), from);
+    if (!reader.ok()) {  // purged: said before the stream can only be broken off
+      source->Leave(replica);
+      return reader.status();
     }
-    context->TryCancel();  // whoever cannot acknowledge follows no more
+    spdlog::info("a replica follows{}",
+                 rpc::Fields("node", first.hello().node(), "from", from.value()));
+    run::Thread acks("binlog-acks", [&] {
+      v1::BinlogFollowRequest request;
+      while (stream->Read(&request)) {
+        const absl::Status acked = source->Acked(replica, TxnSeq(request.acked_through()));
+        if (acked.ok()) continue;
+        spdlog::warn("a replica sent an invalid acknowledgement{}", rpc::Fields("error", acked));
+        break;
+      }
+      context->TryCancel();  // whoever cannot acknowledge follows no more
+    });
+    absl::Status over = Serve(*source, stream, *std::move(reader), *context);
+    context->TryCancel();
+    acks.join();
+    source->Leave(replica);
+    spdlog::info("a replica has left{}", rpc::Fields("node", first.hello().node(), "why", over));
+    return over;
   });
-  const absl::Status over = Serve(*source, stream, *std::move(reader), *context);
-  context->TryCancel();
-  acks.join();
-  source->Leave(replica);
-  spdlog::info("a replica has left{}", rpc::Fields("node", first.hello().node(), "why", over));
-  return rpc::ToGrpc(over);
 }
 
 absl::Status BinlogService::Serve(binlog::SourceEngine& source, FollowStream* stream,
@@ -132,12 +132,9 @@ absl::Status BinlogService::Serve(binlog::SourceEngine& source, FollowStream* st
 
 grpc::Status BinlogService::Snapshot(grpc::ServerContext* context, const v1::SnapshotRequest*,
                                      grpc::ServerWriter<v1::SnapshotChunk>* stream) {
-  absl::StatusOr<NodeUse> node = Take(*context);
-  if (!node.ok()) return rpc::ToGrpc(node.status());
-  if ((*node)->source() == nullptr) {
-    return rpc::ToGrpc(absl::FailedPreconditionError("this node is not the source"));
-  }
-  return rpc::ToGrpc(SendSnapshot(**node, stream));
+  return WithNode(*context, [&](BinlogNode& node) {
+    return node.source() != nullptr ? SendSnapshot(node, stream) : NotSource();
+  });
 }
 
 absl::Status BinlogService::SendSnapshot(BinlogNode& node,
@@ -179,79 +176,75 @@ absl::Status BinlogService::SendSnapshot(BinlogNode& node,
 
 grpc::Status BinlogService::GetStatus(grpc::ServerContext* context, const v1::BinlogStatusRequest*,
                                       v1::BinlogStatus* response) {
-  absl::StatusOr<NodeUse> node = Take(*context);
-  if (!node.ok()) return rpc::ToGrpc(node.status());
-  (*node)->FillStatus(response);
-  const std::shared_ptr<binlog::LocalData> data = (*node)->data();
-  if (data == nullptr) return grpc::Status::OK;
-  const std::vector<binlog::BinlogFile> files = data->store().files();
-  for (size_t i = 0; i < files.size(); ++i) {
-    v1::BinlogFileInfo* info = response->add_files();
-    info->set_number(files[i].number);
-    info->set_bytes(files[i].bytes);
-    info->set_is_closed(files[i].is_closed);
-    info->set_first_seq(files[i].before.last().value() + 1);
-    info->set_last_seq(i + 1 < files.size() ? files[i + 1].before.last().value()
-                                            : data->store().history().last().value());
-  }
-  return grpc::Status::OK;
+  return WithNode(*context, [&](BinlogNode& node) -> absl::Status {
+    node.FillStatus(response);
+    const std::shared_ptr<binlog::LocalData> data = node.data();
+    if (data == nullptr) return absl::OkStatus();
+    const std::vector<binlog::BinlogFile> files = data->store().files();
+    for (size_t i = 0; i < files.size(); ++i) {
+      v1::BinlogFileInfo* info = response->add_files();
+      info->set_number(files[i].number);
+      info->set_bytes(files[i].bytes);
+      info->set_is_closed(files[i].is_closed);
+      info->set_first_seq(files[i].before.last().value() + 1);
+      info->set_last_seq(i + 1 < files.size() ? files[i + 1].before.last().value()
+                                              : data->store().history().last().value());
+    }
+    return absl::OkStatus();
+  });
 }
 
 grpc::Status BinlogService::Pledge(grpc::ServerContext* context,
                                    const v1::BinlogPledgeRequest* request,
                                    v1::BinlogStatus* response) {
-  absl::StatusOr<NodeUse> node = Take(*context);
-  if (!node.ok()) return rpc::ToGrpc(node.status());
-  const absl::Status pledged = (*node)->Pledge({request->tenure(), request->candidate()});
-  if (!pledged.ok()) return rpc::ToGrpc(pledged);
-  (*node)->FillStatus(response);  // not before: what it holds now is all that it acknowledged
-  return grpc::Status::OK;
+  return WithNode(*context, [&](BinlogNode& node) -> absl::Status {
+    RETURN_IF_ERROR(node.Pledge({request->tenure(), request->candidate()}));
+    node.FillStatus(response);  // not before: what it holds now is all that it acknowledged
+    return absl::OkStatus();
+  });
 }
 
 grpc::Status BinlogService::Read(grpc::ServerContext* context, const v1::ReadBinlogRequest* request,
                                  grpc::ServerWriter<v1::BinlogChunk>* stream) {
-  absl::StatusOr<NodeUse> node = Take(*context);
-  if (!node.ok()) return rpc::ToGrpc(node.status());
-  const std::shared_ptr<binlog::LocalData> data = (*node)->data();
-  if (data == nullptr) return rpc::ToGrpc(NotBinlog());
-  const TxnSeq oldest = data->store().files().front().before.last().Next();
-  const TxnSeq from = request->from() == 0 ? oldest : TxnSeq(request->from());
-  TxnSeq through = (*node)->synced();
-  if (request->through() > 0) through = std::min(through, TxnSeq(request->through()));
-  if (from > through) return grpc::Status::OK;
-  absl::StatusOr<binlog::BinlogReader> reader = binlog::BinlogReader::At(&data->store(), from);
-  if (!reader.ok()) return rpc::ToGrpc(reader.status());
-  for (;;) {
-    const absl::StatusOr<binlog::BinlogReader::Piece> piece = reader->Next(through, kPieceBytes);
-    if (!piece.ok()) return rpc::ToGrpc(piece.status());
-    if (piece->bytes.empty()) return grpc::Status::OK;
-    for (size_t at = 0; at < piece->bytes.size(); at += kPieceBytes) {
-      v1::BinlogChunk chunk;
-      chunk.set_data(piece->bytes.substr(at, kPieceBytes));
-      if (!stream->Write(chunk)) return rpc::ToGrpc(ClientGone());
+  return WithNode(*context, [&](BinlogNode& node) -> absl::Status {
+    const std::shared_ptr<binlog::LocalData> data = node.data();
+    if (data == nullptr) return NotBinlog();
+    const TxnSeq oldest = data->store().files().front().before.last().Next();
+    const TxnSeq from = request->from() == 0 ? oldest : TxnSeq(request->from());
+    TxnSeq through = node.synced();
+    if (request->through() > 0) through = std::min(through, TxnSeq(request->through()));
+    if (from > through) return absl::OkStatus();
+    ASSIGN_OR_RETURN(binlog::BinlogReader reader, binlog::BinlogReader::At(&data->store(), from));
+    for (;;) {
+      ASSIGN_OR_RETURN(const binlog::BinlogReader::Piece piece, reader.Next(through, kPieceBytes));
+      if (piece.bytes.empty()) return absl::OkStatus();
+      for (size_t at = 0; at < piece.bytes.size(); at += kPieceBytes) {
+        v1::BinlogChunk chunk;
+        chunk.set_data(piece.bytes.substr(at, kPieceBytes));
+        if (!stream->Write(chunk)) return ClientGone();
+      }
     }
-  }
+  });
 }
 
 grpc::Status BinlogService::Purge(grpc::ServerContext* context,
                                   const v1::PurgeBinlogRequest* request,
                                   v1::PurgeBinlogResponse* response) {
-  absl::StatusOr<NodeUse> node = Take(*context);
-  if (!node.ok()) return rpc::ToGrpc(node.status());
-  const std::shared_ptr<binlog::LocalData> data = (*node)->data();
-  if (data == nullptr) return rpc::ToGrpc(NotBinlog());
-  // What is not in the synced data yet is still needed after a crash; nor are followers cut off.
-  TxnSeq through(request->through());
-  if (binlog::SourceEngine* source = (*node)->source(); source != nullptr) {
-    if (absl::Status status = source->Checkpoint(); !status.ok()) return rpc::ToGrpc(status);
-    through = std::min(through, source->PurgeableThrough());
-  } else {
-    through = std::min(through, data->checkpointed());
-  }
-  const absl::StatusOr<size_t> purged = data->store().Purge(through);
-  if (!purged.ok()) return rpc::ToGrpc(purged.status());
-  response->set_files(static_cast<uint32_t>(*purged));
-  return grpc::Status::OK;
+  return WithNode(*context, [&](BinlogNode& node) -> absl::Status {
+    const std::shared_ptr<binlog::LocalData> data = node.data();
+    if (data == nullptr) return NotBinlog();
+    // What is not in the synced data yet is still needed after a crash; nor are followers cut off.
+    TxnSeq through(request->through());
+    if (binlog::SourceEngine* source = node.source(); source != nullptr) {
+      RETURN_IF_ERROR(source->Checkpoint());
+      through = std::min(through, source->PurgeableThrough());
+    } else {
+      through = std::min(through, data->checkpointed());
+    }
+    ASSIGN_OR_RETURN(const size_t purged, data->store().Purge(through));
+    response->set_files(static_cast<uint32_t>(purged));
+    return absl::OkStatus();
+  });
 }
 
 }  // namespace sextant::server

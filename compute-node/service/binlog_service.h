@@ -4,9 +4,7 @@
 // there is a handful of followers, each with two threads that mostly wait.
 #pragma once
 
-#include <functional>
 #include <memory>
-#include <string>
 
 #include "binlog-mode/engine/source_engine.h"
 #include "common/auth/authenticator.h"
@@ -64,8 +62,9 @@ class BinlogService final : public v1::BinlogService::Service {
                      binlog::BinlogReader reader, const grpc::ServerContext& context);
   absl::Status SendSnapshot(BinlogNode& node, grpc::ServerWriter<v1::SnapshotChunk>* stream);
 
-  using NodeUse = Attachment<BinlogNode>::Use;
-  absl::StatusOr<NodeUse> Take(const grpc::ServerContext& context);
+  // Admits the caller, and keeps the node attached while `handle` runs.
+  template <typename Handler>
+  grpc::Status WithNode(const grpc::ServerContext& context, const Handler& handle);
 
   auth::Authenticator* const authenticator_;
   Attachment<BinlogNode> node_;

@@ -23,8 +23,8 @@ class OpenCall {
 
 class OpenCalls {
  public:
-  // `login`: of whom it comes from; by default a node.
-  void Add(OpenCall* call, auth::Login login = {.is_by_certificate = true}) {
+  // `login`: of whom it comes from.
+  void Add(OpenCall* call, auth::Login login) {
     std::lock_guard lock(mutex_);
     const auto added = calls_.emplace(call, std::move(login)).first;
     if (!why_.ok()) call->End(why_);
@@ -34,8 +34,8 @@ class OpenCalls {
     std::lock_guard lock(mutex_);
     calls_.erase(call);
   }
-  // Ends those that there are and those that are added until Reset. The lock is held throughout: a
-  // call that ends meanwhile waits in Remove, so that it is there to be ended.
+  // Ends those that there are and those that are added later. The lock is held throughout: a call
+  // that ends meanwhile waits in Remove, so that it is there to be ended.
   void EndAll(const absl::Status& why) {
     std::lock_guard lock(mutex_);
     why_ = why;
@@ -54,11 +54,6 @@ class OpenCalls {
   void CancelAll() {
     std::lock_guard lock(mutex_);
     for (const auto& [call, login] : calls_) call->Cancel();
-  }
-  // Lets calls be added again.
-  void Reset() {
-    std::lock_guard lock(mutex_);
-    why_ = absl::OkStatus();
   }
 
  private:

@@ -73,7 +73,7 @@ class PacedStream : public grpc::ServerWriteReactor<Response>, private OpenCall 
   // Likewise, when the message has been taken.
   absl::Status Send(const Response& response) {
     if (has_user_) RETURN_IF_ERROR(use_->await_users());
-    if (absl::Status wanted = CheckWanted(); !wanted.ok()) return wanted;
+    RETURN_IF_ERROR(CheckWanted());
     std::unique_lock lock(mutex_);
     is_writing_ = true;
     this->StartWrite(&response);

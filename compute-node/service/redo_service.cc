@@ -82,14 +82,11 @@ class FollowStream final : public Reactor, public compute::RedoFollower {
   absl::Status Open() {
     if (!request_.has_hello())
       return absl::InvalidArgumentError("a redo stream must begin with a hello");
-    auto hello = rpc::FromProto(request_.hello());
-    if (!hello.ok()) return hello.status();
+    ASSIGN_OR_RETURN(const auto hello, rpc::FromProto(request_.hello()));
     // Under the lock: a message may be sent, and done with, before Follow returns.
     std::lock_guard lock(mutex_);
     if (id_) return absl::InvalidArgumentError("a redo stream must have only one hello");
-    auto id = (*use_)->volume.readers().Follow(*hello, self_);
-    if (!id.ok()) return id.status();
-    id_ = *id;
+    ASSIGN_OR_RETURN(id_, (*use_)->volume.readers().Follow(hello, self_));
     return absl::OkStatus();
   }
 
@@ -174,9 +171,7 @@ grpc::ServerUnaryReactor* RedoService::GetClaim(grpc::CallbackServerContext* con
     rpc::ToProto(claim, response);
     return absl::OkStatus();
   };
-  grpc::ServerUnaryReactor* const reactor = context->DefaultReactor();
-  reactor->Finish(rpc::ToGrpc(ask()));
-  return reactor;
+  return FinishNow(context, ask());
 }
 
 }  // namespace sextant::server

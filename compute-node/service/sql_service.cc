@@ -139,25 +139,21 @@ void SqlService::AwaitUnused(absl::Duration patience) {
 }
 
 absl::StatusOr<SessionOrigin> SqlService::AdmitSession(std::string client, const Proof& proof,
-                                                       const Expectation& expected) {
+                                                       const Expectation& expected,
+                                                       sql::Protocol protocol) {
   RETURN_IF_ERROR(expected.CheckNode(node_));
   ASSIGN_OR_RETURN(ExecutorUse use, executor_.Take());
   ASSIGN_OR_RETURN(auth::Login login, Admit(authenticator(), proof, auth::Permission::kReadRows));
   RETURN_IF_ERROR(expected.CheckRole(login, sessions_.TargetOf(*use)));
   return SessionOrigin{std::move(use), sessions_.Open({.address = std::move(client),
-                                                       .protocol = sql::Protocol::kChannel,
+                                                       .protocol = protocol,
                                                        .login = std::move(login)})};
 }
 
 absl::StatusOr<SessionOrigin> SqlService::AdmitCall(grpc::CallbackServerContext* context) {
   RETURN_IF_ERROR(CheckAddressee(context, node_));
-  ASSIGN_OR_RETURN(ExecutorUse use, executor_.Take());
-  ASSIGN_OR_RETURN(auth::Login login,
-                   Admit(authenticator(), *context, auth::Permission::kReadRows));
-  RETURN_IF_ERROR(ExpectationOf(*context).CheckRole(login, sessions_.TargetOf(*use)));
-  return SessionOrigin{std::move(use),
-                       sessions_.Open({.address = channel::AddressOfPeer(context->peer()),
-                                       .login = std::move(login)})};
+  return AdmitSession(channel::AddressOfPeer(context->peer()), ProofOf(*context),
+                      ExpectationOf(*context), sql::Protocol::kGrpc);
 }
 
 absl::StatusOr<auth::Login> SqlService::AdmitWithoutSession(grpc::CallbackServerContext* context) {

@@ -34,9 +34,10 @@ class SqlService final : public v1::SqlService::CallbackService {
   // `patience`; what waits or runs ends only when the volume and the executor make it.
   void AwaitUnused(absl::Duration patience);
 
-  // For a session of the SQL channel. Errors: as a call is refused.
+  // For a session of the SQL channel, or of gRPC. Errors: as a call is refused.
   absl::StatusOr<SessionOrigin> AdmitSession(std::string client, const Proof& proof,
-                                             const Expectation& expected);
+                                             const Expectation& expected,
+                                             sql::Protocol protocol = sql::Protocol::kChannel);
   Attachment<sql::SqlExecutor>& executor() { return executor_; }
   // The sessions of this node; the other protocols open theirs here too.
   NodeSessions& sessions() { return sessions_; }

@@ -9,7 +9,6 @@
 #include "common/base/status.h"
 #include "common/channel/append_frames.h"
 #include "common/rpc/nothing_done.h"
-#include "common/rpc/status.h"
 #include "common/rpc/tls.h"
 #include "compute-node/service/admission.h"
 #include "compute-node/service/append_mtr_stream.h"
@@ -190,12 +189,13 @@ grpc::ServerUnaryReactor* VolumeService::Append(grpc::CallbackServerContext* con
   auto use = std::make_shared<VolumeUse>(*std::move(taken));
   const SharedUse held = use;  // as in FinishWhenCurrent
   grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
-  const absl::Duration timeout = TimeoutOf(*request, (*use)->options.commit_timeout);
   response->set_id(request->id());
   VolumeBackend& backend = **use;
   // `context`, `request` and `response` live until the reactor has finished.
   auto batch = std::make_shared<page::EditBatch>();
   AddTo(batch.get(), *request);
+  const absl::Duration timeout =
+      compute::TimeoutOf(batch->mtrs()[0], backend.options.commit_timeout);
   backend.appender->AppendAll(
       std::move(batch), timeout,
       [use = std::move(use), context, reactor, response, timeout](auto results) mutable {
@@ -232,7 +232,7 @@ grpc::ServerUnaryReactor* VolumeService::ReadPage(grpc::CallbackServerContext* c
   const bool is_latest = !request->has_read_point();
   // Whoever takes the volume for a whole database begins with this request. Clients would take
   // FAILED_PRECONDITION for the answer of a reader, and ask again.
-  if (is_latest && request->page() == 0 && is_shard_ != nullptr && is_shard_()) {
+  if (is_latest && request->page() == 0 && is_shard()) {
     return FinishNow(context, absl::InvalidArgumentError(
                                   "the SQLite extension and `volume import` do not work with "
                                   "shards: this volume has only a part of the rows"));
@@ -264,10 +264,9 @@ grpc::ServerWriteReactor<v1::TailResponse>* VolumeService::Tail(
     grpc::CallbackServerContext* context, const v1::TailRequest* request) {
   // Without TLS a mirror cannot show who it is, and is let in as readers are (AdmitNode).
   const bool is_node = request->with_times() && request->consumer().empty() && !rpc::IsTlsOn();
-  auth::Login login{.is_by_certificate = is_node};
-  absl::StatusOr<VolumeUse> use = is_node
-                                      ? OnlyOfWriter(TakeAsExpected(ExpectationOf(*context), login))
-                                      : TakeOfWriter(*context, NeededFor(*request), &login);
+  auth::Login login;
+  absl::StatusOr<VolumeUse> use =
+      is_node ? TakeForNode(*context, &login) : TakeOfWriter(*context, NeededFor(*request), &login);
   if (use.ok()) {
     return TailStream::Start(context, *std::move(use), *request, std::move(login), &consumers_);
   }

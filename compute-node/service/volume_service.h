@@ -27,8 +27,6 @@ class VolumeService final : public v1::VolumeService::CallbackService {
   // `backend` lives until AwaitUnused has returned. Until Attach, and after Detach, every call is
   // refused.
   void Attach(VolumeBackend* backend);
-  // While nothing is attached, calls are refused with `why`.
-  void Refuse(const absl::Status& why) { backend_.Detach(why); }
   // Replaces the reason that is given while there is no backend.
   void Explain(const absl::Status& why) { backend_.Explain(why); }
   // Refuses new calls with `why`; ends tails and pipelines with it, the latter when what they took

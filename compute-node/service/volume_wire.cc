@@ -37,10 +37,6 @@ void ToProto(const page::AppendAnswer& answer, v1::AppendMtrResponse* out) {
                                      : v1::AppendMtrResponse::NOT_APPENDED);
 }
 
-absl::Duration TimeoutOf(const v1::AppendMtrRequest& request, absl::Duration otherwise) {
-  return request.timeout_ms() == 0 ? otherwise : absl::Milliseconds(request.timeout_ms());
-}
-
 void ToProto(log::RedoRecord record, v1::TailRecord* out) {
   out->set_lsn(record.header.lsn.value());
   out->set_page(record.header.page.value());

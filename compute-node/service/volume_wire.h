@@ -1,11 +1,9 @@
 // sextant.v1 VolumeService messages <-> what the writer takes and gives.
 #pragma once
 
-#include "absl/time/time.h"
 #include "common/log/record.h"
 #include "common/page/append_answer.h"
 #include "common/page/edit_batch.h"
-#include "compute-node/volume/mtr_appender.h"
 #include "sextant/v1/volume.pb.h"
 
 namespace sextant::server {
@@ -13,8 +11,6 @@ namespace sextant::server {
 void AddTo(page::EditBatch* batch, const v1::AppendMtrRequest& request);
 page::EditBatch BatchOf(const v1::AppendMtrBatch& message);
 void ToProto(const page::AppendAnswer& answer, v1::AppendMtrResponse* out);
-// The request's own, or `otherwise` where it names none.
-absl::Duration TimeoutOf(const v1::AppendMtrRequest& request, absl::Duration otherwise);
 void ToProto(log::RedoRecord record, v1::TailRecord* out);
 
 }  // namespace sextant::server
