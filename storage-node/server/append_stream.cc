@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "common/base/coding.h"
-#include "common/base/status.h"
 #include "common/rpc/status.h"
 #include "common/rpc/storage_wire.h"
 #include "sextant/v1/storage.pb.h"

@@ -52,7 +52,7 @@ CollectOptions ForRoom(CollectOptions options, uint64_t room, uint32_t page_byte
 }  // namespace
 
 CollectTask::CollectTask(CollectOptions options, absl::Duration idle_after, SegmentStore* store,
-                         SegmentReader* reader, Scheduler* scheduler, NodeCounters* counters,
+                         SegmentReader* reader, Scheduler* scheduler, StorageNodeCounters* counters,
                          Outside outside)
     : options_(options),
       idle_after_(idle_after),

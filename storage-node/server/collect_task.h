@@ -31,7 +31,8 @@ class CollectTask : public UpkeepTask {
   };
   // Pointers outlive the task.
   CollectTask(CollectOptions options, absl::Duration idle_after, SegmentStore* store,
-              SegmentReader* reader, Scheduler* scheduler, NodeCounters* counters, Outside outside);
+              SegmentReader* reader, Scheduler* scheduler, StorageNodeCounters* counters,
+              Outside outside);
 
   Step Work(Instant now, Shift* shift) override;
   Patience patience() const override { return Patience::kHigh; }
@@ -62,7 +63,7 @@ class CollectTask : public UpkeepTask {
   SegmentStore* const store_;
   SegmentReader* const reader_;
   Scheduler* const scheduler_;
-  NodeCounters* const counters_;
+  StorageNodeCounters* const counters_;
   const Outside outside_;
 
   SegmentSlot* slot_ = nullptr;  // whose round it is

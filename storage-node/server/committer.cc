@@ -35,7 +35,7 @@ void MoveInto(std::vector<T>* to, std::vector<T>* from) {
 }  // namespace
 
 Committer::Committer(const StorageNodeOptions& options, SegmentStore* store, Scheduler* scheduler,
-                     AnswerRouter* answers, NodeCounters* counters,
+                     AnswerRouter* answers, StorageNodeCounters* counters,
                      StorageNode::FatalHandler on_fatal)
     : max_backlog_bytes_(options.max_pending_bytes),
       observe_commit_(options.observe_commit),

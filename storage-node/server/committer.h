@@ -32,7 +32,8 @@ class Committer {
  public:
   // All pointers outlive the committer.
   Committer(const StorageNodeOptions& options, SegmentStore* store, Scheduler* scheduler,
-            AnswerRouter* answers, NodeCounters* counters, StorageNode::FatalHandler on_fatal);
+            AnswerRouter* answers, StorageNodeCounters* counters,
+            StorageNode::FatalHandler on_fatal);
   ~Committer();  // finishes what was queued
 
   // The segment has something to persist or to answer.
@@ -112,7 +113,7 @@ class Committer {
   SegmentStore* const store_;
   Scheduler* const scheduler_;
   AnswerRouter* const answers_;
-  NodeCounters* const counters_;
+  StorageNodeCounters* const counters_;
   const StorageNode::FatalHandler on_fatal_;
 
   std::atomic<uint64_t> backlog_bytes_{0};

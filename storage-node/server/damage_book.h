@@ -23,7 +23,7 @@ namespace sextant::storage {
 class DamageBook {
  public:
   // `wake`: somebody who repairs should look. Pointers outlive the book.
-  DamageBook(SegmentStore* store, NodeCounters* counters, std::function<void()> wake)
+  DamageBook(SegmentStore* store, StorageNodeCounters* counters, std::function<void()> wake)
       : store_(store), counters_(counters), wake_(std::move(wake)) {}
 
   // What is stored at `position` cannot be read. No-op if no record is thought to lie there.
@@ -36,7 +36,7 @@ class DamageBook {
 
  private:
   SegmentStore* const store_;
-  NodeCounters* const counters_;
+  StorageNodeCounters* const counters_;
   const std::function<void()> wake_;
   std::mutex mutex_;
   std::set<std::pair<SegmentId, DamagedPage>> pages_;  // guarded by mutex_

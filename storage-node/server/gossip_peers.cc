@@ -17,6 +17,8 @@
 namespace sextant::storage {
 namespace {
 
+using PeerStub = v1::StorageService::Stub;
+
 constexpr auto kCallTimeout = std::chrono::seconds(2);
 // The peer reads many pages from its disk for one reply.
 constexpr auto kCopyTimeout = std::chrono::seconds(20);
@@ -28,39 +30,35 @@ class GrpcPeer final : public PeerNode {
         who_(Text("storage node ", name, " (", address, ")")) {}
 
   absl::StatusOr<protocol::ReadLogReply> ReadLog(const protocol::ReadLogRequest& request) override {
-    v1::ReadLogResponse response;
-    RETURN_IF_ERROR(Call<v1::ReadLogRequest>(&v1::StorageService::Stub::ReadLog, request,
-                                             kCallTimeout, &response));
+    ASSIGN_OR_RETURN(const auto response, Call(&PeerStub::ReadLog, request, kCallTimeout));
     return rpc::FromProto(response, request.segment);
   }
   absl::StatusOr<protocol::CopyPagesReply> CopyPages(
       const protocol::CopyPagesRequest& request) override {
-    v1::CopyPagesResponse response;
-    RETURN_IF_ERROR(Call<v1::CopyPagesRequest>(&v1::StorageService::Stub::CopyPages, request,
-                                               kCopyTimeout, &response));
+    ASSIGN_OR_RETURN(const auto response, Call(&PeerStub::CopyPages, request, kCopyTimeout));
     return rpc::FromProto(response);
   }
   absl::StatusOr<protocol::ReadPagesReply> ReadPages(
       const protocol::ReadPagesRequest& request) override {
-    v1::ReadPagesResponse response;
-    RETURN_IF_ERROR(Call<v1::ReadPagesRequest>(&v1::StorageService::Stub::ReadPages, request,
-                                               kCallTimeout, &response));
+    ASSIGN_OR_RETURN(const auto response, Call(&PeerStub::ReadPages, request, kCallTimeout));
     return rpc::FromProto(response, request);
   }
 
  private:
-  template <typename Message, typename Method, typename Request, typename Response>
-  absl::Status Call(Method method, const Request& request, std::chrono::seconds timeout,
-                    Response* response) {
+  template <typename Message, typename Response, typename Request>
+  absl::StatusOr<Response> Call(grpc::Status (PeerStub::*method)(grpc::ClientContext*,
+                                                                 const Message&, Response*),
+                                const Request& request, std::chrono::seconds timeout) {
     grpc::ClientContext context;
     context.set_deadline(std::chrono::system_clock::now() + timeout);
     Message message;
     rpc::ToProto(request, &message);
-    const grpc::Status status = ((*stub_).*method)(&context, message, response);
-    return status.ok() ? absl::OkStatus() : rpc::FromGrpc(status, who_);
+    Response response;
+    RETURN_IF_ERROR(rpc::FromGrpc(((*stub_).*method)(&context, message, &response), who_));
+    return response;
   }
 
-  const std::unique_ptr<v1::StorageService::Stub> stub_;
+  const std::unique_ptr<PeerStub> stub_;
   const std::string who_;
 };
 

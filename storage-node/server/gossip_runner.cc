@@ -54,15 +54,6 @@ GossipRunner::~GossipRunner() {
   thread_.join();
 }
 
-GossipCounters GossipRunner::counters() const {
-  return {.requests = requests_,
-          .failures = failures_,
-          .records = records_,
-          .pages = pages_,
-          .rebuilds = rebuilds_,
-          .repaired_pages = repaired_pages_};
-}
-
 void GossipRunner::SetPeers(PeerNodes peers, PeerNodes remote_peers) {
   std::lock_guard<std::mutex> lock(mutex_);
   next_peers_.emplace(std::move(peers), std::move(remote_peers));
@@ -287,7 +278,7 @@ Lsn GossipRunner::Take(const protocol::SegmentStatus& status, const std::string&
                        const Gossip::Ask& ask, const protocol::ReadLogReply& reply) {
   const auto batches = GossipBatches(status, ask.request, reply);
   if (!batches.ok()) {
-    ++failures_;
+    counters_.failures.Add();
     spdlog::warn("a peer's log records are refused{}",
                  rpc::Fields("node", name_, "peer", peer, "error", batches.status()));
     return status.scl;
@@ -298,7 +289,7 @@ Lsn GossipRunner::Take(const protocol::SegmentStatus& status, const std::string&
     const std::optional<protocol::AppendAck> ack = Append(batch);
     // Refused: the epoch has moved on, or there is no room. Asked again in a while.
     if (!ack.has_value() || !ack->status.ok()) return scl;
-    records_ += batch.header.record_count;
+    counters_.records.Add(batch.header.record_count);
     scl = ack->scl;
   }
   if (scl > status.scl) {
@@ -357,7 +348,7 @@ bool GossipRunner::CopyPages(const protocol::SegmentStatus& status, const Rebuil
     return false;
   }
   if (!node_->StorePages(status.segment, reply->pages).ok()) return false;  // the node ends
-  pages_ += reply->pages.size();
+  counters_.pages.Add(reply->pages.size());
   for (const auto& page : reply->pages) budget_.Spend(page.image.bytes.size(), rpc::SteadyNow());
   protocol::RebuildProgress progress = rebuild->progress();
   progress.peer = peer;
@@ -395,7 +386,7 @@ bool GossipRunner::FinishRebuild(SegmentId segment, const Rebuild::Finish& finis
   }
   // No later record may come for these pages, least of all for those that are freed.
   if (!node_->DropOlderVersions(segment, rebuild->TakeReplacing()).ok()) return false;  // it ends
-  ++rebuilds_;
+  counters_.rebuilds.Add();
   node_->SetRebuild(segment, std::nullopt);
   spdlog::info("pages copied from peers; resuming the log{}", fields);
   return true;
@@ -423,7 +414,7 @@ bool GossipRunner::ServeRepair(const protocol::SegmentStatus& status, PageRepair
                              status.segment.pg, "page", replace->page, "error", outcome));
     return false;
   }
-  ++repaired_pages_;
+  counters_.repaired_pages.Add();
   spdlog::info("damaged page version replaced{}",
                rpc::Fields("node", name_, "volume", FormatVolumeId(status.segment.volume), "pg",
                            status.segment.pg, "page", replace->page, "from",
@@ -441,9 +432,9 @@ absl::StatusOr<Reply> GossipRunner::Call(const std::string& name,
   if (rpc::SteadyNow() < peer.rests_until) {
     return absl::UnavailableError(Text("storage node ", name, " was unreachable a moment ago"));
   }
-  ++requests_;
+  counters_.requests.Add();
   auto reply = ((*peer.node).*method)(request);
-  if (!reply.ok()) ++failures_;
+  if (!reply.ok()) counters_.failures.Add();
   NoteReachable(name, &peer, reply.status());
   return reply;
 }

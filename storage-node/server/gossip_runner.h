@@ -11,7 +11,6 @@
 #pragma once
 
 #include <atomic>
-#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -51,13 +50,13 @@ struct GossipRunnerOptions {
   bool expects_moves = false;
 };
 
-struct GossipCounters {   // since start
-  uint64_t requests = 0;  // to peers
-  uint64_t failures = 0;  // of them: unreachable, refused, or a damaged answer
-  uint64_t records = 0;   // fetched
-  uint64_t pages = 0;     // copied, for segments that are rebuilt
-  uint64_t rebuilds = 0;  // passes that came to their end
-  uint64_t repaired_pages = 0;
+struct GossipCounters {  // since start
+  Counter requests;      // to peers
+  Counter failures;      // of them: unreachable, refused, or a damaged answer
+  Counter records;       // fetched
+  Counter pages;         // copied, for segments that are rebuilt
+  Counter rebuilds;      // passes that came to their end
+  Counter repaired_pages;
 };
 
 class GossipRunner {
@@ -65,7 +64,7 @@ class GossipRunner {
   GossipRunner(StorageNode* node, PeerNodes peers, GossipRunnerOptions options = {});
   ~GossipRunner();
 
-  GossipCounters counters() const;
+  GossipCounters counters() const { return counters_; }
   // Replaces all peers, from the next request on.
   void SetPeers(PeerNodes peers, PeerNodes remote_peers);
 
@@ -140,8 +139,7 @@ class GossipRunner {
   SegmentId last_candidate_;   // that was served
   RateBudget budget_;
   bool has_warned_of_no_peers_ = false;
-  std::atomic<uint64_t> requests_{0}, failures_{0}, records_{0};
-  std::atomic<uint64_t> pages_{0}, rebuilds_{0}, repaired_pages_{0};
+  GossipCounters counters_;
 
   std::atomic<bool> is_woken_{true};  // look once at the start
   std::mutex mutex_;

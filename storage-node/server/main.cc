@@ -227,8 +227,7 @@ absl::Status Serve(Flags flags, const PeerLists& peers, char** argv) {
   flags.node.upkeep.restart_to_mend_after = absl::Seconds(4);
   flags.node.upkeep.scrub.interval = absl::Seconds(flags.scrub_interval_s);
   auto registry = std::make_shared<prometheus::Registry>();
-  CommitLatency latency(registry.get());
-  flags.node.observe_commit = [&latency](absl::Duration took) { latency.Observe(took); };
+  flags.node.observe_commit = CommitLatencyObserver(registry.get());
 
   flags.store.on_error = [argv](const absl::Status& error) { Die(error, argv); };
   ASSIGN_OR_RETURN(std::unique_ptr<SegmentStore> store, OpenStore(flags.store));

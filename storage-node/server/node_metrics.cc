@@ -1,6 +1,8 @@
 // See node_metrics.h.
 #include "storage-node/server/node_metrics.h"
 
+#include <prometheus/histogram.h>
+
 #include <filesystem>
 #include <string>
 #include <system_error>
@@ -136,13 +138,17 @@ std::vector<MetricFamily> GossipMetrics(const GossipRunner* gossip) {
   };
 }
 
-CommitLatency::CommitLatency(prometheus::Registry* registry)
-    : histogram_(&prometheus::BuildHistogram()
-                      .Name("sextant_storage_commit_latency_seconds")
-                      .Help("Time of one commit of the store, its sync included")
-                      .Register(*registry)
-                      .Add({}, prometheus::Histogram::BucketBoundaries{
-                                   50e-6, 100e-6, 200e-6, 400e-6, 800e-6, 1.6e-3, 3.2e-3, 6.4e-3,
-                                   12.8e-3, 25.6e-3, 51.2e-3, 0.1, 0.2, 0.4, 0.8, 1.6, 3.2})) {}
+std::function<void(absl::Duration)> CommitLatencyObserver(prometheus::Registry* registry) {
+  const prometheus::Histogram::BucketBoundaries buckets = {
+      50e-6,   100e-6,  200e-6, 400e-6, 800e-6, 1.6e-3, 3.2e-3, 6.4e-3, 12.8e-3,
+      25.6e-3, 51.2e-3, 0.1,    0.2,    0.4,    0.8,    1.6,    3.2};
+  prometheus::Histogram* const histogram =
+      &prometheus::BuildHistogram()
+           .Name("sextant_storage_commit_latency_seconds")
+           .Help("Time of one commit of the store, its sync included")
+           .Register(*registry)
+           .Add({}, buckets);
+  return [histogram](absl::Duration took) { histogram->Observe(absl::ToDoubleSeconds(took)); };
+}
 
 }  // namespace sextant::storage

@@ -1,10 +1,10 @@
 // What a storage node shows at /metrics. Internal to server/.
 #pragma once
 
-#include <prometheus/histogram.h>
 #include <prometheus/metric_family.h>
 #include <prometheus/registry.h>
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -24,13 +24,6 @@ std::vector<prometheus::MetricFamily> JournalMetrics(const JournalCounters* coun
 std::vector<prometheus::MetricFamily> GossipMetrics(const GossipRunner* gossip);
 
 // sextant_storage_commit_latency_seconds. Thread-safe.
-class CommitLatency {
- public:
-  explicit CommitLatency(prometheus::Registry* registry);
-  void Observe(absl::Duration took) { histogram_->Observe(absl::ToDoubleSeconds(took)); }
-
- private:
-  prometheus::Histogram* const histogram_;
-};
+std::function<void(absl::Duration)> CommitLatencyObserver(prometheus::Registry* registry);
 
 }  // namespace sextant::storage

@@ -22,7 +22,8 @@ bool IsWitness(const protocol::SegmentStatus& status) {
 }  // namespace
 
 ScrubTask::ScrubTask(const UpkeepOptions& options, SegmentStore* store, DamageBook* book,
-                     NodeCounters* counters, std::function<std::vector<SegmentSlot*>()> slots)
+                     StorageNodeCounters* counters,
+                     std::function<std::vector<SegmentSlot*>()> slots)
     : options_(options.scrub),
       listing_interval_(options.interval),
       store_(store),

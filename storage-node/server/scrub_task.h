@@ -28,7 +28,7 @@ class ScrubTask : public UpkeepTask {
  public:
   // Pointers outlive the task.
   ScrubTask(const UpkeepOptions& options, SegmentStore* store, DamageBook* book,
-            NodeCounters* counters, std::function<std::vector<SegmentSlot*>()> slots);
+            StorageNodeCounters* counters, std::function<std::vector<SegmentSlot*>()> slots);
 
   Step Work(Instant now, Shift* shift) override;
 
@@ -51,7 +51,7 @@ class ScrubTask : public UpkeepTask {
   const absl::Duration listing_interval_;
   SegmentStore* const store_;
   DamageBook* const book_;
-  NodeCounters* const counters_;
+  StorageNodeCounters* const counters_;
   const std::function<std::vector<SegmentSlot*>()> slots_;
   RateBudget budget_;
   std::map<SegmentId, Scrub> scrubs_;

@@ -33,7 +33,7 @@ bool FollowsClosely(const RecordLocation& before, const RecordLocation& next) {
 
 }  // namespace
 
-SegmentReader::SegmentReader(SegmentStore* store, NodeCounters* counters, DamageBook* book,
+SegmentReader::SegmentReader(SegmentStore* store, StorageNodeCounters* counters, DamageBook* book,
                              int store_page_after_records,
                              std::function<void(absl::Status)> on_write_error)
     : store_(store),

@@ -28,7 +28,7 @@ namespace sextant::storage {
 class SegmentReader {
  public:
   // `on_write_error` is told when keeping a page version failed. Pointers outlive the reader.
-  SegmentReader(SegmentStore* store, NodeCounters* counters, DamageBook* book,
+  SegmentReader(SegmentStore* store, StorageNodeCounters* counters, DamageBook* book,
                 int store_page_after_records, std::function<void(absl::Status)> on_write_error);
 
   absl::StatusOr<protocol::ReadPagesReply> ReadPages(SegmentSlot* slot,
@@ -81,7 +81,7 @@ class SegmentReader {
   void Keep(const SegmentSlot& slot, PageNo page, const page::PageImage& image);
 
   SegmentStore* const store_;
-  NodeCounters* const counters_;
+  StorageNodeCounters* const counters_;
   DamageBook* const book_;
   const int store_page_after_records_;
   const std::function<void(absl::Status)> on_write_error_;

@@ -17,7 +17,6 @@
 #include "storage-node/server/damage_book.h"
 #include "storage-node/server/lineage_keeper.h"
 #include "storage-node/server/node_claims.h"
-#include "storage-node/server/node_counters.h"
 #include "storage-node/server/node_segments.h"
 #include "storage-node/server/page_copier.h"
 #include "storage-node/server/rewrite_task.h"
@@ -95,7 +94,7 @@ class StorageNodeImpl : public StorageNode {
       const std::set<SegmentId>& others) const override;
   std::vector<VolumeId> Volumes() const override;
   std::vector<SegmentUsage> Usage() const override;
-  StorageNodeCounters counters() const override { return counters_.Read(); }
+  StorageNodeCounters counters() const override { return counters_; }
   const Scheduler& scheduler() const override { return *scheduler_; }
 
  private:
@@ -115,7 +114,7 @@ class StorageNodeImpl : public StorageNode {
   const StorageNodeOptions options_;
   const std::shared_ptr<Scheduler> scheduler_;
   const std::unique_ptr<SegmentStore> store_;
-  NodeCounters counters_;
+  StorageNodeCounters counters_;
   AnswerRouter answers_;
   NodeSegments segments_;
   LineageKeeper lineage_;

@@ -28,6 +28,7 @@
 #include "storage-node/segment/rebuild.h"
 #include "storage-node/segment/scrub.h"
 #include "storage-node/segment/segment.h"
+#include "storage-node/server/node_counters.h"
 #include "storage-node/store/segment_store.h"
 
 namespace sextant::storage {
@@ -83,18 +84,6 @@ struct StorageNodeOptions {
 struct SegmentUsage {
   SegmentId segment;
   uint64_t bytes = 0;  // its log as it was received, and an estimate of its page versions
-};
-
-struct StorageNodeCounters {  // since start; read without stopping anything
-  uint64_t batches = 0, records = 0, batch_bytes = 0;
-  uint64_t commits = 0;  // syncs
-  uint64_t page_reads = 0, page_read_errors = 0, records_applied = 0, pages_stored = 0;
-  uint64_t pages_copied = 0;  // given to peers that are rebuilt
-  uint64_t refused_fenced = 0, refused_damaged = 0, refused_no_space = 0, refused_backlog = 0;
-  uint64_t collect_rounds = 0, collect_failures = 0;  // of the log
-  uint64_t damaged_pages = 0;    // times that a stored version failed its checksum
-  uint64_t damaged_batches = 0;  // of the log that could not be read any more
-  uint64_t scrub_passes = 0, scrub_bytes = 0;
 };
 
 class StorageNode {

@@ -55,6 +55,12 @@ bool NamesCopies(const protocol::RaiseEpochRequest& claim) {
   return !claim.copies.empty() || claim.admits != 0;
 }
 
+ServerUnaryReactor* FinishNow(CallbackServerContext* context, const absl::Status& status) {
+  ServerUnaryReactor* reactor = context->DefaultReactor();
+  reactor->Finish(rpc::ToGrpc(status));
+  return reactor;
+}
+
 class StorageServiceImpl : public StorageService, public Base {
  public:
   StorageServiceImpl(StorageNode* node, StorageServiceOptions options)
@@ -86,7 +92,6 @@ class StorageServiceImpl : public StorageService, public Base {
 
   ServerUnaryReactor* GetStatus(CallbackServerContext* context, const v1::GetStatusRequest* request,
                                 v1::NodeStatus* response) override {
-    ServerUnaryReactor* reactor = context->DefaultReactor();
     const auto pg = request->has_pg() ? std::optional(PgId(request->pg())) : std::nullopt;
     protocol::NodeStatus status = node_->StatusOf(pg);
     std::set<uint64_t> named;
@@ -105,8 +110,7 @@ class StorageServiceImpl : public StorageService, public Base {
     // Two fields, for programs that know no channel with TLS would connect without it.
     response->set_takes_redo_channel(redo_ != nullptr && !rpc::IsTlsOn());
     response->set_takes_redo_channel_by_tls(redo_ != nullptr && rpc::IsTlsOn());
-    reactor->Finish(grpc::Status::OK);
-    return reactor;
+    return FinishNow(context, absl::OkStatus());
   }
 
   ServerUnaryReactor* GetUsage(CallbackServerContext* context, const v1::UsageRequest* request,
@@ -119,20 +123,15 @@ class StorageServiceImpl : public StorageService, public Base {
       });
     }
     for (const VolumeId volume : node_->Volumes()) response->add_volumes()->set_id(volume.value());
-    ServerUnaryReactor* reactor = context->DefaultReactor();
-    reactor->Finish(grpc::Status::OK);
-    return reactor;
+    return FinishNow(context, absl::OkStatus());
   }
 
   ServerUnaryReactor* RaiseEpoch(CallbackServerContext* context,
                                  const v1::RaiseEpochRequest* request,
                                  v1::SegmentStatus* response) override {
-    ServerUnaryReactor* reactor = context->DefaultReactor();
     const auto parsed = rpc::FromProto(*request);
-    if (!parsed.ok()) {
-      reactor->Finish(rpc::ToGrpc(parsed.status()));
-      return reactor;
-    }
+    if (!parsed.ok()) return FinishNow(context, parsed.status());
+    ServerUnaryReactor* reactor = context->DefaultReactor();
     Claim(reactor, NamesCopies(*parsed), [=, this] {
       node_->RaiseEpoch(*parsed, [=](const absl::StatusOr<protocol::SegmentStatus>& status) {
         if (status.ok()) rpc::ToProto(*status, response);
@@ -156,12 +155,9 @@ class StorageServiceImpl : public StorageService, public Base {
   ServerUnaryReactor* RaiseEpochs(CallbackServerContext* context,
                                   const v1::RaiseEpochsRequest* request,
                                   v1::SegmentReplies* response) override {
-    ServerUnaryReactor* reactor = context->DefaultReactor();
     const auto parsed = rpc::FromProto(*request);
-    if (!parsed.ok()) {
-      reactor->Finish(rpc::ToGrpc(parsed.status()));
-      return reactor;
-    }
+    if (!parsed.ok()) return FinishNow(context, parsed.status());
+    ServerUnaryReactor* reactor = context->DefaultReactor();
     Claim(reactor, std::ranges::any_of(*parsed, NamesCopies), [=, this] {
       node_->RaiseEpochs(*parsed, [=](const protocol::SegmentReplies& replies) {
         rpc::ToProto(replies, response);
