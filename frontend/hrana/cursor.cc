@@ -81,15 +81,11 @@ void Cursor::Drop() {
 
 void Cursor::Drop(const absl::Status& why) {
   Drop();
-  lines_ += R"({"type":"error","error":)";
-  AppendError(sql::ErrorFromStatus(why, /*is_retriable=*/false), &lines_);
-  lines_ += "}\n";
+  lines_ += Text(R"({"type":"error","error":)", ErrorText(why), "}\n");
 }
 
 void Cursor::AddError(const sql::Error& error) {
-  lines_ += Text(R"({"type":"step_error","step":)", step_, R"(,"error":)");
-  AppendError(error, &lines_);
-  lines_ += "}\n";
+  lines_ += Text(R"({"type":"step_error","step":)", step_, R"(,"error":)", ErrorText(error), "}\n");
 }
 
 std::string Cursor::TakeLines() { return std::exchange(lines_, {}); }

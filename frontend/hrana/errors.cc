@@ -76,14 +76,18 @@ std::string_view CodeOf(const sql::Error& error) {
   return error.code == absl::StatusCode::kAborted ? "SQLITE_ABORT" : "SQLITE_ERROR";
 }
 
-void AppendError(const sql::Error& error, std::string* out) {
+std::string ErrorText(const sql::Error& error) {
   std::string message = error.message;
   if (error.outcome == sql::Outcome::kPartlyCommitted) {
     message += "; the statement's earlier changes are committed";
   } else if (error.outcome == sql::Outcome::kUnknown && error.sqlite_code != 0) {
     message += "; the commit may still take effect; check the data before you retry";
   }
-  out->append(ErrorText(message, CodeOf(error)));
+  return ErrorText(message, CodeOf(error));
+}
+
+std::string ErrorText(const absl::Status& why, bool is_retriable) {
+  return ErrorText(sql::ErrorFromStatus(why, is_retriable));
 }
 
 std::string ErrorText(std::string_view message, std::string_view code) {

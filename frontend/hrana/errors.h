@@ -21,7 +21,8 @@ inline constexpr char kNoMemory[] = "SQLITE_NOMEM";
 // "SQLITE_CONSTRAINT_UNIQUE"
 std::string_view CodeOf(const sql::Error& error);
 
-void AppendError(const sql::Error& error, std::string* out);
+std::string ErrorText(const sql::Error& error);
+std::string ErrorText(const absl::Status& why, bool is_retriable = false);
 std::string ErrorText(std::string_view message, std::string_view code);
 
 }  // namespace sextant::hrana

@@ -10,19 +10,6 @@
 #include "sql/request/types.h"
 
 namespace sextant::hrana {
-namespace {
-
-std::string JsonOf(const sql::Error& error) {
-  std::string text;
-  AppendError(error, &text);
-  return text;
-}
-
-std::string JsonOf(const absl::Status& status) {
-  return JsonOf(sql::ErrorFromStatus(status, /*is_retriable=*/false));
-}
-
-}  // namespace
 
 Pipeline::Pipeline(std::vector<StreamRequest> requests, Stream* stream)
     : requests_(std::move(requests)), stream_(*stream) {}
@@ -75,7 +62,7 @@ std::optional<sql::Request> Pipeline::Start(StreamRequest& request) {
   if (status.ok()) {
     Ok();
   } else {
-    Fail(JsonOf(status));
+    Fail(ErrorText(status));
   }
   return std::nullopt;
 }
@@ -142,7 +129,7 @@ bool Pipeline::Take(const sql::Response& response) {
   if (batch_.has_value()) {
     EndStep(error);
   } else if (error.has_value()) {
-    Fail(JsonOf(*error));
+    Fail(ErrorText(*error));
   } else if (request.kind == StreamRequest::kDescribe) {
     Ok(Text(R"(,"result":)", std::exchange(description_, {})));
   } else {
@@ -153,7 +140,7 @@ bool Pipeline::Take(const sql::Response& response) {
 
 void Pipeline::EndStep(const std::optional<sql::Error>& error) {
   batch_->End(!error.has_value());
-  const std::string text = error.has_value() ? JsonOf(*error) : result_->Take();
+  const std::string text = error.has_value() ? ErrorText(*error) : result_->Take();
   if (requests_[at_].kind == StreamRequest::kExecute) {
     batch_.reset();
     if (error.has_value()) return Fail(text);

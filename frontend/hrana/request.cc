@@ -1,6 +1,8 @@
 // See request.h.
 #include "frontend/hrana/request.h"
 
+#include <algorithm>
+
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "frontend/hrana/values.h"
@@ -112,14 +114,10 @@ absl::StatusOr<Condition> ParseCondition(const JsonValue& json, size_t step, int
     return InvalidRequest(Text("conditions are nested more than ", kDeepestCondition, " deep"));
   }
   ASSIGN_OR_RETURN(const std::string_view type, ParseType(json, "a condition"));
-  Condition condition;
-  bool is_known = false;
-  for (const auto& [name, kind] : kConditions) {
-    if (type != name) continue;
-    condition.kind = kind;
-    is_known = true;
-  }
-  if (!is_known) return InvalidRequest(Text("unknown condition type ", type));
+  const auto* const known =
+      std::ranges::find(kConditions, type, [](auto& entry) { return entry.first; });
+  if (known == std::end(kConditions)) return InvalidRequest(Text("unknown condition type ", type));
+  Condition condition{.kind = known->second};
   if (condition.kind == Condition::kOk || condition.kind == Condition::kError) {
     const JsonValue* const of = json.Find("step");
     const int64_t named = of != nullptr ? of->integer().value_or(-1) : -1;

@@ -43,25 +43,16 @@ absl::StatusOr<sql::Value> ParseBlob(const JsonValue& value) {
 }
 
 // Base64 without padding, as the reference server sends it and the Go client insists on.
-void AppendBase64(std::string_view bytes, std::string* out) {
+void AppendBlob(std::string_view bytes, std::string* out) {
   std::string text = absl::Base64Escape(absl::string_view(bytes.data(), bytes.size()));
   while (!text.empty() && text.back() == '=') text.pop_back();
-  out->append(text);
-}
-
-void AppendBlob(std::string_view bytes, std::string* out) {
-  out->append(R"({"type":"blob","base64":")");
-  AppendBase64(bytes, out);
-  out->append("\"}");
+  out->append(R"({"type":"blob","base64":")").append(text).append("\"}");
 }
 
 // JSON has no infinity, but a number beyond a double's range is read as one.
-void AppendReal(double value, std::string* out) {
-  if (std::isinf(value)) {
-    out->append(value > 0 ? "1e999" : "-1e999");
-  } else {
-    out->append(JsonText(nlohmann::json(value)));
-  }
+std::string RealText(double value) {
+  if (std::isinf(value)) return value > 0 ? "1e999" : "-1e999";
+  return JsonText(nlohmann::json(value));
 }
 
 // Most text does not, and the library's way costs more than the rest of an answer.
@@ -99,9 +90,7 @@ void AppendValue(const sql::Value& value, std::string* out) {
   if (const auto* integer = std::get_if<int64_t>(&value)) {
     out->append(Text(R"({"type":"integer","value":")", *integer, "\"}"));
   } else if (const auto* real = std::get_if<double>(&value)) {
-    out->append(R"({"type":"float","value":)");
-    AppendReal(*real, out);
-    out->push_back('}');
+    out->append(Text(R"({"type":"float","value":)", RealText(*real), "}"));
   } else if (const auto* text = std::get_if<std::string>(&value)) {
     if (!IsUtf8(*text)) return AppendBlob(*text, out);
     out->append(R"({"type":"text","value":)");
@@ -134,11 +123,8 @@ void AppendText(std::string_view text, std::string* out) {
 }
 
 void AppendTextOrNull(std::string_view text, std::string* out) {
-  if (text.empty()) {
-    out->append("null");
-  } else {
-    AppendText(text, out);
-  }
+  if (!text.empty()) return AppendText(text, out);
+  out->append("null");
 }
 
 }  // namespace sextant::hrana

@@ -1,12 +1,9 @@
 // See health_handler.h.
 #include "frontend/http/health_handler.h"
 
-#include <string>
-
 #include "common/base/text.h"
 #include "common/run/watchdog.h"
 #include "frontend/hrana/errors.h"
-#include "sql/request/types.h"
 
 namespace sextant::frontend {
 namespace {
@@ -14,9 +11,7 @@ namespace {
 void SendHealth(HttpAnswer& answer, const absl::Status& health) {
   HttpHeaders headers = {{"Cache-Control", "no-store"}};
   if (health.ok()) return answer.Send(200, R"({"status":"ok"})", std::move(headers));
-  std::string body;
-  hrana::AppendError(sql::ErrorFromStatus(health, /*is_retriable=*/true), &body);
-  answer.Send(503, std::move(body), std::move(headers));
+  answer.Send(503, hrana::ErrorText(health, /*is_retriable=*/true), std::move(headers));
 }
 
 }  // namespace

@@ -9,7 +9,6 @@
 #include "frontend/hrana/errors.h"
 #include "frontend/hrana/request.h"
 #include "frontend/http/cursor_call.h"
-#include "sql/request/types.h"
 
 namespace sextant::frontend {
 namespace {
@@ -28,9 +27,7 @@ void SendLoginError(HttpAnswer& answer, const absl::Status& why) {
 
 // Why there is no session: nothing was run.
 void SendUnserved(HttpAnswer& answer, const absl::Status& why) {
-  std::string body;
-  hrana::AppendError(sql::ErrorFromStatus(why, /*is_retriable=*/true), &body);
-  answer.Send(503, std::move(body));
+  answer.Send(503, hrana::ErrorText(why, /*is_retriable=*/true));
 }
 
 }  // namespace

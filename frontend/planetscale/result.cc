@@ -139,12 +139,8 @@ void Result::EndRows(uint16_t /*warnings*/) {
   text_.back() = ']';  // there is a column
   text_ += R"(,"rows":[)";
   for (const sql::Row& row : rows_) AppendRow(row, fields, &text_);
-  if (rows_.empty()) {
-    text_ += "]}";
-  } else {
-    text_.back() = ']';
-    text_ += "}";
-  }
+  if (!rows_.empty()) text_.pop_back();  // the last comma
+  text_ += "]}";
   std::vector<sql::Row>().swap(rows_);
 }
 
