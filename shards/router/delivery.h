@@ -4,7 +4,6 @@
 // Thread-safety: one thread sends. Stop may be called from any.
 #pragma once
 
-#include <cstddef>
 #include <deque>
 #include <functional>
 #include <memory>

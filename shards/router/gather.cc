@@ -410,7 +410,6 @@ constexpr sqlite3_module kRemoteModule = {
 }  // namespace
 
 Gatherer::Gatherer(const Schema& schema) : schema_(schema) {}
-Gatherer::~Gatherer() = default;
 
 absl::StatusOr<std::unique_ptr<Gatherer>> Gatherer::Open(const Schema& schema) {
   std::unique_ptr<Gatherer> gatherer(new Gatherer(schema));

@@ -8,8 +8,6 @@
 
 #include <functional>
 #include <memory>
-#include <string>
-#include <vector>
 
 #include "absl/status/statusor.h"
 #include "shards/router/local_db.h"
@@ -34,7 +32,6 @@ class Gatherer {
  public:
   // `schema` outlives it.
   static absl::StatusOr<std::unique_ptr<Gatherer>> Open(const Schema& schema);
-  ~Gatherer();
 
   LocalDb& db() { return *db_; }
   absl::StatusOr<sql::StatementResult> Run(const sql::Statement& query,

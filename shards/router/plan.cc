@@ -354,10 +354,8 @@ absl::Status CannotChangeId(const Table& table) {
 }
 
 std::string RowsSql(const std::vector<std::string>& columns, size_t count) {
-  std::string sql = Text(" (", absl::StrJoin(columns, ", "), ") VALUES ");
-  const std::string row = Text("(", Placeholders(columns.size()), ")");
-  for (size_t i = 0; i < count; ++i) sql += Text(i > 0 ? ", " : "", row);
-  return sql + " ";
+  const std::vector<std::string> rows(count, Text("(", Placeholders(columns.size()), ")"));
+  return Text(" (", absl::StrJoin(columns, ", "), ") VALUES ", absl::StrJoin(rows, ", "), " ");
 }
 
 absl::StatusOr<sql::Row> ComputedKeys::For(const sql::Row& values) const {

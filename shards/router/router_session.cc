@@ -76,11 +76,7 @@ bool IsOneStatement(const sql::Request& request) {
 
 }  // namespace
 
-struct ShardRouter::State {
-  SharedCatalog catalog;
-};
-
-ShardRouter::ShardRouter() : state_(std::make_unique<State>()) {}
+ShardRouter::ShardRouter() : catalog_(std::make_unique<SharedCatalog>()) {}
 ShardRouter::~ShardRouter() = default;
 
 bool IsForRouter(const sql::Statement& statement) {
@@ -365,7 +361,7 @@ class RouterSession::Impl {
 };
 
 RouterSession::RouterSession(ShardRouter* router, Shards* shards)
-    : impl_(std::make_unique<Impl>(&router->state_->catalog, shards)) {}
+    : impl_(std::make_unique<Impl>(router->catalog_.get(), shards)) {}
 
 RouterSession::~RouterSession() = default;
 

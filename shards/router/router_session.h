@@ -11,6 +11,8 @@
 
 namespace sextant::shard {
 
+class SharedCatalog;
+
 // What the sessions of one database share: its map, its schema and the routes of statements.
 // Thread-safe. Outlives its sessions.
 class ShardRouter {
@@ -20,8 +22,7 @@ class ShardRouter {
 
  private:
   friend class RouterSession;
-  struct State;
-  std::unique_ptr<State> state_;
+  std::unique_ptr<SharedCatalog> catalog_;
 };
 
 // Whether a statement needs a router even while the database has one shard: EXPLAIN SHARDS and

@@ -17,7 +17,6 @@
 #include "shards/router/transaction.h"
 #include "sql/request/lock_call.h"
 #include "sql/session/memory_budget.h"
-#include "sql/shard/guard.h"
 
 namespace sextant::shard {
 

@@ -34,13 +34,6 @@ absl::StatusOr<int64_t> OnlyInteger(const absl::StatusOr<sql::StatementResult>& 
 
 }  // namespace
 
-std::vector<sql::Statement> StatementsOf(const std::vector<std::string>& texts) {
-  std::vector<sql::Statement> statements;
-  statements.reserve(texts.size());
-  for (const std::string& text : texts) statements.push_back({.sql = text});
-  return statements;
-}
-
 ShardedDatabase::ShardedDatabase(const client::ShardDirectory::FindNodes& find_nodes)
     : ShardedDatabase(find_nodes, client::ShardDirectory::OverNetwork(find_nodes),
                       backup::OpenOverNetwork) {}
@@ -171,7 +164,8 @@ absl::StatusOr<std::vector<sql::Statement>> ShardedDatabase::LevellingCounts(siz
 }
 
 absl::Status ShardedDatabase::CommitMap(const shard::ShardMap& map) {
-  std::vector<sql::Statement> statements = StatementsOf(shard::StoreMapSql(map));
+  std::vector<sql::Statement> statements;
+  for (std::string& sql : shard::StoreMapSql(map)) statements.push_back({std::move(sql)});
   if (map.shards.size() > 1) {
     ASSIGN_OR_RETURN(const std::vector<sql::Statement> levelling,
                      LevellingCounts(map.shards.size()));

@@ -68,6 +68,4 @@ class ShardedDatabase {
   shard::ShardMap map_;
 };
 
-std::vector<sql::Statement> StatementsOf(const std::vector<std::string>& texts);
-
 }  // namespace sextant::cli
