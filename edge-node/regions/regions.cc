@@ -124,13 +124,16 @@ void Regions::AwaitNews(Instant deadline) {
   heard_.wait_until(lock, deadline, [&] { return rounds_ != seen; });
 }
 
+Decision Regions::Choose(const Query& query) {
+  return WithRouter([&](const Router& router) { return router.Choose(query, run::Now()); });
+}
+
 absl::StatusOr<Regions::Stream> Regions::Open(const Query& query, Instant deadline,
                                               const std::function<bool()>& is_cancelled) {
   client::RetryDelays backoff(query.token);
   absl::Status why;
   for (;;) {
-    const Decision decision =
-        WithRouter([&](Router& router) { return router.Choose(query, run::Now()); });
+    const Decision decision = Choose(query);
     if (decision.kind == Decision::kRefuse) return Explain(decision.why);
     if (decision.kind == Decision::kGo) {
       absl::StatusOr<Stream> stream = TryRegion(decision, query, deadline);
@@ -177,8 +180,7 @@ absl::StatusOr<Regions::Stream> Regions::TryRegion(const Decision& decision, con
 }
 
 Regions::Stream Regions::OpenNow(const Query& query) {
-  const Decision decision =
-      WithRouter([&](Router& router) { return router.Choose(query, run::Now()); });
+  const Decision decision = Choose(query);
   if (decision.kind != Decision::kGo) return nullptr;
   const std::shared_ptr<Region> region = Find(decision.region);
   const auto node = region != nullptr ? region->Pick(query) : std::nullopt;
@@ -199,9 +201,7 @@ bool Regions::CatchesUp(client::SqlStream& stream, uint64_t token) const {
 }
 
 std::vector<std::string> Regions::HttpAddresses() {
-  const std::shared_ptr<Region> primary = Find(WithRouter([](const Router& router) {
-    return router.Choose({.is_for_edge = true}, run::Now()).region;
-  }));
+  const std::shared_ptr<Region> primary = Find(Choose({.is_for_edge = true}).region);
   std::vector<std::string> all;
   for (const std::shared_ptr<Region>& region : All()) {
     const std::vector<std::string> found = region->HttpAddresses();

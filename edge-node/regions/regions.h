@@ -36,6 +36,8 @@ class Regions {
   void SetRegion(const std::string& name, const std::vector<std::string>& addresses);
   void RemoveRegion(const std::string& name);
 
+  // Where the router would send `query` now.
+  Decision Choose(const Query& query);
   // A session of the node that is to answer `query`. UNAVAILABLE: none is there, or none by
   // `deadline`. NOT_FOUND: the user has no route.
   absl::StatusOr<std::unique_ptr<client::SqlStream>> Open(

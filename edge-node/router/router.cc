@@ -42,7 +42,7 @@ void Router::Measured(const std::string& region, const Measurement& measurement)
   if (known.reached >= known.missed_token) {
     known.missed_token = known.reached < known.highest_missed ? known.reached + 1 : UINT64_MAX;
   }
-  SortAll();
+  for (auto& [user, route] : routes_) Sort(&route);
 }
 
 void Router::Missed(const std::string& region) {
@@ -114,10 +114,6 @@ void Router::Sort(Route* route) const {
     place = next->first;
     left.erase(next);
   }
-}
-
-void Router::SortAll() {
-  for (auto& [user, route] : routes_) Sort(&route);
 }
 
 void Router::SetRoute(const std::string& user, const Route& route) {

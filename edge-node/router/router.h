@@ -154,7 +154,6 @@ class Router {
   static absl::Duration LatencyOf(const Region& region);
   bool IsClearlyNearer(absl::Duration one, absl::Duration other) const;
   void Sort(Route* route) const;
-  void SortAll();
   const Route* Find(std::string_view user, Instant now) const;
   const std::string* Writer() const;
   // Whether the region would answer from data that falls ever further behind an open writer.

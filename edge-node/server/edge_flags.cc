@@ -81,20 +81,17 @@ void AddEdgeFlags(args::Command* app, EdgeFlags* flags) {
                   "with a certificate from the cluster's certificate authority (--tls-cert).");
   app->add_flag("--require-login", flags->needs_login,
                 "Requires a login even while there are no users. Always on with --tls-ca.");
-  app->add_option(
-         "--order-margin-ms", flags->margin_ms,
-         "How much lower a region's round-trip time must be for it to be preferred over another.")
-      ->capture_default_str()
-      ->check(rpc::kNotNegative);
-  app->add_option("--catch-up-ms", flags->catch_up_ms,
-                  "How long a read waits for a region to catch up with what the client wrote or "
-                  "read, before it tries the next region.")
-      ->capture_default_str()
-      ->check(rpc::kAboveZero);
-  app->add_option("--patience-ms", flags->patience_ms,
-                  "How long a query waits for a node that can serve it during a failover.")
-      ->capture_default_str()
-      ->check(rpc::kAboveZero);
+  rpc::AddNumber(
+      app, "--order-margin-ms", &flags->margin_ms,
+      "How much lower a region's round-trip time must be for it to be preferred over another.",
+      rpc::kNotNegative);
+  rpc::AddNumber(app, "--catch-up-ms", &flags->catch_up_ms,
+                 "How long a read waits for a region to catch up with what the client wrote or "
+                 "read, before it tries the next region.",
+                 rpc::kAboveZero);
+  rpc::AddNumber(app, "--patience-ms", &flags->patience_ms,
+                 "How long a query waits for a node that can serve it during a failover.",
+                 rpc::kAboveZero);
   app->add_option("--sql-threads", flags->sql_threads,
                   "Number of threads that wait for compute nodes; more are started when responses "
                   "are slow. 0: four per core, at least eight.")

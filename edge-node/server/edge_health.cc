@@ -4,16 +4,13 @@
 #include <utility>
 
 #include "common/base/status.h"
-#include "common/run/clock.h"
 
 namespace sextant::edge {
 namespace {
 
 // A node that reports its status may still serve no SQL, so a recent query must have succeeded too.
 absl::Status CheckReaches(Regions* regions, const EdgeLogins* logins, bool needs_writer) {
-  const Decision decision = regions->WithRouter([needs_writer](const Router& router) {
-    return router.Choose({.is_for_edge = true, .needs_writer = needs_writer}, run::Now());
-  });
+  const Decision decision = regions->Choose({.is_for_edge = true, .needs_writer = needs_writer});
   if (decision.kind != Decision::kGo) return regions->Explain(decision.why);
   return logins->CheckReadLately();
 }

@@ -20,10 +20,8 @@ namespace {
 constexpr absl::Duration kGrace = absl::Seconds(2);
 
 RegionsOptions RegionsOptionsOf(const EdgeFlags& flags) {
-  RegionsOptions options;
-  options.router.margin = absl::Milliseconds(flags.margin_ms);
-  options.catch_up = absl::Milliseconds(flags.catch_up_ms);
-  return options;
+  return {.router = {.margin = absl::Milliseconds(flags.margin_ms)},
+          .catch_up = absl::Milliseconds(flags.catch_up_ms)};
 }
 
 }  // namespace

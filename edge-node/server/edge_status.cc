@@ -7,7 +7,6 @@
 #include <utility>
 #include <vector>
 
-#include "common/base/text.h"
 #include "common/json/json_text.h"
 #include "common/rpc/metric_values.h"
 #include "common/run/clock.h"
@@ -20,17 +19,6 @@ using Json = nlohmann::json;
 using prometheus::MetricFamily;
 using prometheus::MetricType;
 
-struct View {
-  std::map<std::string, Router::RegionView> regions;
-  std::map<std::string, Route> routes;
-};
-
-View Look(Regions* regions) {
-  return regions->WithRouter([](const Router& router) {
-    return View{router.regions(), router.routes()};
-  });
-}
-
 Json HealthJson(const frontend::HealthChecks& health) {
   const auto describe = [&health](const auto& check) {
     absl::Status status = run::CheckNothingIsStuck();
@@ -42,14 +30,13 @@ Json HealthJson(const frontend::HealthChecks& health) {
 }
 
 std::vector<MetricFamily> RegionMetrics(Regions* regions) {
-  const auto gauge = [](std::string name, std::string help) {
-    return MetricFamily{std::move(name), std::move(help), MetricType::Gauge, {}};
-  };
-  MetricFamily latency = gauge("sextant_edge_region_latency_seconds",
-                               "Round-trip time to a region; absent if the region does not answer");
-  MetricFamily answers = gauge("sextant_edge_region_up", "Whether a region answers");
-  MetricFamily links = gauge("sextant_edge_links", "Sessions on a compute node");
-  for (const auto& [name, region] : Look(regions).regions) {
+  MetricFamily latency{"sextant_edge_region_latency_seconds",
+                       "Round-trip time to a region; absent if the region does not answer",
+                       MetricType::Gauge};
+  MetricFamily answers{"sextant_edge_region_up", "Whether a region answers", MetricType::Gauge};
+  MetricFamily links{"sextant_edge_links", "Sessions on a compute node", MetricType::Gauge};
+  const auto views = regions->WithRouter([](const Router& router) { return router.regions(); });
+  for (const auto& [name, region] : views) {
     const bool is_up = region.latency.has_value();
     answers.metric.push_back(
         rpc::MetricValue(MetricType::Gauge, is_up ? 1 : 0, {{"region", name}}));
@@ -75,15 +62,16 @@ std::vector<MetricFamily> RegionMetrics(Regions* regions) {
 std::string StatusJson(const std::string& node, Regions* regions, const EdgeLogins& logins,
                        const frontend::HealthChecks& health, const RouteWatch* watch,
                        const EdgeDatabases* databases) {
-  const View view = Look(regions);
+  const auto [views, routes] = regions->WithRouter(
+      [](const Router& router) { return std::pair(router.regions(), router.routes()); });
   const absl::Status users = logins.CheckKnown();
   Json status = {{"node", node},
                  {"health", HealthJson(health)},
                  {"login_refused", logins.IsEdgeRefused()},
-                 {"users", users.ok() ? "known" : std::string(sextant::View(users.message()))},
+                 {"users", users.ok() ? "known" : std::string(users.message())},
                  {"regions", Json::object()},
                  {"routes", Json::object()}};
-  for (const auto& [name, region] : view.regions) {
+  for (const auto& [name, region] : views) {
     status["regions"][name] = {
         {"latency_ms",
          region.latency.has_value() ? Json(absl::ToDoubleMilliseconds(*region.latency)) : Json()},
@@ -100,7 +88,7 @@ std::string StatusJson(const std::string& node, Regions* regions, const EdgeLogi
     }
   }
   const Instant now = run::Now();
-  for (const auto& [user, route] : view.routes) {
+  for (const auto& [user, route] : routes) {
     status["routes"][user] = {{"regions", route.regions}};
     if (route.expires == Instant::Max()) continue;
     status["routes"][user]["expires_in_s"] = absl::ToInt64Seconds(route.expires - now);

@@ -10,7 +10,6 @@
 #include <atomic>
 #include <functional>
 #include <mutex>
-#include <string>
 
 #include "edge-node/regions/regions.h"
 #include "sql/session/user_cache.h"

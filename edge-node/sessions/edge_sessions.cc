@@ -10,7 +10,6 @@
 #include "client/node_finder.h"
 #include "client/session_admin.h"
 #include "client/sql_calls.h"
-#include "common/base/host_port.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/clock.h"
@@ -40,9 +39,7 @@ class Guide final : public client::NodeFinder, private client::Transport {
   client::Transport& transport() override { return *this; }
   absl::StatusOr<std::string> Find(client::Preference preference, Instant deadline,
                                    const std::function<bool()>& is_cancelled) override {
-    auto opened = regions_.Open(QueryFor(preference), deadline, is_cancelled);
-    if (!opened.ok()) return opened.status();
-    opened_ = *std::move(opened);
+    ASSIGN_OR_RETURN(opened_, regions_.Open(QueryFor(preference), deadline, is_cancelled));
     return opened_->address();
   }
   std::unique_ptr<client::SqlStream> TakeNow(client::Preference preference) override {
@@ -308,8 +305,7 @@ absl::StatusOr<std::shared_ptr<sql::SessionBackend>> EdgeSessions::OpenBackend(
 }
 
 absl::Status EdgeSessions::CheckServing() {
-  const Decision decision = shared_.regions.WithRouter(
-      [](const Router& router) { return router.Choose({.is_for_edge = true}, run::Now()); });
+  const Decision decision = shared_.regions.Choose({.is_for_edge = true});
   return decision.kind == Decision::kGo ? absl::OkStatus() : decision.why;
 }
 
