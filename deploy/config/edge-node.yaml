@@ -23,6 +23,6 @@ region:
 
 # order-margin-ms: 2          # a region must be nearer by so much to go before another
 # catch-up-ms: 100            # how long a read waits for a region that lacks what its client wrote
-# patience-ms: 10000          # how long a query waits for a node, during a failover
+# retry-timeout-ms: 10000     # how long a query waits for a node, during a failover
 # log-level: info
 log-format: json

@@ -89,7 +89,10 @@ void AddEdgeFlags(args::Command* app, EdgeFlags* flags) {
                  "How long a read waits for a region to catch up with what the client wrote or "
                  "read, before it tries the next region.",
                  rpc::kAboveZero);
+  // The former name is an option of its own, because only a first name gets a SEXTANT_ variable.
   rpc::AddNumber(app, "--patience-ms", &flags->patience_ms,
+                 "Former name of --retry-timeout-ms. Set only one of them.", rpc::kAboveZero);
+  rpc::AddNumber(app, "--retry-timeout-ms", &flags->patience_ms,
                  "How long a query waits for a node that can serve it during a failover.",
                  rpc::kAboveZero);
   app->add_option("--sql-threads", flags->sql_threads,
