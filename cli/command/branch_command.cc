@@ -101,6 +101,7 @@ absl::StatusOr<std::unique_ptr<client::ReadPoint>> HoldPoint(const GlobalOptions
   client::Moment moment;
   if (flags.as_of.lsn != Lsn()) moment.lsn = flags.as_of.lsn.value();
   if (flags.as_of.time_us != 0) moment.time = absl::FromUnixMicros(flags.as_of.time_us);
+  if (moment.time > absl::Now()) return absl::InvalidArgumentError("--as-of is in the future");
   ASSIGN_OR_RETURN(const std::vector<std::string> endpoints, ComputeEndpoints(parent));
   auto point = client::Volume(endpoints).Hold(moment);
   if (point.ok() && (*point)->lsn() < writer.branch().copied_lsn()) {
@@ -108,12 +109,11 @@ absl::StatusOr<std::unique_ptr<client::ReadPoint>> HoldPoint(const GlobalOptions
                                       " still read pages from its own parent: choose LSN ",
                                       writer.branch().copied_lsn(), " or a later one"));
   }
-  const bool is_future = moment.lsn > writer.vdl() || moment.time > absl::Now();
-  if (!absl::IsOutOfRange(point.status()) || is_future) return point;
+  if (!absl::IsOutOfRange(point.status()) || moment.lsn > writer.vdl()) return point;
   const std::string& archive = writer.archive().to();
   return absl::OutOfRangeError(
       Text(point.status().message(), ". An archive reaches earlier points",
-           archive.empty() ? ", but this database has none now" : "",
+           archive.empty() ? ", if the database had one then" : "",
            ": `sextant backup restore --from ", archive.empty() ? "TARGET" : archive, " --as-of ",
            moment.time.has_value() ? UtcText(*moment.time, 6) : Text(flags.as_of.lsn), " --into ",
            flags.name, "`"));
@@ -210,6 +210,7 @@ void AddBranchCommands(args::Command* app, Cli* cli) {
               "Creates a database that begins as a copy of --database. It serves at once, and "
               "`database drop` deletes it.",
               Target::kDatabaseInDir, CreateBranch, flags);
+  AddAccessOptions(create, &cli->options);
   create->add_option("name", flags->name, "Name of the branch.")->required();
   AddAsOf(create, "The point of the parent from which it begins [now].",
           [flags](const backup::RestorePoint& point) { flags->as_of = point; });
@@ -224,9 +225,10 @@ void AddBranchCommands(args::Command* app, Cli* cli) {
       ->check(args::Range(0, 15));
   rpc::AddNumber(create, "--timeout-ms", &flags->timeout_ms, "Time limit for its nodes to serve.",
                  rpc::kAboveZero);
-  AddVerb(noun, cli, "list",
-          "Lists the branches with their parent, their point and their progress.",
-          Target::kClusterInDir, ListBranches);
+  AddAccessOptions(AddVerb(noun, cli, "list",
+                           "Lists the branches with their parent, their point and their progress.",
+                           Target::kClusterInDir, ListBranches),
+                   &cli->options);
 }
 
 }  // namespace sextant::cli

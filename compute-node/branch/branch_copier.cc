@@ -37,6 +37,7 @@ constexpr uint64_t kSparedDiskBytes = 256 << 20;
 constexpr absl::Duration kOldReadsTime = absl::Minutes(5);
 constexpr absl::Duration kCopyTimeout = absl::Seconds(10);
 constexpr absl::Duration kCopyRetryInterval = absl::Milliseconds(200);
+constexpr absl::Duration kOpenInterval = absl::Milliseconds(20);
 constexpr absl::Duration kReleaseInterval = absl::Seconds(1);
 
 Failpoint branch_copy("branch-copy");  // before each append of the copy
@@ -63,16 +64,20 @@ BranchCopier::Progress BranchCopier::progress() const {
 }
 
 absl::Duration BranchCopier::Step() {
-  if (!volume_.CheckOpen().ok()) return kCopyRetryInterval;
+  if (!volume_.CheckOpen().ok()) return kOpenInterval;
   if (now_.copied_lsn.has_value()) return ReleaseParent(*now_.copied_lsn);
   const absl::StatusOr<absl::Duration> rest = Copy();
   if (!rest.ok() && rest.status().code() != now_.trouble.code()) {
     spdlog::warn("the copy of the branch is interrupted{}", rpc::Fields("error", rest.status()));
   }
   now_.trouble = rest.status();
+  Publish();
+  return rest.value_or(kCopyRetryInterval);
+}
+
+void BranchCopier::Publish() {
   const std::lock_guard lock(mutex_);
   published_ = now_;
-  return rest.value_or(kCopyRetryInterval);
 }
 
 absl::StatusOr<absl::Duration> BranchCopier::Copy() {
@@ -100,6 +105,7 @@ absl::Status BranchCopier::FillQueue() {
     if (image->lsn != Lsn()) now_.copied_lsn = image->lsn;
   }
   now_.is_known = true;
+  Publish();
   if (now_.copied_lsn.has_value()) return absl::OkStatus();
   if (!geometry.Contains(next_)) {
     queue_.push_back(MarkOfCopy(geometry));

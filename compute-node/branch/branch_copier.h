@@ -42,6 +42,7 @@ class BranchCopier {
   absl::StatusOr<absl::Duration> Copy();
   absl::Duration ReleaseParent(Lsn copied_lsn);
 
+  void Publish();
   absl::Status FillQueue();
   absl::StatusOr<Lsn> AppendFromQueue();
   absl::StatusOr<PageNo> EndOfUsedPages(absl::Duration timeout);

@@ -53,9 +53,6 @@ absl::StatusOr<Lsn> WriterAppends::Append(std::vector<PageWrite> writes, bool is
     const size_t end = std::min(begin + part, size);
     WriterState::Lock lock = state_.lock();
     if (state_.is_shut_down()) return ShuttingDownError();
-    if (is_branch() && state_.writer().next_lsn() == kInheritedLsn) {
-      state_.writer().SkipTo(kInheritedLsn + 1);
-    }
     RETURN_IF_ERROR(begin == 0 ? CheckFirstPart(mtr) : CheckLaterPart());
     AppendPart(&mtr, begin, end);
     JoinGroup(mtr.bytes, size > part ? 0 : waiting);

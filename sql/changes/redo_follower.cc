@@ -38,7 +38,7 @@ class RecentPages {
   Map young_, old_;  // a page that is in both is outdated in old_
 };
 
-// The volume as of the follower's position.
+// The volume as of the follower's position. A branch is not empty at LSN 0, so that is read too.
 class PresentView final : public PageView {
  public:
   PresentView(PageSource* source, Lsn position, const FollowerOptions& options)
@@ -48,7 +48,6 @@ class PresentView final : public PageView {
         source_(*source) {}
 
   absl::StatusOr<PageBytes> Read(PageNo page) override {
-    if (position == Lsn()) return zeros;
     if (PageBytes bytes = cache.Get(page)) return bytes;
     ASSIGN_OR_RETURN(PageBytes bytes, source_.Read(position, page));
     return cache.Put(page, std::move(bytes));
@@ -56,7 +55,7 @@ class PresentView final : public PageView {
   void Prefetch(const std::vector<PageNo>& pages) override {
     std::vector<PageNo> missing = pages;
     std::erase_if(missing, [this](PageNo page) { return cache.Has(page); });
-    if (position != Lsn() && missing.size() > 1) source_.Prefetch(position, missing);
+    if (missing.size() > 1) source_.Prefetch(position, missing);
   }
 
   Lsn position;

@@ -28,6 +28,10 @@ class Local(ClusterTest):
         listed = self.json("branch", "list", **variables)["branches"]
         return {each["name"]: each["branch"]["state"] for each in listed}
 
+    def changes(self, database, *flags):
+        lines = self.sextant("changes", "--database", database, "--no-follow", *flags).splitlines()
+        return [op for line in lines if (op := json.loads(line)["op"]) not in ("position", "commit")]
+
     def restart(self, database, **variables):
         self.sextant("cluster", "kill", "all", "--database", database)
         self.sextant("cluster", "start", "all", "--database", database, **variables)
@@ -41,6 +45,7 @@ class Local(ClusterTest):
         lsn = point["branches"][0]["branch"]["lsn"]
         self.sql("UPDATE t SET v = 'parent'; VACUUM", "shop")
         self.assertEqual(self.sql("PRAGMA foreign_keys", "trial"), "1")
+        self.assertEqual(self.changes("trial", "--copy").count("copy"), 300)
         self.sql("UPDATE t SET v = zeroblob(9000) WHERE k <= 10; DELETE FROM t WHERE k > 290", "trial")
         self.assertIn(f"branch   of shop at LSN {lsn}  copying", self.sextant("cluster", "status", "--database", "trial"))
         self.assertIn(f"log kept for branch/trial/{lsn}", self.sextant("cluster", "status", "--database", "shop"))
@@ -96,7 +101,8 @@ class Local(ClusterTest):
         self.sql(FILL, **admin)
         lsn = self.json("database", "list", **admin)["databases"][0]["writer"]["vdl"]
         self.sql("DELETE FROM t", **admin)
-        self.sextant("branch", "create", "trial", "--as-of", str(lsn), **admin)
+        (self.root / "login").write_text(login)
+        self.sextant("branch", "create", "trial", "--as-of", str(lsn), SEXTANT_LOGIN_FILE=str(self.root / "login"))
         self.assertIn("login", self.refusal("sql", "--database", "trial", "-e", TOTAL))
         edge = json.loads((self.folder / "cluster.json").read_text())["edge"]["mysql"]
         asked = mariadb(edge, "SELECT count(*) FROM t", "-u", "ann", "-p" + login.split(":")[1], database="trial")
@@ -104,6 +110,15 @@ class Local(ClusterTest):
         self.assertIn("already has", self.refusal("branch", "create", "trial", **admin))
         self.sextant("branch", "create", "brief", "--expires", "1s", **admin)
         self.until(lambda: self.states(**admin), {"trial": "copied"})
+
+    def test_the_copy_is_no_row_change(self):
+        self.sextant("cluster", "up", "--readers", "0")
+        self.sql(FILL)
+        self.sextant("branch", "create", "trial")
+        self.sql("UPDATE t SET v = 'b' WHERE k = 299", "trial")
+        self.until(self.states, {"trial": "copied"})
+        self.assertEqual(self.changes("trial", "--from", "0"), ["update"])
+        self.assertIn("in the future", self.refusal("branch", "create", "later", "--as-of", "2999-01-01T00:00:00Z"))
 
     def test_a_raw_branch_has_the_pages_and_the_logs(self):
         self.sextant("cluster", "up", "--readers", "0", "--engine", "raw")
