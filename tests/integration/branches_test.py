@@ -45,7 +45,7 @@ class Local(ClusterTest):
         lsn = point["branches"][0]["branch"]["lsn"]
         self.sql("UPDATE t SET v = 'parent'; VACUUM", "shop")
         self.assertEqual(self.sql("PRAGMA foreign_keys", "trial"), "1")
-        self.assertEqual(self.changes("trial", "--copy").count("copy"), 300)
+        self.assertEqual(self.changes("trial", "--copy").count("insert"), 300)
         self.sql("UPDATE t SET v = zeroblob(9000) WHERE k <= 10; DELETE FROM t WHERE k > 290", "trial")
         self.assertIn(f"branch   of shop at LSN {lsn}  copying", self.sextant("cluster", "status", "--database", "trial"))
         self.assertIn(f"log kept for branch/trial/{lsn}", self.sextant("cluster", "status", "--database", "shop"))
