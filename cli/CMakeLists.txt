@@ -44,23 +44,8 @@ sextant_test(cli_test RPC WHOLE
              SOURCES sql/dot_commands_test.cc sql/dump_test.cc sql/import_test.cc sql/row_printer_test.cc sql/shell_test.cc
                      sql/statement_splitter_test.cc
              DEPS sextant_cli sextant_sql_service sextant_sql_testing)
-sextant_test(cli_command_test RPC
-             SOURCES command/archive_history_test.cc
-                     command/follower_test.cc
-                     command/backup_test.cc command/command_test.cc command/folder_test.cc command/prompt_test.cc command/region_fencing_test.cc command/region_test.cc
-                     command/restore_point_test.cc
-                     command/volume_repair_test.cc
-                     command/region_access_test.cc
-             DEPS sextant_cluster sextant_sql_service sextant_sql_testing TIMEOUT 300 LABELS integration)
-sextant_test(changes_command_test SOURCES command/changes_test.cc
-             DEPS sextant::client SQLite::SQLite3 nlohmann_json::nlohmann_json TIMEOUT 300 LABELS integration)
-sextant_test(other_engine_test RPC SOURCES command/other_engine_test.cc command/raw_backup_test.cc
-             DEPS sextant_client sextant_cluster TIMEOUT 300 LABELS integration)
-if(TARGET cli_command_test)
+if(SEXTANT_BUILD_TESTS)
   add_test(NAME log_command_test COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/log/log_command_test.py)
   set_tests_properties(log_command_test PROPERTIES TIMEOUT 300 LABELS integration
                        ENVIRONMENT SEXTANT_BIN_DIR=${SEXTANT_TEST_PROGRAMS})
-  add_dependencies(other_engine_test sextant_test_programs)
-  add_dependencies(changes_command_test sextant_test_programs)
-  add_dependencies(cli_command_test sextant_test_programs)
 endif()

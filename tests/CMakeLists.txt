@@ -1,3 +1,4 @@
+add_subdirectory(commands)
 add_subdirectory(deploy)
 add_subdirectory(docs)
 add_subdirectory(fault)
