@@ -5,7 +5,6 @@
 #include <csignal>
 #include <map>
 
-#include "absl/strings/str_join.h"
 #include "common/base/message_parts.h"
 #include "common/base/prng.h"
 #include "common/base/status.h"
@@ -39,7 +38,8 @@ absl::Status Harness::Launch(const std::string& name, const cli::LaunchOptions& 
   return absl::OkStatus();
 }
 
-absl::Status Harness::BringTo(ProcessState wanted, const Names& names) const {
+absl::Status Harness::BringListedTo(ProcessState wanted,
+                                    const std::function<std::vector<Server>()>& list) {
   const int signal = wanted == ProcessState::kStopped  ? SIGKILL
                      : wanted == ProcessState::kPaused ? SIGSTOP
                                                        : SIGCONT;
@@ -52,7 +52,7 @@ absl::Status Harness::BringTo(ProcessState wanted, const Names& names) const {
   // An agent may start another server before its signal arrives, so the list is read again.
   for (run::Poll poll(absl::Seconds(60), absl::Milliseconds(2)); poll.Next();) {
     bool is_done = std::ranges::all_of(signalled, is_settled);
-    for (const Server& server : Named(names)) {
+    for (const Server& server : list()) {
       const ProcessState state = cli::StateOf(server.process);
       if (state == wanted) continue;
       if (state == ProcessState::kStopped && server.must_run) {
@@ -64,8 +64,7 @@ absl::Status Harness::BringTo(ProcessState wanted, const Names& names) const {
     }
     if (is_done) return absl::OkStatus();
   }
-  return absl::DeadlineExceededError(
-      Text("not all of ", absl::StrJoin(names, " "), " are ", cli::ToString(wanted)));
+  return absl::DeadlineExceededError(Text("not all servers are ", cli::ToString(wanted)));
 }
 
 absl::Status Harness::Kill(const Names& names) {
@@ -144,8 +143,11 @@ absl::Status Harness::CutPower(const Names& names, const Names& disks) {
   // The servers are paused first, because a sync that is under way when its file system shuts down
   // may report success, and a machine without power acknowledges nothing.
   RETURN_IF_ERROR(Pause(names));
+  // The files that list the servers may be on those disks.
+  const std::vector<Server> paused = Named(names);
   for (const std::string& disk : disks) RETURN_IF_ERROR(disks_->CutPower(disk));
-  return Kill(names);
+  down_.insert(names.begin(), names.end());
+  return BringListedTo(ProcessState::kStopped, [&] { return std::vector(paused); });
 }
 
 absl::Status Harness::RestorePower(const Names& disks, uint64_t seed) {

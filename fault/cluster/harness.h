@@ -82,7 +82,11 @@ class Harness {
   std::vector<Server> Named(const Names& names) const;
   // Empty unless the server has ended unexpectedly.
   std::string DescribeEnd(const Server& server) const;
-  absl::Status BringTo(cli::ProcessState wanted, const Names& names) const;
+  absl::Status BringTo(cli::ProcessState wanted, const Names& names) const {
+    return BringListedTo(wanted, [&] { return Named(names); });
+  }
+  static absl::Status BringListedTo(cli::ProcessState wanted,
+                                    const std::function<std::vector<Server>()>& list);
 
   std::mutex launch_mutex_;  // of is_ended_, and of the process that Launch sets
   bool is_ended_ = false;
