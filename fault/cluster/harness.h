@@ -70,6 +70,7 @@ class Harness {
                       cli::ProcessId* process);
   void ExpectRunning(const std::string& name) { down_.erase(name); }
   bool IsEndExpected(const std::string& name) const { return down_.contains(name); }
+  std::vector<Server> Named(const Names& names) const;
   // The names whose end is not expected.
   Names Running() const;
   absl::Status MakeLinks(bool by_host);
@@ -79,7 +80,6 @@ class Harness {
   std::unique_ptr<PreloadedFaults> preloaded_;
 
  private:
-  std::vector<Server> Named(const Names& names) const;
   // Empty unless the server has ended unexpectedly.
   std::string DescribeEnd(const Server& server) const;
   absl::Status BringTo(cli::ProcessState wanted, const Names& names) const {

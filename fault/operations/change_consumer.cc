@@ -42,7 +42,7 @@ void ChangeConsumer::Consume() {
     const absl::Status ended = client::ChangeStream(deployment_.Endpoints(), options).Run(*this);
     if (absl::IsUnavailable(ended) || absl::IsCancelled(ended)) continue;
     if (!(absl::IsFailedPrecondition(ended) && may_lose_history_) &&
-        !(absl::IsOutOfRange(ended) && has_shards)) {
+        !(absl::IsOutOfRange(ended) && (has_shards || may_lose_position_))) {
       failure_ = ended;
       has_failed_ = true;
       return;

@@ -23,6 +23,8 @@ class ChangeConsumer final : private client::ChangeListener {
 
   // Before a forced promotion: the stream may refuse to go on, and is then begun again.
   void ExpectLostHistory() { may_lose_history_ = true; }
+  // Before its node may be cut off: the new writer does not keep the log that the stream needs.
+  void ExpectLostPosition() { may_lose_position_ = true; }
   // After the load has stopped. Waits for the last commit, and returns a line for the report.
   absl::StatusOr<std::string> Check(const std::vector<ListTransaction>& history);
 
@@ -43,6 +45,7 @@ class ChangeConsumer final : private client::ChangeListener {
 
   const Deployment& deployment_;
   std::atomic<bool> may_lose_history_ = false;
+  std::atomic<bool> may_lose_position_ = false;
   std::atomic<bool> is_stopped_ = false;
   std::atomic<bool> has_failed_ = false;
   std::atomic<uint64_t> position_ = 0;  // 0: it needs a copy

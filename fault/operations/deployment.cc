@@ -139,7 +139,10 @@ Words Deployment::Endpoints() const {
       all = Joined(all, state(volume).ComputeAddresses());
     }
   }
-  return all;
+  const std::lock_guard lock(mutex_);
+  Words reached = all;
+  for (const std::string& address : cut_off_) std::erase(reached, address);
+  return reached.empty() ? all : reached;
 }
 
 std::string Deployment::EndpointOf(const std::string& region, const std::string& node) const {
@@ -170,7 +173,14 @@ absl::Status Deployment::SetLinksOf(const std::string& region, const Words& node
   const Names names = NamesIn(region, nodes);
   Names others = Running();
   for (const std::string& name : names) std::erase(others, name);
-  return SetLinks(names, others, fault);
+  RETURN_IF_ERROR(SetLinks(names, others, fault));
+  Words cut_off;
+  for (const Server& server : Named(fault.there.is_stalled ? names : Names())) {
+    cut_off.push_back(server.listen);
+  }
+  const std::lock_guard lock(mutex_);
+  cut_off_ = std::move(cut_off);
+  return absl::OkStatus();
 }
 
 absl::Status Deployment::Wipe(const std::string& region, const Words& nodes) {

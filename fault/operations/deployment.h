@@ -69,6 +69,7 @@ class Deployment : public Harness {
   // All nodes of the region for which `is_meant` is true.
   Words Nodes(const std::string& region,
               const std::function<bool(const cli::NodeState&)>& is_meant) const;
+  // Leaves out nodes that are cut off, as a load balancer on the other side would.
   Words Endpoints() const;
   std::string EndpointOf(const std::string& region, const std::string& node) const;
 
@@ -76,7 +77,7 @@ class Deployment : public Harness {
   absl::Status Kill(const std::string& region, const Words& nodes);
   // Returns when their ports are open.
   absl::Status Start(const std::string& region, const Words& nodes);
-  // Sets the links between them and all other servers. Clients and commands still reach both sides.
+  // Sets the links between them and all other servers. Clients keep their open sessions.
   absl::Status SetLinksOf(const std::string& region, const Words& nodes, const LinkFault& fault);
   // Deletes the data of nodes or machines that are down.
   absl::Status Wipe(const std::string& region, const Words& nodes);
@@ -111,6 +112,7 @@ class Deployment : public Harness {
   std::string primary_;
   mutable std::mutex mutex_;  // of what follows
   Words shards_;              // but for shard 0
+  Words cut_off_;             // addresses
   std::map<std::string, cli::ClusterState> states_;
 };
 

@@ -78,7 +78,13 @@ absl::Status MachineOperations::StartZone() {
 
 absl::Status MachineOperations::CutOffZone(Prng* prng) {
   const std::map<std::string, Words> machines = deployment_.MachinesByZone();
-  const std::string zone = PickOf(ZonesWith(machines, 1), prng);
+  std::string zone = PickOf(ZonesWith(machines, 1), prng);
+  if (!prng->OneIn(3)) {
+    ASSIGN_OR_RETURN(const v1::ComputeStatus leader, deployment_.AwaitLeader(deployment_.root()));
+    for (const auto& [name, in_zone] : machines) {
+      if (std::ranges::count(in_zone, deployment_.MachineOf(leader.node())) > 0) zone = name;
+    }
+  }
   RETURN_IF_ERROR(nodes_.CutOff(zone, machines.at(zone)));
   return RebuildLostSegments();
 }

@@ -27,6 +27,7 @@ class MachineOperations {
   absl::Status KillReader(const std::string& volume);
   absl::Status KillZone(Prng* prng);
   absl::Status StartZone();
+  // Mostly that of the writer, which keeps its clients while another node takes over.
   absl::Status CutOffZone(Prng* prng);
   // Of one storage node, or of a whole machine.
   absl::Status LoseDisk(Prng* prng);

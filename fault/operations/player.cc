@@ -158,6 +158,7 @@ absl::Status OperationsPlayer::PerformOnMachines(Operation operation, Prng* prng
     case Operation::kStartZone:
       return machines_->StartZone();
     case Operation::kCutOffZone:
+      consumer_.ExpectLostPosition();
       return machines_->CutOffZone(prng);
     case Operation::kLoseDisk:
       return machines_->LoseDisk(prng);
