@@ -23,6 +23,8 @@ class ChangeConsumer final : private client::ChangeListener {
 
   // Before a forced promotion: the stream may refuse to go on, and is then begun again.
   void ExpectLostHistory() { may_lose_history_ = true; }
+  // A consumer that has failed counts too, because Check reports that.
+  bool HasPassed(uint64_t lsn) const { return has_failed_ || position_ >= lsn; }
   // Before its node may be cut off: the new writer does not keep the log that the stream needs.
   void ExpectLostPosition() { may_lose_position_ = true; }
   // After the load has stopped. Waits for the last commit, and returns a line for the report.

@@ -322,17 +322,28 @@ absl::Status OperationsPlayer::Split(Prng* prng) {
   });
 }
 
+// The consumer falls behind the large commits of the trial. It is to catch up before a writer dies,
+// because the next one keeps only two seconds of log for it.
 absl::Status OperationsPlayer::Branch(Prng* prng) {
-  const auto perform = [this, prng](Operation operation) {
-    return [=, this] {
-      return machines_ != nullptr ? PerformOnMachines(operation, prng) : Perform(operation, prng);
-    };
+  const auto await_consumer = [this]() -> absl::Status {
+    ASSIGN_OR_RETURN(const v1::ComputeStatus leader,
+                     deployment_.AwaitLeader(deployment_.primary()));
+    return deployment_.Await([&] {
+      return consumer_.HasPassed(leader.vdl()) ? absl::OkStatus()
+                                               : absl::UnavailableError("the consumer is behind");
+    });
   };
-  const auto kill_writer = [this, prng](const std::string& volume) {
+  const auto perform = [&](Operation operation) -> absl::Status {
+    if (operation == Operation::kKillZone) RETURN_IF_ERROR(await_consumer());
+    return machines_ != nullptr ? PerformOnMachines(operation, prng) : Perform(operation, prng);
+  };
+  const auto kill_writer = [&](const std::string& volume) -> absl::Status {
+    RETURN_IF_ERROR(await_consumer());
     return machines_ != nullptr ? machines_->KillLeader(volume, prng) : nodes_.KillLeader(volume);
   };
   return TryBranch(&deployment_, &copies_,
-                   {kill_writer, perform(Operation::kKillZone), perform(Operation::kStartZone)},
+                   {kill_writer, [&] { return perform(Operation::kKillZone); },
+                    [&] { return perform(Operation::kStartZone); }},
                    prng);
 }
 

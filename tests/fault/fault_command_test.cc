@@ -29,7 +29,7 @@ TEST(FaultCommandTest, ListNamesEveryScenario) {
   EXPECT_EQ(table.exit_code, 0) << table.errors;
   const CommandResult json = Fault("list --output json");
   const auto list = nlohmann::json::parse(json.output);
-  ASSERT_EQ(list.size(), fault::Scenarios().size() + 4);
+  ASSERT_EQ(list.size(), fault::Scenarios().size() + 5);
   EXPECT_EQ(list.back()["scenario"], "everything");
   for (const fault::Scenario& scenario : fault::Scenarios()) {
     EXPECT_NE(table.output.find(scenario.name), std::string::npos);
