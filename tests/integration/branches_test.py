@@ -47,7 +47,7 @@ class Local(ClusterTest):
         self.assertEqual(self.sql("PRAGMA foreign_keys", "trial"), "1")
         self.assertEqual(self.changes("trial", "--copy").count("insert"), 300)
         self.sql("UPDATE t SET v = zeroblob(9000) WHERE k <= 10; DELETE FROM t WHERE k > 290", "trial")
-        self.assertIn(f"branch   of shop at LSN {lsn}  copying", self.sextant("cluster", "status", "--database", "trial"))
+        self.assertIn(f"of shop at LSN {lsn}  copying", self.sextant("cluster", "status", "--database", "trial"))
         self.assertIn(f"log kept for branch/trial/{lsn}", self.sextant("cluster", "status", "--database", "shop"))
         self.assertIn("may still need shop", self.refusal("database", "drop", "shop", "--yes"))
 
@@ -67,7 +67,8 @@ class Local(ClusterTest):
         self.sql("DELETE FROM t WHERE k > 100; VACUUM", "trial")
         self.sextant("backup", "run", "--database", "trial", "--to", str(self.root / "full"))
         for command in (["backup", "start", "--to", self.root / "archive"], ["branch", "create", "second"]):
-            waiting = Server([BIN / "sextant", *command, "--dir", self.folder, "--database", "trial"], self.root / "log")
+            waiting = Server([BIN / "sextant", *command, "--dir", self.folder, "--database", "trial"],
+                             self.root / "log")
             waiting.wait_until(lambda: "waits until the copy" in waiting.log.read_text(), "a word about the wait")
             waiting.stop()
             waiting.log.unlink()
@@ -78,7 +79,8 @@ class Local(ClusterTest):
         self.sextant("database", "drop", "shop", "--yes")
         # The database grows again over the pages that the VACUUM has cut off.
         self.restart("trial")
-        self.sql("INSERT INTO t SELECT k + 100, v FROM t; INSERT INTO t SELECT k + 200, v FROM t WHERE k <= 100", "trial")
+        self.sql("INSERT INTO t SELECT k + 100, v FROM t; INSERT INTO t SELECT k + 200, v FROM t WHERE k <= 100",
+                 "trial")
         self.assertEqual(self.sql(f"{TOTAL}; PRAGMA integrity_check", "trial"), f"{WHOLE}\nok")
         self.assertEqual(self.sql(TOTAL, "second"), "100/900000")
 

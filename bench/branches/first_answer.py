@@ -3,7 +3,7 @@
 
 The commits of the parent are measured by turns: before a branch, during its copy, and after its drop.
 
-    SEXTANT_BIN_DIR=build/bin bench/branches/run.py [--megabytes N] [--rounds N]
+    SEXTANT_BIN_DIR=build/bin bench/branches/first_answer.py [--megabytes N] [--rounds N]
 """
 
 import argparse
