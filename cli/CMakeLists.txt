@@ -30,7 +30,7 @@ sextant_binary(sextant RPC
           command/shard_access.cc command/shard_archive.cc command/shard_command.cc
           command/import_file.cc
           command/locked_cluster.cc command/locked_remote.cc command/node_command.cc command/node_drain.cc
-          command/fleet_command.cc command/bench_report_command.cc
+          command/fleet_command.cc command/bench_report_command.cc command/scratch_volume.cc
           command/access_command.cc command/engine_option.cc
           command/cluster_archive.cc command/cluster_restore.cc command/remote_rejoin.cc command/events_command.cc
           command/postgres_command.cc command/postgres_status.cc

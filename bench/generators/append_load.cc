@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "common/base/text.h"
-#include "common/run/clock.h"
+#include "common/run/poll.h"
 
 namespace sextant::cli {
 namespace {
@@ -35,25 +35,30 @@ std::string DrawValue(Prng* prng, size_t bytes) {
 }
 
 AppendLoad::AppendLoad(std::vector<std::unique_ptr<AppendStream>> streams, BenchReport* report)
-    : interval_(report->options.rate > 0 ? static_cast<int64_t>(1e9 / report->options.rate) : 0),
-      streams_(std::move(streams)),
+    : streams_(std::move(streams)),
       clients_(static_cast<size_t>(report->options.clients)),
-      due_(Clock::now()),
       succeeded_at_(run::Now()),
-      second_end_(succeeded_at_ + absl::Seconds(1)),
+      commits_(succeeded_at_, report),
       report_(*report) {
   std::lock_guard lock(mutex_);
   for (size_t i = 0; i < clients_.size(); ++i) {
-    clients_[i].stream = streams_[i % streams_.size()].get();
-    Want(&clients_[i], Clock::now());
+    free_.emplace_back(&clients_[i])->stream = streams_[i % streams_.size()].get();
   }
+  SendWhatIsDue();
 }
 
-void AppendLoad::Stop() {
-  {
-    std::lock_guard lock(mutex_);
-    if (!std::exchange(is_stopping_, true)) CloseSeconds();
-  }
+AppendLoad::~AppendLoad() {
+  std::unique_lock lock(mutex_);
+  commits_.End(run::Now());
+  lock.unlock();
+  run::PollUntil(absl::Milliseconds(report_.options.timeout_ms), absl::Milliseconds(1), [this] {
+    const std::lock_guard polling(mutex_);
+    return is_broken_ || report_.options.is_interrupted() ||
+           (free_.size() == clients_.size() && commits_.NextDue(run::Now()) == Instant::Max());
+  });
+  lock.lock();
+  is_stopping_ = true;
+  lock.unlock();
   timers_.Shutdown();
   for (const auto& stream : streams_) {
     const client::AppendTransport used = stream->transport();
@@ -62,48 +67,54 @@ void AppendLoad::Stop() {
     report_.transport = report_.transport.empty() || report_.transport == name ? name : "mixed";
   }
   streams_.clear();
+  for (const Client& client : clients_) {
+    if (client.due.has_value()) commits_.Record(*client.due, run::Now(), DueCommits::kUnanswered);
+  }
+  commits_.Finish(run::Now());
 }
 
-void AppendLoad::Want(Client* client, Clock::time_point now) {
-  if (interval_ == Clock::duration::zero()) return Send(client, now);
-  const Clock::time_point due = std::exchange(due_, due_ + interval_);
-  if (due <= now) return Send(client, due);
-  // A timer's own lateness is not counted.
-  After(absl::FromChrono(due - now), [this, client] { Send(client, Clock::now()); });
+void AppendLoad::SetMeasuring(bool begins) {
+  std::lock_guard lock(mutex_);
+  commits_.SetMeasuring(begins, run::Now());
+}
+
+void AppendLoad::SendWhatIsDue() {
+  // This ends also if requests become due faster than they are sent, so that answers are read.
+  const Instant now = run::Now();
+  while (!free_.empty() && !is_stopping_ && !is_broken_) {
+    if (const Instant due = commits_.NextDue(now); due > now) {
+      if (due == Instant::Max() || std::exchange(has_timer_, true)) return;
+      return After(due - run::Now(), [this] { has_timer_ = false; });
+    }
+    Client* const client = free_.front();
+    free_.pop_front();
+    client->due = commits_.Send(run::Now());
+    client->stream->Send([this, client](const absl::Status& status) { Answered(client, status); });
+  }
 }
 
 void AppendLoad::After(absl::Duration delay, std::function<void()> step) {
   timers_.After(delay, [this, step = std::move(step)] {
     std::lock_guard lock(mutex_);
-    if (!is_stopping_) step();
+    step();
+    SendWhatIsDue();
   });
 }
 
-void AppendLoad::Send(Client* client, Clock::time_point since) {
-  client->start = since;
-  client->stream->Send([this, client](const absl::Status& status) { Answered(client, status); });
-}
-
 void AppendLoad::Answered(Client* client, const absl::Status& status) {
-  const Clock::time_point now = Clock::now();
   std::lock_guard lock(mutex_);
   if (is_stopping_ && absl::IsCancelled(status)) return;  // it was never sent
+  const Instant now = run::Now();
   ++answered_;
+  commits_.Record(*std::exchange(client->due, std::nullopt), now,
+                  status.ok() ? DueCommits::kCommitted : DueCommits::kFailed);
   if (!status.ok()) return Failed(client, status);
-  const auto took_ns = static_cast<uint64_t>((now - client->start).count());
-  if (is_measuring_) {
-    ++report_.commits;
-    report_.latency_ns.Record(took_ns);
-  }
-  if (is_stopping_ || is_broken_) return;
-  succeeded_at_ = run::Now();
-  if (succeeded_at_ >= second_end_) CloseSeconds();
-  second_ns_.Record(took_ns);
-  Want(client, now);
+  succeeded_at_ = now;
+  free_.push_back(client);
+  SendWhatIsDue();
 }
 
 void AppendLoad::Failed(Client* client, const absl::Status& error) {
-  ++report_.errors;
   report_.unknown += client::IsOutcomeUnknown(error) ? 1 : 0;
   if (report_.first_error.empty()) {
     report_.first_error =
@@ -111,23 +122,14 @@ void AppendLoad::Failed(Client* client, const absl::Status& error) {
   }
   if (is_stopping_ || is_broken_) return;
   const bool has_lost_node = absl::IsUnavailable(error) || absl::IsFailedPrecondition(error);
-  if (client->stream->EndsAtError() || absl::IsUnauthenticated(error) ||
+  if (client->stream->EndsAt(error) || absl::IsUnauthenticated(error) ||
       (has_lost_node && !report_.options.follows_writer) ||
       run::Now() - succeeded_at_ >= kLongestOutage) {
     report_.ended_early = error;
     is_broken_ = true;
     return;
   }
-  After(kPauseAfterError, [this, client] { Want(client, Clock::now()); });
-}
-
-void AppendLoad::CloseSeconds() {
-  for (const Instant now = run::Now(); second_end_ <= now;
-       second_end_ = second_end_ + absl::Seconds(1)) {
-    report_.timeline.push_back(
-        {second_end_, second_ns_.count(), second_ns_.Percentile(0.5), second_ns_.Percentile(0.99)});
-    second_ns_ = Histogram();
-  }
+  After(kPauseAfterError, [this, client] { free_.push_back(client); });
 }
 
 }  // namespace sextant::cli

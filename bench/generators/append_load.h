@@ -1,22 +1,20 @@
 // AppendLoad: keeps N clients busy with requests through the client library, each with one under
 // way.
 //
-// A client sends its next request from the callback of the last one. Its time runs from when it
-// wants to send until the answer. With a rate, requests are due at equal intervals, and the next
-// free client takes each. One that is sent late because all clients were busy has waited since it
-// was due, so a server that pauses is charged for everything that it kept waiting.
+// The next free client takes each request that is due (due_commits.h).
 #pragma once
 
 #include <atomic>
-#include <chrono>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <vector>
 
-#include "bench/generators/bench.h"
+#include "bench/generators/due_commits.h"
 #include "client/volume.h"
 #include "common/base/prng.h"
 #include "common/run/timer_queue.h"
@@ -29,8 +27,8 @@ class AppendStream {
   virtual ~AppendStream() = default;
   // Makes the next append and sends it; one call at a time, for all streams together.
   virtual void Send(std::function<void(const absl::Status&)> done) = 0;
-  // Whether an error ends the stream, whatever its kind.
-  virtual bool EndsAtError() const { return false; }
+  // Whether the stream cannot go on after this error.
+  virtual bool EndsAt(const absl::Status& /*error*/) const { return false; }
   virtual client::AppendTransport transport() const = 0;
 };
 
@@ -43,43 +41,37 @@ class AppendLoad {
   // The clients are spread evenly over the streams. The load follows the report's options, and
   // counts its answers there.
   AppendLoad(std::vector<std::unique_ptr<AppendStream>> streams, BenchReport* report);
-  ~AppendLoad() { Stop(); }
+  // Gives the requests that are due by now one timeout more. The report's figures are then final.
+  ~AppendLoad();
   AppendLoad(const AppendLoad&) = delete;
 
-  void SetMeasuring(bool measuring) { is_measuring_ = measuring; }
+  void SetMeasuring(bool begins);
   uint64_t answered() const { return answered_; }
   bool is_broken() const { return is_broken_; }
-  // No new appends; waits for those under way. The report's counts are then final.
-  void Stop();
 
  private:
-  using Clock = std::chrono::steady_clock;
   struct Client {
     AppendStream* stream = nullptr;
-    Clock::time_point start;  // when its append wanted to go out
+    std::optional<Instant> due;  // of the request that is under way
   };
 
   void Answered(Client* client, const absl::Status& status);
   // With the mutex.
   void Failed(Client* client, const absl::Status& error);
-  void CloseSeconds();
   void After(absl::Duration delay, std::function<void()> step);
-  void Want(Client* client, Clock::time_point now);
-  void Send(Client* client, Clock::time_point since);
+  void SendWhatIsDue();
 
-  const Clock::duration interval_;  // between appends; zero: as fast as they are answered
   std::vector<std::unique_ptr<AppendStream>> streams_;
   std::vector<Client> clients_;
   run::TimerQueue timers_;
-  std::atomic<bool> is_measuring_{false}, is_broken_{false};
+  std::atomic<bool> is_broken_{false};
   std::atomic<uint64_t> answered_{0};
 
   std::recursive_mutex mutex_;  // of what follows; a stream that has failed answers inside Send
-  Clock::time_point due_;       // of the next append
-  bool is_stopping_ = false;
+  std::deque<Client*> free_;
+  bool is_stopping_ = false, has_timer_ = false;
   Instant succeeded_at_;
-  Instant second_end_;
-  Histogram second_ns_;
+  DueCommits commits_;
   BenchReport& report_;
 };
 

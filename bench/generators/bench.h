@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -30,7 +31,7 @@ struct BenchOptions {
   double seconds = 10;
   double warmup_seconds = 2;
   uint32_t value_bytes = 0;               // of each edit or row
-  uint64_t pages = 1024;                  // log: pages that are edited, the volume's last
+  uint64_t pages = 1024;                  // log: pages that are edited
   uint64_t rows = 10000;                  // sql: rows of the table
   Workload workload = Workload::kUpsert;  // sql
   double rate = 0;  // requests a second, of all clients; 0: as fast as they are answered
@@ -39,12 +40,19 @@ struct BenchOptions {
   uint64_t seed = 0;            // 0: drawn anew, since the same edits again would change nothing
   bool reports_part = false;    // a run that ends early returns what it has measured, not an error
   bool follows_writer = false;  // false: the load stays at `endpoint`, and a failover ends it
+  std::string table = "sextant_bench";  // sql: RunSqlBench makes it unique
+  double cooldown_seconds = 0;          // of load after what is measured
+  // log: the load ends when page 0 no longer has this LSN, because the volume has found a user.
+  std::optional<uint64_t> guard_lsn;
+  // A run that is interrupted cleans up, and returns CANCELLED.
+  std::function<bool()> is_interrupted = [] { return false; };
 };
 
-// What was acknowledged in one second of a load, also during its warm-up.
+// One second of a load: how many commits were acknowledged, and the latency of those that were due.
 struct LoadSecond {
   Instant end;
-  uint64_t commits = 0, p50_ns = 0, p99_ns = 0;
+  uint64_t commits = 0;
+  std::optional<double> p50_ms, p99_ms, max_ms;
 };
 
 struct BenchReport {
@@ -54,17 +62,20 @@ struct BenchReport {
   BenchOptions options;
   double seconds = 0;  // measured
   uint64_t commits = 0;
-  uint64_t errors = 0;
-  uint64_t unknown = 0;  // of the errors: it may have been committed all the same
+  uint64_t sent_late = 0;               // of those in latency_ns
+  uint64_t errors = 0, unanswered = 0;  // of the whole load
+  uint64_t unknown = 0;                 // of the errors: it may have been committed all the same
   std::string first_error;
-  absl::Status ended_early;  // why the run is shorter than asked for
-  Histogram latency_ns;
+  absl::Status ended_early;    // why the run is shorter than asked for
+  Histogram latency_ns;        // of all that were due in the measured time (due_commits.h)
+  Histogram whole_latency_ns;  // with the warm-up and the cool-down
   std::vector<LoadSecond> timeline;
   // Counters of the compute node over the measured time. There are none after a failover.
   bool has_counters = false;
   v1::ComputeStatus before, after;
 
   double PerSecond() const { return static_cast<double>(commits) / seconds; }
+  bool IsLimitedByLoad() const { return 2 * sent_late > latency_ns.count(); }
   double Microseconds(double fraction) const {
     return static_cast<double>(latency_ns.Percentile(fraction)) / 1e3;
   }
@@ -73,8 +84,8 @@ struct BenchReport {
 using BenchProgress = std::function<void(const std::string&)>;
 
 // Appends mini-transactions of one edit of value_bytes at a random place of a random page, through
-// Volume::AppendAsync. Works on the volume's last pages, and refuses (FAILED_PRECONDITION)
-// where a database reaches into them. A warm-up begins by loading them into the writer's cache.
+// Volume::AppendAsync. The volume must be the caller's own. A warm-up begins by loading them into
+// the writer's cache.
 absl::StatusOr<BenchReport> RunLogBench(const BenchOptions& options, const BenchProgress& progress);
 
 // Appends records of value_bytes through RecordWriter::AppendAsync. Each stream has a log of its
@@ -83,7 +94,7 @@ absl::StatusOr<BenchReport> RunRecordBench(const BenchOptions& options,
                                            const BenchProgress& progress);
 
 // Runs options.workload through one client::Session for each client, each transaction one request.
-// In a table of its own, sextant_bench, which is made, filled and dropped.
+// In a table of its own, which is made, filled and dropped.
 absl::StatusOr<BenchReport> RunSqlBench(const BenchOptions& options, const BenchProgress& progress);
 
 // What a commit cost, by the compute node's counters; all 0 where there are none.

@@ -1,12 +1,14 @@
 // See disk_floor.h.
 #include "bench/generators/disk_floor.h"
 
+#include <mntent.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstdlib>
+#include <filesystem>
 #include <mutex>
 
 #include "absl/cleanup/cleanup.h"
@@ -103,6 +105,22 @@ absl::StatusOr<Histogram> MeasureDiskFloor(const std::string& folder, size_t rec
     latency_ns.Record(static_cast<uint64_t>(absl::ToInt64Nanoseconds(run::Now() - began)));
   }
   return latency_ns;
+}
+
+std::string FileSystemOf(const std::string& folder) {
+  std::error_code error;
+  const std::string path = std::filesystem::canonical(folder, error) / "";
+  FILE* const mounts = setmntent("/proc/self/mounts", "re");
+  if (mounts == nullptr) return "";
+  std::string nearest, type;
+  while (const mntent* const mount = getmntent(mounts)) {
+    const std::string at = std::filesystem::path(mount->mnt_dir) / "";
+    if (!path.starts_with(at) || at.size() < nearest.size()) continue;
+    nearest = at;
+    type = mount->mnt_type;
+  }
+  endmntent(mounts);
+  return type;
 }
 
 }  // namespace sextant::cli

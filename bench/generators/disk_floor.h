@@ -13,5 +13,7 @@ namespace sextant::cli {
 // Writes one record at a time to six unnamed files in `folder`. Returns latencies in nanoseconds.
 absl::StatusOr<Histogram> MeasureDiskFloor(const std::string& folder, size_t record_bytes,
                                            absl::Duration time);
+// Its type, such as "ext4". Empty: it is not known.
+std::string FileSystemOf(const std::string& folder);
 
 }  // namespace sextant::cli

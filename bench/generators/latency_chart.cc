@@ -47,6 +47,17 @@ std::string DrawBars(const Histogram& micros, uint64_t low, uint64_t high) {
 
 }  // namespace
 
+std::optional<double> PercentileOf(const Histogram& samples, double fraction, double unit) {
+  const double needed = fraction < 1 ? std::round(1 / (1 - fraction)) : 1;
+  if (static_cast<double>(samples.count()) < needed) return std::nullopt;
+  return static_cast<double>(samples.Percentile(fraction)) / unit;
+}
+
+std::string PercentileText(const Histogram& samples, double fraction, double unit, int decimals) {
+  const std::optional<double> value = PercentileOf(samples, fraction, unit);
+  return value.has_value() ? absl::StrFormat("%.*f", decimals, *value) : "-";
+}
+
 std::vector<LatencyRow> AckTimesBetween(const v1::ComputeStatus& before,
                                         const v1::ComputeStatus& after) {
   std::vector<LatencyRow> rows;
@@ -78,8 +89,8 @@ std::string DrawLatencies(const std::vector<LatencyRow>& rows) {
       absl::StrFormat("%-*s %7s %7s  %-*d%-*d%*d\n", width, "in us", "p50", "p99",
                       kChartColumns / 2 - 1, low, 13, middle, kChartColumns / 2 - 12, high);
   for (const LatencyRow& row : rows) {
-    text += absl::StrFormat("%-*s %7d %7d  %s\n", width, row.name, row.micros.Percentile(0.5),
-                            row.micros.Percentile(0.99), DrawBars(row.micros, low, high));
+    text += absl::StrFormat("%-*s %7s %7s  %s\n", width, row.name, PercentileText(row.micros, 0.5),
+                            PercentileText(row.micros, 0.99), DrawBars(row.micros, low, high));
   }
   return text;
 }

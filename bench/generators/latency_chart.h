@@ -1,6 +1,7 @@
 // The latency distribution of commits, beside that of each storage node's acknowledgements. Pure.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -8,6 +9,16 @@
 #include "sextant/v1/compute.pb.h"
 
 namespace sextant::cli {
+
+// A percentile in multiples of `unit`; 1 is the maximum. It is missing unless a sample lies beyond
+// it, so p99 needs 100 samples. Its text is then "-".
+std::optional<double> PercentileOf(const Histogram& samples, double fraction, double unit = 1);
+std::string PercentileText(const Histogram& samples, double fraction, double unit = 1,
+                           int decimals = 0);
+template <typename Json>
+Json OrNull(std::optional<double> value) {
+  return value.has_value() ? Json(*value) : Json();
+}
 
 struct LatencyRow {
   std::string name;

@@ -38,15 +38,15 @@ TEST(LatencyChart, CountsOnlyTheBatchesBetweenTwoStatuses) {
 
 TEST(LatencyChart, PutsTheRowsOnOneLogarithmicAxis) {
   std::vector<LatencyRow> rows = {{.name = "near"}, {.name = "far"}};
-  rows[0].micros.Record(1, 8);
-  rows[0].micros.Record(10, 4);
+  rows[0].micros.Record(1, 80);
+  rows[0].micros.Record(10, 40);
   rows[1].micros.Record(100, 5);
   const std::vector<std::string> lines = absl::StrSplit(DrawLatencies(rows), '\n');
   EXPECT_THAT(lines, ::testing::ElementsAre(
                          "in us            p50     p99  1" + std::string(22, ' ') + "10" +
                              std::string(20, ' ') + "100",
                          "near               1      10  █" + std::string(23, ' ') + "▄",
-                         "far              100     100  " + std::string(47, ' ') + "█", ""));
+                         "far              100       -  " + std::string(47, ' ') + "█", ""));
 }
 
 }  // namespace

@@ -5,7 +5,6 @@
 #include <optional>
 
 #include "absl/time/clock.h"
-#include "backup/files/foreign_pages.h"
 #include "bench/generators/append_load.h"
 #include "common/base/prng.h"
 #include "common/base/status.h"
@@ -14,24 +13,9 @@
 #include "common/rpc/node_connection.h"
 #include "common/rpc/status.h"
 #include "sextant/v1/volume.grpc.pb.h"
-#include "sql/sqlite/page_one.h"
 
 namespace sextant::cli {
 namespace {
-
-// Keeps the benchmark away from the pages of other engines.
-absl::Status CheckPagesAreScratch(client::Volume* volume, uint64_t first, uint64_t count) {
-  std::optional<uint64_t> used;
-  RETURN_IF_ERROR(backup::VisitWritten(volume, first, first + count,
-                                       [&used](uint64_t number, const client::Page& page) {
-                                         if (!page::IsBlankOrScratch(page.bytes)) used = number;
-                                         return !used;
-                                       }));
-  if (!used) return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      Text("the benchmark would overwrite pages ", first, " to ", first + count - 1, ", and page ",
-           *used, " holds data that it did not write: use an empty volume or fewer --pages"));
-}
 
 // `edit` has one range of random bytes. If that is too short to identify a scratch page
 // (common/page/scratch.h), this adds the mark at the start of the page and moves the range behind
@@ -49,27 +33,17 @@ struct PageSpan {
   uint32_t page_bytes = 0;
 };
 
-// Pages where no database is, far from its beginning. Not in the last quarter: writing there would
-// make the volume grow by a group with every run.
+// Writing in the last quarter would make the volume grow by a group.
 absl::StatusOr<PageSpan> ChoosePages(const BenchOptions& options) {
   client::Volume node({options.endpoint}, {.preference = client::Preference::kOnly});
   ASSIGN_OR_RETURN(const client::VolumeFacts volume, node.Facts());
-  ASSIGN_OR_RETURN(const client::Page header, node.ReadPage(0));
-  const uint64_t database =
-      sql::IsSqliteDatabase(header.bytes) ? sql::DatabasePages(header.bytes) : 0;
   const uint64_t count = std::min(options.pages, volume.page_count / 2);
   const uint64_t first = volume.page_count - volume.page_count / 4 - count;
-  if (count == 0 || database > first) {
-    return absl::FailedPreconditionError(
-        Text("the volume has ", volume.page_count, " pages and its database ", database,
-             ": no room for ", options.pages,
-             " pages of the benchmark; use an empty volume or fewer --pages"));
-  }
+  if (count == 0) return absl::FailedPreconditionError("the volume has only one page");
   if (options.value_bytes > volume.page_bytes) {
     return absl::InvalidArgumentError(
         Text("--value-bytes ", options.value_bytes, " is more than a page of ", volume.page_bytes));
   }
-  RETURN_IF_ERROR(CheckPagesAreScratch(&node, first, count));
   return PageSpan{first, count, volume.page_bytes};
 }
 
@@ -98,6 +72,7 @@ class PageEditStream final : public AppendStream {
   PageEditStream(const BenchOptions& options, const PageSpan& span, Prng* prng)
       : span_(span),
         bytes_(options.value_bytes),
+        guard_lsn_(options.guard_lsn),
         prng_(*prng),
         volume_({options.endpoint}, OptionsOfLoad(options)) {}
 
@@ -108,14 +83,21 @@ class PageEditStream final : public AppendStream {
     range.offset = static_cast<uint32_t>(prng_.Below(span_.page_bytes - bytes_ + 1));
     range.bytes = DrawValue(&prng_, bytes_);
     MarkShortEdit(&edits[0]);
-    volume_.AppendAsync(std::move(edits),
-                        [done = std::move(done)](const auto& lsn) { done(lsn.status()); });
+    if (guard_lsn_.has_value()) edits.push_back({.page = 0, .base_lsn = guard_lsn_});
+    volume_.AppendAsync(std::move(edits), [this, done = std::move(done)](const auto& lsn) {
+      done(EndsAt(lsn.status()) ? absl::AbortedError("somebody else has begun to use this database")
+                                : lsn.status());
+    });
+  }
+  bool EndsAt(const absl::Status& error) const override {
+    return guard_lsn_.has_value() && absl::IsAborted(error);
   }
   client::AppendTransport transport() const override { return volume_.append_transport(); }
 
  private:
   const PageSpan span_;
   const uint32_t bytes_;
+  const std::optional<uint64_t> guard_lsn_;
   Prng& prng_;
   client::Volume volume_;
 };

@@ -2,10 +2,13 @@
 #include "bench/generators/quorum_report.h"
 
 #include <algorithm>
+#include <array>
 #include <cmath>
 #include <nlohmann/json.hpp>
+#include <set>
 
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
 #include "bench/generators/latency_chart.h"
 #include "common/base/text.h"
 #include "common/json/json_text.h"
@@ -18,19 +21,16 @@ using QuorumDocument = nlohmann::ordered_json;
 constexpr char kQuorumFormat[] = "sextant-bench-report-1";
 constexpr double kNanosInMilli = 1e6, kMicrosInMilli = 1e3;
 
-double MillisAt(const Histogram& latency_ns, double fraction) {
-  return static_cast<double>(latency_ns.Percentile(fraction)) / kNanosInMilli;
-}
-
 // The distribution has pairs of 1 / (1 - p) and the latency at p, up to p99.99.
 QuorumDocument LatencyJson(const Histogram& latency, double units_in_milli = kNanosInMilli) {
   constexpr int kPointsInDecade = 10, kDecades = 4;
   const auto at = [&](double fraction) {
-    return static_cast<double>(latency.Percentile(fraction)) / units_in_milli;
+    return OrNull<QuorumDocument>(PercentileOf(latency, fraction, units_in_milli));
   };
   QuorumDocument distribution = QuorumDocument::array();
   for (int i = 1; i <= kDecades * kPointsInDecade; ++i) {
     const double one_in = std::pow(10, static_cast<double>(i) / kPointsInDecade);
+    if (at(1 - 1 / one_in).is_null()) break;
     distribution.push_back({std::round(100 * one_in) / 100, at(1 - 1 / one_in)});
   }
   return {{"count", latency.count()},
@@ -46,7 +46,9 @@ QuorumDocument LatencyJson(const Histogram& latency, double units_in_milli = kNa
 QuorumDocument StepJson(const BenchReport& step) {
   return {{"rate", step.options.rate},      {"seconds", step.seconds},
           {"per_second", step.PerSecond()}, {"is_behind", IsBehind(step)},
-          {"errors", step.errors},          {"latency", LatencyJson(step.latency_ns)}};
+          {"errors", step.errors},          {"latency", LatencyJson(step.latency_ns)},
+          {"unanswered", step.unanswered},  {"sent_late", step.sent_late},
+          {"clients", step.options.clients}};
 }
 
 std::string ZoneOfMember(const v1::ComputeStatus& writer, const std::string& node) {
@@ -74,27 +76,32 @@ void AddSeconds(const BenchReport& load, Instant began, QuorumDocument* timeline
   for (const LoadSecond& second : load.timeline) {
     timeline->push_back({{"seconds", absl::ToDoubleSeconds(second.end - began)},
                          {"commits", second.commits},
-                         {"p50_ms", static_cast<double>(second.p50_ns) / kNanosInMilli},
-                         {"p99_ms", static_cast<double>(second.p99_ns) / kNanosInMilli}});
+                         {"p50_ms", OrNull<QuorumDocument>(second.p50_ms)},
+                         {"p99_ms", OrNull<QuorumDocument>(second.p99_ms)},
+                         {"max_ms", OrNull<QuorumDocument>(second.max_ms)}});
   }
 }
 
 std::string LatencyLine(const std::string& name, const Histogram& latency_ns) {
-  return absl::StrFormat("%-26s %8.2f %8.2f %8.2f %8.2f\n", name, MillisAt(latency_ns, 0.5),
-                         MillisAt(latency_ns, 0.99), MillisAt(latency_ns, 0.9999),
-                         static_cast<double>(latency_ns.max()) / kNanosInMilli);
+  const auto at = [&](double p) { return PercentileText(latency_ns, p, kNanosInMilli, 2); };
+  return absl::StrFormat("%-26s %8s %8s %8s %8s\n", name, at(0.5), at(0.99), at(0.9999), at(1));
 }
 
-// Whether `value` has all that `model` has, with the same types. Null in `value` stands for a part
-// that was not measured. The model of a list has one element.
+// Whether `value` has all that `model` has, with the same types. Null stands for a part that was
+// not measured, and in the model for a percentile. The model of a list has one element.
 bool HasShapeOf(const QuorumDocument& value, const QuorumDocument& model) {
+  // Reports of release 0.5.0 lack these.
+  constexpr std::array kLater = {"unanswered",    "sent_late",   "clients",  "max_ms",
+                                 "whole_latency", "file_system", "warnings", "errors"};
   if (model.is_number()) return value.is_number();
+  if (model.is_null()) return value.is_number() || value.is_null();
   if (value.type() != model.type()) return false;
   if (model.is_array()) {
     return std::ranges::all_of(value, [&](const auto& each) { return HasShapeOf(each, model[0]); });
   }
   if (!model.is_object()) return true;
   for (const auto& [key, part] : model.items()) {
+    if (!value.contains(key) && std::count(kLater.begin(), kLater.end(), key) > 0) continue;
     if (!value.contains(key)) return false;
     const bool is_unmeasured = (key == "floor" || key == "outage") && value[key].is_null();
     if (!is_unmeasured && !HasShapeOf(value[key], part)) return false;
@@ -103,14 +110,41 @@ bool HasShapeOf(const QuorumDocument& value, const QuorumDocument& model) {
 }
 
 QuorumDocument ModelOfReport() {
-  QuorumRun run{.floor_ns = Histogram(), .steps = {{}}, .outage = BenchReport(), .marks = {{}}};
-  run.steady.timeline.emplace_back();
+  BenchReport load{.timeline = {{}}};
+  load.latency_ns.Record(1);
+  load.whole_latency_ns.Record(1);
+  const QuorumRun run{.floor_ns = load.latency_ns,
+                      .steps = {load},
+                      .steady = load,
+                      .outage = load,
+                      .marks = {{}},
+                      .file_system = "tmpfs"};
   QuorumDocument model = QuorumJson(run, {.flags = {""}});
   model["steady"]["acknowledgements"].push_back({{"name", ""}, {"latency", model["floor"]}});
   return model;
 }
 
 }  // namespace
+
+std::vector<std::string> QuorumWarnings(const QuorumRun& run) {
+  std::vector<std::string> warnings;
+  if (run.file_system == "tmpfs" || run.file_system == "ramfs") {
+    warnings.push_back(Text("the data is on ", run.file_system,
+                            ", where a sync writes nothing: use a folder on a disk"));
+  }
+  std::set<int64_t> rates;
+  const auto check = [&rates](const BenchReport& load) {
+    if (load.IsLimitedByLoad()) rates.insert(std::llround(load.options.rate));
+  };
+  std::ranges::for_each(run.steps, check);
+  check(run.steady);
+  if (run.outage.has_value()) check(*run.outage);
+  if (rates.empty()) return warnings;
+  warnings.push_back(
+      Text("the load generator sent most commits late at ", absl::StrJoin(rates, "/s, "),
+           "/s, so it may be the limit: give it more --clients, or idle processors"));
+  return warnings;
+}
 
 std::string QuorumText(const QuorumRun& run) {
   std::string text =
@@ -125,8 +159,13 @@ std::string QuorumText(const QuorumRun& run) {
   add(run.steps.front(), "the lowest step");
   add(*std::ranges::max_element(run.steps, {}, kept_rate), "the highest step");
   add(run.steady, "held");
-  if (run.outage.has_value()) add(*run.outage, Text(kOutageZone, " is killed"));
-  text += Text(run.steady.errors + (run.outage ? run.outage->errors : 0), " commits failed\n");
+  if (run.outage.has_value()) {
+    add(*run.outage, Text(kOutageZone, " is killed"));
+    text += LatencyLine("  with failure and return", run.outage->whole_latency_ns);
+  }
+  text += Text(run.errors + run.unanswered, " commits failed\n");
+  if (run.unanswered > 0) text += Text(run.unanswered, " of them got no answer in time\n");
+  if (!run.file_system.empty()) text += Text("file system: ", run.file_system, "\n");
   return text + ChartOf(run.steady);
 }
 
@@ -137,6 +176,7 @@ QuorumDocument QuorumJson(const QuorumRun& run, const RunSetting& setting) {
   if (run.outage.has_value()) {
     outage = StepJson(*run.outage);
     outage["zone"] = kOutageZone;
+    outage["whole_latency"] = LatencyJson(run.outage->whole_latency_ns);
     AddSeconds(*run.outage, run.began, &timeline);
   }
   const BenchOptions& load = run.steady.options;
@@ -151,6 +191,10 @@ QuorumDocument QuorumJson(const QuorumRun& run, const RunSetting& setting) {
             {"kernel", setting.kernel}}},
           {"cluster", {{"is_temporary", setting.is_temporary}, {"flags", setting.flags}}},
           {"load", {{"clients", load.clients}, {"value_bytes", load.value_bytes}}},
+          {"file_system", run.file_system},
+          {"warnings", QuorumWarnings(run)},
+          {"errors", run.errors},
+          {"unanswered", run.unanswered},
           {"floor", run.floor_ns ? LatencyJson(*run.floor_ns) : QuorumDocument()},
           {"highest_rate", HighestRateOf(run.steps)},
           {"steps", std::move(steps)},
@@ -177,6 +221,10 @@ std::string PercentileDistribution(const Histogram& latency_ns) {
                                      "1/(1-Percentile)");
   const auto total = static_cast<double>(latency_ns.count());
   const double mean = latency_ns.Mean() / kNanosInMilli;
+  // The plotter joins files by row number, so all must have the same steps: five for each halving
+  // of the distance to 100 %.
+  constexpr int kTicks = 5;
+  int row = 0;
   double variance = 0;
   uint64_t below = 0;
   for (const Histogram::Bucket& bucket : latency_ns.Buckets()) {
@@ -184,13 +232,19 @@ std::string PercentileDistribution(const Histogram& latency_ns) {
         static_cast<double>(std::min(bucket.upper_bound, latency_ns.max())) / kNanosInMilli;
     below += bucket.count;
     variance += (value - mean) * (value - mean) * static_cast<double>(bucket.count) / total;
-    const double fraction = static_cast<double>(below) / total;
-    text += absl::StrFormat("%12.3f %2.12f %10d", value, fraction, below);
-    text += fraction < 1 ? absl::StrFormat(" %14.2f\n", 1 / (1 - fraction)) : "\n";
+    for (;; ++row) {
+      const double rest = std::ldexp(1 - 0.5 * (row % kTicks) / kTicks, -(row / kTicks));
+      if (static_cast<double>(latency_ns.count() - below) > rest * total) break;
+      text += absl::StrFormat("%12.3f %2.12f %10d %14.2f\n", value, 1 - rest, below, 1 / rest);
+      if (below < latency_ns.count()) continue;
+      text += absl::StrFormat("%12.3f %2.12f %10d\n", value, 1.0, below);
+      break;
+    }
   }
   return text + absl::StrFormat(
                     "#[Mean    = %12.3f, StdDeviation   = %12.3f]\n"
-                    "#[Max     = %12.3f, Total count    = %12d]\n",
+                    "#[Max     = %12.3f, Total count    = %12d]\n"
+                    "#[Buckets =           58, SubBuckets     =          128]\n",
                     mean, std::sqrt(variance),
                     static_cast<double>(latency_ns.max()) / kNanosInMilli, latency_ns.count());
 }

@@ -24,6 +24,8 @@ struct RunSetting {
   std::vector<std::string> flags;  // of a temporary cluster
 };
 
+// The conditions under which the figures are not those of the cluster and its disks.
+std::vector<std::string> QuorumWarnings(const QuorumRun& run);
 std::string QuorumText(const QuorumRun& run);
 nlohmann::ordered_json QuorumJson(const QuorumRun& run, const RunSetting& setting);
 // Reads what QuorumJson has made. INVALID_ARGUMENT says why `text` is something else.

@@ -9,8 +9,8 @@
 #include "client/session.h"
 #include "common/base/check.h"
 #include "common/base/status.h"
+#include "common/channel/append_frames.h"
 #include "common/run/clock.h"
-#include "common/run/thread.h"
 #include "status/report/cluster_watch.h"
 
 namespace sextant::cli {
@@ -31,6 +31,7 @@ class QuorumBench {
   absl::StatusOr<QuorumRun> Run() {
     QuorumRun run;
     if (!plan_.floor_folder.empty()) {
+      run.file_system = FileSystemOf(plan_.floor_folder);
       progress_("the disk's floor");
       ASSIGN_OR_RETURN(run.floor_ns, MeasureDiskFloor(plan_.floor_folder, plan_.load.value_bytes,
                                                       absl::Seconds(plan_.step_seconds)));
@@ -49,14 +50,15 @@ class QuorumBench {
     if (plan_.change_zone) {
       ASSIGN_OR_RETURN(run.outage, Outage(rate));
     }
+    run.errors = errors_;
+    run.unanswered = unanswered_;
     run.marks = watch.Stop();
     return run;
   }
 
  private:
   BenchOptions OptionsAt(double rate, double warmup_seconds, double seconds) const {
-    BenchOptions options = plan_.load;
-    options.rate = rate;
+    BenchOptions options = LoadAtRate(plan_.load, rate);
     options.warmup_seconds = warmup_seconds;
     options.seconds = seconds;
     options.seed = run::Random64();
@@ -66,13 +68,16 @@ class QuorumBench {
 
   absl::StatusOr<BenchReport> Load(const char* phase, BenchOptions options) {
     ASSIGN_OR_RETURN(options.endpoint, cluster_.FindWriter(absl::Seconds(30)));
-    const double total = options.warmup_seconds + options.seconds;
+    const double total = options.warmup_seconds + options.seconds + options.cooldown_seconds;
     const Instant began = run::Now();
-    return RunLogBench(options, [&](const std::string& text) {
+    absl::StatusOr<BenchReport> load = RunLogBench(options, [&](const std::string& text) {
       const double done = std::min(absl::ToDoubleSeconds(run::Now() - began), total);
       progress_(absl::StrFormat("%s at %.0f/s, %.0f of %.0f s, %s", phase, options.rate, done,
                                 total, text));
     });
+    errors_ += load.ok() ? load->errors : 0;
+    unanswered_ += load.ok() ? load->unanswered : 0;
+    return load;
   }
 
   absl::StatusOr<BenchReport> Step(double rate) {
@@ -80,22 +85,14 @@ class QuorumBench {
   }
 
   absl::StatusOr<BenchReport> Outage(double rate) {
-    const absl::Duration step = absl::Seconds(plan_.step_seconds);
-    BenchOptions options =
-        OptionsAt(rate, 0, (kStepsBefore + kStepsDown + kStepsAfter) * plan_.step_seconds);
+    const double step = plan_.step_seconds;
+    BenchOptions options = OptionsAt(rate, kStepsBefore * step, kStepsDown * step);
+    options.cooldown_seconds = kStepsAfter * step;
     absl::Status changed;
-    run::Thread faults;
     options.on_measuring = [&](bool begins) {
-      if (!begins) return;
-      faults = run::Thread("faults", [&] {
-        run::Pause(kStepsBefore * step);
-        changed = plan_.change_zone("kill");
-        run::Pause(kStepsDown * step);
-        changed.Update(plan_.change_zone("start"));
-      });
+      changed.Update(plan_.change_zone(begins ? "kill" : "start"));
     };
     absl::StatusOr<BenchReport> report = Load("zone outage", options);
-    if (faults.joinable()) faults.join();
     RETURN_IF_ERROR(changed);
     return report;
   }
@@ -103,6 +100,7 @@ class QuorumBench {
   const QuorumPlan& plan_;
   const BenchProgress& progress_;
   client::Client cluster_;
+  uint64_t errors_ = 0, unanswered_ = 0;
 };
 
 }  // namespace
@@ -115,6 +113,13 @@ bool QuorumRun::IsCollecting() const {
 
 absl::StatusOr<QuorumRun> RunQuorumBench(const QuorumPlan& plan, const BenchProgress& progress) {
   return QuorumBench(plan, progress).Run();
+}
+
+BenchOptions LoadAtRate(BenchOptions load, double rate) {
+  load.rate = rate;
+  if (load.clients == 0) load.clients = static_cast<int>(std::clamp(rate, 256.0, 100'000.0));
+  load.streams = 1 + (load.clients - 1) / static_cast<int>(channel::kMaxUnansweredAppends);
+  return load;
 }
 
 bool IsBehind(const BenchReport& step) { return step.PerSecond() < kKeptShare * step.options.rate; }

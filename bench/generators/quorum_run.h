@@ -17,12 +17,13 @@ inline constexpr char kOutageZone[] = "az2";
 
 struct QuorumPlan {
   std::vector<std::string> endpoints;  // compute nodes
-  BenchOptions load;                   // its clients and value_bytes count
+  BenchOptions load;                   // with 0 clients, their number follows from each rate
   double step_seconds = 0;
   double hold_seconds = 0;   // the last third is measured
   double hold_rate = 0;      // 0: HoldRateOf chooses it
   std::string floor_folder;  // on the cluster's disk; empty: there is none here
-  // Runs "kill" or "start" on kOutageZone. Empty: there is no outage.
+  // Runs "kill" or "start" on kOutageZone, and returns when it has seen the effect. Empty: there is
+  // no outage.
   std::function<absl::Status(const std::string& verb)> change_zone;
 };
 
@@ -30,9 +31,11 @@ struct QuorumRun {
   std::optional<Histogram> floor_ns;
   std::vector<BenchReport> steps;  // in the order in which they ran
   BenchReport steady;
-  std::optional<BenchReport> outage;
-  Instant began;  // the held step, from which the marks count
+  std::optional<BenchReport> outage;  // measured only while the zone is down
+  Instant began;                      // the held step, from which the marks count
   std::vector<report::Mark> marks;
+  uint64_t errors = 0, unanswered = 0;  // of all loads, also of steps that were repeated
+  std::string file_system;              // of floor_folder
 
   // Whether the log was being collected when the measured part of the held step began.
   bool IsCollecting() const;
@@ -43,6 +46,8 @@ absl::StatusOr<QuorumRun> RunQuorumBench(const QuorumPlan& plan, const BenchProg
 
 // --- pure
 
+// Unless `load` has a number of clients, the commits of a whole second may be in flight.
+BenchOptions LoadAtRate(BenchOptions load, double rate);
 bool IsBehind(const BenchReport& step);
 // The highest rate with which the cluster kept up; 0: there is none.
 double HighestRateOf(const std::vector<BenchReport>& steps);

@@ -66,16 +66,28 @@ TEST(QuorumMarks, OnlyCollectionBeforeTheMeasurementMakesASteadyState) {
   EXPECT_TRUE(run.IsCollecting());
 }
 
-TEST(QuorumFiles, HaveTheColumnsOfHdrHistogram) {
+TEST(QuorumFiles, HaveTheColumnsAndStepsOfHdrHistogram) {
   Histogram latency_ns;
   latency_ns.Record((1 << 20) - 1, 3);
   latency_ns.Record(5'000'000);
   EXPECT_EQ(PercentileDistribution(latency_ns),
             "       Value     Percentile TotalCount 1/(1-Percentile)\n\n"
+            "       1.049 0.000000000000          3           1.00\n"
+            "       1.049 0.100000000000          3           1.11\n"
+            "       1.049 0.200000000000          3           1.25\n"
+            "       1.049 0.300000000000          3           1.43\n"
+            "       1.049 0.400000000000          3           1.67\n"
+            "       1.049 0.500000000000          3           2.00\n"
+            "       1.049 0.550000000000          3           2.22\n"
+            "       1.049 0.600000000000          3           2.50\n"
+            "       1.049 0.650000000000          3           2.86\n"
+            "       1.049 0.700000000000          3           3.33\n"
             "       1.049 0.750000000000          3           4.00\n"
+            "       5.000 0.775000000000          4           4.44\n"
             "       5.000 1.000000000000          4\n"
             "#[Mean    =        2.036, StdDeviation   =        1.711]\n"
-            "#[Max     =        5.000, Total count    =            4]\n");
+            "#[Max     =        5.000, Total count    =            4]\n"
+            "#[Buckets =           58, SubBuckets     =          128]\n");
 }
 
 TEST(QuorumFiles, AreReadAgainOrRefusedWithTheCause) {
@@ -92,6 +104,40 @@ TEST(QuorumFiles, AreReadAgainOrRefusedWithTheCause) {
   }
   json["steps"][1]["latency"]["p99_ms"] = "fast";
   EXPECT_THAT(refusal(json.dump()), HasSubstr("wrong type"));
+}
+
+TEST(QuorumSteps, HaveASecondOfCommitsInFlight) {
+  EXPECT_EQ(LoadAtRate({.clients = 0}, 20).clients, 256);
+  EXPECT_EQ(LoadAtRate({.clients = 0}, 16000).clients, 16000);
+  EXPECT_EQ(LoadAtRate({.clients = 0}, 16000).streams, 4);
+  EXPECT_EQ(LoadAtRate({.clients = 8}, 16000).clients, 8);
+}
+
+TEST(QuorumFiles, NameTheirConditionsAndAllFailures) {
+  QuorumRun run{
+      .steps = StepsOfClusterWith(300), .errors = 2, .unanswered = 3, .file_system = "xfs"};
+  EXPECT_THAT(QuorumText(run),
+              HasSubstr("\n5 commits failed\n3 of them got no answer in time\nfile system: xfs\n"));
+  EXPECT_THAT(QuorumWarnings(run), ElementsAre());
+  run.file_system = "tmpfs";
+  run.steps[1].latency_ns.Record(1, 500);
+  run.steps[1].sent_late = 251;
+  EXPECT_THAT(QuorumWarnings(run), ElementsAre(HasSubstr("tmpfs"), HasSubstr("late at 500/s, so")));
+}
+
+TEST(QuorumFiles, OfAnEarlierReleaseAreRead) {
+  QuorumRun run{.steady = {.seconds = 1}};
+  run.steady.latency_ns.Record(1000, 10'000);
+  nlohmann::ordered_json json = QuorumJson(run, {});
+  for (const char* key : {"file_system", "warnings", "errors", "unanswered"}) json.erase(key);
+  for (const char* key : {"unanswered", "sent_late", "clients"}) json["steady"].erase(key);
+  EXPECT_TRUE(ParseQuorumJson(json.dump()).ok());
+}
+
+TEST(DiskFloor, NamesTheFileSystem) {
+  EXPECT_EQ(FileSystemOf("/proc"), "proc");
+  EXPECT_EQ(FileSystemOf("/proc/self"), "proc");
+  EXPECT_EQ(FileSystemOf("/nonexistent"), "");
 }
 
 TEST(DiskFloor, MeasuresOrNamesTheFolder) {

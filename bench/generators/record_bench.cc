@@ -29,7 +29,7 @@ class RecordAppendStream final : public AppendStream {
     append_.records.front() = DrawValue(&prng_, bytes_);
     writer_->AppendAsync(append_, [done = std::move(done)](const auto& at) { done(at.status()); });
   }
-  bool EndsAtError() const override { return true; }
+  bool EndsAt(const absl::Status& /*error*/) const override { return true; }
   client::AppendTransport transport() const override { return logs_.append_transport(); }
 
  private:

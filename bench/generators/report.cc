@@ -60,14 +60,18 @@ std::string ReportToJson(const BenchReport& report) {
                {report.unit, report.commits},
                {report.unit + "_per_second", report.PerSecond()},
                {"errors", report.errors},
+               {"unanswered", report.unanswered},
+               {"due", report.latency_ns.count()},
+               {"sent_late", report.sent_late},
                {"unknown", report.unknown},
                {"first_error", report.first_error}};
+  const auto at = [&](double p) { return OrNull<Json>(PercentileOf(report.latency_ns, p, 1e3)); };
   json["latency_us"] = {{"mean", report.latency_ns.Mean() / 1e3},
-                        {"p50", report.Microseconds(0.5)},
-                        {"p90", report.Microseconds(0.9)},
-                        {"p99", report.Microseconds(0.99)},
-                        {"p999", report.Microseconds(0.999)},
-                        {"max", static_cast<double>(report.latency_ns.max()) / 1e3}};
+                        {"p50", at(0.5)},
+                        {"p90", at(0.9)},
+                        {"p99", at(0.99)},
+                        {"p999", at(0.999)},
+                        {"max", at(1)}};
   if (report.name == "sql") json["workload"] = NameOf(options.workload);
   if (!report.transport.empty()) json["transport"] = report.transport;
   if (!report.ended_early.ok()) json["ended_early"] = Text(report.ended_early.message());
@@ -82,22 +86,25 @@ std::string ReportToJson(const BenchReport& report) {
                       {"sent_bytes_per_commit", costs.sent_bytes}};
   }
   for (const LatencyRow& row : AckTimesOf(report)) {
+    const auto whole = [&row](double p) {
+      return PercentileOf(row.micros, p) ? Json(row.micros.Percentile(p)) : Json();
+    };
     json["acknowledgements_us"][row.name] = {{"batches", row.micros.count()},
-                                             {"p50", row.micros.Percentile(0.5)},
-                                             {"p90", row.micros.Percentile(0.9)},
-                                             {"p99", row.micros.Percentile(0.99)}};
+                                             {"p50", whole(0.5)},
+                                             {"p90", whole(0.9)},
+                                             {"p99", whole(0.99)}};
   }
   return JsonText(json, 2) + "\n";
 }
 
 std::string ReportToText(const BenchReport& report) {
+  const auto at = [&](double p) { return PercentileText(report.latency_ns, p, 1e3); };
   std::string text = absl::StrFormat(
       "%s: %d clients, %.1f s, %d %s, %.0f %s/s, %d errors\n"
-      "latency (us)  mean %.0f  p50 %.0f  p90 %.0f  p99 %.0f  p99.9 %.0f  max %.0f\n",
+      "latency (us)  mean %.0f  p50 %s  p90 %s  p99 %s  p99.9 %s  max %s\n",
       report.name, report.options.clients, report.seconds, report.commits, report.unit,
-      report.PerSecond(), report.unit, report.errors, report.latency_ns.Mean() / 1e3,
-      report.Microseconds(0.5), report.Microseconds(0.9), report.Microseconds(0.99),
-      report.Microseconds(0.999), static_cast<double>(report.latency_ns.max()) / 1e3);
+      report.PerSecond(), report.unit, report.errors, report.latency_ns.Mean() / 1e3, at(0.5),
+      at(0.9), at(0.99), at(0.999), at(1));
   if (report.has_counters && report.options.workload != Workload::kRead) {
     const CommitCosts costs = CostsOf(report);
     text += absl::StrFormat(
@@ -106,6 +113,10 @@ std::string ReportToText(const BenchReport& report) {
         costs.redo_bytes, costs.records, costs.sends_per_copy, costs.batches);
   }
   if (!report.transport.empty()) text += Text("transport     ", report.transport, "\n");
+  if (report.unanswered > 0) text += Text("unanswered    ", report.unanswered, "\n");
+  if (report.IsLimitedByLoad()) {
+    text += Text("sent late     ", report.sent_late, ": --clients may be the limit\n");
+  }
   if (report.unknown > 0) {
     text += Text("unknown       ", report.unknown, " of the errors may have been committed\n");
   }

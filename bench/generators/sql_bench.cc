@@ -1,12 +1,16 @@
 // `bench sql`: transactions of a workload on a table of their own.
+#include <iostream>
 #include <mutex>
 #include <utility>
 
+#include "absl/strings/str_format.h"
 #include "bench/generators/append_load.h"
 #include "bench/generators/workload.h"
+#include "client/admin/status_client.h"
 #include "client/session.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/run/clock.h"
 #include "common/run/thread.h"
 
 namespace sextant::cli {
@@ -73,28 +77,23 @@ absl::Status LoadTable(client::Client* cluster, const BenchProgress& progress,
   return Measure(std::move(streams), progress, report);
 }
 
-// Runs statements at the writer, one after the other, and waits until the endpoint shows them: it
-// may be the mirror of another region.
-absl::Status Execute(client::Client* cluster, const BenchOptions& options,
-                     const std::vector<std::string>& statements) {
-  const auto session = cluster->NewSession();
-  client::Request request{.timeout = absl::Minutes(1)};
-  for (const std::string& sql : statements) request.statements.push_back({sql});
-  RETURN_IF_ERROR(session->Execute(std::move(request)).status());
+absl::Status ExecutePatiently(client::Session* session, const std::string& sql) {
+  return session->Execute(client::Request{.statements = {{sql}}, .timeout = absl::Minutes(1)})
+      .status();
+}
+
+// Makes the table at the writer, and waits until the endpoint shows it: that may be the mirror of
+// another region.
+absl::Status MakeBenchTable(client::Session* session, const BenchOptions& options) {
+  for (const std::string& sql : SetUpStatements(options)) {
+    if (options.is_interrupted()) return absl::CancelledError("interrupted");
+    RETURN_IF_ERROR(ExecutePatiently(session, sql));
+  }
   if (options.follows_writer || session->address() == options.endpoint) return absl::OkStatus();
   return client::Client({options.endpoint})
       .NewSession({.preference = client::Preference::kOnly, .token = session->token()})
       ->Execute("SELECT count(*) FROM sqlite_schema")
       .status();
-}
-
-// The table of an interrupted run is replaced, but not a user's table of that name.
-absl::Status CheckTableIsUnused(const BenchOptions& options) {
-  const auto session = client::Client({options.endpoint}).NewSession();
-  ASSIGN_OR_RETURN(const client::Reply reply, session->Execute(ForeignTableQuery()));
-  if (reply.results.at(0).rows.empty()) return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      "the database has a table sextant_bench that no benchmark made: rename or drop it");
 }
 
 }  // namespace
@@ -104,15 +103,17 @@ absl::StatusOr<BenchReport> RunSqlBench(const BenchOptions& options,
   BenchReport report{.name = "sql", .options = options};
   if (options.workload == Workload::kRead) report.unit = "reads";
   report.options.streams = options.clients;
-  RETURN_IF_ERROR(CheckTableIsUnused(options));
-  progress(Text("making sextant_bench with ", options.rows, " rows"));
+  const std::string& table = report.options.table += absl::StrFormat("_%016x", run::Random64());
+  progress(Text("making ", table, " with ", options.rows, " rows"));
   client::Client cluster({options.endpoint});
-  RETURN_IF_ERROR(Execute(&cluster, options, SetUpStatements(options)));
-  const absl::Status status = LoadTable(&cluster, progress, &report);
-  const absl::Status dropped = Execute(&cluster, options, {"DROP TABLE IF EXISTS sextant_bench"});
+  absl::Status status = MakeBenchTable(cluster.NewSession().get(), report.options);
+  if (admin::IsRefusal(status)) return status;
+  if (status.ok()) status = LoadTable(&cluster, progress, &report);
+  const std::string drop = "DROP TABLE IF EXISTS " + table;
+  const absl::Status dropped = ExecutePatiently(cluster.NewSession().get(), drop);
+  if (!dropped.ok()) std::cerr << "warning: the table may stay: run " << drop << "\n";
   RETURN_IF_ERROR(status);
   if (report.ended_early.ok()) RETURN_IF_ERROR(dropped);
-  if (!dropped.ok()) progress("the table sextant_bench stays until the next run");
   return report;
 }
 

@@ -5,6 +5,7 @@
 #include <array>
 
 #include "absl/strings/str_join.h"
+#include "absl/strings/substitute.h"
 #include "bench/generators/append_load.h"
 #include "common/base/text.h"
 
@@ -14,31 +15,30 @@ namespace {
 // In the order of the enum.
 constexpr std::array kNames = {"upsert", "read", "insert", "indexed-update", "mix", "batch"};
 
+// $0 stands for the table.
 constexpr char kUpsert[] =
-    "INSERT INTO sextant_bench(id, value) VALUES(?1, ?2) "
+    "INSERT INTO $0(id, value) VALUES(?1, ?2) "
     "ON CONFLICT(id) DO UPDATE SET value = excluded.value";
-constexpr char kTable[] = "CREATE TABLE sextant_bench(id INTEGER PRIMARY KEY, value BLOB)";
+constexpr char kTable[] = "CREATE TABLE $0(id INTEGER PRIMARY KEY, value BLOB)";
 constexpr char kIndexedTable[] =
-    "CREATE TABLE sextant_bench(id INTEGER PRIMARY KEY, k INTEGER NOT NULL, value BLOB)";
-// What sextant-bench-load leaves behind.
-constexpr char kLoadTable[] = "CREATE TABLE sextant_bench(id INTEGER PRIMARY KEY, value TEXT)";
-constexpr char kSelect[] = "SELECT value FROM sextant_bench WHERE id = ?1";
-constexpr char kInsert[] = "INSERT INTO sextant_bench(value) VALUES(?1)";
-constexpr char kIndexedUpdate[] = "UPDATE sextant_bench SET k = ?2 WHERE id = ?1";
+    "CREATE TABLE $0(id INTEGER PRIMARY KEY, k INTEGER NOT NULL, value BLOB)";
+constexpr char kSelect[] = "SELECT value FROM $0 WHERE id = ?1";
+constexpr char kInsert[] = "INSERT INTO $0(value) VALUES(?1)";
+constexpr char kIndexedUpdate[] = "UPDATE $0 SET k = ?2 WHERE id = ?1";
 
 // As sysbench's oltp_read_write: ten point selects, four ranges of a hundred rows, an indexed
 // update, another one, a row deleted and put back.
 constexpr int kPointSelects = 10;
 constexpr int64_t kRangeRows = 100;
 constexpr const char* kRanges[] = {
-    "SELECT value FROM sextant_bench WHERE id BETWEEN ?1 AND ?2",
-    "SELECT sum(k) FROM sextant_bench WHERE id BETWEEN ?1 AND ?2",
-    "SELECT value FROM sextant_bench WHERE id BETWEEN ?1 AND ?2 ORDER BY value",
-    "SELECT DISTINCT value FROM sextant_bench WHERE id BETWEEN ?1 AND ?2 ORDER BY value",
+    "SELECT value FROM $0 WHERE id BETWEEN ?1 AND ?2",
+    "SELECT sum(k) FROM $0 WHERE id BETWEEN ?1 AND ?2",
+    "SELECT value FROM $0 WHERE id BETWEEN ?1 AND ?2 ORDER BY value",
+    "SELECT DISTINCT value FROM $0 WHERE id BETWEEN ?1 AND ?2 ORDER BY value",
 };
-constexpr char kUpdate[] = "UPDATE sextant_bench SET value = ?2 WHERE id = ?1";
-constexpr char kDelete[] = "DELETE FROM sextant_bench WHERE id = ?1";
-constexpr char kPutBack[] = "INSERT INTO sextant_bench(id, k, value) VALUES(?1, ?2, ?3)";
+constexpr char kUpdate[] = "UPDATE $0 SET value = ?2 WHERE id = ?1";
+constexpr char kDelete[] = "DELETE FROM $0 WHERE id = ?1";
+constexpr char kPutBack[] = "INSERT INTO $0(id, k, value) VALUES(?1, ?2, ?3)";
 
 bool HasIndex(Workload workload) {
   return workload == Workload::kIndexedUpdate || workload == Workload::kMix;
@@ -70,20 +70,14 @@ std::vector<std::string> FillStatements(const std::string& table, const std::str
   return statements;
 }
 
-std::string ForeignTableQuery() {
-  return Text("SELECT 1 FROM sqlite_schema WHERE lower(name) = 'sextant_bench' AND sql NOT IN ('",
-              kTable, "', '", kIndexedTable, "', '", kLoadTable, "')");
-}
-
 std::vector<std::string> SetUpStatements(const BenchOptions& options) {
   const std::string value = Text("randomblob(", options.value_bytes, ")");
   const bool has_index = HasIndex(options.workload);
   const std::string key = has_index ? Text("abs(random()) % ", options.rows, ", ") : "";
-  std::vector<std::string> statements =
-      FillStatements("sextant_bench", Text("i, ", key, value), options.rows);
-  statements.insert(statements.begin(),
-                    {"DROP TABLE IF EXISTS sextant_bench", has_index ? kIndexedTable : kTable});
-  if (has_index) statements.push_back("CREATE INDEX sextant_bench_k ON sextant_bench(k)");
+  std::vector<std::string> statements = FillStatements("$0", Text("i, ", key, value), options.rows);
+  statements.insert(statements.begin(), has_index ? kIndexedTable : kTable);
+  if (has_index) statements.push_back("CREATE INDEX $0_k ON $0(k)");
+  for (std::string& sql : statements) sql = absl::Substitute(sql, options.table);
   return statements;
 }
 
@@ -128,6 +122,7 @@ std::vector<client::Statement> WorkloadRequests::NextStatements() {
 client::Request WorkloadRequests::Next() {
   client::Request request{.statements = NextStatements(),
                           .timeout = absl::Milliseconds(options_.timeout_ms)};
+  for (auto& each : request.statements) each.sql = absl::Substitute(each.sql, options_.table);
   request.is_atomic = request.statements.size() > 1;
   return request;
 }

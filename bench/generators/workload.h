@@ -12,10 +12,7 @@ namespace sextant::cli {
 
 inline constexpr uint64_t kRowsOfABatch = 100;
 
-// Returns a row if sextant_bench exists and no benchmark made it.
-std::string ForeignTableQuery();
-
-// Makes and fills sextant_bench, for a session that may take a while.
+// Makes and fills options.table, for a session that may take a while.
 std::vector<std::string> SetUpStatements(const BenchOptions& options);
 // Statements that insert what `columns`, expressions of the row's number i, give for 1 to `rows`.
 // Each its own commit of a few thousand rows: one large one would leave them all in the cache.

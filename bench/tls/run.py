@@ -34,11 +34,16 @@ LIMIT = 120  # seconds for each program
 class Cluster:
     def __init__(self, tools: children.Tools, name: str, flags: list[str], env: dict[str, str]) -> None:
         self.tools, self.folder = tools, tools.work / name.replace(" ", "-")
+        env = {"SEXTANT_HTTP_LISTEN": "127.0.0.1:0", "SEXTANT_MYSQL_LISTEN": "127.0.0.1:0", **env}
         children.run([tools.binary("sextant"), "cluster", "up", "--readers", 0, "--segment-size", "64MiB",
-                      "--dir", self.folder, *flags], LIMIT,
-                     {"SEXTANT_HTTP_LISTEN": "127.0.0.1:0", "SEXTANT_MYSQL_LISTEN": "127.0.0.1:0", **env})
-        nodes = json.loads((self.folder / "cluster.json").read_text(encoding="utf-8"))["nodes"]
-        self.pids = [node["pid"] for node in nodes]
+                      "--dir", self.folder, *flags], LIMIT, env)
+        # The appends get a database that lasts, so that its writer's processor time can be read.
+        children.run([tools.binary("sextant"), "database", "create", "pages", "--dir", self.folder], LIMIT, env)
+        nodes, of_pages = (json.loads((folder / "cluster.json").read_text(encoding="utf-8"))["nodes"]
+                           for folder in (self.folder, self.folder / "databases" / "pages"))
+        pages = next(node for node in of_pages if node["name"] == "writer")
+        self.pids = [node["pid"] for node in (*nodes, pages)]
+        self.pages = pages["listen"]
         self.address = next(node["listen"] for node in nodes if node["name"] == "writer")
         tls = self.folder / "tls"
         self.access = ["--tls-ca", tls / "ca.pem", "--tls-cert", tls / "operator.pem"] if tls.exists() else []
@@ -56,8 +61,8 @@ class Cluster:
     def measure(self, load: str, clients: int, seconds: float) -> Figures:
         before = self.cpu_seconds()
         if load == "append":
-            command = [self.tools.binary("sextant"), "bench", "log", "--dir", self.folder, "--value-bytes", 256,
-                       "--warmup", 0, "--output", "json"]
+            command = [self.tools.binary("sextant"), "bench", "log", "--endpoints", self.pages, *self.access,
+                       "--value-bytes", 256, "--warmup", 0, "--output", "json"]
         else:
             command = [self.tools.binary("sextant-bench-load"), "sextant", self.address, *self.access, "--work", load,
                        "--rows", 1000, "--warm-up", 0]

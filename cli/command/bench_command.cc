@@ -7,7 +7,9 @@
 #include "bench/generators/bench.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
+#include "cli/command/scratch_volume.h"
 #include "cli/command/terminal.h"
+#include "cli/log/interruption.h"
 #include "client/directory.h"
 #include "common/base/message_parts.h"
 #include "common/base/status.h"
@@ -34,7 +36,8 @@ absl::Status ChooseBenchEndpoint(const GlobalOptions& options, BenchOptions* ben
   return absl::OkStatus();
 }
 
-absl::Status Benchmark(RunBench run, const GlobalOptions& options, BenchOptions bench) {
+absl::Status PrintBenchmark(RunBench run, const GlobalOptions& options, bool as_json,
+                            BenchOptions bench) {
   RETURN_IF_ERROR(WithHint(ChooseBenchEndpoint(options, &bench), kSeeClusterStatus));
   bench.reports_part = true;
   if (bench.seed == 0) bench.seed = std::random_device{}();
@@ -42,8 +45,19 @@ absl::Status Benchmark(RunBench run, const GlobalOptions& options, BenchOptions 
   ASSIGN_OR_RETURN(const BenchReport report,
                    run(bench, [&progress](const std::string& text) { progress.Show(text); }));
   progress.Clear();
-  std::cout << (options.json() ? ReportToJson(report) : ReportToText(report));
+  std::cout << (as_json ? ReportToJson(report) : ReportToText(report));
   return ErrorAbout("the run ended early", report.ended_early);
+}
+
+int Benchmark(RunBench run, const GlobalOptions& options, BenchOptions bench) {
+  CatchInterruptions();
+  bench.is_interrupted = InterruptingSignal;
+  const auto work = [&](const GlobalOptions& database, std::optional<uint64_t> guard_lsn) {
+    bench.guard_lsn = guard_lsn;
+    return PrintBenchmark(run, database, options.json(), bench);
+  };
+  return ExitCodeUnlessInterrupted(
+      Conclude(run == RunLogBench ? WithScratchVolume(options, work) : work(options, {})));
 }
 
 void AddBench(args::Command* noun, Cli* cli, const char* name, const char* help, RunBench run,
@@ -72,8 +86,7 @@ void AddBench(args::Command* noun, Cli* cli, const char* name, const char* help,
   } else if (std::string(name) == "log") {
     verb->add_option("--streams", flags->streams, "Number of streams that the clients share [1].")
         ->check(args::Range(0, 100000));
-    rpc::AddNumber(verb, "--pages", &flags->pages,
-                   "Largest number of pages to edit, below the last quarter of the volume.",
+    rpc::AddNumber(verb, "--pages", &flags->pages, "Largest number of pages to edit.",
                    rpc::kAboveZero);
   } else {
     rpc::AddNumber(verb, "--rows", &flags->rows, "Number of rows in the table.",
@@ -91,7 +104,7 @@ void AddBench(args::Command* noun, Cli* cli, const char* name, const char* help,
 void AddBenchCommands(args::Command* app, Cli* cli) {
   args::Command* noun = AddNoun(app, "bench", "Measures a cluster under load.");
   AddBenchReportVerb(noun, cli);
-  AddBench(noun, cli, "log", "Appends mini-transactions of one random page edit (VolumeService).",
+  AddBench(noun, cli, "log", "Appends random page edits to a database of its own (VolumeService).",
            RunLogBench, 256);
   AddBench(noun, cli, "records", "Appends records in order to logs of its own in a raw volume.",
            RunRecordBench, 256);

@@ -14,7 +14,9 @@
 #include "bench/generators/quorum_report.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
+#include "cli/command/scratch_volume.h"
 #include "cli/command/terminal.h"
+#include "cli/log/interruption.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/file/atomic_file.h"
@@ -36,7 +38,7 @@ constexpr double kShortStepSeconds = 1, kShortHoldSeconds = 12;
 constexpr uint64_t kLargestReportBytes = 64 << 20;
 
 struct ReportFlags {
-  QuorumPlan plan{.load = {.clients = 256, .value_bytes = 256}};
+  QuorumPlan plan{.load = {.clients = 0, .value_bytes = 256}};
   bool is_short = false;
   bool has_cluster = false;  // the flags or the environment name one
   std::vector<std::string> zone_latencies;
@@ -82,7 +84,7 @@ std::string CommandThatRepeats(const GlobalOptions& options, const ReportFlags& 
   }
   add("--database", options.database);
   add("--zone-latency", absl::StrJoin(flags.zone_latencies, ","));
-  add("--clients", Text(flags.plan.load.clients));
+  if (flags.plan.load.clients > 0) add("--clients", Text(flags.plan.load.clients));
   add("--value-bytes", Text(flags.plan.load.value_bytes));
   add("--step", Text(flags.plan.step_seconds));
   add("--hold", Text(flags.plan.hold_seconds));
@@ -111,17 +113,19 @@ RunSetting SettingOfThisMachine() {
 
 absl::StatusOr<QuorumRun> RunOnOwnCluster(const GlobalOptions& options, QuorumPlan plan,
                                           const BenchProgress& progress) {
-  const absl::StatusOr<WriterAnswer> writer = AskWriterOfVolume(options);
-  if (!writer.ok()) return WithHint(writer.status(), kSeeClusterStatus);
-  if (writer->status.is_shard()) {
-    return absl::InvalidArgumentError(
-        "a shard takes no page edits. Measure the same storage nodes with `sextant database create "
-        "bench --engine raw`, and then --database bench");
-  }
-  ASSIGN_OR_RETURN(const std::vector<ComputeNodeAnswer> nodes, AskAllComputeNodes(options));
-  for (const ComputeNodeAnswer& node : nodes) plan.endpoints.push_back(node.address);
+  CatchInterruptions();
+  plan.load.is_interrupted = InterruptingSignal;
   if (options.endpoints.empty()) plan.floor_folder = options.dir;
-  return RunQuorumBench(plan, progress);
+  absl::StatusOr<QuorumRun> run;
+  const auto work = [&](const GlobalOptions& volume, auto guard_lsn) -> absl::Status {
+    ASSIGN_OR_RETURN(const std::vector<ComputeNodeAnswer> nodes, AskAllComputeNodes(volume));
+    for (const ComputeNodeAnswer& node : nodes) plan.endpoints.push_back(node.address);
+    plan.load.guard_lsn = guard_lsn;
+    run = RunQuorumBench(plan, progress);
+    return run.status();
+  };
+  RETURN_IF_ERROR(WithScratchVolume(options, work));
+  return run;
 }
 
 // The cluster's folder stays after a failure, because its logs say why.
@@ -196,10 +200,7 @@ absl::Status CompleteFlags(ReportFlags* flags) {
   if (plan.step_seconds == 0) plan.step_seconds = is_short ? kShortStepSeconds : kFullStepSeconds;
   if (plan.hold_seconds == 0) plan.hold_seconds = is_short ? kShortHoldSeconds : kFullHoldSeconds;
   std::error_code error;
-  for (int number = 1; flags->to.empty(); ++number) {
-    const std::string name = Text("sextant-report-", number);
-    if (!std::filesystem::exists(name, error)) flags->to = name;
-  }
+  if (flags->to.empty()) flags->to = report::NewFolderName();
   std::filesystem::create_directories(flags->to, error);
   return error ? file::Error("create", flags->to, error.value()) : absl::OkStatus();
 }
@@ -230,6 +231,7 @@ absl::Status RunBenchReport(const GlobalOptions& options, ReportFlags flags) {
   RETURN_IF_ERROR(file::WriteAtomically(
       flags.to + "/latency.hgrm", PercentileDistribution(run->steady.latency_ns), file::kPublic));
   RETURN_IF_ERROR(report::WritePage(flags.to + "/report.html", "bench.js", runs));
+  for (const std::string& warning : QuorumWarnings(*run)) std::cerr << "note: " << warning << "\n";
   if (!run->IsCollecting()) {
     std::cerr << "note: no collection of the log was seen before the held step was measured; for "
                  "the steady state, give --hold 180, or three times the cluster's --retain-s\n";
@@ -245,12 +247,15 @@ absl::Status RunBenchReport(const GlobalOptions& options, ReportFlags flags) {
 
 void AddBenchReportVerb(args::Command* noun, Cli* cli) {
   auto flags = std::make_shared<ReportFlags>();
+  const auto report = [](const GlobalOptions& options, const ReportFlags& given) {
+    return ExitCodeUnlessInterrupted(Conclude(RunBenchReport(options, given)));
+  };
   args::Command* verb = AddVerb(
       noun, cli, "report",
       "Measures quorum writes under rising load, in the steady state and while a zone is killed, "
       "and writes an HTML page. It starts a temporary cluster, unless --dir, --endpoints or "
       "--database names one, in which it kills nothing.",
-      Target::kDatabase, RunBenchReport, flags);
+      Target::kDatabase, report, flags);
   verb->final_callback([=] {
     for (const char* name : {"--dir", "--endpoints", "--database"}) {
       flags->has_cluster |= verb->get_option(name)->count() > 0;
@@ -282,8 +287,9 @@ void AddBenchReportVerb(args::Command* noun, Cli* cli) {
           "--hold", plan.hold_seconds,
           "Seconds of the held step, whose last third is measured [180; with --short, 12].")
       ->check(args::Range(3, 86'400));
-  rpc::AddNumber(verb, "--clients", &plan.load.clients, "Largest number of commits in flight.",
-                 args::Range(1, 100000));
+  verb->add_option("--clients", plan.load.clients,
+                   "Largest number of commits in flight [those of one second, at least 256].")
+      ->check(args::Range(1, 100000));
   rpc::AddNumber(verb, "--value-bytes", &plan.load.value_bytes, "Bytes written by each commit.",
                  args::Range(1, 65536));
 }

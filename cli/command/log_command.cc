@@ -33,8 +33,6 @@
 namespace sextant::cli {
 namespace {
 
-constexpr int kExitBySignal = 128;  // and the signal's number
-
 struct LogFlags {
   std::string log, cursor, max_age, max_size;
   std::string file = "-";
@@ -60,10 +58,6 @@ struct LogCall {
 int LogExitCode(const absl::Status& status, const std::string& hint = "") {
   const int code = Conclude(WithHint(status, hint));
   return client::IsOutcomeUnknown(status) ? kExitUnknown : code;
-}
-
-int ExitCodeUnlessInterrupted(int code) {
-  return InterruptingSignal() != 0 ? kExitBySignal + InterruptingSignal() : code;
 }
 
 std::string AppendedText(const std::string& log, const AppendedLines& lines) {

@@ -25,4 +25,8 @@ void CatchInterruptions() {
 
 int InterruptingSignal() { return interrupting_signal; }
 
+int ExitCodeUnlessInterrupted(int code) {
+  return InterruptingSignal() != 0 ? 128 + InterruptingSignal() : code;
+}
+
 }  // namespace sextant::cli

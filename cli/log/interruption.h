@@ -8,5 +8,7 @@ namespace sextant::cli {
 void CatchInterruptions();
 // The signal that has come, or 0.
 int InterruptingSignal();
+// After such a signal, 128 and its number.
+int ExitCodeUnlessInterrupted(int code);
 
 }  // namespace sextant::cli

@@ -1,6 +1,9 @@
 // See page.h.
 #include "status/report/page.h"
 
+#include <sys/stat.h>
+
+#include <cerrno>
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/match.h"
@@ -28,6 +31,13 @@ std::string JoinModules(std::initializer_list<std::string_view> names) {
 }
 
 }  // namespace
+
+std::string NewFolderName() {
+  for (int number = 1;; ++number) {
+    std::string name = Text("sextant-report-", number);
+    if (mkdir(name.c_str(), ACCESSPERMS) == 0 || errno != EEXIST) return name;
+  }
+}
 
 absl::Status WritePage(const std::string& path, std::string_view script,
                        const nlohmann::ordered_json& data) {

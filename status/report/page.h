@@ -9,6 +9,10 @@
 
 namespace sextant::report {
 
+// The first sextant-report-N that is free in the current folder. It is created, so that runs at the
+// same time get different ones. If that fails, so does the first write.
+std::string NewFolderName();
+
 // `script`, such as "bench.js", draws the page from `data`.
 absl::Status WritePage(const std::string& path, std::string_view script,
                        const nlohmann::ordered_json& data);

@@ -39,7 +39,7 @@ class ReportTest(unittest.TestCase):
         return shown
 
     def check_percentile_file(self, folder, latency):
-        head, _, *rows, _, last = (folder / "latency.hgrm").read_text().splitlines()
+        head, _, *rows, _, last, _ = (folder / "latency.hgrm").read_text().splitlines()
         self.assertEqual(head.split(), ["Value", "Percentile", "TotalCount", "1/(1-Percentile)"])
         values = [[float(cell) for cell in row.split()[:3]] for row in rows]
         self.assertEqual(values, sorted(values))
@@ -55,6 +55,7 @@ class ReportTest(unittest.TestCase):
         self.assertTrue(report["steps"][-1]["is_behind"] or report["steps"][-2]["is_behind"])
         self.assertGreater(report["floor"]["count"], 0)
         self.assertEqual((report["outage"]["zone"], report["outage"]["errors"]), ("az2", 0))
+        self.assertGreaterEqual(report["outage"]["latency"]["p50_ms"], 39, "without az2, each commit needs az3")
         self.assertIn("--zone-latency az3=40ms", report["command"])
         quorum, *members = report["steady"]["acknowledgements"]
         self.assertEqual([quorum["name"], *(member["name"] for member in members)], ["4 of 6", *MEMBERS])
@@ -74,7 +75,8 @@ class ReportTest(unittest.TestCase):
 
         page = self.show(second)
         for text in ["Latency against offered load", "Commit latency by percentile", "Rate over time", "p99.99",
-                     "4 of 6, earlier", "the disk's floor", "Zone az2 was killed", "&lt;b&gt;fast", *MEMBERS]:
+                     "4 of 6, earlier", "the disk's floor", "Zone az2 was killed", "&lt;b&gt;fast", *MEMBERS,
+                     "Warning: the load generator", f">{own['file_system']}<"]:
             self.assertIn(text, page)
         self.assertEqual(page.count("<figure"), 5)
 
@@ -90,10 +92,9 @@ class ReportTest(unittest.TestCase):
             self.assertIn(cause, refused.stderr)
             self.assertFalse((self.sandbox.folder / "report").exists())
 
-    def test_a_sharded_database_names_the_way_out(self):
+    def test_a_sharded_database_is_measured_too(self):
         cluster = self.sandbox.cluster("--shards", 2, "--readers", 0)
-        refused = cluster.sextant(*QUICK, "--to", self.sandbox.folder / "report", check=False)
-        self.assertIn("--engine raw", refused.stderr)
+        cluster.sextant("bench", "log", "--seconds", 0.1, "--warmup", 0, "--clients", 1)
 
     def test_the_page_of_a_fault_run(self):
         harness.sextant("fault", "run", "az-outage", "--duration", 4, "--dir", self.sandbox.folder)

@@ -223,15 +223,10 @@ TEST_F(ClusterCommandTest, BenchmarksReportWhatTheyMeasured) {
   EXPECT_EQ(Run("sql", "-e '.tables'").text, "");  // the benchmark's table is gone
   EXPECT_EQ(Run("bench log", "--pages 1000000 --value-bytes 5000 2>&1").exit_code, kExitUsage);
 
-  Run("sql", "-e 'CREATE TABLE Sextant_Bench(x); INSERT INTO sextant_bench VALUES (41 + 1)'");
-  EXPECT_NE(Run("bench sql", "--seconds 0.1 2>&1").text.find("rename or drop"), std::string::npos);
-  EXPECT_NE(Run("sql", "-e 'SELECT x FROM sextant_bench'").text.find("42"), std::string::npos);
-  Run("sql", "-e 'DROP TABLE sextant_bench'");
-  Run("sql", "-e 'CREATE TABLE sextant_bench(id INTEGER PRIMARY KEY, name TEXT, value REAL)'");
-  EXPECT_NE(Run("bench sql", "--seconds 0.1 2>&1").text.find("rename or drop"), std::string::npos);
-  Run("sql", "-e 'DROP TABLE sextant_bench'");
   Run("sql", "-e 'CREATE TABLE sextant_bench(id INTEGER PRIMARY KEY, value BLOB)'");
-  EXPECT_EQ(Run("bench sql", "--seconds 0.1 --warmup 0").exit_code, 0) << "of an interrupted run";
+  Run("sql", "-e 'INSERT INTO sextant_bench VALUES (1, 41 + 1)'");
+  EXPECT_EQ(Run("bench sql", "--seconds 0.1 --warmup 0").exit_code, 0);
+  EXPECT_NE(Run("sql", "-e 'SELECT value FROM sextant_bench'").text.find("42"), std::string::npos);
 }
 
 }  // namespace

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 
 #include "client/volume.h"
+#include "common/page/scratch.h"
 #include "tests/support/command_testing.h"
 
 namespace sextant::cli {
@@ -36,9 +37,8 @@ class OtherEngineTest : public ClusterCommandTest {
 TEST_F(OtherEngineTest, NoCommandLeavesOutOrOverwritesItsPage) {
   Put(kBenchPage);
   ASSERT_EQ(Run("sql", "-e 'CREATE TABLE later(a)'").exit_code, kExitOk);
-  std::vector<Ran> all = CopyInEveryWay();
-  all.push_back(Bench(100));
-  for (const Ran& ran : all) {
+  EXPECT_EQ(Bench(100).exit_code, kExitOk);
+  for (const Ran& ran : CopyInEveryWay()) {
     EXPECT_EQ(ran.exit_code, kExitFailed) << ran.text;
     EXPECT_THAT(ran.text, ::testing::HasSubstr("page 3000 holds data"));
   }
@@ -62,6 +62,9 @@ TEST_F(OtherEngineTest, TheBenchmarkAndAShrunkDatabaseAreNoOtherEngine) {
     const Ran ran = Bench(value_bytes);
     EXPECT_EQ(ran.exit_code, kExitOk) << ran.text;
   }
+  // The benchmarks of earlier releases have left such pages.
+  ASSERT_TRUE(
+      volume_->Append({{.page = kBenchPage, .ranges = {{.bytes = page::ScratchMark()}}}}).ok());
   for (const Ran& ran : CopyInEveryWay()) EXPECT_EQ(ran.exit_code, kExitOk) << ran.text;
   EXPECT_EQ(Run("volume export", root_ + "/archived.db").exit_code, kExitOk);
 }

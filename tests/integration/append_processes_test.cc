@@ -178,9 +178,10 @@ TEST_P(AppendReleaseTest, TheLibraryAppendsToItsServers) {
   Up("--readers 0", Text("SEXTANT_BIN_DIR=", folder_.path(), "/bin "));
   const bool is_before_channel =
       GetParam() == "2d756be" || GetParam() == "bc3070b" || GetParam() == "a761f1c";
+  // A release with only one database lends it to the benchmark while it is empty.
+  EXPECT_EQ(TransportOfBench(), is_before_channel ? "grpc" : "channel");
   client::Volume volume({Writer()});
   ExpectAppendsBy(is_before_channel ? AppendTransport::kGrpc : AppendTransport::kChannel, &volume);
-  EXPECT_EQ(TransportOfBench(), is_before_channel ? "grpc" : "channel");
 }
 
 INSTANTIATE_TEST_SUITE_P(Releases, AppendReleaseTest, ::testing::ValuesIn(Releases()),

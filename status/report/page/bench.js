@@ -17,9 +17,9 @@ const curve = (name, style, { distribution }) => ({ name, style, points: distrib
 const latencyCells = (latency) => [...kPercentiles.map(([, key]) => latency[key]), latency.max_ms].map(millis).map(numeric);
 const kLatencyTitles = [...kPercentiles.map(([name]) => name), "Slowest"].map(numeric);
 
-function summaryOf({ steady, outage, marks, highest_rate: highest }) {
-  const lines = [`At ${count(steady.per_second)} commits a second, a quorum write takes ${millis(steady.latency.p50_ms)} (p50) ` +
-                 `and ${millis(steady.latency.p99_ms)} (p99). ` +
+function summaryOf({ steady, outage, marks, highest_rate: highest, errors = 0, unanswered = 0, warnings = [] }) {
+  const lines = [`At ${count(steady.per_second)} commits a second, a quorum write takes ${millis(steady.latency.p50_ms)} (p50)` +
+                 (steady.latency.p99_ms === null ? ". " : ` and ${millis(steady.latency.p99_ms)} (p99). `) +
                  (highest > 0 ? `The highest step that the cluster kept up with is ${count(highest)} a second.` : "The cluster kept up with no step.")];
   // The measured third follows two thirds of warm-up.
   const during = marks.filter(({ kind, from }) => kind === "fault" && from < 3 * steady.seconds);
@@ -27,10 +27,11 @@ function summaryOf({ steady, outage, marks, highest_rate: highest }) {
   if (!steady.is_collecting) lines.push("No collection of the log was seen before these figures, so they are not those of the steady state.");
   if (steady.is_behind) lines.push(`The cluster fell behind the held rate of ${count(steady.rate)} a second.`);
   if (outage) {
-    lines.push(`Zone ${outage.zone} was killed and started under that load. ${plural(outage.errors, "commit")} failed, ` +
-               `and the slowest one took ${millis(outage.latency.max_ms)}.`);
+    lines.push(`Zone ${outage.zone} was killed and started under that load. ${plural(outage.errors + (outage.unanswered ?? 0), "commit")} failed, ` +
+               `and the slowest one took ${millis((outage.whole_latency ?? outage.latency).max_ms)}.`);
   }
-  return lines;
+  if (errors + unanswered > 0) lines.push(`In all, ${plural(errors + unanswered, "commit")} failed or got no answer. They count as the slowest.`);
+  return [...lines, ...warnings.map((warning) => `Warning: ${warning}.`)];
 }
 addHeading("Quorum writes", [...summaryOf(run), ...data.slice(1).map((earlier) => `Earlier: ${summaryOf(earlier).join(" ")}`)]);
 
@@ -47,7 +48,7 @@ addTable("Steps", ["", ...["Offered/s", "Committed/s", "p50", "p99"].map(numeric
 
 const byPercentile = ofRuns(({ steady, outage, floor }) => [
   curve("held load", "first", steady.latency),
-  ...(outage ? [curve("a zone fails", "second", outage.latency)] : []),
+  ...(outage ? [curve("a zone is down", "second", outage.latency)] : []),
   ...(floor ? [curve("the disk's floor", "floor", floor)] : []),
 ]);
 addChart("Commit latency by percentile", kPercentileAxis, latencyAxis(byPercentile), byPercentile);
@@ -63,20 +64,22 @@ const byMember = ofRuns((each) => {
 if (byMember.length > 0) addChart("Acknowledgements by percentile, as the writer measures them", kPercentileAxis, latencyAxis(byMember), byMember);
 
 addTable("Percentiles", ["", numeric("Samples"), ...kLatencyTitles], rowsOfRuns(({ steady, outage, floor }) =>
-  [["commit", steady.latency], ["commit while a zone fails", outage?.latency],
+  [["commit", steady.latency], ["commit while a zone is down", outage?.latency], ["with its failure and return", outage?.whole_latency],
    ...steady.acknowledgements.map(({ name, latency }) => [name, latency]), ["the disk's floor", floor]]
     .filter(([, latency]) => latency).map(([name, latency]) => [name, numeric(count(latency.count)), ...latencyCells(latency)])), "whole");
 
 const overTime = (name, style, timeline, value) => ({ name, style, points: timeline.map((point) => [point.seconds, value(point)]) });
 addTimeline(ofRuns(({ timeline }) => [overTime("commits", "first", timeline, (point) => point.commits)]),
             ofRuns(({ timeline }) => [overTime("p50", "first", timeline, (point) => point.p50_ms || null),
-                                      overTime("p99", "second", timeline, (point) => point.p99_ms || null)]),
+                                      overTime("p99", "second", timeline, (point) => point.p99_ms || null),
+                                      overTime("slowest", "floor", timeline, (point) => point.max_ms || null)]),
             run.marks);
 
-addTable("The run", [], rowsOfRuns(({ started, version, machine, cluster, load, command }) => [
+addTable("The run", [], rowsOfRuns(({ started, version, machine, cluster, load, command, file_system: fileSystem }) => [
   ["Started", prose(`${started}, with ${version}`)],
   ["Machine of the clients", prose(`${machine.cpu}, ${plural(machine.cores, "core")}, ${bytes(machine.memory_bytes)}, ${machine.kernel}`)],
   ["Cluster", prose([cluster.is_temporary ? "temporary, on the same machine" : "running before", ...cluster.flags].join("; "))],
-  ["Load", prose(`page edits of ${load.value_bytes} bytes, at most ${load.clients} in flight`)],
+  ["File system", prose(fileSystem || "not known")],
+  ["Load", prose(`page edits of ${load.value_bytes} bytes, at most ${load.clients} in flight in the held step`)],
   ["Command", element("code", "", command)],
 ]), "whole");
