@@ -2,18 +2,30 @@
 # Brings deploy/docker-compose.yml up as a project of its own, and uses it as the README and the manual say: zones fail under load,
 # a mariadb shell outlives the writer, the archive is restored, a zone grows, and the database is split. Then it empties
 # the volumes, adopts those of release 0.3.0, upgrades release 0.4.0, and runs binlog mode. Needs the image sextant:local
-# (make image). Non-zero on any surprise.
+# (make image). SEXTANT_RELEASES is the absolute path of the releases (default: build/releases). Non-zero on any surprise.
 set -euo pipefail
 cd "$(dirname "$0")"
 
 export COMPOSE_PROJECT_NAME="sextanttest$$" SEXTANT_PORT=0 SEXTANT_METRICS_PORT=0 \
   SEXTANT_READER_1_PORT=0 SEXTANT_READER_2_PORT=0 SEXTANT_SOURCE_PORT=0 SEXTANT_MYSQL_PORT=0 SEXTANT_HTTP_PORT=0
 image=${SEXTANT_IMAGE:-sextant:local}
+releases=${SEXTANT_RELEASES:-${PWD%/*}/build/releases}
 if docker compose version >/dev/null 2>&1; then compose=(docker compose); else compose=(docker-compose); fi
-compose() { "${compose[@]}" -f docker-compose.yml "$@"; }
+compose() { "${compose[@]}" -f docker-compose.yml -f "$settings" "$@"; }
 
 scratch=$(mktemp -d)
-log=$scratch/log authority=$scratch/ca.pem
+log=$scratch/log authority=$scratch/ca.pem settings=$scratch/settings.yml
+# It applies to the next network that is created. An internal one publishes no port. No container asks an outside name
+# server, and a slow machine may pause for as long as `await` waits.
+set_internal() { # true or false
+  {
+    if "$1"; then echo "networks: {region: {internal: true}}"; fi
+    echo "services:"
+    echo "  edge: {dns: 127.0.0.1, environment: {SEXTANT_MAX_PAUSE_S: 120}}"
+    printf '  %s: {dns: 127.0.0.1}\n' az1 az2 az3 init grpc source replica-1 replica-2
+  } >"$settings"
+}
+set_internal true
 take_down() { compose --profile binlog down -v --remove-orphans --timeout 0 >/dev/null 2>&1; }
 clean_up() {
   local code=$?
@@ -43,7 +55,7 @@ await() { # what, command
   local deadline=$((SECONDS + 120))
   until "${@:2}" >"$log" 2>&1; do
     ((SECONDS < deadline)) || { cat "$log"; fail "no $1 after 120 s"; }
-    sleep 0.3
+    sleep 1
   done
 }
 last() { tail -n 1 | tr -d '\r"'; }
@@ -60,17 +72,20 @@ rows='SELECT group_concat(id) FROM (SELECT id FROM t ORDER BY id)'
 up() { quietly compose up -d --no-build --remove-orphans "$@"; }
 has_six() { sextant cluster status | grep "6 of 6 segments"; }
 nodes_of_main() { sextant node list | awk -v role="$1" '$3 == role && $4 == "main" && $5 == "serving" {print $1, $2}'; }
-has_all_nodes() { has_six && (($(nodes_of_main writer | wc -l) == 1 && $(nodes_of_main reader | wc -l) == 2)); }
+has_all_nodes() {
+  has_six && sextant node list | awk '$4 == "main" && $5 == "serving" {n[$3]++} END {exit n["writer"] != 1 || n["reader"] != 2}'
+}
 has_machines() { (($(sextant node list | awk '$3 == "up"' | wc -l) == $1)); }
 
-# Clients work on the cluster while a zone is taken away and given back. What they were told is checked.
+# Clients work on the cluster while a zone is taken away and given back. What they were told is checked. The load
+# lasts until it has committed without the zone, and all copies are complete again.
 under_load() { # verb that takes, AZ, verb that gives back, row that is written meanwhile
-  sextant fault load --duration 25 >"$scratch/load" 2>&1 &
+  sextant fault load --duration 5 --expect-outage "$2" >"$scratch/load" 2>&1 &
   local load=$!
   await "load" grep 'commits/s' "$scratch/load"
   ./az.sh "$1" "$2"
   await "commit without $2" sql "INSERT OR IGNORE INTO t VALUES ($4, 'without $2')"
-  kill -0 "$load" 2>/dev/null || { cat "$scratch/load"; fail "the load ended before $2 was away"; }
+  await "load without $2" grep "^$2 may return" "$scratch/load"
   ./az.sh "$3" "$2"
   wait "$load" || { cat "$scratch/load"; exit 1; }
   tail -n 3 "$scratch/load"
@@ -120,6 +135,7 @@ by_grpc() { # address, query; as a program on this host
 follow_readme() (
   # shellcheck disable=SC2317 # the README calls it
   docker() {
+    local -x COMPOSE_FILE=$COMPOSE_FILE:$settings
     case "$1 ${2:-}" in
       "compose build") ;;
       "compose exec") command "${compose[@]}" exec -T "${@:3}" ;;
@@ -136,19 +152,26 @@ follow_readme() (
 say "the commands of the README"
 follow_readme 2>&1 | tee "$scratch/readme.log" | tail -n 8
 for line in "six copies" "0 commits failed" "az: kill az2" "  seen from .*az2-a is down.*" \
-  "verdict: everything is explained.*"; do
+  "verdict: everything is explained.*" "PASSED: 0 commits lost.*"; do
   grep -qx "$line" "$scratch/readme.log" || fail "the README's commands did not print '$line'"
 done
 grep -q '"name": *"4 of 6"' "$scratch/readme/sextant-report-1/report.html" || fail "the benchmark's page is not on the host"
 grep -q "az2-a is down" "$scratch/readme/sextant-report-2/report.html" || fail "the fault test's page does not show the outage"
-take_down
 
-say "up (${compose[*]})"
-up
+say "an interrupted zone test ends its load, starts the zone, and leaves no table"
+(cd "$scratch/readme" && exec deploy/report.sh kill az3) >"$scratch/interrupted" 2>&1 &
+await "kill of az3" grep "az: kill az3" "$scratch/interrupted"
+kill $!
+! wait $! || fail "the interrupted test has passed"
+expect "loads" 0 "$(docker top "$(container edge)" | grep -c 'fault load')"
+expect "az3 runs" true "$(docker inspect -f '{{.State.Running}}' "$(container az3)")"
+expect "tables" note "$(sql "SELECT group_concat(name) FROM sqlite_schema WHERE name NOT GLOB 'sqlite_*'" | last)"
+
+say "the same cluster gets a table (${compose[*]})"
 inside edge cat /tls/ca.pem >"$authority"
 chmod a+r "$authority"
 await "whole cluster" has_all_nodes
-sql "CREATE TABLE t (id INTEGER PRIMARY KEY, v TEXT); INSERT INTO t VALUES (1, 'six')"
+sql "DROP TABLE note; CREATE TABLE t (id INTEGER PRIMARY KEY, v TEXT); INSERT INTO t VALUES (1, 'six')"
 expect "rows" 1 "$(sql "$rows" | last)"
 
 say "appends to the log take the append channel"
@@ -179,6 +202,7 @@ await "rows on what was the writer" prints 1,2,3,4,5 sql "$rows" --node "$old" -
 
 say "everything stops and starts in new containers: volumes keep it"
 quietly compose down
+set_internal false
 up
 expect "rows" 1,2,3,4,5 "$(sql "$rows" | last)"
 
@@ -248,6 +272,7 @@ await "restore of the shards" prints 1,2,3,4,5,6,7,8 restored
 
 say "empty volumes do not become a new database"
 quietly compose down --timeout 0
+set_internal true
 docker volume rm "$COMPOSE_PROJECT_NAME"_{edge,az{1,2,3}{,-a,-b}} >/dev/null
 ! up >/dev/null || fail "the cluster is up with empty volumes"
 docker logs "$(container init)" 2>&1 | grep "disks are mounted" || fail "init does not say why it refuses"
@@ -257,9 +282,9 @@ take_down
 # The image $COMPOSE_PROJECT_NAME gets the programs of a release where they are at hand, and else the present ones.
 build_release_image() { # commit
   printf 'FROM %s\n' "$image" >"$scratch/Dockerfile"
-  if [[ -e ../../shared/releases/$1/bin.tar.zst ]]; then
+  if [[ -e $releases/$1/bin.tar.zst ]]; then
     mkdir -p "$scratch/release"
-    tar -xf "../../shared/releases/$1/bin.tar.zst" -C "$scratch/release" --transform 's|.*/||'
+    tar -xf "$releases/$1/bin.tar.zst" -C "$scratch/release" --transform 's|.*/||'
     echo "COPY release/sextant* /usr/local/bin/" >>"$scratch/Dockerfile"
   fi
   docker image rm "$COMPOSE_PROJECT_NAME" >/dev/null 2>&1 || true
@@ -267,6 +292,7 @@ build_release_image() { # commit
 }
 
 say "the volumes of release 0.3.0 open, with their users and certificates"
+set_internal false
 build_release_image a761f1c
 SEXTANT_IMAGE=$COMPOSE_PROJECT_NAME quietly "${compose[@]}" -f ../tests/deploy/docker-compose-0.3.0.yml up -d --no-build
 released() { inside writer sextant "$@" --endpoints writer:7200; }
@@ -283,6 +309,7 @@ await "restore of the adopted database" prints 1,2 restored
 take_down
 
 say "a cluster of release 0.4.0 is upgraded zone by zone"
+set_internal true
 build_release_image f540fe2
 SEXTANT_IMAGE=$COMPOSE_PROJECT_NAME up
 await "whole cluster" has_all_nodes

@@ -34,8 +34,8 @@ sextant_library(sextant_fault_run RPC
                 SOURCES cluster/bit_flips.cc cluster/digests.cc cluster/fault_cluster.cc cluster/fault_edge.cc
                         cluster/fault_regions.cc cluster/harness.cc cluster/inflict.cc cluster/links.cc cluster/replica_digests.cc
                         cluster/operator_view.cc cluster/preloaded_faults.cc cluster/stage.cc cluster/wholeness.cc cluster/zones.cc
-                        report/files.cc report/live_line.cc report/round.cc report/rules.cc
-                        run/liveness_watch.cc run/load_run.cc run/round_player.cc run/run.cc
+                        report/files.cc report/live_line.cc report/observed_outages.cc report/round.cc report/rules.cc report/verdict.cc
+                        run/liveness_watch.cc run/load_run.cc run/own_tables.cc run/round_player.cc run/run.cc
                 ALONE ${SEXTANT_PRELOAD_BYTES}
                 DEPS sextant_status sextant_client sextant_cluster sextant_cluster_client sextant_edge_routes sextant_fault_core
                      sextant_fault_protocols sextant_fault_load sextant_fault_tools sextant_http_client
@@ -54,5 +54,5 @@ sextant_test(fault_test RPC WHOLE
              SOURCES cluster/write_cache_test.cc history/copies_test.cc history/history_test.cc history/liveness_test.cc
                      history/record_history_test.cc
                      load/record_test.cc load/store_client_test.cc
-                     report/round_test.cc scenario/operations_test.cc scenario/scenario_test.cc
+                     report/round_test.cc report/verdict_test.cc scenario/operations_test.cc scenario/scenario_test.cc
              DEPS sextant_fault_run sextant_testing yaml-cpp)

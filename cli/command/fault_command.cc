@@ -1,15 +1,19 @@
 // `sextant fault list|run`: bad days for a cluster of its own, and whether all was explained.
+#include <unistd.h>
+
 #include <iostream>
 #include <memory>
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/str_format.h"
 #include "cli/command/context.h"
+#include "cli/log/interruption.h"
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
 #include "fault/operations/everything.h"
 #include "fault/run/run.h"
 #include "fault/scenario/operations.h"
+#include "status/report/page.h"
 
 namespace sextant::cli {
 namespace {
@@ -21,6 +25,9 @@ struct FaultFlags {
   int rounds = 1;
   int clients = 4;
   double duration_s = 10;
+  double max_pause_s = absl::ToDoubleSeconds(fault::RunOptions().max_pause);
+  double recovery_s = absl::ToDoubleSeconds(fault::RunOptions().patience);
+  std::string expected_outage;
   bool keep = false;
   bool doors = false;
   bool engine = false;
@@ -64,6 +71,10 @@ fault::RunOptions OptionsOf(const FaultFlags& flags, const std::string& director
   run.rounds = flags.rounds;
   run.clients = flags.clients;
   run.duration = absl::Seconds(flags.duration_s);
+  run.max_pause = absl::Seconds(flags.max_pause_s);
+  run.patience = absl::Seconds(flags.recovery_s);
+  run.expected_outage = flags.expected_outage;
+  run.is_interrupted = [] { return InterruptingSignal() != 0; };
   run.keeps_cluster = flags.keep;
   run.has_doors = flags.doors;
   run.has_engine = flags.engine;
@@ -98,6 +109,7 @@ int PlayOperations(const FaultFlags& flags, const char* shows, const std::string
 // Those that this machine cannot play are left out, with a word.
 int PlayAll(const FaultFlags& flags, const std::string& directory) {
   int exit_code = kExitOk;
+  std::string failed;
   for (const fault::Scenario& scenario : fault::Scenarios()) {
     if (const std::string obstacle = fault::Prepare(scenario); !obstacle.empty()) {
       std::cout << scenario.name << ": left out: " << obstacle << std::endl;
@@ -105,14 +117,14 @@ int PlayAll(const FaultFlags& flags, const std::string& directory) {
     }
     const int played = PlayScenario(scenario, flags, Text(directory, "/", scenario.name));
     if (exit_code == kExitOk) exit_code = played;
+    if (played != kExitOk) failed += " " + scenario.name;
   }
+  std::cout << (failed.empty() ? "PASSED: every scenario that was played" : "FAILED:" + failed)
+            << "\n";
   return exit_code;
 }
 
-int RunFaults(const GlobalOptions& /*options*/, const FaultFlags& flags) {
-  const std::string directory = flags.directory.empty()
-                                    ? Text("./sextant-fault/", flags.scenario, "-", flags.seed)
-                                    : flags.directory;
+int PlayInFolder(const FaultFlags& flags, const std::string& directory) {
   if (!flags.upgrade_from.empty() && flags.scenario != fault::kEverything) {
     return Conclude(
         absl::InvalidArgumentError("--upgrade-from is only for the scenario everything"));
@@ -134,10 +146,21 @@ int RunFaults(const GlobalOptions& /*options*/, const FaultFlags& flags) {
   return PlayScenario(*scenario, flags, directory);
 }
 
+int RunFaults(const GlobalOptions& /*options*/, const FaultFlags& flags) {
+  if (!flags.directory.empty()) return PlayInFolder(flags, flags.directory);
+  const std::string directory = report::NewFolderName();
+  const int exit_code = PlayInFolder(flags, directory);
+  rmdir(directory.c_str());  // It is empty if the run could not begin.
+  return exit_code;
+}
+
 int RunLoadOnly(const GlobalOptions& options, const FaultFlags& flags) {
   const absl::StatusOr<std::vector<std::string>> endpoints = ComputeEndpoints(options);
   if (!endpoints.ok()) return Conclude(endpoints.status());
-  return TellResult(fault::RunLoad(*endpoints, OptionsOf(flags, flags.directory)), flags.directory);
+  CatchInterruptions();
+  const int exit_code =
+      TellResult(fault::RunLoad(*endpoints, OptionsOf(flags, flags.directory)), flags.directory);
+  return ExitCodeUnlessInterrupted(exit_code);
 }
 
 void AddLoadOptions(args::Command* verb, FaultFlags* flags) {
@@ -146,6 +169,9 @@ void AddLoadOptions(args::Command* verb, FaultFlags* flags) {
       ->capture_default_str();
   rpc::AddNumber(verb, "--clients", &flags->clients,
                  "Number of writing clients; one more client only reads.", args::Range(1, 1000));
+  rpc::AddNumber(verb, "--max-pause-s", &flags->max_pause_s,
+                 "Longest time without a commit with which a run passes.", rpc::kAboveZero)
+      ->envname("SEXTANT_MAX_PAUSE_S");
 }
 
 void AddLoadVerb(args::Command* noun, Cli* cli) {
@@ -156,6 +182,11 @@ void AddLoadVerb(args::Command* noun, Cli* cli) {
       Target::kCluster, RunLoadOnly, flags);
   AddLoadOptions(verb, flags.get());
   rpc::AddNumber(verb, "--duration", &flags->duration_s, "Seconds to run.", rpc::kAboveZero);
+  verb->add_option("--expect-outage", flags->expected_outage,
+                   "Fails unless this zone is seen to be down while commits continue.")
+      ->type_name("ZONE");
+  rpc::AddNumber(verb, "--recovery-timeout-s", &flags->recovery_s,
+                 "Longest wait for complete copies at the end.", rpc::kAboveZero);
   verb->add_option("--run-dir", flags->directory,
                    "Folder for the history, the figures and the report.");
 }
@@ -178,7 +209,7 @@ void AddRunVerb(args::Command* noun, Cli* cli) {
                  "Seconds of a round: 30% before the faults, 40% with them, 30% after.",
                  rpc::kAboveZero);
   verb->add_option("--dir", flags->directory,
-                   "Folder for the run's files [./sextant-fault/SCENARIO-SEED].");
+                   "Folder for the run's files [./sextant-report-N, a new one].");
   verb->add_flag("--protocols,--doors", flags->doors,
                  "Spreads the clients over gRPC, HTTP and the MySQL protocol.");
   verb->add_flag("--engine", flags->engine,

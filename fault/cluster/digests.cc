@@ -80,7 +80,8 @@ absl::StatusOr<std::vector<std::string>> CompareMembers(const std::vector<LedClu
       if (node.is_compute()) continue;
       stubs[node.name] = v1::StorageService::NewStub(rpc::MakeChannel(node.listen));
     }
-    ASSIGN_OR_RETURN(const v1::ComputeStatus status, admin::AskComputeNodes({leader})[0]);
+    ASSIGN_OR_RETURN(const v1::ComputeStatus status,
+                     admin::AskComputeNodes({leader}, absl::Seconds(30))[0]);
     for (const v1::PgProgress& pg : status.pgs()) {
       for (const v1::MemberProgress& member : pg.members()) {
         const auto stub = stubs.find(member.node());

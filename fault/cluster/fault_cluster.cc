@@ -212,7 +212,7 @@ absl::Status FaultCluster::Promote(const Names& names) {
   for (const std::string& name : names) endpoints.push_back(Find(name)->listen);
   const absl::Time deadline = absl::Now() + kStartTimeout;
   absl::Status leads;
-  RETURN_IF_ERROR(Await(kStartTimeout, absl::Milliseconds(20), [&]() -> absl::Status {
+  RETURN_IF_ERROR(Await(kStartTimeout, absl::Milliseconds(50), [&]() -> absl::Status {
     // The best may be between two streams, and know nobody to ask; or another one is it by now.
     const std::optional<size_t> best = admin::MostAdvanced(admin::AskComputeNodes(endpoints));
     if (!best.has_value()) return absl::UnavailableError("no candidate for leader answers");
@@ -232,7 +232,7 @@ absl::Status FaultCluster::AwaitSuccessor(const Names& names) {
     if (FollowTheLead(endpoints, &poller_)) return absl::OkStatus();
     return absl::UnavailableError(Text("no node took over from ", leader_));
   };
-  return WithLog(names[0], Await(kStartTimeout, absl::Milliseconds(10), check));
+  return WithLog(names[0], Await(kStartTimeout, absl::Milliseconds(50), check));
 }
 
 absl::Status FaultCluster::FillAnew(absl::Duration patience) {

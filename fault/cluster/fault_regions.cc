@@ -166,7 +166,7 @@ absl::Status FaultRegions::Promote(const std::string& region, bool is_forced) {
   const absl::Time deadline = absl::Now() + kTimeout;
   absl::StatusOr<admin::RegionView> promoted;
   // It is refused while the region still copies the volume.
-  for (run::Poll poll(deadline, absl::Milliseconds(20)); poll.Next();) {
+  for (run::Poll poll(deadline, absl::Milliseconds(100)); poll.Next();) {
     promoted = admin::PromoteRegion(
         ComputeEndpoints(), {.region = region, .is_forced = is_forced, .deadline = deadline});
     if (!absl::IsFailedPrecondition(promoted.status())) break;
@@ -229,7 +229,7 @@ std::string FaultRegions::WhatIsMissing() const {
 absl::Status FaultRegions::AwaitWhole(absl::Duration timeout, bool idle) {
   const absl::Time deadline = absl::Now() + timeout;
   RETURN_IF_ERROR(writing_->AwaitWhole(timeout, idle));
-  RETURN_IF_ERROR(writing_->Await(deadline - absl::Now(), absl::Milliseconds(20), [&] {
+  RETURN_IF_ERROR(writing_->Await(deadline - absl::Now(), absl::Milliseconds(100), [&] {
     const std::string missing = idle ? WhatIsMissing() : "";
     return missing.empty() ? absl::OkStatus() : absl::UnavailableError(missing);
   }));

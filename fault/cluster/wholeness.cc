@@ -15,7 +15,7 @@ absl::Status FaultCluster::AwaitServing(absl::Duration timeout) {
     return serves.value_or(false) ? absl::OkStatus()
                                   : absl::UnavailableError(Text(leader_, " does not serve"));
   };
-  RETURN_IF_ERROR(WithLog(leader_, Await(timeout, absl::Milliseconds(10), check)));
+  RETURN_IF_ERROR(WithLog(leader_, Await(timeout, absl::Milliseconds(50), check)));
   state_.is_volume_created = true;
   return cli::SaveState(options_.directory, &state_);
 }
@@ -76,7 +76,7 @@ bool FaultCluster::HasCollected() const {
 
 absl::Status FaultCluster::AwaitWhole(absl::Duration timeout, bool idle) {
   RETURN_IF_ERROR(AwaitServing(timeout));
-  return Await(timeout, absl::Milliseconds(20), [&] {
+  return Await(timeout, absl::Milliseconds(50), [&] {
     const std::string missing = WhatIsMissing(idle);
     if (missing.empty()) return absl::OkStatus();
     return absl::UnavailableError(Text("the cluster did not fully recover: ", missing));

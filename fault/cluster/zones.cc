@@ -38,7 +38,8 @@ std::string LineOf(const cli::ClusterState& state) {
   std::map<std::string, char> marks;
   std::string roles;
   for (size_t i = 0; i < answers.size(); ++i) {
-    roles += Text(" ", names[i], " ", answers[i].ok() ? answers[i]->phase() : "away");
+    const char* const silence = admin::IsLate(answers[i].status()) ? "unknown" : "away";
+    roles += Text(" ", names[i], " ", answers[i].ok() ? answers[i]->phase() : silence);
     if (answers[i].ok() && rpc::IsOpen(*answers[i])) marks = MarksOf(*answers[i]);
   }
   std::string line, zone;

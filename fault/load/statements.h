@@ -17,6 +17,9 @@ namespace sextant::fault {
 
 using Statements = std::vector<v1::SqlStatement>;
 
+// The statements use these words for nothing else, because fault/run/own_tables.h replaces them.
+inline constexpr const char* kLoadTables[] = {"lists", "registers", "payloads", "bank"};
+
 // Makes the tables and the bank, if they are not there.
 Statements MakeTables(bool has_shards = false);
 // The lists from `first` up to `end`, the registers, and the bank's total.

@@ -9,6 +9,7 @@
 
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "fault/operations/change_consumer.h"
 
 namespace sextant::fault {
 namespace {
@@ -138,7 +139,11 @@ absl::Status TryBranch(Deployment* deployment, CopyLog* copies, const BranchFaul
     RETURN_IF_ERROR(branch.ChangeAtRandom(prng));
     RETURN_IF_ERROR(step());
     RETURN_IF_ERROR(parent.ChangeAtRandom(prng));
-    if (&step == &steps.front()) RETURN_IF_ERROR(check());
+    if (&step != &steps.front()) continue;
+    RETURN_IF_ERROR(check());
+    // The branch has inherited the name, which would keep its log from being collected.
+    RETURN_IF_ERROR(
+        sextant.Run(deployment->On(branch.volume(), {"consumer", "remove", kConsumerName})));
   }
   RETURN_IF_ERROR(deployment->Await([deployment]() -> absl::Status {
     ASSIGN_OR_RETURN(const nlohmann::json now, DescribeBranch(deployment, {"branch", "list"}));

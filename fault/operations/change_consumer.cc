@@ -18,17 +18,42 @@ constexpr int64_t kCommitsOfAStream = 200;
 
 }  // namespace
 
-ChangeConsumer::ChangeConsumer(const Deployment& deployment)
-    : deployment_(deployment), thread_("changes", [this] { Consume(); }) {}
+ChangeConsumer::ChangeConsumer(Deployment* deployment)
+    : deployment_(*deployment), thread_("changes", [this] { Consume(); }) {}
 
 void ChangeConsumer::Stop() {
   is_stopped_ = true;
   if (thread_.joinable()) thread_.join();
 }
 
-// The cluster keeps two seconds of its log for a stream that has ended. Without shards, a stream
-// gives up early, so that outages test how a new one goes on. Shards move on while one of them is
-// away, so their stream waits, is ended between outages, and may still lose its position.
+absl::Status ChangeConsumer::AddName() {
+  if (deployment_.plan().has_shards() || is_named_.exchange(true)) return absl::OkStatus();
+  const Words add = deployment_.On(deployment_.primary(), {"consumer", "add", kConsumerName});
+  return deployment_.Await([&] { return deployment_.sextant().Run(add); });
+}
+
+// Only a binlog stream reports by itself. Without reports the whole log would be kept, and repairs
+// and archives could rely on it. A report that fails only keeps more.
+void ChangeConsumer::ReportPosition() {
+  if (!is_named_ || !reports_ || run::Now() < report_at_) return;
+  v1::ReportConsumerRequest report;
+  report.set_name(kConsumerName);
+  report.set_unconfirmed_lsn(position_);
+  report.set_file_lsn(position_);
+  report.set_sent_lsn(position_);
+  const auto send = [&](const client::VolumeNode& node) {
+    grpc::ClientContext context;
+    context.set_deadline(reports_->ReadDeadline());
+    v1::ReportConsumerResponse response;
+    return client::TriedRead(node.stub->ReportConsumer(&context, report, &response), node);
+  };
+  reports_->Repeat(client::Preference::kWriter, send).IgnoreError();
+  report_at_ = run::Now() + absl::Seconds(1);
+}
+
+// Without shards, a stream gives up early, so that outages test how a new one goes on. Shards move
+// on while one of them is away, and keep two seconds of their log. Their stream therefore waits, is
+// ended between outages, and may still lose its position.
 void ChangeConsumer::Consume() {
   const bool has_shards = deployment_.plan().has_shards();
   while (!is_stopped_) {
@@ -37,12 +62,13 @@ void ChangeConsumer::Consume() {
                                   .from_position = shard_position_};
     if (!options.copy && !has_shards) options.from.lsn = position_;
     if (has_shards) restart_at_ = commits_ + kCommitsOfAStream;
+    reports_.emplace(deployment_.Endpoints(), client::VolumeOptions{.patience = options.patience});
     dropped_.clear();
     pending_.clear();
     const absl::Status ended = client::ChangeStream(deployment_.Endpoints(), options).Run(*this);
     if (absl::IsUnavailable(ended) || absl::IsCancelled(ended)) continue;
     if (!(absl::IsFailedPrecondition(ended) && may_lose_history_) &&
-        !(absl::IsOutOfRange(ended) && (has_shards || may_lose_position_))) {
+        !(absl::IsOutOfRange(ended) && has_shards)) {
       failure_ = ended;
       has_failed_ = true;
       return;
@@ -83,7 +109,7 @@ absl::Status ChangeConsumer::Apply(changes::RowChange change, uint64_t lsn) {
 
 absl::Status ChangeConsumer::OnCommit(uint64_t lsn, std::optional<absl::Time>) {
   if (lsn <= position_) return absl::InternalError(Text("LSN ", lsn, " is told out of order"));
-  const std::lock_guard lock(mutex_);
+  std::unique_lock lock(mutex_);
   for (const std::string& table : std::exchange(dropped_, {})) tables_.erase(table);
   for (changes::RowChange& change : std::exchange(pending_, {})) {
     RETURN_IF_ERROR(Apply(std::move(change), lsn));
@@ -93,6 +119,7 @@ absl::Status ChangeConsumer::OnCommit(uint64_t lsn, std::optional<absl::Time>) {
   if (total != kBankTotal) {
     return absl::InternalError(Text("after LSN ", lsn, ", the consumer's bank has ", total));
   }
+  lock.unlock();
   ++(position_ == 0 ? copies_ : commits_);
   return OnPosition(lsn);
 }
@@ -104,6 +131,7 @@ absl::Status ChangeConsumer::OnShardPosition(const std::string& position) {
 
 absl::Status ChangeConsumer::OnPosition(uint64_t lsn) {
   position_ = lsn;
+  ReportPosition();
   return absl::OkStatus();
 }
 
@@ -111,13 +139,19 @@ absl::Status ChangeConsumer::OnPause() {
   return is_stopped_ || commits_ >= restart_at_ ? absl::CancelledError("") : absl::OkStatus();
 }
 
-absl::Status ChangeConsumer::CheckHasReached(uint64_t lsn, const Tables& source) {
+absl::Status ChangeConsumer::CheckHasAllRows() {
   if (has_failed_) return absl::OkStatus();
-  if (position_ < lsn) {
+  const Words endpoints = deployment_.state(deployment_.primary()).ComputeAddresses();
+  ASSIGN_OR_RETURN(const client::VolumeFacts facts, client::Volume(endpoints).Facts());
+  if (position_ < facts.vdl) {
     return absl::UnavailableError(Text("the consumer stays at LSN ", position_.load()));
   }
-  const std::lock_guard lock(mutex_);
-  for (const auto& [table, rows] : source) {
+  const auto session = client::Client(endpoints).NewSession();
+  for (const char* table : kLoadTables) {
+    ASSIGN_OR_RETURN(const client::Reply reply, session->Execute(Text("SELECT * FROM ", table)));
+    std::map<int64_t, sql::Row> rows;
+    for (const sql::Row& row : reply.rows()) rows[std::get<int64_t>(row.at(0))] = row;
+    const std::lock_guard lock(mutex_);
     if (rows != tables_[table])
       return absl::InternalError(Text("the consumer's ", table, " differ"));
   }
@@ -153,22 +187,13 @@ absl::Status ChangeConsumer::CheckAppends(const std::vector<ListTransaction>& hi
 }
 
 absl::StatusOr<std::string> ChangeConsumer::Check(const std::vector<ListTransaction>& history) {
-  const Words endpoints = deployment_.state(deployment_.primary()).ComputeAddresses();
-  ASSIGN_OR_RETURN(const client::VolumeFacts facts, client::Volume(endpoints).Facts());
-  client::Client cluster(endpoints);
-  const auto session = cluster.NewSession();
-  Tables source;
-  for (const char* table : {"lists", "registers", "payloads", "bank"}) {
-    ASSIGN_OR_RETURN(const client::Reply reply, session->Execute(Text("SELECT * FROM ", table)));
-    std::map<int64_t, sql::Row>& rows = source[table];
-    for (const sql::Row& row : reply.rows()) rows[std::get<int64_t>(row.at(0))] = row;
-  }
-  const absl::Status reached =
-      deployment_.Await([&] { return CheckHasReached(facts.vdl, source); });
+  const absl::Status reached = deployment_.Await([this] { return CheckHasAllRows(); });
   Stop();
   RETURN_IF_ERROR(failure_);
   RETURN_IF_ERROR(reached);
   RETURN_IF_ERROR(CheckAppends(history));
+  const Words remove = deployment_.On(deployment_.primary(), {"consumer", "remove", kConsumerName});
+  if (is_named_) RETURN_IF_ERROR(deployment_.sextant().Run(remove));
   return Text("a consumer followed ", commits_, " commits; copies: ", copies_);
 }
 

@@ -5,29 +5,32 @@
 #include <atomic>
 #include <map>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "client/change_stream.h"
+#include "client/volume_calls.h"
 #include "common/run/thread.h"
 #include "fault/history/history.h"
 #include "fault/operations/deployment.h"
 
 namespace sextant::fault {
 
+inline constexpr char kConsumerName[] = "fault-test";
+
 class ChangeConsumer final : private client::ChangeListener {
  public:
   // Begins with a copy, on a thread of its own.
-  explicit ChangeConsumer(const Deployment& deployment);
+  explicit ChangeConsumer(Deployment* deployment);
   ~ChangeConsumer() override { Stop(); }
 
   // Before a forced promotion: the stream may refuse to go on, and is then begun again.
   void ExpectLostHistory() { may_lose_history_ = true; }
-  // A consumer that has failed counts too, because Check reports that.
-  bool HasPassed(uint64_t lsn) const { return has_failed_ || position_ >= lsn; }
-  // Before its node may be cut off: the new writer does not keep the log that the stream needs.
-  void ExpectLostPosition() { may_lose_position_ = true; }
-  // After the load has stopped. Waits for the last commit, and returns a line for the report.
+  // Makes it a named consumer, for which every writer keeps the log. Shards have none.
+  absl::Status AddName();
+  // After the load has stopped. Waits for the last commit, removes the name, and returns a line for
+  // the report.
   absl::StatusOr<std::string> Check(const std::vector<ListTransaction>& history);
 
  private:
@@ -36,7 +39,8 @@ class ChangeConsumer final : private client::ChangeListener {
   void Consume();
   void Stop();
   absl::Status Apply(changes::RowChange change, uint64_t lsn);
-  absl::Status CheckHasReached(uint64_t lsn, const Tables& source);
+  absl::Status CheckHasAllRows();
+  void ReportPosition();
   absl::Status CheckAppends(const std::vector<ListTransaction>& history) const;
   absl::Status OnSchema(changes::SchemaChange change) override;
   absl::Status OnRow(changes::RowChange change) override;
@@ -45,15 +49,17 @@ class ChangeConsumer final : private client::ChangeListener {
   absl::Status OnShardPosition(const std::string& position) override;
   absl::Status OnPause() override;
 
-  const Deployment& deployment_;
+  Deployment& deployment_;
   std::atomic<bool> may_lose_history_ = false;
-  std::atomic<bool> may_lose_position_ = false;
+  std::atomic<bool> is_named_ = false;
   std::atomic<bool> is_stopped_ = false;
   std::atomic<bool> has_failed_ = false;
   std::atomic<uint64_t> position_ = 0;  // 0: it needs a copy
   std::mutex mutex_;                    // of the tables
   Tables tables_;                       // every table of the load has an integer as its key
   // The thread's, until it has ended.
+  std::optional<client::VolumeCalls> reports_;
+  Instant report_at_ = Instant::Min();
   std::string shard_position_;
   std::vector<std::string> dropped_;         // by the commit under way
   std::vector<changes::RowChange> pending_;  // likewise

@@ -98,7 +98,8 @@ absl::StatusOr<RunResult> RunOperations(const std::string& scenario, const RunOp
     options.say(Text("ended by SIG", sigabbrev_np(signal), ": killed the servers in ",
                      options.directory, "; this round is not checked"));
   });
-  RunResult result{.facts = {scenario, options.seed, options.rounds, options.clients, ""}};
+  RunResult result{
+      .facts = {scenario, options.seed, options.rounds, options.clients, "", options.max_pause}};
   for (int number = 1; number <= options.rounds && result.is_explained(); ++number) {
     const uint64_t seed = options.seed + static_cast<uint64_t>(number) - 1;
     const std::string folder =

@@ -1,6 +1,7 @@
 // See player.h.
 #include "fault/operations/player.h"
 
+#include <set>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -52,6 +53,12 @@ std::vector<cli::ClusterState> SqlVolumesOf(const Deployment& deployment) {
   return volumes;
 }
 
+bool StopsCommits(Operation operation) {
+  using enum Operation;
+  return std::set{kCopyFolder, kRestartAll, kRepair, kForceRegion, kHangDisks, kLosePower}.contains(
+      operation);
+}
+
 }  // namespace
 
 OperationsPlayer::OperationsPlayer(Deployment* deployment, const RunOptions& options, uint64_t seed,
@@ -63,7 +70,7 @@ OperationsPlayer::OperationsPlayer(Deployment* deployment, const RunOptions& opt
       copies_(deployment),
       backups_(deployment, &copies_),
       nodes_(deployment, &load_, &backups_, &copies_),
-      consumer_(*deployment) {
+      consumer_(deployment) {
   if (auto* const agents = dynamic_cast<AgentDeployment*>(deployment)) {
     machines_ = std::make_unique<MachineOperations>(agents, &nodes_, &backups_, &copies_);
   }
@@ -78,6 +85,8 @@ Round OperationsPlayer::Play() {
     if (!status.ok()) round_.anomalies.push_back({kind, std::string(View(status.message()))});
     return status.ok();
   };
+  // An older release may have no named consumers.
+  if (options_.upgrades_from.empty()) note("changes", consumer_.AddName());
   round_.began = MonotonicNow();
   load_.Start();
   liveness_ = std::make_unique<LivenessWatch>(
@@ -98,23 +107,20 @@ Round OperationsPlayer::Play() {
     load_.Stop();
   }
   round_.ended = MonotonicNow();
-  if (records_ != nullptr) records_->Conclude(is_played, options_, &round_);
+  if (records_ != nullptr) note("no-last-read", records_->Conclude(is_played, options_, &round_));
   if (is_played && machines_ != nullptr) note("placement", machines_->AwaitSettled());
-  if (is_played)
-    note("at-rest", deployment_.plan().has_shards() ? CheckShardsAtRest() : CheckAtRest());
-  note("no-last-read", load_.ReadAll(is_played ? options_.patience : absl::Seconds(2)).status());
-  for (const std::vector<Anomaly>& found :
-       {Judge(load_.record(), kBankTotal), copies_.Check(load_.record().lists)}) {
-    round_.anomalies.insert(round_.anomalies.end(), found.begin(), found.end());
-  }
-  round_.checked.insert(std::begin(kRulesOfHistory), std::end(kRulesOfHistory));
   if (is_played) {
-    round_.checked.insert({Rule::kCopies, Rule::kCommitsResume, Rule::kOperations, Rule::kChanges});
+    round_.checked.insert({Rule::kCopies, Rule::kOperations, Rule::kChanges});
+    // The volume rests only when the writer no longer stores the consumer's position.
     const absl::StatusOr<std::string> consumed = consumer_.Check(load_.record().lists);
     if (note("changes", consumed.status())) options_.say(*consumed);
+    note("at-rest", deployment_.plan().has_shards() ? CheckShardsAtRest() : CheckAtRest());
   }
+  evidence_.last_read = load_.ReadAll(is_played ? options_.patience : absl::Seconds(2)).status();
+  const std::vector<Anomaly> found = copies_.Check(load_.record().lists);
+  round_.anomalies.insert(round_.anomalies.end(), found.begin(), found.end());
   options_.say(Text(copies_.size(), " restores and exports were compared with the history"));
-  Measure(load_.record().samples, &round_);
+  CheckRound(load_.record(), evidence_, options_.max_pause, &round_);
   return round_;
 }
 
@@ -130,8 +136,10 @@ absl::Status OperationsPlayer::PlayActions(LiveLine* live) {
     const Nanos began = MonotonicNow();
     absl::Status status =
         machines_ != nullptr ? PerformOnMachines(operation, &prng) : Perform(operation, &prng);
+    if (StopsCommits(operation)) evidence_.may_pause.push_back({name, began, MonotonicNow()});
     is_upgraded = is_upgraded || operation == Operation::kUpgrade;
     if (status.ok()) status = is_upgraded ? CheckHealth() : nodes_.AwaitCommits();
+    if (status.ok() && is_upgraded) status = consumer_.AddName();
     if (status.ok() && is_upgraded) status = backups_.MarkPoint();
     round_.journal.push_back({began, MonotonicNow(), name});
     ++round_.faults;
@@ -158,7 +166,6 @@ absl::Status OperationsPlayer::PerformOnMachines(Operation operation, Prng* prng
     case Operation::kStartZone:
       return machines_->StartZone();
     case Operation::kCutOffZone:
-      consumer_.ExpectLostPosition();
       return machines_->CutOffZone(prng);
     case Operation::kLoseDisk:
       return machines_->LoseDisk(prng);
@@ -280,7 +287,8 @@ absl::Status OperationsPlayer::CheckAtRest() {
   } else {
     RETURN_IF_ERROR(backups_.BackUp(deployment_.primary()));
   }
-  RETURN_IF_ERROR(AwaitTrueHealth(&deployment_, /*is_idle=*/true));
+  evidence_.copies = AwaitTrueHealth(&deployment_, /*is_idle=*/true);
+  RETURN_IF_ERROR(evidence_.copies);
   ASSIGN_OR_RETURN(const std::string count, Sql("PRAGMA page_count"));
   uint64_t pages = 0;
   if (!absl::SimpleAtoi(count, &pages)) return absl::InternalError("no page count: " + count);
@@ -300,7 +308,8 @@ absl::Status OperationsPlayer::CheckShardsAtRest() {
     RETURN_IF_ERROR(backups_.RestorePoints(&prng));
   }
   RETURN_IF_ERROR(backups_.BackUp(deployment_.primary()));
-  RETURN_IF_ERROR(AwaitTrueHealth(&deployment_, /*is_idle=*/true));
+  evidence_.copies = AwaitTrueHealth(&deployment_, /*is_idle=*/true);
+  RETURN_IF_ERROR(evidence_.copies);
   ASSIGN_OR_RETURN(const std::string said, Sql("PRAGMA integrity_check; PRAGMA shard_check"));
   if (said != "ok\nok\n") return absl::DataLossError(said);
   for (const std::string& shard : deployment_.ShardsOf(deployment_.primary())) {
@@ -322,23 +331,11 @@ absl::Status OperationsPlayer::Split(Prng* prng) {
   });
 }
 
-// The consumer falls behind the large commits of the trial. It is to catch up before a writer dies,
-// because the next one keeps only two seconds of log for it.
 absl::Status OperationsPlayer::Branch(Prng* prng) {
-  const auto await_consumer = [this]() -> absl::Status {
-    ASSIGN_OR_RETURN(const v1::ComputeStatus leader,
-                     deployment_.AwaitLeader(deployment_.primary()));
-    return deployment_.Await([&] {
-      return consumer_.HasPassed(leader.vdl()) ? absl::OkStatus()
-                                               : absl::UnavailableError("the consumer is behind");
-    });
-  };
   const auto perform = [&](Operation operation) -> absl::Status {
-    if (operation == Operation::kKillZone) RETURN_IF_ERROR(await_consumer());
     return machines_ != nullptr ? PerformOnMachines(operation, prng) : Perform(operation, prng);
   };
   const auto kill_writer = [&](const std::string& volume) -> absl::Status {
-    RETURN_IF_ERROR(await_consumer());
     return machines_ != nullptr ? machines_->KillLeader(volume, prng) : nodes_.KillLeader(volume);
   };
   return TryBranch(&deployment_, &copies_,

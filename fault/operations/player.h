@@ -13,6 +13,7 @@
 #include "fault/operations/node_operations.h"
 #include "fault/operations/record_operations.h"
 #include "fault/report/live_line.h"
+#include "fault/report/verdict.h"
 #include "fault/run/liveness_watch.h"
 #include "fault/run/run.h"
 
@@ -58,6 +59,7 @@ class OperationsPlayer {
   ChangeConsumer consumer_;
   std::unique_ptr<RecordOperations> records_;  // null without a raw database
   std::unique_ptr<LivenessWatch> liveness_;    // while the load runs
+  Evidence evidence_;
   Round round_;
 };
 

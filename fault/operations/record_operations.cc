@@ -9,6 +9,7 @@
 #include "common/base/text.h"
 #include "fault/load/clock.h"
 #include "fault/operations/status_checks.h"
+#include "fault/report/verdict.h"
 #include "fault/scenario/draw.h"
 
 namespace sextant::fault {
@@ -117,14 +118,15 @@ absl::Status RecordOperations::CheckRestored(const std::string& target, Nanos be
   return sextant.Run({"database", "drop", name, "--yes", "--dir", root});
 }
 
-void RecordOperations::Conclude(bool is_played, const RunOptions& options, Round* round) {
+absl::Status RecordOperations::Conclude(bool is_played, const RunOptions& options, Round* round) {
   if (liveness_ != nullptr) liveness_->Finish(round);
-  const absl::Status finished = is_played ? load_.Finish() : absl::OkStatus();
+  absl::Status finished =
+      is_played ? load_.Finish() : absl::UnknownError("the log was not read at the end");
   const std::vector<Anomaly> found = load_.Check();
   round->checked.insert(Rule::kRecords);
   round->anomalies.insert(round->anomalies.end(), found.begin(), found.end());
-  if (!finished.ok()) round->anomalies.push_back({"no-last-read", finished.ToString()});
   options.say(load_.Summary());
+  return finished;
 }
 
 Round PlayRecordFaults(Deployment* deployment, const RunOptions& options, uint64_t seed,
@@ -138,13 +140,14 @@ Round PlayRecordFaults(Deployment* deployment, const RunOptions& options, uint64
   round.healed = MonotonicNow();
   if (played.ok()) played = records.AwaitAppends(kAppendsBetweenFaults);
   round.ended = MonotonicNow();
-  records.Conclude(played.ok(), options, &round);
-  if (played.ok()) played = AwaitTrueHealth(deployment, /*is_idle=*/true);
+  Evidence evidence;
+  evidence.last_read = records.Conclude(played.ok(), options, &round);
+  if (played.ok()) evidence.copies = AwaitTrueHealth(deployment, /*is_idle=*/true);
   if (played.ok()) played = deployment->CheckProcesses();
-  if (played.ok()) round.checked.insert({Rule::kProcesses, Rule::kCommitsResume});
+  if (played.ok()) round.checked.insert(Rule::kProcesses);
   if (!played.ok()) round.anomalies.push_back({"operation", std::string(View(played.message()))});
   record->samples = records.load().samples();
-  Measure(record->samples, &round);
+  CheckRound(*record, evidence, options.max_pause, &round);
   return round;
 }
 

@@ -33,7 +33,8 @@ class RecordOperations {
   absl::Status Restore();
 
   // Ends the load, and adds the anomalies of its history. `is_played`: the deployment is healthy.
-  void Conclude(bool is_played, const RunOptions& options, Round* round);
+  // Returns the outcome of the last read.
+  absl::Status Conclude(bool is_played, const RunOptions& options, Round* round);
 
  private:
   // Into a new database, which must have what was acknowledged at `began`, and is dropped again.

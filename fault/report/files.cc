@@ -102,6 +102,8 @@ Json ToJson(const Round& round) {
 }
 
 absl::Status Write(const std::string& path, const std::string& text) {
+  std::error_code ignored;  // The write reports a folder that is missing.
+  std::filesystem::create_directories(std::filesystem::path(path).parent_path(), ignored);
   return file::WriteAtomically(path, text, file::kPublic);
 }
 
@@ -152,10 +154,14 @@ Nanos StallAt(const std::vector<Round>& rounds, double fraction) {
 struct Totals {
   int faults = 0, explained = 0;
   int64_t commits = 0, reads = 0, aborted = 0, unknown = 0;
+  std::optional<int64_t> lost;
 };
 Totals TotalsOf(const std::vector<Round>& rounds) {
   Totals totals;
+  if (!rounds.empty()) totals.lost = 0;
   for (const Round& round : rounds) {
+    totals.lost =
+        totals.lost && round.lost ? std::optional(*totals.lost + *round.lost) : std::nullopt;
     totals.faults += round.faults;
     totals.explained += round.is_explained() ? 1 : 0;
     for (const Phase* phase : {&round.before, &round.during, &round.after}) {
@@ -166,6 +172,16 @@ Totals TotalsOf(const std::vector<Round>& rounds) {
     }
   }
   return totals;
+}
+
+// The first reason for which the run has failed. It is empty if the run has passed.
+std::string FailureOf(const RunFacts& facts, const std::vector<Round>& rounds) {
+  if (!facts.error.empty()) return facts.error;
+  for (const Round& round : rounds) {
+    if (round.is_explained()) continue;
+    return Text(round.anomalies[0].detail, " (", round.anomalies[0].kind, ")");
+  }
+  return rounds.empty() ? "no round was played" : "";
 }
 
 std::string Line(const char* name, const Phase& phase) {
@@ -200,9 +216,6 @@ Json PageData(const Json& result, const std::vector<Round>& rounds) {
 
 absl::Status WriteRound(const std::string& folder, const std::string& scenario, const Round& round,
                         const LoadRecord& record) {
-  std::error_code error;
-  std::filesystem::create_directories(folder, error);
-  if (error) return absl::UnavailableError(Text("cannot make ", folder, ": ", error.message()));
   RETURN_IF_ERROR(Write(folder + "/history.jsonl", HistoryLines(record, round.began)));
   return Write(folder + "/timeline.csv", TimelineCsv(round.timeline));
 }
@@ -212,12 +225,15 @@ absl::Status WriteResult(const std::string& folder, const RunFacts& facts,
   const Totals totals = TotalsOf(rounds);
   Json list = Json::array();
   for (const Round& round : rounds) list.push_back(ToJson(round));
-  const bool is_explained =
-      facts.error.empty() && totals.explained == static_cast<int>(rounds.size());
+  const bool is_explained = FailureOf(facts, rounds).empty();
   const Json json = {{"scenario", facts.scenario},
                      {"seed", facts.seed},
                      {"clients", facts.clients},
                      {"verdict", is_explained ? "explained" : "not explained"},
+                     {"summary", VerdictLine(facts, rounds)},
+                     {"commits_lost", totals.lost ? Json(*totals.lost) : Json()},
+                     {"longest_pause_ms", Millis(StallAt(rounds, 1))},
+                     {"max_pause_ms", absl::ToDoubleMilliseconds(facts.max_pause)},
                      {"error", facts.error},
                      {"rounds_wanted", facts.rounds_wanted},
                      {"rounds_played", rounds.size()},
@@ -237,10 +253,33 @@ absl::Status WriteResult(const std::string& folder, const RunFacts& facts,
   return Write(folder + "/result.json", JsonText(json, 2) + "\n");
 }
 
+std::string VerdictLine(const RunFacts& facts, const std::vector<Round>& rounds) {
+  const Totals totals = TotalsOf(rounds);
+  const std::string failure = FailureOf(facts, rounds);
+  const absl::Duration pause = absl::Nanoseconds(StallAt(rounds, 1));
+  std::string line = "PASSED: ";
+  if (!failure.empty()) {
+    line = Text("FAILED: ", failure.substr(0, failure.find('\n')));
+    if (rounds.empty()) return line;
+    line += "; ";
+  } else if (totals.faults == 0) {
+    line = "PASSED as a load only, because no fault was observed: ";
+  }
+  line += !totals.lost        ? "commits lost unknown"
+          : *totals.lost == 0 ? "0 commits lost"
+                              : Text(*totals.lost, " or more commits lost",
+                                     failure.empty() ? " by a forced promotion" : "");
+  const bool is_excused = failure.empty() && pause > facts.max_pause;
+  return line + absl::StrFormat(", longest pause %.2f s (limit %g s%s)",
+                                absl::ToDoubleSeconds(pause),
+                                absl::ToDoubleSeconds(facts.max_pause),
+                                is_excused ? ", except during faults that stop commits" : "");
+}
+
 std::string Summary(const RunFacts& facts, const std::vector<Round>& rounds) {
   const Totals totals = TotalsOf(rounds);
   std::string text;
-  if (facts.is_plain_load) {
+  if (facts.is_plain_load && !rounds.empty()) {
     text += Line("load", rounds[0].during) +
             report::FaultLines(rounds[0].observed, rounds[0].during.seconds);
   } else if (rounds.size() == 1) {
@@ -263,10 +302,10 @@ std::string Summary(const RunFacts& facts, const std::vector<Round>& rounds) {
     }
   }
   if (!facts.error.empty()) text += Text("  ended early: ", facts.error, "\n");
-  const bool is_good = facts.error.empty() && totals.explained == static_cast<int>(rounds.size());
+  const bool is_good = FailureOf(facts, rounds).empty();
   text += Text("verdict: ", is_good ? "everything is explained" : "NOT EXPLAINED", ", ",
                totals.explained, " of ", rounds.size(), " rounds of ", facts.scenario, "\n");
-  return text;
+  return text + VerdictLine(facts, rounds) + "\n";
 }
 
 }  // namespace sextant::fault

@@ -49,14 +49,11 @@ void Fill(const Tally& tally, To* to) {
 
 void Measure(const std::vector<Sample>& samples, Round* round) {
   Tally before, during, after;
-  std::vector<Nanos> commits;
   for (const Sample& sample : samples) {
     Tally& tally = sample.completed < round->struck    ? before
                    : sample.completed <= round->healed ? during
                                                        : after;
     tally.Add(sample);
-    const bool is_commit = sample.is_commit && sample.outcome == Outcome::kCommitted;
-    if (is_commit && sample.completed >= round->struck) commits.push_back(sample.completed);
   }
   Fill(before, &round->before);
   Fill(during, &round->during);
@@ -65,14 +62,22 @@ void Measure(const std::vector<Sample>& samples, Round* round) {
   round->during.seconds = Seconds(round->healed - round->struck);
   round->after.seconds = Seconds(round->ended - round->healed);
   round->timeline = TimelineOf(samples, *round);
-  std::sort(commits.begin(), commits.end());
-  Nanos last = round->struck;
-  round->stall = 0;
-  for (const Nanos commit : commits) {
-    round->stall = std::max(round->stall, commit - last);
-    last = commit;
+  round->stall = LongestPause(samples, *round, {});
+}
+
+Nanos LongestPause(const std::vector<Sample>& samples, const Round& round,
+                   std::vector<Period> excused) {
+  for (const Sample& sample : samples) {
+    if (!sample.is_commit || sample.outcome != Outcome::kCommitted) continue;
+    excused.push_back({.from = sample.completed, .to = sample.completed});
   }
-  round->stall = std::max(round->stall, round->ended - last);
+  std::ranges::sort(excused, {}, &Period::from);
+  Nanos last = round.struck, longest = 0;
+  for (const Period& period : excused) {
+    longest = std::max(longest, period.from - last);
+    last = std::max(last, period.to);
+  }
+  return std::max(longest, round.ended - last);
 }
 
 int64_t CommitsWithin(const std::vector<Sample>& samples, Nanos begin, Nanos end) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -20,6 +21,11 @@ struct JournalEntry {
   Nanos began = 0, ended = 0;  // of the harness's own doing it
   std::string what;            // "kill az1-a az1-b"
   bool is_mend = false;
+};
+
+struct Period {
+  std::string what;
+  Nanos from = 0, to = 0;
 };
 
 // Of the requests that were answered in one phase of a round.
@@ -46,12 +52,13 @@ struct Round {
   Nanos struck = 0;  // the first fault began
   Nanos healed = 0;  // the last one was mended
   Nanos ended = 0;   // the load
-  int faults = 0;    // that were inflicted: nodes times steps
+  int faults = 0;    // that are known to have happened: nodes times steps
   std::vector<JournalEntry> journal;
   std::vector<report::Mark> observed;  // faults that the run did not inflict itself
   Phase before, during, after;
   std::vector<TimePoint> timeline;
   Nanos stall = 0;  // longest time without a commit, from the first fault to the end of the load
+  std::optional<int64_t> lost;     // acknowledged commits that are missing; empty: not known
   std::set<std::string> alerts;    // that named the cause of an outage, together with the status
   std::vector<Anomaly> anomalies;  // of the history, and of what had to go on and did not
   std::set<Rule> checked;
@@ -60,6 +67,10 @@ struct Round {
 
 // Fills in the phases, the timeline and the stall.
 void Measure(const std::vector<Sample>& samples, Round* round);
+
+// The longest time after the first fault in which nothing committed, outside the `excused` periods.
+Nanos LongestPause(const std::vector<Sample>& samples, const Round& round,
+                   std::vector<Period> excused);
 
 // Commits that were asked for and answered between two moments.
 int64_t CommitsWithin(const std::vector<Sample>& samples, Nanos begin, Nanos end);

@@ -1,7 +1,9 @@
 // RunLoad: only load and judgement. See run.h.
 #include <algorithm>
+#include <optional>
 
-#include "absl/time/clock.h"
+#include "client/admin/discovery.h"
+#include "client/admin/member_health.h"
 #include "client/admin/status_client.h"
 #include "client/session.h"
 #include "common/base/status.h"
@@ -12,25 +14,23 @@
 #include "fault/load/clock.h"
 #include "fault/load/load.h"
 #include "fault/report/live_line.h"
+#include "fault/report/observed_outages.h"
+#include "fault/run/own_tables.h"
 #include "fault/run/run.h"
 #include "status/report/cluster_watch.h"
 
 namespace sextant::fault {
 namespace {
 
-bool AnyIsOfBinlog(const std::vector<std::string>& endpoints) {
-  const auto answers = admin::AskComputeNodes(endpoints);
-  return std::any_of(answers.begin(), answers.end(), [](const auto& answer) {
-    return answer.ok() && IsBinlogRole(rpc::RoleOf(*answer));
-  });
-}
+constexpr absl::Duration kRequestPatience = absl::Seconds(120);
 
 // The load repeats whatever fails, which does not help against a rejected login.
-absl::Status CheckLoginMayWrite(const std::vector<std::string>& endpoints) {
+absl::Status CheckLoginMayWrite(const std::vector<std::string>& endpoints,
+                                const OwnTables& tables) {
   const auto session = client::Client(endpoints).NewSession();
   absl::Status status = session->Execute("BEGIN").status();
   if (status.ok()) {
-    status = session->Execute("CREATE TABLE load_login_check(a)").status();
+    status = session->Execute(Text("CREATE TABLE ", tables.prefix(), "login(a)")).status();
     session->Execute("ROLLBACK").IgnoreError();
   }
   // RESOURCE_EXHAUSTED: too many wrong logins, or too many sessions.
@@ -38,50 +38,147 @@ absl::Status CheckLoginMayWrite(const std::vector<std::string>& endpoints) {
   return is_rejected ? status : absl::OkStatus();
 }
 
+// Others may go on writing, so a copy is complete when it has what the writer had at `goal`.
+std::string WhatCopiesLack(v1::ComputeStatus writer, const v1::ComputeStatus& goal,
+                           const std::vector<std::string>& endpoints) {
+  if (IsBinlogRole(rpc::RoleOf(writer))) {
+    for (const admin::ComputeNodeAnswer& node : admin::AskWholeCluster(endpoints)) {
+      if (!node.status.ok()) return Text(node.status.status().message());
+      if (node.status->vdl() < goal.vdl()) return Text(node.status->node(), " is behind");
+    }
+  }
+  for (int i = 0; i < std::min(writer.pgs_size(), goal.pgs_size()); ++i) {
+    writer.mutable_pgs(i)->set_last_lsn(std::min(writer.pgs(i).last_lsn(), goal.pgs(i).last_lsn()));
+  }
+  return admin::WhatMembersLack(writer, /*is_idle=*/true);
+}
+
+class LoadRun {
+ public:
+  LoadRun(const std::vector<std::string>& endpoints, const RunOptions& options)
+      : endpoints_(endpoints), options_(options), outages_(options.expected_outage) {}
+
+  absl::Status AwaitCopies(absl::Duration timeout) {
+    std::optional<v1::ComputeStatus> goal;
+    std::string lack = "no writer answers";
+    const bool is_complete = Watch(timeout, [&] {
+      if (!writer_) return false;
+      if (!goal) goal = writer_;
+      lack = WhatCopiesLack(*writer_, *goal, endpoints_);
+      return lack.empty();
+    });
+    return is_complete ? absl::OkStatus() : absl::UnavailableError("a copy is incomplete: " + lack);
+  }
+
+  absl::Status Play(const OpenStream& open, RunResult* result) {
+    RETURN_IF_ERROR(Load::Prepare(endpoints_, kRequestPatience, open));
+    Watch(kRequestPatience, [this] { return writer_.has_value(); });
+    const bool has_readers = endpoints_.size() > 1;  // One of them may be promoted meanwhile.
+    Load load({.writers = endpoints_,
+               .readers = has_readers ? endpoints_ : std::vector<std::string>(),
+               .writers_move = has_readers,
+               .has_exact_lsns = !writer_ || !IsBinlogRole(rpc::RoleOf(*writer_)),
+               .clients = options_.clients,
+               .seed = options_.seed,
+               .open = open});
+    Round round{.seed = options_.seed};
+    const bool has_recovered = RunClients(&load, &round);
+    if (options_.is_interrupted()) return absl::OkStatus();
+    Evidence evidence;
+    outages_.AddTo(&evidence, &round);
+    evidence.copies = AwaitCopies(has_recovered ? options_.patience : absl::ZeroDuration());
+    evidence.last_read =
+        load.ReadAll(has_recovered ? kRequestPatience : absl::Seconds(10)).status();
+    CheckRound(load.record(), evidence, options_.max_pause, &round);
+    result->rounds.push_back(round);
+    if (options_.directory.empty()) return absl::OkStatus();
+    return WriteRound(options_.directory, "load", round, load.record());
+  }
+
+  const std::vector<std::string>& endpoints() const { return endpoints_; }
+
+ private:
+  // The clients also work while the cluster recovers. Returns whether it has.
+  bool RunClients(Load* load, Round* round) {
+    outages_ = ObservedOutages(options_.expected_outage);
+    round->began = round->struck = MonotonicNow();
+    const Instant end = run::Now() + options_.duration;
+    load->Start();
+    report::ClusterWatch watch(endpoints_, run::Now());
+    LiveLine live(
+        load, [] { return std::string(); }, options_.say);
+    live.SetDoing("");
+    if (!options_.expected_outage.empty()) {
+      const bool is_survived = Watch(options_.duration + options_.max_pause,
+                                     [&] { return outages_.IsSurvived(load->SamplesFrom(0)); });
+      // deploy/report.sh waits for this line.
+      options_.say(Text(options_.expected_outage, " may return: ", is_survived ? "" : "too few ",
+                        "commits were seen without it"));
+    }
+    Watch(end - run::Now(), [] { return false; });
+    const int64_t enough = load->commits() + options_.clients + 1;  // Some were under way.
+    const bool has_recovered =
+        Watch(options_.max_pause, [&] { return load->commits() >= enough; }) &&
+        AwaitCopies(options_.patience).ok();
+    load->Stop();
+    round->healed = round->ended = MonotonicNow();
+    round->observed = watch.Stop();
+    return has_recovered;
+  }
+
+  // Polls the writer until `is_done` holds, and returns whether it does.
+  bool Watch(absl::Duration timeout, const std::function<bool()>& is_done) {
+    for (run::Poll poll(timeout, absl::Milliseconds(500));
+         poll.Next() && !options_.is_interrupted();) {
+      const bool had_lost_quorum = outages_.has_lost_quorum();
+      PollWriter();
+      if (!had_lost_quorum && outages_.has_lost_quorum()) options_.say("there is no write quorum");
+      if (is_done()) return true;
+    }
+    return false;
+  }
+
+  void PollWriter() {
+    const Nanos asked = MonotonicNow();
+    const auto answers = admin::AskLeaders(
+        endpoints_, {.method = rpc::kComputeStatusMethod, .timeout = absl::Seconds(2)}, &poller_);
+    const auto& best = answers[admin::FindWriter(answers)].status;
+    writer_.reset();
+    if (!best.ok()) return;
+    if (rpc::IsOpen(*best)) return outages_.Observe(writer_.emplace(*best), asked, MonotonicNow());
+    const std::string& moved = best->writer().address();
+    if (!moved.empty() && std::ranges::count(endpoints_, moved) == 0) endpoints_.push_back(moved);
+  }
+
+  std::vector<std::string> endpoints_;
+  const RunOptions& options_;
+  rpc::StatusPoller poller_;
+  std::optional<v1::ComputeStatus> writer_;  // as of the last poll
+  ObservedOutages outages_;
+};
+
 }  // namespace
 
 absl::StatusOr<RunResult> RunLoad(const std::vector<std::string>& endpoints,
                                   const RunOptions& options) {
-  RETURN_IF_ERROR(CheckLoginMayWrite(endpoints));
-  RETURN_IF_ERROR(Load::Prepare(endpoints, options.patience));
-  LoadOptions load_options;
-  load_options.writers = endpoints;
-  load_options.has_exact_lsns = !AnyIsOfBinlog(endpoints);
-  if (endpoints.size() > 1) {  // readers among them, one of which may be promoted meanwhile
-    load_options.readers = endpoints;
-    load_options.writers_move = true;
+  const OwnTables tables;
+  RETURN_IF_ERROR(CheckLoginMayWrite(endpoints, tables));
+  RunResult result{
+      {"load", options.seed, 1, options.clients, "", options.max_pause, /*is_plain_load=*/true}};
+  LoadRun run(endpoints, options);
+  // The outage would stop the commits of a cluster that lacks a copy already.
+  const absl::Status ready =
+      options.expected_outage.empty() ? absl::OkStatus() : run.AwaitCopies(options.max_pause);
+  if (ready.ok()) {
+    const absl::Status played = run.Play(tables.opener(), &result);
+    const absl::Status dropped = tables.Drop(run.endpoints(), options.max_pause);
+    if (!dropped.ok()) options.say(Text("warning: ", dropped.message()));
+    RETURN_IF_ERROR(played);
+  } else {
+    result.facts.error = Text("nothing was tested, because ", ready.message());
   }
-  load_options.clients = options.clients;
-  load_options.seed = options.seed;
-  load_options.first_key = absl::ToUnixMicros(absl::Now());  // beyond those of runs before
-  Load load(load_options);
-  Round round;
-  round.seed = options.seed;
-  round.began = round.struck = MonotonicNow();
-  load.Start();
-  {
-    report::ClusterWatch watch(endpoints, run::Now());
-    LiveLine live(
-        &load, [] { return std::string(); }, options.say);
-    live.SetDoing("");
-    absl::SleepFor(options.duration);
-    const int64_t target = load.commits() + 1;  // it is open at the end
-    run::PollUntil(options.patience, absl::Milliseconds(10),
-                   [&] { return load.commits() >= target; });
-    load.Stop();
-    round.observed = watch.Stop();
-  }
-  round.healed = round.ended = MonotonicNow();
-  const auto all = load.ReadAll(options.patience);
-  if (!all.ok()) round.anomalies.push_back({"no-last-read", all.status().ToString()});
-  for (Anomaly& anomaly : Judge(load.record(), kBankTotal)) {
-    round.anomalies.push_back(std::move(anomaly));
-  }
-  round.checked.insert(std::begin(kRulesOfHistory), std::end(kRulesOfHistory));
-  Measure(load.record().samples, &round);
-  RunResult result{{"load", options.seed, 1, options.clients, "", /*is_plain_load=*/true}, {round}};
+  if (options.is_interrupted()) result.facts.error = "the run was interrupted";
   if (options.directory.empty()) return result;
-  RETURN_IF_ERROR(WriteRound(options.directory, "load", round, load.record()));
   RETURN_IF_ERROR(WriteResult(options.directory, result.facts, result.rounds));
   return result;
 }

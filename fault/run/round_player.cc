@@ -41,7 +41,7 @@ void RoundPlayer::Expect(const char* kind, int64_t (Load::*counter)() const, int
   const int64_t target = (load_.*counter)() + more;
   const absl::Time begin = absl::Now();
   absl::Time next_look = begin;
-  for (run::Poll poll(Patience(), absl::Milliseconds(2)); (load_.*counter)() < target;) {
+  for (run::Poll poll(Patience(), absl::Milliseconds(10)); (load_.*counter)() < target;) {
     if (absl::Now() >= next_look) {  // a process that has ended may be what it waits for
       CheckProcesses();
       next_look += kLookInterval;
@@ -69,8 +69,7 @@ void RoundPlayer::ExpectPromises(const Step& step) {
   // Some may have been under way when the fault came: more than there are clients must follow.
   const int64_t more = options_.clients + 2;
   if (scenario_.promises.commits_go_on) {
-    round_.checked.insert(Rule::kCommitsGoOn);
-    Expect("commits-stopped", &Load::commits, more);
+    Expect("commits-stopped", &Load::commits, more + kCommitsDuringFault);
   }
   if (scenario_.promises.reads_go_on) {
     round_.checked.insert(Rule::kReadsGoOn);
@@ -106,19 +105,34 @@ absl::Status RoundPlayer::DoMoment(const Plan& plan, const Moment& moment) {
   JournalEntry entry{MonotonicNow(), 0, what, moment.is_mend};
   const absl::Status done = moment.is_mend ? stage_->Mend(step) : stage_->Inflict(step);
   entry.ended = MonotonicNow();
-  round_.journal.push_back(std::move(entry));
-  if (!moment.is_mend) round_.faults += static_cast<int>(step.targets.size());
+  round_.journal.push_back(entry);
   if (!done.ok()) {
     return absl::Status(done.code(),
                         Text(moment.is_mend ? "mending " : "", what, ": ", done.message()));
   }
-  if (!moment.is_mend) {
+  if (moment.is_mend) {
+    NotePeriod(plan, inflicted_.at(moment.step), entry);
+  } else {
+    inflicted_[moment.step] = entry;
+    round_.faults += static_cast<int>(step.targets.size());
     const absl::Status shown = AwaitShownInStatus(stage_->states().front(), step, Patience());
     if (!shown.ok()) Complain("looks-healthy", std::string(View(shown.message())));
   }
   if (std::optional<HistoryCut> cut = stage_->TakeCut()) load_.BeginHistory(*std::move(cut));
   CheckProcesses();
   return done;
+}
+
+void RoundPlayer::NotePeriod(const Plan& plan, const JournalEntry& fault,
+                             const JournalEntry& mend) {
+  const Period in_effect{fault.what, fault.ended, mend.began};
+  if (scenario_.promises.commits_wait) evidence_.must_wait.push_back(in_effect);
+  if (scenario_.promises.commits_go_on) {
+    evidence_.must_commit.push_back(in_effect);
+  } else if (std::ranges::count(plan, Fault::kSucceed, &Step::fault) == 0) {
+    // An automatic failover has to keep to the limit.
+    evidence_.may_pause.push_back({fault.what, fault.began, mend.ended});
+  }
 }
 
 absl::Status RoundPlayer::PlayFaults(const Plan& plan) {
@@ -153,7 +167,6 @@ absl::Status RoundPlayer::Play(int number, uint64_t seed) {
   const absl::Status status = PlayFaults(plan);
   if (status.ok()) {
     live_->SetDoing("after");
-    round_.checked.insert(Rule::kCommitsResume);
     Expect("commits-do-not-resume", &Load::commits, 10);
     SleepUntil(round_.healed + absl::ToInt64Nanoseconds(options_.duration * 0.3));
   }
@@ -162,44 +175,24 @@ absl::Status RoundPlayer::Play(int number, uint64_t seed) {
   round_.ended = MonotonicNow();
   live_.reset();
   CheckProcesses();
-  if (status.ok()) FinishAndJudge();
-  Measure(load_.record().samples, &round_);
+  if (status.ok()) InspectAtRest();
+  CheckRound(load_.record(), evidence_, options_.max_pause, &round_);
+  if (evidence_.copies.ok()) CompareCopies();
   return status;
 }
 
-void RoundPlayer::FinishAndJudge() {
+void RoundPlayer::InspectAtRest() {
   const absl::Status retired = stage_->RetireOldLeader();
   if (!retired.ok()) Complain("harness", retired.ToString());
-  const absl::Status whole = stage_->AwaitWhole(Patience(), /*idle=*/true);
-  if (!whole.ok()) Complain("not-whole", std::string(View(whole.message())));
-  const absl::StatusOr<uint32_t> all = load_.ReadAll(Patience());
-  if (all.ok()) {
-    checksum_ = *all;
-  } else {
-    Complain("no-last-read", all.status().ToString());
-  }
-  for (Anomaly& anomaly : Judge(load_.record(), kBankTotal)) {
-    round_.anomalies.push_back(std::move(anomaly));
-  }
-  round_.checked.insert(std::begin(kRulesOfHistory), std::end(kRulesOfHistory));
-  if (scenario_.promises.commits_wait) CheckCommitsWaited();
-  if (whole.ok()) CompareCopies();
-}
-
-void RoundPlayer::CheckCommitsWaited() {
-  round_.checked.insert(Rule::kCommitsWait);
-  // The journal of such a scenario: a fault, its mending, the next fault.
-  for (size_t i = 0; i + 1 < round_.journal.size(); i += 2) {
-    const JournalEntry& fault = round_.journal[i];
-    const int64_t answered =
-        CommitsWithin(load_.record().samples, fault.ended, round_.journal[i + 1].began);
-    if (answered > 0) Complain("commits-did-not-wait", Text(answered, " after ", fault.what));
-  }
+  evidence_.copies = stage_->AwaitWhole(Patience(), /*idle=*/true);
+  const auto all = load_.ReadAll(evidence_.copies.ok() ? Patience() : kLittlePatience);
+  evidence_.last_read = all.status();
+  checksum_ = all.value_or(0);
 }
 
 void RoundPlayer::CompareCopies() {
   round_.checked.insert(Rule::kCopies);
-  run::Poll poll(Patience(), absl::Milliseconds(50));
+  run::Poll poll(Patience(), absl::Milliseconds(200));
   while (true) {
     const auto differences = stage_->CompareCopies();
     if (differences.ok()) {

@@ -1,13 +1,14 @@
 // RoundPlayer: one round: load, faults, mending, the last read, the judgement. Internal to run/.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <string>
 
 #include "fault/cluster/stage.h"
 #include "fault/load/load.h"
 #include "fault/report/live_line.h"
-#include "fault/report/round.h"
+#include "fault/report/verdict.h"
 #include "fault/run/liveness_watch.h"
 #include "fault/run/run.h"
 
@@ -35,10 +36,9 @@ class RoundPlayer {
   // Waits for it: the faults are to meet a volume whose log does not reach back to its beginning.
   void ExpectCollection();
   absl::Duration Patience() const;
-  void FinishAndJudge();
+  void NotePeriod(const Plan& plan, const JournalEntry& fault, const JournalEntry& mend);
+  void InspectAtRest();
   void CompareCopies();
-  // No commit was answered while the faults of a step lasted, where none can be.
-  void CheckCommitsWaited();
   void CheckProcesses();
   void Complain(std::string kind, std::string detail);
 
@@ -48,7 +48,9 @@ class RoundPlayer {
   Load load_;
   std::unique_ptr<LiveLine> live_;
   std::unique_ptr<LivenessWatch> liveness_;
-  uint64_t first_epoch_ = 0;  // when the faults began
+  uint64_t first_epoch_ = 0;                  // when the faults began
+  std::map<size_t, JournalEntry> inflicted_;  // by step
+  Evidence evidence_;
   Round round_;
   uint32_t checksum_ = 0;
 };

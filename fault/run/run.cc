@@ -52,7 +52,8 @@ class Run {
  public:
   Run(const Scenario& scenario, const RunOptions& options)
       : scenario_(scenario), options_(options) {
-    result_.facts = {scenario.name, options.seed, options.rounds, options.clients, ""};
+    result_.facts = {scenario.name,   options.seed, options.rounds,
+                     options.clients, "",           options.max_pause};
   }
 
   absl::Status MakeCluster() {
@@ -179,6 +180,7 @@ class Run {
       const auto checksum = Load::Checksum({stage_->LeaderEndpoint()}, closed.first_key,
                                            closed.end_key, options_.patience);
       Round& round = result_.rounds[static_cast<size_t>(closed.round) - 1];
+      if (!checksum.ok() || *checksum != closed.checksum) round.lost.reset();
       if (!checksum.ok()) {
         round.anomalies.push_back({"no-last-read", checksum.status().ToString()});
       } else if (*checksum != closed.checksum) {

@@ -24,11 +24,14 @@ struct RunOptions {
   // How long something is waited for that must happen. Generous: only what never will takes so
   // long.
   absl::Duration patience = absl::Seconds(120);
+  absl::Duration max_pause = absl::Seconds(30);  // without a commit
   bool has_doors = false;                  // clients come by gRPC, HTTP and MySQL's protocol, too
   bool has_engine = false;                 // two more clients are an engine on the log service
   bool keeps_cluster = false;              // its data, where all is explained
   std::vector<std::string> storage_flags;  // of every storage node: planted bugs
-  std::string upgrades_from;  // `everything`: folder of the older programs that it begins with
+  std::string upgrades_from;    // `everything`: folder of the older programs that it begins with
+  std::string expected_outage;  // RunLoad: the zone that somebody is going to take away
+  std::function<bool()> is_interrupted = [] { return false; };  // RunLoad then cleans up and ends
   // A line for people: live lines, warnings.
   std::function<void(const std::string&)> say = [](const std::string&) {};
 };
@@ -51,8 +54,8 @@ absl::Status MakeEmptyFolder(const std::string& path);
 absl::StatusOr<RunResult> RunScenario(const Scenario& scenario, const RunOptions& options);
 
 // Plays no fault: clients work for `duration` on a cluster that is somebody else's, whoever harms
-// it meanwhile, and what they were told is judged. Tables are made there, and stay. UNAVAILABLE: no
-// endpoint takes commits.
+// it meanwhile, and what they were told is judged. It creates tables with unique names,
+// and drops them.
 absl::StatusOr<RunResult> RunLoad(const std::vector<std::string>& endpoints,
                                   const RunOptions& options);
 

@@ -35,11 +35,15 @@ void ClusterWatch::Poll() {
   const double at = absl::ToDoubleSeconds(run::Now() - began_);
   const auto answers = admin::AskRoles(endpoints_, kPollTimeout, &poller_);
   const v1::ComputeStatus* writer = nullptr;
+  bool is_late = false;
   for (const auto& status : answers) {
+    is_late |= admin::IsLate(status.status());
     if (!status.ok() || !rpc::IsOpen(*status)) continue;
     if (writer == nullptr || status->epoch() > writer->epoch()) writer = &*status;
   }
-  marks_.Observe(at, Mark::kFault, FaultOf(writer));
+  const bool is_unknown = writer == nullptr && is_late;  // The writer may only be busy.
+  marks_.Observe(at, Mark::kUnknown, is_unknown ? "the poll timed out" : "");
+  marks_.Observe(at, Mark::kFault, is_unknown ? "" : FaultOf(writer));
   const bool has_collected = writer != nullptr && HasCollected(*writer);
   marks_.Observe(at, Mark::kCollection, has_collected ? "a storage node collects its log" : "");
 }

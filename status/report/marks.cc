@@ -8,9 +8,10 @@
 namespace sextant::report {
 
 nlohmann::ordered_json ToJson(const std::vector<Mark>& marks) {
+  constexpr const char* kKindNames[] = {"fault", "collection", "unknown"};
   nlohmann::ordered_json list = nlohmann::ordered_json::array();
   for (const Mark& mark : marks) {
-    list.push_back({{"kind", mark.kind == Mark::kFault ? "fault" : "collection"},
+    list.push_back({{"kind", kKindNames[mark.kind]},
                     {"from", mark.from},
                     {"to", mark.to},
                     {"what", mark.what}});

@@ -9,7 +9,7 @@
 namespace sextant::report {
 
 struct Mark {
-  enum Kind { kFault, kCollection };
+  enum Kind { kFault, kCollection, kUnknown };
   Kind kind = kFault;
   double from = 0, to = 0;  // in seconds since the load began
   std::string what;

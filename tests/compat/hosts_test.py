@@ -199,14 +199,14 @@ class HostsTest(AgentsOnHosts):
         self.say("a fourth has joined")
         self.share_a_log()
         self.say("three hosts have appended to one log")
-        load = self.spawn("fault", "load", "--clients", "2", "--duration", "40")
+        load = self.spawn("fault", "load", "--clients", "2", "--duration", "40", "--max-pause-s", "120",
+                          "--recovery-timeout-s", "600")
         self.addCleanup(load.communicate)
         self.addCleanup(load.kill)
         for step in (self.kill_the_controller, self.lose_a_machine):
             step()
             self.say(step.__name__)
         self.finish(load)
-        self.sql("DROP TABLE lists; DROP TABLE registers; DROP TABLE payloads; DROP TABLE bank")
         self.sql("PRAGMA shard_key('ledger.id')")
         self.sextant("shard", "split", "0")
         for step in (self.change_all_addresses, self.restore_to_a_time, self.upgrade):

@@ -6,7 +6,7 @@ add_dependencies(sextant_fault_testing sextant_test_programs)
 
 sextant_test(fault_scenarios_test RPC
              SOURCES everything_test.cc fault_command_test.cc file_damage_test.cc planted_bug_test.cc scenarios_test.cc
-                     ../integration/command.cc ../integration/sql_client.cc
+                     fault_load_test.cc ../integration/command.cc ../integration/sql_client.cc
              DEPS sextant_fault_testing nlohmann_json::nlohmann_json TIMEOUT 1500 LABELS integration
              ALONE EverythingTest.AllFeaturesWork*)
 sextant_test(random_sessions_test RPC SOURCES random_session.cc random_sessions_test.cc

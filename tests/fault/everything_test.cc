@@ -19,8 +19,9 @@ namespace {
 void ExpectExplained(const char* scenario, uint64_t seed, const fault::OperationsPlan& plan) {
   TemporaryFolder folder;
   const std::string directory = folder.path() + "/run";
-  const CommandResult run = RunCommand(
-      Text(BinaryPath("sextant"), " fault run ", scenario, " --seed ", seed, " --dir ", directory));
+  const CommandResult run =
+      RunCommand(Text(kPatientVerdict, " ", BinaryPath("sextant"), " fault run ", scenario,
+                      " --seed ", seed, " --dir ", directory));
   if (run.exit_code != 0) folder.Keep();
   ASSERT_EQ(run.exit_code, 0) << run.output << run.errors;
   const auto result = nlohmann::json::parse(std::ifstream(directory + "/result.json"));

@@ -21,6 +21,7 @@ fault::RunOptions ShortRun(const std::string& directory) {
   fault::RunOptions options;
   options.directory = directory;
   options.duration = absl::Seconds(3);
+  options.max_pause = options.patience;
   options.seed = static_cast<uint64_t>(NumberFromEnvironment("SEXTANT_SEED", 1));
   options.rounds = NumberFromEnvironment("SEXTANT_ROUNDS", 1);
   options.say = [](const std::string& line) { std::cout << line << std::endl; };

@@ -8,6 +8,9 @@
 
 namespace sextant::testing {
 
+// For commands. A test must pass on a slow machine too, so it allows as long a pause as any wait.
+inline constexpr char kPatientVerdict[] = "SEXTANT_MAX_PAUSE_S=120";
+
 // Short rounds; SEXTANT_SEED and SEXTANT_ROUNDS override.
 fault::RunOptions ShortRun(const std::string& directory);
 

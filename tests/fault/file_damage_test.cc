@@ -113,15 +113,12 @@ class FileDamageTest : public ::testing::Test {
   // Every member shows every page, and all the same; a damaged one is refused until it is mended.
   void ExpectWhole() {
     ASSERT_OK(cluster_->AwaitWhole(kPatience, /*idle=*/true));
-    const absl::Time deadline = absl::Now() + kPatience;
-    while (true) {
-      const auto differences = cluster_->CompareCopies();
-      if (differences.ok() && SaysThatItIsWhole()) {
-        EXPECT_TRUE(differences->empty()) << differences->front();
-        return;
-      }
-      ASSERT_LT(absl::Now(), deadline) << differences.status();
-    }
+    absl::StatusOr<std::vector<std::string>> differences;
+    ASSERT_TRUE(Await([&] {
+      differences = cluster_->CompareCopies();
+      return differences.ok() && SaysThatItIsWhole();
+    })) << differences.status();
+    EXPECT_TRUE(differences->empty()) << differences->front();
   }
   std::string Digest() {
     SqlClient client(cluster_->LeaderEndpoint());

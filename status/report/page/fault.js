@@ -5,9 +5,9 @@ import { count, millis, plural } from "./text.js";
 const { result, round, timeline, marks, rules } = data;
 const isExplained = result.verdict === "explained";
 addHeading(`Fault test: ${result.scenario}`, [
-  { mark: isExplained ? "ok" : "bad", text: isExplained ? "Everything is explained" : "Not explained" },
+  { mark: isExplained ? "ok" : "bad", text: result.summary },
   ...(result.error ? [`The run ended early: ${result.error}`] : []),
-  `Seed ${result.seed}, ${plural(result.clients, "client")}. ` +
+  `${isExplained ? "Everything is explained" : "Not explained"}. Seed ${result.seed}, ${plural(result.clients, "client")}. ` +
     `${result.rounds_explained} of ${plural(result.rounds_played, "round")} explained, with ${result.commits} commits, ` +
     `${result.reads} reads, and ${plural(result.unknown, "request")} of unknown outcome.`,
   ...(round ? [`The charts show round ${round.round}. Its longest time without a commit was ${millis(round.stall_ms)}.`] : []),

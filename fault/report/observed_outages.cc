@@ -1,0 +1,51 @@
+// See observed_outages.h.
+#include "fault/report/observed_outages.h"
+
+#include <algorithm>
+
+#include "common/rpc/status_wire.h"
+
+namespace sextant::fault {
+
+void ObservedOutages::Outage::Observe(bool holds, Nanos asked, Nanos answered) {
+  since = holds ? std::min(since, answered) : kNever;
+  if (holds && asked - since > longest.to - longest.from) longest = {.from = since, .to = asked};
+}
+
+void ObservedOutages::Observe(const v1::ComputeStatus& writer, Nanos asked, Nanos answered) {
+  constexpr int kCopiesOfACommit = 4;
+  int in_zone = 0, away = 0;
+  bool lacks_quorum = false;
+  for (const v1::PgProgress& group : writer.pgs()) {
+    int left = 0;
+    for (const v1::MemberProgress& member : group.members()) {
+      const bool is_down = rpc::StateOf(member) == MemberState::kDown;
+      if (!is_down) ++left;
+      if (member.zone() != zone_) continue;
+      ++in_zone;
+      if (is_down || rpc::StateOf(member) == MemberState::kStalled) ++away;
+    }
+    lacks_quorum |= left < kCopiesOfACommit;
+  }
+  of_zone_.Observe(away > 0 && away == in_zone, asked, answered);
+  of_quorum_.Observe(lacks_quorum, asked, answered);
+}
+
+bool ObservedOutages::IsSurvived(const std::vector<Sample>& samples) const {
+  return CommitsWithin(samples, of_zone_.longest.from, of_zone_.longest.to) >= kCommitsDuringFault;
+}
+
+void ObservedOutages::AddTo(Evidence* evidence, Round* round) const {
+  const auto add = [evidence](const std::string& what, const Period& seen) {
+    if (seen.to > seen.from) evidence->must_commit.push_back({what, seen.from, seen.to});
+    return seen.to > seen.from ? 1 : 0;
+  };
+  add("the loss of the write quorum", of_quorum_.longest);
+  evidence->expected_fault = zone_.empty() ? "" : "outage of " + zone_;
+  const auto marked =
+      std::ranges::count(round->observed, report::Mark::kFault, &report::Mark::kind);
+  round->faults =
+      zone_.empty() ? static_cast<int>(marked) : add("the outage of " + zone_, of_zone_.longest);
+}
+
+}  // namespace sextant::fault
