@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <optional>
 
+#include "common/page/scratch.h"
+#include "storage-node/store/rocksdb_cursor.h"
 #include "storage-node/store/rocksdb_store_impl.h"
 #include "storage-node/store/store_codec.h"
 #include "storage-node/store/table_samples.h"
@@ -62,14 +64,19 @@ std::optional<std::string> SkipDeadLog(const LogBeginnings& beginnings, const ro
   return found->second;
 }
 
+// As SkipKeys, for this key alone.
+std::optional<std::string> SkipKeyIf(bool is_dead, const rocksdb::Slice& key) {
+  if (!is_dead) return std::nullopt;
+  return key.ToString() + '\0';
+}
+
 // A key that cannot be read is kept.
 SkipKeys SkipDeleted(rocksdb::DB* db, rocksdb::ColumnFamilyHandle* family, rocksdb::ReadTier tier) {
-  return [db, family, tier](const rocksdb::Slice& key) -> std::optional<std::string> {
+  return [db, family, tier](const rocksdb::Slice& key) {
     rocksdb::ReadOptions how;
     how.read_tier = tier;
     rocksdb::PinnableSlice value;
-    if (!db->Get(how, family, key, &value).IsNotFound()) return std::nullopt;
-    return key.ToString() + '\0';
+    return SkipKeyIf(db->Get(how, family, key, &value).IsNotFound(), key);
   };
 }
 
@@ -83,10 +90,23 @@ bool MayPassLater(const rocksdb::Status& status) {
 
 SpaceReclaimer::SpaceReclaimer(Store store)
     : store_(std::move(store)), replaced_bytes_(kAlwaysWorthReclaiming) {
+  uint64_t collected = 0;
+  for (const SegmentState& state : store_.states()) {
+    if (state.is_dropped || state.log_start == Lsn()) continue;
+    const SegmentId id = state.segment;
+    first_log_starts_[id] = state.log_start;
+    collected += BytesInTables(store_.db, store_.log, id, LogKey(id, state.first_position));
+  }
+  // Nothing tells any more whether that log belonged to erased pages.
+  has_erased_ = collected >= kLeastWorthReclaiming;
   task_.Start("space-reclaimer", [this] { return Step(); });
 }
 
 void SpaceReclaimer::SegmentDropped(SegmentId segment) {
+  {
+    const std::lock_guard lock(mutex_);
+    first_log_starts_.erase(segment);
+  }
   NoteEmptied(segment, PageNo(0), PageNo(UINT64_MAX));
   store_.room->ReleaseLogsSoon();
   task_.WakeNow();
@@ -158,11 +178,61 @@ absl::Duration SpaceReclaimer::Step() {
   std::unique_lock lock(mutex_);
   const Emptied emptied = std::exchange(emptied_, {});
   lock.unlock();
-  if (!ReclaimPages(emptied)) {
+  const bool are_pages_done = ReclaimPages(emptied);
+  if (!are_pages_done) {
     for (const auto& [segment, pages] : emptied) NoteEmptied(segment, pages.first, pages.second);
-    return absl::ZeroDuration();
   }
-  return is_log_done && !has_erased_ ? absl::InfiniteDuration() : absl::ZeroDuration();
+  if (has_earlier_erasures_) has_earlier_erasures_ = !ReclaimEarlierErasures();
+  const bool is_done = is_log_done && are_pages_done && !has_erased_ && !has_earlier_erasures_;
+  return is_done ? absl::InfiniteDuration() : absl::ZeroDuration();
+}
+
+// Only erased pages make a table worth it, or every start would do the work of compactions.
+bool SpaceReclaimer::ReclaimEarlierErasures() {
+  Shift shift(store_.scheduler);
+  const SkipKeys erased = [this, &shift](const rocksdb::Slice& key) {
+    shift.Yield();
+    const std::optional<page::PageImage> replacement = FindReplacement(key);
+    return SkipKeyIf(replacement.has_value() && page::IsBlank(replacement->bytes), key);
+  };
+  const SkipKeys replaced = [this](const rocksdb::Slice& key) {
+    return SkipKeyIf(FindReplacement(key).has_value(), key);
+  };
+  const auto none = [](const std::string& /*smallest*/, const std::string& /*largest*/) {
+    return false;
+  };
+  const Search all{.is_everywhere = true, .is_suspect = none};
+  bool is_done = true;
+  for (const Table& table : FindTables(store_.pages, all, erased)) {
+    is_done &= Rewrite(store_.pages, table, replaced);
+  }
+  return is_done;
+}
+
+// The log start moves only when the versions as of it are durable, so no crash undoes the answer.
+std::optional<page::PageImage> SpaceReclaimer::FindReplacement(const rocksdb::Slice& key) {
+  const SegmentId segment = SegmentOfKey(key);
+  std::unique_lock lock(mutex_);
+  const auto found = first_log_starts_.find(segment);
+  if (found == first_log_starts_.end()) return std::nullopt;
+  const Lsn log_start = found->second;
+  lock.unlock();
+
+  PageNo page;
+  Lsn own, newest;
+  if (!ParsePageKey(AsView(key), segment, &page, &own) || own >= log_start) return std::nullopt;
+  rocksdb::ReadOptions how;
+  how.prefix_same_as_start = true;
+  // A deletion can only hide the replacement, which keeps the key. So no snapshot is needed.
+  Cursor it(store_.db, store_.pages, PageKey(segment, page, own), how,
+            Cursor::Tombstones::kConstant);
+  it.Seek(PageKey(segment, page, log_start));
+  if (!it.Valid() || !ParsePageKey(it.key(), segment, page, &newest) || newest <= own) {
+    return std::nullopt;
+  }
+  absl::StatusOr<page::PageImage> image = DecodePage(segment, page, newest, it.value());
+  if (!image.ok()) return std::nullopt;
+  return *std::move(image);
 }
 
 bool SpaceReclaimer::ReclaimPages(const Emptied& emptied) {

@@ -7,7 +7,8 @@
 // a time, in its level, without the keys that are deleted. That needs space only for the rest of
 // the table. The tombstones stay until RocksDB's own compactions reach them.
 //
-// After a restart it goes on with dropped segments, and on a short disk with everything.
+// What it is told is only in memory, and a stop can come before a round has dropped its older
+// versions. So after a start it finds the remaining work from the states and the tables.
 //
 // Thread-safety: any thread.
 #pragma once
@@ -17,6 +18,7 @@
 #include <functional>
 #include <map>
 #include <mutex>
+#include <optional>
 #include <span>
 #include <string>
 #include <utility>
@@ -80,6 +82,9 @@ class SpaceReclaimer {
   // False: something has to wait, mostly for free space.
   bool ReclaimPages(const Emptied& emptied);
   bool ReclaimLog(bool takes_all);
+  bool ReclaimEarlierErasures();
+  // The intact version that had replaced this one for every reader when the store was opened.
+  std::optional<page::PageImage> FindReplacement(const rocksdb::Slice& key);
   // Those that are worth rewriting, the emptiest first.
   std::vector<Table> FindTables(rocksdb::ColumnFamilyHandle* family, const Search& search,
                                 const SkipKeys& skip) const;
@@ -89,11 +94,14 @@ class SpaceReclaimer {
   std::mutex mutex_;
   std::map<SegmentId, Round> rounds_;
   Emptied emptied_;
+  // As of the opening, so no read in progress is older. A segment leaves when it is dropped.
+  std::map<SegmentId, Lsn> first_log_starts_;
   std::atomic<uint64_t> replaced_bytes_;  // of versions, since all tables were looked at
   std::atomic<bool> is_erasing_{false};   // since the last step began
   std::atomic<bool> has_zeros_{false};    // were written since the log was last collected
   // Of the task's thread.
   bool has_begun_ = false;
+  bool has_earlier_erasures_ = true;
   bool has_erased_ = false;  // and the log of those pages may still take space
   run::PeriodicTask task_;   // last: it uses the others
 };

@@ -59,9 +59,10 @@ class SpaceReclaimerTest : public RocksDbStoreTest {
     for (const SegmentId id : segments) write.remains.emplace_back(StateOf(id)).is_dropped = true;
     return store_->Commit(write);
   }
-  absl::Status CollectLog(SegmentId id, uint64_t before) {
+  absl::Status CollectLog(SegmentId id, uint64_t before, Lsn log_start = {}) {
     SegmentState collected = StateOf(id);
     collected.first_position = LogPosition(before);
+    collected.log_start = log_start;
     return store_->Commit({.states = {collected}, .log_drops = {{id, LogPosition(before)}}});
   }
   static std::string BytesOf(SegmentId id, uint64_t page) {
@@ -86,6 +87,31 @@ class SpaceReclaimerTest : public RocksDbStoreTest {
     }
     ASSERT_OK(store_->FlushPages());
     ASSERT_OK(store_->DropOlderVersions(id, kept));
+  }
+  // Flushes zeros for the pages of both segments. Only the neighbour's log start reaches them, so
+  // the other segment still needs its older versions.
+  void EraseTheNeighbourWithoutDrops() {
+    ASSERT_NO_FATAL_FAILURE(WriteTwoSegments());
+    ASSERT_OK(store_->FlushPages());
+    const page::PageImage zeros{Lsn(kItems + 1), std::string(kItemBytes, '\0')};
+    for (uint64_t page = 1; page <= kItems; ++page) {
+      ASSERT_OK(store_->WritePage(segment_, PageNo(page), zeros));
+      ASSERT_OK(store_->WritePage(neighbour_, PageNo(page), zeros));
+    }
+    ASSERT_OK(store_->FlushPages());
+    ASSERT_OK(Open());  // which makes the store forget the erasure, however slow the test is
+    ASSERT_OK(CollectLog(segment_, 1, Lsn(kItems)));
+    ASSERT_OK(CollectLog(neighbour_, kItems, zeros.lsn));
+  }
+  void ExpectTheNeighboursSpaceAfterARestart() {
+    ASSERT_OK(Open());
+    ExpectLessThan(2.25);
+    ExpectTheOtherSegmentWhole();
+    for (uint64_t page = 1; page <= kItems; ++page) {
+      const FoundPage found = store_->ReadPage(neighbour_, PageNo(page), Lsn(kItems + 1));
+      ASSERT_OK(found);
+      EXPECT_EQ(found->value_or(page::PageImage()).lsn, Lsn(kItems + 1)) << "page " << page;
+    }
   }
   // Leaves less space than a compaction of all pages needs.
   void OpenOnAFullDisk() {
@@ -206,6 +232,19 @@ TEST_F(SpaceReclaimerTest, ErasedPagesAndTheirLogGiveTheirSpaceBack) {
   EXPECT_LT(store_->EstimatePageBytes(neighbour_), kPartBytes / 16);
   ExpectTheOtherSegmentWhole();
   EXPECT_EQ(Page(neighbour_, kItems), zeros);
+}
+
+TEST_F(SpaceReclaimerTest, AStopAfterAnErasureOnlyPostponesItsSpace) {
+  ASSERT_NO_FATAL_FAILURE(EraseTheNeighbourWithoutDrops());
+  for (uint64_t page = 1; page <= kItems; ++page) {
+    ASSERT_OK(store_->DropPageVersions(neighbour_, PageNo(page), Lsn(kItems + 1)));
+  }
+  ExpectTheNeighboursSpaceAfterARestart();
+}
+
+TEST_F(SpaceReclaimerTest, SoDoesAStopBeforeTheOlderVersionsAreDropped) {
+  ASSERT_NO_FATAL_FAILURE(EraseTheNeighbourWithoutDrops());
+  ExpectTheNeighboursSpaceAfterARestart();
 }
 
 TEST_F(SpaceReclaimerTest, PagesThatARunErasesGiveTheirSpaceBack) {
