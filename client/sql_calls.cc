@@ -6,6 +6,7 @@
 
 #include "client/errors.h"
 #include "client/node_finder.h"
+#include "common/auth/refusal.h"
 #include "common/base/node_address.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -399,7 +400,7 @@ absl::Status SqlCalls::HandleLoss(Setback::Kind kind, const absl::Status& why) {
   const bool may_repeat = verdict == Verdict::kRetry || verdict == Verdict::kRetryElsewhere;
   const bool is_refused =
       (options_.preference == Preference::kOnly && absl::IsFailedPrecondition(why)) ||
-      absl::IsUnauthenticated(why) || absl::IsPermissionDenied(why);  // nobody else would take it
+      auth::RefusesLogin(why);
   if (may_repeat && !is_cancelled_ && !is_refused && Pause(verdict)) {
     is_sent_ = false;
     return absl::OkStatus();

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "common/auth/refusal.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 
@@ -111,7 +112,7 @@ absl::Status UserRegistry::Refuse() {
   }
   wrong_logins_ = kMostWrongLogins + 1;
   return absl::ResourceExhaustedError(
-      "too many failed logins: wait a few seconds, and check the user and the password");
+      Text(kTooManyFailedLogins, ": wait a few seconds, and check the user and the password"));
 }
 
 absl::StatusOr<Login> UserRegistry::WithPassword(std::string_view user, std::string_view password) {

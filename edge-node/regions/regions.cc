@@ -8,6 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "client/links/shared_links.h"
 #include "client/retry.h"
+#include "common/auth/refusal.h"
 #include "common/base/node_address.h"
 #include "common/base/text.h"
 #include "common/run/clock.h"
@@ -167,9 +168,8 @@ absl::StatusOr<Regions::Stream> Regions::TryRegion(const Decision& decision, con
       WithRouter([&](Router& router) { router.Behind(decision.region, query.token); });
       return nullptr;
     }
-    // No other node would take a login that this one refuses.
     const absl::Status& why = stream.status();
-    if (absl::IsUnauthenticated(why) || absl::IsPermissionDenied(why)) return why;
+    if (auth::RefusesLogin(why)) return why;
     if (absl::IsResourceExhausted(why) && !decision.has_choice) return why;
     Suspect(node->address);
     // Without time every attempt fails, and nodes that answer their polls would be picked for ever.

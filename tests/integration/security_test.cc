@@ -43,7 +43,7 @@ class SecurityTest : public ::testing::Test {
   }
   void TearDown() override {
     EXPECT_TRUE(client::UseAccess({}).ok());
-    Sextant("cluster down");
+    Sextant("cluster down --grace-ms 0");
     if (HasFailure()) folder_.Keep();
   }
 
@@ -103,6 +103,20 @@ std::string SerialAt(const std::string& address) {
   BIO_free_all(connection);
   SSL_CTX_free(context);
   return serial;
+}
+
+// A session that repeated its login would outlast the test.
+TEST_F(SecurityTest, ASessionDoesNotRepeatOneOfTooManyWrongLogins) {
+  AddUser("ada", "admin");
+  ASSERT_TRUE(client::UseAccess({.login = "ada:wrong", .tls_ca = cli::AuthorityPath(dir_)}).ok());
+  client::Client guesser({AddressOf("writer")});
+  absl::Status refusal;
+  do {
+    const auto session = guesser.NewSession({.connect_patience = absl::Hours(1)});
+    refusal = session->Execute("SELECT 1").status();
+  } while (absl::IsUnauthenticated(refusal));
+  EXPECT_EQ(refusal.code(), absl::StatusCode::kResourceExhausted);
+  EXPECT_THAT(refusal.ToString(), HasSubstr("too many failed logins"));
 }
 
 TEST_F(SecurityTest, LetsInWhomItKnowsAndNobodyElse) {
