@@ -2,6 +2,8 @@
 """`sextant log` as a user runs it, on real clusters."""
 
 import base64
+import contextlib
+import http.client
 import json
 import os
 import pty
@@ -263,7 +265,25 @@ class RefusalsTest(LogCase):
                              env=self.add_user("wes", "writer", self.admin))
         self.assertIn("as a backup or an export does: that requires the role admin", errors)
 
+    def keep_logging_in_wrongly(self):
+        """The node forgets a wrong login each second, and a slow machine starts fewer commands than that."""
+        address = harness.Cluster(self.cluster.folder / "databases" / "events").node("writer")["http"]
+        login = {"Authorization": "Basic " + base64.b64encode(b"ada:wrong").decode()}
+        is_over = threading.Event()
+
+        def log_in():
+            while not is_over.wait(0.02):
+                with contextlib.closing(http.client.HTTPConnection(address, timeout=harness.DEADLINE_SECONDS)) as node:
+                    node.request("POST", "/v2/pipeline", '{"requests": []}', login)
+                    node.getresponse().read()
+
+        thread = threading.Thread(target=log_in)
+        thread.start()
+        self.addCleanup(thread.join)
+        self.addCleanup(is_over.set)
+
     def test_many_wrong_logins_are_not_taken_for_back_pressure(self):
+        self.keep_logging_in_wrongly()
         wrong = {**self.env, "SEXTANT_LOGIN": "ada:wrong"}
         for words in (("log", "list"), ("volume", "tail")):
             harness.wait_until(lambda: "too many failed logins" in self.errors(*words, env=wrong), "many logins")

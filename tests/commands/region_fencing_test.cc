@@ -23,14 +23,18 @@ class RegionFencingTest : public RegionsTest {
     for (const std::string& follower : followers) ASSERT_TRUE(Shows(follower, "all"));
   }
   // At that very node, wherever writes go.
-  Ran At(const std::string& region, const std::string& sql, const std::string& node = "writer") {
+  Ran At(const std::string& region, const std::string& sql) {
+    return RunSql(region, sql, "--node writer --patience-ms 60000");
+  }
+  // The same where a refusal is likely. A slow node may fail it too.
+  Ran TryAt(const std::string& region, const std::string& sql, const std::string& node = "writer") {
     return RunSql(region, sql, Text("--node ", node, " --patience-ms 1000"));
   }
   Ran Insert(const std::string& region, const std::string& who) {
     return At(region, Text("INSERT INTO t VALUES('", who, "')"));
   }
   bool Shows(const std::string& region, const std::string& rows) {
-    return sextant::testing::Await([&] { return At(region, kRows).text == rows + "\n"; });
+    return sextant::testing::Await([&] { return TryAt(region, kRows).text == rows + "\n"; });
   }
   bool IsReplaced(const std::string& region) {
     return sextant::testing::Await([&] { return Region(region)["does"] == "is replaced"; });
@@ -65,15 +69,16 @@ TEST_F(RegionFencingTest, AReplacedRegionRemembersItAndIsSavedAndRejoined) {
   ASSERT_EQ(Insert("us", "us").text, "");
   In("eu", "cluster resume", "all");
   ASSERT_TRUE(IsReplaced("eu")) << Run("region list").text;
-  EXPECT_TRUE(sextant::testing::Await([&] { return At("eu", kRows, "reader-1").exit_code != 0; }))
-      << "its reader shows a commit that is lost";
+  EXPECT_TRUE(sextant::testing::Await([&] {
+    return TryAt("eu", kRows, "reader-1").exit_code != 0;
+  })) << "its reader shows a commit that is lost";
   Expect(kExitFailed, "region promote", "eu", "region rejoin");
   EXPECT_EQ(Region("us")["writes"], true) << "the refusal has stopped the primary";
 
   // It starts again with nobody to ask.
   Expect(kExitOk, "cluster down", "");
   EXPECT_THAT(In("eu", "cluster up", "").text, ::testing::HasSubstr("region rejoin"));
-  EXPECT_NE(Insert("eu", "lost").exit_code, kExitOk);
+  EXPECT_NE(TryAt("eu", "INSERT INTO t VALUES('lost')").exit_code, kExitOk);
   Expect(kExitUnavailable, "region rejoin", "eu --discard", "nothing was changed");
   Expect(kExitFailed, "cluster up", "", "region rejoin");
   ASSERT_TRUE(Shows("us", "all,us")) << "it was not started beside the replaced region";

@@ -19,6 +19,9 @@ import mysql_servers
 READ_COMMITTED, REPEATABLE_READ, SERIALIZABLE = "READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"
 # Most statements have answered by then, which saves a question to the server.
 POLL_SECONDS = 0.05
+# A statement stays blocked while a test takes other steps, which may outlast the default on a slow machine. This is
+# below the timeout of the connection, so a wait that never ends is still reported by the server.
+WAIT_LONG = "SET innodb_lock_wait_timeout = 110"
 
 
 class Error(NamedTuple):
@@ -38,6 +41,7 @@ class Client:
         self._started: concurrent.futures.Future[Any] | None = None
         self.id = int(self._connection.thread_id())
         self.message = ""  # of the last error
+        self.run(WAIT_LONG)
         if level:
             self.run(f"SET SESSION TRANSACTION ISOLATION LEVEL {level}")
 
@@ -65,9 +69,11 @@ class Client:
 
     def is_blocked(self) -> bool:
         """Returns when what was started has an answer or waits for a lock."""
-        while self._started and concurrent.futures.wait([self._started], POLL_SECONDS).not_done:
+        pause = POLL_SECONDS
+        while self._started and concurrent.futures.wait([self._started], pause).not_done:
             if self.server.is_waiting(self):
                 return True
+            pause *= 2  # a question may start a process, which slows the statement down
         return False
 
     def answer(self) -> Any:

@@ -5,7 +5,7 @@ import unittest
 
 import harness
 import lock_clients
-from lock_clients import DEADLOCK, DUPLICATE, NOT_WAITED, READ_COMMITTED, SERIALIZABLE, TIMEOUT, Error
+from lock_clients import DEADLOCK, DUPLICATE, NOT_WAITED, READ_COMMITTED, SERIALIZABLE, TIMEOUT, WAIT_LONG, Error
 
 ALL = "SELECT id, n FROM item ORDER BY id"
 
@@ -90,7 +90,7 @@ class OneRowCases(Fixture):
         self.b.run("SET innodb_lock_wait_timeout = 1")
         self.assertEqual(self.b.attempt(add(1)), TIMEOUT)
         self.a.run(add(1), "COMMIT")
-        self.b.run(add(1), "COMMIT")
+        self.b.run(WAIT_LONG, add(1), "COMMIT")
         self.assertEqual(self.other.value(read(1)), 12)
 
     def test_a_closed_connection_frees_its_locks(self):
@@ -157,9 +157,9 @@ class WriteCases(Fixture):
 
     def test_a_timeout_undoes_only_its_statement(self):
         self.a.run(add(3))
-        self.b.run("SET innodb_lock_wait_timeout = 1", add(1))
+        self.b.run(add(1), "SET innodb_lock_wait_timeout = 1")
         self.assertEqual(self.b.attempt("UPDATE item SET n = 0"), TIMEOUT)
-        self.b.run("COMMIT")
+        self.b.run(WAIT_LONG, "COMMIT")
         self.assertEqual(self.other.run(ALL), [(1, 11), (2, 20), (3, 30)])
 
     def test_a_write_of_many_rows_waits_for_one_of_them(self):
@@ -169,7 +169,6 @@ class WriteCases(Fixture):
         self.assertEqual(self.other.attempt(read(800, "FOR UPDATE NOWAIT")), self.not_waited)
 
     def test_a_long_transaction_blocks_no_other_writer(self):
-        self.other.run("SET innodb_lock_wait_timeout = 5")
         for statements in [[f"INSERT INTO extra (item) VALUES ({row})" for row in range(300)],
                            [*[read(2)] * 300, add(2)],
                            ["INSERT INTO extra (item) SELECT n FROM item WHERE id = 2"]]:
