@@ -26,7 +26,7 @@ class ExamplesTest : public ::testing::Test {
     ASSERT_EQ(up.exit_code, 0) << up.errors;
   }
   static void TearDownTestSuite() {
-    Sextant("cluster down");
+    Sextant("cluster down --grace-ms 0");
     delete folder_;
   }
 

@@ -32,7 +32,7 @@ def writer_uri(more: str = "") -> str:
 def setUpModule() -> None:
     global cluster
     cluster = harness.Cluster(harness.Sandbox(unittest.addModuleCleanup).folder, timeout=300)
-    unittest.addModuleCleanup(cluster.stop)
+    unittest.addModuleCleanup(cluster.discard)
     cluster.sextant("cluster", "up", "--readers", 1, *harness.SMALL)
     cluster.sql("CREATE TABLE big(id INTEGER PRIMARY KEY, text);"
                 f"WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < {ROWS})"

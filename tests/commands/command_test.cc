@@ -4,6 +4,8 @@
 #include <atomic>
 #include <filesystem>
 #include <fstream>
+#include <future>
+#include <map>
 
 #include "common/rpc/server.h"
 #include "sextant/v1/compute.grpc.pb.h"
@@ -72,12 +74,14 @@ TEST(CommandTest, NoClusterAndNobodyThere) {
   EXPECT_EQ(Sextant("cluster status --dir /nonexistent").exit_code, kExitFailed);
   EXPECT_THAT(Sextant("sql --dir /nonexistent -e 'select 1'").text,
               HasSubstr("sextant cluster up"));
-  // Port 1 is nobody's.
-  EXPECT_EQ(Sextant("sql --endpoints 127.0.0.1:1 -e 'select 1'").exit_code, kExitUnavailable);
-  EXPECT_EQ(Sextant("cluster status --endpoints 127.0.0.1:1").exit_code, kExitUnavailable);
-  EXPECT_EQ(Sextant("volume show --endpoints 127.0.0.1:1").exit_code, kExitUnavailable);
-  EXPECT_EQ(Sextant("bench sql --endpoints 127.0.0.1:1").exit_code, kExitUnavailable);
-  EXPECT_EQ(Sextant("ping 127.0.0.1:1").exit_code, kExitUnavailable);
+  // Port 1 is nobody's. The commands wait for it side by side.
+  std::map<std::string, std::future<Ran>> runs;
+  for (const char* command : {"sql -e 'select 1' --endpoints", "cluster status --endpoints",
+                              "volume show --endpoints", "bench sql --endpoints", "ping"}) {
+    runs[command] = std::async(std::launch::async,
+                               [command] { return Sextant(Text(command, " 127.0.0.1:1")); });
+  }
+  for (auto& [command, ran] : runs) EXPECT_EQ(ran.get().exit_code, kExitUnavailable) << command;
 }
 
 TEST(CommandTest, SaysWhatWouldBeRight) {

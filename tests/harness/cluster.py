@@ -26,16 +26,20 @@ class Cluster:
         return sextant(*words, "--dir", self.folder, env=self.env, check=check, timeout=self.timeout)
 
     def sql(self, text: str) -> str:
-        return self.sextant("sql", "-e", text).stdout.strip()
+        return self.sextant("sql", "--connect-timeout-ms", 60000, "-e", text).stdout.strip()
 
     def node(self, name: str) -> dict[str, Any]:
         """Its "pid", and its addresses "listen", "metrics", "http" and "mysql"."""
         nodes = json.loads((self.folder / "cluster.json").read_text())["nodes"]
         return dict(next(node for node in nodes if node["name"] == name))
 
-    def stop(self) -> None:
+    def stop(self, grace_ms: int = 2000) -> None:
         if any(self.folder.rglob("cluster.json")):
-            self.sextant("cluster", "down", "--grace-ms", 2000)
+            self.sextant("cluster", "down", "--grace-ms", grace_ms)
+
+    def discard(self) -> None:
+        """A graceful stop would move each journal into tables that nobody reads."""
+        self.stop(grace_ms=0)
 
 
 class Sandbox:
@@ -61,7 +65,7 @@ class Sandbox:
     def cluster(self, *options: object, name: str = "cluster", env: Environment = None) -> Cluster:
         """`options`: those of `sextant cluster up`."""
         cluster = Cluster(self.folder / name, env)
-        self._add_cleanup(cluster.stop)
+        self._add_cleanup(cluster.discard)
         cluster.sextant("cluster", "up", *options)
         return cluster
 

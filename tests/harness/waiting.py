@@ -41,7 +41,7 @@ def wait_until(condition: Callable[[], Any], what: str, timeout: float = DEADLIN
             failure = f": {error}"
             return None
 
-    if found := poll(observe, timeout=timeout):
+    if found := poll(observe, timeout=timeout, backs_off=True):
         return found
     raise AssertionError(f"waited {timeout} s in vain for {what}{failure}")
 

@@ -35,7 +35,7 @@ class AppendProcessesTest : public ::testing::Test {
  protected:
   void TearDown() override {
     EXPECT_OK(client::UseAccess({}));
-    RunCommand(Command("cluster down"));
+    RunCommand(Command("cluster down --grace-ms 0"));
     if (HasFailure()) folder_.Keep();
   }
 

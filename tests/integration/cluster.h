@@ -39,7 +39,7 @@ class Cluster {
   virtual absl::Status KillWriter() = 0;
   // Starts the writer without waiting for it to be open; Up() waits.
   virtual absl::Status StartWriter() = 0;
-  absl::Status KillAll();
+  virtual absl::Status KillAll();
 
   // Where SqlService answers, HOST:PORT.
   virtual std::string sql_endpoint() const = 0;

@@ -36,7 +36,7 @@ class ConsoleTest : public ::testing::Test {
     ASSERT_EQ(up.exit_code, 0) << up.errors;
   }
   void TearDown() override {
-    Sextant("cluster down");
+    Sextant("cluster down --grace-ms 0");
     if (HasFailure()) folder_.Keep();
   }
 

@@ -34,7 +34,7 @@ class EdgeTest : public ::testing::Test {
     clients_.clear();
     cli::Signal(edge_, SIGTERM).IgnoreError();
     EXPECT_TRUE(cli::WaitForExit(edge_, absl::Minutes(1)));
-    Sextant("cluster down");
+    Sextant("cluster down --grace-ms 0");
     if (HasFailure()) folder_.Keep();
   }
 

@@ -26,7 +26,7 @@ class HttpTest : public ::testing::Test {
     ASSERT_EQ(up.exit_code, 0) << up.errors;
   }
   void TearDown() override {
-    Sextant("cluster down");
+    Sextant("cluster down --grace-ms 0");
     if (HasFailure()) folder_.Keep();
   }
 

@@ -1,6 +1,7 @@
 // The cluster of real binaries, driven as a user drives it: by the `sextant` command.
 #include <utility>
 
+#include "absl/strings/str_join.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "local-cluster/cluster_state.h"
@@ -14,7 +15,7 @@ class ProcessCluster final : public Cluster {
  public:
   explicit ProcessCluster(ClusterOptions options) : options_(std::move(options)) {}
   ~ProcessCluster() override {
-    if (is_created_) (void)Sextant("down");
+    if (is_created_) (void)Sextant("kill all");
   }
 
   absl::Status Up() override {
@@ -33,6 +34,9 @@ class ProcessCluster final : public Cluster {
   absl::Status StartNode(const std::string& node) override { return Sextant(Text("start ", node)); }
   absl::Status KillWriter() override { return Sextant("kill writer"); }
   absl::Status StartWriter() override { return Sextant("start writer"); }
+  absl::Status KillAll() override {
+    return Sextant(Text("kill writer ", absl::StrJoin(NodeNames(), " ")));
+  }
   std::string sql_endpoint() const override { return sql_endpoint_; }
 
  private:
