@@ -20,6 +20,12 @@ foreach(package server:sextant-server command:sextant dev:libsextant-dev sqlite:
   install(FILES LICENSE DESTINATION /usr/share/doc/${package} RENAME copyright COMPONENT ${component} EXCLUDE_FROM_ALL)
   install(FILES sql/collation/LICENSE-UNICODE DESTINATION /usr/share/doc/${package} COMPONENT ${component} EXCLUDE_FROM_ALL)
 endforeach()
+# The programs contain these libraries (SextantArchives.cmake). The servers' package depends on the command's.
+foreach(library libabsl libgrpc libprotobuf libre2 librocksdb)
+  file(REAL_PATH /usr/share/doc/${library}-dev/copyright notice)
+  install(FILES ${notice} DESTINATION /usr/share/doc/sextant RENAME copyright.${library} OPTIONAL
+          COMPONENT command EXCLUDE_FROM_ALL)
+endforeach()
 install(FILES docs/guides/install.md DESTINATION /usr/share/doc/sextant-server COMPONENT server EXCLUDE_FROM_ALL)
 
 set(CPACK_GENERATOR DEB)
@@ -36,7 +42,7 @@ set(CPACK_DEBIAN_PACKAGE_SECTION database)
 
 set(CPACK_DEBIAN_SERVER_PACKAGE_NAME sextant-server)
 set(CPACK_COMPONENT_SERVER_DESCRIPTION "Storage nodes, compute nodes and edges, and the service of the agent that runs them.")
-set(CPACK_DEBIAN_SERVER_PACKAGE_DEPENDS "adduser, ca-certificates, sextant (= ${PROJECT_VERSION})") # the agent
+set(CPACK_DEBIAN_SERVER_PACKAGE_DEPENDS "adduser, ca-certificates, libcurl4, sextant (= ${PROJECT_VERSION})") # the agent
 set(CPACK_DEBIAN_SERVER_PACKAGE_CONTROL_EXTRA "")
 foreach(script postinst prerm postrm conffiles)
   list(APPEND CPACK_DEBIAN_SERVER_PACKAGE_CONTROL_EXTRA ${PROJECT_SOURCE_DIR}/deploy/package/${script})
@@ -44,7 +50,8 @@ endforeach()
 
 set(CPACK_DEBIAN_COMMAND_PACKAGE_NAME sextant)
 set(CPACK_COMPONENT_COMMAND_DESCRIPTION "The command: SQL, local clusters, status, backups.")
-set(CPACK_DEBIAN_COMMAND_PACKAGE_DEPENDS ca-certificates)  # for S3
+# S3 needs the certificates. dpkg-shlibdeps does not see the libraries, because they are loaded at their first use.
+set(CPACK_DEBIAN_COMMAND_PACKAGE_DEPENDS "ca-certificates, libcurl4, libpq5")
 set(CPACK_DEBIAN_COMMAND_PACKAGE_RECOMMENDS sextant-server)
 
 set(CPACK_DEBIAN_SQLITE_PACKAGE_NAME libsqlite3-mod-sextant)

@@ -1,8 +1,8 @@
 // See connection.h.
 #include "postgres/connection.h"
 
-#include <libpq-fe.h>
 #include <poll.h>
+#include "postgres/libpq.h"
 
 #include <algorithm>
 #include <map>
@@ -49,6 +49,7 @@ ConnectionOptions TakeOptions(PQconninfoOption* list) {
 
 // libpq's own messages quote the string, or the part of a password that it took for the host.
 absl::StatusOr<ConnectionOptions> ParseOptions(const std::string& text) {
+  RETURN_IF_ERROR(libpq.Load());
   PQconninfoOption* const list = PQconninfoParse(text.c_str(), nullptr);
   bool is_valid = list != nullptr;
   const ConnectionOptions options = TakeOptions(list);
@@ -100,6 +101,7 @@ absl::StatusOr<std::unique_ptr<Connection>> Connection::Open(const ServerAddress
                                                              Protocol protocol,
                                                              const std::string& application,
                                                              const std::atomic<bool>* stop) {
+  RETURN_IF_ERROR(libpq.Load());
   const bool is_physical = protocol == Protocol::kReplication;
   // The connection string takes the place of the first "dbname", and overrides what is before it.
   // A physical connection has no database, and ~/.pgpass lists it under "replication".

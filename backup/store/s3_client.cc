@@ -3,8 +3,8 @@
 // off.
 #include "backup/store/s3_client.h"
 
-#include <curl/curl.h>
 #include <openssl/evp.h>
+#include "common/process/libcurl.h"
 
 #include <array>
 #include <memory>
@@ -25,7 +25,7 @@ constexpr long kConnectSeconds = 10;
 // A transfer that stands still for so long is given up.
 constexpr long kStandstillSeconds = 30;
 
-using HeaderList = std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)>;
+using HeaderList = std::unique_ptr<curl_slist, void (*)(curl_slist*)>;
 
 size_t TakeBody(char* bytes, size_t size, size_t count, void* to) {
   static_cast<std::string*>(to)->append(bytes, size * count);
@@ -141,10 +141,7 @@ std::string XmlText(const std::string& xml, const std::string& tag) {
 }
 
 S3Client::S3Client(const std::string& bucket, S3Access access, const S3Retries& retries)
-    : access_(std::move(access)), retries_(retries), url_(BucketUrl(access_, bucket)) {
-  static const CURLcode initialised = curl_global_init(CURL_GLOBAL_DEFAULT);
-  (void)initialised;
-}
+    : access_(std::move(access)), retries_(retries), url_(BucketUrl(access_, bucket)) {}
 
 S3Client::~S3Client() {
   for (Handle handle : idle_) curl_easy_cleanup(handle);

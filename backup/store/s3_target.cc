@@ -1,7 +1,7 @@
 // See s3_target.h.
 #include "backup/store/s3_target.h"
 
-#include <curl/curl.h>
+#include "common/process/libcurl.h"
 
 #include <algorithm>
 #include <cctype>

@@ -5,6 +5,7 @@
 #include "backup/store/s3_target.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/process/libcurl.h"
 
 namespace sextant::backup {
 
@@ -29,6 +30,7 @@ absl::StatusOr<std::shared_ptr<ObjectStore>> OpenTarget(const std::string& text)
   if (!IsS3(text)) return std::make_shared<FolderTarget>(text);
   ASSIGN_OR_RETURN(const S3Place place, ParseS3(text));
   ASSIGN_OR_RETURN(S3Access access, S3AccessFromEnvironment());
+  RETURN_IF_ERROR(LoadCurl());
   return MakeS3Target(place, std::move(access));
 }
 

@@ -1,7 +1,7 @@
 // See edge_routes.h.
 #include "cli/command/edge_routes.h"
 
-#include <curl/curl.h>
+#include "common/process/libcurl.h"
 
 #include <algorithm>
 #include <memory>
@@ -53,6 +53,7 @@ std::string Describe(const Json& region) {
 }  // namespace
 
 absl::StatusOr<Json> StatusOfEdge(const std::string& edge) {
+  RETURN_IF_ERROR(LoadCurl());
   const std::unique_ptr<CURL, void (*)(CURL*)> handle(curl_easy_init(), curl_easy_cleanup);
   if (handle == nullptr) return absl::ResourceExhaustedError("libcurl is out of memory");
   const std::string url = Text("http://", edge, "/status");

@@ -1,7 +1,7 @@
 // See node_request.h.
 #include "edge-node/console/node_request.h"
 
-#include <curl/curl.h>
+#include "common/process/libcurl.h"
 
 #include <memory>
 
@@ -12,7 +12,7 @@
 namespace sextant::edge {
 namespace {
 
-using HeaderLines = std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)>;
+using HeaderLines = std::unique_ptr<curl_slist, void (*)(curl_slist*)>;
 
 constexpr long kConnectTimeoutMs = 1500;  // libcurl takes a long
 
@@ -75,6 +75,7 @@ absl::StatusOr<NodeReply> RequestAtNode(const std::string& address,
                                         const frontend::HttpRequest& request,
                                         absl::Duration timeout,
                                         const std::atomic<bool>& is_cancelled) {
+  RETURN_IF_ERROR(LoadCurl());
   const HeaderLines lines = HeaderLinesOf(request);
   const std::unique_ptr<CURL, void (*)(CURL*)> owner(curl_easy_init(), curl_easy_cleanup);
   CURL* const handle = owner.get();
