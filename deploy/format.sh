@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Formats every C and C++ file of the repository, or with --check lists those that are not formatted.
-# `--check STAMP` leaves out the files that have not changed since the last clean check with that stamp.
+# It reads only the files that tests/lint/unchecked_files.sh lists.
 # Only clang-format 14 (Debian 12's) counts: other versions break lines elsewhere.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -17,17 +17,11 @@ fi
 mode=(-i)
 [[ "${1:-}" == --check ]] && mode=(--dry-run -Werror)
 
-stamp="${2:-}" changed=()
-if [[ -n "$stamp" ]]; then
-  [[ "$stamp" -nt .clang-format && "$stamp" -nt deploy/format.sh ]] && changed=(-cnewer "$stamp")
-  touch "$stamp.next"
-fi
-
-# Tracked files and new ones. A file that was deleted but is still in the index is left out.
-mapfile -t known < <(git ls-files --cached --others --exclude-standard -- '*.h' '*.cc' '*.c')
-mapfile -t files < <(find "${known[@]}" "${changed[@]}" -print 2>/dev/null)
-if ((${#files[@]} > 0)); then
-  clang-format "${mode[@]}" "${files[@]}" || { echo "format: run 'make format'" >&2; exit 1; }
-fi
-[[ -z "$stamp" ]] || mv "$stamp.next" "$stamp"
+unchecked=$(tests/lint/unchecked_files.sh .clang-format)
+files=()
+while read -r file; do
+  if [[ "$file" =~ \.(h|cc|c)$ && -e "$file" ]]; then files+=("$file"); fi
+done <<<"$unchecked"
+printf '%s\n' "${files[@]}" | xargs -r -n 50 -P "$(nproc)" clang-format "${mode[@]}" ||
+  { echo "format: run 'make format'" >&2; exit 1; }
 echo "format: ${#files[@]} files"

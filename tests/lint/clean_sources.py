@@ -1,4 +1,4 @@
-"""Remembers in which sources clang-tidy found nothing: reading all of them takes both cores for ten minutes.
+"""Remembers in which sources clang-tidy found nothing: reading all of them takes two cores for about an hour.
 
 What it says of a source depends on the source, on what it includes, on the compiler's flags, the configuration and
 the packages of headers and of clang. A fingerprint holds all of these, whatever the folder of the checkout.
@@ -31,6 +31,15 @@ class CleanSources:
         for part in [self.tools, *flags, *sources, *(part for file in files for part in (file, self.text(file)))]:
             digest.update(part.replace(self.root, "").encode() + b"\0")
         return digest.hexdigest()
+
+    def affected(self, sources: list[str], flags: list[str], changed: set[str]) -> list[str]:
+        """The sources that read a changed file, or a header that is generated from one."""
+        paths = {os.path.join(self.root, path) for path in changed}
+        generated = tuple(f"/{os.path.basename(path).removesuffix('.proto')}.pb.h"
+                          for path in changed if path.endswith(".proto"))
+        return [source for source in sources
+                if any(file in paths or file.endswith(generated)
+                       for file in self.read_with([os.path.join(self.root, source)], flags))]
 
     def are_clean(self, fingerprint: str) -> bool:
         return os.path.exists(os.path.join(self.folder, fingerprint))

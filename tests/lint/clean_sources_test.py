@@ -1,6 +1,7 @@
 """A source counts as clean until something changes that clang-tidy's answer depends on."""
 
 import os
+import subprocess
 import tempfile
 import unittest
 
@@ -38,6 +39,30 @@ class CleanSourcesTest(unittest.TestCase):
             with self.subTest(path):
                 self.assertNotEqual(self.checkout("second", files={path: "int changed;\n"})[1], before)
         self.assertNotEqual(self.checkout("third", flags=["-DMORE"])[1], before)
+
+    def test_a_source_is_affected_by_what_it_reads(self):
+        sources, _ = self.checkout("first", files={"a/two.h": '#include "v1/log.pb.h"\n', "build/v1/log.pb.h": ""})
+        for path, is_read in {"a/one.cc": True, "a/two.h": True, "proto/v1/log.proto": True, "a/other.h": False,
+                              "proto/v1/sql.proto": False}.items():
+            affected = sources.affected(["a/one.cc"], [f"-I{sources.root}/build"], {path})
+            self.assertEqual(affected, ["a/one.cc"] if is_read else [], path)
+
+    def test_only_what_equals_the_checked_commit_is_left_out(self):
+        root = self.checkout("first")[0].root
+        subprocess.run("git init -q && git add . && git -c user.name=a -c user.email=a@invalid commit -qm a",
+                       shell=True, cwd=root, check=True)
+
+        def unchecked(**variables):
+            script = os.path.join(os.path.dirname(os.path.abspath(__file__)), "unchecked_files.sh")
+            environment = {"PATH": os.environ["PATH"], "LINT_CHECKED": "HEAD", **variables}
+            return set(subprocess.check_output([script, ".clang-tidy"], cwd=root, env=environment, text=True).split())
+
+        self.checkout("first", files={"a/two.h": "int changed;\n", "a/new.h": ""})
+        self.assertEqual(unchecked(), {"a/two.h", "a/new.h"})
+        self.assertIn("a/other.h", unchecked(LINT_ALL="1"))
+        self.assertIn("a/other.h", unchecked(LINT_CHECKED="unknown"))
+        self.checkout("first", files={".clang-tidy": "Checks: more"})
+        self.assertIn("a/other.h", unchecked())
 
 
 if __name__ == "__main__":

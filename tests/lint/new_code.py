@@ -3,7 +3,8 @@
 
 Run by `make lint-new` after a build, whose compile commands it takes. New C++ sources of one target are read as one
 file, for headers take most of the time. `new_code.py BUILD` takes another build folder, and `new_code.py BUILD FILE...`
-only these files and those that are compiled with them.
+only these files and those that are compiled with them. clang-tidy reads a source only if it reaches a file that
+unchecked_files.sh lists.
 """
 
 import json
@@ -95,8 +96,13 @@ def check_cpp(build: str, new: list[str], wanted: list[str]) -> list[str]:
     folder = os.path.join(build, "lint")
     os.makedirs(folder, exist_ok=True)
     targets = sources_by_target(build, {path for path in new if path.endswith(".cc")})
-    chosen = [item for item in targets.items() if not wanted or set(item[1]) & set(wanted)]
     clean = CleanSources(ROOT, CACHE)
+    unchecked = set(subprocess.check_output(["tests/lint/unchecked_files.sh", ".clang-tidy"], cwd=ROOT,
+                                            text=True).splitlines())
+    affected = {key: clean.affected(sources, shlex.split(key[1]), unchecked) for key, sources in targets.items()
+                if not wanted or set(sources) & set(wanted)}
+    chosen = [item for item in affected.items() if item[1]]
+    print(f"new code: clang-tidy checks {len(chosen)} of {len(targets)} targets", flush=True)
     with ThreadPoolExecutor(os.cpu_count()) as pool:
         found = pool.map(lambda item: tidy(clean, item[0][0], shlex.split(item[0][1]), item[1], folder), chosen)
         return [text for text in found if text]
