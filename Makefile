@@ -2,7 +2,6 @@
 # JOBS=4 and PRESET=asan|tsan|release change how, e.g. `make test PRESET=asan`.
 PRESET ?= dev
 JOBS ?= $(shell nproc)
-TEST_JOBS ?= 6
 SHIPPED := sextant sextant-storage-node sextant-compute-node sextant-edge-node
 LIBRARIES := sextant_public_client sextant_sqlite
 TARGETS ?= $(SHIPPED)
@@ -14,7 +13,7 @@ export ASAN_OPTIONS ?= detect_container_overflow=0
 export TSAN_OPTIONS ?= ignore_noninstrumented_modules=1
 
 .DEFAULT_GOAL := help
-.PHONY: help setup build build-all demo test test-compat test-frameworks lint-new bench bench-core bench-full bench-memory bench-micro fuzz lint format docs image compose-test package package-test clean
+.PHONY: help setup build build-all demo test test-all test-sanitizers releases test-compat test-frameworks lint-new bench bench-core bench-full bench-memory bench-micro fuzz lint format docs image compose-test package package-test clean
 
 help: ## Shows this list
 	@sed -nE 's/^([a-z-]+):.*## (.*)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 22
@@ -39,10 +38,18 @@ build-all:
 demo: ## Runs a cluster, real SQL, and the loss of an availability zone; cleans up after itself
 	@deploy/demo.sh
 
-test: build-all ## Runs the unit, simulation, integration and fault tests, and says what it left out; CTEST_FLAGS="-R sql"
-	@TEST_SEXTANT_FORBID_WAITS=1 ctest --test-dir $(BUILD) -j $(TEST_JOBS) --output-on-failure $(CTEST_FLAGS)
-	@python3 tests/lint/skips.py --list $(BUILD)/Testing/Temporary/LastTest.log
-	@echo "These have their own commands: make test-compat, test-frameworks, compose-test, package-test and lint-new."
+test: build-all ## Runs all unit tests, each kind of simulation and each feature, and says what it left out; CTEST_FLAGS="-R sql"
+	@tests/run.py $(BUILD) short -- $(CTEST_FLAGS)
+
+test-all: build-all ## Also runs the long tests, all seeds of the simulations, and the mutants
+	@tests/run.py $(BUILD) short long long-simulations mutants -- $(CTEST_FLAGS)
+
+test-sanitizers: build ## Runs unit tests, a failover and a zone's outage under ASan with UBSan, and under TSan
+	@deploy/install-deps.sh --sanitizers
+	@JOBS=$(JOBS) tests/sanitizers/run.sh $(BUILD)/bin $(or $(SANITIZERS),asan tsan)
+
+releases: setup ## Builds the earlier releases from their commits, for the tests of upgrades
+	@tests/fixtures/make_releases.py
 
 test-compat: ## Tests against real outside programs (tests/compat), which it installs
 	@deploy/install-deps.sh --compat

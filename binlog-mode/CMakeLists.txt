@@ -11,7 +11,7 @@ sextant_core_library(sextant_binlog_replication
 if(SEXTANT_BUILD_TESTS)
   add_library(binlog_schedules OBJECT replication/promotion_schedule_test.cc replication/schedule_test.cc)
   target_link_libraries(binlog_schedules PUBLIC sextant_options sextant_binlog_log absl::time GTest::gtest)
-  sextant_reads_headers(binlog_schedules test)
+  sextant_reads_headers(binlog_schedules optimised_test)
   sextant_mutants(mutants ${CMAKE_CURRENT_SOURCE_DIR}/replication/mutants.json
                   ${CMAKE_CURRENT_SOURCE_DIR}/replication)
   foreach(mutant IN LISTS mutants)
@@ -21,9 +21,8 @@ if(SEXTANT_BUILD_TESTS)
     sextant_reads_headers(binlog_mutant_${mutant} core)
     set_target_properties(binlog_mutant_${mutant} PROPERTIES RUNTIME_OUTPUT_DIRECTORY
                                                              ${PROJECT_BINARY_DIR}/test-bin)
-    add_test(NAME binlog_mutant_${mutant}
-             COMMAND sh -c "\"$<TARGET_FILE:binlog_mutant_${mutant}>\" 2>&1 | grep -E 'answered|applied before|not a commit prefix|invariant broken'")
-    set_tests_properties(binlog_mutant_${mutant} PROPERTIES TIMEOUT 120)
+    sextant_mutant_test(binlog_mutant_${mutant} binlog_mutant_${mutant}
+                        COMMAND sh -c "\"$<TARGET_FILE:binlog_mutant_${mutant}>\" 2>&1 | grep -E 'answered|applied before|not a commit prefix|invariant broken'")
   endforeach()
 endif()
 sextant_test(binlog_machines_test WHOLE SOURCES replication/machines_test.cc

@@ -36,7 +36,7 @@ sextant_binary(sextant RPC
           command/postgres_command.cc command/postgres_status.cc
           command/remote.cc command/remote_adoption.cc command/remote_regions.cc command/cluster.cc command/set_up_command.cc
           command/log_command.cc log/append_lines.cc log/interruption.cc log/line_records.cc log/log_list.cc log/print_records.cc
-  DEPS sextant_agent sextant_archived_changes sextant_archived_shards sextant_shard_split absl::cleanup sextant_backup sextant_edge_routes sextant_binlog_log sextant_cli sextant_cluster_client sextant_cluster
+  DEPS sextant_archives sextant_agent sextant_archived_changes sextant_archived_shards sextant_shard_split absl::cleanup sextant_backup sextant_edge_routes sextant_binlog_log sextant_cli sextant_cluster_client sextant_cluster
        sextant_fault_operations sextant_local_machines sextant_postgres sextant_quorum_bench sextant_recovery sextant_region_links sextant_rpc sextant_sessions CURL::libcurl)
 
 
@@ -44,8 +44,6 @@ sextant_test(cli_test RPC WHOLE
              SOURCES sql/dot_commands_test.cc sql/dump_test.cc sql/import_test.cc sql/row_printer_test.cc sql/shell_test.cc
                      sql/statement_splitter_test.cc
              DEPS sextant_cli sextant_sql_service sextant_sql_testing)
-if(SEXTANT_BUILD_TESTS)
-  add_test(NAME log_command_test COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/log/log_command_test.py)
-  set_tests_properties(log_command_test PROPERTIES TIMEOUT 300 LABELS integration
-                       ENVIRONMENT SEXTANT_BIN_DIR=${SEXTANT_TEST_PROGRAMS})
-endif()
+sextant_command_test(log_command_test USES cluster LABELS integration
+                     COMMAND env SEXTANT_BIN_DIR=${SEXTANT_TEST_PROGRAMS} /usr/bin/python3
+                             ${CMAKE_CURRENT_SOURCE_DIR}/log/log_command_test.py)

@@ -1,7 +1,8 @@
 # Precompiled headers. Reading those of the standard library, Abseil, gRPC and GoogleTest takes longer than compiling
 # most of our sources.
 #
-#   sextant_reads_headers(target kind)   compiles `target` with the headers of one kind: core, shell, rpc, test, rpc_test
+#   sextant_reads_headers(target kind)   compiles `target` with the headers of one kind: core, shell, rpc, test, rpc_test,
+#                                        optimised_test
 #
 # A kind that does not fit costs time, and nothing else. Sources still include what they use: clang-tidy and the
 # client library in other projects are compiled without these headers.
@@ -67,8 +68,9 @@ block()
   sextant_precompile(shell HEADERS ${shell} DEPS spdlog::spdlog OPTIONS -pthread)
   sextant_precompile(rpc HEADERS ${rpc} DEPS sextant_proto_headers spdlog::spdlog)
   if(SEXTANT_BUILD_TESTS)
-    sextant_precompile(test HEADERS ${core} ${beyond_core} ${gtest} DEPS GTest::gmock OPTIONS -O1 -pthread)
+    sextant_precompile(test HEADERS ${core} ${beyond_core} ${gtest} DEPS GTest::gmock OPTIONS -O0 -pthread)
+    sextant_precompile(optimised_test HEADERS ${core} ${beyond_core} ${gtest} DEPS GTest::gmock OPTIONS -O1 -pthread)
     sextant_precompile(rpc_test HEADERS ${rpc} ${gtest} DEPS GTest::gmock sextant_proto_headers spdlog::spdlog
-                       OPTIONS -O1)
+                       OPTIONS -O0)
   endif()
 endblock()

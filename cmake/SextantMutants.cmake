@@ -6,6 +6,13 @@
 #
 # A mutant links its changed sources before the libraries, whose own members are then left out.
 
+# They are built when their tests run, because that takes long.
+add_custom_target(sextant-mutants)
+cmake_host_system_information(RESULT SEXTANT_CORES QUERY NUMBER_OF_LOGICAL_CORES)
+sextant_command_test(mutants_build LONG USES machine LABELS mutant TIMEOUT 7200
+                     COMMAND ${CMAKE_COMMAND} --build ${PROJECT_BINARY_DIR} --target sextant-mutants --parallel ${SEXTANT_CORES})
+set_tests_properties(mutants_build PROPERTIES FIXTURES_SETUP mutants)
+
 function(sextant_mutants result table folder)
   set(tool ${PROJECT_SOURCE_DIR}/tests/simulation/mutants/apply.py)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${table} ${tool})
@@ -13,6 +20,7 @@ function(sextant_mutants result table folder)
                   OUTPUT_VARIABLE lines OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
   string(REPLACE ";" "," lines "${lines}")
   string(REPLACE "\n" ";" lines "${lines}")
+  set_property(GLOBAL APPEND PROPERTY SEXTANT_MUTANT_TABLES ${table} ${folder})
   set(ids)
   foreach(line IN LISTS lines)
     string(REPLACE "," ";" files "${line}")

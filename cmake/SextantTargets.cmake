@@ -3,7 +3,6 @@
 #   sextant_core_library(name [PROTOBUF] SOURCES ... [ALONE ...] DEPS ...)
 #                                                                 pure: no I/O, threads, clocks, gRPC, RocksDB, SQLite
 #   sextant_library(name [RPC] SOURCES ... [ALONE ...] DEPS ...)  a shell: may link anything
-#   sextant_test(name [RPC] SOURCES ... DEPS ...)                 a GoogleTest binary, registered with CTest
 #   sextant_binary(name [RPC] SOURCES ... DEPS ...)               an executable in build/bin
 #
 # Sources are compiled in units (SextantUnits.cmake), but for those listed as ALONE. RPC says that they read the
@@ -14,6 +13,7 @@
 # as values. tests/lint/check.py reads these calls and checks the includes, so a call must spell out its sources.
 
 include(SextantSystem)
+include(SextantTests)
 include(SextantUnits)
 
 add_library(sextant_options INTERFACE)
@@ -121,41 +121,4 @@ function(sextant_binary name)
   else()
     sextant_reads_headers(${name} shell)
   endif()
-endfunction()
-
-# One binary per call; every TEST in it is its own CTest case, so that they run in parallel.
-function(sextant_test name)
-  cmake_parse_arguments(ARG "RPC;WHOLE" "TIMEOUT;ALONE" "SOURCES;DEPS;LABELS" ${ARGN})
-  if(NOT SEXTANT_BUILD_TESTS)
-    return()
-  endif()
-  if(NOT ARG_TIMEOUT)
-    set(ARG_TIMEOUT 300)
-  endif()
-  if(SEXTANT_FILES_A_UNIT GREATER 6) # a test is changed often, and waited for
-    set(SEXTANT_FILES_A_UNIT 6)
-  endif()
-  sextant_units(units ${name} ${ARG_SOURCES})
-  add_executable(${name} ${units})
-  target_compile_options(${name} PRIVATE -O1) # takes a third less time to compile
-  target_link_libraries(${name} PRIVATE sextant_options ${ARG_DEPS} sextant_test_folders
-                                        GTest::gmock GTest::gtest GTest::gtest_main)
-  if(ARG_RPC)
-    sextant_reads_headers(${name} rpc_test)
-  else()
-    sextant_reads_headers(${name} test)
-  endif()
-  set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/test-bin)
-  if(ARG_WHOLE) # fast unit tests: one process for the whole binary
-    add_test(NAME ${name} COMMAND ${name})
-    set_tests_properties(${name} PROPERTIES TIMEOUT ${ARG_TIMEOUT} LABELS "${ARG_LABELS}")
-    return()
-  endif()
-  set(discovery TEST_PREFIX "${name}:" DISCOVERY_MODE PRE_TEST NO_PRETTY_VALUES)
-  set(properties PROPERTIES TIMEOUT ${ARG_TIMEOUT} LABELS "${ARG_LABELS}")
-  if(ARG_ALONE) # a filter for tests that fill a small machine by themselves: no other runs beside them
-    gtest_discover_tests(${name} ${discovery} TEST_FILTER ${ARG_ALONE} ${properties} RUN_SERIAL ON)
-    list(APPEND discovery TEST_FILTER -${ARG_ALONE})
-  endif()
-  gtest_discover_tests(${name} ${discovery} ${properties})
 endfunction()

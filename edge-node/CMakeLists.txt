@@ -26,7 +26,7 @@ sextant_library(sextant_console_proxy RPC SOURCES console/console_proxy.cc conso
 sextant_binary(sextant-edge-node RPC SOURCES server/main.cc server/edge_flags.cc server/edge_node.cc server/edge_status.cc
                        server/edge_databases.cc server/edge_health.cc server/edge_regions.cc server/edge_shards.cc server/edge_tls.cc
                DEPS sextant_cluster_shards sextant_database_list sextant_router_backend sextant_edge_sessions sextant_frontend
-                    sextant_file_watch sextant_route_watch sextant_rpc sextant_allocator sextant_json sextant_console_proxy)
+                    sextant_file_watch sextant_route_watch sextant_rpc sextant_allocator sextant_archives sextant_json sextant_console_proxy)
 sextant_test(edge_node_test RPC WHOLE
              SOURCES regions/region_book_test.cc
                      router/router_test.cc routes/route_watch_test.cc sessions/edge_logins_test.cc

@@ -10,12 +10,12 @@ set_target_properties(example_engine PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJE
 add_executable(example_replicated_store replicated_store/main.cc)
 target_link_libraries(example_replicated_store PRIVATE sextant_client)
 set_target_properties(example_replicated_store PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/test-bin)
-add_test(NAME example_replicated_store
-         COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/replicated_store/store_test.py
-                 $<TARGET_FILE:example_replicated_store>)
-set_tests_properties(example_replicated_store PROPERTIES TIMEOUT 300 LABELS integration
-                     ENVIRONMENT SEXTANT_BIN_DIR=${SEXTANT_TEST_PROGRAMS})
+sextant_command_test(example_replicated_store USES cluster LABELS integration
+                     COMMAND env SEXTANT_BIN_DIR=${SEXTANT_TEST_PROGRAMS} /usr/bin/python3
+                             ${CMAKE_CURRENT_SOURCE_DIR}/replicated_store/store_test.py
+                             $<TARGET_FILE:example_replicated_store>)
 
-sextant_test(examples_test WHOLE SOURCES examples_test.cc ${PROJECT_SOURCE_DIR}/tests/integration/command.cc
-             DEPS sextant_base TIMEOUT 900 LABELS integration)
+sextant_test(examples_test WHOLE USES cluster LABELS integration
+             SOURCES examples_test.cc ${PROJECT_SOURCE_DIR}/tests/integration/command.cc
+             DEPS sextant_base)
 add_dependencies(examples_test example_cpp example_engine sextant_test_programs)

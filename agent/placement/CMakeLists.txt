@@ -13,9 +13,8 @@ if(SEXTANT_BUILD_TESTS)
   sextant_mutants(mutants ${CMAKE_CURRENT_SOURCE_DIR}/mutants.json ${CMAKE_CURRENT_SOURCE_DIR})
   add_executable(placement_mutant_G5 rest_test.cc ${G5_SOURCES})
   target_link_libraries(placement_mutant_G5 PRIVATE sextant_placement_model GTest::gmock GTest::gtest_main)
-  sextant_reads_headers(placement_mutant_G5 test)
+  sextant_reads_headers(placement_mutant_G5 optimised_test)
   set_target_properties(placement_mutant_G5 PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/test-bin)
-  add_test(NAME placement_mutant_G5
-           COMMAND sh -c "\"$<TARGET_FILE:placement_mutant_G5>\" --gtest_filter='*StopsMoving' 2>&1 | grep 'the moves do not end'")
-  set_tests_properties(placement_mutant_G5 PROPERTIES TIMEOUT 120)
+  sextant_mutant_test(placement_mutant_G5 placement_mutant_G5
+                      COMMAND sh -c "\"$<TARGET_FILE:placement_mutant_G5>\" --gtest_filter='*StopsMoving' 2>&1 | grep 'the moves do not end'")
 endif()

@@ -9,8 +9,6 @@ sextant_library(sextant_quorum_bench RPC SOURCES disk_floor.cc quorum_report.cc 
 
 sextant_test(generators_test RPC WHOLE SOURCES latency_chart_test.cc quorum_test.cc workload_test.cc
              DEPS sextant_quorum_bench)
-if(SEXTANT_BUILD_TESTS)
-  add_test(NAME bench_command_test COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/bench_command_test.py)
-  set_tests_properties(bench_command_test PROPERTIES TIMEOUT 300 LABELS integration
-                       ENVIRONMENT SEXTANT_BIN_DIR=${SEXTANT_TEST_PROGRAMS})
-endif()
+sextant_command_test(bench_command_test USES load LABELS integration
+                     COMMAND env SEXTANT_BIN_DIR=${SEXTANT_TEST_PROGRAMS} /usr/bin/python3
+                             ${CMAKE_CURRENT_SOURCE_DIR}/bench_command_test.py)

@@ -56,8 +56,7 @@ set_target_properties(sextant_sqlite sextant_sqlite_client PROPERTIES
 if(SEXTANT_BUILD_TESTS AND NOT SEXTANT_SANITIZER)
   add_library(sextant_foreign MODULE foreign.c)
   # Debian's own: others may be built without extensions.
-  add_test(NAME extension_cluster_test
-           COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/cluster_test.py $<TARGET_FILE_DIR:sextant>
-                   $<TARGET_FILE:sextant_sqlite> $<TARGET_FILE:sextant_foreign>)
-  set_tests_properties(extension_cluster_test PROPERTIES TIMEOUT 300 LABELS integration)
+  sextant_command_test(extension_cluster_test USES cluster LABELS integration
+                       COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/cluster_test.py $<TARGET_FILE_DIR:sextant>
+                               $<TARGET_FILE:sextant_sqlite> $<TARGET_FILE:sextant_foreign>)
 endif()

@@ -14,9 +14,10 @@ sextant_test(writer_test WHOLE
 # A unit test must catch this mutant.
 if(SEXTANT_BUILD_TESTS)
   sextant_mutants(mutants ${CMAKE_CURRENT_SOURCE_DIR}/mutants.json ${CMAKE_CURRENT_SOURCE_DIR})
-  block()
-    set(SEXTANT_FILES_A_UNIT 1) # a mutant's sources are made while building
-    sextant_test(lease_mutant WHOLE SOURCES writer_membership_test.cc ${L1_SOURCES} DEPS sextant_writer)
-  endblock()
+  add_executable(lease_mutant writer_membership_test.cc ${L1_SOURCES})
+  target_link_libraries(lease_mutant PRIVATE sextant_writer GTest::gmock GTest::gtest_main)
+  sextant_reads_headers(lease_mutant test)
+  set_target_properties(lease_mutant PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/test-bin)
+  sextant_mutant_test(lease_mutant lease_mutant COMMAND lease_mutant)
   set_tests_properties(lease_mutant PROPERTIES PASS_REGULAR_EXPRESSION "FAILED  . ReusedSlotStory.TheNewMemberInheritsNoLease")
 endif()

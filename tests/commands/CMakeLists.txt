@@ -1,12 +1,14 @@
 # These run the `sextant` command, as its users do.
-sextant_test(cli_command_test RPC
+sextant_test(cli_command_test RPC USES cluster LABELS integration
              SOURCES archive_history_test.cc follower_test.cc backup_test.cc command_test.cc folder_test.cc prompt_test.cc
                      region_fencing_test.cc region_test.cc restore_point_test.cc volume_repair_test.cc region_access_test.cc
-             DEPS sextant_cluster sextant_sql_service sextant_sql_testing TIMEOUT 300 LABELS integration)
-sextant_test(changes_command_test SOURCES changes_test.cc
-             DEPS sextant::client SQLite::SQLite3 nlohmann_json::nlohmann_json TIMEOUT 300 LABELS integration)
-sextant_test(other_engine_test RPC SOURCES other_engine_test.cc raw_backup_test.cc
-             DEPS sextant_client sextant_cluster TIMEOUT 300 LABELS integration)
+             DEPS sextant_cluster sextant_sql_service sextant_sql_testing)
+sextant_test(changes_command_test USES cluster LABELS integration
+             SOURCES changes_test.cc
+             DEPS sextant::client SQLite::SQLite3 nlohmann_json::nlohmann_json)
+sextant_test(other_engine_test RPC USES cluster LABELS integration
+             SOURCES other_engine_test.cc raw_backup_test.cc
+             DEPS sextant_client sextant_cluster)
 foreach(test IN ITEMS cli_command_test changes_command_test other_engine_test)
   add_dependencies(${test} sextant_test_programs)
 endforeach()

@@ -16,9 +16,8 @@ function(sextant_fuzz_target name)
   else()
     add_executable(fuzz_${name} ${ARG_SOURCES})
     target_link_libraries(fuzz_${name} PRIVATE sextant_fuzz_runner)
-    add_test(NAME fuzz_${name}
-             COMMAND fuzz_${name} --mutations ${ARG_MUTATIONS} ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name})
-    set_tests_properties(fuzz_${name} PROPERTIES TIMEOUT 120 LABELS fuzz)
+    sextant_command_test(fuzz_${name} LABELS fuzz
+                         COMMAND fuzz_${name} --mutations ${ARG_MUTATIONS} ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name})
   endif()
   target_link_libraries(fuzz_${name} PRIVATE sextant_options sextant_fuzz_support ${ARG_DEPS})
   sextant_reads_headers(fuzz_${name} shell)

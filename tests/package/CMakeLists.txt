@@ -1,14 +1,12 @@
 # What is installed serves other projects. Not with a sanitizer, whose flags they would need as well.
 if(NOT SEXTANT_SANITIZER)
-  add_test(NAME install COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/install_test.sh ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
-  set_tests_properties(install PROPERTIES TIMEOUT 1500 LABELS package)
+  sextant_command_test(install LABELS package
+                       COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/install_test.sh ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
 endif()
 
-add_test(NAME build_after_upgrade
-         COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/build_test.py ${CMAKE_CXX_COMPILER})
-add_test(NAME released_interfaces
-         COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/released_interfaces_test.py ${SEXTANT_TEST_PROGRAMS})
-set_tests_properties(build_after_upgrade released_interfaces PROPERTIES TIMEOUT 600 LABELS package)
+sextant_command_test(build_after_upgrade LABELS package
+                     COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/build_test.py ${CMAKE_CXX_COMPILER})
+sextant_python_test(released_interfaces LABELS package SCRIPT released_interfaces_test.py)
 
 # They only have to compile and link. The test "install" also compiles them with the installed and the released headers.
 add_executable(released_client released_client.cc)

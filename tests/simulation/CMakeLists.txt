@@ -60,14 +60,9 @@ set_source_files_properties(run/build_info.cc PROPERTIES SKIP_PRECOMPILE_HEADERS
                             COMPILE_DEFINITIONS SEXTANT_COMMIT="${SEXTANT_COMMIT}")
 sextant_simulator(sextant-simulator "")
 
-set(timeout 3600) # CI runs these tests at a low priority
-
-# Built when their tests run, or when asked for: they take a tenth of all that there is to compile.
 sextant_mutants(mutants ${CMAKE_CURRENT_SOURCE_DIR}/mutants/mutants.json ${PROJECT_SOURCE_DIR})
 add_custom_target(sextant-simulator-mutants)
-add_test(NAME mutants_build
-         COMMAND ${CMAKE_COMMAND} --build ${PROJECT_BINARY_DIR} --target sextant-simulator-mutants --parallel 2)
-set_tests_properties(mutants_build PROPERTIES TIMEOUT 3000 LABELS simulation FIXTURES_SETUP mutants COST 60)
+add_dependencies(sextant-mutants sextant-simulator-mutants)
 function(sextant_simulator_mutant table mutant)
   sextant_simulator(sextant-simulator-${mutant} ${mutant} ${ARGN})
   set_target_properties(sextant-simulator-${mutant} PROPERTIES
@@ -76,10 +71,9 @@ function(sextant_simulator_mutant table mutant)
   if(NOT ${mutant}_IS_TESTED)
     return()
   endif()
-  add_test(NAME mutant_${mutant}
-           COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/mutants/mutant_test.py
-                   $<TARGET_FILE:sextant-simulator> ${table} ${mutant} 3000)
-  set_tests_properties(mutant_${mutant} PROPERTIES TIMEOUT ${timeout} LABELS simulation FIXTURES_REQUIRED mutants)
+  sextant_mutant_test(mutant_${mutant} sextant-simulator-${mutant}
+                      COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/mutants/mutant_test.py
+                              $<TARGET_FILE:sextant-simulator> ${table} ${mutant} 3000)
 endfunction()
 foreach(mutant IN LISTS mutants)
   sextant_simulator_mutant(${CMAKE_CURRENT_SOURCE_DIR}/mutants/mutants.json ${mutant} ${${mutant}_SOURCES})
@@ -95,41 +89,42 @@ foreach(mutant IN LISTS mutants)
   endif()
 endforeach()
 
+# CI runs the long ones at a low priority, so they have more time.
+function(simulation name)
+  cmake_parse_arguments(ARG "" "" "OPTIONS" ${ARGN})
+  sextant_command_test(simulation_${name} ${ARG_UNPARSED_ARGUMENTS} TIMEOUT 3600 LABELS simulation
+                       COMMAND sextant-simulator ${ARG_OPTIONS})
+endfunction()
+
+# `make test` runs the first eighth of the seeds, and `make test-all` the others too.
+function(sweep name first last)
+  math(EXPR last_short "${first} + (${last} - ${first}) / 8")
+  math(EXPR first_long "${last_short} + 1")
+  simulation(${name} OPTIONS ${ARGN} --seeds ${first}-${last_short})
+  simulation(${name}_long LONG OPTIONS ${ARGN} --seeds ${first_long}-${last})
+endfunction()
+
 # Fresh seeds each time, printed; and fixed ones twice, with equal traces.
-add_test(NAME simulation_fresh COMMAND sextant-simulator --fresh 200)
-add_test(NAME simulation_twice COMMAND sextant-simulator --regions --seeds 1-100 --twice)
-add_test(NAME simulation_regions COMMAND sextant-simulator --regions --every-day --seeds 101-130)
-add_test(NAME simulation_copied_regions COMMAND sextant-simulator --regions --every-day --copied-regions --seeds 551-580)
-add_test(NAME simulation_changed_regions
-         COMMAND sextant-simulator --regions --every-day --copied-regions --changed-regions --seeds 1-40)
-set_tests_properties(simulation_changed_regions PROPERTIES TIMEOUT ${timeout} LABELS simulation COST 30)
-add_test(NAME simulation_many_groups COMMAND sextant-simulator --many-groups --regions --copied-regions --seeds 1-100)
-set_tests_properties(simulation_many_groups PROPERTIES TIMEOUT ${timeout} LABELS simulation COST 30)
-add_test(NAME simulation_stalls COMMAND sextant-simulator --stalls --seeds 1-40)
-set_tests_properties(simulation_stalls PROPERTIES TIMEOUT ${timeout} LABELS simulation COST 30)
+simulation(fresh OPTIONS --fresh 25)
+simulation(fresh_long LONG OPTIONS --fresh 175)
+sweep(twice 1 100 --regions --twice)
+sweep(regions 101 130 --regions --every-day)
+sweep(copied_regions 551 580 --regions --every-day --copied-regions)
+sweep(changed_regions 1 40 --regions --every-day --copied-regions --changed-regions)
+sweep(many_groups 1 100 --many-groups --regions --copied-regions)
+sweep(stalls 1 40 --stalls)
 # Streams fall silent while a recovery writes its tail back.
-add_test(NAME simulation_stalled_recovery COMMAND sextant-simulator --seed 1798638523428324)
-set_tests_properties(simulation_stalled_recovery PROPERTIES TIMEOUT ${timeout} LABELS simulation)
-add_test(NAME simulation_damaged_ends COMMAND sextant-simulator --damaged-ends --seeds 1-40)
-set_tests_properties(simulation_damaged_ends PROPERTIES TIMEOUT ${timeout} LABELS simulation)
-add_test(NAME simulation_repair COMMAND sextant-simulator --repair --seeds 1-80)
-set_tests_properties(simulation_repair PROPERTIES TIMEOUT ${timeout} LABELS simulation COST 30)
-set_tests_properties(simulation_copied_regions simulation_fresh simulation_regions simulation_twice
-                     PROPERTIES TIMEOUT ${timeout} LABELS simulation COST 30) # begun early, or the run would end with them alone
-add_test(NAME simulation_forced_promotions COMMAND sextant-simulator --forced-promotions --seeds 1-15 --twice)
-set_tests_properties(simulation_forced_promotions PROPERTIES TIMEOUT ${timeout} LABELS simulation COST 30)
-add_test(NAME simulation_placement COMMAND sextant-simulator --placement --seeds 1-30)
-add_test(NAME simulation_placement_twice COMMAND sextant-simulator --placement --seeds 31-33 --twice)
-set_tests_properties(simulation_placement simulation_placement_twice PROPERTIES TIMEOUT ${timeout} LABELS simulation COST 30)
-add_test(NAME simulation_copies COMMAND sextant-simulator --copies --seeds 1-40 --twice)
-set_tests_properties(simulation_copies PROPERTIES TIMEOUT ${timeout} LABELS simulation COST 30)
-add_test(NAME simulation_branches COMMAND sextant-simulator --branches --seeds 1-40 --twice)
-set_tests_properties(simulation_branches PROPERTIES TIMEOUT ${timeout} LABELS simulation)
-add_test(NAME simulation_records COMMAND sextant-simulator --records --seeds 1-30)
-add_test(NAME simulation_records_twice COMMAND sextant-simulator --records --seeds 31-33 --twice)
-set_tests_properties(simulation_records simulation_records_twice PROPERTIES TIMEOUT ${timeout} LABELS simulation COST 30)
-add_test(NAME simulation_shards COMMAND sextant-simulator --shards --seeds 1-12)
-add_test(NAME simulation_shards_twice COMMAND sextant-simulator --shards --seeds 13-14 --twice)
-set_tests_properties(simulation_shards simulation_shards_twice PROPERTIES TIMEOUT ${timeout} LABELS simulation COST 30)
+simulation(stalled_recovery OPTIONS --seed 1798638523428324)
+sweep(damaged_ends 1 40 --damaged-ends)
+sweep(repair 1 80 --repair)
+sweep(forced_promotions 1 15 --forced-promotions --twice)
+sweep(placement 1 30 --placement)
+sweep(placement_twice 31 33 --placement --twice)
+sweep(copies 1 40 --copies --twice)
+sweep(branches 1 40 --branches --twice)
+sweep(records 1 30 --records)
+sweep(records_twice 31 33 --records --twice)
+sweep(shards 1 12 --shards)
+sweep(shards_twice 13 14 --shards --twice)
 
 add_subdirectory(fleet)

@@ -7,7 +7,7 @@ sextant_units(units fleet_models agent.cc checker.cc commands.cc controller.cc f
 add_library(fleet_models OBJECT ${units})
 target_compile_options(fleet_models PRIVATE -O1)
 target_link_libraries(fleet_models PUBLIC sextant_options sextant_fleet_locations GTest::gmock GTest::gtest)
-sextant_reads_headers(fleet_models rpc_test)
+sextant_reads_headers(fleet_models rpc)
 
 function(fleet_simulator target)
   add_executable(${target} ${ARGN})
@@ -15,8 +15,7 @@ function(fleet_simulator target)
   set_target_properties(${target} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/test-bin)
 endfunction()
 fleet_simulator(fleet_simulation)
-add_test(NAME fleet_simulation COMMAND fleet_simulation)
-set_tests_properties(fleet_simulation PROPERTIES TIMEOUT ${timeout} LABELS simulation COST 30)
+sextant_command_test(fleet_simulation LABELS simulation COMMAND fleet_simulation)
 
 sextant_mutants(mutants ${CMAKE_CURRENT_SOURCE_DIR}/mutants.json ${PROJECT_SOURCE_DIR}/agent/core)
 foreach(mutant IN LISTS mutants)
@@ -24,7 +23,6 @@ foreach(mutant IN LISTS mutants)
   sextant_reads_headers(fleet_mutant_${mutant} rpc)
   # The first two letters of its name are the rule that it must break.
   string(SUBSTRING ${mutant} 0 2 rule)
-  add_test(NAME fleet_mutant_${mutant}
-           COMMAND sh -c "\"$<TARGET_FILE:fleet_mutant_${mutant}>\" --gtest_filter='*Invariants*' 2>&1 | grep 'violation with seed.* ${rule}:'")
-  set_tests_properties(fleet_mutant_${mutant} PROPERTIES TIMEOUT ${timeout} LABELS simulation)
+  sextant_mutant_test(fleet_mutant_${mutant} fleet_mutant_${mutant}
+                      COMMAND sh -c "\"$<TARGET_FILE:fleet_mutant_${mutant}>\" --gtest_filter='*Invariants*' 2>&1 | grep 'violation with seed.* ${rule}:'")
 endforeach()

@@ -3,6 +3,7 @@
 
   apply.py list TABLE                      one line a mutant: ID;IS-TESTED;FILE;FILE...
   apply.py write TABLE ID SOURCE-DIR OUT-DIR   the files of that mutant, changed, below OUT-DIR
+  apply.py check TABLE SOURCE-DIR ...      only that every mutant of each table still applies
 
 Fails, naming the mutant and the file, where an edit's old text does not stand exactly once.
 """
@@ -10,6 +11,7 @@ Fails, naming the mutant and the file, where an edit's old text does not stand e
 import json
 import os
 import sys
+import tempfile
 
 
 def mutants(table):
@@ -35,7 +37,7 @@ def write(mutant, source_dir, out_dir):
             count = text.count(edit["old"])
             if count != 1:
                 sys.exit(f"mutant {mutant['id']}: its text stands {count} times in {name}, must once: "
-                         f"bring tests/simulation/mutants/mutants.json up to date\n{edit['old']}")
+                         f"bring its mutants.json up to date\n{edit['old']}")
             text = text.replace(edit["old"], edit["new"])
         path = os.path.join(out_dir, name)
         os.makedirs(os.path.dirname(path), exist_ok=True)
@@ -43,11 +45,22 @@ def write(mutant, source_dir, out_dir):
             out.write(text)
 
 
+def check(tables, source_dirs):
+    with tempfile.TemporaryDirectory() as out_dir:
+        for table, source_dir in dict(zip(tables, source_dirs)).items():
+            entries = mutants(table)
+            for mutant in entries.values():
+                write(mutant, source_dir, out_dir)
+            print(f"{table}: {len(entries)} mutants apply")
+
+
 def main(arguments):
     command, table = arguments[0], mutants(arguments[1])
     if command == "list":
         for mutant in table.values():
             print(";".join([mutant["id"], str(int(mutant["is_tested"]))] + files_of(mutant)))
+    elif command == "check":
+        check(arguments[1::2], arguments[2::2])
     else:
         write(table[arguments[2]], arguments[3], arguments[4])
 

@@ -1,0 +1,79 @@
+#!/usr/bin/env python3
+"""Runs parts of the tests with CTest, and ends with their times and with what it has left out.
+
+    run.py BUILD PART... [-- CTEST-FLAGS]
+
+The parts are short, long, long-simulations and mutants. Each test is in one of them (cmake/SextantTests.cmake).
+"""
+
+import os
+import re
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+# CTest's flags that choose the tests of each part.
+PARTS = {
+    "short": ["-LE", "^long$"],
+    "long": ["-L", "^long$", "-LE", "^(simulation|mutant)$"],
+    "long-simulations": ["-L", "^long$", "-L", "^simulation$"],
+    "mutants": ["-L", "^mutant$"],
+}
+# A test takes as many slots as cmake/SextantTests.cmake says.
+SLOTS_PER_CORE = 6
+OWN_COMMANDS = "make test-compat, test-frameworks, test-sanitizers, compose-test, package-test and lint-new"
+
+
+class Part:
+    """It has a folder of its own for CTest's log, so that parts can run at the same time."""
+
+    def __init__(self, build: Path, name: str, flags: list[str]) -> None:
+        folder = build / "parts" / name
+        folder.mkdir(parents=True, exist_ok=True)
+        (folder / "CTestTestfile.cmake").write_text(f"subdirs([[{build}]])\n")
+        self.name = name
+        self.log = folder / "Testing" / "Temporary" / "LastTest.log"
+        self.flags = ["--test-dir", str(folder), *PARTS[name], *flags]
+
+    def passes(self) -> bool:
+        slots = os.environ.get("TEST_JOBS") or SLOTS_PER_CORE * len(os.sched_getaffinity(0))
+        return subprocess.run(["ctest", "--parallel", str(slots), "--output-on-failure", *self.flags],
+                              env={**os.environ, "TEST_SEXTANT_FORBID_WAITS": "1"}, check=False).returncode == 0
+
+
+def count_tests(build: Path, flags: list[str]) -> int:
+    listing = subprocess.run(["ctest", "--test-dir", build, "--show-only", *flags], stdout=subprocess.PIPE, text=True,
+                             check=True).stdout
+    return len(re.findall(r"^ +Test +#\d+:", listing, re.MULTILINE))
+
+
+def main(arguments: list[str]) -> int:
+    end = arguments.index("--") if "--" in arguments else len(arguments)
+    names, flags = arguments[1:end], arguments[end + 1:]
+    if not names or not set(names) <= set(PARTS):
+        sys.exit(__doc__)
+    build = Path(arguments[0]).resolve()
+    counts = {name: count_tests(build, [*chosen, *flags]) for name, chosen in PARTS.items()}
+    parts = [Part(build, name, flags) for name in names if counts[name]]
+
+    summary = [] if parts else ["FAILED: no test was chosen"]
+    all_pass = bool(parts)
+    for part in parts:
+        began = time.monotonic()
+        passed = part.passes()
+        all_pass &= passed
+        summary.append(f"{'PASSED' if passed else 'FAILED'}: {part.name}, {counts[part.name]} tests in "
+                       f"{(time.monotonic() - began) / 60:.1f} minutes")
+    if parts:
+        skips = Path(__file__).parent / "lint" / "skips.py"
+        subprocess.run([sys.executable, "-B", skips, "--list", *(part.log for part in parts)], check=True)
+    print(*summary, sep="\n")
+    if left_out := [f"{name} ({count} tests)" for name, count in counts.items() if count and name not in names]:
+        print(f"Left out: {', '.join(left_out)}. `make test-all` runs them too.")
+    print(f"These have their own commands: {OWN_COMMANDS}.")
+    return 0 if all_pass else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))
