@@ -31,7 +31,7 @@ absl::StatusOr<Reply> Session::Execute(Request request) {
     // parsing does.
     alignas(8) char first_block[kArenaBlockBytes];
     google::protobuf::Arena arena(first_block, sizeof first_block);
-    auto* const response = google::protobuf::Arena::CreateMessage<v1::SqlResponse>(&arena);
+    auto* const response = v1::SqlResponse::default_instance().New(&arena);
     RETURN_IF_ERROR(calls_->Receive(response));
     RETURN_IF_ERROR(AddTo(&reply, response));
     is_last = response->is_last();

@@ -1,15 +1,23 @@
-# Everything Sextant links, found in the packages of Debian 12 or 13 (deploy/install-deps.sh).
+# Everything Sextant links, from the system's packages (deploy/install-deps.sh) or from CMAKE_PREFIX_PATH.
 # The client library's come first; its package asks for them, too (sextant-config.cmake).
 find_package(Threads REQUIRED)
 find_package(absl REQUIRED)
 find_package(OpenSSL REQUIRED)
-find_package(Protobuf REQUIRED)
 include(sextant-re2)
 find_package(gRPC CONFIG REQUIRED)
+# gRPC loads the Protobuf that it was built with, and that package clashes with CMake's module.
+if(NOT TARGET protobuf::libprotobuf)
+  find_package(Protobuf REQUIRED)
+endif()
 if(SEXTANT_CLIENT_ONLY)
   return()
 endif()
 
+# What common/rpc/logging.cc needs to receive gRPC's log lines.
+if(gRPC_VERSION VERSION_GREATER_EQUAL 1.65)
+  set(SEXTANT_GRPC_LOG absl::log_globals absl::log_initialize absl::log_sink_registry)
+endif()
+find_package(httplib CONFIG QUIET) # It comes before RocksDB, whose module for zstd would hide the package of zstd.
 find_package(RocksDB CONFIG REQUIRED)
 find_package(spdlog CONFIG REQUIRED)
 find_package(prometheus-cpp CONFIG REQUIRED)
@@ -27,12 +35,24 @@ endif()
 find_path(XXHASH_INCLUDE_DIR xxhash.h REQUIRED) # used as a header alone
 find_path(CLI11_INCLUDE_DIR CLI/CLI.hpp REQUIRED)
 find_package(nlohmann_json CONFIG REQUIRED)
-# HTTP, as a client and for /metrics. The classes of cpp-httplib differ by how its library was built, which
-# its package tells pkg-config alone.
+# HTTP, as a client and for /metrics.
 add_library(sextant_http_client INTERFACE)
-target_link_libraries(sextant_http_client INTERFACE cpp-httplib OpenSSL::SSL OpenSSL::Crypto)
-target_compile_definitions(sextant_http_client INTERFACE
-  CPPHTTPLIB_OPENSSL_SUPPORT CPPHTTPLIB_ZLIB_SUPPORT CPPHTTPLIB_BROTLI_SUPPORT)
+if(httplib_FOUND)
+  target_link_libraries(sextant_http_client INTERFACE httplib::httplib)
+else()
+  find_path(HTTPLIB_INCLUDE_DIR httplib.h REQUIRED)
+  target_include_directories(sextant_http_client SYSTEM INTERFACE ${HTTPLIB_INCLUDE_DIR})
+  # Only a library beside the header fits it. Without one, the header has all the code.
+  cmake_path(GET HTTPLIB_INCLUDE_DIR PARENT_PATH httplib_prefix)
+  find_library(HTTPLIB_LIBRARY cpp-httplib PATHS ${httplib_prefix} PATH_SUFFIXES lib/${CMAKE_LIBRARY_ARCHITECTURE} lib
+               NO_DEFAULT_PATH)
+  if(HTTPLIB_LIBRARY) # The classes differ by how the library was built, and these are Debian's options.
+    target_link_libraries(sextant_http_client INTERFACE ${HTTPLIB_LIBRARY})
+    target_compile_definitions(sextant_http_client INTERFACE CPPHTTPLIB_ZLIB_SUPPORT CPPHTTPLIB_BROTLI_SUPPORT)
+  endif()
+endif()
+target_link_libraries(sextant_http_client INTERFACE OpenSSL::SSL OpenSSL::Crypto)
+target_compile_definitions(sextant_http_client INTERFACE CPPHTTPLIB_OPENSSL_SUPPORT)
 # MariaDB's client library, by which fault runs and benchmarks speak MySQL's protocol.
 find_path(MARIADB_INCLUDE_DIR mariadb/mysql.h REQUIRED)
 find_library(MARIADB_LIBRARY mariadb REQUIRED)

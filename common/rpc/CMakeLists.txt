@@ -23,7 +23,7 @@ sextant_library(sextant_rpc RPC
           own_threads.cc server.cc server_watchdog.cc
   DEPS sextant_access sextant_args sextant_cannot_listen sextant_connect sextant_node_status sextant_base sextant_proto sextant_channel sextant_failpoint sextant_file sextant_wire gRPC::grpc++_reflection prometheus-cpp::core
        sextant_stuck_detector absl::symbolize absl::synchronization OpenSSL::SSL sextant_systemd spdlog::spdlog yaml-cpp sextant_json)
-target_link_libraries(sextant_rpc PRIVATE sextant_http_client)
+target_link_libraries(sextant_rpc PRIVATE sextant_http_client ${SEXTANT_GRPC_LOG})
 target_compile_definitions(sextant_rpc PRIVATE SEXTANT_VERSION="${PROJECT_VERSION}")
 
 sextant_test(rpc_test RPC WHOLE

@@ -1,7 +1,7 @@
 // spdlog with a JSON formatter and fields. See logging.h.
 #include "common/rpc/logging.h"
 
-#include <grpc/support/log.h>
+#include <grpcpp/version_info.h>
 #include <spdlog/pattern_formatter.h>
 #include <spdlog/sinks/sink.h>
 #include <spdlog/spdlog.h>
@@ -14,6 +14,16 @@
 #include "common/base/printable.h"
 #include "common/json/json_text.h"
 #include "common/rpc/log_queue.h"
+
+// gRPC logs through Abseil from version 1.65 on.
+#if GRPC_CPP_VERSION_MAJOR > 1 || GRPC_CPP_VERSION_MINOR >= 65
+#define SEXTANT_GRPC_LOGS_THROUGH_ABSEIL
+#include "absl/log/globals.h"
+#include "absl/log/initialize.h"
+#include "absl/log/log_sink_registry.h"
+#else
+#include <grpc/support/log.h>
+#endif
 
 namespace sextant::rpc {
 namespace {
@@ -120,7 +130,33 @@ class QueueSink final : public spdlog::sinks::sink {
 
 // gRPC's own lines. What it calls an error (a refused connection) is news about a peer, which
 // whoever made the call reports with its context; so they are for the curious.
-void LogFromGrpc(gpr_log_func_args* args) { spdlog::debug("grpc: {}", args->message); }
+void LogFromGrpc(std::string_view line) { spdlog::debug("grpc: {}", line); }
+
+using LineHandler = void (*)(std::string_view);
+std::atomic<LineHandler> g_grpc_line_handler = nullptr;
+
+#ifdef SEXTANT_GRPC_LOGS_THROUGH_ABSEIL
+class GrpcSink final : public absl::LogSink {
+ public:
+  void Send(const absl::LogEntry& entry) override {
+    g_grpc_line_handler.load()({entry.text_message().data(), entry.text_message().size()});
+  }
+};
+
+void InterceptGrpcLines() {
+  absl::InitializeLog();
+  absl::SetStderrThreshold(absl::LogSeverityAtLeast::kFatal);
+  absl::AddLogSink(new GrpcSink);  // gRPC's threads may outlive main().
+}
+#else
+void InterceptGrpcLines() {
+  gpr_set_log_function([](gpr_log_func_args* args) { g_grpc_line_handler.load()(args->message); });
+}
+#endif
+
+void SendGrpcLinesTo(LineHandler handler) {
+  if (g_grpc_line_handler.exchange(handler) == nullptr) InterceptGrpcLines();
+}
 
 }  // namespace
 
@@ -145,7 +181,7 @@ void internal::AppendField(std::string_view key, std::string_view value, std::st
 }
 
 void SilenceGrpc() {
-  if (std::getenv("GRPC_VERBOSITY") == nullptr) gpr_set_log_function([](gpr_log_func_args*) {});
+  if (std::getenv("GRPC_VERBOSITY") == nullptr) SendGrpcLinesTo([](std::string_view) {});
 }
 
 absl::Status SetUpLogging(const LogOptions& options) {
@@ -180,7 +216,7 @@ absl::Status SetUpLogging(const LogOptions& options) {
     return sink->Format({"", spdlog::level::warn, text});
   });
   spdlog::set_default_logger(std::move(logger));
-  gpr_set_log_function(&LogFromGrpc);
+  SendGrpcLinesTo(&LogFromGrpc);
   return absl::OkStatus();
 }
 

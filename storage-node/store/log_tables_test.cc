@@ -10,6 +10,7 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "common/base/check.h"
+#include "storage-node/store/rocksdb_open.h"
 #include "storage-node/store/rocksdb_options.h"
 #include "storage-node/store/rocksdb_store_impl.h"
 #include "storage-node/store/store_codec.h"
@@ -65,12 +66,11 @@ TEST_F(RocksDbStoreTest, ATableOfTheLogIsNotDeletedTwice) {
   const auto moment = std::make_shared<WorstMoment>();
   RocksDatabase database;
   const absl::Cleanup release = [&] { moment->LetCompactionsBegin(); };
-  rocksdb::DB* db = nullptr;
   const rocksdb::Status opened =
-      rocksdb::DB::Open(DatabaseOptions(options_, /*create=*/true, moment), parent_ + "/db",
-                        Families(options_), &database.families, &db);
+      OpenDb(&database.db, DatabaseOptions(options_, /*create=*/true, moment), parent_ + "/db",
+             Families(options_), &database.families);
   ASSERT_TRUE(opened.ok()) << opened.ToString();
-  database.db.reset(db);
+  rocksdb::DB* const db = database.db.get();
   rocksdb::ColumnFamilyHandle* const log = database.families[kLog];
   const auto count_tables = [&] {
     rocksdb::ColumnFamilyMetaData family;

@@ -12,6 +12,7 @@
 
 #include "rocksdb/db.h"
 #include "storage-node/store/repair_mark.h"
+#include "storage-node/store/rocksdb_open.h"
 #include "storage-node/store/witness.h"
 #include "tests/support/live_folder.h"
 #include "tests/support/rocksdb_store_testing.h"
@@ -104,10 +105,9 @@ class RocksDbDamageTest : public RocksDbStoreTest {
       descriptors.emplace_back(name, rocksdb::ColumnFamilyOptions());
     }
     std::vector<rocksdb::ColumnFamilyHandle*> families;
-    rocksdb::DB* raw = nullptr;
-    const rocksdb::Status opened = rocksdb::DB::Open(options, path, descriptors, &families, &raw);
+    std::unique_ptr<rocksdb::DB> db;
+    const rocksdb::Status opened = OpenDb(&db, options, path, descriptors, &families);
     ASSERT_TRUE(opened.ok()) << opened.ToString();
-    const std::unique_ptr<rocksdb::DB> db(raw);
     for (rocksdb::ColumnFamilyHandle* family : families) {
       rocksdb::CompactRangeOptions all;
       all.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForce;

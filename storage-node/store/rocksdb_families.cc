@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "common/base/text.h"
+#include "storage-node/store/rocksdb_open.h"
 
 namespace sextant::storage {
 namespace {
@@ -65,13 +66,11 @@ rocksdb::Status OpenFamilies(const rocksdb::DBOptions& db,
     descriptors.erase(first, descriptors.end());
   }
 
-  rocksdb::DB* raw = nullptr;
   RocksDatabase opened;
-  rocksdb::Status status = rocksdb::DB::Open(db, path, descriptors, &opened.families, &raw);
-  opened.db.reset(raw);
+  rocksdb::Status status = OpenDb(&opened.db, db, path, descriptors, &opened.families);
   if (status.ok() && !missing.empty()) {
     std::vector<rocksdb::ColumnFamilyHandle*> made;
-    status = raw->CreateColumnFamilies(missing, &made);
+    status = opened.db->CreateColumnFamilies(missing, &made);
     opened.families.insert(opened.families.end(), made.begin(), made.end());
   }
   while (status.ok() && opened.families.size() > wanted.size()) {

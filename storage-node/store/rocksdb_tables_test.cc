@@ -9,6 +9,7 @@
 
 #include "fault/cluster/file_damage.h"
 #include "rocksdb/db.h"
+#include "storage-node/store/rocksdb_open.h"
 #include "tests/support/live_folder.h"
 #include "tests/support/rocksdb_store_testing.h"
 
@@ -50,9 +51,8 @@ class RocksDbTablesTest : public RocksDbStoreTest {
     std::vector<rocksdb::ColumnFamilyDescriptor> descriptors;
     for (const std::string& name : names) descriptors.emplace_back(name, options);
     std::vector<rocksdb::ColumnFamilyHandle*> families;
-    rocksdb::DB* raw = nullptr;
-    ASSERT_TRUE(rocksdb::DB::Open(options, path, descriptors, &families, &raw).ok());
-    const std::unique_ptr<rocksdb::DB> db(raw);
+    std::unique_ptr<rocksdb::DB> db;
+    ASSERT_TRUE(OpenDb(&db, options, path, descriptors, &families).ok());
     for (rocksdb::ColumnFamilyHandle* family : families) {
       rocksdb::CompactRangeOptions all;
       all.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForce;

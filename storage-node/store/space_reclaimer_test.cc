@@ -3,6 +3,7 @@
 
 #include <system_error>
 
+#include "storage-node/store/rocksdb_open.h"
 #include "storage-node/store/rocksdb_store_impl.h"
 #include "tests/support/await.h"
 #include "tests/support/rocksdb_store_testing.h"
@@ -100,13 +101,11 @@ class SpaceReclaimerTest : public RocksDbStoreTest {
     std::vector<rocksdb::ColumnFamilyDescriptor> families = Families(options_);
     for (auto& family : families) family.options.table_properties_collector_factories.clear();
     RocksDatabase database;
-    rocksdb::DB* db = nullptr;
     const auto listener = std::make_shared<rocksdb::EventListener>();
-    ASSERT_TRUE(rocksdb::DB::Open(DatabaseOptions(options_, /*create=*/false, listener),
-                                  options_.directory + "/rocksdb", families, &database.families,
-                                  &db)
+    ASSERT_TRUE(OpenDb(&database.db, DatabaseOptions(options_, /*create=*/false, listener),
+                       options_.directory + "/rocksdb", families, &database.families)
                     .ok());
-    database.db.reset(db);
+    rocksdb::DB* const db = database.db.get();
     rocksdb::CompactRangeOptions all;
     all.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForce;
     for (const Family which : {kLog, kPages}) {

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "storage-node/store/disk_room.h"
+#include "storage-node/store/rocksdb_open.h"
 #include "tests/support/temporary_folder.h"
 
 namespace sextant::storage {
@@ -22,9 +23,7 @@ class TableRemovalTest : public ::testing::Test {
   }
   void Open() {
     db_ = nullptr;
-    rocksdb::DB* db = nullptr;
-    ASSERT_TRUE(rocksdb::DB::Open(options_, folder_.path(), &db).ok());
-    db_.reset(db);
+    ASSERT_TRUE(OpenDb(&db_, options_, folder_.path()).ok());
   }
   // The key ranges of all tables overlap.
   void AddTable(const std::string& suffix) {
