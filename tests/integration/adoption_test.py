@@ -1,16 +1,14 @@
 #!/usr/bin/env python3
-"""A running cluster of release a761f1c adopts agents, under load. `adoption_test.py PROGRAMS RELEASES`."""
+"""A running cluster of release a761f1c adopts agents, under load. `adoption_test.py PROGRAMS`."""
 
 import subprocess
-import sys
 import threading
 import unittest
 from pathlib import Path
 
-from harness import ENVIRONMENT
+from harness import ENVIRONMENT, releases
 from harness.agents import THREE, AgentsTest
 
-RELEASE = Path(sys.argv.pop(1)) / "a761f1c" / "bin.tar.zst"
 STORAGE = {f"az{number}-{letter}": (f"m{number}", port) for number in (1, 2, 3)
            for letter, port in (("a", 7100), ("b", 7110))}
 # Its machine, its port, and its database.
@@ -18,8 +16,11 @@ COMPUTE = {"writer": ("m1", 7200, "main"), "reader-1": ("m2", 7200, "main"), "sh
 SHOP_VOLUME = "5e87a9db00000007"
 
 
-@unittest.skipUnless(RELEASE.exists(), "the release a761f1c is not here")
 class AdoptionTest(AgentsTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.released = releases.unpack("a761f1c", self.root / "old")
+
     def address(self, node: str) -> str:
         machine, port = (STORAGE | COMPUTE)[node][:2]
         return f"{self.host(machine)}:{port}"
@@ -34,15 +35,13 @@ class AdoptionTest(AgentsTest):
 
     def start_service(self, kind: str, machine: str, config: Path) -> None:
         with open(config.with_suffix(".log"), "ab") as log:
-            service = subprocess.Popen([str(next(self.root.glob(f"old/**/sextant-{kind}-node"))), "--config", config],
+            service = subprocess.Popen([str(self.released / f"sextant-{kind}-node"), "--config", config],
                                        env=ENVIRONMENT, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         self.services[machine].append(service)
         self.addCleanup(service.wait)
         self.addCleanup(service.kill)
 
     def start_released_cluster(self) -> None:
-        (self.root / "old").mkdir()
-        subprocess.run(["tar", "--zstd", "-xf", RELEASE, "-C", self.root / "old"], check=True)
         self.services: dict[str, list["subprocess.Popen[bytes]"]] = {name: [] for name in THREE}
         self.sextant("certificate", "make", "operator")
         peers = [f"  - {node}={self.address(node)}" for node in STORAGE]
@@ -80,7 +79,8 @@ class AdoptionTest(AgentsTest):
     def test_names_ports_and_every_database_stay(self) -> None:
         self.start_released_cluster()
         for node in ("writer", "shop"):
-            self.until(lambda: self.attempt("sql", *self.at(node), "-e", "CREATE TABLE t(x)").returncode, 0)
+            create = ("sql", *self.at(node), "-e", "CREATE TABLE IF NOT EXISTS t(x)")
+            self.until(lambda: self.attempt(*create).returncode, 0)
         self.sql("INSERT INTO t VALUES('shop')", *self.at("shop"))
         self.sextant("token", "create")
         stop, outcomes = threading.Event(), list[int]()
@@ -113,8 +113,7 @@ class AdoptionTest(AgentsTest):
         lists = self.sextant("cluster", "adopt", "--undo")
         self.assertIn(f"  - az2-b@b={self.address('az2-b')}\n", lists)
         self.assertIn(f'volume: "{SHOP_VOLUME}"', lists)
-        self.assertIn("cluster adopt --undo", self.refusal(
-            "cluster", "upgrade", "--force", "--to", str(next(self.root.glob("old/**/sextant-edge-node")).parent)))
+        self.assertIn("cluster adopt --undo", self.refusal("cluster", "upgrade", "--force", "--to", str(self.released)))
 
 
 if __name__ == "__main__":

@@ -1,18 +1,15 @@
 #!/usr/bin/env python3
-"""Access to a cluster of agents is taken away. `agent_access_test.py PROGRAMS RELEASES [CLASS...]`."""
+"""Access to a cluster of agents is taken away. `agent_access_test.py PROGRAMS [CLASS...]`."""
 
 import json
 import shutil
 import subprocess
-import sys
 import threading
 import unittest
 from pathlib import Path
 
-from harness import BIN, DEADLINE_SECONDS, ENVIRONMENT, attempt, mariadb
+from harness import BIN, DEADLINE_SECONDS, ENVIRONMENT, attempt, mariadb, releases
 from harness.agents import THREE, AgentsTest
-
-RELEASES = Path(sys.argv.pop(1))
 
 
 class AccessTest(AgentsTest):
@@ -35,23 +32,27 @@ class AccessTest(AgentsTest):
     def writer(self) -> str:
         return str(next(node["listen"] for node in self.nodes("main").values() if node["role"] == "writer"))
 
-    def accepted_by(self, certificate: str) -> list[str]:
+    def accepted_by(self, certificate: str, wait_ms: str = "2000") -> list[str]:
         """Which of an agent, a storage node and a compute node."""
         known = json.loads((self.root / "sextant-data/agents.json").read_text())
         (self.root / "holder").mkdir(exist_ok=True)
         (self.root / "holder/agents.json").write_text(json.dumps(known | {"tls_cert": certificate}))
         commands = {"agent": ["node", "list", "--dir", "holder"],
-                    "storage": ["ping", f"{self.host('m2')}:7100", *self.as_holder(certificate)],
-                    "compute": ["sql", "--endpoints", self.writer(), "--patience-ms", "2000", "-e", "SELECT 1",
+                    "storage": ["ping", f"{self.host('m2')}:7100", "--timeout-ms", wait_ms,
+                                *self.as_holder(certificate)],
+                    "compute": ["sql", "--endpoints", self.writer(), "--patience-ms", wait_ms, "-e", "SELECT 1",
                                 *self.as_holder(certificate)]}
         return [kind for kind, command in commands.items() if self.attempt(*command).returncode == 0]
+
+    def expect_accepted(self, certificate: str) -> None:
+        self.assertEqual(self.accepted_by(certificate, wait_ms="60000"), ["agent", "storage", "compute"])
 
 
 class Revocation(AccessTest):
     def remove_a_machine(self) -> None:
         self.add("m4", "a")
         certificate = self.keep("m4/tls/machine.pem", "m4.pem")
-        self.assertEqual(self.accepted_by(certificate), ["agent", "storage", "compute"])
+        self.expect_accepted(certificate)
         self.power_off("m4")
         self.sextant("node", "remove", "m4")
         self.until(lambda: self.accepted_by(certificate), [])
@@ -61,9 +62,9 @@ class Revocation(AccessTest):
 
     def revoke_a_token(self) -> None:
         token = self.keep("tls/token", "leaked")
-        self.assertEqual(self.accepted_by(token), ["agent", "storage", "compute"])
+        self.expect_accepted(token)
         session = subprocess.Popen(
-            [str(BIN / "sextant"), "sql", "--endpoints", self.writer(), "--patience-ms", "2000",
+            [str(BIN / "sextant"), "sql", "--endpoints", self.writer(), "--patience-ms", "20000",
              *self.as_holder(token)], env=ENVIRONMENT, text=True, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL,
             stderr=subprocess.PIPE)
         self.addCleanup(session.kill)
@@ -86,7 +87,7 @@ class Revocation(AccessTest):
         self.keep("tls/ca.pem", "client.pem")
         self.sextant("certificate", "rotate", "--finish")
         self.assertEqual(self.accepted_by(operator), [])
-        self.assertEqual(self.accepted_by(str(self.root / "tls/operator.pem")), ["agent", "storage", "compute"])
+        self.expect_accepted(str(self.root / "tls/operator.pem"))
         self.assertEqual(self.signers(), list(THREE))
         self.add("m6", "b")
 
@@ -126,11 +127,8 @@ class Revocation(AccessTest):
 
 class Release040(AccessTest):
     def setUp(self) -> None:
-        programs = RELEASES / "f540fe2" / "bin.tar.zst"
-        if not programs.exists():
-            self.skipTest("the release f540fe2 is not here")
         super().setUp()
-        subprocess.run(["tar", "--zstd", "-xf", programs, "-C", self.root], check=True)
+        releases.unpack("f540fe2", self.root)
 
     def old(self, *arguments: str) -> None:
         done = attempt("env", "-C", str(self.root), "bin/sextant", *arguments)

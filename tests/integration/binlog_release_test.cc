@@ -45,11 +45,12 @@ class BinlogReleaseTest : public BinlogSqlTest, public ::testing::WithParamInter
   void SetUp() override {
     SKIP_WITHOUT_RELEASE(GetParam());
     std::filesystem::create_directory(release_);
-    for (const char* archive : {"bin.tar.zst", "data.tar.zst binlog binlog.expected"}) {
-      const CommandResult unpacked =
-          RunCommand(Text("tar -C ", release_, " -xf ", ReleaseFolder(GetParam()), "/", archive));
-      ASSERT_EQ(unpacked.exit_code, 0) << unpacked.errors;
-    }
+    Unpack("bin.tar.zst", "bin/sextant-compute-node");
+  }
+  void Unpack(const char* archive, const char* members) const {
+    const CommandResult unpacked = RunCommand(
+        Text("tar -C ", release_, " -xf ", ReleaseFolder(GetParam()), "/", archive, " ", members));
+    ASSERT_EQ(unpacked.exit_code, 0) << unpacked.errors;
   }
 
   const std::string release_ = folder_.path() + "/release";
@@ -72,6 +73,7 @@ TEST_P(BinlogReleaseTest, AnOldReplicaFollowsThisSource) {
 // The folders of a released source and its replica; the old source goes on until the new replica
 // leads, and follows that.
 TEST_P(BinlogReleaseTest, AReleasedClusterIsUpgradedByAFailover) {
+  ASSERT_NO_FATAL_FAILURE(Unpack("data.tar.zst", "binlog binlog.expected"));
   Plan(/*replicas=*/1, /*acks=*/1);
   std::filesystem::rename(release_ + "/binlog/source", nodes_[0].folder);
   std::filesystem::rename(release_ + "/binlog/replica-1", nodes_[1].folder);

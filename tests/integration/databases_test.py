@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Uses several databases on the same storage nodes, as an operator and an application do.
 
-    databases_test.py BIN      the folder of the programs
+    databases_test.py BIN [CLASS...]      BIN is the folder of the programs
 """
 
 import base64
@@ -11,12 +11,10 @@ import json
 import shutil
 import sqlite3
 import unittest
-from pathlib import Path
 from typing import Any
 
-from harness import BIN, DEADLINE_SECONDS, SMALL, ClusterTest, attempt, mariadb
+from harness import BIN, DEADLINE_SECONDS, SMALL, ClusterTest, attempt, mariadb, releases
 
-RELEASE = Path(__file__).resolve().parents[3] / "shared/releases/bc3070b/bin.tar.zst"
 WHO = "SELECT name FROM who"
 
 
@@ -45,7 +43,7 @@ def planetscale(address: str, login: str, query: str) -> str:
 
 class DatabasesTest(ClusterTest):
     def sql(self, database: str, text: str, **variables: str) -> str:
-        return self.sextant("sql", "--database", database, "-e", text, **variables)
+        return self.sextant("sql", "--database", database, "--patience-ms", "100000", "-e", text, **variables)
 
     def mark(self, database: str) -> None:
         self.sql(database, f"CREATE TABLE who(name TEXT); INSERT INTO who VALUES ('{database}')")
@@ -72,6 +70,8 @@ class DatabasesTest(ClusterTest):
     def holds(self, node: Any, volume: str) -> bool:
         return volume in call(node["metrics"], "/metrics")[1]
 
+
+class Clients(DatabasesTest):
     def test_clients_choose_by_name_and_each_database_has_its_own_users_settings_and_backups(self) -> None:
         edge = self.json("cluster", "up", "--edge", "--readers", "0", *SMALL)["edge"]
         self.mark("main")
@@ -131,6 +131,8 @@ class DatabasesTest(ClusterTest):
         for text in ("USE main", "SELECT * FROM main.who", "DELETE FROM main.who", "DROP TABLE main.who"):
             self.assertIn("ERROR 1049", mariadb(address, text, database="shop").stderr, text)
 
+
+class Faults(DatabasesTest):
     def test_each_database_fails_over_is_repaired_and_is_dropped_by_itself(self) -> None:
         nodes = {node["name"]: node for node in self.json("cluster", "up", "--readers", "1", "--spares", "1",
                                                           *SMALL)["nodes"]}
@@ -189,6 +191,8 @@ class DatabasesTest(ClusterTest):
         self.assertIn("give all of its compute nodes --volume", attempt(*compute).stderr)
         self.assertIn("does not work with regions", attempt(*compute, "--region", "eu").stderr)
 
+
+class Kinds(DatabasesTest):
     def test_a_secure_cluster_and_its_copy_keep_their_databases_apart(self) -> None:
         self.sextant("cluster", "up", "--secure", "--edge", "--readers", "0", *SMALL)
         self.create("shop")
@@ -215,10 +219,10 @@ class DatabasesTest(ClusterTest):
         for folder in (regions, regions + "/eu"):
             self.refused("regions has only the database main", "database", "create", "shop", "--dir", folder)
 
-    @unittest.skipUnless(RELEASE.exists(), "the programs of release bc3070b are not there")
+
+class Releases(DatabasesTest):
     def test_a_released_cluster_is_main_and_goes_back_only_without_other_databases(self) -> None:
-        self.assertEqual(attempt("tar", "-C", str(self.root), "-xf", str(RELEASE)).returncode, 0)
-        old = str(self.root / "bin")
+        old = str(releases.unpack("bc3070b", self.root))
         done = attempt(old + "/sextant", "cluster", "up", "--dir", str(self.folder), "--readers", "1", *SMALL)
         self.assertEqual(done.returncode, 0, done.stderr)
         self.mark("main")

@@ -1,16 +1,13 @@
 #!/usr/bin/env python3
-"""Edges, routers and shards of earlier releases work with ours. `mixed_releases_test.py PROGRAMS RELEASES`."""
+"""Edges, routers and shards of earlier releases work with ours. `mixed_releases_test.py PROGRAMS`."""
 
 import json
-import subprocess
-import sys
 import unittest
 from pathlib import Path
 from typing import Any
 
-from harness import BIN, SMALL, ClusterTest, attempt, mariadb
+from harness import BIN, SMALL, ClusterTest, attempt, mariadb, releases
 
-RELEASES = Path(sys.argv.pop(1))
 ROWS = ",".join(f"({i}, 10, 'a')" for i in range(1, 21))
 
 
@@ -23,11 +20,10 @@ class OldCluster(ClusterTest):
         return done.stdout
 
     def setUp(self) -> None:
-        programs = RELEASES / self.release / "bin.tar.zst"
-        if not programs.exists():
-            self.skipTest(f"the release {self.release} is not here")
         super().setUp()
-        subprocess.run(["tar", "--zstd", "-xf", programs, "-C", self.root], check=True)
+        releases.unpack(self.release, self.root)
+
+    def start_old(self) -> None:
         up = self.old("cluster", "up", "--shards", "2", "--readers", "0", "--edge", "--preset", "mysql", *SMALL,
                       "--output", "json")
         self.edge = json.loads(up)["edge"]["mysql"]
@@ -58,6 +54,7 @@ class Release040Test(OldCluster):
         self.until(ask, "20\n1\n20\n")
 
     def test_lock_functions_in_expressions_cross_releases(self) -> None:
+        self.start_old()
         for database, key in ("main", "PRAGMA shard_key('t.id');"), ("shop", ""):
             create = f"CREATE TABLE t(id INT PRIMARY KEY, n INT, s VARCHAR(3)); {key} INSERT INTO t VALUES {ROWS}"
             self.until(lambda: mariadb(self.edge, "SELECT 1", database=database).stdout, "1\n")
@@ -98,6 +95,7 @@ class MixedReleasesTest(OldCluster):
                              "SELECT max(s) FROM t; TRUNCATE t; SELECT count(*) FROM t; DROP TABLE t"), "long\n0\n")
 
     def test_new_senders_reach_old_nodes(self) -> None:
+        self.start_old()
         self.upgrade("edge")
         self.expect_all_works(self.edge)
         self.expect_all_works(self.edge, "shop")
@@ -105,6 +103,7 @@ class MixedReleasesTest(OldCluster):
         self.expect_all_works(self.writer)
 
     def test_old_senders_reach_new_nodes(self) -> None:
+        self.start_old()
         self.upgrade("writer", "shard-1")
         self.expect_all_works(self.writer)
         self.upgrade("writer")
@@ -113,6 +112,7 @@ class MixedReleasesTest(OldCluster):
         self.expect_all_works(self.edge, "shop")
 
     def test_the_release_does_not_start_a_cluster_whose_expiry_it_would_ignore(self) -> None:
+        self.start_old()
         add = ["user", "add", "ann", "--role", "admin"]
         self.assertIn("would ignore", self.attempt(*add, "--expires", "1d").stderr)
         self.old("cluster", "down")
@@ -131,14 +131,13 @@ class MixedReleasesTest(OldCluster):
         self.expect_the_release_refuses("login-limits")
 
     def test_the_release_does_not_start_an_archived_database_that_got_shards(self) -> None:
-        self.old("cluster", "down")
-        self.folder = self.root / "archived"
         self.sextant("cluster", "up", "--readers", "0", *SMALL)
         self.sextant("backup", "start", "--to", str(self.root / "archive"))
         self.sextant("cluster", "up", "--shards", "2")
         self.expect_the_release_refuses("shard-archive")
 
     def test_a_downgrade_names_the_views_whose_functions_the_release_lacks(self) -> None:
+        self.start_old()
         self.old("cluster", "down")
         self.sextant("cluster", "up")
         views = "CREATE VIEW day AS SELECT DAYOFYEAR('2020-02-03'); CREATE VIEW doc AS SELECT JSON_SET('{}', '$.a', 1)"
@@ -148,6 +147,7 @@ class MixedReleasesTest(OldCluster):
                       back.stderr)
 
     def test_new_tables_get_unicode_collations_only_when_the_setting_is_renewed(self) -> None:
+        self.start_old()
         self.upgrade("writer", "shop")
         self.expect_all_works(self.edge, "shop")
         probe = "CREATE TABLE {0}(s TEXT); INSERT INTO {0} VALUES ('é'); SELECT s = 'É' FROM {0}"

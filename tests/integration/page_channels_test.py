@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Reads and changes a table that is larger than the page cache: by page channels, without them, and with a page file.
 
-    page_channels_test.py BIN      the folder of the programs
+    page_channels_test.py BIN [CLASS...]      BIN is the folder of the programs
 """
 
 import json
@@ -11,12 +11,11 @@ import unittest
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
-from pathlib import Path
 from typing import Any
 
-from harness import BIN, DEADLINE_SECONDS, SMALL, ClusterTest, attempt
+from harness import BIN, DEADLINE_SECONDS, SMALL, ClusterTest, attempt, releases
 
-RELEASES = Path(__file__).resolve().parents[3] / "shared" / "releases"
+PATIENT = ("--patience-ms", "100000")
 ROWS = 6000
 CACHE = {"SEXTANT_PAGE_CACHE": "1MiB"}
 PAGE_FILE = {"SEXTANT_PAGE_FILE": "16MiB"}
@@ -47,13 +46,13 @@ class PageChannelTest(ClusterTest):
         return sum(metric(node, "sextant_storage_page_channels") for node in storage)
 
     def scan(self, *flags: str) -> list[int]:
-        return [int(number) for number in re.findall(r"\d+", self.sextant("sql", *flags, "-e", SCAN))[:2]]
+        return [int(number) for number in re.findall(r"\d+", self.sextant("sql", *PATIENT, *flags, "-e", SCAN))[:2]]
 
     def work(self) -> None:
         """Clients change scattered rows at the same time. Each change must count once."""
         def update(first: int) -> None:
             rows = range(first, ROWS, ROWS // 20)
-            self.sextant("sql", "-e", "".join(f"UPDATE t SET n = n + 1 WHERE id = {row};" for row in rows))
+            self.sextant("sql", *PATIENT, "-e", "".join(f"UPDATE t SET n = n + 1 WHERE id = {row};" for row in rows))
 
         with ThreadPoolExecutor(4) as clients:
             list(clients.map(update, [1, 2, 100, 200]))
@@ -64,6 +63,8 @@ class PageChannelTest(ClusterTest):
         self.until(lambda: self.scan() == [ROWS, self.updates] and self.channels() > 0, True)
         self.work()
 
+
+class Channels(PageChannelTest):
     def test_channels_outlive_restarts_and_pauses_of_storage_nodes(self) -> None:
         self.start("--readers", "0")
         self.use_channels()
@@ -99,6 +100,13 @@ class PageChannelTest(ClusterTest):
         self.start("--readers", "0", "--secure")
         self.use_channels()
 
+    def test_grpc_serves_where_channels_are_off(self) -> None:
+        self.start("--readers", "0", SEXTANT_REDO_CHANNEL="false")
+        self.work()
+        self.assertEqual(self.channels(), 0)
+
+
+class PageFiles(PageChannelTest):
     def use_page_file(self, name: str) -> None:
         """The node shows every change, although its file had the pages before."""
         for _ in range(2):
@@ -114,7 +122,7 @@ class PageChannelTest(ClusterTest):
         self.use_page_file("writer")
         self.use_page_file("reader-1")
         self.sextant("cluster", "kill", "writer")
-        self.sextant("sql", "--patience-ms", "100000", "-e", "CREATE TABLE IF NOT EXISTS after(x)")
+        self.sextant("sql", *PATIENT, "-e", "CREATE TABLE IF NOT EXISTS after(x)")
         self.use_page_file("reader-1")
         copy = self.root / "copy.db"
         self.sextant("volume", "export", str(copy))
@@ -142,25 +150,16 @@ class PageChannelTest(ClusterTest):
         self.assertEqual(refused.returncode, 2)
         self.assertIn("--page-file needs a writable folder", refused.stderr)
 
-    def test_grpc_serves_where_channels_are_off(self) -> None:
-        self.start("--readers", "0", SEXTANT_REDO_CHANNEL="false")
-        self.work()
-        self.assertEqual(self.channels(), 0)
 
+class Releases(PageChannelTest):
     def test_grpc_serves_the_storage_nodes_of_each_release(self) -> None:
-        archives = sorted(RELEASES.glob("*/bin.tar.zst"))
-        if not archives:
-            self.skipTest(f"no releases at {RELEASES}")
-        for archive in archives:
-            with self.subTest(archive.parent.name):
-                old = self.root / archive.parent.name
-                old.mkdir()
-                self.assertEqual(attempt("tar", "-C", str(old), "-xf", str(archive)).returncode, 0)
-                (old / "bin/sextant-compute-node").unlink()
-                (old / "bin/sextant-compute-node").symlink_to(BIN / "sextant-compute-node")
-                self.folder = old / "data"
+        for commit in releases.commits():
+            with self.subTest(commit):
+                old = releases.unpack(commit, self.root / commit, "sextant-storage-node")
+                (old / "sextant-compute-node").symlink_to(BIN / "sextant-compute-node")
+                self.folder = self.root / commit / "data"
                 try:
-                    self.start("--readers", "0", SEXTANT_BIN_DIR=str(old / "bin"))
+                    self.start("--readers", "0", SEXTANT_BIN_DIR=str(old))
                     self.work()
                     self.assertGreater(metric(self.nodes()["writer"], "sextant_page_fetches_total"), 0)
                     for log in self.folder.glob("**/*.log"):

@@ -67,6 +67,9 @@ MESSAGES = re.compile(r'#include [<"](google/protobuf/\w+\.h|sextant/v1/\w+\.pb\
 # A file of this project in a comment. Files of others are written <so.h>, and generated ones end in .pb.h.
 CITED_PATH = re.compile(r"(?<![\w./<*-])(?:[\w-]+/)*[\w-]+\.(?:h|cc|proto|py|sh|md|cmake)\b")
 
+BESIDE_CHECKOUT = re.compile(r"""(\.\./|\.parent(s\[\d+\])? / ["'])shared\b|"""
+                             r"""\bshared(/|["'] / ["'])(releases|reports|design|seeds|data|bin)\b""")
+
 FILE_LINES_LISTED, FILE_LINES_MAX = 400, 600
 FUNCTION_LINES_LISTED, FUNCTION_LINES_MAX = 70, 120
 CLASS_LINES_MAX = 1200
@@ -354,10 +357,20 @@ def no_machine_paths(tree):
                 yield Finding(path, number, "names a path of one machine: " + line.strip())
 
 
+def a_clone_stands_alone(tree):
+    """Only CI knows what lies beside the checkout."""
+    for path, lines in tree.files.items():
+        if path in (THIS_FILE, ".ci/run"):
+            continue
+        for number, line in enumerate(lines, 1):
+            if "shared" in line and BESIDE_CHECKOUT.search(line):
+                yield Finding(path, number, "a clone has no such folder; SEXTANT_RELEASES names that of the releases")
+
+
 RULES = [core_is_pure, state_machines_are_core, includes_run_downwards, the_log_knows_no_sql,
          files_say_what_they_are_for, folders_have_readmes, files_are_small, functions_are_short, classes_are_small,
          nothing_is_left_to_do, grpc_codes_stay_in_rpc, json_is_written_in_one_place, sources_are_built,
-         tests_do_not_sleep, markdown_links_resolve, cited_paths_exist, no_machine_paths]
+         tests_do_not_sleep, markdown_links_resolve, cited_paths_exist, no_machine_paths, a_clone_stands_alone]
 
 
 def list_what_grows(tree):

@@ -61,6 +61,7 @@ class CheckTest(unittest.TestCase):
             "markdown_links_resolve": {"common/README.md": "[x](gone.md)\n"},
             "cited_paths_exist": {"common/log/a.cc": head + "int x;  // see gone/a.h\n"},
             "no_machine_paths": {"common/README.md": "see /wo" + "rk/x\n"},
+            "a_clone_stands_alone": {"common/README.md": "see ../sha" + "red\n"},
         }
         self.assertEqual(sorted(cases), sorted(rule.__name__ for rule in check.RULES))
         for rule, changes in cases.items():
@@ -149,6 +150,15 @@ class CheckTest(unittest.TestCase):
 
     def test_a_class_may_have_several_files(self):
         self.assertEqual(findings(spread_class(check.CLASS_LINES_MAX // 100)), [])
+
+    def test_only_ci_knows_the_folder_beside_the_checkout(self):
+        for form in ('"$checkout"/../../{}', 'ROOT.parent / "{}"', 'here.parents[3] / "{}/x"',
+                     'above / "{}" / "releases"', 'glob("{}/data/*.sql")'):
+            with self.subTest(form):
+                text = form.format("shared")
+                self.assertEqual(findings({"tests/a.py": text}), ["a_clone_stands_alone"])
+                self.assertEqual(findings({".ci/run": text}), [])
+        self.assertEqual(findings({"tests/a.py": 'logs.join("shared"), folder / "shared"'}), [])
 
     def test_anchors(self):
         good = {"docs/x.md": "# A b, c\n[x](#a-b-c) [y](../common/README.md#log)\n"}

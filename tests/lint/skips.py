@@ -11,6 +11,8 @@ import sys
 from collections.abc import Iterator
 from pathlib import Path
 
+from harness import releases
+
 # (CTest's name of the test or the file in tests/compat, the reason that it gives)
 EXPECTED = {
     # Kubernetes' OpenAPI document is in none of Debian's packages.
@@ -18,10 +20,6 @@ EXPECTED = {
     # Six more frameworks, and all nine across a failover, would take too long.
     ("frameworks_test.py", "runs in `make test-frameworks`"),
 }
-
-# The programs and data of earlier releases are not in the repository, so a lone clone leaves their tests out.
-RELEASES = Path(__file__).resolve().parents[3] / "shared" / "releases"
-NEEDS_RELEASE = re.compile(r"\breleases?\b")
 
 HEADING = re.compile(r"^(?:\d+/\d+ Test: (.+)|--- (\S+_test\.py): \d+ s)$", re.MULTILINE)
 GOOGLETEST = re.compile(r"^\[  SKIPPED \] (\S+\.[^\s,]+)|YOU HAVE (\d+ DISABLED TESTS?)", re.MULTILINE)
@@ -57,7 +55,7 @@ def findings(log: str, has_releases: bool = True) -> list[str]:
     if not any(outputs(log)):
         return ["the log shows no test"]
     return [f"{test} has skipped: {reason}" for test, reason in skipped_tests(log)
-            if (test, reason) not in EXPECTED and (has_releases or not NEEDS_RELEASE.search(reason))]
+            if (test, reason) not in EXPECTED and (has_releases or releases.REMEDY not in reason)]
 
 
 def main(arguments: list[str]) -> int:
@@ -68,7 +66,9 @@ def main(arguments: list[str]) -> int:
         print(f"left out, in whole or in part: {test} ({reason})")
     if "--list" in arguments:
         return 0
-    found = [f"{path}: {finding}" for path, log in logs.items() for finding in findings(log, RELEASES.exists())]
+    # The programs of earlier releases are not in the repository, so a lone clone leaves their tests out.
+    has_releases = bool(releases.present())
+    found = [f"{path}: {finding}" for path, log in logs.items() for finding in findings(log, has_releases)]
     print(*found, f"skips: {len(found)} unexpected", sep="\n")
     if found:
         print("The logs give the reasons. `deploy/install-deps.sh --ci` installs what the tests need.")

@@ -49,9 +49,10 @@ class SkipsTest(unittest.TestCase):
                          ["all has skipped: 1 DISABLED TEST"])
 
     def test_only_a_clone_without_the_releases_may_leave_their_tests_out(self) -> None:
-        of_release = f"print({GOOGLETEST.replace('no browser', 'no release at here')!r})"
+        of_release = f"print({GOOGLETEST.replace('no browser', 'no release; run `make releases`')!r})"
         self.assertEqual(findings_of("old", of_release, has_releases=False), [])
-        self.assertEqual(findings_of("old", of_release), ["old has skipped: no release at here"])
+        self.assertEqual(findings_of("old", of_release), ["old has skipped: no release; run `make releases`"])
+        self.assertEqual(len(findings_of("lock", "print('lock: skipped, cannot release')", has_releases=False)), 1)
         self.assertEqual(len(findings_of("browser", f"print({GOOGLETEST!r})", has_releases=False)), 1)
 
     def test_a_script(self) -> None:

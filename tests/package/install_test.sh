@@ -8,7 +8,7 @@ checkout="$1" build="$2"
 folder=$(mktemp -d)
 clean_up() {
   for cluster in data raw; do
-    "$folder/prefix/bin/sextant" cluster down --dir "$folder/$cluster" >/dev/null 2>&1 || true
+    "$folder/prefix/bin/sextant" cluster down --grace-ms 0 --dir "$folder/$cluster" >/dev/null 2>&1 || true
   done
   rm -rf "$folder"
 }

@@ -3,19 +3,24 @@
 #
 #   released_headers.sh CHECKOUT INCLUDE_DIR    INCLUDE_DIR holds the installed folder sextant/
 set -euo pipefail
-checkout="$1" installed="$2"
+checkout=$(realpath "$1") installed="$2"
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
-compile() { c++ -std=c++20 -fsyntax-only -I"$1/sextant" "${@:2}"; }
+# The compiler's cache serves only a call with one source, and without the name of a temporary folder.
+compile() { (cd "$1" && c++ -std=c++20 -Isextant -c "$2" -o "$folder/program.o"); }
 
 # released_client.cc names the first installed headers, and released_client_COMMIT.cc what a later release has added.
 programs="$checkout/tests/package/released_client"
-compile "$installed" "$programs"*.cc
-for archive in "$checkout"/../shared/releases/*/headers.tar.zst; do
-  [[ -e "$archive" ]] || { echo "released_headers: skipped, there is no release beside the checkout"; break; }
+for program in "$programs"*.cc; do compile "$installed" "$program"; done
+list=$(PYTHONPATH="$checkout/tests" python3 -B -m harness.releases)
+mapfile -t releases <<<"$list"
+for release in "${releases[@]}"; do
+  [[ -e "$release" ]] || echo "released_headers: skipped, no release at $release; run \`make releases\`"
+  archive="$release/headers.tar.zst"
+  [[ -e "$archive" ]] || continue # the first release installed no headers
   rm -rf "$folder/sextant"
   tar -C "$folder" -xf "$archive"
-  program="${programs}_$(basename "$(dirname "$archive")").cc"
+  program="${programs}_$(basename "$release").cc"
   [[ -e "$program" ]] || program="$programs.cc"
   compile "$folder" "$program" # it uses nothing that the release did not have
   for header in $(cd "$folder" && find sextant -type f); do

@@ -4,15 +4,12 @@
 import functools
 import re
 import subprocess
-import sys
 import unittest
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-ROOT = Path(__file__).resolve().parents[2]
-RELEASES = sorted(path.parent for path in ROOT.parent.glob("shared/releases/*/flags.txt"))
-PROGRAMS = Path(sys.argv.pop(1)) if __name__ == "__main__" else ROOT / "build/bin"
+from harness import BIN, ROOT, releases
 
 Node = dict[str, list[Any]]
 # What a program that uses a field, a value of an enum or a method relies on.
@@ -26,7 +23,7 @@ SCOPES = ("message_type", "nested_type", "enum_type", "service")
 
 @functools.cache
 def help_of(command: tuple[str, ...]) -> str:
-    return subprocess.run([PROGRAMS / command[0], *command[1:], "--help"], text=True, capture_output=True,
+    return subprocess.run([BIN / command[0], *command[1:], "--help"], text=True, capture_output=True,
                           check=False).stdout
 
 
@@ -71,23 +68,24 @@ def contract(folder: Path) -> set[str]:
     return {line for file in parse(iter(text.splitlines()))["file"] for line in declarations(file, file["package"][0])}
 
 
-@unittest.skipUnless(RELEASES, "there is no release beside the checkout")
 class ReleasedInterfacesTest(unittest.TestCase):
     maxDiff = None
 
     def test_commands_and_flags(self) -> None:
-        for release in RELEASES:
-            lines = (release / "flags.txt").read_text().splitlines()
-            self.assertTrue(lines, release)
-            self.assertEqual([line for line in lines if not is_offered(line)], [], release)
+        for commit in releases.commits():
+            with self.subTest(commit):
+                lines = (releases.folder(commit) / "flags.txt").read_text().splitlines()
+                self.assertTrue(lines)
+                self.assertEqual([line for line in lines if not is_offered(line)], [])
         for line in ("sextant backup star", "sextant backup start --t", "sextant sql --to"):
             self.assertFalse(is_offered(line), line)
 
     def test_messages(self) -> None:
         present = contract(ROOT / "proto/sextant/v1")
         self.assertIn("sextant.v1.KillSessionRequest.id number=1 label=LABEL_OPTIONAL type=TYPE_UINT32", present)
-        for release in RELEASES:
-            self.assertEqual(sorted(contract(release / "proto") - present), [], release)
+        for commit in releases.commits():
+            with self.subTest(commit):
+                self.assertEqual(sorted(contract(releases.folder(commit) / "proto") - present), [])
 
 
 if __name__ == "__main__":

@@ -1,15 +1,14 @@
-// The releases that tests run beside the present programs: every folder in ../shared/releases.
-//
-// Each has bin.tar.zst, data.tar.zst, queries.sql and flags.txt, which lists its commands and
-// flags.
+// The releases that tests run beside the present programs: those that have a fixture, and any other
+// in the folder that SEXTANT_RELEASES names. tests/fixtures/make_releases.py describes that folder.
 #pragma once
 
 #include <gtest/gtest.h>
 
-#include <algorithm>
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -18,25 +17,34 @@
 
 namespace sextant::testing {
 
+// A relative setting begins at the checkout, because tests run in many folders.
 inline std::string ReleaseFolder(const std::string& commit) {
-  return SourceFolder() + "/../shared/releases/" + commit;
+  const char* const chosen = std::getenv("SEXTANT_RELEASES");
+  const char* const folder = chosen != nullptr && *chosen != '\0' ? chosen : "build/releases";
+  return (std::filesystem::path(SourceFolder()) / folder / commit).string();
 }
 
-// The commits of the releases whose flags.txt contains `flag`. Without any, the result is {"none"},
-// so that each test exists and reports that it is skipped.
+inline std::string FixtureFolder() { return SourceFolder() + "/tests/fixtures"; }
+
+// The commits of the releases, except those whose flags.txt lacks `flag`. A missing release is
+// among them, because CTest keeps the names of the tests from before `make releases`.
 inline std::vector<std::string> Releases(std::string_view flag = "") {
-  std::vector<std::string> commits;
+  std::set<std::string> commits;
   std::error_code no_folder;
+  for (const auto& entry : std::filesystem::directory_iterator(FixtureFolder(), no_folder)) {
+    if (entry.path().extension() == ".zst") commits.insert(entry.path().stem().stem().string());
+  }
   for (const auto& entry : std::filesystem::directory_iterator(ReleaseFolder(""), no_folder)) {
     std::ifstream file(entry.path() / "flags.txt");
+    if (!file.is_open()) continue;
     const std::string flags(std::istreambuf_iterator<char>(file), {});
-    if (entry.is_directory() && flags.find(flag) != std::string::npos) {
-      commits.push_back(entry.path().filename());
+    if (flags.find(flag) != std::string::npos) {
+      commits.insert(entry.path().filename().string());
+    } else {
+      commits.erase(entry.path().filename().string());
     }
   }
-  std::sort(commits.begin(), commits.end());
-  if (commits.empty()) commits.emplace_back("none");
-  return commits;
+  return {commits.begin(), commits.end()};
 }
 
 inline std::string NameOfRelease(const ::testing::TestParamInfo<std::string>& info) {
@@ -45,6 +53,7 @@ inline std::string NameOfRelease(const ::testing::TestParamInfo<std::string>& in
 
 }  // namespace sextant::testing
 
-#define SKIP_WITHOUT_RELEASE(commit)                                       \
-  if (!std::filesystem::exists(::sextant::testing::ReleaseFolder(commit))) \
-  GTEST_SKIP() << "no release at " << ::sextant::testing::ReleaseFolder(commit)
+#define SKIP_WITHOUT_RELEASE(commit)                                            \
+  if (!std::filesystem::exists(::sextant::testing::ReleaseFolder(commit)))      \
+  GTEST_SKIP() << "no release at " << ::sextant::testing::ReleaseFolder(commit) \
+               << "; run `make releases`"
