@@ -4,18 +4,20 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <cstdint>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
 #include <ostream>
 #include <string>
+#include <string_view>
 #include <vector>
 
+#include "common/base/coding.h"
 #include "common/base/text.h"
 #include "local-cluster/cluster_state.h"
 #include "tests/integration/command.h"
 #include "tests/support/await.h"
-#include "tests/support/folders.h"
 #include "tests/support/releases.h"
 #include "tests/support/status_matchers.h"
 #include "tests/support/temporary_folder.h"
@@ -26,26 +28,28 @@ namespace {
 struct StoredData {
   std::string name;
   std::string archive;
-  std::string queries;  // empty: queries.sql in the archive
+  std::string release;  // whose folder has queries.sql; empty for a fixture, which has its own
   std::vector<std::string> least_kinds = {"log", "binlog"};
 };
 void PrintTo(const StoredData& data, std::ostream* out) { *out << data.name; }
 
 std::vector<StoredData> AllStoredData() {
   std::vector<StoredData> all;
-  for (const auto& entry :
-       std::filesystem::directory_iterator(SourceFolder() + "/tests/fixtures")) {
-    if (entry.path().extension() != ".zst") continue;
-    all.push_back({"fixture_" + entry.path().stem().stem().string(), entry.path(), ""});
-  }
+  const auto add_if_there = [&all](const StoredData& data) {
+    if (std::filesystem::exists(data.archive)) all.push_back(data);
+  };
   for (const std::string& commit : Releases()) {
-    const std::string folder = ReleaseFolder(commit);
-    all.push_back({"release_" + commit, folder + "/data.tar.zst", folder + "/queries.sql"});
-    if (!std::filesystem::exists(folder + "/more-data.tar.zst")) continue;
-    all.push_back({Text("release_", commit, "_more"),
-                   folder + "/more-data.tar.zst",
-                   folder + "/queries.sql",
-                   {"machines", "raw", "raw-backup", "unicode"}});
+    const std::string name = "release_" + commit, folder = ReleaseFolder(commit);
+    add_if_there({"fixture_" + commit, Text(FixtureFolder(), "/", commit, ".tar.zst"), ""});
+    all.push_back({name, folder + "/data.tar.zst", commit});
+    add_if_there({name + "_more",
+                  folder + "/more-data.tar.zst",
+                  commit,
+                  {"machines", "raw", "raw-backup", "unicode"}});
+    add_if_there({name + "_branch",
+                  folder + "/branch-data.tar.zst",
+                  commit,
+                  {"branched", "cluster-archive"}});
   }
   std::sort(all.begin(), all.end(), [](const auto& a, const auto& b) { return a.name < b.name; });
   return all;
@@ -55,10 +59,13 @@ class StoredDataTest : public ::testing::TestWithParam<StoredData> {
  protected:
   void SetUp() override {
     const StoredData& data = GetParam();
-    if (!std::filesystem::exists(data.archive)) GTEST_SKIP() << "no release at " << data.archive;
+    if (!data.release.empty()) {
+      SKIP_WITHOUT_RELEASE(data.release);
+    }
     const CommandResult unpacked = RunCommand(Text("tar -C ", Path(""), " -xf ", data.archive));
     ASSERT_EQ(unpacked.exit_code, 0) << unpacked.errors;
-    std::ifstream file(data.queries.empty() ? Path("queries.sql") : data.queries);
+    std::ifstream file(data.release.empty() ? Path("queries.sql")
+                                            : ReleaseFolder(data.release) + "/queries.sql");
     for (std::string query; std::getline(file, query);) queries_.push_back(query);
     ASSERT_FALSE(queries_.empty());
   }
@@ -111,8 +118,27 @@ class StoredDataTest : public ::testing::TestWithParam<StoredData> {
     EXPECT_EQ(Ask(dir, queries_[0], flags), Contents(expected));
   }
 
+  // The lineage in such a file (docs/design/formats.md), or 0 if there is no file.
+  uint64_t LineageIn(const std::string& name) const {
+    if (!std::filesystem::exists(Path(name))) return 0;
+    const std::string content = Contents(name);
+    std::string_view rest = content, addresses;
+    uint64_t hash = 0, format = 0, lineage = 0;
+    uint32_t checksum = 0;
+    EXPECT_TRUE(GetFixed64(&rest, &hash) && GetSized(&rest, &addresses) &&
+                GetFixed32(&rest, &checksum) && GetVarint(&rest, &format) &&
+                GetFixed64(&rest, &lineage))
+        << name;
+    return lineage;
+  }
+
   void CheckLog() const {
+    const uint64_t lineage = LineageIn("log/az1-a/LINEAGE");
     Must("log", "cluster up");
+    // A node that cannot read the file serves all the same, but draws another lineage.
+    if (lineage != 0) {
+      EXPECT_EQ(LineageIn("log/az1-a/LINEAGE"), lineage);
+    }
     ExpectAllAnswers("log");
     ExpectWrites("log");
     Must("log", "cluster kill all");
@@ -267,6 +293,66 @@ class StoredDataTest : public ::testing::TestWithParam<StoredData> {
     EXPECT_EQ(Ask("notes", "PRAGMA integrity_check"), "ok\n");
     Must("notes", "cluster kill all");
   }
+  void CheckBranches() const {
+    Must("branched", "cluster up");
+    ExpectBranch("trial");
+    if (std::filesystem::exists(Path("early.expected"))) ExpectBranch("early");
+    ExpectWrites("branched");  // It would fail if the table of a branch had reached the parent.
+    ExpectSharedLog();
+    Must("branched", "cluster kill all");
+  }
+  // The branch knows its parent, and finishes its copy.
+  void ExpectBranch(const std::string& name) const {
+    const std::string flags = "--database " + name;
+    const auto is_copied = ::testing::ContainsRegex(name + " +main [^\n]* copied");
+    std::string list;
+    EXPECT_TRUE(Await([&] {
+      list = Sextant("branched", "branch list").output;
+      return ::testing::Value(list, is_copied);
+    })) << list;
+    EXPECT_EQ(Ask("branched", queries_[0], flags.c_str()), Contents(name + ".expected"));
+    EXPECT_EQ(Ask("branched", "PRAGMA integrity_check", flags.c_str()), "ok\n");
+    ExpectWrites("branched", flags.c_str());
+  }
+  // The log has its records with their times, its kind and its retention, and takes a producer.
+  void ExpectSharedLog() const {
+    using ::testing::HasSubstr;
+    const auto run = [this](const std::string& command) {
+      const CommandResult result = Sextant("branched", Text("log ", command, " --database events"));
+      EXPECT_EQ(result.exit_code, 0) << command << ": " << result.errors;
+      return result.output;
+    };
+    const std::string records = Contents("app.expected");
+    EXPECT_EQ(run("read app --since 2020-01-01T00:00:00Z"), records);
+    EXPECT_THAT(run("read app --limit 1 --output json"), HasSubstr("\"time\":\"20"));
+    const std::string list = run("list --output json");
+    EXPECT_THAT(list, HasSubstr("\"shared\": true"));
+    EXPECT_THAT(list, HasSubstr("\"max_bytes\": 1073741824"));
+    std::ofstream(Path("later")) << "later\n";
+    run("append app <" + Path("later"));
+    EXPECT_EQ(run("read app"), records + "later\n");
+  }
+  void CheckClusterRestore() const {
+    const std::string dir = "cluster-restored";
+    Must(dir, "cluster up --machines 3 --readers 0");
+    Must(dir, "cluster restore --from " + Path("cluster-archive"));
+    EXPECT_EQ(Ask(dir, queries_[0]), Contents("main.expected"));
+    EXPECT_EQ(Ask(dir, queries_[0], "--database shop"), Contents("shop.expected"));
+    ExpectWrites(dir);
+    ExpectWrites(dir, "--database shop");
+    Must(dir, "cluster kill all");
+  }
+  // Only their marks tell the tables apart, and only MySQL's DECIMAL rounds.
+  void CheckDialects() const {
+    Must("dialects", "cluster up");
+    std::ofstream(Path("row.csv")) << "1,7.005\n";
+    for (const char* table : {"of_mysql", "of_sqlite"}) {
+      EXPECT_EQ(Ask("dialects", Text(".import --csv ", Path("row.csv"), " ", table)), "");
+    }
+    EXPECT_EQ(Ask("dialects", "SELECT m.price, s.price FROM of_mysql m, of_sqlite s"),
+              "7.01|7.005\n");
+    Must("dialects", "cluster kill all");
+  }
 
   TemporaryFolder folder_;
   std::vector<std::string> queries_;
@@ -309,6 +395,12 @@ TEST_P(StoredDataTest, OpensWhole) {
       CheckMachines();
     } else if (name == "notes") {
       CheckNotes();
+    } else if (name == "branched") {
+      CheckBranches();
+    } else if (name == "cluster-archive") {
+      CheckClusterRestore();
+    } else if (name == "dialects") {
+      CheckDialects();
     } else {
       ADD_FAILURE() << "this test has no check for the stored data " << name;
     }

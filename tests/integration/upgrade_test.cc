@@ -34,7 +34,7 @@ class UpgradeTest : public ::testing::TestWithParam<std::string> {
         Text("tar -C ", folder_.path(), " -xf ", ReleaseFolder(GetParam()), "/bin.tar.zst"))));
   }
   void TearDown() override {
-    Sextant("cluster down");
+    Sextant("cluster down --grace-ms 0");
     if (HasFailure()) folder_.Keep();
   }
   // By this release's command. `environment`: "NAME=VALUE ".
@@ -159,7 +159,9 @@ TEST_P(WithJournalTest, EachReleaseReadsTheJournalOfTheOtherAfterACrash) {
   EXPECT_EQ(OldSextant("sql -e 'SELECT sum(a) FROM t'").output, "42\n");
 }
 
-INSTANTIATE_TEST_SUITE_P(Releases, WithJournalTest, ::testing::Values("f540fe2"), NameOfRelease);
+// The journal came in the same release as record logs.
+INSTANTIATE_TEST_SUITE_P(Releases, WithJournalTest,
+                         ::testing::ValuesIn(Releases("sextant log append")), NameOfRelease);
 
 using JournalDowngradeTest = UpgradeTest;
 

@@ -79,6 +79,11 @@ class SecureCase(Case):
         server.set("synchronous_standby_names", self.standby)
         return server, self.attach(server, *options).await_protection()
 
+    def detach(self, server: Postgres, attach: Attach) -> None:
+        attach.kill()
+        harness.wait_until(lambda: server.sql("SELECT active FROM pg_replication_slots") == "f", "a free slot")
+        server.sql(f"SELECT pg_drop_replication_slot('{self.standby}')")
+
     @staticmethod
     def insert(server: Postgres, word: str) -> str:
         """Returns a time after the commit."""

@@ -1,6 +1,5 @@
 """Which WAL `sextant postgres attach` accepts as the continuation of what is stored."""
 
-import harness
 from postgres_cases.base import SecureCase
 
 
@@ -39,14 +38,9 @@ class Histories(SecureCase):
         self.assert_words(self.restore("--copy", "--as-of", self.status()["earlier_restorable"][0]["to"]), "a")
 
     def test_a_gap_and_the_minimal_level_each_begin_a_generation(self) -> None:
-        def detach() -> None:
-            attach.kill()
-            harness.wait_until(lambda: server.sql("SELECT active FROM pg_replication_slots") == "f", "a free slot")
-            server.sql(f"SELECT pg_drop_replication_slot('{self.standby}')")
-
         server, attach = self.protected()
         self.insert(server, "a")
-        detach()
+        self.detach(server, attach)
         in_gap = server.sql("SET synchronous_commit = local", "INSERT INTO t VALUES ('b')", "SELECT now()")
         self.write_segments(server, 3)
         attach = self.attach(server).await_line("the server has removed its WAL").await_protection()
@@ -54,7 +48,7 @@ class Histories(SecureCase):
         self.assertIn("no base backup leads to that time", refused.stderr)
 
         server.set("wal_keep_size", "64MB")
-        detach()
+        self.detach(server, attach)
         server.stop()
         server.start("wal_level=minimal", "max_wal_senders=0", "synchronous_commit=local")
         server.sql("BEGIN", "TRUNCATE t", "INSERT INTO t VALUES ('c')", "COMMIT")

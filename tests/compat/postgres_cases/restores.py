@@ -5,9 +5,8 @@ import os
 import signal
 
 import harness
+from harness import releases
 from postgres_cases.base import SecureCase
-
-FIRST_RELEASE = harness.ROOT.parent / "shared" / "releases" / "f540fe2" / "bin.tar.zst"
 
 
 class Restores(SecureCase):
@@ -130,10 +129,7 @@ class Restores(SecureCase):
         self.assertIn("the server's replay has ended at", self.attach(new.start()).await_failure())
 
     def test_a_server_of_the_first_release_is_restored_and_attached(self) -> None:
-        if not FIRST_RELEASE.exists():
-            self.skipTest("no release 0.4.0")
-        harness.run("tar", "--zstd", "-xf", FIRST_RELEASE, "-C", self.sandbox.folder, "bin/sextant")
-        released = self.sandbox.folder / "bin"
+        released = releases.unpack("f540fe2", self.sandbox.folder, "sextant")
         first = self.copy_of(self.template).start()
         first.set("synchronous_standby_names", self.standby)
         self.attach(first, programs=released).await_protection()
@@ -148,4 +144,23 @@ class Restores(SecureCase):
         third = self.restore()
         self.attach(third, programs=released).await_protection()
         self.insert(third, "c")
+        self.assert_words(self.restore("--copy"), "abc")
+
+    def test_the_generations_of_release_050_are_restored_and_attached(self) -> None:
+        released = releases.unpack("9a2ea49", self.sandbox.folder, "sextant")
+        first = self.copy_of(self.template).start()
+        first.set("synchronous_standby_names", self.standby)
+        attach = self.attach(first, programs=released).await_protection()
+        self.insert(first, "a")
+        # A gap begins a second generation, which only format 2 of the catalog can express.
+        self.detach(first, attach)
+        self.write_segments(first, 3)
+        attach = self.attach(first, programs=released).await_line("the server has removed its WAL").await_protection()
+        self.insert(first, "b")
+        attach.kill()
+        self.assert_words(self.restore("--copy", "--as-of", self.status()["earlier_restorable"][0]["to"]), "a")
+
+        second = self.restore()
+        self.attach(second, programs=released).await_protection()
+        self.insert(second, "c")
         self.assert_words(self.restore("--copy"), "abc")
