@@ -48,8 +48,8 @@ test-sanitizers: build ## Runs unit tests, a failover and a zone's outage under 
 	@deploy/install-deps.sh --sanitizers
 	@JOBS=$(JOBS) tests/sanitizers/run.sh $(BUILD)/bin $(or $(SANITIZERS),asan tsan)
 
-releases: setup ## Builds the earlier releases from their commits, for the tests of upgrades
-	@tests/fixtures/make_releases.py
+releases: setup ## Builds the earlier releases from their commits, for the tests of upgrades; COMMITS=9a2ea49
+	@tests/fixtures/make_releases.py --jobs $(JOBS) $(COMMITS)
 
 test-compat: ## Tests against real outside programs (tests/compat), which it installs
 	@deploy/install-deps.sh --compat
@@ -119,5 +119,5 @@ package: ## Makes Debian packages of the servers, the command and the client lib
 package-test: package ## Installs the packages on a bare Debian in a container, and uses them there
 	@deploy/package-test.sh $(BUILD)/package
 
-clean: ## Removes what was built
-	rm -rf build
+clean: ## Removes what was built, except the earlier releases
+	! test -d build || find build/ -mindepth 1 -maxdepth 1 ! -name releases -exec rm -rf {} +

@@ -6,6 +6,7 @@ add_subdirectory(fuzz)
 add_subdirectory(lint)
 add_subdirectory(integration)
 add_subdirectory(package)
+add_subdirectory(sanitizers)
 add_subdirectory(simulation)
 
 # Every table of mutants has been read by now.

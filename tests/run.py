@@ -54,6 +54,9 @@ def main(arguments: list[str]) -> int:
     if not names or not set(names) <= set(PARTS):
         sys.exit(__doc__)
     build = Path(arguments[0]).resolve()
+    # CTest keeps the cases of a binary until it is built again, but some depend on the releases that are present.
+    for cases in build.glob("tests/*/*_tests.cmake"):
+        cases.unlink()
     counts = {name: count_tests(build, [*chosen, *flags]) for name, chosen in PARTS.items()}
     parts = [Part(build, name, flags) for name in names if counts[name]]
 

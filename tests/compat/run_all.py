@@ -9,7 +9,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 HERE = pathlib.Path(__file__).resolve().parent
-FILES_AT_A_TIME = 3
+FILES_AT_A_TIME = max(1, len(os.sched_getaffinity(0)) * 3 // 2)
 # It runs some fifty servers, which would starve the other tests.
 ALONE = "fleet_test.py"
 

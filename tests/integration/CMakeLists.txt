@@ -78,13 +78,17 @@ sextant_python_test(exits USES load LABELS integration
                     SCRIPT exit_test.py $<TARGET_FILE:exiting_client> ${LOADABLE_EXTENSION})
 
 # A table larger than the page cache, by page channels and by gRPC.
-sextant_python_test(page_channels USES load LABELS integration SCRIPT page_channels_test.py -v)
+foreach(name IN ITEMS Channels PageFiles Releases)
+  sextant_python_test(page_channels.${name} USES load LABELS integration SCRIPT page_channels_test.py ${name} -v)
+endforeach()
 
 # Servers with a hung disk or a stopped thread.
 sextant_python_test(watchdog USES cluster LABELS integration SCRIPT watchdog_test.py)
 
 # Several databases on the same storage nodes.
-sextant_python_test(databases USES cluster LABELS integration SCRIPT databases_test.py -v)
+foreach(name IN ITEMS Clients Faults Kinds Releases)
+  sextant_python_test(databases.${name} USES cluster LABELS integration SCRIPT databases_test.py ${name} -v)
+endforeach()
 
 foreach(name IN ITEMS Local UnderAgents)
   sextant_python_test(branches.${name} USES cluster LABELS integration SCRIPT branches_test.py ${name} -v)

@@ -16,5 +16,7 @@ target_link_libraries(released_client_a761f1c PRIVATE sextant_change_stream)
 target_include_directories(released_client_a761f1c PRIVATE ${PROJECT_BINARY_DIR}/former-headers)
 add_executable(released_client_f540fe2 released_client_f540fe2.cc)
 target_link_libraries(released_client_f540fe2 PRIVATE sextant_change_stream)
-set_target_properties(released_client released_client_a761f1c released_client_f540fe2
+add_executable(released_client_9a2ea49 released_client_9a2ea49.cc)
+target_link_libraries(released_client_9a2ea49 PRIVATE sextant_change_stream)
+set_target_properties(released_client released_client_a761f1c released_client_f540fe2 released_client_9a2ea49
                       PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/test-bin)

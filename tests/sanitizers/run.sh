@@ -1,0 +1,72 @@
+#!/usr/bin/env bash
+# Runs unit tests and two fault scenarios under sanitizers (docs/design/testing.md, "Sanitizers").
+#
+#   run.sh PROGRAMS PRESET...      PROGRAMS has the ordinary `sextant`, which drives the instrumented servers
+#
+# A scenario survives a server that a sanitizer has ended. So every process writes its reports to a file, and any such
+# file fails the run.
+set -euo pipefail
+shopt -s nullglob
+sextant=$(realpath "$1/sextant")
+shift
+cd "$(dirname "$0")/../.."
+
+unit_tests=(
+  store_test rocksdb_store_test journal_test storage_node_test storage_service_test # storage
+  channel_test page_channel_test rpc_channel_test                                   # channels
+  embedded_test pages_test write_lock_test                                          # volumes
+  client_rules_test client_session_test record_logs_test shared_links_test          # the client
+)
+scenarios=(failover az-outage)
+declare -A planted=([asan]="use-after-free overflow" [tsan]=race)
+
+# Runs a command, and leaves its output and the reports of all its processes in the folder $results/NAME.
+is_clean() { # name, command
+  local folder=$results/$1 status=0
+  mkdir -p "$folder"
+  local log="log_path='$folder/report'"
+  ASAN_OPTIONS="${ASAN_OPTIONS:-} $log" UBSAN_OPTIONS="print_stacktrace=1 $log" TSAN_OPTIONS="${TSAN_OPTIONS:-} $log" \
+    "${@:2}" >"$folder/output" 2>&1 || status=$?
+  reports=("$folder"/report.*)
+  ((status == 0 && ${#reports[@]} == 0))
+}
+
+check() { # name, command
+  local began=$SECONDS
+  if is_clean "$@"; then
+    echo "$preset: $1 passed in $((SECONDS - began)) s"
+  else
+    tail -n 20 "$results/$1/output"
+    head -q -n 60 /dev/null "${reports[@]}"
+    failed+=("$results/$1")
+  fi
+}
+
+failed=()
+for preset in "$@"; do
+  build=$PWD/build/$preset
+  results=$build/results
+  cmake --preset "$preset" -DSEXTANT_BUILD_TESTS=ON -DSEXTANT_BUILD_BENCH=OFF >/dev/null
+  ninja -C "$build" -j "${JOBS:-$(nproc)}" planted_bugs sextant-storage-node sextant-compute-node "${unit_tests[@]}"
+  rm -rf "$results"
+
+  for bug in ${planted[$preset]}; do
+    if is_clean "planted-$bug" "$build/test-bin/planted_bugs" "$bug" || ((${#reports[@]} == 0)); then
+      echo "FAILED: $preset has not reported the planted $bug, so it would miss others too. See $results/planted-$bug."
+      exit 1
+    fi
+    echo "$preset: the planted $bug is reported"
+  done
+  for test in "${unit_tests[@]}"; do
+    check "$test" "$build/test-bin/$test" --gtest_brief=1
+  done
+  for scenario in "${scenarios[@]}"; do
+    SEXTANT_BIN_DIR=$build/bin check "$scenario" "$sextant" fault run "$scenario" --dir "$results/$scenario/run"
+  done
+done
+
+if ((${#failed[@]} > 0)); then
+  printf 'FAILED: see %s\n' "${failed[@]}"
+  exit 1
+fi
+echo "PASSED: no sanitizer has reported anything"
