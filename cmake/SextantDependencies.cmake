@@ -2,6 +2,8 @@
 # The client library's come first; its package asks for them, too (sextant-config.cmake).
 find_package(Threads REQUIRED)
 find_package(absl REQUIRED)
+# Every target reads this Abseil, also the precompiled headers, which link nothing and would take the system's.
+target_include_directories(sextant_options SYSTEM INTERFACE $<TARGET_PROPERTY:absl::base,INTERFACE_INCLUDE_DIRECTORIES>)
 find_package(OpenSSL REQUIRED)
 include(sextant-re2)
 find_package(gRPC CONFIG REQUIRED)
