@@ -9,13 +9,17 @@
 #   deploy/install-deps.sh --frameworks  the same for `make test-frameworks`
 #   deploy/install-deps.sh --ci        the same as --compat, and the programs without which some tests skip
 #   deploy/install-deps.sh --fuzz      what `make fuzz` needs on top of everything (libFuzzer)
+#   deploy/install-deps.sh --sanitizers  what `make test-sanitizers` needs on top of everything
 #   deploy/install-deps.sh --list      prints the package names, installs nothing
 #
 # Safe to run again: with everything in place it asks dpkg once and ends. Needs root, or sudo.
+# On other systems, the first two forms name what they cannot install and succeed, so that the build goes on.
 set -euo pipefail
 
 # Packages whose names change with the release. A newer or unknown system gets those of Debian 13.
-[[ -r /etc/os-release ]] && . /etc/os-release
+os_release="${TEST_SEXTANT_OS_RELEASE:-/etc/os-release}"
+# shellcheck source=/dev/null
+[[ -r "$os_release" ]] && . "$os_release"
 if [[ "${VERSION_CODENAME:-}" == bookworm ]]; then
   boost=libboost1.74-dev postgresql=postgresql-15
   versioned=(libgrpc++1.51 libprotobuf32 libabsl20220623 libre2-9 librocksdb7.8 libspdlog1.10 libyaml-cpp0.7
@@ -40,7 +44,7 @@ testing=(libgtest-dev libgmock-dev libboost-context-dev libbenchmark-dev sqlite3
   etcd-server # edge-node/routes
   python3-grpcio python3-protobuf # client/python
   python3-pymysql mariadb-client-core sysbench) # what examples/ need; Go and npm are left out, for their size
-fuzzing=(libclang-rt-19-dev)
+clang_runtimes=(libclang-rt-19-dev)
 # The outside programs that tests/compat starts.
 compat=(haproxy etcd-client iproute2 "$postgresql" patroni python3-etcd
   python3-pip python3-setuptools python3-wheel
@@ -61,23 +65,32 @@ runtime=(
 )
 
 packages=("${compiler[@]}" "${libraries[@]}" "${testing[@]}")
-case "${1:-}" in
+option="${1:-}"
+case "$option" in
   "") ;;
   --build) packages=("${compiler[@]}" "${libraries[@]}") ;;
   --runtime) packages=("${runtime[@]}") ;;
-  --fuzz) packages+=("${fuzzing[@]}") ;;
+  --fuzz | --sanitizers) packages+=("${clang_runtimes[@]}") ;;
   --peers) packages+=("${peers[@]}") ;;
   --compat) packages+=("${compat[@]}") ;;
   --frameworks) packages+=("${compat[@]}" "${frameworks[@]}") ;;
   --ci) packages+=("${compat[@]}" "${optional[@]}") ;;
   --list) printf '%s\n' "${packages[@]}"; exit 0 ;;
-  *) echo "usage: $0 [--build | --runtime | --fuzz | --peers | --compat | --frameworks | --ci | --list]" >&2; exit 2 ;;
+  *) echo "usage: $0 [--build | --runtime | --fuzz | --sanitizers | --peers | --compat | --frameworks | --ci | --list]" >&2; exit 2 ;;
 esac
 
-fail() { echo "install-deps: $*" >&2; exit 1; }
+is_known_debian() { [[ "${VERSION_CODENAME:-}" =~ ^(bookworm|trixie)$ ]]; }
 
-command -v dpkg-query >/dev/null || fail "this is no Debian system. Sextant builds on Debian 12 and 13;" \
-  "elsewhere install the equivalents of: ${packages[*]}"
+# Another system may have the libraries under other names or in a prefix, so CMake decides there what is missing.
+give_up() {
+  echo "install-deps: $*" >&2
+  if is_known_debian || [[ -n "$option" && "$option" != --build ]]; then exit 1; fi
+  echo "install-deps: continuing with the compiler and the libraries that CMake finds (docs/guides/install.md)" >&2
+  exit 0
+}
+
+command -v dpkg-query >/dev/null ||
+  give_up "this system has no dpkg. Install its equivalents of these Debian packages: ${packages[*]}"
 
 # dpkg-query lists what it knows; what is not in its answer as installed is missing.
 installed=$(dpkg-query -W -f='${db:Status-Status} ${Package}\n' "${packages[@]}" 2>/dev/null | sed -n 's/^installed //p') || true
@@ -92,15 +105,15 @@ fi
 
 root=()
 if ((EUID != 0)); then
-  command -v sudo >/dev/null || fail "needs root to install: ${missing[*]}. Run it as root, or install sudo."
+  command -v sudo >/dev/null || give_up "needs root to install: ${missing[*]}. Run it as root, or install sudo."
   root=(sudo)
 fi
-[[ "${VERSION_CODENAME:-}" =~ ^(bookworm|trixie)$ ]] ||
+is_known_debian ||
   echo "install-deps: made for Debian 12 and 13, this is ${PRETTY_NAME:-unknown}; trying anyway" >&2
 
 echo "install-deps: installing ${#missing[@]} packages: ${missing[*]}"
 apt() { "${root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get -qq -o Dpkg::Use-Pty=0 -o Acquire::Retries=3 "$@"; }
-apt update || fail "apt-get update failed: is the package archive reachable?"
+apt update || give_up "apt-get update failed: is the package archive reachable?"
 # Debian starts a service as soon as its package is installed, unless this file says no.
 policy=/usr/sbin/policy-rc.d
 if [[ ! -e "$policy" ]]; then
@@ -110,7 +123,7 @@ if [[ ! -e "$policy" ]]; then
 fi
 # In a bare image debconf complains that it cannot ask questions; nobody wants to be asked.
 apt install -y --no-install-recommends "${missing[@]}" >/dev/null 2> >(grep -v '^debconf:' >&2) ||
-  fail "apt-get could not install: ${missing[*]}"
+  give_up "apt-get could not install: ${missing[*]}"
 # Tests start these servers themselves: none is to run from the next start of the machine on.
 for package in etcd-server haproxy patroni prometheus; do
   if [[ " ${missing[*]} " == *" $package "* ]] && command -v systemctl >/dev/null; then

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The build after changes of the system: upgraded headers, an unrelated package, and a held package.
+"""The build after changes of the system: upgraded headers, an unrelated package, a held package, and no Debian.
 
 `build_test.py COMPILER` builds a tiny project with the modules in cmake/. Its system headers, its compiler cache and
 dpkg's database are folders of the test.
@@ -132,6 +132,54 @@ class InstallDepsTest(FolderTest):
     def test_a_removed_or_unconfigured_package_is_missing(self) -> None:
         for status in ("deinstall ok config-files", "hold ok config-files", "install ok unpacked"):
             self.assertIn("installing 1 packages: cmake", self.run_with_cmake(status), status)
+
+
+class OtherSystemTest(FolderTest):
+    """`make build` with the real Makefile, presets and installer, and only a few programs on the PATH."""
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.source, self.programs = self.folder / "source", self.folder / "bin"
+        write(self.source / "CMakeLists.txt",
+              "cmake_minimum_required(VERSION 3.25)\nproject(tiny CXX)\nadd_executable(sextant main.cc)\n")
+        write(self.source / "main.cc", "int main() { return 7; }\n")
+        for name in ("Makefile", "CMakePresets.json", "cmake", "deploy"):
+            (self.source / name).symlink_to(ROOT / name)
+        for name in ("as", "bash", "cmake", "env", "grep", "ld", "make", "ninja", "nproc", "sed", "uname"):
+            self.provide(name, name)
+        self.provide("c++", COMPILER)
+
+    def provide(self, name: str, program: str) -> None:
+        write(self.programs / name, f'#!/bin/sh\nexec "{shutil.which(program)}" "$@"\n')
+        (self.programs / name).chmod(0o755)
+
+    def make(self, codename: str) -> subprocess.CompletedProcess[str]:
+        write(self.folder / "os-release", f"VERSION_CODENAME={codename}\n")
+        return self.attempt("env", "-i", f"PATH={self.programs}", f"TEST_SEXTANT_OS_RELEASE={self.folder}/os-release",
+                            "make", "-C", self.source, "build", "TARGETS=sextant")
+
+    def assert_builds_with(self, compiler: str) -> None:
+        done = self.make("other")
+        self.assertEqual(done.returncode, 0, done.stdout)
+        self.assertIn("librocksdb-dev", done.stdout)
+        self.assertIn(f"CXX compiler: {self.programs / compiler} ", done.stdout)
+        self.assertEqual(self.attempt(self.source / "build/sextant").returncode, 7)
+
+    def test_the_build_names_its_needs_and_takes_the_compiler_that_it_finds(self) -> None:
+        self.assert_builds_with("c++")
+
+    def test_clang_19_is_preferred(self) -> None:
+        for name in ("clang-19", "clang++-19"):
+            self.provide(name, COMPILER)
+        self.assert_builds_with("clang++-19")
+
+    def test_a_failure_of_apt_stops_the_build_only_on_debian(self) -> None:
+        for name in ("dpkg-query", "apt-get", "sudo"):
+            self.provide(name, "false")
+        done = self.make("bookworm")
+        self.assertNotEqual(done.returncode, 0)
+        self.assertIn("apt-get update failed", done.stdout)
+        self.assert_builds_with("c++")
 
 
 if __name__ == "__main__":
