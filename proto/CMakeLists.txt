@@ -34,6 +34,17 @@ target_link_libraries(sextant_proto_headers INTERFACE gRPC::grpc++ protobuf::lib
 add_library(sextant_proto STATIC ${PROTO_SOURCES})
 target_link_libraries(sextant_proto PUBLIC sextant_proto_headers)
 sextant_reads_headers(sextant_proto rpc)
+if(absl_VERSION VERSION_GREATER_EQUAL 20240116) # The services destroy mutexes, for which Abseil may lack a function.
+  block()
+    include(CheckCXXSourceCompiles)
+    set(CMAKE_REQUIRED_LIBRARIES absl::synchronization)
+    check_cxx_source_compiles("#include <absl/synchronization/mutex.h>\nint main() { absl::Mutex mutex; }"
+                              SEXTANT_ABSEIL_DESTROYS_MUTEXES)
+  endblock()
+  if(NOT SEXTANT_ABSEIL_DESTROYS_MUTEXES)
+    target_sources(sextant_proto PRIVATE ${PROJECT_SOURCE_DIR}/common/rpc/mutex_destructor.cc)
+  endif()
+endif()
 
 # sextant_fleet_proto: apart from the others, for only the `sextant` command uses it.
 if(NOT SEXTANT_CLIENT_ONLY)
