@@ -14,6 +14,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/outside_tls.h"
+#include "common/rpc/ping_timeout.h"
 #include "common/rpc/status.h"
 
 namespace sextant::edge {
@@ -52,7 +53,9 @@ std::shared_ptr<grpc::Channel> Connect(const EtcdOptions& options, const std::st
   grpc::ChannelArguments arguments;
   // A watch may be silent for hours: a member that is gone is noticed by these.
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, 10'000);
-  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, 5'000);
+  for (const char* name : rpc::kPingTimeoutArguments) {
+    arguments.SetInt(name, 5'000);
+  }
   arguments.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
   arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 1'000);
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);

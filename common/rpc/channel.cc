@@ -13,6 +13,7 @@
 
 #include "common/base/node_address.h"
 #include "common/rpc/expectation.h"
+#include "common/rpc/ping_timeout.h"
 #include "common/rpc/steady_waits.h"
 #include "common/rpc/tls.h"
 #include "common/rpc/unlimited_channel.h"
@@ -108,7 +109,9 @@ std::shared_ptr<grpc::Channel> MakeWithLimit(const std::string& address,
   args.SetMaxReceiveMessageSize(max_received_bytes);
   args.SetMaxSendMessageSize(kMaxMessageBytes);
   args.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, options.keepalive_interval_ms);
-  args.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, options.keepalive_timeout_ms);
+  for (const char* name : kPingTimeoutArguments) {
+    args.SetInt(name, options.keepalive_timeout_ms);
+  }
   args.SetInt(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
   args.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);  // as many as it takes
   args.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, options.connect_timeout_ms);

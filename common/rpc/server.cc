@@ -35,6 +35,7 @@
 #include "common/rpc/logging.h"
 #include "common/rpc/metric_values.h"
 #include "common/rpc/metrics_server.h"
+#include "common/rpc/ping_timeout.h"
 #include "common/rpc/tls.h"
 #include "common/run/clock.h"
 #include "common/run/periodic_task.h"
@@ -106,7 +107,9 @@ class ServerImpl : public Server {
     // Without this two servers may share one port, each with half of the connections.
     builder.AddChannelArgument(GRPC_ARG_ALLOW_REUSEPORT, 0);
     builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIME_MS, options.keepalive_interval_ms);
-    builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, options.keepalive_timeout_ms);
+    for (const char* name : kPingTimeoutArguments) {
+      builder.AddChannelArgument(name, options.keepalive_timeout_ms);
+    }
     // Accept the keepalive pings that MakeChannel's clients send, however often.
     builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
     builder.AddChannelArgument(GRPC_ARG_HTTP2_MIN_RECV_PING_INTERVAL_WITHOUT_DATA_MS, 100);
@@ -128,6 +131,8 @@ class ServerImpl : public Server {
       shared_port_->Serve(options.take_frames, [acceptor](int fd) {
         grpc::experimental::ExternalConnectionAcceptor::NewConnectionParameters connection;
         connection.fd = fd;
+        // Current versions of gRPC demand a descriptor here, although they do nothing with it.
+        connection.listener_fd = fd;
         acceptor->HandleNewConnection(&connection);
       });
     }

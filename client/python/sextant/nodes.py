@@ -23,6 +23,7 @@ CHANNEL_OPTIONS = (
     # A call to a node that has stopped or is cut off ends within five seconds.
     ("grpc.keepalive_time_ms", 2000),
     ("grpc.keepalive_timeout_ms", 3000),
+    ("grpc.http2.ping_timeout_ms", 3000),  # Current versions of gRPC go by this one.
     ("grpc.http2.max_pings_without_data", 0),
     # Behind a load balancer, each new channel may then reach another node.
     ("grpc.use_local_subchannel_pool", 1),
