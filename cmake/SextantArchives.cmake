@@ -1,4 +1,4 @@
-# Links the large C++ libraries into a program, so that it starts sooner (docs/design/rationale.md, "Start of a program").
+# Links the large C++ libraries into a program, so that it starts sooner (docs/design/rationale.md).
 #
 #   sextant_archives   one of a program's DEPS; it is empty where the libraries come without archives
 #

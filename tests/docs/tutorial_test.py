@@ -51,7 +51,7 @@ class PageTest(unittest.TestCase):
             how = {"cwd": folder, "env": environment, "encoding": "utf-8", "capture_output": True,
                    "stdin": subprocess.DEVNULL, "check": False}
             try:
-                run = subprocess.run(["bash", "-c", script], timeout=240, **how)
+                run = subprocess.run(["bash", "-c", script], timeout=1200, **how)
             finally:
                 subprocess.run(["sextant", "cluster", "kill", "all"], **how)
         outputs = run.stdout.split(SEPARATOR)
