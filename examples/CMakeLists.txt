@@ -15,7 +15,7 @@ sextant_command_test(example_replicated_store USES cluster LABELS integration
                              ${CMAKE_CURRENT_SOURCE_DIR}/replicated_store/store_test.py
                              $<TARGET_FILE:example_replicated_store>)
 
-sextant_test(examples_test WHOLE USES cluster LABELS integration
+sextant_test(examples_test WHOLE LONG USES cluster LABELS integration
              SOURCES examples_test.cc ${PROJECT_SOURCE_DIR}/tests/integration/command.cc
              DEPS sextant_base)
 add_dependencies(examples_test example_cpp example_engine sextant_test_programs)

@@ -9,12 +9,19 @@ sextant_test(fault_scenarios_test RPC USES load LABELS integration
                      fault_load_test.cc ../integration/command.cc ../integration/sql_client.cc
              DEPS sextant_fault_testing nlohmann_json::nlohmann_json)
 sextant_cases(fault_scenarios_test USES machine MATCHING EverythingTest.AllFeaturesWork)
-sextant_test(random_sessions_test RPC USES load LABELS integration
+sextant_cases(fault_scenarios_test LONG MATCHING AllFeaturesWork ShardFaultsTest MachineChangesTest BranchFaultsTest
+              RecordFaultsTest FileDamageTest OutageTest
+              "PlantedBugTest.(AckBeforeSyncIsSeenInAPowerCut|AVolume|Answers)" "FaultLoadTest.(ItWorks|Deletes)"
+              "IsExplained/(region|edge|binlog|partition|failover|disk|disks|slow|power)_"
+              "IsExplained/(az_plus_one|all_six|kill_random|pause_random|storm|writer_kill|zombie_writer|reader_kill)"
+              "IsExplained/(promotion|crash_points|flapping_node|rolling_restart|readers_cut_off|connection_resets)"
+              "IsExplained/(bit_flips|damaged_tables|silent_connection|hung_disk|stopped_thread|clock_step)")
+sextant_test(random_sessions_test RPC LONG USES load LABELS integration
              SOURCES random_session.cc random_sessions_test.cc
              DEPS sextant_fault_testing)
 
 # Restores by time and by LSN around failovers, compared with what clients saw.
-sextant_command_test(archive_moments USES load LABELS integration
+sextant_command_test(archive_moments LONG USES load LABELS integration
                      COMMAND env SEXTANT_BIN_DIR=${SEXTANT_TEST_PROGRAMS} ${Python3_EXECUTABLE}
                              ${CMAKE_CURRENT_SOURCE_DIR}/archive_moments.py --faults kill-writer,promote,kill-all
                              --moments 24)

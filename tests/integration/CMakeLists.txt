@@ -12,6 +12,13 @@ sextant_test(cluster_test RPC USES cluster LABELS integration
                      many_groups_test.cc quiet_client_test.cc stored_data_test.cc zone_latency_test.cc
              DEPS sextant_integration sextant_fault_load sextant_http_client nlohmann_json::nlohmann_json)
 sextant_cases(cluster_test USES machine MATCHING ManyGroupsTest)
+sextant_cases(cluster_test USES load MATCHING UnderLoad InMidLoad ChinookTest ChinookReaderTest DamagedFilesTest
+              GrowthTest HistoriesOfAllNodes)
+sextant_cases(cluster_test LONG MATCHING ManyGroupsTest TwoStorageNodesDie ChinookReaderTest TwoCopiesAreDetected
+              PausedWriterTest "PromotionTest.(AKilled|Histories|ANode)" SmallRingTest ReplacementTest QuietClientTest
+              ThroughTwentyGroups InMidLoad "Releases/(Region|Without|Journal|Downgrade)"
+              "OpensWhole/fixture_(a761f1c|f540fe2|9a2ea49)" OpensWhole/release_
+              "FromAReleaseAndBackUnderLoad/(2d756be|bc3070b|a761f1c|f540fe2|none)")
 
 # Start their clusters by the command, and come by HTTP, in a browser where there is one, with users and
 # certificates, and through an edge with an etcd of the test's own.
@@ -19,33 +26,39 @@ sextant_test(connections_test RPC USES cluster LABELS integration
              SOURCES console_test.cc edge_test.cc http_test.cc lost_commit_test.cc refused_commands_test.cc security_test.cc usage_test.cc command.cc
              DEPS sextant_access sextant_client sextant_cluster sextant_edge_routes sextant_http_client
                   sextant_mysql_client sextant_testing nlohmann_json::nlohmann_json)
+sextant_cases(connections_test LONG MATCHING MirroredRegionsTest "EdgeTest.(OneConnection|ARoute)"
+              RefusedCommandsTest.Every RefusedByReleaseTest "SecurityTest.(NodesTake|AFailover)")
 add_dependencies(connections_test sextant_test_programs)
 
 # Erasure and a large VACUUM in real processes.
 sextant_test(disk_space_test USES load LABELS integration
              SOURCES disk_space_test.cc command.cc DEPS sextant_testing nlohmann_json::nlohmann_json)
+sextant_cases(disk_space_test LONG MATCHING ALargeVacuum)
 add_dependencies(disk_space_test sextant_test_programs)
 
 # Trimmed records and freed pages, also on full disks.
 sextant_test(raw_space_test USES load LABELS integration
              SOURCES raw_space_test.cc command.cc
              DEPS sextant_client sextant_cluster sextant_testing nlohmann_json::nlohmann_json)
+sextant_cases(raw_space_test LONG MATCHING SoDoThose ALogWithRetention FullDisks)
 add_dependencies(raw_space_test sextant_test_programs)
 
 # Appends of the client library, by its channel and by gRPC.
 sextant_test(append_processes_test USES cluster LABELS integration
              SOURCES append_processes_test.cc command.cc
              DEPS sextant_client sextant_cluster sextant_testing nlohmann_json::nlohmann_json)
+sextant_cases(append_processes_test LONG MATCHING NoAnswerIsWrong AppendReleaseTest)
 add_dependencies(append_processes_test sextant_test_programs)
 
 # Raw volumes with users, with regions, and beside an older release.
 sextant_test(raw_database_test RPC USES cluster LABELS integration
              SOURCES raw_database_test.cc command.cc
              DEPS sextant_client sextant_cluster sextant_testing nlohmann_json::nlohmann_json)
+sextant_cases(raw_database_test LONG MATCHING UsersOfASecure ARegionHas AnOlderRelease)
 add_dependencies(raw_database_test sextant_test_programs)
 
 # One process for the whole table, whose cells share a cluster.
-sextant_test(entrances_test RPC WHOLE USES cluster LABELS integration
+sextant_test(entrances_test RPC WHOLE LONG USES cluster LABELS integration
              SOURCES entrances/http_connections.cc entrances/mysql_connection.cc entrances/native_connections.cc
                      entrances/secure_cluster.cc command.cc
                      entrances/entrances_test.cc entrances/isolation_test.cc entrances/limits_test.cc
@@ -62,6 +75,7 @@ sextant_test(binlog_test RPC USES cluster LABELS integration
              SOURCES binlog_power_loss_test.cc binlog_release_test.cc binlog_reseed_test.cc binlog_test.cc
                      command.cc sql_client.cc
              DEPS sextant_binlog_processes sextant_fault_tools)
+sextant_cases(binlog_test LONG MATCHING BinlogReleaseTest BinlogReseedTest AfterKillsOfEither LateCandidateTest)
 add_dependencies(binlog_test sextant_test_programs)
 
 # The edge of a local cluster, health checks and certificates for clients, with the mariadb shell.
@@ -74,56 +88,59 @@ set_target_properties(exiting_client PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJE
 if(NOT SEXTANT_SANITIZER)
   set(LOADABLE_EXTENSION $<TARGET_FILE:sextant_sqlite>)
 endif()
-sextant_python_test(exits USES load LABELS integration
+sextant_python_test(exits LONG USES load LABELS integration
                     SCRIPT exit_test.py $<TARGET_FILE:exiting_client> ${LOADABLE_EXTENSION})
 
 # A table larger than the page cache, by page channels and by gRPC.
-foreach(name IN ITEMS Channels PageFiles Releases)
-  sextant_python_test(page_channels.${name} USES load LABELS integration SCRIPT page_channels_test.py ${name} -v)
+sextant_python_test(page_channels.Channels USES load LABELS integration SCRIPT page_channels_test.py Channels -v)
+foreach(name IN ITEMS PageFiles Releases)
+  sextant_python_test(page_channels.${name} LONG USES load LABELS integration SCRIPT page_channels_test.py ${name} -v)
 endforeach()
 
 # Servers with a hung disk or a stopped thread.
 sextant_python_test(watchdog USES cluster LABELS integration SCRIPT watchdog_test.py)
 
 # Several databases on the same storage nodes.
-foreach(name IN ITEMS Clients Faults Kinds Releases)
-  sextant_python_test(databases.${name} USES cluster LABELS integration SCRIPT databases_test.py ${name} -v)
+sextant_python_test(databases.Clients USES cluster LABELS integration SCRIPT databases_test.py Clients -v)
+foreach(name IN ITEMS Faults Kinds Releases)
+  sextant_python_test(databases.${name} LONG USES cluster LABELS integration SCRIPT databases_test.py ${name} -v)
 endforeach()
 
-foreach(name IN ITEMS Local UnderAgents)
-  sextant_python_test(branches.${name} USES cluster LABELS integration SCRIPT branches_test.py ${name} -v)
-endforeach()
+sextant_python_test(branches.Local USES cluster LABELS integration SCRIPT branches_test.py Local -v)
+sextant_python_test(branches.UnderAgents LONG USES cluster LABELS integration SCRIPT branches_test.py UnderAgents -v)
 
 # Splits, backups and restores of a sharded database.
 sextant_python_test(shard_operations USES cluster LABELS integration SCRIPT shard_operations_test.py)
 
 # The continuous archive of a sharded database.
-sextant_python_test(shard_archive USES load LABELS integration SCRIPT shard_archive_test.py)
+sextant_python_test(shard_archive LONG USES load LABELS integration SCRIPT shard_archive_test.py)
 
 # Row changes of a sharded database.
-sextant_python_test(shard_changes USES load LABELS integration SCRIPT shard_changes_test.py)
+sextant_python_test(shard_changes LONG USES load LABELS integration SCRIPT shard_changes_test.py)
 
 # `cluster up --machines`.
-sextant_python_test(local_machines USES load LABELS integration SCRIPT local_machines_test.py)
+sextant_python_test(local_machines LONG USES load LABELS integration SCRIPT local_machines_test.py)
 
 # Servers that are started one by one, and follow a fleet file or their configuration.
-foreach(name copied_directories fleet_file static_lists)
-  sextant_python_test(${name} USES cluster LABELS integration SCRIPT ${name}_test.py)
+sextant_python_test(fleet_file USES cluster LABELS integration SCRIPT fleet_file_test.py)
+foreach(name IN ITEMS copied_directories static_lists)
+  sextant_python_test(${name} LONG USES cluster LABELS integration SCRIPT ${name}_test.py)
 endforeach()
 
 # A writer whose wall clock steps.
 add_library(sextant_shifted_clock MODULE shifted_clock.c)
-sextant_python_test(wrong_clock USES cluster LABELS integration
+sextant_python_test(wrong_clock LONG USES cluster LABELS integration
                     SCRIPT wrong_clock_test.py $<TARGET_FILE:sextant_shifted_clock>)
 
 # Clusters of agents on loopback addresses. Each has about twenty processes, so fewer tests run beside it.
-foreach(name Machines Databases LostState Certificates Regions)
-  sextant_python_test(agents.${name} USES load LABELS integration SCRIPT agents_test.py ${name})
+sextant_python_test(agents.Databases USES load LABELS integration SCRIPT agents_test.py Databases)
+foreach(name IN ITEMS Machines LostState Certificates Regions)
+  sextant_python_test(agents.${name} LONG USES load LABELS integration SCRIPT agents_test.py ${name})
 endforeach()
 foreach(name Revocation Release040)
-  sextant_python_test(agent_access.${name} USES load LABELS integration SCRIPT agent_access_test.py ${name} -v)
+  sextant_python_test(agent_access.${name} LONG USES load LABELS integration SCRIPT agent_access_test.py ${name} -v)
 endforeach()
-sextant_python_test(adoption USES load LABELS integration SCRIPT adoption_test.py -v)
+sextant_python_test(adoption LONG USES load LABELS integration SCRIPT adoption_test.py -v)
 
 # Edges, routers and shards of two releases, as during a rolling upgrade.
-sextant_python_test(mixed_releases USES cluster LABELS integration SCRIPT mixed_releases_test.py -v)
+sextant_python_test(mixed_releases LONG USES cluster LABELS integration SCRIPT mixed_releases_test.py -v)
