@@ -42,7 +42,7 @@ if(absl_VERSION VERSION_GREATER_EQUAL 20240116) # The services destroy mutexes, 
                               SEXTANT_ABSEIL_DESTROYS_MUTEXES)
   endblock()
   if(NOT SEXTANT_ABSEIL_DESTROYS_MUTEXES)
-    target_sources(sextant_proto PRIVATE ${PROJECT_SOURCE_DIR}/common/rpc/mutex_destructor.cc)
+    target_sources(sextant_proto PRIVATE mutex_destructor.cc)
   endif()
 endif()
 
