@@ -107,7 +107,7 @@ absl::StatusOr<BenchReport> RunSqlBench(const BenchOptions& options,
   progress(Text("making ", table, " with ", options.rows, " rows"));
   client::Client cluster({options.endpoint});
   absl::Status status = MakeBenchTable(cluster.NewSession().get(), report.options);
-  if (admin::IsRefusal(status)) return status;
+  if (admin::IsLoginRejected(status)) return status;
   if (status.ok()) status = LoadTable(&cluster, progress, &report);
   const std::string drop = "DROP TABLE IF EXISTS " + table;
   const absl::Status dropped = ExecutePatiently(cluster.NewSession().get(), drop);
