@@ -43,12 +43,16 @@ elseif(SEXTANT_SANITIZER STREQUAL "thread")
   target_link_options(sextant_options INTERFACE -fsanitize=thread)
   target_compile_definitions(sextant_options INTERFACE GRPC_TSAN_SUPPRESSED)
 endif()
+if(SEXTANT_SANITIZER)
+  # The system's libraries keep their own copies of inline functions, or their work would be seen only in part.
+  target_compile_options(sextant_options INTERFACE $<$<COMPILE_LANGUAGE:CXX>:-fvisibility-inlines-hidden>)
+endif()
 
 if(PROJECT_IS_TOP_LEVEL)
   add_link_options(LINKER:--as-needed) # as Debian's GCC does by itself: every library lengthens a program's start
 endif()
 find_program(SEXTANT_MOLD mold)
-if(SEXTANT_MOLD AND NOT SEXTANT_SANITIZER)
+if(SEXTANT_MOLD AND NOT SEXTANT_SANITIZER STREQUAL "fuzz")
   add_link_options(-fuse-ld=mold)
 endif()
 find_program(SEXTANT_CCACHE ccache)

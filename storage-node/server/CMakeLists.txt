@@ -16,9 +16,5 @@ sextant_test(storage_node_test WHOLE SOURCES collect_task_test.cc gossip_runner_
              DEPS sextant_storage_node sextant_store_memory sextant_testing)
 sextant_test(page_channel_test RPC WHOLE SOURCES page_channel_test.cc
              DEPS sextant_storage_service sextant_store_memory sextant_testing)
-# Not under ThreadSanitizer: it cannot see how Debian's gRPC hands a call from thread to thread, and takes
-# every hand-over for a race. The node itself is covered by storage_node_test.
-if(NOT SEXTANT_SANITIZER STREQUAL "thread")
-  sextant_test(storage_service_test RPC WHOLE SOURCES gossip_peers_test.cc storage_service_test.cc
-               DEPS sextant_channel sextant_storage_service sextant_store_memory sextant_testing)
-endif()
+sextant_test(storage_service_test RPC WHOLE SOURCES gossip_peers_test.cc storage_service_test.cc
+             DEPS sextant_channel sextant_storage_service sextant_store_memory sextant_testing)
