@@ -165,7 +165,9 @@ class RegionsTest(unittest.TestCase):
         seen = await_true("us has measured the others", measured)
         self.assertGreaterEqual(min(seen["distances"].values()), 80)
         self.assertEqual(seen["distances"].keys(), {"ap", "eu"})
-        self.assertEqual([region["writes"] for region in seen["regions"]], [False, True, False])
+        # A poll of another region may time out, and then shows no writer.
+        await_true("us sees that only eu writes", lambda: (shown := console()) and [
+            region["writes"] for region in shown["regions"]] == [False, True, False])
 
         def route() -> list[Any]:
             shown: list[Any] = self.json("edge", "sextant route list --edge 127.0.0.1:7301")["routes"]["*"]["regions"]

@@ -2,7 +2,8 @@
 """Runs the `console` blocks of the tutorial and the README in an empty folder: `tutorial_test.py BIN`.
 
 Every command must succeed. If a page shows output below a command, the command must print exactly that. A line `...`
-stands for any lines. In the README, figures and charts may differ. deploy/compose-test.sh runs its block for Docker.
+stands for any lines. In the README, figures, charts and the file system may differ.
+deploy/compose-test.sh runs its block for Docker.
 """
 
 import os
@@ -35,7 +36,7 @@ def pattern_of(lines):
 
 
 def without_figures(line):
-    words = re.sub(r"\d+", "0", re.sub(r"(?<![\w.-])[\d.]+|[▁-█]", " ", line))
+    words = re.sub(r"\d+", "0", re.sub(r"(?<![\w.-])[\d.]+|[▁-█]|(?<= )-(?!\S)|(?<=^file system:).*", " ", line))
     return " ".join(words.split())
 
 

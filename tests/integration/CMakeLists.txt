@@ -18,7 +18,7 @@ sextant_cases(cluster_test LONG MATCHING ManyGroupsTest TwoStorageNodesDie Chino
               PausedWriterTest "PromotionTest.(AKilled|Histories|ANode)" SmallRingTest ReplacementTest QuietClientTest
               ThroughTwentyGroups InMidLoad "Releases/(Region|Without|Journal|Downgrade)"
               "OpensWhole/fixture_(a761f1c|f540fe2|9a2ea49)" OpensWhole/release_
-              "FromAReleaseAndBackUnderLoad/(2d756be|bc3070b|a761f1c|f540fe2|none)")
+              "FromAReleaseAndBackUnderLoad/(2d756be|bc3070b|a761f1c|f540fe2)")
 
 # Start their clusters by the command, and come by HTTP, in a browser where there is one, with users and
 # certificates, and through an edge with an etcd of the test's own.
