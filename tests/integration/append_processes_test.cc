@@ -178,8 +178,8 @@ TEST_P(AppendReleaseTest, TheLibraryAppendsToItsServers) {
   Up("--readers 0", Text("SEXTANT_BIN_DIR=", folder_.path(), "/bin "));
   const bool is_before_channel =
       GetParam() == "2d756be" || GetParam() == "bc3070b" || GetParam() == "a761f1c";
-  // A release with only one database lends it to the benchmark while it is empty.
-  EXPECT_EQ(TransportOfBench(), is_before_channel ? "grpc" : "channel");
+  // The benchmark uses the writer of that release, whose database is still empty.
+  EXPECT_EQ(TransportOfBench("--endpoints " + Writer()), is_before_channel ? "grpc" : "channel");
   client::Volume volume({Writer()});
   ExpectAppendsBy(is_before_channel ? AppendTransport::kGrpc : AppendTransport::kChannel, &volume);
 }
