@@ -39,10 +39,10 @@ demo: ## Runs a cluster, real SQL, and the loss of an availability zone; cleans 
 	@deploy/demo.sh
 
 test: build-all ## Runs all unit tests, each kind of simulation and each feature, and says what it left out; CTEST_FLAGS="-R sql"
-	@tests/run.py $(BUILD) short -- $(CTEST_FLAGS)
+	@tests/tiers.py $(BUILD) short -- $(CTEST_FLAGS)
 
 test-all: build-all ## Also runs the long tests, all seeds of the simulations, and the mutants
-	@tests/run.py $(BUILD) short long long-simulations mutants -- $(CTEST_FLAGS)
+	@tests/tiers.py $(BUILD) short long long-simulations mutants -- $(CTEST_FLAGS)
 
 test-sanitizers: build ## Runs unit tests, a failover and a zone's outage under ASan with UBSan, and under TSan
 	@deploy/install-deps.sh --sanitizers

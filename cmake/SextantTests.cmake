@@ -14,7 +14,7 @@
 #   LABELS ...   They name its layer, for `ctest -L`.
 #   TIMEOUT s    It only ends a test that hangs, so the default is many times what any test takes.
 
-# tests/run.py gives CTest six slots for each core. CTest starts the tests with the highest cost first.
+# tests/tiers.py gives CTest six slots for each core. CTest starts the tests with the highest cost first.
 set(SEXTANT_USES_core PROCESSORS 4 COST 1)
 set(SEXTANT_USES_cluster PROCESSORS 2 COST 2)
 set(SEXTANT_USES_load PROCESSORS 4 COST 3)
@@ -30,7 +30,7 @@ endfunction()
 
 # Sets `properties` and `labels` for the traits that follow.
 function(sextant_read_traits)
-  cmake_parse_arguments(ARG "LONG" "USES;TIMEOUT" "LABELS" USES core TIMEOUT 1500 ${ARGN})
+  cmake_parse_arguments(ARG "LONG" "USES;TIMEOUT" "LABELS" USES core TIMEOUT 3600 ${ARGN})
   if(ARG_UNPARSED_ARGUMENTS)
     message(FATAL_ERROR "a test has no trait '${ARG_UNPARSED_ARGUMENTS}'")
   endif()
@@ -62,7 +62,7 @@ endfunction()
 function(sextant_mutant_test name target)
   set_target_properties(${target} PROPERTIES EXCLUDE_FROM_ALL ON)
   add_dependencies(sextant-mutants ${target})
-  sextant_command_test(${name} LONG LABELS mutant TIMEOUT 3600 ${ARGN})
+  sextant_command_test(${name} LONG LABELS mutant ${ARGN})
   set_tests_properties(${name} PROPERTIES FIXTURES_REQUIRED mutants)
 endfunction()
 

@@ -13,4 +13,4 @@ add_subdirectory(simulation)
 get_property(tables GLOBAL PROPERTY SEXTANT_MUTANT_TABLES)
 sextant_command_test(mutants_apply LABELS lint
                      COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/simulation/mutants/apply.py check ${tables})
-sextant_command_test(tiers LABELS lint COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/run_test.py)
+sextant_command_test(tiers LABELS lint COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/tiers_test.py)

@@ -26,6 +26,7 @@ sextant_test(connections_test RPC USES cluster LABELS integration
              SOURCES console_test.cc edge_test.cc http_test.cc lost_commit_test.cc refused_commands_test.cc security_test.cc usage_test.cc command.cc
              DEPS sextant_access sextant_client sextant_cluster sextant_edge_routes sextant_http_client
                   sextant_mysql_client sextant_testing nlohmann_json::nlohmann_json)
+sextant_cases(connections_test USES load MATCHING RefusedCommandsTest.Every)
 sextant_cases(connections_test LONG MATCHING MirroredRegionsTest "EdgeTest.(OneConnection|ARoute)"
               RefusedCommandsTest.Every RefusedByReleaseTest "SecurityTest.(NodesTake|AFailover)")
 add_dependencies(connections_test sextant_test_programs)
@@ -58,7 +59,7 @@ sextant_cases(raw_database_test LONG MATCHING UsersOfASecure ARegionHas AnOlderR
 add_dependencies(raw_database_test sextant_test_programs)
 
 # One process for the whole table, whose cells share a cluster.
-sextant_test(entrances_test RPC WHOLE LONG USES cluster LABELS integration
+sextant_test(entrances_test RPC WHOLE LONG USES load LABELS integration
              SOURCES entrances/http_connections.cc entrances/mysql_connection.cc entrances/native_connections.cc
                      entrances/secure_cluster.cc command.cc
                      entrances/entrances_test.cc entrances/isolation_test.cc entrances/limits_test.cc

@@ -1,6 +1,6 @@
 # What is installed serves other projects. Not with a sanitizer, whose flags they would need as well.
 if(NOT SEXTANT_SANITIZER)
-  sextant_command_test(install LONG LABELS package
+  sextant_command_test(install LONG USES load LABELS package
                        COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/install_test.sh ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
 endif()
 

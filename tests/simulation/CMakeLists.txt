@@ -89,10 +89,9 @@ foreach(mutant IN LISTS mutants)
   endif()
 endforeach()
 
-# CI runs the long ones at a low priority, so they have more time.
 function(simulation name)
   cmake_parse_arguments(ARG "" "" "OPTIONS" ${ARGN})
-  sextant_command_test(simulation_${name} ${ARG_UNPARSED_ARGUMENTS} TIMEOUT 3600 LABELS simulation
+  sextant_command_test(simulation_${name} ${ARG_UNPARSED_ARGUMENTS} LABELS simulation
                        COMMAND sextant-simulator ${ARG_OPTIONS})
 endfunction()
 

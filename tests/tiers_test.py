@@ -1,4 +1,4 @@
-"""Each declared test runs in exactly one part of run.py, whose verdict is that of the tests."""
+"""Each declared test runs in exactly one part of tiers.py, whose verdict is that of the tests."""
 
 import re
 import subprocess
@@ -7,7 +7,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from run import PARTS
+from tiers import PARTS
 
 HERE = Path(__file__).resolve().parent
 PROJECT = f"""cmake_minimum_required(VERSION 3.25)
@@ -34,7 +34,7 @@ class PartsTest(unittest.TestCase):
         subprocess.run(["cmake", "-G", "Ninja", "-S", source, "-B", cls.build], check=True)
 
     def run_parts(self, *arguments):
-        result = subprocess.run([sys.executable, HERE / "run.py", self.build, *arguments], capture_output=True,
+        result = subprocess.run([sys.executable, HERE / "tiers.py", self.build, *arguments], capture_output=True,
                                 text=True, check=False)
         return result.returncode, sorted(re.findall(r"Start +\d+: (\w+)", result.stdout)), result.stdout
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs parts of the tests with CTest, and ends with their times and with what it has left out.
 
-    run.py BUILD PART... [-- CTEST-FLAGS]
+    tiers.py BUILD PART... [-- CTEST-FLAGS]
 
 The parts are short, long, long-simulations and mutants. Each test is in one of them (cmake/SextantTests.cmake).
 """
