@@ -66,7 +66,7 @@ function(sextant_mutant_test name target)
   set_tests_properties(${name} PROPERTIES FIXTURES_REQUIRED mutants)
 endfunction()
 
-# The optimiser would double the time in which a test is compiled, so only a test that computes much is OPTIMISED.
+# The optimiser takes longer than it saves, so only a test that computes much is OPTIMISED.
 function(sextant_test name)
   cmake_parse_arguments(ARG "RPC;WHOLE;OPTIMISED" "" "SOURCES;DEPS" ${ARGN})
   if(NOT SEXTANT_BUILD_TESTS)
