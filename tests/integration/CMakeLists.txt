@@ -59,13 +59,14 @@ sextant_cases(raw_database_test LONG MATCHING UsersOfASecure ARegionHas AnOlderR
 add_dependencies(raw_database_test sextant_test_programs)
 
 # One process for the whole table, whose cells share a cluster.
-sextant_test(entrances_test RPC WHOLE LONG USES load LABELS integration
+sextant_test(entrances_test RPC WHOLE LONG USES cluster LABELS integration
              SOURCES entrances/http_connections.cc entrances/mysql_connection.cc entrances/native_connections.cc
                      entrances/secure_cluster.cc command.cc
                      entrances/entrances_test.cc entrances/isolation_test.cc entrances/limits_test.cc
                      entrances/sessions_test.cc
              DEPS sextant_client sextant_cluster sextant_http_client sextant_mysql_client sextant_testing
                   nlohmann_json::nlohmann_json)
+set_tests_properties(entrances_test PROPERTIES COST 3.5) # It starts before the loads, or the run would end with it alone.
 add_dependencies(entrances_test sextant_test_programs)
 
 # The traditional path has no storage nodes, and its tests need none of the clusters above.
