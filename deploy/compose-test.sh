@@ -78,9 +78,9 @@ has_all_nodes() {
 has_machines() { (($(sextant node list | awk '$3 == "up"' | wc -l) == $1)); }
 
 # Clients work on the cluster while a zone is taken away and given back. What they were told is checked. The load
-# lasts until it has committed without the zone, and all copies are complete again.
+# lasts at least until it has committed without the zone, and all copies are complete again.
 under_load() { # verb that takes, AZ, verb that gives back, row that is written meanwhile
-  sextant fault load --duration 5 --expect-outage "$2" >"$scratch/load" 2>&1 &
+  sextant fault load --duration 25 --expect-outage "$2" >"$scratch/load" 2>&1 &
   local load=$!
   await "load" grep 'commits/s' "$scratch/load"
   ./az.sh "$1" "$2"
@@ -242,10 +242,11 @@ expect "rows at LSN $lsn" 1,2,3,4,5 "$(restored --as-of "$lsn" 2>/dev/null)"
 say "zone az1 grows to three machines, one of which takes a new reader"
 up --scale az1=3
 await "six machines" has_machines 6
-sextant database scale main --readers 3
+await "third reader" sextant database scale main --readers 3
 has_reader_on_new_machine() { nodes_of_main reader | grep ' az1-[23]$'; }
 await "reader on a new machine" has_reader_on_new_machine
-expect "storage nodes" 10 "$(sextant node list | awk '$3 == "storage" && $5 == "serving"' | wc -l)"
+count_storage_nodes() { sextant node list | awk '$3 == "storage" && $5 == "serving"' | wc -l; }
+await "ten storage nodes" prints 10 count_storage_nodes
 expect "rows by gRPC" 1,2,3,4,5,6,7 "$(by_grpc "$(port grpc 7200)" "$rows" | last)"
 
 say "a branch serves through the edge, and leaves its parent alone"
