@@ -54,7 +54,8 @@ test_client() {
   awk '/^```/ { inside = $0 == "```cpp" && ++seen == 1; next } inside' "$checkout/docs/reference/client.md" >app.cc
   printf '%s\n' 'cmake_minimum_required(VERSION 3.25)' 'project(app CXX)' 'find_package(Sextant REQUIRED)' \
     'add_executable(app app.cc)' 'target_link_libraries(app PRIVATE sextant::client)' >CMakeLists.txt
-  configure . app -DSextant_ROOT="$folder/installed"
+  # These libraries need the newer libstdc++ that lies beside them.
+  configure . app -DSextant_ROOT="$folder/installed" -DCMAKE_EXE_LINKER_FLAGS="-L$libraries/lib"
   compile app
   must_load app/app grpc++ protobuf absl_status
 
