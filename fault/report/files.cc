@@ -286,12 +286,14 @@ std::string Summary(const RunFacts& facts, const std::vector<Round>& rounds) {
     text += Line("before", rounds[0].before) + Line("during", rounds[0].during) +
             Line("after", rounds[0].after);
   }
-  text +=
-      absl::StrFormat("  longest time without a commit: p50 %.0f ms, p99 %.0f ms (n = %d)\n",
-                      Millis(StallAt(rounds, 0.5)), Millis(StallAt(rounds, 0.99)), rounds.size());
-  text += absl::StrFormat("  %d commits, %d reads, %d aborted, %d of unknown outcome%s\n",
-                          totals.commits, totals.reads, totals.aborted, totals.unknown,
-                          facts.is_plain_load ? "" : Text("; ", totals.faults, " faults"));
+  if (!rounds.empty()) {
+    text +=
+        absl::StrFormat("  longest time without a commit: p50 %.0f ms, p99 %.0f ms (n = %d)\n",
+                        Millis(StallAt(rounds, 0.5)), Millis(StallAt(rounds, 0.99)), rounds.size());
+    text += absl::StrFormat("  %d commits, %d reads, %d aborted, %d of unknown outcome%s\n",
+                            totals.commits, totals.reads, totals.aborted, totals.unknown,
+                            facts.is_plain_load ? "" : Text("; ", totals.faults, " faults"));
+  }
   for (const Round& round : rounds) {
     for (const std::string& alert : round.alerts) {
       text += Text("  round ", round.number, ": the status and ", alert, " named an outage\n");

@@ -28,7 +28,9 @@ void ObservedOutages::Observe(const v1::ComputeStatus& writer, Nanos asked, Nano
     lacks_quorum |= left < kCopiesOfACommit;
   }
   of_zone_.Observe(away > 0 && away == in_zone, asked, answered);
-  of_quorum_.Observe(lacks_quorum, asked, answered);
+  // A new writer reports its members as down until it has connected, which is part of the failover.
+  if (!lacks_quorum || !connected_epoch_) connected_epoch_ = writer.epoch();
+  of_quorum_.Observe(lacks_quorum && writer.epoch() == connected_epoch_, asked, answered);
 }
 
 bool ObservedOutages::IsSurvived(const std::vector<Sample>& samples) const {

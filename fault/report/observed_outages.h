@@ -5,6 +5,8 @@
 // commit before or after it is taken for one during it.
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -34,6 +36,7 @@ class ObservedOutages {
 
   std::string zone_;
   Outage of_zone_, of_quorum_;
+  std::optional<uint64_t> connected_epoch_;  // of the first writer, or the last that had a quorum
 };
 
 }  // namespace sextant::fault

@@ -25,8 +25,9 @@ class VerdictTest : public ::testing::Test {
   }
 
   // Polls at both times find the nodes down whose names begin with one of `down`.
-  void See(int from, int to, const std::vector<std::string>& down) {
+  void See(int from, int to, const std::vector<std::string>& down, uint64_t epoch = 1) {
     v1::ComputeStatus writer;
+    writer.set_epoch(epoch);
     v1::PgProgress* const group = writer.add_pgs();
     for (const std::string node : {"az1-a", "az1-b", "az2-a", "az2-b", "az3-a", "az3-b"}) {
       v1::MemberProgress* const member = group->add_members();
@@ -72,6 +73,17 @@ TEST_F(VerdictTest, TwoDeadZonesFailAlsoIfNoneWasExpected) {
     See(5, 15, {"az2", "az3"});
     ExpectFailure("0 commits succeeded during the loss of the write quorum");
   }
+}
+
+TEST_F(VerdictTest, ANewWriterLosesItsQuorumOnlyAfterItHasConnected) {
+  See(1, 4, {});
+  See(5, 7, {"az2", "az3"}, 2);
+  See(8, 15, {"az2"}, 2);
+  StopCommits(5, 7);
+  EXPECT_THAT(Verdict(), ::testing::StartsWith("PASSED: "));
+  See(20, 25, {"az2", "az3"}, 2);
+  StopCommits(20, 25);
+  ExpectFailure("0 commits succeeded during the loss of the write quorum");
 }
 
 TEST_F(VerdictTest, CommitsBetweenTwoOutagesDoNotCount) {

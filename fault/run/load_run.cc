@@ -1,7 +1,9 @@
 // RunLoad: only load and judgement. See run.h.
 #include <algorithm>
 #include <optional>
+#include <set>
 
+#include "absl/strings/str_join.h"
 #include "client/admin/discovery.h"
 #include "client/admin/member_health.h"
 #include "client/admin/status_client.h"
@@ -61,13 +63,31 @@ class LoadRun {
   absl::Status AwaitCopies(absl::Duration timeout) {
     std::optional<v1::ComputeStatus> goal;
     std::string lack = "no writer answers";
+    Instant tell_at = run::Now() + absl::Seconds(3);
     const bool is_complete = Watch(timeout, [&] {
+      if (run::Now() >= tell_at) {
+        options_.say(Text("waiting up to ", absl::ToInt64Seconds(timeout),
+                          " s for complete copies: ", lack));
+        tell_at = Instant::Max();
+      }
       if (!writer_) return false;
       if (!goal) goal = writer_;
       lack = WhatCopiesLack(*writer_, *goal, endpoints_);
       return lack.empty();
     });
     return is_complete ? absl::OkStatus() : absl::UnavailableError("a copy is incomplete: " + lack);
+  }
+
+  // The outage would stop the commits of a cluster that lacks a copy already.
+  absl::Status AwaitReadyForOutage() {
+    RETURN_IF_ERROR(AwaitCopies(options_.max_pause));
+    std::set<std::string> zones;
+    for (const v1::PgProgress& group : writer_->pgs()) {
+      for (const v1::MemberProgress& member : group.members()) zones.insert(member.zone());
+    }
+    if (zones.contains(options_.expected_outage)) return absl::OkStatus();
+    return absl::NotFoundError(Text("no storage node is in the zone ", options_.expected_outage,
+                                    "; the zones are: ", absl::StrJoin(zones, ", ")));
   }
 
   absl::Status Play(const OpenStream& open, RunResult* result) {
@@ -109,6 +129,8 @@ class LoadRun {
         load, [] { return std::string(); }, options_.say);
     live.SetDoing("");
     if (!options_.expected_outage.empty()) {
+      options_.say(
+          Text("the load is running, and waits for an outage of ", options_.expected_outage));
       const bool is_survived = Watch(options_.duration + options_.max_pause,
                                      [&] { return outages_.IsSurvived(load->SamplesFrom(0)); });
       // deploy/report.sh waits for this line.
@@ -166,11 +188,11 @@ absl::StatusOr<RunResult> RunLoad(const std::vector<std::string>& endpoints,
   RunResult result{
       {"load", options.seed, 1, options.clients, "", options.max_pause, /*is_plain_load=*/true}};
   LoadRun run(endpoints, options);
-  // The outage would stop the commits of a cluster that lacks a copy already.
   const absl::Status ready =
-      options.expected_outage.empty() ? absl::OkStatus() : run.AwaitCopies(options.max_pause);
+      options.expected_outage.empty() ? absl::OkStatus() : run.AwaitReadyForOutage();
   if (ready.ok()) {
     const absl::Status played = run.Play(tables.opener(), &result);
+    options.say(Text("dropping the tables ", tables.prefix(), "*"));
     const absl::Status dropped = tables.Drop(run.endpoints(), options.max_pause);
     if (!dropped.ok()) options.say(Text("warning: ", dropped.message()));
     RETURN_IF_ERROR(played);

@@ -129,6 +129,8 @@ TEST_F(FaultLoadTest, AKillThatDoesNotHappenFails) {
       RunCommand(Line("fault load --duration 1 --clients 1 --expect-outage az2 --max-pause-s 3"));
   EXPECT_EQ(run.exit_code, 1);
   ExpectLastLine(run.output, "FAILED: .*nothing was tested");
+  ExpectLastLine(RunCommand(Line("fault load --expect-outage az9")).output,
+                 "FAILED: .*the zones are: az1, az2, az3");
 }
 
 TEST_F(FaultLoadTest, AZoneThatDoesNotReturnFailsAndPreventsTheNextTest) {

@@ -55,7 +55,7 @@ test_client() {
   printf '%s\n' 'cmake_minimum_required(VERSION 3.25)' 'project(app CXX)' 'find_package(Sextant REQUIRED)' \
     'add_executable(app app.cc)' 'target_link_libraries(app PRIVATE sextant::client)' >CMakeLists.txt
   # These libraries need the newer libstdc++ that lies beside them.
-  configure . app -DSextant_ROOT="$folder/installed" -DCMAKE_EXE_LINKER_FLAGS="-L$libraries/lib"
+  configure . app -DSextant_ROOT="$folder/installed" -DCMAKE_EXE_LINKER_FLAGS="-L$libraries/lib -Wl,-rpath,$libraries/lib"
   compile app
   must_load app/app grpc++ protobuf absl_status
 
