@@ -55,8 +55,10 @@ def main(arguments: list[str]) -> int:
         sys.exit(__doc__)
     build = Path(arguments[0]).resolve()
     # CTest keeps the cases of a binary until it is built again, but some depend on the releases that are present.
-    for cases in build.glob("tests/*/*_tests.cmake"):
-        cases.unlink()
+    # The later parts keep the list, because they may run at the same time.
+    if "short" in names:
+        for cases in build.glob("tests/*/*_tests.cmake"):
+            cases.unlink()
     counts = {name: count_tests(build, [*chosen, *flags]) for name, chosen in PARTS.items()}
     parts = [Part(build, name, flags) for name in names if counts[name]]
 

@@ -12,6 +12,8 @@ HERE = pathlib.Path(__file__).resolve().parent
 FILES_AT_A_TIME = max(1, len(os.sched_getaffinity(0)) * 3 // 2)
 # It runs some fifty servers, which would starve the other tests.
 ALONE = "fleet_test.py"
+# It takes minutes, so it starts first, and the run does not end with it alone.
+FIRST = "postgres_test.py"
 
 
 def passes(file: pathlib.Path) -> bool:
@@ -24,7 +26,7 @@ def passes(file: pathlib.Path) -> bool:
 def main() -> int:
     if len(sys.argv) > 1:
         os.environ["SEXTANT_BIN_DIR"] = sys.argv[1]
-    files = sorted(HERE.glob("*_test.py"))
+    files = sorted(HERE.glob("*_test.py"), key=lambda file: (file.name != FIRST, file))
     shared = [file for file in files if file.name != ALONE]
     with ThreadPoolExecutor(FILES_AT_A_TIME) as pool:
         failed = [file.name for file, passed in zip(shared, pool.map(passes, shared)) if not passed]
