@@ -44,7 +44,7 @@ testing=(libgtest-dev libgmock-dev libboost-context-dev libbenchmark-dev sqlite3
   etcd-server # edge-node/routes
   python3-grpcio python3-protobuf # client/python
   python3-pymysql mariadb-client-core sysbench) # what examples/ need; Go and npm are left out, for their size
-clang_runtimes=(libclang-rt-19-dev)
+clang_runtimes=(libclang-rt-19-dev llvm-19) # The latter names the functions in a report.
 # The outside programs that tests/compat starts.
 compat=(haproxy etcd-client iproute2 "$postgresql" patroni python3-etcd
   python3-pip python3-setuptools python3-wheel
