@@ -5,6 +5,7 @@
 // definitions take the place of the libraries' own, state the order, and call the originals.
 #include <dlfcn.h>
 #include <grpc/grpc.h>
+#include <grpcpp/support/server_callback.h>
 #include <sanitizer/tsan_interface.h>
 
 #include "absl/synchronization/mutex.h"
@@ -96,4 +97,11 @@ grpc_event grpc_completion_queue_pluck(grpc_completion_queue* cq, void* tag, gpr
                                        void* reserved) {
   static auto* const original = Original<decltype(grpc_completion_queue_pluck)>();
   return Completed(original(cq, tag, deadline, reserved));
+}
+
+// The library itself drops the last reference to a call that is cancelled.
+void grpc::internal::ServerCallbackCall::ScheduleOnDone(bool inline_ondone) {
+  static auto* const original = Original<void(ServerCallbackCall*, bool)>();
+  __tsan_acquire(&callbacks_outstanding_);
+  original(this, inline_ondone);
 }
