@@ -169,6 +169,7 @@ class WriteCases(Fixture):
         self.assertEqual(self.other.attempt(read(800, "FOR UPDATE NOWAIT")), self.not_waited)
 
     def test_a_long_transaction_blocks_no_other_writer(self):
+        self.other.run("SET innodb_lock_wait_timeout = 5")
         for statements in [[f"INSERT INTO extra (item) VALUES ({row})" for row in range(300)],
                            [*[read(2)] * 300, add(2)],
                            ["INSERT INTO extra (item) SELECT n FROM item WHERE id = 2"]]:
