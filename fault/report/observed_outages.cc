@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "common/quorum/quorum.h"
 #include "common/rpc/status_wire.h"
 
 namespace sextant::fault {
@@ -13,7 +14,6 @@ void ObservedOutages::Outage::Observe(bool holds, Nanos asked, Nanos answered) {
 }
 
 void ObservedOutages::Observe(const v1::ComputeStatus& writer, Nanos asked, Nanos answered) {
-  constexpr int kCopiesOfACommit = 4;
   int in_zone = 0, away = 0;
   bool lacks_quorum = false;
   for (const v1::PgProgress& group : writer.pgs()) {
@@ -25,7 +25,7 @@ void ObservedOutages::Observe(const v1::ComputeStatus& writer, Nanos asked, Nano
       ++in_zone;
       if (is_down || rpc::StateOf(member) == MemberState::kStalled) ++away;
     }
-    lacks_quorum |= left < kCopiesOfACommit;
+    lacks_quorum |= left < quorum::kWriteQuorum;
   }
   of_zone_.Observe(away > 0 && away == in_zone, asked, answered);
   // A new writer reports its members as down until it has connected, which is part of the failover.
