@@ -38,16 +38,15 @@ bool ObservedOutages::IsSurvived(const std::vector<Sample>& samples) const {
 }
 
 void ObservedOutages::AddTo(Evidence* evidence, Round* round) const {
-  const auto add = [evidence](const std::string& what, const Period& seen) {
-    if (seen.to > seen.from) evidence->must_commit.push_back({what, seen.from, seen.to});
-    return seen.to > seen.from ? 1 : 0;
-  };
-  add("the loss of the write quorum", of_quorum_.longest);
+  evidence->has_lost_quorum = has_lost_quorum();
   evidence->expected_fault = zone_.empty() ? "" : "outage of " + zone_;
-  const auto marked =
-      std::ranges::count(round->observed, report::Mark::kFault, &report::Mark::kind);
-  round->faults =
-      zone_.empty() ? static_cast<int>(marked) : add("the outage of " + zone_, of_zone_.longest);
+  if (zone_.empty()) {
+    round->faults = static_cast<int>(
+        std::ranges::count(round->observed, report::Mark::kFault, &report::Mark::kind));
+  } else if (const Period& seen = of_zone_.longest; seen.to > seen.from) {
+    evidence->must_commit.push_back({"the outage of " + zone_, seen.from, seen.to});
+    round->faults = 1;
+  }
 }
 
 }  // namespace sextant::fault

@@ -54,6 +54,9 @@ void CheckRound(const LoadRecord& record, const Evidence& evidence, absl::Durati
     require(Rule::kFaultHappens, round->faults > 0, "no-fault",
             Text("no ", evidence.expected_fault, " was observed, so nothing was tested"));
   }
+  if (evidence.has_lost_quorum) {
+    require(Rule::kCommitsGoOn, false, "commits-stopped", "the writer lost its write quorum");
+  }
   for (const auto& [what, from, to] : evidence.must_commit) {
     const int64_t commits = CommitsWithin(record.samples, from, to);
     require(Rule::kCommitsGoOn, commits >= kCommitsDuringFault, "commits-stopped",

@@ -24,6 +24,8 @@ struct Evidence {
   std::vector<Period> must_commit, must_wait;
   // These faults are meant to stop commits, so their time does not count towards the limit.
   std::vector<Period> may_pause;
+  // The writer has reported it, although no fault was meant to stop commits.
+  bool has_lost_quorum = false;
   absl::Status copies = absl::UnknownError("the copies were not checked");
   // If it is OK, the last list transaction of the record has read every list.
   absl::Status last_read = absl::UnknownError("the data was not read at the end");

@@ -71,8 +71,15 @@ TEST_F(VerdictTest, TwoDeadZonesFailAlsoIfNoneWasExpected) {
   for (const char* expected : {"az2", ""}) {
     outages_ = ObservedOutages(expected);
     See(5, 15, {"az2", "az3"});
-    ExpectFailure("0 commits succeeded during the loss of the write quorum");
+    ExpectFailure("the writer lost its write quorum");
   }
+}
+
+TEST_F(VerdictTest, ALostQuorumFailsAlthoughCommitsSucceedBetweenTwoPolls) {
+  See(5, 6, {"az1", "az3"});
+  See(7, 8, {"az2", "az3-a"});
+  See(9, 15, {"az2"});
+  ExpectFailure("the writer lost its write quorum");
 }
 
 TEST_F(VerdictTest, ANewWriterLosesItsQuorumOnlyAfterItHasConnected) {
@@ -83,7 +90,7 @@ TEST_F(VerdictTest, ANewWriterLosesItsQuorumOnlyAfterItHasConnected) {
   EXPECT_THAT(Verdict(), ::testing::StartsWith("PASSED: "));
   See(20, 25, {"az2", "az3"}, 2);
   StopCommits(20, 25);
-  ExpectFailure("0 commits succeeded during the loss of the write quorum");
+  ExpectFailure("the writer lost its write quorum");
 }
 
 TEST_F(VerdictTest, CommitsBetweenTwoOutagesDoNotCount) {

@@ -152,7 +152,7 @@ TEST_F(FaultLoadTest, TwoDeadZonesFailAlthoughTheyReturn) {
   Sextant("cluster start az1 az3");
   KillZone();
   Sextant("cluster start az2");
-  ExpectEnd(1, "FAILED: . commits succeeded during the loss of the write quorum");
+  ExpectEnd(1, "FAILED: the writer lost its write quorum");
 }
 
 TEST_F(FaultLoadTest, ALostCommitFails) {
