@@ -154,7 +154,8 @@ std::string TimeValue::DateText() const {
 std::string TimeValue::TimeText(size_t scale) const {
   std::string fraction = absl::StrFormat("%06d%03d", microsecond, nanosecond);
   fraction.resize(std::max(std::min<size_t>(scale, 6), fraction.find_last_not_of('0') + 1));
-  return absl::StrFormat("%s%02d:%02d:%02d%s%s", is_negative ? "-" : "", hour, minute, second,
+  const bool has_sign = is_negative && (has_time() || nanosecond > 0);
+  return absl::StrFormat("%s%02d:%02d:%02d%s%s", has_sign ? "-" : "", hour, minute, second,
                          fraction.empty() ? "" : ".", fraction);
 }
 
