@@ -15,12 +15,16 @@ constexpr uint64_t kReservePercent = 15;
 // disk that is as much again as it stores, up to about 300 MiB (storage-node/store/disk_room.h).
 constexpr uint64_t kKeptByNode = 128 << 20, kKeptAtMost = 448 << 20;
 
+int64_t ReserveOf(uint64_t space) {
+  const uint64_t kept = std::min((space + kKeptByNode) / 2, kKeptAtMost);
+  return static_cast<int64_t>(std::max(kept, space / 100 * kReservePercent));
+}
+
 }  // namespace
 
-int64_t Node::reserve() const {
-  const uint64_t kept = std::min((space() + kKeptByNode) / 2, kKeptAtMost);
-  return static_cast<int64_t>(std::max(kept, space() / 100 * kReservePercent));
-}
+int64_t Node::reserve() const { return ReserveOf(space()); }
+
+int64_t Node::spare() const { return static_cast<int64_t>(free) - ReserveOf(stored + free); }
 
 int Closeness(const Node& a, const Node& b) {
   if (a.machine == b.machine && !a.is_on_large_machine) return kOnOneMachine;

@@ -56,9 +56,10 @@ struct Node {
   bool takes_segments() const { return is_up && !is_draining && !is_leaving; }
   // What other files take of the disk does not count, so a node on a shared disk has space too.
   uint64_t space() const { return stored + free + reclaimable; }
-  // Placement leaves the reserve free. The spare bytes are what is free beyond it at this moment.
+  // Placement leaves the reserve free. The spare bytes are what is free beyond it at this moment,
+  // so reclaimable space adds neither to them nor to their reserve.
   int64_t reserve() const;
-  int64_t spare() const { return static_cast<int64_t>(free) - reserve(); }
+  int64_t spare() const;
   // Sizes are estimates, so decisions about free space that could undo each other are 5% of the
   // space apart.
   static constexpr uint64_t kMarginDivisor = 20;

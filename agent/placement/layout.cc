@@ -82,8 +82,9 @@ void Layout::CountHeld(const Group& group) {
 
 int64_t Layout::Headroom(NodeId node) const {
   const Use& use = uses_[node.value()];
-  const auto reclaimable = static_cast<int64_t>(fleet_.node(node).reclaimable);
-  return fleet_.node(node).spare() + reclaimable + use.held - use.planned;
+  const Node& disk = fleet_.node(node);
+  return static_cast<int64_t>(disk.free + disk.reclaimable) - disk.reserve() + use.held -
+         use.planned;
 }
 
 double Layout::Load(NodeId node, int64_t more) const {

@@ -93,6 +93,14 @@ TEST_F(DipTest, NoCopyBeginsIntoSpaceThatIsNotFreeYet) {
   for (const Move& move : moves.waiting) EXPECT_EQ(move.obstacle, Obstacle::kNoSpace);
 }
 
+TEST(NodeTest, ReclaimableSpaceDoesNotHoldUpACopyThatFitsNow) {
+  Node node;
+  node.stored = 58 << 20;
+  node.free = 214 << 20;
+  node.reclaimable = 40 << 20;
+  EXPECT_EQ(node.spare(), 14 << 20);
+}
+
 TEST_F(DipTest, WhatANeighbourOnTheDiskStoresIsNotReclaimable) {
   fleet_.nodes[1].disk = fleet_.nodes[0].disk;
   PlanFor(absl::Seconds(1));

@@ -8,9 +8,12 @@ import time
 import unittest
 
 from harness import hosts
+from harness.agents_on_hosts import TIMEOUT_SECONDS
 from harness.fleet import EDGE, NEW, OLD, Fleet
 
 DISK_MIB = int(os.environ.get("FLEET_TEST_DISK_MIB", "320"))
+# Placement waits so long for taken space to return, before it gives up a move (agent/placement/space_watch.h).
+RECLAIM_SECONDS = 300
 CONTENTS = "SELECT count(*) FROM ledger; SELECT count(*), sum(length(x)) FROM bulk; PRAGMA integrity_check"
 
 
@@ -56,7 +59,7 @@ class FleetTest(Fleet):
             uses = [100 * shutil.disk_usage(disk).used / (DISK_MIB << 20) for disk in disks]
             return max(uses) - min(uses)
 
-        self.until(lambda: self.is_at_rest() and spread() <= 15, True)
+        self.until(lambda: self.is_at_rest() and spread() <= 15, True, RECLAIM_SECONDS + TIMEOUT_SECONDS)
         self.say(f"{self.size_mib():.0f} MiB lie on twelve nodes, whose use differs by {spread():.0f} points")
         self.assertIn("lack the free space", self.refusal("node", "drain", "m1"))
         self.assertEqual(self.sql("PRAGMA integrity_check"), "ok\n")

@@ -48,8 +48,8 @@ class AgentsOnHosts(unittest.TestCase):
     def sql(self, text: str, database: str = "main") -> str:
         return self.sextant("sql", "--mode", "list", "--database", database, "-e", text)
 
-    def until(self, observe: Callable[[], Any], wanted: Any) -> None:
-        seen = poll(observe, lambda seen: bool(seen == wanted), TIMEOUT_SECONDS, pause=0.5)
+    def until(self, observe: Callable[[], Any], wanted: Any, seconds: float = TIMEOUT_SECONDS) -> None:
+        seen = poll(observe, lambda seen: bool(seen == wanted), seconds, pause=0.5)
         self.assertEqual(seen, wanted,
                          "" if seen == wanted else self.observe("node", "list") + self.observe("fleet", "status"))
 
