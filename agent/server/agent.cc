@@ -74,9 +74,7 @@ Agent::~Agent() {
   archive_keeper_.Stop();
   events_.Stop();
   exchanger_.Stop();
-  MachineReport own;
-  own.set_id(folder_.state().id());
-  if (IsRemoved(exchanger_.State().catalog(), own)) certifier_.DeleteKey();
+  if (exchanger_.WasRemoved(folder_.state().id())) certifier_.DeleteKey();
 }
 
 std::string Agent::host() const {

@@ -95,6 +95,12 @@ std::vector<std::string> Exchanger::Troubles() const {
   return troubles;
 }
 
+bool Exchanger::WasRemoved(uint64_t id) const {
+  MachineReport own;
+  own.set_id(id);
+  return is_revoked_ || IsRemoved(State().catalog(), own);
+}
+
 void Exchanger::Publish(MachineReport own) {
   std::unique_lock lock(mutex_);
   own_ = own;
@@ -244,6 +250,7 @@ absl::Duration Exchanger::ExchangeRound() {
                                           ? Merge(*answer.status)
                                           : AgentError(answer.address, answer.status.status()));
           if (!absl::IsUnauthenticated(answer.status.status())) return;
+          is_revoked_ = true;
           listener_.end(absl::FailedPreconditionError(
               Text(answer.status.status().message(), ". To add this machine again, start it with ",
                    "an empty folder and a new token")));

@@ -4,6 +4,8 @@
 // Thread-safety: all methods from any thread.
 #pragma once
 
+#include <atomic>
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <mutex>
@@ -37,6 +39,9 @@ class Exchanger {
   std::vector<FleetState> OtherRegions() const;
   // Why the last exchange with an address of --join, or the last save, has failed.
   std::vector<std::string> Troubles() const;
+  // Whether the cluster has removed this machine, whose folder has `id`. The others may refuse its
+  // certificate before any of them has sent it the catalog that says so.
+  bool WasRemoved(uint64_t id) const;
 
   void Publish(MachineReport own);
   void Learn(const Catalog& catalog);
@@ -59,6 +64,7 @@ class Exchanger {
 
   const std::string dir_;
   const Listener listener_;
+  std::atomic<bool> is_revoked_{false};
   std::mutex save_mutex_;     // before mutex_
   mutable std::mutex mutex_;  // of what follows
   v1::KnownCluster known_;    // without its state
