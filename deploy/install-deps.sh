@@ -43,12 +43,12 @@ libraries=(
 testing=(libgtest-dev libgmock-dev libboost-context-dev libbenchmark-dev sqlite3 python3 python3-yaml clang-format clang-tidy shellcheck flake8 mypy e2fsprogs zstd curl openssl
   etcd-server # edge-node/routes
   python3-grpcio python3-protobuf # client/python
-  python3-pymysql mariadb-client-core sysbench) # what examples/ need; Go and npm are left out, for their size
+  python3-pymysql mariadb-client sysbench) # what examples/ need; Go and npm are left out, for their size
 clang_runtimes=(libclang-rt-19-dev llvm-19) # The latter names the functions in a report.
 # The outside programs that tests/compat starts.
 compat=(haproxy etcd-client iproute2 "$postgresql" patroni python3-etcd
   python3-pip python3-setuptools python3-wheel
-  mariadb-server-core mariadb-client python3-django python3-mysqldb python3-alembic ruby-activerecord ruby-mysql2)
+  mariadb-server-core python3-django python3-mysqldb python3-alembic ruby-activerecord ruby-mysql2)
 # The console's browser test, the example in Go, and promtool for the alerts.
 optional=(chromium golang-go golang-github-go-sql-driver-mysql-dev prometheus)
 command -v npm >/dev/null || optional+=(npm) # Debian's conflicts with a Node.js from elsewhere
