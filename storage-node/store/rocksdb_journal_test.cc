@@ -22,6 +22,7 @@ class RocksDbJournalTest : public RocksDbStoreTest {
   RocksDbJournalTest() {
     options_.max_journal_bytes = 1 << 20;
     spdlog::default_logger()->sinks() = {log_};
+    spdlog::set_level(spdlog::level::info);  // Earlier cases of this process may have silenced it.
   }
 
   // A store with one segment, whose next commit goes to the journal.
