@@ -148,7 +148,10 @@ TEST_P(SharedLinksTest, AChangeOfRoleEndsSessionsInOrder) {
   node_.Become("reader", 1);
   EXPECT_THAT(Ask(*stream, "SELECT 'here'"), HasSubstr("changes its role"));
   EXPECT_TRUE(stream->is_unanswered_unbegun());
-  EXPECT_THAT(Ask(*Open(), "SELECT 'here'"), HasSubstr("not the writer"));
+  // The refusal may arrive before Open returns.
+  const absl::StatusOr<Stream> next = TryOpen();
+  EXPECT_THAT(next.ok() ? Ask(**next, "SELECT 'here'") : Text(next.status().message()),
+              HasSubstr("not the writer"));
 }
 
 TEST_P(SharedLinksTest, ABrokenLinkPromisesNothingOfItsRequests) {
