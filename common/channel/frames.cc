@@ -98,7 +98,8 @@ absl::StatusOr<std::optional<Frame>> FrameReader::Next() {
   SEXTANT_CHECK(GetFixed32(&rest, &size));
   if (absl::Status bad = CheckHeader(kind, size, has_begun_); !bad.ok()) return bad;
   if (rest.size() < size) return std::nullopt;
-  has_begun_ = true;
+  // It is written only for the hello, because the loop reads it while a caller takes later frames.
+  if (!has_begun_) has_begun_ = true;
   begin_ += kFrameHeaderBytes + size;
   return Frame{kind, rest.substr(0, size)};
 }
