@@ -31,7 +31,8 @@ class ReaderTest : public ::testing::Test {
       o->retain = retain;
       o->followers.hold = hold;
     };
-    options.adjust_reader = [](compute::ReaderVolumeOptions* o) {
+    options.adjust_reader = [this](compute::ReaderVolumeOptions* o) {
+      o->stream_timeout = stream_timeout_;
       o->page_cache_bytes = 16 * 5000;
       o->fetch.deadline = absl::Seconds(20);
     };
@@ -89,6 +90,7 @@ class ReaderTest : public ::testing::Test {
   }
 
   std::vector<protocol::DurableStep> history_;  // that the next writer is given
+  absl::Duration stream_timeout_ = compute::ReaderVolumeOptions().stream_timeout;
   std::unique_ptr<EmbeddedCluster> cluster_;
 };
 
@@ -147,6 +149,7 @@ TEST_F(ReaderTest, ASilentReadersHoldExpiresAndItsReadsSaySo) {
 }
 
 TEST_F(ReaderTest, OneThatFellBehindJumpsAndHoldsNothingUp) {
+  stream_timeout_ = absl::Hours(1);  // The pause lasts as long as the writes take.
   Start();
   cluster_->reader_faults("reader-1").SetPaused(true);
   Lsn last;
