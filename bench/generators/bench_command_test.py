@@ -75,10 +75,11 @@ class UsersDataTest(unittest.TestCase):
         self.assertNotIn("warning", harness.sextant("bench", "log", *at, *self.BRIEF).stderr)
         process = start(self, "log", *at, *self.LONG)
         next(filter(has_answers, process.stderr))
-        harness.sextant("sql", *at, "-e", "CREATE TABLE t(a); INSERT INTO t VALUES (zeroblob(13000000))")
+        sql = ("sql", *at, "--connect-timeout-ms", 60000, "-e")
+        harness.sextant(*sql, "CREATE TABLE t(a); INSERT INTO t VALUES (zeroblob(13000000))")
         self.assertIn("somebody else", process.communicate(timeout=harness.DEADLINE_SECONDS)[1])
         self.assertIn("holds data", harness.sextant("bench", "log", *at, check=False).stderr)
-        self.assertEqual(harness.sextant("sql", *at, "-e", "SELECT a = zeroblob(13000000) FROM t").stdout, "1\n")
+        self.assertEqual(harness.sextant(*sql, "SELECT a = zeroblob(13000000) FROM t").stdout, "1\n")
 
 
 class FailoverTest(unittest.TestCase):

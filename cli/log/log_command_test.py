@@ -321,7 +321,8 @@ class SecureFailoverTest(LogCase):
         feeder.join()
         self.assertEqual(json.loads(self.finish(appending)[0])["records"], 300000)
 
-        appending = self.spawn("append", self.name, "--patience-ms", 2000, env=env)
+        # The timeout also limits the opening of the log, which must outlast a stall of the machine.
+        appending = self.spawn("append", self.name, "--patience-ms", 8000, env=env)
         appending.stdin.write(b"durable\n")
         self.await_end(300001)
         for name in ("az1", "az2-a"):

@@ -11,7 +11,7 @@ import harness
 
 CHROMIUM = os.environ.get("SEXTANT_CHROMIUM") or shutil.which("chromium")
 # Few commits in flight, so that the steps end early and leave the processors to other tests.
-QUICK = ("bench", "report", "--short", "--clients", 1, "--hold", 6)
+QUICK = ("bench", "report", "--short", "--clients", 1)
 MEMBERS = [f"az{zone}-{node}" for zone in "123" for node in "ab"]
 
 
@@ -48,7 +48,9 @@ class ReportTest(unittest.TestCase):
 
     def test_a_temporary_cluster_and_then_the_users_own(self):
         first, second = self.sandbox.folder / "first", self.sandbox.folder / "second"
-        run = harness.sextant(*QUICK, "--step", 2, "--rate", 20, "--zone-latency", "az3=40ms", "--to", first)
+        # A third of the hold is measured, and a member that stalls throughout that time has no row.
+        run = harness.sextant(*QUICK, "--hold", 18, "--step", 2, "--rate", 20, "--zone-latency", "az3=40ms",
+                              "--to", first, timeout=600)
         self.assertIn("step at 250/s", run.stderr)
         self.assertEqual(sorted(path.name for path in first.iterdir()), ["latency.hgrm", "report.html", "report.json"])
         report = read_report(first)
@@ -68,7 +70,7 @@ class ReportTest(unittest.TestCase):
         (first / "report.json").write_text("\ufeff" + json.dumps(report, indent=2).replace("\n", "\r\n"))
         cluster = self.sandbox.cluster("--readers", 0, "--zone-latency", "4ms")
         before = [cluster.node(name)["pid"] for name in MEMBERS]
-        cluster.sextant(*QUICK, "--compare", first / "report.json", "--to", second)
+        cluster.sextant(*QUICK, "--hold", 6, "--compare", first / "report.json", "--to", second)
         own = read_report(second)
         self.assertEqual((own["outage"], own["steady"]["rate"], own["cluster"]["is_temporary"]), (None, 20, False))
         self.assertEqual([cluster.node(name)["pid"] for name in MEMBERS], before)

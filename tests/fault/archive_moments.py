@@ -49,8 +49,10 @@ def wait_until(what: str, condition: Callable[[], bool]) -> None:
 
 
 class ArchivedCluster(harness.Cluster):
-    def __init__(self, folder: pathlib.Path) -> None:
-        settings = {"SEXTANT_MAX_SNAPSHOT_AGE_S": str(MAX_SNAPSHOT_AGE_S), "SEXTANT_RETAIN_S": "1"}
+    def __init__(self, folder: pathlib.Path, has_outage: bool) -> None:
+        settings = {"SEXTANT_RETAIN_S": "1"}
+        if has_outage:  # Only an outage needs the short limit, which would also end the hold of a slow archiver.
+            settings["SEXTANT_MAX_SNAPSHOT_AGE_S"] = str(MAX_SNAPSHOT_AGE_S)
         super().__init__(folder / "cluster", settings, COMMAND_SECONDS)
         self.disk = folder / "disk"
         self.archive = self.disk / "archive"
@@ -65,7 +67,7 @@ class ArchivedCluster(harness.Cluster):
 
     def inflict(self, fault: str) -> None:
         if fault == "kill-writer":
-            writer = self.writer()
+            writer = harness.wait_until(self.writer, "a writer", DEADLINE_S)
             self.sextant("cluster", "kill", writer)
             wait_until("a reader takes over", lambda: self.writer() not in ("", writer))
         elif fault == "promote":
@@ -222,7 +224,7 @@ def main() -> int:
     if not set(faults) <= set(FAULTS):
         parser.error(f"--faults takes {', '.join(FAULTS)}")
     with tempfile.TemporaryDirectory() as folder:
-        cluster = ArchivedCluster(pathlib.Path(folder))
+        cluster = ArchivedCluster(pathlib.Path(folder), "outage" in faults)
         try:
             return 0 if play(cluster, faults, flags.moments, random.Random(flags.seed)) else 1
         finally:

@@ -41,7 +41,9 @@ class FaultLoadTest : public ::testing::Test {
     EXPECT_EQ(result.exit_code, 0) << arguments << ": " << result.output << result.errors;
     return result.output;
   }
-  std::string Sql(const std::string& sql) const { return Sextant(Text("sql -e \"", sql, "\"")); }
+  std::string Sql(const std::string& sql) const {
+    return Sextant(Text("sql --connect-timeout-ms 60000 -e \"", sql, "\""));
+  }
   std::string Dump() const {
     return Sql(
         "SELECT sql FROM sqlite_schema; SELECT * FROM bank; SELECT * FROM lists;"

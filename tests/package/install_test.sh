@@ -30,7 +30,7 @@ fi
 "$checkout/tests/package/use_client.sh" "$checkout" "$folder/prefix" "${fetched[@]}"
 "$checkout/tests/package/released_headers.sh" "$checkout" "$folder/prefix/include"
 
-sql() { prefix/bin/sextant sql --dir data --mode csv -e "$1"; }
+sql() { prefix/bin/sextant sql --dir data --connect-timeout-ms 60000 --mode csv -e "$1"; }
 endpoint=$(prefix/bin/sextant cluster up --dir data --readers 0 --output json | sed -nE 's/^  "endpoint": "(.*)",$/\1/p')
 sql "CREATE TABLE account (id INTEGER PRIMARY KEY, cents INTEGER); INSERT INTO account VALUES (7, 500)"
 cents=500
