@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <cstdlib>
 #include <thread>
 
 #include "client/session.h"
@@ -84,7 +85,11 @@ TEST_F(ChinookTest, AnswersAsTheSqliteShellDoesAlsoAfterKillingEverything) {
 
 class ChinookReaderTest : public ChinookTest {
  protected:
-  ChinookReaderTest() { readers_ = 1; }
+  ChinookReaderTest() {
+    readers_ = 1;
+    setenv("SEXTANT_NO_FAILOVER", "true", 1);  // The reader must not replace a stalled writer.
+  }
+  ~ChinookReaderTest() override { unsetenv("SEXTANT_NO_FAILOVER"); }
 
   // Takes some rows out and puts the same ones back, in one transaction: whoever sees the pages of
   // half of it answers differently, or finds a damaged tree.
@@ -102,6 +107,10 @@ class ChinookReaderTest : public ChinookTest {
 
 TEST_F(ChinookReaderTest, AReaderAnswersWhileTheWriterRewritesTheTables) {
   LoadBoth();
+  // The setup creates this view last, and the reader may lag.
+  ASSERT_TRUE(Await([&] {
+    return Sql("", "--node reader-1 -e 'SELECT count(*) FROM AlbumLength'").exit_code == 0;
+  }));
   std::atomic<bool> stop = false;
   std::atomic<int> rewritten = 0;
   std::thread updater([&] {

@@ -215,9 +215,15 @@ void PausedWriterTest::PlayRound(int round) {
       return Ask(&one, sql);
     });
   };
-  ExpectRefused("read", [&] { return Ask(&reader, select); });
+  // A long pause costs a client its session, and a SqlClient allows no time to connect again.
+  const auto read_by = [&](SqlClient* session) {
+    Outcome outcome = Ask(session, select);
+    if (absl::IsUnavailable(outcome.status())) *session = SqlClient(old.endpoint);
+    return outcome;
+  };
+  ExpectRefused("read", [&] { return read_by(&reader); });
   Ask(&transaction, "ROLLBACK").IgnoreError();
-  ExpectRefused("read after the transaction", [&] { return Ask(&transaction, select); });
+  ExpectRefused("read after the transaction", [&] { return read_by(&transaction); });
   expect_refused("read in a new session", select);
   expect_refused("write", "INSERT INTO t VALUES('stale')");
   expect_refused("write that changes nothing", Text("UPDATE t SET v = ", round));

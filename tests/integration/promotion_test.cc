@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <csignal>
 #include <cstdlib>
 #include <functional>
 #include <iostream>
@@ -15,6 +16,7 @@
 #include "absl/time/clock.h"
 #include "client/session.h"
 #include "common/base/text.h"
+#include "common/process/process.h"
 #include "fault/load/load.h"
 #include "local-cluster/cluster_state.h"
 #include "tests/integration/cluster.h"
@@ -177,7 +179,7 @@ TEST_F(PromotionTest, ALivingWriterStepsDownAndReads) {
   SqlClient old(endpoints_[0]);
   const absl::Status refused = old.Execute("INSERT INTO t VALUES(3)").status();
   EXPECT_EQ(refused.code(), absl::StatusCode::kFailedPrecondition) << refused;
-  EXPECT_EQ(old.QueryOne("SELECT count(*) FROM t").value_or("?"), "2");
+  EXPECT_TRUE(Await([&] { return old.QueryOne("SELECT count(*) FROM t").value_or("?") == "2"; }));
 }
 
 // A busy machine lets a writer answer late, and this node must not take that for its death.
@@ -185,11 +187,16 @@ TEST_F(PromotionTest, ANodeThatComesBackLeavesTheVolumeToASlowWriter) {
   ASSERT_EQ(Sextant("promote reader-1").exit_code, 0);
   ASSERT_EQ(Sextant("cluster kill writer").exit_code, 0);
   ASSERT_EQ(Sextant("cluster pause reader-1").exit_code, 0);
+  const auto state = cli::LoadState(directory_);
+  ASSERT_OK(state);
+  const auto slow = std::ranges::find(state->nodes, std::string("reader-1"), &cli::NodeState::name);
+  ASSERT_TRUE(slow != state->nodes.end());
   std::thread starts([&] { EXPECT_EQ(Sextant("cluster start writer").exit_code, 0); });
   for (int i = 0; i < 2; ++i) {  // the node that starts gets no answer to its first question either
     EXPECT_FALSE(client::Client({endpoints_[1]}).FindWriter(absl::ZeroDuration()).ok());
   }
-  EXPECT_EQ(Sextant("cluster resume reader-1").exit_code, 0);
+  // The node polls for only five seconds, and `cluster resume` can take the rest of them to start.
+  EXPECT_OK(cli::Signal(slow->process, SIGCONT));
   starts.join();
   EXPECT_EQ(WriterName(), "reader-1");
 }

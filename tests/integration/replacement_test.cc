@@ -71,8 +71,10 @@ class ReplacementTest : public ::testing::Test {
     }));
     ASSERT_EQ(result.exit_code, 0) << result.errors;
   }
-  bool IsMember(const std::string& node) {
-    return Segment("status").output.find(node) != std::string::npos;
+  // One status must show both facts, because a command that fails names no member at all.
+  bool IsReplaced(const std::string& from, const std::string& to) {
+    const std::string members = Segment("status").output;
+    return members.find(from) == std::string::npos && members.find(to) != std::string::npos;
   }
   // The segment on `node` is being rebuilt, and has some pages already.
   bool IsRebuilding(const std::string& node) {
@@ -98,7 +100,7 @@ class ReplacementTest : public ::testing::Test {
     return false;
   }
   void WaitUntilReplaced(const std::string& from, const std::string& to) {
-    EXPECT_TRUE(Await([&] { return !IsMember(from) && IsMember(to); }));
+    EXPECT_TRUE(Await([&] { return IsReplaced(from, to); }));
   }
   // The node dies and comes back without its data.
   void Wipe(const std::string& node) {
@@ -165,7 +167,7 @@ TEST_F(StandInTest, ASpareTakesThePlaceOfANodeThatStaysAway) {
   ASSERT_OK(cluster_->KillNode("az1-a"));
   EXPECT_TRUE(Await([&] {
     EXPECT_OK(ledger.WaitForProgress(5));  // commits go on meanwhile
-    return !IsMember("az1-a") && IsMember("az1-c");
+    return IsReplaced("az1-a", "az1-c");
   }));
   // The spare counts: with it and three others commits go on.
   ASSERT_OK(cluster_->KillNode("az2-a"));

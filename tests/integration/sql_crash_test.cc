@@ -38,6 +38,12 @@ class SqlCrashTest : public ::testing::Test {
 
   // It is served again by the same process, on the same port, and no longer crashes.
   static void ExpectAnsweredAfterACrash(const std::string& endpoint) {
+    // A reader that lacks the view would refuse the first query, and crash on the second.
+    ASSERT_TRUE(Await([&] {
+      return SqlClient(endpoint)
+          .QueryOne("SELECT 1 FROM sqlite_schema WHERE name = 'numbered'")
+          .ok();
+    }));
     const auto crashed = SqlClient(endpoint).Execute(kCrashes);
     ASSERT_FALSE(crashed.ok() && crashed->rows.size() != 3);
     ASSERT_TRUE(Await([&] { return SqlClient(endpoint).QueryOne("SELECT 1").ok(); }));

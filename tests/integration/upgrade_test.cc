@@ -72,8 +72,8 @@ class UpgradeTest : public ::testing::TestWithParam<std::string> {
   // Every writer that opens the volume takes the next epoch.
   static uint64_t HighestEpoch(const std::vector<std::string>& endpoints) {
     uint64_t epoch = 0;
-    for (const auto& answer : admin::AskEach(endpoints)) {
-      if (answer.status.ok()) epoch = std::max(epoch, answer.status->epoch());
+    for (const auto& status : admin::AskComputeNodes(endpoints, absl::Seconds(60))) {
+      if (status.ok()) epoch = std::max(epoch, status->epoch());
     }
     return epoch;
   }

@@ -20,10 +20,13 @@ class ZoneLatencyTest : public SextantCommandTest {
 };
 
 TEST_F(ZoneLatencyTest, DelaysTheAcknowledgementsOfOtherZonesAndSurvivesFailures) {
-  Output("cluster up --secure --zone-latency 2ms,az3=40ms --zone-jitter 1ms");
-  ASSERT_FALSE(HasFailure());
+  // The report needs one writer throughout and samples of each node, even if a process stalls.
+  const CommandResult up = RunCommand(
+      Text("SEXTANT_FAILOVER_AFTER_MS=6000 ", BinaryPath("sextant"),
+           " cluster up --secure --zone-latency 2ms,az3=40ms --zone-jitter 1ms --dir ", dir_));
+  ASSERT_EQ(up.exit_code, 0) << up.errors;
   const auto times =
-      nlohmann::json::parse(Output("bench sql --clients 1 --seconds 2 --output json"))
+      nlohmann::json::parse(Output("bench sql --clients 1 --seconds 6 --output json"))
           .at("acknowledgements_us");
   // Lower bounds hold on any machine.
   EXPECT_GE(times.at("4 of 6").at("p50"), 2000);
