@@ -13,6 +13,7 @@
 #include "absl/strings/str_split.h"
 #include "client/change_stream.h"
 #include "client/volume.h"
+#include "tests/commands/answered_status.h"
 #include "tests/support/await.h"
 #include "tests/support/region_command_testing.h"
 
@@ -56,12 +57,19 @@ class ChangesCommandTest : public RegionsTest {
  protected:
   // Without regions, the cluster lies in the folder of one.
   void Start(const std::string& flags = "", const std::string& environment = "") {
-    ASSERT_TRUE(Succeeds(In("eu", "cluster up", "--segment-size 64MiB " + flags, environment)));
+    ASSERT_TRUE(Succeeds(In("eu", "cluster up", "--segment-size 64MiB " + flags,
+                            kNoUnplannedFailover + environment)));
   }
-  // Returns the commit's LSN.
+  // Returns the LSN in the last statement's answer. The VDL may be higher already, because the
+  // writer also commits in the background.
   std::string Commit(const std::string& sql, const std::string& region = "eu") {
-    EXPECT_TRUE(Succeeds(RunSql(region, sql)));
-    return nlohmann::json::parse(In(region, "volume show --output json").text)["vdl"].dump();
+    const Ran ran = RunSql(region, sql, "--show-lsn");
+    EXPECT_TRUE(Succeeds(ran));
+    const std::string label = "-- lsn ";
+    const size_t last = ran.text.rfind(label);
+    EXPECT_NE(last, std::string::npos) << ran.text;
+    if (last == std::string::npos) return "";
+    return std::to_string(std::stoull(ran.text.substr(last + label.size())));
   }
   Ran Changes(const std::string& flags) { return In("eu", "changes", flags); }
 
@@ -160,7 +168,10 @@ TEST_F(ChangesCommandTest, FollowsAFailoverAndGoesOnFromTheArchive) {
       Follow(Text("--patience-ms 60000 --from ", start, " --archive ", archive)));
   Commit("INSERT INTO t VALUES(3)");
   ASSERT_TRUE(AwaitOutput(R"("id":3)")) << Output();
-  EXPECT_THAT(In("eu", "cluster status").text, HasSubstr("sextant changes"));
+  // The row may have come from the archive, before the command has begun to follow the writer.
+  EXPECT_TRUE(Await([&] {
+    return In("eu", "cluster status").text.find("sextant changes") != std::string::npos;
+  }));
   ASSERT_TRUE(Succeeds(In("eu", "promote reader-1")));
   const std::string last = Commit("INSERT INTO t VALUES(4)");
   ASSERT_TRUE(AwaitOutput(last + R"(,"op":"commit")")) << Output();
@@ -195,7 +206,7 @@ TEST_F(ChangesCommandTest, GoesOnFromTheCommitThroughWhichTheLogIsCollected) {
 
 TEST_F(ChangesCommandTest, RefusesAPositionThatAForcedPromotionHasLost) {
   // A reader that replaced the killed mirror would store the commit that is to be lost.
-  ASSERT_TRUE(Up("eu,us", "", "SEXTANT_FAILOVER_AFTER_MS=3600000 "));
+  ASSERT_TRUE(Up("eu,us", "", kNoUnplannedFailover));
   const std::string kept = Commit(kOneColumn);
   ASSERT_TRUE(Await([&] { return Region("us")["vdl"].dump() == kept; }));
   ASSERT_NO_FATAL_FAILURE(Follow("--patience-ms 120000 --from " + kept, "us"));
@@ -262,7 +273,7 @@ TEST_F(ChangesCommandTest, TheLibraryFollowsUntilItIsCancelled) {
   } listener;
   ASSERT_NO_FATAL_FAILURE(Start("--edge"));
   Commit(Text(kOneColumn, "; INSERT INTO t VALUES(1)"));
-  const auto status = nlohmann::json::parse(In("eu", "cluster status --output json").text);
+  const auto status = AnsweredStatus(dir() + "/eu");
   const std::string writer = status.at("writer").at("address");
 
   client::ChangeStream stream({writer}, {.copy = true});

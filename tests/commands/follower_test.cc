@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <future>
 
+#include "tests/commands/answered_status.h"
 #include "tests/support/await.h"
 #include "tests/support/region_command_testing.h"
 
@@ -41,7 +42,7 @@ class FollowerCommandTest : public RegionsTest {
 };
 
 TEST_F(FollowerCommandTest, ItsMembersAreReplacedAndItIsPromotedDuringAChange) {
-  ASSERT_NO_FATAL_FAILURE(StartRegions("--readers 1 --spares 3"));
+  ASSERT_NO_FATAL_FAILURE(StartRegions("--readers 1 --spares 3", kNoUnplannedFailover));
   for (const std::string node : {"az1-a", "az2-a", "az3-a"}) {
     LoseDisk("us", node);
     EXPECT_TRUE(Prints("us", "segment status", node + " (lost)"));
@@ -54,8 +55,10 @@ TEST_F(FollowerCommandTest, ItsMembersAreReplacedAndItIsPromotedDuringAChange) {
 
   // The next mirror finishes what the first one has begun.
   Segment("replace", "--from az2-b --to az2-c --hold");
-  EXPECT_TRUE(sextant::testing::Await(
-      [&] { return In("us", "segment status").text.find("not in effect") == std::string::npos; }));
+  EXPECT_TRUE(sextant::testing::Await([&] {
+    const Ran status = In("us", "segment status");
+    return status.exit_code == kExitOk && status.text.find("not in effect") == std::string::npos;
+  }));
   const Ran promoted = In("us", "promote", "reader-1");
   EXPECT_EQ(promoted.exit_code, kExitOk) << promoted.text;
   EXPECT_TRUE(sextant::testing::Await([&] {
@@ -102,11 +105,11 @@ TEST_F(FollowerCommandTest, ARegionThatStandsStillSaysSoAndIsNotPromoted) {
   EXPECT_TRUE(Region("us")["lag_ms"].is_null());
   EXPECT_TRUE(Prints("us", "cluster status", "has no write quorum"));
 
-  const nlohmann::json epoch = Json("region list")["regions"][0]["epoch"];
+  const nlohmann::json epoch = AnsweredRegion(dir(), "eu")["epoch"];
   const Ran refused = Run("region promote", "us");
   EXPECT_NE(refused.exit_code, kExitOk);
   EXPECT_THAT(refused.text, ::testing::HasSubstr("az3-a is lost"));
-  EXPECT_EQ(Json("region list")["regions"][0]["epoch"], epoch) << "its writer was never stopped";
+  EXPECT_EQ(AnsweredRegion(dir(), "eu")["epoch"], epoch) << "its writer was never stopped";
   EXPECT_EQ(Sql("eu", "INSERT INTO t VALUES(1)"), "");
 }
 
@@ -115,8 +118,8 @@ TEST_F(FollowerCommandTest, TheOldRegionWritesAgainIfTheTargetFailsAfterTheHando
   // The handover waits for this region's storage nodes, which gives the target time to fail.
   ASSERT_EQ(In("eu", "cluster pause", "az1 az2").exit_code, kExitOk);
   auto promotion = std::async(std::launch::async, [this] { return Run("region promote", "us"); });
-  EXPECT_TRUE(sextant::testing::Await(
-      [&] { return Json("region list")["regions"][0]["writes"] == false; }));
+  EXPECT_TRUE(
+      sextant::testing::Await([&] { return AnsweredRegion(dir(), "eu")["writes"] == false; }));
   In("us", "cluster kill", "all");
   In("eu", "cluster resume", "az1 az2");
   const Ran failed = promotion.get();

@@ -51,7 +51,8 @@ TEST_F(RegionAccessTest, SecureRegionsMirrorPromoteAndRestore) {
   ASSERT_TRUE(Succeeds(Run("region promote", "us")));
   ASSERT_TRUE(Succeeds(RunSql("eu", "INSERT INTO t VALUES(2)")));
   EXPECT_TRUE(Shows("eu", "3"));
-  EXPECT_THAT(Run("cluster status").text, HasSubstr("follows us"));
+  EXPECT_TRUE(
+      Await([&] { return Run("cluster status").text.find("follows us") != std::string::npos; }));
 
   const std::string archive = root_ + "/archive", second = root_ + "/second";
   ASSERT_TRUE(Succeeds(In("us", Text("backup start --to ", archive))));

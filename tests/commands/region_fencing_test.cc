@@ -5,6 +5,7 @@
 
 #include <filesystem>
 
+#include "tests/commands/answered_status.h"
 #include "tests/support/await.h"
 #include "tests/support/region_command_testing.h"
 
@@ -64,7 +65,7 @@ TEST_F(RegionFencingTest, AReplacedRegionRemembersItAndIsSavedAndRejoined) {
   In("us", "cluster kill", "writer reader-1");
   ASSERT_EQ(Insert("eu", "only-eu").text, "");
   In("eu", "cluster pause", "all");
-  In("us", "cluster start", "writer reader-1");
+  In("us", "cluster start", "writer reader-1", kNoUnplannedFailover);
   Expect(kExitOk, "region promote", "us --force");
   ASSERT_EQ(Insert("us", "us").text, "");
   In("eu", "cluster resume", "all");
@@ -73,7 +74,7 @@ TEST_F(RegionFencingTest, AReplacedRegionRemembersItAndIsSavedAndRejoined) {
     return TryAt("eu", kRows, "reader-1").exit_code != 0;
   })) << "its reader shows a commit that is lost";
   Expect(kExitFailed, "region promote", "eu", "region rejoin");
-  EXPECT_EQ(Region("us")["writes"], true) << "the refusal has stopped the primary";
+  EXPECT_EQ(AnsweredRegion(dir(), "us")["writes"], true) << "the refusal has stopped the primary";
 
   // It starts again with nobody to ask.
   Expect(kExitOk, "cluster down", "");
@@ -90,8 +91,8 @@ TEST_F(RegionFencingTest, AReplacedRegionRemembersItAndIsSavedAndRejoined) {
   Expect(kExitFailed, "region rejoin", "us --discard", "is the primary");
   Expect(kExitFailed, "region rejoin", Text("eu --export ", exported), "exists");
   Expect(kExitUsage, "region rejoin", Text("eu --export ", dir(), "/eu/az1-a/saved.db"), "outside");
-  const Ran remote = Sextant(
-      Text("region rejoin eu --discard --endpoints ", Region("us")["address"].get<std::string>()));
+  const Ran remote = Sextant(Text("region rejoin eu --discard --endpoints ",
+                                  AnsweredRegion(dir(), "us")["address"].get<std::string>()));
   EXPECT_EQ(remote.exit_code, kExitFailed);
   EXPECT_THAT(remote.text, ::testing::HasSubstr("empty the --data-dir"));
 
@@ -111,18 +112,18 @@ TEST_F(RegionFencingTest, OfTwoForcedPromotionsOneGoesOn) {
   In("ap", "cluster kill", "writer");
   Expect(kExitOk, "region promote", "us --force");
   ASSERT_EQ(Insert("us", "us").text, "");
-  const uint64_t us_epoch = Region("us")["epoch"];
+  const uint64_t us_epoch = AnsweredRegion(dir(), "us")["epoch"];
   In("us", "cluster pause", "all");
   In("ap", "cluster start", "writer");
   Expect(kExitOk, "region promote", "ap --force");
   ASSERT_EQ(Insert("ap", "ap").text, "");
-  const uint64_t ap_epoch = Region("ap")["epoch"];
+  const uint64_t ap_epoch = AnsweredRegion(dir(), "ap")["epoch"];
   ASSERT_NE(us_epoch, ap_epoch);
   const std::string winner = us_epoch > ap_epoch ? "us" : "ap";
   const std::string loser = us_epoch > ap_epoch ? "ap" : "us";
   In("us", "cluster resume", "all");
   ASSERT_TRUE(IsReplaced(loser)) << Run("region list").text;
-  EXPECT_EQ(Region(winner)["writes"], true);
+  EXPECT_EQ(AnsweredRegion(dir(), winner)["writes"], true);
 
   // The operator prefers the other one.
   Expect(kExitOk, "region promote", loser + " --force");
@@ -131,7 +132,7 @@ TEST_F(RegionFencingTest, OfTwoForcedPromotionsOneGoesOn) {
   EXPECT_EQ(At("eu", kRows).text, Text("all,", loser, "\n"));
   Expect(kExitOk, "region promote", "eu");  // a replaced region is not in the way
   Expect(kExitOk, "region promote", "eu --force --above-epoch 5000000");
-  EXPECT_GT(Region("eu")["epoch"], 5'000'000);
+  EXPECT_GT(AnsweredRegion(dir(), "eu")["epoch"], 5'000'000);
 }
 
 TEST_F(RegionFencingTest, AFollowerThatWasAheadIsRejoined) {
@@ -146,8 +147,14 @@ TEST_F(RegionFencingTest, AFollowerThatWasAheadIsRejoined) {
   ASSERT_EQ(Insert("us", "us").text, "");
   In("ap", "cluster resume", "writer");
   ASSERT_TRUE(IsReplaced("ap")) << Run("region list").text;
-  Expect(kExitOk, "region list", "", "was ahead of the one that was promoted");
-  Expect(kExitOk, "region list", "", "sextant region rejoin ap --dir");
+  Ran listed;
+  EXPECT_TRUE(sextant::testing::Await([&] {
+    listed = Run("region list");
+    return listed.text.find("is replaced") != std::string::npos;
+  }));
+  EXPECT_TRUE(Succeeds(listed));
+  EXPECT_THAT(listed.text, ::testing::HasSubstr("was ahead of the one that was promoted"));
+  EXPECT_THAT(listed.text, ::testing::HasSubstr("sextant region rejoin ap --dir"));
   EXPECT_EQ(In("ap", "volume export", root_ + "/ap.db").exit_code, kExitOk);
   EXPECT_EQ(RowsOfFile(root_ + "/ap.db"), "all,lost");
 

@@ -5,6 +5,7 @@
 #include <iterator>
 
 #include "absl/strings/ascii.h"
+#include "tests/commands/answered_status.h"
 #include "tests/support/await.h"
 #include "tests/support/region_command_testing.h"
 
@@ -36,8 +37,8 @@ TEST_F(RegionCommandTest, ChangePlacesAndLoseNothing) {
   ASSERT_FALSE(HasFatalFailure());
   EXPECT_EQ(Sql("us", "INSERT INTO t VALUES(2); SELECT sum(x) FROM t"), "3\n")
       << "it goes where writes go";
-  EXPECT_EQ(Region("eu")["writes"], true);
-  EXPECT_EQ(Region("us")["does"], "follows eu");
+  EXPECT_EQ(AnsweredRegion(dir(), "eu")["writes"], true);
+  EXPECT_EQ(AnsweredRegion(dir(), "us")["does"], "follows eu");
   EXPECT_TRUE(Await([&] {
     const nlohmann::json us = Json("cluster status")["regions"][1];
     return us["region"] == "us" && us["streaming_members"] == 6 && us["distances"]["eu"] > 0;
@@ -47,7 +48,7 @@ TEST_F(RegionCommandTest, ChangePlacesAndLoseNothing) {
     const Ran promoted = Run("region promote", next);
     ASSERT_EQ(promoted.exit_code, kExitOk) << promoted.text;
   }
-  EXPECT_EQ(Region("us")["writes"], true);
+  EXPECT_EQ(AnsweredRegion(dir(), "us")["writes"], true);
   EXPECT_EQ(Sql("us", "INSERT INTO t VALUES(3); SELECT sum(x) FROM t"), "6\n");
   EXPECT_TRUE(Shows("eu", "SELECT sum(x) FROM t", "6\n")) << Run("region list").text;
 
@@ -55,7 +56,7 @@ TEST_F(RegionCommandTest, ChangePlacesAndLoseNothing) {
   EXPECT_EQ(Region("us")["does"], "is stopped");
   const Ran again = Run("cluster up");
   ASSERT_EQ(again.exit_code, kExitOk) << again.text;
-  EXPECT_EQ(Region("us")["writes"], true) << "whichever is started first";
+  EXPECT_EQ(AnsweredRegion(dir(), "us")["writes"], true) << "whichever is started first";
   EXPECT_EQ(Sql("eu", "INSERT INTO t VALUES(4); SELECT sum(x) FROM t"), "10\n");
 }
 
@@ -65,7 +66,7 @@ TEST_F(RegionCommandTest, ReadersTakeThePlaceOfWhoWritesAndOfWhoKeepsTheLog) {
   In("us", "cluster kill", "writer");
   EXPECT_TRUE(Await([&] { return Region("us")["does"] == "follows eu"; }))
       << Run("region list").text;
-  EXPECT_EQ(Region("us")["node"], "reader-1");
+  EXPECT_EQ(AnsweredRegion(dir(), "us")["node"], "reader-1");
   EXPECT_EQ(In("us", "cluster start", "writer").exit_code, kExitOk);
   In("eu", "cluster kill", "writer");
   EXPECT_TRUE(Await([&] { return Sql("eu", "INSERT INTO t VALUES(2)").empty(); }));
@@ -103,7 +104,7 @@ TEST_F(RegionCommandTest, OneIsLostAndAnotherWrites) {
   In("eu", "cluster kill", "writer");
   EXPECT_TRUE(Await([&] { return says_why("reader-1"); })) << Run("region list").text;
   In("eu", "cluster kill", "all");
-  In("eu", "cluster up", "--no-wait");
+  In("eu", "cluster up", "--no-wait", kNoUnplannedFailover);
   EXPECT_TRUE(Await([&] { return says_why("writer"); })) << Run("region list").text;
   EXPECT_EQ(Sql("us", "SELECT sum(x) FROM t"), "3\n");
 }
@@ -122,8 +123,7 @@ TEST_F(RegionCommandTest, ANewOneCopiesPagesWhereTheLogIsGone) {
   const std::string rows = Sql("eu", sum);
   const auto is_collected = [&] {
     Sql("eu", "UPDATE t SET y = randomblob(2000) WHERE x < 100");
-    const Ran status = In("eu", "cluster status", "--output json");
-    const auto json = nlohmann::json::parse(status.text, nullptr, false);
+    const auto json = AnsweredStatus(dir() + "/eu");
     int collected = 0;
     for (const auto& node : json["nodes"]) collected += node["segments"][0]["log_start"] > 0;
     return collected == 6;
@@ -135,8 +135,11 @@ TEST_F(RegionCommandTest, ANewOneCopiesPagesWhereTheLogIsGone) {
 
   ASSERT_TRUE(Up("ap", "--readers 0", collects));
   EXPECT_TRUE(Shows("ap", sum, rows)) << Run("region list").text;
-  EXPECT_EQ(Region("ap")["does"], "follows eu");
-  EXPECT_EQ(Region("ap")["vdl"], Region("eu")["vdl"]);
+  // The updates leave the sums as they are, so the region may still be catching up.
+  EXPECT_TRUE(Await([&] {
+    const nlohmann::json ap = Region("ap");
+    return ap.at("does") == "follows eu" && ap.at("vdl") == AnsweredRegion(dir(), "eu")["vdl"];
+  })) << Run("region list").text;
   EXPECT_TRUE(Await([&] {  // four of six nodes are enough for reads
     std::ifstream log(LogPath(dir() + "/ap", "az1-a"));
     const std::string text(std::istreambuf_iterator<char>(log), {});

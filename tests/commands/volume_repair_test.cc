@@ -4,6 +4,7 @@
 #include <filesystem>
 
 #include "absl/strings/str_split.h"
+#include "tests/commands/answered_status.h"
 #include "tests/support/await.h"
 #include "tests/support/command_testing.h"
 
@@ -69,11 +70,11 @@ TEST_F(VolumeRepairTest, AZoneAndOneMoreNodeLoseTheirDisks) {
   // A replacement that cannot take effect, and a restart.
   Do("segment replace", "--pg 0 --from az3-a --to az3-a");
   EXPECT_TRUE(StatusShows("3 of 6 segments streaming"));
-  EXPECT_THAT(Do("cluster status").text, HasSubstr("sextant volume repair"));
+  EXPECT_TRUE(StatusShows("sextant volume repair")) << Do("cluster status").text;
   Must("cluster kill", "writer reader-1");
   Must("cluster start", "writer reader-1 --no-wait");
   EXPECT_TRUE(StatusShows("sextant volume repair --lost az1-b,az3-a,az3-b"));
-  EXPECT_THAT(Do("cluster status").text, HasSubstr("3 of 4 members"));
+  EXPECT_TRUE(StatusShows("3 of 4 members")) << Do("cluster status").text;
   EXPECT_TRUE(Await([&] {
     return Do("sql", "--retry-timeout-ms 500 -e 'SELECT 1'").text.find("volume repair") !=
            std::string::npos;
@@ -103,7 +104,7 @@ TEST_F(VolumeRepairTest, ManyCollectedGroupsAnInterruptionAndNodesThatReturn) {
   for (int i = 0; i < 4; ++i) Insert(1000);
   EXPECT_TRUE(Await([&] {
     Insert(1);
-    return Json("cluster status")["nodes"][0]["segments"][1].value("log_start", 0) > 0;
+    return AnsweredStatus(dir())["nodes"][0]["segments"][1].value("log_start", 0) > 0;
   }));
   const std::string sum = Sql(kSum);
   Must("cluster kill", kThree);  // the writer goes on running
@@ -159,7 +160,7 @@ TEST_F(VolumeRepairTest, TheLastResortNeedsOneCopyOfCollectedGroups) {
   Insert(1500);
   EXPECT_TRUE(Await([&] {
     Insert(1);
-    return Json("cluster status")["nodes"][2]["segments"][1].value("log_start", 0) > 0;
+    return AnsweredStatus(dir())["nodes"][2]["segments"][1].value("log_start", 0) > 0;
   }));
   EXPECT_TRUE(Await([&] { return Do("volume repair").exit_code == kExitOk; }));
   // With two nodes down, the survivor is part of every write quorum.
