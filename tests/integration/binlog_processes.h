@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <atomic>
 #include <fstream>
+#include <memory>
 #include <set>
 #include <sstream>
 #include <string>
@@ -64,8 +65,14 @@ class BinlogNodeProcess {
   }
   void Pause() { ASSERT_OK(cli::Signal(process, SIGSTOP)); }
   void Resume() { ASSERT_OK(cli::Signal(process, SIGCONT)); }
+  // With the default timeouts, a node that stalls for two seconds would count as gone.
+  std::shared_ptr<grpc::Channel> Dial() const {
+    return rpc::MakeChannel(address, {.keepalive_interval_ms = rpc::kQuietIntervalMs,
+                                      .keepalive_timeout_ms = rpc::kQuietTimeoutMs,
+                                      .connect_timeout_ms = rpc::kQuietTimeoutMs});
+  }
   v1::BinlogStatus Status() const {
-    auto stub = v1::BinlogService::NewStub(rpc::MakeChannel(address));
+    auto stub = v1::BinlogService::NewStub(Dial());
     v1::BinlogStatus status;
     for (int round = 0; round < 5; ++round) {  // it may be busy
       grpc::ClientContext context;
@@ -79,7 +86,7 @@ class BinlogNodeProcess {
   }
   // `warning`: what may be lost, as the node says where it is forced.
   grpc::Status Promote(bool is_forced = false, std::string* warning = nullptr) const {
-    auto stub = v1::ComputeService::NewStub(rpc::MakeChannel(address));
+    auto stub = v1::ComputeService::NewStub(Dial());
     v1::PromoteRequest request;
     request.set_force(is_forced);
     v1::PromoteResponse response;
@@ -96,7 +103,7 @@ class BinlogNodeProcess {
   }
   // Deletes what may be deleted of the files; how many.
   uint32_t Purge() const {
-    auto stub = v1::BinlogService::NewStub(rpc::MakeChannel(address));
+    auto stub = v1::BinlogService::NewStub(Dial());
     grpc::ClientContext context;
     context.set_deadline(std::chrono::system_clock::now() + std::chrono::seconds(20));
     v1::PurgeBinlogRequest request;

@@ -80,6 +80,8 @@ TEST_F(BinlogReseedTest, AReplicaWithANewFolderIsNotCountedTwice) {
         client.Execute("INSERT INTO log VALUES(1, 'waits')", false, absl::Seconds(1));
     EXPECT_FALSE(reply.ok());
   }
+  // The source's history lacks the transaction until it is synced, which can outlast the timeout.
+  ASSERT_TRUE(Await([&] { return nodes_[1].Status().applied() == nodes_[0].Status().head(); }));
   const v1::BinlogStatus before = nodes_[0].Status();
   ASSERT_TRUE(Await([&] { return nodes_[1].Status().history() == before.history(); }));
   nodes_[1].Kill();

@@ -40,9 +40,11 @@ class ConsoleTest : public ::testing::Test {
     if (HasFailure()) folder_.Keep();
   }
 
+  // The failover time is longer than a stall of the writer on a busy machine.
   CommandResult Sextant(const std::string& command) {
-    return RunCommand(Text("SEXTANT_HTTP_LISTEN=127.0.0.1:0 ", BinaryPath("sextant"), " ", command,
-                           " --dir ", folder_.path(), "/cluster"));
+    return RunCommand(Text("SEXTANT_FAILOVER_AFTER_MS=6000 SEXTANT_HTTP_LISTEN=127.0.0.1:0 ",
+                           BinaryPath("sextant"), " ", command, " --dir ", folder_.path(),
+                           "/cluster"));
   }
   // That the node says it has.
   std::string AddressOf(const std::string& node) {
@@ -77,7 +79,12 @@ TEST_F(ConsoleTest, AnyNodeShowsTheWholeCluster) {
   for (const char* node : {"writer", "reader-1"}) {
     EXPECT_TRUE(Shows(node, "writer leads: volume epoch 1")) << node;
     EXPECT_TRUE(Shows(node, "WHERE i < ?) SELECT count(*)")) << node;
-    const Json look = Look(node);
+    // One poll leaves out the nodes that take more than a second.
+    Json look;
+    ASSERT_TRUE(Await([&] {
+      look = Look(node);
+      return look["activity"].size() >= 2 && look["cluster"]["nodes"][0]["answers"] == true;
+    })) << look.dump();
     EXPECT_EQ(look["node"], node);
     EXPECT_EQ(look["cluster"]["writer"]["name"], "writer");
     EXPECT_EQ(look["cluster"]["nodes"].size(), 6u);
@@ -110,7 +117,16 @@ TEST_F(ConsoleTest, ThePageWorksInABrowser) {
              " --virtual-time-budget=3000 --dump-dom http://",
              AddressOf("reader-1"), "/console"));
   };
-  const CommandResult page = open_page();
+  // The page shows one poll of a second, which a node can miss while the browser starts.
+  CommandResult page;
+  const auto await_headline = [&](const std::string& title) {
+    Await([&] {
+      page = open_page();
+      return page.exit_code != 0 || page.errors.find("CONSOLE") != std::string::npos ||
+             page.output.find(Text("<strong>", title, "</strong>")) != std::string::npos;
+    });
+  };
+  await_headline("Healthy");
   ASSERT_EQ(page.exit_code, 0) << page.errors;
   EXPECT_THAT(page.output, HasSubstr("<strong>Healthy</strong>"));
   EXPECT_THAT(page.output, HasSubstr("<span>streaming</span>"));
@@ -126,7 +142,8 @@ TEST_F(ConsoleTest, ThePageWorksInABrowser) {
   ASSERT_EQ(Sextant(Text("sql -e '", slow, "'")).exit_code, 0);
   ASSERT_EQ(Sextant("cluster kill az2").exit_code, 0);
   ASSERT_TRUE(Shows("reader-1", "\"streaming_members\":4"));
-  const std::string weakened = open_page().output;
+  await_headline("One more loss stops commits");
+  const std::string& weakened = page.output;
   EXPECT_THAT(weakened, HasSubstr("<strong>One more loss stops commits</strong>"));
   EXPECT_THAT(weakened, HasSubstr("zone az2 is down"));
   EXPECT_THAT(weakened, HasSubstr("class=\"panel zone down\" data-zone=\"az2\""));

@@ -38,8 +38,10 @@ class EdgeTest : public ::testing::Test {
     if (HasFailure()) folder_.Keep();
   }
 
+  // The failover time is longer than a stall of the writer on a busy machine.
   CommandResult Sextant(const std::string& command) {
-    return RunCommand(Text("SEXTANT_DIR=", dir_, " ", BinaryPath("sextant"), " ", command));
+    return RunCommand(Text("SEXTANT_FAILOVER_AFTER_MS=6000 SEXTANT_DIR=", dir_, " ",
+                           BinaryPath("sextant"), " ", command));
   }
   std::string AddressOf(const std::string& name, const std::string& folder = "") {
     const auto state = cli::LoadState(dir_ + folder);
@@ -82,8 +84,14 @@ class EdgeTest : public ::testing::Test {
     return "";
   }
   Json Status() {
-    const httplib::Result result = httplib::Client("http://" + Listens("metrics")).Get("/status");
+    httplib::Client http("http://" + Listens("metrics"));
+    http.set_read_timeout(60);
+    const httplib::Result result = http.Get("/status");
     return result ? Json::parse(result->body) : Json();
+  }
+  // The edge knows the users as soon as one region answers, and that may be the far one.
+  bool AwaitNearServes() {
+    return Await([&] { return Status()["regions"]["near"]["serves"] == true; });
   }
   uint64_t Queries(const std::string& region) {
     return Status()["regions"][region]["queries"].get<uint64_t>();
@@ -141,6 +149,7 @@ TEST_F(MirroredRegionsTest, OneConnectionOutlivesAChangeOfTheRegionThatWrites) {
 
 TEST_F(EdgeTest, OneConnectionOutlivesTheNodesOfBothRegions) {
   StartEdge();
+  ASSERT_TRUE(AwaitNearServes());
   MysqlClient& client = Connect();
   ASSERT_EQ(client.Query("CREATE TABLE t(id INT PRIMARY KEY)").text(), "");
   int written = 0;
@@ -171,7 +180,7 @@ TEST_F(EdgeTest, OneConnectionOutlivesTheNodesOfBothRegions) {
     ASSERT_TRUE(write());
   }
   ASSERT_EQ(Sextant("cluster start reader-1").exit_code, 0);
-  ASSERT_TRUE(Await([&] { return Status()["regions"]["near"]["serves"] == true; }));
+  ASSERT_TRUE(AwaitNearServes());
   EXPECT_EQ(count(), Text(written, ";"));
 
   // The reader takes the writer's place, once it could.
@@ -188,7 +197,9 @@ TEST_F(EdgeTest, OneConnectionOutlivesTheNodesOfBothRegions) {
 
 TEST_F(EdgeTest, HttpReadsNearAndWhatItsClientWrote) {
   StartEdge();
+  ASSERT_TRUE(AwaitNearServes());
   httplib::Client http("http://" + Listens("http"));
+  http.set_read_timeout(60);
   const auto ask = [&](const std::string& sql) {
     const Json body = {
         {"requests", {{{"type", "execute"}, {"stmt", {{"sql", sql}}}}, {{"type", "close"}}}}};

@@ -37,8 +37,10 @@ class SecurityTest : public ::testing::Test {
  protected:
   void SetUp() override {
     // The limit on idle transactions never frees the write lock within a test.
-    const CommandResult up = Sextant("cluster up --secure --readers 1 --segment-size 64MiB",
-                                     "SEXTANT_MAX_IDLE_WRITE_MS=3600000 ");
+    // The failover time is longer than a stall of the writer on a busy machine.
+    const CommandResult up =
+        Sextant("cluster up --secure --readers 1 --segment-size 64MiB",
+                "SEXTANT_MAX_IDLE_WRITE_MS=3600000 SEXTANT_FAILOVER_AFTER_MS=6000 ");
     ASSERT_EQ(up.exit_code, 0) << up.errors;
   }
   void TearDown() override {
@@ -207,6 +209,7 @@ TEST_F(SecurityTest, ARevokedUserIsOutAtOnce) {
 
   httplib::Client http("https://" + DoorOf("writer", "http"));
   http.set_ca_cert_path(cli::AuthorityPath(dir_));
+  http.set_read_timeout(60);
   const std::string body =
       R"({"requests": [{"type": "execute", "stmt": {"sql": "SELECT 1"}}, {"type": "close"}]})";
   const auto ask = [&](const httplib::Headers& headers) {

@@ -13,6 +13,7 @@
 
 #include "absl/strings/escaping.h"
 #include "common/base/text.h"
+#include "common/json/json_text.h"
 #include "tests/integration/entrances/connection.h"
 
 namespace sextant::testing {
@@ -52,8 +53,8 @@ class HttpsClient {
       return result ? std::move(result->body) : std::string();
     });
   }
-  // Not an object: no answer came.
-  Json Receive() { return Json::parse(body_.get(), nullptr, /*allow_exceptions=*/false); }
+  // Not an object: no answer came. TryParseJson is compiled with optimisation, unlike this file.
+  Json Receive() { return TryParseJson(body_.get()); }
 
  private:
   std::atomic<int> socket_ = -1;

@@ -150,7 +150,9 @@ Answer SecureCluster::Sql(const std::string& sql) const {
 }
 
 int64_t SecureCluster::Metric(Node node, const std::string& name) const {
-  const httplib::Result page = httplib::Client("http://" + StateOf(node).metrics).Get("/metrics");
+  httplib::Client http("http://" + StateOf(node).metrics);
+  http.set_read_timeout(kAnswerTimeout);
+  const httplib::Result page = http.Get("/metrics");
   const std::string line = Text("\n", name, " ");
   const size_t at = page ? page->body.find(line) : std::string::npos;
   return at == std::string::npos ? -1 : std::stoll(page->body.substr(at + line.size()));

@@ -132,7 +132,8 @@ TEST_P(EntranceWithSessions, AKilledSessionIsRolledBack) {
 
 TEST_P(EveryEntrance, AKilledStatementLeavesItsSession) {
   const auto connection = Connect(kWriter);
-  ASSERT_THAT(Sessions(kWriter, "running"), IsEmpty());
+  // A session is listed as running until a moment after its client has the answer.
+  ASSERT_TRUE(Await([] { return Sessions(kWriter, "running").empty(); }, kEndTimeout));
   ASSERT_FALSE(HasFailure());
   connection->Send(kLongQuery);
   const std::string id = AwaitSession(entrance_, kWriter, "running");
