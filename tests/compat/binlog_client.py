@@ -1,6 +1,7 @@
 """Reads a binlog as a replica does, without applying it. It needs Debian's Python, which has PyMySQL."""
 
 import contextlib
+import json
 import struct
 from collections.abc import Iterator
 from typing import Any, NamedTuple
@@ -66,6 +67,15 @@ def statements(address: str, start: Position) -> list[str]:
     bodies = (event.body for event in events(address, start) if event.kind == QUERY)
     texts = (body[13 + struct.unpack_from("<H", body, 11)[0] + body[8] + 1:].decode() for body in bodies)
     return [text for text in texts if text != "BEGIN"]
+
+
+def status(cluster: harness.Cluster) -> Any:
+    """Waits for a status that has every compute node, because one poll leaves out those that are late."""
+    def whole() -> Any:
+        shown = json.loads(cluster.sextant("cluster", "status", "--output", "json").stdout)
+        return all(node["answers"] for node in [shown["writer"], *shown["readers"]]) and shown
+
+    return harness.wait_until(whole, "the status of every compute node")
 
 
 def let_pass(address: str, seconds: int) -> None:

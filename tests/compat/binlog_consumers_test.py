@@ -164,7 +164,7 @@ class ToldTest(BinlogCase):
 class KeptTest(BinlogCase):
     def setUp(self):
         self.cluster = harness.Sandbox(self.addCleanup).cluster(
-            "--readers", 1, env={"SEXTANT_RETAIN_S": "1", "SEXTANT_READER_HOLD_S": "1"})
+            "--readers", 1, env={"SEXTANT_RETAIN_S": "1", "SEXTANT_READER_HOLD_S": "1", "SEXTANT_NO_FAILOVER": "true"})
         self.cluster.sql("CREATE TABLE t(a)")
 
     def named(self):
@@ -213,9 +213,8 @@ class KeptTest(BinlogCase):
         self.fail_over_and_restart()
         harness.wait_until(lambda: self.named()[0]["lag_bytes"] is not None, "the lag")
         self.assertAlmostEqual(self.named()[0]["lag_bytes"], 500000, delta=30000)
-        self.assertRegex(self.cluster.sextant("cluster", "status").stdout,
-                         r"log kept for server-7 .* lag \d+.* (4[5-9]|5[0-5])\d KiB")
-        writer = json.loads(self.cluster.sextant("cluster", "status", "--output", "json").stdout)["writer"]["name"]
+        self.until_status_shows(r"log kept for server-7 .* lag \d+.* (4[5-9]|5[0-5])\d KiB")
+        writer = binlog_client.status(self.cluster)["writer"]["name"]
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(
                 f"http://{self.cluster.node(writer)['metrics']}/metrics") as metrics:
             self.assertRegex(metrics.read().decode(), r'sextant_named_consumer_lag_bytes{consumer="server-7"} 5\d{5}')

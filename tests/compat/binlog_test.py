@@ -4,8 +4,8 @@
 import contextlib
 import json
 import os
+import re
 import signal
-import unittest
 import urllib.request
 
 import pymysql
@@ -19,7 +19,7 @@ from harness import outside
 FATAL = 1236
 
 
-class BinlogCase(unittest.TestCase):
+class BinlogCase(harness.Case):
     def address(self, node="writer"):
         return self.cluster.node(node)["mysql"]
 
@@ -28,6 +28,11 @@ class BinlogCase(unittest.TestCase):
         self.addCleanup(connection.close)
         return connection
 
+    def write(self, sql):
+        """Returns when the reader has it."""
+        self.cluster.sql(sql)
+        harness.wait_until(lambda: newest(self.address("reader-1")) == newest(self.address()), "the reader")
+
     def assert_refused(self, text, address, start, **options):
         with self.assertRaises(pymysql.MySQLError) as raised:
             changes(address, start, **options)
@@ -35,7 +40,11 @@ class BinlogCase(unittest.TestCase):
         self.assertRegex(raised.exception.args[1], text)
 
     def consumers(self):
-        return json.loads(self.cluster.sextant("cluster", "status", "--output", "json").stdout)["consumers"]
+        return binlog_client.status(self.cluster)["consumers"]
+
+    def until_status_shows(self, pattern):
+        self.assertRegex(harness.poll(lambda: self.cluster.sextant("cluster", "status").stdout,
+                                      re.compile(pattern).search, backs_off=True), pattern)
 
     def follow(self, node, start, **options):
         stream = binlog_client.events(self.address(node), start, follows=True, **options)
@@ -47,16 +56,11 @@ class BinlogTest(BinlogCase):
     @classmethod
     def setUpClass(cls):
         cls.sandbox = harness.Sandbox(cls.addClassCleanup)
-        cls.cluster = cls.sandbox.cluster("--readers", 1, "--edge")
+        cls.cluster = cls.sandbox.cluster("--readers", 1, "--edge", env={"SEXTANT_NO_FAILOVER": "true"})
 
     def setUp(self):
         self.cluster.sql("DROP TABLE IF EXISTS t; CREATE TABLE t(id INTEGER PRIMARY KEY, n INT)")
         self.start = newest(self.address())
-
-    def write(self, sql):
-        """Returns when the reader has it."""
-        self.cluster.sql(sql)
-        harness.wait_until(lambda: newest(self.address("reader-1")) == newest(self.address()), "the reader")
 
     def test_any_node_goes_on_at_any_event(self):
         self.write("INSERT INTO t VALUES(1, 1); ALTER TABLE t ADD w DEFAULT 'x'; UPDATE t SET n = 2; DELETE FROM t")
@@ -116,6 +120,7 @@ class BinlogTest(BinlogCase):
         self.assertRegex(output, r"(?s)### INSERT INTO `main`.`t`.*@2=-5.*### UPDATE.*@2=6.*### DELETE")
 
     def test_status_and_metrics_list_the_consumers(self):
+        self.until(self.consumers, [])
         stream = self.follow("reader-1", self.start)
         self.write("INSERT INTO t VALUES(1, 1)")
         xid = next(event for event in stream if event.kind == binlog_client.XID)
@@ -126,7 +131,7 @@ class BinlogTest(BinlogCase):
         self.assertEqual(by_protocol["grpc"]["node"], "writer")
         self.assertEqual([by_protocol["binlog"][key] for key in ("node", "name", "lsn", "lag_ms")],
                          ["reader-1", "server-7", int.from_bytes(xid.body, "little"), 0])
-        self.assertRegex(self.cluster.sextant("cluster", "status").stdout, "consumer server-7 .* from reader-1")
+        self.until_status_shows("consumer server-7 .* from reader-1")
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(
                 f"http://{self.cluster.node('reader-1')['metrics']}/metrics") as metrics:
             self.assertIn('sextant_consumer_lag_seconds{protocol="binlog",consumer="server-7"} 0',
@@ -134,11 +139,6 @@ class BinlogTest(BinlogCase):
         stream.close()
         command.stop()
         harness.wait_until(lambda: not self.consumers(), "the consumers to leave")
-
-    def test_a_consumer_that_takes_nothing_lags(self):
-        next(self.follow("writer", self.start))
-        self.write("ALTER TABLE t ADD b BLOB; INSERT INTO t VALUES(1, 1, zeroblob(30000000)); DELETE FROM t")
-        harness.wait_until(lambda: any(consumer["lag_ms"] > 0 for consumer in self.consumers()), "a lag")
 
     def test_the_catalog_of_a_consumer_has_the_columns_of_the_events(self):
         client = self.connect()
@@ -186,6 +186,14 @@ class OtherClustersTest(BinlogCase):
     def start(self, *options, env=None):
         self.cluster = harness.Sandbox(self.addCleanup).cluster(*options, env=env)
 
+    def test_a_consumer_that_takes_nothing_lags(self):
+        """The writer later erases the freed pages, and those commits would move the positions of other tests."""
+        self.start("--readers", 1, env={"SEXTANT_NO_FAILOVER": "true"})
+        self.cluster.sql("CREATE TABLE t(id INTEGER PRIMARY KEY, n INT)")
+        next(self.follow("writer", newest(self.address())))
+        self.write("ALTER TABLE t ADD b BLOB; INSERT INTO t VALUES(1, 1, zeroblob(30000000)); DELETE FROM t")
+        harness.wait_until(lambda: any(consumer["lag_ms"] > 0 for consumer in self.consumers()), "a lag")
+
     def test_binlog_mode_refuses(self):
         self.start("--mode", "binlog", "--replicas", 0)
         self.assert_refused("in binlog mode", self.address("source"), ("", 4))
@@ -219,7 +227,7 @@ class OtherClustersTest(BinlogCase):
         self.assertEqual(changes(self.address(), commits[1].position)[-1].position, commits[2].position)
 
     def test_tls_users_and_misfits_as_null(self):
-        self.start("--secure", "--readers", 1, env={"SEXTANT_BINLOG_MISFITS": "null"})
+        self.start("--secure", "--readers", 1, env={"SEXTANT_BINLOG_MISFITS": "null", "SEXTANT_NO_FAILOVER": "true"})
         password = self.cluster.sextant("user", "add", "ann", "--role", "reader").stdout.strip().split(":")[1]
         self.cluster.sql("CREATE TABLE t(k TEXT PRIMARY KEY, n INT);"
                          "INSERT INTO t VALUES('kept', 'misfit'), (NULL, 1), (CAST(x'ff' AS TEXT), 2)")

@@ -34,16 +34,23 @@ def client(program: str, address: str) -> list[str]:
             f"--port={port}", "--user=root", "main"]
 
 
+def _own_files(sandbox: harness.Sandbox, name: str) -> list[str]:
+    """A server that starts deletes all temporary tables in its tmpdir, also those of other servers."""
+    temporary = sandbox.folder / f"{name}-tmp"
+    temporary.mkdir(exist_ok=True)
+    return ["--no-defaults", f"--datadir={sandbox.folder / name}", f"--tmpdir={temporary}",
+            f"--user={getpass.getuser()}"]
+
+
 def mariadb(sandbox: harness.Sandbox) -> str:
-    options = ["--no-defaults", f"--datadir={sandbox.folder / 'mariadb'}", f"--user={getpass.getuser()}",
-               "--innodb-log-file-size=8M", "--debug-no-sync"]
+    options = [*_own_files(sandbox, "mariadb"), "--innodb-log-file-size=8M", "--debug-no-sync"]
     harness.run(outside.debian("mariadb-install-db"), *options, "--skip-test-db")
     return _serve(sandbox, outside.debian("mariadbd"), *options)
 
 
 def mysql(sandbox: harness.Sandbox, version: str = "8.0.33") -> str:
     program = outside.conda_forge("mysql-server", version, "mysqld")
-    options = ["--no-defaults", f"--datadir={sandbox.folder / 'mysql'}", f"--user={getpass.getuser()}"]
+    options = _own_files(sandbox, "mysql")
     harness.run(program, *options, "--initialize-insecure")
     return _serve(sandbox, program, *options, "--mysqlx=OFF", "--collation-server=utf8mb4_0900_ai_ci",
                   *(["--default-authentication-plugin=mysql_native_password"] if version < "8.4" else []))

@@ -4,6 +4,7 @@
 import contextlib
 import importlib
 import os
+import pathlib
 import shutil
 import signal
 import sys
@@ -39,6 +40,9 @@ def stopped(cluster, *names):
     for pid in pids:
         os.kill(pid, signal.SIGSTOP)
     try:
+        # The other threads run on until one of them gets a processor and takes the signal.
+        harness.wait_until(lambda: all("State:\tT" in pathlib.Path(f"/proc/{pid}/status").read_text() for pid in pids),
+                           "the nodes to stop")
         yield
     finally:
         for pid in pids:
@@ -53,7 +57,8 @@ def without_quorum(cluster):
 class CallsTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.cluster = harness.Sandbox(cls.addClassCleanup).cluster("--engine", "raw", "--readers", 1)
+        cls.cluster = harness.Sandbox(cls.addClassCleanup).cluster("--engine", "raw", "--readers", 1,
+                                                                   env={"SEXTANT_NO_FAILOVER": "true"})
         cls.reader = cls.cluster.node("reader-1")["listen"]  # it names the writer
         cls.logs = cls.enterClassContext(sextant.RecordLogs([cls.reader]))
         cls.volume = cls.enterClassContext(sextant.Volume(cls.reader))

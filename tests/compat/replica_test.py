@@ -43,6 +43,8 @@ class ReplicaTest(unittest.TestCase):
         self.replica = self.connect(self.replica_address)
 
     def start_cluster(self, env=None):
+        # The tests name each new writer, and the other reader must not compete with it.
+        env = {"SEXTANT_NO_FAILOVER": "true", **(env or {})}
         self.cluster = self.sandbox.cluster("--edge", "--preset", "mysql", env=env)
         self.edge = json.loads((self.cluster.folder / "cluster.json").read_text())["edge"]["mysql"]
 
@@ -95,7 +97,7 @@ class ReplicaTest(unittest.TestCase):
         return rows(self.replica, f"SELECT MASTER_POS_WAIT('{file}', {offset}, 1)")[0][0] not in (None, b"-1")
 
     def writer(self):
-        return json.loads(self.cluster.sextant("cluster", "status", "--output", "json").stdout)["writer"]["name"]
+        return binlog_client.status(self.cluster)["writer"]["name"]
 
     def fail_over(self, kills, load):
         old = self.writer()

@@ -276,7 +276,7 @@ class SextantTest(SharedCases, unittest.TestCase):
     def test_the_list_of_sessions_names_the_holder(self):
         self.a.run(add(1))
         self.blocks(self.b, add(1))
-        self.assertEqual(lock_clients.waits(self.cluster), {self.b.id: [self.a.id]})
+        self.assertEqual(harness.poll(lambda: lock_clients.waits(self.cluster)), {self.b.id: [self.a.id]})
 
     def test_a_committed_duplicate_does_not_wait_for_its_deletion(self):
         """InnoDB waits."""

@@ -35,7 +35,8 @@ def ask(connection, sql, *values):
 class TransactionsTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.cluster = harness.Sandbox(cls.addClassCleanup).cluster("--edge", "--preset", "mysql")
+        cls.cluster = harness.Sandbox(cls.addClassCleanup).cluster("--edge", "--preset", "mysql",
+                                                                   env={"SEXTANT_NO_FAILOVER": "true"})
         cls.edge = json.loads((cls.cluster.folder / "cluster.json").read_text())["edge"]
 
     def setUp(self):

@@ -85,6 +85,8 @@ class CopiedDirectoriesTest(ServersTest):
         for name in AZ1:
             shutil.rmtree(self.root / name)
         self.start_nodes(*AZ1)
+        # The writer stays halted until it has read the new addresses, and the empty nodes have answered.
+        self.until(lambda: "segments streaming" in (shown := self.status("writer")) and "are ahead" not in shown, True)
         self.sql("writer", INSERT)
 
     def test_an_admitted_clone_displaces_its_original(self) -> None:

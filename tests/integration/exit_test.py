@@ -27,7 +27,7 @@ class Exits(ClusterTest):
         return done.stdout
 
     def test_with_tls(self) -> None:
-        self.sextant("cluster", "up", "--secure", "--readers", "1", *SMALL)
+        self.sextant("cluster", "up", "--secure", "--readers", "1", *SMALL, SEXTANT_NO_FAILOVER="true")
         writer = next(node["listen"] for node in json.loads((self.folder / "cluster.json").read_text())["nodes"]
                       if node["name"] == "writer")
         authority, certificate = (str(self.folder / "tls" / name) for name in ("ca.pem", "operator.pem"))

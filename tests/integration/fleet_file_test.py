@@ -12,11 +12,13 @@ import subprocess
 import unittest
 from typing import Any
 
-from harness import BIN, DEADLINE_SECONDS, ENVIRONMENT, attempt, mariadb
+from harness import BIN, DEADLINE_SECONDS, ENVIRONMENT, attempt, free_address, mariadb
 from harness.servers import COUNT, FILL, SIX, ServersTest, call_storage, zone_of
 
 VOLUMES = {"main": "00000000000000a1", "_catalog": "5e87a9db00000001"}
 US_SIX = [f"us-{name}" for name in SIX]
+# A node that only stalls on a busy machine must keep its role.
+LATE_FAILOVER = ("--failover-after-ms", "6000")
 
 
 class FleetTest(ServersTest):
@@ -41,8 +43,9 @@ class FleetTest(ServersTest):
         return self.write("fleet.json", json.dumps(self.fleet(self.storage, self.compute)))
 
     def add_storage(self, *names: str) -> None:
+        """The addresses stay in use after a node is killed, so no other test may get them."""
         for name in names:
-            self.start_storage(name, "--fleet-file", self.file)
+            self.start_storage(name, "--fleet-file", self.file, listen=free_address())
         self.storage += names
         self.publish()
 
@@ -133,7 +136,7 @@ class OpeningTest(FleetTest):
         successors = [name[:-1] + {"a": "c", "b": "d"}[name[-1]] for name in SIX]
         self.holders = SIX[:1]
         self.add_storage("az1-e", *successors)
-        self.start_cluster()
+        self.start_cluster(*LATE_FAILOVER)
         self.assertFalse(has_logged("connected", successors[0]))
         self.kill(SIX[1])
         for old, new in sorted(zip(SIX, successors), key=lambda pair: pair[0] != SIX[1]):
@@ -289,7 +292,7 @@ class RegionTest(FleetTest):
         self.until(lambda: [self.read_at(f"us-{name}", COUNT, name) for name in ("one", "two")], [str(rows)] * 2)
 
     def test_failover_makes_the_mirror_of_a_new_region_which_follows_moved_nodes(self) -> None:
-        self.add_region()
+        self.add_region(*LATE_FAILOVER)
         self.expect_in_us(200)
         self.kill("one", "two")
         self.add_compute("one")

@@ -52,7 +52,7 @@ class LocalEdgeTest(ClusterTest):
         self.until(lambda: roles(nodes["reader-1"]["http"]), ["writer"])
         self.assertEqual(mariadb(edge["mysql"], "INSERT INTO t VALUES (2); SELECT sum(v) FROM t").stdout, "3\n")
 
-        again = self.sextant("cluster", "up")
+        again = self.sextant("cluster", "up", SEXTANT_NO_FAILOVER="true")
         self.assertIn(f"the writer, now reader-1, serves at {nodes['reader-1']['listen']}\n", again)
         self.assertNotIn(nodes["writer"]["http"], again)
         commands = [line for line in again.splitlines() if line.startswith("  ")]

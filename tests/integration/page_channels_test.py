@@ -19,6 +19,8 @@ PATIENT = ("--patience-ms", "100000")
 ROWS = 6000
 CACHE = {"SEXTANT_PAGE_CACHE": "1MiB"}
 PAGE_FILE = {"SEXTANT_PAGE_FILE": "16MiB"}
+# A node that only stalls on a busy machine must keep its role.
+LATE_FAILOVER = {"SEXTANT_FAILOVER_AFTER_MS": "6000"}
 FILL = (f"CREATE TABLE t(id INTEGER PRIMARY KEY, n, filler); WITH RECURSIVE c(i) AS (VALUES(1) UNION ALL "
         f"SELECT i + 1 FROM c WHERE i < {ROWS}) INSERT INTO t SELECT i, 0, printf('%900d', i) FROM c")
 SCAN = "SELECT count(*) AS good, sum(n) AS changes FROM t WHERE CAST(trim(filler) AS INT) = id"
@@ -118,7 +120,7 @@ class PageFiles(PageChannelTest):
         self.assertEqual(metric(self.nodes()[name], "sextant_page_file_errors_total"), 0)
 
     def test_page_files_stay_current_through_a_failover_and_serve_a_backup(self) -> None:
-        self.start("--readers", "1", "--secure", **PAGE_FILE)
+        self.start("--readers", "1", "--secure", **PAGE_FILE, **LATE_FAILOVER)
         self.use_page_file("writer")
         self.use_page_file("reader-1")
         self.sextant("cluster", "kill", "writer")

@@ -7,13 +7,14 @@
 import ctypes
 import json
 import os
+import re
 import unittest
 import urllib.error
 import urllib.request
 from pathlib import Path
 from typing import Any
 
-from harness import BIN, DEADLINE_SECONDS, SMALL, ClusterTest, attempt
+from harness import BIN, DEADLINE_SECONDS, SMALL, ClusterTest, attempt, poll
 
 PTRACE_SEIZE, PTRACE_INTERRUPT, PTRACE_DETACH, WAIT_FOR_THREADS = 0x4206, 0x4207, 17, 0x40000000
 LIBC = ctypes.CDLL(None, use_errno=True)
@@ -32,6 +33,14 @@ def ping(address: str) -> str:
     return done.stdout + done.stderr
 
 
+def name_of(task: Path) -> str:
+    """It is empty for a thread that has just ended."""
+    try:
+        return (task / "comm").read_text().strip()
+    except (FileNotFoundError, ProcessLookupError):
+        return ""
+
+
 class WatchdogTest(ClusterTest):
     def node(self, name: str) -> Any:
         state = json.loads((self.folder / "cluster.json").read_text())
@@ -46,7 +55,7 @@ class WatchdogTest(ClusterTest):
 
     def stop_thread(self, pid: int, name: str) -> int:
         tasks = Path(f"/proc/{pid}/task").iterdir()
-        thread = next(int(task.name) for task in tasks if (task / "comm").read_text().strip() == name)
+        thread = next(int(task.name) for task in tasks if name_of(task) == name)
         if LIBC.ptrace(PTRACE_SEIZE, thread, None, None) != 0:
             self.skipTest("stopping a thread needs root")
         self.addCleanup(LIBC.ptrace, PTRACE_DETACH, thread, None, None)
@@ -62,18 +71,19 @@ class WatchdogTest(ClusterTest):
         self.sextant("cluster", "start", "az1-a")
         disk, hung = "disk ./az1-a", self.node("az1-a")
         self.until(lambda: disk in self.shown("az1-a")["stuck"], True)
-        self.assertRegex(self.sextant("cluster", "status"), f"^alert .*az1-a is stuck: {disk}")
+        alert = re.compile(f"^alert .*az1-a is stuck: {disk}")
+        self.assertRegex(poll(lambda: self.sextant("cluster", "status"), lambda text: bool(alert.search(text))), alert)
         self.assertIn(f'sextant_stuck_parts{{part="{disk}"}} 1', get(f"http://{hung['metrics']}/metrics")[1])
         self.until(lambda: f"is stuck: {disk}" in ping(hung["listen"]), True)
         self.until(lambda: self.shown("az1-a")["process"], "stopped")
         self.assertRegex(self.log("az1-a"), r"thread=disk-probe id=\d+ stack=.*File::Open")
 
         self.sextant("cluster", "resume", "az2-a")  # it was paused for longer than the other was stuck
-        self.until(lambda: self.shown("az2-a")["segments"][0]["state"], "streaming")
+        self.until(lambda: [segment["state"] for segment in self.shown("az2-a")["segments"][:1]], ["streaming"])
         self.assertNotIn("exiting", self.log("az2-a"))
 
     def test_a_stopped_idle_sql_worker_fails_the_health_checks_until_it_runs_again(self) -> None:
-        self.sextant("cluster", "up", *SMALL)
+        self.sextant("cluster", "up", *SMALL, SEXTANT_NO_FAILOVER="true")
         reader = self.node("reader-1")
         health = f"http://{reader['http']}/health/reader"
         self.until(lambda: get(health)[0], 200)

@@ -15,7 +15,7 @@ from datetime import datetime, timezone
 from typing import Any
 from unittest import mock
 
-from harness import ENVIRONMENT, attempt
+from harness import ENVIRONMENT, attempt, poll, wait_until
 from harness.agents import AgentsTest
 from harness.servers import COUNT, SIX, ServersTest, zone_of
 
@@ -58,7 +58,12 @@ class WrongClockTest(ServersTest):
         return datetime.now(timezone.utc).isoformat(), self.rows
 
     def report(self, node: str = "writer") -> Any:
-        return json.loads(self.sextant(node, "cluster", "status", "--output", "json"))
+        """Waits for a status with the writer, because one poll leaves out a node that is late."""
+        def with_writer() -> Any:
+            done = self.attempt(node, "cluster", "status", "--output", "json")
+            return done.returncode == 0 and (shown := json.loads(done.stdout))["writer"]["answers"] and shown
+
+        return wait_until(with_writer, "the status of the writer")
 
     def snapshots(self) -> list[int]:
         listed = self.attempt("writer", "backup", "list", "--from", self.archive, "--output", "json")
@@ -98,7 +103,8 @@ class WrongClockTest(ServersTest):
         self.assertEqual(self.report("reader-1")["clocks"]["warning"], "")
         self.step(YEAR)
         skipped, _ = self.insert()
-        self.assertRegex(self.status("reader-1"), "warning the clock of writer is 87[56].* ahead")
+        self.assertRegex(poll(lambda: self.status("reader-1"), lambda text: "the clock of" in text),
+                         "warning the clock of writer is 87[56].* ahead")
         self.await_snapshot()
         self.step(0)
         right += [self.insert(), self.insert()]
