@@ -66,12 +66,16 @@ container() { # service
 port() { docker port "$(container "$1")" "$2"; }
 inside() { docker exec "$(container "$1")" "${@:2}"; }
 sextant() { inside edge sextant "$@"; }
-sql() { sextant sql --mode csv "${@:2}" -e "$1"; }
+sql() { sextant sql --connect-timeout-ms 30000 --mode csv "${@:2}" -e "$1"; }
 prints() { [[ "$("${@:2}" | last)" == "$1" ]]; }
 rows='SELECT group_concat(id) FROM (SELECT id FROM t ORDER BY id)'
 up() { quietly compose up -d --no-build --remove-orphans "$@"; }
 has_six() { sextant cluster status | grep "6 of 6 segments"; }
 nodes_of_main() { sextant node list | awk -v role="$1" '$3 == role && $4 == "main" && $5 == "serving" {print $1, $2}'; }
+# A node that has answered its agent late is missing from one list, so these two are for `await`.
+find_writer() { read -r writer zone < <(nodes_of_main writer); }
+find_reader() { read -r reader _ < <(nodes_of_main reader); }
+open_node() { sextant cluster status | awk '$2 == "open" {print $1}'; }
 has_all_nodes() {
   has_six && sextant node list | awk '$4 == "main" && $5 == "serving" {n[$3]++} END {exit n["writer"] != 1 || n["reader"] != 2}'
 }
@@ -80,6 +84,7 @@ has_machines() { (($(sextant node list | awk '$3 == "up"' | wc -l) == $1)); }
 # Clients work on the cluster while a zone is taken away and given back. What they were told is checked. The load
 # lasts at least until it has committed without the zone, and all copies are complete again.
 under_load() { # verb that takes, AZ, verb that gives back, row that is written meanwhile
+  : >"$scratch/load" # The job may open the file only after `await` has read the previous load's lines.
   sextant fault load --duration 25 --expect-outage "$2" >"$scratch/load" 2>&1 &
   local load=$!
   await "load" grep 'commits/s' "$scratch/load"
@@ -126,9 +131,14 @@ by_http() { # a query for one value; at the writer, which has what the shell wro
     field '["results"][1]["response"]["result"]["rows"][0][0]["value"]'
 }
 writer_in_console() { https /console/status "${login#app:}" | field '["cluster"]["writer"]["name"]'; }
+console_shows_writer() { find_writer && prints "$writer" writer_in_console; }
+console_shows_successor() {
+  local successor
+  successor=$(open_node) && [[ -n "$successor" ]] && prints "$successor" writer_in_console
+}
 by_grpc() { # address, query; as a program on this host
   docker run --rm --network host -v "$authority:/ca.pem:ro" -e SEXTANT_LOGIN="$login" "$image" \
-    sextant sql --endpoints "$1" --tls-ca /ca.pem --mode csv -e "$2"
+    sextant sql --connect-timeout-ms 30000 --endpoints "$1" --tls-ca /ca.pem --mode csv -e "$2"
 }
 
 # The image is at hand, Compose may be of version 1, and there is no terminal.
@@ -192,12 +202,14 @@ await "commit without az3" sql "INSERT OR IGNORE INTO t VALUES (4, 'az1 and az2 
 await "whole cluster" has_all_nodes
 
 say "a reader is promoted, and the writer reads"
-read -r old _ < <(nodes_of_main writer)
-read -r new _ < <(nodes_of_main reader)
+await "writer" find_writer
+await "reader" find_reader
+old=$writer new=$reader
 sextant promote "$new"
 await "whole cluster" has_all_nodes
 lsn=$(sql "INSERT INTO t VALUES (5, 'by $new')" --show-lsn 2>&1 | sed -n 's/^-- lsn \([0-9]*\).*/\1/p')
-expect "who writes" 1 "$(sextant cluster status | grep -c "^$new  *open")"
+is_open() { sextant cluster status | grep "^$1  *open"; }
+await "$new as the writer" is_open "$new"
 await "rows on what was the writer" prints 1,2,3,4,5 sql "$rows" --node "$old" --min-lsn "$lsn"
 
 say "everything stops and starts in new containers: volumes keep it"
@@ -210,10 +222,9 @@ say "the console and gRPC answer at the published ports, after a login"
 login=$(sextant user add app --role writer 2>/dev/null | last)
 await "login at the edge" mariadb_shell -e "SELECT 1" # the edge reads the users every second
 await "whole cluster" has_all_nodes
-read -r writer zone < <(nodes_of_main writer)
 expect "page" 1 "$(https /console "" | grep -c /console/main.js)"
 expect "status with a wrong password" 401 "$(https /console/status wrong | last)"
-await "writer in the console" prints "$writer" writer_in_console
+await "writer in the console" console_shows_writer
 for published in 7200 7210 7220; do
   expect "rows by $published" 1,2,3,4,5 "$(by_grpc "$(port grpc "$published")" "$rows" | last)"
 done
@@ -225,8 +236,7 @@ in_shell "INSERT IGNORE INTO t VALUES (6, 'by the edge'); SELECT count(*) FROM t
 in_shell "INSERT IGNORE INTO t VALUES (7, 'without $zone'); SELECT count(*) FROM t" 7
 expect "rows by HTTP" 7 "$(by_http "SELECT count(*) FROM t")"
 echo quit >&"${MARIADB[1]}"
-successor=$(sextant cluster status | awk '$2 == "open" {print $1}')
-await "new writer in the console" prints "$successor" writer_in_console
+await "new writer in the console" console_shows_successor
 ./az.sh start "$zone"
 
 say "the archive restores the state of an earlier commit, and the newest"
@@ -267,7 +277,7 @@ mariadb_shell -e "INSERT INTO customers SELECT id, v FROM t WHERE id < 7;
   INSERT INTO orders(customer, total) SELECT id, 10 FROM customers; INSERT INTO t VALUES (8, 'on all shards')"
 joined="SELECT sum(total) FROM orders JOIN customers ON customers.id = customer"
 expect "shards of the customers" "gather,0,1," "$(sql "EXPLAIN SHARDS SELECT * FROM customers WHERE id IN (1, 2, 3, 4, 5, 6, 7)" | last)"
-expect "total by the edge" 70 "$(mariadb_shell -e "$joined")"
+await "total by the edge" prints 70 mariadb_shell -e "$joined" # A new connection may read at a reader that lags.
 expect "total by gRPC" 70 "$(by_grpc "$(port grpc 7210)" "$joined" | last)"
 await "restore of the shards" prints 1,2,3,4,5,6,7,8 restored
 
@@ -304,7 +314,7 @@ inside writer cat /tls/ca.pem >"$authority"
 up
 expect "rows" 1,2 "$(mariadb_shell -e "INSERT INTO t VALUES (2, 'adopted'); $rows")"
 expect "rows by the name reader-1" 1,2 "$(inside edge env SEXTANT_LOGIN="$login" \
-  sextant sql --endpoints reader-1:7200 --tls-ca /tls/ca.pem --mode csv -e "$rows" | last)"
+  sextant sql --connect-timeout-ms 30000 --endpoints reader-1:7200 --tls-ca /tls/ca.pem --mode csv -e "$rows" | last)"
 await "whole cluster" has_all_nodes
 await "restore of the adopted database" prints 1,2 restored
 take_down

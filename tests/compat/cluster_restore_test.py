@@ -92,7 +92,7 @@ class ClusterRestoreTest(agents_on_hosts.AgentsOnHosts):
         return now.isoformat()
 
     def shape(self) -> Any:
-        compute = sorted(node["database"] for node in self.nodes() if node["kind"] == "compute")
+        compute = sorted(node["database"] for node in self.all_nodes(dropped="old") if node["kind"] == "compute")
         engines = {each["name"]: each["engine"] for each in self.json("database", "list")["databases"]}
         return compute, engines, self.json("fleet", "set"), self.sextant("database", "show", "--database", "shop")
 
@@ -107,7 +107,7 @@ class ClusterRestoreTest(agents_on_hosts.AgentsOnHosts):
         self.sextant("shard", "split", "0")
         self.sextant("database", "create", "old", "--page-size", "8192")
         self.sql("CREATE TABLE t(x); INSERT INTO t VALUES(7)", "old")
-        self.assertIn("no database has an archive", self.warnings())
+        self.until(lambda: "no database has an archive" in self.warnings(), True)
         self.assertIn("authority's key", self.refusal("backup", "start", "--to", ARCHIVE, "--database", "_catalog"))
         self.assertEqual(self.json("backup", "start", "--to", ARCHIVE)["databases"], ["main", "old"])
 
@@ -137,13 +137,14 @@ class ClusterRestoreTest(agents_on_hosts.AgentsOnHosts):
         self.assertEqual([each["holes"] for each in listed], [[]] * len(listed))
         self.assertIn("already have a cluster with data", self.refusal("cluster", "restore", "--from", ARCHIVE))
         self.assertIn("No such file or directory", self.refusal("cluster", "restore", "--from", "mistyped"))
-        shape = self.shape()
+        # The list lacks the engine of a database whose writer answers late.
+        shape = harness.poll(self.shape, lambda seen: all(seen[1].values()), backs_off=True)
         self.lose_everything()
         self.say("everything is lost")
 
         self.start_machines("m4", "m5", "m6")
         self.sextant("cluster", "restore", "--from", ARCHIVE, "--join", self.join)
-        self.assertIn("no database has an archive", self.warnings())
+        self.until(lambda: "no database has an archive" in self.warnings(), True)
         self.sextant("backup", "start", "--to", ARCHIVE + "-2")
         self.say("six commands have restored the cluster, and archive it again")
         self.until(self.shape, shape)

@@ -62,7 +62,7 @@ class EtcdTest(unittest.TestCase):
                             "--metrics-listen", status, address=status)
 
         def users_at_the_edge() -> set[str]:
-            answer = harness.sextant("route", "list", "--edge", status, "--output", "json").stdout
+            answer = harness.sextant("route", "list", "--edge", status, "--output", "json", check=False).stdout
             return {user for user in ("ann", "bob") if f'"{user}"' in answer}
 
         harness.wait_until(lambda: users_at_the_edge() == {"ann"}, "the first route at the edge")

@@ -124,10 +124,12 @@ class FleetTest(Fleet):
         for name in ("m2", "m3"):
             self.start(name)
         self.sextant("cluster", "init", "--join", self.join, "--segment-size", "32KiB", "--readers", "1")
-        self.sextant("fleet", "set", "--balance", "off", "--replace-after-s", "3", "--copies-per-node", "8")
+        self.sextant("fleet", "set", "--balance", "off", "--copies-per-node", "8")
         self.fill(32)
         self.add("m7", flags=("--storage-nodes", "5", "--no-compute"))
-        self.until(lambda: next(node["segments"] for node in self.storage() if node["name"] == "m1-a") > 1000, True)
+        self.until(lambda: any(node["segments"] > 1000 for node in self.storage() if node["name"] == "m1-a"), True)
+        # Any earlier, a stall of m1-a would move its segments before they are counted.
+        self.sextant("fleet", "set", "--replace-after-s", "3")
         self.say("m1-a has 1,000 segments, and dies")
         self.network.power_off("m1")
         copying = [0]

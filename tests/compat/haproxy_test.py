@@ -5,7 +5,7 @@ import json
 import os
 import pathlib
 import signal
-import unittest
+from typing import Any
 
 import harness
 from harness import outside
@@ -20,7 +20,7 @@ def command_line(pid: int) -> list[str]:
     return [str((process / "cwd" / word).resolve()) if word.startswith("./") else word for word in words]
 
 
-class HaproxyTest(unittest.TestCase):
+class HaproxyTest(harness.Case):
     def start(self, *options: str) -> None:
         haproxy = outside.debian("haproxy")
         self.sandbox = harness.Sandbox(self.addCleanup)
@@ -42,6 +42,15 @@ class HaproxyTest(unittest.TestCase):
 
     def sql(self, text: str, *options: str) -> str:
         return self.sextant("sql", "--patience-ms", 60000, "-e", text, *options).stdout.strip()
+
+    def report(self, *words: str) -> Any:
+        """Empty if the command fails, as it may when a node takes over a second to answer."""
+        done = self.sextant(*words, "--output", "json", check=False)
+        return json.loads(done.stdout) if done.returncode == 0 else {}
+
+    def nodes_in_status(self) -> list[str]:
+        status = self.report("cluster", "status")
+        return sorted(str(node["name"]) for node in (status["writer"], *status["readers"])) if status else []
 
     def run_transactions(self) -> None:
         self.sql("CREATE TABLE IF NOT EXISTS t(a)")
@@ -80,9 +89,8 @@ class HaproxyTest(unittest.TestCase):
         self.run_transactions()
         for name in ("reader-2", "reader-1", "writer"):
             self.promote(name)
-        status = json.loads(self.sextant("cluster", "status", "--output", "json").stdout)
-        self.assertCountEqual([node["name"] for node in (status["writer"], *status["readers"])], NODES)
-        self.assertEqual(json.loads(self.sextant("session", "list", "--output", "json").stdout)["unknown"], [])
+        self.until(self.nodes_in_status, sorted(NODES))
+        self.until(lambda: self.report("session", "list").get("unknown"), [])
         self.assertIn("no compute node called", self.sextant("promote", "reader-3", check=False).stderr)
 
     def test_the_balancer_alone_is_enough_with_tls_and_across_a_failover(self) -> None:

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """The installation guide on separate hosts with TLS, under a checked load and with faults."""
 
+import contextlib
 import datetime
 import json
 import os
@@ -17,6 +18,15 @@ from harness.agents_on_hosts import AgentsOnHosts
 
 MACHINES = ("m1", "m2", "m3", "m4")
 PROGRAMS = ("sextant", "sextant-storage-node", "sextant-compute-node", "sextant-edge-node")
+
+
+def running_programs() -> list[str]:
+    programs = []
+    for pid in filter(str.isdigit, os.listdir("/proc")):
+        # The clients of the ledgers end at any time.
+        with contextlib.suppress(OSError):
+            programs.append(os.readlink(f"/proc/{pid}/exe"))
+    return programs
 
 
 class Ledger(threading.Thread):
@@ -97,13 +107,13 @@ class HostsTest(AgentsOnHosts):
         return path.read_text() if path.exists() else ""
 
     def grow(self) -> None:
-        before = {node["name"]: node["pid"] for node in self.nodes()}
+        before = {node["name"]: node["pid"] for node in self.all_nodes()}
         self.start("m4")
         self.until(lambda: {"m4-a", "m4-b", "m4-edge"} <= {node["name"] for node in self.nodes()}, True)
         self.sextant("database", "create", "shop", "--readers", "1")
         self.sextant("backup", "start", "--to", "archive", "--database", "shop")
         self.begin_ledger("shop")
-        self.assertLessEqual(before.items(), {node["name"]: node["pid"] for node in self.nodes()}.items())
+        self.assertLessEqual(before.items(), {node["name"]: node["pid"] for node in self.all_nodes()}.items())
 
     def share_a_log(self) -> None:
         """Runs the example of the guide to record logs on three hosts, through a change of the writer."""
@@ -122,7 +132,7 @@ class HostsTest(AgentsOnHosts):
             return self.observe("log", "read", "app", "--database", "events").splitlines(keepends=True)
 
         self.until(lambda: len(stored()), 30)
-        reader = next(node["name"] for node in self.nodes("events") if node["role"] == "reader")
+        reader = self.only_node("events", "reader")["name"]
         promotion = self.spawn("promote", reader, "--database", "events")
         for first in range(10, 1000, 10):
             for name, own in lines.items():
@@ -184,9 +194,9 @@ class HostsTest(AgentsOnHosts):
         newer.mkdir()
         for program in PROGRAMS:
             shutil.copy(harness.BIN / program, newer)
-        count = len(self.nodes())
+        count = len(self.all_nodes(dropped="earlier"))
         self.sextant("cluster", "upgrade", "--to", str(newer))
-        running = [os.readlink(path) for path in Path("/proc").glob("[0-9]*/exe") if path.exists()]
+        running = running_programs()
         servers = [program for program in running if Path(program).name in PROGRAMS[1:]]
         self.assertEqual([Path(program).parent for program in servers], [newer] * count)
         self.assertEqual(running.count(str(newer / "sextant")), len(MACHINES))

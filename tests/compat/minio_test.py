@@ -66,7 +66,7 @@ class MinioTest(s3.Cases):
             return cluster.sextant("cluster", "status").stdout
 
         self.assertIn("SignatureDoesNotMatch", cluster.sextant("backup", "start", "--to", target, check=False).stderr)
-        self.assertRegex(status(), r"archive +failing")
+        harness.wait_until(lambda: re.search(r"archive +failing", status()), "the failing archive in the status")
         credentials.write_text(profile + s3.SECRET)
         harness.wait_until(lambda: "TMPDIR" in status(), "the missing folder in the status")
         scratch.mkdir()

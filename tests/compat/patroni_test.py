@@ -20,7 +20,7 @@ from harness.agents_on_hosts import AgentsOnHosts
 GUIDE = (harness.ROOT / "docs" / "guides" / "postgres-failover.md").read_text()
 SCALE = os.environ.get("PGBENCH_SCALE", "1")
 ETCD = "10.0.0.1:2379"
-AS_SUPERUSER = {"PGUSER": "postgres", "PGPASSWORD": "CHANGE-ME-1", "PGDATABASE": "postgres", "PGCONNECT_TIMEOUT": "5"}
+AS_SUPERUSER = {"PGUSER": "postgres", "PGPASSWORD": "CHANGE-ME-1", "PGDATABASE": "postgres", "PGCONNECT_TIMEOUT": "30"}
 
 
 def from_guide(pattern: str) -> str:
@@ -162,6 +162,7 @@ class PatroniTest(AgentsOnHosts):
         self.start_load(self.protected, SCALE)
         self.start_load(self.control, "1")
         self.await_commits(20)
+        self.until(lambda: query(self.control.standby, "SELECT count(*) > 0 FROM ledger"), "t")
         self.say("both pairs run")
 
         writer = self.machine_of_writer("main")

@@ -30,6 +30,8 @@ class SeaweedfsTest(s3.Cases):
         cls.addClassCleanup(server.process.kill)  # its orderly end takes many seconds
         cls.service = s3.Service(address)
         cls.service.make_bucket("bucket")
+        # A bucket needs only the filer. An object also needs the volume server, which registers separately.
+        harness.wait_until(lambda: cls.service.request("PUT", "/bucket/probe", body=bytes(4096)) == 200, "an object")
 
 
 if __name__ == "__main__":

@@ -46,7 +46,8 @@ class AgentsOnHosts(unittest.TestCase):
         return self.spawn(*arguments).communicate(timeout=TIMEOUT_SECONDS)[0]
 
     def sql(self, text: str, database: str = "main") -> str:
-        return self.sextant("sql", "--mode", "list", "--database", database, "-e", text)
+        return self.sextant("sql", "--mode", "list", "--connect-timeout-ms", "60000",
+                            "--database", database, "-e", text)
 
     def until(self, observe: Callable[[], Any], wanted: Any, seconds: float = TIMEOUT_SECONDS) -> None:
         seen = poll(observe, lambda seen: bool(seen == wanted), seconds, pause=0.5)
@@ -63,11 +64,30 @@ class AgentsOnHosts(unittest.TestCase):
                              *(["--token-file", "-"] if has_token else []), *flags),
             stdin=(self.root / "tls" / "token").read_text(), timeout=TIMEOUT_SECONDS)
 
-    def nodes(self, database: str = "") -> list[Any]:
+    def listed_nodes(self) -> list[Any]:
         machines = json.loads(self.observe("node", "list", "--output", "json") or "{}").get("machines", [])
         return [node | {"machine": machine["name"], "zone": machine["zone"]} for machine in machines
-                for node in machine["nodes"] if database in ("", node.get("database")) and node["state"] == "serving"]
+                for node in machine["nodes"]]
+
+    def nodes(self, database: str = "") -> list[Any]:
+        """Those that serve. A node that has answered its agent late is missing until the next report."""
+        return [node for node in self.listed_nodes()
+                if database in ("", node.get("database")) and node["state"] == "serving"]
+
+    def all_nodes(self, dropped: str = "") -> list[Any]:
+        """Waits for a list in which every node serves, and none belongs to the database `dropped`."""
+        def is_settled(nodes: list[Any]) -> bool:
+            return bool(nodes) and all(node["state"] == "serving" and node.get("database") != dropped for node in nodes)
+
+        nodes = poll(self.listed_nodes, is_settled, TIMEOUT_SECONDS, pause=0.5)
+        self.assertTrue(is_settled(nodes), nodes)
+        return list(nodes)
+
+    def only_node(self, database: str, role: str) -> Any:
+        nodes = poll(lambda: [node for node in self.nodes(database) if node["role"] == role],
+                     lambda seen: len(seen) == 1, TIMEOUT_SECONDS, pause=0.5)
+        self.assertEqual(len(nodes), 1, f"{database} should have one {role}: {nodes}")
+        return nodes[0]
 
     def machine_of_writer(self, database: str) -> str:
-        self.until(lambda: [node["role"] for node in self.nodes(database)].count("writer"), 1)
-        return str(next(node["machine"] for node in self.nodes(database) if node["role"] == "writer"))
+        return str(self.only_node(database, "writer")["machine"])

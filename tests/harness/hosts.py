@@ -36,6 +36,7 @@ class Network:
         self.first_process: dict[str, int] = {}
         self.holders: dict[str, "subprocess.Popen[str]"] = {}
         self.boots = 0
+        self.names.touch()
         self.write_names()
         for command in (["mount", "--bind", str(self.names), "/etc/hosts"], ip("link", "set", "lo", "up"),
                         ip("link", "add", "name", "lan", "type", "bridge"), ip("link", "set", "lan", "up"),
@@ -43,8 +44,10 @@ class Network:
             subprocess.run(command, check=True)
 
     def write_names(self) -> None:
+        """Running programs look names up, so the file is never truncated. The mount would not follow a rename."""
         lines = [f"{address} {name}\n" for name, address in self.addresses.items()]
-        self.names.write_text("127.0.0.1 localhost\n" + "".join(lines))
+        with self.names.open("r+") as file:
+            file.write(("127.0.0.1 localhost\n" + "".join(lines)).ljust(self.names.stat().st_size, "\n"))
 
     def delete_name(self, name: str) -> None:
         del self.addresses[name]

@@ -7,8 +7,9 @@ import subprocess
 import threading
 import unittest
 from pathlib import Path
+from typing import Any
 
-from harness import BIN, DEADLINE_SECONDS, ENVIRONMENT, attempt, mariadb, releases
+from harness import BIN, DEADLINE_SECONDS, ENVIRONMENT, attempt, mariadb, releases, wait_until
 from harness.agents import THREE, AgentsTest
 
 
@@ -24,13 +25,19 @@ class AccessTest(AgentsTest):
         self.until(lambda: self.machines().get(name, {}).get("state"), "up")
 
     def keep(self, path: str, name: str) -> str:
-        return str(shutil.copy(self.root / path, self.root / name))
+        """The copy is atomic, because a running client may read the file."""
+        return str(Path(shutil.copy(self.root / path, self.root / "draft")).replace(self.root / name))
 
     def as_holder(self, certificate: str) -> list[str]:
         return ["--tls-ca", str(self.root / "tls/ca.pem"), "--tls-cert", certificate]
 
+    def node_with(self, role: str) -> Any:
+        """A node that has answered its agent late has no role until the next report."""
+        return wait_until(lambda: [node for node in self.nodes("main").values() if node["role"] == role],
+                          f"a {role}")[0]
+
     def writer(self) -> str:
-        return str(next(node["listen"] for node in self.nodes("main").values() if node["role"] == "writer"))
+        return str(self.node_with("writer")["listen"])
 
     def accepted_by(self, certificate: str, wait_ms: str = "2000") -> list[str]:
         """Which of an agent, a storage node and a compute node."""
@@ -49,8 +56,14 @@ class AccessTest(AgentsTest):
 
 
 class Revocation(AccessTest):
+    def certificate_expiry(self, name: str) -> str:
+        return str(wait_until(lambda: self.machines().get(name, {}).get("certificate_expiry"), f"a report of {name}"))
+
     def remove_a_machine(self) -> None:
         self.add("m4", "a")
+        # A machine can be up while it still uses the token, which expires long before a machine's certificate.
+        earliest = self.certificate_expiry("m1")
+        wait_until(lambda: self.certificate_expiry("m4") >= earliest, "the certificate of m4")
         certificate = self.keep("m4/tls/machine.pem", "m4.pem")
         self.expect_accepted(certificate)
         self.power_off("m4")
@@ -121,7 +134,7 @@ class Revocation(AccessTest):
         self.assertEqual({name: self.server_pids(name) for name in THREE}, servers)
         self.assertFalse((self.root / "m5/tls/signer.pem").exists())
         # The next writer makes all its connections with the new certificates.
-        self.sextant("promote", next(name for name, node in self.nodes("main").items() if node["role"] == "reader"))
+        self.sextant("promote", self.node_with("reader")["name"])
         self.assertEqual(self.sql("SELECT count(*) FROM t"), str(len(errors)))
 
 

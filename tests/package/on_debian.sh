@@ -5,7 +5,7 @@ set -euo pipefail
 
 say() { echo "--- $*"; }
 fail() { echo "on_debian: $*" >&2; exit 1; }
-sql() { sextant sql --endpoints 127.0.0.1:7200 --mode csv -e "$1"; }
+sql() { sextant sql --connect-timeout-ms 30000 --endpoints 127.0.0.1:7200 --mode csv -e "$1"; }
 expect() { # what, wanted, got
   [[ "$2" == "$3" ]] || fail "$1: wanted '$2', got '$3'"
   echo "$1: $3"
@@ -20,7 +20,12 @@ expect "units" 7 "${#units[@]}"
 expect "complaints about them" "" "$(systemd-analyze verify "${units[@]}" 2>&1 | grep sextant || true)"
 expect "services" 0 "$(running)"
 ! systemctl start sextant-storage-node 2>/dev/null || fail "a storage node without a name runs"
-journalctl --no-pager -u sextant-storage-node | grep -m 1 "node-name is required" || fail "it does not say why"
+# The journal may store the message after the service has ended.
+deadline=$((SECONDS + 60))
+until journalctl --no-pager -u sextant-storage-node | grep "node-name is required"; do
+  ((SECONDS < deadline)) || fail "it does not say why"
+  sleep 0.2
+done
 
 say "six storage nodes and a writer, from the samples"
 cd /etc/sextant

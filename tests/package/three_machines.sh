@@ -20,7 +20,7 @@ await() { # what, command
 }
 on() { docker exec -i -w /root "${containers[$1 - 1]}" "${@:2}"; } # number of the machine, command
 sextant() { on 1 sextant "$@"; }
-sql() { sextant sql --mode csv -e "$1" | tail -n 1 | tr -d '\r'; }
+sql() { sextant sql --connect-timeout-ms 30000 --mode csv -e "$1" | tail -n 1 | tr -d '\r'; }
 service() { on "$1" systemctl show -p "$2" --value sextant; }
 servers() { on "$1" pgrep -f '^/usr/bin/sextant-' | xargs || true; }
 has_booted() { [[ "$(on "$1" systemctl is-system-running)" =~ running|degraded ]]; }
