@@ -1,5 +1,6 @@
 """Agents on loopback addresses of their own."""
 
+import contextlib
 import json
 import os
 import random
@@ -11,7 +12,7 @@ from typing import Any
 
 from harness.cluster import SMALL, AddCleanup, Sandbox
 from harness.programs import BIN, Environment, Result, environment, run
-from harness.waiting import Case
+from harness.waiting import Case, wait_until
 
 THREE = {"m1": "a", "m2": "b", "m3": "c"}
 # A command may wait until whole machines have restarted.
@@ -81,8 +82,10 @@ class Agents:
     def sextant(self, *arguments: str, **variables: str) -> str:
         done = self.attempt(*arguments, **variables)
         if done.returncode != 0:
-            raise AssertionError(f"sextant {' '.join(arguments)}: status {done.returncode}\n{done.stdout}{done.stderr}"
-                                 + "".join(self.log(name)[-1500:] for name in self.agents))
+            # The command's own words come last, because CI keeps only the end of a long output.
+            logs = "".join(self.log(name)[-1500:] for name in self.agents)
+            raise AssertionError(
+                f"{logs}\nsextant {' '.join(arguments)}: status {done.returncode}\n{done.stdout}{done.stderr}")
         return done.stdout
 
 
@@ -114,10 +117,16 @@ class AgentsTest(Case, Agents):
     def power_off(self, *names: str) -> None:
         for name in names:
             self.kill_agent(name)
-        for name in names:
-            for pid in self.server_pids(name):
-                os.kill(pid, signal.SIGKILL)
-        self.until(lambda: [pid for name in names for pid in self.server_pids(name)], [])
+
+        # A server may be ending by itself, or may appear late because its agent had just started it.
+        def kill_servers() -> list[int]:
+            pids = [pid for name in names for pid in self.server_pids(name)]
+            for pid in pids:
+                with contextlib.suppress(ProcessLookupError):
+                    os.kill(pid, signal.SIGKILL)
+            return pids
+
+        self.until(kill_servers, [])
 
     def refusal(self, *arguments: str) -> str:
         done = self.attempt(*arguments)
@@ -134,6 +143,11 @@ class AgentsTest(Case, Agents):
     def nodes(self, database: str = "", *flags: str) -> dict[str, Any]:
         return {node["name"]: node | {"machine": name} for name, machine in self.machines(*flags).items()
                 for node in machine["nodes"] if not database or node.get("database") == database}
+
+    def node_with_role(self, database: str, role: str) -> Any:
+        """Waits for one, because an agent reports no role for a node that has answered it late."""
+        return wait_until(lambda: next((node for node in self.nodes(database).values() if node["role"] == role), None),
+                          f"a {role} of {database}")
 
     def serving(self, database: str, *flags: str) -> list[str]:
         """A machine for each compute node that serves."""

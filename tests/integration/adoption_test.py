@@ -74,7 +74,8 @@ class AdoptionTest(AgentsTest):
         for node, place in (STORAGE | COMPUTE).items():
             if place[0] == machine:
                 self.until(lambda: self.attempt("ping", self.address(node), *self.at(node)[2:]).returncode, 0)
-        self.until_in("6 of 6 segments", lambda: self.sextant("cluster", "status", *self.at("writer", "reader-1")))
+        self.until_in("6 of 6 segments",
+                      lambda: self.attempt("cluster", "status", *self.at("writer", "reader-1")).stdout)
 
     def test_names_ports_and_every_database_stay(self) -> None:
         self.start_released_cluster()

@@ -101,12 +101,12 @@ class Revocation(AccessTest):
         self.sextant("certificate", "rotate", "--finish")
         self.assertEqual(self.accepted_by(operator), [])
         self.expect_accepted(str(self.root / "tls/operator.pem"))
-        self.assertEqual(self.signers(), list(THREE))
+        self.until(self.signers, list(THREE))
         self.add("m6", "b")
 
     def test_access_ends_and_no_commit_fails(self) -> None:
         self.set_up_cluster("--readers", "1")
-        self.assertEqual(self.signers(), list(THREE))
+        self.until(self.signers, list(THREE))
         self.assertFalse(self.key_in_catalog())
         self.sql("CREATE TABLE t(x)")
         password = self.sextant("user", "add", "app", "--role", "writer").strip().split(":")[1]

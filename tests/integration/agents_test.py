@@ -22,11 +22,11 @@ class Machines(AgentsTest):
         self.set_up_cluster()
         self.sql("CREATE TABLE t(x); INSERT INTO t VALUES(1)")
         self.assertIn("was set up already", self.sextant("cluster", "init"))
-        self.assertEqual(self.serving("main"), ["m1", "m2", "m3"])
+        self.until(lambda: self.serving("main"), ["m1", "m2", "m3"])
         crashed = self.nodes()["m2-a"]["pid"]
         os.kill(crashed, signal.SIGKILL)
         self.until(lambda: [self.nodes()["m2-a"][key] for key in ("state", "crashes")], ["serving", 1])
-        self.assertIn("m2-a has crashed 1 time", self.sextant("node", "list"))
+        self.until_in("m2-a has crashed 1 time", lambda: self.sextant("node", "list"))
 
         servers = {name: self.server_pids(name) for name in THREE}
         for name in THREE:
@@ -52,7 +52,7 @@ class Machines(AgentsTest):
         self.assertEqual(self.nodes()["m1-b"]["state"], "stopped")
         self.sextant("node", "start", "m1-b")
         self.until(lambda: self.serving("main"), ["m1", "m2", "m3"])
-        writer = next(name for name, node in self.nodes("main").items() if node["role"] == "writer")
+        writer = self.node_with_role("main", "writer")["name"]
         self.sextant("node", "stop", writer)
         self.assertEqual(self.sql("INSERT INTO t VALUES(3); " + COUNT), "3")
 
@@ -95,7 +95,7 @@ class Machines(AgentsTest):
         others = {name: node["pid"] for name, node in self.nodes().items() if node["machine"] != "m1"}
         self.start("m4", "b")
         self.until(lambda: self.nodes().get("m4-b", {}).get("state"), "serving")
-        self.until(lambda: self.machines()["m4"]["state"], "up")
+        self.until(lambda: self.machines().get("m4", {}).get("state"), "up")
         self.assertIn("d would be a fourth", self.refusal("node", "move", "m4", "--zone", "d"))
         self.sextant("node", "move", "m4", "--zone", "a")
         self.until(lambda: [self.nodes()[name]["state"] for name in ("m4-a", "m4-b")], ["serving"] * 2)
@@ -104,8 +104,9 @@ class Machines(AgentsTest):
         self.assertIn("was removed", self.log("m1"))
         self.assertEqual([(self.root / name / "tls/signer.pem").exists() for name in ("m1", "m4")], [False, True])
         self.until(lambda: self.serving("main"), ["m2", "m3", "m4"])
-        self.until_in("6 of 6 segments", lambda: self.sextant("cluster", "status"))
-        self.assertEqual({name: self.nodes()[name]["pid"] for name in others}, others)
+        self.until_in("6 of 6 segments", lambda: self.attempt("cluster", "status").stdout)
+        nodes = self.nodes()
+        self.assertEqual({name: nodes[name]["pid"] for name in others}, others)
         # Without m2, the new copies are needed for every quorum.
         self.power_off("m2", "m3", "m4")
         self.start("m3", "c")
@@ -126,8 +127,8 @@ class Databases(AgentsTest):
         self.until(lambda: mariadb(f"{self.host('m2')}:3306", COUNT, *as_app, database="shop").stdout, "1\n")
 
         self.sextant("database", "scale", "shop", "--readers", "2")
-        self.assertEqual(self.serving("shop"), ["m1", "m2", "m3"])
-        writer = next(node for node in self.nodes("shop").values() if node["role"] == "writer")
+        self.until(lambda: self.serving("shop"), ["m1", "m2", "m3"])
+        writer = self.node_with_role("shop", "writer")
         self.sextant("database", "scale", "shop", "--readers", "0")
         self.until(lambda: [node["pid"] for node in self.nodes("shop").values()], [writer["pid"]])
 
@@ -238,7 +239,7 @@ class LostState(AgentsTest):
         self.power_off(*THREE)
         self.start_three()
         self.until(lambda: self.serving("main"), ["m1", "m2", "m3"])
-        writer = next(node for node in self.nodes("main").values() if node["role"] == "writer")
+        writer = self.node_with_role("main", "writer")
         os.kill(writer["pid"], signal.SIGKILL)
         self.until(lambda: self.attempt("sql", "-e", "INSERT OR REPLACE INTO t(rowid) VALUES(2)").returncode, 0)
         self.sextant("cluster", "recover")
@@ -295,7 +296,7 @@ class Certificates(AgentsTest):
         self.sextant("certificate", "make", "m1", "--folder", "other", "--host", self.host("m1"))
         shutil.copy(self.root / "other" / "m1.pem", self.root / "tls")
         self.until_in("m1: its changed TLS files are refused", lambda: self.sextant("node", "list"))
-        self.sextant("promote", next(name for name, node in self.nodes("main").items() if node["role"] == "reader"))
+        self.sextant("promote", self.node_with_role("main", "reader")["name"])
         self.sql("CREATE TABLE t(x)")
         self.sextant("certificate", "make", "m1", "--days", "3000")
         self.until(lambda: self.machines()["m1"]["certificate_expiry"] > expiry, True)

@@ -165,7 +165,8 @@ class UnderAgents(AgentsTest):
                         f"-p{password}", "--ssl-ca", str(self.root / "tls/ca.pem"), database="trial")
         self.assertEqual(asked.stdout, "7\n", asked.stderr)
         self.assertEqual(self.sql(TOTAL), WHOLE)
-        self.sextant("branch", "create", "brief", "--expires", "15s")
+        # Its time runs while it is being created, and the command fails if it expires before it serves.
+        self.sextant("branch", "create", "brief", "--expires", "30s")
         self.until(self.states, {"trial": "copied"})
         self.assertNotIn("branch/brief", self.sextant("consumer", "list"))
         status = ("cluster", "status", "--database", "trial", "--output", "json")
