@@ -12,7 +12,8 @@ import threading
 import time
 import unittest
 
-from harness import SMALL, ClusterTest
+from harness import SMALL, ClusterTest, wait_until
+from shard_operations_test import Payer
 
 ACCOUNTS = 40
 SCHEMA = """
@@ -40,19 +41,18 @@ class ShardArchiveTest(ClusterTest):
         self.batches = []  # when each began and ended
 
     def sql(self, text, *flags, **variables):
-        return self.sextant("sql", "-e", text, *flags, **variables)
+        return self.sextant("sql", "--patience-ms", "60000", "-e", text, *flags, **variables)
 
-    def transfer(self):
+    def transfer(self, payer):
         began = now_us()
-        done = self.attempt("sql", "-e", "".join(
-            f"BEGIN IMMEDIATE; UPDATE account SET balance = balance - 1 WHERE id = {1 + (began + i) % (ACCOUNTS - 1)};"
-            "UPDATE account SET balance = balance + 1 WHERE id = 0; COMMIT;" for i in range(BATCH)))
-        self.batches.append((began, now_us(), done.stderr))
+        errors = payer.pay(1 + (began + i) % (ACCOUNTS - 1) for i in range(BATCH))
+        self.batches.append((began, now_us(), errors))
 
     @contextlib.contextmanager
-    def transfers(self):
+    def transfers(self, splits=0):
+        payer = Payer(self.folder, splits)
         done = threading.Event()
-        thread = threading.Thread(target=lambda: [self.transfer() for _ in iter(done.is_set, True)])
+        thread = threading.Thread(target=lambda: [self.transfer(payer) for _ in iter(done.is_set, True)])
         thread.start()
         try:
             yield
@@ -93,11 +93,15 @@ class ShardArchiveTest(ClusterTest):
         self.sextant("cluster", "up", "--readers", "0", *SMALL)
         self.sql(SCHEMA)
         self.sextant("backup", "start", "--to", str(self.archive))
-        with self.transfers():
+        times = []
+        with self.transfers(splits=2):
             for source in "00":
                 self.sextant("shard", "split", source)
+                times.append(now_us())
             # The archives of a busy database end at different moments.
             self.until(lambda: self.restore_file()[0], 3)
+        # A split does not wait until its snapshot is verified, and `backup stop` would cancel that.
+        self.until(lambda: [archive["snapshots"][0]["proved"] for archive in self.listed()["archives"]], [True] * 3)
         self.sextant("backup", "stop")
         self.assertEqual(self.restore_file(), (3, BATCH * len(self.batches)))
 
@@ -106,7 +110,7 @@ class ShardArchiveTest(ClusterTest):
         [whole] = listed["sharded"][0]["reaches"]
         self.assertEqual(whole["first_time_us"], listed["archives"][0]["reaches"][0]["first_time_us"])
         splits = [archive["reaches"][0]["first_time_us"] for archive in listed["archives"][1:]]
-        times = [split + offset for split in splits for offset in (-1, *(1000 << i for i in range(11)))]
+        times += [split + offset for split in splits for offset in (-1, *(1000 << i for i in range(11)))]
         times += [(began + ended) // 2 for began, ended, _ in self.batches[-12:]]
         seen = set()
         for moment in (moment for moment in times if moment <= whole["last_time_us"]):
@@ -141,8 +145,8 @@ class ShardArchiveTest(ClusterTest):
     def test_a_restored_cluster_has_its_shards_and_users(self):
         self.sextant("cluster", "up", "--shards", "2", "--readers", "0", *SMALL)
         self.sql(SCHEMA)
-        self.transfer()
-        writer = self.json("database", "list")["databases"][0]["writer"]["listen"]
+        self.transfer(Payer(self.folder))
+        writer = wait_until(lambda: self.json("database", "list")["databases"][0]["writer"], "the writer")["listen"]
         self.refused("--endpoints must name", "backup", "start", "--to", str(self.archive), "--endpoints", writer)
         self.sextant("volume", "export", str(self.root / "export.db"))
         self.refused("do not work with shards", "volume", "import", str(self.root / "export.db"))
@@ -151,12 +155,12 @@ class ShardArchiveTest(ClusterTest):
         self.assertEqual(self.sql(STATE, "--database", "copy"), f"{ACCOUNTS}|0|{BATCH}\n")
 
         def archive_status():
-            archive = self.json("cluster", "status")["archive"]
-            return archive["up_to_date"], archive["trouble"]
+            archive = self.json("cluster", "status").get("archive")
+            return archive and (archive["up_to_date"], archive["trouble"])
 
         self.until(archive_status, (True, ""))
         self.sextant("cluster", "kill", "writer", "--database", "shard-1")
-        self.assertEqual(archive_status(), (False, "shard-1: no writer answers"))
+        self.until(archive_status, (False, "shard-1: no writer answers"))
         self.sextant("cluster", "up")
         login = "ann:" + self.json("user", "add", "ann", "--role", "admin")["password"]
         self.sextant("backup", "stop", SEXTANT_LOGIN=login)

@@ -140,19 +140,21 @@ class ShardChangesTest(ClusterTest):
         follow(lambda: replica.commits >= wanted)
 
     def test_a_replica_follows_splits_and_a_failover_while_money_moves(self):
-        self.sextant("cluster", "up", "--readers", "1", *SMALL, SEXTANT_RETAIN_S="600")
+        # The nodes of a new shard take their settings from the split's environment.
+        settings = {"SEXTANT_RETAIN_S": "600", "SEXTANT_FAILOVER_AFTER_MS": "6000"}
+        self.sextant("cluster", "up", "--readers", "1", *SMALL, **settings)
         self.sql(SCHEMA)
         replica, early = Replica(), Replica().apply(self.changes("--copy", "--no-follow"))
         with self.transfers():
             with self.following(replica, "--copy") as follow:
                 follow(lambda: replica.commits > 10)
-                self.sextant("shard", "split", "0")
+                self.sextant("shard", "split", "0", **settings)
                 self.pass_marker(follow, replica, "USD")
                 self.sextant("cluster", "kill", "writer", "--database", "shard-1")
                 self.until(lambda: self.json("shard", "list")["shards"][1]["writer"], "reader-1")
                 self.pass_marker(follow, replica, "GBP")
             times = [now()]
-            self.sextant("shard", "split", "0")
+            self.sextant("shard", "split", "0", **settings)
             with self.following(replica, "--from", replica.position) as follow:
                 self.pass_marker(follow, replica, "JPY")
                 times.append(now())

@@ -9,14 +9,15 @@ import fcntl
 import http.client
 import json
 import os
+import re
 import sqlite3
 import subprocess
 import threading
 import unittest
 from pathlib import Path
-from typing import Any, Iterator, TextIO
+from typing import Any, Iterable, Iterator, TextIO
 
-from harness import BIN, ENVIRONMENT, SMALL, ClusterTest, attempt, mariadb
+from harness import BIN, ENVIRONMENT, SMALL, ClusterTest, attempt, mariadb, run, wait_until
 
 ACCOUNTS = 3000
 SCHEMA = """
@@ -32,11 +33,41 @@ SCHEMA = """
 TOTALS = ("SELECT count(*), sum(balance), (SELECT count(*) FROM closed), (SELECT count(*) FROM currency) "
           "FROM account")
 WHOLE = (ACCOUNTS, 100 * ACCOUNTS, 4, 1)
+# A node that only stalls on a busy machine must keep its role.
+LATE_FAILOVER = {"SEXTANT_FAILOVER_AFTER_MS": "6000"}
+SPLIT_CONFLICT = re.compile(
+    r"Error: near line (\d+): .*(the database was split into shards|the schema or the shards have changed)")
+
+
+class Payer:
+    """Moves money to account 0.
+
+    A split changes the map twice. Each change may give the transfer under way a conflict, which a client must retry
+    (docs/guides/shards.md). Any further conflict is an error.
+    """
+
+    def __init__(self, folder: Path, splits: int = 0) -> None:
+        self.folder = folder
+        self.retries = 2 * splits
+
+    def pay(self, accounts: Iterable[int]) -> str:
+        """Moves 1 from each account in a transaction of its own, and returns the errors."""
+        lines = [f"BEGIN IMMEDIATE; UPDATE account SET balance = balance - 1 WHERE id = {account};"
+                 "UPDATE account SET balance = balance + 1 WHERE id = 0; COMMIT;\n" for account in accounts]
+        while True:
+            # On a busy machine, the pause of a split can outlast the default timeouts.
+            errors = run(BIN / "sextant", "sql", "--dir", self.folder, "--bail", "--patience-ms", 60000,
+                         "--timeout-ms", 60000, stdin="".join(lines), check=False).stderr
+            conflict = SPLIT_CONFLICT.match(errors)
+            if conflict is None or self.retries == 0:
+                return errors
+            self.retries -= 1
+            del lines[:int(conflict[1]) - 1]
 
 
 class ShardOperationsTest(ClusterTest):
     def sql(self, text: str, *flags: str, **variables: str) -> str:
-        return self.sextant("sql", "-e", text, *flags, **variables)
+        return self.sextant("sql", "--patience-ms", "60000", "-e", text, *flags, **variables)
 
     def expect_whole(self, *flags: str, **variables: str) -> None:
         self.assertEqual(self.sql(TOTALS, *flags, **variables), "|".join(map(str, WHOLE)) + "\n")
@@ -51,22 +82,24 @@ class ShardOperationsTest(ClusterTest):
         self.assertNotEqual(done.returncode, 0, arguments)
         self.assertIn(reason, done.stderr)
 
+    def writer(self) -> Any:
+        return wait_until(lambda: self.json("database", "list")["databases"][0]["writer"], "the writer")
+
     def shards(self) -> Any:
         return self.json("shard", "list")["shards"]
 
     @contextlib.contextmanager
-    def transfers(self) -> Iterator[None]:
+    def transfers(self, splits: int = 0) -> Iterator[None]:
         """Moves money to account 0 meanwhile. No transfer may fail, and each must count."""
         errors: list[str] = []
+        payer = Payer(self.folder, splits)
         done = threading.Event()
         before = int(self.sql("SELECT balance FROM account WHERE id = 0"))
 
         def transfer() -> None:
             while not errors or not done.is_set():
                 first = 1 + len(errors) * 10 % (ACCOUNTS - 11)
-                errors.append(self.attempt("sql", "-e", "".join(
-                    f"BEGIN IMMEDIATE; UPDATE account SET balance = balance - 1 WHERE id = {first + i};"
-                    "UPDATE account SET balance = balance + 1 WHERE id = 0; COMMIT;" for i in range(10))).stderr)
+                errors.append(payer.pay(range(first, first + 10)))
 
         thread = threading.Thread(target=transfer)
         thread.start()
@@ -86,7 +119,7 @@ class ShardOperationsTest(ClusterTest):
         self.refused("belongs to Sextant", "sql", "-e", "ALTER TABLE account RENAME TO sextant_shard_commits")
         self.refused("--shards needs an empty database", "cluster", "up", "--shards", "2")
         self.refused("there is no shard 1", "shard", "split", "1")
-        with self.transfers():
+        with self.transfers(splits=3):
             self.assertEqual(self.json("shard", "split", "0")["swept_rows"], ACCOUNTS + 4)
             self.sextant("shard", "split", "1")
             self.sextant("shard", "split", "--key", "0")
@@ -100,7 +133,7 @@ class ShardOperationsTest(ClusterTest):
         self.refused("has only one slot", "shard", "split", "3")
 
     def test_shards_restart_fail_over_and_are_restored_as_one(self) -> None:
-        edge = self.json("cluster", "up", "--shards", "3", "--readers", "1", "--edge", *SMALL)["edge"]
+        edge = self.json("cluster", "up", "--shards", "3", "--readers", "1", "--edge", *SMALL, **LATE_FAILOVER)["edge"]
         self.sql(SCHEMA)
         self.expect_whole("--database", "shard-2")
         self.assertEqual(mariadb(edge["mysql"], "SELECT count(*) FROM account").stdout, f"{ACCOUNTS}\n")
@@ -158,14 +191,17 @@ class ShardOperationsTest(ClusterTest):
         self.sql("DROP TABLE o; CREATE TABLE o(id INTEGER PRIMARY KEY AUTOINCREMENT, t INT NOT NULL);"
                  "PRAGMA shard_key('o.t');" + data)
         self.assertEqual(self.sql(query), rows)
-        writer = self.json("database", "list")["databases"][0]["writer"]
+        writer = self.writer()
         self.assertEqual(mariadb(writer["mysql"], "SHOW TABLES").stdout, "o\ns\n")
         self.assertIn("one key", mariadb(writer["mysql"], "EXPLAIN SHARDS SELECT * FROM s WHERE name = 'a'").stdout)
-        with contextlib.closing(http.client.HTTPConnection(writer["http"])) as console:
-            console.request("GET", "/console/status")
-            shards = json.load(console.getresponse())["shards"]
-        self.assertEqual([(shard["database"], shard["writer"]) for shard in shards],
-                         [("main", "writer"), ("shard-1", "writer")])
+
+        def shown_writers() -> Any:
+            with contextlib.closing(http.client.HTTPConnection(writer["http"])) as console:
+                console.request("GET", "/console/status")
+                shards = json.load(console.getresponse())["shards"]
+            return [(shard["database"], shard.get("writer")) for shard in shards]
+
+        self.until(shown_writers, [("main", "writer"), ("shard-1", "writer")])
 
     def test_a_migrated_database_is_split_and_exported(self) -> None:
         self.sextant("cluster", "up", "--shards", "2", "--readers", "0", *SMALL)
@@ -186,7 +222,7 @@ class ShardOperationsTest(ClusterTest):
         self.sql("CREATE TABLE t(id INTEGER PRIMARY KEY AUTOINCREMENT, k INT NOT NULL); PRAGMA shard_key('t.k');"
                  "INSERT INTO t(k) VALUES (1), (2), (3), (4), (5), (6), (7), (8)")
         self.sextant("shard", "split", "0")
-        writer = self.json("database", "list")["databases"][0]["writer"]["mysql"]
+        writer = self.writer()["mysql"]
         for change, reason in (("DROP k, ADD k INT NOT NULL DEFAULT 5", "that of another shard"),
                                ("DROP COLUMN id, ADD id INT AUTO_INCREMENT PRIMARY KEY FIRST", "another id")):
             self.assertIn(reason, mariadb(writer, "ALTER TABLE t " + change).stderr)
@@ -281,7 +317,7 @@ class ShardOperationsTest(ClusterTest):
         self.sextant("cluster", "up", "--readers", "0", *SMALL)
         self.sextant("volume", "import", str(self.root / "old.db"))
         self.sql("INSERT INTO sextant_shard_commits VALUES (3, 4); CREATE TABLE o(id INTEGER PRIMARY KEY)")
-        writer = self.json("database", "list")["databases"][0]["writer"]["mysql"]
+        writer = self.writer()["mysql"]
         for query in ("SHOW TABLES", "SELECT table_name FROM information_schema.tables ORDER BY 1"):
             self.assertEqual(mariadb(writer, query).stdout.split(), sorted([*names, "o"]))
         told = [json.loads(line) for line in self.sextant("changes", "--copy", "--no-follow").splitlines()]
@@ -296,11 +332,11 @@ class ShardOperationsTest(ClusterTest):
         self.assertEqual(mariadb(writer, "SHOW TABLES").stdout.split(), ["commits", "k", "o", "sextant_shard_notes"])
 
     def test_logins_with_a_target_read_on_readers(self) -> None:
-        self.sextant("cluster", "up", "--secure", "--readers", "1", "--read-only-readers", "1", *SMALL)
+        self.sextant("cluster", "up", "--secure", "--readers", "1", "--read-only-readers", "1", *SMALL, **LATE_FAILOVER)
         self.sql(SCHEMA)
         logins = {target: self.sextant("user", "add", name, "--role", "reader", "--target", target).strip()
                   for name, target in (("bob", "replica"), ("eve", "read-only"))}
-        self.sextant("shard", "split", "0")
+        self.sextant("shard", "split", "0", **LATE_FAILOVER)
         nodes = ("--endpoints", ",".join(self.json("database", "list")["databases"][0]["endpoints"]),
                  "--tls-ca", str(self.folder / "tls" / "ca.pem"))
         report = f"PRAGMA foreign_keys = ON; {TOTALS}; BEGIN; {TOTALS}; {TOTALS}; COMMIT;" * 5
@@ -318,9 +354,14 @@ class ShardOperationsTest(ClusterTest):
         # No other node stands in for the one of the target.
         self.sextant("cluster", "kill", "read-only-1", "--database", "shard-1")
         self.assertEqual(self.sql(balances, *nodes, SEXTANT_LOGIN=logins["replica"]), "5\n" * 8)
-        self.assertIn("which the login's target requires",
-                      self.attempt("sql", "-e", TOTALS, "--timeout-ms", "1000", *nodes,
-                                   SEXTANT_LOGIN=logins["read-only"]).stderr)
+
+        def refusal() -> str:
+            done = self.attempt("sql", "-e", TOTALS, "--timeout-ms", "1000", *nodes, SEXTANT_LOGIN=logins["read-only"])
+            self.assertNotEqual(done.returncode, 0, done.stdout)
+            return done.stderr
+
+        # The short timeout can also expire earlier, while the writers are asked for a cut.
+        self.until_in("which the login's target requires", refusal)
 
     def test_a_database_with_users_is_split(self) -> None:
         self.sextant("cluster", "up", "--readers", "0", *SMALL)
