@@ -12,6 +12,7 @@
 #include "cli/command/rolling_restart.h"
 #include "common/base/message_parts.h"
 #include "common/base/status.h"
+#include "common/rpc/status_wire.h"
 #include "local-cluster/databases.h"
 #include "sql/shard/shard_name.h"
 #include "status/local_nodes.h"
@@ -121,7 +122,8 @@ class ClusterInFolder final : public Cluster {
 
   absl::StatusOr<admin::ClusterStatus> GatherStatus() const override {
     if (!options_.endpoints.empty()) {
-      ASSIGN_OR_RETURN(const std::vector<ComputeNodeAnswer> compute, AskAllComputeNodes(options_));
+      ASSIGN_OR_RETURN(const std::vector<ComputeNodeAnswer> compute,
+                       AskAllComputeNodes(options_, rpc::IsOpen));
       RETURN_IF_ERROR(compute[admin::FindWriter(compute)].status.status());
       return admin::MakeClusterStatus({}, {}, compute);
     }

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "client/admin/discovery.h"
 #include "common/base/node_address.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -13,58 +12,47 @@
 namespace sextant::cli {
 namespace {
 
-constexpr int kRoundsForLateNodes = 5;  // of a second or two each
-
 absl::Status NoSuchComputeNode(const std::string& name, const std::string& known) {
   return absl::InvalidArgumentError(
       Text("no compute node called '", name, "': there are", known.empty() ? " none" : known));
 }
 
-// A node that is late may only be busy, so it is asked again. The name is wrong only if nodes have
-// answered, and none of them lists it.
+// The name is wrong only if nodes have answered, and none of them lists it.
 absl::StatusOr<std::string> AskForAddress(const GlobalOptions& options, const std::string& name) {
-  for (int round = 1;; ++round) {
-    ASSIGN_OR_RETURN(const std::vector<ComputeNodeAnswer> answers, AskAllComputeNodes(options));
-    std::string known;
-    absl::Status failure;
-    bool is_late = false, is_listed = false;
-    for (const ComputeNodeAnswer& answer : answers) {
-      failure.Update(answer.status.status());
-      is_late |= admin::IsLate(answer.status.status());
-      if (!answer.status.ok()) continue;
-      if (answer.status->node() == name) return AtNode(name, answer.address);
-      known += " " + answer.status->node();
-      const auto& listed = answer.status->compute_nodes();
-      is_listed |= std::ranges::count(listed, name, &v1::ComputeNodeAddress::node) > 0;
-    }
-    if (failure.ok() || (!known.empty() && !is_listed)) return NoSuchComputeNode(name, known);
-    if (is_late && round < kRoundsForLateNodes) continue;
-    return absl::UnavailableError(
-        Text("compute node '", name, "' cannot be reached: ", failure.message()));
+  const auto is_it = [&name](const v1::ComputeStatus& status) { return status.node() == name; };
+  ASSIGN_OR_RETURN(const std::vector<ComputeNodeAnswer> answers,
+                   AskAllComputeNodes(options, is_it));
+  std::string known;
+  absl::Status failure;
+  bool is_listed = false;
+  for (const ComputeNodeAnswer& answer : answers) {
+    failure.Update(answer.status.status());
+    if (!answer.status.ok()) continue;
+    if (is_it(*answer.status)) return AtNode(name, answer.address);
+    known += " " + answer.status->node();
+    const auto& listed = answer.status->compute_nodes();
+    is_listed |= std::ranges::count(listed, name, &v1::ComputeNodeAddress::node) > 0;
   }
-}
-
-bool MayWriterBeLate(const std::vector<ComputeNodeAnswer>& answers) {
-  const absl::StatusOr<v1::ComputeStatus>& best = answers[admin::FindWriter(answers)].status;
-  const auto is_late = [](const auto& answer) { return admin::IsLate(answer.status.status()); };
-  return !(best.ok() && rpc::IsOpen(*best)) && std::ranges::any_of(answers, is_late);
+  if (failure.ok() || (!known.empty() && !is_listed)) return NoSuchComputeNode(name, known);
+  return absl::UnavailableError(
+      Text("compute node '", name, "' cannot be reached: ", failure.message()));
 }
 
 }  // namespace
 
-absl::StatusOr<std::vector<ComputeNodeAnswer>> AskAllComputeNodes(const GlobalOptions& options) {
+absl::StatusOr<std::vector<ComputeNodeAnswer>> AskAllComputeNodes(const GlobalOptions& options,
+                                                                  const admin::Suffices& suffices) {
   ASSIGN_OR_RETURN(const std::vector<std::string> endpoints, ComputeEndpoints(options));
-  std::vector<ComputeNodeAnswer> answers = admin::AskWholeCluster(endpoints);
+  std::vector<ComputeNodeAnswer> answers =
+      admin::AskWhileLate([&] { return admin::AskWholeCluster(endpoints); }, suffices);
   const auto is_known = [](const ComputeNodeAnswer& answer) { return answer.status.ok(); };
   if (std::ranges::none_of(answers, is_known)) RETURN_IF_ERROR(admin::FirstRefusal(answers));
   return answers;
 }
 
 absl::StatusOr<WriterAnswer> AskWriter(const GlobalOptions& options) {
-  ASSIGN_OR_RETURN(std::vector<ComputeNodeAnswer> answers, AskAllComputeNodes(options));
-  for (int round = 1; round < kRoundsForLateNodes && MayWriterBeLate(answers); ++round) {
-    ASSIGN_OR_RETURN(answers, AskAllComputeNodes(options));
-  }
+  ASSIGN_OR_RETURN(std::vector<ComputeNodeAnswer> answers,
+                   AskAllComputeNodes(options, rpc::IsOpen));
   ComputeNodeAnswer& chosen = answers[admin::FindWriter(answers)];
   RETURN_IF_ERROR(chosen.status.status());
   if (!rpc::IsOpen(*chosen.status)) RETURN_IF_ERROR(admin::FirstRefusal(answers));

@@ -6,6 +6,7 @@
 
 #include "absl/status/statusor.h"
 #include "cli/command/context.h"
+#include "client/admin/discovery.h"
 #include "client/admin/status_client.h"
 
 namespace sextant::cli {
@@ -14,8 +15,9 @@ using admin::ComputeNodeAnswer;
 
 // Every compute node that `options` leads to, with what it says: the endpoints that were given, or
 // the folder's, and those that they name. If all that answer withhold their status, the error is
-// their refusal.
-absl::StatusOr<std::vector<ComputeNodeAnswer>> AskAllComputeNodes(const GlobalOptions& options);
+// their refusal. Late nodes are asked again until a status `suffices`.
+absl::StatusOr<std::vector<ComputeNodeAnswer>> AskAllComputeNodes(
+    const GlobalOptions& options, const admin::Suffices& suffices = admin::NoneSuffices);
 
 // The writer, by what nodes say; where none says so, the first that answers. UNAVAILABLE: none
 // does. If no node is open, a node that withheld its status may be the writer: that is an error.

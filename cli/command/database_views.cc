@@ -9,6 +9,7 @@
 #include "cli/command/cluster.h"
 #include "cli/command/engine_option.h"
 #include "client/admin/database_state.h"
+#include "client/admin/discovery.h"
 #include "client/admin/whole_archive.h"
 #include "client/volume.h"
 #include "common/base/status.h"
@@ -42,7 +43,8 @@ DatabaseView ViewOfDatabase(const ListedDatabase& listed) {
   std::vector<std::string> addresses;
   addresses.reserve(listed.running.size());
   for (const NodeState& node : listed.running) addresses.push_back(node.listen);
-  const std::vector<admin::ComputeNodeAnswer> answers = admin::AskEach(addresses);
+  const std::vector<admin::ComputeNodeAnswer> answers =
+      admin::AskEachWhileLate(addresses, rpc::IsOpen);
   const admin::DatabaseState observed = admin::StateOfDatabase(answers);
   view.state = observed.name;
   view.engine = EngineOf(answers, observed.writer);

@@ -14,6 +14,7 @@
 #include "cli/command/database_views.h"
 #include "cli/command/engine_option.h"
 #include "cli/command/user_table.h"
+#include "client/admin/discovery.h"
 #include "client/admin/status_client.h"
 #include "client/record_logs.h"
 #include "client/session.h"
@@ -164,7 +165,7 @@ void AwaitOpenLeader(std::vector<ComputeNodeAnswer>* answers) {
   addresses.reserve(answers->size());
   for (const ComputeNodeAnswer& answer : *answers) addresses.push_back(answer.address);
   run::PollUntil(kOpenTimeout, absl::Milliseconds(200), [&] {
-    *answers = admin::AskEach(addresses);
+    *answers = admin::AskEachWhileLate(addresses);
     return is_settled();
   });
 }
@@ -242,7 +243,7 @@ admin::ClusterFacts ObserveCluster(const ClusterState& state,
     facts.storage_nodes.assign(state.StorageAddresses().size(), stopped);
     return facts;
   }
-  ObserveDatabase(admin::AskEach(state.ComputeAddresses()), &facts);
+  ObserveDatabase(admin::AskEachWhileLate(state.ComputeAddresses()), &facts);
   facts.storage_nodes =
       admin::AskStorageNodesOf(state.volume(), state.StorageAddresses(), kFactTimeout);
   return facts;

@@ -32,7 +32,7 @@ struct PromoteFlags {
 // a client, and could not say what became of that. It shows its newest page only once it has proven
 // to be the writer, and finds out by it.
 void TellOldWriters(const GlobalOptions& options, const std::string& promoted) {
-  const auto nodes = AskAllComputeNodes(options);
+  const auto nodes = AskAllComputeNodes(options, admin::AnySuffices);
   if (!nodes.ok()) return;
   for (const ComputeNodeAnswer& node : *nodes) {
     if (!node.status.ok() || rpc::RoleOf(*node.status) != RoleKind::kWriter ||
@@ -51,7 +51,8 @@ struct Candidate {
 
 // Of those that do not lead, the one that shows most.
 absl::StatusOr<Candidate> TheBest(const GlobalOptions& options) {
-  ASSIGN_OR_RETURN(std::vector<ComputeNodeAnswer> nodes, AskAllComputeNodes(options));
+  ASSIGN_OR_RETURN(std::vector<ComputeNodeAnswer> nodes,
+                   AskAllComputeNodes(options, admin::IsPromotable));
   std::vector<absl::StatusOr<v1::ComputeStatus>> answers;
   for (ComputeNodeAnswer& node : nodes) answers.push_back(std::move(node.status));
   const std::optional<size_t> best = admin::MostAdvanced(answers);
@@ -72,7 +73,7 @@ absl::Status RunPromote(const GlobalOptions& options, const PromoteFlags& flags)
   ASSIGN_OR_RETURN(const Candidate candidate, Choose(options, flags.node));
   const std::string &name = candidate.name, &address = candidate.address;
   const absl::Time begin = absl::Now();
-  const absl::StatusOr<v1::ComputeStatus> before = admin::AskRoles({address})[0];
+  const absl::StatusOr<v1::ComputeStatus> before = admin::AskEachWhileLate({address})[0].status;
   ASSIGN_OR_RETURN(v1::PromoteResponse answer,
                    admin::Promote(address, flags.force, admin::kControlTimeout));
   if (!answer.warning().empty()) std::cerr << "sextant: warning: " << answer.warning() << "\n";

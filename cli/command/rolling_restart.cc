@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "client/admin/compute_client.h"
+#include "client/admin/discovery.h"
 #include "client/admin/member_health.h"
 #include "client/admin/status_client.h"
 #include "common/base/message_parts.h"
@@ -115,7 +116,7 @@ absl::StatusOr<WriterAnswer> AwaitHealthy(const std::vector<std::string>& addres
 // becomes the mirror.
 absl::Status PromoteReader(const std::vector<std::string>& addresses, RoleKind role,
                            absl::Duration timeout) {
-  const auto answers = admin::AskComputeNodes(addresses);
+  const auto answers = admin::StatusesOf(admin::AskEachWhileLate(addresses));
   for (const absl::StatusOr<v1::ComputeStatus>& answer : answers) {
     // A reader has already replaced the stopped mirror.
     if (role == RoleKind::kMirror && answer.ok() && rpc::RoleOf(*answer) == role)

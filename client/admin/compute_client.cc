@@ -124,6 +124,10 @@ absl::Status HandOver(const std::string& endpoint, absl::Duration timeout) {
   return AtOneOf({endpoint}, timeout, &ComputeStub::HandOver, v1::HandOverRequest()).status();
 }
 
+bool IsPromotable(const v1::ComputeStatus& status) {
+  return IsFollowerRole(rpc::RoleOf(status)) && !status.is_read_only();
+}
+
 std::optional<size_t> MostAdvanced(const std::vector<absl::StatusOr<v1::ComputeStatus>>& answers) {
   std::optional<size_t> best;
   const auto holds = [&](size_t i) {
@@ -134,8 +138,7 @@ std::optional<size_t> MostAdvanced(const std::vector<absl::StatusOr<v1::ComputeS
                : std::make_pair(uint64_t{0}, status.reader().published());
   };
   for (size_t i = 0; i < answers.size(); ++i) {
-    if (!answers[i].ok()) continue;
-    if (!IsFollowerRole(rpc::RoleOf(*answers[i])) || answers[i]->is_read_only()) continue;
+    if (!answers[i].ok() || !IsPromotable(*answers[i])) continue;
     if (!best.has_value() || holds(i) > holds(*best)) best = i;
   }
   return best;

@@ -43,6 +43,7 @@ absl::StatusOr<v1::RepairVolumeResponse> RepairVolume(
 // Which of the nodes that answered and do not lead shows most: the one to promote. In the
 // traditional path that with the longest synced relay log. Null: there is none.
 std::optional<size_t> MostAdvanced(const std::vector<absl::StatusOr<v1::ComputeStatus>>& answers);
+bool IsPromotable(const v1::ComputeStatus& status);
 
 // Asks the node at `endpoint` to lead; what it becomes, and what may be lost by it. Asking again
 // repeats nothing. `is_forced`: a binlog replica leads even where something may be lost.

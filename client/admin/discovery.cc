@@ -16,6 +16,7 @@ using Answers = std::vector<ComputeNodeAnswer>;
 
 // Until its health check notices, a balancer still leads to a node that has failed.
 constexpr int kFirstConnections = 3;
+constexpr int kRoundsForLateNodes = 5;
 
 std::vector<std::string> NodesBehind(const ComputeNodeAnswer& answer) {
   if (!answer.status.ok()) return {};
@@ -124,6 +125,24 @@ std::vector<std::string> PossibleLeaders(const ComputeNodeAnswer& answer, const 
 }
 
 }  // namespace
+
+Answers AskWhileLate(const std::function<Answers()>& ask, const Suffices& suffices) {
+  const auto is_late = [](const auto& answer) { return IsLate(answer.status.status()); };
+  const auto is_enough = [&](const auto& answer) {
+    return answer.status.ok() && suffices(*answer.status);
+  };
+  for (int round = 1; round < kRoundsForLateNodes; ++round) {
+    Answers answers = ask();
+    if (std::ranges::none_of(answers, is_late) || std::ranges::any_of(answers, is_enough)) {
+      return answers;
+    }
+  }
+  return ask();
+}
+
+Answers AskEachWhileLate(const std::vector<std::string>& addresses, const Suffices& suffices) {
+  return AskWhileLate([&] { return AskEach(addresses); }, suffices);
+}
 
 Answers AskWholeCluster(const std::vector<std::string>& endpoints) {
   Answers answers = AskEndpoints(endpoints);

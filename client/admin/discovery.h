@@ -3,6 +3,7 @@
 // node (common/base/node_address.h), so that the next request reaches the same one.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -10,6 +11,19 @@
 #include "client/admin/status_client.h"
 
 namespace sextant::admin {
+
+// Whether this status makes the answers of the other nodes needless.
+using Suffices = std::function<bool(const v1::ComputeStatus&)>;
+inline bool AnySuffices(const v1::ComputeStatus& /*status*/) { return true; }
+inline bool NoneSuffices(const v1::ComputeStatus& /*status*/) { return false; }
+
+// A late node may only be busy, so a decision must not rest on one poll. This repeats `ask` for a
+// few seconds, until no node is late or a status suffices.
+std::vector<ComputeNodeAnswer> AskWhileLate(
+    const std::function<std::vector<ComputeNodeAnswer>()>& ask, const Suffices& suffices);
+// As AskWhileLate, with AskEach.
+std::vector<ComputeNodeAnswer> AskEachWhileLate(const std::vector<std::string>& addresses,
+                                                const Suffices& suffices = NoneSuffices);
 
 // The answers of `endpoints`, and then one for each other node that they name. Such a node is asked
 // at its own address and through the endpoints.

@@ -44,14 +44,9 @@ bool HasWriterElsewhere(const ComputeFlags& flags, const ComputeNodeAddress& sel
 }
 
 RoleKind RoleAmongRegions(const ComputeFlags& flags) {
-  bool is_slow = true;
-  for (int round = 0; round < kRoundsForSlowNodes && is_slow; ++round) {
-    is_slow = false;
-    for (const auto& node :
-         admin::AskRoles(AddressesOf(flags.first_nodes.ComputeNodesExcept(flags.node)))) {
-      if (node.ok() && rpc::HasOpenVolume(*node)) return RoleKind::kReader;
-      is_slow |= admin::IsLate(node.status());
-    }
+  const auto others = AddressesOf(flags.first_nodes.ComputeNodesExcept(flags.node));
+  for (const auto& node : admin::AskEachWhileLate(others, rpc::HasOpenVolume)) {
+    if (node.status.ok() && rpc::HasOpenVolume(*node.status)) return RoleKind::kReader;
   }
   for (const auto& node : admin::AskLeaderRoles(AddressesOf(flags.first_nodes.other_regions))) {
     if (node.ok() && node->replaced_by() != 0 && !flags.volume.create) return RoleKind::kMirror;
