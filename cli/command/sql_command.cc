@@ -23,7 +23,9 @@
 namespace sextant::cli {
 namespace {
 
-constexpr int kDefaultConnectTimeoutMs = 3000;
+// A statement that starts during a failover must outlast it, also on a busy machine.
+constexpr int kDefaultConnectTimeoutMs = 10'000;
+constexpr int kLeastImpliedConnectMs = 3000;
 constexpr int kDefaultRetryTimeoutMs = 30'000;
 
 struct SqlFlags {
@@ -41,7 +43,7 @@ struct SqlFlags {
 client::SessionOptions SessionOptionsOf(const SqlFlags& flags) {
   client::SessionOptions options;
   options.connect_patience = absl::Milliseconds(flags.connect_timeout_ms.value_or(
-      std::max(flags.patience_ms.value_or(0), kDefaultConnectTimeoutMs)));
+      std::max(flags.patience_ms.value_or(kDefaultConnectTimeoutMs), kLeastImpliedConnectMs)));
   options.patience = absl::Milliseconds(flags.patience_ms.value_or(kDefaultRetryTimeoutMs));
   options.token = flags.min_lsn;
   options.preference =
@@ -175,7 +177,7 @@ void AddSqlCommand(args::Command* app, Cli* cli) {
       ->capture_default_str();
   noun->add_option(
           "--connect-timeout-ms", flags.connect_timeout_ms,
-          "Time limit for the first connection. A longer --retry-timeout-ms raises the default.")
+          "Time limit for the first connection. --retry-timeout-ms sets it too, to 3000 or more.")
       ->default_str(std::to_string(kDefaultConnectTimeoutMs));
 }
 
