@@ -17,11 +17,13 @@
 #include "common/base/database.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/run/poll.h"
 
 namespace sextant::cli {
 namespace {
 
 constexpr absl::Duration kRejoinStepTimeout = absl::Minutes(1);
+constexpr absl::Duration kFindPrimaryTimeout = absl::Seconds(15);
 
 // The compute nodes of a region may all be stopped, so each region's own agents name them.
 absl::StatusOr<admin::RegionViews> ObserveRegions(const std::vector<fleet::RemoteCluster*>& all) {
@@ -193,9 +195,13 @@ absl::StatusOr<Rejoined> RejoinUnderAgents(fleet::RemoteCluster* known, const Re
   }
   const auto observe = [&regions] { return ObserveRegions(regions.all); };
   ASSIGN_OR_RETURN(const auto lock, fleet::HeldLock::Take(*region, "region rejoin"));
-  const absl::StatusOr<admin::RegionViews> views = observe();
-  const absl::StatusOr<PrimaryRegion> primary =
-      views.ok() ? FindPrimaryRegion(*views, flags.region) : views.status();
+  // A writer that is busy or being replaced is missing from a single poll.
+  absl::StatusOr<PrimaryRegion> primary;
+  for (run::Poll poll(kFindPrimaryTimeout, absl::Milliseconds(200)); poll.Next();) {
+    const absl::StatusOr<admin::RegionViews> views = observe();
+    primary = views.ok() ? FindPrimaryRegion(*views, flags.region) : views.status();
+    if (!absl::IsUnavailable(primary.status())) break;
+  }
   if (!primary.ok()) {
     // An interrupted command may have stopped the only region that is left to promote.
     ResumeUnemptied(region, lock->id()).IgnoreError();

@@ -7,6 +7,7 @@
 
 #include "absl/time/clock.h"
 #include "client/admin/compute_client.h"
+#include "client/admin/discovery.h"
 #include "client/admin/region_readiness.h"
 #include "client/admin/status_client.h"
 #include "common/base/node_address.h"
@@ -19,6 +20,7 @@ namespace sextant::admin {
 namespace {
 
 constexpr absl::Duration kPoll = absl::Milliseconds(20);
+constexpr absl::Duration kPollIfUnclear = absl::Milliseconds(200);
 // How long the target may make no progress: before the writer is stopped, and afterwards, when it
 // must also reopen its copy. Both exceed the longest pause of a mirror.
 constexpr absl::Duration kCheckTimeout = absl::Seconds(10);
@@ -32,10 +34,28 @@ bool IsOpening(std::optional<NodePhase> phase) {
          phase == NodePhase::kCopying;
 }
 
-// Whether a region shows neither a writer nor a mirror: it may be busy.
-bool IsUnclear(const RegionViews& views) {
-  return std::ranges::any_of(
-      views, [](const auto& view) { return !IsVolumeOwnerRole(rpc::RoleOf(view.second.status)); });
+// Whether a region that the promotion needs shows neither a writer nor a mirror. It may be busy, or
+// have rejoined so recently that the others do not know its nodes.
+bool IsUnclear(const absl::StatusOr<RegionViews>& views, const RegionPromotion& promotion) {
+  if (!views.ok()) return !IsRefusal(views.status());
+  if (views->contains("")) return false;  // The cluster has no regions.
+  const auto is_unclear = [&promotion](const auto& view) {
+    const bool is_needed = !promotion.is_forced || view.first == promotion.region;
+    return is_needed && view.second.refusal.ok() &&
+           !IsVolumeOwnerRole(rpc::RoleOf(view.second.status));
+  };
+  return !views->contains(promotion.region) || std::ranges::any_of(*views, is_unclear);
+}
+
+absl::StatusOr<RegionViews> PollWhileUnclear(const std::vector<std::string>& addresses,
+                                             const RegionPromotion& promotion,
+                                             run::Deadline deadline) {
+  absl::StatusOr<RegionViews> views;
+  for (run::Poll poll(deadline, kPollIfUnclear); poll.Next();) {
+    views = PollRegions(addresses);
+    if (!IsUnclear(views, promotion)) break;
+  }
+  return views;
 }
 
 // One that opens its copy will be able to write once it has.
@@ -44,12 +64,10 @@ absl::StatusOr<RegionViews> PollOnceOpen(const std::vector<std::string>& address
   // Without a copy it is about to open one, or never will.
   const run::Deadline long_enough =
       std::min<absl::Time>(absl::Now() + kControlTimeout, promotion.deadline);
-  constexpr int kPollsIfUnclear = 3;
   bool is_told = false;
-  for (int looks = 1;; ++looks) {
-    absl::StatusOr<RegionViews> views = PollRegions(addresses);
+  while (true) {
+    absl::StatusOr<RegionViews> views = PollWhileUnclear(addresses, promotion, long_enough);
     if (!views.ok()) return views;
-    if (!promotion.is_forced && looks < kPollsIfUnclear && IsUnclear(*views)) continue;
     const auto next = views->find(promotion.region);
     const std::optional<NodePhase> phase =
         next == views->end() ? std::nullopt : rpc::PhaseOf(next->second.status);
@@ -86,7 +104,8 @@ absl::Status CheckTarget(const RegionView& next, const RegionView& writer,
                          const RegionPromotion& promotion) {
   while (true) {
     const Instant begin = run::Now();
-    ASSIGN_OR_RETURN(const v1::ComputeStatus now, std::move(AskComputeNodes({writer.address})[0]));
+    ASSIGN_OR_RETURN(const v1::ComputeStatus now,
+                     std::move(AskEachWhileLate({writer.address})[0].status));
     RETURN_IF_ERROR(AwaitCaughtUp(next, {.epoch = now.epoch(),
                                          .vdl = now.vdl(),
                                          .patience = kCheckTimeout,

@@ -30,6 +30,8 @@ class MirrorRole final : public Role {
   absl::Status UndoReplace(const v1::UndoReplaceRequest& request) override;
 
  private:
+  // Becomes the writer, or a reader if this region has a writer already.
+  void JoinPrimaryRegion();
   // Whether another compute node of this region is a mirror with a volume, or is opening one.
   bool HasOtherMirror() const;
   // Becomes a reader if so, and returns true.

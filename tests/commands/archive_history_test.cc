@@ -7,7 +7,6 @@
 #include <set>
 
 #include "absl/time/clock.h"
-#include "tests/commands/answered_status.h"
 #include "tests/support/await.h"
 #include "tests/support/command_testing.h"
 #include "tests/support/releases.h"
@@ -126,8 +125,7 @@ TEST_F(ArchiveHistoryTest, AFolderThatWasPutBackArchivesOnlyAfterATakeOver) {
   Must("prod", "cluster up");
   Insert("prod", "new");
   ASSERT_TRUE(Becomes("prod", "is_refused"));
-  EXPECT_THAT(AnsweredStatus(Path("prod"))["archive"]["trouble"].dump(),
-              HasSubstr("another history"));
+  EXPECT_THAT(StatusOf("prod")["trouble"].dump(), HasSubstr("another history"));
   EXPECT_EQ(Restored(), "first abandoned ok ");
 
   Must("prod", "backup start --take-over --to " + archive_);

@@ -4,7 +4,6 @@
 #include <filesystem>
 #include <fstream>
 
-#include "tests/commands/answered_status.h"
 #include "tests/support/await.h"
 #include "tests/support/command_testing.h"
 
@@ -104,10 +103,10 @@ TEST_F(BackupCommandTest, AnyMomentComesBackFromTheArchive) {
   EXPECT_THAT(Run("backup start", Text(to, " --keep yesterday")).text, HasSubstr("such as 7d"));
   const Ran started = Run("backup start", Text(to, " --keep '2 D'"));
   ASSERT_EQ(started.exit_code, kExitOk) << started.text;
-  const uint64_t before = AnsweredStatus(dir())["volume"]["vdl"];
+  const uint64_t before = Json("cluster status")["volume"]["vdl"];
   ASSERT_EQ(Sql("DELETE FROM t").exit_code, kExitOk);
   const auto is_there = [&] {
-    const auto archive = AnsweredStatus(dir())["archive"];
+    const auto archive = Json("cluster status")["archive"];
     return archive["lsn"] > before && archive["behind_seconds"] == 0 && archive["doing"] == "";
   };
   ASSERT_TRUE(sextant::testing::Await(is_there));
@@ -122,7 +121,7 @@ TEST_F(BackupCommandTest, AnyMomentComesBackFromTheArchive) {
   EXPECT_THAT(Sextant(Text("backup restore", from, " --as-of 1 --to ", file_)).text,
               HasSubstr("does not cover that point in time"));
   EXPECT_THAT(Run("backup stop").text, HasSubstr("no longer archived"));
-  EXPECT_TRUE(sextant::testing::Await([&] { return AnsweredStatus(dir())["archive"].is_null(); }));
+  EXPECT_TRUE(sextant::testing::Await([&] { return Json("cluster status")["archive"].is_null(); }));
 }
 
 }  // namespace

@@ -13,7 +13,7 @@
 #include "absl/strings/str_split.h"
 #include "client/change_stream.h"
 #include "client/volume.h"
-#include "tests/commands/answered_status.h"
+#include "tests/commands/busy_machine.h"
 #include "tests/support/await.h"
 #include "tests/support/region_command_testing.h"
 
@@ -273,7 +273,7 @@ TEST_F(ChangesCommandTest, TheLibraryFollowsUntilItIsCancelled) {
   } listener;
   ASSERT_NO_FATAL_FAILURE(Start("--edge"));
   Commit(Text(kOneColumn, "; INSERT INTO t VALUES(1)"));
-  const auto status = AnsweredStatus(dir() + "/eu");
+  const auto status = nlohmann::json::parse(In("eu", "cluster status --output json").text);
   const std::string writer = status.at("writer").at("address");
 
   client::ChangeStream stream({writer}, {.copy = true});

@@ -9,7 +9,7 @@
 
 #include "common/rpc/server.h"
 #include "sextant/v1/compute.grpc.pb.h"
-#include "tests/commands/answered_status.h"
+#include "tests/commands/busy_machine.h"
 #include "tests/support/await.h"
 #include "tests/support/command_testing.h"
 #include "tests/support/temporary_folder.h"
@@ -145,7 +145,7 @@ TEST_F(ClusterCommandTest, ALifeOfACluster) {
   EXPECT_EQ(Run("sql", "-e 'select a from t' --output json").text, "[{\"a\":1},\n{\"a\":2}]\n");
   EXPECT_EQ(Run("sql", "-e 'select * from nope'").exit_code, kExitFailed);
 
-  const nlohmann::json status = AnsweredStatus(dir());
+  const nlohmann::json status = Json("cluster status");
   EXPECT_EQ(status["writer"]["phase"], "open");
   EXPECT_EQ(status["volume"]["protection_groups"], 2);
   ASSERT_EQ(status["nodes"].size(), 6u);
@@ -184,8 +184,8 @@ TEST_F(ClusterCommandTest, ALifeOfTheTraditionalPath) {
             kExitUsage);
   EXPECT_EQ(Json("cluster up", "--mode binlog --semi-sync-acks 1")["nodes"].size(), 3u);
   EXPECT_EQ(Run("sql", "-e 'create table t(a); insert into t values(1)'").exit_code, kExitOk);
-  EXPECT_EQ(AnsweredStatus(dir())["writer"]["name"], "source");
-  EXPECT_EQ(AnsweredStatus(dir())["readers"].size(), 2u);
+  EXPECT_EQ(Json("cluster status")["writer"]["name"], "source");
+  EXPECT_EQ(Json("cluster status")["readers"].size(), 2u);
   EXPECT_THAT(Run("binlog dump").text, HasSubstr("TABLE t(a)"));
   EXPECT_THAT(Run("volume show").text, HasSubstr("has no volume"));
 
@@ -194,7 +194,7 @@ TEST_F(ClusterCommandTest, ALifeOfTheTraditionalPath) {
   EXPECT_EQ(Run("sql", "-e 'insert into t values(2)'").exit_code, kExitOk);
   EXPECT_EQ(Run("cluster start", "source").exit_code, kExitOk);
   EXPECT_EQ(Run("sql", "-e 'select sum(a) from t'").text, "3\n");
-  const nlohmann::json status = AnsweredStatus(dir());
+  const nlohmann::json status = Json("cluster status");
   EXPECT_NE(status["writer"]["name"], "source");
   EXPECT_EQ(status["binlog"]["tenure"], 2);
 }

@@ -5,7 +5,7 @@
 #include <filesystem>
 #include <future>
 
-#include "tests/commands/answered_status.h"
+#include "tests/commands/busy_machine.h"
 #include "tests/support/await.h"
 #include "tests/support/region_command_testing.h"
 

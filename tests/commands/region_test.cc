@@ -5,7 +5,7 @@
 #include <iterator>
 
 #include "absl/strings/ascii.h"
-#include "tests/commands/answered_status.h"
+#include "tests/commands/busy_machine.h"
 #include "tests/support/await.h"
 #include "tests/support/region_command_testing.h"
 
@@ -73,6 +73,35 @@ TEST_F(RegionCommandTest, ReadersTakeThePlaceOfWhoWritesAndOfWhoKeepsTheLog) {
   EXPECT_TRUE(Shows("us", "SELECT max(x) FROM t", "2\n")) << Run("region list").text;
 }
 
+TEST_F(RegionCommandTest, ASecondMirrorDoesNotFenceThePromotedOne) {
+  ASSERT_NO_FATAL_FAILURE(StartTwo());
+  const auto count = [this](const std::string& role, const std::string& phase) {
+    const auto status = nlohmann::json::parse(In("us", "cluster status --output json").text);
+    int found = 0;
+    for (const nlohmann::json& node : {status.at("writer"), status.at("readers").at(0)}) {
+      found += node.value("role", nlohmann::json()) == role &&
+               node.value("phase", nlohmann::json()) == phase;
+    }
+    return found;
+  };
+  In("us", "cluster pause", "writer");
+  ASSERT_TRUE(Await([&] { return count("mirror", "open") == 1; }));
+  In("us", "cluster resume", "writer");
+  ASSERT_TRUE(Await([&] { return count("mirror", "open") == 2; }));
+
+  ASSERT_TRUE(Succeeds(Run("region promote", "us")));
+  EXPECT_TRUE(Await([&] { return count("reader", "following") == 1; }));
+  EXPECT_EQ(Sql("us", "INSERT INTO t VALUES(2); SELECT sum(x) FROM t"), "3\n");
+  int promotions = 0;
+  for (const char* node : {"writer", "reader-1"}) {
+    std::ifstream log(LogPath(dir() + "/us", node));
+    for (std::string line; std::getline(log, line);) {
+      promotions += line.find("from=mirror to=writer") != std::string::npos;
+    }
+  }
+  EXPECT_EQ(promotions, 1);
+}
+
 TEST_F(RegionCommandTest, OneIsLostAndAnotherWrites) {
   StartTwo();
   ASSERT_FALSE(HasFatalFailure());
@@ -123,7 +152,7 @@ TEST_F(RegionCommandTest, ANewOneCopiesPagesWhereTheLogIsGone) {
   const std::string rows = Sql("eu", sum);
   const auto is_collected = [&] {
     Sql("eu", "UPDATE t SET y = randomblob(2000) WHERE x < 100");
-    const auto json = AnsweredStatus(dir() + "/eu");
+    const auto json = nlohmann::json::parse(In("eu", "cluster status --output json").text);
     int collected = 0;
     for (const auto& node : json["nodes"]) collected += node["segments"][0]["log_start"] > 0;
     return collected == 6;

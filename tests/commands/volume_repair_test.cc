@@ -4,7 +4,6 @@
 #include <filesystem>
 
 #include "absl/strings/str_split.h"
-#include "tests/commands/answered_status.h"
 #include "tests/support/await.h"
 #include "tests/support/command_testing.h"
 
@@ -104,7 +103,7 @@ TEST_F(VolumeRepairTest, ManyCollectedGroupsAnInterruptionAndNodesThatReturn) {
   for (int i = 0; i < 4; ++i) Insert(1000);
   EXPECT_TRUE(Await([&] {
     Insert(1);
-    return AnsweredStatus(dir())["nodes"][0]["segments"][1].value("log_start", 0) > 0;
+    return Json("cluster status")["nodes"][0]["segments"][1].value("log_start", 0) > 0;
   }));
   const std::string sum = Sql(kSum);
   Must("cluster kill", kThree);  // the writer goes on running
@@ -160,7 +159,7 @@ TEST_F(VolumeRepairTest, TheLastResortNeedsOneCopyOfCollectedGroups) {
   Insert(1500);
   EXPECT_TRUE(Await([&] {
     Insert(1);
-    return AnsweredStatus(dir())["nodes"][2]["segments"][1].value("log_start", 0) > 0;
+    return Json("cluster status")["nodes"][2]["segments"][1].value("log_start", 0) > 0;
   }));
   EXPECT_TRUE(Await([&] { return Do("volume repair").exit_code == kExitOk; }));
   // With two nodes down, the survivor is part of every write quorum.
