@@ -70,12 +70,7 @@ def statements(address: str, start: Position) -> list[str]:
 
 
 def status(cluster: harness.Cluster) -> Any:
-    """Waits for a status that has every compute node, because one poll leaves out those that are late."""
-    def whole() -> Any:
-        shown = json.loads(cluster.sextant("cluster", "status", "--output", "json").stdout)
-        return all(node["answers"] for node in [shown["writer"], *shown["readers"]]) and shown
-
-    return harness.wait_until(whole, "the status of every compute node")
+    return json.loads(cluster.sextant("cluster", "status", "--output", "json").stdout)
 
 
 def let_pass(address: str, seconds: int) -> None:

@@ -24,14 +24,6 @@ def edge_of(cluster: harness.Cluster) -> dict[str, Any]:
     return dict(json.loads((cluster.folder / "cluster.json").read_text())["edge"])
 
 
-def sessions(cluster: harness.Cluster, *options: str) -> str:
-    """Waits for a whole list, because the command leaves out a node whose status is a second late."""
-    done = harness.poll(lambda: cluster.sextant("session", "list", *options, check=False),
-                        lambda seen: "does not answer" not in seen.stderr, backs_off=True)
-    assert done.returncode == 0, done.stderr
-    return done.stdout
-
-
 class SecureClusterTest(unittest.TestCase):
     cluster: harness.Cluster
     ca: str
@@ -70,7 +62,7 @@ class SecureClusterTest(unittest.TestCase):
         """The nodes on which the connection's transaction runs."""
         rows(connection, "BEGIN")
         rows(connection, "SELECT * FROM t")
-        listed = json.loads(sessions(self.cluster, "--output", "json"))["sessions"]
+        listed = json.loads(self.cluster.sextant("session", "list", "--output", "json").stdout)["sessions"]
         rows(connection, "COMMIT")
         return [each["node"] for each in listed
                 if each["user"] == login["user"] and each["state"] == "idle in transaction"]
@@ -97,7 +89,7 @@ class SecureClusterTest(unittest.TestCase):
         rows(connections[2], "INSERT INTO t VALUES(2)")
         with self.assertRaises(pymysql.OperationalError):
             list(stream)
-        harness.wait_until(lambda: "brief" not in sessions(self.cluster), "the sessions' end")
+        harness.wait_until(lambda: "brief" not in self.cluster.sextant("session", "list").stdout, "the sessions' end")
         for door, connection in zip(doors, connections):
             with self.assertRaises(pymysql.OperationalError):
                 rows(connection, "COMMIT")
@@ -150,7 +142,7 @@ class OpenClusterTest(unittest.TestCase):
                 connection = clients.enter_context(binlog_client.connect(edge["mysql"]))
                 rows(connection, "START TRANSACTION READ ONLY")
                 rows(connection, "SELECT * FROM t")
-            self.assertEqual(sessions(cluster).count("idle in transaction"), 2000)
+            self.assertEqual(cluster.sextant("session", "list").stdout.count("idle in transaction"), 2000)
             sockets = harness.run("ss", "-Htnp", "state", "established", "dst", cluster.node("writer")["listen"])
             self.assertIn(sockets.stdout.count(f"pid={edge['pid']},"), range(1, 9))
 

@@ -7,7 +7,6 @@ import subprocess
 import threading
 import unittest
 from pathlib import Path
-from typing import Any
 
 from harness import BIN, DEADLINE_SECONDS, ENVIRONMENT, attempt, mariadb, releases, wait_until
 from harness.agents import THREE, AgentsTest
@@ -31,13 +30,8 @@ class AccessTest(AgentsTest):
     def as_holder(self, certificate: str) -> list[str]:
         return ["--tls-ca", str(self.root / "tls/ca.pem"), "--tls-cert", certificate]
 
-    def node_with(self, role: str) -> Any:
-        """A node that has answered its agent late has no role until the next report."""
-        return wait_until(lambda: [node for node in self.nodes("main").values() if node["role"] == role],
-                          f"a {role}")[0]
-
     def writer(self) -> str:
-        return str(self.node_with("writer")["listen"])
+        return str(self.node_with_role("main", "writer")["listen"])
 
     def accepted_by(self, certificate: str, wait_ms: str = "2000") -> list[str]:
         """Which of an agent, a storage node and a compute node."""
@@ -134,7 +128,7 @@ class Revocation(AccessTest):
         self.assertEqual({name: self.server_pids(name) for name in THREE}, servers)
         self.assertFalse((self.root / "m5/tls/signer.pem").exists())
         # The next writer makes all its connections with the new certificates.
-        self.sextant("promote", self.node_with("reader")["name"])
+        self.sextant("promote", self.node_with_role("main", "reader")["name"])
         self.assertEqual(self.sql("SELECT count(*) FROM t"), str(len(errors)))
 
 

@@ -5,6 +5,9 @@
 
 namespace sextant::testing {
 
+// With this before a command, a node that only stalls on a busy machine keeps its role.
+inline constexpr char kLateFailover[] = "SEXTANT_FAILOVER_AFTER_MS=6000 ";
+
 struct CommandResult {
   int exit_code = 0;  // 128 + signal where a signal ended it
   std::string output;

@@ -40,11 +40,9 @@ class ConsoleTest : public ::testing::Test {
     if (HasFailure()) folder_.Keep();
   }
 
-  // The failover time is longer than a stall of the writer on a busy machine.
   CommandResult Sextant(const std::string& command) {
-    return RunCommand(Text("SEXTANT_FAILOVER_AFTER_MS=6000 SEXTANT_HTTP_LISTEN=127.0.0.1:0 ",
-                           BinaryPath("sextant"), " ", command, " --dir ", folder_.path(),
-                           "/cluster"));
+    return RunCommand(Text(kLateFailover, "SEXTANT_HTTP_LISTEN=127.0.0.1:0 ", BinaryPath("sextant"),
+                           " ", command, " --dir ", folder_.path(), "/cluster"));
   }
   // That the node says it has.
   std::string AddressOf(const std::string& node) {

@@ -13,11 +13,9 @@ import sqlite3
 import unittest
 from typing import Any
 
-from harness import BIN, DEADLINE_SECONDS, SMALL, ClusterTest, attempt, mariadb, releases, wait_until
+from harness import BIN, DEADLINE_SECONDS, LATE_FAILOVER, SMALL, ClusterTest, attempt, mariadb, releases
 
 WHO = "SELECT name FROM who"
-# A node that only stalls on a busy machine must keep its role.
-LATE_FAILOVER = {"SEXTANT_FAILOVER_AFTER_MS": "6000"}
 
 
 def call(address: str, path: str, body: Any = None, login: str = "") -> tuple[int, str]:
@@ -53,14 +51,10 @@ class DatabasesTest(ClusterTest):
     def create(self, database: str, *flags: str) -> Any:
         created = self.json("database", "create", database, *flags)["databases"][0]
         self.mark(database)
-        return self.served(database) if created["state"] in ("unknown", "no-writer") else created
+        return created
 
     def listed(self) -> dict[str, Any]:
         return {database["name"]: database for database in self.json("database", "list")["databases"]}
-
-    def served(self, database: str) -> Any:
-        """Waits for an entry with a writer, because one poll leaves out a writer that is late."""
-        return wait_until(lambda: (entry := self.listed()[database])["writer"] and entry, f"the writer of {database}")
 
     def states(self) -> dict[str, str]:
         return {name: database["state"] for name, database in self.listed().items()}
@@ -146,7 +140,7 @@ class Faults(DatabasesTest):
         volume = self.create("shop")["volume"]
         self.sextant("cluster", "kill", "writer", "--database", "shop")
         self.sql("shop", "UPDATE who SET name = name || ''")
-        self.assertEqual({name: self.served(name)["writer"]["name"] for name in self.listed()},
+        self.assertEqual({name: database["writer"]["name"] for name, database in self.listed().items()},
                          {"main": "writer", "shop": "reader-1"})
         self.sextant("cluster", "kill", "writer")
         self.sql("main", "UPDATE who SET name = name || ''")
@@ -241,7 +235,7 @@ class Releases(DatabasesTest):
         self.refused(before["volume"], "cluster", "upgrade", "--to", old, "--check",
                      "--endpoints", self.listed()["main"]["endpoints"][0])
         self.sextant("cluster", "upgrade")
-        self.assertNotEqual(self.served("shop")["writer"]["name"], before["writer"]["name"])
+        self.assertNotEqual(self.listed()["shop"]["writer"]["name"], before["writer"]["name"])
         self.expect_all_answer("main", "shop")
         self.sextant("database", "drop", "shop", "--yes")
         self.sextant("cluster", "upgrade", "--to", old)

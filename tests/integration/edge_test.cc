@@ -38,10 +38,9 @@ class EdgeTest : public ::testing::Test {
     if (HasFailure()) folder_.Keep();
   }
 
-  // The failover time is longer than a stall of the writer on a busy machine.
   CommandResult Sextant(const std::string& command) {
-    return RunCommand(Text("SEXTANT_FAILOVER_AFTER_MS=6000 SEXTANT_DIR=", dir_, " ",
-                           BinaryPath("sextant"), " ", command));
+    return RunCommand(
+        Text(kLateFailover, "SEXTANT_DIR=", dir_, " ", BinaryPath("sextant"), " ", command));
   }
   std::string AddressOf(const std::string& name, const std::string& folder = "") {
     const auto state = cli::LoadState(dir_ + folder);

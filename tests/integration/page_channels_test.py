@@ -13,14 +13,12 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from typing import Any
 
-from harness import BIN, DEADLINE_SECONDS, SMALL, ClusterTest, attempt, releases
+from harness import BIN, DEADLINE_SECONDS, LATE_FAILOVER, SMALL, ClusterTest, attempt, releases
 
 PATIENT = ("--patience-ms", "100000")
 ROWS = 6000
 CACHE = {"SEXTANT_PAGE_CACHE": "1MiB"}
 PAGE_FILE = {"SEXTANT_PAGE_FILE": "16MiB"}
-# A node that only stalls on a busy machine must keep its role.
-LATE_FAILOVER = {"SEXTANT_FAILOVER_AFTER_MS": "6000"}
 FILL = (f"CREATE TABLE t(id INTEGER PRIMARY KEY, n, filler); WITH RECURSIVE c(i) AS (VALUES(1) UNION ALL "
         f"SELECT i + 1 FROM c WHERE i < {ROWS}) INSERT INTO t SELECT i, 0, printf('%900d', i) FROM c")
 SCAN = "SELECT count(*) AS good, sum(n) AS changes FROM t WHERE CAST(trim(filler) AS INT) = id"

@@ -37,10 +37,8 @@ class SecurityTest : public ::testing::Test {
  protected:
   void SetUp() override {
     // The limit on idle transactions never frees the write lock within a test.
-    // The failover time is longer than a stall of the writer on a busy machine.
-    const CommandResult up =
-        Sextant("cluster up --secure --readers 1 --segment-size 64MiB",
-                "SEXTANT_MAX_IDLE_WRITE_MS=3600000 SEXTANT_FAILOVER_AFTER_MS=6000 ");
+    const CommandResult up = Sextant("cluster up --secure --readers 1 --segment-size 64MiB",
+                                     Text(kLateFailover, "SEXTANT_MAX_IDLE_WRITE_MS=3600000 "));
     ASSERT_EQ(up.exit_code, 0) << up.errors;
   }
   void TearDown() override {

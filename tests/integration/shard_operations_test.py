@@ -17,7 +17,7 @@ import unittest
 from pathlib import Path
 from typing import Any, Iterable, Iterator, TextIO
 
-from harness import BIN, ENVIRONMENT, SMALL, ClusterTest, attempt, mariadb, run, wait_until
+from harness import BIN, ENVIRONMENT, LATE_FAILOVER, SMALL, ClusterTest, attempt, mariadb, run, wait_until
 
 ACCOUNTS = 3000
 SCHEMA = """
@@ -33,8 +33,6 @@ SCHEMA = """
 TOTALS = ("SELECT count(*), sum(balance), (SELECT count(*) FROM closed), (SELECT count(*) FROM currency) "
           "FROM account")
 WHOLE = (ACCOUNTS, 100 * ACCOUNTS, 4, 1)
-# A node that only stalls on a busy machine must keep its role.
-LATE_FAILOVER = {"SEXTANT_FAILOVER_AFTER_MS": "6000"}
 SPLIT_CONFLICT = re.compile(
     r"Error: near line (\d+): .*(the database was split into shards|the schema or the shards have changed)")
 
