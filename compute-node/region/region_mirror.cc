@@ -48,12 +48,20 @@ void RegionMirror::Run(std::optional<protocol::VolumeClaim> left) {
     wrote_itself_ = compute::DutyOf(opened) == compute::RegionDuty::kWrites ||
                     (was_writer && absl::IsUnavailable(opened));
   }
+  // A failover in the primary region passes through this role, and must fence the old writer.
+  const bool began_as_primary = wrote_itself_;
   while (!IsStopping()) {
     if (MustReopen() && !ReopenWithTerm()) return;
     const absl::Status why = Follow();
     if (IsStopping()) return;
     if (MustReopen()) continue;
-    if (compute::DutyOf(why) == compute::RegionDuty::kWrites) return ways_.write();
+    if (compute::DutyOf(why) == compute::RegionDuty::kWrites) {
+      // A region can have two mirrors. If the other one was promoted, this one must not fence it.
+      const absl::Status succeeded =
+          absl::UnavailableError("another node of this region was promoted: connect again");
+      if (!began_as_primary && ways_.step_down && ways_.step_down(succeeded)) return;
+      return ways_.write();
+    }
     SetTrouble(std::string(why.message()));
     if (absl::IsOutOfRange(why)) CloseToGrow();
     std::unique_lock lock(mutex_);

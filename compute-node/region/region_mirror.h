@@ -53,8 +53,8 @@ class RegionMirror {
     std::function<absl::StatusOr<std::shared_ptr<RegionCopy>>(compute::Adoption)> open;
     // This region wrote last, and no other one writes: it is to go on.
     std::function<void()> write;
-    // Another node of this region has claimed a later term. True: this node leaves the log to it.
-    // False, or empty: this node claims a later term still.
+    // Another node of this region has claimed a later term, or was promoted. True: this node leaves
+    // the log to it. False, or empty: this node claims the log itself.
     std::function<bool(const absl::Status& why)> step_down = {};
   };
   RegionMirror(MirrorOptions options, Ways ways)

@@ -49,21 +49,12 @@ MirrorRole::MirrorRole(const RoleContext& context)
                [this](compute::Adoption adoption) -> absl::StatusOr<std::shared_ptr<RegionCopy>> {
              return ServedCopy::Make(context_, std::move(adoption), [this] { return Writer(); });
            },
-           .write = [this] { JoinPrimaryRegion(); },
+           .write =
+               [this] {
+                 context_.host.ChangeRole(RoleKind::kWriter,
+                                          absl::UnavailableError("this region has the newest log"));
+               },
            .step_down = [this](const absl::Status& why) { return StepDown(why); }}) {}
-
-// A region can have two mirrors, and the second must not fence the one that was promoted.
-void MirrorRole::JoinPrimaryRegion() {
-  const auto writes = [](const v1::ComputeStatus& node) {
-    return rpc::RoleOf(node) == RoleKind::kWriter &&
-           (rpc::IsOpen(node) || rpc::PhaseOf(node) == NodePhase::kRecovering);
-  };
-  const bool has_writer = std::ranges::any_of(
-      admin::AskEachWhileLate(AddressesOf(context_.nodes.OtherComputeNodes()), writes),
-      [&](const auto& node) { return node.status.ok() && writes(*node.status); });
-  context_.host.ChangeRole(has_writer ? RoleKind::kReader : RoleKind::kWriter,
-                           absl::UnavailableError("this region has the newest log"));
-}
 
 bool MirrorRole::HasOtherMirror() const {
   const auto nodes = admin::AskRoles(AddressesOf(context_.nodes.OtherComputeNodes()));
@@ -75,8 +66,19 @@ bool MirrorRole::HasOtherMirror() const {
   });
 }
 
+bool MirrorRole::HasWriterInRegion() const {
+  const auto writes = [](const v1::ComputeStatus& node) {
+    const std::optional<NodePhase> phase = rpc::PhaseOf(node);
+    return rpc::RoleOf(node) == RoleKind::kWriter && phase != NodePhase::kFenced &&
+           phase != NodePhase::kFailed;
+  };
+  return std::ranges::any_of(
+      admin::AskEachWhileLate(AddressesOf(context_.nodes.OtherComputeNodes()), writes),
+      [&](const auto& node) { return node.status.ok() && writes(*node.status); });
+}
+
 bool MirrorRole::StepDown(const absl::Status& why) {
-  if (!HasOtherMirror()) return false;
+  if (!HasOtherMirror() && !HasWriterInRegion()) return false;
   context_.host.ChangeRole(RoleKind::kReader, why);
   return true;
 }

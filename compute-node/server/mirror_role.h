@@ -30,11 +30,10 @@ class MirrorRole final : public Role {
   absl::Status UndoReplace(const v1::UndoReplaceRequest& request) override;
 
  private:
-  // Becomes the writer, or a reader if this region has a writer already.
-  void JoinPrimaryRegion();
   // Whether another compute node of this region is a mirror with a volume, or is opening one.
   bool HasOtherMirror() const;
-  // Becomes a reader if so, and returns true.
+  bool HasWriterInRegion() const;
+  // Becomes a reader if either holds, and returns true.
   bool StepDown(const absl::Status& why);
 
   const RoleContext context_;
