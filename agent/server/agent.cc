@@ -200,6 +200,7 @@ absl::Status Agent::WriteLocations(FleetState state, const MachineReport& own) {
 }
 
 absl::Duration Agent::Supervise() {
+  const Instant began = run::Now();
   const FleetState state = exchanger_.State();
   std::vector<std::string> troubles = exchanger_.Troubles();
   const ServerPlan plan = Plan(state, &troubles);
@@ -223,8 +224,11 @@ absl::Duration Agent::Supervise() {
     return server.state() == ServerReport::SERVING || server.kind() == ServerReport::EDGE;
   });
   exchanger_.Publish(std::move(own));
-  if (!supervisor_.is_changing()) return absl::Seconds(1);
-  return absl::Milliseconds(all_serve ? 200 : 40);
+  constexpr absl::Duration kLongestPause = absl::Seconds(1);
+  if (!supervisor_.is_changing()) return kLongestPause;
+  // On a busy machine, quick polls would take the processors from the servers that are starting.
+  return std::clamp(4 * (run::Now() - began), absl::Milliseconds(all_serve ? 200 : 40),
+                    kLongestPause);
 }
 
 absl::Duration Agent::Renew() {
