@@ -22,6 +22,7 @@ PARTS = {
 }
 # A test takes as many slots as cmake/SextantTests.cmake says.
 SLOTS_PER_CORE = 6
+TAIL_CHARACTERS = 1500
 OWN_COMMANDS = "make test-compat, test-frameworks, test-sanitizers, compose-test, package-test and lint-new"
 
 
@@ -40,6 +41,13 @@ class Part:
         slots = os.environ.get("TEST_JOBS") or SLOTS_PER_CORE * len(os.sched_getaffinity(0))
         return subprocess.run(["ctest", "--parallel", str(slots), "--output-on-failure", *self.flags],
                               env={**os.environ, "TEST_SEXTANT_FORBID_WAITS": "1"}, check=False).returncode == 0
+
+    def failures(self) -> list[str]:
+        """The end of each failed test's output, which CTest has printed among hundreds of other lines."""
+        tests = re.findall(r"^\d+/\d+ Test: (.*?)$.*?^Output:\n-+\n(.*?)<end of output>.*?^Test (Pass|Fail)",
+                           self.log.read_text(errors="replace"), re.MULTILINE | re.DOTALL)
+        return [f"--- {name} ended with:\n{output[-TAIL_CHARACTERS:]}" for name, output, verdict in tests
+                if verdict == "Fail"]
 
 
 def count_tests(build: Path, flags: list[str]) -> int:
@@ -68,6 +76,7 @@ def main(arguments: list[str]) -> int:
         began = time.monotonic()
         passed = part.passes()
         all_pass &= passed
+        summary[:0] = [] if passed else part.failures()
         summary.append(f"{'PASSED' if passed else 'FAILED'}: {part.name}, {counts[part.name]} tests in "
                        f"{(time.monotonic() - began) / 60:.1f} minutes")
     if parts:
