@@ -160,7 +160,7 @@ class ShardArchiveTest(ClusterTest):
 
         self.until(archive_status, (True, ""))
         self.sextant("cluster", "kill", "writer", "--database", "shard-1")
-        self.until(archive_status, (False, "shard-1: no writer answers"))
+        self.assertEqual(archive_status(), (False, "shard-1: no writer answers"))
         self.sextant("cluster", "up")
         login = "ann:" + self.json("user", "add", "ann", "--role", "admin")["password"]
         self.sextant("backup", "stop", SEXTANT_LOGIN=login)
