@@ -24,6 +24,7 @@ enum class NodePhase {
   kCutOff,  // a follower that has lost its writer or source
   kChangingRole,
   kReplaced,  // by another region, or by another binlog source
+  kBlocked,   // a writer or mirror that has opened its volume, and cannot commit now
 };
 
 // A member of a protection group, as its writer sees it.
@@ -34,10 +35,10 @@ enum class MemberState {
   kBehind,   // streaming, but lacks records that the writer no longer keeps
   kDamaged,  // holds less than it once acknowledged, or is not the segment it was: not counted
   kNoSpace,  // refuses for want of disk; tried again
-  kLost,     // its node answers and does not have the segment; only in Writer::Progress
+  kLost,     // its node answers and does not have the segment
   kStalled,  // its node is there, and has left a batch, a claim or a probe unanswered for too long
-  kCopied,   // in a copied data directory, and not counted yet; only in Writer::Progress
-  kAhead,    // knows of durable commits that the volume lacks; only in Writer::Progress
+  kCopied,   // in a copied data directory, and not counted yet
+  kAhead,    // knows of durable commits that the volume lacks
 };
 
 namespace internal {
@@ -46,8 +47,8 @@ namespace internal {
 inline constexpr const char* kRoleKindNames[] = {"writer", "reader", "mirror", "binlog-source",
                                                  "binlog-replica"};
 inline constexpr const char* kNodePhaseNames[] = {
-    "waiting", "creating", "recovering", "open",    "fenced",        "failed",
-    "copying", "seeding",  "following",  "cut-off", "changing-role", "replaced"};
+    "waiting", "creating",  "recovering", "open",          "fenced",   "failed", "copying",
+    "seeding", "following", "cut-off",    "changing-role", "replaced", "blocked"};
 inline constexpr const char* kMemberStateNames[] = {
     "down",     "raising-epoch", "streaming", "behind", "damaged",
     "no-space", "lost",          "stalled",   "copied", "ahead"};

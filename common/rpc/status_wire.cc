@@ -25,6 +25,12 @@ std::vector<std::string> NodesBehind(const std::string& address, const v1::Compu
   return {all.begin(), all.end()};
 }
 
+absl::Status CanCommit(const v1::ComputeStatus& status) {
+  if (!status.halt().empty()) return absl::DataLossError(status.halt());
+  if (PhaseOf(status) == NodePhase::kBlocked) return absl::UnavailableError(status.detail());
+  return absl::OkStatus();
+}
+
 absl::Status RefusalIn(const v1::ComputeStatus& status) {
   if (status.has_refusal()) {
     const auto code = static_cast<absl::StatusCode>(status.refusal().code());

@@ -24,8 +24,12 @@ inline std::optional<MemberState> StateOf(const v1::MemberProgress& member) {
   return ParseMemberState(member.state());
 }
 
-// Only a node that leads is ever open: a writer, a mirror or a binlog source.
-inline bool IsOpen(const v1::ComputeStatus& status) { return PhaseOf(status) == NodePhase::kOpen; }
+// Only a node that leads is ever open: a writer, a mirror or a binlog source. It may be blocked.
+inline bool IsOpen(const v1::ComputeStatus& status) {
+  return PhaseOf(status) == NodePhase::kOpen || PhaseOf(status) == NodePhase::kBlocked;
+}
+// The verdict of an open node on itself (Writer::CanCommit).
+absl::Status CanCommit(const v1::ComputeStatus& status);
 inline bool IsOpenAs(const v1::ComputeStatus& status, RoleKind role) {
   return RoleOf(status) == role && IsOpen(status);
 }
