@@ -24,7 +24,7 @@ std::string FaultCluster::WhatIsMissing(bool idle) {
   const auto answer =
       admin::AskComputeNodes({Find(leader_)->listen}, rpc::kStatusTimeout, &poller_)[0];
   if (!answer.ok()) return Text(leader_, ": ", std::string(View(answer.status().message())));
-  if (!rpc::IsOpen(*answer)) {
+  if (rpc::PhaseOf(*answer) != NodePhase::kOpen) {
     FollowTheLead(ComputeEndpoints());
     return Text(leader_, " is ", answer->phase(), ": ", answer->detail());
   }

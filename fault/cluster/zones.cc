@@ -37,10 +37,13 @@ std::string LineOf(const cli::ClusterState& state) {
   const auto answers = admin::AskComputeNodes(endpoints, absl::Milliseconds(500));
   std::map<std::string, char> marks;
   std::string roles;
+  uint64_t epoch = 0;
   for (size_t i = 0; i < answers.size(); ++i) {
     const char* const silence = admin::IsLate(answers[i].status()) ? "unknown" : "away";
     roles += Text(" ", names[i], " ", answers[i].ok() ? answers[i]->phase() : silence);
-    if (answers[i].ok() && rpc::IsOpen(*answers[i])) marks = MarksOf(*answers[i]);
+    if (!answers[i].ok() || !rpc::IsOpen(*answers[i]) || answers[i]->epoch() < epoch) continue;
+    epoch = answers[i]->epoch();
+    marks = MarksOf(*answers[i]);
   }
   std::string line, zone;
   for (const cli::NodeState& node : state.nodes) {
