@@ -7,7 +7,7 @@ sextant_core_library(sextant_fault_core
                              history/producer_history.cc history/registers.cc scenario/binlog_catalogue.cc scenario/catalogue.cc
                              scenario/disk_catalogue.cc scenario/draw.cc scenario/failover_catalogue.cc
                              scenario/operations.cc scenario/partial_catalogue.cc scenario/region_catalogue.cc
-                             scenario/scenario.cc
+                             scenario/scenario.cc history/client_pauses.cc
                      DEPS sextant_base absl::strings absl::time)
 
 # sextant_fault_tools: for tests, too: small disks and damage to files.
@@ -35,7 +35,7 @@ sextant_library(sextant_fault_run RPC
                         cluster/fault_regions.cc cluster/harness.cc cluster/inflict.cc cluster/links.cc cluster/replica_digests.cc
                         cluster/operator_view.cc cluster/preloaded_faults.cc cluster/stage.cc cluster/wholeness.cc cluster/zones.cc
                         report/files.cc report/live_line.cc report/observed_outages.cc report/round.cc report/rules.cc report/verdict.cc
-                        run/liveness_watch.cc run/load_run.cc run/own_tables.cc run/round_player.cc run/run.cc
+                        run/liveness_watch.cc run/load_run.cc run/own_tables.cc run/round_player.cc run/run.cc run/steady_clients.cc
                 ALONE ${SEXTANT_PRELOAD_BYTES}
                 DEPS sextant_status sextant_client sextant_cluster sextant_cluster_client sextant_edge_routes sextant_fault_core
                      sextant_fault_protocols sextant_fault_load sextant_fault_tools sextant_http_client

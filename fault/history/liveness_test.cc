@@ -8,6 +8,7 @@
 #include <functional>
 
 #include "common/base/text.h"
+#include "fault/history/client_pauses.h"
 #include "tests/support/folders.h"
 
 namespace sextant::fault {
@@ -151,6 +152,40 @@ TEST(OutageAlertsTest, AreThoseOfAlertsYml) {
   EXPECT_EQ(ShippedRule("record", "job:sextant_segments_streaming:min")["expr"].as<std::string>(),
             "max by (job) (min by (job, instance) (sum by (job, instance, pg) "
             "(sextant_member_is_streaming)))");
+}
+
+constexpr Nanos kNanosPerSecond = 1'000'000'000;
+
+// The run lasts from second 100 to 140, and another client commits throughout.
+std::vector<Anomaly> PausesOfClientAt(const std::vector<int>& seconds) {
+  ClientCommits busy{"gRPC"}, tested{"MySQL", {}, "no space"};
+  for (int at = 100; at <= 140; ++at) busy.acknowledged.push_back(at * kNanosPerSecond);
+  for (const int at : seconds) tested.acknowledged.push_back(at * kNanosPerSecond);
+  return CheckClientPauses({busy, tested}, 100 * kNanosPerSecond, 140 * kNanosPerSecond,
+                           kLongestClientPause);
+}
+
+TEST(ClientPausesTest, FifteenSecondsAreAllowed) {
+  EXPECT_TRUE(PausesOfClientAt({115, 130}).empty());
+  EXPECT_TRUE(PausesOfClientAt({110, 125}).empty());
+}
+
+TEST(ClientPausesTest, ALongerPauseOfOneKindFailsWhereverItLies) {
+  for (const auto& seconds : {std::vector{116, 130}, {110, 126}, {110, 124}}) {
+    const std::vector<Anomaly> found = PausesOfClientAt(seconds);
+    ASSERT_EQ(found.size(), 1u);
+    EXPECT_EQ(found[0].kind, "client-pause");
+    EXPECT_EQ(found[0].detail, "no commit through MySQL for 16 s; last error: no space");
+  }
+  EXPECT_EQ(PausesOfClientAt({}).size(), 1u);
+}
+
+TEST(ClientPausesTest, OnlyCommitsThatBeganDuringTheFaultCountAsWritten) {
+  const std::vector<ClientCommits> clients = {{"gRPC", {1, 11, 13, 14, 15}}, {"HTTP", {2, 12, 16}}};
+  EXPECT_TRUE(HaveAllWritten(clients, /*since=*/10, /*row_bytes=*/100, 399));
+  EXPECT_FALSE(HaveAllWritten(clients, /*since=*/10, /*row_bytes=*/100, 400));
+  EXPECT_FALSE(HaveAllWritten(clients, /*since=*/12, /*row_bytes=*/100, 0)) << "HTTP has none";
+  EXPECT_FALSE(HaveAllWritten(clients, /*since=*/20, /*row_bytes=*/100, 0));
 }
 
 }  // namespace

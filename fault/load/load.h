@@ -32,6 +32,7 @@ class RegisterStore;
 struct LoadDoor {
   OpenStream open;
   std::vector<std::string> writers;  // where those that lead, or may lead, have it
+  std::string name;
 };
 
 struct LoadOptions {
@@ -74,6 +75,7 @@ class Load {
   explicit Load(LoadOptions options);
   ~Load();
 
+  const LoadOptions& options() const { return options_; }
   void Start();
   // Waits for requests under way; those of clients without an answer for minutes are given up.
   void Stop();

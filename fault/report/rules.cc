@@ -46,6 +46,7 @@ std::vector<RuleText> RuleTexts() {
       {Rule::kOutagesShow,
        "Within 15 s, either commits and reads succeed, or the status and an alert name the cause.",
        {"silent-outage", "looks-healthy"}},
+      {Rule::kAllClientsCommit, "Every kind of client commits within 15 s.", {"client-pause"}},
       {Rule::kWriterStays, "The writer keeps its place.", {"needless-failover"}},
       {Rule::kOperations,
        "Every operation succeeds, and each restored or exported copy has the right commits.",

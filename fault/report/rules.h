@@ -25,6 +25,7 @@ enum class Rule {
   kCommitsWait,
   kCommitsResume,
   kOutagesShow,
+  kAllClientsCommit,
   kWriterStays,
   kOperations,
   kChanges,

@@ -65,7 +65,14 @@ absl::Duration RoundPlayer::Patience() const {
   return round_.anomalies.empty() ? options_.patience : kLittlePatience;
 }
 
+void RoundPlayer::ExpectAllClients(uint64_t bytes) {
+  if (steady_ == nullptr || !round_.anomalies.empty()) return;
+  round_.checked.insert(Rule::kAllClientsCommit);
+  round_.anomalies = steady_->AwaitCommits(bytes, options_.max_client_pause);
+}
+
 void RoundPlayer::ExpectPromises(const Step& step) {
+  ExpectAllClients(scenario_.needs.small_disk_bytes);
   // Some may have been under way when the fault came: more than there are clients must follow.
   const int64_t more = options_.clients + 2;
   if (scenario_.promises.commits_go_on) {
@@ -164,12 +171,19 @@ absl::Status RoundPlayer::Play(int number, uint64_t seed) {
   Expect("no-commits", &Load::commits, options_.commits_before);
   ExpectCollection();
   SleepUntil(round_.began + absl::ToInt64Nanoseconds(options_.duration * 0.3));
+  if (scenario_.promises.all_clients_commit) {
+    const uint64_t row_bytes = scenario_.needs.small_disk_bytes > 0 ? 256 << 10 : 16;
+    steady_ = std::make_unique<SteadyClients>(load_.options(), row_bytes);
+    ExpectAllClients(/*bytes=*/0);  // The fault has to meet open sessions.
+  }
   const absl::Status status = PlayFaults(plan);
   if (status.ok()) {
     live_->SetDoing("after");
     Expect("commits-do-not-resume", &Load::commits, 10);
     SleepUntil(round_.healed + absl::ToInt64Nanoseconds(options_.duration * 0.3));
+    ExpectAllClients(/*bytes=*/0);
   }
+  steady_.reset();
   liveness_->Finish(&round_);
   load_.Stop();
   round_.ended = MonotonicNow();

@@ -11,6 +11,7 @@
 #include "fault/report/verdict.h"
 #include "fault/run/liveness_watch.h"
 #include "fault/run/run.h"
+#include "fault/run/steady_clients.h"
 
 namespace sextant::fault {
 
@@ -31,6 +32,7 @@ class RoundPlayer {
   // Waits until `counter` has grown by `more`; otherwise what was promised is broken: an anomaly.
   void Expect(const char* kind, int64_t (Load::*counter)() const, int64_t more);
   void ExpectPromises(const Step& step);
+  void ExpectAllClients(uint64_t bytes);
   // That any compute node reports.
   uint64_t HighestEpoch() const;
   // Waits for it: the faults are to meet a volume whose log does not reach back to its beginning.
@@ -48,6 +50,7 @@ class RoundPlayer {
   Load load_;
   std::unique_ptr<LiveLine> live_;
   std::unique_ptr<LivenessWatch> liveness_;
+  std::unique_ptr<SteadyClients> steady_;
   uint64_t first_epoch_ = 0;                  // when the faults began
   std::map<size_t, JournalEntry> inflicted_;  // by step
   Evidence evidence_;

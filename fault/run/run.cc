@@ -62,6 +62,7 @@ class Run {
     cluster.directory = options_.directory + "/cluster";
     cluster.has_links = scenario_.needs.links;
     cluster.has_disks = scenario_.needs.disks;
+    if (scenario_.needs.small_disk_bytes > 0) cluster.disk_bytes = scenario_.needs.small_disk_bytes;
     cluster.has_caches = scenario_.needs.caches;
     cluster.has_preload = scenario_.needs.preload;
     cluster.has_standby = scenario_.needs.standby;
@@ -127,11 +128,12 @@ class Run {
       load.writers = load.readers = stage_->ComputeEndpoints();
       load.writers_move = true;
     }
-    if (options_.has_doors) {
+    if (options_.has_doors || scenario_.promises.all_clients_commit) {
       load.doors = {
-          {OpenOverGrpc, load.writers},
-          {OpenOverHttp, stage_->ListenerAddresses(&cli::NodeState::http, load.writers)},
-          {OpenOverMysql, stage_->ListenerAddresses(&cli::NodeState::mysql, load.writers)}};
+          {OpenOverGrpc, load.writers, "gRPC"},
+          {OpenOverHttp, stage_->ListenerAddresses(&cli::NodeState::http, load.writers), "HTTP"},
+          {OpenOverMysql, stage_->ListenerAddresses(&cli::NodeState::mysql, load.writers),
+           "MySQL"}};
     }
     if (options_.has_engine && !stage_->is_binlog()) {
       const std::vector<std::string> endpoints = stage_->ComputeEndpoints();

@@ -7,6 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "fault/history/client_pauses.h"
 #include "fault/report/files.h"
 #include "fault/report/round.h"
 #include "fault/scenario/scenario.h"
@@ -25,6 +26,7 @@ struct RunOptions {
   // long.
   absl::Duration patience = absl::Seconds(120);
   absl::Duration max_pause = absl::Seconds(30);  // without a commit
+  absl::Duration max_client_pause = kLongestClientPause;
   bool has_doors = false;                  // clients come by gRPC, HTTP and MySQL's protocol, too
   bool has_engine = false;                 // two more clients are an engine on the log service
   bool keeps_cluster = false;              // its data, where all is explained

@@ -17,10 +17,6 @@ const Topology::Zone& PickZone(const Topology& topology, Prng* prng) {
   return topology.zones[prng->Below(topology.zones.size())];
 }
 
-Plan AzOutage(const Topology& topology, absl::Duration span, Prng* prng) {
-  return Throughout(span, {.fault = Fault::kKill, .targets = PickZone(topology, prng).nodes});
-}
-
 Plan AzPlusOne(const Topology& topology, absl::Duration span, Prng* prng) {
   Names targets = PickZone(topology, prng).nodes;
   Names left = topology.StorageNodes();
@@ -252,6 +248,10 @@ std::vector<Scenario> ScenariosOfLinks() {
 }
 
 }  // namespace
+
+Plan AzOutage(const Topology& topology, absl::Duration span, Prng* prng) {
+  return Throughout(span, {.fault = Fault::kKill, .targets = PickZone(topology, prng).nodes});
+}
 
 Plan WriterKill(const Topology& topology, absl::Duration span, Prng* prng) {
   return {

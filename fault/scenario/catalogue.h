@@ -13,6 +13,7 @@ std::vector<Scenario> PartialScenarios();
 std::vector<Scenario> BinlogScenarios();
 std::vector<Scenario> RegionScenarios();
 
+Plan AzOutage(const Topology& topology, absl::Duration span, Prng* prng);
 // The writer dies, and comes back.
 Plan WriterKill(const Topology& topology, absl::Duration span, Prng* prng);
 // The writer dies, and a reader takes its place.

@@ -109,6 +109,19 @@ const Names kSmallTables = {"--collect-log",      "256KiB", "--log-memtable", "2
 // So that what was left behind is let go of at once, and what is flipped is no garbage by then.
 const Names kKeepNoHistory = {"--retain-s", "0", "--reader-hold-s", "0"};
 
+constexpr Needs kSmallDisks{.disks = true, .small_disk_bytes = 256 << 20};
+constexpr Promises kTolerated{.commits_go_on = true, .all_clients_commit = true};
+// The defaults would take most of such a disk.
+const Names kSmallReserve = {"--disk-reserve", "32MiB",           "--log-memtable",
+                             "4MiB",           "--page-memtable", "4MiB"};
+
+// Half of its reserve is left, so the node refuses batches and still answers.
+Plan OneDiskFull(const Topology& topology, absl::Duration span, Prng* prng) {
+  return Throughout(span, {.fault = Fault::kFillDisk,
+                           .targets = {PickOf(topology.StorageNodes(), prng)},
+                           .left = 16 << 20});
+}
+
 }  // namespace
 
 std::vector<Scenario> DiskScenarios() {
@@ -144,6 +157,10 @@ std::vector<Scenario> DiskScenarios() {
        "when space is freed.",
        RestartOnFullDisks,
        {.disks = true}},
+      {"small-disks-full", "One disk is full, and clients write more than the others hold.",
+       OneDiskFull, kSmallDisks, kTolerated, kSmallReserve},
+      {"small-disks-zone", "A zone is down, and clients write more than the other disks hold.",
+       AzOutage, kSmallDisks, kTolerated, kSmallReserve},
       {"power-loss",
        "All storage nodes lose power and all unsynced data.",
        ZoneAndPowerLoss,

@@ -31,6 +31,16 @@ Plan CutOffFromStorage(const Topology& topology, absl::Duration span, Prng* prng
                    topology.readers);
 }
 
+Plan CutOffWithZone(const Topology& topology, absl::Duration span, Prng* prng) {
+  std::vector<std::string> zone = topology.zones[prng->Below(topology.zones.size())].nodes;
+  zone.push_back(topology.writer);
+  return Succeeded({.fault = Fault::kPartition,
+                    .targets = zone,
+                    .others = topology.AllBut(zone),
+                    .lasting = span},
+                   topology.readers);
+}
+
 // Storage nodes hear it, so that nobody takes its place.
 Plan CutOffFromReaders(const Topology& topology, absl::Duration span, Prng*) {
   return Throughout(
@@ -74,6 +84,11 @@ std::vector<Scenario> FailoverScenarios() {
        "A zone dies with the writer and a reader in it: the other reader takes over, on four of "
        "six copies.",
        ZoneLost, kByThemselves},
+      {"failover-zone-cut-off",
+       "Only clients reach the writer's zone: every kind of client moves to the new writer.",
+       CutOffWithZone,
+       kOverLinks,
+       {.all_clients_commit = true}},
       {"readers-cut-off",
        "No reader reaches the writer: no failover happens, and commits continue.",
        CutOffFromReaders,

@@ -98,6 +98,7 @@ struct Needs {
   bool edge = false;        // an edge in front of them, which clients go to instead
   bool preload = false;     // the library with which servers fail halfway
   bool caches = false;      // the disks have a volatile write cache, which takes FUSE
+  uint64_t small_disk_bytes = 0;  // If set, each fault lasts until more than this is written.
   // Not 0: the traditional path instead, a source and so many replicas, and no storage nodes.
   int replicas = 0;
   int semi_sync_acks = 0;  // replicas that a commit there waits for
@@ -111,7 +112,8 @@ struct Promises {
   bool commits_wait = false;  // none is answered between a fault and its mending
   // Each fault lasts until commits and reads succeed, or the status and an alert name the cause.
   bool ends_or_shows = false;
-  bool writer_stays = false;  // no other node takes its place
+  bool writer_stays = false;        // no other node takes its place
+  bool all_clients_commit = false;  // by the rule of history/client_pauses.h
 };
 
 struct Scenario {

@@ -99,6 +99,26 @@ TEST(ScenarioTest, PromisesAreKeepable) {
   }
 }
 
+TEST(ScenarioTest, AllClientsMustCommitOnlyWithFourMembersAndAComputeNode) {
+  for (const Scenario& scenario : Scenarios()) {
+    SCOPED_TRACE(scenario.name);
+    if (!scenario.promises.all_clients_commit) {
+      EXPECT_EQ(scenario.needs.small_disk_bytes, 0u) << "no client would fill the disks";
+      continue;
+    }
+    for (uint64_t seed = 1; seed <= 50; ++seed) {
+      Prng prng(seed);
+      std::set<std::string> harmed;
+      for (const Step& step : scenario.plan(Six(), kSpan, &prng)) {
+        if (step.fault != Fault::kSucceed) harmed.insert(step.targets.begin(), step.targets.end());
+      }
+      EXPECT_EQ(harmed.erase("writer") == 1, scenario.needs.fails_over);
+      EXPECT_LE(harmed.size(), 2u);
+      for (const std::string& node : harmed) EXPECT_TRUE(node.starts_with("az")) << node;
+    }
+  }
+}
+
 TEST(ScenarioTest, NoNodeIsKilledWhileItIsDead) {
   for (const char* name : {"kill-random", "pause-random", "storm"}) {
     for (uint64_t seed = 1; seed <= 200; ++seed) {

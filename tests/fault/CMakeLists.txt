@@ -12,7 +12,7 @@ sextant_cases(fault_scenarios_test USES machine MATCHING EverythingTest.AllFeatu
 sextant_cases(fault_scenarios_test LONG MATCHING AllFeaturesWork ShardFaultsTest MachineChangesTest BranchFaultsTest
               RecordFaultsTest FileDamageTest OutageTest
               "PlantedBugTest.(AckBeforeSyncIsSeenInAPowerCut|AVolume|Answers)" "FaultLoadTest.(ItWorks|Deletes)"
-              "IsExplained/(region|edge|binlog|partition|failover|disk|disks|slow|power)_"
+              "IsExplained/(region|edge|binlog|partition|failover|disk|disks|small|slow|power)_"
               "IsExplained/(az_plus_one|all_six|kill_random|pause_random|storm|writer_kill|zombie_writer|reader_kill)"
               "IsExplained/(promotion|crash_points|flapping_node|rolling_restart|readers_cut_off|connection_resets)"
               "IsExplained/(bit_flips|damaged_tables|silent_connection|hung_disk|stopped_thread|clock_step)")

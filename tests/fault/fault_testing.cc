@@ -22,6 +22,7 @@ fault::RunOptions ShortRun(const std::string& directory) {
   options.directory = directory;
   options.duration = absl::Seconds(3);
   options.max_pause = options.patience;
+  options.max_client_pause = options.patience / 2;
   options.seed = static_cast<uint64_t>(NumberFromEnvironment("SEXTANT_SEED", 1));
   options.rounds = NumberFromEnvironment("SEXTANT_ROUNDS", 1);
   options.say = [](const std::string& line) { std::cout << line << std::endl; };

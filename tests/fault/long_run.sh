@@ -39,6 +39,9 @@ for scenario in region-promotion region-link region-zone region-failover region-
   edge-promotion edge-lost edge-routes; do
   play "$scenario" 20 6
 done
+play failover-zone-cut-off 20 3
+play small-disks-full 5 3
+play small-disks-zone 5 3
 play rolling-restart 10 4
 play everything 24 1 # its rounds take as long as their operations
 play machines 20 1
