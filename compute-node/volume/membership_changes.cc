@@ -141,19 +141,22 @@ MembershipChanges::Plan MembershipChanges::PlanReplacements() {
   std::set<std::string> unknown;  // members without an address, which count as down
   Plan plan;
   const Writer& writer = state_.writer();
+  const Members& members = writer.members();
   std::vector<quorum::SlotSet> healthy;  // by PG
   for (const volume::Membership& group : writer.memberships()) {
     const PgId pg(static_cast<uint32_t>(healthy.size()));
     quorum::SlotSet& slots = healthy.emplace_back();
     for (const quorum::Slot slot : group.ActiveSlots()) {
-      const MemberState state = writer.Member({pg, slot}).state;
-      if (IsReachable(state)) slots.Insert(slot);
+      const bool is_away = members.IsAway({pg, slot});
+      if (!is_away && members.IsTrusted({pg, slot})) slots.Insert(slot);
       const volume::Member& member = group.members[slot];
       if (!streams_.NodeNamed(member.node) && unknown.insert(member.node).second) {
         nodes.push_back({member});
       }
       const bool is_lost = writer.IsLost({pg, slot});
-      if (!is_lost && state != MemberState::kStalled) continue;
+      // A segment that is yet to be made says nothing about its node.
+      if (!is_lost && (!is_away || members.Progress({pg, slot}).state == MemberState::kDown))
+        continue;
       const std::optional<NodeIndex> node = streams_.NodeOf({pg, slot});
       if (node && is_lost) nodes[node->value()].lost.insert(pg);
       if (node && !is_lost) nodes[node->value()].is_up = false;

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "common/base/text.h"
 #include "common/rpc/clock.h"
 #include "common/rpc/logging.h"
 #include "spdlog/spdlog.h"
@@ -35,8 +36,47 @@ void ReadHolds::Tick(Instant now) {
   held_log_.Note(writer.vdl(), writer.counters().redo_bytes, now);
   history_.Tick();
   MoveHold(now);
+  KeepBudget(now);
   CheckHeldBytes();
   points_.AddGracePoint(writer.vdl(), now);
+}
+
+// The log is collected from its start, so among reads only the end of the oldest gains room.
+void ReadHolds::KeepBudget(Instant now) {
+  Writer& writer = state_.writer();
+  const LogBudget budget = writer.Budget();
+  const uint64_t inherited = writer.members().inherited_log_bytes();
+  const auto floor_for = [this](uint64_t bytes, uint64_t earlier_bytes) {
+    return std::min(held_log_.OldestWithin(bytes, earlier_bytes),
+                    points_.LowestGrace().value_or(Lsn()));
+  };
+  for (const std::string& node :
+       writer.LimitMemberHolds(floor_for(budget.for_members, inherited))) {
+    NoteEnded(Text("storage node ", node, ", which will have to copy pages"), now);
+  }
+  // After an opening, holders get time to show how little of the inherited log they need.
+  const Lsn floor = floor_for(budget.for_reads, now < readers_return_by_ ? 0 : inherited);
+  if (floor <= writer.pgmrpl()) return;
+  const auto note_if_below = [&](std::optional<Lsn> hold, const std::string& holder) {
+    if (hold && *hold < floor) NoteEnded(holder, now);
+  };
+  note_if_below(TimeTravelFrom(), "the whole period of time travel");
+  note_if_below(points_.LowestOpen(), "the oldest snapshot, of a read, a mirror or the archive");
+  note_if_below(followers_.LowestHold(), Text("a read at ", followers_.NamesHolding(floor)));
+  note_if_below(for_consumers_, "the consumer or branch that is furthest behind");
+  // One read point stands for many holders, and the younger ones keep what they have.
+  writer.OpenReadPoint(floor);
+  writer.LimitReadHolds(floor);
+  MoveHold(now);
+  writer.CloseReadPoint(floor);
+}
+
+// The period of time travel is cut with every tick, and a member's hold ends group by group.
+void ReadHolds::NoteEnded(const std::string& holder, Instant now) {
+  std::erase_if(noted_at_,
+                [now](const auto& note) { return now - note.second >= absl::Minutes(1); });
+  if (!noted_at_.try_emplace(holder, now).second) return;
+  ended_.push_back(Text("disks are nearly full, so the log is no longer kept for ", holder));
 }
 
 void ReadHolds::HoldFor(Lsn read_point) {
@@ -48,10 +88,13 @@ void ReadHolds::KeepForConsumers(std::optional<Lsn> from) {
   if (from && state_.has_writer() && !state_.is_shut_down()) HoldFor(*from);
 }
 
+std::optional<Lsn> ReadHolds::TimeTravelFrom() const {
+  return history_.RetainedFrom(held_log_.NewestBefore(state_.options().retain));
+}
+
 // What is kept whether anything reads it or not.
 std::optional<Lsn> ReadHolds::RetainedFrom() const {
-  const std::optional<Lsn> for_time_travel =
-      history_.RetainedFrom(held_log_.NewestBefore(state_.options().retain));
+  const std::optional<Lsn> for_time_travel = TimeTravelFrom();
   if (!for_consumers_) return for_time_travel;
   return std::min(*for_consumers_, for_time_travel.value_or(*for_consumers_));
 }
@@ -105,7 +148,6 @@ void ReadHolds::EndReadsBelow(Lsn oldest) {
 }
 
 void ReadHolds::CheckHeldBytes() {
-  held_log_.Forget(state_.writer().pgmrpl());
   HeldLog::Held held;
   const std::optional<Lsn> lowest = LowestRead();
   if (lowest) held = held_log_.Above(*lowest);

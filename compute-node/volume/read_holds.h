@@ -1,11 +1,16 @@
 // ReadHolds: decides how far PGMRPL is held back for readers, time travel and consumers, ends reads
 // that are too old, and notices reads that keep much redo from being collected. The views of this
-// node hold PGMRPL themselves (pages/open_read_points.h).
+// node hold PGMRPL themselves (pages/open_read_points.h). It ends every hold that exceeds the
+// LogBudget, those of members too.
 //
 // Thread-safety: every method needs the volume's mutex.
 #pragma once
 
+#include <map>
 #include <optional>
+#include <string>
+#include <utility>
+#include <vector>
 
 #include "common/base/instant.h"
 #include "compute-node/pages/open_read_points.h"
@@ -32,9 +37,14 @@ class ReadHolds {
   HeldLog::Held HeldAbove(Lsn read_point) const { return held_log_.Above(read_point); }
   // The caller logs it after it has released the mutex.
   ReadsWarning TakeWarning();
+  // Likewise, a sentence for each hold that the budget has ended.
+  std::vector<std::string> TakeEnded() { return std::exchange(ended_, {}); }
 
  private:
+  void KeepBudget(Instant now);
+  void NoteEnded(const std::string& holder, Instant now);
   void MoveHold(Instant now);
+  std::optional<Lsn> TimeTravelFrom() const;
   std::optional<Lsn> RetainedFrom() const;
   std::optional<Lsn> LowestRead() const;
   Lsn OldestToHold() const;
@@ -51,6 +61,8 @@ class ReadHolds {
   HeldLog held_log_;
   HeldLogAlarm alarm_;
   ReadsWarning warning_;
+  std::vector<std::string> ended_;
+  std::map<std::string, Instant> noted_at_;  // by holder
 };
 
 }  // namespace sextant::compute

@@ -121,10 +121,9 @@ std::vector<NodeIndex> WriterReads::CompleteNodes(const ReadGrant& grant) {
     const MemberAddress address{grant.segment.pg, slot};
     const std::optional<NodeIndex> node = streams_.NodeOf(address);
     if (!node) continue;
-    const MemberProgress member = state_.writer().Member(address);
-    // Pages take another connection than redo, so a stalled member may still serve them.
-    const bool may_answer = IsReachable(member.state) || member.state == MemberState::kStalled;
-    if (may_answer && member.scl >= grant.pg_lsn) nodes.push_back(*node);
+    const Members& members = state_.writer().members();
+    const bool is_complete = members.Progress(address).scl >= grant.pg_lsn;
+    if (is_complete && members.MayServePages(address)) nodes.push_back(*node);
   }
   return nodes;
 }

@@ -40,6 +40,12 @@ absl::Status FencedError(const RecoveredVolume& recovered) {
            " after epoch ", recovered.epoch.value(), "; this node is no longer the writer"));
 }
 
+void LogVerdict(const absl::Status& verdict) {
+  if (verdict.ok()) return spdlog::info("this node can commit again");
+  spdlog::log(absl::IsDataLoss(verdict) ? spdlog::level::err : spdlog::level::warn,
+              "this node cannot commit: {}", std::string(verdict.message()));
+}
+
 }  // namespace
 
 // What a step leaves to be done after the mutex is released.
@@ -173,6 +179,7 @@ void WriterVolume::Tick() {
   if (options_.node_source != nullptr || !options_.holders.empty()) FollowNodes();
   Effects effects;
   ReadsWarning warning;
+  std::vector<std::string> ended_holds;
   std::function<void()> tell_must_reopen;
   WriterState::Lock lock = state_.lock();
   if (state_.is_shut_down()) return;
@@ -181,12 +188,11 @@ void WriterVolume::Tick() {
     state_.writer().Tick(now, /*is_stuck=*/!run::StuckParts().empty());
     holds_.Tick(now);
     warning = holds_.TakeWarning();
+    ended_holds = holds_.TakeEnded();
     growth_.EndWaits(&effects.growth_answers);
     if (!state_.writer().IsIdle() || std::exchange(head_at_tick_, head()) != head()) busy_at_ = now;
-    if (std::string halt = state_.writer().halt(); halt != reported_halt_) {
-      if (!halt.empty()) spdlog::error("{}", halt);
-      reported_halt_ = std::move(halt);
-    }
+    const absl::Status verdict = state_.writer().CanCommit(now);
+    if (std::exchange(reported_verdict_, verdict) != verdict) LogVerdict(verdict);
     if (state_.writer().must_reopen()) tell_must_reopen = tell_must_reopen_;
   } else {
     Opening& opening = state_.opening();
@@ -200,6 +206,10 @@ void WriterVolume::Tick() {
   const bool is_idle = now - busy_at_ >= kIdleAfter;
   FinishStep(std::move(lock), &effects);
   Log(warning, options_.name_sessions);
+  for (const std::string& text : ended_holds) {
+    spdlog::warn("{}", text);
+    if (options_.on_hold_ended) options_.on_hold_ended(text);
+  }
   if (tell_must_reopen) tell_must_reopen();
   timers_.After(options_.tick * (is_idle ? kIdleTickFactor : 1), [this] { Tick(); });
 }
@@ -335,6 +345,7 @@ VolumeStatus WriterVolume::status(uint32_t max_pgs) const {
   }
   const Writer& writer = state_.writer();
   status.opening_time = state_.opened_at() - started_at_;
+  status.verdict = writer.CanCommit(rpc::SteadyNow());
   status.geometry = writer.geometry();
   status.progress = writer.Progress(std::min(max_pgs, kGroupsPerLock));
   if (status.phase == VolumePhase::kOpen && !status.progress.growth.empty()) {
@@ -389,6 +400,12 @@ volume::Geometry WriterVolume::geometry() const {
 HeldLog::Held WriterVolume::HeldAbove(Lsn read_point) const {
   const WriterState::Lock lock = state_.lock();
   return holds_.HeldAbove(read_point);
+}
+
+absl::Status WriterVolume::CanCommit() const {
+  RETURN_IF_ERROR(CheckOpen());
+  const WriterState::Lock lock = state_.lock();
+  return state_.writer().CanCommit(rpc::SteadyNow());
 }
 
 absl::Status WriterVolume::CheckAppend(uint64_t bytes, const std::vector<PageNo>& pages) const {

@@ -52,6 +52,7 @@ struct VolumeStatus {
   VolumeId volume;              // {0} while unknown
   absl::Duration opening_time;  // so far, or in all
   // When open (or fenced):
+  absl::Status verdict;  // Writer::CanCommit
   volume::Geometry geometry;
   std::vector<volume::Membership> memberships;
   WriterProgress progress;
@@ -93,6 +94,8 @@ class WriterVolume final : public ServedVolume {
   absl::Status CheckOpen() const override { return state_.CheckOpen(); }
   // The same, and FAILED_PRECONDITION on a mirror, which takes no writes of its own region.
   absl::Status CheckWrites() const { return state_.CheckWrites(); }
+  // As CheckOpen, and then Writer::CanCommit.
+  absl::Status CanCommit() const;
   // Lists the first `max_pgs` protection groups.
   VolumeStatus status(uint32_t max_pgs = UINT32_MAX) const;
   std::vector<StorageStreams::AckTimes> AckTimes() const { return streams_.AllAckTimes(); }
@@ -223,7 +226,7 @@ class WriterVolume final : public ServedVolume {
 
   WriterState state_;  // its mutex guards what follows
   Instant next_opening_report_;
-  std::string reported_halt_;
+  absl::Status reported_verdict_;
   Instant busy_at_;  // the last tick that saw work
   Lsn head_at_tick_;
   std::function<void()> tell_must_reopen_;

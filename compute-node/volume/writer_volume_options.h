@@ -88,6 +88,8 @@ struct WriterVolumeOptions {
   std::function<void(absl::Duration)> on_grown;    // protection groups added, one step
   // For the log: whose reads on this node hold redo. On the timers' thread; may ask the volume.
   std::function<std::string()> name_sessions;
+  // For events: a hold on the log has ended for want of room. On the timers' thread; may be empty.
+  std::function<void(const std::string&)> on_hold_ended;
   // For who judges the machines: after each of their inputs, with the volume's mutex held. There is
   // a writer once the volume is open. May be empty.
   std::function<void(const Opening&, const Writer*)> on_step;

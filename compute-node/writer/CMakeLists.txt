@@ -1,7 +1,7 @@
 # sextant_writer: the writer's machines, pure.
 sextant_core_library(sextant_writer
   SOURCES ack_tracker.cc admissions.cc writer_copies.cc commit_queue.cc durability_tracker.cc growth.cc held_log.cc log_buffer.cc
-          lsn_allocator.cc member_sessions.cc membership_changer.cc read_points.cc shipper.cc stand_ins.cc
+          lsn_allocator.cc log_budget.cc members.cc membership_changer.cc read_points.cc shipper.cc stand_ins.cc
           writer.cc writer_growth.cc writer_members.cc writer_membership.cc writer_room.cc writer_terms.cc writer_tick.cc
   ALONE epoch_guard.cc # a mutant replaces it
   DEPS sextant_recovery)

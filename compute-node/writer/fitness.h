@@ -1,36 +1,53 @@
-// Fitness: whether a writer can do its work, and so may keep readers from taking over. Core.
+// Fitness: whether a writer's members and threads let it commit. Core.
 //
-// A writer is unfit while some group is blocked, or while its process has a stuck thread. It gives
-// life signs for a grace period even then, in which a reconnection may cure it.
+// An obstacle counts after a grace period, in which a reconnection may remove it. The verdict
+// expires unless ticks renew it, because the thread that would notice a fault can be stuck too.
 #pragma once
 
 #include <optional>
 #include <set>
 
+#include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "common/base/ids.h"
 #include "common/base/instant.h"
+#include "common/base/text.h"
 #include "common/log/lsn.h"
 
 namespace sextant::compute {
 
 class Fitness {
  public:
+  static constexpr absl::Duration kLifetime = absl::Seconds(3);
+
   explicit Fitness(absl::Duration grace) : grace_(grace) {}
 
-  // A group is blocked if the members that are neither down nor stalled are no write quorum.
-  void SetBlocked(PgId pg, bool is_blocked) {
-    is_blocked ? void(blocked_.insert(pg)) : void(blocked_.erase(pg));
+  // Says whether a write quorum of the group answers, and whether one takes commits.
+  void SetGroup(PgId pg, bool answers, bool takes_commits) {
+    answers ? void(blocked_.erase(pg)) : void(blocked_.insert(pg));
+    takes_commits ? void(incomplete_.erase(pg)) : void(incomplete_.insert(pg));
   }
-  // `now` is StallWatch's running time.
-  void Tick(Instant now, bool is_stuck, Lsn vdl, Lsn head) {
-    now_ = now;
-    if (blocked_.empty() && !is_stuck) fit_at_ = now;
-    if (vdl == head || vdl != vdl_) progressed_at_ = now;
+  // `running_time` is StallWatch's.
+  void Tick(Instant now, Instant running_time, bool is_stuck, Lsn vdl, Lsn head) {
+    expires_at_ = now + kLifetime;
+    now_ = running_time;
+    if (blocked_.empty() && !is_stuck) fit_at_ = now_;
+    if (incomplete_.empty()) complete_at_ = now_;
+    if (vdl == head || vdl != vdl_) progressed_at_ = now_;
     vdl_ = vdl;
   }
 
-  bool MayGiveLifeSigns() const { return now_ - fit_at_ < grace_; }
+  // See Writer::CanCommit.
+  absl::Status Verdict(Instant now) const {
+    if (now >= expires_at_) return absl::UnavailableError("its timer has stopped");
+    if (now_ - fit_at_ >= grace_) {
+      if (blocked_.empty()) return absl::UnavailableError("a thread is stuck");
+      return absl::UnavailableError(Text("too few members of pg ", *blocked_.begin(), " answer"));
+    }
+    if (now_ - complete_at_ < grace_) return absl::OkStatus();
+    return absl::ResourceExhaustedError(
+        Text("too few members of pg ", *incomplete_.begin(), " are complete and have space"));
+  }
   std::optional<PgId> blocked_group() const {
     return blocked_.empty() ? std::nullopt : std::optional(*blocked_.begin());
   }
@@ -39,9 +56,10 @@ class Fitness {
 
  private:
   const absl::Duration grace_;
-  std::set<PgId> blocked_;
+  std::set<PgId> blocked_, incomplete_;
   Lsn vdl_;
-  Instant now_, fit_at_, progressed_at_;
+  Instant expires_at_ = Instant() + kLifetime;
+  Instant now_, fit_at_, complete_at_, progressed_at_;  // in running time
 };
 
 }  // namespace sextant::compute

@@ -12,6 +12,7 @@
 #include <algorithm>
 #include <array>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "absl/time/time.h"
@@ -25,14 +26,18 @@ class HeldByAll {
  public:
   struct Member {
     quorum::Slot slot = 0;
-    bool is_here = false;  // it streams, and what it acknowledges counts
+    bool is_here = false;  // it is not away (members.h)
     Lsn scl;               // the last known; Lsn{0}: not known
   };
 
   explicit HeldByAll(absl::Duration max_absence) : max_absence_(max_absence) {}
 
-  // One that is new is waited for from now on, one that is left out no more.
-  void Update(const std::vector<Member>& members, Instant now) {
+  // One that is new is waited for from now on, one that is left out no more. Nothing is held below
+  // `floor`, and the rest is of no use to an absent member below it. Returns whom it has passed.
+  std::vector<quorum::Slot> Update(const std::vector<Member>& members, Instant now,
+                                   Lsn floor = Lsn()) {
+    const Lsn last_floor = std::exchange(floor_, std::max(floor_, floor));
+    std::vector<quorum::Slot> passed;
     std::array<std::optional<Instant>, quorum::kMaxSlots> last_here;
     bool is_waited_for = false;
     Lsn lowest{UINT64_MAX};
@@ -40,11 +45,14 @@ class HeldByAll {
       const Instant seen = member.is_here ? now : last_here_[member.slot].value_or(now);
       last_here[member.slot] = seen;
       if (now - seen > max_absence_) continue;
+      if (last_floor <= member.scl && member.scl < floor_) passed.push_back(member.slot);
+      if (member.scl < floor_ && !member.is_here) continue;
       is_waited_for = true;
       lowest = std::min(lowest, member.scl);
     }
     last_here_ = last_here;
-    if (is_waited_for) lsn_ = std::max(lsn_, lowest);
+    if (is_waited_for) lsn_ = std::max({lsn_, lowest, floor_});
+    return passed;
   }
   // Another member has come to this slot, or none.
   void Reset(quorum::Slot slot) { last_here_[slot].reset(); }
@@ -53,7 +61,7 @@ class HeldByAll {
  private:
   absl::Duration max_absence_;
   std::array<std::optional<Instant>, quorum::kMaxSlots> last_here_;  // by slot, of members
-  Lsn lsn_;
+  Lsn lsn_, floor_;
 };
 
 }  // namespace sextant::compute

@@ -82,5 +82,21 @@ TEST(HeldByAll, WithNobodyLeftNothingMoves) {
   EXPECT_EQ(held.lsn(), Lsn());
 }
 
+TEST(HeldByAll, TheFloorEndsAnAbsentMembersHoldAndShortensThatOfOneThatIsHere) {
+  HeldByAll held(kAbsence);
+  auto members = AllAt(90);
+  members[2] = {.slot = 2, .is_here = false, .scl = Lsn(50)};
+  members[3].scl = Lsn(70);
+  EXPECT_TRUE(held.Update(members, At(0), Lsn(50)).empty());
+  EXPECT_EQ(held.lsn(), Lsn(50));
+  EXPECT_EQ(held.Update(members, At(0), Lsn(51)), std::vector<quorum::Slot>{2});
+  EXPECT_EQ(held.lsn(), Lsn(70));
+  EXPECT_EQ(held.Update(members, At(0), Lsn(80)), std::vector<quorum::Slot>{3});
+  EXPECT_EQ(held.lsn(), Lsn(80));
+  members[3].scl = Lsn(90);
+  held.Update(members, At(0));
+  EXPECT_EQ(held.lsn(), Lsn(90)) << "the hold does not return with the room";
+}
+
 }  // namespace
 }  // namespace sextant::compute

@@ -47,11 +47,18 @@ Lsn HeldLog::NewestBefore(absl::Duration age) const {
   return newest;
 }
 
+Lsn HeldLog::OldestWithin(uint64_t bytes, uint64_t earlier_bytes) const {
+  const auto above = [this](const Mark& mark) { return marks_.back().bytes - mark.bytes; };
+  if (marks_.empty() || above(marks_.front()) + earlier_bytes <= bytes) return Lsn();
+  return std::ranges::find_if(marks_, [&](const Mark& mark) { return above(mark) <= bytes; })->vdl;
+}
+
 absl::Status SnapshotTooOld(Lsn read_point, Lsn floor) {
-  return absl::OutOfRangeError(Text("snapshot too old: nothing below lsn ", floor,
-                                    " is kept for readers, asked for ", read_point,
-                                    "; read again from the newest commit, or in smaller parts, or "
-                                    "give the writer a longer --max-snapshot-age-s"));
+  return absl::OutOfRangeError(Text(
+      "snapshot too old: nothing below lsn ", floor, " is kept for readers, asked for ", read_point,
+      "; read again from the newest commit, or in smaller parts, or "
+      "give the writer a longer --max-snapshot-age-s, and the storage nodes "
+      "enough free space"));
 }
 
 }  // namespace sextant::compute

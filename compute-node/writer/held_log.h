@@ -31,6 +31,9 @@ class HeldLog {
   Held Above(Lsn lsn) const;
   // What was the newest so long ago; LSN 0: it is not known.
   Lsn NewestBefore(absl::Duration age) const;
+  // The oldest commit with at most `bytes` of redo above it. LSN 0: all is within that, even with
+  // the `earlier_bytes` that lie below the first mark.
+  Lsn OldestWithin(uint64_t bytes, uint64_t earlier_bytes) const;
 
  private:
   struct Mark {

@@ -55,5 +55,14 @@ TEST(HeldLog, IsRightToAThirtiethOverAnHour) {
   EXPECT_LE(log.Above(Lsn()).age, absl::Seconds(1900));
 }
 
+TEST(HeldLog, KnowsTheOldestCommitWithinABudget) {
+  HeldLog log;
+  for (uint64_t i = 1; i <= 5; ++i) log.Note(Lsn(10 * i), 100 * i, Instant() + absl::Seconds(i));
+  EXPECT_EQ(log.OldestWithin(400, 0), Lsn());
+  EXPECT_EQ(log.OldestWithin(400, 1), Lsn(10));
+  EXPECT_EQ(log.OldestWithin(250, 0), Lsn(30));
+  EXPECT_EQ(log.OldestWithin(0, 0), Lsn(50));
+}
+
 }  // namespace
 }  // namespace sextant::compute

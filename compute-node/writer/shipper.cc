@@ -47,7 +47,7 @@ bool Shipper::Heartbeat(PgId pg, const log::EncodedBatch& batch) {
   for (size_t slot = 0; slot < group.members.size(); ++slot) {
     const Member& member = group.members[slot];
     if (!member.is_sending) continue;
-    if (member.next == group.end()) {
+    if (member.next == group.end() || member.is_behind) {
       sends_.push_back({{pg, static_cast<quorum::Slot>(slot)}, batch});
     } else {
       is_sent_to_all = false;
@@ -57,7 +57,7 @@ bool Shipper::Heartbeat(PgId pg, const log::EncodedBatch& batch) {
 }
 
 void Shipper::HeartbeatTo(MemberAddress member, const log::EncodedBatch& batch) {
-  if (At(member).is_sending) sends_.push_back({member, batch});
+  sends_.push_back({member, batch});
 }
 
 void Shipper::Start(MemberAddress member, Lsn scl) {
@@ -79,6 +79,7 @@ void Shipper::Resend(MemberAddress member) {
   const Group& group = GroupOf(member);
   m.next = std::max(m.acked, group.first);
   m.is_sending = m.is_probing = true;
+  m.bytes_above_gap = 0;
   m.is_behind = m.scl < group.dropped_through;
   Pump(member);
 }
@@ -89,6 +90,7 @@ void Shipper::Acked(MemberAddress member, Lsn scl) {
   m.is_probing = false;
   if (scl > m.scl) {
     m.scl = scl;
+    if (scl >= m.last_sent) m.bytes_above_gap = 0;
     // Batches are acknowledged in about the order they were sent in: each is passed over once.
     m.acked = std::max(m.acked, group.first);
     while (m.acked < group.end() && group.kept[m.acked - group.first].batch.last_lsn <= scl) {
@@ -124,13 +126,15 @@ void Shipper::Pump(MemberAddress member) {
   if (!m.is_sending) return;
   m.next = std::max(m.next, group.first);
   while (m.next < group.end()) {
-    const bool is_first = m.next == std::max(m.acked, group.first);
-    // Acknowledgements of one that is behind do not rise, so they cannot open a window.
-    const bool has_room = m.is_behind || group.BytesBefore(m.next) -
-                                                 group.BytesBefore(std::max(m.acked, group.first)) <
-                                             options_.max_member_unacked_bytes;
-    if (!is_first && (m.is_probing || !has_room)) return;
-    sends_.push_back({member, group.kept[m.next - group.first].batch});
+    const uint64_t unacked = group.BytesBefore(m.next) - group.BytesBefore(m.acked);
+    const uint64_t window =
+        m.is_behind ? options_.max_bytes_above_gap : options_.max_member_unacked_bytes;
+    const uint64_t in_window = m.is_behind ? m.bytes_above_gap : unacked;
+    if (in_window > 0 && (m.is_probing || in_window >= window)) return;
+    const log::EncodedBatch& batch = group.kept[m.next - group.first].batch;
+    sends_.push_back({member, batch});
+    m.last_sent = batch.last_lsn;
+    if (m.is_behind) m.bytes_above_gap += batch.bytes->size();
     ++m.next;
   }
 }

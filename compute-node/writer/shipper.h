@@ -4,10 +4,10 @@
 // far it has been sent and how far it holds. A member is sent batches in order, always; after a
 // reconnection, a refusal or damage in flight it is sent again from the first batch that it lacks,
 // in order. A batch is dropped once every member holds it, or when more than `max_retained_bytes`
-// are kept and it is on a write quorum: members that lack it are "behind", are sent what follows,
-// and get what they miss from elsewhere.
+// are kept and it is on a write quorum: members that lack it are "behind". Their peers feed them in
+// order. They are sent only a little above their gap, because they could not collect it.
 //
-// It does not decide who may be sent to (MemberSessions) nor what is durable (AckTracker).
+// It does not decide who may be sent to (Members) nor what is durable (AckTracker).
 #pragma once
 
 #include <cstdint>
@@ -34,6 +34,8 @@ class Shipper {
     uint64_t max_retained_bytes = 256ull << 20;
     // Sent to one member and not yet acknowledged; more waits here, not in the transport.
     uint64_t max_member_unacked_bytes = 16ull << 20;
+    // The same for a member that is behind. It fetches only up to VDL unless it sees a gap.
+    uint64_t max_bytes_above_gap = 1ull << 20;
   };
   explicit Shipper(Options options) : options_(options) {}
 
@@ -42,7 +44,7 @@ class Shipper {
   // A batch without records, to every member that is being sent to and has been sent everything.
   // False: some member still has batches to come before it, and did not get it.
   bool Heartbeat(PgId pg, const log::EncodedBatch& batch);
-  // The same to one member, whatever is on its way to it; nothing if it is not being sent to.
+  // The same to one member, whatever is on its way to it.
   void HeartbeatTo(MemberAddress member, const log::EncodedBatch& batch);
 
   // The member may be sent to from now on, and holds everything through `scl`.
@@ -65,6 +67,9 @@ class Shipper {
   // Batches were sent to it that it has not acknowledged.
   bool IsAwaiting(MemberAddress member) const {
     return At(member).is_sending && At(member).next > At(member).acked;
+  }
+  bool HoldsAll(MemberAddress member) const {
+    return !IsBehind(member) && At(member).acked == groups_[member.pg.value()].end();
   }
   bool IsSending(MemberAddress member) const { return At(member).is_sending; }
   Lsn scl(MemberAddress member) const { return At(member).scl; }
@@ -89,6 +94,8 @@ class Shipper {
     uint64_t next = 0;   // number of the batch to send next
     uint64_t acked = 0;  // number of the first batch that it lacks
     Lsn scl;
+    Lsn last_sent = {};
+    uint64_t bytes_above_gap = 0;
   };
   struct Group {
     std::deque<Kept> kept;

@@ -115,7 +115,7 @@ TEST(Shipper, AMemberAwayTooLongIsBehindAndIsSentWhatFollows) {
   rig.Sent(1);
   rig.Push();
   rig.Push();
-  EXPECT_THAT(rig.Sent(1), ElementsAre(21, 22)) << "its acknowledgements do not rise; no window";
+  EXPECT_THAT(rig.Sent(1), ElementsAre(21, 22));
   rig.shipper.Acked(MemberAt(1), Lsn(22));  // its peers brought the rest
   EXPECT_FALSE(rig.shipper.IsBehind(MemberAt(1)));
 }
@@ -176,6 +176,20 @@ TEST(Shipper, BatchesAreKeptForAMemberThatJoins) {
   EXPECT_TRUE(rig.shipper.IsBehind(MemberAt(6))) << "the log before is its peers' to give";
   rig.shipper.Abandon(MemberAt(6));
   EXPECT_EQ(rig.shipper.retained_bytes(), 0u);
+}
+
+TEST(Shipper, OneThatIsBehindGetsOneWindowUntilItsPeersHaveBroughtItThere) {
+  Rig rig(1, {.max_retained_bytes = 1, .max_bytes_above_gap = 1});
+  rig.shipper.Start(MemberAt(0), Lsn(5));
+  for (int i = 0; i < 10; ++i) rig.shipper.PgclRose(kPg, Lsn(rig.Push()));
+  rig.Push();
+  rig.Push();
+  rig.shipper.Acked(MemberAt(0), Lsn(8));
+  EXPECT_THAT(rig.Sent(0), ElementsAre(11)) << "dropped batches open no window";
+  rig.shipper.Acked(MemberAt(0), Lsn(15));
+  EXPECT_THAT(rig.Sent(0), ElementsAre(21)) << "it must see its next gap";
+  rig.shipper.Acked(MemberAt(0), Lsn(21));
+  EXPECT_THAT(rig.Sent(0), ElementsAre(22));
 }
 
 }  // namespace

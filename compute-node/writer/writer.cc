@@ -29,17 +29,10 @@ Writer::Writer(RecoveredVolume volume, WriterOptions options)
               {.max_batches_in_flight = options.max_batches_in_flight,
                .min_overlap_bytes = options.min_overlap_bytes,
                .max_batch_bytes = options.max_batch_bytes}),
-      shipper_({.max_retained_bytes = options.max_retained_bytes,
-                .max_member_unacked_bytes = options.max_member_unacked_bytes}),
       growth_(options.growth),
       sweep_(options.sweep, options.heartbeat_interval),
-      sessions_({.volume = volume_.descriptor.volume,
-                 .epoch = volume_.epoch,
-                 .writer = volume_.writer,
-                 .truncations = volume_.truncations},
-                options.retry_interval),
-      stalls_(options.retry_interval),
-      fitness_(stalls_.limit()),
+      members_(volume_, options),
+      fitness_(members_.stalls().limit()),
       durability_(volume_.vdl, volume_.pg_tails),
       commits_(options.max_waits),
       guard_(volume_.epoch, volume_.memberships[kGuardPg.value()].Sets(), options.max_waits),
@@ -55,9 +48,15 @@ Writer::Writer(RecoveredVolume volume, WriterOptions options)
   }
 }
 
+absl::Status Writer::CanCommit(Instant now) const {
+  if (is_fenced_) return FencedError(volume_.epoch);
+  // A successor that does not reach the members that are ahead would commit over their proof.
+  return members_.ahead().empty() ? fitness_.Verdict(now) : absl::DataLossError(halt());
+}
+
 absl::Status Writer::CheckAppend(uint64_t bytes, const std::vector<PageNo>& pages) {
   if (is_fenced_) return FencedError(volume_.epoch);
-  if (!ahead_.empty()) return absl::DataLossError(halt());
+  if (!members_.ahead().empty()) return absl::DataLossError(halt());
   if (bytes > options_.max_mtr_bytes) {
     return absl::InvalidArgumentError(Text("a mini-transaction of ", bytes,
                                            " bytes of redo; at most ", options_.max_mtr_bytes,
@@ -108,7 +107,7 @@ log::BatchHeader Writer::HeaderOf(PgId pg) const {
           .vdl = vdl(),
           .pg_lsn_at_vdl = durable_tails_.Get(pg),
           .pgmrpl = read_points_.pgmrpl(),
-          .held_by_all = held_by_all_[pg.value()].lsn()};
+          .held_by_all = members_.held_by_all(pg)};
 }
 
 void Writer::NoteSent(PgId pg, const log::BatchHeader& header) {
@@ -124,22 +123,22 @@ void Writer::SealReady(PgId pg) {
   if (holds_batches_) return appended_.push_back(pg);
   while (buffer_.MaySeal(pg)) {
     const log::BatchHeader header = HeaderOf(pg);
-    shipper_.Push(pg, buffer_.Seal(pg, header));
+    members_.Push(pg, buffer_.Seal(pg, header));
     NoteSent(pg, header);
     ++counters_.batches;
   }
 }
 
 void Writer::CountScl(MemberAddress member, Lsn scl) {
-  if (admissions_.Awaits(member)) return;
-  if (acks_[member.pg.value()].Acked(member.slot, scl)) PgclRose(member.pg);
+  if (members_.IsCopy(member)) return;
+  if (members_.Count(member, scl)) PgclRose(member.pg);
   if (!changers_[member.pg.value()].IsAtRest()) AdvanceMembership(member.pg);
 }
 
 void Writer::PgclRose(PgId pg) {
-  const Lsn pgcl = acks_[pg.value()].pgcl();
+  const Lsn pgcl = members_.acks(pg).pgcl();
   buffer_.QuorumReached(pg, pgcl);
-  shipper_.PgclRose(pg, pgcl);
+  members_.PgclRose(pg);
   passed_.clear();
   durability_.PgclRose(pg, pgcl, &passed_);
   SEXTANT_CHECK(vdl() <= durability_.vcl() && durability_.vcl() < lsns_.next());
@@ -179,8 +178,8 @@ void Writer::EpochAnswered(MemberAddress member, const protocol::EpochAnswer& an
   if (is_fenced_ || answer.segment != SegmentId{volume_.descriptor.volume, member.pg}) return;
   if (answer.epoch > volume_.epoch) return Fence();
   if (YieldsTo(answer.epoch, answer.term)) return;
-  if (!MayProve(member) || !sessions_.IsWordOf(member, answer.incarnation)) return;
-  stalls_.Answered(member, StallWatch::kProbes);
+  if (!MayProve(member) || !members_.IsWordOf(member, answer.incarnation)) return;
+  members_.ProbeAnswered(member);
   const uint64_t proven_before = guard_.proven();
   guard_.Answered(member.slot, answer, &output_.releases);
   if (guard_.proven() != proven_before) CreateProven();
@@ -188,11 +187,8 @@ void Writer::EpochAnswered(MemberAddress member, const protocol::EpochAnswer& an
 
 void Writer::ReadFenced() { Fence(); }
 
-// One that has answered for this writer's claim and has not been away since, nor come back with
-// less than it acknowledged: what forgets its log may forget a promise.
 bool Writer::MayProve(MemberAddress member) const {
-  return member.pg == kGuardPg && sessions_.IsUp(member) &&
-         acks_[kGuardPg.value()].IsCounted(member.slot);
+  return member.pg == kGuardPg && members_.IsTrusted(member);
 }
 
 void Writer::TakeProbes() {
@@ -201,12 +197,13 @@ void Writer::TakeProbes() {
   if (slots == quorum::SlotSet()) return;
   counters_.proof_rounds = guard_.round();
   // A probe without the epoch is answered all the same, but it is no life sign and gets no lease.
-  const VolumeEpoch life_sign = fitness_.MayGiveLifeSigns() ? volume_.epoch : VolumeEpoch();
+  const VolumeEpoch life_sign =
+      absl::IsUnavailable(CanCommit(now_)) ? VolumeEpoch() : volume_.epoch;
   for (quorum::Slot slot = 0; slot < quorum::kMaxSlots; ++slot) {
     const MemberAddress member{kGuardPg, slot};
     if (!slots.Contains(member.slot) || !MayProve(member)) continue;
     const SegmentId segment{volume_.descriptor.volume, kGuardPg};
-    stalls_.Asked(member, StallWatch::kProbes);
+    members_.ProbeSent(member);
     output_.probes.push_back({member,
                               {.segment = segment,
                                .round = guard_.round(),
@@ -223,7 +220,7 @@ void Writer::Fence() {
   output_.creates.clear();
   output_.drops.clear();
   growth_.Stop();
-  shipper_.TakeSends();
+  members_.TakeSends();
   commits_.ReleaseAll(absl::FailedPreconditionError(
                           Text("outcome unknown: ", FencedError(volume_.epoch).message())),
                       &output_.releases);
@@ -245,14 +242,13 @@ void Writer::SealAppended() {
 WriterOutput Writer::TakeOutput() {
   SealAppended();
   TakeProbes();
-  std::vector<BatchSend> sends = shipper_.TakeSends();
+  std::vector<BatchSend> sends = members_.TakeSends();
   counters_.sends += sends.size();
-  for (const BatchSend& send : sends) {
-    counters_.sent_bytes += send.batch.bytes->size();
-    stalls_.Asked(send.member, StallWatch::kRedo);
-  }
+  for (const BatchSend& send : sends) counters_.sent_bytes += send.batch.bytes->size();
   output_.sends = std::move(sends);
-  for (auto& claim : output_.raise_epochs) admissions_.AddTo(claim.member, &claim.request);
+  for (auto& claim : output_.raise_epochs) {
+    members_.admissions().AddTo(claim.member, &claim.request);
+  }
   return std::exchange(output_, {});
 }
 

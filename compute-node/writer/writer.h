@@ -2,11 +2,10 @@
 // Core.
 //
 // It composes the parts, one file each, cut by watermark: LsnAllocator (LAL), LogBuffer (back
-// links, boxcarring), Shipper (per member: what to send and resend), AckTracker (PGCL),
-// DurabilityTracker (VCL, VDL), CommitQueue (who waits for which LSN), ReadPoints (PGMRPL),
-// HeldByAll (for how long segments keep their log), EpochGuard (proof that this is still the
-// writer), MembershipChanger (who the members are), Growth (more protection groups), StallWatch
-// (who owes an answer), Fitness (life signs). It owns no thread, clock or socket;
+// links, boxcarring), Members (each member's state, and PGCL), DurabilityTracker (VCL, VDL),
+// CommitQueue (who waits for which LSN), ReadPoints (PGMRPL), EpochGuard (proof that this is still
+// the writer), MembershipChanger (who the members are), Growth (more protection groups), Fitness
+// (whether it can commit). It owns no thread, clock or socket;
 // docs/design/protocol.md sections "Watermarks" and "Commit".
 //
 // Invariants: VDL never falls; VDL <= VCL, VDL <= head; no LSN above max(VDL, U) + LAL is given
@@ -34,73 +33,22 @@
 #include "common/page/delta.h"
 #include "common/protocol/storage_messages.h"
 #include "common/recovery/recovery.h"
-#include "compute-node/writer/ack_tracker.h"
-#include "compute-node/writer/admissions.h"
 #include "compute-node/writer/commit_queue.h"
 #include "compute-node/writer/durability_tracker.h"
 #include "compute-node/writer/epoch_guard.h"
 #include "compute-node/writer/fitness.h"
 #include "compute-node/writer/group_sweep.h"
 #include "compute-node/writer/growth.h"
-#include "compute-node/writer/held_by_all.h"
+#include "compute-node/writer/log_budget.h"
 #include "compute-node/writer/log_buffer.h"
 #include "compute-node/writer/lsn_allocator.h"
-#include "compute-node/writer/member_sessions.h"
+#include "compute-node/writer/members.h"
 #include "compute-node/writer/membership_changer.h"
 #include "compute-node/writer/pg_tails.h"
 #include "compute-node/writer/read_points.h"
-#include "compute-node/writer/room_use.h"
-#include "compute-node/writer/shipper.h"
-#include "compute-node/writer/stall_watch.h"
 
 namespace sextant::compute {
 
-struct WriterOptions {
-  // Redo bytes appended but not yet on a write quorum; above it appends are refused
-  // (back-pressure).
-  uint64_t max_unacked_bytes = 64ull << 20;
-  // Redo bytes kept for members that are behind. One that falls behind more is sent what follows
-  // and must get the rest from its peers.
-  uint64_t max_retained_bytes = 256ull << 20;
-  // Sent to one member and not yet acknowledged; a slow member's further batches wait in the
-  // writer.
-  uint64_t max_member_unacked_bytes = 16ull << 20;
-  // A batch is sealed at once when none of its group awaits its quorum, and while fewer than this
-  // many do, when it holds so many bytes (log_buffer.h).
-  int max_batches_in_flight = 2;
-  uint64_t min_overlap_bytes = 8 * 1024;
-  uint64_t max_batch_bytes = 256 * 1024;
-  // Largest mini-transaction, in bytes of redo.
-  uint64_t max_mtr_bytes = 256ull << 20;
-  // A group that was sent nothing for so long gets a heartbeat (a batch of no records) if VDL or
-  // PGMRPL is news. In a large volume only news of the group itself counts, except in group 0.
-  absl::Duration heartbeat_interval = absl::Milliseconds(200);
-  // The members of the guard group get a probe so often, whatever else they are sent. While this
-  // writer is fit, the probe is a life sign, by which readers know that none is to take its place.
-  absl::Duration life_sign_interval = absl::Milliseconds(500);
-  // Each node gets a heartbeat so often even without news, so that a stall shows before a commit
-  // meets it.
-  absl::Duration idle_check_interval = absl::Seconds(1);
-  uint64_t max_waits = 65536;
-  // Segments are asked for leases, which spare reads the proof (epoch_guard.h).
-  bool uses_leases = true;
-  // Segments keep their log for a member that is away no longer than this; one that returns later
-  // may have to be rebuilt from pages (held_by_all.h).
-  absl::Duration max_member_absence = absl::Minutes(10);
-  // A refusal that may pass (no room on disk, no answer to RaiseEpoch) is tried again after this
-  // long, a batch that was damaged in flight after a tenth of it. A member that owes an answer for
-  // three times as long is stalled.
-  absl::Duration retry_interval = absl::Seconds(1);
-  GrowthOptions growth;
-  GroupSweep::Options sweep;
-};
-
-// A picture for status, metrics and segment choice.
-struct MemberProgress {
-  MemberState state = MemberState::kDown;
-  Lsn scl;
-  absl::Duration unanswered = {};  // StallWatch::Age
-};
 // One member of a group on its way to being another.
 struct ChangeProgress {
   quorum::Slot from = 0, to = 0;
@@ -138,12 +86,13 @@ struct WriterProgress {
   // recovery left not counted.
   uint64_t Lag(Lsn scl, Lsn last_lsn) const;
 };
-struct WriterCounters {                            // since start
-  uint64_t mtrs = 0, records = 0, redo_bytes = 0;  // redo_bytes: encoded records, one copy
-  uint64_t batches = 0, heartbeats = 0;            // sealed, once for all members
-  uint64_t sends = 0, sent_bytes = 0;              // to members
-  uint64_t proofs = 0, proof_rounds = 0;           // WhenCurrent asked for; rounds of probes
-  uint64_t growths = 0, added_groups = 0;          // steps, and what they added
+struct WriterCounters {                                   // since start
+  uint64_t mtrs = 0, records = 0, redo_bytes = 0;         // redo_bytes: encoded records, one copy
+  uint64_t batches = 0, heartbeats = 0;                   // sealed, once for all members
+  uint64_t sends = 0, sent_bytes = 0;                     // to members
+  uint64_t proofs = 0, proof_rounds = 0;                  // WhenCurrent asked for; rounds of probes
+  uint64_t growths = 0, added_groups = 0;                 // steps, and what they added
+  uint64_t ended_member_holds = 0, ended_read_holds = 0;  // by the LogBudget
 };
 
 // Duties. Order: send to one member in the order given.
@@ -182,6 +131,11 @@ class Writer {
  public:
   // The LSN allocation limit is the one that recovery ran with: `volume` carries it.
   Writer(RecoveredVolume volume, WriterOptions options);
+
+  // The one verdict on this writer. UNAVAILABLE: it cannot commit, and another node may be able
+  // to. RESOURCE_EXHAUSTED: any writer would wait for members that lack log or space. DATA_LOSS:
+  // see halt(). FAILED_PRECONDITION: it is fenced.
+  absl::Status CanCommit(Instant now) const;
 
   // --- appending
   // See PageVolume::CheckAppend. A page beyond the end makes the volume grow.
@@ -239,9 +193,8 @@ class Writer {
   // finds out whose it is, and has it dropped if it counts no more.
   void SegmentSeen(const std::string& node, const protocol::SegmentStatus& status);
   void MemberUp(MemberAddress member, const protocol::SegmentStatus& status);
-  // A stalled member stays stalled without a stream, until its node is found absent.
   void MemberDown(MemberAddress member);
-  void MemberAbsent(MemberAddress member) { stalls_.Forget(member); }
+  void MemberAbsent(MemberAddress member) { members_.Absent(member); }
   void EpochRaised(MemberAddress member, const absl::StatusOr<protocol::SegmentStatus>& reply);
   void Acked(MemberAddress member, const protocol::AppendAck& ack);
   void SegmentCreated(MemberAddress member, const absl::StatusOr<protocol::SegmentStatus>& reply);
@@ -253,7 +206,7 @@ class Writer {
   // `asked_at`: sightings() when the node was asked. A segment that has first answered since may
   // be newer than the node's answer. It is asked itself then, and the result is true.
   bool SegmentMissing(MemberAddress member, bool is_well = true, uint64_t asked_at = UINT64_MAX);
-  uint64_t sightings() const { return sessions_.sightings(); }
+  uint64_t sightings() const { return members_.sightings(); }
 
   // --- members that change (membership_changer.h has the errors)
   // `to`: what the candidate's node says of itself. UNAVAILABLE too while it has to drop a segment
@@ -270,11 +223,11 @@ class Writer {
   // Where the node's segment counts, as last seen; a node that replaces itself is the newcomer.
   std::optional<quorum::Slot> SlotOf(const std::string& node, PgId pg) const;
   // Empty: nobody counts there.
-  const std::string& NodeAt(MemberAddress member) const;
+  const std::string& NodeAt(MemberAddress member) const { return members_.NodeAt(member); }
   // Whether the node counts in some group, as a member or as a candidate.
-  bool CountsOn(const std::string& node) const { return counted_slots_.contains(node); }
+  bool CountsOn(const std::string& node) const { return members_.HasNode(node); }
   // The member's node answers and does not have the segment.
-  bool IsLost(MemberAddress member) const { return sessions_.IsLost(member); }
+  bool IsLost(MemberAddress member) const { return members_.IsLost(member); }
 
   // --- terms of a mirror (writer_terms.cc)
   // False while a node of an older release is connected: a mirror then changes no members.
@@ -289,6 +242,13 @@ class Writer {
   void EndReadPointsBelow(Lsn lsn);
   // Below it pages may have been collected.
   Lsn pgmrpl() const { return read_points_.pgmrpl(); }
+
+  // --- holds on the log (writer_room.cc)
+  LogBudget Budget() const;
+  // See Members::LimitHolds.
+  std::set<std::string> LimitMemberHolds(Lsn floor);
+  // EndReadPointsBelow, for want of room.
+  void LimitReadHolds(Lsn floor);
 
   // `is_stuck`: some thread of this process makes no progress.
   void Tick(Instant now, bool is_stuck = false);
@@ -309,7 +269,7 @@ class Writer {
   uint64_t unacked_bytes() const { return buffer_.unacked_bytes(); }
   bool is_fenced() const;
   // Why commits and changes of members are refused with DATA_LOSS; empty: they are not.
-  std::string halt() const { return ahead_.Describe(); }
+  std::string halt() const { return members_.ahead().Describe(); }
   VolumeEpoch epoch() const;
   // By PG: its last LSN at or below head() and at or below vdl(); shared, not copied, while
   // unchanged.
@@ -318,7 +278,8 @@ class Writer {
   Lsn DurableTail(PgId pg) const { return durable_tails_.Get(pg); }
   // Changes whenever the geometry or a membership does.
   uint64_t shape_version() const { return shape_version_; }
-  MemberProgress Member(MemberAddress member) const;
+  const Members& members() const { return members_; }
+  MemberProgress Member(MemberAddress member) const { return members_.Progress(member); }
   // Lists the first `max_pgs` groups.
   WriterProgress Progress(uint32_t max_pgs = UINT32_MAX) const;
   PgProgress GroupProgress(PgId pg) const;
@@ -333,9 +294,8 @@ class Writer {
   };
 
   struct MembershipDuties {  // what is under way about a protection group's members
-    std::map<quorum::Slot, std::string> counted;  // nodes of the slots that count
-    std::map<std::string, quorum::Slot> seen;     // what their segments said
-    std::set<std::string> orphans;                // nodes with a segment that counts no more
+    std::map<std::string, quorum::Slot> seen;  // what their segments said
+    std::set<std::string> orphans;             // nodes with a segment that counts no more
     // In which of their nodes' directories candidates are made; in no later one (growth.h).
     std::map<quorum::Slot, HeardDirectory> pinned;
     Instant tell_at, create_at, drop_at;  // not before
@@ -345,20 +305,17 @@ class Writer {
   void NoteSent(PgId pg, const log::BatchHeader& header);
   void SealReady(PgId pg);
   void SealAppended();
-  void Obey(MemberAddress member, MemberSessions::Verdict verdict,
-            const protocol::SegmentStatus* status);
+  void Obey(MemberAddress member, Members::Verdict verdict, const protocol::SegmentStatus* status);
   void Stream(MemberAddress member, Lsn scl);
   Lsn Counted(MemberAddress member, Lsn scl) const;
   void AckedOk(MemberAddress member, Lsn scl);
   void CountScl(MemberAddress member, Lsn scl);
   void PgclRose(PgId pg);
-  void Refused(MemberAddress member, const protocol::AppendAck& ack);
   void UndoReplacementByItself(MemberAddress member);
   void RaiseEpochOf(MemberAddress member);
   void SendClaim(MemberAddress member);
   void LoseMember(MemberAddress member);
   bool IsCandidate(MemberAddress member) const;
-  MemberState ShownState(MemberAddress member) const;  // writer_room.cc
   // writer_copies.cc
   void Examine(MemberAddress member, const protocol::SegmentStatus& status, bool is_connected);
   void AdmitCopies(PgId pg);
@@ -387,12 +344,11 @@ class Writer {
   bool YieldsTo(VolumeEpoch epoch, MirrorTerm term);
   void Fence();
   // writer_tick.cc
-  void UpdateHeldByAll(PgId pg);
   bool HasNews(PgId pg) const;
   void SendHeartbeat(PgId pg);
   void AskMembers(PgId pg);
-  bool IsToAsk(MemberAddress member);
   void WatchMembers(PgId pg);
+  bool HasQuorum(PgId pg, Members::Question question) const;
 
   void TakeProbes();
   bool MayProve(MemberAddress member) const;
@@ -412,22 +368,14 @@ class Writer {
 
   LsnAllocator lsns_;
   LogBuffer buffer_;
-  Shipper shipper_;
   Growth growth_;
   GroupSweep sweep_;
   uint64_t shape_version_ = 1;
-  MemberSessions sessions_;
-  StallWatch stalls_;
+  Members members_;
   Fitness fitness_;
-  std::map<std::string, Instant> checked_at_;        // by node
-  std::vector<AckTracker> acks_;                     // by PG
-  std::vector<HeldByAll> held_by_all_;               // by PG
   std::vector<MembershipChanger> changers_;          // by PG
   std::vector<MembershipDuties> membership_duties_;  // by PG
-  std::map<std::string, size_t> counted_slots_;      // by node, over all groups; none is 0
   HeardDirectories directories_;                     // as last heard
-  Admissions admissions_{volume_.copies, options_.retry_interval};
-  MembersAhead ahead_ = volume_.ahead;
   DurabilityTracker durability_;
   CommitQueue commits_;
   EpochGuard guard_;

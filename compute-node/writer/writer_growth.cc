@@ -10,7 +10,7 @@ namespace sextant::compute {
 void Writer::SegmentCreated(MemberAddress member,
                             const absl::StatusOr<protocol::SegmentStatus>& reply) {
   if (is_fenced_) return;
-  if (reply.ok()) admissions_.Learn(*reply);
+  if (reply.ok()) members_.Learn(*reply);
   growth_.SegmentCreated(member, reply, volume_);
   // A member's, which was missing, or a candidate's; of a group that is being added nobody counts
   // yet.
@@ -28,36 +28,36 @@ void Writer::SegmentCreated(MemberAddress member,
 // there before it may have promised an epoch to somebody, though it holds no record: it counts as
 // lost.
 bool Writer::SegmentMissing(MemberAddress member, bool is_well, uint64_t asked_at) {
-  if (sessions_.WasFirstSeenAfter(member, asked_at)) {
+  if (members_.WasFirstSeenAfter(member, asked_at)) {
     if (is_fenced_) return true;
-    sessions_.Doubt(member);
+    members_.Doubt(member);
     RaiseEpochOf(member);
     return true;
   }
-  ahead_.Forget(member);
+  members_.Missing(member);
   const volume::Membership& newest = changers_[member.pg.value()].newest();
   if (IsCandidate(member)) {
-    const bool is_lost = sessions_.WasSeen(member);
+    const bool is_lost = members_.WasSeen(member);
     if (is_lost && !is_fenced_) LoseMember(member);
     // One that replaces itself may get its old segment yet.
     const auto change = std::ranges::find(newest.changes, member.slot, &volume::MemberChange::to);
     if (change != newest.changes.end()) {
       const MemberAddress from{member.pg, change->from};
       const bool is_by_itself = NodeAt(from) == newest.members[member.slot].node;
-      if (is_by_itself) sessions_.Lost(from);
-      if (is_by_itself && !sessions_.WasSeen(from)) sessions_.NeedsClaimLater(from, now_);
+      if (is_by_itself) members_.Lost(from);
+      if (is_by_itself && !members_.WasSeen(from)) members_.NeedsClaimLater(from, now_);
     }
     return !is_lost;
   }
-  if (sessions_.WasSeen(member)) {
-    sessions_.Lost(member);
+  if (members_.WasSeen(member)) {
+    members_.Lost(member);
     return false;
   }
   if (is_fenced_) return true;
   if (member.pg.value() < recovered_groups_ || !is_well) {
     // Perhaps it was never made, and a former writer's request to make it is still under way.
-    sessions_.NeedsClaimLater(member, now_);
-    sessions_.Lost(member);
+    members_.NeedsClaimLater(member, now_);
+    members_.Lost(member);
     return false;
   }
   growth_.Missing(member);
@@ -89,12 +89,8 @@ void Writer::PursueGrowth() {
 
 // What is kept for each group of the volume, those that recovery found and those added since.
 void Writer::AddGroup(const volume::Membership& membership, Lsn tail) {
-  const PgId pg(static_cast<uint32_t>(acks_.size()));
-  shipper_.AddGroup(tail);
-  sessions_.AddGroup(membership.epoch);
-  stalls_.AddGroup();
-  acks_.emplace_back(membership.Sets(), tail);
-  held_by_all_.emplace_back(options_.max_member_absence);
+  const PgId pg(static_cast<uint32_t>(changers_.size()));
+  members_.AddGroup(membership, tail);
   changers_.emplace_back(membership, tail);
   membership_duties_.emplace_back();
   last_sent_.emplace_back();
@@ -102,7 +98,7 @@ void Writer::AddGroup(const volume::Membership& membership, Lsn tail) {
 }
 
 void Writer::AddGroups(Growth::Done done) {
-  SEXTANT_CHECK(done.descriptor.geometry.pg_count == acks_.size() + done.memberships.size());
+  SEXTANT_CHECK(done.descriptor.geometry.pg_count == changers_.size() + done.memberships.size());
   ++counters_.growths;
   ++shape_version_;
   counters_.added_groups += done.memberships.size();

@@ -7,70 +7,53 @@
 #include "compute-node/writer/writer.h"
 
 namespace sextant::compute {
-namespace {
-
-// A refusal also shows that the member works, unless it says that the request did not get through.
-bool IsAnswer(const absl::Status& status) {
-  return !absl::IsUnavailable(status) && !absl::IsDeadlineExceeded(status) &&
-         !absl::IsDataLoss(status);
-}
-
-}  // namespace
 
 void Writer::MemberUp(MemberAddress member, const protocol::SegmentStatus& status) {
   if (is_fenced_ || NodeAt(member).empty()) return;
   Examine(member, status, /*is_connected=*/true);
   // A later VDL would replace the one that is the proof, and the next writer would find none.
-  if (ahead_.Contains(member)) return MemberDown(member);
-  Obey(member, sessions_.Up(member, status), &status);
+  if (members_.ahead().Contains(member)) return MemberDown(member);
+  Obey(member, members_.Up(member, status), &status);
   Told(member, status);
   AdmitCopies(member.pg);
 }
 
 void Writer::MemberDown(MemberAddress member) {
-  if (NodeAt(member).empty()) return;
-  if (!stalls_.IsStalled(member)) stalls_.Forget(member);
-  sessions_.Down(member);
-  shipper_.Stop(member);
+  if (!NodeAt(member).empty()) members_.Down(member);
 }
 
 void Writer::EpochRaised(MemberAddress member,
                          const absl::StatusOr<protocol::SegmentStatus>& reply) {
   if (is_fenced_) return;
   if (reply.ok()) Examine(member, *reply, /*is_connected=*/false);
-  if (ahead_.Contains(member)) return MemberDown(member);
-  const bool is_copy = reply.ok() && admissions_.Awaits(member);
+  if (members_.ahead().Contains(member)) return MemberDown(member);
+  const bool is_copy = reply.ok() && members_.IsCopy(member);
   growth_.EpochRaised(member, is_copy ? absl::UnavailableError("not admitted") : reply, volume_);
   if (!NodeAt(member).empty()) {
-    if (sessions_.state(member) == MemberState::kRaisingEpoch && IsAnswer(reply.status())) {
-      stalls_.Answered(member, StallWatch::kRedo);
-    }
-    Obey(member, sessions_.EpochRaised(member, reply, now_), reply.ok() ? &*reply : nullptr);
+    Obey(member, members_.ClaimAnswered(member, reply, now_), reply.ok() ? &*reply : nullptr);
     if (reply.ok()) Told(member, *reply);
-    if (absl::IsNotFound(reply.status()) && sessions_.IsDoubted(member)) SegmentMissing(member);
+    if (absl::IsNotFound(reply.status()) && members_.IsDoubted(member)) SegmentMissing(member);
     AdmitCopies(member.pg);
   }
   PursueGrowth();
 }
 
-void Writer::Obey(MemberAddress member, MemberSessions::Verdict verdict,
+void Writer::Obey(MemberAddress member, Members::Verdict verdict,
                   const protocol::SegmentStatus* status) {
   if (status != nullptr && YieldsTo(status->epoch, status->term)) return;
   if (status != nullptr) HearOfGroups(member, *status);
   // However it came to be known: by its stream, or by an answer to a claim.
-  if (sessions_.WasSeen(member)) growth_.Found(member);
+  if (members_.WasSeen(member)) growth_.Found(member);
   switch (verdict) {
-    case MemberSessions::Verdict::kIgnore:
+    case Members::Verdict::kNothing:
       return;
-    case MemberSessions::Verdict::kStream:
+    case Members::Verdict::kStream:
       return Stream(member, status->scl);
-    case MemberSessions::Verdict::kRaiseEpoch:
+    case Members::Verdict::kRaiseEpoch:
       return RaiseEpochOf(member);
-    case MemberSessions::Verdict::kRetryLater:
-      return shipper_.Stop(member);
-    case MemberSessions::Verdict::kUnusable:
+    case Members::Verdict::kUnusable:
       return LoseMember(member);
-    case MemberSessions::Verdict::kFenced:
+    case Members::Verdict::kFenced:
       return Fence();
   }
 }
@@ -78,8 +61,7 @@ void Writer::Obey(MemberAddress member, MemberSessions::Verdict verdict,
 void Writer::Stream(MemberAddress member, Lsn scl) {
   scl = Counted(member, scl);
   if (scl > buffer_.last_sealed(member.pg)) return LoseMember(member);  // never sent: not ours
-  if (!admissions_.Awaits(member)) acks_[member.pg.value()].Connected(member.slot, scl);
-  shipper_.Start(member, scl);
+  members_.Stream(member, scl);
   last_sent_[member.pg.value()].is_owed = true;
   if (member.pg == kGuardPg) guard_.AskAgain(member.slot);
   membership_duties_[member.pg.value()].tell_at = now_;
@@ -99,8 +81,7 @@ void Writer::UndoReplacementByItself(MemberAddress member) {
 }
 
 void Writer::RaiseEpochOf(MemberAddress member) {
-  shipper_.Stop(member);
-  stalls_.Asked(member, StallWatch::kRedo);
+  members_.ClaimSent(member);
   SendClaim(member);
 }
 
@@ -120,10 +101,7 @@ void Writer::SendClaim(MemberAddress member) {
 }
 
 void Writer::LoseMember(MemberAddress member) {
-  sessions_.Gone(member);
-  stalls_.Forget(member);
-  shipper_.Abandon(member);
-  acks_[member.pg.value()].Discount(member.slot);
+  members_.Unusable(member);
   // A candidate that is never counted again: its change can only be undone.
   MembershipChanger& changer = changers_[member.pg.value()];
   const volume::Membership& newest = changer.newest();
@@ -132,13 +110,17 @@ void Writer::LoseMember(MemberAddress member) {
 }
 
 void Writer::Acked(MemberAddress member, const protocol::AppendAck& ack) {
-  if (is_fenced_ || NodeAt(member).empty() || !sessions_.IsUp(member)) return;
+  if (is_fenced_ || NodeAt(member).empty() || !members_.IsUp(member)) return;
   if (ack.epoch > volume_.epoch) return Fence();
   if (YieldsTo(ack.epoch, ack.term)) return;
   const bool is_absent = ack.incarnation == IncarnationId() && !ack.status.ok();
-  if (!is_absent && !sessions_.IsWordOf(member, ack.incarnation)) return;
-  sessions_.HasRoom(member, ack.room);
-  if (!ack.status.ok()) return Refused(member, ack);
+  if (!is_absent && !members_.IsWordOf(member, ack.incarnation)) return;
+  members_.HasRoom(member, ack.room);
+  if (!ack.status.ok()) {
+    const bool lacks_claim =
+        ack.epoch < volume_.epoch || !changers_[member.pg.value()].IsTold(member.slot);
+    return Obey(member, members_.Refused(member, ack.status, lacks_claim, now_), nullptr);
+  }
   if (ack.epoch == volume_.epoch) AckedOk(member, ack.scl);
 }
 
@@ -153,50 +135,8 @@ void Writer::AckedOk(MemberAddress member, Lsn scl) {
   if (scl > volume_.vdl && scl < volume_.next_lsn) return;
   scl = Counted(member, scl);
   if (scl > buffer_.last_sealed(member.pg)) return LoseMember(member);
-  sessions_.Accepted(member);
-  const bool has_risen = scl > shipper_.scl(member);
-  shipper_.Acked(member, scl);
-  // The SCL of a member that is behind depends on its peers, so any answer of it counts.
-  const bool owes_batches = shipper_.IsAwaiting(member) && !shipper_.IsBehind(member);
-  if (has_risen || !owes_batches) stalls_.Answered(member, StallWatch::kRedo);
-  if (owes_batches) stalls_.Asked(member, StallWatch::kRedo);
+  members_.Accepted(member, scl);
   CountScl(member, scl);
-}
-
-void Writer::Refused(MemberAddress member, const protocol::AppendAck& ack) {
-  if (IsAnswer(ack.status)) stalls_.Answered(member, StallWatch::kRedo);
-  switch (ack.status.code()) {
-    case absl::StatusCode::kFailedPrecondition:
-      // Behind in the epoch, or in the membership that batches go by: it has but to be told.
-      if (ack.epoch < volume_.epoch || !changers_[member.pg.value()].IsTold(member.slot)) {
-        sessions_.NeedsClaim(member);
-        return RaiseEpochOf(member);
-      }
-      // Refused within the same epoch: the reply to another claim will say why.
-      sessions_.NeedsClaimLater(member, now_);
-      return shipper_.Stop(member);
-    case absl::StatusCode::kDataLoss:
-    case absl::StatusCode::kUnavailable:  // Too much waits for its disk.
-      sessions_.Damaged(member, now_);
-      return shipper_.Stop(member);
-    case absl::StatusCode::kNotFound:
-      return LoseMember(member);
-    default:
-      sessions_.NoSpace(member, now_);
-      return shipper_.Stop(member);
-  }
-}
-
-MemberProgress Writer::Member(MemberAddress member) const {
-  const AckTracker& acks = acks_[member.pg.value()];
-  const bool is_counted = acks.IsCounted(member.slot);
-  MemberState state = sessions_.state(member);
-  if (state == MemberState::kStreaming) {
-    if (shipper_.IsBehind(member)) state = MemberState::kBehind;
-    if (!is_counted) state = MemberState::kDamaged;
-  }
-  if (stalls_.IsStalled(member)) state = MemberState::kStalled;
-  return {state, is_counted ? acks.scl(member.slot) : shipper_.scl(member), stalls_.Age(member)};
 }
 
 uint64_t WriterProgress::Lag(Lsn scl, Lsn last_lsn) const {
@@ -215,7 +155,7 @@ WriterProgress Writer::Progress(uint32_t max_pgs) const {
                           .first_lsn = volume_.next_lsn,
                           .epoch = volume_.epoch,
                           .unacked_bytes = buffer_.unacked_bytes(),
-                          .retained_bytes = shipper_.retained_bytes(),
+                          .retained_bytes = members_.retained_bytes(),
                           .waits = commits_.size(),
                           .is_fenced = is_fenced_,
                           .halt = halt(),
@@ -224,7 +164,7 @@ WriterProgress Writer::Progress(uint32_t max_pgs) const {
                           .commit_wait = fitness_.commit_wait()};
   if (const auto blocked = fitness_.blocked_group())
     progress.blocked_group = GroupProgress(*blocked);
-  for (uint32_t pg = 0; pg < acks_.size() && pg < max_pgs; ++pg) {
+  for (uint32_t pg = 0; pg < changers_.size() && pg < max_pgs; ++pg) {
     progress.pgs.push_back(GroupProgress(PgId(pg)));
   }
   return progress;
@@ -233,14 +173,14 @@ WriterProgress Writer::Progress(uint32_t max_pgs) const {
 PgProgress Writer::GroupProgress(PgId pg) const {
   PgProgress group{.pg = pg,
                    .last_lsn = buffer_.last_lsn(pg),
-                   .pgcl = acks_[pg.value()].pgcl(),
+                   .pgcl = members_.acks(pg).pgcl(),
                    .membership = MembershipOf(pg),
                    .is_in_effect = changers_[pg.value()].IsInEffect(),
                    .changes = Changes(pg)};
   group.members.reserve(group.membership.members.size());
   for (size_t slot = 0; slot < group.membership.members.size(); ++slot) {
     const MemberAddress member{pg, static_cast<quorum::Slot>(slot)};
-    group.members.emplace_back(Member(member)).state = ShownState(member);
+    group.members.push_back(Member(member));
   }
   return group;
 }

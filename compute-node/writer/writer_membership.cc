@@ -16,14 +16,6 @@ constexpr int kDropIntervals = 5;
 
 }  // namespace
 
-const std::string& Writer::NodeAt(MemberAddress member) const {
-  static const std::string kNobody;
-  if (member.pg.value() >= membership_duties_.size()) return kNobody;
-  const auto& counted = membership_duties_[member.pg.value()].counted;
-  const auto it = counted.find(member.slot);
-  return it == counted.end() ? kNobody : it->second;
-}
-
 std::optional<quorum::Slot> Writer::SlotOf(const std::string& node, PgId pg) const {
   if (pg.value() >= changers_.size()) return std::nullopt;
   const auto& seen = membership_duties_[pg.value()].seen;
@@ -67,7 +59,7 @@ void Writer::SegmentSeen(const std::string& node, const protocol::SegmentStatus&
 
 // The member has durably answered with a membership; of this writer's claim only.
 void Writer::Told(MemberAddress member, const protocol::SegmentStatus& status) {
-  if (status.term > volume_.term || admissions_.Awaits(member)) return;
+  if (status.term > volume_.term || members_.IsCopy(member)) return;
   if (status.epoch != volume_.epoch || status.writer != volume_.writer ||
       status.slot != member.slot) {
     return;
@@ -82,7 +74,7 @@ absl::Status Writer::CheckRequest(PgId pg, std::optional<MembershipEpoch> expect
   if (is_fenced_) {
     return absl::FailedPreconditionError("fenced: this node is no longer the writer");
   }
-  if (!ahead_.empty()) return absl::DataLossError(halt());
+  if (!members_.ahead().empty()) return absl::DataLossError(halt());
   if (pg.value() >= changers_.size()) {
     return absl::NotFoundError(
         Text("the volume has ", changers_.size(), " protection groups, so there is no group ", pg));
@@ -103,7 +95,7 @@ absl::Status Writer::ReplaceMember(PgId pg, const std::string& from, const proto
   const bool is_by_itself =
       to.node == from && replaced && changer.newest().base.Contains(*replaced);
   // It may have been made since it said what it holds.
-  bool is_held = is_by_itself && sessions_.IsUp({pg, *replaced});
+  bool is_held = is_by_itself && members_.IsUp({pg, *replaced});
   for (const protocol::SegmentStatus& held : to.segments) {
     if (held.segment != SegmentId{volume_.descriptor.volume, pg}) continue;
     if (!changer.IsMember(to.node, held.slot)) AddOrphan(pg, to.node);
@@ -123,7 +115,7 @@ absl::Status Writer::ReplaceMember(PgId pg, const std::string& from, const proto
   RETURN_IF_ERROR(MembershipChanger(changer).Replace(from, {to.node, to.zone}, hold, Lsn()));
   RETURN_IF_ERROR(RequireTerm(pg, &to));
   const MembershipEpoch before = changer.newest().epoch;
-  RETURN_IF_ERROR(changer.Replace(from, {to.node, to.zone}, hold, acks_[pg.value()].pgcl()));
+  RETURN_IF_ERROR(changer.Replace(from, {to.node, to.zone}, hold, members_.acks(pg).pgcl()));
   if (changer.newest().epoch != before) {
     CountByNewSets(pg);
     if (const auto slot = changer.newest().SlotOf(to.node)) {
@@ -159,7 +151,7 @@ absl::Status Writer::CheckWhoIsLeft(PgId pg, quorum::Slot from, volume::Member t
 }
 
 bool Writer::IsKnownToExist(MemberAddress member) const {
-  return sessions_.WasSeen(member) && acks_[member.pg.value()].IsCounted(member.slot);
+  return members_.WasSeen(member) && members_.acks(member.pg).IsCounted(member.slot);
 }
 
 absl::Status Writer::UndoReplacement(PgId pg, const std::string& from,
@@ -175,9 +167,9 @@ absl::Status Writer::UndoReplacement(PgId pg, const std::string& from,
 // --- one step after the other
 
 void Writer::AdvanceMembership(PgId pg) {
-  if (!MayChangeMembers() || !ahead_.empty()) return;
+  if (!MayChangeMembers() || !members_.ahead().empty()) return;
   MembershipChanger& changer = changers_[pg.value()];
-  while (changer.Advance(acks_[pg.value()].scls())) {
+  while (changer.Advance(members_.acks(pg).scls())) {
     CountByNewSets(pg);
     if (!changer.IsInEffect()) TellMembers(pg);
   }
@@ -190,32 +182,20 @@ void Writer::CountByNewSets(PgId pg) {
   const quorum::SlotSet slots = sets.AllSlots();
   for (quorum::Slot slot = 0; slot < quorum::kMaxSlots; ++slot) {
     const MemberAddress member{pg, slot};
-    const bool is_counted = duties.counted.contains(slot);
+    const bool is_counted = !NodeAt(member).empty();
     if (slots.Contains(slot) == is_counted) continue;
-    sessions_.Reset(member);
-    stalls_.Forget(member);
-    acks_[pg.value()].Join(slot);
-    held_by_all_[pg.value()].Reset(slot);
-    admissions_.Reset(member);
     if (is_counted) {
-      AddOrphan(pg, duties.counted[slot]);
-      if (--counted_slots_[duties.counted[slot]] == 0) counted_slots_.erase(duties.counted[slot]);
-      duties.counted.erase(slot);
+      AddOrphan(pg, NodeAt(member));
       duties.pinned.erase(slot);
       growth_.Left(member);
-      shipper_.Abandon(member);
-    } else {
-      duties.counted[slot] = changer.ToTell(slot).members[slot].node;
-      ++counted_slots_[duties.counted[slot]];
-      shipper_.Join(member);
     }
+    members_.Assign(member, is_counted ? "" : changer.ToTell(slot).members[slot].node);
   }
   if (volume_.memberships[pg.value()].epoch != changer.newest().epoch) ++shape_version_;
   sweep_.SetBusy(pg, !changer.IsAtRest());
   volume_.memberships[pg.value()] = changer.newest();
-  sessions_.SetMembership(pg, changer.in_effect().epoch);
   if (pg == kGuardPg) guard_.SetSets(sets);
-  if (acks_[pg.value()].SetSets(sets)) PgclRose(pg);
+  if (members_.CountBy(pg, sets, changer.in_effect().epoch)) PgclRose(pg);
 }
 
 // Members that are at it go on taking batches meanwhile; one that is not is told when it comes.
@@ -223,7 +203,7 @@ void Writer::TellMembers(PgId pg) {
   const MembershipChanger& changer = changers_[pg.value()];
   membership_duties_[pg.value()].tell_at = now_ + options_.retry_interval;
   for (const quorum::Slot slot : changer.newest().ActiveSlots()) {
-    if (changer.IsTold(slot) || !sessions_.IsUp({pg, slot})) continue;
+    if (changer.IsTold(slot) || !members_.IsUp({pg, slot})) continue;
     SendClaim({pg, slot});
   }
 }
@@ -295,7 +275,7 @@ void Writer::SegmentDropped(const std::string& node, SegmentId segment,
   const std::optional<quorum::Slot> slot = MembershipOf(segment.pg).SlotOf(node);
   if (!was_orphan || !outcome.ok() || !slot) return;
   const MemberAddress member{segment.pg, *slot};
-  if (!IsCandidate(member) && sessions_.state(member) == MemberState::kDown) sessions_.Lost(member);
+  if (!IsCandidate(member) && members_.IsDown(member)) members_.Lost(member);
 }
 
 // --- time, and the picture

@@ -11,24 +11,6 @@
 namespace sextant::compute {
 namespace {
 
-// Below twice this the volume's contents may not grow, below this only little is written, in
-// proportion to what is left: a row can always be deleted. What frees pages may take all.
-constexpr uint64_t kRoomKept = 32ull << 20;
-constexpr uint64_t kShareOfRoom = 512;
-
-uint64_t RoomNeeded(uint64_t bytes, RoomUse use) {
-  const uint64_t taken = 2 * bytes;  // by a write-ahead log and by a table, until it is collected
-  switch (use) {
-    case RoomUse::kFrees:
-      return taken;
-    case RoomUse::kReuses:
-      return taken + std::min(kRoomKept, kShareOfRoom * bytes);
-    case RoomUse::kGrows:
-      return taken + 2 * kRoomKept;
-  }
-  return taken;
-}
-
 // How many of the pages lie in each group. Without pages, every group counts once.
 std::map<PgId, uint64_t> PagesByGroup(const std::vector<PageNo>& pages,
                                       const volume::Geometry& geometry) {
@@ -46,7 +28,7 @@ std::map<PgId, uint64_t> PagesByGroup(const std::vector<PageNo>& pages,
 // database can grow on other nodes while those of its first page are nearly full.
 absl::Status Writer::CheckRoom(uint64_t bytes, RoomUse use,
                                const std::vector<PageNo>& pages) const {
-  if (!sessions_.IsRoomShort()) return absl::OkStatus();
+  if (!members_.IsRoomShort()) return absl::OkStatus();
   const std::map<PgId, uint64_t> groups = PagesByGroup(pages, geometry());
   const uint64_t total = pages.empty() ? groups.size() : pages.size();
   std::map<std::string_view, uint64_t> shares;  // of `total`, by node
@@ -63,9 +45,10 @@ absl::Status Writer::CheckRoom(uint64_t bytes, RoomUse use,
     std::vector<std::string> unable;
     for (const quorum::Slot slot : MembershipOf(pg).ActiveSlots()) {
       const MemberAddress member{pg, slot};
-      if (!sessions_.IsUp(member)) continue;
+      if (!members_.IsUp(member)) continue;
       const uint64_t share = bytes / total * std::min(shares[NodeAt(member)], total);
-      if (sessions_.room(member) >= RoomNeeded(share + buffer_.unacked_bytes(), use_here)) {
+      if (members_.room(member) >=
+          RoomNeeded(share + buffer_.unacked_bytes(), use_here, options_.room_kept_bytes)) {
         able.Insert(slot);
       } else {
         unable.push_back(NodeAt(member));
@@ -80,15 +63,33 @@ absl::Status Writer::CheckRoom(uint64_t bytes, RoomUse use,
                                   : ": free some there, or delete rows"));
 }
 
-// A member whose disk is full may well be streaming: what frees room is taken.
-MemberState Writer::ShownState(MemberAddress member) const {
-  if (sessions_.IsLost(member)) return MemberState::kLost;
-  const MemberState state = Member(member).state;
-  if (ahead_.Contains(member)) return MemberState::kAhead;
-  if (admissions_.Awaits(member) && state == MemberState::kDamaged) return MemberState::kCopied;
-  const bool may_be_full = state == MemberState::kStreaming || state == MemberState::kRaisingEpoch;
-  const bool is_full = sessions_.room(member) < RoomNeeded(0, RoomUse::kGrows);
-  return may_be_full && is_full ? MemberState::kNoSpace : state;
+// The quorum's room counts, because commits go on without one or two full members. Ending holds
+// would not help a group that has no quorum.
+LogBudget Writer::Budget() const {
+  uint64_t least = UINT64_MAX;
+  for (PgId pg(0); members_.IsRoomShort() && pg.value() < changers_.size(); pg = pg.Next()) {
+    std::vector<quorum::Slot> slots = MembershipOf(pg).ActiveSlots();
+    std::erase_if(slots, [&](quorum::Slot slot) { return !members_.IsReachable({pg, slot}); });
+    if (slots.size() < quorum::kWriteQuorum) continue;
+    const auto room = [&](quorum::Slot slot) { return members_.room({pg, slot}); };
+    // The quorum needs a member that is behind only if the others are too few.
+    std::ranges::sort(slots, std::greater(), [&](quorum::Slot slot) {
+      return std::pair(!members_.IsBehind({pg, slot}), room(slot));
+    });
+    for (int i = 0; i < quorum::kWriteQuorum; ++i) least = std::min(least, room(slots[i]));
+  }
+  return LogBudget::For(least, options_.room_kept_bytes);
+}
+
+std::set<std::string> Writer::LimitMemberHolds(Lsn floor) {
+  std::set<std::string> nodes = members_.LimitHolds(floor);
+  counters_.ended_member_holds += nodes.size();
+  return nodes;
+}
+
+void Writer::LimitReadHolds(Lsn floor) {
+  ++counters_.ended_read_holds;
+  EndReadPointsBelow(floor);
 }
 
 }  // namespace sextant::compute

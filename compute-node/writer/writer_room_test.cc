@@ -118,5 +118,20 @@ TEST(WriterRoom, AMemberThatCannotKeepThePromiseIsShownAsFull) {
   EXPECT_EQ(rig.writer.Progress().pgs[0].members[0].state, MemberState::kNoSpace);
 }
 
+TEST(WriterRoom, TheBudgetFollowsTheQuorumAndLimitsMembersBeforeReadsBeforeCommits) {
+  WriterRig rig;
+  rig.AllUp();
+  Say(&rig, {0}, 0);
+  Say(&rig, {1}, 500 * kMiB);
+  EXPECT_GT(rig.writer.Budget().for_members, kMiB << 30);
+  rig.writer.MemberDown(At(1, 5));
+  EXPECT_EQ(rig.writer.Budget().for_members, 404 * kMiB);
+  EXPECT_EQ(rig.writer.Budget().for_reads, UINT64_MAX);
+  Say(&rig, {1}, 100 * kMiB);
+  EXPECT_EQ(rig.writer.Budget().for_members, 16 * kMiB);
+  EXPECT_EQ(rig.writer.Budget().for_reads, 32 * kMiB);
+  EXPECT_TRUE(rig.writer.CheckRoom(kMiB, RoomUse::kGrows).ok());
+}
+
 }  // namespace
 }  // namespace sextant::compute

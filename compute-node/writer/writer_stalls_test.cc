@@ -48,6 +48,8 @@ class WriterStallsTest : public ::testing::Test, protected testing::WriterRig {
     writer.MemberUp(member, testing::Ready(member, scl));
   }
 
+  absl::Status Verdict() const { return writer.CanCommit(Instant() + absl::Milliseconds(now_ms_)); }
+
   int now_ms_ = 0;
   std::set<int> without_redo_, without_probes_;  // slots
   bool is_stuck_ = false;
@@ -152,6 +154,65 @@ TEST_F(WriterStallsTest, LifeSignsEndWhileTheWriterCannotReadOrIsStuck) {
   is_stuck_ = true;
   RunFor(4000);
   EXPECT_FALSE(gives_life_signs_);
+}
+
+TEST_F(WriterStallsTest, WithoutTicksTheVerdictExpiresAndReadsGiveNoLifeSign) {
+  EXPECT_EQ(Verdict(), absl::OkStatus());
+  now_ms_ += 3000;
+  EXPECT_TRUE(absl::IsUnavailable(Verdict()));
+  ASSERT_FALSE(writer.HoldsLease(Instant() + absl::Milliseconds(now_ms_)));
+  writer.WhenCurrent(WaitToken(1), Instant::Max());
+  Take();
+  ASSERT_FALSE(probes.empty());
+  EXPECT_EQ(probes.back().probe.writer_epoch, VolumeEpoch());
+  RunFor(100);
+  EXPECT_EQ(Verdict(), absl::OkStatus());
+}
+
+TEST_F(WriterStallsTest, AFullMemberIsAwayUntilItsSclRises) {
+  without_redo_ = {0};
+  const Lsn commit = Append({1});
+  Ack(At(0, 0), 40, absl::ResourceExhaustedError("full"));
+  for (int second = 0; second < 602; ++second) {
+    ASSERT_TRUE(second > 599 || writer.members().held_by_all(PgId(0)) == Lsn(40));
+    RunFor(1000);
+    Ack(At(0, 0), 40, absl::ResourceExhaustedError("full"));
+    Ack(At(0, 0), 40);
+    ASSERT_TRUE(writer.members().IsAway(At(0, 0)));
+  }
+  EXPECT_EQ(writer.members().held_by_all(PgId(0)), commit);
+  Ack(At(0, 0), commit.value());
+  EXPECT_FALSE(writer.members().IsAway(At(0, 0)));
+}
+
+TEST_F(WriterStallsTest, AMemberThatIsBehindIsAwayOnlyIfItsRepairStandsStill) {
+  without_redo_ = {0};
+  protocol::SegmentStatus status = testing::Ready(At(0, 0), 35);
+  writer.MemberDown(At(0, 0));
+  writer.MemberUp(At(0, 0), status);
+  const auto copy_for_a_minute = [&](uint64_t pages_per_second) {
+    for (uint64_t second = 0; second < 60; ++second) {
+      RunFor(1000);
+      Ack(At(0, 0), 35);
+      status.rebuild.emplace().pages_copied = second * pages_per_second;
+      if (!std::exchange(raises, {}).empty()) writer.EpochRaised(At(0, 0), status);
+    }
+  };
+  copy_for_a_minute(1);
+  EXPECT_FALSE(writer.members().IsAway(At(0, 0)));
+  copy_for_a_minute(0);
+  EXPECT_TRUE(writer.members().IsAway(At(0, 0)));
+}
+
+TEST_F(WriterStallsTest, AWriterThatWaitsForSpaceCannotCommitButKeepsItsPlace) {
+  without_redo_ = {0, 1, 2};
+  Append({1});
+  for (int second = 0; second < 5; ++second) {
+    for (const int slot : without_redo_) Ack(At(0, slot), 40, absl::ResourceExhaustedError("full"));
+    RunFor(1000);
+  }
+  EXPECT_TRUE(absl::IsResourceExhausted(Verdict())) << Verdict();
+  EXPECT_TRUE(gives_life_signs_);
 }
 
 }  // namespace

@@ -62,11 +62,7 @@ absl::Status Writer::RequireTerm(PgId pg, const protocol::NodeStatus* candidate)
 
 std::optional<PgId> Writer::GroupWithoutWriteQuorum() const {
   for (PgId pg(0); pg.value() < changers_.size(); pg = pg.Next()) {
-    quorum::SlotSet reachable;
-    for (const quorum::Slot slot : MembershipOf(pg).ActiveSlots()) {
-      if (IsReachable(Member({pg, slot}).state)) reachable.Insert(slot);
-    }
-    if (!MembershipOf(pg).Sets().IsWriteQuorum(reachable)) return pg;
+    if (!HasQuorum(pg, &Members::IsReachable)) return pg;
   }
   return std::nullopt;
 }

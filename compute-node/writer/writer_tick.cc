@@ -11,25 +11,19 @@ void Writer::Tick(Instant now, bool is_stuck) {
   commits_.Expire(now_, &output_.releases);
   guard_.Expire(now_, &output_.releases);
   if (is_fenced_) return;
-  stalls_.Tick(now_);
+  members_.Tick(now_);
   if (now_ >= next_life_sign_) {
     owes_life_sign_ = true;
     next_life_sign_ = now_ + options_.life_sign_interval;
   }
   const std::vector<PgId> groups = sweep_.Next(geometry().pg_count, now_);
-  for (const MemberAddress member : sessions_.TakeDue(groups, now_)) {
-    if (sessions_.state(member) == MemberState::kRaisingEpoch) {
-      RaiseEpochOf(member);
-    } else {
-      shipper_.Resend(member);
-    }
-  }
-  for (const PgId pg : groups) UpdateHeldByAll(pg);
+  for (const MemberAddress member : members_.Retry(groups, now_)) RaiseEpochOf(member);
+  for (const PgId pg : groups) members_.UpdateHold(pg, MembershipOf(pg), now_);
   for (const PgId pg : groups) TickMembership(pg);
   for (const PgId pg : groups) SendHeartbeat(pg);
   for (const PgId pg : groups) AskMembers(pg);
   for (const PgId pg : groups) WatchMembers(pg);
-  fitness_.Tick(stalls_.running_time(), is_stuck, vdl(), head_);
+  fitness_.Tick(now_, members_.stalls().running_time(), is_stuck, vdl(), head_);
   PursueGrowth();
 }
 
@@ -38,49 +32,18 @@ bool Writer::IsIdle() const {
          !sweep_.has_busy_groups();
 }
 
-void Writer::UpdateHeldByAll(PgId pg) {
-  const AckTracker& acks = acks_[pg.value()];
-  std::vector<HeldByAll::Member> members;
-  members.reserve(quorum::kMaxSlots);
-  for (const quorum::Slot slot : MembershipOf(pg).ActiveSlots()) {
-    members.push_back({.slot = slot,
-                       .is_here = sessions_.IsUp({pg, slot}) && acks.IsCounted(slot) &&
-                                  !stalls_.IsStalled({pg, slot}),
-                       .scl = acks.scl(slot)});
-  }
-  held_by_all_[pg.value()].Update(members, now_);
+bool Writer::HasQuorum(PgId pg, Members::Question question) const {
+  return MembershipOf(pg).Sets().IsWriteQuorum(members_.Those(pg, question));
 }
 
-// A new stream also cures a batch that arrived so damaged that nobody could tell whose it was.
-// Claims do not use the stream, so a member that owes only the answer to one keeps it.
 void Writer::WatchMembers(PgId pg) {
-  quorum::SlotSet working;
   for (const quorum::Slot slot : MembershipOf(pg).ActiveSlots()) {
     const MemberAddress member{pg, slot};
-    const bool is_connected = sessions_.state(member) != MemberState::kDown;
-    if (is_connected && !MayProve(member)) stalls_.Answered(member, StallWatch::kProbes);
-    if (!stalls_.IsStalled(member)) {
-      if (is_connected) working.Insert(slot);
-    } else if (sessions_.IsUp(member) && stalls_.TakeReconnection(NodeAt(member))) {
-      output_.reconnects.push_back(NodeAt(member));
-    }
+    if (members_.TakeRepairCheck(member)) SendClaim(member);
+    if (!members_.TakeReconnection(member)) continue;
+    output_.reconnects.push_back(NodeAt(member));
   }
-  fitness_.SetBlocked(pg, !MembershipOf(pg).Sets().IsWriteQuorum(working));
-}
-
-bool Writer::IsToAsk(MemberAddress member) {
-  if (!shipper_.IsSending(member)) return false;
-  // It has nothing to acknowledge when its peers close its gap, or when its disk has space again.
-  if (shipper_.IsBehind(member) || sessions_.IsRoomShort(member)) return true;
-  if (shipper_.IsAwaiting(member)) return false;
-  // One member of each node is enough, and one whose last heartbeat may have been lost.
-  Instant& checked_at = checked_at_[NodeAt(member)];
-  if (now_ - checked_at < options_.idle_check_interval) {
-    return stalls_.Owes(member, StallWatch::kRedo) &&
-           stalls_.Age(member) >= options_.idle_check_interval / 2;
-  }
-  checked_at = now_;
-  return true;
+  fitness_.SetGroup(pg, HasQuorum(pg, &Members::Answers), HasQuorum(pg, &Members::TakesCommits));
 }
 
 // A heartbeat makes a member say how far it has come.
@@ -89,10 +52,10 @@ void Writer::AskMembers(PgId pg) {
   if (now_ - last.question_at < options_.retry_interval) return;
   for (quorum::Slot slot = 0; slot < quorum::kMaxSlots; ++slot) {
     const MemberAddress member{pg, slot};
-    if (!IsToAsk(member)) continue;
-    shipper_.HeartbeatTo(member, buffer_.SealHeartbeat(pg, HeaderOf(pg)));
+    if (!members_.TakeHeartbeat(member, now_)) continue;
+    members_.HeartbeatTo(member, buffer_.SealHeartbeat(pg, HeaderOf(pg)));
     // Its peers must know of the VDL at which it will ask them for pages.
-    const bool needs_peers = shipper_.IsBehind(member) || sessions_.IsRoomShort(member);
+    const bool needs_peers = members_.IsBehind(member) || members_.IsRoomShort(member);
     last.is_owed |= needs_peers && sweep_.IsLarge(geometry().pg_count) && last.vdl != vdl();
   }
   last.question_at = now_;
@@ -103,7 +66,7 @@ void Writer::AskMembers(PgId pg) {
 // be collected. Group 0 is always told, so that a recovery finds a recent VDL.
 bool Writer::HasNews(PgId pg) const {
   const LastSent& last = last_sent_[pg.value()];
-  if (last.is_owed || last.held_by_all != held_by_all_[pg.value()].lsn()) return true;
+  if (last.is_owed || last.held_by_all != members_.held_by_all(pg)) return true;
   if (pg == kGuardPg || !sweep_.IsLarge(geometry().pg_count)) {
     return last.vdl != vdl() || last.pgmrpl != pgmrpl();
   }
@@ -115,7 +78,7 @@ void Writer::SendHeartbeat(PgId pg) {
   LastSent& last = last_sent_[pg.value()];
   if (!HasNews(pg) || !buffer_.IsIdle(pg) || now_ - last.at < options_.heartbeat_interval) return;
   const log::BatchHeader header = HeaderOf(pg);
-  last.is_owed = !shipper_.Heartbeat(pg, buffer_.SealHeartbeat(pg, header));
+  last.is_owed = !members_.Heartbeat(pg, buffer_.SealHeartbeat(pg, header));
   NoteSent(pg, header);
   ++counters_.heartbeats;
 }
