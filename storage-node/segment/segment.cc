@@ -17,6 +17,11 @@ uint64_t StoredBytes(const log::BatchView& view) {
   return view.entries.empty() ? 0 : view.entries.front().offset + view.header.body_bytes;
 }
 
+BatchRecord BatchRecordOf(const log::BatchView::Entry& entry, const volume::Geometry& geometry) {
+  return {entry.record.header, entry.offset, entry.size,
+          ReplacesPage(entry.record, geometry.page_bytes)};
+}
+
 std::vector<PageNo> PagesOf(const PendingBatch& batch) {
   std::vector<PageNo> pages;
   pages.reserve(batch.records.size());
@@ -54,7 +59,7 @@ void Segment::Restore(LogPosition position, const absl::StatusOr<log::BatchView>
   }
   PendingBatch stored{.position = position, .header = batch->header};
   for (const log::BatchView::Entry& entry : batch->entries) {
-    stored.records.push_back({entry.record.header, entry.offset, entry.size});
+    stored.records.push_back(BatchRecordOf(entry, state_.descriptor.geometry));
   }
   stored.stored_bytes = StoredBytes(*batch);
   if (!stored.records.empty()) {
@@ -145,8 +150,7 @@ std::vector<BatchRecord> Segment::WantedRecords(const log::BatchView& view) cons
   for (const log::BatchView::Entry& entry : view.entries) {
     const log::RecordHeader& header = entry.record.header;
     if (!log_.Wants(header.lsn) || fence_.Annuls(header.lsn, header.epoch)) continue;
-    wanted.push_back({header, entry.offset, entry.size,
-                      ReplacesPage(entry.record, state_.descriptor.geometry.page_bytes)});
+    wanted.push_back(BatchRecordOf(entry, state_.descriptor.geometry));
   }
   return wanted;
 }

@@ -12,7 +12,11 @@ Lsn Segment::read_floor() const {
   return std::max({told_.pgmrpl, log_.start(), state_.read_floor});
 }
 
+// No page can be made before the log reaches the read floor, which may be another group's LSN.
 Lsn Segment::CollectLimit() const {
+  const Lsn scl = log_.scl();
+  const Lsn complete_through = scl >= told_.pg_lsn_at_vdl ? std::max(scl, told_.vdl) : scl;
+  if (complete_through < state_.read_floor) return Lsn();
   return std::min({told_.pgmrpl, told_.held_by_all, told_.pg_lsn_at_vdl});
 }
 

@@ -200,6 +200,19 @@ TEST(SegmentLogStart, ARoundTakesInAllThatNoVersionCanBeMadeOf) {
   }
 }
 
+TEST(SegmentLogStart, NothingIsCollectedUntilTheLogReachesTheReadFloor) {
+  Rig rig = WithSixBatches();
+  rig.segment().MoveLogStart({.lsn = Lsn(), .read_floor = Lsn(8)}, ReplyToken(200));
+  rig.Send(Batch({}, {.vdl = 9, .pg_lsn_at_vdl = 7, .pgmrpl = 9, .held_by_all = 7}));
+  rig.Settle();
+  EXPECT_FALSE(rig.segment().PlanCollect(kAnything));
+  EXPECT_EQ(rig.segment().CollectBacklog(kAnything), 0u);
+  rig.Send(Batch({Redo(7, 6, {.prev_page = 5})}));
+  rig.Settle();
+  ASSERT_TRUE(rig.Collect()) << "LSN 8 belongs to another group";
+  EXPECT_EQ(rig.segment().log_start(), Lsn(7));
+}
+
 TEST(SegmentLogStart, APositionStaysWhileARecordInItCounts) {
   Rig rig;
   rig.Send(Batch({Redo(1, 0), Redo(5, 4, {.prev_page = 4})}));  // 5 waits ahead of the gap
