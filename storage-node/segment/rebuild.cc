@@ -124,6 +124,17 @@ void Rebuild::Take(const protocol::CopyPagesReply& reply) {
   }
 }
 
+void Rebuild::NotStored(const Ask& ask, Instant now) {
+  state_ = State::kCopying;
+  progress_.next = request_.from = ask.request.from;
+  while (!written_.empty() && written_.back().page >= request_.from) {
+    written_.pop_back();
+    --progress_.pages_copied;
+    progress_.bytes_copied -= begun_.descriptor.geometry.page_bytes;
+  }
+  not_before_ = now + backoff_.Next(prng_);
+}
+
 Rebuild::Duty Rebuild::NextReadBack() {
   is_busy_ = true;
   reading_back_ = std::min(options_.pages_read_back_at_once, written_.size() - read_back_);

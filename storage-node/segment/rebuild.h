@@ -72,7 +72,7 @@ class Rebuild {
 
   Rebuild(RebuildOptions options, Prng prng) : options_(options), prng_(prng) {}
 
-  // A peer said that log above the segment's SCL is no longer kept. No-op while it runs.
+  // The log above the segment's SCL is no longer kept, or does not fit. No-op while it runs.
   void Start(const protocol::SegmentStatus& status, Instant now);
   bool is_running() const { return state_ != State::kIdle; }
 
@@ -83,6 +83,8 @@ class Rebuild {
   // The answer to an Ask. OK: its pages must be stored (not synced) before Next is called again;
   // otherwise nothing of it may be used.
   absl::Status Copied(const absl::StatusOr<protocol::CopyPagesReply>& reply, Instant now);
+  // The pages of the last answer, to `ask`, found no space. They are asked for again after a pause.
+  void NotStored(const Ask& ask, Instant now);
   // What became of a ReadBack: OK, all of its pages are there; otherwise the pass begins anew.
   void WasReadBack(const absl::Status& status, Instant now);
   // What became of a Finish.

@@ -404,5 +404,22 @@ TEST_F(RebuildTest, WhatNoHonestPeerSaysIsRefused) {
   }
 }
 
+TEST_F(RebuildTest, PagesThatFoundNoSpaceAreAskedForAgainAndNoOthers) {
+  Rig source;
+  Write(20);
+  Send(&source, 0);
+  TellVdl(&patient_);
+  rebuild_.Start(patient_.segment().Status(), now_);
+  ASSERT_TRUE(Step(source));
+  const auto ask = std::get<Rebuild::Ask>(Next());
+  ASSERT_OK(rebuild_.Copied(Copy(source, ask.request, 100), now_));
+  rebuild_.NotStored(ask, now_);
+  EXPECT_FALSE(Step(source));
+  now_ = now_ + absl::Minutes(1);
+  Run(source);
+  EXPECT_EQ(patient_.scl(), Lsn(20));
+  EXPECT_EQ(rebuild_.progress().pages_copied, 7u);
+}
+
 }  // namespace
 }  // namespace sextant::storage

@@ -30,6 +30,14 @@ bool IsUnreachable(const absl::Status& status) {
   return absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status);
 }
 
+// Whether space for the `next` record cannot come from collection. That waits for the read floor,
+// and drops nothing that was stored after a record above the gap. Nobody may read this segment at
+// `next` in either case, so skipping the log gives up no read point.
+bool MustSkipLog(const protocol::SegmentStatus& status, Lsn next) {
+  return Gossip::IsBelowVdl(status) &&
+         (next <= status.read_floor || (status.records_ahead > 0 && next <= status.pgmrpl));
+}
+
 }  // namespace
 
 GossipRunner::GossipRunner(StorageNode* node, PeerNodes peers, GossipRunnerOptions options)
@@ -239,6 +247,7 @@ bool GossipRunner::ServeLacking(const protocol::SegmentStatus& status) {
           .try_emplace(status.segment,
                        Machines{.gossip = Gossip(gossip, PrngOf(status.segment)),
                                 .rebuild = Rebuild(options_.rebuild, PrngOf(status.segment)),
+                                .missed_through = std::max(status.pg_lsn_at_vdl, status.scl.Next()),
                                 .first_remote = helpful_remote_})
           .first->second;
   // The machines themselves pause once they have asked all peers in vain.
@@ -262,33 +271,43 @@ bool GossipRunner::ServeGossip(const protocol::SegmentStatus& status, Machines* 
   ask->request.max_bytes = RequestBytes(status, ask->request.max_bytes);
   const std::string peer = NameOf(status, *machines, ask->peer);
   const auto reply = Call(peer, &PeerNode::ReadLog, ask->request);
-  const Lsn scl = reply.ok() ? Take(status, peer, *ask, *reply) : status.scl;
+  protocol::AppendAck taken{.scl = status.scl};
+  if (reply.ok()) taken = Take(status, peer, *ask, *reply, machines->missed_through);
+  const Lsn scl = taken.scl;
   machines->gossip.Finished(scl, rpc::SteadyNow());
   const bool is_collected = absl::IsOutOfRange(reply.status());
   Helped(status, machines, scl > status.scl || is_collected);
-  if (!is_collected) return scl > status.scl;
-  machines->rebuild.Start(status, rpc::SteadyNow());
-  spdlog::info("peers no longer have the required log; rebuilding the segment from their pages{}",
-               rpc::Fields("node", name_, "volume", FormatVolumeId(status.segment.volume), "pg",
-                           status.segment.pg, "scl", status.scl, "wanted", status.pg_lsn_at_vdl));
+  const bool is_too_long = absl::IsResourceExhausted(taken.status) &&
+                           MustSkipLog(status, reply->records.front().header.lsn);
+  if (!is_collected && !is_too_long) return scl > status.scl;
+  // A disk that stays full must not keep the peers copying without a pause.
+  machines->rebuild.Start(
+      status, rpc::SteadyNow() + (is_too_long ? options_.peer_rest : absl::ZeroDuration()));
+  spdlog::info(
+      "{}; rebuilding the segment from their pages{}",
+      is_collected ? "peers no longer have the required log" : "no space for the log of peers",
+      rpc::Fields("node", name_, "volume", FormatVolumeId(status.segment.volume), "pg",
+                  status.segment.pg, "scl", status.scl, "wanted", status.pg_lsn_at_vdl));
   return true;
 }
 
-Lsn GossipRunner::Take(const protocol::SegmentStatus& status, const std::string& peer,
-                       const Gossip::Ask& ask, const protocol::ReadLogReply& reply) {
+protocol::AppendAck GossipRunner::Take(const protocol::SegmentStatus& status,
+                                       const std::string& peer, const Gossip::Ask& ask,
+                                       const protocol::ReadLogReply& reply, Lsn missed_through) {
   const auto batches = GossipBatches(status, ask.request, reply);
   if (!batches.ok()) {
     counters_.failures.Add();
     spdlog::warn("a peer's log records are refused{}",
                  rpc::Fields("node", name_, "peer", peer, "error", batches.status()));
-    return status.scl;
+    return {.scl = status.scl};
   }
   Lsn scl = status.scl;
   for (const log::EncodedBatch& batch : *batches) {
-    budget_.Spend(batch.bytes->size(), rpc::SteadyNow());
+    if (scl < missed_through) budget_.Spend(batch.bytes->size(), rpc::SteadyNow());
     const std::optional<protocol::AppendAck> ack = Append(batch);
+    if (!ack.has_value()) return {.scl = scl};
     // Refused: the epoch has moved on, or there is no room. Asked again in a while.
-    if (!ack.has_value() || !ack->status.ok()) return scl;
+    if (!ack->status.ok()) return {.scl = scl, .status = ack->status};
     counters_.records.Add(batch.header.record_count);
     scl = ack->scl;
   }
@@ -299,7 +318,7 @@ Lsn GossipRunner::Take(const protocol::SegmentStatus& status, const std::string&
         rpc::Fields("volume", FormatVolumeId(status.segment.volume), "pg", status.segment.pg,
                     "peer", peer, "after", status.scl, "scl", scl, "wanted", status.pg_lsn_at_vdl));
   }
-  return scl;
+  return {.scl = scl};
 }
 
 // --- pages
@@ -347,9 +366,13 @@ bool GossipRunner::CopyPages(const protocol::SegmentStatus& status, const Rebuil
                   rpc::Fields("node", name_, "peer", peer, "error", taken));
     return false;
   }
-  if (!node_->StorePages(status.segment, reply->pages).ok()) return false;  // the node ends
+  if (!node_->StorePages(status.segment, reply->pages).ok()) {
+    rebuild->NotStored(ask, rpc::SteadyNow());
+    return false;
+  }
   counters_.pages.Add(reply->pages.size());
-  for (const auto& page : reply->pages) budget_.Spend(page.image.bytes.size(), rpc::SteadyNow());
+  const uint64_t bytes = reply->pages.size() * status.descriptor.geometry.page_bytes;
+  if (request.changed_after < machines->missed_through) budget_.Spend(bytes, rpc::SteadyNow());
   protocol::RebuildProgress progress = rebuild->progress();
   progress.peer = peer;
   node_->SetRebuild(status.segment, std::move(progress));

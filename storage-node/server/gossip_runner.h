@@ -78,6 +78,9 @@ class GossipRunner {
   struct Machines {
     Gossip gossip;
     Rebuild rebuild;
+    // The budget covers only what was missing at first. The writer would have sent the rest anyway,
+    // and a segment that paid for it could never overtake a load above the budget.
+    Lsn missed_through;
     bool asks_remote = false;  // peers of other regions, and none of its own
     size_t in_vain = 0;        // of those, asked in a row
     size_t first_remote = 0;   // where in remote_ those begin that are asked
@@ -117,9 +120,10 @@ class GossipRunner {
   bool ServeRepair(const protocol::SegmentStatus& status, PageRepair* repair);
   // The segment is whole, or gone.
   void Forget(SegmentId segment);
-  // Appends a peer's answer; the segment's SCL afterwards.
-  Lsn Take(const protocol::SegmentStatus& status, const std::string& peer, const Gossip::Ask& ask,
-           const protocol::ReadLogReply& reply);
+  // Appends a peer's answer. Returns the segment's SCL afterwards, and its refusal if there is one.
+  protocol::AppendAck Take(const protocol::SegmentStatus& status, const std::string& peer,
+                           const Gossip::Ask& ask, const protocol::ReadLogReply& reply,
+                           Lsn missed_through);
   template <typename Reply, typename Request>
   absl::StatusOr<Reply> Call(const std::string& name,
                              absl::StatusOr<Reply> (PeerNode::*method)(const Request&),

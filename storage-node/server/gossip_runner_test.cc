@@ -301,6 +301,47 @@ TEST_F(RepairTest, AMemberThatWasAwayForTooLongIsRebuilt) {
   ExpectPages(2);
 }
 
+// At one byte a second, any fetch that is charged is the last one.
+TEST_F(RepairTest, WhatIsWrittenDuringACatchUpIsNotCharged) {
+  GossipRunnerOptions options = Options();
+  options.bytes_per_second = 1;
+  nodes_[2].gossip.reset();
+  nodes_[2].gossip = std::make_unique<GossipRunner>(nodes_[2].node.get(), Peers(), options);
+  WriteSome(10);
+  Heartbeat(2, Lsn(10));
+  ASSERT_TRUE(Await([&] { return calls_ > 0; }));
+  WriteSome(90);
+  Send(2, Lsn(0), Lsn(10), /*vdl=*/Lsn(100));
+  ASSERT_TRUE(AwaitScl(2, Lsn(10)));
+  // The request in progress may still begin at LSN 0.
+  ASSERT_TRUE(Await([&, before = calls_.load()] { return calls_ > before + 1; }));
+  for (const Lsn through : {Lsn(50), Lsn(100)}) {
+    Send(0, Lsn(0), through);
+    ASSERT_TRUE(Await([&] { return Status(2).scl == through; }));
+  }
+}
+
+TEST_F(RepairTest, LogThatNeitherFitsNorCanBeCollectedIsSkipped) {
+  WriteSome(60);
+  nodes_[0].is_cut_off = true;
+  Send(0, Lsn(0), Lsn(60), /*vdl=*/Lsn(60));
+  ASSERT_TRUE(AwaitScl(0, Lsn(60)));
+  // Node 1 has a read floor above its log, and node 2 a record above its gap.
+  ASSERT_OK(nodes_[1].node->BeginLogAt(kSegment, Status(1).incarnation, {.read_floor = Lsn(30)}));
+  Send(2, Lsn(59), Lsn(60));
+  ASSERT_TRUE(Await([&] { return Status(2).records_ahead == 1; }));
+  for (size_t i : {1, 2}) {
+    nodes_[i].is_cut_off = true;
+    nodes_[i].disk->SetFull(true);
+    Release(i);
+  }
+  nodes_[0].is_cut_off = false;
+  for (size_t i : {1, 2}) {
+    ASSERT_TRUE(AwaitCollected(i));
+    ExpectPages(i);
+  }
+}
+
 TEST_F(RepairTest, FreedPagesComeAsLogOrAsCopiesAndReplaceTheirVersions) {
   const auto free = [this](uint64_t first, uint64_t end) {
     for (uint64_t page = first; page < end; ++page) chain_.Mtr({{PageNo(page), 0, "", true}});
