@@ -31,11 +31,21 @@ double PressureAt(const PaceOptions& options, uint64_t backlog) {
   return std::min(std::sqrt(share), kMostPressure);
 }
 
+double TimesUrgent(const PaceOptions& options, uint64_t backlog, uint64_t room) {
+  const uint64_t urgent = std::min(options.urgent_bytes, room / kRoomPerBacklog);
+  return static_cast<double>(backlog) / static_cast<double>(std::max<uint64_t>(urgent, 1));
+}
+
 }  // namespace
 
 double UrgencyOf(const PaceOptions& options, uint64_t backlog, uint64_t room) {
-  const uint64_t urgent = std::min(options.urgent_bytes, room / kRoomPerBacklog);
-  return backlog >= urgent ? 1 : static_cast<double>(backlog) / static_cast<double>(urgent);
+  return room == 0 ? 1 : std::min(TimesUrgent(options, backlog, room), 1.0);
+}
+
+uint64_t WeighBacklog(const PaceOptions& options, uint64_t backlog, uint64_t room) {
+  const double bytes =
+      TimesUrgent(options, backlog, room) * static_cast<double>(options.urgent_bytes);
+  return static_cast<uint64_t>(std::min(bytes, static_cast<double>(INT64_MAX)));
 }
 
 // The share grows slowly at first, so that the backlog evens out the load of a whole retention.

@@ -30,6 +30,9 @@ enum class Patience {
 // From 0 without a backlog to 1, at which nothing rests. A disk with little `room` bears less.
 double UrgencyOf(const PaceOptions& options, uint64_t backlog, uint64_t room);
 
+// The backlog that would be as urgent on a disk with plenty of room. IntakeLimit takes this one.
+uint64_t WeighBacklog(const PaceOptions& options, uint64_t backlog, uint64_t room);
+
 // The rest that is due after background work has `worked`, while requests were `served`.
 absl::Duration RestAfter(absl::Duration worked, absl::Duration served, Patience patience,
                          double urgency);

@@ -41,6 +41,14 @@ TEST(PaceTest, NothingWaitsWithASmallBacklogOrBeforeTheFirstRound) {
   EXPECT_LT(limit.paid_at(), kStart);
 }
 
+TEST(PaceTest, TheBacklogWeighsMoreOnAShortDisk) {
+  EXPECT_EQ(WeighBacklog(kOptions, kMebibyte, UINT64_MAX), kMebibyte);
+  EXPECT_EQ(WeighBacklog(kOptions, 25 * kMebibyte, 100 * kMebibyte), kOptions.urgent_bytes);
+  EXPECT_EQ(WeighBacklog(kOptions, 50 * kMebibyte, 100 * kMebibyte), kBalanced);
+  EXPECT_GT(WeighBacklog(kOptions, uint64_t{1} << 40, 0), kBalanced);
+  EXPECT_EQ(WeighBacklog(kOptions, 0, 0), 0u) << "a delay would free nothing";
+}
+
 TEST(PaceTest, ALightLoadDoesNotWaitAtAnyBacklog) {
   IntakeLimit limit(kOptions);
   limit.Collected(50 * kMebibyte, absl::Seconds(1));

@@ -20,10 +20,11 @@ constexpr absl::Duration kSlice = absl::Milliseconds(1);
 void Scheduler::SetBacklog(uint64_t bytes, uint64_t room) {
   urgency_ = UrgencyOf(options_, bytes, room);
   backlog_ = bytes;
-  if (!has_warned_ && bytes >= options_.urgent_bytes + options_.balance_bytes) {
+  weighed_backlog_ = WeighBacklog(options_, bytes, room);
+  if (!has_warned_ && weighed_backlog_ >= options_.urgent_bytes + options_.balance_bytes) {
     has_warned_ = true;
     spdlog::warn("log collection is {} MiB behind; writers are slowed to its speed", bytes >> 20);
-  } else if (has_warned_ && bytes <= options_.urgent_bytes) {
+  } else if (has_warned_ && weighed_backlog_ <= options_.urgent_bytes) {
     has_warned_ = false;
     spdlog::info("writers are no longer slowed by log collection");
   }
@@ -35,14 +36,14 @@ void Scheduler::Collected(uint64_t bytes, absl::Duration took) {
 }
 
 void Scheduler::Received(uint64_t bytes) {
-  const uint64_t backlog = backlog_;
+  const uint64_t backlog = weighed_backlog_;
   if (backlog <= options_.urgent_bytes) return;
   const std::lock_guard lock(mutex_);
   intake_.Received(bytes, backlog, run::Now());
 }
 
 absl::Duration Scheduler::TakeAckDelay() {
-  if (backlog_ <= options_.urgent_bytes) return absl::ZeroDuration();
+  if (weighed_backlog_ <= options_.urgent_bytes) return absl::ZeroDuration();
   const std::lock_guard lock(mutex_);
   const Instant now = run::Now(), due = intake_.paid_at();
   if (due <= now) return absl::ZeroDuration();

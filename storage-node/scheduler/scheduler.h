@@ -42,7 +42,7 @@ class Scheduler {
 
   const PaceOptions options_;
   std::atomic<int64_t> served_ns_ = 0;
-  std::atomic<uint64_t> backlog_ = 0;
+  std::atomic<uint64_t> backlog_ = 0, weighed_backlog_ = 0;
   std::atomic<double> urgency_ = 0;
   bool has_warned_ = false;
 

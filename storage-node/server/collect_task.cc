@@ -84,12 +84,13 @@ UpkeepTask::Step CollectTask::Work(Instant now, Shift* shift) {
 // The round's progress counts, or the backlog would fall in large steps and the pace with it.
 void CollectTask::MeasureBacklog(Instant now) {
   next_measurement_ = now + kBacklogInterval;
+  const uint64_t room = store_->RoomLeft();
   uint64_t backlog = 0;
   for (SegmentSlot* slot : outside_.slots()) {
     std::lock_guard<std::mutex> lock(slot->mutex);
-    backlog += slot->segment.CollectBacklog(options_);
+    backlog += slot->segment.CollectBacklog(ForRoom(options_, room, slot->page_bytes));
   }
-  scheduler_->SetBacklog(backlog - std::min(backlog, round_->bytes_done()), store_->RoomLeft());
+  scheduler_->SetBacklog(backlog - std::min(backlog, round_->bytes_done()), room);
 }
 
 // The log for which a round waits might not come, and erased pages would keep their space.

@@ -203,12 +203,27 @@ TEST_F(CollectTaskTest, OnlyLogThatCouldGoIsBacklogAndDelaysTheWriter) {
   EXPECT_GT(node_->scheduler().delayed(), absl::ZeroDuration());
 }
 
+TEST(SchedulerTest, ASmallBacklogDelaysWritersOnlyOnAShortDisk) {
+  Scheduler scheduler(PaceOptions{.balance_delay = absl::Hours(1)});
+  scheduler.Collected(1, absl::Hours(1));
+  for (const bool is_short : {false, true}) {
+    scheduler.SetBacklog(50 << 20, is_short ? 100 << 20 : UINT64_MAX);
+    scheduler.Received(1);
+    EXPECT_EQ(scheduler.TakeAckDelay() > absl::ZeroDuration(), is_short);
+  }
+}
+
 TEST_F(CollectTaskTest, AReadBeginsAtTheLastRecordThatSetsTheWholePage) {
   StartWithSegment();
   for (int i = 0; i < 100; ++i) chain_.Write(PageNo(3), i, "early");
   chain_.Write(PageNo(3), 0, std::string(kGeometry.page_bytes, 'x'));
   chain_.Write(PageNo(3), 7, "late");
   Write(0);
+  ExpectAllPages(chain_.last_lsn());
+  EXPECT_EQ(node_->counters().records_applied, 2u);
+  Stop();
+  disk_->Crash();
+  Start();
   ExpectAllPages(chain_.last_lsn());
   EXPECT_EQ(node_->counters().records_applied, 2u);
 }

@@ -296,10 +296,15 @@ Committer::Round Committer::Settle(Round round, const absl::Status& promised,
   return next;
 }
 
+std::optional<uint64_t> Committer::RoomToTell() const {
+  const uint64_t room = store_->RoomLeft();
+  return room < kPlentyOfRoom ? std::optional(room) : std::nullopt;
+}
+
 void Committer::Deliver(Round* round) {
-  const uint64_t room = round->acks.empty() ? kPlentyOfRoom : store_->RoomLeft();
+  const std::optional<uint64_t> room = round->acks.empty() ? std::nullopt : RoomToTell();
   for (SegmentOutput::Ack& ack : round->acks) {
-    if (room < kPlentyOfRoom) ack.ack.room = room;
+    ack.ack.room = room;
     if (absl::IsFailedPrecondition(ack.ack.status)) counters_->refused_fenced.Add();
     if (absl::IsResourceExhausted(ack.ack.status)) counters_->refused_no_space.Add();
   }

@@ -15,6 +15,7 @@
 #include <atomic>
 #include <functional>
 #include <mutex>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -51,6 +52,8 @@ class Committer {
   void SetGapHook(std::function<void()> hook);
   void CallGapHook();
 
+  // For AppendAck::room. A refusal needs it too, because its absence means plenty.
+  std::optional<uint64_t> RoomToTell() const;
   // Takes room for a batch in the backlog, given back when its round is over; false: it is full.
   bool ReserveBacklog(uint64_t bytes);
   // After a fatal error nothing is taken or answered any more.

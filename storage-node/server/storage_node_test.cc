@@ -251,6 +251,19 @@ TEST_F(StorageNodeTest, WhoDropsASegmentIsAnsweredByANodeThatHasFailed) {
               StatusIs(absl::StatusCode::kUnavailable));
 }
 
+TEST(StorageNodeRoomTest, ARefusalThatNoSegmentMadeCarriesTheRoom) {
+  struct ShortStore : MemoryStore {
+    uint64_t RoomLeft() const override { return 1000; }
+  };
+  Acks acks;
+  const auto node = StorageNode::Open({.node = "az1-a", .zone = "az1"},
+                                      std::make_unique<ShortStore>(), [](const absl::Status&) {});
+  ASSERT_OK(node);
+  const auto stream = (*node)->OpenStream(acks.Sink());
+  stream->Append(RecordChain(kVolume, kGeometry).Batch(kPg, Lsn()).bytes);
+  EXPECT_TRUE(acks.Await([](const auto& ack) { return !ack.status.ok() && ack.room == 1000u; }));
+}
+
 TEST_F(StorageNodeTest, AFullDiskRefusesAndRecovers) {
   StartWithSegments();
   chain_.Write(PageNo(0), 0, "first");
