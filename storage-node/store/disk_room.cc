@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <utility>
 
+#include "common/base/prng.h"
 #include "common/base/text.h"
 #include "storage-node/store/data_directory.h"
 #include "storage-node/store/overdraft.h"
@@ -25,6 +26,9 @@ constexpr uint64_t kWithoutBallast = 2 * kBallastBytes;
 constexpr uint64_t kPlenty = 4ull << 30;
 // More than this in memory or in write-ahead logs is worth a flush when room is short.
 constexpr uint64_t kIdleLogBytes = 8ull << 20;
+// Write-ahead logs keep collected log, which writers would take for a lack of room. They are
+// released when they exceed this part of the room.
+constexpr uint64_t kRoomPerLogByte = 4;
 // Less than a writer needs to let a volume grow (writer_room.cc).
 constexpr uint64_t kRoomForDeletes = 32ull << 20;
 // Twice as many as start a compaction.
@@ -66,12 +70,16 @@ uint64_t CompactionNeeds(const rocksdb::ColumnFamilyMetaData& pages, uint64_t ba
 }
 
 // In portions: fresh memory for all of it costs more than writing it, at each first start of a
-// node.
-rocksdb::Status WriteZeros(rocksdb::Env* env, const std::string& path, uint64_t bytes) {
-  const std::string portion(64 << 10, '\0');
+// node. A file system that compresses would give zeros no space.
+rocksdb::Status WriteNoise(rocksdb::Env* env, const std::string& path, uint64_t bytes) {
+  Prng prng(std::hash<std::string>()(path));
+  std::vector<uint64_t> words(8 << 10);
+  const rocksdb::Slice portion(reinterpret_cast<const char*>(words.data()),
+                               words.size() * sizeof(uint64_t));
   std::unique_ptr<rocksdb::WritableFile> file;
   rocksdb::Status status = env->NewWritableFile(path, &file, rocksdb::EnvOptions());
   for (uint64_t done = 0; status.ok() && done < bytes; done += portion.size()) {
+    for (uint64_t& word : words) word = prng.Next();
     status = file->Append(portion);
   }
   return status.ok() ? file->Close() : status;
@@ -192,7 +200,11 @@ void DiskRoom::Look() {
                                    for_compactions);
   if (is_cramped_ && free >= for_flushes + kBallastBytes) EndCramped();
   if (is_cramped_) return;
-  if (must_release_logs_.exchange(false) || free < for_upkeep + options_.disk_reserve_bytes) {
+  const uint64_t for_logs = RoomBeyondReserve(free) / kRoomPerLogByte;
+  const bool are_logs_large =
+      for_logs < options_.max_wal_bytes && for_logs < WriteAheadLogBytes(store_path_);
+  if (must_release_logs_.exchange(false) || are_logs_large ||
+      free < for_upkeep + options_.disk_reserve_bytes) {
     ReleaseWriteAheadLogs(memtables);
   }
 }
@@ -255,7 +267,7 @@ void DiskRoom::HoldBallast() {
   uint64_t bytes = 0;
   has_ballast_ = env_->GetFileSize(path, &bytes).ok() && bytes == kBallastBytes;
   if (has_ballast_) return;
-  has_ballast_ = WriteZeros(env_, path, kBallastBytes).ok();
+  has_ballast_ = WriteNoise(env_, path, kBallastBytes).ok();
   if (!has_ballast_) env_->DeleteFile(path);
 }
 

@@ -2,6 +2,7 @@
 #include "storage-node/store/rocksdb_errors.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <cstring>
 #include <string>
 #include <utility>
@@ -23,14 +24,18 @@ bool IsDamage(const rocksdb::Status& status) {
                                         [&](int error) { return has(std::strerror(error)); });
 }
 
+// RocksDB passes some errors on as text, and has no code for a quota.
+bool IsOutOfSpace(const rocksdb::Status& status) {
+  const std::string text = status.ToString();
+  const auto has = [&](int error) { return text.find(std::strerror(error)) != std::string::npos; };
+  return status.IsNoSpace() || has(ENOSPC) || has(EDQUOT);
+}
+
 absl::Status FromRocks(const rocksdb::Status& status, std::string_view doing) {
   if (status.ok()) return absl::OkStatus();
   const std::string message = Text("store: ", doing, ": ", status.ToString());
   if (IsDamage(status)) return absl::DataLossError(message);
-  // RocksDB passes some errors on as text.
-  const bool is_full =
-      status.IsNoSpace() || message.find("No space left on device") != std::string::npos;
-  if (is_full) return absl::AbortedError(message);
+  if (IsOutOfSpace(status)) return absl::AbortedError(message);
   if (status.IsNotFound()) return absl::NotFoundError(message);
   return absl::UnavailableError(message);
 }
@@ -55,7 +60,7 @@ void FirstError::Watch(std::function<void(const absl::Status&)> on_error) {
 }
 
 void FirstError::OnBackgroundError(rocksdb::BackgroundErrorReason reason, rocksdb::Status* error) {
-  if (reason == rocksdb::BackgroundErrorReason::kCompaction && error->IsNoSpace()) {
+  if (reason == rocksdb::BackgroundErrorReason::kCompaction && IsOutOfSpace(*error)) {
     *error = rocksdb::Status::OK();  // its inputs are all there, and it is tried again
     return;
   }

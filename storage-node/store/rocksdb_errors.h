@@ -22,6 +22,9 @@ absl::Status FromRocks(const rocksdb::Status& status, std::string_view doing);
 // What lies there is damaged or cannot be read, or a file that must be there is not.
 bool IsDamage(const rocksdb::Status& status);
 
+// The disk is full, or a quota is used up.
+bool IsOutOfSpace(const rocksdb::Status& status);
+
 // The first failed write or sync, foreground or background; shared with RocksDB's threads.
 class FirstError : public rocksdb::EventListener {
  public:

@@ -53,15 +53,23 @@ class RocksDbStore::TableRun final : public PageRun {
     store_.dropper_->AwaitSegment(segment_);
     const std::lock_guard lock(store_.drops_mutex_);
     if (store_.drops_[segment_] != drops_) return absl::NotFoundError("the segment was dropped");
-    rocksdb::IngestExternalFileOptions how;
-    how.move_files = true;
-    how.write_global_seqno = false;
-    return store_.Written(
-        store_.db_->IngestExternalFile(store_.family(kPages), {store_.DraftPath()}, how),
-        "add a table of page versions");
+    rocksdb::Status status = Ingest(/*links=*/true);
+    // RocksDB does not copy after EPERM, which Linux gives on a file system without hard links.
+    if (status.ToString().find("while link file") != std::string::npos)
+      status = Ingest(/*links=*/false);
+    // RocksDB reads older tables to choose a level.
+    if (IsDamage(status)) store_.repair_mark_->SetVerify();
+    return store_.Written(status, "add a table of page versions");
   }
 
  private:
+  rocksdb::Status Ingest(bool links) {
+    rocksdb::IngestExternalFileOptions how;
+    how.move_files = links;
+    how.write_global_seqno = false;
+    return store_.db_->IngestExternalFile(store_.family(kPages), {store_.DraftPath()}, how);
+  }
+
   absl::Status Open() {
     RETURN_IF_ERROR(store_.error());
     versions_ = 0;

@@ -118,6 +118,33 @@ TEST_F(RocksDbPageRunTest, DamageToOneVersionIsDamageToOne) {
   EXPECT_EQ(PagesAt(5), kPagesOfRun - 1);
 }
 
+TEST_F(RocksDbPageRunTest, DamageThatARunMeetsIsRepairedByTheNextStart) {
+  ASSERT_TRUE(FilledRun(5)->Finish().ok());
+  store_.reset();
+  ASSERT_TRUE(Damage(Files(".sst"), Text("page ", kFirstPage, ".")));
+  ASSERT_TRUE(Open().ok());
+  ASSERT_TRUE(absl::IsDataLoss(FilledRun(6)->Finish()));
+  ASSERT_TRUE(Open().ok());
+  EXPECT_TRUE(FilledRun(6)->Finish().ok());
+}
+
+TEST_F(RocksDbPageRunTest, ARunNeedsNoHardLinks) {
+  struct WithoutLinks : rocksdb::FileSystemWrapper {
+    WithoutLinks() : FileSystemWrapper(rocksdb::FileSystem::Default()) {}
+    const char* Name() const override { return "WithoutLinks"; }
+    rocksdb::IOStatus LinkFile(const std::string&, const std::string& target,
+                               const rocksdb::IOOptions&, rocksdb::IODebugContext*) override {
+      return rocksdb::IOStatus::IOError("while link file to " + target, "Operation not permitted");
+    }
+  };
+  env_ = rocksdb::NewCompositeEnv(std::make_shared<WithoutLinks>());
+  options_.env = env_.get();
+  ASSERT_TRUE(Open().ok());
+  ASSERT_TRUE(FilledRun(5)->Finish().ok());
+  EXPECT_EQ(PagesAt(5), kPagesOfRun);
+  EXPECT_FALSE(fs::exists(Draft()));
+}
+
 TEST_F(RocksDbPageRunTest, AShortDiskGetsNoRun) {
   free_bytes_ = 500 << 20;
   EXPECT_EQ(store_->BeginPageRun(segment_), nullptr);

@@ -3,9 +3,13 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <cerrno>
+#include <cstring>
+#include <set>
 
 #include "absl/cleanup/cleanup.h"
 #include "storage-node/store/overdraft.h"
+#include "storage-node/store/rocksdb_errors.h"
 #include "tests/support/await.h"
 #include "tests/support/rocksdb_store_testing.h"
 
@@ -185,6 +189,32 @@ TEST_F(RocksDbRoomTest, ACompactionThatLacksRoomStopsNoDeletes) {
     ASSERT_TRUE(store_->WritePage(segment_, PageNo(1799), {Lsn(round), "page"}).ok());
     ASSERT_TRUE(store_->FlushPages().ok());
   }
+}
+
+TEST_F(RocksDbRoomTest, WriteAheadLogsGoBeforeTheyHaveTakenTheRoom) {
+  options_.free_bytes = [] { return 40 * kMiB; };
+  options_.disk_reserve_bytes = kMiB;
+  ASSERT_TRUE(Open().ok());
+  ASSERT_TRUE(Append(1, "first").ok());
+  const fs::path log = std::ranges::max(Files(".log"));
+  ASSERT_TRUE(Append(2, Noise(&prng_, 12 * kMiB)).ok());
+  EXPECT_TRUE(sextant::testing::Await([&] { return !fs::exists(log); }));
+}
+
+TEST_F(RocksDbRoomTest, AQuotaIsAFullDisk) {
+  rocksdb::Status error = rocksdb::Status::IOError("While appending", std::strerror(EDQUOT));
+  EXPECT_TRUE(absl::IsAborted(FromRocks(error, "commit")));
+  FirstError first([] {});
+  first.OnBackgroundError(rocksdb::BackgroundErrorReason::kCompaction, &error);
+  EXPECT_TRUE(error.ok() && first.Get().ok()) << "the compaction is tried again";
+}
+
+TEST_F(RocksDbRoomTest, NoPartOfTheBallastRepeats) {
+  ASSERT_TRUE(Open().ok());
+  std::ifstream ballast(options_.directory + "/BALLAST", std::ios::binary);
+  std::set<std::string> sectors;
+  for (std::string sector(512, '\0'); ballast.read(sector.data(), 512);) sectors.insert(sector);
+  EXPECT_EQ(sectors.size(), 4 * kMiB / 512);
 }
 
 }  // namespace

@@ -83,7 +83,7 @@ SkipKeys SkipDeleted(rocksdb::DB* db, rocksdb::ColumnFamilyHandle* family, rocks
 // Other errors reach the store's listener, as those of any compaction do.
 bool MayPassLater(const rocksdb::Status& status) {
   const bool has_moved = status.IsAborted() || status.IsInvalidArgument();
-  return has_moved || status.IsCompactionTooLarge() || status.IsNoSpace();
+  return has_moved || status.IsCompactionTooLarge() || IsOutOfSpace(status);
 }
 
 }  // namespace
