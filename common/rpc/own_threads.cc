@@ -83,6 +83,7 @@ std::map<int, OwnThread> ReadOwnThreads() {
        !error && task != std::filesystem::directory_iterator(); task.increment(error)) {
     AddThread(file::Read(task->path() / "stat").value_or(""), &threads);
   }
+  threads.erase(gettid());
   return threads;
 }
 

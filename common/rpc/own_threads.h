@@ -14,6 +14,7 @@ struct OwnThread {
 };
 
 // By thread id. Empty if /proc cannot be read, for example without a free file descriptor.
+// The caller is left out, because it would always see itself as runnable.
 std::map<int, OwnThread> ReadOwnThreads();
 
 // The calls of a thread in one line, the innermost first. A thread that is stopped or waits for a

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <csignal>
 #include <cstdlib>
 #include <map>
 #include <set>
@@ -50,6 +51,8 @@ void ShutDownSockets() {
 
 [[noreturn]] void LogStacksAndExit(const std::map<int, OwnThread>& threads,
                                    const std::set<std::string>& parts) {
+  // Linux discards a signal without a handler for process 1, which a server in a container is.
+  std::signal(SIGALRM, [](int) { _exit(kExitFailure); });
   for (const auto& [id, thread] : threads) {
     alarm(kDumpTimeoutSeconds);
     spdlog::error("stack of a thread{}",

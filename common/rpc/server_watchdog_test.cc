@@ -8,6 +8,7 @@
 #include <grpcpp/generic/generic_stub.h>
 #include <grpcpp/grpcpp.h>
 #include <gtest/gtest.h>
+#include <spdlog/sinks/base_sink.h>
 #include <spdlog/spdlog.h>
 #include <unistd.h>
 
@@ -24,6 +25,7 @@
 #include "common/rpc/grpc_probe.h"
 #include "common/rpc/log_queue.h"
 #include "common/rpc/logging.h"
+#include "common/rpc/own_threads.h"
 #include "common/run/outcome.h"
 #include "common/run/timer_queue.h"
 #include "common/run/watchdog.h"
@@ -135,6 +137,12 @@ TEST_F(WatchdogTest, NamesGrpcsCallbackThreadsIfAllAreBlocked) {
   EXPECT_TRUE(Await([&] { return ended == kMostCallbackThreads; }));
 }
 
+TEST_F(WatchdogTest, TheThreadThatSamplesIsNoSignOfLoad) {
+  const std::map<int, OwnThread> threads = ReadOwnThreads();
+  EXPECT_FALSE(threads.empty());
+  EXPECT_FALSE(threads.contains(gettid()));
+}
+
 class EndOfProcessTest : public ::testing::Test {
  protected:
   void SetUp() override { GTEST_FLAG_SET(death_test_style, "threadsafe"); }
@@ -168,6 +176,24 @@ class EndOfProcessTest : public ::testing::Test {
 TEST_F(EndOfProcessTest, AStuckProcessLogsItsStacksAndExits) {
   EXPECT_EXIT((BeginLog(), GetStuck()), ExitedWithCode(1),
               "thread=timers id=[0-9]+ stack=[^\n]*Hang.*exiting parts=.thread timers");
+}
+
+TEST_F(EndOfProcessTest, TheAlarmEndsAProcessThatDiscardsUnhandledSignals) {
+  // It lets a pending alarm expire at once, as if logging had blocked until then.
+  struct BlockedSink : spdlog::sinks::base_sink<std::mutex> {
+    void sink_it_(const spdlog::details::log_msg&) override {
+      if (alarm(0) == 0) return;
+      std::raise(SIGALRM);
+      _exit(3);
+    }
+    void flush_() override {}
+  };
+  const auto get_stuck = [] {
+    std::signal(SIGALRM, SIG_IGN);
+    spdlog::default_logger()->sinks().push_back(std::make_shared<BlockedSink>());
+    GetStuck();
+  };
+  EXPECT_EXIT(get_stuck(), ExitedWithCode(1), "");
 }
 
 TEST_F(EndOfProcessTest, TheLastLinesGetOut) {

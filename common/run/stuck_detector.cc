@@ -9,11 +9,15 @@ namespace {
 
 using SampleState = ThreadSample::State;
 
-// A runnable thread is starved if it gets less than this fraction of a processor.
+// A thread that has work is starved if it gets less than this fraction of a processor.
 constexpr double kStarvedShare = 0.1;
 // A sleeping thread may wait for a lock that a starved one holds, so its time counts only in part.
 // It still counts, or else a deadlock would last for as long as the overload.
 constexpr double kWeightBesideStarved = 0.25;
+
+bool HasWork(const ThreadSample& thread) {
+  return thread.state == SampleState::kRunnable || thread.state == SampleState::kInDiskWait;
+}
 
 }  // namespace
 
@@ -34,8 +38,7 @@ const StuckDetector::Durations& StuckDetector::Add(Samples samples) {
 bool StuckDetector::IsAnyStarved(const Samples& samples) const {
   return std::ranges::any_of(samples, [this](const auto& entry) {
     const auto before = last_.find(entry.first);
-    return before != last_.end() && before->second.state == SampleState::kRunnable &&
-           entry.second.state == SampleState::kRunnable &&
+    return before != last_.end() && HasWork(before->second) && HasWork(entry.second) &&
            entry.second.cpu_time - before->second.cpu_time < interval_ * kStarvedShare;
   });
 }

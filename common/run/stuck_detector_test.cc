@@ -60,6 +60,11 @@ TEST_F(StuckDetectorTest, SleepCountsLessWhileAnotherThreadIsStarved) {
   EXPECT_EQ(Sample(2), 4);
 }
 
+TEST_F(StuckDetectorTest, SleepCountsLessWhileAnotherThreadWaitsForTheDisk) {
+  threads_[kOther].state = State::kInDiskWait;
+  EXPECT_EQ(Sample(9), 2);
+}
+
 TEST_F(StuckDetectorTest, AHungSyncCountsFullyOnAnOverloadedMachine) {
   threads_[kOther].state = State::kRunnable;
   threads_[kLoop].is_syncing = true;
