@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <string>
 #include <system_error>
 #include <vector>
@@ -52,17 +53,6 @@ class RawSpaceTest : public SextantCommandTest {
       folders.push_back(cli::DataPath(dir_, node));
     }
     return folders;
-  }
-  void MoveToSmallDisks() {
-    Run("cluster up --readers 0");
-    Run("cluster down");
-    for (const std::string& folder : Folders()) {
-      fs::rename(folder, folder + ".old");
-      fs::create_directory(folder);
-      ASSERT_EQ(mount("tmpfs", folder.c_str(), "tmpfs", 0, "size=256m,mode=700"), 0);
-      disks_.push_back(folder);
-      fs::copy(folder + ".old", folder, fs::copy_options::recursive);
-    }
   }
   // Of the fullest storage node. Its journal has a size of its own.
   uint64_t FolderBytes() const {
@@ -151,25 +141,77 @@ TEST_F(RawSpaceTest, ALogWithRetentionKeepsLittleOfTenTimesItsSize) {
   EXPECT_TRUE(Await([&] { return FolderBytes() < 3 * kLimitMiB * kMiB; })) << FolderBytes();
 }
 
-TEST_F(RawSpaceTest, FullDisksRefuseRecordsUntilTheLogIsTrimmed) {
-  if (unshare(CLONE_NEWNS) != 0 || mount("none", "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0) {
-    GTEST_SKIP() << "only root can mount small disks";
+class FullDisksTest : public RawSpaceTest {
+ protected:
+  void SetUp() override {
+    RawSpaceTest::SetUp();
+    if (unshare(CLONE_NEWNS) != 0 ||
+        mount("none", "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0) {
+      GTEST_SKIP() << "only root can mount small disks";
+    }
   }
-  ASSERT_NO_FATAL_FAILURE(MoveToSmallDisks());
-  client::RecordLogs logs(Start(), {.patience = absl::Seconds(8)});
-  // The client repeats an append for that long, in which the log before it is collected.
-  const absl::Status refusal = AppendRecords(&logs, 256);
-  ASSERT_EQ(refusal.code(), absl::StatusCode::kResourceExhausted) << refusal;
-  EXPECT_THAT(std::string(refusal.message()), ::testing::HasSubstr("no space on the disks of az"));
-  const uint64_t end = logs.Describe("log").value_or(client::LogFacts()).end;
-  ASSERT_GT(end, 32u);
+  // `mount_disk` puts a disk on the empty folder of a node.
+  void MoveToDisks(const std::function<int(const fs::path&)>& mount_disk) {
+    Run("cluster up --readers 0");
+    Run("cluster down");
+    for (const std::string& folder : Folders()) {
+      fs::rename(folder, folder + ".old");
+      fs::create_directory(folder);
+      ASSERT_EQ(mount_disk(folder), 0);
+      disks_.push_back(folder);
+      fs::copy(folder + ".old", folder, fs::copy_options::recursive);
+    }
+  }
+  void FillFenceReadAndTrim() {
+    client::RecordLogs logs(Start(), {.patience = absl::Seconds(8)});
+    // The client repeats an append for that long, in which the log before it is collected.
+    const absl::Status refusal = AppendRecords(&logs, 256);
+    ASSERT_EQ(refusal.code(), absl::StatusCode::kResourceExhausted) << refusal;
+    EXPECT_THAT(std::string(refusal.message()),
+                ::testing::HasSubstr("no space on the disks of az"));
+    const uint64_t end = logs.Describe("log").value_or(client::LogFacts()).end;
+    ASSERT_GT(end, 32u);
 
-  ASSERT_TRUE(Await([&] { return logs.Trim("log", end - 1).ok(); }));
-  EXPECT_TRUE(Await([&] { return FolderBytes() < 16 * kMiB; })) << FolderBytes();
-  const absl::StatusOr<client::RecordBatch> kept = logs.Read("log")->Next();
-  ASSERT_OK(kept);
-  EXPECT_TRUE(kept->records == std::vector{last_record_});
-  EXPECT_TRUE(Await([&] { return AppendRecords(&logs, 16).ok(); }));
+    // A restore fences the log and reads it, perhaps through a new writer.
+    Run("cluster kill writer --database raw");
+    Run("cluster start writer --database raw");
+    ASSERT_TRUE(Await([&] { return logs.Open("log").ok(); }));
+    const auto reader = logs.Read("log");
+    for (uint64_t count = 0; count < end;) {
+      const absl::StatusOr<client::RecordBatch> batch = reader->Next();
+      ASSERT_OK(batch);
+      ASSERT_FALSE(batch->records.empty());
+      count += batch->records.size();
+    }
+
+    ASSERT_TRUE(Await([&] { return logs.Trim("log", end - 1).ok(); }));
+    EXPECT_TRUE(Await([&] { return FolderBytes() < 16 * kMiB; })) << FolderBytes();
+    const absl::StatusOr<client::RecordBatch> kept = logs.Read("log")->Next();
+    ASSERT_OK(kept);
+    EXPECT_TRUE(kept->records == std::vector{last_record_});
+    EXPECT_TRUE(Await([&] { return AppendRecords(&logs, 16).ok(); }));
+  }
+};
+
+TEST_F(FullDisksTest, FullDisksRefuseRecordsUntilTheLogIsTrimmed) {
+  ASSERT_NO_FATAL_FAILURE(MoveToDisks([](const fs::path& folder) {
+    return mount("tmpfs", folder.c_str(), "tmpfs", 0, "size=256m,mode=700");
+  }));
+  FillFenceReadAndTrim();
+}
+
+TEST_F(FullDisksTest, FullDisksMayBeOneThatAllNodesShare) {
+  const fs::path disk = folder_.path() + "/disk";
+  fs::create_directory(disk);
+  ASSERT_EQ(mount("tmpfs", disk.c_str(), "tmpfs", 0, "size=1g"), 0);
+  disks_.push_back(disk);
+  ASSERT_NO_FATAL_FAILURE(MoveToDisks([&](const fs::path& folder) {
+    const fs::path part = disk / folder.filename();
+    fs::create_directory(part);
+    fs::permissions(part, fs::perms::owner_all);
+    return mount(part.c_str(), folder.c_str(), "none", MS_BIND, nullptr);
+  }));
+  FillFenceReadAndTrim();
 }
 
 }  // namespace
