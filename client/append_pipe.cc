@@ -82,6 +82,7 @@ VolumeCalls::Tried AppendPipe::RunStream(const VolumeNode& node) {
   if (!end.is_nothing_done && !repeats_) Fail(UnknownOutcome(why), /*is_sent_only=*/true);
   calls_->Suspect(node);
   std::lock_guard lock(mutex_);
+  if (!is_closing_) calls_->Doubt(node);
   const absl::Status setback = std::exchange(setback_, absl::OkStatus());
   const bool is_in_doubt = repeats_ && (!end.is_nothing_done || !setback.ok());
   for (size_t i = 0; is_in_doubt && i < sent_; ++i) entries_[i].may_be_appended = true;
@@ -160,10 +161,8 @@ bool AppendPipe::Answer(const std::vector<page::AppendAnswer>& answers) {
     entries_.pop_front();
     --sent_;
     newest = std::max(newest, answer.commit_lsn);
-    // The node writes no more: the others follow to the one that does.
-    if (absl::IsFailedPrecondition(answer.status) || absl::IsUnavailable(answer.status)) {
-      is_ending_ = true;
-    }
+    // The node may write no more: the others follow to the one that does.
+    is_ending_ |= MayPass(answer) && !absl::IsResourceExhausted(answer.status);
   }
   answering_ = std::this_thread::get_id();
   lock.unlock();

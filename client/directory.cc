@@ -2,7 +2,6 @@
 #include "client/directory.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
 #include "absl/strings/str_join.h"
@@ -21,8 +20,9 @@ std::string Outdated(const NodeBook& book, const std::string& address) {
 
 }  // namespace
 
-Directory::Directory(std::vector<std::string> endpoints, uint64_t seed, Transport* transport)
-    : transport_(*transport), book_(endpoints), prng_(seed) {}
+Directory::Directory(std::vector<std::string> endpoints, uint64_t seed, Transport* transport,
+                     absl::Duration refresh_interval)
+    : transport_(*transport), refresh_interval_(refresh_interval), book_(endpoints), prng_(seed) {}
 
 std::optional<std::string> Directory::Pick(Preference preference) {
   const std::vector<std::string> choices = book_.Choices(preference, book_.login_target());
@@ -30,9 +30,48 @@ std::optional<std::string> Directory::Pick(Preference preference) {
   return choices[prng_.Below(choices.size())];
 }
 
-bool Directory::MustAskFirst(Preference preference) const {
-  return (preference == Preference::kAny || preference == Preference::kReader) &&
-         book_.has_unasked();
+std::optional<std::string> Directory::PickIfInformed(Preference preference) {
+  std::lock_guard lock(mutex_);
+  std::optional<std::string> picked = Pick(preference);
+  if (!picked.has_value() || preference == Preference::kOnly) return picked;
+  const bool is_best = preference == Preference::kWriter && book_.IsFit(*picked);
+  return is_best || !book_.has_unasked() ? picked : std::nullopt;
+}
+
+bool Directory::IsInDoubt(const std::string& address) const {
+  return doubted_.contains(address) || !book_.IsFit(address);
+}
+
+void Directory::Hear(const NodeReport& report) {
+  book_.Heard(report);
+  said_[report.address] = said_[report.NodeAddress()] = report.said;
+  refresh_at_[report.NodeAddress()] = run::Now() + refresh_interval_;
+}
+
+void Directory::Poll(const std::vector<std::string>& addresses) {
+  transport_.Ask(addresses, [this](const NodeReport& report) {
+    std::lock_guard lock(mutex_);
+    Hear(report);
+    return false;
+  });
+}
+
+void Directory::Refresh(const std::string& address, Preference preference, bool is_stream) {
+  std::unique_lock lock(mutex_);
+  if (preference == Preference::kOnly || run::Now() < refresh_at_[address]) return;
+  std::vector<std::string> watched = book_.CutOffReaders();
+  const bool awaits_reader = preference != Preference::kWriter && !watched.empty();
+  if (!is_stream && !awaits_reader && !IsInDoubt(address) && address == book_.Writer()) return;
+  refresh_at_[address] = run::Now() + refresh_interval_;  // Other threads need not poll as well.
+  if (!IsInDoubt(address)) {
+    watched.push_back(address);
+    lock.unlock();
+    Poll(watched);
+    lock.lock();
+    if (!IsInDoubt(address)) return;
+  }
+  lock.unlock();
+  Ask(preference);
 }
 
 void Directory::Ask(Preference preference) {
@@ -45,33 +84,32 @@ void Directory::Ask(Preference preference) {
   const auto is_pending = [&](const std::string& address) { return pending.contains(address); };
   transport_.Ask(addresses, [&](const NodeReport& report) {
     std::lock_guard lock(mutex_);
-    book_.Heard(report);
-    said_[report.address] = said_[report.NodeAddress()] = report.said;
+    Hear(report);
     pending.erase(report.address);
     // A node that has answered is not waited for at its other addresses.
     if (std::ranges::none_of(book_.addresses(), is_pending)) return true;
     // Readers may still answer; for the writer alone nothing better can come.
-    return preference == Preference::kWriter && Pick(preference).has_value() &&
-           !book_.has_unasked_region();
+    const auto picked = preference == Preference::kWriter ? Pick(preference) : std::nullopt;
+    return picked.has_value() && !IsInDoubt(*picked) && !book_.has_unasked_region();
   });
+  std::lock_guard lock(mutex_);
+  doubted_.clear();
 }
 
 absl::StatusOr<std::string> Directory::Find(Preference preference, Instant deadline,
                                             const std::function<bool()>& is_cancelled) {
   std::optional<RetryDelays> backoff;
   for (;;) {
+    if (const auto known = PickIfInformed(preference)) {
+      if (!ShouldLeave(*known, preference, /*holds_state=*/false)) return *known;
+    } else {
+      Ask(preference);
+    }
+    if (const auto picked = PickIfInformed(preference)) return *picked;
     std::string what;
     {
       std::lock_guard lock(mutex_);
-      const auto picked = MustAskFirst(preference) ? std::nullopt : Pick(preference);
-      if (picked.has_value()) return *picked;
       if (!backoff.has_value()) backoff.emplace(prng_.Next());
-    }
-    Ask(preference);
-    {
-      std::lock_guard lock(mutex_);
-      const auto picked = MustAskFirst(preference) ? std::nullopt : Pick(preference);
-      if (picked.has_value()) return *picked;
       const auth::Target target = book_.login_target();
       what = auth::OnlyReads(target)
                  ? Text(auth::NodeOfTarget(target), ", which the login's target requires")
@@ -110,6 +148,18 @@ void Directory::Suspect(const std::string& address) {
   book_.Suspect(address);
 }
 
+void Directory::Doubt(const std::string& address) {
+  std::lock_guard lock(mutex_);
+  doubted_.insert(address);
+  refresh_at_[address] = run::Now();
+}
+
+bool Directory::ShouldLeave(const std::string& address, Preference preference, bool holds_state) {
+  Refresh(address, preference);
+  std::lock_guard lock(mutex_);
+  return book_.ShouldLeave(address, preference, holds_state);
+}
+
 // The node may have followed the promotion since it last answered, so it is asked once more.
 bool Directory::IsOutdated(const std::string& address) {
   const auto is_outdated = [&] {
@@ -117,11 +167,7 @@ bool Directory::IsOutdated(const std::string& address) {
     return book_.IsOutdated(address);
   };
   if (!is_outdated()) return false;
-  transport_.Ask({address}, [this](const NodeReport& report) {
-    std::lock_guard lock(mutex_);
-    book_.Heard(report);
-    return false;
-  });
+  Poll({address});
   return is_outdated();
 }
 

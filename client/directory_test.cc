@@ -1,4 +1,4 @@
-// Which region a client turns to, by what their nodes answer.
+// Which region and which node a client turns to, by what the nodes answer.
 #include "client/directory.h"
 
 #include <gmock/gmock.h>
@@ -10,7 +10,7 @@ namespace sextant::client {
 namespace {
 
 // Each address is a region of one node. They answer in the order in which they are asked.
-class DirectoryTest : public ::testing::Test, private Transport {
+class DirectoryTest : public ::testing::Test, public Transport {
  protected:
   void Shows(const std::string& region, RoleKind role, uint64_t epoch) {
     nodes_[region] = {.address = region,
@@ -58,6 +58,76 @@ TEST_F(DirectoryTest, ASessionStaysAtANodeThatHasFollowedThePromotionSince) {
   EXPECT_TRUE(directory_.IsOutdated("eu"));
   Shows("eu", RoleKind::kReader, 259'000);
   EXPECT_FALSE(directory_.IsOutdated("eu"));
+}
+
+// Two nodes of one region. The status of a node is always old enough to be polled again.
+class CutZoneTest : public DirectoryTest {
+ protected:
+  void Says(const std::string& node, RoleKind role, NodePhase phase, uint64_t epoch) {
+    nodes_[node] = {.address = node,
+                    .answers = true,
+                    .node = node,
+                    .role = role,
+                    .phase = phase,
+                    .epoch = epoch};
+  }
+  std::string Found(Preference preference = Preference::kWriter) {
+    return zones_.Find(preference, run::Now() + absl::Minutes(1), [] { return false; })
+        .value_or("");
+  }
+  void SetUp() override {
+    Says("b", RoleKind::kReader, NodePhase::kFollowing, 1);
+    Says("a", RoleKind::kWriter, NodePhase::kOpen, 1);
+  }
+
+  Directory zones_{{"a", "b"}, /*seed=*/1, this, absl::ZeroDuration()};
+};
+
+TEST_F(CutZoneTest, ABlockedWriterIsTakenUntilABetterOneAnswers) {
+  nodes_["a"].phase = NodePhase::kBlocked;
+  EXPECT_EQ(Found(), "a");
+  Says("b", RoleKind::kWriter, NodePhase::kOpen, 2);
+  EXPECT_EQ(Found(), "b");
+}
+
+TEST_F(CutZoneTest, TheNodesThatABlockedWriterNamesAreAsked) {
+  nodes_["a"].phase = NodePhase::kBlocked;
+  nodes_["a"].compute_nodes = {{"c", "c"}};
+  Says("c", RoleKind::kWriter, NodePhase::kOpen, 2);
+  EXPECT_EQ(Found(), "c");
+}
+
+TEST_F(CutZoneTest, AfterATimeoutASessionLeavesOnlyAReplacedWriter) {
+  ASSERT_EQ(Found(), "a");
+  zones_.Doubt("a");
+  EXPECT_FALSE(zones_.ShouldLeave("a", Preference::kWriter, /*holds_state=*/true));
+  Says("b", RoleKind::kWriter, NodePhase::kOpen, 2);
+  EXPECT_EQ(Found(), "a") << "nobody polls while requests succeed";
+  zones_.Doubt("a");
+  EXPECT_TRUE(zones_.ShouldLeave("a", Preference::kWriter, /*holds_state=*/true));
+  zones_.Suspect("b");
+  EXPECT_EQ(Found(), "b") << "the lower epoch answers first, and does not end the search";
+}
+
+TEST_F(CutZoneTest, AStreamLeavesABlockedWriterWithoutAnyError) {
+  ASSERT_EQ(Found(), "a");
+  nodes_["a"].phase = NodePhase::kBlocked;
+  Says("b", RoleKind::kWriter, NodePhase::kOpen, 2);
+  zones_.Refresh("a", Preference::kWriter, /*is_stream=*/true);
+  EXPECT_TRUE(zones_.ShouldLeave("a", Preference::kWriter, /*holds_state=*/false));
+}
+
+TEST_F(CutZoneTest, ReadsLeaveACutOffReaderAndReturnWhenItFollows) {
+  ASSERT_EQ(Found(Preference::kReader), "b");
+  nodes_["b"].phase = NodePhase::kCutOff;
+  nodes_["a"].phase = NodePhase::kBlocked;
+  EXPECT_EQ(Found(Preference::kReader), "b");
+  nodes_["a"].phase = NodePhase::kOpen;
+  EXPECT_FALSE(zones_.ShouldLeave("b", Preference::kReader, /*holds_state=*/true));
+  EXPECT_TRUE(zones_.ShouldLeave("b", Preference::kReader, /*holds_state=*/false));
+  EXPECT_EQ(Found(Preference::kReader), "a");
+  nodes_["b"].phase = NodePhase::kFollowing;
+  EXPECT_EQ(Found(Preference::kReader), "b");
 }
 
 }  // namespace

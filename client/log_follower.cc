@@ -52,8 +52,10 @@ class LogFollower final : public LogTail {
     request.set_physical(node.is_physical);
     request.set_consumer(consumer_.name);
     request.set_with_times(!consumer_.name.empty());
-    if (!stream_.Open(
-            [&](grpc::ClientContext* context) { return node.stub->Tail(context, request); })) {
+    const auto call = [&](grpc::ClientContext* context, grpc::CompletionQueue* queue) {
+      return node.stub->PrepareAsyncTail(context, request, queue);
+    };
+    if (!stream_.Open(call, [this, node] { return calls_->ShouldLeave(node); })) {
       return {.status = absl::CancelledError("")};
     }
     if (Read()) {

@@ -2,6 +2,7 @@
 #include "client/node_book.h"
 
 #include <algorithm>
+#include <functional>
 
 namespace sextant::client {
 namespace {
@@ -42,6 +43,8 @@ void NodeBook::Heard(const NodeReport& report) {
     return;
   }
   if (report.in_region.has_value()) LearnClaim(*report.in_region);
+  uint64_t& highest = highest_epochs_[{report.volume, report.region}];
+  highest = std::max(highest, report.epoch);
   node.last = report;
   node.was_asked = true;
   node.is_suspect = false;
@@ -137,7 +140,7 @@ bool NodeBook::IsUsable(const Node& node, RoleKind role) const {
   if (IsShared(node.last)) return false;
   if (role != RoleKind::kWriter) return !IsOutdated(node);
   const std::optional<NodeReport::InRegion>& shown = node.last.in_region;
-  return node.last.phase == NodePhase::kOpen &&
+  return (node.last.phase == NodePhase::kOpen || node.last.phase == NodePhase::kBlocked) &&
          (!shown.has_value() || claims_.MayWrite(shown->volume, shown->claim));
 }
 
@@ -152,6 +155,37 @@ std::optional<std::string> NodeBook::Writer() const {
     best_epoch = node.last.epoch;
   }
   return best;
+}
+
+bool NodeBook::IsFit(const std::string& address) const {
+  if (!nodes_.contains(address)) return false;
+  const NodeReport& last = nodes_.at(address).last;
+  return last.answers && last.phase != NodePhase::kBlocked && last.phase != NodePhase::kCutOff &&
+         (last.role != RoleKind::kWriter ||
+          last.epoch == highest_epochs_.at({last.volume, last.region}));
+}
+
+bool NodeBook::ShouldLeave(const std::string& address, Preference preference,
+                           bool holds_state) const {
+  if (!nodes_.contains(address)) return false;
+  const NodeReport& own = nodes_.at(address).last;
+  const bool writes = own.role == RoleKind::kWriter;
+  // A fit writer serves those who prefer a reader only until there is one.
+  if (IsFit(address) && !(writes && preference == Preference::kReader)) return false;
+  return std::ranges::any_of(Choices(preference, login_target_), [&](const std::string& choice) {
+    const NodeReport& other = nodes_.at(choice).last;
+    if (other.node == own.node && other.region == own.region) return false;
+    if (writes && other.role == RoleKind::kWriter) return other.epoch > own.epoch;
+    return !holds_state && IsFit(choice);
+  });
+}
+
+std::vector<std::string> NodeBook::CutOffReaders() const {
+  std::vector<std::string> readers;
+  for (const auto& [address, node] : nodes_) {
+    if (node.last.answers && node.last.phase == NodePhase::kCutOff) readers.push_back(address);
+  }
+  return readers;
 }
 
 std::vector<std::string> NodeBook::Choices(Preference preference, auth::Target target) const {
@@ -171,8 +205,13 @@ std::vector<std::string> NodeBook::Choices(Preference preference, auth::Target t
       }
     }
   }
-  const bool takes_writer = preference != Preference::kReader || choices.empty();
-  if (takes_writer && writer.has_value() && !auth::OnlyReads(target)) choices.push_back(*writer);
+  const auto is_fit = [this](const std::string& address) { return IsFit(address); };
+  if (writer.has_value() && !auth::OnlyReads(target) &&
+      (preference != Preference::kReader || choices.empty() ||
+       (is_fit(*writer) && std::ranges::none_of(choices, is_fit)))) {
+    choices.push_back(*writer);
+  }
+  if (std::ranges::any_of(choices, is_fit)) std::erase_if(choices, std::not_fn(is_fit));
   return choices;
 }
 

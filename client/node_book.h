@@ -18,6 +18,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "client/options.h"
@@ -57,6 +58,7 @@ struct NodeReport {
   std::optional<InRegion> in_region;
   std::string region;
   std::vector<std::string> nodes_behind;  // of `address`, as rpc::NodesBehind has them
+  VolumeId volume;
 
   // The address at which the next connection reaches the same node.
   std::string NodeAddress() const { return nodes_behind.empty() ? address : AtNode(node, address); }
@@ -74,13 +76,18 @@ class NodeBook {
 
   // Where to ask: what was given first. It lacks further addresses of nodes that answer.
   std::vector<std::string> addresses() const;
-  // The open writer of the highest epoch.
+  // The writer of the highest epoch that is open or blocked.
   std::optional<std::string> Writer() const;
+  // False if the node is silent, blocked or cut off, or writes below an epoch that was seen.
+  bool IsFit(const std::string& address) const;
+  // Whether a connection should move to a better node. With state it leaves only a replaced writer.
+  bool ShouldLeave(const std::string& address, Preference preference, bool holds_state) const;
+  std::vector<std::string> CutOffReaders() const;
   // Whether there are addresses that nothing has been heard of, not even lasting silence: a node
   // that is late once may be busy.
   bool has_unasked() const;
   // The nodes that suit, by what they last said. A target overrules the preference; without one,
-  // they are not empty if Writer() is known.
+  // they are not empty if Writer() is known. Unfit nodes are chosen only if no fit one suits.
   std::vector<std::string> Choices(Preference preference,
                                    auth::Target target = auth::Target::kAny) const;
   // Of the login with which the nodes were asked.
@@ -115,8 +122,9 @@ class NodeBook {
   bool IsUsable(const Node& node, RoleKind role) const;
 
   std::vector<std::string> addresses_;
-  std::map<std::string, Node> nodes_;                         // by address
-  std::map<std::string, std::set<std::string>> seen_behind_;  // the names, by endpoint
+  std::map<std::string, Node> nodes_;                                    // by address
+  std::map<std::string, std::set<std::string>> seen_behind_;             // the names, by endpoint
+  std::map<std::pair<VolumeId, std::string>, uint64_t> highest_epochs_;  // by volume and region
   volume::NewestClaims claims_;
   auth::Target login_target_ = auth::Target::kAny;
 };

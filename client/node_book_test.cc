@@ -40,6 +40,27 @@ TEST(NodeBook, TakesTheOpenWriterOfTheHighestEpoch) {
   EXPECT_EQ(book.Writer(), "b") << "an old writer that has not noticed yet";
 }
 
+TEST(NodeBook, ABlockedWriterIsLeftOnlyForAHigherEpoch) {
+  NodeBook book({"a", "b"});
+  book.Heard(Writer("a", 3, NodePhase::kBlocked));
+  book.Heard(Writer("b", 2));
+  EXPECT_THAT(book.Choices(Preference::kWriter), ElementsAre("a"));
+  EXPECT_FALSE(book.ShouldLeave("a", Preference::kWriter, /*holds_state=*/false));
+  book.Heard(Writer("b", 4));
+  EXPECT_TRUE(book.ShouldLeave("a", Preference::kWriter, /*holds_state=*/true));
+}
+
+TEST(NodeBook, EpochsOfAnotherVolumeDoNotCount) {
+  NodeBook book({"a"});
+  book.Heard(Writer("a", 7));
+  NodeReport report = Writer("a", 1);
+  book.Heard(report);
+  EXPECT_FALSE(book.IsFit("a"));
+  report.volume = VolumeId(2);
+  book.Heard(report);
+  EXPECT_TRUE(book.IsFit("a"));
+}
+
 TEST(NodeBook, ATargetOverrulesThePreference) {
   NodeBook book({"a", "b", "reports"});
   NodeReport reports = Reader("reports");

@@ -32,6 +32,10 @@ class NodeFinder {
   virtual void NoteReadAt(const std::string& /*writer*/) {}
   // It refused, or broke off.
   virtual void Suspect(const std::string& address) = 0;
+  // A request to it timed out or has an unknown outcome, so another node may have replaced it.
+  virtual void Doubt(const std::string& /*address*/) {}
+  // As NodeBook::ShouldLeave. It may poll the nodes first.
+  virtual bool ShouldLeave(const std::string&, Preference, bool /*holds_state*/) { return false; }
   // A node that does not write says who does.
   virtual void Hint(const std::string& node, const std::string& address) = 0;
   // Whether a promotion of another region has left this node behind since it was found.

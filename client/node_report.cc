@@ -32,6 +32,7 @@ NodeReport Read(const std::string& address, const absl::Status& status,
   report.nodes_behind = rpc::NodesBehind(address, answer);
   report.role = RoleForClients(rpc::RoleOf(answer));
   report.phase = rpc::PhaseOf(answer);
+  report.volume = VolumeId(answer.volume());
   report.epoch = answer.epoch();
   report.reached = answer.vdl();
   report.takes_edges = answer.takes_edges();

@@ -75,10 +75,15 @@ class RecordFollower final : public RecordReader {
   }
 
   VolumeCalls::Tried Open(const VolumeNode& node) {
-    const bool is_open = stream_.Open([&](grpc::ClientContext* context) {
-      return v1::LogService::Stub(node.channel).Read(context, request_);
-    });
-    if (!is_open) return {.status = absl::CancelledError("")};
+    const auto call = [&](grpc::ClientContext* context, grpc::CompletionQueue* queue) {
+      return v1::LogService::Stub(node.channel).PrepareAsyncRead(context, request_, queue);
+    };
+    // A deadline of the call would also end a stream that has had its first response.
+    const auto should_leave = [this, node, begin = run::Now()] {
+      const bool is_late = run::Now() - begin > calls_->options().patience + kAnswerPatience;
+      return (is_late && !is_open_) || calls_->ShouldLeave(node);
+    };
+    if (!stream_.Open(call, should_leave)) return {.status = absl::CancelledError("")};
     if (stream_.Read(&response_)) return {.status = CheckFirstResponse()};
     VolumeCalls::Tried tried = TriedRead(stream_.Drop(), node);
     if (tried.status.ok()) tried.status = absl::UnavailableError("the node ended the stream");

@@ -12,6 +12,7 @@
 
 #include "common/base/text.h"
 #include "common/rpc/channel.h"
+#include "common/run/thread.h"
 #include "gmock/gmock.h"
 #include "tests/support/await.h"
 #include "tests/support/raw_volume_testing.h"
@@ -246,6 +247,47 @@ TEST_F(RawVolumeTest, APositionOfAnotherHistoryIsRefusedForReadsAndCursors) {
   EXPECT_EQ(DivergedAt(ReadAll("a", {.position = 1, .history = history}).status()), 0u);
   EXPECT_EQ(DivergedAt(logs_.SetCursor("a", "c", 1, {.history = history})), 0u);
   EXPECT_TRUE(logs_.Describe("a")->cursors.empty());
+}
+
+// A reader that is cut off as soon as a stream has begun, and sends no record.
+class CutOffLogReader : public v1::ComputeService::Service, public v1::LogService::Service {
+ public:
+  explicit CutOffLogReader(std::string writer) : writer_(std::move(writer)) {}
+
+  grpc::Status GetStatus(grpc::ServerContext*, const v1::ComputeStatusRequest*,
+                         v1::ComputeStatus* status) override {
+    status->set_node("cut");
+    status->set_role("reader");
+    status->set_phase(has_stream_ ? "cut-off" : "following");
+    if (has_stream_) status->mutable_writer()->set_address(writer_);
+    return grpc::Status::OK;
+  }
+  grpc::Status Read(grpc::ServerContext* context, const v1::ReadLogRecordsRequest*,
+                    grpc::ServerWriter<v1::ReadLogRecordsResponse>* stream) override {
+    stream->Write({});
+    has_stream_ = true;
+    while (!context->IsCancelled()) run::Pause(absl::Milliseconds(10));
+    return grpc::Status::CANCELLED;
+  }
+
+ private:
+  const std::string writer_;
+  std::atomic<bool> has_stream_ = false;
+};
+
+TEST_F(RawVolumeTest, AFollowerLeavesACutOffReader) {
+  ASSERT_OK((*logs_.Open("a"))->Append({.records = {"0"}}).status());
+  CutOffLogReader reader(a_.address());
+  const auto server = rpc::Server::Start({.metrics_listen = ""},
+                                         {static_cast<v1::ComputeService::Service*>(&reader),
+                                          static_cast<v1::LogService::Service*>(&reader)},
+                                         nullptr);
+  ASSERT_OK(server.status());
+  RecordLogs logs({(*server)->address()}, {.preference = Preference::kReader});
+  const absl::StatusOr<RecordBatch> batch = logs.Read("a", {.follows = true})->Next();
+  (*server)->Stop(/*grace_ms=*/0);
+  ASSERT_OK(batch.status());
+  EXPECT_THAT(batch->records, ElementsAre("0"));
 }
 
 TEST_F(RawVolumeTest, ManyIdleFollowersAtAReaderTakeNoThreadAndAllGetTheNextRecord) {

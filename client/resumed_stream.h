@@ -3,13 +3,18 @@
 #pragma once
 
 #include <grpcpp/client_context.h>
-#include <grpcpp/support/sync_stream.h>
+#include <grpcpp/completion_queue.h>
+#include <grpcpp/support/async_stream.h>
 
+#include <functional>
 #include <memory>
 #include <mutex>
+#include <utility>
 
 #include "absl/status/status.h"
+#include "absl/time/clock.h"
 #include "common/rpc/status.h"
+#include "common/run/clock.h"
 
 namespace sextant::client {
 
@@ -26,22 +31,27 @@ class ResumedStream {
  public:
   ~ResumedStream() { Drop(); }
 
-  // `call` takes a grpc::ClientContext* and begins the stream. False: it was cancelled.
+  // `call` prepares the stream with a context and a queue. A read that waits calls `should_leave`
+  // once a second, and ends the stream if it says so. False: it was cancelled.
   template <typename Call>
-  bool Open(const Call& call) {
+  bool Open(const Call& call, std::function<bool()> should_leave) {
     Drop();
     {
       std::lock_guard lock(mutex_);
       if (is_cancelled_) return false;
       context_ = std::make_unique<grpc::ClientContext>();
     }
-    stream_ = call(context_.get());
-    has_ended_ = false;
+    stream_ = call(context_.get(), &queue_);
+    should_leave_ = std::move(should_leave);
+    stream_->StartCall(this);
+    has_ended_ = !Await();
     return true;
   }
   // False: it has ended, or is not open.
   bool Read(Response* response) {
-    has_ended_ = stream_ == nullptr || !stream_->Read(response);
+    if (stream_ == nullptr || has_ended_) return false;
+    stream_->Read(response, this);
+    has_ended_ = !Await();
     return !has_ended_;
   }
   // Closes it, and returns how it has ended.
@@ -49,7 +59,10 @@ class ResumedStream {
     if (stream_ == nullptr) return grpc::Status::OK;
     // Cancelling a stream that has ended would replace the node's error by CANCELLED.
     if (!has_ended_) context_->TryCancel();
-    grpc::Status end = stream_->Finish();
+    should_leave_ = nullptr;
+    grpc::Status end;
+    stream_->Finish(&end, this);
+    Await();
     stream_ = nullptr;
     std::lock_guard lock(mutex_);
     context_ = nullptr;
@@ -68,7 +81,20 @@ class ResumedStream {
   }
 
  private:
-  std::unique_ptr<grpc::ClientReader<Response>> stream_;
+  // Returns whether the pending operation has succeeded.
+  bool Await() {
+    void* tag = nullptr;
+    for (bool is_ok = false;; check_at_ = run::Now() + absl::Seconds(1)) {
+      const auto until = absl::ToChronoTime(absl::Now() + (check_at_ - run::Now()));
+      if (queue_.AsyncNext(&tag, &is_ok, until) != grpc::CompletionQueue::TIMEOUT) return is_ok;
+      if (should_leave_ != nullptr && should_leave_()) context_->TryCancel();
+    }
+  }
+
+  grpc::CompletionQueue queue_;
+  std::unique_ptr<grpc::ClientAsyncReader<Response>> stream_;
+  std::function<bool()> should_leave_;
+  Instant check_at_ = run::Now();
   bool has_ended_ = false;  // its last read has failed
 
   mutable std::mutex mutex_;  // of what follows; only the reader changes context_

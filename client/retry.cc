@@ -39,6 +39,11 @@ Verdict Judge(const Setback& setback) {
   return setback.kind == Setback::Kind::kAnswered ? JudgeAnswer(setback) : JudgeLoss(setback);
 }
 
+bool RaisesDoubt(Verdict verdict, absl::StatusCode code) {
+  return verdict == Verdict::kReportUnknown || code == absl::StatusCode::kDeadlineExceeded ||
+         code == absl::StatusCode::kUnavailable;
+}
+
 absl::Duration ConnectTimeout(absl::Duration patience) {
   return std::min(patience, absl::Seconds(3));
 }

@@ -41,6 +41,8 @@ enum class Verdict {
   kReportLostTransaction,  // the open transaction is gone, uncommitted
 };
 Verdict Judge(const Setback& setback);
+// Whether a writer that was replaced without knowing it would fail in this way.
+bool RaisesDoubt(Verdict verdict, absl::StatusCode code);
 
 // How long a node may take to accept a connection; one that is not there refuses at once, or is
 // silent. The last attempt gets as long as the first. With only the rest of the patience it would

@@ -39,6 +39,25 @@ TEST_P(SessionState, NoHalfOfALostTransactionCommits) {
   EXPECT_EQ(Rows(), "4");
 }
 
+TEST_P(SessionState, AfterATimeoutOnlyAHigherEpochMovesTheSession) {
+  const auto time_out = [this] {
+    Request endless{.max_execution_time = absl::Milliseconds(20)};
+    endless.statements.push_back(
+        {"WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i FROM n) SELECT count(*) FROM n"});
+    return session_->Execute(endless).status().code();
+  };
+  ASSERT_OK(Run("CREATE TEMP TABLE own(a)"));
+  ASSERT_EQ(time_out(), absl::StatusCode::kDeadlineExceeded);
+  EXPECT_OK(Run("SELECT * FROM own"));
+  b_.Become("writer", 2);
+  // A poll that is late leaves the session where it is, until the next timeout.
+  absl::StatusCode code = time_out();
+  for (int i = 0; i < 50 && code == absl::StatusCode::kDeadlineExceeded; ++i) code = time_out();
+  EXPECT_EQ(code, absl::StatusCode::kAborted) << "the temporary table is lost";
+  EXPECT_OK(Run("SELECT 1"));
+  EXPECT_EQ(session_->address(), b_.address());
+}
+
 TEST_P(SessionState, ALostTransactionCanBeRolledBackWithoutANode) {
   ASSERT_TRUE(Run("BEGIN").ok());
   a_.Kill();

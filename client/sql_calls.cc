@@ -104,8 +104,7 @@ absl::Status SqlCalls::EnsureSent() {
   std::unique_ptr<SqlStream>& stream = streams_[place_];
   if (stream == nullptr) {
     const absl::StatusOr<std::string> found =
-        finder_->Find(place_ == kWriter ? Preference::kWriter : options_.preference, give_up_at_,
-                      [this] { return is_cancelled_.load(); });
+        finder_->Find(preference(), give_up_at_, [this] { return is_cancelled_.load(); });
     if (!found.ok()) {
       give_up_at_ = run::Now();
       return found.status();
@@ -138,6 +137,10 @@ absl::Status SqlCalls::SendTo(SqlStream& stream) {
     return absl::UnavailableError(
         Text(stream.address(), " is in a region that a promotion has left behind"));
   }
+  const bool holds_state = pinned_ != nullptr || states_[place_].has_settings;
+  if (finder_->ShouldLeave(stream.address(), preference(), holds_state)) {
+    return absl::UnavailableError(Text("another node has taken over from ", stream.address()));
+  }
   const bool is_time_travel = request_.as_of_lsn() != 0 || request_.as_of_time_us() != 0;
   if (!is_time_travel) request_.set_min_lsn(std::max(request_.min_lsn(), token_));
   request_.set_takes_pieces(true);
@@ -153,7 +156,6 @@ absl::Status SqlCalls::SendTo(SqlStream& stream) {
     last_sent_.address = stream.address();
     last_sent_.request_id = request_.id();
   }
-  const bool holds_state = pinned_ != nullptr || states_[kWriter].has_settings;
   if (place_ == kWriter && holds_state && std::ranges::any_of(undone_, IsQuery)) {
     finder_->NoteReadAt(stream.address());
   }
@@ -165,9 +167,7 @@ bool SqlCalls::ReceiveNow(absl::Duration patience, v1::SqlResponse* response) {
   if (sql::MayHaveCommitted(was_in_transaction_, undone_)) return false;  // which takes its time
   std::unique_ptr<SqlStream>& stream = streams_[place_];
   if (!is_sent_) {
-    if (stream == nullptr) {
-      stream = finder_->TakeNow(place_ == kWriter ? Preference::kWriter : options_.preference);
-    }
+    if (stream == nullptr) stream = finder_->TakeNow(preference());
     if (stream == nullptr || !SendTo(*stream).ok()) return false;
     NoteNode(stream->address());
   }
@@ -357,20 +357,20 @@ bool SqlCalls::IsNothingDone(const v1::SqlError& error) const {
 
 bool SqlCalls::ShouldRepeat(const v1::SqlResponse& response) {
   const v1::SqlError& error = response.error();
+  const auto code = static_cast<absl::StatusCode>(error.code());
   const Verdict verdict = Judge({
       .kind = Setback::Kind::kAnswered,
       .was_in_transaction = was_in_transaction_,
       .was_shown = was_shown_,
-      .code = static_cast<absl::StatusCode>(error.code()),
+      .code = code,
       .is_unknown = error.outcome() == v1::SqlError::UNKNOWN,
       .is_retriable = error.is_retriable(),
       .is_nothing_done = IsNothingDone(error),
   });
+  if (RaisesDoubt(verdict, code)) finder_->Doubt(streams_[place_]->address());
   if (verdict != Verdict::kRetry && verdict != Verdict::kRetryElsewhere) return false;
   const bool has_choice = options_.preference != Preference::kOnly;
-  if (!has_choice && error.code() == static_cast<uint32_t>(absl::StatusCode::kFailedPrecondition)) {
-    return false;
-  }
+  if (!has_choice && code == absl::StatusCode::kFailedPrecondition) return false;
   // A request that leaves a transaction open behind its error is not repeated inside it; one that
   // could not begin it says BEGIN again.
   if (response.in_transaction() && !response.is_rolled_back()) return false;
@@ -391,6 +391,7 @@ bool SqlCalls::ShouldRepeat(const v1::SqlResponse& response) {
 absl::Status SqlCalls::HandleLoss(Setback::Kind kind, const absl::Status& why) {
   const bool was_open = streams_[place_] != nullptr;
   if (!was_open && absl::IsResourceExhausted(why)) no_room_ = why;
+  if (kind == Setback::Kind::kLost) finder_->Doubt(streams_[place_]->address());
   Drop(place_);
   const Verdict verdict =
       Judge({.kind = kind,

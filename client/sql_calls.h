@@ -92,6 +92,9 @@ class SqlCalls {
   enum Place { kHome, kWriter };
 
   Place ChoosePlace() const;
+  Preference preference() const {
+    return place_ == kWriter ? Preference::kWriter : options_.preference;
+  }
   absl::Duration patience() const;
   absl::Status EnsureSent();
   absl::Status SendTo(SqlStream& stream);

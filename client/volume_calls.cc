@@ -96,6 +96,12 @@ void VolumeCalls::Suspect(const VolumeNode& node) {
   std::erase_if(nodes_, [&node](const auto& known) { return known.second.stub == node.stub; });
 }
 
+bool VolumeCalls::ShouldLeave(const VolumeNode& node) {
+  const Preference preference = node.needs_writer ? Preference::kWriter : options_.preference;
+  directory_.Refresh(node.address, preference, /*is_stream=*/true);
+  return directory_.ShouldLeave(node.address, preference, /*holds_state=*/false);
+}
+
 void VolumeCalls::Observe(uint64_t lsn) {
   uint64_t seen = token_;
   while (seen < lsn && !token_.compare_exchange_weak(seen, lsn)) {
@@ -124,6 +130,7 @@ absl::Status VolumeCalls::Repeat(Preference preference, const Attempt& attempt,
         .is_retriable = IsRetriable(code),
         .is_nothing_done = tried.is_nothing_done,
     });
+    if (node.ok() && RaisesDoubt(verdict, code)) Doubt(*node);
     if (verdict == Verdict::kReportUnknown) return UnknownOutcome(tried.status);
     if (node.ok() && verdict == Verdict::kRetryElsewhere) Suspect(*node);
     const absl::Duration pause = backoff.Next();

@@ -72,6 +72,9 @@ class VolumeCalls {
                                      const IsCancelled& is_cancelled);
   // It refused, broke off or did not answer: not chosen until heard of again.
   void Suspect(const VolumeNode& node);
+  void Doubt(const VolumeNode& node) { directory_.Doubt(node.address); }
+  // Whether a stream from this node should move to a better one.
+  bool ShouldLeave(const VolumeNode& node);
   // Whether a promotion of another region has left the node behind.
   bool IsOutdated(const VolumeNode& node) { return directory_.IsOutdated(node.address); }
 

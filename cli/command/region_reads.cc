@@ -43,6 +43,11 @@ class RegionFinder final : public client::NodeFinder {
   bool IsOutdated(const std::string& address) override {
     return address == writer_ && writers_.IsOutdated(address);
   }
+  void Doubt(const std::string& address) override { writers_.Doubt(address); }
+  bool ShouldLeave(const std::string& address, Preference preference, bool holds_state) override {
+    return preference == Preference::kWriter &&
+           writers_.ShouldLeave(address, preference, holds_state);
+  }
   void Hint(const std::string& node, const std::string& address) override {
     writers_.Hint(node, address);
   }

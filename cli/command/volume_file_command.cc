@@ -95,7 +95,8 @@ Exported ExportFromBestSource(const GlobalOptions& options, const FileFlags& fla
   const absl::StatusOr<WriterAnswer> node = AskWriterOfVolume(options);
   if (!node.ok() && (!flags.as_of.is_now() || !IsOutage(node.status()))) return node.status();
   const std::optional<NodePhase> phase = node.ok() ? rpc::PhaseOf(node->status) : std::nullopt;
-  if (!flags.as_of.is_now() || phase == NodePhase::kOpen || phase == NodePhase::kFollowing) {
+  if (!flags.as_of.is_now() || (node.ok() && rpc::IsOpen(node->status)) ||
+      phase == NodePhase::kFollowing) {
     Exported copied = ExportByNode(node->address, flags);
     if (!flags.as_of.is_now() || !IsOutage(copied.status())) return copied;
   }

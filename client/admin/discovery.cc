@@ -110,14 +110,16 @@ std::vector<MissingNode> MissingNodes(const Answers& answers) {
   return missing;
 }
 
-// The other nodes that `answer`'s address may lead to, unless its region's leader has answered.
+// The other nodes that `answer`'s address may lead to, unless an unblocked leader of its region has
+// answered.
 std::vector<std::string> PossibleLeaders(const ComputeNodeAnswer& answer, const Answers& all) {
   std::vector<std::string> nodes = NodesBehind(answer);
   if (nodes.empty()) return {};
   const std::string& region = answer.status->region();
   for (const ComputeNodeAnswer& other : all) {
     if (!other.status.ok() || other.status->region() != region) continue;
-    if (rpc::HasOpenVolume(*other.status)) return {};
+    const bool is_blocked = rpc::PhaseOf(*other.status) == NodePhase::kBlocked;
+    if (rpc::HasOpenVolume(*other.status) && !is_blocked) return {};
     std::erase(nodes, other.status->node());
   }
   for (std::string& node : nodes) node = AtNode(node, answer.address);

@@ -35,7 +35,7 @@ class ReaderFinder final : public NodeFinder, private Transport {
       Ask(nodes, [&](const NodeReport& report) {
         book.Heard(report);
         choices = book.Choices(Preference::kReader, target_);
-        return !choices.empty();
+        return !choices.empty() && book.IsFit(choices.front());
       });
       if (!choices.empty()) return choices.front();
       const absl::Duration pause = delays.Next();

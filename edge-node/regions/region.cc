@@ -93,6 +93,11 @@ void Region::Suspect(const std::string& address) {
   if (book_.reports().contains(address)) task_.WakeNow();
 }
 
+bool Region::IsReplaced(const std::string& writer) {
+  std::lock_guard lock(mutex_);
+  return book_.IsReplaced(writer);
+}
+
 void Region::AskSoon() { task_.WakeNow(); }
 
 void Region::AwaitFirst(Instant deadline) {

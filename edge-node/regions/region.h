@@ -43,6 +43,7 @@ class Region {
   std::vector<client::NodeReport> Answering() const;
   // It broke off or refused: not picked until it is heard of again.
   void Suspect(const std::string& address);
+  bool IsReplaced(const std::string& writer);  // by one of a higher epoch in its region
   // Asks before it is time to.
   void AskSoon();
   // Waits until all were asked once, or until `deadline`.

@@ -46,22 +46,13 @@ bool RegionBook::IsCutOff(const std::string& address) const {
   return reports_.at(address).phase == NodePhase::kCutOff;
 }
 
-std::vector<std::string> RegionBook::NodesForReads(auth::Target target) const {
-  const std::vector<std::string> all = book_.Choices(client::Preference::kReader, target);
-  std::vector<std::string> current = all;
-  std::erase_if(current, [this](const std::string& address) { return IsCutOff(address); });
-  if (!current.empty()) return current;
-  const std::optional<std::string> writer = book_.Writer();
-  return writer.has_value() && !auth::OnlyReads(target) ? std::vector{*writer} : all;
-}
-
 std::optional<Measurement> RegionBook::EndRound() {
   std::optional<Measurement> measured = std::exchange(round_, std::nullopt);
   if (!measured.has_value()) return measured;
   const std::optional<std::string> writer = book_.Writer();
   if (writer.has_value()) measured->epoch = reports_.at(*writer).epoch;
   const auto has = [&](auth::Target target) {
-    const std::vector<std::string> nodes = NodesForReads(target);
+    const std::vector<std::string> nodes = book_.Choices(client::Preference::kReader, target);
     if (!nodes.empty() && IsCutOff(nodes.front())) measured->cut_off.insert(target);
     return !nodes.empty();
   };
@@ -75,9 +66,8 @@ std::optional<Measurement> RegionBook::EndRound() {
 
 std::optional<client::NodeReport> RegionBook::Pick(bool needs_writer, Prng* prng,
                                                    auth::Target target) const {
-  const std::vector<std::string> choices = needs_writer && !auth::OnlyReads(target)
-                                               ? book_.Choices(client::Preference::kWriter, target)
-                                               : NodesForReads(target);
+  const std::vector<std::string> choices = book_.Choices(
+      needs_writer ? client::Preference::kWriter : client::Preference::kReader, target);
   if (choices.empty()) return std::nullopt;
   return reports_.at(choices[prng->Below(choices.size())]);
 }

@@ -30,6 +30,9 @@ class RegionBook {
                                          auth::Target target = auth::Target::kAny) const;
   // It broke off or refused: not picked until it is heard of again.
   void Suspect(const std::string& address) { book_.Suspect(address); }
+  bool IsReplaced(const std::string& writer) const {
+    return book_.ShouldLeave(writer, client::Preference::kWriter, /*holds_state=*/true);
+  }
   // Where to ask in the next round.
   std::vector<std::string> addresses() const { return book_.addresses(); }
   // The addresses of the nodes that have ever answered through `endpoint`; or else just that.
@@ -38,8 +41,6 @@ class RegionBook {
   const std::map<std::string, client::NodeReport>& reports() const { return reports_; }
 
  private:
-  // The nodes for reads: readers that follow, or else the writer, or else cut-off readers.
-  std::vector<std::string> NodesForReads(auth::Target target) const;
   bool IsCutOff(const std::string& address) const;
 
   client::NodeBook book_;

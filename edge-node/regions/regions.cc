@@ -90,6 +90,10 @@ void Regions::Suspect(const std::string& address) {
   for (const std::shared_ptr<Region>& region : All()) region->Suspect(address);
 }
 
+bool Regions::IsReplaced(const std::string& writer) {
+  return std::ranges::any_of(All(), [&](const auto& region) { return region->IsReplaced(writer); });
+}
+
 bool Regions::IsOutdated(const std::string& address) {
   const std::string endpoint = WithoutNode(address);
   std::lock_guard lock(mutex_);

@@ -49,6 +49,7 @@ class Regions {
   absl::Status Explain(const absl::Status& why);
   // The node there broke off or refused.
   void Suspect(const std::string& address);
+  bool IsReplaced(const std::string& writer);  // by one of a higher epoch in its region
   // Whether a promotion has left the node's region behind.
   bool IsOutdated(const std::string& address);
   // Where compute nodes serve HTTP, those of the region that writes first.

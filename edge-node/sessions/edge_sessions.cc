@@ -48,6 +48,9 @@ class Guide final : public client::NodeFinder, private client::Transport {
   }
   void Suspect(const std::string& address) override { regions_.Suspect(address); }
   void Hint(const std::string&, const std::string&) override {}  // regions are asked all the time
+  bool ShouldLeave(const std::string& address, client::Preference preference, bool) override {
+    return preference == client::Preference::kWriter && regions_.IsReplaced(address);
+  }
   bool IsOutdated(const std::string& address) override { return regions_.IsOutdated(address); }
 
  private:

@@ -54,6 +54,25 @@ def without_quorum(cluster):
     return stopped(cluster, "az1-a", "az1-b", "az2-a")
 
 
+class SearchTest(unittest.TestCase):
+    def test_takes_a_blocked_writer_unless_a_higher_epoch_answers(self):
+        shown = {"a:1": {"role": "writer", "phase": "blocked", "epoch": 1}, "b:1": {"role": "reader"}}
+
+        def ask(address, answers):
+            call = mock.Mock()
+            call.code.return_value = sextant.nodes.grpc.StatusCode.OK
+            call.result.return_value = sextant.nodes.compute_pb2.ComputeStatus(**shown[address])
+            answers.put((sextant.nodes.Node(address, None), call))
+            return call
+
+        nodes = sextant.nodes.Nodes(shown, "", None, ())
+        nodes._ask = ask
+        self.assertEqual(nodes.writer().address, "a:1")
+        shown["b:1"] = {"role": "writer", "phase": "open", "epoch": 2}
+        nodes.forget(nodes.writer())
+        self.assertEqual(nodes.writer().address, "b:1")
+
+
 class CallsTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):

@@ -52,7 +52,8 @@ class Nodes:
         self._lock = threading.Lock()
         self._writer: Node | None = None
         self._writers: weakref.WeakSet[Node] = weakref.WeakSet()
-        self._region_epochs: dict[int, int] = {}  # the highest epoch seen of each volume that has regions
+        self._epochs: dict[int, int] = {}  # the highest epoch seen of each volume
+        self._doubted = ""  # the address of the writer at which a call failed last
         self._is_closed = False
 
     def writer(self) -> Node:
@@ -69,6 +70,7 @@ class Nodes:
         with self._lock:
             if self._writer is node:
                 self._writer = None
+                self._doubted = node.address
 
     def close(self) -> None:
         with self._lock:
@@ -79,13 +81,10 @@ class Nodes:
     def _find(self) -> Node:
         said: dict[str, str] = {}
         statuses = self._poll(said)
-        for status in statuses.values():
-            if status.region:
-                newest = max(self._region_epochs.get(status.volume, 0), status.epoch, status.replaced_by)
-                self._region_epochs[status.volume] = newest
         # A writer of a region that a promotion has replaced may not know it yet.
         writers = [node for node, status in statuses.items()
-                   if _is_open_writer(status) and status.epoch >= self._region_epochs.get(status.volume, 0)]
+                   if status.role == "writer" and status.phase in ("open", "blocked")
+                   and (not status.region or status.epoch >= self._epochs[status.volume])]
         if not writers:
             raise Unavailable("no compute node is an open writer: "
                               + ", ".join(f"{address} ({text})" for address, text in said.items()))
@@ -116,8 +115,9 @@ class Nodes:
                 continue
             if status is not None:
                 statuses[node] = status
-                if _is_open_writer(status) and not status.region:
-                    deadline = min(deadline, time.monotonic() + GRACE_SECONDS)
+                self._epochs[status.volume] = max(self._epochs.get(status.volume, 0), status.epoch, status.replaced_by)
+                is_found = any(self._ends_search(*answer) for answer in statuses.items())
+                deadline = min(deadline, time.monotonic() + GRACE_SECONDS) if is_found else float("inf")
         for call in calls:
             call.cancel()
         if len(refusals) == len(self._addresses):
@@ -154,6 +154,6 @@ class Nodes:
                                if other.address)
         return status
 
-
-def _is_open_writer(status: Any) -> bool:
-    return bool(status.role == "writer" and status.phase == "open")
+    def _ends_search(self, node: Node, status: Any) -> bool:
+        return bool(status.role == "writer" and status.phase == "open" and not status.region
+                    and status.epoch >= self._epochs[status.volume] and node.address != self._doubted)
