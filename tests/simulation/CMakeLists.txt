@@ -8,7 +8,7 @@ sextant_library(sextant_simulation RPC
                         check/endpoint_checker.cc check/history.cc check/membership_checker.cc check/mirror_checker.cc
                         check/page_checker.cc check/placement_checker.cc check/reader_checker.cc check/recovery_checker.cc check/refusal_check.cc check/segment_checker.cc
                         clients/clients.cc clients/reader_clients.cc compute/compute_host.cc compute/compute_plan.cc compute/compute_regions.cc compute/node_link.cc
-                        compute/observed_volume.cc copies/copies_run.cc
+                        compute/observed_volume.cc compute/step_down_watch.cc copies/copies_run.cc
                         compute/reader_failover.cc compute/reader_host.cc compute/redo_link.cc disk/damage.cc disk/journal_damage.cc disk/sim_disk.cc disk/store.cc edge/edge_door.cc edge/edge_site.cc
                         engine/event_loop.cc engine/life.cc engine/report.cc faults/injector.cc faults/injuries.cc faults/operator.cc
                         faults/plan.cc
@@ -17,7 +17,7 @@ sextant_library(sextant_simulation RPC
                         regions/late_mirror.cc regions/mirror_members.cc
                         placement/controller_host.cc placement/fleet_events.cc placement/fleet_file_source.cc
                         placement/fleet_plan.cc placement/fleet_view.cc placement/sim_fleet.cc
-                        run/day.cc run/edge.cc run/evening.cc run/last_look.cc run/promotion.cc run/stalls.cc
+                        run/day.cc run/edge.cc run/evening.cc run/last_look.cc run/lasting_faults.cc run/promotion.cc run/stalls.cc
                         records/record_calls.cc records/record_clients.cc records/record_consumers.cc records/record_producers.cc
                         repair/export_check.cc repair/triple_loss.cc
                         sql/sql_clients.cc sql/sql_door.cc sql/sql_line.cc sql/sql_transport.cc
@@ -114,6 +114,10 @@ sweep(many_groups 1 100 --many-groups --regions --copied-regions)
 sweep(stalls 1 40 --stalls)
 # Streams fall silent while a recovery writes its tail back.
 simulation(stalled_recovery OPTIONS --seed 1798638523428324)
+sweep(small_disks 1 4 --small-disks)
+sweep(small_disks_records 6 7 --small-disks --records)
+sweep(cut_off_writer 1 4 --cut-off-writer)
+sweep(cut_off_writer_records 6 7 --cut-off-writer --records)
 sweep(damaged_ends 1 40 --damaged-ends)
 sweep(repair 1 80 --repair)
 sweep(forced_promotions 1 15 --forced-promotions --twice)

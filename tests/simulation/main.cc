@@ -94,6 +94,7 @@ std::set<Rare> NotWanted(const RunOptions& run) {
     const bool is_forced = !is_of_shards && rare >= Rare::kRegionPromotedByForce;
     const bool is_of_fleet = rare >= Rare::kMovedForRepair && rare < Rare::kRegionPromotedByForce;
     if (run.has_copies || run.is_branch || is_of_shards != run.has_shards) rares.insert(rare);
+    if (run.has_small_disks || run.cuts_off_writer) rares.insert(rare);
     if (is_forced != regions.is_forced || is_of_fleet != run.has_fleet) rares.insert(rare);
   }
   return rares;
@@ -106,6 +107,8 @@ int Run(Flags* flags) {
   run.replay = "build/bin/sextant-simulator" + (mutant.empty() ? "" : " --mutant " + mutant);
   if (run.repairs) run.replay += " --repair";
   if (run.drills_stalls) run.replay += " --stalls";
+  if (run.has_small_disks) run.replay += " --small-disks";
+  if (run.cuts_off_writer) run.replay += " --cut-off-writer";
   if (run.has_fleet) run.replay += " --placement";
   if (run.is_branch) run.replay += " --branches";
   if (run.has_copies) run.replay += " --copies";
@@ -142,6 +145,20 @@ int Run(Flags* flags) {
               Summary(result.report).c_str(), static_cast<double>(result.report.seeds) / seconds,
               static_cast<unsigned long long>(result.failures));
   return result.failures == 0 && never.empty() ? 0 : 1;
+}
+
+void AddLastingFaults(CLI::App* app, RunOptions* run) {
+  auto* disks =
+      app->add_flag("--small-disks", run->has_small_disks,
+                    "Writes more log than the disks hold, while one is full or a zone is down");
+  auto* cut = app->add_flag("--cut-off-writer", run->cuts_off_writer,
+                            "Cuts off the writer's zone, which clients still reach");
+  cut->excludes(disks);
+  for (auto* option : {disks, cut}) {
+    option->excludes("--regions", "--repair", "--forced-promotions", "--placement", "--many-groups",
+                     "--shards", "--stalls", "--branches", "--copies", "--damaged-ends",
+                     "--rebuilds", "--rivals");
+  }
 }
 
 int Main(int argc, char** argv) {
@@ -217,6 +234,7 @@ int Main(int argc, char** argv) {
                "Restores, clones or moves the data directories of storage nodes")
       ->excludes("--regions", "--repair", "--forced-promotions", "--placement", "--records",
                  "--many-groups", "--no-journal", "--sql-variant", "--shards", "--stalls");
+  AddLastingFaults(&app, &flags.run);
   app.add_flag("--verbose", flags.run.is_verbose,
                "Tells the story of each seed, with simulated times");
   try {

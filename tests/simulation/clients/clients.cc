@@ -39,11 +39,13 @@ void Clients::Think(int client) {
 }
 
 ComputeHost* Clients::DrawWriter() {
+  if (plan_.keeps_writer && last_writer_ != nullptr && last_writer_->is_open()) return last_writer_;
   std::vector<ComputeHost*> open;
   for (ComputeHost* host : computes_) {
     if (host->is_open() && !sim_.loop.IsPaused(host->process())) open.push_back(host);
   }
-  return open.empty() ? nullptr : open[sim_.rng.Below(open.size())];
+  last_writer_ = open.empty() ? nullptr : open[sim_.rng.Below(open.size())];
+  return last_writer_;
 }
 
 void Clients::Next(int client) {

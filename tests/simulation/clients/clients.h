@@ -31,6 +31,8 @@ struct ClientPlan {
   uint64_t zeros_one_in = 0;  // Such a change writes zeros, or frees the page.
   absl::Duration timeout_high = absl::Milliseconds(300);
   absl::Duration view_high = absl::Milliseconds(100);
+  // They stay with a writer until it ends its role, as an open stream does.
+  bool keeps_writer = false;
 };
 
 class Clients {
@@ -76,6 +78,7 @@ class Clients {
   const volume::Geometry geometry_;
   const History& history_;
   const std::vector<ComputeHost*> computes_;
+  ComputeHost* last_writer_ = nullptr;
   Instant started_at_;
   bool is_writing_ = true;
   bool is_reading_ = true;

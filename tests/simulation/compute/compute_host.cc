@@ -150,6 +150,10 @@ void ComputeHost::CountInterrupted() {
   }
 }
 
+bool ComputeHost::is_blocked() const {
+  return is_open() && absl::IsUnavailable(writer()->CanCommit(sim_.loop.LocalNow(process_)));
+}
+
 bool ComputeHost::is_over() const {
   if (!is_up()) return false;
   return running_->writer ? running_->writer->is_fenced() : running_->has_failed;
@@ -247,7 +251,7 @@ client::NodeReport ComputeHost::Report() const {
   client::NodeReport report{
       .answers = true, .node = Text("writer-", compute_), .role = RoleKind::kWriter};
   if (!is_open()) return report;
-  report.phase = NodePhase::kOpen;
+  report.phase = is_blocked() ? NodePhase::kBlocked : NodePhase::kOpen;
   report.epoch = epoch().value();
   return report;
 }
@@ -258,7 +262,7 @@ compute::ComputeNodeWord ComputeHost::Word() const {
   compute::ComputeNodeWord word{.node = Text("writer-", compute_)};
   if (is_open()) {
     const std::optional<compute::PgProgress> blocked = writer()->Progress(0).blocked_group;
-    word.standing = blocked ? Standing::kBlocked : Standing::kLeads;
+    word.standing = blocked || is_blocked() ? Standing::kBlocked : Standing::kLeads;
     for (const volume::Member& member :
          blocked.value_or(compute::PgProgress()).membership.members) {
       if (!member.node.empty()) word.blocked_group.insert(member.node);

@@ -112,7 +112,10 @@ void ReaderHost::ServeSql(const SqlTurn& turn, const SqlAnswer& answer) {
 }
 
 client::NodeReport ReaderHost::Report() const {
-  return {.answers = true, .node = Text("reader-", reader_), .role = RoleKind::kReader};
+  return {.answers = true,
+          .node = Text("reader-", reader_),
+          .role = RoleKind::kReader,
+          .epoch = running_->epoch.value()};
 }
 
 void ReaderHost::CountWhatItDid() {

@@ -30,6 +30,19 @@ bool SimDisk::IsFull() {
   return full_until_ > sim_.loop.now();
 }
 
+uint64_t SimDisk::UsedBytes() const {
+  uint64_t bytes = 0;
+  for (const auto& [segment, files] : image_) {
+    for (const auto& [position, batch] : files.log) bytes += batch->size();
+    for (const auto& [key, page] : files.pages) bytes += page.bytes.size();
+  }
+  return bytes;
+}
+
+uint64_t SimDisk::RoomLeft() const {
+  return plan.capacity ? *plan.capacity - std::min(*plan.capacity, UsedBytes()) : UINT64_MAX;
+}
+
 absl::Status SimDisk::EndInJournal(storage::JournalDisk::Operation operation) {
   using enum storage::JournalDisk::Operation;
   if (operation == kRead) return absl::OkStatus();
@@ -47,7 +60,10 @@ absl::Status SimDisk::End() {
   SEXTANT_CHECK(is_under_way_);
   is_under_way_ = false;
   if (!failed_.ok()) return failed_;
-  if (IsFull() && unsynced_->TakesRoom()) {
+  uint64_t bytes = 0;
+  for (const storage::LogAppend& append : unsynced_->log) bytes += append.batch->size();
+  if ((IsFull() || bytes > RoomLeft()) && unsynced_->TakesRoom()) {
+    ++refused_appends_;
     unsynced_.reset();
     return absl::ResourceExhaustedError("simulated disk: no room");
   }
@@ -92,6 +108,7 @@ void SimDisk::MakeDurable(const StoreWrite& write) {
   }
   for (const storage::LogAppend& append : write.log) {
     image_[append.segment].log[append.position] = append.batch;
+    appended_bytes_ += append.batch->size();
   }
   for (const storage::LogHighWater& mark : write.high_water) RaiseMark(mark);
   for (const storage::SegmentState& state : write.remains) remains_[state.segment] = state;
@@ -122,6 +139,9 @@ void SimDisk::Remember(SegmentId segment, const PageKey& key) {
 
 absl::Status SimDisk::WritePage(SegmentId segment, PageNo page, const page::PageImage& image) {
   RETURN_IF_ERROR(failed_);
+  if (plan.capacity && UsedBytes() + image.bytes.size() > *plan.capacity + *plan.capacity / 4) {
+    return absl::ResourceExhaustedError("simulated disk: no room");
+  }
   Remember(segment, {page, image.lsn});
   image_[segment].pages[{page, image.lsn}] = {
       image.bytes, storage::PageCrc(segment, page, image.lsn, image.bytes)};

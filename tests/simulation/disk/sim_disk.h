@@ -39,6 +39,9 @@ struct DiskPlan {
   uint64_t fill_one_in = 0;
   uint64_t lose_page_write_one_in = 0;
   absl::Duration full_for = absl::Milliseconds(50);
+  // Batches are refused if the log and the page versions would exceed this size. Page versions may
+  // take a quarter more, as they may take the product's reserve.
+  std::optional<uint64_t> capacity;
 
   void EndFaults() {
     fail_write_one_in = fail_sync_one_in = fill_one_in = lose_page_write_one_in = 0;
@@ -146,7 +149,12 @@ class SimDisk final : public storage::SegmentStore {
   // What lies at a position of the log, as it lies there; null: nothing.
   const std::string* Batch(SegmentId segment, storage::LogPosition position) const;
 
+  // These count the log that has entered the image, and the writes of log that found no space.
+  uint64_t appended_bytes() const { return appended_bytes_; }
+  uint64_t refused_appends() const { return refused_appends_; }
+
   // --- SegmentStore
+  uint64_t RoomLeft() const override;
   DirectoryId directory() const override { return directory_; }
   std::vector<storage::LostPage> TakeLostPages() override { return std::exchange(lost_, {}); }
   absl::Status Commit(const storage::StoreWrite& write) override;
@@ -199,6 +207,7 @@ class SimDisk final : public storage::SegmentStore {
   void RestoreUnreadableMarks();
   void RaiseMark(const storage::LogHighWater& mark);
   bool IsFull();
+  uint64_t UsedBytes() const;
   void Remember(SegmentId segment, const PageKey& key);
   // Some page versions that were written since the last flush never get to the platter.
   void LosePageWrites();
@@ -227,6 +236,7 @@ class SimDisk final : public storage::SegmentStore {
   std::set<std::pair<SegmentId, PageNo>> never_written_;  // and not read since
   bool is_under_way_ = false;                             // between Begin and End
   Instant full_until_, hung_since_, hung_until_;
+  uint64_t appended_bytes_ = 0, refused_appends_ = 0;
   absl::Status failed_;
 };
 

@@ -23,6 +23,7 @@ class Store final : public storage::BackingStore {
   explicit Store(Sim* sim, SimDisk* disk) : sim_(*sim), disk_(*disk) {}
 
   DirectoryId directory() const override { return disk_.directory(); }
+  uint64_t RoomLeft() const override { return disk_.RoomLeft(); }
   std::vector<std::string> FilesSetAside() override;
   absl::Status RemoveSetAside(const std::vector<std::string>& names) override;
   absl::Status Commit(const storage::StoreWrite& write) override;

@@ -282,6 +282,36 @@ void FitTimeouts(Plan* plan) {
   plan->sql.timeout = std::max(plan->sql.timeout, 10 * round);
 }
 
+// The load is light and even, because it runs for many seconds.
+void DrawSteadyLoad(Prng* rng, Plan* plan) {
+  constexpr absl::Duration kTimeout = absl::Milliseconds(400);
+  while (plan->records.logs == 0 && !plan->sql.is_on) DrawSql(Prng(rng->Next()), plan);
+  plan->sql.by_library = !rng->OneIn(4);
+  plan->sql.timeout = plan->records.timeout = kTimeout;
+  plan->sql.silence = 5 * kTimeout;
+  plan->sql.rest = plan->records.think = absl::Milliseconds(100);
+  plan->records.turn = absl::Seconds(1);
+  plan->records.sizes.most_bytes = 1000;
+  plan->clients = {.clients = 2,
+                   .think_high = absl::Milliseconds(40),
+                   .max_pages_per_mtr = 8,
+                   .first_page = plan->clients.first_page,
+                   .end_page = plan->clients.end_page,
+                   .full_image_one_in = 1,
+                   .timeout_high = kTimeout,
+                   .view_high = absl::Milliseconds(20),
+                   .keeps_writer = true};
+  plan->compute.lals.fill(10'000);
+}
+
+// Sizes are in pages, as the load is. A journal's files of a fixed size are not modelled.
+void PlanSmallDisks(Plan* plan) {
+  const uint64_t page_bytes = plan->geometry.page_bytes;
+  plan->disk.capacity = 2048 * page_bytes;
+  plan->compute.writer.room_kept_bytes = 128 * page_bytes;
+  plan->storage.journal.reset();
+}
+
 }  // namespace
 
 Plan DrawPlan(Prng* rng, const RegionChoice& regions, bool has_many_groups, bool has_fleet) {
@@ -435,6 +465,34 @@ void DrawRecords(Prng own, Plan* plan) {
   plan->storage.max_copy_bytes = 1 << 17;
   plan->storage.upkeep.bytes_per_second *= 8;
   plan->storage.upkeep.scrub.pages_per_step *= 16;
+}
+
+void DrawLastingFault(Prng own, LastingFault fault, Plan* plan) {
+  DrawSteadyLoad(&own, plan);
+  plan->lasting_fault = fault;
+  plan->is_beyond_budget = plan->is_founding_faulty = false;
+  plan->day = absl::ZeroDuration();
+  plan->faults = {};
+  plan->link = {};
+  plan->disk = {};
+  plan->limping_node = -1;
+  plan->stream.reset_one_in = plan->stream.damage_one_in = 0;
+
+  ComputePlan& compute = plan->compute;
+  compute.writer = {.max_retained_bytes = compute.writer.max_retained_bytes,
+                    .growth = compute.writer.growth};
+  compute.writer.growth.max_volume_bytes = UINT32_MAX;
+  compute.failover_after = compute::Failover::Options().after;
+  compute.replace_after = absl::ZeroDuration();  // A spare would end the fault.
+  compute.call_timeout = plan->storage.patience = absl::Milliseconds(200);
+
+  // A drawn pace of collection may be below that of the load.
+  storage::UpkeepOptions& upkeep = plan->storage.upkeep;
+  upkeep.collect = {.min_bytes = own.Between(16, 64) * plan->geometry.page_bytes};
+  upkeep.scrub = {.interval = absl::Seconds(10)};
+  upkeep.bytes_per_second = 0;
+  plan->storage.pace = {};
+  if (HasSmallDisks(fault)) PlanSmallDisks(plan);
 }
 
 }  // namespace sextant::simulation

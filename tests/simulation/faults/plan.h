@@ -6,6 +6,8 @@
 // remains); one day in twenty goes beyond, up to the last disk but one.
 #pragma once
 
+#include <optional>
+
 #include "common/base/prng.h"
 #include "common/volume/geometry.h"
 #include "tests/simulation/clients/clients.h"
@@ -62,11 +64,23 @@ struct RegionPlan {
   bool changes_members() const { return replace_after > absl::ZeroDuration(); }
 };
 
+// A fault that the volume must tolerate for any time.
+enum class LastingFault {
+  kDiskFilled,
+  kZoneDown,
+  kZoneCutOff,     // Only clients reach the writer's zone.
+  kStorageCutOff,  // The other compute nodes reach the writer too.
+};
+inline bool HasSmallDisks(LastingFault fault) {
+  return fault == LastingFault::kDiskFilled || fault == LastingFault::kZoneDown;
+}
+
 struct Plan {
   volume::Geometry geometry;
   bool is_beyond_budget = false;
   bool is_founding_faulty = false;
   bool drills_stalls = false;
+  std::optional<LastingFault> lasting_fault;
   int max_injured = 3;  // members of a protection group at a time
   int max_lost = 2;     // of them with a lost disk
   absl::Duration day;
@@ -97,5 +111,7 @@ void DrawRebuilds(Prng own, Plan* plan);
 void DrawRivals(Prng own, Plan* plan);
 // Changes a plan so that the volume is raw, and has record logs in place of SQL.
 void DrawRecords(Prng own, Plan* plan);
+// Changes a plan so that this is its only fault, with the product's time limits and a steady load.
+void DrawLastingFault(Prng own, LastingFault fault, Plan* plan);
 
 }  // namespace sextant::simulation

@@ -35,6 +35,8 @@ class RecordClients {
   bool is_done() const { return phase_ == Phase::kDone; }
   // At any time. An anomaly of the history so far is a violation.
   void Check();
+  // Counts the records of the shared log that were acknowledged.
+  uint64_t produced() const;
 
  private:
   enum class Phase { kMarking, kWorking, kFencing, kReading, kReadingShared, kDone };

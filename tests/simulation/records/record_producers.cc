@@ -13,6 +13,12 @@ constexpr size_t kMostUnansweredOfProducer = 6;
 
 }  // namespace
 
+uint64_t RecordClients::produced() const {
+  uint64_t records = 0;
+  for (const Producer& producer : producers_) records += producer.counts.acknowledged;
+  return records;
+}
+
 // A message begins with the new append, with the first unanswered one, or with any earlier one.
 void RecordClients::Produce(size_t number) {
   Producer& producer = producers_[number];

@@ -34,13 +34,24 @@ std::vector<PlannedNode> PlannedNodes(const FleetPlan& fleet) {
   return nodes;
 }
 
-Plan PlanFor(Prng* rng, const RunOptions& options) {
+// The faults take turns, so that two seeds in a row have both kinds of an option.
+std::optional<LastingFault> LastingFaultOf(uint64_t seed, const RunOptions& options) {
+  using enum LastingFault;
+  if (options.has_small_disks) return seed % 2 == 1 ? kDiskFilled : kZoneDown;
+  if (options.cuts_off_writer) return seed % 2 == 1 ? kZoneCutOff : kStorageCutOff;
+  return std::nullopt;
+}
+
+Plan PlanFor(uint64_t seed, Prng* rng, const RunOptions& options) {
   Plan plan = DrawPlan(rng, options.regions, options.has_many_groups, options.has_fleet);
   if (options.has_records) DrawRecords(Prng(rng->Next()), &plan);
   if (options.drills_stalls) PlanStallDrill(&plan);
   if (options.damages_ends) DrawDamagedEnds(Prng(rng->Next()), &plan);
   if (options.has_rebuilds) DrawRebuilds(Prng(rng->Next()), &plan);
   if (options.has_rivals) DrawRivals(Prng(rng->Next()), &plan);
+  if (const auto fault = LastingFaultOf(seed, options)) {
+    DrawLastingFault(Prng(rng->Next()), *fault, &plan);
+  }
   plan.sql.variant = options.sql_variant;
   if (options.has_no_journal) plan.storage.journal.reset();
   return plan;
@@ -50,7 +61,7 @@ Plan PlanFor(Prng* rng, const RunOptions& options) {
 
 Day::Day(uint64_t seed, bool is_verbose, const RunOptions& options)
     : sim_(seed),
-      plan_(PlanFor(&sim_.rng, options)),
+      plan_(PlanFor(seed, &sim_.rng, options)),
       storage_without_leases_(plan_.storage),
       history_(&sim_),
       endpoints_(&sim_),
@@ -238,6 +249,7 @@ void Day::LoseThreeAndRepair() {
 
 Report Day::Run(bool repairs) {
   Morning();
+  if (plan_.lasting_fault) DrillLastingFault();
   injector_->Start();
   if (fleet_ && !sim_.loop.is_stopped()) fleet_->Start(injector_.get());
   if (second_) second_->Start();

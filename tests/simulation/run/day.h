@@ -1,6 +1,7 @@
 // Day: one seed. Morning (founding), day (faults), evening (faults end, liveness, the last look).
 #pragma once
 
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -65,6 +66,14 @@ class Day {
   void CheckHangIsShown(const std::vector<NodeNo>& hung, const compute::WriterProgress& earlier,
                         const compute::WriterProgress& now);
   void SwallowRedo();
+  // --- one fault that lasts (lasting_faults.cc)
+  void DrillLastingFault();
+  std::map<std::string, uint64_t> CommitsByKindOfClient() const;
+  // Runs until every kind of client has committed after `has_happened`. False if a rule is broken.
+  bool KeepCommitting(std::string_view when, const std::function<bool()>& has_happened);
+  void OutlastDisks(NodeNo struck);
+  void CutOffWriter(const std::string& zone);
+  void CutOffZone(const std::string& zone, ProcessId writer);
   // --- an edge (edge.cc)
   void BuildEdge();
   // Its clients are served, by the regions that suit.

@@ -23,6 +23,8 @@ struct RunOptions {
   uint64_t sql_variant = 0;
   bool repairs = false;
   bool drills_stalls = false;
+  bool has_small_disks = false;
+  bool cuts_off_writer = false;
   bool has_fleet = false;
   bool has_records = false;
   bool has_shards = false;

@@ -73,6 +73,7 @@ void SqlClients::Run() {
   options.clients = plan_.clients;
   options.seed = sim_.rng.Next() + plan_.variant;
   options.timeout = plan_.timeout;
+  options.rest = plan_.rest;
   SqlEndpoints all = writers_;
   all.insert(readers_.begin(), readers_.end());
   SqlTransport transport(&network_, process_, std::move(all), plan_.timeout);
@@ -80,7 +81,10 @@ void SqlClients::Run() {
   if (!fault::Load::Prepare(options.writers, kAnswerPatience, options.open).ok()) return;
   fault::Load load(options);
   load.Start();
-  while (!is_finishing_ && !Life::IsOver()) run::Pause(absl::Milliseconds(5));
+  while (!is_finishing_ && !Life::IsOver()) {
+    run::Pause(absl::Milliseconds(5));
+    commits_ = static_cast<uint64_t>(load.commits());
+  }
   load.Stop();
   if (Life::IsOver()) return;
   transport.AllowMore(absl::Seconds(1));  // the day's time limit is meant for a few rows

@@ -22,6 +22,7 @@ class SqlClients {
   // No more transactions: everything is read once more, and judged.
   void Finish() { is_finishing_ = true; }
   bool is_done() const { return is_done_; }
+  uint64_t commits() const { return commits_; }
   // The process ends.
   void End();
 
@@ -38,6 +39,7 @@ class SqlClients {
   std::unique_ptr<Life> life_;
   bool is_finishing_ = false;
   bool is_done_ = false;
+  uint64_t commits_ = 0;
 };
 
 }  // namespace sextant::simulation

@@ -20,6 +20,7 @@ struct SqlPlan {
   absl::Duration timeout = absl::Milliseconds(200);     // of a request
   absl::Duration silence = absl::Milliseconds(500);     // after which a client counts as gone
   absl::Duration idle_limit = absl::Milliseconds(300);  // of an open transaction
+  absl::Duration rest = {};  // A client waits this long between two transactions.
 };
 
 class SqlDoor {
