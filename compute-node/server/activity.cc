@@ -38,6 +38,15 @@ void Activity::NoteLag(absl::Duration lag, uint64_t commits) {
   lags_us_.Record(Micros(lag), commits);
 }
 
+void Activity::NoteEndedHold(const std::string& text) {
+  v1::ClusterEvent event;
+  event.set_kind("writer");
+  event.set_text(text);
+  event.set_is_trouble(true);
+  std::lock_guard lock(mutex_);
+  AddBounded(std::move(event), kEvents, &ended_holds_);
+}
+
 bool Activity::NeedsGroups() const {
   constexpr uint32_t kGroupsPerTick = 256;
   return ticks_without_groups_ >= last_status_.pg_count() / kGroupsPerTick;
@@ -68,6 +77,8 @@ void Activity::Tick(const v1::ComputeStatus& status, absl::Time now) {
     lags_us_ = Histogram();
   }
   AddBounded(std::move(sample), kSamples, &samples_);
+  for (v1::ClusterEvent& ended : std::exchange(ended_holds_, {}))
+    events.push_back(std::move(ended));
   for (v1::ClusterEvent& event : events) {
     event.set_at_ms(UnixMillis(now));
     AddBounded(std::move(event), kEvents, &events_);

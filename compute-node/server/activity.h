@@ -25,6 +25,8 @@ class Activity {
   void NoteCommit(absl::Duration took);
   // On a reader: so many commits became visible, so long after they were durable.
   void NoteLag(absl::Duration lag, uint64_t commits);
+  // The writer gave up held log for lack of space. The next Tick makes `text` an event.
+  void NoteEndedHold(const std::string& text);
   sql::StatementWatch& statements() { return statements_; }
   sql::ContentionWatch& contention() { return contention_; }
   const sql::ContentionWatch& contention() const { return contention_; }
@@ -51,6 +53,7 @@ class Activity {
   Histogram commits_us_, lags_us_;  // of the second under way
   std::deque<v1::ActivitySample> samples_;
   std::deque<v1::ClusterEvent> events_;
+  std::deque<v1::ClusterEvent> ended_holds_;  // since the last Tick
 };
 
 // Those of the sessions that wait for a lock. Their statements have no values.

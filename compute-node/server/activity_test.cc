@@ -55,6 +55,18 @@ TEST(StatusChanges, TellWhoLeads) {
   EXPECT_THAT(Texts(reader, cut_off), ElementsAre("writer is cut off from the writer"));
 }
 
+TEST(EndedHolds, BecomeOneEventEach) {
+  Activity activity;
+  activity.NoteEndedHold("az1-a holds no log any more");
+  activity.Tick({}, kStart);
+  activity.Tick({}, kStart + absl::Seconds(1));
+  v1::Activity shown;
+  activity.Fill(0, &shown);
+  ASSERT_EQ(shown.events_size(), 1);
+  EXPECT_EQ(shown.events(0).text(), "az1-a holds no log any more");
+  EXPECT_TRUE(shown.events(0).is_trouble());
+}
+
 TEST(StatusChanges, TellOfStorageNodesOnceForAllTheirSegments) {
   v1::ComputeStatus after = Writer();
   after.mutable_pgs(0)->mutable_members(0)->set_state("down");

@@ -30,7 +30,9 @@ compute::ComputeNodeWord WordOf(const v1::ComputeStatus& status) {
   } else if (status.replaced_by() != 0) {
     word.standing = Standing::kReplaced;
   } else if (rpc::IsOpen(status)) {
-    if (status.stuck().empty()) word.standing = Standing::kLeads;
+    const bool is_blocked = rpc::PhaseOf(status) == NodePhase::kBlocked;
+    if (status.stuck().empty()) word.standing = is_blocked ? Standing::kBlocked : Standing::kLeads;
+    // A writer of release 0.5.0 names the group, and still shows the phase "open".
     if (status.has_blocked_pg()) word.standing = Standing::kBlocked;
     for (const v1::MemberProgress& member : status.blocked_pg().members()) {
       word.blocked_group.insert(member.node());

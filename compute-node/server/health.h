@@ -7,7 +7,7 @@
 
 namespace sextant::server {
 
-// OK: it is the open writer or binlog source, and the listed groups have their write quorums.
+// OK: it is the open writer or binlog source, and it can commit.
 absl::Status CheckIsWriter(const v1::ComputeStatus& status);
 // OK: it is a reader, mirror or binlog replica that receives the log.
 absl::Status CheckIsReader(const v1::ComputeStatus& status);

@@ -6,32 +6,25 @@
 #include "common/base/text.h"
 #include "common/rpc/status_wire.h"
 #include "compute-node/server/compute_metrics.h"
+#include "compute-node/server/writer_report.h"
 
 namespace sextant::server {
 namespace {
 
 constexpr absl::Duration kStandstill = absl::Seconds(5);
 
-// Empty: every group has a write quorum of members that take redo.
-std::string MissingQuorum(const compute::WriterProgress& progress) {
-  for (size_t pg = 0; pg < progress.pgs.size(); ++pg) {
-    const compute::PgProgress& group = progress.pgs[pg];
-    quorum::SlotSet able;
-    for (const quorum::Slot slot : group.membership.ActiveSlots()) {
-      if (compute::IsReachable(group.members[slot].state)) able.Insert(slot);
-    }
-    if (group.membership.Sets().IsWriteQuorum(able)) continue;
-    return Text("protection group ", pg, " has no write quorum: ", able.size(), " of its ",
-                group.membership.ActiveSlots().size(), " segments take redo");
-  }
-  return "";
+std::string WhyBlocked(const compute::VolumeStatus& volume) {
+  const bool lacks_quorum =
+      volume.progress.blocked_group || absl::IsResourceExhausted(volume.verdict);
+  return Text(lacks_quorum ? "a protection group has no write quorum: " : "",
+              View(volume.verdict.message()));
 }
 
 }  // namespace
 
 void FillMirrorProgress(const compute::VolumeStatus& volume, const MirrorObservation& observed,
                         v1::MirrorProgress* progress) {
-  std::string standstill = MissingQuorum(volume.progress);
+  std::string standstill = IsBlocked(volume) ? WhyBlocked(volume) : "";
   if (standstill.empty() && observed.waited >= kStandstill) {
     standstill = Text("the log that has arrived has not become durable for ",
                       absl::ToInt64Seconds(observed.waited), " s",

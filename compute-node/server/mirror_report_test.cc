@@ -7,33 +7,34 @@
 namespace sextant::server {
 namespace {
 
-v1::MirrorProgress ProgressWith(size_t streaming, const MirrorObservation& observed) {
+v1::MirrorProgress ProgressWith(const absl::Status& verdict, const MirrorObservation& observed) {
   compute::VolumeStatus volume{.phase = compute::VolumePhase::kOpen};
-  compute::PgProgress& group = volume.progress.pgs.emplace_back();
-  group.members.resize(streaming, {.state = compute::MemberState::kStreaming});
-  group.members.resize(quorum::kMembers, {.state = compute::MemberState::kLost});
+  volume.verdict = verdict;
   v1::MirrorProgress progress;
   FillMirrorProgress(volume, observed, &progress);
   return progress;
 }
 
 TEST(MirrorReport, TheLagIsAtLeastTheAgeOfWhatIsNotDurable) {
-  EXPECT_EQ(ProgressWith(4, {.lag = absl::Milliseconds(2)}).lag_ms(), 2);
-  EXPECT_EQ(ProgressWith(4, {.lag = absl::Milliseconds(2), .waited = absl::Seconds(1)}).lag_ms(),
-            1000);
-  EXPECT_FALSE(ProgressWith(6, {}).has_lag_ms());
+  EXPECT_EQ(ProgressWith(absl::OkStatus(), {.lag = absl::Milliseconds(2)}).lag_ms(), 2);
+  EXPECT_EQ(
+      ProgressWith(absl::OkStatus(), {.lag = absl::Milliseconds(2), .waited = absl::Seconds(1)})
+          .lag_ms(),
+      1000);
+  EXPECT_FALSE(ProgressWith(absl::OkStatus(), {}).has_lag_ms());
 }
 
 TEST(MirrorReport, ARegionWithoutProgressHasNoLag) {
   const absl::Duration last = absl::Milliseconds(2);
   for (const v1::MirrorProgress& still :
-       {ProgressWith(3, {.lag = last}),
-        ProgressWith(6, {.lag = last, .waited = absl::Minutes(1)})}) {
+       {ProgressWith(absl::UnavailableError("too few members of pg 0 answer"), {.lag = last}),
+        ProgressWith(absl::OkStatus(), {.lag = last, .waited = absl::Minutes(1)})}) {
     EXPECT_TRUE(still.stands_still());
     EXPECT_NE(still.trouble(), "");
     EXPECT_FALSE(still.has_lag_ms());
   }
-  const v1::MirrorProgress cut_off = ProgressWith(6, {.trouble = "not reached", .lag = last});
+  const v1::MirrorProgress cut_off =
+      ProgressWith(absl::OkStatus(), {.trouble = "not reached", .lag = last});
   EXPECT_FALSE(cut_off.stands_still());
   EXPECT_FALSE(cut_off.has_lag_ms());
 }

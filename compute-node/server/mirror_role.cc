@@ -61,8 +61,7 @@ bool MirrorRole::HasOtherMirror() const {
   return std::ranges::any_of(nodes, [](const absl::StatusOr<v1::ComputeStatus>& node) {
     if (!node.ok() || rpc::RoleOf(*node) != RoleKind::kMirror) return false;
     const std::optional<NodePhase> phase = rpc::PhaseOf(*node);
-    return phase == NodePhase::kOpen || phase == NodePhase::kCopying ||
-           phase == NodePhase::kRecovering;
+    return rpc::IsOpen(*node) || phase == NodePhase::kCopying || phase == NodePhase::kRecovering;
   });
 }
 
@@ -155,9 +154,8 @@ void MirrorRole::FillStatus(v1::ComputeStatus* status, uint32_t max_pgs) const {
     status->set_detail(view.trouble);
     return;
   }
-  compute::VolumeStatus volume = view.copy->volume().status();
+  const compute::VolumeStatus volume = view.copy->volume().status(max_pgs);
   FillMirrorProgress(volume, {view.trouble, view.copy->lag(), view.copy->waited()}, progress);
-  if (volume.progress.pgs.size() > max_pgs) volume.progress.pgs.resize(max_pgs);
   FillWriterStatus(volume, status);
   static_cast<const ServedCopy&>(*view.copy).attached().AddReadHolds(status);
   if (rpc::IsOpen(*status) && !view.copy->is_serving()) {

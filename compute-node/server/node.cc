@@ -128,7 +128,6 @@ absl::Status Node::Start() {
 }
 
 frontend::HealthChecks Node::MakeHealthChecks() {
-  // Only the first protection group is looked at, so that a check is cheap for any volume.
   const auto check = [this](absl::Status (*check_role)(const v1::ComputeStatus&)) -> absl::Status {
     v1::ComputeStatus status;
     {
@@ -136,7 +135,7 @@ frontend::HealthChecks Node::MakeHealthChecks() {
       if (role_ == nullptr) return BetweenRoles();
       status.set_role(NameOf(role_->kind()));
       status.set_is_read_only(flags_.failover.is_read_only);
-      role_->FillStatus(&status, /*max_pgs=*/1);
+      role_->FillStatus(&status, /*max_pgs=*/0);
     }
     RETURN_IF_ERROR(check_role(status));
     return sql_service_.sessions().CheckServing();

@@ -17,6 +17,9 @@ absl::StatusOr<std::unique_ptr<ServedCopy>> ServedCopy::Make(const RoleContext& 
   options.on_fetched = [&latencies](absl::Duration took) { latencies.ObservePageRead(took); };
   options.on_grown = [&latencies](absl::Duration took) { latencies.ObserveGrowth(took); };
   options.name_sessions = [served = copy.get()] { return served->attached_.NameReadHolds(); };
+  options.on_hold_ended = [&activity = context.activity](const std::string& text) {
+    activity.NoteEndedHold(text);
+  };
   auto peers = MakePeers(context, &copy->timers_, &options);
   RETURN_IF_ERROR(copy->Open(std::move(options), std::move(peers)));
   return copy;

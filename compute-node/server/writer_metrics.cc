@@ -68,8 +68,9 @@ std::vector<MetricFamily> WriterMetrics(const compute::WriterVolume& volume) {
   const compute::WriterProgress& p = status.progress;
   const compute::WriterCounters& c = status.counters;
   std::vector<MetricFamily> families = {
-      Gauge("sextant_volume_is_open", "1 when the volume takes commits",
+      Gauge("sextant_volume_is_open", "1 when this node has opened the volume for writing",
             status.phase == compute::VolumePhase::kOpen),
+      Gauge("sextant_volume_is_blocked", "1 when the open writer cannot commit", IsBlocked(status)),
       Gauge("sextant_volume_is_halted",
             "1 when commits are refused because copies are ahead of the volume", !p.halt.empty()),
       Gauge("sextant_volume_epoch", "Volume epoch of this writer", p.epoch.value()),
@@ -80,6 +81,10 @@ std::vector<MetricFamily> WriterMetrics(const compute::WriterVolume& volume) {
       Gauge("sextant_held_redo_bytes",
             "Redo above the lowest read point, which segments keep for reads and time travel",
             status.held.bytes),
+      Total("sextant_ended_member_holds_total", "Holds of absent members ended for lack of space",
+            c.ended_member_holds),
+      Total("sextant_ended_read_holds_total", "Holds of read points ended for lack of space",
+            c.ended_read_holds),
       ReaderLsns(status),
       Gauge("sextant_volume_bytes", "Size of the volume, written or not",
             status.geometry.PageCount() * status.geometry.page_bytes),
@@ -100,7 +105,7 @@ std::vector<MetricFamily> WriterMetrics(const compute::WriterVolume& volume) {
       MembersIn(compute::MemberState::kStreaming, status, "sextant_member_is_streaming",
                 "1 while a segment receives the redo stream and counts toward the write quorum"),
       MembersIn(compute::MemberState::kStalled, status, "sextant_member_is_stalled",
-                "1 while a segment's node is there, and has owed an answer for three seconds"),
+                "1 while a segment's node is there, and owes an answer or does not catch up"),
       Total("sextant_commits_total", "Mini-transactions appended", c.mtrs),
       Total("sextant_redo_records_total", "Redo records appended", c.records),
       Total("sextant_redo_bytes_total", "Encoded bytes of appended redo records, counting one copy",

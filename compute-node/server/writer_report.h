@@ -10,6 +10,11 @@
 
 namespace sextant::server {
 
+inline bool IsBlocked(const compute::VolumeStatus& status) {
+  return status.phase == compute::VolumePhase::kOpen &&
+         (absl::IsUnavailable(status.verdict) || absl::IsResourceExhausted(status.verdict));
+}
+
 // All but the node's name and role.
 void FillWriterStatus(const compute::VolumeStatus& status, v1::ComputeStatus* out);
 void AddAckTimes(const compute::WriterVolume& volume, v1::ComputeStatus* out);

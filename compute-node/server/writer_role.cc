@@ -28,6 +28,7 @@ constexpr absl::Duration kArchivePatience = absl::Seconds(2);
 constexpr int kClaimsOfLargeVolume = 2;
 // A writer that is blocked and replaced within this time counts as a failed claim.
 constexpr absl::Duration kProbation = absl::Seconds(20);
+constexpr absl::Duration kVerdictInterval = absl::Milliseconds(500);
 
 void FillArchiveProgress(const backup::ArchiverStatus& status, v1::ArchiveProgress* out) {
   out->set_trouble(status.trouble);
@@ -84,6 +85,9 @@ absl::Status WriterRole::Start() {
   options.on_grown = [&latencies](absl::Duration took) { latencies.ObserveGrowth(took); };
   options.on_fetched = [&latencies](absl::Duration took) { latencies.ObservePageRead(took); };
   options.name_sessions = [this] { return attached_.NameReadHolds(); };
+  options.on_hold_ended = [this](const std::string& text) {
+    context_.activity.NoteEndedHold(text);
+  };
   options.history = std::exchange(context_.handover.history, {});
   const bool takes_region = std::exchange(context_.handover.takes_region, false);
   options.recovery.takes_region = takes_region;
@@ -115,7 +119,33 @@ absl::Status WriterRole::Start() {
                                                       &attached_.write_lock(), parent);
   }
   if (has_other_regions_) WatchOtherRegions(takes_region);
+  step_down_.Start("step-down", [this] { return WatchForSuccessor(); });
   return absl::OkStatus();
+}
+
+// With any other verdict the writer gives life signs, and would hear of a fence.
+bool WriterRole::MayBeReplaced() const {
+  return volume_->phase() == VolumePhase::kOpen && absl::IsUnavailable(volume_->CanCommit());
+}
+
+absl::Duration WriterRole::WatchForSuccessor() {
+  if (!MayBeReplaced()) {
+    successors_.reset();
+    return kVerdictInterval;
+  }
+  const Instant next_poll = run::Now() + rpc::kStatusTimeout;
+  if (!successors_) {
+    successors_.emplace(volume_->volume(), volume_->epoch(), !context_.flags.failover.is_off);
+  }
+  // During the poll, the quorum may return or the role may end for another reason.
+  if (successors_->Poll(AddressesOf(context_.nodes.OtherComputeNodes())) && MayBeReplaced() &&
+      !step_down_.is_stopping()) {
+    context_.host.ChangeRole(
+        RoleKind::kReader,
+        absl::UnavailableError(
+            "this node cannot commit, and another may be the writer: connect again"));
+  }
+  return std::max(next_poll - run::Now(), absl::ZeroDuration());
 }
 
 // A fleet file may list other compute nodes later.
@@ -187,10 +217,12 @@ void WriterRole::PhaseChanged(VolumePhase phase) {
 }
 
 void WriterRole::Stop(const absl::Status& why) {
+  step_down_.RequestStop();
   // Otherwise a fault that blocks every writer would make the nodes replace each other for ever.
   const bool has_led = was_open_ && (run::Now() - started_at_ >= kProbation ||
                                      !volume_->status(/*max_pgs=*/0).progress.blocked_group);
   attached_.Detach(why, {.drain = [this] { Drain(); }, .stop = [this] { StopVolume(); }});
+  step_down_.Stop();
   if (has_led) context_.handover.failed_claims = 0;
   if (was_open_) context_.handover.was_promoted = false;
 }
@@ -198,6 +230,7 @@ void WriterRole::Stop(const absl::Status& why) {
 void WriterRole::Drain() {
   if (region_watch_ != nullptr) context_.handover.heard = region_watch_->Stop();
   if (volume_->phase() != VolumePhase::kOpen) return;
+  if (IsBlocked(volume_->status(/*max_pgs=*/0)) && !hands_over_) return;
   const Instant deadline = run::Now() + absl::Milliseconds(context_.flags.drain_timeout_ms);
   attached_.write_lock().AwaitFree(deadline - run::Now());  // the holder may finish
   const absl::Status drained = volume_->Drain(deadline - run::Now());

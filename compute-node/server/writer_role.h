@@ -6,12 +6,14 @@
 
 #include "common/rpc/status_poller.h"
 #include "common/run/clock.h"
+#include "common/run/periodic_task.h"
 #include "common/run/timer_queue.h"
 #include "compute-node/archiver/archiver.h"
 #include "compute-node/branch/branch_copier.h"
 #include "compute-node/region/region_watch.h"
 #include "compute-node/server/attached_volume.h"
 #include "compute-node/server/role.h"
+#include "compute-node/server/successor_watch.h"
 #include "compute-node/sql/free_pages.h"
 #include "compute-node/volume/writer_volume.h"
 
@@ -41,6 +43,8 @@ class WriterRole final : public Role {
   bool CanFindSuccessor() const;
   void AdviseToPinVolume() const;
   void WatchOtherRegions(bool takes_region);
+  bool MayBeReplaced() const;
+  absl::Duration WatchForSuccessor();
   void Drain();
   void StopVolume();
   // What the region keeps on by when this role has ended.
@@ -59,6 +63,9 @@ class WriterRole final : public Role {
   std::unique_ptr<compute::BranchCopier> copier_;  // uses them too; null: it is no branch
   rpc::StatusPoller region_poller_;                // to the other regions
   std::unique_ptr<RegionWatch> region_watch_;      // uses volume and write lock; null: one region
+  std::optional<SuccessorWatch> successors_;       // while the writer may be replaced
+  // It has its own thread, because a stuck thread of the volume is one reason to step down.
+  run::PeriodicTask step_down_;
 };
 
 }  // namespace sextant::server

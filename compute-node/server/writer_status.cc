@@ -46,8 +46,9 @@ const char* StateOf(const compute::FollowerStatus& reader) {
 }  // namespace
 
 void FillWriterStatus(const compute::VolumeStatus& status, v1::ComputeStatus* out) {
-  out->set_phase(compute::PhaseName(status.phase));
-  out->set_detail(status.detail);
+  out->set_phase(IsBlocked(status) ? NameOf(NodePhase::kBlocked)
+                                   : compute::PhaseName(status.phase));
+  out->set_detail(IsBlocked(status) ? std::string(status.verdict.message()) : status.detail);
   out->set_halt(status.progress.halt);
   out->set_volume(status.volume.value());
   out->set_epoch(status.progress.epoch.value());

@@ -61,7 +61,7 @@ class LocalEdgeTest(ClusterTest):
             self.assertEqual(attempt("sh", "-c", command).returncode, 0, command)
 
         self.sextant("cluster", "kill", "az1", "az2-a")
-        self.until(lambda: "only 3 segments take redo" in health(nodes["reader-1"]["http"], "/health/writer")[1], True)
+        self.until(lambda: "cannot commit: too few" in health(nodes["reader-1"]["http"], "/health/writer")[1], True)
         self.sextant("cluster", "kill", "writer", "reader-1")
         self.until(lambda: "no region answers: local (local: unreachable" in health(edge["http"], "/health/reader")[1],
                    True)

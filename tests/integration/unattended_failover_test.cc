@@ -81,6 +81,29 @@ TEST_F(FailoverTest, NobodyPromotesAndCommitsGoOn) {
   EXPECT_OK(ledger.Verify(*writer));
 }
 
+TEST_F(FailoverTest, ABlockedWriterStepsDownAndTakesOverAgainIfNobodyElseHas) {
+  const std::string old = AwaitWholeCluster();
+  for (const std::string node : {"writer", "reader-1", "reader-2"}) {
+    if (node == old) continue;
+    ASSERT_EQ(Sextant("cluster pause " + node).exit_code, 0);
+  }
+  ASSERT_EQ(Sextant("cluster kill az1 az2").exit_code, 0);
+  ASSERT_TRUE(Await([&] {
+    nlohmann::json status = Status();
+    if (!status.is_object()) return false;
+    for (const auto& reader : status["readers"]) {
+      if (reader["name"] == old && reader["role"] == "reader") return true;
+    }
+    return false;
+  }));
+  ASSERT_EQ(Sextant("cluster start az1 --no-wait").exit_code, 0);
+  EXPECT_TRUE(Await([&] {
+    nlohmann::json status = Status();
+    return status.is_object() && status["writer"]["phase"] == "open";
+  }));
+  EXPECT_EQ(Sextant("cluster kill all").exit_code, 0);
+}
+
 class NoFailoverTest : public FailoverTest {
  protected:
   NoFailoverTest() { setenv("SEXTANT_NO_FAILOVER", "true", 1); }
