@@ -31,6 +31,7 @@ namespace {
 
 Tone ToneOfPhase(std::optional<NodePhase> phase) {
   if (phase == NodePhase::kOpen || phase == NodePhase::kFollowing) return Tone::kGood;
+  if (phase == NodePhase::kBlocked) return Tone::kBad;
   return phase == NodePhase::kFailed || phase == NodePhase::kFenced ? Tone::kBad : Tone::kWarning;
 }
 

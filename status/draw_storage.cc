@@ -232,6 +232,22 @@ void DrawChanges(const admin::ClusterStatus& cluster, Canvas* out) {
   if (listed < all) out->AddNote(Text("and ", all - listed, " more: see `sextant segment status`"));
 }
 
+// Only the writer knows whether it can commit. The number of copies gives the margin.
+std::string AlertOnCommits(const admin::ClusterStatus& cluster) {
+  const v1::ComputeStatus& writer = cluster.writer.status;
+  const char* const work =
+      rpc::RoleOf(writer) == RoleKind::kMirror ? "replication to this region" : "commits";
+  const absl::Status verdict = rpc::CanCommit(writer);
+  if (absl::IsDataLoss(verdict)) return Text("copies are ahead of the volume, which stops ", work);
+  if (writer.has_blocked_pg()) return Text("too few copies for ", work);
+  if (!verdict.ok()) return Text(cluster.writer.name, " cannot commit: ", View(verdict.message()));
+  const int members = cluster.streaming_members.value_or(quorum::kMembers);
+  if (members > quorum::kWriteQuorum) return "";
+  if (members == quorum::kWriteQuorum) return Text("one more loss stops ", work);
+  return LacksCopies(cluster) ? "too few copies are known to be up to date"
+                              : "disks are full, so the database cannot grow";
+}
+
 }  // namespace
 
 void DrawHeadline(const admin::ClusterStatus& cluster, Canvas* out) {
@@ -249,16 +265,10 @@ void DrawHeadline(const admin::ClusterStatus& cluster, Canvas* out) {
   if (const std::string stalled = NodesIn(MemberState::kStalled, cluster); !stalled.empty()) {
     alerts.push_back("stalled: " + stalled);
   }
-  const std::optional<int> members = cluster.streaming_members;
-  const std::string work = rpc::RoleOf(cluster.writer.status) == RoleKind::kMirror
-                               ? "replication to this region"
-                               : "commits";
-  if (members == quorum::kWriteQuorum) {
-    alerts.push_back(Text("one more loss stops ", work));
-  } else if (LacksCopies(cluster)) {
-    alerts.push_back(Text("too few copies for ", work));
-  } else if (members && *members < quorum::kWriteQuorum) {
-    alerts.push_back("disks are full, so the database cannot grow");
+  if (std::string alert = AlertOnCommits(cluster); !alert.empty()) alerts.push_back(alert);
+  for (const admin::ComputeNodeView& node : cluster.readers) {
+    if (rpc::CanCommit(node.status).ok()) continue;
+    alerts.push_back(Text(node.name, " cannot commit: it still leads epoch ", node.status.epoch()));
   }
   if (const double wait = cluster.writer.status.wait_seconds(); wait >= kLongWaitSeconds) {
     alerts.push_back(Text("no commit has become durable for ", static_cast<int>(wait), " s"));

@@ -22,6 +22,7 @@ v1::ComputeStatus OpenWriter(int pgs, int streaming) {
   status.set_page_bytes(4096);
   status.set_segment_bytes(64 << 20);
   status.set_commits(40);
+  if (streaming < 4) status.mutable_blocked_pg();
   for (int pg = 0; pg < pgs; ++pg) {
     v1::PgProgress* progress = status.add_pgs();
     progress->set_pg(pg);
@@ -116,6 +117,24 @@ TEST(DrawTest, TheHeadlineNamesADeadZoneAndTheMargin) {
   EXPECT_EQ(headline(5), "");
   EXPECT_EQ(headline(4), "alert    zone az3 is down; one more loss stops commits\n");
   EXPECT_EQ(headline(3), "alert    zone az3 is down; too few copies for commits\n");
+}
+
+TEST(DrawTest, TheHeadlineFollowsTheVerdictOfEveryWriter) {
+  const auto headline = [](const std::vector<admin::ComputeNodeAnswer>& nodes) {
+    const std::string text = DrawCluster(admin::MakeClusterStatus({}, {}, nodes), {});
+    return text.substr(0, text.find('\n'));
+  };
+  v1::ComputeStatus halted = OpenWriter(1, 4), blocked = OpenWriter(1, 6), next = blocked;
+  halted.set_halt("az3-a is ahead");
+  EXPECT_EQ(headline({{"a:1", halted}}),
+            "alert    zone az3 is down; copies are ahead of the volume, which stops commits");
+  blocked.set_phase("blocked");
+  blocked.set_detail("its timer has stopped");
+  EXPECT_EQ(headline({{"a:1", blocked}}), "alert    writer cannot commit: its timer has stopped");
+  next.set_node("reader-1");
+  next.set_epoch(3);
+  EXPECT_EQ(headline({{"a:1", blocked}, {"b:1", next}}),
+            "alert    writer cannot commit: it still leads epoch 2");
 }
 
 TEST(DrawTest, FullDisksNeedSpaceAndNoRepair) {

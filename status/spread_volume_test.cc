@@ -111,6 +111,9 @@ TEST_F(SpreadVolumeTest, AFullDiskOfAnotherGroupDoesNotExplainALostQuorum) {
   AddGroupOn(0)->mutable_members(0)->set_state("no-space");
   AddGroupOn(2);
   silent_ = {"a2", "b2", "c2"};
+  EXPECT_THAT(Drawn(),
+              ::testing::StartsWith("alert    too few copies are known to be up to date\n"));
+  writer_.mutable_blocked_pg()->set_pg(1);
   EXPECT_THAT(Drawn(), ::testing::StartsWith("alert    too few copies for commits\n"));
 }
 

@@ -1,7 +1,7 @@
 # Each alert means that a person should act, and says what to do. What heals by itself has time to.
 # An outage has only five seconds, which outlast a failover. `sextant fault` evaluates those rules too
 # (fault/history/outage_alerts.cc).
-# Several nodes may take themselves for the writer for a moment: what the best of them says counts.
+# Several nodes may take themselves for the writer for a moment: the best of them counts the segments.
 groups:
   - name: sextant
     rules:
@@ -19,8 +19,12 @@ groups:
             Run `sextant cluster status`. Fewer than four segments: start their storage nodes. Otherwise start a compute
             node; the line "next" says why no reader takes over, and `sextant promote NODE` makes one the writer.
 
+      # Any writer counts, because an old one may still have clients. The number of segments covers full disks, and
+      # writers of releases up to 0.5.0.
       - alert: SextantCommitsWait
-        expr: job:sextant_segments_streaming:min < 4 or min by (job) (sextant_oldest_wait_seconds) >= 5
+        expr: >-
+          max by (job) (sextant_volume_is_blocked) == 1 or job:sextant_segments_streaming:min < 4
+          or max by (job) (sextant_oldest_wait_seconds) >= 5
         for: 5s
         labels: {severity: critical}
         annotations:
@@ -28,7 +32,7 @@ groups:
           description: >-
             Start the storage nodes that `sextant cluster status` shows as down, and make room where it says no-space.
             Where it says stalled, check the disk and the network. Commits go on with the fourth segment.
-            In binlog mode, start the replicas.
+            In binlog mode, start the replicas. Restart an old writer that stays blocked.
 
       - alert: SextantMemberStalled
         expr: max by (job, node, zone) (sextant_member_is_stalled) == 1
@@ -197,6 +201,25 @@ groups:
           description: >-
             Enlarge it; nothing has to be restarted. `sextant cluster status` names reads that keep the log from being deleted.
             With three full disks commits are refused.
+
+      - alert: SextantMemberHoldEnded
+        expr: sum by (job) (increase(sextant_ended_member_holds_total[15m])) > 0
+        for: 5s
+        labels: {severity: warning}
+        annotations:
+          summary: The disks of {{ $labels.job }} had no space to keep the log for an absent storage node.
+          description: >-
+            Start or replace the node that `sextant cluster status` shows as not streaming. It will copy pages instead of the log.
+
+      - alert: SextantReadHoldEnded
+        expr: sum by (job) (increase(sextant_ended_read_holds_total[15m])) > 0
+        for: 5s
+        labels: {severity: critical}
+        annotations:
+          summary: The disks of {{ $labels.job }} had no space to keep the log for its oldest read points.
+          description: >-
+            Enlarge the disks. Check the archive, branches and consumers in `sextant cluster status`, and the regions in
+            `sextant region list`: those that needed this log must copy the database again.
 
       - alert: SextantDamageStays
         expr: sextant_storage_segment_damaged == 1

@@ -122,7 +122,10 @@ TEST(OutageAlertsTest, EachHoldsForItsMetrics) {
     return Text(WriterMetrics(6), "sextant_oldest_wait_seconds ", seconds, "\n");
   };
   EXPECT_THAT(of_compute({waited(5)}), ElementsAre("SextantCommitsWait"));
-  EXPECT_THAT(of_compute({waited(60), waited(4)}), ElementsAre());
+  EXPECT_THAT(of_compute({waited(4)}), ElementsAre());
+  EXPECT_THAT(of_compute({waited(60), waited(4)}), ElementsAre("SextantCommitsWait"));
+  EXPECT_THAT(of_compute({WriterMetrics(2) + "sextant_volume_is_blocked 1\n", WriterMetrics(4)}),
+              ElementsAre("SextantCommitsWait"));
   EXPECT_THAT(AlertsThatHold({.other_metrics = {"sextant_stuck_parts{part=\"\"} 0\n"}}),
               ElementsAre());
   EXPECT_THAT(AlertsThatHold({.other_metrics = {"sextant_stuck_parts{part=\"disk a\"} 1\n"}}),

@@ -62,8 +62,9 @@ bool HasNoWriter(const OperatorView& view) {
 
 bool HasWaitingCommits(const OperatorView& view) {
   const std::vector<double> waits = ValuesOf(view.compute_metrics, "sextant_oldest_wait_seconds");
-  return SegmentsStreaming(view).value_or(6) < 4 ||
-         (!waits.empty() && std::ranges::min(waits) >= 5);
+  return HasSample(view.compute_metrics, "sextant_volume_is_blocked", 1) ||
+         SegmentsStreaming(view).value_or(6) < 4 ||
+         (!waits.empty() && std::ranges::max(waits) >= 5);
 }
 
 // The rule also holds for five minutes afterwards, when it no longer names a cause.
@@ -96,10 +97,11 @@ const std::vector<OutageAlert>& OutageAlerts() {
        HasNoWriter,
        {"no node that answers accepts commits"}},
       {"SextantCommitsWait",
-       "job:sextant_segments_streaming:min < 4 or min by (job) (sextant_oldest_wait_seconds) >= 5",
+       "max by (job) (sextant_volume_is_blocked) == 1 or job:sextant_segments_streaming:min < 4"
+       " or max by (job) (sextant_oldest_wait_seconds) >= 5",
        absl::Seconds(5),
        HasWaitingCommits,
-       {"too few copies for", "disks are full", "no commit has become durable"}},
+       {"too few copies", " cannot commit: ", "disks are full", "no commit has become durable"}},
       {"SextantServerStuck",
        "max_over_time(sextant_stuck_parts[5m]) > 0",
        absl::Seconds(5),

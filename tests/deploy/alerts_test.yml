@@ -41,7 +41,7 @@ tests:
               description: >-
                 Start the storage nodes that `sextant cluster status` shows as down, and make room where it says no-space.
                 Where it says stalled, check the disk and the network. Commits go on with the fourth segment.
-                In binlog mode, start the replicas.
+                In binlog mode, start the replicas. Restart an old writer that stays blocked.
       - {eval_time: 55m, alertname: SextantNextLossStopsCommits, exp_alerts: []}
     promql_expr_test:
       # The names of what fires.
@@ -70,6 +70,26 @@ tests:
         exp_samples:
           - {labels: '{alertname="SextantCommitsWait"}', value: 1}
           - {labels: '{alertname="SextantMemberStalled", node="az1-a"}', value: 1}
+
+  # A new writer does not hide an old one, and ended holds are reported.
+  - interval: 1m
+    input_series:
+      - {series: 'sextant_volume_is_blocked{job="idle", instance="old"}', values: '0 0 1x5'}
+      - {series: 'sextant_volume_is_blocked{job="idle", instance="new"}', values: '0x7'}
+      - {series: 'sextant_oldest_wait_seconds{job="busy", instance="old"}', values: '0 0 10+60x5'}
+      - {series: 'sextant_oldest_wait_seconds{job="busy", instance="new"}', values: '0x7'}
+      - {series: 'sextant_ended_member_holds_total{job="small"}', values: '0 0 1x30'}
+      - {series: 'sextant_ended_read_holds_total{job="tiny"}', values: '0 0 1x30'}
+    promql_expr_test:
+      - {expr: 'ALERTS', eval_time: 1m, exp_samples: []}
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 4m
+        exp_samples:
+          - {labels: '{alertname="SextantCommitsWait", job="idle"}', value: 1}
+          - {labels: '{alertname="SextantCommitsWait", job="busy"}', value: 1}
+          - {labels: '{alertname="SextantMemberHoldEnded", job="small"}', value: 1}
+          - {labels: '{alertname="SextantReadHoldEnded", job="tiny"}', value: 1}
+      - {expr: 'ALERTS', eval_time: 30m, exp_samples: []}
 
   # Everything that concerns one node. The nodes named "well" must not show up.
   - interval: 1m

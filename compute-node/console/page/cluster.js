@@ -12,7 +12,7 @@ const kMarks = {
   damaged: "bad", lost: "bad", "no-space": "bad", stalled: "bad", down: "bad",
   copied: "warn", ahead: "bad",
   open: "ok", following: "ok", recovering: "busy", "changing-role": "busy",
-  "cut-off": "warn", fenced: "warn", failed: "bad",
+  "cut-off": "warn", fenced: "warn", failed: "bad", blocked: "bad",
 };
 const markOf = (state) => kMarks[state] ?? "warn";
 
@@ -26,8 +26,8 @@ function zonesDown(nodes) {
 }
 
 // The headline: { mark, title, text, isUrgent }.
-export function judge({ writer, readers, streaming_members: streaming, degraded_groups: degraded, nodes, other_nodes: others, changes, next_writer: next, binlog }) {
-  const writes = writer.answers && (writer.phase === "open" || writer.role === "binlog-source");
+export function judge({ writer, readers, streaming_members: streaming, degraded_groups: degraded, nodes, other_nodes: others, changes, next_writer: next, binlog, halt }) {
+  const writes = writer.answers && (["open", "blocked"].includes(writer.phase) || writer.role === "binlog-source");
   if (!writes) {
     if (writer.answers && writer.phase === "recovering") {
       return { mark: "busy", title: "Opening", text: `${writer.name} recovers the volume: ${writer.detail || "soon done"}` };
@@ -39,7 +39,7 @@ export function judge({ writer, readers, streaming_members: streaming, degraded_
   const stuck = [writer, ...readers, ...nodes].filter((node) => node.stuck?.length > 0);
   if (stuck.length > 0) {
     const text = stuck.map((node) => `${node.name} is stuck: ${node.stuck.join(", ")}`).join("; ");
-    const stops = stuck[0] === writer || (streaming !== null && streaming < kWriteQuorum);
+    const stops = stuck[0] === writer || writer.phase === "blocked";
     return { mark: stops ? "bad" : "warn", isUrgent: true, title: "Stuck", text };
   }
   const silentReaders = readers.filter((reader) => !reader.answers).length;
@@ -50,15 +50,19 @@ export function judge({ writer, readers, streaming_members: streaming, degraded_
   if (writer.trouble) {
     return { mark: "bad", title: "Not following", text: `${writer.trouble}${aside}` };
   }
+  if (halt) return { mark: "bad", title: "Commits are refused", text: halt };
   if (streaming === null) {
     return { mark: "warn", title: "Unknown", text: `${writer.name} does not report the state of the copies${aside}` };
   }
   // A segment that moves counts for the quorum only when both its nodes stream, but no copy is missing.
   const copies = `${degraded === 0 && streaming > kWriteQuorum ? 6 : streaming} of 6 copies are up to date`;
   const down = zonesDown(nodes).map((zone) => (others?.[zone] > 0 ? `the database's nodes in zone ${zone} are down; ` : `zone ${zone} is down; `)).join("");
-  if (streaming < kWriteQuorum) {
-    return { mark: "bad", title: "Commits wait", text: `${down}${copies}, and it takes ${kWriteQuorum}${aside}` };
+  const blocked = [writer, ...readers].find((node) => node.phase === "blocked");
+  if (blocked) {
+    const title = blocked === writer ? "Commits wait" : "An old writer is blocked";
+    return { mark: "bad", title, text: `${down}${blocked.name} cannot commit: ${blocked.detail}${aside}` };
   }
+  if (streaming < kWriteQuorum) return { mark: "bad", title: "Too few copies", text: `${down}${copies}${aside}` };
   const silent = nodes.filter((node) => !node.answers).length;
   const leads = writer.role === "mirror" ? "keeps the log of another region" : "leads";
   const heals = changes.length > 0 ? `; ${plural(changes.length, "replacement")} under way` : "";
