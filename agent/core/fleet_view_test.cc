@@ -252,6 +252,17 @@ TEST_F(FleetViewTest, ADrainedMachineKeepsItsComputeNodesUntilOthersServeAndLead
               ::testing::AllOf(::testing::SizeIs(3), Not(Contains(drained))));
 }
 
+TEST_F(FleetViewTest, AMemberWithAFullDiskIsReplacedNoLaterThanADeadOne) {
+  for (ServerReport& node : *machine("m1").mutable_servers()) node.set_disk_free_bytes(0);
+  for (const int slot : {0, 1}) group().mutable_members(slot)->set_state("no-space");
+  for (const Instant end = now_ + PolicyOf(catalog).replace_after; now_ < end;) {
+    now_ = now_ + absl::Seconds(10);
+    Place();
+  }
+  EXPECT_THAT(Target(), Not(Contains("m1-a")));
+  EXPECT_THAT(Target(), Not(Contains("m1-b")));
+}
+
 TEST_F(FleetViewTest, AStalledNodeIsNoCopyAndIsReplacedThoughItAnswers) {
   group().mutable_members(0)->set_state("stalled");
   EXPECT_THAT(Place().groups_by_copies(), ElementsAre(0, 0, 0, 0, 0, 1, 0));
