@@ -196,18 +196,20 @@ void Members::Stream(MemberAddress m, Lsn scl) {
   shipper_.Start(m, scl);
 }
 
-// A full disk still answers heartbeats, so only progress shows that it has room again.
+// A full disk still answers heartbeats and copies pages, so neither shows that it takes batches.
 void Members::Progressed(MemberAddress m) {
   At(m).progressed_at = stalls_.running_time();
   if (IsBehind(m)) nodes_[NodeAt(m)].repaired_at = stalls_.running_time();
-  if (Is(m, Link::kFull)) Enter(m, Link::kStreaming, At(m).retry_at);
+  const bool has_room = room(m) >= options_.room_kept_bytes;
+  if (Is(m, Link::kFull) && has_room) Enter(m, Link::kStreaming, At(m).retry_at);
 }
 
 void Members::Accepted(MemberAddress m, Lsn scl) {
   SEXTANT_CHECK(IsUp(m));
   const bool has_risen = scl > shipper_.scl(m);
-  if (has_risen || shipper_.HoldsAll(m)) Progressed(m);
+  if (has_risen) Progressed(m);
   shipper_.Acked(m, scl);
+  if (Is(m, Link::kFull) && shipper_.HoldsAll(m)) Enter(m, Link::kStreaming, At(m).retry_at);
   // The SCL of a member that is behind depends on its peers, so any answer of it counts.
   const bool owes_batches = shipper_.IsAwaiting(m) && !IsBehind(m);
   if (has_risen || !owes_batches) stalls_.Answered(m, StallWatch::kRedo);
