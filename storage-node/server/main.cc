@@ -56,7 +56,7 @@ struct Flags {
 void AddRepairFlags(args::Command* app, Flags* flags) {
   rpc::AddByteSize(
       app, "--repair-rate", &flags->repair.bytes_per_second,
-      "Maximum rate at which log, pages and repairs are fetched from peers, per second.");
+      "Maximum rate at which missed log, pages and repairs are fetched from peers, per second.");
   rpc::AddByteSize(app, "--scrub-rate", &flags->node.upkeep.scrub_bytes_per_second,
                    "Maximum rate at which stored data is verified, per second.");
   rpc::AddNumber(app, "--scrub-interval-s", &flags->scrub_interval_s,
