@@ -51,6 +51,7 @@ compat=(haproxy etcd-client iproute2 "$postgresql" patroni python3-etcd
   mariadb-server-core python3-django python3-mysqldb python3-alembic ruby-activerecord ruby-mysql2)
 # The console's browser test, the example in Go, and promtool for the alerts.
 optional=(chromium golang-go golang-github-go-sql-driver-mysql-dev prometheus)
+[[ "${VERSION_CODENAME:-}" != bookworm ]] || optional+=(clang-tidy-22) # It is twice as fast.
 command -v npm >/dev/null || optional+=(npm) # Debian's conflicts with a Node.js from elsewhere
 # With php-cgi and dbconfig-no-thanks, Adminer and phpMyAdmin need no web server and set up no database.
 # The package wordpress does need a web server, so its test only unpacks it.

@@ -7,10 +7,12 @@ only these files and those that are compiled with them. clang-tidy reads a sourc
 unchecked_files.sh lists.
 """
 
+import functools
 import json
 import os
 import re
 import shlex
+import shutil
 import subprocess
 import sys
 from collections import defaultdict
@@ -75,6 +77,15 @@ def sources_by_target(build: str, new: set[str]) -> dict[tuple[str, str], list[s
     return targets
 
 
+@functools.cache
+def tidy_command() -> list[str]:
+    """Version 22 skips the system's headers, which halves the time. It runs the checks of the system's version."""
+    if not shutil.which("clang-tidy-22"):
+        return ["clang-tidy"]
+    checks = re.findall(r"^ +(\S+)$", run(["clang-tidy", "--list-checks"]).stdout, re.MULTILINE)
+    return ["clang-tidy-22", "--checks=" + ",".join(["-*", *checks])]
+
+
 def tidy(clean: CleanSources, target: str, flags: list[str], sources: list[str], folder: str) -> str:
     """What clang-tidy finds in `sources`, and in nothing that they include."""
     fingerprint = clean.fingerprint(sources, flags)
@@ -84,10 +95,10 @@ def tidy(clean: CleanSources, target: str, flags: list[str], sources: list[str],
     with open(whole, "w", encoding="utf-8") as file:
         file.write("".join(f'#include "{source}"\n' for source in sources))
     lines = json.dumps([{"name": source} for source in sources])
-    found = run(["clang-tidy", "--quiet", "--warnings-as-errors=*", "--header-filter=.*", f"--line-filter={lines}",
+    found = run([*tidy_command(), "--quiet", "--warnings-as-errors=*", "--header-filter=.*", f"--line-filter={lines}",
                  f"--config-file={ROOT}/.clang-tidy", whole, "--", *flags])
     if found.returncode != 0:
-        return found.stdout
+        return found.stdout or found.stderr
     clean.remember(fingerprint)
     return ""
 
