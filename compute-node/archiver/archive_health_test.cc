@@ -16,6 +16,8 @@ using ::testing::HasSubstr;
 
 class ArchiveHealthTest : public ArchiverTest {
  protected:
+  using ArchiverTest::ArchiverTest;
+
   void SetUp() override {
     StartArchiver();
     ASSERT_TRUE(testing::Await([&] { return HasVerified(1); }));
@@ -207,6 +209,35 @@ TEST_F(ArchiveHealthTest, ARestoreRefusesRivalsOfOneEpoch) {
   ASSERT_OK(put("\1\1y"));
   EXPECT_THAT(CountRows(), HasSubstr("mixes two histories"));
   EXPECT_EQ(Ask({.lsn = last.through}, "SELECT count(*) FROM t"), "3;");
+}
+
+class ArchiveOnSmallDisksTest : public ArchiveHealthTest {
+ protected:
+  ArchiveOnSmallDisksTest()
+      : ArchiveHealthTest({.adjust_writer = embedded::UseSmallLogBudget,
+                           .adjust_storage = embedded::CollectEagerly}) {}
+};
+
+TEST_F(ArchiveOnSmallDisksTest, ReportsTheHoleOfAnEndedHoldAndIsRestorableAgain) {
+  const Lsn archived = last_;
+  faults_->is_gone = true;
+  // Until the archiver notices, it would read the next commits into its memory.
+  ASSERT_TRUE(testing::Await([&] { return archiver_->status().progress.lsn == Lsn(); }));
+  const std::string insert = "INSERT INTO t VALUES (0, 0, randomblob(50000))";
+  ASSERT_EQ(Sql(insert), "");
+  const Lsn missed = last_;
+  for (int i = 0; i < 3; ++i) ASSERT_EQ(Sql(insert), "");
+  cluster_->SetRoom(3 * embedded::kSmallRoomKept);
+  ASSERT_TRUE(testing::Await([&] { return embedded::IsCollectedBeyond(cluster_.get(), missed); }));
+
+  faults_->is_gone = false;
+  ASSERT_TRUE(testing::Await([&] { return HasVerified(2) && IsArchived(last_); }))
+      << archiver_->status().trouble << archiver_->status().progress.trouble;
+  EXPECT_THAT(archiver_->status().progress.loss, HasSubstr("the volume no longer has it"));
+  EXPECT_EQ(TakeInventory(*OpenArchive())->holes.size(), 1u);
+  EXPECT_EQ(Ask({.lsn = archived}, "SELECT count(*) FROM t"), "3;");
+  EXPECT_THAT(Ask({.lsn = missed}, ""), HasSubstr("does not cover that point in time"));
+  EXPECT_EQ(CountRows(), "7;");
 }
 
 }  // namespace

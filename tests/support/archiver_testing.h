@@ -80,8 +80,7 @@ class FaultyTarget final : public Target {
 
 class ArchiverTest : public ::testing::Test {
  protected:
-  ArchiverTest() {
-    embedded::EmbeddedOptions options;
+  explicit ArchiverTest(embedded::EmbeddedOptions options = {}) {
     // The setting lies on the page of byte 2^30.
     options.geometry = {.page_bytes = 4096, .pages_per_pg = 1 << 19, .pg_count = 1};
     cluster_ = *embedded::EmbeddedCluster::Create(std::move(options));

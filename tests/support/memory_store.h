@@ -5,6 +5,7 @@
 // node. Faults are switched on the disk: a failing write, a failing sync, no room, damaged bytes.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <map>
 #include <memory>
@@ -31,6 +32,8 @@ class MemoryDisk {
   void FailNextSync(absl::Status error);
   // While true Commit is refused with RESOURCE_EXHAUSTED.
   void SetFull(bool is_full);
+  // Sets what RoomLeft reports. Writes neither lower it nor are refused for it.
+  void SetRoom(uint64_t bytes) { room_ = bytes; }
   // Called at the start of every Commit with no lock held; it may block. Empty: none.
   void SetCommitHook(std::function<void(const StoreWrite&)> hook);
   // Flips one bit of a stored batch or page version; false if there is none.
@@ -84,6 +87,7 @@ class MemoryDisk {
   absl::Status write_error_, sync_error_, flush_error_;
   std::optional<PageNo> misdirect_to_;
   bool is_full_ = false;
+  std::atomic<uint64_t> room_{UINT64_MAX};
   std::function<void(const StoreWrite&)> hook_;
 };
 
@@ -95,6 +99,7 @@ class MemoryStore : public BackingStore {
   const std::shared_ptr<MemoryDisk>& disk() const { return disk_; }
 
   absl::Status Commit(const StoreWrite& write) override;
+  uint64_t RoomLeft() const override { return disk_->room_; }
   absl::StatusOr<std::vector<SegmentState>> LoadStates() override;
   absl::StatusOr<std::optional<LogHighWater>> LoadHighWater(SegmentId segment) override;
   absl::Status ScanLog(

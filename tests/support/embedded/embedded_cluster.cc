@@ -9,14 +9,12 @@
 #include "common/base/text.h"
 #include "common/quorum/quorum.h"
 #include "storage-node/store/rocksdb_store.h"
-#include "tests/support/memory_store.h"
 
 namespace sextant::embedded {
 namespace {
 
 // The disk outlives the store that is open on it; opening again is a power cut.
-LocalNode::OpenStore MemoryStoreOpener() {
-  auto disk = std::make_shared<storage::MemoryDisk>();
+LocalNode::OpenStore MemoryStoreOpener(const std::shared_ptr<storage::MemoryDisk>& disk) {
   return [disk]() -> absl::StatusOr<std::unique_ptr<storage::SegmentStore>> {
     disk->Crash();
     return std::make_unique<storage::MemoryStore>(disk);
@@ -66,8 +64,9 @@ absl::StatusOr<std::unique_ptr<EmbeddedCluster>> EmbeddedCluster::Create(Embedde
 
 EmbeddedCluster::EmbeddedCluster(EmbeddedOptions options) : options_(std::move(options)) {
   for (const volume::Member& member : MembersAndSpares()) {
+    if (options_.directory.empty()) disks_.push_back(std::make_shared<storage::MemoryDisk>());
     nodes_.push_back(std::make_unique<LocalNode>(
-        member, options_.directory.empty() ? MemoryStoreOpener()
+        member, options_.directory.empty() ? MemoryStoreOpener(disks_.back())
                                            : RocksDbStoreOpener(options_.directory, member)));
   }
   for (auto& node : nodes_) {
@@ -108,6 +107,10 @@ void EmbeddedCluster::KillNodes() {
 }
 void EmbeddedCluster::SetConnected(const std::string& name, bool is_connected) {
   node(name).SetConnected(is_connected);
+}
+
+void EmbeddedCluster::SetRoom(uint64_t bytes) {
+  for (const auto& disk : disks_) disk->SetRoom(bytes);
 }
 
 absl::Status EmbeddedCluster::LaunchWriter() {

@@ -30,6 +30,7 @@
 #include "compute-node/volume/writer_volume.h"
 #include "tests/support/embedded/local_node.h"
 #include "tests/support/embedded/local_redo_source.h"
+#include "tests/support/memory_store.h"
 
 namespace sextant::embedded {
 
@@ -57,6 +58,8 @@ class EmbeddedCluster {
   void KillNodes();
   // The node runs on, but no compute node reaches it.
   void SetConnected(const std::string& node, bool is_connected);
+  // Every memory node reports this much free space from now on.
+  void SetRoom(uint64_t bytes);
   LocalNode& node(const std::string& name);
   static std::vector<volume::Member> Members();  // the six
 
@@ -87,6 +90,7 @@ class EmbeddedCluster {
   std::vector<volume::Member> MembersAndSpares() const;
 
   const EmbeddedOptions options_;
+  std::vector<std::shared_ptr<storage::MemoryDisk>> disks_;
   std::vector<std::unique_ptr<LocalNode>> nodes_;
   std::unique_ptr<compute::WriteLock> write_lock_;
   std::unique_ptr<compute::WriterVolume> writer_;

@@ -1,9 +1,13 @@
 // Reads that take long: what they keep of the log is known, and they are ended at an age, on the
 // writer and on readers; never the newest state, nor what time travel keeps anyway.
+// When disks are nearly full, the log's budget ends them and all other holds.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <mutex>
+
 #include "common/base/text.h"
+#include "compute-node/volume/log_tail.h"
 #include "tests/support/await.h"
 #include "tests/support/embedded/embedded_cluster.h"
 #include "tests/support/embedded/embedded_testing.h"
@@ -18,6 +22,7 @@ constexpr PageNo kPage(7);
 
 class LongReadTest : public ::testing::Test {
  protected:
+  virtual void AdjustWriter(compute::WriterVolumeOptions* /*options*/) {}
   void Start(absl::Duration max_snapshot_age, absl::Duration retain = absl::ZeroDuration()) {
     EmbeddedOptions options;
     options.geometry = {.page_bytes = 4096, .pages_per_pg = 256, .pg_count = 1};
@@ -27,7 +32,9 @@ class LongReadTest : public ::testing::Test {
       o->read_point_grace = absl::Milliseconds(20);
       o->large_held_bytes = 1;
       o->name_sessions = [this] { return Text("warning ", ++warnings_); };
+      AdjustWriter(o);
     };
+    options.adjust_storage = CollectEagerly;
     options.adjust_reader = [](compute::ReaderVolumeOptions* o) {
       o->read_point_grace = absl::Milliseconds(20);
     };
@@ -115,6 +122,97 @@ TEST_F(LongReadTest, WhatItKeepsIsKnownAndWarnedOfOnce) {
   }));
   EXPECT_EQ(warnings_, 1);
   EXPECT_EQ((*reader().ReadPage(*there, kPage))->bytes[0], 'a');
+}
+
+class HoldBudgetTest : public LongReadTest {
+ protected:
+  void SetUp() override { Start(absl::Hours(1)); }
+  void TearDown() override { cluster_ = nullptr; }  // Its timers use `events_`.
+  void AdjustWriter(compute::WriterVolumeOptions* options) override {
+    UseSmallLogBudget(options);
+    options->followers.hold = absl::Hours(1);
+    options->on_hold_ended = [this](const std::string& text) {
+      const std::lock_guard lock(mutex_);
+      events_ += text + "\n";
+    };
+  }
+
+  void WriteBeyondBudget() {
+    for (int i = 0; i < 64; ++i) Write(i % 2 == 0 ? 'b' : 'c');
+    ASSERT_GT(writer().status().counters.redo_bytes, 12 * kSmallRoomKept);
+  }
+  bool AwaitEvent(const std::string& holder) {
+    return Await([&] {
+      const std::lock_guard lock(mutex_);
+      return events_.find(holder) != std::string::npos;
+    });
+  }
+  static char LetterAt(compute::PageVolume& volume, const compute::ReadView& view) {
+    const auto page = volume.ReadPage(view, kPage);
+    EXPECT_TRUE(page.ok()) << page.status();
+    return page.ok() ? (*page)->bytes[0] : '?';
+  }
+
+  std::mutex mutex_;
+  std::string events_;
+};
+
+TEST_F(HoldBudgetTest, AnAbsentMemberLosesItsHoldFirstAndIsRebuilt) {
+  auto snapshot = ViewOf(writer());
+  const Lsn left_at = writer().vdl();
+  cluster_->KillNode("az3-b");
+  WriteBeyondBudget();
+  cluster_->SetRoom(8 * kSmallRoomKept);
+  ASSERT_TRUE(AwaitEvent("storage node az3-b"));
+  EXPECT_GT(writer().status().counters.ended_member_holds, 0u);
+  EXPECT_EQ(writer().status().counters.ended_read_holds, 0u);
+  EXPECT_EQ(LetterAt(writer(), *snapshot), 'a');
+
+  snapshot = nullptr;
+  ASSERT_TRUE(Await([&] { return IsCollectedBeyond(cluster_.get(), left_at); }));
+  ASSERT_EQ(cluster_->StartNode("az3-b"), absl::OkStatus());
+  ASSERT_TRUE(
+      Await([&] { return cluster_->node("az3-b").Status().segments.at(0).scl == writer().vdl(); }));
+  // The write quorum now needs the member that has returned.
+  cluster_->KillNode("az1-a");
+  cluster_->KillNode("az1-b");
+  Write('d');
+}
+
+TEST_F(HoldBudgetTest, TheOldestReadsEndAndYoungerOnesSurvive) {
+  const auto old_here = ViewOf(writer()), old_there = ViewOf(reader());
+  writer().KeepForConsumers(writer().vdl());
+  WriteBeyondBudget();
+  const Lsn before_young = writer().vdl();
+  Write('x');
+  ASSERT_TRUE(Await([&] { return reader().vdl() == writer().vdl(); }));
+  // The writer has one read point for this view, the reader's old view and the consumer.
+  const auto young_there = ViewOf(reader());
+  // The writer samples the size of its log, and needs a sample of this commit.
+  ASSERT_TRUE(Await([&] { return writer().HeldAbove(before_young).age > absl::Seconds(1); }));
+  Write('y');
+  const auto young_here = ViewOf(writer());
+  Write('z');
+
+  cluster_->SetRoom(3 * kSmallRoomKept);
+  ASSERT_TRUE(AwaitEvent("the oldest snapshot"));
+  ASSERT_TRUE(AwaitEvent("a read at reader-1"));
+  ASSERT_TRUE(AwaitEvent("the consumer"));
+  EXPECT_GT(writer().status().counters.ended_read_holds, 0u);
+  ASSERT_TRUE(Await([&] { return !reader().CheckView(*old_there).ok(); }));
+  ExpectTooOld(writer().ReadPage(*old_here, kPage).status());
+  ExpectTooOld(reader().ReadPage(*old_there, kPage).status());
+  ASSERT_TRUE(Await([&] { return IsCollectedBeyond(cluster_.get(), old_here->read_point()); }));
+  EXPECT_EQ(compute::LogTail(&writer(), old_here->read_point()).Next({}).status().code(),
+            absl::StatusCode::kOutOfRange);
+
+  // The ended views hold nothing, although they are still open.
+  writer().KeepForConsumers(std::nullopt);
+  ASSERT_TRUE(
+      Await([&] { return writer().status().progress.pgmrpl >= young_there->read_point(); }));
+  EXPECT_EQ(writer().status().progress.pgmrpl, young_there->read_point());
+  EXPECT_EQ(LetterAt(reader(), *young_there), 'x');
+  EXPECT_EQ(LetterAt(writer(), *young_here), 'y');
 }
 
 }  // namespace
