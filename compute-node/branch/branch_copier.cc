@@ -30,7 +30,7 @@ constexpr int kRestUnderLoad = 9;
 constexpr absl::Duration kLongestRest = absl::Milliseconds(500);
 constexpr absl::Duration kLoadMemory = absl::Seconds(2);
 // Each step asks for room as if it were this large. That leaves 576 MiB of the disks to the other
-// databases (writer/writer_room.cc).
+// databases (writer/log_budget.cc).
 constexpr uint64_t kSparedDiskBytes = 256 << 20;
 // Reads from before the end of the copy still need the parent. They get at most this long, because
 // a consumer of the branch may keep their log for days.
