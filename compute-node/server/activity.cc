@@ -77,8 +77,7 @@ void Activity::Tick(const v1::ComputeStatus& status, absl::Time now) {
     lags_us_ = Histogram();
   }
   AddBounded(std::move(sample), kSamples, &samples_);
-  for (v1::ClusterEvent& ended : std::exchange(ended_holds_, {}))
-    events.push_back(std::move(ended));
+  std::ranges::move(std::exchange(ended_holds_, {}), std::back_inserter(events));
   for (v1::ClusterEvent& event : events) {
     event.set_at_ms(UnixMillis(now));
     AddBounded(std::move(event), kEvents, &events_);

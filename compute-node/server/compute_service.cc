@@ -25,7 +25,6 @@ v1::ComputeStatus ForStrangers(const v1::ComputeStatus& status, const absl::Stat
   shown.set_database(status.database());
   shown.set_role(status.role());
   shown.set_phase(status.phase());
-  if (rpc::PhaseOf(status) == NodePhase::kBlocked) shown.set_detail(status.detail());
   shown.set_epoch(status.epoch());
   shown.set_is_read_only(status.is_read_only());
   if (status.other_regions_size() > 0) {  // what orders the claims of regions

@@ -2,7 +2,7 @@
 #include "compute-node/server/successor_watch.h"
 
 #include "absl/strings/match.h"
-#include "compute-node/failover/step_down.h"
+#include "compute-node/failover/failover.h"
 
 namespace sextant::server {
 

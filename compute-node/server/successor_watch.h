@@ -1,5 +1,5 @@
 // SuccessorWatch polls the other compute nodes for a writer that is blocked. It is the driver of
-// MustStepDown (failover/step_down.h). Thread-safety: one thread, which may wait.
+// MustStepDown (failover/failover.h). Thread-safety: one thread, which may wait.
 #pragma once
 
 #include <map>

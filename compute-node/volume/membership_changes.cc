@@ -147,16 +147,13 @@ MembershipChanges::Plan MembershipChanges::PlanReplacements() {
     const PgId pg(static_cast<uint32_t>(healthy.size()));
     quorum::SlotSet& slots = healthy.emplace_back();
     for (const quorum::Slot slot : group.ActiveSlots()) {
-      const bool is_away = members.IsAway({pg, slot});
-      if (!is_away && members.IsTrusted({pg, slot})) slots.Insert(slot);
+      if (!members.IsAway({pg, slot}) && members.IsTrusted({pg, slot})) slots.Insert(slot);
       const volume::Member& member = group.members[slot];
       if (!streams_.NodeNamed(member.node) && unknown.insert(member.node).second) {
         nodes.push_back({member});
       }
-      const bool is_lost = writer.IsLost({pg, slot});
-      // A segment that is yet to be made says nothing about its node.
-      if (!is_lost && (!is_away || members.Progress({pg, slot}).state == MemberState::kDown))
-        continue;
+      const bool is_lost = members.IsLost({pg, slot});
+      if (!is_lost && !members.NeedsOtherNode({pg, slot})) continue;
       const std::optional<NodeIndex> node = streams_.NodeOf({pg, slot});
       if (node && is_lost) nodes[node->value()].lost.insert(pg);
       if (node && !is_lost) nodes[node->value()].is_up = false;

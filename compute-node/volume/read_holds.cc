@@ -45,23 +45,20 @@ void ReadHolds::Tick(Instant now) {
 void ReadHolds::KeepBudget(Instant now) {
   Writer& writer = state_.writer();
   const LogBudget budget = writer.Budget();
-  const uint64_t inherited = writer.members().inherited_log_bytes();
-  const auto floor_for = [this](uint64_t bytes, uint64_t earlier_bytes) {
-    return std::min(held_log_.OldestWithin(bytes, earlier_bytes),
-                    points_.LowestGrace().value_or(Lsn()));
-  };
-  for (const std::string& node :
-       writer.LimitMemberHolds(floor_for(budget.for_members, inherited))) {
+  // After an opening, holders get time to show how little of the inherited log they need.
+  const uint64_t inherited = now < readers_return_by_ ? 0 : writer.members().inherited_log_bytes();
+  const Lsn recent = points_.LowestGrace().value_or(Lsn());
+  const Lsn for_members = std::min(held_log_.OldestWithin(budget.for_members, inherited), recent);
+  for (const std::string& node : writer.LimitMemberHolds(for_members)) {
     NoteEnded(Text("storage node ", node, ", which will have to copy pages"), now);
   }
-  // After an opening, holders get time to show how little of the inherited log they need.
-  const Lsn floor = floor_for(budget.for_reads, now < readers_return_by_ ? 0 : inherited);
+  const Lsn floor = std::min(held_log_.OldestWithin(budget.for_reads, inherited), recent);
   if (floor <= writer.pgmrpl()) return;
   const auto note_if_below = [&](std::optional<Lsn> hold, const std::string& holder) {
     if (hold && *hold < floor) NoteEnded(holder, now);
   };
   note_if_below(TimeTravelFrom(), "the whole period of time travel");
-  note_if_below(points_.LowestOpen(), "the oldest snapshot, of a read, a mirror or the archive");
+  note_if_below(points_.LowestOpen(), "the oldest snapshot, of a read, a stream or the archive");
   note_if_below(followers_.LowestHold(), Text("a read at ", followers_.NamesHolding(floor)));
   note_if_below(for_consumers_, "the consumer or branch that is furthest behind");
   // One read point stands for many holders, and the younger ones keep what they have.

@@ -53,7 +53,8 @@ StorageStreams::Node& StorageStreams::NodeAt(NodeIndex index) const {
 
 // Before the volume is open, only recovery knows the members, and it expects each of them.
 bool StorageStreams::IsNeeded(Node* node, Instant now) const {
-  if (state_.has_writer() && state_.writer().CountsOn(node->member.node)) node->expected_at = now;
+  if (state_.has_writer() && state_.writer().members().HasNode(node->member.node))
+    node->expected_at = now;
   if (node->is_listed && node->is_holder) return true;
   if (!node->expected_at.has_value()) return false;
   return !state_.has_writer() || now - *node->expected_at < kStreamLinger;
@@ -276,7 +277,7 @@ bool StorageStreams::IsCurrent(Connection connection) const {
 
 void StorageStreams::RequestSegments(Connection connection) {
   WriterState::Lock lock = state_.lock();
-  const uint64_t asked_at = state_.writer().sightings();
+  const uint64_t asked_at = state_.writer().members().sightings();
   lock.unlock();
   peer(connection.node).GetStatus(kStorageCallTimeout, [=, this](const auto& reply) {
     OnSegments(connection, asked_at, reply);

@@ -130,14 +130,14 @@ class LateStatusStory : public GrowthStory {
  protected:
   // Node 5 is asked for its segments, and its answer arrives after a group was added.
   LateStatusStory() {
-    const uint64_t asked_at = rig_.writer.sightings();
+    const uint64_t asked_at = rig_.writer.members().sightings();
     Check(20).IgnoreError();
     CreateOn(6);
     RaiseOn(6);
     RaiseOn(6);
     EXPECT_EQ(groups(), 3u);
     EXPECT_TRUE(rig_.writer.SegmentMissing(At(2, 5), /*is_well=*/true, asked_at));
-    EXPECT_FALSE(rig_.writer.IsLost(At(2, 5)));
+    EXPECT_FALSE(rig_.writer.members().IsLost(At(2, 5)));
     Collect();
     EXPECT_THAT(rig_.raises, SizeIs(1));
   }
@@ -145,13 +145,13 @@ class LateStatusStory : public GrowthStory {
 
 TEST_F(LateStatusStory, ASegmentThatIsNewerThanTheStatusIsNotLost) {
   RaiseOn(6);
-  EXPECT_FALSE(rig_.writer.IsLost(At(2, 5)));
+  EXPECT_FALSE(rig_.writer.members().IsLost(At(2, 5)));
   EXPECT_EQ(rig_.writer.Progress().pgs[2].members[5].state, MemberState::kStreaming);
 }
 
 TEST_F(LateStatusStory, ASegmentThatIsGoneAllTheSameIsLost) {
   rig_.writer.EpochRaised(At(2, 5), absl::NotFoundError("no such segment"));
-  EXPECT_TRUE(rig_.writer.IsLost(At(2, 5)));
+  EXPECT_TRUE(rig_.writer.members().IsLost(At(2, 5)));
 }
 
 TEST_F(GrowthStory, ThreeOfSixAreNotEnough) {

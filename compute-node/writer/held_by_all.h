@@ -46,7 +46,7 @@ class HeldByAll {
       last_here[member.slot] = seen;
       if (now - seen > max_absence_) continue;
       if (last_floor <= member.scl && member.scl < floor_) passed.push_back(member.slot);
-      if (member.scl < floor_ && !member.is_here) continue;
+      if (member.scl < floor && !member.is_here) last_here[member.slot] = Instant::Min();
       is_waited_for = true;
       lowest = std::min(lowest, member.scl);
     }

@@ -90,6 +90,7 @@ TEST(HeldByAll, TheFloorEndsAnAbsentMembersHoldAndShortensThatOfOneThatIsHere) {
   EXPECT_TRUE(held.Update(members, At(0), Lsn(50)).empty());
   EXPECT_EQ(held.lsn(), Lsn(50));
   EXPECT_EQ(held.Update(members, At(0), Lsn(51)), std::vector<quorum::Slot>{2});
+  EXPECT_TRUE(held.Update(members, At(0), Lsn(51)).empty());
   EXPECT_EQ(held.lsn(), Lsn(70));
   EXPECT_EQ(held.Update(members, At(0), Lsn(80)), std::vector<quorum::Slot>{3});
   EXPECT_EQ(held.lsn(), Lsn(80));

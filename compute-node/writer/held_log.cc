@@ -8,7 +8,8 @@
 namespace sextant::compute {
 namespace {
 
-// A mark is done without where its neighbours are closer than such a part of their age.
+// A mark is done without where its neighbours are closer than such a part of their age, and of the
+// redo since.
 constexpr int kPrecision = 32;
 
 }  // namespace
@@ -19,7 +20,8 @@ void HeldLog::Note(Lsn vdl, uint64_t bytes, Instant now) {
   for (size_t i = 0; i < marks_.size(); ++i) {
     const bool is_end = i == 0 || i + 1 == marks_.size();
     const auto is_needed = [&](const Mark& before, const Mark& after) {
-      return after.at - before.at > (now - after.at) / kPrecision;
+      return after.at - before.at > (now - after.at) / kPrecision ||
+             after.bytes - before.bytes > (bytes - after.bytes) / kPrecision;
     };
     if (is_end || is_needed(kept.back(), marks_[i + 1])) kept.push_back(marks_[i]);
   }

@@ -68,11 +68,11 @@ MemberState Members::StateOf(MemberAddress m) const {
   if (ahead_.Contains(m)) return MemberState::kAhead;
   if (!Answers(m)) return IsStalled(m) ? MemberState::kStalled : MemberState::kDown;
   if (Is(m, Link::kUnusable)) return MemberState::kDamaged;
+  if (IsUp(m) && !IsTrusted(m)) return IsCopy(m) ? MemberState::kCopied : MemberState::kDamaged;
   if (Is(m, Link::kFull) || room(m) < RoomNeeded(0, RoomUse::kGrows, options_.room_kept_bytes)) {
     return MemberState::kNoSpace;
   }
   if (Is(m, Link::kClaiming)) return MemberState::kRaisingEpoch;
-  if (!IsTrusted(m)) return IsCopy(m) ? MemberState::kCopied : MemberState::kDamaged;
   if (IsStalled(m)) return MemberState::kStalled;
   return IsBehind(m) ? MemberState::kBehind : MemberState::kStreaming;
 }

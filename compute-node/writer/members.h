@@ -63,8 +63,10 @@ class Members {
   bool IsReachable(MemberAddress m) const { return IsTrusted(m) && Answers(m); }
   // Pages take another connection than redo, so a silent member may still serve them.
   bool MayServePages(MemberAddress m) const { return IsTrusted(m) || stalls_.IsStalled(m); }
-  // It makes no progress, for whatever reason. Its hold on the log runs out, and it is replaced.
+  // It makes no progress, for whatever reason. Its hold on the log runs out.
   bool IsAway(MemberAddress m) const { return !Is(m, Link::kStreaming) || IsStalled(m); }
+  // It is away although its node is there, and a new segment on that node would not help.
+  bool NeedsOtherNode(MemberAddress m) const { return Is(m, Link::kFull) || IsStalled(m); }
   // It would acknowledge the next commit.
   bool TakesCommits(MemberAddress m) const { return IsTrusted(m) && !IsAway(m) && !IsBehind(m); }
   using Question = bool (Members::*)(MemberAddress) const;

@@ -206,7 +206,6 @@ class Writer {
   // `asked_at`: sightings() when the node was asked. A segment that has first answered since may
   // be newer than the node's answer. It is asked itself then, and the result is true.
   bool SegmentMissing(MemberAddress member, bool is_well = true, uint64_t asked_at = UINT64_MAX);
-  uint64_t sightings() const { return members_.sightings(); }
 
   // --- members that change (membership_changer.h has the errors)
   // `to`: what the candidate's node says of itself. UNAVAILABLE too while it has to drop a segment
@@ -224,10 +223,6 @@ class Writer {
   std::optional<quorum::Slot> SlotOf(const std::string& node, PgId pg) const;
   // Empty: nobody counts there.
   const std::string& NodeAt(MemberAddress member) const { return members_.NodeAt(member); }
-  // Whether the node counts in some group, as a member or as a candidate.
-  bool CountsOn(const std::string& node) const { return members_.HasNode(node); }
-  // The member's node answers and does not have the segment.
-  bool IsLost(MemberAddress member) const { return members_.IsLost(member); }
 
   // --- terms of a mirror (writer_terms.cc)
   // False while a node of an older release is connected: a mirror then changes no members.

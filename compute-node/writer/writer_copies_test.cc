@@ -81,7 +81,7 @@ TEST_F(WriterCopiesStory, ProofOfALossStopsCommitsUntilTheSegmentIsGone) {
     contradict(&status);
     Return(status);
     EXPECT_EQ(Shown(), MemberState::kAhead);
-    EXPECT_EQ(State(At(0, 0)), MemberState::kDown) << "it is sent nothing";
+    EXPECT_TRUE(writer.members().IsDown(At(0, 0))) << "it is sent nothing";
     EXPECT_TRUE(absl::IsDataLoss(writer.CheckAppend(1, {})));
     EXPECT_TRUE(absl::IsDataLoss(writer.ReplaceMember(PgId(0), "az1-a", {"az1-c", "az1"}, false)));
     writer.MemberDown(At(0, 0));

@@ -142,16 +142,16 @@ class ReusedSlotStory : public MembershipStory {
 };
 
 TEST_F(ReusedSlotStory, ANodeCountsWhileAnyGroupHasIt) {
-  EXPECT_FALSE(writer().CountsOn("az3-c"));
+  EXPECT_FALSE(writer().members().HasNode("az3-c"));
   ASSERT_NO_FATAL_FAILURE(ReuseSlot5());
-  EXPECT_TRUE(writer().CountsOn("az3-c"));
-  EXPECT_TRUE(writer().CountsOn("az3-b")) << "in group 1";
+  EXPECT_TRUE(writer().members().HasNode("az3-c"));
+  EXPECT_TRUE(writer().members().HasNode("az3-b")) << "in group 1";
   ASSERT_OK(Replace("az3-c", {.node = "az3-d", .zone = "az3"}));
-  EXPECT_TRUE(writer().CountsOn("az3-d"));
+  EXPECT_TRUE(writer().members().HasNode("az3-d"));
   Answer({0, 1, 2, 4});
   ASSERT_OK(Undo("az3-c"));
   Answer({0, 1, 2, 4});
-  EXPECT_FALSE(writer().CountsOn("az3-d"));
+  EXPECT_FALSE(writer().members().HasNode("az3-d"));
 }
 
 // A new writer could claim slots 2, 4, 5 and 6, none of which would make it wait.

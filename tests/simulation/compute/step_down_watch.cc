@@ -4,7 +4,7 @@
 #include <memory>
 #include <optional>
 
-#include "compute-node/failover/step_down.h"
+#include "compute-node/failover/failover.h"
 
 namespace sextant::simulation {
 namespace {
