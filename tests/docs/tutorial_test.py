@@ -59,6 +59,8 @@ class PageTest(unittest.TestCase):
         if run.returncode != 0:
             self.fail(f"`{steps[len(outputs) - 1][0]}` exited with {run.returncode}:\n{outputs[-1]}{run.stderr}")
         for (command, shown), output in zip(steps, outputs):
+            # The last step of a benchmark overloads the machine, so this count is a figure like the others.
+            output = re.sub(r"\d+ of them got no answer in time\n", "", output)
             if shown:
                 pattern = pattern_of(line if line == "..." else compared(line) for line in shown)
                 printed = "".join(compared(line) + "\n" for line in output.split("\n")[:-1])
