@@ -26,7 +26,7 @@ constexpr absl::Duration kRestPerSearch = absl::Milliseconds(10);
 // Measuring the backlog visits every segment.
 constexpr absl::Duration kBacklogInterval = absl::Milliseconds(100);
 
-// On a small disk, the log for which rounds wait takes space that the database may need.
+// On a small disk, all segments together wait for no more log than there is room.
 constexpr uint64_t kRoomForLongWaits = 1ull << 30;
 constexpr uint64_t kShortPostponement = 4;
 
@@ -39,9 +39,12 @@ constexpr uint64_t kBytesOfShortRound = 16ull << 20;
 constexpr uint64_t kIdleRecords = 256;
 constexpr uint64_t kFreedBytesWhenIdle = 1ull << 20;
 
-CollectOptions ForRoom(CollectOptions options, uint64_t room, uint32_t page_bytes) {
+CollectOptions ForRoom(CollectOptions options, uint64_t room, uint32_t page_bytes,
+                       size_t segments) {
   if (room >= kRoomForLongWaits) return options;
   options.max_postponement = std::min(options.max_postponement, kShortPostponement);
+  options.min_bytes =
+      std::min(options.min_bytes, page_bytes + room / segments / kShortPostponement);
   if (room >= kShortOfRoom) return options;
   options.max_records = std::min(options.max_records, kBytesOfShortRound / page_bytes);
   options.min_bytes = std::min(options.min_bytes, kBytesOfShortRound / 16);
@@ -86,9 +89,10 @@ void CollectTask::MeasureBacklog(Instant now) {
   next_measurement_ = now + kBacklogInterval;
   const uint64_t room = store_->RoomLeft();
   uint64_t backlog = 0;
-  for (SegmentSlot* slot : outside_.slots()) {
+  for (const std::vector<SegmentSlot*> slots = outside_.slots(); SegmentSlot * slot : slots) {
     std::lock_guard<std::mutex> lock(slot->mutex);
-    backlog += slot->segment.CollectBacklog(ForRoom(options_, room, slot->page_bytes));
+    backlog +=
+        slot->segment.CollectBacklog(ForRoom(options_, room, slot->page_bytes, slots.size()));
   }
   scheduler_->SetBacklog(backlog - std::min(backlog, round_->bytes_done()), room);
 }
@@ -112,7 +116,7 @@ void CollectTask::Begin(Instant now) {
     std::optional<CollectPlan> plan;
     {
       std::lock_guard<std::mutex> lock(slot->mutex);
-      CollectOptions options = ForRoom(options_, room, slot->page_bytes);
+      CollectOptions options = ForRoom(options_, room, slot->page_bytes, slots.size());
       if (IsIdle(slot->id, slot->segment.read_floor(), now)) {
         options.max_postponement = 1;
         options.enough_freed_bytes = kFreedBytesWhenIdle;
