@@ -309,6 +309,8 @@ void PlanSmallDisks(Plan* plan) {
   const uint64_t page_bytes = plan->geometry.page_bytes;
   plan->disk.capacity = 2048 * page_bytes;
   plan->compute.writer.room_kept_bytes = 128 * page_bytes;
+  // The log is to outgrow the disks, and not the database.
+  plan->clients.end_page = std::min(plan->clients.end_page, plan->clients.first_page + 512);
   plan->storage.journal.reset();
 }
 
