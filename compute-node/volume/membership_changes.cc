@@ -180,7 +180,7 @@ void MembershipChanges::CarryOut(const StandIns::Step& step) {
     spdlog::warn("a storage node has lost its segment, and gets a new one{}",
                  rpc::Fields("pg", step.pg, "storage_node", step.from));
   } else {
-    spdlog::warn("a storage node is still unreachable; replacing it with a spare{}",
+    spdlog::warn("a storage node still makes no progress; replacing it with a spare{}",
                  rpc::Fields("pg", step.pg, "from", step.from, "to", step.to, "after",
                              absl::FormatDuration(state_.options().replace_after)));
   }

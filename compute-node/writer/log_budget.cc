@@ -7,7 +7,6 @@ namespace sextant::compute {
 namespace {
 
 constexpr uint64_t kShareOfRoom = 512;
-
 // In multiples of `kept`: below these, contents may not grow, holds get only the least budget, and
 // the holds of reads are limited.
 constexpr uint64_t kRoomToGrow = 2, kRoomToHold = 3, kRoomForAllReads = 8;

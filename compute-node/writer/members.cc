@@ -37,8 +37,6 @@ Members::Members(const RecoveredVolume& volume, const WriterOptions& options)
   SEXTANT_CHECK(options.retry_interval > absl::ZeroDuration());
 }
 
-// --- questions
-
 quorum::SlotSet Members::Those(PgId pg, Question question) const {
   quorum::SlotSet slots;
   for (quorum::Slot slot = 0; slot < quorum::kMaxSlots; ++slot) {

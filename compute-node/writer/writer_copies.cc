@@ -10,8 +10,7 @@ void Writer::Examine(MemberAddress member, const protocol::SegmentStatus& status
   if (NodeAt(member).empty() || status.slot != member.slot) return members_.Learn(status);
   const bool is_admitted =
       members_.Examine(member, status, is_connected, buffer_.last_sealed(member.pg), head_);
-  const bool was_copy = is_admitted || members_.IsCopy(member);
-  if (was_copy && member.pg == kGuardPg) guard_.EndLease(member.slot);
+  if (members_.IsCopy(member) && member.pg == kGuardPg) guard_.EndLease(member.slot);
   if (is_admitted) Stream(member, status.scl);
 }
 

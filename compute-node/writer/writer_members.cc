@@ -1,8 +1,6 @@
 // The part of Writer (writer.h) that deals with members: streams, refusals, and their picture.
 #include <algorithm>
-#include <utility>
 
-#include "common/base/check.h"
 #include "common/volume/mirror_claim.h"
 #include "compute-node/writer/writer.h"
 
