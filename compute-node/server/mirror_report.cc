@@ -13,18 +13,13 @@ namespace {
 
 constexpr absl::Duration kStandstill = absl::Seconds(5);
 
-std::string WhyBlocked(const compute::VolumeStatus& volume) {
-  const bool lacks_quorum =
-      volume.progress.blocked_group || absl::IsResourceExhausted(volume.verdict);
-  return Text(lacks_quorum ? "a protection group has no write quorum: " : "",
-              View(volume.verdict.message()));
-}
-
 }  // namespace
 
 void FillMirrorProgress(const compute::VolumeStatus& volume, const MirrorObservation& observed,
                         v1::MirrorProgress* progress) {
-  std::string standstill = IsBlocked(volume) ? WhyBlocked(volume) : "";
+  std::string standstill =
+      IsBlocked(volume) ? Text("the mirror has no write quorum: ", View(volume.verdict.message()))
+                        : "";
   if (standstill.empty() && observed.waited >= kStandstill) {
     standstill = Text("the log that has arrived has not become durable for ",
                       absl::ToInt64Seconds(observed.waited), " s",

@@ -134,12 +134,15 @@ absl::Duration WriterRole::WatchForSuccessor() {
     return kVerdictInterval;
   }
   const Instant next_poll = run::Now() + rpc::kStatusTimeout;
-  if (!successors_) {
+  if (is_confirmed_.exchange(false) || !successors_) {
     successors_.emplace(volume_->volume(), volume_->epoch(), !context_.flags.failover.is_off);
   }
+  // A read quorum proves that there is no successor, and this node can then still serve reads.
+  volume_->WhenCurrent(SuccessorWatch::kSilentPolls * rpc::kStatusTimeout,
+                       [this](const absl::Status& proof) { is_confirmed_ = proof.ok(); });
   // During the poll, the quorum may return or the role may end for another reason.
-  if (successors_->Poll(AddressesOf(context_.nodes.OtherComputeNodes())) && MayBeReplaced() &&
-      !step_down_.is_stopping()) {
+  if (successors_->Poll(AddressesOf(context_.nodes.OtherComputeNodes())) && !is_confirmed_ &&
+      MayBeReplaced() && !step_down_.is_stopping()) {
     context_.host.ChangeRole(
         RoleKind::kReader,
         absl::UnavailableError(

@@ -64,7 +64,7 @@ void CommitWaits::FailWaits() {
   const std::vector<WaitTable::Wait> waits = waits_.TakeAll();
   lock.unlock();
   const absl::Status unknown = absl::UnavailableError(
-      "outcome unknown: this node is shutting down before the commit was acknowledged");
+      "outcome unknown: this node stopped writing before the commit was acknowledged");
   for (const WaitTable::Wait& wait : waits) {
     wait.done(wait.is_commit ? unknown : ShuttingDownError());
   }

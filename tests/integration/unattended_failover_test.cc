@@ -87,7 +87,14 @@ TEST_F(FailoverTest, ABlockedWriterStepsDownAndTakesOverAgainIfNobodyElseHas) {
     if (node == old) continue;
     ASSERT_EQ(Sextant("cluster pause " + node).exit_code, 0);
   }
-  ASSERT_EQ(Sextant("cluster kill az1 az2").exit_code, 0);
+  // Three members prove that nobody has taken over. Each status outlasts a poll of a paused node.
+  ASSERT_EQ(Sextant("cluster kill az1 az2-a").exit_code, 0);
+  int times_blocked = 0;
+  ASSERT_TRUE(Await([&] {
+    nlohmann::json status = Status();
+    return status.is_object() && status["writer"]["phase"] == "blocked" && ++times_blocked == 5;
+  }));
+  ASSERT_EQ(Sextant("cluster kill az2-b").exit_code, 0);
   ASSERT_TRUE(Await([&] {
     nlohmann::json status = Status();
     if (!status.is_object()) return false;
