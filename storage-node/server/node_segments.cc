@@ -35,7 +35,7 @@ absl::Status NodeSegments::LoadSegment(SegmentState state) {
   const LogPosition from = state.first_position;
   auto slot = std::make_unique<SegmentSlot>(std::move(state), options_.read_lease);
   uint64_t batches = 0;
-  RETURN_IF_ERROR(store_->ScanLog(slot->id, from, [&](LogPosition position, auto bytes) {
+  RETURN_IF_ERROR(store_->ScanLog(slot->id, from, [&](LogPosition position, const auto& bytes) {
     slot->segment.Restore(position, log::DecodeBatch(*bytes));
     ++batches;
   }));

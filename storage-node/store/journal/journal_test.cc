@@ -164,6 +164,7 @@ TEST_F(JournalTest, AFileThatWasCutShortIsEmptiedAndRemoved) {
 TEST_F(JournalTest, AFrameOfAnEarlierTurnDoesNotCount) {
   Write(8, /*pg=*/0, /*bytes=*/100);
   const std::shared_ptr<std::string> file = disk.files.begin()->second;
+  // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): The file may change.
   const std::string earlier = *file;
   Write(8, /*pg=*/1, /*bytes=*/100);
   ASSERT_EQ(disk.files.rbegin()->second, file) << "the file was not reused";

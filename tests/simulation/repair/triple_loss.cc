@@ -197,7 +197,7 @@ bool TripleLoss::ReplaceLostMembers(ComputeHost* writer) {
     if (step.to.empty()) {
       (void)writer->UndoReplacement(step.pg, step.from);
     } else {
-      writer->ReplaceSegment(step.pg, step.from, step.to, /*hold=*/false, [](auto) {});
+      writer->ReplaceSegment(step.pg, step.from, step.to, /*hold=*/false, [](const auto&) {});
     }
   }
   return std::ranges::all_of(survey->groups, [](const compute::GroupCopies& group) {
