@@ -26,6 +26,7 @@ sextant_library(sextant_fleet_client RPC
 # sextant_catalog_archive: the catalog in the target of an archive.
 sextant_library(sextant_catalog_archive RPC SOURCES client/catalog_archive.cc DEPS sextant_backup sextant_fleet_core)
 sextant_test(catalog_archive_test RPC WHOLE SOURCES client/catalog_archive_test.cc DEPS sextant_catalog_archive)
+sextant_test(agent_calls_test RPC WHOLE SOURCES client/agent_calls_test.cc DEPS sextant_fleet_client)
 # sextant_agent: `sextant start`.
 sextant_library(sextant_agent RPC
                 SOURCES server/adopted.cc server/agent.cc server/agent_flags.cc server/agent_metrics.cc server/agent_service.cc

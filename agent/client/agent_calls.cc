@@ -93,6 +93,8 @@ absl::Status AgentError(const std::string& address, const absl::Status& error) {
   if (absl::IsDeadlineExceeded(error)) {
     return absl::UnavailableError(Text("the agent at ", address, " does not answer in time"));
   }
+  // A server of gRPC that shuts down cancels its calls.
+  if (absl::IsCancelled(error)) return absl::UnavailableError(Text(address, " is stopping"));
   if (!rpc::MayBeTlsMismatch(error)) return error;
   return Reworded(
       error,

@@ -270,7 +270,7 @@ absl::Status RestartAgents(fleet::RemoteCluster* cluster, absl::Duration timeout
     std::cerr << "restarting the agent of " << machine.name() << "\n";
     // The agent may end before its answer has left.
     const absl::Status asked = fleet::Restart(machine.address(), {});
-    if (!absl::IsUnavailable(asked) && !absl::IsCancelled(asked)) RETURN_IF_ERROR(asked);
+    if (!absl::IsUnavailable(asked)) RETURN_IF_ERROR(asked);
     RETURN_IF_ERROR(AwaitNextStart(cluster, machine, timeout));
   }
   return absl::OkStatus();
