@@ -137,7 +137,9 @@ void Connection::WatchLocked() {
   // During a handshake it is the other end that is waited for.
   const bool is_sending =
       wire_.has_unsent() || (!queue_.empty() && !is_gathering_ && wire_.is_open());
-  uint32_t wanted = is_sending ? uint32_t{EPOLLOUT} : 0u;
+  // Only Handle calls `when_sent_`, but with TLS any call of the wire may send the last bytes.
+  const bool owes_call = when_sent_ != nullptr && has_sent_all();
+  uint32_t wanted = is_sending || owes_call ? uint32_t{EPOLLOUT} : 0u;
   if (queued_bytes_ <= options_.reads_below_bytes && reader_ != Reader::kCaller) wanted |= EPOLLIN;
   if (std::exchange(watched_for_, wanted) == wanted) return;
   epoll_event event{.events = wanted, .data = {.ptr = this}};
@@ -152,6 +154,7 @@ bool Connection::Handle(uint32_t epoll_events) {
     if (is_ending_) return reader_ == Reader::kCaller;  // who is about to notice the end
     if ((epoll_events & EPOLLOUT) != 0) WriteLocked();
     if (has_sent_all()) sent = std::exchange(when_sent_, nullptr);
+    WatchLocked();
   }
   if (sent != nullptr) sent(true);
   if ((epoll_events & (EPOLLIN | EPOLLERR | EPOLLHUP)) == 0) return true;

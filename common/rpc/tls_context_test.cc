@@ -152,6 +152,47 @@ TEST_F(TlsContextTest, CarriesFramesOfAllSizesBothWaysAtOnce) {
               StatusIs(absl::StatusCode::kUnavailable, HasSubstr("the peer ended the connection")));
 }
 
+// Keeps a loop's thread busy for as long as it lives.
+class Pause {
+ public:
+  explicit Pause(channel::Loop* loop) {
+    int pair[2];
+    EXPECT_EQ(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, pair), 0);
+    const run::Outcome<bool> begun;
+    loop->Add(pair[0], {}, {.on_end = [begun, over = over_](const absl::Status& /*why*/) {
+                begun.Set(true);
+                over.Take();
+              }});
+    ::close(pair[1]);
+    begun.Take();
+  }
+  ~Pause() { over_.Set(true); }
+  Pause(const Pause&) = delete;
+
+ private:
+  const run::Outcome<bool> over_;
+};
+
+TEST_F(TlsContextTest, ASenderHearsOfItsFrameWhenAReadSendsTheLastBytes) {
+  Connect(own_->Connect(at_), own_->Accept(/*needs_certificate=*/true));
+  server_->Hello();
+  ASSERT_TRUE(Await([&] { return server_->frames_ == 1 && client_->frames_ == 1; }));
+  const auto left = std::make_shared<std::atomic<int>>(0);
+  int offered = 0;
+  {
+    const Pause client_pause(&client_loop_);
+    for (const Pause server_pause(&server_loop_); *left == offered; ++offered) {
+      (*client_)->Send(FrameKind::kBatch, Bytes(std::string(1000, 'x')),
+                       [left](bool has_left) { *left += has_left ? 1 : 0; });
+    }
+    ASSERT_TRUE(Await([&] { return server_->frames_ == offered; }));
+    (*server_)->Send(FrameKind::kBatch, Bytes("answer"));
+    (*client_)->ReadHere(absl::Minutes(1), [&] { return client_->frames_ == 2; });
+    ASSERT_TRUE(Await([&] { return server_->frames_ == offered + 1; }));
+  }
+  EXPECT_TRUE(Await([&] { return *left == offered; }));
+}
+
 TEST_F(TlsContextTest, RefusesWhomGrpcRefuses) {
   const auto stranger = Tls(Files(others_));
   const auto pretender = Tls(Files(others_, dir_));  // trusts this authority, and is not of it
