@@ -111,6 +111,8 @@ sweep(regions 101 130 --regions --every-day)
 sweep(copied_regions 551 580 --regions --every-day --copied-regions)
 sweep(changed_regions 1 40 --regions --every-day --copied-regions --changed-regions)
 sweep(many_groups 1 100 --many-groups --regions --copied-regions)
+sweep(distant_zones 1 48 --distant-zones)
+sweep(distant_zones_many_groups 49 64 --distant-zones --many-groups)
 sweep(stalls 1 40 --stalls)
 # Streams fall silent while a recovery writes its tail back.
 simulation(stalled_recovery OPTIONS --seed 1798638523428324)

@@ -18,6 +18,8 @@ namespace {
 
 // Situations that so many seeds must have met.
 constexpr uint64_t kSeedsThatMeetAll = 5000;
+// With --distant-zones, overlapping batches are frequent enough to require of a short sweep.
+constexpr uint64_t kSeedsThatOverlap = 6;
 
 struct Flags {
   uint64_t seed = 0;
@@ -64,14 +66,15 @@ int ExecMutant(const std::string& mutant, char** argv) {
   return 2;
 }
 
-// Situations that a long run need not meet.
-std::set<Rare> NotWanted(const RunOptions& run) {
+// Situations that a sweep of `seeds` seeds need not meet.
+std::set<Rare> NotWanted(const RunOptions& run, uint64_t seeds) {
   const RegionChoice& regions = run.regions;
   // That an evening could not be judged in full is told, not wanted.
   std::set<Rare> rares = {Rare::kTooFewForDrill, Rare::kRemovedNodeHadJoined};
   if (!regions.changes_members) rares.insert(Rare::kMirrorChangedMembers);
   if (regions.changes_members) rares.insert(Rare::kMirrorMissedGrowth);
   if (run.has_no_journal) rares.insert({Rare::kJournalFileReused, Rare::kBatchMoved});
+  if (!run.has_distant_zones) rares.insert(Rare::kFourBatchesInFlight);
   if (!run.drills_stalls) rares.insert(Rare::kBlockedByHungDisks);
   if (!run.repairs) {
     rares.insert({Rare::kExportedFromThree, Rare::kRepairInterrupted, Rare::kLostNodeReturned,
@@ -93,6 +96,8 @@ std::set<Rare> NotWanted(const RunOptions& run) {
     const bool is_of_shards = rare >= Rare::kCommitAcrossShards;
     const bool is_forced = !is_of_shards && rare >= Rare::kRegionPromotedByForce;
     const bool is_of_fleet = rare >= Rare::kMovedForRepair && rare < Rare::kRegionPromotedByForce;
+    const bool is_frequent = rare == Rare::kFourBatchesInFlight;
+    if (seeds < (is_frequent ? kSeedsThatOverlap : kSeedsThatMeetAll)) rares.insert(rare);
     if (run.has_copies || run.is_branch || is_of_shards != run.has_shards) rares.insert(rare);
     if (run.has_small_disks || run.cuts_off_writer) rares.insert(rare);
     if (is_forced != regions.is_forced || is_of_fleet != run.has_fleet) rares.insert(rare);
@@ -115,6 +120,7 @@ int Run(Flags* flags) {
   if (run.has_records) run.replay += " --records";
   if (run.has_shards) run.replay += " --shards";
   if (run.has_many_groups) run.replay += " --many-groups";
+  if (run.has_distant_zones) run.replay += " --distant-zones";
   if (run.damages_ends) run.replay += " --damaged-ends";
   if (run.has_rebuilds) run.replay += " --rebuilds";
   if (run.has_rivals) run.replay += " --rivals";
@@ -136,8 +142,7 @@ int Run(Flags* flags) {
   const RunResult result = RunSeeds(run);
   const double seconds =
       std::chrono::duration<double>(std::chrono::steady_clock::now() - start).count();
-  const std::string never =
-      result.report.seeds >= kSeedsThatMeetAll ? NeverMet(result.report, NotWanted(run)) : "";
+  const std::string never = NeverMet(result.report, NotWanted(run, result.report.seeds));
   if (!never.empty()) std::printf("situations that were never met: %s\n", never.c_str());
   std::printf("%s: %s%s\n  %.1f seeds a second, %llu violations\n",
               result.failures == 0 && never.empty() ? "ok" : "FAILED",
@@ -235,6 +240,10 @@ int Main(int argc, char** argv) {
       ->excludes("--regions", "--repair", "--forced-promotions", "--placement", "--records",
                  "--many-groups", "--no-journal", "--sql-variant", "--shards", "--stalls");
   AddLastingFaults(&app, &flags.run);
+  app.add_flag("--distant-zones", flags.run.has_distant_zones,
+               "Delays messages between zones, and lets up to 32 small batches overlap")
+      ->excludes("--regions", "--forced-promotions", "--placement", "--shards", "--branches",
+                 "--copies", "--small-disks", "--cut-off-writer", "--damaged-ends");
   app.add_flag("--verbose", flags.run.is_verbose,
                "Tells the story of each seed, with simulated times");
   try {

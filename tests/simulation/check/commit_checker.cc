@@ -5,6 +5,18 @@
 
 namespace sextant::simulation {
 
+// Only four batches count, because plans that set min_overlap_bytes reach three too.
+void CommitChecker::BatchSent(ComputeNo compute, const log::EncodedBatch& batch, Lsn lowest_point) {
+  const log::BatchHeader& header = batch.header;
+  std::array<Lsn, 3>& sent = sent_[{header.epoch, header.pg}];
+  if (batch.last_lsn <= sent.back()) return;
+  if (sent.front() > header.vdl &&
+      facts_.index.CountEver(header.pg, sent.front()) < quorum::kWriteQuorum) {
+    sim_.Count(Rare::kFourBatchesInFlight);
+  }
+  sent = {sent[1], sent[2], batch.last_lsn};
+}
+
 void CommitChecker::VdlMoved(ComputeNo compute, VolumeEpoch epoch, Lsn vdl) {
   Lsn& last = vdls_[epoch];
   if (vdl < last) sim_.Violate("I2", "VDL of epoch ", epoch, " fell from ", last, " to ", vdl);

@@ -4,6 +4,7 @@
 // disks.
 #pragma once
 
+#include <array>
 #include <map>
 
 #include "tests/simulation/check/facts.h"
@@ -14,6 +15,7 @@ class CommitChecker final : public Checker {
  public:
   using Checker::Checker;
 
+  void BatchSent(ComputeNo compute, const log::EncodedBatch& batch, Lsn lowest_point) override;
   void VdlMoved(ComputeNo compute, VolumeEpoch epoch, Lsn vdl) override;
   void CommitAcked(ComputeNo compute, VolumeEpoch epoch, Lsn commit) override;
   void Opened(ComputeNo compute, const compute::RecoveredVolume& volume) override;
@@ -25,6 +27,8 @@ class CommitChecker final : public Checker {
   Lsn DurableThrough(PgId pg) const;
 
   std::map<VolumeEpoch, Lsn> vdls_;
+  // These are the last LSNs of a group's three latest batches, oldest first.
+  std::map<std::pair<VolumeEpoch, PgId>, std::array<Lsn, 3>> sent_;
   // Through where the group was durable, by the members in effect, when the membership was
   // proposed.
   std::map<std::pair<PgId, MembershipEpoch>, Lsn> durable_before_;

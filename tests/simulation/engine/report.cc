@@ -56,6 +56,7 @@ constexpr std::array<std::string_view, kRares> kRareNames = {
     "a loss was reported",
     "gossip filled a hole",
     "a member fell behind what the writer keeps",
+    "four batches of a group were in flight",
     "a claim found no room",
     "commits went on with a zone down",
     "a page was read with no write quorum up",

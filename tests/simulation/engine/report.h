@@ -86,6 +86,7 @@ enum class Rare {
   kLossReported,
   kGossipFilledHole,
   kMemberBehind,
+  kFourBatchesInFlight,
   kRaiseRefusedForRoom,
   kCommitWithZoneDown,
   kReadBelowQuorum,

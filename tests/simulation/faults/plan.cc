@@ -271,7 +271,8 @@ void DrawLibrary(Prng own, SqlPlan* sql) { sql->by_library = own.OneIn(2); }
 
 // Time-outs that no answer could meet would make every day the same.
 void FitTimeouts(Plan* plan) {
-  const absl::Duration round = 4 * plan->link.delay_high + 2 * plan->disk.sync_high;
+  const absl::Duration one_way = plan->link.delay_high + 2 * std::ranges::max(plan->zones.delays);
+  const absl::Duration round = 4 * one_way + 2 * plan->disk.sync_high;
   for (absl::Duration* timeout :
        {&plan->compute.call_timeout, &plan->stream.keepalive, &plan->storage.patience,
         &plan->compute.recovery.retry_interval, &plan->compute.writer.retry_interval}) {
@@ -387,6 +388,27 @@ Plan DrawPlan(Prng* rng, const RegionChoice& regions, bool has_many_groups, bool
   }
   if (has_fleet) DrawFleet(Apart(*rng, 24), &plan);
   return plan;
+}
+
+void DrawDistantZones(Prng own, Plan* plan) {
+  const bool are_apart = !own.OneIn(5);
+  if (are_apart) {
+    for (absl::Duration& delay : plan->zones.delays) {
+      delay = absl::Microseconds(static_cast<int64_t>(Spread(&own, 350, 3)));
+    }
+    for (size_t& zone : plan->zones.of_computes) zone = own.Between(0, ZonePlan::kWithoutStorage);
+    FitTimeouts(plan);
+  }
+  if (!are_apart || !own.OneIn(6)) {
+    compute::WriterOptions& writer = plan->compute.writer;
+    writer.min_overlap_bytes = std::nullopt;
+    writer.max_batches_in_flight = compute::WriterOptions().max_batches_in_flight;
+    if (own.OneIn(3)) writer.max_batches_in_flight = 1 << own.Between(1, 5);
+    // Small batches overlap only while less than one full batch is in flight.
+    if (!own.OneIn(4)) writer.max_batch_bytes = Spread(&own, 1 << 13, 5);
+  }
+  // Each client waits for its commit, so a few clients would keep few batches in flight.
+  plan->clients.clients = static_cast<int>(own.Between(4, 8));
 }
 
 void PlanStallDrill(Plan* plan) {

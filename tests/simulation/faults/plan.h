@@ -6,6 +6,7 @@
 // remains); one day in twenty goes beyond, up to the last disk but one.
 #pragma once
 
+#include <array>
 #include <optional>
 
 #include "common/base/prng.h"
@@ -64,6 +65,14 @@ struct RegionPlan {
   bool changes_members() const { return replace_after > absl::ZeroDuration(); }
 };
 
+// A message between two zones takes the delays of both, in addition to that of its link.
+struct ZonePlan {
+  static constexpr size_t kWithoutStorage = quorum::kZones;
+
+  std::array<absl::Duration, kWithoutStorage + 1> delays = {};
+  std::array<size_t, kComputes> of_computes = {};
+};
+
 // A fault that the volume must tolerate for any time.
 enum class LastingFault {
   kDiskFilled,
@@ -85,6 +94,7 @@ struct Plan {
   int max_lost = 2;     // of them with a lost disk
   absl::Duration day;
   LinkPlan link;
+  ZonePlan zones;
   StreamPlan stream;
   DiskPlan disk;
   int limping_node = -1;
@@ -101,6 +111,8 @@ struct Plan {
 
 Plan DrawPlan(Prng* rng, const RegionChoice& regions, bool has_many_groups = false,
               bool has_fleet = false);
+// Changes a plan so that, in most runs, zones are apart and small batches overlap.
+void DrawDistantZones(Prng own, Plan* plan);
 // Changes a plan so that readers watch the writer, with timeouts in the product's proportions.
 void PlanStallDrill(Plan* plan);
 // Changes a plan so that its only faults are lost ends of logs, in half of the runs beyond the

@@ -1,6 +1,8 @@
 // See day.h. The world is built, founded and struck; evening.cc has the end.
 #include "tests/simulation/run/day.h"
 
+#include <algorithm>
+#include <array>
 #include <utility>
 
 #include "tests/simulation/repair/triple_loss.h"
@@ -10,11 +12,12 @@ namespace {
 
 constexpr ReaderNo kReaders = 2;
 constexpr size_t kMaxProcesses = 16, kMaxProcessesOfLarge = 32;
+constexpr std::array kZoneNames = {"az1", "az2", "az3"};
 
 // Two in each of three zones: the six that a volume is founded on.
 std::vector<volume::Member> Members() {
   std::vector<volume::Member> members;
-  for (const char* zone : {"az1", "az2", "az3"}) {
+  for (const char* zone : kZoneNames) {
     for (const char* node : {"a", "b"}) members.push_back({Text(zone, "-", node), zone});
   }
   return members;
@@ -23,7 +26,7 @@ std::vector<volume::Member> Members() {
 // And a spare in each.
 std::vector<volume::Member> AllNodes() {
   std::vector<volume::Member> nodes = Members();
-  for (const char* zone : {"az1", "az2", "az3"}) nodes.push_back({Text(zone, "-c"), zone});
+  for (const char* zone : kZoneNames) nodes.push_back({Text(zone, "-c"), zone});
   return nodes;
 }
 
@@ -44,6 +47,7 @@ std::optional<LastingFault> LastingFaultOf(uint64_t seed, const RunOptions& opti
 
 Plan PlanFor(uint64_t seed, Prng* rng, const RunOptions& options) {
   Plan plan = DrawPlan(rng, options.regions, options.has_many_groups, options.has_fleet);
+  if (options.has_distant_zones) DrawDistantZones(Prng(rng->Next()), &plan);
   if (options.has_records) DrawRecords(Prng(rng->Next()), &plan);
   if (options.drills_stalls) PlanStallDrill(&plan);
   if (options.damages_ends) DrawDamagedEnds(Prng(rng->Next()), &plan);
@@ -83,6 +87,7 @@ Day::Day(uint64_t seed, bool is_verbose, const RunOptions& options)
         std::make_unique<SimFleet>(SimFleet::World{&sim_, &network_, &plan_, &checks_, &nodes_});
   }
   BuildComputes();
+  if (options.has_distant_zones) SeparateZones();
   std::vector<StorageHost*> nodes;
   for (const auto& node : nodes_) {
     nodes.push_back(node.get());
@@ -174,6 +179,27 @@ void Day::PlanLinks(size_t processes) {
   for (uint32_t from = 1; from <= processes; ++from) {
     for (uint32_t to = 1; to <= processes; ++to) {
       network_.plan(ProcessId(from), ProcessId(to)) = plan_.link;
+    }
+  }
+}
+
+void Day::SeparateZones() {
+  std::vector<std::pair<ProcessId, size_t>> zones;
+  zones.reserve(nodes_.size() + computes_.size() + readers_.size());
+  for (const auto& node : nodes_) {
+    zones.emplace_back(node->process(),
+                       std::ranges::find(kZoneNames, node->member().zone) - kZoneNames.begin());
+  }
+  for (size_t i = 0; i < computes_.size(); ++i) {
+    zones.emplace_back(computes_[i]->process(), plan_.zones.of_computes[i]);
+  }
+  for (size_t i = 0; i < readers_.size(); ++i) zones.emplace_back(readers_[i]->process(), i);
+  for (const auto& [from, from_zone] : zones) {
+    for (const auto& [to, to_zone] : zones) {
+      if (from_zone == to_zone) continue;
+      const absl::Duration delay = plan_.zones.delays[from_zone] + plan_.zones.delays[to_zone];
+      network_.plan(from, to).delay_low += delay;
+      network_.plan(from, to).delay_high += delay;
     }
   }
 }

@@ -41,6 +41,7 @@ class Day {
   void BuildComputes();
   void BuildSqlClients();
   void PlanLinks(size_t processes);
+  void SeparateZones();
   void Morning();
   // Every process ends: its shells are taken down.
   void Night();

@@ -16,6 +16,7 @@ struct RunOptions {
   bool is_twice = false;  // each seed twice, with equal traces
   RegionChoice regions;
   bool has_many_groups = false;
+  bool has_distant_zones = false;
   bool has_no_journal = false;
   bool damages_ends = false;
   bool has_rebuilds = false;
