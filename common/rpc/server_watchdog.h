@@ -4,11 +4,14 @@
 // Make one in main(), after PrepareServerProcess() and before the threads that it is to watch.
 #pragma once
 
+#include <map>
 #include <string>
 
 #include "absl/time/time.h"
+#include "common/rpc/own_threads.h"
 #include "common/run/periodic_task.h"
 #include "common/run/stuck_detector.h"
+#include "common/run/watchdog.h"
 
 namespace sextant::rpc {
 
@@ -24,9 +27,12 @@ class ServerWatchdog {
   explicit ServerWatchdog(WatchdogOptions options = {});
 
  private:
+  void SampleThreads();
   absl::Duration Check();
 
   const WatchdogOptions options_;
+  std::map<int, OwnThread> threads_;
+  std::map<int, run::WatchedThread> watched_;
   run::StuckDetector detector_;
   run::PeriodicTask task_;  // last: it uses the others
 };

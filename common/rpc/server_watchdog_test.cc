@@ -19,6 +19,8 @@
 #include <functional>
 #include <future>
 #include <list>
+#include <map>
+#include <optional>
 #include <string>
 
 #include "common/base/check.h"
@@ -141,6 +143,27 @@ TEST_F(WatchdogTest, TheThreadThatSamplesIsNoSignOfLoad) {
   const std::map<int, OwnThread> threads = ReadOwnThreads();
   EXPECT_FALSE(threads.empty());
   EXPECT_FALSE(threads.contains(gettid()));
+}
+
+TEST_F(WatchdogTest, ARefreshReadsAStateOnlyAfterItsThreadHasComeToRest) {
+  using State = run::ThreadSample::State;
+  std::map<int, OwnThread> threads = ReadOwnThreads();
+  std::atomic<int> id = 0;
+  std::atomic<bool> spins = true;
+  const auto state = [&]() -> std::optional<State> {
+    threads = RefreshOwnThreads(threads);
+    return threads.contains(id) ? std::optional(threads.at(id).sample.state) : std::nullopt;
+  };
+  run::Thread thread("spinner", [&] {
+    while (spins) id = gettid();
+    block_();
+  });
+  EXPECT_TRUE(Await([&] { return state() == State::kUnknown; }));
+  spins = false;
+  EXPECT_TRUE(Await([&] { return state() == State::kSleeping; }));
+  release_.set_value();
+  thread.join();
+  EXPECT_TRUE(Await([&] { return !state().has_value(); }));
 }
 
 class EndOfProcessTest : public ::testing::Test {

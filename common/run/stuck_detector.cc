@@ -51,12 +51,15 @@ std::optional<absl::Duration> StuckDetector::Charge(const ThreadSample& before,
   const bool has_run = ran > absl::ZeroDuration();
   if (now.beats != before.beats) return std::nullopt;
   if (!now.beats.has_value()) {
-    const bool stays_stopped =
-        before.state == SampleState::kStopped && now.state == SampleState::kStopped && !has_run;
+    // A thread has to run in order to stop, so one that has not run was already stopped.
+    const bool was_stopped =
+        before.state == SampleState::kStopped || before.state == SampleState::kUnknown;
+    const bool stays_stopped = was_stopped && now.state == SampleState::kStopped && !has_run;
     return stays_stopped ? std::optional(interval_) : std::nullopt;
   }
   switch (now.state) {
     case SampleState::kRunnable:
+    case SampleState::kUnknown:
       return ran;
     case SampleState::kInDiskWait:  // a thread that also runs is slowed down, for example by paging
       return has_run ? ran : interval_;

@@ -13,7 +13,8 @@
 namespace sextant::run {
 
 struct ThreadSample {
-  enum class State : uint8_t { kSleeping, kRunnable, kInDiskWait, kStopped };
+  // kUnknown: the thread has run since the last sample, and its state was not read.
+  enum class State : uint8_t { kSleeping, kRunnable, kInDiskWait, kStopped, kUnknown };
 
   State state = State::kSleeping;
   absl::Duration cpu_time = {};        // since the thread started

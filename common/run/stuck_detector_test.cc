@@ -90,6 +90,13 @@ TEST_F(StuckDetectorTest, LongWorkIsStuckOnlyIfItsThreadStaysStopped) {
   EXPECT_EQ(Sample(30, kOther), 0);
 }
 
+TEST_F(StuckDetectorTest, AStopCountsFromTheSampleThatDidNotReadTheState) {
+  threads_[kOther].state = State::kUnknown;
+  EXPECT_EQ(Sample(5, kOther), 0);
+  threads_[kOther].state = State::kStopped;
+  EXPECT_EQ(Sample(3, kOther), 3);
+}
+
 TEST_F(StuckDetectorTest, AThreadThatHasEndedIsForgotten) {
   EXPECT_EQ(Sample(4), 3);
   threads_.erase(kLoop);

@@ -108,7 +108,10 @@ void Watched::Beat() const {
 }
 
 Instant Watched::NextBeat() const {
-  return is_watching && !is_simulated_ ? Now() + kBeatInterval : Instant::Max();
+  if (!is_watching || is_simulated_) return Instant::Max();
+  // All idle threads beat at the same instants, so that they share one wake-up of the processor.
+  const Instant now = Now();
+  return now + (kBeatInterval - (now - Instant()) % kBeatInterval);
 }
 
 void ForbidWaitsInCallbacks() { forbids_waits = true; }
