@@ -13,6 +13,7 @@
 
 #include "common/base/node_address.h"
 #include "common/rpc/expectation.h"
+#include "common/rpc/on_demand_channel.h"
 #include "common/rpc/ping_timeout.h"
 #include "common/rpc/steady_waits.h"
 #include "common/rpc/tls.h"
@@ -100,12 +101,13 @@ std::string LoginFor(const std::string& address) {
 namespace {
 
 constexpr int kUnlimited = -1;
+constexpr int kOnDemandIdleMs = 5000;
 
 std::shared_ptr<grpc::Channel> MakeWithLimit(const std::string& address,
                                              const ChannelOptions& options, int max_received_bytes,
-                                             Metadata metadata = {}) {
+                                             Metadata metadata = {},
+                                             grpc::ChannelArguments args = {}) {
   LinkSteadyWaits();
-  grpc::ChannelArguments args;
   args.SetMaxReceiveMessageSize(max_received_bytes);
   args.SetMaxSendMessageSize(kMaxMessageBytes);
   args.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, options.keepalive_interval_ms);
@@ -141,6 +143,12 @@ std::shared_ptr<grpc::Channel> MakeWithLimit(const std::string& address,
 std::shared_ptr<grpc::Channel> MakeChannel(const std::string& address,
                                            const ChannelOptions& options) {
   return MakeWithLimit(address, options, kMaxMessageBytes);
+}
+
+std::shared_ptr<grpc::Channel> MakeOnDemandChannel(const std::string& address) {
+  grpc::ChannelArguments args;
+  args.SetInt(GRPC_ARG_CLIENT_IDLE_TIMEOUT_MS, kOnDemandIdleMs);
+  return MakeWithLimit(address, {}, kMaxMessageBytes, {}, args);
 }
 
 std::shared_ptr<grpc::Channel> MakeWriterChannel(const std::string& address,

@@ -9,17 +9,19 @@
 #include <string>
 #include <utility>
 
-#include "common/rpc/channel.h"
+#include "common/rpc/on_demand_channel.h"
 #include "sextant/v1/storage.grpc.pb.h"
 
 namespace sextant::compute {
 
 class PeerChannels {
  public:
+  // Pages travel outside gRPC, so most of these have calls only while the volume opens.
   struct Stubs {
     const std::string address;
-    const std::shared_ptr<grpc::Channel> channel = rpc::MakeChannel(address);  // of `control`
-    v1::StorageService::Stub control{channel}, reads{rpc::MakeChannel(address)};
+    const std::shared_ptr<grpc::Channel> channel =
+        rpc::MakeOnDemandChannel(address);  // of `control`
+    v1::StorageService::Stub control{channel}, reads{rpc::MakeOnDemandChannel(address)};
   };
 
   // `locate`: as in GrpcPeerOptions. `opened` is told the address of new connections.
