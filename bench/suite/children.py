@@ -9,8 +9,8 @@ import random
 import signal
 import subprocess
 import time
-from collections.abc import Callable, Mapping, Sequence
-from typing import Any
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from typing import IO, Any
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
@@ -66,6 +66,31 @@ def run(command: Sequence[object], timeout: float, env: Mapping[str, str] | None
     return out
 
 
+@contextlib.contextmanager
+def started(command: Sequence[object], errors: IO[str] | None = None) -> Iterator[subprocess.Popen[str]]:
+    """A program that runs during the `with`, with pipes as its standard input and output."""
+    with subprocess.Popen([str(word) for word in command], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                          stderr=errors, text=True, start_new_session=True) as child:
+        try:
+            yield child
+        finally:
+            end(child)
+
+
+def metrics(node: Mapping[str, Any]) -> list[str]:
+    try:
+        with contextlib.closing(http.client.HTTPConnection(node["metrics"], timeout=30)) as connection:
+            connection.request("GET", "/metrics")
+            return connection.getresponse().read().decode().splitlines()
+    except OSError as error:
+        raise Failed(f"no metrics from {node['name']}: {error}") from None
+
+
+def metric(lines: Sequence[str], name: str) -> float:
+    """The sum over its labels."""
+    return sum(float(line.split()[-1]) for line in lines if line.startswith((f"{name} ", f"{name}{{")))
+
+
 def storage_nodes(nodes: Mapping[str, Any]) -> list[Any]:
     return [node for name, node in nodes.items() if name.startswith("az")]
 
@@ -108,19 +133,23 @@ class Tools:
         self.sextant(folder, "cluster", "up", *size, *options, env=env)
         return str(self.nodes(folder)["writer"]["listen"])
 
+    @contextlib.contextmanager
+    def cluster(self, name: str, *options: str, env: Mapping[str, str] | None = None) -> Iterator[pathlib.Path]:
+        """The folder of a cluster that is removed after the `with`."""
+        folder = self.work / name
+        try:
+            self.cluster_up(folder, *options, env=env)
+            yield folder
+        finally:
+            self.cluster_gone(folder)
+
     def sextant(self, folder: str | os.PathLike[str], *words: str, env: Mapping[str, str] | None = None) -> str:
         """Runs the command for the cluster in `folder`."""
         return run([self.binary("sextant"), *words, "--dir", folder], 300, env)
 
     def storage_metrics(self, folder: str | os.PathLike[str], name: str) -> list[float]:
         """That metric of each storage node, summed over its labels."""
-        sums = []
-        for node in storage_nodes(self.nodes(folder)):
-            with contextlib.closing(http.client.HTTPConnection(node["metrics"], timeout=30)) as connection:
-                connection.request("GET", "/metrics")
-                lines = connection.getresponse().read().decode().splitlines()
-            sums.append(sum(float(line.split()[-1]) for line in lines if line.startswith((f"{name} ", f"{name}{{"))))
-        return sums
+        return [metric(metrics(node), name) for node in storage_nodes(self.nodes(folder))]
 
     def mysql_address(self, folder: str | os.PathLike[str]) -> list[str]:
         """Host and port at which the writer of that cluster speaks MySQL's protocol."""

@@ -3,7 +3,6 @@
 import contextlib
 import json
 import pathlib
-import subprocess
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
@@ -101,17 +100,22 @@ class Comparison:
 
     @contextlib.contextmanager
     def postgres(self, condition: Condition) -> Iterator[str]:
-        """One standby is in the primary's zone, and two are in each other zone."""
         peer = self.tools.peer("postgres")
         peer.env["SETTINGS"] = condition.postgres or ""
         with contextlib.ExitStack() as stack:
-            if zones := condition.zones:
-                second, third = peer.port + 10, peer.port + 11
-                peer.env["UPSTREAM_PORTS"] = f"{peer.port} {second} {second} {third} {third}"
-                for port, latency in ((second, zones.second), (third, zones.third)):
-                    relay = subprocess.Popen(
-                        [self.tools.binary("sextant"), "region", "relay", "--latency", latency,
-                         "--jitter", zones.jitter, "--link", f"{peer.host}:{port}={peer.host}:{peer.port}"],
-                        stdin=subprocess.DEVNULL, text=True, start_new_session=True)
-                    stack.callback(children.end, relay)
+            if condition.zones:
+                stack.enter_context(relays(self.tools, peer, condition.zones))
             yield stack.enter_context(peer)
+
+
+@contextlib.contextmanager
+def relays(tools: children.Tools, postgres: children.Peer, zones: Zones) -> Iterator[None]:
+    """One standby is in the primary's zone, and two are in each other zone."""
+    second, third = postgres.port + 10, postgres.port + 11
+    postgres.env["UPSTREAM_PORTS"] = f"{postgres.port} {second} {second} {third} {third}"
+    with contextlib.ExitStack() as stack:
+        for port, latency in ((second, zones.second), (third, zones.third)):
+            stack.enter_context(children.started(
+                [tools.binary("sextant"), "region", "relay", "--latency", latency, "--jitter", zones.jitter,
+                 "--link", f"{postgres.host}:{port}={postgres.host}:{postgres.port}"]))
+        yield

@@ -27,6 +27,13 @@ def settle(at: str) -> None:
         raise children.Failed("the synchronous standbys do not catch up")
 
 
+def rate_of(output: str) -> float:
+    found = re.search(r"^tps = ([0-9.]+)", output, re.MULTILINE)
+    if found is None:
+        raise children.Failed("pgbench printed no rate")
+    return float(found[1])
+
+
 @dataclass
 class Pgbench:
     tools: children.Tools
@@ -51,20 +58,17 @@ class Pgbench:
         seconds = max(1, round(self.seconds))
         out = children.run(["pgbench", "-nN", "-M", "prepared", "-c", clients, "-T", seconds, at], timeout)
         settle(at)
-        found = re.search(r"^tps = ([0-9.]+)", out, re.MULTILINE)
-        if found is None:
-            raise children.Failed("pgbench printed no rate")
-        return float(found[1])
+        return rate_of(out)
 
     @contextlib.contextmanager
-    def attached(self) -> Iterator[str]:
+    def attached(self, *cluster_options: str) -> Iterator[str]:
         """The connection string of a server with the peer's settings, whose commits are protected."""
         folder, log = self.tools.work / "pgbench", self.tools.work / "attach.log"
         primary = self.tools.peer("postgres")
         primary.folder, primary.env = self.tools.work / "attached", {"ALONE": "1"}
         with contextlib.ExitStack() as stack:
             stack.callback(self.tools.cluster_gone, folder)
-            self.tools.cluster_up(folder, "--engine", "raw")
+            self.tools.cluster_up(folder, "--engine", "raw", *cluster_options)
             at = stack.enter_context(primary)
             psql(at, "ALTER SYSTEM SET synchronous_standby_names = 'sextant_main'", "SELECT pg_reload_conf()")
             attach = subprocess.Popen([self.tools.binary("sextant"), "postgres", "attach", at, "--dir", folder],

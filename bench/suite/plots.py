@@ -1,6 +1,7 @@
 """The plots of a full run, as SVG, by gnuplot (gnuplot-nox)."""
 
 import subprocess
+import sys
 
 SYSTEMS = [("sextant", "Sextant"), ("postgres", "PostgreSQL, ANY 3 of 5"), ("mariadb", "MariaDB, semi-sync"),
            ("etcd", "etcd, 6 members")]
@@ -70,12 +71,10 @@ def steady_scripts(series):
 
 
 def draw(named_scripts, folder):
-    """The files that were drawn, in `folder`; none where there is no gnuplot."""
-    drawn = []
+    """The plots that are in `folder` afterwards. Without gnuplot, those of an earlier run stay."""
     for name, text in named_scripts.items():
         try:
             subprocess.run(["gnuplot"], input=text, text=True, cwd=folder, check=True, timeout=60, capture_output=True)
-        except (OSError, subprocess.SubprocessError):
-            continue
-        drawn.append(name)
-    return drawn
+        except (OSError, subprocess.SubprocessError) as error:
+            print(f"warning: {name} is not updated: {error}", file=sys.stderr)
+    return [name for name in named_scripts if (folder / name).exists()]

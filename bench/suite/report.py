@@ -1,18 +1,30 @@
 #!/usr/bin/env python3
-"""bench/results/README.md from full.json, core.json, steady.json and memory.json: what was reached, goal by goal, and the figures behind it.
+"""bench/results/README.md from the JSON files beside it: what was reached, goal by goal, and the figures behind it.
 
     bench/suite/report.py [FOLDER]    writes the page and the plots anew (bench/results)
 """
 
+import functools
 import json
 import pathlib
 import sys
 
+import control
+import distance
 import goals
+import paths
 import plots
 import steady_report
 from figures import Figures
 from goals import number
+
+# Each of these steps has a file and a section of its own, and its name is the first part of its figures' names.
+SEPARATE_STEPS = {
+    **{f"control-{load}": (f"The cost of collection for {load}", functools.partial(control.tables, load))
+       for load in control.LOADS},
+    "distance": ("Distant zones", distance.tables),
+    "paths": ("Round trips of each path", paths.tables),
+}
 
 
 def last_number(name):
@@ -115,14 +127,14 @@ def steady_section(run, folder):
             *(f"![{plot.removesuffix('.svg')}]({plot})" for plot in drawn), ""]
 
 
-def page(run, plots, memory=None, core=None, steady=()):
+def page(run, plots, memory=None, core=None, sections=()):
     """`core`: a run of `make bench-core`, which is shown where it is the newer one."""
     figures = Figures(run["rounds"], run["figures"])
     parts = [
         "# Speed, measured", "",
         "Made by `make bench-full`; do not edit. [bench/README.md](../README.md) says what each figure is. Ratios are medians of the",
         "rounds' ratios, each between measurements of the same round; figures are medians of the rounds.", "",
-        *machine_lines(run), "", *steady, *core_section(core if core and core["when"] >= run["when"] else run), "## Goals", "", goals.table(goals.judge(figures)), "",
+        *machine_lines(run), "", *sections, *core_section(core if core and core["when"] >= run["when"] else run), "## Goals", "", goals.table(goals.judge(figures)), "",
         *(f"![{plot.removesuffix('.svg')}]({plot})" for plot in plots), "",
         *([memory_table(memory), ""] if memory else []), *details(figures),
     ]
@@ -155,8 +167,13 @@ def write(folder):
         return
     drawn = plots.draw(plots.scripts(Figures(run["rounds"], run["figures"])), folder)
     steady = load(folder / "steady.json")
+    sections = steady_section(steady, folder) if steady else []
+    for step, (title, tables) in SEPARATE_STEPS.items():
+        if part := load(folder / f"{step}.json"):
+            sections += [f"## {title}", "", machine_lines(part)[0], "",
+                         tables(Figures(part["rounds"], part["figures"]).median, number), ""]
     (folder / "README.md").write_text(page(run, drawn, load(folder / "memory.json"), load(folder / "core.json"),
-                                           steady_section(steady, folder) if steady else ()))
+                                           sections))
 
 
 if __name__ == "__main__":

@@ -2,7 +2,7 @@
 """Measures Sextant beside the floors of this machine and its peers, and says which goals are met.
 
     make bench         one short round, without peers: the table on the terminal, figures in build/bench-out
-    make bench-core    the commit path, uncached reads and the steady state, beside PostgreSQL; writes bench/results
+    make bench-core    the commit path, distance, uncached reads and the steady state; writes bench/results
     make bench-full    rounds of everything, by turns; writes bench/results
 
 Every step has a time limit; what was started is ended by its process id, also on SIGINT and SIGTERM. When the
@@ -91,7 +91,7 @@ class Suite:
             self.series[name] = counters["by_second"]
         shown = [f"{counter} {goals.number(counters[counter])}" for counter in
                  ("p50_us", "p99_us", "per_second", "misses", "lag_p99_ms", "recovery_ms", "us_per_page", "seconds", "sqlite3_s",
-                  "cpu_s_per_GB", "cpu_percent", "replaced_s", "log_kept_MiB") if counter in counters]
+                  "cpu_s_per_GB", "cpu_percent", "replaced_s", "log_kept_MiB", "kept") if counter in counters]
         self.say(f"        {name}: {', '.join(shown)}")
 
     def wanted(self):
@@ -144,25 +144,35 @@ class Suite:
         }
 
 
+def file_of(name, kind):
+    """Some steps have a file of their own, so that a run of only those steps replaces nothing else."""
+    step = name.split("/")[0]
+    if step == "lasting" or name == steady_report.FLOOR:
+        return "steady"
+    return step if step in report.SEPARATE_STEPS else kind
+
+
 def write(result, options):
-    """The steady state has a file of its own, so that a run of only those steps replaces nothing else."""
     options.results.mkdir(parents=True, exist_ok=True)
     figures = Figures(options.rounds, result["figures"])
-    steady = {name: counters for name, counters in figures.values.items()
-              if name.startswith("lasting/") or name == steady_report.FLOOR}
-    others = {name: counters for name, counters in figures.values.items() if name not in steady}
-    for kind, part in (("steady", {"figures": steady}), (options.kind, {"figures": others, "series": {}})):
-        if part["figures"]:
-            path = options.results / f"{kind}.json"
-            path.write_text(json.dumps(result | part, indent=1, sort_keys=True) + "\n")
-            print(f"figures: {path}", file=sys.stderr)
+    files = {}
+    for name, counters in figures.values.items():
+        files.setdefault(file_of(name, options.kind), {})[name] = counters
+    for file, values in files.items():
+        path = options.results / f"{file}.json"
+        part = {"figures": values, "series": result["series"] if file == "steady" else {}}
+        path.write_text(json.dumps(result | part, indent=1, sort_keys=True) + "\n")
+        print(f"figures: {path}", file=sys.stderr)
     if not options.short:
         report.write(options.results)
-    if steady:
+    if "steady" in files:
         print(steady_report.tables(figures.median, goals.number), end="\n\n")
-    if others and not options.short:
+    for step, (_, tables) in report.SEPARATE_STEPS.items():
+        if step in files:
+            print(tables(figures.median, goals.number), end="\n\n")
+    if options.kind in files and not options.short:
         print(goals.core_table(figures), end="\n\n")
-    if others and not options.core:
+    if options.kind in files and not options.core:
         print(goals.table(goals.judge(figures)))
     for note in result["notes"]:
         print(f"- {note}")

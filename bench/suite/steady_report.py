@@ -31,26 +31,20 @@ class Goal:
         divisor = median(*self.to) if self.to else 1
         return value / divisor if value is not None and divisor else None
 
-    def outcome(self, value: float | None) -> str:
-        if value is None:
-            return "not measured"
-        sign = 1 if self.aim > self.must else -1
-        if sign * value < sign * self.must:
-            return "**missed**"
-        return "aim met" if sign * value >= sign * self.aim else "must met"
 
-
-def kept_rate(load: str, must: float, aim: float) -> Goal:
-    return Goal(load, "rate, to that of the first 10 s", "per_second", must, aim,
-                (f"lasting/{load}", "first_per_second"))
+def outcome(value: float | None, must: float, aim: float) -> str:
+    if value is None:
+        return "not measured"
+    sign = 1 if aim > must else -1
+    if sign * value < sign * must:
+        return "**missed**"
+    return "aim met" if sign * value >= sign * aim else "must met"
 
 
 GOALS = [
-    kept_rate("records", 0.55, 0.75),
     Goal("records", "rate, to that of the baseline", "per_second", 1.8, 2.5,
          ("lasting/records-baseline", "per_second")),
     Goal("records", "bytes written per byte, over the run", "written_per_byte", 3.0, 2.5),
-    kept_rate("upserts", 0.85, 0.95),
     Goal("large-records", "rate, to the floor for bytes", "bytes_per_second", 0.30, 0.45, (FLOOR, "bytes_per_second")),
     *(Goal(load, "slowest second, to the mean", "slowest_per_second", 0.4, 0.7, (f"lasting/{load}", "per_second"))
       for load in ("records", "upserts", "large-records")),
@@ -64,7 +58,7 @@ def table(titles: Sequence[str], rows: Sequence[Sequence[str]]) -> str:
 
 def tables(median: Median, shown: Callable[[float | None], str]) -> str:
     judged = [[LOADS[goal.load], goal.measure, shown(goal.must), shown(goal.aim), shown(goal.measured(median)),
-               goal.outcome(goal.measured(median))] for goal in GOALS]
+               outcome(goal.measured(median), goal.must, goal.aim)] for goal in GOALS]
     details = [[title, *(shown(median(f"lasting/{load}", counter)) for _, counter in COLUMNS)]
                for load, title in LOADS.items() if median(f"lasting/{load}", "per_second") is not None]
     return "\n\n".join([table(["load", "measure", "must", "aim", "measured", ""], judged),

@@ -6,7 +6,10 @@ from collections import namedtuple
 
 import children
 import conditions
+import control
+import distance
 import journaled_disk
+import paths
 import pgbench
 import records
 import round_trips
@@ -31,6 +34,7 @@ CORE_APPENDS = "^append/clients:(1|256)/"
 BULK_ROWS = 1_000_000
 BULK_TABLE = "create table bulk (id integer primary key, name varchar(40), city varchar(40), amount double precision)"
 VOLUME_MIB = 2048
+CONTROL_TIME_FACTOR = 16  # of the time of one measurement
 CATCH_UP_SECONDS = 60  # MariaDB's replicas are waited for no longer
 
 
@@ -145,6 +149,15 @@ class Round:
         comparison = conditions.Comparison(self.tools, self.take, self.times.seconds, self.times.warmup)
         return lambda timeout: comparison.run(chosen, timeout)
 
+    def by_turns(self, run):
+        seconds = max(1, round(self.times.seconds / distance.TURNS))
+        return lambda timeout: run(distance.Loads(self.tools, seconds, timeout), self.take)
+
+    def control(self, load):
+        seconds = CONTROL_TIME_FACTOR * self.times.seconds
+        return Step(f"control-{load}", 2 * seconds + 20, True,
+                    lambda timeout: control.run(self.tools, self.take, load, seconds, timeout))
+
     def scale(self, measure):
         measured = scale.Scale(self.tools, self.take)
         return lambda _: measured.run(lambda: measure(measured))
@@ -211,6 +224,9 @@ def core_steps_of(round_):
         Step("large", 125, True, round_.compare([conditions.LARGE_WITH_FILE, conditions.LARGE])),
         Step("scan", 150, True, round_.scale(lambda measured: measured.stored_pages(VOLUME_MIB))),
         Step("ext4-journal", 40, True, round_.ext4_journal),
+        Step("distance", 120, True, round_.by_turns(distance.run)),
+        Step("paths", 90, True, round_.by_turns(paths.run)),
+        *(round_.control(load) for load in control.LOADS),
         *steady_steps_of(round_),
     ]
 

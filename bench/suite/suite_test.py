@@ -4,11 +4,14 @@
 import unittest
 
 import children
+import control
+import distance
 import figures
 import goals
 import memory
 import report
 import round_trips
+import run as suite
 import steady
 import steady_report
 import sysbench
@@ -137,11 +140,46 @@ class SteadyTest(unittest.TestCase):
                          {"log_before_MiB": 6, "log_MiB": 9})
 
     def test_goals_are_judged_in_the_direction_of_their_aim(self):
-        made = run_of({"lasting/records": {"per_second": [60] * 3, "first_per_second": [100] * 3,
-                                           "written_per_byte": [3.1] * 3},
+        made = run_of({"lasting/records": {"per_second": [60] * 3, "written_per_byte": [3.1] * 3},
+                       "lasting/records-baseline": {"per_second": [30] * 3},
                        "lasting/paced-pages": {"p99_us": [15000] * 3}})
-        outcomes = [goal.outcome(goal.measured(made.median)) for goal in steady_report.GOALS]
-        self.assertEqual(outcomes[:3] + outcomes[-1:], ["must met", "not measured", "**missed**", "aim met"])
+        outcomes = [steady_report.outcome(goal.measured(made.median), goal.must, goal.aim)
+                    for goal in steady_report.GOALS]
+        self.assertEqual(outcomes[:3] + outcomes[-1:], ["must met", "**missed**", "not measured", "aim met"])
+
+
+class ControlTest(unittest.TestCase):
+    def turns(self, rates, logs, rounds=0):
+        states = [control.Storage(100 * number, log, rounds=rounds) for number, log in enumerate(logs)]
+        return [control.Turn(*turn) for turn in zip(rates, states, states[1:])]
+
+    def table(self, logs, control_rounds=0):
+        made = figures.Figures(1)
+        controls = self.turns([200, 100, 100, 100], range(0, 500, 100), control_rounds)
+        made.add(0, "control-upserts/turns", control.figures_of(self.turns([200, 100, 40, 100], logs), controls, 3))
+        return control.tables("upserts", made.median, goals.number)
+
+    def test_only_turns_in_which_collection_keeps_pace_count(self):
+        self.assertIn("| 80 | 100 | 0.8 | 0.85 | 0.95 | **missed** |", self.table([0, 100, 200, 0, 100]))
+
+    def test_a_growing_or_shrinking_log_gets_no_verdict(self):
+        self.assertIn("no steady state", self.table([0, 50, 100, 150, 200]))
+        self.assertIn("no steady state", self.table([200, 150, 100, 50, 0]))
+
+    def test_a_control_that_collects_is_refused(self):
+        with self.assertRaises(children.Failed):
+            self.table([0] * 5, control_rounds=1)
+
+
+class DistanceTest(unittest.TestCase):
+    def test_a_rate_is_judged_against_the_lone_commit(self):
+        made = run_of({distance.name_of(load, 10, rate): {"p50_us": [p50] * 3}
+                       for load, rate, p50 in [("sql", 0, 10000), ("sql", 400, 16000), ("postgres", 400, 8000)]})
+        self.assertIn("| 16 | 2 | 1.6 | 1.15 | 1.05 | **missed** |", distance.tables(made.median, goals.number))
+
+    def test_its_figures_replace_no_others(self):
+        names = [distance.name_of("sql", 1, 0), "lasting/records", "steady/upsert/sextant/clients:64"]
+        self.assertEqual([suite.file_of(name, "core") for name in names], ["distance", "steady", "core"])
 
 
 class MemoryTest(unittest.TestCase):

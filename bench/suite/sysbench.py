@@ -20,11 +20,16 @@ def figures_of(output: str) -> dict[str, float]:
     return {"per_second": float(transactions[1]), "p50_us": 1000 * float(latency[1])}
 
 
-def call(address: Sequence[str], test: str, words: Sequence[str], timeout: float) -> str:
-    """What sysbench prints. `address`: host, port and database."""
+def command(address: Sequence[str], test: str, words: Sequence[str]) -> list[str]:
+    """`address`: host, port and database."""
     host, port, database = address
-    return children.run(["sysbench", test, "--db-driver=mysql", f"--mysql-host={host}", f"--mysql-port={port}",
-                         "--mysql-user=root", f"--mysql-db={database}", *words], timeout)
+    return ["sysbench", test, "--db-driver=mysql", f"--mysql-host={host}", f"--mysql-port={port}",
+            "--mysql-user=root", f"--mysql-db={database}", *words]
+
+
+def call(address: Sequence[str], test: str, words: Sequence[str], timeout: float) -> str:
+    """What sysbench prints."""
+    return children.run(command(address, test, words), timeout)
 
 
 def run(target: str, address: Sequence[str], times: Any, take: Callable[[str, dict[str, float]], None],
