@@ -49,13 +49,17 @@ class PageFetcher::Run : public std::enable_shared_from_this<Run> {
 
   void StartRound() {
     auto members = owner_.Rank(choice_, fetch_.complete());
+    std::unique_lock choosing(owner_.mutex_);
+    const bool asks_two = choice_.PairSlowProbe(&members, rpc::SteadyNow());
+    choosing.unlock();
     {
       std::lock_guard lock(mutex_);
       members_ = std::move(members);
       next_ = 0;
       answers_ = {};
     }
-    if (!AskNext(/*is_hedge=*/false)) EndRound();
+    if (!AskNext(/*is_hedge=*/false)) return EndRound();
+    if (asks_two) AskNext(/*is_hedge=*/true);
   }
 
  private:

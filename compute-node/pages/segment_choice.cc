@@ -28,6 +28,17 @@ std::vector<NodeIndex> SegmentChoice::Rank(std::vector<NodeIndex> complete, Inst
   return complete;
 }
 
+bool SegmentChoice::PairSlowProbe(std::vector<NodeIndex>* ranked, Instant now) const {
+  const auto fastest = std::ranges::min_element(*ranked, {}, [&](NodeIndex index) {
+    return std::tuple(nodes_[index.value()].failed_until > now, MeanLatency(index));
+  });
+  if (fastest == ranked->begin() || MeanLatency(ranked->front()) <= HedgeDelay(*fastest)) {
+    return false;
+  }
+  std::rotate(ranked->begin() + 1, fastest, fastest + 1);
+  return true;
+}
+
 absl::Duration SegmentChoice::HedgeDelay(NodeIndex index) const {
   const Node& node = nodes_[index.value()];
   if (node.mean == absl::ZeroDuration()) return options_.max_hedge;

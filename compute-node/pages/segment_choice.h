@@ -39,6 +39,9 @@ class SegmentChoice {
 
   // `complete`, in the order in which to ask. Nodes without a measure come first, failed ones last.
   std::vector<NodeIndex> Rank(std::vector<NodeIndex> complete, Instant now, Prng* prng) const;
+  // Returns whether to ask the first two of `ranked` at once, so that a read does not wait for the
+  // probe of a distant node. The fastest node then moves to the second place.
+  bool PairSlowProbe(std::vector<NodeIndex>* ranked, Instant now) const;
   // How long to wait for `node` before asking another as well.
   absl::Duration HedgeDelay(NodeIndex node) const;
 

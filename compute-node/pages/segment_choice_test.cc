@@ -49,6 +49,24 @@ TEST(SegmentChoice, ProbesOthersNowAndThen) {
   EXPECT_GT(first[NodeIndex(2)], 10);
 }
 
+TEST(SegmentChoice, AReadDoesNotWaitForTheProbeOfADistantNode) {
+  const NodeIndex fastest(0), near(1), distant(2);
+  SegmentChoice choice(3, NoProbes());
+  choice.Answered(fastest, absl::Microseconds(300));
+  choice.Answered(near, absl::Microseconds(600));
+  choice.Answered(distant, absl::Milliseconds(10));
+  std::vector<NodeIndex> ranked;
+  EXPECT_FALSE(choice.PairSlowProbe(&ranked, kNow));
+  ranked = {near, fastest, distant};
+  EXPECT_FALSE(choice.PairSlowProbe(&ranked, kNow));
+  ranked = {distant, near, fastest};
+  EXPECT_TRUE(choice.PairSlowProbe(&ranked, kNow));
+  EXPECT_EQ(ranked, (std::vector{distant, fastest, near}));
+  choice.Failed(fastest, kNow);
+  choice.Failed(near, kNow);
+  EXPECT_FALSE(choice.PairSlowProbe(&ranked, kNow));
+}
+
 TEST(SegmentChoice, AFailedNodeComesLastForAWhile) {
   Prng prng(1);
   SegmentChoice choice(3, NoProbes());
