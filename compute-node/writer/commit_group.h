@@ -3,8 +3,11 @@
 // A batch costs six network writes and six syncs, whatever it holds. While transactions queue for
 // the write lock, more commits are about to come, so the batch waits until the queue is empty.
 // A commit does not wait for a single transaction: that one is better run during the round trip.
+// Nor do many commits wait for a few more, because all clients would then move as one convoy, and
+// the writer would be idle during each round trip.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 
@@ -24,10 +27,11 @@ class CommitGroup {
       if (waiting < 2) return;
       is_open_ = true;
       deadline_ = now + max_delay_;
-      bytes_ = 0;
+      bytes_ = commits_ = 0;
     }
     bytes_ += bytes;
-    if (waiting == 0 || bytes_ >= kMaxBytes || now >= deadline_) is_open_ = false;
+    const bool has_many = ++commits_ >= std::max(kManyCommits, waiting / 2);
+    if (waiting == 0 || has_many || bytes_ >= kMaxBytes || now >= deadline_) is_open_ = false;
   }
   // The group may be waiting for a transaction that takes long, or writes nothing.
   void Tick(Instant now) {
@@ -44,11 +48,13 @@ class CommitGroup {
  private:
   // Sharing a batch saves a larger one little.
   static constexpr uint64_t kMaxBytes = 64 << 10;
+  static constexpr size_t kManyCommits = 24;
 
   const absl::Duration max_delay_;
   Instant deadline_;
   bool is_open_ = false;
   uint64_t bytes_ = 0;
+  size_t commits_ = 0;
 };
 
 }  // namespace sextant::compute

@@ -41,6 +41,16 @@ TEST_F(CommitGroupTest, LaterCommitsDoNotMoveTheDeadline) {
   EXPECT_FALSE(group_.is_open());
 }
 
+TEST_F(CommitGroupTest, ManyCommitsWaitOnlyForALongQueue) {
+  const auto commits_in_group = [this](size_t waiting) {
+    int commits = 0;
+    for (; commits == 0 || group_.is_open(); ++commits) group_.Add(100, waiting, AtMs(0));
+    return commits;
+  };
+  EXPECT_EQ(commits_in_group(200), 100);
+  EXPECT_EQ(commits_in_group(40), 24);
+}
+
 TEST_F(CommitGroupTest, MuchRedoLeavesAtOnce) {
   group_.Add(40'000, 9, AtMs(0));
   EXPECT_TRUE(group_.is_open());
