@@ -102,8 +102,9 @@ ByteRange UpToMemory(uint64_t least) {
   return {least, std::max(least, memory / kMiB * kMiB)};
 }
 
-args::Option* AddByteSize(args::Command* app, const std::string& name, uint64_t* bytes,
-                          const std::string& description, ByteRange range) {
+template <typename Size>
+static args::Option* AddSize(args::Command* app, const std::string& name, Size* bytes,
+                             const std::string& description, ByteRange range) {
   auto parse = [bytes, name, range](const std::string& text) {
     const absl::StatusOr<uint64_t> parsed = ParseByteSize(text);
     if (!parsed.ok()) args::Reject(name, std::string(View(parsed.status().message())));
@@ -113,9 +114,18 @@ args::Option* AddByteSize(args::Command* app, const std::string& name, uint64_t*
     }
     *bytes = *parsed;
   };
-  return app->add_option_function<std::string>(name, parse, description)
-      ->type_name("SIZE")
-      ->default_str(FormatByteSize(*bytes));
+  return app->add_option_function<std::string>(name, parse, description)->type_name("SIZE");
+}
+
+args::Option* AddByteSize(args::Command* app, const std::string& name, uint64_t* bytes,
+                          const std::string& description, ByteRange range) {
+  return AddSize(app, name, bytes, description, range)->default_str(FormatByteSize(*bytes));
+}
+
+args::Option* AddByteSize(args::Command* app, const std::string& name,
+                          std::optional<uint64_t>* bytes, const std::string& description,
+                          ByteRange range) {
+  return AddSize(app, name, bytes, description, range);
 }
 
 std::optional<int> ParseFlags(args::Command* app, int argc, const char* const* argv) {

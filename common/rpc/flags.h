@@ -51,6 +51,10 @@ ByteRange UpToMemory(uint64_t least = 0);
 // `range` has is a usage error that names it.
 args::Option* AddByteSize(args::Command* app, const std::string& name, uint64_t* bytes,
                           const std::string& description, ByteRange range = {});
+// The same for a size that has no default.
+args::Option* AddByteSize(args::Command* app, const std::string& name,
+                          std::optional<uint64_t>* bytes, const std::string& description,
+                          ByteRange range = {});
 
 // Adds --version and --config, then parses. A value: exit with it now (help and version print to
 // stdout and give 0, a usage error prints to stderr and gives kExitUsage). Call after all options

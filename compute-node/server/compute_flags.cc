@@ -26,11 +26,12 @@ void AddWriterFlags(args::Command* app, ComputeFlags* flags) {
                    rpc::UpToMemory());
   rpc::AddByteSize(app, "--max-retained-redo", &writer.max_retained_bytes,
                    "Redo kept in memory for members that are behind.", rpc::UpToMemory());
-  app->add_option("--max-batches-in-flight", writer.max_batches_in_flight,
-                  "Number of batches in flight below which a partly filled one is sent.")
+  app->add_option(
+         "--max-batches-in-flight", writer.max_batches_in_flight,
+         "Limit on the batches of a group that await their quorum [2 to 32, by their size].")
       ->check(args::Range(1, 1'000'000));
   rpc::AddByteSize(app, "--min-overlap", &writer.min_overlap_bytes,
-                   "Size from which a batch is sent while others are in flight.",
+                   "Size below which a batch waits for the quorum of all earlier ones [none].",
                    rpc::UpToMemory());
   rpc::AddByteSize(app, "--max-batch", &writer.max_batch_bytes, "Maximum size of a batch.",
                    rpc::UpToMemory());

@@ -227,7 +227,7 @@ void WriterVolume::FinishStep(WriterState::Lock lock, Effects* effects) {
 void WriterVolume::SettleWriter(Effects* effects) {
   Writer& writer = state_.writer();
   growth_.Advance(&effects->growth_answers);
-  WriterOutput& output = effects->writer_output = writer.TakeOutput();
+  WriterOutput& output = effects->writer_output = writer.TakeOutput(rpc::SteadyNow());
   for (WriterOutput::Send& send : output.sends) {
     (void)writer_send.Hit();
     streams_.Enqueue(std::move(send), &effects->sends);

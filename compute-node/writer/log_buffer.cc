@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/base/check.h"
+#include "common/quorum/quorum.h"
 
 namespace sextant::compute {
 namespace {
@@ -17,12 +18,22 @@ constexpr uint64_t kRecordOverheadBytes = 96;
 constexpr uint64_t kFullBatchBytes =
     log::kMaxBatchBytes - log::kMaxPayloadBytes - kRecordOverheadBytes;
 
+// A batch costs six sends and six syncs whatever it holds, so only a large one leaves out of turn.
+constexpr uint64_t kLargeBatchBytes = 8 << 10;
+constexpr int kMaxInFlightOutOfTurn = 2;
+constexpr int kMaxInFlight = 32;
+
+// The members in the writer's zone answer first, so turns follow the disks and not the distance.
+constexpr int kMembersPerTurn = quorum::kMembers / quorum::kZones;
+// This sets the pace when fewer members are near.
+constexpr absl::Duration kLongestTurn = absl::Milliseconds(2);
+
 }  // namespace
 
 LogBuffer::LogBuffer(const volume::Descriptor& volume, VolumeEpoch epoch, Lsn last_lsn,
                      const std::vector<Lsn>& pg_tails, Options options)
     : volume_(volume), epoch_(epoch), options_(options), last_lsn_(last_lsn) {
-  SEXTANT_CHECK(options.max_batches_in_flight > 0);
+  SEXTANT_CHECK(options.max_batches_in_flight.value_or(kMaxInFlight) > 0);
   options_.max_batch_bytes = std::min(options_.max_batch_bytes, kFullBatchBytes);
   for (Lsn tail : pg_tails) groups_.push_back({.last = tail, .last_sealed = tail});
 }
@@ -72,26 +83,32 @@ void LogBuffer::AddRecord(Group* group, PgId pg, const log::RecordHeader& header
   encoded_bytes_ += added;
 }
 
-bool LogBuffer::MaySeal(PgId pg) const {
+bool LogBuffer::MaySeal(PgId pg, Instant now) const {
   const Group& group = groups_[pg.value()];
   if (group.open.empty()) return false;
   if (group.in_flight.empty()) return true;
-  // A batch costs its six copies and their syncs whatever is in it: what would leave a small one
-  // does better to wait for those whose clients are about to come back.
-  const bool is_worth_it =
-      group.open.size() > 1 || group.open.front().body_bytes() >= options_.min_overlap_bytes;
-  return is_worth_it &&
-         group.in_flight.size() < static_cast<size_t>(options_.max_batches_in_flight);
+  const auto is_below = [&](int usual_limit) {
+    return std::ssize(group.in_flight) < options_.max_batches_in_flight.value_or(usual_limit);
+  };
+  const uint64_t large_bytes = options_.min_overlap_bytes.value_or(kLargeBatchBytes);
+  const bool is_large = group.open.size() > 1 || group.open.front().body_bytes() >= large_bytes;
+  if (is_large && is_below(kMaxInFlightOutOfTurn)) return true;
+  // Members slow a writer by delaying their answers, which works only while few bytes are in
+  // flight.
+  return !options_.min_overlap_bytes.has_value() && now >= group.next_turn &&
+         is_below(kMaxInFlight) && group.bytes_in_flight < options_.max_batch_bytes;
 }
 
-log::EncodedBatch LogBuffer::Seal(PgId pg, const log::BatchHeader& header) {
-  SEXTANT_CHECK(MaySeal(pg));
+log::EncodedBatch LogBuffer::Seal(PgId pg, const log::BatchHeader& header, Instant now) {
+  SEXTANT_CHECK(MaySeal(pg, now));
   Group& group = groups_[pg.value()];
   log::EncodedBatch batch = group.open.front().Seal(header);
   group.open.pop_front();
   SEXTANT_CHECK(batch.first_lsn > group.last_sealed) << "batches of a group are sealed in order";
   group.last_sealed = batch.last_lsn;
   group.in_flight.push_back({batch.last_lsn, batch.header.body_bytes});
+  group.bytes_in_flight += batch.header.body_bytes;
+  group.next_turn = now + kLongestTurn;
   return batch;
 }
 
@@ -99,11 +116,18 @@ log::EncodedBatch LogBuffer::SealHeartbeat(PgId pg, const log::BatchHeader& head
   return log::BatchBuilder(volume_.volume, pg).Seal(header);
 }
 
+void LogBuffer::Stored(PgId pg, absl::Span<const Lsn> scls) {
+  Group& group = groups_[pg.value()];
+  const auto has_all = [&group](Lsn scl) { return scl >= group.last_sealed; };
+  if (std::ranges::count_if(scls, has_all) >= kMembersPerTurn) group.next_turn = Instant::Min();
+}
+
 void LogBuffer::QuorumReached(PgId pg, Lsn pgcl) {
   Group& group = groups_[pg.value()];
   while (!group.in_flight.empty() && group.in_flight.front().last <= pgcl) {
     SEXTANT_CHECK(unacked_bytes_ >= group.in_flight.front().bytes);
     unacked_bytes_ -= group.in_flight.front().bytes;
+    group.bytes_in_flight -= group.in_flight.front().bytes;
     group.in_flight.pop_front();
   }
 }

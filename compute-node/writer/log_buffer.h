@@ -1,19 +1,20 @@
 // LogBuffer: turns mini-transactions into batches, one open batch per protection group. Core.
 //
 // It gives each record its three back links, encodes it once into its group's batch, and says when
-// a batch may be sealed: at once while no other of its group awaits its write quorum, otherwise it
-// fills up while it waits (boxcarring without a timer) and joins those in flight early only when it
-// has become large. Batches of a group are sealed in LSN order. A mini-transaction may span groups
-// and batches; only its last record is a consistency point (CPL).
+// a batch may be sealed (docs/design/protocol.md, "When a batch leaves"). A batch fills up while it
+// waits (boxcarring). Batches of a group are sealed in LSN order. A mini-transaction may span
+// groups and batches; only its last record is a consistency point (CPL).
 #pragma once
 
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <vector>
 
 #include "absl/container/inlined_vector.h"
 #include "absl/types/span.h"
 #include "common/base/ids.h"
+#include "common/base/instant.h"
 #include "common/log/batch.h"
 #include "common/log/lsn.h"
 #include "common/page/delta.h"
@@ -32,9 +33,9 @@ using PgRuns = absl::InlinedVector<PgRun, 2>;
 class LogBuffer {
  public:
   struct Options {
-    int max_batches_in_flight = 2;
-    // What a batch has to hold to be sealed while others of its group are in flight.
-    uint64_t min_overlap_bytes = 8 * 1024;
+    // WriterOptions explains these.
+    std::optional<int> max_batches_in_flight = {};
+    std::optional<uint64_t> min_overlap_bytes = {};
     uint64_t max_batch_bytes = 256 * 1024;
   };
   // `last_lsn`: the volume's last record; `pg_tails`: each protection group's.
@@ -49,11 +50,13 @@ class LogBuffer {
   PgRuns Append(absl::Span<const page::PageChange> changes, Lsn first_lsn, bool is_last = true);
 
   // Whether the group has records to send, and they are not to wait for what is in flight.
-  bool MaySeal(PgId pg) const;
+  bool MaySeal(PgId pg, Instant now = {}) const;
   // Seals the group's oldest batch. `header`: all but what describes the records.
-  log::EncodedBatch Seal(PgId pg, const log::BatchHeader& header);
+  log::EncodedBatch Seal(PgId pg, const log::BatchHeader& header, Instant now = {});
   // A batch without records.
   log::EncodedBatch SealHeartbeat(PgId pg, const log::BatchHeader& header) const;
+  // `scls` says how far each member of the group has stored its records.
+  void Stored(PgId pg, absl::Span<const Lsn> scls);
   // The group's records through `pgcl` are on a write quorum.
   void QuorumReached(PgId pg, Lsn pgcl);
 
@@ -77,6 +80,8 @@ class LogBuffer {
     Lsn last_sealed;
     std::deque<log::BatchBuilder> open;  // the back one is filling, those before it are full
     std::deque<InFlight> in_flight;
+    uint64_t bytes_in_flight = 0;
+    Instant next_turn = {};  // A small batch need not wait beyond this time.
   };
   void AddRecord(Group* group, PgId pg, const log::RecordHeader& header, std::string_view payload);
 

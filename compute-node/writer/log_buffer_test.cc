@@ -94,6 +94,31 @@ TEST(LogBuffer, ALargeBatchDoesNotWaitForThoseInFlight) {
   EXPECT_TRUE(buffer.MaySeal(PgId(0)));
 }
 
+// Counts the batches that leave when one record comes each second and no member answers.
+int BatchesWithoutAnswers(LogBuffer::Options options, size_t record_bytes) {
+  LogBuffer buffer = Buffer(options);
+  int batches = 0;
+  for (uint64_t i = 0; i < 100; ++i) {
+    const Instant now = Instant() + absl::Seconds(i);
+    buffer.Append({Change(1, 0, record_bytes)}, Lsn(51 + i));
+    for (; buffer.MaySeal(PgId(0), now); ++batches) buffer.Seal(PgId(0), {}, now);
+  }
+  return batches;
+}
+
+TEST(LogBuffer, BatchesInFlightAreLimitedInNumberAndBytes) {
+  EXPECT_EQ(BatchesWithoutAnswers({}, 10), 32);
+  EXPECT_EQ(BatchesWithoutAnswers({.max_batch_bytes = 1000}, 400), 3);
+}
+
+TEST(LogBuffer, ObeysExplicitLimits) {
+  EXPECT_EQ(BatchesWithoutAnswers({.max_batches_in_flight = 1}, 10), 1);
+  EXPECT_EQ(BatchesWithoutAnswers({.max_batches_in_flight = 50}, 10), 50);
+  EXPECT_EQ(BatchesWithoutAnswers({.max_batches_in_flight = 8, .max_batch_bytes = 1000}, 400), 8);
+  EXPECT_EQ(BatchesWithoutAnswers({.min_overlap_bytes = 100'000}, 10), 1);
+  EXPECT_EQ(BatchesWithoutAnswers({.min_overlap_bytes = 0}, 10), 2);
+}
+
 TEST(LogBuffer, AFullBatchDoesNotWaitEither) {
   LogBuffer buffer =
       Buffer({.max_batches_in_flight = 2, .min_overlap_bytes = 10'000, .max_batch_bytes = 300});

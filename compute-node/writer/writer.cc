@@ -88,7 +88,7 @@ Writer::Appended Writer::AppendPart(absl::Span<const page::PageChange> changes, 
   // A group may have several runs: its last is what counts.
   for (const PgRun& run : runs) {
     head_tails_.Advance(run.pg, run.last);
-    if (appended_.empty() || appended_.back() != run.pg) appended_.push_back(run.pg);
+    Reconsider(run.pg);
   }
   const PageNo last_page = std::ranges::max_element(changes, {}, &page::PageChange::page)->page;
   if (growth_.Written(last_page, geometry())) PursueGrowth();
@@ -119,19 +119,28 @@ void Writer::NoteSent(PgId pg, const log::BatchHeader& header) {
   last.at = now_;
 }
 
-void Writer::SealReady(PgId pg) {
-  if (holds_batches_) return appended_.push_back(pg);
-  while (buffer_.MaySeal(pg)) {
-    const log::BatchHeader header = HeaderOf(pg);
-    members_.Push(pg, buffer_.Seal(pg, header));
-    NoteSent(pg, header);
-    ++counters_.batches;
+void Writer::Reconsider(PgId pg) {
+  if (to_seal_.empty() || to_seal_.back() != pg) to_seal_.push_back(pg);
+}
+
+void Writer::SealReady(Instant now) {
+  if (holds_batches_) return;
+  for (const PgId pg : to_seal_) {
+    buffer_.Stored(pg, members_.acks(pg).scls());
+    while (!is_fenced_ && buffer_.MaySeal(pg, now)) {
+      const log::BatchHeader header = HeaderOf(pg);
+      members_.Push(pg, buffer_.Seal(pg, header, now));
+      NoteSent(pg, header);
+      ++counters_.batches;
+    }
   }
+  to_seal_.clear();
 }
 
 void Writer::CountScl(MemberAddress member, Lsn scl) {
   if (members_.IsCopy(member)) return;
   if (members_.Count(member, scl)) PgclRose(member.pg);
+  Reconsider(member.pg);
   if (!changers_[member.pg.value()].IsAtRest()) AdvanceMembership(member.pg);
 }
 
@@ -147,7 +156,7 @@ void Writer::PgclRose(PgId pg) {
     read_points_.VdlRose(vdl());
     commits_.ReleaseThrough(vdl(), &output_.releases);
   }
-  SealReady(pg);
+  Reconsider(pg);
 }
 
 void Writer::WaitDurable(Lsn lsn, WaitToken wait, Instant deadline) {
@@ -231,16 +240,8 @@ void Writer::OpenReadPoint(Lsn lsn) { read_points_.Open(lsn); }
 void Writer::CloseReadPoint(Lsn lsn) { read_points_.Close(lsn); }
 void Writer::EndReadPointsBelow(Lsn lsn) { read_points_.EndBelow(lsn); }
 
-void Writer::SealAppended() {
-  if (holds_batches_) return;
-  for (const PgId pg : appended_) {
-    if (!is_fenced_) SealReady(pg);
-  }
-  appended_.clear();
-}
-
-WriterOutput Writer::TakeOutput() {
-  SealAppended();
+WriterOutput Writer::TakeOutput(Instant now) {
+  SealReady(now);
   TakeProbes();
   std::vector<BatchSend> sends = members_.TakeSends();
   counters_.sends += sends.size();

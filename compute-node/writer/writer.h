@@ -249,7 +249,8 @@ class Writer {
   void Tick(Instant now, bool is_stuck = false);
   // Nobody waits and nothing is changing, so ticks may be rare.
   bool IsIdle() const;
-  WriterOutput TakeOutput();
+  // `now` only paces the batches.
+  WriterOutput TakeOutput(Instant now = {});
 
   // --- queries
   // Both grow: a call of any input may add groups, whose members count from then on. Members that
@@ -298,8 +299,8 @@ class Writer {
 
   log::BatchHeader HeaderOf(PgId pg) const;
   void NoteSent(PgId pg, const log::BatchHeader& header);
-  void SealReady(PgId pg);
-  void SealAppended();
+  void Reconsider(PgId pg);
+  void SealReady(Instant now);
   void Obey(MemberAddress member, Members::Verdict verdict, const protocol::SegmentStatus* status);
   void Stream(MemberAddress member, Lsn scl);
   Lsn Counted(MemberAddress member, Lsn scl) const;
@@ -383,7 +384,7 @@ class Writer {
   Lsn head_;
   std::vector<LastSent> last_sent_;  // by PG
   std::vector<PgRun> passed_;        // scratch, kept for its memory
-  std::vector<PgId> appended_;       // groups that may have a batch to seal
+  std::vector<PgId> to_seal_;        // groups that may have a batch to seal
   WriterCounters counters_;
   WriterOutput output_;
 };

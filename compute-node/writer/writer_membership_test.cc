@@ -106,6 +106,19 @@ TEST_F(MembershipStory, AReplacementFromBeginToEnd) {
   EXPECT_EQ(writer().vdl(), next);
 }
 
+TEST_F(MembershipStory, BatchesOverlapDuringAChange) {
+  ASSERT_OK(Replace("az3-b", kSpare, /*hold=*/true));
+  Answer({0, 1, 2, 3});
+  CandidateUp(6, 40);
+  const Lsn first = rig_.Append({1});
+  const Lsn second = rig_.Append({2});
+  rig_.AckBy(0, {4, 6}, first.value());
+  EXPECT_EQ(rig_.SentTo(At(0, 0)), (std::vector<uint64_t>{first.value(), second.value()}));
+  rig_.AckBy(0, {0, 4, 5, 6}, second.value());
+  rig_.AckBy(0, {1}, first.value());
+  EXPECT_EQ(writer().vdl(), first);
+}
+
 TEST_F(MembershipStory, ARequestForAnotherMembershipChangesNothing) {
   const auto aborted = StatusIs(absl::StatusCode::kAborted, HasSubstr("nothing was changed"));
   const auto replace = [this](MembershipEpoch expected) {

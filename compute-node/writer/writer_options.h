@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 
 #include "absl/time/time.h"
 #include "compute-node/writer/group_sweep.h"
@@ -18,10 +19,10 @@ struct WriterOptions {
   // Sent to one member and not yet acknowledged; a slow member's further batches wait in the
   // writer.
   uint64_t max_member_unacked_bytes = 16ull << 20;
-  // A batch is sealed at once when none of its group awaits its quorum, and while fewer than this
-  // many do, when it holds so many bytes (log_buffer.h).
-  int max_batches_in_flight = 2;
-  uint64_t min_overlap_bytes = 8 * 1024;
+  // At most this many batches of a group await their quorum. Without it, LogBuffer chooses.
+  std::optional<int> max_batches_in_flight = {};
+  // If this is set, a smaller batch waits until no other of its group awaits its quorum.
+  std::optional<uint64_t> min_overlap_bytes = {};
   uint64_t max_batch_bytes = 256 * 1024;
   // Largest mini-transaction, in bytes of redo.
   uint64_t max_mtr_bytes = 256ull << 20;

@@ -129,6 +129,38 @@ TEST(Writer, BatchesFillWhileTwoAreInFlight) {
   EXPECT_EQ(rig.writer.counters().sends, 18u);
 }
 
+TEST(Writer, ASmallBatchLeavesWhenTwoMembersOfItsGroupHaveThePreviousOne) {
+  WriterRig rig;
+  rig.AllUp();
+  for (const uint64_t page : {0, 10, 1, 11, 2}) rig.Append({page});
+  rig.AckBy(0, {0}, 101);
+  rig.AckBy(1, {1}, 102);
+  EXPECT_THAT(rig.SentTo(At(0, 5)), ElementsAre(101));
+  rig.AckBy(0, {1}, 101);
+  EXPECT_THAT(rig.SentTo(At(0, 5)), ElementsAre(105));
+  EXPECT_THAT(rig.SentTo(At(1, 5)), ElementsAre(102));
+
+  rig.AckBy(0, {0, 1}, 105);
+  rig.Append({3});
+  rig.Append({4});
+  EXPECT_THAT(rig.SentTo(At(0, 5)), ElementsAre(106)) << "one batch leaves in each turn";
+  EXPECT_EQ(rig.writer.vdl(), Lsn(40));
+}
+
+TEST(Writer, BatchesOverlapWithoutANearMember) {
+  WriterRig rig;
+  rig.AllUp();
+  for (const int slot : {0, 1}) rig.writer.MemberDown(At(0, slot));
+  const auto sends_at = [&rig](int ms) {
+    rig.writer.Append({{.page = PageNo(1), .payload = "x"}});
+    return rig.writer.TakeOutput(Instant() + absl::Milliseconds(ms)).sends.size();
+  };
+  EXPECT_EQ(sends_at(10), 4u);
+  EXPECT_EQ(sends_at(11), 0u);
+  EXPECT_EQ(sends_at(12), 4u);
+  EXPECT_EQ(sends_at(13), 0u);
+}
+
 TEST(Writer, RefusesWhatItCannotTake) {
   RecoveredVolume volume = OpenVolume();
   volume.lal = 10;
