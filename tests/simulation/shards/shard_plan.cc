@@ -20,9 +20,6 @@ void DrawVolumes(Prng* rng, ShardPlan* plan) {
   ComputePlan& compute = plan->compute;
   compute.writer.retry_interval = compute.recovery.retry_interval = absl::Milliseconds(30);
   compute.writer.life_sign_interval = absl::Milliseconds(100);
-  // The seeds that catch the mutants of shards depend on when batches leave.
-  compute.writer.max_batches_in_flight = 2;
-  compute.writer.min_overlap_bytes = 8 * 1024;
   // As in the product, the LSN of a hold stays readable for as long as later cuts may share it.
   compute.read_point_grace = 2 * shard::Cut::kLongestHold;
   compute.max_log_read_bytes = 1 << 16;
