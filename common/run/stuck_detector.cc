@@ -15,8 +15,8 @@ constexpr double kStarvedShare = 0.1;
 // It still counts, or else a deadlock would last for as long as the overload.
 constexpr double kWeightBesideStarved = 0.25;
 
-bool HasWork(const ThreadSample& thread) {
-  return thread.state == SampleState::kRunnable || thread.state == SampleState::kInDiskWait;
+bool MayHaveWork(const ThreadSample& thread) {
+  return thread.state != SampleState::kSleeping && thread.state != SampleState::kStopped;
 }
 
 }  // namespace
@@ -38,7 +38,7 @@ const StuckDetector::Durations& StuckDetector::Add(Samples samples) {
 bool StuckDetector::IsAnyStarved(const Samples& samples) const {
   return std::ranges::any_of(samples, [this](const auto& entry) {
     const auto before = last_.find(entry.first);
-    return before != last_.end() && HasWork(before->second) && HasWork(entry.second) &&
+    return before != last_.end() && MayHaveWork(before->second) && MayHaveWork(entry.second) &&
            entry.second.cpu_time - before->second.cpu_time < interval_ * kStarvedShare;
   });
 }

@@ -60,6 +60,13 @@ TEST_F(StuckDetectorTest, SleepCountsLessWhileAnotherThreadIsStarved) {
   EXPECT_EQ(Sample(2), 4);
 }
 
+TEST_F(StuckDetectorTest, StarvationCountsFromTheSampleThatDidNotReadTheState) {
+  threads_[kOther].state = State::kUnknown;
+  Sample(1);
+  threads_[kOther].state = State::kRunnable;
+  EXPECT_EQ(Sample(8), 2);
+}
+
 TEST_F(StuckDetectorTest, SleepCountsLessWhileAnotherThreadWaitsForTheDisk) {
   threads_[kOther].state = State::kInDiskWait;
   EXPECT_EQ(Sample(9), 2);
