@@ -170,7 +170,9 @@ def write(folder):
     sections = steady_section(steady, folder) if steady else []
     for step, (title, tables) in SEPARATE_STEPS.items():
         if part := load(folder / f"{step}.json"):
-            sections += [f"## {title}", "", machine_lines(part)[0], "",
+            machine = part["machine"]
+            sections += [f"## {title}", "", f"Commit {part['commit']}, {part['when']}, `{part['command']} ONLY={step}` "
+                         f"on {machine.get('cores')} cores of {machine.get('cpu')}.", "",
                          tables(Figures(part["rounds"], part["figures"]).median, number), ""]
     (folder / "README.md").write_text(page(run, drawn, load(folder / "memory.json"), load(folder / "core.json"),
                                            sections))
