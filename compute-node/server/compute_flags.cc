@@ -28,12 +28,14 @@ void AddWriterFlags(args::Command* app, ComputeFlags* flags) {
                    "Redo kept in memory for members that are behind.", rpc::UpToMemory());
   app->add_option(
          "--max-batches-in-flight", writer.max_batches_in_flight,
-         "Limit on the batches of a group that await their quorum [2 to 32, by their size].")
+         "Limit on the batches of a group that await their quorum; if unset, it is 2 or 32.")
       ->check(args::Range(1, 1'000'000));
-  rpc::AddByteSize(app, "--min-overlap", &writer.min_overlap_bytes,
-                   "Size below which a batch waits for the quorum of all earlier ones [none].",
-                   rpc::UpToMemory());
-  rpc::AddByteSize(app, "--max-batch", &writer.max_batch_bytes, "Maximum size of a batch.",
+  rpc::AddByteSize(
+      app, "--min-overlap", &writer.min_overlap_bytes,
+      "Lets only batches of this size or more overlap; leave it unset with distant zones.",
+      rpc::UpToMemory());
+  rpc::AddByteSize(app, "--max-batch", &writer.max_batch_bytes,
+                   "Maximum size of a batch; about twice as much of a group is in flight.",
                    rpc::UpToMemory());
   rpc::AddByteSize(app, "--max-mtr", &writer.max_mtr_bytes, "Maximum redo of one transaction.",
                    rpc::UpToMemory());

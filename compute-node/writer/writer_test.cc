@@ -95,7 +95,7 @@ TEST(Writer, BatchesCarryTheWatermarksOfWhenTheyWereSealed) {
 }
 
 TEST(Writer, SmallBatchesFillWhileOneIsInFlight) {
-  WriterRig rig;
+  WriterRig rig({.min_overlap_bytes = 8 * 1024});
   rig.AllUp();
   for (uint64_t i = 0; i < 5; ++i) rig.Append({i});
   EXPECT_THAT(rig.SentTo(At(0, 0)), ElementsAre(101));
