@@ -1,5 +1,6 @@
 // RunLoad: only load and judgement. See run.h.
 #include <algorithm>
+#include <mutex>
 #include <optional>
 #include <set>
 
@@ -93,10 +94,11 @@ class LoadRun {
   absl::Status Play(const OpenStream& open, RunResult* result) {
     RETURN_IF_ERROR(Load::Prepare(endpoints_, kRequestPatience, open));
     Watch(kRequestPatience, [this] { return writer_.has_value(); });
-    const bool has_readers = endpoints_.size() > 1;  // One of them may be promoted meanwhile.
+    const bool has_readers = endpoints_.size() > 1;
     Load load({.writers = endpoints_,
                .readers = has_readers ? endpoints_ : std::vector<std::string>(),
-               .writers_move = has_readers,
+               .find_nodes = [this] { return endpoints(); },
+               .writers_move = true,
                .has_exact_lsns = !writer_ || !IsBinlogRole(rpc::RoleOf(*writer_)),
                .clients = options_.clients,
                .seed = options_.seed,
@@ -115,7 +117,11 @@ class LoadRun {
     return WriteRound(options_.directory, "load", round, load.record());
   }
 
-  const std::vector<std::string>& endpoints() const { return endpoints_; }
+  // Any thread may ask. The list grows when a node that it lacks becomes the writer.
+  std::vector<std::string> endpoints() const {
+    const std::lock_guard lock(endpoints_mutex_);
+    return endpoints_;
+  }
 
  private:
   // The clients also work while the cluster recovers. Returns whether it has.
@@ -169,9 +175,11 @@ class LoadRun {
     if (!best.ok()) return;
     if (rpc::IsOpen(*best)) return outages_.Observe(writer_.emplace(*best), asked, MonotonicNow());
     const std::string& moved = best->writer().address();
+    const std::lock_guard lock(endpoints_mutex_);
     if (!moved.empty() && std::ranges::count(endpoints_, moved) == 0) endpoints_.push_back(moved);
   }
 
+  mutable std::mutex endpoints_mutex_;  // The polling thread alone writes, so it reads without it.
   std::vector<std::string> endpoints_;
   const RunOptions& options_;
   rpc::StatusPoller poller_;

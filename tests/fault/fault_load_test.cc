@@ -114,6 +114,17 @@ TEST_F(FaultLoadTest, NoFaultCommandChangesTheUsersDatabase) {
   EXPECT_EQ(Dump(), before_);
 }
 
+TEST_F(FaultLoadTest, TheClientsFollowAWriterThatTheEndpointsLack) {
+  Up("--segment-size 1MiB --readers 1");
+  const cli::ClusterState state = cli::LoadState(folder_.path() + "/sextant-data").value();
+  StartLoad("--clients 1 --endpoints " + state.writer().listen);
+  Sextant("promote reader-1");
+  KillZone();
+  Sextant("cluster start az2");
+  ExpectEnd(0, "PASSED: 0 commits lost");
+  EXPECT_EQ(Dump(), before_);
+}
+
 TEST_F(FaultLoadTest, ItWorksInBinlogModeAndWithShards) {
   for (const char* flags : {"--mode binlog", "--shards 2 --readers 0"}) {
     if (!before_.empty()) Sextant("cluster kill all");
