@@ -76,7 +76,7 @@ bool RecoveryWal::Take(const WalRecord& record) {
         Text("the server ran with wal_level=minimal from ", LsnText(record.start)));
     return false;
   }
-  end_ = record.end;
+  if (!may_end || plan_.target.MayEndAfter(record)) end_ = record.end;
   if (record.kind == WalRecord::kCommit) last_commit_ = record.time;
   has_reached_target_ = end_ >= plan_.target.lsn.value_or(UINT64_MAX);
   return !has_reached_target_;

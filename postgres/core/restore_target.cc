@@ -27,6 +27,10 @@ bool RestoreTarget::Excludes(const WalRecord& record) const {
   return lsn.has_value() && record.start >= *lsn;
 }
 
+bool RestoreTarget::MayEndAfter(const WalRecord& record) const {
+  return !time.has_value() || record.kind == WalRecord::kCommit;
+}
+
 absl::StatusOr<RestoreTarget> ParseAsOf(std::string_view text, absl::Time now) {
   if (const absl::StatusOr<WalLsn> lsn = ParseLsn(text); lsn.ok()) {
     return RestoreTarget{.lsn = *lsn};

@@ -19,6 +19,9 @@ struct RestoreTarget {
 
   // Whether the restored WAL ends before this record. A restore point must have become an LSN.
   bool Excludes(const WalRecord& record) const;
+  // Whether it may end after this record. A time ends at a commit, because DROP DATABASE takes
+  // effect before its own commit, in records that have no time.
+  bool MayEndAfter(const WalRecord& record) const;
 };
 
 // Takes a timestamp of PostgreSQL or RFC 3339, a time before `now` ("-1d12h"), or an LSN.

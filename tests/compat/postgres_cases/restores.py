@@ -105,13 +105,18 @@ class Restores(SecureCase):
         server, attach = self.protected()
         attach.kill()
         local = "SET synchronous_commit = local"
+        server.sql(local, "CREATE DATABASE shop STRATEGY file_copy")
         time = server.sql(local, "INSERT INTO t VALUES ('a')", "SET timezone = 'Asia/Kolkata'", "SELECT now()")
+        server.sql(local, "DROP DATABASE shop")
         lsn = server.sql(local, "INSERT INTO t VALUES ('b')", "SELECT pg_current_wal_lsn()")
         self.write_segments(server, 1)
         server.sql(local, "INSERT INTO t VALUES ('c')", "SELECT pg_create_restore_point('before')", "DELETE FROM t")
         self.attach(server).await_protection()
         self.assertEqual(json.loads(self.command("backup", "--output", "json").stdout)["id"], 2)
-        for words, *target in (("a", "--as-of", time), ("ab", "--as-of", lsn), ("abc", "--restore-point", "before")):
+        before_drop = self.restore("--copy", "--as-of", time)
+        self.assert_words(before_drop, "a")
+        self.assertEqual(before_drop.sql(r"\connect shop", "SELECT current_database()"), "shop")
+        for words, *target in (("ab", "--as-of", lsn), ("abc", "--restore-point", "before")):
             self.assert_words(self.restore("--copy", *target), words)
 
     def test_a_replay_that_stops_short_is_noticed(self) -> None:
