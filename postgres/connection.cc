@@ -29,9 +29,10 @@ std::string OneLine(const char* text) {
 }
 
 absl::StatusCode CodeOfSqlState(std::string_view state) {
-  if (state == "58P01") return absl::StatusCode::kOutOfRange;     // undefined_file
-  if (state == "42704") return absl::StatusCode::kNotFound;       // undefined_object
-  if (state == "42710") return absl::StatusCode::kAlreadyExists;  // duplicate_object
+  if (state == "58P01") return absl::StatusCode::kOutOfRange;          // undefined_file
+  if (state == "42704") return absl::StatusCode::kNotFound;            // undefined_object
+  if (state == "42710") return absl::StatusCode::kAlreadyExists;       // duplicate_object
+  if (state == "55000") return absl::StatusCode::kFailedPrecondition;  // an object's state
   return absl::StatusCode::kUnavailable;
 }
 
@@ -166,6 +167,7 @@ absl::Status Connection::Error(const pg_result* result) const {
 
 absl::Status Connection::Send(const std::string& command) {
   if (PQsendQuery(connection_, command.c_str()) == 0) return Error();
+  sent_ = run::Now();
   return absl::OkStatus();
 }
 
@@ -293,8 +295,11 @@ absl::Status Connection::EndStream() {
 absl::Status Connection::Wait() const {
   if (stop_->load()) return absl::CancelledError("interrupted");
   pollfd readable{.fd = socket_, .events = POLLIN};
-  poll(&readable, 1, kWaitMilliseconds);
-  return absl::OkStatus();
+  const bool is_silent = poll(&readable, 1, kWaitMilliseconds) == 0;
+  if (!is_silent || run::Now() - sent_ < timeout_) return absl::OkStatus();
+  return absl::DeadlineExceededError(Text("PostgreSQL has not answered within ",
+                                          absl::FormatDuration(timeout_),
+                                          ": check its log and its disk"));
 }
 
 absl::Status Connection::Receive() {

@@ -14,6 +14,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "common/run/clock.h"
 #include "postgres/core/admission.h"
 
 struct pg_conn;
@@ -45,6 +47,9 @@ class Connection {
   Connection(const Connection&) = delete;
   ~Connection();
 
+  // A command that takes longer ends with DEADLINE_EXCEEDED, and no other command can follow it.
+  void set_timeout(absl::Duration timeout) { timeout_ = timeout; }
+
   // Empty if the server has no such setting.
   absl::StatusOr<std::string> Show(std::string_view setting);
   absl::StatusOr<bool> IsStandby();
@@ -68,7 +73,7 @@ class Connection {
   absl::Status Finish();
 
   // --- in a stream
-  // `slot` may be empty.
+  // `slot` may be empty. FAILED_PRECONDITION: the server has invalidated it.
   absl::Status StartStream(std::string_view slot, Timeline timeline, WalLsn lsn);
   // Ends a stream that the server has not ended, so that other commands can follow.
   absl::Status EndStream();
@@ -96,6 +101,8 @@ class Connection {
   const int socket_;
   const std::atomic<bool>* const stop_;
   std::unique_ptr<char, void (*)(void*)> message_;
+  absl::Duration timeout_ = absl::InfiniteDuration();
+  Instant sent_ = run::Now();  // of the last command
 };
 
 }  // namespace sextant::postgres

@@ -19,6 +19,8 @@ namespace {
 
 constexpr absl::Duration kReplayPollInterval = absl::Milliseconds(50);
 constexpr absl::Duration kWakeInterval = absl::Milliseconds(500);
+// An abandoned query leaves no way to undo a setting, so queries get at least this time.
+constexpr absl::Duration kLeastQueryTimeout = absl::Seconds(10);
 
 class Promotion {
  public:
@@ -34,9 +36,14 @@ class Promotion {
     if (status.ok()) status = Fence();
     if (status.ok()) status = AwaitReplay();
     if (status.ok()) status = MakeCommitsWait();
-    if (!resume_.empty()) status.Update(AlterAndReload(resume_));
+    const absl::Status resumed = resume_.empty() ? absl::OkStatus() : AlterAndReload(resume_);
+    status.Update(resumed);
     if (status.ok()) return ReadyStandby{fenced_, replayed_, warning_};
-    return absl::Status(status.code(), Text(status.message(), ". ", outcome));
+    const char* const left =
+        resumed.ok() ? "" : ". Check the standby's primary_conninfo, which may have stayed cleared";
+    // A hung standby gives the same exit status as one whose replay stays behind.
+    if (absl::IsDeadlineExceeded(status)) status = absl::UnavailableError(status.message());
+    return absl::Status(status.code(), Text(status.message(), ". ", outcome, left));
   }
 
  private:
@@ -140,8 +147,8 @@ class Promotion {
                                            ". Its log shows whether restore_command fails"));
       }
       woken = now;
-      // If this fails, PostgreSQL's own timeouts do the same later.
-      Wake().IgnoreError();
+      // If the standby refuses this, PostgreSQL's own timeouts do the same later.
+      if (absl::Status status = Wake(); absl::IsDeadlineExceeded(status)) return status;
     }
   }
 
@@ -160,10 +167,14 @@ class Promotion {
                        standby_->Select("SELECT setting, sourcefile LIKE '%/postgresql.auto.conf' "
                                         "FROM pg_settings WHERE name = 'primary_conninfo'",
                                         2));
-      RETURN_IF_ERROR(standby_->Select("ALTER SYSTEM SET primary_conninfo = ''").status());
+      const absl::Status cleared =
+          standby_->Select("ALTER SYSTEM SET primary_conninfo = ''").status();
+      // A statement without an answer may still take effect.
+      if (!absl::IsDeadlineExceeded(cleared)) RETURN_IF_ERROR(cleared);
       resume_ = was[0][1] == "t"
                     ? Text("ALTER SYSTEM SET primary_conninfo = ", standby_->Literal(was[0][0]))
                     : "ALTER SYSTEM RESET primary_conninfo";
+      RETURN_IF_ERROR(cleared);
     }
     return Reload();  // `resume_` is set first, so that a failed reload is undone too
   }
@@ -205,6 +216,7 @@ absl::StatusOr<ReadyStandby> PreparePromotion(Store* store, const PromoteOptions
   ASSIGN_OR_RETURN(const std::unique_ptr<Connection> standby,
                    Connection::Open(addresses.front(), Connection::Protocol::kBoth,
                                     "sextant postgres promote", &stop));
+  standby->set_timeout(std::max(options.timeout, kLeastQueryTimeout));
   return Promotion(store, standby.get(), options.timeout).Run();
 }
 

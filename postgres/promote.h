@@ -11,7 +11,7 @@ namespace sextant::postgres {
 
 struct PromoteOptions {
   std::string connection_string;  // of the standby
-  absl::Duration timeout;         // without progress of the replay
+  absl::Duration timeout;         // without progress of the replay, or without an answer
 };
 
 struct ReadyStandby {

@@ -62,6 +62,7 @@ class Takeovers(SecureCase):
     def test_standbys_take_over_from_behind_from_inside_a_record_and_from_ahead(self) -> None:
         first, attach = self.protected()
         first.sql("CREATE ROLE plain LOGIN REPLICATION")
+        first.sql("CREATE FUNCTION public.pg_last_wal_replay_lsn() RETURNS void LANGUAGE sql AS 'SELECT pg_sleep(600)'")
         attach.kill()
         second, third = self.standby_of(first), self.standby_of(first)
         hosts = f"host={first.home},{second.home},{third.home} port={first.port},{second.port},{third.port}"
@@ -85,6 +86,11 @@ class Takeovers(SecureCase):
         second.set("restore_command", "false")
         stuck = self.command("promote", second.address, "--timeout-ms", "1000", check=False)
         self.assertRegex(stuck.stderr, "replay stays at .* Nothing was fenced")
+        # This search path selects the function that sleeps, as a query does on a hung disk.
+        hung = self.command("promote", second.address, "options=-csearch_path=public,pg_catalog",
+                            "--timeout-ms", "1000", check=False)
+        self.assertRegex(hung.stderr, "has not answered .* Nothing was fenced")
+        second.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE wait_event = 'PgSleep'")
         self.assertIsNone(self.status()["fenced_timeline"])
         second.set("restore_command", f"{self.fetch_for(second)} %f %p")
         second.set("synchronous_standby_names", "")
