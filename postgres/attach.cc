@@ -110,8 +110,10 @@ class Attachment {
     return absl::PermissionDeniedError("fenced: the server was restored or deleted");
   }
 
-  absl::Status CheckSlot(Connection* connection, const Stored& stored, const ServerFacts& server) {
-    if (server.slot == 0) return absl::OkStatus();
+  // Returns whether the server has a slot from which it streams.
+  absl::StatusOr<bool> CheckSlot(Connection* connection, const Stored& stored,
+                                 const ServerFacts& server) {
+    if (server.slot == 0) return false;
     // Two volumes that take turns at one slot would each lack acknowledged commits.
     if (!stored.catalog.has_value() && !has_made_slot_) {
       run::Pause(kFirstCatalogDelay);
@@ -123,9 +125,12 @@ class Attachment {
                "pg_drop_replication_slot('", standby_, "')"));
     }
     // A spare attach fails here, before it reads any WAL.
-    RETURN_IF_ERROR(
-        connection->StartStream(standby_, server.history.back().timeline, server.flushed));
-    return connection->EndStream();
+    const absl::Status started =
+        connection->StartStream(standby_, server.history.back().timeline, server.flushed);
+    // An invalidated slot can keep its position, so only this attempt reveals it.
+    if (!absl::IsFailedPrecondition(started)) RETURN_IF_ERROR(started);
+    RETURN_IF_ERROR(started.ok() ? connection->EndStream() : connection->Finish());
+    return started.ok();
   }
 
   // A break counts only while neither side has changed.
@@ -159,16 +164,18 @@ class Attachment {
     ASSIGN_OR_RETURN(const ServerFacts server, connection->Describe(standby_));
     seen_ = {server.system_id, server.history, stored.wal_end,
              stored.last.value_or(WalChunk()).end()};
-    RETURN_IF_ERROR(CheckSlot(connection.get(), stored, server));
+    ASSIGN_OR_RETURN(const std::string warning, CheckVersion(stored, server));
+    ASSIGN_OR_RETURN(const bool is_slot_usable, CheckSlot(connection.get(), stored, server));
     ASSIGN_OR_RETURN(const Admission admission, AdmitOrBreak(stored, server));
     ASSIGN_OR_RETURN(WalDecoder decoder,
                      CheckContinuity(store_, stored, admission, connection.get(), server));
     // A slot that has lost its WAL never keeps any again.
-    if (server.slot == 0 || break_.has_value()) {
+    if (!is_slot_usable || break_.has_value()) {
       has_made_slot_ = true;
       RETURN_IF_ERROR(connection->ReplaceSlot(standby_));
     }
     RETURN_IF_ERROR(connection->StartStream(standby_, admission.timeline, admission.lsn));
+    if (!warning.empty()) options_.report("warning", warning);
     WalStream stream(connection.get(), admission, std::move(decoder));
     return Stream(stored, server, admission, &stream);
   }

@@ -32,7 +32,8 @@ absl::StatusOr<absl::Time> BeginOfTimeline(const StoredWal& wal, const History& 
         begin = std::min(begin, record.time);
         return false;
       });
-  if (!absl::IsDataLoss(scanned)) RETURN_IF_ERROR(scanned);  // a restore reports it
+  // A restore reports WAL that cannot be decoded.
+  if (!absl::IsDataLoss(scanned) && !absl::IsUnimplemented(scanned)) RETURN_IF_ERROR(scanned);
   return begin;
 }
 

@@ -21,6 +21,7 @@ constexpr absl::Duration kFenceCheckInterval = absl::Seconds(1);
 
 WalStream::WalStream(Connection* connection, const Admission& admission, WalDecoder decoder)
     : timeline_(admission.timeline),
+      timeline_end_(admission.end),
       has_backups_(!admission.catalog.current().backups.empty()),
       decoder_(std::move(decoder)),
       received_{.lsn = admission.lsn},
@@ -32,7 +33,7 @@ absl::Status WalStream::Run(client::RecordWriter* writer) {
   const absl::Status pumped = Pump(writer);
   RETURN_IF_ERROR(writer->Flush());
   RETURN_IF_ERROR(pumped);
-  RETURN_IF_ERROR(gap_);
+  RETURN_IF_ERROR(obstacle_);
   const absl::Status end = connection_->NextResult().status();
   return absl::IsOutOfRange(end) ? WalIsGone(received_.lsn) : end;
 }
@@ -54,7 +55,7 @@ absl::Status WalStream::Pump(client::RecordWriter* writer) {
       append_.records.clear();
       next_check = now + kFenceCheckInterval;
     }
-    if (has_ended_ || !gap_.ok()) return absl::OkStatus();
+    if (has_ended_ || !obstacle_.ok()) return absl::OkStatus();
     if (!has_more) RETURN_IF_ERROR(connection_->Wait());
     std::lock_guard lock(mutex_);
     RETURN_IF_ERROR(failure_);
@@ -64,7 +65,7 @@ absl::Status WalStream::Pump(client::RecordWriter* writer) {
 }
 
 absl::StatusOr<bool> WalStream::TakeMessages() {
-  while (append_.records.size() < kMostChunksInAppend && gap_.ok()) {
+  while (append_.records.size() < kMostChunksInAppend && obstacle_.ok()) {
     ASSIGN_OR_RETURN(const std::optional<std::string_view> bytes, connection_->NextMessage());
     has_ended_ = !bytes.has_value();
     if (!bytes.has_value() || bytes->empty()) return false;
@@ -82,16 +83,23 @@ absl::Status WalStream::TakeWal(WalChunk chunk) {
     return absl::DataLossError(Text("PostgreSQL sent the WAL at ", LsnText(chunk.lsn),
                                     " in place of that at ", LsnText(received_.lsn)));
   }
+  // PostgreSQL sends a timeline up to its line in the history file, which can be after the fork.
+  // A confirmation of that WAL would release commits of the next timeline.
+  if (chunk.end() > timeline_end_) {
+    chunk.bytes.resize(timeline_end_ - chunk.lsn);
+    obstacle_ = absl::AbortedError(Text("timeline ", timeline_, " has ended"));
+  }
   WalLsn end = chunk.end();
   const absl::StatusOr<bool> decoded = decoder_.Feed(chunk.bytes, [&](const WalRecord& record) {
     if (record.kind == WalRecord::kNewTablespace) received_.tablespace = record.end;
     // A server that streams has a higher level again, so backups of this session do not care.
     if (record.kind != WalRecord::kMinimalLevel || !has_backups_) return true;
-    gap_ = WalGap(Text("the server ran with wal_level=minimal from ", LsnText(record.start)));
+    obstacle_ = WalGap(Text("the server ran with wal_level=minimal from ", LsnText(record.start)));
     end = std::max(chunk.lsn, record.start);
     return false;
   });
-  if (!decoded.ok()) return Diverged(View(decoded.status().message()));
+  if (absl::IsDataLoss(decoded.status())) return Diverged(View(decoded.status().message()));
+  RETURN_IF_ERROR(decoded.status());
   chunk.bytes.resize(end - chunk.lsn);
   if (chunk.bytes.empty()) return absl::OkStatus();
   received_.lsn = end;

@@ -46,11 +46,12 @@ class WalStream {
   void Confirm(const absl::Status& appended, const Durable& end);
 
   const Timeline timeline_;
+  const WalLsn timeline_end_;
   const bool has_backups_;
   // --- of the thread that calls Run
   WalDecoder decoder_;
   Durable received_;
-  absl::Status gap_;
+  absl::Status obstacle_;
   client::RecordAppend append_;
   bool has_ended_ = false;
 

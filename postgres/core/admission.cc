@@ -10,6 +10,7 @@
 #include "absl/strings/numbers.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "postgres/core/wal_decoder.h"
 
 namespace sextant::postgres {
 namespace {
@@ -92,7 +93,8 @@ absl::StatusOr<Admission> BeginRestored(ServerCatalog catalog, const ServerFacts
   if (span == nullptr) {
     return Diverged(Text("it lacks timeline ", catalog.restored_timeline, " of the last restore"));
   }
-  return Admission{Admission::kRestored, std::move(catalog), span->timeline, span->begin};
+  return Admission{Admission::kRestored, std::move(catalog), span->timeline, span->begin,
+                   span->end};
 }
 
 // A promoted standby forks after its last whole record, which may be before the stored end.
@@ -110,7 +112,7 @@ absl::StatusOr<Admission> Continue(ServerCatalog catalog, const WalChunk& last,
                          ", and the stored one at ", LsnText(last.end())));
   }
   while (span->end == lsn) ++span;
-  return Admission{Admission::kContinues, std::move(catalog), span->timeline, lsn};
+  return Admission{Admission::kContinues, std::move(catalog), span->timeline, lsn, span->end};
 }
 
 Admission BeginWithSegment(ServerCatalog catalog, const ServerFacts& server) {
@@ -149,6 +151,18 @@ bool IsRequired(std::string_view standby, std::string_view setting) {
 }
 
 }  // namespace
+
+absl::StatusOr<std::string> CheckVersion(const Stored& stored, const ServerFacts& server) {
+  if (server.major_version <= kNewestVersion) return "";
+  const std::string unknown = Text("the server is PostgreSQL ", server.major_version,
+                                   ", and this release knows the WAL only up to version ",
+                                   kNewestVersion, ": use a newer release of sextant");
+  if (stored.catalog.has_value() && stored.catalog->current().system_id == server.system_id) {
+    return Text(unknown, ". Until then, commits may stop after a crash of the server");
+  }
+  return absl::UnimplementedError(
+      Text(unknown, ". Until then, keep Sextant out of synchronous_standby_names"));
+}
 
 absl::StatusOr<Admission> Admit(const Stored& stored, const ServerFacts& server) {
   if (!stored.catalog.has_value()) return AdmitAsNewGeneration(stored, server);

@@ -42,9 +42,14 @@ struct Admission {
   Kind kind = kContinues;
   ServerCatalog catalog;  // to be stored before any WAL
   Timeline timeline = 0;
-  WalLsn lsn = 0;  // the first byte to store
+  WalLsn lsn = 0;           // the first byte to store
+  WalLsn end = UINT64_MAX;  // where the server has left that timeline
 };
 
+// UNIMPLEMENTED: the WAL of the server's major version is unknown. If an earlier release has
+// attached the server, a refusal would stop its commits, so the result is a warning. Otherwise it
+// is empty.
+absl::StatusOr<std::string> CheckVersion(const Stored& stored, const ServerFacts& server);
 // Returns a refusal or a gap if the server does not continue what is stored.
 absl::StatusOr<Admission> Admit(const Stored& stored, const ServerFacts& server);
 // Admits any server, as the beginning of a new generation.

@@ -36,9 +36,15 @@ TEST(PostgresWal, ReadsAndWritesHistoryFiles) {
   EXPECT_EQ(SegmentFileName(*history, 0x2FFFFFF, 16 << 20), "000000010000000000000002");
   EXPECT_EQ(SegmentFileName(*history, 0x3000000, 16 << 20), "000000030000000000000003");
   EXPECT_EQ(SegmentFileName(*history, 0x100200000, 1 << 20), "000000050000000100000002");
-  for (const char* file : {"1\n", "x\t0/1\n", "1\t0-1\n", "5\t0/1\n", "1\t0/9\n2\t0/8\n"}) {
+  for (const char* file : {"1\n", "x\t0/1\n", "1\t0-1\n", "5\t0/1\n", "1\t0/9\n3\t0/8\n2\t0/9\n"}) {
     EXPECT_FALSE(ParseHistory(5, file).ok()) << file;
   }
+}
+
+TEST(PostgresWal, AHistoryLacksTheTimelinesThatARecoveryDidNotReach) {
+  EXPECT_EQ(ParseHistory(3, "1\t0/9\n2\t0/8\n").value(), (History{{1, 0, 8}, {3, 8}}));
+  EXPECT_EQ(ParseHistory(6, "1\t0/2\n2\t0/6\n3\t0/8\n4\t0/4\n5\t0/5\n").value(),
+            (History{{1, 0, 2}, {2, 2, 4}, {5, 4, 5}, {6, 5}}));
 }
 
 TEST(PostgresWal, RefusesShortAndUnknownMessages) {
@@ -97,6 +103,14 @@ TEST(PostgresRestoreTarget, TakesWhatPostgresPrints) {
   for (const char* text : {"", "17", "-", "--1d", "-d", "2026-11-17 11:06", "2027-01-01 00:00Z"}) {
     EXPECT_FALSE(ParseAsOf(text, now).ok()) << text;
   }
+}
+
+TEST(PostgresRestoreTarget, OnlyATimeMustEndAtACommit) {
+  const RestoreTarget time{.time = kPostgresEpoch};
+  EXPECT_TRUE(time.MayEndAfter({.kind = WalRecord::kCommit}));
+  EXPECT_FALSE(time.MayEndAfter(WalRecord()));
+  EXPECT_TRUE(RestoreTarget{.lsn = 8}.MayEndAfter(WalRecord()));
+  EXPECT_TRUE(RestoreTarget().MayEndAfter(WalRecord()));
 }
 
 TEST(PostgresSettings, ARestoreReplacesThoseOfTheLastOne) {

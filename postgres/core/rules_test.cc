@@ -7,6 +7,7 @@
 
 #include "postgres/core/admission.h"
 #include "postgres/core/catalog.h"
+#include "postgres/core/wal_decoder.h"
 
 namespace sextant::postgres {
 namespace {
@@ -52,6 +53,7 @@ TEST_F(PostgresAdmission, TheSameServerContinuesAtTheStoredEnd) {
 TEST_F(PostgresAdmission, APromotedStandbyMayBeAheadOrForkBeforeTheStoredEnd) {
   ForkAt(250);
   ExpectStart(1, 204);
+  EXPECT_EQ(Try()->end, 250);
   ForkAt(204);
   ExpectStart(2, 204);
   ForkAt(200);
@@ -113,6 +115,16 @@ TEST_F(PostgresAdmission, AnUpgradeBeginsAGenerationAndKeepsTheEarlierBackups) {
                                                            {8, 17, 100, {}, {}, 9}}));
   server_ = {7, 15, 100, "", {Span()}, 350};
   ExpectRefusal("another server");
+}
+
+TEST_F(PostgresAdmission, AnUnknownVersionIsRefusedUnlessTheServerIsAttachedAlready) {
+  server_ = {8, kNewestVersion, 100, "", {Span()}, 350};
+  EXPECT_EQ(CheckVersion({}, server_).value(), "");
+  ++server_.major_version;
+  EXPECT_TRUE(absl::IsUnimplemented(CheckVersion({}, server_).status()));
+  EXPECT_TRUE(absl::IsUnimplemented(CheckVersion(stored(), server_).status())) << "pg_upgrade";
+  catalog_ = AdmitAsNewGeneration({}, server_).catalog;
+  EXPECT_THAT(CheckVersion(stored(), server_).value(), testing::HasSubstr("commits may stop"));
 }
 
 TEST(PostgresProtection, NoOtherStandbyMayTakeThePlaceOfSextant) {

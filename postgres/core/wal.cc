@@ -50,8 +50,11 @@ absl::StatusOr<History> ParseHistory(Timeline timeline, std::string_view file) {
     Span span{.begin = last.end};
     if (words.size() < 2 || !absl::SimpleAtoi(words[0], &span.timeline)) return damaged;
     ASSIGN_OR_RETURN(span.end, ParseLsn(words[1]));
-    if (span.timeline <= last.timeline || span.end < span.begin) return damaged;
+    if (span.timeline <= last.timeline) return damaged;
     history.push_back(last = span);
+    // A recovery names its target timeline as the parent, even if it has stopped before that began.
+    while (history.back().begin > span.end) history.pop_back();
+    history.back().end = span.end;
   }
   if (timeline <= last.timeline) return damaged;
   history.push_back({.timeline = timeline, .begin = last.end});

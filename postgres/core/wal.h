@@ -39,7 +39,7 @@ using History = std::vector<Span>;
 
 // Null if the timeline is not part of the history.
 const Span* FindSpan(const History& history, Timeline timeline);
-// `file` is the history file of `timeline`.
+// `file` is the history file of `timeline`. Timelines that the server never reached are left out.
 absl::StatusOr<History> ParseHistory(Timeline timeline, std::string_view file);
 std::string HistoryFile(const History& history);
 std::string HistoryFileName(Timeline timeline);

@@ -14,7 +14,7 @@ namespace {
 
 // XLogPageHeaderData. The first page of a segment has the long header.
 constexpr size_t kShortPageHeaderBytes = 24, kLongPageHeaderBytes = 40;
-constexpr size_t kPageFlagsAt = 2, kPageAddressAt = 8, kPageRemainderAt = 16;
+constexpr size_t kPageMagicAt = 0, kPageFlagsAt = 2, kPageAddressAt = 8, kPageRemainderAt = 16;
 constexpr uint16_t kContinuesRecord = 1, kAbandonsRecord = 8;
 
 // XLogRecord.
@@ -144,6 +144,12 @@ absl::Status WalDecoder::BeginPage(std::string_view header) {
   // A crash has torn the record in progress, and the server has gone on without it.
   if ((flags & kAbandonsRecord) != 0) taken_ = unknown_left_ = 0;
   if (remainder == (taken_ > 0 ? record_bytes() - taken_ : unknown_left_)) return absl::OkStatus();
+  // The magic alone is no error, because earlier releases have stored the WAL of any version.
+  if (NumberAt<uint16_t>(header, kPageMagicAt) > kNewestPageMagic) {
+    return absl::UnimplementedError(Text("the WAL at ", LsnText(page),
+                                         " has the format of a PostgreSQL version after ",
+                                         kNewestVersion, ": use a newer release of sextant"));
+  }
   return InvalidWal("a page that does not continue the last record", page);
 }
 

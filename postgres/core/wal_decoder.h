@@ -16,6 +16,9 @@
 namespace sextant::postgres {
 
 inline constexpr uint64_t kWalPageBytes = 8192;
+// The newest major version whose WAL is known, and its XLOG_PAGE_MAGIC, which grows with each one.
+inline constexpr uint64_t kNewestVersion = 18;
+inline constexpr uint16_t kNewestPageMagic = 0xD118;
 
 struct WalRecord {
   enum Kind {
@@ -41,7 +44,8 @@ class WalDecoder {
   static WalDecoder AfterRecord(uint64_t segment_bytes, WalLsn lsn);
 
   // Visits each record that the bytes complete. Returns false at once if `visit` does.
-  // DATA_LOSS: a replay would end here. After either, only `lsn` may be called.
+  // DATA_LOSS: a replay would end here. UNIMPLEMENTED: a page of a newer version is not understood.
+  // After false or an error, only `lsn` may be called.
   using Visit = std::function<bool(const WalRecord&)>;
   absl::StatusOr<bool> Feed(std::string_view bytes, const Visit& visit);
 

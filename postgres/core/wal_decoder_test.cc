@@ -109,6 +109,14 @@ TEST_F(PostgresDecoder, SkipsARecordThatACrashHasTorn) {
   EXPECT_THAT(Decode().ToString(), testing::HasSubstr("does not continue"));
 }
 
+TEST_F(PostgresDecoder, ReadsANewerVersionUntilItsFlagsDiffer) {
+  AddRows(9000);
+  wal_[kWalPageBytes] = '\xFF';  // in the magic
+  EXPECT_TRUE(Decode().ok());
+  wal_[kWalPageBytes + 2] = 4;
+  EXPECT_TRUE(absl::IsUnimplemented(Decode()));
+}
+
 TEST_F(PostgresDecoder, StopsAtWrongChecksumsLinksAndPages) {
   AddRows(9000);
   for (const size_t at : {size_t{100}, kWalPageBytes + 9, kWalPageBytes + 16}) {

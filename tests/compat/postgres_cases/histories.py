@@ -1,5 +1,6 @@
 """Which WAL `sextant postgres attach` accepts as the continuation of what is stored."""
 
+import harness
 from postgres_cases.base import SecureCase
 
 
@@ -36,6 +37,18 @@ class Histories(SecureCase):
         self.attach(snapshot, "--new-generation", end).await_protection()
         self.assert_words(self.restore("--copy"), "bc")
         self.assert_words(self.restore("--copy", "--as-of", self.status()["earlier_restorable"][0]["to"]), "a")
+
+    def test_a_slot_that_was_idle_for_too_long_is_replaced(self) -> None:
+        if int((self.template.data / "PG_VERSION").read_text()) < 18:
+            self.skipTest("idle_replication_slot_timeout needs PostgreSQL 18")
+        server, attach = self.protected()
+        attach.kill()
+        server.set("idle_replication_slot_timeout", "1s")
+        reason = "SELECT invalidation_reason FROM pg_replication_slots"
+        harness.wait_until(lambda: server.sql("CHECKPOINT", reason) == "idle_timeout", "an invalid slot")
+        self.attach(server).await_protection()
+        self.insert(server, "a")
+        self.assert_words(self.restore("--copy"), "a")
 
     def test_a_gap_and_the_minimal_level_each_begin_a_generation(self) -> None:
         server, attach = self.protected()
