@@ -23,6 +23,7 @@ constexpr absl::Duration kUnwantedLimit = absl::Minutes(10);
 constexpr absl::Duration kUnsharedRemembered = absl::Seconds(30);
 
 size_t SessionsOf(const std::shared_ptr<SharedLink>& link) { return link->facts().sessions; }
+bool IsLinkOver(const std::shared_ptr<SharedLink>& link) { return link->facts().is_over; }
 
 }  // namespace
 
@@ -56,7 +57,7 @@ absl::StatusOr<std::unique_ptr<SqlStream>> SharedLinks::Open(
 SharedLinks::Node& SharedLinks::Want(const std::string& address) {
   Node& node = nodes_[address];
   node.wanted_at = run::Now();
-  std::erase_if(node.links, [](const auto& link) { return link->facts().is_over; });
+  std::erase_if(node.links, IsLinkOver);
   return node;
 }
 
@@ -124,6 +125,8 @@ size_t SharedLinks::size(const std::string& address) {
 
 void SharedLinks::Tick() {
   std::lock_guard lock(mutex_);
+  // A link that has ended keeps its socket, and nobody asks for the node of a dropped database.
+  for (auto& [address, node] : nodes_) std::erase_if(node.links, IsLinkOver);
   std::erase_if(nodes_, [](const auto& entry) {
     const Node& node = entry.second;
     return !node.is_connecting && run::Now() - node.wanted_at > kUnwantedLimit &&

@@ -28,18 +28,18 @@ std::string BaseUrlOf(std::string url, const std::string& database) {
 }  // namespace
 
 // What the edge has for `main`, but for the routes: every user reads from the one region.
-class EdgeDatabases::Served {
+class EdgeDatabases::Served : public std::enable_shared_from_this<Served> {
  public:
   Served(const client::DatabaseEntry& entry, const EdgeFlags& flags, run::WorkerPool* pool)
-      : volume_(entry.volume),
+      : name_(entry.name),
+        volume_(entry.volume),
         logins_(&regions_, flags.needs_login || rpc::IsTlsOn(), HasNoRoutes,
                 [this] { sessions_.EndRevoked(); }),
         sessions_(&regions_, pool, absl::Milliseconds(flags.patience_ms), flags.http_reads),
         hrana_(&sessions_, &logins_, BaseUrlOf(flags.http.base_url, entry.name)),
         planetscale_(&sessions_, &hrana_, &logins_),
         checks_(MakeHealthChecks(&regions_, &logins_, HasNoRoutes)),
-        health_(checks_, &planetscale_),
-        database_{entry.name, &sessions_, &logins_, &health_} {
+        health_(checks_, &planetscale_) {
     sessions_.SetAuthenticator(&logins_);
     planetscale_.SetDatabase(entry.name);
     Update(entry);
@@ -61,12 +61,21 @@ class EdgeDatabases::Served {
     sessions_.EndAll(why, grace);
     regions_.RemoveRegion(kOnlyRegion);
   }
+  void EndIdleSessions() {
+    health_.EverySecond();
+    regions_.EverySecond();
+  }
 
+  const std::string& name() const { return name_; }
   VolumeId volume() const { return volume_; }
-  const frontend::Database* database() const { return &database_; }
+  frontend::Database database() {
+    return {name_, &sessions_, &logins_, &health_, shared_from_this()};
+  }
+  bool has_sessions() const { return sessions_.is_in_use(); }
   absl::Status CheckWritable() const { return checks_.writer(); }
 
  private:
+  const std::string name_;
   const VolumeId volume_;
   Regions regions_;
   EdgeLogins logins_;
@@ -75,7 +84,6 @@ class EdgeDatabases::Served {
   frontend::PlanetscaleHandler planetscale_;
   const frontend::HealthChecks checks_;
   frontend::HealthHandler health_;
-  const frontend::Database database_;
 };
 
 EdgeDatabases::EdgeDatabases(const EdgeFlags* flags, run::WorkerPool* pool)
@@ -93,6 +101,7 @@ absl::Status EdgeDatabases::Start() {
 
 absl::Duration EdgeDatabases::EverySecond() {
   const absl::Status status = Reload();
+  FreeUnused();
   if (std::exchange(trouble_, status) != status && !status.ok()) {
     spdlog::error("the edge keeps its last list of databases{}", rpc::Fields("error", status));
   }
@@ -115,16 +124,16 @@ absl::Status EdgeDatabases::Reload() {
       known->second->Update(entry);
       continue;
     }
-    made_.push_back(std::make_unique<Served>(entry, flags_, &pool_));
+    auto served = std::make_shared<Served>(entry, flags_, &pool_);
     spdlog::info("the edge serves a database{}", rpc::Fields("database", entry.name));
     std::lock_guard lock(mutex_);
-    served_[entry.name] = made_.back().get();
+    served_[entry.name] = std::move(served);
   }
   return list.status();
 }
 
 void EdgeDatabases::Retire(const std::string& name) {
-  Served* const served = served_.at(name);
+  Served* const served = retired_.emplace_back(served_.at(name)).get();
   {
     std::lock_guard lock(mutex_);
     served_.erase(name);
@@ -134,20 +143,30 @@ void EdgeDatabases::Retire(const std::string& name) {
                absl::ZeroDuration());
 }
 
+void EdgeDatabases::FreeUnused() {
+  std::erase_if(retired_, [](const std::shared_ptr<Served>& served) {
+    served->EndIdleSessions();
+    // Only an owner can open a session, so the owners are counted first.
+    if (served.use_count() > 1 || served->has_sessions()) return false;
+    spdlog::info("the edge frees a dropped database{}", rpc::Fields("database", served->name()));
+    return true;
+  });
+}
+
 void EdgeDatabases::Stop(const absl::Status& why, absl::Duration grace) {
   seconds_.Stop();
   for (const auto& [name, served] : served_) served->Stop(why, grace);
 }
 
-const frontend::Database* EdgeDatabases::Find(std::string_view name) const {
+std::optional<frontend::Database> EdgeDatabases::Find(std::string_view name) const {
   std::lock_guard lock(mutex_);
   const auto found = served_.find(name);
-  return found == served_.end() ? nullptr : found->second->database();
+  return found == served_.end() ? std::nullopt : std::optional(found->second->database());
 }
 
-std::vector<const frontend::Database*> EdgeDatabases::All() const {
+std::vector<frontend::Database> EdgeDatabases::All() const {
   std::lock_guard lock(mutex_);
-  std::vector<const frontend::Database*> all;
+  std::vector<frontend::Database> all;
   all.reserve(served_.size());
   for (const auto& [name, served] : served_) all.push_back(served->database());
   return all;

@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -30,8 +31,8 @@ class EdgeDatabases final : public frontend::OtherDatabases {
   // Ends all sessions with `why`, and those that run a statement after `grace`.
   void Stop(const absl::Status& why, absl::Duration grace);
 
-  const frontend::Database* Find(std::string_view name) const override;
-  std::vector<const frontend::Database*> All() const override;
+  std::optional<frontend::Database> Find(std::string_view name) const override;
+  std::vector<frontend::Database> All() const override;
   // By name, whether each can be written.
   std::map<std::string, absl::Status> Health() const;
 
@@ -41,16 +42,18 @@ class EdgeDatabases final : public frontend::OtherDatabases {
   absl::Status Reload();
   absl::Duration EverySecond();
   void Retire(const std::string& name);
+  void FreeUnused();
 
   const EdgeFlags& flags_;
   run::WorkerPool& pool_;
-  // Also those that were dropped: connections and the event loop may still point to them.
-  std::vector<std::unique_ptr<Served>> made_;
+  // Dropped databases wait here for their last client, so that none is destroyed from within one of
+  // its own calls.
+  std::vector<std::shared_ptr<Served>> retired_;
   std::vector<client::DatabaseEntry> listed_;
   absl::Status trouble_;  // with the file, as last logged
 
   mutable std::mutex mutex_;  // of served_, which only one thread at a time changes
-  std::map<std::string, Served*, std::less<>> served_;
+  std::map<std::string, std::shared_ptr<Served>, std::less<>> served_;
   run::PeriodicTask seconds_;  // last: its thread uses all of the above
 };
 

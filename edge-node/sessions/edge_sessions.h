@@ -36,6 +36,7 @@ class EdgeSessions final : public sql::SessionRegistry {
 
   // Nothing more is run. What runs is cancelled after `patience`.
   void EndAll(const absl::Status& why, absl::Duration patience);
+  bool is_in_use() const { return has_sessions() || shared_.busy > 0; }
   // To be called now and then.
   void EverySecond() { shared_.tokens.Expire(run::Now()); }
 

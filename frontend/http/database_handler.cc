@@ -2,7 +2,9 @@
 #include "frontend/http/database_handler.h"
 
 #include <algorithm>
+#include <memory>
 #include <string>
+#include <utility>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
@@ -34,6 +36,15 @@ std::string TakeNameFromUser(std::string* authorization) {
   return name;
 }
 
+// A handler keeps the answer while it works on a request, so the answer keeps the handler.
+std::shared_ptr<HttpAnswer> KeepingDatabase(const Database& database,
+                                            std::shared_ptr<HttpAnswer> answer) {
+  if (database.owner == nullptr) return answer;
+  using Both = std::pair<std::shared_ptr<const void>, std::shared_ptr<HttpAnswer>>;
+  const auto both = std::make_shared<Both>(database.owner, std::move(answer));
+  return {both, both->second.get()};
+}
+
 }  // namespace
 
 void DatabaseHandler::Handle(HttpRequest request, std::shared_ptr<HttpAnswer> answer) {
@@ -43,16 +54,19 @@ void DatabaseHandler::Handle(HttpRequest request, std::shared_ptr<HttpAnswer> an
     return answer->Send(400, hrana::ErrorText("the path and the user name different databases",
                                               hrana::kBadRequest));
   }
-  const absl::StatusOr<const Database*> database =
+  const absl::StatusOr<Database> database =
       ChooseDatabase(own_, others_, in_path.empty() ? in_user : in_path);
-  if (database.ok()) return (*database)->http->Handle(std::move(request), std::move(answer));
+  if (database.ok()) {
+    return database->http->Handle(std::move(request),
+                                  KeepingDatabase(*database, std::move(answer)));
+  }
   answer->Send(404, hrana::ErrorText(View(database.status().message()), hrana::kBadRequest));
 }
 
 void DatabaseHandler::EverySecond() {
   own_.http->EverySecond();
   if (others_ == nullptr) return;
-  for (const Database* other : others_->All()) other->http->EverySecond();
+  for (const Database& other : others_->All()) other.http->EverySecond();
 }
 
 }  // namespace sextant::frontend

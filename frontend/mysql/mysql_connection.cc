@@ -190,8 +190,7 @@ void MysqlConnection::WriteNow(std::string bytes, Written written) {
 
 absl::StatusOr<auth::Authenticator*> MysqlConnection::Choose(std::string_view database) {
   const Database own{options_.database, options_.sessions, options_.authenticator};
-  ASSIGN_OR_RETURN(const Database* chosen, ChooseDatabase(own, options_.others, database));
-  database_ = *chosen;
+  ASSIGN_OR_RETURN(database_, ChooseDatabase(own, options_.others, database));
   return database_.authenticator;
 }
 

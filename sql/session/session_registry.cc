@@ -36,6 +36,7 @@ uint32_t SessionRegistry::NewId() {
 
 std::shared_ptr<ClientSession> SessionRegistry::Open(SessionClient client) {
   if (client.id == 0) client.id = NewId();
+  ++alive_;
   auto session = std::make_shared<ClientSession>(this, std::move(client));
   {
     std::lock_guard lock(mutex_);
@@ -48,10 +49,12 @@ std::shared_ptr<ClientSession> SessionRegistry::Open(SessionClient client) {
 }
 
 void SessionRegistry::Remove(uint32_t id) {
-  std::lock_guard lock(mutex_);
+  std::unique_lock lock(mutex_);
   // A MySQL client that changes its user keeps its id for the new session.
   const auto found = sessions_.find(id);
   if (found != sessions_.end() && found->second.expired()) sessions_.erase(found);
+  lock.unlock();
+  --alive_;  // The registry may be destroyed from here on.
 }
 
 std::vector<std::shared_ptr<ClientSession>> SessionRegistry::All() const {

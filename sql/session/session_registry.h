@@ -53,6 +53,8 @@ class SessionRegistry {
   void EndBackends(const absl::Status& why);
   // Stops the requests that still run, and disconnects the clients that take no answers.
   void DisconnectAll();
+  // Closed sessions count too, because they use the registry until they are destroyed.
+  bool has_sessions() const { return alive_ > 0; }
 
   // OK if a backend could be opened now, apart from the limit on sessions.
   virtual absl::Status CheckServing() = 0;
@@ -94,6 +96,7 @@ class SessionRegistry {
   std::vector<std::shared_ptr<ClientSession>> All() const;
 
   std::atomic<const auth::Authenticator*> authenticator_{nullptr};
+  std::atomic<size_t> alive_{0};
   std::atomic<bool> has_suspended_{false};  // spares each request the lock
   mutable std::mutex mutex_;                // of what follows
   std::map<uint32_t, std::weak_ptr<ClientSession>> sessions_;
