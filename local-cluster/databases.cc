@@ -32,7 +32,10 @@ absl::StatusOr<std::vector<DatabaseFolder>> LoadDatabases(const std::string& dir
   for (const auto& entry : std::filesystem::directory_iterator(DatabasePath(dir, ""), absent)) {
     const std::string folder = entry.path().string();
     if (!std::filesystem::exists(StatePath(folder), absent)) continue;
-    ASSIGN_OR_RETURN(ClusterState state, LoadState(folder));
+    absl::StatusOr<ClusterState> loaded = LoadState(folder);
+    // Another command may be dropping the database.
+    if (!loaded.ok() && !std::filesystem::exists(StatePath(folder), absent)) continue;
+    ASSIGN_OR_RETURN(ClusterState state, std::move(loaded));
     if (!state.database.has_value()) continue;
     const std::string name = state.database->name;
     // The nodes of a second folder would take the volume away from those of the first.

@@ -18,18 +18,25 @@ constexpr absl::Duration kAbandonedAfter = absl::Seconds(8);  // outlasts a fail
 
 }  // namespace
 
+bool LockWatch::IsHeld(const CommandLock& lock, Instant now) {
+  if (std::exchange(last_, lock) != lock) changed_at_ = now;
+  return lock.id != 0 && now < changed_at_ + kAbandonedAfter;
+}
+
+CommandLock NewCommandLock(std::string holder) {
+  return {.id = static_cast<int64_t>(run::Random64() >> 1 | 1), .holder = std::move(holder)};
+}
+
 absl::StatusOr<std::unique_ptr<HeldLock>> HeldLock::Take(const RemoteCluster& cluster,
-                                                         const std::string& command) {
+                                                         const std::string& command,
+                                                         absl::Duration timeout) {
   ASSIGN_OR_RETURN(std::unique_ptr<CatalogStore> store, cluster.OpenStore());
-  ASSIGN_OR_RETURN(const CommandLock first, store->ReadLock());
-  CommandLock seen = first;
-  for (run::Poll poll(kAbandonedAfter, absl::Milliseconds(200));
-       seen.id != 0 && seen == first && poll.Next();) {
+  const CommandLock own = NewCommandLock(Text("`sextant ", command, "`, pid ", getpid()));
+  LockWatch watch;
+  CommandLock seen;
+  for (run::Poll poll(timeout, absl::Milliseconds(200)); poll.Next();) {
     ASSIGN_OR_RETURN(seen, store->ReadLock());
-  }
-  const CommandLock own{.id = static_cast<int64_t>(run::Random64() >> 1 | 1),
-                        .holder = Text("`sextant ", command, "`, pid ", getpid())};
-  if (seen.id == 0 || seen == first) {
+    if (watch.IsHeld(seen, run::Now())) continue;
     ASSIGN_OR_RETURN(const bool is_taken, store->SwapLock(seen, own));
     if (is_taken) return std::unique_ptr<HeldLock>(new HeldLock(std::move(store), own.id));
     ASSIGN_OR_RETURN(seen, store->ReadLock());

@@ -12,15 +12,32 @@
 
 #include "absl/status/statusor.h"
 #include "agent/client/remote_cluster.h"
+#include "common/base/instant.h"
 #include "common/run/periodic_task.h"
 
 namespace sextant::fleet {
 
+// How long a command waits for its turn, in both kinds of cluster.
+inline constexpr absl::Duration kCommandLockTimeout = absl::Minutes(1);
+
+// Tells from successive reads of the lock whether a living command holds it.
+class LockWatch {
+ public:
+  bool IsHeld(const CommandLock& lock, Instant now);
+
+ private:
+  CommandLock last_;
+  Instant changed_at_;
+};
+
+CommandLock NewCommandLock(std::string holder);
+
 class HeldLock {
  public:
-  // `command`: what others are told. ABORTED: a command that lives holds it.
-  static absl::StatusOr<std::unique_ptr<HeldLock>> Take(const RemoteCluster& cluster,
-                                                        const std::string& command);
+  // `command`: what others are told. ABORTED: other commands have held it for all of `timeout`.
+  static absl::StatusOr<std::unique_ptr<HeldLock>> Take(
+      const RemoteCluster& cluster, const std::string& command,
+      absl::Duration timeout = kCommandLockTimeout);
   ~HeldLock();
 
   int64_t id() const { return id_; }

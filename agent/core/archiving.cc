@@ -48,7 +48,7 @@ Catalog ArchivedPartOf(const Catalog& catalog) {
   *part.mutable_archive() = catalog.archive();
   *part.mutable_revoked() = catalog.revoked();
   for (const DatabaseRecord& database : catalog.databases()) {
-    if (!HoldsClientData(database)) continue;
+    if (!HoldsClientData(database) || IsTemporary(database)) continue;
     DatabaseRecord& kept = *part.add_databases();
     kept.set_name(database.name());
     kept.set_volume(database.volume());
@@ -84,6 +84,7 @@ std::vector<PlacedServer> WritersToArchive(const FleetState& state) {
   if (FindAdmitted(state) == nullptr) return writers;
   for (const DatabaseRecord& database : state.catalog().databases()) {
     if (!IsClientDatabase(database) || database.name() == kMainDatabase) continue;
+    if (IsTemporary(database)) continue;
     if (database.archive_request() == state.catalog().archive().request()) continue;
     const std::vector<PlacedServer> found = WritersOf(database, state.machines());
     if (!found.empty()) writers.push_back(found.front());
@@ -111,6 +112,7 @@ std::vector<std::string> ArchiveWarnings(const FleetState& state) {
   for (const DatabaseRecord& database : catalog.databases()) {
     const v1::ArchiveReport* const archive = ArchiveOf(database, state.machines());
     if (archive == nullptr || !IsClientDatabase(database)) continue;
+    if (IsTemporary(database) && archive->trouble().empty()) continue;
     is_any_known = true;
     is_any_archived |= !archive->to().empty();
     std::string lack = WhatArchiveLacks(database, *archive, catalog);

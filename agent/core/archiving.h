@@ -16,6 +16,9 @@ namespace sextant::fleet {
 // Whether clients can use it. Further shards are not, because they are parts of main.
 bool IsClientDatabase(const DatabaseRecord& database);
 
+// A branch that expires is no part of the cluster's archive, which would outlast it.
+inline bool IsTemporary(const DatabaseRecord& database) { return database.branch().expires() != 0; }
+
 // What a restore on other machines needs of the catalog. It changes only when an operator changes
 // the cluster.
 Catalog ArchivedPartOf(const Catalog& catalog);

@@ -70,6 +70,19 @@ TEST_F(ArchivingTest, EachDatabaseGetsTheSettingOnce) {
   EXPECT_TRUE(Due().empty());
 }
 
+TEST_F(ArchivingTest, ABranchThatExpiresIsNeitherArchivedNorRestored) {
+  StartArchive();
+  cluster_.machine("m1").set_archived_catalog(1);
+  cluster_.database("shop").mutable_branch()->set_parent("main");
+  EXPECT_EQ(Due(), std::vector<std::string>{"shop"});
+  cluster_.database("shop").mutable_branch()->set_expires(1);
+  EXPECT_TRUE(Due().empty());
+  EXPECT_EQ(ArchivedPartOf(cluster_.catalog).databases_size(), 2);
+  EXPECT_TRUE(ArchiveWarnings(cluster_.State()).empty());
+  Archive("shop").set_trouble("disk full");
+  ExpectWarning("shop is failing: disk full");
+}
+
 TEST_F(ArchivingTest, ACopyOfTheClusterLeavesTheTargetAlone) {
   StartArchive();
   Archive("main").set_is_admitted(false);

@@ -29,8 +29,6 @@ constexpr absl::Duration kArchiveRetryInterval = absl::Seconds(2);
 // The target may lose the catalog while that does not change.
 constexpr absl::Duration kArchiveCheckInterval = absl::Seconds(10);
 constexpr absl::Duration kArchiveTargetTimeout = absl::Seconds(30);
-// The holder of the lock of commands changes it every second.
-constexpr absl::Duration kCommandSilence = absl::Seconds(10);
 
 }  // namespace
 
@@ -95,9 +93,9 @@ absl::Status ArchiveKeeper::ArchiveNewDatabases(const FleetState& state) {
   const std::vector<PlacedServer> writers = WritersToArchive(state);
   if (writers.empty()) return absl::OkStatus();
   // The command may be about to make the volume raw, which would leave a hole in its archive.
-  ASSIGN_OR_RETURN(const bool is_too_early, IsCommandRunning());
+  ASSIGN_OR_RETURN(const CommandLock lock, catalog_.store().ReadLock());
   absl::Status first;
-  if (is_too_early) return first;
+  if (commands_.IsHeld(lock, run::Now())) return first;
   for (const PlacedServer& writer : writers) {
     first.Update(ErrorAbout("cannot archive " + writer.server->database(),
                             GiveSetting(*writer.server, state)));
@@ -120,12 +118,6 @@ absl::Status ArchiveKeeper::GiveSetting(const ServerReport& writer, FleetState s
     return absl::OkStatus();
   };
   return catalog_.Commit(note, &state);
-}
-
-absl::StatusOr<bool> ArchiveKeeper::IsCommandRunning() {
-  ASSIGN_OR_RETURN(const CommandLock now, catalog_.store().ReadLock());
-  if (std::exchange(lock_, now) != now) lock_changed_at_ = run::Now();
-  return now.id != 0 && run::Now() < lock_changed_at_ + kCommandSilence;
 }
 
 }  // namespace sextant::fleet

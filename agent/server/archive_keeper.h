@@ -6,6 +6,7 @@
 #include <mutex>
 
 #include "absl/status/statusor.h"
+#include "agent/client/held_lock.h"
 #include "agent/core/reports.h"
 #include "agent/server/exchanger.h"
 #include "agent/server/own_catalog.h"
@@ -28,15 +29,13 @@ class ArchiveKeeper {
   absl::Status StoreCatalog(FleetState* state);
   absl::Status ArchiveNewDatabases(const FleetState& state);
   absl::Status GiveSetting(const ServerReport& writer, FleetState state);
-  absl::StatusOr<bool> IsCommandRunning();
 
   Exchanger& exchanger_;
   // Of the task.
   OwnCatalog catalog_;
   Catalog stored_;  // the part that the target had at the last check
   Instant next_check_ = Instant::Min();
-  CommandLock lock_;
-  Instant lock_changed_at_;
+  LockWatch commands_;
 
   mutable std::mutex mutex_;  // of what follows
   uint64_t version_ = 0;

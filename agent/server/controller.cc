@@ -180,6 +180,7 @@ absl::Status Controller::Control(FleetState state) {
         catalog_.Commit([volume](Catalog* next) { return BeginDrop(volume, next); }, &state));
   }
   for (const VolumeId volume : duties.erase) first.Update(Erase(volume, &state));
+  first.Update(branch_holds_.Step(&catalog_, &state));
   first.Update(EraseKey(state, &catalog_.store()));
   return first;
 }

@@ -11,6 +11,7 @@
 
 #include "absl/status/status.h"
 #include "agent/core/writer_watch.h"
+#include "agent/server/branch_upkeep.h"
 #include "agent/server/exchanger.h"
 #include "agent/server/own_catalog.h"
 #include "common/run/periodic_task.h"
@@ -43,6 +44,7 @@ class Controller {
   std::atomic<uint64_t> created_volume_ = 0;
   OwnCatalog catalog_;  // of the task
   WriterWatch writers_;
+  HoldSweeper branch_holds_;
   mutable std::mutex mutex_;  // of trouble_
   absl::Status trouble_;
   run::PeriodicTask task_;  // last: it uses the others

@@ -6,11 +6,13 @@
 #include <optional>
 
 #include "absl/time/clock.h"
+#include "agent/client/agent_calls.h"
 #include "agent/client/remote_cluster.h"
 #include "cli/command/branches.h"
 #include "cli/command/cluster.h"
 #include "cli/command/remote.h"
 #include "cli/command/shard_access.h"
+#include "cli/command/shell_word.h"
 #include "cli/command/time_options.h"
 #include "client/access.h"
 #include "client/admin/branches.h"
@@ -48,6 +50,7 @@ const BranchHold* FindHold(const v1::NamedConsumers& all, const std::string& nam
 absl::Status PrintBranches(const GlobalOptions& options, const std::string& only) {
   using Json = nlohmann::ordered_json;
   ASSIGN_OR_RETURN(const auto databases, ObserveDatabases(OfWholeCluster(options)));
+  SweepHolds(options, databases);
   Json list = Json::array();
   std::vector<TextRow> rows = {
       {"branch", "parent", "LSN", "expires", "log held", "MySQL", "HTTP", "state"}};
@@ -119,21 +122,22 @@ absl::StatusOr<std::unique_ptr<client::ReadPoint>> HoldPoint(const GlobalOptions
            flags.name, "`"));
 }
 
-// Such a consumer is left if a command was interrupted, or if the parent was down during a drop.
-absl::Status ReleaseUnusedHolds(const GlobalOptions& parent, const WriterAnswer& writer) {
+// It names the folder, because another cluster may have a database of that name.
+std::string DropAdvice(const GlobalOptions& parent, const std::string& name) {
+  return Text("`sextant database drop ", name, " --yes --dir ",
+              ShellWord(OfWholeCluster(parent).dir), "`");
+}
+
+// A branch of that name may be what a killed command has left, but it may also be another job's.
+absl::Status NameIsTaken(const GlobalOptions& parent, const std::string& name) {
   ASSIGN_OR_RETURN(const auto databases, ClusterOf(OfWholeCluster(parent))->Databases(false));
-  for (const BranchHold& hold : writer.status.named_consumers().consumers()) {
-    const auto is_owner = [&hold](const ListedDatabase& each) {
-      const auto& branch = each.view.branch;
-      return branch.has_value() && branch->origin.HoldOf(each.view.name) == hold.name();
-    };
-    if (!hold.name().starts_with(volume::kBranchHoldPrefix) ||
-        std::ranges::any_of(databases, is_owner)) {
-      continue;
-    }
-    RETURN_IF_ERROR(admin::ReleaseParent({writer.address}, hold.name(), absl::Seconds(5)));
-  }
-  return absl::OkStatus();
+  const bool is_branch = std::ranges::any_of(databases, [&name](const ListedDatabase& each) {
+    return each.view.name == name && each.view.branch.has_value();
+  });
+  const std::string taken = Text("the cluster already has a database ", name);
+  if (!is_branch) return absl::AlreadyExistsError(taken);
+  return absl::AlreadyExistsError(Text(taken, ". To replace that branch, run ",
+                                       DropAdvice(parent, name), ", and repeat this command"));
 }
 
 absl::Status AwaitHold(const GlobalOptions& parent, const std::string& hold,
@@ -143,9 +147,25 @@ absl::Status AwaitHold(const GlobalOptions& parent, const std::string& hold,
     return writer.ok() && FindHold(writer->status.named_consumers(), hold) != nullptr;
   };
   if (run::PollUntil(deadline, absl::Milliseconds(20), is_held)) return absl::OkStatus();
-  return absl::UnavailableError(
-      "the branch exists, but its parent does not confirm that it keeps the log: see `sextant "
-      "branch list`");
+  return absl::UnavailableError("the parent does not confirm that it keeps the log");
+}
+
+// Removes what a `branch create` has made before its `failure`, and returns the error to print.
+absl::Status UndoBranch(const GlobalOptions& parent, LockedCluster* cluster,
+                        const std::string& name, const volume::BranchOrigin& origin,
+                        const absl::Status& failure) {
+  // A writer that has not read the hold yet would take it for released.
+  AwaitHold(parent, origin.HoldOf(name), absl::Now() + absl::Seconds(10)).IgnoreError();
+  const absl::Status dropped = cluster->Drop(name, /*is_forced=*/false);
+  const bool is_gone = dropped.ok() || absl::IsNotFound(dropped);
+  // Otherwise the catalog cannot be read, and may have the branch.
+  if (is_gone || cluster->VolumeOf(name).has_value()) ReleaseHold(parent, origin, name);
+  if (dropped.ok()) {
+    return fleet::Reworded(failure, Text(failure.message(), ". The unfinished branch was dropped"));
+  }
+  if (!cluster->VolumeOf(name).has_value()) return failure;
+  return fleet::Reworded(failure, Text(failure.message(), ". Remove the unfinished branch with ",
+                                       DropAdvice(parent, name), " when all nodes answer"));
 }
 
 absl::Status CreateBranch(GlobalOptions parent, const BranchFlags& flags) {
@@ -161,11 +181,11 @@ absl::Status CreateBranch(GlobalOptions parent, const BranchFlags& flags) {
   DropExpiredBranches(parent);
   RETURN_IF_ERROR(AwaitOwnPages(parent, "a branch of a branch"));
 
-  const run::Deadline deadline = absl::Now() + absl::Milliseconds(flags.timeout_ms);
-  ASSIGN_OR_RETURN(auto cluster, LockCluster(parent, "branch create"));
-  if (cluster->VolumeOf(flags.name).has_value()) {
-    return absl::AlreadyExistsError(Text("the cluster already has a database ", flags.name));
-  }
+  const absl::Duration timeout = absl::Milliseconds(flags.timeout_ms);
+  ASSIGN_OR_RETURN(auto cluster, LockCluster(parent, "branch create",
+                                             std::max(timeout, fleet::kCommandLockTimeout)));
+  const run::Deadline deadline = absl::Now() + timeout;
+  if (cluster->VolumeOf(flags.name).has_value()) return NameIsTaken(parent, flags.name);
   ASSIGN_OR_RETURN(WriterAnswer writer, AskWriterOfVolume(parent));
   ASSIGN_OR_RETURN(auto point, HoldPoint(parent, writer.status, flags));
   // The branch needs all groups that the parent has at the point, which may be later than that.
@@ -176,19 +196,28 @@ absl::Status CreateBranch(GlobalOptions parent, const BranchFlags& flags) {
       {parent.database_or_main(), VolumeId(facts.volume()), Lsn(point->lsn())},
       life.has_value() ? absl::ToUnixSeconds(absl::Now() + *life) + 1 : 0};
   const std::string hold = branch.origin.HoldOf(flags.name);
-  RETURN_IF_ERROR(ReleaseUnusedHolds(parent, writer));
+  RETURN_IF_ERROR(ReleaseUnusedHolds(parent, writer.address, facts.named_consumers()));
   RETURN_IF_ERROR(cluster->PrepareForBranch(flags.name, branch.origin.parent, access.login));
-  RETURN_IF_ERROR(
+  absl::Status status =
       WriteConsumer(parent, sql::kAddBranchHold,
                     {hold, static_cast<int64_t>(max_log), static_cast<int64_t>(facts.volume()),
-                     static_cast<int64_t>(point->lsn())}));
-  RETURN_IF_ERROR(cluster->Create({.name = flags.name,
-                                   .readers = flags.readers,
-                                   .page_bytes = facts.page_bytes(),
-                                   .protection_groups = facts.pg_count(),
-                                   .branch = branch},
-                                  deadline));
-  RETURN_IF_ERROR(AwaitHold(parent, hold, deadline));
+                     static_cast<int64_t>(point->lsn())});
+  if (!status.ok()) {
+    // This removes the stored login. A hold that was committed all the same is swept later.
+    cluster->Drop(flags.name, /*is_forced=*/false).IgnoreError();
+    return status;
+  }
+  status = cluster->Create({.name = flags.name,
+                            .readers = flags.readers,
+                            .page_bytes = facts.page_bytes(),
+                            .protection_groups = facts.pg_count(),
+                            .branch = branch},
+                           deadline);
+  if (status.ok()) status = AwaitHold(parent, hold, deadline);
+  if (!status.ok()) return UndoBranch(parent, cluster.get(), flags.name, branch.origin, status);
+  if (life.has_value() && parent.remote != nullptr && parent.remote->catalog().has_archive()) {
+    std::cerr << flags.name << " expires, so the cluster's archive leaves it out\n";
+  }
   point = nullptr;
   cluster = nullptr;
   return PrintBranches(parent, flags.name);

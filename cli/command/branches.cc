@@ -3,8 +3,10 @@
 
 #include <algorithm>
 #include <iostream>
+#include <set>
 
 #include "absl/time/clock.h"
+#include "cli/command/archive_command.h"
 #include "cli/command/cluster.h"
 #include "cli/command/named_databases.h"
 #include "client/admin/branches.h"
@@ -13,6 +15,22 @@
 #include "common/run/thread.h"
 
 namespace sextant::cli {
+namespace {
+
+constexpr absl::Duration kHoldReleaseTimeout = absl::Seconds(5);
+
+absl::StatusOr<std::set<std::string>> HoldsInUse(const GlobalOptions& options) {
+  ASSIGN_OR_RETURN(const auto databases,
+                   ClusterOf(OfWholeCluster(options))->Databases(/*with_main=*/false));
+  std::set<std::string> used;
+  for (const auto& [database, running] : databases) {
+    if (!database.branch.has_value() || database.state == "dropping") continue;
+    used.insert(database.branch->origin.HoldOf(database.name));
+  }
+  return used;
+}
+
+}  // namespace
 
 GlobalOptions OfWholeCluster(GlobalOptions options) {
   options.dir = WholeCluster(options.dir);
@@ -39,8 +57,13 @@ absl::Status DropUnlessNeeded(const GlobalOptions& options, LockedCluster* clust
   ASSIGN_OR_RETURN(const std::vector<ListedDatabase> databases,
                    ClusterOf(OfWholeCluster(options))->Databases(/*with_main=*/true));
   std::optional<volume::Branch> own;
+  bool has_served = false;
   for (const auto& [database, running] : databases) {
-    if (database.name == name) own = database.branch;
+    if (database.name == name) {
+      own = database.branch;
+      has_served = database.state != "creating" && database.state != "restoring" &&
+                   database.state != "dropping";
+    }
     if (!database.branch.has_value() || database.branch->origin.parent != name ||
         database.state == "dropping" || admin::IsBranchCopied(database.endpoints)) {
       continue;
@@ -49,15 +72,63 @@ absl::Status DropUnlessNeeded(const GlobalOptions& options, LockedCluster* clust
         Text("the branch ", database.name, " may still need ", name,
              ": drop it first, or wait until `sextant branch list` shows it as copied"));
   }
-  RETURN_IF_ERROR(cluster->Drop(name, is_forced));
-  for (const auto& [parent, running] : databases) {
-    if (!own.has_value() || parent.name != own->origin.parent) continue;
-    if (admin::ReleaseParent(parent.endpoints, own->origin.HoldOf(name), absl::Seconds(5)).ok())
-      break;
-    std::cerr << "warning: " << parent.name << " does not answer, and may keep its log for " << name
-              << " until the next `sextant branch create` there\n";
+  if (has_served) FinishArchive(cluster->OptionsOf(name), name);
+  absl::Status dropped = cluster->Drop(name, is_forced);
+  // A drop that waits for a storage node needs the parent no more either.
+  if (own.has_value()) ReleaseHold(options, own->origin, name);
+  return dropped;
+}
+
+// The hold is named, and not looked up, because the parent's status may need another login.
+void ReleaseHold(const GlobalOptions& options, const volume::BranchOrigin& origin,
+                 const std::string& branch) {
+  const std::string hold = origin.HoldOf(branch);
+  if (const auto used = HoldsInUse(options); !used.ok() || used->contains(hold)) return;
+  const auto databases = ClusterOf(OfWholeCluster(options))->Databases(/*with_main=*/true);
+  for (const auto& [parent, running] : databases.value_or(std::vector<ListedDatabase>())) {
+    if (parent.name != origin.parent) continue;
+    if (admin::ReleaseParent(parent.endpoints, hold, kHoldReleaseTimeout).ok()) return;
+    std::cerr << "warning: " << parent.name << " does not answer, and may keep its log for "
+              << branch
+              << (options.remote != nullptr ? " until it does\n"
+                                            : " until the next `sextant branch list`\n");
+  }
+}
+
+absl::Status ReleaseUnusedHolds(const GlobalOptions& options, const std::string& writer,
+                                const v1::NamedConsumers& consumers) {
+  ASSIGN_OR_RETURN(const std::set<std::string> used, HoldsInUse(options));
+  for (const std::string& hold : admin::UnusedHolds(consumers, used)) {
+    RETURN_IF_ERROR(admin::ReleaseParent({writer}, hold, kHoldReleaseTimeout));
   }
   return absl::OkStatus();
+}
+
+void SweepHolds(const GlobalOptions& options, const std::vector<DatabaseView>& databases) {
+  if (options.remote != nullptr) return;
+  const auto used = HoldsInUse(options);
+  for (const DatabaseView& parent : databases) {
+    if (!used.ok() || admin::UnusedHolds(parent.consumers, *used).empty()) continue;
+    const auto lock = LockCluster(options, "branch list", absl::ZeroDuration());
+    if (!lock.ok()) return;
+    const absl::Status released =
+        ReleaseUnusedHolds(options, parent.writer.listen, parent.consumers);
+    if (released.ok()) continue;
+    std::cerr << "warning: " << parent.name
+              << " keeps its log for a branch that is gone: " << released.message() << "\n";
+  }
+}
+
+void WarnOfUserInBranches(const GlobalOptions& options, const std::string& user) {
+  if (options.has_given_endpoints()) return;
+  const auto databases = ClusterOf(OfWholeCluster(options))->Databases(/*with_main=*/false);
+  for (const auto& [database, running] : databases.value_or(std::vector<ListedDatabase>())) {
+    if (!database.branch.has_value() || database.state == "dropping") continue;
+    if (database.branch->origin.parent != options.database_or_main()) continue;
+    std::cerr << "warning: the branch " << database.name
+              << " has its own users, and may still admit " << user
+              << " as before: repeat the command with --database " << database.name << "\n";
+  }
 }
 
 void DropExpiredBranches(const GlobalOptions& options) {

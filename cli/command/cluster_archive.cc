@@ -87,7 +87,7 @@ class ClusterArchiveStart {
   absl::Status Run() {
     ASSIGN_OR_RETURN(shards_[kMainDatabase], SetArchive(options_, setting_, takes_over_));
     for (const fleet::DatabaseRecord& database : DatabasesBesideMain(cluster_.catalog())) {
-      Note(database.name(), Set(database));
+      if (!fleet::IsTemporary(database)) Note(database.name(), Set(database));
     }
     RETURN_IF_ERROR(ErrorAbout("the databases are being archived, but not the catalog",
                                cluster_.Update([this](auto* catalog) { return Record(catalog); })));

@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "absl/time/clock.h"
+#include "cli/command/archive_command.h"
 #include "cli/command/branches.h"
 #include "cli/command/cluster_archive.h"
 #include "cli/command/compute_nodes.h"
@@ -100,6 +101,7 @@ absl::Status ListVerb(const GlobalOptions& options, const DatabaseVerbFlags& /*f
   DropExpiredBranches(options);
   ASSIGN_OR_RETURN(const std::vector<DatabaseView> databases,
                    ObserveDatabases(OfWholeCluster(options)));
+  SweepHolds(options, databases);
   RETURN_IF_ERROR(PrintDatabases(options, databases));
   if (options.remote != nullptr) WarnOfUnknownVolumes(*options.remote);
   return absl::OkStatus();
@@ -138,6 +140,7 @@ absl::Status DropAtEndpoints(GlobalOptions options, const DatabaseVerbFlags& fla
     return absl::FailedPreconditionError(
         Text(flags.name, " has a branch that may need it: repeat the command without --endpoints"));
   }
+  FinishArchive(options, flags.name);
   std::vector<std::string> names, addresses;
   for (const v1::StorageEndpoint& storage : node.status.storage_endpoints()) {
     names.push_back(storage.node());

@@ -50,7 +50,13 @@ class LockedLocalCluster final : public LockedCluster {
     return CreateDatabase(cluster_, wanted.name, settings, wanted.branch, deadline);
   }
   absl::Status Drop(const std::string& name, bool is_forced) override {
-    return DropDatabase(cluster_, name, is_forced);
+    absl::Status dropped = DropDatabase(cluster_, name, is_forced);
+    if (!absl::IsNotFound(dropped)) return dropped;
+    // PrepareForBranch stores a login before there is a database.
+    std::error_code absent;
+    std::filesystem::remove(LoginPath(FolderOf(name)), absent);
+    std::filesystem::remove(FolderOf(name), absent);
+    return dropped;
   }
   absl::Status EnsureShardLogin() override {
     return cli::EnsureShardLogin({.dir = cluster_.dir()});
@@ -90,9 +96,10 @@ std::unique_ptr<LockedCluster> AsLockedCluster(LocalCluster* cluster) {
 }
 
 absl::StatusOr<std::unique_ptr<LockedCluster>> LockCluster(const GlobalOptions& options,
-                                                           const std::string& command) {
-  if (options.remote != nullptr) return LockRemoteCluster(options, command);
-  ASSIGN_OR_RETURN(LocalCluster cluster, LockRunningCluster(options.dir));
+                                                           const std::string& command,
+                                                           absl::Duration timeout) {
+  if (options.remote != nullptr) return LockRemoteCluster(options, command, timeout);
+  ASSIGN_OR_RETURN(LocalCluster cluster, LockRunningCluster(options.dir, timeout));
   return std::make_unique<LockedLocalCluster>(std::make_unique<LocalCluster>(std::move(cluster)));
 }
 

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "agent/client/held_lock.h"
 #include "cli/command/context.h"
 #include "common/run/deadline.h"
 #include "local-cluster/local_cluster.h"
@@ -53,13 +54,16 @@ class LockedCluster {
   virtual absl::Status CheckLock() { return {}; }
 };
 
-// `command`: its noun and verb, for others that want the lock.
-absl::StatusOr<std::unique_ptr<LockedCluster>> LockCluster(const GlobalOptions& options,
-                                                           const std::string& command);
+// `command`: its noun and verb, for others that want the lock. ABORTED: other commands have held it
+// for all of `timeout`.
+absl::StatusOr<std::unique_ptr<LockedCluster>> LockCluster(
+    const GlobalOptions& options, const std::string& command,
+    absl::Duration timeout = fleet::kCommandLockTimeout);
 // `cluster` outlives the result.
 std::unique_ptr<LockedCluster> AsLockedCluster(LocalCluster* cluster);
-absl::StatusOr<std::unique_ptr<LockedCluster>> LockRemoteCluster(const GlobalOptions& options,
-                                                                 const std::string& command);
+absl::StatusOr<std::unique_ptr<LockedCluster>> LockRemoteCluster(
+    const GlobalOptions& options, const std::string& command,
+    absl::Duration timeout = fleet::kCommandLockTimeout);
 
 // Precedes the use of a feature (common/base/features.h), so that the command of an earlier release
 // does not start a local cluster any more. Agents check their programs themselves.

@@ -65,6 +65,8 @@ class LockedRemoteCluster final : public LockedCluster {
   }
 
   absl::Status Drop(const std::string& name, bool is_forced) override {
+    // A Create that has failed may have been committed all the same.
+    RETURN_IF_ERROR(ReadCatalog());
     const std::optional<VolumeId> volume = VolumeOf(name);
     if (!volume.has_value()) return fleet::NoSuchDatabase(name);
     RETURN_IF_ERROR(Update([&](Catalog* catalog) { return fleet::BeginDrop(*volume, catalog); }));
@@ -193,9 +195,11 @@ class LockedRemoteCluster final : public LockedCluster {
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<LockedCluster>> LockRemoteCluster(const GlobalOptions& options,
-                                                                 const std::string& command) {
+                                                                 const std::string& command,
+                                                                 absl::Duration timeout) {
   ASSIGN_OR_RETURN(fleet::RemoteCluster* const remote, NeedAgents(options));
-  ASSIGN_OR_RETURN(std::unique_ptr<fleet::HeldLock> lock, fleet::HeldLock::Take(*remote, command));
+  ASSIGN_OR_RETURN(std::unique_ptr<fleet::HeldLock> lock,
+                   fleet::HeldLock::Take(*remote, command, timeout));
   auto cluster = std::make_unique<LockedRemoteCluster>(options, std::move(lock));
   RETURN_IF_ERROR(cluster->ReadCatalog());
   RETURN_IF_ERROR(remote->Refresh());

@@ -120,7 +120,7 @@ std::string WholeCluster(const std::string& dir) {
   return state.ok() ? ClusterFolder(dir, *state) : dir;
 }
 
-absl::StatusOr<LocalCluster> LockRunningCluster(const std::string& dir) {
+absl::StatusOr<LocalCluster> LockRunningCluster(const std::string& dir, absl::Duration timeout) {
   const GlobalOptions whole{.dir = WholeCluster(dir)};
   ASSIGN_OR_RETURN(const std::vector<Region> regions, LoadRegions(whole.dir));
   if (!regions.empty()) {
@@ -128,7 +128,8 @@ absl::StatusOr<LocalCluster> LockRunningCluster(const std::string& dir) {
         "a cluster with regions has only the database main, on one shard");
   }
   RETURN_IF_ERROR(LoadRunningCluster(whole).status());
-  return LocalCluster::Open(whole.dir);
+  return LocalCluster::Open(
+      whole.dir, [](const std::string& /*line*/) {}, timeout);
 }
 
 absl::Status ForEachDatabase(const std::string& dir, std::vector<NodeOutcome>* outcomes,

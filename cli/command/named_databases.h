@@ -18,7 +18,7 @@ namespace sextant::cli {
 std::string WholeCluster(const std::string& dir);
 
 // That cluster, if it runs and may have named databases or shards.
-absl::StatusOr<LocalCluster> LockRunningCluster(const std::string& dir);
+absl::StatusOr<LocalCluster> LockRunningCluster(const std::string& dir, absl::Duration timeout);
 
 using NodeOutcomes = absl::StatusOr<std::vector<NodeOutcome>>;
 // Appends the outcomes as DATABASE/NODE. An error does not keep the other databases from their

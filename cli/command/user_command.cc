@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_format.h"
 #include "absl/time/clock.h"
+#include "cli/command/branches.h"
 #include "cli/command/cluster_edge.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
@@ -135,12 +136,14 @@ absl::Status ChangeUser(const GlobalOptions& options, const std::string& name,
   }
   RETURN_IF_ERROR(ByOutcome(checked));
   // The change itself needs the sessions in which the shards reach each other.
-  return CommitUserChange(
+  absl::Status changed = CommitUserChange(
       *session, name == kShardUser ? "" : name, [&](UserTable& table) -> absl::Status {
         ASSIGN_OR_RETURN(const std::optional<User> next, Revise(table, name, revision));
         if (next.has_value()) return table.Put(*next);
         return table.Ask("DELETE FROM main._sextant_user WHERE name = ?1", {name}).status();
       });
+  if (changed.ok()) WarnOfUserInBranches(options, name);
+  return changed;
 }
 
 std::string WithArticle(const std::string& role) {

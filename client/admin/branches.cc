@@ -13,6 +13,7 @@
 #include "common/rpc/node_connection.h"
 #include "common/rpc/status.h"
 #include "common/run/poll.h"
+#include "common/volume/branch_origin.h"
 #include "sextant/v1/volume.grpc.pb.h"
 
 namespace sextant::admin {
@@ -49,6 +50,21 @@ bool IsBranchCopied(const std::vector<std::string>& nodes) {
   return std::ranges::any_of(AskRoles(nodes), [](const absl::StatusOr<v1::ComputeStatus>& node) {
     return node.ok() && node->branch().state() == v1::BranchProgress::COPIED;
   });
+}
+
+std::vector<std::string> UnusedHolds(const v1::NamedConsumers& consumers,
+                                     const std::set<std::string>& used) {
+  std::vector<std::string> unused;
+  for (const v1::NamedConsumers::Consumer& consumer : consumers.consumers()) {
+    const std::string& name = consumer.name();
+    // An operator's consumer may have the prefix too, but it does not have the form
+    // branch/NAME/LSN.
+    const bool is_hold = name.starts_with(volume::kBranchHoldPrefix) &&
+                         std::ranges::count(name, '/') == 2 &&
+                         name.find_last_not_of("0123456789") == name.rfind('/');
+    if (is_hold && !used.contains(name)) unused.push_back(name);
+  }
+  return unused;
 }
 
 absl::Status ReleaseParent(const std::vector<std::string>& parent_nodes, const std::string& hold,

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <nlohmann/json_fwd.hpp>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -17,6 +18,11 @@ nlohmann::ordered_json BranchJson(const v1::BranchProgress& branch);
 
 // Whether a writer among `nodes` says that its branch needs the parent no more.
 bool IsBranchCopied(const std::vector<std::string>& nodes);
+
+// The holds among a parent's consumers that are not in `used`. A new branch has its hold before it
+// is listed, so only the holder of the cluster's lock may release them.
+std::vector<std::string> UnusedHolds(const v1::NamedConsumers& consumers,
+                                     const std::set<std::string>& used);
 
 // Makes the writer among `parent_nodes` remove the consumer `hold`. It asks each node at least
 // once, and goes on until `timeout` has passed.

@@ -2,7 +2,9 @@
 """Makes, uses and drops branches, as an operator does. `branches_test.py PROGRAMS [CLASS...]`."""
 
 import json
+import shlex
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 from harness import BIN, ClusterTest, Server, attempt, mariadb
 from harness.agents import AgentsTest
@@ -13,6 +15,8 @@ FILL = ("CREATE TABLE t(k INTEGER PRIMARY KEY, v); WITH RECURSIVE n(i) AS (SELEC
         "WHERE i < 300) INSERT INTO t SELECT i, printf('%.*c', 9000, 'a') FROM n")
 TOTAL = "SELECT count(*) || '/' || sum(length(v)) FROM t"
 WHOLE = "300/2700000"
+# A `branch create` that is killed after its first write leaves a consumer with such a name.
+LEFT_HOLD = "branch/killed/7"
 
 
 class Local(ClusterTest):
@@ -27,6 +31,9 @@ class Local(ClusterTest):
     def states(self, **variables):
         listed = self.json("branch", "list", **variables)["branches"]
         return {each["name"]: each["branch"]["state"] for each in listed}
+
+    def consumers(self):
+        return [each["name"] for each in self.json("consumer", "list")["consumers"]]
 
     def changes(self, database, *flags):
         lines = self.sextant("changes", "--database", database, "--no-follow", *flags).splitlines()
@@ -83,6 +90,12 @@ class Local(ClusterTest):
                  "trial")
         self.assertEqual(self.sql(f"{TOTAL}; PRAGMA integrity_check", "trial"), f"{WHOLE}\nok")
         self.assertEqual(self.sql(TOTAL, "second"), "100/900000")
+        self.until(lambda: self.states()["second"], "copied")
+        (self.root / "archive").rename(self.root / "unmounted")
+        (self.root / "archive").touch()
+        self.sql("DELETE FROM t WHERE k = 1", "trial")
+        dropped = self.attempt("database", "drop", "trial", "--yes")
+        self.assertIn("warning: the archive of trial may not reach the last commit", dropped.stderr)
 
     def test_a_branch_that_has_lost_its_parent_gives_an_error(self):
         self.sextant("cluster", "up", "--readers", "0", SEXTANT_RETAIN_S="1", SEXTANT_READER_HOLD_S="1")
@@ -95,6 +108,13 @@ class Local(ClusterTest):
                                                                                         "--as-of", "1"))
         self.sextant("database", "drop", "trial", "--yes")
         self.assertEqual(self.json("consumer", "list")["consumers"], [])
+
+        for name in (LEFT_HOLD, "branch/office"):
+            self.sextant("consumer", "add", name)
+        self.until(lambda: (self.states(), self.consumers()), ({}, ["branch/office"]))
+        self.sextant("cluster", "kill", "az2-a")
+        self.assertIn("two storage nodes in each zone", self.refusal("branch", "create", "refused"))
+        self.until(self.consumers, ["branch/office"])
 
     def test_a_branch_has_the_users_of_an_earlier_point_and_expires(self):
         self.sextant("cluster", "up", "--readers", "0", "--edge")
@@ -109,9 +129,14 @@ class Local(ClusterTest):
         edge = json.loads((self.folder / "cluster.json").read_text())["edge"]["mysql"]
         asked = mariadb(edge, "SELECT count(*) FROM t", "-u", "ann", "-p" + login.split(":")[1], database="trial")
         self.assertEqual(asked.stdout, "300\n", asked.stderr)
-        self.assertIn("already has", self.refusal("branch", "create", "trial", **admin))
+        taken = self.refusal("branch", "create", "trial", **admin)
+        self.assertIn("already has", taken)
+        self.sextant("user", "add", "bob", "--role", "reader", **admin)
+        self.assertIn("--database trial", self.attempt("user", "remove", "bob", **admin).stderr)
         self.sextant("branch", "create", "brief", "--expires", "1s", **admin)
         self.until(lambda: self.states(**admin), {"trial": "copied"})
+        self.sextant(*shlex.split(taken.split("`")[1])[1:], **admin)
+        self.until_in("frees a dropped database database=trial", (self.folder / "logs/edge.log").read_text)
 
     def test_the_copy_is_no_row_change(self):
         self.sextant("cluster", "up", "--readers", "0")
@@ -160,17 +185,22 @@ class UnderAgents(AgentsTest):
         self.sql(FILL)
         password = self.sextant("user", "add", "app", "--role", "writer").strip().split(":")[1]
         self.sextant("backup", "start", "--to", "archive")
-        self.sextant("branch", "create", "trial")
+        # The time of `brief` runs while it is being created, and the command fails if it expires before it serves.
+        with ThreadPoolExecutor() as jobs:
+            list(jobs.map(lambda words: self.sextant("branch", "create", *words),
+                          (["trial"], ["brief", "--expires", "30s"])))
+        # The command fails if the controller releases the hold before the command has seen it.
+        self.until(lambda: self.attempt("consumer", "add", LEFT_HOLD).returncode, 0)
         asked = mariadb(f"{self.host('m2')}:3306", "DELETE FROM t WHERE k > 7; SELECT count(*) FROM t", "-u", "app",
                         f"-p{password}", "--ssl-ca", str(self.root / "tls/ca.pem"), database="trial")
         self.assertEqual(asked.stdout, "7\n", asked.stderr)
         self.assertEqual(self.sql(TOTAL), WHOLE)
-        # Its time runs while it is being created, and the command fails if it expires before it serves.
-        self.sextant("branch", "create", "brief", "--expires", "30s")
         self.until(self.states, {"trial": "copied"})
         self.assertNotIn("branch/brief", self.sextant("consumer", "list"))
         status = ("cluster", "status", "--database", "trial", "--output", "json")
         self.until(lambda: (json.loads(self.attempt(*status).stdout)["archive"] or {}).get("up_to_date"), True)
+        self.assertNotIn("brief", self.sextant("backup", "list", "--from", "archive"))
+        self.until(lambda: LEFT_HOLD in self.sextant("consumer", "list"), False)
 
 
 if __name__ == "__main__":
