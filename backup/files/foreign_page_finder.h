@@ -15,9 +15,12 @@
 
 namespace sextant::backup {
 
-// The import of a sparse file keeps this note on that page until its last commit.
+// An import or a restore keeps this note on that page until its last commit.
 inline constexpr uint64_t kImportNotePage = 1;
 inline constexpr std::string_view kImportNote = "sextant import in progress\n";
+inline constexpr char kImportIsUnfinished[] =
+    "a restore or import into this database has not finished, so it has only a part of the data: "
+    "wait for that command, or repeat it if it was interrupted";
 
 // Judges the written pages behind the end of one database.
 class ForeignPageFinder {

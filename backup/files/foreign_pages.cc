@@ -15,11 +15,7 @@ namespace {
 absl::Status VerdictOf(const ForeignPageFinder& finder) {
   const std::optional<PageNo> page = finder.found();
   if (!page) return absl::OkStatus();
-  if (finder.is_import_unfinished()) {
-    return absl::FailedPreconditionError(
-        "a restore or import into this database has not finished, so it has only a part of the "
-        "data: wait for that command, or repeat it if it was interrupted");
-  }
+  if (finder.is_import_unfinished()) return absl::FailedPreconditionError(kImportIsUnfinished);
   return absl::FailedPreconditionError(Text(
       "page ", *page,
       " holds data of another engine, and a backup or export would contain only the SQL "

@@ -5,9 +5,12 @@
 #include <mutex>
 #include <utility>
 
+#include "backup/files/foreign_pages.h"
 #include "common/base/status.h"
+#include "common/base/text.h"
 #include "common/page/scratch.h"
 #include "common/raw/layout.h"
+#include "common/run/clock.h"
 #include "common/run/thread.h"
 
 namespace sextant::backup {
@@ -19,8 +22,15 @@ constexpr int kLoaders = 4;
 // The volume takes pages faster than disks do, and says so.
 constexpr client::VolumeOptions kPatient{
     .patience = absl::Minutes(2), .append_timeout = absl::Minutes(1), .is_physical = true};
+constexpr char kOnlySqlPages[] = "sql ";
 
 }  // namespace
+
+ImportClaim ClaimOf(const client::Page& note) {
+  if (!note.bytes.starts_with(kImportNote)) return ImportClaim::kNone;
+  return note.bytes.starts_with(Text(kImportNote, kOnlySqlPages)) ? ImportClaim::kSqlPages
+                                                                  : ImportClaim::kAllPages;
+}
 
 absl::Status CheckIsUnused(const client::Page& first) {
   if (page::IsBlank(first.bytes)) return absl::OkStatus();
@@ -43,6 +53,22 @@ absl::StatusOr<client::Page> PageLoader::Begin() {
   RETURN_IF_ERROR(CheckIsUnused(first));
   Guard(0, first.lsn);
   return first;
+}
+
+absl::Status PageLoader::Claim(const client::Page& before, ImportClaim claim) {
+  // A new number stops an earlier import that still runs.
+  std::string note =
+      Text(kImportNote, claim == ImportClaim::kSqlPages ? kOnlySqlPages : "", run::Random64());
+  note.resize(before.bytes.size());
+  const absl::Status appended =
+      Append({{.page = kImportNotePage, .image = note, .base_lsn = before.lsn}});
+  // The page decides, because the answer may have been lost on the way.
+  ASSIGN_OR_RETURN(const client::Page claimed, volume_.ReadPage(kImportNotePage));
+  if (claimed.bytes != note) {
+    return appended.ok() ? absl::AbortedError("another import has begun meanwhile") : appended;
+  }
+  Guard(kImportNotePage, claimed.lsn);
+  return absl::OkStatus();
 }
 
 void PageLoader::Guard(uint64_t page, uint64_t lsn) {
@@ -94,6 +120,36 @@ absl::StatusOr<Lsn> PageLoader::Finish(const std::vector<std::string>& images) {
     last = std::max(last, Lsn(now->lsn));
   }
   return last;
+}
+
+absl::Status MarkIncomplete(const std::string& writer) {
+  PageLoader loader(writer);
+  RETURN_IF_ERROR(loader.Begin().status());
+  ASSIGN_OR_RETURN(const client::Page before, loader.volume().ReadPage(kImportNotePage));
+  if (ClaimOf(before) != ImportClaim::kNone) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const auto now, loader.volume().Hold());
+  RETURN_IF_ERROR(CheckOnlyDatabase(&loader.volume(), *now));
+  return loader.Claim(before, ImportClaim::kSqlPages);
+}
+
+absl::Status FinishEmpty(const std::string& writer) {
+  PageLoader loader(writer);
+  ASSIGN_OR_RETURN(const client::Page note, loader.volume().ReadPage(kImportNotePage));
+  const ImportClaim claim = ClaimOf(note);
+  if (claim == ImportClaim::kNone) return absl::OkStatus();
+  if (claim == ImportClaim::kAllPages) return absl::FailedPreconditionError(kImportIsUnfinished);
+  return loader.Append({{.page = kImportNotePage,
+                         .image = std::string(note.bytes.size(), '\0'),
+                         .base_lsn = note.lsn}});
+}
+
+absl::Status CheckIsComplete(const std::vector<std::string>& nodes, Lsn at) {
+  if (at == Lsn()) return absl::OkStatus();
+  client::Volume volume(nodes, {.is_physical = true});
+  ASSIGN_OR_RETURN(const auto point, volume.Hold({.lsn = at.value()}));
+  ASSIGN_OR_RETURN(const client::Page note, volume.ReadPage(kImportNotePage, *point));
+  if (ClaimOf(note) == ImportClaim::kNone) return absl::OkStatus();
+  return absl::FailedPreconditionError(kImportIsUnfinished);
 }
 
 }  // namespace sextant::backup

@@ -1,4 +1,6 @@
 // PageLoader: the appends of an import, which count only when the volume's first page is written.
+//
+// Until then a note on the second page says that the volume is incomplete.
 #pragma once
 
 #include <cstdint>
@@ -14,6 +16,14 @@
 
 namespace sextant::backup {
 
+// What the note of an import says about the other pages of the volume.
+enum class ImportClaim {
+  kNone,      // There is no note.
+  kSqlPages,  // The import has written nothing but pages of SQLite.
+  kAllPages,  // Every page is the import's, whatever it holds.
+};
+ImportClaim ClaimOf(const client::Page& note);
+
 // It uses physical page numbers. ABORTED: a guarded page was changed by somebody else.
 class PageLoader {
  public:
@@ -24,8 +34,8 @@ class PageLoader {
 
   // Guards the first page, and returns it. FAILED_PRECONDITION: it holds something.
   absl::StatusOr<client::Page> Begin();
-  // Every later append requires that the page is still of this LSN.
-  void Guard(uint64_t page, uint64_t lsn);
+  // Replaces `before`, which is the second page, with a new note, and guards that.
+  absl::Status Claim(const client::Page& before, ImportClaim claim);
   // `edits` are of pages that are not guarded.
   absl::Status Append(std::vector<client::PageEdit> edits);
   // Appends what `read` gives for the parts of [first, end), from several threads.
@@ -37,11 +47,22 @@ class PageLoader {
   absl::StatusOr<Lsn> Finish(const std::vector<std::string>& images);
 
  private:
+  // Every later append requires that the page is still of this LSN.
+  void Guard(uint64_t page, uint64_t lsn);
+
   client::Volume volume_;
   std::vector<client::PageEdit> guards_;
 };
 
 // FAILED_PRECONDITION: the first page of a volume holds something, so no import may begin.
 absl::Status CheckIsUnused(const client::Page& first);
+
+// Writes the note ahead of an import. FAILED_PRECONDITION: the volume holds something.
+absl::Status MarkIncomplete(const std::string& writer);
+// Removes that note from a volume that is to stay empty. FAILED_PRECONDITION: it has a part of a
+// sparse file.
+absl::Status FinishEmpty(const std::string& writer);
+// FAILED_PRECONDITION: the volume has the note at that LSN.
+absl::Status CheckIsComplete(const std::vector<std::string>& nodes, Lsn at);
 
 }  // namespace sextant::backup

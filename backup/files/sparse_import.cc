@@ -16,7 +16,6 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/page/scratch.h"
-#include "common/run/clock.h"
 
 namespace sextant::backup {
 namespace {
@@ -62,16 +61,13 @@ class SparseImport {
   // Afterwards the volume holds only the claim, and perhaps the archive's setting.
   absl::Status Claim() {
     ASSIGN_OR_RETURN(const client::Page before, loader_.volume().ReadPage(kImportNotePage));
-    const bool is_repeated = before.bytes.starts_with(kImportNote);
-    if (!is_repeated) RETURN_IF_ERROR(VisitUsed(0, CheckIsScratch));
-    // A new number stops an earlier import that still runs.
-    std::string claim = Text(kImportNote, run::Random64());
-    claim.resize(zeros_.size());
-    RETURN_IF_ERROR(
-        loader_.Append({{.page = kImportNotePage, .image = claim, .base_lsn = before.lsn}}));
-    ASSIGN_OR_RETURN(const client::Page claimed, loader_.volume().ReadPage(kImportNotePage));
-    if (claimed.bytes != claim) return absl::AbortedError("another import has begun meanwhile");
-    loader_.Guard(kImportNotePage, claimed.lsn);
+    const ImportClaim earlier = ClaimOf(before);
+    const bool is_repeated = earlier == ImportClaim::kAllPages;
+    if (!is_repeated) {
+      RETURN_IF_ERROR(
+          VisitUsed(earlier == ImportClaim::kNone ? 0 : kImportNotePage + 1, CheckIsScratch));
+    }
+    RETURN_IF_ERROR(loader_.Claim(before, ImportClaim::kAllPages));
     return EraseLeftovers(is_repeated);
   }
 

@@ -3,6 +3,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "backup/files/page_loader.h"
 #include "backup/files/sqlite_file.h"
 #include "backup/files/volume_export.h"
 #include "backup/files/volume_import.h"
@@ -30,6 +31,11 @@ class VolumeFilesTest : public ::testing::Test {
     return ExportVolume(server_.address(), moment, to_, Existing::kReplace, {});
   }
 
+  static auto IsUnfinished() {
+    return StatusIs(absl::StatusCode::kFailedPrecondition,
+                    ::testing::HasSubstr("has not finished"));
+  }
+
   testing::TemporaryFolder folder_;
   const std::string from_ = folder_.path() + "/from.db";
   const std::string to_ = folder_.path() + "/to.db";
@@ -51,18 +57,20 @@ TEST_F(VolumeFilesTest, ADatabaseComesOutAsItWentIn) {
 }
 
 TEST_F(VolumeFilesTest, ExportsAnyMomentThatIsKept) {
+  const auto empty = Export();
+  ASSERT_OK(empty);
+  EXPECT_EQ(empty->pages, 0u);
+  EXPECT_EQ(RunSql(to_, "PRAGMA integrity_check"), "ok");
   const auto in = Import();
   ASSERT_OK(in);
   const auto then = Export({.lsn = in->lsn});
   ASSERT_OK(then);
   EXPECT_EQ(then->pages, in->pages);
-  const auto empty = Export({.lsn = Lsn(in->lsn.value() - 1)});  // all but the first page is there
-  ASSERT_OK(empty);
-  EXPECT_EQ(empty->pages, 0u);
-  EXPECT_EQ(RunSql(to_, "PRAGMA integrity_check"), "ok");
+  // The last commit of the import has two records.
+  EXPECT_THAT(Export({.lsn = Lsn(in->lsn.value() - 2)}), IsUnfinished());
   EXPECT_THAT(Export({.lsn = Lsn(in->lsn.value() + 1000)}),
               StatusIs(absl::StatusCode::kOutOfRange));
-  EXPECT_EQ(fs::file_size(to_), 0u);  // what failed has replaced nothing
+  EXPECT_EQ(fs::file_size(to_), in->bytes());  // what failed has replaced nothing
 }
 
 TEST_F(VolumeFilesTest, AVolumeTakesOneDatabaseOnly) {
@@ -75,12 +83,25 @@ TEST_F(VolumeFilesTest, WhatIsCutOffIsNoDatabaseAndCanBeginAnew) {
     std::ofstream(from_, std::ios::app) << "more";
   };
   EXPECT_THAT(Import(write_to_it), StatusIs(absl::StatusCode::kAborted));
-  const auto nothing = Export();
-  ASSERT_OK(nothing);
-  EXPECT_EQ(nothing->pages, 0u);
+  EXPECT_THAT(Export(), IsUnfinished());
   ASSERT_OK(Import());
   ASSERT_OK(Export());
   EXPECT_EQ(RunSql(to_, "PRAGMA integrity_check"), "ok");
+}
+
+TEST_F(VolumeFilesTest, AMarkLastsUntilTheVolumeIsFilledOrLeftEmpty) {
+  const auto check = [this] {
+    return CheckIsComplete({server_.address()}, server_.cluster().writer().vdl());
+  };
+  ASSERT_OK(MarkIncomplete(server_.address()));
+  EXPECT_THAT(Export(), IsUnfinished());
+  EXPECT_THAT(check(), IsUnfinished());
+  ASSERT_OK(FinishEmpty(server_.address()));
+  EXPECT_OK(Export());
+  ASSERT_OK(MarkIncomplete(server_.address()));
+  ASSERT_OK(Import());
+  EXPECT_OK(check());
+  EXPECT_THAT(MarkIncomplete(server_.address()), StatusIs(absl::StatusCode::kFailedPrecondition));
 }
 
 TEST_F(VolumeFilesTest, GivesWayToADatabaseThatSomebodyBegan) {

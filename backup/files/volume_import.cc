@@ -1,6 +1,7 @@
 // See volume_import.h. Sparse files are in sparse_import.cc.
 #include "backup/files/volume_import.h"
 
+#include <algorithm>
 #include <vector>
 
 #include "backup/archive/setting.h"
@@ -14,13 +15,21 @@ namespace sextant::backup {
 namespace {
 
 absl::Status CheckOverwritesNothing(client::Volume* volume, const SqliteFile& file,
-                                    const page::PageImage& page_one) {
+                                    const page::PageImage& page_one, ImportClaim earlier) {
+  if (earlier == ImportClaim::kAllPages) {
+    return absl::FailedPreconditionError(
+        "the import of a raw volume into this database has not finished: repeat that, or use a new "
+        "database");
+  }
   ForeignPageFinder finder(page_one);
-  RETURN_IF_ERROR(
-      VisitWritten(volume, 1, file.pages(), [&](uint64_t number, const client::Page& page) {
-        const bool is_loaded = file.Read(number, 1).value_or("") == page.bytes;
-        return is_loaded || finder.Take(PageNo(number), {Lsn(page.lsn), page.bytes});
-      }));
+  const auto take = [&](uint64_t number, const client::Page& page) {
+    const bool is_leftover =
+        earlier == ImportClaim::kSqlPages &&
+        (number == kImportNotePage || finder.LooksOwn(PageNo(number), page.bytes));
+    return is_leftover || file.Read(number, 1).value_or("") == page.bytes ||
+           finder.Take(PageNo(number), {Lsn(page.lsn), page.bytes});
+  };
+  RETURN_IF_ERROR(VisitWritten(volume, 1, std::max(file.pages(), kImportNotePage + 1), take));
   const std::optional<PageNo> page = finder.found();
   if (!page) return absl::OkStatus();
   return absl::FailedPreconditionError(
@@ -49,13 +58,20 @@ absl::StatusOr<CopiedDatabase> ImportVolume(const std::string& address, const Sq
                                             const Progress& progress) {
   PageLoader loader(address);
   ASSIGN_OR_RETURN(const client::Page first, loader.Begin());
-  RETURN_IF_ERROR(CheckOverwritesNothing(&loader.volume(), file, {Lsn(first.lsn), first.bytes}));
+  ASSIGN_OR_RETURN(const client::Page note, loader.volume().ReadPage(kImportNotePage));
+  RETURN_IF_ERROR(
+      CheckOverwritesNothing(&loader.volume(), file, {Lsn(first.lsn), first.bytes}, ClaimOf(note)));
+  std::string second(file.page_bytes(), '\0');
+  if (file.pages() > kImportNotePage) {
+    ASSIGN_OR_RETURN(second, file.Read(kImportNotePage, 1));
+  }
+  RETURN_IF_ERROR(loader.Claim(note, ImportClaim::kSqlPages));
   RETURN_IF_ERROR(loader.Load(
-      1, file.pages(), file.page_bytes(),
+      kImportNotePage + 1, file.pages(), file.page_bytes(),
       [&file](uint64_t from, uint64_t count) { return EditsOf(file, from, count); }, progress));
   RETURN_IF_ERROR(file.CheckUnchanged());
   ASSIGN_OR_RETURN(const std::string image, file.FirstPage());
-  ASSIGN_OR_RETURN(const Lsn lsn, loader.Finish({image}));
+  ASSIGN_OR_RETURN(const Lsn lsn, loader.Finish({image, second}));
   return CopiedDatabase{file.page_bytes(), file.pages(), lsn};
 }
 

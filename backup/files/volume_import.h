@@ -1,7 +1,7 @@
 // A SQLite file or a sparse file into a volume that holds no database yet, page by page.
 //
-// The first page goes last and makes the others a database: until then sessions see none, and an
-// import that was cut off can be begun again.
+// The first page goes last and makes the others a database: until then the volume says that it is
+// incomplete (page_loader.h), and an import that was cut off can be begun again.
 #pragma once
 
 #include <string>

@@ -109,6 +109,16 @@ int VolumeFile::CheckGrowth(const compute::ReadView& head) {
   if (before == nullptr) return SQLITE_OK;
   const PageNo begin(std::max<uint64_t>(DatabasePages(before->bytes), 1));
   const PageNo end(DatabasePages(*overlay_.Find(kPageOne)));
+  // A new database would take the place of the one that is being imported.
+  if (end > kPageOne && !IsSqliteDatabase(before->bytes)) {
+    const PageNo note_page(backup::kImportNotePage);
+    absl::StatusOr<compute::PageRef> note = overlay_.BaseOf(note_page);
+    if (*note == nullptr) note = ReadAtView(note_page);
+    if (!note.ok()) return Fail(SQLITE_IOERR_READ, note.status());
+    if ((*note)->bytes.starts_with(backup::kImportNote)) {
+      return Fail(SQLITE_FULL, absl::OutOfRangeError(backup::kImportIsUnfinished));
+    }
+  }
   if (end <= begin) return SQLITE_OK;
   const uint64_t volume_pages = volume_.geometry().PageCount();
   const GrowthGuard guard(*before, volume_pages, is_shard_);
