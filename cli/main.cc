@@ -7,6 +7,7 @@
 #include "agent/server/start_command.h"
 #include "cli/command/config_file.h"
 #include "cli/command/context.h"
+#include "cli/command/copy_steps.h"
 #include "cli/command/database_command.h"
 #include "cli/command/remote.h"
 #include "cli/command/terminal.h"
@@ -93,6 +94,7 @@ int Main(int argc, char** argv) {
   if (app.got_subcommand("start")) {
     return Conclude(absl::InvalidArgumentError("`start` comes before all flags, --config too"));
   }
+  if (const absl::Status armed = ArmCopyStep(); !armed.ok()) return Conclude(armed);
   if (const absl::Status access = UseAccess(cli.options); !access.ok()) return Conclude(access);
   if (const absl::Status found = FindCluster(app, &cli); !found.ok()) return Conclude(found);
   // The shell prints query results byte for byte, as sqlite3 does.

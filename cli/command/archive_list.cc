@@ -28,6 +28,9 @@ using backup::Snapshot;
 using backup::Window;
 using Json = nlohmann::ordered_json;
 
+// The archive of an idle database is up to ten seconds behind the others.
+constexpr absl::Duration kUsualSpread = absl::Minutes(1);
+
 std::string StateOfSnapshot(const Archive& archive, const Inventory& inventory,
                             const Snapshot& snapshot) {
   if (!snapshot.is_whole) return "UNFINISHED: cut off, or being made";
@@ -77,6 +80,26 @@ Json WindowsJson(const std::vector<Window>& windows) {
 }
 
 Json LsnOrNull(Lsn lsn) { return lsn == Lsn() ? Json(nullptr) : Json(lsn.value()); }
+
+template <typename Pointer>
+ShardedArchive WithItsShards(size_t first, const std::vector<Pointer>& archives,
+                             const std::vector<Inventory>& inventories) {
+  ShardedArchive whole{.first = archives[first]->volume(), .windows = inventories[first].windows};
+  std::set<size_t> numbers = {0};
+  for (size_t i = 0; i < archives.size(); ++i) {
+    const std::optional<backup::ShardMark> mark = backup::ShardMarkOf(*archives[i]);
+    if (!mark || mark->first != whole.first) continue;
+    numbers.insert(mark->number);
+    whole.windows = backup::WindowsWithShard(whole.windows, *mark, inventories[i].windows);
+  }
+  whole.shards = *numbers.rbegin() + 1;
+  if (numbers.size() < whole.shards) whole.windows.clear();
+  return whole;
+}
+
+int64_t EndOfWindows(const std::vector<Window>& windows) {
+  return windows.empty() ? 0 : windows.back().last_us;
+}
 
 }  // namespace
 
@@ -165,19 +188,42 @@ std::vector<ShardedArchive> FindShardedArchives(
     const std::vector<Inventory>& inventories) {
   std::vector<ShardedArchive> found;
   for (size_t first = 0; first < archives.size(); ++first) {
-    ShardedArchive whole{.first = archives[first]->volume(), .windows = inventories[first].windows};
-    std::set<size_t> numbers = {0};
-    for (size_t i = 0; i < archives.size(); ++i) {
-      const std::optional<backup::ShardMark> mark = backup::ShardMarkOf(*archives[i]);
-      if (!mark || mark->first != whole.first) continue;
-      numbers.insert(mark->number);
-      whole.windows = backup::WindowsWithShard(whole.windows, *mark, inventories[i].windows);
-    }
-    whole.shards = *numbers.rbegin() + 1;
-    if (numbers.size() < whole.shards) whole.windows.clear();
+    ShardedArchive whole = WithItsShards(first, archives, inventories);
     if (whole.shards > 1) found.push_back(std::move(whole));
   }
   return found;
+}
+
+ArchiveEnd EndOfArchive(const backup::ArchivedShards& archives) {
+  std::vector<const Archive*> shards = {archives.first.get()};
+  for (const auto& [volume, other] : archives.others) shards.push_back(other.get());
+  ArchiveEnd end;
+  std::vector<Inventory> inventories;
+  for (const Archive* const shard : shards) {
+    // The restore may not need the object that cannot be read, and otherwise reports it.
+    inventories.push_back(backup::TakeInventory(*shard).value_or(Inventory()));
+    end.newest_us = std::max(end.newest_us, EndOfWindows(inventories.back().windows));
+  }
+  end.whole_us = EndOfWindows(WithItsShards(0, shards, inventories).windows);
+  return end;
+}
+
+void WarnOfEarlyEnd(const std::string& database, const ArchiveEnd& end) {
+  if (absl::Microseconds(end.newest_us - end.whole_us) <= kUsualSpread) return;
+  std::cerr << "warning: the archive of " << database
+            << (end.whole_us == 0
+                    ? " may end early: `sextant backup list` shows what it has"
+                    : " already ends at " + UtcText(absl::FromUnixMicros(end.whole_us), 6))
+            << "\n";
+}
+
+int64_t TimeReached(const ArchiveEnd& end, const backup::RestorePoint& moment) {
+  return moment.is_now() ? end.whole_us : moment.time_us;
+}
+
+std::string ReachedText(const std::string& database, int64_t time_us) {
+  return Text("restored the data of ", database,
+              time_us == 0 ? "" : " as of " + UtcText(absl::FromUnixMicros(time_us), 6), "\n");
 }
 
 void PrintShardedArchive(const ShardedArchive& archive) {

@@ -7,6 +7,7 @@
 
 #include "backup/archive/restore_point.h"
 #include "backup/restore/inventory.h"
+#include "backup/shards/archived_shards.h"
 #include "backup/store/archive.h"
 
 namespace sextant::cli {
@@ -27,6 +28,18 @@ std::vector<ShardedArchive> FindShardedArchives(
     const std::vector<backup::Inventory>& inventories);
 void PrintShardedArchive(const ShardedArchive& archive);
 nlohmann::ordered_json ShardedArchiveToJson(const ShardedArchive& archive);
+
+// Where the times end that `backup list` shows for a database. 0: it shows none.
+struct ArchiveEnd {
+  int64_t whole_us = 0;   // All its shards reach this time.
+  int64_t newest_us = 0;  // One of them does.
+};
+ArchiveEnd EndOfArchive(const backup::ArchivedShards& archives);
+// On standard error: the archive of a database or shard was stopped or failing before the others.
+void WarnOfEarlyEnd(const std::string& database, const ArchiveEnd& end);
+// The time of the state that a restore gives. 0: it is not known, as for an LSN.
+int64_t TimeReached(const ArchiveEnd& end, const backup::RestorePoint& moment);
+std::string ReachedText(const std::string& database, int64_t time_us);
 
 // The newest catalog of each cluster in the target.
 absl::StatusOr<nlohmann::ordered_json> ArchivedClustersJson(

@@ -9,6 +9,7 @@
 #include "backup/files/sqlite_check.h"
 #include "backup/full/backup.h"
 #include "backup/shards/merge.h"
+#include "backup/store/name_mark.h"
 #include "backup/store/scratch_file.h"
 #include "backup/store/secure_mark.h"
 #include "backup/store/target.h"
@@ -221,6 +222,8 @@ struct Source {
   std::string name;
   WriteDatabase write;
   std::optional<bool> was_secure;  // its cluster; unset: not recorded
+  std::string database = {};       // A full backup does not record it.
+  int64_t time_us = 0;             // as TimeReached
 };
 
 Source SourceOf(const Backup& backup) {
@@ -237,11 +240,16 @@ Source SourceOf(const Backup& backup) {
 }
 
 Source SourceOf(const backup::ArchivedShards& archives, const backup::RestorePoint& moment) {
-  return {"the archive of volume " + FormatVolumeId(archives.first->volume()),
+  const std::string volume = "volume " + FormatVolumeId(archives.first->volume());
+  std::string database = backup::DatabaseNameOf(*archives.first);
+  if (database.empty()) database = volume;
+  const ArchiveEnd end = moment.is_now() ? EndOfArchive(archives) : ArchiveEnd();
+  WarnOfEarlyEnd(database, end);
+  return {"the archive of " + volume,
           [archives, moment](file::AtomicFile* file) {
             return WriteFromArchive(archives, moment, *file);
           },
-          backup::WasSecure(*archives.first)};
+          backup::WasSecure(*archives.first), database, TimeReached(end, moment)};
 }
 
 // An archive that was stopped can be older than a backup beside it.
@@ -273,6 +281,10 @@ absl::StatusOr<Source> ChooseSource(const BackupFlags& flags) {
   }
   ASSIGN_OR_RETURN(Backup backup, backup::FindBackup(store, flags.name));
   RETURN_IF_ERROR(backup.manifest.status());
+  if (!flags.archive.volume.empty() && flags.archive.volume != backup.manifest->volume) {
+    return absl::NotFoundError(Text("the backup ", backup.name, " is of volume ",
+                                    backup.manifest->volume, ": correct --volume or --from"));
+  }
   return SourceOf(backup);
 }
 
@@ -320,14 +332,18 @@ absl::Status Restore(const GlobalOptions& options, const BackupFlags& flags) {
   const std::string state = shards == 1 ? Text("the database as of LSN ", lsn)
                                         : Text("one cut of its ", shards, " shards",
                                                written.merged > 0 ? ", merged" : "");
-  return PrintResult(options,
-                     {{"restored",
-                       {{"name", source.name},
-                        {"lsn", lsn.value()},
-                        {"bytes", written.bytes()},
-                        {"shards", shards}}},
-                      {"to", to}},
-                     Text("restored ", source.name, ", ", state, ", to ", kind, to, "\n"));
+  return PrintResult(
+      options,
+      {{"restored",
+        {{"name", source.name},
+         {"database", source.database.empty() ? Json() : Json(source.database)},
+         {"time_us", source.time_us == 0 ? Json() : Json(source.time_us)},
+         {"lsn", lsn.value()},
+         {"bytes", written.bytes()},
+         {"shards", shards}}},
+       {"to", to}},
+      Text("restored ", source.name, ", ", state, ", to ", kind, to, "\n",
+           source.database.empty() ? "" : ReachedText(source.database, source.time_us)));
 }
 
 }  // namespace

@@ -10,7 +10,10 @@
 #include "agent/core/access.h"
 #include "agent/core/archiving.h"
 #include "agent/core/records.h"
+#include "backup/files/page_loader.h"
 #include "cli/command/archive_command.h"
+#include "cli/command/compute_nodes.h"
+#include "cli/command/copy_steps.h"
 #include "cli/command/remote.h"
 #include "cli/command/restore_cluster.h"
 #include "cli/command/time_options.h"
@@ -22,9 +25,6 @@
 
 namespace sextant::cli {
 namespace {
-
-// The archive of an idle database is up to ten seconds behind the others.
-constexpr absl::Duration kUsualSpread = absl::Minutes(1);
 
 absl::StatusOr<uint64_t> ChooseArchivedCluster(const std::shared_ptr<backup::ObjectStore>& store,
                                                const ClusterRestoreFlags& flags) {
@@ -58,13 +58,50 @@ std::string StartCommandOf(const v1::ArchiveRecord& archive) {
               archive.key_file().empty() ? "" : " --key-file ", archive.key_file());
 }
 
+bool IsSameRestore(const v1::RestoreRecord& one, const v1::RestoreRecord& other) {
+  return one.cluster() == other.cluster() && one.time_us() == other.time_us();
+}
+
+bool IsRecordedAsFinished(const fleet::Catalog& catalog, const fleet::DatabaseRecord& database) {
+  return std::ranges::count(catalog.restore().finished_volumes(), database.volume()) > 0;
+}
+
+absl::Status RecordAsFinished(fleet::RemoteCluster* cluster, const std::string& name) {
+  RETURN_IF_ERROR(cluster->Update([&name](fleet::Catalog* catalog) {
+    const fleet::DatabaseRecord* const database = fleet::FindDatabase(catalog, name);
+    if (database == nullptr) return fleet::NoSuchDatabase(name);
+    if (catalog->has_restore() && !IsRecordedAsFinished(*catalog, *database)) {
+      catalog->mutable_restore()->add_finished_volumes(database->volume());
+    }
+    return absl::OkStatus();
+  }));
+  return copy_recorded.Hit();
+}
+
+// Clients can reach such a database, as they can main, so it must keep them from writing.
+absl::Status ReserveForRestore(const GlobalOptions& options, const std::string& name) {
+  ASSIGN_OR_RETURN(const GlobalOptions target, OptionsOfRemoteDatabase(options, name));
+  ASSIGN_OR_RETURN(const bool is_empty, IsEmptyDatabase(target));
+  if (!is_empty) {
+    return absl::FailedPreconditionError(
+        Text(name,
+             " has data, but the restore has not recorded it as complete. To keep it as it is, "
+             "repeat the command with --skip ",
+             name, ". To restore it, ",
+             name == kMainDatabase ? "begin again on empty machines" : "drop it first"));
+  }
+  ASSIGN_OR_RETURN(const WriterAnswer writer, AskWriterOfVolume(target));
+  RETURN_IF_ERROR(backup::MarkIncomplete(writer.address));
+  return copy_begun.Hit();
+}
+
 }  // namespace
 
 absl::StatusOr<ClusterRestore> ClusterRestore::Prepare(const ClusterRestoreFlags& flags) {
   ClusterRestore restore(flags);
   RETURN_IF_ERROR(restore.ReadCatalog());
   RETURN_IF_ERROR(restore.FindArchives());
-  if (flags.as_of.is_now()) restore.WarnOfEarlyEnds();
+  restore.FindEnds();
   return restore;
 }
 
@@ -110,21 +147,15 @@ absl::Status ClusterRestore::FindArchives() {
            "Nothing was changed. Choose another time with --as-of, or leave them out with --skip"));
 }
 
-// The archive of one database may have been stopped or failing long before the others ended.
-void ClusterRestore::WarnOfEarlyEnds() const {
-  std::map<std::string, int64_t> ends;
-  int64_t last_us = 0;
+void ClusterRestore::FindEnds() {
+  int64_t newest_us = 0;
   for (const auto& [name, shards] : archives_) {
-    ends[name] = backup::Windows(shards.first->catalog()).back().last_us;
-    last_us = std::max(last_us, ends[name]);
+    ends_[name] = flags_.as_of.is_now() ? EndOfArchive(shards) : ArchiveEnd();
+    newest_us = std::max(newest_us, ends_[name].newest_us);
   }
-  if (ends.empty()) return;
-  std::cerr << "the archive ends at " << UtcText(absl::FromUnixMicros(last_us), 6) << "\n";
-  for (const auto& [name, end_us] : ends) {
-    if (absl::Microseconds(last_us - end_us) <= kUsualSpread) continue;
-    std::cerr << "warning: the archive of " << name << " already ends at "
-              << UtcText(absl::FromUnixMicros(end_us), 6) << "\n";
-  }
+  if (newest_us == 0) return;
+  std::cerr << "the archive ends at " << UtcText(absl::FromUnixMicros(newest_us), 6) << "\n";
+  for (const auto& [name, end] : ends_) WarnOfEarlyEnd(name, {end.whole_us, newest_us});
 }
 
 fleet::NewDatabase ClusterRestore::main() const {
@@ -135,7 +166,7 @@ fleet::NewDatabase ClusterRestore::main() const {
           .segment_bytes = main.segment_bytes()};
 }
 
-absl::StatusOr<bool> ClusterRestore::Begin(const GlobalOptions& options) const {
+absl::Status ClusterRestore::Begin(const GlobalOptions& options) const {
   ASSIGN_OR_RETURN(const bool is_empty, IsEmptyDatabase(options));
   v1::RestoreRecord own;
   own.set_cluster(archived_.stamp().cluster());
@@ -143,14 +174,14 @@ absl::StatusOr<bool> ClusterRestore::Begin(const GlobalOptions& options) const {
   RETURN_IF_ERROR(options.remote->Update([&](fleet::Catalog* catalog) {
     const bool is_new =
         is_empty && std::ranges::count_if(catalog->databases(), fleet::IsClientDatabase) == 1;
-    if (is_new) *catalog->mutable_restore() = own;
+    if (is_new && !IsSameRestore(catalog->restore(), own)) *catalog->mutable_restore() = own;
     if (!catalog->has_restore()) {
       return absl::FailedPreconditionError(
           "these machines already have a cluster with data. Name new machines with --join, or "
           "restore single databases with `sextant backup restore --into`");
     }
     const v1::RestoreRecord& begun = catalog->restore();
-    if (fleet::AreEqual(begun, own)) {
+    if (IsSameRestore(begun, own)) {
       fleet::RestoreRevocations(archived_.revoked(), options.remote->state(), catalog);
       return absl::OkStatus();
     }
@@ -160,22 +191,39 @@ absl::StatusOr<bool> ClusterRestore::Begin(const GlobalOptions& options) const {
         begun.time_us() == 0 ? " and without --as-of"
                              : " --as-of " + UtcText(absl::FromUnixMicros(begun.time_us()), 6)));
   }));
-  return is_empty;
+  if (!is_empty || archives_.contains(kMainDatabase)) return absl::OkStatus();
+  // An earlier attempt may have reserved the main that is now skipped.
+  ASSIGN_OR_RETURN(const WriterAnswer writer, AskWriterOfVolume(options));
+  return backup::FinishEmpty(writer.address);
 }
 
 absl::Status ClusterRestore::RestoreOne(const GlobalOptions& options,
                                         const fleet::DatabaseRecord& database,
                                         absl::Duration timeout) const {
-  const auto archive = archives_.find(database.name());
-  if (archive == archives_.end()) return absl::OkStatus();
-  std::cerr << "restoring " << database.name() << "\n";
+  const std::string& name = database.name();
+  fleet::RemoteCluster& cluster = *options.remote;
+  RETURN_IF_ERROR(cluster.Refresh());
+  const fleet::DatabaseRecord* const made = fleet::FindDatabase(cluster.catalog(), name);
+  if (made != nullptr && !made->is_hidden()) {
+    // The archive may have grown since, so its end is no longer the time of that data.
+    if (IsRecordedAsFinished(cluster.catalog(), *made)) {
+      std::cerr << name << " has its data already\n";
+      return absl::OkStatus();
+    }
+    RETURN_IF_ERROR(ReserveForRestore(options, name));
+  }
+  std::cerr << "restoring " << name << "\n";
   const auto write = [&](file::AtomicFile* file) {
-    return WriteFromArchive(archive->second, flags_.as_of, *file);
+    return WriteFromArchive(archives_.at(name), flags_.as_of, *file);
   };
-  const auto restored = RestoreInto(options, database.name(), timeout, write, database.readers());
-  return ErrorAbout(Text("cannot restore ", database.name(),
-                         " (repeat the command to continue, perhaps with --skip)"),
-                    restored.status());
+  const auto record = [&] {
+    std::cerr << ReachedText(name, TimeReached(ends_.at(name), flags_.as_of));
+    return RecordAsFinished(&cluster, name);
+  };
+  const auto restored = RestoreInto(options, name, timeout, write, database.readers(), record);
+  return ErrorAbout(
+      Text("cannot restore ", name, " (repeat the command to continue, perhaps with --skip)"),
+      restored.status());
 }
 
 absl::Status ClusterRestore::ApplySettings(fleet::RemoteCluster* cluster,
@@ -204,23 +252,14 @@ absl::Status ClusterRestore::ApplySettings(fleet::RemoteCluster* cluster,
 
 absl::Status ClusterRestore::Run(const GlobalOptions& options, absl::Duration timeout) const {
   fleet::RemoteCluster& cluster = *options.remote;
-  ASSIGN_OR_RETURN(const bool is_main_empty, Begin(options));
+  RETURN_IF_ERROR(Begin(options));
   std::vector<fleet::DatabaseRecord> databases(archived_.databases().begin(),
                                                archived_.databases().end());
   std::ranges::stable_sort(databases, {},
                            [](const auto& each) { return each.name() != kMainDatabase; });
   for (const fleet::DatabaseRecord& database : databases) {
-    if (!fleet::IsClientDatabase(database)) continue;
-    RETURN_IF_ERROR(cluster.Refresh());
-    const fleet::DatabaseRecord* const made =
-        fleet::FindDatabase(cluster.catalog(), database.name());
-    const bool is_done =
-        database.name() == kMainDatabase ? !is_main_empty : made != nullptr && !made->is_hidden();
-    if (is_done) {
-      std::cerr << database.name() << " has its data already\n";
-    } else {
-      RETURN_IF_ERROR(RestoreOne(options, database, timeout));
-    }
+    if (!archives_.contains(database.name())) continue;
+    RETURN_IF_ERROR(RestoreOne(options, database, timeout));
   }
   RETURN_IF_ERROR(ApplySettings(&cluster, timeout));
   // The new cluster may be a trial beside the original, so it does not take the target by itself.

@@ -2,7 +2,7 @@
 // cluster of agents with its databases.
 //
 // The catalog records the restore until it has finished. A repeated command keeps the databases
-// that are complete, and begins the others again.
+// that it records as complete, and begins the others again.
 #pragma once
 
 #include <map>
@@ -14,6 +14,7 @@
 #include "agent/core/creation.h"
 #include "backup/archive/restore_point.h"
 #include "backup/shards/archived_shards.h"
+#include "cli/command/archive_list.h"
 #include "cli/command/context.h"
 
 namespace sextant::cli {
@@ -42,9 +43,8 @@ class ClusterRestore {
 
   absl::Status ReadCatalog();
   absl::Status FindArchives();
-  void WarnOfEarlyEnds() const;
-  // Returns whether main is still empty.
-  absl::StatusOr<bool> Begin(const GlobalOptions& options) const;
+  void FindEnds();
+  absl::Status Begin(const GlobalOptions& options) const;
   absl::Status RestoreOne(const GlobalOptions& options, const fleet::DatabaseRecord& database,
                           absl::Duration timeout) const;
   absl::Status ApplySettings(fleet::RemoteCluster* cluster, absl::Duration timeout) const;
@@ -52,6 +52,7 @@ class ClusterRestore {
   ClusterRestoreFlags flags_;
   fleet::Catalog archived_;
   std::map<std::string, backup::ArchivedShards> archives_;  // of the databases to restore
+  std::map<std::string, ArchiveEnd> ends_;                  // of those archives
 };
 
 }  // namespace sextant::cli

@@ -7,6 +7,7 @@
 #include "backup/files/sparse_file.h"
 #include "backup/files/sqlite_file.h"
 #include "backup/files/volume_import.h"
+#include "cli/command/copy_steps.h"
 #include "cli/command/engine_option.h"
 #include "cli/command/user_command.h"
 #include "common/auth/user_table.h"
@@ -39,11 +40,11 @@ absl::StatusOr<backup::CopiedDatabase> ImportAnyFile(const GlobalOptions& option
   if (!backup::SparseFile::IsSparseFile(path)) {
     ASSIGN_OR_RETURN(const backup::SqliteFile file, backup::SqliteFile::Open(path, page_bytes));
     if (HasLoginLimits(path)) RETURN_IF_ERROR(PrepareNodesForLoginLimits(options));
-    return backup::ImportVolume(writer, file, meter.ForBytes());
+    return backup::ImportVolume(writer, file, WithCopyStep(meter.ForBytes()));
   }
   ASSIGN_OR_RETURN(const backup::SparseFile file, backup::SparseFile::Open(path, meter.ForBytes()));
   if (file.is_raw()) RETURN_IF_ERROR(PrepareNodesForRaw(options));
-  return backup::ImportVolume(writer, file, meter.ForBytes());
+  return backup::ImportVolume(writer, file, WithCopyStep(meter.ForBytes()));
 }
 
 }  // namespace sextant::cli

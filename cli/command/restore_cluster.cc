@@ -13,6 +13,7 @@
 #include "cli/command/archive_list.h"
 #include "cli/command/cluster_start.h"
 #include "cli/command/compute_nodes.h"
+#include "cli/command/copy_steps.h"
 #include "cli/command/downgrade_check.h"
 #include "cli/command/import_file.h"
 #include "cli/command/locked_cluster.h"
@@ -77,10 +78,14 @@ bool ChooseRestoredSecurity(const NewCluster& wanted, const std::string& path) {
 
 absl::Status ImportRestored(const file::AtomicFile& scratch, const backup::CopiedDatabase& database,
                             const GlobalOptions& target, const std::string& writer,
-                            const std::vector<std::string>& nodes) {
-  if (database.pages == 0) return absl::OkStatus();
+                            const std::vector<std::string>& nodes,
+                            const std::function<absl::Status()>& record = nullptr) {
   RETURN_IF_ERROR(
-      ImportAnyFile(target, writer, scratch.partial().path(), database.page_bytes).status());
+      database.pages == 0
+          ? backup::FinishEmpty(writer)
+          : ImportAnyFile(target, writer, scratch.partial().path(), database.page_bytes).status());
+  RETURN_IF_ERROR(copy_filled.Hit());
+  if (record) RETURN_IF_ERROR(record());
   // Readers see the users a moment later. A node that refuses the question enforces them.
   const auto users_at = [](const std::string& node) { return CountUsers(node).value_or(-1); };
   const int64_t users = users_at(writer);
@@ -212,6 +217,8 @@ absl::StatusOr<WrittenDatabase> RestoreCluster(const NewCluster& wanted,
   RETURN_IF_ERROR(SpeakTo(cluster.dir(), cluster.state()));
   rpc::UseLogin("");  // the empty volume has no users yet
   RETURN_IF_ERROR(StartAll(&cluster, "", /*no_wait=*/false, absl::Now() + wanted.timeout));
+  RETURN_IF_ERROR(backup::MarkIncomplete(cluster.state().writer().listen));
+  RETURN_IF_ERROR(copy_created.Hit());
   if (settings.is_secure) {
     std::cerr << "the new cluster is secure, and has its own certificate authority: clients need "
               << AuthorityPath(cluster.dir()) << "\n";
@@ -227,7 +234,8 @@ absl::StatusOr<WrittenDatabase> RestoreCluster(const NewCluster& wanted,
 
 absl::StatusOr<WrittenDatabase> RestoreInto(const GlobalOptions& options, const std::string& name,
                                             absl::Duration timeout, const WriteDatabase& write,
-                                            std::optional<uint32_t> readers) {
+                                            std::optional<uint32_t> readers,
+                                            const std::function<absl::Status()>& record) {
   RETURN_IF_ERROR(CheckDatabaseName(name));
   if (shard::IsShardName(name)) {
     return absl::InvalidArgumentError("names that begin with shard- are those of shards");
@@ -252,7 +260,9 @@ absl::StatusOr<WrittenDatabase> RestoreInto(const GlobalOptions& options, const 
   ASSIGN_OR_RETURN(const GlobalOptions target, cluster->OptionsOf(name));
   ASSIGN_OR_RETURN(const WriterAnswer writer, AskWriterOfVolume(target));
   ASSIGN_OR_RETURN(const std::vector<std::string> nodes, ComputeEndpoints(target));
-  RETURN_IF_ERROR(ImportRestored(scratch, database, target, writer.address, nodes));
+  if (is_new) RETURN_IF_ERROR(backup::MarkIncomplete(writer.address));
+  RETURN_IF_ERROR(copy_created.Hit());
+  RETURN_IF_ERROR(ImportRestored(scratch, database, target, writer.address, nodes, record));
   if (is_new) RETURN_IF_ERROR(cluster->Reveal(name, absl::Now() + timeout));
   return written;
 }

@@ -56,8 +56,10 @@ absl::StatusOr<WrittenDatabase> RestoreCluster(const NewCluster& wanted,
 
 // Creates the database `name` of the cluster that `options` name, unless it exists and is empty,
 // and imports likewise. Only main gets shards. FAILED_PRECONDITION: it holds something.
+// `record` is called when the volume has all its data, before a new database is revealed.
 absl::StatusOr<WrittenDatabase> RestoreInto(const GlobalOptions& options, const std::string& name,
                                             absl::Duration timeout, const WriteDatabase& write,
-                                            std::optional<uint32_t> readers = {});
+                                            std::optional<uint32_t> readers = {},
+                                            const std::function<absl::Status()>& record = nullptr);
 
 }  // namespace sextant::cli

@@ -8,6 +8,9 @@
 #include <utility>
 
 #include "absl/time/clock.h"
+#include "agent/client/remote_cluster.h"
+#include "agent/core/records.h"
+#include "backup/archive/setting.h"
 #include "backup/files/foreign_pages.h"
 #include "backup/files/sparse_file.h"
 #include "backup/files/volume_export.h"
@@ -104,8 +107,21 @@ absl::Status ScanEveryPage(compute::StoredVolume* volume, const backup::TakePage
   return absl::OkStatus();
 }
 
-absl::StatusOr<Lsn> ScanStorage(GrpcStorageReader* storage, std::optional<Lsn> accepted,
-                                const backup::TakePage& take) {
+// The pages that a branch still inherits read as zeros on its own storage. The copy ends by
+// writing the page of the setting (compute-node/pages/inherited_pages.h).
+absl::Status CheckCopyHasEnded(compute::StoredVolume* volume) {
+  if (const PageNo mark = backup::SettingPage(volume->geometry().page_bytes);
+      volume->geometry().Contains(mark)) {
+    ASSIGN_OR_RETURN(const std::vector<page::PageImage> pages, volume->ReadPages(mark, 1));
+    if (pages[0].lsn != Lsn()) return absl::OkStatus();
+  }
+  return absl::FailedPreconditionError(
+      "the copy of this branch has not finished, so its storage has only a part of the data: "
+      "export it while it and its parent have a writer. `sextant branch list` shows its progress");
+}
+
+absl::StatusOr<Lsn> ScanStorage(GrpcStorageReader* storage, bool is_branch,
+                                std::optional<Lsn> accepted, const backup::TakePage& take) {
   absl::StatusOr<compute::StoredVolume> volume =
       accepted ? compute::StoredVolume::OpenLastResort(storage)
                : compute::StoredVolume::Open(storage);
@@ -115,6 +131,7 @@ absl::StatusOr<Lsn> ScanStorage(GrpcStorageReader* storage, std::optional<Lsn> a
     return absl::UnavailableError(
         Text("the copies that answer now end at LSN ", volume->vdl(), ": repeat the command"));
   }
+  if (is_branch) RETURN_IF_ERROR(CheckCopyHasEnded(&*volume));
   ASSIGN_OR_RETURN(std::vector<page::PageImage> first, volume->ReadPages(PageNo(0), 1));
   first[0].bytes.resize(volume->geometry().page_bytes);
   const uint64_t page_count = volume->geometry().PageCount();
@@ -131,9 +148,19 @@ absl::StatusOr<Lsn> ScanStorage(GrpcStorageReader* storage, std::optional<Lsn> a
 
 absl::StatusOr<StoredVolume> StorageEndpoints(const GlobalOptions& options) {
   RETURN_IF_ERROR(CheckMode(options, "log"));
+  if (options.remote != nullptr) {
+    const fleet::Catalog& catalog = options.remote->catalog();
+    const fleet::DatabaseRecord* const database =
+        fleet::FindDatabase(catalog, options.database_or_main());
+    if (database == nullptr) return fleet::NoSuchDatabase(options.database_or_main());
+    return StoredVolume{
+        fleet::AddressesOf(fleet::StorageNodesOf(catalog, options.remote->machines())),
+        VolumeId(database->volume()), database->has_branch()};
+  }
   if (options.endpoints.empty()) {
     ASSIGN_OR_RETURN(const ClusterState state, LoadRunningCluster(options));
-    return StoredVolume{state.StorageAddresses(), state.volume()};
+    return StoredVolume{state.StorageAddresses(), state.volume(),
+                        state.database.has_value() && state.database->branch.has_value()};
   }
   ASSIGN_OR_RETURN(const WriterAnswer node, AskWriterOfVolume(options));
   std::vector<std::string> addresses;
@@ -141,7 +168,8 @@ absl::StatusOr<StoredVolume> StorageEndpoints(const GlobalOptions& options) {
     addresses.push_back(storage.address());
   }
   const VolumeId volume(node.status.volume());
-  if (!addresses.empty()) return StoredVolume{std::move(addresses), volume};
+  if (!addresses.empty())
+    return StoredVolume{std::move(addresses), volume, node.status.has_branch()};
   return absl::UnavailableError(
       "the compute node does not name its storage nodes, because it runs an earlier release");
 }
@@ -164,8 +192,10 @@ absl::StatusOr<backup::CopiedDatabase> ExportFromStorage(const StoredVolume& sto
   GrpcStorageReader storage(stored);
   ProgressMeter meter(0);
   return backup::ExportPages(
-      [&](const backup::TakePage& take) { return ScanStorage(&storage, accepted, take); }, path,
-      existing, meter.ForBytes());
+      [&](const backup::TakePage& take) {
+        return ScanStorage(&storage, stored.is_branch, accepted, take);
+      },
+      path, existing, meter.ForBytes());
 }
 
 }  // namespace sextant::cli

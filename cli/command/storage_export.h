@@ -16,6 +16,7 @@ namespace sextant::cli {
 struct StoredVolume {
   std::vector<std::string> addresses;
   VolumeId volume;  // as the storage nodes are asked for it
+  bool is_branch = false;
 };
 
 // The storage nodes, members and spares, of the cluster or region in --dir, or those that the
@@ -32,8 +33,9 @@ absl::StatusOr<std::optional<LastResort>> FindLastResort(const StoredVolume& sto
 
 // Writes a SQLite or sparse file that contains every commit acknowledged before the call. It needs
 // three whole copies of each protection group and claims no epoch. UNAVAILABLE: too few copies
-// answer. Other errors as backup::ExportVolume. With `accepted`, it takes the best state that is
-// left, if that reaches this LSN.
+// answer. FAILED_PRECONDITION: it is a branch whose copy has not ended. Other errors as
+// backup::ExportVolume. With `accepted`, it takes the best state that is left, if that reaches this
+// LSN.
 absl::StatusOr<backup::CopiedDatabase> ExportFromStorage(
     const StoredVolume& stored, const std::string& path, file::Existing existing,
     std::optional<Lsn> accepted = std::nullopt);

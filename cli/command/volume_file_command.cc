@@ -13,6 +13,7 @@
 #include "cli/command/accept_loss.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
+#include "cli/command/copy_steps.h"
 #include "cli/command/downgrade_check.h"
 #include "cli/command/import_file.h"
 #include "cli/command/shard_access.h"
@@ -61,7 +62,8 @@ using Exported = absl::StatusOr<backup::CopiedDatabase>;
 
 Exported ExportByNode(const std::string& address, const FileFlags& flags) {
   ProgressMeter meter(0);
-  return backup::ExportVolume(address, flags.as_of, flags.file, flags.existing(), meter.ForBytes());
+  return backup::ExportVolume(address, flags.as_of, flags.file, flags.existing(),
+                              WithCopyStep(meter.ForBytes()));
 }
 
 Exported ExportByStorage(const GlobalOptions& options, const FileFlags& flags) {
@@ -127,6 +129,7 @@ absl::Status Export(const GlobalOptions& options, const FileFlags& flags) {
   const absl::Time start = absl::Now();
   const Exported copied = ExportFromBestSource(options, flags);
   if (copied.ok()) {
+    RETURN_IF_ERROR(copy_filled.Hit());
     if (!copied->is_sparse && !flags.keeps_collations)
       RETURN_IF_ERROR(ReplaceCollationsIn(flags.file));
     return PrintCopied(options, *copied, flags.file, "exported to", absl::Now() - start);
@@ -146,6 +149,7 @@ absl::Status Import(const GlobalOptions& options, const FileFlags& flags) {
   ASSIGN_OR_RETURN(const client::VolumeFacts volume, client::Volume({writer.address}).Facts());
   ASSIGN_OR_RETURN(const backup::CopiedDatabase imported,
                    ImportAnyFile(options, writer.address, flags.file, volume.page_bytes));
+  RETURN_IF_ERROR(copy_filled.Hit());
   AwaitImportedUsers(writer.address);
   return PrintCopied(options, imported, flags.file, "imported", absl::Now() - start);
 }
