@@ -57,6 +57,7 @@ nlohmann::ordered_json OverviewJson(const fleet::FleetState& state) {
   }
   return {{"machines", MachinesJson(state)},
           {"databases", std::move(databases)},
+          {"is_restoring", state.catalog().has_restore()},
           {"events", EventsJson(fleet::ReportedEvents(state.machines()))}};
 }
 

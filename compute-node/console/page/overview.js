@@ -118,12 +118,15 @@ export function showOverview(box, { overview, now_ms: now }) {
   })));
 }
 
-// The verdict so far, unless that is healthy and a machine or an archive is not.
+// The verdict so far, unless that is healthy and a restore, a machine, an edge or an archive is not.
 export function judgeOverview(verdict, overview) {
   if (verdict.mark !== "ok" || !overview) return verdict;
   const warn = (title, text) => ({ mark: "warn", title, text: `${verdict.text}; ${text}` });
+  if (overview.is_restoring) return warn("Restore unfinished", "sextant cluster restore is running, or must be repeated");
   const silent = overview.machines.filter((machine) => !isHeard(machine)).length;
   if (silent > 0) return warn("Fleet weakened", `${plural(silent, "machine does", "machines do")} not answer`);
+  const stopped = overview.machines.flatMap(({ nodes }) => nodes).filter((node) => node.kind === "edge" && isBroken(node)).length;
+  if (stopped > 0) return warn("Fleet weakened", `${plural(stopped, "edge does", "edges do")} not serve`);
   const failing = overview.databases.filter((database) => database.archive?.trouble).length;
   return failing > 0 ? warn("Archive failing", `the log of ${plural(failing, "database")} is not archived`) : verdict;
 }
