@@ -111,6 +111,12 @@ endforeach()
 sextant_python_test(branches.Local USES cluster LABELS integration SCRIPT branches_test.py Local -v)
 sextant_python_test(branches.UnderAgents LONG USES cluster LABELS integration SCRIPT branches_test.py UnderAgents -v)
 
+# Commands that make a copy are killed at each step.
+foreach(name Local UnderAgents)
+  sextant_python_test(interrupted_copies.${name} LONG USES cluster LABELS integration
+                      SCRIPT interrupted_copies_test.py ${name} -v)
+endforeach()
+
 # Splits, backups and restores of a sharded database.
 sextant_python_test(shard_operations USES cluster LABELS integration SCRIPT shard_operations_test.py)
 
