@@ -82,6 +82,24 @@ Key NewKey() {
   return key;
 }
 
+// An interrupted MakeAuthority leaves only the key, which may also be the last copy of one in use.
+absl::StatusOr<Key> ReadOrMakeKey(const std::string& path) {
+  const absl::StatusOr<std::string> text = file::Read(path);
+  if (absl::IsNotFound(text.status())) {
+    Key key = NewKey();
+    const Memory secret(BIO_new(BIO_s_mem()), &BIO_free);
+    PEM_write_bio_PKCS8PrivateKey(secret.get(), key.get(), nullptr, nullptr, 0, nullptr, nullptr);
+    RETURN_IF_ERROR(WriteFile(path, file::kPrivate, secret.get()));
+    return key;
+  }
+  RETURN_IF_ERROR(text.status());
+  const Memory pem(BIO_new_mem_buf(text->data(), static_cast<int>(text->size())), &BIO_free);
+  Key key(PEM_read_bio_PrivateKey(pem.get(), nullptr, nullptr, nullptr), &EVP_PKEY_free);
+  if (key != nullptr && EVP_PKEY_is_a(key.get(), "EC") == 1) return key;
+  return absl::FailedPreconditionError(
+      Text(path, " has no ca.pem beside it: put that back, or use another folder"));
+}
+
 // Without extensions and signature. `issuer`: null: itself.
 Certificate NewCertificate(const std::string& name, EVP_PKEY* key, const X509* issuer,
                            absl::Duration life) {
@@ -141,19 +159,24 @@ std::optional<std::string> HostOf(const GENERAL_NAME* name) {
 absl::Status MakeAuthority(const std::string& dir) {
   if (ExportAuthority(dir).ok()) return absl::OkStatus();
   std::error_code error;
+  if (std::filesystem::exists(PathOf(dir, "ca"), error)) {
+    return absl::FailedPreconditionError(
+        Text("the certificate authority in ", dir,
+             " cannot sign, because ca-key.pem is missing or a file is unreadable. Put it back, or "
+             "use another folder for a new authority. If a cluster of agents has lost the key, run "
+             "`sextant certificate rotate`"));
+  }
   std::filesystem::create_directories(dir, error);
   if (error) return absl::UnavailableError(Text("cannot make ", dir, ": ", error.message()));
-  const Key key = NewKey();
+  ASSIGN_OR_RETURN(const Key key, ReadOrMakeKey(PathOf(dir, "ca-key")));
   const Certificate made =
       NewCertificate("authority of a Sextant cluster", key.get(), nullptr, kAuthorityLife);
   AddExtension(made.get(), made.get(), NID_basic_constraints, "critical,CA:TRUE,pathlen:0");
   AddExtension(made.get(), made.get(), NID_key_usage, "critical,keyCertSign,cRLSign");
   AddExtension(made.get(), made.get(), NID_subject_key_identifier, "hash");
   SEXTANT_CHECK(X509_sign(made.get(), key.get(), EVP_sha256()) > 0);
-  const Memory secret(BIO_new(BIO_s_mem()), &BIO_free), open(BIO_new(BIO_s_mem()), &BIO_free);
-  PEM_write_bio_PKCS8PrivateKey(secret.get(), key.get(), nullptr, nullptr, 0, nullptr, nullptr);
+  const Memory open(BIO_new(BIO_s_mem()), &BIO_free);
   PEM_write_bio_X509(open.get(), made.get());
-  RETURN_IF_ERROR(WriteFile(PathOf(dir, "ca-key"), file::kPrivate, secret.get()));
   return WriteFile(PathOf(dir, "ca"), file::kPublic, open.get());
 }
 
