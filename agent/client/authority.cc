@@ -16,9 +16,12 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/file/atomic_file.h"
+#include "common/file/file.h"
 
 namespace sextant::fleet {
 namespace {
+
+constexpr char kUsedByPrefix[] = "used-by-cluster-";
 
 absl::Status GiveKey(const std::string& authority, const RemoteCluster& cluster) {
   const std::vector<std::string> blocks = PemBlocksOf(authority);
@@ -44,13 +47,18 @@ absl::Status CheckTakesPart(const MachineReport& machine) {
                                : " runs release 0.4.0: run `sextant cluster upgrade` first"));
 }
 
-// Until `check` is OK for each machine of each region. It is called for all in every round.
+// Waits until `check` is OK for each machine of each region, except those that are revoked as lost.
+// It is called for all in every round.
 template <typename Check>
 absl::Status AwaitEachMachine(const Rotation& rotation, const Check& check) {
   for (RemoteCluster* region : rotation.regions) {
     const auto check_all = [&] {
       absl::Status first;
-      for (const MachineReport& machine : region->machines()) first.Update(check(machine));
+      for (const MachineReport& machine : region->machines()) {
+        if (IsLive(machine) || !IsRevokedAsLost(region->catalog(), machine.name())) {
+          first.Update(check(machine));
+        }
+      }
       return first;
     };
     RETURN_IF_ERROR(region->Await(rotation.deadline, check_all, rotation.progress));
@@ -88,6 +96,25 @@ absl::StatusOr<std::string> OtherAuthorities(const std::string& folder, const st
   return absl::StrJoin(blocks, "");
 }
 
+// A repeated rotation may find new files in the folder, so it replaces no copy.
+absl::Status KeepOldAuthority(const Rotation& rotation, const std::string& old) {
+  const RemoteCluster& cluster = *rotation.regions.front();
+  const std::string folder = AuthorityFolderOf(cluster);
+  const std::string kept = Text(folder, "/replaced-", ChecksumOfAuthorities(old));
+  rotation.announce(Text("replacing ", folder, "/ca-key.pem and ", cluster.known().tls_cert(),
+                         "; the old files are kept in ", kept));
+  std::error_code error;
+  if (std::filesystem::exists(kept + "/ca.pem", error)) return absl::OkStatus();
+  RETURN_IF_ERROR(file::MakePrivateDirectory(kept));
+  for (const auto& [from, to] : {std::pair(folder + "/ca-key.pem", kept + "/ca-key.pem"),
+                                 std::pair(cluster.known().tls_cert(), kept + "/operator.pem")}) {
+    const absl::StatusOr<std::string> text = file::Read(from);
+    if (absl::IsNotFound(text.status())) continue;  // a lost key is one reason to rotate
+    RETURN_IF_ERROR(text.ok() ? file::WriteAtomically(to, *text) : text.status());
+  }
+  return file::WriteAtomically(kept + "/ca.pem", old, file::kPublic);
+}
+
 }  // namespace
 
 uint32_t ChecksumOfAuthorities(const std::string& text) {
@@ -98,6 +125,39 @@ std::string AuthorityFolderOf(const RemoteCluster& cluster) {
   return std::filesystem::path(cluster.known().tls_ca()).parent_path().string();
 }
 
+void NoteUseOfAuthority(const RemoteCluster& cluster, uint64_t id) {
+  if (cluster.known().tls_ca().empty()) return;
+  file::WriteAtomically(Text(AuthorityFolderOf(cluster), "/", kUsedByPrefix, ClusterIdOf(id)), "",
+                        file::kPublic)
+      .IgnoreError();
+}
+
+absl::Status CheckAuthorityIsUnshared(const std::vector<RemoteCluster*>& regions,
+                                      const std::string& dir) {
+  const std::string folder = AuthorityFolderOf(*regions.front());
+  std::set<std::string> others;
+  std::error_code error;
+  for (std::filesystem::directory_iterator each(folder, error), end; !error && each != end;
+       each.increment(error)) {
+    if (each->path().filename().string().starts_with(kUsedByPrefix))
+      others.insert(each->path().string());
+  }
+  for (const RemoteCluster* region : regions) {
+    others.erase(
+        Text(folder, "/", kUsedByPrefix, ClusterIdOf(region->catalog().stamp().cluster())));
+  }
+  if (others.empty()) return absl::OkStatus();
+  const std::string own =
+      Text(folder, "-", ClusterIdOf(regions.front()->catalog().stamp().cluster()));
+  return absl::FailedPreconditionError(
+      Text("another cluster uses ", folder,
+           " too, and would refuse its new keys. First give this cluster a folder of its own: ",
+           "`mkdir -m 700 ", own, " && cp ", folder, "/*.pem ", own,
+           " && sextant cluster connect --dir ", dir, " --folder ", own,
+           "`. If the other cluster is gone or has another folder, run `rm ",
+           absl::StrJoin(others, " "), "`"));
+}
+
 absl::Status ShareAuthority(const RemoteCluster& cluster) {
   if (cluster.known().tls_ca().empty()) return absl::OkStatus();
   const absl::StatusOr<std::string> authority = auth::ExportAuthority(AuthorityFolderOf(cluster));
@@ -106,7 +166,6 @@ absl::Status ShareAuthority(const RemoteCluster& cluster) {
 
 absl::Status BeginRotation(const Rotation& rotation) {
   const std::string folder = AuthorityFolderOf(*rotation.regions.front());
-  RETURN_IF_ERROR(auth::ExportAuthority(folder).status());
   RETURN_IF_ERROR(AwaitEachMachine(rotation, CheckTakesPart));
   RETURN_IF_ERROR(auth::MakeAuthority(folder + "/next"));
   ASSIGN_OR_RETURN(const std::string next, file::Read(folder + "/next/ca.pem"));
@@ -127,6 +186,7 @@ absl::Status FinishRotation(const Rotation& rotation) {
   RETURN_IF_ERROR(BeginRotation(rotation));
   const std::vector<std::string> next = PemBlocksOf(*authority);
   ASSIGN_OR_RETURN(const std::string old, OtherAuthorities(folder, next.front()));
+  if (!old.empty()) RETURN_IF_ERROR(KeepOldAuthority(rotation, old));
   ASSIGN_OR_RETURN(
       const std::string own,
       auth::IssueCertificate(*authority, "operator", {auth::kMemberName}, auth::kCertificateLife));

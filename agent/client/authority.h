@@ -20,6 +20,13 @@ uint32_t ChecksumOfAuthorities(const std::string& text);
 // The folder of the ca.pem that the command uses; empty without TLS.
 std::string AuthorityFolderOf(const RemoteCluster& cluster);
 
+// Notes in that folder, if it is writable, that the cluster `id` uses it. A rotation refuses a
+// folder that another cluster uses, whose operator it would lock out.
+void NoteUseOfAuthority(const RemoteCluster& cluster, uint64_t id);
+// `dir` is the command's --dir, and the first of `regions` names the folder.
+absl::Status CheckAuthorityIsUnshared(const std::vector<RemoteCluster*>& regions,
+                                      const std::string& dir);
+
 // Gives the key to SignersToAdd, if that folder has it.
 absl::Status ShareAuthority(const RemoteCluster& cluster);
 
@@ -29,6 +36,7 @@ struct Rotation {
   std::vector<RemoteCluster*> regions;
   run::Deadline deadline;
   Progress progress;
+  Progress announce;  // called before a key is replaced
 };
 // Makes an authority in FOLDER/next. All machines and FOLDER/ca.pem then trust both.
 absl::Status BeginRotation(const Rotation& rotation);

@@ -32,10 +32,15 @@ std::vector<std::string> PemBlocksOf(const std::string& text) {
 
 std::string TokenMark(int64_t time) { return Text(auth::kTokenPrefix, time, auth::kMarkSuffix); }
 
-absl::StatusOr<std::string> MakeToken(const std::string& folder, absl::Duration life) {
+std::string ClusterMark(const std::string& cluster) {
+  return Text(auth::kClusterPrefix, cluster, auth::kMarkSuffix);
+}
+
+absl::StatusOr<std::string> MakeToken(const std::string& folder, absl::Duration life,
+                                      const std::string& cluster) {
   ASSIGN_OR_RETURN(const std::string authority, auth::ExportAuthority(folder));
-  const std::vector<std::string> names = {auth::kMemberName,
-                                          TokenMark(absl::ToUnixMicros(absl::Now()))};
+  std::vector<std::string> names = {auth::kMemberName, TokenMark(absl::ToUnixMicros(absl::Now()))};
+  if (!cluster.empty()) names.push_back(ClusterMark(cluster));
   ASSIGN_OR_RETURN(const std::string certificate,
                    auth::IssueCertificate(authority, auth::kTokenName, names, life));
   return certificate + PemBlocksOf(authority).front();

@@ -12,10 +12,13 @@
 
 namespace sextant::fleet {
 
-// The text of a token from the authority in `folder`.
-absl::StatusOr<std::string> MakeToken(const std::string& folder, absl::Duration life);
+// The text of a token from the authority in `folder`. `cluster` is as in auth::Holder.
+absl::StatusOr<std::string> MakeToken(const std::string& folder, absl::Duration life,
+                                      const std::string& cluster);
 // The name by which a certificate tells auth::Holder::token_time.
 std::string TokenMark(int64_t time);
+// Returns the name by which it tells auth::Holder::cluster.
+std::string ClusterMark(const std::string& cluster);
 
 struct TokenParts {
   std::string certificate;  // with its key

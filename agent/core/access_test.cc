@@ -52,6 +52,64 @@ TEST_F(AccessTest, ARemovedMachineIsRefusedInAllRegionsAlsoIfItsNameIsUsedAgain)
   EXPECT_TRUE(Accepts("name-m4")) << "as an agent of release 0.4.0 signs it";
 }
 
+TEST_F(AccessTest, OnlyTheCertificatesOfTheClusterAndItsRegionsAreAccepted) {
+  const auto accepts = [this](uint64_t cluster) {
+    return RevocationsOf(cluster_.catalog, regions_).Check({.cluster = ClusterIdOf(cluster)}).ok();
+  };
+  EXPECT_TRUE(accepts(cluster_.catalog.stamp().cluster()));
+  EXPECT_TRUE(accepts(0)) << "as release 0.5.0 signs it";
+  EXPECT_FALSE(accepts(7));
+  v1::RegionRecord& region = *cluster_.catalog.add_other_regions();
+  region.set_name("us");
+  EXPECT_TRUE(accepts(7)) << "it may be that region";
+  regions_.emplace_back().mutable_catalog()->set_region("us");
+  regions_[0].mutable_stamp()->set_cluster(7);
+  EXPECT_TRUE(accepts(7));
+  EXPECT_FALSE(accepts(8));
+  region.set_cluster(8);
+  EXPECT_FALSE(accepts(7));
+  EXPECT_TRUE(accepts(8));
+  cluster_.catalog = PlanOf(cluster_.reports);
+  EXPECT_TRUE(accepts(7)) << "its plan may have won";
+}
+
+TEST_F(AccessTest, ACertificateIsRenewedForTheIdOnlyIfEverySignerAddsIt) {
+  MachineReport& own = cluster_.machine("m4");
+  own.set_certificate_names_cluster(false);
+  EXPECT_FALSE(AwaitsClusterId(cluster_.State(), own));
+  for (const char* name : {"m1", "m2"}) {
+    cluster_.machine(name).set_can_sign(true);
+    EXPECT_FALSE(AwaitsClusterId(cluster_.State(), own));
+    cluster_.machine(name).set_certificate_names_cluster(false);
+    EXPECT_TRUE(AwaitsClusterId(cluster_.State(), own));
+  }
+  own.set_certificate_names_cluster(true);
+  EXPECT_FALSE(AwaitsClusterId(cluster_.State(), own));
+}
+
+TEST_F(AccessTest, ALostMachineIsRefusedWhileItIsRecordedAndReturnsWithANewCertificate) {
+  ASSERT_TRUE(RevokeLostMachine("m3", &cluster_.catalog));
+  Schedule(cluster_.reports, &cluster_.catalog);
+  EXPECT_TRUE(IsRevokedAsLost(cluster_.catalog, "m3")) << "despite its last report";
+  EXPECT_FALSE(Accepts("holder-m3"));
+  cluster_.machine("m3").set_certificate("holder-new");
+  Schedule(cluster_.reports, &cluster_.catalog);
+  EXPECT_FALSE(IsRevokedAsLost(cluster_.catalog, "m3"));
+  EXPECT_FALSE(Accepts("holder-m3"));
+}
+
+TEST_F(AccessTest, AnEmptyDiskRevokesTheCertificateOfTheLostOne) {
+  MachineReport wiped = cluster_.machine("m3");
+  wiped.set_id(33);
+  wiped.set_certificate("holder-new");
+  Admit(wiped, &cluster_.catalog);
+  Admit(cluster_.machine("m3"), &cluster_.catalog);
+  EXPECT_FALSE(Accepts("holder-m3"));
+  wiped.set_certificate(auth::kTokenName);
+  Admit(wiped, &cluster_.catalog);
+  EXPECT_TRUE(Accepts("holder-new")) << "despite two late reports";
+}
+
 TEST_F(AccessTest, RemovalRevokesNothingThatAnotherMachineMayHave) {
   for (const char* name : {"m1", "m4"}) cluster_.machine(name).set_certificate("serial-1");
   cluster_.machine("m5").set_certificate(auth::kTokenName);

@@ -135,8 +135,9 @@ void Admit(const MachineReport& machine, Catalog* catalog) {
   const MachineRecord* const known = FindMachine(*catalog, machine.name());
   RecordDisks(machine, known, &record);
   if (known != nullptr && AreEqual(*known, record)) return;
-  if (CheckMayJoin(*catalog, machine).ok())
-    PutNamed(std::move(record), catalog->mutable_machines());
+  if (!CheckMayJoin(*catalog, machine).ok()) return;
+  if (known != nullptr && !ReplaceHolder(*known, record, catalog)) return;
+  PutNamed(std::move(record), catalog->mutable_machines());
 }
 
 bool IsDraining(const Catalog& catalog, std::string_view machine) {

@@ -5,6 +5,7 @@
 #include <tuple>
 #include <utility>
 
+#include "agent/core/access.h"
 #include "agent/core/plan.h"
 #include "agent/core/records.h"
 #include "common/base/check.h"
@@ -91,6 +92,10 @@ absl::StatusOr<bool> MachineGossip::Merge(const FleetState& heard, Instant now) 
     has_changed = true;
   }
   return has_changed;
+}
+
+bool MachineGossip::Ignores(const CatalogStamp& caller) const {
+  return catalog_.stamp().cluster() == 0 && !SettledClusterIdOf(caller).empty();
 }
 
 MachineReport& MachineGossip::OwnReport() {

@@ -34,6 +34,10 @@ class MachineGossip {
   // Returns whether anything has changed that an agent acts on. FAILED_PRECONDITION: the sender
   // belongs to another cluster, and nothing is taken.
   absl::StatusOr<bool> Merge(const FleetState& heard, Instant now);
+  // Returns whether the agent must neither merge the caller's state nor tell its own. An agent
+  // joins only a cluster that it calls itself, because clusters also call their former machines'
+  // addresses.
+  bool Ignores(const CatalogStamp& caller) const;
   // Takes the plan unless a catalog of its generation or of another cluster is known.
   void Offer(const Catalog& plan);
 

@@ -116,6 +116,16 @@ TEST(GossipTest, AMachineOfAnotherZoneDoesNotGetTheName) {
   EXPECT_EQ(KnownTo(m1, "m2").id(), 2u);
 }
 
+TEST(GossipTest, AnAgentJoinsOnlyAClusterThatItCalls) {
+  const Cluster cluster(3);
+  MachineGossip m1 = AgentOf(1, cluster.State()), m4 = AgentOf(4, FleetState());
+  EXPECT_TRUE(m4.Ignores(cluster.catalog.stamp()));
+  EXPECT_FALSE(m4.Ignores(PlanOf(cluster.reports).stamp())) << "an interrupted init needs it";
+  EXPECT_FALSE(m1.Ignores(m4.catalog().stamp()));
+  Exchange(&m4, &m1);
+  EXPECT_FALSE(m4.Ignores(cluster.catalog.stamp()));
+}
+
 TEST(GossipTest, AnotherClusterIsRefused) {
   Cluster other(4);
   other.catalog = FirstVersionOf(PlanOf(other.reports, /*seed=*/2));

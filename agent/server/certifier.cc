@@ -30,7 +30,9 @@ uint32_t Certifier::authorities() const {
 }
 
 void Certifier::Describe(MachineReport* machine) const {
-  machine->set_certificate(HolderOfFile(setup_.tls.cert).id);
+  const auth::Holder holder = HolderOfFile(setup_.tls.cert);
+  machine->set_certificate(holder.id);
+  machine->set_certificate_names_cluster(!holder.cluster.empty());
   machine->set_can_sign(!Signer().empty());
 }
 
@@ -45,7 +47,8 @@ std::string Certifier::Signer() const {
   return !signer.empty() && FitsAuthority(signer) ? signer : "";
 }
 
-absl::StatusOr<v1::SignResponse> Certifier::Sign(const auth::Holder& caller,
+absl::StatusOr<v1::SignResponse> Certifier::Sign(const CatalogStamp& stamp,
+                                                 const auth::Holder& caller,
                                                  const v1::SignRequest& request) const {
   const std::string signer = Signer();
   if (signer.empty()) return absl::FailedPreconditionError("it lacks the authority's key");
@@ -63,6 +66,10 @@ absl::StatusOr<v1::SignResponse> Certifier::Sign(const auth::Holder& caller,
       renews ? caller.id : absl::StrFormat("%s%016x", auth::kHolderPrefix, run::Random64());
   hosts.insert(hosts.end(), {auth::kMemberName, id + auth::kMarkSuffix});
   if (caller.token_time.has_value()) hosts.push_back(TokenMark(*caller.token_time));
+  // A signer without a cluster has not checked the caller's id, and must not free the caller of it.
+  std::string cluster = SettledClusterIdOf(stamp);
+  if (cluster.empty()) cluster = caller.cluster;
+  if (!cluster.empty()) hosts.push_back(ClusterMark(cluster));
   v1::SignResponse response;
   ASSIGN_OR_RETURN(
       *response.mutable_certificate(),
@@ -107,7 +114,7 @@ void Certifier::TakeKeyFromCatalog(const FleetState& state) {
 
 absl::StatusOr<v1::SignResponse> Certifier::AskSigner(const FleetState& state,
                                                       const v1::SignRequest& request) const {
-  if (!Signer().empty()) return Sign(HolderOfFile(setup_.tls.cert), request);
+  if (!Signer().empty()) return Sign(state.stamp(), HolderOfFile(setup_.tls.cert), request);
   absl::StatusOr<v1::SignResponse> answer = absl::UnavailableError(
       "no machine that has the authority's key is heard: start one, or run `sextant cluster init` "
       "with your tls folder");

@@ -21,7 +21,7 @@ class Certifier {
 
   // Those that the machine's files trust now, as MachineReport has them.
   uint32_t authorities() const;
-  // Fills in `certificate` and `can_sign`.
+  // Fills in `certificate`, `certificate_names_cluster` and `can_sign`.
   void Describe(MachineReport* machine) const;
 
   // `host`: at which others reach the machine. It may block.
@@ -32,8 +32,8 @@ class Certifier {
   void TakeKeyFromCatalog(const FleetState& state);
   void DeleteKey() const;
 
-  // See AgentService.
-  absl::StatusOr<v1::SignResponse> Sign(const auth::Holder& caller,
+  // See AgentService. `stamp` is that of this agent's catalog.
+  absl::StatusOr<v1::SignResponse> Sign(const CatalogStamp& stamp, const auth::Holder& caller,
                                         const v1::SignRequest& request) const;
   absl::Status UseAuthority(const v1::UseAuthorityRequest& request);
 

@@ -11,7 +11,9 @@
 #include "agent/client/agent_calls.h"
 #include "agent/client/message_file.h"
 #include "agent/client/remote_cluster.h"
+#include "agent/core/access.h"
 #include "agent/core/records.h"
+#include "agent/server/credentials.h"
 #include "common/base/printable.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -132,6 +134,7 @@ absl::Status Exchanger::Merge(const FleetState& heard) {
 }
 
 absl::StatusOr<FleetState> Exchanger::Answer(const FleetState& heard) {
+  if (const std::lock_guard lock(mutex_); gossip_.Ignores(heard.stamp())) return FleetState();
   RETURN_IF_ERROR(Merge(heard));
   const std::lock_guard lock(mutex_);
   FleetState state = gossip_.StateFor(heard.stamp(), run::Now());
@@ -155,6 +158,15 @@ absl::StatusOr<Catalog> Exchanger::Offer(const Catalog& plan) {
   if (!IsPlan(plan.stamp()) || record == nullptr || record->id() != own_.id()) {
     return absl::FailedPreconditionError(
         Text("the plan is not for the present folder of ", own_.name()));
+  }
+  // The new cluster would refuse this machine.
+  const std::string certified = HolderOfFile(known_.tls_cert()).cluster;
+  if (gossip_.catalog().stamp().cluster() == 0 && !certified.empty() &&
+      certified != ClusterIdOf(plan.stamp().cluster())) {
+    return absl::FailedPreconditionError(
+        Text("the certificate of ", own_.name(), " is for the cluster ", certified,
+             ". To use the machine in a new one, delete its ", known_.tls_cert(),
+             ", and start it with a token from `sextant token create`"));
   }
   MachineGossip next = gossip_;
   next.Offer(plan);

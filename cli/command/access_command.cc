@@ -72,6 +72,7 @@ absl::Status RunRevoke(const GlobalOptions& options, const AccessFlags& flags) {
       fleet::RevokeTokens(time, states, catalog);
       return absl::OkStatus();
     }));
+    region->Save().IgnoreError();  // `cluster recover` may need this copy
   }
   for (fleet::RemoteCluster* region : regions.all) {
     RETURN_IF_ERROR(AwaitCatalogAtAgents(region, deadline, MayNeverConfirm));
@@ -83,8 +84,14 @@ absl::Status RunRevoke(const GlobalOptions& options, const AccessFlags& flags) {
 
 absl::Status RunRotate(const GlobalOptions& options, const AccessFlags& flags) {
   ASSIGN_OR_RETURN(const ReachedRegions regions, ReachSecureRegions(options));
+  if (fleet::HolderOfFile(regions.all[0]->known().tls_cert()).kind != auth::Holder::Kind::kOther) {
+    return absl::FailedPreconditionError(
+        "this needs the certificate of an operator: run it where your tls folder is");
+  }
+  RETURN_IF_ERROR(fleet::CheckAuthorityIsUnshared(regions.all, options.dir));
   const fleet::Rotation rotation{regions.all, absl::Now() + absl::Milliseconds(flags.timeout_ms),
-                                 ReportLastingWaits()};
+                                 ReportLastingWaits(),
+                                 [](const std::string& text) { std::cerr << text << "\n"; }};
   const std::string folder = fleet::AuthorityFolderOf(*regions.all[0]);
   RETURN_IF_ERROR(flags.finishes ? fleet::FinishRotation(rotation)
                                  : fleet::BeginRotation(rotation));

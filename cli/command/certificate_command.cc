@@ -5,7 +5,9 @@
 #include <iostream>
 
 #include "absl/time/clock.h"
+#include "agent/client/remote_cluster.h"
 #include "agent/client/token.h"
+#include "agent/core/access.h"
 #include "cli/command/context.h"
 #include "cli/command/time_options.h"
 #include "common/auth/certificate.h"
@@ -26,7 +28,7 @@ struct CertificateFlags {
 
 absl::Status EnsureAuthority(const std::string& folder) {
   std::error_code error;
-  const bool had_authority = std::filesystem::exists(folder + "/ca-key.pem", error);
+  const bool had_authority = std::filesystem::exists(folder + "/ca.pem", error);
   RETURN_IF_ERROR(auth::MakeAuthority(folder));
   if (!had_authority) {
     std::cerr << "created a new certificate authority in " << folder
@@ -36,10 +38,20 @@ absl::Status EnsureAuthority(const std::string& folder) {
 }
 
 absl::Status CreateToken(const GlobalOptions& /*options*/, const std::string& folder,
-                         const std::string& expires) {
+                         const std::string& expires, const std::string& cluster_dir) {
   ASSIGN_OR_RETURN(const absl::Duration life, ParsePeriod("--expires", expires));
+  std::string cluster;
+  if (!cluster_dir.empty()) {
+    cluster = fleet::SettledClusterIdOf(
+        fleet::ReadKnownCluster(cluster_dir).value_or(v1::KnownCluster()).state().stamp());
+    if (cluster.empty()) {
+      return absl::InvalidArgumentError(
+          Text("--for: ", cluster_dir,
+               " names no cluster of agents: give the --dir of your other commands"));
+    }
+  }
   RETURN_IF_ERROR(EnsureAuthority(folder));
-  RETURN_IF_ERROR(WriteToken(folder, life));
+  RETURN_IF_ERROR(WriteToken(folder, life, cluster));
   std::cerr << "until "
             << absl::FormatTime("%Y-%m-%d %H:%M UTC", absl::Now() + life, absl::UTCTimeZone())
             << ", this token admits machines, and gives its holder full access:\n";
@@ -64,29 +76,37 @@ absl::Status MakeCertificates(const GlobalOptions& /*options*/, const Certificat
 
 }  // namespace
 
-absl::Status WriteToken(const std::string& folder, absl::Duration life) {
+absl::Status WriteToken(const std::string& folder, absl::Duration life,
+                        const std::string& cluster) {
   if (!auth::IsCertificateGood(folder, "operator", {auth::kMemberName}, absl::Hours(24 * 365))) {
+    if (std::error_code error; std::filesystem::exists(folder + "/operator.pem", error)) {
+      std::cerr << "replacing " << folder << "/operator.pem by a new certificate and key\n";
+    }
     RETURN_IF_ERROR(auth::MakeCertificate(folder, "operator", {auth::kMemberName}));
   }
-  ASSIGN_OR_RETURN(const std::string token, fleet::MakeToken(folder, life));
+  ASSIGN_OR_RETURN(const std::string token, fleet::MakeToken(folder, life, cluster));
   return file::WriteAtomically(folder + "/token", token);
 }
 
 void AddTokenCommand(args::Command* app, Cli* cli) {
-  static std::string folder = "./tls", expires = "1d";  // live as long as the callback
+  static std::string folder = "./tls", expires = "1d", cluster_dir;  // live as long as the callback
   args::Command* const noun =
       AddNoun(app, "token", "Makes and revokes tokens with which machines join.");
   args::Command* const verb = AddVerb(
       noun, cli, "create",
       "Writes FOLDER/token for `sextant start --token-file`. It also creates the certificate "
       "authority in FOLDER if there is none, and creates or renews FOLDER/operator.pem.",
-      Target::kNone, CreateToken, &folder, &expires);
+      Target::kNone, CreateToken, &folder, &expires, &cluster_dir);
   verb->add_option("--folder", folder, "Folder of the certificate authority.")
       ->type_name("FOLDER")
       ->capture_default_str();
   verb->add_option("--expires", expires, "How long the token is valid: 90m, 36h, 7d.")
       ->type_name("TIME")
       ->capture_default_str();
+  verb->add_option("--for", cluster_dir,
+                   "Limits the token to the cluster that this --dir names, and its regions [any "
+                   "cluster of the authority, also a new one].")
+      ->type_name("DIR");
   AddRevokeVerb(noun, cli);
 }
 

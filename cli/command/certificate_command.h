@@ -9,6 +9,8 @@
 namespace sextant::cli {
 
 // Writes FOLDER/token, and renews FOLDER/operator.pem if it is due. The folder has an authority.
-absl::Status WriteToken(const std::string& folder, absl::Duration life);
+// `cluster` is as in auth::Holder.
+absl::Status WriteToken(const std::string& folder, absl::Duration life,
+                        const std::string& cluster = "");
 
 }  // namespace sextant::cli

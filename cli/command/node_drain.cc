@@ -8,6 +8,7 @@
 #include "agent/client/agent_calls.h"
 #include "agent/client/authority.h"
 #include "agent/client/survey.h"
+#include "agent/core/access.h"
 #include "agent/core/records.h"
 #include "agent/status/placement.h"
 #include "cli/command/remote.h"
@@ -65,9 +66,37 @@ absl::Status AwaitObserved(fleet::RemoteCluster* cluster, const fleet::DrainName
 void RecordCertificates(const fleet::Reports& reports, fleet::Catalog* catalog) {
   for (fleet::MachineRecord& record : *catalog->mutable_machines()) {
     const fleet::MachineReport* const report = fleet::FindNamed(reports, record.name());
-    if (report != nullptr && report->id() == record.id())
+    if (report != nullptr && report->id() == record.id() &&
+        !fleet::IsRevokedAsLost(*catalog, record.name()))
       record.set_certificate(report->certificate());
   }
+}
+
+void WarnOfKeyOn(const std::string& machine) {
+  std::cerr << "warning: the disk of " << machine << " may still hold the authority's key: "
+            << "erase it, or run `sextant certificate rotate`\n";
+}
+
+// A drain may have to wait for a new machine, and a lost one contributes nothing to it.
+absl::Status RevokeIfLost(fleet::RemoteCluster* cluster, const std::string& machine) {
+  // Saved reports would not show whether the machine answers now.
+  RETURN_IF_ERROR(cluster->Refresh());
+  const fleet::MachineReport* const report = fleet::FindNamed(cluster->machines(), machine);
+  if (report != nullptr && absl::Milliseconds(report->silence_ms()) < fleet::kLiveWithin) {
+    return absl::OkStatus();
+  }
+  const bool has_key = report != nullptr && report->can_sign();
+  bool is_revoked = false;
+  RETURN_IF_ERROR(cluster->Update([&](fleet::Catalog* catalog) {
+    RecordCertificates(cluster->machines(), catalog);
+    is_revoked = fleet::RevokeLostMachine(machine, catalog);
+    return absl::OkStatus();
+  }));
+  if (!is_revoked) return absl::OkStatus();
+  cluster->Save().IgnoreError();  // `cluster recover` may need this copy
+  std::cerr << machine << " does not answer, so its certificate is revoked now\n";
+  if (has_key) WarnOfKeyOn(machine);
+  return absl::OkStatus();
 }
 
 // The other agents refuse its certificate, so it gets the catalog from none of them. It deletes the
@@ -81,8 +110,7 @@ void TellRemoved(const fleet::MachineReport& machine, const fleet::Catalog& cata
     answer = rpc::StatusPoller().PollAll({machine.address()}, fleet::ExchangeOf(told))[0].status;
   }
   if (!machine.can_sign() || (answer.ok() && answer->sender() == machine.name())) return;
-  std::cerr << "warning: the disk of " << machine.name() << " may still hold the authority's key: "
-            << "erase it, or run `sextant certificate rotate`\n";
+  WarnOfKeyOn(machine.name());
 }
 
 // The machine may have been the signer of its zone.
@@ -129,6 +157,9 @@ absl::Status AwaitDrain(fleet::RemoteCluster* cluster, const fleet::DrainNames& 
 
 absl::Status RemoveMachine(fleet::RemoteCluster* cluster, const std::string& machine,
                            run::Deadline deadline) {
+  if (fleet::FindMachine(cluster->catalog(), machine) != nullptr) {
+    RETURN_IF_ERROR(RevokeIfLost(cluster, machine));
+  }
   fleet::Catalog without = cluster->catalog();
   RETURN_IF_ERROR(fleet::RemoveMachine(machine, &without));
   RETURN_IF_ERROR(StartDrain(cluster, {machine}));
@@ -144,6 +175,7 @@ absl::Status RemoveMachine(fleet::RemoteCluster* cluster, const std::string& mac
     });
   };
   RETURN_IF_ERROR(AwaitObserved(cluster, {machine}, deadline, remove));
+  cluster->Save().IgnoreError();
   TellRemoved(last, cluster->catalog());
   if (cluster->Refresh().ok()) ReplaceSigner(*cluster);
   return absl::OkStatus();

@@ -84,12 +84,14 @@ absl::StatusOr<FollowedRegions> AnnounceRegion(const v1::RegionRecord& own,
   const auto add = [&own](fleet::Catalog* catalog) { return AddRegion(own, catalog); };
   RETURN_IF_ERROR(asked->Update(add));
   first.set_name(asked->catalog().region());
+  first.set_cluster(asked->catalog().stamp().cluster());
   FollowedRegions followed{{first}, *fleet::FindDatabase(asked->catalog(), kMainDatabase)};
   for (const v1::RegionRecord& region : asked->catalog().other_regions()) {
     if (region.name() == own.name()) continue;
     ASSIGN_OR_RETURN(const auto other, ReachRegion(region));
     RETURN_IF_ERROR(other->Update(add));
     followed.regions.push_back(region);
+    followed.regions.back().set_cluster(other->catalog().stamp().cluster());
   }
   return followed;
 }

@@ -121,7 +121,14 @@ class SetUp {
         return absl::FailedPreconditionError("the catalog works, so there is nothing to recover");
       }
     }
+    RETURN_IF_ERROR(AskWithNewestCatalog());
     RETURN_IF_ERROR(Found(/*renews=*/true));
+    if (rpc::IsTlsOn()) {
+      std::cerr << "warning: the catalog is made from a copy, which may lack the last revocations. "
+                   "Run `sextant token revoke --dir "
+                << options_.dir
+                << "`, and remove each machine of this list that is lost or was removed before\n";
+    }
     WarnOfUnknownVolumes(cluster());
     return PrintSetUp("has a new catalog");
   }
@@ -182,6 +189,23 @@ class SetUp {
     ASSIGN_OR_RETURN(v1::KnownCluster known, WayToAgents());
     RETURN_IF_ERROR(
         rpc::UseTls({.cert = known.tls_cert(), .key = known.tls_cert(), .ca = known.tls_ca()}));
+    return AskAgents(std::move(known));
+  }
+
+  // The agents that are left may have missed a revocation that --dir has. The reports are gathered
+  // again, because an agent that has not joined tells none to a caller with a catalog.
+  absl::Status AskWithNewestCatalog() {
+    v1::KnownCluster known = cluster().known();
+    const fleet::CatalogStamp& heard = cluster().catalog().stamp();
+    if (saved_.has_value() && saved_->state().stamp().cluster() == heard.cluster() &&
+        fleet::IsNewer(saved_->state().stamp(), heard)) {
+      *known.mutable_state() = saved_->state();
+    }
+    known.mutable_state()->clear_machines();
+    return AskAgents(std::move(known));
+  }
+
+  absl::Status AskAgents(v1::KnownCluster known) {
     const bool is_of_agent = saved_.has_value() && !saved_->state().sender().empty();
     options_.remote =
         std::make_shared<RemoteCluster>(std::move(known), is_of_agent ? "" : options_.dir);
@@ -253,6 +277,10 @@ class SetUp {
     return absl::OkStatus();
   }
 
+  void NoteUse(uint64_t id) const {
+    if (options_.tls_ca.empty()) fleet::NoteUseOfAuthority(cluster(), id);
+  }
+
   absl::StatusOr<std::string> Authority() const {
     return auth::ExportAuthority(fleet::AuthorityFolderOf(cluster()));
   }
@@ -306,6 +334,7 @@ class SetUp {
     }
     v1::RegionRecord own;
     own.set_name(flags_.region);
+    own.set_cluster(catalog.stamp().cluster());
     *own.mutable_join() = cluster().known().join();
     std::vector<std::string> follow;
     for (const std::string& text : flags_.follow) {
@@ -321,7 +350,8 @@ class SetUp {
       for (const fleet::MachineReport& machine : cluster().Members()) {
         if (!fleet::IsLive(machine)) continue;
         std::string why = machine.troubles().empty() ? "" : ": " + machine.troubles(0);
-        if (machine.is_renewal_due() || fleet::IsNewer(stamp, machine.stamp())) {
+        if (machine.is_renewal_due() || fleet::IsNewer(stamp, machine.stamp()) ||
+            fleet::AwaitsClusterId(cluster().state(), machine)) {
           return absl::UnavailableError(Text("waiting for the agent of ", machine.name(), why));
         }
         for (const fleet::ServerReport& server : machine.servers()) {
@@ -335,10 +365,12 @@ class SetUp {
 
   absl::Status PrintSetUp(const char* outcome) const {
     RETURN_IF_ERROR(cluster().Save());
+    NoteUse(cluster().catalog().stamp().cluster());
     std::string text = Text(DrawMachines(cluster().state()), "the cluster ", outcome,
                             "; commands find it by --dir ", options_.dir, "\n");
     for (const fleet::PlacedServer& edge :
          fleet::EdgesOf(cluster().catalog(), cluster().machines())) {
+      if (!fleet::IsLive(*edge.machine)) continue;
       text += Text("clients in zone ", edge.machine->zone(), ": MySQL at ", edge.server->mysql(),
                    ", HTTP at ", edge.server->http(), "\n");
     }
@@ -425,7 +457,8 @@ void AddSetUpVerbs(args::Command* noun, Cli* cli) {
     verb->add_flag("--new", flags->is_new, "Forgets the cluster that --dir names.");
   }
   AddSetUpVerb(noun, cli, flags, "recover",
-               "Replaces a lost catalog by the newest copy that an agent has.", &SetUp::Recover);
+               "Replaces a lost catalog by the newest copy that an agent or --dir has.",
+               &SetUp::Recover);
 }
 
 }  // namespace sextant::cli

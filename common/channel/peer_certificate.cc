@@ -52,6 +52,8 @@ void NoteMark(std::string_view name, auth::Holder* holder) {
   if (name.starts_with(auth::kHolderPrefix)) {
     holder->kind = auth::Holder::Kind::kMachine;
     holder->id = name;
+  } else if (name.starts_with(auth::kClusterPrefix)) {
+    holder->cluster = name.substr(std::string_view(auth::kClusterPrefix).size());
   } else if (name.starts_with(auth::kTokenPrefix)) {
     name.remove_prefix(std::string_view(auth::kTokenPrefix).size());
     std::from_chars(name.data(), name.data() + name.size(), holder->token_time.emplace(0));

@@ -86,6 +86,7 @@ absl::StatusOr<FleetFile> FleetFromJson(const Json& json) {
     revoked.at("holders").get_to(file.revoked.holders);
     revoked.at("tokens_before").get_to(file.revoked.tokens_before);
     revoked.at("kept_holders").get_to(file.revoked.kept_holders);
+    if (revoked.contains("clusters")) revoked.at("clusters").get_to(file.revoked.clusters);
   }
   return file;
 }
@@ -117,7 +118,8 @@ std::string FleetFileText(const FleetFile& file) {
   if (file.revoked != auth::Revocations()) {
     json["revoked"] = {{"holders", file.revoked.holders},
                        {"tokens_before", file.revoked.tokens_before},
-                       {"kept_holders", file.revoked.kept_holders}};
+                       {"kept_holders", file.revoked.kept_holders},
+                       {"clusters", file.revoked.clusters}};
   }
   return JsonText(json, 2) + "\n";
 }

@@ -44,7 +44,8 @@ std::string PathOf(int descriptor) { return Text("/proc/self/fd/", descriptor); 
 
 absl::StatusOr<std::array<std::string, 3>> ReadTexts(const TlsFiles& files) {
   ASSIGN_OR_RETURN(std::string cert, file::Read(files.cert));
-  ASSIGN_OR_RETURN(std::string key, file::Read(files.key));
+  // A renewal between two reads of one file would pair a certificate with another one's key.
+  ASSIGN_OR_RETURN(std::string key, files.key == files.cert ? cert : file::Read(files.key));
   ASSIGN_OR_RETURN(std::string ca, file::Read(files.ca));
   return std::array{std::move(cert), std::move(key), std::move(ca)};
 }

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Access to a cluster of agents is taken away. `agent_access_test.py PROGRAMS [CLASS...]`."""
 
+import base64
 import json
 import shutil
 import subprocess
@@ -67,6 +68,18 @@ class Revocation(AccessTest):
         self.assertEqual(self.agents["m4"].wait(DEADLINE_SECONDS), 2)
         self.assertIn("its machine was removed", self.log("m4"))
 
+    def refuse_another_cluster(self) -> None:
+        known = json.loads((self.root / "sextant-data/agents.json").read_text())
+        own = int(known["state"]["stamp"]["cluster"])
+        certificate = (self.root / "m1/tls/machine.pem").read_text().split("-----")[2]
+        self.assertIn(f"cluster-{own:016x}.".encode(), base64.b64decode(certificate))
+        known["state"]["stamp"]["cluster"] = str(own ^ 1)
+        (self.root / "drill").mkdir()
+        (self.root / "drill/agents.json").write_text(json.dumps(known))
+        self.sextant("token", "create", "--for", "drill")
+        self.until(lambda: self.accepted_by(str(self.root / "tls/token")), [])
+        self.sextant("token", "create", "--for", "sextant-data")
+
     def revoke_a_token(self) -> None:
         token = self.keep("tls/token", "leaked")
         self.expect_accepted(token)
@@ -90,9 +103,17 @@ class Revocation(AccessTest):
     def replace_the_authority(self) -> None:
         operator = self.keep("tls/operator.pem", "operator.pem")
         self.assertIn("run `sextant certificate rotate` first", self.refusal("certificate", "rotate", "--finish"))
+        authority = (self.root / "tls/ca.pem").read_text()
+        (self.root / "tls/ca-key.pem").unlink()
+        self.assertIn("run `sextant certificate rotate`", self.refusal("token", "create"))
+        [note] = (self.root / "tls").glob("used-by-cluster-*")
+        shutil.copy(note, note.with_name("used-by-cluster-1"))
+        subprocess.run(self.refusal("certificate", "rotate").split("`")[-2], shell=True, check=True)
         self.sextant("certificate", "rotate")
         self.keep("tls/ca.pem", "client.pem")
         self.sextant("certificate", "rotate", "--finish")
+        self.assertEqual({path.name: path.read_text() for path in self.root.glob("tls/replaced-*/*")},
+                         {"ca.pem": authority, "operator.pem": Path(operator).read_text()})
         self.assertEqual(self.accepted_by(operator), [])
         self.expect_accepted(str(self.root / "tls/operator.pem"))
         self.until(self.signers, list(THREE))
@@ -119,6 +140,7 @@ class Revocation(AccessTest):
         load.start()
         try:
             self.remove_a_machine()
+            self.refuse_another_cluster()
             self.revoke_a_token()
             self.replace_the_authority()
         finally:
