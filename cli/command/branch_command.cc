@@ -207,13 +207,16 @@ absl::Status CreateBranch(GlobalOptions parent, const BranchFlags& flags) {
     cluster->Drop(flags.name, /*is_forced=*/false).IgnoreError();
     return status;
   }
-  status = cluster->Create({.name = flags.name,
-                            .readers = flags.readers,
-                            .page_bytes = facts.page_bytes(),
-                            .protection_groups = facts.pg_count(),
-                            .branch = branch},
-                           deadline);
-  if (status.ok()) status = AwaitHold(parent, hold, deadline);
+  const auto create = [&]() -> absl::Status {
+    RETURN_IF_ERROR(cluster->Create({.name = flags.name,
+                                     .readers = flags.readers,
+                                     .page_bytes = facts.page_bytes(),
+                                     .protection_groups = facts.pg_count(),
+                                     .branch = branch},
+                                    deadline));
+    return AwaitHold(parent, hold, deadline);
+  };
+  status = create();
   if (!status.ok()) return UndoBranch(parent, cluster.get(), flags.name, branch.origin, status);
   if (life.has_value() && parent.remote != nullptr && parent.remote->catalog().has_archive()) {
     std::cerr << flags.name << " expires, so the cluster's archive leaves it out\n";
