@@ -1,6 +1,6 @@
 // ChangeStream: the row changes of a cluster's SQL database, commit by commit.
 //
-//   client::ChangeStream stream({"10.0.0.1:7200"}, {.from = {.lsn = stored_lsn}});
+//   client::ChangeStream stream({"10.0.0.1:7200"}, {.from_position = stored_position});
 //   absl::Status status = stream.Run(listener);
 //
 // It derives them from the log in this process, and follows failovers. It needs an admin's login,
@@ -33,7 +33,7 @@ struct ChangeOptions {
   std::string name = "client";        // in the cluster's status
   // How long it may look for a node.
   absl::Duration patience = absl::Seconds(30);
-  // With shards, in place of an LSN in `from` or `to`: what OnShardPosition has given.
+  // In place of an LSN in `from` or `to`: what OnPositionText or OnShardPosition has given.
   std::string from_position = {}, to_position = {};
   // In place of `to`: ends with the commit that is the newest at the start.
   bool ends_with_newest = false;
@@ -55,6 +55,9 @@ class ChangeListener : public changes::ChangeSink {
   // With several shards, it precedes each OnCommit and OnPosition. A stream continues there from
   // `position`, and not from their `lsn`.
   virtual absl::Status OnShardPosition(const std::string& /*position*/) { return absl::OkStatus(); }
+  // It precedes each OnCommit and OnPosition, with or without shards. Unlike an LSN, `position`
+  // names its volume, so a stream of another volume refuses it.
+  virtual absl::Status OnPositionText(const std::string& /*position*/) { return absl::OkStatus(); }
 };
 
 class ChangeTeller;

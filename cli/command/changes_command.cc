@@ -19,7 +19,6 @@
 #include "common/file/scratch.h"
 #include "common/json/json_text.h"
 #include "common/rpc/flag_checks.h"
-#include "sql/changes/shards/part.h"
 
 namespace sextant::cli {
 namespace {
@@ -102,13 +101,13 @@ class LinePrinter final : public client::ChangeListener {
   absl::Status OnCommit(uint64_t lsn, std::optional<absl::Time> time) override {
     Json line = {{"lsn", lsn}, {"op", "commit"}, {"time", nullptr}};
     if (time) line["time"] = UtcText(*time, 6);
-    return PrintEnd(lsn, std::move(line));
+    return PrintEnd(std::move(line));
   }
   absl::Status OnPosition(uint64_t lsn) override {
-    return PrintEnd(lsn, {{"lsn", lsn}, {"op", "position"}});
+    return PrintEnd({{"lsn", lsn}, {"op", "position"}});
   }
-  absl::Status OnShardPosition(const std::string& position) override {
-    shard_position_ = position;
+  absl::Status OnPositionText(const std::string& position) override {
+    position_ = position;
     return absl::OkStatus();
   }
   absl::Status OnPause() override { return Check(std::cout.flush()); }
@@ -121,14 +120,13 @@ class LinePrinter final : public client::ChangeListener {
   }
   static absl::Status Print(const Json& line) { return Check(std::cout << JsonText(line) + "\n"); }
 
-  absl::Status PrintEnd(uint64_t lsn, Json line) {
-    position_ = shard_position_.empty() ? Text(lsn) : shard_position_;
-    if (!shard_position_.empty()) line["position"] = shard_position_;
+  absl::Status PrintEnd(Json line) const {
+    line["position"] = position_;
     return Print(line);
   }
 
   uint64_t lsn_ = 0;
-  std::string position_, shard_position_;
+  std::string position_;
 };
 
 absl::Status TellArchived(ArchiveFlags flags, uint64_t volume, client::ChangeTeller& teller) {
@@ -178,11 +176,9 @@ args::Option* AddMoment(args::Command* verb, const std::string& name, client::Mo
                         std::string* position, const std::string& help) {
   const auto parse = [name, moment, position](const std::string& text) {
     if (text == "0") return void(moment->lsn = 0);
-    if (text.find('.') < text.find('-') && text.find('-') != std::string::npos) {
-      const absl::Status parsed = changes::ParsePosition(text).status();
-      if (!parsed.ok()) args::Reject(name, Text(parsed.message()));
-      return void(*position = text);
-    }
+    const bool is_of_shards =
+        text.find('.') < text.find('-') && text.find('-') != std::string::npos;
+    if (is_of_shards || text.find('@') != std::string::npos) return void(*position = text);
     const absl::StatusOr<client::Moment> parsed = client::ParseMoment(text, absl::Now());
     if (!parsed.ok()) args::Reject(name, Text(parsed.status().message()));
     *moment = *parsed;
@@ -199,7 +195,7 @@ void AddChangesCommand(args::Command* app, Cli* cli) {
               "Prints row changes as JSON lines, commit by commit, and follows new ones.",
               Target::kDatabase, Changes, flags);
   AddMoment(verb, "--from", &flags->stream.from, &flags->stream.from_position,
-            "Begins after this commit: its LSN or, with shards, its position; a time "
+            "Begins after this commit: its position or its LSN; a time "
             "(2026-11-22T13:45:00Z); or a time before now (-30s). The default is the newest.");
   args::Option* const to = AddMoment(verb, "--to", &flags->stream.to, &flags->stream.to_position,
                                      "Ends with the last commit at or before this.");

@@ -41,6 +41,7 @@ std::vector<std::string> Told(const std::string& text) {
     if (line["op"] == "position") continue;
     line.erase("lsn");
     line.erase("time");
+    line.erase("position");
     told.push_back(line.dump());
   }
   return told;
@@ -110,7 +111,11 @@ TEST_F(ChangesCommandTest, PrintsRowsAndSchemaChangesExactly) {
   ASSERT_TRUE(Succeeds(first));
   const Lines lines = LinesOf(first.text);
   ASSERT_EQ(lines.size(), 7) << first.text;
-  EXPECT_EQ(lines[0].dump(), Text(R"({"lsn":)", made, R"(,"op":"position"})"));
+  const std::string start = lines[0].at("position"), end = lines[6].at("position");
+  EXPECT_EQ(lines[0].dump(),
+            Text(R"({"lsn":)", made, R"(,"op":"position","position":")", start, "\"}"));
+  EXPECT_EQ(Changes(Text("--from ", start, " --to ", end)).text, first.text);
+  EXPECT_EQ(Changes("--no-follow --from " + start + "0").exit_code, kExitUsage);
   std::vector<std::string> values;
   for (size_t i = 1; i <= 5; ++i) values.push_back(lines[i]["after"]["v"].dump(-1, ' ', true));
   EXPECT_THAT(values, ElementsAre(R"({"blob":"AP8="})", R"({"text":"/w=="})",

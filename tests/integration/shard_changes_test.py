@@ -205,6 +205,9 @@ class ShardChangesTest(ClusterTest):
         only = Replica().apply(self.changes("--copy", "--no-follow", "--table", "card", "--database", "shard-2"))
         self.assertEqual(only.tables, {"card": replica.tables["card"]})
         self.refused("is not a position", "--from", "1" + replica.position)
+        released = replica.position.split("@")[0]
+        self.changes("--no-follow", "--from", released)
+        self.refused("is of volume", "--from", released + "@" + "1" * 16)
         self.refused("position", "--from", str(replica.lsn))
         self.refused("the database has 3", "--from", replica.position.split(".")[0])
 

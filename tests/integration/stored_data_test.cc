@@ -9,6 +9,7 @@
 #include <fstream>
 #include <iterator>
 #include <ostream>
+#include <regex>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -286,8 +287,13 @@ class StoredDataTest : public ::testing::TestWithParam<StoredData> {
     const CommandResult changes =
         Sextant("notes", Text("changes --no-follow --from $(cat ", Path("notes.from"), ")"));
     const std::string expected = Contents("notes.expected");
+    // Up to release 0.5.0, only the lines of a database with shards had this field.
+    const std::regex added(R"(,"position":"[^"]*")");
+    const std::string told = std::regex_search(expected, added)
+                                 ? changes.output
+                                 : std::regex_replace(changes.output, added, "");
     // The last line is the position at the end, which a new writer moves.
-    EXPECT_THAT(changes.output, ::testing::StartsWith(expected.substr(0, expected.rfind('{'))))
+    EXPECT_THAT(told, ::testing::StartsWith(expected.substr(0, expected.rfind('{'))))
         << changes.errors;
     ExpectWrites("notes");
     EXPECT_EQ(Ask("notes", "PRAGMA integrity_check"), "ok\n");
