@@ -137,7 +137,8 @@ class RecordFollower final : public RecordReader {
 absl::Status DivergedError(const std::string& log, uint64_t position) {
   absl::Status error = absl::OutOfRangeError(
       Text("a forced promotion or a restore has lost the records of log ", log, " from position ",
-           position, " on, which this consumer has read: undo their effects, and read from there"));
+           position, " on, which this consumer has read: undo their effects, and read from there",
+           position == 0 ? ". The log may also have been deleted and made again" : ""));
   error.SetPayload(kDivergedAt, absl::Cord(Text(position)));
   return error;
 }

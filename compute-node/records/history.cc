@@ -29,9 +29,12 @@ absl::StatusOr<History> History::Load(LogSpace* space, Extent home, const Head& 
 }
 
 absl::Status History::Continue(LogSpace* space, Extent home, uint64_t writer, Head* head) {
-  if (writer == head->writer) return absl::OkStatus();
-  head->writer = writer;
-  return space->Store(RunAddress(home, ++head->last_run), Run{writer, head->end.position});
+  // One writer can fill a log, delete it and fill the next one of that name, so a run names both.
+  // An odd factor keeps different writers apart, and the token keeps the form that 0.5.0 reads.
+  const uint64_t author = writer * (2 * head->id + 1);
+  if (author == head->writer) return absl::OkStatus();
+  head->writer = author;
+  return space->Store(RunAddress(home, ++head->last_run), Run{author, head->end.position});
 }
 
 std::string History::TokenAt(uint64_t position) const {

@@ -85,6 +85,15 @@ TEST_F(RecordLogTest, AConsumerOfLostRecordsLearnsWhereTheHistoriesPart) {
               StatusIs(StatusCode::kInvalidArgument));
 }
 
+TEST_F(RecordLogTest, TheHistoryOfADeletedLogDoesNotFitTheNextOneOfTheSameWriter) {
+  ASSERT_OK(logs_.Append("a", {.term = term_, .writer = 11}, {"old"}));
+  const std::string token = logs_.Find("a").LoadHistory()->TokenAt(1);
+  ASSERT_OK(logs_.Delete("a"));
+  const uint64_t term = logs_.Open("a");
+  ASSERT_OK(logs_.Append("a", {.term = term, .writer = 11}, {"new", "new"}));
+  EXPECT_EQ(*logs_.Find("a").LoadHistory()->FindDivergence(token, 1), 0u);
+}
+
 TEST_F(RecordLogTest, ALoadedHistoryGivesTheSameTokensUntilANewRunBegins) {
   ASSERT_OK(logs_.Append("a", {.term = term_, .position = 0, .writer = 11}, {"0"}));
   const History loaded = *logs_.Find("a").LoadHistory();

@@ -97,7 +97,8 @@ def is_transient(error: Error) -> bool:
 
 def diverged(log: str, position: int) -> Diverged:
     error = Diverged(f"a forced promotion or a restore has lost the records of log {log} from position {position} on, "
-                     "which this consumer has read: undo their effects, and read from there")
+                     "which this consumer has read: undo their effects, and read from there"
+                     + (". The log may also have been deleted and made again" if position == 0 else ""))
     error.position = position
     return error
 
