@@ -9,8 +9,12 @@
 #include <atomic>
 #include <cerrno>
 #include <cstring>
+#include <deque>
 #include <functional>
+#include <iostream>
+#include <memory>
 #include <string_view>
+#include <utility>
 
 #include "absl/time/clock.h"
 #include "cli/command/terminal.h"
@@ -118,25 +122,68 @@ absl::Status CheckLines(const LineInput& input) {
   return absl::OkStatus();
 }
 
-AppendedLines SendLines(const LineInput& input, client::RecordWriter* writer) {
-  const uint64_t position = writer->end();
-  std::atomic<uint64_t> durable = 0, unknown = 0;
-  std::atomic<bool> has_failed = false;
-  InputProgress progress(input);
-  const absl::Status read = ReadLines(input, [&](const auto& lines, uint64_t bytes) {
-    progress.Show(durable, "durable", bytes);
-    if (lines.records.empty()) return !has_failed;
-    writer->AppendAsync(lines, [&, count = lines.records.size()](const auto& answer) {
-      if (answer.ok()) durable += count;
-      if (client::IsOutcomeUnknown(answer.status())) unknown += count;
-      if (!answer.ok()) has_failed = true;
+// Keeps lines until they are durable, so that a new producer can send them if a shared log has
+// forgotten this one.
+class LineSender {
+ public:
+  using Writer = std::unique_ptr<client::RecordWriter>;
+
+  // `shared_in` is null unless the log is shared.
+  LineSender(Writer writer, client::RecordLogs* shared_in, std::string log)
+      : shared_in_(shared_in), log_(std::move(log)), writer_(std::move(writer)) {}
+
+  AppendedLines Run(const LineInput& input) {
+    const uint64_t position = writer_->end();
+    InputProgress progress(input);
+    const absl::Status read = ReadLines(input, [&](const auto& lines, uint64_t bytes) {
+      progress.Show(durable_, "durable", bytes);
+      DropDurable();
+      if (!lines.records.empty()) Send(kept_.emplace_back(lines));
+      return !has_failed_ || Settle().ok();
     });
-    return !has_failed;
-  });
-  absl::Status status = writer->Flush();
-  status.Update(read);
-  return {status, writer->term(), position, durable, unknown};
-}
+    absl::Status status = Settle();
+    status.Update(read);
+    return {status, writer_->term(), position, durable_, unknown_, shared_in_ != nullptr};
+  }
+
+ private:
+  void Send(const client::RecordAppend& lines) {
+    writer_->AppendAsync(lines, [this, count = lines.records.size()](const auto& answer) {
+      if (answer.ok()) durable_ += count;
+      if (client::IsOutcomeUnknown(answer.status())) unknown_ += count;
+      if (!answer.ok()) has_failed_ = true;
+    });
+  }
+
+  void DropDurable() {
+    for (; dropped_ < durable_; kept_.pop_front()) dropped_ += kept_.front().records.size();
+  }
+
+  // Waits for all answers. A new producer would store a line of unknown outcome twice.
+  absl::Status Settle() {
+    if (!failure_.ok()) return failure_;
+    failure_ = writer_->Flush();
+    if (shared_in_ == nullptr || !client::IsFenced(failure_) || unknown_ > 0) return failure_;
+    absl::StatusOr<Writer> joined = shared_in_->Join(log_);
+    if (!joined.ok()) return failure_;
+    std::cerr << "note: log " << log_ << " no longer knew this producer after line " << durable_
+              << ", so it has joined again\n";
+    writer_ = *std::move(joined);
+    has_failed_ = false;
+    DropDurable();
+    for (const client::RecordAppend& lines : kept_) Send(lines);
+    return failure_ = writer_->Flush();
+  }
+
+  client::RecordLogs* const shared_in_;
+  const std::string log_;
+  std::deque<client::RecordAppend> kept_;
+  uint64_t dropped_ = 0;  // This many lines precede those that are kept.
+  absl::Status failure_;
+  std::atomic<uint64_t> durable_ = 0, unknown_ = 0;
+  std::atomic<bool> has_failed_ = false;
+  Writer writer_;  // It is last, because its callbacks use the counters.
+};
 
 absl::StatusOr<AppendedLines> OpenAndSend(client::RecordLogs* logs, const std::string& log,
                                           const LineAppendOptions& options) {
@@ -148,9 +195,8 @@ absl::StatusOr<AppendedLines> OpenAndSend(client::RecordLogs* logs, const std::s
   if (exists_as_shared) writer = logs->Join(log);
   RETURN_IF_ERROR(writer.status());
   CatchInterruptions();
-  AppendedLines lines = SendLines(input, writer->get());
-  lines.is_shared = options.is_shared || exists_as_shared;
-  return lines;
+  const bool is_shared = options.is_shared || exists_as_shared;
+  return LineSender(*std::move(writer), is_shared ? logs : nullptr, log).Run(input);
 }
 
 }  // namespace

@@ -203,6 +203,17 @@ class LinesTest(LogCase):
         self.log("append", self.name + "-led")
         self.assertIn("not created as a shared log", self.refusal(1, "append", self.name + "-led", "--shared"))
 
+    def test_a_producer_that_the_log_does_not_know_joins_again(self):
+        quiet = self.spawn("append", self.name, "--shared")
+        quiet.stdin.write(b"first\n")
+        self.await_end(1)
+        self.log("delete", self.name, "--yes")
+        self.log("append", self.name, "--shared")
+        out, errors = self.finish(quiet, stdin=numbered(30000))
+        self.assertIn(b"30001 records", out)
+        self.assertEqual(errors.count("joined again"), 1)
+        self.assertEqual(self.log("read", self.name), numbered(30000))
+
     def test_a_cursor_passes_only_what_was_written(self):
         self.log("append", self.name, stdin=numbered(100000))
         read = ("read", self.name, "--cursor", "c")
