@@ -8,6 +8,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/page/scratch.h"
+#include "common/volume/setting_owner.h"
 
 namespace sextant::backup {
 namespace {
@@ -91,7 +92,7 @@ absl::StatusOr<PageContent> DecodePage(VolumeId volume, std::string_view page) {
     return unknown;
   }
   setting.is_suspended = of == ~volume.value();
-  if (of != volume.value() && !setting.is_suspended) return PageContent();
+  if (!volume::OwnsSetting(volume, VolumeId(of)) && !setting.is_suspended) return PageContent();
   setting.keep = absl::Seconds(static_cast<int64_t>(keep));
   if (!setting.to.empty()) content.setting = std::move(setting);
   return content;

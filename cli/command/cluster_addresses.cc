@@ -6,9 +6,8 @@
 #include <iostream>
 #include <nlohmann/json.hpp>
 
-#include "absl/strings/ascii.h"
-#include "absl/strings/str_replace.h"
 #include "cli/command/cluster_edge.h"
+#include "cli/command/shell_word.h"
 #include "client/admin/status_client.h"
 #include "common/base/host_port.h"
 #include "common/base/status.h"
@@ -60,18 +59,11 @@ std::string UrlOf(const ClusterState& state, const NodeState& node) {
   return Text(state.is_secure ? "https://" : "http://", node.http);
 }
 
-std::string AsShellWord(const std::string& path) {
-  const bool is_plain = std::ranges::all_of(path, [](unsigned char c) {
-    return absl::ascii_isalnum(c) || c == '/' || c == '.' || c == '-' || c == '_';
-  });
-  return is_plain ? path : Text("'", absl::StrReplaceAll(path, {{"'", R"('\'')"}}), "'");
-}
-
 void PrintEdge(const std::string& dir, const ClusterState& state) {
   if (!state.edge.has_value()) return;
   const NodeState& edge = *state.edge;
   const HostPort mysql = ParseHostPort(edge.mysql).value_or(HostPort());
-  const std::string authority = AsShellWord(AuthorityPath(dir));
+  const std::string authority = ShellWord(AuthorityPath(dir));
   std::cout << "the edge" << (state.region.empty() ? "" : " of " + state.region)
             << " keeps its addresses through failovers: MySQL at " << edge.mysql
             << ", libSQL and PlanetScale at " << UrlOf(state, edge) << "\n";

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <iostream>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -9,6 +10,7 @@
 #include "cli/command/branches.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
+#include "cli/command/dormant_settings.h"
 #include "cli/command/time_options.h"
 #include "client/admin/named_consumers.h"
 #include "client/session.h"
@@ -29,8 +31,6 @@ struct ConsumerFlags {
   std::string keep, max_size;
 };
 using KeptConsumer = v1::NamedConsumers::Consumer;
-
-constexpr uint64_t kDefaultKeepSeconds = uint64_t{7} * 24 * 3600, kDefaultMaxBytes = 1 << 30;
 
 // Asks the writer until it has read the consumers, and `is_done` holds for the one of that name,
 // or for null if there is none.
@@ -59,6 +59,18 @@ absl::StatusOr<v1::ComputeStatus> AskForConsumers(const GlobalOptions& options) 
   return AwaitConsumer(options, "", [](const KeptConsumer* /*consumer*/) { return true; });
 }
 
+// Finds a dormant consumer too.
+absl::StatusOr<std::optional<ConsumerLimits>> FindConsumer(const GlobalOptions& options,
+                                                           const v1::ComputeStatus& writer,
+                                                           const std::string& name) {
+  for (const KeptConsumer& kept : writer.named_consumers().consumers()) {
+    if (kept.name() != name) continue;
+    return std::optional(ConsumerLimits{kept.keep_seconds(), kept.max_bytes()});
+  }
+  ASSIGN_OR_RETURN(const auto dormant, ReadDormantConsumers(options, VolumeId(writer.volume())));
+  return dormant.contains(name) ? std::optional(dormant.at(name)) : std::nullopt;
+}
+
 absl::Status PrintConsumers(const GlobalOptions& options, const v1::ComputeStatus& writer) {
   std::string lines;
   for (const KeptConsumer& consumer : writer.named_consumers().consumers()) {
@@ -76,10 +88,9 @@ absl::Status RunConsumerAdd(const GlobalOptions& options, const ConsumerFlags& f
         Text("a consumer's name has 1 to ", kMaxNameBytes, " bytes of printable characters"));
   }
   ASSIGN_OR_RETURN(const v1::ComputeStatus before, AskForConsumers(options));
-  const auto& all = before.named_consumers().consumers();
-  const auto old = std::ranges::find(all, flags.name, &KeptConsumer::name);
-  uint64_t seconds = old != all.end() ? old->keep_seconds() : kDefaultKeepSeconds;
-  uint64_t bytes = old != all.end() ? old->max_bytes() : kDefaultMaxBytes;
+  ASSIGN_OR_RETURN(const auto old, FindConsumer(options, before, flags.name));
+  uint64_t seconds = old.value_or(ConsumerLimits()).keep_seconds;
+  uint64_t bytes = old.value_or(ConsumerLimits()).max_bytes;
   if (!flags.keep.empty()) {
     ASSIGN_OR_RETURN(const absl::Duration keep, ParsePeriod("--keep", flags.keep));
     seconds = absl::ToInt64Seconds(keep);
@@ -89,7 +100,8 @@ absl::Status RunConsumerAdd(const GlobalOptions& options, const ConsumerFlags& f
   }
   RETURN_IF_ERROR(
       WriteConsumer(options, sql::kAddConsumer,
-                    {flags.name, static_cast<int64_t>(seconds), static_cast<int64_t>(bytes)}));
+                    {flags.name, static_cast<int64_t>(seconds), static_cast<int64_t>(bytes),
+                     static_cast<int64_t>(before.volume())}));
   const auto is_kept = [&](const KeptConsumer* consumer) {
     return consumer != nullptr && consumer->max_bytes() == bytes &&
            consumer->keep_seconds() == seconds;
@@ -100,8 +112,8 @@ absl::Status RunConsumerAdd(const GlobalOptions& options, const ConsumerFlags& f
 
 absl::Status RunConsumerRemove(const GlobalOptions& options, const ConsumerFlags& flags) {
   ASSIGN_OR_RETURN(const v1::ComputeStatus before, AskForConsumers(options));
-  if (std::ranges::count(before.named_consumers().consumers(), flags.name, &KeptConsumer::name) ==
-      0) {
+  ASSIGN_OR_RETURN(const auto old, FindConsumer(options, before, flags.name));
+  if (!old.has_value()) {
     return absl::NotFoundError(
         Text("there is no consumer ", flags.name, ": `sextant consumer list` shows them"));
   }
@@ -113,6 +125,8 @@ absl::Status RunConsumerRemove(const GlobalOptions& options, const ConsumerFlags
 
 absl::Status RunConsumerList(const GlobalOptions& options) {
   ASSIGN_OR_RETURN(const v1::ComputeStatus writer, AskForConsumers(options));
+  // The list must also work while the writer cannot run SQL.
+  TellDormantConsumers(options, VolumeId(writer.volume())).IgnoreError();
   return PrintConsumers(options, writer);
 }
 

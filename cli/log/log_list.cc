@@ -9,6 +9,7 @@
 #include "common/base/byte_size.h"
 #include "common/base/format.h"
 #include "common/base/text.h"
+#include "common/volume/setting_owner.h"
 #include "status/table.h"
 
 namespace sextant::cli {
@@ -20,12 +21,17 @@ uint64_t MissedRecords(const client::LogFacts& log, const client::LogFacts::Curs
   return log.start - std::min(log.start, cursor.position);
 }
 
+std::string HeldByText(const std::string& held_by) {
+  if (held_by.empty()) return "-";
+  return held_by == volume::kDormantRetention ? held_by : "cursor " + held_by;
+}
+
 TextRow RetentionRow(const client::LogFacts& log) {
   const client::Retention& limits = log.retention;
-  return {
-      log.name, limits.max_age == absl::ZeroDuration() ? "-" : absl::FormatDuration(limits.max_age),
-      limits.max_bytes == 0 ? "-" : FormatByteSize(limits.max_bytes),
-      limits.passes_cursors ? "yes" : "no", log.held_by.empty() ? "-" : "cursor " + log.held_by};
+  return {log.name,
+          limits.max_age == absl::ZeroDuration() ? "-" : absl::FormatDuration(limits.max_age),
+          limits.max_bytes == 0 ? "-" : FormatByteSize(limits.max_bytes),
+          limits.passes_cursors ? "yes" : "no", HeldByText(log.held_by)};
 }
 
 nlohmann::ordered_json RetentionJson(const client::LogFacts& log) {

@@ -104,6 +104,8 @@ struct Head {
   uint64_t producer_uses = 0;  // counts their joins and appends
   Times times;
   Retention retention;
+  // Release 0.5.0 neither reads nor changes what follows.
+  VolumeId retention_volume;  // for which the retention was set
 };
 
 // The first slots share a page with the head, so that an append changes no further page.
@@ -120,7 +122,7 @@ inline constexpr uint64_t kMaxProducers = 1000;
 struct Run {
   bool operator==(const Run&) const = default;
 
-  uint64_t writer = 0;  // a random number
+  uint64_t writer = 0;  // a random number, mixed with the log's id
   uint64_t start = 0;   // the position of its first record
 };
 inline constexpr uint64_t kRunsOffset = 32 << 10;

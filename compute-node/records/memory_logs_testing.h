@@ -102,7 +102,7 @@ class MemoryLogs : public PageSource {
   absl::Status Limit(const std::string& name, Retention retention, int64_t now_us = 0) {
     return Change([&](LogSpace* space) -> absl::Status {
       ASSIGN_OR_RETURN(RecordLog log, FindLog(space, name));
-      return SetRetention(space, &log, retention, now_us);
+      return SetRetention(space, &log, retention, volume, now_us);
     });
   }
   // Returns the start, and the cursor that holds the log.
@@ -110,8 +110,8 @@ class MemoryLogs : public PageSource {
     std::string result;
     EXPECT_OK(Change([&](LogSpace* space) -> absl::Status {
       ASSIGN_OR_RETURN(RecordLog log, FindLog(space, name));
-      RETURN_IF_ERROR(Retain(space, &log, now_us));
-      ASSIGN_OR_RETURN(const DueTrim due, FindDueTrim(space, log, now_us));
+      RETURN_IF_ERROR(Retain(space, &log, volume, now_us));
+      ASSIGN_OR_RETURN(const DueTrim due, FindDueTrim(space, log, volume, now_us));
       result = Text(log.head().start.position, due.held_by);
       return absl::OkStatus();
     }));

@@ -93,6 +93,32 @@ TEST_F(RecordLogTest, RetentionByAgeStopsAtACursorUnlessItMayPass) {
   EXPECT_EQ(logs_.RetainAt("a", 99'000), "5");
 }
 
+TEST_F(RecordLogTest, ARetentionIsDormantInACopyUntilItIsSetThere) {
+  ASSERT_OK(logs_.Append("a", {.term = term_, .time_us = 1000}, {"r"}));
+  ASSERT_OK(logs_.Limit("a", {.max_age_ms = 10}));
+  MemoryLogs mirror = logs_, copy = logs_;
+  copy.volume = VolumeId(8);
+  copy.Open("a");
+  EXPECT_EQ(mirror.RetainAt("a", 99'000), "1");
+  EXPECT_EQ(copy.RetainAt("a", 99'000), "0(dormant)");
+  ASSERT_OK(copy.Limit("a", {.max_age_ms = 10}));
+  EXPECT_EQ(copy.RetainAt("a", 99'000), "1");
+}
+
+TEST_F(RecordLogTest, ARetentionWithoutAVolumeGetsTheOneThatHasIt) {
+  ASSERT_OK(logs_.Append("a", {.term = term_, .time_us = 1000}, {"r"}));
+  ASSERT_OK(logs_.With("a", [](RecordLog* log) {
+    Head head = log->head();
+    head.retention = {.max_age_ms = 10};
+    return log->SetHead(head);
+  }));
+  EXPECT_EQ(logs_.RetainAt("a", 2000), "0");
+  MemoryLogs copy = logs_;
+  copy.volume = VolumeId(8);
+  EXPECT_EQ(logs_.RetainAt("a", 99'000), "1");
+  EXPECT_EQ(copy.RetainAt("a", 99'000), "0(dormant)");
+}
+
 TEST_F(RecordLogTest, ALogWithASizeLimitLevelsOff) {
   constexpr uint64_t kLimit = 1 << 20;
   logs_.misses_pages = true;

@@ -14,6 +14,7 @@
 #include "common/run/clock.h"
 #include "common/run/outcome.h"
 #include "common/volume/branch_origin.h"
+#include "common/volume/setting_owner.h"
 #include "compute-node/sql/free_list.h"
 #include "sql/request/database_settings.h"
 #include "sql/request/named_consumer.h"
@@ -25,11 +26,6 @@ namespace {
 constexpr absl::Duration kKeeperInterval = absl::Milliseconds(500);
 constexpr absl::Duration kStoreInterval = absl::Seconds(5);
 constexpr uint64_t kKeptRecordBytes = 24;  // beside its payload, about
-
-uint64_t NumberOf(const sql::Value& value) {
-  const auto* const number = std::get_if<int64_t>(&value);
-  return number != nullptr ? *number : 0;
-}
 
 bool MayPass(const absl::Status& error) {
   return absl::IsUnavailable(error) || absl::IsDeadlineExceeded(error) || absl::IsAborted(error) ||
@@ -135,16 +131,18 @@ absl::Status ConsumerKeeper::ReadNamed(Lsn floor) {
   }
   read_at_ = now;
   pages_.clear();
-  for (const sql::Row& page : *pages) pages_.emplace_back(NumberOf(page[0]) - 1);
+  for (const sql::Row& page : *pages) {
+    const auto* const number = std::get_if<int64_t>(&page.front());
+    if (number != nullptr) pages_.emplace_back(*number - 1);
+  }
   std::vector<compute::NamedConsumer> named;
   for (const sql::Row& row : rows) {
-    const std::string name = sql::ToText(row[0]);
-    const bool is_of_this_volume = NumberOf(row[3]) == volume_.volume().value();
-    // A copy of a parent has none of its branches.
-    if (!is_of_this_volume && name.starts_with(volume::kBranchHoldPrefix)) continue;
-    named.push_back({name, absl::Seconds(NumberOf(row[1])), NumberOf(row[2])});
-    if (!is_of_this_volume) continue;
-    named.back().position = {Lsn(NumberOf(row[4])), Lsn(NumberOf(row[5]))};
+    const sql::StoredConsumer stored = sql::ConsumerOfRow(row);
+    if (!volume::OwnsSetting(volume_.volume(), stored.volume)) continue;
+    named.push_back({stored.name,
+                     absl::Seconds(stored.keep_seconds),
+                     stored.max_bytes,
+                     {stored.unconfirmed, stored.sent}});
   }
   std::lock_guard lock(mutex_);
   if (!positions_.has_named() && !named.empty()) tail_.reset();

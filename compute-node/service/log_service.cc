@@ -22,7 +22,7 @@ namespace {
 constexpr int kLogWorkers = 4;
 constexpr size_t kListResponseBytes = 256 << 10;
 
-absl::Status Describe(records::LogSpace* space, const records::RecordLog& log,
+absl::Status Describe(records::LogSpace* space, const records::RecordLog& log, VolumeId id,
                       v1::LogDescription* out) {
   out->set_id(log.head().id);
   out->set_is_shared(log.head().is_shared != 0);
@@ -31,7 +31,7 @@ absl::Status Describe(records::LogSpace* space, const records::RecordLog& log,
   out->mutable_retention()->set_max_bytes(limits.max_bytes);
   out->mutable_retention()->set_passes_cursors(limits.passes_cursors != 0);
   ASSIGN_OR_RETURN(const records::DueTrim due,
-                   records::FindDueTrim(space, log, absl::ToUnixMicros(run::WallTime())));
+                   records::FindDueTrim(space, log, id, absl::ToUnixMicros(run::WallTime())));
   out->set_held_by(due.held_by);
   return DescribeLog(log, out);
 }
@@ -66,9 +66,10 @@ absl::Status FillList(VolumeBackend* backend, const v1::ListLogsRequest& request
                       v1::ListLogsResponse* response) {
   ASSIGN_OR_RETURN(const std::unique_ptr<LogView> view, LogView::OpenCurrent(backend));
   response->set_read_point(view->read_point().value());
+  const VolumeId id = backend->volume.volume();
   if (!request.log().empty()) {
     ASSIGN_OR_RETURN(const records::RecordLog log, records::FindLog(view->space(), request.log()));
-    return Describe(view->space(), log, response->add_logs());
+    return Describe(view->space(), log, id, response->add_logs());
   }
   uint64_t bucket = request.page_token();
   for (size_t bytes = 0; bucket < records::kBuckets && bytes < kListResponseBytes;) {
@@ -76,7 +77,7 @@ absl::Status FillList(VolumeBackend* backend, const v1::ListLogsRequest& request
                      records::ListLogs(view->space(), &bucket, /*count=*/1));
     for (const records::RecordLog& log : logs) {
       v1::LogDescription* const description = response->add_logs();
-      RETURN_IF_ERROR(Describe(view->space(), log, description));
+      RETURN_IF_ERROR(Describe(view->space(), log, id, description));
       bytes += description->ByteSizeLong();
     }
   }
@@ -202,12 +203,12 @@ grpc::ServerUnaryReactor* LogService::SetCursorIf(grpc::CallbackServerContext* c
 grpc::ServerUnaryReactor* LogService::SetRetention(grpc::CallbackServerContext* context,
                                                    const v1::SetRetentionRequest* request,
                                                    v1::SetRetentionResponse* response) {
-  const auto set = [request](records::LogSpace* space, records::TermSource) -> absl::Status {
+  const auto set = [request](records::LogSpace* space, records::TermSource source) -> absl::Status {
     ASSIGN_OR_RETURN(records::RecordLog log, records::FindLog(space, request->log()));
     const v1::LogRetention& limits = request->retention();
     return records::SetRetention(
         space, &log, {limits.max_age_ms(), limits.max_bytes(), limits.passes_cursors() ? 1U : 0U},
-        absl::ToUnixMicros(run::WallTime()));
+        source.volume, absl::ToUnixMicros(run::WallTime()));
   };
   return Commit(context, compute::RoomUse::kFrees, set,
                 [response](uint64_t lsn) { response->set_commit_lsn(lsn); });

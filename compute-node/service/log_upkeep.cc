@@ -46,9 +46,9 @@ absl::Status RetainLog(VolumeBackend* backend, const std::string& name, int64_t 
   const absl::Duration timeout = backend->options.commit_timeout;
   const run::Outcome<absl::Status> done;
   backend->appender.value().ChangeLogs(
-      [&name, now_us](records::LogSpace* space) -> absl::Status {
+      [&name, id = backend->volume.volume(), now_us](records::LogSpace* space) -> absl::Status {
         ASSIGN_OR_RETURN(records::RecordLog log, records::FindLog(space, name));
-        return records::Retain(space, &log, now_us);
+        return records::Retain(space, &log, id, now_us);
       },
       compute::RoomUse::kFrees, timeout,
       [backend, timeout, done](const absl::StatusOr<Lsn>& lsn) {
@@ -130,9 +130,11 @@ absl::Status LogUpkeep::Retain(VolumeBackend* backend) {
   absl::Status status;
   std::vector<std::string> names;
   for (const records::RecordLog& log : logs) {
-    const absl::StatusOr<records::DueTrim> due = records::FindDueTrim(view->space(), log, now_us);
+    const absl::StatusOr<records::DueTrim> due =
+        records::FindDueTrim(view->space(), log, backend->volume.volume(), now_us);
     status.Update(due.status());
-    if (due.ok() && due->before > log.head().start.position) {
+    if (records::LacksRetentionVolume(log.head()) ||
+        (due.ok() && due->before > log.head().start.position)) {
       names.emplace_back(log.head().name.view());
     }
   }

@@ -141,7 +141,7 @@ absl::Status TryBranch(Deployment* deployment, CopyLog* copies, const BranchFaul
     RETURN_IF_ERROR(parent.ChangeAtRandom(prng));
     if (&step != &steps.front()) continue;
     RETURN_IF_ERROR(check());
-    // The branch has inherited the name, which would keep its log from being collected.
+    // The name is dormant in the branch, and can be removed there without harm to the parent.
     RETURN_IF_ERROR(
         sextant.Run(deployment->On(branch.volume(), {"consumer", "remove", kConsumerName})));
   }
