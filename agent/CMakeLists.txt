@@ -33,5 +33,5 @@ sextant_library(sextant_agent RPC
                         server/certifier.cc server/controller.cc server/credentials.cc server/exchanger.cc server/holds.cc server/machine_folder.cc
                         server/node_folders.cc server/own_address.cc server/own_catalog.cc server/placer.cc server/server_plan.cc server/server_watch.cc
                         server/service_unit.cc server/start_checks.cc server/start_command.cc server/supervisor.cc
-                        server/archive_keeper.cc server/branch_upkeep.cc server/event_recorder.cc
+                        server/archive_keeper.cc server/branch_upkeep.cc server/event_recorder.cc server/name_service.cc
                 DEPS sextant_catalog_archive sextant_cluster sextant_fleet_client sextant_fleet_status)

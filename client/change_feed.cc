@@ -12,6 +12,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/page/time_stamp.h"
+#include "common/rpc/database_address.h"
 #include "common/run/clock.h"
 #include "common/volume/region_claim.h"
 
@@ -51,6 +52,7 @@ std::vector<changes::PageRedo> RedoOf(const MiniTransaction& commit) {
 ChangeFeed::ChangeFeed(const std::vector<std::string>& endpoints, const ChangeOptions& options)
     : volume_(endpoints, {.patience = options.patience}),
       calls_(std::make_shared<VolumeCalls>(endpoints, VolumeOptions{.patience = options.patience})),
+      database_addresses_(rpc::DatabaseAddressesIn(endpoints)),
       name_(options.name.empty() ? "client" : options.name) {}
 
 absl::StatusOr<VolumeFacts> ChangeFeed::Facts() {
@@ -71,6 +73,9 @@ absl::StatusOr<ShardNodes> ChangeFeed::ListShards() {
   ShardNodes shards;
   for (const v1::GetVolumeResponse::Shard& shard : response.shards()) {
     shards[shard.name()].assign(shard.nodes().begin(), shard.nodes().end());
+    for (const std::string& address : database_addresses_) {
+      shards[shard.name()].push_back(rpc::AtDatabase(address, shard.name()));
+    }
   }
   return shards;
 }

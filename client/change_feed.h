@@ -47,6 +47,7 @@ class ChangeFeed final : private changes::PageSource {
 
   Volume volume_;
   const std::shared_ptr<VolumeCalls> calls_;
+  const std::vector<std::string> database_addresses_;
   const std::string name_;
   std::unique_ptr<ReadPoint> hold_;
   std::map<std::pair<Lsn, PageNo>, changes::PageBytes> prefetched_;

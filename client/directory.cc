@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_join.h"
 #include "common/base/text.h"
+#include "common/rpc/database_address.h"
 #include "common/run/thread.h"
 
 namespace sextant::client {
@@ -22,9 +23,14 @@ std::string Outdated(const NodeBook& book, const std::string& address) {
 
 Directory::Directory(std::vector<std::string> endpoints, uint64_t seed, Transport* transport,
                      absl::Duration refresh_interval)
-    : transport_(*transport), refresh_interval_(refresh_interval), book_(endpoints), prng_(seed) {}
+    : transport_(*transport),
+      refresh_interval_(refresh_interval),
+      database_addresses_(rpc::DatabaseAddressesIn(endpoints)),
+      book_(rpc::NodeAddressesIn(std::move(endpoints))),
+      prng_(seed) {}
 
 std::optional<std::string> Directory::Pick(Preference preference) {
+  if (preference == Preference::kOnly && book_.addresses().empty()) return std::nullopt;
   const std::vector<std::string> choices = book_.Choices(preference, book_.login_target());
   if (choices.empty()) return std::nullopt;
   return choices[prng_.Below(choices.size())];
@@ -42,8 +48,25 @@ bool Directory::IsInDoubt(const std::string& address) const {
   return doubted_.contains(address) || !book_.IsFit(address);
 }
 
+// A name can pass to a new database or to a copy, in which the client's positions mean nothing.
+bool Directory::IsOfOtherVolume(const NodeReport& report) {
+  if (database_addresses_.empty() || report.volume == VolumeId()) return false;
+  if (report.phase == NodePhase::kOpen) volumes_.try_emplace(report.region, report.volume);
+  const auto first = volumes_.find(report.region);
+  return first != volumes_.end() && first->second != report.volume;
+}
+
 void Directory::Hear(const NodeReport& report) {
-  book_.Heard(report);
+  if (IsOfOtherVolume(report)) {
+    book_.Heard({.address = report.address});
+    said_[report.address] = "serves another volume than before: restart the client to use that";
+    return;
+  }
+  if (rpc::NamesDatabase(report.address)) {
+    for (const NodeReport::Named& named : report.compute_nodes) book_.Hint("", named.address);
+  } else {
+    book_.Heard(report);
+  }
   said_[report.address] = said_[report.NodeAddress()] = report.said;
   refresh_at_[report.NodeAddress()] = run::Now() + refresh_interval_;
 }
@@ -75,25 +98,46 @@ void Directory::Refresh(const std::string& address, Preference preference, bool 
 }
 
 void Directory::Ask(Preference preference) {
+  while (AskOnce(preference)) {
+  }
+  std::lock_guard lock(mutex_);
+  doubted_.clear();
+}
+
+bool Directory::AskOnce(Preference preference) {
   std::vector<std::string> addresses;
   {
     std::lock_guard lock(mutex_);
     addresses = book_.addresses();
+    // Nodes that were given beside the name have just been resolved.
+    if (addresses.empty() || !said_.empty()) {
+      addresses.insert(addresses.end(), database_addresses_.begin(), database_addresses_.end());
+    }
   }
+  bool has_new_nodes = false;
   std::set<std::string> pending(addresses.begin(), addresses.end());
   const auto is_pending = [&](const std::string& address) { return pending.contains(address); };
   transport_.Ask(addresses, [&](const NodeReport& report) {
     std::lock_guard lock(mutex_);
+    const size_t known = book_.addresses().size();
     Hear(report);
     pending.erase(report.address);
+    if (rpc::NamesDatabase(report.address) && book_.addresses().size() > known) {
+      has_new_nodes = true;
+      return report.region.empty();  // The agents of other regions know other nodes.
+    }
     // A node that has answered is not waited for at its other addresses.
-    if (std::ranges::none_of(book_.addresses(), is_pending)) return true;
+    if (std::ranges::none_of(book_.addresses(), is_pending)) {
+      // An agent that is cut off names former nodes, so the others count until a node is found.
+      if (std::ranges::none_of(database_addresses_, is_pending)) return true;
+      const std::optional<std::string> found = Pick(preference);
+      return found.has_value() && book_.IsFit(*found);
+    }
     // Readers may still answer; for the writer alone nothing better can come.
     const auto picked = preference == Preference::kWriter ? Pick(preference) : std::nullopt;
     return picked.has_value() && !IsInDoubt(*picked) && !book_.has_unasked_region();
   });
-  std::lock_guard lock(mutex_);
-  doubted_.clear();
+  return has_new_nodes;
 }
 
 absl::StatusOr<std::string> Directory::Find(Preference preference, Instant deadline,
@@ -135,7 +179,9 @@ absl::StatusOr<std::string> Directory::FindWriter(absl::Duration patience) {
 
 std::string Directory::WhatTheySay() const {
   std::vector<std::string> parts;
-  for (const std::string& address : book_.addresses()) {
+  std::vector<std::string> addresses = book_.addresses();
+  addresses.insert(addresses.end(), database_addresses_.begin(), database_addresses_.end());
+  for (const std::string& address : addresses) {
     const auto said = said_.find(address);
     parts.push_back(Text(address, " (", said == said_.end() ? "not asked yet" : said->second,
                          Outdated(book_, address), ")"));

@@ -3,6 +3,9 @@
 // Asks all nodes it knows at once and goes on as soon as an open writer has answered whose epoch
 // nobody's exceeds so far; a node that is silent delays nobody then. Nodes of other regions are
 // waited for once, because they may know of a promotion.
+//
+// Endpoints that name a database (common/rpc/database_address.h) are asked along with the nodes,
+// and add to the book. The directory then stays with the volume whose writer it has heard first.
 // Thread-safe; internal to client/.
 #pragma once
 
@@ -53,13 +56,18 @@ class Directory final : public NodeFinder {
   void Poll(const std::vector<std::string>& addresses);
   // Asks everybody; returns when something may be picked, or all have answered.
   void Ask(Preference preference);
-  std::string WhatTheySay() const;  // with mutex_ held
+  // Returns whether it has resolved the name to further nodes, which need another round.
+  bool AskOnce(Preference preference);
+  bool IsOfOtherVolume(const NodeReport& report);  // with mutex_ held
+  std::string WhatTheySay() const;                 // with mutex_ held
 
   Transport& transport_;
   const absl::Duration refresh_interval_;
+  const std::vector<std::string> database_addresses_;
   std::mutex mutex_;  // of what follows
   NodeBook book_;
   Prng prng_;
+  std::map<std::string, VolumeId> volumes_;    // by region
   std::map<std::string, std::string> said_;    // by address, for messages
   std::map<std::string, Instant> refresh_at_;  // by address
   std::set<std::string> doubted_;              // since all nodes were last asked

@@ -130,5 +130,56 @@ TEST_F(CutZoneTest, ReadsLeaveACutOffReaderAndReturnWhenItFollows) {
   EXPECT_EQ(Found(Preference::kReader), "b");
 }
 
+// The agent of m1 answers first, and never learns of a move.
+class NamedDatabaseTest : public CutZoneTest {
+ protected:
+  void Resolves(const std::string& address, const std::string& node,
+                const std::string& region = "") {
+    nodes_[address] = {
+        .address = address, .answers = true, .compute_nodes = {{"", node}}, .region = region};
+  }
+  void SetUp() override {
+    Says("a", RoleKind::kWriter, NodePhase::kOpen, 1);
+    nodes_["a"].volume = VolumeId(7);
+    Resolves("m1:2/shop", "a");
+    Resolves("m2:2/shop", "a");
+  }
+  void ReplaceWriter(VolumeId volume) {
+    nodes_["a"] = {.address = "a"};
+    named_.Suspect("a");
+    Says("c", RoleKind::kWriter, NodePhase::kOpen, 2);
+    nodes_["c"].volume = volume;
+    Resolves("m2:2/shop", "c");
+  }
+  std::string Resolved(Preference preference = Preference::kWriter) {
+    const auto found = named_.Find(preference, run::Now(), [] { return false; });
+    return found.value_or(found.status().ToString());
+  }
+
+  Directory named_{{"m1:2/shop", "m2:2/shop"}, /*seed=*/1, this};
+};
+
+TEST_F(NamedDatabaseTest, FindsAWriterThatNoKnownNodeNames) {
+  ASSERT_EQ(Resolved(), "a");
+  ReplaceWriter(VolumeId(7));
+  EXPECT_EQ(Resolved(), "c");
+}
+
+TEST_F(NamedDatabaseTest, DoesNotFollowTheNameToAnotherVolume) {
+  ASSERT_EQ(Resolved(), "a");
+  ReplaceWriter(VolumeId(8));
+  EXPECT_THAT(Resolved(), ::testing::HasSubstr("c (serves another volume"));
+}
+
+TEST_F(NamedDatabaseTest, NeverChoosesAnAgent) { EXPECT_EQ(Resolved(Preference::kOnly), "a"); }
+
+TEST_F(NamedDatabaseTest, HearsTheAgentsOfEveryRegion) {
+  Shows("eu", RoleKind::kWriter, 1);
+  Shows("us", RoleKind::kWriter, 459'000);
+  Resolves("m1:2/shop", "eu", "eu");
+  Resolves("m2:2/shop", "us", "us");
+  EXPECT_EQ(Resolved(), "us");
+}
+
 }  // namespace
 }  // namespace sextant::client

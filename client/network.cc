@@ -9,11 +9,22 @@
 #include "client/open_session.h"
 #include "client/transport.h"
 #include "common/base/node_address.h"
+#include "common/rpc/database_address.h"
 #include "common/rpc/status_poller.h"
 #include "common/run/deadline.h"
 
 namespace sextant::client {
 namespace {
+
+// A port that a node of the named database has left may serve another database by now.
+NodeReport ReportWithin(const std::vector<std::string>& database_addresses,
+                        const rpc::Answer<v1::ComputeStatus>& answer) {
+  if (database_addresses.empty() || !answer.status.ok()) return ReportOf(answer);
+  const std::string served =
+      answer.status->database().empty() ? kMainDatabase : answer.status->database();
+  if (served == rpc::DatabaseIn(database_addresses.front())) return ReportOf(answer);
+  return {.address = answer.address, .said = "serves the database " + served};
+}
 
 class NetworkTransport final : public Transport {
  public:
@@ -29,10 +40,11 @@ class NetworkTransport final : public Transport {
   }
   void Ask(const std::vector<std::string>& addresses,
            const std::function<bool(const NodeReport&)>& hear) override {
+    const std::vector<std::string> named = rpc::DatabaseAddressesIn(addresses);
     // A poller for each round leaves no thread and no connection behind in the user's process.
     rpc::StatusPoller().PollEach(addresses, rpc::BriefComputeQuery(),
                                  [&](const rpc::Answer<v1::ComputeStatus>& answer) {
-                                   const NodeReport report = ReportOf(answer);
+                                   const NodeReport report = ReportWithin(named, answer);
                                    if (report.answers) Note(report.address, report.channel);
                                    return hear(report);
                                  });

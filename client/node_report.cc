@@ -1,7 +1,9 @@
 // See node_report.h.
 #include "client/node_report.h"
 
+#include "absl/strings/strip.h"
 #include "common/base/text.h"
+#include "common/rpc/database_address.h"
 #include "common/rpc/region_wire.h"
 #include "common/rpc/status.h"
 #include "common/rpc/status_wire.h"
@@ -54,6 +56,12 @@ NodeReport Read(const std::string& address, const absl::Status& status,
 
 std::string Said(const NodeReport& report, const absl::Status& status,
                  const v1::ComputeStatus& answer) {
+  if (absl::IsNotFound(status) || absl::IsInvalidArgument(status)) {
+    return std::string(absl::StripPrefix(status.message(), report.address + ": "));
+  }
+  if (report.answers && rpc::NamesDatabase(report.address)) {
+    return status.ok() ? "resolves the name" : "this port resolves no names";
+  }
   if (report.answers) {
     return Text(report.is_read_only ? "read-only " : "",
                 report.role ? NameOf(*report.role) : answer.role(), ", ",

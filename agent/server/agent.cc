@@ -19,6 +19,7 @@
 #include "agent/server/credentials.h"
 #include "agent/server/node_folders.h"
 #include "agent/server/own_address.h"
+#include "agent/server/ports.h"
 #include "agent/server/server_watch.h"
 #include "agent/status/overview.h"
 #include "agent/status/placement.h"
@@ -67,6 +68,7 @@ Agent::Agent(MachineSetup setup, MachineFolder* folder, v1::KnownCluster known, 
 
 Agent::~Agent() {
   if (server_ != nullptr) server_->Stop(/*grace_ms=*/200);
+  if (name_server_ != nullptr) name_server_->Stop(/*grace_ms=*/0);
   renewals_.Stop();
   supervision_.Stop();
   controller_.Stop();
@@ -94,6 +96,11 @@ absl::Status Agent::Start() {
   std::vector<std::string> ignored;
   exchanger_.Publish(ReportOn(Plan(exchanger_.State(), &ignored)));
   const HostPort& bound = setup_.flags.bound;
+  // Names are resolved before the ready file appears, but an error of --listen is reported first.
+  auto names = rpc::Server::Start({.listen = JoinHostPort(bound.host, bound.port + kNamePort),
+                                   .metrics_listen = "",
+                                   .lets_users_in = true},
+                                  {&name_service_}, nullptr);
   const rpc::ServerOptions options{.listen = setup_.flags.listen,
                                    .metrics_listen = JoinHostPort(bound.host, bound.port + 1),
                                    .ready_file = cli::ReadyPath(setup_.dir, "agent"),
@@ -101,6 +108,12 @@ absl::Status Agent::Start() {
   ASSIGN_OR_RETURN(server_,
                    rpc::Server::Start(options, {&service_}, nullptr, {AgentMetrics(&exchanger_)}));
   server_->SetReady(true);
+  // Release 0.5.0 left the port to other programs, and an upgrade must not stop the machine.
+  unresolving_ = ErrorAbout("clients cannot resolve names here until it restarts", names.status());
+  if (names.ok()) {
+    name_server_ = *std::move(names);
+    name_server_->SetReady(true);
+  }
   spdlog::info("agent listens{}", rpc::Fields("listen", server_->address(), "advertise", host(),
                                               "zone", setup_.flags.zone, "dir", setup_.dir));
   exchanger_.Start();
@@ -212,7 +225,7 @@ absl::Duration Agent::Supervise() {
   if (auto placement = placer_.report()) *own.mutable_placement() = *std::move(placement);
   events_.AddNewest(&own);
   std::unique_lock lock(mutex_);
-  for (const absl::Status& status : {written, unrenewed_, controller_.trouble()}) {
+  for (const absl::Status& status : {written, unresolving_, unrenewed_, controller_.trouble()}) {
     if (!status.ok()) troubles.emplace_back(status.message());
   }
   lock.unlock();

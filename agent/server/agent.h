@@ -17,6 +17,7 @@
 #include "agent/server/exchanger.h"
 #include "agent/server/holds.h"
 #include "agent/server/machine_folder.h"
+#include "agent/server/name_service.h"
 #include "agent/server/placer.h"
 #include "agent/server/server_plan.h"
 #include "agent/server/supervisor.h"
@@ -75,7 +76,9 @@ class Agent {
   ArchiveKeeper archive_keeper_{&exchanger_};
   EventRecorder events_{&exchanger_};
   AgentService service_{&exchanger_, &certifier_, this};
-  std::unique_ptr<rpc::Server> server_;
+  NameService name_service_{&exchanger_};
+  std::unique_ptr<rpc::Server> server_, name_server_;
+  absl::Status unresolving_;  // It says why there is no name_server_.
   rpc::StatusPoller poller_;
   std::atomic<Ending> ending_ = Ending::kStop;
 

@@ -5,6 +5,7 @@
 namespace sextant::fleet {
 
 inline constexpr int kPortsOfMachine = 1000;
+inline constexpr int kNamePort = 2;  // NameService has no metrics.
 inline constexpr int kEdgePort = 10;
 inline constexpr int kMaxStorageNodes = 26;  // NAME-a to NAME-z
 inline constexpr int kComputeSlots = 200;

@@ -46,6 +46,13 @@ struct BenchOptions {
   std::optional<uint64_t> guard_lsn;
   // A run that is interrupted cleans up, and returns CANCELLED.
   std::function<bool()> is_interrupted = [] { return false; };
+  std::vector<std::string> database_addresses;  // They lead to the successors of `endpoint`.
+
+  std::vector<std::string> EndpointsOfLoad() const {
+    std::vector<std::string> endpoints = database_addresses;
+    endpoints.insert(endpoints.begin(), endpoint);
+    return endpoints;
+  }
 };
 
 // One second of a load: how many commits were acknowledged, and the latency of those that were due.

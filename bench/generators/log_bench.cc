@@ -74,7 +74,7 @@ class PageEditStream final : public AppendStream {
         bytes_(options.value_bytes),
         guard_lsn_(options.guard_lsn),
         prng_(*prng),
-        volume_({options.endpoint}, OptionsOfLoad(options)) {}
+        volume_(options.EndpointsOfLoad(), OptionsOfLoad(options)) {}
 
   void Send(std::function<void(const absl::Status&)> done) override {
     std::vector<client::PageEdit> edits(1);

@@ -66,7 +66,7 @@ absl::StatusOr<BenchReport> RunRecordBench(const BenchOptions& options,
   const std::string run = absl::StrFormat("%016x", run::Random64());
   std::vector<std::string> names(options.is_shared ? 1 : streams);
   for (size_t i = 0; i < names.size(); ++i) names[i] = Text("sextant-bench/", run, "-", i);
-  client::RecordLogs logs({options.endpoint}, OptionsOfLoad(options));
+  client::RecordLogs logs(options.EndpointsOfLoad(), OptionsOfLoad(options));
   absl::Status status = LoadLogs(&logs, names, progress, &report);
   for (const std::string& name : names) {
     const absl::Status deleted = logs.Delete(name);

@@ -105,7 +105,7 @@ absl::StatusOr<BenchReport> RunSqlBench(const BenchOptions& options,
   report.options.streams = options.clients;
   const std::string& table = report.options.table += absl::StrFormat("_%016x", run::Random64());
   progress(Text("making ", table, " with ", options.rows, " rows"));
-  client::Client cluster({options.endpoint});
+  client::Client cluster(options.EndpointsOfLoad());
   absl::Status status = MakeBenchTable(cluster.NewSession().get(), report.options);
   if (admin::IsLoginRejected(status)) return status;
   if (status.ok()) status = LoadTable(&cluster, progress, &report);

@@ -13,6 +13,7 @@
 #include "client/directory.h"
 #include "common/base/message_parts.h"
 #include "common/base/status.h"
+#include "common/rpc/database_address.h"
 #include "common/rpc/flag_checks.h"
 #include "common/rpc/status_wire.h"
 #include "common/run/clock.h"
@@ -27,6 +28,8 @@ absl::Status ChooseBenchEndpoint(const GlobalOptions& options, BenchOptions* ben
   ASSIGN_OR_RETURN(const WriterAnswer leader, AskWriter(options));
   const bool is_mirror = rpc::RoleOf(leader.status) == RoleKind::kMirror;
   bench->endpoint = leader.address;
+  ASSIGN_OR_RETURN(const std::vector<std::string> endpoints, EndpointsToFollow(options));
+  bench->database_addresses = rpc::DatabaseAddressesIn(endpoints);
   bench->follows_writer = !is_mirror || bench->workload != Workload::kRead;
   if (!is_mirror || !bench->follows_writer) return absl::OkStatus();
   std::cerr << "note: region " << leader.status.region()

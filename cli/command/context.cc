@@ -1,16 +1,19 @@
 // Global options, error printing and exit codes.
 #include "cli/command/context.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <iostream>
 
 #include "absl/strings/cord.h"
 #include "client/access.h"
+#include "client/admin/resolve.h"
 #include "client/admin/status_client.h"
 #include "common/base/printable.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/json/json_text.h"
+#include "common/rpc/database_address.h"
 #include "common/rpc/flag_checks.h"
 #include "common/rpc/tls.h"
 #include "local-cluster/databases.h"
@@ -50,6 +53,28 @@ absl::Status SelectEndpoints(const std::string& database, std::vector<std::strin
   if (serving.empty()) return why;
   *endpoints = std::move(serving);
   return absl::OkStatus();
+}
+
+std::string FaultOfEndpoint(const std::string& text) {
+  return rpc::FaultOfAddress(rpc::WithoutDatabase(text));
+}
+
+// Replaces the addresses of databases in --endpoints with their compute nodes.
+absl::Status ResolveGivenEndpoints(GlobalOptions* options) {
+  std::vector<std::string>& given = options->endpoints;
+  if (!std::ranges::all_of(given, rpc::NamesDatabase)) {
+    return absl::InvalidArgumentError("write all of --endpoints as HOST:PORT/DATABASE, or none");
+  }
+  const std::string name =
+      options->database.empty() ? rpc::DatabaseIn(given.front()) : options->database;
+  const auto is_other = [&name](const std::string& each) { return rpc::DatabaseIn(each) != name; };
+  if (!options->database.empty()) std::erase_if(given, is_other);
+  if (given.empty()) return absl::NotFoundError("none of --endpoints names the database " + name);
+  if (std::ranges::none_of(given, is_other)) options->database_addresses = given;
+  const absl::StatusOr<std::vector<std::string>> nodes = admin::ResolveEndpoints(given);
+  if (nodes.ok()) given = *nodes;
+  // Each verb decides how long it waits for a database that is unavailable.
+  return absl::IsUnavailable(nodes.status()) ? absl::OkStatus() : nodes.status();
 }
 
 }  // namespace
@@ -96,10 +121,10 @@ void AddGlobalOptions(args::Command* verb, GlobalOptions* options, Target target
   AddOutputOption(verb, options);
   if (target == Target::kClusterInDir || target == Target::kDatabaseInDir) return;
   verb->add_option("--endpoints", options->endpoints,
-                   "Compute nodes to talk to instead of the cluster in --dir.")
+                   "Compute nodes, or machines as HOST:7002/DATABASE, in place of --dir.")
       ->envname("SEXTANT_ENDPOINTS")
       ->type_name("HOST:PORT[,...]")
-      ->check(rpc::kAddress)
+      ->check(args::CheckBy(FaultOfEndpoint))
       ->delimiter(',');
   AddAccessOptions(verb, options);
 }
@@ -146,6 +171,9 @@ absl::Status UseAccess(const GlobalOptions& options) {
 }
 
 absl::Status SelectDatabase(GlobalOptions* options) {
+  if (std::ranges::any_of(options->endpoints, rpc::NamesDatabase)) {
+    return ResolveGivenEndpoints(options);
+  }
   const std::string& name = options->database;
   if (name.empty()) return absl::OkStatus();
   RETURN_IF_ERROR(CheckDatabaseName(name));
@@ -210,6 +238,17 @@ absl::StatusOr<std::vector<std::string>> ComputeEndpoints(const GlobalOptions& o
   if (!options.endpoints.empty()) return options.endpoints;
   ASSIGN_OR_RETURN(const ClusterState state, LoadRunningCluster(options));
   return state.ComputeAddresses();
+}
+
+absl::StatusOr<std::vector<std::string>> EndpointsToFollow(const GlobalOptions& options) {
+  const std::vector<std::string>& named = options.database_addresses;
+  if (named.empty()) return ComputeEndpoints(options);
+  // A login in DIR/logins is known only for the present nodes.
+  const std::string login = rpc::LoginFor(options.endpoints.front());
+  if (rpc::LoginInUse().empty() && !login.empty()) rpc::UseLogin(login);
+  std::vector<std::string> endpoints = rpc::NodeAddressesIn(options.endpoints);
+  endpoints.insert(endpoints.end(), named.begin(), named.end());
+  return endpoints;
 }
 
 }  // namespace sextant::cli

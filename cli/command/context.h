@@ -42,6 +42,8 @@ struct GlobalOptions {
   std::shared_ptr<fleet::RemoteCluster> remote;
   // Set while this command holds the lock of the local cluster that `dir` belongs to.
   LocalCluster* locked = nullptr;
+  // These addresses, HOST:PORT/DATABASE, lead to the nodes that replace `endpoints`.
+  std::vector<std::string> database_addresses;
   bool json() const { return output == "json"; }
   bool has_given_endpoints() const { return !endpoints.empty() && remote == nullptr; }
   std::string database_or_main() const { return database.empty() ? kMainDatabase : database; }
@@ -149,5 +151,8 @@ absl::Status CheckMode(const GlobalOptions& options, const std::string& mode);
 // The compute nodes to talk to: --endpoints, or those of the cluster in --dir, the one that was
 // made to write first.
 absl::StatusOr<std::vector<std::string>> ComputeEndpoints(const GlobalOptions& options);
+// Returns those and the database's addresses, with which the client library follows the database
+// to other nodes. Its login becomes that of the process, so call this before starting threads.
+absl::StatusOr<std::vector<std::string>> EndpointsToFollow(const GlobalOptions& options);
 
 }  // namespace sextant::cli

@@ -190,7 +190,7 @@ absl::Status RunPostgresVerb(PostgresWork work, const GlobalOptions& options,
                              const PostgresFlags& flags) {
   RETURN_IF_ERROR(postgres::CheckServerName(flags.name));
   RETURN_IF_ERROR(CheckMode(options, "log"));
-  ASSIGN_OR_RETURN(std::vector<std::string> endpoints, ComputeEndpoints(options));
+  ASSIGN_OR_RETURN(std::vector<std::string> endpoints, EndpointsToFollow(options));
   client::VolumeOptions volume;
   // A standby cannot turn to its primary while its restore_command waits for the volume.
   if (work == FetchPostgres) volume.patience = absl::Seconds(5);

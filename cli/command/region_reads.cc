@@ -7,10 +7,12 @@
 #include <utility>
 
 #include "cli/command/compute_nodes.h"
+#include "client/admin/resolve.h"
 #include "client/directory.h"
 #include "client/retry.h"
 #include "common/auth/login_limits.h"
 #include "common/base/text.h"
+#include "common/rpc/database_address.h"
 #include "common/rpc/status_wire.h"
 #include "common/run/clock.h"
 #include "common/run/thread.h"
@@ -33,9 +35,10 @@ class RegionFinder final : public client::NodeFinder {
  public:
   RegionFinder(std::string region, std::vector<std::string> endpoints, Preference reads_from)
       : region_(std::move(region)),
-        endpoints_(std::move(endpoints)),
+        database_addresses_(rpc::DatabaseAddressesIn(endpoints)),
+        endpoints_(rpc::NodeAddressesIn(endpoints)),
         reads_from_(reads_from),
-        writers_(endpoints_, run::Random64()) {}
+        writers_(std::move(endpoints), run::Random64()) {}
 
   client::Transport& transport() override { return writers_.transport(); }
   void Suspect(const std::string& address) override { writers_.Suspect(address); }
@@ -63,6 +66,8 @@ class RegionFinder final : public client::NodeFinder {
       const absl::Duration pause = backoff.Next();
       if (run::Now() + pause >= deadline || is_cancelled()) return CannotServe(answers);
       run::Pause(pause);
+      if (database_addresses_.empty()) continue;
+      endpoints_ = admin::ResolveEndpoints(database_addresses_).value_or(endpoints_);
     }
   }
 
@@ -133,7 +138,8 @@ class RegionFinder final : public client::NodeFinder {
   }
 
   const std::string region_;
-  const std::vector<std::string> endpoints_;
+  const std::vector<std::string> database_addresses_;
+  std::vector<std::string> endpoints_;
   const Preference reads_from_;
   client::Directory writers_;
   std::string writer_;  // found last

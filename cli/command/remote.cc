@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <iostream>
+#include <map>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <set>
@@ -17,6 +18,7 @@
 #include "agent/core/locations.h"
 #include "agent/core/records.h"
 #include "agent/local/machine_processes.h"
+#include "agent/server/ports.h"
 #include "agent/status/machines.h"
 #include "agent/status/placement.h"
 #include "cli/command/rolling_restart.h"
@@ -28,6 +30,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/file/file.h"
+#include "common/rpc/database_address.h"
 #include "common/rpc/tls.h"
 #include "sql/shard/shard_name.h"
 
@@ -50,6 +53,23 @@ void UseLoginsOfDatabases(const GlobalOptions& options) {
        cluster.EndpointsOf(kCatalogDatabase).value_or(std::vector<std::string>())) {
     rpc::UseLoginAt(node, "");
   }
+}
+
+// A client asks all of these machines at once, so a large cluster contributes a few of each zone.
+std::vector<std::string> AddressesOfDatabase(const fleet::RemoteCluster& cluster,
+                                             const std::string& name) {
+  constexpr int kMachinesPerZone = 3;
+  std::map<std::string, int> live_in_zone;
+  std::vector<std::string> addresses;
+  for (const fleet::MachineReport& machine : cluster.Members()) {
+    const std::optional<HostPort> agent = ParseHostPort(machine.address());
+    int& live = live_in_zone[machine.zone()];
+    if (!agent.has_value() || live == kMachinesPerZone) continue;
+    if (fleet::IsLive(machine)) ++live;
+    addresses.push_back(
+        rpc::AtDatabase(WithPort(machine.address(), agent->port + fleet::kNamePort), name));
+  }
+  return rpc::DatabaseAddressesIn(std::move(addresses));  // The catalog has no name for clients.
 }
 
 absl::Status WhatDatabaseLacks(const fleet::RemoteCluster& cluster, const std::string& name) {
@@ -331,6 +351,7 @@ absl::Status FindRemoteCluster(GlobalOptions* options) {
 
 absl::Status SelectRemoteDatabase(GlobalOptions* options) {
   ASSIGN_OR_RETURN(options->endpoints, options->remote->EndpointsOf(options->database_or_main()));
+  options->database_addresses = AddressesOfDatabase(*options->remote, options->database_or_main());
   return absl::OkStatus();
 }
 

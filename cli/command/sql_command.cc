@@ -73,7 +73,7 @@ ShellOptions MakeShellOptions(const GlobalOptions& options, const SqlFlags& flag
       ASSIGN_OR_RETURN(const std::string address, AddressOfNode(options, flags.node));
       return client::Client({address}).NewCalls(SessionOptionsOf(flags));
     }
-    ASSIGN_OR_RETURN(const std::vector<std::string> endpoints, ComputeEndpoints(options));
+    ASSIGN_OR_RETURN(const std::vector<std::string> endpoints, EndpointsToFollow(options));
     if (!region.empty()) return NewCallsInRegion(region, endpoints, SessionOptionsOf(flags));
     return client::Client(endpoints).NewCalls(SessionOptionsOf(flags));
   };

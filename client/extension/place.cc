@@ -11,6 +11,7 @@
 #include "common/base/host_port.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/rpc/database_address.h"
 
 namespace sextant::extension {
 namespace {
@@ -63,7 +64,9 @@ absl::StatusOr<Place> ParsePlace(const std::string& name,
                                  const std::map<std::string, std::string>& parameters,
                                  absl::Time now) {
   Place place{.name = name, .endpoints = absl::StrSplit(name, ',')};
-  for (const std::string& endpoint : place.endpoints) RETURN_IF_ERROR(CheckAddress(endpoint));
+  for (const std::string& endpoint : place.endpoints) {
+    RETURN_IF_ERROR(CheckAddress(rpc::WithoutDatabase(endpoint)));
+  }
   place.login_file = FromEnvironment("SEXTANT_LOGIN_FILE");
   place.access.tls_ca = FromEnvironment("SEXTANT_TLS_CA");
   place.access.tls_cert = FromEnvironment("SEXTANT_TLS_CERT");

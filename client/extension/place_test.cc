@@ -25,6 +25,15 @@ TEST(PlaceTest, OneNodeOrSeveral) {
   EXPECT_FALSE(place->as_of.has_value());
 }
 
+TEST(PlaceTest, ADatabaseAtMachines) {
+  const auto place = ParsePlace("a:1/shop,[::1]:1/shop", {}, absl::Now());
+  ASSERT_OK(place.status());
+  EXPECT_THAT(place->endpoints, ElementsAre("a:1/shop", "[::1]:1/shop"));
+  for (const char* name : {"a/shop", "a:1/", "a:1/shop/x", "/shop"}) {
+    EXPECT_THAT(ParsePlace(name, {}, absl::Now()).status(), StatusIs(kInvalid)) << name;
+  }
+}
+
 TEST(PlaceTest, MomentsAreWrittenAsForTheCommand) {
   const absl::Time now = absl::FromUnixSeconds(1'000'000);
   EXPECT_EQ(ParsePlace("a:1", {{"as_of", "17"}}, now)->as_of->lsn, 17);

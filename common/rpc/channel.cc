@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "common/base/node_address.h"
+#include "common/rpc/database_address.h"
 #include "common/rpc/expectation.h"
 #include "common/rpc/on_demand_channel.h"
 #include "common/rpc/ping_timeout.h"
@@ -126,9 +127,13 @@ std::shared_ptr<grpc::Channel> MakeWithLimit(const std::string& address,
   args.SetInt(GRPC_ARG_ENABLE_RETRIES, 0);
   args.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);  // http_proxy in the environment is not for peers
   const bool has_own_login = HasOwnLogin(address);  // which may change
-  if (!has_own_login && !LoginInUse().empty()) metadata.emplace("authorization", LoginInUse());
+  if (NamesDatabase(address)) {
+    metadata.emplace(kDatabaseKey, DatabaseIn(address));
+  } else if (!has_own_login && !LoginInUse().empty()) {
+    metadata.emplace("authorization", LoginInUse());
+  }
   if (NamesNode(address)) metadata.emplace(kNodeKey, NodeIn(address));
-  const std::string target = WithoutNode(address);
+  const std::string target = WithoutDatabase(WithoutNode(address));
   if (metadata.empty() && !has_own_login)
     return grpc::CreateCustomChannel(target, ChannelCredentials(), args);
   std::vector<std::unique_ptr<grpc::experimental::ClientInterceptorFactoryInterface>> adders;

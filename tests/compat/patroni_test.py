@@ -4,7 +4,6 @@
 PGBENCH_SCALE sets the size of the database.
 """
 
-import json
 import os
 import re
 import subprocess
@@ -97,10 +96,8 @@ class PatroniTest(AgentsOnHosts):
         (self.root / "login").touch(0o600)
         (self.root / "login").write_text(self.sextant("user", "add", "pg", "--role", "writer"))
         (self.root / "ca.pem").symlink_to(self.root / "tls" / "ca.pem")
-        databases = json.loads(self.sextant("database", "list", "--output", "json"))["databases"]
-        endpoints = next(database for database in databases if database["name"] == "main")["endpoints"]
         script = self.root / "postgres"
-        script.write_text(self.adapted(from_guide("```sh\n(.*?)```")).replace("ENDPOINTS", ",".join(endpoints)))
+        script.write_text(self.adapted(from_guide("```sh\n(.*?)```")).replace(":7002/wal", ":7002/main"))
         script.chmod(0o755)
 
     def start_patroni(self, pair: Pair, host: str) -> None:

@@ -72,6 +72,21 @@ class SearchTest(unittest.TestCase):
         nodes.forget(nodes.writer())
         self.assertEqual(nodes.writer().address, "b:1")
 
+        named = sextant.nodes.Nodes(["m:2/shop"], "", None, ())
+        named._ask = ask
+
+        def move_to(address, volume):
+            shown["m:2/shop"] = {"database": "shop", "compute_nodes": [{"address": address}]}
+            shown[address] = {"database": "shop", "role": "writer", "phase": "open", "volume": volume}
+
+        for address in ("c:1", "d:1"):
+            move_to(address, 7)
+            self.assertEqual(named.writer().address, address)
+            named.forget(named.writer())
+            shown[address] = shown["b:1"]  # Another database takes the port.
+        move_to("e:1", 8)
+        self.assertRaisesRegex(sextant.Unavailable, "another volume", named.writer)
+
 
 class CallsTest(unittest.TestCase):
     @classmethod

@@ -123,7 +123,8 @@ class Calls:
 class Client:
     """What RecordLogs and Volume share. It connects with the first call, and is thread-safe.
 
-    endpoints: HOST:PORT of at least one compute node, as a list or separated by commas [SEXTANT_ENDPOINTS].
+    endpoints: HOST:7002/DATABASE of machines, or HOST:PORT of compute nodes, as a list or separated by commas
+        [SEXTANT_ENDPOINTS].
     database: only nodes of this database are used [SEXTANT_DATABASE].
     login: USER:PASSWORD [SEXTANT_LOGIN, or the first line of SEXTANT_LOGIN_FILE].
     tls_ca: PEM file of the cluster's authority; it enables TLS [SEXTANT_TLS_CA].
@@ -159,6 +160,6 @@ def _addresses(endpoints: str | Iterable[str] | None) -> list[str]:
     if not addresses:
         raise InvalidArgument("give HOST:PORT of a compute node, or set SEXTANT_ENDPOINTS")
     for address in addresses:
-        if not re.fullmatch(r"[^\s/@]+:\d+", address):
-            raise InvalidArgument(f"the endpoint {address!r} is not HOST:PORT")
+        if not re.fullmatch(r"[^\s/@]+:\d+(/[a-z][a-z0-9_-]*)?", address):
+            raise InvalidArgument(f"the endpoint {address!r} is not HOST:PORT or HOST:PORT/DATABASE")
     return addresses

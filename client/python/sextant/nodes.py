@@ -46,7 +46,10 @@ class Nodes:
     def __init__(self, endpoints: Iterable[str], database: str, credentials: grpc.ChannelCredentials | None,
                  login: Metadata) -> None:
         self._addresses = dict.fromkeys(endpoints)  # an ordered set, which grows by what the nodes say
-        self._database = database
+        # At HOST:PORT/DATABASE, an agent answers with the database's present compute nodes.
+        self._names = {address: address.partition("/")[2] for address in self._addresses if "/" in address}
+        self._database = database or next(iter(self._names.values()), "")
+        self._volumes: dict[str, int] = {}  # Each region keeps the volume that was first seen open.
         self._credentials = credentials
         self._login = login
         self._lock = threading.Lock()
@@ -125,14 +128,16 @@ class Nodes:
         return statuses
 
     def _ask(self, address: str, answers: queue.SimpleQueue[tuple[Node, Any]]) -> Any:
+        name = self._names.get(address)
+        target = address.partition("/")[0] if name else address
         if self._credentials is None:
-            node = Node(address, grpc.insecure_channel(address, CHANNEL_OPTIONS))
+            node = Node(address, grpc.insecure_channel(target, CHANNEL_OPTIONS))
         else:
-            node = Node(address, grpc.secure_channel(address, self._credentials, CHANNEL_OPTIONS))
+            node = Node(address, grpc.secure_channel(target, self._credentials, CHANNEL_OPTIONS))
         method = node.channel.unary_unary("/sextant.v1.ComputeService/GetStatus",
                                           response_deserializer=compute_pb2.ComputeStatus.FromString)
         call = method.future(compute_pb2.ComputeStatusRequest(max_pgs=0).SerializeToString(),
-                             timeout=STATUS_SECONDS, metadata=self._login)
+                             timeout=STATUS_SECONDS, metadata=(("sextant-database", name),) if name else self._login)
         call.add_done_callback(lambda done: answers.put((node, done)))
         return call
 
@@ -149,10 +154,20 @@ class Nodes:
         database = status.database or "main"
         if self._database and database != self._database:
             raise InvalidArgument(f"{node.address} serves the database {database}, not {self._database}")
-        said[node.address] = f"{status.role}, {status.phase}"
+        if self._is_of_other_volume(status):
+            raise InvalidArgument(f"{node.address} serves another volume than before: restart the client to use that")
+        said[node.address] = "resolves the name" if node.address in self._names else f"{status.role}, {status.phase}"
         self._addresses.update((other.address, None) for other in (*status.compute_nodes, status.writer)
                                if other.address)
-        return status
+        return None if node.address in self._names else status
+
+    def _is_of_other_volume(self, status: Any) -> bool:
+        """A name can pass to a new database or to a copy, in which the client's positions mean nothing."""
+        if not self._names or not status.volume:
+            return False
+        if status.phase == "open":
+            self._volumes.setdefault(status.region, status.volume)
+        return bool(self._volumes.get(status.region, status.volume) != status.volume)
 
     def _ends_search(self, node: Node, status: Any) -> bool:
         return bool(status.role == "writer" and status.phase == "open" and not status.region
