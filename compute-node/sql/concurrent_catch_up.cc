@@ -1,11 +1,15 @@
 // The part of ConcurrentTransaction that moves it to the newest state.
 #include <memory>
+#include <span>
 #include <string>
+#include <utility>
 
 #include "common/base/check.h"
 #include "common/base/text.h"
 #include "compute-node/sql/concurrent_transaction.h"
+#include "compute-node/sql/own_query.h"
 #include "compute-node/sql/request_context.h"
+#include "compute-node/sql/statement_io.h"
 #include "compute-node/sql/table_references.h"
 #include "sql/text/redact.h"
 
@@ -34,6 +38,32 @@ std::string WhyConflict(const ReplayResult& result) {
       RedactSql(result.changed->statement.sql));
 }
 
+// Runs the statement in a transaction that takes no locks and is rolled back.
+bool FindsNoRow(Connection& connection, const Attempt& attempt) {
+  const Statement& statement = *attempt.source;
+  const std::string& rewritten = attempt.recorded.rewritten;
+  PreparedStatement prepared;
+  const int rc = connection.statements().Prepare(rewritten.empty() ? statement.sql : rewritten,
+                                                 &prepared, statement.kind);
+  if (rc != SQLITE_OK || !BindParameters(statement, prepared).ok() ||
+      RunOwnQuery(connection, "BEGIN") != SQLITE_OK) {
+    return false;
+  }
+  connection.volume_file()->SetWritesPrivately(true);
+  RowWatch& watch = connection.row_watch();
+  LockPlan plan{.clauses = attempt.recorded.locks.clauses};
+  watch.Begin(statement, &plan, [](std::span<const LockRequest>) { return true; });
+  int stepped = SQLITE_ROW;
+  while (stepped == SQLITE_ROW) stepped = connection.Step(prepared.get());
+  prepared.Drop();
+  watch.End();
+  const bool wants_locks = !watch.TakeRequests(/*with_ids_of_triggers=*/true).empty();
+  watch.Clear();
+  sqlite3_exec(connection.db(), "ROLLBACK", nullptr, nullptr, nullptr);
+  connection.volume_file()->SetWritesPrivately(false);
+  return stepped == SQLITE_DONE && !wants_locks;
+}
+
 }  // namespace
 
 bool ConcurrentTransaction::IsBehind() const {
@@ -47,7 +77,7 @@ bool ConcurrentTransaction::MayHaveMissedDefinition() const {
 }
 
 // Locks show whether the rows that a statement finds are the newest, but not which rows it misses.
-// A statement by key misses no row, or else finds none and runs again.
+// A statement by key misses no row, or else finds none and looks again.
 bool ConcurrentTransaction::WantsNewest(const Statement& statement) const {
   const StatementKind& kind = statement.kind;
   if (IsUncheckedRead(statement)) {
@@ -56,8 +86,27 @@ bool ConcurrentTransaction::WantsNewest(const Statement& statement) const {
     return takes_new_snapshot && !TableReferences(statement.sql).empty();
   }
   if (IsolationOf(statement) == Isolation::kSerializable) return !kind.locking.empty();
-  return (kind.changes_rows() || !kind.locking.empty()) &&
-         (MayHaveMissedDefinition() || !connection().row_watch().IsByKey(statement));
+  if (!kind.changes_rows() && kind.locking.empty()) return false;
+  bool is_by_key = false;
+  return MayHaveMissedDefinition() ||
+         connection().row_watch().IsByKey(statement, &is_by_key) != SQLITE_OK || !is_by_key;
+}
+
+// The transaction's own rows are locked, so only a committed row can have appeared. Another
+// connection looks for that, which unlike a replay does not get slower as the transaction grows.
+Task<bool> ConcurrentTransaction::IsStillAbsent(const RequestContext& context,
+                                                const Attempt& attempt) {
+  SqlExecutor::Connected connected = co_await session_.Connect();
+  if (!connected.ok()) co_return false;
+  Connection& other = **connected;
+  other.SetCancelled([this] { return session_.ShouldStop(); });
+  other.SetWrites(connection().writes());
+  other.file().SetPosition(session_.executor().engine().head());
+  other.file().SetPatience(context.wait_left());
+  const bool is_absent = FindsNoRow(other, attempt);
+  other.SetCancelled(nullptr);
+  session_.executor().GiveBack(*std::move(connected));
+  co_return is_absent && !MayHaveMissedDefinition();
 }
 
 // No later check could repair a stale plain query, or a stale statement at READ COMMITTED. Any

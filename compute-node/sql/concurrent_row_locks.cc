@@ -69,14 +69,10 @@ Task<Attempt::Next> ConcurrentTransaction::LockBeforeReply(RequestContext& conte
       awaited.has_value() && std::ranges::count(requests, *awaited, &LockRequest::key) == 0) {
     locks().Join()->locks.Release(locks().owner(), *awaited);
   }
-  // An error, or the lack of a row, may be due to the snapshot's age alone.
-  const LockPlan& plan = attempt.recorded.locks;
-  const bool is_fruitless = attempt.is_write ? rc != SQLITE_OK || !attempt.has_changed
-                                             : attempt.is_by_key && plan.chosen.empty();
+  bool has_waited = false;
   while (locks().TakeFree(&requests) <= snapshot) {
     if (requests.empty()) {
-      const bool looks_again = is_fruitless && !attempt.after.has_value() && IsBehind() &&
-                               !WantsNewest(statement) && MayCatchUpFor(statement);
+      const bool looks_again = co_await MustLookAgain(context, attempt, rc, has_waited);
       if (!looks_again && !attempt.has_dropped_rows) co_return Next::kDone;
       if ((attempt.is_write || looks_again) && !CatchUpFor(context, statement))
         co_return Next::kFail;
@@ -87,6 +83,7 @@ Task<Attempt::Next> ConcurrentTransaction::LockBeforeReply(RequestContext& conte
     Verdict verdict = Verdict::kWaiting;
     if (!would_wait) verdict = co_await Await(context, requests[0], statement.sql);
     if (verdict == Verdict::kGranted) {
+      has_waited = true;
       open_.awaited =
           is_new && !requests[0].is_shared ? std::optional(requests[0].key) : std::nullopt;
       continue;
@@ -97,6 +94,22 @@ Task<Attempt::Next> ConcurrentTransaction::LockBeforeReply(RequestContext& conte
     co_return Next::kFail;
   }
   co_return attempt.is_outside || CatchUp(context) ? Next::kRunAgain : Next::kFail;
+}
+
+// The statement has its locks, and those rows are the newest. What it has read without a lock may
+// have changed while it waited. An error, or the lack of a row, may be due to the snapshot's age.
+Task<bool> ConcurrentTransaction::MustLookAgain(const RequestContext& context,
+                                                const Attempt& attempt, int rc, bool has_waited) {
+  const LockPlan& plan = attempt.recorded.locks;
+  if (!IsBehind() || !MayCatchUpFor(*attempt.source)) co_return false;
+  if (plan.is_exact && !attempt.is_by_key) co_return has_waited;
+  const bool has_found = attempt.is_write ? attempt.has_changed : !plan.chosen.empty();
+  const bool has_just_caught_up = attempt.after.has_value() && !has_waited;
+  if ((rc == SQLITE_OK && has_found) || has_just_caught_up) co_return false;
+  if (!plan.is_exact) co_return attempt.source->kind.locking.empty();
+  if (rc != SQLITE_OK || !plan.names_all_rows) co_return true;
+  const bool is_absent = co_await IsStillAbsent(context, attempt);
+  co_return !is_absent;
 }
 
 // No commit can come between, so the statement's result stands once it has its locks. The holders
@@ -163,8 +176,8 @@ Task<bool> ConcurrentTransaction::AwaitWanted(RequestContext& context) {
   co_return true;
 }
 
-// A serializable replay may change other rows than the first run. Any replay may give the rows of
-// triggers other rowids.
+// A serializable replay may change other rows than the first run. Any replay may give new rows
+// other rowids.
 Task<bool> ConcurrentTransaction::LockReplayedRows(RequestContext& context) {
   for (;;) {
     const bool has_lock = co_await PrepareToWrite(context);

@@ -326,6 +326,7 @@ bool ConcurrentTransaction::Rewrite(RequestContext& context, Attempt& attempt,
   }
   if (const int rc = PlanExactly(context, attempt); rc != SQLITE_OK)
     return context.FailStatement(rc, was_in_transaction);
+  if (sql.empty() && recorded.locks.is_exact) sql = RowByRowDelete(source);
   const StatementKind kind = sql.empty() || !attempt.is_write ? source.kind : Classify(sql);
   if (kind.verb == Verb::kInsert && session_.executor().coordinator().has_concurrent()) {
     InsertPlan plan;
@@ -369,10 +370,10 @@ int ConcurrentTransaction::PlanExactly(const RequestContext& context, Attempt& a
                   (is_concurrent() || is_of_router());
   if (plan.is_exact) {
     uint32_t version = 0;
-    const int rc =
-        session_.snapshot().has_value() ? SQLITE_OK : PinSnapshot(connection(), &version);
+    int rc = session_.snapshot().has_value() ? SQLITE_OK : PinSnapshot(connection(), &version);
     if (rc != SQLITE_OK) return rc;
-    attempt.is_by_key = connection().row_watch().IsByKey(source);
+    rc = connection().row_watch().IsByKey(source, &attempt.is_by_key);
+    if (!IsRepeatable(rc)) return rc;
     plan.keeps_chosen = !attempt.is_write && plan.names_all_rows &&
                         (attempt.is_by_key || isolation == Isolation::kReadCommitted);
   }

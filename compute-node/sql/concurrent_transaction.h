@@ -162,6 +162,8 @@ class ConcurrentTransaction {
   bool NeedsLastCatchUp() const { return IsBehind() || open_.record.has_unchecked_ranges(); }
   bool MayHaveMissedDefinition() const;
   bool WantsNewest(const Statement& statement) const;
+  // Whether a statement by key that has found no row would find none in the newest state either.
+  Task<bool> IsStillAbsent(const RequestContext& context, const Attempt& attempt);
   // Whether the statement's level requires a catch-up, or the transaction can afford one.
   bool MayCatchUpFor(const Statement& statement) const;
   bool CatchUpFor(RequestContext& context, const Statement& statement);
@@ -181,6 +183,8 @@ class ConcurrentTransaction {
   // --- concurrent_row_locks.cc
   Task<Next> LockBeforeReply(RequestContext& context, Attempt& attempt,
                              std::span<const LockRequest> requests, int rc);
+  Task<bool> MustLookAgain(const RequestContext& context, const Attempt& attempt, int rc,
+                           bool has_waited);
   Task<Next> LockUnderWriteLock(RequestContext& context, Attempt& attempt,
                                 std::span<const LockRequest> requests);
   Task<bool> LockReplayedRows(RequestContext& context);

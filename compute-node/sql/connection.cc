@@ -12,6 +12,7 @@
 #include "common/run/watchdog.h"
 #include "compute-node/sql/catalog_tables.h"
 #include "compute-node/sql/crash_book.h"
+#include "compute-node/sql/ordered_update.h"
 #include "compute-node/sql/own_query.h"
 #include "compute-node/sql/pragma_policy.h"
 #include "compute-node/sql/raw_rules.h"
@@ -166,6 +167,7 @@ void Connection::SetUp(const ConnectionOptions& options) {
       std::make_unique<StatementCache>(db_, options.cached_statements, options.max_sql_bytes);
   DefineChanges();
   write_watch_ = std::make_unique<WriteWatch>(db_);
+  OrderedUpdate::Install(this);
   DefineCatalogTables(*this);
   DefineAskLock(db_, &lock_question_);
   sqlite3_set_authorizer(db_, &Connection::Authorize, this);

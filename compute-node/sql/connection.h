@@ -33,6 +33,8 @@ class DatabaseTranslator;
 
 namespace sextant::sql {
 
+class OrderedUpdate;
+
 struct ConnectionOptions {
   // Private page cache; clean pages are shared by all connections, so this is for a transaction's
   // own.
@@ -71,6 +73,9 @@ class Connection {
   RowWatch& row_watch() { return row_watch_; }
   RowIds& row_ids() { return row_ids_; }
   shard::Guard& shard_guard() { return shard_guard_; }
+  // This is null unless such a statement runs.
+  OrderedUpdate* ordered_update() const { return ordered_update_; }
+  void SetOrderedUpdate(OrderedUpdate* update) { ordered_update_ = update; }
 
   const SchemaFacts& facts() const { return facts_; }
   const DatabaseSettings& settings() const { return facts_.settings; }
@@ -168,6 +173,7 @@ class Connection {
   RowWatch row_watch_{this};
   RowIds row_ids_{this};
   shard::Guard shard_guard_;
+  OrderedUpdate* ordered_update_ = nullptr;
   SchemaFacts facts_;
   RepeatableRun* repeatable_ = nullptr;
   uint64_t ticks_ = 0, pragmas_ = 0;

@@ -185,6 +185,53 @@ TEST_F(IsolationTest, ADroppedTemporaryTableGivesTheLevelBack) {
   }
 }
 
+TEST_F(IsolationTest, OnlyAProgramThatLocksAllThatItReadsSkipsTheCatchUp) {
+  level_ = Isolation::kReadCommitted;
+  Do(b_, {"CREATE TABLE s(id INTEGER PRIMARY KEY AUTOINCREMENT, k, u UNIQUE)",
+          "CREATE INDEX i ON s(k)", "INSERT INTO s VALUES(1, 1, 1), (2, 2, 2)",
+          "CREATE TABLE c(t REFERENCES t)", "CREATE TABLE q(k UNIQUE ON CONFLICT IGNORE)"});
+  const std::pair<std::string, bool> cases[] = {
+      {"UPDATE s SET k = k + 1 WHERE id = 1", true},
+      {"UPDATE s SET u = 7 WHERE 1 = u AND (k = 1 OR k = 2)", true},
+      {"DELETE FROM s WHERE id = 1", true},
+      {"DELETE FROM s WHERE u = 1 RETURNING k", true},
+      {"SELECT k FROM s WHERE u = 1 LIMIT 1 FOR UPDATE", true},
+      {"INSERT INTO s VALUES(3, 3, 3), (4, 4, 4)", true},
+      {"REPLACE INTO s VALUES(1, 1, 2)", true},
+      {"INSERT INTO s(u) VALUES(1) ON CONFLICT DO UPDATE SET k = 5", true},
+      {"INSERT INTO c VALUES(1)", true},
+      {"INSERT INTO t VALUES(8, 0), (9, 0)", true},
+      {"INSERT INTO s VALUES(9, 0, 1) ON CONFLICT DO UPDATE SET k = 5", false},
+      {"INSERT INTO s(u) VALUES(1), (2) ON CONFLICT DO UPDATE SET k = 5 WHERE k = 1", false},
+      {"INSERT INTO q VALUES(1), (2)", false},
+      {"INSERT INTO c SELECT id FROM t WHERE id = 1", false},
+      {"UPDATE OR IGNORE s SET u = 7 WHERE id = 1", false},
+      {"UPDATE s SET k = (SELECT k FROM s WHERE id = 2) WHERE id = 1", false},
+      {"UPDATE s SET k = k IN q WHERE id = 1", false},
+      {"UPDATE s SET k = v FROM t WHERE s.id = 1", false},
+      {"DELETE FROM s WHERE id IN (1, 9)", false},
+      {"DELETE FROM s WHERE id = 1 OR u = 9", false},
+      {"DELETE FROM s WHERE k = 1", false},
+      {"DELETE FROM s WHERE u = 1 COLLATE NOCASE", false},
+      {"DELETE FROM t WHERE id = 1", false},
+      {"SELECT 1 FROM s a, s b WHERE a.id = 1 FOR UPDATE", false}};
+  for (const auto& [sql, is_by_key] : cases) {
+    At({"BEGIN CONCURRENT", "SELECT v FROM t"});
+    Do(b_, {"UPDATE t SET v = v + 1 WHERE id = 3"});
+    const auto before = totals().replays;
+    At({sql, "ROLLBACK"});
+    EXPECT_EQ(totals().replays == before, is_by_key) << sql;
+  }
+}
+
+TEST_F(IsolationTest, RepeatableReadChecksTheRangeOfATrigger) {
+  Do(b_, {"CREATE TABLE cart(t, v)", "INSERT INTO cart VALUES(1, 10)",
+          "CREATE TRIGGER g AFTER UPDATE ON t BEGIN UPDATE cart SET v = new.v; END"});
+  At({"BEGIN CONCURRENT", "UPDATE t SET v = 11 WHERE id = 1"});
+  Do(b_, {"INSERT INTO cart VALUES(1, 10)"});
+  EXPECT_TRUE(IsConflict(Run("COMMIT")));
+}
+
 // What both levels guarantee.
 class BothLevelsTest : public IsolationTest, public ::testing::WithParamInterface<Isolation> {
  protected:
@@ -226,6 +273,78 @@ TEST_P(BothLevelsTest, TheHiddenRowidOfATriggersRowGivesWay) {
   }
   CommitElsewhere();
   EXPECT_EQ(At({"COMMIT", "SELECT * FROM log ORDER BY who"}), "1|2;2|0;2|0;");
+}
+
+TEST_P(BothLevelsTest, HiddenRowidsCauseNeitherAWaitNorAConflict) {
+  Do(b_, {"CREATE TABLE w(t, v, PRIMARY KEY(t, v))",
+          "CREATE TRIGGER g AFTER UPDATE ON t BEGIN INSERT INTO w VALUES(new.id, new.v); END"});
+  At({"BEGIN CONCURRENT", "UPDATE t SET v = 5 WHERE id = 1", "INSERT INTO w VALUES(1, 6)",
+      "INSERT OR IGNORE INTO w VALUES(1, 7)", "UPDATE w SET v = 8 WHERE t = 1 AND v = 6"});
+  Do(b_, {"UPDATE t SET v = 0 WHERE id > 1"});
+  EXPECT_EQ(At({"COMMIT", "SELECT * FROM w ORDER BY t, v"}), "1|5;1|7;1|8;2|0;3|0;");
+}
+
+TEST_P(BothLevelsTest, ATriggerSeesWhatWasCommittedBeforeItsRowWasLocked) {
+  const std::string update = "UPDATE t SET v = v + 1 WHERE id = 1";
+  At({"BEGIN CONCURRENT", update, "COMMIT"});  // Without the trigger, it is by key.
+  Do(b_, {"CREATE TABLE q(k PRIMARY KEY)", "INSERT INTO q VALUES(1)",
+          "CREATE TRIGGER g AFTER UPDATE ON t BEGIN INSERT OR IGNORE INTO q VALUES(new.id); END"});
+  At({"BEGIN CONCURRENT", "SELECT v FROM t"});
+  Do(b_, {"DELETE FROM q WHERE k = 1"});
+  EXPECT_EQ(At({update, "COMMIT", "SELECT k FROM q"}), "1;");
+
+  SqlClient holder(*executor_);
+  Do(holder, {"BEGIN CONCURRENT", "SELECT v FROM t WHERE id = 1 FOR UPDATE"});
+  At({"BEGIN CONCURRENT"});
+  auto waiting = StartWaiting(a_, AsMysql(update));
+  Do(b_, {"DELETE FROM q WHERE k = 1"});
+  Do(holder, {"ROLLBACK"});
+  EXPECT_EQ(waiting.get().message(), "");
+  EXPECT_EQ(At({"COMMIT", "SELECT k FROM q"}), "1;");
+}
+
+TEST_P(BothLevelsTest, TheChildOfASessionWithoutChecksKeepsItsParent) {
+  Do(b_, {"CREATE TABLE c(t REFERENCES t)", "PRAGMA foreign_keys = OFF"});
+  At({"BEGIN CONCURRENT", "SELECT v FROM t"});
+  Do(b_, {"INSERT INTO c VALUES(1)", "BEGIN CONCURRENT", "INSERT INTO c VALUES(2)"});
+  EXPECT_THAT(Run("DELETE FROM t WHERE id = 1").message(), ::testing::HasSubstr("FOREIGN KEY"));
+  auto waiting = StartWaiting(a_, AsMysql("DELETE FROM t WHERE id = 2"));
+  Do(b_, {"COMMIT"});
+  EXPECT_THAT(waiting.get().message(), ::testing::HasSubstr("FOREIGN KEY"));
+}
+
+TEST_P(BothLevelsTest, ADeleteThatATriggerIgnoresDeletesNothing) {
+  Do(b_, {"CREATE TRIGGER g BEFORE DELETE ON t BEGIN SELECT RAISE(IGNORE); END"});
+  At({"BEGIN CONCURRENT", "DELETE FROM t"});
+  CommitElsewhere();
+  EXPECT_EQ(At({"COMMIT", "SELECT count(*) FROM t"}), "3;");
+}
+
+TEST_P(BothLevelsTest, AKeyThatIsStillAbsentCausesNoReplay) {
+  At({"BEGIN CONCURRENT", "UPDATE t SET v = 0 WHERE id = 1"});
+  Do(b_, {"INSERT INTO t VALUES(4, 40)"});
+  At({"SELECT v FROM t WHERE id = 9 FOR UPDATE", "UPDATE t SET v = 0 WHERE id = 9",
+      "DELETE FROM t WHERE id = 9", "INSERT INTO t VALUES(9, 90)"});
+  EXPECT_EQ(totals().replays, 0);
+  EXPECT_EQ(At({"SELECT v FROM t WHERE id = 4 FOR UPDATE"}), "40;");
+  Do(b_, {"INSERT INTO t VALUES(5, 50)"});
+  EXPECT_EQ(At({"UPDATE t SET v = v + 1 WHERE id = 5", "COMMIT", "SELECT v FROM t"}),
+            "0;20;30;40;51;90;");
+}
+
+TEST_P(BothLevelsTest, AnUpdateObeysItsOrder) {
+  const std::string all = "SELECT v FROM t ORDER BY id";
+  Do(b_, {"CREATE UNIQUE INDEX i ON t(v)"});
+  EXPECT_EQ(At({"UPDATE t SET v = v + 10 ORDER BY v DESC LIMIT -1", "SELECT changes()"}), "3;");
+  EXPECT_EQ(
+      At({"BEGIN CONCURRENT", "UPDATE OR IGNORE t SET v = v + 10 ORDER BY v DESC LIMIT 2", all}),
+      "20;40;50;");
+  EXPECT_THAT(Run("UPDATE t SET v = v + 10 ORDER BY v LIMIT -1").message(),
+              ::testing::HasSubstr("UNIQUE"));
+  EXPECT_EQ(At({all}), "20;40;50;");
+  At({"UPDATE t AS x SET id = id + 1 WHERE x.v > 20 ORDER BY id DESC LIMIT -1"});
+  CommitElsewhere();
+  EXPECT_EQ(At({"COMMIT", "SELECT * FROM t ORDER BY id"}), "1|20;3|40;4|50;");
 }
 
 TEST_P(BothLevelsTest, ARowIsCommittedAsItWasReadOrNotAtAll) {

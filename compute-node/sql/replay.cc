@@ -6,6 +6,7 @@
 
 #include "common/base/check.h"
 #include "common/base/text.h"
+#include "compute-node/sql/ordered_update.h"
 #include "compute-node/sql/own_query.h"
 #include "compute-node/sql/statement_io.h"
 #include "compute-node/sql/translation.h"
@@ -23,6 +24,10 @@ bool IsUnaffected(Connection& connection, const RecordedStatement& recorded, uin
 bool IsPlainUpdate(const RowImages& images) {
   return images.rows.size() == 1 && !images.has_effects && !images.rows[0].columns.empty() &&
          images.rows[0].table->primary_columns.empty();
+}
+
+bool IsNewWithHiddenRowid(const RowImage& image) {
+  return image.kind == RowImage::kInsert && image.table->has_hidden_rowid();
 }
 
 class Replayer {
@@ -93,8 +98,8 @@ bool Replayer::IsDue(const RecordedStatement& recorded) const {
   }
 }
 
-// A write with images runs only to show that it finds the same rows. Its triggers may then write
-// other rows, such as rows with other ids, and the images replace those.
+// A write with images runs only to show that it writes the same rows, also through its triggers and
+// cascades. If new rows get other ids this time, the images replace them.
 ReplayResult Replayer::Check(RecordedStatement& recorded) {
   SEXTANT_CHECK(recorded.rerun != RecordedStatement::kNever) << "the record has only the text";
   if (IsUnaffected(connection_, recorded, schema_version_)) return {};
@@ -118,9 +123,10 @@ ReplayResult Replayer::Check(RecordedStatement& recorded) {
   if (!connection_.in_transaction() || !rerun.written.has_value()) return {.changed = &recorded};
   const bool is_same = rerun.shows_same && rerun.written == recorded.written;
   if (!has_images) return {.changed = is_same ? nullptr : &recorded};
-  if (rc != SQLITE_OK || rerun.written->own != recorded.written.own) return {.changed = &recorded};
+  if (rc != SQLITE_OK || rerun.written->values != recorded.written.values)
+    return {.changed = &recorded};
   const bool stands = is_same && !applier_.has_moved_rows() &&
-                      std::ranges::none_of(recorded.images->rows, &RowImage::may_move);
+                      std::ranges::none_of(recorded.images->rows, IsNewWithHiddenRowid);
   if (!stands) rc = RunOwnQuery(connection_, "ROLLBACK TO `#check`");
   if (rc == SQLITE_OK) rc = RunOwnQuery(connection_, "RELEASE `#check`");
   if (rc != SQLITE_OK || stands) return {.sqlite_code = rc};
@@ -145,6 +151,11 @@ int Replayer::RunWithEffects(RecordedStatement& recorded, Rerun* rerun) {
 
 // Returns the code with which the statement ended.
 int Replayer::RunAgain(RecordedStatement& recorded, Rerun* rerun) {
+  // The images decide on hidden rowids, so SQLite may choose any for this run.
+  if (recorded.images.has_value() && !recorded.ids.table.empty() &&
+      connection_.row_watch().Find(recorded.ids.table)->has_hidden_rowid()) {
+    std::ranges::fill(recorded.ids.by_row, 0);
+  }
   bool are_ids_free = true;
   int rc = connection_.row_ids().AreFree(recorded.ids, &are_ids_free);
   if (rc != SQLITE_OK || !are_ids_free) return rc;
@@ -152,6 +163,8 @@ int Replayer::RunAgain(RecordedStatement& recorded, Rerun* rerun) {
   rc = connection_.statements().Prepare(
       recorded.rewritten.empty() ? recorded.statement.sql : recorded.rewritten, &prepared,
       recorded.statement.kind);
+  OrderedUpdate ordered(&connection_);
+  if (rc == SQLITE_OK) rc = ordered.Begin(recorded.statement, recorded.rewritten, &prepared);
   sqlite3_stmt* const stmt = prepared.get();
   if (recorded.is_prepared != (rc == SQLITE_OK)) return rc;
   if (stmt != nullptr && !BindParameters(recorded.statement, prepared).ok()) return SQLITE_RANGE;

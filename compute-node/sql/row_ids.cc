@@ -191,6 +191,7 @@ void RowIds::SettleBlocks(const std::vector<IdBlock>& blocks, TransactionCoordin
 void RowIds::Begin(ReservedIds* ids, const Source& source) {
   ids_ = ids;
   source_ = source;
+  has_given_id_ = false;
   rows_of_query_ = 0;
   last_used_ = last_reserved_ = source.floor;
 }
@@ -219,6 +220,7 @@ void RowIds::Call(sqlite3_context* context, int /*count*/, sqlite3_value** argum
   }
   if (row >= by_row.size()) return;
   if (sqlite3_value_type(arguments[1]) != SQLITE_NULL) {  // later rows are numbered after it
+    self.has_given_id_ = true;
     self.last_used_ = std::max<int64_t>(self.last_used_, sqlite3_value_int64(arguments[1]));
   } else if (const int64_t id = self.IdOf(row); id != 0) {
     sqlite3_result_int64(context, id);

@@ -76,6 +76,8 @@ class RowIds {
   // These calls enclose each run of a rewritten statement.
   void Begin(ReservedIds* ids, const Source& source);
   void End();
+  // Whether the running statement has so far left the ids of all its rows to this class.
+  bool numbers_rows() const { return ids_ != nullptr && !has_given_id_; }
 
  private:
   struct Table {
@@ -98,6 +100,7 @@ class RowIds {
 
   ReservedIds* ids_ = nullptr;  // This is set while a rewritten statement runs.
   Source source_;
+  bool has_given_id_ = false;
   size_t rows_of_query_ = 0;
   int64_t last_used_ = 0, last_reserved_ = 0;  // the ids between them are still free
 };

@@ -50,7 +50,7 @@ bool HasEffects(const RowImage& image, bool is_only_row, bool checks_keys) {
   const TableKeys& table = *image.table;
   if (table.links.has_triggers || (!checks_keys && !table.links.foreign_keys.empty())) return true;
   if (!table.links.has_children) return false;
-  return !is_only_row || image.kind >= RowImage::kDelete ||
+  return !is_only_row || image.kind == RowImage::kDelete ||
          std::ranges::any_of(image.columns, [&](int place) { return table.plain[place].is_key; });
 }
 
@@ -93,13 +93,11 @@ int RowCapture::Finish(bool has_failed, std::optional<RowImages>* images) {
   RowImages made;
   for (RowImage& image : rows_) {
     if (!is_complete_) break;
-    if (image.kind != RowImage::kDeleteAll) {
-      Row after;
-      const int rc = FindRow(connection_, *image.table, image.name, &after);
-      if (rc != SQLITE_OK) return rc;
-      Compare(std::move(after), &image);
-      Count(image.values);
-    }
+    Row after;
+    const int rc = FindRow(connection_, *image.table, image.name, &after);
+    if (rc != SQLITE_OK) return rc;
+    Compare(std::move(after), &image);
+    Count(image.values);
     // An update that changes nothing still shows whether the lock on its row was kept.
     const bool may_be_void =
         image.kind == RowImage::kInsert || (has_failed && image.kind != RowImage::kDelete);
@@ -148,10 +146,6 @@ Row RowApplier::NameOf(RowImage& image) {
 int RowApplier::Change(RowImage& image, std::optional<Row>* postponed) {
   SEXTANT_CHECK(image.kind != RowImage::kInsert && image.columns.size() == image.values.size());
   const TableKeys& table = *image.table;
-  if (image.kind == RowImage::kDeleteAll) {
-    connection_.row_watch().NoteEmptied(image.table);
-    return RunOwnQuery(connection_, "DELETE FROM " + table.path);
-  }
   const Row name = NameOf(image);
   Row row;
   int rc = FindRow(connection_, table, name, &row);

@@ -25,13 +25,12 @@ namespace sextant::sql {
 class Connection;
 
 struct RowImage {
-  enum Kind : uint8_t { kInsert, kUpdate, kDelete, kDeleteAll };
+  enum Kind : uint8_t { kInsert, kUpdate, kDelete };
 
   std::shared_ptr<const TableKeys> table;
   Row name;  // the values of the table's row_columns
   Kind kind = kUpdate;
-  // A trigger has inserted the row, and no column shows its rowid. If that rowid is taken, the row
-  // gets another one.
+  // The row is new, and no column shows its rowid. If that rowid is taken, it gets another one.
   bool may_move = false;
   uint64_t before = 0;       // a hash of the row's plain columns, if it existed
   std::vector<int> columns;  // An update has changed these of the table's plain columns.

@@ -12,19 +12,27 @@
 #include "compute-node/sql/table_references.h"
 #include "compute-node/transactions/insert_rewrite.h"
 #include "compute-node/transactions/locking_query.h"
+#include "compute-node/transactions/program_reach.h"
 #include "sql/sqlite/value_conversion.h"
 #include "sql/text/statement_text.h"
 
 namespace sextant::sql {
 namespace {
 
-// SQLite may then empty the table without calling the hook.
-bool DeletesAllRows(const Statement& statement) {
-  if (statement.kind.verb != Verb::kDelete) return false;
-  Lexer lexer(std::string_view(statement.sql).substr(statement.kind.target.end));
-  if (lexer.Take("AS")) lexer.Next();
-  if (lexer.Take("NOT") || (lexer.Take("INDEXED") && lexer.Take("BY"))) lexer.Next();
-  return IsBlankSql(lexer.rest());
+constexpr size_t kMaxKnownPrograms = 1024;
+
+// EXPLAIN does not notice that the schema has changed, so a query comes first.
+int ReadProgram(Connection& connection, const std::string& sql, std::vector<Instruction>* program) {
+  int rc = RunOwnQuery(connection, "SELECT 1 FROM main.sqlite_schema LIMIT 0");
+  if (rc != SQLITE_OK) return rc;
+  const Connection::Writes writes = connection.writes();
+  rc = VisitOwnQuery(connection, "EXPLAIN " + sql, {}, [program](sqlite3_stmt* stmt) {
+    program->push_back({ToText(ValueOfArgument(sqlite3_column_value(stmt, 1))),
+                        sqlite3_column_int(stmt, 2), sqlite3_column_int(stmt, 3),
+                        sqlite3_column_int(stmt, 4)});
+  });
+  connection.SetWrites(writes);
+  return rc;
 }
 
 // Selects the name of the parent's row. Its parameters are the child's values.
@@ -38,6 +46,16 @@ std::string FindParentSql(const TableKeys& parent, const TableLinks::ForeignKey&
 }
 
 }  // namespace
+
+std::string RowByRowDelete(const Statement& statement) {
+  if (statement.kind.verb != Verb::kDelete) return "";
+  const std::string_view sql = statement.sql;
+  Lexer lexer(sql.substr(statement.kind.target.end));
+  if (lexer.Take("AS")) lexer.Next();
+  if (lexer.Take("NOT") || (lexer.Take("INDEXED") && lexer.Take("BY"))) lexer.Next();
+  if (!IsBlankSql(lexer.rest())) return "";
+  return Text(sql.substr(0, sql.size() - lexer.rest().size()), " WHERE 1");
+}
 
 void RowWatch::Install(sqlite3* db) {
   const auto is_vetoed = [](void* self) {
@@ -97,16 +115,20 @@ std::string RowWatch::PlanLocks(const Statement& statement, LockPlan* plan) {
   return WithLockCalls(statement.sql, queries);
 }
 
-bool RowWatch::IsByKey(const Statement& statement) {
-  const StatementKind& kind = statement.kind;
-  const std::optional<std::vector<std::string>> fixed = FindFixedColumns(statement.sql);
-  if (!fixed.has_value()) return false;
-  const std::vector<std::string> names =
-      kind.changes_rows() ? std::vector{kind.target.table} : TableReferences(statement.sql);
-  if (names.size() != 1) return false;
-  const TableKeys& table = *Find(names[0]);
-  if (table.row_columns.empty() || (kind.changes_rows() && table.links.triggers_read)) return false;
-  return kind.verb == Verb::kInsert || DeletesAllRows(statement) || table.IsUniqueBy(*fixed);
+// The answer outlasts the compiled statement, which a full cache or a replay can discard.
+int RowWatch::IsByKey(const Statement& statement, bool* is_by_key) {
+  const uint64_t version = connection_.volume_file()->schema_version();
+  const uint64_t key =
+      KeyIn(KeyIn(connection_.checks_foreign_keys() ? 1 : 0, statement.sql), version);
+  if (!by_key_.contains(key)) {
+    std::vector<Instruction> program;
+    const int rc = ReadProgram(connection_, statement.sql, &program);
+    if (rc != SQLITE_OK) return rc;
+    if (by_key_.size() == kMaxKnownPrograms) by_key_.clear();
+    by_key_[key] = IsProgramByKey(program, statement.kind.verb == Verb::kInsert);
+  }
+  *is_by_key = by_key_[key];
+  return SQLITE_OK;
 }
 
 void RowWatch::BeginWith(LockPlan* plan) {
@@ -116,6 +138,7 @@ void RowWatch::BeginWith(LockPlan* plan) {
   last_name_ = nullptr;
   old_values_.Forget();
   written_ = {};
+  generated_.clear();
   changed_before_ = changed_.size();
   requests_before_ = requests_.size();
   ids_before_ = ids_of_triggers_.size();
@@ -128,24 +151,21 @@ void RowWatch::Begin(const Statement& statement, LockPlan* plan, TryLock try_loc
   BeginWith(plan);
   try_lock_ = std::move(try_lock);
   capture_ = capture;
-  if (!DeletesAllRows(statement)) return;
+  if (RowByRowDelete(statement).empty()) return;
   const std::shared_ptr<const TableKeys>& table = Find(statement.kind.target.table);
   if (table->description.kind != TableDescription::Kind::kTable) return;
   requests_.insert(requests_.end(),
                    {{.key = kDatabaseKey, .is_shared = true}, {.key = table->key}});
-  NoteEmptied(table);
-  emptied_ = table;
+  if (plan->is_exact) return;  // It deletes row by row.
+  knows_changed_ &= !table->row_columns.empty();
+  changed_.push_back({table});
 }
 
 void RowWatch::BeginImages() { BeginWith(&images_plan_); }
 
-// SQLite decides when it compiles a DELETE whether that calls the hook.
 WrittenRows RowWatch::End() {
-  if (emptied_ != nullptr && capture_ != nullptr)
-    capture_->Add(emptied_->key, {.table = emptied_, .kind = RowImage::kDeleteAll});
   plan_ = nullptr;
   capture_ = nullptr;
-  emptied_ = nullptr;
   return written_;
 }
 
@@ -153,11 +173,6 @@ void RowWatch::NoteUndone() {
   changed_.resize(std::min(changed_.size(), changed_before_));
   requests_.resize(std::min(requests_.size(), requests_before_));
   ids_of_triggers_.resize(std::min(ids_of_triggers_.size(), ids_before_));
-}
-
-void RowWatch::NoteEmptied(const std::shared_ptr<const TableKeys>& table) {
-  knows_changed_ &= !table->row_columns.empty();
-  changed_.push_back({table});
 }
 
 void RowWatch::NoteUnchanged(const std::shared_ptr<const TableKeys>& table, Row name,
@@ -195,15 +210,17 @@ void RowWatch::NoteSavepoint(const Statement& statement) {
   changed_.resize(savepoints_.back().changed);
 }
 
+void RowWatch::RequestWhole(LockRequest request) {
+  if (std::ranges::count(wholes_, request) > 0) return;
+  wholes_.push_back(request);
+  requests_.push_back(request);
+}
+
 bool RowWatch::CountRow(const TableKeys& table, bool is_shared) {
   const bool is_whole =
       ++rows_of_table_[table.key] > kMaxRowsOfTable || (table.row.parts.empty() && !is_shared);
-  for (const LockRequest request :
-       {LockRequest{kDatabaseKey, true}, LockRequest{table.key, !is_whole}}) {
-    if (std::ranges::count(wholes_, request) > 0) continue;
-    wholes_.push_back(request);
-    requests_.push_back(request);
-  }
+  RequestWhole({kDatabaseKey, true});
+  RequestWhole({table.key, !is_whole});
   return !is_whole && !table.row.parts.empty();
 }
 
@@ -231,7 +248,6 @@ void RowWatch::OnRow(int operation, const char* database, const char* name, int6
     if (last_table_ != nullptr && last_table_->description.kind != TableDescription::Kind::kTable)
       last_table_ = nullptr;
   }
-  emptied_ = nullptr;
   const bool can_have_image = last_table_ != nullptr && !last_table_->row_columns.empty() &&
                               !last_table_->name.starts_with("sqlite_");
   if (capture_ != nullptr && !can_have_image) {
@@ -252,22 +268,29 @@ void RowWatch::OnRow(int operation, const char* database, const char* name, int6
   knows_changed_ &=
       is_counted && !table.row_columns.empty() && connection_.settings().mysql_isolation;
   if (!takes_locks) requests_.resize(requests_before_);
-  if (takes_locks && is_counted) RequestRow(before, after);
+  const bool may_move = !before && is_counted && MayNewRowMove();
+  if (takes_locks && is_counted) RequestRow(before, after, may_move);
   // Queries come last, because one that fails invalidates the cursor on the old row.
   for (const std::optional<Version>& version : {before, after}) {
     if (version && knows_changed_) KeepRow(*version);
-    if (version && plan_->is_exact) HashRow(*version);
+    if (version && plan_->is_exact) HashRow(*version, /*is_insert=*/!before);
   }
-  if (before && capture_ != nullptr) CaptureRow(*before);
-  if (after && capture_ != nullptr) CaptureRow(*after);
+  if (before && capture_ != nullptr) CaptureRow(*before, may_move);
+  if (after && capture_ != nullptr) CaptureRow(*after, may_move);
   if (takes_locks && after) RequestParents(before, *after);
 }
 
-void RowWatch::RequestRow(std::optional<Version> before, std::optional<Version> after) {
+// SQLite numbers the rows of triggers without regard to reservations. An exact statement therefore
+// claims no rowid that its client neither gives nor sees, and such rowids make nobody wait.
+bool RowWatch::MayNewRowMove() const {
+  const bool is_of_trigger = sqlite3_preupdate_depth(connection_.db()) > 0;
+  if (!plan_->is_exact) return is_of_trigger && last_table_->description.has_rowid;
+  return last_table_->has_hidden_rowid() && (is_of_trigger || connection_.row_ids().numbers_rows());
+}
+
+void RowWatch::RequestRow(std::optional<Version> before, std::optional<Version> after,
+                          bool may_move) {
   const TableKeys& table = *last_table_;
-  const bool is_insert_of_trigger = !before && sqlite3_preupdate_depth(connection_.db()) > 0;
-  const bool may_move = is_insert_of_trigger &&
-                        (plan_->is_exact ? table.has_hidden_rowid() : table.description.has_rowid);
   const auto request = [&](const TableKeys::Index& index) {
     const bool is_row = &index == &table.row;
     const std::optional<LockKey> old_key = before ? KeyOf(table, index, *before) : std::nullopt;
@@ -287,26 +310,29 @@ void RowWatch::RequestRow(std::optional<Version> before, std::optional<Version> 
 }
 
 // As in InnoDB, a new or changed child shares the lock of its parent. A transaction that deletes
-// the parent therefore sees all children, and its images need no check of foreign keys.
+// the parent therefore sees all children, and its images need no check of foreign keys. A session
+// without checks takes these locks too, but never one on a whole table, because loaders run at
+// once.
 void RowWatch::RequestParents(std::optional<Version> before, Version after) {
   const TableKeys& child = *last_table_;
-  if (child.references.empty() || !connection_.checks_foreign_keys()) return;
   for (size_t i = 0; i < child.references.size(); ++i) {
     const TableKeys::Index& columns = child.references[i];
     const std::optional<LockKey> key = KeyOf(child, columns, after);
     const bool is_known = !columns.parts.empty();
     if (is_known && (!key || (before && KeyOf(child, columns, *before) == key))) continue;
     const TableLinks::ForeignKey& link = child.links.foreign_keys[i];
+    if (!link.has_parent) continue;
     const std::shared_ptr<const TableKeys> parent = Find(link.parent);
     const auto request = [&](sqlite3_stmt* stmt) {
       const auto value = [stmt](size_t part) { return sqlite3_column_value(stmt, part); };
-      requests_.push_back({.key = parent->row.KeyOf(value).value_or(0), .is_shared = true});
+      if (CountRow(*parent, /*is_shared=*/true))
+        requests_.push_back({.key = parent->row.KeyOf(value).value_or(0), .is_shared = true});
     };
-    if (!CountRow(*parent, /*is_shared=*/true) && !parent->row.parts.empty()) continue;
     const bool is_found = is_known && !parent->row_columns.empty() &&
+                          rows_of_table_[parent->key] < kMaxRowsOfTable &&
                           VisitOwnQuery(connection_, FindParentSql(*parent, link),
                                         ValuesOf(columns.parts, after), request) == SQLITE_OK;
-    if (!is_found) requests_.push_back({parent->key});
+    if (!is_found && connection_.checks_foreign_keys()) RequestWhole({parent->key});
   }
 }
 
@@ -327,28 +353,34 @@ void RowWatch::KeepRow(Version version) {
   if (!is_known) changed_.push_back({last_table_, std::move(name)});
 }
 
-void RowWatch::CaptureRow(Version version) {
+void RowWatch::CaptureRow(Version version, bool may_move) {
   const TableKeys& table = *last_table_;
-  const bool is_of_trigger = sqlite3_preupdate_depth(connection_.db()) > 0;
   capture_->Add(
       KeyOf(table, table.row, version).value_or(0),
       {.table = last_table_,
        .name = table.description.has_rowid ? Row{version.rowid} : ValuesOf(table.primary, version),
        .kind = version.is_new ? RowImage::kInsert : RowImage::kUpdate,
-       .may_move = version.is_new && is_of_trigger && table.has_hidden_rowid()});
+       .may_move = may_move});
 }
 
 // The hashes are added up, because SQLite may visit the rows in another order. Hidden rowids can
 // move, so they do not count.
-void RowWatch::HashRow(Version version) {
+void RowWatch::HashRow(Version version, bool is_insert) {
   const TableKeys& table = *last_table_;
-  uint64_t hash = KeyIn(table.key + version.is_new, table.has_hidden_rowid() ? 0 : version.rowid);
-  for (int field = 0; field < sqlite3_preupdate_count(connection_.db()); ++field) {
-    if (sqlite3_value* const value = Read(table, version, field))
-      hash = KeyIn(hash, HashOfValue(value));
+  const int id = table.description.rowid_column;
+  const LockKey row = KeyIn(table.key, id >= 0 ? version.rowid : 0);
+  if (is_insert && id >= 0 && table.description.columns[id].is_autoincrement &&
+      sqlite3_preupdate_depth(connection_.db()) > 0) {
+    generated_.insert(row);
   }
-  written_.all += hash;
-  if (sqlite3_preupdate_depth(connection_.db()) == 0) written_.own += hash;
+  const bool is_generated = generated_.contains(row);
+  uint64_t hash = KeyIn(is_generated ? table.key : row, version.is_new ? 1 : 2);
+  for (int field = 0; field < sqlite3_preupdate_count(connection_.db()); ++field) {
+    sqlite3_value* const value = field != id ? Read(table, version, field) : nullptr;
+    if (value != nullptr) hash = KeyIn(hash, HashOfValue(value));
+  }
+  written_.values += hash;
+  if (is_generated) written_.generated_ids += KeyIn(hash, row);
 }
 
 // A row of an outer join may lack a table, whose values are then NULL.

@@ -46,8 +46,8 @@ struct LockPlan {
 
 // Hashes of the rows that an exact statement has written.
 struct WrittenRows {
-  uint64_t own = 0;  // without those of triggers and cascades
-  uint64_t all = 0;
+  uint64_t values = 0;
+  uint64_t generated_ids = 0;  // AUTOINCREMENT gives the rows of triggers other ids in each run.
 
   bool operator==(const WrittenRows&) const = default;
 };
@@ -56,6 +56,10 @@ struct ChangedRow {
   std::shared_ptr<const TableKeys> table;
   Row name;  // the values of the table's primary_columns, or else its rowid; empty: all its rows
 };
+
+// SQLite may run a DELETE without WHERE without calling the hook. For such a statement, this
+// returns a text that deletes row by row. For any other, the text is empty.
+std::string RowByRowDelete(const Statement& statement);
 
 class RowWatch {
  public:
@@ -71,10 +75,9 @@ class RowWatch {
 
   // The statement's text with the calls for its locking clauses.
   std::string PlanLocks(const Statement& statement, LockPlan* plan);
-  // Whether the statement reads only rows that it locks, provided that it finds one. Such a
-  // statement inserts given values, names one row by a key or empties its table, and its triggers
-  // read nothing.
-  bool IsByKey(const Statement& statement);
+  // As IsProgramByKey. The transaction must have its snapshot, and must not have changed the
+  // schema. Returns a SQLite code, as in own_query.h.
+  int IsByKey(const Statement& statement, bool* is_by_key);
   // `name` is in lower case.
   const std::shared_ptr<const TableKeys>& Find(const std::string& name);
 
@@ -92,13 +95,12 @@ class RowWatch {
   // The rows that an error or a ROLLBACK TO has restored count as changed no more.
   void NoteUndone();
   void NoteSavepoint(const Statement& statement);
-  // These calls report the images that do not call the hook. `row` has the plain columns.
-  void NoteEmptied(const std::shared_ptr<const TableKeys>& table);
+  // This reports an image that does not call the hook. `row` has the plain columns.
   void NoteUnchanged(const std::shared_ptr<const TableKeys>& table, Row name, const Row& row);
   void LockAtCommit(const TableKeys& table, int64_t rowid);
 
   // --- What the transaction's statements have shown
-  // Returns the requests since the last call. A replay can change the rowids of some triggers'
+  // Returns the requests since the last call. A replay can change the rowids of some new
   // rows, so those are locked only `with_ids_of_triggers`, under the write lock.
   std::vector<LockRequest> TakeRequests(bool with_ids_of_triggers);
   void PutBack(std::span<const LockRequest> requests) {
@@ -131,23 +133,26 @@ class RowWatch {
   };
 
   void BeginWith(LockPlan* plan);
+  void RequestWhole(LockRequest request);
   // Returns false if the whole table is requested in place of the row.
   bool CountRow(const TableKeys& table, bool is_shared);
   sqlite3_value* Read(const TableKeys& table, Version version, int field);
   std::optional<LockKey> KeyOf(const TableKeys& table, const TableKeys::Index& index,
                                Version version);
-  void RequestRow(std::optional<Version> before, std::optional<Version> after);
+  bool MayNewRowMove() const;
+  void RequestRow(std::optional<Version> before, std::optional<Version> after, bool may_move);
   void RequestParents(std::optional<Version> before, Version after);
   Row ValuesOf(std::span<const TableKeys::Part> parts, Version version);
   void KeepRow(Version version);
-  void CaptureRow(Version version);
-  void HashRow(Version version);
+  void CaptureRow(Version version, bool may_move);
+  void HashRow(Version version, bool is_insert);
   static void LockRow(sqlite3_context* context, int count, sqlite3_value** values);
 
   Connection& connection_;
   std::map<std::string, std::shared_ptr<const TableKeys>> tables_;
   std::optional<std::pair<uint32_t, bool>> schema_version_;  // of tables_, and mysql_isolation
-  bool has_own_schema_ = false;  // The transaction has changed the schema.
+  std::map<uint64_t, bool> by_key_;  // The key is a hash of all that a program is compiled from.
+  bool has_own_schema_ = false;      // The transaction has changed the schema.
   std::vector<std::function<bool()>> vetoes_;
 
   // Of the transaction
@@ -163,8 +168,8 @@ class RowWatch {
   LockPlan* plan_ = nullptr;
   TryLock try_lock_;
   RowCapture* capture_ = nullptr;
-  LockPlan images_plan_;                      // `plan_` points here while images are applied.
-  std::shared_ptr<const TableKeys> emptied_;  // A DELETE may empty this table without the hook.
+  LockPlan images_plan_;         // `plan_` points here while images are applied.
+  std::set<LockKey> generated_;  // Triggers have inserted these rows with AUTOINCREMENT.
   size_t changed_before_ = 0, requests_before_ = 0, ids_before_ = 0;
   std::vector<LockRequest> wholes_;  // These requests for tables and the database are made already.
   const char* last_name_ = nullptr;  // SQLite's pointer to a table's name is stable in a statement

@@ -7,6 +7,7 @@
 #include "common/base/byte_size.h"
 #include "common/base/text.h"
 #include "compute-node/sql/large_vacuum.h"
+#include "compute-node/sql/ordered_update.h"
 #include "compute-node/sql/schema_intent.h"
 #include "compute-node/sql/sql_error.h"
 #include "compute-node/sql/write_access.h"
@@ -20,6 +21,13 @@ constexpr absl::Duration kQuick = absl::Microseconds(50);
 
 bool IsOfMysql(const Attempt& attempt) {
   return attempt.source != nullptr && attempt.source->mysql.has_value();
+}
+
+bool BeginInOrder(RequestContext& context, Attempt& attempt, OrderedUpdate& ordered) {
+  if (attempt.source == nullptr) return true;
+  const bool was_in_transaction = context.connection().in_transaction();
+  const int rc = ordered.Begin(*attempt.source, attempt.recorded.rewritten, &attempt.rewritten);
+  return rc == SQLITE_OK || context.FailStatement(rc, was_in_transaction);
 }
 
 // The node's own DROP and ALTER are steps of a schema::Change, which knows what they mean.
@@ -103,6 +111,8 @@ Task<Attempt::Next> StatementRunner::RunOnce(Attempt& attempt, Shown shown, Inst
       co_return RunLargeVacuum(attempt, shown, asked) ? Next::kDone : Next::kFail;
     }
   }
+  OrderedUpdate ordered(&connection());
+  if (!BeginInOrder(context_, attempt, ordered)) co_return Next::kFail;
   sqlite3_stmt* const stmt = attempt.running().get();
   SessionFile& file = connection().file();
   const bool was_in_transaction = connection().in_transaction();
@@ -126,6 +136,7 @@ Task<Attempt::Next> StatementRunner::RunOnce(Attempt& attempt, Shown shown, Inst
   if (IsOfMysql(attempt)) connection().write_watch().End();
   NoteTime(attempt, rc, /*is_done=*/stepped && rc == SQLITE_OK, asked, begin);
   connection().NoteRun(kind);
+  ordered.End(rc == SQLITE_OK);
   attempt.has_changed = sqlite3_total_changes64(connection().db()) != changes_before;
   transaction.EndAttempt(attempt, stepped, rc);
   if (intent.has_value()) intent->End(stepped && rc == SQLITE_OK);
@@ -185,7 +196,7 @@ Task<bool> StatementRunner::StepToEnd(Attempt& attempt) {
 void StatementRunner::EndResult(Attempt& attempt) {
   sqlite3* const db = connection().db();
   reply_.results().EndStatement(attempt.running().get(),
-                                attempt.has_changed ? sqlite3_changes64(db) : 0,
+                                attempt.has_changed ? connection().writes().changes : 0,
                                 sqlite3_last_insert_rowid(db), connection().TakeWarning());
   if (IsOfMysql(attempt)) reply_.results().SetReport(connection().write_watch().Report());
 }

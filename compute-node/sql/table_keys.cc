@@ -127,19 +127,4 @@ TableKeys::TableKeys(std::string folded_name, TableDescription table, TableLinks
   PlanImages(this);
 }
 
-bool TableKeys::IsUniqueBy(std::span<const std::string> columns) const {
-  const auto is_given = [&](int column) {
-    return column >= 0 &&
-           std::ranges::count(columns, FoldName(description.columns[column].name)) > 0;
-  };
-  const auto is_fixed = [&](const IndexDescription::Part& part) {
-    return is_given(part.column) && description.columns[part.column].collation == part.collation;
-  };
-  return is_given(description.rowid_column) ||
-         std::ranges::any_of(description.indexes, [&](const IndexDescription& index) {
-           return index.is_unique && !index.is_partial &&
-                  std::ranges::all_of(index.parts, is_fixed);
-         });
-}
-
 }  // namespace sextant::sql

@@ -8,7 +8,6 @@
 
 #include <cstdint>
 #include <optional>
-#include <span>
 #include <string>
 #include <vector>
 
@@ -41,8 +40,6 @@ struct TableKeys {
   TableKeys(std::string folded_name, TableDescription table, TableLinks table_links);
 
   bool has_hidden_rowid() const { return description.has_rowid && description.rowid_column < 0; }
-  // Whether at most one row can have given values in these columns.
-  bool IsUniqueBy(std::span<const std::string> columns) const;
 
   std::string name;
   TableDescription description;

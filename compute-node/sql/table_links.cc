@@ -24,8 +24,6 @@ void FollowTriggers(const std::multimap<std::string, std::string>& triggers,
   if (!seen->insert(table).second) return;
   for (auto [trigger, end] = triggers.equal_range(table); trigger != end; ++trigger) {
     const std::string& sql = trigger->second;
-    for (const std::string& word : AllNames(sql))
-      links->triggers_read |= word == "from" || word == "where";
     for (const std::string& name : TableReferences(sql)) {
       if (InsertsInto(sql, name)) links->filled_by_triggers.insert(name);
       FollowTriggers(triggers, name, seen, links);
@@ -60,9 +58,10 @@ int ReadTableLinks(sqlite3* db, const std::string& folded_name, TableLinks* link
     links->foreign_keys.back().from.push_back(key.TextAt(kFrom));
     if (!key.TextAt(kTo).empty()) links->foreign_keys.back().to.push_back(key.TextAt(kTo));
   }
-  for (const TableLinks::ForeignKey& link : links->foreign_keys) {
+  for (TableLinks::ForeignKey& link : links->foreign_keys) {
     SqliteQuery parent(db, kParentDefinition, {link.parent});
-    if (parent.Next()) links->definition += parent.TextAt(0);
+    link.has_parent = parent.Next();
+    if (link.has_parent) links->definition += parent.TextAt(0);
     if (parent.code() != SQLITE_OK) return parent.code();
   }
   return key.code();

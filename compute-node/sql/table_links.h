@@ -14,12 +14,12 @@ struct TableLinks {
   struct ForeignKey {
     std::string parent;
     std::vector<std::string> from, to;  // `to` is empty if it means the parent's primary key
+    bool has_parent = false;            // A dump may create the parent's table later.
   };
   std::vector<ForeignKey> foreign_keys;
   bool has_children = false;
   bool has_triggers = false;
-  // These two include the triggers that the table's triggers can fire.
-  bool triggers_read = false;
+  // This includes the triggers that the table's triggers can fire.
   std::set<std::string> filled_by_triggers;
   // The SQL of the table, of its triggers, and of its children and parents. It leaves the indexes
   // out, and changes when a parent is rebuilt.

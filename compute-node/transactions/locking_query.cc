@@ -73,51 +73,7 @@ void Read(const Token& token, Lexer* lexer, std::vector<Nesting>* open) {
   }
 }
 
-// [table.]column = value, as a whole condition.
-std::optional<std::string> FixedColumn(Lexer lexer) {
-  Token column = lexer.Next();
-  if (lexer.Take(".")) column = lexer.Next();
-  if ((column.kind != Token::kWord && column.kind != Token::kQuotedName) || !lexer.Take("="))
-    return std::nullopt;
-  const Token::Kind value = lexer.Next().kind;
-  const Token next = lexer.Next();
-  const bool is_value = value == Token::kParameter || value == Token::kNumber ||
-                        value == Token::kString || value == Token::kBlob;
-  const bool ends =
-      next.kind == Token::kEnd || next.IsAnyOf({"AND", "ORDER", "LIMIT", "RETURNING", ";"});
-  return is_value && ends ? std::optional(column.FoldedName()) : std::nullopt;
-}
-
 }  // namespace
-
-std::optional<std::vector<std::string>> FindFixedColumns(std::string_view sql) {
-  Lexer lexer(sql);
-  const Token verb = lexer.Next();
-  std::vector<std::string> columns;
-  bool may_have_from = verb.IsAnyOf({"SELECT", "DELETE"});
-  bool is_in_where = false, is_conjunction = true;
-  int depth = 0;
-  for (Token token = lexer.Next(); token.kind != Token::kEnd; token = lexer.Next()) {
-    if (token.Is("(")) ++depth;
-    if (token.Is(")")) --depth;
-    if (token.kind != Token::kWord) continue;
-    if (token.IsAnyOf({"SELECT", "JOIN", "IGNORE", "NOTHING"}) ||
-        (token.Is("FROM") && !std::exchange(may_have_from, false)) ||
-        (token.Is("IN") && !lexer.Peek().Is("(")) ||
-        (token.Is("WHERE") && verb.IsAnyOf({"INSERT", "REPLACE"}))) {
-      return std::nullopt;
-    }
-    if (depth > 0) continue;
-    is_in_where = token.Is("WHERE") ||
-                  (is_in_where && !token.IsAnyOf({"GROUP", "HAVING", "ORDER", "RETURNING"}));
-    if (!is_in_where) continue;
-    is_conjunction &= !token.IsAnyOf({"OR", "BETWEEN", "CASE"});
-    if (!token.IsAnyOf({"WHERE", "AND"})) continue;
-    if (std::optional<std::string> column = FixedColumn(lexer))
-      columns.push_back(*std::move(column));
-  }
-  return is_conjunction ? columns : std::vector<std::string>();
-}
 
 std::vector<LockedQuery> FindLockedQueries(std::string_view sql,
                                            std::span<const LockingClause> clauses) {

@@ -8,7 +8,6 @@
 #pragma once
 
 #include <cstddef>
-#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -40,10 +39,5 @@ struct LockedQuery {
 std::vector<LockedQuery> FindLockedQueries(std::string_view sql,
                                            std::span<const LockingClause> clauses);
 std::string WithLockCalls(std::string_view sql, std::span<const LockedQuery> queries);
-
-// Returns the columns that the WHERE requires to equal one value each, in lower case. Returns
-// nullopt if the statement reads several tables, has a subquery, or is an INSERT that can skip
-// rows.
-std::optional<std::vector<std::string>> FindFixedColumns(std::string_view sql);
 
 }  // namespace sextant::sql

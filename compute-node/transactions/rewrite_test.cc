@@ -1,7 +1,6 @@
 // Tests of the statements that are derived from a client's.
 #include <gtest/gtest.h>
 
-#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "compute-node/transactions/insert_rewrite.h"
 #include "compute-node/transactions/locking_query.h"
@@ -79,26 +78,6 @@ TEST(LockingQuery, AddsTheCallAsTheLastCondition) {
        "SELECT 1 FROM a UNION SELECT 2 FROM b WHERE 1 AND (L(0,b))"},
       {"SELECT 1 FOR UPDATE", "SELECT 1"}};
   for (const auto& [sql, expected] : cases) EXPECT_EQ(WithLocks(sql), expected);
-}
-
-TEST(FindFixedColumns, FindsOnlyWholeEqualitiesOfAConjunction) {
-  const std::pair<std::string, std::string> cases[] = {
-      {"UPDATE t SET a = 1 WHERE t.`K` = ? AND (b = 1 OR c = 2) AND d = 'x' LIMIT 1", "k,d"},
-      {"SELECT a FROM t WHERE k = 1 + b AND l = m AND NOT n = 1 AND o = 1 COLLATE NOCASE", ""},
-      {"DELETE FROM t WHERE k = 1 AND a OR b", ""},
-      {"DELETE FROM t WHERE a BETWEEN 0 AND k = 1", ""},
-      {"DELETE FROM t WHERE CASE WHEN a AND k = 1 AND b THEN 0 ELSE 1 END", ""},
-      {"SELECT a FROM t WHERE b GROUP BY c HAVING d AND k = 1", ""},
-      {"INSERT INTO t VALUES(1) ON CONFLICT DO UPDATE SET a = 1", ""},
-      {"INSERT INTO t VALUES(1) ON CONFLICT DO UPDATE SET a = 1 WHERE b = 1", "no"},
-      {"INSERT OR IGNORE INTO t VALUES(1)", "no"},
-      {"UPDATE t SET a = (SELECT 1 FROM u) WHERE k = 1", "no"},
-      {"UPDATE t SET a = b FROM u WHERE k = 1", "no"},
-      {"DELETE FROM t WHERE k = 1 AND a IN u", "no"}};
-  for (const auto& [sql, expected] : cases) {
-    const auto columns = FindFixedColumns(sql);
-    EXPECT_EQ(columns.has_value() ? absl::StrJoin(*columns, ",") : "no", expected) << sql;
-  }
 }
 
 TEST(TakeLockingClauses, TakesOnlyWholeClauses) {

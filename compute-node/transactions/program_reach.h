@@ -1,0 +1,21 @@
+// Tells from SQLite's compiled program whether a statement reads rows that it does not lock. Core.
+#pragma once
+
+#include <span>
+#include <string>
+
+namespace sextant::sql {
+
+// An instruction is a row of EXPLAIN. In those that move a cursor, `p1` is the cursor, and `p2` is
+// the address of a jump.
+struct Instruction {
+  std::string opcode;
+  int p1 = 0, p2 = 0, p3 = 0;
+};
+
+// Whether a write or a locking query is by key: it inserts given values or looks up one row by a
+// unique key, and otherwise reads only the parents of its rows and the rows that it replaces. If
+// such a statement succeeds and finds its row, it has locked all that it has read.
+bool IsProgramByKey(std::span<const Instruction> program, bool is_insert);
+
+}  // namespace sextant::sql
