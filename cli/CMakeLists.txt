@@ -25,7 +25,7 @@ sextant_binary(sextant RPC
           command/database_command.cc command/upgrade_command.cc command/usage_error.cc command/user_command.cc command/user_table.cc
           command/user_transaction.cc command/shard_login.cc
           command/session_command.cc command/volume_command.cc command/volume_file_command.cc
-          command/volume_repair_command.cc command/accept_loss.cc command/changes_command.cc
+          command/volume_repair_command.cc command/accept_loss.cc command/changes_command.cc command/dormant_settings.cc
           command/database_verbs.cc command/database_views.cc command/named_databases.cc
           command/shard_access.cc command/shard_archive.cc command/shard_command.cc
           command/import_file.cc

@@ -251,7 +251,8 @@ absl::Duration Agent::Renew() {
     host_ = *found;
   }
   const uint32_t authorities = certifier_.authorities();
-  const bool had_token = HolderOfFile(setup_.tls.cert).kind == auth::Holder::Kind::kToken;
+  const auth::Holder before = HolderOfFile(setup_.tls.cert);
+  const bool had_token = before.kind == auth::Holder::Kind::kToken;
   const absl::StatusOr<bool> has_renewed = RenewIfDue();
   if (had_token && has_renewed.value_or(false)) {
     End(absl::OkStatus(), Ending::kNewCredentials);
@@ -269,15 +270,18 @@ absl::Duration Agent::Renew() {
   is_renewal_due_ = !outcome.ok();
   unrenewed_ = absl::IsNotFound(outcome) ? absl::OkStatus()
                                          : ErrorAbout("cannot renew its certificate", outcome);
-  if (outcome.ok()) return absl::Seconds(5);
+  // `cluster init` waits until the certificate has the id of the new cluster.
+  if (outcome.ok()) return absl::Seconds(authorities != 0 && before.cluster.empty() ? 1 : 5);
   return absl::Milliseconds(absl::IsNotFound(outcome) ? 200 : 500);
 }
 
 // Returns whether there is a new certificate. NOT_FOUND: the cluster is still being set up.
 absl::StatusOr<bool> Agent::RenewIfDue() {
-  const bool is_due = certifier_.IsDue(host());
+  bool is_due = certifier_.IsDue(host());
   const FleetState state = exchanger_.State();
   const MachineReport& own = *FindNamed(state.machines(), state.sender());
+  // The report may be older than the last renewal.
+  is_due |= AwaitsClusterId(state, own) && HolderOfFile(setup_.tls.cert).cluster.empty();
   const bool may_be_signed = state.stamp().version() > 0 || !SignersOf(state).empty();
   if (!may_be_signed || (own.start() == 0 && state.machines_size() > 1) ||
       !CheckMayJoin(state.catalog(), own).ok()) {

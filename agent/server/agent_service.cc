@@ -5,6 +5,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "agent/core/access.h"
 #include "agent/server/agent.h"
 #include "common/base/database.h"
 #include "common/base/status.h"
@@ -49,9 +50,13 @@ grpc::Status AgentService::Exchange(grpc::ServerContext* context, const FleetSta
     return exchanger_.Answer(*heard);
   });
   // An agent ends when its own cluster refuses it, which another cluster must not bring about.
-  if (absl::IsUnauthenticated(state.status()) && heard->stamp().cluster() != 0 &&
-      heard->stamp().cluster() != exchanger_.State().stamp().cluster()) {
-    state = absl::FailedPreconditionError("the clusters differ");
+  if (absl::IsUnauthenticated(state.status())) {
+    const std::string theirs = heard->stamp().cluster() != 0
+                                   ? ClusterIdOf(heard->stamp().cluster())
+                                   : rpc::HolderOfCaller(*context).cluster;
+    if (!theirs.empty() && theirs != ClusterIdOf(exchanger_.State().stamp().cluster())) {
+      state = absl::FailedPreconditionError("the clusters differ");
+    }
   }
   return ReplyWith(std::move(state), answer);
 }
@@ -85,7 +90,9 @@ grpc::Status AgentService::SetRunning(grpc::ServerContext* context,
 
 grpc::Status AgentService::Sign(grpc::ServerContext* context, const v1::SignRequest* request,
                                 v1::SignResponse* response) {
-  const auto sign = [&] { return certifier_.Sign(rpc::HolderOfCaller(*context), *request); };
+  const auto sign = [&] {
+    return certifier_.Sign(exchanger_.State().stamp(), rpc::HolderOfCaller(*context), *request);
+  };
   return ReplyWith(UnlessRevoked(*context, sign), response);
 }
 

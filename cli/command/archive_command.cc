@@ -118,6 +118,34 @@ void WarnOfIncompleteArchive(const std::string& name, const v1::ArchiveProgress&
             << (archive.trouble().empty() ? "" : " (" + archive.trouble() + ")") << "\n";
 }
 
+v1::ArchiveProgress AwaitLastCommit(const GlobalOptions& options, const v1::ComputeStatus& writer,
+                                    const ArchiveSetting& setting) {
+  return AwaitArchive(options, writer.archive(), [&](const auto& archive) {
+    return IsAbout(archive, setting) &&
+           (archive.lsn() >= writer.vdl() || !archive.trouble().empty());
+  });
+}
+
+absl::Status TryToFinishArchive(const GlobalOptions& options, const std::string& name) {
+  ASSIGN_OR_RETURN(const WriterAnswer writer, AskWriterOfVolume(options));
+  const v1::ComputeStatus& status = writer.status;
+  if (!rpc::HasOpenVolume(status)) return absl::UnavailableError("it has no writer");
+  // A branch can have an archive only after its copy.
+  const v1::BranchProgress::State copy = status.branch().state();
+  if (copy == v1::BranchProgress::COPYING || copy == v1::BranchProgress::LOST) return {};
+  const VolumeId volume(status.volume());
+  ASSIGN_OR_RETURN(const std::optional<ArchiveSetting> setting,
+                   backup::ReadSetting(writer.address, volume, status.page_bytes()));
+  if (!setting || setting->is_suspended) return absl::OkStatus();
+  const v1::ArchiveProgress last = AwaitLastCommit(options, status, *setting);
+  // Clients may have committed during the wait.
+  const uint64_t vdl = std::max(status.vdl(), AskWriter(options).value_or(writer).status.vdl());
+  if (last.lsn() < vdl) WarnOfIncompleteArchive("the archive of " + name, last, vdl);
+  std::cerr << "the archive of " << name << " stays in " << setting->to << ", in the folder "
+            << FormatVolumeId(volume) << "\n";
+  return absl::OkStatus();
+}
+
 absl::Status AboutShard(size_t number, size_t shards, const absl::Status& status) {
   return shards == 1 ? status : ErrorAbout(Text("shard ", number), status);
 }
@@ -156,9 +184,7 @@ absl::StatusOr<StoppedArchive> StopOnVolume(const GlobalOptions& options, const 
   const uint64_t vdl = writer.status.vdl();
   v1::ArchiveProgress last;
   if (setting && !setting->is_suspended) {
-    last = AwaitArchive(options, writer.status.archive(), [&](const auto& archive) {
-      return IsAbout(archive, *setting) && (archive.lsn() >= vdl || !archive.trouble().empty());
-    });
+    last = AwaitLastCommit(options, writer.status, *setting);
   }
   RETURN_IF_ERROR(backup::WriteSetting(writer.address, volume, page_bytes, std::nullopt));
   AwaitArchive(options, setting ? writer.status.archive() : v1::ArchiveProgress(),
@@ -245,6 +271,13 @@ absl::StatusOr<StoppedArchive> UnsetArchive(const GlobalOptions& options, const 
   }
   stopped.shards = shards.size();
   return stopped;
+}
+
+void FinishArchive(const absl::StatusOr<GlobalOptions>& options, const std::string& name) {
+  const absl::Status known = options.ok() ? TryToFinishArchive(*options, name) : options.status();
+  if (known.ok()) return;
+  std::cerr << "warning: if " << name << " has an archive, that may lack the last commits ("
+            << View(known.message()) << ")\n";
 }
 
 absl::Status StopArchive(const GlobalOptions& options) {

@@ -38,6 +38,10 @@ absl::StatusOr<std::vector<GlobalOptions>> SetArchive(const GlobalOptions& optio
                                                       const backup::ArchiveSetting& setting,
                                                       bool takes_over);
 
+// Precedes the deletion of the database `name`. Waits until its archive has the last commit, and
+// warns if it has not, or if that is unknown.
+void FinishArchive(const absl::StatusOr<GlobalOptions>& options, const std::string& name);
+
 struct StoppedArchive {
   std::string to;  // empty: the volume was not archived
   uint64_t lsn = 0;

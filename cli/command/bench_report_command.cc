@@ -7,14 +7,13 @@
 #include <nlohmann/json.hpp>
 #include <thread>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "bench/generators/quorum_report.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
 #include "cli/command/scratch_volume.h"
+#include "cli/command/shell_word.h"
 #include "cli/command/terminal.h"
 #include "cli/log/interruption.h"
 #include "common/base/status.h"
@@ -44,13 +43,6 @@ struct ReportFlags {
   std::vector<std::string> zone_latencies;
   std::string compare, to;
 };
-
-std::string ShellWord(const std::string& word) {
-  const bool is_plain = std::ranges::all_of(word, [](char c) {
-    return absl::ascii_isalnum(c) || std::string_view("_-=./:,").find(c) != std::string_view::npos;
-  });
-  return is_plain ? word : Text("'", absl::StrReplaceAll(word, {{"'", "'\\''"}}), "'");
-}
 
 // The variables that configure the servers of a temporary cluster, as a shell would set them.
 std::vector<std::string> ServerVariables() {

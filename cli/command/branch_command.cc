@@ -8,8 +8,12 @@
 #include "absl/time/clock.h"
 #include "agent/client/agent_calls.h"
 #include "agent/client/remote_cluster.h"
+#include "backup/files/page_loader.h"
+#include "backup/files/write_setting.h"
 #include "cli/command/branches.h"
 #include "cli/command/cluster.h"
+#include "cli/command/copy_steps.h"
+#include "cli/command/dormant_settings.h"
 #include "cli/command/remote.h"
 #include "cli/command/shard_access.h"
 #include "cli/command/shell_word.h"
@@ -97,6 +101,18 @@ absl::Status CheckMayBranch(const GlobalOptions& parent, const std::string& name
       "a database with shards cannot have branches: copy it with `sextant volume export`");
 }
 
+// Without these flags, `backup restore` may take another database or another cluster.
+std::string RestoreFlagsOf(const GlobalOptions& parent, VolumeId volume) {
+  std::string flags =
+      Text(" --volume ", FormatVolumeId(volume), " --dir ", ShellWord(OfWholeCluster(parent).dir));
+  const absl::StatusOr<WriterAnswer> writer = AskWriter(parent);
+  if (!writer.ok()) return flags;
+  const auto setting = backup::ReadSetting(writer->address, volume, writer->status.page_bytes())
+                           .value_or(std::nullopt);
+  if (!setting.has_value() || setting->key_file.empty()) return flags;
+  return Text(flags, " --key-file ", ShellWord(setting->key_file));
+}
+
 // The point stays readable at the parent until the result is destroyed.
 absl::StatusOr<std::unique_ptr<client::ReadPoint>> HoldPoint(const GlobalOptions& parent,
                                                              const v1::ComputeStatus& writer,
@@ -117,9 +133,9 @@ absl::StatusOr<std::unique_ptr<client::ReadPoint>> HoldPoint(const GlobalOptions
   return absl::OutOfRangeError(
       Text(point.status().message(), ". An archive reaches earlier points",
            archive.empty() ? ", if the database had one then" : "",
-           ": `sextant backup restore --from ", archive.empty() ? "TARGET" : archive, " --as-of ",
-           moment.time.has_value() ? UtcText(*moment.time, 6) : Text(flags.as_of.lsn), " --into ",
-           flags.name, "`"));
+           ": `sextant backup restore --from ", archive.empty() ? "TARGET" : ShellWord(archive),
+           " --as-of ", moment.time.has_value() ? UtcText(*moment.time, 6) : Text(flags.as_of.lsn),
+           " --into ", flags.name, RestoreFlagsOf(parent, VolumeId(writer.volume())), "`"));
 }
 
 // It names the folder, because another cluster may have a database of that name.
@@ -188,6 +204,7 @@ absl::Status CreateBranch(GlobalOptions parent, const BranchFlags& flags) {
   if (cluster->VolumeOf(flags.name).has_value()) return NameIsTaken(parent, flags.name);
   ASSIGN_OR_RETURN(WriterAnswer writer, AskWriterOfVolume(parent));
   ASSIGN_OR_RETURN(auto point, HoldPoint(parent, writer.status, flags));
+  RETURN_IF_ERROR(backup::CheckIsComplete({writer.address}, Lsn(point->lsn())));
   // The branch needs all groups that the parent has at the point, which may be later than that.
   ASSIGN_OR_RETURN(writer, AskWriterOfVolume(parent));
   const v1::ComputeStatus& facts = writer.status;
@@ -208,12 +225,14 @@ absl::Status CreateBranch(GlobalOptions parent, const BranchFlags& flags) {
     return status;
   }
   const auto create = [&]() -> absl::Status {
+    RETURN_IF_ERROR(copy_begun.Hit());
     RETURN_IF_ERROR(cluster->Create({.name = flags.name,
                                      .readers = flags.readers,
                                      .page_bytes = facts.page_bytes(),
                                      .protection_groups = facts.pg_count(),
                                      .branch = branch},
                                     deadline));
+    RETURN_IF_ERROR(copy_created.Hit());
     return AwaitHold(parent, hold, deadline);
   };
   status = create();
@@ -222,7 +241,11 @@ absl::Status CreateBranch(GlobalOptions parent, const BranchFlags& flags) {
     std::cerr << flags.name << " expires, so the cluster's archive leaves it out\n";
   }
   point = nullptr;
+  ASSIGN_OR_RETURN(GlobalOptions copy, cluster->OptionsOf(flags.name));
+  copy.login_file = parent.login_file;
+  copy.locked = nullptr;
   cluster = nullptr;
+  TellDormantSettings(copy, /*had_backups=*/!facts.archive().to().empty());
   return PrintBranches(parent, flags.name);
 }
 

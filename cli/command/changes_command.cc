@@ -141,7 +141,7 @@ absl::Status TellArchived(ArchiveFlags flags, uint64_t volume, client::ChangeTel
 
 absl::Status PrintChanges(const GlobalOptions& options, ChangesFlags flags, LinePrinter& printer) {
   RETURN_IF_ERROR(CheckMode(options, "log"));
-  ASSIGN_OR_RETURN(const std::vector<std::string> endpoints, ComputeEndpoints(options));
+  ASSIGN_OR_RETURN(const std::vector<std::string> endpoints, EndpointsToFollow(options));
   // The stream itself waits for a writer that is away.
   const absl::Status writer = AskWriterOfVolume(options).status();
   if (absl::IsUnimplemented(writer)) {

@@ -35,6 +35,7 @@ class ClusterRestore {
 
   // What the new cluster is to be set up with.
   fleet::NewDatabase main() const;
+  uint64_t original() const { return archived_.stamp().cluster(); }
   // `timeout`: for each database to serve. FAILED_PRECONDITION: the cluster is not new.
   absl::Status Run(const GlobalOptions& options, absl::Duration timeout) const;
 

@@ -155,7 +155,7 @@ int RunFaults(const GlobalOptions& /*options*/, const FaultFlags& flags) {
 }
 
 int RunLoadOnly(const GlobalOptions& options, const FaultFlags& flags) {
-  const absl::StatusOr<std::vector<std::string>> endpoints = ComputeEndpoints(options);
+  const absl::StatusOr<std::vector<std::string>> endpoints = EndpointsToFollow(options);
   if (!endpoints.ok()) return Conclude(endpoints.status());
   CatchInterruptions();
   const int exit_code =

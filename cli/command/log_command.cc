@@ -203,7 +203,7 @@ LogVerb WithLogExitCode(absl::Status (*verb)(const LogCall&)) {
 
 int RunLogVerb(const LogVerb& verb, const GlobalOptions& options, const LogFlags& flags) {
   if (const absl::Status mode = CheckMode(options, "log"); !mode.ok()) return Conclude(mode);
-  const absl::StatusOr<std::vector<std::string>> endpoints = ComputeEndpoints(options);
+  const absl::StatusOr<std::vector<std::string>> endpoints = EndpointsToFollow(options);
   if (!endpoints.ok()) return Conclude(endpoints.status());
   client::RecordLogs logs(*endpoints, {.preference = PreferenceOf(flags.reads_from),
                                        .patience = absl::Milliseconds(flags.patience_ms)});

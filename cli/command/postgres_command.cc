@@ -298,7 +298,8 @@ void AddPostgresCommands(args::Command* app, Cli* cli) {
       "connection", flags->connection,
       "Connection string or URI of the standby. The PG* variables supply the defaults.");
   rpc::AddNumber(promote, "--timeout-ms", &flags->timeout_ms,
-                 "Gives up when the replay has made no progress for so long.",
+                 "Gives up when the replay or a query has made no progress for so long. A query "
+                 "gets at least 10 seconds.",
                  args::Range(1, 86'400'000));
   add("status", "Shows the timeline, the base backups and the restorable times.", ShowPostgres);
   add("delete", "Deletes the WAL and the base backups of a server.", DeletePostgres)

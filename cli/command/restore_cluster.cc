@@ -14,6 +14,7 @@
 #include "cli/command/cluster_start.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/copy_steps.h"
+#include "cli/command/dormant_settings.h"
 #include "cli/command/downgrade_check.h"
 #include "cli/command/import_file.h"
 #include "cli/command/locked_cluster.h"
@@ -229,6 +230,7 @@ absl::StatusOr<WrittenDatabase> RestoreCluster(const NewCluster& wanted,
   RETURN_IF_ERROR(ImportRestored(scratch, database,
                                  {.dir = cluster.dir(), .endpoints = nodes, .locked = &cluster},
                                  cluster.state().writer().listen, nodes));
+  TellDormantSettings({.dir = cluster.dir()}, /*had_backups=*/true);
   return written;
 }
 
@@ -264,6 +266,7 @@ absl::StatusOr<WrittenDatabase> RestoreInto(const GlobalOptions& options, const 
   RETURN_IF_ERROR(copy_created.Hit());
   RETURN_IF_ERROR(ImportRestored(scratch, database, target, writer.address, nodes, record));
   if (is_new) RETURN_IF_ERROR(cluster->Reveal(name, absl::Now() + timeout));
+  TellDormantSettings(target, /*had_backups=*/true);
   return written;
 }
 

@@ -70,6 +70,7 @@ class SetUp {
     RETURN_IF_ERROR(FoundWith(restore.main()).status());
     RETURN_IF_ERROR(AwaitMachines());
     RETURN_IF_ERROR(restore.Run(options_, timeout));
+    NoteUse(restore.original());  // an earlier release has left no note of it
     return PrintSetUp("is restored");
   }
 

@@ -14,6 +14,7 @@
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
 #include "cli/command/copy_steps.h"
+#include "cli/command/dormant_settings.h"
 #include "cli/command/downgrade_check.h"
 #include "cli/command/import_file.h"
 #include "cli/command/shard_access.h"
@@ -151,6 +152,7 @@ absl::Status Import(const GlobalOptions& options, const FileFlags& flags) {
                    ImportAnyFile(options, writer.address, flags.file, volume.page_bytes));
   RETURN_IF_ERROR(copy_filled.Hit());
   AwaitImportedUsers(writer.address);
+  TellDormantSettings(options, /*had_backups=*/false);
   return PrintCopied(options, imported, flags.file, "imported", absl::Now() - start);
 }
 

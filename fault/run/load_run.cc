@@ -7,10 +7,12 @@
 #include "absl/strings/str_join.h"
 #include "client/admin/discovery.h"
 #include "client/admin/member_health.h"
+#include "client/admin/resolve.h"
 #include "client/admin/status_client.h"
 #include "client/session.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/rpc/database_address.h"
 #include "common/rpc/status_wire.h"
 #include "common/run/clock.h"
 #include "common/run/poll.h"
@@ -59,7 +61,10 @@ std::string WhatCopiesLack(v1::ComputeStatus writer, const v1::ComputeStatus& go
 class LoadRun {
  public:
   LoadRun(const std::vector<std::string>& endpoints, const RunOptions& options)
-      : endpoints_(endpoints), options_(options), outages_(options.expected_outage) {}
+      : database_addresses_(rpc::DatabaseAddressesIn(endpoints)),
+        endpoints_(rpc::NodeAddressesIn(endpoints)),
+        options_(options),
+        outages_(options.expected_outage) {}
 
   absl::Status AwaitCopies(absl::Duration timeout) {
     std::optional<v1::ComputeStatus> goal;
@@ -160,6 +165,7 @@ class LoadRun {
          poll.Next() && !options_.is_interrupted();) {
       const bool had_lost_quorum = outages_.has_lost_quorum();
       PollWriter();
+      if (!writer_ || !rpc::CanCommit(*writer_).ok()) ResolveName();
       if (!had_lost_quorum && outages_.has_lost_quorum()) options_.say("there is no write quorum");
       if (is_done()) return true;
     }
@@ -179,6 +185,16 @@ class LoadRun {
     if (!moved.empty() && std::ranges::count(endpoints_, moved) == 0) endpoints_.push_back(moved);
   }
 
+  void ResolveName() {
+    const auto nodes = admin::ResolveEndpoints(database_addresses_);
+    if (!nodes.ok()) return;
+    const std::lock_guard lock(endpoints_mutex_);
+    for (const std::string& node : *nodes) {
+      if (std::ranges::count(endpoints_, node) == 0) endpoints_.push_back(node);
+    }
+  }
+
+  const std::vector<std::string> database_addresses_;
   mutable std::mutex endpoints_mutex_;  // The polling thread alone writes, so it reads without it.
   std::vector<std::string> endpoints_;
   const RunOptions& options_;
@@ -191,6 +207,9 @@ class LoadRun {
 
 absl::StatusOr<RunResult> RunLoad(const std::vector<std::string>& endpoints,
                                   const RunOptions& options) {
+  if (rpc::NodeAddressesIn(endpoints).empty()) {
+    return absl::UnavailableError("no machine of --endpoints names a compute node");
+  }
   const OwnTables tables;
   RETURN_IF_ERROR(CheckLoginMayWrite(endpoints, tables));
   RunResult result{

@@ -125,6 +125,10 @@ class Databases(AgentsTest):
         as_app = ("--user", "app", "--password=" + login.split(":")[1], "--ssl-ca", str(self.root / "tls/ca.pem"),
                   "--ssl-verify-server-cert")
         self.until(lambda: mariadb(f"{self.host('m2')}:3306", COUNT, *as_app, database="shop").stdout, "1\n")
+        at_machine = ("--tls-ca", str(self.root / "tls/ca.pem"), "--endpoints")
+        resolver = f"{self.host('m2')}:7002"
+        self.assertEqual(self.sql(COUNT, *at_machine, f"{resolver}/shop", SEXTANT_LOGIN=login), "1")
+        self.assertIn("has no database shoe", self.refusal("sql", "-e", COUNT, *at_machine, f"{resolver}/shoe"))
 
         self.sextant("database", "scale", "shop", "--readers", "2")
         self.until(lambda: self.serving("shop"), ["m1", "m2", "m3"])

@@ -138,6 +138,12 @@ class Local(ClusterTest):
         self.sextant(*shlex.split(taken.split("`")[1])[1:], **admin)
         self.until_in("frees a dropped database database=trial", (self.folder / "logs/edge.log").read_text)
 
+    def run_advice(self, done):
+        self.assertEqual(done.returncode, 0, done.stderr)
+        command = done.stderr.split("To resume it, run `")[1].split("`")[0]
+        resumed = attempt("sh", "-c", f"{BIN}/{command}", SEXTANT_DATABASE="main")
+        self.assertEqual(resumed.returncode, 0, resumed.stderr)
+
     def test_the_copy_is_no_row_change(self):
         self.sextant("cluster", "up", "--readers", "0")
         self.sql(FILL)
@@ -146,6 +152,15 @@ class Local(ClusterTest):
         self.until(self.states, {"trial": "copied"})
         self.assertEqual(self.changes("trial", "--from", "0"), ["update"])
         self.assertIn("in the future", self.refusal("branch", "create", "later", "--as-of", "2999-01-01T00:00:00Z"))
+        position = json.loads(self.sextant("changes", "--no-follow").splitlines()[-1])["position"]
+        self.assertIn("is of volume", self.refusal("changes", "--database", "trial", "--no-follow", "--from", position))
+
+        self.sextant("consumer", "add", "ann's replica", "--max-size", "3MiB")
+        created = self.attempt("branch", "create", "second")
+        self.assertEqual(self.json("consumer", "list", "--database", "second")["consumers"], [])
+        self.run_advice(created)
+        for database in ("main", "second"):
+            self.assertRegex(self.sextant("consumer", "list", "--database", database), "ann's replica .* 3MiB")
 
     def test_a_raw_branch_has_the_pages_and_the_logs(self):
         self.sextant("cluster", "up", "--readers", "0", "--engine", "raw")
@@ -173,6 +188,13 @@ class Local(ClusterTest):
         self.assertEqual([engine(name, "get", "colour") for name in ("main", "trial")], ["blue", "red"])
         self.assertEqual(self.sextant("log", "read", "orders", "--database", "trial"), "one\ntwo\n" * 2)
         self.assertEqual(self.sextant("log", "read", "orders"), "one\ntwo\n")
+
+        limits = self.json("log", "retention", "orders", "--max-age", "90m", "--max-size", "2MiB", "--past-cursors")
+        self.sextant("backup", "run", "--to", str(self.root / "full"))
+        restored = self.attempt("backup", "restore", "--from", str(self.root / "full"), "--into", "old")
+        self.assertIn("(dormant)", self.sextant("log", "list", "--database", "old"))
+        self.run_advice(restored)
+        self.assertEqual(self.json("log", "list", "orders", "--database", "old"), limits)
 
 
 class UnderAgents(AgentsTest):
