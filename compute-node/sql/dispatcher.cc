@@ -8,6 +8,7 @@
 
 #include "common/base/text.h"
 #include "compute-node/sql/definition_run.h"
+#include "compute-node/sql/table_references.h"
 #include "sql/request/outline.h"
 
 namespace sextant::sql {
@@ -24,6 +25,16 @@ auto TakeWhole(const Statement& statement, Verb verb, Take take) {
   std::string_view text = statement.sql;
   auto found = statement.kind.verb == verb ? take(&text) : std::nullopt;
   return IsBlankSql(text) ? found : std::nullopt;
+}
+
+// An incomplete volume must not pass for an empty database. Counting its objects stays possible,
+// because nodes and commands of every release look for users, settings and shards in that way.
+int CheckMayReadTables(VolumeFile* file, std::string_view sql) {
+  if (file == nullptr || file->has_database() ||
+      sql.starts_with("SELECT count(*) FROM main.sqlite_schema") || TableReferences(sql).empty()) {
+    return SQLITE_OK;
+  }
+  return file->CheckIsComplete();
 }
 
 // What does not prepare may depend on an earlier statement, which is a write then.
@@ -90,7 +101,8 @@ Task<bool> Dispatcher::RunInSqlite(const Statement& statement) {
     if (!may_run) co_return false;
   }
   PreparedStatement prepared;
-  const int rc = connection().statements().Prepare(statement, &prepared);
+  int rc = CheckMayReadTables(connection().volume_file(), statement.sql);
+  if (rc == SQLITE_OK) rc = connection().statements().Prepare(statement, &prepared);
   if (rc == SQLITE_MISUSE) {
     co_return context_.Check(absl::InvalidArgumentError(
         "more than one statement in a text: send them one by one, or set script"));

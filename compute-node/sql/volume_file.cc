@@ -8,6 +8,7 @@
 #include <cstring>
 #include <utility>
 
+#include "backup/files/foreign_page_finder.h"
 #include "common/base/check.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -200,6 +201,25 @@ uint32_t VolumeFile::schema_version() const {
 
 bool VolumeFile::is_raw() const {
   return page_one_ != nullptr && raw::IsRawHeader(page_one_->bytes);
+}
+
+bool VolumeFile::has_database() const {
+  return page_one_ != nullptr && IsSqliteDatabase(page_one_->bytes);
+}
+
+int VolumeFile::CheckIsComplete() {
+  const bool was_locked = lock_level_ != SQLITE_LOCK_NONE;
+  if (const int rc = Lock(SQLITE_LOCK_SHARED); rc != SQLITE_OK) return rc;
+  const auto check = [this]() -> absl::Status {
+    RETURN_IF_ERROR(LoadPageOne());
+    if (has_database()) return absl::OkStatus();
+    ASSIGN_OR_RETURN(const compute::PageRef note, ReadVersion(PageNo(backup::kImportNotePage)));
+    if (!note->bytes.starts_with(backup::kImportNote)) return absl::OkStatus();
+    return absl::OutOfRangeError(backup::kImportIsUnfinished);
+  };
+  const absl::Status status = check();
+  if (!was_locked) Unlock(SQLITE_LOCK_NONE);
+  return status.ok() ? SQLITE_OK : Fail(ReadErrorCode(status), status);
 }
 
 int VolumeFile::LoadSchemaVersion() {

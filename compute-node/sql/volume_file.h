@@ -102,6 +102,10 @@ class VolumeFile final : public SessionFile {
   int LoadSchemaVersion();
   // Whether the volume is raw (raw_rules.h), as of the same read point.
   bool is_raw() const;
+  // Whether the volume has a database, likewise.
+  bool has_database() const;
+  // Fails while an import or a restore is filling the volume (backup/files/page_loader.h).
+  int CheckIsComplete();
 
   // --- for row changes: the commit records what its schema changes meant
   struct NotedEdit {

@@ -111,13 +111,7 @@ int VolumeFile::CheckGrowth(const compute::ReadView& head) {
   const PageNo end(DatabasePages(*overlay_.Find(kPageOne)));
   // A new database would take the place of the one that is being imported.
   if (end > kPageOne && !IsSqliteDatabase(before->bytes)) {
-    const PageNo note_page(backup::kImportNotePage);
-    absl::StatusOr<compute::PageRef> note = overlay_.BaseOf(note_page);
-    if (*note == nullptr) note = ReadAtView(note_page);
-    if (!note.ok()) return Fail(SQLITE_IOERR_READ, note.status());
-    if ((*note)->bytes.starts_with(backup::kImportNote)) {
-      return Fail(SQLITE_FULL, absl::OutOfRangeError(backup::kImportIsUnfinished));
-    }
+    if (const int rc = CheckIsComplete(); rc != SQLITE_OK) return rc;
   }
   if (end <= begin) return SQLITE_OK;
   const uint64_t volume_pages = volume_.geometry().PageCount();

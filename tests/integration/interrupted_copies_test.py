@@ -69,8 +69,8 @@ class Copies(AgentsTest):
         return "".join(self.sextant(*shlex.split(advice)) for advice in re.findall(r"`sextant ([^`]+)`", error))
 
     def assert_incomplete(self, *place: str) -> None:
-        self.refusal("sql", "-e", COUNT, *place)
-        for reader in ("sql -e 'CREATE TABLE u(x)'", "sql -e 'PRAGMA user_version = 1'", "volume export part.db",
+        for reader in ("sql -e 'SELECT * FROM t'", "sql -e .dump", "sql -e '.backup part.db'",
+                       "sql -e 'CREATE TABLE u(x)'", "sql -e 'PRAGMA user_version = 1'", "volume export part.db",
                        "volume export part.db --from-storage", "backup run --to parts", "branch create part"):
             error = self.refusal(*shlex.split(reader), *place)
             self.assertIn(UNFINISHED, error, reader)
