@@ -67,9 +67,8 @@ class Client:
     def start(self, *statements: str) -> None:
         self._started = self._thread.submit(self.attempt, *statements)
 
-    def is_blocked(self) -> bool:
+    def is_blocked(self, pause: float = POLL_SECONDS) -> bool:
         """Returns when what was started has an answer or waits for a lock."""
-        pause = POLL_SECONDS
         while self._started and concurrent.futures.wait([self._started], pause).not_done:
             if self.server.is_waiting(self):
                 return True
