@@ -16,6 +16,7 @@
 #include <string_view>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/time/clock.h"
 #include "cli/command/terminal.h"
 #include "cli/log/interruption.h"
@@ -163,7 +164,10 @@ class LineSender {
   absl::Status Settle() {
     if (!failure_.ok()) return failure_;
     failure_ = writer_->Flush();
-    if (shared_in_ == nullptr || !client::IsFenced(failure_) || unknown_ > 0) return failure_;
+    // The log withholds this advice from a producer whose records it has lost.
+    const bool is_forgotten =
+        client::IsFenced(failure_) && absl::StrContains(failure_.message(), "Join the log again");
+    if (shared_in_ == nullptr || !is_forgotten || unknown_ > 0) return failure_;
     absl::StatusOr<Writer> joined = shared_in_->Join(log_);
     if (!joined.ok()) return failure_;
     std::cerr << "note: log " << log_ << " no longer knew this producer after line " << durable_

@@ -203,14 +203,18 @@ class LinesTest(LogCase):
         self.log("append", self.name + "-led")
         self.assertIn("not created as a shared log", self.refusal(1, "append", self.name + "-led", "--shared"))
 
-    def test_a_producer_that_the_log_does_not_know_joins_again(self):
+    def test_an_unknown_producer_joins_again_unless_its_lines_are_lost(self):
         quiet = self.spawn("append", self.name, "--shared")
-        quiet.stdin.write(b"first\n")
+        self.await_end(0)
+        loser = self.spawn("append", self.name)
+        loser.stdin.write(b"first\n")
         self.await_end(1)
         self.log("delete", self.name, "--yes")
         self.log("append", self.name, "--shared")
+        self.assertIn(b"earlier records were lost", loser.communicate(b"second\n", timeout=120)[1])
+        self.assertNotEqual(loser.returncode, 0)
         out, errors = self.finish(quiet, stdin=numbered(30000))
-        self.assertIn(b"30001 records", out)
+        self.assertIn(b"30000 records", out)
         self.assertEqual(errors.count("joined again"), 1)
         self.assertEqual(self.log("read", self.name), numbered(30000))
 

@@ -42,6 +42,14 @@ absl::StatusOr<uint64_t> RecordLog::AdmitProducer(const AppendRequest& request) 
   const uint64_t address = ProducerAddress(home_, request.term % kMaxProducers);
   ASSIGN_OR_RETURN(Producer producer, space_->Load<Producer>(address));
   if (producer.id != request.term || producer.id == 0) {
+    // A log forgets nobody before its last slot is taken.
+    ASSIGN_OR_RETURN(const Producer last,
+                     space_->Load<Producer>(ProducerAddress(home_, kMaxProducers - 1)));
+    if (last.id == 0 && request.position > 0) {
+      return absl::PermissionDeniedError(
+          Text(Title(), " does not know producer ", request.term,
+               ": its earlier records were lost by a deletion, a restore or a forced promotion"));
+    }
     return absl::PermissionDeniedError(Text(Title(), " does not know producer ", request.term,
                                             ": it remembers the ", kMaxProducers,
                                             " that were active last. Join the log again"));
