@@ -6,6 +6,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "backup/archive/numbered_page.h"
+#include "backup/files/foreign_page_finder.h"
 #include "backup/files/sparse_file.h"
 #include "backup/restore/database_warning.h"
 #include "backup/restore/ordered_fetch.h"
@@ -294,6 +295,11 @@ absl::StatusOr<CopiedDatabase> RestoreAlong(const Route& route, const RestorePoi
   }
   RestoredFile file(to, index.page_bytes);
   ASSIGN_OR_RETURN(const Lsn lsn, Follow(route, moment, &file, index, progress, around, archive));
+  ASSIGN_OR_RETURN(const std::string note, file.Read(kImportNotePage, 1));
+  if (note.starts_with(kImportNote)) {
+    return absl::FailedPreconditionError(
+        "an import into the database had not finished at that point: choose another with --as-of");
+  }
   ASSIGN_OR_RETURN(const uint64_t pages, file.Finish());
   return CopiedDatabase{index.page_bytes, pages, lsn};
 }

@@ -253,7 +253,6 @@ absl::StatusOr<WrittenDatabase> RestoreInto(const GlobalOptions& options, const 
   ASSIGN_OR_RETURN(WrittenDatabase written, write(&scratch));
   const backup::CopiedDatabase& database = written.first;
   if (name != kMainDatabase) RETURN_IF_ERROR(MergeWrittenShards(scratch, &written));
-  RETURN_IF_ERROR(RestoreFurtherShards(cluster.get(), scratch, written, timeout));
   if (is_new) {
     RETURN_IF_ERROR(cluster->Create(
         {.name = name, .readers = readers, .page_bytes = database.page_bytes, .is_hidden = true},
@@ -262,8 +261,10 @@ absl::StatusOr<WrittenDatabase> RestoreInto(const GlobalOptions& options, const 
   ASSIGN_OR_RETURN(const GlobalOptions target, cluster->OptionsOf(name));
   ASSIGN_OR_RETURN(const WriterAnswer writer, AskWriterOfVolume(target));
   ASSIGN_OR_RETURN(const std::vector<std::string> nodes, ComputeEndpoints(target));
-  if (is_new) RETURN_IF_ERROR(backup::MarkIncomplete(writer.address));
+  // Otherwise the import comes next, which first checks that it fits an existing database.
+  if (is_new || !written.others.empty()) RETURN_IF_ERROR(backup::MarkIncomplete(writer.address));
   RETURN_IF_ERROR(copy_created.Hit());
+  RETURN_IF_ERROR(RestoreFurtherShards(cluster.get(), scratch, written, timeout));
   RETURN_IF_ERROR(ImportRestored(scratch, database, target, writer.address, nodes, record));
   if (is_new) RETURN_IF_ERROR(cluster->Reveal(name, absl::Now() + timeout));
   TellDormantSettings(target, /*had_backups=*/true);
