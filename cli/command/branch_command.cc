@@ -170,8 +170,6 @@ absl::Status AwaitHold(const GlobalOptions& parent, const std::string& hold,
 absl::Status UndoBranch(const GlobalOptions& parent, LockedCluster* cluster,
                         const std::string& name, const volume::BranchOrigin& origin,
                         const absl::Status& failure) {
-  // A writer that has not read the hold yet would take it for released.
-  AwaitHold(parent, origin.HoldOf(name), absl::Now() + absl::Seconds(10)).IgnoreError();
   const absl::Status dropped = cluster->Drop(name, /*is_forced=*/false);
   const bool is_gone = dropped.ok() || absl::IsNotFound(dropped);
   // Otherwise the catalog cannot be read, and may have the branch.
@@ -198,8 +196,7 @@ absl::Status CreateBranch(GlobalOptions parent, const BranchFlags& flags) {
   RETURN_IF_ERROR(AwaitOwnPages(parent, "a branch of a branch"));
 
   const absl::Duration timeout = absl::Milliseconds(flags.timeout_ms);
-  ASSIGN_OR_RETURN(auto cluster, LockCluster(parent, "branch create",
-                                             std::max(timeout, fleet::kCommandLockTimeout)));
+  ASSIGN_OR_RETURN(auto cluster, LockCluster(parent, "branch create", timeout));
   const run::Deadline deadline = absl::Now() + timeout;
   if (cluster->VolumeOf(flags.name).has_value()) return NameIsTaken(parent, flags.name);
   ASSIGN_OR_RETURN(WriterAnswer writer, AskWriterOfVolume(parent));
@@ -225,6 +222,8 @@ absl::Status CreateBranch(GlobalOptions parent, const BranchFlags& flags) {
     return status;
   }
   const auto create = [&]() -> absl::Status {
+    // A running branch releases the hold when its copy ends, so the hold must be seen before.
+    RETURN_IF_ERROR(AwaitHold(parent, hold, deadline));
     RETURN_IF_ERROR(copy_begun.Hit());
     RETURN_IF_ERROR(cluster->Create({.name = flags.name,
                                      .readers = flags.readers,
@@ -232,8 +231,7 @@ absl::Status CreateBranch(GlobalOptions parent, const BranchFlags& flags) {
                                      .protection_groups = facts.pg_count(),
                                      .branch = branch},
                                     deadline));
-    RETURN_IF_ERROR(copy_created.Hit());
-    return AwaitHold(parent, hold, deadline);
+    return copy_created.Hit();
   };
   status = create();
   if (!status.ok()) return UndoBranch(parent, cluster.get(), flags.name, branch.origin, status);

@@ -83,7 +83,8 @@ absl::Status CreateVerb(const GlobalOptions& options, const DatabaseVerbFlags& f
   if (shard::IsShardName(flags.name)) {
     return absl::InvalidArgumentError("names that begin with shard- are those of shards");
   }
-  ASSIGN_OR_RETURN(auto cluster, LockCluster(options, "database create"));
+  ASSIGN_OR_RETURN(auto cluster,
+                   LockCluster(options, "database create", absl::Milliseconds(flags.timeout_ms)));
   RETURN_IF_ERROR(CreateWithEngine(options, flags, cluster.get()));
   ASSIGN_OR_RETURN(const GlobalOptions created, cluster->OptionsOf(flags.name));
   if (!flags.preset.empty()) RETURN_IF_ERROR(ApplyPreset(created, flags.preset));

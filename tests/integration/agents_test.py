@@ -160,7 +160,9 @@ class Databases(AgentsTest):
         with subprocess.Popen([str(BIN / "sextant"), *upgrade], cwd=self.root, env=ENVIRONMENT) as holder:
             try:
                 self.until((self.root / "began").exists, True)
-                self.assertIn("`sextant cluster upgrade`", self.refusal("database", "create", "shop"))
+                # The limit outlasts the time after which a lock counts as abandoned.
+                refusal = self.refusal("database", "create", "shop", "--timeout-ms", "10000")
+                self.assertIn("`sextant cluster upgrade`", refusal)
             finally:
                 holder.kill()
                 (self.root / "began").unlink(missing_ok=True)
