@@ -347,6 +347,18 @@ TEST_P(BothLevelsTest, AnUpdateObeysItsOrder) {
   EXPECT_EQ(At({"COMMIT", "SELECT * FROM t ORDER BY id"}), "1|20;3|40;4|50;");
 }
 
+TEST_P(BothLevelsTest, AnOrderedUpdateFiresItsTriggersInOrderOrNotAtAll) {
+  Do(b_, {"CREATE TABLE seen(n INTEGER PRIMARY KEY AUTOINCREMENT, v CHECK (v < 40))",
+          "CREATE TRIGGER sees AFTER UPDATE ON t BEGIN INSERT INTO seen(v) VALUES(new.v); END"});
+  EXPECT_EQ(
+      At({"UPDATE t SET v = v + 1 ORDER BY v DESC LIMIT -1", "SELECT * FROM sqlite_sequence"}),
+      "seen|3;");
+  At({"BEGIN IMMEDIATE"});
+  EXPECT_THAT(Run("UPDATE t SET v = v + 10 ORDER BY v LIMIT -1").message(),
+              ::testing::HasSubstr("CHECK"));
+  EXPECT_EQ(At({"COMMIT", "SELECT v FROM seen ORDER BY n"}), "31;21;11;");
+}
+
 TEST_P(BothLevelsTest, ARowIsCommittedAsItWasReadOrNotAtAll) {
   At({"BEGIN CONCURRENT", "INSERT INTO t SELECT 4, v FROM t WHERE id = 1"});
   Do(b_, {"UPDATE t SET v = 99 WHERE id = 1"});

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <charconv>
 #include <string_view>
+#include <tuple>
 #include <utility>
 
 #include "common/base/text.h"
@@ -18,12 +19,13 @@ namespace {
 
 struct UpdateParts {
   std::string_view head;  // The head ends with the last assignment.
-  std::string query;      // The query gives the rowids in their order.
+  std::string_view assignments;
+  std::string query;  // The query gives the rowids in their order.
 };
 
 // Returns nullopt for the forms that MySQL lacks: FROM, RETURNING, and a SET that reads the table.
 std::optional<UpdateParts> SplitOrderedUpdate(std::string_view sql, const std::string& table) {
-  size_t target = 0, set = 0, filter = 0, end = 0;
+  size_t target = 0, set = 0, values = 0, filter = 0, end = 0;
   bool has_order = false;
   int depth = 0;
   Lexer lexer(sql);
@@ -36,7 +38,7 @@ std::optional<UpdateParts> SplitOrderedUpdate(std::string_view sql, const std::s
     if (token.IsAnyOf({"FROM", "RETURNING"})) return std::nullopt;
     if (set == 0 && token.IsAnyOf({"UPDATE", "IGNORE"})) target = end;
     if (set == 0 && token.Is("OR") && !lexer.Peek().Is("IGNORE")) return std::nullopt;
-    if (token.Is("SET")) set = begin;
+    if (token.Is("SET")) std::tie(set, values) = std::pair(begin, end);
     if (filter == 0 && token.IsAnyOf({"WHERE", "ORDER"})) filter = begin;
     has_order |= token.Is("ORDER");
   }
@@ -44,6 +46,7 @@ std::optional<UpdateParts> SplitOrderedUpdate(std::string_view sql, const std::s
     return std::nullopt;
   return UpdateParts{
       .head = sql.substr(0, filter),
+      .assignments = sql.substr(values, filter - values),
       .query = Text("SELECT _rowid_ AS `#row` FROM ", sql.substr(target, set - target), " ",
                     sql.substr(filter, end - filter))};
 }
@@ -54,6 +57,19 @@ bool CanNameRowid(sqlite3* db, const WrittenName& name) {
                                 name.table.c_str(), "_rowid_", nullptr, nullptr, nullptr, &is_key,
                                 nullptr);
   return is_key != 0;
+}
+
+// The outer statement changes no row itself. But if it had the table's triggers, it would store
+// their AUTOINCREMENT counters a second time. Its unused query takes the assignments' parameters.
+std::string OuterStatement(Connection& connection, const UpdateParts& parts) {
+  const std::string call =
+      Text("SELECT sextant_update_rows(group_concat(`#row`)) FROM (", parts.query, ")");
+  if (connection.has_other_schemas() ||
+      !CanNameRowid(connection.db(), {.schema = "main", .table = "sqlite_sequence"})) {
+    return Text(parts.head, " WHERE _rowid_ IN (", call, ")");
+  }
+  return Text("DELETE FROM main.sqlite_sequence WHERE _rowid_ IN (WITH `#set` AS (SELECT ",
+              parts.assignments, ") ", call, ")");
 }
 
 }  // namespace
@@ -77,15 +93,16 @@ int OrderedUpdate::Begin(const Statement& statement, const std::string& rewritte
   }
   const std::optional<UpdateParts> parts = SplitOrderedUpdate(sql, kind.target.table);
   if (!parts.has_value() || !CanNameRowid(connection_.db(), kind.target)) return SQLITE_OK;
-  const auto prepare = [&](std::string_view condition, PreparedStatement* prepared) {
-    const int rc = connection_.statements().Prepare(
-        Text(parts->head, " WHERE _rowid_ ", condition, "(", parts->query, "))"), prepared, kind);
+  const auto prepare = [&](const std::string& text, PreparedStatement* prepared) {
+    const int rc = connection_.statements().Prepare(text, prepared, kind);
     return rc != SQLITE_OK || BindParameters(statement, *prepared).ok() ? rc : SQLITE_RANGE;
   };
   // The inner statement never runs the query, and has it only to take the same parameters.
-  int rc = prepare("= (SELECT sextant_current_row()) AND (1 OR EXISTS", &inner_);
-  if (rc == SQLITE_OK)
-    rc = prepare("IN (SELECT sextant_update_rows(group_concat(`#row`)) FROM ", outer);
+  int rc =
+      prepare(Text(parts->head, " WHERE _rowid_ = (SELECT sextant_current_row()) AND (1 OR EXISTS(",
+                   parts->query, "))"),
+              &inner_);
+  if (rc == SQLITE_OK) rc = prepare(OuterStatement(connection_, *parts), outer);
   if (rc == SQLITE_OK) connection_.SetOrderedUpdate(this);
   return rc;
 }
