@@ -115,6 +115,7 @@ bool Directory::AskOnce(Preference preference) {
     }
   }
   bool has_new_nodes = false;
+  size_t resolved = 0;
   std::set<std::string> pending(addresses.begin(), addresses.end());
   const auto is_pending = [&](const std::string& address) { return pending.contains(address); };
   transport_.Ask(addresses, [&](const NodeReport& report) {
@@ -122,14 +123,16 @@ bool Directory::AskOnce(Preference preference) {
     const size_t known = book_.addresses().size();
     Hear(report);
     pending.erase(report.address);
+    if (report.answers && report.region.empty() && rpc::NamesDatabase(report.address)) ++resolved;
     if (rpc::NamesDatabase(report.address) && book_.addresses().size() > known) {
       has_new_nodes = true;
       return report.region.empty();  // The agents of other regions know other nodes.
     }
     // A node that has answered is not waited for at its other addresses.
     if (std::ranges::none_of(book_.addresses(), is_pending)) {
-      // An agent that is cut off names former nodes, so the others count until a node is found.
+      // An agent that is cut off names former nodes, so a search that finds none hears a majority.
       if (std::ranges::none_of(database_addresses_, is_pending)) return true;
+      if (2 * resolved > database_addresses_.size()) return true;
       const std::optional<std::string> found = Pick(preference);
       return found.has_value() && book_.IsFit(*found);
     }

@@ -1,4 +1,4 @@
-# All pods under one name, also before they are ready. Agents join by it, and gRPC clients begin at sextant.sextant:7200.
+# All pods under one name, also before they are ready. Agents join by it, and gRPC clients use sextant.sextant:7002/main.
 apiVersion: v1
 kind: Service
 metadata:
@@ -11,6 +11,7 @@ spec:
   ports:
     - {name: agent, port: 7000}
     - {name: metrics, port: 7001}
+    - {name: names, port: 7002}
     - {name: grpc, port: 7200}
 ---
 # Where applications connect, from any namespace: edge.sextant:3306, and https://edge.sextant:8080 with the console.
