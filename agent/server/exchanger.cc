@@ -264,8 +264,11 @@ absl::Duration Exchanger::ExchangeRound() {
           if (!absl::IsUnauthenticated(answer.status.status())) return;
           is_revoked_ = true;
           listener_.end(absl::FailedPreconditionError(
-              Text(answer.status.status().message(), ". To add this machine again, start it with ",
-                   "an empty folder and a new token")));
+              Text(answer.status.status().message(),
+                   ". If `sextant node list` still shows this machine, keep its data: delete only ",
+                   known_.tls_cert(),
+                   ", and start it with a new token. Otherwise start it with an empty folder and a "
+                   "new token")));
         });
   }
   AskRegions(state.catalog());

@@ -77,14 +77,20 @@ void WarnOfKeyOn(const std::string& machine) {
             << "erase it, or run `sextant certificate rotate`\n";
 }
 
+// The agent that has told of the silence may be the one that is cut off.
+bool IsSilentToAll(const fleet::MachineReport& machine) {
+  if (absl::Milliseconds(machine.silence_ms()) < fleet::kLiveWithin) return false;
+  const auto answers =
+      rpc::StatusPoller().PollAll({machine.address()}, fleet::ExchangeOf(fleet::FleetState()));
+  return !answers[0].status.ok() || answers[0].status->sender() != machine.name();
+}
+
 // A drain may have to wait for a new machine, and a lost one contributes nothing to it.
 absl::Status RevokeIfLost(fleet::RemoteCluster* cluster, const std::string& machine) {
   // Saved reports would not show whether the machine answers now.
   RETURN_IF_ERROR(cluster->Refresh());
   const fleet::MachineReport* const report = fleet::FindNamed(cluster->machines(), machine);
-  if (report != nullptr && absl::Milliseconds(report->silence_ms()) < fleet::kLiveWithin) {
-    return absl::OkStatus();
-  }
+  if (report != nullptr && !IsSilentToAll(*report)) return absl::OkStatus();
   const bool has_key = report != nullptr && report->can_sign();
   bool is_revoked = false;
   RETURN_IF_ERROR(cluster->Update([&](fleet::Catalog* catalog) {
@@ -157,11 +163,9 @@ absl::Status AwaitDrain(fleet::RemoteCluster* cluster, const fleet::DrainNames& 
 
 absl::Status RemoveMachine(fleet::RemoteCluster* cluster, const std::string& machine,
                            run::Deadline deadline) {
-  if (fleet::FindMachine(cluster->catalog(), machine) != nullptr) {
-    RETURN_IF_ERROR(RevokeIfLost(cluster, machine));
-  }
   fleet::Catalog without = cluster->catalog();
   RETURN_IF_ERROR(fleet::RemoveMachine(machine, &without));
+  RETURN_IF_ERROR(RevokeIfLost(cluster, machine));
   RETURN_IF_ERROR(StartDrain(cluster, {machine}));
   fleet::MachineReport last;
   const auto remove = [&](const fleet::Observations& seen) {

@@ -457,9 +457,10 @@ void AddSetUpVerbs(args::Command* noun, Cli* cli) {
   for (args::Command* verb : {init, adopt, restore}) {
     verb->add_flag("--new", flags->is_new, "Forgets the cluster that --dir names.");
   }
-  AddSetUpVerb(noun, cli, flags, "recover",
-               "Replaces a lost catalog by the newest copy that an agent or --dir has.",
-               &SetUp::Recover);
+  AddSetUpVerb(
+      noun, cli, flags, "recover",
+      "Replaces a lost catalog by the newest copy that an agent has, or a newer one in --dir.",
+      &SetUp::Recover);
 }
 
 }  // namespace sextant::cli

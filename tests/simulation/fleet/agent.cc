@@ -205,6 +205,7 @@ Host* ReachAgent(World* world, int side, std::string_view address) {
 }
 
 std::optional<FleetState> AnswerExchange(World* world, Host* host, const FleetState& heard) {
+  if (host->gossip->Ignores(heard.stamp())) return FleetState();
   if (!Hear(world, host, heard)) return std::nullopt;
   return host->gossip->StateFor(heard.stamp(), NowAt(*world, *host));
 }
