@@ -28,7 +28,7 @@ sql::Statement ChangeOfRows(const Plan& plan, const sql::Row& values, sql::Row k
                     : Text(" WHERE (", absl::StrJoin(columns, ", "), ") IN (SELECT * FROM (VALUES ",
                            absl::StrJoin(rows, ", "), ")) ");
   std::ranges::move(keys, std::back_inserter(change.parameters));
-  plan.selection->returning.AppendTo(&change, values);
+  plan.selection->ending.AppendTo(&change, values);
   return change;
 }
 

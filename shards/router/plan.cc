@@ -204,6 +204,11 @@ class Planner {
     ((query += " FROM ") += tokens_.Cut(target_, set)) += " ";
     ((query += tokens_.Cut(where, end)) += " ") += tokens_.Cut(limits, tokens_.size());
     plan_.selection = {std::move(query), tokens_.Cut(end, limits)};
+    // Unique keys and triggers depend on the order in which a shard updates its rows.
+    const size_t limit = tokens_.Find({"LIMIT"});
+    if (set < where && limits < limit && !tokens_.HasSubquery(limits, limit)) {
+      (plan_.selection->ending = tokens_.Cut(end, limit)) += " LIMIT -1";
+    }
   }
 
   // By any cursor but those on the table that is changed.

@@ -43,8 +43,8 @@ struct ComputedKeys {
 
 // The rows of an UPDATE or DELETE, where only the router can find them.
 struct Selection {
-  Piece query;  // gives the primary key of each, as ORDER BY 1 expects, and then its shard key
-  Piece returning;
+  Piece query;   // gives the primary key of each, as ORDER BY 1 expects, and then its shard key
+  Piece ending;  // The statement for each shard ends with this RETURNING or ORDER BY.
 };
 
 struct Plan {

@@ -47,6 +47,15 @@ class ShardsTest(row_locks_test.OneRowCases, unittest.TestCase):
     def balances(self):
         return [self.other.value(read(row)) for row in (self.left, self.right)]
 
+    def test_an_update_of_several_keys_obeys_its_order(self):
+        self.other.run("CREATE TABLE line (id BIGINT AUTO_INCREMENT PRIMARY KEY, k INT NOT NULL, p INT, UNIQUE (k, p))",
+                       "PRAGMA shard_key('line.k')",
+                       *(f"INSERT INTO line (k, p) VALUES ({k}, 1), ({k}, 2), ({k}, 3)"
+                         for k in (self.left, self.right)))
+        self.assertEqual(self.other.run("UPDATE line SET p = p + 1 ORDER BY p DESC"), 6)
+        self.assertEqual(self.other.run("UPDATE IGNORE line SET p = p + 1 ORDER BY p DESC LIMIT 4"), 4)
+        self.assertEqual(self.other.run("SELECT DISTINCT p FROM line ORDER BY p"), [(2,), (4,), (5,)])
+
     def test_a_deadlock_across_shards_ends_without_a_timeout(self):
         self.a.run(add(self.left, -1))
         self.b.run(add(self.right, -100))
