@@ -21,6 +21,7 @@
 #include "cli/command/remote.h"
 #include "cli/command/restore_cluster.h"
 #include "cli/command/shard_access.h"
+#include "cli/command/shell_word.h"
 #include "cli/command/time_options.h"
 #include "common/base/format.h"
 #include "common/base/ids.h"
@@ -279,7 +280,15 @@ absl::StatusOr<Source> ChooseSource(const BackupFlags& flags) {
                                     flags.archive.volume.empty() ? "" : " of that volume",
                                     ": run `sextant backup start` to create one"));
   }
-  ASSIGN_OR_RETURN(Backup backup, backup::FindBackup(store, flags.name));
+  const absl::StatusOr<Backup> found = backup::FindBackup(store, flags.name);
+  if (absl::IsNotFound(found.status()) && flags.name.empty() && !flags.archive.volume.empty()) {
+    return absl::NotFoundError(Text("there is no archive of the volume ", flags.archive.volume,
+                                    ": `sextant backup list --from ",
+                                    ShellWord(flags.archive.target),
+                                    "` shows the id of each database"));
+  }
+  RETURN_IF_ERROR(found.status());
+  const Backup& backup = *found;
   RETURN_IF_ERROR(backup.manifest.status());
   if (!flags.archive.volume.empty() && flags.archive.volume != backup.manifest->volume) {
     return absl::NotFoundError(Text("the backup ", backup.name, " is of volume ",

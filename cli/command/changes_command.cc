@@ -6,6 +6,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/time/clock.h"
+#include "backup/files/page_loader.h"
 #include "backup/restore/archived_changes.h"
 #include "cli/command/archive_command.h"
 #include "cli/command/compute_nodes.h"
@@ -143,12 +144,17 @@ absl::Status PrintChanges(const GlobalOptions& options, ChangesFlags flags, Line
   RETURN_IF_ERROR(CheckMode(options, "log"));
   ASSIGN_OR_RETURN(const std::vector<std::string> endpoints, EndpointsToFollow(options));
   // The stream itself waits for a writer that is away.
-  const absl::Status writer = AskWriterOfVolume(options).status();
+  const absl::StatusOr<WriterAnswer> answer = AskWriterOfVolume(options);
+  const absl::Status& writer = answer.status();
   if (absl::IsUnimplemented(writer)) {
     return absl::UnimplementedError(
         "the address is not that of a compute node, and an edge does not serve row changes");
   }
   if (!absl::IsUnavailable(writer)) RETURN_IF_ERROR(writer);
+  if (flags.stream.copy && answer.ok()) {
+    const absl::Status complete = backup::CheckIsComplete(endpoints, Lsn(answer->status.vdl()));
+    if (absl::IsFailedPrecondition(complete)) return complete;
+  }
   flags.stream.patience = absl::Milliseconds(flags.patience_ms);
   client::ChangeStream::TellPast tell_past;
   if (!flags.archive.target.empty()) {

@@ -69,7 +69,7 @@ class Copies(AgentsTest):
         return "".join(self.sextant(*shlex.split(advice)) for advice in re.findall(r"`sextant ([^`]+)`", error))
 
     def assert_incomplete(self, *place: str) -> None:
-        for reader in ("sql -e 'SELECT * FROM t'", "sql -e .dump", "sql -e '.backup part.db'",
+        for reader in ("sql -e 'SELECT * FROM t'", "sql -e .dump", "sql -e '.backup part.db'", "changes --copy",
                        "sql -e 'CREATE TABLE u(x)'", "sql -e 'PRAGMA user_version = 1'", "volume export part.db",
                        "volume export part.db --from-storage", "backup run --to parts", "branch create part"):
             error = self.refusal(*shlex.split(reader), *place)
@@ -150,6 +150,8 @@ class Local(Copies):
         self.sextant("volume", "export", "shop.db", "--database", "shop")
         shop, lsn = re.findall(r"volume (\w+),.*database shop.*\n.*\(LSN (\d+)",
                                self.sextant("backup", "list", "--from", "archive"))[0]
+        by_name = self.refusal("backup", "restore", "--from", "archive", "--volume", "shop", "--to", "copy.db")
+        self.assertIn(shop, self.follow_advice(by_name))
         for copy in COPIES:
             for step in copy.steps:
                 self.interrupt(copy, step, shop)
