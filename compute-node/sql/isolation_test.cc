@@ -451,8 +451,8 @@ TEST_P(BothLevelsTest, OnlyADefinitionOfItsOwnTablesEndsATransaction) {
   const std::pair<std::string, bool> cases[] = {
       {"CREATE TABLE unrelated(a)", true},
       {"CREATE INDEX i ON t(v)", true},
-      {"CREATE TRIGGER g AFTER UPDATE ON t BEGIN SELECT 1; END", false},
       {"CREATE TABLE child(t REFERENCES t)", false},
+      {"CREATE TRIGGER g AFTER UPDATE ON t BEGIN SELECT 1; END", false},
       {"ALTER TABLE t RENAME TO u", false}};
   for (const auto& [definition, commits] : cases) {
     At({"BEGIN CONCURRENT", "SELECT v FROM t WHERE id = 2 FOR UPDATE",
