@@ -77,6 +77,7 @@ spec:
           ports:
             - {name: agent, containerPort: 7000}
             - {name: metrics, containerPort: 7001}
+            - {name: names, containerPort: 7002}
             - {name: grpc, containerPort: 7200}
             - {name: mysql, containerPort: 3306}
             - {name: http, containerPort: 8080}
@@ -192,6 +193,7 @@ spec:
           ports:
             - {name: agent, containerPort: 7000}
             - {name: metrics, containerPort: 7001}
+            - {name: names, containerPort: 7002}
             - {name: grpc, containerPort: 7200}
             - {name: mysql, containerPort: 3306}
             - {name: http, containerPort: 8080}
@@ -307,6 +309,7 @@ spec:
           ports:
             - {name: agent, containerPort: 7000}
             - {name: metrics, containerPort: 7001}
+            - {name: names, containerPort: 7002}
             - {name: grpc, containerPort: 7200}
             - {name: mysql, containerPort: 3306}
             - {name: http, containerPort: 8080}
