@@ -105,7 +105,11 @@ absl::StatusOr<CommandLock> CatalogStore::ReadLock() {
                        "FROM command_lock WHERE id NOT NULL AND beats NOT NULL"));
   if (reply.rows().empty()) return absl::DataLossError("the catalog has lost its lock");
   const client::Row& row = reply.rows()[0];
-  return CommandLock{std::get<int64_t>(row[0]), client::ToText(row[1]), std::get<int64_t>(row[2])};
+  const auto* const id = std::get_if<int64_t>(&row.front());
+  const auto* const beats = std::get_if<int64_t>(&row.back());
+  if (id == nullptr || beats == nullptr)
+    return absl::DataLossError("the catalog's lock is damaged");
+  return CommandLock{*id, client::ToText(row[1]), *beats};
 }
 
 absl::StatusOr<bool> CatalogStore::SwapLock(const CommandLock& expected, const CommandLock& next) {
