@@ -18,7 +18,6 @@ namespace sextant::fleet::model {
 namespace {
 
 constexpr size_t kPeersOfRound = 2;
-constexpr size_t kJoinedHosts = 3;  // --join has the names of the first ones
 
 Instant NowAt(const World& world, const Host& host) { return world.loop.LocalNow(host.process); }
 
@@ -130,7 +129,7 @@ void ExchangeRound(World* world, Host* host, const FleetState& state) {
   for (const MachineReport& peer : host->gossip->ChoosePeers(kPeersOfRound, &world->random)) {
     Exchange(world, host, peer.address(), peer.stamp());
   }
-  for (size_t i = 0; i < kJoinedHosts; ++i) {
+  for (const size_t i : world->joined) {
     const std::string address = world->hosts[i].ip + ":1";
     const auto has_it = [&](const auto& each) { return IsLive(each) && each.address() == address; };
     if (std::ranges::any_of(state.machines(), has_it)) continue;

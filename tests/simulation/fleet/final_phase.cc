@@ -5,6 +5,7 @@
 #include <functional>
 #include <string>
 
+#include "agent/core/access.h"
 #include "agent/core/plan.h"
 #include "tests/simulation/fleet/agent.h"
 #include "tests/simulation/fleet/faults.h"
@@ -119,11 +120,28 @@ class FinalPhase {
     }
   }
 
+  // Emptied machines that name only each other are a drill, and stay apart from the cluster. The
+  // operator therefore adds one of its machines to --join, as docs/guides/machines.md says.
+  void NameMemberInJoin() {
+    const auto has_cluster = [this](size_t i) {
+      const Host& host = world_.hosts[i];
+      return host.gossip.has_value() && !SettledClusterIdOf(host.gossip->catalog().stamp()).empty();
+    };
+    for (size_t i = 0; i < world_.hosts.size(); ++i) {
+      if (!has_cluster(i) || std::ranges::any_of(world_.joined, has_cluster)) continue;
+      world_.Meet("--join is extended", world_.hosts[i].name);
+      world_.joined.push_back(i);
+    }
+  }
+
   void Operate() {
     StartMachines();
     const Catalog known = catalog();
     const bool is_slow_turn = ++turns_ % 5 == 0;
-    if (is_slow_turn) EmptyFoldersOfOtherClusters();
+    if (is_slow_turn) {
+      EmptyFoldersOfOtherClusters();
+      NameMemberInJoin();
+    }
     if (known.stamp().version() == 0) {
       return is_slow_turn ? commands_.Recover(0) : commands_.Init(0);
     }

@@ -107,6 +107,7 @@ class World {
   Prng random;
   Checker checker{&loop};
   std::deque<Host> hosts;
+  std::vector<size_t> joined = {0, 1, 2};  // --join has the names of these hosts.
   std::map<VolumeId, Volume> volumes;
   std::map<VolumeId, Catalog> catalogs;  // as they are committed
   bool has_faults = true;
