@@ -74,6 +74,7 @@ class WholeListener final : public SmallestListener {
   absl::Status OnPause() override { return absl::OkStatus(); }
 };
 
+// NOLINTNEXTLINE(bugprone-exception-escape): programs of that release use std::get on a value.
 int main() {
   UseValues();
   client::ChangeStream stream({"127.0.0.1:7200"},
