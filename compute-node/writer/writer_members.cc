@@ -61,6 +61,11 @@ void Writer::Stream(MemberAddress member, Lsn scl) {
   if (scl > buffer_.last_sealed(member.pg)) return LoseMember(member);  // never sent: not ours
   members_.Stream(member, scl);
   last_sent_[member.pg.value()].is_owed = true;
+  // Its question was lost with the old stream. The next visit of its group is too late to repeat
+  // it, because in a large volume that visit also ends this stream.
+  if (members_.stalls().IsStalled(member)) {
+    members_.HeartbeatTo(member, buffer_.SealHeartbeat(member.pg, HeaderOf(member.pg)));
+  }
   if (member.pg == kGuardPg) guard_.AskAgain(member.slot);
   membership_duties_[member.pg.value()].tell_at = now_;
   CountScl(member, scl);

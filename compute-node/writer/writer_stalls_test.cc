@@ -71,6 +71,17 @@ TEST_F(WriterStallsTest, AMemberStaysStalledOnANewStreamUntilItsSclRises) {
   EXPECT_EQ(State(At(0, 0)), MemberState::kStreaming);
 }
 
+TEST_F(WriterStallsTest, AnIdleMemberCanEndItsStallBeforeItsGroupIsVisitedAgain) {
+  without_redo_ = {0};
+  RunFor(4500);
+  ASSERT_EQ(State(At(0, 0)), MemberState::kStalled);
+  without_redo_ = {};
+  Reconnect(At(0, 0));
+  Take();
+  for (const WriterOutput::Send& send : std::exchange(sends, {})) Answer(send);
+  EXPECT_EQ(State(At(0, 0)), MemberState::kStreaming);
+}
+
 TEST_F(WriterStallsTest, AnIdleWriterNoticesBothPaths) {
   without_redo_ = {0};
   without_probes_ = {1};
