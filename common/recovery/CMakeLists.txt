@@ -9,4 +9,5 @@ sextant_core_library(sextant_recovery
 sextant_test(recovery_test WHOLE
              SOURCES adoption_test.cc discovery_test.cc founding_test.cc large_volume_test.cc recovery_copies_test.cc recovery_losses_test.cc recovery_regions_test.cc
                      mirror_terms_test.cc recovery_test.cc repair_test.cc tail_test.cc witnesses_test.cc written_pages_test.cc
+                     manual_example_test.cc
              DEPS sextant_recovery)
