@@ -6,6 +6,7 @@
 
 #include "common/base/text.h"
 #include "compute-node/sql/catalog_tables.h"
+#include "compute-node/sql/schema_facts.h"
 #include "compute-node/sql/schema_intent.h"
 #include "compute-node/sql/translation.h"
 #include "compute-node/sql/write_access.h"
@@ -19,6 +20,38 @@ namespace {
 Task<bool> RunEach(StatementRunner& runner, const schema::Steps& steps) {
   bool ok = true;
   for (size_t i = 0; ok && i < steps.size(); ++i) ok = co_await runner.RunOwn(steps[i]);
+  co_return ok;
+}
+
+schema::Circumstances CircumstancesOf(RequestContext& context) {
+  // Neither a binlog nor the record of a concurrent transaction would carry the new text.
+  schema::Circumstances circumstances{.may_redefine =
+                                          context.connection().volume_file() != nullptr &&
+                                          !context.session().transaction().is_concurrent()};
+  // A router learns from one shard whether all have rebuilt a table, so their rows must not decide.
+  if (context.request().shard.has_value()) circumstances.may_lack_values = true;
+  return circumstances;
+}
+
+// The StatementRunner would send the row to the client.
+bool RunScanStep(RequestContext& context, const std::string& sql, schema::Change& change) {
+  PreparedStatement scan;
+  int rc = context.connection().statements().Prepare(sql, &scan);
+  if (rc != SQLITE_OK) return context.FailWithSqlite(rc);
+  context.session().SetRunning(scan.get(), context.TimeLimit());
+  change.circumstances().may_lack_values = context.connection().Step(scan.get()) != SQLITE_DONE;
+  context.session().SetRunning(nullptr);
+  rc = sqlite3_reset(scan.get());
+  return rc == SQLITE_OK || context.FailStatement(rc, /*was_in_transaction=*/true);
+}
+
+Task<bool> RunChangeStep(DefinitionRun run, const std::string& step, schema::Change& change) {
+  if (step.starts_with(schema::kScanStep)) co_return RunScanStep(run.context, step, change);
+  if (step.starts_with(schema::kRedefineStep)) {
+    const int rc = RunWithWritableSchema(run.context.connection(), step);
+    co_return rc == SQLITE_OK || run.context.FailStatement(rc, /*was_in_transaction=*/true);
+  }
+  const bool ok = co_await run.runner.RunOwn(step);
   co_return ok;
 }
 
@@ -42,7 +75,9 @@ Task<bool> RunNextSteps(DefinitionRun run, schema::Change& change) {
     co_return false;
   }
   const std::optional<bool> overridden = connection.OverrideForeignKeys(false);
-  const bool ok = co_await RunEach(run.runner, *steps);
+  bool ok = true;
+  for (size_t i = 0; ok && i < steps->size(); ++i)
+    ok = co_await RunChangeStep(run, (*steps)[i], change);
   connection.OverrideForeignKeys(overridden);
   co_return ok;
 }
@@ -52,6 +87,7 @@ Task<bool> ApplyChange(DefinitionRun run, schema::Change& change) {
   bool ok = run.context.session().transaction().is_concurrent();
   if (!ok) ok = co_await PrepareToWrite(run.context);
   if (!ok || !run.mysql.CheckTranslation()) co_return false;
+  change.circumstances() = CircumstancesOf(run.context);
   SchemaIntent intent(&run.context.connection());
   StoredTranslations stored(&run.context.connection());
   int rc = stored.ReadBefore(change.AlteredTable());

@@ -307,5 +307,111 @@ TEST_F(SchemaChangeTest, TheTableOfUsersStaysClosed) {
   EXPECT_EQ(Mysql("SELECT count(*) FROM information_schema.columns"), "0;");
 }
 
+class InstantChangeTest : public SchemaChangeTest {
+ protected:
+  // The first two rows store no value for `late`.
+  void SetUp() override {
+    ASSERT_EQ(Sqlite("ALTER DATABASE SET mysql_semantics = on; PRAGMA foreign_keys = ON"), "");
+    ASSERT_EQ(Mysql("CREATE TABLE t(id INT PRIMARY KEY, s VARCHAR(5), n INT NOT NULL, "
+                    "e ENUM('a', 'b'), p INT, UNIQUE KEY u (s), KEY k (n), "
+                    "CONSTRAINT f FOREIGN KEY (p) REFERENCES t(id), CONSTRAINT c CHECK (n > 0));"
+                    "INSERT INTO t VALUES (1, 'one', 1, 'a', NULL), (2, 'two', 2, 'b', 1);"
+                    "ALTER TABLE t ADD late INT DEFAULT 5, ADD KEY l (late);"
+                    "INSERT INTO t(id, n, late) VALUES (3, 3, 6)"),
+              "");
+  }
+  std::string Root() { return Sqlite("SELECT rootpage FROM sqlite_schema WHERE name = 't'"); }
+  std::string State() {
+    EXPECT_EQ(Sqlite("PRAGMA integrity_check"), "ok;");
+    return Schema() + Sqlite("SELECT rowid, * FROM t ORDER BY 1; PRAGMA table_xinfo(t)");
+  }
+  // Returns the state after the change and the write, and rolls both back.
+  std::string Try(const std::string& clauses, const char* write, bool rebuilds) {
+    const std::string before = State(), root = Root();
+    EXPECT_EQ(Sqlite("BEGIN IMMEDIATE"), "");
+    EXPECT_EQ(Mysql("ALTER TABLE t " + clauses), "");
+    EXPECT_EQ(Root() != root, rebuilds);
+    EXPECT_EQ(Mysql(write), "");
+    std::string after = State();
+    EXPECT_EQ(Sqlite("ROLLBACK"), "");
+    EXPECT_EQ(State(), before);
+    return after;
+  }
+};
+
+TEST_F(InstantChangeTest, GivesWhatARebuildGives) {
+  const std::pair<const char*, const char*> cases[] = {
+      {"MODIFY s VARCHAR(9)", "UPDATE t SET s = 'ninechars' WHERE id = 1"},
+      {"CHANGE s z VARCHAR(9) DEFAULT 'x'", "INSERT INTO t(id, n) VALUES (4, 4)"},
+      {"MODIFY late BIGINT DEFAULT 5", "UPDATE t SET late = 5000000000 WHERE id = 1"},
+      {"MODIFY n INT", "UPDATE t SET n = NULL WHERE id = 1"},
+      {"MODIFY e ENUM('a', 'b', 'c')", "UPDATE t SET e = 'c' WHERE id = 1"},
+      {"MODIFY id INT COMMENT 'it''s', COMMENT = 'x'", ""},
+      {"DROP CHECK c", "UPDATE t SET n = 0 WHERE id = 1"},
+      {"DROP FOREIGN KEY f", "UPDATE t SET p = 9 WHERE id = 1"},
+      {"ALTER n SET DEFAULT 7", "INSERT INTO t(id) VALUES (4)"},
+      {"MODIFY s VARCHAR(9), ADD x INT DEFAULT 2, ADD KEY kx (x), DROP KEY k", ""}};
+  for (const auto& [clauses, write] : cases) {
+    SCOPED_TRACE(clauses);
+    EXPECT_EQ(Try(Text(clauses, ", ALGORITHM=INSTANT"), write, /*rebuilds=*/false),
+              Try(Text(clauses, ", ALGORITHM=COPY"), write, /*rebuilds=*/true));
+  }
+}
+
+TEST_F(InstantChangeTest, IsRefusedWhereRowsMayChange) {
+  const std::string before = State();
+  for (const char* clauses :
+       {"MODIFY s VARCHAR(4)", "CHANGE s z CHAR(9)", "MODIFY s VARCHAR(9) COLLATE utf8mb4_bin",
+        "MODIFY s VARCHAR(9) FIRST", "MODIFY id BIGINT", "MODIFY n SMALLINT",
+        "MODIFY n BIGINT UNSIGNED", "MODIFY e ENUM('b', 'a')", "MODIFY late INT NOT NULL DEFAULT 5",
+        "MODIFY n INT AS (id + 1) STORED", "MODIFY late BIGINT", "ALTER late SET DEFAULT 6",
+        "DROP e", "DROP KEY u", "ADD CHECK (n < 9)", "ADD FOREIGN KEY (n) REFERENCES t(id)",
+        "DROP late, ADD late INT DEFAULT 5"}) {
+    SCOPED_TRACE(clauses);
+    EXPECT_THAT(Mysql(Text("ALTER TABLE t ALGORITHM=INSTANT, ", clauses)),
+                StartsWith("mysql:1846"));
+    EXPECT_EQ(State(), before);
+    Try(clauses, "", /*rebuilds=*/true);
+  }
+}
+
+TEST_F(InstantChangeTest, ANewDefaultLeavesOlderRowsAlone) {
+  EXPECT_EQ(Mysql("ALTER TABLE t ALTER late SET DEFAULT 7;"
+                  "ALTER TABLE t ALTER late SET DEFAULT 8, RENAME TO r, ALGORITHM=INSTANT;"
+                  "INSERT INTO r(id, n) VALUES (4, 4)"),
+            "");
+  EXPECT_EQ(Sqlite("SELECT late FROM r NOT INDEXED; PRAGMA integrity_check"), "5;5;6;8;ok;");
+}
+
+TEST_F(InstantChangeTest, OtherSessionsSeeItAndAFailureUndoesIt) {
+  SqlClient other(*executor_);
+  const std::string write = "UPDATE t SET n = NULL WHERE id = 1";
+  EXPECT_THAT(other.Run(write).message(), HasSubstr("NOT NULL"));
+  ASSERT_EQ(Sqlite("BEGIN IMMEDIATE"), "");
+  EXPECT_THAT(Mysql("ALTER TABLE t MODIFY n INT, ADD x INT DEFAULT 1, ADD UNIQUE (x)"),
+              HasSubstr("UNIQUE"));
+  EXPECT_THAT(Sqlite(write), HasSubstr("NOT NULL"));
+  EXPECT_EQ(Mysql("ALTER TABLE t MODIFY n INT, ALGORITHM=INSTANT"), "");
+  EXPECT_THAT(Sqlite("UPDATE main.sqlite_schema SET sql = ''"), HasSubstr("may not be modified"));
+  EXPECT_EQ(Sqlite("COMMIT"), "");
+  EXPECT_EQ(other.Run(write).message(), "");
+}
+
+TEST_F(InstantChangeTest, ALongerVarcharReadsNoRows) {
+  ASSERT_EQ(Mysql("CREATE TABLE big(s VARCHAR(2000), KEY k (s))"), "");
+  ASSERT_EQ(Sqlite("WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 1000) "
+                   "INSERT INTO big SELECT hex(randomblob(1000)) FROM n"),
+            "");
+  const auto fetches_of = [this](const char* sql) {
+    EXPECT_EQ(Sqlite("PRAGMA shrink_memory"), "");
+    volume_.Evict();
+    const uint64_t before = volume_.counters().fetches;
+    EXPECT_EQ(Mysql(sql), "");
+    return volume_.counters().fetches - before;
+  };
+  EXPECT_LT(fetches_of("ALTER TABLE big MODIFY s VARCHAR(3000) DEFAULT NULL"), 20U);
+  EXPECT_GT(fetches_of("ALTER TABLE big MODIFY s VARCHAR(2000)"), 100U);
+}
+
 }  // namespace
 }  // namespace sextant::sql

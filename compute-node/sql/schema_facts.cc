@@ -55,7 +55,10 @@ int WriteSettings(Connection& connection, const SettingChanges& changes) {
   }
   sql +=
       Text("CREATE VIEW main.", kNewVersionView, " AS SELECT 1; DROP VIEW main.", kNewVersionView);
-  // Only this mode lets a name begin with sqlite_.
+  return RunWithWritableSchema(connection, sql);
+}
+
+int RunWithWritableSchema(Connection& connection, const std::string& sql) {
   sqlite3* const db = connection.db();
   sqlite3_db_config(db, SQLITE_DBCONFIG_DEFENSIVE, 0, nullptr);
   sqlite3_db_config(db, SQLITE_DBCONFIG_WRITABLE_SCHEMA, 1, nullptr);

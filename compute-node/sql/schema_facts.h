@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 
 #include "sql/request/database_settings.h"
 
@@ -29,5 +30,7 @@ int ReadSchemaFacts(Connection& connection, SchemaFacts* facts);
 
 // Inside a write transaction.
 int WriteSettings(Connection& connection, const SettingChanges& changes);
+// The statements may write sqlite_schema, and create names that begin with sqlite_.
+int RunWithWritableSchema(Connection& connection, const std::string& sql);
 
 }  // namespace sextant::sql

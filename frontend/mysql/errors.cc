@@ -15,6 +15,7 @@ namespace {
 // Of the numbers that do not have HY000.
 constexpr std::pair<const char*, std::string_view> kStates[] = {
     {"08S01", "1047 1053 1153"},
+    {"0A000", "1846"},
     {"21000", "1222 1241 1242"},
     {"21S01", "1136"},
     {"22001", "1406"},

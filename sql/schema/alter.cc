@@ -37,9 +37,8 @@ class Clauses {
     const bool converts = in_.Accept("CONVERT TO");
     if (converts) table_.collation.clear();
     out_.converts |= converts;
-    if (!ReadTableOption(in_, &table_))
-      in_.FailExpected("ADD, DROP, MODIFY, CHANGE, ALTER or RENAME");
-    while (ReadTableOption(in_, &table_)) {
+    if (!ReadOption()) in_.FailExpected("ADD, DROP, MODIFY, CHANGE, ALTER or RENAME");
+    while (ReadOption()) {
     }
     for (Column& column : table_.columns) {
       if (!converts || !column.type.is_text()) continue;
@@ -50,6 +49,13 @@ class Clauses {
 
  private:
   using ColumnAt = std::vector<Column>::iterator;
+
+  bool ReadOption() {
+    if (!in_.Accept("ALGORITHM")) return ReadTableOption(in_, &table_);
+    in_.Accept("=");
+    out_.algorithm = Lower(in_.Name());
+    return true;
+  }
 
   // The end, after an error.
   ColumnAt ExpectColumn(const std::string& name) {

@@ -223,13 +223,26 @@ absl::Status Change::Apply(const Database& database, const Object& object, const
   }
   RETURN_IF_ERROR(CheckParentsExist(database, after));
   RETURN_IF_ERROR(CheckChildren(database, before, after));
+  const Method method = ChooseMethod(object, before, after, circumstances_);
+  if (method.kind == Method::kScanFirst) {
+    ScanForMissingValues(database, object, before, method.new_defaults, steps);
+    is_done_ = false;
+    return absl::OkStatus();
+  }
+  if (method.kind == Method::kRebuild && refuses_rebuild_) {
+    return NumberedError(
+        1846,
+        Text("ALGORITHM=INSTANT is not supported. Reason: Need to rebuild the table, because ",
+             method.why_rebuilt, ". Try ALGORITHM=COPY/INPLACE."));
+  }
+  if (method.kind == Method::kRebuild && !object.is_temporary) rebuilt_table_ = object.name;
   CheckCollisions(object, before, after, steps);
   edits_.push_back(sql::Altered(object.name));
   for (const Column& column : before.columns) {
     const Column* const kept = after.Find(column.name);
     if (kept == nullptr || kept->is_added) edits_.push_back({object.name, column.name, ""});
   }
-  ChangeTable(database, object, before, std::move(after), steps);
+  ChangeTable(database, object, before, std::move(after), method.kind, steps);
   return absl::OkStatus();
 }
 
@@ -245,6 +258,8 @@ absl::Status Change::Alter(SqlReader& in, const Database& database, Steps* steps
   Alteration alteration = ReadAlteration(in, *before, is_renamed_);
   RETURN_IF_ERROR(Finish(in));
   keeps_no_case_ &= !alteration.converts;
+  refuses_rebuild_ = alteration.algorithm == "instant";
+  circumstances_.may_redefine &= alteration.algorithm != "copy";
   if (!alteration.renamed_columns.empty()) {
     for (const auto& [from, to] : alteration.renamed_columns) {
       steps->push_back(Text(alter, " RENAME COLUMN ", Quoted(from), " TO ", Quoted(to)));
@@ -255,7 +270,7 @@ absl::Status Change::Alter(SqlReader& in, const Database& database, Steps* steps
   }
   RETURN_IF_ERROR(Apply(database, *object, *before, std::move(alteration.table), steps));
   const std::string& name = alteration.new_name;
-  if (name.empty() || name == object->name) return absl::OkStatus();
+  if (!is_done_ || name.empty() || name == object->name) return absl::OkStatus();
   RETURN_IF_ERROR(CheckNoViews(database, object->name));
   steps->push_back(Text(alter, " RENAME TO ", Quoted(name)));
   edits_.push_back({object->name, "", name});
@@ -294,6 +309,7 @@ absl::Status Change::AlterColumn(SqlReader& in, const Database& database, Steps*
   definitions.Expect("CREATE TABLE");
   definitions.Name();
   RebuildTable(database, *object, before, std::move(after), definitions.rest(), steps);
+  if (!object->is_temporary) rebuilt_table_ = object->name;
   edits_.push_back(sql::Altered(object->name));
   return absl::OkStatus();
 }

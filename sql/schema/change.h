@@ -33,9 +33,14 @@ class Change {
   // For a database without kUnicodeMark: only CONVERT TO gives a table its first Unicode collation.
   void KeepNoCase() { keeps_no_case_ = true; }
 
+  // The owner sets them before the first Next(), and enters the result of a kScanStep.
+  Circumstances& circumstances() { return circumstances_; }
+
   absl::StatusOr<Steps> Next(const Database& database);
   bool is_done() const { return is_done_; }
   const std::string& warning() const { return warning_; }
+  // The table that the steps of the last Next() copy, unless it is temporary. Otherwise empty.
+  const std::string& rebuilt_table() const { return rebuilt_table_; }
   // What the steps so far mean. Those of a rebuild drop a table, and the change does not.
   const sql::SchemaEdits& edits() const { return edits_; }
   // Puts a step's error into the terms of the client's statement.
@@ -60,6 +65,9 @@ class Change {
   bool is_renamed_ = false;  // the columns that the statement renames
   bool is_done_ = false;
   bool keeps_no_case_ = false;
+  bool refuses_rebuild_ = false;
+  Circumstances circumstances_;
+  std::string rebuilt_table_;
   std::string warning_;
   sql::SchemaEdits edits_;
 };

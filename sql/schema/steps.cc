@@ -5,7 +5,6 @@
 
 #include "absl/strings/str_join.h"
 #include "common/base/text.h"
-#include "sql/schema/declare.h"
 #include "sql/text/sqlite_message.h"
 
 namespace sextant::schema {
@@ -112,13 +111,38 @@ void CheckNewForeignKeys(const Database& database, const Object& object, const T
   }
 }
 
-// Whether SQLite's ADD COLUMN takes it.
-bool CanAppend(const Column& column) {
-  if (!column.generated.sql.empty()) return !column.is_stored;
-  const std::string& sql = column.default_value.sql;
-  const std::optional<sql::Value> value = sql.empty() ? sql::Value() : LiteralValue(sql);
-  return !column.is_counter && value.has_value() &&
-         !(column.is_not_null && std::holds_alternative<std::monostate>(*value));
+Object SpareOf(const Database& database, const Object& object) {
+  return Beside(object, database.FreeName(Text(kSparePrefix, object.name)));
+}
+
+bool IsNamedElsewhere(const Database& database, const Object& object) {
+  return std::ranges::any_of(database.objects, [&](const Object& other) {
+    return (other.type == "view" || other.type == "trigger") && !IsTriggerOf(other, object) &&
+           HasName(other.sql, object.name);
+  });
+}
+
+// ADD COLUMN makes SQLite raise the schema's version and read all definitions again, now and after
+// a rollback. PRAGMA writable_schema = RESET would not do the latter.
+void ReplaceText(const Database& database, const Object& object, std::string_view sql,
+                 Steps* steps) {
+  const std::string spare = SpareOf(database, object).Path();
+  steps->push_back(Text("CREATE TABLE ", spare, "(a)"));
+  steps->push_back(
+      Text(kRedefineStep, Literal(sql), " WHERE type = 'table' AND name = ", Literal(object.name)));
+  steps->push_back(Text("ALTER TABLE ", spare, " ADD COLUMN b"));
+  steps->push_back("DROP TABLE " + spare);
+}
+
+void Redefine(const Database& database, const Object& object, const Table& table, Steps* steps) {
+  const std::string spare = SpareOf(database, object).Path(), definitions = DefinitionsSql(table);
+  // Nothing checks the replacement itself, so these refuse a closed table and an invalid text.
+  steps->push_back(Text("SELECT 1 FROM ", object.Path(), " WHERE 0"));
+  steps->push_back(Text("CREATE TABLE ", spare, definitions));
+  steps->push_back("DROP TABLE " + spare);
+  // The text is exactly that of a rebuild, which a shard of an earlier release makes instead.
+  const std::string name = Quoted(object.name, IsNamedElsewhere(database, object) ? '`' : '"');
+  ReplaceText(database, object, Text("CREATE TABLE ", name, definitions), steps);
 }
 
 }  // namespace
@@ -144,14 +168,25 @@ void CreateTable(const Database& database, const Object& object, Table table, St
   if (table.next_id.has_value()) SetCounter(object, table, *table.next_id, steps);
 }
 
-void ChangeTable(const Database& database, const Object& object, const Table& before, Table after,
-                 Steps* steps) {
-  Table kept = after;
-  while (kept.columns.size() > before.columns.size() && CanAppend(kept.columns.back())) {
-    kept.columns.pop_back();
+// SQL shows a missing value only as the default, so the columns get an unusual one for the scan. A
+// row that really has that value causes a needless rebuild at worst.
+void ScanForMissingValues(const Database& database, const Object& object, Table table,
+                          const std::vector<size_t>& columns, Steps* steps) {
+  constexpr char kMissing[] = "x'ff006d697373696e6700ff'";
+  std::vector<std::string> names;
+  for (const size_t position : columns) {
+    table.columns[position].default_value = {.sql = kMissing};
+    names.push_back(table.columns[position].name);
   }
-  if (DefinitionsSql(kept) != DefinitionsSql(before) ||
-      std::ranges::any_of(kept.columns, &Column::is_added)) {
+  Redefine(database, object, table, steps);
+  steps->push_back(
+      Text(kScanStep, object.Path(), " NOT INDEXED WHERE ", kMissing, " IN ", NamesSql(names)));
+  ReplaceText(database, object, object.sql, steps);
+}
+
+void ChangeTable(const Database& database, const Object& object, const Table& before, Table after,
+                 Method::Kind method, Steps* steps) {
+  if (method == Method::kRebuild) {
     RebuildTable(database, object, before, after, DefinitionsSql(after), steps);
   } else {
     for (const Index& index : before.indexes) {
@@ -160,10 +195,11 @@ void ChangeTable(const Database& database, const Object& object, const Table& be
       if (index.is_in_table || stays) continue;
       steps->push_back("DROP INDEX " + Beside(object, index.stored_name).Path());
     }
-    for (size_t i = kept.columns.size(); i < after.columns.size(); ++i) {
+    for (size_t i = before.columns.size(); i < after.columns.size(); ++i) {
       steps->push_back(
           Text("ALTER TABLE ", object.Path(), " ADD COLUMN ", ColumnSql(after.columns[i], after)));
     }
+    if (method == Method::kRedefine) Redefine(database, object, after, steps);
     CreateIndexes(database, object, &after, /*only_new=*/true, steps);
   }
   if (after.next_id.has_value()) SetCounter(object, after, *after.next_id, steps);
@@ -171,7 +207,7 @@ void ChangeTable(const Database& database, const Object& object, const Table& be
 
 void RebuildTable(const Database& database, const Object& object, const Table& before, Table after,
                   std::string_view definitions, Steps* steps) {
-  const Object spare = Beside(object, database.FreeName(Text(kSparePrefix, object.name)));
+  const Object spare = SpareOf(database, object);
   const auto fill = [&](const Object& to, const Object& from, const Copy& copy) {
     steps->push_back(Text("CREATE TABLE ", to.Path(), definitions));
     if (HasCounter(after)) steps->push_back(CopyCounter(to, from));
@@ -181,11 +217,7 @@ void RebuildTable(const Database& database, const Object& object, const Table& b
   steps->push_back("DROP TABLE " + object.Path());
   // SQLite renames nothing while a view or a trigger names a table that is missing. The setting
   // that allows it would not reach a replica in binlog mode.
-  const bool is_named_elsewhere = std::ranges::any_of(database.objects, [&](const Object& other) {
-    return (other.type == "view" || other.type == "trigger") && !IsTriggerOf(other, object) &&
-           HasName(other.sql, object.name);
-  });
-  if (is_named_elsewhere) {
+  if (IsNamedElsewhere(database, object)) {
     for (Column& column : after.columns) column.is_added = false;
     fill(object, spare, PlanCopy({}, after, after));
     steps->push_back("DROP TABLE " + spare.Path());

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "sql/schema/database.h"
+#include "sql/schema/method.h"
 #include "sql/schema/table.h"
 
 namespace sextant::schema {
@@ -18,16 +19,24 @@ using Steps = std::vector<std::string>;
 // Of the table that holds the rows during a rebuild.
 inline constexpr std::string_view kSparePrefix = "#rebuilt ";
 
+// A step that begins so needs a writable schema.
+inline constexpr std::string_view kRedefineStep = "UPDATE main.sqlite_schema SET sql = ";
+// A step that begins so gives a row if a value is missing (Circumstances::may_lack_values).
+inline constexpr std::string_view kScanStep = "SELECT 'lacks a value' FROM ";
+
 bool IsTriggerOf(const Object& trigger, const Object& table);
 // Creates the table's triggers again, after they were dropped.
 void CreateTriggers(const Database& database, const Object& object, Steps* steps);
 
 void CreateTable(const Database& database, const Object& object, Table table, Steps* steps);
 
-// Rebuilds the table unless SQLite's own statements can make the change. Columns correspond by
-// name.
+// Looks for a row that stores no value for one of the columns, and leaves the table as it was.
+void ScanForMissingValues(const Database& database, const Object& object, Table table,
+                          const std::vector<size_t>& columns, Steps* steps);
+
+// Columns correspond by name. The method is not kScanFirst.
 void ChangeTable(const Database& database, const Object& object, const Table& before, Table after,
-                 Steps* steps);
+                 Method::Kind method, Steps* steps);
 
 // Copies the rows into a table with these definitions, which takes the place of the old one with
 // its indexes, triggers and counter.

@@ -1,0 +1,40 @@
+// Method: how a table gets from one definition to another. Core.
+//
+// SQLite does not check a replaced definition against the rows and indexes, so a wrong choice
+// corrupts the table. Every change that is not known to be safe is therefore a rebuild.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "sql/schema/database.h"
+#include "sql/schema/table.h"
+
+namespace sextant::schema {
+
+// What the choice depends on besides the two definitions.
+struct Circumstances {
+  bool may_redefine = false;  // The text in sqlite_schema may be replaced.
+  // A row that is older than an ADD COLUMN stores no value for it, and reads as the present
+  // default. This says whether such rows may exist, and is nullopt until a scan has looked.
+  std::optional<bool> may_lack_values;
+};
+
+struct Method {
+  enum Kind {
+    kNative,     // SQLite's own statements add the columns and change the indexes.
+    kRedefine,   // The table's text is replaced as well.
+    kScanFirst,  // The choice depends on whether all rows store values for `new_defaults`.
+    kRebuild,
+  };
+  Kind kind = kRebuild;
+  std::vector<size_t> new_defaults;  // These are positions of columns.
+  std::string why_rebuilt;
+};
+
+Method ChooseMethod(const Object& object, const Table& before, Table after,
+                    const Circumstances& circumstances);
+
+}  // namespace sextant::schema
