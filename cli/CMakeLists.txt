@@ -9,7 +9,7 @@ sextant_library(sextant_cli RPC
           sql/local_database.cc sql/output_commands.cc sql/output_file.cc sql/pager.cc sql/parameters.cc sql/plan_printer.cc
           sql/prompt.cc sql/row_batch.cc sql/row_printer.cc sql/schema_commands.cc sql/schema_text.cc
           sql/shell.cc sql/statement_runner.cc sql/statement_splitter.cc sql/table_printer.cc
-          sql/text_decoder.cc sql/value_text.cc sql/virtual_table_loader.cc
+          sql/text_decoder.cc sql/value_text.cc sql/virtual_table_loader.cc sql/wait_line.cc
   DEPS sextant_client sextant_cluster_client sextant_proto sextant_json absl::str_format sextant_backup sextant_process
        sextant_schema sextant_sqlite_query sextant_status SQLite::SQLite3 ${EDIT_LIBRARY})
 

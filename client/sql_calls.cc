@@ -58,7 +58,7 @@ void SqlCalls::Start(v1::SqlRequest request, const std::vector<StatementKind>& k
   request_ = std::move(request);
   request_.set_id(next_id_++);
   request_.set_has_control_fields(true);
-  is_sent_ = was_shown_ = has_changed_ = has_failed_in_transaction_ = false;
+  is_sent_ = is_repeated_ = was_shown_ = has_changed_ = has_failed_in_transaction_ = false;
   no_room_ = absl::OkStatus();
   early_.reset();
   done_ = 0;
@@ -374,6 +374,12 @@ bool SqlCalls::ShouldRepeat(const v1::SqlResponse& response) {
   // A request that leaves a transaction open behind its error is not repeated inside it; one that
   // could not begin it says BEGIN again.
   if (response.in_transaction() && !response.is_rolled_back()) return false;
+  // A write may have waited for minutes behind a large transaction when its writer steps down.
+  const bool may_have_queued = !is_repeated_ && request_.timeout_ms() == 0 &&
+                               error.sqlite_code() == 0 && !std::ranges::all_of(undone_, IsQuery);
+  if (may_have_queued && verdict == Verdict::kRetryElsewhere && run::Now() >= give_up_at_) {
+    give_up_at_ = run::Now() + patience();
+  }
   if (!response.is_last() || !Pause(verdict)) return false;
   Observe(response.commit_lsn());
   if (verdict == Verdict::kRetryElsewhere) {
@@ -445,6 +451,7 @@ bool SqlCalls::Pause(Verdict) {
   const absl::Duration pause = backoff_.Next();
   if (is_cancelled_ || run::Now() + pause >= give_up_at_) return false;
   run::Pause(pause);
+  is_repeated_ = true;
   return true;
 }
 

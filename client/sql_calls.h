@@ -147,6 +147,7 @@ class SqlCalls {
   size_t done_ = 0;                         // how many are
   absl::Status no_room_;                    // not OK: a node has refused another session
   bool has_changed_ = false;                // they may have changed something
+  bool is_repeated_ = false;
   Instant give_up_at_;
   RetryDelays backoff_;
 

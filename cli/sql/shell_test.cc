@@ -6,6 +6,8 @@
 
 #include <algorithm>
 #include <fstream>
+#include <future>
+#include <sstream>
 
 #include "common/base/text.h"
 #include "tests/support/shell_testing.h"
@@ -15,6 +17,21 @@ namespace {
 
 using ::testing::HasSubstr;
 using ::testing::Not;
+
+TEST(WaitLineTest, ShowsTheNodesWorkAndWipesIt) {
+  std::ostringstream terminal;
+  std::promise<void> drawn;
+  int polls = 0;
+  const auto describe = [&] {
+    if (++polls == 2) drawn.set_value();
+    return "committing";
+  };
+  WaitLine line(&terminal, describe, absl::Milliseconds(1));
+  line.Begin();
+  drawn.get_future().wait();
+  line.End();
+  EXPECT_THAT(terminal.str(), ::testing::EndsWith("committing\033[?7h\r\033[K"));
+}
 
 TEST_F(ShellTest, RunsAScriptAndPrintsRows) {
   EXPECT_EQ(Run("create table t(a, b);\ninsert into t values(1, 'x'), (2, null);\n"

@@ -2,8 +2,10 @@
 #include "cli/sql/statement_runner.h"
 
 #include <sqlite3.h>
+#include <unistd.h>
 
 #include <algorithm>
+#include <iostream>
 #include <iterator>
 #include <optional>
 #include <utility>
@@ -65,6 +67,9 @@ absl::Status StatementRunner::EnsureSession() {
   ASSIGN_OR_RETURN(auto session, connect_());
   const std::lock_guard lock(interrupt_mutex_);
   session_ = std::move(session);
+  if (err_ == &std::cerr && isatty(STDERR_FILENO) == 1) {
+    wait_line_.emplace(err_, [this] { return DetailOfNode(session_->last_sent().address); });
+  }
   return absl::OkStatus();
 }
 
@@ -75,6 +80,7 @@ void StatementRunner::Start(v1::SqlRequest request) {
     request.set_as_of_lsn(options_->as_of_lsn);
     request.set_as_of_time_us(options_->as_of_time_us);
   }
+  is_answer_begun_ = false;
   session_->Start(std::move(request));
 }
 
@@ -83,7 +89,12 @@ absl::Status StatementRunner::Receive(v1::SqlResponse* response) {
     const std::lock_guard lock(interrupt_mutex_);
     if (is_interrupted_) session_->Cancel();  // it came between two requests
   }
-  return session_->Receive(response);
+  // After the first response, rows or a pager may have the terminal.
+  const bool shows_wait = !std::exchange(is_answer_begun_, true) && wait_line_.has_value();
+  if (shows_wait) wait_line_->Begin();
+  absl::Status status = session_->Receive(response);
+  if (shows_wait) wait_line_->End();
+  return status;
 }
 
 bool StatementRunner::Interrupt() {

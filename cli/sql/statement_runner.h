@@ -19,6 +19,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "cli/sql/row_printer.h"
+#include "cli/sql/wait_line.h"
 #include "client/sql_calls.h"
 
 namespace sextant::cli {
@@ -122,6 +123,8 @@ class StatementRunner {
   std::ostream* out_;
   std::ostream* const err_;
   std::unique_ptr<client::SqlCalls> session_;
+  std::optional<WaitLine> wait_line_;  // only on a terminal; its thread uses session_
+  bool is_answer_begun_ = false;
   std::mutex interrupt_mutex_;
   bool is_interrupted_ = false;  // until Resume(); guarded by interrupt_mutex_
   Group collecting_;

@@ -415,6 +415,12 @@ void Node::FillStatus(v1::ComputeStatus* status, uint32_t max_pgs) const {
   role_->FillStatus(status, max_pgs);
   // Tools ask the storage nodes for this volume, and none would mean that of main.
   if (status->volume() == 0) status->set_volume(flags_.volume.id.value());
+  lock.unlock();
+  if (rpc::PhaseOf(*status) != NodePhase::kOpen) return;
+  const std::string hold = sql_service_.sessions().DescribeLongHold();
+  if (hold.empty()) return;
+  const bool has_detail = !status->detail().empty() && status->detail() != status->phase();
+  status->set_detail(has_detail ? Text(hold, "; ", status->detail()) : hold);
 }
 
 void Node::FillActivity(uint64_t since_ms, v1::Activity* activity) const {

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "common/base/status.h"
+#include "common/base/text.h"
 #include "shards/router/router_backend.h"
 
 namespace sextant::server {
@@ -105,6 +106,19 @@ class NodeBackend final : public sql::SessionBackend {
 absl::Duration NodeSessions::default_time_limit() {
   const auto use = executor_.Take();
   return use.ok() ? (*use)->options().max_execution_time : absl::ZeroDuration();
+}
+
+// It names no user and no statement, because the status may be read without a login.
+std::string NodeSessions::DescribeLongHold() const {
+  constexpr absl::Duration kLongHold = absl::Seconds(1);
+  const auto use = executor_.Take();
+  if (!use.ok() || (*use)->write_lock().held_time() < kLongHold) return "";
+  const std::optional<sql::SessionInfo> holder = FindWriteLockHolder();
+  if (!holder.has_value()) return "";
+  const size_t waiters = (*use)->lock_waiters().of_write_lock;
+  return Text("session ", holder->client.session_id, " ", holder->DescribeHold(),
+              holder->state == sql::SessionInfo::kIdleInTransaction ? ", idle" : "",
+              waiters == 0 ? "" : Text(", ", waiters, " waiting"));
 }
 
 bool NodeSessions::is_read_only() {

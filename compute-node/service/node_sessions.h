@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <memory>
+#include <string>
 
 #include "compute-node/service/attachment.h"
 #include "compute-node/service/database_users.h"
@@ -38,6 +39,8 @@ class NodeSessions final : public sql::SessionRegistry {
   }
   absl::Duration default_time_limit() override;
   bool is_read_only() override;
+  // For the status. Empty unless a session has held the write lock for a second.
+  std::string DescribeLongHold() const;
 
  private:
   absl::StatusOr<std::shared_ptr<sql::SessionBackend>> OpenBackend(const sql::SessionClient& client,

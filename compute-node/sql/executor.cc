@@ -77,7 +77,9 @@ absl::StatusOr<std::shared_ptr<Session>> SqlExecutor::OpenSession(std::string cl
   {
     std::lock_guard lock(mutex_);
     if (!why_closed_.ok()) return why_closed_;
-    if (is_counted && open_ >= options_.max_sessions) {
+    const size_t waiters = std::min(lock_waiters_.of_write_lock.load(), options_.max_sessions) +
+                           std::min(lock_waiters_.of_rows.load(), options_.max_sessions);
+    if (is_counted && open_ - std::min(open_, waiters) >= options_.max_sessions) {
       return absl::ResourceExhaustedError(
           Text("too many SQL sessions: ", options_.max_sessions,
                " are open (--sql-max-sessions); close some, then retry"));
@@ -214,10 +216,13 @@ std::function<void()> SqlExecutor::Batch(Request request, std::function<void(Res
 }
 
 Instant SqlExecutor::StartClock(Request* request) const {
-  if (request->timeout <= absl::ZeroDuration()) request->timeout = options_.default_timeout;
-  request->timeout = std::min(request->timeout, kLongestTimeout);
   if (!request->waits_since.has_value()) request->waits_since = run::Now();
-  return *request->waits_since + request->timeout;
+  return *request->waits_since + TimeoutOf(*request);
+}
+
+absl::Duration SqlExecutor::TimeoutOf(const Request& request) const {
+  const bool has_own = request.timeout > absl::ZeroDuration();
+  return std::min(has_own ? request.timeout : options_.default_timeout, kLongestTimeout);
 }
 
 bool SqlExecutor::is_sharded() const {

@@ -33,7 +33,7 @@ class ShardEngine;
 
 struct SqlOptions {
   int threads = 0;  // 0: four per core, at least eight; those whose work takes long do not count
-  size_t max_sessions = 1024;  // batches under way count too
+  size_t max_sessions = 1024;  // batches under way count too; see LockWaiters
   // Opened without a wait, and kept open for whoever asks next; more are while there is memory.
   size_t max_idle_connections = 64;
   absl::Duration default_timeout = absl::Seconds(10);
@@ -76,9 +76,10 @@ class SqlExecutor {
   std::function<void()> Batch(Request request, std::function<void(Response)> done,
                               std::string client = {});
 
-  // `request` waits from now on, if it does not already: for so long, if it does not say. When its
-  // time is over.
+  // `request` waits from now on, if it does not already. Returns when its time is over.
   Instant StartClock(Request* request) const;
+  // The request's own timeout, or else the default.
+  absl::Duration TimeoutOf(const Request& request) const;
 
   // Refuses new work with `why` (UNAVAILABLE) and stops what runs; returns at once.
   void CloseSessions(const absl::Status& why);
@@ -107,6 +108,12 @@ class SqlExecutor {
   }
   const SqlOptions& options() const { return options_; }
   void SessionGone();
+  // The sessions that wait for a lock. Up to max_sessions of each kind do not count as open, so
+  // that a crowd behind a long transaction leaves room for readers.
+  struct LockWaiters {
+    std::atomic<size_t> of_write_lock{0}, of_rows{0};
+  };
+  LockWaiters& lock_waiters() { return lock_waiters_; }
   // A connection for one request, or for as long as its session has something of its own on it.
   // Each holds the whole schema in memory: where there are many, one is waited for, for a moment,
   // before another is opened. RESOURCE_EXHAUSTED: there is no memory for more. Calls back inside
@@ -137,6 +144,7 @@ class SqlExecutor {
   const std::shared_ptr<TransactionCoordinator> coordinator_ =
       std::make_shared<TransactionCoordinator>();
   ContentionWatch own_contention_;
+  LockWaiters lock_waiters_;
   std::unique_ptr<run::WorkerPool> pool_;
 
   mutable std::mutex mutex_;

@@ -107,6 +107,7 @@ Task<bool> Reply::SendChunk() {
   session_.WhenKilled(disconnect);
   const bool ok = co_await Send(std::move(response));
   is_sent->store(true);
+  context_.connection().file().progress().Resume(run::Now());
   co_return ok;
 }
 
@@ -127,6 +128,11 @@ Task<bool> Reply::Send(Response response) {
 // the writer then. Everything else needs a proof of its own, one for the whole request.
 Task<bool> Reply::AwaitPresentable(run::WorkerPool* resume_on) {
   const Lsn position = context_.connection().file().position();
+  // A long wait for the lock must not leave a commit's outcome unknown. If even the commits before
+  // the request are not durable yet, that wait was already one for the quorum.
+  if (first_commit_.has_value() && context_.executor().engine().vdl() >= head_before_) {
+    context_.RenewDefaultTimeout();
+  }
   absl::Status status = co_await context_.AwaitDurable(position, resume_on);
   if (status.ok() && !is_current_ && position <= head_before_) {
     Task<absl::Status> current = context_.Await<absl::Status>(

@@ -11,13 +11,32 @@ namespace sextant::sql {
 RequestContext::RequestContext(Session& session, Request request, bool is_one_shot)
     : session_(session),
       request_(std::move(request)),
+      has_default_timeout_(request_.timeout <= absl::ZeroDuration()),
       is_one_shot_(is_one_shot),
-      wait_left_(request_.timeout) {
+      wait_left_(executor().TimeoutOf(request_)) {
+  request_.timeout = wait_left_;
   CountWait(*request_.waits_since);
 }
 
 void RequestContext::CountWait(Instant since) {
-  wait_left_ = std::max(absl::ZeroDuration(), wait_left_ - (run::Now() - since));
+  const Instant now = run::Now();
+  wait_left_ = std::max(absl::ZeroDuration(), wait_left_ - (now - since));
+  connection().file().progress().Resume(now);
+}
+
+absl::Duration RequestContext::excused_time() const {
+  return has_default_timeout_ ? executor().write_lock().progress().working_time()
+                              : absl::ZeroDuration();
+}
+
+// A cancelled wait stays in the lock's queue until it times out, so it must not be extended.
+compute::WriteLock::Excused RequestContext::WatchExcusedTime() {
+  if (!has_default_timeout_) return nullptr;
+  watched_from_ = std::make_shared<const absl::Duration>(excused_time());
+  return [weak = std::weak_ptr(watched_from_), progress = &executor().write_lock().progress()] {
+    const auto from = weak.lock();
+    return from != nullptr ? progress->working_time() - *from : absl::ZeroDuration();
+  };
 }
 
 absl::Duration RequestContext::TimeLimit() const {

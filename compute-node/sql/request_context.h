@@ -46,6 +46,16 @@ class RequestContext {
   // --- Time. Only waiting counts against the timeout, be it for a thread, a lock or a quorum.
   absl::Duration wait_left() const { return wait_left_; }
   void SetWaitLeft(absl::Duration left) { wait_left_ = left; }
+  // A clock of the time that does not count in a wait for a lock. For a default timeout, it runs
+  // while the holder of the write lock works. For an explicit one it stands still.
+  absl::Duration excused_time() const;
+  // The same since now, for any thread. It falls to zero when the request is over, or at the next
+  // call.
+  compute::WriteLock::Excused WatchExcusedTime();
+  // Starts a default timeout again. An explicit one limits the sum of all waits.
+  void RenewDefaultTimeout() {
+    if (has_default_timeout_) wait_left_ = request_.timeout;
+  }
   absl::Duration row_lock_wait_left() const {
     return std::min(request_.timeout, options().max_row_lock_wait) - row_lock_wait_;
   }
@@ -86,13 +96,15 @@ class RequestContext {
   void CountWait(Instant since);
 
   Session& session_;
-  const Request request_;
+  Request request_;
+  const bool has_default_timeout_;
   const bool is_one_shot_;
   size_t statement_index_ = 0;
   bool may_restart_ = false;
   absl::Duration wait_left_, row_lock_wait_;
   Backoff backoff_{absl::Milliseconds(1), absl::Milliseconds(50)};
   std::optional<Error> error_;
+  std::shared_ptr<const absl::Duration> watched_from_;  // of the last WatchExcusedTime
 };
 
 template <typename T>

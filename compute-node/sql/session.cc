@@ -48,7 +48,8 @@ Task<SqlExecutor::Connected> Session::Connect() {
 }
 
 LockWaits Session::lock_waits() const {
-  LockWaits waits{.owner = locks_.owner().value()};
+  LockWaits waits{.owner = locks_.owner().value(), .awaits_write_lock = awaits_write_lock_};
+  if (write_lock_time().has_value()) waits.progress = executor_->write_lock().progress().Describe();
   const std::vector<LockOwner> holders =
       executor_->coordinator().access()->locks.HoldersAhead(locks_.owner());
   for (const LockOwner holder : holders) waits.awaited.push_back(holder.value());
@@ -74,10 +75,22 @@ std::unique_ptr<Connection> Session::Detach() {
   return std::move(connection_);
 }
 
+void Session::SetAwaitsWriteLock(bool awaits) {
+  awaits_write_lock_ = awaits;
+  std::atomic<size_t>& waiters = executor_->lock_waiters().of_write_lock;
+  if (awaits) {
+    ++waiters;
+  } else {
+    --waiters;
+  }
+}
+
 void Session::TakeWriteLock(compute::WriteLock::Guard guard) {
   write_guard_ = std::move(guard);
   locked_since_ = run::Now();
   connection_->file().SetHoldsWriteLock(true);
+  connection_->file().SetProgress(&executor_->write_lock().progress());
+  connection_->file().progress().Resume(locked_since_);  // It may have waited for a thread.
 }
 
 void Session::ReleaseWriteLockIfDone() {
@@ -93,6 +106,7 @@ void Session::ReleaseWriteLockIfDone() {
 
 compute::WriteLock::Guard Session::HandOverWriteLock() {
   connection_->file().SetHoldsWriteLock(false);
+  connection_->file().SetProgress(nullptr);
   locked_since_ = Instant::Max();
   return std::move(write_guard_);
 }

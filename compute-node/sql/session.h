@@ -76,6 +76,7 @@ class Session : public std::enable_shared_from_this<Session> {
   bool ShouldStop() const;
   std::optional<absl::Duration>& time_limit() { return time_limit_; }
   bool holds_write_lock() const { return write_guard_.is_held(); }
+  void SetAwaitsWriteLock(bool awaits);  // each true is followed by a false
   void TakeWriteLock(compute::WriteLock::Guard guard);
   compute::WriteLock::Guard HandOverWriteLock();
   bool can_be_routed() const { return route_ != nullptr; }
@@ -148,6 +149,7 @@ class Session : public std::enable_shared_from_this<Session> {
   Connection::Writes writes_;
   Lsn position_;
   compute::WriteLock::Guard write_guard_;
+  std::atomic<bool> awaits_write_lock_{false};
   Route route_;
   bool keeps_write_lock_ = false;
   SessionLocks locks_;

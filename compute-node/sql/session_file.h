@@ -17,6 +17,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "common/log/lsn.h"
+#include "compute-node/volume/write_progress.h"
 #include "sql/text/statement_kind.h"
 
 namespace sextant::sql {
@@ -27,6 +28,10 @@ class SessionFile {
 
   // While set, transactions start at the newest state and may write; without it writing is refused.
   virtual void SetHoldsWriteLock(bool holds) = 0;
+  // Where work on this file is reported. A session sets the write lock's while it holds the lock,
+  // and null afterwards.
+  compute::WriteProgress& progress() { return progress_ != nullptr ? *progress_ : unwatched_; }
+  void SetProgress(compute::WriteProgress* progress) { progress_ = progress; }
   // The newest position that this connection read at or committed: its token, and what a reply
   // waits for. It never reads below it again, until it is set for another user of the connection.
   virtual Lsn position() const = 0;
@@ -90,6 +95,10 @@ class SessionFile {
                      const char* /*database*/) {
     return true;
   }
+
+ private:
+  compute::WriteProgress* progress_ = nullptr;
+  compute::WriteProgress unwatched_;
 };
 
 }  // namespace sextant::sql

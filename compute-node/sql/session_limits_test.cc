@@ -145,6 +145,115 @@ TEST_F(TwoSessions, WhoLeavesBeforeItsCommitIsDurableMakesRoomToo) {
   EXPECT_EQ(other.Run("SELECT a FROM t").rows(), "1;");
 }
 
+TEST_F(TwoSessions, WaitingWritersLeaveRoomForAReader) {
+  SqlClient holding(*executor_);
+  holding.Script("CREATE TABLE t(a); BEGIN; INSERT INTO t VALUES(1)");
+  Request insert = MakeRequest({"INSERT INTO t VALUES(2)"});
+  insert.timeout = absl::Minutes(5);
+  std::vector<std::unique_ptr<SqlClient>> writers;
+  std::vector<std::future<Answer>> answers;
+  while (writers.size() < 2) {
+    answers.push_back(writers.emplace_back(std::make_unique<SqlClient>(*executor_))->Start(insert));
+    ASSERT_TRUE(Eventually([&] { return write_lock_.waiting() == writers.size(); }));
+  }
+  SqlClient reader(*executor_);
+  EXPECT_EQ(reader.Run("SELECT count(*) FROM t").rows(), "0;");
+  EXPECT_THAT(reader.Run(insert).message(), HasSubstr("too many SQL sessions wait"));
+  EXPECT_FALSE(executor_->OpenSession().ok());
+  EXPECT_TRUE(holding.Run("COMMIT").ok());
+  for (auto& answer : answers) EXPECT_EQ(answer.get().message(), "");
+}
+
+class BehindAHolder : public SessionTest {
+ protected:
+  static constexpr absl::Duration kDefault = absl::Milliseconds(100);
+  static constexpr const char* kUpdate = "UPDATE t SET a = a + 1 WHERE id = 1";
+
+  BehindAHolder() : SessionTest({.default_timeout = kDefault}) {
+    other_.Run(Timed({"CREATE TABLE t(id INTEGER PRIMARY KEY, a)", "INSERT INTO t VALUES(1, 0)"}));
+  }
+  static Request Timed(std::vector<std::string> sqls, absl::Duration timeout = absl::Minutes(5)) {
+    Request request = MakeRequest(std::move(sqls));
+    request.timeout = timeout;
+    return request;
+  }
+  // Returns an update that has outlasted a longer explicit timeout. The caller holds the write
+  // lock. On a stalled machine the update can time out before the first work is reported.
+  std::future<Answer> OutlastExplicitTimeout() {
+    for (int attempt = 0;; ++attempt) {
+      auto patient = waiter_.Start(kUpdate);
+      SqlClient hasty(*executor_);
+      auto late = hasty.Start(Timed({kUpdate}, 3 * kDefault));
+      EXPECT_TRUE(Eventually([&] {
+        write_lock_.progress().BeginHold(run::Now() + absl::Minutes(-1));
+        write_lock_.progress().Advance();
+        return IsReady(late);
+      }));
+      EXPECT_EQ(late.get().error.value().code, absl::StatusCode::kDeadlineExceeded);
+      const SqlExecutor::LockWaiters& waiters = executor_->lock_waiters();
+      if (waiters.of_write_lock + waiters.of_rows > 0 || attempt == 20) return patient;
+    }
+  }
+
+  SqlClient waiter_{*executor_}, other_{*executor_};
+};
+
+TEST_F(BehindAHolder, ADefaultTimeoutRunsOnlyWhileTheHolderDoesNoWork) {
+  auto guard = write_lock_.AcquireBlocking(absl::Minutes(5));
+  EXPECT_THAT(waiter_.RunInTime(MakeRequest({kUpdate})).message(), HasSubstr("the write lock"));
+  auto patient = OutlastExplicitTimeout();
+  guard->Release();
+  EXPECT_EQ(patient.get().message(), "");
+}
+
+TEST_F(BehindAHolder, TheSameHoldsForARowLock) {
+  ASSERT_TRUE(other_.Run(Timed({"BEGIN CONCURRENT", kUpdate})).ok());
+  ASSERT_TRUE(waiter_.Run(Timed({"BEGIN CONCURRENT"})).ok());
+  auto guard = write_lock_.AcquireBlocking(absl::Minutes(5));
+  EXPECT_THAT(waiter_.RunInTime(MakeRequest({kUpdate})).message(), HasSubstr("a row lock"));
+  auto patient = OutlastExplicitTimeout();
+  guard->Release();
+  EXPECT_TRUE(other_.Run(Timed({"COMMIT"})).ok());
+  EXPECT_EQ(patient.get().message(), "");
+}
+
+TEST_F(BehindAHolder, AStatementThatOnlyComputesIsWork) {
+  const absl::Duration before = write_lock_.progress().working_time();
+  auto endless =
+      other_.Start(Timed({"INSERT INTO t(a) WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL "
+                          "SELECT i + 1 FROM n) SELECT max(i) FROM n"}));
+  EXPECT_TRUE(Eventually([&] { return write_lock_.progress().working_time() > before; }));
+  other_.session().Cancel();
+  EXPECT_FALSE(endless.get().ok());
+}
+
+TEST(CommitTimeout, IsFreshUnlessItIsExplicitOrTheQuorumWasAlreadyMissing) {
+  struct LateVolume : MemoryVolume {
+    void WhenDurable(Lsn /*lsn*/, absl::Duration timeout, DurableCallback done) override {
+      given = timeout;
+      done(absl::DeadlineExceededError("late"));
+    }
+    absl::Duration given;
+  } volume;
+  compute::WriteLock lock;
+  SqlExecutor executor(&volume, &lock, {.threads = 1, .default_timeout = absl::Hours(1)});
+  SqlClient client(executor);
+  client.Run("CREATE TABLE t(a)");
+  volume.SetAutomatic(false);
+  const auto time_for_commit = [&](absl::Duration timeout) {
+    Request request = MakeRequest({"INSERT INTO t VALUES(1)"});
+    request.timeout = timeout;
+    request.waits_since = run::Now() + absl::Seconds(-1);
+    volume.given = absl::InfiniteDuration();
+    client.Run(request);
+    return volume.given;
+  };
+  EXPECT_EQ(time_for_commit(absl::ZeroDuration()), absl::Hours(1));
+  EXPECT_LT(time_for_commit(absl::ZeroDuration()), absl::Hours(1));
+  volume.AdvanceVdl(volume.head());
+  EXPECT_LT(time_for_commit(absl::Hours(1)), absl::Hours(1));
+}
+
 class BusyNode : public SessionTest {
  protected:
   static constexpr const char* kForEver =

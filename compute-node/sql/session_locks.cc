@@ -62,15 +62,32 @@ Task<LockTable::Verdict> SessionLocks::Await(RequestContext& context, LockReques
   // A commit that follows keeps the request's whole time.
   const absl::Duration wait_left = context.wait_left();
   run::WorkerPool& pool = context.pool();
-  Task<absl::Status> woken = context.Await<absl::Status>(
-      [this, &pool, limit](absl::Duration /*patience*/,
-                           const std::function<void(absl::Status)>& done) {
-        const auto wake = [done] { done(absl::OkStatus()); };
-        if (limit != absl::InfiniteDuration()) pool.After(limit, wake);
-        WhenDecided(wake);
-      },
-      &pool, /*is_interruptible=*/true);
-  (co_await woken).IgnoreError();
+  // The holder of a row may have the write lock, or wait for it. A named lock has an explicit
+  // timeout, and only a timeout ends a deadlock across shards.
+  const bool is_extended = !request.is_named && waiter != LockTable::Waiter::kSpansShards;
+  const Instant deadline = run::Now() + limit;
+  const absl::Duration excused_before = context.excused_time();
+  absl::Duration excused;
+  std::atomic<size_t>& waiters = context.executor().lock_waiters().of_rows;
+  if (!request.is_named) ++waiters;
+  for (bool waits = true; waits;) {
+    Task<absl::Status> woken = context.Await<absl::Status>(
+        [this, &pool, limit](absl::Duration /*patience*/,
+                             const std::function<void(absl::Status)>& done) {
+          const auto wake = [done] { done(absl::OkStatus()); };
+          if (limit != absl::InfiniteDuration()) pool.After(limit, wake);
+          WhenDecided(wake);
+        },
+        &pool, /*is_interruptible=*/true);
+    (co_await woken).IgnoreError();
+    if (!is_extended) break;
+    excused = context.excused_time() - excused_before;
+    limit = (deadline + excused) - run::Now();
+    waits = limit > absl::ZeroDuration() && !context.session().is_cancelled() &&
+            coordinator_.access()->locks.IsWaiting(owner_);
+  }
+  if (!request.is_named) --waiters;
+  context.CountRowLockWait(-excused);  // The caller counts the whole wait.
   context.SetWaitLeft(wait_left);
   co_return EndWait();
 }

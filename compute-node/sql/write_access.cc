@@ -7,6 +7,39 @@
 #include "common/base/text.h"
 
 namespace sextant::sql {
+namespace {
+
+Task<absl::StatusOr<compute::WriteLock::Guard>> QueueForWriteLock(RequestContext& context,
+                                                                  absl::Duration limit) {
+  using Granted = absl::StatusOr<compute::WriteLock::Guard>;
+  // Each waiter keeps a connection. Users can be revoked however long the queue is.
+  const size_t most = context.options().max_sessions;
+  if (context.executor().lock_waiters().of_write_lock >= most && !context.request().manages_users) {
+    co_return absl::ResourceExhaustedError(
+        Text("too many SQL sessions wait for the write lock: ", most,
+             " (--sql-max-sessions); nothing was changed, retry later"));
+  }
+  const absl::Duration wait_left = context.wait_left(), excused = context.excused_time();
+  const Instant deadline = run::Now() + wait_left;
+  Task<Granted> granted = context.Await<Granted>(
+      [&context, limit](absl::Duration patience, compute::WriteLock::Granted done) {
+        // A limit prevents a deadlock across shards, so nothing extends it.
+        compute::WriteLock::Excused watch;
+        if (limit == absl::InfiniteDuration()) watch = context.WatchExcusedTime();
+        context.session().locks().OnDeadlock([done] { done(absl::AbortedError("a deadlock")); });
+        context.executor().write_lock().Acquire(std::min(patience, limit), std::move(done),
+                                                std::move(watch));
+      },
+      &context.pool(), /*is_interruptible=*/true);
+  context.session().SetAwaitsWriteLock(true);
+  Granted guard = co_await granted;
+  context.session().SetAwaitsWriteLock(false);
+  const absl::Duration left = (deadline - run::Now()) + (context.excused_time() - excused);
+  context.SetWaitLeft(std::clamp(left, absl::ZeroDuration(), wait_left));
+  co_return guard;
+}
+
+}  // namespace
 
 bool CheckMayWrite(RequestContext& context) {
   if (!context.Check(auth::CheckMay(context.request().role, auth::Permission::kWriteRows))) {
@@ -53,14 +86,7 @@ Task<bool> TakeWriteLock(RequestContext& context, absl::Duration limit) {
     co_return false;
   }
   if (!session.locks().BeginWriteLockWait()) co_return FailDeadlock(context);
-  using Granted = absl::StatusOr<compute::WriteLock::Guard>;
-  Task<Granted> granted = context.Await<Granted>(
-      [&session, limit](absl::Duration patience, compute::WriteLock::Granted done) {
-        session.locks().OnDeadlock([done] { done(absl::AbortedError("a deadlock")); });
-        session.executor().write_lock().Acquire(std::min(patience, limit), std::move(done));
-      },
-      &context.pool(), /*is_interruptible=*/true);
-  Granted guard = co_await granted;
+  absl::StatusOr<compute::WriteLock::Guard> guard = co_await QueueForWriteLock(context, limit);
   if (!session.locks().EndWriteLockWait()) co_return FailDeadlock(context);
   if (session.is_cancelled()) co_return context.FailCancelled();
   if (absl::IsDeadlineExceeded(guard.status())) {

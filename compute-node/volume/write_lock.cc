@@ -19,7 +19,7 @@ class WriteLock::State : public std::enable_shared_from_this<State> {
     timer_ = run::Thread("write-lock", [this] { RunTimer(); });
   }
 
-  void Acquire(absl::Duration timeout, Granted granted) {
+  void Acquire(absl::Duration timeout, Granted granted, Excused excused) {
     absl::Status refusal;
     {
       std::lock_guard lock(mutex_);
@@ -34,7 +34,7 @@ class WriteLock::State : public std::enable_shared_from_this<State> {
         // cost more than the lock does.
         const bool must_wait = is_held_ || !waiters_.empty();
         const auto timer = deadlines_.emplace(deadline, arrival);
-        waiters_.emplace(arrival, Waiter{std::move(granted), timer});
+        waiters_.emplace(arrival, Waiter{std::move(granted), timer, deadline, std::move(excused)});
         if (must_wait && deadline < timer_sleeps_until_) wake_.notify_one();
       }
     }
@@ -76,11 +76,20 @@ class WriteLock::State : public std::enable_shared_from_this<State> {
     return waiters_.size();
   }
 
+  WriteProgress& progress() { return progress_; }
+
+  absl::Duration held_time() const {
+    std::lock_guard lock(mutex_);
+    return is_held_ ? run::Now() - held_since_ : absl::ZeroDuration();
+  }
+
  private:
   using Deadlines = std::multimap<Instant, uint64_t>;
   struct Waiter {
     Granted granted;
     Deadlines::iterator timer;
+    Instant first_deadline;
+    Excused excused;
   };
 
   // Hands the lock to the longest waiter. One thread at a time loops here; a release inside a
@@ -95,6 +104,8 @@ class WriteLock::State : public std::enable_shared_from_this<State> {
       deadlines_.erase(first->second.timer);
       waiters_.erase(first);
       is_held_ = true;
+      held_since_ = run::Now();
+      progress_.BeginHold(held_since_);
       lock.unlock();
       granted(Guard(shared_from_this()));
       granted = nullptr;
@@ -117,8 +128,14 @@ class WriteLock::State : public std::enable_shared_from_this<State> {
         wake_.wait_until(lock, deadline);
         continue;
       }
-      auto late = waiters_.extract(arrival);
       deadlines_.erase(deadlines_.begin());
+      Waiter& waiter = waiters_.at(arrival);
+      const Instant extended = waiter.excused ? waiter.first_deadline + waiter.excused() : deadline;
+      if (extended > run::Now()) {
+        waiter.timer = deadlines_.emplace(extended, arrival);
+        continue;
+      }
+      auto late = waiters_.extract(arrival);
       lock.unlock();
       late.mapped().granted(absl::DeadlineExceededError(
           "waited too long for the write lock: another transaction held it; nothing was written"));
@@ -133,6 +150,8 @@ class WriteLock::State : public std::enable_shared_from_this<State> {
   Deadlines deadlines_;                          // of exactly the waiters
   Instant timer_sleeps_until_ = Instant::Max();  // unless it is awake
   uint64_t next_ = 1;
+  WriteProgress progress_;
+  Instant held_since_;
   bool is_held_ = false;
   bool is_dispatching_ = false;
   bool is_shut_down_ = false;
@@ -157,9 +176,13 @@ WriteLock::WriteLock(size_t max_waiting) : state_(std::make_shared<State>(max_wa
 
 WriteLock::~WriteLock() { Shutdown(); }
 
-void WriteLock::Acquire(absl::Duration timeout, Granted granted) {
-  state_->Acquire(timeout, std::move(granted));
+void WriteLock::Acquire(absl::Duration timeout, Granted granted, Excused excused) {
+  state_->Acquire(timeout, std::move(granted), std::move(excused));
 }
+
+WriteProgress& WriteLock::progress() { return state_->progress(); }
+
+absl::Duration WriteLock::held_time() const { return state_->held_time(); }
 
 absl::StatusOr<WriteLock::Guard> WriteLock::AcquireBlocking(absl::Duration timeout) {
   const run::Outcome<absl::StatusOr<Guard>> outcome;

@@ -17,6 +17,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "compute-node/volume/write_progress.h"
 
 namespace sextant::compute {
 
@@ -48,6 +49,9 @@ class WriteLock {
   // the timer's thread, with no mutex held, and must hand real work to an executor. It may drop the
   // guard, which passes the lock on.
   using Granted = std::function<void(absl::StatusOr<Guard>)>;
+  // Returns how much of a wait so far does not count against its timeout. It runs on the timer's
+  // thread, under the lock's mutex.
+  using Excused = std::function<absl::Duration()>;
 
   explicit WriteLock(size_t max_waiting = 65536);
   ~WriteLock();  // Shutdown()
@@ -56,9 +60,13 @@ class WriteLock {
 
   // --- for those who write
   // Grants the lock at once if it is free and nobody waits.
-  void Acquire(absl::Duration timeout, Granted granted);
+  void Acquire(absl::Duration timeout, Granted granted, Excused excused = nullptr);
   // The same, blocking: for callers with a thread of their own.
   absl::StatusOr<Guard> AcquireBlocking(absl::Duration timeout);
+  // Only the holder reports to it. It takes no mutex.
+  WriteProgress& progress();
+  // How long the holder has had the lock; zero if it is free.
+  absl::Duration held_time() const;
   // The number of waiters, without the holder.
   size_t waiting() const;
   // Counts the callers that are about to ask for the lock, for those who group commits.

@@ -28,7 +28,9 @@ sql::Row ProcessRow(const sql::SessionInfo& info, std::string_view database, boo
   const bool is_running = info.state == sql::SessionInfo::kRunning;
   const bool is_ending = info.state == sql::SessionInfo::kEnding;
   std::string state = info.state == sql::SessionInfo::kIdle ? "" : info.StateName();
-  if (info.write_lock_time.has_value()) state += ", holds the write lock";
+  if (info.write_lock_time.has_value()) state += ", " + info.DescribeHold();
+  if (info.waits_for_writer != 0)
+    state += Text(", waits for the write lock of ", info.waits_for_writer);
   if (!info.waits_for.empty())
     state += ", waits for a lock of " + absl::StrJoin(info.waits_for, ", ");
   sql::Value statement;

@@ -86,7 +86,8 @@ TEST_F(ProcessListTest, AUserSeesAndKillsOnlyTheirOwnSessions) {
   ann_->Query("INSERT INTO t VALUES('private')");
   const std::string all = ada_->Query("SHOW FULL PROCESSLIST").text();
   EXPECT_THAT(all, HasSubstr(ann_id_ + "|ann|127.0.0.1:"));
-  EXPECT_THAT(all, HasSubstr("holds the write lock|INSERT INTO t VALUES (?);"));
+  EXPECT_THAT(all, ::testing::ContainsRegex(
+                       R"(holds the write lock for [0-9]+ s\|INSERT INTO t VALUES \(\?\);)"));
   EXPECT_THAT(all, Not(HasSubstr("private")));
   const Client bob = Connect("bob"), also_ann = Connect("ann");
   EXPECT_EQ(bob->Query("SHOW PROCESSLIST").rows.size(), 1u);
@@ -129,6 +130,16 @@ TEST_F(ProcessListTest, KillQueryEndsAWaitForTheWriteLock) {
   bob->Query("BEGIN");
   auto waiting = StartAsAnn("INSERT INTO t VALUES(1)");
   ASSERT_TRUE(sql::Eventually([&] { return write_lock_.waiting() == 1; }));
+  const std::string holder = *bob->Query("SELECT CONNECTION_ID()").rows.at(0).at(0);
+  EXPECT_THAT(ada_->Query("SHOW PROCESSLIST").text(),
+              HasSubstr("waits for the write lock of " + holder));
+  write_lock_.progress().SetPhase(compute::WriteProgress::Phase::kStaging, 4 << 20);
+  write_lock_.progress().Advance(1 << 20);
+  EXPECT_TRUE(sql::Eventually([&] {
+    return service_.sessions().DescribeLongHold().ends_with(
+        " s (committing 1 MiB of 4 MiB), idle, 1 waiting");
+  }));
+  EXPECT_THAT(service_.sessions().DescribeLongHold(), HasSubstr("session " + holder + " holds"));
   ada_->Query("KILL QUERY " + ann_id_);
   EXPECT_EQ(waiting.get().error, 1317);
   bob->Query("COMMIT");

@@ -45,6 +45,12 @@ const char* SessionInfo::StateName() const {
   return kNames[state];
 }
 
+std::string SessionInfo::DescribeHold() const {
+  if (!write_lock_time.has_value()) return "";
+  return Text("holds the write lock for ", absl::ToInt64Seconds(*write_lock_time), " s",
+              locks.progress.empty() ? "" : Text(" (", locks.progress, ")"));
+}
+
 class ClientSession::Sink final : public ResponseSink {
  public:
   Sink(ClientSession* session, std::shared_ptr<ResponseSink> sink)

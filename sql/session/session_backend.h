@@ -5,6 +5,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -17,6 +18,8 @@ namespace sextant::sql {
 struct LockWaits {
   uint64_t owner = 0;
   std::vector<uint64_t> awaited;  // the holders of the row lock or named lock that it waits for
+  bool awaits_write_lock = false;
+  std::string progress;  // of its work under the write lock; may be empty
 };
 
 // The destructor rolls back an open transaction. It never runs during a request.

@@ -69,16 +69,19 @@ std::vector<std::shared_ptr<ClientSession>> SessionRegistry::All() const {
 std::vector<SessionInfo> SessionRegistry::List(const auth::Login& caller) const {
   std::vector<SessionInfo> list;
   std::map<uint64_t, uint32_t> id_of_owner;
+  uint32_t writer = 0;
   for (const auto& session : All()) {
     std::optional<SessionInfo> info = session->Describe();
     if (!info.has_value()) continue;
     id_of_owner[info->locks.owner] = info->client.session_id;
+    if (info->write_lock_time.has_value()) writer = info->client.session_id;
     const bool is_own = !caller.user.empty() && caller.user == info->client.user;
     if (!is_own && caller.role != auth::Role::kAdmin) continue;
     if (!is_own) info->statement = RedactSql(info->statement, kRedactedBytes);
     list.push_back(*std::move(info));
   }
   for (SessionInfo& info : list) {
+    if (info.locks.awaits_write_lock) info.waits_for_writer = writer;
     for (const uint64_t owner : info.locks.awaited) {
       if (id_of_owner.contains(owner)) info.waits_for.push_back(id_of_owner[owner]);
     }
@@ -161,10 +164,16 @@ absl::Status SessionRegistry::CheckUser(const std::string& user) const {
   return suspended_.contains(user) ? UserIsSuspended(user) : absl::OkStatus();
 }
 
-std::string SessionRegistry::DescribeLockHolder() const {
+std::optional<SessionInfo> SessionRegistry::FindWriteLockHolder() const {
   for (const auto& session : All()) {
-    const std::optional<SessionInfo> info = session->Describe();
-    if (!info.has_value() || !info->write_lock_time.has_value()) continue;
+    std::optional<SessionInfo> info = session->Describe();
+    if (info.has_value() && info->write_lock_time.has_value()) return info;
+  }
+  return std::nullopt;
+}
+
+std::string SessionRegistry::DescribeLockHolder() const {
+  if (const std::optional<SessionInfo> info = FindWriteLockHolder()) {
     const ClientIdentity& holder = info->client;
     return Text("; session ", holder.session_id, holder.user.empty() ? "" : " of user ",
                 holder.user, " has held the write lock for ",

@@ -12,6 +12,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -39,6 +40,7 @@ class SessionRegistry {
   // The sessions that `caller` may see: their own, or all for an admin. The statements of other
   // users have no values.
   std::vector<SessionInfo> List(const auth::Login& caller) const;
+  std::optional<SessionInfo> FindWriteLockHolder() const;
   // Returns how many sessions were told to stop. NOT_FOUND: no session has the id.
   // PERMISSION_DENIED: it belongs to another user, and `caller` is not an admin.
   absl::StatusOr<size_t> Kill(const KillTarget& target, const auth::Login& caller);
