@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "common/base/check.h"
+#include "common/protocol/reported_room.h"
 #include "compute-node/writer/log_budget.h"
 
 namespace sextant::compute {
@@ -237,9 +238,9 @@ Members::Verdict Members::Refused(MemberAddress m, const absl::Status& why, bool
 }
 
 void Members::HasRoom(MemberAddress m, std::optional<uint64_t> room) {
-  short_of_room_ += room.has_value();
-  short_of_room_ -= IsRoomShort(m);
+  short_of_room_ -= this->room(m) < protocol::kPlentyOfRoom;
   At(m).room = room;
+  short_of_room_ += this->room(m) < protocol::kPlentyOfRoom;
 }
 
 void Members::Down(MemberAddress m) {
@@ -285,11 +286,12 @@ std::vector<MemberAddress> Members::Retry(const std::vector<PgId>& groups, Insta
 bool Members::TakeHeartbeat(MemberAddress m, Instant now) {
   if (!shipper_.IsSending(m) && !Is(m, Link::kFull)) return false;
   // It has nothing to acknowledge when its peers close its gap, or when its disk has space again.
-  if (IsBehind(m) || IsRoomShort(m)) return true;
+  if (IsBehind(m) || room(m) < protocol::kPlentyOfRoom) return true;
   if (!shipper_.IsSending(m) || shipper_.IsAwaiting(m)) return false;
   // One member of each node is enough, and one whose last heartbeat may have been lost.
   Instant& checked_at = nodes_[NodeAt(m)].checked_at;
-  if (now - checked_at < options_.idle_check_interval) {
+  // A member that reports free space is always asked, so that its figure stays current.
+  if (!At(m).room.has_value() && now - checked_at < options_.idle_check_interval) {
     return stalls_.Owes(m, StallWatch::kRedo) && stalls_.Age(m) >= options_.idle_check_interval / 2;
   }
   checked_at = now;

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_join.h"
 #include "common/base/text.h"
+#include "common/protocol/reported_room.h"
 #include "compute-node/writer/writer.h"
 
 namespace sextant::compute {
@@ -28,7 +29,11 @@ std::map<PgId, uint64_t> PagesByGroup(const std::vector<PageNo>& pages,
 // database can grow on other nodes while those of its first page are nearly full.
 absl::Status Writer::CheckRoom(uint64_t bytes, RoomUse use,
                                const std::vector<PageNo>& pages) const {
-  if (!members_.IsRoomShort()) return absl::OkStatus();
+  const auto needed = [this](uint64_t share, RoomUse its_use) {
+    return RoomNeeded(share + buffer_.unacked_bytes(), its_use, options_.room_kept_bytes);
+  };
+  if (!members_.IsRoomShort() && needed(bytes, use) <= protocol::kPlentyOfRoom)
+    return absl::OkStatus();
   const std::map<PgId, uint64_t> groups = PagesByGroup(pages, geometry());
   const uint64_t total = pages.empty() ? groups.size() : pages.size();
   std::map<std::string_view, uint64_t> shares;  // of `total`, by node
@@ -47,8 +52,7 @@ absl::Status Writer::CheckRoom(uint64_t bytes, RoomUse use,
       const MemberAddress member{pg, slot};
       if (!members_.IsUp(member)) continue;
       const uint64_t share = bytes / total * std::min(shares[NodeAt(member)], total);
-      if (members_.room(member) >=
-          RoomNeeded(share + buffer_.unacked_bytes(), use_here, options_.room_kept_bytes)) {
+      if (members_.room(member) >= needed(share, use_here)) {
         able.Insert(slot);
       } else {
         unable.push_back(NodeAt(member));
@@ -78,7 +82,8 @@ LogBudget Writer::Budget() const {
     });
     for (int i = 0; i < quorum::kWriteQuorum; ++i) least = std::min(least, room(slots[i]));
   }
-  return LogBudget::For(least, options_.room_kept_bytes);
+  return LogBudget::For(least < protocol::kPlentyOfRoom ? least : UINT64_MAX,
+                        options_.room_kept_bytes);
 }
 
 std::set<std::string> Writer::LimitMemberHolds(Lsn floor) {

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "common/protocol/reported_room.h"
 #include "compute-node/writer/writer_testing.h"
 #include "tests/support/status_matchers.h"
 
@@ -22,11 +23,12 @@ void Say(WriterRig* rig, std::initializer_list<int> slots, std::optional<uint64_
   for (const int slot : slots) {
     for (const uint32_t pg : {0u, 1u}) {
       const protocol::SegmentStatus status = Ready(At(pg, slot), 0);
-      rig->writer.Acked(At(pg, slot), {.segment = status.segment,
-                                       .incarnation = status.incarnation,
-                                       .epoch = testing::kTestEpoch,
-                                       .scl = Lsn(pg == 0 ? 40 : 30),
-                                       .room = room});
+      rig->writer.Acked(At(pg, slot),
+                        {.segment = status.segment,
+                         .incarnation = status.incarnation,
+                         .epoch = testing::kTestEpoch,
+                         .scl = Lsn(pg == 0 ? 40 : 30),
+                         .room = protocol::ReportedRoom(room.value_or(UINT64_MAX), PgId(pg))});
     }
   }
   rig->Take();
@@ -60,6 +62,29 @@ TEST(WriterRoom, WhatFreesPagesIsTakenLongest) {
   EXPECT_TRUE(takes(10 * kMiB, RoomUse::kReuses, 100)) << "a row can still be deleted";
   EXPECT_TRUE(takes(10 * kMiB, RoomUse::kFrees));
   EXPECT_FALSE(takes(0, RoomUse::kFrees));
+}
+
+TEST(WriterRoom, GigabytesAreRefusedOnlyByNodesThatReportTooLittle) {
+  WriterRig rig(testing::WithoutIdleChecks());
+  rig.AllUp();
+  const auto takes = [&](uint64_t bytes) {
+    return rig.writer.CheckRoom(bytes, RoomUse::kGrows, {PageNo(0), PageNo(15), PageNo(15)}).ok();
+  };
+  Say(&rig, {0, 1}, 3000 * kMiB);
+  Say(&rig, {2, 3, 4, 5}, std::nullopt);
+  EXPECT_TRUE(takes(kMiB << 20)) << "earlier releases report nothing above 1 GiB";
+  Say(&rig, {2}, 3000 * kMiB);
+  EXPECT_TRUE(takes(1000 * kMiB));
+  EXPECT_FALSE(takes(2000 * kMiB));
+  EXPECT_FALSE(rig.writer.members().IsRoomShort()) << "small commits skip the check";
+
+  rig.Tick(1000);
+  for (const uint32_t pg : {0u, 1u}) rig.SentTo(At(pg, 2));
+  rig.Tick(2000);
+  EXPECT_FALSE(rig.SentTo(At(0, 2)).empty()) << "an idle writer learns of an enlarged disk";
+  EXPECT_TRUE(rig.SentTo(At(1, 2)).empty());
+  Say(&rig, {2}, std::nullopt);
+  EXPECT_TRUE(takes(2000 * kMiB)) << "the node was downgraded";
 }
 
 // Group 1 lies on other nodes than group 0.

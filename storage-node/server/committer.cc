@@ -7,6 +7,7 @@
 #include <iterator>
 
 #include "absl/time/time.h"
+#include "common/protocol/reported_room.h"
 #include "common/rpc/clock.h"
 #include "common/run/idle.h"
 #include "common/run/watchdog.h"
@@ -21,9 +22,6 @@ constexpr absl::Duration kQuickSync = absl::Milliseconds(2);
 // What waits beyond this, as while a large transaction comes in, is written on that thread, however
 // quick the disk is.
 constexpr uint64_t kSmallRoundBytes = 1 << 20;
-
-// Less than this is told to who sends batches.
-constexpr uint64_t kPlentyOfRoom = 1ull << 30;
 
 template <typename T>
 void MoveInto(std::vector<T>* to, std::vector<T>* from) {
@@ -296,15 +294,14 @@ Committer::Round Committer::Settle(Round round, const absl::Status& promised,
   return next;
 }
 
-std::optional<uint64_t> Committer::RoomToTell() const {
-  const uint64_t room = store_->RoomLeft();
-  return room < kPlentyOfRoom ? std::optional(room) : std::nullopt;
+std::optional<uint64_t> Committer::RoomToTell(PgId pg) const {
+  return protocol::ReportedRoom(store_->RoomLeft(), pg);
 }
 
 void Committer::Deliver(Round* round) {
-  const std::optional<uint64_t> room = round->acks.empty() ? std::nullopt : RoomToTell();
+  const uint64_t room = round->acks.empty() ? 0 : store_->RoomLeft();
   for (SegmentOutput::Ack& ack : round->acks) {
-    ack.ack.room = room;
+    ack.ack.room = protocol::ReportedRoom(room, ack.ack.segment.pg);
     if (absl::IsFailedPrecondition(ack.ack.status)) counters_->refused_fenced.Add();
     if (absl::IsResourceExhausted(ack.ack.status)) counters_->refused_no_space.Add();
   }

@@ -53,7 +53,7 @@ class Committer {
   void CallGapHook();
 
   // For AppendAck::room. A refusal needs it too, because its absence means plenty.
-  std::optional<uint64_t> RoomToTell() const;
+  std::optional<uint64_t> RoomToTell(PgId pg) const;
   // Takes room for a batch in the backlog, given back when its round is over; false: it is full.
   bool ReserveBacklog(uint64_t bytes);
   // After a fatal error nothing is taken or answered any more.

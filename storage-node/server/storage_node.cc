@@ -243,7 +243,7 @@ void StorageNodeImpl::AnswerDamaged(ReplyToken from, std::string_view batch,
 
 void StorageNodeImpl::Refuse(ReplyToken from, SegmentId segment, absl::Status why) {
   protocol::AppendAck ack{
-      .segment = segment, .status = std::move(why), .room = committer_.RoomToTell()};
+      .segment = segment, .status = std::move(why), .room = committer_.RoomToTell(segment.pg)};
   if (SegmentSlot* slot = Find(segment)) {
     std::lock_guard<std::mutex> lock(slot->mutex);
     const protocol::SegmentStatus status = slot->segment.Status();

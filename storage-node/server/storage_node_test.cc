@@ -264,6 +264,15 @@ TEST(StorageNodeRoomTest, ARefusalThatNoSegmentMadeCarriesTheRoom) {
   EXPECT_TRUE(acks.Await([](const auto& ack) { return !ack.status.ok() && ack.room == 1000u; }));
 }
 
+TEST_F(StorageNodeTest, GroupZeroReportsPlentyOfRoomToo) {
+  static constexpr uint64_t kRoom = uint64_t{5} << 30;
+  disk_->SetRoom(kRoom);
+  StartWithSegments();
+  chain_.Write(PageNo(0), 0, "first");
+  stream_->Append(chain_.Batch(kPg, Lsn()).bytes);
+  EXPECT_TRUE(acks_.Await([](const auto& ack) { return ack.status.ok() && ack.room == kRoom; }));
+}
+
 TEST_F(StorageNodeTest, AFullDiskRefusesAndRecovers) {
   StartWithSegments();
   chain_.Write(PageNo(0), 0, "first");
