@@ -8,6 +8,7 @@ add_subdirectory(integration)
 add_subdirectory(package)
 add_subdirectory(sanitizers)
 add_subdirectory(simulation)
+add_subdirectory(staging)
 
 # Every table of mutants has been read by now.
 get_property(tables GLOBAL PROPERTY SEXTANT_MUTANT_TABLES)
