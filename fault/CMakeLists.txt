@@ -46,7 +46,7 @@ sextant_library(sextant_fault_operations RPC
                 SOURCES operations/backups.cc operations/command_line.cc operations/copy_log.cc operations/deployment.cc
                         operations/everything.cc operations/node_operations.cc operations/player.cc
                         operations/status_checks.cc operations/change_consumer.cc operations/agent_deployment.cc
-                        operations/branch_trial.cc operations/machine_operations.cc operations/static_deployment.cc
+                        operations/branch_trial.cc operations/machine_operations.cc operations/static_deployment.cc operations/staging_trial.cc
                         load/producer_load.cc load/record_load.cc operations/partial_failures.cc operations/record_operations.cc
                 DEPS sextant_change_stream sextant_fault_run sextant_local_machines SQLite::SQLite3)
 

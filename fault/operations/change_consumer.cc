@@ -10,6 +10,7 @@
 #include "common/base/text.h"
 #include "fault/load/load.h"
 #include "fault/load/statements.h"
+#include "fault/operations/staging_trial.h"
 
 namespace sextant::fault {
 namespace {
@@ -118,6 +119,11 @@ absl::Status ChangeConsumer::OnCommit(uint64_t lsn, std::optional<absl::Time>) {
   for (const auto& [id, account] : tables_["bank"]) total += std::get<int64_t>(account.at(1));
   if (total != kBankTotal) {
     return absl::InternalError(Text("after LSN ", lsn, ", the consumer's bank has ", total));
+  }
+  const auto& staged = tables_[kStagedTable];
+  for (const auto& [id, row] : staged) {
+    if (row.back() == staged.begin()->second.back()) continue;
+    return absl::InternalError(Text("LSN ", lsn, " has only a part of a staged transaction"));
   }
   lock.unlock();
   ++(position_ == 0 ? copies_ : commits_);

@@ -16,6 +16,7 @@
 #include "fault/load/clock.h"
 #include "fault/operations/branch_trial.h"
 #include "fault/operations/partial_failures.h"
+#include "fault/operations/staging_trial.h"
 #include "fault/operations/status_checks.h"
 
 namespace sextant::fault {
@@ -261,6 +262,8 @@ absl::Status OperationsPlayer::Perform(Operation operation, Prng* prng) {
       return nodes_.ReplaceSegment(deployment_.raw_volume(), prng);
     case Operation::kBranch:
       return Branch(prng);
+    case Operation::kKillStaging:
+      return KillStaging();
     case Operation::kJoinMachine:
     case Operation::kUndoDrain:
     case Operation::kRemoveMachine:
@@ -342,6 +345,16 @@ absl::Status OperationsPlayer::Branch(Prng* prng) {
                    {kill_writer, [&] { return perform(Operation::kKillZone); },
                     [&] { return perform(Operation::kStartZone); }},
                    prng);
+}
+
+absl::Status OperationsPlayer::KillStaging() {
+  return KillWhileStaging(&deployment_, &backups_, [this](const std::string& node) -> absl::Status {
+    if (auto* const agents = dynamic_cast<AgentDeployment*>(&deployment_))
+      return agents->Crash(node);
+    RETURN_IF_ERROR(deployment_.Kill(deployment_.primary(), {node}));
+    RETURN_IF_ERROR(deployment_.AwaitLeader(deployment_.primary()).status());
+    return deployment_.Start(deployment_.primary(), {node});
+  });
 }
 
 absl::Status OperationsPlayer::Upgrade() {

@@ -41,6 +41,7 @@ class OperationsPlayer {
   absl::Status CheckShardsAtRest();
 
   absl::Status Branch(Prng* prng);
+  absl::Status KillStaging();
   absl::Status Upgrade();
   absl::Status Split(Prng* prng);
   absl::Status ChangeUsers();

@@ -78,7 +78,9 @@ constexpr auto kOperationRules = std::to_array<OperationRule>({
      kHasAgents | kIsZoneDown},
     {Operation::kCutOffZone, "cut a zone off", kHasLinks, kIsZoneDown},
     {Operation::kLosePower, "lose power", kHasDisk, kIsZoneDown},
-    {.operation = Operation::kBranch, .name = "try a branch", .times = 0},  // See InsertBranch.
+    // InsertLate adds these.
+    {.operation = Operation::kBranch, .name = "try a branch", .times = 0},
+    {.operation = Operation::kKillStaging, .name = "kill a writer that stages", .times = 0},
 });
 
 using Rules = std::vector<const OperationRule*>;
@@ -136,7 +138,7 @@ void AddPartitionAndPowerLoss(bool has_disk, Prng* prng, OperationsPlan* plan) {
 }
 
 // It is drawn last, so that a seed keeps the order of its other operations.
-void InsertBranch(Prng* prng, OperationsPlan* plan) {
+void InsertLate(Operation inserted, Prng* prng, OperationsPlan* plan) {
   auto& actions = plan->actions;
   const auto find = [&actions](Operation operation) {
     return std::ranges::find(actions, operation, &OperationsPlan::Action::operation);
@@ -145,7 +147,7 @@ void InsertBranch(Prng* prng, OperationsPlan* plan) {
   if (place > find(Operation::kKillZone) && place <= find(Operation::kStartZone)) {
     place = find(Operation::kKillZone);
   }
-  actions.insert(place, {Operation::kBranch, prng->Next()});
+  actions.insert(place, {inserted, prng->Next()});
 }
 
 }  // namespace
@@ -174,7 +176,10 @@ OperationsPlan DrawOperations(uint64_t seed, bool begins_old) {
     plan.segment_bytes = kSegmentBytes.back();
   }
   AddActions(ShuffledRules(plan, &prng), &prng, &plan);
-  if (!begins_old && !plan.has_regions && !plan.has_shards()) InsertBranch(&prng, &plan);
+  if (begins_old) return plan;
+  if (!plan.has_regions && !plan.has_shards()) InsertLate(Operation::kBranch, &prng, &plan);
+  InsertLate(Operation::kKillStaging, &prng, &plan);
+  plan.spill_bytes = prng.Between(2, 4) * (32 << 10);
   return plan;
 }
 

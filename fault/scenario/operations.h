@@ -67,9 +67,10 @@ enum class Operation {
   kRestoreLog,      // from a backup and from an archive
   kPauseLogWriter,
   kReplaceLogSegment,
-  kCutOffZone,  // and connect it again
-  kLosePower,   // everywhere at once
-  kBranch,      // with killed writers and a lost zone during its copy
+  kCutOffZone,   // and connect it again
+  kLosePower,    // everywhere at once
+  kBranch,       // with killed writers and a lost zone during its copy
+  kKillStaging,  // the writer, in the middle of a staged commit
 };
 std::string_view NameOf(Operation operation);
 
@@ -91,6 +92,7 @@ struct OperationsPlan {
   Protection protection = Protection::kNone;
   bool encrypts_archive = false;
   uint64_t segment_bytes = 0;
+  uint64_t spill_bytes = 0;  // above which a transaction is staged; 0: the default
   std::vector<Action> actions;
 
   bool has_shards() const { return shards > 1; }
@@ -99,7 +101,8 @@ struct OperationsPlan {
 
 // Every operation that the deployment allows occurs at least once. At the end no zone is down, and
 // the archive is on and its target mounted.
-// `begins_old`: with the programs of an earlier release, so without shards, agents and records.
+// `begins_old`: with the programs of an earlier release, so without shards, agents, records and
+// staging.
 OperationsPlan DrawOperations(uint64_t seed, bool begins_old = false);
 // Only faults, and a split. This plan and the next end with a zone that is cut off and, if they
 // have a disk, with a loss of power.

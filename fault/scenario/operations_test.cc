@@ -58,6 +58,13 @@ TEST(OperationsTest, EveryClusterThatCanHaveABranchGetsOneWhileNoZoneIsDown) {
   }
 }
 
+TEST(OperationsTest, EveryPlanStagesAndKillsAWriterThatDoes) {
+  for (uint64_t seed = 1; seed <= 500; ++seed) {
+    EXPECT_GT(DrawOperations(seed).spill_bytes, 0U) << seed;
+    EXPECT_EQ(std::ranges::count(OperationsOf(seed), Operation::kKillStaging), 1) << seed;
+  }
+}
+
 TEST(OperationsTest, WhatIsBegunIsEnded) {
   for (uint64_t seed = 1; seed <= 500; ++seed) {
     const std::vector<Operation> operations = OperationsOf(seed);
