@@ -37,7 +37,8 @@ void AddWriterFlags(args::Command* app, ComputeFlags* flags) {
   rpc::AddByteSize(app, "--max-batch", &writer.max_batch_bytes,
                    "Maximum size of a batch; about twice as much of a group is in flight.",
                    rpc::UpToMemory());
-  rpc::AddByteSize(app, "--max-mtr", &writer.max_mtr_bytes, "Maximum redo of one transaction.",
+  rpc::AddByteSize(app, "--max-mtr", &writer.max_mtr_bytes,
+                   "Maximum redo of one mini-transaction, such as a commit across shards.",
                    rpc::UpToMemory());
   rpc::AddByteSize(app, "--max-volume-bytes", &writer.growth.max_volume_bytes,
                    "Maximum size of the volume.");
@@ -359,8 +360,14 @@ void AddComputeFlags(args::Command* app, ComputeFlags* flags) {
       "By default 4GiB, or half of the machine's memory if that is less.",
       rpc::UpToMemory(sql::kMinHeapBytes))
       ->default_str("");
-  rpc::AddByteSize(app, "--sql-temp-space", &flags->sql_temp_bytes,
-                   "Disk space for sorts and temporary tables of all sessions.");
+  rpc::AddByteSize(
+      app, "--sql-temp-space", &flags->sql_temp_bytes,
+      "Disk space for sorts, temporary tables and large transactions of all sessions.");
+  rpc::AddByteSize(app, "--sql-spill-bytes", &flags->sql_spill_bytes,
+                   "Size of changed pages beyond which a transaction spills to temporary files and "
+                   "commits in stages. At most 512MiB, half of --max-mtr and a quarter of "
+                   "--sql-memory take effect. Binlog mode ignores it.",
+                   rpc::UpToMemory());
   AddWriterFlags(app, flags);
   AddFailoverFlags(app, &flags->failover);
   AddBinlogFlags(app, &flags->binlog);

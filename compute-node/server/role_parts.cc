@@ -1,6 +1,7 @@
 // See role_parts.h.
 #include "compute-node/server/role_parts.h"
 
+#include <algorithm>
 #include <optional>
 #include <set>
 #include <string>
@@ -101,6 +102,10 @@ sql::SqlOptions MakeSqlOptions(const ComputeFlags& flags, Activity* activity) {
   sql::SqlOptions options;
   options.watch = &activity->statements();
   options.contention = &activity->contention();
+  // A transaction must spill before it reaches any limit of those that do not.
+  options.connection.spill_bytes = std::min(
+      {flags.sql_spill_bytes, flags.volume.writer.max_mtr_bytes / 2, flags.sql_memory_bytes / 4,
+       static_cast<uint64_t>(options.connection.max_memory_bytes) / 2});
   options.threads = flags.sql_threads;
   options.max_sessions = flags.sql_max_sessions;
   options.max_execution_time = absl::Milliseconds(flags.sql_max_execution_ms);

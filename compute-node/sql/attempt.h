@@ -35,7 +35,8 @@ struct Attempt {
   // It may have to run again once it has its locks, so none of its rows may be sent yet. Where they
   // fill a response, they are dropped.
   bool withholds_rows = false, has_dropped_rows = false;
-  bool has_changed = false;  // a row
+  bool has_changed = false;          // a row
+  bool is_stopped_at_spill = false;  // Its outcome is void, even if SQLite reports success.
 
   PreparedStatement& running() { return rewritten.get() != nullptr ? rewritten : prepared; }
 };

@@ -78,12 +78,15 @@ void ConcurrentTransaction::BeginAttempt(Attempt& attempt) {
   } else if (!open_.record.HasRoomFor(*attempt.source)) {
     return open_.record.Abandon();
   }
+  if (attempt.withholds_rows && EscalatesAtSpill(*attempt.source))
+    connection().StopAtSpill(&attempt.is_stopped_at_spill);
   attempt.recorded.statement = *attempt.source;
   attempt.recording.emplace(&connection(), &attempt.recorded,
                             /*may_skip=*/!open_.record.has_written());
 }
 
 void ConcurrentTransaction::EndAttempt(Attempt& attempt, bool stepped, int rc) {
+  connection().StopAtSpill(nullptr);
   if (attempt.rewritten.get() != nullptr) connection().row_ids().End();
   if (attempt.takes_locks) attempt.recorded.written = connection().row_watch().End();
   connection().row_watch().ClearCommitVetoes();

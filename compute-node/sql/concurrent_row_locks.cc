@@ -30,6 +30,10 @@ bool Has(const Statement& statement, LockingClause::OnConflict on_conflict) {
 Task<Attempt::Next> ConcurrentTransaction::LockRows(RequestContext& context, Attempt& attempt,
                                                     int rc) {
   SEXTANT_CHECK(attempt.takes_locks);
+  if (attempt.is_stopped_at_spill) {
+    const Next restarted = co_await RestartUnderWriteLock(context);
+    co_return restarted;
+  }
   const Statement& statement = *attempt.source;
   const bool is_vetoed = IsAutocommitWrite(attempt) && has_given_way();
   const bool has_ended =

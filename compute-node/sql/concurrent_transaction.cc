@@ -239,8 +239,24 @@ Task<bool> ConcurrentTransaction::PrepareCommit(RequestContext& context) {
   co_return ok;
 }
 
+// A router's transaction needs its record to go on to another shard.
+bool ConcurrentTransaction::EscalatesAtSpill(const Statement& statement) const {
+  return is_concurrent() && !open_.is_routed && open_.record.is_complete() &&
+         statement.kind.changes_rows();
+}
+
+// The interrupt has rolled the transaction back. It is restored first, to outlast a failed wait.
+Task<Attempt::Next> ConcurrentTransaction::RestartUnderWriteLock(RequestContext& context) {
+  session_.executor().contention().Count(&ContentionWatch::Totals::escalations);
+  open_.awaited.reset();
+  bool has_lock = CatchUp(context);
+  if (has_lock) has_lock = co_await Escalate(context);
+  co_return has_lock ? Next::kRunAgain : Next::kFail;
+}
+
 bool ConcurrentTransaction::NeedsWriteLock(const Statement& statement) const {
   if (!IsReplayable(statement)) return statement.kind.verb != Verb::kUnknown;
+  if (EscalatesAtSpill(statement) && connection().has_spilled()) return true;
   const bool writes = open_.record.has_written() || statement.kind.may_change;
   return writes && !IsUncheckedRead(statement) && !open_.record.HasRoomFor(statement);
 }

@@ -83,6 +83,9 @@ class ConcurrentTransaction {
   Task<bool> PrepareAttempt(RequestContext& context, Attempt& attempt);
   void BeginAttempt(Attempt& attempt);
   void EndAttempt(Attempt& attempt, bool stepped, int rc);
+  // Undoes an attempt that was stopped at its spill, and takes the write lock for the next one. A
+  // replay at the commit would hold that lock just as long, and do all the work a second time.
+  Task<Next> RestartUnderWriteLock(RequestContext& context);
   // Takes the locks that the attempt has turned out to need. After kDone, its outcome stands.
   Task<Next> LockRows(RequestContext& context, Attempt& attempt, int rc);
   void KeepAttempt(const RequestContext& context, Attempt& attempt, bool stepped, int rc);
@@ -141,6 +144,7 @@ class ConcurrentTransaction {
   // Whether an unchecked read must be checked after all if the transaction goes to another shard.
   bool IsDormantRead(const Statement& statement) const;
   bool TakesLocks(const RequestContext& context, const Statement& statement) const;
+  bool EscalatesAtSpill(const Statement& statement) const;
   bool NeedsWriteLock(const Statement& statement) const;
   bool PrepareDeferred(RequestContext& context, const Statement& statement);
   Task<bool> PrepareCommit(RequestContext& context);

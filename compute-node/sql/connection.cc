@@ -29,8 +29,12 @@ namespace {
 
 // A tick takes about as long as this many reads of cached pages.
 constexpr int kWorkPerTick = 64;
-// Off for the volume only: it is never larger than so many pages.
-constexpr char kNeverSpill[] = "PRAGMA main.cache_spill=2147483647;";
+
+// The number is odd, because SQLite takes a lowest byte of zero for "off".
+std::string SpillPragma(const ConnectionOptions& options, uint32_t page_bytes) {
+  const uint64_t pages = std::min<uint64_t>(options.spill_bytes / page_bytes, INT32_MAX);
+  return Text("PRAGMA main.cache_spill=", pages | 1, ";");
+}
 
 bool Is(const char* text, std::string_view name) {
   return text != nullptr && sqlite3_stricmp(text, name.data()) == 0;
@@ -176,10 +180,16 @@ void Connection::SetUp(const ConnectionOptions& options) {
 
 absl::Status Connection::Configure(VolumeFile* file, const ConnectionOptions& options,
                                    uint32_t page_bytes) {
+  file->overlay().SetLimits(options.spill_bytes, options.max_memory_bytes);
+  file->vfs().SetSpillBytes(options.spill_bytes);
+  // SQLite spills only a full cache.
+  const uint64_t cache_kib = std::min<uint64_t>(options.cache_kib, options.spill_bytes >> 10);
+  // With TRUNCATE, the journal of a failed rollback would stay open, and be applied to a newer
+  // state.
   const std::string settings =
-      Text("PRAGMA page_size=", page_bytes, "; PRAGMA journal_mode=MEMORY;",
-           "PRAGMA synchronous=OFF; PRAGMA secure_delete=OFF;", kNeverSpill,
-           "PRAGMA temp_store=FILE; PRAGMA cache_size=-", options.cache_kib, ";",
+      Text("PRAGMA page_size=", page_bytes, "; PRAGMA journal_mode=DELETE;",
+           "PRAGMA synchronous=OFF; PRAGMA secure_delete=OFF;", SpillPragma(options, page_bytes),
+           "PRAGMA temp_store=FILE; PRAGMA cache_size=-", cache_kib, ";",
            // Any size above zero turns xFetch on; the VFS has no window to map.
            "PRAGMA mmap_size=1;");
   RETURN_IF_ERROR(SetUpStatus(sqlite3_exec(db_, settings.c_str(), nullptr, nullptr, nullptr)));
@@ -304,7 +314,9 @@ int Connection::BeginVacuumInto() {
 }
 
 void Connection::EndVacuumInto() {
-  is_tainted_ |= sqlite3_exec(db_, kNeverSpill, nullptr, nullptr, nullptr) != SQLITE_OK;
+  const std::string spill =
+      SpillPragma(options_, volume_file_->vfs().volume().geometry().page_bytes);
+  is_tainted_ |= sqlite3_exec(db_, spill.c_str(), nullptr, nullptr, nullptr) != SQLITE_OK;
   volume_file_->LockPragmas();
   is_vacuuming_into_ = false;
 }
@@ -407,6 +419,10 @@ int Connection::Progress(void* self) {
   auto* connection = static_cast<Connection*>(self);
   if (connection->is_cancelled_ && connection->is_cancelled_()) {
     connection->stop_reason_ = StopReason::kCancelled;
+    return 1;
+  }
+  if (connection->is_stopped_at_spill_ != nullptr && connection->has_spilled()) {
+    *connection->is_stopped_at_spill_ = true;
     return 1;
   }
   ++connection->ticks_;

@@ -1,6 +1,6 @@
 // Connection: one SQLite connection on a volume, opened the only way that is safe there.
 //
-// journal_mode=MEMORY, synchronous=OFF, nothing of the volume spilled before a commit, temporary
+// A private journal, synchronous=OFF, changed pages in files beyond `spill_bytes`, temporary
 // data in files beyond small caches, pages through xFetch, and everything that would let SQL leave
 // the volume closed off: no other file is attached, no extension loaded, PRAGMAs that change these
 // settings are refused (pragma_policy.h).
@@ -42,8 +42,12 @@ struct ConnectionOptions {
   size_t cached_statements = 64;
   int max_value_bytes = 64 << 20;  // a string, blob or row
   int max_sql_bytes = 64 << 20;    // a MySQL packet of 32 MiB may double in translation
-  // Memory for one transaction's changed pages, about.
+  // This limits the pages that stay in memory: those of a commit across shards, and those of a
+  // cache that PRAGMA cache_size has enlarged.
   int64_t max_memory_bytes = 1ll << 30;
+  // On a volume, SQLite's cache, the overlay and each journal keep about this much in memory. A
+  // transaction that changes more is staged.
+  uint64_t spill_bytes = kDefaultSpillBytes;
 };
 
 // Why a statement was stopped, or not begun.
@@ -146,6 +150,11 @@ class Connection {
   // False if the transaction or the node is over its limit; TakeStopReason() says which.
   bool HasMemory();
 
+  // Before a commit: whether the transaction has outgrown SQLite's cache. It needs a volume.
+  bool has_spilled() const { return !volume_file_->overlay().is_empty(); }
+  // From then on statements are interrupted, which sets `*is_stopped`. Null ends this.
+  void StopAtSpill(bool* is_stopped) { is_stopped_at_spill_ = is_stopped; }
+
   // Asked now and then while a statement runs: true stops it with SQLITE_INTERRUPT.
   void SetCancelled(std::function<bool()> is_cancelled) { is_cancelled_ = std::move(is_cancelled); }
   // Why the last SQLITE_INTERRUPT or SQLITE_NOMEM came, once.
@@ -180,6 +189,7 @@ class Connection {
   bool has_own_foreign_keys_ = false;  // its session has set them, and the setting does not count
   bool has_other_schemas_ = false;
   std::function<bool()> is_cancelled_;
+  bool* is_stopped_at_spill_ = nullptr;
   StopReason stop_reason_ = StopReason::kNone;
   std::string_view warning_;
   std::shared_ptr<const LockQuestion> lock_question_;

@@ -6,6 +6,7 @@
 
 #include "common/base/text.h"
 #include "compute-node/sql/table_references.h"
+#include "sql/text/lexer.h"
 
 namespace sextant::sql {
 namespace {
@@ -21,7 +22,7 @@ constexpr FixedSetting kFixedSettings[] = {
     {"locking_mode", "normal"},  // readers and the writer share the volume by snapshots
     {"page_size", ""},           // chosen when the volume was created
     {"mmap_size", "0"},          // pages come from the node's shared page cache
-    {"cache_spill", "off"},      // a transaction reaches the log as a whole, at COMMIT
+    {"cache_spill", "off"},      // --sql-spill-bytes decides it
     {"synchronous", "off"},      // a commit is durable on 4 of 6 segments before it is answered
     {"wal_autocheckpoint", "0"},
     {"journal_size_limit", "-1"},
@@ -46,6 +47,17 @@ constexpr RefusedSetting kRefusedSettings[] = {
 bool IsOff(std::string_view value) {
   const std::string lower = FoldName(value);
   return lower == "0" || lower == "off" || lower == "false" || lower == "no";
+}
+
+const char* ShownColumnName(const char* sql, const char* name) {
+  if (name == nullptr || std::string_view(name) != "memory") return name;
+  Lexer lexer(sql);
+  if (!lexer.Take("PRAGMA")) return name;
+  std::string last;
+  while (lexer.Peek().kind != Token::kEnd && !lexer.Peek().Is(";")) {
+    last = lexer.Next().FoldedName();
+  }
+  return last == "journal_mode" ? "journal_mode" : name;
 }
 
 PragmaVerdict JudgePragma(std::string_view name, const char* value) {

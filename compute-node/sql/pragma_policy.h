@@ -23,4 +23,8 @@ PragmaVerdict JudgePragma(std::string_view name, const char* value);
 // Whether SQLite takes the value as off.
 bool IsOff(std::string_view value);
 
+// SQLite names the column of a file's answer after its value. This restores the name for a query of
+// journal_mode, and returns `name` for all other statements.
+const char* ShownColumnName(const char* sql, const char* name);
+
 }  // namespace sextant::sql

@@ -7,6 +7,7 @@
 #include "common/base/byte_size.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "compute-node/sql/pragma_policy.h"
 #include "sql/schema/column_type.h"
 #include "sql/shard/orders.h"
 #include "sql/sqlite/value_conversion.h"
@@ -175,7 +176,7 @@ void ResultBuilder::DescribeColumns(sqlite3_stmt* stmt) {
   const int count = sqlite3_column_count(stmt);
   result.columns.reserve(count);
   for (int i = 0; i < count; ++i) {
-    const char* name = sqlite3_column_name(stmt, i);
+    const char* name = ShownColumnName(sqlite3_sql(stmt), sqlite3_column_name(stmt, i));
     const std::span<const std::string> types = translation_.expression_types;
     const bool is_typed = std::ssize(types) == count && !types[i].empty();
     const char* type = is_typed ? types[i].c_str() : sqlite3_column_decltype(stmt, i);

@@ -304,7 +304,7 @@ int VolumeFile::Size(int64_t* bytes) {
 void VolumeFile::CopyOut(PageNo page, std::string_view image, uint32_t offset, char* to,
                          uint32_t bytes) {
   std::memcpy(to, image.data() + offset, bytes);
-  const bool is_own = overlay_.Find(page) != nullptr;  // then it has the pager's counter already
+  const bool is_own = overlay_.Has(page);  // then it has the pager's counter already
   if (page == kPageOne && !is_own) PatchChangeCounter(to, offset, bytes, counter_);
 }
 
@@ -325,7 +325,9 @@ int VolumeFile::ReadLocked(char* to, int bytes, int64_t offset) {
     const PageNo page(static_cast<uint64_t>(at) / page_bytes_);
     const uint32_t within = static_cast<uint32_t>(at % page_bytes_);
     const uint32_t n = static_cast<uint32_t>(std::min<int64_t>(page_bytes_ - within, end - at));
-    if (const std::string* own = overlay_.Find(page); own != nullptr) {
+    if (overlay_.Covers(page)) {
+      const absl::StatusOr<std::string> own = overlay_.Read(page);
+      if (!own.ok()) return Fail(SQLITE_IOERR_READ, own.status());
       CopyOut(page, *own, within, to + (at - offset), n);
     } else if (page == kPageOne && page_one_ != nullptr && page_one_lsn_ == read_point_) {
       CopyOut(page, page_one_->bytes, within, to + (at - offset), n);
@@ -345,7 +347,7 @@ int VolumeFile::Fetch(int64_t offset, int bytes, void** page) {
   *page = nullptr;  // "use xRead"
   const PageNo number(static_cast<uint64_t>(offset) / page_bytes_);
   if (lock_level_ == SQLITE_LOCK_NONE || bytes != static_cast<int>(page_bytes_) ||
-      offset % page_bytes_ != 0 || number == kPageOne || overlay_.Find(number) != nullptr) {
+      offset % page_bytes_ != 0 || number == kPageOne || overlay_.Covers(number)) {
     return SQLITE_OK;
   }
   int64_t size = 0;
@@ -384,8 +386,11 @@ int VolumeFile::Control(int op, void* argument) {
       *static_cast<VolumeFile**>(argument) = this;
       return SQLITE_OK;
     case SQLITE_FCNTL_SYNC:
+      if (overlay_.is_rolling_back()) return SQLITE_OK;
+      overlay_.ForgetPagesBehindEnd();
       return PrepareCommit();
     case SQLITE_FCNTL_COMMIT_PHASETWO:
+      SEXTANT_CHECK(!overlay_.is_rolling_back()) << "SQLite commits after it began a rollback";
       return PublishCommit();
     case SQLITE_FCNTL_PRAGMA:
       return Pragma(static_cast<char**>(argument));
@@ -396,7 +401,9 @@ int VolumeFile::Control(int op, void* argument) {
 
 int VolumeFile::Pragma(char** argument) {
   if (!are_pragmas_locked_) return SQLITE_NOTFOUND;
-  const PragmaVerdict verdict = JudgePragma(argument[1], argument[2]);
+  // SQLite would say "delete", but to its clients the journal is as private as one in memory.
+  const bool is_journal_mode = sqlite3_stricmp(argument[1], "journal_mode") == 0;
+  const PragmaVerdict verdict = JudgePragma(argument[1], is_journal_mode ? "" : argument[2]);
   if (verdict.kind == PragmaVerdict::kPass) return SQLITE_NOTFOUND;
   if (!verdict.text.empty()) argument[0] = sqlite3_mprintf("%s", verdict.text.c_str());
   return verdict.kind == PragmaVerdict::kAnswer ? SQLITE_OK : SQLITE_ERROR;

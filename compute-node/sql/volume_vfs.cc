@@ -11,6 +11,7 @@
 
 #include "common/base/check.h"
 #include "common/base/text.h"
+#include "compute-node/sql/journal_file.h"
 #include "compute-node/sql/sql_budget.h"
 #include "compute-node/sql/volume_file.h"
 #include "sql/sqlite/statement_chance.h"
@@ -77,13 +78,31 @@ int OpenVacuumCopy(SharedTempFile* copy, sqlite3_file* handle, int flags, int* o
   return SQLITE_OK;
 }
 
+int OpenJournal(const VolumeVfs& vfs, const char* name, sqlite3_file* handle, int flags,
+                int* out_flags) {
+  WriteOverlay* overlay = nullptr;
+  if ((flags & SQLITE_OPEN_MAIN_JOURNAL) != 0) {
+    sqlite3_file* const database = sqlite3_database_file_object(name);
+    VolumeFile* file = nullptr;
+    database->pMethods->xFileControl(database, kFcntlVolumeFile, &file);
+    overlay = &file->overlay();
+  }
+  OpenJournalFile(handle, vfs.spill_bytes(), overlay);
+  if (out_flags != nullptr) *out_flags = flags;
+  return SQLITE_OK;
+}
+
 int Open(sqlite3_vfs* vfs, const char* name, sqlite3_file* handle, int flags, int* out_flags) {
+  auto* const owner = static_cast<VolumeVfs*>(vfs->pAppData);
+  if ((flags & SQLITE_OPEN_SUBJOURNAL) != 0)
+    return OpenJournal(*owner, name, handle, flags, out_flags);
   if (IsTempFile(name, flags)) return OpenTempFile(handle, name, flags, out_flags);
   handle->pMethods = nullptr;
-  auto* const owner = static_cast<VolumeVfs*>(vfs->pAppData);
   if (std::string_view(name).starts_with(VolumeVfs::kVacuumCopyName)) {
     return OpenVacuumCopy(owner->vacuum_copy(), handle, flags, out_flags);
   }
+  if ((flags & SQLITE_OPEN_MAIN_JOURNAL) != 0)
+    return OpenJournal(*owner, name, handle, flags, out_flags);
   if ((flags & SQLITE_OPEN_MAIN_DB) == 0) return SQLITE_CANTOPEN;
   auto* file = new (std::nothrow) VolumeFile(owner);
   if (file == nullptr) return SQLITE_NOMEM;
@@ -113,7 +132,7 @@ sqlite3_vfs MakeVfs(const char* name, VolumeVfs* owner) {
       .zName = name,
       .pAppData = owner,
       .xOpen = Open,
-      // No journal or WAL of the volume ever exists.
+      // A journal ends when it is closed, so SQLite never finds a hot one.
       .xDelete = [](sqlite3_vfs*, const char*, int) { return SQLITE_OK; },
       .xAccess =
           [](sqlite3_vfs*, const char*, int, int* out) {

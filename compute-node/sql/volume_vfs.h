@@ -1,9 +1,9 @@
 // VolumeVfs: a SQLite VFS whose one database is a volume. Registered under a name of its own.
 //
 // SQLite runs unmodified on top: every connection opened with this VFS gets a VolumeFile, whatever
-// file name it says. Temporary files are real ones (temp_file.h); journals and WALs are refused,
-// for they never exist. Which calls mark a transaction is written down, and pinned by
-// volume_vfs_contract_test.cc, for the SQLite that we build with.
+// file name it says. Temporary files are real ones (temp_file.h), journals are private
+// (journal_file.h), and WALs are refused. Which calls mark a transaction is written down, and
+// pinned by volume_vfs_contract_test.cc, for the SQLite that we build with.
 //
 // Thread-safety: any number of connections on any threads. It must outlive all of them.
 #pragma once
@@ -12,6 +12,7 @@
 #include <string>
 
 #include "compute-node/pages/page_volume.h"
+#include "compute-node/sql/write_overlay.h"
 
 struct sqlite3_vfs;
 
@@ -47,6 +48,10 @@ class VolumeVfs {
   void SetVacuumCopy(SharedTempFile* file) { vacuum_copy_ = file; }
   SharedTempFile* vacuum_copy() const { return vacuum_copy_; }
 
+  // This applies to all journals, because SQLite does not say whose statement journal it opens.
+  void SetSpillBytes(uint64_t bytes) { spill_bytes_ = bytes; }
+  uint64_t spill_bytes() const { return spill_bytes_; }
+
  private:
   compute::PageVolume* volume_;
   std::string name_;
@@ -54,6 +59,7 @@ class VolumeVfs {
   std::atomic<VolumeFile*> writer_{nullptr};
   std::atomic<SharedTempFile*> vacuum_copy_{nullptr};
   std::atomic<uint64_t> prefetched_pages_{0};
+  std::atomic<uint64_t> spill_bytes_{kDefaultSpillBytes};
 };
 
 // SQLite's process-wide settings, before its first use: memory counts against HeapBudget(), without

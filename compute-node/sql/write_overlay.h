@@ -1,12 +1,13 @@
 // WriteOverlay: the pages that a connection's write transaction has changed and not yet published.
 //
-// Private to one connection. SQLite writes whole pages at commit (never before: cache_spill is
-// off); they stay here until the commit appends them as one mini-transaction, or the transaction
-// ends.
+// Private to one connection. SQLite writes whole pages at commit, and earlier if its cache spills.
+// They stay here until the transaction ends: the first `spill_bytes` and page one in memory, and
+// the others in a temporary file.
 #pragma once
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -16,32 +17,62 @@
 #include "absl/status/status.h"
 #include "common/base/ids.h"
 #include "compute-node/pages/page_volume.h"
+#include "compute-node/sql/page_set.h"
 
 namespace sextant::sql {
 
+class SharedTempFile;
+
+inline constexpr uint64_t kDefaultSpillBytes = 64 << 20;
+
 class WriteOverlay {
  public:
+  // ResolveBases loads at most `max_loaded_bytes` of a spilled overlay.
+  void SetLimits(uint64_t spill_bytes, uint64_t max_loaded_bytes) {
+    spill_bytes_ = spill_bytes;
+    max_loaded_bytes_ = max_loaded_bytes;
+  }
+  uint64_t spill_bytes() const { return spill_bytes_; }
+
   bool is_open() const { return is_open_; }
   // Whether any page was written since Open().
-  bool is_empty() const { return pages_.empty(); }
+  bool is_empty() const { return page_count() == 0; }
+  uint64_t page_count() const { return pages_.size() + slots_.size(); }
+  bool is_spilled() const { return !slots_.empty(); }
+  bool is_rolling_back() const { return is_rolling_back_; }
   // Length of the database as this transaction sees it.
   uint64_t size_pages() const { return size_pages_; }
 
   void Open(uint64_t size_pages);
-  void Put(PageNo page, std::string_view bytes);
+  // Returns a SQLite code. Only a page that goes to the file can fail.
+  int Put(PageNo page, std::string_view bytes);
   // Forgets pages at or beyond `size_pages`.
   void Truncate(uint64_t size_pages);
+  // ROLLBACK TO can leave spilled pages behind the end, and SQLite truncates only after its sync.
+  void ForgetPagesBehindEnd();
+  // SQLite is about to write the old pages back. The volume has them, so only page one is kept, for
+  // its change counter. A rollback thus needs no space.
+  void BeginRollback();
   void Drop();
 
-  // The whole page as last written, or null.
+  bool Has(PageNo page) const { return pages_.contains(page) || slots_.contains(page); }
+  // Whether the page is written or new. SQLite does not write a page that it adds and frees, but
+  // may read it again. The volume may end before it.
+  bool Covers(PageNo page) const { return is_open_ && (page.value() >= old_pages_ || Has(page)); }
+  PageSet Pages() const;
+  // The whole page as last written, or zeros.
+  absl::StatusOr<std::string> Read(PageNo page) const;
+  // The same without a copy, or null. The page must not be in the file.
   const std::string* Find(PageNo page) const;
-  // The first written page of which `wanted` holds.
-  std::optional<PageNo> FindIf(const std::function<bool(PageNo, std::string_view)>& wanted) const;
+  // A written page of which `wanted` holds.
+  absl::StatusOr<std::optional<PageNo>> FindIf(
+      const std::function<bool(PageNo, std::string_view)>& wanted) const;
   // The version that it was made on; null if it is not written, or its base is not resolved.
   compute::PageRef BaseOf(PageNo page) const;
 
   // Reads the head versions that the pages were made on, each with `read`; misses are fetched side
-  // by side. If the database has shrunk, this also prepares its truncation note.
+  // by side. If the database has shrunk, this also prepares its truncation note. A spilled
+  // overlay returns to memory first.
   absl::Status ResolveBases(compute::PageVolume& volume, const compute::ReadView& head,
                             const std::function<absl::StatusOr<compute::PageRef>(PageNo)>& read);
 
@@ -63,9 +94,19 @@ class WriteOverlay {
     compute::PageRef base;
     std::string after;
   };
-  bool is_open_ = false;
+
+  int PutInFile(PageNo page, std::string_view bytes);
+  absl::Status LoadSpilled();
+
+  uint64_t spill_bytes_ = kDefaultSpillBytes, max_loaded_bytes_ = UINT64_MAX;
+  bool is_open_ = false, is_rolling_back_ = false;
+  size_t page_bytes_ = 0;
+  uint64_t old_pages_ = 0;  // The database had this length at Open().
   uint64_t size_pages_ = 0;
   absl::btree_map<PageNo, Entry> pages_;
+  absl::btree_map<PageNo, uint64_t> slots_;  // The other pages have these offsets in the file.
+  std::shared_ptr<SharedTempFile> file_;     // Only an overlay without a file may be copied.
+  uint64_t file_bytes_ = 0;
   std::vector<compute::PageWrite> truncation_note_;  // behind the end, so SQLite never sees it
 };
 
