@@ -3,13 +3,11 @@
 
 #include <algorithm>
 #include <string>
-#include <vector>
 
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "compute-node/sql/sql_budget.h"
 #include "sql/sqlite/page_one.h"
-#include "sql/sqlite/sqlite_query.h"
 #include "sql/text/lexer.h"
 
 namespace sextant::sql {
@@ -53,8 +51,10 @@ bool IsLargeVacuum(Connection& connection, std::string_view sql) {
   const uint64_t bytes = UsedBytes(volume);
   const bool lacks_memory = bytes > kNegligibleBytes &&
                             !HeapBudget().HasRoom(kCopiesInMemory * static_cast<int64_t>(bytes));
-  // The result may be larger than what is in use now, and its redo larger still.
-  return bytes > kMaxOrdinaryVacuumBytes || lacks_memory ||
+  // The result may be larger than what is in use now, and its redo larger still. A staged commit
+  // would move it behind the end of the database, and so make the database longer.
+  const bool may_spill = 2 * bytes > connection.options().spill_bytes;
+  return bytes > kMaxOrdinaryVacuumBytes || may_spill || lacks_memory ||
          absl::IsInvalidArgument(volume.CheckAppend(2 * bytes, {}));
 }
 
@@ -82,24 +82,12 @@ int LargeVacuum::Copy(const std::function<void(sqlite3_stmt*)>& running) {
   return sqlite3_reset(statement_);
 }
 
-absl::StatusOr<std::vector<PageNo>> LargeVacuum::ReadRoots() const {
-  SqliteDatabase db;
-  const int rc =
-      OpenSqlite(VolumeVfs::kVacuumCopyName, SQLITE_OPEN_READONLY, &db, vfs_.name().c_str());
-  if (rc != SQLITE_OK) return UnreadableCopy(rc);
-  SqliteQuery query(db.get(), "SELECT rootpage FROM sqlite_schema WHERE rootpage > 0");
-  std::vector<PageNo> roots;
-  while (query.Next()) roots.emplace_back(static_cast<uint64_t>(query.IntegerAt(0)) - 1);
-  if (query.code() != SQLITE_OK) return UnreadableCopy(query.code());
-  return roots;
-}
-
-absl::Status LargeVacuum::Install(const ReplaceOptions& options) {
+absl::Status LargeVacuum::Install(StagingOptions options) {
+  options.progress = &connection_.file().progress();
   compute::PageVolume& volume = vfs_.volume();
   const uint32_t page_bytes = volume.geometry().page_bytes;
   DatabaseCopy copy;
   copy.is_shard = connection_.facts().is_sharded;
-  ASSIGN_OR_RETURN(copy.roots, ReadRoots());
   copy.read = [this, page_bytes](PageNo page) -> absl::StatusOr<std::string> {
     std::string bytes(page_bytes, '\0');
     const int rc = file_.Read(page.value() * page_bytes, &bytes);

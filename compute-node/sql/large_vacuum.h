@@ -8,7 +8,6 @@
 
 #include <functional>
 #include <string_view>
-#include <vector>
 
 #include "absl/status/statusor.h"
 #include "compute-node/sql/connection.h"
@@ -33,11 +32,9 @@ class LargeVacuum {
   // SQLite code, for ErrorFromSqlite.
   int Copy(const std::function<void(sqlite3_stmt*)>& running);
   // Replaces the database with the copy, and moves the connection to the last commit.
-  absl::Status Install(const ReplaceOptions& options);
+  absl::Status Install(StagingOptions options);
 
  private:
-  absl::StatusOr<std::vector<PageNo>> ReadRoots() const;
-
   Connection& connection_;
   VolumeVfs& vfs_;
   SharedTempFile file_;

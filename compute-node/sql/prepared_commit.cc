@@ -11,6 +11,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "compute-node/sql/raw_rules.h"
+#include "compute-node/sql/staging_area.h"
 #include "sql/sqlite/page_one.h"
 #include "sql/sqlite/prepare_pointer.h"
 
@@ -36,18 +37,6 @@ std::vector<PageNo> PagesOf(const PreparePointer& pointer, uint32_t page_bytes) 
     if (page != kLockByte / page_bytes) pages.emplace_back(page);
   }
   return pages;
-}
-
-// Page one of a database without tables, which can carry the pointer on a new volume.
-std::string EmptyDatabaseLike(std::string_view page_one) {
-  constexpr size_t kFixedHeaderBytes = 24, kTreeOffset = 100, kContentOffset = kTreeOffset + 5;
-  constexpr char kTableLeaf = 0x0d;
-  std::string page(page_one.substr(0, kFixedHeaderBytes));
-  page.resize(page_one.size());
-  SetDatabasePages(page.data(), 1);
-  page[kTreeOffset] = kTableLeaf;
-  page[kContentOffset] = static_cast<char>(page.size() >> 8);
-  return page;
 }
 
 std::string EncodeRecord(const PreparedCommit& commit) {

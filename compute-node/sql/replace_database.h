@@ -14,31 +14,21 @@
 // 2 and 4, and therefore no auto_vacuum.
 #pragma once
 
-#include <functional>
-#include <string>
-#include <vector>
-
 #include "absl/status/statusor.h"
-#include "absl/time/time.h"
 #include "compute-node/pages/page_volume.h"
+#include "compute-node/sql/page_appender.h"
+#include "compute-node/sql/page_links.h"
 
 namespace sextant::sql {
 
 // A database with the rows of the volume's, the same page size, and a higher schema cookie.
 struct DatabaseCopy {
-  std::function<absl::StatusOr<std::string>(PageNo)> read;
-  std::vector<PageNo> roots;  // of its tables and indexes
+  ReadBytesFunction read;
   bool is_shard = false;
-};
-
-struct ReplaceOptions {
-  absl::Duration timeout;  // of each wait for a page, for growth or for a commit
-  // Called before each mini-transaction. An error ends the work.
-  std::function<absl::Status()> check_stopped;
 };
 
 // The caller holds the write lock. Blocks, and returns the last commit when it is durable.
 absl::StatusOr<Lsn> ReplaceDatabase(compute::PageVolume& volume, const DatabaseCopy& copy,
-                                    const ReplaceOptions& options);
+                                    const StagingOptions& options);
 
 }  // namespace sextant::sql

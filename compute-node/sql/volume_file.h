@@ -6,7 +6,8 @@
 //   xLock(RESERVED)    starts a private overlay. BUSY_SNAPSHOT when somebody appended above S,
 //                      except in a concurrent transaction.
 //   FCNTL_SYNC         everything about a commit that can fail; it needs the ticket and S = head()
-//   COMMIT_PHASETWO    publishes the overlay as one mini-transaction; S becomes its commit LSN
+//   COMMIT_PHASETWO    publishes the overlay as one mini-transaction; S becomes its commit LSN.
+//                      A spilled overlay is staged here (staged_commit.h), which blocks.
 //   xUnlock(<=SHARED)  drops what is left of the overlay: without PHASETWO before it, a rollback
 //
 // Change counter: page one is published with its counter zeroed (page_one.h) and read back with
@@ -115,6 +116,14 @@ class VolumeFile final : public SessionFile {
   // Of the write transaction, whose end clears them.
   std::vector<NotedEdit>& schema_edits() { return schema_edits_; }
 
+  // --- for large transactions
+  WriteOverlay& overlay() { return overlay_; }
+  // A staged commit polls it, because SQLite's progress handler does not run meanwhile.
+  void SetCancelled(std::function<bool()> is_cancelled) { is_cancelled_ = std::move(is_cancelled); }
+  bool is_staging() const { return is_staging_; }
+  // Counts those of the whole process.
+  static uint64_t staged_commits();
+
   // --- for commits across shards
   void SetIsShard(bool is_shard) { is_shard_ = is_shard; }
   // While set, a commit that would succeed puts its pages into `*writes` and fails instead.
@@ -160,9 +169,12 @@ class VolumeFile final : public SessionFile {
   int BecomeWriter();
   void EndWrite();
   int CheckGrowth(const compute::ReadView& head);
-  void WriteSchemaNote();
+  int WriteSchemaNote();
   int PrepareCommit();
   int PublishCommit();
+  bool MustStage() const;
+  absl::Status Stage();
+  int PublishInStages();
   int Pragma(char** argument);
 
   VolumeVfs* const vfs_;
@@ -172,6 +184,8 @@ class VolumeFile final : public SessionFile {
   bool writes_privately_ = false;
   bool are_pragmas_locked_ = false;
   bool is_shard_ = false;
+  bool is_staging_ = false;
+  std::function<bool()> is_cancelled_;
 
   int lock_level_ = 0;
   std::unique_ptr<compute::ReadView> view_;
@@ -191,6 +205,7 @@ class VolumeFile final : public SessionFile {
   Lsn counter_lsn_;           // the S it belongs to
   WriteOverlay overlay_;
   std::vector<NotedEdit> schema_edits_;
+  std::optional<PageNo> note_page_;  // has their note
   std::vector<Pin> pins_;
   ReadAhead read_ahead_;
   std::vector<PageVersion>* listed_reads_ = nullptr;

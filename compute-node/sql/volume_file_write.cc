@@ -1,8 +1,9 @@
 // The write side of VolumeFile: the overlay's life from xLock(RESERVED) to its commit or its end.
 //
 // What may fail, fails in FCNTL_SYNC: there SQLite rolls back cleanly, and BUSY even leaves the
-// transaction open for another COMMIT. In COMMIT_PHASETWO only an IOERR is safe: after any other
-// code SQLite would go on to show the pages of a commit that never was.
+// transaction open for another COMMIT. In COMMIT_PHASETWO only IOERR and FULL are safe: after any
+// other code SQLite would go on to show the pages of a commit that never was. A staged commit runs
+// there, because SQLite has nothing left to do then that could fail after the switch.
 #include <sqlite3.h>
 
 #include <algorithm>
@@ -17,6 +18,7 @@
 #include "compute-node/sql/free_list.h"
 #include "compute-node/sql/growth_guard.h"
 #include "compute-node/sql/raw_rules.h"
+#include "compute-node/sql/space_check.h"
 #include "compute-node/sql/volume_file.h"
 #include "sql/changes/schema_note.h"
 #include "sql/sqlite/page_one.h"
@@ -83,6 +85,7 @@ void VolumeFile::EndWrite() {
   }
   overlay_.Drop();
   schema_edits_.clear();
+  note_page_ = std::nullopt;
   vfs_->StopWriting(this);
 }
 
@@ -92,8 +95,21 @@ int VolumeFile::Write(const char* from, int bytes, int64_t offset) {
                 absl::InternalError(Text("unexpected write of ", bytes, " bytes at ", offset)));
   }
   CountWork(1);
-  overlay_.Put(PageNo(static_cast<uint64_t>(offset) / page_bytes_), std::string_view(from, bytes));
-  return SQLITE_OK;
+  const PageNo page(static_cast<uint64_t>(offset) / page_bytes_);
+  const uint64_t pages_before = overlay_.page_count();
+  if (const int rc = overlay_.Put(page, std::string_view(from, bytes)); rc != SQLITE_OK) return rc;
+  progress().Advance(page_bytes_);
+  const uint64_t pages = overlay_.page_count();
+  if (!overlay_.is_spilled() || pages == pages_before ||
+      pages % std::max<uint64_t>(overlay_.spill_bytes() / page_bytes_, 1) != 0) {
+    return SQLITE_OK;
+  }
+  // Only the added pages count, because the transaction may still free the others.
+  const uint64_t end = overlay_.size_pages();
+  const uint64_t added = end - std::min(end, DatabasePages(page_one_->bytes));
+  absl::Status fits = CheckSpace(
+      volume_, {.written_pages = added, .database_pages = end, .use = compute::RoomUse::kGrows});
+  return fits.ok() ? SQLITE_OK : Fail(SQLITE_FULL, std::move(fits));
 }
 
 int VolumeFile::Truncate(int64_t bytes) {
@@ -131,12 +147,12 @@ int VolumeFile::CheckGrowth(const compute::ReadView& head) {
 }
 
 // If no page has room for the edits, an empty note still says that nothing was renamed.
-void VolumeFile::WriteSchemaNote() {
+int VolumeFile::WriteSchemaNote() {
   // Beyond this, the number of a page could make an overflow page look like a leaf.
   constexpr uint64_t kMaxPages = uint64_t{0x0d} << 24;
   const std::string* const written = overlay_.Find(kPageOne);
   if (written == nullptr || changes::SchemaVersionOf(*written) == schema_version() || is_raw()) {
-    return;
+    return SQLITE_OK;
   }
   SchemaEdits edits;
   bool renames = false;
@@ -147,19 +163,24 @@ void VolumeFile::WriteSchemaNote() {
   }
   std::string note = changes::EncodeEdits(edits);
   std::optional<size_t> offset;
-  const std::optional<PageNo> place = overlay_.FindIf([&](PageNo page, std::string_view bytes) {
+  const auto found = overlay_.FindIf([&](PageNo page, std::string_view bytes) {
     if (page != kPageOne && overlay_.size_pages() >= kMaxPages) return false;
     return (offset = changes::FindUnusedBytes(page, bytes, note.size())).has_value();
   });
+  if (!found.ok()) return Fail(SQLITE_IOERR_READ, found.status());
+  const std::optional<PageNo> place = note_page_ = *found;
   if (place.has_value()) {
-    overlay_.Put(*place, std::string(*overlay_.Find(*place)).replace(*offset, note.size(), note));
+    absl::StatusOr<std::string> bytes = overlay_.Read(*place);
+    if (!bytes.ok()) return Fail(SQLITE_IOERR_READ, bytes.status());
+    const int rc = overlay_.Put(*place, bytes->replace(*offset, note.size(), note));
+    if (rc != SQLITE_OK) return rc;
   } else if (renames) {
-    return;
+    return SQLITE_OK;
   }
   std::string page_one = *overlay_.Find(kPageOne);
   changes::PointToNote(schema_version(), place.value_or(kPageOne), offset.value_or(0),
                        place.has_value() ? note : "", &page_one);
-  overlay_.Put(kPageOne, page_one);
+  return overlay_.Put(kPageOne, page_one);
 }
 
 int VolumeFile::PrepareCommit() {
@@ -171,7 +192,10 @@ int VolumeFile::PrepareCommit() {
   if (writes_privately_) {
     if (const int rc = CheckMayCommit(); rc != SQLITE_OK) return rc;
   }
-  if (!schema_edits_.empty()) WriteSchemaNote();
+  if (!schema_edits_.empty()) {
+    if (const int rc = WriteSchemaNote(); rc != SQLITE_OK) return rc;
+  }
+  if (MustStage()) return CheckIsComplete();
   const std::string* const page_one = overlay_.Find(kPageOne);
   if (absl::Status kept =
           CheckKeepsRawLayout(page_one_->bytes, page_one != nullptr ? *page_one : page_one_->bytes,
@@ -207,8 +231,21 @@ int VolumeFile::PrepareCommit() {
   return SQLITE_FULL;
 }
 
+// The overlay stays until EndWrite, whose new counter makes SQLite discard the pages that have
+// moved.
+int VolumeFile::PublishInStages() {
+  if (const absl::Status status = Stage(); !status.ok()) {
+    const int code = AppendErrorCode(status);
+    return Fail(code == SQLITE_BUSY ? SQLITE_FULL : code,
+                {status.code(), Text(status.message(), "; the transaction is rolled back")});
+  }
+  if (volume_.head() > read_point_) read_point_ = last_commit_ = position_ = volume_.head();
+  return SQLITE_OK;
+}
+
 int VolumeFile::PublishCommit() {
   if (!overlay_.is_open() || overlay_.is_empty()) return SQLITE_OK;
+  if (MustStage()) return PublishInStages();
   // The pager has bumped the counter that it was shown and remembers the new one.
   if (const std::string* page_one = overlay_.Find(kPageOne); page_one != nullptr) {
     counter_ = ReadBigEndian32(page_one->data() + kChangeCounterOffset);
