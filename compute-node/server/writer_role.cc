@@ -14,6 +14,7 @@
 #include "common/run/clock.h"
 #include "compute-node/server/role_parts.h"
 #include "compute-node/server/writer_report.h"
+#include "compute-node/sql/volume_file.h"
 
 namespace sextant::server {
 
@@ -294,6 +295,9 @@ void WriterRole::FillStatus(v1::ComputeStatus* status, uint32_t max_pgs) const {
 std::vector<prometheus::MetricFamily> WriterRole::Metrics() const {
   std::vector<prometheus::MetricFamily> families = WriterMetrics(*volume_);
   families.push_back(attached_.SessionsMetric());
+  families.push_back(rpc::Total("sextant_sql_staged_commits_total",
+                                "Large transactions that were committed in stages",
+                                sql::VolumeFile::staged_commits()));
   AddShardMetrics(*shard_, &families);
   const backup::ArchiverStatus archive = archiver_->status();
   if (archive.setting) {

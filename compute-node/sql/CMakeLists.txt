@@ -1,17 +1,20 @@
 # sextant_sql: SQLite on a PageVolume; VFS, connections, sessions.
 sextant_library(sextant_sql
-                SOURCES pragma_policy.cc write_overlay.cc volume_file.cc volume_file_write.cc volume_vfs.cc crash_book.cc sql_budget.cc
+                SOURCES pragma_policy.cc journal_file.cc write_overlay.cc volume_file.cc volume_file_write.cc volume_vfs.cc crash_book.cc sql_budget.cc
                         parameter_map.cc program_check.cc schema_guard.cc table_references.cc
                         statement_cache.cc connection.cc statement_io.cc sql_error.cc time_limit_pragma.cc catalog_tables.cc
                         empty_commit.cc free_pages.cc statement_watch.cc translation.cc write_watch.cc own_query.cc schema_facts.cc
                         prepared_commit.cc shard_engine.cc free_list.cc large_vacuum.cc replace_database.cc truncation_note.cc
-                        growth_guard.cc raw_rules.cc schema_intent.cc
+                        growth_guard.cc raw_rules.cc schema_intent.cc space_check.cc rebuild_space.cc
                         session.cc executor.cc request_context.cc request_run.cc reply.cc write_access.cc dispatcher.cc
                         statement_runner.cc ordered_update.cc mysql_statement.cc definition_run.cc shard_participation.cc
                         session_locks.cc table_keys.cc table_links.cc row_images.cc row_watch.cc repeatable_read.cc contention_watch.cc coordinator.cc replay.cc row_ids.cc
                         transaction_record.cc concurrent_transaction.cc concurrent_record.cc concurrent_catch_up.cc concurrent_row_locks.cc
+                        page_appender.cc page_links.cc page_moves.cc staging_area.cc volume_file_stage.cc
+                # ALONE: mutants replace it
+                ALONE staged_commit.cc
                 DEPS sextant_raw sextant_sqlite_query sextant_changes sextant_foreign_page_finder sextant_shard_steps sextant_dialect sextant_optimizer_faults sextant_shard_guard sextant_statement_chance sextant_transactions sextant_sql_memory sextant_sql_text sextant_newer_functions sextant_roles sextant_page_one sextant_page_volume sextant_base sextant_run sextant_write_lock absl::btree absl::flat_hash_set absl::statusor
-                     sextant_replication sextant_temp_file SQLite::SQLite3 Threads::Threads)
+                     sextant_replication sextant_temp_file sextant_file SQLite::SQLite3 Threads::Threads)
 target_include_directories(sextant_sql SYSTEM PRIVATE ${XXHASH_INCLUDE_DIR})
 target_compile_definitions(sextant_sql PUBLIC SQLITE_ENABLE_PREUPDATE_HOOK)
 sextant_test(sql_test WHOLE
@@ -21,10 +24,11 @@ sextant_test(sql_test WHOLE
                      volume_digest_test.cc volume_vfs_contract_test.cc
              DEPS sextant_sql_testing sextant_testing)
 sextant_test(page_misses_test WHOLE SOURCES page_misses_test.cc DEPS sextant_sql_testing sextant_testing)
-sextant_test(large_vacuum_test WHOLE SOURCES large_vacuum_test.cc DEPS sextant_sql_testing sextant_testing)
-sextant_test(other_pages_test WHOLE SOURCES growth_guard_test.cc raw_rules_test.cc DEPS sextant_sql_testing sextant_testing)
-sextant_test(schema_change_test WHOLE SOURCES schema_change_test.cc DEPS sextant_sql_testing sextant_dialect)
-sextant_test(concurrent_test WHOLE SOURCES concurrent_test.cc isolation_test.cc row_locks_test.cc serial_order_test.cc
+sextant_test(large_vacuum_test WHOLE SOURCES large_vacuum_test.cc staged_commit_test.cc DEPS sextant_sql_testing sextant_testing)
+sextant_test(other_pages_test WHOLE SOURCES growth_guard_test.cc raw_rules_test.cc staged_consumers_test.cc
+             DEPS sextant_sql_testing sextant_testing)
+sextant_test(schema_change_test WHOLE SOURCES schema_change_test.cc space_check_test.cc DEPS sextant_sql_testing sextant_dialect)
+sextant_test(concurrent_test WHOLE SOURCES concurrent_test.cc isolation_test.cc row_locks_test.cc serial_order_test.cc spill_test.cc
              DEPS sextant_sql_testing sextant_testing)
 sextant_test(routed_test WHOLE SOURCES routed_test.cc DEPS sextant_sql_testing sextant_shard_router)
 sextant_test(parse_count_test WHOLE SOURCES parse_count_test.cc DEPS sextant_sql_testing sextant_shard_router sextant_protocols)

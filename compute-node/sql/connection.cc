@@ -198,6 +198,7 @@ absl::Status Connection::Configure(VolumeFile* file, const ConnectionOptions& op
   row_watch_.Install(db_);
   row_ids_.Install(db_);
   shard_guard_.Install(db_);
+  file->SetCancelled([this] { return is_cancelled_ && is_cancelled_(); });
   file->LockPragmas();
   SetUp(options);
   RETURN_IF_ERROR(SetUpStatus(statements_->RefreshGuard()));
@@ -426,6 +427,7 @@ int Connection::Progress(void* self) {
     return 1;
   }
   ++connection->ticks_;
+  connection->file_->progress().Advance();
   if (connection->volume_file_ != nullptr) connection->volume_file_->CountWork(kWorkPerTick);
   return connection->HasMemory() ? 0 : 1;
 }

@@ -6,6 +6,7 @@
 
 #include "common/base/text.h"
 #include "compute-node/sql/catalog_tables.h"
+#include "compute-node/sql/rebuild_space.h"
 #include "compute-node/sql/schema_facts.h"
 #include "compute-node/sql/schema_intent.h"
 #include "compute-node/sql/translation.h"
@@ -74,6 +75,7 @@ Task<bool> RunNextSteps(DefinitionRun run, schema::Change& change) {
     run.context.error()->sqlite_code = SQLITE_ERROR;
     co_return false;
   }
+  if (!CheckRebuildSpace(run.context, change.rebuilt_table())) co_return false;
   const std::optional<bool> overridden = connection.OverrideForeignKeys(false);
   bool ok = true;
   for (size_t i = 0; ok && i < steps->size(); ++i)

@@ -90,6 +90,10 @@ bool RequestContext::Check(const absl::Status& status, bool is_retriable) {
 
 bool RequestContext::FailWithSqlite(int code, Connection* failed) {
   Error error = ErrorFromSqlite(failed != nullptr ? *failed : connection(), code);
+  // SQLite lets a staged commit stop only with an I/O error.
+  if (code == SQLITE_IOERR_WRITE && error.code == absl::StatusCode::kCancelled) {
+    code = error.sqlite_code = SQLITE_INTERRUPT;
+  }
   return code == SQLITE_INTERRUPT ? FailInterrupted(std::move(error)) : Fail(std::move(error));
 }
 

@@ -147,9 +147,14 @@ static void ListOnce(PageVersion version, std::vector<PageVersion>* pages) {
 }
 
 absl::StatusOr<compute::PageRef> VolumeFile::ReadVersion(PageNo page) {
+  // SQLite keeps its cache, with the old page numbers, while a statement outlasts a staged commit.
+  if (counter_lsn_ != read_point_) {
+    return absl::AbortedError("a large commit has moved this statement's pages: run it again");
+  }
   ASSIGN_OR_RETURN(const compute::ReadView* view, View());
   FetchAhead(*view, page);
   absl::StatusOr<compute::PageRef> ref = ReadAtView(page);
+  if (ref.ok()) progress().Advance();
   if (listed_reads_ != nullptr && ref.ok() && page != kPageOne &&
       listed_reads_->size() < kMaxListedReads) {
     ListOnce({page, (*ref)->lsn}, listed_reads_);
@@ -338,6 +343,7 @@ int VolumeFile::ReadLocked(char* to, int bytes, int64_t offset) {
     }
     at += n;
   }
+  progress().Advance();  // One step of SQLite can read a whole table from the overlay.
   if (at == offset + bytes) return SQLITE_OK;
   std::memset(to + (at - offset), 0, offset + bytes - at);
   return SQLITE_IOERR_SHORT_READ;

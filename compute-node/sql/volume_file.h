@@ -126,6 +126,8 @@ class VolumeFile final : public SessionFile {
 
   // --- for commits across shards
   void SetIsShard(bool is_shard) { is_shard_ = is_shard; }
+  // The open write transaction commits as one mini-transaction, or fails.
+  void ForbidStaging() { may_stage_ = false; }
   // While set, a commit that would succeed puts its pages into `*writes` and fails instead.
   void DivertCommit(std::optional<std::vector<compute::PageWrite>>* writes) { diverted_ = writes; }
 
@@ -206,6 +208,7 @@ class VolumeFile final : public SessionFile {
   WriteOverlay overlay_;
   std::vector<NotedEdit> schema_edits_;
   std::optional<PageNo> note_page_;  // has their note
+  bool may_stage_ = true;
   std::vector<Pin> pins_;
   ReadAhead read_ahead_;
   std::vector<PageVersion>* listed_reads_ = nullptr;

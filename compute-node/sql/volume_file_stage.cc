@@ -24,7 +24,7 @@ uint64_t VolumeFile::staged_commits() { return staged_commit_count; }
 
 // A raw volume has no space behind its database, and a prepared commit lies there itself.
 bool VolumeFile::MustStage() const {
-  return overlay_.is_spilled() && !is_raw() && diverted_ == nullptr;
+  return overlay_.is_spilled() && may_stage_ && !is_raw() && diverted_ == nullptr;
 }
 
 absl::Status VolumeFile::Stage() {

@@ -86,6 +86,7 @@ void VolumeFile::EndWrite() {
   overlay_.Drop();
   schema_edits_.clear();
   note_page_ = std::nullopt;
+  may_stage_ = true;
   vfs_->StopWriting(this);
 }
 

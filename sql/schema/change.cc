@@ -240,7 +240,9 @@ absl::Status Change::Apply(const Database& database, const Object& object, const
   edits_.push_back(sql::Altered(object.name));
   for (const Column& column : before.columns) {
     const Column* const kept = after.Find(column.name);
-    if (kept == nullptr || kept->is_added) edits_.push_back({object.name, column.name, ""});
+    if (kept != nullptr && !kept->is_added) continue;
+    edits_.push_back({object.name, column.name, ""});
+    rebuilt_table_.clear();  // The copy may be far smaller than the table.
   }
   ChangeTable(database, object, before, std::move(after), method.kind, steps);
   return absl::OkStatus();

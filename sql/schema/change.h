@@ -39,7 +39,8 @@ class Change {
   absl::StatusOr<Steps> Next(const Database& database);
   bool is_done() const { return is_done_; }
   const std::string& warning() const { return warning_; }
-  // The table that the steps of the last Next() copy, unless it is temporary. Otherwise empty.
+  // The table that the steps of the last Next() copy whole, unless it is temporary. Otherwise
+  // empty.
   const std::string& rebuilt_table() const { return rebuilt_table_; }
   // What the steps so far mean. Those of a rebuild drop a table, and the change does not.
   const sql::SchemaEdits& edits() const { return edits_; }

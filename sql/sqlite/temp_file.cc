@@ -93,7 +93,7 @@ absl::Status LackOfTemp(int sqlite_code) {
   switch (sqlite_code) {
     case kTempSpaceUsedUp:
       return absl::ResourceExhaustedError(
-          Text("sorts and temporary tables on this node are limited to ",
+          Text("large transactions, sorts and temporary tables on this node are limited to ",
                FormatByteSize(temp_budget.limit()),
                " of disk in total (--sql-temp-space), and need more: process fewer rows at a time, "
                "create an index for the sort order, or raise the limit"));

@@ -109,6 +109,7 @@ foreach(name IN ITEMS Faults Kinds Releases)
 endforeach()
 
 sextant_python_test(branches.Local USES cluster LABELS integration SCRIPT branches_test.py Local -v)
+sextant_python_test(branches.Staged LONG USES cluster LABELS integration SCRIPT branches_test.py Staged -v)
 sextant_python_test(branches.UnderAgents LONG USES cluster LABELS integration SCRIPT branches_test.py UnderAgents -v)
 
 # Commands that make a copy are killed at each step.
