@@ -3,6 +3,7 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <malloc.h>
 
 #include <iterator>
 #include <map>
@@ -376,6 +377,51 @@ TEST(RedoFollowerTest, WithAPointerMapASmallCommitReadsFewPages) {
   ASSERT_OK((*follower)->Apply(commit.lsn, commit.redo(), sink));
   EXPECT_EQ(sink.rows, 1);
   EXPECT_LT(history.reads(), 15);
+}
+
+// The pages of a staged commit come from the source, and its rows are not limited by its redo.
+TEST(DeriverTest, ALargeChangeTakesFewRoundTripsAndLittleMemory) {
+  constexpr size_t kRows = 40000;
+  struct RemoteView final : PageView {
+    explicit RemoteView(FileHistory* file) : history(*file), lsn(file->lsn()) {}
+    absl::StatusOr<PageBytes> Read(PageNo page) override {
+      round_trips += std::ranges::count(fetched, page) == 0 ? 1 : 0;
+      return history.Read(lsn, page);
+    }
+    void Prefetch(const std::vector<PageNo>& pages) override {
+      ++round_trips;
+      fetched = pages;
+    }
+    FileHistory& history;
+    Lsn lsn;
+    std::vector<PageNo> fetched;
+    size_t round_trips = 0;
+  };
+  struct HeapSink final : ChangeSink {
+    static size_t Heap() { return mallinfo2().uordblks + mallinfo2().hblkhd; }
+    absl::Status OnSchema(SchemaChange /*change*/) override { return absl::OkStatus(); }
+    absl::Status OnRow(RowChange /*change*/) override {
+      if (++rows == kRows / 2) midway = Heap();
+      return absl::OkStatus();
+    }
+    size_t rows = 0, start = Heap(), midway = 0;
+  };
+  for (const auto& [type, bytes_per_row] : {std::pair("INTEGER", 3), std::pair("TEXT", 11)}) {
+    FileHistory history(4096);
+    history.Run(Text("CREATE TABLE t(k ", type, " PRIMARY KEY, v, pad);", Numbers(kRows),
+                     "INSERT INTO t SELECT i, 2, zeroblob(20) FROM n"));
+    RemoteView before(&history);
+    const auto deriver = *Deriver::Open(before);
+    const FileHistory::Commit commit = history.Run("DELETE FROM t WHERE k = 1; UPDATE t SET v = 3");
+    std::vector<PageNo> changed;
+    std::ranges::transform(commit.changes, std::back_inserter(changed), &page::PageChange::page);
+    RemoteView after(&history);
+    HeapSink sink;
+    ASSERT_OK(deriver->Step(before, after, changed, sink));
+    EXPECT_EQ(sink.rows, kRows);
+    EXPECT_LT(sink.midway, sink.start + kRows * bytes_per_row) << type;
+    EXPECT_LT(after.round_trips, changed.size() / 5) << type;
+  }
 }
 
 TEST(RedoFollowerTest, RefusesWhatItCannotRead) {

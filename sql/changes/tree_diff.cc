@@ -3,12 +3,11 @@
 
 #include <algorithm>
 #include <bit>
-#include <deque>
-#include <unordered_map>
 #include <utility>
 
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "sql/changes/new_rows.h"
 
 namespace sextant::changes {
 namespace {
@@ -70,14 +69,17 @@ class TreeDiff::Pairing {
         old_(*old.shape),
         now_(now.shape),
         conversion_(conversion),
-        sink_(sink) {}
+        sink_(sink),
+        rows_(after) {}
 
   void AddNew(const Cell& cell, uint32_t index) {
-    places_.push_back({cell.rowid, cell.page, static_cast<uint16_t>(index)});
+    rows_.Add(cell.page, index);
+    is_paired_.push_back(false);
   }
 
   absl::Status TakeOld(const Cell& cell) {
-    ASSIGN_OR_RETURN(const std::optional<Cell> partner, TakePartner(cell));
+    ASSIGN_OR_RETURN(const std::optional<Cell> partner,
+                     old_.rowid_column && now_->rowid_column ? PairByRowid(cell) : PairByKey(cell));
     if (partner && IsUnchanged(cell, *partner)) return absl::OkStatus();
     RowChange change{.table = now_};
     ASSIGN_OR_RETURN(sql::Row row, diff_.ReadRow(before_, old_, cell, /*is_new=*/false));
@@ -93,9 +95,10 @@ class TreeDiff::Pairing {
   }
 
   absl::Status TellInserts() {
-    for (const Place& place : places_) {
-      if (place.is_paired) continue;
-      ASSIGN_OR_RETURN(const Cell cell, CellAt(place));
+    rows_.BeginPass();
+    for (size_t i = 0; i < rows_.size(); ++i) {
+      if (is_paired_[i]) continue;
+      ASSIGN_OR_RETURN(const Cell cell, rows_.At(i));
       ASSIGN_OR_RETURN(sql::Row row, diff_.ReadRow(after_, *now_, cell, /*is_new=*/true));
       RETURN_IF_ERROR(sink_.OnRow({.table = now_, .after = std::move(row)}));
     }
@@ -103,22 +106,7 @@ class TreeDiff::Pairing {
   }
 
  private:
-  struct Place {
-    int64_t rowid = 0;
-    PageNumber page = 0;
-    uint16_t index = 0;
-    bool is_paired = false;
-  };
-
-  // Valid until the next call.
-  absl::StatusOr<Cell> CellAt(const Place& place) {
-    if (place.page != open_page_) {
-      ASSIGN_OR_RETURN(open_, after_.ReadNode(place.page));
-      open_page_ = place.page;
-    }
-    if (const std::optional<Cell> cell = open_.CellAt(place.index)) return *cell;
-    return DamagedPage(place.page, "a cell is malformed");
-  }
+  using Partner = absl::StatusOr<std::optional<Cell>>;
 
   // SQLite overwrites overflow pages in place, so equal cells are not enough.
   bool IsUnchanged(const Cell& a, const Cell& b) const {
@@ -149,44 +137,61 @@ class TreeDiff::Pairing {
     return EncodeKey(shape, whole, cell.rowid);
   }
 
-  // The index of the new row with the same key; places_.size() if there is none.
-  absl::StatusOr<size_t> Find(const Cell& cell) {
-    if (old_.rowid_column && now_->rowid_column) {
-      if (next_ < places_.size() && places_[next_].rowid == cell.rowid) return next_;
-      const auto found = std::partition_point(places_.begin(), places_.end(),
-                                              [&](const Place& p) { return p.rowid < cell.rowid; });
-      const bool is_found = found != places_.end() && found->rowid == cell.rowid;
-      return is_found ? static_cast<size_t>(found - places_.begin()) : places_.size();
+  Partner Pair(size_t row, const Cell& partner) {
+    if (is_paired_[row]) return DamagedPage(partner.page, "a key occurs twice");
+    is_paired_[row] = true;
+    next_ = row + 1;
+    return std::optional(partner);
+  }
+
+  // Both trees are sorted by their rowids.
+  Partner PairByRowid(const Cell& cell) {
+    for (; next_ < rows_.size(); ++next_) {
+      ASSIGN_OR_RETURN(const Cell other, rows_.At(next_));
+      if (other.rowid == cell.rowid) return Pair(next_, other);
+      if (other.rowid > cell.rowid) break;
     }
-    if (places_.empty()) return places_.size();
+    return std::optional<Cell>();
+  }
+
+  Partner PairByKey(const Cell& cell) {
+    if (rows_.size() == 0) return std::optional<Cell>();
     std::optional<Cell> next;
-    if (next_ < places_.size()) {
-      ASSIGN_OR_RETURN(next, CellAt(places_[next_]));
+    if (next_ < rows_.size()) {
+      ASSIGN_OR_RETURN(next, rows_.At(next_));
     }
-    if (next && IsUnchanged(cell, *next)) return next_;
+    if (next && IsUnchanged(cell, *next)) return Pair(next_, *next);
     ASSIGN_OR_RETURN(const std::string key, KeyOf(before_, old_, cell));
     if (next) {
       ASSIGN_OR_RETURN(const std::string next_key, KeyOf(after_, *now_, *next));
-      if (next_key == key) return next_;
+      if (next_key == key) return Pair(next_, *next);
     }
-    for (; indexed_ < places_.size(); ++indexed_) {
-      if (places_[indexed_].is_paired) continue;
-      ASSIGN_OR_RETURN(const Cell other, CellAt(places_[indexed_]));
-      ASSIGN_OR_RETURN(std::string other_key, KeyOf(after_, *now_, other));
-      by_key_.emplace(std::move(other_key), indexed_);
+    if (!std::exchange(is_indexed_, true)) RETURN_IF_ERROR(IndexUnpaired());
+    const uint64_t hash = HashOf(key);
+    for (auto entry = std::ranges::lower_bound(by_hash_, hash);
+         entry != by_hash_.end() && *entry - hash < rows_.size(); ++entry) {
+      ASSIGN_OR_RETURN(const Cell other, rows_.At(*entry - hash));
+      ASSIGN_OR_RETURN(const std::string other_key, KeyOf(after_, *now_, other));
+      if (other_key == key) return Pair(*entry - hash, other);
     }
-    const auto found = by_key_.find(key);
-    return found != by_key_.end() ? found->second : places_.size();
+    return std::optional<Cell>();
   }
 
-  absl::StatusOr<std::optional<Cell>> TakePartner(const Cell& cell) {
-    ASSIGN_OR_RETURN(const size_t index, Find(cell));
-    if (index == places_.size()) return std::optional<Cell>();
-    Place& place = places_[index];
-    if (std::exchange(place.is_paired, true)) return DamagedPage(cell.page, "a key occurs twice");
-    next_ = index + 1;
-    ASSIGN_OR_RETURN(const Cell partner, CellAt(place));
-    return std::optional(partner);
+  // The low bits are left free for the number of a row.
+  uint64_t HashOf(const std::string& key) const {
+    return std::hash<std::string>()(key) << std::bit_width(rows_.size());
+  }
+
+  absl::Status IndexUnpaired() {
+    by_hash_.reserve(rows_.size() - next_);
+    for (size_t i = next_; i < rows_.size(); ++i) {
+      ASSIGN_OR_RETURN(const Cell cell, rows_.At(i));
+      ASSIGN_OR_RETURN(const std::string key, KeyOf(after_, *now_, cell));
+      by_hash_.push_back(HashOf(key) + i);
+    }
+    std::ranges::sort(by_hash_);
+    rows_.BeginPass();
+    return absl::OkStatus();
   }
 
   TreeDiff& diff_;
@@ -196,13 +201,12 @@ class TreeDiff::Pairing {
   const Shape& now_;
   const Conversion& conversion_;
   ChangeSink& sink_;
-  std::deque<Place> places_;  // in the new tree's order
-  size_t next_ = 0;           // the likely partner of the next old row
-  // Made when the order first fails to find a partner.
-  std::unordered_map<std::string, size_t> by_key_;
-  size_t indexed_ = 0;
-  Node open_;
-  PageNumber open_page_ = 0;
+  NewRows rows_;
+  std::vector<bool> is_paired_;
+  size_t next_ = 0;  // the likely partner of the next old row
+  // The index is made when the order first fails, so exactly the rows before `next_` are paired.
+  std::vector<uint64_t> by_hash_;
+  bool is_indexed_ = false;
 };
 
 absl::StatusOr<std::vector<PageNumber>> TreeDiff::Touch(const Database& before,
