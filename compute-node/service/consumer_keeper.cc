@@ -103,6 +103,8 @@ bool ConsumerKeeper::HasBinlog() {
 absl::StatusOr<std::vector<sql::Row>> ConsumerKeeper::Query(const char* sql, sql::Row parameters) {
   sql::Request request{.statements = {{.sql = sql, .parameters = std::move(parameters)}}};
   request.manages_users = true;
+  // A default timeout would outwait a large transaction, whose whole log would be kept meanwhile.
+  request.timeout = backend_.options.commit_timeout;
   const run::Outcome<sql::Response> answer;
   executor_->Batch(
       std::move(request), [answer](sql::Response response) { answer.Set(std::move(response)); },
