@@ -30,7 +30,8 @@ class ClusterShardsTest : public ::testing::Test {
  protected:
   using Router = std::unique_ptr<ClusterShards>;
 
-  ClusterShardsTest() {
+  explicit ClusterShardsTest(const sql::ConnectionOptions& connection = {})
+      : shards_(kShards, sql::SqlOptions().idle_write_limit, connection) {
     for (const ShardNumber shard : shards_.map().numbers()) {
       shard::Call call{shard};
       for (std::string& sql : shard::StoreMapSql(shards_.map())) call.statements.push_back({sql});
@@ -84,7 +85,7 @@ class ClusterShardsTest : public ::testing::Test {
     return crossing.get();
   }
 
-  sql::LocalShards shards_{kShards};
+  sql::LocalShards shards_;
   Router router_ = NewRouter();
 };
 
@@ -98,6 +99,34 @@ TEST_F(ClusterShardsTest, CommitsDefinitionsAndManyPagesOnAllShards) {
   }
   EXPECT_EQ(Commit(router_), "");
   EXPECT_EQ(OnEach("SELECT count(*) FROM big"), "500 500 500 ");
+  EXPECT_EQ(OnEach("PRAGMA integrity_check"), "ok ok ok ");
+}
+
+class SpillingShardsTest : public ClusterShardsTest {
+ protected:
+  SpillingShardsTest() : ClusterShardsTest({.spill_bytes = 64 << 10}) {}
+};
+
+TEST_F(SpillingShardsTest, OnlyATransactionOfOneShardIsStaged) {
+  const auto appends = [this] { return shards_.volume(kShards - 1).counters().appends; };
+  for (const char* sql :
+       {"CREATE TABLE big AS WITH n(i) AS (VALUES(1) UNION ALL SELECT i + 1 FROM n "
+        "WHERE i < 200) SELECT i, 2 AS v, randomblob(3000) AS pad FROM n",
+        "ALTER TABLE big DROP i"}) {
+    const uint64_t before = appends();
+    for (uint32_t shard = 0; shard < kShards; ++shard) {
+      EXPECT_EQ(Ask(router_, Scope::kTransaction, shard, sql), "");
+    }
+    EXPECT_EQ(Commit(router_), "");
+    EXPECT_EQ(appends(), before + 1) << sql;
+  }
+  for (const Scope scope : {Scope::kAlone, Scope::kTransaction}) {
+    const uint64_t before = appends();
+    EXPECT_EQ(Ask(router_, scope, kShards - 1, "UPDATE big SET v = v + 1"), "");
+    EXPECT_EQ(scope == Scope::kAlone ? "" : Commit(router_), "");
+    EXPECT_GT(appends(), before + 2);
+  }
+  EXPECT_EQ(OnEach("SELECT sum(v) FROM big"), "400 400 800 ");
   EXPECT_EQ(OnEach("PRAGMA integrity_check"), "ok ok ok ");
 }
 

@@ -230,6 +230,8 @@ Task<bool> ShardParticipation::DoStep(const shard::StepCall& call, shard::Answer
     case Step::kDecide:
       context_.executor().NoteSharded();
       rc = WriteMarks(step.promise.id, step.others);
+      // The prepared shards answer no reads until the decision, so it must not take minutes.
+      if (rc == SQLITE_OK) connection().volume_file()->ForbidStaging();
       break;
     case Step::kApply:
     case Step::kDiscard:

@@ -30,10 +30,13 @@ class LocalShards {
 
   struct Writer {
     Writer(MemoryVolume* volume, VolumeId id, ShardEngine::Options options,
-           absl::Duration idle_write_limit)
+           absl::Duration idle_write_limit, const ConnectionOptions& connection)
         : engine(volume, &lock, std::move(options)),
           executor(&engine, &lock,
-                   {.threads = 3, .idle_write_limit = idle_write_limit, .shard = &engine}) {
+                   {.threads = 3,
+                    .idle_write_limit = idle_write_limit,
+                    .shard = &engine,
+                    .connection = connection}) {
       engine.Open(id);
     }
     compute::WriteLock lock;
@@ -42,8 +45,12 @@ class LocalShards {
   };
 
   explicit LocalShards(size_t count,
-                       absl::Duration idle_write_limit = SqlOptions().idle_write_limit)
-      : idle_write_limit_(idle_write_limit), volumes_(count), writers_(count) {
+                       absl::Duration idle_write_limit = SqlOptions().idle_write_limit,
+                       const ConnectionOptions& connection = {})
+      : idle_write_limit_(idle_write_limit),
+        connection_(connection),
+        volumes_(count),
+        writers_(count) {
     for (size_t shard = 0; shard < count; ++shard) Start(shard, VolumeOf(shard));
   }
   ~LocalShards() {
@@ -212,7 +219,7 @@ class LocalShards {
         &volumes_[shard], id,
         ShardEngine::Options{.ask_home = [this](VolumeId home) { return directory_.AskHome(home); },
                              .patience = absl::Milliseconds(5)},
-        idle_write_limit_);
+        idle_write_limit_, connection_);
     const std::lock_guard lock(mutex_);
     writers_[shard] = writer;
   }
@@ -227,6 +234,7 @@ class LocalShards {
   }
 
   const absl::Duration idle_write_limit_;
+  const ConnectionOptions connection_;
   std::deque<MemoryVolume> volumes_;
   std::mutex mutex_;
   std::vector<std::shared_ptr<Writer>> writers_;
