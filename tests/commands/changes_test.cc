@@ -1,6 +1,7 @@
 // `sextant changes`, and the stream of the installed library, on real clusters.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <sqlite3.h>
 
 #include <algorithm>
 #include <atomic>
@@ -259,6 +260,71 @@ TEST_F(ChangesCommandTest, ARegionThatLaggedBehindAFailoverHasTheSameHistory) {
   EXPECT_THAT(Told(In("us", "changes --no-follow --from " + made).text),
               ElementsAre(InsertOf(1), kCommit, InsertOf(2), kCommit, InsertOf(3), kCommit));
   EXPECT_EQ(epochs("us"), written_in);
+}
+
+std::string QueryRestoredFile(const std::string& file, const std::string& sql) {
+  const auto add = [](void* rows, int /*count*/, char** values, char** /*names*/) {
+    static_cast<std::string*>(rows)->append(values[0] != nullptr ? values[0] : "").append("\n");
+    return 0;
+  };
+  std::string rows;
+  sqlite3* database = nullptr;
+  sqlite3_open(file.c_str(), &database);
+  EXPECT_EQ(sqlite3_exec(database, sql.c_str(), add, &rows, nullptr), SQLITE_OK);
+  sqlite3_close(database);
+  return rows;
+}
+
+// A cluster with regions cannot have branches, so tests/integration/branches_test.py covers those.
+TEST_F(ChangesCommandTest, AStagedCommitIsOneTransactionForAllConsumers) {
+  ASSERT_TRUE(
+      Up("eu,us", "--readers 1",
+         Text(kNoUnplannedFailover, "SEXTANT_SQL_SPILL_BYTES=65536 SEXTANT_RETAIN_S=3600 ")));
+  const std::string archive = root_ + "/archive", file = root_ + "/restored.db";
+  const auto restore = [&](const std::string& flags) {
+    return Await([&] {
+      return Sextant(
+                 Text("backup restore --overwrite --from ", archive, " --to ", file, " ", flags))
+                 .exit_code == kExitOk;
+    });
+  };
+  Commit("CREATE TABLE t(id INTEGER PRIMARY KEY, v, pad)");
+  ASSERT_TRUE(Succeeds(In("eu", "backup start --to " + archive)));
+  ASSERT_TRUE(restore(""));
+  const std::string before = Commit(
+      "WITH n(i) AS (VALUES(1) UNION ALL SELECT i + 1 FROM n WHERE i < 500) "
+      "INSERT INTO t SELECT i, 2, randomblob(1500) FROM n");
+  const std::string state = "SELECT sum(v) FROM t; PRAGMA integrity_check";
+  const std::string old_rows = "1000\nok\n", new_rows = "1500\nok\n";
+  const auto await_readers = [&](const std::string& rows) {
+    return AwaitRows("eu", state, "--node reader-1", rows) &&
+           AwaitRows("us", state, "--node reader-1", rows);
+  };
+  ASSERT_TRUE(await_readers(old_rows));
+  const std::string after = Commit("UPDATE t SET v = 3");
+  ASSERT_TRUE(await_readers(new_rows));
+
+  const std::string inside = Text((std::stoull(before) + std::stoull(after)) / 2);
+  const std::string before_switch = Text(std::stoull(after) - 1);
+  std::string old_size;
+  for (const std::string& lsn : {before, inside, before_switch, after}) {
+    const std::string as_of = "--as-of " + lsn, rows = lsn == after ? new_rows : old_rows;
+    SCOPED_TRACE(as_of);
+    EXPECT_EQ(Sql("eu", state, as_of), rows);
+    EXPECT_EQ(Sql("eu", state, as_of + " --node reader-1"), rows);
+    EXPECT_EQ(Sql("us", state, as_of + " --node writer"), rows);
+    ASSERT_TRUE(restore(as_of));
+    EXPECT_EQ(QueryRestoredFile(file, state), rows);
+    // Only staging makes the database grow while it has the old rows.
+    const std::string size = QueryRestoredFile(file, "PRAGMA page_count");
+    EXPECT_NE(size, old_size);
+    if (lsn == before) old_size = size;
+  }
+  const std::vector<std::string> told =
+      Told(Changes(Text("--from ", before, " --to ", after)).text);
+  ASSERT_EQ(told.size(), 501);
+  EXPECT_THAT(told, ::testing::Contains(HasSubstr(R"("op":"update")")).Times(500));
+  EXPECT_EQ(told.back(), kCommit);
 }
 
 TEST_F(ChangesCommandTest, TheLibraryFollowsUntilItIsCancelled) {

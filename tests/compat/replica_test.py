@@ -167,7 +167,7 @@ class ReplicaTest(unittest.TestCase):
         self.assert_equal_rows(self.connect(self.edge))
 
     def test_a_replica_follows_schema_changes_through_an_outage_a_restart_and_a_pause(self):
-        self.start_cluster({"SEXTANT_RETAIN_S": "1", "SEXTANT_READER_HOLD_S": "1"})
+        self.start_cluster({"SEXTANT_RETAIN_S": "1", "SEXTANT_READER_HOLD_S": "1", "SEXTANT_SQL_SPILL_BYTES": "524288"})
         rows(self.replica, "ALTER DATABASE main CHARACTER SET latin1")
         rows(self.replica, "SET GLOBAL server_id = 77")
         self.cluster.sextant("consumer", "add", "server-77")
@@ -193,6 +193,11 @@ class ReplicaTest(unittest.TestCase):
         self.cluster.sql(f"CREATE TABLE wide(k TEXT PRIMARY KEY, {', '.join(f'c{i} TEXT' for i in columns)});"
                          f"INSERT INTO wide VALUES('k', {', '.join('hex(randomblob(20))' for _ in columns)});"
                          "ALTER TABLE wide ADD e TEXT DEFAULT '😀'; UPDATE wide SET c0 = NULL")
+        # The last three of these commits are staged.
+        self.cluster.sql("CREATE TABLE big(k INTEGER PRIMARY KEY, gone INT, v INT, pad TEXT);"
+                         "WITH n(i) AS (VALUES(1) UNION ALL SELECT i + 1 FROM n WHERE i < 2000) "
+                         "INSERT INTO big SELECT i, i, 2, hex(randomblob(400)) FROM n;"
+                         "UPDATE big SET v = k; ALTER TABLE big DROP gone")
         self.catch_up()
 
 

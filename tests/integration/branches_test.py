@@ -197,6 +197,25 @@ class Local(ClusterTest):
         self.assertEqual(self.json("log", "list", "orders", "--database", "old"), limits)
 
 
+class Staged(ClusterTest):
+    def test_a_branch_from_inside_a_staged_commit_has_the_old_rows_and_stages_its_own(self):
+        def sql(text, database="main"):
+            return self.sextant("sql", "--database", database, "-e", text).split()
+
+        settings = {"SEXTANT_SQL_SPILL_BYTES": "65536", "SEXTANT_RETAIN_S": "3600"}
+        self.sextant("cluster", "up", "--readers", "0", **settings)
+        sql(FILL)
+        done = self.attempt("sql", "--show-lsn", "-e", "UPDATE t SET v = v || 'b'")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        switch = int(done.stderr.split("-- lsn ")[1].split()[0])
+        self.sextant("branch", "create", "trial", "--as-of", str(switch - 1), **settings, **STALLED)
+        self.assertGreater(int(sql("PRAGMA freelist_count", "trial")[0]), 100)
+        state = f"{TOTAL}; PRAGMA integrity_check"
+        self.assertEqual(sql(state, "trial"), [WHOLE, "ok"])
+        self.assertEqual(sql(f"UPDATE t SET v = v || 'cc'; {state}", "trial"), ["300/2700600", "ok"])
+        self.assertEqual(sql(state), ["300/2700300", "ok"])
+
+
 class UnderAgents(AgentsTest):
     def states(self):
         listed = json.loads(self.sextant("branch", "list", "--output", "json"))["branches"]
