@@ -2,6 +2,7 @@
 #include "compute-node/service/node_sessions.h"
 
 #include <algorithm>
+#include <atomic>
 #include <mutex>
 #include <optional>
 #include <utility>
@@ -26,7 +27,7 @@ class NodeBackend final : public sql::SessionBackend {
     session_->SetRoute([this](sql::Request request, std::shared_ptr<sql::ResponseSink> sink,
                               std::function<void()> finished) {
       is_routed_ = true;
-      ShardRouter()->Execute(std::move(request), std::move(sink), std::move(finished));
+      ExecuteOnRouter(std::move(request), std::move(sink), std::move(finished));
     });
   }
   ~NodeBackend() override { session_->Close(); }
@@ -43,7 +44,7 @@ class NodeBackend final : public sql::SessionBackend {
       return Refuse(request, sink, finished,
                     absl::InvalidArgumentError("orders and steps are for one shard: set `shard`"));
     } else if (NeedsRouter(request)) {
-      return ShardRouter()->Execute(std::move(request), std::move(sink), std::move(finished));
+      return ExecuteOnRouter(std::move(request), std::move(sink), std::move(finished));
     }
     session_->Execute(std::move(request), std::move(sink), std::move(finished));
   }
@@ -68,6 +69,19 @@ class NodeBackend final : public sql::SessionBackend {
     if (routers_ == nullptr) return false;
     return is_routed_ || (router_ != nullptr && router_->in_transaction()) ||
            shard::RouterBackends::IsNeededFor(request);
+  }
+
+  // This node cannot see whether a shard makes the request wait, so it counts as a waiter all
+  // along.
+  void ExecuteOnRouter(sql::Request request, std::shared_ptr<sql::ResponseSink> sink,
+                       std::function<void()> finished) {
+    std::atomic<size_t>* const waiters = &use_->lock_waiters().of_shards;
+    ++*waiters;
+    auto done = [waiters, finished = std::move(finished)] {
+      --*waiters;
+      finished();
+    };
+    ShardRouter()->Execute(std::move(request), std::move(sink), std::move(done));
   }
 
   std::shared_ptr<shard::RouterBackend> ShardRouter() {

@@ -5,6 +5,7 @@
 #include <grpcpp/grpcpp.h>
 #include <gtest/gtest.h>
 
+#include "shards/router/router_backend.h"
 #include "tests/support/sql/memory_volume.h"
 #include "tests/support/sql/sql_client.h"
 
@@ -57,6 +58,56 @@ class SqlServiceTest : public ::testing::Test {
   std::unique_ptr<grpc::Server> server_;
   std::unique_ptr<v1::SqlService::Stub> stub_;
 };
+
+// These shards keep each call waiting until the gate opens, and then fail it.
+class GatedShards final : public shard::Shards {
+ public:
+  explicit GatedShards(std::shared_future<void> gate) : gate_(std::move(gate)) {}
+
+  std::vector<shard::Reply> Run(shard::Scope /*scope*/, std::vector<shard::Call> calls) override {
+    gate_.wait();
+    std::vector<shard::Reply> replies(calls.size());
+    for (shard::Reply& reply : replies) {
+      reply.error = sql::ErrorFromStatus(absl::InternalError("gated"), /*is_retriable=*/false);
+    }
+    return replies;
+  }
+  void BeginRequest(const sql::Request& /*request*/) override {}
+  void UseMap(const shard::ShardMap& /*map*/) override {}
+  bool SendAhead(shard::Call /*call*/) override { return false; }
+  bool AwaitAhead(absl::Duration /*patience*/) override { return false; }
+  shard::Reply ReceiveAhead() override { return {}; }
+  void EndCut() override {}
+  std::optional<sql::Error> Commit() override { return std::nullopt; }
+  void Rollback() override {}
+  void UseSettings(std::vector<sql::Statement> /*settings*/) override {}
+  shard::Reply RunLockCall(sql::Statement /*call*/) override { return {}; }
+
+ private:
+  const std::shared_future<void> gate_;
+};
+
+TEST_F(SqlServiceTest, AClientThatWaitsForAShardLeavesRoomForAReader) {
+  std::promise<void> gate, finished;
+  shard::RouterBackends routers([opened = gate.get_future().share()](const sql::SessionClient&) {
+    return std::make_unique<GatedShards>(opened);
+  });
+  service_.sessions().SetRouters(&routers);
+  executor_ = std::make_unique<sql::SqlExecutor>(&volume_, &write_lock_,
+                                                 sql::SqlOptions{.threads = 2, .max_sessions = 1});
+  service_.Attach(executor_.get());
+  const auto waiter = service_.sessions().Open({});
+  waiter->Execute(sql::MakeRequest({"PRAGMA shard_key('t.id')"}),
+                  std::make_shared<sql::CollectingSink>(), [&] { finished.set_value(); });
+  EXPECT_TRUE(service_.sessions().Open({})->Connect().ok());
+  gate.set_value();
+  finished.get_future().wait();
+  EXPECT_TRUE(sql::Eventually([&] { return executor_->open_sessions() == 1; }));
+  EXPECT_TRUE(absl::IsResourceExhausted(service_.sessions().Open({})->Connect()));
+  waiter->Release();
+  routers.Stop(absl::CancelledError());
+  service_.sessions().SetRouters(nullptr);
+}
 
 TEST_F(SqlServiceTest, UnavailableUntilTheVolumeIsOpen) {
   grpc::ClientContext context;

@@ -78,7 +78,8 @@ absl::StatusOr<std::shared_ptr<Session>> SqlExecutor::OpenSession(std::string cl
     std::lock_guard lock(mutex_);
     if (!why_closed_.ok()) return why_closed_;
     const size_t waiters = std::min(lock_waiters_.of_write_lock.load(), options_.max_sessions) +
-                           std::min(lock_waiters_.of_rows.load(), options_.max_sessions);
+                           std::min(lock_waiters_.of_rows.load(), options_.max_sessions) +
+                           std::min(lock_waiters_.of_shards.load(), options_.max_sessions);
     if (is_counted && open_ - std::min(open_, waiters) >= options_.max_sessions) {
       return absl::ResourceExhaustedError(
           Text("too many SQL sessions: ", options_.max_sessions,

@@ -111,7 +111,7 @@ class SqlExecutor {
   // The sessions that wait for a lock. Up to max_sessions of each kind do not count as open, so
   // that a crowd behind a long transaction leaves room for readers.
   struct LockWaiters {
-    std::atomic<size_t> of_write_lock{0}, of_rows{0};
+    std::atomic<size_t> of_write_lock{0}, of_rows{0}, of_shards{0};
   };
   LockWaiters& lock_waiters() { return lock_waiters_; }
   // A connection for one request, or for as long as its session has something of its own on it.

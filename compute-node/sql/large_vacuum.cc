@@ -6,6 +6,7 @@
 
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "compute-node/sql/space_check.h"
 #include "compute-node/sql/sql_budget.h"
 #include "sql/sqlite/page_one.h"
 #include "sql/text/lexer.h"
@@ -30,15 +31,16 @@ bool IsVacuumOfMain(std::string_view sql) {
   return lexer.Peek().kind == Token::kEnd || lexer.Peek().Is(";");
 }
 
-// The bytes of the pages that are in use. Errors are left to the statement.
-uint64_t UsedBytes(compute::PageVolume& volume) {
+// The space for a copy of the pages in use, behind the database. Errors are left to the statement.
+SpaceNeed SpaceForCopy(compute::PageVolume& volume) {
   const auto head = volume.OpenView(volume.head());
-  if (!head.ok()) return 0;
+  if (!head.ok()) return {};
   const absl::StatusOr<compute::PageRef> page_one = volume.ReadPage(**head, kPageOne);
-  if (!page_one.ok() || !IsSqliteDatabase((*page_one)->bytes)) return 0;
+  if (!page_one.ok() || !IsSqliteDatabase((*page_one)->bytes)) return {};
   const std::string& bytes = (*page_one)->bytes;
   const uint64_t pages = DatabasePages(bytes);
-  return (pages - std::min(pages, CountFreePages(bytes))) * bytes.size();
+  const uint64_t used = pages - std::min(pages, CountFreePages(bytes));
+  return {.written_pages = used, .database_pages = pages + used, .use = compute::RoomUse::kGrows};
 }
 
 }  // namespace
@@ -48,14 +50,16 @@ bool IsLargeVacuum(Connection& connection, std::string_view sql) {
     return false;
   }
   compute::PageVolume& volume = connection.volume_file()->vfs().volume();
-  const uint64_t bytes = UsedBytes(volume);
+  const SpaceNeed copy = SpaceForCopy(volume);
+  const uint64_t bytes = copy.written_pages * volume.geometry().page_bytes;
   const bool lacks_memory = bytes > kNegligibleBytes &&
                             !HeapBudget().HasRoom(kCopiesInMemory * static_cast<int64_t>(bytes));
   // The result may be larger than what is in use now, and its redo larger still. A staged commit
   // would move it behind the end of the database, and so make the database longer.
   const bool may_spill = 2 * bytes > connection.options().spill_bytes;
-  return bytes > kMaxOrdinaryVacuumBytes || may_spill || lacks_memory ||
-         absl::IsInvalidArgument(volume.CheckAppend(2 * bytes, {}));
+  return bytes > kMaxOrdinaryVacuumBytes || lacks_memory ||
+         absl::IsInvalidArgument(volume.CheckAppend(2 * bytes, {})) ||
+         (may_spill && CheckSpace(volume, copy).ok());
 }
 
 LargeVacuum::LargeVacuum(Connection* connection)

@@ -164,6 +164,28 @@ TEST_F(TwoSessions, WaitingWritersLeaveRoomForAReader) {
   for (auto& answer : answers) EXPECT_EQ(answer.get().message(), "");
 }
 
+TEST_F(TwoSessions, WaitersForARowLeaveRoomForAReader) {
+  SqlClient holding(*executor_);
+  holding.Script("CREATE TABLE t(id INTEGER PRIMARY KEY, a); INSERT INTO t VALUES(1, 0)");
+  Request update = MakeRequest({"BEGIN CONCURRENT", "UPDATE t SET a = a + 1 WHERE id = 1"});
+  update.timeout = absl::Minutes(5);
+  ASSERT_TRUE(holding.Run(update).ok());
+  std::vector<std::unique_ptr<SqlClient>> writers;
+  std::vector<std::future<Answer>> answers;
+  while (writers.size() < 2) {
+    answers.push_back(writers.emplace_back(std::make_unique<SqlClient>(*executor_))->Start(update));
+    ASSERT_TRUE(Eventually([&] { return executor_->lock_waiters().of_rows == writers.size(); }));
+  }
+  SqlClient reader(*executor_);
+  EXPECT_EQ(reader.Run("SELECT a FROM t").rows(), "0;");
+  EXPECT_THAT(reader.Run(update).message(), HasSubstr("a row lock"));
+  EXPECT_TRUE(holding.Run("ROLLBACK").ok());
+  for (size_t i = 0; i < writers.size(); ++i) {
+    EXPECT_EQ(answers[i].get().message(), "");
+    EXPECT_TRUE(writers[i]->Run("ROLLBACK").ok());
+  }
+}
+
 class BehindAHolder : public SessionTest {
  protected:
   static constexpr absl::Duration kDefault = absl::Milliseconds(100);

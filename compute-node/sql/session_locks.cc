@@ -69,6 +69,8 @@ Task<LockTable::Verdict> SessionLocks::Await(RequestContext& context, LockReques
   const absl::Duration excused_before = context.excused_time();
   absl::Duration excused;
   std::atomic<size_t>& waiters = context.executor().lock_waiters().of_rows;
+  // A further waiter would take the session of a reader.
+  if (!request.is_named && waiters >= context.options().max_sessions) co_return EndWait();
   if (!request.is_named) ++waiters;
   for (bool waits = true; waits;) {
     Task<absl::Status> woken = context.Await<absl::Status>(

@@ -23,6 +23,7 @@ class SpaceCheckTest : public ::testing::Test {
     SqlOptions options;
     options.connection.cache_kib = 64;
     options.connection.spill_bytes = 128 << 10;
+    options.connection.max_memory_bytes = 2 << 20;
     return options;
   }
   static std::string Insert(int rows) {
@@ -95,7 +96,21 @@ TEST_F(SpaceCheckTest, AStatementIsRefusedAtASpillBeforeItsCommit) {
   EXPECT_EQ(client_.Run("SELECT count(*) FROM t").rows(), "10;");
 }
 
-// The update adds no page, but staging needs a new place for each changed one.
+TEST_F(SpaceCheckTest, WhatFitsOneCommitNeedsNoSpaceForStaging) {
+  Fill(700);
+  EXPECT_EQ(client_.Run("UPDATE t SET b = zeroblob(4000) WHERE id <= 400").message(), "");
+  volume_.SetRoomFor(compute::RoomUse::kFrees);
+  const Answer freed = client_.Script(
+      "BEGIN IMMEDIATE; UPDATE t SET b = x'00' WHERE id <= 200; DELETE FROM t WHERE id > 690;"
+      "COMMIT");
+  EXPECT_EQ(freed.message(), "");
+  EXPECT_EQ(client_.Run("DELETE FROM t WHERE id > 400").message(), "");
+  EXPECT_EQ(client_.Run("VACUUM").message(), "");
+  EXPECT_EQ(client_.Script("PRAGMA integrity_check; SELECT sum(length(b)) FROM t").rows(),
+            "ok;800200;");
+}
+
+// The update adds no page, but exceeds the memory, and staging needs a new place for each page.
 TEST_F(SpaceCheckTest, ACommitIsRefusedBeforeAnythingIsStaged) {
   Fill(700);
   const Lsn before = volume_.head();

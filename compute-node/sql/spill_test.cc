@@ -1,4 +1,5 @@
 // Tests of transactions that outgrow their memory: rollbacks, temporary space and the write lock.
+#include <cerrno>
 #include <string>
 
 #include "common/base/text.h"
@@ -85,6 +86,22 @@ TEST_F(SpillTest, ATransactionThatSpillsInFewInstructionsIsReplayed) {
   EXPECT_EQ(Do(a_, {"COMMIT", "SELECT length(v) FROM t"}), "200000;1;2;");
 }
 
+// A statement of one row has no journal of its own, so only a whole rollback can undo it.
+TEST_F(SpillTest, AFileThatCannotBeCreatedEndsTheTransaction) {
+  const auto refuse = [](const char*, int, int) {
+    errno = EMFILE;
+    return -1;
+  };
+  sqlite3_vfs* const vfs = sqlite3_vfs_find("unix");
+  Do(a_, {"BEGIN EXCLUSIVE"});
+  vfs->xSetSystemCall(vfs, "open", reinterpret_cast<sqlite3_syscall_ptr>(+refuse));
+  const Answer answer = a_.Run("INSERT INTO big VALUES(5000, 1, zeroblob(200000))");
+  vfs->xSetSystemCall(vfs, "open", nullptr);
+  EXPECT_THAT(answer.message(), HasSubstr("limit of open files"));
+  EXPECT_FALSE(a_.Run("COMMIT").ok());
+  EXPECT_EQ(Do(b_, {kSum}), "4000|8000;");
+}
+
 TEST_F(SpillTest, TheJournalModeIsStillCalledMemory) {
   const Answer answer = a_.Run("PRAGMA main.journal_mode;");
   ASSERT_EQ(answer.rows(), "memory;");
@@ -95,6 +112,20 @@ class BelowSpillTest : public SpillTest {
  protected:
   BelowSpillTest() : SpillTest(5 << 20) {}
 };
+
+// SQLite does not write the last page, which the transaction adds and frees.
+TEST_F(BelowSpillTest, ATransactionMayGrowBetweenARefusedCommitAndTheNext) {
+  Do(a_, {"BEGIN EXCLUSIVE", "UPDATE t SET v = 1", "SAVEPOINT s",
+          "INSERT INTO t VALUES(4, zeroblob(7000000))", "ROLLBACK TO s", "RELEASE s"});
+  volume_.FailChecks(absl::ResourceExhaustedError("back-pressure"));
+  Request commit = MakeRequest({"COMMIT"});
+  commit.timeout = absl::Milliseconds(100);
+  EXPECT_FALSE(a_.RunInTime(commit).ok());
+  volume_.FailChecks(absl::OkStatus());
+  Do(a_,
+     {"UPDATE t SET v = zeroblob(9000) WHERE id = 1", "UPDATE t SET v = 2 WHERE id = 1", "COMMIT"});
+  EXPECT_EQ(Do(b_, {"SELECT sum(v) FROM t"}), "4;");
+}
 
 TEST_F(BelowSpillTest, NoFileIsWritten) {
   TempBudget().SetLimit(0);

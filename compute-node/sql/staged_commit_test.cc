@@ -102,9 +102,13 @@ TEST_F(StagedCommitTest, ThePagesOfAnotherEngineAreNotOverwritten) {
   const PageNo other(DatabasePages(Page(kPageOne)->bytes) + 5);
   ASSERT_OK(volume_.Append({{other, Page(other), std::string(kPageBytes, 'x')}}));
   const Lsn head = volume_.head();
-  EXPECT_THAT(client_.Run(kUpdate).message(), ::testing::HasSubstr("data of another engine"));
+  EXPECT_THAT(client_.Run("INSERT INTO t SELECT * FROM t").message(),
+              ::testing::HasSubstr("data of another engine"));
   EXPECT_EQ(volume_.head(), head);
   EXPECT_EQ(State(), "ok;40;");
+  EXPECT_EQ(client_.Run(kUpdate).message(), "") << "its pages can stay in place";
+  EXPECT_EQ(Page(other)->lsn, head);
+  EXPECT_EQ(State(), "ok;60;");
 }
 
 TEST_F(StagedCommitTest, ThePageOfTheLockByteIsLeftAlone) {

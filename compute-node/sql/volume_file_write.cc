@@ -21,6 +21,7 @@
 #include "compute-node/sql/space_check.h"
 #include "compute-node/sql/volume_file.h"
 #include "sql/changes/schema_note.h"
+#include "sql/session/memory_budget.h"
 #include "sql/sqlite/page_one.h"
 
 namespace sextant::sql {
@@ -236,6 +237,14 @@ int VolumeFile::PrepareCommit() {
 // moved.
 int VolumeFile::PublishInStages() {
   if (const absl::Status status = Stage(); !status.ok()) {
+    // One mini-transaction needs no second place for its pages, so it can still relieve full disks.
+    const bool lacks_space = absl::IsResourceExhausted(status) || absl::IsOutOfRange(status);
+    if (lacks_space && volume_.head() == read_point_ &&
+        overlay_.size_pages() <= DatabasePages(page_one_->bytes) &&
+        HeapBudget().HasRoom(static_cast<int64_t>(2 * overlay_.page_count() * page_bytes_))) {
+      ForbidStaging();
+      if (PrepareCommit() == SQLITE_OK) return PublishCommit();
+    }
     const int code = AppendErrorCode(status);
     return Fail(code == SQLITE_BUSY ? SQLITE_FULL : code,
                 {status.code(), Text(status.message(), "; the transaction is rolled back")});

@@ -71,10 +71,10 @@ void WriteOverlay::ForgetPagesBehindEnd() {
   const std::string* const page_one = Find(kPageOne);
   if (page_one == nullptr) return;
   const uint64_t end = DatabasePages(*page_one), before = size_pages_;
-  if (end >= before) return;
   Truncate(end);
-  // The commit may still fail, so the old pages must stay readable.
-  size_pages_ = std::min(before, std::max(end, old_pages_));
+  // The commit may still fail, so the old pages must stay readable. If the file were shorter than
+  // the database, SQLite would write the last page after its sync.
+  size_pages_ = std::max(end, std::min(before, old_pages_));
 }
 
 void WriteOverlay::BeginRollback() {

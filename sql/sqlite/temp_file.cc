@@ -11,6 +11,8 @@ namespace {
 constexpr int kTempFlags = SQLITE_OPEN_TEMP_DB | SQLITE_OPEN_TRANSIENT_DB |
                            SQLITE_OPEN_TEMP_JOURNAL | SQLITE_OPEN_SUBJOURNAL;
 
+constexpr int kTempNotCreated = SQLITE_IOERR | (0xff << 8);
+
 constinit Budget temp_budget(kDefaultTempBytes);
 
 sqlite3_vfs* UnixVfs() {
@@ -101,6 +103,9 @@ absl::Status LackOfTemp(int sqlite_code) {
       return absl::ResourceExhaustedError(
           "the disk of this node's temporary files is full: sort fewer rows at a time, free some "
           "space, or set the node's TMPDIR to another folder");
+    case kTempNotCreated:
+      return absl::ResourceExhaustedError(
+          "this node cannot create a temporary file: check its TMPDIR and its limit of open files");
     case SQLITE_IOERR_GETTEMPPATH:
       return absl::ResourceExhaustedError(
           "this node has no writable folder for temporary files: set its TMPDIR to one");
@@ -135,7 +140,11 @@ SharedTempFile::~SharedTempFile() {
   if (file()->pMethods != nullptr) CloseTemp(file());
 }
 
-int SharedTempFile::Create() { return OpenNamelessFile(file(), SQLITE_OPEN_TEMP_DB); }
+// It may run inside xWrite. After SQLITE_CANTOPEN, SQLite would keep a half-changed b-tree there.
+int SharedTempFile::Create() {
+  const int rc = OpenNamelessFile(file(), SQLITE_OPEN_TEMP_DB);
+  return rc == SQLITE_OK || rc == SQLITE_IOERR_GETTEMPPATH ? rc : kTempNotCreated;
+}
 
 void SharedTempFile::Open(sqlite3_file* handle) {
   HandleOf(handle) = {.base = {&kTempMethods}, .counted = 0, .shared = &HandleOf(file())};
