@@ -4,7 +4,10 @@
 Each size gets a new cluster. The rows compress well, and the storage nodes have no journal, which would hold the log
 uncompressed, so six copies fit on a small disk. The redo and the writer's temporary files have their full size.
 
-    SEXTANT_BIN_DIR=build/bin bench/migration/large_table.py [--megabytes N...]
+All sizes do the same work for each row. The page cache holds an eighth of the table, and the log is retained to the
+end, because only a large table would otherwise last until the storage nodes collect it.
+
+    SEXTANT_BIN_DIR=build/bin bench/migration/large_table.py [--megabytes N...] [--retain-s SECONDS]
 """
 
 import argparse
@@ -18,9 +21,8 @@ from harness import Cluster, Sandbox, run
 ROWS_PER_MEGABYTE = 1000
 STEP_ROWS = 25_000
 TIMEOUT_SECONDS = 3600
-PAGE_CACHE_MIB, REDO_RING_MIB = 256, 64
-SETTINGS = {"SEXTANT_JOURNAL_SIZE": "0", "SEXTANT_PAGE_CACHE": f"{PAGE_CACHE_MIB}MiB",
-            "SEXTANT_REDO_RING": f"{REDO_RING_MIB}MiB"}
+REDO_RING_MIB = 64
+SETTINGS = {"SEXTANT_JOURNAL_SIZE": "0", "SEXTANT_REDO_RING": f"{REDO_RING_MIB}MiB"}
 MIGRATIONS = {
     "rebuild": "ALTER TABLE event ADD COLUMN seen INT NOT NULL DEFAULT 0 AFTER id",
     "backfill": "UPDATE event SET seen = 2 + id % 7",
@@ -49,7 +51,7 @@ def memory_mib(process: pathlib.Path, field: str) -> int:
     return int((process / "status").read_text().split(f"{field}:")[1].split()[0]) // 1024
 
 
-def migrate(cluster: Cluster, name: str) -> float:
+def migrate(cluster: Cluster, name: str, cache_mib: int) -> float:
     """Returns its seconds."""
     writer = pathlib.Path(f"/proc/{cluster.node('writer')['pid']}")
     # The kernel resets the peak, which would otherwise be that of an earlier statement.
@@ -60,20 +62,22 @@ def migrate(cluster: Cluster, name: str) -> float:
     seconds = time.monotonic() - began
     peak = memory_mib(writer, "VmHWM")
     print(f"  {name}: {seconds:.2f} s; the writer had {before} MiB before and {peak} MiB at its peak, "
-          f"{peak - PAGE_CACHE_MIB - REDO_RING_MIB} MiB above its caches; "
+          f"{peak - cache_mib - REDO_RING_MIB} MiB above its caches; "
           f"the disk has {shutil.disk_usage(cluster.folder).free / 1e9:.1f} GB free", flush=True)
     return seconds
 
 
-def measure(megabytes: int) -> dict[str, float]:
+def measure(megabytes: int, retain_seconds: int) -> dict[str, float]:
     rows = megabytes * ROWS_PER_MEGABYTE
+    cache_mib = max(16, megabytes // 8)
+    settings = {**SETTINGS, "SEXTANT_PAGE_CACHE": f"{cache_mib}MiB", "SEXTANT_RETAIN_S": str(retain_seconds)}
     with contextlib.ExitStack() as stack:
-        cluster = Sandbox(stack.callback).cluster("--readers", 0, "--preset", "innodb", env=SETTINGS)
+        cluster = Sandbox(stack.callback).cluster("--readers", 0, "--preset", "innodb", env=settings)
         cluster.timeout = TIMEOUT_SECONDS
         began = time.monotonic()
         fill(cluster, rows)
         print(f"{megabytes} MB: loaded {rows} rows in {time.monotonic() - began:.0f} s", flush=True)
-        seconds = {name: migrate(cluster, name) for name in MIGRATIONS}
+        seconds = {name: migrate(cluster, name, cache_mib) for name in MIGRATIONS}
         found = mysql(cluster, "SELECT count(*) FROM event WHERE seen = 2 + id % 7")
         if found != str(rows):
             raise SystemExit(f"only {found} of {rows} rows have their new value")
@@ -83,10 +87,13 @@ def measure(megabytes: int) -> dict[str, float]:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--megabytes", type=int, nargs="+", default=[200, 2000])
-    first, *others = parser.parse_args().megabytes
-    base = measure(first)
+    parser.add_argument("--retain-s", type=int, default=TIMEOUT_SECONDS)
+    flags = parser.parse_args()
+    first, *others = flags.megabytes
+    base = measure(first, flags.retain_s)
     for megabytes in others:
-        ratios = ", ".join(f"{name} {seconds / base[name]:.1f}" for name, seconds in measure(megabytes).items())
+        times = measure(megabytes, flags.retain_s)
+        ratios = ", ".join(f"{name} {seconds / base[name]:.1f}" for name, seconds in times.items())
         print(f"  times as long as with {first} MB: {ratios}")
 
 

@@ -76,7 +76,7 @@ struct ComputeFlags {
   int max_idle_read_ms = 300'000;
   uint64_t sql_memory_bytes = std::min<uint64_t>(4ull << 30, rpc::UpToMemory().most / 2);
   uint64_t sql_temp_bytes = 16ull << 30;
-  uint64_t sql_spill_bytes = 64 << 20;
+  uint64_t sql_spill_bytes = 32 << 20;
   compute::WriterVolumeOptions volume;
   BinlogFlags binlog;
   FailoverFlags failover;
