@@ -74,7 +74,9 @@ std::string KeysInText(const Table& table) {
 
 // The result is empty if the rows and indexes of `before` are valid under `after`, defaults aside.
 std::string TableObstacle(const Table& before, const Table& after) {
-  if (before.columns.size() != after.columns.size()) return "a column is added or dropped";
+  if (after.columns.size() < before.columns.size()) return "a column is dropped";
+  if (after.columns.size() > before.columns.size())
+    return "a new column is not the last, or has no constant default";
   for (size_t i = 0; i < before.columns.size(); ++i) {
     const std::string_view obstacle = ColumnObstacle(before, after, i);
     if (!obstacle.empty()) return Text("column '", after.columns[i].name, "' ", obstacle);

@@ -98,10 +98,11 @@ absl::Status LackOfTemp(int sqlite_code) {
           Text("large transactions, sorts and temporary tables on this node are limited to ",
                FormatByteSize(temp_budget.limit()),
                " of disk in total (--sql-temp-space), and need more: process fewer rows at a time, "
-               "create an index for the sort order, or raise the limit"));
+               "replace a sort by an index, or raise the limit"));
     case kTempDiskFull:
       return absl::ResourceExhaustedError(
-          "the disk of this node's temporary files is full: sort fewer rows at a time, free some "
+          "the disk of this node's temporary files is full: process fewer rows at a time, free "
+          "some "
           "space, or set the node's TMPDIR to another folder");
     case kTempNotCreated:
       return absl::ResourceExhaustedError(
