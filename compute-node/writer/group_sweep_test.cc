@@ -94,6 +94,7 @@ TEST_F(LargeVolumeHeartbeats, AGroupLearnsThatItsRecordsAreDurableAndLaterThatTh
 }
 
 TEST_F(LargeVolumeHeartbeats, AMemberThatReturnsLearnsWhatItLacks) {
+  rig_.AckBy(1, {0}, 30);  // A member that owed an answer would also be asked for that.
   rig_.writer.MemberDown(testing::At(1, 0));
   const Lsn lsn = Commit(0);
   rig_.writer.MemberUp(testing::At(1, 0), testing::Ready(testing::At(1, 0), 30));
