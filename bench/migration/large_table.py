@@ -81,7 +81,7 @@ def measure(megabytes: int, retain_seconds: int) -> dict[str, float]:
         found = mysql(cluster, "SELECT count(*) FROM event WHERE seen = 2 + id % 7")
         if found != str(rows):
             raise SystemExit(f"only {found} of {rows} rows have their new value")
-        return seconds
+    return seconds
 
 
 def main() -> None:
