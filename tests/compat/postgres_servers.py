@@ -10,9 +10,11 @@ import pathlib
 import shutil
 import signal
 import unittest
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from unittest import mock
 
 import harness
+from harness import outside
 
 IS_ROOT = os.geteuid() == 0
 USER = "postgres" if IS_ROOT else getpass.getuser()
@@ -27,6 +29,14 @@ def program(name: str) -> pathlib.Path:
     if not folder:
         raise unittest.SkipTest("PostgreSQL is missing: run deploy/install-deps.sh --compat")
     return pathlib.Path(folder) / name
+
+
+@contextlib.contextmanager
+def from_conda_forge(version: str, sandbox: harness.Sandbox) -> Iterator[None]:
+    """Uses the programs of that version. They go into the sandbox, because USER may have no access to the checkout."""
+    postgres = outside.conda_forge("postgresql", version, "postgres", sandbox.folder)
+    with mock.patch.dict(os.environ, POSTGRES_BIN_DIR=str(postgres.parent)):
+        yield
 
 
 def give(path: pathlib.Path) -> None:

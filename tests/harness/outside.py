@@ -58,9 +58,9 @@ def unpacked(package: str) -> pathlib.Path:
     return prefix
 
 
-def conda_forge(package: str, version: str, program: str) -> pathlib.Path:
+def conda_forge(package: str, version: str, program: str, folder: pathlib.Path = FOLDER) -> pathlib.Path:
     """The path of a program in that version of a conda-forge package."""
-    prefix = FOLDER / f"{package}-{version}"
+    prefix = folder / f"{package}-{version}"
     done = prefix / "installed"
     with _locked(prefix.name):
         if not done.exists():

@@ -56,9 +56,7 @@ class SecureCase(Case):
     @classmethod
     def setUpClass(cls) -> None:
         sandbox = harness.Sandbox(cls.addClassCleanup)
-        cls.template = Postgres(sandbox, cls.addClassCleanup, "template").create("--wal-segsize=1").start()
-        cls.template.sql("CREATE TABLE t(word text)")
-        cls.template.stop()
+        cls.template = cls.make_template(Postgres(sandbox, cls.addClassCleanup, "template"))
         cls.cluster = sandbox.cluster("--secure", "--readers", 0)
         cls.cluster.sextant("database", "create", "wal", "--engine", "raw")
         login = sandbox.folder / "login"
@@ -68,6 +66,12 @@ class SecureCase(Case):
         endpoints = next(database for database in databases["databases"] if database["name"] == "wal")["endpoints"]
         cls.volume = ["--tls-ca", cls.cluster.folder / "tls" / "ca.pem", "--login-file", login,
                       "--endpoints", ",".join(endpoints)]
+
+    @staticmethod
+    def make_template(server: Postgres) -> Postgres:
+        server.create("--wal-segsize=1").start().sql("CREATE TABLE t(word text)")
+        server.stop()
+        return server
 
     def copy_of(self, original: Postgres) -> Postgres:
         server = self.server()

@@ -1,6 +1,7 @@
 """Which WAL `sextant postgres attach` accepts as the continuation of what is stored."""
 
 import harness
+import postgres_servers
 from postgres_cases.base import SecureCase
 
 
@@ -39,8 +40,9 @@ class Histories(SecureCase):
         self.assert_words(self.restore("--copy", "--as-of", self.status()["earlier_restorable"][0]["to"]), "a")
 
     def test_a_slot_that_was_idle_for_too_long_is_replaced(self) -> None:
-        if int((self.template.data / "PG_VERSION").read_text()) < 18:
-            self.skipTest("idle_replication_slot_timeout needs PostgreSQL 18")
+        # The timeout came with PostgreSQL 18, which Debian lacks.
+        self.enterContext(postgres_servers.from_conda_forge("18.6", self.sandbox))
+        self.template = self.make_template(self.server())
         server, attach = self.protected()
         attach.kill()
         server.set("idle_replication_slot_timeout", "1s")
