@@ -1,5 +1,4 @@
 add_subdirectory(cluster)
-add_subdirectory(doors)
 add_subdirectory(floor)
 add_subdirectory(load)
 add_subdirectory(micro)

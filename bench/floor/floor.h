@@ -1,4 +1,4 @@
-// The two floors: replicas, run in processes of their own, and the drivers that load them.
+// The floors: replicas, run in processes of their own, and the drivers that load them.
 #pragma once
 
 #include <chrono>
@@ -28,13 +28,11 @@ struct FloorLoad {
 [[noreturn]] void ServeTcpReplica(const std::string& file, int ready_fd);
 // It checksums each block of kBlockBytes, and appends it with one direct write that also syncs.
 [[noreturn]] void ServeBlockReplica(const std::string& file, int ready_fd);
-[[noreturn]] void ServeGrpcReplica(const std::string& file, int ready_fd);
 
 // Closed loop against six replicas on these ports.
 FloorResult LoadTcp(const std::vector<int>& ports, const FloorLoad& load);
 // Its depth counts blocks, and its result records.
 FloorResult LoadBlocks(const std::vector<int>& ports, const FloorLoad& load);
-FloorResult LoadGrpc(const std::vector<int>& ports, const FloorLoad& load);
 // As LoadTcp, with a process between the driver and the replicas, as Sextant has its writer.
 FloorResult LoadTcpThroughWriter(const std::vector<int>& ports, const FloorLoad& load);
 

@@ -53,8 +53,7 @@ int Main(int argc, char** argv) {
   if (argc == 5 && std::string_view(argv[1]) == "--replica") {
     const int ready_fd = std::stoi(argv[4]);
     if (std::string_view(argv[2]) == "blocks") ServeBlockReplica(argv[3], ready_fd);
-    std::string_view(argv[2]) == "tcp" ? ServeTcpReplica(argv[3], ready_fd)
-                                       : ServeGrpcReplica(argv[3], ready_fd);
+    ServeTcpReplica(argv[3], ready_fd);
   }
   args::Command app(
       "Measures quorum appends without a database. --benchmark_...: Google Benchmark's.",
@@ -69,7 +68,6 @@ int Main(int argc, char** argv) {
   if (const auto exit_code = app.ParseOrExplain(argc, argv)) return *exit_code;
   Register("tcp", "tcp", LoadTcp, options);
   Register("tcp-two-hops", "tcp", LoadTcpThroughWriter, options);
-  Register("grpc", "grpc", LoadGrpc, options);
   Register("blocks", "blocks", LoadBlocks, options, {32});
   if (!InitializeBenchmark(argv[0], app.remaining())) return 2;
   benchmark::RunSpecifiedBenchmarks();

@@ -35,7 +35,6 @@ void ReplicaProcesses::Start(const std::string& kind, const std::string& file) {
   if (pid == 0) {
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
     const std::string ready_fd = std::to_string(ready[1]);
-    // A new image: gRPC does not survive a fork.
     ::execl("/proc/self/exe", "sextant-bench-floor", "--replica", kind.c_str(), file.c_str(),
             ready_fd.c_str(), nullptr);
     ::_exit(127);

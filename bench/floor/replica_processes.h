@@ -11,7 +11,7 @@ namespace sextant::bench {
 
 class ReplicaProcesses {
  public:
-  // `kind`: "tcp" or "grpc". Files go into `dir`.
+  // `kind`: "tcp" or "blocks". Files go into `dir`.
   ReplicaProcesses(const std::string& kind, const std::string& dir);
   ~ReplicaProcesses();
   ReplicaProcesses(const ReplicaProcesses&) = delete;

@@ -235,7 +235,7 @@ def steps_of(round_, short):
     """Floors, the system and its peers by turns."""
     if short:
         return [
-            Step("floor", 14, False, round_.floor("floor/grpc")),
+            Step("floor", 14, False, round_.floor("^floor/tcp/")),
             Step("append", 12, False, round_.cluster("^append/")),
             Step("sql", 25, False, round_.cluster("^sql/.*/clients:(1|64)/")),
             Step("members", 30, False, round_.cluster("^members/(whole|zone-dead)/")),
@@ -245,7 +245,7 @@ def steps_of(round_, short):
             Step("micro", 8, False, round_.micro),
         ]
     return [
-        Step("floor", 52, False, round_.floor("floor/(tcp|grpc)")),
+        Step("floor", 35, False, round_.floor("^floor/tcp")),
         Step("append", 22, False, round_.cluster("^append/")),
         Step("records", 50, False, records.Records(round_.tools, round_.take, round_.times.seconds).run),
         Step("sextant", 70, False, round_.sextant),
