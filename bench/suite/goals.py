@@ -5,6 +5,8 @@ A goal compares with a floor or a peer of the same round wherever it can: see Fi
 
 from collections import namedtuple
 
+from figures import number
+
 # `measured`: figures -> value or None. `limit` None: shown, not judged. `at_most`: else at least.
 Goal = namedtuple("Goal", "number text unit limit at_most measured")
 Verdict = namedtuple("Verdict", "goal value is_met by")
@@ -48,14 +50,10 @@ def to_sqlite3(state):
 GOALS = [
     Goal("1", "append p50, 1 in flight, to raw TCP's", "x", 1.5, True,
          ratio("append/clients:1", "p50_us", "floor/tcp/depth:1")),
-    Goal("1", "append p50, 1 in flight, to the gRPC floor's", "x", None, True,
-         ratio("append/clients:1", "p50_us", "floor/grpc/depth:1")),
     Goal("1", "append p99, 1 in flight, to raw TCP's", "x", None, True,
          ratio("append/clients:1", "p99_us", "floor/tcp/depth:1")),
     Goal("2", "appends/s, 256 in flight, to raw TCP's", "x", 0.4, False,
          ratio("append/clients:256", "per_second", "floor/tcp/depth:256")),
-    Goal("2", "appends/s, 256 in flight, to the gRPC floor's", "x", None, False,
-         ratio("append/clients:256", "per_second", "floor/grpc/depth:256")),
     Goal("3", "upsert p50, 1 client, to PostgreSQL's (`ANY 3`)", "x", 0.8, True, to_postgres("load", 1, "p50_us")),
     Goal("3", "the same at p99", "x", None, True, to_postgres("load", 1, "p99_us")),
     Goal("3", "p50 with zones 1 ms apart", "x", None, True, to_postgres("zones/upsert", 1, "p50_us")),
@@ -173,12 +171,14 @@ def core_table(figures):
              "|---" * 10 + "|"]
     for row in CORE:
         value = figures.ratio(row.name, row.counter, row.to_name, row.to_counter)
+        if value is None:
+            continue
         misses = figures.median(row.name, "misses")
         cells = [row.work, row.beside, times(row.must), times(row.aim), times(value), core_outcome(row, value),
                  times(figures.ratio(row.name, "p99_us", row.to_name)), latency(row.name), latency(row.to_name),
                  "" if misses is None else number(misses)]
         lines.append(f"| {' | '.join(cells)} |")
-    return "\n".join(lines)
+    return "\n".join(lines) if lines[2:] else ""
 
 
 def judge(figures, goals=None):
@@ -194,17 +194,6 @@ def judge(figures, goals=None):
         is_met = value <= goal.limit if goal.at_most else value >= goal.limit
         verdicts.append(Verdict(goal, value, is_met, value / goal.limit))
     return verdicts
-
-
-def number(value):
-    """Three digits that count, thousands apart."""
-    if value is None:
-        return "-"
-    if value == 0:
-        return "0"
-    if abs(value) >= 100:
-        return f"{value:,.0f}"
-    return f"{value:.3g}"
 
 
 def outcome(verdict):

@@ -60,7 +60,8 @@ def commit():
     head = ask(["git", "rev-parse", "--short=12", "HEAD"])
     if head is None:
         return "unknown"
-    changed = ask(["git", "status", "--porcelain", "--untracked-files=no"])
+    # What an earlier run has written does not change the programs.
+    changed = ask(["git", "status", "--porcelain", "--untracked-files=no", "--", ":!bench/results", ":!*.md"])
     return head + (" with uncommitted changes" if changed else "")
 
 

@@ -46,7 +46,6 @@ def scripts(figures):
     made = {
         "latency.svg": script("latency.svg", "Quorum append of 256 bytes: latency by depth", "in flight", "p50, µs", "xy",
                               [("raw TCP + fdatasync", points(figures, "floor/tcp/", None, "p50_us")),
-                               ("gRPC stream + fdatasync", points(figures, "floor/grpc/", None, "p50_us")),
                                ("Sextant", points(figures, "append/", None, "p50_us"))]),
         "throughput.svg": script("throughput.svg", "Single-row upserts, six copies: throughput by clients", "clients",
                                  "commits per second", "xy", throughput),
@@ -71,10 +70,8 @@ def steady_scripts(series):
 
 
 def draw(named_scripts, folder):
-    """The plots that are in `folder` afterwards. Without gnuplot, those of an earlier run stay."""
     for name, text in named_scripts.items():
         try:
             subprocess.run(["gnuplot"], input=text, text=True, cwd=folder, check=True, timeout=60, capture_output=True)
         except (OSError, subprocess.SubprocessError) as error:
-            print(f"warning: {name} is not updated: {error}", file=sys.stderr)
-    return [name for name in named_scripts if (folder / name).exists()]
+            print(f"warning: {name} is not drawn: {error}", file=sys.stderr)

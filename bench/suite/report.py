@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""bench/results/README.md from the JSON files beside it: what was reached, goal by goal, and the figures behind it.
+"""Writes bench/results/README.md, and the tables of the README and the performance page, from the stored runs.
 
-    bench/suite/report.py [FOLDER]    writes the page and the plots anew (bench/results)
+    bench/suite/report.py [FOLDER]    with another folder than bench/results, writes only the page in that folder
 """
 
 import functools
@@ -12,14 +12,17 @@ import sys
 import control
 import distance
 import goals
+import manual
 import paths
-import plots
+import runs
 import steady_report
-from figures import Figures
-from goals import number
+from children import ROOT
+from figures import Figures, number
 
-# Each of these steps has a file and a section of its own, and its name is the first part of its figures' names.
-SEPARATE_STEPS = {
+RESULTS = "bench/results"
+# These steps make their own tables. The key is the first part of their figures' names.
+STEP_TABLES = {
+    "lasting": ("The steady state", steady_report.tables),
     **{f"control-{load}": (f"The cost of collection for {load}", functools.partial(control.tables, load))
        for load in control.LOADS},
     "distance": ("Distant zones", distance.tables),
@@ -43,14 +46,14 @@ def rows(figures, prefix, columns, cells=lambda name: [name]):
 
 def table(titles, lines):
     if not lines:
-        return "not measured"
+        return ""
     return "\n".join(["| " + " | ".join(titles) + " |", "|" + "---|" * len(titles), *lines])
 
 
 def section(figures, title, prefixes, columns, first=("", ""), cells=None):
     cells = cells or (lambda name: [name.rsplit("/", 1)[0], str(last_number(name))])
     lines = [line for prefix in prefixes for line in rows(figures, prefix, columns, cells)]
-    return f"## {title}\n\n{table([*first, *(t for t, _ in columns)], lines)}\n"
+    return title, table([*first, *(t for t, _ in columns)], lines)
 
 
 LATENCY = [("p50 µs", "p50_us"), ("p99 µs", "p99_us"), ("per second", "per_second")]
@@ -105,42 +108,34 @@ def machine_lines(run):
     machine = run["machine"]
     settings = ", ".join(f"{name.replace('_', ' ')} {value}" for name, value in run["settings"].items())
     return [
-        f"Commit {run['commit']}, {run['when']}, `{run['command']}`: {run['rounds']} rounds in {run['minutes']} minutes.",
+        f"Development version {run['version']}, commit {run['commit']}: `{run['command']}`, {run['minutes']} minutes.",
         "", f"- machine: {machine.get('cores')} cores of {machine.get('cpu')}, {machine.get('memory_gib')} GiB, "
         f"kernel {machine.get('kernel')}, {machine.get('system')}, {machine.get('file_system')}",
-        f"- settings: {settings}",
+        f"- settings: rounds {run['rounds']}, {settings}",
+        *([f"- baseline: {run['baseline']}"] if run.get("baseline") else []),
         *(f"- {name}: {version}" for name, version in run["versions"].items()),
     ]
 
 
-def core_section(run):
-    return ["## The commit path and uncached reads", "", machine_lines(run)[0], "",
-            goals.core_table(Figures(run["rounds"], run["figures"])), "",
-            *(f"- {note}" for note in run["notes"]), *([""] if run["notes"] else [])]
-
-
-def steady_section(run, folder):
-    drawn = plots.draw(plots.steady_scripts(run["series"]), folder)
-    baseline = f" The baseline is {run['baseline']}." if run["baseline"] else ""
-    return ["## The steady state", "", machine_lines(run)[0] + baseline, "",
-            steady_report.tables(Figures(run["rounds"], run["figures"]).median, number), "",
-            *(f"![{plot.removesuffix('.svg')}]({plot})" for plot in drawn), ""]
-
-
-def page(run, plots, memory=None, core=None, sections=()):
-    """`core`: a run of `make bench-core`, which is shown where it is the newer one."""
+def verdicts(run):
+    """Returns the title and the text of each table of goals, and of the notes. A text is empty without figures."""
     figures = Figures(run["rounds"], run["figures"])
-    parts = [
-        "# Speed, measured", "",
-        "Made by `make bench-full`; do not edit. [bench/README.md](../README.md) says what each figure is. Ratios are medians of the",
-        "rounds' ratios, each between measurements of the same round; figures are medians of the rounds.", "",
-        *machine_lines(run), "", *sections, *core_section(core if core and core["when"] >= run["when"] else run), "## Goals", "", goals.table(goals.judge(figures)), "",
-        *(f"![{plot.removesuffix('.svg')}]({plot})" for plot in plots), "",
-        *([memory_table(memory), ""] if memory else []), *details(figures),
-    ]
-    if run["notes"]:
-        parts += ["## Notes", "", *(f"- {note}" for note in run["notes"]), ""]
-    return "\n".join(parts)
+    judged = [verdict for verdict in goals.judge(figures) if verdict.value is not None]
+    return [*((title, tables(figures.median, number)) for step, (title, tables) in STEP_TABLES.items()
+              if figures.names(f"{step}/")),
+            ("The commit path and uncached reads", goals.core_table(figures)),
+            ("Goals", goals.table(judged) if judged else ""),
+            ("Notes", "\n".join(f"- {note}" for note in run["notes"]))]
+
+
+def titled(sections):
+    return "\n\n".join(f"### {title}\n\n{text}" for title, text in sections if text)
+
+
+def run_section(run, plots):
+    pictures = "\n".join(f"![{plot.stem}]({plot.parent.name}/{plot.name})" for plot in plots)
+    sections = [*verdicts(run), ("Plots", pictures), *details(Figures(run["rounds"], run["figures"]))]
+    return "\n".join([f"## {run['when']}", "", *machine_lines(run), "", titled(sections)])
 
 
 def memory_table(memory):
@@ -156,27 +151,43 @@ def memory_table(memory):
         table(["node", "largest", "budget", "second third", "last third", ""], lines)])
 
 
-def load(path):
-    return json.loads(path.read_text()) if path.exists() else None
+def page(folder):
+    memory = folder / "memory.json"
+    return "\n\n".join([
+        "# Speed, measured",
+        "Made by `bench/suite/report.py`; do not edit. [bench/README.md](../README.md) says what each figure is. The "
+        "newest run is first. Figures are medians of the rounds, and ratios are medians of the rounds' ratios. Long "
+        "steps run only in the first round.",
+        *(run_section(run, sorted((folder / name).glob("*.svg"))) for name, run in runs.load(folder).items()),
+        *([memory_table(json.loads(memory.read_text()))] if memory.exists() else [])]) + "\n"
+
+
+def outdated(root):
+    """Returns the right text of each page in that checkout that differs from the stored runs."""
+    stored = runs.load(root / RESULTS)
+    texts = {root / path: manual.fill((root / path).read_text(), stored) for path in manual.PAGES}
+    texts[root / RESULTS / "README.md"] = page(root / RESULTS)
+    return {path: text for path, text in texts.items() if path.read_text() != text}
+
+
+def is_published(folder):
+    return folder.resolve() == ROOT / RESULTS
 
 
 def write(folder):
-    """Of what there is in `folder`; nothing without full.json."""
-    run = load(folder / "full.json")
-    if run is None:
+    (folder / "README.md").write_text(page(folder))
+    if not is_published(folder):
         return
-    drawn = plots.draw(plots.scripts(Figures(run["rounds"], run["figures"])), folder)
-    steady = load(folder / "steady.json")
-    sections = steady_section(steady, folder) if steady else []
-    for step, (title, tables) in SEPARATE_STEPS.items():
-        if part := load(folder / f"{step}.json"):
-            machine = part["machine"]
-            sections += [f"## {title}", "", f"Commit {part['commit']}, {part['when']}, `{part['command']} ONLY={step}` "
-                         f"on {machine.get('cores')} cores of {machine.get('cpu')}.", "",
-                         tables(Figures(part["rounds"], part["figures"]).median, number), ""]
-    (folder / "README.md").write_text(page(run, drawn, load(folder / "memory.json"), load(folder / "core.json"),
-                                           sections))
+    try:
+        for path, text in outdated(ROOT).items():
+            path.write_text(text)
+    except manual.Missing as missing:
+        sys.exit(f"the README and the performance page are not updated: {missing}")
+    stored = runs.load(folder)
+    for name in manual.TABLES:
+        source, _ = manual.table(name, stored)
+        print(f"table {name}: from run {source}, version {stored[source]['version']}", file=sys.stderr)
 
 
 if __name__ == "__main__":
-    write(pathlib.Path(sys.argv[1] if len(sys.argv) > 1 else "bench/results"))
+    write(pathlib.Path(sys.argv[1]) if len(sys.argv) > 1 else ROOT / RESULTS)

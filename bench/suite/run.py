@@ -10,19 +10,20 @@ minutes are over, what is left is left out, and the result says so. docs: bench/
 """
 
 import argparse
-import json
 import os
 import pathlib
 import shutil
 import sys
 import tempfile
 import time
+import traceback
 
 import children
 import goals
 import machine
+import plots
 import report
-import steady_report
+import runs
 import steps
 from figures import Figures
 
@@ -45,14 +46,15 @@ def parse(arguments):
     parser.add_argument("--seconds", type=float, help="of each measurement, for trying things out")
     parser.add_argument("--build", default="build", help="the build that is measured")
     parser.add_argument("--work", help="a folder on the disk that is measured (one in the build's)")
-    parser.add_argument("--results", help="writes here (bench/results; with --short or --programs BUILD/bench-out)")
+    parser.add_argument("--results", help="writes here (bench/results; for a short run or a trial BUILD/bench-out)")
     options = parser.parse_args(arguments)
     build = pathlib.Path(options.build)
     options.rounds = options.rounds or (1 if options.short else FULL_ROUNDS)
     options.minutes = options.minutes or (SHORT_MINUTES if options.short else FULL_MINUTES)
     options.kind = "short" if options.short else "core" if options.core else "full"
-    is_published = not options.short and not options.programs
-    options.results = pathlib.Path(options.results or ("bench/results" if is_published else build / "bench-out"))
+    # The manual states the method, so a run that changes it is not published.
+    is_trial = options.short or options.programs or options.seconds or "SEXTANT_RETAIN_S" in os.environ
+    options.results = pathlib.Path(options.results or (build / "bench-out" if is_trial else children.ROOT / report.RESULTS))
     if options.programs:
         options.programs = pathlib.Path(options.programs).resolve()
         if not (options.programs / "sextant-compute-node").exists():
@@ -110,6 +112,9 @@ class Suite:
 
     def run(self):
         wanted = self.wanted()
+        # The checkout can change during a long run.
+        self.commit = machine.commit()
+        self.version = children.run([self.tools.binary("sextant"), "--version"], 60).split()[1]
         for self.round_number in range(self.options.rounds):
             for step in wanted:
                 if step.only_first and self.round_number > 0:
@@ -123,13 +128,18 @@ class Suite:
                     step.run(min(steps.limit(step), left))
                 except children.Failed as failure:
                     self.note(f"{step.name}: {failure}")
+                except Exception as error:  # A bug in one step must not cost the figures of the others.
+                    traceback.print_exc()
+                    self.note(f"{step.name}: {error!r}")
 
     def result(self):
         times = self.options.times
         return {
-            "commit": machine.commit() + (" with other servers" if self.options.programs else ""),
+            "version": self.version,
+            "commit": self.commit + (" with other servers" if self.options.programs else ""),
             "when": time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime()),
-            "command": "make bench" if self.options.short else f"make bench-{self.options.kind}",
+            "command": ("make bench" if self.options.short else f"make bench-{self.options.kind}") +
+                       (f" ONLY={self.options.only}" if self.options.only else ""),
             "rounds": self.options.rounds,
             "minutes": round(self.minutes(), 1),
             "machine": machine.machine(self.tools.work),
@@ -144,38 +154,22 @@ class Suite:
         }
 
 
-def file_of(name, kind):
-    """Some steps have a file of their own, so that a run of only those steps replaces nothing else."""
-    step = name.split("/")[0]
-    if step == "lasting" or name == steady_report.FLOOR:
-        return "steady"
-    return step if step in report.SEPARATE_STEPS else kind
-
-
 def write(result, options):
-    options.results.mkdir(parents=True, exist_ok=True)
-    figures = Figures(options.rounds, result["figures"])
-    files = {}
-    for name, counters in figures.values.items():
-        files.setdefault(file_of(name, options.kind), {})[name] = counters
-    for file, values in files.items():
-        path = options.results / f"{file}.json"
-        part = {"figures": values, "series": result["series"] if file == "steady" else {}}
-        path.write_text(json.dumps(result | part, indent=1, sort_keys=True) + "\n")
-        print(f"figures: {path}", file=sys.stderr)
-    if not options.short:
-        report.write(options.results)
-    if "steady" in files:
-        print(steady_report.tables(figures.median, goals.number), end="\n\n")
-    for step, (_, tables) in report.SEPARATE_STEPS.items():
-        if step in files:
-            print(tables(figures.median, goals.number), end="\n\n")
-    if options.kind in files and not options.short:
-        print(goals.core_table(figures), end="\n\n")
-    if options.kind in files and not options.core:
-        print(goals.table(goals.judge(figures)))
-    for note in result["notes"]:
-        print(f"- {note}")
+    if options.short:
+        options.results.mkdir(parents=True, exist_ok=True)
+        path = options.results / "short.json"
+        path.write_text(runs.text_of(result))
+    else:
+        path = runs.store(options.results, result)
+    print(f"figures: {path}", file=sys.stderr)
+    print(report.titled(report.verdicts(result)))
+    if options.short:
+        return
+    plots.draw(plots.scripts(Figures(result["rounds"], result["figures"])) | plots.steady_scripts(result["series"]), path)
+    if report.is_published(options.results):
+        for name in runs.prune(options.results):
+            print(f"run {name} is deleted, because this run has measured all its figures again", file=sys.stderr)
+    report.write(options.results)
 
 
 def main(arguments):
@@ -199,8 +193,10 @@ def main(arguments):
         return 130
     finally:
         shutil.rmtree(work, ignore_errors=True)
+    if not suite.figures.values:
+        return 1
     write(result, options)
-    return 0 if suite.figures.values else 1
+    return 0
 
 
 if __name__ == "__main__":

@@ -11,7 +11,6 @@ import goals
 import memory
 import report
 import round_trips
-import run as suite
 import steady
 import steady_report
 import sysbench
@@ -125,8 +124,8 @@ class ReportTest(unittest.TestCase):
     def test_a_run_without_figures_still_makes_a_page(self):
         run = {"commit": "abc", "rounds": 1, "figures": {}, "machine": {}, "versions": {}, "settings": {},
                "notes": ["etcd: left out"], "minutes": 1.0, "command": "make bench-full", "when": "2026-11-22"}
-        text = report.page(run, plots=[])
-        self.assertIn("not measured", text)
+        text = report.run_section(run | {"version": "0.6.0"}, plots=[])
+        self.assertNotIn("|", text)
         self.assertIn("etcd: left out", text)
 
 
@@ -176,10 +175,6 @@ class DistanceTest(unittest.TestCase):
         made = run_of({distance.name_of(load, 10, rate): {"p50_us": [p50] * 3}
                        for load, rate, p50 in [("sql", 0, 10000), ("sql", 400, 16000), ("postgres", 400, 8000)]})
         self.assertIn("| 16 | 2 | 1.6 | 1.15 | 1.05 | **missed** |", distance.tables(made.median, goals.number))
-
-    def test_its_figures_replace_no_others(self):
-        names = [distance.name_of("sql", 1, 0), "lasting/records", "steady/upsert/sextant/clients:64"]
-        self.assertEqual([suite.file_of(name, "core") for name in names], ["distance", "steady", "core"])
 
 
 class MemoryTest(unittest.TestCase):

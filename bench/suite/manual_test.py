@@ -1,0 +1,105 @@
+#!/usr/bin/env python3
+"""The published tables equal the stored runs, and a new run changes only the tables that it has measured in full."""
+
+import contextlib
+import io
+import os
+import pathlib
+import re
+import shutil
+import tempfile
+import unittest
+from unittest import mock
+
+import manual
+import report
+import run as suite
+import runs
+from children import ROOT
+
+FLOORS = ["floor/tcp/depth:1", "floor/tcp/depth:256"]
+APPENDS = ["append/clients:1", "append/clients:256"]
+
+
+class PublishedTest(unittest.TestCase):
+    def test_the_pages_show_the_stored_figures(self):
+        self.assertEqual(list(report.outdated(ROOT)), [], "run bench/suite/report.py")
+
+    def test_the_performance_page_has_every_table(self):
+        self.assertCountEqual(manual.BLOCK.findall((ROOT / manual.PAGES[1]).read_text()), manual.TABLES)
+
+    def test_the_commands_name_steps_that_exist(self):
+        for _, command in manual.TABLES.values():
+            options = suite.parse(["--only", command.split("=")[1], *["--core"] * ("bench-core" in command)])
+            self.assertTrue(suite.Suite(options, mock.MagicMock()).wanted())
+
+    def test_a_trial_is_not_published(self):
+        with mock.patch.dict(os.environ, clear=True):
+            self.assertEqual(suite.parse(["--core"]).results, ROOT / report.RESULTS)
+            self.assertEqual(suite.parse(["--seconds", "1"]).results.name, "bench-out")
+            os.environ["SEXTANT_RETAIN_S"] = "10"
+            self.assertEqual(suite.parse([]).results.name, "bench-out")
+
+
+class CopyTest(unittest.TestCase):
+    def setUp(self):
+        self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())).resolve()
+        self.results, self.readme = self.root / report.RESULTS, self.root / "README.md"
+        shutil.copytree(ROOT / report.RESULTS, self.results)
+        for page in manual.PAGES:
+            (self.root / page).parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy(ROOT / page, self.root / page)
+        self.enterContext(mock.patch.object(report, "ROOT", self.root))
+        self.enterContext(contextlib.redirect_stdout(io.StringIO()))
+        self.enterContext(contextlib.redirect_stderr(io.StringIO()))
+
+    def run_of(self, names, errors=0):
+        counters = {"per_second": [1000, None, 1468], "p50_us": [500, None, 500], "p99_us": [2000, None, 2000],
+                    "errors": [0, None, errors]}
+        return {"when": "2999-01-01 00:00 UTC", "commit": "abc", "version": "9.9.9", "rounds": 3, "minutes": 1,
+                "machine": {"cores": 4, "cpu": "Z80"}, "versions": {}, "settings": {}, "notes": [], "series": {},
+                "command": "make bench-core", "figures": dict.fromkeys(names, counters)}
+
+    def publish(self, names, errors=0):
+        suite.write(self.run_of(names, errors), suite.parse(["--core", "--results", str(self.results)]))
+
+    def test_an_edited_figure_is_found(self):
+        self.readme.write_text(re.sub(r"(appends, 1 in flight \| )", r"\g<1>9", self.readme.read_text()))
+        self.assertEqual(list(report.outdated(self.root)), [self.readme])
+
+    def test_a_run_that_the_pages_lack_is_found(self):
+        runs.store(self.results, self.run_of(FLOORS + APPENDS))
+        self.assertEqual(len(report.outdated(self.root)), 3)
+
+    def test_a_run_writes_its_table_and_its_provenance(self):
+        self.publish(FLOORS + APPENDS)
+        self.assertIn("| appends, 256 in flight | 1,230 | 0.5 / 2 | 1,230 | 0.5 / 2 |\n\nMedians of 2 rounds on "
+                      "4 cores of Z80; development version 9.9.9, commit abc.", self.readme.read_text())
+        self.assertEqual(self.readme.read_text().count("Z80"), 1)
+        self.assertEqual(report.outdated(self.root), {})
+
+    def test_partial_and_failed_runs_neither_destroy_nor_mix_figures(self):
+        text, stored = self.readme.read_text(), runs.load(self.results)
+        self.publish(FLOORS)
+        self.publish(APPENDS)
+        self.publish(FLOORS + APPENDS, errors=1)
+        self.assertEqual(self.readme.read_text(), text)
+        self.assertEqual(list(runs.load(self.results).items())[3:], list(stored.items()))
+
+    def test_a_run_that_is_repeated_in_full_is_deleted(self):
+        self.publish(FLOORS)
+        self.publish(FLOORS + APPENDS)
+        self.assertEqual([path.name for path in self.results.glob("2999-*")], ["2999-01-01-0000-02"])
+
+    def test_a_missing_figure_is_named_with_its_command(self):
+        with self.assertRaisesRegex(manual.Missing, "ONLY=floor,append`\n.*per_second of floor/tcp/depth:1"):
+            manual.table("appends", {"run": self.run_of(APPENDS)})
+
+    def test_a_broken_marker_is_refused(self):
+        for page in ("<!-- table sql -->\ntext\n<!-- table sql -->\n<!-- end -->", "<!-- table x -->\n<!-- end -->"):
+            with self.assertRaises(manual.Missing):
+                manual.fill(page, runs.load(self.results))
+
+
+if __name__ == "__main__":
+    unittest.main()
