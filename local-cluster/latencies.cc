@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "common/base/format.h"
 #include "common/base/text.h"
 #include "common/file/atomic_file.h"
 #include "common/json/json_text.h"
@@ -40,14 +41,13 @@ std::string LinkName(const std::string& from, const std::string& to, const std::
 absl::Status AddLatency(const std::string& text, const std::vector<std::string>& regions,
                         Latencies* latencies) {
   const size_t equals = text.find('=');
-  absl::Duration time;
-  if (equals != std::string::npos && absl::ParseDuration(text.substr(equals + 1), &time) &&
-      time >= absl::ZeroDuration() && time <= absl::Seconds(10)) {
+  const std::optional<absl::Duration> time = ParseDuration(text.substr(equals + 1));
+  if (equals != std::string::npos && time.has_value() && *time <= absl::Seconds(10)) {
     const std::string pair = text.substr(0, equals);
     for (const std::string& a : regions) {
       for (const std::string& b : regions) {
         if (a == b || pair != Text(a, "-", b)) continue;
-        latencies->round_trips[InOrder(a, b)] = time;
+        latencies->round_trips[InOrder(a, b)] = *time;
         return absl::OkStatus();
       }
     }

@@ -6,6 +6,7 @@
 #include <map>
 #include <optional>
 
+#include "common/base/format.h"
 #include "common/base/text.h"
 
 namespace sextant::cli {
@@ -14,10 +15,9 @@ namespace {
 constexpr std::array<const char*, 3> kZoneNames = {"az1", "az2", "az3"};
 
 std::optional<absl::Duration> ParseZoneTime(const std::string& text) {
-  absl::Duration time;
-  const bool is_valid = absl::ParseDuration(text, &time) && time >= absl::ZeroDuration() &&
-                        time <= absl::Milliseconds(200);
-  return is_valid ? std::optional(absl::Trunc(time, absl::Microseconds(1))) : std::nullopt;
+  const std::optional<absl::Duration> time = ParseDuration(text);
+  if (!time.has_value() || *time > absl::Milliseconds(200)) return std::nullopt;
+  return absl::Trunc(*time, absl::Microseconds(1));
 }
 
 }  // namespace

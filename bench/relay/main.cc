@@ -5,6 +5,7 @@
 #include <string>
 
 #include "absl/time/time.h"
+#include "common/base/format.h"
 #include "common/base/status.h"
 #include "local-cluster/relay.h"
 
@@ -23,12 +24,12 @@ absl::Status Serve(const std::string& target, absl::Duration round_trip) {
 }  // namespace
 
 int main(int argc, char** argv) {
-  absl::Duration round_trip;
-  if (argc != 3 || !absl::ParseDuration(argv[2], &round_trip)) {
+  const auto round_trip = sextant::ParseDuration(argc == 3 ? argv[2] : "");
+  if (!round_trip.has_value()) {
     std::cerr << "usage: sextant-bench-relay HOST:PORT ROUND_TRIP, as in 127.0.0.1:3306 1ms\n";
     return 2;
   }
-  const absl::Status status = Serve(argv[1], round_trip);
+  const absl::Status status = Serve(argv[1], *round_trip);
   if (!status.ok()) std::cerr << "sextant-bench-relay: " << status.message() << '\n';
   return status.ok() ? 0 : 1;
 }

@@ -188,8 +188,7 @@ absl::Status CreateBranch(GlobalOptions parent, const BranchFlags& flags) {
   ASSIGN_OR_RETURN(const uint64_t max_log, ParseByteSize(flags.max_log));
   std::optional<absl::Duration> life;
   if (!flags.expires.empty()) {
-    ASSIGN_OR_RETURN(life,
-                     ParsePeriod("--expires", flags.expires, /*is_past=*/false, absl::Seconds(1)));
+    ASSIGN_OR_RETURN(life, ParsePeriod("--expires", flags.expires, absl::Seconds(1)));
   }
   ASSIGN_OR_RETURN(const client::Access access, client::ReadLogin(parent.login_file));
   DropExpiredBranches(parent);

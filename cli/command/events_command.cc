@@ -7,7 +7,7 @@
 #include "agent/core/events.h"
 #include "agent/status/overview.h"
 #include "cli/command/remote.h"
-#include "cli/command/time_options.h"
+#include "common/base/format.h"
 #include "common/base/status.h"
 
 namespace sextant::cli {
@@ -29,10 +29,11 @@ absl::StatusOr<std::vector<fleet::FleetEvent>> EventsSince(const fleet::RemoteCl
 }
 
 absl::Status ShowEvents(const GlobalOptions& options, const std::string& since) {
-  ASSIGN_OR_RETURN(const absl::Duration period, ParsePeriod("--since", since, /*is_past=*/true));
+  ASSIGN_OR_RETURN(const absl::Time start,
+                   ParsePointInTime(since, absl::Now(), "a duration such as 7d, or a time",
+                                    BarePeriod::kBeforeNow));
   ASSIGN_OR_RETURN(const fleet::RemoteCluster* const cluster, NeedAgents(options));
-  ASSIGN_OR_RETURN(const std::vector<fleet::FleetEvent> events,
-                   EventsSince(*cluster, absl::Now() - period));
+  ASSIGN_OR_RETURN(const std::vector<fleet::FleetEvent> events, EventsSince(*cluster, start));
   return PrintResult(options, {{"events", EventsJson(events)}}, DrawEvents(events));
 }
 

@@ -21,9 +21,9 @@
 #include "cli/log/log_list.h"
 #include "cli/log/print_records.h"
 #include "client/errors.h"
-#include "client/moment_text.h"
 #include "client/record_logs.h"
 #include "common/base/byte_size.h"
+#include "common/base/format.h"
 #include "common/base/message_parts.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -230,9 +230,10 @@ args::Option* AddLogNumber(args::Command* verb, const char* name, std::optional<
 
 args::Option* AddSince(args::Command* verb, std::optional<absl::Time>* since) {
   const auto parse = [since](const std::string& text) {
-    *since = client::ParseMoment(text, absl::Now()).value_or(client::Moment()).time;
-    if (since->has_value()) return;
-    args::Reject("--since", Text(text, " is not a time such as 2026-11-22T13:45:00Z or -10m"));
+    const auto time =
+        ParsePointInTime(text, absl::Now(), "a time such as 2026-11-22T13:45:00Z or -10m");
+    if (!time.ok()) args::Reject("--since", Text(time.status().message()));
+    *since = *time;
   };
   return verb
       ->add_option_function<std::string>(

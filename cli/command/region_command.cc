@@ -10,6 +10,7 @@
 #include "client/admin/compute_client.h"
 #include "client/admin/region_promotion.h"
 #include "client/admin/status_client.h"
+#include "common/base/format.h"
 #include "common/base/node_address.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -107,7 +108,8 @@ void AddRelayVerb(args::Command* noun, Cli* cli) {
       ->type_name("IP:PORT=IP:PORT");
   const auto add_time = [relay](const char* flag, absl::Duration* time, const char* help) {
     const auto take = [flag, time](const std::string& text) {
-      if (absl::ParseDuration(text, time) && *time >= absl::ZeroDuration()) return;
+      *time = ParseDuration(text).value_or(absl::InfiniteDuration());
+      if (*time < absl::Nanoseconds(INT64_MAX)) return;  // The relay counts in nanoseconds.
       args::Reject(flag, text + " is not a duration such as 80ms");
     };
     relay->add_option_function<std::string>(flag, take, help)->type_name("TIME");

@@ -4,7 +4,6 @@
 #include <string>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "client/moment_text.h"
@@ -40,11 +39,9 @@ void AddAsOf(args::Command* verb, const std::string& help,
       ->type_name(takes_lsn ? "LSN|TIME" : "TIME");
 }
 
-absl::StatusOr<absl::Duration> ParsePeriod(const char* flag, const std::string& text, bool is_past,
+absl::StatusOr<absl::Duration> ParsePeriod(const char* flag, const std::string& text,
                                            absl::Duration least) {
-  std::string plain = absl::AsciiStrToLower(text.substr(is_past && text.starts_with('-') ? 1 : 0));
-  std::erase(plain, ' ');
-  const std::optional<absl::Duration> period = ParseDuration(plain);
+  const std::optional<absl::Duration> period = ParseDuration(text);
   if (!period.has_value()) {
     return absl::InvalidArgumentError(
         Text(flag, " ", text, " is not a duration such as 7d, 36h or 90m"));

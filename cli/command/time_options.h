@@ -11,14 +11,12 @@
 
 namespace sextant::cli {
 
-// --as-of: an LSN, an RFC 3339 time, or a time before now ("-1m30s"). `help` ends with a full stop.
+// --as-of: an LSN, or a time as ParsePointInTime reads it. `help` ends with a full stop.
 void AddAsOf(args::Command* verb, const std::string& help,
              std::function<void(const backup::RestorePoint&)> take, bool takes_lsn = true);
 
 // "7d", "36h" or "1h30m", from `least` to ten years. Anything else is refused with an example.
-// A period that `is_past` may have a minus sign, as a time before now has.
 absl::StatusOr<absl::Duration> ParsePeriod(const char* flag, const std::string& text,
-                                           bool is_past = false,
                                            absl::Duration least = absl::Minutes(1));
 
 }  // namespace sextant::cli

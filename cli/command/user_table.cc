@@ -1,11 +1,9 @@
 // See user_table.h.
 #include "cli/command/user_table.h"
 
-#include <optional>
 #include <utility>
 
 #include "absl/strings/match.h"
-#include "cli/command/time_options.h"
 #include "common/auth/user_table.h"
 #include "common/base/format.h"
 #include "common/base/status.h"
@@ -16,17 +14,6 @@ namespace sextant::cli {
 namespace {
 
 constexpr size_t kColumnsWithoutLimits = 4;
-
-std::optional<absl::Time> ParseFutureTime(const std::string& text, absl::Time now) {
-  absl::Duration period;
-  absl::Time time;
-  if (absl::ParseDuration(text, &period)) return now + period;
-  for (const char* format : {"%Y-%m-%d", "%Y-%m-%d%ET%H:%M:%E*S%Ez"}) {
-    if (absl::ParseTime(format, text, &time, nullptr)) return time;
-  }
-  const absl::StatusOr<absl::Duration> days = ParsePeriod("--expires", text);
-  return days.ok() ? std::optional(now + *days) : std::nullopt;
-}
 
 }  // namespace
 
@@ -71,13 +58,12 @@ absl::Status UserTable::Put(const auth::User& user) {
 
 absl::StatusOr<absl::Time> ParseExpiry(const std::string& text, absl::Time now) {
   if (absl::EqualsIgnoreCase(text, "never")) return absl::InfiniteFuture();
-  const std::optional<absl::Time> time = ParseFutureTime(text, now);
-  if (!time.has_value()) {
-    return absl::InvalidArgumentError(
-        Text("--expires ", text,
-             ": give a period such as 30d or 12h, a date such as 2030-01-31, a time such as "
-             "2030-01-31T18:00:00Z, or never"));
-  }
+  constexpr char kExpected[] =
+      "a period such as 30d or 12h, a date such as 2030-01-31, a time such as "
+      "2030-01-31T18:00:00Z, or never";
+  const absl::StatusOr<absl::Time> time =
+      ParsePointInTime(text, now, kExpected, BarePeriod::kAfterNow);
+  if (!time.ok()) return absl::InvalidArgumentError(Text("--expires: ", time.status().message()));
   if (*time <= now) {
     return absl::InvalidArgumentError(
         Text("--expires ", text, " is not in the future: it is ", UtcText(now), " now"));

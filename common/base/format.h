@@ -1,4 +1,4 @@
-// Sizes and points in time as text. Core.
+// Sizes and times as text. docs/reference/configuration.md has the grammar of times. Core.
 #pragma once
 
 #include <cmath>
@@ -7,7 +7,10 @@
 #include <optional>
 #include <string>
 
+#include "absl/status/statusor.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
+#include "absl/strings/str_replace.h"
 #include "absl/time/time.h"
 #include "common/base/text.h"
 
@@ -29,16 +32,45 @@ inline std::string UtcText(absl::Time time, int digits = 0) {
   return absl::FormatTime(Text("%Y-%m-%dT%H:%M:%E", digits, "SZ"), time, absl::UTCTimeZone());
 }
 
-// Reads "1d12h" or "90m". Abseil knows no days.
+// Reads "1d12h" or "90m". A period is never negative, and one that overflows is infinite.
 inline std::optional<absl::Duration> ParseDuration(std::string text) {
-  double days = 0;
+  absl::AsciiStrToLower(&text);
+  std::erase(text, ' ');
+  double days = 0;  // Abseil knows no days.
   if (const size_t unit = text.find('d'); unit != std::string::npos) {
     if (!absl::SimpleAtod(text.substr(0, unit), &days) || !(days >= 0)) return std::nullopt;
     text = unit + 1 < text.size() ? text.substr(unit + 1) : "0";
   }
   absl::Duration rest;
   if (!absl::ParseDuration(text, &rest)) return std::nullopt;
-  return days * absl::Hours(24) + rest;
+  const absl::Duration period = days * absl::Hours(24) + rest;
+  return period >= absl::ZeroDuration() ? std::optional(period) : std::nullopt;
+}
+
+// What a period without a minus sign means where a point in time is expected.
+enum class BarePeriod { kRefused, kBeforeNow, kAfterNow };
+
+// Reads a timestamp, a date in UTC, or a period counted from `now`. An error says that the text is
+// not `expected`. A time of day needs a zone, because a server's may differ from the user's.
+inline absl::StatusOr<absl::Time> ParsePointInTime(const std::string& text, absl::Time now,
+                                                   const char* expected,
+                                                   BarePeriod bare = BarePeriod::kRefused) {
+  const bool has_minus = text.starts_with('-');
+  const std::optional<absl::Duration> period = ParseDuration(text.substr(has_minus ? 1 : 0));
+  const std::string plain =
+      absl::StrReplaceAll(absl::AsciiStrToUpper(text), {{"UTC", "Z"}, {"GMT", "Z"}, {"T", " "}});
+  absl::Time time;
+  if (period.has_value() && (has_minus || bare != BarePeriod::kRefused)) {
+    time = has_minus || bare == BarePeriod::kBeforeNow ? now - *period : now + *period;
+  } else if (!absl::ParseTime("%Y-%m-%d", text, &time, nullptr) &&
+             !absl::ParseTime("%Y-%m-%d %H:%M %Ez", plain, &time, nullptr) &&
+             !absl::ParseTime("%Y-%m-%d %H:%M:%E*S %Ez", plain, &time, nullptr)) {
+    return absl::InvalidArgumentError(Text("'", text, "' is not ", expected));
+  }
+  // Messages hold microseconds in 64 bits. Abseil's words for infinity are not an overflow.
+  const bool fits = absl::AbsDuration(time - absl::UnixEpoch()) < absl::Microseconds(INT64_MAX);
+  if (fits || plain.find("INF") != std::string::npos) return time;
+  return absl::InvalidArgumentError(Text("'", text, "' is too far from now: give ", expected));
 }
 
 }  // namespace sextant
