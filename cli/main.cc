@@ -21,10 +21,33 @@
 namespace sextant::cli {
 namespace {
 
+constexpr char kIntroduction[] =
+    "Sextant: an Aurora-style replicated log, and SQL on it.\n\n"
+    "    sextant cluster up            # runs six segments in three zones on this machine\n"
+    "    sextant bench report --short  # measures quorum writes\n"
+    "    sextant fault run az-outage   # kills a zone under a checked load\n";
 constexpr char kFooter[] =
     "Flags take precedence over SEXTANT_* environment variables, and those over the file of "
     "--config.\n"
     "Exit codes: 0 done, 1 failed, 2 wrong usage, 3 unreachable or unavailable, 4 outcome unknown.";
+
+void AddCommands(args::Command* app, Cli* cli) {
+  const auto group = [app, cli](const char* heading, auto... add) {
+    app->BeginGroup(heading);
+    (add(app, cli), ...);
+  };
+  group("Run a cluster", AddClusterCommands, AddNodeCommands, AddFleetCommands, AddPingCommand);
+  fleet::DescribeStartCommand(app);
+  group("Measure and test", AddBenchCommands, AddFaultCommands, AddCompareCommand);
+  group("Use databases and logs", AddSqlCommand, AddDatabaseCommands, AddBranchCommands,
+        AddSessionCommands, AddLogCommands, AddPostgresCommands);
+  group("Follow changes", AddChangesCommand, AddConsumerCommands, AddBinlogCommands);
+  group("Back up and recover", AddBackupCommands, AddVolumeCommands, AddSegmentCommands,
+        AddPromoteCommand);
+  group("Scale out", AddShardCommands, AddRegionCommands, AddRouteCommands);
+  group("Control access", AddUserCommands, AddTokenCommand, AddCertificateCommand);
+  group("This program", AddMiscCommands);
+}
 
 // Each verb's flags tell whether it needs a cluster, and whether it talks to compute nodes.
 absl::Status FindCluster(const args::Command& app, Cli* cli) {
@@ -46,7 +69,7 @@ int Main(int argc, char** argv) {
   if (const absl::Status status = LoadConfigIntoEnvironment(argc, argv); !status.ok()) {
     return Conclude(status);
   }
-  args::Command app("Sextant: an Aurora-style replicated log, and SQL on it.", "sextant");
+  args::Command app(kIntroduction, "sextant");
   app.require_subcommand(1);
   // A verb takes its values as soon as it is parsed. Else CLI11 would give SEXTANT_* to the verbs
   // that were not asked for as well, and those share their variables with the one that was.
@@ -57,34 +80,7 @@ int Main(int argc, char** argv) {
   app.add_option("--config", config, "YAML file with defaults (keys are flag names).")
       ->type_name("FILE");
   Cli cli;
-  fleet::DescribeStartCommand(&app);
-  AddClusterCommands(&app, &cli);
-  AddNodeCommands(&app, &cli);
-  AddFleetCommands(&app, &cli);
-  AddTokenCommand(&app, &cli);
-  AddVolumeCommands(&app, &cli);
-  AddSegmentCommands(&app, &cli);
-  AddBackupCommands(&app, &cli);
-  AddBenchCommands(&app, &cli);
-  AddFaultCommands(&app, &cli);
-  AddBinlogCommands(&app, &cli);
-  AddCompareCommand(&app, &cli);
-  AddPromoteCommand(&app, &cli);
-  AddRegionCommands(&app, &cli);
-  AddPingCommand(&app, &cli);
-  AddSqlCommand(&app, &cli);
-  AddChangesCommand(&app, &cli);
-  AddBranchCommands(&app, &cli);
-  AddConsumerCommands(&app, &cli);
-  AddLogCommands(&app, &cli);
-  AddDatabaseCommands(&app, &cli);
-  AddShardCommands(&app, &cli);
-  AddPostgresCommands(&app, &cli);
-  AddUserCommands(&app, &cli);
-  AddSessionCommands(&app, &cli);
-  AddRouteCommands(&app, &cli);
-  AddCertificateCommand(&app, &cli);
-  AddMiscCommands(&app, &cli);
+  AddCommands(&app, &cli);
   if (const std::optional<args::Stop> stop = app.Parse(argc, argv)) {
     if (stop->kind == args::Stop::kAnswered) return kExitOk;
     std::cerr << "sextant: " << ExplainUsageError(app, *stop)

@@ -152,7 +152,7 @@ Option* Command::Wrap(CLI::Option* option) const {
 }
 
 Command* Command::add_subcommand(const std::string& name, const std::string& help) {
-  return Wrap(app_.add_subcommand(name, help));
+  return Wrap(app_.add_subcommand(name, help)->group(heading_));
 }
 template <typename Value>
 Option* Command::add_option(const std::string& name, Value& value, const std::string& help) {

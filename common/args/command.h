@@ -90,6 +90,8 @@ class Command {
   ~Command();
   Command(const Command&) = delete;
 
+  // The help lists the subcommands that are added from now on under `heading`.
+  void BeginGroup(const std::string& heading) { heading_ = heading; }
   Command* add_subcommand(const std::string& name, const std::string& help);
   template <typename Value>
   Option* add_option(const std::string& name, Value& value, const std::string& help);
@@ -139,6 +141,7 @@ class Command {
   const std::unique_ptr<Program> own_program_;  // null in a subcommand
   Program& program_;
   CLI::App& app_;
+  std::string heading_ = "Subcommands";
 };
 
 }  // namespace sextant::args

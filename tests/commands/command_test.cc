@@ -32,6 +32,13 @@ TEST(CommandTest, UsageErrorsExitWithTwo) {
   EXPECT_THAT(Sextant("version").text, HasSubstr(" (SQLite 3."));
 }
 
+TEST(CommandTest, TheHelpHasEveryCommandUnderAHeading) {
+  const std::string help = Sextant("--help").text;
+  EXPECT_THAT(help, HasSubstr("\nRun a cluster:\n  cluster "));
+  EXPECT_THAT(help, ::testing::Not(HasSubstr("Subcommands:")));
+  EXPECT_THAT(Sextant("cluster --help").text, HasSubstr("\nSubcommands:\n"));
+}
+
 // Leaves the first request for its status unanswered, until the client gives it up.
 class LateWriter : public v1::ComputeService::Service {
  public:
@@ -100,6 +107,11 @@ TEST(CommandTest, SaysWhatWouldBeRight) {
       {"cluster status --interval-ms 0", "must be a number above 0, not 0"},
       {"fault run nonsense --clients 2", "sextant fault list"},
       {"cluster up --protection-groups 100000000 --dir /nonexistent", "from 1 to 4096"},
+      {"sql --as-of -1e30d", "is too far from now"},
+      {"log read a --since -1e30d", "is too far from now"},
+      {"postgres restore data --as-of -1e30d", "is too far from now"},
+      {"user renew ada --expires 1e30d", "is too far from now"},
+      {"region relay --latency 1e30d", "is not a duration such as 80ms"},
   };
   for (const auto& [arguments, said] : cases) {
     const Ran ran = Sextant(arguments);

@@ -19,6 +19,7 @@ SERVERS = ("sextant-storage-node", "sextant-compute-node", "sextant-edge-node")
 NOTICE = "`make docs` generates this page from `--help`. Do not edit it."
 # An option is its first line, with its names, and the deeper indented lines of its description.
 OPTION = re.compile(r"^  (-[\w,-]+).*\n(?: {3,}\S.*\n)*", re.MULTILINE)
+VERBS = re.compile(r"\nSubcommands:\n(?:  .*\n)+")
 HELP_NAMES = "-h,--help"
 # A reference costs the reader a jump, which pays only for an option that at least so many commands have.
 SHARING_COMMANDS = 5
@@ -38,8 +39,7 @@ def help_text(programs: Path, command: list[str]) -> str:
 def command_texts(programs: Path, command: list[str]) -> Iterator[tuple[str, str]]:
     text = help_text(programs, command)
     yield " ".join(command), text
-    listed = text.partition("\nSubcommands:\n")[2].partition("\n\n")[0]
-    for name in re.findall(r"^  (\S+)", listed, re.MULTILINE):
+    for name in re.findall(r"^  (\w\S*)", text.partition(" SUBCOMMAND\n")[2], re.MULTILINE):
         yield from command_texts(programs, [*command, name])
 
 
@@ -60,16 +60,24 @@ def section(command: str, text: str, shared: dict[str, str]) -> str:
     text = re.sub(r"\nOptions:\n(?! )", "", text)
     names = ", ".join(f"`{found[1].split(',')[0]}`" for found in options if found[1] != HELP_NAMES)
     reference = f"\n[Shared options](#shared-options): {names}.\n" if names else ""
+    if verbs := VERBS.search(text):
+        # Each verb's own section follows, and begins with the same description.
+        text = text.replace(verbs[0], "")
+        links = (f"[{verb}](#{command.replace(' ', '-')}-{verb})" for verb in re.findall(r"\n  (\S+)", verbs[0]))
+        reference += f"\nSubcommands: {', '.join(links)}.\n"
     return f"{'#' * max(2, len(command.split()))} {command}\n\n```text\n{text}```\n{reference}"
+
+
+def own_text(command: str, texts: dict[str, str]) -> str:
+    """Without the last paragraph if that is inherited, and without a usage line that only repeats the heading."""
+    text = texts[command].replace(f"Usage: {command} [OPTIONS]\n", "")
+    parent = texts.get(command.rpartition(" ")[0])
+    return text.removesuffix("\n" + parent.rpartition("\n\n")[2]) if parent else text
 
 
 def page_of(title: str, texts: dict[str, str], sharers: int) -> str:
     shared = shared_options(texts, sharers)
-    # Subcommands inherit the last paragraph of their program's help, so only the program keeps it.
-    program = next(iter(texts))
-    footer = "\n" + texts[program].rpartition("\n\n")[2]
-    sections = (section(command, text if command == program else text.replace(footer, ""), shared)
-                for command, text in texts.items())
+    sections = (section(command, own_text(command, texts), shared) for command in texts)
     return "\n".join([f"# {title}\n\n{NOTICE}\n", *sections,
                       "## Shared options\n\nEach section above names those that it takes, except `--help`.\n",
                       f"```text\n{''.join(shared.values())}```\n"])

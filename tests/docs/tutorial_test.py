@@ -69,6 +69,13 @@ class PageTest(unittest.TestCase):
     def test_tutorial(self):
         self.follow(ROOT / "docs" / "start.md")
 
+    def test_help_begins_with_steps_of_the_readme(self):
+        shown = subprocess.check_output([PROGRAMS / "sextant", "--help"], text=True)
+        examples = re.findall(r"^ +(sextant .*?) +#", shown.partition("Usage:")[0], re.MULTILINE)
+        self.assertEqual(len(examples), 3)
+        for example in examples:
+            self.assertIn(example, [command[:len(example)] for command, _ in steps_of(ROOT / "README.md")])
+
     def test_readme(self):
         self.follow(ROOT / "README.md", without_figures)
 

@@ -102,7 +102,7 @@ std::string HelpOf(const std::string& verb) {
 // Adds the verbs at or below `verb` that log in at --endpoints.
 void FindGuardedVerbs(const std::string& verb, std::set<std::string>* verbs) {
   const std::string help = HelpOf(verb);
-  const size_t list = help.find("\nSubcommands:");
+  const size_t list = help.find(" SUBCOMMAND\n");
   if (list == std::string::npos) {
     if (help.find("\n  --endpoints ") != std::string::npos) verbs->insert(verb);
     return;
