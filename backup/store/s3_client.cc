@@ -27,11 +27,6 @@ constexpr long kStandstillSeconds = 30;
 
 using HeaderList = std::unique_ptr<curl_slist, void (*)(curl_slist*)>;
 
-size_t TakeBody(char* bytes, size_t size, size_t count, void* to) {
-  static_cast<std::string*>(to)->append(bytes, size * count);
-  return size * count;
-}
-
 // In Base64. Empty: OpenSSL offers no MD5, as in FIPS mode.
 std::string Md5Of(std::string_view bytes) {
   std::array<unsigned char, EVP_MAX_MD_SIZE> digest;
@@ -177,8 +172,7 @@ S3Client::Attempt S3Client::SendOnce(const S3Request& request) {
 S3Client::Attempt S3Client::Perform(Handle handle) {
   S3Answer answer;
   std::array<char, CURL_ERROR_SIZE> error = {};
-  curl_easy_setopt(handle, CURLOPT_WRITEFUNCTION, TakeBody);
-  curl_easy_setopt(handle, CURLOPT_WRITEDATA, &answer.body);
+  CollectCurlBody(handle, &answer.body);
   curl_easy_setopt(handle, CURLOPT_ERRORBUFFER, error.data());
   curl_easy_setopt(handle, CURLOPT_NOSIGNAL, 1L);
   curl_easy_setopt(handle, CURLOPT_CONNECTTIMEOUT, kConnectSeconds);

@@ -4,7 +4,6 @@
 #include "common/process/libcurl.h"
 
 #include <algorithm>
-#include <memory>
 #include <nlohmann/json.hpp>
 #include <vector>
 
@@ -19,12 +18,7 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-constexpr long kTimeoutMs = 3000;  // libcurl takes a long
-
-size_t TakeBody(char* data, size_t size, size_t count, void* body) {
-  static_cast<std::string*>(body)->append(data, size * count);
-  return size * count;
-}
+constexpr absl::Duration kEdgeStatusTimeout = absl::Seconds(3);
 
 // In the edge's order; who takes no queries now comes last, as those are passed over.
 Json InOrder(const Json& names, const Json& regions) {
@@ -53,16 +47,9 @@ std::string Describe(const Json& region) {
 }  // namespace
 
 absl::StatusOr<Json> StatusOfEdge(const std::string& edge) {
-  RETURN_IF_ERROR(LoadCurl());
-  const std::unique_ptr<CURL, void (*)(CURL*)> handle(curl_easy_init(), curl_easy_cleanup);
-  if (handle == nullptr) return absl::ResourceExhaustedError("libcurl is out of memory");
-  const std::string url = Text("http://", edge, "/status");
   std::string body;
-  curl_easy_setopt(handle.get(), CURLOPT_URL, url.c_str());
-  curl_easy_setopt(handle.get(), CURLOPT_NOPROXY, "*");
-  curl_easy_setopt(handle.get(), CURLOPT_TIMEOUT_MS, kTimeoutMs);
-  curl_easy_setopt(handle.get(), CURLOPT_WRITEFUNCTION, TakeBody);
-  curl_easy_setopt(handle.get(), CURLOPT_WRITEDATA, &body);
+  ASSIGN_OR_RETURN(const CurlHandle handle, NewNodeRequest(kEdgeStatusTimeout, &body));
+  curl_easy_setopt(handle.get(), CURLOPT_URL, Text("http://", edge, "/status").c_str());
   const CURLcode code = curl_easy_perform(handle.get());
   if (code != CURLE_OK) {
     return absl::UnavailableError(Text("no edge answers at ", edge, ": ", curl_easy_strerror(code),

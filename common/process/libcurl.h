@@ -5,6 +5,10 @@
 #define CURL_DISABLE_TYPECHECK
 #include <curl/curl.h>
 
+#include <memory>
+
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "common/base/status.h"
 #include "common/process/lazy_library.h"
 
@@ -32,6 +36,28 @@ inline absl::Status LoadCurl() {
   static const CURLcode code = curl_global_init(CURL_GLOBAL_DEFAULT);
   if (code == CURLE_OK) return absl::OkStatus();
   return absl::InternalError(Text("cannot set up libcurl: ", curl_easy_strerror(code)));
+}
+
+inline void CollectCurlBody(CURL* handle, std::string* body) {
+  const curl_write_callback append = [](char* bytes, size_t size, size_t count, void* to) {
+    static_cast<std::string*>(to)->append(bytes, size * count);
+    return size * count;
+  };
+  curl_easy_setopt(handle, CURLOPT_WRITEFUNCTION, append);
+  curl_easy_setopt(handle, CURLOPT_WRITEDATA, body);
+}
+
+using CurlHandle = std::unique_ptr<CURL, void (*)(CURL*)>;
+
+// Prepares a request to a node of the cluster, for which the environment's proxy is not meant.
+inline absl::StatusOr<CurlHandle> NewNodeRequest(absl::Duration timeout, std::string* body) {
+  RETURN_IF_ERROR(LoadCurl());
+  CurlHandle handle(curl_easy_init(), curl_easy_cleanup);
+  if (handle == nullptr) return absl::ResourceExhaustedError("libcurl is out of memory");
+  curl_easy_setopt(handle.get(), CURLOPT_NOPROXY, "*");
+  curl_easy_setopt(handle.get(), CURLOPT_TIMEOUT_MS, long{absl::ToInt64Milliseconds(timeout)});
+  CollectCurlBody(handle.get(), body);
+  return handle;
 }
 
 }  // namespace sextant

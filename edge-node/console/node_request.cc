@@ -16,11 +16,6 @@ using HeaderLines = std::unique_ptr<curl_slist, void (*)(curl_slist*)>;
 
 constexpr long kConnectTimeoutMs = 1500;  // libcurl takes a long
 
-size_t AppendToBody(char* bytes, size_t size, size_t count, void* body) {
-  static_cast<std::string*>(body)->append(bytes, size * count);
-  return size * count;
-}
-
 int CheckCancelled(void* is_cancelled, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
   return *static_cast<const std::atomic<bool>*>(is_cancelled) ? 1 : 0;
 }
@@ -41,7 +36,6 @@ HeaderLines HeaderLinesOf(const frontend::HttpRequest& request) {
 void SetDestination(CURL* handle, const std::string& address) {
   const std::shared_ptr<rpc::TlsContext> tls = rpc::TlsContextInUse();
   curl_easy_setopt(handle, CURLOPT_URL, Text(tls ? "https://" : "http://", address).c_str());
-  curl_easy_setopt(handle, CURLOPT_NOPROXY, "*");
   if (tls == nullptr) return;
   curl_easy_setopt(handle, CURLOPT_CAINFO, rpc::TlsInUse().ca.c_str());
   curl_easy_setopt(handle, CURLOPT_CAPATH, nullptr);  // the system's authorities do not count
@@ -75,21 +69,16 @@ absl::StatusOr<NodeReply> RequestAtNode(const std::string& address,
                                         const frontend::HttpRequest& request,
                                         absl::Duration timeout,
                                         const std::atomic<bool>& is_cancelled) {
-  RETURN_IF_ERROR(LoadCurl());
-  const HeaderLines lines = HeaderLinesOf(request);
-  const std::unique_ptr<CURL, void (*)(CURL*)> owner(curl_easy_init(), curl_easy_cleanup);
-  CURL* const handle = owner.get();
-  if (handle == nullptr || lines == nullptr) return absl::UnavailableError("out of memory");
   NodeReply reply;
+  ASSIGN_OR_RETURN(const CurlHandle owner, NewNodeRequest(timeout, &reply.body));
+  CURL* const handle = owner.get();
+  const HeaderLines lines = HeaderLinesOf(request);
+  if (lines == nullptr) return absl::UnavailableError("out of memory");
   SetDestination(handle, address);
   SetRequestLine(handle, request);
   curl_easy_setopt(handle, CURLOPT_HTTPHEADER, lines.get());
   curl_easy_setopt(handle, CURLOPT_NOSIGNAL, 1L);
   curl_easy_setopt(handle, CURLOPT_CONNECTTIMEOUT_MS, kConnectTimeoutMs);
-  curl_easy_setopt(handle, CURLOPT_TIMEOUT_MS,
-                   static_cast<long>(absl::ToInt64Milliseconds(timeout)));
-  curl_easy_setopt(handle, CURLOPT_WRITEFUNCTION, AppendToBody);
-  curl_easy_setopt(handle, CURLOPT_WRITEDATA, &reply.body);
   curl_easy_setopt(handle, CURLOPT_NOPROGRESS, 0L);
   curl_easy_setopt(handle, CURLOPT_XFERINFOFUNCTION, CheckCancelled);
   curl_easy_setopt(handle, CURLOPT_XFERINFODATA, &is_cancelled);
