@@ -77,12 +77,10 @@ void WarnOfKeyOn(const std::string& machine) {
             << "erase it, or run `sextant certificate rotate`\n";
 }
 
-// The agent that has told of the silence may be the one that is cut off.
-bool IsSilentToAll(const fleet::MachineReport& machine) {
-  if (absl::Milliseconds(machine.silence_ms()) < fleet::kLiveWithin) return false;
-  const auto answers =
-      rpc::StatusPoller().PollAll({machine.address()}, fleet::ExchangeOf(fleet::FleetState()));
-  return !answers[0].status.ok() || answers[0].status->sender() != machine.name();
+// Another machine may have taken over the address, so the answer must carry this one's name.
+bool AnswersExchange(const fleet::MachineReport& machine, const fleet::FleetState& told) {
+  const auto answers = rpc::StatusPoller().PollAll({machine.address()}, fleet::ExchangeOf(told));
+  return answers[0].status.ok() && answers[0].status->sender() == machine.name();
 }
 
 // A drain may have to wait for a new machine, and a lost one contributes nothing to it.
@@ -90,7 +88,11 @@ absl::Status RevokeIfLost(fleet::RemoteCluster* cluster, const std::string& mach
   // Saved reports would not show whether the machine answers now.
   RETURN_IF_ERROR(cluster->Refresh());
   const fleet::MachineReport* const report = fleet::FindNamed(cluster->machines(), machine);
-  if (report != nullptr && !IsSilentToAll(*report)) return absl::OkStatus();
+  // The agent that has told of the silence may be the one that is cut off.
+  if (report != nullptr && (absl::Milliseconds(report->silence_ms()) < fleet::kLiveWithin ||
+                            AnswersExchange(*report, {}))) {
+    return absl::OkStatus();
+  }
   const bool has_key = report != nullptr && report->can_sign();
   bool is_revoked = false;
   RETURN_IF_ERROR(cluster->Update([&](fleet::Catalog* catalog) {
@@ -111,12 +113,8 @@ void TellRemoved(const fleet::MachineReport& machine, const fleet::Catalog& cata
   fleet::FleetState told;
   *told.mutable_stamp() = catalog.stamp();
   *told.mutable_catalog() = catalog;
-  absl::StatusOr<fleet::FleetState> answer;
-  if (fleet::IsLive(machine)) {
-    answer = rpc::StatusPoller().PollAll({machine.address()}, fleet::ExchangeOf(told))[0].status;
-  }
-  if (!machine.can_sign() || (answer.ok() && answer->sender() == machine.name())) return;
-  WarnOfKeyOn(machine.name());
+  const bool is_told = fleet::IsLive(machine) && AnswersExchange(machine, told);
+  if (machine.can_sign() && !is_told) WarnOfKeyOn(machine.name());
 }
 
 // The machine may have been the signer of its zone.
