@@ -75,25 +75,15 @@ ServerWatchdog::ServerWatchdog(WatchdogOptions options)
       "watchdog", [this] { return Check(); }, options_.interval);
 }
 
-// Reading every state is expensive, and only the charge for a missed beat depends on them all.
-void ServerWatchdog::SampleThreads() {
-  const auto before = std::exchange(watched_, run::WatchedThreads());
-  const bool is_beat_missed = std::ranges::any_of(watched_, [&before](const auto& entry) {
-    const auto known = before.find(entry.first);
-    return known != before.end() && known->second.beats == entry.second.beats;
-  });
-  if (is_beat_missed) {
-    threads_ = ReadOwnThreads();
-    watched_ = run::WatchedThreads();  // a thread may have beaten and gone to sleep meanwhile
-  } else {
-    threads_ = RefreshOwnThreads(std::move(threads_));
-  }
-}
-
 absl::Duration ServerWatchdog::Check() {
-  SampleThreads();
+  std::map<int, run::WatchedThread> watched = run::WatchedThreads();
+  const bool is_beat_missed = std::ranges::any_of(watched, [this](const auto& entry) {
+    return detector_.HasMissedBeat(entry.first, entry.second.beats);
+  });
+  // Reading every state is expensive, and a thread may beat and go to sleep meanwhile.
+  threads_ = is_beat_missed ? ReadOwnThreads() : RefreshOwnThreads(std::move(threads_));
+  if (is_beat_missed) watched = run::WatchedThreads();
   std::map<int, OwnThread> threads = threads_;
-  std::map<int, run::WatchedThread> watched = watched_;
   for (const auto& [id, thread] : watched) {
     OwnThread& own = threads.try_emplace(id, OwnThread{Text(id), {}}).first->second;
     own.sample.beats = thread.beats;

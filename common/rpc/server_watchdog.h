@@ -27,12 +27,10 @@ class ServerWatchdog {
   explicit ServerWatchdog(WatchdogOptions options = {});
 
  private:
-  void SampleThreads();
   absl::Duration Check();
 
   const WatchdogOptions options_;
   std::map<int, OwnThread> threads_;
-  std::map<int, run::WatchedThread> watched_;
   run::StuckDetector detector_;
   run::PeriodicTask task_;  // last: it uses the others
 };

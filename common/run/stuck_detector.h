@@ -32,6 +32,10 @@ class StuckDetector {
 
   // Takes a sample of all threads. The result leaves out those that make progress.
   const Durations& Add(Samples samples);
+  // Whether the thread had as many beats in the last sample. Its charge then needs all states.
+  bool HasMissedBeat(int id, uint64_t beats) const {
+    return last_.contains(id) && last_.at(id).beats == beats;
+  }
 
  private:
   bool IsAnyStarved(const Samples& samples) const;

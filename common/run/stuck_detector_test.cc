@@ -35,6 +35,14 @@ TEST_F(StuckDetectorTest, ADeadlockCountsEachIntervalUntilTheNextBeat) {
   EXPECT_EQ(Sample(2), 2);
 }
 
+TEST_F(StuckDetectorTest, OnlyAThreadWithKnownBeatsCanMissOne) {
+  EXPECT_FALSE(detector_.HasMissedBeat(99, 0));
+  detector_.Add(threads_);
+  EXPECT_TRUE(detector_.HasMissedBeat(kLoop, 0));
+  EXPECT_FALSE(detector_.HasMissedBeat(kLoop, 1));
+  EXPECT_FALSE(detector_.HasMissedBeat(kOther, 0));
+}
+
 TEST_F(StuckDetectorTest, AnEndlessLoopCountsItsCpuTime) {
   threads_[kLoop].state = State::kRunnable;
   cpu_[kLoop] = absl::Milliseconds(250);
