@@ -48,10 +48,7 @@ class PageFetcher::Run : public std::enable_shared_from_this<Run> {
         attempt_timeout_(owner->options_.attempt_timeout) {}
 
   void StartRound() {
-    auto members = owner_.Rank(choice_, fetch_.complete());
-    std::unique_lock choosing(owner_.mutex_);
-    const bool asks_two = choice_.PairSlowProbe(&members, rpc::SteadyNow());
-    choosing.unlock();
+    auto [members, asks_two] = owner_.Rank(choice_, fetch_.complete());
     {
       std::lock_guard lock(mutex_);
       members_ = std::move(members);
@@ -255,7 +252,7 @@ void PageFetcher::Fetch(PageFetch fetch, Done<protocol::ReadPagesReply> done) {
   std::make_shared<Run>(this, std::move(fetch), std::move(done))->StartRound();
 }
 
-std::vector<NodeIndex> PageFetcher::Rank(const SegmentChoice& choice,
+SegmentChoice::Ranking PageFetcher::Rank(const SegmentChoice& choice,
                                          std::vector<NodeIndex> complete) {
   std::lock_guard lock(mutex_);
   return choice.Rank(std::move(complete), rpc::SteadyNow(), &prng_);

@@ -67,7 +67,7 @@ class PageFetcher {
  private:
   class Run;  // one fetch under way
 
-  std::vector<NodeIndex> Rank(const SegmentChoice& choice, std::vector<NodeIndex> complete);
+  SegmentChoice::Ranking Rank(const SegmentChoice& choice, std::vector<NodeIndex> complete);
   absl::Duration HedgeDelay(const SegmentChoice& choice, NodeIndex node) const;
 
   run::TimerQueue* const timers_;

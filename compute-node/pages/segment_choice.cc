@@ -10,7 +10,7 @@ namespace sextant::compute {
 
 SegmentChoice::SegmentChoice(size_t nodes, Options options) : options_(options), nodes_(nodes) {}
 
-std::vector<NodeIndex> SegmentChoice::Rank(std::vector<NodeIndex> complete, Instant now,
+SegmentChoice::Ranking SegmentChoice::Rank(std::vector<NodeIndex> complete, Instant now,
                                            Prng* prng) const {
   const auto key = [&](NodeIndex index) {
     SEXTANT_CHECK(index.value() < nodes_.size());
@@ -22,21 +22,13 @@ std::vector<NodeIndex> SegmentChoice::Rank(std::vector<NodeIndex> complete, Inst
   const auto healthy = std::count_if(complete.begin(), complete.end(), [&](NodeIndex index) {
     return nodes_[index.value()].failed_until <= now;
   });
-  if (healthy > 1 && prng->OneIn(options_.probe_one_in)) {
-    std::swap(complete[0], complete[prng->Between(1, static_cast<uint64_t>(healthy) - 1)]);
-  }
-  return complete;
-}
-
-bool SegmentChoice::PairSlowProbe(std::vector<NodeIndex>* ranked, Instant now) const {
-  const auto fastest = std::ranges::min_element(*ranked, {}, [&](NodeIndex index) {
-    return std::tuple(nodes_[index.value()].failed_until > now, MeanLatency(index));
-  });
-  if (fastest == ranked->begin() || MeanLatency(ranked->front()) <= HedgeDelay(*fastest)) {
-    return false;
-  }
-  std::rotate(ranked->begin() + 1, fastest, fastest + 1);
-  return true;
+  if (healthy <= 1 || !prng->OneIn(options_.probe_one_in)) return {std::move(complete)};
+  const absl::Duration least = MeanLatency(complete[0]);
+  std::swap(complete[0], complete[prng->Between(1, static_cast<uint64_t>(healthy) - 1)]);
+  const auto fastest = std::ranges::find(complete, least, [&](auto n) { return MeanLatency(n); });
+  const bool asks_two = MeanLatency(complete[0]) > std::max(least, HedgeDelay(*fastest));
+  if (asks_two) std::rotate(complete.begin() + 1, fastest, fastest + 1);
+  return {std::move(complete), asks_two};
 }
 
 absl::Duration SegmentChoice::HedgeDelay(NodeIndex index) const {

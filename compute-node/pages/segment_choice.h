@@ -33,15 +33,17 @@ class SegmentChoice {
     absl::Duration failure_pause = absl::Seconds(1);
   };
 
+  struct Ranking {
+    std::vector<NodeIndex> order;
+    bool asks_two = false;  // A read does not wait for the probe of a distant node.
+  };
+
   SegmentChoice(size_t nodes, Options options);
   // It gets the next index.
   void AddNode() { nodes_.emplace_back(); }
 
   // `complete`, in the order in which to ask. Nodes without a measure come first, failed ones last.
-  std::vector<NodeIndex> Rank(std::vector<NodeIndex> complete, Instant now, Prng* prng) const;
-  // Returns whether to ask the first two of `ranked` at once, so that a read does not wait for the
-  // probe of a distant node. The fastest node then moves to the second place.
-  bool PairSlowProbe(std::vector<NodeIndex>* ranked, Instant now) const;
+  Ranking Rank(std::vector<NodeIndex> complete, Instant now, Prng* prng) const;
   // How long to wait for `node` before asking another as well.
   absl::Duration HedgeDelay(NodeIndex node) const;
 

@@ -23,9 +23,9 @@ TEST(SegmentChoice, AsksTheFastestFirst) {
   choice.Answered(NodeIndex(0), absl::Microseconds(900));
   choice.Answered(NodeIndex(1), absl::Microseconds(300));
   choice.Answered(NodeIndex(2), absl::Microseconds(600));
-  EXPECT_EQ(choice.Rank(kAll, kNow, &prng),
+  EXPECT_EQ(choice.Rank(kAll, kNow, &prng).order,
             (std::vector<NodeIndex>{NodeIndex(1), NodeIndex(2), NodeIndex(0)}));
-  EXPECT_EQ(choice.Rank({NodeIndex(2), NodeIndex(0)}, kNow, &prng),
+  EXPECT_EQ(choice.Rank({NodeIndex(2), NodeIndex(0)}, kNow, &prng).order,
             (std::vector<NodeIndex>{NodeIndex(2), NodeIndex(0)}));
 }
 
@@ -33,7 +33,7 @@ TEST(SegmentChoice, MeasuresTheUnmeasuredFirst) {
   Prng prng(1);
   SegmentChoice choice(3, NoProbes());
   choice.Answered(NodeIndex(0), absl::Microseconds(1));
-  EXPECT_EQ(choice.Rank(kAll, kNow, &prng).back(), NodeIndex(0));
+  EXPECT_EQ(choice.Rank(kAll, kNow, &prng).order.back(), NodeIndex(0));
 }
 
 TEST(SegmentChoice, ProbesOthersNowAndThen) {
@@ -43,7 +43,7 @@ TEST(SegmentChoice, ProbesOthersNowAndThen) {
   SegmentChoice choice(3, options);
   for (uint32_t i = 0; i < 3; ++i) choice.Answered(NodeIndex(i), absl::Microseconds(100 * (i + 1)));
   std::map<NodeIndex, int> first;
-  for (int i = 0; i < 1000; ++i) ++first[choice.Rank(kAll, kNow, &prng)[0]];
+  for (int i = 0; i < 1000; ++i) ++first[choice.Rank(kAll, kNow, &prng).order[0]];
   EXPECT_GT(first[NodeIndex(0)], 800);
   EXPECT_GT(first[NodeIndex(1)], 10);
   EXPECT_GT(first[NodeIndex(2)], 10);
@@ -51,20 +51,23 @@ TEST(SegmentChoice, ProbesOthersNowAndThen) {
 
 TEST(SegmentChoice, AReadDoesNotWaitForTheProbeOfADistantNode) {
   const NodeIndex fastest(0), near(1), distant(2);
-  SegmentChoice choice(3, NoProbes());
+  Prng prng(1);
+  SegmentChoice choice(3, {.probe_one_in = 1});
   choice.Answered(fastest, absl::Microseconds(300));
   choice.Answered(near, absl::Microseconds(600));
   choice.Answered(distant, absl::Milliseconds(10));
-  std::vector<NodeIndex> ranked;
-  EXPECT_FALSE(choice.PairSlowProbe(&ranked, kNow));
-  ranked = {near, fastest, distant};
-  EXPECT_FALSE(choice.PairSlowProbe(&ranked, kNow));
-  ranked = {distant, near, fastest};
-  EXPECT_TRUE(choice.PairSlowProbe(&ranked, kNow));
-  EXPECT_EQ(ranked, (std::vector{distant, fastest, near}));
+  EXPECT_FALSE(choice.Rank({}, kNow, &prng).asks_two);
+  std::map<std::vector<NodeIndex>, bool> asks_two;
+  for (int i = 0; i < 100; ++i) {
+    const SegmentChoice::Ranking ranking = choice.Rank(kAll, kNow, &prng);
+    asks_two[ranking.order] = ranking.asks_two;
+  }
+  ASSERT_EQ(asks_two.size(), 2u);
+  EXPECT_FALSE(asks_two.at({near, fastest, distant}));
+  EXPECT_TRUE(asks_two.at({distant, fastest, near}));
   choice.Failed(fastest, kNow);
   choice.Failed(near, kNow);
-  EXPECT_FALSE(choice.PairSlowProbe(&ranked, kNow));
+  EXPECT_FALSE(choice.Rank(kAll, kNow, &prng).asks_two);
 }
 
 TEST(SegmentChoice, AFailedNodeComesLastForAWhile) {
@@ -72,19 +75,19 @@ TEST(SegmentChoice, AFailedNodeComesLastForAWhile) {
   SegmentChoice choice(3, NoProbes());
   for (uint32_t i = 0; i < 3; ++i) choice.Answered(NodeIndex(i), absl::Microseconds(100 * (i + 1)));
   choice.Failed(NodeIndex(0), kNow);
-  EXPECT_EQ(choice.Rank(kAll, kNow, &prng).back(), NodeIndex(0));
-  EXPECT_EQ(choice.Rank(kAll, kNow + absl::Seconds(5), &prng).front(), NodeIndex(0));
+  EXPECT_EQ(choice.Rank(kAll, kNow, &prng).order.back(), NodeIndex(0));
+  EXPECT_EQ(choice.Rank(kAll, kNow + absl::Seconds(5), &prng).order.front(), NodeIndex(0));
 }
 
 TEST(SegmentChoice, ANodeThatIsLateLosesItsPlaceAndWinsItBack) {
   Prng prng(1);
   SegmentChoice choice(3, NoProbes());
   for (uint32_t i = 0; i < 3; ++i) choice.Answered(NodeIndex(i), absl::Microseconds(300 + i));
-  EXPECT_EQ(choice.Rank(kAll, kNow, &prng)[0], NodeIndex(0));
+  EXPECT_EQ(choice.Rank(kAll, kNow, &prng).order[0], NodeIndex(0));
   choice.Late(NodeIndex(0), absl::Milliseconds(5));
-  EXPECT_EQ(choice.Rank(kAll, kNow, &prng)[0], NodeIndex(1));
+  EXPECT_EQ(choice.Rank(kAll, kNow, &prng).order[0], NodeIndex(1));
   for (int i = 0; i < 50; ++i) choice.Answered(NodeIndex(0), absl::Microseconds(200));
-  EXPECT_EQ(choice.Rank(kAll, kNow, &prng)[0], NodeIndex(0));
+  EXPECT_EQ(choice.Rank(kAll, kNow, &prng).order[0], NodeIndex(0));
 }
 
 TEST(SegmentChoice, HedgesAfterTheUsualLatencyWithinBounds) {
