@@ -12,13 +12,14 @@
 #include <utility>
 
 #include "absl/time/clock.h"
+#include "client/silence.h"
 #include "common/base/node_address.h"
 #include "common/base/text.h"
 #include "common/channel/sockets.h"
 #include "common/rpc/channel.h"
+#include "common/rpc/dial.h"
 #include "common/rpc/expectation.h"
 #include "common/rpc/frame_message.h"
-#include "common/rpc/tls_context.h"
 #include "sextant/v1/sql.pb.h"
 
 namespace sextant::client {
@@ -26,11 +27,6 @@ namespace {
 
 using channel::Frame;
 using channel::FrameKind;
-
-// A node that says nothing for kAskAfter is asked for a life sign, and is taken for lost after
-// kLostAfter. Both count the time that this process runs: one that was stopped blames nobody.
-constexpr timeval kTick = {.tv_sec = 1, .tv_usec = 0};
-constexpr int kAskAfter = 2, kLostAfter = 5;  // in ticks
 
 // A connected socket, which waits a tick at a time; -1: there is none by `deadline`.
 int ConnectSocket(const std::string& channel, run::Deadline deadline) {
@@ -43,23 +39,19 @@ int ConnectSocket(const std::string& channel, run::Deadline deadline) {
   if (::poll(&connecting, 1, static_cast<int>(std::clamp<int64_t>(left_ms, 0, 60'000))) == 1 &&
       ::getsockopt(*fd, SOL_SOCKET, SO_ERROR, &error, &size) == 0 && error == 0) {
     ::fcntl(*fd, F_SETFL, ::fcntl(*fd, F_GETFL) & ~O_NONBLOCK);
-    ::setsockopt(*fd, SOL_SOCKET, SO_RCVTIMEO, &kTick, sizeof kTick);
-    ::setsockopt(*fd, SOL_SOCKET, SO_SNDTIMEO, &kTick, sizeof kTick);
+    const timeval tick = absl::ToTimeval(kSilenceTick);
+    ::setsockopt(*fd, SOL_SOCKET, SO_RCVTIMEO, &tick, sizeof tick);
+    ::setsockopt(*fd, SOL_SOCKET, SO_SNDTIMEO, &tick, sizeof tick);
     return *fd;
   }
   ::close(*fd);
   return -1;
 }
 
-std::unique_ptr<channel::TlsEnd> TlsTo(const std::string& address) {
-  const std::shared_ptr<rpc::TlsContext> tls = rpc::TlsContextInUse();
-  return tls != nullptr ? tls->Connect(WithoutNode(address)) : nullptr;
-}
-
 }  // namespace
 
 ChannelSocket::ChannelSocket(std::string address, int fd)
-    : address_(std::move(address)), wire_(fd, TlsTo(address_)) {}
+    : address_(std::move(address)), wire_(fd, rpc::TlsTo(WithoutNode(address_))) {}
 
 absl::StatusOr<std::unique_ptr<ChannelSocket>> ChannelSocket::Open(const Target& target,
                                                                    run::Deadline deadline) {
@@ -83,7 +75,7 @@ absl::StatusOr<std::unique_ptr<ChannelSocket>> ChannelSocket::Open(const Target&
 bool ChannelSocket::Begin(const Target& target, run::Deadline deadline) {
   if (target.prefix && ::send(wire_.fd(), &*target.prefix, 1, MSG_NOSIGNAL) != 1) return false;
   const channel::FrameReader::Room room = incoming_.MakeRoom();
-  deadline = std::min<absl::Time>(deadline, absl::Now() + absl::Seconds(kLostAfter));
+  deadline = std::min<absl::Time>(deadline, absl::Now() + kSilentTicksUntilLost * kSilenceTick);
   while (!wire_.is_open()) {
     const ssize_t got = wire_.Receive(room.begin, room.size, 0);
     if (got != -EAGAIN && got != -EINTR) return Break("the TLS handshake with the node failed");
@@ -117,7 +109,7 @@ bool ChannelSocket::Write(FrameKind kind, std::string_view payload) {
       header.remove_prefix(of_header);
       payload.remove_prefix(static_cast<size_t>(sent) - of_header);
       silence = 0;
-    } else if (sent == -EAGAIN && ++silence == kLostAfter) {
+    } else if (sent == -EAGAIN && ++silence == kSilentTicksUntilLost) {
       is_stalled_ = true;
       wire_.Cut();
       return false;
@@ -138,12 +130,12 @@ ssize_t ChannelSocket::SendSome(std::string_view first, std::string_view second,
   *has_unsent = wire_.has_unsent();
   if (!is_tls_shared_ || sent != -EAGAIN) return sent;
   lock.unlock();
-  return Poll(POLLOUT, absl::DurationFromTimeval(kTick)) ? -EINTR : -EAGAIN;
+  return Poll(POLLOUT, kSilenceTick) ? -EINTR : -EAGAIN;
 }
 
 ssize_t ChannelSocket::ReceiveSome(const channel::FrameReader::Room& room) {
   if (!is_tls_shared_) return wire_.Receive(room.begin, room.size, 0);
-  if (!Poll(POLLIN, absl::DurationFromTimeval(kTick))) return -EAGAIN;
+  if (!Poll(POLLIN, kSilenceTick)) return -EAGAIN;
   std::lock_guard lock(tls_mutex_);
   const ssize_t got = wire_.Receive(room.begin, room.size, MSG_DONTWAIT);
   return got == -EAGAIN ? -EINTR : got;  // a part of a record has come
@@ -202,9 +194,9 @@ void ChannelSocket::Read(int* silence) {
     *silence = 0;
   } else if (got != -EAGAIN && got != -EINTR) {
     Break(is_stalled_ ? "the node does not answer" : "the server ended the session");
-  } else if (got == -EAGAIN && ++*silence == kAskAfter) {
+  } else if (got == -EAGAIN && ++*silence == kSilentTicksUntilPing) {
     Write(FrameKind::kLifeSign, std::string_view());
-  } else if (*silence >= kLostAfter) {
+  } else if (*silence >= kSilentTicksUntilLost) {
     Break("the node does not answer");
   }
 }

@@ -13,6 +13,7 @@
 
 #include "absl/time/clock.h"
 #include "client/connect.h"
+#include "client/silence.h"
 #include "common/base/node_address.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -46,11 +47,6 @@ rpc::ChannelOptions Shared() {
 // second where its first packet met a node that was just going away.
 constexpr absl::Duration kSharedPatience = absl::Milliseconds(200);
 
-// A node that has said nothing for so long is asked whether it is there, and must answer in so
-// long.
-constexpr absl::Duration kSilence = absl::Seconds(2);
-constexpr absl::Duration kLifeSignTimeout = absl::Seconds(3);
-
 // UNAVAILABLE: nobody answers by the deadline.
 absl::StatusOr<rpc::NodeConnection> Connect(const std::string& address, run::Deadline deadline) {
   if (NamesNode(address)) {
@@ -74,7 +70,8 @@ class LifeSign {
   // Comes out of `queue` with this object as its tag.
   LifeSign(const std::shared_ptr<grpc::Channel>& channel, grpc::CompletionQueue* queue)
       : stub_(channel) {
-    context_.set_deadline(absl::ToChronoTime(absl::Now() + kLifeSignTimeout));
+    const absl::Duration timeout = (kSilentTicksUntilLost - kSilentTicksUntilPing) * kSilenceTick;
+    context_.set_deadline(absl::ToChronoTime(absl::Now() + timeout));
     const grpc::Slice empty;  // a buffer without a slice is no message
     call_ = stub_.PrepareUnaryCall(&context_, "/grpc.health.v1.Health/Check",
                                    grpc::ByteBuffer(&empty, 1), queue);
@@ -137,7 +134,8 @@ struct Call {
   // Waits for a step that was begun; false: it failed.
   bool Await(const StreamStep& awaited) {
     while (!awaited.is_done) {
-      if (Poll(life_sign ? absl::InfiniteFuture() : absl::Now() + kSilence)) continue;
+      const absl::Time ping_at = absl::Now() + kSilentTicksUntilPing * kSilenceTick;
+      if (Poll(life_sign ? absl::InfiniteFuture() : ping_at)) continue;
       life_sign = std::make_unique<LifeSign>(channel, &queue);
     }
     // None is left under way: nobody would look for it while the session is quiet.

@@ -6,16 +6,16 @@
 #include <utility>
 
 #include "client/channel_stream.h"
+#include "client/silence.h"
 #include "common/base/coding.h"
 #include "common/base/message_parts.h"
 #include "common/base/node_address.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/channel/sockets.h"
 #include "common/rpc/channel.h"
+#include "common/rpc/dial.h"
 #include "common/rpc/expectation.h"
 #include "common/rpc/frame_message.h"
-#include "common/rpc/tls_context.h"
 #include "common/run/clock.h"
 #include "common/run/outcome.h"
 
@@ -25,9 +25,6 @@ namespace {
 using channel::FrameKind;
 using Awaited = SessionInboxes::Awaited;
 
-// While a session waits, a ping tells a slow statement from a lost node. The node has the ticks
-// between these two limits to answer the ping.
-constexpr int kSilentTicksUntilPing = 2, kSilentTicksUntilLost = 5;
 // An idle link never counts as lost, so that an open transaction outlasts a pause of its node. The
 // pings of an idle link only keep firewalls and NAT devices from forgetting the connection.
 constexpr int kTicksBetweenIdlePings = 15;
@@ -172,21 +169,19 @@ absl::StatusOr<std::shared_ptr<SharedLink>> SharedLink::Connect(const SessionTar
   hello.set_authorization(rpc::LoginFor(target.address));
   hello.set_node(NodeIn(target.address));
   hello.set_is_shared(true);
-  const std::shared_ptr<rpc::TlsContext> tls = rpc::TlsContextInUse();
   for (Redials redials;;) {
     const Instant begin = run::Now();
-    const absl::StatusOr<int> fd = channel::ConnectTo(target.channel);
-    if (!fd.ok()) return nullptr;
     const run::Outcome<Greeting> greeted;
     const auto inboxes = std::make_shared<SessionInboxes>();
-    const auto connection = loop->Add(
-        *fd, {.peer = "the node", .max_queued_bytes = UINT64_MAX}, EventsOfLink(greeted, inboxes),
-        tls != nullptr ? tls->Connect(WithoutNode(target.address)) : nullptr);
-    connection->Send(FrameKind::kHello, rpc::Payload(hello));
+    const auto connection = rpc::DialFrames(loop, target.channel, WithoutNode(target.address),
+                                            {.peer = "the node", .max_queued_bytes = UINT64_MAX},
+                                            EventsOfLink(greeted, inboxes));
+    if (!connection.ok()) return nullptr;
+    (*connection)->Send(FrameKind::kHello, rpc::Payload(hello));
     const Greeting greeting = greeted.TakeUntil(deadline).value_or(
         Greeting{absl::UnavailableError("the node does not answer")});
     std::shared_ptr<SharedLink> link(
-        new SharedLink(target.address, connection, inboxes, run::Now() - begin));
+        new SharedLink(target.address, *connection, inboxes, run::Now() - begin));
     if (greeting.is_shared) return link;
     if (greeting.refusal.ok()) return nullptr;
     if (greeting.other_node.empty()) return ErrorAbout(target.address, greeting.refusal);

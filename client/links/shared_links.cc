@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/time/clock.h"
+#include "client/silence.h"
 #include "common/base/check.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -13,8 +14,6 @@
 namespace sextant::client {
 namespace {
 
-// SharedLink counts a node's silence in ticks of this length.
-constexpr absl::Duration kLinkTick = absl::Seconds(1);
 // One thread connects to all nodes in the background, so a silent node must not hold it for long.
 constexpr absl::Duration kWarmingTimeout = absl::Seconds(3);
 // A node that nobody has wanted for this long may have left the cluster, so its links close.
@@ -30,7 +29,7 @@ bool IsLinkOver(const std::shared_ptr<SharedLink>& link) { return link->facts().
 SharedLinks::SharedLinks() {
   ticks_.Start("sql-link-ticks", [this] {
     Tick();
-    return kLinkTick;
+    return kSilenceTick;
   });
 }
 

@@ -8,11 +8,10 @@
 
 #include "common/base/text.h"
 #include "common/channel/page_hello.h"
-#include "common/channel/sockets.h"
+#include "common/rpc/dial.h"
 #include "common/rpc/frame_message.h"
 #include "common/rpc/logging.h"
 #include "common/rpc/storage_wire.h"
-#include "common/rpc/tls_context.h"
 #include "common/run/clock.h"
 #include "spdlog/spdlog.h"
 
@@ -75,18 +74,17 @@ void PageLink::Connect(const absl::StatusOr<std::string>& address) {
     Down(why, /*is_refused=*/true);
     calls_.End();
   };
-  const absl::StatusOr<int> socket = channel::ConnectTo(*address);
-  if (!socket.ok()) {
-    lock.unlock();
-    return ended(socket.status());
-  }
   const auto take = [this](channel::Connection*, const channel::Frame& frame) {
     return frame.kind == channel::FrameKind::kHello ? TakeHello(frame.payload) : TakeAnswer(frame);
   };
-  const std::shared_ptr<rpc::TlsContext> tls = rpc::TlsContextInUse();
-  connection_ =
-      loop_->Add(*socket, {.peer = calls_.peer(), .max_queued_bytes = kMaxQueuedRequestBytes},
-                 {take, ended}, tls != nullptr ? tls->Connect(host_) : nullptr);
+  const auto dialled = rpc::DialFrames(
+      loop_.get(), *address, host_,
+      {.peer = calls_.peer(), .max_queued_bytes = kMaxQueuedRequestBytes}, {take, ended});
+  if (!dialled.ok()) {
+    lock.unlock();
+    return ended(dialled.status());
+  }
+  connection_ = *dialled;
   connection_->Send(channel::FrameKind::kHello,
                     std::make_shared<const std::string>(channel::kPageHello));
 }

@@ -6,10 +6,9 @@
 #include "absl/container/inlined_vector.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/channel/sockets.h"
+#include "common/rpc/dial.h"
 #include "common/rpc/frame_message.h"
 #include "common/rpc/storage_wire.h"
-#include "common/rpc/tls_context.h"
 #include "sextant/v1/storage.pb.h"
 
 namespace sextant::compute {
@@ -19,15 +18,14 @@ RedoLink::RedoLink(Options options, Opened opened)
 
 absl::StatusOr<std::shared_ptr<RedoLink>> RedoLink::Open(channel::Loop* loop, Options options,
                                                          Opened opened) {
-  ASSIGN_OR_RETURN(const int socket, channel::ConnectTo(options.address));
   const std::shared_ptr<RedoLink> link(new RedoLink(std::move(options), std::move(opened)));
-  const std::shared_ptr<rpc::TlsContext> tls = rpc::TlsContextInUse();
+  const Options& to = link->options_;
   // The connection holds the link until it has ended.
-  link->connection_ = loop->Add(
-      socket, {.peer = link->options_.peer, .max_queued_bytes = link->options_.max_queued_bytes},
-      {[link](channel::Connection*, const channel::Frame& frame) { return link->Take(frame); },
-       [link](const absl::Status& why) { link->Over(why); }},
-      tls != nullptr ? tls->Connect(link->options_.host) : nullptr);
+  const auto take = [link](auto*, const channel::Frame& frame) { return link->Take(frame); };
+  const auto ended = [link](const absl::Status& why) { link->Over(why); };
+  const channel::ConnectionOptions limits{.peer = to.peer, .max_queued_bytes = to.max_queued_bytes};
+  ASSIGN_OR_RETURN(link->connection_,
+                   rpc::DialFrames(loop, to.address, to.host, limits, {take, ended}));
   // Nothing comes back before this has left.
   link->connection_->Send(channel::FrameKind::kHello, rpc::Payload(v1::RedoHello()));
   return link;
