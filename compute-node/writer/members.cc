@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include "common/base/check.h"
-#include "common/protocol/reported_room.h"
 #include "compute-node/writer/log_budget.h"
 
 namespace sextant::compute {
@@ -238,9 +237,9 @@ Members::Verdict Members::Refused(MemberAddress m, const absl::Status& why, bool
 }
 
 void Members::HasRoom(MemberAddress m, std::optional<uint64_t> room) {
-  short_of_room_ -= this->room(m) < protocol::kPlentyOfRoom;
+  short_of_room_ -= IsRoomShort(m);
   At(m).room = room;
-  short_of_room_ += this->room(m) < protocol::kPlentyOfRoom;
+  short_of_room_ += IsRoomShort(m);
 }
 
 void Members::Down(MemberAddress m) {
@@ -286,7 +285,7 @@ std::vector<MemberAddress> Members::Retry(const std::vector<PgId>& groups, Insta
 bool Members::TakeHeartbeat(MemberAddress m, Instant now) {
   if (!shipper_.IsSending(m) && !Is(m, Link::kFull)) return false;
   // It has nothing to acknowledge when its peers close its gap, or when its disk has space again.
-  if (IsBehind(m) || room(m) < protocol::kPlentyOfRoom) return true;
+  if (IsBehind(m) || IsRoomShort(m)) return true;
   if (!shipper_.IsSending(m) || shipper_.IsAwaiting(m)) return false;
   // One member of each node is enough, and one whose last heartbeat may have been lost.
   Instant& checked_at = nodes_[NodeAt(m)].checked_at;

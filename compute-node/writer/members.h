@@ -22,6 +22,7 @@
 
 #include "absl/status/statusor.h"
 #include "common/protocol/node_state.h"
+#include "common/protocol/reported_room.h"
 #include "common/recovery/recovery.h"
 #include "compute-node/writer/ack_tracker.h"
 #include "compute-node/writer/admissions.h"
@@ -89,7 +90,7 @@ class Members {
   uint64_t sightings() const { return sightings_; }
   bool WasFirstSeenAfter(MemberAddress m, uint64_t count) const { return At(m).sighting > count; }
   uint64_t room(MemberAddress m) const { return At(m).room.value_or(UINT64_MAX); }
-  bool IsRoomShort(MemberAddress m) const { return At(m).room.has_value(); }
+  bool IsRoomShort(MemberAddress m) const { return room(m) < protocol::kPlentyOfRoom; }
   bool IsRoomShort() const { return short_of_room_ > 0; }  // somewhere
   // The log that one copy of the volume held when this writer first saw it.
   uint64_t inherited_log_bytes() const { return inherited_log_bytes_; }

@@ -77,6 +77,7 @@ TEST(WriterRoom, GigabytesAreRefusedOnlyByNodesThatReportTooLittle) {
   EXPECT_TRUE(takes(1000 * kMiB));
   EXPECT_FALSE(takes(2000 * kMiB));
   EXPECT_FALSE(rig.writer.members().IsRoomShort()) << "small commits skip the check";
+  EXPECT_FALSE(rig.writer.members().IsRoomShort(At(0, 2))) << "it reports, and has plenty";
 
   rig.Tick(1000);
   for (const uint32_t pg : {0u, 1u}) rig.SentTo(At(pg, 2));
