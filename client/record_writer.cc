@@ -9,7 +9,7 @@
 
 #include "client/append_link.h"
 #include "client/append_pipe.h"
-#include "common/run/outcome.h"
+#include "common/run/await.h"
 #include "common/run/thread.h"
 
 namespace sextant::client {
@@ -34,10 +34,7 @@ class PipedWriter final : public RecordWriter {
   uint64_t end() const override { return end_; }
 
   absl::StatusOr<uint64_t> Append(const RecordAppend& append) override {
-    const run::Outcome<absl::StatusOr<uint64_t>> position;
-    AppendAsync(append,
-                [position](absl::StatusOr<uint64_t> answer) { position.Set(std::move(answer)); });
-    return position.Take();
+    return run::Await<absl::StatusOr<uint64_t>>([&](auto done) { AppendAsync(append, done); });
   }
 
   void AppendAsync(const RecordAppend& append, Appended done) override {

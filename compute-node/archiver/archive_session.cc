@@ -19,6 +19,7 @@
 #include "compute-node/archiver/prune.h"
 #include "compute-node/archiver/snapshot.h"
 #include "compute-node/archiver/starting_point.h"
+#include "compute-node/pages/background_pace.h"
 
 namespace sextant::backup {
 namespace {
@@ -336,14 +337,15 @@ Pace ArchiveSession::Tell(const std::string& what, uint64_t of) {
   Say(what);
   return [this, what, of, last = run::Now(), head = volume_.head(),
           done = uint64_t{0}](uint64_t bytes) mutable {
-    constexpr absl::Duration kLongestYield = absl::Seconds(1);
+    constexpr compute::BackgroundPace kPace{.longest = absl::Seconds(1)};
     done += bytes;
     if (of == kUnknownBytes) {
       Say(Text(what, ", ", done / 1'000'000, " MB"));
     } else if (of > 0) {
       Say(Text(what, ", ", done * 100 / of, " %"));
     }
-    if (volume_.head() != head) run::Pause(std::min(run::Now() - last, kLongestYield));
+    const bool is_under_load = volume_.head() != head;
+    if (is_under_load) run::Pause(kPace.RestAfter(run::Now() - last, is_under_load));
     head = volume_.head();
     last = run::Now();
     return goes_on_();

@@ -8,8 +8,8 @@
 
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/run/await.h"
 #include "common/run/clock.h"
-#include "common/run/outcome.h"
 
 namespace sextant::backup {
 namespace {
@@ -117,10 +117,7 @@ absl::Status SettingKeeper::Store() {
   const absl::StatusOr<Lsn> lsn = append();
   absl::Status stored = lsn.status();
   if (lsn.ok()) {
-    const run::Outcome<absl::Status> durable;
-    volume_.WhenDurable(*lsn, kRecordTimeout,
-                        [durable](const absl::Status& status) { durable.Set(status); });
-    stored = durable.Take();
+    stored = run::Await([&](auto done) { volume_.WhenDurable(*lsn, kRecordTimeout, done); });
   }
   is_stored_ = stored.ok();
   if (is_stored_) return stored;

@@ -10,8 +10,8 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/logging.h"
+#include "common/run/await.h"
 #include "common/run/clock.h"
-#include "common/run/outcome.h"
 
 namespace sextant::backup {
 namespace {
@@ -34,10 +34,7 @@ std::string TakeOverCommand(const ArchiveSetting& setting) {
 }  // namespace
 
 absl::Status ConfirmWriter(compute::WriterVolume* volume) {
-  const run::Outcome<absl::Status> current;
-  volume->WhenCurrent(kConfirmTimeout,
-                      [current](const absl::Status& status) { current.Set(status); });
-  return current.Take();
+  return run::Await([&](auto done) { volume->WhenCurrent(kConfirmTimeout, done); });
 }
 
 absl::Status Refusal(Admission admission, const ArchiveSetting& setting) {

@@ -14,8 +14,9 @@
 #include "common/failpoint/failpoint.h"
 #include "common/raw/layout.h"
 #include "common/rpc/logging.h"
+#include "common/run/await.h"
 #include "common/run/clock.h"
-#include "common/run/outcome.h"
+#include "compute-node/pages/background_pace.h"
 #include "compute-node/pages/inherited_pages.h"
 #include "sql/sqlite/page_one.h"
 
@@ -26,8 +27,7 @@ namespace {
 constexpr size_t kCopiedBytesPerStep = 192 << 10;
 // While others commit, the copy rests so many times as long as it has worked. Most of their commits
 // then meet no step, even if the storage nodes' later compactions are counted.
-constexpr int kRestUnderLoad = 9;
-constexpr absl::Duration kLongestRest = absl::Milliseconds(500);
+constexpr BackgroundPace kCopyPace{.rest_per_work = 9, .longest = absl::Milliseconds(500)};
 constexpr absl::Duration kLoadMemory = absl::Seconds(2);
 // Each step asks for room as if it were this large. That leaves 576 MiB of the disks to the other
 // databases (writer/log_budget.cc).
@@ -86,14 +86,11 @@ absl::StatusOr<absl::Duration> BranchCopier::Copy() {
   if (!queue_.empty()) {
     RETURN_IF_ERROR(branch_copy.Hit());
     ASSIGN_OR_RETURN(own_commit_, AppendFromQueue());
-    const run::Outcome<absl::Status> durable;
-    pages_.WhenDurable(own_commit_, kCopyTimeout,
-                       [durable](const absl::Status& status) { durable.Set(status); });
-    RETURN_IF_ERROR(durable.Take());
+    RETURN_IF_ERROR(
+        run::Await([&](auto done) { pages_.WhenDurable(own_commit_, kCopyTimeout, done); }));
   }
   const Instant now = run::Now();
-  if (now >= busy_until_) return absl::ZeroDuration();
-  return std::min((now - began) * kRestUnderLoad, kLongestRest);
+  return kCopyPace.RestAfter(now - began, now < busy_until_);
 }
 
 // The view is durable, so a mark that it shows cannot be lost in a failover.
@@ -145,10 +142,8 @@ absl::StatusOr<Lsn> BranchCopier::AppendFromQueue() {
   while (count > 1 && absl::IsInvalidArgument(volume_.CheckAppend(2 * count * page_bytes, {}))) {
     count /= 2;
   }
-  const run::Outcome<absl::Status> grown;
-  volume_.growth().WhenGrown(queue_[count - 1].page, kCopyTimeout,
-                             [grown](const absl::Status& status) { grown.Set(status); });
-  RETURN_IF_ERROR(grown.Take());
+  RETURN_IF_ERROR(run::Await(
+      [&](auto done) { volume_.growth().WhenGrown(queue_[count - 1].page, kCopyTimeout, done); }));
   RETURN_IF_ERROR(volume_.CheckRoom(kSparedDiskBytes, RoomUse::kGrows, {queue_.front().page}));
   // This brings page one into the cache, so that the lock is not held during a read.
   RETURN_IF_ERROR(EndOfUsedPages(kCopyTimeout).status());

@@ -8,7 +8,7 @@
 
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/run/outcome.h"
+#include "common/run/await.h"
 #include "compute-node/changes/position_reporter.h"
 #include "compute-node/region/other_regions.h"
 #include "compute-node/volume/log_tail.h"
@@ -33,9 +33,7 @@ absl::Status ForConsumer(const absl::Status& error) {
 }
 
 absl::Status AwaitDurable(compute::PageVolume& volume, Lsn lsn, absl::Duration wait) {
-  const run::Outcome<absl::Status> outcome;
-  volume.WhenDurable(lsn, wait, [outcome](absl::Status status) { outcome.Set(std::move(status)); });
-  return outcome.Take();
+  return run::Await([&](auto done) { volume.WhenDurable(lsn, wait, done); });
 }
 
 // Collects the records of the log into mini-transactions.
@@ -253,10 +251,8 @@ class VolumeFeed final : public replication::Feed, private OpenCall {
 
 absl::Status CheckInTouch(VolumeBackend& backend) {
   if (backend.writer != nullptr && !backend.options.is_mirror) {
-    const run::Outcome<absl::Status> outcome;
-    backend.volume.WhenCurrent(kMaxSilence,
-                               [outcome](absl::Status status) { outcome.Set(std::move(status)); });
-    return ForConsumer(outcome.Take());
+    return ForConsumer(
+        run::Await([&](auto done) { backend.volume.WhenCurrent(kMaxSilence, done); }));
   }
   const absl::Duration silence = backend.writer != nullptr
                                      ? backend.writer->history().OriginSilence()

@@ -7,8 +7,8 @@
 
 #include "backup/archive/setting.h"
 #include "common/base/status.h"
+#include "common/run/await.h"
 #include "common/run/clock.h"
-#include "common/run/outcome.h"
 
 namespace sextant::compute {
 namespace {
@@ -76,10 +76,9 @@ void InheritPages(VolumeReads* reads, const ReadGrant& grant, const std::vector<
 
 absl::StatusOr<WrittenPages> AddInheritedPages(VolumeReads* reads, const ReadGrant& grant,
                                                PageNo from, WrittenPages own) {
-  const run::Outcome<absl::StatusOr<bool>> mark;
-  ReadCopyMark(reads, grant, run::Now() + kParentListTimeout,
-               [mark](const absl::StatusOr<bool>& is_copied) { mark.Set(is_copied); });
-  ASSIGN_OR_RETURN(const bool is_copied, mark.Take());
+  ASSIGN_OR_RETURN(const bool is_copied, run::Await<absl::StatusOr<bool>>([&](auto done) {
+                     ReadCopyMark(reads, grant, run::Now() + kParentListTimeout, done);
+                   }));
   // A copy that resumes passes over what it has done without a read of the parent.
   while (own.pages.contains(from)) from = from.Next();
   if (is_copied || from >= own.next) return own;
@@ -95,10 +94,8 @@ absl::StatusOr<WrittenPages> AddInheritedPages(VolumeReads* reads, const ReadGra
 
 absl::StatusOr<ParentPages> ReadParent(ParentVolume* parent, ParentRead read) {
   read.deadline = run::Now() + kParentListTimeout;
-  const run::Outcome<absl::StatusOr<ParentPages>> answer;
-  parent->Read(std::move(read),
-               [answer](absl::StatusOr<ParentPages> pages) { answer.Set(std::move(pages)); });
-  return answer.Take();
+  return run::Await<absl::StatusOr<ParentPages>>(
+      [&](auto done) { parent->Read(std::move(read), done); });
 }
 
 }  // namespace sextant::compute

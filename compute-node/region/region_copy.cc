@@ -6,8 +6,8 @@
 
 #include "common/base/status.h"
 #include "common/quorum/quorum.h"
+#include "common/run/await.h"
 #include "common/run/clock.h"
-#include "common/run/outcome.h"
 #include "common/run/thread.h"
 #include "common/run/watchdog.h"
 
@@ -129,10 +129,9 @@ std::optional<absl::Duration> RegionCopy::lag() const {
 }
 
 absl::Status RegionCopy::GrowTo(const volume::Geometry& geometry, absl::Duration timeout) {
-  const run::Outcome<absl::Status> grown;
-  volume_->growth().WhenGrown(PageNo(geometry.PageCount() - 1), timeout,
-                              [grown](absl::Status status) { grown.Set(std::move(status)); });
-  return grown.Take();
+  return run::Await([&](auto done) {
+    volume_->growth().WhenGrown(PageNo(geometry.PageCount() - 1), timeout, done);
+  });
 }
 
 }  // namespace sextant::server

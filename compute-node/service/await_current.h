@@ -2,17 +2,15 @@
 #pragma once
 
 #include "absl/status/status.h"
-#include "common/run/outcome.h"
+#include "common/run/await.h"
 #include "compute-node/service/volume_backend.h"
 
 namespace sextant::server {
 
 // OK once this node is confirmed as the writer; on a reader, at once.
 inline absl::Status AwaitCurrent(VolumeBackend* backend) {
-  const run::Outcome<absl::Status> current;
-  backend->volume.WhenCurrent(backend->options.commit_timeout,
-                              [current](const absl::Status& status) { current.Set(status); });
-  return current.Take();
+  return run::Await(
+      [&](auto done) { backend->volume.WhenCurrent(backend->options.commit_timeout, done); });
 }
 
 }  // namespace sextant::server

@@ -11,8 +11,8 @@
 #include "common/page/delta.h"
 #include "common/page/scratch.h"
 #include "common/rpc/logging.h"
+#include "common/run/await.h"
 #include "common/run/clock.h"
-#include "common/run/outcome.h"
 #include "common/volume/branch_origin.h"
 #include "common/volume/setting_owner.h"
 #include "compute-node/sql/free_list.h"
@@ -105,11 +105,8 @@ absl::StatusOr<std::vector<sql::Row>> ConsumerKeeper::Query(const char* sql, sql
   request.manages_users = true;
   // A default timeout would outwait a large transaction, whose whole log would be kept meanwhile.
   request.timeout = backend_.options.commit_timeout;
-  const run::Outcome<sql::Response> answer;
-  executor_->Batch(
-      std::move(request), [answer](sql::Response response) { answer.Set(std::move(response)); },
-      "consumers");
-  sql::Response response = answer.Take();
+  sql::Response response = run::Await<sql::Response>(
+      [&](auto done) { executor_->Batch(std::move(request), done, "consumers"); });
   if (response.error.has_value())
     return absl::Status(response.error->code, response.error->message);
   return std::move(response.results[0].rows);

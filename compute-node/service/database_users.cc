@@ -8,7 +8,7 @@
 
 #include "common/auth/user_table.h"
 #include "common/rpc/logging.h"
-#include "common/run/outcome.h"
+#include "common/run/await.h"
 #include "sql/sqlite/page_one.h"
 
 namespace sextant::server {
@@ -17,11 +17,9 @@ namespace {
 constexpr absl::Duration kInterval = absl::Milliseconds(200);
 
 absl::StatusOr<std::vector<sql::Row>> QueryUsers(sql::SqlExecutor& executor, const char* query) {
-  const run::Outcome<sql::Response> answer;
-  executor.Batch(
-      {.statements = {{.sql = query}}, .manages_users = true},
-      [answer](sql::Response response) { answer.Set(std::move(response)); }, "users");
-  sql::Response response = answer.Take();
+  sql::Response response = run::Await<sql::Response>([&](auto done) {
+    executor.Batch({.statements = {{.sql = query}}, .manages_users = true}, done, "users");
+  });
   if (!response.error.has_value()) return std::move(response.results[0].rows);
   // Another engine's volume: it holds no SQL, and so no users.
   const sql::Error& error = *response.error;
@@ -114,9 +112,7 @@ void DatabaseUsers::WhenCurrent(std::function<void(absl::Status)> done) {
 
 absl::Status DatabaseUsers::AwaitCurrent() {
   if (AreCurrent()) return absl::OkStatus();
-  const run::Outcome<absl::Status> outcome;
-  WhenCurrent([outcome](absl::Status status) { outcome.Set(std::move(status)); });
-  return outcome.Take();
+  return run::Await([&](auto done) { WhenCurrent(done); });
 }
 
 bool DatabaseUsers::WasRemoved(const std::string& user) const {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "common/base/text.h"
-#include "common/run/outcome.h"
+#include "common/run/await.h"
 
 namespace sextant::server {
 
@@ -34,9 +34,8 @@ void EnginePages::Find(bool is_physical, absl::Duration patience, Found found) {
 }
 
 absl::StatusOr<raw::PageMap> EnginePages::Await(bool is_physical) {
-  const run::Outcome<absl::StatusOr<raw::PageMap>> map;
-  Find(is_physical, absl::Seconds(10), [map](const auto& found) { map.Set(found); });
-  return map.Take();
+  return run::Await<absl::StatusOr<raw::PageMap>>(
+      [&](auto done) { Find(is_physical, absl::Seconds(10), done); });
 }
 
 absl::StatusOr<PageNo> PageWithin(const volume::Geometry& geometry, const raw::PageMap& map,

@@ -12,6 +12,7 @@
 #include "common/rpc/logging.h"
 #include "common/run/clock.h"
 #include "common/run/outcome.h"
+#include "compute-node/pages/background_pace.h"
 #include "compute-node/records/catalog.h"
 #include "compute-node/records/reclaim.h"
 #include "compute-node/records/retention.h"
@@ -24,7 +25,7 @@ namespace {
 constexpr size_t kLogsInStatus = 100;
 constexpr size_t kCursorsInStatus = 1000;
 constexpr size_t kLogsRetainedPerTick = 1000;
-constexpr absl::Duration kLongestReclaimRest = absl::Milliseconds(200);
+constexpr compute::BackgroundPace kReclaimPace{.longest = absl::Milliseconds(200)};
 
 absl::StatusOr<v1::RawVolumeProgress> Summarize(LogView* view) {
   uint64_t bucket = 0;
@@ -154,9 +155,7 @@ void LogUpkeep::Reclaim(const SharedUse& use) {
   const auto has_worked = std::make_shared<bool>(false);
   const auto finish = [this, use, began, has_worked](const absl::Status& status, Lsn lsn) {
     if (status.ok() && *has_worked) {
-      const absl::Duration rest = (*use)->volume.head() == lsn
-                                      ? absl::ZeroDuration()
-                                      : std::min(run::Now() - began, kLongestReclaimRest);
+      const auto rest = kReclaimPace.RestAfter(run::Now() - began, (*use)->volume.head() != lsn);
       return pool_().After(rest, [this, use] { Reclaim(use); });
     }
     if (absl::IsDataLoss(status)) {

@@ -10,6 +10,7 @@
 #include "common/base/status.h"
 #include "common/page/scratch.h"
 #include "common/run/clock.h"
+#include "compute-node/pages/background_pace.h"
 #include "compute-node/sql/raw_rules.h"
 #include "sql/sqlite/page_one.h"
 
@@ -27,8 +28,8 @@ constexpr size_t kProbeStride = 32;
 constexpr uint64_t kWorthErasingBytes = 4 << 20;
 constexpr absl::Duration kSettleTime = absl::Seconds(5);
 // The pauses limit the redo to 16 MiB/s, and to 4 MiB/s while others commit.
-constexpr absl::Duration kErasePause = absl::Milliseconds(12);
-constexpr absl::Duration kErasePauseUnderLoad = absl::Milliseconds(48);
+constexpr compute::BackgroundPace kErasePace{.without_load = absl::Milliseconds(12),
+                                             .shortest = absl::Milliseconds(48)};
 constexpr absl::Duration kLookInterval = absl::Seconds(1);
 constexpr absl::Duration kFindTimeout = absl::Seconds(10);
 
@@ -243,17 +244,17 @@ FreePages::Policy FreePageEraser::ChoosePolicy() {
 
 // Errors pass: the volume is not open, holds no database, or has no space for the redo yet.
 absl::Duration FreePageEraser::Step() {
-  if (volume_.vdl() < erased_at_) return kErasePauseUnderLoad;
+  if (volume_.vdl() < erased_at_) return kErasePace.shortest;
   const absl::StatusOr<FreePages::Found> found = pages_.Find(ChoosePolicy());
   if (!found.ok() || *found == FreePages::Found::kNothing) return kLookInterval;
-  if (*found == FreePages::Found::kNothingYet) return kErasePause;
+  if (*found == FreePages::Found::kNothingYet) return kErasePace.without_load;
   const absl::StatusOr<compute::WriteLock::Guard> guard =
       write_lock_.AcquireBlocking(kLookInterval);
   if (!guard.ok()) return kLookInterval;
   const bool is_under_load = volume_.head() != erased_at_;
   if (!pages_.Erase().ok()) return kLookInterval;
   erased_at_ = volume_.head();
-  return is_under_load ? kErasePauseUnderLoad : kErasePause;
+  return kErasePace.RestAfter(/*worked=*/{}, is_under_load);
 }
 
 }  // namespace sextant::sql

@@ -6,8 +6,8 @@
 
 #include "absl/strings/strip.h"
 #include "common/base/status.h"
+#include "common/run/await.h"
 #include "common/run/clock.h"
-#include "common/run/outcome.h"
 #include "common/run/thread.h"
 #include "compute-node/sql/free_list.h"
 
@@ -153,10 +153,9 @@ absl::Status PageAppender::AwaitAdmission(uint64_t bytes, const std::vector<Page
 
 absl::Status PageAppender::AwaitDurable(size_t commits_left) {
   for (; in_flight_.size() > commits_left; in_flight_.pop_front()) {
-    const run::Outcome<absl::Status> durable;
-    volume_.WhenDurable(in_flight_.front(), options_.timeout,
-                        [durable](absl::Status status) { durable.Set(std::move(status)); });
-    if (const absl::Status status = durable.Take(); !status.ok()) {
+    const absl::Status status = run::Await(
+        [&](auto done) { volume_.WhenDurable(in_flight_.front(), options_.timeout, done); });
+    if (!status.ok()) {
       // No commit that is awaited here changes a row, so the client's outcome is known.
       return {status.code(), absl::StripPrefix(status.message(), "outcome unknown: ")};
     }

@@ -6,7 +6,7 @@
 
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/run/outcome.h"
+#include "common/run/await.h"
 #include "common/volume/region_claim.h"
 
 namespace sextant::compute {
@@ -84,9 +84,7 @@ absl::Status LogTail::CheckStart() {
 }
 
 void LogTail::WaitForMore(absl::Duration wait) {
-  const run::Outcome<bool> moved;
-  volume_.WhenDurable(position_.Next(), wait, [moved](const absl::Status&) { moved.Set(true); });
-  moved.Take();
+  run::Await([&](auto done) { volume_.WhenDurable(position_.Next(), wait, done); }).IgnoreError();
 }
 
 absl::StatusOr<std::vector<log::RedoRecord>> LogTail::FromSegments() {

@@ -209,7 +209,7 @@ void ReaderFeed::AddHeaders(Outgoing* out) const {
   if (!plan.starts) return;
   out->message.start = {.epoch = out->feed.epoch, .is_jump = plan.is_jump, .after = plan.after};
   if (!plan.is_jump) return;
-  out->message.start->tails = *writer.DurableTails();
+  out->message.start->tails = writer.DurableTails();
   out->message.start->history = history_.times().Newest(kHistoryCommits);
 }
 

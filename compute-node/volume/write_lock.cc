@@ -6,7 +6,7 @@
 #include <mutex>
 #include <utility>
 
-#include "common/run/outcome.h"
+#include "common/run/await.h"
 
 namespace sextant::compute {
 
@@ -185,9 +185,7 @@ WriteProgress& WriteLock::progress() { return state_->progress(); }
 absl::Duration WriteLock::held_time() const { return state_->held_time(); }
 
 absl::StatusOr<WriteLock::Guard> WriteLock::AcquireBlocking(absl::Duration timeout) {
-  const run::Outcome<absl::StatusOr<Guard>> outcome;
-  Acquire(timeout, [outcome](absl::StatusOr<Guard> guard) { outcome.Set(std::move(guard)); });
-  return outcome.Take();
+  return run::Await<absl::StatusOr<Guard>>([&](auto done) { Acquire(timeout, done); });
 }
 
 size_t WriteLock::waiting() const { return state_->waiting(); }

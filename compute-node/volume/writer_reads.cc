@@ -7,7 +7,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/clock.h"
-#include "common/run/outcome.h"
+#include "common/run/await.h"
 #include "compute-node/volume/written_reads.h"
 
 namespace sextant::compute {
@@ -73,10 +73,8 @@ absl::StatusOr<protocol::ReadLogReply> WriterReads::ReadLog(PgId pg, Lsn after, 
   using Reply = absl::StatusOr<protocol::ReadLogReply>;
   Reply reply = absl::UnavailableError(Text("no complete segment of pg ", pg, " is connected"));
   for (const NodeIndex node : nodes) {
-    const run::Outcome<Reply> answer;
-    streams_.peer(node).ReadLog(request, kReadLogTimeout,
-                                [answer](Reply read) { answer.Set(std::move(read)); });
-    reply = answer.Take();
+    reply = run::Await<Reply>(
+        [&](auto done) { streams_.peer(node).ReadLog(request, kReadLogTimeout, done); });
     if (absl::IsFailedPrecondition(reply.status())) Fenced();
     if (reply.ok() || absl::IsFailedPrecondition(reply.status())) break;
   }

@@ -10,7 +10,7 @@
 #include "common/failpoint/failpoint.h"
 #include "common/rpc/clock.h"
 #include "common/rpc/logging.h"
-#include "common/run/outcome.h"
+#include "common/run/await.h"
 #include "common/run/watchdog.h"
 #include "spdlog/spdlog.h"
 
@@ -133,9 +133,7 @@ absl::Status WriterVolume::WaitUntilOpen(absl::Duration timeout) {
 
 absl::Status WriterVolume::Drain(absl::Duration timeout) {
   if (phase() != VolumePhase::kOpen) return absl::OkStatus();
-  const run::Outcome<absl::Status> done;
-  WhenDurable(head(), timeout, [done](absl::Status status) { done.Set(std::move(status)); });
-  return done.Take();
+  return run::Await([&](auto done) { WhenDurable(head(), timeout, done); });
 }
 
 void WriterVolume::Shutdown() {
@@ -447,7 +445,7 @@ absl::StatusOr<protocol::VolumeClaim> WriterVolume::Claim() {
                                .writer = recovered.writer,
                                .truncations = recovered.truncations,
                                .vdl = writer.vdl(),
-                               .tails = *writer.DurableTails()};
+                               .tails = writer.DurableTails()};
 }
 
 bool WriterVolume::IsCopyDoubtful() const {

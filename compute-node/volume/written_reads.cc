@@ -6,7 +6,7 @@
 #include "absl/cleanup/cleanup.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/run/outcome.h"
+#include "common/run/await.h"
 #include "compute-node/pages/inherited_pages.h"
 
 namespace sextant::compute {
@@ -18,10 +18,8 @@ constexpr absl::Duration kListTimeout = absl::Seconds(10);
 template <typename Reply, typename Method>
 auto Blocking(StoragePeer* peer, Method method) {
   return [peer, method](const auto& request) {
-    const run::Outcome<absl::StatusOr<Reply>> answer;
-    (peer->*method)(request, kListTimeout,
-                    [answer](absl::StatusOr<Reply> reply) { answer.Set(std::move(reply)); });
-    return answer.Take();
+    return run::Await<absl::StatusOr<Reply>>(
+        [&](auto done) { (peer->*method)(request, kListTimeout, done); });
   };
 }
 

@@ -1,12 +1,11 @@
 // Unit tests of what makes a commit durable and lets go of it: AckTracker, DurabilityTracker,
-// CommitQueue, ReadPoints, PgTails.
+// CommitQueue, ReadPoints.
 #include <algorithm>
 
 #include "common/base/prng.h"
 #include "compute-node/writer/ack_tracker.h"
 #include "compute-node/writer/commit_queue.h"
 #include "compute-node/writer/durability_tracker.h"
-#include "compute-node/writer/pg_tails.h"
 #include "compute-node/writer/read_points.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -226,16 +225,6 @@ TEST(ReadPoints, WhatIsEndedForItsAgeHoldsNothing) {
   points.Close(Lsn(15));
   points.VdlRose(Lsn(40));
   EXPECT_EQ(points.pgmrpl(), Lsn(40));
-}
-
-TEST(PgTails, SnapshotsStayAsTheyWere) {
-  PgTails tails({Lsn(1), Lsn(2)});
-  const auto before = tails.Snapshot();
-  EXPECT_EQ(before, tails.Snapshot()) << "shared while unchanged";
-  tails.Advance(PgId(1), Lsn(7));
-  EXPECT_THAT(*before, ElementsAre(Lsn(1), Lsn(2)));
-  EXPECT_THAT(*tails.Snapshot(), ElementsAre(Lsn(1), Lsn(7)));
-  EXPECT_EQ(tails.Get(PgId(1)), Lsn(7));
 }
 
 }  // namespace

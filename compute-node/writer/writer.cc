@@ -37,7 +37,6 @@ Writer::Writer(RecoveredVolume volume, WriterOptions options)
       commits_(options.max_waits),
       guard_(volume_.epoch, volume_.memberships[kGuardPg.value()].Sets(), options.max_waits),
       read_points_(volume_.vdl, volume_.pgmrpl),
-      head_tails_(volume_.pg_tails),
       durable_tails_(volume_.pg_tails),
       head_(volume_.vdl) {
   SEXTANT_CHECK(volume_.pg_tails.size() == volume_.descriptor.geometry.pg_count);
@@ -85,11 +84,7 @@ Writer::Appended Writer::AppendPart(absl::Span<const page::PageChange> changes, 
   const Lsn last = first + (changes.size() - 1);
   const PgRuns runs = buffer_.Append(changes, first, is_last);
   durability_.Append(runs, is_last);
-  // A group may have several runs: its last is what counts.
-  for (const PgRun& run : runs) {
-    head_tails_.Advance(run.pg, run.last);
-    Reconsider(run.pg);
-  }
+  for (const PgRun& run : runs) Reconsider(run.pg);
   const PageNo last_page = std::ranges::max_element(changes, {}, &page::PageChange::page)->page;
   if (growth_.Written(last_page, geometry())) PursueGrowth();
   counters_.records += changes.size();
@@ -105,7 +100,7 @@ log::BatchHeader Writer::HeaderOf(PgId pg) const {
   return {.epoch = volume_.epoch,
           .membership = changers_[pg.value()].in_effect().epoch,
           .vdl = vdl(),
-          .pg_lsn_at_vdl = durable_tails_.Get(pg),
+          .pg_lsn_at_vdl = DurableTail(pg),
           .pgmrpl = read_points_.pgmrpl(),
           .held_by_all = members_.held_by_all(pg)};
 }
@@ -152,7 +147,11 @@ void Writer::PgclRose(PgId pg) {
   durability_.PgclRose(pg, pgcl, &passed_);
   SEXTANT_CHECK(vdl() <= durability_.vcl() && durability_.vcl() < lsns_.next());
   if (!passed_.empty()) {
-    for (const PgRun& run : passed_) durable_tails_.Advance(run.pg, run.last);
+    for (const PgRun& run : passed_) {
+      const Lsn tail = std::exchange(durable_tails_[run.pg.value()], run.last);
+      SEXTANT_CHECK(run.last > tail)
+          << "tail of pg " << run.pg << " from " << tail << " to " << run.last;
+    }
     read_points_.VdlRose(vdl());
     commits_.ReleaseThrough(vdl(), &output_.releases);
   }
@@ -257,7 +256,5 @@ Lsn Writer::head() const { return head_; }
 Lsn Writer::vdl() const { return durability_.vdl(); }
 bool Writer::is_fenced() const { return is_fenced_; }
 VolumeEpoch Writer::epoch() const { return volume_.epoch; }
-std::shared_ptr<const std::vector<Lsn>> Writer::HeadTails() { return head_tails_.Snapshot(); }
-std::shared_ptr<const std::vector<Lsn>> Writer::DurableTails() { return durable_tails_.Snapshot(); }
 
 }  // namespace sextant::compute

@@ -44,7 +44,6 @@
 #include "compute-node/writer/lsn_allocator.h"
 #include "compute-node/writer/members.h"
 #include "compute-node/writer/membership_changer.h"
-#include "compute-node/writer/pg_tails.h"
 #include "compute-node/writer/read_points.h"
 
 namespace sextant::compute {
@@ -267,11 +266,9 @@ class Writer {
   // Why commits and changes of members are refused with DATA_LOSS; empty: they are not.
   std::string halt() const { return members_.ahead().Describe(); }
   VolumeEpoch epoch() const;
-  // By PG: its last LSN at or below head() and at or below vdl(); shared, not copied, while
-  // unchanged.
-  std::shared_ptr<const std::vector<Lsn>> HeadTails();
-  std::shared_ptr<const std::vector<Lsn>> DurableTails();
-  Lsn DurableTail(PgId pg) const { return durable_tails_.Get(pg); }
+  // By PG: its last LSN at or below vdl().
+  const std::vector<Lsn>& DurableTails() const { return durable_tails_; }
+  Lsn DurableTail(PgId pg) const { return durable_tails_[pg.value()]; }
   // Changes whenever the geometry or a membership does.
   uint64_t shape_version() const { return shape_version_; }
   const Members& members() const { return members_; }
@@ -378,8 +375,7 @@ class Writer {
   Instant next_life_sign_;
   bool owes_life_sign_ = false;
   ReadPoints read_points_;
-  PgTails head_tails_;
-  PgTails durable_tails_;
+  std::vector<Lsn> durable_tails_;
 
   Lsn head_;
   std::vector<LastSent> last_sent_;  // by PG

@@ -105,8 +105,7 @@ void Writer::AddGroups(Growth::Done done) {
   volume_.descriptor = done.descriptor;
   for (const volume::Membership& membership : done.memberships) {
     durability_.AddGroup();
-    head_tails_.AddGroup();
-    durable_tails_.AddGroup();
+    durable_tails_.emplace_back();
     volume_.pg_tails.emplace_back();
     volume_.memberships.push_back(membership);
     AddGroup(membership, Lsn());

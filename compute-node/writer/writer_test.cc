@@ -17,7 +17,7 @@ TEST(Writer, StartsWhereRecoveryEnded) {
   WriterRig rig;
   EXPECT_EQ(rig.writer.head(), Lsn(40)) << "nothing is appended yet, whatever the next LSN";
   EXPECT_EQ(rig.writer.vdl(), Lsn(40));
-  EXPECT_THAT(*rig.writer.HeadTails(), ElementsAre(Lsn(40), Lsn(30)));
+  EXPECT_THAT(rig.writer.DurableTails(), ElementsAre(Lsn(40), Lsn(30)));
   const WriterProgress progress = rig.writer.Progress();
   EXPECT_EQ(progress.vcl, Lsn(40));
   EXPECT_EQ(progress.pgs[1].pgcl, Lsn(30));
@@ -39,7 +39,7 @@ TEST(Writer, ACommitIsDurableWithTheFourthAcknowledgement) {
   EXPECT_EQ(rig.releases[0].wait, WaitToken(9));
   EXPECT_TRUE(rig.releases[0].status.ok());
   EXPECT_EQ(rig.writer.vdl(), lsn);
-  EXPECT_THAT(*rig.writer.DurableTails(), ElementsAre(Lsn(102), Lsn(30)));
+  EXPECT_THAT(rig.writer.DurableTails(), ElementsAre(Lsn(102), Lsn(30)));
   rig.writer.WaitDurable(lsn, WaitToken(10), Instant::Max());
   rig.Take();
   EXPECT_THAT(rig.releases, SizeIs(2)) << "durable already: at once";
@@ -53,7 +53,7 @@ TEST(Writer, AnMtrOverTwoGroupsNeedsBothQuorums) {
   EXPECT_EQ(rig.writer.vdl(), Lsn(40));
   rig.AckBy(0, {2, 3, 4, 5}, 101);
   EXPECT_EQ(rig.writer.vdl(), lsn);
-  EXPECT_THAT(*rig.writer.DurableTails(), ElementsAre(Lsn(101), Lsn(102)));
+  EXPECT_THAT(rig.writer.DurableTails(), ElementsAre(Lsn(101), Lsn(102)));
 }
 
 TEST(Writer, OneInPartsLeavesPartByPartAndCountsWithTheLast) {

@@ -10,7 +10,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/rpc/logging.h"
-#include "common/run/outcome.h"
+#include "common/run/await.h"
 
 namespace sextant::storage {
 
@@ -125,10 +125,7 @@ absl::Status NodeSegments::AddState(const protocol::CreateSegmentRequest& reques
 absl::Status NodeSegments::Store(std::map<SegmentId, SegmentState> states) {
   std::vector<SegmentState> list;
   for (const auto& [id, state] : states) list.push_back(state);
-  const run::Outcome<absl::Status> committed;
-  committer_->Create(std::move(list),
-                     [committed](absl::Status status) { committed.Set(std::move(status)); });
-  RETURN_IF_ERROR(committed.Take());
+  RETURN_IF_ERROR(run::Await([&](auto done) { committer_->Create(std::move(list), done); }));
   const SegmentState& first = states.begin()->second;
   spdlog::info("segment created{}",
                rpc::Fields("volume", FormatVolumeId(first.segment.volume), "pg", first.segment.pg,
@@ -164,10 +161,8 @@ absl::Status NodeSegments::Drop(const protocol::DropSegmentRequest& request) {
     remains = slot->segment.Remains(request);
     slot->is_dropped = true;
   }
-  const run::Outcome<absl::Status> committed;
-  committer_->Drop(remains, [committed](absl::Status status) { committed.Set(std::move(status)); });
   // Left on the disk, it comes back when the node is started, and is dropped then.
-  RETURN_IF_ERROR(committed.Take());
+  RETURN_IF_ERROR(run::Await([&](auto done) { committer_->Drop(remains, done); }));
   dropped_.Add(std::move(remains));
   spdlog::info("segment dropped, it was replaced or its database deleted{}",
                rpc::Fields("volume", FormatVolumeId(slot->id.volume), "pg", slot->id.pg));
