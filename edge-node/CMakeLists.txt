@@ -13,7 +13,7 @@ sextant_library(sextant_regions RPC SOURCES regions/session_pool.cc regions/regi
 # sextant_edge_sessions: runs the requests of clients in the regions.
 sextant_library(sextant_edge_sessions RPC
                 SOURCES sessions/edge_logins.cc sessions/edge_sessions.cc sessions/sql_messages.cc
-                DEPS sextant_regions sextant_sessions sextant_access sextant_rpc sextant_run sextant_release_a761f1c)
+                DEPS sextant_regions sextant_sessions sextant_access sextant_rpc sextant_run sextant_release_0_3_0)
 
 # sextant_route_watch: follows the routes in an etcd.
 sextant_library(sextant_route_watch RPC SOURCES routes/route_watch.cc DEPS sextant_edge_routes sextant_regions)

@@ -13,7 +13,7 @@
 #include "common/run/clock.h"
 #include "common/run/thread.h"
 #include "sql/request/outline.h"
-#include "sql/request/release_a761f1c.h"
+#include "sql/request/release_0_3_0.h"
 #include "sql/request/wire.h"
 #include "sql/shard/result_parts.h"
 
@@ -149,7 +149,7 @@ ShardLink::ShardLink(VolumeId volume, std::shared_ptr<NodeFinder> finder,
       turn_(std::make_shared<Turn>()),
       calls_(std::make_unique<SqlCalls>(
           finder_, SessionOptions(), run::Random64(),
-          SqlCalls::OldForms{sql::a761f1c::WriteRequest, sql::a761f1c::ReadResponse})) {
+          SqlCalls::OldForms{sql::release_0_3_0::WriteRequest, sql::release_0_3_0::ReadResponse})) {
   turn_->link = this;
 }
 

@@ -2,7 +2,7 @@
 # the other protocols; who a call comes from.
 sextant_library(sextant_sql_service RPC
                 SOURCES admission.cc database_users.cc node_sessions.cc session_call.cc frame_session.cc shared_sessions.cc sql_channel.cc sql_service.cc
-                DEPS sextant_access sextant_channel sextant_release_a761f1c sextant_router_backend sextant_sessions sextant_sql sextant_sql_wire sextant_proto sextant_rpc gRPC::grpc++)
+                DEPS sextant_access sextant_channel sextant_release_0_3_0 sextant_router_backend sextant_sessions sextant_sql sextant_sql_wire sextant_proto sextant_rpc gRPC::grpc++)
 
 # sextant_volume_wire: the messages of VolumeService.
 sextant_library(sextant_volume_wire RPC SOURCES volume_wire.cc DEPS sextant_writer_volume sextant_wire sextant_rpc)

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "common/base/status.h"
-#include "sql/request/release_a761f1c.h"
+#include "sql/request/release_0_3_0.h"
 #include "sql/request/wire.h"
 #include "sql/request/wire_control.h"
 
@@ -18,7 +18,7 @@ constexpr size_t kMaxQueuedRequests = 16;
 
 absl::StatusOr<ReceivedRequest> ReadRequest(v1::SqlRequest* message) {
   const bool is_in_old_forms = !message->has_control_fields();
-  if (is_in_old_forms) sql::a761f1c::ReadRequest(message);
+  if (is_in_old_forms) sql::release_0_3_0::ReadRequest(message);
   RETURN_IF_ERROR(sql::CheckControlFields(*message));
   return ReceivedRequest{sql::FromProto(message), is_in_old_forms};
 }
@@ -103,7 +103,7 @@ void SessionCall::OnGone() {
 
 void SessionCall::Answer(sql::Response response, std::function<void(bool)> sent) {
   sql::ToProto(std::move(response), &outgoing_);
-  if (is_in_old_forms_) sql::a761f1c::WriteResponse(&outgoing_);
+  if (is_in_old_forms_) sql::release_0_3_0::WriteResponse(&outgoing_);
   sent_ = std::move(sent);
   if (!rpc::NeedsPieces(outgoing_)) return Write(outgoing_);
   outgoing_pieces_.emplace(outgoing_);

@@ -11,7 +11,7 @@
 #include "common/rpc/nothing_done.h"
 #include "common/rpc/status.h"
 #include "compute-node/service/refused_call.h"
-#include "sql/request/release_a761f1c.h"
+#include "sql/request/release_0_3_0.h"
 #include "sql/request/wire.h"
 
 namespace sextant::server {
@@ -67,7 +67,7 @@ class BatchReactor final : public grpc::ServerUnaryReactor {
     const bool is_old = received.is_in_old_forms;
     origin_.session->Execute(std::move(received.request), sink, [this, is_old, response] {
       origin_.session->Release();
-      if (is_old) sql::a761f1c::WriteResponse(response);
+      if (is_old) sql::release_0_3_0::WriteResponse(response);
       Finish(grpc::Status::OK);
     });
   }

@@ -16,7 +16,7 @@
 #include "common/run/poll.h"
 #include "edge-node/sessions/sql_messages.h"
 #include "sql/request/outline.h"
-#include "sql/request/release_a761f1c.h"
+#include "sql/request/release_0_3_0.h"
 #include "sql/request/types.h"
 #include "sql/request/wire.h"
 
@@ -117,7 +117,8 @@ class EdgeBackend final : public sql::SessionBackend,
                                          .token = ShareToken(0)};
     calls_ = std::make_unique<client::SqlCalls>(
         guide_, options, identity_.key,
-        client::SqlCalls::OldForms{sql::a761f1c::WriteRequest, sql::a761f1c::ReadResponse});
+        client::SqlCalls::OldForms{sql::release_0_3_0::WriteRequest,
+                                   sql::release_0_3_0::ReadResponse});
   }
 
   void Execute(sql::Request request, std::shared_ptr<sql::ResponseSink> sink,

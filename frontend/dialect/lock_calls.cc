@@ -6,7 +6,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "common/base/text.h"
-#include "sql/request/release_f540fe2.h"
+#include "sql/request/release_0_4_0.h"
 
 namespace sextant::mysql {
 namespace {
@@ -49,7 +49,7 @@ std::string LockCallTemplate(const Expr& call, bool asks_by_text) {
   const sql::LockCall::Function function = LockFunctionOf(call).value_or(sql::LockCall::kGet);
   const char* const seconds = call.args.size() == 2 ? "ifnull(#2 + 0, 0)" : "0";
   const std::string question =
-      asks_by_text ? sql::f540fe2::LockQuestionSql(call.slot, function, name, seconds)
+      asks_by_text ? sql::release_0_4_0::LockQuestionSql(call.slot, function, name, seconds)
                    : Text("mysql_ask_lock(", call.slot, ", ", int{function}, ", ",
                           call.args.empty() ? "''" : "@1", ", ", seconds, ")");
   return Text("nullif(coalesce(", answers, " ->> '", place, "', ", answers, " ->> ('", place,

@@ -27,7 +27,7 @@ enum SqlMode : uint32_t {
   kLiteralsUca400 = 1024,
   kLiteralsUca520 = 2048,
   kLiteralsUca900 = 4096,
-  kAsksLocksByText = 8192,  // for a shard of an earlier release (sql/request/release_f540fe2.h)
+  kAsksLocksByText = 8192,  // for a shard of an earlier release (sql/request/release_0_4_0.h)
 };
 inline constexpr uint32_t kModesWithoutSemantics = kSafeUpdates | kCutsConcat | kAsksLocksByText;
 

@@ -7,7 +7,7 @@
 
 #include "common/base/utf8.h"
 #include "common/rpc/pieces.h"
-#include "sql/request/release_f540fe2.h"
+#include "sql/request/release_0_4_0.h"
 #include "sql/request/wire_control.h"
 
 namespace sextant::sql {
@@ -135,7 +135,7 @@ v1::SqlError::Outcome OutcomeOf(const Error& error) {
 void ToProto(Error error, v1::SqlError* out) {
   if (error.lock_question != nullptr)
     QuestionToProto(*error.lock_question, out->mutable_lock_question());
-  f540fe2::WriteLockQuestion(&error);
+  release_0_4_0::WriteLockQuestion(&error);
   out->set_code(static_cast<uint32_t>(error.code));
   out->set_sqlite_code(error.sqlite_code);
   if (IsUtf8(error.message)) out->set_message(std::move(error.message));

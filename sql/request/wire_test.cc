@@ -10,7 +10,7 @@
 #include <string>
 
 #include "sql/request/lock_call.h"
-#include "sql/request/release_f540fe2.h"
+#include "sql/request/release_0_4_0.h"
 #include "sql/request/wire_control.h"
 #include "sql/shard/step_statement.h"
 
@@ -92,7 +92,7 @@ TEST(Wire, ALockQuestionTravelsInAFieldAndInTheEarlierForm) {
   v1::SqlResponse message;
   ToProto(Response{.error = ToError(ToStatus(asked))}, &message);
   const Error arrived = FromProto(&message).error.value_or(Error());
-  for (const auto& question : {arrived.lock_question, f540fe2::ReadLockQuestion(arrived)}) {
+  for (const auto& question : {arrived.lock_question, release_0_4_0::ReadLockQuestion(arrived)}) {
     ASSERT_NE(question, nullptr);
     EXPECT_EQ(question->place, 7U);
     EXPECT_EQ(question->call.function, LockCall::kIsUsed);

@@ -12,6 +12,8 @@ from harness.programs import ROOT, run
 # A relative setting begins at the checkout, because tests run in many folders.
 FOLDER = ROOT / (os.environ.get("SEXTANT_RELEASES") or "build/releases")
 FIXTURES = ROOT / "tests" / "fixtures"
+# The version of each release, by its commit.
+VERSIONS = dict(line.split() for line in (FIXTURES / "versions.txt").read_text().splitlines())
 REMEDY = "run `make releases`"
 
 
@@ -21,7 +23,7 @@ def present() -> set[str]:
 
 def commits() -> list[str]:
     """The releases that have a fixture, and any other in the folder."""
-    return sorted({fixture.name.removesuffix(".tar.zst") for fixture in FIXTURES.glob("*.tar.zst")} | present())
+    return sorted(VERSIONS.keys() | present())
 
 
 def folder(commit: str) -> Path:

@@ -39,9 +39,11 @@ std::vector<StoredData> AllStoredData() {
   const auto add_if_there = [&all](const StoredData& data) {
     if (std::filesystem::exists(data.archive)) all.push_back(data);
   };
+  for (const auto& [commit, fixture] : ReleaseFixtures()) {
+    all.push_back({"fixture_" + commit, fixture, ""});
+  }
   for (const std::string& commit : Releases()) {
     const std::string name = "release_" + commit, folder = ReleaseFolder(commit);
-    add_if_there({"fixture_" + commit, Text(FixtureFolder(), "/", commit, ".tar.zst"), ""});
     all.push_back({name, folder + "/data.tar.zst", commit});
     add_if_there({name + "_more",
                   folder + "/more-data.tar.zst",

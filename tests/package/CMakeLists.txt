@@ -11,12 +11,12 @@ sextant_python_test(released_interfaces LABELS package SCRIPT released_interface
 # They only have to compile and link. The test "install" also compiles them with the installed and the released headers.
 add_executable(released_client released_client.cc)
 target_link_libraries(released_client PRIVATE sextant_client)
-add_executable(released_client_a761f1c released_client_a761f1c.cc)
-target_link_libraries(released_client_a761f1c PRIVATE sextant_change_stream)
-target_include_directories(released_client_a761f1c PRIVATE ${PROJECT_BINARY_DIR}/former-headers)
-add_executable(released_client_f540fe2 released_client_f540fe2.cc)
-target_link_libraries(released_client_f540fe2 PRIVATE sextant_change_stream)
-add_executable(released_client_9a2ea49 released_client_9a2ea49.cc)
-target_link_libraries(released_client_9a2ea49 PRIVATE sextant_change_stream)
-set_target_properties(released_client released_client_a761f1c released_client_f540fe2 released_client_9a2ea49
+add_executable(released_client_0_3_0 released_client_0_3_0.cc)
+target_link_libraries(released_client_0_3_0 PRIVATE sextant_change_stream)
+target_include_directories(released_client_0_3_0 PRIVATE ${PROJECT_BINARY_DIR}/former-headers)
+add_executable(released_client_0_4_0 released_client_0_4_0.cc)
+target_link_libraries(released_client_0_4_0 PRIVATE sextant_change_stream)
+add_executable(released_client_0_5_0 released_client_0_5_0.cc)
+target_link_libraries(released_client_0_5_0 PRIVATE sextant_change_stream)
+set_target_properties(released_client released_client_0_3_0 released_client_0_4_0 released_client_0_5_0
                       PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/test-bin)

@@ -9,7 +9,7 @@ trap 'rm -rf "$folder"' EXIT
 # The compiler's cache serves only a call with one source, and without the name of a temporary folder.
 compile() { (cd "$1" && c++ -std=c++20 -Isextant -c "$2" -o "$folder/program.o"); }
 
-# released_client.cc names the first installed headers, and released_client_COMMIT.cc what a later release has added.
+# released_client.cc names the first installed headers, and released_client_VERSION.cc what a later release has added.
 programs="$checkout/tests/package/released_client"
 for program in "$programs"*.cc; do compile "$installed" "$program"; done
 list=$(PYTHONPATH="$checkout/tests" python3 -B -m harness.releases)
@@ -20,7 +20,8 @@ for release in "${releases[@]}"; do
   [[ -e "$archive" ]] || continue # the first release installed no headers
   rm -rf "$folder/sextant"
   tar -C "$folder" -xf "$archive"
-  program="${programs}_$(basename "$release").cc"
+  version=$(sed -n "s/^$(basename "$release") //p" "$checkout/tests/fixtures/versions.txt")
+  program="${programs}_${version//./_}.cc"
   [[ -e "$program" ]] || program="$programs.cc"
   compile "$folder" "$program" # it uses nothing that the release did not have
   for header in $(cd "$folder" && find sextant -type f); do

@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <map>
 #include <set>
 #include <string>
 #include <string_view>
@@ -24,16 +25,23 @@ inline std::string ReleaseFolder(const std::string& commit) {
   return (std::filesystem::path(SourceFolder()) / folder / commit).string();
 }
 
-inline std::string FixtureFolder() { return SourceFolder() + "/tests/fixtures"; }
+// The path of each release's fixture, by the release's commit.
+inline std::map<std::string, std::string> ReleaseFixtures() {
+  const std::filesystem::path folder = SourceFolder() + "/tests/fixtures";
+  std::map<std::string, std::string> fixtures;
+  std::ifstream versions(folder / "versions.txt");
+  for (std::string commit, version; versions >> commit >> version;) {
+    fixtures[commit] = (folder / (version + ".tar.zst")).string();
+  }
+  return fixtures;
+}
 
 // The commits of the releases, except those whose flags.txt lacks `flag`. A missing release is
 // among them, because CTest keeps the names of the tests from before `make releases`.
 inline std::vector<std::string> Releases(std::string_view flag = "") {
   std::set<std::string> commits;
+  for (const auto& [commit, fixture] : ReleaseFixtures()) commits.insert(commit);
   std::error_code no_folder;
-  for (const auto& entry : std::filesystem::directory_iterator(FixtureFolder(), no_folder)) {
-    if (entry.path().extension() == ".zst") commits.insert(entry.path().stem().stem().string());
-  }
   for (const auto& entry : std::filesystem::directory_iterator(ReleaseFolder(""), no_folder)) {
     std::ifstream file(entry.path() / "flags.txt");
     if (!file.is_open()) continue;

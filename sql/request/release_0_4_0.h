@@ -1,4 +1,4 @@
-// The form in which release f540fe2 sends a LockQuestion: in the message of an error. It serves a
+// The form in which release 0.4.0 sends a LockQuestion: in the message of an error. It serves a
 // rolling upgrade. Core.
 #pragma once
 
@@ -8,7 +8,7 @@
 
 #include "sql/request/lock_call.h"
 
-namespace sextant::sql::f540fe2 {
+namespace sextant::sql::release_0_4_0 {
 
 // Gives an error with a question the number and the message that an edge of that release reads.
 void WriteLockQuestion(Error* error);
@@ -18,4 +18,4 @@ std::shared_ptr<const LockQuestion> ReadLockQuestion(const Error& error);
 std::string LockQuestionSql(uint32_t place, LockCall::Function function, std::string_view hex_name,
                             std::string_view seconds);
 
-}  // namespace sextant::sql::f540fe2
+}  // namespace sextant::sql::release_0_4_0

@@ -1,5 +1,5 @@
-// See release_a761f1c.h.
-#include "sql/request/release_a761f1c.h"
+// See release_0_3_0.h.
+#include "sql/request/release_0_3_0.h"
 
 #include <algorithm>
 #include <array>
@@ -18,7 +18,7 @@
 #include "sql/shard/slot.h"
 #include "sql/text/sqlite_message.h"
 
-namespace sextant::sql::a761f1c {
+namespace sextant::sql::release_0_3_0 {
 namespace {
 
 // The last named parameters of a statement, in this order. Only the first statement has a target.
@@ -268,4 +268,4 @@ void ReadResponse(v1::SqlResponse* response) {
   error->set_mysql_number(TakeMysqlNumber(error->sqlite_code(), error->mutable_message()));
 }
 
-}  // namespace sextant::sql::a761f1c
+}  // namespace sextant::sql::release_0_3_0

@@ -1,12 +1,12 @@
-// Each case has a message in the fields of today, and as release a761f1c sends it.
-#include "sql/request/release_a761f1c.h"
+// Each case has a message in the fields of today, and as release 0.3.0 sends it.
+#include "sql/request/release_0_3_0.h"
 
 #include <google/protobuf/text_format.h>
 #include <gtest/gtest.h>
 
 #include <string>
 
-namespace sextant::sql::a761f1c {
+namespace sextant::sql::release_0_3_0 {
 namespace {
 
 template <typename Message>
@@ -108,4 +108,4 @@ TEST(ReleaseA761f1c, TheNumberOfAnError) {
 }
 
 }  // namespace
-}  // namespace sextant::sql::a761f1c
+}  // namespace sextant::sql::release_0_3_0

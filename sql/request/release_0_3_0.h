@@ -1,10 +1,10 @@
-// The forms in which release a761f1c sends control data: in SQL text, in named parameters, and in
+// The forms in which release 0.3.0 sends control data: in SQL text, in named parameters, and in
 // the messages of errors. No other file knows them. They serve a rolling upgrade.
 #pragma once
 
 #include "sextant/v1/sql.pb.h"
 
-namespace sextant::sql::a761f1c {
+namespace sextant::sql::release_0_3_0 {
 
 // In a node, for a request without has_control_fields. What is malformed stays SQL, and fails.
 void ReadRequest(v1::SqlRequest* request);
@@ -14,4 +14,4 @@ void WriteResponse(v1::SqlResponse* response);
 void WriteRequest(v1::SqlRequest* request);
 void ReadResponse(v1::SqlResponse* response);
 
-}  // namespace sextant::sql::a761f1c
+}  // namespace sextant::sql::release_0_3_0

@@ -1,5 +1,5 @@
-// See release_f540fe2.h. A message is "callPLACE FUNCTION NAME SECONDS", with the name in hex.
-#include "sql/request/release_f540fe2.h"
+// See release_0_4_0.h. A message is "callPLACE FUNCTION NAME SECONDS", with the name in hex.
+#include "sql/request/release_0_4_0.h"
 
 #include <algorithm>
 #include <vector>
@@ -10,7 +10,7 @@
 #include "absl/strings/str_split.h"
 #include "common/base/text.h"
 
-namespace sextant::sql::f540fe2 {
+namespace sextant::sql::release_0_4_0 {
 namespace {
 
 constexpr uint16_t kQuestionNumber = 9001;
@@ -51,4 +51,4 @@ std::string LockQuestionSql(uint32_t place, LockCall::Function function, std::st
               " ' || ", hex_name, " || ' ' || ", seconds, ")");
 }
 
-}  // namespace sextant::sql::f540fe2
+}  // namespace sextant::sql::release_0_4_0
