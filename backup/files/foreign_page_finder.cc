@@ -104,7 +104,7 @@ bool ForeignPageFinder::Take(PageNo number, const page::PageImage& image) {
   } else if (!IsLeftover(number, image)) {
     found_ = number;
     is_import_unfinished_ =
-        number == PageNo(kImportNotePage) && image.bytes.starts_with(kImportNote);
+        number == PageNo(kImportNotePage) && ClaimOf(image.bytes) != ImportClaim::kNone;
     return false;
   } else if (!has_database_ && !has_seen_tree_ && !unproven_) {
     unproven_ = number;

@@ -18,9 +18,22 @@ namespace sextant::backup {
 // An import or a restore keeps this note on that page until its last commit.
 inline constexpr uint64_t kImportNotePage = 1;
 inline constexpr std::string_view kImportNote = "sextant import in progress\n";
+inline constexpr std::string_view kOnlySqlPages = "sql ";  // It may follow kImportNote.
 inline constexpr char kImportIsUnfinished[] =
     "a restore or import into this database has not finished, so it has only a part of the data: "
     "wait for that command, or repeat it if it was interrupted";
+
+// What the note of an import says about the other pages of the volume.
+enum class ImportClaim {
+  kNone,      // There is no note.
+  kSqlPages,  // The import has written nothing but pages of SQLite.
+  kAllPages,  // Every page is the import's, whatever it holds.
+};
+inline ImportClaim ClaimOf(std::string_view note) {
+  if (!note.starts_with(kImportNote)) return ImportClaim::kNone;
+  note.remove_prefix(kImportNote.size());
+  return note.starts_with(kOnlySqlPages) ? ImportClaim::kSqlPages : ImportClaim::kAllPages;
+}
 
 // Judges the written pages behind the end of one database.
 class ForeignPageFinder {

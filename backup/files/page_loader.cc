@@ -22,15 +22,8 @@ constexpr int kLoaders = 4;
 // The volume takes pages faster than disks do, and says so.
 constexpr client::VolumeOptions kPatient{
     .patience = absl::Minutes(2), .append_timeout = absl::Minutes(1), .is_physical = true};
-constexpr char kOnlySqlPages[] = "sql ";
 
 }  // namespace
-
-ImportClaim ClaimOf(const client::Page& note) {
-  if (!note.bytes.starts_with(kImportNote)) return ImportClaim::kNone;
-  return note.bytes.starts_with(Text(kImportNote, kOnlySqlPages)) ? ImportClaim::kSqlPages
-                                                                  : ImportClaim::kAllPages;
-}
 
 absl::Status CheckIsUnused(const client::Page& first) {
   if (page::IsBlank(first.bytes)) return absl::OkStatus();
@@ -126,7 +119,7 @@ absl::Status MarkIncomplete(const std::string& writer) {
   PageLoader loader(writer);
   RETURN_IF_ERROR(loader.Begin().status());
   ASSIGN_OR_RETURN(const client::Page before, loader.volume().ReadPage(kImportNotePage));
-  if (ClaimOf(before) != ImportClaim::kNone) return absl::OkStatus();
+  if (ClaimOf(before.bytes) != ImportClaim::kNone) return absl::OkStatus();
   ASSIGN_OR_RETURN(const auto now, loader.volume().Hold());
   RETURN_IF_ERROR(CheckOnlyDatabase(&loader.volume(), *now));
   return loader.Claim(before, ImportClaim::kSqlPages);
@@ -135,7 +128,7 @@ absl::Status MarkIncomplete(const std::string& writer) {
 absl::Status FinishEmpty(const std::string& writer) {
   PageLoader loader(writer);
   ASSIGN_OR_RETURN(const client::Page note, loader.volume().ReadPage(kImportNotePage));
-  const ImportClaim claim = ClaimOf(note);
+  const ImportClaim claim = ClaimOf(note.bytes);
   if (claim == ImportClaim::kNone) return absl::OkStatus();
   if (claim == ImportClaim::kAllPages) return absl::FailedPreconditionError(kImportIsUnfinished);
   return loader.Append({{.page = kImportNotePage,
@@ -148,7 +141,7 @@ absl::Status CheckIsComplete(const std::vector<std::string>& nodes, Lsn at) {
   client::Volume volume(nodes, {.is_physical = true});
   ASSIGN_OR_RETURN(const auto point, volume.Hold({.lsn = at.value()}));
   ASSIGN_OR_RETURN(const client::Page note, volume.ReadPage(kImportNotePage, *point));
-  if (ClaimOf(note) == ImportClaim::kNone) return absl::OkStatus();
+  if (ClaimOf(note.bytes) == ImportClaim::kNone) return absl::OkStatus();
   return absl::FailedPreconditionError(kImportIsUnfinished);
 }
 

@@ -11,18 +11,11 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "backup/files/database_scan.h"
+#include "backup/files/foreign_page_finder.h"
 #include "client/volume.h"
 #include "common/log/lsn.h"
 
 namespace sextant::backup {
-
-// What the note of an import says about the other pages of the volume.
-enum class ImportClaim {
-  kNone,      // There is no note.
-  kSqlPages,  // The import has written nothing but pages of SQLite.
-  kAllPages,  // Every page is the import's, whatever it holds.
-};
-ImportClaim ClaimOf(const client::Page& note);
 
 // It uses physical page numbers. ABORTED: a guarded page was changed by somebody else.
 class PageLoader {

@@ -61,7 +61,7 @@ class SparseImport {
   // Afterwards the volume holds only the claim, and perhaps the archive's setting.
   absl::Status Claim() {
     ASSIGN_OR_RETURN(const client::Page before, loader_.volume().ReadPage(kImportNotePage));
-    const ImportClaim earlier = ClaimOf(before);
+    const ImportClaim earlier = ClaimOf(before.bytes);
     const bool is_repeated = earlier == ImportClaim::kAllPages;
     if (!is_repeated) {
       RETURN_IF_ERROR(

@@ -59,8 +59,8 @@ absl::StatusOr<CopiedDatabase> ImportVolume(const std::string& address, const Sq
   PageLoader loader(address);
   ASSIGN_OR_RETURN(const client::Page first, loader.Begin());
   ASSIGN_OR_RETURN(const client::Page note, loader.volume().ReadPage(kImportNotePage));
-  RETURN_IF_ERROR(
-      CheckOverwritesNothing(&loader.volume(), file, {Lsn(first.lsn), first.bytes}, ClaimOf(note)));
+  RETURN_IF_ERROR(CheckOverwritesNothing(&loader.volume(), file, {Lsn(first.lsn), first.bytes},
+                                         ClaimOf(note.bytes)));
   std::string second(file.page_bytes(), '\0');
   if (file.pages() > kImportNotePage) {
     ASSIGN_OR_RETURN(second, file.Read(kImportNotePage, 1));

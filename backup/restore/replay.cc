@@ -296,7 +296,7 @@ absl::StatusOr<CopiedDatabase> RestoreAlong(const Route& route, const RestorePoi
   RestoredFile file(to, index.page_bytes);
   ASSIGN_OR_RETURN(const Lsn lsn, Follow(route, moment, &file, index, progress, around, archive));
   ASSIGN_OR_RETURN(const std::string note, file.Read(kImportNotePage, 1));
-  if (note.starts_with(kImportNote)) {
+  if (ClaimOf(note) != ImportClaim::kNone) {
     return absl::FailedPreconditionError(
         "an import into the database had not finished at that point: choose another with --as-of");
   }

@@ -5,7 +5,6 @@
 #include <set>
 
 #include "backup/files/foreign_pages.h"
-#include "backup/files/page_loader.h"
 #include "backup/files/sparse_file.h"
 #include "common/base/status.h"
 #include "sql/sqlite/page_one.h"
@@ -38,7 +37,7 @@ absl::Status CheckLogHasOnlyDatabase(compute::WriterVolume* volume,
   for (const PageNo number : behind) {
     ASSIGN_OR_RETURN(const compute::PageRef page, volume->ReadPage(*view, number));
     // The archive takes the log of an import as it comes, and a restore checks the note.
-    if (ClaimOf({.bytes = page->bytes}) == ImportClaim::kSqlPages) continue;
+    if (ClaimOf(page->bytes) == ImportClaim::kSqlPages) continue;
     if (!finder.LooksOwn(number, page->bytes)) return CheckVolumeHasOnlyDatabase(volume, *view);
   }
   return absl::OkStatus();

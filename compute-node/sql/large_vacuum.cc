@@ -1,7 +1,6 @@
 // See large_vacuum.h.
 #include "compute-node/sql/large_vacuum.h"
 
-#include <algorithm>
 #include <string>
 
 #include "common/base/status.h"
@@ -32,15 +31,12 @@ bool IsVacuumOfMain(std::string_view sql) {
 }
 
 // The space for a copy of the pages in use, behind the database. Errors are left to the statement.
-SpaceNeed SpaceForCopy(compute::PageVolume& volume) {
+SpaceNeed EstimateSpace(compute::PageVolume& volume) {
   const auto head = volume.OpenView(volume.head());
   if (!head.ok()) return {};
   const absl::StatusOr<compute::PageRef> page_one = volume.ReadPage(**head, kPageOne);
   if (!page_one.ok() || !IsSqliteDatabase((*page_one)->bytes)) return {};
-  const std::string& bytes = (*page_one)->bytes;
-  const uint64_t pages = DatabasePages(bytes);
-  const uint64_t used = pages - std::min(pages, CountFreePages(bytes));
-  return {.written_pages = used, .database_pages = pages + used, .use = compute::RoomUse::kGrows};
+  return SpaceForCopy((*page_one)->bytes, CountUsedPages((*page_one)->bytes), /*roots=*/0);
 }
 
 }  // namespace
@@ -50,7 +46,7 @@ bool IsLargeVacuum(Connection& connection, std::string_view sql) {
     return false;
   }
   compute::PageVolume& volume = connection.volume_file()->vfs().volume();
-  const SpaceNeed copy = SpaceForCopy(volume);
+  const SpaceNeed copy = EstimateSpace(volume);
   const uint64_t bytes = copy.written_pages * volume.geometry().page_bytes;
   const bool lacks_memory = bytes > kNegligibleBytes &&
                             !HeapBudget().HasRoom(kCopiesInMemory * static_cast<int64_t>(bytes));

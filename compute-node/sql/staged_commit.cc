@@ -17,10 +17,6 @@
 namespace sextant::sql {
 namespace {
 
-uint64_t CountUsedPages(std::string_view page_one) {
-  return DatabasePages(page_one) - CountFreePages(page_one);
-}
-
 absl::Status ReadWholeFreeList(std::string_view page_one, const ReadBytesFunction& read,
                                PageSet* trunks, PageSet* leaves) {
   const auto read_trunk = [&](PageNo page) -> absl::StatusOr<compute::PageRef> {

@@ -212,19 +212,24 @@ bool VolumeFile::has_database() const {
   return page_one_ != nullptr && IsSqliteDatabase(page_one_->bytes);
 }
 
-int VolumeFile::CheckIsComplete() {
+// SQLite holds no lock while it opens a file, nor between transactions. Any read point serves then.
+template <typename Use>
+int VolumeFile::WithPageOne(Use use) {
   const bool was_locked = lock_level_ != SQLITE_LOCK_NONE;
   if (const int rc = Lock(SQLITE_LOCK_SHARED); rc != SQLITE_OK) return rc;
-  const auto check = [this]() -> absl::Status {
-    RETURN_IF_ERROR(LoadPageOne());
-    if (has_database()) return absl::OkStatus();
-    ASSIGN_OR_RETURN(const compute::PageRef note, ReadVersion(PageNo(backup::kImportNotePage)));
-    if (!note->bytes.starts_with(backup::kImportNote)) return absl::OkStatus();
-    return absl::OutOfRangeError(backup::kImportIsUnfinished);
-  };
-  const absl::Status status = check();
+  absl::Status status = LoadPageOne();
+  if (status.ok()) status = use();
   if (!was_locked) Unlock(SQLITE_LOCK_NONE);
   return status.ok() ? SQLITE_OK : Fail(ReadErrorCode(status), status);
+}
+
+int VolumeFile::CheckIsComplete() {
+  return WithPageOne([this]() -> absl::Status {
+    if (has_database()) return absl::OkStatus();
+    ASSIGN_OR_RETURN(const compute::PageRef note, ReadVersion(PageNo(backup::kImportNotePage)));
+    if (backup::ClaimOf(note->bytes) == backup::ImportClaim::kNone) return absl::OkStatus();
+    return absl::OutOfRangeError(backup::kImportIsUnfinished);
+  });
 }
 
 int VolumeFile::LoadSchemaVersion() {
@@ -294,16 +299,10 @@ int VolumeFile::Size(int64_t* bytes) {
     *bytes = static_cast<int64_t>(overlay_.size_pages()) * page_bytes_;
     return SQLITE_OK;
   }
-  // SQLite asks under a lock, but for a moment while it opens a file: then any answer of now is
-  // right.
-  const bool was_locked = lock_level_ != SQLITE_LOCK_NONE;
-  if (!was_locked) {
-    if (const int rc = Lock(SQLITE_LOCK_SHARED); rc != SQLITE_OK) return rc;
-  }
-  const absl::Status status = LoadPageOne();
-  if (status.ok()) *bytes = static_cast<int64_t>(DatabasePages(page_one_->bytes)) * page_bytes_;
-  if (!was_locked) Unlock(SQLITE_LOCK_NONE);
-  return status.ok() ? SQLITE_OK : Fail(ReadErrorCode(status), status);
+  return WithPageOne([&] {
+    *bytes = static_cast<int64_t>(DatabasePages(page_one_->bytes)) * page_bytes_;
+    return absl::OkStatus();
+  });
 }
 
 void VolumeFile::CopyOut(PageNo page, std::string_view image, uint32_t offset, char* to,

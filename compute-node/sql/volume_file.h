@@ -167,6 +167,8 @@ class VolumeFile final : public SessionFile {
   absl::Status LoadPageOne();
   int ReadLocked(char* to, int bytes, int64_t offset);
   void CopyOut(PageNo page, std::string_view image, uint32_t offset, char* to, uint32_t bytes);
+  template <typename Use>
+  int WithPageOne(Use use);
   int CheckMayCommit();
   int BecomeWriter();
   void EndWrite();

@@ -238,6 +238,7 @@ int VolumeFile::PrepareCommit() {
 int VolumeFile::PublishInStages() {
   if (const absl::Status status = Stage(); !status.ok()) {
     // One mini-transaction needs no second place for its pages, so it can still relieve full disks.
+    // MustStage cannot know this, because only the plan of the stages tells their need of space.
     const bool lacks_space = absl::IsResourceExhausted(status) || absl::IsOutOfRange(status);
     if (lacks_space && volume_.head() == read_point_ &&
         overlay_.size_pages() <= DatabasePages(page_one_->bytes) &&

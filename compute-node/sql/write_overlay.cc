@@ -195,9 +195,8 @@ compute::RoomUse WriteOverlay::UseOfRoom() const {
   const std::string& before = page_one->second.base->bytes;
   const std::string& after = page_one->second.after;
   if (DatabasePages(after) > DatabasePages(before)) return compute::RoomUse::kGrows;
-  const uint64_t used_before = DatabasePages(before) - CountFreePages(before);
-  const uint64_t used_after = DatabasePages(after) - CountFreePages(after);
-  return used_after < used_before ? compute::RoomUse::kFrees : compute::RoomUse::kReuses;
+  return CountUsedPages(after) < CountUsedPages(before) ? compute::RoomUse::kFrees
+                                                        : compute::RoomUse::kReuses;
 }
 
 std::vector<compute::PageWrite> WriteOverlay::Take() {

@@ -23,7 +23,7 @@ namespace sextant::sql {
 
 class SharedTempFile;
 
-inline constexpr uint64_t kDefaultSpillBytes = 64 << 20;
+inline constexpr uint64_t kDefaultSpillBytes = 32 << 20;
 
 class WriteOverlay {
  public:

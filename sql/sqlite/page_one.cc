@@ -79,6 +79,11 @@ bool IsLengthKnown(std::string_view page_one) {
              ReadBigEndian32(page_one.data() + kVersionValidForOffset);
 }
 
+uint64_t CountUsedPages(std::string_view page_one) {
+  const uint64_t pages = DatabasePages(page_one), free = CountFreePages(page_one);
+  return free < pages ? pages - free : 0;
+}
+
 uint64_t CountFreePages(std::string_view page_one) {
   return ReadBigEndian32(page_one.data() + kFreePagesOffset);
 }

@@ -45,6 +45,7 @@ void LeaveWalMode(char* page_one);
 // Of them, those that hold nothing; and the first of the pages that list them, counted from one.
 uint64_t CountFreePages(std::string_view page_one);
 uint64_t FirstFreePage(std::string_view page_one);
+uint64_t CountUsedPages(std::string_view page_one);
 
 // OK for zeros and for a database that this volume can hold. INVALID_ARGUMENT: not a SQLite
 // database, another page size than `page_bytes`, or one in WAL mode.
