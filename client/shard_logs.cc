@@ -10,6 +10,7 @@
 #include "common/base/text.h"
 #include "common/run/clock.h"
 #include "sql/changes/shards/part_reader.h"
+#include "sql/request/value_bytes.h"
 #include "sql/shard/shard_name.h"
 
 namespace sextant::client {
@@ -17,15 +18,7 @@ namespace {
 
 constexpr size_t kQueueBytes = 1 << 20;
 
-size_t HeldBytes(const std::optional<sql::Row>& row) {
-  if (!row.has_value()) return 0;
-  size_t bytes = row->size() * sizeof(sql::Value);
-  for (const sql::Value& value : *row) {
-    if (const auto* const text = std::get_if<std::string>(&value)) bytes += text->size();
-    if (const auto* const blob = std::get_if<sql::Blob>(&value)) bytes += blob->bytes.size();
-  }
-  return bytes;
-}
+size_t HeldBytes(const std::optional<sql::Row>& row) { return row ? sql::HeapBytesOf(*row) : 0; }
 
 absl::Status OfShard(size_t shard, const absl::Status& status) {
   if (status.ok()) return status;

@@ -48,24 +48,18 @@ absl::StatusOr<LocalDatabase> LocalDatabase::Open(const std::string& path, Acces
 absl::Status LocalDatabase::Query(const std::string& sql,
                                   const std::vector<std::string>& text_parameters,
                                   const std::function<void(const v1::Row&)>& on_row) {
-  const auto error = [this] { return absl::InvalidArgumentError(sqlite3_errmsg(database_.get())); };
-  sqlite3_stmt* statement = nullptr;
-  if (sqlite3_prepare_v2(database_.get(), sql.data(), static_cast<int>(sql.size()), &statement,
-                         nullptr) != SQLITE_OK) {
-    return error();
-  }
-  for (size_t i = 0; i < text_parameters.size(); ++i) {
-    sqlite3_bind_text(statement, static_cast<int>(i) + 1, text_parameters[i].data(),
-                      static_cast<int>(text_parameters[i].size()), SQLITE_STATIC);
-  }
-  while (sqlite3_step(statement) == SQLITE_ROW) {
+  sql::SqliteQuery query(database_.get(), sql,
+                         sql::Row(text_parameters.begin(), text_parameters.end()));
+  sqlite3_stmt* const statement = query.statement();
+  while (query.Next()) {
     v1::Row row;
     for (int i = 0; i < sqlite3_column_count(statement); ++i) {
       *row.add_values() = ValueOf(statement, i);
     }
     on_row(row);
   }
-  return sqlite3_finalize(statement) == SQLITE_OK ? absl::OkStatus() : error();
+  if (query.code() == SQLITE_OK) return absl::OkStatus();
+  return absl::InvalidArgumentError(sqlite3_errmsg(database_.get()));
 }
 
 absl::Status LocalDatabase::Run(const std::string& sql) {

@@ -13,6 +13,7 @@
 #include "cli/sql/shell.h"
 #include "cli/sql/value_text.h"
 #include "common/base/text.h"
+#include "sql/collation/unicode_text.h"
 #include "sql/text/lexer.h"
 
 namespace sextant::cli {
@@ -47,15 +48,6 @@ void BindValue(v1::SqlStatement* statement, v1::SqlValue value) {
   *statement->mutable_sql() += added->name();
 }
 
-std::string Utf8Of(uint32_t code) {
-  if (code < 0x80) return {static_cast<char>(code)};
-  const int more = code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
-  const uint32_t lead = more == 1 ? 0xc0 : more == 2 ? 0xe0 : 0xf0;
-  std::string text(1, static_cast<char>(lead | code >> (6 * more)));
-  for (int i = more - 1; i >= 0; --i) text += static_cast<char>(0x80 | (code >> (6 * i) & 0x3f));
-  return text;
-}
-
 // As SQLite's unistr() does it: a backslash stands before another, before 4 hexadecimal digits, or
 // before u and 4, + and 6, or U and 8 of them.
 std::optional<std::string> Unescaped(std::string_view text) {
@@ -74,7 +66,7 @@ std::optional<std::string> Unescaped(std::string_view text) {
     if (hex.size() < digits || !absl::SimpleHexAtoi(std::string(hex), &code) || code > 0x10ffff) {
       return std::nullopt;
     }
-    plain += Utf8Of(code);
+    sql::AppendCode(code, &plain);
     at += digits;
   }
   return plain;

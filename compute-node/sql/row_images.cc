@@ -11,26 +11,15 @@
 #include "compute-node/sql/own_query.h"
 #include "compute-node/sql/sql_error.h"
 #include "compute-node/sql/statement_io.h"
+#include "sql/request/value_bytes.h"
 
 namespace sextant::sql {
 namespace {
 
-std::string_view BytesOf(const Value& value) {
-  if (const auto* const text = std::get_if<std::string>(&value)) return *text;
-  const auto* const blob = std::get_if<Blob>(&value);
-  return blob != nullptr ? std::string_view(blob->bytes) : std::string_view();
-}
-
-size_t BytesOf(const Row& row) {
-  size_t bytes = row.size() * sizeof(Value);
-  for (const Value& value : row) bytes += BytesOf(value).size();
-  return bytes;
-}
-
 uint64_t HashOfRow(const Row& row) {
   uint64_t hash = 0;
   for (const Value& value : row) {
-    hash = KeyIn(KeyIn(hash, value.index()), BytesOf(value));
+    hash = KeyIn(KeyIn(hash, value.index()), TextOrBlobOf(value));
     if (const auto* const whole = std::get_if<int64_t>(&value)) hash = KeyIn(hash, *whole);
     if (const auto* const real = std::get_if<double>(&value))
       hash = KeyIn(hash, std::bit_cast<uint64_t>(*real));
@@ -74,7 +63,7 @@ void Compare(Row after, RowImage* image) {
 }  // namespace
 
 void RowCapture::Count(const Row& row) {
-  is_complete_ &= memory_.Grow(sizeof(RowImage) + BytesOf(row)).ok();
+  is_complete_ &= memory_.Grow(sizeof(RowImage) + HeapBytesOf(row)).ok();
   is_complete_ &= memory_.bytes() <= max_bytes_;
 }
 
@@ -103,7 +92,7 @@ int RowCapture::Finish(bool has_failed, std::optional<RowImages>* images) {
         image.kind == RowImage::kInsert || (has_failed && image.kind != RowImage::kDelete);
     if (may_be_void && image.values.empty()) continue;
     made.has_effects |= HasEffects(image, rows_.size() == 1, connection_.checks_foreign_keys());
-    made.bytes += sizeof(image) + BytesOf(image.name) + BytesOf(image.values);
+    made.bytes += sizeof(image) + HeapBytesOf(image.name) + HeapBytesOf(image.values);
     made.rows.push_back(std::move(image));
   }
   if (is_complete_) *images = std::move(made);

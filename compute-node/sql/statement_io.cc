@@ -8,6 +8,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "compute-node/sql/pragma_policy.h"
+#include "sql/request/value_bytes.h"
 #include "sql/schema/column_type.h"
 #include "sql/shard/orders.h"
 #include "sql/sqlite/value_conversion.h"
@@ -95,12 +96,7 @@ void DescribeOrigin(sqlite3_stmt* stmt, int index, bool is_of_one_table, Column*
   column->is_auto_increment = is_counter != 0;
 }
 
-size_t SizeOf(const Value& value) {
-  if (const auto* text = std::get_if<std::string>(&value))
-    return kValueOverheadBytes + text->size();
-  if (const auto* blob = std::get_if<Blob>(&value)) return kValueOverheadBytes + blob->bytes.size();
-  return kValueOverheadBytes;
-}
+size_t SizeOf(const Value& value) { return kValueOverheadBytes + TextOrBlobOf(value).size(); }
 
 }  // namespace
 

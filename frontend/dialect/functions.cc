@@ -5,6 +5,7 @@
 #include <charconv>
 #include <string>
 
+#include "frontend/dialect/name_list.h"
 #include "frontend/dialect/types.h"
 #include "sql/collation/names.h"
 
@@ -193,14 +194,7 @@ constexpr std::string_view kMissingFunctions =
     "TO_BASE64 TO_SECONDS "
     "UNCOMPRESS UUID_SHORT WEIGHT_STRING";
 
-bool HasName(std::string_view names, std::string_view name) {
-  for (size_t at = names.find(name); at != std::string_view::npos; at = names.find(name, at + 1)) {
-    const size_t end = at + name.size();
-    if ((at == 0 || names[at - 1] == ' ') && (end == names.size() || names[end] == ' '))
-      return true;
-  }
-  return false;
-}
+bool HasName(std::string_view names, std::string_view name) { return IsListed(names, name, ' '); }
 
 // The digits of the seconds that an argument can have.
 uint8_t FractionOf(const Expr& value) {

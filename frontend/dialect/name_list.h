@@ -16,10 +16,11 @@ inline std::vector<std::string_view> NamesOf(std::string_view list) {
   return names;
 }
 
-inline bool IsListed(std::string_view list, std::string_view name) {
+inline bool IsListed(std::string_view list, std::string_view name, char separator = ',') {
   for (size_t at = 0; !name.empty() && (at = list.find(name, at)) != std::string_view::npos; ++at) {
     const size_t end = at + name.size();
-    if ((at == 0 || list[at - 1] == ',') && (end == list.size() || list[end] == ',')) return true;
+    if ((at == 0 || list[at - 1] == separator) && (end == list.size() || list[end] == separator))
+      return true;
   }
   return false;
 }

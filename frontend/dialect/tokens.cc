@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/base/status.h"
+#include "sql/request/value_bytes.h"
 
 namespace sextant::mysql {
 namespace {
@@ -31,10 +32,7 @@ bool IsWordChar(char c) {
 }
 
 size_t BytesOf(const Hidden& hidden) {
-  const auto* const text = std::get_if<std::string>(&hidden.value);
-  const auto* const blob = std::get_if<sql::Blob>(&hidden.value);
-  return sizeof(Hidden) + (text != nullptr ? text->size() : 0) +
-         (blob != nullptr ? blob->bytes.size() : 0);
+  return sizeof(Hidden) + sql::TextOrBlobOf(hidden.value).size();
 }
 
 bool Token::Is(std::string_view keyword) const {

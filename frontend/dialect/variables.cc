@@ -17,6 +17,7 @@
 #include "frontend/dialect/sql_mode.h"
 #include "frontend/dialect/tokens.h"
 #include "sql/collation/names.h"
+#include "sql/request/value_bytes.h"
 
 namespace sextant::mysql {
 namespace {
@@ -444,9 +445,7 @@ size_t Session::variable_bytes() const {
   constexpr size_t kEntryBytes = 256;
   size_t bytes = 0;
   for (const auto& [name, value] : variables) {
-    bytes += kEntryBytes + name.size();
-    if (const auto* text = std::get_if<std::string>(&value)) bytes += text->size();
-    if (const auto* blob = std::get_if<sql::Blob>(&value)) bytes += blob->bytes.size();
+    bytes += kEntryBytes + name.size() + sql::TextOrBlobOf(value).size();
   }
   return bytes;
 }

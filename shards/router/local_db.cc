@@ -6,6 +6,7 @@
 
 #include "common/base/status.h"
 #include "shards/router/failure.h"
+#include "sql/request/value_bytes.h"
 #include "sql/schema/mysql_form.h"
 #include "sql/shard/guard.h"
 #include "sql/sqlite/column_functions.h"
@@ -203,15 +204,7 @@ std::string Placeholders(size_t count) {
   return text;
 }
 
-size_t BytesOf(const sql::Row& row) {
-  constexpr size_t kRowBytes = 3 * sizeof(void*);
-  size_t bytes = kRowBytes + row.size() * sizeof(sql::Value);
-  for (const sql::Value& value : row) {
-    if (const auto* text = std::get_if<std::string>(&value)) bytes += text->size();
-    if (const auto* blob = std::get_if<sql::Blob>(&value)) bytes += blob->bytes.size();
-  }
-  return bytes;
-}
+size_t BytesOf(const sql::Row& row) { return sizeof(sql::Row) + sql::HeapBytesOf(row); }
 
 size_t BytesOfRows(const std::vector<sql::Row>& rows) {
   size_t bytes = 0;

@@ -44,12 +44,6 @@ char32_t TakeCode(std::string_view* text) {
   return code;
 }
 
-void AppendCode(char32_t code, std::string* text) {
-  int more = code < 0x80 ? 0 : code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
-  text->push_back(static_cast<char>((more == 0 ? 0 : 0xff80U >> more) | code >> 6 * more));
-  while (more-- > 0) text->push_back(static_cast<char>(0x80 | (code >> 6 * more & 0x3f)));
-}
-
 // Gives the weights of a text one by one. A character can have none or several.
 class Weigher {
  public:
@@ -156,6 +150,12 @@ std::string WithLetters(std::string_view text, const CodeTable& letters) {
 }
 
 }  // namespace
+
+void AppendCode(char32_t code, std::string* text) {
+  int more = code < 0x80 ? 0 : code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
+  text->push_back(static_cast<char>((more == 0 ? 0 : 0xff80U >> more) | code >> 6 * more));
+  while (more-- > 0) text->push_back(static_cast<char>(0x80 | (code >> 6 * more & 0x3f)));
+}
 
 int CompareUnicode(std::string_view a, std::string_view b, Collation collation) {
   // A character's weights do not depend on its neighbours, so equal beginnings need no table.

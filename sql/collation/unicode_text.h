@@ -12,6 +12,9 @@
 
 namespace sextant::sql {
 
+// Appends the code point as UTF-8.
+void AppendCode(char32_t code, std::string* text);
+
 // Negative if `a` sorts first, and 0 if the two are equal.
 int CompareUnicode(std::string_view a, std::string_view b, Collation collation);
 

@@ -6,6 +6,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/time/civil_time.h"
 #include "common/base/text.h"
+#include "sql/collation/unicode_text.h"
 #include "sql/sqlite/builtin_functions.h"
 #include "sql/sqlite/collations.h"
 #include "sql/sqlite/column_functions.h"
@@ -96,14 +97,6 @@ void Unhex(sqlite3_context* context, int count, sqlite3_value** values) {
   sqlite3_result_blob(context, bytes.release(), size, sqlite3_free);
 }
 
-void AppendUtf8(uint32_t code, sqlite3_str* to) {
-  const auto add = [to](uint32_t byte) { sqlite3_str_appendchar(to, 1, static_cast<char>(byte)); };
-  const int more = code < 0x80 ? 0 : code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
-  constexpr uint32_t kLead[] = {0, 0xc0, 0xe0, 0xf0};
-  add(kLead[more] | code >> 6 * more);
-  for (int i = more; i-- > 0;) add(0x80 | (code >> 6 * i & 0x3f));
-}
-
 // The character that `*text` begins with, behind a backslash: XXXX, uXXXX, +XXXXXX or UXXXXXXXX.
 bool TakeEscaped(std::string_view* text, uint32_t* code) {
   const char kind = text->empty() ? '\0' : text->front();
@@ -134,7 +127,9 @@ void Unistr(sqlite3_context* context, int, sqlite3_value** values) {
       sqlite3_free(sqlite3_str_finish(out));
       return sqlite3_result_error(context, "invalid Unicode escape", -1);
     }
-    AppendUtf8(code, out);
+    std::string character;
+    AppendCode(code, &character);
+    Append(character, out);
   }
   Append(rest, out);
   Answer(context, out);
