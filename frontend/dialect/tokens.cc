@@ -4,31 +4,23 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "common/base/status.h"
 #include "sql/request/value_bytes.h"
 
 namespace sextant::mysql {
-namespace {
-
-char ToUpper(char c) { return c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c; }
-
-}  // namespace
 
 std::string Upper(std::string_view text) {
-  std::string upper(text);
-  std::transform(upper.begin(), upper.end(), upper.begin(), ToUpper);
-  return upper;
+  return absl::AsciiStrToUpper(absl::string_view(text.data(), text.size()));
 }
 
 bool EqualsIgnoringCase(std::string_view a, std::string_view b) {
-  return std::equal(a.begin(), a.end(), b.begin(), b.end(),
-                    [](char x, char y) { return ToUpper(x) == ToUpper(y); });
+  return std::ranges::equal(
+      a, b, [](char x, char y) { return absl::ascii_toupper(x) == absl::ascii_toupper(y); });
 }
 
 bool IsWordChar(char c) {
-  const char upper = ToUpper(c);
-  return (upper >= 'A' && upper <= 'Z') || (c >= '0' && c <= '9') || c == '_' || c == '$' ||
-         (c & 0x80) != 0;
+  return absl::ascii_isalnum(c) || c == '_' || c == '$' || (c & 0x80) != 0;
 }
 
 size_t BytesOf(const Hidden& hidden) {

@@ -13,6 +13,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "common/base/status.h"
 #include "common/base/text.h"
 #include "sql/schema/fit.h"
 #include "sql/schema/sql_reader.h"
@@ -93,10 +94,9 @@ absl::StatusOr<int64_t> WholeNumber(const Incoming& in) {
 }
 
 Stored Integer(const Incoming& in) {
-  const absl::StatusOr<int64_t> whole = WholeNumber(in);
-  if (!whole.ok()) return whole.status();
-  if (!Fits(*whole, in.type)) return in.OutOfRange();
-  return *whole;
+  ASSIGN_OR_RETURN(const int64_t whole, WholeNumber(in));
+  if (!Fits(whole, in.type)) return in.OutOfRange();
+  return whole;
 }
 
 Stored Decimal(const Incoming& in) {
@@ -158,10 +158,9 @@ Stored Bits(const Incoming& in) {
 }
 
 Stored Year(const Incoming& in) {
-  const absl::StatusOr<int64_t> year = WholeNumber(in);
-  if (!year.ok()) return year.status();
-  if (*year > 0 && *year < 100) return FullYear(*year);
-  if (Fits(*year, in.type)) return *year;
+  ASSIGN_OR_RETURN(const int64_t year, WholeNumber(in));
+  if (year > 0 && year < 100) return FullYear(year);
+  if (Fits(year, in.type)) return year;
   return in.OutOfRange();
 }
 
