@@ -85,10 +85,8 @@ size_t RedoChannel::open_connections() {
 
 void RedoChannel::EndAll() {
   std::unique_ptr<channel::Loop> loop;
-  {
-    std::lock_guard lock(mutex_);
-    loop = std::move(loop_);
-  }
+  std::lock_guard lock(mutex_);
+  loop.swap(loop_);  // The loop is destroyed after the lock is released.
 }
 
 }  // namespace sextant::storage
