@@ -12,13 +12,6 @@
 
 namespace sextant::server {
 
-BranchStream* BranchStream::Start(grpc::CallbackServerContext* context, VolumeUse use,
-                                  const v1::ReadForBranchRequest& request, auth::Login login) {
-  auto* const stream = new BranchStream(context, std::move(use), request);
-  stream->Begin(std::move(login));
-  return stream;
-}
-
 absl::StatusOr<std::unique_ptr<compute::ReadView>> BranchStream::OpenView() {
   compute::ServedVolume& volume = use_->volume;
   RETURN_IF_ERROR(volume.CheckOpen());

@@ -9,14 +9,11 @@ namespace sextant::server {
 
 class BranchStream final : public PacedStream<v1::ReadForBranchResponse> {
  public:
-  static BranchStream* Start(grpc::CallbackServerContext* context, VolumeUse use,
-                             const v1::ReadForBranchRequest& request, auth::Login login);
-
- private:
   BranchStream(grpc::CallbackServerContext* context, VolumeUse use,
                const v1::ReadForBranchRequest& request)
       : PacedStream(context, std::move(use)), request_(request) {}
 
+ private:
   absl::Status Run() override;
   absl::StatusOr<std::unique_ptr<compute::ReadView>> OpenView();
   // Both leave out the pages from `end` on.

@@ -41,10 +41,6 @@ class PacedStream : public grpc::ServerWriteReactor<Response>, private OpenCall 
     self_ = nullptr;
   }
 
- protected:
-  PacedStream(grpc::CallbackServerContext* context, VolumeUse use, bool is_consumer = false)
-      : use_(std::move(use)), context_(*context), is_consumer_(is_consumer) {}
-
   // Once, when it is made, for whoever asked.
   void Begin(auth::Login login) {
     self_.reset(this);
@@ -60,6 +56,10 @@ class PacedStream : public grpc::ServerWriteReactor<Response>, private OpenCall 
       self->Finish(rpc::ToGrpc(self->Run()));
     }).detach();
   }
+
+ protected:
+  PacedStream(grpc::CallbackServerContext* context, VolumeUse use, bool is_consumer = false)
+      : use_(std::move(use)), context_(*context), is_consumer_(is_consumer) {}
 
   // Sends all there is; the stream ends with what it returns. On the stream's thread.
   virtual absl::Status Run() = 0;
@@ -103,5 +103,13 @@ class PacedStream : public grpc::ServerWriteReactor<Response>, private OpenCall 
   bool is_gone_ = false;
   absl::Status why_ending_;  // not OK: no more is sent
 };
+
+template <typename Stream, typename Request>
+Stream* StartPaced(grpc::CallbackServerContext* context, VolumeUse use, const Request& request,
+                   auth::Login login) {
+  auto* const stream = new Stream(context, std::move(use), request);
+  stream->Begin(std::move(login));
+  return stream;
+}
 
 }  // namespace sextant::server

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <memory>
-#include <utility>
 
 #include "common/base/status.h"
 #include "common/page/scratch.h"
@@ -18,13 +17,6 @@ constexpr absl::Duration kTimeout = absl::Minutes(5);
 constexpr uint64_t kAheadBytes = 4 << 20;  // asked of segments before they are needed
 
 }  // namespace
-
-ScanStream* ScanStream::Start(grpc::CallbackServerContext* context, VolumeUse use,
-                              const v1::ScanRequest& request, auth::Login login) {
-  auto* const stream = new ScanStream(context, std::move(use), request);
-  stream->Begin(std::move(login));
-  return stream;
-}
 
 absl::StatusOr<Lsn> ScanStream::ChooseReadPoint() {
   compute::ServedVolume& volume = use_->volume;

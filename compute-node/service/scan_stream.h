@@ -8,13 +8,10 @@ namespace sextant::server {
 
 class ScanStream final : public PacedStream<v1::ScanResponse> {
  public:
-  static ScanStream* Start(grpc::CallbackServerContext* context, VolumeUse use,
-                           const v1::ScanRequest& request, auth::Login login);
-
- private:
   ScanStream(grpc::CallbackServerContext* context, VolumeUse use, const v1::ScanRequest& request)
       : PacedStream(context, std::move(use)), request_(request) {}
 
+ private:
   absl::Status Run() override;
   absl::StatusOr<Lsn> ChooseReadPoint();
   void FetchAhead(const compute::ReadView& view, uint64_t end);

@@ -277,7 +277,7 @@ grpc::ServerWriteReactor<v1::ScanResponse>* VolumeService::Scan(
     grpc::CallbackServerContext* context, const v1::ScanRequest* request) {
   auth::Login login;
   absl::StatusOr<VolumeUse> use = Take(*context, NeededFor(*request), &login);
-  if (use.ok()) return ScanStream::Start(context, *std::move(use), *request, std::move(login));
+  if (use.ok()) return StartPaced<ScanStream>(context, *std::move(use), *request, std::move(login));
   return new RefusedCall<grpc::ServerWriteReactor<v1::ScanResponse>>(use.status());
 }
 
@@ -285,7 +285,8 @@ grpc::ServerWriteReactor<v1::ScanWrittenResponse>* VolumeService::ScanWritten(
     grpc::CallbackServerContext* context, const v1::ScanWrittenRequest* request) {
   auth::Login login;
   absl::StatusOr<VolumeUse> use = Take(*context, NeededFor(*request), &login);
-  if (use.ok()) return WrittenStream::Start(context, *std::move(use), *request, std::move(login));
+  if (use.ok())
+    return StartPaced<WrittenStream>(context, *std::move(use), *request, std::move(login));
   return new RefusedCall<grpc::ServerWriteReactor<v1::ScanWrittenResponse>>(use.status());
 }
 
@@ -312,7 +313,8 @@ grpc::ServerWriteReactor<v1::ReadForBranchResponse>* VolumeService::ReadForBranc
     grpc::CallbackServerContext* context, const v1::ReadForBranchRequest* request) {
   auth::Login login;
   absl::StatusOr<VolumeUse> use = TakeForNode(*context, &login);
-  if (use.ok()) return BranchStream::Start(context, *std::move(use), *request, std::move(login));
+  if (use.ok())
+    return StartPaced<BranchStream>(context, *std::move(use), *request, std::move(login));
   return new RefusedCall<grpc::ServerWriteReactor<v1::ReadForBranchResponse>>(use.status());
 }
 

@@ -14,13 +14,6 @@ constexpr size_t kWrittenMessageBytes = 1 << 20;
 
 }  // namespace
 
-WrittenStream* WrittenStream::Start(grpc::CallbackServerContext* context, VolumeUse use,
-                                    const v1::ScanWrittenRequest& request, auth::Login login) {
-  auto* const stream = new WrittenStream(context, std::move(use), request);
-  stream->Begin(std::move(login));
-  return stream;
-}
-
 absl::Status WrittenStream::Run() {
   compute::ServedVolume& volume = use_->volume;
   ASSIGN_OR_RETURN(const std::unique_ptr<compute::ReadView> view,

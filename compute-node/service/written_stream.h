@@ -9,14 +9,11 @@ namespace sextant::server {
 
 class WrittenStream final : public PacedStream<v1::ScanWrittenResponse> {
  public:
-  static WrittenStream* Start(grpc::CallbackServerContext* context, VolumeUse use,
-                              const v1::ScanWrittenRequest& request, auth::Login login);
-
- private:
   WrittenStream(grpc::CallbackServerContext* context, VolumeUse use,
                 const v1::ScanWrittenRequest& request)
       : PacedStream(context, std::move(use)), request_(request) {}
 
+ private:
   absl::Status Run() override;
   absl::Status SendAll(compute::WrittenPages written);
 
