@@ -15,6 +15,7 @@
 #include "common/raw/layout.h"
 #include "common/run/clock.h"
 #include "compute-node/sql/pragma_policy.h"
+#include "sql/changes/schema_note.h"
 #include "sql/sqlite/page_one.h"
 #include "sql/text/statement_kind.h"
 
@@ -200,8 +201,7 @@ std::unique_ptr<compute::ReadView> VolumeFile::KeepSnapshot() {
 }
 
 uint32_t VolumeFile::schema_version() const {
-  constexpr size_t kSchemaCookieOffset = 40;
-  return page_one_ != nullptr ? ReadBigEndian32(page_one_->bytes.data() + kSchemaCookieOffset) : 0;
+  return page_one_ != nullptr ? changes::SchemaVersionOf(page_one_->bytes) : 0;
 }
 
 bool VolumeFile::is_raw() const {

@@ -98,9 +98,7 @@ absl::StatusOr<std::vector<log::RedoRecord>> LogTail::FromSegments() {
   std::vector<log::RedoRecord> merged;
   while (true) {
     // What every group has been read through can be put in order.
-    const auto behind = std::min_element(
-        pieces_.begin(), pieces_.end(),
-        [](const Piece& a, const Piece& b) { return a.read_through < b.read_through; });
+    const auto behind = std::ranges::min_element(pieces_, {}, &Piece::read_through);
     const Lsn complete = behind->read_through;
     for (Piece& piece : pieces_) {
       while (!piece.records.empty() && piece.records.front().header.lsn <= complete) {
