@@ -21,18 +21,11 @@ namespace {
 struct FaultFlags {
   std::string scenario;
   std::string directory;
-  uint64_t seed = 1;
-  int rounds = 1;
-  int clients = 4;
+  fault::RunOptions run;
   double duration_s = 10;
-  double max_pause_s = absl::ToDoubleSeconds(fault::RunOptions().max_pause);
-  double recovery_s = absl::ToDoubleSeconds(fault::RunOptions().patience);
-  std::string expected_outage;
-  bool keep = false;
-  bool doors = false;
-  bool engine = false;
+  double max_pause_s = absl::ToDoubleSeconds(run.max_pause);
+  double recovery_s = absl::ToDoubleSeconds(run.patience);
   std::vector<std::string> storage_failpoints;
-  std::string upgrade_from;
 };
 
 // The scenarios that fault::RunOperations plays, and what they show.
@@ -65,20 +58,12 @@ int ListScenarios(const GlobalOptions& options) {
 }
 
 fault::RunOptions OptionsOf(const FaultFlags& flags, const std::string& directory) {
-  fault::RunOptions run;
+  fault::RunOptions run = flags.run;
   run.directory = directory;
-  run.seed = flags.seed;
-  run.rounds = flags.rounds;
-  run.clients = flags.clients;
   run.duration = absl::Seconds(flags.duration_s);
   run.max_pause = absl::Seconds(flags.max_pause_s);
   run.patience = absl::Seconds(flags.recovery_s);
-  run.expected_outage = flags.expected_outage;
   run.is_interrupted = [] { return InterruptingSignal() != 0; };
-  run.keeps_cluster = flags.keep;
-  run.has_doors = flags.doors;
-  run.has_engine = flags.engine;
-  run.upgrades_from = flags.upgrade_from;
   for (const std::string& failpoint : flags.storage_failpoints) {
     run.storage_flags.insert(run.storage_flags.end(), {"--failpoint", failpoint});
   }
@@ -97,7 +82,7 @@ int TellResult(const absl::StatusOr<fault::RunResult>& result, const std::string
 int PlayScenario(const fault::Scenario& scenario, const FaultFlags& flags,
                  const std::string& directory) {
   std::cout << scenario.name << ": " << scenario.shows << "\nin " << directory << ", seed "
-            << flags.seed << std::endl;
+            << flags.run.seed << std::endl;
   return TellResult(fault::RunScenario(scenario, OptionsOf(flags, directory)), directory);
 }
 
@@ -125,7 +110,7 @@ int PlayAll(const FaultFlags& flags, const std::string& directory) {
 }
 
 int PlayInFolder(const FaultFlags& flags, const std::string& directory) {
-  if (!flags.upgrade_from.empty() && flags.scenario != fault::kEverything) {
+  if (!flags.run.upgrades_from.empty() && flags.scenario != fault::kEverything) {
     return Conclude(
         absl::InvalidArgumentError("--upgrade-from is only for the scenario everything"));
   }
@@ -164,10 +149,10 @@ int RunLoadOnly(const GlobalOptions& options, const FaultFlags& flags) {
 }
 
 void AddLoadOptions(args::Command* verb, FaultFlags* flags) {
-  verb->add_option("--seed", flags->seed,
+  verb->add_option("--seed", flags->run.seed,
                    "Seed for faults and load; the same seed gives the same plan.")
       ->capture_default_str();
-  rpc::AddNumber(verb, "--clients", &flags->clients,
+  rpc::AddNumber(verb, "--clients", &flags->run.clients,
                  "Number of writing clients; one more client only reads.", args::Range(1, 1000));
   rpc::AddNumber(verb, "--max-pause-s", &flags->max_pause_s,
                  "Longest time without a commit with which a run passes.", rpc::kAboveZero)
@@ -182,7 +167,7 @@ void AddLoadVerb(args::Command* noun, Cli* cli) {
       Target::kCluster, RunLoadOnly, flags);
   AddLoadOptions(verb, flags.get());
   rpc::AddNumber(verb, "--duration", &flags->duration_s, "Seconds to run.", rpc::kAboveZero);
-  verb->add_option("--expect-outage", flags->expected_outage,
+  verb->add_option("--expect-outage", flags->run.expected_outage,
                    "Fails unless this zone is seen to be down while commits continue.")
       ->type_name("ZONE");
   rpc::AddNumber(verb, "--recovery-timeout-s", &flags->recovery_s,
@@ -203,22 +188,23 @@ void AddRunVerb(args::Command* noun, Cli* cli) {
                    "`shards`, `machines`, `records` and `everything`.")
       ->required();
   AddLoadOptions(verb, flags.get());
-  rpc::AddNumber(verb, "--rounds", &flags->rounds, "Number of rounds, with consecutive seeds.",
+  rpc::AddNumber(verb, "--rounds", &flags->run.rounds, "Number of rounds, with consecutive seeds.",
                  rpc::kAboveZero);
   rpc::AddNumber(verb, "--duration", &flags->duration_s,
                  "Seconds of a round: 30% before the faults, 40% with them, 30% after.",
                  rpc::kAboveZero);
   verb->add_option("--dir", flags->directory,
                    "Folder for the run's files [./sextant-report-N, a new one].");
-  verb->add_flag("--protocols,--doors", flags->doors,
+  verb->add_flag("--protocols,--doors", flags->run.has_doors,
                  "Spreads the clients over gRPC, HTTP and the MySQL protocol.");
-  verb->add_flag("--engine", flags->engine,
+  verb->add_flag("--engine", flags->run.has_engine,
                  "Adds two clients that keep keys and values on the log service, without SQL.");
-  verb->add_flag("--keep", flags->keep, "Keeps the cluster's data after a successful run too.");
+  verb->add_flag("--keep", flags->run.keeps_cluster,
+                 "Keeps the cluster's data after a successful run too.");
   verb->add_option("--storage-failpoint", flags->storage_failpoints,
                    "Failpoint for every storage node, to plant a bug. Binlog mode has no "
                    "storage nodes.");
-  verb->add_option("--upgrade-from", flags->upgrade_from,
+  verb->add_option("--upgrade-from", flags->run.upgrades_from,
                    "Starts the scenario everything with the programs of an older release in this "
                    "folder, and upgrades them under load.")
       ->type_name("DIR")
