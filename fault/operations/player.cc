@@ -115,7 +115,7 @@ Round OperationsPlayer::Play() {
     // The volume rests only when the writer no longer stores the consumer's position.
     const absl::StatusOr<std::string> consumed = consumer_.Check(load_.record().lists);
     if (note("changes", consumed.status())) options_.say(*consumed);
-    note("at-rest", deployment_.plan().has_shards() ? CheckShardsAtRest() : CheckAtRest());
+    note("at-rest", CheckAtRest());
   }
   evidence_.last_read = load_.ReadAll(is_played ? options_.patience : absl::Seconds(2)).status();
   const std::vector<Anomaly> found = copies_.Check(load_.record().lists);
@@ -135,8 +135,7 @@ absl::Status OperationsPlayer::PlayActions(LiveLine* live) {
     live->SetDoing(name);
     Prng prng(seed);
     const Nanos began = MonotonicNow();
-    absl::Status status =
-        machines_ != nullptr ? PerformOnMachines(operation, &prng) : Perform(operation, &prng);
+    absl::Status status = Perform(operation, &prng);
     if (StopsCommits(operation)) evidence_.may_pause.push_back({name, began, MonotonicNow()});
     is_upgraded = is_upgraded || operation == Operation::kUpgrade;
     if (status.ok()) status = is_upgraded ? CheckHealth() : nodes_.AwaitCommits();
@@ -154,7 +153,8 @@ std::string OperationsPlayer::PickVolume(const std::string& region, Prng* prng) 
   return volumes.size() > 1 ? volumes[prng->Below(volumes.size())] : region;
 }
 
-absl::Status OperationsPlayer::PerformOnMachines(Operation operation, Prng* prng) {
+absl::Status OperationsPlayer::Perform(Operation operation, Prng* prng) {
+  if (machines_ == nullptr) return PerformOnNodes(operation, prng);
   switch (operation) {
     case Operation::kKillLeader:
       return machines_->KillLeader(PickVolume(deployment_.primary(), prng), prng);
@@ -181,11 +181,11 @@ absl::Status OperationsPlayer::PerformOnMachines(Operation operation, Prng* prng
     case Operation::kReplaceMachine:
       return machines_->LoseAndReplace(prng);
     default:
-      return Perform(operation, prng);
+      return PerformOnNodes(operation, prng);
   }
 }
 
-absl::Status OperationsPlayer::Perform(Operation operation, Prng* prng) {
+absl::Status OperationsPlayer::PerformOnNodes(Operation operation, Prng* prng) {
   const std::string region = prng->OneIn(2) ? deployment_.primary() : deployment_.secondary();
   const std::string volume = PickVolume(region, prng);
   const auto fail_halfway = [&](Fault fault) {
@@ -287,11 +287,13 @@ absl::Status OperationsPlayer::CheckAtRest() {
   if (backups_.is_archiving()) {
     RETURN_IF_ERROR(backups_.RestoreNewest());
     RETURN_IF_ERROR(backups_.RestorePoints(&prng));
-  } else {
+  }
+  if (!backups_.is_archiving() || deployment_.plan().has_shards()) {
     RETURN_IF_ERROR(backups_.BackUp(deployment_.primary()));
   }
   evidence_.copies = AwaitTrueHealth(&deployment_, /*is_idle=*/true);
   RETURN_IF_ERROR(evidence_.copies);
+  if (deployment_.plan().has_shards()) return CompareShards();
   ASSIGN_OR_RETURN(const std::string count, Sql("PRAGMA page_count"));
   uint64_t pages = 0;
   if (!absl::SimpleAtoi(count, &pages)) return absl::InternalError("no page count: " + count);
@@ -304,15 +306,7 @@ absl::Status OperationsPlayer::CheckAtRest() {
   return differences.empty() ? deployment_.CheckProcesses() : absl::DataLossError(differences[0]);
 }
 
-absl::Status OperationsPlayer::CheckShardsAtRest() {
-  Prng prng(round_.seed);
-  if (backups_.is_archiving()) {
-    RETURN_IF_ERROR(backups_.RestoreNewest());
-    RETURN_IF_ERROR(backups_.RestorePoints(&prng));
-  }
-  RETURN_IF_ERROR(backups_.BackUp(deployment_.primary()));
-  evidence_.copies = AwaitTrueHealth(&deployment_, /*is_idle=*/true);
-  RETURN_IF_ERROR(evidence_.copies);
+absl::Status OperationsPlayer::CompareShards() {
   ASSIGN_OR_RETURN(const std::string said, Sql("PRAGMA integrity_check; PRAGMA shard_check"));
   if (said != "ok\nok\n") return absl::DataLossError(said);
   for (const std::string& shard : deployment_.ShardsOf(deployment_.primary())) {
@@ -335,15 +329,12 @@ absl::Status OperationsPlayer::Split(Prng* prng) {
 }
 
 absl::Status OperationsPlayer::Branch(Prng* prng) {
-  const auto perform = [&](Operation operation) -> absl::Status {
-    return machines_ != nullptr ? PerformOnMachines(operation, prng) : Perform(operation, prng);
-  };
   const auto kill_writer = [&](const std::string& volume) -> absl::Status {
     return machines_ != nullptr ? machines_->KillLeader(volume, prng) : nodes_.KillLeader(volume);
   };
   return TryBranch(&deployment_, &copies_,
-                   {kill_writer, [&] { return perform(Operation::kKillZone); },
-                    [&] { return perform(Operation::kStartZone); }},
+                   {kill_writer, [&] { return Perform(Operation::kKillZone, prng); },
+                    [&] { return Perform(Operation::kStartZone, prng); }},
                    prng);
 }
 

@@ -32,13 +32,13 @@ class OperationsPlayer {
  private:
   absl::Status PlayActions(LiveLine* live);
   absl::Status Perform(Operation operation, Prng* prng);
-  // The same under agents, where some operations differ.
-  absl::Status PerformOnMachines(Operation operation, Prng* prng);
+  // Perform comes here without agents, and for operations that do not differ under them.
+  absl::Status PerformOnNodes(Operation operation, Prng* prng);
   std::string PickVolume(const std::string& region, Prng* prng) const;
   // What must hold after every operation.
   absl::Status CheckHealth();
   absl::Status CheckAtRest();
-  absl::Status CheckShardsAtRest();
+  absl::Status CompareShards();
 
   absl::Status Branch(Prng* prng);
   absl::Status KillStaging();

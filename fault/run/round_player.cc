@@ -6,6 +6,7 @@
 
 #include "absl/time/clock.h"
 #include "client/admin/status_client.h"
+#include "common/base/message_parts.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/poll.h"
@@ -22,10 +23,7 @@ namespace {
 constexpr absl::Duration kLittlePatience = absl::Seconds(2);
 constexpr absl::Duration kLookInterval = absl::Milliseconds(200);
 
-void SleepUntil(Nanos at) {
-  const Nanos left = at - MonotonicNow();
-  if (left > 0) absl::SleepFor(absl::Nanoseconds(left));
-}
+void SleepUntil(Nanos at) { absl::SleepFor(absl::Nanoseconds(at - MonotonicNow())); }
 
 }  // namespace
 
@@ -113,10 +111,7 @@ absl::Status RoundPlayer::DoMoment(const Plan& plan, const Moment& moment) {
   const absl::Status done = moment.is_mend ? stage_->Mend(step) : stage_->Inflict(step);
   entry.ended = MonotonicNow();
   round_.journal.push_back(entry);
-  if (!done.ok()) {
-    return absl::Status(done.code(),
-                        Text(moment.is_mend ? "mending " : "", what, ": ", done.message()));
-  }
+  RETURN_IF_ERROR(ErrorAbout(Text(moment.is_mend ? "mending " : "", what), done));
   if (moment.is_mend) {
     NotePeriod(plan, inflicted_.at(moment.step), entry);
   } else {
