@@ -74,19 +74,18 @@ absl::StatusOr<VolumeNode> VolumeCalls::NodeAt(const std::string& address, bool 
 
 absl::StatusOr<VolumeNode> VolumeCalls::Connect(Preference preference, Instant deadline,
                                                 const IsCancelled& is_cancelled) {
-  const absl::StatusOr<std::string> address = directory_.Find(preference, deadline, is_cancelled);
-  if (!address.ok()) return address.status();
+  ASSIGN_OR_RETURN(const std::string address, directory_.Find(preference, deadline, is_cancelled));
   // An append on a connection that is already closed would have an unknown outcome.
   const int64_t now_ns = run::Now().nanos();
   if (absl::Nanoseconds(now_ns - last_call_ns_.exchange(now_ns)) >= kQuietConnection) {
     NoticeClosedConnections();
   }
   const run::Deadline until = absl::Now() + ConnectTimeout(options_.patience);
-  absl::StatusOr<VolumeNode> node = NodeAt(*address, preference == Preference::kWriter, until);
+  absl::StatusOr<VolumeNode> node = NodeAt(address, preference == Preference::kWriter, until);
   if (node.ok() && WaitUntilConnected(node->channel.get(), until).ok()) return node;
-  directory_.Suspect(*address);
+  directory_.Suspect(address);
   if (!node.ok()) return node;
-  return absl::UnavailableError(Text("no compute node answers at ", *address));
+  return absl::UnavailableError(Text("no compute node answers at ", address));
 }
 
 void VolumeCalls::Suspect(const VolumeNode& node) {

@@ -41,7 +41,7 @@ std::string MachineStateName(const fleet::FleetState& state, const MachineReport
   const bool is_recorded =
       catalog.stamp().version() > 0 && record != nullptr && record->id() == machine.id();
   if (!is_recorded) return "joining";
-  if (std::ranges::count(catalog.draining_machines(), machine.name()) == 0) return "up";
+  if (!fleet::IsDraining(catalog, machine.name())) return "up";
   return IsMachineDrained(state, *record) ? "drained" : "draining";
 }
 

@@ -44,7 +44,7 @@ PageLoader::PageLoader(const std::string& address) : volume_({address}, kPatient
 absl::StatusOr<client::Page> PageLoader::Begin() {
   ASSIGN_OR_RETURN(client::Page first, volume_.ReadPage(0));
   RETURN_IF_ERROR(CheckIsUnused(first));
-  Guard(0, first.lsn);
+  guards_.push_back({.page = 0, .base_lsn = first.lsn});
   return first;
 }
 
@@ -60,12 +60,8 @@ absl::Status PageLoader::Claim(const client::Page& before, ImportClaim claim) {
   if (claimed.bytes != note) {
     return appended.ok() ? absl::AbortedError("another import has begun meanwhile") : appended;
   }
-  Guard(kImportNotePage, claimed.lsn);
+  guards_.push_back({.page = kImportNotePage, .base_lsn = claimed.lsn});
   return absl::OkStatus();
-}
-
-void PageLoader::Guard(uint64_t page, uint64_t lsn) {
-  guards_.push_back({.page = page, .base_lsn = lsn});
 }
 
 absl::Status PageLoader::Append(std::vector<client::PageEdit> edits) {

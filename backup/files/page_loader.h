@@ -40,10 +40,8 @@ class PageLoader {
   absl::StatusOr<Lsn> Finish(const std::vector<std::string>& images);
 
  private:
-  // Every later append requires that the page is still of this LSN.
-  void Guard(uint64_t page, uint64_t lsn);
-
   client::Volume volume_;
+  // Every append requires that these pages are still of their LSNs.
   std::vector<client::PageEdit> guards_;
 };
 
