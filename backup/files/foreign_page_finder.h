@@ -3,7 +3,7 @@
 // Pages have no recorded owner, so their content, position and age decide. Behind the end of the
 // database, these are not foreign: zeros, the archive's setting, scratch pages, and leftovers of a
 // database that has shrunk, of a prepared commit or of an interrupted import.
-// docs/design/rationale.md, "Foreign pages".
+// docs/design/archive.md, "Foreign pages".
 #pragma once
 
 #include <cstddef>

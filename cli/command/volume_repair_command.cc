@@ -179,7 +179,7 @@ absl::StatusOr<RepairReport> AwaitRepair(const GlobalOptions& options, const Rep
                                      "): repeat `sextant volume repair` to continue it"));
 }
 
-// docs/design/protocol.md, "Repair": only the survivors can tell an old writer that it is fenced.
+// docs/design/damage.md, "Repair": only the survivors can tell an old writer that it is fenced.
 void WarnOfSilentComputeNodes(const GlobalOptions& options) {
   const auto nodes = AskAllComputeNodes(options);
   if (!nodes.ok()) return;

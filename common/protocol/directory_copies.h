@@ -1,7 +1,7 @@
 // KnownCopies: the newest known copy of each data directory that was ever copied. Core.
 //
 // Storage nodes, recoveries and writers each have one, and merge what claims and statuses bring
-// (docs/design/protocol.md, "Copied directories").
+// (docs/design/damage.md, "Copied directories").
 #pragma once
 
 #include <algorithm>

@@ -1,7 +1,7 @@
 // MembersAhead: the members that prove that the volume has lost commits or has two histories. Core.
 //
 // No correct run has one. It takes directories that went back in time unnoticed, or more faults
-// than the quorums survive (docs/design/protocol.md, "Members that are ahead").
+// than the quorums survive (docs/design/damage.md, "Members that are ahead").
 #pragma once
 
 #include <map>

@@ -2,7 +2,7 @@
 //
 // Mirrors share the claim of the writer that they follow for as long as none of them changes
 // members. A mirror needs a term of its own if it was asked to change members, if a change is under
-// way, or if a mirror of this region has had a term before. See docs/design/protocol.md, "Terms".
+// way, or if a mirror of this region has had a term before. See docs/design/regions.md, "Terms".
 #pragma once
 
 #include <utility>

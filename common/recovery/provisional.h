@@ -3,7 +3,7 @@
 // A segment must be created with a membership that names it, but a new, empty copy must not count
 // before it is complete. Its membership therefore has turn 0 of the repair's epoch, which no writer
 // uses. The survivors hold turn 1 before the copy exists, so they overrule it
-// (docs/design/protocol.md, "Repair").
+// (docs/design/damage.md, "Repair").
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
 // Where a repair puts new copies, and when it must refuse. Core, pure functions.
 //
-// A repair has two parts (docs/design/protocol.md, "Repair"). Recovery restores each group's write
+// A repair has two parts (docs/design/damage.md, "Repair"). Recovery restores each group's write
 // quorum by exchanging at most one member (PlanSwap). The open writer then replaces the other lost
 // members by ordinary membership changes (NextReplacements). A last resort from less than a
 // read quorum exchanges all lost members at once.

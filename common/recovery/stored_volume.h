@@ -2,7 +2,7 @@
 //
 // It computes VDL as recovery does, but it fences, writes back and truncates nothing. The state
 // contains every commit that was acknowledged before Open. Like a recovery, it may also contain
-// commits whose outcome no client has learned (docs/design/protocol.md, "Reading without a
+// commits whose outcome no client has learned (docs/design/damage.md, "Reading without a
 // writer").
 #pragma once
 

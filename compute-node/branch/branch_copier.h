@@ -1,5 +1,5 @@
 // BranchCopier: the writer of a branch appends the pages that it still inherits, and then lets go
-// of the parent. docs/design/protocol.md, "Branches".
+// of the parent. docs/design/archive.md, "Branches".
 //
 // It stores no position. A new writer lists the volume from the start, and skips what is written.
 //

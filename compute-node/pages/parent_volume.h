@@ -1,7 +1,7 @@
 // ParentVolume: the parent of a branch, as of the commit from which the branch begins.
 //
 // A page that the branch has not written is inherited: it has the parent's bytes, at LSN 0.
-// docs/design/protocol.md, "Branches".
+// docs/design/archive.md, "Branches".
 //
 // Thread-safety: all methods from any thread.
 #pragma once

@@ -1,5 +1,5 @@
 // The part of RegionMirror (region_mirror.h) that reopens the volume under a term of its own
-// (docs/design/protocol.md, "Terms").
+// (docs/design/regions.md, "Terms").
 #include <spdlog/spdlog.h>
 
 #include "common/rpc/logging.h"

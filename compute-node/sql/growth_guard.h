@@ -3,7 +3,7 @@
 // A commit has read the pages that it overwrites anyway, and most were never written. The others
 // are judged by their content and age, each by itself, because the leftovers before one have become
 // pages of the database by then. A false alarm would stop the database, so whatever may be a
-// leftover passes. docs/design/rationale.md, "Foreign pages".
+// leftover passes. docs/design/archive.md, "Foreign pages".
 #pragma once
 
 #include <cstdint>

@@ -2,7 +2,7 @@
 //
 // Such a member gets batches and counts for nothing. It is admitted once it has everything that its
 // original may have acknowledged, and a write quorum of the others has stored its generation, so
-// that no later writer counts the original (docs/design/protocol.md, "Copied directories").
+// that no later writer counts the original (docs/design/damage.md, "Copied directories").
 #pragma once
 
 #include <map>

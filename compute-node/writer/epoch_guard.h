@@ -20,7 +20,7 @@
 // read quorum's leases last, counted from before their questions, nothing that a newer writer
 // acknowledged can be missing either. Here a clock does take part, but only two clocks' speeds are
 // compared, with a tenth to spare; and where none is granted, or the quorum's have run out, the
-// round decides as ever. (docs/design/rationale.md)
+// round decides as ever. (docs/design/protocol.md)
 //
 // The epoch alone is compared: a member whose promise may belong to somebody else, or who may have
 // lost one, must be kept away by the caller (writer.h: only members that answered for its claim).

@@ -1,6 +1,6 @@
 // Growth adds protection groups to an open volume, one step at a time. Core.
 //
-// A step adds the groups that hold the pages that were asked for (docs/design/protocol.md,
+// A step adds the groups that hold the pages that were asked for (docs/design/membership.md,
 // "Growth"):
 //
 //   kGroups    CreateSegment on the six members of every new group, then this writer's claim on

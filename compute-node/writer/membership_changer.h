@@ -6,7 +6,7 @@
 // of each of its sets has durably answered, it is in effect, and only then may the next be
 // proposed: consecutive memberships share a set, so whoever recovers finds the newest one in
 // effect. Once a membership that ends a change is in effect, the old member or the candidate that
-// it left out counts no more, and may be dropped. docs/design/protocol.md, "Membership".
+// it left out counts no more, and may be dropped. docs/design/membership.md, "Membership".
 //
 // A change is finished by itself once the candidate has answered with the newest membership and
 // holds everything that was durable when the change began (all later records are counted with it),

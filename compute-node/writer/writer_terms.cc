@@ -1,5 +1,5 @@
 // The part of Writer (writer.h) that decides whether a mirror may change members: only under a term
-// of its own (docs/design/protocol.md, "Terms").
+// of its own (docs/design/regions.md, "Terms").
 #include <algorithm>
 
 #include "common/base/text.h"

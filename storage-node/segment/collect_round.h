@@ -1,6 +1,6 @@
 // CollectRound is a state machine: one round of collection, in an order that a crash may cut. Core.
 //
-// docs/design/protocol.md, "Collection". First a version of every page of the plan is made and
+// docs/design/storage.md, "Collection". First a version of every page of the plan is made and
 // kept, then all are flushed, then each is read back (a lost or misdirected write must be found
 // while the log can still replace it); only then may the log begin at `through`, and only when that
 // is durable do older versions go. Whatever the round was cut short at, everything it relied on is

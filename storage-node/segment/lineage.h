@@ -1,5 +1,5 @@
 // Lineage: whether a node's data directory is a copy, and what the node knows of other nodes'
-// copies. Core; docs/design/protocol.md, "Copied directories".
+// copies. Core; docs/design/damage.md, "Copied directories".
 //
 // It is a value. Its owner makes a changed one durable before any status shows it.
 #pragma once

@@ -1,4 +1,4 @@
-// What a segment says that it may have had (docs/design/protocol.md, "Witnesses").
+// What a segment says that it may have had (docs/design/damage.md, "Witnesses").
 #include "gtest/gtest.h"
 #include "storage-node/segment/segment_testing.h"
 

@@ -7,7 +7,7 @@
 // A round runs on the committer's own thread; or, while the disk is quick and that thread has
 // nothing to do, on the thread that reads redo channels (redo_channel.h), once that has read all
 // that has come and it is little: then a lone batch costs no hand-off from thread to thread
-// (docs/design/rationale.md).
+// (docs/design/storage.md).
 //
 // Thread-safety: all methods from any thread; hooks run where the round does.
 #pragma once

@@ -1,4 +1,4 @@
-// The journal's rules for damaged files (docs/design/protocol.md, "Journal"), one by one.
+// The journal's rules for damaged files (docs/design/storage.md, "Journal"), one by one.
 #include <gtest/gtest.h>
 
 #include <utility>

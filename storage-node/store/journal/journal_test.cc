@@ -1,4 +1,4 @@
-// The journal's rules (docs/design/protocol.md, "Journal"), one by one.
+// The journal's rules (docs/design/storage.md, "Journal"), one by one.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

@@ -163,7 +163,7 @@ void MembershipChecker::CheckDrop(NodeNo node, PgId pg) {
   const auto named = facts_.index.nodes.find(in_effect.members[slot].node);
   if (named == facts_.index.nodes.end() || named->second != node) return;
   // Its node has left and come back to the slot: nothing that the segment said in its former time
-  // counts, and nobody counts it anew before it was told (docs/design/protocol.md, "Membership").
+  // counts, and nobody counts it anew before it was told (docs/design/membership.md, "Membership").
   if (told < group.joined[slot]) return;
   sim_.Violate("I10", "node ", node, " dropped its segment of pg ", pg, ", which counts in ",
                volume::FormatMembershipEpoch(in_effect.epoch));

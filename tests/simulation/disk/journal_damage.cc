@@ -138,7 +138,7 @@ bool SimDisk::DamageLastFrame() {
   return true;
 }
 
-// The product keeps such a doubt only until the node stops (docs/design/protocol.md, "Witnesses").
+// The product keeps such a doubt only until the node stops (docs/design/damage.md, "Witnesses").
 void SimDisk::RestoreUnreadableMarks() {
   if (++starts_since_damage_ < 2) return;
   for (const auto& [incarnation, mark] : std::exchange(unreadable_marks_, {})) {

@@ -53,7 +53,7 @@ bool Injector::MayInjure(NodeNo node, bool for_good) const {
 }
 
 // Recovery needs three witnesses in every set. A candidate that was not made yet has lost
-// nothing, but it is none of them (docs/design/rationale.md).
+// nothing, but it is none of them (docs/design/membership.md).
 Injector::Harm Injector::HarmOf(PgId pg, const volume::Membership& members,
                                 std::optional<NodeNo> node, bool for_good,
                                 std::optional<NodeNo> torn) const {

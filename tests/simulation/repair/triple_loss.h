@@ -1,7 +1,7 @@
 // TripleLoss: three storage nodes are lost at once, and an operator repairs the volume.
 //
 // Each lost node is either wiped or returns with its data at some time. The operator keeps the
-// assumptions of docs/design/protocol.md, "Repair": every repair declares the same nodes, and the
+// assumptions of docs/design/damage.md, "Repair": every repair declares the same nodes, and the
 // last of them returns with its data only when no writer from before the loss is open.
 #pragma once
 
