@@ -103,7 +103,7 @@ class RemoteRejoin {
       if (!machine->has_has_surplus_servers()) {
         return absl::FailedPreconditionError(
             Text(record.name(), " runs a release that cannot empty its storage nodes. Upgrade the ",
-                 "region's agents, or follow \"Rejoin a replaced region\" in the manual"));
+                 "region's agents, or follow \"Agents of 0.4.0\" in the manual"));
       }
       const bool runs_main =
           machine->has_surplus_servers() ||

@@ -24,7 +24,7 @@ std::string InsteadOf(const std::string& command) {
       {"expert", ".eqp on shows the plans, which name the indexes used"},
       {"filectrl", kFile},
       {"imposter", kDebugging},
-      {"limit", "the server has limits of its own: docs/reference/sql.md lists them"},
+      {"limit", "the server has limits of its own: docs/reference/limits.md lists them"},
       {"lint", "PRAGMA foreign_key_list(TABLE) and .indexes show what lacks an index"},
       {"load", "the server does not load extensions"},
       {"log", "the nodes keep logs: those of a local cluster are in its folder, under logs"},

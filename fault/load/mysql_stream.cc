@@ -84,7 +84,7 @@ class MariadbConnection {
 
 namespace {
 
-constexpr unsigned kOutcomeUnknown = 1180;  // docs/guides/connect.md
+constexpr unsigned kOutcomeUnknown = 1180;  // docs/reference/errors.md
 
 // With its parameters, which are whole numbers, in their places: "?1".
 std::string WithParameters(const v1::SqlStatement& statement) {

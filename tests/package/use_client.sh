@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds the program of docs/reference/client.md outside the checkout, in each way that docs/guides/install.md names:
+# Builds the program of docs/reference/client.md outside the checkout, in each way that the page names:
 #
 #   use_client.sh CHECKOUT PREFIX          by find_package and by pkg-config, with what is installed in PREFIX
 #   use_client.sh CHECKOUT PREFIX GIT_URL  and by FetchContent, with the newest commit there
