@@ -23,7 +23,7 @@ bool CopiedMembers::Heard(MemberAddress member, const protocol::SegmentStatus& s
 
 bool CopiedMembers::Counts(MemberAddress member, const protocol::SegmentStatus& status) const {
   const uint64_t trusted = TrustedGeneration(member);
-  return trusted == 0 ? known_.Counts(status) : trusted == protocol::OwnCopyOf(status).generation;
+  return trusted == 0 ? known_->Counts(status) : trusted == protocol::OwnCopyOf(status).generation;
 }
 
 std::vector<std::pair<MemberAddress, protocol::SegmentStatus>> CopiedMembers::Trust(PgId pg) {
@@ -32,7 +32,7 @@ std::vector<std::pair<MemberAddress, protocol::SegmentStatus>> CopiedMembers::Tr
     Copy& copy = it->second;
     // A displaced original answers as a copy once a claim has told it.
     if (!copy.status.is_copy || std::exchange(copy.is_trusted, true)) continue;
-    known_.Add(protocol::OwnCopyOf(copy.status));
+    known_->Add(protocol::OwnCopyOf(copy.status));
     trusted.emplace_back(it->first, copy.status);
   }
   return trusted;

@@ -1,7 +1,7 @@
 // CopiedMembers: the members that answer a recovery from copied data directories. Core.
 //
 // A copy may be stale, and its original may serve another writer, so it counts in no quorum. The
-// exception is a group that was copied as a whole (docs/design/protocol.md, "Copied directories").
+// exception is a group that was copied as a whole (docs/design/damage.md, "Copied directories").
 #pragma once
 
 #include <map>
@@ -26,21 +26,20 @@ bool WasCopiedWhole(const quorum::QuorumSets& sets, const GroupAnswers& answers)
 
 class CopiedMembers {
  public:
-  bool Learn(const protocol::SegmentStatus& status) { return known_.Learn(status); }
-  // After Learn. Returns whether the member counts.
+  // `known` outlives this object, because the generations stay true after a fence.
+  explicit CopiedMembers(protocol::KnownCopies* known) : known_(known) {}
+
+  // `known` must have learnt the status. Returns whether the member counts.
   bool Heard(MemberAddress member, const protocol::SegmentStatus& status);
   bool Counts(MemberAddress member, const protocol::SegmentStatus& status) const;
   // Lets the copies of the group count from now on. Returns those that did not count before.
   std::vector<std::pair<MemberAddress, protocol::SegmentStatus>> Trust(PgId pg);
-  // A new fence begins. The known generations stay.
-  void Clear() { members_.clear(); }
 
   // With those that are trusted.
   quorum::SlotSet Of(PgId pg) const;
   // For RaiseEpochRequest::admits; 0: the member is not trusted.
   uint64_t TrustedGeneration(MemberAddress member) const;
   std::vector<MemberAddress> Untrusted() const;
-  const protocol::KnownCopies& known() const { return known_; }
 
  private:
   struct Copy {
@@ -48,7 +47,7 @@ class CopiedMembers {
     bool is_trusted = false;
   };
 
-  protocol::KnownCopies known_;
+  protocol::KnownCopies* known_;
   std::map<MemberAddress, Copy> members_;
 };
 

@@ -1,28 +1,26 @@
-// The part of Recovery (recovery.h) that says what is to be asked of whom, and describes the wait.
+// The part of OrdinaryRecovery (ordinary_recovery.h) that says what is to be asked of whom, and
+// describes the wait.
 #include <algorithm>
 #include <utility>
 
 #include "common/base/text.h"
-#include "common/recovery/recovery.h"
+#include "common/recovery/ordinary_recovery.h"
 
 namespace sextant::compute {
 
-std::vector<Recovery::Duty> Recovery::TakeDuties() { return std::exchange(duties_, {}); }
-
-void Recovery::Pursue(Instant now) {
+void OrdinaryRecovery::Pursue(Instant now) {
   if (WaitsForTick()) return;
   switch (phase_) {
     case Phase::kDiscover:
       return PursueNodes(now);
     case Phase::kFence:
-      if (IsRepair()) PursueNodes(now);  // a place for a new copy may appear
-      return PursueFence(fenced_, now);
+      return PursueFence(fence().fenced, now);
     case Phase::kReadTail:
       // Members that were away may be needed yet: as witnesses, as sources, for the quorums.
-      PursueFence(fenced_, now);
+      PursueFence(fence().fenced, now);
       return PursueReads(now);
     case Phase::kWriteBack:
-      PursueFence(WithoutLeftToPeers(fenced_), now);
+      PursueFence(WithoutLeftToPeers(fence().fenced), now);
       return PursueWriteBack(now);
     case Phase::kTruncate:
       return PursueTruncation(now);
@@ -33,24 +31,24 @@ void Recovery::Pursue(Instant now) {
 }
 
 // Those are asked again and again how far they have come.
-RecoveryQuorum Recovery::WithoutLeftToPeers(const RecoveryQuorum& fenced) const {
+RecoveryQuorum OrdinaryRecovery::WithoutLeftToPeers(const RecoveryQuorum& fenced) const {
   RecoveryQuorum others(found_.memberships);
-  for (const auto& [member, status] : fenced_statuses_) {
-    const WriteBack& write_back = write_backs_[member.pg.value()];
+  for (const auto& [member, status] : answers().fenced) {
+    const WriteBack& write_back = fence().write_backs[member.pg.value()];
     if (fenced.Contains(member) && !write_back.IsLeftToPeers(member.slot)) others.Insert(member);
   }
   return others;
 }
 
-void Recovery::PursueNodes(Instant now) {
+void OrdinaryRecovery::PursueNodes(Instant now) {
   if (now < quiet_until_) return;
   for (const std::string& node : nodes_) {
-    if (book_.Issue({DutyBook::Kind::kAsk, {}, node}, now))
-      duties_.emplace_back(std::in_place_type<AskNode>, AskNode{node});
+    if (attempt_.book.Issue({DutyBook::Kind::kAsk, {}, node}, now))
+      attempt_.duties.emplace_back(Recovery::AskNode{node});
   }
 }
 
-void Recovery::PursueFence(const RecoveryQuorum& done, Instant now) {
+void OrdinaryRecovery::PursueFence(const RecoveryQuorum& done, Instant now) {
   for (PgId pg(0); pg.value() < pg_count(); pg = pg.Next()) {
     for (const quorum::Slot slot : found_.memberships[pg.value()].ActiveSlots()) {
       IssueRaise({pg, slot}, Claim::kFound, done.Contains({pg, slot}), now);
@@ -59,26 +57,33 @@ void Recovery::PursueFence(const RecoveryQuorum& done, Instant now) {
 }
 
 // Group 0's descriptor says that every other group is taken over, so it waits until they are.
-void Recovery::PursueTruncation(Instant now) {
+void OrdinaryRecovery::PursueTruncation(Instant now) {
   for (PgId pg(0); pg.value() < pg_count(); pg = pg.Next()) {
     const bool waits = pg == PgId(0) && UntruncatedAfterGroup0().has_value();
-    for (const quorum::Slot slot : final_memberships_[pg.value()].ActiveSlots()) {
+    for (const quorum::Slot slot : fence().result.memberships[pg.value()].ActiveSlots()) {
       IssueRaise({pg, slot}, waits ? Claim::kFound : Claim::kFinal,
-                 waits || truncated_.Contains({pg, slot}), now);
+                 waits || fence().truncated.Contains({pg, slot}), now);
     }
   }
 }
 
-bool Recovery::IsSettled(PgId pg) const {
+std::optional<PgId> OrdinaryRecovery::UntruncatedAfterGroup0() const {
+  for (PgId pg(1); pg.value() < pg_count(); pg = pg.Next()) {
+    if (!fence().truncated.IsWriteQuorum(pg)) return pg;
+  }
+  return std::nullopt;
+}
+
+bool OrdinaryRecovery::IsSettled(PgId pg) const {
   switch (phase_) {
     case Phase::kReadTail:
       return IsTailRead(pg);
     case Phase::kWriteBack:
-      return write_backs_[pg.value()].IsDone();
+      return fence().write_backs[pg.value()].IsDone();
     case Phase::kTruncate:
-      return truncated_.IsWriteQuorum(pg);
+      return fence().truncated.IsWriteQuorum(pg);
     default:
-      return fenced_.IsWriteQuorum(pg);
+      return fence().fenced.IsWriteQuorum(pg);
   }
 }
 
@@ -88,75 +93,73 @@ bool Recovery::IsSettled(PgId pg) const {
 // With many groups, repeated claims would arrive faster than the nodes answer them. A claim is then
 // repeated only after its call has ended, and a settled group is left alone. Group 0 is claimed at
 // every interval, which also tells readers that this writer is at work.
-bool Recovery::IsRaiseDue(MemberAddress member, bool has_answered, Instant now) {
+bool OrdinaryRecovery::IsRaiseDue(MemberAddress member, bool has_answered, Instant now) {
   const DutyBook::Key key{
       has_answered ? DutyBook::Kind::kRaiseAgain : DutyBook::Kind::kRaise, member, {}};
   if (HasManyGroups()) {
-    if (member.pg == PgId(0)) return book_.Issue(key, now);
-    if (unanswered_[member.pg.value()].Contains(member.slot)) return false;
+    if (member.pg == PgId(0)) return attempt_.book.Issue(key, now);
+    if (fence().unanswered[member.pg.value()].Contains(member.slot)) return false;
     if (has_answered && IsSettled(member.pg)) return false;
   }
   const bool may_wait = has_answered && !LacksWitnesses(member.pg);
-  return may_wait ? book_.IssueAgain(key, now) : book_.Issue(key, now);
+  return may_wait ? attempt_.book.IssueAgain(key, now) : attempt_.book.Issue(key, now);
 }
 
-void Recovery::IssueRaise(MemberAddress member, Claim claim, bool has_answered, Instant now) {
-  if (PursueNewcomer(member, now) || !IsRaiseDue(member, has_answered, now)) return;
-  unanswered_[member.pg.value()].Insert(member.slot);
-  const size_t pg = member.pg.value();
+void OrdinaryRecovery::IssueRaise(MemberAddress member, Claim claim, bool has_answered,
+                                  Instant now) {
+  if (!IsRaiseDue(member, has_answered, now)) return;
+  fence().unanswered[member.pg.value()].Insert(member.slot);
+  attempt_.duties.emplace_back(Recovery::RaiseEpoch{member, RequestFor(member, claim), round_});
+}
+
+volume::Membership OrdinaryRecovery::MembershipFor(MemberAddress member) const {
+  const auto before = attempt_.before_undoing.find(member.pg);
+  if (before != attempt_.before_undoing.end()) return before->second;
+  return found_.memberships[member.pg.value()];
+}
+
+protocol::RaiseEpochRequest OrdinaryRecovery::RequestFor(MemberAddress member, Claim claim) const {
   const bool is_final = claim == Claim::kFinal;
-  const auto before = before_undoing_.find(member.pg);
-  volume::Membership found =
-      before == before_undoing_.end() ? found_.memberships[pg] : before->second;
-  if (NewcomersOf(member.pg).Contains(member.slot)) found = Provisional(member.pg);
-  duties_.emplace_back(
-      std::in_place_type<RaiseEpoch>,
-      RaiseEpoch{member,
-                 {.segment = {volume_, member.pg},
-                  .epoch = epoch_,
-                  .writer = writer_,
-                  .truncations = is_final ? final_truncations_ : found_.truncations,
-                  .descriptor = (is_final ? final_descriptor_ : found_.descriptor).For(member.pg),
-                  .membership = is_final ? final_memberships_[pg] : found,
-                  .copy_goal = goals_.empty() ? volume::CopyGoal() : goals_[pg],
-                  .term = terms_.term(),
-                  .claimant = terms_.term() > MirrorTerm() ? claimant_ : WriterId(),
-                  .copies = copied_.known().OfMembers(found),
-                  .admits = is_final ? copied_.TrustedGeneration(member) : 0},
-                 round_});
+  const volume::Membership found = MembershipFor(member);
+  return {.segment = {volume_, member.pg},
+          .epoch = epoch_,
+          .writer = writer_,
+          .truncations = is_final ? fence().result.truncations : found_.truncations,
+          .descriptor = (is_final ? fence().result.descriptor : found_.descriptor).For(member.pg),
+          .membership = is_final ? fence().result.memberships[member.pg.value()] : found,
+          .copies = known_copies_.OfMembers(found),
+          .admits = is_final ? fence().copied.TrustedGeneration(member) : 0};
 }
 
-void Recovery::IssueRead(MemberAddress member, Lsn after, Lsn through, Instant now) {
-  if (!book_.Issue({DutyBook::Kind::kRead, member, {}}, now)) return;
-  duties_.emplace_back(
-      std::in_place_type<ReadLog>,
-      ReadLog{
-          member,
-          {.segment = {volume_, member.pg}, .epoch = epoch_, .after = after, .through = through}});
+void OrdinaryRecovery::IssueRead(MemberAddress member, Lsn after, Lsn through, Instant now) {
+  if (!attempt_.book.Issue({DutyBook::Kind::kRead, member, {}}, now)) return;
+  attempt_.duties.emplace_back(Recovery::ReadLog{
+      member,
+      {.segment = {volume_, member.pg}, .epoch = epoch_, .after = after, .through = through}});
 }
 
-void Recovery::PursueReads(Instant now) {
-  for (size_t i = 0; i < tails_.size(); ++i) {
+void OrdinaryRecovery::PursueReads(Instant now) {
+  for (size_t i = 0; i < fence().tails.size(); ++i) {
     const PgId pg(static_cast<uint32_t>(i));
     if (IsTailRead(pg)) continue;
-    if (const auto next = tails_[i].Next(); next.has_value()) {
+    if (const auto next = fence().tails[i].Next(); next.has_value()) {
       IssueRead({pg, next->slot}, next->after, next->through, now);
     }
   }
 }
 
-void Recovery::PursueWriteBack(Instant now) {
-  for (size_t i = 0; i < write_backs_.size(); ++i) {
+void OrdinaryRecovery::PursueWriteBack(Instant now) {
+  for (size_t i = 0; i < fence().write_backs.size(); ++i) {
     const PgId pg(static_cast<uint32_t>(i));
-    if (write_backs_[i].IsDone()) continue;
-    if (const auto next = write_backs_[i].Next(); next.has_value()) {
+    if (fence().write_backs[i].IsDone()) continue;
+    if (const auto next = fence().write_backs[i].Next(); next.has_value()) {
       IssueRead({pg, next->slot}, next->after, next->through, now);
     }
-    for (const auto& [slot, batches] : write_backs_[i].under_way()) {
+    for (const auto& [slot, batches] : fence().write_backs[i].under_way()) {
       const MemberAddress member{pg, slot};
-      if (!book_.Issue({DutyBook::Kind::kSend, member, {}}, now)) continue;
+      if (!attempt_.book.Issue({DutyBook::Kind::kSend, member, {}}, now)) continue;
       for (const log::EncodedBatch& batch : batches) {
-        duties_.emplace_back(std::in_place_type<SendBatch>, SendBatch{member, batch});
+        attempt_.duties.emplace_back(Recovery::SendBatch{member, batch});
       }
     }
     TellLeftToPeers(pg, now);
@@ -164,13 +167,13 @@ void Recovery::PursueWriteBack(Instant now) {
 }
 
 // They rebuild themselves once they know of what they lack.
-void Recovery::TellLeftToPeers(PgId pg, Instant now) {
-  const WriteBack& write_back = write_backs_[pg.value()];
+void OrdinaryRecovery::TellLeftToPeers(PgId pg, Instant now) {
+  const WriteBack& write_back = fence().write_backs[pg.value()];
   for (const quorum::Slot slot : found_.memberships[pg.value()].ActiveSlots()) {
     const MemberAddress member{pg, slot};
     if (!write_back.IsLeftToPeers(slot)) continue;
-    if (!book_.Issue({DutyBook::Kind::kSend, member, {}}, now)) continue;
-    duties_.emplace_back(std::in_place_type<SendBatch>, SendBatch{member, write_back.Heartbeat()});
+    if (!attempt_.book.Issue({DutyBook::Kind::kSend, member, {}}, now)) continue;
+    attempt_.duties.emplace_back(Recovery::SendBatch{member, write_back.Heartbeat()});
   }
 }
 
@@ -197,41 +200,40 @@ std::string DescribeQuorum(std::string_view what, const RecoveryQuorum& done, Vo
 
 }  // namespace
 
-std::string Recovery::Describe() const {
+std::string OrdinaryRecovery::Describe() const {
   const std::string objections = DescribeObjections();
   return DescribePhase() + (objections.empty() ? DescribeLosses() : objections);
 }
 
-std::string Recovery::DescribePhase() const {
+std::string OrdinaryRecovery::DescribePhase() const {
   switch (phase_) {
     case Phase::kDiscover:
-      return Text("discover: ", discovery_.Describe());
+      return Text("discover: ", attempt_.discovery.Describe());
     case Phase::kFence:
-      return DescribeQuorum("fence", fenced_, epoch_, found_.memberships, PgId(0));
+      return DescribeQuorum("fence", fence().fenced, epoch_, found_.memberships, PgId(0));
     case Phase::kReadTail:
-      for (PgId pg(0); pg.value() < tails_.size(); pg = pg.Next()) {
+      for (PgId pg(0); pg.value() < fence().tails.size(); pg = pg.Next()) {
         if (IsTailRead(pg)) continue;
-        return Text("read the tail: pg ", pg, " read through LSN ", tails_[pg.value()].cursor(),
-                    DescribeDoubts(pg));
+        return Text("read the tail: pg ", pg, " read through LSN ",
+                    fence().tails[pg.value()].cursor(),
+                    LacksWitnesses(pg) ? DescribeDoubts(pg) : "");
       }
       return "read the tail: complete";
     case Phase::kWriteBack:
-      if (is_swapped_) {
-        return Text("copy: ", std::ranges::count_if(write_backs_, &WriteBack::IsDone), " of ",
-                    pg_count(), " protection groups have four copies");
-      }
-      for (size_t i = 0; i < write_backs_.size(); ++i) {
-        if (write_backs_[i].IsDone()) continue;
+      for (size_t i = 0; i < fence().write_backs.size(); ++i) {
+        if (fence().write_backs[i].IsDone()) continue;
         return Text("write back: pg ", i, " to a write quorum through LSN ",
-                    write_backs_[i].target());
+                    fence().write_backs[i].target());
       }
       return "write back: complete";
     case Phase::kTruncate:
-      if (truncated_.IsWriteQuorum()) return "wait until the writer before answers no more reads";
-      return DescribeQuorum("truncate", truncated_, epoch_, found_.memberships,
+      if (fence().truncated.IsWriteQuorum()) {
+        return "wait until the writer before answers no more reads";
+      }
+      return DescribeQuorum("truncate", fence().truncated, epoch_, found_.memberships,
                             UntruncatedAfterGroup0().value_or(PgId(0)));
     case Phase::kOpen:
-      return Text("open at epoch ", epoch_, ", VDL ", analysis_.vdl);
+      return Text("open at epoch ", epoch_, ", VDL ", fence().analysis.vdl);
     case Phase::kFailed:
       return Text("failed: ", error_.message());
   }

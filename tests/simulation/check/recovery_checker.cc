@@ -116,6 +116,7 @@ void RecoveryChecker::CheckGroup(const compute::RecoveredVolume& volume, PgId pg
 
 void RecoveryChecker::OpeningFailed(ComputeNo compute, const absl::Status& why) {
   sim_.Tell("writer ", compute, " gives up: ", View(why.message()));
+  if (absl::IsInternal(why)) return sim_.Violate("result", View(why.message()));
   if (!absl::IsDataLoss(why)) return;
   sim_.Count(Rare::kLossReported);
   if (!facts_.is_beyond_budget) {
