@@ -55,7 +55,7 @@ void Writer::AskMembers(PgId pg) {
     if (!members_.TakeHeartbeat(member, now_)) continue;
     members_.HeartbeatTo(member, buffer_.SealHeartbeat(pg, HeaderOf(pg)));
     // Its peers must know of the VDL at which it will ask them for pages.
-    const bool needs_peers = members_.IsBehind(member) || members_.room(member) != UINT64_MAX;
+    const bool needs_peers = members_.IsBehind(member) || members_.IsRoomShort(member);
     last.is_owed |= needs_peers && sweep_.IsLarge(geometry().pg_count) && last.vdl != vdl();
   }
   last.question_at = now_;
