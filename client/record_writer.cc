@@ -34,7 +34,8 @@ class PipedWriter final : public RecordWriter {
   uint64_t end() const override { return end_; }
 
   absl::StatusOr<uint64_t> Append(const RecordAppend& append) override {
-    return run::Await<absl::StatusOr<uint64_t>>([&](auto done) { AppendAsync(append, done); });
+    return run::Await<absl::StatusOr<uint64_t>>(
+        [&](const auto& done) { AppendAsync(append, done); });
   }
 
   void AppendAsync(const RecordAppend& append, Appended done) override {

@@ -117,7 +117,7 @@ absl::Status SettingKeeper::Store() {
   const absl::StatusOr<Lsn> lsn = append();
   absl::Status stored = lsn.status();
   if (lsn.ok()) {
-    stored = run::Await([&](auto done) { volume_.WhenDurable(*lsn, kRecordTimeout, done); });
+    stored = run::Await([&](const auto& done) { volume_.WhenDurable(*lsn, kRecordTimeout, done); });
   }
   is_stored_ = stored.ok();
   if (is_stored_) return stored;

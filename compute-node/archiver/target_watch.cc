@@ -34,7 +34,7 @@ std::string TakeOverCommand(const ArchiveSetting& setting) {
 }  // namespace
 
 absl::Status ConfirmWriter(compute::WriterVolume* volume) {
-  return run::Await([&](auto done) { volume->WhenCurrent(kConfirmTimeout, done); });
+  return run::Await([&](const auto& done) { volume->WhenCurrent(kConfirmTimeout, done); });
 }
 
 absl::Status Refusal(Admission admission, const ArchiveSetting& setting) {

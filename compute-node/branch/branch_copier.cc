@@ -87,7 +87,7 @@ absl::StatusOr<absl::Duration> BranchCopier::Copy() {
     RETURN_IF_ERROR(branch_copy.Hit());
     ASSIGN_OR_RETURN(own_commit_, AppendFromQueue());
     RETURN_IF_ERROR(
-        run::Await([&](auto done) { pages_.WhenDurable(own_commit_, kCopyTimeout, done); }));
+        run::Await([&](const auto& done) { pages_.WhenDurable(own_commit_, kCopyTimeout, done); }));
   }
   const Instant now = run::Now();
   return kCopyPace.RestAfter(now - began, now < busy_until_);
@@ -142,8 +142,9 @@ absl::StatusOr<Lsn> BranchCopier::AppendFromQueue() {
   while (count > 1 && absl::IsInvalidArgument(volume_.CheckAppend(2 * count * page_bytes, {}))) {
     count /= 2;
   }
-  RETURN_IF_ERROR(run::Await(
-      [&](auto done) { volume_.growth().WhenGrown(queue_[count - 1].page, kCopyTimeout, done); }));
+  RETURN_IF_ERROR(run::Await([&](const auto& done) {
+    volume_.growth().WhenGrown(queue_[count - 1].page, kCopyTimeout, done);
+  }));
   RETURN_IF_ERROR(volume_.CheckRoom(kSparedDiskBytes, RoomUse::kGrows, {queue_.front().page}));
   // This brings page one into the cache, so that the lock is not held during a read.
   RETURN_IF_ERROR(EndOfUsedPages(kCopyTimeout).status());

@@ -33,7 +33,7 @@ absl::Status ForConsumer(const absl::Status& error) {
 }
 
 absl::Status AwaitDurable(compute::PageVolume& volume, Lsn lsn, absl::Duration wait) {
-  return run::Await([&](auto done) { volume.WhenDurable(lsn, wait, done); });
+  return run::Await([&](const auto& done) { volume.WhenDurable(lsn, wait, done); });
 }
 
 // Collects the records of the log into mini-transactions.
@@ -252,7 +252,7 @@ class VolumeFeed final : public replication::Feed, private OpenCall {
 absl::Status CheckInTouch(VolumeBackend& backend) {
   if (backend.writer != nullptr && !backend.options.is_mirror) {
     return ForConsumer(
-        run::Await([&](auto done) { backend.volume.WhenCurrent(kMaxSilence, done); }));
+        run::Await([&](const auto& done) { backend.volume.WhenCurrent(kMaxSilence, done); }));
   }
   const absl::Duration silence = backend.writer != nullptr
                                      ? backend.writer->history().OriginSilence()

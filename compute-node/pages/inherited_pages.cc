@@ -76,7 +76,7 @@ void InheritPages(VolumeReads* reads, const ReadGrant& grant, const std::vector<
 
 absl::StatusOr<WrittenPages> AddInheritedPages(VolumeReads* reads, const ReadGrant& grant,
                                                PageNo from, WrittenPages own) {
-  ASSIGN_OR_RETURN(const bool is_copied, run::Await<absl::StatusOr<bool>>([&](auto done) {
+  ASSIGN_OR_RETURN(const bool is_copied, run::Await<absl::StatusOr<bool>>([&](const auto& done) {
                      ReadCopyMark(reads, grant, run::Now() + kParentListTimeout, done);
                    }));
   // A copy that resumes passes over what it has done without a read of the parent.
@@ -95,7 +95,7 @@ absl::StatusOr<WrittenPages> AddInheritedPages(VolumeReads* reads, const ReadGra
 absl::StatusOr<ParentPages> ReadParent(ParentVolume* parent, ParentRead read) {
   read.deadline = run::Now() + kParentListTimeout;
   return run::Await<absl::StatusOr<ParentPages>>(
-      [&](auto done) { parent->Read(std::move(read), done); });
+      [&](const auto& done) { parent->Read(std::move(read), done); });
 }
 
 }  // namespace sextant::compute

@@ -129,7 +129,7 @@ std::optional<absl::Duration> RegionCopy::lag() const {
 }
 
 absl::Status RegionCopy::GrowTo(const volume::Geometry& geometry, absl::Duration timeout) {
-  return run::Await([&](auto done) {
+  return run::Await([&](const auto& done) {
     volume_->growth().WhenGrown(PageNo(geometry.PageCount() - 1), timeout, done);
   });
 }

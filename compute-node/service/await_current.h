@@ -9,8 +9,9 @@ namespace sextant::server {
 
 // OK once this node is confirmed as the writer; on a reader, at once.
 inline absl::Status AwaitCurrent(VolumeBackend* backend) {
-  return run::Await(
-      [&](auto done) { backend->volume.WhenCurrent(backend->options.commit_timeout, done); });
+  return run::Await([&](const auto& done) {
+    backend->volume.WhenCurrent(backend->options.commit_timeout, done);
+  });
 }
 
 }  // namespace sextant::server

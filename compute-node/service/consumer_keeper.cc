@@ -106,7 +106,7 @@ absl::StatusOr<std::vector<sql::Row>> ConsumerKeeper::Query(const char* sql, sql
   // A default timeout would outwait a large transaction, whose whole log would be kept meanwhile.
   request.timeout = backend_.options.commit_timeout;
   sql::Response response = run::Await<sql::Response>(
-      [&](auto done) { executor_->Batch(std::move(request), done, "consumers"); });
+      [&](const auto& done) { executor_->Batch(std::move(request), done, "consumers"); });
   if (response.error.has_value())
     return absl::Status(response.error->code, response.error->message);
   return std::move(response.results[0].rows);

@@ -17,7 +17,7 @@ namespace {
 constexpr absl::Duration kInterval = absl::Milliseconds(200);
 
 absl::StatusOr<std::vector<sql::Row>> QueryUsers(sql::SqlExecutor& executor, const char* query) {
-  sql::Response response = run::Await<sql::Response>([&](auto done) {
+  sql::Response response = run::Await<sql::Response>([&](const auto& done) {
     executor.Batch({.statements = {{.sql = query}}, .manages_users = true}, done, "users");
   });
   if (!response.error.has_value()) return std::move(response.results[0].rows);
@@ -112,7 +112,7 @@ void DatabaseUsers::WhenCurrent(std::function<void(absl::Status)> done) {
 
 absl::Status DatabaseUsers::AwaitCurrent() {
   if (AreCurrent()) return absl::OkStatus();
-  return run::Await([&](auto done) { WhenCurrent(done); });
+  return run::Await([&](const auto& done) { WhenCurrent(done); });
 }
 
 bool DatabaseUsers::WasRemoved(const std::string& user) const {

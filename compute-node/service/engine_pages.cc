@@ -35,7 +35,7 @@ void EnginePages::Find(bool is_physical, absl::Duration patience, Found found) {
 
 absl::StatusOr<raw::PageMap> EnginePages::Await(bool is_physical) {
   return run::Await<absl::StatusOr<raw::PageMap>>(
-      [&](auto done) { Find(is_physical, absl::Seconds(10), done); });
+      [&](const auto& done) { Find(is_physical, absl::Seconds(10), done); });
 }
 
 absl::StatusOr<PageNo> PageWithin(const volume::Geometry& geometry, const raw::PageMap& map,

@@ -154,7 +154,7 @@ absl::Status PageAppender::AwaitAdmission(uint64_t bytes, const std::vector<Page
 absl::Status PageAppender::AwaitDurable(size_t commits_left) {
   for (; in_flight_.size() > commits_left; in_flight_.pop_front()) {
     const absl::Status status = run::Await(
-        [&](auto done) { volume_.WhenDurable(in_flight_.front(), options_.timeout, done); });
+        [&](const auto& done) { volume_.WhenDurable(in_flight_.front(), options_.timeout, done); });
     if (!status.ok()) {
       // No commit that is awaited here changes a row, so the client's outcome is known.
       return {status.code(), absl::StripPrefix(status.message(), "outcome unknown: ")};

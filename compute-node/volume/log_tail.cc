@@ -84,7 +84,9 @@ absl::Status LogTail::CheckStart() {
 }
 
 void LogTail::WaitForMore(absl::Duration wait) {
-  run::Await([&](auto done) { volume_.WhenDurable(position_.Next(), wait, done); }).IgnoreError();
+  run::Await([&](const auto& done) {
+    volume_.WhenDurable(position_.Next(), wait, done);
+  }).IgnoreError();
 }
 
 absl::StatusOr<std::vector<log::RedoRecord>> LogTail::FromSegments() {

@@ -185,7 +185,7 @@ WriteProgress& WriteLock::progress() { return state_->progress(); }
 absl::Duration WriteLock::held_time() const { return state_->held_time(); }
 
 absl::StatusOr<WriteLock::Guard> WriteLock::AcquireBlocking(absl::Duration timeout) {
-  return run::Await<absl::StatusOr<Guard>>([&](auto done) { Acquire(timeout, done); });
+  return run::Await<absl::StatusOr<Guard>>([&](const auto& done) { Acquire(timeout, done); });
 }
 
 size_t WriteLock::waiting() const { return state_->waiting(); }

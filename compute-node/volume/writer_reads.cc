@@ -74,7 +74,7 @@ absl::StatusOr<protocol::ReadLogReply> WriterReads::ReadLog(PgId pg, Lsn after, 
   Reply reply = absl::UnavailableError(Text("no complete segment of pg ", pg, " is connected"));
   for (const NodeIndex node : nodes) {
     reply = run::Await<Reply>(
-        [&](auto done) { streams_.peer(node).ReadLog(request, kReadLogTimeout, done); });
+        [&](const auto& done) { streams_.peer(node).ReadLog(request, kReadLogTimeout, done); });
     if (absl::IsFailedPrecondition(reply.status())) Fenced();
     if (reply.ok() || absl::IsFailedPrecondition(reply.status())) break;
   }

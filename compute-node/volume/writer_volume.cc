@@ -133,7 +133,7 @@ absl::Status WriterVolume::WaitUntilOpen(absl::Duration timeout) {
 
 absl::Status WriterVolume::Drain(absl::Duration timeout) {
   if (phase() != VolumePhase::kOpen) return absl::OkStatus();
-  return run::Await([&](auto done) { WhenDurable(head(), timeout, done); });
+  return run::Await([&](const auto& done) { WhenDurable(head(), timeout, done); });
 }
 
 void WriterVolume::Shutdown() {

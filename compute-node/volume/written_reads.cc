@@ -19,7 +19,7 @@ template <typename Reply, typename Method>
 auto Blocking(StoragePeer* peer, Method method) {
   return [peer, method](const auto& request) {
     return run::Await<absl::StatusOr<Reply>>(
-        [&](auto done) { (peer->*method)(request, kListTimeout, done); });
+        [&](const auto& done) { (peer->*method)(request, kListTimeout, done); });
   };
 }
 

@@ -125,7 +125,7 @@ absl::Status NodeSegments::AddState(const protocol::CreateSegmentRequest& reques
 absl::Status NodeSegments::Store(std::map<SegmentId, SegmentState> states) {
   std::vector<SegmentState> list;
   for (const auto& [id, state] : states) list.push_back(state);
-  RETURN_IF_ERROR(run::Await([&](auto done) { committer_->Create(std::move(list), done); }));
+  RETURN_IF_ERROR(run::Await([&](const auto& done) { committer_->Create(std::move(list), done); }));
   const SegmentState& first = states.begin()->second;
   spdlog::info("segment created{}",
                rpc::Fields("volume", FormatVolumeId(first.segment.volume), "pg", first.segment.pg,
@@ -162,7 +162,7 @@ absl::Status NodeSegments::Drop(const protocol::DropSegmentRequest& request) {
     slot->is_dropped = true;
   }
   // Left on the disk, it comes back when the node is started, and is dropped then.
-  RETURN_IF_ERROR(run::Await([&](auto done) { committer_->Drop(remains, done); }));
+  RETURN_IF_ERROR(run::Await([&](const auto& done) { committer_->Drop(remains, done); }));
   dropped_.Add(std::move(remains));
   spdlog::info("segment dropped, it was replaced or its database deleted{}",
                rpc::Fields("volume", FormatVolumeId(slot->id.volume), "pg", slot->id.pg));
