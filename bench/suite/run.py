@@ -74,6 +74,7 @@ class Suite:
         self.figures = Figures(options.rounds)
         self.series = {}  # by name: the commits of each second
         self.notes = []
+        self.has_crashed = False
         self.began = time.monotonic()
         self.round_number = 0
 
@@ -130,6 +131,7 @@ class Suite:
                     self.note(f"{step.name}: {failure}")
                 except Exception as error:  # A bug in one step must not cost the figures of the others.
                     traceback.print_exc()
+                    self.has_crashed = True
                     self.note(f"{step.name}: {error!r}")
 
     def result(self):
@@ -196,7 +198,7 @@ def main(arguments):
     if not suite.figures.values:
         return 1
     write(result, options)
-    return 0
+    return 1 if suite.has_crashed else 0
 
 
 if __name__ == "__main__":
