@@ -126,8 +126,7 @@ void Activity::FillContention(v1::Activity* out) const {
 
 void AddLockWaits(const std::vector<sql::SessionInfo>& sessions, v1::Activity* out) {
   for (const sql::SessionInfo& session : sessions) {
-    // Every commit queues for the write lock, so that wait is no sign of contention.
-    if (session.waits_for.empty() || session.locks.awaits_write_lock) continue;
+    if (session.waits_for.empty()) continue;
     v1::LockWait* const wait = out->add_lock_waits();
     wait->set_session_id(session.client.session_id);
     for (const uint32_t holder : session.waits_for) wait->add_holders(holder);

@@ -29,9 +29,10 @@ sql::Row ProcessRow(const sql::SessionInfo& info, std::string_view database, boo
   const bool is_ending = info.state == sql::SessionInfo::kEnding;
   std::string state = info.state == sql::SessionInfo::kIdle ? "" : info.StateName();
   if (info.write_lock_time.has_value()) state += ", " + info.DescribeHold();
-  const char* const lock = info.locks.awaits_write_lock ? "the write lock" : "a lock";
+  if (info.waits_for_writer != 0)
+    state += Text(", waits for the write lock of ", info.waits_for_writer);
   if (!info.waits_for.empty())
-    state += Text(", waits for ", lock, " of ", absl::StrJoin(info.waits_for, ", "));
+    state += ", waits for a lock of " + absl::StrJoin(info.waits_for, ", ");
   sql::Value statement;
   if (!info.statement.empty()) statement = is_full ? info.statement : ShortInfo(info.statement);
   const std::string command = is_ending ? "Killed" : is_running ? "Query" : "Sleep";

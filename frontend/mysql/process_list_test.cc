@@ -133,9 +133,6 @@ TEST_F(ProcessListTest, KillQueryEndsAWaitForTheWriteLock) {
   const std::string holder = *bob->Query("SELECT CONNECTION_ID()").rows.at(0).at(0);
   EXPECT_THAT(ada_->Query("SHOW PROCESSLIST").text(),
               HasSubstr("waits for the write lock of " + holder));
-  EXPECT_THAT(service_.sessions().List({}),
-              ::testing::Contains(::testing::Field(&sql::SessionInfo::waits_for,
-                                                   ::testing::ElementsAre(std::stoul(holder)))));
   write_lock_.progress().SetPhase(compute::WriteProgress::Phase::kStaging, 4 << 20);
   write_lock_.progress().Advance(1 << 20);
   EXPECT_TRUE(sql::Eventually([&] {

@@ -48,7 +48,8 @@ struct SessionInfo {
   std::string statement;  // a prefix of what runs, or ran last in the open transaction
   std::optional<absl::Duration> write_lock_time;
   LockWaits locks;
-  std::vector<uint32_t> waits_for;  // the sessions that hold what it awaits; set by the registry
+  std::vector<uint32_t> waits_for;  // the ids of the sessions in locks.awaited; set by the registry
+  uint32_t waits_for_writer = 0;    // likewise, of the write lock's holder; 0: none
 
   const char* StateName() const;
   // "holds the write lock for 12 s (3 MiB written)". Empty: it does not hold it.

@@ -81,7 +81,7 @@ std::vector<SessionInfo> SessionRegistry::List(const auth::Login& caller) const 
     list.push_back(*std::move(info));
   }
   for (SessionInfo& info : list) {
-    if (info.locks.awaits_write_lock && writer != 0) info.waits_for.push_back(writer);
+    if (info.locks.awaits_write_lock) info.waits_for_writer = writer;
     for (const uint64_t owner : info.locks.awaited) {
       if (id_of_owner.contains(owner)) info.waits_for.push_back(id_of_owner[owner]);
     }

@@ -101,17 +101,11 @@ class Server:
 
 
 def waits(cluster: harness.Cluster, databases: Sequence[str] = ("main",)) -> dict[int, list[int]]:
-    """For each session that waits, the sessions that it waits for. Nodes that are down are left out.
-
-    So is a wait for the write lock's holder alone, because any commit may cause one for a moment.
-    """
-    found: dict[int, list[int]] = {}
-    for name in databases:
-        text = cluster.sextant("session", "list", "--output", "json", "--database", name, check=False).stdout
-        sessions = json.loads(text)["sessions"]
-        writers = {session["id"] for session in sessions if session["write_lock_seconds"] is not None}
-        found |= {session["id"]: session["waits_for"] for session in sessions if set(session["waits_for"]) - writers}
-    return found
+    """For each session that waits, the sessions that it waits for. Nodes that are down are left out."""
+    lists = [cluster.sextant("session", "list", "--output", "json", "--database", name, check=False).stdout
+             for name in databases]
+    return {session["id"]: session["waits_for"] for text in lists for session in json.loads(text)["sessions"]
+            if session["waits_for"]}
 
 
 def sextant(cluster: harness.Cluster, login: dict[str, Any] | None = None) -> Server:
