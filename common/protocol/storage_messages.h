@@ -80,7 +80,7 @@ struct EpochAnswer {
 inline constexpr Lsn kAnyLsn{UINT64_MAX >> 1};
 
 // The copy of a storage node's data directory that has the highest known generation
-// (docs/design/protocol.md, "Copied directories").
+// (docs/design/damage.md, "Copied directories").
 struct DirectoryCopy {
   std::string node;
   uint64_t lineage = 0;     // a random number that a directory shares with its copies

@@ -3,7 +3,7 @@
 // First step of recovery (recovery.h). There is no metadata server: a read quorum of every
 // protection group says what the geometry, the memberships, the highest epoch and the truncations
 // are. The highest epoch wins in each. The geometry is what segments of protection group 0 say,
-// nobody else, and of those the latest writer's (docs/design/protocol.md, "Growth"). Segments of
+// nobody else, and of those the latest writer's (docs/design/membership.md, "Growth"). Segments of
 // groups beyond it are leftovers of a growth that was not finished: all they tell is which epochs
 // were claimed. Those of a group within it may be leftovers too, as long as none has a membership
 // of the writer that confirmed the geometry, or of a later one. A truncation list is taken whole,

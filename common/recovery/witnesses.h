@@ -1,7 +1,7 @@
 // Witnesses: the members that prove that no acknowledged commit is missing from a log. Core.
 //
 // Every commit was on a write quorum. A log therefore has them all if a read quorum of members
-// never had more than it (docs/design/protocol.md, "Witnesses").
+// never had more than it (docs/design/damage.md, "Witnesses").
 #pragma once
 
 #include <map>

@@ -8,7 +8,7 @@
 
 namespace sextant::volume {
 
-// A volume with more protection groups is large (docs/design/protocol.md, "Large volumes").
+// A volume with more protection groups is large (docs/design/membership.md, "Large volumes").
 inline constexpr uint32_t kMaxSmallVolumeGroups = 16;
 
 inline constexpr uint64_t kDefaultSegmentBytes = 10ull << 30;  // SIGMOD'17, section 2.2: 10 GB

@@ -6,7 +6,7 @@
 // the same way. Each step makes a new membership of the next epoch; consecutive memberships always
 // have a set of six in common, and a read needs its quorum in every set (quorum.h), so whoever
 // still believes in the older membership meets somebody who knows the newer.
-// docs/design/protocol.md, "Membership".
+// docs/design/membership.md, "Membership".
 #pragma once
 
 #include <optional>

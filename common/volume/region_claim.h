@@ -3,7 +3,7 @@
 // Epochs come in blocks of 1,000, and 100 blocks make a round. Each region owns one block of every
 // round, so two regions never claim the same epoch, and the epoch alone says which claim is newer.
 // Epoch 207,003 is the fourth epoch of region 7 in round 2. The region that created the volume
-// starts in block 0 of round 0 (docs/design/protocol.md, "Regions").
+// starts in block 0 of round 0 (docs/design/regions.md).
 #pragma once
 
 #include <compare>

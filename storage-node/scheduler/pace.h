@@ -2,7 +2,7 @@
 //
 // Both follow the backlog, which is the log that could be collected and is not. While it is small,
 // background work gives way to requests. When it is large, writers give way to collection. Neither
-// rule has a threshold at which something stops (docs/design/protocol.md, "Background work").
+// rule has a threshold at which something stops (docs/design/storage.md, "Background work").
 #pragma once
 
 #include <cstdint>

@@ -5,7 +5,7 @@
 // as it lives, and the network may deliver its request late. An empty segment in the old place
 // would pass for one that never promised nor held anything. So its claim and its last membership
 // stay behind, durably (SegmentState::is_dropped): it is made anew only for a membership at least
-// as new, and it begins with the promise that was left (docs/design/protocol.md, "Membership").
+// as new, and it begins with the promise that was left (docs/design/membership.md, "Membership").
 //
 // The shell gives what LoadStates() tells, what Segment::Remains() left once that is durable, and
 // forgets it when the segment was made anew.

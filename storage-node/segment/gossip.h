@@ -1,6 +1,6 @@
 // Gossip is a state machine: when one segment asks which peer for the log records it lacks. Core.
 //
-// docs/design/protocol.md, "Gossip". A writer resends only what it still retains, and a new writer
+// docs/design/storage.md, "Gossip". A writer resends only what it still retains, and a new writer
 // retains nothing; what a member missed before that it gets from its peers. They are asked for
 // records that the segment was told are durable, and it knows every truncation that could have
 // annulled one of those (a writer tells VDL only to segments that know its truncations): a peer

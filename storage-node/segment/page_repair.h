@@ -1,7 +1,7 @@
 // PageRepair is a state machine: the stored page versions of one segment that fail their checksum
 // are replaced, from the segment's own log or from a peer. Core.
 //
-// docs/design/protocol.md, "Scrub". Scrubbing and reads report what they met (Found). A version's
+// docs/design/damage.md, "Scrub". Scrubbing and reads report what they met (Found). A version's
 // LSN may be unknown, Lsn{0}: then none of the page's versions in the damaged part can be told. The
 // page is made anew as of a read point P: the damaged version's LSN, or, where nobody reads so far
 // back any more, the lowest point that is still read. First from what this segment itself holds,

@@ -3,9 +3,10 @@
 // A disk may lose a write, or put it somewhere else, and report success. A stored batch that is
 // lost leaves a hole in the dense positions of the log; a page version that is lost leaves an older
 // one, or none, which looks as good as the truth. So before log, or a damaged version, goes because
-// a page version stands in for it, that version is flushed and read back (docs/design/protocol.md,
-// "Collection", "Rebuild", "Scrub"), past what was written since: reads, repairs and copies go on
-// meanwhile, and one that stores the same version anew would hide that the flushed one is lost.
+// a page version stands in for it, that version is flushed and read back (docs/design/storage.md,
+// "Collection", "Rebuild"; damage.md, "Scrub"), past what was written since: reads, repairs and
+// copies go on meanwhile, and one that stores the same version anew would hide that the flushed one
+// is lost.
 #pragma once
 
 #include <optional>

@@ -1,7 +1,7 @@
 // Rebuild is a state machine: one segment gets the pages of its peers, since their log no longer
 // reaches down to it. Core.
 //
-// docs/design/protocol.md, "Rebuild". Gossip closes a gap from the peers' logs; where they have
+// docs/design/storage.md, "Rebuild". Gossip closes a gap from the peers' logs; where they have
 // collected what is missing (ReadLog: OUT_OF_RANGE), their pages hold its effect. The machine asks
 // one peer at a time for all pages in order of number; each reply gives them as of a read point of
 // its own, the VDL that the peer was told. What it gives are true versions at or below a durable

@@ -1,7 +1,7 @@
 // Scrub is a state machine: when which part of one segment's bytes at rest is read and verified.
 // Core.
 //
-// docs/design/protocol.md, "Scrub". A pass walks the log by LSN, every batch that holds a record
+// docs/design/damage.md, "Scrub". A pass walks the log by LSN, every batch that holds a record
 // which the segment counts on, then the stored page versions by page. It says what to look at next;
 // how fast that may go is the budget of the shell, which also reports what it finds: a batch to
 // Segment::MarkDamaged, a page version to PageRepair.

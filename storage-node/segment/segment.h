@@ -14,7 +14,7 @@
 // Two tenses: what was promised (the fence) binds at once; everything else here, state() included,
 // is what the disk holds, and moves only in Persisted. Equal inputs give equal outputs.
 //
-// Invariants (docs/design/protocol.md, "Storage node"):
+// Invariants (docs/design/storage.md, "Storage node"):
 //   - SCL counts only what the shell has reported persisted, and never spans a gap.
 //   - Once a RaiseEpoch for e+1 was taken in, nothing of an epoch <= e is accepted, even before the
 //     raise itself is durable; its reply leaves only after it is.

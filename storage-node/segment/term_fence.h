@@ -3,7 +3,7 @@
 // All mirrors of one writer claim the same epoch with the same writer id. A mirror that changes
 // members also claims a term, which fences the mirrors before it. A membership that was made under
 // a term contains that term in its number, so the promise is stored separately only until such a
-// membership arrives. See docs/design/protocol.md, "Terms".
+// membership arrives. See docs/design/regions.md, "Terms".
 #pragma once
 
 #include "absl/status/status.h"

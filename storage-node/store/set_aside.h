@@ -1,7 +1,7 @@
 // SetAsideFolder: where a storage node keeps damaged files until their content has been replaced.
 //
 // The peers may be damaged too, and the files may then be all that is left. The node never reads
-// them again. docs/design/protocol.md, "Damaged files", says when they are removed.
+// them again. docs/design/damage.md, "Damaged files", says when they are removed.
 #pragma once
 
 #include <cstdint>

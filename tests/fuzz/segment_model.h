@@ -1,7 +1,7 @@
 // SegmentModel: what a segment must hold, worked out the slow and obvious way from what its disk
 // was told. The oracle of the segment target.
 //
-// It knows three rules of docs/design/protocol.md, "Storage node", and nothing of how a segment
+// It knows three rules of docs/design/storage.md, "Storage node", and nothing of how a segment
 // keeps them: a record counts unless it is at or below SCL, held already or annulled; SCL is as far
 // as the links by protection group lead without a gap; a truncation takes out what it annuls. After
 // any peer input, however absurd, the segment must agree.

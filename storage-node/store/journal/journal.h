@@ -2,7 +2,7 @@
 //
 // A commit that has only batches and marks becomes one frame in a ring of files. Every other
 // commit goes to the backing store, and so does one for which the ring has no space. The log of a
-// segment is what the two hold together. docs/design/protocol.md, "Journal", has the rules.
+// segment is what the two hold together. docs/design/storage.md, "Journal", has the rules.
 //
 // A frame (journal_frame.h) holds the batches of one commit. A mark is the last position and the
 // SCL of a segment's log; a position at or below the mark without a batch is damage. A turn is one
