@@ -14,7 +14,6 @@
 #include "common/base/node_address.h"
 #include "common/rpc/database_address.h"
 #include "common/rpc/expectation.h"
-#include "common/rpc/on_demand_channel.h"
 #include "common/rpc/ping_timeout.h"
 #include "common/rpc/steady_waits.h"
 #include "common/rpc/tls.h"
@@ -102,13 +101,12 @@ std::string LoginFor(const std::string& address) {
 namespace {
 
 constexpr int kUnlimited = -1;
-constexpr int kOnDemandIdleMs = 5000;
 
 std::shared_ptr<grpc::Channel> MakeWithLimit(const std::string& address,
                                              const ChannelOptions& options, int max_received_bytes,
-                                             Metadata metadata = {},
-                                             grpc::ChannelArguments args = {}) {
+                                             Metadata metadata = {}) {
   LinkSteadyWaits();
+  grpc::ChannelArguments args;
   args.SetMaxReceiveMessageSize(max_received_bytes);
   args.SetMaxSendMessageSize(kMaxMessageBytes);
   args.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, options.keepalive_interval_ms);
@@ -124,6 +122,9 @@ std::shared_ptr<grpc::Channel> MakeWithLimit(const std::string& address,
   // after 30 s only.
   args.SetInt(GRPC_ARG_DNS_MIN_TIME_BETWEEN_RESOLUTIONS_MS, options.reconnect_max_ms);
   args.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, options.own_connection ? 1 : 0);
+  if (options.idle_timeout_ms > 0) {
+    args.SetInt(GRPC_ARG_CLIENT_IDLE_TIMEOUT_MS, options.idle_timeout_ms);
+  }
   args.SetInt(GRPC_ARG_ENABLE_RETRIES, 0);
   args.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);  // http_proxy in the environment is not for peers
   const bool has_own_login = HasOwnLogin(address);  // which may change
@@ -148,12 +149,6 @@ std::shared_ptr<grpc::Channel> MakeWithLimit(const std::string& address,
 std::shared_ptr<grpc::Channel> MakeChannel(const std::string& address,
                                            const ChannelOptions& options) {
   return MakeWithLimit(address, options, kMaxMessageBytes);
-}
-
-std::shared_ptr<grpc::Channel> MakeOnDemandChannel(const std::string& address) {
-  grpc::ChannelArguments args;
-  args.SetInt(GRPC_ARG_CLIENT_IDLE_TIMEOUT_MS, kOnDemandIdleMs);
-  return MakeWithLimit(address, {}, kMaxMessageBytes, {}, args);
 }
 
 std::shared_ptr<grpc::Channel> MakeWriterChannel(const std::string& address,

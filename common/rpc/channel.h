@@ -33,6 +33,9 @@ struct ChannelOptions {
   // Own TCP connection, not shared with other channels of the process to the same address: bulk
   // transfers of one then do not delay the small messages of another.
   bool own_connection = true;
+  // If positive, the channel disconnects after so long without a call, and the next call connects
+  // again, which spares the pings. gRPC 1.51 disconnects only the first time.
+  int idle_timeout_ms = 0;
 };
 
 // The `authorization` that calls carry on channels that are made from now on, in the whole process

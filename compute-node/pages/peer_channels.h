@@ -9,7 +9,7 @@
 #include <string>
 #include <utility>
 
-#include "common/rpc/on_demand_channel.h"
+#include "common/rpc/channel.h"
 #include "sextant/v1/storage.grpc.pb.h"
 
 namespace sextant::compute {
@@ -17,11 +17,12 @@ namespace sextant::compute {
 class PeerChannels {
  public:
   // Pages travel outside gRPC, so most of these have calls only while the volume opens.
+  static constexpr rpc::ChannelOptions kOnDemand{.idle_timeout_ms = 5000};
   struct Stubs {
     const std::string address;
     const std::shared_ptr<grpc::Channel> channel =
-        rpc::MakeOnDemandChannel(address);  // of `control`
-    v1::StorageService::Stub control{channel}, reads{rpc::MakeOnDemandChannel(address)};
+        rpc::MakeChannel(address, kOnDemand);  // of `control`
+    v1::StorageService::Stub control{channel}, reads{rpc::MakeChannel(address, kOnDemand)};
   };
 
   // `locate`: as in GrpcPeerOptions. `opened` is told the address of new connections.
