@@ -60,12 +60,19 @@ inline absl::StatusOr<absl::Time> ParsePointInTime(const std::string& text, absl
   const std::string plain =
       absl::StrReplaceAll(absl::AsciiStrToUpper(text), {{"UTC", "Z"}, {"GMT", "Z"}, {"T", " "}});
   absl::Time time;
+  const auto matches = [&](const char* format, absl::string_view input) {
+    // Abseil would read "26-11-22" as a day of the year 26.
+    return absl::StripLeadingAsciiWhitespace(input).find('-') >= 4 &&
+           absl::ParseTime(format, input, &time, nullptr);
+  };
+  const auto is_timestamp = [&](absl::string_view input) {
+    return matches("%Y-%m-%d %H:%M %Ez", input) || matches("%Y-%m-%d %H:%M:%E*S %Ez", input);
+  };
   if (period.has_value() && (has_minus || bare != BarePeriod::kRefused)) {
     time = has_minus || bare == BarePeriod::kBeforeNow ? now - *period : now + *period;
-  } else if (!absl::ParseTime("%Y-%m-%d", text, &time, nullptr) &&
-             !absl::ParseTime("%Y-%m-%d %H:%M %Ez", plain, &time, nullptr) &&
-             !absl::ParseTime("%Y-%m-%d %H:%M:%E*S %Ez", plain, &time, nullptr)) {
-    return absl::InvalidArgumentError(Text("'", text, "' is not ", expected));
+  } else if (!matches("%Y-%m-%d", text) && !is_timestamp(plain)) {
+    const char* const cause = is_timestamp(plain + "Z") ? ": add its zone, such as Z or +01" : "";
+    return absl::InvalidArgumentError(Text("'", text, "' is not ", expected, cause));
   }
   // Messages hold microseconds in 64 bits. Abseil's words for infinity are not an overflow.
   const bool fits = absl::AbsDuration(time - absl::UnixEpoch()) < absl::Microseconds(INT64_MAX);

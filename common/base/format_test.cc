@@ -87,10 +87,16 @@ TEST(TimeGrammarTest, TheFlagGivesABarePeriodItsDirection) {
   EXPECT_EQ(PointInTimeOf("1d", BarePeriod::kAfterNow), "2026-11-19T11:06:40.0Z");
 }
 
+TEST(TimeGrammarTest, NamesAMissingZone) {
+  for (const char* text : {"2026-11-17 11:06", "2026-11-17T11:06:00"}) {
+    ExpectOfEveryFlag(text, Text("'", text, "' is not a time: add its zone, such as Z or +01"));
+  }
+}
+
 TEST(TimeGrammarTest, RefusesNonsenseAndOverflow) {
   for (const char* text :
-       {"", "-", "17", "-17", "-d", "--1d", "--1h", "yesterday", "2026-02-30", "2026-11-17 11:06",
-        "2026-11-17T11:06:00", "2026-11-17 25:00Z", "2026-11-17 11:06 CET"}) {
+       {"", "-", "17", "-17", "-d", "--1d", "--1h", "yesterday", "2026-02-30", "26-11-22",
+        "  26-11-22 11:06Z", "22-11-2026", "2026-11-17 25:00Z", "2026-11-17 11:06 CET"}) {
     ExpectOfEveryFlag(text, Text("'", text, "' is not a time"));
   }
   for (const char* text : {"-999999999d", "-1e999d", "-9999999999999999h", "300000-01-01"}) {
