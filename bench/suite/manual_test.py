@@ -15,7 +15,8 @@ import manual
 import report
 import run as suite
 import runs
-from children import ROOT
+import steps
+from children import ROOT, Failed
 
 FLOORS = ["floor/tcp/depth:1", "floor/tcp/depth:256"]
 APPENDS = ["append/clients:1", "append/clients:256"]
@@ -90,6 +91,16 @@ class CopyTest(unittest.TestCase):
         self.publish(FLOORS)
         self.publish(FLOORS + APPENDS)
         self.assertEqual([path.name for path in self.results.glob("2999-*")], ["2999-01-01-0000-02"])
+
+    def test_a_failed_step_fails_the_run_but_not_the_next_step(self):
+        for error in (None, Failed("no server"), KeyError("a bug")):
+            run = suite.Suite(suite.parse(["--rounds", "1"]), mock.MagicMock())
+            wanted = [steps.Step("step", 1, False, mock.Mock(side_effect=effect)) for effect in (error, None)]
+            with mock.patch.object(run, "wanted", return_value=wanted), \
+                    mock.patch("children.run", return_value="sextant 9.9.9"):
+                run.run()
+            self.assertEqual(run.has_failed, error is not None)
+            wanted[1].run.assert_called_once()
 
     def test_a_missing_figure_is_named_with_its_command(self):
         with self.assertRaisesRegex(manual.Missing, "ONLY=floor,append`\n.*per_second of floor/tcp/depth:1"):

@@ -74,7 +74,7 @@ class Suite:
         self.figures = Figures(options.rounds)
         self.series = {}  # by name: the commits of each second
         self.notes = []
-        self.has_crashed = False
+        self.has_failed = False
         self.began = time.monotonic()
         self.round_number = 0
 
@@ -88,6 +88,10 @@ class Suite:
         self.say(text)
         self.notes.append(f"round {self.round_number + 1}: {text}")
 
+    def fail(self, text):
+        self.has_failed = True
+        self.note(text)
+
     def take(self, name, counters):
         self.figures.add(self.round_number, name, counters)
         if name.startswith("lasting/"):
@@ -98,7 +102,7 @@ class Suite:
         self.say(f"        {name}: {', '.join(shown)}")
 
     def wanted(self):
-        round_ = steps.Round(self.tools, self.options.times, self.take, self.note, self.options.baseline)
+        round_ = steps.Round(self.tools, self.options.times, self.take, self.fail, self.options.baseline)
         all_steps = steps.core_steps_of(round_) if self.options.core else steps.steps_of(round_, self.options.short)
         if not self.options.only:
             return all_steps
@@ -128,11 +132,10 @@ class Suite:
                 try:
                     step.run(min(steps.limit(step), left))
                 except children.Failed as failure:
-                    self.note(f"{step.name}: {failure}")
+                    self.fail(f"{step.name}: {failure}")
                 except Exception as error:  # A bug in one step must not cost the figures of the others.
                     traceback.print_exc()
-                    self.has_crashed = True
-                    self.note(f"{step.name}: {error!r}")
+                    self.fail(f"{step.name}: {error!r}")
 
     def result(self):
         times = self.options.times
@@ -198,7 +201,7 @@ def main(arguments):
     if not suite.figures.values:
         return 1
     write(result, options)
-    return 1 if suite.has_crashed else 0
+    return 1 if suite.has_failed else 0
 
 
 if __name__ == "__main__":
