@@ -11,8 +11,7 @@
 namespace sextant::server {
 
 inline bool IsBlocked(const compute::VolumeStatus& status) {
-  return status.phase == compute::VolumePhase::kOpen &&
-         (absl::IsUnavailable(status.verdict) || absl::IsResourceExhausted(status.verdict));
+  return status.phase == compute::VolumePhase::kOpen && compute::IsBlocked(status.verdict);
 }
 
 // All but the node's name and role.

@@ -126,7 +126,7 @@ absl::Status WriterRole::Start() {
 
 // With any other verdict the writer gives life signs, and would hear of a fence.
 bool WriterRole::MayBeReplaced() const {
-  return volume_->phase() == VolumePhase::kOpen && absl::IsUnavailable(volume_->CanCommit());
+  return volume_->phase() == VolumePhase::kOpen && compute::IsUnfit(volume_->CanCommit());
 }
 
 absl::Duration WriterRole::WatchForSuccessor() {

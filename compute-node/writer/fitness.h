@@ -16,6 +16,13 @@
 
 namespace sextant::compute {
 
+// An unfit writer gives no life signs, because another node may be able to commit.
+inline bool IsUnfit(const absl::Status& verdict) { return absl::IsUnavailable(verdict); }
+// A blocked writer is unfit, or waits for members as any successor would.
+inline bool IsBlocked(const absl::Status& verdict) {
+  return IsUnfit(verdict) || absl::IsResourceExhausted(verdict);
+}
+
 class Fitness {
  public:
   static constexpr absl::Duration kLifetime = absl::Seconds(3);

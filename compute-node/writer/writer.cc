@@ -205,8 +205,7 @@ void Writer::TakeProbes() {
   if (slots == quorum::SlotSet()) return;
   counters_.proof_rounds = guard_.round();
   // A probe without the epoch is answered all the same, but it is no life sign and gets no lease.
-  const VolumeEpoch life_sign =
-      absl::IsUnavailable(CanCommit(now_)) ? VolumeEpoch() : volume_.epoch;
+  const VolumeEpoch life_sign = IsUnfit(CanCommit(now_)) ? VolumeEpoch() : volume_.epoch;
   for (quorum::Slot slot = 0; slot < quorum::kMaxSlots; ++slot) {
     const MemberAddress member{kGuardPg, slot};
     if (!slots.Contains(member.slot) || !MayProve(member)) continue;

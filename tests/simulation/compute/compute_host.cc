@@ -150,8 +150,9 @@ void ComputeHost::CountInterrupted() {
   }
 }
 
-bool ComputeHost::is_blocked() const {
-  return is_open() && absl::IsUnavailable(writer()->CanCommit(sim_.loop.LocalNow(process_)));
+absl::Status ComputeHost::CanCommit() const {
+  if (!is_open()) return absl::FailedPreconditionError("the volume is not open");
+  return writer()->CanCommit(sim_.loop.LocalNow(process_));
 }
 
 bool ComputeHost::is_over() const {
@@ -251,7 +252,7 @@ client::NodeReport ComputeHost::Report() const {
   client::NodeReport report{
       .answers = true, .node = Text("writer-", compute_), .role = RoleKind::kWriter};
   if (!is_open()) return report;
-  report.phase = is_blocked() ? NodePhase::kBlocked : NodePhase::kOpen;
+  report.phase = compute::IsBlocked(CanCommit()) ? NodePhase::kBlocked : NodePhase::kOpen;
   report.epoch = epoch().value();
   return report;
 }
@@ -262,7 +263,8 @@ compute::ComputeNodeWord ComputeHost::Word() const {
   compute::ComputeNodeWord word{.node = Text("writer-", compute_)};
   if (is_open()) {
     const std::optional<compute::PgProgress> blocked = writer()->Progress(0).blocked_group;
-    word.standing = blocked || is_blocked() ? Standing::kBlocked : Standing::kLeads;
+    word.standing =
+        blocked || compute::IsBlocked(CanCommit()) ? Standing::kBlocked : Standing::kLeads;
     for (const volume::Member& member :
          blocked.value_or(compute::PgProgress()).membership.members) {
       if (!member.node.empty()) word.blocked_group.insert(member.node);

@@ -59,8 +59,8 @@ class ComputeHost {
 
   // --- its volume
   bool is_open() const { return is_up() && running_->writer && !running_->writer->is_fenced(); }
-  // It is open, and its verdict says that it cannot commit for now.
-  bool is_blocked() const;
+  // The verdict of its writer. FAILED_PRECONDITION: the volume is not open.
+  absl::Status CanCommit() const;
   // Recovery failed, or another writer took over.
   bool is_over() const;
   std::string Describe() const;

@@ -46,12 +46,13 @@ void EndWriterRole(Sim* sim, ComputeHost* writer) {
 
 void WatchForStepDown(const StepDownWatch& watch) {
   const auto epochs = std::make_shared<ShownEpochs>();
-  if (watch.writer->is_blocked()) {
+  if (compute::IsUnfit(watch.writer->CanCommit())) {
     PollEpochs(watch, watch.computes, epochs);
     PollEpochs(watch, watch.readers, epochs);
   }
   watch.sim->loop.After(kStepDownPoll, watch.writer->process(), [watch, epochs] {
-    if (watch.writer->is_blocked() && compute::MustStepDown(watch.writer->epoch(), *epochs)) {
+    if (compute::IsUnfit(watch.writer->CanCommit()) &&
+        compute::MustStepDown(watch.writer->epoch(), *epochs)) {
       return EndWriterRole(watch.sim, watch.writer);
     }
     WatchForStepDown(watch);
