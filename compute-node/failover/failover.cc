@@ -342,8 +342,4 @@ bool Failover::GoesBefore(const ComputeNodeWord& other) const {
          std::tie(options_.priority, other.vdl, options_.node);
 }
 
-bool MustStepDown(VolumeEpoch own, const std::vector<std::optional<VolumeEpoch>>& others) {
-  return std::ranges::any_of(others, [own](const auto& epoch) { return !epoch || *epoch > own; });
-}
-
 }  // namespace sextant::compute

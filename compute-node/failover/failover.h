@@ -146,8 +146,4 @@ class Failover {
   Duties duties_;
 };
 
-// A writer that is cut off never learns of its fence. So it steps down if another node may have
-// replaced it. `others` has the highest epoch that each shows, or nullopt if it is silent.
-bool MustStepDown(VolumeEpoch own, const std::vector<std::optional<VolumeEpoch>>& others);
-
 }  // namespace sextant::compute

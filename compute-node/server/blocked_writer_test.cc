@@ -89,6 +89,16 @@ TEST_F(SuccessorWatchTest, OnlyRepeatedSilenceCounts) {
   EXPECT_TRUE(Stays(&watch));
 }
 
+TEST_F(SuccessorWatchTest, AConfirmationCountsForOnePoll) {
+  SuccessorWatch watch = MakeWatch();
+  is_late_ = true;
+  watch.OnConfirmation()(absl::OkStatus());
+  watch.OnConfirmation()(absl::DeadlineExceededError("an earlier request"));
+  EXPECT_FALSE(watch.Poll(others_));
+  EXPECT_FALSE(watch.Poll(others_));
+  EXPECT_TRUE(watch.Poll(others_));
+}
+
 TEST_F(SuccessorWatchTest, ANodeThatDoesNotRunIsNoSuccessor) {
   server_.reset();
   SuccessorWatch watch = MakeWatch();

@@ -1,37 +1,35 @@
-// SuccessorWatch polls the other compute nodes for a writer that is blocked. It is the driver of
-// MustStepDown (failover/failover.h). Thread-safety: one thread, which may wait.
+// SuccessorWatch polls the other compute nodes for a writer that is unfit. It is the driver of
+// StepDown (failover/step_down.h). Thread-safety: one thread, which may wait.
 #pragma once
 
-#include <map>
-#include <optional>
+#include <atomic>
+#include <memory>
 #include <string>
 #include <vector>
 
-#include "common/base/ids.h"
 #include "common/rpc/status_poller.h"
+#include "compute-node/failover/step_down.h"
 
 namespace sextant::server {
 
 class SuccessorWatch {
  public:
-  // One late answer may only mean a busy machine, or a pause of this process.
-  static constexpr int kSilentPolls = 2;
-
-  // A node that would not take over again ignores silence, or the cluster could lose its only
-  // writer.
   SuccessorWatch(VolumeId volume, VolumeEpoch epoch, bool may_lead_again)
-      : volume_(volume), epoch_(epoch), may_lead_again_(may_lead_again) {}
+      : volume_(volume), rule_(epoch, may_lead_again) {}
 
+  // Returns a callback for WhenCurrent. It may run on any thread, and outlive this object.
+  auto OnConfirmation() const {
+    return [is_confirmed = is_confirmed_](const absl::Status& outcome) {
+      if (outcome.ok()) *is_confirmed = true;
+    };
+  }
   // Polls the nodes once, and returns whether the writer must step down.
   bool Poll(const std::vector<std::string>& addresses);
 
  private:
-  std::optional<VolumeEpoch> EpochIn(const rpc::Answer<v1::ComputeStatus>& answer);
-
   const VolumeId volume_;
-  const VolumeEpoch epoch_;
-  const bool may_lead_again_;
-  std::map<std::string, int> misses_;  // in a row, by address
+  compute::StepDown rule_;
+  const std::shared_ptr<std::atomic<bool>> is_confirmed_ = std::make_shared<std::atomic<bool>>();
   rpc::StatusPoller poller_;
 };
 

@@ -134,16 +134,16 @@ absl::Duration WriterRole::WatchForSuccessor() {
     successors_.reset();
     return kVerdictInterval;
   }
-  const Instant next_poll = run::Now() + rpc::kStatusTimeout;
-  if (is_confirmed_.exchange(false) || !successors_) {
+  using compute::StepDown;
+  const Instant next_poll = run::Now() + StepDown::kPollInterval;
+  if (!successors_) {
     successors_.emplace(volume_->volume(), volume_->epoch(), !context_.flags.failover.is_off);
   }
-  // A read quorum proves that there is no successor, and this node can then still serve reads.
-  volume_->WhenCurrent(SuccessorWatch::kSilentPolls * rpc::kStatusTimeout,
-                       [this](const absl::Status& proof) { is_confirmed_ = proof.ok(); });
+  volume_->WhenCurrent(StepDown::kSilentPolls * StepDown::kPollInterval,
+                       successors_->OnConfirmation());
   // During the poll, the quorum may return or the role may end for another reason.
-  if (successors_->Poll(AddressesOf(context_.nodes.OtherComputeNodes())) && !is_confirmed_ &&
-      MayBeReplaced() && !step_down_.is_stopping()) {
+  if (successors_->Poll(AddressesOf(context_.nodes.OtherComputeNodes())) && MayBeReplaced() &&
+      !step_down_.is_stopping()) {
     context_.host.ChangeRole(
         RoleKind::kReader,
         absl::UnavailableError(

@@ -64,7 +64,6 @@ class WriterRole final : public Role {
   rpc::StatusPoller region_poller_;                // to the other regions
   std::unique_ptr<RegionWatch> region_watch_;      // uses volume and write lock; null: one region
   std::optional<SuccessorWatch> successors_;       // while the writer may be replaced
-  std::atomic<bool> is_confirmed_ = false;         // by a read quorum, during the last poll
   // It has its own thread, because a stuck thread of the volume is one reason to step down.
   run::PeriodicTask step_down_;
 };

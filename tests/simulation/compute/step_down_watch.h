@@ -1,5 +1,5 @@
 // Lets a writer that cannot commit step down, in the place of the server's SuccessorWatch. The
-// product's verdict and its rule in compute-node/failover/failover.h decide.
+// product's verdict and its rule in compute-node/failover/step_down.h decide.
 #pragma once
 
 #include <vector>
