@@ -1,14 +1,13 @@
 // RunLoad: only load and judgement. See run.h.
 #include <algorithm>
-#include <mutex>
 #include <optional>
 #include <set>
 
 #include "absl/strings/str_join.h"
 #include "client/admin/discovery.h"
 #include "client/admin/member_health.h"
-#include "client/admin/resolve.h"
 #include "client/admin/status_client.h"
+#include "client/admin/writer_poller.h"
 #include "client/session.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -62,7 +61,7 @@ class LoadRun {
  public:
   LoadRun(const std::vector<std::string>& endpoints, const RunOptions& options)
       : database_addresses_(rpc::DatabaseAddressesIn(endpoints)),
-        endpoints_(rpc::NodeAddressesIn(endpoints)),
+        poller_(endpoints),
         options_(options),
         outages_(options.expected_outage) {}
 
@@ -78,7 +77,7 @@ class LoadRun {
       }
       if (!writer_) return false;
       if (!goal) goal = writer_;
-      lack = WhatCopiesLack(*writer_, *goal, endpoints_);
+      lack = WhatCopiesLack(*writer_, *goal, endpoints());
       return lack.empty();
     });
     return is_complete ? absl::OkStatus() : absl::UnavailableError("a copy is incomplete: " + lack);
@@ -97,11 +96,11 @@ class LoadRun {
   }
 
   absl::Status Play(const OpenStream& open, RunResult* result) {
-    RETURN_IF_ERROR(Load::Prepare(endpoints_, kRequestPatience, open));
+    RETURN_IF_ERROR(Load::Prepare(endpoints(), kRequestPatience, open));
     Watch(kRequestPatience, [this] { return writer_.has_value(); });
-    const bool has_readers = endpoints_.size() > 1;
-    Load load({.writers = endpoints_,
-               .readers = has_readers ? endpoints_ : std::vector<std::string>(),
+    const bool has_readers = endpoints().size() > 1;
+    Load load({.writers = endpoints(),
+               .readers = has_readers ? endpoints() : std::vector<std::string>(),
                .find_nodes = [this] { return endpoints(); },
                .writers_move = true,
                .has_exact_lsns = !writer_ || !IsBinlogRole(rpc::RoleOf(*writer_)),
@@ -122,11 +121,7 @@ class LoadRun {
     return WriteRound(options_.directory, "load", round, load.record());
   }
 
-  // Any thread may ask. The list grows when a node that it lacks becomes the writer.
-  std::vector<std::string> endpoints() const {
-    const std::lock_guard lock(endpoints_mutex_);
-    return endpoints_;
-  }
+  std::vector<std::string> endpoints() const { return poller_.endpoints(); }
 
  private:
   // The clients also work while the cluster recovers. Returns whether it has.
@@ -135,7 +130,9 @@ class LoadRun {
     round->began = round->struck = MonotonicNow();
     const Instant end = run::Now() + options_.duration;
     load->Start();
-    report::ClusterWatch watch(endpoints_, run::Now());
+    std::vector<std::string> known = endpoints();
+    known.insert(known.end(), database_addresses_.begin(), database_addresses_.end());
+    report::ClusterWatch watch(known, run::Now());
     LiveLine live(
         load, [] { return std::string(); }, options_.say);
     live.SetDoing("");
@@ -164,41 +161,19 @@ class LoadRun {
     for (run::Poll poll(timeout, absl::Milliseconds(500));
          poll.Next() && !options_.is_interrupted();) {
       const bool had_lost_quorum = outages_.has_lost_quorum();
-      PollWriter();
-      if (!writer_ || !rpc::CanCommit(*writer_).ok()) ResolveName();
+      const Nanos asked = MonotonicNow();
+      writer_ =
+          poller_.Poll({.method = rpc::kComputeStatusMethod, .timeout = absl::Seconds(2)}).writer;
+      if (writer_) outages_.Observe(*writer_, asked, MonotonicNow());
       if (!had_lost_quorum && outages_.has_lost_quorum()) options_.say("there is no write quorum");
       if (is_done()) return true;
     }
     return false;
   }
 
-  void PollWriter() {
-    const Nanos asked = MonotonicNow();
-    const auto answers = admin::AskLeaders(
-        endpoints_, {.method = rpc::kComputeStatusMethod, .timeout = absl::Seconds(2)}, &poller_);
-    const auto& best = answers[admin::FindWriter(answers)].status;
-    writer_.reset();
-    if (!best.ok()) return;
-    if (rpc::IsOpen(*best)) return outages_.Observe(writer_.emplace(*best), asked, MonotonicNow());
-    const std::string& moved = best->writer().address();
-    const std::lock_guard lock(endpoints_mutex_);
-    if (!moved.empty() && std::ranges::count(endpoints_, moved) == 0) endpoints_.push_back(moved);
-  }
-
-  void ResolveName() {
-    const auto nodes = admin::ResolveEndpoints(database_addresses_);
-    if (!nodes.ok()) return;
-    const std::lock_guard lock(endpoints_mutex_);
-    for (const std::string& node : *nodes) {
-      if (std::ranges::count(endpoints_, node) == 0) endpoints_.push_back(node);
-    }
-  }
-
   const std::vector<std::string> database_addresses_;
-  mutable std::mutex endpoints_mutex_;  // The polling thread alone writes, so it reads without it.
-  std::vector<std::string> endpoints_;
+  admin::WriterPoller poller_;
   const RunOptions& options_;
-  rpc::StatusPoller poller_;
   std::optional<v1::ComputeStatus> writer_;  // as of the last poll
   ObservedOutages outages_;
 };

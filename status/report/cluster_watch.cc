@@ -18,8 +18,8 @@ constexpr absl::Duration kPollTimeout = absl::Seconds(1);
 
 }  // namespace
 
-ClusterWatch::ClusterWatch(std::vector<std::string> endpoints, Instant began)
-    : endpoints_(std::move(endpoints)), began_(began) {
+ClusterWatch::ClusterWatch(const std::vector<std::string>& endpoints, Instant began)
+    : writer_(endpoints), began_(began) {
   task_.Start("cluster-watch", [this] {
     Poll();
     return kPollInterval;
@@ -33,14 +33,8 @@ std::vector<Mark> ClusterWatch::Stop() {
 
 void ClusterWatch::Poll() {
   const double at = absl::ToDoubleSeconds(run::Now() - began_);
-  const auto answers = admin::AskRoles(endpoints_, kPollTimeout, &poller_);
-  const v1::ComputeStatus* writer = nullptr;
-  bool is_late = false;
-  for (const auto& status : answers) {
-    is_late |= admin::IsLate(status.status());
-    if (!status.ok() || !rpc::IsOpen(*status)) continue;
-    if (writer == nullptr || status->epoch() > writer->epoch()) writer = &*status;
-  }
+  const auto [status, is_late] = writer_.Poll(rpc::BriefComputeQuery(kPollTimeout));
+  const v1::ComputeStatus* const writer = status ? &*status : nullptr;
   const bool is_unknown = writer == nullptr && is_late;  // The writer may only be busy.
   marks_.Observe(at, Mark::kUnknown, is_unknown ? "the poll timed out" : "");
   marks_.Observe(at, Mark::kFault, is_unknown ? "" : FaultOf(writer));

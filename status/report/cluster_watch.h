@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "client/admin/writer_poller.h"
 #include "common/base/instant.h"
 #include "common/rpc/status_poller.h"
 #include "common/run/periodic_task.h"
@@ -16,8 +17,8 @@ namespace sextant::report {
 
 class ClusterWatch {
  public:
-  // `endpoints` are compute nodes. The marks' times count from `began`.
-  ClusterWatch(std::vector<std::string> endpoints, Instant began);
+  // `endpoints` are as for WriterPoller. The marks' times count from `began`.
+  ClusterWatch(const std::vector<std::string>& endpoints, Instant began);
 
   std::vector<Mark> Stop();
 
@@ -26,7 +27,7 @@ class ClusterWatch {
   std::string FaultOf(const v1::ComputeStatus* writer);
   bool HasCollected(const v1::ComputeStatus& writer);
 
-  const std::vector<std::string> endpoints_;
+  admin::WriterPoller writer_;
   const Instant began_;
   rpc::StatusPoller poller_;
   uint64_t epoch_ = 0;
