@@ -49,7 +49,8 @@ std::optional<uint64_t> DivergedAt(const absl::Status& error);
 // the appends that are under way.
 //
 // A producer of a shared log has the same interface. Its term is its id, and its positions count
-// its own records from 0. After an error, join the log again. IsFenced: the log has forgotten it.
+// its own records from 0. After an error, join the log again. IsFenced: the log has forgotten it,
+// or has lost its records.
 class RecordWriter {
  public:
   virtual ~RecordWriter() = default;

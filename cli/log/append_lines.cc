@@ -164,7 +164,8 @@ class LineSender {
   absl::Status Settle() {
     if (!failure_.ok()) return failure_;
     failure_ = writer_->Flush();
-    // The log withholds this advice from a producer whose records it has lost.
+    // The log withholds this advice from a producer whose records it has lost. Only the text tells
+    // the two apart, and release 0.5.0 has the same text.
     const bool is_forgotten =
         client::IsFenced(failure_) && absl::StrContains(failure_.message(), "Join the log again");
     if (shared_in_ == nullptr || !is_forgotten || unknown_ > 0) return failure_;

@@ -1,4 +1,4 @@
-// One seed of `sextant fault run everything`: two regions with TLS. SEXTANT_SEED chooses another.
+// Seeds of `sextant fault run everything`: two regions with TLS. SEXTANT_SEED chooses others.
 #include <gtest/gtest.h>
 
 #include <fstream>

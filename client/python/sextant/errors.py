@@ -14,7 +14,7 @@ class OutcomeUnknown(Error):
 class Fenced(Error):
     """Another writer has opened the log. Do not open it again.
 
-    For a producer: the shared log has forgotten it.
+    For a producer: the shared log has forgotten it, or has lost its records.
     """
 
 
