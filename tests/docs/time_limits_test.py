@@ -28,8 +28,8 @@ def limits_in_sources() -> dict[str, float]:
         * constant("storage-node/scheduler/pace.h", "balance_delay"),
         "life sign": constant(writer, "life_sign_interval"),
         "silent writer": failover,
-        "silent successor": constant("compute-node/server/successor_watch.h", "kSilentPolls")
-        * constant("common/rpc/status_poller.h", "kStatusTimeout"),
+        "silent successor": constant("compute-node/failover/step_down.h", "kSilentPolls")
+        * constant("compute-node/failover/step_down.h", "kPollInterval"),
         "stalled member": stall,
         "blocked writer": stall,
         "stopped timer": constant("compute-node/writer/fitness.h", "kLifetime"),
