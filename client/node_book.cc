@@ -95,13 +95,7 @@ void NodeBook::LearnClaim(const NodeReport::InRegion& heard) {
 
 bool NodeBook::IsOutdated(const Node& node) const {
   const std::optional<NodeReport::InRegion>& shown = node.last.in_region;
-  if (!shown.has_value()) return false;
-  if (shown->is_replaced) return true;
-  if (shown->claim.epoch != VolumeEpoch()) return !claims_.MayRead(shown->volume, shown->claim);
-  // It has not opened its volume, and may open it under a claim from before the promotion.
-  return std::ranges::any_of(claims_.all(), [](const auto& newest) {
-    return !volume::IsSameBlock(newest.second.epoch, VolumeEpoch());
-  });
+  return shown.has_value() && (shown->is_replaced || !claims_.MayRead(shown->volume, shown->claim));
 }
 
 bool NodeBook::IsOutdated(const std::string& address) const {

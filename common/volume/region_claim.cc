@@ -76,6 +76,12 @@ RegionClaim NewestClaims::Of(VolumeId volume) const {
 }
 
 bool NewestClaims::MayRead(VolumeId volume, const RegionClaim& claim) const {
+  if (volume == VolumeId() && claim.epoch == VolumeEpoch()) {
+    // The node has not opened its volume, and may open it under a claim from before a promotion.
+    return std::ranges::all_of(claims_, [](const auto& newest) {
+      return IsSameBlock(newest.second.epoch, VolumeEpoch());
+    });
+  }
   const RegionClaim newest = Of(volume);
   if (claim >= newest) return true;
   const bool is_rival =

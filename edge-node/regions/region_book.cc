@@ -29,7 +29,7 @@ void RegionBook::Heard(client::NodeReport report, absl::Duration latency) {
   if (!round_.has_value()) round_ = Measurement{.latency = latency};
   round_->latency = std::min(round_->latency, latency);
   round_->reached = std::max(round_->reached, report.reached);
-  if (report.in_region.has_value() && report.in_region->volume != VolumeId()) {
+  if (report.in_region.has_value() && (!volume_ || report.in_region->volume != VolumeId())) {
     volume_ = report.in_region->volume;
   }
 }
@@ -60,7 +60,7 @@ std::optional<Measurement> RegionBook::EndRound() {
   measured->has_reader = has(auth::Target::kReplica);
   measured->has_read_only_reader = has(auth::Target::kReadOnly);
   measured->volume = volume_;
-  measured->claim = book_.claims().Of(volume_);
+  if (volume_) measured->claim = book_.claims().Of(*volume_);
   return measured;
 }
 

@@ -47,7 +47,7 @@ class RegionBook {
   std::map<std::string, client::NodeReport> reports_;
   std::set<std::string> answered_;    // addresses of nodes
   std::optional<Measurement> round_;  // the one under way
-  VolumeId volume_;                   // that its nodes showed last
+  std::optional<VolumeId> volume_;    // that its nodes showed last
 };
 
 }  // namespace sextant::edge

@@ -38,6 +38,29 @@ TEST(RegionBook, AnEdgeWhoseOwnLoginHasATargetUsesNoNode) {
   EXPECT_THAT(book.reports().at("a:1").said, testing::HasSubstr("own login has a target"));
 }
 
+TEST(RegionBook, AfterAPromotionARegionMustShowItsEpochBeforeItGetsReads) {
+  const auto gets_reads = [](const char* region, uint64_t epoch, uint64_t newest) {
+    v1::ComputeStatus status;
+    status.set_region(region);
+    status.set_role("reader");
+    status.set_takes_edges(true);
+    status.set_volume(epoch == 0 ? 0 : 9);
+    status.set_epoch(epoch);
+    RegionBook book({"a:1"});
+    book.Heard(client::ReportOf({"a:1", status}), absl::Milliseconds(1));
+    Router router;
+    router.AddRegion("us");
+    router.Learn(VolumeId(9), {VolumeEpoch(newest)});
+    router.Heard("us", book.EndRound());
+    return router.Choose({.is_for_edge = true}, Instant()).kind == Decision::kGo;
+  };
+  EXPECT_FALSE(gets_reads("us", 0, 490'000));
+  EXPECT_FALSE(gets_reads("us", 1, 490'000));
+  EXPECT_TRUE(gets_reads("us", 490'000, 490'000));
+  EXPECT_TRUE(gets_reads("us", 0, 2)) << "a failover is no promotion";
+  EXPECT_TRUE(gets_reads("", 0, 490'000)) << "a cluster without regions cannot miss one";
+}
+
 TEST(RegionBook, ReadsGoToFollowingReadersThenToTheWriterThenToCutOffReaders) {
   RegionBook book({"w:1", "a:1", "b:1"});
   const auto says = [&](const std::string& address, const char* role, const char* phase) {

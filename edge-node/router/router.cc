@@ -37,7 +37,7 @@ void Router::Measured(const std::string& region, const Measurement& measurement)
   known.epoch = measurement.epoch;
   known.volume = measurement.volume;
   known.claim = measurement.claim;
-  claims_.Learn(known.volume, known.claim);
+  if (known.volume) claims_.Learn(*known.volume, known.claim);
   known.reached = measurement.reached;
   if (known.reached >= known.missed_token) {
     known.missed_token = known.reached < known.highest_missed ? known.reached + 1 : UINT64_MAX;
@@ -71,7 +71,8 @@ void Router::Behind(const std::string& region, uint64_t token) {
 
 bool Router::IsOutdated(const std::string& region) const {
   const auto found = regions_.find(region);
-  return found != regions_.end() && !claims_.MayRead(found->second.volume, found->second.claim);
+  if (found == regions_.end() || !found->second.volume) return false;
+  return !claims_.MayRead(*found->second.volume, found->second.claim);
 }
 
 const Router::Region* Router::Answering(const std::string& region) const {
@@ -143,7 +144,7 @@ const std::string* Router::Writer() const {
   const std::string* writer = nullptr;
   uint64_t epoch = 0;
   for (const auto& [name, region] : regions_) {
-    if (!claims_.MayWrite(region.volume, region.claim)) continue;
+    if (region.volume && !claims_.MayWrite(*region.volume, region.claim)) continue;
     if (!region.epoch.has_value() || (writer != nullptr && *region.epoch <= epoch)) continue;
     writer = &name;
     epoch = *region.epoch;
@@ -168,9 +169,9 @@ Decision Router::TellWhy(std::string_view what, const std::vector<std::string>& 
     if (!Answers(name)) continue;
     const Region& region = regions_.at(name);
     if (IsStale(region, target)) names += " (its readers are cut off from the writer)";
-    if (!IsOutdated(name)) continue;
+    if (!IsOutdated(name) || region.claim.epoch == VolumeEpoch()) continue;
     names += Text(" (at epoch ", region.claim.epoch, ", but a promotion has reached epoch ",
-                  claims_.Of(region.volume).epoch, ": see docs/guides/regions.md)");
+                  claims_.Of(*region.volume).epoch, ": see docs/guides/regions.md)");
   }
   if (is_any_there) {
     return {.kind = Decision::kWait, .why = absl::UnavailableError(Text(what, ": ", names))};

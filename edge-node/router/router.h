@@ -47,7 +47,8 @@ struct Measurement {
   std::optional<uint64_t> epoch;  // of its open writer; nullopt: it has none
   uint64_t reached = 0;           // the LSN that it shows
   bool serves = true;             // a node of it takes what only reads
-  VolumeId volume = {};
+  // Empty: its cluster has no other regions. 0: no node has shown its volume yet.
+  std::optional<VolumeId> volume = {};
   volume::RegionClaim claim = {};  // the newest that its nodes know of; epoch 0: they do not say
   bool has_reader = false, has_read_only_reader = false;
   std::set<auth::Target> cut_off = {};  // the targets that only cut-off readers would serve
@@ -131,7 +132,7 @@ class Router {
   struct Region {
     std::vector<absl::Duration> latencies;  // the last few
     std::optional<uint64_t> epoch;
-    VolumeId volume;
+    std::optional<VolumeId> volume;
     volume::RegionClaim claim;
     uint64_t reached = 0;
     uint64_t missed_token = UINT64_MAX;  // what needs it or more is passed on

@@ -123,6 +123,8 @@ sweep(cut_off_writer_records 6 7 --cut-off-writer --records)
 sweep(damaged_ends 1 40 --damaged-ends)
 sweep(repair 1 80 --repair)
 sweep(forced_promotions 1 15 --forced-promotions --twice)
+# A region that has missed a promotion opens between the edge's measurement and its query.
+simulation(unopened_region OPTIONS --forced-promotions --seed 83)
 sweep(placement 1 30 --placement)
 sweep(placement_twice 31 33 --placement --twice)
 sweep(copies 1 40 --copies --twice)
