@@ -8,6 +8,8 @@
 #include <grpcpp/support/server_callback.h>
 #include <sanitizer/tsan_interface.h>
 
+#include <cstdlib>
+
 #include "absl/synchronization/mutex.h"
 
 namespace {
@@ -37,6 +39,26 @@ grpc_event Completed(grpc_event event) {
   if (event.type == GRPC_OP_COMPLETE) __tsan_acquire(&calls);
   return event;
 }
+
+// The library holds a reference to the call while OnCancel runs on another thread. It drops that
+// one with an atomic operation of its own, which orders OnCancel before OnDone.
+class OrderedCancel final : public grpc::internal::ServerReactor {
+ public:
+  OrderedCancel(ServerReactor* reactor, void* references)
+      : reactor_(reactor), references_(references) {}
+
+  bool InternalInlineable() override { return reactor_->InternalInlineable(); }
+  void OnCancel() override {
+    reactor_->OnCancel();
+    __tsan_release(references_);
+    delete this;
+  }
+  void OnDone() override { std::abort(); }  // The call tells its own reactor.
+
+ private:
+  ServerReactor* const reactor_;
+  void* const references_;
+};
 
 }  // namespace
 
@@ -97,6 +119,11 @@ grpc_event grpc_completion_queue_pluck(grpc_completion_queue* cq, void* tag, gpr
                                        void* reserved) {
   static auto* const original = Original<decltype(grpc_completion_queue_pluck)>();
   return Completed(original(cq, tag, deadline, reserved));
+}
+
+void grpc::internal::ServerCallbackCall::CallOnCancel(ServerReactor* reactor) {
+  static auto* const original = Original<void(ServerCallbackCall*, ServerReactor*)>();
+  original(this, new OrderedCancel(reactor, &callbacks_outstanding_));
 }
 
 // The library itself drops the last reference to a call that is cancelled.
