@@ -59,29 +59,29 @@ Report RunSeed(const RunOptions& options, uint64_t seed) {
   return report;
 }
 
-// On a terminal, once a second, how far the worker of the first seed is: the others are alike.
+// Shows how far the worker of the first seed is, because the others are alike. A terminal gets one
+// line that changes each second, and a file gets two lines a minute.
 class ProgressLine {
  public:
   ProgressLine(const RunOptions& options, uint64_t first)
-      : options_(options),
-        is_shown_(first == options.first_seed && !options.is_verbose &&
-                  isatty(STDERR_FILENO) == 1) {}
+      : options_(options), is_shown_(first == options.first_seed && !options.is_verbose) {}
   ~ProgressLine() { Clear(); }
   void At(uint64_t seed) {
     const auto now = std::chrono::steady_clock::now();
-    if (!is_shown_ || now - shown_at_ < std::chrono::seconds(1)) return;
+    if (!is_shown_ || now - shown_at_ < std::chrono::seconds(is_terminal_ ? 1 : 30)) return;
     shown_at_ = now;
-    std::fprintf(stderr, "\r%llu of %llu seeds\x1b[K",
+    std::fprintf(stderr, is_terminal_ ? "\r%llu of %llu seeds\x1b[K" : "%llu of %llu seeds\n",
                  static_cast<unsigned long long>(seed - options_.first_seed),
                  static_cast<unsigned long long>(options_.last_seed - options_.first_seed + 1));
   }
   void Clear() {
-    if (is_shown_) std::fprintf(stderr, "\r\x1b[K");
+    if (is_shown_ && is_terminal_) std::fprintf(stderr, "\r\x1b[K");
   }
 
  private:
   const RunOptions& options_;
   const bool is_shown_;
+  const bool is_terminal_ = isatty(STDERR_FILENO) == 1;
   std::chrono::steady_clock::time_point shown_at_ = std::chrono::steady_clock::now();
 };
 
