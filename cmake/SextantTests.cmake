@@ -8,9 +8,10 @@
 #   sextant_mutant_test(name target COMMAND ...)             a test of a mutant, which is built only for it
 #
 # The traits of a test:
-#   LONG         It runs in `make test-all`, and not in `make test`.
+#   LONG         It runs in `make test-all` and in every third run of CI, and not in `make test`.
 #   USES what    core: one busy thread, which is the default; cluster: servers that mostly wait; load: servers under a
-#                load, or agents; machine: no other test runs beside it.
+#                load, or agents; machine: no other test runs beside it; idle_machine: no other work either, so only
+#                `make test-release` runs it.
 #   LABELS ...   They name its layer, for `ctest -L`.
 #   TIMEOUT s    It only ends a test that hangs, so the default is many times what any test takes.
 
@@ -19,11 +20,12 @@ set(SEXTANT_USES_core PROCESSORS 4 COST 1)
 set(SEXTANT_USES_cluster PROCESSORS 2 COST 2)
 set(SEXTANT_USES_load PROCESSORS 4 COST 3)
 set(SEXTANT_USES_machine RUN_SERIAL ON COST 4)
+set(SEXTANT_USES_idle_machine ${SEXTANT_USES_machine})
 
 # Sets `result` to the properties of a test that USES `what`.
 function(sextant_use_properties result what)
   if(NOT DEFINED SEXTANT_USES_${what})
-    message(FATAL_ERROR "a test USES core, cluster, load or machine, and not '${what}'")
+    message(FATAL_ERROR "a test USES core, cluster, load, machine or idle_machine, and not '${what}'")
   endif()
   set(${result} ${SEXTANT_USES_${what}} PARENT_SCOPE)
 endfunction()
@@ -36,6 +38,9 @@ function(sextant_read_traits)
   endif()
   if(ARG_LONG)
     list(APPEND ARG_LABELS long)
+  endif()
+  if(ARG_USES STREQUAL "idle_machine")
+    list(APPEND ARG_LABELS idle)
   endif()
   sextant_use_properties(properties ${ARG_USES})
   set(properties ${properties} TIMEOUT ${ARG_TIMEOUT} PARENT_SCOPE)
@@ -105,6 +110,9 @@ function(sextant_cases binary)
   endif()
   if(ARG_LONG)
     list(APPEND properties LABELS long) # CTest adds it to the others
+  endif()
+  if(ARG_USES STREQUAL "idle_machine")
+    list(APPEND properties LABELS idle)
   endif()
   foreach(pattern IN LISTS ARG_MATCHING)
     sextant_set_cases(${binary} ${pattern} ${properties})

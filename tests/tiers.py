@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
 """Runs parts of the tests with CTest, and ends with their times and with what it has left out.
 
-    tiers.py BUILD PART... [-- CTEST-FLAGS]
+    tiers.py BUILD PART... [--chosen] [-- CTEST-FLAGS]
 
-The parts are short, long, long-simulations and mutants. Each test is in one of them (cmake/SextantTests.cmake).
+The parts are short, long, long-simulations, mutants and idle. Each test is in one of them (cmake/SextantTests.cmake).
+With --chosen, only the tests in BUILD/choice.txt run, which schedule/rotation.py writes.
 """
 
 import os
@@ -15,27 +16,31 @@ from pathlib import Path
 
 # CTest's flags that choose the tests of each part.
 PARTS = {
-    "short": ["-LE", "^long$"],
-    "long": ["-L", "^long$", "-LE", "^(simulation|mutant)$"],
+    "short": ["-LE", "^(long|idle)$"],
+    "long": ["-L", "^long$", "-LE", "^(simulation|mutant|idle)$"],
     "long-simulations": ["-L", "^long$", "-L", "^simulation$"],
     "mutants": ["-L", "^mutant$"],
+    "idle": ["-L", "^idle$"],
 }
 # A test takes as many slots as cmake/SextantTests.cmake says.
 SLOTS_PER_CORE = 6
 TAIL_CHARACTERS = 1500
-OWN_COMMANDS = "make test-compat, test-frameworks, test-sanitizers, compose-test, package-test and lint-new"
 
 
 class Part:
     """It has a folder of its own for CTest's log, so that parts can run at the same time."""
 
-    def __init__(self, build: Path, name: str, flags: list[str]) -> None:
+    def __init__(self, build: Path, name: str, flags: list[str], chosen: list[str] | None) -> None:
         folder = build / "parts" / name
         folder.mkdir(parents=True, exist_ok=True)
-        (folder / "CTestTestfile.cmake").write_text(f"subdirs([[{build}]])\n")
+        # A regular expression with all names would be too long for CTest, so the tests get a label.
+        labels = "".join(f"set_tests_properties([[{test}]] PROPERTIES LABELS chosen)\n" for test in chosen or [])
+        (folder / "CTestTestfile.cmake").write_text(f"subdirs([[{build}]])\n{labels}")
         self.name = name
         self.log = folder / "Testing" / "Temporary" / "LastTest.log"
-        self.flags = ["--test-dir", str(folder), *PARTS[name], *flags]
+        filters = [*PARTS[name], *([] if chosen is None else ["-L", "^chosen$"]), *flags]
+        self.count = count_tests(folder, filters)
+        self.flags = ["--test-dir", str(folder), *filters]
 
     def passes(self) -> bool:
         slots = os.environ.get("TEST_JOBS") or SLOTS_PER_CORE * len(os.sched_getaffinity(0))
@@ -58,7 +63,7 @@ def count_tests(build: Path, flags: list[str]) -> int:
 
 def main(arguments: list[str]) -> int:
     end = arguments.index("--") if "--" in arguments else len(arguments)
-    names, flags = arguments[1:end], arguments[end + 1:]
+    names, flags = [word for word in arguments[1:end] if word != "--chosen"], arguments[end + 1:]
     if not names or not set(names) <= set(PARTS):
         sys.exit(__doc__)
     build = Path(arguments[0]).resolve()
@@ -67,8 +72,9 @@ def main(arguments: list[str]) -> int:
     if "short" in names:
         for cases in build.glob("tests/*/*_tests.cmake"):
             cases.unlink()
-    counts = {name: count_tests(build, [*chosen, *flags]) for name, chosen in PARTS.items()}
-    parts = [Part(build, name, flags) for name in names if counts[name]]
+    chosen = (build / "choice.txt").read_text().splitlines() if "--chosen" in arguments[:end] else None
+    others = {name: count_tests(build, [*filters, *flags]) for name, filters in PARTS.items() if name not in names}
+    parts = [part for name in names if (part := Part(build, name, flags, chosen)).count]
 
     summary = [] if parts else ["FAILED: no test was chosen"]
     all_pass = bool(parts)
@@ -77,15 +83,15 @@ def main(arguments: list[str]) -> int:
         passed = part.passes()
         all_pass &= passed
         summary[:0] = [] if passed else part.failures()
-        summary.append(f"{'PASSED' if passed else 'FAILED'}: {part.name}, {counts[part.name]} tests in "
+        summary.append(f"{'PASSED' if passed else 'FAILED'}: {part.name}, {part.count} tests in "
                        f"{(time.monotonic() - began) / 60:.1f} minutes")
     if parts:
         skips = Path(__file__).parent / "lint" / "skips.py"
         subprocess.run([sys.executable, "-B", skips, "--list", *(part.log for part in parts)], check=True)
     print(*summary, sep="\n")
-    if left_out := [f"{name} ({count} tests)" for name, count in counts.items() if count and name not in names]:
-        print(f"Left out: {', '.join(left_out)}. `make test-all` runs them too.")
-    print(f"These have their own commands: {OWN_COMMANDS}.")
+    if left_out := [f"{name} ({count} tests)" for name, count in others.items() if count]:
+        print(f"Left out: {', '.join(left_out)}.")
+    print("`make test-all` also runs the long tests and the mutants, and `make test-release` runs every check.")
     return 0 if all_pass else 1
 
 

@@ -20,6 +20,7 @@ sextant_command_test(plain COMMAND printenv TEST_SEXTANT_FORBID_WAITS)
 sextant_command_test(few_seeds LABELS simulation COMMAND true)
 sextant_command_test(failing LONG USES load LABELS integration COMMAND false)
 sextant_command_test(many_seeds LONG LABELS simulation COMMAND true)
+sextant_command_test(alone USES idle_machine COMMAND true)
 add_custom_target(wrong)
 sextant_mutant_test(caught wrong COMMAND true)
 """
@@ -41,13 +42,18 @@ class PartsTest(unittest.TestCase):
     def test_a_test_is_short_unless_it_says_otherwise(self):
         status, tests, output = self.run_parts("short")
         self.assertEqual((status, tests), (0, ["few_seeds", "plain"]))
-        self.assertIn("Left out: long (1 tests), long-simulations (1 tests), mutants (2 tests).", output)
+        self.assertIn("Left out: long (1 tests), long-simulations (1 tests), mutants (2 tests), idle (1 tests).",
+                      output)
 
     def test_all_parts_run_each_test_once_and_a_failure_in_any_counts(self):
         status, tests, output = self.run_parts(*PARTS)
-        self.assertEqual(tests, ["caught", "failing", "few_seeds", "many_seeds", "mutants_build", "plain"])
+        self.assertEqual(tests, ["alone", "caught", "failing", "few_seeds", "many_seeds", "mutants_build", "plain"])
         self.assertEqual(status, 1)
         self.assertNotIn("Left out", output)
+
+    def test_a_choice_narrows_the_parts(self):
+        (self.build / "choice.txt").write_text("many_seeds\nplain\nmysql_test.py\n")
+        self.assertEqual(self.run_parts("long", "long-simulations", "--chosen")[:2], (0, ["many_seeds"]))
 
     def test_a_run_without_tests_fails(self):
         status, tests, output = self.run_parts("short", "--", "-R", "many_seeds")

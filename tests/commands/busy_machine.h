@@ -12,9 +12,6 @@
 
 namespace sextant::cli {
 
-// With this environment, a stall of the writer does not make a reader take its place.
-inline constexpr char kNoUnplannedFailover[] = "SEXTANT_FAILOVER_AFTER_MS=3600000 ";
-
 // Returns the region's first entry in `region list` that comes from its writer or its mirror.
 inline nlohmann::json AnsweredRegion(const std::string& folder, const std::string& name) {
   nlohmann::json entry;

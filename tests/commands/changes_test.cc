@@ -14,7 +14,6 @@
 #include "absl/strings/str_split.h"
 #include "client/change_stream.h"
 #include "client/volume.h"
-#include "tests/commands/busy_machine.h"
 #include "tests/support/await.h"
 #include "tests/support/region_command_testing.h"
 
@@ -59,8 +58,8 @@ class ChangesCommandTest : public RegionsTest {
  protected:
   // Without regions, the cluster lies in the folder of one.
   void Start(const std::string& flags = "", const std::string& environment = "") {
-    ASSERT_TRUE(Succeeds(In("eu", "cluster up", "--segment-size 64MiB " + flags,
-                            kNoUnplannedFailover + environment)));
+    const ScopedFailover failover(Failover::kOff);
+    ASSERT_TRUE(Succeeds(In("eu", "cluster up", "--segment-size 64MiB " + flags, environment)));
   }
   // Returns the LSN in the last statement's answer. The VDL may be higher already, because the
   // writer also commits in the background.
@@ -212,7 +211,8 @@ TEST_F(ChangesCommandTest, GoesOnFromTheCommitThroughWhichTheLogIsCollected) {
 
 TEST_F(ChangesCommandTest, RefusesAPositionThatAForcedPromotionHasLost) {
   // A reader that replaced the killed mirror would store the commit that is to be lost.
-  ASSERT_TRUE(Up("eu,us", "", kNoUnplannedFailover));
+  const ScopedFailover failover(Failover::kOff);
+  ASSERT_TRUE(Up("eu,us", ""));
   const std::string kept = Commit(kOneColumn);
   ASSERT_TRUE(Await([&] { return Region("us")["vdl"].dump() == kept; }));
   ASSERT_NO_FATAL_FAILURE(Follow("--patience-ms 120000 --from " + kept, "us"));
@@ -277,9 +277,8 @@ std::string QueryRestoredFile(const std::string& file, const std::string& sql) {
 
 // A cluster with regions cannot have branches, so tests/integration/branches_test.py covers those.
 TEST_F(ChangesCommandTest, AStagedCommitIsOneTransactionForAllConsumers) {
-  ASSERT_TRUE(
-      Up("eu,us", "--readers 1",
-         Text(kNoUnplannedFailover, "SEXTANT_SQL_SPILL_BYTES=65536 SEXTANT_RETAIN_S=3600 ")));
+  const ScopedFailover failover(Failover::kOff);
+  ASSERT_TRUE(Up("eu,us", "--readers 1", "SEXTANT_SQL_SPILL_BYTES=65536 SEXTANT_RETAIN_S=3600 "));
   const std::string archive = root_ + "/archive", file = root_ + "/restored.db";
   const auto restore = [&](const std::string& flags) {
     return Await([&] {
@@ -364,6 +363,7 @@ TEST_F(ChangesCommandTest, TheLibraryFollowsUntilItIsCancelled) {
 }
 
 TEST_F(ChangesCommandTest, RefusesBinlogMode) {
+  const ScopedFailover failover(Failover::kShipped);
   ASSERT_TRUE(Succeeds(In("eu", "cluster up --mode binlog --replicas 0")));
   const Ran refused = Changes("");
   EXPECT_EQ(refused.exit_code, kExitFailed);

@@ -9,7 +9,6 @@
 
 #include "common/rpc/server.h"
 #include "sextant/v1/compute.grpc.pb.h"
-#include "tests/commands/busy_machine.h"
 #include "tests/support/await.h"
 #include "tests/support/command_testing.h"
 #include "tests/support/temporary_folder.h"
@@ -192,6 +191,7 @@ TEST_F(ClusterCommandTest, ALifeOfACluster) {
 }
 
 TEST_F(ClusterCommandTest, ALifeOfTheTraditionalPath) {
+  const ScopedFailover failover(Failover::kShipped);
   EXPECT_EQ(Run("cluster up", "--mode binlog --replicas 1 --semi-sync-acks 2").exit_code,
             kExitUsage);
   EXPECT_EQ(Json("cluster up", "--mode binlog --semi-sync-acks 1")["nodes"].size(), 3u);
@@ -212,6 +212,7 @@ TEST_F(ClusterCommandTest, ALifeOfTheTraditionalPath) {
 }
 
 TEST_F(ClusterCommandTest, TheTwoPathsAreCompared) {
+  const ScopedFailover failover(Failover::kShipped);
   const nlohmann::json report =
       Json("compare", Text("--clients 2 --seconds 0.5 --warmup 0.1 --rows 100 --failures 1 ",
                            "--json-file ", root_, "/compare.json"));
@@ -231,7 +232,8 @@ TEST_F(ClusterCommandTest, TheTwoPathsAreCompared) {
 }
 
 TEST_F(ClusterCommandTest, BenchmarksReportWhatTheyMeasured) {
-  const Ran up = Sextant("cluster up --segment-size 64MiB --dir " + dir(), kNoUnplannedFailover);
+  const ScopedFailover failover(Failover::kOff);
+  const Ran up = Sextant("cluster up --segment-size 64MiB --dir " + dir());
   ASSERT_EQ(up.exit_code, kExitOk) << up.text;
   for (const char* bench : {"bench log", "bench sql"}) {
     const nlohmann::json report = Json(bench, "--clients 4 --seconds 0.5 --warmup 0.1");

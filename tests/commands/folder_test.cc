@@ -73,6 +73,7 @@ TEST_F(FolderTest, AMovedClusterGoesOnAndWritesNowhereElse) {
 }
 
 TEST_F(FolderTest, NodesEndWhenTheirFolderIsDeleted) {
+  const ScopedFailover failover(Failover::kShipped);
   for (const char* settings : {"--segment-size 16MiB --readers 1", "--mode binlog --replicas 1"}) {
     Json("cluster up", settings);
     const std::vector<ProcessId> processes = ProcessesOf(dir());

@@ -42,7 +42,8 @@ class FollowerCommandTest : public RegionsTest {
 };
 
 TEST_F(FollowerCommandTest, ItsMembersAreReplacedAndItIsPromotedDuringAChange) {
-  ASSERT_NO_FATAL_FAILURE(StartRegions("--readers 1 --spares 3", kNoUnplannedFailover));
+  const ScopedFailover failover(Failover::kOff);
+  ASSERT_NO_FATAL_FAILURE(StartRegions("--readers 1 --spares 3"));
   for (const std::string node : {"az1-a", "az2-a", "az3-a"}) {
     LoseDisk("us", node);
     EXPECT_TRUE(Prints("us", "segment status", node + " (lost)"));

@@ -65,7 +65,10 @@ TEST_F(RegionFencingTest, AReplacedRegionRemembersItAndIsSavedAndRejoined) {
   In("us", "cluster kill", "writer reader-1");
   ASSERT_EQ(Insert("eu", "only-eu").text, "");
   In("eu", "cluster pause", "all");
-  In("us", "cluster start", "writer reader-1", kNoUnplannedFailover);
+  {
+    const ScopedFailover failover(Failover::kOff);
+    In("us", "cluster start", "writer reader-1");
+  }
   Expect(kExitOk, "region promote", "us --force");
   ASSERT_EQ(Insert("us", "us").text, "");
   In("eu", "cluster resume", "all");

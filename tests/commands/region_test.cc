@@ -133,7 +133,8 @@ TEST_F(RegionCommandTest, OneIsLostAndAnotherWrites) {
   In("eu", "cluster kill", "writer");
   EXPECT_TRUE(Await([&] { return says_why("reader-1"); })) << Run("region list").text;
   In("eu", "cluster kill", "all");
-  In("eu", "cluster up", "--no-wait", kNoUnplannedFailover);
+  const ScopedFailover failover(Failover::kOff);
+  In("eu", "cluster up", "--no-wait");
   EXPECT_TRUE(Await([&] { return says_why("writer"); })) << Run("region list").text;
   EXPECT_EQ(Sql("us", "SELECT sum(x) FROM t"), "3\n");
 }

@@ -154,7 +154,7 @@ TEST_F(VolumeRepairTest, TheLastResortNeedsOneCopyOfCollectedGroups) {
   constexpr char kFive[] = "az1-a az1-b az2-b az3-a az3-b";
   const std::string lost = "--lost az1-a,az1-b,az2-b,az3-a,az3-b --timeout-ms 200000 --accept-loss";
   environment_ = "SEXTANT_COLLECT_LOG=64KiB SEXTANT_RETAIN_S=0 SEXTANT_READER_HOLD_S=0 ";
-  environment_ += "SEXTANT_NO_FAILOVER=1 ";
+  const ScopedFailover failover(Failover::kOff);
   Must("cluster up", "--readers 1 --secure --segment-size 1MiB --protection-groups 3");
   Insert(1500);
   EXPECT_TRUE(Await([&] {

@@ -164,7 +164,7 @@ class ToldTest(BinlogCase):
 class KeptTest(BinlogCase):
     def setUp(self):
         self.cluster = harness.Sandbox(self.addCleanup).cluster(
-            "--readers", 1, env={"SEXTANT_RETAIN_S": "1", "SEXTANT_READER_HOLD_S": "1", "SEXTANT_NO_FAILOVER": "true"})
+            "--readers", 1, env={"SEXTANT_RETAIN_S": "1", "SEXTANT_READER_HOLD_S": "1", **harness.NO_FAILOVER})
         self.cluster.sql("CREATE TABLE t(a)")
 
     def named(self):

@@ -56,7 +56,7 @@ class BinlogTest(BinlogCase):
     @classmethod
     def setUpClass(cls):
         cls.sandbox = harness.Sandbox(cls.addClassCleanup)
-        cls.cluster = cls.sandbox.cluster("--readers", 1, "--edge", env={"SEXTANT_NO_FAILOVER": "true"})
+        cls.cluster = cls.sandbox.cluster("--readers", 1, "--edge", env=harness.NO_FAILOVER)
 
     def setUp(self):
         self.cluster.sql("DROP TABLE IF EXISTS t; CREATE TABLE t(id INTEGER PRIMARY KEY, n INT)")
@@ -188,14 +188,14 @@ class OtherClustersTest(BinlogCase):
 
     def test_a_consumer_that_takes_nothing_lags(self):
         """The writer later erases the freed pages, and those commits would move the positions of other tests."""
-        self.start("--readers", 1, env={"SEXTANT_NO_FAILOVER": "true"})
+        self.start("--readers", 1, env=harness.NO_FAILOVER)
         self.cluster.sql("CREATE TABLE t(id INTEGER PRIMARY KEY, n INT)")
         next(self.follow("writer", newest(self.address())))
         self.write("ALTER TABLE t ADD b BLOB; INSERT INTO t VALUES(1, 1, zeroblob(30000000)); DELETE FROM t")
         harness.wait_until(lambda: any(consumer["lag_ms"] > 0 for consumer in self.consumers()), "a lag")
 
     def test_binlog_mode_refuses(self):
-        self.start("--mode", "binlog", "--replicas", 0)
+        self.start("--mode", "binlog", "--replicas", 0, env=harness.SHIPPED_FAILOVER)
         self.assert_refused("in binlog mode", self.address("source"), ("", 4))
 
     def test_a_position_that_is_no_longer_kept(self):
@@ -227,7 +227,7 @@ class OtherClustersTest(BinlogCase):
         self.assertEqual(changes(self.address(), commits[1].position)[-1].position, commits[2].position)
 
     def test_tls_users_and_misfits_as_null(self):
-        self.start("--secure", "--readers", 1, env={"SEXTANT_BINLOG_MISFITS": "null", "SEXTANT_NO_FAILOVER": "true"})
+        self.start("--secure", "--readers", 1, env={"SEXTANT_BINLOG_MISFITS": "null", **harness.NO_FAILOVER})
         password = self.cluster.sextant("user", "add", "ann", "--role", "reader").stdout.strip().split(":")[1]
         self.cluster.sql("CREATE TABLE t(k TEXT PRIMARY KEY, n INT);"
                          "INSERT INTO t VALUES('kept', 'misfit'), (NULL, 1), (CAST(x'ff' AS TEXT), 2)")

@@ -19,7 +19,7 @@ class LibsqlTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.typescript, cls.rust = outside.node("libsql_client.js"), outside.node("libsql_native.js")
-        cls.cluster = harness.Sandbox(cls.addClassCleanup).cluster("--readers", 1, env={"SEXTANT_NO_FAILOVER": "true"})
+        cls.cluster = harness.Sandbox(cls.addClassCleanup).cluster("--readers", 1, env=harness.NO_FAILOVER)
         cls.writer = cls.cluster.node("writer")["http"]
 
     def setUp(self):

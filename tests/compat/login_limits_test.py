@@ -32,7 +32,7 @@ class SecureClusterTest(unittest.TestCase):
     def setUpClass(cls) -> None:
         cls.cluster = harness.Sandbox(cls.addClassCleanup).cluster("--secure", "--edge", "--readers", 1,
                                                                    "--read-only-readers", 1,
-                                                                   env={"SEXTANT_NO_FAILOVER": "true"})
+                                                                   env=harness.NO_FAILOVER)
         cls.ca = str(next(cls.cluster.folder.rglob("ca.pem")))
         cls.cluster.sql("CREATE TABLE t(id INTEGER PRIMARY KEY); INSERT INTO t VALUES(1)")
 
@@ -148,7 +148,7 @@ class OpenClusterTest(unittest.TestCase):
 
     def test_the_shell_of_each_region_finds_the_node_of_a_target(self) -> None:
         world = harness.Sandbox(self.addCleanup).cluster("--regions", "eu,us", "--readers", 1, "--read-only-readers", 1,
-                                                         env={"SEXTANT_NO_FAILOVER": "true"})
+                                                         env=harness.NO_FAILOVER)
         primary = harness.Cluster(world.folder / "eu")
         primary.sql("CREATE TABLE t(id INTEGER PRIMARY KEY); INSERT INTO t VALUES(1)")
         primary.env = {"SEXTANT_LOGIN": primary.sextant("user", "add", "root", "--role", "admin").stdout.strip()}

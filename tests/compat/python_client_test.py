@@ -92,7 +92,7 @@ class CallsTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.cluster = harness.Sandbox(cls.addClassCleanup).cluster("--engine", "raw", "--readers", 1,
-                                                                   env={"SEXTANT_NO_FAILOVER": "true"})
+                                                                   env=harness.NO_FAILOVER)
         cls.reader = cls.cluster.node("reader-1")["listen"]  # it names the writer
         cls.logs = cls.enterClassContext(sextant.RecordLogs([cls.reader]))
         cls.volume = cls.enterClassContext(sextant.Volume(cls.reader))

@@ -44,7 +44,7 @@ class ReplicaTest(unittest.TestCase):
 
     def start_cluster(self, env=None):
         # The tests name each new writer, and the other reader must not compete with it.
-        env = {"SEXTANT_NO_FAILOVER": "true", **(env or {})}
+        env = {**harness.NO_FAILOVER, **(env or {})}
         self.cluster = self.sandbox.cluster("--edge", "--preset", "mysql", env=env)
         self.edge = json.loads((self.cluster.folder / "cluster.json").read_text())["edge"]["mysql"]
 

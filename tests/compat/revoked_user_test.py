@@ -24,7 +24,7 @@ ROUNDS = 3
 class RevokedUserTest(unittest.TestCase):
     def start(self, *options: object) -> None:
         self.sandbox = harness.Sandbox(self.addCleanup)
-        self.cluster = self.sandbox.cluster("--secure", *options, env={"SEXTANT_NO_FAILOVER": "true"})
+        self.cluster = self.sandbox.cluster("--secure", *options, env=harness.NO_FAILOVER)
         self.primary = self.cluster
         self.names = (f"user{number}" for number in range(100))
 

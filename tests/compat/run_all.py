@@ -1,5 +1,8 @@
 #!/usr/bin/env python3
-"""Runs every *_test.py of this folder, a few at a time. `run_all.py FOLDER` tests the programs in FOLDER."""
+"""Runs every *_test.py of this folder, a few at a time. `run_all.py FOLDER` tests the programs in FOLDER.
+
+`run_all.py FOLDER CHOICE` runs only those that the file CHOICE lists, which schedule/rotation.py writes.
+"""
 
 import os
 import pathlib
@@ -27,10 +30,13 @@ def main() -> int:
     if len(sys.argv) > 1:
         os.environ["SEXTANT_BIN_DIR"] = sys.argv[1]
     files = sorted(HERE.glob("*_test.py"), key=lambda file: (file.name != FIRST, file))
+    if len(sys.argv) > 2:
+        chosen = pathlib.Path(sys.argv[2]).read_text().splitlines()
+        files = [file for file in files if file.name in chosen]
     shared = [file for file in files if file.name != ALONE]
     with ThreadPoolExecutor(FILES_AT_A_TIME) as pool:
         failed = [file.name for file, passed in zip(shared, pool.map(passes, shared)) if not passed]
-    if not passes(HERE / ALONE):
+    if HERE / ALONE in files and not passes(HERE / ALONE):
         failed.append(ALONE)
     print(f"compat: {len(files)} files, {len(failed)} failed", *failed)
     return 1 if failed else 0

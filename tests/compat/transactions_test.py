@@ -36,7 +36,7 @@ class TransactionsTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.cluster = harness.Sandbox(cls.addClassCleanup).cluster("--edge", "--preset", "mysql",
-                                                                   env={"SEXTANT_NO_FAILOVER": "true"})
+                                                                   env=harness.NO_FAILOVER)
         cls.edge = json.loads((cls.cluster.folder / "cluster.json").read_text())["edge"]
 
     def setUp(self):

@@ -17,6 +17,7 @@ namespace sextant::testing {
 namespace {
 
 void ExpectExplained(const char* scenario, uint64_t seed, const fault::OperationsPlan& plan) {
+  const ScopedFailover failover(Failover::kShipped);
   TemporaryFolder folder;
   const std::string directory = folder.path() + "/run";
   const CommandResult run =

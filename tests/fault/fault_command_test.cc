@@ -21,6 +21,7 @@ namespace {
 namespace fs = std::filesystem;
 
 CommandResult Fault(const std::string& arguments) {
+  const ScopedFailover failover(Failover::kShipped);
   return RunCommand(Text(kPatientVerdict, " ", BinaryPath("sextant"), " fault ", arguments));
 }
 

@@ -84,6 +84,7 @@ class FaultLoadTest : public ::testing::Test {
     ExpectLastLine(Output(), pattern);
   }
 
+  const ScopedFailover failover_{Failover::kShipped};
   TemporaryFolder folder_;
   const std::string log_ = folder_.path() + "/load.log";
   cli::ProcessId load_;

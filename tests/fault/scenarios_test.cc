@@ -11,12 +11,19 @@ namespace {
 
 class ScenarioTest : public ::testing::TestWithParam<std::string> {};
 
+enum class Limits { kOfBusyMachine, kShipped };
+
 // `alert`, if any, must have named an outage.
-void Play(const fault::Scenario& scenario, bool has_doors, const std::string& alert = "") {
+void Play(const fault::Scenario& scenario, bool has_doors, const std::string& alert = "",
+          Limits limits = Limits::kOfBusyMachine) {
   SKIP_UNLESS_PLAYABLE(scenario);
   TemporaryFolder folder;
   fault::RunOptions options = ShortRun(folder.path() + "/run");
   options.has_doors = has_doors;
+  if (limits == Limits::kShipped) {
+    options.max_pause = fault::RunOptions().max_pause;
+    options.max_client_pause = fault::RunOptions().max_client_pause;
+  }
   options.rest = absl::Milliseconds(10);  // they need not fill the machine, and run beside others
   const auto result = fault::RunScenario(scenario, options);
   ASSERT_OK(result);
@@ -63,21 +70,29 @@ TEST(OutageTest, AnEdgeThatIsCutOffFromTheWriterIsNamed) {
   Play(scenario, /*has_doors=*/false, "SextantEdgeCutOff");
 }
 
-// Two regions are fourteen processes or more: those with a second one are played by long_run.sh,
-// but for one of each kind.
+class ShippedLimitsTest : public ScenarioTest {};
+
+TEST_P(ShippedLimitsTest, Hold) {
+  Play(*fault::FindScenario(GetParam()), /*has_doors=*/false, /*alert=*/"", Limits::kShipped);
+}
+
 std::vector<std::string> Names() {
-  std::vector<std::string> names = {"region-promotion", "edge-promotion"};
-  for (const fault::Scenario& scenario : fault::Scenarios()) {
-    if (!scenario.needs.regions) names.push_back(scenario.name);
-  }
+  std::vector<std::string> names;
+  for (const fault::Scenario& scenario : fault::Scenarios()) names.push_back(scenario.name);
   return names;
 }
 
-INSTANTIATE_TEST_SUITE_P(, ScenarioTest, ::testing::ValuesIn(Names()), [](const auto& info) {
+std::string NameOfCase(const ::testing::TestParamInfo<std::string>& info) {
   std::string name = info.param;
   std::replace(name.begin(), name.end(), '-', '_');
   return name;
-});
+}
+
+INSTANTIATE_TEST_SUITE_P(, ScenarioTest, ::testing::ValuesIn(Names()), NameOfCase);
+INSTANTIATE_TEST_SUITE_P(, ShippedLimitsTest,
+                         ::testing::Values("failover-zone-cut-off", "small-disks-full",
+                                           "small-disks-zone"),
+                         NameOfCase);
 
 }  // namespace
 }  // namespace sextant::testing

@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
-from harness.cluster import LATE_FAILOVER, SMALL, AddCleanup, Sandbox
+from harness.cluster import SMALL, AddCleanup, Sandbox
 from harness.programs import BIN, Environment, Result, environment, run
 from harness.waiting import Case, wait_until
 
@@ -93,7 +93,7 @@ class AgentsTest(Case, Agents):
     """Each test has its own agents. They count as separate hosts, and their storage nodes have no journal."""
 
     def setUp(self) -> None:
-        Agents.__init__(self, self.addCleanup, env={"SEXTANT_JOURNAL_SIZE": "0", **LATE_FAILOVER})
+        Agents.__init__(self, self.addCleanup, env={"SEXTANT_JOURNAL_SIZE": "0"})
         self.addCleanup(lambda: self.power_off(*self.agents))
 
     def start_command(self, name: str, zone: str, *flags: str) -> list[str]:

@@ -10,8 +10,6 @@ from harness.programs import BIN, Environment, Result, Server, attempt, is_open,
 from harness.waiting import DEADLINE_SECONDS, Case
 
 SMALL = ("--segment-size", "64MiB")
-# A node that only stalls on a busy machine must keep its role.
-LATE_FAILOVER = {"SEXTANT_FAILOVER_AFTER_MS": "6000"}
 
 AddCleanup = Callable[[Callable[[], object]], object]
 

@@ -21,6 +21,12 @@ BIN = pathlib.Path(_given or ROOT / "build" / "bin").resolve()
 # Every program inherits these variables. The caller's own accounts, clusters and proxies stay out of tests.
 ENVIRONMENT = {name: value for name, value in os.environ.items()
                if not name.startswith(("AWS_", "SEXTANT_")) and not name.lower().endswith("_proxy")}
+# A writer that only stalls on a busy machine must keep its role. A test may add one of the two settings below.
+ENVIRONMENT["SEXTANT_FAILOVER_AFTER_MS"] = "6000"
+# This is the setting of users. Binlog mode accepts no other.
+SHIPPED_FAILOVER = {"SEXTANT_FAILOVER_AFTER_MS": ""}
+# Only `sextant promote` changes the writer.
+NO_FAILOVER = {"SEXTANT_NO_FAILOVER": "true"}
 GRACE_SECONDS = 20
 # A loopback address of this process alone, so that no other program takes its ports.
 HOST = f"127.{random.randint(1, 254)}.{random.randint(0, 255)}.{random.randint(1, 254)}"

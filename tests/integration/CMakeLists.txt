@@ -6,6 +6,14 @@ target_link_libraries(sextant_integration PUBLIC sextant_options sextant_client 
 sextant_reads_headers(sextant_integration shell)
 add_dependencies(sextant_integration sextant_test_programs)
 
+# `make test` opens the data of the newest release and upgrades from it. The older ones are long tests.
+set(versions ${PROJECT_SOURCE_DIR}/tests/fixtures/versions.txt)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${versions})
+file(STRINGS ${versions} older)
+list(POP_BACK older)
+list(TRANSFORM older REPLACE " .*" "")
+list(JOIN older "|" older)
+
 sextant_test(cluster_test RPC USES cluster LABELS integration
              SOURCES chinook_test.cc cluster_growth_test.cc damaged_files_test.cc paused_writer_test.cc
                      cluster_test.cc idle_cluster_test.cc promotion_test.cc replacement_test.cc sql_crash_test.cc unattended_failover_test.cc upgrade_test.cc
@@ -17,8 +25,9 @@ sextant_cases(cluster_test USES load MATCHING UnderLoad InMidLoad ChinookTest Ch
 sextant_cases(cluster_test LONG MATCHING ManyGroupsTest TwoStorageNodesDie ChinookReaderTest TwoCopiesAreDetected
               PausedWriterTest "PromotionTest.(AKilled|Histories|ANode)" SmallRingTest ReplacementTest QuietClientTest
               ThroughTwentyGroups InMidLoad "Releases/(Region|Without|Journal|Downgrade)"
-              "OpensWhole/fixture_(a761f1c|f540fe2|9a2ea49)" OpensWhole/release_
-              "FromAReleaseAndBackUnderLoad/(2d756be|bc3070b|a761f1c|f540fe2)")
+              "OpensWhole/(fixture|release)_(${older})" "FromAReleaseAndBackUnderLoad/(${older})"
+              "WithJournalTest.*/(${older})")
+sextant_cases(cluster_test USES idle_machine MATCHING UnderFullLoad)
 
 # Start their clusters by the command, and come by HTTP, in a browser where there is one, with users and
 # certificates, and through an edge with an etcd of the test's own.

@@ -13,6 +13,7 @@
 #include "tests/integration/cluster.h"
 #include "tests/integration/command.h"
 #include "tests/support/await.h"
+#include "tests/support/failover.h"
 #include "tests/support/folders.h"
 #include "tests/support/status_matchers.h"
 #include "tests/support/temporary_folder.h"
@@ -85,11 +86,9 @@ TEST_F(ChinookTest, AnswersAsTheSqliteShellDoesAlsoAfterKillingEverything) {
 
 class ChinookReaderTest : public ChinookTest {
  protected:
-  ChinookReaderTest() {
-    readers_ = 1;
-    setenv("SEXTANT_NO_FAILOVER", "true", 1);  // The reader must not replace a stalled writer.
-  }
-  ~ChinookReaderTest() override { unsetenv("SEXTANT_NO_FAILOVER"); }
+  ChinookReaderTest() { readers_ = 1; }
+
+  const ScopedFailover failover_{Failover::kOff};  // The reader must not replace a stalled writer.
 
   // Takes some rows out and puts the same ones back, in one transaction: whoever sees the pages of
   // half of it answers differently, or finds a damaged tree.

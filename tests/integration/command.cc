@@ -25,7 +25,8 @@ std::string Slurp(const std::string& path) {
 CommandResult RunCommand(const std::string& command) {
   const TemporaryFolder folder;
   const std::string out = folder.path() + "/out", err = folder.path() + "/err";
-  const int status = std::system(Text("( ", command, " ) </dev/null >", out, " 2>", err).c_str());
+  const std::string line = Text(ScopedFailover::ShellPrefix(), command);
+  const int status = std::system(Text("( ", line, " ) </dev/null >", out, " 2>", err).c_str());
   const int exit_code = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
   return {exit_code, Slurp(out), Slurp(err)};
 }

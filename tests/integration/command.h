@@ -3,10 +3,9 @@
 
 #include <string>
 
-namespace sextant::testing {
+#include "tests/support/failover.h"
 
-// With this before a command, a node that only stalls on a busy machine keeps its role.
-inline constexpr char kLateFailover[] = "SEXTANT_FAILOVER_AFTER_MS=6000 ";
+namespace sextant::testing {
 
 struct CommandResult {
   int exit_code = 0;  // 128 + signal where a signal ended it

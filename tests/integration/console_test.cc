@@ -41,8 +41,8 @@ class ConsoleTest : public ::testing::Test {
   }
 
   CommandResult Sextant(const std::string& command) {
-    return RunCommand(Text(kLateFailover, "SEXTANT_HTTP_LISTEN=127.0.0.1:0 ", BinaryPath("sextant"),
-                           " ", command, " --dir ", folder_.path(), "/cluster"));
+    return RunCommand(Text("SEXTANT_HTTP_LISTEN=127.0.0.1:0 ", BinaryPath("sextant"), " ", command,
+                           " --dir ", folder_.path(), "/cluster"));
   }
   // That the node says it has.
   std::string AddressOf(const std::string& node) {

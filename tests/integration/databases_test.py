@@ -13,7 +13,7 @@ import sqlite3
 import unittest
 from typing import Any
 
-from harness import BIN, DEADLINE_SECONDS, LATE_FAILOVER, SMALL, ClusterTest, attempt, mariadb, releases
+from harness import BIN, DEADLINE_SECONDS, SHIPPED_FAILOVER, SMALL, ClusterTest, attempt, mariadb, releases
 
 WHO = "SELECT name FROM who"
 
@@ -135,7 +135,7 @@ class Clients(DatabasesTest):
 class Faults(DatabasesTest):
     def test_each_database_fails_over_is_repaired_and_is_dropped_by_itself(self) -> None:
         nodes = {node["name"]: node for node in self.json("cluster", "up", "--readers", "1", "--spares", "1",
-                                                          *SMALL, **LATE_FAILOVER)["nodes"]}
+                                                          *SMALL)["nodes"]}
         self.mark("main")
         volume = self.create("shop")["volume"]
         self.sextant("cluster", "kill", "writer", "--database", "shop")
@@ -211,7 +211,7 @@ class Kinds(DatabasesTest):
         self.assertIn("ERROR 1045", mariadb(address, "SELECT 1", *login).stderr)
 
     def test_binlog_mode_and_regions_have_only_main(self) -> None:
-        self.sextant("cluster", "up", "--mode", "binlog", "--replicas", "0")
+        self.sextant("cluster", "up", "--mode", "binlog", "--replicas", "0", **SHIPPED_FAILOVER)
         self.refused("binlog mode has only the database main", "database", "create", "shop")
         regions = str(self.root / "regions")
         self.addCleanup(self.attempt, "cluster", "down", "--grace-ms", "1", "--dir", regions)

@@ -23,7 +23,7 @@ class DiskSpaceTest : public SextantCommandTest {
     // A failover during a stall of the machine would leave the outcome of a large write unknown.
     const CommandResult up =
         RunCommand(Text("SEXTANT_MAX_MTR=4MiB SEXTANT_RETAIN_S=1 SEXTANT_COLLECT_LOG=1MiB ",
-                        "SEXTANT_LOG_MEMTABLE=1MiB ", kLateFailover, BinaryPath("sextant"),
+                        "SEXTANT_LOG_MEMTABLE=1MiB ", BinaryPath("sextant"),
                         " cluster up --readers 1 --dir ", dir_));
     ASSERT_EQ(up.exit_code, 0) << up.errors;
     Sql("CREATE TABLE t(i INTEGER PRIMARY KEY, b); CREATE INDEX by_prefix ON t(substr(b, 1, 8))");

@@ -39,8 +39,7 @@ class EdgeTest : public ::testing::Test {
   }
 
   CommandResult Sextant(const std::string& command) {
-    return RunCommand(
-        Text(kLateFailover, "SEXTANT_DIR=", dir_, " ", BinaryPath("sextant"), " ", command));
+    return RunCommand(Text("SEXTANT_DIR=", dir_, " ", BinaryPath("sextant"), " ", command));
   }
   std::string AddressOf(const std::string& name, const std::string& folder = "") {
     const auto state = cli::LoadState(dir_ + folder);

@@ -5,7 +5,7 @@ import json
 import sys
 import unittest
 
-from harness import BIN, SMALL, ClusterTest, attempt
+from harness import BIN, NO_FAILOVER, SMALL, ClusterTest, attempt
 
 EXITING_CLIENT, *EXTENSION = sys.argv[1:]
 # The module ssl sets OpenSSL up before the extension is loaded. The scan ends while pages are fetched ahead.
@@ -27,7 +27,7 @@ class Exits(ClusterTest):
         return done.stdout
 
     def test_with_tls(self) -> None:
-        self.sextant("cluster", "up", "--secure", "--readers", "1", *SMALL, SEXTANT_NO_FAILOVER="true")
+        self.sextant("cluster", "up", "--secure", "--readers", "1", *SMALL, **NO_FAILOVER)
         writer = next(node["listen"] for node in json.loads((self.folder / "cluster.json").read_text())["nodes"]
                       if node["name"] == "writer")
         authority, certificate = (str(self.folder / "tls" / name) for name in ("ca.pem", "operator.pem"))

@@ -17,8 +17,6 @@ from harness.servers import COUNT, FILL, SIX, ServersTest, call_storage, zone_of
 
 VOLUMES = {"main": "00000000000000a1", "_catalog": "5e87a9db00000001"}
 US_SIX = [f"us-{name}" for name in SIX]
-# A node that only stalls on a busy machine must keep its role.
-LATE_FAILOVER = ("--failover-after-ms", "6000")
 
 
 class FleetTest(ServersTest):
@@ -136,7 +134,7 @@ class OpeningTest(FleetTest):
         successors = [name[:-1] + {"a": "c", "b": "d"}[name[-1]] for name in SIX]
         self.holders = SIX[:1]
         self.add_storage("az1-e", *successors)
-        self.start_cluster(*LATE_FAILOVER)
+        self.start_cluster()
         self.assertFalse(has_logged("connected", successors[0]))
         self.kill(SIX[1])
         for old, new in sorted(zip(SIX, successors), key=lambda pair: pair[0] != SIX[1]):
@@ -292,7 +290,7 @@ class RegionTest(FleetTest):
         self.until(lambda: [self.read_at(f"us-{name}", COUNT, name) for name in ("one", "two")], [str(rows)] * 2)
 
     def test_failover_makes_the_mirror_of_a_new_region_which_follows_moved_nodes(self) -> None:
-        self.add_region(*LATE_FAILOVER)
+        self.add_region()
         self.expect_in_us(200)
         self.kill("one", "two")
         self.add_compute("one")

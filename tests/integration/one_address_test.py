@@ -12,7 +12,7 @@ import unittest
 from pathlib import Path
 from typing import Optional
 
-from harness import BIN, DEADLINE_SECONDS, ENVIRONMENT, SMALL, ClusterTest, attempt, free_address, mariadb
+from harness import BIN, DEADLINE_SECONDS, ENVIRONMENT, NO_FAILOVER, SMALL, ClusterTest, attempt, free_address, mariadb
 
 
 def health(address: str, path: str, authority: Optional[Path] = None) -> tuple[int, str]:
@@ -37,7 +37,7 @@ def roles(address: str, authority: Optional[Path] = None) -> list[str]:
 
 class LocalEdgeTest(ClusterTest):
     def test_the_edge_outlives_the_writer_and_tells_what_it_reaches(self) -> None:
-        up = self.json("cluster", "up", "--edge", "--readers", "1", *SMALL, SEXTANT_NO_FAILOVER="true")
+        up = self.json("cluster", "up", "--edge", "--readers", "1", *SMALL, **NO_FAILOVER)
         edge, nodes = up["edge"], {node["name"]: node for node in up["nodes"]}
         self.assertEqual(mariadb(edge["mysql"], "CREATE TABLE t(v INT); INSERT INTO t VALUES (1)").stderr, "")
         for server, wanted in ((nodes["writer"], ["writer"]), (nodes["reader-1"], ["reader"]),
@@ -52,7 +52,7 @@ class LocalEdgeTest(ClusterTest):
         self.until(lambda: roles(nodes["reader-1"]["http"]), ["writer"])
         self.assertEqual(mariadb(edge["mysql"], "INSERT INTO t VALUES (2); SELECT sum(v) FROM t").stdout, "3\n")
 
-        again = self.sextant("cluster", "up", SEXTANT_NO_FAILOVER="true")
+        again = self.sextant("cluster", "up", **NO_FAILOVER)
         self.assertIn(f"the writer, now reader-1, serves at {nodes['reader-1']['listen']}\n", again)
         self.assertNotIn(nodes["writer"]["http"], again)
         commands = [line for line in again.splitlines() if line.startswith("  ")]

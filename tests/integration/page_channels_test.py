@@ -13,7 +13,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from typing import Any
 
-from harness import BIN, DEADLINE_SECONDS, LATE_FAILOVER, SMALL, ClusterTest, attempt, releases
+from harness import BIN, DEADLINE_SECONDS, NO_FAILOVER, SMALL, ClusterTest, attempt, releases
 
 PATIENT = ("--patience-ms", "100000")
 ROWS = 6000
@@ -77,7 +77,7 @@ class Channels(PageChannelTest):
         self.use_channels()
 
     def test_a_reader_has_channels(self) -> None:
-        self.start("--readers", "1", SEXTANT_NO_FAILOVER="true")
+        self.start("--readers", "1", **NO_FAILOVER)
         self.work()
         reader = ("--node", "reader-1")
         self.until(lambda: self.scan(*reader), [ROWS, self.updates])
@@ -118,7 +118,7 @@ class PageFiles(PageChannelTest):
         self.assertEqual(metric(self.nodes()[name], "sextant_page_file_errors_total"), 0)
 
     def test_page_files_stay_current_through_a_failover_and_serve_a_backup(self) -> None:
-        self.start("--readers", "1", "--secure", **PAGE_FILE, **LATE_FAILOVER)
+        self.start("--readers", "1", "--secure", **PAGE_FILE)
         self.use_page_file("writer")
         self.use_page_file("reader-1")
         self.sextant("cluster", "kill", "writer")

@@ -43,8 +43,8 @@ double MsSince(Clock::time_point start) {
 
 class PromotionTest : public ::testing::Test {
  protected:
-  PromotionTest() { setenv("SEXTANT_NO_FAILOVER", "true", 1); }  // who leads is told by hand
-  ~PromotionTest() override { unsetenv("SEXTANT_NO_FAILOVER"); }
+  const ScopedFailover failover_{Failover::kOff};  // who leads is told by hand
+
   void SetUp() override {
     cluster_ = MakeProcessCluster({.directory = directory_, .readers = 2});
     ASSERT_OK(cluster_->Up());

@@ -189,6 +189,7 @@ TEST_F(RefusedCommandsTest, EveryCommandFailsWithTheReason) {
 }
 
 TEST_F(RefusedCommandsTest, EveryCommandOfBinlogModeFailsWithTheReason) {
+  const ScopedFailover failover(Failover::kShipped);
   ASSERT_NO_FATAL_FAILURE(StartCluster("--mode binlog"));
   for (const GuardedCommand& command : GuardedCommands()) {
     if (command.verb.starts_with("binlog") || command.verb == "cluster status") {
@@ -198,6 +199,7 @@ TEST_F(RefusedCommandsTest, EveryCommandOfBinlogModeFailsWithTheReason) {
 }
 
 TEST_F(RefusedCommandsTest, OnlyTheSqlShellPrintsControlCharacters) {
+  const ScopedFailover failover(Failover::kShipped);
   ASSERT_NO_FATAL_FAILURE(StartCluster("--mode binlog"));
   ASSERT_EQ(AsOperator("sql -e 'CREATE TABLE \"a\x1b[2J\"(b)'").exit_code, 0);
   const CommandResult dump = AsOperator("binlog dump");

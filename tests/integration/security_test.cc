@@ -38,7 +38,7 @@ class SecurityTest : public ::testing::Test {
   void SetUp() override {
     // The limit on idle transactions never frees the write lock within a test.
     const CommandResult up = Sextant("cluster up --secure --readers 1 --segment-size 64MiB",
-                                     Text(kLateFailover, "SEXTANT_MAX_IDLE_WRITE_MS=3600000 "));
+                                     "SEXTANT_MAX_IDLE_WRITE_MS=3600000 ");
     ASSERT_EQ(up.exit_code, 0) << up.errors;
   }
   void TearDown() override {

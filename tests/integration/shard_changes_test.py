@@ -9,7 +9,7 @@ import threading
 import unittest
 from datetime import datetime, timezone
 
-from harness import BIN, ENVIRONMENT, LATE_FAILOVER, SMALL, ClusterTest
+from harness import BIN, ENVIRONMENT, SMALL, ClusterTest
 
 ACCOUNTS = 300
 SCHEMA = """
@@ -141,7 +141,7 @@ class ShardChangesTest(ClusterTest):
 
     def test_a_replica_follows_splits_and_a_failover_while_money_moves(self):
         # The nodes of a new shard take their settings from the split's environment.
-        settings = {"SEXTANT_RETAIN_S": "600", **LATE_FAILOVER}
+        settings = {"SEXTANT_RETAIN_S": "600"}
         self.sextant("cluster", "up", "--readers", "1", *SMALL, **settings)
         self.sql(SCHEMA)
         replica, early = Replica(), Replica().apply(self.changes("--copy", "--no-follow"))

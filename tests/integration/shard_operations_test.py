@@ -17,7 +17,7 @@ import unittest
 from pathlib import Path
 from typing import Any, Iterable, Iterator, TextIO
 
-from harness import BIN, ENVIRONMENT, LATE_FAILOVER, SMALL, ClusterTest, attempt, mariadb, run, wait_until
+from harness import BIN, ENVIRONMENT, SMALL, ClusterTest, attempt, mariadb, run, wait_until
 
 ACCOUNTS = 3000
 SCHEMA = """
@@ -131,7 +131,7 @@ class ShardOperationsTest(ClusterTest):
         self.refused("has only one slot", "shard", "split", "3")
 
     def test_shards_restart_fail_over_and_are_restored_as_one(self) -> None:
-        edge = self.json("cluster", "up", "--shards", "3", "--readers", "1", "--edge", *SMALL, **LATE_FAILOVER)["edge"]
+        edge = self.json("cluster", "up", "--shards", "3", "--readers", "1", "--edge", *SMALL)["edge"]
         self.sql(SCHEMA)
         self.expect_whole("--database", "shard-2")
         self.assertEqual(mariadb(edge["mysql"], "SELECT count(*) FROM account").stdout, f"{ACCOUNTS}\n")
@@ -330,11 +330,11 @@ class ShardOperationsTest(ClusterTest):
         self.assertEqual(mariadb(writer, "SHOW TABLES").stdout.split(), ["commits", "k", "o", "sextant_shard_notes"])
 
     def test_logins_with_a_target_read_on_readers(self) -> None:
-        self.sextant("cluster", "up", "--secure", "--readers", "1", "--read-only-readers", "1", *SMALL, **LATE_FAILOVER)
+        self.sextant("cluster", "up", "--secure", "--readers", "1", "--read-only-readers", "1", *SMALL)
         self.sql(SCHEMA)
         logins = {target: self.sextant("user", "add", name, "--role", "reader", "--target", target).strip()
                   for name, target in (("bob", "replica"), ("eve", "read-only"))}
-        self.sextant("shard", "split", "0", **LATE_FAILOVER)
+        self.sextant("shard", "split", "0")
         nodes = ("--endpoints", ",".join(self.json("database", "list")["databases"][0]["endpoints"]),
                  "--tls-ca", str(self.folder / "tls" / "ca.pem"))
         report = f"PRAGMA foreign_keys = ON; {TOTALS}; BEGIN; {TOTALS}; {TOTALS}; COMMIT;" * 5

@@ -7,6 +7,7 @@
 #include "tests/integration/cluster.h"
 #include "tests/integration/sql_client.h"
 #include "tests/support/await.h"
+#include "tests/support/failover.h"
 #include "tests/support/status_matchers.h"
 #include "tests/support/temporary_folder.h"
 
@@ -25,8 +26,8 @@ constexpr char kCrashes[] = "SELECT p, n FROM numbered";
 
 class SqlCrashTest : public ::testing::Test {
  protected:
-  SqlCrashTest() { setenv("SEXTANT_NO_FAILOVER", "true", 1); }  // however long it takes
-  ~SqlCrashTest() override { unsetenv("SEXTANT_NO_FAILOVER"); }
+  const ScopedFailover failover_{Failover::kOff};  // however long it takes
+
   void SetUp() override {
     ASSERT_OK(cluster_->Up());
     ASSERT_OK(SqlClient(cluster_->sql_endpoint()).Execute(kTables).status());

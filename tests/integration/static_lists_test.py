@@ -29,8 +29,7 @@ class StaticListsTest(ServersTest):
             self.address[name] = f"127.0.0.1:{reserved.getsockname()[1]}"
         self.start_compute("writer", "--create-volume")
         self.sql("writer", FILL)
-        # A node that only stalls on a busy machine must keep its role.
-        self.start_compute("reader-1", "--failover-after-ms", "6000")
+        self.start_compute("reader-1")
         self.until(lambda: self.read_at("reader-1", "SELECT 1"), "1")
 
     def configure_peers(self) -> None:

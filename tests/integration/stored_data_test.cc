@@ -154,6 +154,7 @@ class StoredDataTest : public ::testing::TestWithParam<StoredData> {
     Must(dir, "cluster kill all");
   }
   void CheckBinlog() const {
+    const ScopedFailover failover(Failover::kShipped);
     Must("binlog", "cluster up");
     EXPECT_EQ(Ask("binlog", queries_[0]), Contents("binlog.expected"));
     ExpectWrites("binlog");
@@ -361,6 +362,15 @@ class StoredDataTest : public ::testing::TestWithParam<StoredData> {
               "7.01|7.005\n");
     Must("dialects", "cluster kill all");
   }
+  // The mark still hides the partial copy, and lets the import be repeated.
+  void CheckIncomplete() const {
+    Must("incomplete", "cluster up");
+    EXPECT_THAT(Ask("incomplete", queries_[0]), ::testing::HasSubstr("has not finished"));
+    Must("incomplete", "volume import " + Path("incomplete.db"));
+    EXPECT_EQ(Ask("incomplete", queries_[0]), Contents("incomplete.expected"));
+    ExpectWrites("incomplete");
+    Must("incomplete", "cluster kill all");
+  }
 
   TemporaryFolder folder_;
   std::vector<std::string> queries_;
@@ -409,6 +419,8 @@ TEST_P(StoredDataTest, OpensWhole) {
       CheckClusterRestore();
     } else if (name == "dialects") {
       CheckDialects();
+    } else if (name == "incomplete") {
+      CheckIncomplete();
     } else {
       ADD_FAILURE() << "this test has no check for the stored data " << name;
     }

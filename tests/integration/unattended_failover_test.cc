@@ -64,6 +64,7 @@ class FailoverTest : public ::testing::Test {
     EXPECT_NE(AwaitWholeCluster(), old) << "it follows its successor";
   }
 
+  const ScopedFailover shipped_{Failover::kShipped};
   TemporaryFolder folder_;
   const std::string directory_ = folder_.path() + "/cluster";
   std::unique_ptr<Cluster> cluster_;
@@ -111,10 +112,23 @@ TEST_F(FailoverTest, ABlockedWriterStepsDownAndTakesOverAgainIfNobodyElseHas) {
   EXPECT_EQ(Sextant("cluster kill all").exit_code, 0);
 }
 
+// Both loads run at once, without a rest, for long enough that storage nodes make pages meanwhile.
+TEST_F(FailoverTest, AHealthyWriterKeepsItsRoleUnderFullLoad) {
+  const std::string writer = AwaitWholeCluster();
+  const uint64_t epoch = Status().at("volume").at("epoch");
+  Ledger ledger(endpoints_, /*threads=*/16, /*rest=*/std::chrono::milliseconds(0));
+  const CommandResult load = Sextant("bench sql --clients 256 --seconds 60 --value-bytes 1000");
+  EXPECT_EQ(load.exit_code, 0) << load.output << load.errors;
+  ASSERT_OK(ledger.WaitForProgress(50));
+  ledger.Stop();
+  EXPECT_EQ(AwaitWholeCluster(), writer);
+  EXPECT_EQ(Status().at("volume").at("epoch"), epoch);
+  EXPECT_OK(ledger.Verify(endpoints_[0]));
+}
+
 class NoFailoverTest : public FailoverTest {
  protected:
-  NoFailoverTest() { setenv("SEXTANT_NO_FAILOVER", "true", 1); }
-  ~NoFailoverTest() override { unsetenv("SEXTANT_NO_FAILOVER"); }
+  const ScopedFailover failover_{Failover::kOff};
 };
 
 TEST_F(NoFailoverTest, WhoIsToldNotToLeadSaysSo) {

@@ -83,6 +83,7 @@ class UpgradeTest : public ::testing::TestWithParam<std::string> {
     return {std::istreambuf_iterator<char>(file), {}};
   }
 
+  const ScopedFailover failover_{Failover::kShipped};
   TemporaryFolder folder_;
   std::string directory_ = folder_.path() + "/cluster";
   const std::string old_ = folder_.path() + "/bin";

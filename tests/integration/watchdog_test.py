@@ -14,7 +14,7 @@ import urllib.request
 from pathlib import Path
 from typing import Any
 
-from harness import BIN, DEADLINE_SECONDS, SMALL, ClusterTest, attempt, poll
+from harness import BIN, DEADLINE_SECONDS, NO_FAILOVER, SMALL, ClusterTest, attempt, poll
 
 PTRACE_SEIZE, PTRACE_INTERRUPT, PTRACE_DETACH, WAIT_FOR_THREADS = 0x4206, 0x4207, 17, 0x40000000
 LIBC = ctypes.CDLL(None, use_errno=True)
@@ -83,7 +83,7 @@ class WatchdogTest(ClusterTest):
         self.assertNotIn("exiting", self.log("az2-a"))
 
     def test_a_stopped_idle_sql_worker_fails_the_health_checks_until_it_runs_again(self) -> None:
-        self.sextant("cluster", "up", *SMALL, SEXTANT_NO_FAILOVER="true")
+        self.sextant("cluster", "up", *SMALL, **NO_FAILOVER)
         reader = self.node("reader-1")
         health = f"http://{reader['http']}/health/reader"
         self.until(lambda: get(health)[0], 200)

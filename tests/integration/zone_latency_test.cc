@@ -22,7 +22,7 @@ class ZoneLatencyTest : public SextantCommandTest {
 TEST_F(ZoneLatencyTest, DelaysTheAcknowledgementsOfOtherZonesAndSurvivesFailures) {
   // The report needs one writer throughout and samples of each node, even if a process stalls.
   const CommandResult up = RunCommand(
-      Text(kLateFailover, BinaryPath("sextant"),
+      Text(BinaryPath("sextant"),
            " cluster up --secure --zone-latency 2ms,az3=40ms --zone-jitter 1ms --dir ", dir_));
   ASSERT_EQ(up.exit_code, 0) << up.errors;
   const auto times =

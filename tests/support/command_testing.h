@@ -12,10 +12,14 @@
 
 #include "cli/command/context.h"
 #include "common/base/text.h"
+#include "tests/support/failover.h"
 #include "tests/support/folders.h"
 #include "tests/support/temporary_folder.h"
 
 namespace sextant::cli {
+
+using sextant::testing::Failover;
+using sextant::testing::ScopedFailover;
 
 struct Ran {
   int exit_code = -1;
@@ -24,8 +28,9 @@ struct Ran {
 
 // `environment`: "NAME=VALUE ", for this run alone.
 inline Ran Sextant(const std::string& arguments, const std::string& environment = "") {
-  const std::string command = Text("{ ", environment, testing::ProgramFolder(), "/sextant ",
-                                   arguments, "; } 2>&1 </dev/null");
+  const std::string command =
+      Text(ScopedFailover::ShellPrefix(), "{ ", environment, testing::ProgramFolder(), "/sextant ",
+           arguments, "; } 2>&1 </dev/null");
   FILE* pipe = popen(command.c_str(), "r");
   Ran ran;
   char buffer[4096];

@@ -21,14 +21,15 @@ constexpr char kSchema[] =
     "CREATE TABLE note(id INTEGER PRIMARY KEY, body TEXT); INSERT INTO note VALUES(1, 'first');"
     "CREATE TABLE like_users(name TEXT, role TEXT, sha256 BLOB, sha1 BLOB)";
 
-// Idle transactions last an hour, so that no check passes by waiting for their time-out. The roles
-// of the nodes stay as they are.
+// Idle transactions last an hour, so that no check passes by waiting for their time-out.
 std::string NodeSettings() {
   return Text("SEXTANT_SQL_MEMORY=", kSqlMemory, " SEXTANT_SQL_TEMP_SPACE=", kTempSpace,
               " SEXTANT_SQL_MAX_SESSIONS=", kMaxSessions,
-              " SEXTANT_MAX_IDLE_WRITE_MS=3600000 SEXTANT_MAX_IDLE_READ_MS=3600000"
-              " SEXTANT_NO_FAILOVER=true ");
+              " SEXTANT_MAX_IDLE_WRITE_MS=3600000 SEXTANT_MAX_IDLE_READ_MS=3600000 ");
 }
+
+// The roles of the nodes stay as they are.
+const ScopedFailover kNoFailover(Failover::kOff);
 
 // GoogleTest owns it.
 ::testing::Environment* const kCluster = ::testing::AddGlobalTestEnvironment(new SecureCluster);
