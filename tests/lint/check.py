@@ -6,10 +6,12 @@ or clang-format already checks is not repeated here. `check.py DIR` checks anoth
 does).
 """
 
+import ast
 import os
 import re
 import sys
 from collections import Counter, defaultdict, namedtuple
+from collections.abc import Iterator
 
 Finding = namedtuple("Finding", "path line message")
 
@@ -309,6 +311,48 @@ def sources_are_built(tree):
             name = os.path.join(last, name)
 
 
+def classes_with_cases(lines: list[str]) -> list[str]:
+    """The classes of a Python script that have or inherit cases, except those that others derive from."""
+    found: list[str] = []
+    bases: set[str] = set()
+    for node in ast.parse("\n".join(lines)).body:
+        if isinstance(node, ast.ClassDef):
+            parents = {ast.unparse(base) for base in node.bases}
+            bases |= parents
+            if parents & set(found) or any(getattr(part, "name", "").startswith("test") for part in node.body):
+                found.append(node.name)
+    return [name for name in found if name not in bases]
+
+
+def commands_of(lines: list[str]) -> list[str]:
+    """The commands of a CMakeLists.txt or the Makefile, with each loop over plain words written out."""
+    def write_out(loop: re.Match[str]) -> str:
+        return "".join(loop[3].replace("${" + loop[1] + "}", item) for item in loop[2].split())
+
+    text = "\n".join(line.split("#")[0] for line in lines)
+    text = re.sub(r"foreach\((\w+) (?:IN ITEMS )?([\w\s]+)\)(.*?)endforeach\(\)", write_out, text, flags=re.DOTALL)
+    return text.split(")\n")
+
+
+def tests_have_a_target(tree: Tree) -> Iterator[Finding]:
+    """A script never runs unless a target names it, and neither does a class that its commands leave out."""
+    commands = {path: commands_of(lines) for path, lines in tree.sources(("CMakeLists.txt", "Makefile"))}
+    for path, lines in tree.sources(("_test.py", "_test.sh", "-test.sh")):
+        if re.fullmatch(r"tests/compat/\w+_test\.py", path):  # run_all.py finds these.
+            continue
+        calls = []
+        for owner in (owner for owner in commands if path.startswith(os.path.dirname(owner))):
+            name = re.escape(os.path.relpath(path, os.path.dirname(owner) or "."))
+            calls += [call[1].split() for command in commands[owner]
+                      if (call := re.search(rf"(?<![\w-]){name}(.*)", command, re.DOTALL))]
+        if not calls:
+            yield Finding(path, 0, "no target runs it: declare it in a CMakeLists.txt or the Makefile")
+        classes = classes_with_cases(lines) if calls and path.endswith(".py") else []
+        if all(set(words) & set(classes) for words in calls):
+            for name in (name for name in classes if not any(name in words for words in calls)):
+                yield Finding(path, 0, f"no target runs its class {name}: declare it like the others")
+
+
 def heading_anchor(heading):
     text = re.sub(r"[`*]", "", heading.lstrip("#").strip().lower())
     return re.sub(r"[^\w\- ]", "", text).replace(" ", "-")
@@ -370,7 +414,8 @@ def a_clone_stands_alone(tree):
 RULES = [core_is_pure, state_machines_are_core, includes_run_downwards, the_log_knows_no_sql,
          files_say_what_they_are_for, folders_have_readmes, files_are_small, functions_are_short, classes_are_small,
          nothing_is_left_to_do, grpc_codes_stay_in_rpc, json_is_written_in_one_place, sources_are_built,
-         tests_do_not_sleep, markdown_links_resolve, cited_paths_exist, no_machine_paths, a_clone_stands_alone]
+         tests_have_a_target, tests_do_not_sleep, markdown_links_resolve, cited_paths_exist, no_machine_paths,
+         a_clone_stands_alone]
 
 
 def list_what_grows(tree):

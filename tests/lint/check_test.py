@@ -56,6 +56,7 @@ class CheckTest(unittest.TestCase):
             "json_is_written_in_one_place": {"common/log/a.cc": head + "std::string s = json.dump(2);\n"},
             "grpc_codes_stay_in_rpc": {"common/log/a.cc": head + "int x = grpc::StatusCode::OK;\n"},
             "sources_are_built": {"common/log/b.cc": head},
+            "tests_have_a_target": {"common/log/a_test.py": ""},
             "tests_do_not_sleep": {"common/log/CMakeLists.txt": "a.cc a_test.cc",
                                    "common/log/a_test.cc": head + "usleep(1);\n"},
             "markdown_links_resolve": {"common/README.md": "[x](gone.md)\n"},
@@ -67,6 +68,15 @@ class CheckTest(unittest.TestCase):
         for rule, changes in cases.items():
             with self.subTest(rule):
                 self.assertEqual(findings(changes), [rule])
+
+    def test_each_class_of_a_script_needs_a_target(self):
+        script = "class A:\n    def test_a(self): pass\nclass B:\n    def test_b(self): pass\n"
+        loop = "foreach(name {})\n  test(SCRIPT a_test.py ${{name}} -v)\nendforeach()\n"
+        for cmake, found in ((loop.format("A B"), []), ("test(SCRIPT a_test.py -v)\n", []),
+                             (loop.format("A"), ["tests_have_a_target"]),
+                             ("# a_test.py\ntest(SCRIPT data_test.py)\n", ["tests_have_a_target"])):
+            with self.subTest(cmake):
+                self.assertEqual(findings({"tests/a_test.py": script, "tests/CMakeLists.txt": cmake}), found)
 
     def test_core_may_not_include_a_shell(self):
         shell = "// Includes what it may not, one line. Core.\n#include \"common/rpc/server.h\"\n"
