@@ -13,7 +13,7 @@ export ASAN_OPTIONS ?= detect_container_overflow=0
 export TSAN_OPTIONS ?= ignore_noninstrumented_modules=1
 
 .DEFAULT_GOAL := help
-.PHONY: help setup build build-all demo test test-all test-sanitizers releases test-compat test-frameworks lint-new bench bench-core bench-full bench-memory bench-micro fuzz lint format docs image compose-test package package-test clean
+.PHONY: help setup build build-all demo test test-all test-release test-third test-idle test-mutants test-sweep test-libraries test-sanitizers releases test-compat test-frameworks lint-new bench bench-core bench-full bench-memory bench-micro fuzz lint format docs image compose-test package package-test clean
 
 help: ## Shows this list
 	@sed -nE 's/^([a-z-]+):.*## (.*)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 22
@@ -44,11 +44,35 @@ test: build-all ## Runs all unit tests, each kind of simulation and each feature
 test-all: build-all ## Also runs the long tests, all seeds of the simulations, and the mutants
 	@tests/tiers.py $(BUILD) short long long-simulations mutants -- $(CTEST_FLAGS)
 
+test-release: ## Runs every check of a release, and continues where it has stopped; PARTS=tsan repeats one, PARTS=list shows all
+	@tests/schedule/release_check.py $(PARTS)
+
+test-third: SHELL := bash
+test-third: build-all ## Runs one third of the long and compat tests; THIRD=1, 2 or 3
+	@deploy/install-deps.sh --ci
+	@tests/schedule/rotation.py $(BUILD) --third $(or $(THIRD),1)
+	@set -o pipefail; tests/tiers.py $(BUILD) long long-simulations --chosen; long=$$?; \
+	  tests/compat/run_all.py $(BUILD)/bin $(BUILD)/choice.txt | tee $(BUILD)/compat.log && exit $$long
+
+test-idle: build-all ## Runs the tests that need an idle machine: the shipped time limits, and scenarios with regions
+	@tests/tiers.py $(BUILD) idle -- $(CTEST_FLAGS)
+
+test-mutants: build-all ## Builds the mutants, and checks that each is caught
+	@tests/tiers.py $(BUILD) mutants -- $(CTEST_FLAGS)
+
+test-sweep: ## Simulates 5,000 fresh seeds, which must also meet every rare situation
+	@$(MAKE) --no-print-directory build TARGETS=sextant-simulator
+	@$(BUILD)/bin/sextant-simulator --fresh 5000 --jobs $(JOBS) --keep-going
+
+test-libraries: build ## Builds and runs the client and the programs with conda-forge's current libraries
+	@SEXTANT_BIN_DIR=$(BUILD)/bin tests/package/current_libraries.sh
+	@tests/package/current_libraries.sh --programs
+
 test-sanitizers: build ## Runs unit tests, a failover and a zone's outage under ASan with UBSan, and under TSan
 	@deploy/install-deps.sh --sanitizers
 	@JOBS=$(JOBS) tests/sanitizers/run.sh $(BUILD)/bin $(or $(SANITIZERS),asan tsan)
 
-releases: setup ## Builds the earlier releases from their commits, for the tests of upgrades; COMMITS=9a2ea49
+releases: setup ## Builds the earlier releases from their commits, for the tests of upgrades; COMMITS=ad489f3
 	@tests/fixtures/make_releases.py --jobs $(JOBS) $(COMMITS)
 
 test-compat: ## Tests against real outside programs (tests/compat), which it installs

@@ -7,6 +7,7 @@ add_subdirectory(lint)
 add_subdirectory(integration)
 add_subdirectory(package)
 add_subdirectory(sanitizers)
+add_subdirectory(schedule)
 add_subdirectory(simulation)
 add_subdirectory(staging)
 

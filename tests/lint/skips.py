@@ -3,7 +3,8 @@
 
 `skips.py LOG...` reads CTest's build/Testing/Temporary/LastTest.log, or the output of tests/compat/run_all.py. It finds
 the skips of GoogleTest and of unittest. A script reports one with a line "NAME: skipped, REASON".
-With `--list` before the logs, it only names what was skipped.
+With `--list` before the logs, it only names what was skipped. `skips.py --output FILE` reads what any target of the
+Makefile has printed, and does not excuse a missing release.
 """
 
 import re
@@ -27,6 +28,7 @@ GOOGLETEST_REASON = re.compile(r"^\S+: Skipped\n([^[\n].*)\n(?:.*\n)*?\[  SKIPPE
 SCRIPT = re.compile(r"^[\w-]+: skipped, (.*)$", re.MULTILINE)
 UNITTEST = re.compile(r"(?:^|\.\.\. )skipped (['\"])(.*)\1$", re.MULTILINE)
 UNITTEST_SUMMARY = re.compile(r"^(?:OK|FAILED) \(.*\bskipped=(\d+)", re.MULTILINE)
+LISTED = re.compile(r"^left out, in whole or in part: \S+ \((.*)\)$", re.MULTILINE)
 COLOUR = re.compile(r"\x1b\[[\d;]*m")
 
 
@@ -58,7 +60,16 @@ def findings(log: str, has_releases: bool = True) -> list[str]:
             if (test, reason) not in EXPECTED and (has_releases or releases.REMEDY not in reason)]
 
 
+def check_output(output: str) -> int:
+    reasons = {*skips(output), *LISTED.findall(output)} - {reason for _, reason in EXPECTED}
+    for reason in sorted(reasons):
+        print(f"A test has skipped: {reason}")
+    return 1 if reasons else 0
+
+
 def main(arguments: list[str]) -> int:
+    if len(arguments) == 2 and arguments[0] == "--output":
+        return check_output(Path(arguments[1]).read_text(encoding="utf-8", errors="replace"))
     logs = {path: Path(path).read_text(encoding="utf-8", errors="replace") for path in arguments if path != "--list"}
     if not logs:
         sys.exit(__doc__)
