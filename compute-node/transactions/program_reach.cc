@@ -5,6 +5,7 @@
 #include <initializer_list>
 #include <set>
 #include <string_view>
+#include <vector>
 
 namespace sextant::sql {
 namespace {
@@ -13,6 +14,87 @@ using Instructions = std::span<const Instruction>;
 
 bool HasOpcode(const Instruction& one, std::initializer_list<std::string_view> opcodes) {
   return std::ranges::count(opcodes, std::string_view(one.opcode)) > 0;
+}
+
+// SQLite's opcodes change between its versions and builds. So a program is by key only if these two
+// lists have all of its opcodes. Each reads no stored row, or ProgramReader follows what it reads.
+bool IsKnownJump(const Instruction& one) {
+  return HasOpcode(one, {"DecrJumpZero",
+                         "ElseEq",
+                         "Eq",
+                         "FkIfZero",
+                         "Found",
+                         "Ge",
+                         "Goto",
+                         "Gt",
+                         "IdxGE",
+                         "IdxGT",
+                         "IdxLE",
+                         "IdxLT",
+                         "If",
+                         "IfNot",
+                         "IfNotZero",
+                         "IfNullRow",
+                         "IfPos",
+                         "Init",
+                         "InitCoroutine",
+                         "IsNull",
+                         "IsType",
+                         "Last",
+                         "Le",
+                         "Lt",
+                         "MustBeInt",
+                         "Ne",
+                         "Next",
+                         "NoConflict",
+                         "NotExists",
+                         "NotFound",
+                         "NotNull",
+                         "Once",
+                         "Prev",
+                         "Rewind",
+                         "RowSetRead",
+                         "SeekGE",
+                         "SeekLE",
+                         "SeekRowid",
+                         "Sort",
+                         "SorterNext",
+                         "SorterSort",
+                         "Yield"});
+}
+
+bool IsKnownStep(const Instruction& one) {
+  return HasOpcode(
+      one,
+      {"Add",         "AddImm",        "Affinity",     "AggFinal",     "AggStep",      "And",
+       "BeginSubrtn", "BitAnd",        "BitNot",       "BitOr",        "Blob",         "Cast",
+       "Close",       "ClrSubtype",    "CollSeq",      "Column",       "ColumnsUsed",  "Concat",
+       "Copy",        "CursorHint",    "CursorLock",   "CursorUnlock", "DeferredSeek", "Delete",
+       "Divide",      "EndCoroutine",  "FinishSeek",   "FkCheck",      "FkCounter",    "Function",
+       "Halt",        "HaltIfNull",    "IdxDelete",    "IdxInsert",    "IdxRowid",     "Insert",
+       "Int64",       "IntCopy",       "Integer",      "IsTrue",       "MakeRecord",   "MemMax",
+       "Move",        "Multiply",      "NewRowid",     "Not",          "Null",         "NullRow",
+       "OffsetLimit", "OpenEphemeral", "OpenPseudo",   "OpenRead",     "OpenWrite",    "Or",
+       "PureFunc",    "Real",          "RealAffinity", "Remainder",    "ReopenIdx",    "ResultRow",
+       "Return",      "RowData",       "RowSetAdd",    "Rowid",        "SCopy",        "Sequence",
+       "ShiftLeft",   "ShiftRight",    "SoftNull",     "SorterData",   "SorterInsert", "SorterOpen",
+       "String",      "String8",       "Subtract",     "TableLock",    "Transaction",  "TypeCheck",
+       "Variable",    "ZeroOrNull"});
+}
+
+// Some builds make instructions of comments. A jump to one goes to the instruction behind it.
+std::vector<Instruction> WithoutComments(Instructions program) {
+  std::vector<Instruction> kept;
+  std::vector<int> addresses;
+  for (const Instruction& one : program) {
+    addresses.push_back(static_cast<int>(kept.size()));
+    if (!HasOpcode(one, {"Noop", "Explain"})) kept.push_back(one);
+  }
+  addresses.push_back(static_cast<int>(kept.size()));
+  for (Instruction& one : kept) {
+    if (IsKnownJump(one)) one.p2 = addresses[std::min<size_t>(one.p2, program.size())];
+  }
+  return kept;
 }
 
 // The search for a parent ends with the violation of the foreign key, and closes its cursor.
@@ -40,7 +122,6 @@ class ProgramReader {
  private:
   bool Admits(int at) {
     const Instruction& one = program_[at];
-    if (HasOpcode(one, {"Program", "Gosub", "VOpen", "VUpdate", "Clear"})) return false;
     if (HasOpcode(one, {"Next", "Prev", "SorterNext", "Goto"}) && one.p2 <= lookup_) return false;
     if (HasOpcode(one, {"OpenRead", "ReopenIdx"})) unexplained_.insert(one.p1);
     if (HasOpcode(one, {"OpenRead", "ReopenIdx", "OpenWrite"})) stored_.insert(one.p1);
@@ -56,7 +137,7 @@ class ProgramReader {
     } else if (HasOpcode(one, {"NotExists", "NoConflict"})) {
       return FailsOrWrites(at);
     }
-    return !HasOpcode(one, {"Rewind", "Last", "Next", "Prev", "SeekGT", "SeekLT", "Count"});
+    return !HasOpcode(one, {"Rewind", "Last", "Next", "Prev"});
   }
 
   // Follows the branch in which a key is taken. IGNORE, and an upsert whose WHERE is false, leave
@@ -69,12 +150,10 @@ class ProgramReader {
     ++probes_;
     is_upsert_ |= updates;
     for (const Instruction& one : branch) {
-      const bool loads = HasOpcode(one, {"Copy", "SCopy", "IntCopy", "Null", "Integer", "String8",
-                                         "Variable", "Rowid", "IdxRowid", "Function", "IdxDelete"});
       if (one.opcode == "Halt" && !updates) return true;
       if (HasOpcode(one, {"Delete", "Insert", "IdxInsert"}) && stored_.contains(one.p1))
         return true;
-      if (updates && !loads && one.p2 == last) return false;
+      if (updates && IsKnownJump(one) && one.p2 >= last) return false;
     }
     return false;
   }
@@ -91,7 +170,9 @@ class ProgramReader {
 }  // namespace
 
 bool IsProgramByKey(std::span<const Instruction> program, bool is_insert) {
-  return ProgramReader(program, is_insert).IsByKey();
+  const std::vector<Instruction> plain = WithoutComments(program);
+  const auto is_known = [](const Instruction& one) { return IsKnownJump(one) || IsKnownStep(one); };
+  return std::ranges::all_of(plain, is_known) && ProgramReader(plain, is_insert).IsByKey();
 }
 
 }  // namespace sextant::sql

@@ -15,7 +15,8 @@ struct Instruction {
 
 // Whether a write or a locking query is by key: it inserts given values or looks up one row by a
 // unique key, and otherwise reads only the parents of its rows and the rows that it replaces. If
-// such a statement succeeds and finds its row, it has locked all that it has read.
+// such a statement succeeds and finds its row, it has locked all that it has read. A program
+// with an unknown opcode is not by key.
 bool IsProgramByKey(std::span<const Instruction> program, bool is_insert);
 
 }  // namespace sextant::sql

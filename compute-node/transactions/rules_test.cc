@@ -1,11 +1,27 @@
-// Tests of IdReservations, and of the states of a transaction.
+// Tests of IdReservations, of IsProgramByKey, and of the states of a transaction.
 #include <gtest/gtest.h>
 
 #include "compute-node/transactions/id_reservations.h"
+#include "compute-node/transactions/program_reach.h"
 #include "compute-node/transactions/transaction_state.h"
 
 namespace sextant::sql {
 namespace {
+
+// Whether an upsert with this instruction before its write is by key. It ends with a comment.
+bool IsUpsertByKey(const Instruction& one) {
+  const Instruction program[] = {
+      {"Init", 0, 9}, {"OpenWrite", 1}, {"NotExists", 1, 7}, one,      {"Insert", 1},
+      {"Noop"},       {"Goto", 0, 8},   {"Insert", 1},       {"Halt"}, {"Transaction"}};
+  return IsProgramByKey(program, /*is_insert=*/true);
+}
+
+TEST(ProgramReach, NeitherAnUnknownOpcodeNorAJumpOverTheWriteIsByKey) {
+  EXPECT_TRUE(IsUpsertByKey({"Add", 0, 6}));
+  EXPECT_TRUE(IsUpsertByKey({"Ne", 0, 4}));
+  EXPECT_FALSE(IsUpsertByKey({"OfALaterVersion"}));
+  for (const int target : {5, 6, 8}) EXPECT_FALSE(IsUpsertByKey({"Ne", 0, target})) << target;
+}
 
 TEST(IdReservations, TransactionsWithOneSnapshotGetDifferentBlocks) {
   IdReservations ids;
