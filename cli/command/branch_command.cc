@@ -196,7 +196,6 @@ absl::Status CreateBranch(GlobalOptions parent, const BranchFlags& flags) {
 
   const absl::Duration timeout = absl::Milliseconds(flags.timeout_ms);
   ASSIGN_OR_RETURN(auto cluster, LockCluster(parent, "branch create", timeout));
-  const run::Deadline deadline = absl::Now() + timeout;
   if (cluster->VolumeOf(flags.name).has_value()) return NameIsTaken(parent, flags.name);
   ASSIGN_OR_RETURN(WriterAnswer writer, AskWriterOfVolume(parent));
   ASSIGN_OR_RETURN(auto point, HoldPoint(parent, writer.status, flags));
@@ -214,12 +213,15 @@ absl::Status CreateBranch(GlobalOptions parent, const BranchFlags& flags) {
   absl::Status status =
       WriteConsumer(parent, sql::kAddBranchHold,
                     {hold, static_cast<int64_t>(max_log), static_cast<int64_t>(facts.volume()),
-                     static_cast<int64_t>(point->lsn())});
+                     static_cast<int64_t>(point->lsn())},
+                    timeout);
   if (!status.ok()) {
     // This removes the stored login. A hold that was committed all the same is swept later.
     cluster->Drop(flags.name, /*is_forced=*/false).IgnoreError();
     return status;
   }
+  // The wait for the parent's write lock must not use up the time of the steps that follow.
+  const run::Deadline deadline = absl::Now() + timeout;
   const auto create = [&]() -> absl::Status {
     // A running branch releases the hold when its copy ends, so the hold must be seen before.
     RETURN_IF_ERROR(AwaitHold(parent, hold, deadline));
@@ -275,8 +277,10 @@ void AddBranchCommands(args::Command* app, Cli* cli) {
       ->capture_default_str();
   create->add_option("--readers", flags->readers, "Number of readers [as many as main has].")
       ->check(args::Range(0, 15));
-  rpc::AddNumber(create, "--timeout-ms", &flags->timeout_ms, "Time limit for its nodes to serve.",
-                 rpc::kAboveZero);
+  rpc::AddNumber(
+      create, "--timeout-ms", &flags->timeout_ms,
+      "Time limit for the parent's write lock, and again for the branch's nodes to serve.",
+      rpc::kAboveZero);
   AddAccessOptions(AddVerb(noun, cli, "list",
                            "Lists the branches with their parent, their point and their progress.",
                            Target::kClusterInDir, ListBranches),

@@ -134,15 +134,17 @@ absl::Status RunConsumerList(const GlobalOptions& options) {
 
 // In a database without the table of settings they are all off, so setting one only creates it.
 absl::Status WriteConsumer(const GlobalOptions& options, const char* sql,
-                           std::vector<client::Value> parameters) {
+                           std::vector<client::Value> parameters, absl::Duration timeout) {
   ASSIGN_OR_RETURN(const std::vector<std::string> endpoints, ComputeEndpoints(options));
   const auto session = client::Client(endpoints).NewSession();
   ASSIGN_OR_RETURN(const client::Reply tables, session->Execute(sql::kHasSettingsTable));
-  if (tables.rows()[0][0] == client::Value(int64_t{0})) {
-    RETURN_IF_ERROR(session->Execute(sql::AlterDatabaseSql({{"foreign_keys", false}})).status());
-  }
   client::Request request;
-  request.statements.push_back({sql, std::move(parameters)});
+  request.timeout = timeout;
+  if (tables.rows()[0][0] == client::Value(int64_t{0})) {
+    request.statements = {{sql::AlterDatabaseSql({{"foreign_keys", false}}), {}}};
+    RETURN_IF_ERROR(session->Execute(request).status());
+  }
+  request.statements = {{sql, std::move(parameters)}};
   request.manages_users = true;
   return session->Execute(std::move(request)).status();
 }
