@@ -107,6 +107,7 @@ void ConcurrentTransaction::End() {
     return;
   const Lsn commit = connection().file().last_commit();
   const bool has_committed = open_.locking != Locking::kUndecided && commit != commit_before_;
+  locks().EndDefinition(session_.executor().engine().head());
   locks().EndTransaction(has_committed ? std::optional(commit) : std::nullopt);
   connection().row_watch().Clear();
   connection().volume_file()->SetWritesPrivately(false);
@@ -303,8 +304,7 @@ Task<bool> ConcurrentTransaction::PrepareAttempt(RequestContext& context, Attemp
   if (open_.locking == Locking::kUndecided && !controls) ChooseLocking(context);
   const bool is_definition = !attempt.takes_locks && !controls &&
                              !IsTemporaryDefinition(sqlite3_sql(attempt.prepared.get()));
-  if (is_definition)
-    session_.executor().coordinator().NoteDefinition(session_.executor().engine().head());
+  if (is_definition) locks().NoteDefinition();
   if (!attempt.is_write && IsBehind())
     co_return context.FailConflict("another transaction changed what it has read");
   if (!attempt.is_write) Enter(Event::kPin);

@@ -1,6 +1,7 @@
 // See coordinator.h.
 #include "compute-node/sql/coordinator.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -23,10 +24,16 @@ void TransactionCoordinator::EndTransaction(LockOwner owner, std::optional<Lsn> 
   if (--machines->transactions == 0) machines->ids.Clear();
 }
 
+void TransactionCoordinator::EndDefinition(Lsn end) {
+  const std::lock_guard lock(mutex_);
+  defined_through_ = std::max(defined_through_.load(), end.value());
+  --open_definitions_;
+}
+
 bool TransactionCoordinator::is_idle() {
   const Access machines = access();
-  return !has_concurrent() && machines->transactions == 0 && machines->wakes.empty() &&
-         machines->locks.empty() && machines->ids.empty();
+  return !has_concurrent() && open_definitions_ == 0 && machines->transactions == 0 &&
+         machines->wakes.empty() && machines->locks.empty() && machines->ids.empty();
 }
 
 }  // namespace sextant::sql

@@ -61,18 +61,22 @@ class TransactionCoordinator : public std::enable_shared_from_this<TransactionCo
   bool has_concurrent() const { return concurrent_ > 0; }
 
   // A definition takes no row locks, and may renumber or delete locked rows. The holder of the
-  // write lock reports one before it runs, with the LSN that its commit will follow.
-  void NoteDefinition(Lsn head) { defined_below_ = head.value() + 1; }
-  bool MayBeDefinedAfter(Lsn snapshot) const { return snapshot.value() < defined_below_; }
+  // write lock reports one before it runs. Staging may put any number of LSNs before its commit, so
+  // it counts as newer than every snapshot until it ends, with an LSN at or above that commit.
+  void BeginDefinition() { ++open_definitions_; }
+  void EndDefinition(Lsn end);
+  bool MayBeDefinedAfter(Lsn snapshot) const {
+    return open_definitions_ > 0 || snapshot.value() < defined_through_;
+  }
 
-  // Whether no transaction, lock or reserved id is left.
+  // Whether no transaction, definition, lock or reserved id is left.
   bool is_idle();
 
  private:
   std::mutex mutex_;
   Machines machines_;
-  std::atomic<uint64_t> last_owner_{0}, defined_below_{0};
-  std::atomic<int> concurrent_{0};
+  std::atomic<uint64_t> last_owner_{0}, defined_through_{0};
+  std::atomic<int> concurrent_{0}, open_definitions_{0};
 };
 
 }  // namespace sextant::sql

@@ -29,6 +29,14 @@ TransactionCoordinator::Access SessionLocks::Join() {
   return coordinator_.access();
 }
 
+void SessionLocks::NoteDefinition() {
+  if (!std::exchange(has_definition_, true)) coordinator_.BeginDefinition();
+}
+
+void SessionLocks::EndDefinition(Lsn head) {
+  if (std::exchange(has_definition_, false)) coordinator_.EndDefinition(head);
+}
+
 void SessionLocks::EndTransaction(std::optional<Lsn> commit) {
   if (std::exchange(has_joined_, false)) coordinator_.EndTransaction(owner_, commit);
 }
@@ -38,7 +46,9 @@ std::function<void(Lsn)> SessionLocks::HandOver() {
   const auto machines = Join();
   machines->locks.HandOver(owner_, heir);
   ++machines->transactions;
-  return [coordinator = coordinator_.shared_from_this(), heir](Lsn commit) {
+  return [coordinator = coordinator_.shared_from_this(), heir,
+          has_definition = std::exchange(has_definition_, false)](Lsn commit) {
+    if (has_definition) coordinator->EndDefinition(commit);
     coordinator->EndTransaction(heir, commit);
   };
 }

@@ -32,6 +32,9 @@ class SessionLocks {
   // The machines, for the open transaction. It counts among their users from now on.
   TransactionCoordinator::Access Join();
   bool has_joined() const { return has_joined_; }
+  // The open transaction has a definition (coordinator.h). HandOver passes its end on.
+  void NoteDefinition();
+  void EndDefinition(Lsn head);
   // `commit`: as in LockTable.
   void EndTransaction(std::optional<Lsn> commit);
   // The transaction's locks last until the result is called, once, with the LSN of its commit.
@@ -61,7 +64,7 @@ class SessionLocks {
 
   TransactionCoordinator& coordinator_;
   const LockOwner owner_;
-  bool has_joined_ = false;
+  bool has_joined_ = false, has_definition_ = false;
   std::map<LockKey, int64_t> named_;  // how often each was taken
 };
 
