@@ -193,6 +193,9 @@ TEST_F(IsolationTest, OnlyAProgramThatLocksAllThatItReadsSkipsTheCatchUp) {
   const std::pair<std::string, bool> cases[] = {
       {"UPDATE s SET k = k + 1 WHERE id = 1", true},
       {"UPDATE s SET u = 7 WHERE 1 = u AND (k = 1 OR k = 2)", true},
+      {"UPDATE s SET k = CASE WHEN k IN (1, 2, 3) OR k IS TRUE THEN -k * 1.5 / 2 % 7 ELSE "
+       "coalesce(CAST(~k & 1 | 2 << k AS TEXT) || x'00', k > 9999999999) END WHERE id = 1",
+       true},
       {"DELETE FROM s WHERE id = 1", true},
       {"DELETE FROM s WHERE u = 1 RETURNING k", true},
       {"SELECT k FROM s WHERE u = 1 LIMIT 1 FOR UPDATE", true},
@@ -357,6 +360,49 @@ TEST_P(BothLevelsTest, AnOrderedUpdateFiresItsTriggersInOrderOrNotAtAll) {
   EXPECT_THAT(Run("UPDATE t SET v = v + 10 ORDER BY v LIMIT -1").message(),
               ::testing::HasSubstr("CHECK"));
   EXPECT_EQ(At({"COMMIT", "SELECT v FROM seen ORDER BY n"}), "31;21;11;");
+}
+
+// The trigger takes some milliseconds for each row, so the clock moves meanwhile.
+TEST_P(BothLevelsTest, AnOrderedUpdateEvaluatesTimesAndSubqueriesOnce) {
+  Do(b_, {"ALTER TABLE t ADD at", "CREATE TABLE seen(at, work)"});
+  for (const bool has_trigger : {false, true}) {
+    if (has_trigger) {
+      Do(b_, {"CREATE TRIGGER slow AFTER UPDATE ON t BEGIN INSERT INTO seen "
+              "VALUES(julianday('now'), length(randomblob(9000000))); END"});
+    }
+    At({"UPDATE t SET v = (SELECT random()), at = julianday('now') ORDER BY id DESC LIMIT 3"});
+    EXPECT_EQ(At({"SELECT count(DISTINCT v), count(DISTINCT at) FROM t"}), "1|1;");
+  }
+  EXPECT_EQ(At({"SELECT count(*) FROM seen WHERE at = (SELECT at FROM t)"}), "3;");
+}
+
+TEST_P(BothLevelsTest, AnOrderedUpdateReadsEachRowOnceAndAtItsTurn) {
+  Do(b_, {"CREATE INDEX i ON t(v)",
+          "CREATE TRIGGER g AFTER UPDATE ON t WHEN new.id = 1 BEGIN "
+          "UPDATE t SET v = 21 WHERE id = 2; DELETE FROM t WHERE id = 3; END"});
+  const Statement update{
+      .sql =
+          "WITH k(n) AS (SELECT ?) UPDATE t SET v = max(v, rowid) * ? + (SELECT n FROM k) "
+          "WHERE v > ? ORDER BY v LIMIT 9",
+      .parameters = {int64_t{1}, int64_t{100}, int64_t{5}},
+      .mysql = MysqlMode{.isolation = level_}};
+  At({"BEGIN CONCURRENT"});
+  EXPECT_EQ(a_.Run(Request{.statements = {update}}).message(), "");
+  CommitElsewhere();
+  EXPECT_EQ(At({"COMMIT", "SELECT v FROM t ORDER BY id"}), "1001;2101;");
+}
+
+TEST_P(BothLevelsTest, AnOrderedUpdateMeetsNoRowTwiceWhereSqlitePrefersAnIndex) {
+  Do(b_, {"ALTER TABLE t ADD pad TEXT", "CREATE UNIQUE INDEX i ON t(v)", "ANALYZE"});
+  for (const char* target : {"t", "t AS x INDEXED BY i", "t NOT INDEXED"}) {
+    At({Text("UPDATE ", target, " SET v = min(v + 10, 900) ORDER BY v DESC LIMIT -1")});
+  }
+  EXPECT_EQ(At({"SELECT v FROM t ORDER BY id"}), "40;50;60;");
+}
+
+TEST_F(IsolationTest, AChangeBehindAVirtualColumnCountsAsOne) {
+  Do(b_, {"CREATE TABLE u(a, g AS (1), b)", "INSERT INTO u VALUES(1, 2), (1, 3)"});
+  EXPECT_EQ(Run("UPDATE u SET b = 3").results.at(0).report.value_or(WriteReport()).unchanged, 1);
 }
 
 TEST_P(BothLevelsTest, ARowIsCommittedAsItWasReadOrNotAtAll) {

@@ -1,8 +1,9 @@
 // OrderedUpdate: makes one run of MySQL's UPDATE ... ORDER BY change its rows in that order.
 //
 // SQLite uses the order only to choose the rows, although unique keys and triggers depend on it.
-// So an outer statement sorts the rowids, and passes them to a function that runs an inner UPDATE
-// for each. SQLite commits or undoes the inner statements together with the outer one.
+// Where they do, an outer statement calls a function that runs an inner UPDATE for each row. SQLite
+// commits or undoes those together with the outer one. One query yields the rows with their new
+// values, so whatever does not depend on the row is evaluated once.
 //
 // Thread-safety: none; the object belongs to one connection.
 #pragma once
@@ -10,7 +11,6 @@
 #include <sqlite3.h>
 
 #include <cstdint>
-#include <optional>
 #include <string>
 
 #include "compute-node/sql/statement_cache.h"
@@ -29,7 +29,7 @@ class OrderedUpdate {
   OrderedUpdate(const OrderedUpdate&) = delete;
   OrderedUpdate& operator=(const OrderedUpdate&) = delete;
 
-  // If the statement is such an UPDATE, `outer` gets the bound statement to run in its place.
+  // If the order can change the result, `outer` gets the statement to run in place of the UPDATE.
   // `rewritten` replaces the statement's text unless it is empty. Returns a SQLite code.
   int Begin(const Statement& statement, const std::string& rewritten, PreparedStatement* outer);
   // Gives the connection the count of changed rows, which SQLite has only for each inner run.
@@ -37,11 +37,11 @@ class OrderedUpdate {
 
  private:
   static void UpdateRows(sqlite3_context* context, int count, sqlite3_value** values);
-  static void CurrentRow(sqlite3_context* context, int count, sqlite3_value** values);
+  int UpdateEachRow();
 
   Connection& connection_;
-  PreparedStatement inner_;
-  std::optional<int64_t> rowid_;  // This is set from the first inner run on.
+  PreparedStatement rows_, inner_;
+  bool has_begun_ = false;
   int64_t changes_ = 0;
 };
 

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "compute-node/transactions/program_reach.h"
 #include "sql/request/value.h"
 
 namespace sextant::sql {
@@ -31,5 +32,8 @@ int QueryOwnInteger(Connection& connection, std::string sql, std::vector<Value> 
 
 // Gives the open transaction its snapshot if it has none, and tells the version of its schema.
 int PinSnapshot(Connection& connection, uint32_t* schema_version);
+
+// What SQLite compiles the statement into, with the newest schema that the connection may see.
+int ReadProgram(Connection& connection, const std::string& sql, std::vector<Instruction>* program);
 
 }  // namespace sextant::sql

@@ -163,11 +163,13 @@ int Replayer::RunAgain(RecordedStatement& recorded, Rerun* rerun) {
   rc = connection_.statements().Prepare(
       recorded.rewritten.empty() ? recorded.statement.sql : recorded.rewritten, &prepared,
       recorded.statement.kind);
+  const bool is_bound =
+      prepared.get() == nullptr || BindParameters(recorded.statement, prepared).ok();
   OrderedUpdate ordered(&connection_);
   if (rc == SQLITE_OK) rc = ordered.Begin(recorded.statement, recorded.rewritten, &prepared);
   sqlite3_stmt* const stmt = prepared.get();
   if (recorded.is_prepared != (rc == SQLITE_OK)) return rc;
-  if (stmt != nullptr && !BindParameters(recorded.statement, prepared).ok()) return SQLITE_RANGE;
+  if (!is_bound) return SQLITE_RANGE;
   connection_.SetWrites(recorded.writes);
   RecordedRun run(&connection_, &recorded, /*may_skip=*/recorded.reads.has_value());
   rerun->written = recorded.written;

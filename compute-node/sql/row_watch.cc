@@ -21,20 +21,6 @@ namespace {
 
 constexpr size_t kMaxKnownPrograms = 1024;
 
-// EXPLAIN does not notice that the schema has changed, so a query comes first.
-int ReadProgram(Connection& connection, const std::string& sql, std::vector<Instruction>* program) {
-  int rc = RunOwnQuery(connection, "SELECT 1 FROM main.sqlite_schema LIMIT 0");
-  if (rc != SQLITE_OK) return rc;
-  const Connection::Writes writes = connection.writes();
-  rc = VisitOwnQuery(connection, "EXPLAIN " + sql, {}, [program](sqlite3_stmt* stmt) {
-    program->push_back({ToText(ValueOfArgument(sqlite3_column_value(stmt, 1))),
-                        sqlite3_column_int(stmt, 2), sqlite3_column_int(stmt, 3),
-                        sqlite3_column_int(stmt, 4)});
-  });
-  connection.SetWrites(writes);
-  return rc;
-}
-
 // Selects the name of the parent's row. Its parameters are the child's values.
 std::string FindParentSql(const TableKeys& parent, const TableLinks::ForeignKey& link) {
   std::vector<std::string> columns =

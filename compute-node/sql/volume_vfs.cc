@@ -118,12 +118,6 @@ int FullPathname(sqlite3_vfs*, const char* name, int bytes, char* out) {
   return SQLITE_OK;
 }
 
-int CurrentTime(sqlite3_vfs*, sqlite3_int64* out) {
-  const int rc = Unix()->xCurrentTimeInt64(Unix(), out);
-  *out = StatementTime(*out);
-  return rc;
-}
-
 sqlite3_vfs MakeVfs(const char* name, VolumeVfs* owner) {
   return {
       .iVersion = 2,
@@ -152,7 +146,7 @@ sqlite3_vfs MakeVfs(const char* name, VolumeVfs* owner) {
       .xSleep = [](sqlite3_vfs*, int us) { return Unix()->xSleep(Unix(), us); },
       .xCurrentTime = [](sqlite3_vfs*, double* out) { return Unix()->xCurrentTime(Unix(), out); },
       .xGetLastError = [](sqlite3_vfs*, int, char*) { return 0; },
-      .xCurrentTimeInt64 = CurrentTime,
+      .xCurrentTimeInt64 = StatementClock,
   };
 }
 

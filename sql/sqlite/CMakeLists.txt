@@ -3,7 +3,7 @@ sextant_library(sextant_statement_chance SOURCES statement_chance.cc DEPS sextan
 # sextant_optimizer_faults: how to compile a statement that the loaded SQLite would get wrong.
 sextant_library(sextant_optimizer_faults SOURCES optimizer_faults.cc DEPS sextant_sql_text SQLite::SQLite3)
 # sextant_temp_file: temporary files within --sql-temp-space.
-sextant_library(sextant_temp_file SOURCES temp_file.cc DEPS sextant_base sextant_sql_memory SQLite::SQLite3)
+sextant_library(sextant_temp_file SOURCES temp_file.cc DEPS sextant_base sextant_sql_memory sextant_statement_chance SQLite::SQLite3)
 # sextant_old_values: the row that a preupdate hook is called for.
 sextant_library(sextant_old_values SOURCES old_values.cc DEPS sextant_schema sextant_sqlite_query)
 target_compile_definitions(sextant_old_values PUBLIC SQLITE_ENABLE_PREUPDATE_HOOK)

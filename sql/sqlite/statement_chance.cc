@@ -64,12 +64,19 @@ int64_t RepeatableRun::Time(int64_t now) {
   return *inputs_.time;
 }
 
+RepeatableRun* CurrentRun() { return current_run; }
+
 void RandomBytes(void* to, int bytes) {
   if (current_run == nullptr) return sqlite3_randomness(bytes, to);
   current_run->Fill(static_cast<unsigned char*>(to), bytes);
 }
 
-int64_t StatementTime(int64_t now) { return current_run != nullptr ? current_run->Time(now) : now; }
+int StatementClock(sqlite3_vfs* /*vfs*/, sqlite3_int64* time) {
+  static sqlite3_vfs* const system = sqlite3_vfs_find("unix");
+  const int rc = system->xCurrentTimeInt64(system, time);
+  if (current_run != nullptr) *time = current_run->Time(*time);
+  return rc;
+}
 
 void DefineRandomFunctions(sqlite3* db) {
   constexpr int kFlags = SQLITE_UTF8 | SQLITE_INNOCUOUS;

@@ -50,10 +50,12 @@ class RepeatableRun {
   std::unique_ptr<evp_cipher_ctx_st, FreeCipher> stream_;
 };
 
+// The thread's run, or null.
+RepeatableRun* CurrentRun();
 // For SQL functions: bytes that are fit for secrets, from the thread's run if there is one.
 void RandomBytes(void* to, int bytes);
-// For the clock of a VFS: the time of the thread's run, or else `now`.
-int64_t StatementTime(int64_t now);
+// xCurrentTimeInt64 of a VFS: the time of the thread's run, or else the present.
+int StatementClock(sqlite3_vfs* vfs, sqlite3_int64* time);
 
 // Replaces random() and randomblob() by functions that use RandomBytes.
 void DefineRandomFunctions(sqlite3* db);

@@ -4,6 +4,7 @@
 #include "common/base/byte_size.h"
 #include "common/base/check.h"
 #include "common/base/text.h"
+#include "sql/sqlite/statement_chance.h"
 
 namespace sextant::sql {
 namespace {
@@ -178,6 +179,7 @@ const char* PlainFileVfs() {
       return IsTempFile(name, flags) ? OpenTempFile(handle, name, flags, out)
                                      : UnixVfs()->xOpen(UnixVfs(), name, handle, flags, out);
     };
+    plain.xCurrentTimeInt64 = StatementClock;
     return plain;
   }();
   static const int rc = sqlite3_vfs_register(&vfs, /*makeDflt=*/0);
