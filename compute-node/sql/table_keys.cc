@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "common/base/text.h"
+#include "compute-node/sql/hook_numbering.h"
 #include "compute-node/sql/table_references.h"
 #include "compute-node/transactions/insert_rewrite.h"
 #include "sql/collation/names.h"
@@ -17,15 +18,18 @@
 namespace sextant::sql {
 namespace {
 
-// Empty if the hook cannot give all parts. It leaves out the virtual columns of a table with
-// rowids. In other tables, it numbers the columns after them in two ways. SQLite 3.40 also gives
-// the rowid for the field that has the number of the rowid's column.
+// Empty if the hook cannot give all parts. An older one leaves out the virtual columns of a table
+// with rowids. In other tables, it numbers the columns after them in two ways. SQLite 3.40 also
+// gives the rowid for the field that has the number of the rowid's column.
 std::vector<TableKeys::Part> PartsOf(const TableDescription& table, const IndexDescription& index) {
   std::vector<TableKeys::Part> parts;
   for (const IndexDescription::Part& part : index.parts) {
     if (part.column < 0 || !table.columns[part.column].is_stored) return {};
-    const auto field = std::count_if(table.columns.begin(), table.columns.begin() + part.column,
-                                     std::mem_fn(&ColumnDescription::is_stored));
+    const auto field =
+        HookCountsVirtualColumns()
+            ? part.column
+            : std::count_if(table.columns.begin(), table.columns.begin() + part.column,
+                            std::mem_fn(&ColumnDescription::is_stored));
     if (!table.has_rowid && field != part.column) return {};
     if ((field == table.rowid_column) != (part.column == table.rowid_column)) return {};
     parts.push_back({static_cast<int>(field), part.collation});

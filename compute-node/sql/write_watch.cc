@@ -5,6 +5,8 @@
 #include <string_view>
 #include <utility>
 
+#include "compute-node/sql/hook_numbering.h"
+
 namespace sextant::sql {
 namespace {
 
@@ -27,6 +29,7 @@ bool IsSameValue(sqlite3_value* a, sqlite3_value* b) {
 }  // namespace
 
 WriteWatch::WriteWatch(sqlite3* db) : db_(db) {
+  HookCountsVirtualColumns();  // Its first call must precede all statements.
   sqlite3_create_function_v2(db, "mysql_given_id", 1, SQLITE_UTF8 | SQLITE_DIRECTONLY, this,
                              &GivenId, nullptr, nullptr, nullptr);
   sqlite3_create_function_v2(db, "mysql_key", 2, SQLITE_UTF8 | SQLITE_DIRECTONLY, this, &KeyValue,
@@ -75,7 +78,8 @@ bool WriteWatch::IsRowChanged(const OldValues::HookedRow& row) {
   for (int i = 0; i < sqlite3_preupdate_count(db_); ++i) {
     sqlite3_value* const before = old_values_.Read(db_, row, i);
     sqlite3_value* after = nullptr;
-    // Virtual columns come last, and have no old value.
+    // Virtual columns have no old value. Unless the hook counts them, they come last.
+    if (before == nullptr && HookCountsVirtualColumns()) continue;
     if (before == nullptr) break;
     if (sqlite3_preupdate_new(db_, i, &after) != SQLITE_OK) break;
     if (!IsSameValue(before, after)) return true;
