@@ -13,7 +13,7 @@ export ASAN_OPTIONS ?= detect_container_overflow=0
 export TSAN_OPTIONS ?= ignore_noninstrumented_modules=1
 
 .DEFAULT_GOAL := help
-.PHONY: help setup build build-all demo test test-all test-release test-third test-idle test-mutants test-sweep test-libraries test-sanitizers releases test-compat test-frameworks lint-new bench bench-core bench-full bench-memory bench-micro fuzz lint format docs image compose-test package package-test clean
+.PHONY: help setup build build-all demo test test-all test-release test-third test-idle test-mutants test-sweep test-statements test-libraries test-sanitizers releases test-compat test-frameworks lint-new bench bench-core bench-full bench-memory bench-micro fuzz lint format docs image compose-test package package-test clean
 
 help: ## Shows this list
 	@sed -nE 's/^([a-z-]+):.*## (.*)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 22
@@ -64,7 +64,11 @@ test-sweep: ## Simulates 5,000 fresh seeds, which must also meet every rare situ
 	@$(MAKE) --no-print-directory build TARGETS=sextant-simulator
 	@$(BUILD)/bin/sextant-simulator --fresh 5000 --jobs $(JOBS) --keep-going
 
-test-libraries: build ## Builds and runs the client and the programs with conda-forge's current libraries
+test-statements: setup build ## Compares results and costs of ordinary statements with the newest release, or with BASELINE=9a2ea49
+	@tests/statements/compare.py $(BUILD)/bin $(if $(BASELINE),--baseline $(BASELINE))
+
+test-libraries: build-all ## Runs the tests of isolation, the client and the programs with conda-forge's current libraries
+	@tests/package/newest_sqlite_test.sh $(BUILD)
 	@SEXTANT_BIN_DIR=$(BUILD)/bin tests/package/current_libraries.sh
 	@tests/package/current_libraries.sh --programs
 

@@ -10,6 +10,7 @@ add_subdirectory(sanitizers)
 add_subdirectory(schedule)
 add_subdirectory(simulation)
 add_subdirectory(staging)
+add_subdirectory(statements)
 
 # Every table of mutants has been read by now.
 get_property(tables GLOBAL PROPERTY SEXTANT_MUTANT_TABLES)
