@@ -104,7 +104,9 @@ TEST_F(ClusterShardsTest, CommitsDefinitionsAndManyPagesOnAllShards) {
 
 class SpillingShardsTest : public ClusterShardsTest {
  protected:
-  SpillingShardsTest() : ClusterShardsTest({.spill_bytes = 64 << 10}) {}
+  SpillingShardsTest()
+      : ClusterShardsTest(
+            {.transaction = {.spill_bytes = 64 << 10, .max_unstaged_bytes = 1 << 20}}) {}
 };
 
 TEST_F(SpillingShardsTest, OnlyATransactionOfOneShardIsStaged) {
@@ -120,13 +122,14 @@ TEST_F(SpillingShardsTest, OnlyATransactionOfOneShardIsStaged) {
     EXPECT_EQ(Commit(router_), "");
     EXPECT_EQ(appends(), before + 1) << sql;
   }
+  EXPECT_EQ(Ask(router_, Scope::kAlone, kShards - 1, "INSERT INTO big SELECT * FROM big"), "");
   for (const Scope scope : {Scope::kAlone, Scope::kTransaction}) {
     const uint64_t before = appends();
     EXPECT_EQ(Ask(router_, scope, kShards - 1, "UPDATE big SET v = v + 1"), "");
     EXPECT_EQ(scope == Scope::kAlone ? "" : Commit(router_), "");
     EXPECT_GT(appends(), before + 2);
   }
-  EXPECT_EQ(OnEach("SELECT sum(v) FROM big"), "400 400 800 ");
+  EXPECT_EQ(OnEach("SELECT sum(v) FROM big"), "400 400 1600 ");
   EXPECT_EQ(OnEach("PRAGMA integrity_check"), "ok ok ok ");
 }
 

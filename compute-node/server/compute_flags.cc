@@ -38,7 +38,8 @@ void AddWriterFlags(args::Command* app, ComputeFlags* flags) {
                    "Maximum size of a batch; about twice as much of a group is in flight.",
                    rpc::UpToMemory());
   rpc::AddByteSize(app, "--max-mtr", &writer.max_mtr_bytes,
-                   "Maximum redo of one mini-transaction, such as a commit across shards.",
+                   "Maximum redo of one mini-transaction. A larger commit is staged, or refused if "
+                   "it spans shards.",
                    rpc::UpToMemory());
   rpc::AddByteSize(app, "--max-volume-bytes", &writer.growth.max_volume_bytes,
                    "Maximum size of the volume.");
@@ -364,9 +365,9 @@ void AddComputeFlags(args::Command* app, ComputeFlags* flags) {
       app, "--sql-temp-space", &flags->sql_temp_bytes,
       "Disk space for sorts, temporary tables and large transactions of all sessions.");
   rpc::AddByteSize(app, "--sql-spill-bytes", &flags->sql_spill_bytes,
-                   "Size of changed pages beyond which a transaction spills to temporary files and "
-                   "commits in stages. At most 512MiB, half of --max-mtr and a quarter of "
-                   "--sql-memory take effect. Binlog mode ignores it.",
+                   "Size of changed pages beyond which a transaction spills to temporary files. It "
+                   "also spills beyond its share of the free --sql-memory, and by default only "
+                   "then. Binlog mode ignores it.",
                    rpc::UpToMemory());
   AddWriterFlags(app, flags);
   AddFailoverFlags(app, &flags->failover);

@@ -11,7 +11,6 @@
 #include "common/volume/branch_origin.h"
 #include "common/volume/geometry.h"
 #include "compute-node/server/cluster_nodes.h"
-#include "compute-node/sql/write_overlay.h"
 #include "compute-node/volume/writer_volume.h"
 #include "frontend/http/http_flags.h"
 #include "frontend/listeners_tls.h"
@@ -77,7 +76,7 @@ struct ComputeFlags {
   int max_idle_read_ms = 300'000;
   uint64_t sql_memory_bytes = std::min<uint64_t>(4ull << 30, rpc::UpToMemory().most / 2);
   uint64_t sql_temp_bytes = 16ull << 30;
-  uint64_t sql_spill_bytes = sql::kDefaultSpillBytes;
+  std::optional<uint64_t> sql_spill_bytes;
   compute::WriterVolumeOptions volume;
   BinlogFlags binlog;
   FailoverFlags failover;

@@ -102,10 +102,13 @@ sql::SqlOptions MakeSqlOptions(const ComputeFlags& flags, Activity* activity) {
   sql::SqlOptions options;
   options.watch = &activity->statements();
   options.contention = &activity->contention();
-  // A transaction must spill before it reaches any limit of those that do not.
-  options.connection.spill_bytes = std::min(
-      {flags.sql_spill_bytes, flags.volume.writer.max_mtr_bytes / 2, flags.sql_memory_bytes / 4,
-       static_cast<uint64_t>(options.connection.max_memory_bytes) / 2});
+  sql::TransactionLimits& limits = options.connection.transaction;
+  // Only a large transaction can be staged, so it must count as one before it reaches any limit.
+  limits.cache_bytes = std::min({flags.sql_spill_bytes.value_or(limits.cache_bytes),
+                                 flags.volume.writer.max_mtr_bytes / 2, flags.sql_memory_bytes / 4,
+                                 static_cast<uint64_t>(options.connection.max_memory_bytes) / 2});
+  limits.spill_bytes = flags.sql_spill_bytes.value_or(limits.spill_bytes);
+  limits.commit_timeout = absl::Milliseconds(flags.commit_timeout_ms);
   options.threads = flags.sql_threads;
   options.max_sessions = flags.sql_max_sessions;
   options.max_execution_time = absl::Milliseconds(flags.sql_max_execution_ms);

@@ -8,12 +8,12 @@ sextant_library(sextant_sql
                         growth_guard.cc raw_rules.cc schema_intent.cc space_check.cc rebuild_space.cc
                         session.cc executor.cc request_context.cc request_run.cc reply.cc write_access.cc dispatcher.cc
                         statement_runner.cc ordered_update.cc mysql_statement.cc definition_run.cc shard_participation.cc
-                        session_locks.cc table_keys.cc table_links.cc row_images.cc row_watch.cc repeatable_read.cc contention_watch.cc coordinator.cc replay.cc row_ids.cc
+                        table_keys.cc table_links.cc row_images.cc row_watch.cc repeatable_read.cc contention_watch.cc coordinator.cc replay.cc row_ids.cc
                         transaction_record.cc concurrent_transaction.cc concurrent_record.cc concurrent_catch_up.cc concurrent_row_locks.cc
-                        page_appender.cc page_links.cc page_moves.cc staging_area.cc volume_file_stage.cc hook_numbering.cc
-                # ALONE: mutants replace it
-                ALONE staged_commit.cc
-                DEPS sextant_raw sextant_sqlite_query sextant_changes sextant_foreign_page_finder sextant_shard_steps sextant_dialect sextant_optimizer_faults sextant_shard_guard sextant_statement_chance sextant_transactions sextant_sql_memory sextant_sql_text sextant_newer_functions sextant_roles sextant_page_one sextant_page_volume sextant_base sextant_run sextant_write_lock absl::btree absl::flat_hash_set absl::statusor
+                        page_appender.cc page_links.cc page_moves.cc staging_area.cc volume_file_large.cc hook_numbering.cc
+                # ALONE: mutants replace them
+                ALONE session_locks.cc staged_commit.cc
+                DEPS sextant_raw sextant_sqlite_query sextant_changes sextant_foreign_page_finder sextant_shard_steps sextant_dialect sextant_optimizer_faults sextant_shard_guard sextant_statement_chance sextant_transactions sextant_sql_memory sextant_sql_text sextant_newer_functions sextant_roles sextant_page_one sextant_page_volume sextant_base sextant_run sextant_write_lock absl::btree absl::flat_hash_map absl::flat_hash_set absl::statusor
                      sextant_replication sextant_temp_file sextant_file SQLite::SQLite3 Threads::Threads)
 target_include_directories(sextant_sql SYSTEM PRIVATE ${XXHASH_INCLUDE_DIR})
 target_compile_definitions(sextant_sql PUBLIC SQLITE_ENABLE_PREUPDATE_HOOK)
@@ -24,7 +24,7 @@ sextant_test(sql_test WHOLE
                      volume_digest_test.cc volume_vfs_contract_test.cc
              DEPS sextant_sql_testing sextant_testing)
 sextant_test(page_misses_test WHOLE SOURCES page_misses_test.cc DEPS sextant_sql_testing sextant_testing)
-sextant_test(large_vacuum_test WHOLE SOURCES large_vacuum_test.cc staged_commit_test.cc DEPS sextant_sql_testing sextant_testing)
+sextant_test(large_vacuum_test WHOLE SOURCES large_commit_test.cc large_vacuum_test.cc staged_commit_test.cc DEPS sextant_sql_testing sextant_testing)
 sextant_test(other_pages_test WHOLE SOURCES growth_guard_test.cc raw_rules_test.cc staged_consumers_test.cc
              DEPS sextant_sql_testing sextant_testing)
 sextant_test(schema_change_test WHOLE SOURCES schema_change_test.cc space_check_test.cc DEPS sextant_sql_testing sextant_dialect)

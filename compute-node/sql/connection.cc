@@ -32,8 +32,15 @@ constexpr int kWorkPerTick = 64;
 
 // The number is odd, because SQLite takes a lowest byte of zero for "off".
 std::string SpillPragma(const ConnectionOptions& options, uint32_t page_bytes) {
-  const uint64_t pages = std::min<uint64_t>(options.spill_bytes / page_bytes, INT32_MAX);
+  const uint64_t pages =
+      std::min<uint64_t>(options.transaction.large_bytes() / page_bytes, INT32_MAX);
   return Text("PRAGMA main.cache_spill=", pages | 1, ";");
+}
+
+unsigned CountPagesToVacuum(void* file, const char* schema, unsigned /*pages*/, unsigned free_pages,
+                            unsigned /*page_bytes*/) {
+  if (std::string_view(schema) != "main") return free_pages;
+  return static_cast<const VolumeFile*>(file)->PagesToVacuum(free_pages);
 }
 
 bool Is(const char* text, std::string_view name) {
@@ -180,10 +187,11 @@ void Connection::SetUp(const ConnectionOptions& options) {
 
 absl::Status Connection::Configure(VolumeFile* file, const ConnectionOptions& options,
                                    uint32_t page_bytes) {
-  file->overlay().SetLimits(options.spill_bytes, options.max_memory_bytes);
-  file->vfs().SetSpillBytes(options.spill_bytes);
+  file->overlay().SetLimits(options.transaction);
+  file->vfs().SetSpillBytes(options.transaction.spill_bytes);
   // SQLite spills only a full cache.
-  const uint64_t cache_kib = std::min<uint64_t>(options.cache_kib, options.spill_bytes >> 10);
+  const uint64_t cache_kib =
+      std::min<uint64_t>(options.cache_kib, options.transaction.large_bytes() >> 10);
   // With TRUNCATE, the journal of a failed rollback would stay open, and be applied to a newer
   // state.
   const std::string settings =
@@ -198,6 +206,7 @@ absl::Status Connection::Configure(VolumeFile* file, const ConnectionOptions& op
   row_watch_.Install(db_);
   row_ids_.Install(db_);
   shard_guard_.Install(db_);
+  sqlite3_autovacuum_pages(db_, CountPagesToVacuum, file, nullptr);
   file->SetCancelled([this] { return is_cancelled_ && is_cancelled_(); });
   file->LockPragmas();
   SetUp(options);

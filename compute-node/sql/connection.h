@@ -1,6 +1,6 @@
 // Connection: one SQLite connection on a volume, opened the only way that is safe there.
 //
-// A private journal, synchronous=OFF, changed pages in files beyond `spill_bytes`, temporary
+// A private journal, synchronous=OFF, changed pages in files beyond their limits, temporary
 // data in files beyond small caches, pages through xFetch, and everything that would let SQL leave
 // the volume closed off: no other file is attached, no extension loaded, PRAGMAs that change these
 // settings are refused (pragma_policy.h).
@@ -42,12 +42,9 @@ struct ConnectionOptions {
   size_t cached_statements = 64;
   int max_value_bytes = 64 << 20;  // a string, blob or row
   int max_sql_bytes = 64 << 20;    // a MySQL packet of 32 MiB may double in translation
-  // This limits the pages that stay in memory: those of a commit across shards, and those of a
-  // cache that PRAGMA cache_size has enlarged.
+  // This limits SQLite's cache, which PRAGMA cache_size can enlarge.
   int64_t max_memory_bytes = 1ll << 30;
-  // On a volume, SQLite's cache, the overlay and each journal keep about this much in memory. A
-  // transaction that changes more is staged.
-  uint64_t spill_bytes = kDefaultSpillBytes;
+  TransactionLimits transaction = {};  // They apply on a volume.
 };
 
 // Why a statement was stopped, or not begun.

@@ -148,6 +148,10 @@ absl::StatusOr<bool> FreePages::AdvanceSweep(const Head& head, const Policy& pol
 }
 
 bool FreePages::BeginPassIfDue(const Head& head, const Policy& policy) {
+  if (std::exchange(large_commits_, policy.large_commits) != policy.large_commits) {
+    erased_pages_ = 0;
+    erased_through_ = Lsn();
+  }
   const uint64_t free = CountFreePages(head.state.page_one);
   erased_pages_ = std::min(erased_pages_, free);
   if ((free - erased_pages_) * head.page_bytes() < policy.min_bytes) {
@@ -238,8 +242,9 @@ FreePages::Policy FreePageEraser::ChoosePolicy() {
   }
   const bool are_disks_full =
       absl::IsResourceExhausted(volume_.CheckRoom(0, compute::RoomUse::kGrows, {}));
-  if (are_disks_full) return {.settled = volume_.head(), .min_bytes = 1};
-  return {.settled = settled_, .min_bytes = kWorthErasingBytes};
+  return {.settled = are_disks_full ? volume_.head() : settled_,
+          .min_bytes = are_disks_full ? 1 : kWorthErasingBytes,
+          .large_commits = write_lock_.progress().large_commits()};
 }
 
 // Errors pass: the volume is not open, holds no database, or has no space for the redo yet.

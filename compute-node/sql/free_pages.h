@@ -31,6 +31,9 @@ class FreePages {
   struct Policy {
     Lsn settled;         // what was freed later is left alone, because it may be reused soon
     uint64_t min_bytes;  // so much must have been freed for a walk of the free list
+    // A large commit may fill free pages or exchange them, without a change of their number. When
+    // this count rises, no free page is known to be erased any more.
+    uint64_t large_commits = 0;
   };
   enum class Found { kNothing, kNothingYet, kPages };
 
@@ -84,6 +87,7 @@ class FreePages {
   std::optional<Lsn> pass_due_;  // the next pass begins when this LSN is settled
   uint64_t erased_pages_ = 0;    // at most so many free pages need no further pass
   Lsn erased_through_;           // the leaves of trunks that are not newer are erased
+  uint64_t large_commits_ = 0;   // These two have been reset after so many.
 };
 
 class FreePageEraser {

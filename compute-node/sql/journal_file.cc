@@ -78,13 +78,12 @@ class JournalFile {
     return {chunks_[at / kChunkBytes]->data() + within, std::min(most, kChunkBytes - within)};
   }
 
-  // The journal leaves as much of --sql-memory as it takes, for what cannot go to a file.
   int Grow() {
     const size_t held = memory_.bytes();
-    const bool may_grow =
-        held == 0 || (held < max_memory_bytes_ && HeapBudget().HasRoom(static_cast<int64_t>(held)));
+    const bool may_grow = held == 0 || held < std::min(max_memory_bytes_, MemoryShare(held));
     if (may_grow && memory_.Grow(kChunkBytes).ok()) {
       chunks_.push_back(std::make_unique_for_overwrite<Chunk>());
+      if (overlay_ != nullptr) overlay_->SetJournalMemory(memory_.bytes());
       return SQLITE_OK;
     }
     auto file = std::make_unique<SharedTempFile>();

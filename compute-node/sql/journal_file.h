@@ -12,7 +12,7 @@ namespace sextant::sql {
 
 class WriteOverlay;
 
-// For xOpen. `overlay` learns of a rollback, and is null for a statement journal.
+// For xOpen. `overlay` learns of its memory and of a rollback, and is null for a statement journal.
 void OpenJournalFile(sqlite3_file* handle, uint64_t spill_bytes, WriteOverlay* overlay);
 
 }  // namespace sextant::sql

@@ -5,7 +5,6 @@
 
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "compute-node/sql/space_check.h"
 #include "compute-node/sql/sql_budget.h"
 #include "sql/sqlite/page_one.h"
 #include "sql/text/lexer.h"
@@ -30,13 +29,13 @@ bool IsVacuumOfMain(std::string_view sql) {
   return lexer.Peek().kind == Token::kEnd || lexer.Peek().Is(";");
 }
 
-// The space for a copy of the pages in use, behind the database. Errors are left to the statement.
-SpaceNeed EstimateSpace(compute::PageVolume& volume) {
+// Errors are left to the statement.
+uint64_t BytesInUse(compute::PageVolume& volume) {
   const auto head = volume.OpenView(volume.head());
-  if (!head.ok()) return {};
+  if (!head.ok()) return 0;
   const absl::StatusOr<compute::PageRef> page_one = volume.ReadPage(**head, kPageOne);
-  if (!page_one.ok() || !IsSqliteDatabase((*page_one)->bytes)) return {};
-  return SpaceForCopy((*page_one)->bytes, CountUsedPages((*page_one)->bytes), /*roots=*/0);
+  if (!page_one.ok() || !IsSqliteDatabase((*page_one)->bytes)) return 0;
+  return CountUsedPages((*page_one)->bytes) * volume.geometry().page_bytes;
 }
 
 }  // namespace
@@ -46,16 +45,13 @@ bool IsLargeVacuum(Connection& connection, std::string_view sql) {
     return false;
   }
   compute::PageVolume& volume = connection.volume_file()->vfs().volume();
-  const SpaceNeed copy = EstimateSpace(volume);
-  const uint64_t bytes = copy.written_pages * volume.geometry().page_bytes;
+  const uint64_t bytes = BytesInUse(volume);
   const bool lacks_memory = bytes > kNegligibleBytes &&
                             !HeapBudget().HasRoom(kCopiesInMemory * static_cast<int64_t>(bytes));
-  // The result may be larger than what is in use now, and its redo larger still. A staged commit
-  // would move it behind the end of the database, and so make the database longer.
-  const bool may_spill = 2 * bytes > connection.options().spill_bytes;
+  // The result may be larger than what is in use now, and its redo larger still.
   return bytes > kMaxOrdinaryVacuumBytes || lacks_memory ||
-         absl::IsInvalidArgument(volume.CheckAppend(2 * bytes, {})) ||
-         (may_spill && CheckSpace(volume, copy).ok());
+         bytes > connection.options().transaction.max_unstaged_bytes ||
+         absl::IsInvalidArgument(volume.CheckAppend(2 * bytes, {}));
 }
 
 LargeVacuum::LargeVacuum(Connection* connection)
@@ -94,9 +90,10 @@ absl::Status LargeVacuum::Install(StagingOptions options) {
     if (rc != SQLITE_OK) return UnreadableCopy(rc);
     return bytes;
   };
-  ASSIGN_OR_RETURN(const Lsn commit, ReplaceDatabase(volume, copy, options));
-  connection_.file().SetPosition(commit);
-  return absl::OkStatus();
+  const absl::StatusOr<Lsn> commit = ReplaceDatabase(volume, copy, options);
+  options.progress->EndLargeCommit();
+  if (commit.ok()) connection_.file().SetPosition(*commit);
+  return commit.status();
 }
 
 }  // namespace sextant::sql

@@ -195,7 +195,7 @@ TEST_F(LargeVacuumTest, OnlyAVacuumOfMainOutsideATransactionIsOne) {
   EXPECT_EQ(client_.Run("/* all */ vacuum \"MAIN\";").message(), "");
   EXPECT_THAT(client_.Run("ATTACH 'vacuum-copy' AS c").message(), HasSubstr("refused"));
   EXPECT_EQ(Must("PRAGMA cache_spill; PRAGMA cache_spill = 1"),
-            Text((kDefaultSpillBytes / volume_.geometry().page_bytes) | 1, ";off;"));
+            Text((kDefaultLargeBytes / volume_.geometry().page_bytes) | 1, ";off;"));
   EXPECT_EQ(TempBudget().used(), 0);
 }
 

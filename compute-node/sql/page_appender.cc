@@ -6,6 +6,7 @@
 
 #include "absl/strings/strip.h"
 #include "common/base/status.h"
+#include "common/base/text.h"
 #include "common/run/await.h"
 #include "common/run/clock.h"
 #include "common/run/thread.h"
@@ -155,8 +156,13 @@ absl::Status PageAppender::AwaitDurable(size_t commits_left) {
   for (; in_flight_.size() > commits_left; in_flight_.pop_front()) {
     const absl::Status status = run::Await(
         [&](const auto& done) { volume_.WhenDurable(in_flight_.front(), options_.timeout, done); });
+    // No commit that is awaited here changes a row, so the client's outcome is known.
+    if (absl::IsDeadlineExceeded(status)) {
+      return absl::DeadlineExceededError(
+          Text("the staged pages did not reach a write quorum within ",
+               absl::FormatDuration(options_.timeout), ": check `sextant cluster status`"));
+    }
     if (!status.ok()) {
-      // No commit that is awaited here changes a row, so the client's outcome is known.
       return {status.code(), absl::StripPrefix(status.message(), "outcome unknown: ")};
     }
     if (options_.progress != nullptr) options_.progress->Advance();

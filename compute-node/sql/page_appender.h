@@ -43,6 +43,8 @@ class PageAppender final : public StagingTarget {
   void BeginStaging(uint64_t pages) const;
   // Reports a finished piece of work, and fails if the work must stop.
   absl::Status Advance(uint64_t bytes = 0) const;
+  // As PageVolume::CheckAppend, but it waits while the volume pushes back.
+  absl::Status AwaitAdmission(uint64_t bytes, const std::vector<PageNo>& pages);
 
   absl::StatusOr<compute::PageRef> Read(PageNo page) override;
   void Prefetch(const std::vector<PageNo>& pages) override;
@@ -59,7 +61,6 @@ class PageAppender final : public StagingTarget {
   absl::Status ReadEach(uint64_t count, const std::function<PageNo(uint64_t)>& page_at,
                         const std::function<absl::Status(PageNo, compute::PageRef)>& take);
   absl::Status Rotate(compute::RoomUse use);
-  absl::Status AwaitAdmission(uint64_t bytes, const std::vector<PageNo>& pages);
   absl::Status AwaitDurable(size_t commits_left);
 
   compute::PageVolume& volume_;

@@ -28,22 +28,24 @@ bool CheckRebuildSpace(RequestContext& context, const std::string& table) {
   if (table.empty() || connection.volume_file() == nullptr) return true;
   const compute::PageVolume& volume = connection.volume_file()->vfs().volume();
   const int64_t page_bytes = volume.geometry().page_bytes;
-  const auto in_memory = static_cast<int64_t>(connection.options().spill_bytes);
+  const TransactionLimits& limits = connection.options().transaction;
+  const auto large = static_cast<int64_t>(limits.large_bytes());
   int64_t pages = 0, free_pages = 0, bytes = 0;
   int rc = QueryOwnInteger(connection, "PRAGMA main.page_count", {}, &pages);
   if (rc == SQLITE_OK) {
     rc = QueryOwnInteger(connection, "PRAGMA main.freelist_count", {}, &free_pages);
   }
   // Only the rows' bytes count, because the copy is packed, and its indexes reuse the old pages.
-  if (rc == SQLITE_OK && (pages - free_pages) * page_bytes > in_memory) {
+  if (rc == SQLITE_OK && (pages - free_pages) * page_bytes > large) {
     rc = MeasureRowBytes(context, table, &bytes);
   }
   if (rc == SQLITE_ERROR) return true;  // A table of that name hides dbstat.
   if (rc != SQLITE_OK) return context.FailStatement(rc, /*was_in_transaction=*/true);
-  if (bytes <= in_memory) return true;
+  if (bytes <= large) return true;
+  const uint64_t in_memory = std::min(limits.spill_bytes, limits.large_bytes() + MemoryShare(0));
   const int64_t added_pages = std::max<int64_t>(bytes / page_bytes - free_pages, 0);
   const absl::Status fits = CheckSpace(
-      volume, {.temp_bytes = static_cast<uint64_t>(bytes - in_memory),
+      volume, {.temp_bytes = bytes - std::min<uint64_t>(bytes, in_memory),
                .written_pages = static_cast<uint64_t>(bytes / page_bytes),
                .database_pages = static_cast<uint64_t>(pages + added_pages),
                .use = added_pages > 0 ? compute::RoomUse::kGrows : compute::RoomUse::kReuses});

@@ -14,6 +14,7 @@
 #include "compute-node/sql/growth_guard.h"
 #include "compute-node/sql/page_links.h"
 #include "compute-node/sql/raw_rules.h"
+#include "compute-node/sql/space_check.h"
 #include "sql/sqlite/page_one.h"
 
 namespace sextant::sql {
@@ -149,11 +150,6 @@ class Replacement {
 
 }  // namespace
 
-SpaceNeed SpaceForCopy(std::string_view old_page_one, uint64_t pages, uint64_t roots) {
-  const uint64_t end = DatabasePages(old_page_one) + pages - roots;
-  return {.written_pages = pages, .database_pages = end, .use = RoomUse::kGrows};
-}
-
 absl::StatusOr<Lsn> ReplaceDatabase(compute::PageVolume& volume, const DatabaseCopy& copy,
                                     const StagingOptions& options) {
   constexpr size_t kPagesBesideRoots = 31;  // the truncation note
@@ -168,7 +164,10 @@ absl::StatusOr<Lsn> ReplaceDatabase(compute::PageVolume& volume, const DatabaseC
                                            " tables and indexes exceeds --max-mtr: raise it"));
   }
   const uint64_t pages = DatabasePages(new_page_one);
-  RETURN_IF_ERROR(CheckSpace(volume, SpaceForCopy(old_page_one->bytes, pages, roots.size())));
+  // The roots of the copy need no place behind the database.
+  const uint64_t end = DatabasePages(old_page_one->bytes) + pages - roots.size();
+  RETURN_IF_ERROR(
+      CheckSpace(volume, {.written_pages = pages, .database_pages = end, .use = RoomUse::kGrows}));
   backup::ForeignPageFinder finder(*old_page_one);
   const GrowthGuard guard(*old_page_one, volume.geometry().PageCount(), copy.is_shard);
   appender.SetCheckIsOwn([&](PageNo page, const page::PageImage& image) {

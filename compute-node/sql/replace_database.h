@@ -18,7 +18,6 @@
 #include "compute-node/pages/page_volume.h"
 #include "compute-node/sql/page_appender.h"
 #include "compute-node/sql/page_links.h"
-#include "compute-node/sql/space_check.h"
 
 namespace sextant::sql {
 
@@ -27,9 +26,6 @@ struct DatabaseCopy {
   ReadBytesFunction read;
   bool is_shard = false;
 };
-
-// The space for step 1, with a copy of `pages` pages. Its roots need no place behind the database.
-SpaceNeed SpaceForCopy(std::string_view old_page_one, uint64_t pages, uint64_t roots);
 
 // The caller holds the write lock. Blocks, and returns the last commit when it is durable.
 absl::StatusOr<Lsn> ReplaceDatabase(compute::PageVolume& volume, const DatabaseCopy& copy,

@@ -178,10 +178,10 @@ void Session::SetRunning(sqlite3_stmt* stmt, absl::Duration time_limit) {
 // session that goes on with the statement's changes.
 bool Session::ShouldStop() const {
   if (runs_here_ || is_cancelled_) return true;
-  // A COMMIT never counts as running, but it can be stopped until its switch.
-  if (has_reason_ && connection_ != nullptr && connection_->volume_file() != nullptr &&
-      connection_->volume_file()->is_staging()) {
-    return true;
+  // A large commit can be killed, but it is no part of the execution that the deadline limits.
+  if (connection_ != nullptr && connection_->volume_file() != nullptr &&
+      connection_->volume_file()->is_in_large_commit()) {
+    return has_reason_;
   }
   if (running_ == nullptr || sqlite3_stmt_busy(running_) == 0) return false;
   return has_reason_ || (deadline_ != Instant::Max() && run::Now() >= deadline_);

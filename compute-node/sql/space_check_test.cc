@@ -22,8 +22,8 @@ class SpaceCheckTest : public ::testing::Test {
   static SqlOptions SpillingEarly() {
     SqlOptions options;
     options.connection.cache_kib = 64;
-    options.connection.spill_bytes = 128 << 10;
-    options.connection.max_memory_bytes = 2 << 20;
+    options.connection.transaction.spill_bytes = 128 << 10;
+    options.connection.transaction.max_unstaged_bytes = 2 << 20;
     return options;
   }
   static std::string Insert(int rows) {

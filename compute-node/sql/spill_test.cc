@@ -17,7 +17,7 @@ class SpillTest : public ConcurrentTest {
   static constexpr char kBackfill[] = "UPDATE big SET n = n + 1";
 
   explicit SpillTest(uint64_t spill_bytes = 16 << 10)
-      : ConcurrentTest({.connection = {.spill_bytes = spill_bytes}}) {
+      : ConcurrentTest({.connection = {.transaction = {.spill_bytes = spill_bytes}}}) {
     Do(a_, {"CREATE TABLE big(id INTEGER PRIMARY KEY, n NOT NULL, pad)", Insert(4000)});
   }
   ~SpillTest() override {

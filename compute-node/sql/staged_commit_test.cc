@@ -64,7 +64,10 @@ class StagedCommitTest : public ::testing::Test {
 
   StagedVolume volume_;
   compute::WriteLock write_lock_;
-  SqlExecutor executor_{&volume_, &write_lock_, {.connection = {.spill_bytes = 4 * kPageBytes}}};
+  SqlExecutor executor_{&volume_,
+                        &write_lock_,
+                        {.connection = {.transaction = {.spill_bytes = 4 * kPageBytes,
+                                                        .max_unstaged_bytes = 4 * kPageBytes}}}};
   SqlClient client_{executor_};
 };
 
@@ -106,7 +109,10 @@ TEST_F(StagedCommitTest, ThePagesOfAnotherEngineAreNotOverwritten) {
               ::testing::HasSubstr("data of another engine"));
   EXPECT_EQ(volume_.head(), head);
   EXPECT_EQ(State(), "ok;40;");
-  EXPECT_EQ(client_.Run(kUpdate).message(), "") << "its pages can stay in place";
+  EXPECT_THAT(client_.Run(kUpdate).message(), ::testing::HasSubstr("data of another engine"));
+  SqlExecutor roomy(&volume_, &write_lock_,
+                    {.connection = {.transaction = {.spill_bytes = 4 * kPageBytes}}});
+  EXPECT_EQ(SqlClient(roomy).Run(kUpdate).message(), "") << "its pages can stay in place";
   EXPECT_EQ(Page(other)->lsn, head);
   EXPECT_EQ(State(), "ok;60;");
 }

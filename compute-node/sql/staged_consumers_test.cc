@@ -68,7 +68,10 @@ class FollowedVolume final : public MemoryVolume,
 
 struct FollowedDatabase {
   explicit FollowedDatabase(uint64_t spill_bytes = 8 << 10)
-      : executor(&volume, &lock, {.threads = 2, .connection = {.spill_bytes = spill_bytes}}) {}
+      : executor(&volume, &lock,
+                 {.threads = 2,
+                  .connection = {.transaction = {.spill_bytes = spill_bytes,
+                                                 .max_unstaged_bytes = spill_bytes}}}) {}
 
   // Returns what each commit of the script tells.
   std::vector<std::string> Tell(const std::string& script) {

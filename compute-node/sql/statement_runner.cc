@@ -229,8 +229,7 @@ bool StatementRunner::RunLargeVacuum(Attempt& attempt, Shown shown, Instant aske
   const absl::Duration limit = context_.TimeLimit();
   const Instant begin = run::Now();
   const auto check_stopped = [&] {
-    const bool is_late = limit > absl::ZeroDuration() && run::Now() - begin >= limit;
-    return is_late || session_.is_cancelled() ? absl::CancelledError() : absl::OkStatus();
+    return session_.is_cancelled() ? absl::CancelledError() : absl::OkStatus();
   };
   std::optional<Error>& error = context_.error();
   connection().file().SetPatience(context_.wait_left());
@@ -240,8 +239,8 @@ bool StatementRunner::RunLargeVacuum(Attempt& attempt, Shown shown, Instant aske
     if (rc != SQLITE_OK) {
       context_.FailWithSqlite(rc);
       if (rc == kTempSpaceUsedUp || rc == kTempDiskFull) error->message = LackOfTempSpace(rc);
-    } else if (const absl::Status status =
-                   vacuum.Install({context_.request().timeout, check_stopped});
+    } else if (const absl::Status status = vacuum.Install(
+                   {connection().volume_file()->LargeCommitTimeout(), check_stopped});
                absl::IsCancelled(status)) {
       context_.FailInterrupted(
           {.code = absl::StatusCode::kCancelled, .sqlite_code = SQLITE_INTERRUPT});

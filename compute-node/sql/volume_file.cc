@@ -397,6 +397,9 @@ int VolumeFile::Control(int op, void* argument) {
     case SQLITE_FCNTL_COMMIT_PHASETWO:
       SEXTANT_CHECK(!overlay_.is_rolling_back()) << "SQLite commits after it began a rollback";
       return PublishCommit();
+    case SQLITE_FCNTL_OVERWRITE:  // Staging would move the result of a VACUUM behind the old end.
+      ForbidStaging();
+      return SQLITE_OK;
     case SQLITE_FCNTL_PRAGMA:
       return Pragma(static_cast<char**>(argument));
     default:

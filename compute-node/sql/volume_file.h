@@ -5,9 +5,10 @@
 //                      S. Time travel: S is a past commit, and does not count as seen.
 //   xLock(RESERVED)    starts a private overlay. BUSY_SNAPSHOT when somebody appended above S,
 //                      except in a concurrent transaction.
-//   FCNTL_SYNC         everything about a commit that can fail; it needs the ticket and S = head()
+//   FCNTL_SYNC         chooses the way of the commit, and checks it; it needs the ticket and
+//                      S = head()
 //   COMMIT_PHASETWO    publishes the overlay as one mini-transaction; S becomes its commit LSN.
-//                      A spilled overlay is staged here (staged_commit.h), which blocks.
+//                      A staged commit (staged_commit.h) runs here instead, and may still fail.
 //   xUnlock(<=SHARED)  drops what is left of the overlay: without PHASETWO before it, a rollback
 //
 // Change counter: page one is published with its counter zeroed (page_one.h) and read back with
@@ -34,6 +35,8 @@
 #include "sql/text/schema_edit.h"
 
 namespace sextant::sql {
+
+class PageAppender;
 
 // sqlite3_file_control(db, "main", kFcntlVolumeFile, VolumeFile**) finds a connection's file.
 inline constexpr int kFcntlVolumeFile = 0x53580001;
@@ -118,9 +121,12 @@ class VolumeFile final : public SessionFile {
 
   // --- for large transactions
   WriteOverlay& overlay() { return overlay_; }
-  // A staged commit polls it, because SQLite's progress handler does not run meanwhile.
+  // A large commit polls it, because SQLite's progress handler does not run meanwhile.
   void SetCancelled(std::function<bool()> is_cancelled) { is_cancelled_ = std::move(is_cancelled); }
-  bool is_staging() const { return is_staging_; }
+  bool is_in_large_commit() const { return is_in_large_commit_; }
+  absl::Duration LargeCommitTimeout() const;
+  // With auto_vacuum=FULL: how many of the free pages the commit gives back.
+  uint32_t PagesToVacuum(uint32_t free_pages) const;
   // Counts those of the whole process.
   static uint64_t staged_commits();
 
@@ -150,6 +156,11 @@ class VolumeFile final : public SessionFile {
     int count;
   };
 
+  enum class CommitWay {
+    kWhole,  // One mini-transaction has all pages.
+    kStaged,
+  };
+
   static constexpr uint64_t kNothing = UINT64_MAX;
 
   uint32_t page_bytes() const { return page_bytes_; }
@@ -175,10 +186,15 @@ class VolumeFile final : public SessionFile {
   int CheckGrowth(const compute::ReadView& head);
   int WriteSchemaNote();
   int PrepareCommit();
+  int PrepareWholeCommit();
   int PublishCommit();
-  bool MustStage() const;
+  int PublishWholeCommit();
+  int FailLargeCommit(const absl::Status& why);
+  PageAppender MakeAppender();
+  uint64_t MaxPagesInPlace(const PageAppender& appender) const;
+  absl::StatusOr<CommitWay> ChooseWayOfLargeCommit();
   absl::Status Stage();
-  int PublishInStages();
+  void AwaitLargeCommit(uint64_t redo_bytes);
   int Pragma(char** argument);
 
   VolumeVfs* const vfs_;
@@ -188,7 +204,7 @@ class VolumeFile final : public SessionFile {
   bool writes_privately_ = false;
   bool are_pragmas_locked_ = false;
   bool is_shard_ = false;
-  bool is_staging_ = false;
+  bool is_in_large_commit_ = false;
   std::function<bool()> is_cancelled_;
 
   int lock_level_ = 0;
@@ -211,6 +227,7 @@ class VolumeFile final : public SessionFile {
   std::vector<NotedEdit> schema_edits_;
   std::optional<PageNo> note_page_;  // has their note
   bool may_stage_ = true;
+  CommitWay way_ = CommitWay::kWhole;  // PrepareCommit chooses it.
   std::vector<Pin> pins_;
   ReadAhead read_ahead_;
   std::vector<PageVersion>* listed_reads_ = nullptr;

@@ -21,7 +21,6 @@
 #include "compute-node/sql/space_check.h"
 #include "compute-node/sql/volume_file.h"
 #include "sql/changes/schema_note.h"
-#include "sql/session/memory_budget.h"
 #include "sql/sqlite/page_one.h"
 
 namespace sextant::sql {
@@ -88,6 +87,7 @@ void VolumeFile::EndWrite() {
   schema_edits_.clear();
   note_page_ = std::nullopt;
   may_stage_ = true;
+  if (std::exchange(is_in_large_commit_, false)) progress().EndLargeCommit();
   vfs_->StopWriting(this);
 }
 
@@ -102,8 +102,8 @@ int VolumeFile::Write(const char* from, int bytes, int64_t offset) {
   if (const int rc = overlay_.Put(page, std::string_view(from, bytes)); rc != SQLITE_OK) return rc;
   progress().Advance(page_bytes_);
   const uint64_t pages = overlay_.page_count();
-  if (!overlay_.is_spilled() || pages == pages_before ||
-      pages % std::max<uint64_t>(overlay_.spill_bytes() / page_bytes_, 1) != 0) {
+  if (!overlay_.is_large() || pages == pages_before ||
+      pages % std::max<uint64_t>(overlay_.limits().large_bytes() / page_bytes_, 1) != 0) {
     return SQLITE_OK;
   }
   // Only the added pages count, because the transaction may still free the others.
@@ -197,7 +197,19 @@ int VolumeFile::PrepareCommit() {
   if (!schema_edits_.empty()) {
     if (const int rc = WriteSchemaNote(); rc != SQLITE_OK) return rc;
   }
-  if (MustStage()) return CheckIsComplete();
+  way_ = CommitWay::kWhole;
+  is_in_large_commit_ = overlay_.is_large();
+  if (is_in_large_commit_) {
+    const absl::StatusOr<CommitWay> way = ChooseWayOfLargeCommit();
+    if (!way.ok()) return FailLargeCommit(way.status());
+    way_ = *way;
+  }
+  const int rc = way_ == CommitWay::kStaged ? CheckIsComplete() : PrepareWholeCommit();
+  is_in_large_commit_ &= rc == SQLITE_OK;  // After BUSY, the transaction may go on.
+  return rc;
+}
+
+int VolumeFile::PrepareWholeCommit() {
   const std::string* const page_one = overlay_.Find(kPageOne);
   if (absl::Status kept =
           CheckKeepsRawLayout(page_one_->bytes, page_one != nullptr ? *page_one : page_one_->bytes,
@@ -213,7 +225,10 @@ int VolumeFile::PrepareCommit() {
   }
   const absl::StatusOr<const compute::ReadView*> view = View();
   if (!view.ok()) return Fail(SQLITE_IOERR_READ, view.status());
-  const auto read = [this](PageNo page) { return ReadAtView(page); };
+  const auto read = [this](PageNo page, uint64_t /*redo_bytes*/) {
+    progress().Advance();
+    return ReadAtView(page);
+  };
   if (absl::Status status = overlay_.ResolveBases(volume_, **view, read); !status.ok()) {
     return Fail(SQLITE_IOERR_READ, std::move(status));
   }
@@ -229,34 +244,35 @@ int VolumeFile::PrepareCommit() {
   }
   // The rollback that follows syncs too, with the pages as they were.
   if (diverted_ == nullptr || diverted_->has_value()) return SQLITE_OK;
-  *diverted_ = WriteOverlay(overlay_).Take();  // SQLite's rollback still writes to the overlay
+  *diverted_ = overlay_.Copy();  // SQLite's rollback still writes to the overlay
   return SQLITE_FULL;
 }
 
-// The overlay stays until EndWrite, whose new counter makes SQLite discard the pages that have
-// moved.
-int VolumeFile::PublishInStages() {
-  if (const absl::Status status = Stage(); !status.ok()) {
-    // One mini-transaction needs no second place for its pages, so it can still relieve full disks.
-    // MustStage cannot know this, because only the plan of the stages tells their need of space.
-    const bool lacks_space = absl::IsResourceExhausted(status) || absl::IsOutOfRange(status);
-    if (lacks_space && volume_.head() == read_point_ &&
-        overlay_.size_pages() <= DatabasePages(page_one_->bytes) &&
-        HeapBudget().HasRoom(static_cast<int64_t>(2 * overlay_.page_count() * page_bytes_))) {
-      ForbidStaging();
-      if (PrepareCommit() == SQLITE_OK) return PublishCommit();
-    }
-    const int code = AppendErrorCode(status);
-    return Fail(code == SQLITE_BUSY ? SQLITE_FULL : code,
-                {status.code(), Text(status.message(), "; the transaction is rolled back")});
-  }
-  if (volume_.head() > read_point_) read_point_ = last_commit_ = position_ = volume_.head();
-  return SQLITE_OK;
+int VolumeFile::FailLargeCommit(const absl::Status& why) {
+  const int code = AppendErrorCode(why);
+  return Fail(code == SQLITE_BUSY ? SQLITE_FULL : code,
+              {why.code(), Text(why.message(), "; the transaction is rolled back")});
 }
 
 int VolumeFile::PublishCommit() {
   if (!overlay_.is_open() || overlay_.is_empty()) return SQLITE_OK;
-  if (MustStage()) return PublishInStages();
+  if (!is_in_large_commit_) return PublishWholeCommit();
+  uint64_t redo_bytes = 0;
+  if (way_ == CommitWay::kWhole) {
+    redo_bytes = overlay_.Estimate().bytes;
+    progress().SetPhase(compute::WriteProgress::Phase::kStaging);
+    progress().Advance(redo_bytes);
+    if (const int rc = PublishWholeCommit(); rc != SQLITE_OK) return rc;
+  } else {
+    // The overlay stays until EndWrite, whose new counter makes SQLite discard the moved pages.
+    if (const absl::Status status = Stage(); !status.ok()) return FailLargeCommit(status);
+    if (volume_.head() > read_point_) read_point_ = last_commit_ = position_ = volume_.head();
+  }
+  AwaitLargeCommit(redo_bytes);
+  return SQLITE_OK;
+}
+
+int VolumeFile::PublishWholeCommit() {
   // The pager has bumped the counter that it was shown and remembers the new one.
   if (const std::string* page_one = overlay_.Find(kPageOne); page_one != nullptr) {
     counter_ = ReadBigEndian32(page_one->data() + kChangeCounterOffset);

@@ -12,7 +12,7 @@
 #include <string>
 
 #include "compute-node/pages/page_volume.h"
-#include "compute-node/sql/write_overlay.h"
+#include "compute-node/sql/transaction_limits.h"
 
 struct sqlite3_vfs;
 
@@ -59,7 +59,7 @@ class VolumeVfs {
   std::atomic<VolumeFile*> writer_{nullptr};
   std::atomic<SharedTempFile*> vacuum_copy_{nullptr};
   std::atomic<uint64_t> prefetched_pages_{0};
-  std::atomic<uint64_t> spill_bytes_{kDefaultSpillBytes};
+  std::atomic<uint64_t> spill_bytes_{kNoSpillLimit};
 };
 
 // SQLite's process-wide settings, before its first use: memory counts against HeapBudget(), without

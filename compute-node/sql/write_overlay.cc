@@ -9,6 +9,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/page/delta.h"
+#include "compute-node/pages/parent_volume.h"
 #include "compute-node/sql/truncation_note.h"
 #include "sql/sqlite/page_one.h"
 #include "sql/sqlite/temp_file.h"
@@ -16,14 +17,24 @@
 namespace sextant::sql {
 namespace {
 
-// Header, links and checksum of one redo record, about.
-constexpr uint64_t kRecordOverheadBytes = 24;
+// The volume counts this much beside the payload of each record against its limit.
+constexpr uint64_t kRecordOverheadBytes = 48;
 
 // Pages asked for ahead of those that are there: enough to keep storage nodes busy, and little
 // enough that another session's page does not wait behind a whole transaction.
 constexpr size_t kPagesAhead = 512;
 
+// A branch writes an inherited page whole.
+uint64_t RedoBytesOf(const page::PageImage& base, std::string_view after) {
+  return kRecordOverheadBytes + (compute::IsInherited(base)
+                                     ? after.size()
+                                     : page::DiffPages(base.bytes, after).payload.size());
+}
+
 }  // namespace
+
+WriteOverlay::WriteOverlay() = default;
+WriteOverlay::~WriteOverlay() = default;
 
 void WriteOverlay::Open(uint64_t size_pages) {
   SEXTANT_CHECK(!is_open_ && is_empty());
@@ -37,16 +48,39 @@ int WriteOverlay::Put(PageNo page, std::string_view bytes) {
   size_pages_ = std::max(size_pages_, page.value() + 1);
   if (page != kPageOne) {
     if (is_rolling_back_) return SQLITE_OK;
-    const bool is_full = is_spilled() || pages_.size() * page_bytes_ >= spill_bytes_;
-    if (is_full && !pages_.contains(page)) return PutInFile(page, bytes);
+    const bool spills = !pages_.contains(page) && (slots_.contains(page) || !HasMemoryForAPage());
+    if (spills) return PutInFile(page, bytes);
   }
-  pages_[page].after.assign(bytes);
+  Entry& entry = pages_[page];
+  entry.after.assign(bytes);
+  entry.base = nullptr;
+  CountMemory();
   return SQLITE_OK;
+}
+
+// A transaction that is not large needs no file, however little memory is free.
+bool WriteOverlay::HasMemoryForAPage() const {
+  const uint64_t held = pages_.size() * page_bytes_;
+  return held < limits_.large_bytes() ||
+         (held < limits_.spill_bytes && memory_.bytes() < MemoryShare(memory_.bytes()));
+}
+
+void WriteOverlay::CountMemory() {
+  const uint64_t held = pages_.size() * page_bytes_;
+  memory_.Set(held - std::min(held, limits_.large_bytes()));
+}
+
+std::vector<PageNo> WriteOverlay::SortedPagesInMemory() const {
+  std::vector<PageNo> pages;
+  pages.reserve(pages_.size());
+  for (const auto& [page, entry] : pages_) pages.push_back(page);
+  std::ranges::sort(pages);
+  return pages;
 }
 
 int WriteOverlay::PutInFile(PageNo page, std::string_view bytes) {
   if (file_ == nullptr) {
-    auto file = std::make_shared<SharedTempFile>();
+    auto file = std::make_unique<SharedTempFile>();
     if (const int rc = file->Create(); rc != SQLITE_OK) return rc;
     file_ = std::move(file);
     file_bytes_ = 0;
@@ -63,7 +97,8 @@ int WriteOverlay::PutInFile(PageNo page, std::string_view bytes) {
 void WriteOverlay::Truncate(uint64_t size_pages) {
   SEXTANT_CHECK(is_open_);
   size_pages_ = size_pages;
-  pages_.erase(pages_.lower_bound(PageNo(size_pages)), pages_.end());
+  absl::erase_if(pages_, [&](const auto& page) { return page.first.value() >= size_pages; });
+  CountMemory();
   slots_.erase(slots_.lower_bound(PageNo(size_pages)), slots_.end());
 }
 
@@ -79,7 +114,8 @@ void WriteOverlay::ForgetPagesBehindEnd() {
 
 void WriteOverlay::BeginRollback() {
   is_rolling_back_ = is_open_;
-  pages_.erase(pages_.upper_bound(kPageOne), pages_.end());
+  absl::erase_if(pages_, [](const auto& page) { return page.first != kPageOne; });
+  CountMemory();
   slots_.clear();
   file_.reset();
 }
@@ -88,8 +124,9 @@ void WriteOverlay::Drop() {
   is_open_ = is_rolling_back_ = false;
   slots_.clear();
   file_.reset();
-  size_pages_ = 0;
+  size_pages_ = journal_bytes_ = 0;
   pages_.clear();
+  CountMemory();
   truncation_note_.clear();
 }
 
@@ -119,8 +156,8 @@ const std::string* WriteOverlay::Find(PageNo page) const {
 
 absl::StatusOr<std::optional<PageNo>> WriteOverlay::FindIf(
     const std::function<bool(PageNo, std::string_view)>& wanted) const {
-  for (const auto& [page, entry] : pages_) {
-    if (wanted(page, entry.after)) return std::optional(page);
+  for (const PageNo page : SortedPagesInMemory()) {
+    if (wanted(page, *Find(page))) return std::optional(page);
   }
   for (const auto& [page, offset] : slots_) {
     ASSIGN_OR_RETURN(const std::string bytes, Read(page));
@@ -129,17 +166,19 @@ absl::StatusOr<std::optional<PageNo>> WriteOverlay::FindIf(
   return std::optional<PageNo>();
 }
 
-absl::Status WriteOverlay::LoadSpilled() {
-  if (is_spilled() && page_count() * page_bytes_ > max_loaded_bytes_) {
-    return absl::InvalidArgumentError(Text("a transaction across shards may change at most ",
-                                           FormatByteSize(max_loaded_bytes_),
-                                           " of pages on each shard: split the transaction"));
-  }
-  for (auto slot = slots_.begin(); slot != slots_.end(); slot = slots_.erase(slot)) {
-    ASSIGN_OR_RETURN(std::string bytes, Read(slot->first));
-    pages_[slot->first].after = std::move(bytes);
-  }
-  file_.reset();
+bool WriteOverlay::FitsMemory(uint64_t redo_bytes) const {
+  const uint64_t bytes = page_count() * page_bytes_;
+  const uint64_t needed = slots_.size() * page_bytes_ + bytes + redo_bytes;
+  return bytes <= limits_.max_unstaged_bytes &&
+         HeapBudget().HasRoom(static_cast<int64_t>(needed - std::min(needed, journal_bytes_)));
+}
+
+absl::Status WriteOverlay::Load(PageNo page) {
+  if (!slots_.contains(page)) return absl::OkStatus();
+  ASSIGN_OR_RETURN(std::string bytes, Read(page));
+  pages_[page].after = std::move(bytes);
+  slots_.erase(page);
+  CountMemory();
   return absl::OkStatus();
 }
 
@@ -148,14 +187,20 @@ compute::PageRef WriteOverlay::BaseOf(PageNo page) const {
   return it == pages_.end() ? nullptr : it->second.base;
 }
 
-absl::Status WriteOverlay::ResolveBases(
-    compute::PageVolume& volume, const compute::ReadView& head,
-    const std::function<absl::StatusOr<compute::PageRef>(PageNo)>& read) {
-  RETURN_IF_ERROR(LoadSpilled());
+absl::Status WriteOverlay::ResolveBases(compute::PageVolume& volume, const compute::ReadView& head,
+                                        const ReadBase& read) {
+  if (is_large() && page_count() * page_bytes_ > limits_.max_unstaged_bytes) {
+    return absl::InvalidArgumentError(Text("a transaction across shards may change at most ",
+                                           FormatByteSize(limits_.max_unstaged_bytes),
+                                           " of pages on each shard: split the transaction"));
+  }
   std::vector<PageNo> missing;
   for (const auto& [page, entry] : pages_) {
     if (entry.base == nullptr) missing.push_back(page);
   }
+  for (const auto& [page, offset] : slots_) missing.push_back(page);
+  std::ranges::sort(missing);
+  uint64_t redo_bytes = 0;
   size_t asked = missing.size() > 1 ? 0 : 1;
   for (size_t i = 0; i < missing.size(); ++i) {
     if (asked < missing.size() && asked <= i + kPagesAhead / 2) {
@@ -163,27 +208,33 @@ absl::Status WriteOverlay::ResolveBases(
       asked = std::min(missing.size(), i + kPagesAhead);
       volume.Prefetch(head, {from, missing.begin() + static_cast<ptrdiff_t>(asked)});
     }
-    ASSIGN_OR_RETURN(pages_[missing[i]].base, read(missing[i]));
+    RETURN_IF_ERROR(Load(missing[i]));
+    Entry& entry = pages_.at(missing[i]);
+    ASSIGN_OR_RETURN(entry.base, read(missing[i], redo_bytes));
+    entry.redo_bytes = RedoBytesOf(*entry.base, entry.after);
+    redo_bytes += entry.redo_bytes;
   }
   const auto page_one = pages_.find(kPageOne);
   if (page_one == pages_.end()) return absl::OkStatus();
   const CutPages cut{PageNo(DatabasePages(page_one->second.after)),
                      PageNo(DatabasePages(page_one->second.base->bytes))};
-  ASSIGN_OR_RETURN(truncation_note_, WriteTruncationNote(cut, read));
+  const auto read_place = [&](PageNo page) { return read(page, redo_bytes); };
+  ASSIGN_OR_RETURN(truncation_note_, WriteTruncationNote(cut, read_place));
   return absl::OkStatus();
 }
 
+void WriteOverlay::ForgetBases() {
+  for (auto& [page, entry] : pages_) entry.base = nullptr;
+}
+
 WriteOverlay::Redo WriteOverlay::Estimate() const {
-  Redo redo;
+  Redo redo{.pages = SortedPagesInMemory()};
   for (const auto& [page, entry] : pages_) {
     SEXTANT_CHECK(entry.base != nullptr) << "page " << page << " has no base";
-    redo.bytes += page::DiffPages(entry.base->bytes, entry.after).payload.size();
-    redo.bytes += kRecordOverheadBytes;
-    redo.pages.push_back(page);
+    redo.bytes += entry.redo_bytes;
   }
   for (const compute::PageWrite& write : truncation_note_) {
-    redo.bytes += page::DiffPages(write.base->bytes, write.after).payload.size();
-    redo.bytes += kRecordOverheadBytes;
+    redo.bytes += RedoBytesOf(*write.base, write.after);
   }
   return redo;
 }
@@ -203,7 +254,8 @@ std::vector<compute::PageWrite> WriteOverlay::Take() {
   SEXTANT_CHECK(!is_spilled()) << "a commit would lack the spilled pages";
   std::vector<compute::PageWrite> writes;
   writes.reserve(pages_.size());
-  for (auto& [page, entry] : pages_) {
+  for (const PageNo page : SortedPagesInMemory()) {
+    Entry& entry = pages_.at(page);
     SEXTANT_CHECK(entry.base != nullptr) << "page " << page << " has no base";
     if (page == kPageOne) ZeroChangeCounter(entry.after.data());
     if (entry.after == entry.base->bytes) continue;
@@ -214,6 +266,14 @@ std::vector<compute::PageWrite> WriteOverlay::Take() {
   }
   Drop();
   return writes;
+}
+
+std::vector<compute::PageWrite> WriteOverlay::Copy() const {
+  SEXTANT_CHECK(!is_spilled()) << "a commit would lack the spilled pages";
+  WriteOverlay copy;
+  copy.pages_ = pages_;
+  copy.truncation_note_ = truncation_note_;
+  return copy.Take();
 }
 
 }  // namespace sextant::sql

@@ -1,8 +1,8 @@
 // WriteOverlay: the pages that a connection's write transaction has changed and not yet published.
 //
 // Private to one connection. SQLite writes whole pages at commit, and earlier if its cache spills.
-// They stay here until the transaction ends: the first `spill_bytes` and page one in memory, and
-// the others in a temporary file.
+// They stay here until the transaction ends: page one and as many as the limits allow in memory,
+// and the others in a temporary file.
 #pragma once
 
 #include <cstdint>
@@ -14,31 +14,30 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
+#include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
 #include "common/base/ids.h"
 #include "compute-node/pages/page_volume.h"
 #include "compute-node/sql/page_set.h"
+#include "compute-node/sql/transaction_limits.h"
 
 namespace sextant::sql {
 
 class SharedTempFile;
 
-inline constexpr uint64_t kDefaultSpillBytes = 32 << 20;
-
 class WriteOverlay {
  public:
-  // ResolveBases loads at most `max_loaded_bytes` of a spilled overlay.
-  void SetLimits(uint64_t spill_bytes, uint64_t max_loaded_bytes) {
-    spill_bytes_ = spill_bytes;
-    max_loaded_bytes_ = max_loaded_bytes;
-  }
-  uint64_t spill_bytes() const { return spill_bytes_; }
+  WriteOverlay();
+  ~WriteOverlay();
+
+  void SetLimits(const TransactionLimits& limits) { limits_ = limits; }
+  const TransactionLimits& limits() const { return limits_; }
 
   bool is_open() const { return is_open_; }
   // Whether any page was written since Open().
   bool is_empty() const { return page_count() == 0; }
   uint64_t page_count() const { return pages_.size() + slots_.size(); }
-  bool is_spilled() const { return !slots_.empty(); }
+  bool is_large() const { return page_count() * page_bytes_ > limits_.large_bytes(); }
   bool is_rolling_back() const { return is_rolling_back_; }
   // Length of the database as this transaction sees it.
   uint64_t size_pages() const { return size_pages_; }
@@ -70,11 +69,17 @@ class WriteOverlay {
   // The version that it was made on; null if it is not written, or its base is not resolved.
   compute::PageRef BaseOf(PageNo page) const;
 
+  // Whether memory would hold all pages, their bases and so much redo. That of the journal counts
+  // as free, because SQLite closes it before the append.
+  bool FitsMemory(uint64_t redo_bytes) const;
+  void SetJournalMemory(uint64_t bytes) { journal_bytes_ = bytes; }
   // Reads the head versions that the pages were made on, each with `read`; misses are fetched side
-  // by side. If the database has shrunk, this also prepares its truncation note. A spilled
-  // overlay returns to memory first.
+  // by side. `read` is also told the redo of the pages before, so that it can give up early. If the
+  // database has shrunk, this prepares its truncation note. Spilled pages return to memory.
+  using ReadBase = std::function<absl::StatusOr<compute::PageRef>(PageNo, uint64_t redo_bytes)>;
   absl::Status ResolveBases(compute::PageVolume& volume, const compute::ReadView& head,
-                            const std::function<absl::StatusOr<compute::PageRef>(PageNo)>& read);
+                            const ReadBase& read);
+  void ForgetBases();
 
   // What an append would carry, once bases are resolved.
   struct Redo {
@@ -88,25 +93,33 @@ class WriteOverlay {
   // Hands out the changed pages in page order; empty when none differs from its base. Bases must be
   // resolved. The overlay is closed.
   std::vector<compute::PageWrite> Take();
+  // The same, but the overlay stays as it is.
+  std::vector<compute::PageWrite> Copy() const;
 
  private:
   struct Entry {
     compute::PageRef base;
     std::string after;
+    uint64_t redo_bytes = 0;  // It is known with the base.
   };
 
+  bool is_spilled() const { return !slots_.empty(); }
+  std::vector<PageNo> SortedPagesInMemory() const;
+  bool HasMemoryForAPage() const;
+  void CountMemory();
   int PutInFile(PageNo page, std::string_view bytes);
-  absl::Status LoadSpilled();
+  absl::Status Load(PageNo page);
 
-  uint64_t spill_bytes_ = kDefaultSpillBytes, max_loaded_bytes_ = UINT64_MAX;
+  TransactionLimits limits_;
   bool is_open_ = false, is_rolling_back_ = false;
   size_t page_bytes_ = 0;
   uint64_t old_pages_ = 0;  // The database had this length at Open().
   uint64_t size_pages_ = 0;
-  absl::btree_map<PageNo, Entry> pages_;
+  absl::flat_hash_map<PageNo, Entry> pages_;
+  MemoryReservation memory_;                 // It counts what they have beyond SQLite's cache.
   absl::btree_map<PageNo, uint64_t> slots_;  // The other pages have these offsets in the file.
-  std::shared_ptr<SharedTempFile> file_;     // Only an overlay without a file may be copied.
-  uint64_t file_bytes_ = 0;
+  std::unique_ptr<SharedTempFile> file_;
+  uint64_t file_bytes_ = 0, journal_bytes_ = 0;
   std::vector<compute::PageWrite> truncation_note_;  // behind the end, so SQLite never sees it
 };
 

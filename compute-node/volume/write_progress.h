@@ -46,11 +46,17 @@ class WriteProgress {
     worked_ns_.fetch_add(now.nanos() - counted_until_.nanos(), std::memory_order_relaxed);
     counted_until_ = now;
   }
+  // Reports the end of a large commit, whether or not it has succeeded.
+  void EndLargeCommit() {
+    SetPhase(Phase::kExecuting);
+    ++large_commits_;
+  }
   // Reports that the time since the last report was spent idle or waiting.
   void Resume(Instant now) { counted_until_ = std::max(counted_until_, now); }
 
   // The sum over all holders so far.
   absl::Duration working_time() const { return absl::Nanoseconds(worked_ns_.load()); }
+  uint64_t large_commits() const { return large_commits_; }
   // Empty if there is nothing to tell yet.
   std::string Describe() const {
     const uint64_t bytes = bytes_, total = total_bytes_;
@@ -65,7 +71,7 @@ class WriteProgress {
   Instant counted_until_ = Instant::Max();
   std::atomic<int64_t> worked_ns_{0};
   std::atomic<Phase> phase_{Phase::kExecuting};
-  std::atomic<uint64_t> bytes_{0}, total_bytes_{0};
+  std::atomic<uint64_t> bytes_{0}, total_bytes_{0}, large_commits_{0};
 };
 
 }  // namespace sextant::compute

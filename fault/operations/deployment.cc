@@ -33,7 +33,9 @@ Deployment::Deployment(const std::string& folder, const std::string& programs, O
        {"SEXTANT_COLLECT_LOG=64KiB", "SEXTANT_RETAIN_S=2", "SEXTANT_READER_HOLD_S=5"}) {
     sextant_.Export(setting);
   }
-  if (plan_.spill_bytes != 0) sextant_.Export(Text("SEXTANT_SQL_SPILL_BYTES=", plan_.spill_bytes));
+  if (plan_.spill_bytes == 0) return;
+  sextant_.Export(Text("SEXTANT_SQL_SPILL_BYTES=", plan_.spill_bytes));
+  sextant_.Export("SEXTANT_MAX_MTR=2MiB");  // The rewrite of staging_trial.cc must not fit.
 }
 
 Words Deployment::regions() const {

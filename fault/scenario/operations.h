@@ -92,7 +92,7 @@ struct OperationsPlan {
   Protection protection = Protection::kNone;
   bool encrypts_archive = false;
   uint64_t segment_bytes = 0;
-  uint64_t spill_bytes = 0;  // above which a transaction is staged; 0: the default
+  uint64_t spill_bytes = 0;  // above which a transaction spills; 0: the default
   std::vector<Action> actions;
 
   bool has_shards() const { return shards > 1; }

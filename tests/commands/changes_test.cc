@@ -278,7 +278,8 @@ std::string QueryRestoredFile(const std::string& file, const std::string& sql) {
 // A cluster with regions cannot have branches, so tests/integration/branches_test.py covers those.
 TEST_F(ChangesCommandTest, AStagedCommitIsOneTransactionForAllConsumers) {
   const ScopedFailover failover(Failover::kOff);
-  ASSERT_TRUE(Up("eu,us", "--readers 1", "SEXTANT_SQL_SPILL_BYTES=65536 SEXTANT_RETAIN_S=3600 "));
+  ASSERT_TRUE(Up("eu,us", "--readers 1",
+                 "SEXTANT_SQL_SPILL_BYTES=65536 SEXTANT_MAX_MTR=256KiB SEXTANT_RETAIN_S=3600 "));
   const std::string archive = root_ + "/archive", file = root_ + "/restored.db";
   const auto restore = [&](const std::string& flags) {
     return Await([&] {
@@ -300,7 +301,7 @@ TEST_F(ChangesCommandTest, AStagedCommitIsOneTransactionForAllConsumers) {
            AwaitRows("us", state, "--node reader-1", rows);
   };
   ASSERT_TRUE(await_readers(old_rows));
-  const std::string after = Commit("UPDATE t SET v = 3");
+  const std::string after = Commit("UPDATE t SET v = 3, pad = randomblob(1500)");
   ASSERT_TRUE(await_readers(new_rows));
 
   const std::string inside = Text((std::stoull(before) + std::stoull(after)) / 2);

@@ -167,7 +167,7 @@ class ReplicaTest(unittest.TestCase):
         self.assert_equal_rows(self.connect(self.edge))
 
     def test_a_replica_follows_schema_changes_through_an_outage_a_restart_and_a_pause(self):
-        self.start_cluster({"SEXTANT_RETAIN_S": "1", "SEXTANT_READER_HOLD_S": "1", "SEXTANT_SQL_SPILL_BYTES": "524288"})
+        self.start_cluster({"SEXTANT_RETAIN_S": "1", "SEXTANT_READER_HOLD_S": "1", "SEXTANT_MAX_MTR": "1MiB"})
         rows(self.replica, "ALTER DATABASE main CHARACTER SET latin1")
         rows(self.replica, "SET GLOBAL server_id = 77")
         self.cluster.sextant("consumer", "add", "server-77")
@@ -197,7 +197,7 @@ class ReplicaTest(unittest.TestCase):
         self.cluster.sql("CREATE TABLE big(k INTEGER PRIMARY KEY, gone INT, v INT, pad TEXT);"
                          "WITH n(i) AS (VALUES(1) UNION ALL SELECT i + 1 FROM n WHERE i < 2000) "
                          "INSERT INTO big SELECT i, i, 2, hex(randomblob(400)) FROM n;"
-                         "UPDATE big SET v = k; ALTER TABLE big DROP gone")
+                         "UPDATE big SET v = k, pad = hex(randomblob(400)); ALTER TABLE big DROP gone")
         self.catch_up()
 
 

@@ -66,6 +66,17 @@ class Local(ClusterTest):
         self.assertEqual(self.sql(TOTAL, "trial"), "290/2610000")
         self.assertEqual(self.sql(TOTAL, "shop"), "300/1800")
 
+    def test_the_time_limit_ends_the_wait_for_a_parent_that_keeps_working(self):
+        self.sextant("cluster", "up", "--readers", "0")
+        self.sql("CREATE TABLE t(a)")
+        endless = "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n) INSERT INTO t SELECT max(i) FROM n"
+        holder = Server([BIN / "sextant", "sql", "--dir", self.folder, "-e", endless], self.root / "log")
+        self.addCleanup(holder.stop)
+        probe = ("sql", "--timeout-ms", "500", "-e", "DELETE FROM t")
+        holder.wait_until(lambda: "write lock" in self.attempt(*probe).stderr, "a held write lock")
+        self.assertIn("write lock", self.refusal("branch", "create", "trial", "--timeout-ms", "2000"))
+        self.assertEqual(self.states(), {})
+
     def test_an_archive_and_a_second_branch_wait_for_the_copy(self):
         self.sextant("cluster", "up", "--readers", "0")
         self.sextant("database", "create", "shop")
@@ -202,17 +213,17 @@ class Staged(ClusterTest):
         def sql(text, database="main"):
             return self.sextant("sql", "--database", database, "-e", text).split()
 
-        settings = {"SEXTANT_SQL_SPILL_BYTES": "65536", "SEXTANT_RETAIN_S": "3600"}
+        settings = {"SEXTANT_SQL_SPILL_BYTES": "65536", "SEXTANT_MAX_MTR": "2MiB", "SEXTANT_RETAIN_S": "3600"}
         self.sextant("cluster", "up", "--readers", "0", **settings)
         sql(FILL)
-        done = self.attempt("sql", "--show-lsn", "-e", "UPDATE t SET v = v || 'b'")
+        done = self.attempt("sql", "--show-lsn", "-e", "UPDATE t SET v = upper(v) || 'b'")
         self.assertEqual(done.returncode, 0, done.stderr)
         switch = int(done.stderr.split("-- lsn ")[1].split()[0])
         self.sextant("branch", "create", "trial", "--as-of", str(switch - 1), **settings, **STALLED)
         self.assertGreater(int(sql("PRAGMA freelist_count", "trial")[0]), 100)
         state = f"{TOTAL}; PRAGMA integrity_check"
         self.assertEqual(sql(state, "trial"), [WHOLE, "ok"])
-        self.assertEqual(sql(f"UPDATE t SET v = v || 'cc'; {state}", "trial"), ["300/2700600", "ok"])
+        self.assertEqual(sql(f"UPDATE t SET v = upper(v) || 'cc'; {state}", "trial"), ["300/2700600", "ok"])
         self.assertEqual(sql(state), ["300/2700300", "ok"])
 
 

@@ -1,5 +1,5 @@
 # The seeded check of staged commits (docs/design/testing.md). Its mutants link the same objects.
-add_library(staging_seeds OBJECT staging_test.cc transaction_draw.cc)
+add_library(staging_seeds OBJECT late_transaction_test.cc staging_test.cc transaction_draw.cc)
 target_link_libraries(staging_seeds PUBLIC sextant_options sextant_sql_testing GTest::gmock GTest::gtest_main)
 sextant_reads_headers(staging_seeds optimised_test)
 

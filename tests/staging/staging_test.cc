@@ -1,14 +1,11 @@
 // Seeded transactions run on a volume that stages all but the smallest, and on a plain SQLite.
 // A plain SQLite also opens every commit of the volume, which must have the old rows or the new.
-//
-// SEXTANT_SEED is the first seed, and SEXTANT_SEEDS their number.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <sqlite3.h>
 
 #include <algorithm>
 #include <array>
-#include <cstdlib>
 #include <iostream>
 #include <map>
 #include <string>
@@ -19,6 +16,7 @@
 #include "sql/sqlite/sqlite_query.h"
 #include "sql/sqlite/temp_file.h"
 #include "tests/staging/faulty_volume.h"
+#include "tests/staging/seeds.h"
 #include "tests/staging/transaction_draw.h"
 #include "tests/support/sql/query.h"
 #include "tests/support/sql/sql_client.h"
@@ -27,7 +25,6 @@
 namespace sextant::sql {
 namespace {
 
-constexpr uint64_t kDefaultSeeds = 100;
 constexpr int kTransactionsOfASeed = 6;
 // The tests of the mutants look for this text.
 constexpr char kWrongCommit[] = "a commit has a wrong state";
@@ -66,24 +63,29 @@ std::string FirstDifference(const std::string& found, const std::string& expecte
               expected.substr(at, 200));
 }
 
-SqlOptions DrawOptions(uint32_t page_bytes, Prng* prng) {
+SqlOptions DrawOptions(uint32_t page_bytes, bool stages_all, Prng* prng) {
   SqlOptions options{
       .threads = 2, .default_timeout = absl::Minutes(5), .idle_write_limit = absl::Minutes(5)};
-  options.connection.spill_bytes = page_bytes * prng->Between(4, 20);
+  TransactionLimits& limits = options.connection.transaction;
+  limits.spill_bytes = page_bytes * prng->Between(4, 20);
+  if (stages_all) limits.max_unstaged_bytes = limits.spill_bytes;
   return options;
 }
 
 class SeededRun {
  public:
-  SeededRun(uint64_t seed, Coverage* coverage) : prng_(seed), coverage_(*coverage) {}
+  // Without `stages_all`, a large transaction is staged only where that is cheaper.
+  SeededRun(uint64_t seed, bool stages_all, Coverage* coverage)
+      : prng_(seed), stages_all_(stages_all), coverage_(*coverage) {}
 
   void Play() {
     if (auto_vacuum_ != 0) {
       ASSERT_NO_FATAL_FAILURE(RunWithoutChange(Text("PRAGMA auto_vacuum = ", auto_vacuum_)));
     }
     ASSERT_NO_FATAL_FAILURE(Run(DrawFirstTransaction(page_bytes_, &prng_), /*has_fault=*/false));
-    const uint64_t threshold = executor_.options().connection.spill_bytes;
-    ASSERT_TRUE(commits_.size() > 1 || volume_.FileAt(volume_.head()).size() < 2 * threshold)
+    const uint64_t threshold = executor_.options().connection.transaction.spill_bytes;
+    ASSERT_TRUE(!stages_all_ || commits_.size() > 1 ||
+                volume_.FileAt(volume_.head()).size() < 2 * threshold)
         << "a transaction far above the threshold was not staged";
     for (int i = 0; i < kTransactionsOfASeed; ++i) {
       const DrawnTransaction transaction = DrawTransaction(page_bytes_, &prng_);
@@ -215,13 +217,14 @@ class SeededRun {
   }
 
   Prng prng_;
+  const bool stages_all_;
   Coverage& coverage_;
   // Small pages give deep trees, and several pages of the pointer map, with few rows.
   const uint32_t page_bytes_ = prng_.OneIn(4) ? 1024U << prng_.Below(3) : 512;
   const uint64_t auto_vacuum_ = prng_.Below(3);
   FaultyVolume volume_{page_bytes_};
   compute::WriteLock write_lock_;
-  SqlExecutor executor_{&volume_, &write_lock_, DrawOptions(page_bytes_, &prng_)};
+  SqlExecutor executor_{&volume_, &write_lock_, DrawOptions(page_bytes_, stages_all_, &prng_)};
   SqlClient client_{executor_};
   // The executor configures SQLite, which is possible only before its first use.
   const SqliteDatabase plain_ = OpenPlain();
@@ -230,21 +233,23 @@ class SeededRun {
   std::string script_;
 };
 
-uint64_t NumberFromEnvironment(const char* name, uint64_t otherwise) {
-  const char* const given = std::getenv(name);
-  return given != nullptr ? std::strtoull(given, nullptr, 10) : otherwise;
+void PlaySeeds(bool stages_all, Coverage* coverage) {
+  ForEachSeed([&](uint64_t seed) {
+    SeededRun run(seed, stages_all, coverage);
+    run.Play();
+    return run.script();
+  });
+}
+
+TEST(StagingTest, ASpilledTransactionThatIsNotStagedCommitsTheSameRows) {
+  Coverage coverage;
+  PlaySeeds(/*stages_all=*/false, &coverage);
 }
 
 TEST(StagingTest, EveryCommitHasTheOldRowsOrTheNew) {
-  const uint64_t first = NumberFromEnvironment("SEXTANT_SEED", 1);
-  const uint64_t seeds = NumberFromEnvironment("SEXTANT_SEEDS", kDefaultSeeds);
+  const uint64_t seeds = SeedCount();
   Coverage coverage;
-  for (uint64_t seed = first; seed < first + seeds; ++seed) {
-    SeededRun run(seed, &coverage);
-    run.Play();
-    ASSERT_FALSE(HasFailure()) << run.script() << "repeat it with SEXTANT_SEED=" << seed
-                               << " SEXTANT_SEEDS=1";
-  }
+  ASSERT_NO_FATAL_FAILURE(PlaySeeds(/*stages_all=*/true, &coverage));
   EXPECT_TRUE(Eventually([] { return TempBudget().used() == 0; }));
   std::cout << absl::StrJoin(coverage, "\n", absl::PairFormatter(": ")) << "\n";
   if (seeds < kDefaultSeeds) return;
