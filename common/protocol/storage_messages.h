@@ -64,6 +64,7 @@ struct EpochProbe {
   // The asker's own, as a sign that this writer lives; {0}: an older release, which gives none.
   VolumeEpoch writer_epoch = {};
   bool wants_lease = false;
+  bool cannot_commit = false;  // The writer lives, but lacks a write quorum of good members.
 };
 struct EpochAnswer {
   SegmentId segment;
@@ -120,6 +121,8 @@ struct SegmentStatus {
   // Since a writer of the newest epoch promised here gave its last sign of life, or since the node
   // started, if that was later; nullopt: an older release, which does not say.
   std::optional<absl::Duration> writer_silence;
+  // The same for a writer that could commit. It is empty until any writer has been heard.
+  std::optional<absl::Duration> commit_silence = {};
   // What is left of the longest lease that was granted here, or may have been.
   absl::Duration lease_left = {};
   volume::CopyGoal copy_goal = {};  // the highest that a mirror gave it
@@ -141,6 +144,7 @@ struct NodeStatus {
   bool knows_terms = true;  // false: an older release, which does not fence one mirror for another
   std::vector<std::string> stuck = {};  // the threads and disks that its watchdog finds stuck
   bool is_disk_stuck = false;           // one of those is its disk
+  std::optional<uint64_t> room = {};    // as in AppendAck
 };
 
 // The answers to a list of claims or creations, in the order of the requests.
@@ -183,6 +187,7 @@ struct RaiseEpochRequest {
   WriterId claimant = {};
   std::vector<DirectoryCopy> copies = {};  // of the members' directories; higher generations stay
   uint64_t admits = 0;  // the segment is no copy any more if its directory has this generation
+  bool cannot_commit = false;  // as in EpochProbe
 };
 
 // Records in (after, min(through, scl)], in order, each once, none annulled, at least one record if

@@ -112,6 +112,7 @@ Discovery::Found Discovery::Result() const {
         found.highest_epoch = status.epoch;
         found.writer = status.writer;
       }
+      if (pg == PgId(0)) found.guard_epoch = std::max(found.guard_epoch, status.epoch);
       if (is_leftover) continue;
       found.known_vdl = std::max(found.known_vdl, status.known_vdl);
       if (LastTruncationEpoch(status.truncations) > LastTruncationEpoch(found.truncations)) {

@@ -36,7 +36,8 @@ class Discovery {
     VolumeEpoch highest_epoch;
     WriterId writer;  // who claimed it; of rivals any, but none that keeps another region's log
     std::vector<volume::Truncation> truncations;
-    Lsn known_vdl;  // the highest that a member was told
+    Lsn known_vdl;            // the highest that a member was told
+    VolumeEpoch guard_epoch;  // The highest of group 0, which is the one that readers watch.
   };
 
   // `known`: what a member of group 0 was seen to have; nothing that it overrules is found.

@@ -35,11 +35,10 @@ class DutyBook {
     return true;
   }
   // The same of what was answered, every few intervals from now on.
-  bool IssueAgain(const Key& key, Instant now) {
-    constexpr int kIntervals = 4;
-    const auto [it, is_new] = not_before_.try_emplace(key, now + kIntervals * retry_interval_);
+  bool IssueAgain(const Key& key, Instant now, int intervals) {
+    const auto [it, is_new] = not_before_.try_emplace(key, now + intervals * retry_interval_);
     if (is_new || it->second > now) return false;
-    it->second = now + kIntervals * retry_interval_;
+    it->second = now + intervals * retry_interval_;
     return true;
   }
   void Answered(const Key& key) { not_before_.erase(key); }

@@ -12,6 +12,8 @@ namespace sextant::compute {
 namespace {
 
 constexpr absl::Duration kTimeOfHolders = absl::Seconds(1);
+// A living writer gives two life signs in this time.
+constexpr absl::Duration kSilenceOfRival = absl::Seconds(1);
 
 }  // namespace
 
@@ -21,6 +23,7 @@ Opening::Opening(OpeningOptions options) : options_(std::move(options)) {
 }
 
 void Opening::Start(Instant now) {
+  started_at_ = now;
   asks_all_at_ = now + kTimeOfHolders;
   AskAll(now);
 }
@@ -74,7 +77,22 @@ void Opening::NodeAnswered(const std::string& node,
     return TakeAnswer(
         node, absl::UnavailableError(Text("the node at its address is ", reply->node)), now);
   }
-  TakeAnswer(node, reply, now);
+  if (phase_ == Phase::kFailed) return;
+  if (!reply.ok() || !HasHeardRival(*reply, now)) return TakeAnswer(node, reply, now);
+  // The first life sign may be the last one of this node's previous process.
+  const Instant since = rival_heard_since_.try_emplace(node, now).first->second;
+  if (now - since >= 2 * kSilenceOfRival)
+    return Fail(RivalError("another compute node is the writer"));
+  TakeAnswer(node, absl::UnavailableError("it has just heard from a writer"), now);
+}
+
+bool Opening::HasHeardRival(const protocol::NodeStatus& status, Instant now) const {
+  const std::optional<Candidacy>& candidacy = options_.recovery.candidacy;
+  if (!candidacy || now - started_at_ < candidacy->unopposed_for) return false;
+  if (recovery_ && recovery_->epoch() != VolumeEpoch()) return false;
+  return std::ranges::any_of(status.segments, [](const protocol::SegmentStatus& segment) {
+    return segment.commit_silence.has_value() && segment.writer_silence < kSilenceOfRival;
+  });
 }
 
 void Opening::TakeAnswer(const std::string& node, const absl::StatusOr<protocol::NodeStatus>& reply,
@@ -204,6 +222,7 @@ void Opening::CopyCreated(const Recovery::CreateSegment& duty, const absl::Statu
 }
 
 void Opening::Tick(Instant now) {
+  if (phase_ == Phase::kFailed) return;
   if (recovery_) {
     recovery_->Tick(now);
     FollowRecovery(now);

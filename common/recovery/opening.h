@@ -96,6 +96,7 @@ class Opening {
   void AskAll(Instant now);
   void TakeAnswer(const std::string& node, const absl::StatusOr<protocol::NodeStatus>& reply,
                   Instant now);
+  bool HasHeardRival(const protocol::NodeStatus& status, Instant now) const;
   bool AsksAll(Instant now) const;
   bool MayAsk(const std::string& node, Instant now) const;
   void AskNamedMembers(const protocol::NodeStatus& status);
@@ -122,7 +123,8 @@ class Opening {
   bool creation_failed_ = false;
   bool has_many_groups_ = false;
   std::set<std::string> named_;  // by answers, as members
-  Instant next_ask_, asks_all_at_;
+  Instant started_at_, next_ask_, asks_all_at_;
+  std::map<std::string, Instant> rival_heard_since_;  // by node
   std::unique_ptr<Recovery> recovery_;
   std::vector<Duty> duties_;
 };

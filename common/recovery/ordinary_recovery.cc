@@ -68,6 +68,7 @@ void OrdinaryRecovery::NodeAnswered(const std::string& node,
   if (reply.ok()) attempt_.discovery.Answered(node, *reply);
   if (IsDiscovered()) {
     found_ = attempt_.discovery.Result();
+    progressed_at_ = now;
     const absl::Status chosen = ChooseClaim();
     chosen.ok() ? BeginFence() : Fail(chosen);
   }
@@ -75,8 +76,16 @@ void OrdinaryRecovery::NodeAnswered(const std::string& node,
 }
 
 absl::Status OrdinaryRecovery::ChooseClaim() {
-  ASSIGN_OR_RETURN(epoch_, NextEpoch(found_, std::max(epoch_, options_.above),
-                                     options_.takes_region, options_.region));
+  const VolumeEpoch known = std::max(epoch_, options_.candidacy.value_or(Candidacy()).seen);
+  ASSIGN_OR_RETURN(epoch_, NextEpoch(found_, std::max(known, options_.above), options_.takes_region,
+                                     options_.region));
+  if (!options_.candidacy) return absl::OkStatus();
+  // A starting node has seen no epoch, whereas a reader of a new volume has seen epoch 0.
+  const bool is_starting =
+      known == VolumeEpoch() && options_.candidacy->unopposed_for != absl::InfiniteDuration();
+  if (!is_starting && found_.guard_epoch > known) {
+    return RivalError(Text("another compute node has claimed epoch ", found_.guard_epoch));
+  }
   return absl::OkStatus();
 }
 
@@ -145,6 +154,7 @@ void OrdinaryRecovery::CountAnswer(MemberAddress member, const protocol::Segment
     AskAnew();
   } else if (phase_ == Phase::kTruncate) {
     if (!IsTruncated(member.pg, status)) return;
+    if (!fence().truncated.Contains(member)) progressed_at_ = now;
     fence().truncated.Insert(member);
     answers().stored[member] = {LastTruncationEpoch(status.truncations), status.membership.epoch};
   } else if (status.membership.epoch > found_.memberships[pg].epoch &&
@@ -155,6 +165,7 @@ void OrdinaryRecovery::CountAnswer(MemberAddress member, const protocol::Segment
     attempt_.before_undoing.erase(member.pg);
     BeginFence();
   } else if (status.truncations == found_.truncations) {
+    if (!fence().fenced.Contains(member)) progressed_at_ = now;
     Fenced(member, status);
   } else if (LastTruncationEpoch(status.truncations) > LastTruncationEpoch(found_.truncations)) {
     // A recovery got further than was known: every member that counts must know what it annulled.
@@ -246,10 +257,14 @@ void OrdinaryRecovery::LogRead(MemberAddress member,
     } else {
       tail.Failed(member.slot);
     }
-    if (tail.cursor() > before) attempt_.book.Answered(key);
+    if (tail.cursor() > before) {
+      progressed_at_ = now;
+      attempt_.book.Answered(key);
+    }
   } else {
     WriteBack& write_back = fence().write_backs[pg];
     if (reply.ok() && write_back.Read(*reply)) {
+      progressed_at_ = now;
       attempt_.book.Answered(key);
     } else if (absl::IsDataLoss(reply.status())) {
       write_back.SourceDamaged(member.slot);
@@ -337,6 +352,7 @@ void OrdinaryRecovery::BatchAcked(MemberAddress member, const protocol::AppendAc
   } else if (ack.status.ok() && ack.epoch == epoch_ && IsWordOf(member, ack.incarnation)) {
     WriteBack& write_back = fence().write_backs[member.pg.value()];
     write_back.Acked(member.slot, ack.scl);
+    if (ack.scl > answers().held[member]) progressed_at_ = now;
     answers().held[member] = std::max(answers().held[member], ack.scl);
     // Who is left to its peers is told again in a while, not at once.
     if (!write_back.under_way().contains(member.slot) && !write_back.IsLeftToPeers(member.slot)) {

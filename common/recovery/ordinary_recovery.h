@@ -173,6 +173,7 @@ class OrdinaryRecovery {
   int attempts_ = 1;
   uint64_t round_ = 0;   // counts the fences and truncations that were begun
   Instant quiet_until_;  // no asking before
+  Instant progressed_at_;
   // What members have told stays true in later attempts.
   std::optional<volume::ToldDescriptor> known_;  // the last that overruled a discovery
   protocol::KnownCopies known_copies_;

@@ -80,6 +80,15 @@ struct RecoveredVolume {
 
 // Whether a recovery has failed because another compute node claimed the volume too.
 bool LostToRival(const absl::Status& error);
+absl::Status RivalError(const std::string& message);
+
+// The terms of a node that opens the volume on its own initiative, and can be a reader instead. It
+// gives up if it finds an epoch above any that it has seen or claimed.
+struct Candidacy {
+  VolumeEpoch seen;  // It is 0 at the start of a node, which has not watched the storage nodes.
+  // After this time, another node may be the writer. The first claim then needs silent members.
+  absl::Duration unopposed_for = absl::InfiniteDuration();
+};
 
 class OrdinaryRecovery;
 
@@ -105,6 +114,7 @@ class Recovery {
     // A group that is left without a read quorum is looked for again, because another writer may
     // have moved all of it.
     bool follows_moves = false;
+    std::optional<Candidacy> candidacy = std::nullopt;
   };
   enum class Phase { kDiscover, kFence, kReadTail, kWriteBack, kTruncate, kOpen, kFailed };
 

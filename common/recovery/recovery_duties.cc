@@ -102,14 +102,20 @@ bool OrdinaryRecovery::IsRaiseDue(MemberAddress member, bool has_answered, Insta
     if (has_answered && IsSettled(member.pg)) return false;
   }
   const bool may_wait = has_answered && !LacksWitnesses(member.pg);
-  return may_wait ? attempt_.book.IssueAgain(key, now) : attempt_.book.Issue(key, now);
+  const int intervals = options_.candidacy && member.pg == PgId(0) ? 1 : 4;
+  return may_wait ? attempt_.book.IssueAgain(key, now, intervals) : attempt_.book.Issue(key, now);
 }
 
 void OrdinaryRecovery::IssueRaise(MemberAddress member, Claim claim, bool has_answered,
                                   Instant now) {
   if (!IsRaiseDue(member, has_answered, now)) return;
   fence().unanswered[member.pg.value()].Insert(member.slot);
-  attempt_.duties.emplace_back(Recovery::RaiseEpoch{member, RequestFor(member, claim), round_});
+  // Claims are life signs, and must not hold off a node that could finish.
+  constexpr int kIntervalsUntilStalled = 6;
+  protocol::RaiseEpochRequest request = RequestFor(member, claim);
+  request.cannot_commit = options_.candidacy &&
+                          now - progressed_at_ >= kIntervalsUntilStalled * options_.retry_interval;
+  attempt_.duties.emplace_back(Recovery::RaiseEpoch{member, std::move(request), round_});
 }
 
 volume::Membership OrdinaryRecovery::MembershipFor(MemberAddress member) const {

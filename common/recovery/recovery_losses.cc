@@ -20,13 +20,17 @@ constexpr int kPauseAfterStall = 2;
 
 bool LostToRival(const absl::Status& error) { return error.GetPayload(kRivalPayload).has_value(); }
 
+absl::Status RivalError(const std::string& message) {
+  absl::Status error = absl::FailedPreconditionError(message);
+  error.SetPayload(kRivalPayload, absl::Cord());
+  return error;
+}
+
 void OrdinaryRecovery::Restart(const std::string& why, Instant now) {
   if (attempts_ >= (HasManyGroups() ? options_.max_attempts_if_large : options_.max_attempts)) {
-    absl::Status error = absl::FailedPreconditionError(
-        Text("another compute node keeps claiming volume ", FormatVolumeId(volume_), " after ",
-             attempts_, " attempts (", why, "); let it be the writer, or stop it and try again"));
-    error.SetPayload(kRivalPayload, absl::Cord());
-    return Fail(std::move(error));
+    return Fail(RivalError(Text("another compute node keeps claiming volume ",
+                                FormatVolumeId(volume_), " after ", attempts_, " attempts (", why,
+                                "); let it be the writer, or stop it and try again")));
   }
   // Rivals draw different pauses, growing, so that one of them gets through.
   const auto share = static_cast<double>(Claimant().value() % 16) / 16;

@@ -33,6 +33,21 @@ TEST_F(RecoveryStory, AnEmptyVolumeOpens) {
               ElementsAre(volume::Truncation{VolumeEpoch(1), Lsn(), Lsn(1000)}));
 }
 
+TEST_F(RecoveryStory, AReaderOfANewVolumeYieldsToAClaimThatItHasNotSeen) {
+  recovery_ = Recovery(kVolume, kMe, testing::kNodes, {.candidacy = Candidacy()});
+  Start();
+  RunTo(Phase::kOpen);
+  EXPECT_TRUE(LostToRival(recovery_.error())) << recovery_.Describe();
+}
+
+TEST_F(RecoveryStory, AStartingNodeClaimsAboveAnyEpoch) {
+  recovery_ = Recovery(kVolume, kMe, testing::kNodes,
+                       {.candidacy = Candidacy{.unopposed_for = absl::Seconds(2)}});
+  Start();
+  RunTo(Phase::kOpen);
+  EXPECT_EQ(recovery_.phase(), Phase::kOpen);
+}
+
 TEST_F(RecoveryStory, ACleanRestartWritesNothingBack) {
   for (ScriptedMember& m : members_) m.known_vdl = Lsn(18);
   Start();

@@ -155,13 +155,15 @@ void ToProto(const protocol::EpochProbe& probe, v1::EpochProbe* out) {
   out->set_round(probe.round);
   out->set_writer_epoch(probe.writer_epoch.value());
   out->set_wants_lease(probe.wants_lease);
+  out->set_cannot_commit(probe.cannot_commit);
 }
 
 protocol::EpochProbe FromProto(const v1::EpochProbe& in) {
   return {.segment = {VolumeId(in.volume()), PgId(in.pg())},
           .round = in.round(),
           .writer_epoch = VolumeEpoch(in.writer_epoch()),
-          .wants_lease = in.wants_lease()};
+          .wants_lease = in.wants_lease(),
+          .cannot_commit = in.cannot_commit()};
 }
 
 void ToProto(const protocol::EpochAnswer& answer, v1::EpochAnswer* out) {
@@ -258,6 +260,9 @@ void ToProto(const protocol::SegmentStatus& status, v1::SegmentStatus* out,
   out->set_may_have_had(status.may_have_had.value());
   out->set_log_start(status.log_start.value());
   out->set_read_floor(status.read_floor.value());
+  if (status.commit_silence.has_value()) {
+    out->set_commit_silence_ms(absl::ToInt64Milliseconds(*status.commit_silence));
+  }
   if (status.writer_silence.has_value()) {
     out->set_writer_silence_ms(
         static_cast<uint64_t>(absl::ToInt64Milliseconds(*status.writer_silence)));
@@ -298,6 +303,10 @@ absl::StatusOr<protocol::SegmentStatus> FromProto(const v1::SegmentStatus& in,
   status.may_have_had = Lsn(in.may_have_had());
   status.log_start = Lsn(in.log_start());
   status.read_floor = Lsn(in.read_floor());
+  if (in.has_commit_silence_ms()) {
+    status.commit_silence =
+        absl::Milliseconds(std::min<uint64_t>(in.commit_silence_ms(), INT64_MAX));
+  }
   if (in.has_writer_silence_ms()) {
     const uint64_t ms = std::min<uint64_t>(in.writer_silence_ms(), INT64_MAX);
     status.writer_silence = absl::Milliseconds(static_cast<int64_t>(ms));
@@ -355,6 +364,7 @@ void ToProto(const protocol::RaiseEpochRequest& request, v1::RaiseEpochRequest* 
   out->set_claimant(request.claimant.value());
   SetCopies(request.copies, out);
   out->set_admits(request.admits);
+  out->set_cannot_commit(request.cannot_commit);
 }
 
 absl::StatusOr<protocol::RaiseEpochRequest> FromProto(const v1::RaiseEpochRequest& in,
@@ -372,6 +382,7 @@ absl::StatusOr<protocol::RaiseEpochRequest> FromProto(const v1::RaiseEpochReques
   request.claimant = WriterId(in.claimant());
   request.copies = CopiesOf(in);
   request.admits = in.admits();
+  request.cannot_commit = in.cannot_commit();
   if (request.term > volume::kLastTerm) return Malformed("a term out of range");
   if (request.term > MirrorTerm() && !volume::IsMirror(request.writer)) {
     return Malformed("a term in a claim that is not a mirror's");

@@ -39,6 +39,7 @@ void ToProto(const protocol::NodeStatus& status, v1::NodeStatus* out, bool uses_
   out->set_copy_id(status.copy_id);
   out->mutable_stuck()->Assign(status.stuck.begin(), status.stuck.end());
   out->set_is_disk_stuck(status.is_disk_stuck);
+  if (status.room.has_value()) out->set_room(*status.room);
 }
 
 absl::StatusOr<protocol::NodeStatus> FromProto(const v1::NodeStatus& in) {
@@ -50,6 +51,7 @@ absl::StatusOr<protocol::NodeStatus> FromProto(const v1::NodeStatus& in) {
   status.knows_terms = in.knows_terms();
   status.stuck.assign(in.stuck().begin(), in.stuck().end());
   status.is_disk_stuck = in.is_disk_stuck();
+  if (in.has_room()) status.room = in.room();
   ASSIGN_OR_RETURN(status.segments, ListFromProto<protocol::SegmentStatus>(in.segments()));
   return status;
 }

@@ -46,6 +46,12 @@ void Archiver::Finish(absl::Duration patience) {
   changed_.wait_until(lock, stop_by_, [this] { return is_finished_; });
 }
 
+bool Archiver::AwaitEnd(absl::Duration patience) {
+  std::unique_lock lock(mutex_);
+  changed_.wait_for(lock, patience, [this] { return has_ended_; });
+  return has_ended_;
+}
+
 ArchiverStatus Archiver::status() const {
   std::lock_guard lock(mutex_);
   ArchiverStatus status{.setting = setting_};
@@ -83,9 +89,13 @@ void Archiver::Run() {
   lock.lock();
   is_finished_ = true;
   changed_.notify_all();
-  const std::shared_ptr<ArchiveSession> session = std::move(session_);
+  std::shared_ptr<ArchiveSession> session = std::move(session_);
   ++session_number_;
   lock.unlock();
+  session = nullptr;
+  lock.lock();
+  has_ended_ = true;
+  changed_.notify_all();
 }
 
 absl::Status Archiver::Step() {

@@ -38,6 +38,8 @@ class Archiver {
   // Nothing of it runs any more when it returns, which may take long if the volume is not shut
   // down.
   void Stop();
+  // Whether all of its work ends within `patience`, after Finish.
+  bool AwaitEnd(absl::Duration patience);
   ArchiverStatus status() const;
 
  private:
@@ -56,6 +58,7 @@ class Archiver {
   run::Condition changed_;
   bool is_stopping_ = false;
   bool is_finished_ = false;
+  bool has_ended_ = false;
   Instant stop_by_;
   std::optional<ArchiveSetting> setting_;
   uint64_t session_number_ = 0;

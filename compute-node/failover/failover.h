@@ -1,16 +1,11 @@
 // Failover is a state machine: when a reader takes the writer's place by itself. Core.
 //
-// Nobody votes and nobody supervises: each reader decides for itself, by what it is told. Now and
-// then it asks the storage nodes how long ago they heard from a writer. It claims the place when
-//   1. a read quorum of the guard group has heard from none for `after`, so that no writer has a
-//      write quorum, and a write quorum answers with nothing stuck, so that a new one would have
-//      it;
-//   2. a compute node that leads, or is about to, has had more time. It has no veto, because it may
-//      be wrong about itself. If it names a blocked group, this reader must reach that group;
-//   3. its turn has come: those that answer and come before it (by priority, then the newest VDL,
-//      then the name) have let a little more time go by.
-// A writer that this reader alone cannot reach is therefore left alone, as is one that the storage
-// nodes did not hear because all of them slept: the question before must have found it silent, too.
+// Nobody votes. Each reader polls the storage nodes, and a node's last answer counts until a later
+// question has failed. Once a read quorum has heard from no writer that could commit, the reader
+// surveys all groups and the other compute nodes. It claims the place in its turn
+//   - without a living writer, if a write quorum of group 0 answers;
+//   - with one, only if it reaches a write quorum of good members in every group.
+// docs/design/protocol.md, "Failover", has the times.
 //
 // Nothing here is needed for safety. Epochs and quorums see to that: a claim at the wrong time, or
 // two at once, cost clients a moment and no data.
@@ -20,6 +15,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -27,7 +23,7 @@
 #include "common/base/ids.h"
 #include "common/base/instant.h"
 #include "common/log/lsn.h"
-#include "common/protocol/storage_messages.h"
+#include "compute-node/failover/storage_view.h"
 
 namespace sextant::compute {
 
@@ -44,7 +40,6 @@ struct ComputeNodeWord {
   };
   Standing standing = Standing::kSilent;
   std::string node = {};
-  std::set<std::string> blocked_group = {};  // the nodes of that group
   // Of a reader:
   bool may_lead = false;
   int priority = 0;
@@ -59,8 +54,8 @@ class Failover {
     absl::Duration after = absl::Seconds(2);
     std::vector<std::string> storage_nodes;  // all that may hold segments
     size_t compute_nodes = 0;                // others that are asked
-    // Times that it claimed the place in a row and could not open: each doubles the waiting.
-    int failed_claims = 0;
+    bool has_lost_role = false;              // It had taken over by itself, and is a reader again.
+    uint64_t least_room = 0;                 // A member with less counts as full.
     // If set, other volumes are ignored. Its creator is no compute node, so it may be opened first.
     VolumeId pinned = {};
     // The pinned volume can be copied from another region, so the place is claimed without it too.
@@ -73,75 +68,96 @@ class Failover {
 
   struct Duties {
     std::vector<std::string> storage_nodes;  // StorageAnswered by each, or an error in its place
-    bool asks_compute_nodes = false;         // ComputeNodeAnswered, as often as there are others
+    bool asks_all_groups = false;            // Otherwise group 0 is enough.
+    std::vector<size_t> compute_nodes;       // ComputeNodeAnswered for each
     bool claims = false;                     // this node opens the volume; the last duty
   };
   Duties TakeDuties();
 
-  // Replaces these options. False: not now, because questions are under way.
-  bool SetNodes(const std::vector<std::string>& storage_nodes, size_t compute_nodes, bool may_copy,
+  // Replaces these options.
+  void SetNodes(const std::vector<std::string>& storage_nodes, size_t compute_nodes, bool may_copy,
                 std::set<std::string> holders = {});
 
   // `vdl`: that this reader shows.
   void Tick(Instant now, Lsn vdl);
-  void StorageAnswered(const std::string& node, const absl::StatusOr<protocol::NodeStatus>& reply,
+  void StorageAnswered(const std::string& node, absl::StatusOr<protocol::NodeStatus> reply,
                        Instant now);
-  void ComputeNodeAnswered(const ComputeNodeWord& word, Instant now);
+  void ComputeNodeAnswered(size_t node, const ComputeNodeWord& word, Instant now);
 
-  // For a question to another node. The machine keeps this limit itself too.
-  static absl::Duration PollTimeout(const Options& options) { return options.after / 4; }
-  // Tick has nothing to do before then, unless an answer comes.
-  Instant sleeps_until() const { return phase_ == Phase::kWaits ? next_at_ : Instant(); }
+  // A writer counts a member that answers within this time, so a reader does too. The machine keeps
+  // the limit itself as well.
+  static constexpr absl::Duration kPollTimeout = absl::Seconds(3);
+  // Tick has nothing to do before then.
+  Instant sleeps_until() const;
+  // Whether the polls include this storage node.
+  bool IsToAsk(const std::string& node) const;
+  // The highest epoch that a storage node has shown.
+  VolumeEpoch epoch() const { return view_.epoch; }
   // Why this node could not lead, for people; empty: it could.
   const std::string& obstacle() const { return obstacle_; }
   // The obstacle is that storage nodes answer, and none holds the pinned volume.
   bool lacks_volume() const { return lacks_volume_; }
 
  private:
-  enum class Phase { kWaits, kAsksStorage, kAsksComputeNodes, kClaims };
-  struct Word {
-    bool is_asked = false;  // a question is under way
-    bool is_there = false;  // it answered since the questions began
-    bool is_stuck = false;
-    std::optional<Instant> worked_at;               // it last answered with nothing stuck
-    std::vector<protocol::SegmentStatus> segments;  // of the guard group
-  };
-  struct Picture;  // of the guard group, by what was answered
+  template <typename Answer>
+  struct Polled {
+    std::optional<Instant> asked_at;      // A question is under way.
+    std::optional<Instant> answered_for;  // The last question that has ended was asked then.
+    std::optional<Answer> answer;
 
-  bool IsToAsk(const std::string& node) const;
-  Picture Look() const;
-  void NoteMembers(const Picture& picture);
-  // How long no writer was heard, or why that is not known.
-  absl::StatusOr<absl::Duration> SilenceIn(const Picture& picture, Instant now);
-  void Weigh(Instant now, bool is_over);
+    bool Ask(Instant now) {
+      if (asked_at) return false;
+      asked_at = now;
+      return true;
+    }
+    bool IsOverdue(Instant now) const { return asked_at && now - *asked_at > kPollTimeout; }
+    void End(std::optional<Answer> outcome) {
+      answered_for = std::exchange(asked_at, std::nullopt);
+      answer = std::move(outcome);
+    }
+  };
+  // It lasts while the writer is suspected. Only answers to its own questions count, so a writer is
+  // heard first after the whole machine has slept.
+  struct Survey {
+    Instant began_at;
+    StorageView view;
+    bool could_commit = false;
+    bool saw_opening = false;
+    std::optional<Instant> turn_began;  // Since then only other readers keep this one waiting.
+  };
+
+  void Poll(Instant now);
+  absl::Duration PollInterval() const;
+  // These two consider the questions that were asked at `since` or later.
+  StorageAnswers AnswersSince(Instant since) const;
+  bool AwaitsAnswerSince(Instant since) const;
+  // How long no writer could commit, or why that is not known.
+  absl::StatusOr<absl::Duration> SilenceIn(const StorageView& view, Instant now) const;
+  void Weigh(Instant now);
   void Decide(Instant now);
-  bool MayReplace(const ComputeNodeWord& writer, Instant now);
-  void NoteObstacle(bool exists, Instant now);
-  bool MayBeOpening(const ComputeNodeWord& other, uint32_t pg_count) const;
-  bool GoesBefore(const ComputeNodeWord& other) const;
-  void WaitFor(absl::Duration silence, Instant now);
+  std::vector<ComputeNodeWord> Others(const Survey& survey) const;
+  bool MayClaim(const Survey& survey, Instant now) const;
+  absl::Duration TimeGivenTo(const ComputeNodeWord& other, const Survey& survey) const;
+  int TurnsBefore(const Survey& survey, Instant now) const;
 
   Options options_;
-  Phase phase_ = Phase::kWaits;
-  std::map<std::string, Word> storage_;
-  std::set<std::string> members_;        // of the guard group, as last heard
-  std::set<std::string> blocked_group_;  // that a writer has named; its nodes are asked too
-  // Rounds in a row that found no write quorum. At first no members are known, as after one.
-  uint64_t misses_ = 1;
-  std::vector<ComputeNodeWord> compute_nodes_;  // that have answered
+  std::map<std::string, Polled<protocol::NodeStatus>> storage_;
+  std::vector<Polled<ComputeNodeWord>> compute_nodes_;
+  StorageView view_;
+  std::set<std::string> members_;  // of the guard group, as last heard
+  uint64_t misses_ = 0;            // Polls in a row that began without a write quorum.
   Lsn vdl_;
-  Instant next_at_, asked_at_;
-  absl::Duration silence_;    // that a read quorum tells of
-  Instant silent_at_;         // when it told so
-  bool was_silent_ = false;   // the time before
-  bool saw_opening_ = false;  // a node was about to lead, and no writer was heard since
-  bool lacks_volume_ = false;
+  std::optional<Instant> started_at_;
+  Instant polled_at_, ticked_at_;
+  std::optional<absl::Duration> silence_;  // It is empty while there is an obstacle.
+  std::optional<Survey> survey_;
   std::optional<Instant> empty_since_;  // of storage nodes that the volume is to be copied to
-  std::optional<Instant> obstacle_since_;
-  // When no writer could have worked, at the latest. Nothing is known of the time before the start.
-  std::optional<Instant> obstructed_at_;
-  // Since when this node would claim the place if nobody went before it.
-  std::optional<Instant> turn_began_;
+  bool is_unable_ = false;
+  // When this node last saw that it could not commit. Nothing is known of the time before its
+  // start.
+  Instant unable_at_;
+  bool has_claimed_ = false;
+  bool lacks_volume_ = false;
   std::string obstacle_ = "it has not heard of the storage nodes yet";
   Duties duties_;
 };

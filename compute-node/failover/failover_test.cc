@@ -34,7 +34,9 @@ class World {
     bool is_up = true;
     bool is_old = false;  // does not say when it heard from a writer
     bool is_stuck = false;
-    int heard_at = 0;
+    bool is_full = false;
+    int round_trip = kStep;
+    int heard_at = 0, able_heard_at = 0;
     int epoch = 1;
   };
   struct ComputeNode {
@@ -47,11 +49,11 @@ class World {
     bool is_late = false;  // with its status
     bool is_mute = false;  // a question to it is neither answered nor given up
     bool gives_life_signs = true;
-    std::set<std::string> blocked_group = {};
+    bool is_blocked = false;
     Lsn vdl{100};
     Failover::Options options;
     std::unique_ptr<Failover> machine;  // of a reader
-    std::set<std::string> cut_from;     // compute nodes that it does not reach
+    std::set<std::string> cut_from;     // nodes that it does not reach
   };
 
   World() {
@@ -72,6 +74,7 @@ class World {
     Failover::Options options = node->options;
     for (const auto& [name, storage_node] : storage) options.storage_nodes.push_back(name);
     options.compute_nodes = nodes.size() - 1;
+    options.least_room = 1;
     node->machine = std::make_unique<Failover>(std::move(options));
   }
 
@@ -102,6 +105,8 @@ class World {
   std::vector<std::string> claims;  // in order
   std::vector<int> claimed_at;
   uint32_t pg_count = 1;
+  uint32_t listed_groups = 1;
+  std::vector<std::string> last_group = {std::begin(kNodes), std::end(kNodes)};
   int now = 0;
 
  private:
@@ -112,11 +117,10 @@ class World {
     if (node->epoch != 0) return Lead(node);
     node->machine->Tick(Now(), node->vdl);
     const Failover::Duties duties = node->machine->TakeDuties();
-    for (const std::string& name : duties.storage_nodes) AskStorage(node, name);
-    if (duties.asks_compute_nodes) {
-      for (ComputeNode& other : nodes) {
-        if (&other != node) AskComputeNode(node, &other);
-      }
+    for (const std::string& name : duties.storage_nodes)
+      AskStorage(node, name, duties.asks_all_groups);
+    for (const size_t index : duties.compute_nodes) {
+      AskComputeNode(node, index, &nodes[&nodes[index] < node ? index : index + 1]);
     }
     if (duties.claims) Claim(node);
   }
@@ -129,6 +133,7 @@ class World {
       if (!storage_node.is_up) continue;
       if (storage_node.epoch > node->epoch) return Follow(node);
       storage_node.heard_at = now;
+      if (!node->is_blocked) storage_node.able_heard_at = now;
     }
   }
 
@@ -143,58 +148,62 @@ class World {
       if (!storage_node.is_up) continue;
       storage_node.epoch = node->epoch;
       storage_node.heard_at = now;
+      if (!node->is_blocked) storage_node.able_heard_at = now;
     }
   }
 
-  void AskStorage(ComputeNode* node, const std::string& name) {
+  void AskStorage(ComputeNode* node, const std::string& name, bool asks_all_groups) {
     const StorageNode& asked = storage[name];
-    const bool is_there = asked.is_up && node->reaches_storage;
-    answers_.emplace_back(now + (is_there ? kStep : kUnreachedAfter), [=, this] {
+    const bool is_there = asked.is_up && node->reaches_storage && !node->cut_from.contains(name);
+    answers_.emplace_back(now + (is_there ? asked.round_trip : kUnreachedAfter), [=, this] {
       if (node->machine == nullptr) return;
       if (!is_there) {
         return node->machine->StorageAnswered(name, absl::UnavailableError("silent"), Now());
       }
-      node->machine->StorageAnswered(name, Status(name), Now());
+      node->machine->StorageAnswered(name, Status(name, asks_all_groups ? listed_groups : 1),
+                                     Now());
     });
   }
 
-  protocol::NodeStatus Status(const std::string& name) {
-    protocol::SegmentStatus segment;
-    segment.segment = {VolumeId(7), PgId(0)};
-    segment.descriptor.geometry.pg_count = pg_count;
-    segment.epoch = VolumeEpoch(static_cast<uint64_t>(storage[name].epoch));
-    for (size_t slot = 0; slot < std::size(kNodes); ++slot) {
-      segment.membership.members.push_back({kNodes[slot], std::string(kNodes[slot], 3)});
-      if (name == kNodes[slot]) segment.slot = static_cast<quorum::Slot>(slot);
+  protocol::NodeStatus Status(const std::string& name, uint32_t groups) {
+    const StorageNode& node = storage[name];
+    protocol::NodeStatus status{.node = name, .room = node.is_full ? 0 : 1};
+    if (node.is_stuck) status.stuck = {"disk"};
+    for (uint32_t pg = 0; pg < groups; ++pg) {
+      protocol::SegmentStatus segment{.segment = {VolumeId(7), PgId(pg)},
+                                      .epoch = VolumeEpoch(node.epoch)};
+      segment.descriptor.geometry.pg_count = pg_count;
+      for (size_t slot = 0; slot < std::size(kNodes); ++slot) {
+        segment.membership.members.push_back(
+            {pg + 1 == pg_count ? last_group[slot] : kNodes[slot], "az"});
+      }
+      if (!node.is_old) {
+        segment.writer_silence = absl::Milliseconds(now - node.heard_at);
+        segment.commit_silence = absl::Milliseconds(now - node.able_heard_at);
+      }
+      const auto slot = segment.membership.SlotOf(name);
+      if (slot) status.segments.emplace_back(std::move(segment)).slot = *slot;
     }
-    if (!storage[name].is_old) {
-      segment.writer_silence = absl::Milliseconds(now - storage[name].heard_at);
-    }
-    protocol::NodeStatus status{.node = name, .zone = name.substr(0, 3), .segments = {segment}};
-    if (storage[name].is_stuck) status.stuck = {"disk"};
-    if (name.starts_with("other")) status.segments.clear();
     return status;
   }
 
-  void AskComputeNode(ComputeNode* node, ComputeNode* other) {
+  void AskComputeNode(ComputeNode* node, size_t index, ComputeNode* other) {
     if (other->is_mute) return;
     const bool is_there = other->is_up && node->cut_from.count(other->name) == 0;
     answers_.emplace_back(now + (is_there ? kStep : kUnreachedAfter), [=, this] {
       ComputeNodeWord word;
       if (is_there) {
-        word = {.standing = other->epoch == 0 ? Standing::kFollows
-                            : !other->reaches_storage || !other->blocked_group.empty()
-                                ? Standing::kBlocked
-                            : now < other->open_at ? Standing::kOpens
-                                                   : Standing::kLeads,
+        word = {.standing = other->epoch == 0                              ? Standing::kFollows
+                            : !other->reaches_storage || other->is_blocked ? Standing::kBlocked
+                            : now < other->open_at                         ? Standing::kOpens
+                                                                           : Standing::kLeads,
                 .node = other->name,
-                .blocked_group = other->blocked_group,
                 .may_lead = true,
                 .priority = other->options.priority,
                 .vdl = other->vdl};
       }
       if (other->is_late) word = {.standing = Standing::kLate};
-      node->machine->ComputeNodeAnswered(word, Now());
+      node->machine->ComputeNodeAnswered(index, word, Now());
     });
   }
 
@@ -276,21 +285,23 @@ TEST_F(FailoverTest, ThreeHungDisksCauseNoFailoverNotEvenWhenTheyReturn) {
   };
   hang(true);
   world.At("writer").gives_life_signs = false;
-  world.At("writer").blocked_group = {std::begin(kNodes), std::end(kNodes)};
+  world.At("writer").is_blocked = true;
   world.RunFor(60'000);
   EXPECT_THAT(world.At("reader-1").machine->obstacle(), HasSubstr("stuck on az1-a, az2-a, az3-a"));
   hang(false);
   world.RunFor(3'000);
   world.At("writer").gives_life_signs = true;
+  world.At("writer").is_blocked = false;
   world.RunFor(60'000);
   EXPECT_THAT(world.claims, IsEmpty());
 }
 
 TEST_F(FailoverTest, AWriterThatLacksAnotherGroupIsReplacedOnlyByAReaderThatReachesIt) {
   World::ComputeNode& writer = world.At("writer");
-  std::set<std::string> group = {"az1-a", "az2-a", "az3-a"};
+  world.pg_count = world.listed_groups = 2;
+  world.last_group = {"az1-a", "az2-a", "az3-a"};
   for (const char* node : {"other-1", "other-2", "other-3"}) {
-    group.insert(node);
+    world.last_group.emplace_back(node);
     world.storage[node].is_up = false;
   }
   for (const char* reader : {"reader-1", "reader-2"}) {
@@ -298,7 +309,7 @@ TEST_F(FailoverTest, AWriterThatLacksAnotherGroupIsReplacedOnlyByAReaderThatReac
   }
   Watch();
   writer.gives_life_signs = false;
-  writer.blocked_group = group;
+  writer.is_blocked = true;
   world.RunFor(60'000);
   EXPECT_THAT(world.claims, IsEmpty()) << "the writer still serves reads";
   world.storage["other-1"].is_up = true;
@@ -401,15 +412,49 @@ TEST_F(FailoverTest, StorageNodesOfAnOlderReleaseProveNothing) {
   EXPECT_THAT(world.claims, ElementsAre("reader-1")) << "three that say it are a read quorum";
 }
 
-TEST_F(FailoverTest, WhoCouldNotOpenWaitsLongerEachTime) {
-  world.At("reader-1").options.failed_claims = 2;
-  world.At("reader-2").is_up = false;
-  Watch();
-  const int died_at = world.now;
+TEST_F(FailoverTest, ANodeThatHasJustLostTheRoleGoesLast) {
+  world.At("reader-1").options.has_lost_role = true;
   world.At("writer").is_up = false;
-  world.RunFor(20'000);
-  ASSERT_THAT(world.claims, ElementsAre("reader-1"));
-  EXPECT_GE(world.claimed_at[0] - died_at, 4 * 2000 - kLifeSign);
+  world.Begin();
+  world.RunFor(10'000);
+  EXPECT_THAT(world.claims, ElementsAre("reader-2"));
+}
+
+TEST_F(FailoverTest, ThePenaltyExpires) {
+  world.At("reader-1").options.has_lost_role = true;
+  Watch();
+  world.At("writer").is_up = false;
+  world.RunFor(3'000);
+  EXPECT_THAT(world.claims, ElementsAre("reader-1"));
+}
+
+TEST_F(FailoverTest, ASlowAnswerCounts) {
+  for (const char* node : {"az1-a", "az1-b"}) world.storage[node].is_up = false;
+  for (const char* node : {"az3-a", "az3-b"}) world.storage[node].round_trip = 1000;
+  Watch();
+  EXPECT_EQ(world.At("reader-1").machine->obstacle(), "");
+  world.At("writer").is_up = false;
+  world.RunFor(6'000);
+  EXPECT_THAT(world.claims, ElementsAre("reader-1"));
+}
+
+TEST_F(FailoverTest, OnlyAReaderWithFourGoodMembersDisplacesALivingWriter) {
+  world.storage["az3-a"].is_full = true;
+  world.At("reader-1").cut_from = {"az2-a", "az2-b", "writer", "reader-2"};
+  Watch();
+  world.At("writer").is_blocked = true;
+  world.RunFor(60'000);
+  EXPECT_THAT(world.claims, ElementsAre("reader-2"));
+}
+
+TEST_F(FailoverTest, FullMembersSufficeOnlyWithoutALivingWriter) {
+  for (auto& [name, node] : world.storage) node.is_full = true;
+  world.At("reader-1").cut_from = {"writer"};
+  world.At("writer").is_blocked = true;
+  Watch();
+  world.At("writer").is_up = false;
+  world.RunFor(6'000);
+  EXPECT_THAT(world.claims, ElementsAre("reader-1"));
 }
 
 // A node that discovers the groups has claimed nothing yet, so the storage nodes do not hear it.
@@ -421,7 +466,7 @@ TEST_F(FailoverTest, TheDiscoveryOfManyGroupsGetsMoreTimeEvenIfItsStatusIsLate) 
   BeginDiscovery(&world.At("writer"));
   world.RunFor(5'000);
   world.At("writer").is_late = true;
-  // Answers that come late must not shorten the time: 5 * 2 s, and as much for each 1,024 groups.
+  // Answers that come late must not shorten the time: 6 s for each 512 groups.
   world.RunFor(43'000);
   EXPECT_THAT(world.claims, IsEmpty());
   world.RunFor(10'000);
@@ -454,16 +499,16 @@ TEST_F(FailoverTest, OnlyAReaderThatIsPinnedToANewVolumeOpensIt) {
 TEST_F(FailoverTest, AReaderWithAnOldListNamesTheMembersThatItLacks) {
   Watch();
   Failover& machine = *world.At("reader-1").machine;
-  while (!machine.SetNodes({"az1-a", "az2-a", "az3-a"}, 2, false)) world.RunFor(kStep);
+  machine.SetNodes({"az1-a", "az2-a", "az3-a"}, 2, false);
   world.RunFor(5'000);
   EXPECT_THAT(machine.obstacle(), HasSubstr("no address of az1-b, az2-b, az3-b"));
-  while (!machine.SetNodes({std::begin(kNodes), std::end(kNodes)}, 2, false)) world.RunFor(kStep);
+  machine.SetNodes({std::begin(kNodes), std::end(kNodes)}, 2, false);
   world.RunFor(5'000);
   EXPECT_EQ(machine.obstacle(), "");
 }
 
 TEST_F(FailoverTest, AFrozenWriterOfALargeVolumeIsReplacedAsSoonAsADeadOne) {
-  world.pg_count = 4096;
+  world.pg_count = world.listed_groups = 4096;
   Watch();
   world.At("writer").is_up = false;
   world.At("writer").is_late = true;

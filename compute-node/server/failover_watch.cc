@@ -34,9 +34,6 @@ compute::ComputeNodeWord WordOf(const v1::ComputeStatus& status) {
     if (status.stuck().empty()) word.standing = is_blocked ? Standing::kBlocked : Standing::kLeads;
     // A writer of release 0.5.0 names the group, and still shows the phase "open".
     if (status.has_blocked_pg()) word.standing = Standing::kBlocked;
-    for (const v1::MemberProgress& member : status.blocked_pg().members()) {
-      word.blocked_group.insert(member.node());
-    }
   } else if (rpc::PhaseOf(status) != NodePhase::kFenced &&
              rpc::PhaseOf(status) != NodePhase::kFailed) {
     word.standing = Standing::kOpens;
@@ -66,20 +63,21 @@ void FailoverWatch::FollowDirectory() {
   std::vector<std::string> names;
   for (const StorageNodeAddress& node : nodes->storage_nodes) names.push_back(node.member.node);
   const size_t others = nodes->ComputeNodesExcept(options_.machine.node).size();
-  if (machine_.SetNodes(names, others, nodes->has_other_regions(), nodes->holders)) {
-    nodes_ = std::move(nodes);
-  }
+  machine_.SetNodes(names, others, nodes->has_other_regions(), nodes->holders);
+  nodes_ = std::move(nodes);
 }
 
 void FailoverWatch::KeepConnections(const std::vector<std::string>& asked) {
-  std::set<std::string> addresses;
-  for (const std::string& node : asked) addresses.insert(nodes_->FindStorageNode(node)->address);
-  if (machine_.obstacle().empty()) {
-    for (const std::string& address : std::exchange(connected_, {})) {
-      if (!addresses.contains(address)) poller_.Forget(address);
-    }
-  }
-  connected_.merge(addresses);
+  for (const std::string& node : asked) connected_[nodes_->FindStorageNode(node)->address] = node;
+  if (!machine_.obstacle().empty()) return;
+  std::erase_if(connected_, [this](const auto& connection) {
+    const StorageNodeAddress* const listed = nodes_->FindStorageNode(connection.second);
+    if (listed != nullptr && listed->address == connection.first &&
+        machine_.IsToAsk(connection.second))
+      return false;
+    poller_.Forget(connection.first);
+    return true;
+  });
 }
 
 void FailoverWatch::Do(const std::function<void(compute::Failover*)>& step) {
@@ -90,7 +88,7 @@ void FailoverWatch::Do(const std::function<void(compute::Failover*)>& step) {
     if (is_shut_down_) return;
     step(&machine_);
     duties = machine_.TakeDuties();
-    has_claimed_ |= duties.claims;
+    if (duties.claims) claimed_after_ = machine_.epoch();
     nodes = nodes_;
     if (!duties.storage_nodes.empty()) KeepConnections(duties.storage_nodes);
     if (machine_.lacks_volume() && !std::exchange(has_logged_missing_volume_, true)) {
@@ -98,41 +96,48 @@ void FailoverWatch::Do(const std::function<void(compute::Failover*)>& step) {
     }
   }
   for (const std::string& node : duties.storage_nodes)
-    AskStorageNode(*nodes->FindStorageNode(node));
-  if (duties.asks_compute_nodes) AskComputeNodes(*nodes);
+    AskStorageNode(*nodes->FindStorageNode(node), duties.asks_all_groups);
+  AskComputeNodes(*nodes, duties.compute_nodes);
   if (duties.claims) options_.claim();
 }
 
-void FailoverWatch::AskStorageNode(const StorageNodeAddress& listed) {
+void FailoverWatch::AskStorageNode(const StorageNodeAddress& listed, bool asks_all_groups) {
   using Reply = absl::StatusOr<protocol::NodeStatus>;
-  rpc::StorageQuery query{.method = rpc::kStorageStatusMethod, .timeout = poll_timeout()};
-  query.request.set_pg(0);
+  rpc::StorageQuery query{.method = rpc::kStorageStatusMethod,
+                          .timeout = compute::Failover::kPollTimeout};
+  if (!asks_all_groups) query.request.set_pg(0);
+  query.request.set_takes_repeats(true);
   query.request.set_volume(options_.volume.value());
   const std::string& node = listed.member.node;
   poller_.Start(listed.address, query, [this, node](const rpc::Answer<v1::NodeStatus>& answer) {
-    const Reply reply = answer.status.ok() ? rpc::FromProto(*answer.status, options_.volume)
-                                           : Reply(answer.status.status());
+    Reply reply = answer.status.ok() ? rpc::FromProto(*answer.status, options_.volume)
+                                     : Reply(answer.status.status());
     Do([&](compute::Failover* machine) {
-      machine->StorageAnswered(node, reply, rpc::SteadyNow());
+      machine->StorageAnswered(node, std::move(reply), rpc::SteadyNow());
     });
   });
 }
 
-void FailoverWatch::AskComputeNodes(const ClusterNodes& nodes) {
-  const rpc::ComputeQuery query = rpc::BriefComputeQuery(poll_timeout());
-  for (const ComputeNodeAddress& node : nodes.ComputeNodesExcept(options_.machine.node)) {
-    poller_.Start(node.address, query, [this](const rpc::Answer<v1::ComputeStatus>& answer) {
-      compute::ComputeNodeWord word;
-      // An address may have passed to a node of another database.
-      const VolumeId volume(answer.status.ok() ? answer.status->volume() : 0);
-      const bool is_foreign =
-          volume != VolumeId() && options_.volume != VolumeId() && volume != options_.volume;
-      if (answer.status.ok() && !is_foreign) word = WordOf(*answer.status);
-      if (absl::IsDeadlineExceeded(answer.status.status())) {
-        word.standing = compute::ComputeNodeWord::Standing::kLate;
-      }
-      Do([&](compute::Failover* machine) { machine->ComputeNodeAnswered(word, rpc::SteadyNow()); });
-    });
+void FailoverWatch::AskComputeNodes(const ClusterNodes& nodes, const std::vector<size_t>& indexes) {
+  if (indexes.empty()) return;
+  const rpc::ComputeQuery query = rpc::BriefComputeQuery(compute::Failover::kPollTimeout);
+  const std::vector<ComputeNodeAddress> others = nodes.ComputeNodesExcept(options_.machine.node);
+  for (const size_t index : indexes) {
+    poller_.Start(
+        others[index].address, query, [this, index](const rpc::Answer<v1::ComputeStatus>& answer) {
+          compute::ComputeNodeWord word;
+          // An address may have passed to a node of another database.
+          const VolumeId volume(answer.status.ok() ? answer.status->volume() : 0);
+          const bool is_foreign =
+              volume != VolumeId() && options_.volume != VolumeId() && volume != options_.volume;
+          if (answer.status.ok() && !is_foreign) word = WordOf(*answer.status);
+          if (absl::IsDeadlineExceeded(answer.status.status())) {
+            word.standing = compute::ComputeNodeWord::Standing::kLate;
+          }
+          Do([&](compute::Failover* machine) {
+            machine->ComputeNodeAnswered(index, word, rpc::SteadyNow());
+          });
+        });
   }
 }
 
@@ -151,9 +156,9 @@ void FailoverWatch::FillStatus(v1::FailoverProgress* status) const {
   status->set_obstacle(machine_.obstacle());
 }
 
-bool FailoverWatch::has_claimed() const {
+std::optional<VolumeEpoch> FailoverWatch::claimed_after() const {
   std::lock_guard lock(mutex_);
-  return has_claimed_;
+  return claimed_after_;
 }
 
 }  // namespace sextant::server

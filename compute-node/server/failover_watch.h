@@ -3,8 +3,9 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <mutex>
-#include <set>
+#include <optional>
 #include <string>
 
 #include "absl/time/time.h"
@@ -35,7 +36,8 @@ class FailoverWatch {
   // Nothing is asked or claimed after it returns.
   void Shutdown();
   void FillStatus(v1::FailoverProgress* status) const;
-  bool has_claimed() const;
+  // The epoch that the storage nodes showed when this node decided to claim, if it has.
+  std::optional<VolumeEpoch> claimed_after() const;
 
  private:
   void Tick();
@@ -43,21 +45,21 @@ class FailoverWatch {
   void Do(const std::function<void(compute::Failover*)>& step);
   // With the mutex.
   void FollowDirectory();
-  // Closes the connections to storage nodes that are not `asked`, unless it is looking for them.
+  // Closes the connections to storage nodes that are no longer polled, unless it is looking for
+  // them.
   void KeepConnections(const std::vector<std::string>& asked);
-  void AskStorageNode(const StorageNodeAddress& node);
-  void AskComputeNodes(const ClusterNodes& nodes);
-  absl::Duration poll_timeout() const { return compute::Failover::PollTimeout(options_.machine); }
+  void AskStorageNode(const StorageNodeAddress& node, bool asks_all_groups);
+  void AskComputeNodes(const ClusterNodes& nodes, const std::vector<size_t>& indexes);
 
   const FailoverWatchOptions options_;
   rpc::StatusPoller poller_;
 
   mutable std::mutex mutex_;  // of what follows
   compute::Failover machine_;
-  NodeDirectory::Snapshot nodes_;    // as the machine knows them
-  std::set<std::string> connected_;  // addresses of storage nodes
+  NodeDirectory::Snapshot nodes_;                 // as the machine knows them
+  std::map<std::string, std::string> connected_;  // storage nodes, by address
   bool has_logged_missing_volume_ = false;
-  bool has_claimed_ = false;
+  std::optional<VolumeEpoch> claimed_after_;
   bool is_shut_down_ = false;
   run::TimerQueue timers_;  // last: its thread uses all of the above
 };

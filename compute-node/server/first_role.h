@@ -9,9 +9,14 @@
 
 namespace sextant::server {
 
+struct FirstRole {
+  RoleKind kind;
+  std::optional<compute::Candidacy> candidacy = std::nullopt;  // of a writer
+};
+
 // Returns `wanted`, unless that is the writer and another node or region already has the volume.
 // It asks the other compute nodes, which takes seconds if they are slow.
-RoleKind ChooseFirstRole(RoleKind wanted, const ComputeFlags& flags,
-                         const ComputeNodeAddress& self);
+FirstRole ChooseFirstRole(RoleKind wanted, const ComputeFlags& flags,
+                          const ComputeNodeAddress& self);
 
 }  // namespace sextant::server

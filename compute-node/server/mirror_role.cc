@@ -111,8 +111,6 @@ absl::Status MirrorRole::Start() {
 }
 
 void MirrorRole::Stop(const absl::Status& why) {
-  const std::shared_ptr<RegionCopy> copy = mirror_.view().copy;
-  if (copy != nullptr && copy->is_serving()) context_.handover.failed_claims = 0;
   mirror_.Stop(why);
   context_.handover.takes_region = is_promoted_;
   context_.handover.above_epoch = std::max(context_.handover.above_epoch, overruled_.load());

@@ -116,7 +116,9 @@ absl::Status Node::Start() {
                            "mysql", mysql, "http", http));
   KeepForRestart(server_->address(), server_->metrics_address(), http, mysql);
   bound_ = server_->address();
-  kind_ = ChooseFirstRole(kind_, flags_, self());
+  const FirstRole first = ChooseFirstRole(kind_, flags_, self());
+  kind_ = first.kind;
+  handover_.candidacy = first.candidacy;
   RETURN_IF_ERROR(StartRole(kind_));
   thread_ = run::Thread("roles", [this] { RunChanges(); });
   reload_ = WatchNodes(flags_, &nodes_, [this] { RegionsChanged(); });
@@ -255,17 +257,27 @@ void Node::StopRole(const absl::Status& why) {
   // only this thread changes.
   if (role_ == nullptr) return;
   role_->Stop(why);
-  std::unique_ptr<Role> old;
   {
     std::unique_lock lock(role_mutex_);
-    old = std::move(role_);
+    former_roles_.push_back(std::move(role_));
   }
+  DropFormerRoles();
+}
+
+void Node::DropFormerRoles() {
+  std::erase_if(former_roles_, [](const auto& role) { return !role->HasWorkLeft(); });
 }
 
 void Node::RunChanges() {
   std::unique_lock lock(mutex_);
   for (;;) {
-    changed_.wait(lock, [this] { return is_stopping_ || change_.has_value(); });
+    const auto is_due = [this] { return is_stopping_ || change_.has_value(); };
+    while (!former_roles_.empty() && !changed_.wait_for(lock, std::chrono::seconds(1), is_due)) {
+      lock.unlock();
+      DropFormerRoles();
+      lock.lock();
+    }
+    changed_.wait(lock, is_due);
     if (is_stopping_) return;
     const Change change = *std::exchange(change_, std::nullopt);
     handover_.above_epoch = above_epoch_;

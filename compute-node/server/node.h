@@ -81,6 +81,7 @@ class Node final : public NodeControl, private RoleHost {
   absl::Duration WatchActivity();
   absl::Status StartRole(RoleKind kind);
   void StopRole(const absl::Status& why);
+  void DropFormerRoles();
   void RunChanges();  // the thread of roles
   // See VolumeRepair::Reopen.
   bool Reopen(const RepairOrder& order, VolumeEpoch seen);
@@ -128,6 +129,7 @@ class Node final : public NodeControl, private RoleHost {
 
   mutable std::shared_mutex role_mutex_;  // shared: the role stays while it is used
   std::unique_ptr<Role> role_;            // changed by the thread of roles; null between two
+  std::vector<std::unique_ptr<Role>> former_roles_;  // They have work left; of the thread of roles.
 
   mutable std::mutex mutex_;  // of what follows
   std::condition_variable changed_;

@@ -66,7 +66,9 @@ void ReaderRole::WatchTheWriter() {
   options.volume = context_.flags.volume.id;
   if (flags.priority) options.machine.priority = *flags.priority;
   if (flags.after_ms) options.machine.after = absl::Milliseconds(*flags.after_ms);
-  options.machine.failed_claims = context_.handover.failed_claims;
+  options.machine.has_lost_role = context_.handover.has_taken_over;
+  options.machine.least_room = compute::RoomNeeded(0, compute::RoomUse::kGrows,
+                                                   context_.flags.volume.writer.room_kept_bytes);
   if (context_.flags.volume.is_pinned) options.machine.pinned = options.volume;
   options.nodes = &context_.nodes;
   options.vdl = [this] { return volume_->vdl(); };
@@ -95,7 +97,10 @@ void ReaderRole::NoteReplaced(const v1::ComputeStatus* mirror) {
 void ReaderRole::Stop(const absl::Status& why) {
   if (failover_ != nullptr) {
     failover_->Shutdown();
-    context_.handover.failed_claims += failover_->has_claimed() ? 1 : 0;
+    const std::optional<VolumeEpoch> seen =
+        was_promoted_ ? std::nullopt : failover_->claimed_after();
+    context_.handover.has_taken_over = seen.has_value();
+    context_.handover.candidacy = seen ? std::optional(compute::Candidacy{*seen}) : std::nullopt;
   }
   attached_.Detach(why, {.stop = [this] { volume_->Shutdown(); }});
   context_.handover.history = volume_->History();

@@ -58,8 +58,8 @@ struct RepairOrder {
 // What a role leaves to the next one; of the thread of roles.
 struct RoleHandover {
   std::vector<protocol::DurableStep> history;  // the commits that a reader knew of
-  // Times in a row that this node took the writer's place by itself and could not open the volume.
-  int failed_claims = 0;
+  bool has_taken_over = false;  // This node last left the role of a reader by itself.
+  std::optional<compute::Candidacy> candidacy;  // for the next writer
   // Of a writer that ceased to write so that another region can: by which its region keeps on.
   std::optional<protocol::VolumeClaim> claim;
   bool takes_region = false;   // this region kept another one's log, and is to write
@@ -99,8 +99,10 @@ class Role {
   // Returns soon; what takes time goes on in the background. An error: the node cannot run.
   virtual absl::Status Start() = 0;
   // Takes its targets from the services, answers all that waits, ends sessions with `why`
-  // (UNAVAILABLE). Afterwards nothing of this role runs any more.
+  // (UNAVAILABLE). Afterwards nothing of this role touches the volume or the services.
   virtual void Stop(const absl::Status& why) = 0;
+  // Whether background work of a stopped role has not ended yet. The destructor would wait for it.
+  virtual bool HasWorkLeft() const { return false; }
 
   // Fills in what the role knows; the node's name and role are there already.
   virtual void FillStatus(v1::ComputeStatus* status, uint32_t max_pgs) const = 0;

@@ -27,8 +27,8 @@ constexpr absl::Duration kArchivePatience = absl::Seconds(2);
 // The first claim may meet that of a node that has died. If the second is superseded too, a rival
 // is at work. This node then becomes a reader, and takes over only if the rival falls silent.
 constexpr int kClaimsOfLargeVolume = 2;
-// A writer that is blocked and replaced within this time counts as a failed claim.
-constexpr absl::Duration kProbation = absl::Seconds(20);
+// The archiver notices within this time that it must stop, unless its folder hangs.
+constexpr absl::Duration kArchiveStopTime = absl::Milliseconds(500);
 constexpr absl::Duration kVerdictInterval = absl::Milliseconds(500);
 
 void FillArchiveProgress(const backup::ArchiverStatus& status, v1::ArchiveProgress* out) {
@@ -93,6 +93,9 @@ absl::Status WriterRole::Start() {
   const bool takes_region = std::exchange(context_.handover.takes_region, false);
   options.recovery.takes_region = takes_region;
   RepairOrder repair = std::exchange(context_.handover.repair, {});
+  const auto candidacy = std::exchange(context_.handover.candidacy, std::nullopt);
+  if (!takes_region && repair == RepairOrder() && CanFindSuccessor())
+    options.recovery.candidacy = candidacy;
   options.recovery.lost = std::move(repair.lost);
   options.recovery.accepts_loss_after = repair.accepts_loss_after;
   if (!context_.nodes.OtherComputeNodes().empty() && !context_.flags.failover.is_off) {
@@ -222,12 +225,8 @@ void WriterRole::PhaseChanged(VolumePhase phase) {
 
 void WriterRole::Stop(const absl::Status& why) {
   step_down_.RequestStop();
-  // Otherwise a fault that blocks every writer would make the nodes replace each other for ever.
-  const bool has_led = was_open_ && (run::Now() - started_at_ >= kProbation ||
-                                     !volume_->status(/*max_pgs=*/0).progress.blocked_group);
   attached_.Detach(why, {.drain = [this] { Drain(); }, .stop = [this] { StopVolume(); }});
   step_down_.Stop();
-  if (has_led) context_.handover.failed_claims = 0;
   if (was_open_) context_.handover.was_promoted = false;
 }
 
@@ -248,7 +247,9 @@ void WriterRole::StopVolume() {
   shard_->Stop();
   eraser_.reset();
   if (copier_ != nullptr) copier_->Stop();
-  archiver_->Stop();
+  if (archiver_->AwaitEnd(kArchiveStopTime)) return;
+  spdlog::warn(
+      "the archive's work has not stopped, and is left behind: check whether its folder hangs");
 }
 
 void WriterRole::LeaveClaim() {

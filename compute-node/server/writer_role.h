@@ -26,6 +26,7 @@ class WriterRole final : public Role {
   RoleKind kind() const override { return RoleKind::kWriter; }
   absl::Status Start() override;
   void Stop(const absl::Status& why) override;
+  bool HasWorkLeft() const override { return !archiver_->AwaitEnd(absl::ZeroDuration()); }
   void FillStatus(v1::ComputeStatus* status, uint32_t max_pgs) const override;
   std::vector<prometheus::MetricFamily> Metrics() const override;
   absl::StatusOr<PromotionAnswer> Promotion(bool) override {
@@ -52,7 +53,6 @@ class WriterRole final : public Role {
 
   const RoleContext context_;
   bool has_other_regions_ = false;  // constant after Start; a change restarts the role
-  const Instant started_at_ = run::Now();
   std::atomic<bool> was_open_{false}, hands_over_{false};
   run::TimerQueue timers_;
   std::unique_ptr<compute::WriterVolume> volume_;

@@ -18,7 +18,7 @@ namespace sextant::compute {
 
 // An unfit writer gives no life signs, because another node may be able to commit.
 inline bool IsUnfit(const absl::Status& verdict) { return absl::IsUnavailable(verdict); }
-// A blocked writer is unfit, or waits for members as any successor would.
+// A blocked writer is unfit, or waits for members that answer and take no commits.
 inline bool IsBlocked(const absl::Status& verdict) {
   return IsUnfit(verdict) || absl::IsResourceExhausted(verdict);
 }
@@ -29,10 +29,11 @@ class Fitness {
 
   explicit Fitness(absl::Duration grace) : grace_(grace) {}
 
-  // Says whether a write quorum of the group answers, and whether one takes commits.
-  void SetGroup(PgId pg, bool answers, bool takes_commits) {
+  // Says whether a write quorum of the group answers, takes commits, and has room to grow.
+  void SetGroup(PgId pg, bool answers, bool takes_commits, bool is_good) {
     answers ? void(blocked_.erase(pg)) : void(blocked_.insert(pg));
     takes_commits ? void(incomplete_.erase(pg)) : void(incomplete_.insert(pg));
+    is_good ? void(not_good_.erase(pg)) : void(not_good_.insert(pg));
   }
   // `running_time` is StallWatch's.
   void Tick(Instant now, Instant running_time, bool is_stuck, Lsn vdl, Lsn head) {
@@ -40,6 +41,7 @@ class Fitness {
     now_ = running_time;
     if (blocked_.empty() && !is_stuck) fit_at_ = now_;
     if (incomplete_.empty()) complete_at_ = now_;
+    if (not_good_.empty()) good_at_ = now_;
     if (vdl == head || vdl != vdl_) progressed_at_ = now_;
     vdl_ = vdl;
   }
@@ -55,6 +57,8 @@ class Fitness {
     return absl::ResourceExhaustedError(
         Text("too few members of pg ", *incomplete_.begin(), " are complete and have space"));
   }
+  // Nearly full disks still take deletions, so this can hold although the verdict is OK.
+  bool LacksGoodMembers() const { return now_ - good_at_ >= grace_; }
   std::optional<PgId> blocked_group() const {
     return blocked_.empty() ? std::nullopt : std::optional(*blocked_.begin());
   }
@@ -63,10 +67,10 @@ class Fitness {
 
  private:
   const absl::Duration grace_;
-  std::set<PgId> blocked_, incomplete_;
+  std::set<PgId> blocked_, incomplete_, not_good_;
   Lsn vdl_;
   Instant expires_at_ = Instant() + kLifetime;
-  Instant now_, fit_at_, complete_at_, progressed_at_;  // in running time
+  Instant now_, fit_at_, complete_at_, good_at_, progressed_at_;  // in running time
 };
 
 }  // namespace sextant::compute

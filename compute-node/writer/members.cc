@@ -60,6 +60,10 @@ bool Members::IsStalled(MemberAddress m) const {
   return stalls_.IsStalled(m) || TimeWithoutRepair(m) >= kStuckIntervals * options_.retry_interval;
 }
 
+bool Members::HasRoomToGrow(MemberAddress m) const {
+  return room(m) >= RoomNeeded(0, RoomUse::kGrows, options_.room_kept_bytes);
+}
+
 // The gravest condition comes first. A nearly full member still takes what frees room.
 MemberState Members::StateOf(MemberAddress m) const {
   if (IsLost(m)) return MemberState::kLost;
@@ -67,9 +71,7 @@ MemberState Members::StateOf(MemberAddress m) const {
   if (!Answers(m)) return IsStalled(m) ? MemberState::kStalled : MemberState::kDown;
   if (Is(m, Link::kUnusable)) return MemberState::kDamaged;
   if (IsUp(m) && !IsTrusted(m)) return IsCopy(m) ? MemberState::kCopied : MemberState::kDamaged;
-  if (Is(m, Link::kFull) || room(m) < RoomNeeded(0, RoomUse::kGrows, options_.room_kept_bytes)) {
-    return MemberState::kNoSpace;
-  }
+  if (Is(m, Link::kFull) || !HasRoomToGrow(m)) return MemberState::kNoSpace;
   if (Is(m, Link::kClaiming)) return MemberState::kRaisingEpoch;
   if (IsStalled(m)) return MemberState::kStalled;
   return IsBehind(m) ? MemberState::kBehind : MemberState::kStreaming;

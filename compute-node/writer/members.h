@@ -54,7 +54,7 @@ class Members {
   Members(const RecoveredVolume& volume, const WriterOptions& options);
 
   // --- What a member is good for.
-  // It is connected and owes no answer for too long, so another writer would fare no better.
+  // It is connected and owes no answer for too long.
   bool Answers(MemberAddress m) const { return !IsDown(m) && !stalls_.IsStalled(m); }
   // It has answered the claim, so its acknowledgements mean something.
   bool IsUp(MemberAddress m) const { return Is(m, Link::kStreaming) || Is(m, Link::kFull); }
@@ -70,6 +70,8 @@ class Members {
   bool NeedsOtherNode(MemberAddress m) const { return Is(m, Link::kFull) || IsStalled(m); }
   // It would acknowledge the next commit.
   bool TakesCommits(MemberAddress m) const { return IsTrusted(m) && !IsAway(m) && !IsBehind(m); }
+  // It would also let the database grow.
+  bool IsGood(MemberAddress m) const { return TakesCommits(m) && HasRoomToGrow(m); }
   using Question = bool (Members::*)(MemberAddress) const;
   quorum::SlotSet Those(PgId pg, Question question) const;
   MemberProgress Progress(MemberAddress m) const;
@@ -198,6 +200,7 @@ class Members {
   void Progressed(MemberAddress m);
   absl::Duration TimeWithoutRepair(MemberAddress m) const;
   bool IsStalled(MemberAddress m) const;
+  bool HasRoomToGrow(MemberAddress m) const;
   MemberState StateOf(MemberAddress m) const;
   Lsn SclOf(MemberAddress m) const;
 

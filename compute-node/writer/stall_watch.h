@@ -64,7 +64,7 @@ class StallWatch {
  private:
   // One lost heartbeat is repeated twice before the member is stalled.
   static constexpr int kIntervals = 3;
-  static constexpr int kMaxPause = 8;  // in limits
+  static constexpr int kMaxPause = 4;  // in limits
 
   using Times = std::array<Instant, 2>;  // by Path; Max: nothing is owed
   struct Owed {

@@ -8,6 +8,7 @@
 #include "common/base/check.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/volume/mirror_claim.h"
 
 namespace sextant::compute {
 namespace {
@@ -199,23 +200,32 @@ bool Writer::MayProve(MemberAddress member) const {
   return member.pg == kGuardPg && members_.IsTrusted(member);
 }
 
+// A halted writer must keep its role (see CanCommit), and mirrors do not fence each other.
+bool Writer::InvitesTakeover() const {
+  return fitness_.LacksGoodMembers() && members_.ahead().empty() &&
+         !volume::IsMirror(volume_.writer);
+}
+
+// A probe without the epoch is answered all the same, but it is no life sign and gets no lease.
+protocol::EpochProbe Writer::ProbeFor(PgId pg) const {
+  return {.segment = {volume_.descriptor.volume, pg},
+          .round = guard_.round(),
+          .writer_epoch = IsUnfit(CanCommit(now_)) ? VolumeEpoch() : volume_.epoch,
+          .wants_lease = options_.uses_leases && pg == kGuardPg,
+          .cannot_commit = InvitesTakeover()};
+}
+
 void Writer::TakeProbes() {
   quorum::SlotSet slots = guard_.TakeProbes();
   if (std::exchange(owes_life_sign_, false)) slots = MembershipOf(kGuardPg).Sets().AllSlots();
   if (slots == quorum::SlotSet()) return;
   counters_.proof_rounds = guard_.round();
-  // A probe without the epoch is answered all the same, but it is no life sign and gets no lease.
-  const VolumeEpoch life_sign = IsUnfit(CanCommit(now_)) ? VolumeEpoch() : volume_.epoch;
+  const protocol::EpochProbe probe = ProbeFor(kGuardPg);
   for (quorum::Slot slot = 0; slot < quorum::kMaxSlots; ++slot) {
     const MemberAddress member{kGuardPg, slot};
     if (!slots.Contains(member.slot) || !MayProve(member)) continue;
-    const SegmentId segment{volume_.descriptor.volume, kGuardPg};
     members_.ProbeSent(member);
-    output_.probes.push_back({member,
-                              {.segment = segment,
-                               .round = guard_.round(),
-                               .writer_epoch = life_sign,
-                               .wants_lease = options_.uses_leases}});
+    output_.probes.push_back({member, probe});
   }
 }
 
@@ -247,6 +257,7 @@ WriterOutput Writer::TakeOutput(Instant now) {
   output_.sends = std::move(sends);
   for (auto& claim : output_.raise_epochs) {
     members_.admissions().AddTo(claim.member, &claim.request);
+    claim.request.cannot_commit = InvitesTakeover();
   }
   return std::exchange(output_, {});
 }

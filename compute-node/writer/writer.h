@@ -132,7 +132,7 @@ class Writer {
   Writer(RecoveredVolume volume, WriterOptions options);
 
   // The one verdict on this writer. UNAVAILABLE: it cannot commit, and another node may be able
-  // to. RESOURCE_EXHAUSTED: any writer would wait for members that lack log or space. DATA_LOSS:
+  // to. RESOURCE_EXHAUSTED: it waits for members that lack log or space. DATA_LOSS:
   // see halt(). FAILED_PRECONDITION: it is fenced.
   absl::Status CanCommit(Instant now) const;
 
@@ -343,6 +343,8 @@ class Writer {
   void WatchMembers(PgId pg);
   bool HasQuorum(PgId pg, Members::Question question) const;
 
+  bool InvitesTakeover() const;
+  protocol::EpochProbe ProbeFor(PgId pg) const;
   void TakeProbes();
   bool MayProve(MemberAddress member) const;
   void HearOfGroups(MemberAddress member, const protocol::SegmentStatus& status);

@@ -131,8 +131,8 @@ TEST_F(WriterStallsTest, AFullDiskIsNoStallButAFullBacklogIs) {
 TEST_F(WriterStallsTest, ReconnectionsThatDoNotHelpBecomeRarer) {
   without_redo_ = {0};
   Append({1, 11});
-  RunFor(60'000);
-  EXPECT_EQ(reconnects.size(), 5U) << "after 3, 6, 12, 24 and 48 s, for both groups together";
+  RunFor(59'000);
+  EXPECT_EQ(reconnects.size(), 6U) << "after 3, 6, 12, 24, 36 and 48 s, for both groups together";
   writer.MemberDown(At(0, 0));
   EXPECT_EQ(State(At(0, 0)), MemberState::kStalled);
   writer.MemberAbsent(At(0, 0));

@@ -43,7 +43,8 @@ void Writer::WatchMembers(PgId pg) {
     if (!members_.TakeReconnection(member)) continue;
     output_.reconnects.push_back(NodeAt(member));
   }
-  fitness_.SetGroup(pg, HasQuorum(pg, &Members::Answers), HasQuorum(pg, &Members::TakesCommits));
+  fitness_.SetGroup(pg, HasQuorum(pg, &Members::Answers), HasQuorum(pg, &Members::TakesCommits),
+                    HasQuorum(pg, &Members::IsGood));
 }
 
 // A heartbeat makes a member say how far it has come.

@@ -44,7 +44,8 @@ protocol::EpochAnswer NodeClaims::AnswerProbe(const protocol::EpochProbe& probe)
   SegmentSlot* slot = segments_.Find(probe.segment);
   if (slot == nullptr) return {.segment = probe.segment, .round = probe.round};
   std::lock_guard<std::mutex> lock(slot->mutex);
-  if (probe.writer_epoch != VolumeEpoch()) slot->HearWriter(probe.writer_epoch);
+  if (probe.writer_epoch != VolumeEpoch())
+    slot->HearWriter(probe.writer_epoch, probe.cannot_commit);
   protocol::EpochAnswer answer = slot->segment.Answer(probe);
   const Instant now = rpc::SteadyNow();
   if (probe.wants_lease && probe.writer_epoch == answer.epoch && now >= slot->no_lease_until) {
@@ -117,7 +118,7 @@ SegmentSlot* NodeClaims::Promise(const protocol::RaiseEpochRequest& request,
     const std::lock_guard<std::mutex> lock(slot->mutex);
     refusal = CheckLeases(request, slot);
     if (refusal.ok()) {
-      slot->HearWriter(request.epoch);
+      slot->HearWriter(request.epoch, request.cannot_commit);
       slot->segment.RaiseEpoch(request, token);
     }
   }

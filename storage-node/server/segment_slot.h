@@ -33,6 +33,8 @@ struct SegmentSlot {
   absl::Status refused_claim;  // the last that was malformed; guarded by mutex
   // When a writer of the promised epoch gave its last sign of life; guarded by mutex.
   Instant writer_heard_at = rpc::SteadyNow();
+  // The same for one that could commit, once any writer has been heard; guarded by mutex.
+  std::optional<Instant> able_writer_heard_at;
   // The end of the longest lease of reads that was granted; none is before `no_lease_until`. Both
   // guarded by mutex.
   Instant leased_until;
@@ -42,8 +44,10 @@ struct SegmentSlot {
   std::atomic<bool> is_dropped{false};
 
   // A sign of life of the writer of `epoch`; with the lock held.
-  void HearWriter(VolumeEpoch epoch) {
-    if (epoch >= segment.promised_epoch()) writer_heard_at = rpc::SteadyNow();
+  void HearWriter(VolumeEpoch epoch, bool cannot_commit) {
+    if (epoch < segment.promised_epoch()) return;
+    writer_heard_at = rpc::SteadyNow();
+    if (!cannot_commit || !able_writer_heard_at) able_writer_heard_at = writer_heard_at;
   }
   absl::Duration LeaseLeft() const {  // with the lock held
     return std::max(absl::ZeroDuration(), leased_until - rpc::SteadyNow());

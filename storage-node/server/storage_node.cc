@@ -359,13 +359,17 @@ protocol::NodeStatus StorageNodeImpl::StatusOf(std::optional<PgId> pg) const {
   protocol::NodeStatus status{.node = options_.node, .zone = options_.zone};
   status.directory = store_->directory();
   status.copy_id = options_.copy_id;
+  status.room = store_->RoomLeft();
   const bool is_table_damaged = store_->IsMendedByOpening();
   for (SegmentSlot* slot : segments_.All()) {
     if (pg.has_value() && slot->id.pg != *pg) continue;
     std::lock_guard<std::mutex> lock(slot->mutex);
     status.segments.push_back(slot->segment.Status());
     lineage_.Describe(&status.segments.back());
-    status.segments.back().writer_silence = rpc::SteadyNow() - slot->writer_heard_at;
+    const Instant now = rpc::SteadyNow();
+    status.segments.back().writer_silence = now - slot->writer_heard_at;
+    if (slot->able_writer_heard_at)
+      status.segments.back().commit_silence = now - *slot->able_writer_heard_at;
     std::optional<protocol::RebuildProgress>& rebuild = status.segments.back().rebuild;
     rebuild = slot->rebuild;
     if (!rebuild && (slot->damaged_pages > 0 || is_table_damaged)) rebuild.emplace();

@@ -265,10 +265,6 @@ compute::ComputeNodeWord ComputeHost::Word() const {
     const std::optional<compute::PgProgress> blocked = writer()->Progress(0).blocked_group;
     word.standing =
         blocked || compute::IsBlocked(CanCommit()) ? Standing::kBlocked : Standing::kLeads;
-    for (const volume::Member& member :
-         blocked.value_or(compute::PgProgress()).membership.members) {
-      if (!member.node.empty()) word.blocked_group.insert(member.node);
-    }
   } else if (!is_over()) {
     word.standing = Standing::kOpens;
   }

@@ -11,9 +11,12 @@ namespace sextant::simulation {
 void ReaderHost::BeginWatching() {
   const ComputePlan& plan = *world_.links.plan;
   if (plan.failover_after == absl::ZeroDuration()) return;
-  compute::Failover::Options options{.node = Text("reader-", reader_),
-                                     .after = plan.failover_after,
-                                     .compute_nodes = world_.computes.size() + others_.size()};
+  compute::Failover::Options options{
+      .node = Text("reader-", reader_),
+      .after = plan.failover_after,
+      .compute_nodes = OtherNodes(),
+      .has_lost_role = std::exchange(has_claimed_, false),
+      .least_room = compute::RoomNeeded(0, compute::RoomUse::kGrows, plan.writer.room_kept_bytes)};
   for (const auto& [node, peer] : running_->peers) options.storage_nodes.push_back(node);
   if (world_.fleet_file != nullptr) options.pinned = kVolumeOfFleet;
   running_->failover.emplace(std::move(options));
@@ -26,10 +29,8 @@ void ReaderHost::FollowFleetFile(compute::Failover* machine) {
   const compute::NodeSource::Change names = NamesIn(*world_.fleet_file, world_.nodes);
   const auto has_peer = [this](const std::string& node) { return running_->peers.contains(node); };
   if (!std::ranges::all_of(names.listed, has_peer)) return;
-  if (machine->SetNodes(names.listed, world_.computes.size() + others_.size(), /*may_copy=*/false,
-                        names.holders)) {
-    running_->failover_file = *world_.fleet_file;
-  }
+  machine->SetNodes(names.listed, OtherNodes(), /*may_copy=*/false, names.holders);
+  running_->failover_file = *world_.fleet_file;
 }
 
 void ReaderHost::Tick() {
@@ -52,33 +53,41 @@ void ReaderHost::Step(const std::function<void(compute::Failover*)>& input) {
   for (const std::string& node : duties.storage_nodes) {
     running_->peers.at(node)->GetStatus(
         world_.links.plan->call_timeout,
-        [this, node](const absl::StatusOr<protocol::NodeStatus>& reply) {
+        [this, node, has_all = duties.asks_all_groups](absl::StatusOr<protocol::NodeStatus> reply) {
           if (Life::IsOver()) return;
+          if (reply.ok() && !has_all) {
+            std::erase_if(reply->segments,
+                          [](const auto& shown) { return shown.segment.pg != PgId(0); });
+          }
           Step([&](compute::Failover* machine) {
-            machine->StorageAnswered(node, reply, rpc::SteadyNow());
+            machine->StorageAnswered(node, std::move(reply), rpc::SteadyNow());
           });
         });
   }
-  if (duties.asks_compute_nodes) {
-    for (ComputeHost* host : world_.computes) Ask(host);
-    for (ReaderHost* host : others_) Ask(host);
+  for (const size_t node : duties.compute_nodes) {
+    const size_t writers = world_.computes.size();
+    node < writers ? Ask(node, world_.computes[node]) : Ask(node, others_[node - writers]);
   }
+  has_claimed_ |= duties.claims;
   if (duties.claims) sim_.loop.After(absl::ZeroDuration(), kWorld, claim_);
 }
 
 template <typename Host>
-void ReaderHost::Ask(Host* host) {
+void ReaderHost::Ask(size_t node, Host* host) {
   using Word = compute::ComputeNodeWord;
+  const auto hear = [this, node](const absl::StatusOr<Word>& word) {
+    Do([this, node, word] {
+      Step([&](compute::Failover* machine) {
+        machine->ComputeNodeAnswered(node, word.value_or(Word()), rpc::SteadyNow());
+      });
+    });
+  };
+  // A process that does not run refuses the connection.
+  if (!host->is_up())
+    return sim_.loop.After(absl::ZeroDuration(), process_, [hear] { hear(Word()); });
   world_.links.network->Call<Word>(
       process_, host->process(), world_.links.plan->call_timeout,
-      [host](const auto& answer) { answer(host->Word()); },
-      [this](const absl::StatusOr<Word>& word) {
-        Do([this, word] {
-          Step([&](compute::Failover* machine) {
-            machine->ComputeNodeAnswered(word.value_or(Word()), rpc::SteadyNow());
-          });
-        });
-      });
+      [host](const auto& answer) { answer(host->Word()); }, hear);
 }
 
 compute::ComputeNodeWord ReaderHost::Word() const {

@@ -59,6 +59,7 @@ class ReaderHost final : public ReadingHost {
     claim_ = std::move(claim);
   }
   compute::ComputeNodeWord Word() const;
+  VolumeEpoch seen_epoch() const { return running_->failover->epoch(); }
 
  private:
   struct Running {  // a process's memory
@@ -86,7 +87,8 @@ class ReaderHost final : public ReadingHost {
   void Tick();
   void Step(const std::function<void(compute::Failover*)>& input);
   template <typename Host>
-  void Ask(Host* host);
+  void Ask(size_t node, Host* host);
+  size_t OtherNodes() const { return world_.computes.size() + others_.size(); }
 
   Sim& sim_;
   const World world_;
@@ -96,6 +98,7 @@ class ReaderHost final : public ReadingHost {
   std::unique_ptr<Running> running_;
   std::vector<ReaderHost*> others_;
   std::function<void()> claim_;
+  bool has_claimed_ = false;
 };
 
 }  // namespace sextant::simulation
