@@ -195,6 +195,9 @@ void ChannelSocket::Read(int* silence) {
   } else if (got != -EAGAIN && got != -EINTR) {
     Break(is_stalled_ ? "the node does not answer" : "the server ended the session");
   } else if (got == -EAGAIN && ++*silence == kSilentTicksUntilPing) {
+    // The answer may have come during the poll.
+    if (is_replaced_ && is_replaced_() && !Poll(POLLIN, absl::ZeroDuration()))
+      return (void)Break("another node has taken over");
     Write(FrameKind::kLifeSign, std::string_view());
   } else if (*silence >= kSilentTicksUntilLost) {
     Break("the node does not answer");

@@ -8,6 +8,7 @@
 #include <google/protobuf/message_lite.h>
 
 #include <atomic>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -67,6 +68,8 @@ class ChannelSocket {
   // Ends it. Returns false.
   bool Break(std::string_view why, absl::StatusCode code = absl::StatusCode::kUnavailable);
   void Cut() { wire_.Cut(); }
+  // See SqlStream::WatchWriter.
+  void WatchWriter(const std::function<bool()>& is_replaced) { is_replaced_ = is_replaced; }
 
  private:
   ChannelSocket(std::string address, int fd);
@@ -87,6 +90,7 @@ class ChannelSocket {
   std::string outgoing_;                 // kept for its memory
   channel::FrameReader incoming_;
   absl::Status end_;
+  std::function<bool()> is_replaced_;
   bool is_ended_by_node_ = false;
   bool is_checked_ = false, takes_control_fields_ = false;
   std::string other_node_;  // that has refused because it is not the expected one

@@ -28,6 +28,9 @@ class ChannelStream final : public FrameStream {
   bool takes_control_fields() const override { return socket_->takes_control_fields(); }
 
   bool AwaitAnswer(absl::Duration patience) override { return socket_->AwaitInput(patience); }
+  void WatchWriter(const std::function<bool()>& is_replaced) override {
+    socket_->WatchWriter(is_replaced);
+  }
 
   const absl::Status& end() override {
     // Why a node ended the session is read after what it had answered before.

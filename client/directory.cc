@@ -209,6 +209,12 @@ bool Directory::ShouldLeave(const std::string& address, Preference preference, b
   return book_.ShouldLeave(address, preference, holds_state);
 }
 
+bool Directory::IsReplaced(const std::string& writer) {
+  Refresh(writer, Preference::kWriter, /*is_stream=*/true);
+  std::lock_guard lock(mutex_);
+  return book_.ShouldLeave(writer, Preference::kWriter, /*holds_state=*/true);
+}
+
 // The node may have followed the promotion since it last answered, so it is asked once more.
 bool Directory::IsOutdated(const std::string& address) {
   const auto is_outdated = [&] {

@@ -38,6 +38,7 @@ class Directory final : public NodeFinder {
   void Suspect(const std::string& address) override;
   void Doubt(const std::string& address) override;
   bool ShouldLeave(const std::string& address, Preference preference, bool holds_state) override;
+  bool IsReplaced(const std::string& writer) override;
   void Hint(const std::string& node, const std::string& address) override;
   bool IsOutdated(const std::string& address) override;
 

@@ -36,6 +36,8 @@ class NodeFinder {
   virtual void Doubt(const std::string& /*address*/) {}
   // As NodeBook::ShouldLeave. It may poll the nodes first.
   virtual bool ShouldLeave(const std::string&, Preference, bool /*holds_state*/) { return false; }
+  // Whether a writer that owes an answer has a successor. It may poll the nodes first.
+  virtual bool IsReplaced(const std::string& /*writer*/) { return false; }
   // A node that does not write says who does.
   virtual void Hint(const std::string& node, const std::string& address) = 0;
   // Whether a promotion of another region has left this node behind since it was found.

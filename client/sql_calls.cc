@@ -120,6 +120,8 @@ absl::Status SqlCalls::EnsureSent() {
       return opened.status();
     }
     stream = *std::move(opened);
+    if (place_ == kWriter)
+      stream->WatchWriter([finder = finder_, address] { return finder->IsReplaced(address); });
     if (!address_.empty() && node_address_ != address) ++moves_;
     NoteNode(address);
   }

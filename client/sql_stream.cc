@@ -136,6 +136,11 @@ struct Call {
     while (!awaited.is_done) {
       const absl::Time ping_at = absl::Now() + kSilentTicksUntilPing * kSilenceTick;
       if (Poll(life_sign ? absl::InfiniteFuture() : ping_at)) continue;
+      if (is_replaced && is_replaced()) {
+        if (Poll(absl::Now())) continue;  // The answer may have come meanwhile.
+        is_silent = true;
+        context.TryCancel();
+      }
       life_sign = std::make_unique<LifeSign>(channel, &queue);
     }
     // None is left under way: nobody would look for it while the session is quiet.
@@ -153,6 +158,7 @@ struct Call {
   grpc::ClientContext context;
   std::unique_ptr<grpc::ClientAsyncReaderWriter<v1::SqlRequest, v1::SqlResponse>> messages;
   std::unique_ptr<LifeSign> life_sign;
+  std::function<bool()> is_replaced;
   StreamStep step, read;    // one read may be under way beside any other step
   bool is_reading = false;  // `read` was begun, and its result was not taken
   v1::SqlResponse incoming;
@@ -183,6 +189,9 @@ class GrpcSqlStream final : public SqlStream {
   const absl::Status& end() override;
   bool is_unanswered_unbegun() override;
   void Cancel() override { call_->context.TryCancel(); }
+  void WatchWriter(const std::function<bool()>& is_replaced) override {
+    call_->is_replaced = is_replaced;
+  }
 
  private:
   bool HasEnded();

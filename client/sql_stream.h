@@ -39,6 +39,8 @@ class SqlStream {
   // Calls `ready` once an answer or the end has come, on any thread; it must not block. False: it
   // is not called, because that has happened already or nobody can tell.
   virtual bool WhenAnswered(const std::function<void()>& /*ready*/) { return false; }
+  // While Receive waits, it asks `is_replaced` every few seconds, and ends the stream if so.
+  virtual void WatchWriter(const std::function<bool()>& /*is_replaced*/) {}
   // False: the stream is broken.
   virtual bool Receive(v1::SqlResponse* response) = 0;
   // Of a broken stream: why, and whether the node said that what it did not answer was not begun.

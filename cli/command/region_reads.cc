@@ -46,6 +46,7 @@ class RegionFinder final : public client::NodeFinder {
   bool IsOutdated(const std::string& address) override {
     return address == writer_ && writers_.IsOutdated(address);
   }
+  bool IsReplaced(const std::string& writer) override { return writers_.IsReplaced(writer); }
   void Doubt(const std::string& address) override { writers_.Doubt(address); }
   bool ShouldLeave(const std::string& address, Preference preference, bool holds_state) override {
     return preference == Preference::kWriter &&

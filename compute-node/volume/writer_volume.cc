@@ -143,13 +143,14 @@ void WriterVolume::Shutdown() {
     state_.MarkShutDown();
     history_.WakeLoader();
   }
+  // This comes first, because ticks no longer end the waits, and a thread below may be stuck.
+  waits_.FailWaits();
   readers_.Shutdown();
   streams_.Shutdown();
   history_.JoinLoader();
   timers_.Shutdown();
   reads_.Shutdown();
   growth_.FailWaits();
-  waits_.FailWaits();
 }
 
 // --- steps
@@ -231,6 +232,7 @@ void WriterVolume::SettleWriter(Effects* effects) {
     streams_.Enqueue(std::move(send), &effects->sends);
   }
   for (const WriterOutput::Probe& probe : output.probes) streams_.Enqueue(probe, &effects->sends);
+  if (state_.is_shut_down()) output.releases.clear();  // Shutdown answers them.
   for (WriterOutput::Release& release : output.releases) {
     (void)writer_acknowledge.Hit();
     waits_.End(std::move(release), &effects->answers);

@@ -43,6 +43,14 @@ void Region::RenewLookup(const std::string& address, bool answers) {
   }
 }
 
+// A writer that works gets a moment, because it can say which requests it has not begun.
+void Region::ReportIfReplaced(const std::string& address) {
+  if (!IsReplaced(address)) return void(replaced_at_.erase(address));
+  const Instant now = run::Now();
+  if (now - replaced_at_.try_emplace(address, now).first->second >= kInterval / 2)
+    events_.replaced(address);
+}
+
 absl::Duration Region::PollRound() {
   const Instant begin = run::Now();
   const auto take = [this](const rpc::Answer<v1::ComputeStatus>& answer) {
@@ -65,6 +73,7 @@ absl::Duration Region::PollRound() {
   const std::optional<Measurement> measured = book_.EndRound();
   lock.unlock();
   events_.heard(measured);
+  for (const std::string& address : addresses) ReportIfReplaced(address);
   lock.lock();
   const bool is_starting = ++rounds_ < kFirstRounds;
   round_ended_.notify_all();

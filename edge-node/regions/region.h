@@ -31,6 +31,8 @@ class Region {
     std::function<void(const std::optional<Measurement>&)> heard;
     // Of a node that has not answered twice in a row.
     std::function<void(const std::string& address)> lost;
+    // Of a writer that has a successor, and does not end its sessions itself.
+    std::function<void(const std::string& address)> replaced;
   };
   Region(const std::vector<std::string>& addresses, Events events);
   ~Region() = default;  // waits for the round under way
@@ -64,12 +66,14 @@ class Region {
   // Returns the delay before the next round.
   absl::Duration PollRound();
   void RenewLookup(const std::string& address, bool answers);
+  void ReportIfReplaced(const std::string& address);
 
   const std::vector<std::string> addresses_;
   const Events events_;
   rpc::StatusPoller poller_;  // its connections stay, so that it measures only the round trip
-  std::map<std::string, int> misses_;        // in a row, by address; used by task_ alone
-  std::map<std::string, Instant> renew_at_;  // of nodes that do not answer; likewise
+  std::map<std::string, int> misses_;           // in a row, by address; used by task_ alone
+  std::map<std::string, Instant> renew_at_;     // of nodes that do not answer; likewise
+  std::map<std::string, Instant> replaced_at_;  // of writers; likewise
   std::atomic<uint64_t> queries_{0};
 
   mutable std::mutex mutex_;  // of what follows

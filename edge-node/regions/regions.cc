@@ -35,7 +35,11 @@ void Regions::SetRegion(const std::string& name, const std::vector<std::string>&
                      .lost =
                          [this](const std::string& address) {
                            client::SharedLinks::OfProcess().Retire(address);
-                           sessions_.CutReads(address);
+                           sessions_.Cut(address, /*only_reads=*/true);
+                         },
+                     .replaced =
+                         [this](const std::string& address) {
+                           sessions_.Cut(address, /*only_reads=*/false);
                          }});
   // Queries use the old list until the nodes of the new one are known.
   if (old != nullptr) region->AwaitFirst(run::Now() + kFirstAnswer);

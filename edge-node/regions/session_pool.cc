@@ -138,11 +138,11 @@ void SessionPool::Forget(const std::string& address) {
   ++node->generation;
 }
 
-void SessionPool::CutReads(const std::string& address) {
+void SessionPool::Cut(const std::string& address, bool only_reads) {
   const std::shared_ptr<Node> node = Find(address);
   std::lock_guard lock(node->mutex);
   for (Lease* const lease : node->in_use) {
-    if (lease->is_for_reads()) lease->Cancel();
+    if (!only_reads || lease->is_for_reads()) lease->Cancel();
   }
 }
 

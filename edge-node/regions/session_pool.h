@@ -29,8 +29,7 @@ class SessionPool {
   // What is known to be committed at or below, a node's sessions show at once.
   uint64_t reached(const std::string& address);
 
-  // UNAVAILABLE, or why the node refuses: nothing was executed. CutReads may end a session that
-  // `is_for_reads`.
+  // UNAVAILABLE, or why the node refuses: nothing was executed. See Cut for `is_for_reads`.
   absl::StatusOr<std::unique_ptr<client::SqlStream>> Take(const client::NodeReport& node,
                                                           bool is_for_reads,
                                                           absl::Duration patience);
@@ -38,8 +37,8 @@ class SessionPool {
   std::unique_ptr<client::SqlStream> TakeIdle(const std::string& address, bool is_for_reads);
   // The node is gone, or is another one now: closes what is idle.
   void Forget(const std::string& address);
-  // It does not answer: ends what reads there, so that it is asked elsewhere.
-  void CutReads(const std::string& address);
+  // Ends the sessions in use, so that they continue elsewhere. A commit gets an unknown outcome.
+  void Cut(const std::string& address, bool only_reads);
   // Closes what nobody has needed for a while; to be called now and then.
   void EndIdle(Instant now);
   size_t size(const std::string& address);  // idle ones and those in use
