@@ -154,7 +154,7 @@ std::optional<std::string> NodeBook::Writer() const {
 bool NodeBook::IsFit(const std::string& address) const {
   if (!nodes_.contains(address)) return false;
   const NodeReport& last = nodes_.at(address).last;
-  return last.answers && last.phase != NodePhase::kBlocked && last.phase != NodePhase::kCutOff &&
+  return last.answers && last.phase != NodePhase::kBlocked && !last.IsStale() &&
          (last.role != RoleKind::kWriter ||
           last.epoch == highest_epochs_.at({last.volume, last.region}));
 }
@@ -177,7 +177,7 @@ bool NodeBook::ShouldLeave(const std::string& address, Preference preference,
 std::vector<std::string> NodeBook::CutOffReaders() const {
   std::vector<std::string> readers;
   for (const auto& [address, node] : nodes_) {
-    if (node.last.answers && node.last.phase == NodePhase::kCutOff) readers.push_back(address);
+    if (node.last.answers && node.last.IsStale()) readers.push_back(address);
   }
   return readers;
 }

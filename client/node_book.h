@@ -59,7 +59,10 @@ struct NodeReport {
   std::string region;
   std::vector<std::string> nodes_behind;  // of `address`, as rpc::NodesBehind has them
   VolumeId volume;
+  bool is_lagging = false;
 
+  // Whether it is a reader that shows old data.
+  bool IsStale() const { return phase == NodePhase::kCutOff || is_lagging; }
   // The address at which the next connection reaches the same node.
   std::string NodeAddress() const { return nodes_behind.empty() ? address : AtNode(node, address); }
 };
@@ -78,7 +81,7 @@ class NodeBook {
   std::vector<std::string> addresses() const;
   // The writer of the highest epoch that is open or blocked.
   std::optional<std::string> Writer() const;
-  // False if the node is silent, blocked or cut off, or writes below an epoch that was seen.
+  // False if the node is silent, blocked or stale, or writes below an epoch that was seen.
   bool IsFit(const std::string& address) const;
   // Whether a connection should move to a better node. With state it leaves only a replaced writer.
   bool ShouldLeave(const std::string& address, Preference preference, bool holds_state) const;

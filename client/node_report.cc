@@ -37,6 +37,7 @@ NodeReport Read(const std::string& address, const absl::Status& status,
   report.volume = VolumeId(answer.volume());
   report.epoch = answer.epoch();
   report.reached = answer.vdl();
+  report.is_lagging = answer.reader().is_lagging();
   report.takes_edges = answer.takes_edges();
   report.is_read_only = answer.is_read_only();
   report.login_target = auth::TargetNamed(answer.login_target());

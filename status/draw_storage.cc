@@ -2,14 +2,17 @@
 #include "status/draw_storage.h"
 
 #include <algorithm>
+#include <cmath>
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <vector>
 
 #include "absl/strings/str_join.h"
 #include "common/base/format.h"
 #include "common/base/message_parts.h"
+#include "common/protocol/lag_limit.h"
 #include "common/quorum/quorum.h"
 #include "common/rpc/status_wire.h"
 #include "status/local_nodes.h"
@@ -232,6 +235,23 @@ void DrawChanges(const admin::ClusterStatus& cluster, Canvas* out) {
   if (listed < all) out->AddNote(Text("and ", all - listed, " more: see `sextant segment status`"));
 }
 
+std::string AlertOnLag(const v1::ComputeStatus& writer) {
+  std::set<std::string> nodes;
+  double lag = 0, catch_up = 0;
+  for (const v1::PgProgress& pg : writer.pgs()) {
+    for (const v1::MemberProgress& member : pg.members()) {
+      if (absl::Seconds(member.lag_seconds()) <= protocol::kMaxLag) continue;
+      nodes.insert(member.node());
+      lag = std::max(lag, member.lag_seconds());
+      catch_up = std::max(catch_up, member.catch_up_seconds());
+    }
+  }
+  if (nodes.empty()) return "";
+  return Text(absl::StrJoin(nodes, ", "), nodes.size() == 1 ? " lags" : " lag", " by ",
+              std::lround(lag), " s, so the loss of another zone can stop commits",
+              catch_up >= 1 ? Text(" for about ", std::lround(catch_up), " s") : "");
+}
+
 // Only the writer knows whether it can commit. The number of copies gives the margin.
 std::string AlertOnCommits(const admin::ClusterStatus& cluster) {
   const v1::ComputeStatus& writer = cluster.writer.status;
@@ -265,8 +285,12 @@ void DrawHeadline(const admin::ClusterStatus& cluster, Canvas* out) {
   if (const std::string stalled = NodesIn(MemberState::kStalled, cluster); !stalled.empty()) {
     alerts.push_back("stalled: " + stalled);
   }
+  if (std::string alert = AlertOnLag(cluster.writer.status); !alert.empty())
+    alerts.push_back(alert);
   if (std::string alert = AlertOnCommits(cluster); !alert.empty()) alerts.push_back(alert);
   for (const admin::ComputeNodeView& node : cluster.readers) {
+    if (node.status.reader().is_lagging())
+      alerts.push_back(node.name + " lags, and shows old data");
     if (rpc::CanCommit(node.status).ok()) continue;
     alerts.push_back(Text(node.name, " cannot commit: it still leads epoch ", node.status.epoch()));
   }

@@ -32,7 +32,7 @@ enum class MemberState {
   kDown,          // no stream
   kRaisingEpoch,  // has not answered for this epoch yet
   kStreaming,
-  kBehind,   // streaming, but lacks records that the writer no longer keeps
+  kBehind,   // streaming, but lags, or lacks records that the writer no longer keeps
   kDamaged,  // holds less than it once acknowledged, or is not the segment it was: not counted
   kNoSpace,  // refuses for want of disk; tried again
   kLost,     // its node answers and does not have the segment

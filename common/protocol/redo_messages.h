@@ -87,6 +87,8 @@ struct FollowDurable {
   std::vector<DurableStep> steps;
   // Every commit acknowledged before this time lies at or below `vdl`. Empty: an older writer.
   std::optional<int64_t> complete_us;
+  // The sender's monotonic clock, and for how long it has had a higher VDL. Older ones send zeros.
+  int64_t sent_at_us = 0, age_us = 0;
 };
 
 // Parts count in this order.

@@ -76,6 +76,8 @@ void ToProto(FollowMessage message, v1::FollowResponse* out) {
     v1::FollowDurable* durable = out->mutable_durable();
     durable->set_vdl(message.durable->vdl.value());
     durable->set_floor(message.durable->floor.value());
+    durable->set_sent_at_us(message.durable->sent_at_us);
+    durable->set_age_us(message.durable->age_us);
     if (message.durable->complete_us) durable->set_complete_us(*message.durable->complete_us);
     for (const DurableStep& step : message.durable->steps) ToProto(step, durable->add_steps());
   }
@@ -105,6 +107,8 @@ absl::StatusOr<FollowMessage> FromProto(v1::FollowResponse in) {
     FollowDurable& durable = message.durable.emplace();
     durable.vdl = Lsn(in.durable().vdl());
     durable.floor = Lsn(in.durable().floor());
+    durable.sent_at_us = in.durable().sent_at_us();
+    durable.age_us = in.durable().age_us();
     if (in.durable().has_complete_us()) durable.complete_us = in.durable().complete_us();
     for (const v1::DurableStep& step : in.durable().steps()) {
       durable.steps.push_back(FromProto(step));

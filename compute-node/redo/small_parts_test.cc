@@ -6,6 +6,7 @@
 
 #include "compute-node/redo/change_index.h"
 #include "compute-node/redo/lag_window.h"
+#include "compute-node/redo/stream_lag.h"
 #include "compute-node/redo/writer_choice.h"
 
 namespace sextant::compute {
@@ -67,6 +68,19 @@ TEST(ChooseWriter, TakesTheOpenWriterOfTheHighestEpoch) {
   EXPECT_EQ(ChooseWriter(answers, VolumeId(), VolumeEpoch(0)), 3u);
   EXPECT_EQ(ChooseWriter(answers, volume, VolumeEpoch(6)), std::nullopt);
   EXPECT_EQ(ChooseWriter({}, volume, VolumeEpoch(0)), std::nullopt);
+}
+
+TEST(StreamLagTest, AddsTheTimeOnTheWayToTheAgeAndIgnoresTheOffsetOfClocks) {
+  StreamLag stream;
+  const auto lag = [&](int64_t sent_s, int64_t age_s, int arrived_s) {
+    stream.Note({.sent_at_us = sent_s * 1'000'000, .age_us = age_s * 1'000'000},
+                Instant() + absl::Seconds(arrived_s));
+    return absl::ToDoubleSeconds(stream.lag());
+  };
+  EXPECT_EQ(lag(1, 0, 5001), 0);
+  EXPECT_NEAR(lag(2, 3, 5006), 7, 0.01);
+  EXPECT_EQ(lag(10, 0, 5010), 0);
+  EXPECT_EQ(lag(100'000, 0, 105'010), 0) << "the clocks have drifted apart";
 }
 
 }  // namespace

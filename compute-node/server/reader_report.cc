@@ -54,6 +54,7 @@ void FillReaderStatus(const compute::ReaderStatus& status, v1::ComputeStatus* ou
   reader->set_is_connected(status.is_following);
   reader->set_published(status.published.value());
   reader->set_jumps(status.counters.jumps);
+  reader->set_is_lagging(status.is_following && status.is_lagging);
   if (!status.lag_us || status.lag_us->count() == 0) return;
   reader->set_lag_ms(absl::ToDoubleMilliseconds(status.last_lag));
   reader->set_lag_p50_ms(MillisecondsAt(*status.lag_us, 0.5));

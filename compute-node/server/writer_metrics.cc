@@ -102,8 +102,14 @@ std::vector<MetricFamily> WriterMetrics(const compute::WriterVolume& volume) {
       Gauge("sextant_retained_redo_bytes", "Redo kept for members that are behind",
             p.retained_bytes),
       MemberLag(status),
+      PerMember(status, "sextant_member_catch_up_seconds",
+                "Time that a lagging segment needs for its backlog; 0 while it lags by at most 5 s",
+                [](const compute::PgProgress&, const compute::MemberProgress& member) {
+                  return absl::ToDoubleSeconds(member.catch_up);
+                }),
       MembersIn(compute::MemberState::kStreaming, status, "sextant_member_is_streaming",
-                "1 while a segment receives the redo stream and counts toward the write quorum"),
+                "1 while a segment receives the redo stream, keeps up with it, and counts toward "
+                "the write quorum"),
       MembersIn(compute::MemberState::kStalled, status, "sextant_member_is_stalled",
                 "1 while a segment's node is there, and owes an answer or does not catch up"),
       Total("sextant_commits_total", "Mini-transactions appended", c.mtrs),

@@ -20,6 +20,8 @@ void FillPg(const compute::PgProgress& progress, const compute::WriterProgress& 
     row->set_state(NameOf(member.state));
     row->set_scl(member.scl.value());
     row->set_unanswered_seconds(absl::ToDoubleSeconds(member.unanswered));
+    row->set_lag_seconds(absl::ToDoubleSeconds(member.lag));
+    row->set_catch_up_seconds(absl::ToDoubleSeconds(member.catch_up));
     row->set_lag_records(writer.Lag(member.scl, progress.last_lsn));
   }
   shown->set_membership(volume::FormatMembershipEpoch(membership.epoch));

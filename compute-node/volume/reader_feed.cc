@@ -237,7 +237,9 @@ void ReaderFeed::RecordMessage(Outgoing* out) {
   out->message.durable = {.vdl = *vdl,
                           .floor = state_.writer().pgmrpl(),
                           .steps = history_.times().Steps(out->plan.notified, *vdl),
-                          .complete_us = *vdl == out->feed.vdl ? out->complete_us : 0};
+                          .complete_us = *vdl == out->feed.vdl ? out->complete_us : 0,
+                          .sent_at_us = absl::ToInt64Microseconds(rpc::SteadyNow() - Instant()),
+                          .age_us = absl::ToInt64Microseconds(holds_.HeldAbove(*vdl).age)};
 }
 
 }  // namespace sextant::compute

@@ -6,6 +6,7 @@
 
 #include "common/base/check.h"
 #include "common/base/text.h"
+#include "common/protocol/lag_limit.h"
 #include "common/rpc/clock.h"
 #include "common/rpc/logging.h"
 #include "spdlog/spdlog.h"
@@ -61,6 +62,7 @@ void ReaderVolume::Connect() {
     std::lock_guard stream_lock(stream_mutex_);
     std::lock_guard lock(mutex_);
     if (is_shut_down_) return;
+    stream_lag_ = {};
     hello = machine_.Begin(is_open_ ? LowestPoint() : Lsn());
   }
   source_->Open(std::move(hello),
@@ -80,6 +82,7 @@ void ReaderVolume::Took(protocol::FollowMessage message) {
   absl::Status refused;
   {
     std::lock_guard stream_lock(stream_mutex_);
+    if (message.durable) stream_lag_.Note(*message.durable, rpc::SteadyNow());
     const auto step = machine_.Take(std::move(message));
     if (step.ok()) {
       is_first = !is_open_;
@@ -336,6 +339,7 @@ ReaderStatus ReaderVolume::status() const {
   ReaderStatus status;
   {
     std::lock_guard stream_lock(stream_mutex_);
+    status.is_lagging = stream_lag_.lag() > protocol::kMaxLag;
     if (!machine_.times().is_empty()) {
       status.oldest = {machine_.times().oldest(), machine_.times().oldest_time_us()};
     }

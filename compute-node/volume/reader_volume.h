@@ -41,6 +41,7 @@
 #include "compute-node/redo/lag_window.h"
 #include "compute-node/redo/redo_reader.h"
 #include "compute-node/redo/redo_ring.h"
+#include "compute-node/redo/stream_lag.h"
 #include "compute-node/volume/redo_source.h"
 #include "compute-node/volume/served_volume.h"
 #include "compute-node/volume/wait_table.h"
@@ -99,6 +100,7 @@ struct ReaderStatus {
   // is cut off.
   std::optional<Histogram> lag_us;
   absl::Duration last_lag;
+  bool is_lagging = false;  // by more than protocol::kMaxLag
 };
 
 class ReaderVolume final : public ServedVolume, private ReadSource {
@@ -198,6 +200,7 @@ class ReaderVolume final : public ServedVolume, private ReadSource {
   // Of the stream's events and of Connect. Before mutex_, where both are held.
   mutable std::mutex stream_mutex_;
   RedoReader machine_;
+  StreamLag stream_lag_;
 
   mutable std::mutex mutex_;                  // of all that follows
   run::Condition changed_;                    // epoch_, is_shut_down_

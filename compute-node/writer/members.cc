@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "common/base/check.h"
+#include "common/protocol/lag_limit.h"
 #include "compute-node/writer/log_budget.h"
 
 namespace sextant::compute {
@@ -64,6 +65,17 @@ bool Members::HasRoomToGrow(MemberAddress m) const {
   return room(m) >= RoomNeeded(0, RoomUse::kGrows, options_.room_kept_bytes);
 }
 
+absl::Duration Members::LagOf(MemberAddress m) const {
+  if (!TakesCommits(m)) return absl::ZeroDuration();
+  return stalls_.running_time() - std::min(shipper_.BacklogOf(m).since, stalls_.running_time());
+}
+
+void Members::MeasureRate(MemberAddress m) {
+  if (LagOf(m) > protocol::kMaxLag / 2) return;
+  At(m).kept_up_at = stalls_.running_time();
+  At(m).kept_up_offset = shipper_.BacklogOf(m).offset;
+}
+
 // The gravest condition comes first. A nearly full member still takes what frees room.
 MemberState Members::StateOf(MemberAddress m) const {
   if (IsLost(m)) return MemberState::kLost;
@@ -74,7 +86,8 @@ MemberState Members::StateOf(MemberAddress m) const {
   if (Is(m, Link::kFull) || !HasRoomToGrow(m)) return MemberState::kNoSpace;
   if (Is(m, Link::kClaiming)) return MemberState::kRaisingEpoch;
   if (IsStalled(m)) return MemberState::kStalled;
-  return IsBehind(m) ? MemberState::kBehind : MemberState::kStreaming;
+  return IsBehind(m) || LagOf(m) > protocol::kMaxLag ? MemberState::kBehind
+                                                     : MemberState::kStreaming;
 }
 
 Lsn Members::SclOf(MemberAddress m) const {
@@ -82,7 +95,13 @@ Lsn Members::SclOf(MemberAddress m) const {
 }
 
 MemberProgress Members::Progress(MemberAddress m) const {
-  return {StateOf(m), SclOf(m), stalls_.Age(m)};
+  MemberProgress progress{StateOf(m), SclOf(m), stalls_.Age(m), LagOf(m)};
+  const Shipper::Backlog backlog = shipper_.BacklogOf(m);
+  if (progress.lag > protocol::kMaxLag && backlog.offset > At(m).kept_up_offset) {
+    progress.catch_up = (stalls_.running_time() - At(m).kept_up_at) * backlog.bytes /
+                        (backlog.offset - At(m).kept_up_offset);
+  }
+  return progress;
 }
 
 bool Members::IsAnswerToClaim(const protocol::SegmentStatus& status) const {

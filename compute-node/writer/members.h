@@ -40,6 +40,8 @@ struct MemberProgress {
   MemberState state = MemberState::kDown;
   Lsn scl;
   absl::Duration unanswered = {};  // StallWatch::Age
+  absl::Duration lag = {};         // The age of the oldest durable batch that it has yet to store.
+  absl::Duration catch_up = {};  // It needs so long for those at its rate. Zero: that is not known.
 };
 
 class Members {
@@ -143,7 +145,7 @@ class Members {
 
   // --- Sending; see Shipper and Admissions.
   void Push(PgId pg, log::EncodedBatch batch) { shipper_.Push(pg, std::move(batch)); }
-  void PgclRose(PgId pg) { shipper_.PgclRose(pg, acks(pg).pgcl()); }
+  void PgclRose(PgId pg) { shipper_.PgclRose(pg, acks(pg).pgcl(), stalls_.running_time()); }
   bool Heartbeat(PgId pg, const log::EncodedBatch& beat) { return shipper_.Heartbeat(pg, beat); }
   void HeartbeatTo(MemberAddress m, const log::EncodedBatch& beat) {
     shipper_.HeartbeatTo(m, beat);
@@ -160,6 +162,7 @@ class Members {
   bool TakeHeartbeat(MemberAddress m, Instant now);
   bool TakeRepairCheck(MemberAddress m);
   bool TakeReconnection(MemberAddress m);
+  void MeasureRate(MemberAddress m);
   void UpdateHold(PgId pg, const volume::Membership& membership, Instant now);
   // No log below `floor` is held for members from the next update on. Returns the nodes whose holds
   // have ended since the last call.
@@ -176,6 +179,9 @@ class Members {
     uint64_t sighting = 0;  // its number; 0: it was not seen
     uint64_t pages_copied = 0;
     Instant progressed_at = {}, repair_checked_at = {};  // in running time
+    // When it last kept up, in running time, and how many bytes it had then.
+    Instant kept_up_at = {};
+    uint64_t kept_up_offset = 0;
     bool is_lost = false;
     bool is_doubted = false;
   };
@@ -201,6 +207,7 @@ class Members {
   absl::Duration TimeWithoutRepair(MemberAddress m) const;
   bool IsStalled(MemberAddress m) const;
   bool HasRoomToGrow(MemberAddress m) const;
+  absl::Duration LagOf(MemberAddress m) const;
   MemberState StateOf(MemberAddress m) const;
   Lsn SclOf(MemberAddress m) const;
 

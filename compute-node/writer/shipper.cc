@@ -110,10 +110,25 @@ void Shipper::Abandon(MemberAddress member) {
 
 void Shipper::Join(MemberAddress member) { At(member) = {}; }
 
-void Shipper::PgclRose(PgId pg, Lsn pgcl) {
+void Shipper::PgclRose(PgId pg, Lsn pgcl, Instant now) {
   Group& group = groups_[pg.value()];
   group.pgcl = pgcl;
+  for (group.durable = std::max(group.durable, group.first); group.durable < group.end();
+       ++group.durable) {
+    Kept& kept = group.kept[group.durable - group.first];
+    if (kept.batch.last_lsn > pgcl) break;
+    kept.durable_at = now;
+  }
   DropExcess(&group);
+}
+
+Shipper::Backlog Shipper::BacklogOf(MemberAddress member) const {
+  const Group& group = groups_[member.pg.value()];
+  const uint64_t first = std::max(At(member).acked, group.first);
+  const uint64_t offset = group.BytesBefore(first);
+  if (first >= group.durable) return {.offset = offset};
+  return {group.kept[first - group.first].durable_at, group.BytesBefore(group.durable) - offset,
+          offset};
 }
 
 bool Shipper::IsBehind(MemberAddress member) const { return At(member).is_behind; }

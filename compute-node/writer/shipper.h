@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "common/base/ids.h"
+#include "common/base/instant.h"
 #include "common/log/batch.h"
 #include "common/log/lsn.h"
 #include "common/quorum/quorum.h"
@@ -60,7 +61,15 @@ class Shipper {
   // Another member has come to this slot: batches are kept for it from now on.
   void Join(MemberAddress member);
   // The group is on a write quorum through `pgcl`: batches through there may be dropped.
-  void PgclRose(PgId pg, Lsn pgcl);
+  void PgclRose(PgId pg, Lsn pgcl, Instant now = {});
+
+  // The kept batches that are on a write quorum, and that the member lacks.
+  struct Backlog {
+    Instant since = Instant::Max();
+    uint64_t bytes = 0;
+    uint64_t offset = 0;  // of the first one, among the bytes of all the group's batches
+  };
+  Backlog BacklogOf(MemberAddress member) const;
 
   // The member lacks batches that are no longer kept.
   bool IsBehind(MemberAddress member) const;
@@ -85,6 +94,7 @@ class Shipper {
   struct Kept {
     log::EncodedBatch batch;
     uint64_t end_bytes;  // of all batches of the group so far, this one included
+    Instant durable_at = Instant::Max();
   };
   struct Member {
     bool is_sending = false;
@@ -103,6 +113,7 @@ class Shipper {
     uint64_t end_bytes = 0;
     Lsn dropped_through;
     Lsn pgcl;
+    uint64_t durable = 0;  // number of the first batch above `pgcl`
     std::vector<Member> members;
 
     uint64_t end() const { return first + kept.size(); }

@@ -104,7 +104,8 @@ TEST_F(WriterStallsTest, AMemberThatWorksThroughABacklogIsNotStalled) {
   }
   for (const Lsn commit : commits) {
     RunFor(1500);
-    EXPECT_EQ(State(At(0, 0)), MemberState::kStreaming);
+    const bool lags = commit > commits[2];  // by more than five seconds
+    EXPECT_EQ(State(At(0, 0)), lags ? MemberState::kBehind : MemberState::kStreaming);
     Ack(At(0, 0), commit.value());
   }
 }
@@ -213,6 +214,23 @@ TEST_F(WriterStallsTest, AMemberThatIsBehindIsAwayOnlyIfItsRepairStandsStill) {
   EXPECT_FALSE(writer.members().IsAway(At(0, 0)));
   copy_for_a_minute(0);
   EXPECT_TRUE(writer.members().IsAway(At(0, 0)));
+}
+
+TEST_F(WriterStallsTest, AMemberThatIsSlowerThanTheLoadLags) {
+  without_redo_ = {0};
+  std::vector<Lsn> commits;
+  for (int i = 0; i < 40; ++i) {
+    commits.push_back(Append({1}));
+    RunFor(200);
+    if (i % 5 == 4) Ack(At(0, 0), commits[i / 5].value());
+    ASSERT_TRUE(i > 24 || State(At(0, 0)) == MemberState::kStreaming);
+  }
+  const MemberProgress slow = writer.Member(At(0, 0));
+  EXPECT_EQ(slow.state, MemberState::kBehind);
+  EXPECT_NEAR(absl::ToDoubleSeconds(slow.lag), 6.4, 0.5);
+  EXPECT_NEAR(absl::ToDoubleSeconds(slow.catch_up), 32, 6) << "it stores one batch a second";
+  Ack(At(0, 0), commits.back().value());
+  EXPECT_EQ(State(At(0, 0)), MemberState::kStreaming);
 }
 
 TEST_F(WriterStallsTest, AWriterThatWaitsForSpaceCannotCommitButKeepsItsPlace) {

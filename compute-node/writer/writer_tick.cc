@@ -39,6 +39,7 @@ bool Writer::HasQuorum(PgId pg, Members::Question question) const {
 void Writer::WatchMembers(PgId pg) {
   for (const quorum::Slot slot : MembershipOf(pg).ActiveSlots()) {
     const MemberAddress member{pg, slot};
+    members_.MeasureRate(member);
     if (members_.TakeRepairCheck(member)) SendClaim(member);
     if (!members_.TakeReconnection(member)) continue;
     output_.reconnects.push_back(NodeAt(member));

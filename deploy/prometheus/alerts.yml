@@ -42,6 +42,16 @@ groups:
           summary: Storage node {{ $labels.node }} in {{ $labels.zone }} is there, but does not answer the writer.
           description: Check its disk, and the network from the writer to it. It is no copy until it answers again.
 
+      - alert: SextantMemberLags
+        expr: max by (job, node, zone) (sextant_member_catch_up_seconds) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            Storage node {{ $labels.node }} in {{ $labels.zone }} lags, so the loss of another zone can stop commits for
+            {{ $value | humanizeDuration }}.
+          description: Its disk, or the network from the writer to it, is slower than the load. Make it faster, or write less.
+
       - alert: SextantCopiesAreAhead
         expr: max by (job) (sextant_volume_is_halted) == 1
         for: 5s

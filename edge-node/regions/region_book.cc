@@ -43,7 +43,7 @@ std::vector<std::string> RegionBook::NodesAt(const std::string& endpoint) const 
 }
 
 bool RegionBook::IsCutOff(const std::string& address) const {
-  return reports_.at(address).phase == NodePhase::kCutOff;
+  return reports_.at(address).IsStale();
 }
 
 std::optional<Measurement> RegionBook::EndRound() {

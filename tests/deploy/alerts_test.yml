@@ -71,6 +71,17 @@ tests:
           - {labels: '{alertname="SextantCommitsWait"}', value: 1}
           - {labels: '{alertname="SextantMemberStalled", node="az1-a"}', value: 1}
 
+  # One member is slower than the load.
+  - interval: 1m
+    input_series:
+      - {series: 'sextant_member_catch_up_seconds{job="sextant-compute", node="az3-a", zone="az3", pg="0"}', values: '0 0 90x5'}
+      - {series: 'sextant_member_catch_up_seconds{job="sextant-compute", node="az1-a", zone="az1", pg="0"}', values: '0x7'}
+    promql_expr_test:
+      - expr: count by (alertname, node) (ALERTS{alertstate="firing"})
+        eval_time: 4m
+        exp_samples:
+          - {labels: '{alertname="SextantMemberLags", node="az3-a"}', value: 1}
+
   # A new writer does not hide an old one, and ended holds are reported.
   - interval: 1m
     input_series:
