@@ -182,6 +182,12 @@ void DrawHold(const admin::HoldView& view, Canvas* out) {
   out->EndLine();
 }
 
+void DrawEndedHold(const v1::EndedHold& hold, Canvas* out) {
+  const std::string age = absl::FormatDuration(absl::Seconds(std::ceil(hold.seconds())));
+  out->Add(Text("hold ended ", age, " ago"), Tone::kWarning);
+  out->Add(": the disks had no room to keep the log for " + Printable(hold.holder())).EndLine();
+}
+
 void DrawBranch(const v1::BranchProgress& branch, Canvas* out) {
   out->Add(Text("branch   of ", branch.parent(), " at LSN ", branch.lsn(), "  "));
   out->Add(admin::BranchProgressText(branch), branch.state() == v1::BranchProgress::LOST
@@ -276,6 +282,7 @@ std::string DrawCluster(const admin::ClusterStatus& cluster, const DrawStyle& st
   DrawConsumers(cluster.writer, &out);
   for (const admin::ComputeNodeView& reader : cluster.readers) DrawConsumers(reader, &out);
   for (const admin::HoldView& hold : cluster.holds) DrawHold(hold, &out);
+  for (const v1::EndedHold& hold : cluster.writer.status.ended_holds()) DrawEndedHold(hold, &out);
   if (cluster.clocks) DrawClocks(*cluster.clocks, &out);
   DrawWarnings(cluster, &out);
   return out.text();

@@ -10,6 +10,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "agent/core/fleet_view.h"
 #include "agent/core/records.h"
 #include "common/base/message_parts.h"
@@ -240,6 +241,13 @@ class EventFinder {
     Note("writer", Text(server.name(), " ", server.role()),
          Text(server.name(), " on ", writer.machine->name(), " is the ", server.role(), " of ",
               database));
+    const std::set<std::string> known = absl::StrSplit(Before("ended holds"), '\n');
+    for (const std::string& holder : server.ended_holds()) {
+      if (known.contains(holder)) continue;
+      Emit(subject_, Text("the disks had no room to keep the log of ", database, " for ", holder),
+           true);
+    }
+    Note("ended holds", absl::StrJoin(server.ended_holds(), "\n"), "");
     if (!server.has_archive()) return;
     const std::string& to = server.archive().to();
     Note("archive", to,

@@ -46,6 +46,11 @@ void NoteComputeStatus(const v1::ComputeStatus& status, ServerReport* server) {
   server->set_is_open(rpc::HasOpenVolume(status));
   server->set_could_lead(rpc::PhaseOf(status) == NodePhase::kFollowing &&
                          status.reader().failover().may_lead());
+  for (const v1::EndedHold& hold : status.ended_holds()) {
+    // After this time, another end for the same holder is a new event.
+    if (absl::Seconds(hold.seconds()) < absl::Minutes(5))
+      server->add_ended_holds(Printable(hold.holder()));
+  }
   if (status.has_archive()) NoteArchive(status.archive(), server->mutable_archive());
   if (server->is_static()) server->set_volume(status.volume());
   if (NoteStuckParts(status, server)) return;

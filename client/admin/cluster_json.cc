@@ -207,6 +207,10 @@ nlohmann::ordered_json ClusterJson(const ClusterStatus& cluster) {
   json["different_time_zones"] = cluster.time_zones;
   json["clocks"] = cluster.clocks ? ClocksJson(*cluster.clocks) : Json(nullptr);
   json["read_holds"] = JsonArray(cluster.holds, HoldJson);
+  Json& ended = json["ended_holds"] = Json::array();
+  for (const v1::EndedHold& hold : writer.ended_holds()) {
+    ended.push_back({{"holder", hold.holder()}, {"seconds", hold.seconds()}});
+  }
   json["branch"] = writer.has_branch() ? BranchJson(writer.branch()) : Json(nullptr);
   json["named_consumers"] = NamedConsumersJson(cluster.writer.status);
   Json& consumers = json["consumers"] = Json::array();

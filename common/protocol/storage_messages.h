@@ -19,6 +19,7 @@
 #include "common/log/batch.h"
 #include "common/log/lsn.h"
 #include "common/page/delta.h"
+#include "common/protocol/room_messages.h"
 #include "common/quorum/quorum.h"
 #include "common/volume/descriptor.h"
 #include "common/volume/mirror_claim.h"
@@ -65,6 +66,7 @@ struct EpochProbe {
   VolumeEpoch writer_epoch = {};
   bool wants_lease = false;
   bool cannot_commit = false;  // The writer lives, but lacks a write quorum of good members.
+  std::optional<RoomQuestion> room = {};
 };
 struct EpochAnswer {
   SegmentId segment;
@@ -74,7 +76,8 @@ struct EpochAnswer {
   // For so long from the question on the segment's word holds: whoever claims the volume meanwhile
   // answers no client before it has passed. Zero: it does not.
   absl::Duration lease = {};
-  MirrorTerm term = {};  // as in SegmentStatus
+  MirrorTerm term = {};                 // as in SegmentStatus
+  std::optional<RoomReport> room = {};  // Older releases do not answer the question.
 };
 
 // As SegmentStatus::may_have_had: nothing says how far the log reached.

@@ -149,6 +149,41 @@ protocol::AppendAck FromProto(const v1::AppendAck& in) {
           .term = MirrorTerm(in.term())};
 }
 
+namespace {
+
+void RoomToProto(const protocol::RoomQuestion& question, v1::RoomQuestion* out) {
+  out->set_kept_bytes(question.kept_bytes);
+  out->set_vdl(question.vdl.value());
+  out->set_spared_from(question.spared_from.value());
+  out->set_wanted_for_commit(question.wanted_for_commit);
+  out->set_wanted_for_copy(question.wanted_for_copy);
+}
+
+protocol::RoomQuestion RoomFromProto(const v1::RoomQuestion& in) {
+  return {in.kept_bytes(), Lsn(in.vdl()), Lsn(in.spared_from()), in.wanted_for_commit(),
+          in.wanted_for_copy()};
+}
+
+void RoomToProto(const protocol::RoomReport& report, v1::RoomReport* out) {
+  out->set_log_bytes(report.log_bytes);
+  out->set_reclaimable_bytes(report.reclaimable_bytes);
+  out->set_largest_holder(report.largest_holder.value());
+  out->set_members_floor(report.floors.members.value());
+  out->set_reads_floor(report.floors.reads.value());
+  out->set_commit_floor(report.floors.commit.value());
+  out->set_optional_floor(report.floors.optional.value());
+}
+
+protocol::RoomReport RoomFromProto(const v1::RoomReport& in) {
+  return {in.log_bytes(),
+          in.reclaimable_bytes(),
+          VolumeId(in.largest_holder()),
+          {Lsn(in.members_floor()), Lsn(in.reads_floor()), Lsn(in.commit_floor()),
+           Lsn(in.optional_floor())}};
+}
+
+}  // namespace
+
 void ToProto(const protocol::EpochProbe& probe, v1::EpochProbe* out) {
   out->set_volume(probe.segment.volume.value());
   out->set_pg(probe.segment.pg.value());
@@ -156,6 +191,7 @@ void ToProto(const protocol::EpochProbe& probe, v1::EpochProbe* out) {
   out->set_writer_epoch(probe.writer_epoch.value());
   out->set_wants_lease(probe.wants_lease);
   out->set_cannot_commit(probe.cannot_commit);
+  if (probe.room) RoomToProto(*probe.room, out->mutable_room());
 }
 
 protocol::EpochProbe FromProto(const v1::EpochProbe& in) {
@@ -163,7 +199,8 @@ protocol::EpochProbe FromProto(const v1::EpochProbe& in) {
           .round = in.round(),
           .writer_epoch = VolumeEpoch(in.writer_epoch()),
           .wants_lease = in.wants_lease(),
-          .cannot_commit = in.cannot_commit()};
+          .cannot_commit = in.cannot_commit(),
+          .room = in.has_room() ? std::optional(RoomFromProto(in.room())) : std::nullopt};
 }
 
 void ToProto(const protocol::EpochAnswer& answer, v1::EpochAnswer* out) {
@@ -174,6 +211,7 @@ void ToProto(const protocol::EpochAnswer& answer, v1::EpochAnswer* out) {
   out->set_incarnation(answer.incarnation.value());
   out->set_lease_ms(static_cast<uint32_t>(absl::ToInt64Milliseconds(answer.lease)));
   out->set_term(answer.term.value());
+  if (answer.room) RoomToProto(*answer.room, out->mutable_room());
 }
 
 protocol::EpochAnswer FromProto(const v1::EpochAnswer& in) {
@@ -182,7 +220,8 @@ protocol::EpochAnswer FromProto(const v1::EpochAnswer& in) {
           .round = in.round(),
           .epoch = VolumeEpoch(in.epoch()),
           .lease = ReadLease(in.lease_ms()),
-          .term = MirrorTerm(in.term())};
+          .term = MirrorTerm(in.term()),
+          .room = in.has_room() ? std::optional(RoomFromProto(in.room())) : std::nullopt};
 }
 
 void ToProto(const volume::Descriptor& descriptor, v1::Descriptor* out) {

@@ -62,7 +62,7 @@ ArchiveSession::ArchiveSession(compute::WriterVolume* volume, SettingKeeper* kee
       task_backoff_(kShortestPause, kLongestPause) {
   if (setting_.is_suspended) {
     progress_.is_refused = true;
-  } else if (auto hold = volume_.OpenView(volume_.status(/*max_pgs=*/0).progress.pgmrpl);
+  } else if (auto hold = volume_.OpenArchiveView(volume_.status(/*max_pgs=*/0).progress.pgmrpl);
              hold.ok()) {
     hold_ = *std::move(hold);
   }

@@ -59,7 +59,7 @@ absl::StatusOr<bool> IsOwnCommit(compute::WriterVolume* volume, const ArchiveCat
 }
 
 absl::StatusOr<ArchivedPoint> PointAt(compute::WriterVolume* volume, Lsn lsn, int64_t time_us) {
-  ASSIGN_OR_RETURN(std::unique_ptr<compute::ReadView> view, volume->OpenView(lsn));
+  ASSIGN_OR_RETURN(std::unique_ptr<compute::ReadView> view, volume->OpenArchiveView(lsn));
   return ArchivedPoint{.lsn = lsn, .time_us = time_us, .view = std::move(view)};
 }
 

@@ -29,9 +29,9 @@ constexpr size_t kCopiedBytesPerStep = 192 << 10;
 // then meet no step, even if the storage nodes' later compactions are counted.
 constexpr BackgroundPace kCopyPace{.rest_per_work = 9, .longest = absl::Milliseconds(500)};
 constexpr absl::Duration kLoadMemory = absl::Seconds(2);
-// Each step asks for room as if it were this large. That leaves 576 MiB of the disks to the other
-// databases (writer/log_budget.cc).
-constexpr uint64_t kSparedDiskBytes = 256 << 20;
+// Each step asks for room for the rest of the copy, but for no more than this. A long copy thus
+// leaves up to 576 MiB of the disks to the other databases (writer/log_budget.cc).
+constexpr uint64_t kMostReservedBytes = 160 << 20;
 // Reads from before the end of the copy still need the parent. They get at most this long, because
 // a consumer of the branch may keep their log for days.
 constexpr absl::Duration kOldReadsTime = absl::Minutes(5);
@@ -135,6 +135,18 @@ absl::StatusOr<PageNo> BranchCopier::EndOfUsedPages(absl::Duration timeout) {
   return PageNo(is_sql ? sql::DatabasePages(header->bytes) : UINT64_MAX);
 }
 
+absl::Status BranchCopier::MakeRoom() {
+  const uint64_t queued = queue_.size() * queue_.front().after.size();
+  // The size of a raw volume is not known.
+  const uint64_t rest =
+      now_.total_bytes > 0 ? now_.total_bytes - now_.copied_bytes + queued : UINT64_MAX;
+  absl::Status room =
+      volume_.MakeRoom(std::min(rest, kMostReservedBytes), RoomUse::kCopies, {queue_.front().page});
+  // Only a read shows that the parent has ended the hold meanwhile.
+  if (!room.ok()) RETURN_IF_ERROR(ReadParent(&parent_, {.pages = {sql::kPageOne}}).status());
+  return room;
+}
+
 absl::StatusOr<Lsn> BranchCopier::AppendFromQueue() {
   const size_t page_bytes = queue_.front().after.size();
   size_t count = std::min(queue_.size(), kCopiedBytesPerStep / page_bytes);
@@ -145,7 +157,7 @@ absl::StatusOr<Lsn> BranchCopier::AppendFromQueue() {
   RETURN_IF_ERROR(run::Await([&](const auto& done) {
     volume_.growth().WhenGrown(queue_[count - 1].page, kCopyTimeout, done);
   }));
-  RETURN_IF_ERROR(volume_.CheckRoom(kSparedDiskBytes, RoomUse::kGrows, {queue_.front().page}));
+  RETURN_IF_ERROR(MakeRoom());
   // This brings page one into the cache, so that the lock is not held during a read.
   RETURN_IF_ERROR(EndOfUsedPages(kCopyTimeout).status());
 

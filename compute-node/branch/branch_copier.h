@@ -44,6 +44,7 @@ class BranchCopier {
 
   void Publish();
   absl::Status FillQueue();
+  absl::Status MakeRoom();
   absl::StatusOr<Lsn> AppendFromQueue();
   absl::StatusOr<PageNo> EndOfUsedPages(absl::Duration timeout);
 

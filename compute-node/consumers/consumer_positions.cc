@@ -115,6 +115,14 @@ std::optional<Lsn> ConsumerPositions::KeptFrom() const {
   return from;
 }
 
+std::map<std::string, Lsn> ConsumerPositions::NamedHolds(Lsn floor) const {
+  std::map<std::string, Lsn> holds;
+  for (const auto& [name, named] : named_) {
+    if (named.now.position.sent >= floor) holds[name] = named.now.position.unconfirmed;
+  }
+  return holds;
+}
+
 // Storing a position is a commit, which the consumer is sent. That alone must not count.
 std::vector<NamedConsumer> ConsumerPositions::Unstored() const {
   std::vector<NamedConsumer> unstored;

@@ -34,9 +34,9 @@ grpc::ByteBuffer FrameBatch(const std::shared_ptr<const std::string>& batch) {
   return grpc::ByteBuffer(slices, 2);
 }
 
-grpc::ByteBuffer FrameProbe(const protocol::EpochProbe& probe) {
+grpc::ByteBuffer FrameProbes(const std::vector<protocol::EpochProbe>& probes) {
   v1::AppendRequest request;
-  rpc::ToProto(probe, request.add_probes());
+  for (const protocol::EpochProbe& probe : probes) rpc::ToProto(probe, request.add_probes());
   const grpc::Slice slice(request.SerializeAsString());
   return grpc::ByteBuffer(&slice, 1);
 }
@@ -95,7 +95,9 @@ void AppendStream::Send(std::span<const log::EncodedBatch> batches) {
 void AppendStream::Send(const protocol::EpochProbe& probe) {
   std::lock_guard lock(mutex_);
   if (is_ending_) return;
-  probe_ = probe;
+  std::erase_if(
+      probes_, [&](const auto& older) { return older.room.has_value() == probe.room.has_value(); });
+  probes_.push_back(probe);
   WriteNextLocked();
 }
 
@@ -103,10 +105,10 @@ void AppendStream::Cancel() { End(absl::CancelledError("stream closed by this si
 
 // gRPC gathers writes that a hint says are not the last for now.
 void AppendStream::WriteNextLocked() {
-  if (is_writing_ || (!probe_ && queue_.empty())) return;
+  if (is_writing_ || (probes_.empty() && queue_.empty())) return;
   is_writing_ = true;
-  if (probe_) {
-    outgoing_ = FrameProbe(*std::exchange(probe_, std::nullopt));
+  if (!probes_.empty()) {
+    outgoing_ = FrameProbes(std::exchange(probes_, {}));
   } else {
     const auto batch = std::move(queue_.front());
     queue_.pop_front();
@@ -149,7 +151,7 @@ void AppendStream::End(absl::Status why) {
     why_ = std::move(why);
     queue_.clear();
     queued_bytes_ = 0;
-    probe_ = std::nullopt;
+    probes_.clear();
   }
   // An end that came from the other side brings its own status: cancelling would hide it.
   if (is_own) context_.TryCancel();

@@ -17,9 +17,9 @@
 #include <functional>
 #include <memory>
 #include <mutex>
-#include <optional>
 #include <span>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "common/log/batch.h"
@@ -72,7 +72,7 @@ class AppendStream final : public grpc::ClientBidiReactor<grpc::ByteBuffer, grpc
   std::mutex mutex_;
   std::deque<std::shared_ptr<const std::string>> queue_;
   uint64_t queued_bytes_ = 0;
-  std::optional<protocol::EpochProbe> probe_;  // waits
+  std::vector<protocol::EpochProbe> probes_;  // the newest with a question of room, and without
   grpc::ByteBuffer outgoing_;
   bool is_writing_ = false;
   bool is_ending_ = false;

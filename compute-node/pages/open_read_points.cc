@@ -17,24 +17,29 @@ constexpr int kGraceSteps = 4;
 
 class OpenReadPoints::View final : public ReadView {
  public:
-  View(OpenReadPoints* points, Lsn read_point) : points_(*points), read_point_(read_point) {
+  View(OpenReadPoints* points, Lsn read_point, bool is_of_archive)
+      : points_(*points), read_point_(read_point), is_of_archive_(is_of_archive) {
+    if (is_of_archive) points_.of_archive_.insert(read_point);
     SetPatience(points_.read_timeout_);
   }
   ~View() override {
     std::lock_guard lock(points_.mutex_);
     points_.Close(read_point_);
+    if (is_of_archive_) points_.of_archive_.extract(read_point_);
   }
   Lsn read_point() const override { return read_point_; }
 
  private:
   OpenReadPoints& points_;
   const Lsn read_point_;
+  const bool is_of_archive_;
 };
 
-absl::StatusOr<std::unique_ptr<ReadView>> OpenReadPoints::OpenView(Lsn read_point) {
+absl::StatusOr<std::unique_ptr<ReadView>> OpenReadPoints::OpenView(Lsn read_point,
+                                                                   bool is_of_archive) {
   if (read_point < floor()) return SnapshotTooOld(read_point, floor());
   Open(read_point);
-  return std::make_unique<View>(this, read_point);
+  return std::make_unique<View>(this, read_point, is_of_archive);
 }
 
 void OpenReadPoints::Open(Lsn lsn) {
@@ -58,14 +63,19 @@ void OpenReadPoints::AddGracePoint(Lsn vdl, Instant now) {
   grace_.erase(grace_.begin());
 }
 
-std::optional<Lsn> OpenReadPoints::LowestOpen() const {
-  const auto point = open_.lower_bound(floor());
+std::optional<Lsn> OpenReadPoints::LowestOpen(Lsn from) const {
+  const auto point = open_.lower_bound(std::max(from, floor()));
   return point == open_.end() ? std::nullopt : std::optional(point->first);
 }
 
 std::optional<Lsn> OpenReadPoints::LowestGrace() const {
   const auto point = std::lower_bound(grace_.begin(), grace_.end(), floor());
   return point == grace_.end() ? std::nullopt : std::optional(*point);
+}
+
+std::optional<Lsn> OpenReadPoints::LowestOfArchive() const {
+  const auto point = of_archive_.lower_bound(floor());
+  return point == of_archive_.end() ? std::nullopt : std::optional(*point);
 }
 
 Lsn OpenReadPoints::floor() const {

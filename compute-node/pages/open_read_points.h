@@ -16,6 +16,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -38,7 +39,7 @@ class OpenReadPoints {
   void HoldIn(Writer* writer) { writer_ = writer; }
 
   // OUT_OF_RANGE: `read_point` is below the floor.
-  absl::StatusOr<std::unique_ptr<ReadView>> OpenView(Lsn read_point);
+  absl::StatusOr<std::unique_ptr<ReadView>> OpenView(Lsn read_point, bool is_of_archive = false);
   void Open(Lsn lsn);
   void Close(Lsn lsn);
 
@@ -47,8 +48,9 @@ class OpenReadPoints {
   void AddGracePoint(Lsn vdl, Instant now);
 
   // The lowest point at or above the floor, of views and fetches, and of the grace points.
-  std::optional<Lsn> LowestOpen() const;
+  std::optional<Lsn> LowestOpen(Lsn from = {}) const;
   std::optional<Lsn> LowestGrace() const;
+  std::optional<Lsn> LowestOfArchive() const;
 
   Lsn floor() const;
   // Sets the floor that CheckKept sees. On a reader that is the only floor.
@@ -64,7 +66,8 @@ class OpenReadPoints {
   Writer* writer_ = nullptr;  // null on a reader
   std::atomic<uint64_t> published_floor_{0};
   std::map<Lsn, int> open_;  // with their counts
-  std::vector<Lsn> grace_;   // ascending
+  std::multiset<Lsn> of_archive_;
+  std::vector<Lsn> grace_;  // ascending
   Instant next_grace_;
 };
 

@@ -105,6 +105,11 @@ class PageVolume {
                                  const std::vector<PageNo>& /*pages*/) const {
     return absl::OkStatus();
   }
+  // The same for work that is ready. If the refusal IsRoomHeld, the oldest holds end for as long as
+  // the caller asks again, until the space has returned.
+  virtual absl::Status MakeRoom(uint64_t bytes, RoomUse use, const std::vector<PageNo>& pages) {
+    return CheckRoom(bytes, use, pages);
+  }
 
   // Appends one mini-transaction and returns its commit LSN (its CPL) at once: durable only when
   // vdl() passes it. New versions are visible to views at or above that LSN. Equal pages are

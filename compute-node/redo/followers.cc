@@ -121,10 +121,10 @@ std::vector<FollowerId> Followers::Idle() const {
   return idle;
 }
 
-std::optional<Lsn> Followers::LowestHold() const {
+std::optional<Lsn> Followers::LowestHold(Lsn from) const {
   std::optional<Lsn> lowest;
   for (const auto& [node, reader] : readers_) {
-    if (!reader.is_holding) continue;
+    if (!reader.is_holding || reader.lowest_read_point < from) continue;
     lowest = std::min(lowest.value_or(reader.lowest_read_point), reader.lowest_read_point);
   }
   return lowest;

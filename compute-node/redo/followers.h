@@ -92,7 +92,7 @@ class Followers {
   std::vector<FollowerId> Idle() const;
   bool is_empty() const { return streams_.empty(); }
   // The lowest read point that a reader holds; nullopt: none.
-  std::optional<Lsn> LowestHold() const;
+  std::optional<Lsn> LowestHold(Lsn from = {}) const;
   // Those that hold something below `lsn`, with commas in between.
   std::string NamesHolding(Lsn lsn) const;
   // Frees what silent readers hold, and returns their names.

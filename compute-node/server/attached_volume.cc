@@ -70,6 +70,7 @@ void AttachedVolume::AddReadHolds(v1::ComputeStatus* status) const {
   if (sql_ == nullptr || log_ == nullptr) return;
   if (keeper_ != nullptr) keeper_->FillStatus(status);
   for (const sql::SnapshotHold& hold : sql_->SnapshotHolds()) {
+    if (hold.read_point < Lsn(status->pgmrpl())) continue;  // Its hold has ended.
     const compute::HeldLog::Held held = log_->volume.HeldAbove(hold.read_point);
     if (held.age <= absl::ZeroDuration() || status->read_holds_size() >= kMaxReadHolds) return;
     v1::ReadHold* row = status->add_read_holds();

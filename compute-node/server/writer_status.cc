@@ -86,6 +86,11 @@ void FillWriterStatus(const compute::VolumeStatus& status, v1::ComputeStatus* ou
     row->set_held_seconds(absl::ToDoubleSeconds(reader.held.age));
     row->set_held_bytes(reader.held.bytes);
   }
+  for (const auto& [holder, age] : status.ended_holds) {
+    v1::EndedHold* row = out->add_ended_holds();
+    row->set_holder(holder);
+    row->set_seconds(absl::ToDoubleSeconds(age));
+  }
   out->set_oldest_lsn(status.oldest.vdl.value());
   out->set_recovery_seconds(absl::ToDoubleSeconds(status.opening_time));
 }

@@ -46,7 +46,7 @@ void ConsumerKeeper::Report(const v1::ReportConsumerRequest& report) {
   has_reports_ = true;
   positions_.Report(report.name(), Lsn(report.file_lsn()),
                     {Lsn(report.unconfirmed_lsn()), Lsn(report.sent_lsn())});
-  if (knows_named_) volume_.KeepForConsumers(positions_.KeptFrom());
+  if (knows_named_) volume_.KeepForConsumers(positions_.KeptFrom(), positions_.NamedHolds(floor_));
 }
 
 absl::Status ConsumerKeeper::Release(const std::string& name) {
@@ -89,7 +89,7 @@ absl::Duration ConsumerKeeper::Step() {
     // Log that cannot be read is of no use to a consumer, and its size would never be known.
     if (!has_more.ok() && !MayPass(has_more.status())) BeginTail(volume_.vdl());
     positions_.Expire(floor, SteadyTime(), has_all_);
-    volume_.KeepForConsumers(positions_.KeptFrom());
+    volume_.KeepForConsumers(positions_.KeptFrom(), positions_.NamedHolds(floor_));
   }
   StorePositions();
   return has_more.value_or(false) ? absl::ZeroDuration() : kKeeperInterval;

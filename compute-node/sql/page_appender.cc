@@ -11,6 +11,7 @@
 #include "common/run/clock.h"
 #include "common/run/thread.h"
 #include "compute-node/sql/free_list.h"
+#include "compute-node/sql/space_check.h"
 
 namespace sextant::sql {
 namespace {
@@ -135,7 +136,7 @@ absl::Status PageAppender::Commit(PageImages images, compute::RoomUse use, CutPa
   }
   RETURN_IF_ERROR(AwaitDurable(kCommitsInFlight - 1));
   RETURN_IF_ERROR(AwaitAdmission(RedoOf(pages.size()), pages));
-  RETURN_IF_ERROR(volume_.CheckRoom(RedoOf(pages.size()), use, pages));
+  RETURN_IF_ERROR(AwaitRoom(volume_, RedoOf(pages.size()), use, pages));
   ASSIGN_OR_RETURN(const Lsn commit, volume_.Append(std::move(writes)));
   volume_.EndCommitGroup();  // those who wait for the write lock will not join it
   in_flight_.push_back(commit);

@@ -166,8 +166,8 @@ absl::StatusOr<Lsn> ReplaceDatabase(compute::PageVolume& volume, const DatabaseC
   const uint64_t pages = DatabasePages(new_page_one);
   // The roots of the copy need no place behind the database.
   const uint64_t end = DatabasePages(old_page_one->bytes) + pages - roots.size();
-  RETURN_IF_ERROR(
-      CheckSpace(volume, {.written_pages = pages, .database_pages = end, .use = RoomUse::kGrows}));
+  RETURN_IF_ERROR(ReserveSpace(
+      volume, {.written_pages = pages, .database_pages = end, .use = RoomUse::kGrows}));
   backup::ForeignPageFinder finder(*old_page_one);
   const GrowthGuard guard(*old_page_one, volume.geometry().PageCount(), copy.is_shard);
   appender.SetCheckIsOwn([&](PageNo page, const page::PageImage& image) {

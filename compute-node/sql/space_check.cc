@@ -13,6 +13,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/file/scratch.h"
+#include "common/run/poll.h"
 #include "sql/sqlite/page_one.h"
 #include "sql/sqlite/temp_file.h"
 
@@ -54,7 +55,7 @@ absl::Status CheckStorageSpace(const compute::PageVolume& volume, const SpaceNee
   const uint64_t bytes = need.written_pages * volume.geometry().page_bytes;
   const absl::Status status =
       volume.CheckRoom(bytes, need.use, SampleWrittenPages(need, volume.geometry().PageCount()));
-  if (!absl::IsResourceExhausted(status)) return absl::OkStatus();
+  if (!absl::IsResourceExhausted(status) || compute::IsRoomHeld(status)) return absl::OkStatus();
   return absl::ResourceExhaustedError(
       Text("the storage nodes need space for at least two more copies of ", SizeText(bytes), "; ",
            View(status.message())));
@@ -75,6 +76,24 @@ absl::Status CheckSpace(const compute::PageVolume& volume, const SpaceNeed& need
   if (need.written_pages > 0) RETURN_IF_ERROR(CheckStorageSpace(volume, need));
   // This comes last, so that a refused change does not make the volume grow.
   return need.database_pages > 0 ? CheckVolumeLimit(volume, need.database_pages) : absl::OkStatus();
+}
+
+absl::Status ReserveSpace(compute::PageVolume& volume, const SpaceNeed& need) {
+  RETURN_IF_ERROR(CheckSpace(volume, need));
+  if (need.written_pages == 0) return absl::OkStatus();
+  return AwaitRoom(volume, need.written_pages * volume.geometry().page_bytes, need.use,
+                   SampleWrittenPages(need, volume.geometry().PageCount()));
+}
+
+absl::Status AwaitRoom(compute::PageVolume& volume, uint64_t bytes, compute::RoomUse use,
+                       const std::vector<PageNo>& pages) {
+  constexpr absl::Duration kTimeout = absl::Seconds(45), kPause = absl::Milliseconds(100);
+  absl::Status status;
+  run::PollUntil(kTimeout, kPause, [&] {
+    status = volume.MakeRoom(bytes, use, pages);
+    return !compute::IsRoomHeld(status);
+  });
+  return status;
 }
 
 }  // namespace sextant::sql

@@ -21,5 +21,11 @@ struct SpaceNeed {
 // Never waits. A refusal names the size needed and the remedy. Its code is OUT_OF_RANGE for the
 // volume's limit, and RESOURCE_EXHAUSTED otherwise. If the change fits, the volume starts to grow.
 absl::Status CheckSpace(const compute::PageVolume& volume, const SpaceNeed& need);
+// The same for a change whose size is final. CheckSpace counts held log as room, and this waits for
+// it.
+absl::Status ReserveSpace(compute::PageVolume& volume, const SpaceNeed& need);
+// PageVolume::MakeRoom, with a wait for the space of held log.
+absl::Status AwaitRoom(compute::PageVolume& volume, uint64_t bytes, compute::RoomUse use,
+                       const std::vector<PageNo>& pages);
 
 }  // namespace sextant::sql

@@ -131,7 +131,8 @@ absl::Status VolumeFile::Stage() {
     return overlay_.Read(page);
   };
   const auto check_fits = [this](uint64_t pages, PageNo end, compute::RoomUse use) {
-    return CheckSpace(volume_, {.written_pages = pages, .database_pages = end.value(), .use = use});
+    return ReserveSpace(volume_,
+                        {.written_pages = pages, .database_pages = end.value(), .use = use});
   };
   const LargeTransaction transaction{
       .pages = overlay_.Pages(),

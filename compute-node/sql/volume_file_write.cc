@@ -238,9 +238,13 @@ int VolumeFile::PrepareWholeCommit() {
     const int code = AppendErrorCode(status);
     return Fail(code, std::move(status));
   }
-  if (absl::Status room = volume_.CheckRoom(redo.bytes, overlay_.UseOfRoom(), redo.pages);
+  // A small commit is repeated after BUSY, and blocks no thread meanwhile.
+  const compute::RoomUse use = overlay_.UseOfRoom();
+  if (absl::Status room = is_in_large_commit_ ? AwaitRoom(volume_, redo.bytes, use, redo.pages)
+                                              : volume_.MakeRoom(redo.bytes, use, redo.pages);
       !room.ok()) {
-    return Fail(SQLITE_FULL, std::move(room));
+    const int code = compute::IsRoomHeld(room) && !is_in_large_commit_ ? SQLITE_BUSY : SQLITE_FULL;
+    return Fail(code, std::move(room));
   }
   // The rollback that follows syncs too, with the pages as they were.
   if (diverted_ == nullptr || diverted_->has_value()) return SQLITE_OK;

@@ -170,7 +170,7 @@ class BatchAppend : public std::enable_shared_from_this<BatchAppend> {
         pages.push_back(write.page);
         bytes += write.after.size();
       }
-      RETURN_IF_ERROR(volume_.CheckRoom(bytes, *plan->room, pages));
+      RETURN_IF_ERROR(volume_.MakeRoom(bytes, *plan->room, pages));
     }
     return volume_.AppendGathered(std::move(plan->writes));
   }

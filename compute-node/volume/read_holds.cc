@@ -5,12 +5,19 @@
 #include <string>
 #include <utility>
 
+#include "common/base/format.h"
 #include "common/base/text.h"
 #include "common/rpc/clock.h"
 #include "common/rpc/logging.h"
+#include "common/volume/branch_origin.h"
 #include "spdlog/spdlog.h"
 
 namespace sextant::compute {
+namespace {
+
+constexpr absl::Duration kEndedHoldMemory = absl::Hours(1);
+
+}  // namespace
 
 ReadHolds::ReadHolds(WriterState* state, OpenReadPoints* points, Followers* followers,
                      CommitHistory* history)
@@ -41,26 +48,71 @@ void ReadHolds::Tick(Instant now) {
   points_.AddGracePoint(writer.vdl(), now);
 }
 
+std::multimap<Lsn, std::string> ReadHolds::Holders() const {
+  std::multimap<Lsn, std::string> holders;
+  const Lsn kept = state_.writer().pgmrpl();
+  const auto add = [&](std::optional<Lsn> hold, std::string holder) {
+    if (hold) holders.emplace(std::max(*hold, kept), std::move(holder));
+  };
+  for (const auto& [name, lsn] : named_consumers_) add(lsn, "the consumer " + name);
+  if (holders.empty() || for_consumers_ < holders.begin()->first)
+    add(for_consumers_, "the consumer that is furthest behind");
+  add(points_.LowestOfArchive(), "the archive");
+  if (points_.LowestOpen() != points_.LowestOfArchive())
+    add(points_.LowestOpen(), "the oldest snapshot, of a read or a stream");
+  if (const std::optional<Lsn> lowest = followers_.LowestHold())
+    add(lowest, "a read at " + followers_.NamesHolding(*lowest + 1));
+  add(TimeTravelFrom(), "the whole period of time travel");
+  return holders;
+}
+
+absl::Status ReadHolds::WithHolder(absl::Status refusal) const {
+  if (refusal.ok()) return refusal;
+  const std::multimap<Lsn, std::string> holders = Holders();
+  const uint64_t bytes = holders.empty() ? 0 : HeldAbove(holders.begin()->first).bytes;
+  if (bytes < state_.options().writer.room_kept_bytes) return refusal;
+  return NoRoomError(Text(View(refusal.message()), "; ", SizeText(bytes), " of log are held for ",
+                          holders.begin()->second),
+                     IsRoomHeld(refusal));
+}
+
+// After an opening, the archive and the branches need time to show what they hold.
+Lsn ReadHolds::SparedFrom(Instant now) const {
+  if (now < readers_return_by_) return Lsn();
+  Lsn from = points_.LowestOfArchive().value_or(state_.writer().vdl());
+  for (const auto& [name, lsn] : named_consumers_) {
+    if (name.starts_with(volume::kBranchHoldPrefix)) from = std::min(from, lsn);
+  }
+  return from;
+}
+
 // The log is collected from its start, so among reads only the end of the oldest gains room.
 void ReadHolds::KeepBudget(Instant now) {
   Writer& writer = state_.writer();
-  const LogBudget budget = writer.Budget();
+  const Lsn spared = SparedFrom(now);
+  writer.AskForFloors(spared);
   // After an opening, holders get time to show how little of the inherited log they need.
-  const uint64_t inherited = now < readers_return_by_ ? 0 : writer.members().inherited_log_bytes();
+  const bool is_new = now < readers_return_by_;
+  const uint64_t inherited = is_new ? 0 : writer.members().inherited_log_bytes();
+  const protocol::HoldFloors floors =
+      writer.Floors([&](uint64_t bytes) { return held_log_.OldestWithin(bytes, inherited); });
   const Lsn recent = points_.LowestGrace().value_or(Lsn());
-  const Lsn for_members = std::min(held_log_.OldestWithin(budget.for_members, inherited), recent);
-  for (const std::string& node : writer.LimitMemberHolds(for_members)) {
+  for (const std::string& node : writer.LimitMemberHolds(
+           std::min(std::max({floors.members, floors.commit, floors.optional}), recent))) {
     NoteEnded(Text("storage node ", node, ", which will have to copy pages"), now);
   }
-  const Lsn floor = std::min(held_log_.OldestWithin(budget.for_reads, inherited), recent);
-  if (floor <= writer.pgmrpl()) return;
-  const auto note_if_below = [&](std::optional<Lsn> hold, const std::string& holder) {
-    if (hold && *hold < floor) NoteEnded(holder, now);
-  };
-  note_if_below(TimeTravelFrom(), "the whole period of time travel");
-  note_if_below(points_.LowestOpen(), "the oldest snapshot, of a read, a stream or the archive");
-  note_if_below(followers_.LowestHold(), Text("a read at ", followers_.NamesHolding(floor)));
-  note_if_below(for_consumers_, "the consumer or branch that is furthest behind");
+  Lsn needed =
+      std::min(std::max({floors.reads, floors.commit, std::min(floors.optional, spared)}), recent);
+  if (is_new && needed < state_.recovered().vdl) needed = std::min(needed, floors.commit);
+  if (needed <= writer.pgmrpl()) return;
+  // A batch may end within a commit, and PGMRPL must not. Rounding up passes no further holder.
+  const std::multimap<Lsn, std::string> holders = Holders();
+  const auto survivor = holders.lower_bound(needed);
+  const Lsn floor = std::min({held_log_.CommitFrom(needed), recent,
+                              survivor != holders.end() ? survivor->first : recent,
+                              points_.LowestOpen(needed).value_or(recent),
+                              followers_.LowestHold(needed).value_or(recent)});
+  for (auto holder = holders.begin(); holder != survivor; ++holder) NoteEnded(holder->second, now);
   // One read point stands for many holders, and the younger ones keep what they have.
   writer.OpenReadPoint(floor);
   writer.LimitReadHolds(floor);
@@ -71,16 +123,27 @@ void ReadHolds::KeepBudget(Instant now) {
 // The period of time travel is cut with every tick, and a member's hold ends group by group.
 void ReadHolds::NoteEnded(const std::string& holder, Instant now) {
   std::erase_if(noted_at_,
-                [now](const auto& note) { return now - note.second >= absl::Minutes(1); });
-  if (!noted_at_.try_emplace(holder, now).second) return;
+                [now](const auto& note) { return now - note.second >= kEndedHoldMemory; });
+  const auto [note, is_new] = noted_at_.try_emplace(holder, now);
+  if (!is_new && now - note->second < absl::Minutes(1)) return;
+  note->second = now;
   ended_.push_back(Text("disks are nearly full, so the log is no longer kept for ", holder));
+}
+
+std::map<std::string, absl::Duration> ReadHolds::RecentlyEnded(Instant now) const {
+  std::map<std::string, absl::Duration> ages;
+  for (const auto& [holder, at] : noted_at_) {
+    if (now - at < kEndedHoldMemory) ages[holder] = now - at;
+  }
+  return ages;
 }
 
 void ReadHolds::HoldFor(Lsn read_point) {
   if (!hold_ || read_point < *hold_) MoveHold(rpc::SteadyNow());
 }
 
-void ReadHolds::KeepForConsumers(std::optional<Lsn> from) {
+void ReadHolds::KeepForConsumers(std::optional<Lsn> from, std::map<std::string, Lsn> named) {
+  named_consumers_ = std::move(named);
   for_consumers_ = from;
   if (from && state_.has_writer() && !state_.is_shut_down()) HoldFor(*from);
 }

@@ -1,7 +1,7 @@
 // ReadHolds: decides how far PGMRPL is held back for readers, time travel and consumers, ends reads
 // that are too old, and notices reads that keep much redo from being collected. The views of this
-// node hold PGMRPL themselves (pages/open_read_points.h). It ends every hold that exceeds the
-// LogBudget, those of members too.
+// node hold PGMRPL themselves (pages/open_read_points.h). It ends the holds whose room the
+// storage nodes need, those of members too.
 //
 // Thread-safety: every method needs the volume's mutex.
 #pragma once
@@ -31,7 +31,7 @@ class ReadHolds {
   void Tick(Instant now);
   // Holds a reader's read point at once, because PGMRPL may rise with the next acknowledgement.
   void HoldFor(Lsn read_point);
-  void KeepForConsumers(std::optional<Lsn> from);
+  void KeepForConsumers(std::optional<Lsn> from, std::map<std::string, Lsn> named);
 
   // What a read at `read_point` keeps from being collected.
   HeldLog::Held HeldAbove(Lsn read_point) const { return held_log_.Above(read_point); }
@@ -39,8 +39,15 @@ class ReadHolds {
   ReadsWarning TakeWarning();
   // Likewise, a sentence for each hold that the budget has ended.
   std::vector<std::string> TakeEnded() { return std::exchange(ended_, {}); }
+  // The holders of those in the last hour, and how long ago that was.
+  std::map<std::string, absl::Duration> RecentlyEnded(Instant now) const;
+  // Adds the oldest holder of much log to a refusal for want of room.
+  absl::Status WithHolder(absl::Status refusal) const;
 
  private:
+  // Names the holds of reads, by the LSN that each needs.
+  std::multimap<Lsn, std::string> Holders() const;
+  Lsn SparedFrom(Instant now) const;
   void KeepBudget(Instant now);
   void NoteEnded(const std::string& holder, Instant now);
   void MoveHold(Instant now);
@@ -58,6 +65,7 @@ class ReadHolds {
   std::optional<Lsn> hold_;    // open as a read point in the writer
   Instant readers_return_by_;  // until then, what readers held before the opening is kept
   std::optional<Lsn> for_consumers_;
+  std::map<std::string, Lsn> named_consumers_;
   HeldLog held_log_;
   HeldLogAlarm alarm_;
   ReadsWarning warning_;

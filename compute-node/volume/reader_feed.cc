@@ -117,7 +117,8 @@ bool ReaderFeed::HasNews() {
 std::vector<FollowerStatus> ReaderFeed::Status() const {
   std::vector<FollowerStatus> readers = followers_.Status(ring_.begin(), rpc::SteadyNow());
   for (FollowerStatus& reader : readers) {
-    if (reader.is_holding) reader.held = holds_.HeldAbove(reader.lowest_read_point);
+    if (reader.is_holding)
+      reader.held = holds_.HeldAbove(std::max(reader.lowest_read_point, state_.writer().pgmrpl()));
   }
   return readers;
 }

@@ -27,14 +27,15 @@ WriterReads::WriterReads(WriterState* state, const StorageStreams* streams,
       cache_(*cache),
       reads_(cache, fetcher, this, state->options().parent.get()) {}
 
-absl::StatusOr<std::unique_ptr<ReadView>> WriterReads::OpenView(Lsn read_point) {
+absl::StatusOr<std::unique_ptr<ReadView>> WriterReads::OpenView(Lsn read_point,
+                                                                bool is_of_archive) {
   RETURN_IF_ERROR(state_.CheckOpen());
   const WriterState::Lock lock = state_.lock();
   if (const Lsn head = state_.writer().head(); read_point > head) {
     return absl::OutOfRangeError(
         Text("read point ", read_point, " is above the last commit, ", head));
   }
-  return points_.OpenView(read_point);
+  return points_.OpenView(read_point, is_of_archive);
 }
 
 absl::StatusOr<PageRef> WriterReads::ReadPage(const ReadView& view, PageNo page) {

@@ -24,7 +24,7 @@ class WriterReads final : private ReadSource {
   WriterReads(WriterState* state, const StorageStreams* streams, const VolumeGrowth* growth,
               OpenReadPoints* points, PageCache* cache, PageFetcher* fetcher);
 
-  absl::StatusOr<std::unique_ptr<ReadView>> OpenView(Lsn read_point);
+  absl::StatusOr<std::unique_ptr<ReadView>> OpenView(Lsn read_point, bool is_of_archive = false);
   absl::StatusOr<PageRef> ReadPage(const ReadView& view, PageNo page);
   void ReadPageAsync(const ReadView& view, PageNo page, VolumeReads::Done done);
   void Prefetch(const ReadView& view, const std::vector<PageNo>& pages);

@@ -356,6 +356,7 @@ VolumeStatus WriterVolume::status(uint32_t max_pgs) const {
   status.readers = readers_.Status();
   status.oldest = {history_.times().oldest(), history_.times().oldest_time_us()};
   status.held = holds_.HeldAbove(writer.pgmrpl());
+  status.ended_holds = holds_.RecentlyEnded(rpc::SteadyNow());
   lock.unlock();
   AddGroups(std::min(max_pgs, status.geometry.pg_count), &status);
   return status;
@@ -419,7 +420,13 @@ absl::Status WriterVolume::CheckRoom(uint64_t bytes, RoomUse use,
                                      const std::vector<PageNo>& pages) const {
   RETURN_IF_ERROR(CheckOpen());
   const WriterState::Lock lock = state_.lock();
-  return state_.writer().CheckRoom(bytes, use, pages);
+  return holds_.WithHolder(state_.writer().CheckRoom(bytes, use, pages));
+}
+
+absl::Status WriterVolume::MakeRoom(uint64_t bytes, RoomUse use, const std::vector<PageNo>& pages) {
+  RETURN_IF_ERROR(CheckOpen());
+  const WriterState::Lock lock = state_.lock();
+  return holds_.WithHolder(state_.writer().MakeRoom(bytes, use, pages));
 }
 
 bool WriterVolume::RecentRedo(Lsn after, uint64_t max_bytes,

@@ -14,6 +14,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -61,6 +62,7 @@ struct VolumeStatus {
   std::vector<FollowerStatus> readers;
   protocol::DurableStep oldest;  // that AsOfLsn and AsOfTime know
   HeldLog::Held held;            // kept for reads, readers' among them, and for time travel
+  std::map<std::string, absl::Duration> ended_holds;  // ReadHolds::RecentlyEnded
 };
 
 class WriterVolume final : public ServedVolume {
@@ -116,6 +118,10 @@ class WriterVolume final : public ServedVolume {
   absl::StatusOr<std::unique_ptr<ReadView>> OpenView(Lsn read_point) override {
     return reads_.OpenView(read_point);
   }
+  // Its hold ends only if commits need the room.
+  absl::StatusOr<std::unique_ptr<ReadView>> OpenArchiveView(Lsn read_point) {
+    return reads_.OpenView(read_point, /*is_of_archive=*/true);
+  }
   absl::Status CheckView(const ReadView& view) const override {
     return points_.CheckKept(view.read_point());
   }
@@ -145,6 +151,7 @@ class WriterVolume final : public ServedVolume {
   absl::Status CheckAppend(uint64_t bytes, const std::vector<PageNo>& pages) const override;
   absl::Status CheckRoom(uint64_t bytes, RoomUse use,
                          const std::vector<PageNo>& pages) const override;
+  absl::Status MakeRoom(uint64_t bytes, RoomUse use, const std::vector<PageNo>& pages) override;
   absl::StatusOr<Lsn> Append(std::vector<PageWrite> writes) override {
     return appends_.Append(std::move(writes), /*is_gathered=*/false);
   }
@@ -176,10 +183,10 @@ class WriterVolume final : public ServedVolume {
   absl::StatusOr<protocol::VolumeClaim> Claim();
 
   // Keeps the log and the pages from this commit on, as far as they are left, and without a limit
-  // in time. Replaces the last call's commit.
-  void KeepForConsumers(std::optional<Lsn> from) {
+  // in time. Replaces the last call's commit. `named` has the positions of those that are not lost.
+  void KeepForConsumers(std::optional<Lsn> from, std::map<std::string, Lsn> named = {}) {
     const WriterState::Lock lock = state_.lock();
-    holds_.KeepForConsumers(from);
+    holds_.KeepForConsumers(from, std::move(named));
   }
 
   // --- on a mirror, which keeps another region's log (Adoption)

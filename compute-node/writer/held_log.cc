@@ -55,6 +55,11 @@ Lsn HeldLog::OldestWithin(uint64_t bytes, uint64_t earlier_bytes) const {
   return std::ranges::find_if(marks_, [&](const Mark& mark) { return above(mark) <= bytes; })->vdl;
 }
 
+Lsn HeldLog::CommitFrom(Lsn lsn) const {
+  if (marks_.empty()) return Lsn();
+  return std::ranges::lower_bound(marks_, std::min(lsn, marks_.back().vdl), {}, &Mark::vdl)->vdl;
+}
+
 absl::Status SnapshotTooOld(Lsn read_point, Lsn floor) {
   return absl::OutOfRangeError(Text(
       "snapshot too old: nothing below lsn ", floor, " is kept for readers, asked for ", read_point,

@@ -34,6 +34,8 @@ class HeldLog {
   // The oldest commit with at most `bytes` of redo above it. LSN 0: all is within that, even with
   // the `earlier_bytes` that lie below the first mark.
   Lsn OldestWithin(uint64_t bytes, uint64_t earlier_bytes) const;
+  // The oldest known commit at or above `lsn`, or else the newest.
+  Lsn CommitFrom(Lsn lsn) const;
 
  private:
   struct Mark {

@@ -187,6 +187,7 @@ void Writer::EpochAnswered(MemberAddress member, const protocol::EpochAnswer& an
   if (is_fenced_ || answer.segment != SegmentId{volume_.descriptor.volume, member.pg}) return;
   if (answer.epoch > volume_.epoch) return Fence();
   if (YieldsTo(answer.epoch, answer.term)) return;
+  if (answer.room && disks_.contains(NodeAt(member))) disks_[NodeAt(member)].report = answer.room;
   if (!MayProve(member) || !members_.IsWordOf(member, answer.incarnation)) return;
   members_.ProbeAnswered(member);
   const uint64_t proven_before = guard_.proven();

@@ -17,6 +17,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -91,7 +92,7 @@ struct WriterCounters {                                   // since start
   uint64_t sends = 0, sent_bytes = 0;                     // to members
   uint64_t proofs = 0, proof_rounds = 0;                  // WhenCurrent asked for; rounds of probes
   uint64_t growths = 0, added_groups = 0;                 // steps, and what they added
-  uint64_t ended_member_holds = 0, ended_read_holds = 0;  // by the LogBudget
+  uint64_t ended_member_holds = 0, ended_read_holds = 0;  // for want of room
 };
 
 // Duties. Order: send to one member in the order given.
@@ -141,6 +142,8 @@ class Writer {
   absl::Status CheckAppend(uint64_t bytes, const std::vector<PageNo>& pages);
   // See PageVolume::CheckRoom.
   absl::Status CheckRoom(uint64_t bytes, RoomUse use, const std::vector<PageNo>& pages = {}) const;
+  // See PageVolume::MakeRoom.
+  absl::Status MakeRoom(uint64_t bytes, RoomUse use, const std::vector<PageNo>& pages = {});
   // Whether the volume holds the page, as CheckAppend says it, and nothing else.
   absl::Status CheckPage(PageNo page) const { return growth_.Check(page, geometry()); }
   bool grows() const { return growth_.phase() != Growth::Phase::kIdle; }
@@ -238,7 +241,11 @@ class Writer {
   Lsn pgmrpl() const { return read_points_.pgmrpl(); }
 
   // --- holds on the log (writer_room.cc)
-  LogBudget Budget() const;
+  // Asks the storage nodes that are due how much log must go.
+  void AskForFloors(Lsn spared_from);
+  // What their answers demand of this volume. For a node that does not answer the question,
+  // `oldest_within` gives the oldest commit with at most so many bytes of log above it.
+  protocol::HoldFloors Floors(const std::function<Lsn(uint64_t)>& oldest_within) const;
   // See Members::LimitHolds.
   std::set<std::string> LimitMemberHolds(Lsn floor);
   // EndReadPointsBelow, for want of room.
@@ -293,6 +300,29 @@ class Writer {
     std::map<quorum::Slot, HeardDirectory> pinned;
     Instant tell_at, create_at, drop_at;  // not before
   };
+
+  struct Want {  // the room that waiting work needs on a disk
+    uint64_t room = 0, work_bytes = 0;
+    Instant until;
+
+    uint64_t At(Instant now) const { return now < until ? room : 0; }
+  };
+  struct Disk {            // of a storage node that reports its room
+    MemberAddress member;  // It gets the questions.
+    Instant ask_at;
+    Want commit, copy;
+    std::optional<protocol::RoomReport> report;
+  };
+  struct Shortage {
+    std::set<std::string> full;
+    std::map<std::string, uint64_t> wanted;  // the room of those nodes that held log can give it
+    bool is_held = true;                     // With that, every group has a write quorum.
+  };
+
+  // writer_room.cc
+  Shortage FindShortage(uint64_t bytes, RoomUse use, const std::vector<PageNo>& pages) const;
+  absl::Status RefusalFor(const Shortage& shortage, RoomUse use) const;
+  const protocol::RoomReport* ReportOf(const std::string& node) const;
 
   log::BatchHeader HeaderOf(PgId pg) const;
   void NoteSent(PgId pg, const log::BatchHeader& header);
@@ -368,6 +398,7 @@ class Writer {
   uint64_t shape_version_ = 1;
   Members members_;
   Fitness fitness_;
+  std::map<std::string, Disk> disks_;                // by node
   std::vector<MembershipChanger> changers_;          // by PG
   std::vector<MembershipDuties> membership_duties_;  // by PG
   HeardDirectories directories_;                     // as last heard

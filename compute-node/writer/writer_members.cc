@@ -119,6 +119,7 @@ void Writer::Acked(MemberAddress member, const protocol::AppendAck& ack) {
   const bool is_absent = ack.incarnation == IncarnationId() && !ack.status.ok();
   if (!is_absent && !members_.IsWordOf(member, ack.incarnation)) return;
   members_.HasRoom(member, ack.room);
+  if (ack.room.has_value()) disks_[NodeAt(member)].member = member;
   if (!ack.status.ok()) {
     const bool lacks_claim =
         ack.epoch < volume_.epoch || !changers_[member.pg.value()].IsTold(member.slot);

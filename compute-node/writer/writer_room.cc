@@ -3,6 +3,7 @@
 #include <map>
 #include <set>
 #include <string_view>
+#include <tuple>
 
 #include "absl/strings/str_join.h"
 #include "common/base/text.h"
@@ -11,6 +12,9 @@
 
 namespace sextant::compute {
 namespace {
+
+// Work that waits for room says so again within this time.
+constexpr absl::Duration kWantLifetime = absl::Seconds(2);
 
 // How many of the pages lie in each group. Without pages, every group counts once.
 std::map<PgId, uint64_t> PagesByGroup(const std::vector<PageNo>& pages,
@@ -27,13 +31,12 @@ std::map<PgId, uint64_t> PagesByGroup(const std::vector<PageNo>& pages,
 
 // A node needs room for its share of the pages. Only the last group that is written grows, so a
 // database can grow on other nodes while those of its first page are nearly full.
-absl::Status Writer::CheckRoom(uint64_t bytes, RoomUse use,
-                               const std::vector<PageNo>& pages) const {
-  const auto needed = [this](uint64_t share, RoomUse its_use) {
-    return RoomNeeded(share + buffer_.unacked_bytes(), its_use, options_.room_kept_bytes);
-  };
-  if (!members_.IsRoomShort() && needed(bytes, use) <= protocol::kPlentyOfRoom)
-    return absl::OkStatus();
+Writer::Shortage Writer::FindShortage(uint64_t bytes, RoomUse use,
+                                      const std::vector<PageNo>& pages) const {
+  const uint64_t kept = options_.room_kept_bytes, unacked = buffer_.unacked_bytes();
+  Shortage shortage;
+  if (!members_.IsRoomShort() && RoomNeeded(bytes + unacked, use, kept) <= protocol::kPlentyOfRoom)
+    return shortage;
   const std::map<PgId, uint64_t> groups = PagesByGroup(pages, geometry());
   const uint64_t total = pages.empty() ? groups.size() : pages.size();
   std::map<std::string_view, uint64_t> shares;  // of `total`, by node
@@ -41,49 +44,129 @@ absl::Status Writer::CheckRoom(uint64_t bytes, RoomUse use,
     for (const quorum::Slot slot : MembershipOf(pg).ActiveSlots())
       shares[NodeAt({pg, slot})] += count;
   }
-  std::set<std::string> full;
   for (const auto& group : groups) {
     const PgId pg = group.first;
     const bool is_inner = !pages.empty() && pg != groups.rbegin()->first;
     const RoomUse use_here = use == RoomUse::kGrows && is_inner ? RoomUse::kReuses : use;
     quorum::SlotSet able;
-    std::vector<std::string> unable;
+    std::set<std::string> full;
+    std::set<std::tuple<uint64_t, quorum::Slot, uint64_t>> held;  // by the room that they lack
     for (const quorum::Slot slot : MembershipOf(pg).ActiveSlots()) {
-      const MemberAddress member{pg, slot};
-      if (!members_.IsUp(member)) continue;
-      const uint64_t share = bytes / total * std::min(shares[NodeAt(member)], total);
-      if (members_.room(member) >= needed(share, use_here)) {
-        able.Insert(slot);
-      } else {
-        unable.push_back(NodeAt(member));
-      }
+      if (!members_.IsUp({pg, slot})) continue;
+      const std::string& node = NodeAt({pg, slot});
+      const protocol::RoomReport* const report = ReportOf(node);
+      const uint64_t share = bytes / total * std::min(shares[node], total),
+                     room = members_.room({pg, slot});
+      const uint64_t needed = RoomNeeded(share + unacked, use_here, kept,
+                                         report ? std::optional(report->log_bytes) : std::nullopt);
+      room >= needed ? able.Insert(slot) : void(full.insert(node));
+      // The margins cover the newest log, and what others write meanwhile.
+      if (room < needed && report && room + report->reclaimable_bytes >= needed + kept)
+        held.emplace(needed - room, slot, needed + kept / 2);
     }
-    if (!MembershipOf(pg).Sets().IsWriteQuorum(able)) full.insert(unable.begin(), unable.end());
+    const quorum::QuorumSets sets = MembershipOf(pg).Sets();
+    if (sets.IsWriteQuorum(able)) continue;
+    shortage.full.merge(full);
+    for (const auto& [lack, slot, wanted] : held) {
+      if (sets.IsWriteQuorum(able)) break;
+      shortage.wanted[NodeAt({pg, slot})] = wanted;
+      able.Insert(slot);
+    }
+    shortage.is_held &= sets.IsWriteQuorum(able);
   }
-  if (full.empty()) return absl::OkStatus();
-  return absl::ResourceExhaustedError(
-      Text("no space on the disks of ", std::string(absl::StrJoin(full, ", ")),
-           use == RoomUse::kFrees ? ": free some there, or delete less at a time"
-                                  : ": free some there, or delete rows"));
+  return shortage;
 }
 
-// The quorum's room counts, because commits go on without one or two full members. Ending holds
-// would not help a group that has no quorum.
-LogBudget Writer::Budget() const {
-  uint64_t least = UINT64_MAX;
-  for (PgId pg(0); members_.IsRoomShort() && pg.value() < changers_.size(); pg = pg.Next()) {
-    std::vector<quorum::Slot> slots = MembershipOf(pg).ActiveSlots();
-    std::erase_if(slots, [&](quorum::Slot slot) { return !members_.IsReachable({pg, slot}); });
-    if (slots.size() < quorum::kWriteQuorum) continue;
-    const auto room = [&](quorum::Slot slot) { return members_.room({pg, slot}); };
-    // The quorum needs a member that is behind only if the others are too few.
-    std::ranges::sort(slots, std::greater(), [&](quorum::Slot slot) {
-      return std::pair(!members_.IsBehind({pg, slot}), room(slot));
-    });
-    for (int i = 0; i < quorum::kWriteQuorum; ++i) least = std::min(least, room(slots[i]));
+absl::Status Writer::RefusalFor(const Shortage& shortage, RoomUse use) const {
+  if (shortage.full.empty()) return absl::OkStatus();
+  std::string text =
+      Text("no space on the disks of ", std::string(absl::StrJoin(shortage.full, ", ")),
+           use == RoomUse::kFrees ? ": free some there, or delete less at a time"
+                                  : ": free some there, or delete rows");
+  const protocol::RoomReport* const report = ReportOf(*shortage.full.begin());
+  if (report && report->log_bytes > options_.room_kept_bytes &&
+      report->largest_holder != volume_.descriptor.volume) {
+    text += Text("; another database, with volume ", FormatVolumeId(report->largest_holder),
+                 ", holds most of the log there");
   }
-  return LogBudget::For(least < protocol::kPlentyOfRoom ? least : UINT64_MAX,
-                        options_.room_kept_bytes);
+  return NoRoomError(text, shortage.is_held);
+}
+
+absl::Status Writer::CheckRoom(uint64_t bytes, RoomUse use,
+                               const std::vector<PageNo>& pages) const {
+  return RefusalFor(FindShortage(bytes, use, pages), use);
+}
+
+absl::Status Writer::MakeRoom(uint64_t bytes, RoomUse use, const std::vector<PageNo>& pages) {
+  Shortage shortage = FindShortage(bytes, use, pages);
+  if (!shortage.is_held) shortage.wanted.clear();
+  // Otherwise further holds would end for the room that the admitted work takes.
+  for (auto& [node, disk] : disks_) {
+    Want& want = use == RoomUse::kCopies ? disk.copy : disk.commit;
+    if (shortage.full.empty() && bytes >= want.work_bytes) want = {};
+  }
+  for (const auto& [node, room] : shortage.wanted) {
+    Disk& disk = disks_.at(node);
+    Want& want = use == RoomUse::kCopies ? disk.copy : disk.commit;
+    if (room >= want.At(now_)) want = {room, bytes, now_ + kWantLifetime};
+    disk.ask_at = now_;
+  }
+  return RefusalFor(shortage, use);
+}
+
+const protocol::RoomReport* Writer::ReportOf(const std::string& node) const {
+  const auto disk = disks_.find(node);
+  return disk != disks_.end() && disk->second.report ? &*disk->second.report : nullptr;
+}
+
+void Writer::AskForFloors(Lsn spared_from) {
+  std::erase_if(disks_, [this](const auto& entry) {
+    const MemberAddress member = entry.second.member;
+    return is_fenced_ || NodeAt(member) != entry.first || !members_.IsReachable(member);
+  });
+  for (auto& [node, disk] : disks_) {
+    if (now_ < disk.ask_at && !members_.IsRoomShort(disk.member)) continue;
+    disk.ask_at = now_ + options_.retry_interval;
+    protocol::EpochProbe probe = ProbeFor(disk.member.pg);
+    probe.room = {options_.room_kept_bytes, vdl(), spared_from, disk.commit.At(now_),
+                  disk.copy.At(now_)};
+    output_.probes.push_back({disk.member, probe});
+  }
+}
+
+// The budget of the quorum's disks counts, because commits go on without one or two full members.
+// Ending holds would not help a group that has no quorum.
+protocol::HoldFloors Writer::Floors(const std::function<Lsn(uint64_t)>& oldest_within) const {
+  protocol::HoldFloors floors;
+  for (const auto& [node, disk] : disks_) {
+    if (!disk.report) continue;
+    floors.commit = std::max(floors.commit, disk.report->floors.commit);
+    floors.optional = std::max(floors.optional, disk.report->floors.optional);
+  }
+  const auto demand_of = [&](MemberAddress member) -> protocol::HoldFloors {
+    if (const protocol::RoomReport* const report = ReportOf(NodeAt(member))) return report->floors;
+    const auto budget = protocol::LogBudget::For(members_.room(member), options_.room_kept_bytes);
+    return {oldest_within(budget.for_members), oldest_within(budget.for_reads)};
+  };
+  for (PgId pg(0); members_.IsRoomShort() && pg.value() < changers_.size(); pg = pg.Next()) {
+    // The quorum needs a member that is behind or full only if the others are too few.
+    std::vector<std::tuple<bool, bool, Lsn, Lsn>> demands;
+    for (const quorum::Slot slot : MembershipOf(pg).ActiveSlots()) {
+      const MemberAddress member{pg, slot};
+      if (!members_.IsReachable(member)) continue;
+      const protocol::HoldFloors demand = demand_of(member);
+      demands.emplace_back(members_.IsBehind(member), !members_.IsGood(member), demand.reads,
+                           demand.members);
+    }
+    if (demands.size() < quorum::kWriteQuorum) continue;
+    std::ranges::sort(demands);
+    demands.resize(quorum::kWriteQuorum);
+    for (const auto& [is_behind, is_full, reads, members] : demands) {
+      floors.reads = std::max(floors.reads, reads);
+      floors.members = std::max(floors.members, members);
+    }
+  }
+  return floors;
 }
 
 std::set<std::string> Writer::LimitMemberHolds(Lsn floor) {

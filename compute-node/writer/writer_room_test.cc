@@ -147,16 +147,55 @@ TEST(WriterRoom, AMemberThatCannotKeepThePromiseIsShownAsFull) {
 TEST(WriterRoom, TheBudgetFollowsTheQuorumAndLimitsMembersBeforeReadsBeforeCommits) {
   WriterRig rig;
   rig.AllUp();
+  // These nodes answer no question, and the log has one LSN for each of its 1,000 MiB.
+  const auto floors = [&] {
+    return rig.writer.Floors(
+        [](uint64_t bytes) { return Lsn(1000 - std::min<uint64_t>(bytes / kMiB, 1000)); });
+  };
   Say(&rig, {0}, 0);
   Say(&rig, {1}, 500 * kMiB);
-  EXPECT_GT(rig.writer.Budget().for_members, kMiB << 30);
+  EXPECT_EQ(floors().members, Lsn());
   rig.writer.MemberDown(At(1, 5));
-  EXPECT_EQ(rig.writer.Budget().for_members, 404 * kMiB);
-  EXPECT_EQ(rig.writer.Budget().for_reads, UINT64_MAX);
+  EXPECT_EQ(floors().members, Lsn(1000 - 404));
+  EXPECT_EQ(floors().reads, Lsn());
   Say(&rig, {1}, 100 * kMiB);
-  EXPECT_EQ(rig.writer.Budget().for_members, 16 * kMiB);
-  EXPECT_EQ(rig.writer.Budget().for_reads, 32 * kMiB);
+  EXPECT_EQ(floors().members, Lsn(1000 - 16));
+  EXPECT_EQ(floors().reads, Lsn(1000 - 32));
   EXPECT_TRUE(rig.writer.CheckRoom(kMiB, RoomUse::kGrows).ok());
+}
+
+TEST(WriterRoom, HeldLogIsAskedForOnlyIfTheWorkThenFits) {
+  WriterRig rig;
+  rig.AllUp();
+  Say(&rig, {0, 1, 2, 3, 4, 5}, 300 * kMiB);
+  for (int slot = 0; slot < 6; ++slot) {
+    rig.writer.EpochAnswered(
+        At(0, slot), {.segment = {testing::kTestVolume, PgId(0)},
+                      .room = protocol::RoomReport{250 * kMiB, 200 * kMiB, VolumeId(0xabc)}});
+  }
+  const auto wanted = [&] {
+    rig.probes.clear();
+    rig.writer.AskForFloors(Lsn());
+    rig.Take();
+    uint64_t sum = 0;
+    for (const auto& sent : rig.probes)
+      sum += sent.probe.room.value_or(protocol::RoomQuestion()).wanted_for_commit;
+    return sum;
+  };
+  const absl::Status too_large = rig.writer.MakeRoom(220 * kMiB, RoomUse::kGrows);
+  EXPECT_THAT(too_large, StatusIs(absl::StatusCode::kResourceExhausted, HasSubstr("abc, holds")));
+  EXPECT_FALSE(IsRoomHeld(too_large));
+  EXPECT_TRUE(IsRoomHeld(rig.writer.CheckRoom(140 * kMiB, RoomUse::kGrows)));
+  EXPECT_EQ(wanted(), 0U);
+  EXPECT_TRUE(IsRoomHeld(rig.writer.MakeRoom(140 * kMiB, RoomUse::kGrows)));
+  EXPECT_EQ(rig.writer.MakeRoom(kMiB, RoomUse::kGrows), absl::OkStatus());
+  EXPECT_EQ(wanted(), 360 * kMiB * 4) << "a write quorum is enough";
+  rig.Tick(2500);
+  EXPECT_EQ(wanted(), 0U) << "the work has given up";
+  EXPECT_TRUE(IsRoomHeld(rig.writer.MakeRoom(140 * kMiB, RoomUse::kGrows)));
+  Say(&rig, {0, 1, 2, 3}, 360 * kMiB);
+  EXPECT_EQ(rig.writer.MakeRoom(140 * kMiB, RoomUse::kGrows), absl::OkStatus());
+  EXPECT_EQ(wanted(), 0U) << "the work is admitted";
 }
 
 }  // namespace

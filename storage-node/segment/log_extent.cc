@@ -51,6 +51,18 @@ LogExtent::Prefix LogExtent::Below(Lsn lsn, uint64_t most_bytes, uint64_t page_b
   return prefix;
 }
 
+std::vector<LogExtent::Prefix> LogExtent::Pieces(uint64_t most_bytes, uint64_t piece_bytes) const {
+  std::vector<Prefix> pieces;
+  Prefix all;
+  for (const Stored& batch : stored_) {
+    if (all.bytes >= most_bytes) break;
+    all = {all.bytes + batch.bytes, std::max(all.last_lsn, batch.last_lsn)};
+    if (pieces.empty() || pieces.back().bytes >= piece_bytes) pieces.emplace_back();
+    pieces.back() = {pieces.back().bytes + batch.bytes, all.last_lsn};
+  }
+  return pieces;
+}
+
 void LogExtent::DropBefore(LogPosition first) {
   SEXTANT_CHECK(first >= first_ && first <= first_ + stored_.size())
       << first << " outside [" << first_ << ", " << first_ + stored_.size() << "]";

@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <vector>
 
 #include "common/log/lsn.h"
 #include "storage-node/store/segment_store.h"
@@ -38,6 +39,8 @@ class LogExtent {
     bool is_full = false;  // they reach the limit
   };
   Prefix Below(Lsn lsn, uint64_t most_bytes = UINT64_MAX, uint64_t page_bytes = 0) const;
+  // Cuts the first `most_bytes` into consecutive pieces of about `piece_bytes`.
+  std::vector<Prefix> Pieces(uint64_t most_bytes, uint64_t piece_bytes) const;
   // Forgets the positions before `first`.
   void DropBefore(LogPosition first);
 

@@ -220,6 +220,11 @@ class Segment {
   // No page is read below it.
   Lsn read_floor() const;
   uint64_t log_bytes() const { return extent_.bytes(); }
+  const LogExtent& extent() const { return extent_; }
+  // The number of pages that its log changes.
+  uint64_t logged_pages() const { return pages_.page_count(); }
+  // Nothing holds its log through this LSN.
+  Lsn CollectLimit() const;
 
  private:
   // What batch headers told of the volume; rises only.
@@ -255,7 +260,6 @@ class Segment {
   std::string Name() const;
 
   // segment_log_start.cc: the beginning of the log
-  Lsn CollectLimit() const;
   uint64_t BytesWorthARound(const CollectOptions& options) const;
   absl::Status CheckLogStart(const LogStart& to) const;
   void HandOutLogStart(SegmentOutput* out);

@@ -169,7 +169,9 @@ void AppendReactor::Answer(const std::vector<protocol::EpochProbe>& probes) {
     const protocol::EpochAnswer answer = node_->AnswerProbe(probe);
     std::lock_guard<std::mutex> lock(mutex_);
     if (is_ended_) return;
-    std::erase_if(answers_, [&](const auto& older) { return older.segment == answer.segment; });
+    std::erase_if(answers_, [&](const auto& older) {
+      return older.segment == answer.segment && (answer.room || !older.room);
+    });
     answers_.push_back(answer);
     if (!is_writing_) WriteNext();
   }

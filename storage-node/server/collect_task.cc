@@ -112,12 +112,14 @@ void CollectTask::Begin(Instant now) {
       std::ranges::find_if(slots, [this](const SegmentSlot* slot) { return last_ < slot->id; });
   std::rotate(slots.begin(), next, slots.end());
   const uint64_t room = store_->RoomLeft();
+  const bool is_room_wanted = outside_.is_room_wanted();
   for (SegmentSlot* slot : slots) {
     std::optional<CollectPlan> plan;
     {
       std::lock_guard<std::mutex> lock(slot->mutex);
       CollectOptions options = ForRoom(options_, room, slot->page_bytes, slots.size());
-      if (IsIdle(slot->id, slot->segment.read_floor(), now)) {
+      if (is_room_wanted) options.min_bytes = std::min(options.min_bytes, kFreedBytesWhenIdle);
+      if (IsIdle(slot->id, slot->segment.read_floor(), now) || is_room_wanted) {
         options.max_postponement = 1;
         options.enough_freed_bytes = kFreedBytesWhenIdle;
       }

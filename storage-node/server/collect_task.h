@@ -28,6 +28,7 @@ class CollectTask : public UpkeepTask {
     // Segment::MoveLogStart, answered.
     std::function<absl::Status(SegmentSlot*, const LogStart&)> move_log_start;
     std::function<void(absl::Status)> on_write_error;  // the node ends
+    std::function<bool()> is_room_wanted;
   };
   // Pointers outlive the task.
   CollectTask(CollectOptions options, absl::Duration idle_after, SegmentStore* store,

@@ -20,6 +20,7 @@
 #include "storage-node/server/node_segments.h"
 #include "storage-node/server/page_copier.h"
 #include "storage-node/server/rewrite_task.h"
+#include "storage-node/server/room_keeper.h"
 #include "storage-node/server/scrub_task.h"
 #include "storage-node/server/segment_reader.h"
 #include "storage-node/server/segment_slot.h"
@@ -51,7 +52,11 @@ class StorageNodeImpl : public StorageNode {
   std::unique_ptr<AppendStream> OpenStream(AckSink sink) override;
   std::unique_ptr<AppendStream> OpenRepairStream(AckSink sink) override;
   protocol::EpochAnswer AnswerProbe(const protocol::EpochProbe& probe) const override {
-    return claims_.AnswerProbe(probe);
+    protocol::EpochAnswer answer = claims_.AnswerProbe(probe);
+    if (probe.room && answer.epoch != VolumeEpoch() && answer.epoch == probe.writer_epoch) {
+      answer.room = room_.Answer(probe.segment.volume, *probe.room);
+    }
+    return answer;
   }
   void RaiseEpoch(const protocol::RaiseEpochRequest& request,
                   std::function<void(absl::StatusOr<protocol::SegmentStatus>)> done) override {
@@ -120,6 +125,7 @@ class StorageNodeImpl : public StorageNode {
   LineageKeeper lineage_;
   Committer committer_;  // its thread uses all of the above
   NodeClaims claims_;
+  mutable RoomKeeper room_{&segments_, store_.get()};
   DamageBook book_;
   SegmentReader reader_;
   PageCopier copier_;
@@ -164,7 +170,8 @@ void StorageNodeImpl::StartUpkeep() {
       .slots = [this] { return segments_.All(); },
       .move_log_start = [this](SegmentSlot* slot,
                                const LogStart& to) { return MoveLogStart(slot, to); },
-      .on_write_error = [this](absl::Status error) { committer_.ReportFatal(std::move(error)); }};
+      .on_write_error = [this](absl::Status error) { committer_.ReportFatal(std::move(error)); },
+      .is_room_wanted = [this] { return room_.IsRoomWanted(); }};
   std::vector<std::unique_ptr<UpkeepTask>> tasks;
   tasks.push_back(std::make_unique<CollectTask>(options_.upkeep.collect, options_.upkeep.idle_after,
                                                 store_.get(), &reader_, scheduler_.get(),

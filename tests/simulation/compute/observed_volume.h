@@ -40,6 +40,10 @@ class ObservedVolume final : public compute::PageVolume {
   absl::Status CheckAppend(uint64_t bytes, const std::vector<PageNo>& pages) const override {
     return volume_.CheckAppend(bytes, pages);
   }
+  absl::Status MakeRoom(uint64_t bytes, compute::RoomUse use,
+                        const std::vector<PageNo>& pages) override {
+    return volume_.MakeRoom(bytes, use, pages);
+  }
   absl::Status CheckRoom(uint64_t bytes, compute::RoomUse use,
                          const std::vector<PageNo>& pages) const override {
     return volume_.CheckRoom(bytes, use, pages);
