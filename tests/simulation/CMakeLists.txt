@@ -33,6 +33,9 @@ block()
                           shards/shard_run.cc shards/shard_volume.cc shards/shard_world.cc shards/shard_writer.cc
                           shards/volume_line.cc
                   DEPS sextant_shard_router sextant_shard_split sextant_simulation)
+  sextant_library(sextant_world_simulation RPC
+                  SOURCES worlds/held_log_drill.cc worlds/world.cc worlds/world_cluster.cc worlds/world_run.cc
+                  DEPS sextant_simulation)
 endblock()
 
 find_package(Git QUIET)
@@ -46,7 +49,8 @@ if(Git_FOUND)
 endif()
 
 # Compiled once for all of them: the command line costs more than all the rest.
-sextant_library(sextant_simulator_main RPC SOURCES main.cc ALONE run/runner.cc DEPS sextant_shard_simulation)
+sextant_library(sextant_simulator_main RPC SOURCES main.cc ALONE run/runner.cc
+                DEPS sextant_shard_simulation sextant_world_simulation)
 target_include_directories(sextant_simulator_main PRIVATE ${CLI11_INCLUDE_DIR})
 
 # A simulator over the code under test, some of whose sources may be replaced.
@@ -120,6 +124,8 @@ sweep(small_disks 1 4 --small-disks)
 sweep(small_disks_records 6 7 --small-disks --records)
 sweep(cut_off_writer 1 4 --cut-off-writer)
 sweep(cut_off_writer_records 6 7 --cut-off-writer --records)
+sweep(worlds 1 200 --worlds)
+sweep(worlds_twice 201 210 --worlds --twice)
 sweep(damaged_ends 1 40 --damaged-ends)
 sweep(repair 1 80 --repair)
 sweep(forced_promotions 1 15 --forced-promotions --twice)

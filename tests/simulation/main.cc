@@ -99,7 +99,7 @@ std::set<Rare> NotWanted(const RunOptions& run, uint64_t seeds) {
     const bool is_frequent = rare == Rare::kFourBatchesInFlight;
     if (seeds < (is_frequent ? kSeedsThatOverlap : kSeedsThatMeetAll)) rares.insert(rare);
     if (run.has_copies || run.is_branch || is_of_shards != run.has_shards) rares.insert(rare);
-    if (run.has_small_disks || run.cuts_off_writer) rares.insert(rare);
+    if (run.has_small_disks || run.cuts_off_writer || run.draws_worlds) rares.insert(rare);
     if (is_forced != regions.is_forced || is_of_fleet != run.has_fleet) rares.insert(rare);
   }
   return rares;
@@ -114,6 +114,7 @@ int Run(Flags* flags) {
   if (run.drills_stalls) run.replay += " --stalls";
   if (run.has_small_disks) run.replay += " --small-disks";
   if (run.cuts_off_writer) run.replay += " --cut-off-writer";
+  if (run.draws_worlds) run.replay += " --worlds";
   if (run.has_fleet) run.replay += " --placement";
   if (run.is_branch) run.replay += " --branches";
   if (run.has_copies) run.replay += " --copies";
@@ -159,7 +160,11 @@ void AddLastingFaults(CLI::App* app, RunOptions* run) {
   auto* cut = app->add_flag("--cut-off-writer", run->cuts_off_writer,
                             "Cuts off the writer's zone, which clients still reach");
   cut->excludes(disks);
-  for (auto* option : {disks, cut}) {
+  auto* worlds =
+      app->add_flag("--worlds", run->draws_worlds,
+                    "Draws the state of every link and member, and reports the longest pause");
+  worlds->excludes("--small-disks", "--cut-off-writer", "--records");
+  for (auto* option : {disks, cut, worlds}) {
     option->excludes("--regions", "--repair", "--forced-promotions", "--placement", "--many-groups",
                      "--shards", "--stalls", "--branches", "--copies", "--damaged-ends",
                      "--rebuilds", "--rivals");
@@ -243,7 +248,7 @@ int Main(int argc, char** argv) {
   app.add_flag("--distant-zones", flags.run.has_distant_zones,
                "Delays messages between zones, and lets up to 32 small batches overlap")
       ->excludes("--regions", "--forced-promotions", "--placement", "--shards", "--branches",
-                 "--copies", "--small-disks", "--cut-off-writer", "--damaged-ends");
+                 "--copies", "--small-disks", "--cut-off-writer", "--damaged-ends", "--worlds");
   app.add_flag("--verbose", flags.run.is_verbose,
                "Tells the story of each seed, with simulated times");
   try {

@@ -44,6 +44,7 @@ compute::WriterVolumeOptions ComputeHost::Options() {
   options.create = world_.fresh;
   options.recovery.lal = plan.lals.at(compute_);
   options.recovery.takes_region = takes_region_;
+  options.recovery.candidacy = std::exchange(candidacy_, std::nullopt);
   const Repair repair = std::exchange(repair_, {});
   options.recovery.lost = repair.lost;
   options.recovery.lease_of_lost = repair.lease;

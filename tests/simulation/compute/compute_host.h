@@ -50,6 +50,10 @@ class ComputeHost {
     bool moves_at_ticks = false;  // as a volume with many groups does
   };
   void StartRepair(Repair repair);
+  void StartAsCandidate(compute::Candidacy candidacy) {
+    candidacy_ = candidacy;
+    Start();
+  }
   void Kill();
   bool is_up() const { return running_ != nullptr; }
   ProcessId process() const { return process_; }
@@ -150,7 +154,8 @@ class ComputeHost {
   std::unique_ptr<Running> running_;
   std::optional<std::pair<compute::Recovery::Phase, int>> kill_in_;
   bool takes_region_ = false;
-  Repair repair_;  // for the next start
+  Repair repair_;                                // for the next start
+  std::optional<compute::Candidacy> candidacy_;  // likewise
 };
 
 }  // namespace sextant::simulation

@@ -187,6 +187,8 @@ void Report::Add(const Report& other) {
   sql_requests += other.sql_requests;
   beyond_budget += other.beyond_budget;
   trace_hash += other.trace_hash;
+  longest_pause_ms = std::max(longest_pause_ms, other.longest_pause_ms);
+  longest_slow_pause_ms = std::max(longest_slow_pause_ms, other.longest_slow_pause_ms);
   if (violation.empty()) violation = other.violation;
 }
 
@@ -195,13 +197,18 @@ std::string Summary(const Report& report) {
   for (size_t i = 0; i < kRares; ++i) {
     if (report.rares[i] > 0) rares += Text("\n    ", report.rares[i], " x ", kRareNames[i]);
   }
+  const std::string pauses =
+      report.longest_pause_ms + report.longest_slow_pause_ms == 0
+          ? ""
+          : Text("\n  longest pause ", report.longest_pause_ms, " ms, with slow links ",
+                 report.longest_slow_pause_ms, " ms");
   return Text("seeds ", report.seeds, " (", report.beyond_budget,
               " beyond the fault budget), events ", report.events, ", simulated seconds ",
               report.simulated_nanos / 1'000'000'000, ", commits acknowledged ",
               report.commits_acked, ", unknown ", report.commits_unknown, ", page reads ",
               report.reads, ", proven reads ", report.proven_reads, ", recoveries ",
               report.recoveries, ", SQL requests ", report.sql_requests, ", records acknowledged ",
-              report.records_acked, ", trace ", report.trace_hash,
+              report.records_acked, ", trace ", report.trace_hash, pauses,
               "\n  faults: ", List(kFaultNames, report.faults),
               "\n  rare situations:", rares.empty() ? " none" : rares);
 }

@@ -212,6 +212,8 @@ struct ReportNumbers {
   uint64_t sql_requests = 0;   // answered, or given up
   uint64_t beyond_budget = 0;  // seeds whose faults may end in "unavailable" or "reported loss"
   uint64_t trace_hash = 0;     // of one seed; the sum over several
+  // Of commits while some node could commit, in worlds without and with slow links.
+  int64_t longest_pause_ms = 0, longest_slow_pause_ms = 0;
 };
 
 struct Report : ReportNumbers {

@@ -4,11 +4,6 @@
 #include <algorithm>
 
 namespace sextant::simulation {
-namespace {
-
-constexpr absl::Duration kPoll = absl::Milliseconds(5);  // of a link that is cut
-
-}  // namespace
 
 Streams::Stream* Streams::Find(StreamId stream) {
   const auto it = streams_.find(stream);
@@ -107,7 +102,8 @@ void Streams::PumpDown(StreamId id) {
   down.is_pumping = !down.under_way.empty();
   if (!down.is_pumping) return;
   const absl::Duration wait = down.under_way.front().first - sim_.loop.now();
-  sim_.loop.After(is_cut ? std::max(wait, kPoll) : wait, kWorld, [this, id] { PumpDown(id); });
+  sim_.loop.After(is_cut ? std::max(wait, plan.cut_poll) : wait, kWorld,
+                  [this, id] { PumpDown(id); });
 }
 
 bool Streams::IsGivenUp(StreamId id, Stream* stream, ProcessId from, ProcessId to) {
@@ -155,7 +151,8 @@ void Streams::PumpUp(StreamId id) {
   up.is_pumping = !up.under_way.empty();
   if (!up.is_pumping) return;
   const absl::Duration wait = up.under_way.front().first - sim_.loop.now();
-  sim_.loop.After(is_cut ? std::max(wait, kPoll) : wait, kWorld, [this, id] { PumpUp(id); });
+  sim_.loop.After(is_cut ? std::max(wait, plan.cut_poll) : wait, kWorld,
+                  [this, id] { PumpUp(id); });
 }
 
 // The client stops using it now, and is told; the server keeps what had arrived, and in one break

@@ -27,6 +27,7 @@ struct StreamPlan {
   uint64_t reset_one_in = 0;   // messages
   uint64_t damage_one_in = 0;  // of batches on their way
   absl::Duration keepalive = absl::Milliseconds(200);
+  absl::Duration cut_poll = absl::Milliseconds(5);  // of a link that is cut
   // No batch of this process arrives, on any stream. A stream that has lost one stays silent.
   std::optional<ProcessId> swallows_redo_of;
 };

@@ -19,6 +19,7 @@
 #include "tests/simulation/fencing/fencing_run.h"
 #include "tests/simulation/run/day.h"
 #include "tests/simulation/shards/shard_run.h"
+#include "tests/simulation/worlds/world_run.h"
 
 namespace sextant::simulation {
 namespace {
@@ -39,6 +40,7 @@ std::string Note(const RunOptions& options, uint64_t seed, std::string_view what
 
 Report Play(const RunOptions& options, uint64_t seed, bool is_verbose) {
   if (options.has_shards) return RunShards(seed, is_verbose);
+  if (options.draws_worlds) return RunWorld(seed, is_verbose);
   if (options.is_branch) return RunBranch(seed, is_verbose);
   if (options.has_copies) return RunCopies(seed, is_verbose);
   if (options.regions.is_forced) return FencingRun(seed, is_verbose).Run();

@@ -31,6 +31,7 @@ struct RunOptions {
   bool has_shards = false;
   bool has_copies = false;
   bool is_branch = false;
+  bool draws_worlds = false;
   bool keeps_going = false;  // past the first seed that breaks a rule
   std::string replay;        // the command that repeats one seed, to be followed by its number
   std::string commit;        // of the sources
