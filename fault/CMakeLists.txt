@@ -5,7 +5,7 @@ sextant_core_library(sextant_fault_core
                      SOURCES history/copies.cc history/dependency_graph.cc history/history_cut.cc history/list_append.cc
                              history/liveness.cc history/outage_alerts.cc history/record_draws.cc history/record_history.cc
                              history/producer_history.cc history/registers.cc scenario/binlog_catalogue.cc scenario/catalogue.cc
-                             scenario/disk_catalogue.cc scenario/draw.cc scenario/failover_catalogue.cc
+                             scenario/disk_catalogue.cc scenario/draw.cc scenario/drawn_world.cc scenario/failover_catalogue.cc
                              scenario/operations.cc scenario/partial_catalogue.cc scenario/region_catalogue.cc
                              scenario/scenario.cc history/client_pauses.cc
                      DEPS sextant_base absl::strings absl::time)

@@ -8,17 +8,22 @@
 
 namespace sextant::fault {
 
+absl::Duration LongestPauseOf(const ClientCommits& client, Nanos began, Nanos now) {
+  Nanos last = began, longest = 0;
+  for (const Nanos at : client.acknowledged)
+    longest = std::max(longest, at - std::exchange(last, at));
+  return absl::Nanoseconds(std::max(longest, now - last));
+}
+
 std::vector<Anomaly> CheckClientPauses(const std::vector<ClientCommits>& clients, Nanos began,
                                        Nanos now, absl::Duration limit) {
   std::vector<Anomaly> anomalies;
-  for (const auto& [kind, acknowledged, error] : clients) {
-    Nanos last = began, longest = 0;
-    for (const Nanos at : acknowledged) longest = std::max(longest, at - std::exchange(last, at));
-    const absl::Duration pause = absl::Nanoseconds(std::max(longest, now - last));
+  for (const ClientCommits& client : clients) {
+    const absl::Duration pause = LongestPauseOf(client, began, now);
     if (pause <= limit) continue;
     anomalies.push_back(
-        {"client-pause", Text("no commit through ", kind, " for ", pause / absl::Seconds(1),
-                              " s; last error: ", error)});
+        {"client-pause", Text("no commit through ", client.kind, " for ", pause / absl::Seconds(1),
+                              " s; last error: ", client.last_error)});
   }
   return anomalies;
 }

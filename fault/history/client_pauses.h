@@ -14,6 +14,8 @@
 namespace sextant::fault {
 
 inline constexpr absl::Duration kLongestClientPause = absl::Seconds(15);
+// A slow link adds its round trip so many times: for the polls, the recovery and the first commit.
+inline constexpr int kRoundTripsOfTakeover = 16;
 
 // The record of a client that sends one commit at a time.
 struct ClientCommits {
@@ -21,6 +23,8 @@ struct ClientCommits {
   std::vector<Nanos> acknowledged;  // in order
   std::string last_error = "none";
 };
+
+absl::Duration LongestPauseOf(const ClientCommits& client, Nanos began, Nanos now);
 
 // Returns one anomaly for each client that paused longer than `limit` between `began` and `now`.
 std::vector<Anomaly> CheckClientPauses(const std::vector<ClientCommits>& clients, Nanos began,

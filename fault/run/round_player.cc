@@ -66,7 +66,8 @@ absl::Duration RoundPlayer::Patience() const {
 void RoundPlayer::ExpectAllClients(uint64_t bytes) {
   if (steady_ == nullptr || !round_.anomalies.empty()) return;
   round_.checked.insert(Rule::kAllClientsCommit);
-  round_.anomalies = steady_->AwaitCommits(bytes, options_.max_client_pause);
+  round_.anomalies =
+      steady_->AwaitCommits(bytes, options_.max_client_pause + kRoundTripsOfTakeover * round_trip_);
 }
 
 void RoundPlayer::ExpectPromises(const Step& step) {
@@ -139,6 +140,9 @@ void RoundPlayer::NotePeriod(const Plan& plan, const JournalEntry& fault,
 
 absl::Status RoundPlayer::PlayFaults(const Plan& plan) {
   if (scenario_.promises.writer_stays) first_epoch_ = HighestEpoch();
+  for (const Step& step : plan) {
+    if (step.fault == Fault::kSlowLinks) round_trip_ = std::max(round_trip_, 2 * step.delay);
+  }
   round_.struck = MonotonicNow();
   absl::Status status;
   for (const Moment& moment : MomentsOf(plan)) {
@@ -177,6 +181,11 @@ absl::Status RoundPlayer::Play(int number, uint64_t seed) {
     Expect("commits-do-not-resume", &Load::commits, 10);
     SleepUntil(round_.healed + absl::ToInt64Nanoseconds(options_.duration * 0.3));
     ExpectAllClients(/*bytes=*/0);
+  }
+  if (steady_ != nullptr) {
+    options_.say(
+        "longest pause of a connected client: " +
+        absl::FormatDuration(absl::Trunc(steady_->LongestPause(), absl::Milliseconds(100))));
   }
   steady_.reset();
   liveness_->Finish(&round_);

@@ -52,6 +52,7 @@ class RoundPlayer {
   std::unique_ptr<LivenessWatch> liveness_;
   std::unique_ptr<SteadyClients> steady_;
   uint64_t first_epoch_ = 0;                  // when the faults began
+  absl::Duration round_trip_;                 // of the slowest link in the plan
   std::map<size_t, JournalEntry> inflicted_;  // by step
   Evidence evidence_;
   Round round_;

@@ -60,4 +60,12 @@ std::vector<Anomaly> SteadyClients::AwaitCommits(uint64_t bytes, absl::Duration 
   }
 }
 
+absl::Duration SteadyClients::LongestPause() {
+  const std::lock_guard lock(mutex_);
+  absl::Duration longest;
+  for (const ClientCommits& client : commits_)
+    longest = std::max(longest, LongestPauseOf(client, began_, MonotonicNow()));
+  return longest;
+}
+
 }  // namespace sextant::fault

@@ -24,6 +24,7 @@ class SteadyClients {
   // Waits until every client has committed again, and all together have written more than `bytes`.
   // Only a pause beyond `limit` ends the wait earlier, and the result then has its anomalies.
   std::vector<Anomaly> AwaitCommits(uint64_t bytes, absl::Duration limit);
+  absl::Duration LongestPause();
 
  private:
   absl::Duration Commit(size_t client, size_t* node);

@@ -20,5 +20,7 @@ Plan WriterKill(const Topology& topology, absl::Duration span, Prng* prng);
 Plan WriterKilled(const Topology& topology, absl::Duration span, Prng* prng);
 // With it all readers but one, and two of the six segments.
 Plan ZoneLost(const Topology& topology, absl::Duration span, Prng* prng);
+// One reader keeps four good members, and all else is drawn.
+Plan DrawnWorld(const Topology& topology, absl::Duration span, Prng* prng);
 
 }  // namespace sextant::fault

@@ -99,6 +99,15 @@ TEST(ScenarioTest, PromisesAreKeepable) {
   }
 }
 
+bool Separates(const Step& step, const std::string& one, const std::string& other) {
+  const auto strikes = [&step](const std::string& from, const std::string& to) {
+    return std::ranges::count(step.targets, from) > 0 &&
+           (step.others.empty() || std::ranges::count(step.others, to) > 0);
+  };
+  return step.fault != Fault::kSucceed && step.fault != Fault::kSlowLinks &&
+         (strikes(one, other) || strikes(other, one));
+}
+
 TEST(ScenarioTest, AllClientsMustCommitOnlyWithFourMembersAndAComputeNode) {
   for (const Scenario& scenario : Scenarios()) {
     SCOPED_TRACE(scenario.name);
@@ -108,13 +117,16 @@ TEST(ScenarioTest, AllClientsMustCommitOnlyWithFourMembersAndAComputeNode) {
     }
     for (uint64_t seed = 1; seed <= 50; ++seed) {
       Prng prng(seed);
-      std::set<std::string> harmed;
-      for (const Step& step : scenario.plan(Six(), kSpan, &prng)) {
-        if (step.fault != Fault::kSucceed) harmed.insert(step.targets.begin(), step.targets.end());
-      }
-      EXPECT_EQ(harmed.erase("writer") == 1, scenario.needs.fails_over);
-      EXPECT_LE(harmed.size(), 2u);
-      for (const std::string& node : harmed) EXPECT_TRUE(node.starts_with("az")) << node;
+      const Topology topology = Six();
+      const Plan plan = scenario.plan(topology, kSpan, &prng);
+      const auto could_commit = [&](const std::string& node) {
+        return std::ranges::count_if(topology.StorageNodes(), [&](const std::string& member) {
+                 return std::ranges::none_of(
+                     plan, [&](const Step& step) { return Separates(step, node, member); });
+               }) >= 4;
+      };
+      EXPECT_TRUE(scenario.needs.fails_over ? std::ranges::any_of(topology.readers, could_commit)
+                                            : could_commit(topology.writer));
     }
   }
 }

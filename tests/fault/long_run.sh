@@ -40,6 +40,7 @@ for scenario in region-promotion region-link region-zone region-failover region-
   play "$scenario" 20 6
 done
 play failover-zone-cut-off 20 3
+play failover-drawn 20 10
 play small-disks-full 5 3
 play small-disks-zone 5 3
 play rolling-restart 10 4

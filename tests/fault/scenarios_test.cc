@@ -90,8 +90,8 @@ std::string NameOfCase(const ::testing::TestParamInfo<std::string>& info) {
 
 INSTANTIATE_TEST_SUITE_P(, ScenarioTest, ::testing::ValuesIn(Names()), NameOfCase);
 INSTANTIATE_TEST_SUITE_P(, ShippedLimitsTest,
-                         ::testing::Values("failover-zone-cut-off", "small-disks-full",
-                                           "small-disks-zone"),
+                         ::testing::Values("failover-drawn", "failover-zone-cut-off",
+                                           "small-disks-full", "small-disks-zone"),
                          NameOfCase);
 
 }  // namespace

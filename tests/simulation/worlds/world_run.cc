@@ -4,15 +4,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "fault/history/client_pauses.h"
 #include "tests/simulation/worlds/held_log_drill.h"
 #include "tests/simulation/worlds/world_cluster.h"
 
 namespace sextant::simulation {
 namespace {
 
-constexpr absl::Duration kLongestPause = absl::Seconds(15);
-// The polls of a reader, a recovery with a tail, and a commit with its reads take so many.
-constexpr int kRoundTripsOfTakeover = 16;
 // Every fault is noticed within this time.
 constexpr absl::Duration kSteadyTime = absl::Seconds(10);
 constexpr absl::Duration kLongestWorld = absl::Minutes(10);
@@ -84,7 +82,8 @@ class WorldRun {
   // Runs until one writer has committed for `steady`, or until it is clear that none can.
   bool Judge(absl::Duration steady) {
     const absl::Duration round_trip = cluster_.world().LongestRoundTrip();
-    const absl::Duration limit = kLongestPause + kRoundTripsOfTakeover * round_trip;
+    const absl::Duration limit =
+        fault::kLongestClientPause + fault::kRoundTripsOfTakeover * round_trip;
     int64_t& longest = round_trip == absl::ZeroDuration() ? sim_.report.longest_pause_ms
                                                           : sim_.report.longest_slow_pause_ms;
     bool could_commit = cluster_.CouldCommit(), commits = false;
