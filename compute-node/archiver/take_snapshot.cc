@@ -39,7 +39,7 @@ absl::StatusOr<std::string> ReadPages(compute::WriterVolume* volume, const compu
   for (uint64_t page = first + count; page < std::min(end, first + 2 * count); ++page) {
     ahead.push_back(PageNo(page));
   }
-  volume->Prefetch(view, ahead);
+  volume->PrefetchScan(view, ahead);
   std::string pages;
   for (uint64_t page = first; page < first + count; ++page) {
     ASSIGN_OR_RETURN(const compute::PageRef image, volume->ReadPage(view, PageNo(page)));

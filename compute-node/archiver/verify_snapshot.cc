@@ -127,7 +127,7 @@ class Verifier {
       const uint64_t count = std::min(kPagesAtOnce, pages - first);
       std::vector<PageNo> asked;
       for (uint64_t i = 0; i < count; ++i) asked.push_back(PageNo(first + i));
-      volume_.Prefetch(*point.view, asked);
+      volume_.PrefetchScan(*point.view, asked);
       ASSIGN_OR_RETURN(const std::string here, file.Read(first, count));
       for (uint64_t i = 0; i < count; ++i) {
         ASSIGN_OR_RETURN(const compute::PageRef page, volume_.ReadPage(*point.view, asked[i]));

@@ -74,6 +74,8 @@ void PageCache::Begin(Lsn vdl) {
   for (const auto& shard : shards_) shard->Begin(vdl);
 }
 
+bool PageCache::Has(PageNo page, Lsn at) const { return ShardOf(page).Has(page, at); }
+
 PageRef PageCache::Head(PageNo page) const { return ShardOf(page).Head(page); }
 
 void PageCache::Publish(PageNo page, PageRef image) {
@@ -112,8 +114,9 @@ void PageCache::Missed(Lsn known_through, Lsn missed_through) {
   if (file_ != nullptr) file_->Clear();  // last: until here a shard could evict a head
 }
 
-absl::StatusOr<PageRef> PageCache::InsertRead(PageNo page, PageRef image, Lsn read_point) {
-  return ShardOf(page).InsertRead(page, std::move(image), read_point, Lsn(vdl_));
+absl::StatusOr<PageRef> PageCache::InsertRead(PageNo page, PageRef image, Lsn read_point,
+                                              PageUse use) {
+  return ShardOf(page).InsertRead(page, std::move(image), read_point, Lsn(vdl_), use);
 }
 
 void PageCache::Advance(Lsn vdl, Lsn horizon) {

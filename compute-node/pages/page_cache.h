@@ -40,6 +40,13 @@ namespace sextant::compute {
 class PageCacheShard;
 class PageFile;
 
+// Why a page is fetched. A page that no client has read twice for its own sake leaves first.
+enum class PageUse {
+  kOrdinary,
+  kScan,     // It will be read once.
+  kWarming,  // It may be read after a change of role.
+};
+
 struct PageFileOptions {
   uint64_t bytes = 0;  // 0: there is no page file
   std::string folder;
@@ -80,6 +87,8 @@ class PageCache {
   bool Load(PageNo page, Lsn at, std::function<void(PageRef)> done);
   // Finishes the loads under way, and refuses later ones.
   void StopLoads();
+  // Whether memory has that version. It counts as no use.
+  bool Has(PageNo page, Lsn at) const;
   // The head, or null where the cache does not know it. Not counted.
   PageRef Head(PageNo page) const;
 
@@ -99,7 +108,8 @@ class PageCache {
   // Keeps what a segment answered for `read_point`, and returns the version to use (an equal one
   // that was there before, if any). DATA_LOSS: the answer contradicts what the cache knows, so the
   // segment is wrong.
-  absl::StatusOr<PageRef> InsertRead(PageNo page, PageRef image, Lsn read_point);
+  absl::StatusOr<PageRef> InsertRead(PageNo page, PageRef image, Lsn read_point,
+                                     PageUse use = PageUse::kOrdinary);
 
   // At a writer, before anything else: changes through `vdl` were made by others, and did not come
   // by here. What is read below it is not known to be the head.

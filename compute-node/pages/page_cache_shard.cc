@@ -2,6 +2,7 @@
 #include "compute-node/pages/page_cache_shard.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "common/base/check.h"
 #include "common/base/text.h"
@@ -31,18 +32,37 @@ PageCacheShard::Versions::const_iterator PageCacheShard::AtOrBelow(const Version
   return versions.end();
 }
 
+std::optional<PageCacheShard::List::iterator> PageCacheShard::Find(PageNo page, Lsn at) const {
+  const auto entry = pages_.find(page);
+  if (entry == pages_.end()) return std::nullopt;
+  const auto found = AtOrBelow(entry->second, at);
+  if (found == entry->second.end() || at > (*found)->known_through) return std::nullopt;
+  return *found;
+}
+
 PageRef PageCacheShard::Get(PageNo page, Lsn at) {
   std::lock_guard lock(mutex_);
-  if (auto entry = pages_.find(page); entry != pages_.end()) {
-    const auto found = AtOrBelow(entry->second, at);
-    if (found != entry->second.end() && at <= (*found)->known_through) {
-      ++hits_;
-      (*found)->was_used = true;
-      return (*found)->image;
-    }
+  const std::optional<List::iterator> version = Find(page, at);
+  ++(version ? hits_ : misses_);
+  if (!version) return nullptr;
+  NoteUse(*version);
+  return (*version)->image;
+}
+
+bool PageCacheShard::Has(PageNo page, Lsn at) const {
+  std::lock_guard lock(mutex_);
+  return Find(page, at).has_value();
+}
+
+// A page waits for its scan among the ordinary ones, and is the next to leave afterwards.
+void PageCacheShard::NoteUse(List::iterator version) {
+  if (version->is_scanned && version->place == Place::kClock) {
+    version->place = Place::kSpare;
+    return spare_.splice(spare_.begin(), clock_, version);
   }
-  ++misses_;
-  return nullptr;
+  if (version->place == Place::kSpare) MoveTo(Place::kClock, version);
+  version->is_scanned = false;
+  version->was_used = true;
 }
 
 PageRef PageCacheShard::Head(PageNo page) const {
@@ -61,7 +81,7 @@ void PageCacheShard::Publish(PageNo page, PageRef image, Lsn vdl, Lsn horizon) {
         << "page " << page << " published at lsn " << image->lsn << " after " << newest->image->lsn;
     if (newest->is_head) newest->known_through = Lsn(image->lsn.value() - 1);
     newest->is_head = false;
-    Supersede(newest);
+    MoveTo(Place::kSuperseded, newest);
   }
   pages_[page].push_back(Add(page, std::move(image), kForEver, /*is_head=*/true));
   DropUnreachable(page, vdl, horizon);
@@ -108,7 +128,7 @@ void PageCacheShard::Missed(Lsn known_through, Lsn missed_through) {
 }
 
 absl::StatusOr<PageRef> PageCacheShard::InsertRead(PageNo page, PageRef image, Lsn read_point,
-                                                   Lsn vdl) {
+                                                   Lsn vdl, PageUse use) {
   SEXTANT_CHECK(image->lsn <= read_point);
   std::lock_guard lock(mutex_);
   Versions& versions = pages_[page];
@@ -132,10 +152,12 @@ absl::StatusOr<PageRef> PageCacheShard::InsertRead(PageNo page, PageRef image, L
     return version->image;
   }
   const auto place = known == versions.end() ? versions.begin() : std::next(known);
-  if (is_newest && !versions.empty()) Supersede(versions.back());
+  if (is_newest && !versions.empty()) MoveTo(Place::kSuperseded, versions.back());
   const auto added = Add(page, image, is_head ? kForEver : read_point, is_head);
   versions.insert(place, added);
-  if (!is_newest) Supersede(added);
+  added->is_scanned = use == PageUse::kScan && (ghosts_.empty() || GhostOf(*added) != page);
+  if (use == PageUse::kWarming) MoveTo(Place::kSpare, added);
+  if (!is_newest) MoveTo(Place::kSuperseded, added);
   Evict(vdl);
   return image;
 }
@@ -147,9 +169,17 @@ PageCacheShard::List::iterator PageCacheShard::Add(PageNo page, PageRef image, L
   return std::prev(clock_.end());
 }
 
-void PageCacheShard::Supersede(List::iterator version) {
-  version->is_superseded = true;
-  superseded_.splice(superseded_.end(), clock_, version);
+PageCacheShard::List& PageCacheShard::ListAt(Place place) {
+  return place == Place::kClock ? clock_ : place == Place::kSpare ? spare_ : superseded_;
+}
+
+void PageCacheShard::MoveTo(Place place, List::iterator version) {
+  ListAt(place).splice(ListAt(place).end(), ListAt(std::exchange(version->place, place)), version);
+}
+
+std::optional<PageNo>& PageCacheShard::GhostOf(const Version& version) {
+  if (ghosts_.empty()) ghosts_.resize(1 + max_bytes_ / CostOf(*version.image));
+  return ghosts_[version.page.value() % ghosts_.size()];
 }
 
 void PageCacheShard::Erase(List::iterator version) {
@@ -162,12 +192,11 @@ void PageCacheShard::Erase(List::iterator version) {
   // bounds it.
   if (versions.empty()) {
     pages_.erase(entry);
-  } else if (versions.back()->is_superseded) {
-    versions.back()->is_superseded = false;
-    clock_.splice(clock_.end(), superseded_, versions.back());
+  } else if (versions.back()->place == Place::kSuperseded) {
+    MoveTo(version->place, versions.back());
   }
   bytes_ -= CostOf(*version->image);
-  (version->is_superseded ? superseded_ : clock_).erase(version);
+  ListAt(version->place).erase(version);
 }
 
 void PageCacheShard::DropUnreachable(PageNo page, Lsn vdl, Lsn horizon) {
@@ -181,9 +210,9 @@ void PageCacheShard::DropUnreachable(PageNo page, Lsn vdl, Lsn horizon) {
 
 void PageCacheShard::Evict(Lsn vdl) {
   // About in LSN order: behind one that is not durable there is little to find.
-  while (bytes_ > max_bytes_ && !superseded_.empty() && superseded_.front().image->lsn <= vdl) {
-    Erase(superseded_.begin());
-    ++evictions_;
+  for (List* const list : {&superseded_, &spare_}) {
+    while (bytes_ > max_bytes_ && !list->empty() && list->front().image->lsn <= vdl)
+      EvictOne(list->begin());
   }
   // Bounded, so that a commit does not pay for a cache full of versions that are not durable yet:
   // what is missed now is found by the next one.
@@ -194,10 +223,15 @@ void PageCacheShard::Evict(Lsn vdl) {
       clock_.splice(clock_.end(), clock_, version);
       continue;
     }
-    if (version->is_head && file_ != nullptr) file_->Put(version->page, version->image);
-    Erase(version);
-    ++evictions_;
+    EvictOne(version);
   }
+}
+
+void PageCacheShard::EvictOne(List::iterator version) {
+  if (version->is_head && file_ != nullptr) file_->Put(version->page, version->image);
+  if (version->is_scanned) GhostOf(*version) = version->page;
+  Erase(version);
+  ++evictions_;
 }
 
 void PageCacheShard::ForgetInFile(PageNo page) {
@@ -210,7 +244,7 @@ void PageCacheShard::AddTo(PageCacheCounters* counters) const {
   counters->misses += misses_;
   counters->evictions += evictions_;
   counters->bytes += bytes_;
-  counters->versions += superseded_.size() + clock_.size();
+  counters->versions += superseded_.size() + spare_.size() + clock_.size();
 }
 
 }  // namespace sextant::compute

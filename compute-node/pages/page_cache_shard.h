@@ -1,14 +1,16 @@
 // One lock's worth of the page cache: versions by page, and which to evict next. Used by PageCache
 // alone.
 //
-// Two lists: superseded versions, evicted first and oldest first; and the newest versions of their
-// pages, evicted by CLOCK (a list whose front gets a second chance when it was used).
+// Three lists, in the order of eviction: superseded versions, oldest first; spare pages, which a
+// scan has read or nobody has; and the other newest versions, by CLOCK (a list whose front gets a
+// second chance when it was used).
 #pragma once
 
 #include <cstdint>
 #include <list>
 #include <mutex>
 #include <optional>
+#include <vector>
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/inlined_vector.h"
@@ -28,6 +30,7 @@ class PageCacheShard {
 
   void Begin(Lsn vdl);
   PageRef Get(PageNo page, Lsn at);
+  bool Has(PageNo page, Lsn at) const;
   PageRef Head(PageNo page) const;
   void Publish(PageNo page, PageRef image, Lsn vdl, Lsn horizon);
   // The page changes at `lsn`: what is fetched as of less is not its head. The head, if it is
@@ -36,16 +39,19 @@ class PageCacheShard {
   // The head, if it is still cached, holds below `lsn` only.
   void EndHead(PageNo page, Lsn lsn);
   void Missed(Lsn known_through, Lsn missed_through);
-  absl::StatusOr<PageRef> InsertRead(PageNo page, PageRef image, Lsn read_point, Lsn vdl);
+  absl::StatusOr<PageRef> InsertRead(PageNo page, PageRef image, Lsn read_point, Lsn vdl,
+                                     PageUse use);
   void AddTo(PageCacheCounters* counters) const;
 
  private:
+  enum class Place : uint8_t { kSuperseded, kSpare, kClock };
   struct Version {
     PageNo page;
     PageRef image;
     Lsn known_through;  // inclusive; Lsn max in a head
     bool is_head = false;
-    bool is_superseded = false;  // a newer version is cached: in superseded_, not in clock_
+    Place place = Place::kClock;
+    bool is_scanned = false;  // It came for a scan, and was read at most once.
     bool was_used = false;
   };
   using List = std::list<Version>;
@@ -55,7 +61,12 @@ class PageCacheShard {
   // The version in force at `at`, whether or not it is known to hold there; versions.end() if none.
   static Versions::const_iterator AtOrBelow(const Versions& versions, Lsn at);
   List::iterator Add(PageNo page, PageRef image, Lsn known_through, bool is_head);
-  void Supersede(List::iterator version);
+  std::optional<List::iterator> Find(PageNo page, Lsn at) const;
+  List& ListAt(Place place);
+  void MoveTo(Place place, List::iterator version);
+  void NoteUse(List::iterator version);
+  std::optional<PageNo>& GhostOf(const Version& version);
+  void EvictOne(List::iterator version);
   void Erase(List::iterator version);
   void DropUnreachable(PageNo page, Lsn vdl, Lsn horizon);
   void Evict(Lsn vdl);
@@ -71,6 +82,10 @@ class PageCacheShard {
   absl::flat_hash_map<PageNo, Versions> pages_;
   List superseded_;
   List clock_;
+  List spare_;
+  // It remembers about as many evicted pages of scans as the shard holds. One that comes again is
+  // an ordinary page, so a table that is scanned often can displace pages that are no longer read.
+  std::vector<std::optional<PageNo>> ghosts_;
   uint64_t bytes_ = 0;
   // What was read below it may not become a head: the VDL that this writer began at, for what came
   // before it was never here; or the highest LSN of a head that was evicted from this shard. For a

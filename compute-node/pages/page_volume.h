@@ -88,6 +88,10 @@ class PageVolume {
   virtual void ReadPageAsync(const ReadView& view, PageNo page, PageCallback done) = 0;
   // Starts fetching pages that will be wanted soon; never blocks, may do nothing.
   virtual void Prefetch(const ReadView& view, const std::vector<PageNo>& pages) = 0;
+  // The same for pages that will be read once, and are not to displace others.
+  virtual void PrefetchScan(const ReadView& view, const std::vector<PageNo>& pages) {
+    Prefetch(view, pages);
+  }
   // How many pages a scan should prefetch at a time.
   virtual uint64_t PrefetchWindow() const { return 64; }
 

@@ -39,6 +39,7 @@ struct VolumeReads::Fetch {
   ReadGrant grant;
   Instant since;
   Instant deadline;
+  PageUse use;
 };
 
 absl::StatusOr<PgId> GroupOfPage(const volume::Geometry& geometry, PageNo page) {
@@ -88,7 +89,7 @@ void VolumeReads::JoinFetch(PgId pg, PageNo page, Lsn at, Instant deadline, Done
     }
     if (!is_first) return;
   }
-  StartFetch(pg, {page}, at, deadline);
+  StartFetch(pg, {page}, at, deadline, PageUse::kOrdinary);
 }
 
 absl::StatusOr<PageRef> VolumeReads::ReadBlocking(PgId pg, PageNo page, Lsn at, Instant deadline) {
@@ -123,29 +124,30 @@ void VolumeReads::ExpireWaiters(PgId pg, PageNo page) {
 }
 
 void VolumeReads::Prefetch(const volume::Geometry& geometry, const ReadView& view,
-                           const std::vector<PageNo>& pages) {
+                           const std::vector<PageNo>& pages, PageUse use, const Done& each) {
   std::map<PgId, std::vector<PageNo>> by_pg;
   for (PageNo page : pages) {
     if (geometry.Contains(page)) by_pg[geometry.PgOf(page)].push_back(page);
   }
   const Instant deadline = rpc::SteadyNow() + view.patience();
-  for (const auto& [pg, group] : by_pg) PrefetchGroup(pg, group, view.read_point(), deadline);
+  for (const auto& [pg, group] : by_pg)
+    PrefetchGroup(pg, group, view.read_point(), deadline, use, each);
 }
 
-void VolumeReads::PrefetchGroup(PgId pg, const std::vector<PageNo>& pages, Lsn at,
-                                Instant deadline) {
+void VolumeReads::PrefetchGroup(PgId pg, const std::vector<PageNo>& pages, Lsn at, Instant deadline,
+                                PageUse use, const Done& each) {
   std::vector<PageNo> missing;
   const auto fetch = [&] {
-    if (!missing.empty()) StartFetch(pg, std::exchange(missing, {}), at, deadline);
+    if (!missing.empty()) StartFetch(pg, std::exchange(missing, {}), at, deadline, use);
   };
   for (PageNo page : pages) {
-    if (cache_.Get(page, at)) continue;
+    if ((use != PageUse::kOrdinary && cache_.Has(page, at)) || cache_.Get(page, at)) continue;
     {
       std::lock_guard lock(mutex_);
       if (is_shut_down_) return;
       auto& waiters = flights_[page];
       if (!waiters.empty()) continue;
-      waiters.push_back({at, deadline, /*is_first=*/true, nullptr});
+      waiters.push_back({at, deadline, /*is_first=*/true, each});
     }
     missing.push_back(page);
     if (missing.size() == kPrefetchPages) fetch();
@@ -153,12 +155,14 @@ void VolumeReads::PrefetchGroup(PgId pg, const std::vector<PageNo>& pages, Lsn a
   fetch();
 }
 
-void VolumeReads::StartFetch(PgId pg, std::vector<PageNo> pages, Lsn at, Instant deadline) {
+void VolumeReads::StartFetch(PgId pg, std::vector<PageNo> pages, Lsn at, Instant deadline,
+                             PageUse use) {
   auto fetch = std::make_shared<Fetch>();
   fetch->pg = pg;
   fetch->pages = std::move(pages);
   fetch->since = rpc::SteadyNow();
   fetch->deadline = deadline;
+  fetch->use = use;
   absl::StatusOr<ReadGrant> grant = source_.BeginRead(pg, at);
   if (!grant.ok()) {
     for (PageNo page : fetch->pages) PageDone(*fetch, page, grant.status());
@@ -194,7 +198,8 @@ void VolumeReads::FetchDone(const Fetch& fetch, absl::StatusOr<protocol::ReadPag
   cached.reserve(fetch.pages.size());
   for (size_t i = 0; i < fetch.pages.size(); ++i) {
     auto image = std::make_shared<const page::PageImage>(std::move(reply->pages[i]));
-    cached.push_back(cache_.InsertRead(fetch.pages[i], std::move(image), fetch.grant.read_point));
+    cached.push_back(
+        cache_.InsertRead(fetch.pages[i], std::move(image), fetch.grant.read_point, fetch.use));
   }
   for (size_t i = 0; i < fetch.pages.size(); ++i) PageDone(fetch, fetch.pages[i], cached[i]);
 }

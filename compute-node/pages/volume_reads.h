@@ -72,9 +72,11 @@ class VolumeReads {
   // It is fetched until `deadline`; an error comes at most half a second later.
   void Read(PgId pg, PageNo page, Lsn at, Instant deadline, Done done);
   absl::StatusOr<PageRef> ReadBlocking(PgId pg, PageNo page, Lsn at, Instant deadline);
-  // Fetches those of `pages` that the volume has and the cache lacks, in few requests.
+  // Fetches those of `pages` that the volume has and the cache lacks, in few requests. `each` gets
+  // the pages that this call fetches.
   void Prefetch(const volume::Geometry& geometry, const ReadView& view,
-                const std::vector<PageNo>& pages);
+                const std::vector<PageNo>& pages, PageUse use = PageUse::kOrdinary,
+                const Done& each = nullptr);
 
   // Fails all reads under way, and later ones, with UNAVAILABLE.
   void Shutdown();
@@ -90,8 +92,9 @@ class VolumeReads {
 
   // From the segments, or from the fetch of `page` that is under way.
   void JoinFetch(PgId pg, PageNo page, Lsn at, Instant deadline, Done done);
-  void PrefetchGroup(PgId pg, const std::vector<PageNo>& pages, Lsn at, Instant deadline);
-  void StartFetch(PgId pg, std::vector<PageNo> pages, Lsn at, Instant deadline);
+  void PrefetchGroup(PgId pg, const std::vector<PageNo>& pages, Lsn at, Instant deadline,
+                     PageUse use, const Done& each);
+  void StartFetch(PgId pg, std::vector<PageNo> pages, Lsn at, Instant deadline, PageUse use);
   void FetchDone(const Fetch& fetch, absl::StatusOr<protocol::ReadPagesReply> reply);
   // Fails those who joined the fetch of `page` and have no time left.
   void ExpireWaiters(PgId pg, PageNo page);

@@ -46,7 +46,7 @@ absl::Status BranchStream::AddNamedPages(const compute::ReadView& view, PageNo e
   for (const uint64_t page : request_.pages()) {
     if (PageNo(page) < end) pages.emplace_back(page);
   }
-  if (pages.size() > 1) use_->volume.Prefetch(view, pages);
+  if (pages.size() > 1) use_->volume.PrefetchScan(view, pages);
   for (const PageNo page : pages) {
     ASSIGN_OR_RETURN(const compute::PageRef image, use_->volume.ReadPage(view, page));
     Add(page, image->bytes);

@@ -31,7 +31,7 @@ absl::StatusOr<Lsn> ScanStream::ChooseReadPoint() {
 void ScanStream::FetchAhead(const compute::ReadView& view, uint64_t end) {
   std::vector<PageNo> pages;
   for (; fetched_ < end; ++fetched_) pages.push_back(map_.ToPhysical(fetched_));
-  use_->volume.Prefetch(view, pages);
+  use_->volume.PrefetchScan(view, pages);
 }
 
 absl::Status ScanStream::Fill(const compute::ReadView& view, uint64_t count,

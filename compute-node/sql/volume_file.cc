@@ -247,7 +247,8 @@ void VolumeFile::FetchAhead(const compute::ReadView& view, PageNo page) {
   if (range.count == 0) return;
   std::vector<PageNo> pages;
   for (uint64_t i = 0; i < range.count; ++i) pages.push_back(range.first + i);
-  volume_.Prefetch(view, pages);
+  // A commit reads the pages that it changes once more.
+  overlay_.is_open() ? volume_.Prefetch(view, pages) : volume_.PrefetchScan(view, pages);
 }
 
 absl::Status VolumeFile::LoadPageOne() {

@@ -146,6 +146,9 @@ class ReaderVolume final : public ServedVolume, private ReadSource {
   absl::Status CheckView(const ReadView& view) const override;
   absl::StatusOr<PageRef> ReadPage(const ReadView& view, PageNo page) override;
   void Prefetch(const ReadView& view, const std::vector<PageNo>& pages) override;
+  void PrefetchScan(const ReadView& view, const std::vector<PageNo>& pages) override {
+    reads_.Prefetch(geometry(), view, pages, PageUse::kScan);
+  }
   uint64_t PrefetchWindow() const override {
     return PrefetchWindowFor(options_.page_cache_bytes, geometry());
   }

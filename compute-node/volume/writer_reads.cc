@@ -56,8 +56,8 @@ void WriterReads::ReadPageAsync(const ReadView& view, PageNo page, VolumeReads::
   reads_.Read(*pg, page, at, rpc::SteadyNow() + view.patience(), std::move(done));
 }
 
-void WriterReads::Prefetch(const ReadView& view, const std::vector<PageNo>& pages) {
-  if (state_.phase() == VolumePhase::kOpen) reads_.Prefetch(growth_.geometry(), view, pages);
+void WriterReads::Prefetch(const ReadView& view, const std::vector<PageNo>& pages, PageUse use) {
+  if (state_.phase() == VolumePhase::kOpen) reads_.Prefetch(growth_.geometry(), view, pages, use);
 }
 
 absl::StatusOr<protocol::ReadLogReply> WriterReads::ReadLog(PgId pg, Lsn after, Lsn through,

@@ -132,7 +132,10 @@ class WriterVolume final : public ServedVolume {
     reads_.ReadPageAsync(view, page, std::move(done));
   }
   void Prefetch(const ReadView& view, const std::vector<PageNo>& pages) override {
-    reads_.Prefetch(view, pages);
+    reads_.Prefetch(view, pages, PageUse::kOrdinary);
+  }
+  void PrefetchScan(const ReadView& view, const std::vector<PageNo>& pages) override {
+    reads_.Prefetch(view, pages, PageUse::kScan);
   }
   uint64_t PrefetchWindow() const override {
     return PrefetchWindowFor(options_.page_cache_bytes, geometry());

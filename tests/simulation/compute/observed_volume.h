@@ -34,6 +34,9 @@ class ObservedVolume final : public compute::PageVolume {
   void ReadPageAsync(const compute::ReadView& view, PageNo page, PageCallback done) override {
     volume_.ReadPageAsync(view, page, std::move(done));
   }
+  void PrefetchScan(const compute::ReadView& view, const std::vector<PageNo>& pages) override {
+    volume_.PrefetchScan(view, pages);
+  }
   void Prefetch(const compute::ReadView& view, const std::vector<PageNo>& pages) override {
     volume_.Prefetch(view, pages);
   }
