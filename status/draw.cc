@@ -112,6 +112,8 @@ void DrawReader(const admin::ComputeNodeView& node, bool is_binlog, Canvas* out)
   } else if (node.answers) {
     out->Add(reader.is_connected() ? "  no commits lately" : "  lag unknown");
   }
+  if (reader.has_warm_share())
+    out->Add(absl::StrFormat("  %.0f %% warm", 100 * reader.warm_share()));
   out->EndLine();
   if (status.detail() != status.phase()) out->AddNote(status.detail());
 }

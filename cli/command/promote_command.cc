@@ -7,6 +7,7 @@
 #include "absl/time/clock.h"
 #include "cli/command/compute_nodes.h"
 #include "cli/command/context.h"
+#include "cli/command/warm_cache.h"
 #include "client/admin/compute_client.h"
 #include "client/admin/status_client.h"
 #include "client/volume.h"
@@ -72,8 +73,11 @@ absl::StatusOr<Candidate> Choose(const GlobalOptions& options, const std::string
 absl::Status RunPromote(const GlobalOptions& options, const PromoteFlags& flags) {
   ASSIGN_OR_RETURN(const Candidate candidate, Choose(options, flags.node));
   const std::string &name = candidate.name, &address = candidate.address;
-  const absl::Time begin = absl::Now();
+  const absl::Time deadline = absl::Now() + absl::Milliseconds(flags.timeout_ms);
   const absl::StatusOr<v1::ComputeStatus> before = admin::AskEachWhileLate({address})[0].status;
+  if (!flags.no_wait && before.ok() && before->reader().is_warming())
+    AwaitWarmCache(address, absl::Milliseconds(flags.timeout_ms) / 2);
+  const absl::Time begin = absl::Now();
   ASSIGN_OR_RETURN(v1::PromoteResponse answer,
                    admin::Promote(address, flags.force, admin::kControlTimeout));
   if (!answer.warning().empty()) std::cerr << "sextant: warning: " << answer.warning() << "\n";
@@ -82,9 +86,7 @@ absl::Status RunPromote(const GlobalOptions& options, const PromoteFlags& flags)
     std::set<std::string> roles = {answer.role()};
     if (before.ok() && rpc::RoleOf(*before) == RoleKind::kReader)
       roles.insert(NameOf(RoleKind::kMirror));
-    ASSIGN_OR_RETURN(
-        *answer.mutable_role(),
-        admin::WaitUntilOpenAs(address, roles, begin + absl::Milliseconds(flags.timeout_ms)));
+    ASSIGN_OR_RETURN(*answer.mutable_role(), admin::WaitUntilOpenAs(address, roles, deadline));
   }
   const double ms = absl::ToDoubleMilliseconds(absl::Now() - begin);
   if (!flags.no_wait) TellOldWriters(options, name);
@@ -115,7 +117,8 @@ void AddPromoteCommand(args::Command* app, Cli* cli) {
       "--force", flags.force,
       "Promotes a binlog replica even if too few other replicas answer or one of them is further "
       "ahead. Acknowledged transactions may be lost; the command prints which.");
-  verb->add_flag("--no-wait", flags.no_wait, "Returns without waiting for the node to serve.");
+  verb->add_flag("--no-wait", flags.no_wait,
+                 "Waits neither for a warm cache nor for the node to serve.");
   rpc::AddNumber(verb, "--timeout-ms", &flags.timeout_ms, "Time limit.", rpc::kAboveZero);
 }
 

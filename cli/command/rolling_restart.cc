@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "cli/command/warm_cache.h"
 #include "client/admin/compute_client.h"
 #include "client/admin/discovery.h"
 #include "client/admin/member_health.h"
@@ -128,6 +129,7 @@ absl::Status PromoteReader(const std::vector<std::string>& addresses, RoleKind r
               << " is restarted\n";
     return absl::OkStatus();
   }
+  AwaitWarmCache(addresses[*next], timeout / 2);
   RETURN_IF_ERROR(
       admin::Promote(addresses[*next], /*is_forced=*/false, admin::kControlTimeout).status());
   return admin::WaitUntilLeads(addresses[*next], NameOf(role), absl::Now() + timeout);

@@ -60,6 +60,8 @@ Json ReaderJson(const ComputeNodeView& node) {
                {"lag_p50_ms", JsonIf(reader.has_lag_p50_ms(), reader.lag_p50_ms())},
                {"lag_p99_ms", JsonIf(reader.has_lag_p99_ms(), reader.lag_p99_ms())},
                {"lag_max_ms", JsonIf(reader.has_lag_max_ms(), reader.lag_max_ms())},
+               {"lagging", reader.is_lagging()},
+               {"warm_share", JsonIf(reader.has_warm_share(), reader.warm_share())},
                {"jumps", reader.jumps()}});
   if (node.status.is_read_only()) json["read_only"] = true;
   if (reader.has_failover()) {

@@ -53,10 +53,23 @@ struct FollowHello {
   Lsn after;
   Lsn lowest_read_point;  // held where a volume is named: LSN 0 is one that is held, too
 };
+// A reader reads the list of the writer's hot pages in parts, again and again. Each serial is
+// answered once on a stream, and only by a writer that can commit.
+struct HotPagesRequest {
+  uint64_t serial = 0;  // 0: nothing is asked
+  uint32_t part = 0;
+};
+struct HotPages {
+  uint64_t serial = 0;
+  uint32_t next_part = 0, parts = 0;
+  std::vector<PageNo> pages = {};
+};
+
 // Sent when it has changed, and as a sign of life.
 struct FollowProgress {
   Lsn lowest_read_point;  // nothing below it will be read by this reader
   Lsn published;          // its VDL
+  HotPagesRequest hot_pages = {};
 };
 
 // What is needed to find and to ask segments. Only grows newer.
@@ -97,6 +110,7 @@ struct FollowMessage {
   std::optional<VolumeShape> shape;  // with the first start, and when it is news
   std::string mtrs;                  // mtr_codec.h: whole mini-transactions in LSN order
   std::optional<FollowDurable> durable;
+  std::optional<HotPages> hot_pages = {};
 };
 
 // What the writer holds the volume by, and how far it is: enough to keep its log in another region.

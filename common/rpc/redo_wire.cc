@@ -50,10 +50,14 @@ absl::StatusOr<FollowHello> FromProto(const v1::FollowHello& in) {
 void ToProto(const FollowProgress& progress, v1::FollowProgress* out) {
   out->set_lowest_read_point(progress.lowest_read_point.value());
   out->set_published(progress.published.value());
+  out->set_hot_pages_serial(progress.hot_pages.serial);
+  out->set_hot_pages_part(progress.hot_pages.part);
 }
 
 FollowProgress FromProto(const v1::FollowProgress& in) {
-  return {.lowest_read_point = Lsn(in.lowest_read_point()), .published = Lsn(in.published())};
+  return {.lowest_read_point = Lsn(in.lowest_read_point()),
+          .published = Lsn(in.published()),
+          .hot_pages = {in.hot_pages_serial(), in.hot_pages_part()}};
 }
 
 void ToProto(FollowMessage message, v1::FollowResponse* out) {
@@ -72,6 +76,13 @@ void ToProto(FollowMessage message, v1::FollowResponse* out) {
     }
   }
   out->set_mtrs(std::move(message.mtrs));
+  if (message.hot_pages) {
+    v1::HotPages* list = out->mutable_hot_pages();
+    list->set_serial(message.hot_pages->serial);
+    list->set_next_part(message.hot_pages->next_part);
+    list->set_parts(message.hot_pages->parts);
+    for (const PageNo page : message.hot_pages->pages) list->add_pages(page.value());
+  }
   if (message.durable) {
     v1::FollowDurable* durable = out->mutable_durable();
     durable->set_vdl(message.durable->vdl.value());
@@ -103,6 +114,10 @@ absl::StatusOr<FollowMessage> FromProto(v1::FollowResponse in) {
     }
   }
   message.mtrs = std::move(*in.mutable_mtrs());
+  if (const v1::HotPages& list = in.hot_pages(); in.has_hot_pages()) {
+    message.hot_pages = {list.serial(), list.next_part(), list.parts()};
+    for (const uint64_t page : list.pages()) message.hot_pages->pages.emplace_back(page);
+  }
   if (in.has_durable()) {
     FollowDurable& durable = message.durable.emplace();
     durable.vdl = Lsn(in.durable().vdl());

@@ -130,7 +130,7 @@ class VolumeFeed final : public replication::Feed, private OpenCall {
     return changes::PageBytes(*image, &(*image)->bytes);
   }
   void Prefetch(Lsn read_point, const std::vector<PageNo>& pages) override {
-    if (MoveView(read_point).ok()) volume_.Prefetch(*view_, pages);
+    if (MoveView(read_point).ok()) volume_.PrefetchScan(*view_, pages);
   }
 
  private:

@@ -3,9 +3,9 @@
 sextant_core_library(sextant_page_volume DEPS sextant_base)
 sextant_library(sextant_volume_reads
                 SOURCES inherited_pages.cc open_read_points.cc page_cache.cc page_cache_shard.cc page_fetcher.cc page_file.cc
-                        reads_warning.cc segment_choice.cc volume_reads.cc
+                        cache_handover.cc cache_warmer.cc reads_warning.cc segment_choice.cc volume_reads.cc
                 DEPS sextant_file sextant_moments sextant_page_volume sextant_redo sextant_rpc sextant_run sextant_writer
-                     absl::flat_hash_map absl::inlined_vector absl::hash)
+                     absl::flat_hash_map absl::flat_hash_set absl::inlined_vector absl::hash)
 sextant_library(sextant_net RPC SOURCES append_stream.cc grpc_storage_peer.cc page_link.cc redo_link.cc stream_keeper.cc
                 DEPS sextant_channel sextant_rpc sextant_proto sextant_run absl::btree absl::inlined_vector)
 sextant_test(pages_test RPC WHOLE

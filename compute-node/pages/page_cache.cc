@@ -1,6 +1,8 @@
 // See page_cache.h: routes pages to shards.
 #include "compute-node/pages/page_cache.h"
 
+#include <algorithm>
+
 #include "absl/hash/hash.h"
 #include "common/base/check.h"
 #include "common/base/text.h"
@@ -30,9 +32,13 @@ std::unique_ptr<PageFile> OpenPageFile(const PageFileOptions& options) {
 }  // namespace
 
 PageCache::PageCache(uint64_t max_bytes, int shards, size_t remembered_changes,
-                     const PageFileOptions& file)
-    : file_(OpenPageFile(file)) {
+                     const PageFileOptions& file, PageCache* former)
+    : file_(former != nullptr ? former->TakeFile() : nullptr) {
+  constexpr uint64_t kShardBytes = 32 << 20, kMaxShards = 1024;
   SEXTANT_CHECK(shards > 0);
+  if (file_ == nullptr) file_ = OpenPageFile(file);
+  if (shards > 1)
+    shards = std::max(shards, static_cast<int>(std::min(max_bytes / kShardBytes, kMaxShards)));
   for (int i = 0; i < shards; ++i) {
     shards_.push_back(std::make_unique<PageCacheShard>(max_bytes / shards,
                                                        remembered_changes / shards, file_.get()));
@@ -52,6 +58,13 @@ PageRef PageCache::Get(PageNo page, Lsn at) {
   return Restore(page, file_->Get(page, at), at);
 }
 
+bool PageCache::Prepare(PageNo page, Lsn at, PageUse use) {
+  if (use != PageUse::kOrdinary && Has(page, at)) return true;
+  // The counters describe the reads of clients.
+  if (use != PageUse::kWarming && ShardOf(page).Get(page, at)) return true;
+  return file_ != nullptr && Restore(page, file_->Get(page, at), at, use);
+}
+
 bool PageCache::Load(PageNo page, Lsn at, std::function<void(PageRef)> done) {
   if (file_ == nullptr) return false;
   return file_->Load(page, at, [this, page, at, done = std::move(done)](PageRef image) {
@@ -65,9 +78,9 @@ void PageCache::StopLoads() {
 
 // Every change through `at` had come by before the file was asked, so its answer is as good as a
 // segment's.
-PageRef PageCache::Restore(PageNo page, PageRef image, Lsn at) {
+PageRef PageCache::Restore(PageNo page, PageRef image, Lsn at, PageUse use) {
   if (image == nullptr) return nullptr;
-  return InsertRead(page, std::move(image), at).value_or(nullptr);
+  return InsertRead(page, std::move(image), at, use).value_or(nullptr);
 }
 
 void PageCache::Begin(Lsn vdl) {
@@ -122,6 +135,36 @@ absl::StatusOr<PageRef> PageCache::InsertRead(PageNo page, PageRef image, Lsn re
 void PageCache::Advance(Lsn vdl, Lsn horizon) {
   Raise(&vdl_, vdl);
   Raise(&horizon_, horizon);
+}
+
+void PageCache::AddHotPages(size_t shard, std::vector<PageNo>* pages) const {
+  shards_[shard]->AddHotPages(pages);
+}
+
+std::vector<std::pair<PageNo, PageRef>> PageCache::TakePages(size_t shard) {
+  return shards_[shard]->TakePages();
+}
+
+PageCache::Offered PageCache::Offer(PageNo page, uint32_t round) {
+  return ShardOf(page).Offer(page, round);
+}
+
+std::unique_ptr<PageFile> PageCache::TakeFile() {
+  return file_ == nullptr || is_file_taken_.exchange(true)
+             ? nullptr
+             : std::make_unique<PageFile>(file_.get());
+}
+
+void PageCache::DropFile() { TakeFile(); }
+
+void PageCache::ResumeFile(const absl::flat_hash_set<PageNo>* changed) {
+  if (file_ == nullptr) return;
+  if (changed == nullptr) {
+    file_->Clear();
+  } else {
+    for (const PageNo page : *changed) file_->Forget(page);
+  }
+  file_->Resume();
 }
 
 PageCacheCounters PageCache::counters() const {

@@ -28,8 +28,10 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "absl/container/flat_hash_set.h"
 #include "absl/status/statusor.h"
 #include "common/base/ids.h"
 #include "common/log/lsn.h"
@@ -73,9 +75,10 @@ class PageCache {
  public:
   // `max_bytes`: what versions may take, bookkeeping included. Exceeded only by versions above VDL.
   // `remembered_changes`: 0 at a writer; at a reader how many changes of pages are remembered.
-  // If the page file cannot be created, that is logged and there is none.
+  // If the page file cannot be created, that is logged and there is none. That of `former`, whose
+  // loads are stopped, is taken over, and rests until ResumeFile.
   PageCache(uint64_t max_bytes, int shards = 16, size_t remembered_changes = 0,
-            const PageFileOptions& file = {});
+            const PageFileOptions& file = {}, PageCache* former = nullptr);
   ~PageCache();
   PageCache(const PageCache&) = delete;
   PageCache& operator=(const PageCache&) = delete;
@@ -87,6 +90,8 @@ class PageCache {
   bool Load(PageNo page, Lsn at, std::function<void(PageRef)> done);
   // Finishes the loads under way, and refuses later ones.
   void StopLoads();
+  // Whether memory has that version now, so that it need not be fetched ahead.
+  bool Prepare(PageNo page, Lsn at, PageUse use);
   // Whether memory has that version. It counts as no use.
   bool Has(PageNo page, Lsn at) const;
   // The head, or null where the cache does not know it. Not counted.
@@ -122,12 +127,31 @@ class PageCache {
 
   PageCacheCounters counters() const;
 
+  // --- For CacheWarmer. The cache is listed one shard at a time, so no lock is held for long.
+  size_t shard_count() const { return shards_.size(); }
+  // Adds all pages of a shard that has room, and otherwise those that were used again.
+  void AddHotPages(size_t shard, std::vector<PageNo>* pages) const;
+  // Empties a shard. It returns each page with its head, or with null if that is not known.
+  std::vector<std::pair<PageNo, PageRef>> TakePages(size_t shard);
+  // The page file forgets the `changed` pages, or all if those are not known.
+  void ResumeFile(const absl::flat_hash_set<PageNo>* changed);
+  // Gives back the space of a page file that no other cache has taken over.
+  void DropFile();
+  // The writer lists a page as hot in this round. A spare page that it has not listed for a whole
+  // round may be replaced.
+  enum class Offered { kHeld, kFits, kReplaces, kNoRoom };
+  Offered Offer(PageNo page, uint32_t round);
+
  private:
   PageCacheShard& ShardOf(PageNo page) const;
   // Takes what the page file has for `at` into memory. Null for null.
-  PageRef Restore(PageNo page, PageRef image, Lsn at);
+  PageRef Restore(PageNo page, PageRef image, Lsn at, PageUse use = PageUse::kOrdinary);
+
+  // Returns null if there is none, or if it is taken already.
+  std::unique_ptr<PageFile> TakeFile();
 
   std::unique_ptr<PageFile> file_;  // may be null
+  std::atomic<bool> is_file_taken_{false};
   std::vector<std::unique_ptr<PageCacheShard>> shards_;
   std::atomic<uint64_t> vdl_{0};
   std::atomic<uint64_t> horizon_{0};

@@ -58,11 +58,12 @@ bool PageCacheShard::Has(PageNo page, Lsn at) const {
 void PageCacheShard::NoteUse(List::iterator version) {
   if (version->is_scanned && version->place == Place::kClock) {
     version->place = Place::kSpare;
+    version->listed_in = 0;
     return spare_.splice(spare_.begin(), clock_, version);
   }
   if (version->place == Place::kSpare) MoveTo(Place::kClock, version);
   version->is_scanned = false;
-  version->was_used = true;
+  version->was_used = version->is_hot = true;
 }
 
 PageRef PageCacheShard::Head(PageNo page) const {
@@ -75,15 +76,21 @@ PageRef PageCacheShard::Head(PageNo page) const {
 void PageCacheShard::Publish(PageNo page, PageRef image, Lsn vdl, Lsn horizon) {
   std::lock_guard lock(mutex_);
   ForgetInFile(page);
-  if (auto entry = pages_.find(page); entry != pages_.end()) {
-    const auto newest = entry->second.back();
-    SEXTANT_CHECK(newest->image->lsn < image->lsn)
-        << "page " << page << " published at lsn " << image->lsn << " after " << newest->image->lsn;
-    if (newest->is_head) newest->known_through = Lsn(image->lsn.value() - 1);
+  const Lsn lsn = image->lsn;
+  const auto added = Add(page, std::move(image), kForEver, /*is_head=*/true);
+  Versions& versions = pages_[page];
+  if (!versions.empty()) {
+    const auto newest = versions.back();
+    SEXTANT_CHECK(newest->image->lsn < lsn)
+        << "page " << page << " published at lsn " << lsn << " after " << newest->image->lsn;
+    if (newest->is_head) newest->known_through = Lsn(lsn.value() - 1);
     newest->is_head = false;
+    added->is_hot = newest->image->lsn != Lsn();
+    // Redo is no use by a reader's own clients.
+    if (changes_ && newest->place == Place::kSpare) MoveTo(Place::kSpare, added);
     MoveTo(Place::kSuperseded, newest);
   }
-  pages_[page].push_back(Add(page, std::move(image), kForEver, /*is_head=*/true));
+  versions.push_back(added);
   DropUnreachable(page, vdl, horizon);
   Evict(vdl);
 }
@@ -166,6 +173,7 @@ PageCacheShard::List::iterator PageCacheShard::Add(PageNo page, PageRef image, L
                                                    bool is_head) {
   bytes_ += CostOf(*image);
   clock_.push_back(Version{page, std::move(image), known_through, is_head});
+  clock_.back().listed_in = round_;
   return std::prev(clock_.end());
 }
 
@@ -236,6 +244,54 @@ void PageCacheShard::EvictOne(List::iterator version) {
 
 void PageCacheShard::ForgetInFile(PageNo page) {
   if (file_ != nullptr) file_->Forget(page);
+}
+
+// Superseded versions leave first, so their space counts.
+bool PageCacheShard::HasRoomFor(uint64_t pages) const {
+  const uint64_t newest = spare_.size() + clock_.size();
+  return newest == 0 || bytes_ / (newest + superseded_.size()) * (newest + pages) <= max_bytes_;
+}
+
+void PageCacheShard::AddHotPages(std::vector<PageNo>* pages) const {
+  std::lock_guard lock(mutex_);
+  // Under writes, even a full shard has a few superseded versions.
+  const bool lists_all = HasRoomFor(1 + pages_.size() / 32);
+  for (const List* const list : {&clock_, &spare_}) {
+    for (const Version& version : *list) {
+      if (lists_all || version.is_hot) pages->push_back(version.page);
+    }
+  }
+}
+
+std::vector<std::pair<PageNo, PageRef>> PageCacheShard::TakePages() {
+  std::lock_guard lock(mutex_);
+  std::vector<std::pair<PageNo, PageRef>> taken;
+  taken.reserve(pages_.size());
+  for (List* const list : {&spare_, &clock_}) {
+    for (Version& version : std::exchange(*list, {})) {
+      taken.emplace_back(version.page, version.is_head ? std::move(version.image) : nullptr);
+    }
+  }
+  pages_ = decltype(pages_)();
+  superseded_.clear();
+  changes_.reset();
+  heads_read_from_ = kForEver;
+  bytes_ = 0;
+  return taken;
+}
+
+PageCache::Offered PageCacheShard::Offer(PageNo page, uint32_t round) {
+  using enum PageCache::Offered;
+  std::lock_guard lock(mutex_);
+  round_ = round;
+  if (const auto entry = pages_.find(page); entry != pages_.end()) {
+    const auto newest = entry->second.back();
+    newest->listed_in = round;
+    if (newest->place == Place::kSpare) MoveTo(Place::kSpare, newest);
+    return newest->is_head ? kHeld : kFits;
+  }
+  if (HasRoomFor(1)) return kFits;
+  return !spare_.empty() && spare_.front().listed_in + 1 < round ? kReplaces : kNoRoom;
 }
 
 void PageCacheShard::AddTo(PageCacheCounters* counters) const {

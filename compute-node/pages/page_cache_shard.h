@@ -42,6 +42,9 @@ class PageCacheShard {
   absl::StatusOr<PageRef> InsertRead(PageNo page, PageRef image, Lsn read_point, Lsn vdl,
                                      PageUse use);
   void AddTo(PageCacheCounters* counters) const;
+  void AddHotPages(std::vector<PageNo>* pages) const;
+  std::vector<std::pair<PageNo, PageRef>> TakePages();
+  PageCache::Offered Offer(PageNo page, uint32_t round);
 
  private:
   enum class Place : uint8_t { kSuperseded, kSpare, kClock };
@@ -53,6 +56,8 @@ class PageCacheShard {
     Place place = Place::kClock;
     bool is_scanned = false;  // It came for a scan, and was read at most once.
     bool was_used = false;
+    bool is_hot = false;     // The page was used again at some time.
+    uint32_t listed_in = 0;  // the last round in which it was offered
   };
   using List = std::list<Version>;
   // Ascending by LSN, intervals disjoint. Rarely more than two.
@@ -64,6 +69,7 @@ class PageCacheShard {
   std::optional<List::iterator> Find(PageNo page, Lsn at) const;
   List& ListAt(Place place);
   void MoveTo(Place place, List::iterator version);
+  bool HasRoomFor(uint64_t pages) const;
   void NoteUse(List::iterator version);
   std::optional<PageNo>& GhostOf(const Version& version);
   void EvictOne(List::iterator version);
@@ -87,6 +93,7 @@ class PageCacheShard {
   // an ordinary page, so a table that is scanned often can displace pages that are no longer read.
   std::vector<std::optional<PageNo>> ghosts_;
   uint64_t bytes_ = 0;
+  uint32_t round_ = 0;  // of the last offer
   // What was read below it may not become a head: the VDL that this writer began at, for what came
   // before it was never here; or the highest LSN of a head that was evicted from this shard. For a
   // reader may fetch a page at read point R while another connection commits a newer version, sees

@@ -33,8 +33,25 @@ std::string ReadIfCached(const file::File& file, uint64_t offset, size_t size) {
 PageFile::PageFile(file::File file, const PageFileOptions& options)
     : file_(std::move(file)), options_(options), pool_("page-file", kThreads, kMaxWaitingReads) {}
 
+PageFile::PageFile(PageFile* former) : PageFile(std::move(former->file_), former->options_) {
+  std::lock_guard lock(former->mutex_);
+  SEXTANT_CHECK(former->is_stopped_);
+  is_suspended_ = former->is_suspended_ = true;
+  page_bytes_ = former->page_bytes_;
+  entries_.swap(former->entries_);
+  slots_.swap(former->slots_);
+  free_slots_.swap(former->free_slots_);
+  queue_.swap(former->queue_);
+}
+
+void PageFile::Resume() {
+  std::lock_guard lock(mutex_);
+  is_suspended_ = false;
+}
+
 void PageFile::Put(PageNo page, PageRef image) {
   std::lock_guard lock(mutex_);
+  if (is_suspended_) return;
   if (page_bytes_ == 0) page_bytes_ = image->bytes.size();
   SEXTANT_CHECK(image->bytes.size() == page_bytes_);
   if (const auto entry = entries_.find(page); entry != entries_.end()) {
@@ -56,7 +73,15 @@ void PageFile::Forget(PageNo page) {
 }
 
 void PageFile::Clear() {
+  Entries dropped;  // A commit needs the lock, so these are freed without it.
   std::lock_guard lock(mutex_);
+  if (is_suspended_) {  // No write is under way, so all slots are free.
+    dropped.swap(entries_);
+    slots_.clear();
+    free_slots_.clear();
+    queue_.clear();
+    page_bytes_ = 0;
+  }
   for (auto entry = entries_.begin(); entry != entries_.end();) Erase(entry++);
 }
 
@@ -151,7 +176,8 @@ void PageFile::Write(PageNo page, std::unique_lock<std::mutex>& lock) {
 
 PageFile::Entries::iterator PageFile::Find(PageNo page, Lsn at) {
   const auto entry = entries_.find(page);
-  return entry != entries_.end() && entry->second.lsn <= at ? entry : entries_.end();
+  return !is_suspended_ && entry != entries_.end() && entry->second.lsn <= at ? entry
+                                                                              : entries_.end();
 }
 
 void PageFile::Erase(Entries::iterator entry) {

@@ -29,6 +29,10 @@ class PageFile {
  public:
   // `file` is empty.
   PageFile(file::File file, const PageFileOptions& options);
+  // Takes the file and the pages of one that is stopped. They may have missed changes, so nothing
+  // is read or put before Resume.
+  explicit PageFile(PageFile* former);
+  void Resume();
 
   // `image` is durable, and the page's current version. It is written later, or dropped if the disk
   // is behind. All images have one size.
@@ -69,7 +73,7 @@ class PageFile {
   uint32_t TakeSlot();
   void NoteError(const absl::Status& error);
 
-  const file::File file_;
+  file::File file_;
   const PageFileOptions options_;
 
   mutable std::mutex mutex_;  // of what follows
@@ -81,6 +85,7 @@ class PageFile {
   std::vector<PageNo> queue_;  // to be written
   bool is_writing_ = false;
   bool is_stopped_ = false;
+  bool is_suspended_ = false;
   PageFileCounters counters_;
 
   run::WorkerPool pool_;  // last: its threads use the others

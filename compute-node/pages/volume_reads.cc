@@ -141,7 +141,7 @@ void VolumeReads::PrefetchGroup(PgId pg, const std::vector<PageNo>& pages, Lsn a
     if (!missing.empty()) StartFetch(pg, std::exchange(missing, {}), at, deadline, use);
   };
   for (PageNo page : pages) {
-    if ((use != PageUse::kOrdinary && cache_.Has(page, at)) || cache_.Get(page, at)) continue;
+    if (cache_.Prepare(page, at, use)) continue;
     {
       std::lock_guard lock(mutex_);
       if (is_shut_down_) return;

@@ -2,6 +2,7 @@
 #include "compute-node/redo/followers.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "absl/strings/str_join.h"
 #include "common/base/check.h"
@@ -44,14 +45,16 @@ absl::StatusOr<std::optional<FollowerId>> Followers::Add(FollowerId id, const Fo
   return old;
 }
 
-void Followers::Progressed(FollowerId id, const FollowProgress& progress, Instant now) {
+bool Followers::Progressed(FollowerId id, const FollowProgress& progress, Instant now) {
   const auto stream = streams_.find(id);
-  if (stream == streams_.end()) return;
+  if (stream == streams_.end()) return false;
   Reader& reader = readers_[stream->second.node];
   reader.lowest_read_point = progress.lowest_read_point;
   reader.published = progress.published;
   reader.is_holding = true;
   reader.heard_at = now;
+  return std::exchange(stream->second.hot_pages, progress.hot_pages).serial !=
+         progress.hot_pages.serial;
 }
 
 void Followers::Sent(FollowerId id) {
@@ -89,7 +92,10 @@ std::optional<Followers::Plan> Followers::Next(FollowerId id, const RedoFeedStat
   const bool has_redo = plan.after < feed.head && (plan.is_jump || !stream.too_large);
   const bool has_news = std::min(feed.vdl, plan.after) > stream.announced;
   const bool is_due = now - stream.sent_at >= options_.heartbeat;
-  if (plan.starts || plan.tells_shape || has_redo || has_news || is_due) return plan;
+  if (feed.can_commit && stream.hot_pages.serial > stream.answered_serial)
+    plan.hot_pages = stream.hot_pages;
+  if (plan.starts || plan.tells_shape || plan.hot_pages || has_redo || has_news || is_due)
+    return plan;
   return std::nullopt;
 }
 
@@ -106,6 +112,7 @@ std::optional<Lsn> Followers::Send(FollowerId id, const Plan& plan, Lsn through,
   stream.too_large = too_large;
   stream.shape = feed.shape;
   stream.sent_at = now;
+  if (plan.hot_pages) stream.answered_serial = plan.hot_pages->serial;
   if (plan.is_jump) ++stream.jumps;
   const Lsn announced = std::min(feed.vdl, through);
   SEXTANT_CHECK(announced >= stream.announced);

@@ -37,6 +37,7 @@ struct RedoFeedState {
   Lsn begin;           // redo above it is in the ring
   Lsn vdl, head;       // begin <= vdl <= head
   uint64_t shape = 0;  // counts changes of geometry and members
+  bool can_commit = true;
 };
 
 // A picture for status and metrics.
@@ -67,7 +68,8 @@ class Followers {
   // volume. RESOURCE_EXHAUSTED: too many readers.
   absl::StatusOr<std::optional<FollowerId>> Add(FollowerId id, const protocol::FollowHello& hello,
                                                 const RedoFeedState& feed, Instant now);
-  void Progressed(FollowerId id, const protocol::FollowProgress& progress, Instant now);
+  // True: it has a new request for hot pages.
+  bool Progressed(FollowerId id, const protocol::FollowProgress& progress, Instant now);
   // The last message has left: it may be given another.
   void Sent(FollowerId id);
   void Remove(FollowerId id);
@@ -77,8 +79,9 @@ class Followers {
     bool starts = false;
     bool is_jump = false;
     bool tells_shape = false;
-    Lsn after;     // where redo goes on
-    Lsn notified;  // the last VDL announced
+    Lsn after;                                           // where redo goes on
+    Lsn notified;                                        // the last VDL announced
+    std::optional<protocol::HotPagesRequest> hot_pages;  // that it answers
   };
   std::optional<Plan> Next(FollowerId id, const RedoFeedState& feed, Instant now);
   // The plan, made of the same `feed`, is carried out with redo through `through` (a commit LSN, or
@@ -111,6 +114,8 @@ class Followers {
     std::optional<Lsn> too_large;
     uint64_t shape = 0;
     Instant sent_at;
+    protocol::HotPagesRequest hot_pages;
+    uint64_t answered_serial = 0;
     uint64_t jumps = 0;
   };
   struct Reader {  // by name, outlives its streams

@@ -111,7 +111,9 @@ absl::Status MirrorRole::Start() {
 }
 
 void MirrorRole::Stop(const absl::Status& why) {
+  const std::shared_ptr<RegionCopy> copy = mirror_.view().copy;
   mirror_.Stop(why);
+  if (copy != nullptr) context_.handover.cache = copy->volume().HandOverCache();
   context_.handover.takes_region = is_promoted_;
   context_.handover.above_epoch = std::max(context_.handover.above_epoch, overruled_.load());
 }

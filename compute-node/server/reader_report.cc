@@ -54,6 +54,8 @@ void FillReaderStatus(const compute::ReaderStatus& status, v1::ComputeStatus* ou
   reader->set_is_connected(status.is_following);
   reader->set_published(status.published.value());
   reader->set_jumps(status.counters.jumps);
+  if (status.warmth.share) reader->set_warm_share(*status.warmth.share);
+  reader->set_is_warming(status.warmth.is_warming);
   reader->set_is_lagging(status.is_following && status.is_lagging);
   if (!status.lag_us || status.lag_us->count() == 0) return;
   reader->set_lag_ms(absl::ToDoubleMilliseconds(status.last_lag));

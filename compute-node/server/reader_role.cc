@@ -38,6 +38,8 @@ absl::Status ReaderRole::Start() {
   options.fetch = context_.flags.volume.fetch;
   options.page_cache_bytes = context_.flags.volume.page_cache_bytes;
   options.page_file = context_.flags.volume.page_file;
+  options.former_cache = context_.handover.cache;
+  options.holds_hot_pages = !context_.flags.failover.is_off;
   ComputeLatencies& latencies = context_.latencies;
   options.on_fetched = [&latencies](absl::Duration took) { latencies.ObservePageRead(took); };
   options.on_visible = [&latencies, this](absl::Duration lag, uint64_t commits) {
@@ -104,6 +106,7 @@ void ReaderRole::Stop(const absl::Status& why) {
   }
   attached_.Detach(why, {.stop = [this] { volume_->Shutdown(); }});
   context_.handover.history = volume_->History();
+  context_.handover.cache = volume_->HandOverCache();
   context_.handover.was_promoted = was_promoted_;
 }
 

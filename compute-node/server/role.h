@@ -58,6 +58,7 @@ struct RepairOrder {
 // What a role leaves to the next one; of the thread of roles.
 struct RoleHandover {
   std::vector<protocol::DurableStep> history;  // the commits that a reader knew of
+  compute::CacheHandover cache;
   bool has_taken_over = false;  // This node last left the role of a reader by itself.
   std::optional<compute::Candidacy> candidacy;  // for the next writer
   // Of a writer that ceased to write so that another region can: by which its region keeps on.

@@ -76,6 +76,7 @@ std::vector<std::unique_ptr<compute::StoragePeer>> MakePeers(
     options->nodes.push_back(node.member);
     peers.push_back(std::move(node.peer));
   }
+  options->former_cache = context.handover.cache;
   options->holders = source->nodes().holders;
   options->has_founders = source->nodes().has_founders;
   options->recovery.region = source->nodes().NumberOfRegion();

@@ -227,6 +227,7 @@ void WriterRole::Stop(const absl::Status& why) {
   step_down_.RequestStop();
   attached_.Detach(why, {.drain = [this] { Drain(); }, .stop = [this] { StopVolume(); }});
   step_down_.Stop();
+  context_.handover.cache = volume_->HandOverCache();
   if (was_open_) context_.handover.was_promoted = false;
 }
 

@@ -168,4 +168,27 @@ absl::Status LogTail::CheckChain(const std::vector<log::RedoRecord>& records) co
   return absl::OkStatus();
 }
 
+decltype(CacheWarmer::Plan::read_changes) ReadChangedPages(WriterVolume* volume, Lsn after,
+                                                           Lsn through, uint64_t most_bytes) {
+  // LogTail::Next may lose records with an error, so a retry begins a new tail.
+  return [=, tail = std::optional<LogTail>(), bytes = uint64_t{0}](
+             absl::flat_hash_set<PageNo>* changed) mutable -> absl::StatusOr<bool> {
+    if (after == through) return true;
+    if (bytes > most_bytes) return absl::OutOfRangeError("this node was too far behind");
+    if (!tail) tail.emplace(volume, after);
+    const absl::StatusOr<std::vector<log::RedoRecord>> records = tail->Next(absl::ZeroDuration());
+    if (!records.ok()) tail.reset();
+    RETURN_IF_ERROR(records.status());
+    if (records->empty() || records->front().header.prev_volume_lsn != after) {
+      return absl::OutOfRangeError(Text("the log does not continue lsn ", after));
+    }
+    for (const log::RedoRecord& record : *records) {
+      changed->insert(record.header.page);
+      bytes += record.payload.size();
+    }
+    after = tail->position();
+    return after >= through;
+  };
+}
+
 }  // namespace sextant::compute

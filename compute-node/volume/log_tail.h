@@ -55,4 +55,9 @@ class LogTail {
   std::vector<Piece> pieces_;  // by PG; empty while reading from memory
 };
 
+// Returns a CacheWarmer::Plan::read_changes for the log between two commits. It fails if that log
+// is larger than `most_bytes`.
+decltype(CacheWarmer::Plan::read_changes) ReadChangedPages(WriterVolume* volume, Lsn after,
+                                                           Lsn through, uint64_t most_bytes);
+
 }  // namespace sextant::compute

@@ -8,6 +8,7 @@
 #include "common/base/status.h"
 #include "common/rpc/clock.h"
 #include "common/rpc/logging.h"
+#include "compute-node/pages/cache_warmer.h"
 #include "spdlog/spdlog.h"
 
 namespace sextant::compute {
@@ -47,12 +48,13 @@ struct ReaderFeed::Outgoing {
 };
 
 ReaderFeed::ReaderFeed(WriterState* state, Followers* followers, const RedoRing* ring,
-                       const CommitHistory* history, ReadHolds* holds)
+                       const CommitHistory* history, ReadHolds* holds, const PageCache* cache)
     : state_(*state),
       followers_(*followers),
       ring_(*ring),
       history_(*history),
       holds_(*holds),
+      cache_(*cache),
       encoder_(kEncodedBytes, state->options().mtr_limits) {}
 
 absl::StatusOr<FollowerId> ReaderFeed::Follow(const protocol::FollowHello& hello,
@@ -75,9 +77,11 @@ absl::StatusOr<FollowerId> ReaderFeed::Follow(const protocol::FollowHello& hello
 }
 
 void ReaderFeed::FollowerProgressed(FollowerId id, const protocol::FollowProgress& progress) {
-  const WriterState::Lock lock = state_.lock();
-  followers_.Progressed(id, progress, rpc::SteadyNow());
+  WriterState::Lock lock = state_.lock();
+  const bool asks = followers_.Progressed(id, progress, rpc::SteadyNow());
   holds_.HoldFor(progress.lowest_read_point);
+  lock.unlock();
+  if (asks) Wake();
 }
 
 void ReaderFeed::FollowerSent(FollowerId id) {
@@ -130,7 +134,8 @@ RedoFeedState ReaderFeed::FeedState() const {
           .begin = ring_.begin(),
           .vdl = writer.vdl(),
           .head = writer.head(),
-          .shape = shape_version_};
+          .shape = shape_version_,
+          .can_commit = writer.CanCommit(rpc::SteadyNow()).ok()};
 }
 
 // A shape lists all groups, so in a large volume one serves for several changes of members. New
@@ -215,6 +220,7 @@ void ReaderFeed::AddHeaders(Outgoing* out) const {
 }
 
 void ReaderFeed::Encode(Outgoing* out) {
+  if (out->plan.hot_pages) out->message.hot_pages = ListHotPages(cache_, *out->plan.hot_pages);
   out->through = out->plan.after;
   for (const auto& mtr : out->mtrs) {
     const std::string* bytes = encoder_.Encode(*mtr);

@@ -40,7 +40,7 @@ class RedoFollower {
 class ReaderFeed {
  public:
   ReaderFeed(WriterState* state, Followers* followers, const RedoRing* ring,
-             const CommitHistory* history, ReadHolds* holds);
+             const CommitHistory* history, ReadHolds* holds, const PageCache* cache);
 
   // --- For transports, without the mutex.
   // `follower` is given messages until it is ended. Errors are those of CheckOpen and
@@ -84,6 +84,7 @@ class ReaderFeed {
   const RedoRing& ring_;
   const CommitHistory& history_;
   ReadHolds& holds_;
+  const PageCache& cache_;
 
   std::map<FollowerId, std::shared_ptr<RedoFollower>> streams_;
   std::vector<std::shared_ptr<RedoFollower>> replaced_;  // the feed's thread ends them

@@ -23,10 +23,10 @@ ReaderVolume::ReaderVolume(ReaderVolumeOptions options,
                            std::unique_ptr<RedoSource> source)
     : options_(std::move(options)),
       peers_(std::move(peers)),
-      cache_(options_.page_cache_bytes, options_.page_cache_shards, options_.remembered_changes,
-             options_.page_file),
+      cache_(std::make_shared<PageCache>(options_.page_cache_bytes, options_.page_cache_shards,
+                                         options_.remembered_changes, options_.page_file)),
       fetcher_(PeersOf(peers_), &timers_, options_.fetch, run::Random64()),
-      reads_(&cache_, &fetcher_, this, options_.parent.get()),
+      reads_(cache_.get(), &fetcher_, this, options_.parent.get()),
       source_(std::move(source)),
       machine_(options_.node, options_.machine),
       commits_(options_.max_waits),
@@ -78,6 +78,7 @@ void ReaderVolume::Found(const ComputeNodeName& writer) {
 }
 
 void ReaderVolume::Took(protocol::FollowMessage message) {
+  if (message.hot_pages) warmer_.Take(*std::move(message.hot_pages));
   bool is_first = false;
   absl::Status refused;
   {
@@ -105,7 +106,7 @@ void ReaderVolume::Took(protocol::FollowMessage message) {
 void ReaderVolume::Apply(const RedoReader::Step& step) {
   uint64_t applied = 0, dropped = 0, invalidated = 0, bytes = 0;
   if (step.is_jump) {
-    cache_.Missed(step.published_before, step.jumped_to);
+    cache_->Missed(step.published_before, step.jumped_to);
     if (is_open_) {
       spdlog::warn("reader jumps{}",
                    rpc::Fields("from", step.published_before, "to", step.jumped_to));
@@ -114,7 +115,7 @@ void ReaderVolume::Apply(const RedoReader::Step& step) {
   for (const auto& mtr : step.apply) {
     for (size_t i = 0; i < mtr->changes.size(); ++i) {
       bytes += mtr->changes[i].payload.size();
-      const auto outcome = cache_.Apply(mtr->changes[i], mtr->first_lsn + i, mtr->is_notice);
+      const auto outcome = cache_->Apply(mtr->changes[i], mtr->first_lsn + i, mtr->is_notice);
       if (!outcome.ok()) {
         spdlog::error("redo does not fit a cached page, which is dropped{}",
                       rpc::Fields("error", outcome.status()));
@@ -152,7 +153,7 @@ void ReaderVolume::Publish(const RedoReader::Step& step) {
     is_following_ = true;
     if (recent_) KeepRedo(step);
     published_.store(step.publish.value(), std::memory_order_release);
-    cache_.Advance(step.publish, LowestPoint());
+    cache_->Advance(step.publish, LowestPoint());
     commits_.ReleaseThrough(step.publish, &releases);
     // What was durable before this reader began has no lag.
     auto mtr = step.apply.begin();
@@ -165,10 +166,22 @@ void ReaderVolume::Publish(const RedoReader::Step& step) {
       lags_.Add(last_lag_, commits, now);
       if (options_.on_visible) options_.on_visible(last_lag_, commits);
     }
-    is_open_.store(true, std::memory_order_release);
+    if (!is_open_.exchange(true) && !is_shut_down_) StartWarmer();
     changed_.notify_all();
   }
   Release(std::move(releases));
+}
+
+void ReaderVolume::StartWarmer() {
+  CacheWarmer::Plan plan{.former = options_.former_cache.cache};
+  if (options_.holds_hot_pages) {
+    plan.ask = [this](protocol::HotPagesRequest request) {
+      std::lock_guard lock(mutex_);
+      hot_pages_ = request;
+      if (is_following_ && !is_shut_down_) ReportProgress(rpc::SteadyNow());
+    };
+  }
+  warmer_.Start(std::move(plan));
 }
 
 void ReaderVolume::KeepRedo(const RedoReader::Step& step) {
@@ -265,11 +278,12 @@ void ReaderVolume::Tick() {
 }
 
 void ReaderVolume::ReportProgress(Instant now) {
-  const protocol::FollowProgress progress{LowestPoint(), vdl()};
+  const protocol::FollowProgress progress{LowestPoint(), vdl(), hot_pages_};
   const bool is_news = progress.lowest_read_point != reported_.lowest_read_point ||
                        progress.published != reported_.published;
   const absl::Duration since = now - reported_at_;
-  const bool is_due = since >= options_.life_sign_interval;
+  const bool is_due =
+      since >= options_.life_sign_interval || hot_pages_.serial != reported_.hot_pages.serial;
   if (!is_due && !(is_news && since >= options_.progress_interval)) return;
   reported_ = progress;
   reported_at_ = now;
@@ -325,6 +339,7 @@ void ReaderVolume::Shutdown() {
   for (auto& peer : peers_) peer->Shutdown();
   timers_.Shutdown();
   reads_.Shutdown();
+  warmer_.Stop();
   std::vector<WaitTable::Wait> waits;
   {
     std::lock_guard lock(mutex_);
@@ -363,6 +378,7 @@ ReaderStatus ReaderVolume::status() const {
   status.invalidated_changes = invalidated_changes_;
   if (is_following_) status.lag_us = lags_.Sum(rpc::SteadyNow());
   status.last_lag = last_lag_;
+  if (is_following_) status.warmth = warmer_.progress();
   return status;
 }
 
@@ -379,6 +395,12 @@ VolumeEpoch ReaderVolume::epoch() const {
 std::vector<protocol::DurableStep> ReaderVolume::History() const {
   std::lock_guard lock(stream_mutex_);
   return machine_.History();
+}
+
+// The stream's mutex ensures that the cache has exactly the redo through the published VDL.
+CacheHandover ReaderVolume::HandOverCache() const {
+  std::lock_guard lock(stream_mutex_);
+  return is_open_ ? CacheHandover{cache_, volume(), epoch(), vdl()} : options_.former_cache;
 }
 
 std::optional<ComputeNodeName> ReaderVolume::writer() const {

@@ -30,6 +30,8 @@
 #include "common/base/histogram.h"
 #include "common/run/thread.h"
 #include "common/run/timer_queue.h"
+#include "compute-node/pages/cache_handover.h"
+#include "compute-node/pages/cache_warmer.h"
 #include "compute-node/pages/node_source.h"
 #include "compute-node/pages/open_read_points.h"
 #include "compute-node/pages/page_cache.h"
@@ -60,6 +62,8 @@ struct ReaderVolumeOptions {
   uint64_t page_cache_bytes = 256ull << 20;
   int page_cache_shards = 16;
   PageFileOptions page_file;
+  CacheHandover former_cache;
+  bool holds_hot_pages = false;  // of the writer
   // Of pages that are not cached, so many changes are remembered.
   size_t remembered_changes = size_t{1} << 18;
   uint64_t recent_redo_bytes = 16 << 20;  // for consumers of row changes
@@ -101,6 +105,7 @@ struct ReaderStatus {
   std::optional<Histogram> lag_us;
   absl::Duration last_lag;
   bool is_lagging = false;  // by more than protocol::kMaxLag
+  CacheWarmer::Progress warmth;
 };
 
 class ReaderVolume final : public ServedVolume, private ReadSource {
@@ -133,7 +138,8 @@ class ReaderVolume final : public ServedVolume, private ReadSource {
                   std::vector<std::shared_ptr<const AppendedMtr>>* out);
   // For this node as the writer (WriterVolumeOptions::history); after Shutdown.
   std::vector<protocol::DurableStep> History() const;
-  PageCacheCounters cache_counters() const { return cache_.counters(); }
+  CacheHandover HandOverCache() const;
+  PageCacheCounters cache_counters() const { return cache_->counters(); }
   PageFetcherCounters fetch_counters() const { return fetcher_.counters(); }
 
   // --- PageVolume
@@ -164,6 +170,7 @@ class ReaderVolume final : public ServedVolume, private ReadSource {
   void Took(protocol::FollowMessage message);
   void Apply(const RedoReader::Step& step);
   void Publish(const RedoReader::Step& step);
+  void StartWarmer();
   void KeepRedo(const RedoReader::Step& step);
   void Ended(const absl::Status& why);
   void Tick();
@@ -191,7 +198,7 @@ class ReaderVolume final : public ServedVolume, private ReadSource {
   const ReaderVolumeOptions options_;
   run::TimerQueue timers_;
   std::vector<std::unique_ptr<StoragePeer>> peers_;  // by NodeIndex; grows under mutex_
-  PageCache cache_;
+  const std::shared_ptr<PageCache> cache_;
   PageFetcher fetcher_;
   VolumeReads reads_;
   const std::unique_ptr<RedoSource> source_;
@@ -220,6 +227,7 @@ class ReaderVolume final : public ServedVolume, private ReadSource {
   Instant heard_at_, connect_at_, reported_at_;
   Instant news_at_ = run::Now();
   protocol::FollowProgress reported_;
+  protocol::HotPagesRequest hot_pages_;
   CommitQueue commits_;
   WaitTable waits_;
   OpenReadPoints points_;
@@ -234,6 +242,8 @@ class ReaderVolume final : public ServedVolume, private ReadSource {
   RedoReaderCounters counters_;
   uint64_t pending_bytes_ = 0;
   bool is_shut_down_ = false;
+
+  CacheWarmer warmer_{this, cache_.get(), &reads_};
 };
 
 }  // namespace sextant::compute

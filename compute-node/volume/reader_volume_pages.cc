@@ -76,7 +76,7 @@ absl::Status ReaderVolume::CheckView(const ReadView& view) const {
 absl::StatusOr<PageRef> ReaderVolume::ReadPage(const ReadView& view, PageNo page) {
   RETURN_IF_ERROR(CheckView(view));
   const Lsn at = view.read_point();
-  if (PageRef hit = cache_.Get(page, at)) return hit;
+  if (PageRef hit = cache_->Get(page, at)) return hit;
   const Instant deadline = rpc::SteadyNow() + view.patience();
   while (true) {
     ASSIGN_OR_RETURN(const ReadPlan plan, PlanRead(at, page));
@@ -90,7 +90,7 @@ absl::StatusOr<PageRef> ReaderVolume::ReadPage(const ReadView& view, PageNo page
 
 void ReaderVolume::ReadPageAsync(const ReadView& view, PageNo page, VolumeReads::Done done) {
   const Lsn at = view.read_point();
-  if (PageRef hit = cache_.Get(page, at)) return done(std::move(hit));
+  if (PageRef hit = cache_->Get(page, at)) return done(std::move(hit));
   const absl::StatusOr<ReadPlan> plan = PlanRead(at, page);
   if (!plan.ok()) return done(plan.status());
   reads_.Read(plan->pg, page, at, rpc::SteadyNow() + view.patience(),

@@ -27,6 +27,7 @@ class WriterReads final : private ReadSource {
   absl::StatusOr<std::unique_ptr<ReadView>> OpenView(Lsn read_point, bool is_of_archive = false);
   absl::StatusOr<PageRef> ReadPage(const ReadView& view, PageNo page);
   void ReadPageAsync(const ReadView& view, PageNo page, VolumeReads::Done done);
+  VolumeReads* pages() { return &reads_; }
   void Prefetch(const ReadView& view, const std::vector<PageNo>& pages, PageUse use);
   absl::StatusOr<protocol::ReadLogReply> ReadLog(PgId pg, Lsn after, Lsn through,
                                                  uint64_t max_bytes);

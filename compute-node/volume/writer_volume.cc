@@ -12,6 +12,7 @@
 #include "common/rpc/logging.h"
 #include "common/run/await.h"
 #include "common/run/watchdog.h"
+#include "compute-node/volume/log_tail.h"
 #include "spdlog/spdlog.h"
 
 namespace sextant::compute {
@@ -84,8 +85,10 @@ WriterVolume::WriterVolume(WriterVolumeOptions options, const volume::Membership
                            std::vector<std::unique_ptr<StoragePeer>> peers)
     : options_(std::move(options)),
       started_at_(rpc::SteadyNow()),
-      cache_(options_.page_cache_bytes, options_.page_cache_shards,
-             options_.recovery.adoption ? kRememberedChanges : 0, options_.page_file),
+      cache_(std::make_shared<PageCache>(
+          options_.page_cache_bytes, options_.page_cache_shards,
+          options_.recovery.adoption ? kRememberedChanges : 0, options_.page_file,
+          options_.recovery.adoption ? nullptr : options_.former_cache.cache.get())),
       fetcher_(PeersOf(peers), &timers_, options_.fetch, run::Random64()),
       state_(&options_, membership,
              [this](WriterState::Lock lock) {
@@ -102,10 +105,10 @@ WriterVolume::WriterVolume(WriterVolumeOptions options, const volume::Membership
       growth_(&state_, &streams_),
       history_(&state_),
       holds_(&state_, &points_, &followers_, &history_),
-      reads_(&state_, &streams_, &growth_, &points_, &cache_, &fetcher_),
-      appends_(&state_, &timers_, &cache_, &ring_, &history_),
+      reads_(&state_, &streams_, &growth_, &points_, cache_.get(), &fetcher_),
+      appends_(&state_, &timers_, cache_.get(), &ring_, &history_),
       waits_(&state_),
-      readers_(&state_, &followers_, &ring_, &history_, &holds_) {}
+      readers_(&state_, &followers_, &ring_, &history_, &holds_, cache_.get()) {}
 
 WriterVolume::~WriterVolume() { Shutdown(); }
 
@@ -150,7 +153,13 @@ void WriterVolume::Shutdown() {
   history_.JoinLoader();
   timers_.Shutdown();
   reads_.Shutdown();
+  warmer_.Stop();
   growth_.FailWaits();
+}
+
+CacheHandover WriterVolume::HandOverCache() const {
+  const WriterState::Lock lock = state_.lock();
+  return state_.has_writer() ? CacheHandover{.cache = cache_} : options_.former_cache;
 }
 
 // --- steps
@@ -241,7 +250,7 @@ void WriterVolume::SettleWriter(Effects* effects) {
   PublishWatermarks();
   effects->wakes_readers = readers_.HasNews();
   const Lsn vdl = writer.vdl();
-  cache_.Advance(vdl, std::min(vdl, points_.LowestOpen().value_or(vdl)));
+  cache_->Advance(vdl, std::min(vdl, points_.LowestOpen().value_or(vdl)));
   if (writer.is_fenced() && phase() == VolumePhase::kOpen) {
     effects->has_new_phase = state_.SetPhase(VolumePhase::kFenced, FencedError(state_.recovered()));
     effects->wakes_readers = true;  // their streams end
@@ -290,7 +299,8 @@ void WriterVolume::SettleOpening(Effects* effects) {
       }
       Open();
       effects->new_connections = streams_.Connections();
-      return enter(VolumePhase::kOpen);
+      enter(VolumePhase::kOpen);
+      return StartWarmer();
   }
 }
 
@@ -316,8 +326,8 @@ void WriterVolume::Open() {
   const Instant now = rpc::SteadyNow();
   state_.MakeWriter(now);
   growth_.Open();
-  cache_.Begin(recovered.vdl);
-  if (state_.is_mirror()) cache_.Missed(recovered.vdl, recovered.vdl);
+  cache_->Begin(recovered.vdl);
+  if (state_.is_mirror()) cache_->Missed(recovered.vdl, recovered.vdl);
   ring_.Reset(recovered.vdl);
   history_.Open();
   holds_.Open();
@@ -328,6 +338,22 @@ void WriterVolume::Open() {
                rpc::Fields("volume", FormatVolumeId(recovered.descriptor.volume), "epoch",
                            recovered.epoch, "vdl", recovered.vdl, "next_lsn", recovered.next_lsn,
                            "seconds", absl::ToDoubleSeconds(now - started_at_)));
+}
+
+// A mirror may have to copy its pages before it can read any.
+void WriterVolume::StartWarmer() {
+  if (state_.is_shut_down()) return;
+  const CacheHandover& former = options_.former_cache;
+  const Lsn end = state_.recovered().vdl;
+  CacheWarmer::Plan plan{
+      .former = former.cache, .recovered_vdl = end, .may_fetch = !state_.is_mirror()};
+  if (IsOfThisHistory(former, options_.recovery, state_.recovered())) {
+    // Beyond this, fetching the pages is cheaper than reading the log.
+    const uint64_t most_bytes =
+        options_.page_cache_bytes + options_.page_file.bytes + options_.redo_ring_bytes;
+    plan.read_changes = ReadChangedPages(this, *former.current_at, end, most_bytes);
+  }
+  warmer_.Start(std::move(plan));
 }
 
 // --- queries

@@ -24,6 +24,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "common/run/timer_queue.h"
+#include "compute-node/pages/cache_warmer.h"
 #include "compute-node/pages/open_read_points.h"
 #include "compute-node/pages/page_cache.h"
 #include "compute-node/pages/page_fetcher.h"
@@ -82,6 +83,8 @@ class WriterVolume final : public ServedVolume {
   absl::Status Drain(absl::Duration timeout);
   // Stops all traffic. What waits gets UNAVAILABLE. No callback comes after it returns.
   void Shutdown();
+  // For the next role, after Shutdown.
+  CacheHandover HandOverCache() const;
 
   // --- the parts that callers use directly
   ReaderFeed& readers() { return readers_; }
@@ -106,7 +109,7 @@ class WriterVolume final : public ServedVolume {
   HeldLog::Held HeldAbove(Lsn read_point) const override;
   // NodeStatus::copy_id of each member of group 0 that has answered since the volume opened.
   std::vector<uint64_t> MemberCopyIds() const;
-  PageCacheCounters cache_counters() const { return cache_.counters(); }
+  PageCacheCounters cache_counters() const { return cache_->counters(); }
   PageFetcherCounters fetch_counters() const { return fetcher_.counters(); }
 
   // --- reading pages
@@ -144,11 +147,11 @@ class WriterVolume final : public ServedVolume {
     return reads_.ReadWritten(view, from);
   }
   // Whether the newest version of the page is cached.
-  bool HasHead(PageNo page) const { return cache_.Head(page) != nullptr; }
+  bool HasHead(PageNo page) const { return cache_->Head(page) != nullptr; }
   // Whether `lsn`, which a read at head() has returned for the page, is still its newest version.
   bool IsNewest(PageNo page, Lsn lsn) const { return appends_.IsNewest(page, lsn); }
   // The newest version of the page; null if it is not cached.
-  PageRef CachedHead(PageNo page) { return cache_.Get(page, head()); }
+  PageRef CachedHead(PageNo page) { return cache_->Get(page, head()); }
 
   // --- committing
   absl::Status CheckAppend(uint64_t bytes, const std::vector<PageNo>& pages) const override;
@@ -221,6 +224,7 @@ class WriterVolume final : public ServedVolume {
   void SettleWriter(Effects* effects);
   absl::Status CheckMembersAreKnown() const;
   void Open();
+  void StartWarmer();
   void PublishWatermarks();
 
   const WriterVolumeOptions options_;
@@ -229,7 +233,7 @@ class WriterVolume final : public ServedVolume {
 
   // These have locks of their own.
   run::TimerQueue timers_;
-  PageCache cache_;
+  const std::shared_ptr<PageCache> cache_;
   PageFetcher fetcher_;
 
   Instant next_connection_check_;  // of Tick
@@ -257,6 +261,7 @@ class WriterVolume final : public ServedVolume {
   WriterAppends appends_;
   CommitWaits waits_;
   ReaderFeed readers_;
+  CacheWarmer warmer_{this, cache_.get(), reads_.pages()};
 };
 
 }  // namespace sextant::compute

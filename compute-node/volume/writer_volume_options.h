@@ -12,6 +12,7 @@
 #include "absl/time/time.h"
 #include "common/protocol/redo_messages.h"
 #include "common/recovery/opening.h"
+#include "compute-node/pages/cache_handover.h"
 #include "compute-node/pages/node_source.h"
 #include "compute-node/pages/page_cache.h"
 #include "compute-node/pages/page_fetcher.h"
@@ -45,6 +46,7 @@ struct WriterVolumeOptions {
   uint64_t page_cache_bytes = 256ull << 20;
   int page_cache_shards = 16;
   PageFileOptions page_file;
+  CacheHandover former_cache;
   // Of recent redo in memory, for readers and those who tail the log.
   uint64_t redo_ring_bytes = 64ull << 20;
   MtrLimits mtr_limits;

@@ -151,7 +151,8 @@ absl::Status TryBranch(Deployment* deployment, CopyLog* copies, const BranchFaul
     return absl::UnavailableError(Text("the branch is ", now.at("state").get<std::string>(), " ",
                                        now.at("trouble").get<std::string>()));
   }));
-  // The next writer has no page in its cache.
+  // The next writer has no page from before the end of the copy in its cache.
+  RETURN_IF_ERROR(faults.kill_readers(branch.volume()));
   RETURN_IF_ERROR(faults.kill_writer(branch.volume()));
   RETURN_IF_ERROR(check());
   RETURN_IF_ERROR(parent.Run("DROP TABLE IF EXISTS trial"));

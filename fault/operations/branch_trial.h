@@ -13,7 +13,7 @@
 namespace sextant::fault {
 
 struct BranchFaults {
-  std::function<absl::Status(const std::string& volume)> kill_writer;
+  std::function<absl::Status(const std::string&volume)> kill_writer, kill_readers;
   std::function<absl::Status()> kill_zone, start_zone;
 };
 

@@ -332,8 +332,11 @@ absl::Status OperationsPlayer::Branch(Prng* prng) {
   const auto kill_writer = [&](const std::string& volume) -> absl::Status {
     return machines_ != nullptr ? machines_->KillLeader(volume, prng) : nodes_.KillLeader(volume);
   };
+  const auto kill_readers = [&](const std::string& volume) -> absl::Status {
+    return machines_ != nullptr ? machines_->KillReader(volume) : nodes_.KillReader(volume);
+  };
   return TryBranch(&deployment_, &copies_,
-                   {kill_writer, [&] { return Perform(Operation::kKillZone, prng); },
+                   {kill_writer, kill_readers, [&] { return Perform(Operation::kKillZone, prng); },
                     [&] { return Perform(Operation::kStartZone, prng); }},
                    prng);
 }
