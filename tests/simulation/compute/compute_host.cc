@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/base/check.h"
+#include "tests/simulation/compute/left_cache.h"
 
 namespace sextant::simulation {
 
@@ -41,6 +42,7 @@ compute::WriterVolumeOptions ComputeHost::Options() {
   compute::WriterVolumeOptions options = VolumeOptions(plan, std::move(nodes));
   options.waiting_writers = [this] { return write_lock().waiting_or_expected(); };
   options.commit_delay = plan.tick / 2;
+  options.former_cache = TakeLeftCache(&sim_);
   options.create = world_.fresh;
   options.recovery.lal = plan.lals.at(compute_);
   options.recovery.takes_region = takes_region_;
@@ -126,6 +128,7 @@ void ComputeHost::Kill() {
     running_->write_lock->Shutdown();
     running_->sql->Close(absl::UnavailableError("the node stops"));
     running_->volume->Shutdown();
+    LeaveCache(&sim_, running_->volume->HandOverCache());
     running_->copier = nullptr;
     running_->errands.AwaitAll();
     running_->sql->Stop();

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/check.h"
+#include "tests/simulation/compute/left_cache.h"
 
 namespace sextant::simulation {
 
@@ -57,6 +58,8 @@ void ReaderHost::Open() {
   options.page_cache_bytes = plan.cache_bytes;
   options.page_cache_shards = 1;  // as of a writer
   options.remembered_changes = plan.remembered_changes;
+  options.holds_hot_pages = reader_ % 2 == 0;
+  if (!AwaitsWriter(sim_)) options.former_cache = TakeLeftCache(&sim_);
   options.tick = plan.tick;
   options.progress_interval = plan.tick;
   options.life_sign_interval = plan.followers.heartbeat;
@@ -96,6 +99,7 @@ void ReaderHost::Kill() {
     running_->write_lock->Shutdown();
     running_->sql->Close(absl::UnavailableError("the node stops"));
     running_->volume->Shutdown();
+    LeaveCache(&sim_, running_->volume->HandOverCache());
     running_->errands.AwaitAll();
     running_->sql->Stop();
     running_->sql = nullptr;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdio>
+#include <memory>
 #include <string>
 
 #include "absl/time/time.h"
@@ -9,6 +10,10 @@
 #include "common/base/text.h"
 #include "tests/simulation/engine/event_loop.h"
 #include "tests/simulation/engine/report.h"
+
+namespace sextant::compute {
+struct CacheHandover;
+}
 
 namespace sextant::simulation {
 
@@ -19,6 +24,7 @@ struct Sim {
   Prng rng;
   Report report;
   bool is_verbose = false;
+  std::shared_ptr<compute::CacheHandover> left_cache;  // See compute/left_cache.h.
 
   void Count(Fault fault) { ++report.faults[static_cast<size_t>(fault)]; }
   void Count(Rare rare) { ++report.rares[static_cast<size_t>(rare)]; }

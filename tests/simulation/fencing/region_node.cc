@@ -6,6 +6,7 @@
 #include "common/base/check.h"
 #include "common/base/status.h"
 #include "common/rpc/region_wire.h"
+#include "tests/simulation/compute/left_cache.h"
 #include "tests/simulation/network/await_call.h"
 
 namespace sextant::simulation {
@@ -65,6 +66,7 @@ void RegionNode::Kill() {
       running_->write_lock->Shutdown();
       running_->watch->Stop();
       running_->volume->Shutdown();
+      LeaveCache(&sim_, running_->volume->HandOverCache());
     }
     running_->errands.AwaitAll();
     running_->watch = nullptr;
@@ -123,6 +125,7 @@ void RegionNode::OpenVolume(const Writing& how) {
   compute::WriterVolumeOptions options = Options();
   if (how.creates) options.create = world_.plan->geometry;
   options.recovery.takes_region = how.takes_region;
+  options.former_cache = TakeLeftCache(&sim_);
   options.recovery.above = how.above;
   options.on_step = [this](const compute::Opening& opening, const compute::Writer* writer) {
     if (Life::IsOver() || writer == nullptr || std::exchange(running_->has_opened, true)) return;

@@ -7,6 +7,7 @@
 #include "client/shards/shard_link.h"
 #include "common/base/check.h"
 #include "compute-node/sql/shard_engine.h"
+#include "tests/simulation/compute/left_cache.h"
 #include "tests/simulation/compute/node_link.h"
 #include "tests/simulation/engine/errands.h"
 #include "tests/simulation/shards/shard_reach.h"
@@ -62,6 +63,7 @@ void ShardWriter::Open() {
   Running& own = *running_;
   compute::WriterVolumeOptions options = VolumeOptions(plan.compute, std::move(members));
   if (owner_.id() == VolumeId()) options.create = plan.geometry;
+  options.former_cache = TakeLeftCache(&sim_);
   options.waiting_writers = [&own] { return own.write_lock.waiting_or_expected(); };
   own.volume = compute::WriterVolume::Make(std::move(options), std::move(peers)).value();
   own.reach.emplace(&world_, ShardCaller{.process = process_,
@@ -96,6 +98,7 @@ void ShardWriter::Kill() {
     running_->write_lock.Shutdown();
     running_->sql->Close(absl::UnavailableError("the node stops"));
     running_->volume->Shutdown();
+    LeaveCache(&sim_, running_->volume->HandOverCache());
     running_->engine->Stop();
     running_->errands.AwaitAll();
     running_->sql->Stop();
