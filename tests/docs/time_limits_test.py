@@ -38,9 +38,10 @@ def limits_in_sources() -> dict[str, float]:
         "cut-off reader": constant("compute-node/volume/reader_volume.h", "stream_timeout"),
         "dead connection": (constant("common/rpc/channel.h", "keepalive_interval_ms")
                             + constant("common/rpc/channel.h", "keepalive_timeout_ms")) / 1000,
+        "lag": constant("common/protocol/lag_limit.h", "kMaxLag"),
         "late writer": constant("compute-node/failover/failover.cc", "kTimesForWriter") * failover,
         "writer without agent": constant("agent/core/writer_watch.h", "kPromoteAfter"),
-        "opening writer": constant("compute-node/failover/failover.cc", "kTimesToOpen") * failover,
+        "opening writer": constant("compute-node/failover/failover.cc", "kTimesForWriter") * failover,
         "commit": constant(flags, "commit_timeout_ms") / 1000,
         "silent machine": constant("agent/core/reports.h", "kLiveWithin"),
         "stuck process": constant("common/rpc/server_watchdog.h", "exit_after"),
