@@ -185,5 +185,17 @@ TEST(NodeBook, ALostNodeIsNotSoughtAtTheForwardedPortOfAnother) {
   EXPECT_THAT(book.addresses(), ::testing::Not(::testing::Contains("w@host:2")));
 }
 
+TEST(NodeBook, AReaderThatLagsIsUnfitUntilItHasCaughtUp) {
+  NodeBook book({"a", "b"});
+  book.Heard(Writer("a", 3));
+  NodeReport lagging = Reader("b");
+  lagging.is_lagging = true;
+  book.Heard(lagging);
+  EXPECT_FALSE(book.IsFit("b"));
+  EXPECT_EQ(book.Choices(Preference::kReader).front(), "a");
+  book.Heard(Reader("b"));
+  EXPECT_EQ(book.Choices(Preference::kReader).front(), "b");
+}
+
 }  // namespace
 }  // namespace sextant::client

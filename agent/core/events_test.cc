@@ -143,5 +143,14 @@ TEST_F(EventsTest, WhatIsRemovedLeavesTheBaseline) {
   EXPECT_TRUE(AreEqual(before, baseline_));
 }
 
+TEST_F(EventsTest, AnEndedHoldIsRecordedOnce) {
+  ComputeNodeOn("m1").add_ended_holds("the archive");
+  EXPECT_THAT(Texts(),
+              ElementsAre("!the disks had no room to keep the log of _catalog for the archive"));
+  EXPECT_THAT(Texts(), IsEmpty());
+  ComputeNodeOn("m1").clear_ended_holds();
+  EXPECT_THAT(Texts(), IsEmpty());
+}
+
 }  // namespace
 }  // namespace sextant::fleet::testing

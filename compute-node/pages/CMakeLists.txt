@@ -9,6 +9,6 @@ sextant_library(sextant_volume_reads
 sextant_library(sextant_net RPC SOURCES append_stream.cc grpc_storage_peer.cc page_link.cc redo_link.cc stream_keeper.cc
                 DEPS sextant_channel sextant_rpc sextant_proto sextant_run absl::btree absl::inlined_vector)
 sextant_test(pages_test RPC WHOLE
-             SOURCES call_batcher_test.cc grpc_storage_peer_test.cc open_read_points_test.cc page_cache_reader_test.cc page_cache_test.cc
+             SOURCES cache_handover_test.cc call_batcher_test.cc grpc_storage_peer_test.cc open_read_points_test.cc page_cache_reader_test.cc page_cache_test.cc
                      page_fetcher_test.cc page_file_test.cc page_link_test.cc segment_choice_test.cc volume_reads_test.cc
              DEPS sextant_net sextant_testing sextant_volume_reads)

@@ -1,6 +1,7 @@
 // What a reader says of its lag, and that it says nothing when it cannot know.
 #include "compute-node/server/reader_report.h"
 
+#include "compute-node/server/health.h"
 #include "gtest/gtest.h"
 
 namespace sextant::server {
@@ -52,6 +53,27 @@ TEST(ReaderReport, LagIsUnknownWhileCutOffAndWhileNothingIsCommitted) {
   v1::ComputeStatus told;
   FillReaderStatus(cut_off, &told);
   EXPECT_EQ(told.phase(), "cut-off");
+}
+
+TEST(Health, AReaderThatLagsFails) {
+  for (const bool is_lagging : {false, true}) {
+    compute::ReaderStatus status = Following();
+    status.is_lagging = is_lagging;
+    v1::ComputeStatus told;
+    FillReaderStatus(status, &told);
+    EXPECT_EQ(CheckIsReader(told).ok(), !is_lagging);
+  }
+}
+
+TEST(Health, AWriterWhoseCommitsWaitBeyondTheLimitFails) {
+  v1::ComputeStatus told;
+  told.set_role("writer");
+  told.set_phase("open");
+  told.set_wait_seconds(4);
+  EXPECT_EQ(CheckIsWriter(told), absl::OkStatus());
+  told.set_wait_seconds(6);
+  EXPECT_EQ(CheckIsWriter(told).message(),
+            "this node is the writer, but commits have waited for 6 s");
 }
 
 }  // namespace

@@ -27,13 +27,15 @@ class ReaderTest : public ::testing::Test {
     options.geometry = {.page_bytes = 4096, .pages_per_pg = 256, .pg_count = 2};
     options.adjust_writer = [=, this](compute::WriterVolumeOptions* o) {
       o->history = history_;
+      o->former_cache = std::exchange(former_cache_, {});
       o->redo_ring_bytes = 200'000;
       o->retain = retain;
       o->followers.hold = hold;
     };
     options.adjust_reader = [this](compute::ReaderVolumeOptions* o) {
       o->stream_timeout = stream_timeout_;
-      o->page_cache_bytes = 16 * 5000;
+      o->holds_hot_pages = holds_hot_pages_;
+      if (!holds_hot_pages_) o->page_cache_bytes = 16 * 5000;
       o->fetch.deadline = absl::Seconds(20);
     };
     auto cluster = EmbeddedCluster::Create(std::move(options));
@@ -90,6 +92,8 @@ class ReaderTest : public ::testing::Test {
   }
 
   std::vector<protocol::DurableStep> history_;  // that the next writer is given
+  compute::CacheHandover former_cache_;
+  bool holds_hot_pages_ = false;
   absl::Duration stream_timeout_ = compute::ReaderVolumeOptions().stream_timeout;
   std::unique_ptr<EmbeddedCluster> cluster_;
 };
@@ -276,6 +280,24 @@ TEST_F(ReaderTest, ATransactionTooLargeToSendIsToldWithoutItsBytes) {
   ASSERT_EQ(Shows(*lsn), absl::OkStatus());
   ExpectAll(*ViewAt(reader().vdl()), 7);
   EXPECT_EQ(reader().status().counters.jumps, jumps);
+}
+
+TEST_F(ReaderTest, AnIdleReaderHandsTheHotPagesToTheNextWriterUnlessTheyHaveChanged) {
+  holds_hot_pages_ = true;
+  Start(/*retain=*/absl::Hours(1));
+  ASSERT_TRUE(Await([&] { return reader().status().warmth.share == 1.0; }));
+  const PageRef unchanged = *reader().ReadPage(*ViewAt(reader().vdl()), PageNo(2));
+  EXPECT_EQ(reader().cache_counters().misses, 0u);
+  reader().Shutdown();
+  former_cache_ = reader().HandOverCache();
+  WriteOne(PageNo(1), 7);
+  ASSERT_EQ(writer().Drain(kLong), absl::OkStatus());
+  ASSERT_EQ(cluster_->StartWriter(kLong), absl::OkStatus());
+  for (PageNo page; page < PageNo(kPages); page = page.Next()) {
+    ASSERT_TRUE(Await([&] { return writer().HasHead(page); }));
+    EXPECT_EQ(RoundOf(writer().CachedHead(page)), page == PageNo(1) ? 7 : 0);
+  }
+  EXPECT_EQ(writer().CachedHead(PageNo(2)), unchanged) << "the page was fetched again";
 }
 
 }  // namespace
