@@ -132,9 +132,14 @@ bool SimDisk::DamageLastFrame() {
   }
   sim_.Count(Fault::kLastFrameDamaged);
   InjureBatchesOf(last);
-  // Other batches will take these positions.
-  for (const storage::FrameBatch& batch : last.frame.batches)
-    injured_.erase({batch.segment, batch.position});
+  // Other batches will take these positions, unless the next start finishes the move of these.
+  for (const storage::FrameBatch& batch : last.frame.batches) {
+    const auto is_it = [&](const storage::LogAppend& moved) {
+      return moved.segment == batch.segment && moved.position == batch.position;
+    };
+    if (!unsynced_ || std::ranges::none_of(unsynced_->log, is_it))
+      injured_.erase({batch.segment, batch.position});
+  }
   return true;
 }
 
