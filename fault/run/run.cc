@@ -75,6 +75,9 @@ class Run {
     if (scenario_.needs.readers > 0 && !scenario_.needs.fails_over) {
       cluster.compute_flags.push_back("--no-failover");  // the plan says who leads
     }
+    // The next writer counts a member that has missed a growth as lost, and by default rebuilds it
+    // later than a round waits.
+    if (scenario_.needs.fails_over) cluster.compute_flags.push_back("--replace-after-s=20");
     cluster.storage_flags = WithDefaults(scenario_.storage_flags, kCollectSoon);
     cluster.storage_flags.insert(cluster.storage_flags.end(), options_.storage_flags.begin(),
                                  options_.storage_flags.end());
