@@ -7,6 +7,16 @@
 #include "tests/simulation/repair/export_check.h"
 
 namespace sextant::simulation {
+namespace {
+
+bool IsStalledAt(ComputeHost* host, PgId pg, const std::string& node) {
+  if (!host->is_open() || pg.value() >= host->writer()->memberships().size()) return false;
+  const compute::PgProgress group = host->writer()->GroupProgress(pg);
+  const std::optional<quorum::Slot> slot = group.membership.SlotOf(node);
+  return slot && group.members[*slot].state == compute::MemberState::kStalled;
+}
+
+}  // namespace
 
 // A node whose write fails starts again by itself after 50 ms, which a lost node must not do.
 TripleLoss::TripleLoss(World world)
@@ -41,6 +51,12 @@ bool TripleLoss::LeavesThreeCopies(const std::vector<NodeNo>& victims) const {
         const DurableIndex::Copy* copy = index.CopyOf(pg, *members, slot);
         if (copy == nullptr || copy->is_wiped || std::ranges::count(victims, node) > 0) continue;
         present.Insert(slot);
+        // A writer that has not noticed the loss begins to replace it, and the new set has two.
+        const auto replaces_it = [&](ComputeHost* host) {
+          return world_.plan->compute.replace_after > absl::ZeroDuration() &&
+                 IsStalledAt(host, pg, members->members[slot].node);
+        };
+        if (std::ranges::any_of(world_.computes, replaces_it)) continue;
         const bool is_in_doubt = (*world_.nodes)[node]->IsInDoubt();
         if (!world_.injector->IsInjured(node, pg) && !is_in_doubt) whole.Insert(slot);
       }
