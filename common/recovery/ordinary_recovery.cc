@@ -65,6 +65,14 @@ void OrdinaryRecovery::NodeAnswered(const std::string& node,
                                     Instant now) {
   if (reply.ok()) NoteHighestVdl(node, *reply);
   if (phase_ != Phase::kDiscover) return Pursue(now);
+  // Distant candidates can split the members at every epoch, so after two ties the lower id yields.
+  const auto wins_tie = [this](const protocol::SegmentStatus& shown) {
+    return shown.segment == SegmentId{volume_, PgId(0)} && shown.epoch == epoch_ &&
+           shown.writer > writer_;
+  };
+  if (options_.candidacy && attempts_ > 2 && reply.ok() &&
+      std::ranges::any_of(reply->segments, wins_tie))
+    return Fail(RivalError(Text("another compute node has claimed epoch ", epoch_, " too")));
   if (reply.ok()) attempt_.discovery.Answered(node, *reply);
   if (IsDiscovered()) {
     found_ = attempt_.discovery.Result();

@@ -126,6 +126,8 @@ sweep(cut_off_writer 1 4 --cut-off-writer)
 sweep(cut_off_writer_records 6 7 --cut-off-writer --records)
 sweep(worlds 1 200 --worlds)
 sweep(worlds_twice 201 210 --worlds --twice)
+# Two candidates claim the same epochs across a slow link.
+simulation(tied_candidates OPTIONS --worlds --seed 2323)
 sweep(damaged_ends 1 40 --damaged-ends)
 sweep(repair 1 80 --repair)
 sweep(forced_promotions 1 15 --forced-promotions --twice)
