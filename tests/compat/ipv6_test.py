@@ -33,7 +33,8 @@ class Ipv6Test(unittest.TestCase):
             return [f"{flag}={host}:{port + offset}" for flag, port in flags.items()]
 
         self.sandbox.server(harness.BIN / "sextant-compute-node", "--role", "binlog-source", "--data-dir",
-                            self.sandbox.folder / "data", *listen(0), *options, address=f"[::1]:{METRICS}")
+                            self.sandbox.folder / "data", *listen(0), *options, address=f"[::1]:{METRICS}",
+                            env=harness.SHIPPED_FAILOVER)
         self.sandbox.server(harness.BIN / "sextant-edge-node", "--region", f"eu=[::1]:{GRPC}", *listen(EDGE), *options,
                             address=f"[::1]:{METRICS + EDGE}")
 
