@@ -1,6 +1,7 @@
 // See volume.h.
 #include "client/volume.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "client/append_link.h"
@@ -120,6 +121,15 @@ absl::StatusOr<uint64_t> Volume::Scan(const Moment& moment, const TakePage& take
 absl::Status Volume::ReadPages(uint64_t first, uint64_t count, uint64_t read_point,
                                const TakePage& take) {
   return ReadPageRange(calls_.get(), first, count, read_point, take);
+}
+
+absl::Status Volume::ReadListedPages(const std::vector<uint64_t>& pages, uint64_t read_point,
+                                     const TakePage& take) {
+  if (pages.empty()) return absl::OkStatus();
+  if (!std::ranges::is_sorted(pages)) return absl::InvalidArgumentError("the pages must ascend");
+  const uint64_t span = pages.back() - pages.front() + 1;
+  const uint64_t count = span <= 2 * pages.size() ? span : 1;
+  return ReadPageRange(calls_.get(), pages.front(), count, read_point, take, pages);
 }
 
 absl::Status Volume::ScanWritten(uint64_t first, const ReadPoint& at, const TakeWritten& take) {

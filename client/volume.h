@@ -106,6 +106,10 @@ class Volume {
   // repeated. Ends where `take` returns false, too. UNIMPLEMENTED: the node is of a release that
   // sends whole volumes only.
   absl::Status ReadPages(uint64_t first, uint64_t count, uint64_t read_point, const TakePage& take);
+  // The same for pages anywhere, in ascending order. A node before 0.7.0 sends a range that begins
+  // with the first of them.
+  absl::Status ReadListedPages(const std::vector<uint64_t>& pages, uint64_t read_point,
+                               const TakePage& take);
   // The pages from `first` on that had been written at a read point, in order, until `take` returns
   // false. Pages that were never written cost nothing. UNIMPLEMENTED: the node is of a release that
   // cannot list pages.

@@ -29,7 +29,9 @@ absl::StatusOr<v1::ScanRequest> ScanRequestOf(const Moment& moment) {
 bool TakePages(const v1::ScanResponse& response, const Volume::TakePage& take, uint64_t* next) {
   std::string zeros;  // an empty image stands for them
   uint64_t page = response.first();
+  auto listed = response.pages().begin();
   for (const std::string& image : response.images()) {
+    if (listed != response.pages().end()) page = *listed++;
     if (page++ < *next) continue;
     *next = page;
     if (image.empty()) zeros.resize(response.page_bytes());
@@ -97,8 +99,9 @@ absl::StatusOr<uint64_t> ScanPages(VolumeCalls* calls, const Moment& moment,
 }
 
 absl::Status ReadPageRange(VolumeCalls* calls, uint64_t first, uint64_t count, uint64_t read_point,
-                           const Volume::TakePage& take) {
+                           const Volume::TakePage& take, const std::vector<uint64_t>& listed) {
   v1::ScanRequest request;
+  request.mutable_pages()->Add(listed.begin(), listed.end());
   request.set_read_point(read_point);
   request.set_first_page(first);
   request.set_page_count(count);
@@ -112,7 +115,8 @@ absl::Status ReadPageRange(VolumeCalls* calls, uint64_t first, uint64_t count, u
     bool is_right = true;
     bool is_over = false;
     while (is_right && !is_over && stream->Read(&response)) {
-      is_right = response.first() == next && response.read_point() == read_point;
+      is_right = (response.first() == next || !response.pages().empty()) &&
+                 response.read_point() == read_point;
       is_over = is_right && !TakePages(response, take, &next);
     }
     if (!is_right || is_over) context.TryCancel();

@@ -32,6 +32,8 @@ if(SQLite3_FOUND)
                   DEPS sextant_sql_text SQLite::SQLite3)
   # sextant_page_one: the header of a SQLite database, for whoever copies or follows one.
   sextant_library(sextant_page_one SOURCES sqlite/page_one.cc sqlite/prepare_pointer.cc DEPS sextant_base)
+  # sextant_btree: the pages of SQLite's b-trees, and the scans that read them.
+  sextant_library(sextant_btree SOURCES changes/btree.cc sqlite/recent_nodes.cc sqlite/scan_tracker.cc DEPS sextant_base)
   add_subdirectory(changes)
   add_subdirectory(schema)
   add_subdirectory(shard)

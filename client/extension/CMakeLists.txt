@@ -2,7 +2,7 @@
 sextant_library(sextant_extension
                 SOURCES complaint.cc database.cc database_file.cc extension.cc forked.cc place.cc read_holds.cc vfs.cc
                 ALONE volume_source.cc
-                DEPS sextant_client sextant_page_one SQLite::SQLite3)
+                DEPS sextant_client sextant_page_one sextant_btree SQLite::SQLite3)
 target_compile_definitions(sextant_extension PUBLIC SQLITE_CORE)
 sextant_test(extension_test WHOLE SOURCES database_test.cc place_test.cc vfs_test.cc
              DEPS sextant_extension sextant_testing)
@@ -15,7 +15,7 @@ foreach(name channel tls_context status steady_waits tls)
 endforeach()
 set(AS_THEY_ARE)
 foreach(target sextant_base sextant_file sextant_run sextant_frames sextant_channel sextant_roles sextant_access
-               sextant_node_status sextant_page_one sextant_sql_text sextant_sql_wire sextant_client sextant_extension sextant_proto)
+               sextant_node_status sextant_page_one sextant_btree sextant_sql_text sextant_sql_wire sextant_client sextant_extension sextant_proto)
   get_target_property(folder ${target} SOURCE_DIR)
   get_target_property(sources ${target} SOURCES)
   list(FILTER sources INCLUDE REGEX "\\.cc$")

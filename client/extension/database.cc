@@ -9,8 +9,8 @@
 namespace sextant::extension {
 namespace {
 
-// More ranges than these are not asked for at once: whoever reads so fast waits for them anyway.
-constexpr size_t kMaxRanges = 4;
+// More batches than these are not asked for at once: whoever reads so fast waits for them anyway.
+constexpr size_t kMaxBatches = 4;
 constexpr absl::Duration kPause = absl::Milliseconds(10);
 
 }  // namespace
@@ -48,6 +48,11 @@ absl::StatusOr<PageRef> Database::ReadNewest(uint64_t at_least) {
   return std::make_shared<const client::Page>(std::move(newest));
 }
 
+PageRef Database::Find(uint64_t page, uint64_t read_point) {
+  std::lock_guard lock(mutex_);
+  return cache_.Find(page, read_point);
+}
+
 absl::StatusOr<PageRef> Database::Read(uint64_t page, uint64_t read_point) {
   {
     std::unique_lock lock(mutex_);
@@ -62,17 +67,22 @@ absl::StatusOr<PageRef> Database::Read(uint64_t page, uint64_t read_point) {
 }
 
 bool Database::IsUnderWay(uint64_t page, uint64_t read_point) const {
-  return std::ranges::any_of(ahead_, [&](const Range& range) {
-    return range.read_point == read_point && page >= range.next && page < range.end;
+  return std::ranges::any_of(ahead_, [&](const Batch& batch) {
+    return batch.read_point == read_point && page >= batch.next &&
+           std::ranges::binary_search(batch.pages, page);
   });
 }
 
-void Database::FetchAhead(uint64_t first, uint64_t count, uint64_t read_point) {
+void Database::FetchAhead(const std::vector<PageNo>& pages, uint64_t read_point) {
   std::lock_guard lock(mutex_);
-  const uint64_t end = first + count;
-  while (first < end && cache_.Find(first, read_point) != nullptr) ++first;
-  if (first == end || !can_fetch_ahead_ || ahead_.size() >= kMaxRanges) return;
-  ahead_.push_back({first, end, read_point});
+  std::vector<uint64_t> missing;
+  for (const PageNo page : pages) {
+    if (cache_.Find(page.value(), read_point) == nullptr && !IsUnderWay(page.value(), read_point))
+      missing.push_back(page.value());
+  }
+  if (missing.empty() || !can_fetch_ahead_ || ahead_.size() >= kMaxBatches) return;
+  std::ranges::sort(missing);
+  ahead_.push_back({std::move(missing), 0, read_point});
   if (!thread_.joinable()) thread_ = run::Thread("sextant-fetch", [this] { RunAhead(); });
   changed_.notify_all();
 }
@@ -88,18 +98,16 @@ void Database::RunAhead() {
   for (;;) {
     changed_.wait(lock, [this] { return is_over_ || !ahead_.empty(); });
     if (is_over_) return;
-    Range& range = ahead_.front();  // stays where it is until it is done
-    const Range wanted = range;
+    Batch& batch = ahead_.front();  // stays where it is until it is done
     lock.unlock();
-    const absl::Status status =
-        source_->ReadRange(wanted.next, wanted.end - wanted.next, wanted.read_point,
-                           [this, &range](uint64_t page, client::Page version) {
-                             auto kept = std::make_shared<const client::Page>(std::move(version));
-                             std::lock_guard taken(mutex_);
-                             cache_.Keep(page, std::move(kept));
-                             range.next = page + 1;
-                             changed_.notify_all();
-                           });
+    const absl::Status status = source_->ReadMany(
+        batch.pages, batch.read_point, [this, &batch](uint64_t page, client::Page version) {
+          auto kept = std::make_shared<const client::Page>(std::move(version));
+          std::lock_guard taken(mutex_);
+          cache_.Keep(page, std::move(kept));
+          batch.next = page + 1;
+          changed_.notify_all();
+        });
     lock.lock();
     // Whoever waits for a page that did not come reads it, and hears why.
     if (absl::IsUnimplemented(status)) can_fetch_ahead_ = false;

@@ -8,12 +8,14 @@
 #include <list>
 #include <memory>
 #include <mutex>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "client/extension/page_cache.h"
 #include "client/extension/page_source.h"
 #include "client/extension/read_holds.h"
+#include "common/base/ids.h"
 #include "common/run/thread.h"
 
 namespace sextant::extension {
@@ -32,17 +34,20 @@ class Database {
 
   // Page one of the newest state, but of no older one than `at_least`.
   absl::StatusOr<PageRef> ReadNewest(uint64_t at_least);
+  // Returns null unless the cache has the page.
+  PageRef Find(uint64_t page, uint64_t read_point);
   absl::StatusOr<PageRef> Read(uint64_t page, uint64_t read_point);
   // Starts fetching pages that will be wanted soon.
-  void FetchAhead(uint64_t first, uint64_t count, uint64_t read_point);
+  void FetchAhead(const std::vector<PageNo>& pages, uint64_t read_point);
   // Starts no further fetches, and waits for those under way until `deadline`.
   void StopFetchingAhead(Instant deadline);
 
   ReadHolds& holds() { return holds_; }
 
  private:
-  struct Range {
-    uint64_t next, end;  // pages from `next` on are not here yet
+  struct Batch {
+    std::vector<uint64_t> pages;  // They ascend.
+    uint64_t next;                // pages from `next` on are not here yet
     uint64_t read_point;
   };
 
@@ -56,7 +61,7 @@ class Database {
   std::mutex mutex_;  // of what follows
   run::Condition changed_;
   PageCache cache_;
-  std::list<Range> ahead_;
+  std::list<Batch> ahead_;
   bool can_fetch_ahead_ = true;
   bool is_over_ = false;
   run::Thread thread_;

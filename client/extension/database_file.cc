@@ -111,13 +111,13 @@ int DatabaseFile::ReadPage(uint64_t page, uint32_t within, uint32_t bytes, char*
     return SQLITE_OK;
   }
   if (IsForked()) return Complain(SQLITE_IOERR_READ, ForkedError());
-  const sql::ReadAhead::Range range =
-      read_ahead_.Read(PageNo(page), PageNo(sql::DatabasePages(page_one_->bytes)));
-  if (range.count > 0) {
-    opened_.database->FetchAhead(range.first.value(), range.count, read_point_);
-  }
-  const absl::StatusOr<PageRef> read = opened_.database->Read(page, read_point_);
+  absl::StatusOr<PageRef> read = opened_.database->Find(page, read_point_);
+  const PageNo end(sql::DatabasePages(page_one_->bytes));
+  const std::vector<PageNo> ahead = scans_.BeforeRead(PageNo(page), *read == nullptr, end);
+  if (!ahead.empty()) opened_.database->FetchAhead(ahead, read_point_);
+  if (*read == nullptr) read = opened_.database->Read(page, read_point_);
   if (!read.ok()) return Complain(SQLITE_IOERR_READ, read.status());
+  scans_.AfterRead(PageNo(page), *read);
   std::memcpy(to, (*read)->bytes.data() + within, bytes);
   return SQLITE_OK;
 }

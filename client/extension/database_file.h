@@ -17,7 +17,7 @@
 
 #include "absl/status/status.h"
 #include "client/extension/database.h"
-#include "sql/sqlite/read_ahead.h"
+#include "sql/sqlite/scan_tracker.h"
 
 namespace sextant::extension {
 
@@ -56,7 +56,7 @@ class DatabaseFile {
   PageRef page_one_;  // of the present transaction, or of the last one; null: there is no database
   uint64_t read_point_ = 0;
   uint32_t counter_ = 1;
-  sql::ReadAhead read_ahead_;
+  sql::ScanTracker scans_;
 };
 
 }  // namespace sextant::extension

@@ -56,19 +56,25 @@ TEST_F(DatabaseTest, PagesAreReadOnce) {
   EXPECT_EQ(source_->reads(), reads);
 }
 
+std::vector<PageNo> PagesFrom(uint64_t first, uint64_t count) {
+  std::vector<PageNo> pages(count);
+  for (PageNo& page : pages) page = PageNo(first++);
+  return pages;
+}
+
 TEST_F(DatabaseTest, PagesThatWereFetchedAheadAreNotReadAgain) {
-  database_.FetchAhead(1, 8, 20);
+  database_.FetchAhead(PagesFrom(1, 8), 20);
   for (uint64_t page = 1; page < 9; ++page) ASSERT_OK(database_.Read(page, 20).status());
-  database_.FetchAhead(1, 8, 20);  // all there
+  database_.FetchAhead(PagesFrom(1, 8), 20);  // all there
   EXPECT_EQ(source_->reads(), 0);
   EXPECT_EQ(source_->ranges(), 1);
 }
 
 TEST_F(DatabaseTest, NoFetchIsUnderWayOrBeginsAfterAStop) {
-  for (const uint64_t first : {1, 1001, 2001}) database_.FetchAhead(first, 1000, 20);
+  for (const uint64_t first : {1, 1001, 2001}) database_.FetchAhead(PagesFrom(first, 1000), 20);
   database_.StopFetchingAhead(Instant::Max());
   EXPECT_EQ(source_->ranges(), 3);
-  database_.FetchAhead(3001, 8, 20);
+  database_.FetchAhead(PagesFrom(3001, 8), 20);
   ASSERT_OK(database_.Read(3001, 20).status());
   EXPECT_EQ(source_->ranges(), 3);
 }

@@ -61,10 +61,10 @@ class FakeSource final : public PageSource {
     ++reads_;
     return Find(page, read_point);
   }
-  absl::Status ReadRange(uint64_t first, uint64_t count, uint64_t read_point,
-                         const Take& take) override {
+  absl::Status ReadMany(const std::vector<uint64_t>& pages, uint64_t read_point,
+                        const Take& take) override {
     ++ranges_;
-    for (uint64_t page = first; page < first + count; ++page) {
+    for (const uint64_t page : pages) {
       absl::StatusOr<client::Page> found = Find(page, read_point);
       if (!found.ok()) return found.status();
       take(page, *std::move(found));

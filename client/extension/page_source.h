@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -26,8 +27,8 @@ class PageSource {
   virtual absl::StatusOr<client::Page> ReadAt(uint64_t page, uint64_t read_point) = 0;
   // Many in one round trip, in order of number. UNIMPLEMENTED: the node cannot do that.
   using Take = std::function<void(uint64_t page, client::Page version)>;
-  virtual absl::Status ReadRange(uint64_t first, uint64_t count, uint64_t read_point,
-                                 const Take& take) = 0;
+  virtual absl::Status ReadMany(const std::vector<uint64_t>& pages, uint64_t read_point,
+                                const Take& take) = 0;
   // Keeps all pages readable as of a moment.
   virtual absl::StatusOr<std::unique_ptr<client::ReadPoint>> Hold(const client::Moment& moment) = 0;
 };

@@ -177,5 +177,15 @@ TEST_F(ExtensionTest, ScansAreReadAhead) {
   EXPECT_LT(the_source->reads(), 20);
 }
 
+TEST_F(ExtensionTest, ADescendingScanOfScatteredPagesIsReadAhead) {
+  the_source->Commit(
+      "WITH RECURSIVE n(i) AS (SELECT 2 UNION ALL SELECT i + 1 FROM n WHERE i < 2000)"
+      "INSERT INTO t(rowid, b) SELECT 2 + i * 7919 % 2003, printf('%01000d', i) FROM n");
+  Connection db(kUri);
+  EXPECT_EQ(db.One("SELECT sum(length(b)) FROM (SELECT b FROM t ORDER BY rowid DESC LIMIT 9999)"),
+            "1999003");
+  EXPECT_LT(the_source->reads(), 20);
+}
+
 }  // namespace
 }  // namespace sextant::extension

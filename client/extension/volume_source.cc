@@ -28,9 +28,9 @@ class VolumeSource final : public PageSource {
   absl::StatusOr<client::Page> ReadAt(uint64_t page, uint64_t read_point) override {
     return volume_.ReadPage(page, read_point);
   }
-  absl::Status ReadRange(uint64_t first, uint64_t count, uint64_t read_point,
-                         const Take& take) override {
-    return volume_.ReadPages(first, count, read_point, [&](uint64_t page, std::string_view bytes) {
+  absl::Status ReadMany(const std::vector<uint64_t>& pages, uint64_t read_point,
+                        const Take& take) override {
+    return volume_.ReadListedPages(pages, read_point, [&](uint64_t page, std::string_view bytes) {
       take(page, {std::string(bytes), /*lsn=*/read_point, read_point});
       return true;
     });

@@ -28,17 +28,23 @@ absl::StatusOr<Lsn> ScanStream::ChooseReadPoint() {
   return volume.AsOfTime(absl::FromUnixMicros(request_.as_of_time_us()));
 }
 
+uint64_t ScanStream::PageAt(uint64_t position) const {
+  return request_.pages().empty() ? position : request_.pages(static_cast<int>(position));
+}
+
 void ScanStream::FetchAhead(const compute::ReadView& view, uint64_t end) {
   std::vector<PageNo> pages;
-  for (; fetched_ < end; ++fetched_) pages.push_back(map_.ToPhysical(fetched_));
+  for (; fetched_ < end; ++fetched_) pages.push_back(map_.ToPhysical(PageAt(fetched_)));
   use_->volume.PrefetchScan(view, pages);
 }
 
-absl::Status ScanStream::Fill(const compute::ReadView& view, uint64_t count,
+absl::Status ScanStream::Fill(const compute::ReadView& view, uint64_t first, uint64_t count,
                               v1::ScanResponse* out) {
-  for (uint64_t i = 0; i < count; ++i) {
+  out->set_first(PageAt(first));
+  for (uint64_t at = first; at < first + count; ++at) {
+    if (!request_.pages().empty()) out->add_pages(PageAt(at));
     ASSIGN_OR_RETURN(const compute::PageRef page,
-                     use_->volume.ReadPage(view, map_.ToPhysical(out->first() + i)));
+                     use_->volume.ReadPage(view, map_.ToPhysical(PageAt(at))));
     out->add_images(page::IsBlank(page->bytes) ? std::string() : page->bytes);
   }
   return absl::OkStatus();
@@ -54,10 +60,16 @@ absl::Status ScanStream::Run() {
   const volume::Geometry geometry = volume.geometry();
   ASSIGN_OR_RETURN(map_, use_->engine_pages.Await(request_.physical()));
   const uint64_t page_count = map_.CountAmong(geometry.PageCount());
-  const uint64_t begin = std::min(request_.first_page(), page_count);
+  uint64_t begin = std::min(request_.first_page(), page_count);
   const uint64_t rest = page_count - begin;
-  const uint64_t end =
+  uint64_t end =
       begin + (request_.page_count() == 0 ? rest : std::min(request_.page_count(), rest));
+  if (!request_.pages().empty()) {
+    if (*std::max_element(request_.pages().begin(), request_.pages().end()) >= page_count)
+      return absl::OutOfRangeError("a listed page is beyond the volume's end");
+    begin = 0;
+    end = request_.pages().size();
+  }
   const uint64_t step = kMessageBytes / geometry.page_bytes;
   fetched_ = begin;
   for (uint64_t first = begin; first < end; first += step) {
@@ -66,8 +78,7 @@ absl::Status ScanStream::Run() {
     v1::ScanResponse response;
     response.set_read_point(read_point.value());
     response.set_page_bytes(geometry.page_bytes);
-    response.set_first(first);
-    RETURN_IF_ERROR(Fill(*view, count, &response));
+    RETURN_IF_ERROR(Fill(*view, first, count, &response));
     RETURN_IF_ERROR(Send(response));
   }
   return absl::OkStatus();

@@ -14,12 +14,15 @@ class ScanStream final : public PacedStream<v1::ScanResponse> {
  private:
   absl::Status Run() override;
   absl::StatusOr<Lsn> ChooseReadPoint();
+  // A position counts the request's list if it has one, and otherwise the volume's pages.
+  uint64_t PageAt(uint64_t position) const;
   void FetchAhead(const compute::ReadView& view, uint64_t end);
-  absl::Status Fill(const compute::ReadView& view, uint64_t count, v1::ScanResponse* out);
+  absl::Status Fill(const compute::ReadView& view, uint64_t first, uint64_t count,
+                    v1::ScanResponse* out);
 
   const v1::ScanRequest request_;
   raw::PageMap map_;
-  uint64_t fetched_ = 0;  // pages below it are on their way, or were
+  uint64_t fetched_ = 0;  // positions below it are on their way, or were
 };
 
 }  // namespace sextant::server

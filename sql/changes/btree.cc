@@ -20,6 +20,7 @@ constexpr uint32_t kMinUsableBytes = 480;
 constexpr uint64_t kMaxRecordBytes = (uint64_t{1} << 31) - 1;
 constexpr uint64_t kLockByte = uint64_t{1} << 30;  // its page is never used
 constexpr uint64_t kOverflowAhead = 64;
+constexpr uint8_t kFieldBytes[] = {0, 1, 2, 3, 4, 6, 8, 8, 0, 0};  // by serial type
 
 PageNumber PageNumberAt(std::string_view bytes, size_t at) {
   PageNumber number = 0;
@@ -40,9 +41,8 @@ inline bool TakeVarint(std::string_view* in, uint64_t* value) {
 }
 
 bool TakeValue(uint64_t type, std::string_view* in, sql::Value* value) {
-  constexpr uint8_t kSizes[] = {0, 1, 2, 3, 4, 6, 8, 8, 0, 0};
   if (type == 10 || type == 11) return false;
-  const uint64_t size = type < 10 ? kSizes[type] : (type - 12) / 2;
+  const uint64_t size = type < 10 ? kFieldBytes[type] : (type - 12) / 2;
   if (size > in->size()) return false;
   if (type >= 12) {
     std::string bytes(in->substr(0, size));
@@ -118,6 +118,36 @@ std::optional<Cell> Node::CellAt(uint32_t index) const {
   if (local + (local < size ? sizeof(PageNumber) : 0) > in.size()) return std::nullopt;
   const PageNumber overflow = local < size ? PageNumberAt(in, local) : 0;
   return Cell{number_, static_cast<int64_t>(rowid), size, in.substr(0, local), overflow};
+}
+
+int64_t Node::SeparatorAt(uint32_t index) const {
+  std::string_view in = BytesOfCell(index);
+  in.remove_prefix(std::min(in.size(), sizeof(PageNumber)));
+  uint64_t rowid = 0;
+  TakeVarint(&in, &rowid);
+  return static_cast<int64_t>(rowid);
+}
+
+std::string_view Node::EntryAt(uint32_t index) const {
+  const std::optional<Cell> cell = CellAt(index);
+  if (!cell.has_value()) return {};
+  const size_t link_bytes = cell->local.size() < cell->size ? sizeof(PageNumber) : 0;
+  return {BytesOfCell(index).data() + sizeof(PageNumber),
+          cell->local.data() + cell->local.size() + link_bytes};
+}
+
+std::optional<int64_t> RowidOfEntry(const Cell& entry) {
+  std::string_view in = entry.local;
+  uint64_t header_size = 0;
+  if (in.size() < entry.size || !TakeVarint(&in, &header_size) || header_size - 1 >= entry.size)
+    return std::nullopt;
+  const auto type = static_cast<uint8_t>(entry.local[header_size - 1]);
+  if (type >= std::size(kFieldBytes) || kFieldBytes[type] > in.size()) return std::nullopt;
+  in.remove_prefix(in.size() - kFieldBytes[type]);
+  sql::Value value;
+  TakeValue(type, &in, &value);
+  const int64_t* const rowid = std::get_if<int64_t>(&value);
+  return rowid != nullptr ? std::optional(*rowid) : std::nullopt;
 }
 
 absl::StatusOr<Database> Database::Open(PageView& view) {

@@ -36,6 +36,7 @@ class Node {
   static absl::StatusOr<Node> Parse(PageNumber number, PageBytes bytes, uint32_t usable);
 
   bool is_leaf() const { return (kind_ & kLeaf) != 0; }
+  bool has_rowids() const { return (kind_ & kHasRowids) != 0; }
   // The interior pages of a table with rowids hold only separators.
   bool has_rows() const { return is_leaf() || (kind_ & kHasRowids) == 0; }
   uint32_t cell_count() const { return count_; }
@@ -45,6 +46,10 @@ class Node {
   size_t OffsetOfChild(uint32_t index) const;
   // Empty: damaged.
   std::optional<Cell> CellAt(uint32_t index) const;
+  // Of an interior page with rowids: no row below that child has a higher one.
+  int64_t SeparatorAt(uint32_t index) const;
+  // Of an interior page without rowids: the cell as a leaf would hold it. Empty: damaged.
+  std::string_view EntryAt(uint32_t index) const;
 
  private:
   static constexpr uint8_t kHasRowids = 1, kLeaf = 8;
@@ -87,6 +92,9 @@ class Database {
   uint32_t usable_ = 0;
   bool has_pointer_map_ = false;
 };
+
+// The last field of an index's entry, if that is an integer and lies in the page.
+std::optional<int64_t> RowidOfEntry(const Cell& entry);
 
 // The row that the first `field_count` fields of a record make. Empty: it is cut short or damaged.
 std::optional<sql::Row> DecodeRow(const TableShape& shape, int64_t rowid, std::string_view record,

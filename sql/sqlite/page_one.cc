@@ -92,6 +92,12 @@ uint64_t FirstFreePage(std::string_view page_one) {
   return ReadBigEndian32(page_one.data() + kFirstFreePageOffset);
 }
 
+void HideFreePages(char* page_one) {
+  constexpr int kFirstTrunk = 32, kFreeCount = 36, kLargestRoot = 52, kIsIncremental = 64;
+  for (const int field : {kFirstTrunk, kFreeCount, kLargestRoot, kIsIncremental})
+    WriteBigEndian32(page_one + field, 0);
+}
+
 absl::Status CheckPageOne(std::string_view page_one, uint32_t page_bytes) {
   if (IsBlank(page_one)) return absl::OkStatus();
   if (!IsSqliteDatabase(page_one)) {

@@ -46,6 +46,8 @@ void LeaveWalMode(char* page_one);
 uint64_t CountFreePages(std::string_view page_one);
 uint64_t FirstFreePage(std::string_view page_one);
 uint64_t CountUsedPages(std::string_view page_one);
+// Makes the header say that no page is free, and that auto_vacuum is off.
+void HideFreePages(char* page_one);
 
 // OK for zeros and for a database that this volume can hold. INVALID_ARGUMENT: not a SQLite
 // database, another page size than `page_bytes`, or one in WAL mode.

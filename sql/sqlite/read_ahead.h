@@ -51,6 +51,8 @@ class ReadAhead {
     pages_ = std::min(pages_ * 2, max_pages_);
     return {first, count};
   }
+  // Whether the last page that was read belongs to a scan.
+  bool is_scanning() const { return steps_ >= kStepsToBelieve && detour_ == 0; }
 
  private:
   uint64_t max_pages_;
