@@ -22,7 +22,8 @@ void FetchInto(PageCache* cache, uint64_t first, uint64_t end, PageUse use) {
 
 int CountHeld(const PageCache& cache, uint64_t first, uint64_t end) {
   int held = 0;
-  for (uint64_t page = first; page < end; ++page) held += cache.Has(PageNo(page), kReadAt);
+  for (uint64_t page = first; page < end; ++page)
+    held += cache.Peek(PageNo(page), kReadAt) != nullptr;
   return held;
 }
 

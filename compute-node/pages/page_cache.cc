@@ -59,7 +59,7 @@ PageRef PageCache::Get(PageNo page, Lsn at) {
 }
 
 bool PageCache::Prepare(PageNo page, Lsn at, PageUse use) {
-  if (use != PageUse::kOrdinary && Has(page, at)) return true;
+  if (use != PageUse::kOrdinary && Peek(page, at)) return true;
   // The counters describe the reads of clients.
   if (use != PageUse::kWarming && ShardOf(page).Get(page, at)) return true;
   return file_ != nullptr && Restore(page, file_->Get(page, at), at, use);
@@ -87,7 +87,7 @@ void PageCache::Begin(Lsn vdl) {
   for (const auto& shard : shards_) shard->Begin(vdl);
 }
 
-bool PageCache::Has(PageNo page, Lsn at) const { return ShardOf(page).Has(page, at); }
+PageRef PageCache::Peek(PageNo page, Lsn at) const { return ShardOf(page).Peek(page, at); }
 
 PageRef PageCache::Head(PageNo page) const { return ShardOf(page).Head(page); }
 

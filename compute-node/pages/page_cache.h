@@ -92,8 +92,8 @@ class PageCache {
   void StopLoads();
   // Whether memory has that version now, so that it need not be fetched ahead.
   bool Prepare(PageNo page, Lsn at, PageUse use);
-  // Whether memory has that version. It counts as no use.
-  bool Has(PageNo page, Lsn at) const;
+  // That version if memory has it. It counts as no use.
+  PageRef Peek(PageNo page, Lsn at) const;
   // The head, or null where the cache does not know it. Not counted.
   PageRef Head(PageNo page) const;
 

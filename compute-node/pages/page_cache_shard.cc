@@ -49,9 +49,10 @@ PageRef PageCacheShard::Get(PageNo page, Lsn at) {
   return (*version)->image;
 }
 
-bool PageCacheShard::Has(PageNo page, Lsn at) const {
+PageRef PageCacheShard::Peek(PageNo page, Lsn at) const {
   std::lock_guard lock(mutex_);
-  return Find(page, at).has_value();
+  const std::optional<List::iterator> version = Find(page, at);
+  return version ? (*version)->image : nullptr;
 }
 
 // A page waits for its scan among the ordinary ones, and is the next to leave afterwards.

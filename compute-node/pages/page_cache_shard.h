@@ -30,7 +30,7 @@ class PageCacheShard {
 
   void Begin(Lsn vdl);
   PageRef Get(PageNo page, Lsn at);
-  bool Has(PageNo page, Lsn at) const;
+  PageRef Peek(PageNo page, Lsn at) const;
   PageRef Head(PageNo page) const;
   void Publish(PageNo page, PageRef image, Lsn vdl, Lsn horizon);
   // The page changes at `lsn`: what is fetched as of less is not its head. The head, if it is

@@ -42,9 +42,13 @@ class ReadView {
   void SetPatience(absl::Duration patience) {
     patience_ = std::clamp(patience, absl::ZeroDuration(), absl::Hours(24));
   }
+  // Counts the pages whose fetch a read or a prefetch by this view begins. It may be null.
+  uint64_t* fetch_counter() const { return fetch_counter_; }
+  void SetFetchCounter(uint64_t* counter) { fetch_counter_ = counter; }
 
  private:
   absl::Duration patience_ = absl::Seconds(10);
+  uint64_t* fetch_counter_ = nullptr;
 };
 
 // One page of a mini-transaction: what it was and what it becomes.
@@ -86,6 +90,8 @@ class PageVolume {
   // thread, where it must not wait for a page. The view need not outlive the call.
   using PageCallback = std::function<void(absl::StatusOr<PageRef>)>;
   virtual void ReadPageAsync(const ReadView& view, PageNo page, PageCallback done) = 0;
+  // Returns null unless the page is in memory. It never blocks, and counts as no use of the page.
+  virtual PageRef PeekPage(const ReadView& /*view*/, PageNo /*page*/) { return nullptr; }
   // Starts fetching pages that will be wanted soon; never blocks, may do nothing.
   virtual void Prefetch(const ReadView& view, const std::vector<PageNo>& pages) = 0;
   // The same for pages that will be read once, and are not to displace others.
@@ -94,6 +100,8 @@ class PageVolume {
   }
   // How many pages a scan should prefetch at a time.
   virtual uint64_t PrefetchWindow() const { return 64; }
+  // How many pages the cache can hold.
+  virtual uint64_t CachePages() const { return 8 * PrefetchWindow(); }
 
   // Whether an append of about `bytes` of redo over `pages` would be taken now. RESOURCE_EXHAUSTED:
   // back-pressure (LAL, the unacknowledged-redo limit, or a volume that is growing to hold the

@@ -64,16 +64,18 @@ VolumeReads::VolumeReads(PageCache* cache, PageFetcher* fetcher, ReadSource* sou
                          ParentVolume* parent)
     : cache_(*cache), fetcher_(*fetcher), source_(*source), parent_(parent) {}
 
-void VolumeReads::Read(PgId pg, PageNo page, Lsn at, Instant deadline, Done done) {
+void VolumeReads::Read(PgId pg, PageNo page, Lsn at, Instant deadline, Done done,
+                       uint64_t* fetched) {
   if (PageRef hit = cache_.Get(page, at)) return done(std::move(hit));
   const auto loaded = [this, pg, page, at, deadline, done](PageRef image) {
     if (image != nullptr) return done(std::move(image));
-    JoinFetch(pg, page, at, deadline, done);
+    JoinFetch(pg, page, at, deadline, done, /*fetched=*/nullptr);
   };
-  if (!cache_.Load(page, at, loaded)) JoinFetch(pg, page, at, deadline, std::move(done));
+  if (!cache_.Load(page, at, loaded)) JoinFetch(pg, page, at, deadline, std::move(done), fetched);
 }
 
-void VolumeReads::JoinFetch(PgId pg, PageNo page, Lsn at, Instant deadline, Done done) {
+void VolumeReads::JoinFetch(PgId pg, PageNo page, Lsn at, Instant deadline, Done done,
+                            uint64_t* fetched) {
   {
     std::unique_lock lock(mutex_);
     if (is_shut_down_) {
@@ -89,19 +91,21 @@ void VolumeReads::JoinFetch(PgId pg, PageNo page, Lsn at, Instant deadline, Done
     }
     if (!is_first) return;
   }
+  if (fetched != nullptr) ++*fetched;
   StartFetch(pg, {page}, at, deadline, PageUse::kOrdinary);
 }
 
-absl::StatusOr<PageRef> VolumeReads::ReadBlocking(PgId pg, PageNo page, Lsn at, Instant deadline) {
-  if (PageRef hit = cache_.Get(page, at)) return hit;
+absl::StatusOr<PageRef> VolumeReads::ReadBlocking(PgId pg, PageNo page, Lsn at, Instant deadline,
+                                                  uint64_t* fetched) {
   if (deadline <= rpc::SteadyNow()) {
     return absl::DeadlineExceededError(Text("page ", page, " is not in memory"));
   }
   const run::Outcome<absl::StatusOr<PageRef>> read;
   {
     run::IdleWork before_waiting;  // a loop's thread would otherwise send the request afterwards
-    Read(pg, page, at, deadline,
-         [read](absl::StatusOr<PageRef> result) { read.Set(std::move(result)); });
+    Read(
+        pg, page, at, deadline,
+        [read](absl::StatusOr<PageRef> result) { read.Set(std::move(result)); }, fetched);
     before_waiting.Run();
   }
   if (auto result = read.TakeUntil(deadline + kLastWords)) return *std::move(result);
@@ -129,15 +133,16 @@ void VolumeReads::Prefetch(const volume::Geometry& geometry, const ReadView& vie
   for (PageNo page : pages) {
     if (geometry.Contains(page)) by_pg[geometry.PgOf(page)].push_back(page);
   }
-  const Instant deadline = rpc::SteadyNow() + view.patience();
-  for (const auto& [pg, group] : by_pg)
-    PrefetchGroup(pg, group, view.read_point(), deadline, use, each);
+  for (const auto& [pg, group] : by_pg) PrefetchGroup(pg, group, view, use, each);
 }
 
-void VolumeReads::PrefetchGroup(PgId pg, const std::vector<PageNo>& pages, Lsn at, Instant deadline,
+void VolumeReads::PrefetchGroup(PgId pg, const std::vector<PageNo>& pages, const ReadView& view,
                                 PageUse use, const Done& each) {
+  const Lsn at = view.read_point();
+  const Instant deadline = rpc::SteadyNow() + view.patience();
   std::vector<PageNo> missing;
   const auto fetch = [&] {
+    if (view.fetch_counter() != nullptr) *view.fetch_counter() += missing.size();
     if (!missing.empty()) StartFetch(pg, std::exchange(missing, {}), at, deadline, use);
   };
   for (PageNo page : pages) {

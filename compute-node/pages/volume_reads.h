@@ -70,8 +70,11 @@ class VolumeReads {
   // `page` (of `pg`) as of `at`. Calls back inside the call on a hit, else on a transport's thread
   // or the page file's.
   // It is fetched until `deadline`; an error comes at most half a second later.
-  void Read(PgId pg, PageNo page, Lsn at, Instant deadline, Done done);
-  absl::StatusOr<PageRef> ReadBlocking(PgId pg, PageNo page, Lsn at, Instant deadline);
+  // If it begins a fetch from the segments, it adds one to `*fetched`.
+  void Read(PgId pg, PageNo page, Lsn at, Instant deadline, Done done, uint64_t* fetched = nullptr);
+  // The same for a page that the cache has just missed.
+  absl::StatusOr<PageRef> ReadBlocking(PgId pg, PageNo page, Lsn at, Instant deadline,
+                                       uint64_t* fetched = nullptr);
   // Fetches those of `pages` that the volume has and the cache lacks, in few requests. `each` gets
   // the pages that this call fetches.
   void Prefetch(const volume::Geometry& geometry, const ReadView& view,
@@ -91,9 +94,9 @@ class VolumeReads {
   struct Fetch;
 
   // From the segments, or from the fetch of `page` that is under way.
-  void JoinFetch(PgId pg, PageNo page, Lsn at, Instant deadline, Done done);
-  void PrefetchGroup(PgId pg, const std::vector<PageNo>& pages, Lsn at, Instant deadline,
-                     PageUse use, const Done& each);
+  void JoinFetch(PgId pg, PageNo page, Lsn at, Instant deadline, Done done, uint64_t* fetched);
+  void PrefetchGroup(PgId pg, const std::vector<PageNo>& pages, const ReadView& view, PageUse use,
+                     const Done& each);
   void StartFetch(PgId pg, std::vector<PageNo> pages, Lsn at, Instant deadline, PageUse use);
   void FetchDone(const Fetch& fetch, absl::StatusOr<protocol::ReadPagesReply> reply);
   // Fails those who joined the fetch of `page` and have no time left.

@@ -155,6 +155,10 @@ class ReaderVolume final : public ServedVolume, private ReadSource {
   void PrefetchScan(const ReadView& view, const std::vector<PageNo>& pages) override {
     reads_.Prefetch(geometry(), view, pages, PageUse::kScan);
   }
+  PageRef PeekPage(const ReadView& view, PageNo page) override {
+    return cache_->Peek(page, view.read_point());
+  }
+  uint64_t CachePages() const override { return options_.page_cache_bytes / geometry().page_bytes; }
   uint64_t PrefetchWindow() const override {
     return PrefetchWindowFor(options_.page_cache_bytes, geometry());
   }

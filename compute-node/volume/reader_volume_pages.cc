@@ -80,7 +80,8 @@ absl::StatusOr<PageRef> ReaderVolume::ReadPage(const ReadView& view, PageNo page
   const Instant deadline = rpc::SteadyNow() + view.patience();
   while (true) {
     ASSIGN_OR_RETURN(const ReadPlan plan, PlanRead(at, page));
-    absl::StatusOr<PageRef> read = reads_.ReadBlocking(plan.pg, page, at, deadline);
+    absl::StatusOr<PageRef> read =
+        reads_.ReadBlocking(plan.pg, page, at, deadline, view.fetch_counter());
     if (!absl::IsFailedPrecondition(read.status())) return read;
     // Another writer has fenced the epoch that this reader follows. What it reads is durable, so it
     // reads the same under the new one, once it knows that.
@@ -93,11 +94,13 @@ void ReaderVolume::ReadPageAsync(const ReadView& view, PageNo page, VolumeReads:
   if (PageRef hit = cache_->Get(page, at)) return done(std::move(hit));
   const absl::StatusOr<ReadPlan> plan = PlanRead(at, page);
   if (!plan.ok()) return done(plan.status());
-  reads_.Read(plan->pg, page, at, rpc::SteadyNow() + view.patience(),
-              [done = std::move(done)](absl::StatusOr<PageRef> read) {
-                if (absl::IsFailedPrecondition(read.status())) return done(NewWriterNotFound());
-                done(std::move(read));
-              });
+  reads_.Read(
+      plan->pg, page, at, rpc::SteadyNow() + view.patience(),
+      [done = std::move(done)](absl::StatusOr<PageRef> read) {
+        if (absl::IsFailedPrecondition(read.status())) return done(NewWriterNotFound());
+        done(std::move(read));
+      },
+      view.fetch_counter());
 }
 
 bool ReaderVolume::AwaitEpochAfter(VolumeEpoch epoch, Instant deadline) {

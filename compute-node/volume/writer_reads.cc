@@ -44,7 +44,8 @@ absl::StatusOr<PageRef> WriterReads::ReadPage(const ReadView& view, PageNo page)
   if (PageRef hit = cache_.Get(page, at)) return hit;
   RETURN_IF_ERROR(state_.CheckOpen());
   ASSIGN_OR_RETURN(const PgId pg, GroupOfPage(growth_.geometry(), page));
-  return reads_.ReadBlocking(pg, page, at, rpc::SteadyNow() + view.patience());
+  return reads_.ReadBlocking(pg, page, at, rpc::SteadyNow() + view.patience(),
+                             view.fetch_counter());
 }
 
 void WriterReads::ReadPageAsync(const ReadView& view, PageNo page, VolumeReads::Done done) {
@@ -53,7 +54,8 @@ void WriterReads::ReadPageAsync(const ReadView& view, PageNo page, VolumeReads::
   if (absl::Status kept = points_.CheckKept(at); !kept.ok()) return done(std::move(kept));
   const absl::StatusOr<PgId> pg = GroupOfPage(growth_.geometry(), page);
   if (!pg.ok()) return done(pg.status());
-  reads_.Read(*pg, page, at, rpc::SteadyNow() + view.patience(), std::move(done));
+  reads_.Read(*pg, page, at, rpc::SteadyNow() + view.patience(), std::move(done),
+              view.fetch_counter());
 }
 
 void WriterReads::Prefetch(const ReadView& view, const std::vector<PageNo>& pages, PageUse use) {

@@ -140,6 +140,10 @@ class WriterVolume final : public ServedVolume {
   void PrefetchScan(const ReadView& view, const std::vector<PageNo>& pages) override {
     reads_.Prefetch(view, pages, PageUse::kScan);
   }
+  PageRef PeekPage(const ReadView& view, PageNo page) override {
+    return cache_->Peek(page, view.read_point());
+  }
+  uint64_t CachePages() const override { return options_.page_cache_bytes / geometry().page_bytes; }
   uint64_t PrefetchWindow() const override {
     return PrefetchWindowFor(options_.page_cache_bytes, geometry());
   }

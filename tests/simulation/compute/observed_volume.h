@@ -34,6 +34,9 @@ class ObservedVolume final : public compute::PageVolume {
   void ReadPageAsync(const compute::ReadView& view, PageNo page, PageCallback done) override {
     volume_.ReadPageAsync(view, page, std::move(done));
   }
+  compute::PageRef PeekPage(const compute::ReadView& view, PageNo page) override {
+    return volume_.PeekPage(view, page);
+  }
   void PrefetchScan(const compute::ReadView& view, const std::vector<PageNo>& pages) override {
     volume_.PrefetchScan(view, pages);
   }

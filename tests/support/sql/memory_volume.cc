@@ -107,9 +107,18 @@ absl::StatusOr<compute::PageRef> MemoryVolume::ReadPage(const compute::ReadView&
   if (page.value() >= options_.pages) {
     return absl::OutOfRangeError(Text("page ", page, " lies beyond the volume's end"));
   }
+  return VersionAt(view.read_point(), page);
+}
+
+compute::PageRef MemoryVolume::PeekPage(const compute::ReadView& view, PageNo page) {
+  std::lock_guard lock(mutex_);
+  return evicted_.contains(page) ? nullptr : VersionAt(view.read_point(), page);
+}
+
+compute::PageRef MemoryVolume::VersionAt(Lsn read_point, PageNo page) const {
   const auto versions = pages_.find(page);
   if (versions == pages_.end()) return zeros_;
-  auto version = versions->second.upper_bound(view.read_point());
+  auto version = versions->second.upper_bound(read_point);
   if (version == versions->second.begin()) return zeros_;
   return std::prev(version)->second;
 }

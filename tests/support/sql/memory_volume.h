@@ -46,6 +46,7 @@ class MemoryVolume : public compute::PageVolume {
   absl::Status CheckView(const compute::ReadView& view) const override;
   absl::StatusOr<compute::PageRef> ReadPage(const compute::ReadView& view, PageNo page) override;
   void ReadPageAsync(const compute::ReadView& view, PageNo page, PageCallback done) override;
+  compute::PageRef PeekPage(const compute::ReadView& view, PageNo page) override;
   void Prefetch(const compute::ReadView& view, const std::vector<PageNo>& pages) override;
   absl::Status CheckAppend(uint64_t bytes, const std::vector<PageNo>& pages) const override;
   absl::Status CheckRoom(uint64_t bytes, compute::RoomUse use,
@@ -104,6 +105,7 @@ class MemoryVolume : public compute::PageVolume {
   };
   using Versions = std::map<Lsn, compute::PageRef>;
 
+  compute::PageRef VersionAt(Lsn read_point, PageNo page) const;
   void CloseView(Lsn read_point);
   void MoveVdl(std::unique_lock<std::mutex> lock, Lsn lsn);
   void CollectBelowOldestView(Versions* versions);
