@@ -72,6 +72,8 @@ ViewJson ActivityJson(const v1::ComputeStatus& status) {
                           {"runs", slow.runs()},
                           {"total_ms", slow.total_ms()},
                           {"longest_ms", slow.longest_ms()},
+                          {"fetched_pages", slow.fetched_pages()},
+                          {"page_waits", slow.page_waits()},
                           {"last_ms", slow.last_ms()}});
   }
   for (const v1::ClusterEvent& event : status.activity().events()) {

@@ -102,6 +102,8 @@ void Activity::Fill(uint64_t since_ms, v1::Activity* out) const {
     row->set_total_ms(absl::ToDoubleMilliseconds(slow.total));
     row->set_longest_ms(absl::ToDoubleMilliseconds(slow.longest));
     row->set_last_ms(UnixMillis(absl::Now() - (now - slow.last)));
+    row->set_fetched_pages(slow.pages.fetched_pages);
+    row->set_page_waits(slow.pages.waits);
   }
   FillContention(out);
 }

@@ -93,10 +93,16 @@ std::string AttachedVolume::NameReadHolds() const {
   return names;
 }
 
-prometheus::MetricFamily AttachedVolume::SessionsMetric() const {
+void AttachedVolume::AddSqlMetrics(std::vector<prometheus::MetricFamily>* families) const {
+  const sql::PageCosts pages = context_.activity.statements().page_costs();
+  families->push_back(rpc::Total("sextant_sql_fetched_pages_total",
+                                 "Pages that statements fetched from storage nodes",
+                                 pages.fetched_pages));
+  families->push_back(rpc::Total("sextant_sql_page_waits_total",
+                                 "Times that a statement waited for pages", pages.waits));
   std::lock_guard lock(mutex_);
-  return Gauge("sextant_sql_sessions", "SQL sessions and batches under way",
-               sql_ != nullptr ? sql_->open_sessions() : 0);
+  families->push_back(Gauge("sextant_sql_sessions", "SQL sessions and batches under way",
+                            sql_ != nullptr ? sql_->open_sessions() : 0));
 }
 
 }  // namespace sextant::server

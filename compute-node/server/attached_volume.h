@@ -63,7 +63,7 @@ class AttachedVolume {
   // the log.
   void AddReadHolds(v1::ComputeStatus* status) const;
   std::string NameReadHolds() const;
-  prometheus::MetricFamily SessionsMetric() const;
+  void AddSqlMetrics(std::vector<prometheus::MetricFamily>* families) const;
 
  private:
   sql::SqlOptions OptionsFor(FindWriter find_writer) const;

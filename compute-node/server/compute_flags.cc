@@ -369,6 +369,9 @@ void AddComputeFlags(args::Command* app, ComputeFlags* flags) {
                    "also spills beyond its share of the free --sql-memory, and by default only "
                    "then. Binlog mode ignores it.",
                    rpc::UpToMemory());
+  app->add_flag(
+      "--no-scout", flags->no_scout,
+      "Runs no statement ahead to find the pages that it will miss. Scans are still read ahead.");
   AddWriterFlags(app, flags);
   AddFailoverFlags(app, &flags->failover);
   AddBinlogFlags(app, &flags->binlog);

@@ -171,7 +171,7 @@ std::vector<prometheus::MetricFamily> MirrorRole::Metrics() const {
   std::vector<prometheus::MetricFamily> families = MirrorMetrics(status);
   if (copy == nullptr) return families;
   std::ranges::move(WriterMetrics(copy->volume()), std::back_inserter(families));
-  families.push_back(static_cast<const ServedCopy&>(*copy).attached().SessionsMetric());
+  static_cast<const ServedCopy&>(*copy).attached().AddSqlMetrics(&families);
   return families;
 }
 

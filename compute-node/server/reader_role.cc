@@ -125,7 +125,7 @@ void ReaderRole::FillStatus(v1::ComputeStatus* status, uint32_t /*max_pgs*/) con
 
 std::vector<prometheus::MetricFamily> ReaderRole::Metrics() const {
   std::vector<prometheus::MetricFamily> families = ReaderMetrics(*volume_);
-  families.push_back(attached_.SessionsMetric());
+  attached_.AddSqlMetrics(&families);
   return families;
 }
 

@@ -110,6 +110,7 @@ sql::SqlOptions MakeSqlOptions(const ComputeFlags& flags, Activity* activity) {
                                  static_cast<uint64_t>(options.connection.max_memory_bytes) / 2});
   limits.spill_bytes = flags.sql_spill_bytes.value_or(limits.spill_bytes);
   limits.commit_timeout = absl::Milliseconds(flags.commit_timeout_ms);
+  options.connection.scouts = !flags.no_scout;
   options.threads = flags.sql_threads;
   options.max_sessions = flags.sql_max_sessions;
   options.max_execution_time = absl::Milliseconds(flags.sql_max_execution_ms);

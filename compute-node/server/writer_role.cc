@@ -296,7 +296,7 @@ void WriterRole::FillStatus(v1::ComputeStatus* status, uint32_t max_pgs) const {
 
 std::vector<prometheus::MetricFamily> WriterRole::Metrics() const {
   std::vector<prometheus::MetricFamily> families = WriterMetrics(*volume_);
-  families.push_back(attached_.SessionsMetric());
+  attached_.AddSqlMetrics(&families);
   families.push_back(rpc::Total("sextant_sql_staged_commits_total",
                                 "Large transactions that were committed in stages",
                                 sql::VolumeFile::staged_commits()));

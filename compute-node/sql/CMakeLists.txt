@@ -11,6 +11,7 @@ sextant_library(sextant_sql
                         table_keys.cc table_links.cc row_images.cc row_watch.cc repeatable_read.cc contention_watch.cc coordinator.cc replay.cc row_ids.cc
                         transaction_record.cc concurrent_transaction.cc concurrent_record.cc concurrent_catch_up.cc concurrent_row_locks.cc
                         page_appender.cc page_links.cc page_moves.cc staging_area.cc volume_file_large.cc hook_numbering.cc
+                        volume_file_misses.cc scout/lookahead.cc scout/scout.cc scout/scout_file.cc scout/stand_ins.cc
                 # ALONE: mutants replace them
                 ALONE session_locks.cc staged_commit.cc
                 DEPS sextant_raw sextant_sqlite_query sextant_changes sextant_foreign_page_finder sextant_shard_steps sextant_dialect sextant_optimizer_faults sextant_shard_guard sextant_statement_chance sextant_transactions sextant_sql_memory sextant_sql_text sextant_newer_functions sextant_roles sextant_page_one sextant_page_volume sextant_base sextant_run sextant_write_lock absl::btree absl::flat_hash_map absl::flat_hash_set absl::statusor

@@ -45,6 +45,7 @@ struct ConnectionOptions {
   // This limits SQLite's cache, which PRAGMA cache_size can enlarge.
   int64_t max_memory_bytes = 1ll << 30;
   TransactionLimits transaction = {};  // They apply on a volume.
+  bool scouts = true;                  // See scout/scout.h.
 };
 
 // Why a statement was stopped, or not begun.

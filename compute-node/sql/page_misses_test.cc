@@ -107,7 +107,8 @@ TEST_F(PageMissTest, AMissAtTheCommitRestartsToo) {
 }
 
 TEST_F(PageMissTest, AWriteThatKeepsMissingWaitsInTheEnd) {
-  const Answer answer = client_.Run("UPDATE big SET n = n + 1");
+  SqlExecutor unscouted(&volume_, &write_lock_, {.threads = 1, .connection = {.scouts = false}});
+  const Answer answer = SqlClient(unscouted).Run("UPDATE big SET n = n + 1");
   ASSERT_TRUE(answer.ok()) << answer.message();
   EXPECT_EQ(volume_.counters().async_reads, 4u);
   EXPECT_EQ(Elsewhere("SELECT sum(n), max(n) FROM big"), "2000|1;");

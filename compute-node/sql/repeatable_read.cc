@@ -10,6 +10,7 @@
 #include "compute-node/sql/own_query.h"
 #include "compute-node/sql/reply.h"
 #include "compute-node/sql/request_context.h"
+#include "compute-node/sql/scout/lookahead.h"
 #include "compute-node/sql/transaction_record.h"
 #include "compute-node/transactions/insert_rewrite.h"
 
@@ -146,6 +147,8 @@ Task<bool> RepeatableRead::Run(RequestContext& context, Reply& reply, const Stat
   RecordedStatement recorded{.statement = record_ != nullptr ? statement : Statement()};
   std::optional<RecordedRun> run;
   if (record_ != nullptr) run.emplace(connection_.get(), &recorded, /*may_skip=*/false);
+  const Lookahead::Scope looks_ahead(*connection_, prepared, &statement);
+  const Instant begin = run::Now();
   while (ok && connection_->Step(stmt) == SQLITE_ROW) {
     if (run.has_value()) run->AddRow(stmt);
     reply.results().AddRow(stmt);
@@ -154,6 +157,11 @@ Task<bool> RepeatableRead::Run(RequestContext& context, Reply& reply, const Stat
   session_->SetRunning(nullptr);
   rc = sqlite3_reset(stmt);
   connection_->write_watch().End();
+  const PageCosts pages = connection_->file().TakePageCosts();
+  if (StatementWatch* const watch = context.options().watch) {
+    const Instant end = run::Now();
+    watch->Note(statement.sql, end - begin, end, /*is_read=*/ok && rc == SQLITE_OK, pages);
+  }
   if (run.has_value()) {
     if (!ok || rc != SQLITE_OK) recorded.max_rows = run->rows();
     recorded.digest = run->Finish(stmt, SQLITE_OK);

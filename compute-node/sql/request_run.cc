@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "common/base/check.h"
+#include "compute-node/sql/scout/lookahead.h"
 #include "sql/request/outline.h"
 
 namespace sextant::sql {
@@ -16,6 +17,11 @@ using OnMiss = SessionFile::OnMiss;
 
 // Enough for an interior page and a leaf, of a table and of one index.
 constexpr int kMaxRestarts = 4;
+// Restarts of a write count less while scouts find several pages for each.
+constexpr int kMaxScoutedRestarts = 16;
+constexpr int kMaxScoutRuns = 32;
+// After fewer pages, the write itself finds out at less cost whether it needs more.
+constexpr size_t kPagesToScoutAgain = 16;
 
 bool IsWriteOfRows(const Statement& statement) { return statement.kind.changes_rows(); }
 
@@ -56,6 +62,7 @@ Task<void> RequestRun::Run() {
   connection().RefreshFacts(only_asks ? Connection::AsOf::kNewest : Connection::AsOf::kLastRead);
   file.TakeError().IgnoreError();
   file.SetOnMiss(OnMiss::kWait);
+  file.TakePageCosts();  // What no statement has taken must not count for the next request.
   if (connection().facts().is_sharded) context_.executor().NoteSharded();
   if (!had_snapshot) reply_.WithholdIfSplit();
   co_await reply_.Finish();
@@ -218,28 +225,51 @@ bool RequestRun::IsRestartableWrite() const {
 }
 
 Task<void> RequestRun::RunRestartableWrite() {
-  compute::WriteLock& write_lock = context_.executor().write_lock();
   const Connection::Writes writes = connection().writes();
   Next next = Next::kRunAgain;
-  for (int restarts = 0; next != Next::kFail; ++restarts) {
-    const bool may_restart = next == Next::kRunAgain && restarts < kMaxRestarts;
+  for (int restarts = 0; next != Next::kFail;) {
+    const bool may_restart = next == Next::kRunAgain && restarts < kMaxScoutedRestarts;
     BeginAnew(may_restart ? OnMiss::kFailUnderLock : OnMiss::kWait);
     co_await RunStatements();
     if (!connection().file().has_missed()) break;
     SEXTANT_CHECK(!reply_.has_unconfirmed_commit()) << "a statement committed after a page miss";
     session_.RollBack();
     connection().SetWrites(writes);
-    write_lock.AddExpected(1);  // commits still wait for it, as they would behind the lock
-    next = co_await AwaitMissedPage(&context_.pool());
-    write_lock.AddExpected(-1);
+    size_t found = 0;
+    next = co_await AwaitPagesOfWrite(&found);
+    restarts += found > 1 ? 1 : kMaxScoutedRestarts / kMaxRestarts;
   }
 }
 
-Task<Attempt::Next> RequestRun::AwaitMissedPage(run::WorkerPool* resume_on) {
-  Task<absl::Status> fetched = context_.Await<absl::Status>(
-      std::bind_front(&VolumeFile::FetchMissed, connection().volume_file()), resume_on,
-      /*is_interruptible=*/true);
+Task<Attempt::Next> RequestRun::AwaitPagesOfWrite(size_t* found) {
+  compute::WriteLock& write_lock = context_.executor().write_lock();
+  for (int runs = 0; runs < kMaxScoutRuns; ++runs) {
+    ScoutReport report = connection().volume_file()->ScoutMissed();
+    const size_t count = report.pages.size();
+    if (count == 0 && runs > 0) break;
+    *found += count;
+    const bool is_last = count == 0 || (report.is_complete && *found < kPagesToScoutAgain);
+    const int expected = is_last ? 1 : 0;  // Commits wait for it, as they would behind the lock.
+    write_lock.AddExpected(expected);
+    const Next next = co_await AwaitMissedPage(&context_.pool(), std::move(report.pages));
+    write_lock.AddExpected(-expected);
+    if (next != Next::kRunAgain || is_last) co_return next;
+  }
+  co_return Next::kRunAgain;
+}
+
+// The statement may not need the `others`, so the wait for them must never be what fails it.
+Task<Attempt::Next> RequestRun::AwaitMissedPage(run::WorkerPool* resume_on,
+                                                std::vector<PageNo> others) {
+  const absl::Duration left = context_.wait_left();
+  const auto fetch = [&](absl::Duration timeout, std::function<void(absl::Status)> done) {
+    connection().volume_file()->FetchMissed(others, others.empty() ? timeout : timeout / 2,
+                                            std::move(done));
+  };
+  Task<absl::Status> fetched =
+      context_.Await<absl::Status>(fetch, resume_on, /*is_interruptible=*/true);
   const absl::Status status = co_await fetched;
+  if (!others.empty()) context_.SetWaitLeft(status.ok() ? left : left / 2);
   if (status.ok()) co_return Next::kRunAgain;
   // A blocking read outlasts some early failures, such as a reader's change of writer.
   const bool is_early = context_.wait_left() > absl::ZeroDuration();

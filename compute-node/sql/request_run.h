@@ -2,7 +2,8 @@
 //
 // It is a coroutine, so waiting holds no thread. That includes most waits for a page. SQLite cannot
 // suspend a statement, so the read of a missing page fails, SQLite rolls back, and the request runs
-// again when the page has come. A request that misses too often waits in SQLite.
+// again when the page has come. A write also waits for the pages that scouts find. A request that
+// misses too often waits in SQLite.
 //
 // Thread-safety: none; it runs on one thread at a time. SQL runs only on the executor's pool,
 // except what Session::runs_here() tries.
@@ -58,7 +59,9 @@ class RequestRun {
   Task<void> RunRestartableWrite();
   void BeginAnew(SessionFile::OnMiss on_miss);
   // kRunAgain: the page has come. kDone: it has not, and a run that waits for pages should follow.
-  Task<Next> AwaitMissedPage(run::WorkerPool* resume_on);
+  Task<Next> AwaitMissedPage(run::WorkerPool* resume_on, std::vector<PageNo> others = {});
+  // The same for all pages that scouts find for a write. They are added to `*found`.
+  Task<Next> AwaitPagesOfWrite(size_t* found);
 
   const Request& request() const { return context_.request(); }
   Connection& connection() const { return session_.connection(); }

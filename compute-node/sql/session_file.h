@@ -17,6 +17,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "common/log/lsn.h"
+#include "compute-node/sql/statement_watch.h"
 #include "compute-node/volume/write_progress.h"
 #include "sql/text/statement_kind.h"
 
@@ -74,8 +75,10 @@ class SessionFile {
   virtual void SetOnMiss(OnMiss /*on_miss*/) {}
   // Whether a read has failed that way. Commits then fail too.
   virtual bool has_missed() const { return false; }
-  // The time of the first few reads since the last call, of those that may wait.
+  // The time of the first few waits for a page since the last call.
   virtual absl::Duration TakeReadTime() { return absl::ZeroDuration(); }
+  // The costs since the last call.
+  virtual PageCosts TakePageCosts() { return {}; }
 
   // --- around each statement
   // Before it is stepped. An error: it must not be.

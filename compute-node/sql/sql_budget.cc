@@ -23,8 +23,10 @@ thread_local Untold untold;
 // Of this thread's MemoryWatch.
 constinit thread_local const std::function<bool()>* watch_has_room = nullptr;
 constinit thread_local int64_t watch_allowance = 0;
+constinit thread_local MemoryCap* memory_cap = nullptr;
 
 bool MayGrow(int64_t bytes) {
+  if (memory_cap != nullptr) return bytes <= 0 || memory_cap->MayGrow(bytes);
   if (watch_has_room == nullptr || bytes <= 0 || bytes <= watch_allowance) return true;
   if (!(*watch_has_room)()) return false;
   watch_allowance = bytes + kWatchedAtOnce;
@@ -63,6 +65,24 @@ MemoryWatch::MemoryWatch(std::function<bool()> has_room) : has_room_(std::move(h
 
 MemoryWatch::~MemoryWatch() {
   if (watch_has_room == &has_room_) watch_has_room = nullptr;
+}
+
+MemoryCap::MemoryCap(std::function<bool(int64_t)> may_take)
+    : may_take_(std::move(may_take)),
+      outer_(std::exchange(memory_cap, this)),
+      allowance_before_(watch_allowance) {}
+
+MemoryCap::~MemoryCap() {
+  memory_cap = outer_;
+  watch_allowance = allowance_before_;
+}
+
+// The allowance falls by what the thread takes.
+bool MemoryCap::MayGrow(int64_t bytes) {
+  unasked_ += bytes;
+  if (unasked_ < kToldAtOnce) return true;
+  unasked_ = 0;
+  return may_take_(allowance_before_ - watch_allowance + bytes);
 }
 
 const sqlite3_mem_methods& CountedHeap() {

@@ -35,4 +35,22 @@ class MemoryWatch {
   const std::function<bool()> has_room_;
 };
 
+// While it exists, it takes the place of any watch or cap of this thread. `may_take` gets all that
+// SQLite would then have taken since the cap began. It is asked for each 64 KiB.
+class MemoryCap {
+ public:
+  explicit MemoryCap(std::function<bool(int64_t bytes)> may_take);
+  ~MemoryCap();
+  MemoryCap(const MemoryCap&) = delete;
+  MemoryCap& operator=(const MemoryCap&) = delete;
+
+  bool MayGrow(int64_t bytes);
+
+ private:
+  const std::function<bool(int64_t)> may_take_;
+  MemoryCap* const outer_;
+  const int64_t allowance_before_;
+  int64_t unasked_ = 0;
+};
+
 }  // namespace sextant::sql

@@ -1,6 +1,7 @@
 // See statement_io.h.
 #include "compute-node/sql/statement_io.h"
 
+#include <functional>
 #include <string>
 #include <utility>
 
@@ -101,6 +102,11 @@ size_t SizeOf(const Value& value) { return kValueOverheadBytes + TextOrBlobOf(va
 }  // namespace
 
 absl::Status BindParameters(const Statement& statement, const PreparedStatement& prepared) {
+  return VisitParameters(statement, prepared, std::bind_front(BindAt, prepared.get()));
+}
+
+absl::Status VisitParameters(const Statement& statement, const PreparedStatement& prepared,
+                             ParameterVisitor visit) {
   const int expected = ParameterCount(prepared);
   const int given = static_cast<int>(statement.parameters.size());
   if (given > expected) {
@@ -127,7 +133,7 @@ absl::Status BindParameters(const Statement& statement, const PreparedStatement&
   const int slots = sqlite3_bind_parameter_count(prepared.get());
   for (int slot = 1; slot <= slots; ++slot) {
     const int index = map != nullptr ? map->sources()[slot - 1] : slot;
-    RETURN_IF_ERROR(BindAt(prepared.get(), slot, index, values[index]));
+    RETURN_IF_ERROR(visit(slot, index, values[index]));
   }
   return absl::OkStatus();
 }

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "compute-node/sql/statement_cache.h"
 #include "sql/request/types.h"
@@ -16,6 +17,11 @@ namespace sextant::sql {
 
 // INVALID_ARGUMENT: too many or too few parameters, or a name that the statement does not have.
 absl::Status BindParameters(const Statement& statement, const PreparedStatement& prepared);
+// The same, but `visit` gets each slot of the compiled text, its index in the typed text, and its
+// value or null.
+using ParameterVisitor = absl::FunctionRef<absl::Status(int slot, int index, const Value* value)>;
+absl::Status VisitParameters(const Statement& statement, const PreparedStatement& prepared,
+                             ParameterVisitor visit);
 
 // About the bytes of its text and its values.
 size_t SizeOf(const Statement& statement);

@@ -9,6 +9,7 @@
 #include "compute-node/sql/large_vacuum.h"
 #include "compute-node/sql/ordered_update.h"
 #include "compute-node/sql/schema_intent.h"
+#include "compute-node/sql/scout/lookahead.h"
 #include "compute-node/sql/sql_error.h"
 #include "compute-node/sql/write_access.h"
 #include "sql/sqlite/temp_file.h"
@@ -172,6 +173,7 @@ void StatementRunner::BeginWatching(Attempt& attempt) {
 
 Task<bool> StatementRunner::StepToEnd(Attempt& attempt) {
   sqlite3_stmt* const stmt = attempt.running().get();
+  const Lookahead::Scope looks_ahead(connection(), attempt.prepared, attempt.source);
   while (connection().Step(stmt) == SQLITE_ROW) {
     if (attempt.recording.has_value()) attempt.recording->AddRow(stmt);
     if (attempt.has_dropped_rows) continue;
@@ -271,12 +273,13 @@ void StatementRunner::NoteTime(Attempt& attempt, int rc, bool is_done, Instant a
   } else {
     statement.SetQuick(is_done);
   }
+  const PageCosts pages = connection().file().TakePageCosts();
   // The node itself reads its users again and again.
   StatementWatch* const watch = context_.options().watch;
   if (watch == nullptr || context_.request().manages_users || rc == SQLITE_BUSY) return;
   const bool has_read = is_done && !attempt.is_write && !statement.kind().controls();
-  watch->Note(sqlite3_sql(statement.get()), end - (attempt.is_write ? asked : begin), end,
-              has_read);
+  watch->Note(sqlite3_sql(statement.get()), end - (attempt.is_write ? asked : begin), end, has_read,
+              pages);
 }
 
 }  // namespace sextant::sql

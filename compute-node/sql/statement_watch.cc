@@ -7,7 +7,8 @@
 
 namespace sextant::sql {
 
-void StatementWatch::NoteSlow(std::string_view sql, absl::Duration took, Instant now) {
+void StatementWatch::NoteSlow(std::string_view sql, absl::Duration took, Instant now,
+                              PageCosts pages) {
   std::string shape = RedactSql(sql);
   std::lock_guard lock(mutex_);
   SlowStatement& slow = slow_[shape];
@@ -16,6 +17,8 @@ void StatementWatch::NoteSlow(std::string_view sql, absl::Duration took, Instant
   slow.total += took;
   slow.longest = std::max(slow.longest, took);
   slow.last = now;
+  slow.pages.fetched_pages += pages.fetched_pages;
+  slow.pages.waits += pages.waits;
   if (slow_.size() <= kMost) return;
   // Old ones go first, then what is least slow.
   const auto is_less_of_note = [now](const auto& a, const auto& b) {

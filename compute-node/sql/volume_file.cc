@@ -1,5 +1,5 @@
 // See volume_file.h. The read side: locks, read points, pages. The write side is
-// volume_file_write.cc.
+// volume_file_write.cc, and misses are in volume_file_misses.cc.
 #include "compute-node/sql/volume_file.h"
 
 #include <sqlite3.h>
@@ -15,6 +15,7 @@
 #include "common/raw/layout.h"
 #include "common/run/clock.h"
 #include "compute-node/sql/pragma_policy.h"
+#include "compute-node/sql/scout/lookahead.h"
 #include "sql/changes/schema_note.h"
 #include "sql/sqlite/page_one.h"
 #include "sql/text/statement_kind.h"
@@ -24,11 +25,6 @@ namespace {
 
 // VDL may move, and old versions be collected, between choosing a read point and opening it.
 constexpr int kOpenViewAttempts = 5;
-
-// Repeating more work than this would hold the write lock for longer than a fetch does.
-constexpr int kMaxWastedWork = 256;
-// About the pages of a lookup by an index.
-constexpr int kTimedReads = 8;
 
 int ReadErrorCode(const absl::Status& status) {
   if (absl::IsInvalidArgument(status)) return SQLITE_NOTADB;
@@ -41,7 +37,10 @@ VolumeFile::VolumeFile(VolumeVfs* vfs)
     : vfs_(vfs),
       volume_(vfs->volume()),
       page_bytes_(volume_.geometry().page_bytes),
-      read_ahead_(volume_.PrefetchWindow()) {}
+      lookahead_(std::make_unique<Lookahead>(&volume_, &vfs->scouts(), &costs_, [this] {
+        progress().Advance();
+        return is_cancelled_ && is_cancelled_();
+      })) {}
 
 VolumeFile::~VolumeFile() { vfs_->StopWriting(this); }
 
@@ -55,28 +54,6 @@ int VolumeFile::Fail(int sqlite_code, absl::Status why) {
 void VolumeFile::SetPatience(absl::Duration patience) {
   patience_ = patience;
   if (view_ != nullptr) view_->SetPatience(patience);
-}
-
-void VolumeFile::SetOnMiss(OnMiss on_miss) {
-  on_miss_ = on_miss;
-  work_left_ = kMaxWastedWork;
-  missed_ = std::nullopt;
-}
-
-absl::Duration VolumeFile::TakeReadTime() {
-  reads_to_time_ = kTimedReads;
-  return std::exchange(read_time_, absl::ZeroDuration());
-}
-
-void VolumeFile::FetchMissed(absl::Duration timeout, std::function<void(absl::Status)> done) {
-  SEXTANT_CHECK(missed_.has_value());
-  const auto view = volume_.OpenView(ChooseReadPoint());
-  if (!view.ok()) return done(view.status());
-  (*view)->SetPatience(timeout);
-  volume_.ReadPageAsync(**view, *missed_,
-                        [done = std::move(done)](const absl::StatusOr<compute::PageRef>& page) {
-                          done(page.status());
-                        });
 }
 
 absl::StatusOr<Lsn> VolumeFile::ReadAsOf(std::optional<Lsn> lsn, std::optional<absl::Time> time) {
@@ -111,6 +88,7 @@ absl::Status VolumeFile::OpenViewAtNewest() {
 void VolumeFile::SetView(std::unique_ptr<compute::ReadView> view) {
   view_ = std::move(view);
   if (view_ != nullptr && patience_.has_value()) view_->SetPatience(*patience_);
+  if (view_ != nullptr) view_->SetFetchCounter(&costs_.fetched_pages);
   held_.store(view_ == nullptr ? kNothing : view_->read_point().value(), std::memory_order_relaxed);
 }
 
@@ -152,38 +130,13 @@ absl::StatusOr<compute::PageRef> VolumeFile::ReadVersion(PageNo page) {
   if (counter_lsn_ != read_point_) {
     return absl::AbortedError("a large commit has moved this statement's pages: run it again");
   }
-  ASSIGN_OR_RETURN(const compute::ReadView* view, View());
-  FetchAhead(*view, page);
-  absl::StatusOr<compute::PageRef> ref = ReadAtView(page);
+  RETURN_IF_ERROR(View().status());
+  absl::StatusOr<compute::PageRef> ref = ReadLookingAhead(page);
   if (ref.ok()) progress().Advance();
   if (listed_reads_ != nullptr && ref.ok() && page != kPageOne &&
       listed_reads_->size() < kMaxListedReads) {
     ListOnce({page, (*ref)->lsn}, listed_reads_);
   }
-  return ref;
-}
-
-absl::StatusOr<compute::PageRef> VolumeFile::AwaitPage(PageNo page) {
-  if (reads_to_time_ == 0) return volume_.ReadPage(*view_, page);
-  --reads_to_time_;
-  const Instant begin = run::Now();
-  absl::StatusOr<compute::PageRef> ref = volume_.ReadPage(*view_, page);
-  read_time_ += run::Now() - begin;
-  return ref;
-}
-
-absl::StatusOr<compute::PageRef> VolumeFile::ReadAtView(PageNo page) {
-  CountWork(1);
-  const bool may_fail_under_lock = holds_write_lock_ && (work_left_ > 0 || missed_.has_value());
-  const bool fails =
-      on_miss_ == OnMiss::kFailUnderLock ? may_fail_under_lock : on_miss_ == OnMiss::kFail;
-  if (!fails) return AwaitPage(page);
-  // For this read alone, because prefetches take their deadline from the view.
-  const absl::Duration patience = view_->patience();
-  view_->SetPatience(absl::ZeroDuration());
-  absl::StatusOr<compute::PageRef> ref = volume_.ReadPage(*view_, page);
-  view_->SetPatience(patience);
-  if (absl::IsDeadlineExceeded(ref.status()) && !missed_.has_value()) missed_ = page;
   return ref;
 }
 
@@ -241,16 +194,6 @@ int VolumeFile::LoadSchemaVersion() {
   return rc;
 }
 
-void VolumeFile::FetchAhead(const compute::ReadView& view, PageNo page) {
-  if (page_one_ == nullptr) return;
-  const ReadAhead::Range range = read_ahead_.Read(page, PageNo(DatabasePages(page_one_->bytes)));
-  if (range.count == 0) return;
-  std::vector<PageNo> pages;
-  for (uint64_t i = 0; i < range.count; ++i) pages.push_back(range.first + i);
-  // A commit reads the pages that it changes once more.
-  overlay_.is_open() ? volume_.Prefetch(view, pages) : volume_.PrefetchScan(view, pages);
-}
-
 absl::Status VolumeFile::LoadPageOne() {
   if (page_one_ != nullptr && page_one_lsn_ == read_point_) return absl::OkStatus();
   ASSIGN_OR_RETURN(compute::PageRef page_one, ReadVersion(kPageOne));
@@ -258,7 +201,7 @@ absl::Status VolumeFile::LoadPageOne() {
   const uint32_t schema_before = schema_version();
   page_one_ = std::move(page_one);
   // SQLite will load the schema, and would do without the statistics if their read failed.
-  if (schema_version() != schema_before) work_left_ = 0;
+  if (schema_version() != schema_before) work_left_ = INT64_MIN / 2;
   page_one_lsn_ = read_point_;
   return absl::OkStatus();
 }

@@ -24,6 +24,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -31,12 +32,13 @@
 #include "compute-node/sql/session_file.h"
 #include "compute-node/sql/volume_vfs.h"
 #include "compute-node/sql/write_overlay.h"
-#include "sql/sqlite/read_ahead.h"
 #include "sql/text/schema_edit.h"
 
 namespace sextant::sql {
 
+class Lookahead;
 class PageAppender;
+struct ScoutReport;
 
 // sqlite3_file_control(db, "main", kFcntlVolumeFile, VolumeFile**) finds a connection's file.
 inline constexpr int kFcntlVolumeFile = 0x53580001;
@@ -83,9 +85,15 @@ class VolumeFile final : public SessionFile {
   bool has_missed() const override { return missed_.has_value(); }
   absl::Duration TakeReadTime() override;
   // Counts work that a failure would waste, in units of about one page read.
-  void CountWork(int units) { work_left_ = std::max(work_left_ - units, 0); }
-  // Brings the missed page into memory, and calls `done` as PageVolume::ReadPageAsync does.
-  void FetchMissed(absl::Duration timeout, std::function<void(absl::Status)> done);
+  void CountWork(int units) { work_left_ -= units; }
+  PageCosts TakePageCosts() override { return std::exchange(costs_, {}); }
+  Lookahead& lookahead() { return *lookahead_; }
+  // Scouts the write that has missed a page, on the newest state.
+  ScoutReport ScoutMissed();
+  // Brings the missed page and `others` into memory, and calls `done` as PageVolume::ReadPageAsync
+  // does, with the first error.
+  void FetchMissed(const std::vector<PageNo>& others, absl::Duration timeout,
+                   std::function<void(absl::Status)> done);
 
   // --- for concurrent transactions
   // While set, a transaction may write without the ticket, and on any read point.
@@ -173,8 +181,13 @@ class VolumeFile final : public SessionFile {
   absl::StatusOr<compute::PageRef> ReadVersion(PageNo page);
   // From the open view, and as `on_miss_` says.
   absl::StatusOr<compute::PageRef> ReadAtView(PageNo page);
-  absl::StatusOr<compute::PageRef> AwaitPage(PageNo page);
-  void FetchAhead(const compute::ReadView& view, PageNo page);
+  // The same, for a page that SQLite's statement reads.
+  absl::StatusOr<compute::PageRef> ReadLookingAhead(PageNo page);
+  // DEADLINE_EXCEEDED: the page is not in memory.
+  absl::StatusOr<compute::PageRef> ReadCached(PageNo page);
+  bool FailsOnMiss() const;
+  absl::StatusOr<compute::PageRef> ReadMissing(PageNo page);
+  absl::StatusOr<std::unique_ptr<compute::ReadView>> OpenViewOfNextRun();
   absl::Status LoadPageOne();
   int ReadLocked(char* to, int bytes, int64_t offset);
   void CopyOut(PageNo page, std::string_view image, uint32_t offset, char* to, uint32_t bytes);
@@ -211,7 +224,7 @@ class VolumeFile final : public SessionFile {
   std::unique_ptr<compute::ReadView> view_;
   std::optional<absl::Duration> patience_;
   OnMiss on_miss_ = OnMiss::kWait;
-  int work_left_ = 0;  // until kFailUnderLock waits
+  int64_t work_left_ = 0;  // until kFailUnderLock waits
   std::optional<PageNo> missed_;
   int reads_to_time_ = 0;
   absl::Duration read_time_;
@@ -229,7 +242,8 @@ class VolumeFile final : public SessionFile {
   bool may_stage_ = true;
   CommitWay way_ = CommitWay::kWhole;  // PrepareCommit chooses it.
   std::vector<Pin> pins_;
-  ReadAhead read_ahead_;
+  PageCosts costs_;
+  const std::unique_ptr<Lookahead> lookahead_;
   std::vector<PageVersion>* listed_reads_ = nullptr;
   std::optional<std::vector<compute::PageWrite>>* diverted_ = nullptr;
   absl::Status error_;

@@ -12,6 +12,7 @@
 #include "common/base/check.h"
 #include "common/base/text.h"
 #include "compute-node/sql/journal_file.h"
+#include "compute-node/sql/scout/scout.h"
 #include "compute-node/sql/sql_budget.h"
 #include "compute-node/sql/volume_file.h"
 #include "sql/sqlite/statement_chance.h"
@@ -166,7 +167,8 @@ void InitializeSqlite() {
   });
 }
 
-VolumeVfs::VolumeVfs(compute::PageVolume* volume) : volume_(volume) {
+VolumeVfs::VolumeVfs(compute::PageVolume* volume)
+    : volume_(volume), scouts_(std::make_unique<ScoutPool>()) {
   InitializeSqlite();
   static std::atomic<uint64_t> next{1};
   name_ = Text("sextant-", next.fetch_add(1));

@@ -18,6 +18,7 @@ struct sqlite3_vfs;
 
 namespace sextant::sql {
 
+class ScoutPool;
 class SharedTempFile;
 class VolumeFile;
 
@@ -32,6 +33,7 @@ class VolumeVfs {
   // For sqlite3_open_v2; unique in the process.
   const std::string& name() const { return name_; }
   compute::PageVolume& volume() const { return *volume_; }
+  ScoutPool& scouts() const { return *scouts_; }
 
   // At most one file writes at a time. The write ticket sees to that; this is the belt to its
   // braces.
@@ -54,6 +56,7 @@ class VolumeVfs {
 
  private:
   compute::PageVolume* volume_;
+  const std::unique_ptr<ScoutPool> scouts_;
   std::string name_;
   std::unique_ptr<sqlite3_vfs> vfs_;
   std::atomic<VolumeFile*> writer_{nullptr};

@@ -8,9 +8,11 @@ export function showStatements(table, activity) {
   const all = new Map();
   for (const { node, statements } of activity) {
     for (const slow of statements) {
-      const sum = all.get(slow.shape) ?? { ...slow, runs: 0, total_ms: 0, nodes: [] };
+      const sum = all.get(slow.shape) ?? { ...slow, runs: 0, total_ms: 0, fetched_pages: 0, page_waits: 0, nodes: [] };
       sum.runs += slow.runs;
       sum.total_ms += slow.total_ms;
+      sum.fetched_pages += slow.fetched_pages;
+      sum.page_waits += slow.page_waits;
       sum.longest_ms = Math.max(sum.longest_ms, slow.longest_ms);
       sum.last_ms = Math.max(sum.last_ms, slow.last_ms);
       sum.nodes.push(node);
@@ -23,6 +25,8 @@ export function showStatements(table, activity) {
       { text: millis(slow.longest_ms), className: "number" },
       { text: millis(slow.total_ms / slow.runs), className: "number" },
       { text: slow.runs, className: "number" },
+      { text: Math.round(slow.fetched_pages / slow.runs), className: "number" },
+      { text: Math.round(slow.page_waits / slow.runs), className: "number" },
       { text: slow.shape, className: "wide", title: `last at ${clock(slow.last_ms)} on ${slow.nodes.join(", ")}` },
     ],
   }));

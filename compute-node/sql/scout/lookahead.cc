@@ -1,0 +1,147 @@
+// See lookahead.h.
+#include "compute-node/sql/scout/lookahead.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "compute-node/sql/connection.h"
+#include "compute-node/sql/statement_io.h"
+
+namespace sextant::sql {
+namespace {
+
+// A lookup may miss an interior page and a leaf, and no scout can save those waits.
+constexpr uint64_t kUnscoutedMisses = 2;
+// A LIMIT may end the statement at any row, so it earns larger batches by using the earlier ones.
+constexpr uint64_t kFirstBatchPages = 24, kBatchGrowth = 4, kMaxBatchPages = 8192;
+constexpr uint64_t kSharesPerCache = 4, kMaxShareBytes = 128 << 20;
+constexpr size_t kMaxAskedPages = 400'000;
+constexpr size_t kLongestScoutedText = 4 << 20;
+constexpr uint64_t kScoutMemoryBytes = 16 << 20;
+
+size_t LengthOfValue(const Value& value) {
+  if (const auto* text = std::get_if<std::string>(&value)) return text->size();
+  const auto* const blob = std::get_if<Blob>(&value);
+  return blob != nullptr ? blob->bytes.size() : 0;
+}
+
+}  // namespace
+
+Lookahead::Scope::Scope(Connection& connection, const PreparedStatement& prepared,
+                        const Statement* source)
+    : connection_(connection), prepared_(prepared), source_(source) {
+  const StatementKind& kind = prepared.kind();
+  if (connection.volume_file() != nullptr && connection.options().scouts && source != nullptr &&
+      source->sql.size() <= kLongestScoutedText &&
+      (kind.verb == Verb::kSelect || kind.changes_rows())) {
+    connection.volume_file()->lookahead().running_ = this;
+  }
+}
+
+Lookahead::Scope::~Scope() {
+  if (connection_.volume_file() == nullptr) return;
+  Lookahead& lookahead = connection_.volume_file()->lookahead();
+  lookahead.running_ = nullptr;
+  lookahead.scans_.EndScans();
+  if (!lookahead.progress_.is_kept) lookahead.Forget();
+}
+
+ScoutedStatement Lookahead::Scope::Copy() const {
+  ScoutedStatement copy{.sql = sqlite3_sql(prepared_.get()),
+                        .verb = prepared_.kind().verb,
+                        .checks_foreign_keys = connection_.checks_foreign_keys()};
+  VisitParameters(*source_, prepared_, [&](int /*slot*/, int /*index*/, const Value* value) {
+    const bool is_large = value != nullptr && LengthOfValue(*value) > kMaxScoutedValueBytes / 2;
+    copy.parameters.push_back(is_large           ? Value(std::string())
+                              : value != nullptr ? *value
+                                                 : Value());
+    return absl::OkStatus();
+  }).IgnoreError();
+  return copy;
+}
+
+Lookahead::Lookahead(compute::PageVolume* volume, ScoutPool* scouts, const PageCosts* costs,
+                     std::function<bool()> is_cancelled)
+    : volume_(*volume),
+      scouts_(*scouts),
+      costs_(*costs),
+      is_cancelled_(std::move(is_cancelled)),
+      share_(std::min(volume->CachePages() / kSharesPerCache,
+                      kMaxShareBytes / volume->geometry().page_bytes)),
+      scans_(volume->PrefetchWindow()) {}
+
+bool Lookahead::MayScout() const {
+  return running_ != nullptr && progress_.asked.size() < kMaxAskedPages;
+}
+
+void Lookahead::BeforeRead(const compute::ReadView& view, PageNo page, bool is_missing, PageNo end,
+                           bool is_writing) {
+  const std::vector<PageNo> pages = scans_.BeforeRead(page, is_missing, end);
+  // A commit reads the pages that it changes once more.
+  if (!pages.empty())
+    is_writing ? volume_.Prefetch(view, pages) : volume_.PrefetchScan(view, pages);
+  if (progress_.asked.empty() || !MayScout()) return;
+  for (const PageNo each : pages) progress_.asked.try_emplace(each, false);
+  const auto asked = progress_.asked.find(page);
+  if (asked != progress_.asked.end() && std::exchange(asked->second, false)) ++progress_.used_hints;
+}
+
+void Lookahead::BeforeWait(const compute::ReadView& view, PageNo page) {
+  if (!MayScout() || progress_.asked.contains(page)) return;
+  if (!scans_.is_scanning() &&
+      ++progress_.misses > std::max(progress_.scouts_at, kUnscoutedMisses)) {
+    if (!progress_.statement) progress_.statement = running_->Copy();
+    const uint64_t earned = kBatchGrowth * (progress_.misses + progress_.used_hints);
+    const ScoutReport report = RunScout(view, std::max(earned, kFirstBatchPages));
+    volume_.Prefetch(view, report.pages);
+    // The scout rests if it has gone another way than the statement, or has cost more than it
+    // saves.
+    const bool is_useful = report.pages.size() > 1 && progress_.asked.contains(page);
+    const int64_t loss = report.work / kWorkPerWait - std::ssize(report.pages);
+    progress_.scouts_at = (is_useful ? 1 : 2) * progress_.misses + std::max<int64_t>(loss, 0);
+  }
+  progress_.asked.try_emplace(page, false);
+}
+
+void Lookahead::Keep() {
+  // A write that lacks one page is cheaper without a scout.
+  if (!MayScout() || (costs_.waits == 0 && !writes_miss_much_)) return;
+  if (!progress_.statement) progress_.statement = running_->Copy();
+  progress_.is_kept = true;
+  progress_.asked.clear();  // The write is to wait for the pages that are under way, too.
+}
+
+void Lookahead::Forget() {
+  if (progress_.statement || !progress_.asked.empty()) progress_ = {};
+}
+
+ScoutReport Lookahead::ScoutWrite(const compute::ReadView& view) {
+  if (!HasRoom()) return {};
+  ScoutReport report = RunScout(view, share_ - costs_.fetched_pages);
+  writes_miss_much_ = progress_.asked.size() > 1;
+  return report;
+}
+
+ScoutReport Lookahead::RunScout(const compute::ReadView& view, uint64_t max_pages) {
+  if (!progress_.statement) return {};
+  const auto read = [&](PageNo page, bool may_wait) -> changes::PageBytes {
+    compute::PageRef ref = volume_.PeekPage(view, page);
+    if (ref == nullptr && may_wait && !is_cancelled_())
+      ref = volume_.ReadPage(view, page).value_or(nullptr);
+    return ref == nullptr ? nullptr : changes::PageBytes(ref, &ref->bytes);
+  };
+  // A write holds the pages that it changes, and about as many new ones.
+  const uint64_t changed_pages = progress_.statement->verb == Verb::kSelect ? 0 : 2 * share_;
+  return scouts_.Run(
+      {.statement = *progress_.statement,
+       .read = read,
+       .is_new = [this](PageNo page) { return progress_.asked.try_emplace(page, true).second; },
+       .is_cancelled = is_cancelled_,
+       .max_pages = std::min({max_pages, share_, kMaxBatchPages}),
+       .max_work = static_cast<int64_t>(kWorkPerWait *
+                                        (kFirstBatchPages + costs_.waits + costs_.fetched_pages)),
+       .max_memory_bytes = static_cast<int64_t>(kScoutMemoryBytes +
+                                                changed_pages * volume_.geometry().page_bytes)});
+}
+
+}  // namespace sextant::sql

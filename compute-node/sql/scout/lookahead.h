@@ -1,0 +1,88 @@
+// Lookahead: decides which pages a connection fetches before SQLite reads them.
+//
+// A scan is followed by its tree (sql/sqlite/scan_tracker.h). A statement that keeps missing other
+// pages is scouted (scout.h), and each run gets one level deeper.
+//
+// Thread-safety: none; it belongs to one connection.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <vector>
+
+#include "absl/container/flat_hash_map.h"
+#include "compute-node/pages/page_volume.h"
+#include "compute-node/sql/scout/scout.h"
+#include "compute-node/sql/statement_watch.h"
+#include "sql/sqlite/scan_tracker.h"
+
+namespace sextant::sql {
+
+class Connection;
+class PreparedStatement;
+
+class Lookahead {
+ public:
+  // While it exists, the misses of the connection are those of this statement. `source` has its
+  // values. A statement without one is not scouted.
+  class Scope {
+   public:
+    Scope(Connection& connection, const PreparedStatement& prepared, const Statement* source);
+    ~Scope();
+    Scope(const Scope&) = delete;
+    Scope& operator=(const Scope&) = delete;
+
+    ScoutedStatement Copy() const;
+
+   private:
+    Connection& connection_;
+    const PreparedStatement& prepared_;
+    const Statement* const source_;
+  };
+
+  // `costs` are those of the running statement, with its earlier attempts.
+  Lookahead(compute::PageVolume* volume, ScoutPool* scouts, const PageCosts* costs,
+            std::function<bool()> is_cancelled);
+
+  // --- Around each read of SQLite. `end` is that of the database.
+  void BeforeRead(const compute::ReadView& view, PageNo page, bool is_missing, PageNo end,
+                  bool is_writing);
+  // The statement is about to wait for that page.
+  void BeforeWait(const compute::ReadView& view, PageNo page);
+  void AfterRead(PageNo page, const compute::PageRef& read) { scans_.AfterRead(page, read); }
+
+  // --- For a write that gives up the write lock at a miss.
+  // Keeps the running statement beyond its scope, until Forget.
+  void Keep();
+  void Forget();
+  // Whether its pages so far fit its share of the cache.
+  bool HasRoom() const { return costs_.fetched_pages < share_; }
+  // Returns the further pages that it needs, as far as one run can tell.
+  ScoutReport ScoutWrite(const compute::ReadView& view);
+
+ private:
+  struct Progress {
+    std::optional<ScoutedStatement> statement;
+    // A scout begins at the statement's start, and must not ask again for pages that have left the
+    // cache since. The value says whether a scout's page has yet to be read.
+    absl::flat_hash_map<PageNo, bool> asked;
+    uint64_t misses = 0, used_hints = 0, scouts_at = 0;
+    bool is_kept = false;
+  };
+
+  bool MayScout() const;
+  ScoutReport RunScout(const compute::ReadView& view, uint64_t max_pages);
+
+  compute::PageVolume& volume_;
+  ScoutPool& scouts_;
+  const PageCosts& costs_;
+  const std::function<bool()> is_cancelled_;
+  const uint64_t share_;
+  ScanTracker scans_;
+  const Scope* running_ = nullptr;
+  Progress progress_;
+  bool writes_miss_much_ = false;
+};
+
+}  // namespace sextant::sql
