@@ -13,7 +13,7 @@ export ASAN_OPTIONS ?= detect_container_overflow=0
 export TSAN_OPTIONS ?= ignore_noninstrumented_modules=1
 
 .DEFAULT_GOAL := help
-.PHONY: help setup build build-all demo test test-all test-release test-third test-idle test-mutants test-sweep test-statements test-libraries test-sanitizers releases test-compat test-frameworks lint-new bench bench-core bench-full bench-memory bench-micro fuzz lint format docs image compose-test package package-test clean
+.PHONY: help setup build build-all demo test test-all test-release test-third test-idle test-mutants test-sweep test-statements test-libraries test-sanitizers test-scout releases test-compat test-frameworks lint-new bench bench-core bench-full bench-memory bench-micro fuzz lint format docs image compose-test package package-test clean
 
 help: ## Shows this list
 	@sed -nE 's/^([a-z-]+):.*## (.*)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 22
@@ -75,6 +75,10 @@ test-libraries: build-all ## Runs the tests of isolation, the client and the pro
 test-sanitizers: build ## Runs unit tests, a failover and a zone's outage under ASan with UBSan, and under TSan
 	@deploy/install-deps.sh --sanitizers
 	@JOBS=$(JOBS) tests/sanitizers/run.sh $(BUILD)/bin $(or $(SANITIZERS),asan tsan)
+
+test-scout: ## Compares 100,000 drawn statements with and without the scout, under ASan with UBSan; STATEMENTS=5000
+	@deploy/install-deps.sh --sanitizers
+	@JOBS=$(JOBS) tests/scout/sanitized.sh $(STATEMENTS)
 
 releases: setup ## Builds the earlier releases from their commits, for the tests of upgrades; COMMITS=ad489f3
 	@tests/fixtures/make_releases.py --jobs $(JOBS) $(COMMITS)

@@ -71,7 +71,8 @@ case "$option" in
   "") ;;
   --build) packages=("${compiler[@]}" "${libraries[@]}") ;;
   --runtime) packages=("${runtime[@]}") ;;
-  --fuzz | --sanitizers) packages+=("${clang_runtimes[@]}") ;;
+  --fuzz) packages+=("${clang_runtimes[@]}") ;;
+  --sanitizers) packages+=("${clang_runtimes[@]}" dpkg-dev tcl) ;; # The last two build SQLite from its source.
   --peers) packages+=("${peers[@]}") ;;
   --compat) packages+=("${compat[@]}") ;;
   --frameworks) packages+=("${compat[@]}" "${frameworks[@]}") ;;

@@ -35,6 +35,7 @@ PARTS = {
     "mutants-build": "build TARGETS=sextant-mutants",
     "mutants": "test-mutants",
     "asan": "test-sanitizers SANITIZERS=asan",
+    "scout": "test-scout",
     "tsan": "test-sanitizers SANITIZERS=tsan",
     "sweep": "test-sweep",
 }
