@@ -95,6 +95,11 @@ def storage_nodes(nodes: Mapping[str, Any]) -> list[Any]:
     return [node for name, node in nodes.items() if name.startswith("az")]
 
 
+def own_host() -> str:
+    """On 127.0.0.1 another program, or another run, may have the ports."""
+    return f"127.{random.randint(1, 254)}.{random.randint(0, 255)}.{random.randint(1, 254)}"
+
+
 class Tools:
     """The binaries of one build, and a folder on the disk that is measured."""
 
@@ -179,8 +184,7 @@ class Peer:
         self.folder = tools.work / name
         self.port = self.BASE_PORTS[name]
         self.env: dict[str, str] = {}  # for its script
-        # Of this run alone: on 127.0.0.1 another program, or another run, may have the ports.
-        self.host = f"127.{random.randint(1, 254)}.{random.randint(0, 255)}.{random.randint(1, 254)}"
+        self.host = own_host()
 
     def __enter__(self) -> str:
         self.stop()

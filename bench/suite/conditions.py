@@ -7,9 +7,13 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
 import children
+from steady import proc_number
 
 Take = Callable[[str, Mapping[str, float]], None]
 MIB = 1 << 20
+# A segment begins its last round once its log has expired and it counts as idle, which takes up to seven seconds.
+QUIET_SECONDS = 9
+FILL_ROWS = 25_000
 
 
 @dataclass(frozen=True)
@@ -54,6 +58,29 @@ SIZES = [
 ]
 
 
+def counted(first: int, last: int) -> str:
+    return f"WITH RECURSIVE n(i) AS (SELECT {first} UNION ALL SELECT i + 1 FROM n WHERE i < {last})"
+
+
+def fill(table: str, columns: str, rows: int) -> list[str]:
+    """Returns the statements that insert the rows. `columns` may use the row's number i."""
+    return [f"{counted(done + 1, min(done + FILL_ROWS, rows))} INSERT INTO {table} SELECT {columns} FROM n"
+            for done in range(0, rows, FILL_ROWS)]
+
+
+def await_collection(tools: children.Tools, folder: pathlib.Path, timeout: float) -> None:
+    """Watches the nodes' writes, because compactions go on after a round, and some log is never collected."""
+    nodes = children.storage_nodes(tools.nodes(folder))
+    written: list[int] = []
+
+    def is_quiet() -> bool:
+        written.append(sum(proc_number(node["pid"], "io", "write_bytes") for node in nodes))
+        return len(written) > QUIET_SECONDS and written[-1] - written[-1 - QUIET_SECONDS] < len(nodes) * MIB
+
+    if not children.wait_until(is_quiet, timeout, 1):
+        raise children.Failed(f"the storage nodes still write after {timeout:.0f} s without load")
+
+
 @dataclass
 class Comparison:
     tools: children.Tools
@@ -70,8 +97,10 @@ class Comparison:
                 self.load("postgres", at, condition, timeout, dict)
 
     def load(self, target: str, at: str, condition: Condition, timeout: float,
-             more_counters: Callable[[], dict[str, float]]) -> None:
+             more_counters: Callable[[], dict[str, float]], settle: Callable[[], None] = lambda: None) -> None:
         for number, (work, clients) in enumerate(condition.loads):
+            if work == "read":
+                settle()  # All six nodes would otherwise collect the log of the writes on the readers' cores.
             counters = json.loads(children.run(
                 [self.tools.binary("sextant-bench-load"), target, at, "--work", work, "--clients", clients,
                  "--rows", condition.rows, "--value-bytes", condition.value_bytes,
@@ -89,7 +118,8 @@ class Comparison:
             options = ["--zone-latency", f"{zones.second},az3={zones.third}", "--zone-jitter", zones.jitter]
         try:
             at = self.tools.cluster_up(folder, *options, env=condition.sextant)
-            self.load("sextant", at, condition, timeout, lambda: self.log_sizes(folder))
+            self.load("sextant", at, condition, timeout, lambda: self.log_sizes(folder),
+                      lambda: await_collection(self.tools, folder, timeout))
         finally:
             self.tools.cluster_gone(folder)
 

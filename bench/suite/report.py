@@ -9,6 +9,8 @@ import json
 import pathlib
 import sys
 
+import aged
+import cold
 import control
 import distance
 import goals
@@ -25,6 +27,8 @@ STEP_TABLES = {
     "lasting": ("The steady state", steady_report.tables),
     **{f"control-{load}": (f"The cost of collection for {load}", functools.partial(control.tables, load))
        for load in control.LOADS},
+    "aged": ("The cost of replacing pages", aged.tables),
+    "cold": ("Statements on uncached pages", cold.tables),
     "distance": ("Distant zones", distance.tables),
     "paths": ("Round trips of each path", paths.tables),
 }

@@ -98,7 +98,8 @@ class Suite:
             self.series[name] = counters["by_second"]
         shown = [f"{counter} {goals.number(counters[counter])}" for counter in
                  ("p50_us", "p99_us", "per_second", "misses", "lag_p99_ms", "recovery_ms", "us_per_page", "seconds", "sqlite3_s",
-                  "cpu_s_per_GB", "cpu_percent", "replaced_s", "log_kept_MiB", "kept") if counter in counters]
+                  "cpu_s_per_GB", "cpu_percent", "replaced_s", "log_kept_MiB", "kept", "in_misses")
+                 if counter in counters]
         self.say(f"        {name}: {', '.join(shown)}")
 
     def wanted(self):

@@ -4,7 +4,9 @@ import json
 import time
 from collections import namedtuple
 
+import aged
 import children
+import cold
 import conditions
 import control
 import distance
@@ -221,7 +223,10 @@ def core_steps_of(round_):
         Step("floor", 18, False, round_.floor(CORE_FLOORS)),
         Step("append", 11, False, round_.cluster(CORE_APPENDS)),
         Step("upserts", 38, False, round_.upserts),
-        Step("large", 125, True, round_.compare([conditions.LARGE_WITH_FILE, conditions.LARGE])),
+        Step("large", 165, True, round_.compare([conditions.LARGE_WITH_FILE, conditions.LARGE])),
+        Step("cold", 120, True, lambda timeout: cold.run(round_.tools, round_.take, round_.times.seconds, timeout)),
+        Step("aged-log", 150, True, lambda timeout: aged.trimmed_log(round_.tools, round_.take, timeout)),
+        Step("aged-updates", 150, True, lambda timeout: aged.scattered_updates(round_.tools, round_.take, timeout)),
         Step("scan", 150, True, round_.scale(lambda measured: measured.stored_pages(VOLUME_MIB))),
         Step("ext4-journal", 40, True, round_.ext4_journal),
         Step("distance", 120, True, round_.by_turns(distance.run)),
@@ -257,7 +262,7 @@ def steps_of(round_, short):
         Step("groups", 15, False, round_.scale(scale.Scale.groups)),
         Step("ext4-journal", 40, True, round_.ext4_journal),
         Step("zones", 50, True, round_.compare(conditions.ZONES)),
-        Step("sizes", 180, True, round_.compare(conditions.SIZES)),
+        Step("sizes", 220, True, round_.compare(conditions.SIZES)),
         Step("mariadb", 140, True, round_.peer("mariadb")),
         Step("round-trips", 200, True, round_trips.RoundTrips(round_.tools, round_.take).run),
         Step("etcd", 30, True, round_.peer("etcd")),

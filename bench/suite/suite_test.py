@@ -1,9 +1,14 @@
 #!/usr/bin/env python3
 """The parts of the suite that compute: medians, ratios, verdicts, growth."""
 
+import contextlib
+import sqlite3
 import unittest
 
+import aged
 import children
+import cold
+import conditions
 import control
 import distance
 import figures
@@ -168,6 +173,42 @@ class ControlTest(unittest.TestCase):
     def test_a_control_that_collects_is_refused(self):
         with self.assertRaises(children.Failed):
             self.table([0] * 5, control_rounds=1)
+
+
+class ColdTest(unittest.TestCase):
+    def table(self, before, after):
+        made = figures.Figures(1)
+        made.add(0, "cold/index", cold.figures_of(0.11, 0.01, 0.002, before, after))
+        return cold.tables(made.median, goals.number)
+
+    def test_the_time_beyond_the_warm_run_counts_in_misses(self):
+        pages, waits = cold.METRICS.values()
+        self.assertIn("| 50 | 900 | 3 | 110 | 10 | 2 |",
+                      self.table([f"{pages} 80", f"{waits} 80"], [f"{pages} 980", f"{waits} 83"]))
+
+    def test_an_absent_metric_is_not_zero(self):
+        self.assertIn("| 50 | - | - |", self.table([], []))
+
+    def test_a_writer_without_misses_is_refused(self):
+        with self.assertRaises(children.Failed):
+            cold.figures_of(1, 1, 0, [], [])
+
+    def test_only_whole_addresses_are_rerouted(self):
+        self.assertEqual(cold.rerouted(["--listen", "h:2", "a@z=h:1", "b@z=h:12"], {"h:1": "r:1"}),
+                         ["--listen", "h:2", "a@z=r:1", "b@z=h:12"])
+
+    def test_a_fill_inserts_each_row_once(self):
+        rows = conditions.FILL_ROWS + 1
+        with contextlib.closing(sqlite3.connect(":memory:")) as database:
+            database.executescript(";".join(["CREATE TABLE t(i UNIQUE)", *conditions.fill("t", "i", rows)]))
+            self.assertEqual(database.execute("SELECT count(*), max(i) FROM t").fetchone(), (rows, rows))
+
+
+class AgedTest(unittest.TestCase):
+    def test_the_cost_is_that_of_one_node_between_its_samples(self):
+        first = aged.Usage(5, 1e9, 1e9)
+        self.assertEqual(aged.figures_of([(first, aged.Usage(15, 4e9, 2e9)), (first, aged.Usage(75, 14e9, 4e9))]),
+                         {"cpu_s_per_GB": 20, "written_per_byte": 4})
 
 
 class DistanceTest(unittest.TestCase):
