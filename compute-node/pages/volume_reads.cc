@@ -143,6 +143,7 @@ void VolumeReads::PrefetchGroup(PgId pg, const std::vector<PageNo>& pages, const
   std::vector<PageNo> missing;
   const auto fetch = [&] {
     if (view.fetch_counter() != nullptr) *view.fetch_counter() += missing.size();
+    std::ranges::sort(missing);  // A storage node reads ascending neighbours in one walk.
     if (!missing.empty()) StartFetch(pg, std::exchange(missing, {}), at, deadline, use);
   };
   for (PageNo page : pages) {

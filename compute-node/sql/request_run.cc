@@ -243,8 +243,11 @@ Task<void> RequestRun::RunRestartableWrite() {
 
 Task<Attempt::Next> RequestRun::AwaitPagesOfWrite(size_t* found) {
   compute::WriteLock& write_lock = context_.executor().write_lock();
+  const absl::Duration limit = context_.TimeLimit();
+  const Instant end = limit > absl::ZeroDuration() ? run::Now() + limit : Instant::Max();
+  const auto is_cancelled = [&] { return session_.is_cancelled() || run::Now() > end; };
   for (int runs = 0; runs < kMaxScoutRuns; ++runs) {
-    ScoutReport report = connection().volume_file()->ScoutMissed();
+    ScoutReport report = connection().volume_file()->ScoutMissed(is_cancelled);
     const size_t count = report.pages.size();
     if (count == 0 && runs > 0) break;
     *found += count;
@@ -269,7 +272,8 @@ Task<Attempt::Next> RequestRun::AwaitMissedPage(run::WorkerPool* resume_on,
   Task<absl::Status> fetched =
       context_.Await<absl::Status>(fetch, resume_on, /*is_interruptible=*/true);
   const absl::Status status = co_await fetched;
-  if (!others.empty()) context_.SetWaitLeft(status.ok() ? left : left / 2);
+  if (!others.empty())
+    context_.SetWaitLeft(status.ok() ? left : std::max(context_.wait_left(), left / 2));
   if (status.ok()) co_return Next::kRunAgain;
   // A blocking read outlasts some early failures, such as a reader's change of writer.
   const bool is_early = context_.wait_left() > absl::ZeroDuration();

@@ -273,7 +273,9 @@ void StatementRunner::NoteTime(Attempt& attempt, int rc, bool is_done, Instant a
   } else {
     statement.SetQuick(is_done);
   }
-  const PageCosts pages = connection().file().TakePageCosts();
+  // After a restart, the costs belong to a later statement.
+  const bool begins = statement.kind().verb == Verb::kBegin;
+  const PageCosts pages = begins ? PageCosts() : connection().file().TakePageCosts();
   // The node itself reads its users again and again.
   StatementWatch* const watch = context_.options().watch;
   if (watch == nullptr || context_.request().manages_users || rc == SQLITE_BUSY) return;

@@ -24,7 +24,6 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -86,10 +85,10 @@ class VolumeFile final : public SessionFile {
   absl::Duration TakeReadTime() override;
   // Counts work that a failure would waste, in units of about one page read.
   void CountWork(int units) { work_left_ -= units; }
-  PageCosts TakePageCosts() override { return std::exchange(costs_, {}); }
+  PageCosts TakePageCosts() override;
   Lookahead& lookahead() { return *lookahead_; }
   // Scouts the write that has missed a page, on the newest state.
-  ScoutReport ScoutMissed();
+  ScoutReport ScoutMissed(const std::function<bool()>& is_cancelled);
   // Brings the missed page and `others` into memory, and calls `done` as PageVolume::ReadPageAsync
   // does, with the first error.
   void FetchMissed(const std::vector<PageNo>& others, absl::Duration timeout,

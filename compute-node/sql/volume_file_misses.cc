@@ -15,7 +15,7 @@ namespace {
 
 constexpr int kWorkPerPageOfBatch = 16;
 // A lookup by an index waits about so often.
-constexpr int kTimedWaits = 4;
+constexpr int kTimedWaits = 6;
 
 // It reports the first error of several reads when the last one ends.
 class JoinedReads {
@@ -45,6 +45,12 @@ void VolumeFile::SetOnMiss(OnMiss on_miss) {
   work_left_ = kWorkPerWait;  // Repeating more would hold the write lock longer than a wait does.
   missed_ = std::nullopt;
   lookahead_->Forget();
+  if (on_miss != OnMiss::kFailUnderLock) lookahead_->EndRequest();
+}
+
+PageCosts VolumeFile::TakePageCosts() {
+  if (on_miss_ == OnMiss::kFailUnderLock) lookahead_->AddTakenCosts(costs_);
+  return std::exchange(costs_, {});
 }
 
 absl::Duration VolumeFile::TakeReadTime() {
@@ -73,13 +79,7 @@ absl::StatusOr<compute::PageRef> VolumeFile::ReadMissing(PageNo page) {
     return absl::DeadlineExceededError("a page was not in memory");
   }
   ++costs_.waits;
-  const Instant begin = run::Now();
-  absl::StatusOr<compute::PageRef> ref = volume_.ReadPage(*view_, page);
-  if (reads_to_time_ > 0) {
-    --reads_to_time_;
-    read_time_ += run::Now() - begin;
-  }
-  return ref;
+  return volume_.ReadPage(*view_, page);
 }
 
 absl::StatusOr<compute::PageRef> VolumeFile::ReadAtView(PageNo page) {
@@ -96,13 +96,19 @@ absl::StatusOr<compute::PageRef> VolumeFile::ReadLookingAhead(PageNo page) {
     if (on_miss_ == OnMiss::kFailUnderLock) lookahead_->Keep();
     return ReadMissing(page);
   }
+  const Instant begin = is_missing ? run::Now() : Instant();
   lookahead_->BeforeRead(*view_, page, is_missing, PageNo(DatabasePages(page_one_->bytes)),
                          overlay_.is_open());
   if (is_missing) {
     lookahead_->BeforeWait(*view_, page);
     ref = ReadMissing(page);
-    // A write gives up the lock once its waits have cost as much as running it again would.
     const auto batch = static_cast<int64_t>(costs_.fetched_pages - fetched);
+    // A statement that gains from batches must not count as quick, because those get no scout.
+    if (batch <= 1 && reads_to_time_ > 0) {
+      --reads_to_time_;
+      read_time_ += run::Now() - begin;
+    }
+    // A write gives up the lock once its waits have cost as much as running it again would.
     work_left_ =
         std::min<int64_t>(work_left_ + kWorkPerWait + kWorkPerPageOfBatch * batch, kWorkPerWait);
   }
@@ -119,9 +125,9 @@ absl::StatusOr<std::unique_ptr<compute::ReadView>> VolumeFile::OpenViewOfNextRun
   return view;
 }
 
-ScoutReport VolumeFile::ScoutMissed() {
+ScoutReport VolumeFile::ScoutMissed(const std::function<bool()>& is_cancelled) {
   const auto view = OpenViewOfNextRun();
-  return view.ok() ? lookahead_->ScoutWrite(**view) : ScoutReport();
+  return view.ok() ? lookahead_->ScoutWrite(**view, is_cancelled) : ScoutReport();
 }
 
 void VolumeFile::FetchMissed(const std::vector<PageNo>& others, absl::Duration timeout,

@@ -24,6 +24,10 @@ std::vector<PageNo> ScanTracker::BeforeRead(PageNo page, bool is_missing, PageNo
   } else if (is_missing) {
     is_scanning_ |= std::exchange(misses_next_parent_, false);
     if (const std::optional<TreePlace> place = nodes_.FindParent(page)) {
+      // Lookups also meet neighbours by chance, but miss other children in between.
+      std::erase_if(expected_, [&](const auto& each) {
+        return each.second.next.siblings == place->siblings && each.second.length < kShortestScan;
+      });
       for (const int direction : {1, -1})
         Expect({{nullptr, place->siblings, place->index + direction}, direction, 1});
     }

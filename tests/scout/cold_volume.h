@@ -37,6 +37,7 @@ class ColdVolume final : public MemoryVolume {
       return absl::DeadlineExceededError("not in memory");
     Fetch(view, {page});
     traffic_.unused.erase(page);
+    used_.insert(page);
     return MemoryVolume::ReadPage(view, page);
   }
   void ReadPageAsync(const compute::ReadView& view, PageNo page, PageCallback done) override {
@@ -68,7 +69,13 @@ class ColdVolume final : public MemoryVolume {
       traffic_.unused.insert(page);
     }
     if (count == 0) return;
-    for (; order_.size() > capacity_; order_.pop_front()) cached_.erase(order_.front());
+    for (; order_.size() > capacity_; order_.pop_front()) {
+      if (used_.erase(order_.front()) > 0) {
+        order_.push_back(order_.front());
+      } else {
+        cached_.erase(order_.front());
+      }
+    }
     ++traffic_.round_trips;
     traffic_.pages += count;
     if (view.fetch_counter() != nullptr) *view.fetch_counter() += count;
@@ -77,7 +84,7 @@ class ColdVolume final : public MemoryVolume {
 
   const size_t capacity_;
   std::mutex cache_mutex_;
-  std::set<PageNo> cached_;
+  std::set<PageNo> cached_, used_;
   std::deque<PageNo> order_;
   Traffic traffic_;
 };

@@ -34,7 +34,8 @@ std::string OutcomeOf(const Answer& answer) {
 }
 
 struct Tally {
-  uint64_t failed = 0, with_scout = 0, without_scout = 0;  // The last two count round trips.
+  uint64_t failed = 0, with_scout = 0,
+           without_scout = 0;  // The last two count round trips of lone clients.
 };
 
 void CompareSeed(uint64_t seed, Tally* tally) {
@@ -63,8 +64,9 @@ void CompareSeed(uint64_t seed, Tally* tally) {
     ASSERT_EQ(answer.message().find("syntax"), std::string::npos) << request.statements[0].sql;
     tally->failed += answer.ok() ? 0 : 1;
     if (!random.OneIn(3)) continue;
-    tally->with_scout += scouted.volume.EmptyCache().round_trips;
-    tally->without_scout += plain.volume.EmptyCache().round_trips;
+    const uint64_t counts = seed % 2;
+    tally->with_scout += counts * scouted.volume.EmptyCache().round_trips;
+    tally->without_scout += counts * plain.volume.EmptyCache().round_trips;
   }
   for (const char* table : {"t0", "t1", "log"}) {
     const std::string all = Text("SELECT * FROM ", table, "; PRAGMA integrity_check(", table, ")");
@@ -82,6 +84,7 @@ TEST(DrawnStatements, GiveTheSameResultsWithAndWithoutAScout) {
     CompareSeed(seed, &tally);
   }
   std::cerr << Text(tally.with_scout, " round trips in place of ", tally.without_scout, "\n");
+  EXPECT_LE(tally.with_scout, tally.without_scout * 9 / 10) << "the scout has hardly run";
   EXPECT_LT(tally.failed, seeds * kStatementsPerSeed / 3);
 }
 

@@ -45,7 +45,7 @@ TEST(RoundTrips, QueriesFetchTheirPagesInBatches) {
 }
 
 TEST(RoundTrips, AStatementMayNeedManyTimesTheCache) {
-  ColdTables(512).ExpectBatches({"SELECT sum(n) FROM dense WHERE k < 3000"}, 10);
+  ColdTables(512).ExpectBatches({"SELECT sum(n) FROM dense WHERE k < 3000"}, 5);
 }
 
 TEST(RoundTrips, ScansNeedNoScoutInEitherDirectionOrBesideAnIndex) {
@@ -75,6 +75,18 @@ TEST(RoundTrips, WritesFetchTheirPagesWithoutTheLock) {
   }
 }
 
+TEST(RoundTrips, SoDoesAnAtomicRequest) {
+  ColdTables db;
+  db.Load("SELECT 1 FROM dense LIMIT 1");
+  db.volume.EmptyCache();
+  int under_lock = 0;
+  db.volume.on_fetch = [&] { under_lock += db.client.session().write_lock_time() ? 1 : 0; };
+  Request request = MakeRequest({"SELECT 1", "UPDATE dense SET n = n + 1 WHERE k < 1000"});
+  request.is_atomic = true;
+  EXPECT_EQ(db.client.Run(request).message(), "");
+  EXPECT_LE(under_lock, 1);
+}
+
 TEST(RoundTrips, AWriteBeyondItsShareOrInATransactionIsScoutedToo) {
   const Statement update{"UPDATE dense SET n = n + 1 WHERE k < 1000"};
   ColdTables db(2048);
@@ -102,7 +114,8 @@ TEST(RoundTrips, TheWatchCountsPagesAndWaits) {
   const PageCosts before = db.watch.page_costs();
   const ColdVolume::Traffic traffic = db.RunCold({kByIndex});
   EXPECT_EQ(db.watch.page_costs().fetched_pages - before.fetched_pages, traffic.pages);
-  EXPECT_NEAR(db.watch.page_costs().waits - before.waits, traffic.round_trips, 10);
+  EXPECT_NEAR(db.watch.page_costs().waits - before.waits, traffic.round_trips,
+              20);  // Scans do not wait.
 }
 
 TEST(RoundTrips, ATextInTheCrashBookIsNotScouted) {

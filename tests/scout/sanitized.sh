@@ -21,7 +21,7 @@ build_sqlite() { # suite
   echo "deb-src http://deb.debian.org/debian $1 main" >sources.list
   "${apt[@]}" update
   "${apt[@]}" source sqlite3
-  sqlite3-*/configure --enable-update-limit --disable-tcl
+  sh sqlite3-*/configure --enable-update-limit --disable-tcl
   make sqlite3.c
   clang-19 -O1 -g1 -fsanitize=address,undefined -fno-sanitize=function -fPIC -shared "${options[@]}" sqlite3.c -lm \
     -Wl,-soname,libsqlite3.so.0 -o libsqlite3.so.0

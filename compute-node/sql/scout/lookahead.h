@@ -49,17 +49,20 @@ class Lookahead {
   void BeforeRead(const compute::ReadView& view, PageNo page, bool is_missing, PageNo end,
                   bool is_writing);
   // The statement is about to wait for that page.
-  void BeforeWait(const compute::ReadView& view, PageNo page);
+  void BeforeWait(compute::ReadView& view, PageNo page);
   void AfterRead(PageNo page, const compute::PageRef& read) { scans_.AfterRead(page, read); }
 
   // --- For a write that gives up the write lock at a miss.
   // Keeps the running statement beyond its scope, until Forget.
   void Keep();
   void Forget();
+  // The request's costs include those that its other statements have taken.
+  void AddTakenCosts(const PageCosts& taken);
+  void EndRequest() { taken_ = {}; }
   // Whether its pages so far fit its share of the cache.
-  bool HasRoom() const { return costs_.fetched_pages < share_; }
+  bool HasRoom() const { return taken_.fetched_pages + costs_.fetched_pages < share_; }
   // Returns the further pages that it needs, as far as one run can tell.
-  ScoutReport ScoutWrite(const compute::ReadView& view);
+  ScoutReport ScoutWrite(const compute::ReadView& view, const std::function<bool()>& is_cancelled);
 
  private:
   struct Progress {
@@ -67,16 +70,23 @@ class Lookahead {
     // A scout begins at the statement's start, and must not ask again for pages that have left the
     // cache since. The value says whether a scout's page has yet to be read.
     absl::flat_hash_map<PageNo, bool> asked;
+    // The statement holds its roots without reading them again, so the cache may drop them.
+    absl::flat_hash_map<PageNo, compute::PageRef> first_nodes;
+    std::optional<PageNo>
+        awaited;  // The scout has caught up with the statement when it gets there.
     uint64_t misses = 0, used_hints = 0, scouts_at = 0;
     bool is_kept = false;
   };
 
   bool MayScout() const;
-  ScoutReport RunScout(const compute::ReadView& view, uint64_t max_pages);
+  compute::PageRef Peek(const compute::ReadView& view, PageNo page);
+  ScoutReport RunScout(const compute::ReadView& view, uint64_t max_pages,
+                       const std::function<bool()>& is_cancelled);
 
   compute::PageVolume& volume_;
   ScoutPool& scouts_;
   const PageCosts& costs_;
+  PageCosts taken_;
   const std::function<bool()> is_cancelled_;
   const uint64_t share_;
   ScanTracker scans_;

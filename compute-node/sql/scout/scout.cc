@@ -27,7 +27,7 @@
 namespace sextant::sql {
 namespace {
 
-constexpr size_t kMaxIdleScouts = 4, kMaxOverrunTexts = 1024;
+constexpr size_t kMaxIdleScouts = 8, kMaxOverrunTexts = 1024;
 constexpr size_t kLongestKeptText = 512 << 10;
 constexpr int kStepsPerWork = 64;
 // Work limits most runs. The clock is for those with slow functions.
@@ -73,6 +73,10 @@ void DefineInertFunctions(sqlite3* db) {
   for (const auto& [name, count] : inert)
     sqlite3_create_function(db, name, count, SQLITE_UTF8, nullptr, first, nullptr, nullptr);
   sqlite3_create_function(db, "randomblob", 1, SQLITE_UTF8, nullptr, zeros, nullptr, nullptr);
+  // The real one takes memory that the cap does not see.
+  sqlite3_create_function(
+      db, "mysql_group_concat", -1, SQLITE_UTF8, nullptr, nullptr, [](auto...) {},
+      sqlite3_result_null);
 }
 
 }  // namespace
@@ -126,7 +130,7 @@ bool Scout::Open() {
   guard_.Install(db_.get());
   const auto stops = [](void* self) { return static_cast<Scout*>(self)->MayWork() ? 0 : 1; };
   sqlite3_progress_handler(db_.get(), kStepsPerWork, stops, this);
-  return Execute(kScoutSettings);
+  return Execute(Text("PRAGMA page_size=", page_one_.size(), ";", kScoutSettings).c_str());
 }
 
 bool Scout::Begin() {

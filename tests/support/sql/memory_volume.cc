@@ -95,10 +95,11 @@ absl::StatusOr<compute::PageRef> MemoryVolume::ReadPage(const compute::ReadView&
   const bool is_fetch = evicted_.contains(page);
   const bool may_wait = view.patience() > absl::ZeroDuration();
   if (is_fetch && may_wait) ++counters_.fetches;
-  const bool is_here = reads_go_on_.wait_for(lock, absl::ToChronoNanoseconds(view.patience()), [&] {
+  const auto is_here = [&] {
     return !do_reads_hang_ && (!is_fetch || (may_wait && !are_fetches_held_));
-  });
-  if (!is_here) {
+  };
+  if (may_wait) reads_go_on_.wait_for(lock, absl::ToChronoNanoseconds(view.patience()), is_here);
+  if (!is_here()) {
     return absl::DeadlineExceededError(
         Text("waited ", absl::FormatDuration(view.patience()), " for page ", page));
   }
