@@ -35,7 +35,7 @@ const std::vector<PageVersion>& CollectRound::AllVersions() const {
 
 std::span<const PageVersion> CollectRound::versions() const {
   const auto rest = std::span(AllVersions()).subspan(at_);
-  return rest.first(std::min(rest.size(), pages_per_step_));
+  return step_ == Step::kDropVersions ? rest : rest.first(std::min(rest.size(), pages_per_step_));
 }
 
 void CollectRound::NextVersions(Step then) {

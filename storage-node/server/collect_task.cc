@@ -150,7 +150,8 @@ absl::StatusOr<uint64_t> CollectTask::Carry(Shift* shift) {
       return 0;
     case CollectRound::Step::kReadBack: {
       const std::span<const PageVersion> versions = round.versions();
-      RETURN_IF_ERROR(round.ReadBack(ReadBackPages(store_, slot_->id, versions, round.through())));
+      RETURN_IF_ERROR(round.ReadBack(
+          ReadBackPages(store_, slot_->id, writer_->Unverified(versions), round.through())));
       const size_t erased = std::min(erased_, versions.size());
       erased_ -= erased;
       return (versions.size() - erased) * slot_->page_bytes;
@@ -174,7 +175,8 @@ absl::StatusOr<uint64_t> CollectTask::Carry(Shift* shift) {
 }
 
 absl::Status CollectTask::Written(absl::Status status) const {
-  const bool is_refusal = absl::IsResourceExhausted(status) || absl::IsNotFound(status);
+  const bool is_refusal =
+      absl::IsResourceExhausted(status) || absl::IsNotFound(status) || absl::IsCancelled(status);
   if (!status.ok() && !is_refusal) outside_.on_write_error(status);
   return status;
 }

@@ -23,6 +23,8 @@ constexpr absl::Duration kFastRead = absl::Microseconds(250);
 // One read whose thread was preempted must not decide the average.
 constexpr absl::Duration kLongestSample = absl::Milliseconds(1);
 constexpr int64_t kSamples = 16;
+// These threads mostly sleep, so their number suits a disk and not the processors.
+constexpr int kSmallReadsAtOnce = 32;
 
 bool IsSmallRead(const protocol::ReadPagesRequest& request) {
   return request.pages.size() <= kMaxSmallReadPages;
@@ -43,7 +45,8 @@ void LogPageChannelEnd(const absl::Status& why) {
 
 PageChannel::PageChannel(StorageNode* node, int worker_threads, size_t max_queued_reads)
     : node_(*node),
-      workers_("page-workers", worker_threads, max_queued_reads),
+      small_reads_("page-workers", kSmallReadsAtOnce, max_queued_reads),
+      bulk_reads_("bulk-workers", worker_threads, max_queued_reads),
       loop_(std::make_unique<channel::Loop>("page-channel", channel::Loop::kMostSilent)) {}
 
 absl::Status PageChannel::Take(channel::Connection* connection) {
@@ -73,9 +76,10 @@ absl::Status PageChannel::TakeRequest(channel::Connection* connection,
     Answer(connection, call->id, *request);
     return absl::OkStatus();
   }
+  run::WorkerPool& workers = IsSmallRead(*request) ? small_reads_ : bulk_reads_;
   const bool is_taken =
-      workers_.TryPost([this, to = connection->shared_from_this(), id = call->id,
-                        request = *std::move(request)] { Answer(to.get(), id, request); });
+      workers.TryPost([this, to = connection->shared_from_this(), id = call->id,
+                       request = *std::move(request)] { Answer(to.get(), id, request); });
   if (!is_taken) {
     SendCallError(connection, call->id,
                   absl::ResourceExhaustedError("too many reads are waiting, try elsewhere"));

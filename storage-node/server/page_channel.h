@@ -2,7 +2,8 @@
 //
 // Its thread never syncs, so no read waits for a commit. The thread answers small reads itself
 // while they are fast, and the answers of one round share a write. Workers take scans, and all
-// reads while the disk is slow. Internal to server/.
+// reads while the disk is slow. Small reads have workers of their own, so no scan delays them.
+// Internal to server/.
 #pragma once
 
 #include <atomic>
@@ -37,7 +38,7 @@ class PageChannel {
 
   StorageNode& node_;
   std::atomic<int64_t> mean_read_ns_{0};  // of small reads
-  run::WorkerPool workers_;
+  run::WorkerPool small_reads_, bulk_reads_;
   std::mutex mutex_;
   std::unique_ptr<channel::Loop> loop_;  // guarded by mutex_; null: it is over
 };

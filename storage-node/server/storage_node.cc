@@ -327,13 +327,7 @@ absl::Status StorageNodeImpl::BeginLogAt(SegmentId segment, IncarnationId incarn
 
 absl::Status StorageNodeImpl::DropOlderVersions(SegmentId segment,
                                                 std::span<const PageVersion> kept) {
-  constexpr size_t kPagesAtOnce = 256;
-  while (!kept.empty()) {
-    const std::span<const PageVersion> some = kept.first(std::min(kept.size(), kPagesAtOnce));
-    RETURN_IF_ERROR(Written(store_->DropOlderVersions(segment, some)));
-    kept = kept.subspan(some.size());
-  }
-  return absl::OkStatus();
+  return Written(store_->DropOlderVersions(segment, kept));
 }
 
 void StorageNodeImpl::SetRebuild(SegmentId segment,

@@ -149,7 +149,7 @@ class StorageNode {
   // Flushes page versions, then Segment::MoveLogStart.
   virtual absl::Status BeginLogAt(SegmentId segment, IncarnationId incarnation,
                                   const LogStart& to) = 0;
-  // SegmentStore::DropOlderVersions, for any number of them.
+  // SegmentStore::DropOlderVersions.
   virtual absl::Status DropOlderVersions(SegmentId segment, std::span<const PageVersion> kept) = 0;
   // What Status() tells of a rebuild; nothing: there is none any more.
   virtual void SetRebuild(SegmentId segment, std::optional<protocol::RebuildProgress> progress) = 0;

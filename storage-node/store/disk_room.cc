@@ -31,7 +31,7 @@ constexpr uint64_t kIdleLogBytes = 8ull << 20;
 constexpr uint64_t kRoomPerLogByte = 4;
 // Less than a writer needs to let a volume grow (writer_room.cc).
 constexpr uint64_t kRoomForDeletes = 32ull << 20;
-// Twice as many as start a compaction.
+// It is well below the number at which RocksDB slows writes.
 constexpr size_t kManyFlushedTables = 8;
 // So many nodes can share a disk without spending the same free space.
 constexpr uint64_t kMostSharers = 8;

@@ -40,6 +40,13 @@ class RepairMark {
   void SetVerify();
   // The next start finds it.
   bool is_noted() const { return is_noted_; }
+  // The same for a new table of page versions that the disk does not have. The kernel's cache may
+  // hide that from all reads.
+  void SetLostFlush() {
+    has_lost_flush_ = true;
+    SetVerify();
+  }
+  bool has_lost_flush() const { return has_lost_flush_; }
   // Once the store is open and mended. What SetVerify was called for since is not: a compaction may
   // begin, and meet damage, before the opening is over.
   absl::Status Clear();
@@ -50,6 +57,7 @@ class RepairMark {
   const std::string path_;
   std::atomic<bool> has_met_damage_{false};  // and noted it, or tried to
   std::atomic<bool> is_noted_{false};
+  std::atomic<bool> has_lost_flush_{false};
   std::mutex mutex_;
 };
 

@@ -13,6 +13,7 @@
 #include "rocksdb/db.h"
 #include "storage-node/store/repair_mark.h"
 #include "storage-node/store/rocksdb_open.h"
+#include "storage-node/store/rocksdb_options.h"
 #include "storage-node/store/witness.h"
 #include "tests/support/live_folder.h"
 #include "tests/support/rocksdb_store_testing.h"
@@ -21,8 +22,6 @@ namespace sextant::storage {
 namespace {
 
 using ::testing::HasSubstr;
-
-constexpr uint64_t kMergedTables = 4;  // of pages
 
 class RocksDbDamageTest : public RocksDbStoreTest {
  protected:
@@ -415,7 +414,7 @@ TEST_F(RocksDbDamageTest, WhatACompactionMeetsIsToldAtOnce) {
   ASSERT_TRUE(store_->FlushPages().ok());
   ASSERT_TRUE(Damage(Files(".sst"), damaged));
   absl::Status flushed;
-  for (uint64_t lsn = 2; lsn <= kMergedTables; ++lsn) {
+  for (uint64_t lsn = 2; lsn <= kMergedPageTables; ++lsn) {
     ASSERT_TRUE(flushed.ok()) << flushed;
     WritePages(Lsn(lsn), &prng);
     flushed = store_->FlushPages();
@@ -428,7 +427,7 @@ TEST_F(RocksDbDamageTest, WhatACompactionMeetsIsToldAtOnce) {
   ASSERT_TRUE(Open().ok());
   EXPECT_FALSE(store_->IsMendedByOpening());
   EXPECT_TRUE(Append(1, "goes on").ok());
-  EXPECT_EQ((*store_->ReadPage(segment_, PageNo(311), Lsn(9)))->lsn, Lsn(kMergedTables));
+  EXPECT_EQ((*store_->ReadPage(segment_, PageNo(311), Lsn(99)))->lsn, Lsn(kMergedPageTables));
 }
 
 // A compaction may begin, and meet damage, while the store is being opened.

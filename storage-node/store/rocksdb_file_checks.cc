@@ -8,8 +8,10 @@
 #include <utility>
 
 #include "common/base/text.h"
+#include "rocksdb/filter_policy.h"
 #include "rocksdb/sst_file_reader.h"
 #include "rocksdb/table.h"
+#include "storage-node/store/rocksdb_options.h"
 #include "storage-node/store/uncached_file.h"
 #include "storage-node/store/wal_salvage.h"
 
@@ -26,11 +28,38 @@ std::set<uint64_t> LogNumbers(const std::set<std::string>& names) {
   return numbers;
 }
 
+class FlushVerifier final : public rocksdb::EventListener {
+ public:
+  FlushVerifier(std::shared_ptr<RepairMark> mark, rocksdb::Env* env)
+      : mark_(std::move(mark)), env_(env) {}
+
+  void OnTableFileCreated(const rocksdb::TableFileCreationInfo& table) override {
+    if (table.reason != rocksdb::TableFileCreationReason::kFlush || !table.status.ok() ||
+        table.file_size == 0 || !table.cf_name.starts_with(kPagesName)) {
+      return;
+    }
+    rocksdb::Options options;
+    options.env = env_;
+    const rocksdb::Status status = VerifyTable(options, table.file_path);
+    if (status.ok()) return;
+    spdlog::error("store: the new table {} cannot be read back from the disk: {}", table.file_path,
+                  status.ToString());
+    mark_->SetLostFlush();
+  }
+
+ private:
+  const std::shared_ptr<RepairMark> mark_;
+  rocksdb::Env* const env_;
+};
+
 }  // namespace
 
 rocksdb::Status VerifyTable(rocksdb::Options options, const std::string& path) {
   // The store's block cache would stand in for the table's index.
-  options.table_factory.reset(rocksdb::NewBlockBasedTableFactory());
+  rocksdb::BlockBasedTableOptions table;
+  // Only a reader that uses filters verifies their partitions.
+  table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(kFilterBitsPerKey));
+  options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
   const auto verify = [&](bool is_direct) {
     options.use_direct_reads = is_direct;
     rocksdb::SstFileReader reader(options);
@@ -39,6 +68,10 @@ rocksdb::Status VerifyTable(rocksdb::Options options, const std::string& path) {
   };
   const rocksdb::Status direct = verify(/*is_direct=*/true);
   return direct.ok() || IsDamage(direct) ? direct : verify(/*is_direct=*/false);
+}
+
+void VerifyFlushes(std::shared_ptr<RepairMark> mark, rocksdb::DBOptions* db) {
+  db->listeners.push_back(std::make_shared<FlushVerifier>(std::move(mark), db->env));
 }
 
 RocksDbFileChecks::RocksDbFileChecks(Store store)

@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <set>
 #include <string>
 #include <string_view>
@@ -25,6 +26,8 @@ namespace sextant::storage {
 
 // Reads all of a table, past the page cache where the file system allows it.
 rocksdb::Status VerifyTable(rocksdb::Options options, const std::string& path);
+// Verifies each flushed table of page versions before it counts, and tells `mark` of a bad one.
+void VerifyFlushes(std::shared_ptr<RepairMark> mark, rocksdb::DBOptions* db);
 
 class RocksDbFileChecks {
  public:

@@ -15,6 +15,7 @@
 #include "common/base/text.h"
 #include "common/file/file.h"
 #include "common/log/batch.h"
+#include "rocksdb/convenience.h"
 #include "storage-node/store/data_directory.h"
 #include "storage-node/store/disk_room.h"
 #include "storage-node/store/journal/journal_directory.h"
@@ -25,6 +26,7 @@
 #include "storage-node/store/rocksdb_salvage.h"
 #include "storage-node/store/rocksdb_store_impl.h"
 #include "storage-node/store/store_codec.h"
+#include "storage-node/store/table_removal.h"
 
 namespace sextant::storage {
 namespace {
@@ -139,6 +141,7 @@ absl::Status BringInLine(const RocksDatabase& database, const Reconciled& reconc
 
 RocksDatabase::~RocksDatabase() {
   if (db == nullptr) return;
+  rocksdb::CancelAllBackgroundWork(db.get(), /*wait=*/true);  // A compaction may use a handle.
   for (rocksdb::ColumnFamilyHandle* family : families) db->DestroyColumnFamilyHandle(family);
   db->Close();
 }
@@ -255,6 +258,7 @@ class Opening {
   const SetAsideFolder aside_;
   const std::shared_ptr<RepairMark> mark_;
   const std::shared_ptr<FirstError> first_error_;
+  const std::shared_ptr<ReplacedVersions> replaced_ = std::make_shared<ReplacedVersions>();
   std::unique_ptr<WitnessFiles> witness_;
   std::unique_ptr<DiskRoom> room_;
   absl::StatusOr<Witness> found_;  // in the witness files
@@ -268,6 +272,8 @@ rocksdb::Status Opening::TryOpen(bool has_rewritten_logs) {
   rocksdb::DBOptions db = DatabaseOptions(options_, create, first_error_);
   if (has_rewritten_logs) AllowRewrittenLogs(&db);
   std::vector<rocksdb::ColumnFamilyDescriptor> families = Families(options_);
+  VerifyFlushes(mark_, &db);
+  AllowTableRemoval(&families[kPages].options, replaced_);
   room_->Prepare(directory_.store_path(), &db, &families);
   return OpenFamilies(db, families, directory_.store_path(), &database_);
 }
@@ -365,9 +371,9 @@ absl::StatusOr<std::unique_ptr<SegmentStore>> Opening::Open() {
   file::RestrictToOwner(directory_.store_path());  // the directory above may be root's mount point
   if (directory_.is_new()) RETURN_IF_ERROR(directory_.MarkReady());
   RETURN_IF_ERROR(mark_->Clear());
-  auto store = std::make_unique<RocksDbStore>(options_, first_error_, mark_, std::move(database_),
-                                              std::move(witness_), std::move(room_), directory_,
-                                              std::move(lost_));
+  auto store = std::make_unique<RocksDbStore>(options_, first_error_, mark_, replaced_,
+                                              std::move(database_), std::move(witness_),
+                                              std::move(room_), directory_, std::move(lost_));
   if (!has_journal) return std::unique_ptr<SegmentStore>(std::move(store));
   return OpenJournaledStore(JournalOptionsOf(options_), std::move(journal_files), journal,
                             std::move(store));

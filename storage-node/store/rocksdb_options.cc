@@ -14,7 +14,6 @@
 #include "rocksdb/filter_policy.h"
 #include "rocksdb/rate_limiter.h"
 #include "rocksdb/slice_transform.h"
-#include "rocksdb/sst_partitioner.h"
 #include "rocksdb/table.h"
 #include "storage-node/store/store_codec.h"
 #include "storage-node/store/table_removal.h"
@@ -23,7 +22,6 @@
 namespace sextant::storage {
 namespace {
 
-constexpr char kPagesName[] = "pages";  // versions are not in the write-ahead log
 // Few shards, because each must hold several batches of the log, which are up to 256 KiB large.
 constexpr int kCacheShardBits = 3;
 constexpr uint64_t kSmallMemtableBytes = 4ull << 20;
@@ -70,36 +68,6 @@ class CompactionPacer final : public rocksdb::RateLimiter {
   Shift shift_;
 };
 
-// Ends the tables that a compaction writes after kMostVersionsInTable keys.
-class VersionCounter final : public rocksdb::SstPartitioner {
- public:
-  const char* Name() const override { return "sextant.VersionCounter"; }
-  rocksdb::PartitionerResult ShouldPartition(const rocksdb::PartitionerRequest& request) override {
-    // A table that is smaller than before is a new one.
-    if (request.current_output_file_size < bytes_) versions_ = 0;
-    bytes_ = request.current_output_file_size;
-    if (++versions_ < kMostVersionsInTable) return rocksdb::kNotRequired;
-    versions_ = 0;
-    return rocksdb::kRequired;
-  }
-  bool CanDoTrivialMove(const rocksdb::Slice& /*first*/, const rocksdb::Slice& /*last*/) override {
-    return true;
-  }
-
- private:
-  uint64_t versions_ = 0, bytes_ = 0;
-};
-
-class VersionCounters final : public rocksdb::SstPartitionerFactory {
- public:
-  const char* Name() const override { return "sextant.VersionCounters"; }
-  // The tables of level 0 are ordered by their age, so one must not become two.
-  std::unique_ptr<rocksdb::SstPartitioner> CreatePartitioner(
-      const rocksdb::SstPartitioner::Context& context) const override {
-    return context.output_level == 0 ? nullptr : std::make_unique<VersionCounter>();
-  }
-};
-
 rocksdb::BlockBasedTableOptions TableOptions(const std::shared_ptr<rocksdb::Cache>& cache) {
   rocksdb::BlockBasedTableOptions table;
   table.block_cache = cache;
@@ -143,6 +111,7 @@ rocksdb::DBOptions DatabaseOptions(const RocksDbStoreOptions& options, bool crea
   db.max_bgerror_resume_count = 0;
   db.listeners.push_back(std::move(listener));
   db.max_background_jobs = 2;
+  db.compaction_readahead_size = 256 << 10;  // Each version would otherwise be a read of its own.
   db.rate_limiter = std::make_shared<CompactionPacer>(options.scheduler);
   db.bytes_per_sync = 1 << 20;  // spreads the write-back of flushes; commits sync beside it
   db.info_log = std::make_shared<ForwardingLogger>();
@@ -181,7 +150,7 @@ std::vector<rocksdb::ColumnFamilyDescriptor> Families(const RocksDbStoreOptions&
   // says so.
   constexpr int kLogTables = 64;
   rocksdb::BlockBasedTableOptions log_table = table;
-  log_table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
+  log_table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(kFilterBitsPerKey));
   auto log = FamilyOptions(options.log_memtable_bytes, log_table);
   log.disable_auto_compactions = true;
   AllowTableRemoval(&log);
@@ -193,15 +162,19 @@ std::vector<rocksdb::ColumnFamilyDescriptor> Families(const RocksDbStoreOptions&
   // Reads look for the newest version of one page: files without that page are skipped by its
   // prefix.
   rocksdb::BlockBasedTableOptions page_table = table;
-  page_table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
+  page_table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(kFilterBitsPerKey));
   page_table.whole_key_filtering = false;
   page_table.block_size = 512;  // every version is its own block: damage to one is damage to one
+  // The indexes of a full node outgrow the cache. A read then loads 4 KiB of one, and not all of
+  // it.
+  page_table.index_type = rocksdb::BlockBasedTableOptions::kTwoLevelIndexSearch;
+  page_table.partition_filters = true;
   auto pages = FamilyOptions(options.page_memtable_bytes, page_table);
   pages.prefix_extractor.reset(rocksdb::NewFixedPrefixTransform(kPagePrefixBytes));
   pages.memtable_prefix_bloom_size_ratio = 0.05;
   // Below this size, each compaction of flushed tables rewrites all that lies between their pages.
   pages.max_bytes_for_level_base = 128 << 20;
-  pages.sst_partitioner_factory = std::make_shared<VersionCounters>();
+  pages.level0_file_num_compaction_trigger = kMergedPageTables;
   AllowTableRemoval(&pages);
   SampleTables(&pages);
   return {{rocksdb::kDefaultColumnFamilyName, small},

@@ -10,11 +10,10 @@ namespace sextant::storage {
 
 // Order of the column families in Families() and of the handles after opening.
 enum Family { kDefault, kMeta, kHighWater, kLog, kPages };
-
-// Each version has an entry in its table's index. Erased pages take so few bytes that a table of
-// the usual size would have an index too large for the block cache, which every read then loads
-// again.
-inline constexpr uint64_t kMostVersionsInTable = 32 << 10;
+inline constexpr char kPagesName[] = "pages";  // versions are not in the write-ahead log
+inline constexpr int kFilterBitsPerKey = 10;
+// So many new tables start a compaction. A round adds a small one beside each of its runs.
+inline constexpr int kMergedPageTables = 12;
 
 // Takes note of background errors (a failed flush or compaction), which RocksDB would else retry.
 rocksdb::DBOptions DatabaseOptions(const RocksDbStoreOptions& options, bool create,

@@ -36,17 +36,21 @@ class RocksDbStore::TableRun final : public PageRun {
 
   absl::Status Add(PageNo page, const page::PageImage& image) override {
     if (table_ == nullptr) RETURN_IF_ERROR(Open());
-    if (page::IsBlank(image.bytes)) store_.reclaimer_->PageErased(segment_, page);
+    if (page::IsBlank(image.bytes)) store_.reclaimer_->PageErased(segment_, page, image);
     value_.assign(EncodePageCrc(segment_, page, image)).append(image.bytes);
     RETURN_IF_ERROR(Drafted(table_->Put(PageKey(segment_, page, image.lsn), value_)));
-    const bool is_full =
-        ++versions_ == kMostVersionsInTable || table_->FileSize() >= kRunTableBytes;
-    return is_full ? Finish() : absl::OkStatus();
+    return table_->FileSize() >= kRunTableBytes ? Finish() : absl::OkStatus();
   }
 
   absl::Status Finish() override {
     if (table_ == nullptr) return absl::OkStatus();
     RETURN_IF_ERROR(Drafted(std::exchange(table_, nullptr)->Finish()));
+    const rocksdb::Status verified =
+        VerifyTable(store_.db_->GetOptions(store_.family(kPages)), store_.DraftPath());
+    if (!verified.ok()) {
+      return absl::CancelledError(
+          Text("a new table cannot be read back from the disk: ", verified.ToString()));
+    }
     // RocksDB before 7.10 can put tables of level 0 in the wrong order if one is ingested beside
     // older entries of the memtable.
     RETURN_IF_ERROR(store_.FlushPages());
@@ -72,7 +76,6 @@ class RocksDbStore::TableRun final : public PageRun {
 
   absl::Status Open() {
     RETURN_IF_ERROR(store_.error());
-    versions_ = 0;
     if (store_.RoomLeft() < kRunTableBytes) return absl::ResourceExhaustedError("the disk is full");
     // A draft that is left may be a second name of a table that counts, and must not be
     // overwritten.
@@ -97,8 +100,7 @@ class RocksDbStore::TableRun final : public PageRun {
   const SegmentId segment_;
   const uint64_t drops_;  // of the segment, when the run began
   std::unique_ptr<rocksdb::SstFileWriter> table_;
-  uint64_t versions_ = 0;  // in table_
-  std::string value_;      // kept for its memory
+  std::string value_;  // kept for its memory
 };
 
 std::unique_ptr<PageRun> RocksDbStore::BeginPageRun(SegmentId segment) {

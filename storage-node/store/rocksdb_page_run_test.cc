@@ -58,16 +58,6 @@ TEST_F(RocksDbPageRunTest, AFinishedRunSurvivesACrash) {
   EXPECT_EQ(PagesAt(5), kPagesOfRun);
 }
 
-TEST_F(RocksDbPageRunTest, ErasedPagesFillATableByTheirNumber) {
-  const size_t before = Files(".sst").size();
-  const std::unique_ptr<PageRun> run = store_->BeginPageRun(segment_);
-  for (uint64_t page = 0; page <= kMostVersionsInTable; ++page) {
-    ASSERT_TRUE(run->Add(PageNo(page), {Lsn(5), std::string(512, '\0')}).ok());
-  }
-  ASSERT_TRUE(run->Finish().ok());
-  EXPECT_EQ(Files(".sst").size(), before + 2);
-}
-
 TEST_F(RocksDbPageRunTest, ARunThatIsGivenUpLeavesNothing) {
   FilledRun(5).reset();
   EXPECT_FALSE(fs::exists(Draft()));

@@ -76,9 +76,9 @@ std::unique_ptr<Cursor> RocksDbStore::OpenPages(SegmentId segment,
   const auto open = [&](Cursor::Tombstones tombstones) {
     return std::make_unique<Cursor>(db_, family(kPages), SegmentEndKey(segment), how, tombstones);
   };
-  if (!may_have_dropped_pages_) {
+  if (!replaced_->MayHaveDroppedPages(segment)) {
     std::unique_ptr<Cursor> it = open(Cursor::Tombstones::kNone);
-    if (!may_have_dropped_pages_) return it;  // no drop came in between
+    if (!replaced_->MayHaveDroppedPages(segment)) return it;  // no drop came in between
   }
   return open(Cursor::Tombstones::kMayChange);
 }
@@ -103,21 +103,23 @@ FoundPage RocksDbStore::ReadPage(SegmentId segment, PageNo page, Lsn at_or_below
 
 std::vector<FoundPage> RocksDbStore::ReadPages(SegmentId segment, std::span<const PageNo> pages,
                                                Lsn at_or_below) {
-  std::vector<FoundPage> found;
-  found.reserve(pages.size());
-  while (found.size() < pages.size()) {
-    const std::span<const PageNo> dense = DenseBeginning(pages.subspan(found.size()));
-    if (dense.size() >= kMinPagesOfWalk) {
-      WalkPages(segment, dense, at_or_below, &found);
-    } else {
-      found.push_back(ReadPage(segment, dense.front(), at_or_below));
-    }
+  std::vector<std::span<const PageNo>> parts;
+  for (size_t at = 0; at < pages.size(); at += parts.back().size()) {
+    const std::span<const PageNo> dense = DenseBeginning(pages.subspan(at));
+    parts.push_back(dense.first(dense.size() >= kMinPagesOfWalk ? dense.size() : 1));
   }
+  std::vector<FoundPage> found(pages.size());
+  parallel_reads_.Run(parts.size(), [&](size_t index) {
+    const std::span<const PageNo> part = parts[index];
+    FoundPage& first = found[part.data() - pages.data()];
+    if (part.size() > 1) return WalkPages(segment, part, at_or_below, &first);
+    first = ReadPage(segment, part.front(), at_or_below);
+  });
   return found;
 }
 
 void RocksDbStore::WalkPages(SegmentId segment, std::span<const PageNo> pages, Lsn at_or_below,
-                             std::vector<FoundPage>* found) {
+                             FoundPage* found) {
   rocksdb::ReadOptions walk = walk_;
   // Each version is a block, and would be a system call. What is read past the run is wasted.
   walk.readahead_size = std::min(pages.size(), kMostPagesAhead) * kReadAheadBytesPerPage;
@@ -125,8 +127,8 @@ void RocksDbStore::WalkPages(SegmentId segment, std::span<const PageNo> pages, L
   for (const PageNo page : pages) {
     it->Advance(PageKey(segment, page, at_or_below));
     // The damage that a walk meets may be that of another page.
-    found->push_back(it->status().ok() ? VersionAt(*it, segment, page)
-                                       : ReadPage(segment, page, at_or_below));
+    *found++ =
+        it->status().ok() ? VersionAt(*it, segment, page) : ReadPage(segment, page, at_or_below);
   }
 }
 
@@ -144,7 +146,7 @@ absl::Status RocksDbStore::WritePage(SegmentId segment, PageNo page, const page:
   rocksdb::WriteBatch batch;
   batch.Put(family(kPages), rocksdb::SliceParts(&key_part, 1),
             rocksdb::SliceParts(value_parts.data(), static_cast<int>(value_parts.size())));
-  if (is_erased) reclaimer_->PageErased(segment, page);
+  if (is_erased) reclaimer_->PageErased(segment, page, image);
   return Written(db_->Write(no_wal_, &batch), "store page version");
 }
 
@@ -166,7 +168,9 @@ uint64_t RocksDbStore::EstimatePageBytes(SegmentId segment) const {
   return db_->GetApproximateSizes(how, family(kPages), &range, 1, &bytes).ok() ? bytes : 0;
 }
 
-bool RocksDbStore::MayHaveUnflushedPages() { return HasMemtableEntries(db_, family(kPages)); }
+bool RocksDbStore::MayHaveUnflushedPages() {
+  return HasMemtableEntries(db_, family(kPages)) || repair_mark_->has_lost_flush();
+}
 
 absl::StatusOr<std::optional<page::PageImage>> RocksDbStore::ReadFlushedPage(SegmentId segment,
                                                                              PageNo page, Lsn lsn) {
@@ -175,6 +179,10 @@ absl::StatusOr<std::optional<page::PageImage>> RocksDbStore::ReadFlushedPage(Seg
   rocksdb::PinnableSlice value;
   const rocksdb::Status status =
       db_->Get(read, family(kPages), PageKey(segment, page, lsn), &value);
+  if (repair_mark_->has_lost_flush()) {
+    return absl::DataLossError(
+        "the disk has lost a table of page versions, which the next start repairs");
+  }
   if (status.IsNotFound()) return std::optional<page::PageImage>();
   RETURN_IF_ERROR(Read(status, Text("read flushed page ", page)));
   ASSIGN_OR_RETURN(page::PageImage image, DecodePage(segment, page, lsn, AsView(value)));
@@ -245,32 +253,24 @@ absl::Status RocksDbStore::DropPageVersion(SegmentId segment, PageNo page, Lsn l
 }
 
 absl::Status RocksDbStore::DropPageVersions(SegmentId segment, PageNo page, Lsn below) {
-  const PageVersion kept{page, below};
-  return DropOlderVersions(segment, {&kept, 1});
+  RETURN_IF_ERROR(first_error_->Get());
+  if (below == Lsn()) return absl::OkStatus();
+  const std::unique_ptr<Cursor> it = OpenPages(segment, walk_);
+  it->Seek(PageKey(segment, page, Lsn(below.value() - 1)));
+  for (Lsn lsn; it->Valid() && ParsePageKey(it->key(), segment, page, &lsn); it->Next())
+    RETURN_IF_ERROR(DropPageVersion(segment, page, lsn));
+  // What cannot be read, and what lies behind it, stays until the table is rewritten.
+  const absl::Status read = Read(it->status(), Text("drop versions of page ", page));
+  return absl::IsDataLoss(read) ? absl::OkStatus() : read;
 }
 
 absl::Status RocksDbStore::DropOlderVersions(SegmentId segment, std::span<const PageVersion> kept) {
-  RETURN_IF_ERROR(first_error_->Get());
-  rocksdb::WriteBatch batch;
-  uint64_t bytes = 0;
-  const std::unique_ptr<Cursor> it = OpenPages(segment, walk_);
-  for (const auto& [page, below] : kept) {
-    if (below == Lsn()) continue;
-    it->Advance(PageKey(segment, page, Lsn(below.value() - 1)));
-    for (Lsn lsn; it->Valid() && ParsePageKey(it->key(), segment, page, &lsn); it->Next()) {
-      // One by one: a range tombstone per page would make every later read slower.
-      batch.Delete(family(kPages), AsSlice(it->key()));
-      bytes += it->value().size();
-    }
-    if (it->status().ok()) continue;
-    // What cannot be read, and what lies behind it, stays until the table is rewritten.
-    const absl::Status read = Read(it->status(), Text("drop versions of page ", page));
-    if (!absl::IsDataLoss(read)) return read;
+  const std::optional<SegmentState> state = witness_->State(segment);
+  if (!kept.empty() && state.has_value()) {
+    replaced_->RaiseFloor(segment, std::ranges::max(kept, {}, &PageVersion::lsn).lsn);
+    reclaimer_->VersionsReplaced(segment, kept.size() * state->descriptor.geometry.page_bytes);
   }
-  if (batch.Count() == 0) return absl::OkStatus();
-  RETURN_IF_ERROR(Written(db_->Write(no_wal_, &batch), "drop page versions"));
-  reclaimer_->VersionsDropped(segment, kept, bytes);
-  return absl::OkStatus();
+  return first_error_->Get();
 }
 
 }  // namespace sextant::storage

@@ -132,7 +132,18 @@ class FamilyWriter {
   absl::Status Finish() {
     Write();
     if (status_.ok()) status_ = db_->Flush({}, family_);
-    return FromRocks(status_, "rewrite a column family");
+    RETURN_IF_ERROR(FromRocks(status_, "rewrite a column family"));
+    rocksdb::ColumnFamilyMetaData written;
+    db_->GetColumnFamilyMetaData(family_, &written);
+    for (const rocksdb::SstFileMetaData& table : written.levels.front().files) {
+      const rocksdb::Status read =
+          VerifyTable(db_->GetOptions(family_), table.db_path + table.name);
+      if (read.ok()) continue;
+      // DATA_LOSS would give up the old tables too.
+      return absl::UnavailableError(Text(
+          "store: a rewritten table cannot be read back, so check the disk: ", read.ToString()));
+    }
+    return absl::OkStatus();
   }
 
  private:

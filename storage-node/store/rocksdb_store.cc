@@ -31,20 +31,22 @@ bool HasOldRecordsOnly(const StoreWrite& write) {
 }  // namespace
 
 RocksDbStore::RocksDbStore(RocksDbStoreOptions options, std::shared_ptr<FirstError> first_error,
-                           std::shared_ptr<RepairMark> repair_mark, RocksDatabase database,
+                           std::shared_ptr<RepairMark> repair_mark,
+                           std::shared_ptr<ReplacedVersions> replaced, RocksDatabase database,
                            std::unique_ptr<WitnessFiles> witness, std::unique_ptr<DiskRoom> room,
                            DataDirectory directory, std::vector<LostPage> lost)
     : options_(std::move(options)),
       first_error_(std::move(first_error)),
       repair_mark_(std::move(repair_mark)),
+      replaced_(std::move(replaced)),
       database_(std::move(database)),
       db_(database_.db.get()),
       witness_(std::move(witness)),
       room_(std::move(room)),
       directory_(std::move(directory)),
       lost_(std::move(lost)),
-      may_have_dropped_pages_(MayHaveRangeTombstones(db_, family(kPages))),
       log_tables_(db_, family(kLog)) {
+  replaced_->Start(db_, family(kPages), witness_->States());
   sync_.sync = true;
   no_wal_.disableWAL = true;
   (void)RemoveDraft();  // the next run tries again
@@ -59,6 +61,7 @@ RocksDbStore::RocksDbStore(RocksDbStoreOptions options, std::shared_ptr<FirstErr
       SpaceReclaimer::Store{.db = db_,
                             .log = family(kLog),
                             .pages = family(kPages),
+                            .replaced = replaced_.get(),
                             .room = room_.get(),
                             .scheduler = options_.scheduler.get(),
                             .states = [this] { return witness_->States(); },
@@ -113,7 +116,7 @@ absl::Status RocksDbStore::JournalRemoved() {
 absl::Status RocksDbStore::Write(const StoreWrite& write, Origin origin) {
   RETURN_IF_ERROR(first_error_->Get());
   rocksdb::WriteBatch batch;
-  if (!write.dropped_segments.empty()) may_have_dropped_pages_ = true;
+  replaced_->BeforeWrite(write);
   for (const SegmentId segment : write.dropped_segments) {
     database_.DropSegment(segment, &batch);
     const std::lock_guard lock(drops_mutex_);
@@ -147,6 +150,7 @@ absl::Status RocksDbStore::Write(const StoreWrite& write, Origin origin) {
   if (!witnessed.ok()) return first_error_->Set(witnessed);
   if (absl::Status hit = failpoint::store_synced.Hit(); !hit.ok())
     return first_error_->Set(std::move(hit));
+  replaced_->AfterDurableWrite(write);
   DropTables(write);
   appended_bytes_ += write.TakesRoom() ? batch.GetDataSize() : 0;
   if (appended_bytes_ >= options_.log_memtable_bytes) {  // about one more table

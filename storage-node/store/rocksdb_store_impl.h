@@ -21,7 +21,9 @@
 #include "storage-node/store/disk_room.h"
 #include "storage-node/store/journal/backing_store.h"
 #include "storage-node/store/log_tables.h"
+#include "storage-node/store/parallel_reads.h"
 #include "storage-node/store/repair_mark.h"
+#include "storage-node/store/replaced_versions.h"
 #include "storage-node/store/rocksdb_cursor.h"
 #include "storage-node/store/rocksdb_errors.h"
 #include "storage-node/store/rocksdb_file_checks.h"
@@ -29,6 +31,7 @@
 #include "storage-node/store/rocksdb_store.h"
 #include "storage-node/store/set_aside.h"
 #include "storage-node/store/space_reclaimer.h"
+#include "storage-node/store/store_codec.h"
 #include "storage-node/store/table_dropper.h"
 #include "storage-node/store/witness.h"
 #include "storage-node/store/witness_files.h"
@@ -37,6 +40,9 @@ namespace sextant::storage {
 
 inline rocksdb::Slice AsSlice(std::string_view bytes) { return {bytes.data(), bytes.size()}; }
 inline std::string_view AsView(const rocksdb::Slice& slice) { return {slice.data(), slice.size()}; }
+inline SegmentId SegmentOfKey(const rocksdb::Slice& key) {
+  return ParseSegmentKey(AsView(key).substr(0, kSegmentKeyBytes));
+}
 
 // SegmentStore::ScanLog of a family; `last`: the highest position that the segment can have. Says
 // whether part of it could not be read.
@@ -84,9 +90,9 @@ absl::StatusOr<Reconciled> ReconcileWith(const RocksDatabase& database,
 class RocksDbStore : public BackingStore {
  public:
   RocksDbStore(RocksDbStoreOptions options, std::shared_ptr<FirstError> first_error,
-               std::shared_ptr<RepairMark> repair_mark, RocksDatabase database,
-               std::unique_ptr<WitnessFiles> witness, std::unique_ptr<DiskRoom> room,
-               DataDirectory directory, std::vector<LostPage> lost);
+               std::shared_ptr<RepairMark> repair_mark, std::shared_ptr<ReplacedVersions> replaced,
+               RocksDatabase database, std::unique_ptr<WitnessFiles> witness,
+               std::unique_ptr<DiskRoom> room, DataDirectory directory, std::vector<LostPage> lost);
 
   DirectoryId directory() const override { return directory_.id(); }
   std::vector<LostPage> TakeLostPages() override { return std::exchange(lost_, {}); }
@@ -150,7 +156,7 @@ class RocksDbStore : public BackingStore {
   void DropTables(const StoreWrite& write);
   std::unique_ptr<Cursor> OpenPages(SegmentId segment, const rocksdb::ReadOptions& how);
   void WalkPages(SegmentId segment, std::span<const PageNo> pages, Lsn at_or_below,
-                 std::vector<FoundPage>* found);
+                 FoundPage* found);
   // The version at the cursor, if it is one of `page`.
   FoundPage VersionAt(const Cursor& it, SegmentId segment, PageNo page);
   PageRange PagesOfSegment(SegmentId segment) const;
@@ -163,13 +169,13 @@ class RocksDbStore : public BackingStore {
   const RocksDbStoreOptions options_;
   const std::shared_ptr<FirstError> first_error_;
   const std::shared_ptr<RepairMark> repair_mark_;
+  const std::shared_ptr<ReplacedVersions> replaced_;
   const RocksDatabase database_;
   rocksdb::DB* const db_;
   const std::unique_ptr<WitnessFiles> witness_;
   const std::unique_ptr<DiskRoom> room_;
   DataDirectory directory_;
   std::vector<LostPage> lost_;
-  std::atomic<bool> may_have_dropped_pages_;  // under a range tombstone
   // Held while a run adds its table, so that a drop either follows the table or prevents it.
   std::mutex drops_mutex_;
   std::map<SegmentId, uint64_t> drops_;  // how often each segment was dropped since the start
@@ -179,6 +185,7 @@ class RocksDbStore : public BackingStore {
   uint64_t appended_bytes_ = 0;  // since the tables of the log were looked at
   LogTables log_tables_;         // of the dropper's thread
   // These come last, because their threads use what is above them.
+  ParallelReads parallel_reads_;
   std::unique_ptr<TableDropper> dropper_;
   std::unique_ptr<SpaceReclaimer> reclaimer_;
   std::unique_ptr<RocksDbFileChecks> file_checks_;

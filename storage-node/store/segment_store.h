@@ -142,11 +142,12 @@ using FileCheck = std::function<uint64_t()>;
 
 // Takes versions of pages that ascend. A run that is destroyed before Finish may store any of them.
 // Errors are those of WritePage, and NOT_FOUND if the segment was dropped meanwhile.
+// CANCELLED: the versions could not be read back from the disk. The store stays usable.
 class PageRun {
  public:
   virtual ~PageRun() = default;
   virtual absl::Status Add(PageNo page, const page::PageImage& image) = 0;
-  // From here on, all versions count as given to WritePage.
+  // From here on, all versions count as given to WritePage, and the disk is known to have them.
   virtual absl::Status Finish() = 0;
 };
 
@@ -214,7 +215,7 @@ class SegmentStore {
   // Keeps a materialised version, not synced. A version of that page and LSN is replaced.
   // RESOURCE_EXHAUSTED: no room, nothing was kept.
   virtual absl::Status WritePage(SegmentId segment, PageNo page, const page::PageImage& image) = 0;
-  // A cheaper way for many neighbouring pages that have no version yet; null: there is none now.
+  // A cheaper way for many pages; null: there is none now.
   // Only one run exists at a time, and it must not outlive the store.
   virtual std::unique_ptr<PageRun> BeginPageRun(SegmentId /*segment*/) { return nullptr; }
   // Once it returns, every version that was given to WritePage before the call survives a power
@@ -244,7 +245,8 @@ class SegmentStore {
   // Drops the versions of a page whose LSN is below `below`. Not synced: after a crash they may be
   // there again. It never lasts while what was written before it is lost.
   virtual absl::Status DropPageVersions(SegmentId segment, PageNo page, Lsn below) = 0;
-  // DropPageVersions below each of `kept`, whose pages ascend.
+  // Lets the versions below each of `kept` go, now or later. Those are at or below the log start,
+  // and their pages ascend.
   virtual absl::Status DropOlderVersions(SegmentId segment, std::span<const PageVersion> kept) {
     for (const auto& [page, lsn] : kept) RETURN_IF_ERROR(DropPageVersions(segment, page, lsn));
     return absl::OkStatus();

@@ -53,10 +53,6 @@ uint64_t BytesWorthReclaiming(rocksdb::DB* db, rocksdb::ColumnFamilyHandle* fami
   return std::clamp(total / kBytesPerReclaimedByte, kLeastWorthReclaiming, kAlwaysWorthReclaiming);
 }
 
-SegmentId SegmentOfKey(const rocksdb::Slice& key) {
-  return ParseSegmentKey(AsView(key).substr(0, kSegmentKeyBytes));
-}
-
 // As SkipKeys. The log of an unknown segment is kept.
 std::optional<std::string> SkipDeadLog(const LogBeginnings& beginnings, const rocksdb::Slice& key) {
   const auto found = beginnings.find(SegmentOfKey(key));
@@ -71,13 +67,12 @@ std::optional<std::string> SkipKeyIf(bool is_dead, const rocksdb::Slice& key) {
 }
 
 // A key that cannot be read is kept.
-SkipKeys SkipDeleted(rocksdb::DB* db, rocksdb::ColumnFamilyHandle* family, rocksdb::ReadTier tier) {
-  return [db, family, tier](const rocksdb::Slice& key) {
-    rocksdb::ReadOptions how;
-    how.read_tier = tier;
-    rocksdb::PinnableSlice value;
-    return SkipKeyIf(db->Get(how, family, key, &value).IsNotFound(), key);
-  };
+bool IsDeleted(const SpaceReclaimer::Store& store, const rocksdb::Slice& key,
+               rocksdb::ReadTier tier) {
+  rocksdb::ReadOptions how;
+  how.read_tier = tier;
+  rocksdb::PinnableSlice value;
+  return store.db->Get(how, store.pages, key, &value).IsNotFound();
 }
 
 // Other errors reach the store's listener, as those of any compaction do.
@@ -94,7 +89,6 @@ SpaceReclaimer::SpaceReclaimer(Store store)
   for (const SegmentState& state : store_.states()) {
     if (state.is_dropped || state.log_start == Lsn()) continue;
     const SegmentId id = state.segment;
-    first_log_starts_[id] = state.log_start;
     collected += BytesInTables(store_.db, store_.log, id, LogKey(id, state.first_position));
   }
   // Nothing tells any more whether that log belonged to erased pages.
@@ -103,10 +97,6 @@ SpaceReclaimer::SpaceReclaimer(Store store)
 }
 
 void SpaceReclaimer::SegmentDropped(SegmentId segment) {
-  {
-    const std::lock_guard lock(mutex_);
-    first_log_starts_.erase(segment);
-  }
   NoteEmptied(segment, PageNo(0), PageNo(UINT64_MAX));
   store_.room->ReleaseLogsSoon();
   task_.WakeNow();
@@ -119,30 +109,23 @@ void SpaceReclaimer::LogCollected() {
   if (is_erasure || store_.room->left() < kRoomToWait) task_.WakeNow();
 }
 
-void SpaceReclaimer::PageErased(SegmentId segment, PageNo page) {
+void SpaceReclaimer::PageErased(SegmentId segment, PageNo page, const page::PageImage& zeros) {
   has_zeros_ = true;
   const std::lock_guard lock(mutex_);
-  Round& round = rounds_[segment];
-  round = {.last_erased = std::max(round.last_erased, page)};
+  Erasure& erasure = erasures_.try_emplace(segment, Erasure{page, page}).first->second;
+  erasure = {std::min(erasure.first, page), std::max(erasure.last, page),
+             erasure.bytes + zeros.bytes.size()};
 }
 
-bool SpaceReclaimer::IsErasure(SegmentId segment, PageNo first, PageNo last) {
-  const std::lock_guard lock(mutex_);
-  const auto found = rounds_.find(segment);
-  if (found == rounds_.end()) return false;
-  Round& round = found->second;
-  const bool is_erasure = round.next_dropped <= first && first <= round.last_erased;
-  round.next_dropped = last.Next();
-  if (!is_erasure || last >= round.last_erased) rounds_.erase(found);
-  return is_erasure;
-}
-
-void SpaceReclaimer::VersionsDropped(SegmentId segment, std::span<const PageVersion> kept,
-                                     uint64_t bytes) {
+void SpaceReclaimer::VersionsReplaced(SegmentId segment, uint64_t bytes) {
   replaced_bytes_ += bytes;
-  const bool is_erasure = IsErasure(segment, kept.front().page, kept.back().page);
+  std::unique_lock lock(mutex_);
+  const auto found = erasures_.find(segment);
+  const bool is_erasure = found != erasures_.end() && found->second.bytes >= kLeastWorthRewriting;
   if (is_erasure) {
-    NoteEmptied(segment, kept.front().page, kept.back().page);
+    const Erasure erasure = erasures_.extract(found).mapped();
+    lock.unlock();
+    NoteEmptied(segment, erasure.first, erasure.last);
     is_erasing_ = true;
   }
   if (is_erasure || store_.room->left() < kRoomForReplaced) task_.WakeNow();
@@ -182,63 +165,16 @@ absl::Duration SpaceReclaimer::Step() {
   if (!are_pages_done) {
     for (const auto& [segment, pages] : emptied) NoteEmptied(segment, pages.first, pages.second);
   }
-  if (has_earlier_erasures_) has_earlier_erasures_ = !ReclaimEarlierErasures();
-  const bool is_done = is_log_done && are_pages_done && !has_erased_ && !has_earlier_erasures_;
+  has_earlier_erasures_ &= !are_pages_done;
+  const bool is_done = is_log_done && are_pages_done && !has_erased_;
   return is_done ? absl::InfiniteDuration() : absl::ZeroDuration();
-}
-
-// Only erased pages make a table worth it, or every start would do the work of compactions.
-bool SpaceReclaimer::ReclaimEarlierErasures() {
-  Shift shift(store_.scheduler);
-  const SkipKeys erased = [this, &shift](const rocksdb::Slice& key) {
-    shift.Yield();
-    const std::optional<page::PageImage> replacement = FindReplacement(key);
-    return SkipKeyIf(replacement.has_value() && page::IsBlank(replacement->bytes), key);
-  };
-  const SkipKeys replaced = [this](const rocksdb::Slice& key) {
-    return SkipKeyIf(FindReplacement(key).has_value(), key);
-  };
-  const auto none = [](const std::string& /*smallest*/, const std::string& /*largest*/) {
-    return false;
-  };
-  const Search all{.is_everywhere = true, .is_suspect = none};
-  bool is_done = true;
-  for (const Table& table : FindTables(store_.pages, all, erased)) {
-    is_done &= Rewrite(store_.pages, table, replaced);
-  }
-  return is_done;
-}
-
-// The log start moves only when the versions as of it are durable, so no crash undoes the answer.
-std::optional<page::PageImage> SpaceReclaimer::FindReplacement(const rocksdb::Slice& key) {
-  const SegmentId segment = SegmentOfKey(key);
-  std::unique_lock lock(mutex_);
-  const auto found = first_log_starts_.find(segment);
-  if (found == first_log_starts_.end()) return std::nullopt;
-  const Lsn log_start = found->second;
-  lock.unlock();
-
-  PageNo page;
-  Lsn own, newest;
-  if (!ParsePageKey(AsView(key), segment, &page, &own) || own >= log_start) return std::nullopt;
-  rocksdb::ReadOptions how;
-  how.prefix_same_as_start = true;
-  // A deletion can only hide the replacement, which keeps the key. So no snapshot is needed.
-  Cursor it(store_.db, store_.pages, PageKey(segment, page, own), how,
-            Cursor::Tombstones::kConstant);
-  it.Seek(PageKey(segment, page, log_start));
-  if (!it.Valid() || !ParsePageKey(it.key(), segment, page, &newest) || newest <= own) {
-    return std::nullopt;
-  }
-  absl::StatusOr<page::PageImage> image = DecodePage(segment, page, newest, it.value());
-  if (!image.ok()) return std::nullopt;
-  return *std::move(image);
 }
 
 bool SpaceReclaimer::ReclaimPages(const Emptied& emptied) {
   const uint64_t replaced = replaced_bytes_;
-  const bool is_everywhere = store_.room->left() < kRoomForReplaced &&
-                             replaced >= BytesWorthReclaiming(store_.db, store_.pages);
+  const bool wants_space = store_.room->left() < kRoomForReplaced &&
+                           replaced >= BytesWorthReclaiming(store_.db, store_.pages);
+  const bool is_everywhere = wants_space || has_earlier_erasures_;
   if (emptied.empty() && !is_everywhere) return true;
   std::map<std::string, std::string> first_keys;  // by the last key of each range
   for (const auto& [segment, pages] : emptied) {
@@ -249,18 +185,29 @@ bool SpaceReclaimer::ReclaimPages(const Emptied& emptied) {
     const auto range = first_keys.lower_bound(smallest);
     return range != first_keys.end() && range->second <= largest;
   };
-  const std::vector<Table> tables =
-      FindTables(store_.pages, {is_everywhere, is_emptied},
-                 SkipDeleted(store_.db, store_.pages, rocksdb::kReadAllTier));
+  // While there is space, only erasures make a table worth it. Compactions drop the rest for less.
+  Shift shift(store_.scheduler);
+  const SkipKeys counted = [&](const rocksdb::Slice& key) {
+    shift.Yield();
+    const std::optional<page::PageImage> newer = store_.replaced->FindReplacement(key);
+    return SkipKeyIf(newer.has_value() ? wants_space || page::IsBlank(newer->bytes)
+                                       : IsDeleted(store_, key, rocksdb::kReadAllTier),
+                     key);
+  };
+  const std::vector<Table> tables = FindTables(store_.pages, {is_everywhere, is_emptied}, counted);
   // Deletions of versions are in no write-ahead log. One that a crash could undo must remove
   // nothing, because the version that replaces it could be undone too.
   rocksdb::FlushOptions flush;
   flush.allow_write_stall = true;
   if (!tables.empty() && !store_.db->Flush(flush, store_.pages).ok()) return false;
-  const SkipKeys skip = SkipDeleted(store_.db, store_.pages, rocksdb::kPersistedTier);
+  const SkipKeys skip = [this](const rocksdb::Slice& key) {
+    return SkipKeyIf(
+        store_.replaced->FindReplacement(key) || IsDeleted(store_, key, rocksdb::kPersistedTier),
+        key);
+  };
   bool is_done = true;
   for (const Table& table : tables) is_done &= Rewrite(store_.pages, table, skip);
-  if (is_done && is_everywhere) replaced_bytes_ -= replaced;
+  if (is_done && wants_space) replaced_bytes_ -= replaced;
   return is_done;
 }
 

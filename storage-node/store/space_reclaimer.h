@@ -4,11 +4,11 @@
 // TableDropper and LogTables delete only tables in which nothing counts any more. RocksDB starts
 // compactions by the size of what is written, and a deletion takes a few bytes. A compaction that
 // carries one down also needs space for all tables below it. So the reclaimer rewrites one table at
-// a time, in its level, without the keys that are deleted. That needs space only for the rest of
-// the table. The tombstones stay until RocksDB's own compactions reach them.
+// a time, in its level, without the keys that are deleted or replaced. That needs space only for
+// the rest of the table. The tombstones stay until RocksDB's own compactions reach them.
 //
-// What it is told is only in memory, and a stop can come before a round has dropped its older
-// versions. So after a start it finds the remaining work from the states and the tables.
+// What it is told is only in memory. So after a start it finds the remaining work from the states
+// and the tables.
 //
 // Thread-safety: any thread.
 #pragma once
@@ -28,6 +28,7 @@
 #include "common/run/periodic_task.h"
 #include "rocksdb/db.h"
 #include "storage-node/store/disk_room.h"
+#include "storage-node/store/replaced_versions.h"
 #include "storage-node/store/segment_store.h"
 #include "storage-node/store/table_removal.h"
 
@@ -40,6 +41,7 @@ class SpaceReclaimer {
     rocksdb::DB* db = nullptr;
     rocksdb::ColumnFamilyHandle* log = nullptr;
     rocksdb::ColumnFamilyHandle* pages = nullptr;
+    ReplacedVersions* replaced = nullptr;
     DiskRoom* room = nullptr;
     const Scheduler* scheduler = nullptr;
     std::function<std::vector<SegmentState>()> states;  // durable ones, also of dropped segments
@@ -51,18 +53,18 @@ class SpaceReclaimer {
   // Both after the write is durable.
   void SegmentDropped(SegmentId segment);
   void LogCollected();
-  // A round of collection writes its versions, of which this one has only zeros. It then drops the
-  // older ones in ascending order, and those had `bytes`.
-  void PageErased(SegmentId segment, PageNo page);
-  void VersionsDropped(SegmentId segment, std::span<const PageVersion> kept, uint64_t bytes);
+  // A round of collection writes its versions, of which this one has only zeros. It then lets the
+  // older ones go, which had about `bytes`.
+  void PageErased(SegmentId segment, PageNo page, const page::PageImage& zeros);
+  void VersionsReplaced(SegmentId segment, uint64_t bytes);
 
  private:
   // By segment: the first and the last page among which some are erased or dropped.
   using Emptied = std::map<SegmentId, std::pair<PageNo, PageNo>>;
-  // A round of collection that has erased pages.
-  struct Round {
-    PageNo last_erased;
-    PageNo next_dropped;  // a drop below it belongs to a later round
+  // The erased pages of a segment that no search has covered yet.
+  struct Erasure {
+    PageNo first, last;
+    uint64_t bytes = 0;
   };
   struct Table {
     TableName name;
@@ -75,16 +77,12 @@ class SpaceReclaimer {
     std::function<bool(const std::string&, const std::string&)> is_suspect;
   };
 
-  bool IsErasure(SegmentId segment, PageNo first, PageNo last);
   void NoteEmptied(SegmentId segment, PageNo first, PageNo last);
   void NoteDroppedSegments();
   absl::Duration Step();
   // False: something has to wait, mostly for free space.
   bool ReclaimPages(const Emptied& emptied);
   bool ReclaimLog(bool takes_all);
-  bool ReclaimEarlierErasures();
-  // The intact version that had replaced this one for every reader when the store was opened.
-  std::optional<page::PageImage> FindReplacement(const rocksdb::Slice& key);
   // Those that are worth rewriting, the emptiest first.
   std::vector<Table> FindTables(rocksdb::ColumnFamilyHandle* family, const Search& search,
                                 const SkipKeys& skip) const;
@@ -92,10 +90,8 @@ class SpaceReclaimer {
 
   const Store store_;
   std::mutex mutex_;
-  std::map<SegmentId, Round> rounds_;
+  std::map<SegmentId, Erasure> erasures_;
   Emptied emptied_;
-  // As of the opening, so no read in progress is older. A segment leaves when it is dropped.
-  std::map<SegmentId, Lsn> first_log_starts_;
   std::atomic<uint64_t> replaced_bytes_;  // of versions, since all tables were looked at
   std::atomic<bool> is_erasing_{false};   // since the last step began
   std::atomic<bool> has_zeros_{false};    // were written since the log was last collected

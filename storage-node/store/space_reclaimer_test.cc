@@ -87,6 +87,7 @@ class SpaceReclaimerTest : public RocksDbStoreTest {
       kept.push_back({PageNo(page), Lsn(kItems)});
     }
     ASSERT_OK(store_->FlushPages());
+    ASSERT_OK(CollectLog(id, kItems, Lsn(kItems)));
     ASSERT_OK(store_->DropOlderVersions(id, kept));
   }
   // Flushes zeros for the pages of both segments. Only the neighbour's log start reaches them, so
@@ -257,6 +258,7 @@ TEST_F(SpaceReclaimerTest, PagesThatARunErasesGiveTheirSpaceBack) {
     kept.push_back({PageNo(page), Lsn(kItems)});
   }
   ASSERT_OK(run->Finish());
+  ASSERT_OK(CollectLog(neighbour_, kItems, Lsn(kItems)));
   ASSERT_OK(store_->DropOlderVersions(neighbour_, kept));
   ExpectLessThan(2.25);
   EXPECT_EQ(Page(neighbour_, 1), zeros);
@@ -274,6 +276,16 @@ TEST_F(SpaceReclaimerTest, ATableThatIsLargerThanTheFreeSpaceIsRewrittenIfTheRes
   EXPECT_EQ(Page(segment_, 0), std::string(kItemBytes, '\0'));
   for (uint64_t page = kErased; page < kPages; ++page)
     EXPECT_TRUE(Page(segment_, page) == BytesOf(segment_, page));
+}
+
+TEST_F(SpaceReclaimerTest, OnADiskThatFillsReplacedVersionsDoNotWaitForACompaction) {
+  free_bytes_ = options_.disk_reserve_bytes + 16 * kPartBytes;
+  ASSERT_OK(Open());
+  WritePages(segment_, kItems);
+  ASSERT_OK(store_->FlushPages());
+  ASSERT_NO_FATAL_FAILURE(Replace(segment_, kItems, BytesOf(neighbour_, 0)));
+  ExpectLessThan(1.1);
+  EXPECT_TRUE(Page(segment_, 7) == BytesOf(neighbour_, 0));
 }
 
 }  // namespace

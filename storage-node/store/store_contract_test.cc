@@ -421,6 +421,7 @@ TEST_P(StoreContractTest, RunsOfPagesAreReadAndDroppedAsSinglePagesAre) {
   ASSERT_TRUE(store_->DropOlderVersions(a_, kept).ok());
   for (const auto& [page, lsn] : kept) {
     EXPECT_EQ(Page(a_, page.value(), 200), Text(lsn, "=v", lsn));
+    ASSERT_TRUE(store_->DropPageVersions(a_, page, lsn).ok());
     EXPECT_EQ(Page(a_, page.value(), lsn.value() - 1), "none");
   }
   expect_alike(200);

@@ -18,8 +18,8 @@ struct Removal {
   std::function<void()> began;  // called once the compaction has begun
 };
 
-// Set while this thread removes keys. CompactFiles works on the thread of its caller, so every
-// other compaction keeps all keys.
+// Set while this thread removes keys. CompactFiles works on the thread of its caller, so no
+// other compaction sees it.
 thread_local const Removal* current_removal = nullptr;
 
 // Skipping leaves no tombstones.
@@ -42,13 +42,19 @@ class SkipFilter final : public rocksdb::CompactionFilter {
 
 class TableRemovalFilters final : public rocksdb::CompactionFilterFactory {
  public:
+  explicit TableRemovalFilters(std::shared_ptr<CompactionFilterFactory> usual)
+      : usual_(std::move(usual)) {}
   const char* Name() const override { return "sextant.TableRemoval"; }
   std::unique_ptr<rocksdb::CompactionFilter> CreateCompactionFilter(
-      const rocksdb::CompactionFilter::Context& /*context*/) override {
-    if (current_removal == nullptr) return nullptr;
+      const rocksdb::CompactionFilter::Context& context) override {
+    if (current_removal == nullptr)
+      return usual_ ? usual_->CreateCompactionFilter(context) : nullptr;
     current_removal->began();
     return std::make_unique<SkipFilter>(current_removal->skip);
   }
+
+ private:
+  const std::shared_ptr<CompactionFilterFactory> usual_;
 };
 
 rocksdb::Status CompactTable(rocksdb::DB* db, rocksdb::ColumnFamilyHandle* family,
@@ -82,8 +88,9 @@ rocksdb::Status CompactIfItFits(rocksdb::DB* db, rocksdb::ColumnFamilyHandle* fa
 
 }  // namespace
 
-void AllowTableRemoval(rocksdb::ColumnFamilyOptions* family) {
-  family->compaction_filter_factory = std::make_shared<TableRemovalFilters>();
+void AllowTableRemoval(rocksdb::ColumnFamilyOptions* family,
+                       std::shared_ptr<rocksdb::CompactionFilterFactory> usual) {
+  family->compaction_filter_factory = std::make_shared<TableRemovalFilters>(std::move(usual));
   family->periodic_compaction_seconds = 0;  // a filter would switch them on
 }
 

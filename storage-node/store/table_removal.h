@@ -14,8 +14,9 @@
 
 namespace sextant::storage {
 
-// For the options of a family of RemoveOldestTable.
-void AllowTableRemoval(rocksdb::ColumnFamilyOptions* family);
+// For the options of a family of RemoveOldestTable. `usual` filters all other compactions.
+void AllowTableRemoval(rocksdb::ColumnFamilyOptions* family,
+                       std::shared_ptr<rocksdb::CompactionFilterFactory> usual = nullptr);
 // Removes the family's oldest table, of which it reads one block. Aborted, InvalidArgument or
 // CompactionTooLarge: not now, for instance because another compaction has taken the table.
 rocksdb::Status RemoveOldestTable(rocksdb::DB* db, rocksdb::ColumnFamilyHandle* family,
@@ -27,9 +28,9 @@ struct TableName {
   std::string file;
   int level = 0;
 };
-// Replaces any table of such a family by one without the skipped keys. Durable tombstones must
-// cover them. RocksDB wants space for the whole table: without that, `rest_fits` decides. Errors as
-// above.
+// Replaces any table of such a family by one without the skipped keys. Durable tombstones or newer
+// versions must cover them. RocksDB wants space for the whole table: without that, `rest_fits`
+// decides. Errors as above.
 rocksdb::Status RewriteTable(rocksdb::DB* db, rocksdb::ColumnFamilyHandle* family,
                              const TableName& table, const SkipKeys& skip,
                              const std::function<bool()>& rest_fits);

@@ -133,6 +133,12 @@ class Store::Run final : public storage::PageRun {
     for (const auto& [page, image] : versions_) {
       RETURN_IF_ERROR(store_.WritePage(segment_, page, image));
     }
+    RETURN_IF_ERROR(store_.disk_.FlushPages());
+    for (const auto& [page, image] : versions_) {
+      const storage::FoundPage found = store_.disk_.ReadFlushedPage(segment_, page, image.lsn);
+      if (!found.ok() || !found->has_value())
+        return absl::CancelledError("the disk lost a version");
+    }
     store_.sim_.Count(Rare::kPageRunStored);
     return absl::OkStatus();
   }
