@@ -119,9 +119,12 @@ void SpaceReclaimer::PageErased(SegmentId segment, PageNo page, const page::Page
 
 void SpaceReclaimer::VersionsReplaced(SegmentId segment, uint64_t bytes) {
   replaced_bytes_ += bytes;
+  // Erased pages among many that were written again wait for a compaction, as those do.
+  const uint64_t least =
+      std::max(store_.room->left() < kRoomToWait ? 0 : bytes / 2, kLeastWorthRewriting);
   std::unique_lock lock(mutex_);
   const auto found = erasures_.find(segment);
-  const bool is_erasure = found != erasures_.end() && found->second.bytes >= kLeastWorthRewriting;
+  const bool is_erasure = found != erasures_.end() && found->second.bytes >= least;
   if (is_erasure) {
     const Erasure erasure = erasures_.extract(found).mapped();
     lock.unlock();
