@@ -10,7 +10,7 @@ sextant_library(sextant_backup
                 SOURCES full/backup.cc full/manifest.cc
                         files/database_scan.cc files/sqlite_check.cc files/sqlite_file.cc files/volume_export.cc
                         files/foreign_pages.cc files/raw_volume.cc files/volume_import.cc files/write_setting.cc
-                        files/page_loader.cc files/plain_collations.cc files/sparse_file.cc files/sparse_import.cc
+                        files/page_loader.cc files/plain_collations.cc files/plain_defaults.cc files/sparse_file.cc files/sparse_import.cc
                         restore/inventory.cc restore/restored_file.cc restore/replay.cc restore/rival_log.cc
                         store/archive.cc store/folder_target.cc store/patient_target.cc store/pinned_target.cc
                         store/s3_access.cc store/s3_client.cc store/s3_target.cc store/scratch_file.cc

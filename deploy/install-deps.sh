@@ -47,7 +47,7 @@ testing=(libgtest-dev libgmock-dev libboost-context-dev libbenchmark-dev sqlite3
 clang_runtimes=(libclang-rt-19-dev llvm-19) # The latter names the functions in a report.
 # The outside programs that tests/compat starts.
 compat=(haproxy etcd-client iproute2 "$postgresql" patroni python3-etcd
-  python3-pip python3-setuptools python3-wheel
+  python3-pip python3-setuptools python3-wheel percona-toolkit
   mariadb-server-core python3-django python3-mysqldb python3-alembic ruby-activerecord ruby-mysql2)
 # The console's browser test, the example in Go, and promtool for the alerts.
 optional=(chromium golang-go golang-github-go-sql-driver-mysql-dev prometheus)

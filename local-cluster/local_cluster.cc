@@ -167,7 +167,8 @@ constexpr const char* kNeverNamed[] = {feature::kFleet,
                                        feature::kClusterArchive,
                                        feature::kAgentRejoin,
                                        feature::kRevocations,
-                                       feature::kLogSettings};
+                                       feature::kLogSettings,
+                                       feature::kRequiredColumns};
 
 Names OfLocalCluster(Names features, const ClusterState& state) {
   Names used = state.features.value_or(Names());

@@ -29,6 +29,7 @@
 #include "common/run/poll.h"
 #include "local-cluster/databases.h"
 #include "local-cluster/programs.h"
+#include "sql/schema/table.h"
 #include "sql/shard/shard_map.h"
 #include "sql/shard/shard_name.h"
 
@@ -83,6 +84,14 @@ absl::StatusOr<std::string> CollationUsers(client::Session& session) {
   return client::ToText(names);
 }
 
+absl::StatusOr<std::string> FilledTables(client::Session& session) {
+  ASSIGN_OR_RETURN(const client::Value names,
+                   session.QueryOne(Text("SELECT ifnull(group_concat(name, ', '), '') FROM "
+                                         "main.sqlite_schema WHERE type = 'table' AND instr(sql, '",
+                                         schema::kNoDefaultMark, "')")));
+  return client::ToText(names);
+}
+
 absl::StatusOr<std::string> LimitedUsers(client::Session& session) {
   ASSIGN_OR_RETURN(const std::vector<auth::User> users, UserTable(&session).List());
   std::string names;
@@ -125,6 +134,7 @@ void ObserveOtherDatabase(const DatabaseView& database, admin::ClusterFacts* fac
                     &facts->logs_with_settings);
   }
   AddNames(database.name, CollationUsers(*session), &facts->collation_users);
+  AddNames(database.name, FilledTables(*session), &facts->filled_tables);
   AddNames(database.name, CallersOf(kIsNewerMysqlFunction, *session), &facts->newer_mysql_callers);
 }
 
@@ -173,7 +183,7 @@ void AwaitOpenLeader(std::vector<ComputeNodeAnswer>* answers) {
 void MarkUnknown(const std::string& database, const absl::Status& why, admin::ClusterFacts* facts) {
   facts->users = facts->shards = why;
   facts->archive = facts->mysql_callers = facts->newer_mysql_callers = why;
-  facts->collation_users = facts->limited_users = why;
+  facts->collation_users = facts->filled_tables = facts->limited_users = why;
   facts->settings = why;
   facts->is_raw[database] = why;
 }
@@ -192,6 +202,7 @@ void ObserveDatabase(std::vector<ComputeNodeAnswer> answers, admin::ClusterFacts
     facts->mysql_callers = CallersOf(kIsMysqlFunction, *session);
     facts->newer_mysql_callers = CallersOf(kIsNewerMysqlFunction, *session);
     facts->collation_users = CollationUsers(*session);
+    facts->filled_tables = FilledTables(*session);
     facts->shards = CountShards(*session);
     facts->limited_users = LimitedUsers(*session);
     const std::string& name = leader.status->database();

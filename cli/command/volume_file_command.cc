@@ -9,6 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "backup/files/plain_collations.h"
+#include "backup/files/plain_defaults.h"
 #include "backup/files/volume_export.h"
 #include "cli/command/accept_loss.h"
 #include "cli/command/compute_nodes.h"
@@ -131,8 +132,10 @@ absl::Status Export(const GlobalOptions& options, const FileFlags& flags) {
   const Exported copied = ExportFromBestSource(options, flags);
   if (copied.ok()) {
     RETURN_IF_ERROR(copy_filled.Hit());
-    if (!copied->is_sparse && !flags.keeps_collations)
+    if (!copied->is_sparse && !flags.keeps_collations) {
       RETURN_IF_ERROR(ReplaceCollationsIn(flags.file));
+      RETURN_IF_ERROR(backup::UsePlainDefaults(flags.file));
+    }
     return PrintCopied(options, *copied, flags.file, "exported to", absl::Now() - start);
   }
   std::string hint;

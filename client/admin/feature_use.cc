@@ -210,6 +210,15 @@ FeatureLoss LossOfUnicodeCollations(const ClusterFacts& facts) {
                ". Run ALTER TABLE ... CONVERT TO CHARACTER SET utf8mb4 COLLATE utf8mb4_nocase_ci")};
 }
 
+FeatureLoss LossOfRequiredColumns(const ClusterFacts& facts) {
+  if (!facts.filled_tables.ok())
+    return Undetermined("the schema has required columns", facts.filled_tables.status());
+  if (facts.filled_tables->empty()) return {};
+  return {LossKind::kInUse,
+          Text("the programs would give a default to NOT NULL columns of ", *facts.filled_tables,
+               " that have none. Run ALTER TABLE ... FORCE")};
+}
+
 FeatureLoss LossOfNamedConsumers(const ClusterFacts& facts) {
   for (const absl::StatusOr<v1::ComputeStatus>& node : facts.compute_nodes) {
     if (!node.ok() || node->named_consumers().consumers().empty()) continue;
@@ -305,6 +314,7 @@ constexpr FeatureCheck kFeatureChecks[] = {
     {feature::kRevocations, LossOfRevocations},
     {feature::kLogSettings, LossOfLogSettings},
     {feature::kBranches, LossOfBranches},
+    {feature::kRequiredColumns, LossOfRequiredColumns},
 };
 
 static_assert(std::ranges::equal(kFeatureChecks, feature::kAll, {}, &FeatureCheck::feature),

@@ -40,6 +40,8 @@ struct ClusterFacts {
   absl::StatusOr<std::string> newer_mysql_callers = absl::UnknownError("no node was queried");
   // Likewise those of the objects that use a Unicode collation.
   absl::StatusOr<std::string> collation_users = absl::UnknownError("no node was queried");
+  // The tables with required columns (sql/schema/fills.h).
+  absl::StatusOr<std::string> filled_tables = absl::UnknownError("no node was queried");
   absl::StatusOr<int64_t> shards = absl::UnknownError("no node was queried");
   // Whether each database is a raw volume, by its name.
   std::map<std::string, absl::StatusOr<bool>> is_raw;

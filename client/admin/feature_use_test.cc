@@ -23,6 +23,7 @@ ClusterFacts PlainCluster() {
           .mysql_callers = std::string(),
           .newer_mysql_callers = std::string(),
           .collation_users = std::string(),
+          .filled_tables = std::string(),
           .shards = int64_t{1},
           .compute_nodes = {v1::ComputeStatus()},
           .storage_nodes = {v1::NodeStatus()}};
@@ -97,7 +98,7 @@ TEST(FeatureUseTest, NamesEachFeatureInUse) {
   facts.settings->foreign_keys = facts.settings->mysql_isolation = true;
   facts.settings->mysql_binary_collation = true;
   facts.mysql_callers = facts.newer_mysql_callers = "lent";
-  facts.collation_users = "authors";
+  facts.collation_users = facts.filled_tables = "authors";
   facts.is_secure = facts.is_region = true;
   EXPECT_EQ(Obstacles(facts), (Kinds{{feature::kUsers, Kind::kInUse},
                                      {feature::kArchive, Kind::kInUse},
@@ -108,6 +109,7 @@ TEST(FeatureUseTest, NamesEachFeatureInUse) {
                                      {feature::kMysqlIsolation, Kind::kInUse},
                                      {feature::kMysqlBinaryCollation, Kind::kInUse},
                                      {feature::kUnicodeCollations, Kind::kInUse},
+                                     {feature::kRequiredColumns, Kind::kInUse},
                                      {feature::kTls, Kind::kCannotStart},
                                      {feature::kRegions, Kind::kCannotStart}}));
   EXPECT_TRUE(FindLosses({}, facts).empty()) << "the programs lack nothing";

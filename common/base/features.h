@@ -38,6 +38,7 @@ inline constexpr char kAgentRejoin[] = "agent-rejoin";
 inline constexpr char kRevocations[] = "revocations";
 inline constexpr char kLogSettings[] = "log-settings";
 inline constexpr char kBranches[] = "branches";
+inline constexpr char kRequiredColumns[] = "required-columns";
 
 // Release bc3070b has these, and no --features flag. The list is closed.
 inline constexpr std::string_view kOfBc3070b[] = {kUsers,   kTls,      kArchive,
@@ -73,6 +74,7 @@ inline constexpr std::string_view kAll[] = {
     kRevocations,
     kLogSettings,
     kBranches,
+    kRequiredColumns,
 };
 
 // The output of --features is one line: this word, then the names, separated by spaces.

@@ -369,6 +369,9 @@ void AddComputeFlags(args::Command* app, ComputeFlags* flags) {
                    "also spills beyond its share of the free --sql-memory, and by default only "
                    "then. Binlog mode ignores it.",
                    rpc::UpToMemory());
+  rpc::AddByteSize(app, "--sql-small-table", &flags->sql_small_table_bytes,
+                   "Size of a table up to which a change is accepted with any ALGORITHM and LOCK, "
+                   "although writers wait for it.");
   app->add_flag(
       "--no-scout", flags->no_scout,
       "Runs no statement ahead to find the pages that it will miss. Scans are still read ahead.");

@@ -77,6 +77,7 @@ struct ComputeFlags {
   uint64_t sql_memory_bytes = std::min<uint64_t>(4ull << 30, rpc::UpToMemory().most / 2);
   uint64_t sql_temp_bytes = 16ull << 30;
   std::optional<uint64_t> sql_spill_bytes;
+  uint64_t sql_small_table_bytes = 16 << 20;
   bool no_scout = false;
   compute::WriterVolumeOptions volume;
   BinlogFlags binlog;

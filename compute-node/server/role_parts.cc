@@ -111,6 +111,7 @@ sql::SqlOptions MakeSqlOptions(const ComputeFlags& flags, Activity* activity) {
   limits.spill_bytes = flags.sql_spill_bytes.value_or(limits.spill_bytes);
   limits.commit_timeout = absl::Milliseconds(flags.commit_timeout_ms);
   options.connection.scouts = !flags.no_scout;
+  options.small_table_bytes = flags.sql_small_table_bytes;
   options.threads = flags.sql_threads;
   options.max_sessions = flags.sql_max_sessions;
   options.max_execution_time = absl::Milliseconds(flags.sql_max_execution_ms);

@@ -249,8 +249,10 @@ void Connection::NoteDroppedSchemas() {
 
 Connection::Writes Connection::writes() const {
   const int64_t total = sqlite3_total_changes64(db_);
+  // A step of a trigger that changes no row leaves the total as it is.
+  const bool is_newer = total != total_when_set_ || sqlite3_changes64(db_) != replaced_changes_;
   return {.last_insert_rowid = sqlite3_last_insert_rowid(db_),
-          .changes = total != total_when_set_ ? sqlite3_changes64(db_) : changes_when_set_,
+          .changes = is_newer ? sqlite3_changes64(db_) : changes_when_set_,
           .total_changes = total - others_changes_};
 }
 
@@ -258,6 +260,7 @@ void Connection::SetWrites(const Writes& writes) {
   sqlite3_set_last_insert_rowid(db_, writes.last_insert_rowid);
   total_when_set_ = sqlite3_total_changes64(db_);
   changes_when_set_ = writes.changes;
+  replaced_changes_ = sqlite3_changes64(db_);
   others_changes_ = total_when_set_ - writes.total_changes;
 }
 

@@ -192,9 +192,9 @@ class Connection {
   std::string_view warning_;
   std::shared_ptr<const LockQuestion> lock_question_;
   ConnectionOptions options_;
-  int64_t others_changes_ = 0;    // of SQLite's total_changes(): not its user's
-  int64_t total_when_set_ = 0;    // SQLite's total_changes() at SetWrites
-  int64_t changes_when_set_ = 0;  // changes() until a statement sets it
+  int64_t others_changes_ = 0;  // of SQLite's total_changes(): not its user's
+  int64_t total_when_set_ = 0;  // SQLite's total_changes() at SetWrites
+  int64_t changes_when_set_ = 0, replaced_changes_ = 0;  // changes() until a statement sets it
   std::optional<bool> foreign_key_override_;
   std::optional<bool> own_foreign_keys_;  // while they are overridden
   bool is_tainted_ = false;

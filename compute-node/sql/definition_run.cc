@@ -30,7 +30,8 @@ schema::Circumstances CircumstancesOf(RequestContext& context) {
                                           context.connection().volume_file() != nullptr &&
                                           !context.session().transaction().is_concurrent()};
   // A router learns from one shard whether all have rebuilt a table, so their rows must not decide.
-  if (context.request().shard.has_value()) circumstances.may_lack_values = true;
+  circumstances.is_shard = context.request().shard.has_value();
+  if (circumstances.is_shard) circumstances.may_lack_values = true;
   return circumstances;
 }
 
@@ -75,6 +76,8 @@ Task<bool> RunNextSteps(DefinitionRun run, schema::Change& change) {
     run.context.error()->sqlite_code = SQLITE_ERROR;
     co_return false;
   }
+  if (!MeasureTable(run.context, change.TakeTableToMeasure(), &change.circumstances().is_large))
+    co_return false;
   if (!CheckRebuildSpace(run.context, change.rebuilt_table())) co_return false;
   const std::optional<bool> overridden = connection.OverrideForeignKeys(false);
   bool ok = true;

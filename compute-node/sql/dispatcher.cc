@@ -8,6 +8,7 @@
 
 #include "common/base/text.h"
 #include "compute-node/sql/definition_run.h"
+#include "compute-node/sql/mysql_explain.h"
 #include "compute-node/sql/table_references.h"
 #include "sql/request/outline.h"
 
@@ -62,6 +63,10 @@ Task<bool> Dispatcher::RunMysql(const Statement& statement) {
   if (mysql_.NeedsTranslation(statement)) translated = co_await mysql_.Translate(statement);
   bool ok = translated != nullptr;
   if (ok) ok = co_await Dispatch(*translated);
+  if (ok && IsMysqlExplain(*translated)) {
+    ok = AddMysqlColumns(context_, &reply_.results().last());
+    reply_.NoteShowsData();
+  }
   ok = mysql_.Finish(ok);
   connection().OverrideForeignKeys(std::nullopt);
   co_return ok;

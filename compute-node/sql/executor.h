@@ -42,6 +42,7 @@ struct SqlOptions {
   absl::Duration idle_read_limit = absl::Minutes(5);
   // For the row locks of one request. Its timeout is a limit, too.
   absl::Duration max_row_lock_wait = absl::InfiniteDuration();
+  uint64_t small_table_bytes = 16 << 20;  // A change of such a table takes about a second.
   size_t max_rows_per_response = 1000;
   size_t max_response_bytes = 1 << 20;
   // A result that cannot be sent in parts (a batch, rows of a commit not yet durable) is at most so

@@ -23,6 +23,25 @@ int MeasureRowBytes(RequestContext& context, const std::string& table, int64_t* 
 
 }  // namespace
 
+bool MeasureTable(RequestContext& context, const std::string& table,
+                  std::optional<bool>* is_large) {
+  if (table.empty()) return true;
+  const uint64_t small = context.options().small_table_bytes;
+  SqliteQuery page(context.connection().db(),
+                   "SELECT page_size FROM pragma_page_size CROSS JOIN pragma_page_count CROSS JOIN "
+                   "dbstat('main') "
+                   "WHERE page_size * page_count > ? AND name = ?",
+                   {static_cast<int64_t>(std::min<uint64_t>(small, INT64_MAX)), table});
+  uint64_t bytes = 0;
+  context.session().SetRunning(page.statement(), context.TimeLimit());
+  while (bytes <= small && page.Next()) bytes += page.IntegerAt(0);
+  context.session().SetRunning(nullptr);
+  // A table may hide dbstat, and then no short wait can be promised.
+  *is_large = bytes > small || page.code() == SQLITE_ERROR;
+  return page.code() == SQLITE_OK || page.code() == SQLITE_ERROR ||
+         context.FailStatement(page.code(), /*was_in_transaction=*/true);
+}
+
 bool CheckRebuildSpace(RequestContext& context, const std::string& table) {
   Connection& connection = context.connection();
   if (table.empty() || connection.volume_file() == nullptr) return true;

@@ -1,11 +1,12 @@
 // MySQL's definitions and libSQL's ALTER COLUMN, from their text to the catalog.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <regex>
 
 #include "frontend/dialect/translate.h"
 #include "sql/text/sqlite_message.h"
 #include "sql/text/table_dialect.h"
-#include "tests/support/sql/session_fixture.h"
+#include "tests/support/sql/dialect_fixture.h"
 
 namespace sextant::sql {
 namespace {
@@ -13,31 +14,8 @@ namespace {
 using ::testing::HasSubstr;
 using ::testing::StartsWith;
 
-std::string Numbered(const Error& error) {
-  return WithMysqlNumber(error.mysql_number, error.message);
-}
-
-class SchemaChangeTest : public SessionTest {
+class SchemaChangeTest : public TwoDialectsTest {
  protected:
-  // The rows of the last statement, or the first error.
-  std::string Mysql(std::string_view text) {
-    std::string rows;
-    while (mysql::SkipToStatement(&text)) {
-      const absl::StatusOr<mysql::Plan> plan = mysql::Translate(&text);
-      if (!plan.ok()) return Numbered(ToError(plan.status()));
-      Request request = MakeRequest({plan->sql.sql});
-      request.statements[0].mysql = {.source = plan->source, .is_definition = plan->is_definition};
-      const Answer answer = client_.Run(std::move(request));
-      if (!answer.ok()) return Numbered(*answer.error);
-      rows = answer.rows();
-    }
-    return rows;
-  }
-  std::string Sqlite(const std::string& script) {
-    const Answer answer = client_.Script(script);
-    return answer.ok() ? answer.rows() : Numbered(*answer.error);
-  }
-  std::string Schema() { return Sqlite("SELECT sql FROM sqlite_schema ORDER BY name"); }
   void MakeFamily() {
     ASSERT_EQ(Sqlite("PRAGMA foreign_keys = ON"), "");
     ASSERT_EQ(Mysql("CREATE TABLE p(id INT AUTO_INCREMENT PRIMARY KEY, a INT, KEY k (a));"
@@ -47,8 +25,6 @@ class SchemaChangeTest : public SessionTest {
                     "INSERT INTO c VALUES (1)"),
               "");
   }
-
-  SqlClient client_{*executor_};
 };
 
 TEST_F(SchemaChangeTest, ARebuildKeepsChildrenIndexesTriggersViewsAndTheCounter) {
@@ -307,8 +283,10 @@ TEST_F(SchemaChangeTest, TheTableOfUsersStaysClosed) {
   EXPECT_EQ(Mysql("SELECT count(*) FROM information_schema.columns"), "0;");
 }
 
-class InstantChangeTest : public SchemaChangeTest {
+class InstantChangeTest : public TwoDialectsTest {
  protected:
+  InstantChangeTest() : TwoDialectsTest({.small_table_bytes = 0}) {}
+
   // The first two rows store no value for `late`.
   void SetUp() override {
     ASSERT_EQ(Sqlite("ALTER DATABASE SET mysql_semantics = on; PRAGMA foreign_keys = ON"), "");
@@ -320,10 +298,13 @@ class InstantChangeTest : public SchemaChangeTest {
                     "INSERT INTO t(id, n, late) VALUES (3, 3, 6)"),
               "");
   }
-  std::string Root() { return Sqlite("SELECT rootpage FROM sqlite_schema WHERE name = 't'"); }
   std::string State() {
     EXPECT_EQ(Sqlite("PRAGMA integrity_check"), "ok;");
-    return Schema() + Sqlite("SELECT rowid, * FROM t ORDER BY 1; PRAGMA table_xinfo(t)");
+    const std::string state =
+        Schema() + Sqlite("SELECT rowid, * FROM t ORDER BY 1; PRAGMA table_xinfo(t)");
+    // Only a table that was not rebuilt hides a new default from its old rows.
+    return std::regex_replace(state, std::regex(R"(\(?coalesce\(([^,]*), CURRENT_TIME\)\)?)"),
+                              "$1");
   }
   // Returns the state after the change and the write, and rolls both back.
   std::string Try(const std::string& clauses, const char* write, bool rebuilds) {
@@ -344,6 +325,7 @@ TEST_F(InstantChangeTest, GivesWhatARebuildGives) {
       {"MODIFY s VARCHAR(9)", "UPDATE t SET s = 'ninechars' WHERE id = 1"},
       {"CHANGE s z VARCHAR(9) DEFAULT 'x'", "INSERT INTO t(id, n) VALUES (4, 4)"},
       {"MODIFY late BIGINT DEFAULT 5", "UPDATE t SET late = 5000000000 WHERE id = 1"},
+      {"RENAME KEY u TO u2", ""},
       {"MODIFY n INT", "UPDATE t SET n = NULL WHERE id = 1"},
       {"MODIFY e ENUM('a', 'b', 'c')", "UPDATE t SET e = 'c' WHERE id = 1"},
       {"MODIFY id INT COMMENT 'it''s', COMMENT = 'x'", ""},

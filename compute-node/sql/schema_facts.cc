@@ -39,6 +39,12 @@ int ReadSchemaFacts(Connection& connection, SchemaFacts* facts) {
   for (const Row& row : names) {
     if (const auto* name = std::get_if<std::string>(row.data())) SwitchOn(*name, &read.settings);
   }
+  int64_t is_marked = 0;
+  if (rc == SQLITE_OK) {
+    rc = QueryOwnInteger(connection, "SELECT 1 FROM main.sqlite_schema WHERE instr(sql, ?) LIMIT 1",
+                         {std::string(schema::kNoDefaultMark)}, &is_marked);
+  }
+  read.has_required_columns = is_marked != 0;
   if (rc == SQLITE_OK) *facts = read;
   return rc;
 }

@@ -22,6 +22,7 @@ struct SchemaFacts {
   DatabaseSettings settings;
   bool has_virtual_tables = false;
   bool has_views = false;
+  bool has_required_columns = false;  // See omission_check.h.
   bool is_sharded = false;
 };
 

@@ -61,6 +61,7 @@ class ResultBuilder {
   // Forgets all but the first `count` results.
   void Truncate(size_t count);
   size_t count() const { return results_.size(); }
+  StatementResult& last() { return results_.back(); }
   // Forgets the rows of the statement under way: they are too large to be sent.
   void DropRows();
   // Forgets everything.

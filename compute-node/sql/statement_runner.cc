@@ -7,6 +7,7 @@
 #include "common/base/byte_size.h"
 #include "common/base/text.h"
 #include "compute-node/sql/large_vacuum.h"
+#include "compute-node/sql/omission_check.h"
 #include "compute-node/sql/ordered_update.h"
 #include "compute-node/sql/schema_intent.h"
 #include "compute-node/sql/scout/lookahead.h"
@@ -106,8 +107,7 @@ Task<Attempt::Next> StatementRunner::RunOnce(Attempt& attempt, Shown shown, Inst
     if (!may_run) co_return Next::kFail;
   }
   if (attempt.is_write) {
-    if (!shard_.CheckVersionForWrite()) co_return Next::kFail;
-    if (attempt.source != nullptr && !mysql_.CheckTranslation()) co_return Next::kFail;
+    if (!CheckSchemaForWrite(attempt)) co_return Next::kFail;
     if (IsLargeVacuum(connection(), sqlite3_sql(attempt.prepared.get()))) {
       co_return RunLargeVacuum(attempt, shown, asked) ? Next::kDone : Next::kFail;
     }
@@ -162,6 +162,12 @@ Task<Attempt::Next> StatementRunner::RunOnce(Attempt& attempt, Shown shown, Inst
   if (!transaction.KeepRows(context_, attempt, rc)) co_return Next::kFail;
   if (shown == Shown::kYes) EndResult(attempt);
   co_return Next::kDone;
+}
+
+bool StatementRunner::CheckSchemaForWrite(const Attempt& attempt) {
+  if (!shard_.CheckVersionForWrite()) return false;
+  return attempt.source == nullptr ||
+         (mysql_.CheckTranslation() && CheckOmissions(context_, attempt.prepared));
 }
 
 void StatementRunner::BeginWatching(Attempt& attempt) {

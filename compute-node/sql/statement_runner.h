@@ -39,6 +39,7 @@ class StatementRunner {
   // False: it was stopped by ourselves. SQLite's own errors come from the reset that follows.
   Task<bool> StepToEnd(Attempt& attempt);
   void BeginWatching(Attempt& attempt);
+  bool CheckSchemaForWrite(const Attempt& attempt);
   void EndResult(Attempt& attempt);
   Task<Next> FailOrRepeat(Attempt& attempt, int rc, bool was_in_transaction, bool has_committed);
   bool RunLargeVacuum(Attempt& attempt, Shown shown, Instant asked);

@@ -27,7 +27,7 @@ int IsTranslationCurrent(Connection& connection, const Statement& statement, boo
 }
 
 int StoredTranslations::ReadBefore(std::string_view table) {
-  if (table.empty() || !connection_.settings().mysql_semantics) return SQLITE_OK;
+  if (table.empty()) return SQLITE_OK;
   schema::Database before;
   if (const int rc = ReadDatabase(connection_, &before); rc != SQLITE_OK) return rc;
   retranslation_.emplace(before, table, std::bind_front(&StoredTranslations::Translate, this));

@@ -320,7 +320,7 @@ class StatementPrinter {
     Insert rest;  // of a long statement
     insert.select.has_value() ? InsertSelected(*insert.select, insert.columns)
                               : InsertRows(insert, &rest);
-    if (!is_lenient()) NoteOmitted();
+    NoteOmitted();
     const Insert& end = insert.has_more_rows ? rest : insert;
     statement_.is_plain_insert = !insert.replaces && insert.modifier.empty() &&
                                  end.upserts.empty() && !end.row_alias.has_value();
@@ -344,6 +344,7 @@ class StatementPrinter {
 
   void NoteOmitted() {
     for (const ColumnInfo* column : Omitted()) {
+      if (out_.HasImplicitDefault(*column)) continue;
       statement_.written.omitted.push_back(column->name);
       if (!statement_.written.ignores_errors) continue;
       cursor_.Refuse(Text("INSERT IGNORE without a value for ", column->name), "give it one");
@@ -373,7 +374,8 @@ class StatementPrinter {
     for (size_t i = 0; i < names.size(); ++i) {
       if (!IsGenerated(i)) written.push_back(names[i]);
     }
-    if (is_lenient()) filled_ = Omitted();
+    filled_ = Omitted();
+    std::erase_if(filled_, [this](auto* column) { return !out_.HasImplicitDefault(*column); });
     for (const ColumnInfo* column : filled_) written.push_back(column->name);
     out_.Names(written);
   }

@@ -19,7 +19,7 @@ namespace {
 constexpr int kMaxNestedViews = 16;
 
 UniqueKey KeyOf(const schema::Table& table, const schema::Index& index) {
-  UniqueKey key{.name = index.name};
+  UniqueKey key{.name = index.name, .is_plain = index.is_in_table || index.tail.empty()};
   for (const schema::KeyPart& part : index.parts) {
     const schema::Column* const column = table.Find(part.column);
     if (column == nullptr || part.prefix > 0) {
@@ -27,6 +27,7 @@ UniqueKey KeyOf(const schema::Table& table, const schema::Index& index) {
     }
     key.sqlite_name += Text(key.columns.empty() ? "" : ", ", table.name, ".", column->name);
     key.columns.push_back(column->name);
+    key.is_plain &= part.collation.empty();
   }
   return key;
 }
@@ -60,7 +61,8 @@ TableInfo InfoOf(const schema::Table& table, bool knows_indexes) {
                             .is_not_null = column.is_not_null,
                             .is_unique = unique.contains(column.name),
                             .is_reference = references.contains(Upper(column.name)),
-                            .takes_parameters = !may_have_partial_index});
+                            .takes_parameters = !may_have_partial_index,
+                            .is_required = column.is_required()});
   }
   return info;
 }
@@ -85,7 +87,7 @@ void DatabaseTranslator::Forget() {
   translations_.Clear();
 }
 
-bool DatabaseTranslator::CheckSchema() {
+bool DatabaseTranslator::CheckSchema(const State& state) {
   if (probe_ == nullptr) probe_ = Prepare("SELECT 1 FROM main.sqlite_schema LIMIT 0");
   if (probe_ == nullptr) {
     sqlite_code_ = sqlite3_extended_errcode(db_);
@@ -94,14 +96,21 @@ bool DatabaseTranslator::CheckSchema() {
   sqlite3_step(probe_.get());
   sqlite_code_ = sqlite3_reset(probe_.get());
   if (sqlite3_stmt_status(probe_.get(), SQLITE_STMTSTATUS_REPREPARE, 1) > 0) Forget();
+  if (sqlite_code_ != SQLITE_OK) return false;
+  if (std::exchange(state_, state).has_mysql_semantics != state.has_mysql_semantics) Forget();
+  return true;
+}
 
-  return sqlite_code_ == SQLITE_OK;
+const TableInfo* DatabaseTranslator::FindCurrent(std::string_view name, const State& state) {
+  const TableInfo* const table = CheckSchema(state) ? Find(name) : nullptr;
+  if (sqlite_code_ == SQLITE_OK) return table;
+  Forget();
+  return nullptr;
 }
 
 absl::StatusOr<Translation> DatabaseTranslator::Translate(const sql::MysqlMode& mode,
                                                           const State& state) {
-  if (!CheckSchema()) return Translation();
-  if (std::exchange(state_, state).has_mysql_semantics != state.has_mysql_semantics) Forget();
+  if (!CheckSchema(state)) return Translation();
   if (Translation known = translations_.Find(mode); known.typed != nullptr) return known;
   absl::StatusOr<TypedSql> typed = TranslateWithSchema(mode, *this);
   if (sqlite_code_ != SQLITE_OK) {

@@ -49,6 +49,10 @@ class DatabaseTranslator : private Schema {
   // Puts the error of the last translation's statement into MySQL's words, where it has them.
   void Explain(const TypedSql& typed, const KeyValues& key_values, sql::Error* error);
 
+  // A table or view as it is now, until the next call. Null: there is none, or see sqlite_code().
+  const TableInfo* FindCurrent(std::string_view name, const State& state);
+  bool has_shards() const override { return state_.identities != nullptr; }
+
  private:
   using Statement = sql::SqliteStatement;
 
@@ -56,7 +60,7 @@ class DatabaseTranslator : private Schema {
   bool has_mysql_semantics() const override { return state_.has_mysql_semantics; }
 
   Statement Prepare(const std::string& sql);
-  bool CheckSchema();
+  bool CheckSchema(const State& state);
   std::optional<TableInfo> Load(std::string_view name);
   std::optional<TableInfo> DescribeView(std::string_view name);
   void TypeExpressions(const schema::Object& view, TableInfo* info);

@@ -11,6 +11,7 @@
 #include "frontend/dialect/name_list.h"
 #include "frontend/dialect/parser.h"
 #include "frontend/dialect/printer.h"
+#include "frontend/dialect/trigger_clauses.h"
 #include "sql/collation/names.h"
 #include "sql/request/database_settings.h"
 #include "sql/schema/mysql_form.h"
@@ -50,6 +51,7 @@ class TriggerSchema : public Schema {
     return all_->Find(name == kTableOfTrigger ? table_ : name);
   }
   bool has_mysql_semantics() const override { return all_->has_mysql_semantics(); }
+  bool has_shards() const override { return all_->has_shards(); }
 
  private:
   Schema* const all_;
@@ -115,6 +117,7 @@ class DefinitionWriter {
 
   bool has_expressions() const { return has_expressions_; }
   bool is_definition() const { return is_definition_; }
+  const std::string& warning() const { return warning_; }
 
  private:
   // The text is for schema::Change, and not for SQLite.
@@ -374,7 +377,7 @@ class DefinitionWriter {
         cursor_.Refuse(Text(word, " in a trigger"),
                        "use INSERT, UPDATE and DELETE, and SQLite's WHEN and RAISE()");
       }
-      body += StatementSql(cursor_, schema_ != nullptr ? &own : nullptr) + "; ";
+      body += TriggerStepSql(cursor_, schema_ != nullptr ? &own : nullptr, &warning_);
     } while (is_block && cursor_.AcceptSemicolon() && !cursor_.Is("END"));
     if (is_block) cursor_.Expect("END");
     body += "END";
@@ -384,6 +387,7 @@ class DefinitionWriter {
   Cursor& cursor_;
   Schema* const schema_;
   bool has_expressions_ = false, is_definition_ = false;
+  std::string warning_;
 };
 
 }  // namespace
@@ -394,6 +398,7 @@ absl::StatusOr<Plan> TranslateDefinition(Cursor& cursor, Schema* schema) {
   DefinitionWriter writer(cursor, schema);
   plan.sql.sql = writer.Write();
   plan.is_definition = writer.is_definition();
+  plan.warning = writer.warning();
   if (writer.has_expressions() && cursor.AtEnd()) plan.source = cursor.WholeSource();
   return plan;
 }

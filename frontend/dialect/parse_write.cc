@@ -60,7 +60,8 @@ Update ParseUpdate(Cursor& in, With with) {
 
 Delete ParseDelete(Cursor& in, With with) {
   Delete deletion{.with = std::move(with)};
-  if (!ParseModifier(in).empty()) in.Refuse("DELETE IGNORE", "leave out IGNORE");
+  // Only a foreign key could fail, and that stays an error.
+  if (ParseModifier(in).starts_with("OR")) in.Refuse("DELETE with OR", "leave it out");
   const bool has_from = in.Accept("FROM");
   if (!has_from || in.Is("USING", 1) || in.Is(",", 1) || in.Is(". *", 1)) {
     do {
@@ -105,6 +106,7 @@ void FinishInsert(Cursor& in, Insert* insert) {
 Insert ParseInsert(Cursor& in, With with) {
   Insert insert{.with = std::move(with), .replaces = in.Accept("REPLACE")};
   if (!insert.replaces) in.Expect("INSERT");
+  const bool is_tools_copy = in.Is("LOW_PRIORITY IGNORE");
   insert.modifier = ParseModifier(in);
   in.Accept("INTO");
   in.ResolveDatabase();
@@ -131,7 +133,14 @@ Insert ParseInsert(Cursor& in, With with) {
   } else if (!in.Accept("DEFAULT VALUES")) {
     // SQLite would take the ON of an upsert for a join's.
     std::optional<Expr>& where = insert.select.emplace(ParseSelect(in)).cores.back().where;
-    if (in.Is("ON") && !where.has_value()) where = Expr{.kind = Expr::kBoolean, .text = "TRUE"};
+    // pt-online-schema-change copies in this form, and relies on MySQL's warning for any row that
+    // is left out and is no duplicate. SQLite's IGNORE would drop such a row silently.
+    if (is_tools_copy && !in.Is("ON")) {
+      insert.modifier = {};
+      insert.upserts.emplace_back();
+    }
+    if ((is_tools_copy || in.Is("ON")) && !where.has_value())
+      where = Expr{.kind = Expr::kBoolean, .text = "TRUE"};
   }
   FinishInsert(in, &insert);
   return insert;

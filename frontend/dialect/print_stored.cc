@@ -41,6 +41,10 @@ int StoreRulesOf(const Cursor& cursor, ValueType type) {
 
 }  // namespace
 
+bool SqlWriter::HasImplicitDefault(const ColumnInfo& column) const {
+  return cursor_.has_mode(kLenient) || (has_semantics_ && column.type.starts_with("enum("));
+}
+
 void SqlWriter::ImplicitDefault(const ColumnInfo& column) {
   if (column.type.starts_with("enum("))
     return Converted({.kind = Expr::kNumber, .text = "1"}, column);
@@ -55,8 +59,8 @@ void SqlWriter::Stored(const Expr& value, const ColumnInfo* column) {
     if (column == nullptr) return Write(schema_ == nullptr ? "DEFAULT" : "NULL");
     if (column->is_rowid) return Write("NULL");
     if (!column->default_sql.empty()) return Write("(", column->default_sql, ")");
-    return column->is_not_null && cursor_.has_mode(kLenient) ? ImplicitDefault(*column)
-                                                             : Write("NULL");
+    return column->is_not_null && HasImplicitDefault(*column) ? ImplicitDefault(*column)
+                                                              : Write("NULL");
   }
   if (column == nullptr) return Print(value);
   if (first_bound_slot_.has_value()) MarkStoredLiterals(value, *column);

@@ -8,8 +8,6 @@
 
 #include "absl/strings/escaping.h"
 #include "common/base/text.h"
-#include "frontend/dialect/data_statements.h"
-#include "frontend/dialect/parser.h"
 #include "frontend/dialect/sql_writer.h"
 #include "frontend/dialect/types.h"
 #include "sql/text/quote.h"
@@ -57,12 +55,6 @@ std::string ViewSql(Cursor& cursor, const Select& select, Schema* schema) {
   SqlWriter out = DefinitionOf(cursor, select, schema, Typer::Stars::kOuter);
   if (out.locks())
     cursor.Refuse("FOR UPDATE in a view", "write it in the query that reads the view");
-  return out.TakeSql();
-}
-
-std::string StatementSql(Cursor& cursor, Schema* schema) {
-  SqlWriter out(cursor, schema, /*is_definition=*/true);
-  PrintDataStatement(cursor, ParseDataStatement(cursor), schema, &out);
   return out.TakeSql();
 }
 

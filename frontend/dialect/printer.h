@@ -22,8 +22,6 @@ std::string ExpressionSql(Cursor& cursor, const Expr& expr, Schema* schema = nul
                           const TableInfo* table = nullptr);
 std::string SelectSql(Cursor& cursor, const Select& select, Schema* schema = nullptr);
 std::string ViewSql(Cursor& cursor, const Select& select, Schema* schema);
-// Parses one SELECT, INSERT, REPLACE, UPDATE or DELETE, as in the body of a trigger.
-std::string StatementSql(Cursor& cursor, Schema* schema = nullptr);
 // The rest of the statement token by token, for syntax that is SQLite's own.
 std::string CopyRest(Cursor& cursor);
 std::string TokenSql(Cursor& cursor, const Token& token);

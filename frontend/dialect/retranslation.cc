@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/base/text.h"
+#include "frontend/dialect/trigger_clauses.h"
 #include "sql/schema/sql_reader.h"
 
 namespace sextant::mysql {
@@ -34,7 +35,9 @@ std::optional<std::string> Renewed(const schema::Object& object,
       translate(Text(stored.verb, " ", schema::Quoted(object.name), " ", *stored.source));
   if (!sql.has_value()) return std::nullopt;
   const size_t head = object.sql.size() - stored.rest.size();
-  return Text(object.sql.substr(0, head), Definition(*sql).rest);
+  const std::string renewed = Text(object.sql.substr(0, head), Definition(*sql).rest);
+  // A trigger of a shard must stay equal to that of the others, which has no safeguards.
+  return WithoutSafeguards(object.sql) == object.sql ? WithoutSafeguards(renewed) : renewed;
 }
 
 // The views and triggers that name the table, or such a view.
@@ -60,7 +63,9 @@ std::vector<const schema::Object*> DependentsOf(const schema::Database& database
 Retranslation::Retranslation(const schema::Database& before, std::string_view table,
                              const Translate& translate) {
   for (const schema::Object* const object : DependentsOf(before, table)) {
-    if (Renewed(*object, translate) == object->sql) dependents_.push_back(*object);
+    const std::string renewed = Renewed(*object, translate).value_or("");
+    if (WithoutSafeguards(renewed) == WithoutSafeguards(object->sql))
+      dependents_.push_back(*object);
   }
 }
 

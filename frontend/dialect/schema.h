@@ -25,12 +25,14 @@ struct ColumnInfo {
   // Its table has no partial index, which SQLite would choose by the literals of a statement.
   bool takes_parameters = false;
   bool is_computed = false;  // an expression of a view
+  bool is_required = false;  // as in schema::Column
 };
 
 struct UniqueKey {
   std::string name;
   std::vector<std::string> columns;
   std::string sqlite_name;  // as SQLite's errors have it
+  bool is_plain = false;  // It has all rows, and compares whole columns as they compare themselves.
 };
 
 struct TableInfo {
@@ -49,6 +51,7 @@ class Schema {
   // A table or view, or null. It is valid until the translation ends.
   virtual const TableInfo* Find(std::string_view name) = 0;
   virtual bool has_mysql_semantics() const = 0;
+  virtual bool has_shards() const { return false; }
 };
 
 }  // namespace sextant::mysql

@@ -76,6 +76,8 @@ class SqlWriter {
   void Stored(const Expr& value, const ColumnInfo* column);
   // What a NOT NULL column without a default gets without strict mode.
   void ImplicitDefault(const ColumnInfo& column);
+  // Whether a NOT NULL column without a default gets that value if a row has none for it.
+  bool HasImplicitDefault(const ColumnInfo& column) const;
   // Later references to the column mean this value, as within MySQL's SET.
   void StoredAndRemembered(const Expr& value, const Expr& target);
   void Remembered(const Source& table, const ColumnInfo& column);

@@ -202,7 +202,9 @@ absl::StatusOr<TypedSql> Typed(const sql::MysqlMode& mode, Schema& schema) {
     absl::StatusOr<Plan> plan = TranslateDefinition(cursor, &schema);
     RETURN_IF_ERROR(cursor.status());
     RETURN_IF_ERROR(plan.status());
-    return TypedSql{.sql = std::move(plan->sql.sql), .is_definition = plan->is_definition};
+    return TypedSql{.sql = std::move(plan->sql.sql),
+                    .warning = plan->warning,
+                    .is_definition = plan->is_definition};
   }
   if (cursor.Is("SHOW")) return TypedSql{.sql = TranslateShow(cursor, &schema).sql.sql};
   cursor.SetModes(modes);

@@ -65,6 +65,7 @@ struct Plan {
   bool is_definition = false;  // as in sql::MysqlMode
   std::shared_ptr<const ParsedStatement> parsed;  // of a short source
   sql::StatementKind sql_kind;                    // of `sql`, which is outlined
+  std::string warning;  // of a definition that was translated with a schema
 
   size_t bytes() const {
     size_t all = sizeof(Plan) + sql.bytes() + table.size() + source.size() + effects.bytes();

@@ -31,6 +31,8 @@ inline constexpr std::string_view kAllVariables = "@@*";
 // Their values are JSON arrays of MySQL's names for privileges: all, and those of the session.
 inline constexpr std::string_view kAllPrivileges = "@@*privileges";
 inline constexpr std::string_view kOwnPrivileges = "@@*own_privileges";
+// Its value is the number of sessions that SHOW PROCESSLIST would show as running.
+inline constexpr std::string_view kRunningSessions = "@@*running";
 
 // What a connection is, as its statements may ask.
 struct Session {

@@ -1,6 +1,7 @@
 // See process_list.h.
 #include "frontend/mysql/process_list.h"
 
+#include <algorithm>
 #include <limits>
 #include <string>
 #include <utility>
@@ -61,6 +62,14 @@ void ListProcesses(const sql::ClientSession& caller, std::string_view database, 
 }
 
 }  // namespace
+
+int64_t CountRunning(const sql::ClientSession& caller) {
+  return std::ranges::count_if(caller.registry().List(caller.client().login),
+                               [&](const auto& info) {
+                                 return info.state == sql::SessionInfo::kRunning ||
+                                        info.client.session_id == caller.client().id;
+                               });
+}
 
 std::optional<MysqlError> RunSessionCommand(const SessionCommand& command,
                                             const sql::ClientSession& caller,

@@ -17,4 +17,7 @@ std::optional<MysqlError> RunSessionCommand(const SessionCommand& command,
                                             std::string_view database,
                                             sql::StatementResult* result);
 
+// The caller counts as running.
+int64_t CountRunning(const sql::ClientSession& caller);
+
 }  // namespace sextant::mysql

@@ -7,6 +7,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "frontend/dialect/sql_mode.h"
+#include "frontend/mysql/process_list.h"
 #include "sql/session/session_registry.h"
 
 namespace sextant::mysql {
@@ -48,7 +49,8 @@ std::optional<MysqlError> ExceededLimit(const Rendered& sql) {
 }
 
 absl::StatusOr<sql::Value> ValueOf(const Hidden& hidden, const Session& session,
-                                   const LockAnswers& lock_answers) {
+                                   const LockAnswers& lock_answers,
+                                   const sql::ClientSession* client) {
   if (!hidden.fact.has_value()) return hidden.value;
   switch (*hidden.fact) {
     case Fact::kLastInsertId:
@@ -70,7 +72,9 @@ absl::StatusOr<sql::Value> ValueOf(const Hidden& hidden, const Session& session,
     case Fact::kVariable:
       break;
   }
-  return VariableValue(std::get<std::string>(hidden.value), session);
+  const auto& name = std::get<std::string>(hidden.value);
+  if (name != kRunningSessions) return VariableValue(name, session);
+  return client != nullptr ? sql::Value(CountRunning(*client)) : sql::Value();
 }
 
 // Those of the last response may be outdated, and a new client has had none.
@@ -221,7 +225,8 @@ absl::StatusOr<std::vector<sql::Value>> Statements::AllParameters(const Run& run
   auto next = run.values.begin();
   for (const Hidden& own : run.plan.sql.hidden) {
     while (all.size() < own.position && next != run.values.end()) all.push_back(*next++);
-    ASSIGN_OR_RETURN(sql::Value value, ValueOf(own, session_, run.lock_answers));
+    ASSIGN_OR_RETURN(sql::Value value,
+                     ValueOf(own, session_, run.lock_answers, std::to_address(client_)));
     // A short statement may name a large variable often.
     if (own.fact == Fact::kVariable) RETURN_IF_ERROR(memory_.Grow(BytesOf({.value = value})));
     all.push_back(std::move(value));

@@ -33,6 +33,7 @@ class Clauses {
     if (in_.Accept("CHANGE")) return Modify(/*has_old_name=*/true);
     if (in_.Accept("ALTER")) return AlterDefault();
     if (in_.Accept("RENAME")) return Rename();
+    out_.forces |= in_.Is("FORCE");
     if (!in_.AcceptAny({"DISABLE KEYS", "ENABLE KEYS", "FORCE"}).empty()) return;
     const bool converts = in_.Accept("CONVERT TO");
     if (converts) table_.collation.clear();
@@ -50,12 +51,7 @@ class Clauses {
  private:
   using ColumnAt = std::vector<Column>::iterator;
 
-  bool ReadOption() {
-    if (!in_.Accept("ALGORITHM")) return ReadTableOption(in_, &table_);
-    in_.Accept("=");
-    out_.algorithm = Lower(in_.Name());
-    return true;
-  }
+  bool ReadOption() { return ReadAskedWay(in_, &out_.way) || ReadTableOption(in_, &table_); }
 
   // The end, after an error.
   ColumnAt ExpectColumn(const std::string& name) {
@@ -187,7 +183,7 @@ class Clauses {
             1176, Text("Key '", from, "' doesn't exist in table '", table_.name, "'")));
       }
       index->name = to;
-      index->stored_name.clear();
+      index->former_stored_name = std::exchange(index->stored_name, "");
       index->is_implicit = false;
     } else if (!is_renamed_) {
       const auto column = ExpectColumn(from);

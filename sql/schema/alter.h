@@ -19,7 +19,8 @@ struct Alteration {
   std::vector<std::pair<std::string, std::string>> renamed_columns;
   std::string new_name;
   bool converts = false;  // CONVERT TO
-  std::string algorithm;  // in lower case; empty if none is named
+  bool forces = false;    // FORCE
+  AskedWay way;
 };
 
 // Reads all clauses. `is_renamed`: the table's columns have their new names already.

@@ -6,8 +6,11 @@
 #include "common/base/text.h"
 #include "sql/collation/names.h"
 #include "sql/schema/alter.h"
+#include "sql/schema/asked_way.h"
 #include "sql/schema/collisions.h"
 #include "sql/schema/declare.h"
+#include "sql/schema/enum_use.h"
+#include "sql/schema/fills.h"
 #include "sql/schema/fit.h"
 #include "sql/text/sqlite_message.h"
 #include "sql/text/statement_text.h"
@@ -136,7 +139,10 @@ std::optional<Change> Change::Of(const sql::Statement& statement) {
 
 std::string Change::AlteredTable() const {
   SqlReader in(text_);
-  return in.Accept("ALTER TABLE") ? ReadPath(in).name : "";
+  if (in.Accept("ALTER TABLE")) return ReadPath(in).name;
+  if (in.AcceptAny({"CREATE INDEX", "CREATE UNIQUE INDEX", "DROP INDEX"}).empty()) return "";
+  while (!in.AtEnd() && !in.Accept("ON")) in.Take();
+  return ReadPath(in).name;
 }
 
 absl::StatusOr<Steps> Change::Next(const Database& database) {
@@ -191,11 +197,13 @@ absl::Status Change::Create(SqlReader& in, const Database& database, bool is_tem
     ASSIGN_OR_RETURN(const Object* const model, ReadExisting(in, database));
     ASSIGN_OR_RETURN(table, database.Load(*model));
     if (like != "LIKE") in.Expect(")");
+    table = WithoutFills(std::move(table));
     table.foreign_keys.clear();
     for (Check& check : table.checks) check.name.clear();
     for (Index& index : table.indexes) index.stored_name.clear();
   } else {
     ReadDefinitions(in, &table);
+    if (database.has_mysql_semantics) in.Fail(CheckEnumUse({}, table));
   }
   const std::string_view query = in.Accept("AS") ? in.rest() : "";
   if (query.empty()) RETURN_IF_ERROR(Finish(in));
@@ -215,6 +223,24 @@ absl::Status Change::Create(SqlReader& in, const Database& database, bool is_tem
   return absl::OkStatus();
 }
 
+// A small table gets the plain form, which every release and every SQLite reads alike.
+Method Change::Choose(const Database& database, const Object& object, const Table& before,
+                      Table* after) const {
+  const bool spares_rows = circumstances_.is_large == true && circumstances_.may_redefine &&
+                           !circumstances_.is_shard &&
+                           sql::DialectOf(object.sql) == sql::Dialect::kMysql;
+  *after = WithoutFills(std::move(*after));
+  Table kept = drops_fills_ ? *after
+                            : WithFills(database, before, *after,
+                                        spares_rows ? Fills::kAlsoNew : Fills::kExisting);
+  for (Index& index : kept.indexes) {
+    if (spares_rows && index.stored_name.empty()) index.stored_name = index.former_stored_name;
+  }
+  Method method = ChooseMethod(object, before, kept, circumstances_);
+  if (method.kind != Method::kRebuild) *after = std::move(kept);
+  return method;
+}
+
 absl::Status Change::Apply(const Database& database, const Object& object, const Table& before,
                            Table after, Steps* steps) {
   ASSIGN_OR_RETURN(warning_, Declare(&after, database.has_mysql_semantics));
@@ -223,17 +249,20 @@ absl::Status Change::Apply(const Database& database, const Object& object, const
   }
   RETURN_IF_ERROR(CheckParentsExist(database, after));
   RETURN_IF_ERROR(CheckChildren(database, before, after));
-  const Method method = ChooseMethod(object, before, after, circumstances_);
+  if (database.has_mysql_semantics) RETURN_IF_ERROR(CheckEnumUse(before, after));
+  const Method method = Choose(database, object, before, &after);
+  if (!method.is_instant() && !object.is_temporary && !circumstances_.is_large.has_value()) {
+    table_to_measure_ = object.name;
+    is_done_ = false;
+    return absl::OkStatus();
+  }
+  ASSIGN_OR_RETURN(const std::string ignored,
+                   JudgeAskedWay(way_, method, circumstances_.is_large == true));
+  if (!ignored.empty()) warning_ += Text(warning_.empty() ? "" : "; ", ignored);
   if (method.kind == Method::kScanFirst) {
     ScanForMissingValues(database, object, before, method.new_defaults, steps);
     is_done_ = false;
     return absl::OkStatus();
-  }
-  if (method.kind == Method::kRebuild && refuses_rebuild_) {
-    return NumberedError(
-        1846,
-        Text("ALGORITHM=INSTANT is not supported. Reason: Need to rebuild the table, because ",
-             method.why_rebuilt, ". Try ALGORITHM=COPY/INPLACE."));
   }
   if (method.kind == Method::kRebuild && !object.is_temporary) rebuilt_table_ = object.name;
   CheckCollisions(object, before, after, steps);
@@ -260,8 +289,9 @@ absl::Status Change::Alter(SqlReader& in, const Database& database, Steps* steps
   Alteration alteration = ReadAlteration(in, *before, is_renamed_);
   RETURN_IF_ERROR(Finish(in));
   keeps_no_case_ &= !alteration.converts;
-  refuses_rebuild_ = alteration.algorithm == "instant";
-  circumstances_.may_redefine &= alteration.algorithm != "copy";
+  way_ = alteration.way;
+  drops_fills_ = alteration.forces;
+  circumstances_.may_redefine &= way_.algorithm != "copy";
   if (!alteration.renamed_columns.empty()) {
     for (const auto& [from, to] : alteration.renamed_columns) {
       steps->push_back(Text(alter, " RENAME COLUMN ", Quoted(from), " TO ", Quoted(to)));
@@ -323,7 +353,7 @@ absl::Status Change::AddIndex(SqlReader& in, const Database& database, bool is_u
   if (in.Accept("USING")) in.Take();
   in.Expect("ON");
   ASSIGN_OR_RETURN(const Object* const object, ReadExisting(in, database));
-  ReadKey(in, &index);
+  ReadKey(in, &index, &way_);
   RETURN_IF_ERROR(Finish(in));
   ASSIGN_OR_RETURN(const Table before, database.Load(*object));
   if (is_optional && FindNamed(before.indexes, index.name) != before.indexes.end()) {

@@ -27,7 +27,7 @@ class Change {
   // nullopt: the statement is no such change, or its text has several.
   static std::optional<Change> Of(const sql::Statement& statement);
 
-  // The table of an ALTER TABLE; empty for any other change.
+  // The table of an ALTER TABLE, or of a new or dropped index; empty for any other change.
   std::string AlteredTable() const;
 
   // For a database without kUnicodeMark: only CONVERT TO gives a table its first Unicode collation.
@@ -42,6 +42,8 @@ class Change {
   // The table that the steps of the last Next() copy whole, unless it is temporary. Otherwise
   // empty.
   const std::string& rebuilt_table() const { return rebuilt_table_; }
+  // If it is not empty, the next Next() needs Circumstances::is_large of this table.
+  std::string TakeTableToMeasure() { return std::exchange(table_to_measure_, ""); }
   // What the steps so far mean. Those of a rebuild drop a table, and the change does not.
   const sql::SchemaEdits& edits() const { return edits_; }
   // Puts a step's error into the terms of the client's statement.
@@ -58,6 +60,9 @@ class Change {
   absl::Status DropIndex(SqlReader& in, const Database& database, Steps* steps);
   absl::Status Drop(SqlReader& in, const Database& database, std::string_view type, Steps* steps);
   absl::Status Truncate(SqlReader& in, const Database& database, Steps* steps);
+  // Gives `after` the stored form that the method needs.
+  Method Choose(const Database& database, const Object& object, const Table& before,
+                Table* after) const;
   absl::Status Apply(const Database& database, const Object& object, const Table& before,
                      Table after, Steps* steps);
 
@@ -66,7 +71,9 @@ class Change {
   bool is_renamed_ = false;  // the columns that the statement renames
   bool is_done_ = false;
   bool keeps_no_case_ = false;
-  bool refuses_rebuild_ = false;
+  bool drops_fills_ = false;
+  AskedWay way_;
+  std::string table_to_measure_;
   Circumstances circumstances_;
   std::string rebuilt_table_;
   std::string warning_;

@@ -68,12 +68,12 @@ absl::Status DeclareCounter(const Column& column, Table* table) {
                      "make it the primary key, and the other key UNIQUE");
 }
 
-std::string LiteralSql(const sql::Value& value) {
-  if (const auto* const text = std::get_if<std::string>(&value)) return Quoted(*text, '\'');
-  if (const auto* const real = std::get_if<double>(&value)) return absl::StrFormat("%.15g", *real);
-  const auto* const blob = std::get_if<sql::Blob>(&value);
-  return blob != nullptr ? Text("X'", absl::BytesToHexString(blob->bytes), "'")
-                         : sql::ToText(value);
+// It has the fewest digits from which the same number is read.
+std::string RealSql(double real) {
+  for (int digits = kExactDigits;; ++digits) {
+    std::string sql = absl::StrFormat("%.*g", digits, real);
+    if (double read = 0; digits == 17 || (absl::SimpleAtod(sql, &read) && read == real)) return sql;
+  }
 }
 
 absl::Status DeclareDefault(Column* column) {
@@ -210,6 +210,14 @@ absl::Status PlaceIndex(Index* index) {
 }
 
 }  // namespace
+
+std::string LiteralSql(const sql::Value& value) {
+  if (const auto* const text = std::get_if<std::string>(&value)) return Quoted(*text, '\'');
+  if (const auto* const real = std::get_if<double>(&value)) return RealSql(*real);
+  const auto* const blob = std::get_if<sql::Blob>(&value);
+  return blob != nullptr ? Text("X'", absl::BytesToHexString(blob->bytes), "'")
+                         : sql::ToText(value);
+}
 
 std::optional<sql::Value> LiteralValue(std::string_view sql) {
   const sql::Token token = sql::Lexer(sql).Next();

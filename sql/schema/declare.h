@@ -18,5 +18,6 @@ absl::StatusOr<std::string> Declare(Table* table, bool has_mysql_semantics);
 
 // The value of a default that is a literal.
 std::optional<sql::Value> LiteralValue(std::string_view sql);
+std::string LiteralSql(const sql::Value& value);
 
 }  // namespace sextant::schema

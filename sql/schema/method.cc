@@ -15,7 +15,7 @@ namespace {
 // Whether SQLite's ADD COLUMN takes it.
 bool CanAppend(const Column& column) {
   if (!column.generated.sql.empty()) return !column.is_stored;
-  const std::string& sql = column.default_value.sql;
+  const std::string_view sql = column.MissingValue();
   const std::optional<sql::Value> value = sql.empty() ? sql::Value() : LiteralValue(sql);
   return !column.is_counter && value.has_value() &&
          !(column.is_not_null && std::holds_alternative<std::monostate>(*value));
@@ -27,7 +27,7 @@ bool HoldsAllValues(const ColumnType& from, const ColumnType& to) {
     return from.is_unsigned == to.is_unsigned ? to.bytes >= from.bytes
                                               : from.is_unsigned && to.bytes > from.bytes;
   }
-  if (from.family == Family::kEnum) {
+  if (from.family == Family::kEnum || from.family == Family::kSet) {
     return !from.values.empty() &&
            std::ranges::mismatch(from.values, to.values).in1 == from.values.end();
   }
@@ -66,7 +66,8 @@ std::string_view ColumnObstacle(const Table& before, const Table& after, size_t 
 // SQLite finds the trees of these keys by their order in the text.
 std::string KeysInText(const Table& table) {
   std::string keys;
-  for (const Index& index : table.indexes) {
+  for (Index index : table.indexes) {
+    if (!index.is_primary()) index.name.clear();
     if (index.is_in_table) keys += IndexSql(index, table.name);
   }
   return keys;
@@ -98,17 +99,29 @@ std::string TableObstacle(const Table& before, const Table& after) {
   return is_stricter ? "a constraint is added" : "";
 }
 
-std::string_view EffectiveDefault(const Column& column) {
-  const std::string_view sql = column.default_value.sql;
-  return IsSameName(sql, "NULL") ? "" : sql;
+std::string_view WhyRead(const Table& before, const Table& after) {
+  const auto has_more = [](const Table& one, const Table& other) {
+    return std::ranges::any_of(one.indexes, [&](const Index& index) {
+      return !index.is_in_table &&
+             (index.stored_name.empty() ||
+              std::ranges::count(other.indexes, index.stored_name, &Index::stored_name) == 0);
+    });
+  };
+  // SQLite's ADD COLUMN tests such a column in every row.
+  const auto is_tested = [&](const Column& column) {
+    return column.is_added && (column.type.family == Family::kEnum || after.is_strict ||
+                               (column.is_not_null && !column.generated.sql.empty()));
+  };
+  if (has_more(after, before)) return "an index is built";
+  if (has_more(before, after)) return "the pages of an index are freed";
+  return std::ranges::any_of(after.columns, is_tested) ? "a new column is checked in every row"
+                                                       : "";
 }
 
 Method RebuildBecause(std::string why) { return {.why_rebuilt = std::move(why)}; }
 
-}  // namespace
-
-Method ChooseMethod(const Object& object, const Table& before, Table after,
-                    const Circumstances& circumstances) {
+Method ChooseKind(const Object& object, const Table& before, Table after,
+                  const Circumstances& circumstances) {
   while (after.columns.size() > before.columns.size() && CanAppend(after.columns.back())) {
     after.columns.pop_back();
   }
@@ -117,7 +130,8 @@ Method ChooseMethod(const Object& object, const Table& before, Table after,
     return {.kind = Method::kNative};
   }
   if (object.is_temporary) return RebuildBecause("it is temporary");
-  if (!circumstances.may_redefine) return RebuildBecause("this node cannot replace a definition");
+  if (!circumstances.may_redefine)
+    return RebuildBecause("ALGORITHM=COPY or binlog mode asks for it");
   // The declared types of such a table say nothing about its values.
   if (sql::DialectOf(object.sql) != sql::Dialect::kMysql)
     return RebuildBecause("it was defined in SQLite's dialect");
@@ -125,7 +139,7 @@ Method ChooseMethod(const Object& object, const Table& before, Table after,
     return RebuildBecause(std::move(obstacle));
   std::vector<size_t> new_defaults;
   for (size_t i = 0; i < before.columns.size(); ++i) {
-    if (EffectiveDefault(before.columns[i]) != EffectiveDefault(after.columns[i]))
+    if (before.columns[i].MissingValue() != after.columns[i].MissingValue())
       new_defaults.push_back(i);
   }
   if (new_defaults.empty() || circumstances.may_lack_values == false)
@@ -133,7 +147,18 @@ Method ChooseMethod(const Object& object, const Table& before, Table after,
   // SQLite ignores NOT INDEXED for a table without a rowid, so the scan might not read its rows.
   if (circumstances.may_lack_values.has_value() || !before.has_rowid)
     return RebuildBecause("rows may depend on the old default");
-  return {.kind = Method::kScanFirst, .new_defaults = std::move(new_defaults)};
+  return {.kind = Method::kScanFirst,
+          .new_defaults = std::move(new_defaults),
+          .why_read = "the rows are searched for the old default"};
+}
+
+}  // namespace
+
+Method ChooseMethod(const Object& object, const Table& before, const Table& after,
+                    const Circumstances& circumstances) {
+  Method method = ChooseKind(object, before, after, circumstances);
+  if (method.is_instant()) method.why_read = WhyRead(before, after);
+  return method;
 }
 
 }  // namespace sextant::schema

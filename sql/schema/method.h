@@ -20,6 +20,10 @@ struct Circumstances {
   // A row that is older than an ADD COLUMN stores no value for it, and reads as the present
   // default. This says whether such rows may exist, and is nullopt until a scan has looked.
   std::optional<bool> may_lack_values;
+  // Whether the table exceeds --sql-small-table. It is nullopt until the table is measured.
+  std::optional<bool> is_large;
+  bool is_shard =
+      false;  // Its definitions must equal those of the other shards, whatever its size.
 };
 
 struct Method {
@@ -32,9 +36,12 @@ struct Method {
   Kind kind = kRebuild;
   std::vector<size_t> new_defaults;  // These are positions of columns.
   std::string why_rebuilt;
+  std::string why_read;  // It is not empty if a whole table or index is read without a rebuild.
+
+  bool is_instant() const { return kind != kRebuild && why_read.empty(); }
 };
 
-Method ChooseMethod(const Object& object, const Table& before, Table after,
+Method ChooseMethod(const Object& object, const Table& before, const Table& after,
                     const Circumstances& circumstances);
 
 }  // namespace sextant::schema

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_join.h"
 #include "common/base/text.h"
+#include "sql/schema/fills.h"
 #include "sql/text/sqlite_message.h"
 
 namespace sextant::schema {
@@ -33,16 +34,6 @@ void CreateIndexes(const Database& database, const Object& object, Table* table,
     steps->push_back(Text(index.is_unique ? "CREATE UNIQUE INDEX " : "CREATE INDEX ",
                           Beside(object, index.stored_name).Path(), IndexSql(index, object.name)));
   }
-}
-
-// What MySQL gives the existing rows in a new NOT NULL column without a default. It has nothing
-// valid for a date.
-std::string ImplicitDefault(const ColumnType& type) {
-  if (type.family == Family::kDate || type.family == Family::kDateTime) return "NULL";
-  if (type.family == Family::kEnum && !type.values.empty()) return Literal(type.values[0]);
-  if (type.family == Family::kTime) return "'00:00:00'";
-  if (type.family == Family::kJson) return "'null'";
-  return type.is_text() || type.is_binary() ? "''" : "0";
 }
 
 // The columns to fill and their values.
@@ -128,8 +119,8 @@ void ReplaceText(const Database& database, const Object& object, std::string_vie
                  Steps* steps) {
   const std::string spare = SpareOf(database, object).Path();
   steps->push_back(Text("CREATE TABLE ", spare, "(a)"));
-  steps->push_back(
-      Text(kRedefineStep, Literal(sql), " WHERE type = 'table' AND name = ", Literal(object.name)));
+  steps->push_back(Text(kRedefineStep, Literal(sql),
+                        " WHERE type <> 'trigger' AND name = ", Literal(object.name)));
   steps->push_back(Text("ALTER TABLE ", spare, " ADD COLUMN b"));
   steps->push_back("DROP TABLE " + spare);
 }
@@ -143,6 +134,17 @@ void Redefine(const Database& database, const Object& object, const Table& table
   // The text is exactly that of a rebuild, which a shard of an earlier release makes instead.
   const std::string name = Quoted(object.name, IsNamedElsewhere(database, object) ? '`' : '"');
   ReplaceText(database, object, Text("CREATE TABLE ", name, definitions), steps);
+}
+
+// Only the note changes, so the index stays valid.
+void RenameIndex(const Database& database, const Object& object, const Index& index, Steps* steps) {
+  SqlReader in(object.sql);
+  const char* const begin = in.Mark();
+  in.AcceptAny({"CREATE INDEX", "CREATE UNIQUE INDEX"});
+  in.Name();
+  const std::string_view head = in.Since(begin);
+  in.TakeNote();
+  ReplaceText(database, object, Text(head, IndexNote(index), in.rest()), steps);
 }
 
 }  // namespace
@@ -176,6 +178,7 @@ void ScanForMissingValues(const Database& database, const Object& object, Table 
   std::vector<std::string> names;
   for (const size_t position : columns) {
     table.columns[position].default_value = {.sql = kMissing};
+    table.columns[position].fill.clear();
     names.push_back(table.columns[position].name);
   }
   Redefine(database, object, table, steps);
@@ -198,6 +201,10 @@ void ChangeTable(const Database& database, const Object& object, const Table& be
     for (size_t i = before.columns.size(); i < after.columns.size(); ++i) {
       steps->push_back(
           Text("ALTER TABLE ", object.Path(), " ADD COLUMN ", ColumnSql(after.columns[i], after)));
+    }
+    for (const Index& index : after.indexes) {
+      if (index.stored_name.empty() || index.stored_name != index.former_stored_name) continue;
+      RenameIndex(database, *database.Find(index.stored_name), index, steps);
     }
     if (method == Method::kRedefine) Redefine(database, object, after, steps);
     CreateIndexes(database, object, &after, /*only_new=*/true, steps);

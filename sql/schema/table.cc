@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_join.h"
 #include "common/base/text.h"
+#include "sql/schema/fills.h"
 #include "sql/schema/fit.h"
 #include "sql/text/sqlite_message.h"
 #include "sql/text/table_dialect.h"
@@ -87,6 +88,11 @@ void NameAll(std::vector<Item>& items, Stem stem) {
 }
 
 }  // namespace
+
+std::string_view Column::MissingValue() const {
+  const std::string_view sql = fill.empty() ? default_value.sql : fill;
+  return IsSameName(sql, "NULL") ? "" : sql;
+}
 
 bool Index::BeginsWith(const std::vector<std::string>& columns) const {
   return parts.size() >= columns.size() &&
@@ -176,8 +182,7 @@ std::string ColumnSql(const Column& column, const Table& table) {
   if (column.is_not_null) sql += " NOT NULL";
   if (!column.not_null_conflict.empty()) sql += " " + column.not_null_conflict;
   sql += CollateSql(column.collation);
-  const Expression& value = column.default_value;
-  if (!value.sql.empty()) sql += Text(" DEFAULT", Note(value.mysql), " ", value.sql);
+  sql += DefaultClause(column);
   if (!column.generated.sql.empty()) {
     sql += Text(" AS ", InParentheses(column.generated), column.is_stored ? " STORED" : "");
   }
@@ -207,11 +212,14 @@ std::string DefinitionsSql(const Table& table) {
               absl::StrJoin(all, ",\n  "), "\n)", absl::StrJoin(options, ","));
 }
 
-std::string IndexSql(const Index& index, std::string_view table) {
+std::string IndexNote(const Index& index) {
   const std::string options = CommentSql(index.comment) + (index.is_implicit ? " IMPLICIT" : "");
   const bool is_plain = options.empty() && index.name == index.stored_name;
-  return Text(is_plain ? "" : Note(Quoted(index.name) + options), " ON ", Quoted(table), " ",
-              PartsSql(index));
+  return is_plain ? "" : Note(Quoted(index.name) + options);
+}
+
+std::string IndexSql(const Index& index, std::string_view table) {
+  return Text(IndexNote(index), " ON ", Quoted(table), " ", PartsSql(index));
 }
 
 }  // namespace sextant::schema

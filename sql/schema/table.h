@@ -22,6 +22,9 @@ struct Expression {
   std::string mysql;  // as its author wrote it, if that was translated
 };
 
+// In a stored definition, the literal behind it is no default, but only a Column::fill.
+inline constexpr std::string_view kNoDefaultMark = " DEFAULT /*mysql NONE*/ ";
+
 struct Column {
   std::string name;
   ColumnType type;
@@ -32,7 +35,8 @@ struct Column {
   std::string not_null_conflict;  // ON CONFLICT ...
   bool is_counter = false;        // AUTO_INCREMENT
   Expression default_value;       // a literal, a keyword, or an expression in parentheses
-  std::string on_update_sql;      // of ON UPDATE CURRENT_TIMESTAMP
+  std::string fill;  // This literal replaces the default in rows that store no value (fills.h).
+  std::string on_update_sql;  // of ON UPDATE CURRENT_TIMESTAMP
   Expression generated;
   bool is_stored = false;  // of a generated column
   // Its definition checks the values that no statement gives it, such as generated ones.
@@ -43,6 +47,11 @@ struct Column {
   bool is_added = false;  // so it takes no values from a dropped column of its name
   bool has_new_default = false;
   std::string_view source;  // its definition, within the text that was read
+
+  // What a row reads as if it stores no value. The result is empty for NULL.
+  std::string_view MissingValue() const;
+  // Whether SQLite would take the fill for a default that the column does not have.
+  bool is_required() const { return !fill.empty() && default_value.sql.empty(); }
 };
 
 struct KeyPart {
@@ -63,6 +72,7 @@ struct Index {
   bool is_in_table = false;  // a constraint of CREATE TABLE
   // Of an index of its own that exists. SQLite's names are unique within the database.
   std::string stored_name;
+  std::string former_stored_name;  // The statement under way renames that index.
 
   bool is_primary() const { return name == "PRIMARY"; }
   bool BeginsWith(const std::vector<std::string>& columns) const;
@@ -104,6 +114,11 @@ struct Table {
   void NameConstraints();
 };
 
+// The clauses ALGORITHM and LOCK, in lower case.
+struct AskedWay {
+  std::string algorithm = "default", lock = "default";
+};
+
 // The item with this name, or the end.
 template <typename Items>
 auto FindNamed(Items& items, std::string_view name) {
@@ -124,7 +139,8 @@ Column ReadColumn(SqlReader& in, Table* table, bool is_stored = false);
 bool ReadConstraint(SqlReader& in, Table* table, bool is_stored = false);   // false: none is here
 bool ReadTableOption(SqlReader& in, Table* table);                          // false: none is here
 void ReadDefinitions(SqlReader& in, Table* table, bool is_stored = false);  // (...) and options
-void ReadKey(SqlReader& in, Index* index);                                  // (parts) and options
+void ReadKey(SqlReader& in, Index* index, AskedWay* way = nullptr);         // (parts) and options
+bool ReadAskedWay(SqlReader& in, AskedWay* way);  // false: no such clause is here
 Expression ReadDefault(SqlReader& in);
 
 // For SQLite: one column; what follows the name in CREATE TABLE; and what follows it in CREATE
@@ -132,6 +148,8 @@ Expression ReadDefault(SqlReader& in);
 std::string ColumnSql(const Column& column, const Table& table);
 std::string DefinitionsSql(const Table& table);
 std::string IndexSql(const Index& index, std::string_view table);
+// The note with which IndexSql begins, if the index needs one.
+std::string IndexNote(const Index& index);
 // (`a`, `b`)
 std::string NamesSql(const std::vector<std::string>& names);
 

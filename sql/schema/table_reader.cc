@@ -4,6 +4,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "sql/collation/names.h"
+#include "sql/schema/fills.h"
 #include "sql/schema/table.h"
 #include "sql/text/sqlite_message.h"
 
@@ -142,7 +143,7 @@ bool ReadAttribute(SqlReader& in, Column* column, Table* table) {
   } else if (in.Accept("NULL")) {
     ReadConflict(in);
   } else if (in.Accept("DEFAULT")) {
-    column->default_value = ReadDefault(in);
+    ReadDefaultClause(in, column);
   } else if (in.Accept("COLLATE")) {
     ReadCollation(in, column);
   } else if (in.Accept("CHECK")) {
@@ -201,13 +202,14 @@ KeyPart ReadPart(SqlReader& in) {
   return part;
 }
 
-void ReadKeyOptions(SqlReader& in, Index* index) {
+void ReadKeyOptions(SqlReader& in, Index* index, AskedWay* way = nullptr) {
   for (;;) {
+    if (ReadAskedWay(in, way)) continue;
     if (in.Accept("COMMENT")) {
       index->comment = in.Name();
     } else if (in.Accept("IMPLICIT")) {
       index->is_implicit = true;
-    } else if (!in.AcceptAny({"USING", "KEY_BLOCK_SIZE", "ALGORITHM", "LOCK"}).empty()) {
+    } else if (!in.AcceptAny({"USING", "KEY_BLOCK_SIZE"}).empty()) {
       in.Accept("=");
       in.Take();
     } else if (in.AcceptAny({"VISIBLE", "INVISIBLE"}).empty()) {
@@ -225,6 +227,15 @@ bool IsAtIndex(const SqlReader& in) {
 }
 
 }  // namespace
+
+bool ReadAskedWay(SqlReader& in, AskedWay* way) {
+  const std::string_view clause = in.AcceptAny({"ALGORITHM", "LOCK"});
+  if (clause.empty()) return false;
+  in.Accept("=");
+  const std::string value = Lower(Unquoted(in.Take()));
+  if (way != nullptr) (clause == "LOCK" ? way->lock : way->algorithm) = value;
+  return true;
+}
 
 Expression ReadDefault(SqlReader& in) {
   std::string mysql = in.TakeNote().value_or("");
@@ -260,14 +271,14 @@ Column ReadColumn(SqlReader& in, Table* table, bool is_stored) {
   return column;
 }
 
-void ReadKey(SqlReader& in, Index* index) {
-  ReadKeyOptions(in, index);
+void ReadKey(SqlReader& in, Index* index, AskedWay* way) {
+  ReadKeyOptions(in, index, way);
   in.Expect("(");
   do {
     index->parts.push_back(ReadPart(in));
   } while (in.Accept(","));
   if (!in.Is("AUTOINCREMENT")) in.Expect(")");
-  ReadKeyOptions(in, index);
+  ReadKeyOptions(in, index, way);
   index->tail = ReadConflict(in);
   if (!in.Is("WHERE")) return;
   const char* const where = in.Mark();
@@ -322,28 +333,12 @@ bool ReadTableOption(SqlReader& in, Table* table) {
   table->is_strict |= flag == "STRICT";
   if (!flag.empty()) return true;
   in.Accept("DEFAULT");
-  const std::string_view option = in.AcceptAny({"AUTO_INCREMENT",
-                                                "COLLATE",
-                                                "COMMENT",
-                                                "CHARACTER SET",
-                                                "CHARSET",
-                                                "ENGINE",
-                                                "ROW_FORMAT",
-                                                "KEY_BLOCK_SIZE",
-                                                "CHECKSUM",
-                                                "PAGE_CHECKSUM",
-                                                "PACK_KEYS",
-                                                "STATS_PERSISTENT",
-                                                "STATS_AUTO_RECALC",
-                                                "STATS_SAMPLE_PAGES",
-                                                "MAX_ROWS",
-                                                "MIN_ROWS",
-                                                "AVG_ROW_LENGTH",
-                                                "DELAY_KEY_WRITE",
-                                                "TRANSACTIONAL",
-                                                "ALGORITHM",
-                                                "LOCK"});
-  if (option.empty()) return false;
+  const std::string_view option =
+      in.AcceptAny({"AUTO_INCREMENT", "COLLATE", "COMMENT", "CHARACTER SET", "CHARSET", "ENGINE",
+                    "ROW_FORMAT", "KEY_BLOCK_SIZE", "CHECKSUM", "PAGE_CHECKSUM", "PACK_KEYS",
+                    "STATS_PERSISTENT", "STATS_AUTO_RECALC", "STATS_SAMPLE_PAGES", "MAX_ROWS",
+                    "MIN_ROWS", "AVG_ROW_LENGTH", "DELAY_KEY_WRITE", "TRANSACTIONAL"});
+  if (option.empty()) return ReadAskedWay(in, nullptr);
   in.Accept("=");
   if (option == "AUTO_INCREMENT") {
     table->next_id = in.Number();

@@ -166,6 +166,21 @@ class ReplicaTest(unittest.TestCase):
         harness.wait_until(lambda: self.has_applied(file, offset), "the replica")
         self.assert_equal_rows(self.connect(self.edge))
 
+    def test_old_rows_keep_their_values_when_only_the_definition_changes(self):
+        self.start_cluster({"SEXTANT_SQL_SMALL_TABLE": "1KiB"})
+        self.seed("writer")
+        source = self.connect(self.edge)
+        rows(source, "CREATE TABLE t (id INT PRIMARY KEY, v INT, s SET('a'), KEY k (v))")
+        rows(source, "INSERT INTO t VALUES (1, 0, 'a'), (2, 0, 'a')")
+        for change in ("ADD a INT NOT NULL DEFAULT 5, ADD b TEXT NOT NULL, ADD c INT", "ALTER a DROP DEFAULT",
+                       "ALTER c SET DEFAULT 7", "MODIFY s SET('a', 'b'), RENAME KEY k TO j"):
+            rows(source, f"ALTER TABLE t {change}, LOCK=NONE")
+        rows(source, "UPDATE t SET s = 'b' WHERE id = 2")
+        rows(source, "INSERT INTO t (id, a, b) VALUES (3, 6, 'x')")
+        self.catch_up()
+        self.assertEqual(list(rows(self.replica, "SELECT DISTINCT a, b, c FROM t ORDER BY a")),
+                         [(b"5", b"", None), (b"6", b"x", b"7")])
+
     def test_a_replica_follows_schema_changes_through_an_outage_a_restart_and_a_pause(self):
         self.start_cluster({"SEXTANT_RETAIN_S": "1", "SEXTANT_READER_HOLD_S": "1", "SEXTANT_MAX_MTR": "1MiB"})
         rows(self.replica, "ALTER DATABASE main CHARACTER SET latin1")
