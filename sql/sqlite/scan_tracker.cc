@@ -15,7 +15,7 @@ constexpr int kNodesToNextParent = 512;
 
 }  // namespace
 
-std::vector<PageNo> ScanTracker::BeforeRead(PageNo page, bool is_missing, PageNo end) {
+std::vector<PageNo> ScanTracker::Track(PageNo page, bool is_missing, PageNo end) {
   std::vector<PageNo> pages;
   const ReadAhead::Range range = by_number_.Read(page, end);
   is_scanning_ = by_number_.is_scanning();
@@ -81,7 +81,8 @@ void ScanTracker::EndScans() {
   if (nodes_.size() > kMaxIdleNodes) nodes_.Clear();
   if (!expected_.empty()) expected_.clear();
   ended_ = {};
-  misses_next_parent_ = false;
+  reads_ = 0;
+  has_missed_ = misses_next_parent_ = false;
 }
 
 }  // namespace sextant::sql

@@ -21,10 +21,15 @@ class ScanTracker {
   explicit ScanTracker(uint64_t window = 64) : window_(window), by_number_(window) {}
 
   // Returns the pages to fetch, which lie below `end`.
-  std::vector<PageNo> BeforeRead(PageNo page, bool is_missing, PageNo end);
+  std::vector<PageNo> BeforeRead(PageNo page, bool is_missing, PageNo end) {
+    has_missed_ |= is_missing;
+    ++reads_;
+    return is_idle() ? std::vector<PageNo>() : Track(page, is_missing, end);
+  }
   template <typename Page>
   void AfterRead(PageNo page, const std::shared_ptr<const Page>& read) {
-    if (IsInteriorPage(read->bytes)) AddNode(page, changes::PageBytes(read, &read->bytes));
+    if (!is_idle() && IsInteriorPage(read->bytes))
+      AddNode(page, changes::PageBytes(read, &read->bytes));
   }
   // Whether the page of the last BeforeRead belongs to a scan.
   bool is_scanning() const { return is_scanning_; }
@@ -39,6 +44,11 @@ class ScanTracker {
     uint64_t ahead = 0;   // So many pages from `next` on are asked for.
   };
 
+  // Tracking would cost a long statement a tenth of its time even if all its pages are cached.
+  static constexpr uint64_t kTrackedHits = 256;
+  bool is_idle() const { return !has_missed_ && reads_ > kTrackedHits; }
+
+  std::vector<PageNo> Track(PageNo page, bool is_missing, PageNo end);
   void AddNode(PageNo page, changes::PageBytes bytes);
   void Advance(Scan scan, std::vector<PageNo>* pages);
   void Expect(Scan scan);
@@ -51,6 +61,8 @@ class ScanTracker {
   int nodes_to_try_ = 0;             // So many interior pages may still be its next parent.
   bool misses_next_parent_ = false;  // The next miss is taken for that page.
   bool is_scanning_ = false;
+  uint64_t reads_ = 0;  // These two count from EndScans on.
+  bool has_missed_ = false;
 };
 
 }  // namespace sextant::sql
