@@ -171,9 +171,10 @@ void AddVolumeFileVerbs(args::Command* noun, Cli* cli) {
   AddAsOf(to_file, "Exports the database as of a point in time.",
           [flags](const backup::RestorePoint& moment) { flags->as_of = moment; });
   to_file->add_flag("--overwrite", flags->overwrite, "Replaces the file if there is one.");
-  to_file->add_flag("--keep-collations", flags->keeps_collations,
-                    "Keeps MySQL's Unicode collations, which a plain SQLite lacks. Otherwise "
-                    "NOCASE replaces them.");
+  to_file->add_flag(
+      "--keep-collations", flags->keeps_collations,
+      "Keeps MySQL's Unicode collations, which a plain SQLite lacks. Otherwise "
+      "NOCASE replaces them, and old rows store the values of added NOT NULL columns.");
   to_file
       ->add_flag("--from-storage", flags->from_storage,
                  "Reads the storage nodes directly; three copies are enough. This is the default "

@@ -188,5 +188,14 @@ TEST_F(TriggerClauseTest, TheCopyOfAToolSkipsOnlyDuplicates) {
   EXPECT_THAT(CopyAfter("INSERT INTO t VALUES (4, 100);" + copy), HasSubstr("CHECK"));
 }
 
+TEST_F(TriggerClauseTest, ATableThatWasSwappedOutNoLongerWritesToItsCopy) {
+  ASSERT_EQ(Sqlite("PRAGMA foreign_keys = ON"), "");
+  ASSERT_EQ(Mysql("ALTER TABLE t ADD FOREIGN KEY (u) REFERENCES firsts(id) ON DELETE SET NULL;"
+                  "RENAME TABLE t TO retired, copy TO t"),
+            "");
+  EXPECT_THAT(warning_, HasSubstr("were dropped"));
+  EXPECT_EQ(Mysql("DELETE FROM t; DELETE FROM firsts; SELECT count(*) FROM t"), "0;");
+}
+
 }  // namespace
 }  // namespace sextant::sql

@@ -20,6 +20,18 @@ constexpr std::string_view kSafeguardBegin = "/*safeguard*/", kSafeguardEnd = "/
 
 std::string Safeguard(std::string_view sql) { return Text(kSafeguardBegin, sql, kSafeguardEnd); }
 
+// SQLite takes no database before the table that a trigger changes.
+void UnqualifyTarget(Tree* tree) {
+  const auto unqualify = [](Source& table) {
+    if (EqualsIgnoringCase(table.database, "main")) table.database = {};
+  };
+  if (auto* const insert = std::get_if<Insert>(tree)) unqualify(insert->table);
+  if (auto* const update = std::get_if<Update>(tree))
+    std::ranges::for_each(update->sources, unqualify);
+  if (auto* const deletion = std::get_if<Delete>(tree))
+    std::ranges::for_each(deletion->sources, unqualify);
+}
+
 // The SQL of each value by its column, in a translated REPLACE of one row.
 std::map<std::string, std::string_view> ValuesByColumn(std::string_view sql,
                                                        const TableInfo& table) {
@@ -101,7 +113,8 @@ std::string TriggerStepSql(Cursor& cursor, Schema* schema, std::string* warning)
   if (has_shards && cursor.Is("DELETE IGNORE"))
     cursor.Refuse("DELETE IGNORE in a trigger with shards", "leave out IGNORE");
   SqlWriter out(cursor, schema, /*is_definition=*/true);
-  const Tree tree = ParseDataStatement(cursor);
+  Tree tree = ParseDataStatement(cursor);
+  UnqualifyTarget(&tree);
   const auto* const insert = std::get_if<Insert>(&tree);
   // The tree of a long INSERT is freed while it is printed.
   const bool has_clause = insert != nullptr && !insert->has_more_rows && insert->upserts.empty() &&

@@ -16,7 +16,8 @@ constexpr std::string_view kLocks[] = {"default", "none", "shared", "exclusive"}
 absl::Status RefuseClause(std::string_view clause, std::string_view reason) {
   return NumberedError(
       1846, Text(clause, " is not supported. Reason: ", reason,
-                 ". The table is larger than --sql-small-table. Use pt-online-schema-change, or "
+                 ". The table is larger than --sql-small-table. Use pt-online-schema-change (not "
+                 "with shards), or "
                  "leave the clause out. "
                  "With --sql-small-table=1024TiB, the compute node accepts every clause."));
 }

@@ -76,6 +76,24 @@ absl::Status RenameTables(SqlReader& in, const Database& database, Steps* steps,
   return Finish(in);
 }
 
+// When a copy takes the place of its table, MySQL's triggers that filled it name a table that is
+// gone. SQLite's follow the copy, and the action of a foreign key would fire them with outdated
+// rows. Returns a warning if any is dropped for that reason.
+std::string DropTriggersOfSwap(const Database& database, const sql::SchemaEdits& renamings,
+                               Steps* steps) {
+  if (renamings.size() != 2 || !IsSameName(renamings[0].table, renamings[1].new_name)) return "";
+  const Object table{.name = renamings[0].table};
+  if (database.LoadOrEmpty(table.name).foreign_keys.empty()) return "";
+  std::string warning;
+  for (const Object& trigger : database.objects) {
+    if (!IsTriggerOf(trigger, table) || !HasName(trigger.sql, renamings[1].table)) continue;
+    steps->push_back("DROP TRIGGER " + trigger.Path());
+    warning =
+        Text("the triggers of ", table.name, " that name ", renamings[1].table, " were dropped");
+  }
+  return warning;
+}
+
 // `doomed`: tables that go as well.
 absl::Status CheckNoChildren(const Database& database, const Object& parent,
                              const std::vector<Object>& doomed, int number, std::string_view verb) {
@@ -175,7 +193,11 @@ absl::Status Change::Plan(SqlReader& in, const Database& database, Steps* steps)
   if (in.Accept("ALTER TABLE")) {
     return is_mysql_ ? Alter(in, database, steps) : AlterColumn(in, database, steps);
   }
-  if (in.Accept("RENAME TABLE")) return RenameTables(in, database, steps, &edits_);
+  if (in.Accept("RENAME TABLE")) {
+    RETURN_IF_ERROR(RenameTables(in, database, steps, &edits_));
+    warning_ = DropTriggersOfSwap(database, edits_, steps);
+    return absl::OkStatus();
+  }
   if (in.Accept("DROP INDEX")) return DropIndex(in, database, steps);
   if (in.Accept("DROP TABLE")) return Drop(in, database, "table", steps);
   if (in.Accept("DROP TEMPORARY TABLE")) return Drop(in, database, "temporary", steps);

@@ -2,7 +2,6 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
-#include <thread>
 
 #include "rocksdb/file_system.h"
 #include "storage-node/segment/read_back.h"
@@ -182,7 +181,9 @@ TEST(ParallelReadsTest, ReadsThatSleepAreUnderWayTogether) {
   std::vector<int> calls(100);
   reads.Run(calls.size(), [&](size_t index) {
     ++calls[index];
-    std::this_thread::sleep_for(std::chrono::milliseconds(1));
+    // The thread blocks between two polls, as it does for a disk.
+    int polls = 0;
+    EXPECT_TRUE(sextant::testing::Await([&] { return ++polls > 1; }));
     if (index < 90) return;
     ++waiting;
     EXPECT_TRUE(sextant::testing::Await([&] { return waiting == 10; }));
