@@ -1,6 +1,7 @@
 // See downgrade_check.h.
 #include "cli/command/downgrade_check.h"
 
+#include <cstdlib>
 #include <iostream>
 #include <iterator>
 #include <set>
@@ -277,7 +278,9 @@ absl::StatusOr<std::vector<admin::FeatureLoss>> IgnoredSettings(const ClusterSta
     if (settings.empty()) continue;
     ASSIGN_OR_RETURN(const std::set<std::string> known, VariablesOf(program));
     for (const auto& [name, value] : settings) {
-      if (known.contains(name)) continue;
+      const char* const asked = std::getenv(name.c_str());
+      const bool is_removed = asked != nullptr && *asked == 0;
+      if (is_removed || known.contains(name)) continue;
       losses.push_back(
           {admin::FeatureLoss::Kind::kInUse,
            Text(kind, " nodes run with ", name, "=", value, ", which the programs would ignore"),

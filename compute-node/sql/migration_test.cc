@@ -124,6 +124,23 @@ TEST_F(MigrationTest, ASetGrowsAndAKeyIsRenamedAtOnce) {
   EXPECT_EQ(Sqlite("PRAGMA integrity_check"), "ok;");
 }
 
+TEST_F(MigrationTest, DjangoAddsATextFieldAtOnce) {
+  EXPECT_EQ(AtOnce("ADD c LONGTEXT DEFAULT ('a') NOT NULL, ADD j JSON DEFAULT ('{}') NOT NULL"),
+            "");
+  EXPECT_EQ(AtOnce("ALTER c DROP DEFAULT, ALTER j DROP DEFAULT"), "");
+  EXPECT_EQ(Mysql("SELECT c, j FROM t"), "a|{};");
+}
+
+TEST_F(MigrationTest, ViewsAndTriggersUseTheTableThatTakesAName) {
+  EXPECT_EQ(
+      Mysql("CREATE VIEW v AS SELECT n FROM t; CREATE TABLE next(id INT PRIMARY KEY, n DOUBLE);"
+            "CREATE TRIGGER g AFTER INSERT ON small FOR EACH ROW REPLACE INTO t(id, n) VALUES "
+            "(NEW.id, 1.5);"
+            "RENAME TABLE t TO retired, next TO t; DROP TABLE retired;"
+            "INSERT INTO small(id) VALUES (2); SELECT * FROM v"),
+      "1.5;");
+}
+
 TEST_F(MigrationTest, ExplainHasTheKeyAndTheRows) {
   EXPECT_THAT(Mysql("EXPLAIN SELECT * FROM main.t"), EndsWith("|NULL|NULL|1;"));
   EXPECT_THAT(Mysql("EXPLAIN SELECT * FROM t WHERE id >= 1"), EndsWith("|PRIMARY|1|NULL;"));

@@ -12,6 +12,7 @@
 #include "sql/schema/enum_use.h"
 #include "sql/schema/fills.h"
 #include "sql/schema/fit.h"
+#include "sql/schema/renaming.h"
 #include "sql/text/sqlite_message.h"
 #include "sql/text/statement_text.h"
 #include "sql/text/table_dialect.h"
@@ -51,47 +52,13 @@ absl::Status AlreadyExists(std::string_view name) {
   return NumberedError(1050, Text("Table '", name, "' already exists"));
 }
 
-// SQLite's view would follow the table, and MySQL's reads the next table of that name.
-absl::Status CheckNoViews(const Database& database, std::string_view table) {
-  for (const Object& object : database.objects) {
-    if (!database.has_mysql_semantics || object.type != "view" || !HasName(object.sql, table))
-      continue;
-    return Unsupported(Text("renaming ", table, " while the view ", object.name, " names it"),
-                       "drop the view, and create it afterwards");
-  }
-  return absl::OkStatus();
-}
-
-// Each pair sees the names that those before it have left, so SQLite checks them.
-absl::Status RenameTables(SqlReader& in, const Database& database, Steps* steps,
-                          sql::SchemaEdits* edits) {
+absl::Status ReadRenamings(SqlReader& in, sql::SchemaEdits* edits) {
   do {
     const std::string from = ReadPath(in).name;
     in.Expect("TO");
-    RETURN_IF_ERROR(CheckNoViews(database, from));
-    const std::string to = ReadPath(in).name;
-    steps->push_back(Text("ALTER TABLE ", Quoted(from), " RENAME TO ", Quoted(to)));
-    edits->push_back({from, "", to});
+    edits->push_back({from, "", ReadPath(in).name});
   } while (in.Accept(","));
   return Finish(in);
-}
-
-// When a copy takes the place of its table, MySQL's triggers that filled it name a table that is
-// gone. SQLite's follow the copy, and the action of a foreign key would fire them with outdated
-// rows. Returns a warning if any is dropped for that reason.
-std::string DropTriggersOfSwap(const Database& database, const sql::SchemaEdits& renamings,
-                               Steps* steps) {
-  if (renamings.size() != 2 || !IsSameName(renamings[0].table, renamings[1].new_name)) return "";
-  const Object table{.name = renamings[0].table};
-  if (database.LoadOrEmpty(table.name).foreign_keys.empty()) return "";
-  std::string warning;
-  for (const Object& trigger : database.objects) {
-    if (!IsTriggerOf(trigger, table) || !HasName(trigger.sql, renamings[1].table)) continue;
-    steps->push_back("DROP TRIGGER " + trigger.Path());
-    warning =
-        Text("the triggers of ", table.name, " that name ", renamings[1].table, " were dropped");
-  }
-  return warning;
 }
 
 // `doomed`: tables that go as well.
@@ -116,6 +83,12 @@ absl::Status CheckParentsExist(const Database& database, const Table& table) {
     return NumberedError(1824, Text("Failed to open the referenced table '", key.parent, "'"));
   }
   return absl::OkStatus();
+}
+
+// A small table gets the plain form, which every release and every SQLite reads alike.
+bool SparesRows(const Object& object, const Circumstances& circumstances) {
+  return circumstances.is_large == true && circumstances.may_redefine && !circumstances.is_shard &&
+         sql::DialectOf(object.sql) == sql::Dialect::kMysql;
 }
 
 bool HasUnicode(const std::string& collation) {
@@ -157,7 +130,7 @@ std::optional<Change> Change::Of(const sql::Statement& statement) {
 
 std::string Change::AlteredTable() const {
   SqlReader in(text_);
-  if (in.Accept("ALTER TABLE")) return ReadPath(in).name;
+  if (in.Accept("ALTER TABLE") || in.Accept("RENAME TABLE")) return ReadPath(in).name;
   if (in.AcceptAny({"CREATE INDEX", "CREATE UNIQUE INDEX", "DROP INDEX"}).empty()) return "";
   while (!in.AtEnd() && !in.Accept("ON")) in.Take();
   return ReadPath(in).name;
@@ -194,8 +167,8 @@ absl::Status Change::Plan(SqlReader& in, const Database& database, Steps* steps)
     return is_mysql_ ? Alter(in, database, steps) : AlterColumn(in, database, steps);
   }
   if (in.Accept("RENAME TABLE")) {
-    RETURN_IF_ERROR(RenameTables(in, database, steps, &edits_));
-    warning_ = DropTriggersOfSwap(database, edits_, steps);
+    RETURN_IF_ERROR(ReadRenamings(in, &edits_));
+    ASSIGN_OR_RETURN(warning_, RenameTables(database, edits_, steps));
     return absl::OkStatus();
   }
   if (in.Accept("DROP INDEX")) return DropIndex(in, database, steps);
@@ -245,12 +218,9 @@ absl::Status Change::Create(SqlReader& in, const Database& database, bool is_tem
   return absl::OkStatus();
 }
 
-// A small table gets the plain form, which every release and every SQLite reads alike.
 Method Change::Choose(const Database& database, const Object& object, const Table& before,
                       Table* after) const {
-  const bool spares_rows = circumstances_.is_large == true && circumstances_.may_redefine &&
-                           !circumstances_.is_shard &&
-                           sql::DialectOf(object.sql) == sql::Dialect::kMysql;
+  const bool spares_rows = SparesRows(object, circumstances_);
   *after = WithoutFills(std::move(*after));
   Table kept = drops_fills_ ? *after
                             : WithFills(database, before, *after,
@@ -265,6 +235,7 @@ Method Change::Choose(const Database& database, const Object& object, const Tabl
 
 absl::Status Change::Apply(const Database& database, const Object& object, const Table& before,
                            Table after, Steps* steps) {
+  if (SparesRows(object, circumstances_)) UnwrapAddedDefaults(&after);
   ASSIGN_OR_RETURN(warning_, Declare(&after, database.has_mysql_semantics));
   if (keeps_no_case_ && std::ranges::none_of(before.columns, HasUnicode, &Column::collation)) {
     UseNoCase(&after, &warning_);

@@ -78,6 +78,14 @@ std::string ImplicitDefault(const ColumnType& type) {
   return type.is_text() || type.is_binary() ? "''" : "0";
 }
 
+void UnwrapAddedDefaults(Table* table) {
+  for (Column& column : table->columns) {
+    if (!column.is_added || !column.default_value.sql.starts_with('(')) continue;
+    std::string inner(SqlReader(column.default_value.sql).Parenthesized());
+    if (IsPlainLiteral(inner)) column.default_value = {.sql = std::move(inner)};
+  }
+}
+
 Table WithFills(const Database& database, const Table& before, Table after, Fills which) {
   for (Column& column : after.columns) {
     const Column* const old = column.is_added ? nullptr : before.Find(column.name);

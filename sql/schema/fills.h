@@ -28,6 +28,9 @@ void ReadDefaultClause(SqlReader& in, Column* column);
 // valid for a date, so that gets NULL.
 std::string ImplicitDefault(const ColumnType& type);
 
+// MySQL wants the default of a TEXT, BLOB or JSON in parentheses. Old rows can read it only bare.
+void UnwrapAddedDefaults(Table* table);
+
 enum class Fills { kExisting, kAlsoNew };
 // Gives `after`, which has no fills, those that keep the values of the rows of `before`.
 Table WithFills(const Database& database, const Table& before, Table after, Fills which);

@@ -142,14 +142,15 @@ Method ChooseKind(const Object& object, const Table& before, Table after,
     if (before.columns[i].MissingValue() != after.columns[i].MissingValue())
       new_defaults.push_back(i);
   }
-  if (new_defaults.empty() || circumstances.may_lack_values == false)
-    return {.kind = Method::kRedefine};
+  if (new_defaults.empty()) return {.kind = Method::kRedefine};
+  constexpr char kSearched[] = "the rows are searched for the old default";
+  if (circumstances.may_lack_values == false)
+    return {.kind = Method::kRedefine, .why_read = kSearched};
   // SQLite ignores NOT INDEXED for a table without a rowid, so the scan might not read its rows.
   if (circumstances.may_lack_values.has_value() || !before.has_rowid)
     return RebuildBecause("rows may depend on the old default");
-  return {.kind = Method::kScanFirst,
-          .new_defaults = std::move(new_defaults),
-          .why_read = "the rows are searched for the old default"};
+  return {
+      .kind = Method::kScanFirst, .new_defaults = std::move(new_defaults), .why_read = kSearched};
 }
 
 }  // namespace
