@@ -89,6 +89,11 @@ absl::StatusOr<compute::PageRef> VolumeFile::ReadAtView(PageNo page) {
 
 absl::StatusOr<compute::PageRef> VolumeFile::ReadLookingAhead(PageNo page) {
   if (page_one_ == nullptr || page == kPageOne) return ReadAtView(page);
+  const Lsn at = view_->read_point();
+  if (compute::PageRef held = lookahead_->FindHeld(page, at)) {
+    CountWork(1);
+    return held;
+  }
   absl::StatusOr<compute::PageRef> ref = ReadCached(page);
   const bool is_missing = absl::IsDeadlineExceeded(ref.status());
   const uint64_t fetched = costs_.fetched_pages;
@@ -112,7 +117,7 @@ absl::StatusOr<compute::PageRef> VolumeFile::ReadLookingAhead(PageNo page) {
     work_left_ =
         std::min<int64_t>(work_left_ + kWorkPerWait + kWorkPerPageOfBatch * batch, kWorkPerWait);
   }
-  if (ref.ok()) lookahead_->AfterRead(page, *ref);
+  if (ref.ok()) lookahead_->AfterRead(page, at, *ref);
   return ref;
 }
 

@@ -33,6 +33,8 @@ class ScanTracker {
   }
   // Whether the page of the last BeforeRead belongs to a scan.
   bool is_scanning() const { return is_scanning_; }
+  // Whether many pages were read since EndScans, and none was missing.
+  bool is_idle() const { return !has_missed_ && reads_ > kTrackedHits; }
   // Frees most of the memory.
   void EndScans();
 
@@ -46,7 +48,6 @@ class ScanTracker {
 
   // Tracking would cost a long statement a tenth of its time even if all its pages are cached.
   static constexpr uint64_t kTrackedHits = 256;
-  bool is_idle() const { return !has_missed_ && reads_ > kTrackedHits; }
 
   std::vector<PageNo> Track(PageNo page, bool is_missing, PageNo end);
   void AddNode(PageNo page, changes::PageBytes bytes);

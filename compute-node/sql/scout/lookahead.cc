@@ -43,6 +43,7 @@ Lookahead::Scope::~Scope() {
   Lookahead& lookahead = connection_.volume_file()->lookahead();
   lookahead.running_ = nullptr;
   lookahead.scans_.EndScans();
+  lookahead.held_.clear();
   if (!lookahead.progress_.is_kept) lookahead.Forget();
 }
 

@@ -50,7 +50,19 @@ class Lookahead {
                   bool is_writing);
   // The statement is about to wait for that page.
   void BeforeWait(compute::ReadView& view, PageNo page);
-  void AfterRead(PageNo page, const compute::PageRef& read) { scans_.AfterRead(page, read); }
+  void AfterRead(PageNo page, Lsn at, const compute::PageRef& read) {
+    scans_.AfterRead(page, read);
+    if (!scans_.is_idle() || running_ == nullptr || !IsInteriorPage(read->bytes)) return;
+    held_.resize(kHeldNodes);
+    held_[page.value() % kHeldNodes] = {page, at, read};
+  }
+  // A long statement in memory passes the same interior pages for every row. It holds some of them,
+  // which spares it the lock of the shared cache. The result is null for any other page.
+  compute::PageRef FindHeld(PageNo page, Lsn at) const {
+    if (held_.empty() || !scans_.is_idle()) return nullptr;
+    const HeldNode& node = held_[page.value() % kHeldNodes];
+    return node.page == page && node.at == at ? node.image : nullptr;
+  }
 
   // --- For a write that gives up the write lock at a miss.
   // Keeps the running statement beyond its scope, until Forget.
@@ -65,6 +77,13 @@ class Lookahead {
   ScoutReport ScoutWrite(const compute::ReadView& view, const std::function<bool()>& is_cancelled);
 
  private:
+  static constexpr size_t kHeldNodes = 61;
+  struct HeldNode {
+    PageNo page;
+    Lsn at;
+    compute::PageRef image;
+  };
+
   struct Progress {
     std::optional<ScoutedStatement> statement;
     // A scout begins at the statement's start, and must not ask again for pages that have left the
@@ -90,6 +109,7 @@ class Lookahead {
   const std::function<bool()> is_cancelled_;
   const uint64_t share_;
   ScanTracker scans_;
+  std::vector<HeldNode> held_;
   const Scope* running_ = nullptr;
   Progress progress_;
   bool writes_miss_much_ = false;
