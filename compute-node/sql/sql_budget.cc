@@ -69,7 +69,7 @@ MemoryWatch::~MemoryWatch() {
 
 MemoryCap::MemoryCap(std::function<bool(int64_t)> may_take)
     : may_take_(std::move(may_take)),
-      outer_(std::exchange(memory_cap, this)),
+      outer_(std::exchange(memory_cap, may_take_ ? this : nullptr)),
       allowance_before_(watch_allowance) {}
 
 MemoryCap::~MemoryCap() {

@@ -36,7 +36,8 @@ class MemoryWatch {
 };
 
 // While it exists, it takes the place of any watch or cap of this thread. `may_take` gets all that
-// SQLite would then have taken since the cap began. It is asked for each 64 KiB.
+// SQLite would then have taken since the cap began. It is asked for each 64 KiB. If it is null,
+// the thread has no cap meanwhile.
 class MemoryCap {
  public:
   explicit MemoryCap(std::function<bool(int64_t bytes)> may_take);

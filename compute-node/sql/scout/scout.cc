@@ -79,6 +79,12 @@ void DefineInertFunctions(sqlite3* db) {
       sqlite3_result_null);
 }
 
+// In the simulator, other statements run on this thread while the read waits.
+changes::PageBytes ReadUncapped(const ScoutOrder& order, PageNo page, bool may_wait) {
+  const MemoryCap none(nullptr);
+  return order.read(page, may_wait);
+}
+
 }  // namespace
 
 class Scout final : private ScoutFile {
@@ -134,7 +140,7 @@ bool Scout::Open() {
 }
 
 bool Scout::Begin() {
-  const changes::PageBytes page_one = order_->read(kPageOne, /*may_wait=*/true);
+  const changes::PageBytes page_one = ReadUncapped(*order_, kPageOne, /*may_wait=*/true);
   if (page_one == nullptr) return false;
   // The statement would otherwise load the new schema in Step.
   if (compiled_ != nullptr &&
@@ -213,7 +219,7 @@ bool Scout::Read(char* to, int bytes, int64_t offset) {
   };
   if (page == kPageOne) return show(page_one_);
   if (!MayWork()) return false;
-  const changes::PageBytes real = order_->read(page, /*may_wait=*/!stand_ins_);
+  const changes::PageBytes real = ReadUncapped(*order_, page, /*may_wait=*/!stand_ins_);
   if (!stand_ins_) {
     lacks_schema_ |= real == nullptr;  // SQLite would do without the statistics.
     return real != nullptr && show(*real);
