@@ -39,12 +39,26 @@ class Database:
     def __init__(self) -> None:
         self._fires, self._checks = True, False
         self._parents: dict[str, str] = {}
+        self._tables: dict[str, str] = {}
         self._sqlite = sqlite3.connect(":memory:", isolation_level=None)
         self._sqlite.create_function("fires", 0, lambda: self._fires)
 
     def define(self, sql: str) -> None:
         self._parents.update(re.findall(r"CREATE TABLE (\w+) .* REFERENCES (\w+)", sql))
-        self._execute(sql)
+        self._tables.update(re.findall(r"CREATE TABLE (\w+) (.*)", sql))
+        self._execute(self._with_own_clause(sql))
+
+    def _with_own_clause(self, sql: str) -> str:
+        """SQLite would override the IGNORE or REPLACE of a trigger with that of the statement which fires it."""
+        if "FOR EACH ROW INSERT IGNORE" in sql:
+            return f"{sql} ON CONFLICT DO NOTHING"
+        replace = re.search(r"(?<=FOR EACH ROW )REPLACE INTO (\w+) .*\((NEW|OLD)\.id.*", sql)
+        if not replace:
+            return sql
+        table, row = replace.groups()
+        keys = re.findall(r"\bid(?=[^,)]* (?:KEY|UNIQUE))|(?<=UNIQUE \()code", self._tables[table])
+        deletes = "".join(f"DELETE FROM {table} WHERE {key} = {row}.{key}; " for key in keys)
+        return sql.replace(replace[0], f"{deletes}{replace[0]}; SELECT RAISE(ABORT, 'left out') WHERE changes() = 0")
 
     def _execute(self, sql: str) -> Any:
         try:
