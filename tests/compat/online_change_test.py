@@ -84,7 +84,8 @@ class Client:
             run(connection, "ROLLBACK", *statements)
         except pymysql.Error as error:
             self.errors.append(error.args)
-            statements[:] = [each.replace("INSERT INTO item (id, code", "REPLACE item (id, code") for each in statements]
+            statements[:] = [each.replace("INSERT INTO item (id, code", "REPLACE item (id, code")
+                             for each in statements]
             return False
         return True
 

@@ -110,4 +110,5 @@ absl::Status UseVolume() {
   return absl::OkStatus();
 }
 
+// NOLINTNEXTLINE(bugprone-exception-escape): programs of that release use std::get on a value.
 int main() { return UseAccess().ok() && UseErrors(UseSql()).ok() && UseVolume().ok() ? 0 : 1; }

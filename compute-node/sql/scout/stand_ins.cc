@@ -5,12 +5,12 @@
 
 #include "common/base/big_endian.h"
 #include "common/base/check.h"
+#include "compute-node/sql/free_list.h"
 #include "sql/sqlite/page_one.h"
 
 namespace sextant::sql {
 namespace {
 
-constexpr size_t kReservedBytesOffset = 20;
 constexpr size_t kRecentIndexPages = 6;
 constexpr size_t kPageBytesPerRow = 32;
 
@@ -46,9 +46,7 @@ std::string MakeOverflowPage(PageNo page) {
 }  // namespace
 
 StandIns::StandIns(std::string_view page_one, Filling filling)
-    : page_bytes_(page_one.size()),
-      usable_(page_bytes_ - GetBigEndian(page_one, kReservedBytesOffset, 1)),
-      filling_(filling) {}
+    : page_bytes_(page_one.size()), usable_(UsableBytes(page_one)), filling_(filling) {}
 
 void StandIns::Note(PageNo page, const changes::PageBytes& bytes) {
   if (IsInteriorPage(*bytes)) nodes_.Add(page, bytes);
