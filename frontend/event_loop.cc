@@ -11,6 +11,7 @@
 #include "common/base/text.h"
 #include "common/channel/sockets.h"
 #include "common/rpc/cannot_listen.h"
+#include "common/run/process_limits.h"
 #include "common/run/thread.h"
 #include "common/run/watchdog.h"
 #include "frontend/offload.h"
@@ -25,7 +26,7 @@ constexpr auto kAcceptPause = std::chrono::milliseconds(100);
 
 std::vector<std::unique_ptr<boost::asio::io_context>> MakeLoops() {
   std::vector<std::unique_ptr<boost::asio::io_context>> loops;
-  const unsigned count = std::clamp(std::thread::hardware_concurrency(), 1u, kMostThreads);
+  const unsigned count = std::min(run::ProcessorLimit(), kMostThreads);
   while (loops.size() < count) loops.push_back(std::make_unique<boost::asio::io_context>(1));
   return loops;
 }
@@ -36,6 +37,17 @@ void BeatWhileRunning(const run::Watched* watched, boost::asio::steady_timer* ti
   timer->async_wait([=](boost::system::error_code error) {
     if (!error) BeatWhileRunning(watched, timer);
   });
+}
+
+// Returns false if the socket is closed.
+bool PlaceSocket(boost::asio::ip::tcp::socket* socket) {
+  boost::system::error_code error;
+  const boost::asio::ip::tcp protocol = socket->local_endpoint(error).protocol();
+  const int fd = run::PlaceAcceptedSocket(socket->release(error));
+  if (fd < 0) return false;
+  socket->assign(protocol, fd, error);
+  if (error) close(fd);
+  return !error;
 }
 
 }  // namespace
@@ -110,6 +122,7 @@ void EventLoop::Accept() {
       pause_.async_wait([this](boost::system::error_code) { Accept(); });
       return;
     }
+    if (!PlaceSocket(&socket)) return Accept();
     auto accepted = std::make_shared<Tcp::socket>(std::move(socket));
     boost::asio::post(loop, [this, accepted] {
       const std::shared_ptr<Connection> connection = protocol_.connect(std::move(*accepted), this);
@@ -147,6 +160,14 @@ void EventLoop::AbortLate() {
 size_t EventLoop::connections() const {
   std::lock_guard lock(mutex_);
   return connections_.size();
+}
+
+std::optional<std::string> EventLoop::WhyRefused(int fd, size_t max_connections) const {
+  if (connections() > max_connections)
+    return Text(max_connections, " are open; close some, then retry");
+  if (!run::IsReservedDescriptor(fd)) return std::nullopt;
+  return Text("the server may have only ", run::OpenFileLimit(),
+              " open files; close some connections, or raise its hard limit");
 }
 
 void EventLoop::Remove(const Connection* connection) {

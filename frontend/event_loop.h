@@ -12,6 +12,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <thread>
@@ -43,6 +44,8 @@ class EventLoop final : public Server {
   const std::string& address() const override { return address_; }
   Connection::Clock::duration uptime() const { return Connection::Clock::now() - start_; }
   size_t connections() const;
+  // Says why a new connection is one too many, if it is.
+  std::optional<std::string> WhyRefused(int fd, size_t max_connections) const;
   void Remove(const Connection* connection);
 
  private:

@@ -22,6 +22,7 @@
 #include "common/json/json_text.h"
 #include "common/rpc/flag_checks.h"
 #include "common/rpc/flags.h"
+#include "common/run/process_limits.h"
 #include "fault/operations/command_line.h"
 #include "local-cluster/end_on_signal.h"
 #include "local-cluster/launch_command.h"
@@ -92,8 +93,8 @@ RunSetting SettingOfThisMachine() {
       .version = rpc::VersionLine("sextant"),
       .cpu = system.machine,
       .kernel = Text(system.sysname, " ", system.release),
-      .cores = std::thread::hardware_concurrency(),
-      .memory_bytes = rpc::UpToMemory().most};
+      .cores = run::ProcessorLimit(),
+      .memory_bytes = run::MemoryLimit()};
   for (const absl::string_view line :
        absl::StrSplit(file::Read("/proc/cpuinfo").value_or(""), '\n')) {
     const std::pair<std::string, std::string> field =

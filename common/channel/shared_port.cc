@@ -19,6 +19,7 @@
 #include "common/channel/frames.h"
 #include "common/channel/sockets.h"
 #include "common/run/clock.h"
+#include "common/run/process_limits.h"
 #include "common/run/watchdog.h"
 
 namespace sextant::channel {
@@ -133,7 +134,8 @@ void SharedPort::Run() {
       const int fd = ::accept4(listener, nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK);
       if (fd >= 0) {
         PrepareSocket(fd);
-        undecided.push_back({fd, now + kPatience});
+        const int placed = run::PlaceAcceptedSocket(fd);
+        if (placed >= 0) undecided.push_back({placed, now + kPatience});
       } else if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM) {
         run::Pause(absl::Milliseconds(10));  // it stays readable
       }

@@ -16,6 +16,7 @@
 #include "common/failpoint/failpoint.h"
 #include "common/rpc/checked_tls.h"
 #include "common/rpc/config_file.h"
+#include "common/run/process_limits.h"
 
 namespace sextant::rpc {
 namespace {
@@ -97,9 +98,7 @@ void AddCommonFlags(args::Command* app, CommonFlags* flags) {
 
 ByteRange UpToMemory(uint64_t least) {
   constexpr uint64_t kMiB = 1 << 20;
-  const uint64_t memory =
-      static_cast<uint64_t>(sysconf(_SC_PHYS_PAGES)) * static_cast<uint64_t>(sysconf(_SC_PAGESIZE));
-  return {least, std::max(least, memory / kMiB * kMiB)};
+  return {least, std::max(least, run::HostMemory() / kMiB * kMiB)};
 }
 
 template <typename Size>

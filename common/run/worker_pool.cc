@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "common/base/check.h"
+#include "common/run/process_limits.h"
 #include "common/run/watchdog.h"
 
 namespace sextant::run {
@@ -23,7 +24,7 @@ constexpr unsigned kLeastThreads = 8;
 
 int ThreadCount(int wanted) {
   if (wanted > 0) return wanted;
-  return static_cast<int>(std::max(kLeastThreads, 4 * std::thread::hardware_concurrency()));
+  return static_cast<int>(std::max(kLeastThreads, 4 * ProcessorLimit()));
 }
 
 WorkerPool::WorkerPool(const char* name, int threads, size_t max_queued)

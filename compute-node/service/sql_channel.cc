@@ -13,6 +13,7 @@
 #include "common/channel/sockets.h"
 #include "common/rpc/frame_message.h"
 #include "common/rpc/logging.h"
+#include "common/run/process_limits.h"
 #include "compute-node/service/channel_end.h"
 #include "compute-node/service/frame_session.h"
 #include "compute-node/service/shared_sessions.h"
@@ -99,7 +100,7 @@ class Visitor {
 }  // namespace
 
 SqlChannel::SqlChannel(SqlService* service) : service_(*service), tls_(rpc::TlsContextInUse()) {
-  const unsigned count = std::clamp(std::thread::hardware_concurrency(), 1u, kMostLoops);
+  const unsigned count = std::min(run::ProcessorLimit(), kMostLoops);
   for (unsigned i = 0; i < count; ++i) {
     loops_.push_back(std::make_unique<channel::Loop>("sql-channel", channel::Loop::kMostSilent));
   }

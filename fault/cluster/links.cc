@@ -3,7 +3,6 @@
 
 #include <arpa/inet.h>
 #include <poll.h>
-#include <sys/resource.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -14,6 +13,7 @@
 #include "common/file/file.h"
 #include "common/process/process.h"
 #include "common/run/clock.h"
+#include "common/run/process_limits.h"
 #include "fault/cluster/preload_control.h"
 
 namespace sextant::fault {
@@ -53,10 +53,7 @@ absl::Status Links::Set(const std::string& one, const std::string& other, const 
 
 absl::StatusOr<std::string> Links::ServeRedirects() {
   // The relay needs two descriptors for each connection, which exceeds the usual limit of 1,024.
-  if (rlimit files{}; getrlimit(RLIMIT_NOFILE, &files) == 0) {
-    files.rlim_cur = files.rlim_max;
-    setrlimit(RLIMIT_NOFILE, &files);
-  }
+  run::RaiseOpenFileLimit();
   const std::string name = Text("sextant-fault-", run::Random64());
   const sockaddr_un address = RedirectAddress(name.c_str());
   listener_ = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);

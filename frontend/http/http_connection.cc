@@ -52,9 +52,9 @@ void HttpConnection::Start() {
 }
 
 void HttpConnection::Greet() {
-  if (loop_.connections() <= options_.limits.max_connections) return ReadHeader();
-  SendNow(503, ErrorBody(Text("too many connections: ", options_.limits.max_connections,
-                              " are open; close some, then retry")));
+  const auto why = loop_.WhyRefused(socket_.native_handle(), options_.limits.max_connections);
+  if (!why.has_value()) return ReadHeader();
+  SendNow(503, ErrorBody("too many connections: " + *why));
 }
 
 void HttpConnection::ReadHeader() {

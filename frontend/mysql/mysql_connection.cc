@@ -69,12 +69,9 @@ absl::StatusOr<std::unique_ptr<Server>> StartMysqlServer(const std::string& list
 
 void MysqlConnection::Start() {
   KeepAlive(socket_.native_handle());
-  const size_t most = options_.limits.max_connections;
-  if (loop_.connections() > most) {
+  if (const auto why = loop_.WhyRefused(socket_.native_handle(), options_.limits.max_connections)) {
     const mysql::MysqlError error{
-        .number = 1040,
-        .state = "",
-        .message = Text("Too many connections: ", most, " are open; close some, then retry")};
+        .number = 1040, .state = "", .message = "Too many connections: " + *why};
     return Write(ErrorPacket(error, 0), [this, self = shared_from_this()](bool) { Leave(); });
   }
   login_ = std::make_unique<mysql::LoginDialog>(

@@ -4,7 +4,6 @@
 // (rocksdb_salvage.h) and the witness tells which segments lack something. The node does not start
 // where damaged tables meet damaged witness files: nothing is left to tell what it promised.
 #include <spdlog/spdlog.h>
-#include <sys/resource.h>
 
 #include <algorithm>
 #include <utility>
@@ -15,6 +14,7 @@
 #include "common/base/text.h"
 #include "common/file/file.h"
 #include "common/log/batch.h"
+#include "common/run/process_limits.h"
 #include "rocksdb/convenience.h"
 #include "storage-node/store/data_directory.h"
 #include "storage-node/store/disk_room.h"
@@ -203,11 +203,7 @@ absl::StatusOr<Reconciled> ReconcileWith(const RocksDatabase& database,
 namespace {
 
 // Each file takes two descriptors, and RocksDB and the connections get at least half of all.
-uint64_t MostJournalFiles() {
-  rlimit descriptors{};
-  ::getrlimit(RLIMIT_NOFILE, &descriptors);
-  return std::clamp<uint64_t>(descriptors.rlim_cur / 4, 64, 1024);
-}
+uint64_t MostJournalFiles() { return std::clamp<uint64_t>(run::OpenFileLimit() / 4, 64, 1024); }
 
 // A small journal has small files, and a large one has large files.
 JournalOptions JournalOptionsOf(const RocksDbStoreOptions& store) {
