@@ -8,6 +8,7 @@
 #include "common/rpc/status.h"
 #include "common/rpc/status_wire.h"
 #include "common/rpc/tls.h"
+#include "common/rpc/wrong_host_name.h"
 
 namespace sextant::client {
 namespace {
@@ -69,6 +70,7 @@ std::string Said(const NodeReport& report, const absl::Status& status,
                 report.phase ? NameOf(*report.phase) : answer.phase());
   }
   if (report.is_slow) return "does not answer";
+  if (rpc::IsWrongHostName(status)) return rpc::kWrongHostName;
   if (!rpc::MayBeTlsMismatch(status)) return "unreachable";
   return rpc::IsTlsOn() ? "unreachable: does only one side use TLS, or is a certificate of another "
                           "authority?"

@@ -5,6 +5,7 @@
 
 #include "absl/strings/cord.h"
 #include "common/rpc/tls.h"
+#include "common/rpc/wrong_host_name.h"
 
 namespace sextant::rpc {
 namespace {
@@ -35,6 +36,11 @@ bool IsFailedHandshake(const grpc::Status& status) {
           message.find("andshake") != std::string::npos);
 }
 
+bool IsFailedHostCheck(const grpc::Status& status) {
+  return status.error_code() == grpc::StatusCode::UNAVAILABLE &&
+         status.error_message().find("Hostname Verification") != std::string::npos;
+}
+
 }  // namespace
 
 grpc::Status ToGrpc(const absl::Status& status) {
@@ -54,6 +60,7 @@ absl::Status FromGrpc(const grpc::Status& status, std::string_view peer) {
       status.error_code() == grpc::StatusCode::UNIMPLEMENTED && status.error_message().empty();
   const std::string message =
       Text(peer, ": ", is_unknown_call ? kUnknownCall : status.error_message());
+  if (IsFailedHostCheck(status)) return absl::UnavailableError(Text(peer, ": ", kWrongHostName));
   if (!IsFailedHandshake(status)) {
     return {is_known ? static_cast<absl::StatusCode>(code) : absl::StatusCode::kUnknown, message};
   }
