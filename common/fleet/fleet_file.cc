@@ -88,6 +88,12 @@ absl::StatusOr<FleetFile> FleetFromJson(const Json& json) {
     revoked.at("kept_holders").get_to(file.revoked.kept_holders);
     if (revoked.contains("clusters")) revoked.at("clusters").get_to(file.revoked.clusters);
   }
+  if (json.contains("memory")) {
+    const Json& memory = json.at("memory");
+    file.memory = {.sql = memory.at("sql"),
+                   .page_cache = memory.at("page_cache"),
+                   .edge_sql = memory.at("edge_sql")};
+  }
   return file;
 }
 
@@ -120,6 +126,11 @@ std::string FleetFileText(const FleetFile& file) {
                        {"tokens_before", file.revoked.tokens_before},
                        {"kept_holders", file.revoked.kept_holders},
                        {"clusters", file.revoked.clusters}};
+  }
+  if (file.memory.has_value()) {
+    json["memory"] = {{"sql", file.memory->sql},
+                      {"page_cache", file.memory->page_cache},
+                      {"edge_sql", file.memory->edge_sql}};
   }
   return JsonText(json, 2) + "\n";
 }

@@ -5,6 +5,7 @@
 // anything that a quorum decides.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -12,6 +13,7 @@
 #include "absl/status/statusor.h"
 #include "common/auth/revocation.h"
 #include "common/base/ids.h"
+#include "common/fleet/memory_shares.h"
 
 namespace sextant::fleet {
 
@@ -48,6 +50,7 @@ struct FleetFile {
   std::string region;  // of this cluster; empty: there is only one
   std::vector<RegionLocation> other_regions;
   auth::Revocations revoked;
+  std::optional<MemoryShares> memory;  // Agents before release 0.7.0 do not write it.
   bool operator==(const FleetFile&) const = default;
 
   // Null if there is none.

@@ -49,6 +49,15 @@ class MetricsServerImpl : public MetricsServer {
     if (thread_.joinable()) thread_.join();
   }
 
+  void AddCheck(const std::string& path, const std::function<absl::Status()>& check) {
+    server_.Get(path, [check](const httplib::Request&, httplib::Response& response) {
+      absl::Status health = run::CheckNothingIsStuck();  // The check itself may need a lock.
+      if (health.ok()) health = check();
+      response.status = health.ok() ? 200 : 503;
+      response.set_content(Text(health.ok() ? "ok" : health.message(), "\n"), "text/plain");
+    });
+  }
+
   bool Listen(const std::string& host, int port) {
     server_.new_task_queue = [] { return new httplib::ThreadPool(kThreads); };
     // The library's own choice is SO_REUSEPORT, which lets two processes share a port unseen.
@@ -114,13 +123,14 @@ class MetricsServerImpl : public MetricsServer {
 
 absl::StatusOr<std::unique_ptr<MetricsServer>> MetricsServer::Start(
     const std::string& listen, std::vector<std::shared_ptr<prometheus::Collectable>> collectables,
-    std::function<std::string()> status) {
+    std::function<std::string()> status, const HealthPaths& checks) {
   const std::optional<HostPort> at = ParseHostPort(listen);
   if (!at) {
     return absl::InvalidArgumentError(
         Text("cannot serve metrics at \"", listen, "\": it is not HOST:PORT"));
   }
   auto server = std::make_unique<MetricsServerImpl>(std::move(collectables), std::move(status));
+  for (const auto& [path, check] : checks) server->AddCheck(path, check);
   if (!server->Listen(at->host, at->port)) return CannotListen(listen);
   return std::unique_ptr<MetricsServer>(std::move(server));
 }

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -18,6 +19,9 @@ class Collectable;
 
 namespace sextant::rpc {
 
+// Each path answers 200, or 503 with the message of its error.
+using HealthPaths = std::map<std::string, std::function<absl::Status()>>;
+
 class MetricsServer {
  public:
   virtual ~MetricsServer() = default;  // stops
@@ -25,7 +29,7 @@ class MetricsServer {
   // INVALID_ARGUMENT: it is not that. `status` makes the JSON of /status; null: there is none.
   static absl::StatusOr<std::unique_ptr<MetricsServer>> Start(
       const std::string& listen, std::vector<std::shared_ptr<prometheus::Collectable>> collectables,
-      std::function<std::string()> status = nullptr);
+      std::function<std::string()> status = nullptr, const HealthPaths& checks = {});
   virtual int port() const = 0;  // as bound
 };
 

@@ -39,6 +39,7 @@
 #include "common/rpc/tls.h"
 #include "common/run/clock.h"
 #include "common/run/periodic_task.h"
+#include "common/run/process_limits.h"
 #include "common/run/watchdog.h"
 
 namespace sextant::rpc {
@@ -140,15 +141,15 @@ class ServerImpl : public Server {
     return absl::OkStatus();
   }
 
-  absl::Status ExposeMetrics(const std::string& listen, std::function<std::string()> status,
+  absl::Status ExposeMetrics(const ServerOptions& options,
                              std::shared_ptr<prometheus::Registry> metrics,
                              std::vector<std::shared_ptr<prometheus::Collectable>> collectables) {
     if (metrics != nullptr) collectables.push_back(std::move(metrics));
     collectables.push_back(LiveMetrics(CertificateMetrics));
     collectables.push_back(LiveMetrics(ClockMetrics));
-    ASSIGN_OR_RETURN(metrics_,
-                     MetricsServer::Start(listen, std::move(collectables), std::move(status)));
-    metrics_address_ = WithPort(listen, metrics_->port());
+    ASSIGN_OR_RETURN(metrics_, MetricsServer::Start(options.metrics_listen, std::move(collectables),
+                                                    options.status, options.checks));
+    metrics_address_ = WithPort(options.metrics_listen, metrics_->port());
     return absl::OkStatus();
   }
 
@@ -252,8 +253,7 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(
   RETURN_IF_ERROR(server->Listen(options, services));
   if (!options.metrics_listen.empty()) {
     RETURN_IF_ERROR(CheckAddress("metrics address", options.metrics_listen));
-    RETURN_IF_ERROR(server->ExposeMetrics(options.metrics_listen, options.status,
-                                          std::move(metrics), std::move(collectables)));
+    RETURN_IF_ERROR(server->ExposeMetrics(options, std::move(metrics), std::move(collectables)));
   }
   if (!options.ready_file.empty()) {
     RETURN_IF_ERROR(
@@ -268,6 +268,7 @@ bool IsLocalAddress(const std::string& address) {
 }
 
 void PrepareServerProcess() {
+  run::RaiseOpenFileLimit();
   const sigset_t signals = StopSignals();
   pthread_sigmask(SIG_BLOCK, &signals, nullptr);
   signal(SIGPIPE, SIG_IGN);  // a peer that hangs up is an error of that call, not of the process

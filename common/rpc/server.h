@@ -19,6 +19,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "common/rpc/channel.h"
+#include "common/rpc/metrics_server.h"
 
 namespace grpc {
 class Service;
@@ -47,6 +48,7 @@ struct ServerOptions {
   bool lets_users_in = false;
   // When set, the metrics address has its JSON at /status.
   std::function<std::string()> status = nullptr;
+  HealthPaths checks = {};  // The metrics address answers them.
 };
 
 class Server {
@@ -71,6 +73,7 @@ bool IsLocalAddress(const std::string& address);
 
 // Call first in main(). Blocks SIGTERM and SIGINT in this thread and all it starts later, so that
 // WaitForStopSignal finds them; ignores SIGPIPE; turns off what a debug build of Abseil checks.
+// It also raises the limit of open files.
 void PrepareServerProcess();
 // Waits for one of them and returns it. It stays pending: a process that begins anew at that very
 // moment, instead of ending, finds it again. Or returns 0, and says so in the log, when one of

@@ -40,7 +40,7 @@ PageCache::PageCache(uint64_t max_bytes, int shards, size_t remembered_changes,
   if (shards > 1)
     shards = std::max(shards, static_cast<int>(std::min(max_bytes / kShardBytes, kMaxShards)));
   for (int i = 0; i < shards; ++i) {
-    shards_.push_back(std::make_unique<PageCacheShard>(max_bytes / shards,
+    shards_.push_back(std::make_unique<PageCacheShard>(max_bytes, shards,
                                                        remembered_changes / shards, file_.get()));
   }
 }

@@ -187,7 +187,7 @@ void PageCacheShard::MoveTo(Place place, List::iterator version) {
 }
 
 std::optional<PageNo>& PageCacheShard::GhostOf(const Version& version) {
-  if (ghosts_.empty()) ghosts_.resize(1 + max_bytes_ / CostOf(*version.image));
+  if (ghosts_.empty()) ghosts_.resize(1 + max_bytes() / CostOf(*version.image));
   return ghosts_[version.page.value() % ghosts_.size()];
 }
 
@@ -220,12 +220,12 @@ void PageCacheShard::DropUnreachable(PageNo page, Lsn vdl, Lsn horizon) {
 void PageCacheShard::Evict(Lsn vdl) {
   // About in LSN order: behind one that is not durable there is little to find.
   for (List* const list : {&superseded_, &spare_}) {
-    while (bytes_ > max_bytes_ && !list->empty() && list->front().image->lsn <= vdl)
+    while (bytes_ > max_bytes() && !list->empty() && list->front().image->lsn <= vdl)
       EvictOne(list->begin());
   }
   // Bounded, so that a commit does not pay for a cache full of versions that are not durable yet:
   // what is missed now is found by the next one.
-  for (int steps = kMaxClockSteps; bytes_ > max_bytes_ && steps > 0 && !clock_.empty(); --steps) {
+  for (int steps = kMaxClockSteps; bytes_ > max_bytes() && steps > 0 && !clock_.empty(); --steps) {
     const auto version = clock_.begin();
     if (version->was_used || version->image->lsn > vdl) {
       version->was_used = false;
@@ -250,7 +250,7 @@ void PageCacheShard::ForgetInFile(PageNo page) {
 // Superseded versions leave first, so their space counts.
 bool PageCacheShard::HasRoomFor(uint64_t pages) const {
   const uint64_t newest = spare_.size() + clock_.size();
-  return newest == 0 || bytes_ / (newest + superseded_.size()) * (newest + pages) <= max_bytes_;
+  return newest == 0 || bytes_ / (newest + superseded_.size()) * (newest + pages) <= max_bytes();
 }
 
 void PageCacheShard::AddHotPages(std::vector<PageNo>* pages) const {

@@ -6,6 +6,7 @@
 // second chance when it was used).
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <list>
 #include <mutex>
@@ -15,6 +16,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/inlined_vector.h"
 #include "absl/status/statusor.h"
+#include "compute-node/pages/cache_limit.h"
 #include "compute-node/pages/page_cache.h"
 #include "compute-node/redo/change_index.h"
 
@@ -23,8 +25,8 @@ namespace sextant::compute {
 class PageCacheShard {
  public:
   // `file` may be null. Otherwise it gets the evicted heads, and hears of every change.
-  PageCacheShard(uint64_t max_bytes, size_t remembered_changes, PageFile* file)
-      : max_bytes_(max_bytes), file_(file) {
+  PageCacheShard(uint64_t cache_bytes, int shards, size_t remembered_changes, PageFile* file)
+      : cache_bytes_(cache_bytes), shards_(shards), file_(file) {
     if (remembered_changes > 0) changes_.emplace(remembered_changes);
   }
 
@@ -81,8 +83,10 @@ class PageCacheShard {
   // Whether what was read at `read_point` is known to be the page's newest version, unless a newer
   // one is cached.
   bool IsNewest(PageNo page, Lsn read_point) const;
+  uint64_t max_bytes() const { return std::min(cache_bytes_, page_cache_limit.load()) / shards_; }
 
-  const uint64_t max_bytes_;
+  const uint64_t cache_bytes_;
+  const uint64_t shards_;
   PageFile* const file_;
   mutable std::mutex mutex_;
   absl::flat_hash_map<PageNo, Versions> pages_;

@@ -326,7 +326,8 @@ void AddComputeFlags(args::Command* app, ComputeFlags* flags) {
                   "Number of protection groups of a new volume.")
       ->capture_default_str();
   rpc::AddByteSize(app, "--page-cache", &flags->volume.page_cache_bytes,
-                   "Memory for the page cache.", rpc::UpToMemory());
+                   "Memory for the page cache. The default is less on a small or crowded machine.",
+                   rpc::UpToMemory());
   rpc::AddByteSize(app, "--page-file", &flags->volume.page_file.bytes,
                    "Local disk space for pages that the page cache evicts. 0: none.");
   app->add_option("--page-file-dir", flags->volume.page_file.folder,
@@ -358,9 +359,8 @@ void AddComputeFlags(args::Command* app, ComputeFlags* flags) {
   rpc::AddByteSize(
       app, "--sql-memory", &flags->sql_memory_bytes,
       "Memory for the SQL of all sessions and for their requests, in addition to the page cache. "
-      "By default 4GiB, or half of the machine's memory if that is less.",
-      rpc::UpToMemory(sql::kMinHeapBytes))
-      ->default_str("");
+      "By default 4GiB, or the node's share of the machine if that is less.",
+      rpc::UpToMemory(sql::kMinHeapBytes));
   rpc::AddByteSize(
       app, "--sql-temp-space", &flags->sql_temp_bytes,
       "Disk space for sorts, temporary tables and large transactions of all sessions.");

@@ -74,7 +74,7 @@ struct ComputeFlags {
   uint32_t sql_max_execution_ms = 0;
   int max_idle_write_ms = 30'000;
   int max_idle_read_ms = 300'000;
-  uint64_t sql_memory_bytes = std::min<uint64_t>(4ull << 30, rpc::UpToMemory().most / 2);
+  std::optional<uint64_t> sql_memory_bytes;
   uint64_t sql_temp_bytes = 16ull << 30;
   std::optional<uint64_t> sql_spill_bytes;
   uint64_t sql_small_table_bytes = 16 << 20;

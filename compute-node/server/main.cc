@@ -8,18 +8,30 @@
 
 #include "common/args/command.h"
 #include "common/base/status.h"
+#include "common/fleet/memory_watch.h"
 #include "common/rpc/end_process.h"
 #include "common/rpc/flags.h"
 #include "common/rpc/logging.h"
 #include "common/rpc/server.h"
 #include "common/rpc/server_watchdog.h"
+#include "compute-node/pages/cache_limit.h"
 #include "compute-node/server/compute_flags.h"
 #include "compute-node/server/crash_restart.h"
 #include "compute-node/server/node.h"
+#include "sql/session/memory_budget.h"
 #include "sql/sqlite/version.h"
 
 namespace sextant::server {
 namespace {
+
+std::unique_ptr<fleet::FileWatch> WatchMemory(const ComputeFlags& flags, bool has_cache_size) {
+  const auto use = [given = flags.sql_memory_bytes,
+                    has_cache_size](const fleet::MemoryShares& shares) {
+    sql::HeapBudget().SetLimit(static_cast<int64_t>(given.value_or(shares.sql)));
+    if (!has_cache_size) compute::page_cache_limit = shares.page_cache;
+  };
+  return fleet::WatchMemoryShares(flags.fleet_file, use);
+}
 
 // Serves until a stop signal, then drains. An error: it could not serve, or its role failed.
 absl::Status Run(ComputeFlags flags) {
@@ -53,6 +65,7 @@ int Main(int argc, char** argv) {
   rpc::PrepareServerProcess();
   RestartAfterCrashes(argv, &flags);
   const rpc::ServerWatchdog watchdog({.folder = flags.binlog.data_dir});
+  const auto memory_watch = WatchMemory(flags, app.get_option("--page-cache")->count() > 0);
   const absl::Status status = Run(std::move(flags));
   if (status.ok()) return 0;
   spdlog::error("the compute node cannot run{}", rpc::Fields("error", status));

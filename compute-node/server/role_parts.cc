@@ -98,7 +98,6 @@ std::vector<std::unique_ptr<compute::StoragePeer>> MakePeers(
 }
 
 sql::SqlOptions MakeSqlOptions(const ComputeFlags& flags, Activity* activity) {
-  sql::HeapBudget().SetLimit(static_cast<int64_t>(flags.sql_memory_bytes));
   sql::TempBudget().SetLimit(static_cast<int64_t>(flags.sql_temp_bytes));
   sql::SqlOptions options;
   options.watch = &activity->statements();
@@ -106,7 +105,8 @@ sql::SqlOptions MakeSqlOptions(const ComputeFlags& flags, Activity* activity) {
   sql::TransactionLimits& limits = options.connection.transaction;
   // Only a large transaction can be staged, so it must count as one before it reaches any limit.
   limits.cache_bytes = std::min({flags.sql_spill_bytes.value_or(limits.cache_bytes),
-                                 flags.volume.writer.max_mtr_bytes / 2, flags.sql_memory_bytes / 4,
+                                 flags.volume.writer.max_mtr_bytes / 2,
+                                 static_cast<uint64_t>(sql::HeapBudget().limit()) / 4,
                                  static_cast<uint64_t>(options.connection.max_memory_bytes) / 2});
   limits.spill_bytes = flags.sql_spill_bytes.value_or(limits.spill_bytes);
   limits.commit_timeout = absl::Milliseconds(flags.commit_timeout_ms);

@@ -73,6 +73,7 @@ class EdgeDatabases::Served : public std::enable_shared_from_this<Served> {
   }
   bool has_sessions() const { return sessions_.is_in_use(); }
   absl::Status CheckWritable() const { return checks_.writer(); }
+  bool ServesReads() const { return CheckServesReads(checks_).ok(); }
 
  private:
   const std::string name_;
@@ -177,6 +178,11 @@ std::map<std::string, absl::Status> EdgeDatabases::Health() const {
   std::map<std::string, absl::Status> health;
   for (const auto& [name, served] : served_) health[name] = served->CheckWritable();
   return health;
+}
+
+bool EdgeDatabases::ServesAny() const {
+  std::lock_guard lock(mutex_);
+  return std::ranges::any_of(served_, [](const auto& each) { return each.second->ServesReads(); });
 }
 
 }  // namespace sextant::edge

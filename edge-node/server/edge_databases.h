@@ -35,6 +35,7 @@ class EdgeDatabases final : public frontend::OtherDatabases {
   std::vector<frontend::Database> All() const override;
   // By name, whether each can be written.
   std::map<std::string, absl::Status> Health() const;
+  bool ServesAny() const;
 
  private:
   class Served;

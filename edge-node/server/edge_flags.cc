@@ -101,9 +101,8 @@ void AddEdgeFlags(args::Command* app, EdgeFlags* flags) {
       ->check(args::Range(0, 1024));
   rpc::AddByteSize(app, "--sql-memory", &flags->sql_memory_bytes,
                    "Memory for the requests, prepared statements and buffered results of all "
-                   "clients. By default 4GiB, or half of the machine's memory if that is less.",
-                   rpc::UpToMemory(sql::kMinHeapBytes))
-      ->default_str("");
+                   "clients. By default 4GiB, or the edge's share of the machine if that is less.",
+                   rpc::UpToMemory(sql::kMinHeapBytes));
   rpc::AddByteSize(app, "--sql-temp-space", &flags->sql_temp_bytes,
                    "Disk space for the sorts and joins of queries across shards.");
 }

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -42,8 +43,7 @@ struct EdgeFlags {
   EtcdOptions etcd;                  // no members: every user reads from all regions
   int margin_ms = 2, catch_up_ms = 100, patience_ms = 10'000;
   int sql_threads = 0;
-  uint64_t sql_memory_bytes =
-      std::min<uint64_t>(sql::kDefaultHeapBytes, rpc::UpToMemory().most / 2);
+  std::optional<uint64_t> sql_memory_bytes;
   uint64_t sql_temp_bytes = 16ull << 30;
 };
 

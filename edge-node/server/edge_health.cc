@@ -28,4 +28,9 @@ frontend::HealthChecks MakeHealthChecks(Regions* regions, const EdgeLogins* logi
           .reader = [=] { return CheckReaches(regions, logins, /*needs_writer=*/false); }};
 }
 
+absl::Status CheckServesReads(const frontend::HealthChecks& checks) {
+  RETURN_IF_ERROR(checks.reader());
+  return checks.logins();
+}
+
 }  // namespace sextant::edge

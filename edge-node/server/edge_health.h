@@ -14,4 +14,6 @@ namespace sextant::edge {
 frontend::HealthChecks MakeHealthChecks(Regions* regions, const EdgeLogins* logins,
                                         std::function<absl::Status()> routes_known);
 
+absl::Status CheckServesReads(const frontend::HealthChecks& checks);
+
 }  // namespace sextant::edge

@@ -39,7 +39,6 @@ EdgeNode::EdgeNode(EdgeFlags flags)
 }
 
 absl::Status EdgeNode::Start() {
-  sql::HeapBudget().SetLimit(static_cast<int64_t>(flags_.sql_memory_bytes));
   sql::TempBudget().SetLimit(static_cast<int64_t>(flags_.sql_temp_bytes));
   ASSIGN_OR_RETURN(std::set<std::string> listed, listed_regions_.Start());
   if (!flags_.etcd.members.empty()) {
@@ -57,6 +56,9 @@ absl::Status EdgeNode::Start() {
   options.status = [this, health] {
     return StatusJson(flags_.node, &regions_, logins_, health, routes_.get(),
                       flags_.databases_file.empty() ? nullptr : &databases_);
+  };
+  options.checks["/health/any"] = [this, health] {
+    return databases_.ServesAny() ? absl::OkStatus() : CheckServesReads(health);
   };
   ASSIGN_OR_RETURN(server_,
                    rpc::Server::Start(options, {}, nullptr, {MakeRegionMetrics(&regions_)}));

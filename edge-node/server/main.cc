@@ -7,6 +7,7 @@
 
 #include "common/args/command.h"
 #include "common/base/status.h"
+#include "common/fleet/memory_watch.h"
 #include "common/rpc/end_process.h"
 #include "common/rpc/flags.h"
 #include "common/rpc/logging.h"
@@ -14,12 +15,17 @@
 #include "common/rpc/server_watchdog.h"
 #include "edge-node/server/edge_flags.h"
 #include "edge-node/server/edge_node.h"
+#include "sql/session/memory_budget.h"
 
 namespace sextant::edge {
 namespace {
 
 absl::Status Run(EdgeFlags flags) {
   const std::string folder = rpc::ReadyFolder(flags.common.server);
+  const auto memory_watch = fleet::WatchMemoryShares(
+      flags.fleet_file, [given = flags.sql_memory_bytes](const fleet::MemoryShares& shares) {
+        sql::HeapBudget().SetLimit(static_cast<int64_t>(given.value_or(shares.edge_sql)));
+      });
   EdgeNode node(std::move(flags));
   RETURN_IF_ERROR(node.Start());
   const int signal = rpc::WaitForStopSignal({folder});
