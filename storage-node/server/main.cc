@@ -1,7 +1,6 @@
 // sextant-storage-node: hosts segments of volumes in a data directory and serves them over gRPC.
 #include <prometheus/registry.h>
 #include <spdlog/spdlog.h>
-#include <sys/resource.h>
 #include <unistd.h>
 
 #include <array>
@@ -32,6 +31,7 @@
 #include "common/rpc/server_watchdog.h"
 #include "common/volume/discard_order.h"
 #include "storage-node/server/disk_probe.h"
+#include "storage-node/server/disk_quota.h"
 #include "storage-node/server/gossip_peers.h"
 #include "storage-node/server/gossip_runner.h"
 #include "storage-node/server/node_metrics.h"
@@ -130,14 +130,6 @@ void AddUpkeepFlags(args::Command* app, UpkeepOptions* upkeep) {
                    "Minimum disk space that deleting a segment's log must free.");
 }
 
-// Each table and each file of the journal stays open, and the usual soft limit is 1,024.
-void AllowAllDescriptors() {
-  rlimit descriptors{};
-  if (::getrlimit(RLIMIT_NOFILE, &descriptors) != 0) return;
-  descriptors.rlim_cur = descriptors.rlim_max;
-  ::setrlimit(RLIMIT_NOFILE, &descriptors);
-}
-
 std::atomic<bool> is_told_to_stop{false};
 
 // A node whose disk failed must not go on: what it would acknowledge next may not be there. Where a
@@ -155,6 +147,7 @@ std::atomic<bool> is_told_to_stop{false};
   if (is_damage) {
     spdlog::error("a table is damaged; restarting to rewrite it{}", rpc::Fields("error", error));
   } else if (is_full) {
+    DiskQuota::NoteError(error);
     spdlog::warn("disk full; restarting to wait for free space{}", rpc::Fields("error", error));
   } else if (is_displaced) {
     spdlog::error("the storage node is exiting{}", rpc::Fields("error", error));
@@ -173,12 +166,17 @@ std::atomic<bool> is_told_to_stop{false};
 }
 
 // Where a disk has not even room for opening what is there, waits until it has.
-absl::StatusOr<std::unique_ptr<SegmentStore>> OpenStore(const RocksDbStoreOptions& options) {
+absl::StatusOr<std::unique_ptr<SegmentStore>> OpenStore(RocksDbStoreOptions options) {
   constexpr absl::Duration kPause = absl::Seconds(2);
   bool is_told = false;
   while (true) {
+    if (DiskQuota::WasExceeded()) {
+      options.free_bytes =
+          std::bind_front(&DiskQuota::FreeBytes, std::make_shared<DiskQuota>(options.directory));
+    }
     absl::StatusOr<std::unique_ptr<SegmentStore>> store = OpenRocksDbStore(options);
     if (!absl::IsAborted(store.status())) return store;
+    DiskQuota::NoteError(store.status());
     if (!std::exchange(is_told, true)) {
       spdlog::warn("not enough disk space to open the store; waiting for free space{}",
                    rpc::Fields("data_dir", options.directory, "error", store.status()));
@@ -284,7 +282,6 @@ int Main(int argc, char** argv) {
   flags.common.log.node = flags.node.node;
   absl::Status usage = rpc::SetUpLogging(flags.common.log);
   rpc::PrepareServerProcess();
-  AllowAllDescriptors();
   flags.peers.config_file = app.ConfigFile();
   const absl::StatusOr<PeerLists> peers = ReadPeerLists(flags.peers);
   usage.Update(peers.status());
