@@ -5,7 +5,7 @@ add_subdirectory(local)
 # sextant_fleet_core: the rules of a cluster of agents. They do no I/O, and their values are Protobuf's messages.
 sextant_core_library(sextant_fleet_core PROTOBUF
                      SOURCES core/access.cc core/archiving.cc core/catalog.cc core/drain.cc core/fleet_view.cc
-                             core/placement_report.cc core/reports.cc core/targets.cc core/events.cc
+                             core/placement_report.cc core/reports.cc core/targets.cc core/events.cc core/disruption.cc
                      # ALONE: mutants replace them
                      ALONE core/adoption.cc core/creation.cc core/gossip.cc core/plan.cc core/scheduler.cc core/writer_watch.cc
                      DEPS sextant_fleet_proto sextant_placement sextant_proto sextant_recovery)
@@ -15,13 +15,13 @@ sextant_library(sextant_fleet_locations RPC SOURCES core/locations.cc
 sextant_test(fleet_core_test RPC WHOLE
              SOURCES core/access_test.cc core/adoption_test.cc core/creation_test.cc core/fleet_view_test.cc core/gossip_test.cc
                      core/large_fleet_test.cc core/locations_test.cc core/plan_test.cc core/scheduler_test.cc
-                     core/writer_watch_test.cc core/archiving_test.cc core/events_test.cc
+                     core/writer_watch_test.cc core/archiving_test.cc core/events_test.cc core/disruption_test.cc
              DEPS sextant_fleet_locations)
 # sextant_fleet_client: how commands and agents reach agents and the catalog.
 sextant_library(sextant_fleet_client RPC
                 SOURCES client/agent_calls.cc client/authority.cc client/catalog_store.cc client/founding.cc client/held_lock.cc
                         client/message_file.cc client/remote_cluster.cc client/survey.cc client/token.cc
-                        client/volume_creation.cc
+                        client/shared_folder.cc client/volume_creation.cc
                 DEPS sextant_client sextant_cluster_client sextant_fleet_locations)
 # sextant_catalog_archive: the catalog in the target of an archive.
 sextant_library(sextant_catalog_archive RPC SOURCES client/catalog_archive.cc DEPS sextant_backup sextant_fleet_core)
@@ -34,4 +34,5 @@ sextant_library(sextant_agent RPC
                         server/node_folders.cc server/own_address.cc server/own_catalog.cc server/placer.cc server/server_plan.cc server/server_watch.cc
                         server/service_unit.cc server/start_checks.cc server/start_command.cc server/supervisor.cc
                         server/archive_keeper.cc server/branch_upkeep.cc server/event_recorder.cc server/name_service.cc
+                        server/server_log.cc
                 DEPS sextant_catalog_archive sextant_cluster sextant_fleet_client sextant_fleet_status)

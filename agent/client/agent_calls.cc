@@ -133,4 +133,10 @@ absl::Status UseAuthority(const std::string& address, const v1::UseAuthorityRequ
       .status();
 }
 
+absl::Status ProbeFolder(const std::string& address, const v1::ProbeFolderRequest& request) {
+  return CallAgent<v1::ProbeFolderResponse>(address, "/sextant.v1.AgentService/ProbeFolder",
+                                            request)
+      .status();
+}
+
 }  // namespace sextant::fleet

@@ -39,5 +39,7 @@ absl::Status Restart(const std::string& address, const v1::RestartRequest& reque
 absl::Status SetRunning(const std::string& address, const v1::SetRunningRequest& request);
 absl::StatusOr<v1::SignResponse> Sign(const std::string& address, const v1::SignRequest& request);
 absl::Status UseAuthority(const std::string& address, const v1::UseAuthorityRequest& request);
+// UNIMPLEMENTED: the agent is of release 0.6.0 or earlier.
+absl::Status ProbeFolder(const std::string& address, const v1::ProbeFolderRequest& request);
 
 }  // namespace sextant::fleet

@@ -13,6 +13,7 @@
 #include "agent/client/agent_calls.h"
 #include "agent/client/message_file.h"
 #include "agent/core/access.h"
+#include "agent/core/disruption.h"
 #include "agent/core/locations.h"
 #include "agent/core/records.h"
 #include "agent/server/agent_metrics.h"
@@ -24,6 +25,7 @@
 #include "agent/status/overview.h"
 #include "agent/status/placement.h"
 #include "client/database_login.h"
+#include "common/base/byte_size.h"
 #include "common/base/database.h"
 #include "common/base/features.h"
 #include "common/base/message_parts.h"
@@ -35,6 +37,7 @@
 #include "common/fleet/placement_file.h"
 #include "common/rpc/checked_tls.h"
 #include "common/rpc/logging.h"
+#include "common/run/process_limits.h"
 #include "common/volume/discard_order.h"
 #include "local-cluster/databases.h"
 #include "local-cluster/programs.h"
@@ -50,12 +53,23 @@ absl::Status WritePlacementForConsoles(const std::string& dir, const FleetState&
       cli::OverviewJson(state), absl::Now());
 }
 
+NodeCounts CountNodes(const MachineReport& machine) {
+  NodeCounts nodes;
+  for (const ServerReport& server : machine.servers()) {
+    if (server.kind() == ServerReport::STORAGE) ++nodes.storage;
+    if (server.kind() == ServerReport::EDGE) ++nodes.edges;
+    if (server.kind() == ServerReport::COMPUTE && server.database() != kCatalogDatabase)
+      ++nodes.compute;
+  }
+  return nodes;
+}
+
 }  // namespace
 
 Agent::Agent(MachineSetup setup, MachineFolder* folder, v1::KnownCluster known, std::string host)
     : setup_(std::move(setup)),
       folder_(*folder),
-      supervisor_(setup_.dir),
+      supervisor_(setup_.dir, setup_.flags.forwards_logs),
       exchanger_(std::move(known), setup_.dir,
                  {.changed =
                       [this] {
@@ -101,10 +115,12 @@ absl::Status Agent::Start() {
                                    .metrics_listen = "",
                                    .lets_users_in = true},
                                   {&name_service_}, nullptr);
-  const rpc::ServerOptions options{.listen = setup_.flags.listen,
-                                   .metrics_listen = JoinHostPort(bound.host, bound.port + 1),
-                                   .ready_file = cli::ReadyPath(setup_.dir, "agent"),
-                                   .status = [this] { return ScrapeTargets(exchanger_.State()); }};
+  const rpc::ServerOptions options{
+      .listen = setup_.flags.listen,
+      .metrics_listen = JoinHostPort(bound.host, bound.port + 1),
+      .ready_file = cli::ReadyPath(setup_.dir, "agent"),
+      .status = [this] { return ScrapeTargets(exchanger_.State()); },
+      .checks = {{"/health/storage", [this] { return CheckMachineMayStop(exchanger_.State()); }}}};
   ASSIGN_OR_RETURN(server_,
                    rpc::Server::Start(options, {&service_}, nullptr, {AgentMetrics(&exchanger_)}));
   server_->SetReady(true);
@@ -179,7 +195,7 @@ MachineReport Agent::ReportOn(const ServerPlan& plan) {
   machine.set_host_id(setup_.flags.host_id);
   machine.set_version(rpc::VersionLine("").substr(1));
   machine.set_takes_compute_nodes(!setup_.flags.has_no_compute);
-  machine.set_memory_bytes(rpc::UpToMemory().most);
+  machine.set_memory_bytes(run::MemoryLimit());
   certifier_.Describe(&machine);
   {
     const std::lock_guard lock(mutex_);
@@ -202,7 +218,8 @@ MachineReport Agent::ReportOn(const ServerPlan& plan) {
 
 absl::Status Agent::WriteLocations(FleetState state, const MachineReport& own) {
   PutNamed(own, state.mutable_machines());
-  const FleetFile file = FleetFileOf(state, exchanger_.OtherRegions());
+  FleetFile file = FleetFileOf(state, exchanger_.OtherRegions());
+  file.memory = DivideMemory(own.memory_bytes(), CountNodes(own));
   if (channel::UseRevocations(file.revoked)) exchanger_.Reconnect();
   RETURN_IF_ERROR(UpdateFile(FleetFilePath(setup_.dir), FleetFileText(file)));
   const std::vector<client::DatabaseEntry> list =
@@ -231,6 +248,11 @@ absl::Duration Agent::Supervise() {
   lock.unlock();
   if (const absl::Status refusal = rpc::TlsFilesRefusal(); !refusal.ok()) {
     troubles.push_back(Text("its changed TLS files are refused: ", refusal.message()));
+  }
+  if (const NodeCounts nodes = CountNodes(own); IsOvercommitted(own.memory_bytes(), nodes)) {
+    troubles.push_back(Text(FormatByteSize(own.memory_bytes()), " of memory is too little for ",
+                            Counted(nodes.compute, "busy compute node", "busy compute nodes"),
+                            ": add memory or machines"));
   }
   for (const std::string& trouble : troubles) own.add_troubles(Printable(trouble));
   const bool all_serve = std::ranges::all_of(own.servers(), [](const ServerReport& server) {

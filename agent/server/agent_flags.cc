@@ -129,6 +129,8 @@ void AddAgentFlags(args::Command* app, AgentFlags* flags) {
       ->excludes(service)
       ->configurable(false);
   service->configurable(false);
+  app->add_flag("--forward-logs", flags->forwards_logs,
+                "Copies the lines of the servers' logs to the agent's own.");
   app->add_option("--log-level", flags->log.level, "Lowest level that is logged.")
       ->check(args::IsMember({"trace", "debug", "info", "warn", "error", "off"}))
       ->capture_default_str();

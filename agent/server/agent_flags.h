@@ -31,6 +31,7 @@ struct AgentFlags {
   std::string storage_config, compute_config, edge_config;
   std::string adopt;
   bool installs_service = false, runs_in_background = false;
+  bool forwards_logs = false;
   rpc::LogOptions log{.process = "agent"};
 
   HostPort bound;  // by CheckAgentFlags: `listen`

@@ -5,6 +5,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "agent/client/shared_folder.h"
 #include "agent/core/access.h"
 #include "agent/server/agent.h"
 #include "common/base/database.h"
@@ -105,6 +106,12 @@ grpc::Status AgentService::UseAuthority(grpc::ServerContext* context,
                ? agent_.UseAuthority(*request)
                : absl::PermissionDeniedError("this needs the certificate of an operator");
   }));
+}
+
+grpc::Status AgentService::ProbeFolder(grpc::ServerContext* context,
+                                       const v1::ProbeFolderRequest* request,
+                                       v1::ProbeFolderResponse* /*response*/) {
+  return rpc::ToGrpc(UnlessRevoked(*context, [&] { return AnswerFolderProbe(*request); }));
 }
 
 }  // namespace sextant::fleet

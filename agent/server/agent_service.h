@@ -28,6 +28,8 @@ class AgentService final : public v1::AgentService::Service {
                     v1::SignResponse* response) override;
   grpc::Status UseAuthority(grpc::ServerContext* context, const v1::UseAuthorityRequest* request,
                             v1::UseAuthorityResponse* response) override;
+  grpc::Status ProbeFolder(grpc::ServerContext* context, const v1::ProbeFolderRequest* request,
+                           v1::ProbeFolderResponse* response) override;
 
  private:
   Exchanger& exchanger_;

@@ -10,6 +10,7 @@
 #include "agent/core/targets.h"
 #include "agent/placement/moves.h"
 #include "client/admin/compute_client.h"
+#include "client/admin/member_health.h"
 #include "common/base/printable.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -64,6 +65,21 @@ std::string TroubleOf(const FleetView& view, const placement::Move& move,
               lacks_login ? Text("write an admin's USER:PASSWORD to logins/",
                                  shard::DatabaseOfClients(database), " in the folder of each agent")
                           : std::string(error.message()));
+}
+
+// `cluster upgrade` asks the same of each writer before it restarts a machine.
+std::string FindMissingMember(const Catalog& catalog, const Observations& observations) {
+  for (const DatabaseRecord& database : catalog.databases()) {
+    if (!HasVolume(database)) continue;
+    const auto leader = observations.leaders.find(database.volume());
+    const bool is_observed =
+        leader != observations.leaders.end() && leader->second.status.pgs_size() > 0;
+    const std::string lack = is_observed
+                                 ? admin::WhatMembersLack(leader->second.status, /*is_idle=*/false)
+                                 : "no writer reports on its members";
+    if (!lack.empty()) return Printable(Text(database.name(), ": ", lack));
+  }
+  return "";
 }
 
 }  // namespace
@@ -121,6 +137,7 @@ absl::StatusOr<absl::Duration> Placer::Place(FleetState state) {
   const std::vector<std::string> troubles = Request(view, &moves);
   v1::PlacementReport report = ReportOnPlacement(std::move(view), policy, moves);
   *report.mutable_stamp() = state.stamp();
+  report.set_missing_member(FindMissingMember(state.catalog(), term_->survey.observations()));
   if (const std::optional<absl::Duration> left = term_->pace.TimeLeft(moves, run::Now())) {
     report.set_seconds_left(static_cast<uint64_t>(absl::ToInt64Seconds(*left)) + 1);
   }

@@ -7,12 +7,13 @@
 #include <algorithm>
 #include <csignal>
 #include <filesystem>
-#include <fstream>
 #include <utility>
 
+#include "agent/server/server_log.h"
 #include "common/base/printable.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "common/process/child_exit.h"
 #include "common/rpc/logging.h"
 #include "common/run/clock.h"
 #include "local-cluster/programs.h"
@@ -25,31 +26,11 @@ namespace fs = std::filesystem;
 constexpr absl::Duration kStopGrace = absl::Seconds(10);
 constexpr absl::Duration kStartingFor = absl::Seconds(5);
 constexpr absl::Duration kStableAfter = absl::Minutes(1);
-constexpr uint64_t kMaxLogBytes = 64ull << 20;
-
-std::string LastLine(const std::string& path, uint64_t begin) {
-  constexpr uint64_t kTailBytes = 1000;
-  std::ifstream log(path);
-  log.seekg(
-      static_cast<std::streamoff>(std::max(begin + kTailBytes, cli::SizeOfLog(path)) - kTailBytes));
-  std::string last;
-  for (std::string line; std::getline(log, line);) {
-    if (!line.empty()) last = line;
-  }
-  return Printable(last);
-}
-
-// The server appends to its open file, so that file is emptied instead of renamed.
-void RotateLog(const std::string& path) {
-  if (cli::SizeOfLog(path) < kMaxLogBytes) return;
-  std::error_code ignored;  // on a full disk the older half is lost
-  fs::copy_file(path, path + ".1", fs::copy_options::overwrite_existing, ignored);
-  fs::resize_file(path, 0, ignored);
-}
 
 }  // namespace
 
-Supervisor::Supervisor(std::string dir) : dir_(std::move(dir)) {
+Supervisor::Supervisor(std::string dir, bool forwards_logs)
+    : dir_(std::move(dir)), forwards_logs_(forwards_logs) {
   for (const auto& [id, command] : cli::FindCommands("--ready-file")) {
     // As that process sees the path, which may be in another mount namespace.
     const fs::path ready =
@@ -67,10 +48,17 @@ void Supervisor::Reconcile(const std::vector<ServerSpec>& wanted) {
   const Instant now = run::Now();
   for (auto& [key, process] : processes_) process.wanted.reset();
   for (const ServerSpec& spec : wanted) {
-    if (!spec.server.is_held()) processes_[spec.key].wanted = spec;
+    if (spec.server.is_held()) continue;
+    Process& process = processes_[spec.key];
+    process.wanted = spec;
+    if (process.log_file.empty()) process.forwarded = cli::SizeOfLog(spec.launch.log_file);
+    process.log_file = spec.launch.log_file;
   }
   for (auto& [key, process] : processes_) {
-    if (process.id.pid != 0 && cli::WaitForExit(process.id, absl::ZeroDuration())) {
+    const bool has_ended =
+        process.id.pid != 0 && cli::StateOf(process.id) == cli::ProcessState::kStopped;
+    Forward(&process);
+    if (has_ended) {
       NoteExit(&process, now);
       continue;  // the next plan may give it other ports
     }
@@ -92,17 +80,22 @@ void Supervisor::Reconcile(const std::vector<ServerSpec>& wanted) {
   });
 }
 
+void Supervisor::Forward(Process* process) const {
+  if (forwards_logs_) ForwardLog(process->log_file, &process->forwarded);
+}
+
 void Supervisor::NoteExit(Process* process, Instant now) {
-  process->id = {};
+  const std::string exit = cli::ReapChild(std::exchange(process->id, {}).pid);
   if (std::exchange(process->kill_at, std::nullopt).has_value() || !process->wanted.has_value()) {
     return;
   }
   if (now - process->started_at > kStableAfter) process->delays.Reset();
   process->next_start = now + process->delays.Next();
   process->last_words = LastLine(process->wanted->launch.log_file, process->log_begin);
+  process->last_exit = exit;
   ++process->crashes;
   spdlog::error("a server has ended, and will be started again{}",
-                rpc::Fields("server", process->wanted->server.name(), "log",
+                rpc::Fields("server", process->wanted->server.name(), "exit", exit, "log",
                             process->wanted->launch.log_file, "last_line", process->last_words));
 }
 
@@ -144,6 +137,7 @@ ServerReport Supervisor::Describe(const ServerSpec& spec) {
   if (found == processes_.end()) return server;
   Process& process = found->second;
   server.set_crashes(process.crashes);
+  server.set_last_exit(process.last_exit);
   if (!server.is_held() &&
       (process.id.pid == 0 || run::Now() < process.started_at + kStableAfter)) {
     server.set_trouble(process.last_words);
@@ -219,6 +213,7 @@ void Supervisor::StopAll(bool keeps_static) {
     }
     for (const cli::ProcessId id : asked) cli::AwaitStop(id, deadline - run::Now());
   }
+  for (auto& [key, process] : processes_) Forward(&process);
 }
 
 }  // namespace sextant::fleet

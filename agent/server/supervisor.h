@@ -28,7 +28,7 @@ namespace sextant::fleet {
 
 class Supervisor {
  public:
-  explicit Supervisor(std::string dir);
+  Supervisor(std::string dir, bool forwards_logs);
 
   // Starts what is wanted, is not held and does not run, with a growing delay after crashes. Stops
   // the others. It does not wait for a process.
@@ -58,14 +58,19 @@ class Supervisor {
     uint32_t crashes = 0;
     uint64_t log_begin = 0;
     std::string last_words;  // before it crashed
+    std::string last_exit;
+    std::string log_file;
+    uint64_t forwarded = 0;  // So many bytes of that file are dealt with.
   };
 
+  void Forward(Process* process) const;
   static void NoteExit(Process* process, Instant now);
   static void Launch(Process* process, Instant now);
   static void AskToStop(Process* process, Instant kill_at);
   std::string VersionOf(cli::ProcessId process);
 
   const std::string dir_;
+  const bool forwards_logs_;
   mutable std::mutex mutex_;                                          // of what follows
   std::map<std::string, Process> processes_;                          // by key
   std::map<std::tuple<dev_t, ino_t, time_t>, std::string> versions_;  // by program

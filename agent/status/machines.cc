@@ -101,7 +101,8 @@ void AddWarningsOf(const MachineReport& machine, std::vector<std::string>* warni
     if (server.crashes() > 0) {
       warnings->push_back(Text(server.name(), " has crashed ", server.crashes(),
                                server.crashes() == 1 ? " time" : " times", ": see its log on ",
-                               machine.name()));
+                               machine.name(), server.last_exit().empty() ? "" : "; it ended with ",
+                               server.last_exit()));
     }
   }
   if (std::ranges::any_of(machine.servers(), &ServerReport::needs_restart)) {
@@ -141,6 +142,7 @@ nlohmann::ordered_json ServerJson(const MachineReport& machine, const ServerRepo
                                  {"version", server.version()},
                                  {"needs_restart", server.needs_restart()},
                                  {"crashes", server.crashes()},
+                                 {"last_exit", server.last_exit()},
                                  {"trouble", server.trouble()},
                                  {"listen", server.listen()},
                                  {"metrics", server.metrics()},

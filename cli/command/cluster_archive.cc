@@ -11,8 +11,11 @@
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "agent/client/catalog_archive.h"
+#include "agent/client/shared_folder.h"
 #include "agent/core/archiving.h"
+#include "backup/store/s3_target.h"
 #include "cli/command/remote.h"
+#include "cli/command/remote_regions.h"
 #include "client/admin/status_client.h"
 #include "common/base/database.h"
 #include "common/base/message_parts.h"
@@ -58,6 +61,32 @@ std::string WhyAgentsCannotArchive(fleet::RemoteCluster* cluster) {
   const bool has_login = std::ranges::all_of(cluster->Members(), &fleet::MachineReport::has_login);
   if (!cluster->known().tls_ca().empty() || has_login) return "";
   return std::string(cluster->Await(absl::Now() + absl::Seconds(5), is_told).message());
+}
+
+// Any machine with compute nodes may come to write the archive. Another region does so only after
+// an operator has promoted it, so its faults are warnings.
+absl::Status CheckFolderOnMachines(fleet::RemoteCluster* cluster, const std::string& folder) {
+  const ReachedRegions regions = ReachAllRegions(cluster);
+  std::vector<fleet::MachineReport> machines;
+  size_t own = 0;
+  for (const fleet::RemoteCluster* region : regions.all) {
+    std::ranges::copy_if(region->Members(), std::back_inserter(machines),
+                         &fleet::MachineReport::takes_compute_nodes);
+    if (region == cluster) own = machines.size();
+  }
+  const std::vector<absl::Status> outcomes = fleet::CheckSharedFolder(machines, folder);
+  for (size_t i = 0; i < machines.size(); ++i) {
+    const absl::Status& outcome = outcomes[i];
+    if (outcome.ok()) continue;
+    if (i < own && (absl::IsNotFound(outcome) || absl::IsPermissionDenied(outcome))) {
+      return absl::FailedPreconditionError(
+          Text(machines[i].name(), " cannot archive to ", folder, ": ", outcome.message(),
+               ". Mount one shared folder on all machines, or use S3"));
+    }
+    std::cerr << "warning: check that " << machines[i].name() << " has " << folder << ": "
+              << outcome.message() << "\n";
+  }
+  return absl::OkStatus();
 }
 
 // As it is known now.
@@ -157,8 +186,11 @@ class ClusterArchiveStart {
 }  // namespace
 
 absl::Status StartClusterArchive(const GlobalOptions& options, const ArchiveFlags& flags) {
-  if (!IsAboutCluster(options)) return StartArchive(options, flags);
   ASSIGN_OR_RETURN(backup::ArchiveSetting setting, NewArchiveSetting(flags));
+  if (options.remote != nullptr && !backup::IsS3(setting.to)) {
+    RETURN_IF_ERROR(CheckFolderOnMachines(options.remote.get(), setting.to));
+  }
+  if (!IsAboutCluster(options)) return StartArchive(options, flags);
   if (const std::string why = WhyAgentsCannotArchive(options.remote.get()); !why.empty()) {
     RETURN_IF_ERROR(StartArchive(options, flags));
     std::cerr << "warning: only main is archived, because " << why << "\n";
