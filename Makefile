@@ -13,7 +13,7 @@ export ASAN_OPTIONS ?= detect_container_overflow=0
 export TSAN_OPTIONS ?= ignore_noninstrumented_modules=1
 
 .DEFAULT_GOAL := help
-.PHONY: help setup build build-all demo test test-all test-release test-third test-idle test-mutants test-sweep test-statements test-libraries test-sanitizers test-scout releases test-compat test-frameworks lint-new bench bench-core bench-full bench-memory bench-micro fuzz lint format docs image compose-test package package-test clean
+.PHONY: help setup build build-all demo test test-all test-release test-third test-idle test-mutants test-sweep test-statements test-libraries test-sanitizers test-scout releases test-compat test-frameworks test-kubernetes lint-new bench bench-core bench-full bench-memory bench-micro fuzz lint format docs image compose-test package package-test clean
 
 help: ## Shows this list
 	@sed -nE 's/^([a-z-]+):.*## (.*)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 22
@@ -92,6 +92,9 @@ test-frameworks: ## Runs the first hour with all frameworks and applications, al
 	@deploy/install-deps.sh --frameworks
 	@$(MAKE) --no-print-directory build
 	@FRAMEWORKS=all SEXTANT_BIN_DIR=$(BUILD)/bin tests/compat/frameworks_test.py
+
+test-kubernetes: setup build ## Runs the Kubernetes guide in the cluster that KUBE_CONTEXT names, and disrupts its hosts
+	@SEXTANT_BIN_DIR=$(BUILD)/bin tests/kubernetes/guide_test.py
 
 BENCH_TARGETS := sextant sextant-storage-node sextant-compute-node sextant-bench-floor sextant-bench-cluster sextant-bench-sql
 BENCH_OPTIONS = --build $(BUILD) $(if $(ROUNDS),--rounds $(ROUNDS)) $(if $(ONLY),--only $(ONLY)) \

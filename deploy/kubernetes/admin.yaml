@@ -1,3 +1,5 @@
+# deploy/helm/render.sh writes this file.
+---
 # The pod in which the operator runs commands, which must reach every pod at its own address. It does nothing itself.
 # Its volume remembers the cluster, so `cluster init` refuses to create another one if the zones' volumes are empty.
 apiVersion: apps/v1
@@ -16,7 +18,6 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
-      terminationGracePeriodSeconds: 1
       securityContext:
         runAsNonRoot: true
         runAsUser: 10001
@@ -24,9 +25,14 @@ spec:
         fsGroup: 10001
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
+      terminationGracePeriodSeconds: 1
       containers:
         - name: admin
           image: sextant:local
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
           command: [sleep, infinity]
           env:
             - {name: SEXTANT_DIR, value: /data/cluster}
@@ -35,19 +41,13 @@ spec:
           resources:
             requests: {cpu: 10m, memory: 64Mi}
             limits: {memory: 1Gi}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: data, mountPath: /data}
             - {name: temporary, mountPath: /var/tmp}
             - {name: tls, mountPath: /tls, readOnly: true}
       volumes:
-        - name: temporary
-          emptyDir: {}
-        - name: tls
-          secret: {secretName: sextant-admin, defaultMode: 0440}
+        - {name: temporary, emptyDir: {}}
+        - {name: tls, secret: {secretName: sextant-admin, defaultMode: 0440}}
   volumeClaimTemplates:
     - metadata:
         name: data

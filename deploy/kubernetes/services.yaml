@@ -1,4 +1,28 @@
-# All pods under one name, also before they are ready. Agents join by it, and gRPC clients use sextant.sextant:7002/main.
+# deploy/helm/render.sh writes this file.
+---
+# A pod holds up to two of a group's six segments, and a commit needs four. So the zones share one budget.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: sextant
+  labels: {app: sextant, component: agent}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app: sextant, component: agent}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: edge
+  labels: {app: sextant, component: edge}
+spec:
+  maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels: {app: sextant, component: edge}
+---
+# Agents join by this name, also before they are ready, and gRPC clients use sextant.sextant:7002/main.
 apiVersion: v1
 kind: Service
 metadata:
@@ -14,27 +38,18 @@ spec:
     - {name: names, port: 7002}
     - {name: grpc, port: 7200}
 ---
-# Where applications connect, from any namespace: edge.sextant:3306, and https://edge.sextant:8080 with the console.
+# Applications connect here, from any namespace: edge.sextant:3306, and https://edge.sextant:8080 with the console.
 apiVersion: v1
 kind: Service
 metadata:
   name: edge
-  labels: {app: sextant, component: agent}
+  labels: {app: sextant, component: edge}
 spec:
-  selector: {app: sextant, component: agent}
+  # The ports' names choose the pods. The zones' pods of release 0.6.0 have them too, and so serve until they are replaced.
+  selector: {app: sextant}
+  ports:
+    - {name: mysql, port: 3306, targetPort: mysql}
+    - {name: http, port: 8080, targetPort: http}
+  trafficDistribution: PreferClose
   # An HTTP transaction lives at one edge, and that edge knows what the client has written.
   sessionAffinity: ClientIP
-  ports:
-    - {name: mysql, port: 3306}
-    - {name: http, port: 8080}
----
-# A pod holds up to two of a group's six segments, and a commit needs four. So the zones share one budget.
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: sextant
-  labels: {app: sextant, component: agent}
-spec:
-  maxUnavailable: 1
-  selector:
-    matchLabels: {app: sextant, component: agent}

@@ -1,19 +1,16 @@
-# A StatefulSet for each availability zone. The three differ only in their names. Each pod runs an agent, with two
-# storage nodes, an edge and its share of the compute nodes.
-#
-# The first pod of a StatefulSet settles its zone: the others go to the same one, and those of other sets elsewhere.
-# The volumes then keep it there, so their StorageClass must wait for the pod (WaitForFirstConsumer).
-#
-# `replicas` is left out, so a set begins with one pod and `kubectl apply` does not undo `kubectl scale`.
-# Pods change only when they are deleted (OnDelete), because two zones that restart together stop commits.
+# deploy/helm/render.sh writes this file.
+---
+# Each pod runs an agent, two storage nodes and its share of the compute nodes.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: az1
   labels: {app: sextant, component: agent, zone: az1}
 spec:
+  # Without `replicas`, a set begins with one pod, and applying it does not undo `kubectl scale`.
   serviceName: sextant
   podManagementPolicy: Parallel
+  # Two zones that restarted together would stop commits.
   updateStrategy: {type: OnDelete}
   selector:
     matchLabels: {app: sextant, component: agent, zone: az1}
@@ -23,7 +20,15 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 10001
+        runAsGroup: 10001
+        fsGroup: 10001
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
       terminationGracePeriodSeconds: 60
+      # The first pod settles the zone of its set, and the volumes then keep it there.
       affinity:
         podAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
@@ -42,16 +47,13 @@ spec:
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
                   matchLabels: {app: sextant, component: agent}
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 10001
-        runAsGroup: 10001
-        fsGroup: 10001
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
       containers:
         - name: agent
           image: sextant:local
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
           command:
             - sextant
             - start
@@ -61,31 +63,18 @@ spec:
             - --host-id=$(HOST)
             - --advertise=$(POD_IP)
             - --token-file=/token/token
-            - --tls-host=edge,edge.$(NAMESPACE),sextant,sextant.$(NAMESPACE)
+            - --tls-host=edge,edge.$(NAMESPACE),edge.$(NAMESPACE).svc,edge.$(NAMESPACE).svc.cluster.local
+            - --tls-host=sextant,sextant.$(NAMESPACE),sextant.$(NAMESPACE).svc,sextant.$(NAMESPACE).svc.cluster.local
             - --log-format=json
+            - --forward-logs
+            - --no-edge
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
             - {name: HOST, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
             - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
-            - {name: SEXTANT_DIR, value: /data/agent} # the top of the volume belongs to root
-            # The servers inherit these.
-            - {name: SEXTANT_SQL_MEMORY, value: 1GiB}
-            - {name: SEXTANT_SQL_TEMP_SPACE, value: 8GiB}
-          envFrom:
-            - secretRef: {name: sextant-s3, optional: true} # AWS_*, for an archive there (docs/guides/backup.md)
-          ports:
-            - {name: agent, containerPort: 7000}
-            - {name: metrics, containerPort: 7001}
-            - {name: names, containerPort: 7002}
-            - {name: grpc, containerPort: 7200}
-            - {name: mysql, containerPort: 3306}
-            - {name: http, containerPort: 8080}
-          # Not /health/writer: during a failover all edges would leave the Service, instead of holding the writes back.
-          readinessProbe:
-            httpGet: {path: /health/reader, port: http, scheme: HTTPS}
-            periodSeconds: 3
-            timeoutSeconds: 3
+            - {name: SEXTANT_DIR, value: /data/agent} # The top of the volume belongs to root.
+            - {name: SEXTANT_SQL_TEMP_SPACE, value: "8GiB"}
           # The agent restarts its servers itself. The kubelet's own gRPC probe knows no TLS.
           livenessProbe:
             exec:
@@ -93,27 +82,38 @@ spec:
                         --tls-ca=/data/agent/tls/ca.pem, --tls-cert=/data/agent/tls/machine.pem]
             timeoutSeconds: 10
             failureThreshold: 6
-          # The edge serves until the Service has stopped sending it new connections.
-          lifecycle:
-            preStop:
-              exec: {command: [sleep, "5"]}
           resources:
-            requests: {cpu: "2", memory: 8Gi, ephemeral-storage: 10Gi}
-            limits: {memory: 8Gi}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
+            limits:
+              memory: 8Gi
+            requests:
+              cpu: "2"
+              ephemeral-storage: 10Gi
+              memory: 8Gi
+          envFrom:
+            - secretRef: {name: sextant-s3, optional: true}
+          ports:
+            - {name: agent, containerPort: 7000}
+            - {name: metrics, containerPort: 7001}
+            - {name: names, containerPort: 7002}
+            - {name: metrics-a, containerPort: 7101}
+            - {name: metrics-b, containerPort: 7103}
+            - {name: grpc, containerPort: 7200}
+            - {name: metrics-main, containerPort: 7201}
+          # Only the disruption budget reads this. The successes outlast a report from before the pod's restart.
+          readinessProbe:
+            httpGet: {path: /health/storage, port: metrics}
+            periodSeconds: 2
+            timeoutSeconds: 2
+            failureThreshold: 1
+            successThreshold: 4
           volumeMounts:
             - {name: data, mountPath: /data}
             - {name: temporary, mountPath: /var/tmp}
             - {name: token, mountPath: /token, readOnly: true}
       volumes:
-        # Large sorts and temporary tables, and with an archive in S3 a copy of the database.
-        - name: temporary
-          emptyDir: {}
-        - name: token
-          secret: {secretName: sextant-token, defaultMode: 0440}
+        # It takes large sorts and temporary tables, and with an archive in S3 a copy of the database.
+        - {name: temporary, emptyDir: {}}
+        - {name: token, secret: {secretName: sextant-token, defaultMode: 0440}}
   volumeClaimTemplates:
     - metadata:
         name: data
@@ -122,14 +122,17 @@ spec:
         resources:
           requests: {storage: 100Gi}
 ---
+# Each pod runs an agent, two storage nodes and its share of the compute nodes.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: az2
   labels: {app: sextant, component: agent, zone: az2}
 spec:
+  # Without `replicas`, a set begins with one pod, and applying it does not undo `kubectl scale`.
   serviceName: sextant
   podManagementPolicy: Parallel
+  # Two zones that restarted together would stop commits.
   updateStrategy: {type: OnDelete}
   selector:
     matchLabels: {app: sextant, component: agent, zone: az2}
@@ -139,7 +142,15 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 10001
+        runAsGroup: 10001
+        fsGroup: 10001
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
       terminationGracePeriodSeconds: 60
+      # The first pod settles the zone of its set, and the volumes then keep it there.
       affinity:
         podAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
@@ -158,16 +169,13 @@ spec:
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
                   matchLabels: {app: sextant, component: agent}
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 10001
-        runAsGroup: 10001
-        fsGroup: 10001
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
       containers:
         - name: agent
           image: sextant:local
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
           command:
             - sextant
             - start
@@ -177,31 +185,18 @@ spec:
             - --host-id=$(HOST)
             - --advertise=$(POD_IP)
             - --token-file=/token/token
-            - --tls-host=edge,edge.$(NAMESPACE),sextant,sextant.$(NAMESPACE)
+            - --tls-host=edge,edge.$(NAMESPACE),edge.$(NAMESPACE).svc,edge.$(NAMESPACE).svc.cluster.local
+            - --tls-host=sextant,sextant.$(NAMESPACE),sextant.$(NAMESPACE).svc,sextant.$(NAMESPACE).svc.cluster.local
             - --log-format=json
+            - --forward-logs
+            - --no-edge
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
             - {name: HOST, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
             - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
-            - {name: SEXTANT_DIR, value: /data/agent} # the top of the volume belongs to root
-            # The servers inherit these.
-            - {name: SEXTANT_SQL_MEMORY, value: 1GiB}
-            - {name: SEXTANT_SQL_TEMP_SPACE, value: 8GiB}
-          envFrom:
-            - secretRef: {name: sextant-s3, optional: true} # AWS_*, for an archive there (docs/guides/backup.md)
-          ports:
-            - {name: agent, containerPort: 7000}
-            - {name: metrics, containerPort: 7001}
-            - {name: names, containerPort: 7002}
-            - {name: grpc, containerPort: 7200}
-            - {name: mysql, containerPort: 3306}
-            - {name: http, containerPort: 8080}
-          # Not /health/writer: during a failover all edges would leave the Service, instead of holding the writes back.
-          readinessProbe:
-            httpGet: {path: /health/reader, port: http, scheme: HTTPS}
-            periodSeconds: 3
-            timeoutSeconds: 3
+            - {name: SEXTANT_DIR, value: /data/agent} # The top of the volume belongs to root.
+            - {name: SEXTANT_SQL_TEMP_SPACE, value: "8GiB"}
           # The agent restarts its servers itself. The kubelet's own gRPC probe knows no TLS.
           livenessProbe:
             exec:
@@ -209,27 +204,38 @@ spec:
                         --tls-ca=/data/agent/tls/ca.pem, --tls-cert=/data/agent/tls/machine.pem]
             timeoutSeconds: 10
             failureThreshold: 6
-          # The edge serves until the Service has stopped sending it new connections.
-          lifecycle:
-            preStop:
-              exec: {command: [sleep, "5"]}
           resources:
-            requests: {cpu: "2", memory: 8Gi, ephemeral-storage: 10Gi}
-            limits: {memory: 8Gi}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
+            limits:
+              memory: 8Gi
+            requests:
+              cpu: "2"
+              ephemeral-storage: 10Gi
+              memory: 8Gi
+          envFrom:
+            - secretRef: {name: sextant-s3, optional: true}
+          ports:
+            - {name: agent, containerPort: 7000}
+            - {name: metrics, containerPort: 7001}
+            - {name: names, containerPort: 7002}
+            - {name: metrics-a, containerPort: 7101}
+            - {name: metrics-b, containerPort: 7103}
+            - {name: grpc, containerPort: 7200}
+            - {name: metrics-main, containerPort: 7201}
+          # Only the disruption budget reads this. The successes outlast a report from before the pod's restart.
+          readinessProbe:
+            httpGet: {path: /health/storage, port: metrics}
+            periodSeconds: 2
+            timeoutSeconds: 2
+            failureThreshold: 1
+            successThreshold: 4
           volumeMounts:
             - {name: data, mountPath: /data}
             - {name: temporary, mountPath: /var/tmp}
             - {name: token, mountPath: /token, readOnly: true}
       volumes:
-        # Large sorts and temporary tables, and with an archive in S3 a copy of the database.
-        - name: temporary
-          emptyDir: {}
-        - name: token
-          secret: {secretName: sextant-token, defaultMode: 0440}
+        # It takes large sorts and temporary tables, and with an archive in S3 a copy of the database.
+        - {name: temporary, emptyDir: {}}
+        - {name: token, secret: {secretName: sextant-token, defaultMode: 0440}}
   volumeClaimTemplates:
     - metadata:
         name: data
@@ -238,14 +244,17 @@ spec:
         resources:
           requests: {storage: 100Gi}
 ---
+# Each pod runs an agent, two storage nodes and its share of the compute nodes.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: az3
   labels: {app: sextant, component: agent, zone: az3}
 spec:
+  # Without `replicas`, a set begins with one pod, and applying it does not undo `kubectl scale`.
   serviceName: sextant
   podManagementPolicy: Parallel
+  # Two zones that restarted together would stop commits.
   updateStrategy: {type: OnDelete}
   selector:
     matchLabels: {app: sextant, component: agent, zone: az3}
@@ -255,7 +264,15 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 10001
+        runAsGroup: 10001
+        fsGroup: 10001
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
       terminationGracePeriodSeconds: 60
+      # The first pod settles the zone of its set, and the volumes then keep it there.
       affinity:
         podAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
@@ -274,16 +291,13 @@ spec:
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
                   matchLabels: {app: sextant, component: agent}
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 10001
-        runAsGroup: 10001
-        fsGroup: 10001
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
       containers:
         - name: agent
           image: sextant:local
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
           command:
             - sextant
             - start
@@ -293,31 +307,18 @@ spec:
             - --host-id=$(HOST)
             - --advertise=$(POD_IP)
             - --token-file=/token/token
-            - --tls-host=edge,edge.$(NAMESPACE),sextant,sextant.$(NAMESPACE)
+            - --tls-host=edge,edge.$(NAMESPACE),edge.$(NAMESPACE).svc,edge.$(NAMESPACE).svc.cluster.local
+            - --tls-host=sextant,sextant.$(NAMESPACE),sextant.$(NAMESPACE).svc,sextant.$(NAMESPACE).svc.cluster.local
             - --log-format=json
+            - --forward-logs
+            - --no-edge
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
             - {name: HOST, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
             - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
-            - {name: SEXTANT_DIR, value: /data/agent} # the top of the volume belongs to root
-            # The servers inherit these.
-            - {name: SEXTANT_SQL_MEMORY, value: 1GiB}
-            - {name: SEXTANT_SQL_TEMP_SPACE, value: 8GiB}
-          envFrom:
-            - secretRef: {name: sextant-s3, optional: true} # AWS_*, for an archive there (docs/guides/backup.md)
-          ports:
-            - {name: agent, containerPort: 7000}
-            - {name: metrics, containerPort: 7001}
-            - {name: names, containerPort: 7002}
-            - {name: grpc, containerPort: 7200}
-            - {name: mysql, containerPort: 3306}
-            - {name: http, containerPort: 8080}
-          # Not /health/writer: during a failover all edges would leave the Service, instead of holding the writes back.
-          readinessProbe:
-            httpGet: {path: /health/reader, port: http, scheme: HTTPS}
-            periodSeconds: 3
-            timeoutSeconds: 3
+            - {name: SEXTANT_DIR, value: /data/agent} # The top of the volume belongs to root.
+            - {name: SEXTANT_SQL_TEMP_SPACE, value: "8GiB"}
           # The agent restarts its servers itself. The kubelet's own gRPC probe knows no TLS.
           livenessProbe:
             exec:
@@ -325,27 +326,38 @@ spec:
                         --tls-ca=/data/agent/tls/ca.pem, --tls-cert=/data/agent/tls/machine.pem]
             timeoutSeconds: 10
             failureThreshold: 6
-          # The edge serves until the Service has stopped sending it new connections.
-          lifecycle:
-            preStop:
-              exec: {command: [sleep, "5"]}
           resources:
-            requests: {cpu: "2", memory: 8Gi, ephemeral-storage: 10Gi}
-            limits: {memory: 8Gi}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
+            limits:
+              memory: 8Gi
+            requests:
+              cpu: "2"
+              ephemeral-storage: 10Gi
+              memory: 8Gi
+          envFrom:
+            - secretRef: {name: sextant-s3, optional: true}
+          ports:
+            - {name: agent, containerPort: 7000}
+            - {name: metrics, containerPort: 7001}
+            - {name: names, containerPort: 7002}
+            - {name: metrics-a, containerPort: 7101}
+            - {name: metrics-b, containerPort: 7103}
+            - {name: grpc, containerPort: 7200}
+            - {name: metrics-main, containerPort: 7201}
+          # Only the disruption budget reads this. The successes outlast a report from before the pod's restart.
+          readinessProbe:
+            httpGet: {path: /health/storage, port: metrics}
+            periodSeconds: 2
+            timeoutSeconds: 2
+            failureThreshold: 1
+            successThreshold: 4
           volumeMounts:
             - {name: data, mountPath: /data}
             - {name: temporary, mountPath: /var/tmp}
             - {name: token, mountPath: /token, readOnly: true}
       volumes:
-        # Large sorts and temporary tables, and with an archive in S3 a copy of the database.
-        - name: temporary
-          emptyDir: {}
-        - name: token
-          secret: {secretName: sextant-token, defaultMode: 0440}
+        # It takes large sorts and temporary tables, and with an archive in S3 a copy of the database.
+        - {name: temporary, emptyDir: {}}
+        - {name: token, secret: {secretName: sextant-token, defaultMode: 0440}}
   volumeClaimTemplates:
     - metadata:
         name: data

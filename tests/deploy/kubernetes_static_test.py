@@ -6,10 +6,11 @@
 
 import copy
 import json
+import os
 import re
 import unittest
 
-from harness import BIN
+from harness import BIN, ROOT, Result, Sandbox, run
 from manifests import (Manifests, Object, container, expand, flags, is_restricted, known_flags, labels, pod_spec,
                        selects)
 
@@ -26,8 +27,9 @@ def pods(owner: Object) -> list[str]:
 
 
 class KubernetesTest(unittest.TestCase):
-    def test_every_file_is_listed(self) -> None:
-        self.assertEqual(MANIFESTS.files, {"kustomization.yaml", *KUSTOMIZATION["resources"]})
+    def test_every_file_is_listed_but_what_must_outlast_a_deletion(self) -> None:
+        self.assertEqual(MANIFESTS.files - set(KUSTOMIZATION["resources"]), {"kustomization.yaml", "namespace.yaml"})
+        self.assertNotIn("secretGenerator", KUSTOMIZATION)
 
     def test_selectors_match_the_pods_that_are_meant(self) -> None:
         for owner in OWNERS:
@@ -127,14 +129,27 @@ class KubernetesTest(unittest.TestCase):
         self.assertEqual(node["readinessProbe"]["httpGet"],
                          {"path": "/health/reader", "port": "http", "scheme": "HTTPS"})
 
+    def make_certificates(self, installed: str) -> Result:
+        """The stand-in for kubectl has that authority in its secret, and prints what it is to store."""
+        folder = Sandbox(self.addCleanup).folder
+        (folder / "kubectl").write_text(
+            f'#!/bin/sh\ncase $3 in get) printf "{installed}" | base64;; create) echo "$@";; *) cat;; esac\n')
+        (folder / "kubectl").chmod(0o700)
+        return run(ROOT / "deploy/kubernetes-static/certificates.sh", "tls", cwd=folder, check=False,
+                   env={"PATH": f"{folder}:{BIN}:{os.environ['PATH']}"})
+
+    def test_an_installed_authority_is_not_replaced(self) -> None:
+        refused = self.make_certificates("another authority")
+        self.assertEqual((refused.returncode, refused.stdout), (1, ""))
+
     def test_each_pod_has_its_certificate(self) -> None:
-        secret, = KUSTOMIZATION["secretGenerator"]
-        files = {"/" + path for path in secret["files"]}
+        stored = self.make_certificates("").stdout
+        files = {"/" + path for path in re.findall(r"--from-file=(\S+)", stored)}
         self.assertFalse([path for path in files if "ca-key" in path])
         needed = set()
         for owner in OWNERS:
             tls = next(found for found in pod_spec(owner)["volumes"] if found["name"] == "tls")
-            self.assertEqual(tls["secret"]["secretName"], secret["name"])
+            self.assertIn(f"generic {tls['secret']['secretName']} ", stored)
             for pod in pods(owner):
                 variables = environment(owner, pod)
                 needed |= {variables["SEXTANT_TLS_CA"], variables["SEXTANT_TLS_CERT"]}

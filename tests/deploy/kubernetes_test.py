@@ -6,20 +6,20 @@
 
 import json
 import re
-import ssl
 import unittest
 import urllib.request
 
 import yaml
 
-from harness import BIN, eventually
+from harness import BIN, Case, eventually
 from harness.agents import Agents
 from manifests import (SCHEMA, Manifests, Object, container, expand, flags, is_restricted, known_flags, labels,
                        pod_spec, read, selects)
 
 MANIFESTS = Manifests("deploy/kubernetes")
 SETS = MANIFESTS.of_kind("StatefulSet")
-ZONES = [owner for owner in SETS if "zone" in labels(owner)]
+ZONES = [owner for owner in SETS if labels(owner)["component"] == "agent"]
+EDGES = [owner for owner in SETS if labels(owner)["component"] == "edge"]
 SERVICES = {found["metadata"]["name"]: found["spec"] for found in MANIFESTS.of_kind("Service")}
 
 
@@ -28,22 +28,33 @@ def command_of(zone: Object) -> list[str]:
     return [expand(word, variables) for word in container(zone)["command"]]
 
 
+def ports_of(owner: Object) -> dict[str, int]:
+    return {port["name"]: port["containerPort"] for port in container(owner).get("ports", [])}
+
+
 class ObjectsTest(unittest.TestCase):
-    def test_every_file_is_listed(self) -> None:
-        self.assertEqual(MANIFESTS.files, {"kustomization.yaml", *MANIFESTS.kustomization["resources"]})
+    def test_every_file_is_listed_but_what_must_outlast_a_deletion(self) -> None:
+        self.assertEqual(MANIFESTS.files - set(MANIFESTS.kustomization["resources"]),
+                         {"kustomization.yaml", "namespace.yaml"})
+        self.assertNotIn("secretGenerator", MANIFESTS.kustomization)
+        self.assertEqual({each["kind"] for each in MANIFESTS.objects},
+                         {"Service", "StatefulSet", "PodDisruptionBudget"})
 
     def test_selectors_match_the_pods_that_are_meant(self) -> None:
         for owner in SETS:
             self.assertEqual([found for found in SETS if selects(owner["spec"]["selector"]["matchLabels"], found)],
                              [owner])
-        for service in SERVICES.values():
-            self.assertEqual([owner for owner in SETS if selects(service["selector"], owner)], ZONES)
+        self.assertEqual([owner for owner in SETS if selects(SERVICES["sextant"]["selector"], owner)], ZONES)
+        for port in SERVICES["edge"]["ports"]:
+            self.assertEqual([owner for owner in SETS if selects(SERVICES["edge"]["selector"], owner)
+                              and port["targetPort"] in ports_of(owner)], EDGES)
 
     def test_a_write_quorum_is_kept(self) -> None:
-        budget, = (found["spec"] for found in MANIFESTS.of_kind("PodDisruptionBudget"))
+        budget, = (found["spec"] for found in MANIFESTS.of_kind("PodDisruptionBudget")
+                   if selects(found["spec"]["selector"]["matchLabels"], ZONES[0]))
         self.assertEqual([owner for owner in SETS if selects(budget["selector"]["matchLabels"], owner)], ZONES)
         self.assertEqual(budget["maxUnavailable"], 1)
-        # A pod whose edge is not ready may still hold segments that commits need.
+        # Pods are not ready just when commits need their segments most.
         self.assertNotIn("unhealthyPodEvictionPolicy", budget)
         for zone in ZONES:
             self.assertEqual(zone["spec"]["updateStrategy"], {"type": "OnDelete"})
@@ -62,19 +73,19 @@ class ObjectsTest(unittest.TestCase):
 
     def test_clients_keep_their_edge_and_can_verify_it(self) -> None:
         self.assertEqual(SERVICES["edge"]["sessionAffinity"], "ClientIP")
-        certified = dict(flags(command_of(ZONES[0])))["--tls-host"].split(",")
-        ports = {port["name"]: port["containerPort"] for port in container(ZONES[0])["ports"]}
-        for name, service in SERVICES.items():
-            self.assertIn(name + ".sextant", certified)
-            self.assertLessEqual({(port["name"], port["port"]) for port in service["ports"]}, ports.items())
+        self.assertEqual(SERVICES["edge"]["trafficDistribution"], "PreferClose")
+        for name, owner in ("sextant", ZONES[0]), ("edge", EDGES[0]):
+            certified = ",".join(value for flag, value in flags(command_of(owner)) if flag == "--tls-host").split(",")
+            for suffix in "", ".sextant", ".sextant.svc", ".sextant.svc.cluster.local":
+                self.assertIn(name + suffix, certified)
+            self.assertLessEqual({(port["name"], port["port"]) for port in SERVICES[name]["ports"]},
+                                 ports_of(owner).items())
 
     def test_only_the_admin_has_the_authority_and_no_pod_creates_a_cluster(self) -> None:
-        files = {secret["name"]: secret["files"] for secret in MANIFESTS.kustomization["secretGenerator"]}
         for owner in SETS:
             volumes = pod_spec(owner)["volumes"]
-            self.assertEqual([path for volume in volumes if "secret" in volume
-                              for path in files[volume["secret"]["secretName"]]],
-                             ["tls/token"] if owner in ZONES else ["tls/ca.pem", "tls/ca-key.pem", "tls/operator.pem"])
+            self.assertEqual([volume["secret"]["secretName"] for volume in volumes if "secret" in volume],
+                             ["sextant-token" if owner in ZONES + EDGES else "sextant-admin"])
             claims = [claim["metadata"] for claim in owner["spec"]["volumeClaimTemplates"]]
             self.assertEqual({mount["name"] for mount in container(owner)["volumeMounts"]},
                              {volume["name"] for volume in volumes + claims})
@@ -97,10 +108,18 @@ class ObjectsTest(unittest.TestCase):
         self.assertEqual([*MANIFESTS.schema_faults(), *Manifests("deploy/kubernetes-static").schema_faults()], [])
 
 
-class PodsTest(unittest.TestCase):
+def is_ready(owner: Object, host: str) -> bool:
+    probe = container(owner)["readinessProbe"]["httpGet"]
+    try:
+        return bool(urllib.request.urlopen(f"http://{host}:{ports_of(owner)[probe['port']]}{probe['path']}").read())
+    except OSError:
+        return False
+
+
+class PodsTest(Case):
     def test_the_commands_make_a_cluster_that_passes_the_probes(self) -> None:
         agents = Agents(self.addCleanup)
-        hosts = agents.join.split(",")
+        owners, hosts = [*ZONES, EDGES[0]], agents.hosts("m1", "m2", "m3", "m4").split(",")
         agents.sextant("token", "create")
         join = "--join=" + agents.join
 
@@ -108,30 +127,40 @@ class PodsTest(unittest.TestCase):
             """Each pod has an address and mounts of its own."""
             word = word.replace("127.0.0.1", host).replace("/data/", f"{agents.root}/{host}/")
             return join if word.startswith("--join=") else word.replace("/token/", "tls/")
-        for zone, host in zip(ZONES, hosts):
+        for zone, host in zip(owners, hosts):
             arguments = [local(word, host) for word in command_of(zone)[1:]]
             agents.launch(host, BIN / "sextant", *arguments, "--listen=" + host,
                           env={name: local(value, host) for name, value in MANIFESTS.environment(zone, "pod").items()})
         node = container(ZONES[0])
-        ports = {port["name"]: port["containerPort"] for port in node["ports"]}
 
         def is_alive(host: str) -> bool:
             done = agents.attempt(*(local(word, host) for word in node["livenessProbe"]["exec"]["command"][1:]))
             return done.returncode == 0 and bool(done.stdout)
         eventually(lambda: all(map(is_alive, hosts)))  # also before `init`, which may come much later
+
+        def readiness() -> list[bool]:
+            return list(map(is_ready, owners, hosts))
+        self.assertEqual(readiness(), [False] * 4)
         agents.sextant("cluster", "init", join, "--folder", "tls")
-        probe = node["readinessProbe"]["httpGet"]
-        self.assertEqual(probe["path"], "/health/reader")
-        tls = ssl.create_default_context(cafile=agents.root / "tls/ca.pem")
-        for machine in json.loads(agents.sextant("node", "list", "--output", "json"))["machines"]:
-            host = machine["address"].partition(":")[0]
+        self.until(readiness, [True] * 4)
+        listed = agents.sextant("node", "list", "--output", "json")
+        for owner, host in zip(owners, hosts):
             self.assertTrue(is_alive(host))
-            url = f"{probe['scheme']}://{host}:{ports[probe['port']]}{probe['path']}"
-            eventually(lambda: urllib.request.urlopen(url, context=tls).read())
-            edge, = (each for each in machine["nodes"] if each["kind"] == "edge")
-            main, = (each for each in machine["nodes"] if each.get("database") == "main")
-            self.assertEqual([machine["address"], edge["mysql"], edge["http"], main["listen"]],
-                             [f"{host}:{ports[name]}" for name in ("agent", "mysql", "http", "grpc")])
+            for name in ports_of(owner).keys() - {"metrics", "names"}:
+                self.assertIn(f'"{host}:{ports_of(owner)[name]}"', listed)
+        self.until_in("storage node serves", lambda: agents.log(hosts[0]))
+
+        agents.sextant("node", "stop", "az1-0-a")
+        self.until(readiness, [False, False, False, True])
+        agents.sextant("node", "start", "az1-0-a")
+        self.until(readiness, [True] * 4)
+
+        agents.sextant("database", "create", "shop", "--readers", "0")
+        for name in "main-1", "main-2", "main-3":
+            agents.sextant("node", "stop", name)
+        self.until(readiness, [False, False, False, True])
+        agents.sextant("node", "stop", "shop-1")
+        self.until(readiness, [False] * 4)
 
 
 if __name__ == "__main__":

@@ -30,6 +30,7 @@ PARTS = {
     "statements": "test-statements",
     "compose": "compose-test",
     "packages": "package-test",
+    "kubernetes": "test-kubernetes",
     "libraries": "test-libraries",
     "frameworks": "test-frameworks",
     "mutants-build": "build TARGETS=sextant-mutants",

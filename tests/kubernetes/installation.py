@@ -1,0 +1,76 @@
+"""An operator's checkout and the Kubernetes cluster that the variables name (docs/design/testing.md, "Kubernetes")."""
+
+import json
+import os
+import re
+import shutil
+from pathlib import Path
+from typing import Any
+
+import yaml
+
+from harness import BIN, ROOT, Result, run, wait_until
+
+SETTINGS = ("KUBE_CONTEXT", "KUBE_IMAGE", "KUBE_OLD_IMAGE", "KUBE_POWER", "KUBE_SHARED_CLASS")
+STEP_SECONDS = 900
+RELEASE = "ad489f3"
+
+
+class Installation:
+    def __init__(self, folder: Path) -> None:
+        self.folder = folder
+        # The guide's commands name no context, so they get a configuration that has no other.
+        config = run("kubectl", "config", "view", "--minify", "--flatten", "--context", os.environ["KUBE_CONTEXT"])
+        (folder / "kubeconfig").write_text(config.stdout)
+        self.env = {"KUBECONFIG": str(folder / "kubeconfig"), "PATH": f"{BIN}:{os.environ['PATH']}",
+                    "NAMESPACE": "sextant", "OLD_IMAGE": os.environ["KUBE_OLD_IMAGE"]}
+
+    def shell(self, script: str, check: bool = True, stdin: str = "", **variables: str) -> Result:
+        return run("bash", "-euo", "pipefail", "-c", script, env=self.env | variables, cwd=self.folder, check=check,
+                   stdin=stdin, timeout=STEP_SECONDS)
+
+    def guide(self, heading: str, block: int = 0, **variables: str) -> str:
+        """Runs a block of commands as the guide prints it."""
+        print(f"--- {heading} {' '.join(variables.values())}", flush=True)
+        section = (ROOT / "docs/guides/kubernetes.md").read_text().split(f"# {heading}\n")[1].split("\n#")[0]
+        return self.shell(re.findall(r"(?m)(?:^    .*\n)+", section)[block], True, "", **variables).stdout
+
+    def admin(self, words: str, check: bool = True) -> Result:
+        return self.shell("kubectl -n sextant exec admin-0 -- sextant " + words, check)
+
+    def get(self, what: str, namespace: str = "sextant") -> dict[str, Any]:
+        found = json.loads(self.shell(f"kubectl -n {namespace} get {what} -o json").stdout)
+        return {item["metadata"]["name"]: item for item in found["items"]}
+
+    def ready(self, component: str) -> int:
+        return sum((condition["type"], condition["status"]) == ("Ready", "True")
+                   for pod in self.get("pods -l component=" + component).values()
+                   if "deletionTimestamp" not in pod["metadata"] for condition in pod["status"].get("conditions", []))
+
+    def await_ready(self, agents: int = 3, edges: int = 3) -> None:
+        wait_until(lambda: (self.ready("agent"), self.ready("edge")) == (agents, edges), "ready pods", timeout=300)
+
+    def zones(self) -> dict[str, str]:
+        """Returns the zone of each host."""
+        return {name: node["metadata"]["labels"]["topology.kubernetes.io/zone"]
+                for name, node in self.get("nodes -l topology.kubernetes.io/zone").items()}
+
+    def power(self, verb: str, hosts: list[str]) -> None:
+        for host in hosts:
+            self.shell(f"{os.environ['KUBE_POWER']} {verb} {host}")
+
+    def check_out(self, disk: str = "100Gi", archive: str = "") -> None:
+        """A fresh checkout has no private folder. Its pods ask for little, so that small hosts suffice."""
+        shutil.rmtree(self.folder / "deploy", ignore_errors=True)
+        shutil.copytree(ROOT / "deploy", self.folder / "deploy", ignore=shutil.ignore_patterns("tls*"))
+        path = self.folder / "deploy/helm/values.yaml"
+        values = yaml.safe_load(path.read_text())
+        values["image"], values["agent"]["disk"], values["archive"]["claim"] = os.environ["KUBE_IMAGE"], disk, archive
+        values["agent"]["resources"]["requests"] = {"cpu": "500m", "memory": "1Gi"}
+        path.write_text(yaml.safe_dump(values))
+        self.shell("deploy/helm/render.sh")
+
+    def check_out_release(self) -> None:
+        self.shell(f"""mkdir release; git -C "$CHECKOUT" archive {RELEASE}:deploy/kubernetes | tar -x -C release
+            sed -i "s|image: sextant:local|image: $OLD_IMAGE|; s|cpu: \\"2\\"|cpu: 500m|" release/*.yaml""",
+                   CHECKOUT=str(ROOT))
