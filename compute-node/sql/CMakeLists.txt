@@ -10,10 +10,10 @@ sextant_library(sextant_sql
                         statement_runner.cc ordered_update.cc mysql_statement.cc definition_run.cc shard_participation.cc
                         table_keys.cc table_links.cc row_images.cc row_watch.cc repeatable_read.cc contention_watch.cc coordinator.cc replay.cc row_ids.cc
                         transaction_record.cc concurrent_transaction.cc concurrent_record.cc concurrent_catch_up.cc concurrent_row_locks.cc
-                        page_appender.cc page_links.cc page_moves.cc staging_area.cc volume_file_large.cc hook_numbering.cc
+                        staging/page_appender.cc staging/page_links.cc staging/page_moves.cc staging/staging_area.cc volume_file_large.cc hook_numbering.cc
                         mysql_explain.cc omission_check.cc volume_file_misses.cc scout/lookahead.cc scout/scout.cc scout/scout_file.cc scout/stand_ins.cc
                 # ALONE: mutants replace them
-                ALONE session_locks.cc staged_commit.cc
+                ALONE session_locks.cc staging/staged_commit.cc
                 DEPS sextant_raw sextant_sqlite_query sextant_changes sextant_foreign_page_finder sextant_shard_steps sextant_dialect sextant_optimizer_faults sextant_shard_guard sextant_statement_chance sextant_transactions sextant_sql_memory sextant_sql_text sextant_newer_functions sextant_roles sextant_page_one sextant_page_volume sextant_base sextant_run sextant_write_lock absl::btree absl::flat_hash_map absl::flat_hash_set absl::statusor
                      sextant_replication sextant_temp_file sextant_file SQLite::SQLite3 Threads::Threads)
 target_include_directories(sextant_sql SYSTEM PRIVATE ${XXHASH_INCLUDE_DIR})
@@ -25,8 +25,8 @@ sextant_test(sql_test WHOLE
                      volume_digest_test.cc volume_vfs_contract_test.cc
              DEPS sextant_sql_testing sextant_testing)
 sextant_test(page_misses_test WHOLE SOURCES page_misses_test.cc DEPS sextant_sql_testing sextant_testing)
-sextant_test(large_vacuum_test WHOLE SOURCES large_commit_test.cc large_vacuum_test.cc staged_commit_test.cc DEPS sextant_sql_testing sextant_testing)
-sextant_test(other_pages_test WHOLE SOURCES growth_guard_test.cc raw_rules_test.cc staged_consumers_test.cc
+sextant_test(large_vacuum_test WHOLE SOURCES large_commit_test.cc large_vacuum_test.cc staging/staged_commit_test.cc DEPS sextant_sql_testing sextant_testing)
+sextant_test(other_pages_test WHOLE SOURCES growth_guard_test.cc raw_rules_test.cc staging/staged_consumers_test.cc
              DEPS sextant_sql_testing sextant_testing)
 sextant_test(schema_change_test WHOLE SOURCES migration_test.cc schema_change_test.cc space_check_test.cc DEPS sextant_sql_testing sextant_dialect)
 sextant_test(concurrent_test WHOLE SOURCES concurrent_test.cc isolation_test.cc row_locks_test.cc serial_order_test.cc spill_test.cc

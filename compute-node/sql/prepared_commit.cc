@@ -11,7 +11,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "compute-node/sql/raw_rules.h"
-#include "compute-node/sql/staging_area.h"
+#include "compute-node/sql/staging/staging_area.h"
 #include "sql/sqlite/page_one.h"
 #include "sql/sqlite/prepare_pointer.h"
 

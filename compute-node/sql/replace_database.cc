@@ -12,9 +12,9 @@
 #include "common/base/text.h"
 #include "compute-node/sql/free_list.h"
 #include "compute-node/sql/growth_guard.h"
-#include "compute-node/sql/page_links.h"
 #include "compute-node/sql/raw_rules.h"
 #include "compute-node/sql/space_check.h"
+#include "compute-node/sql/staging/page_links.h"
 #include "sql/sqlite/page_one.h"
 
 namespace sextant::sql {

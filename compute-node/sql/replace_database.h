@@ -16,8 +16,8 @@
 
 #include "absl/status/statusor.h"
 #include "compute-node/pages/page_volume.h"
-#include "compute-node/sql/page_appender.h"
-#include "compute-node/sql/page_links.h"
+#include "compute-node/sql/staging/page_appender.h"
+#include "compute-node/sql/staging/page_links.h"
 
 namespace sextant::sql {
 

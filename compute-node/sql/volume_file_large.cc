@@ -7,9 +7,9 @@
 #include "common/run/clock.h"
 #include "common/run/thread.h"
 #include "compute-node/sql/growth_guard.h"
-#include "compute-node/sql/page_appender.h"
 #include "compute-node/sql/space_check.h"
-#include "compute-node/sql/staged_commit.h"
+#include "compute-node/sql/staging/page_appender.h"
+#include "compute-node/sql/staging/staged_commit.h"
 #include "compute-node/sql/volume_file.h"
 #include "sql/sqlite/page_one.h"
 

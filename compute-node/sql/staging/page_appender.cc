@@ -1,5 +1,5 @@
 // See page_appender.h.
-#include "compute-node/sql/page_appender.h"
+#include "compute-node/sql/staging/page_appender.h"
 
 #include <algorithm>
 #include <utility>

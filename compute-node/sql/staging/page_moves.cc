@@ -1,5 +1,5 @@
 // See page_moves.h.
-#include "compute-node/sql/page_moves.h"
+#include "compute-node/sql/staging/page_moves.h"
 
 #include <algorithm>
 #include <string>

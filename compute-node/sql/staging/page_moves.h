@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "compute-node/sql/page_links.h"
 #include "compute-node/sql/page_set.h"
+#include "compute-node/sql/staging/page_links.h"
 
 namespace sextant::sql {
 

@@ -1,5 +1,5 @@
 // See page_links.h.
-#include "compute-node/sql/page_links.h"
+#include "compute-node/sql/staging/page_links.h"
 
 #include <memory>
 #include <utility>

@@ -13,9 +13,9 @@
 #include <optional>
 
 #include "absl/status/status.h"
-#include "compute-node/sql/page_links.h"
 #include "compute-node/sql/page_set.h"
-#include "compute-node/sql/staging_area.h"
+#include "compute-node/sql/staging/page_links.h"
+#include "compute-node/sql/staging/staging_area.h"
 
 namespace sextant::sql {
 

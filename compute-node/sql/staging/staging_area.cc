@@ -1,5 +1,5 @@
 // See staging_area.h.
-#include "compute-node/sql/staging_area.h"
+#include "compute-node/sql/staging/staging_area.h"
 
 #include <algorithm>
 #include <optional>
@@ -7,7 +7,7 @@
 
 #include "common/base/status.h"
 #include "compute-node/sql/free_list.h"
-#include "compute-node/sql/page_links.h"
+#include "compute-node/sql/staging/page_links.h"
 #include "sql/sqlite/page_one.h"
 
 namespace sextant::sql {

@@ -13,7 +13,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "compute-node/pages/page_volume.h"
-#include "compute-node/sql/staging_area.h"
+#include "compute-node/sql/staging/staging_area.h"
 #include "compute-node/volume/write_progress.h"
 
 namespace sextant::sql {

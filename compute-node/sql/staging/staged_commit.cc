@@ -1,5 +1,5 @@
 // See staged_commit.h.
-#include "compute-node/sql/staged_commit.h"
+#include "compute-node/sql/staging/staged_commit.h"
 
 #include <algorithm>
 #include <memory>
@@ -11,7 +11,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "compute-node/sql/free_list.h"
-#include "compute-node/sql/page_moves.h"
+#include "compute-node/sql/staging/page_moves.h"
 #include "sql/sqlite/page_one.h"
 
 namespace sextant::sql {
