@@ -62,7 +62,7 @@ void FillWriterStatus(const compute::VolumeStatus& status, v1::ComputeStatus* ou
   out->set_segment_bytes(status.geometry.page_bytes * status.geometry.pages_per_pg);
   for (const compute::PgProgress& pg : status.progress.pgs)
     FillPg(pg, status.progress, out->add_pgs());
-  if (const auto& blocked = status.progress.blocked_group) {
+  if (const auto& blocked = status.progress.silent_group) {
     FillPg(*blocked, status.progress, out->mutable_blocked_pg());
   }
   out->set_wait_seconds(absl::ToDoubleSeconds(status.progress.commit_wait));

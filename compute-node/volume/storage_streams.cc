@@ -177,7 +177,7 @@ bool StorageStreams::SendForOpening(const std::string& node, const log::EncodedB
   opening_stalls_.Tick(rpc::SteadyNow());
   opening_stalls_.Asked(EntryOf(*index), StallWatch::kRedo);
   const bool is_replaced =
-      opening_stalls_.IsStalled(EntryOf(*index)) && opening_stalls_.TakeReconnection(node);
+      opening_stalls_.IsSilent(EntryOf(*index)) && opening_stalls_.TakeReconnection(node);
   lock.unlock();
   if (is_replaced) {
     Reconnect(node);

@@ -31,7 +31,7 @@ class Fitness {
 
   // Says whether a write quorum of the group answers, takes commits, and has room to grow.
   void SetGroup(PgId pg, bool answers, bool takes_commits, bool is_good) {
-    answers ? void(blocked_.erase(pg)) : void(blocked_.insert(pg));
+    answers ? void(silent_groups_.erase(pg)) : void(silent_groups_.insert(pg));
     takes_commits ? void(incomplete_.erase(pg)) : void(incomplete_.insert(pg));
     is_good ? void(not_good_.erase(pg)) : void(not_good_.insert(pg));
   }
@@ -39,7 +39,7 @@ class Fitness {
   void Tick(Instant now, Instant running_time, bool is_stuck, Lsn vdl, Lsn head) {
     expires_at_ = now + kLifetime;
     now_ = running_time;
-    if (blocked_.empty() && !is_stuck) fit_at_ = now_;
+    if (silent_groups_.empty() && !is_stuck) fit_at_ = now_;
     if (incomplete_.empty()) complete_at_ = now_;
     if (not_good_.empty()) good_at_ = now_;
     if (vdl == head || vdl != vdl_) progressed_at_ = now_;
@@ -50,8 +50,9 @@ class Fitness {
   absl::Status Verdict(Instant now) const {
     if (now >= expires_at_) return absl::UnavailableError("its timer has stopped");
     if (now_ - fit_at_ >= grace_) {
-      if (blocked_.empty()) return absl::UnavailableError("a thread is stuck");
-      return absl::UnavailableError(Text("too few members of pg ", *blocked_.begin(), " answer"));
+      if (silent_groups_.empty()) return absl::UnavailableError("a thread is stuck");
+      return absl::UnavailableError(
+          Text("too few members of pg ", *silent_groups_.begin(), " answer"));
     }
     if (now_ - complete_at_ < grace_) return absl::OkStatus();
     return absl::ResourceExhaustedError(
@@ -59,15 +60,15 @@ class Fitness {
   }
   // Nearly full disks still take deletions, so this can hold although the verdict is OK.
   bool LacksGoodMembers() const { return now_ - good_at_ >= grace_; }
-  std::optional<PgId> blocked_group() const {
-    return blocked_.empty() ? std::nullopt : std::optional(*blocked_.begin());
+  std::optional<PgId> silent_group() const {
+    return silent_groups_.empty() ? std::nullopt : std::optional(*silent_groups_.begin());
   }
   // For how long commits have waited while VDL stood still.
   absl::Duration commit_wait() const { return now_ - progressed_at_; }
 
  private:
   const absl::Duration grace_;
-  std::set<PgId> blocked_, incomplete_, not_good_;
+  std::set<PgId> silent_groups_, incomplete_, not_good_;
   Lsn vdl_;
   Instant expires_at_ = Instant() + kLifetime;
   Instant now_, fit_at_, complete_at_, good_at_, progressed_at_;  // in running time

@@ -58,7 +58,7 @@ absl::Duration Members::TimeWithoutRepair(MemberAddress m) const {
 }
 
 bool Members::IsStalled(MemberAddress m) const {
-  return stalls_.IsStalled(m) || TimeWithoutRepair(m) >= kStuckIntervals * options_.retry_interval;
+  return stalls_.IsSilent(m) || TimeWithoutRepair(m) >= kStuckIntervals * options_.retry_interval;
 }
 
 bool Members::HasRoomToGrow(MemberAddress m) const {
@@ -168,20 +168,20 @@ bool Members::Examine(MemberAddress m, const protocol::SegmentStatus& status, bo
   return was_copy && !IsCopy(m) && IsUp(m);
 }
 
-Members::Verdict Members::Up(MemberAddress m, const protocol::SegmentStatus& status) {
+Members::Action Members::Up(MemberAddress m, const protocol::SegmentStatus& status) {
   Member& member = At(m);
   if (status.segment != SegmentId{claim_.segment.volume, m.pg} || status.slot != m.slot) {
-    return Verdict::kUnusable;
+    return Action::kUnusable;
   }
   member.is_lost = member.is_doubted = false;
-  if (status.epoch > claim_.epoch) return Verdict::kFenced;
+  if (status.epoch > claim_.epoch) return Action::kFenced;
   if (!WasSeen(m)) {
     member.incarnation = status.incarnation;
     member.sighting = ++sightings_;
   }
-  if (!IsWordOf(m, status.incarnation)) return Verdict::kUnusable;
+  if (!IsWordOf(m, status.incarnation)) return Action::kUnusable;
   const bool is_told = status.membership.epoch >= groups_[m.pg.value()].membership;
-  return IsAnswerToClaim(status) && is_told ? Verdict::kStream : Verdict::kRaiseEpoch;
+  return IsAnswerToClaim(status) && is_told ? Action::kStream : Action::kRaiseEpoch;
 }
 
 void Members::ClaimSent(MemberAddress m) {
@@ -189,19 +189,19 @@ void Members::ClaimSent(MemberAddress m) {
   stalls_.Asked(m, StallWatch::kRedo);
 }
 
-Members::Verdict Members::ClaimAnswered(MemberAddress m,
-                                        const absl::StatusOr<protocol::SegmentStatus>& reply,
-                                        Instant now) {
-  if (!Is(m, Link::kClaiming)) return Verdict::kNothing;
+Members::Action Members::ClaimAnswered(MemberAddress m,
+                                       const absl::StatusOr<protocol::SegmentStatus>& reply,
+                                       Instant now) {
+  if (!Is(m, Link::kClaiming)) return Action::kNothing;
   if (IsAnswer(reply.status())) stalls_.Answered(m, StallWatch::kRedo);
-  const Verdict verdict = reply.ok() ? Up(m, *reply) : Verdict::kRaiseEpoch;
-  if (verdict != Verdict::kRaiseEpoch) return verdict;
+  const Action action = reply.ok() ? Up(m, *reply) : Action::kRaiseEpoch;
+  if (action != Action::kRaiseEpoch) return action;
   if (absl::IsResourceExhausted(reply.status())) HasRoom(m, 0);
   // A refusal may come from a rival claim on this same epoch, which lost the write quorum to this
   // writer. That is no reason to stop.
   const int intervals = absl::IsNotFound(reply.status()) ? kAbsentIntervals : 1;
   Enter(m, Link::kClaiming, now + intervals * options_.retry_interval);
-  return Verdict::kNothing;
+  return Action::kNothing;
 }
 
 void Members::NeedsClaimLater(MemberAddress m, Instant now) {
@@ -236,15 +236,15 @@ void Members::Accepted(MemberAddress m, Lsn scl) {
 }
 
 // Every batch that was on its way is refused, so the first refusal sets the time of the retry.
-Members::Verdict Members::Refused(MemberAddress m, const absl::Status& why, bool lacks_claim,
-                                  Instant now) {
+Members::Action Members::Refused(MemberAddress m, const absl::Status& why, bool lacks_claim,
+                                 Instant now) {
   SEXTANT_CHECK(IsUp(m));
   if (IsAnswer(why)) stalls_.Answered(m, StallWatch::kRedo);
   switch (why.code()) {
     case absl::StatusCode::kNotFound:
-      return Verdict::kUnusable;
+      return Action::kUnusable;
     case absl::StatusCode::kFailedPrecondition:
-      if (lacks_claim) return Verdict::kRaiseEpoch;
+      if (lacks_claim) return Action::kRaiseEpoch;
       NeedsClaimLater(m, now);  // The reply will say why.
       break;
     case absl::StatusCode::kDataLoss:     // The batch was damaged on its way.
@@ -254,7 +254,7 @@ Members::Verdict Members::Refused(MemberAddress m, const absl::Status& why, bool
     default:
       Enter(m, Link::kFull, std::min(At(m).retry_at, now + options_.retry_interval));
   }
-  return Verdict::kNothing;
+  return Action::kNothing;
 }
 
 void Members::HasRoom(MemberAddress m, std::optional<uint64_t> room) {
@@ -264,7 +264,7 @@ void Members::HasRoom(MemberAddress m, std::optional<uint64_t> room) {
 }
 
 void Members::Down(MemberAddress m) {
-  if (!stalls_.IsStalled(m)) stalls_.Forget(m);
+  if (!stalls_.IsSilent(m)) stalls_.Forget(m);
   At(m).is_lost = At(m).is_doubted = false;
   Enter(m, Link::kDown);
 }
@@ -332,7 +332,7 @@ bool Members::TakeRepairCheck(MemberAddress m) {
 // Claims do not use the stream, so a member that owes only the answer to one keeps it.
 bool Members::TakeReconnection(MemberAddress m) {
   if (!IsDown(m) && !IsTrusted(m)) ProbeAnswered(m);  // Its answers would be ignored.
-  return stalls_.IsStalled(m) && IsUp(m) && stalls_.TakeReconnection(NodeAt(m));
+  return stalls_.IsSilent(m) && IsUp(m) && stalls_.TakeReconnection(NodeAt(m));
 }
 
 void Members::UpdateHold(PgId pg, const volume::Membership& membership, Instant now) {

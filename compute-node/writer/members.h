@@ -46,7 +46,7 @@ struct MemberProgress {
 
 class Members {
  public:
-  enum class Verdict {
+  enum class Action {
     kNothing,
     kStream,      // answered for the claim: send from its SCL
     kRaiseEpoch,  // must be told of the claim first
@@ -57,7 +57,7 @@ class Members {
 
   // --- What a member is good for.
   // It is connected and owes no answer for too long.
-  bool Answers(MemberAddress m) const { return !IsDown(m) && !stalls_.IsStalled(m); }
+  bool Answers(MemberAddress m) const { return !IsDown(m) && !stalls_.IsSilent(m); }
   // It has answered the claim, so its acknowledgements mean something.
   bool IsUp(MemberAddress m) const { return Is(m, Link::kStreaming) || Is(m, Link::kFull); }
   // It also holds all that it has acknowledged. What forgets its log may forget a promise.
@@ -65,7 +65,7 @@ class Members {
   // A recovery could count on it.
   bool IsReachable(MemberAddress m) const { return IsTrusted(m) && Answers(m); }
   // Pages take another connection than redo, so a silent member may still serve them.
-  bool MayServePages(MemberAddress m) const { return IsTrusted(m) || stalls_.IsStalled(m); }
+  bool MayServePages(MemberAddress m) const { return IsTrusted(m) || stalls_.IsSilent(m); }
   // It makes no progress, for whatever reason. Its hold on the log runs out.
   bool IsAway(MemberAddress m) const { return !Is(m, Link::kStreaming) || IsStalled(m); }
   // It is away although its node is there, and a new segment on that node would not help.
@@ -117,22 +117,22 @@ class Members {
   // It comes before anything else is done with a status. True: a copy that is up was admitted.
   bool Examine(MemberAddress m, const protocol::SegmentStatus& status, bool is_connected,
                Lsn last_sent, Lsn head);
-  Verdict Up(MemberAddress m, const protocol::SegmentStatus& status);
+  Action Up(MemberAddress m, const protocol::SegmentStatus& status);
   void ClaimSent(MemberAddress m);
-  Verdict ClaimAnswered(MemberAddress m, const absl::StatusOr<protocol::SegmentStatus>& reply,
-                        Instant now);
+  Action ClaimAnswered(MemberAddress m, const absl::StatusOr<protocol::SegmentStatus>& reply,
+                       Instant now);
   void NeedsClaimLater(MemberAddress m, Instant now);
   void Stream(MemberAddress m, Lsn scl);
   void Accepted(MemberAddress m, Lsn scl);
   // True: PGCL rose.
   bool Count(MemberAddress m, Lsn scl) { return groups_[m.pg.value()].acks.Acked(m.slot, scl); }
   // `lacks_claim`: it is known not to have this writer's epoch or membership.
-  Verdict Refused(MemberAddress m, const absl::Status& why, bool lacks_claim, Instant now);
+  Action Refused(MemberAddress m, const absl::Status& why, bool lacks_claim, Instant now);
   // `room` is nullopt where there is plenty.
   void HasRoom(MemberAddress m, std::optional<uint64_t> room);
   void ProbeSent(MemberAddress m) { stalls_.Asked(m, StallWatch::kProbes); }
   void ProbeAnswered(MemberAddress m) { stalls_.Answered(m, StallWatch::kProbes); }
-  // A stalled member stays stalled without a stream, until its node is found absent.
+  // A silent member stays silent without a stream, until its node is found absent.
   void Down(MemberAddress m);
   void Absent(MemberAddress m) { stalls_.Forget(m); }
   void Unusable(MemberAddress m);

@@ -3,7 +3,7 @@
 // This age is the one measure of a member's health. It grows during a hang, which the latency of
 // finished requests does not, and it survives a reconnection, which proves nothing about the disk.
 // An answer that shows progress starts it again, so a member that works through a backlog is slow
-// and not stalled.
+// and not silent.
 //
 // Only time in which the writer runs counts. A writer that was paused has not read its answers yet.
 #pragma once
@@ -48,9 +48,9 @@ class StallWatch {
   absl::Duration Age(MemberAddress member) const {
     return running_time_ - std::min({At(member)[kRedo], At(member)[kProbes], running_time_});
   }
-  bool IsStalled(MemberAddress member) const { return Age(member) >= limit(); }
+  bool IsSilent(MemberAddress member) const { return Age(member) >= limit(); }
 
-  // Whether the node of a stalled member is to be reconnected now. The pause doubles while that
+  // Whether the node of a silent member is to be reconnected now. The pause doubles while that
   // does not help, because a slow link needs more than the limit for one batch.
   bool TakeReconnection(const std::string& node) {
     Reconnection& next = reconnections_[node];
@@ -62,7 +62,7 @@ class StallWatch {
   }
 
  private:
-  // One lost heartbeat is repeated twice before the member is stalled.
+  // One lost heartbeat is repeated twice before the member is silent.
   static constexpr int kIntervals = 3;
   static constexpr int kMaxPause = 4;  // in limits
 

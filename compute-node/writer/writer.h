@@ -79,7 +79,7 @@ struct WriterProgress {
   std::string growth;            // what a growth waits for; empty when none is under way
   uint64_t missing_members = 0;  // of added groups: their segment is still to be made
   std::vector<PgProgress> pgs;
-  std::optional<PgProgress> blocked_group = {};  // see Fitness
+  std::optional<PgProgress> silent_group = {};  // see Fitness
   absl::Duration commit_wait = {};
 
   // LSNs that lie between a segment's SCL and `last_lsn` of its protection group, the gap that
@@ -328,7 +328,7 @@ class Writer {
   void NoteSent(PgId pg, const log::BatchHeader& header);
   void Reconsider(PgId pg);
   void SealReady(Instant now);
-  void Obey(MemberAddress member, Members::Verdict verdict, const protocol::SegmentStatus* status);
+  void Obey(MemberAddress member, Members::Action action, const protocol::SegmentStatus* status);
   void Stream(MemberAddress member, Lsn scl);
   Lsn Counted(MemberAddress member, Lsn scl) const;
   void AckedOk(MemberAddress member, Lsn scl);

@@ -36,22 +36,22 @@ void Writer::EpochRaised(MemberAddress member,
   PursueGrowth();
 }
 
-void Writer::Obey(MemberAddress member, Members::Verdict verdict,
+void Writer::Obey(MemberAddress member, Members::Action action,
                   const protocol::SegmentStatus* status) {
   if (status != nullptr && YieldsTo(status->epoch, status->term)) return;
   if (status != nullptr) HearOfGroups(member, *status);
   // However it came to be known: by its stream, or by an answer to a claim.
   if (members_.WasSeen(member)) growth_.Found(member);
-  switch (verdict) {
-    case Members::Verdict::kNothing:
+  switch (action) {
+    case Members::Action::kNothing:
       return;
-    case Members::Verdict::kStream:
+    case Members::Action::kStream:
       return Stream(member, status->scl);
-    case Members::Verdict::kRaiseEpoch:
+    case Members::Action::kRaiseEpoch:
       return RaiseEpochOf(member);
-    case Members::Verdict::kUnusable:
+    case Members::Action::kUnusable:
       return LoseMember(member);
-    case Members::Verdict::kFenced:
+    case Members::Action::kFenced:
       return Fence();
   }
 }
@@ -63,7 +63,7 @@ void Writer::Stream(MemberAddress member, Lsn scl) {
   last_sent_[member.pg.value()].is_owed = true;
   // Its question was lost with the old stream. The next visit of its group is too late to repeat
   // it, because in a large volume that visit also ends this stream.
-  if (members_.stalls().IsStalled(member)) {
+  if (members_.stalls().IsSilent(member)) {
     members_.HeartbeatTo(member, buffer_.SealHeartbeat(member.pg, HeaderOf(member.pg)));
   }
   if (member.pg == kGuardPg) guard_.AskAgain(member.slot);
@@ -166,8 +166,7 @@ WriterProgress Writer::Progress(uint32_t max_pgs) const {
                           .growth = growth_.Describe(),
                           .missing_members = growth_.missing_members(),
                           .commit_wait = fitness_.commit_wait()};
-  if (const auto blocked = fitness_.blocked_group())
-    progress.blocked_group = GroupProgress(*blocked);
+  if (const auto silent = fitness_.silent_group()) progress.silent_group = GroupProgress(*silent);
   for (uint32_t pg = 0; pg < changers_.size() && pg < max_pgs; ++pg) {
     progress.pgs.push_back(GroupProgress(PgId(pg)));
   }

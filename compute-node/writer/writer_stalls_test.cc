@@ -144,8 +144,8 @@ TEST_F(WriterStallsTest, LifeSignsEndWhileAnyGroupIsBlocked) {
   for (const int slot : {0, 2, 4}) writer.MemberDown(At(1, slot));
   Append({11});
   RunFor(2000);
-  ASSERT_TRUE(writer.Progress(0).blocked_group.has_value());
-  EXPECT_EQ(writer.Progress(0).blocked_group->pg, PgId(1));
+  ASSERT_TRUE(writer.Progress(0).silent_group.has_value());
+  EXPECT_EQ(writer.Progress(0).silent_group->pg, PgId(1));
   EXPECT_EQ(writer.Progress(0).commit_wait, absl::Seconds(2));
   EXPECT_TRUE(gives_life_signs_) << "a reconnection may still help";
   RunFor(2000);

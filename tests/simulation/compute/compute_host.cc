@@ -266,7 +266,7 @@ compute::ComputeNodeWord ComputeHost::Word() const {
   using Standing = compute::ComputeNodeWord::Standing;
   compute::ComputeNodeWord word{.node = Text("writer-", compute_)};
   if (is_open()) {
-    const std::optional<compute::PgProgress> blocked = writer()->Progress(0).blocked_group;
+    const std::optional<compute::PgProgress> blocked = writer()->Progress(0).silent_group;
     word.standing =
         blocked || compute::IsBlocked(CanCommit()) ? Standing::kBlocked : Standing::kLeads;
   } else if (!is_over()) {

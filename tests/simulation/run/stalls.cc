@@ -93,7 +93,7 @@ void Day::CheckHangIsShown(const std::vector<NodeNo>& hung, const compute::Write
   }
   if (now.vdl > earlier.vdl || earlier.head == earlier.vdl) return;
   sim_.Count(Rare::kBlockedByHungDisks);
-  if (now.blocked_group && now.commit_wait > absl::ZeroDuration()) return;
+  if (now.silent_group && now.commit_wait > absl::ZeroDuration()) return;
   sim_.Violate("N", "commits wait for hung disks, and the writer names no blocked group");
 }
 
