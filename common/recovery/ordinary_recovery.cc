@@ -8,6 +8,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/recovery/page_copy.h"
+#include "common/recovery/phase_moves.h"
 #include "common/recovery/provisional.h"
 #include "common/volume/truncations.h"
 
@@ -41,6 +42,12 @@ bool OrdinaryRecovery::IsMember(MemberAddress member) const {
 std::optional<quorum::Slot> OrdinaryRecovery::SlotOf(const std::string& node, PgId pg) const {
   if (pg.value() >= pg_count()) return std::nullopt;
   return found_.memberships[pg.value()].SlotOf(node);
+}
+
+void OrdinaryRecovery::Enter(Phase next) {
+  SEXTANT_CHECK(IsAllowedMove(phase_, next))
+      << "from phase " << static_cast<int>(phase_) << " to " << static_cast<int>(next);
+  phase_ = next;
 }
 
 void OrdinaryRecovery::Tick(Instant now) {
@@ -100,7 +107,7 @@ absl::Status OrdinaryRecovery::ChooseClaim() {
 // --- fence
 
 void OrdinaryRecovery::BeginFence() {
-  phase_ = Phase::kFence;
+  Enter(Phase::kFence);
   attempt_.fence = FenceRound{.fenced = RecoveryQuorum(found_.memberships),
                               .copied = CopiedMembers(&known_copies_)};
   BeginRound();
@@ -227,7 +234,7 @@ void OrdinaryRecovery::BeginReadTail() {
 }
 
 void OrdinaryRecovery::ReadTailFrom(Lsn known_vdl) {
-  phase_ = Phase::kReadTail;
+  Enter(Phase::kReadTail);
   fence().known_vdl = known_vdl;
   fence().tails.clear();
   for (const volume::Membership& membership : found_.memberships) {
@@ -323,7 +330,7 @@ void OrdinaryRecovery::KeepTail() {
 }
 
 void OrdinaryRecovery::BeginWriteBack() {
-  phase_ = Phase::kWriteBack;
+  Enter(Phase::kWriteBack);
   for (PgId pg(0); pg.value() < pg_count(); pg = pg.Next()) {
     const log::BatchHeader header{.volume = volume_,
                                   .pg = pg,
@@ -423,7 +430,7 @@ RecoveredVolume OrdinaryRecovery::PlanResult() const {
 }
 
 void OrdinaryRecovery::Store(RecoveredVolume result) {
-  phase_ = Phase::kTruncate;
+  Enter(Phase::kTruncate);
   BeginRound();
   fence().truncated = RecoveryQuorum(result.memberships);
   fence().result = std::move(result);
@@ -445,7 +452,7 @@ void OrdinaryRecovery::AdvanceTruncate(Instant now) {
 void OrdinaryRecovery::Open() {
   const absl::Status checked = CheckResult(fence().result, answers(), Phase::kOpen);
   if (!checked.ok()) return Fail(checked);
-  phase_ = Phase::kOpen;
+  Enter(Phase::kOpen);
   fence().result.copies = known_copies_;
   fence().result.ahead = FindMembersAhead();
   answers().log.reset();  // It may be large, and this object lives as long as the writer.

@@ -1,7 +1,7 @@
 // OrdinaryRecovery: the steps by which a writer opens its own region's volume (recovery.h). Core.
 //
-// It knows of no variant. A variant is a subclass with state of its own, and its header lists the
-// steps that it replaces.
+// It recognises the unfinished page copy that a mirror may have left. Otherwise a variant is a
+// subclass with state of its own, and its header lists the steps that it replaces.
 #pragma once
 
 #include <map>
@@ -123,6 +123,8 @@ class OrdinaryRecovery {
   WriterId writer_;
 
  private:
+  // Only this function changes the phase (phase_moves.h).
+  void Enter(Phase next);
   // Advance and Pursue look at every group. After each answer of a large volume that would take
   // quadratic time, and the answers would fall behind the retries.
   bool HasManyGroups() const { return pg_count() > options_.max_eager_groups; }

@@ -43,7 +43,8 @@ void OrdinaryRecovery::TrustCopies(PgId pg, Instant now) {
   if (!MayTrustCopies(pg, group)) return;
   const uint64_t round = round_;
   for (const auto& [member, status] : fence().copied.Trust(pg)) {
-    if (round_ == round && phase_ != Phase::kDiscover) CountAnswer(member, status, now);
+    if (round_ != round || phase_ == Phase::kDiscover || phase_ == Phase::kFailed) return;
+    CountAnswer(member, status, now);
   }
 }
 

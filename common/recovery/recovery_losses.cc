@@ -43,14 +43,14 @@ void OrdinaryRecovery::Restart(const std::string& why, Instant now) {
 }
 
 void OrdinaryRecovery::AskAnew() {
-  phase_ = Phase::kDiscover;
+  Enter(Phase::kDiscover);
   attempt_ = {.discovery = Discovery(volume_, nodes_, known_),
               .book = DutyBook(options_.retry_interval)};
 }
 
 void OrdinaryRecovery::Fail(absl::Status error) {
   error_ = std::move(error);
-  phase_ = Phase::kFailed;
+  Enter(Phase::kFailed);
   attempt_.duties.clear();
 }
 
