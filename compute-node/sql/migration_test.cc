@@ -94,6 +94,14 @@ TEST_F(MigrationTest, ADroppedDefaultStaysOnlyInOldRows) {
   EXPECT_THAT(Schema(), Not(HasSubstr("-5")));
 }
 
+TEST_F(MigrationTest, ForceRebuildsATableThatDoesNotChange) {
+  const std::string root = "SELECT rootpage FROM sqlite_schema WHERE name = 't'";
+  const std::string root_before = Sqlite(root), rows = Mysql("SELECT * FROM t");
+  EXPECT_THAT(AtOnce("FORCE"), StartsWith("mysql:1846"));
+  EXPECT_EQ(Mysql("ALTER TABLE t FORCE; SELECT * FROM t"), rows);
+  EXPECT_NE(Sqlite(root), root_before);
+}
+
 TEST_F(MigrationTest, ATriggerThatOmitsTheColumnNeedsARebuild) {
   ASSERT_EQ(
       Mysql(

@@ -222,9 +222,8 @@ Method Change::Choose(const Database& database, const Object& object, const Tabl
                       Table* after) const {
   const bool spares_rows = SparesRows(object, circumstances_);
   *after = WithoutFills(std::move(*after));
-  Table kept = drops_fills_ ? *after
-                            : WithFills(database, before, *after,
-                                        spares_rows ? Fills::kAlsoNew : Fills::kExisting);
+  Table kept =
+      WithFills(database, before, *after, spares_rows ? Fills::kAlsoNew : Fills::kExisting);
   for (Index& index : kept.indexes) {
     if (spares_rows && index.stored_name.empty()) index.stored_name = index.former_stored_name;
   }
@@ -283,7 +282,7 @@ absl::Status Change::Alter(SqlReader& in, const Database& database, Steps* steps
   RETURN_IF_ERROR(Finish(in));
   keeps_no_case_ &= !alteration.converts;
   way_ = alteration.way;
-  drops_fills_ = alteration.forces;
+  circumstances_.is_forced = alteration.forces;
   circumstances_.may_redefine &= way_.algorithm != "copy";
   if (!alteration.renamed_columns.empty()) {
     for (const auto& [from, to] : alteration.renamed_columns) {

@@ -71,7 +71,6 @@ class Change {
   bool is_renamed_ = false;  // the columns that the statement renames
   bool is_done_ = false;
   bool keeps_no_case_ = false;
-  bool drops_fills_ = false;
   AskedWay way_;
   std::string table_to_measure_;
   Circumstances circumstances_;

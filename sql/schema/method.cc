@@ -122,6 +122,7 @@ Method RebuildBecause(std::string why) { return {.why_rebuilt = std::move(why)};
 
 Method ChooseKind(const Object& object, const Table& before, Table after,
                   const Circumstances& circumstances) {
+  if (circumstances.is_forced) return RebuildBecause("FORCE asks for it");
   while (after.columns.size() > before.columns.size() && CanAppend(after.columns.back())) {
     after.columns.pop_back();
   }

@@ -17,6 +17,7 @@ namespace sextant::schema {
 // What the choice depends on besides the two definitions.
 struct Circumstances {
   bool may_redefine = false;  // The text in sqlite_schema may be replaced.
+  bool is_forced = false;     // The statement says FORCE.
   // A row that is older than an ADD COLUMN stores no value for it, and reads as the present
   // default. This says whether such rows may exist, and is nullopt until a scan has looked.
   std::optional<bool> may_lack_values;
