@@ -32,7 +32,7 @@ sextant_binary(sextant RPC
           command/locked_cluster.cc command/locked_remote.cc command/node_command.cc command/node_drain.cc
           command/fleet_command.cc command/bench_report_command.cc command/scratch_volume.cc
           command/access_command.cc command/engine_option.cc
-          command/cluster_archive.cc command/cluster_restore.cc command/remote_rejoin.cc command/events_command.cc
+          command/work_folder.cc command/cluster_archive.cc command/cluster_restore.cc command/remote_rejoin.cc command/events_command.cc
           command/postgres_command.cc command/postgres_status.cc
           command/remote.cc command/remote_adoption.cc command/remote_regions.cc command/cluster.cc command/set_up_command.cc
           command/log_command.cc log/append_lines.cc log/interruption.cc log/line_records.cc log/log_list.cc log/print_records.cc

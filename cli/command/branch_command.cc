@@ -226,12 +226,12 @@ absl::Status CreateBranch(GlobalOptions parent, const BranchFlags& flags) {
     // A running branch releases the hold when its copy ends, so the hold must be seen before.
     RETURN_IF_ERROR(AwaitHold(parent, hold, deadline));
     RETURN_IF_ERROR(copy_begun.Hit());
-    RETURN_IF_ERROR(cluster->Create({.name = flags.name,
-                                     .readers = flags.readers,
-                                     .page_bytes = facts.page_bytes(),
-                                     .protection_groups = facts.pg_count(),
-                                     .branch = branch},
-                                    deadline));
+    RETURN_IF_ERROR(cluster->CreateAndOpen({.name = flags.name,
+                                            .readers = flags.readers,
+                                            .page_bytes = facts.page_bytes(),
+                                            .protection_groups = facts.pg_count(),
+                                            .branch = branch},
+                                           deadline));
     return copy_created.Hit();
   };
   status = create();
@@ -240,6 +240,8 @@ absl::Status CreateBranch(GlobalOptions parent, const BranchFlags& flags) {
     std::cerr << flags.name << " expires, so the cluster's archive leaves it out\n";
   }
   point = nullptr;
+  // The branch is complete, so it stays whatever an edge lacks.
+  RETURN_IF_ERROR(cluster->AwaitEdges(flags.name, deadline));
   ASSIGN_OR_RETURN(GlobalOptions copy, cluster->OptionsOf(flags.name));
   copy.login_file = parent.login_file;
   copy.locked = nullptr;

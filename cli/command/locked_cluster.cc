@@ -33,7 +33,7 @@ class LockedLocalCluster final : public LockedCluster {
     return GlobalOptions{.dir = FolderOf(name), .locked = &cluster_};
   }
 
-  absl::Status Create(const WantedDatabase& wanted, run::Deadline deadline) override {
+  absl::Status CreateAndOpen(const WantedDatabase& wanted, run::Deadline deadline) override {
     if (shard::IsShardName(wanted.name)) {
       ASSIGN_OR_RETURN(const FeatureSet features, RecordedFeatures(cluster_.state()));
       if (!features.contains(feature::kShards)) {
@@ -48,6 +48,9 @@ class LockedLocalCluster final : public LockedCluster {
     RETURN_IF_ERROR(volume::ValidateNewVolume(settings.page_bytes, settings.segment_bytes,
                                               settings.protection_groups));
     return CreateDatabase(cluster_, wanted.name, settings, wanted.branch, deadline);
+  }
+  absl::Status AwaitEdges(const std::string& name, run::Deadline deadline) override {
+    return AwaitEdgeServing(cluster_.state(), name, deadline);
   }
   absl::Status Drop(const std::string& name, bool is_forced) override {
     absl::Status dropped = DropDatabase(cluster_, name, is_forced);
@@ -90,6 +93,11 @@ class LockedLocalCluster final : public LockedCluster {
 };
 
 }  // namespace
+
+absl::Status LockedCluster::Create(const WantedDatabase& wanted, run::Deadline deadline) {
+  RETURN_IF_ERROR(CreateAndOpen(wanted, deadline));
+  return shard::IsShardName(wanted.name) ? absl::OkStatus() : AwaitEdges(wanted.name, deadline);
+}
 
 std::unique_ptr<LockedCluster> AsLockedCluster(LocalCluster* cluster) {
   return std::make_unique<LockedLocalCluster>(cluster);

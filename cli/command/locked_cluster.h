@@ -35,7 +35,10 @@ class LockedCluster {
 
   // Returns when its nodes and the edges serve it. After a failure it can be repeated.
   // ALREADY_EXISTS: the cluster has that database. FAILED_PRECONDITION: it can have only main.
-  virtual absl::Status Create(const WantedDatabase& wanted, run::Deadline deadline) = 0;
+  absl::Status Create(const WantedDatabase& wanted, run::Deadline deadline);
+  // These are its two steps.
+  virtual absl::Status CreateAndOpen(const WantedDatabase& wanted, run::Deadline deadline) = 0;
+  virtual absl::Status AwaitEdges(const std::string& name, run::Deadline deadline) = 0;
   virtual absl::Status Reveal(const std::string& /*name*/, run::Deadline /*deadline*/) {
     return {};
   }

@@ -39,7 +39,7 @@ class LockedRemoteCluster final : public LockedCluster {
     return OptionsOfRemoteDatabase(options_, name);
   }
 
-  absl::Status Create(const WantedDatabase& wanted, run::Deadline deadline) override {
+  absl::Status CreateAndOpen(const WantedDatabase& wanted, run::Deadline deadline) override {
     const VolumeId volume = NamedVolume(static_cast<uint32_t>(run::Random64() | 1));
     RETURN_IF_ERROR(Update([&](Catalog* catalog) { return Add(wanted, volume, catalog); }));
     RETURN_IF_ERROR(AwaitDatabase(&cluster_, wanted.name, deadline));
@@ -49,8 +49,7 @@ class LockedRemoteCluster final : public LockedCluster {
         rpc::UseLoginAt(node, "");
       }
     }
-    const bool is_for_edges = !wanted.is_hidden && !shard::IsShardName(wanted.name);
-    return is_for_edges ? AwaitEdges(wanted.name, deadline) : absl::OkStatus();
+    return absl::OkStatus();
   }
 
   absl::Status Reveal(const std::string& name, run::Deadline deadline) override {
@@ -155,7 +154,9 @@ class LockedRemoteCluster final : public LockedCluster {
     return fleet::AddDatabase(std::move(database), catalog);
   }
 
-  absl::Status AwaitEdges(const std::string& name, run::Deadline deadline) {
+  absl::Status AwaitEdges(const std::string& name, run::Deadline deadline) override {
+    const DatabaseRecord* const database = fleet::FindDatabase(cluster_.catalog(), name);
+    if (database != nullptr && database->is_hidden()) return absl::OkStatus();
     const auto check = [&]() -> absl::Status {
       for (const fleet::PlacedServer& edge :
            fleet::EdgesOf(cluster_.catalog(), cluster_.machines())) {

@@ -83,26 +83,6 @@ absl::StatusOr<std::vector<std::string>> ChooseFounders(const ClusterState& clus
            absl::StrJoin(silent, ", ")));
 }
 
-// An edge that does not run serves the database once it is started.
-absl::Status AwaitEdgeServing(const ClusterState& cluster, const std::string& name,
-                              run::Deadline deadline) {
-  std::string seen = "it does not answer";
-  for (run::Poll poll(deadline, absl::Milliseconds(50)); poll.Next();) {
-    if (!cluster.edge || StateOf(cluster.edge->process) != ProcessState::kRunning) {
-      return absl::OkStatus();
-    }
-    const absl::StatusOr<std::string> why = WhyEdgeLacks(cluster.edge->metrics, name);
-    if (absl::IsFailedPrecondition(why.status())) {
-      seen = std::string(why.status().message());
-      break;
-    }
-    seen = why.value_or(seen);
-    if (seen.empty()) return absl::OkStatus();
-  }
-  return absl::UnavailableError(
-      Text("the database ", name, " was created, but the edge does not serve it: ", seen));
-}
-
 }  // namespace
 
 absl::StatusOr<std::string> WhyEdgeLacks(const std::string& metrics, const std::string& database) {
@@ -184,9 +164,27 @@ absl::Status CreateDatabase(const LocalCluster& cluster, const std::string& name
     RETURN_IF_ERROR(MakeDatabaseFolder(cluster.dir(), cluster.state(), name, settings,
                                        std::move(founders), branch));
   }
-  RETURN_IF_ERROR(StartDatabase(dir, name, "", /*no_wait=*/false, deadline).status());
-  return shard::IsShardName(name) ? absl::OkStatus()
-                                  : AwaitEdgeServing(cluster.state(), name, deadline);
+  return StartDatabase(dir, name, "", /*no_wait=*/false, deadline).status();
+}
+
+// An edge that does not run serves the database once it is started.
+absl::Status AwaitEdgeServing(const ClusterState& cluster, const std::string& name,
+                              run::Deadline deadline) {
+  std::string seen = "it does not answer";
+  for (run::Poll poll(deadline, absl::Milliseconds(50)); poll.Next();) {
+    if (!cluster.edge || StateOf(cluster.edge->process) != ProcessState::kRunning) {
+      return absl::OkStatus();
+    }
+    const absl::StatusOr<std::string> why = WhyEdgeLacks(cluster.edge->metrics, name);
+    if (absl::IsFailedPrecondition(why.status())) {
+      seen = std::string(why.status().message());
+      break;
+    }
+    seen = why.value_or(seen);
+    if (seen.empty()) return absl::OkStatus();
+  }
+  return absl::UnavailableError(
+      Text("the database ", name, " was created, but the edge does not serve it: ", seen));
 }
 
 absl::Status DeleteFromStorage(VolumeId volume, const std::vector<std::string>& names,

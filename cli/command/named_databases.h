@@ -30,11 +30,13 @@ NodeOutcomes StopDatabase(const DatabaseFolder& database, absl::Duration grace);
 absl::Status StartDatabases(const std::string& dir, const std::string& log_level, bool no_wait,
                             run::Deadline deadline, std::vector<NodeOutcome>* outcomes);
 
-// Returns when its nodes and the edge serve it. After a failure it can be repeated.
+// Returns when its nodes serve it. After a failure it can be repeated.
 // ALREADY_EXISTS: the cluster has that database. FAILED_PRECONDITION: it can have only main.
 absl::Status CreateDatabase(const LocalCluster& cluster, const std::string& name,
                             const ClusterSettings& settings,
                             const std::optional<volume::Branch>& branch, run::Deadline deadline);
+absl::Status AwaitEdgeServing(const ClusterState& cluster, const std::string& name,
+                              run::Deadline deadline);
 
 // Why the edge with this metrics address does not serve the database; empty: it does.
 // FAILED_PRECONDITION: it never will. UNAVAILABLE: it does not answer.

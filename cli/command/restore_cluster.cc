@@ -21,12 +21,12 @@
 #include "cli/command/remote.h"
 #include "cli/command/shard_access.h"
 #include "cli/command/shard_login.h"
+#include "cli/command/work_folder.h"
 #include "client/session.h"
 #include "client/volume.h"
 #include "common/auth/user_table.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "common/file/scratch.h"
 #include "common/raw/layout.h"
 #include "common/rpc/channel.h"
 #include "common/rpc/tls.h"
@@ -246,10 +246,9 @@ absl::StatusOr<WrittenDatabase> RestoreInto(const GlobalOptions& options, const 
   RETURN_IF_ERROR(cluster->DropIfHidden(name));
   const bool is_new = !cluster->VolumeOf(name).has_value();
   if (!is_new) RETURN_IF_ERROR(CheckIsEmpty(*cluster, name));
+  ASSIGN_OR_RETURN(const WorkFolder folder, MakeWorkFolder("restore"));
   ASSIGN_OR_RETURN(file::AtomicFile scratch,
-                   file::AtomicFile::Create(
-                       Text(file::ScratchFolder(), "/sextant-restore-", run::Random64(), ".db"),
-                       file::Existing::kKeep));
+                   file::AtomicFile::Create(folder.path + "/restored.db", file::Existing::kKeep));
   ASSIGN_OR_RETURN(WrittenDatabase written, write(&scratch));
   const backup::CopiedDatabase& database = written.first;
   if (name != kMainDatabase) RETURN_IF_ERROR(MergeWrittenShards(scratch, &written));

@@ -3,10 +3,12 @@
 
 import json
 import shlex
+import sys
 import unittest
+import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
-from harness import BIN, ClusterTest, Server, attempt, mariadb
+from harness import BIN, ClusterTest, Sandbox, Server, attempt, free_address, mariadb
 from harness.agents import AgentsTest
 
 # The nodes that a command starts with this variable never copy a page.
@@ -76,6 +78,20 @@ class Local(ClusterTest):
         holder.wait_until(lambda: "write lock" in self.attempt(*probe).stderr, "a held write lock")
         self.assertIn("write lock", self.refusal("branch", "create", "trial", "--timeout-ms", "2000"))
         self.assertEqual(self.states(), {})
+
+    def test_a_branch_stays_although_the_edge_does_not_serve_it(self):
+        self.sextant("cluster", "up", "--readers", "0", "--edge")
+        # This is the status of an edge that was started without --databases.
+        state, address = json.loads((self.folder / "cluster.json").read_text()), free_address()
+        status = json.load(urllib.request.urlopen(f"http://{state['edge']['metrics']}/status"))
+        del status["databases"]
+        (self.root / "status").write_text(json.dumps(status))
+        Sandbox(self.addCleanup).server(sys.executable, "-m", "http.server", "-d", self.root, "-b", *address.split(":"),
+                                        address=address)
+        state["edge"]["metrics"] = address
+        (self.folder / "cluster.json").write_text(json.dumps(state))
+        self.assertIn("was created, but the edge", self.refusal("branch", "create", "trial"))
+        self.assertEqual(self.sql("SELECT 1", "trial"), "1")
 
     def test_an_archive_and_a_second_branch_wait_for_the_copy(self):
         self.sextant("cluster", "up", "--readers", "0")

@@ -49,7 +49,6 @@ CLUSTER_STEPS = (("begun", "main"), ("pages", "main"), ("recorded", "main"), ("c
 
 class Copies(AgentsTest):
     def attempt(self, *arguments: str, **variables: str) -> Result:
-        """A killed restore leaves its temporary file."""
         return super().attempt(*arguments, TMPDIR=str(self.root), SEXTANT_JOURNAL_SIZE="0", **variables)
 
     def fill(self) -> None:
@@ -63,6 +62,7 @@ class Copies(AgentsTest):
     def kill_at(self, step: str, command: list[str]) -> str:
         killed = self.attempt(*command, SEXTANT_FAILPOINT=f"copy-{step}=crash")
         self.assertEqual(killed.returncode, -signal.SIGKILL, killed.stderr)
+        self.until(lambda: list(self.root.glob("sextant-restore-*")), [])
         return killed.stderr
 
     def follow_advice(self, error: str) -> str:
