@@ -5,7 +5,6 @@ that could take over, and the watchdog counts a pause as one sample.
 """
 
 import contextlib
-import math
 import os
 import pathlib
 import signal
@@ -18,13 +17,11 @@ from dataclasses import dataclass
 import children
 from conditions import MIB, Take
 from steady import UPSERT_BYTES, UPSERT_CLIENTS
-from steady_report import Median, outcome, table
+from steady_report import Median, table
 
-# By load: its title, and the must and the aim for its rate, divided by that of the control.
-# Records have no aim, because their ratio mostly shows how many nodes share a core.
-LOADS: dict[str, tuple[str, float, float | None]] = {
-    "upserts": (f"upserts of {UPSERT_BYTES} bytes, {UPSERT_CLIENTS} clients", 0.85, 0.95),
-    "records": ("records of 3 kB to eight logs, 64 in flight", 0.55, None)}
+# The ratio of records mostly shows how many nodes share a core.
+LOADS = {"upserts": f"upserts of {UPSERT_BYTES} bytes, {UPSERT_CLIENTS} clients",
+         "records": "records of 3 kB to eight logs, 64 in flight"}
 # After a pause of three seconds, the writer would take its members for stalled.
 TURN_SECONDS = 2
 # The retention also passes during a pause. With the length of two turns, log expires at the rate at which it arrives.
@@ -154,14 +151,10 @@ def run(tools: children.Tools, take: Take, load: str, seconds: float, timeout: f
 
 
 def tables(load: str, median: Median, shown: Callable[[float | None], str]) -> str:
-    title, must, aim = LOADS[load]
     name = f"control-{load}/turns"
     columns = {"turns": "turns", "rounds of collection": "rounds", "log collected, to that received": "collected",
                "backlog MiB": "backlog_MiB", "slowed s": "slowed_s", "redo MiB/s": "MiB_per_second",
-               "without collection": "control_MiB_per_second", "ratio": "kept"}
-    verdict = outcome(median(name, "kept"), must, aim or math.inf)
-    if not median(name, "is_steady"):
-        verdict = "**no steady state**"
-    return table(["load", *columns, "must", "aim", ""],
-                 [[title, *(shown(median(name, counter)) for counter in columns.values()), shown(must), shown(aim),
-                   verdict]])
+               "without collection": "control_MiB_per_second"}
+    ratio = shown(median(name, "kept")) if median(name, "is_steady") else "no steady state"
+    return table(["load", *columns, "ratio"],
+                 [[LOADS[load], *(shown(median(name, counter)) for counter in columns.values()), ratio]])

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 import children
 import conditions
 import pgbench
-from steady_report import Median, outcome, table
+from steady_report import Median, table
 
 ROUND_TRIPS_MS = (1, 10)
 LOADS = {"append": "page append", "sql": "SQL upsert", "postgres": "PostgreSQL's upsert, `ANY 3`"}
@@ -20,9 +20,6 @@ RATES = (ALONE, MODERATE, HIGH)
 TURNS = 3
 ROWS = 10_000
 WARMUP_SECONDS = 0.2
-# By load, round-trip time and rate: the must and the aim for p50, divided by that of a lone commit.
-LIMITS = {**{(load, ms, MODERATE): (1.15, 1.05) for load in ("append", "sql") for ms in ROUND_TRIPS_MS},
-          ("append", 10, HIGH): (1.25, 1.1)}
 
 Counters = dict[str, float]
 
@@ -116,12 +113,10 @@ def tables(median: Median, shown: Callable[[float | None], str]) -> str:
         p50 = median(name_of(load, ms, rate), "p50_us")
         to_lone, to_peer = (p50 / other if p50 and (other := median(name, "p50_us")) else None
                             for name in (name_of(load, ms, ALONE), name_of("postgres", ms, rate)))
-        limits = LIMITS.get((load, ms, rate))
         return [f"{ms} ms", LOADS[load], shown(rate) if rate else "alone",
                 shown(median(name_of(load, ms, rate), "per_second")), shown(p50 and p50 / 1000),
-                shown(to_peer) if load == "sql" else "", shown(to_lone) if rate else "",
-                *([*map(shown, limits), outcome(to_lone, *limits)] if limits else [""] * 3)]
+                shown(to_peer) if load == "sql" else "", shown(to_lone) if rate else ""]
 
     return table(["zones apart", "commit", "offered per second", "committed", "p50 ms", "to PostgreSQL's",
-                  "to a lone commit's", "must", "aim", ""],
+                  "to a lone commit's"],
                  [row(load, ms, rate) for ms in ROUND_TRIPS_MS for load in LOADS for rate in RATES])

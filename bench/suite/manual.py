@@ -85,6 +85,18 @@ def large_table(cells: Cells) -> Rows:
         "point reads with a page file": with_postgres("page-file/read", 16, "large/read")})
 
 
+def overview(cells: Cells) -> Rows:
+    loads = {"1 client writes single rows": with_postgres("load", 1),
+             "64 clients write single rows": with_postgres("load", 64),
+             "64 clients write, in a table five times as large as the cache": with_postgres("large/upsert", 64),
+             "16 clients read single rows of that table, mostly uncached": with_postgres("large/read", 16),
+             "the same reads, with a second cache in a local file": with_postgres("page-file/read", 16, "large/read")}
+    return [["load", "Sextant, per second", "PostgreSQL, per second", "ratio"],
+            *([title, cells.text(ours), cells.text(theirs),
+               f"{cells.value(ours, 'per_second') / cells.value(theirs, 'per_second'):.2f}"]
+              for title, (ours, theirs) in loads.items())]
+
+
 def round_trips(cells: Cells) -> Rows:
     return [["path", "p50 alone, ms", f"at {distance.MODERATE} commits per second"],
             *([title, *(cells.p50(f"paths/{path}/rate:{rate}") for rate in (distance.ALONE, distance.MODERATE))]
@@ -101,7 +113,7 @@ def collection(load: str) -> Callable[[Cells], Rows]:
     name = f"control-{load}/turns"
     return lambda cells: [
         ["load", "share of its rate that it keeps"],
-        [control.LOADS[load][0], cells.text(name, "kept") if cells.value(name, "is_steady") else "no steady state"]]
+        [control.LOADS[load], cells.text(name, "kept") if cells.value(name, "is_steady") else "no steady state"]]
 
 
 def transactions(cells: Cells) -> Rows:
@@ -124,6 +136,7 @@ def operation(cells: Cells) -> Rows:
 
 # Each table has the shortest command that measures it.
 TABLES: dict[str, tuple[Callable[[Cells], Rows], str]] = {
+    "overview": (overview, "make bench-core ONLY=upserts,large"),
     "paths": (round_trips, "make bench-core ONLY=paths"),
     "steady": (steady, "make bench-core ONLY=steady"),
     **{f"control-{load}": (collection(load), f"make bench-core ONLY=control-{load}") for load in control.LOADS},

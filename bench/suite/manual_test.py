@@ -26,8 +26,10 @@ class PublishedTest(unittest.TestCase):
     def test_the_pages_show_the_stored_figures(self):
         self.assertEqual(list(report.outdated(ROOT)), [], "run bench/suite/report.py")
 
-    def test_the_performance_page_has_every_table(self):
-        self.assertCountEqual(manual.BLOCK.findall((ROOT / manual.PAGES[1]).read_text()), manual.TABLES)
+    def test_the_readme_has_the_overview_and_the_performance_page_the_other_tables(self):
+        readme, performance = (manual.BLOCK.findall((ROOT / page).read_text()) for page in manual.PAGES)
+        self.assertEqual(readme, ["overview"])
+        self.assertCountEqual(readme + performance, manual.TABLES)
 
     def test_the_commands_name_steps_that_exist(self):
         for _, command in manual.TABLES.values():
@@ -45,7 +47,7 @@ class PublishedTest(unittest.TestCase):
 class CopyTest(unittest.TestCase):
     def setUp(self):
         self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())).resolve()
-        self.results, self.readme = self.root / report.RESULTS, self.root / "README.md"
+        self.results, self.page = self.root / report.RESULTS, self.root / manual.PAGES[1]
         shutil.copytree(ROOT / report.RESULTS, self.results)
         for page in manual.PAGES:
             (self.root / page).parent.mkdir(parents=True, exist_ok=True)
@@ -65,26 +67,33 @@ class CopyTest(unittest.TestCase):
         suite.write(self.run_of(names, errors), suite.parse(["--core", "--results", str(self.results)]))
 
     def test_an_edited_figure_is_found(self):
-        self.readme.write_text(re.sub(r"(appends, 1 in flight \| )", r"\g<1>9", self.readme.read_text()))
-        self.assertEqual(list(report.outdated(self.root)), [self.readme])
+        self.page.write_text(re.sub(r"(appends, 1 in flight \| )", r"\g<1>9", self.page.read_text()))
+        self.assertEqual(list(report.outdated(self.root)), [self.page])
 
     def test_a_run_that_the_pages_lack_is_found(self):
         runs.store(self.results, self.run_of(FLOORS + APPENDS))
-        self.assertEqual(len(report.outdated(self.root)), 3)
+        self.assertEqual(len(report.outdated(self.root)), 2)
 
     def test_a_run_writes_its_table_and_its_provenance(self):
         self.publish(FLOORS + APPENDS)
         self.assertIn("| appends, 256 in flight | 1,230 | 0.5 / 2 | 1,230 | 0.5 / 2 |\n\nMedians of 2 rounds on "
-                      "4 cores of Z80; development version 9.9.9, commit abc.", self.readme.read_text())
-        self.assertEqual(self.readme.read_text().count("Z80"), 1)
+                      "4 cores of Z80; development version 9.9.9, commit abc.", self.page.read_text())
+        self.assertEqual(self.page.read_text().count("Z80"), 1)
         self.assertEqual(report.outdated(self.root), {})
 
+    def test_the_readme_divides_the_rate_of_sextant_by_that_of_postgres(self):
+        loads = [("load", 1), ("load", 64), ("large/upsert", 64), ("large/read", 16), ("page-file/read", 16)]
+        run = self.run_of([name for load in loads for name in manual.with_postgres(*load)])
+        run["figures"]["large/read/postgres/clients:16"] = {"per_second": [4936] * 3}
+        runs.store(self.results, run)
+        self.assertIn("uncached | 1,230 | 4,940 | 0.25 |", report.outdated(self.root)[self.root / "README.md"])
+
     def test_partial_and_failed_runs_neither_destroy_nor_mix_figures(self):
-        text, stored = self.readme.read_text(), runs.load(self.results)
+        text, stored = self.page.read_text(), runs.load(self.results)
         self.publish(FLOORS)
         self.publish(APPENDS)
         self.publish(FLOORS + APPENDS, errors=1)
-        self.assertEqual(self.readme.read_text(), text)
+        self.assertEqual(self.page.read_text(), text)
         self.assertEqual(list(runs.load(self.results).items())[3:], list(stored.items()))
 
     def test_a_run_that_is_repeated_in_full_is_deleted(self):

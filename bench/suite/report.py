@@ -13,9 +13,9 @@ import aged
 import cold
 import control
 import distance
-import goals
 import manual
 import paths
+import ratios
 import runs
 import steady_report
 from children import ROOT
@@ -87,7 +87,7 @@ def details(figures):
                  ("longest statement ms", "longest_ms")], ("", "updates")),
         section(figures, "A CSV file, by each system's shell", ["bulk/"], [("seconds", "seconds"), ("rows/s", "per_second")],
                 ("", "rows")),
-        section(figures, "The traditional path: a source, five replicas, three acknowledgements", ["binlog/"],
+        section(figures, "Binlog mode: a source, five replicas, three acknowledgements", ["binlog/"],
                 [*LATENCY, ("lag p50 ms", "lag_p50_ms"), ("lag p99 ms", "lag_p99_ms")], ("", "clients")),
         section(figures, "What a commit costs: transactions of SQL, and appends", ["append/", "sql/"],
                 [*LATENCY, *COSTS], ("", "clients")),
@@ -121,14 +121,13 @@ def machine_lines(run):
     ]
 
 
-def verdicts(run):
-    """Returns the title and the text of each table of goals, and of the notes. A text is empty without figures."""
+def summary(run):
+    """Returns the title and the text of each table of ratios, and of the notes. A text is empty without figures."""
     figures = Figures(run["rounds"], run["figures"])
-    judged = [verdict for verdict in goals.judge(figures) if verdict.value is not None]
     return [*((title, tables(figures.median, number)) for step, (title, tables) in STEP_TABLES.items()
               if figures.names(f"{step}/")),
-            ("The commit path and uncached reads", goals.core_table(figures)),
-            ("Goals", goals.table(judged) if judged else ""),
+            ("The commit path and uncached reads", ratios.core_table(figures)),
+            ("Ratios and costs", ratios.table(figures)),
             ("Notes", "\n".join(f"- {note}" for note in run["notes"]))]
 
 
@@ -138,7 +137,7 @@ def titled(sections):
 
 def run_section(run, plots):
     pictures = "\n".join(f"![{plot.stem}]({plot.parent.name}/{plot.name})" for plot in plots)
-    sections = [*verdicts(run), ("Plots", pictures), *details(Figures(run["rounds"], run["figures"]))]
+    sections = [*summary(run), ("Plots", pictures), *details(Figures(run["rounds"], run["figures"]))]
     return "\n".join([f"## {run['when']}", "", *machine_lines(run), "", titled(sections)])
 
 
@@ -147,7 +146,7 @@ def memory_table(memory):
     for node, verdict in memory["nodes"].items():
         said = ["over its budget"] * (not verdict["within_budget"]) + ["grows"] * verdict["grows"]
         lines.append(f"| {node} | {number(verdict['largest_mib'])} | {verdict['budget_mib']} | "
-                     f"{number(verdict['before_mib'])} | {number(verdict['last_mib'])} | {', '.join(said) or 'met'} |")
+                     f"{number(verdict['before_mib'])} | {number(verdict['last_mib'])} | {', '.join(said)} |")
     return "\n".join([
         "## Memory", "",
         f"Commit {memory['commit']}, {memory['when']}: {number(memory['minutes'])} minutes of {number(memory['commits_per_second'])} upserts/s "

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures Sextant beside the floors of this machine and its peers, and says which goals are met.
+"""Measures Sextant beside the floors of this machine and its peers.
 
     make bench         one short round, without peers: the table on the terminal, figures in build/bench-out
     make bench-core    the commit path, distance, uncached reads and the steady state; writes bench/results
@@ -19,13 +19,12 @@ import time
 import traceback
 
 import children
-import goals
 import machine
 import plots
 import report
 import runs
 import steps
-from figures import Figures
+from figures import Figures, number
 
 FULL_ROUNDS = 3
 FULL_MINUTES = 62
@@ -96,7 +95,7 @@ class Suite:
         self.figures.add(self.round_number, name, counters)
         if name.startswith("lasting/"):
             self.series[name] = counters["by_second"]
-        shown = [f"{counter} {goals.number(counters[counter])}" for counter in
+        shown = [f"{counter} {number(counters[counter])}" for counter in
                  ("p50_us", "p99_us", "per_second", "misses", "lag_p99_ms", "recovery_ms", "us_per_page", "seconds", "sqlite3_s",
                   "cpu_s_per_GB", "cpu_percent", "replaced_s", "log_kept_MiB", "kept", "in_misses")
                  if counter in counters]
@@ -168,7 +167,7 @@ def write(result, options):
     else:
         path = runs.store(options.results, result)
     print(f"figures: {path}", file=sys.stderr)
-    print(report.titled(report.verdicts(result)))
+    print(report.titled(report.summary(result)))
     if options.short:
         return
     plots.draw(plots.scripts(Figures(result["rounds"], result["figures"])) | plots.steady_scripts(result["series"]), path)

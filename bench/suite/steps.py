@@ -218,7 +218,7 @@ def steady_steps_of(round_):
 
 
 def core_steps_of(round_):
-    """What goals.CORE needs, and the floors that explain it."""
+    """What ratios.CORE needs, and the floors that explain it."""
     return [
         Step("floor", 18, False, round_.floor(CORE_FLOORS)),
         Step("append", 11, False, round_.cluster(CORE_APPENDS)),

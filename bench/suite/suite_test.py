@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The parts of the suite that compute: medians, ratios, verdicts, growth."""
+"""The parts of the suite that compute: medians, ratios, growth."""
 
 import contextlib
 import sqlite3
@@ -12,8 +12,8 @@ import conditions
 import control
 import distance
 import figures
-import goals
 import memory
+import ratios
 import report
 import round_trips
 import steady
@@ -73,52 +73,33 @@ class FiguresTest(unittest.TestCase):
             sysbench.figures_of("FATAL: no connection")
 
 
-class GoalsTest(unittest.TestCase):
-    def judge(self, at_most, limit, value):
-        goal = goals.Goal("9", "a thing", "x", limit, at_most, lambda _: value)
-        verdict = goals.judge(figures.Figures(1), [goal])[0]
-        return verdict.is_met, goals.outcome(verdict)
-
-    def test_verdicts(self):
-        self.assertEqual(self.judge(True, 2, 1), (True, "met, 2x better"))
-        self.assertEqual(self.judge(True, 2, 3), (False, "**missed**, 1.5x worse"))
-        self.assertEqual(self.judge(False, 2, 3), (True, "met, 1.5x better"))
-        self.assertEqual(self.judge(False, 2, 1), (False, "**missed**, 2x worse"))
-        self.assertEqual(self.judge(True, 2, 0), (True, "met"))
-        self.assertEqual(self.judge(True, 1, 1.0004), (True, "met"))
-        self.assertEqual(self.judge(True, 1, 1.02), (False, "**missed**, 1.02x worse"))
-        self.assertEqual(self.judge(True, 2, None), (None, "not measured"))
-        self.assertEqual(self.judge(True, None, 3), (None, ""))
+class RatiosTest(unittest.TestCase):
+    def test_the_table_has_what_was_measured_with_its_unit(self):
+        made = run_of({"append/clients:1": {"p50_us": [150] * 3}, "floor/tcp/depth:1": {"p50_us": [100] * 3},
+                       "idle/processes:9": {"cpu_percent": [0] * 3}})
+        self.assertEqual(ratios.table(made).splitlines()[2:], ["| append p50, 1 in flight, to raw TCP's | 1.5x |",
+                                                               "| CPU of an idle cluster, of one core | 0 % |"])
 
     def test_the_worst_load_decides(self):
         values = {}
-        for load, clients in goals.SLOW_LOADS:
+        for load, clients in ratios.SLOW_LOADS:
             values[f"members/whole/{load}/clients:{clients}"] = {"p50_us": [10, 10, 10]}
             values[f"members/zone-dead/{load}/clients:{clients}"] = {"p50_us": [11, 11, 11]}
         values["members/zone-dead/upsert/clients:64"] = {"p50_us": [15, 15, 90]}
-        self.assertEqual(goals.worst_of_members("zone-dead", "p50_us")(run_of(values)), 1.5)
+        self.assertEqual(ratios.worst_of_members("zone-dead", "p50_us")(run_of(values)), 1.5)
 
-    def test_every_goal_is_there_and_stands_without_figures(self):
-        verdicts = goals.judge(figures.Figures(2))
-        self.assertEqual({v.goal.number for v in verdicts}, {"", *(str(number) for number in range(1, 12))})
-        text = goals.table(verdicts)
-        self.assertEqual(len(text.splitlines()), 2 + len(goals.GOALS))
-        self.assertNotIn("missed", text)
-
-    def test_must_and_aim_are_judged_in_the_direction_of_the_counter(self):
-        latency, rate = goals.CORE[:2]
-        self.assertEqual([goals.core_outcome(latency, v) for v in (1.4, 1.8, 1.81, None)],
-                         ["aim met", "must met", "**missed**", "not measured"])
-        self.assertEqual([goals.core_outcome(rate, v) for v in (0.4, 0.25, 0.249)], ["aim met", "must met", "**missed**"])
+    def test_there_is_no_table_without_figures(self):
+        self.assertEqual(ratios.table(figures.Figures(2)), "")
+        self.assertEqual(ratios.core_table(figures.Figures(2)), "")
 
     def test_p99_and_misses_stand_beside_p50(self):
         made = run_of({"append/clients:1": {"p50_us": [150] * 3, "p99_us": [600] * 3, "misses": [0.25] * 3},
                        "floor/tcp/depth:1": {"p50_us": [100] * 3, "p99_us": [200] * 3}})
-        self.assertIn("| the floor | 1.8x | 1.4x | 1.5x | must met | 3x | 150 / 600 | 100 / 200 | 0.25 |",
-                      goals.core_table(made))
+        self.assertIn("| the floor | 1.5x | 3x | 150 / 600 | 100 / 200 | 0.25 |",
+                      ratios.core_table(made))
 
     def test_numbers(self):
-        self.assertEqual([goals.number(v) for v in (None, 0, 0.0123, 1.2345, 99.4, 12345.6)],
+        self.assertEqual([figures.number(v) for v in (None, 0, 0.0123, 1.2345, 99.4, 12345.6)],
                          ["-", "0", "0.0123", "1.23", "99.4", "12,346"])
 
 
@@ -143,13 +124,12 @@ class SteadyTest(unittest.TestCase):
         self.assertEqual(steady.level_figures("log", [mebibytes << 20 for mebibytes in range(1, 10)]),
                          {"log_before_MiB": 6, "log_MiB": 9})
 
-    def test_goals_are_judged_in_the_direction_of_their_aim(self):
+    def test_a_ratio_needs_both_of_its_figures(self):
         made = run_of({"lasting/records": {"per_second": [60] * 3, "written_per_byte": [3.1] * 3},
                        "lasting/records-baseline": {"per_second": [30] * 3},
-                       "lasting/paced-pages": {"p99_us": [15000] * 3}})
-        outcomes = [steady_report.outcome(goal.measured(made.median), goal.must, goal.aim)
-                    for goal in steady_report.GOALS]
-        self.assertEqual(outcomes[:3] + outcomes[-1:], ["must met", "**missed**", "not measured", "aim met"])
+                       "lasting/large-records": {"bytes_per_second": [15000] * 3}})
+        self.assertEqual([ratio.measured(made.median) for ratio in steady_report.RATIOS[:3]], [2, 3.1, None])
+        self.assertIn("| rate, to that of the baseline | 2 |", steady_report.tables(made.median, figures.number))
 
 
 class ControlTest(unittest.TestCase):
@@ -161,12 +141,12 @@ class ControlTest(unittest.TestCase):
         made = figures.Figures(1)
         controls = self.turns([200, 100, 100, 100], range(0, 500, 100), control_rounds)
         made.add(0, "control-upserts/turns", control.figures_of(self.turns([200, 100, 40, 100], logs), controls, 3))
-        return control.tables("upserts", made.median, goals.number)
+        return control.tables("upserts", made.median, figures.number)
 
     def test_only_turns_in_which_collection_keeps_pace_count(self):
-        self.assertIn("| 80 | 100 | 0.8 | 0.85 | 0.95 | **missed** |", self.table([0, 100, 200, 0, 100]))
+        self.assertIn("| 80 | 100 | 0.8 |", self.table([0, 100, 200, 0, 100]))
 
-    def test_a_growing_or_shrinking_log_gets_no_verdict(self):
+    def test_a_growing_or_shrinking_log_gets_no_ratio(self):
         self.assertIn("no steady state", self.table([0, 50, 100, 150, 200]))
         self.assertIn("no steady state", self.table([200, 150, 100, 50, 0]))
 
@@ -179,7 +159,7 @@ class ColdTest(unittest.TestCase):
     def table(self, before, after):
         made = figures.Figures(1)
         made.add(0, "cold/index", cold.figures_of(0.11, 0.01, 0.002, before, after))
-        return cold.tables(made.median, goals.number)
+        return cold.tables(made.median, figures.number)
 
     def test_the_time_beyond_the_warm_run_counts_in_misses(self):
         pages, waits = cold.METRICS.values()
@@ -212,10 +192,10 @@ class AgedTest(unittest.TestCase):
 
 
 class DistanceTest(unittest.TestCase):
-    def test_a_rate_is_judged_against_the_lone_commit(self):
+    def test_a_rate_is_compared_with_the_lone_commit(self):
         made = run_of({distance.name_of(load, 10, rate): {"p50_us": [p50] * 3}
                        for load, rate, p50 in [("sql", 0, 10000), ("sql", 400, 16000), ("postgres", 400, 8000)]})
-        self.assertIn("| 16 | 2 | 1.6 | 1.15 | 1.05 | **missed** |", distance.tables(made.median, goals.number))
+        self.assertIn("| 16 | 2 | 1.6 |", distance.tables(made.median, figures.number))
 
 
 class MemoryTest(unittest.TestCase):
