@@ -3,7 +3,6 @@
 
 #include <fcntl.h>
 #include <spdlog/spdlog.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -15,6 +14,7 @@
 #include "absl/strings/match.h"
 #include "common/base/prng.h"
 #include "common/file/file.h"
+#include "common/file/scratch.h"
 #include "common/rpc/logging.h"
 #include "storage-node/store/data_directory.h"
 
@@ -24,6 +24,8 @@ namespace {
 constexpr char kQuotaVariable[] = "_SEXTANT_QUOTA_EXCEEDED";
 // A quota that leaves this much is no concern.
 constexpr uint64_t kAmpleQuotaBytes = 1ull << 30;
+// With less free space, the disk itself is the nearer limit, and holding more would only hasten it.
+constexpr uint64_t kLargeDiskBytes = 4ull << 30;
 // A measurement uses the quota up for a moment, which may restart the nodes that share it.
 constexpr absl::Duration kQuotaInterval = absl::Minutes(5);
 
@@ -35,7 +37,15 @@ void DiskQuota::NoteError(const absl::Status& error) {
 
 bool DiskQuota::WasExceeded() { return std::getenv(kQuotaVariable) != nullptr; }
 
-DiskQuota::DiskQuota(std::string directory) : directory_(std::move(directory)) {
+void DiskQuota::HoldReserve(const std::string& directory, uint64_t bytes) {
+  if (FreeDiskBytes(directory).value_or(0) < kLargeDiskBytes + bytes) return;
+  absl::StatusOr<file::File> reserve = file::OpenScratch(directory);
+  if (!reserve.ok() || fallocate(reserve->fd(), 0, 0, static_cast<off_t>(bytes)) != 0) return;
+  static const file::File kHeld = *std::move(reserve);
+}
+
+DiskQuota::DiskQuota(std::string directory, uint64_t reserve_bytes)
+    : directory_(std::move(directory)), reserve_bytes_(reserve_bytes) {
   task_.Start(
       "disk-quota", [this] { return Measure(); }, Measure());
 }
@@ -46,9 +56,7 @@ uint64_t DiskQuota::FreeBytes() const {
 }
 
 absl::Duration DiskQuota::Measure() {
-  const std::string path = directory_ + "/QUOTA-PROBE";
-  const absl::StatusOr<file::File> scratch = file::File::Open(path, O_WRONLY | O_CREAT);
-  unlink(path.c_str());
+  const absl::StatusOr<file::File> scratch = file::OpenScratch(directory_);
   absl::Status status = scratch.status();
   Prng prng(1);
   std::vector<uint64_t> noise(128 << 10);  // Zeros would take no space where files are compressed.
@@ -63,7 +71,10 @@ absl::Duration DiskQuota::Measure() {
   }
   if (status.ok()) status = scratch->Sync();
   out_of_reach_ = absl::IsResourceExhausted(status) ? lowest : 0;
-  if (out_of_reach_ == 0) return absl::InfiniteDuration();
+  if (out_of_reach_ == 0) {
+    HoldReserve(directory_, reserve_bytes_);
+    return absl::InfiniteDuration();
+  }
   spdlog::warn("a disk quota limits the free space{}", rpc::Fields("data_dir", directory_));
   return kQuotaInterval;
 }

@@ -171,10 +171,13 @@ absl::StatusOr<std::unique_ptr<SegmentStore>> OpenStore(RocksDbStoreOptions opti
   bool is_told = false;
   while (true) {
     if (DiskQuota::WasExceeded()) {
-      options.free_bytes =
-          std::bind_front(&DiskQuota::FreeBytes, std::make_shared<DiskQuota>(options.directory));
+      options.free_bytes = std::bind_front(
+          &DiskQuota::FreeBytes,
+          std::make_shared<DiskQuota>(options.directory, options.disk_reserve_bytes));
     }
     absl::StatusOr<std::unique_ptr<SegmentStore>> store = OpenRocksDbStore(options);
+    if (store.ok() && !DiskQuota::WasExceeded())
+      DiskQuota::HoldReserve(options.directory, options.disk_reserve_bytes);
     if (!absl::IsAborted(store.status())) return store;
     DiskQuota::NoteError(store.status());
     if (!std::exchange(is_told, true)) {
