@@ -150,6 +150,13 @@ add_library(sextant_shifted_clock MODULE shifted_clock.c)
 sextant_python_test(wrong_clock LONG USES cluster LABELS integration
                     SCRIPT wrong_clock_test.py $<TARGET_FILE:sextant_shifted_clock>)
 
+# These tests limit open files, memory and disk space.
+add_library(sextant_user_quota MODULE user_quota.c)
+foreach(name IN ITEMS OpenFiles Machines Quota)
+  sextant_python_test(containers.${name} LONG USES load LABELS integration
+                      SCRIPT containers_test.py $<TARGET_FILE:sextant_user_quota> ${name})
+endforeach()
+
 # Clusters of agents on loopback addresses. Each has about twenty processes, so fewer tests run beside it.
 sextant_python_test(agents.Databases USES load LABELS integration SCRIPT agents_test.py Databases)
 foreach(name IN ITEMS Machines LostState Certificates Regions)
