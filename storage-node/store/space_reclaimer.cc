@@ -15,6 +15,8 @@ namespace {
 
 // More drops may follow.
 constexpr absl::Duration kReclaimDelay = absl::Seconds(2);
+// After so many delays without a round, no compaction is to be expected either.
+constexpr int kStepsToRest = 5;
 // Tables are looked at for such a share of their family, within these bounds.
 constexpr uint64_t kBytesPerReclaimedByte = 16;
 constexpr uint64_t kLeastWorthReclaiming = 1 << 20, kAlwaysWorthReclaiming = 64 << 20;
@@ -111,6 +113,7 @@ void SpaceReclaimer::LogCollected() {
 
 void SpaceReclaimer::PageErased(SegmentId segment, PageNo page, const page::PageImage& zeros) {
   has_zeros_ = true;
+  erased_bytes_ += zeros.bytes.size();
   const std::lock_guard lock(mutex_);
   Erasure& erasure = erasures_.try_emplace(segment, Erasure{page, page}).first->second;
   erasure = {std::min(erasure.first, page), std::max(erasure.last, page),
@@ -119,6 +122,7 @@ void SpaceReclaimer::PageErased(SegmentId segment, PageNo page, const page::Page
 
 void SpaceReclaimer::VersionsReplaced(SegmentId segment, uint64_t bytes) {
   replaced_bytes_ += bytes;
+  quiet_steps_ = 0;
   // Erased pages among many that were written again wait for a compaction, as those do.
   const uint64_t least =
       std::max(store_.room->left() < kRoomToWait ? 0 : bytes / 2, kLeastWorthRewriting);
@@ -164,18 +168,23 @@ absl::Duration SpaceReclaimer::Step() {
   std::unique_lock lock(mutex_);
   const Emptied emptied = std::exchange(emptied_, {});
   lock.unlock();
-  const bool are_pages_done = ReclaimPages(emptied);
+  // A VACUUM replaces as many pages as it erases, and the space of both must return.
+  const uint64_t erased = erased_bytes_;
+  const bool has_shrunk = erased >= BytesWorthReclaiming(store_.db, store_.pages);
+  const bool takes_all = has_shrunk && ++quiet_steps_ > kStepsToRest;
+  const bool are_pages_done = ReclaimPages(emptied, takes_all);
+  if (are_pages_done && takes_all) erased_bytes_ -= erased;
   if (!are_pages_done) {
     for (const auto& [segment, pages] : emptied) NoteEmptied(segment, pages.first, pages.second);
   }
   has_earlier_erasures_ &= !are_pages_done;
-  const bool is_done = is_log_done && are_pages_done && !has_erased_;
+  const bool is_done = is_log_done && are_pages_done && !has_erased_ && !has_shrunk;
   return is_done ? absl::InfiniteDuration() : absl::ZeroDuration();
 }
 
-bool SpaceReclaimer::ReclaimPages(const Emptied& emptied) {
+bool SpaceReclaimer::ReclaimPages(const Emptied& emptied, bool takes_all) {
   const uint64_t replaced = replaced_bytes_;
-  const bool wants_space = store_.room->left() < kRoomForReplaced &&
+  const bool wants_space = (takes_all || store_.room->left() < kRoomForReplaced) &&
                            replaced >= BytesWorthReclaiming(store_.db, store_.pages);
   const bool is_everywhere = wants_space || has_earlier_erasures_;
   if (emptied.empty() && !is_everywhere) return true;

@@ -81,7 +81,7 @@ class SpaceReclaimer {
   void NoteDroppedSegments();
   absl::Duration Step();
   // False: something has to wait, mostly for free space.
-  bool ReclaimPages(const Emptied& emptied);
+  bool ReclaimPages(const Emptied& emptied, bool takes_all);
   bool ReclaimLog(bool takes_all);
   // Those that are worth rewriting, the emptiest first.
   std::vector<Table> FindTables(rocksdb::ColumnFamilyHandle* family, const Search& search,
@@ -92,9 +92,11 @@ class SpaceReclaimer {
   std::mutex mutex_;
   std::map<SegmentId, Erasure> erasures_;
   Emptied emptied_;
-  std::atomic<uint64_t> replaced_bytes_;  // of versions, since all tables were looked at
-  std::atomic<bool> is_erasing_{false};   // since the last step began
-  std::atomic<bool> has_zeros_{false};    // were written since the log was last collected
+  std::atomic<uint64_t> replaced_bytes_;   // of versions, since all tables were looked at
+  std::atomic<uint64_t> erased_bytes_{0};  // since the node last rested
+  std::atomic<int> quiet_steps_{0};        // since versions were last replaced
+  std::atomic<bool> is_erasing_{false};    // since the last step began
+  std::atomic<bool> has_zeros_{false};     // were written since the log was last collected
   // Of the task's thread.
   bool has_begun_ = false;
   bool has_earlier_erasures_ = true;

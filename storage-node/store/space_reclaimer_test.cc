@@ -278,6 +278,20 @@ TEST_F(SpaceReclaimerTest, ATableThatIsLargerThanTheFreeSpaceIsRewrittenIfTheRes
     EXPECT_TRUE(Page(segment_, page) == BytesOf(segment_, page));
 }
 
+TEST_F(SpaceReclaimerTest, AVacuumAlsoGivesBackThePagesThatItHasReplaced) {
+  constexpr uint64_t kKept = kItems * 5 / 8;
+  ASSERT_OK(Open());
+  // No erased page lies in the table of the replaced ones.
+  WritePages(segment_, kKept);
+  ASSERT_OK(store_->FlushPages());
+  for (uint64_t page = kKept; page < kItems; ++page)
+    ASSERT_OK(
+        store_->WritePage(segment_, PageNo(page), {Lsn(kItems), std::string(kItemBytes, '\0')}));
+  ASSERT_NO_FATAL_FAILURE(Replace(segment_, kKept, BytesOf(neighbour_, 0)));
+  ExpectLessThan(0.75);
+  EXPECT_TRUE(Page(segment_, 7) == BytesOf(neighbour_, 0));
+}
+
 TEST_F(SpaceReclaimerTest, OnADiskThatFillsReplacedVersionsDoNotWaitForACompaction) {
   free_bytes_ = options_.disk_reserve_bytes + 16 * kPartBytes;
   ASSERT_OK(Open());
