@@ -8,6 +8,7 @@
 #include <boost/asio/dispatch.hpp>
 #include <boost/asio/ssl/context.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <tuple>
 
 #include "common/base/text.h"
 #include "common/channel/sockets.h"
@@ -24,7 +25,7 @@ constexpr auto kClientPollInterval = std::chrono::milliseconds(100);
 
 Connection::Connection(Socket socket, EventLoop* loop) : loop_(*loop), socket_(std::move(socket)) {
   Error ignored;
-  socket_.set_option(boost::asio::ip::tcp::no_delay(true), ignored);
+  std::ignore = socket_.set_option(boost::asio::ip::tcp::no_delay(true), ignored);
 }
 
 Connection::~Connection() { loop_.Remove(this); }
@@ -38,7 +39,7 @@ std::string Connection::peer() const {
 void Connection::Abort() {
   boost::asio::dispatch(get_executor(), [self = shared_from_this()] {
     Error ignored;
-    self->socket_.close(ignored);
+    std::ignore = self->socket_.close(ignored);
   });
 }
 
@@ -102,7 +103,7 @@ void Connection::CheckClient(Error error) {
 void Connection::Leave(bool is_reading) {
   SetTimeout(kDrainTime);
   auto shut_down = [self = shared_from_this(), is_reading](Error ignored) {
-    self->socket_.shutdown(Socket::shutdown_send, ignored);
+    std::ignore = self->socket_.shutdown(Socket::shutdown_send, ignored);
     if (!is_reading) self->Drain();
   };
   if (!has_tls() || is_reading) return shut_down({});

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <boost/asio/ip/v6_only.hpp>
 #include <boost/asio/post.hpp>
+#include <tuple>
 #include <utility>
 
 #include "common/base/host_port.h"
@@ -45,7 +46,7 @@ bool PlaceSocket(boost::asio::ip::tcp::socket* socket) {
   const boost::asio::ip::tcp protocol = socket->local_endpoint(error).protocol();
   const int fd = run::PlaceAcceptedSocket(socket->release(error));
   if (fd < 0) return false;
-  socket->assign(protocol, fd, error);
+  std::ignore = socket->assign(protocol, fd, error);
   if (error) close(fd);
   return !error;
 }
@@ -104,14 +105,14 @@ absl::Status EventLoop::Listen(const std::string& listen) {
 }
 
 void EventLoop::Bind(const Tcp::endpoint& endpoint, boost::system::error_code* error) {
-  acceptor_.close(*error);  // after a failed attempt
-  acceptor_.open(endpoint.protocol(), *error);
+  std::ignore = acceptor_.close(*error);  // after a failed attempt
+  std::ignore = acceptor_.open(endpoint.protocol(), *error);
   if (!*error && endpoint.address().is_v6()) {
-    acceptor_.set_option(boost::asio::ip::v6_only(false), *error);
+    std::ignore = acceptor_.set_option(boost::asio::ip::v6_only(false), *error);
   }
-  if (!*error) acceptor_.set_option(Tcp::acceptor::reuse_address(true), *error);
-  if (!*error) acceptor_.bind(endpoint, *error);
-  if (!*error) acceptor_.listen(Tcp::acceptor::max_listen_connections, *error);
+  if (!*error) std::ignore = acceptor_.set_option(Tcp::acceptor::reuse_address(true), *error);
+  if (!*error) std::ignore = acceptor_.bind(endpoint, *error);
+  if (!*error) std::ignore = acceptor_.listen(Tcp::acceptor::max_listen_connections, *error);
 }
 
 void EventLoop::Accept() {
