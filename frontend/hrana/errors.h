@@ -15,6 +15,8 @@ inline constexpr char kStreamExpired[] = "STREAM_EXPIRED";
 // The commit may have taken effect, or may yet do: nobody must repeat it blindly.
 inline constexpr char kOutcomeUnknown[] = "COMMIT_OUTCOME_UNKNOWN";
 inline constexpr char kBadRequest[] = "INVALID_REQUEST";
+// The server cannot serve now, and has run nothing.
+inline constexpr char kBusy[] = "SQLITE_BUSY";
 // --sql-memory is used up.
 inline constexpr char kNoMemory[] = "SQLITE_NOMEM";
 

@@ -54,7 +54,7 @@ void HttpConnection::Start() {
 void HttpConnection::Greet() {
   const auto why = loop_.WhyRefused(socket_.native_handle(), options_.limits.max_connections);
   if (!why.has_value()) return ReadHeader();
-  SendNow(503, ErrorBody("too many connections: " + *why));
+  SendNow(503, ErrorBody("too many connections: " + *why, hrana::kBusy));
 }
 
 void HttpConnection::ReadHeader() {

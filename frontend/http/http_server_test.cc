@@ -261,7 +261,9 @@ TEST_F(HttpServerTest, SlowAndSilentClientsAreLetGo) {
   EXPECT_EQ(Raw("POST /v2/pipeline HTTP/1.1\r\nContent-Length: 100\r\n\r\n{"), "");
   Listen({.max_connections = 1});
   EXPECT_EQ(client_->Get("/v2")->status, 200);
-  EXPECT_THAT(Raw("GET /v2 HTTP/1.1\r\n\r\n"), HasSubstr("too many connections"));
+  const std::string refusal = Raw("GET /v2 HTTP/1.1\r\n\r\n");
+  EXPECT_THAT(refusal, HasSubstr("too many connections"));
+  EXPECT_THAT(refusal, HasSubstr(R"("code":"SQLITE_BUSY")"));
 }
 
 TEST_F(HttpServerTest, AClientThatLeavesStopsItsStatement) {
