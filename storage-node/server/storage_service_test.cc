@@ -8,6 +8,7 @@
 
 #include <atomic>
 #include <future>
+#include <memory>
 #include <mutex>
 #include <set>
 
@@ -201,39 +202,46 @@ TEST_F(StorageServiceTest, TakesRedoChannelsAtItsOnePort) {
 }
 
 TEST_F(StorageServiceTest, ALoneBatchIsCommittedWhereItComesIn) {
-  // A creation is always the committer's own.
-  std::mutex mutex;
-  std::set<pid_t> threads;
-  disk_->SetCommitHook([&](const StoreWrite&) {
-    std::lock_guard lock(mutex);
-    threads.insert(gettid());
+  struct Threads {
+    std::mutex mutex;
+    std::set<pid_t> ids;
+  };
+  // The hook outlives this function, so it shares its state.
+  const auto threads = std::make_shared<Threads>();
+  disk_->SetCommitHook([threads](const StoreWrite&) {
+    std::lock_guard lock(threads->mutex);
+    threads->ids.insert(gettid());
   });
+  const auto thread_count = [&threads] {
+    std::lock_guard lock(threads->mutex);
+    return threads->ids.size();
+  };
+  // A creation is always the committer's own.
   ASSERT_OK(node_->CreateSegment(CreateRequest(VolumeId(8), kGeometry, kPg)));
-  ASSERT_EQ(threads.size(), 1u);
+  ASSERT_EQ(thread_count(), 1u);
   // A commit that seems slow, on a busy machine, has the next one go there too.
   Appends appends(*server_, &chain_);
-  for (int batch = 0; batch < 1'000 && threads.size() == 1; ++batch) {
+  for (int batch = 0; batch < 1'000 && thread_count() == 1; ++batch) {
     appends.Send();
     appends.AwaitAck();
   }
-  std::lock_guard lock(mutex);
-  EXPECT_EQ(threads.size(), 2u);
+  EXPECT_EQ(thread_count(), 2u);
 }
 
 TEST_F(StorageServiceTest, ASlowDiskHoldsUpNothingButCommits) {
   std::promise<void> goes_on;
   const auto gone_on = goes_on.get_future().share();
-  std::atomic<int> commits{0};
-  disk_->SetCommitHook([&](const StoreWrite&) {
+  const auto commits = std::make_shared<std::atomic<int>>(0);
+  disk_->SetCommitHook([commits, gone_on](const StoreWrite&) {
     // The first shows that the disk is slow; the second shows no end.
-    if (++commits == 1) gone_on.wait_for(std::chrono::milliseconds(10));
-    if (commits == 2) gone_on.wait();
+    if (++*commits == 1) gone_on.wait_for(std::chrono::milliseconds(10));
+    if (*commits == 2) gone_on.wait();
   });
   Appends appends(*server_, &chain_);
   appends.Send();
   appends.AwaitAck();
   appends.Send();
-  EXPECT_TRUE(sextant::testing::Await([&] { return commits == 2; }));
+  EXPECT_TRUE(sextant::testing::Await([&] { return *commits == 2; }));
   v1::NodeStatus status;
   EXPECT_OK(Invoke(&v1::StorageService::Stub::GetStatus, v1::GetStatusRequest(), &status));
   EXPECT_EQ(status.node(), "az1-a");
