@@ -71,7 +71,7 @@ std::string_view CodeOf(const sql::Error& error) {
   if (error.code == absl::StatusCode::kCancelled) return "SQLITE_INTERRUPT";
   if (error.code == absl::StatusCode::kUnauthenticated) return "SQLITE_AUTH";
   // Nothing was changed, and the same may pass soon.
-  if (error.is_retriable) return "SQLITE_BUSY";
+  if (error.is_retriable) return kBusy;
   if (error.code == absl::StatusCode::kResourceExhausted) return "SQLITE_TOOBIG";
   return error.code == absl::StatusCode::kAborted ? "SQLITE_ABORT" : "SQLITE_ERROR";
 }
