@@ -123,7 +123,6 @@ absl::Status DiskRoom::CheckBatch(uint64_t bytes) {
 bool DiskRoom::NotePageVersion(uint64_t bytes) {
   const uint64_t free = last_free_;
   const uint64_t share = (free - std::min(free, options_.disk_reserve_bytes / 4)) / kMostSharers;
-  if (share >= kIdleLogBytes) return false;
   if ((unflushed_versions_ += bytes) < std::max(share, kLeastFlushBytes)) return false;
   unflushed_versions_ = 0;
   return true;

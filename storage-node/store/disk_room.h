@@ -91,7 +91,7 @@ class DiskRoom {
   std::atomic<uint64_t> kept_from_batches_, kept_from_upkeep_;
   std::atomic<uint64_t> in_memory_{0};  // taken in since the last look, and yet to be flushed
   std::atomic<uint64_t> overdrawn_{0};  // since the batches last had room
-  std::atomic<uint64_t> unflushed_versions_{0};  // bytes, counted only while room is short
+  std::atomic<uint64_t> unflushed_versions_{0};  // bytes, since the last early flush
   mutable std::atomic<uint64_t> last_free_{0};
 
   std::atomic<bool> must_release_logs_{false};

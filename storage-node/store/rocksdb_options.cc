@@ -107,6 +107,8 @@ rocksdb::DBOptions DatabaseOptions(const RocksDbStoreOptions& options, bool crea
   // That mode cannot tell a recycled file's old records from damage.
   db.recycle_log_file_num = 0;
   db.max_total_wal_size = options.max_wal_bytes;
+  // Each new write-ahead log would take a memtable's size at once, which DiskRoom does not count.
+  db.allow_fallocate = false;
   // No second try after a failed write or sync: the process ends.
   db.max_bgerror_resume_count = 0;
   db.listeners.push_back(std::move(listener));
@@ -128,7 +130,6 @@ void AllowRewrittenLogs(rocksdb::DBOptions* db) {
 void OpenWithoutFlush(uint64_t log_bytes, rocksdb::DBOptions* db,
                       std::vector<rocksdb::ColumnFamilyDescriptor>* families) {
   db->avoid_flush_during_recovery = true;
-  db->allow_fallocate = false;  // a write-ahead log would take what is left for itself alone
   // A buffer that is full is flushed all the same. Small entries take more of it than of the log.
   const uint64_t in_memory = 4 * log_bytes;
   db->max_total_wal_size += in_memory;

@@ -1,6 +1,7 @@
 // The RocksDB store on a disk that is full: it refuses batches, and goes on with all else.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <sys/stat.h>
 
 #include <atomic>
 #include <cerrno>
@@ -162,6 +163,27 @@ TEST_F(RocksDbRoomTest, AFewSmallBatchesPassWhenOthersHaveTakenTheReserve) {
   }
   free = kMiB;
   EXPECT_EQ(store_->RoomLeft(), 0u);
+}
+
+// Other nodes on the disk count the space of unflushed versions as free.
+TEST_F(RocksDbRoomTest, NoMoreThanAShareOfTheFreeSpaceStaysUnflushed) {
+  options_.free_bytes = [] { return 96 * kMiB; };
+  ASSERT_TRUE(Open().ok());
+  const size_t tables = Files(".sst").size();
+  for (uint64_t page = 0; page < 12 * kMiB / 8192; ++page) {
+    ASSERT_TRUE(store_->WritePage(segment_, PageNo(page), {Lsn(1), Noise(&prng_, 8192)}).ok());
+  }
+  EXPECT_GT(Files(".sst").size(), tables);
+}
+
+TEST_F(RocksDbRoomTest, NoFileTakesSpaceAheadOfItsContent) {
+  ASSERT_TRUE(Open().ok());
+  ASSERT_TRUE(Append(1, "first").ok());
+  for (const auto& file : fs::directory_iterator(options_.directory + "/rocksdb")) {
+    struct stat facts {};
+    ASSERT_EQ(stat(file.path().c_str(), &facts), 0);
+    EXPECT_LT(facts.st_blocks * 512, facts.st_size + kMiB) << file.path();
+  }
 }
 
 // The log of a full disk has become page versions, and their compaction does not fit.
