@@ -129,6 +129,8 @@ sweep(worlds_twice 201 210 --worlds --twice)
 # Two candidates claim the same epochs across a slow link.
 simulation(tied_candidates OPTIONS --worlds --seed 2323)
 sweep(damaged_ends 1 40 --damaged-ends)
+# The later files of a journal are reused, while a frame without readable marks is still there.
+simulation(returning_doubt OPTIONS --seed 1798995918613027)
 sweep(repair 1 80 --repair)
 sweep(forced_promotions 1 15 --forced-promotions --twice)
 # A region that has missed a promotion opens between the edge's measurement and its query.

@@ -68,7 +68,10 @@ absl::Status Journal::Replay(const JournalContents& contents) {
     if (!unreadable.empty()) MarkDamaged(name.turn, "the disk cannot read all of it");
     if (scanned.damaged_blocks > 0) MarkDamaged(name.turn, "a frame is not intact");
     // A crash may have torn the frame in doubt, so its file is set aside without an error.
-    if (!scanned.doubted_marks.empty()) ring_.MarkDamaged(name.turn);
+    // A frame without readable marks keeps its doubt only by staying, until later frames end it.
+    // It must then go before they do, or it would be the end of the journal again.
+    const bool is_doubt_over = scanned.has_doubted_table && !contents.IsEndUnreadable();
+    if (!scanned.doubted_marks.empty() || is_doubt_over) ring_.MarkDamaged(name.turn);
   }
   for (const auto& [incarnation, mark] : contents.Marks()) {
     if (index_.IncarnationOf(mark.segment) != incarnation) continue;

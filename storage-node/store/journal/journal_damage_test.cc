@@ -84,6 +84,24 @@ TEST_F(JournalDamageTest, AFileWhoseLastFrameIsInDoubtIsKept) {
   EXPECT_TRUE(disk.set_aside.contains(first_));
 }
 
+// The files of the later frames may be reused first, and the bad frame would then be the end again.
+TEST_F(JournalDamageTest, ADoubtThatLaterFramesHaveEndedDoesNotReturn) {
+  constexpr size_t kInTheTable = 16;
+  Write(3);
+  const LoadedLogs before = model;
+  Write(1);
+  (*bytes_)[3 * kJournalBlockBytes + kInTheTable] ^= 1;
+  model = before;
+  Open();
+  ASSERT_TRUE(journal->Maintain().ok());
+  ASSERT_TRUE(IsEndUnreadable());
+  Write(1);
+  Open();
+  ASSERT_FALSE(IsEndUnreadable());
+  ASSERT_TRUE(journal->Maintain().ok());
+  ExpectSetAside();
+}
+
 TEST_F(JournalDamageTest, TheScrubLeavesIntactFilesAlone) {
   Write(20);
   Scrub();
