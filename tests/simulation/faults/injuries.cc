@@ -159,6 +159,12 @@ void Injector::StrikeEnds() {
   std::vector<NodeNo> order(world_.nodes.size());
   for (size_t i = 0; i < order.size(); ++i) order[i] = static_cast<NodeNo>(i);
   for (size_t i = order.size() - 1; i > 0; --i) std::swap(order[i], order[sim_.rng.Below(i + 1)]);
+  // A commit is lost only if all six are members. With spares, a free draw hardly ever has that.
+  if (plan_.is_beyond_budget && world_.index->HasMembers(PgId(0))) {
+    std::ranges::stable_partition(order, [this](NodeNo node) {
+      return world_.index->InEffect(PgId(0)).SlotOf(world_.nodes[node]->member().node).has_value();
+    });
+  }
   Links links;
   for (const size_t behind : {0, 1}) {
     for (const ComputeHost* compute : world_.computes) {
@@ -195,7 +201,7 @@ void Injector::LoseEnds(const std::vector<NodeNo>& order) {
   }
   // Sometimes the damage also hits those that fell behind, or those that would stay away.
   std::vector<size_t> damaged = {2, 3};
-  const uint64_t more = sim_.rng.Below(6);
+  const uint64_t more = sim_.rng.Below(plan_.is_beyond_budget ? 3 : 6);
   if (more < 2) damaged.insert(damaged.end(), {4 * more, 4 * more + 1});
   const bool is_last_frame = sim_.rng.OneIn(2);
   for (const size_t place : damaged) LoseEnd(order[place], is_last_frame);

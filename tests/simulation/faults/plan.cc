@@ -105,8 +105,9 @@ Prng Apart(Prng rng, int number) {
   return Prng(rng.Next());
 }
 
-void DrawEnds(Prng own, FaultRates* faults) {
-  if (own.OneIn(4)) faults->ends = SpreadMs(&own, 60, 4);
+// Few days are beyond the budget, and a sweep must meet a loss on them.
+void DrawEnds(Prng own, Plan* plan) {
+  if (own.OneIn(4) || plan->is_beyond_budget) plan->faults.ends = SpreadMs(&own, 60, 4);
 }
 
 // Claimants die one after the other while they truncate, so that what some members were told of
@@ -367,7 +368,7 @@ Plan DrawPlan(Prng* rng, const RegionChoice& regions, bool has_many_groups, bool
   if (has_many_groups) DrawManyGroups(Apart(*rng, 22), &plan);
   DrawGrowth(rng, &plan);
   FitTimeouts(&plan);
-  DrawEnds(Apart(*rng, 0), &plan.faults);
+  DrawEnds(Apart(*rng, 0), &plan);
   DrawLostPageWrites(Apart(*rng, 1), &plan.disk);
   DrawPromotions(Apart(*rng, 3), &plan.faults);
   DrawStalls(Apart(*rng, 50), &plan.faults);
