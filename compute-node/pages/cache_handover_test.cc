@@ -50,12 +50,29 @@ TEST(HotPages, ReplaceOnlyThoseThatTheWriterListsNoMore) {
   EXPECT_EQ(cache.Offer(PageNo(100), 1), kFits);
   FetchInto(&cache, 100, 101, PageUse::kWarming);
   EXPECT_EQ(cache.Offer(PageNo(100), 2), kHeld);
-  EXPECT_EQ(cache.Offer(PageNo(101), 3), kNoRoom);
-  EXPECT_EQ(cache.Offer(PageNo(101), 4), kReplaces);
-  FetchInto(&cache, 101, 102, PageUse::kWarming);
+  // Each of the next pages is offered in the round of its turn.
+  EXPECT_EQ(cache.Offer(PageNo(131), 3), kNoRoom);
+  EXPECT_EQ(cache.Offer(PageNo(132), 4), kReplaces);
+  FetchInto(&cache, 132, 133, PageUse::kWarming);
   FetchInto(&cache, 9, 10, PageUse::kOrdinary);
   EXPECT_EQ(CountHeld(cache, 0, 10), 10);
-  EXPECT_EQ(cache.Offer(PageNo(102), 9), kNoRoom);
+  EXPECT_EQ(cache.Offer(PageNo(137), 9), kNoRoom);
+}
+
+TEST(HotPages, ReplaceOthersIfTheyStayListedButRarelyIfTheyAreListedOnce) {
+  PageCache cache(kTenPages, 1);
+  FetchInto(&cache, 0, 10, PageUse::kWarming);
+  const auto replaces = [&](uint64_t page, uint32_t round) {
+    return cache.Offer(PageNo(page), round) == PageCache::Offered::kReplaces;
+  };
+  int fleeting = 0;
+  for (uint64_t page = 1000; page < 1640; ++page) fleeting += replaces(page, 2);
+  EXPECT_EQ(fleeting, 10);
+  for (uint64_t page = 100; page < 200; ++page) {
+    int turns = 0;
+    for (uint32_t round = 2; round < 66; ++round) turns += replaces(page, round);
+    EXPECT_EQ(turns, 1) << "page " << page;
+  }
 }
 
 TEST(CacheHandover, ThePageFileAnswersOnlyForPagesThatAreKnownToBeUnchanged) {

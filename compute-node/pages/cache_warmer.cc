@@ -20,7 +20,7 @@ constexpr absl::Duration kRoundPause = absl::Seconds(1);
 constexpr size_t kListedPages = 4096, kWarmedPages = 128;
 // Following the list then takes about a hundredth of a core on each node.
 constexpr absl::Duration kPausePerListedPage = absl::Microseconds(20);
-// In bytes a second. A full cache would chase the misses of the writer for ever, so it gets less.
+// In bytes a second. Replacing may go on for ever, so it gets less.
 constexpr uint64_t kFillRate = 64 << 20, kReplaceRate = 4 << 20;
 
 }  // namespace

@@ -19,6 +19,10 @@ constexpr uint64_t kOverheadBytes = 192;
 // Longest search for victims in one call.
 constexpr int kMaxClockSteps = 256;
 
+// A listed page may replace another in one of so many rounds. A page that stays hot thus arrives,
+// but a reader does not repeat every miss of the writer.
+constexpr uint32_t kRoundsPerTurn = 64;
+
 uint64_t CostOf(const page::PageImage& image) { return image.bytes.size() + kOverheadBytes; }
 
 }  // namespace
@@ -292,7 +296,8 @@ PageCache::Offered PageCacheShard::Offer(PageNo page, uint32_t round) {
     return newest->is_head ? kHeld : kFits;
   }
   if (HasRoomFor(1)) return kFits;
-  return !spare_.empty() && spare_.front().listed_in + 1 < round ? kReplaces : kNoRoom;
+  const bool has_turn = page.value() % kRoundsPerTurn == round % kRoundsPerTurn;
+  return has_turn && !spare_.empty() && spare_.front().listed_in + 1 < round ? kReplaces : kNoRoom;
 }
 
 void PageCacheShard::AddTo(PageCacheCounters* counters) const {
