@@ -138,7 +138,7 @@ class PageCache {
   // Gives back the space of a page file that no other cache has taken over.
   void DropFile();
   // The writer lists a page as hot in this round. A spare page that it has not listed for a whole
-  // round may be replaced.
+  // round may be replaced, but only in a round that is this page's turn.
   enum class Offered { kHeld, kFits, kReplaces, kNoRoom };
   Offered Offer(PageNo page, uint32_t round);
 
