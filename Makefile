@@ -76,9 +76,9 @@ test-sanitizers: build ## Runs unit tests, a failover and a zone's outage under 
 	@deploy/install-deps.sh --sanitizers
 	@JOBS=$(JOBS) tests/sanitizers/run.sh $(BUILD)/bin $(or $(SANITIZERS),asan tsan)
 
-test-scout: ## Compares 100,000 drawn statements with and without the scout, under ASan with UBSan; STATEMENTS=5000
+test-scout: ## Compares 50,000 drawn statements with and without the scout on each of two SQLites, under ASan with UBSan; SQLITES=stable, STATEMENTS=5000
 	@deploy/install-deps.sh --sanitizers
-	@JOBS=$(JOBS) tests/scout/sanitized.sh $(STATEMENTS)
+	@for sqlite in $(or $(SQLITES),stable unstable); do JOBS=$(JOBS) tests/scout/sanitized.sh $$sqlite $(STATEMENTS) || exit 1; done
 
 releases: setup ## Builds the earlier releases from their commits, for the tests of upgrades; COMMITS=ad489f3
 	@tests/fixtures/make_releases.py --jobs $(JOBS) $(COMMITS)

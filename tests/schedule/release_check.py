@@ -36,7 +36,8 @@ PARTS = {
     "mutants-build": "build TARGETS=sextant-mutants",
     "mutants": "test-mutants",
     "asan": "test-sanitizers SANITIZERS=asan",
-    "scout": "test-scout",
+    "scout-stable": "test-scout SQLITES=stable",
+    "scout-unstable": "test-scout SQLITES=unstable",
     "tsan": "test-sanitizers SANITIZERS=tsan",
     "sweep": "test-sweep",
 }
