@@ -24,7 +24,8 @@ sextant_test(sql_test WHOLE
                      parameter_map_test.cc schema_guard_test.cc sql_budget_test.cc statement_reuse_test.cc statement_watch_test.cc time_travel_test.cc
                      volume_digest_test.cc volume_vfs_contract_test.cc
              DEPS sextant_sql_testing sextant_testing)
-sextant_test(page_misses_test WHOLE SOURCES page_misses_test.cc DEPS sextant_sql_testing sextant_testing)
+sextant_test(page_misses_test WHOLE SOURCES page_misses_test.cc failed_reads_test.cc
+             DEPS sextant_sql_testing sextant_testing)
 sextant_test(large_vacuum_test WHOLE SOURCES large_commit_test.cc large_vacuum_test.cc staging/staged_commit_test.cc DEPS sextant_sql_testing sextant_testing)
 sextant_test(other_pages_test WHOLE SOURCES growth_guard_test.cc raw_rules_test.cc staging/staged_consumers_test.cc
              DEPS sextant_sql_testing sextant_testing)

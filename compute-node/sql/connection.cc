@@ -83,6 +83,21 @@ bool IsTainting(int action, const char* first, const char* second, const char* d
   }
 }
 
+// These errors may end the transaction even in a statement that runs within another.
+bool MayRollBack(int rc) {
+  const int code = PrimaryCode(rc);
+  return code == SQLITE_IOERR || code == SQLITE_FULL || code == SQLITE_NOMEM ||
+         code == SQLITE_INTERRUPT;
+}
+
+int CountRunningStatements(sqlite3* db) {
+  int count = 0;
+  for (sqlite3_stmt* stmt = nullptr; (stmt = sqlite3_next_stmt(db, stmt)) != nullptr;) {
+    count += sqlite3_stmt_busy(stmt);
+  }
+  return count;
+}
+
 // SQLite's own complaint when it opens a file is a bare number.
 absl::Status CheckDatabase(compute::PageVolume& volume) {
   ASSIGN_OR_RETURN(auto view, volume.OpenView(volume.vdl()));
@@ -208,6 +223,7 @@ absl::Status Connection::Configure(VolumeFile* file, const ConnectionOptions& op
   shard_guard_.Install(db_);
   sqlite3_autovacuum_pages(db_, CountPagesToVacuum, file, nullptr);
   file->SetCancelled([this] { return is_cancelled_ && is_cancelled_(); });
+  file->SetMayRestart([this] { return MayRestartAtMiss(); });
   file->LockPragmas();
   SetUp(options);
   RETURN_IF_ERROR(SetUpStatus(statements_->RefreshGuard()));
@@ -219,7 +235,7 @@ absl::Status Connection::Configure(VolumeFile* file, const ConnectionOptions& op
 int Connection::RefreshFacts(AsOf as_of) {
   if (volume_file_ == nullptr || is_in_past_ || in_transaction()) return SQLITE_OK;
   int rc = as_of == AsOf::kNewest ? volume_file_->LoadSchemaVersion() : SQLITE_OK;
-  if (rc != SQLITE_OK || facts_.schema_version == volume_file_->schema_version()) return rc;
+  if (rc != SQLITE_OK || HasCurrentFacts()) return rc;
   const Lsn position = file_->position();
   rc = ReadSchemaFacts(*this, &facts_);
   file_->SetPosition(position);
@@ -336,7 +352,7 @@ void Connection::EndVacuumInto() {
 
 // Others may go on changing the schema while SQLite prepares the statement again, in its first step
 // (kSchemaTries). It has read and given nothing then.
-int Connection::Step(sqlite3_stmt* stmt) {
+int Connection::StepWithinLimits(sqlite3_stmt* stmt) {
   const RunningSql running(sqlite3_sql(stmt));
   const MemoryWatch watch([this] { return HasMemory(); });
   const RepeatableRun::Scope scope(shard_guard_.is_active() ? shard_guard_.run() : repeatable_);
@@ -349,6 +365,50 @@ int Connection::Step(sqlite3_stmt* stmt) {
     rc = sqlite3_step(stmt);
   }
   return rc;
+}
+
+int Connection::Step(sqlite3_stmt* stmt) {
+  if (is_stepping_) return StepWithinLimits(stmt);
+  is_stepping_ = true;
+  file_->BeginStep();
+  int rc = StepWithinLimits(stmt);
+  const int failed_read = file_->EndStep();
+  is_stepping_ = false;
+  if (in_transaction()) return rc;
+  if (rc == SQLITE_DONE && failed_read != SQLITE_OK) rc = failed_read;
+  // A miss needs no repair, because none fails a write inside a virtual table (MayRestartAtMiss).
+  if (MayRollBack(rc) && sqlite3_stmt_readonly(stmt) == 0 && !file_->has_missed() &&
+      MayHaveVirtualTables()) {
+    DisconnectVirtualTables();
+  }
+  return rc;
+}
+
+bool Connection::HasCurrentFacts() const {
+  return volume_file_ != nullptr && facts_.schema_version == volume_file_->schema_version();
+}
+
+bool Connection::MayHaveVirtualTables() const {
+  return !HasCurrentFacts() || facts_.has_virtual_tables || has_other_schemas_;
+}
+
+// Without current facts SQLite may have to load the schema, and would do without the statistics if
+// their read failed. A virtual table reads by statements of its own, beside the one that uses it.
+bool Connection::MayRestartAtMiss() const {
+  return HasCurrentFacts() && !(facts_.has_virtual_tables && CountRunningStatements(db_) > 1);
+}
+
+// If a statement of a virtual table fails, SQLite may roll the transaction back while the table is
+// still at work, and never tells it again. FTS5 then keeps totals of zero, and its next write
+// stores them. SQLite disconnects virtual tables only together with the schema.
+void Connection::DisconnectVirtualTables() {
+  sqlite3_set_authorizer(db_, nullptr, nullptr);
+  const bool were_locked = volume_file_ != nullptr && volume_file_->UnlockPragmas();
+  const int rc = sqlite3_exec(db_, "PRAGMA writable_schema=RESET", nullptr, nullptr, nullptr);
+  SEXTANT_CHECK(rc == SQLITE_OK) << sqlite3_errmsg(db_);
+  if (were_locked) volume_file_->LockPragmas();
+  sqlite3_set_authorizer(db_, &Connection::Authorize, this);
+  facts_.schema_version = std::nullopt;
 }
 
 int Connection::CacheBytes() const {

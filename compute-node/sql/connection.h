@@ -138,7 +138,9 @@ class Connection {
   int BeginVacuumInto();
   void EndVacuumInto();
 
-  // sqlite3_step within the limits on memory.
+  // sqlite3_step within the limits on memory. After an error, sqlite3_reset brings its message.
+  // A statement that has ended after a failed read may have been rolled back. It gets the code of
+  // that read, which sqlite3_reset does not know.
   int Step(sqlite3_stmt* stmt);
   // Steps take their random numbers and their time from `run`; null: they are new each time.
   void SetRepeatable(RepeatableRun* run) { repeatable_ = run; }
@@ -166,6 +168,11 @@ class Connection {
   static int Authorize(void* self, int action, const char* a, const char* b, const char* database,
                        const char* trigger);
   void NotePragma(const char* name, const char* value);
+  int StepWithinLimits(sqlite3_stmt* stmt);
+  bool HasCurrentFacts() const;
+  bool MayHaveVirtualTables() const;
+  bool MayRestartAtMiss() const;
+  void DisconnectVirtualTables();
   int CacheBytes() const;
   static int Progress(void* self);
   void DefineChanges();
@@ -200,6 +207,7 @@ class Connection {
   bool is_tainted_ = false;
   bool is_in_past_ = false;
   bool is_vacuuming_into_ = false;
+  bool is_stepping_ = false;
 };
 
 }  // namespace sextant::sql

@@ -106,6 +106,7 @@ Task<bool> Dispatcher::RunInSqlite(const Statement& statement) {
     if (!may_run) co_return false;
   }
   PreparedStatement prepared;
+  const bool was_in_transaction = connection().in_transaction();
   int rc = CheckMayReadTables(connection().volume_file(), statement.sql);
   if (rc == SQLITE_OK) rc = connection().statements().Prepare(statement, &prepared);
   if (rc == SQLITE_MISUSE) {
@@ -114,7 +115,7 @@ Task<bool> Dispatcher::RunInSqlite(const Statement& statement) {
   }
   if (rc != SQLITE_OK) {
     transaction.RecordFailureToPrepare(statement, rc);
-    co_return context_.FailToPrepare(rc);
+    co_return context_.FailToPrepare(rc, was_in_transaction);
   }
   reply_.results().BeginStatement();
   reply_.results().SetNamesTables(statement.mysql.has_value());

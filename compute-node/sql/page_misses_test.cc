@@ -133,10 +133,26 @@ TEST_F(PageMissTest, AnOpenTransactionKeepsTheLockAndItsChanges) {
   EXPECT_EQ(Elsewhere("SELECT v FROM small"), "1;");
 }
 
-TEST_F(PageMissTest, AWriteAfterASchemaChangeWaitsForTheStatistics) {
+TEST_F(PageMissTest, AWriteAfterASchemaChangeKeepsTheStatistics) {
+  constexpr char kPlan[] = "EXPLAIN QUERY PLAN SELECT * FROM big WHERE n = 0 AND id > 1900";
+  Elsewhere("CREATE INDEX by_n ON big(n, filler)");
+  EXPECT_EQ(client_.Run(kSelect).rows(), "0;");  // EXPLAIN alone does not notice a new schema.
+  ASSERT_THAT(client_.Run(kPlan).rows(), HasSubstr("by_n"));
   Elsewhere("ANALYZE");
   volume_.Evict();
   EXPECT_EQ(client_.Run(kUpdate).rows(), "1;");
+  EXPECT_THAT(client_.Run(kPlan).rows(), HasSubstr("PRIMARY KEY"));
+}
+
+TEST_F(PageMissTest, AWriteThatQueuedBehindASchemaChangeWaitsForTheStatistics) {
+  SqlExecutor elsewhere(&volume_, &write_lock_, {.threads = 1});
+  SqlClient other(elsewhere);
+  ASSERT_TRUE(other.Script("BEGIN EXCLUSIVE; ANALYZE").ok());
+  std::future<Answer> update = client_.Start(kUpdate);
+  EXPECT_TRUE(testing::Await([this] { return write_lock_.waiting() == 1; }));
+  volume_.Evict();
+  EXPECT_TRUE(other.Run("COMMIT").ok());
+  EXPECT_EQ(update.get().rows(), "1;");
   EXPECT_EQ(volume_.counters().async_reads, 0u);
 }
 

@@ -80,6 +80,13 @@ class SessionFile {
   // The costs since the last call.
   virtual PageCosts TakePageCosts() { return {}; }
 
+  // --- around each sqlite3_step that is not within another
+  // A failed read may roll the transaction back under a statement that ignores it, or that tries
+  // again, as R-Tree does. So all later reads and commits of the step fail too.
+  virtual void BeginStep() {}
+  // Returns the SQLite code of that read, or SQLITE_OK.
+  virtual int EndStep() { return SQLITE_OK; }
+
   // --- around each statement
   // Before it is stepped. An error: it must not be.
   virtual absl::Status BeginStatement(sqlite3_stmt*, const StatementKind&) {

@@ -44,6 +44,23 @@ VolumeFile::VolumeFile(VolumeVfs* vfs)
 
 VolumeFile::~VolumeFile() { vfs_->StopWriting(this); }
 
+void VolumeFile::BeginStep() { failed_read_.emplace(); }
+
+int VolumeFile::EndStep() {
+  const absl::Status failure = std::exchange(failed_read_, std::nullopt).value_or(absl::OkStatus());
+  return failure.ok() ? SQLITE_OK : ReadErrorCode(failure);
+}
+
+int VolumeFile::FailRead(absl::Status why) {
+  if (failed_read_.has_value()) failed_read_->Update(why);
+  const int code = ReadErrorCode(why);
+  return Fail(code, std::move(why));
+}
+
+int VolumeFile::RepeatFailedRead() {
+  return !failed_read_.has_value() || failed_read_->ok() ? SQLITE_OK : FailRead(*failed_read_);
+}
+
 absl::Status VolumeFile::TakeError() { return std::exchange(error_, absl::OkStatus()); }
 
 int VolumeFile::Fail(int sqlite_code, absl::Status why) {
@@ -198,10 +215,7 @@ absl::Status VolumeFile::LoadPageOne() {
   if (page_one_ != nullptr && page_one_lsn_ == read_point_) return absl::OkStatus();
   ASSIGN_OR_RETURN(compute::PageRef page_one, ReadVersion(kPageOne));
   RETURN_IF_ERROR(CheckPageOne(page_one->bytes, page_bytes_));
-  const uint32_t schema_before = schema_version();
   page_one_ = std::move(page_one);
-  // SQLite will load the schema, and would do without the statistics if their read failed.
-  if (schema_version() != schema_before) work_left_ = INT64_MIN / 2;
   page_one_lsn_ = read_point_;
   return absl::OkStatus();
 }
@@ -273,15 +287,18 @@ int VolumeFile::ReadLocked(char* to, int bytes, int64_t offset) {
     const PageNo page(static_cast<uint64_t>(at) / page_bytes_);
     const uint32_t within = static_cast<uint32_t>(at % page_bytes_);
     const uint32_t n = static_cast<uint32_t>(std::min<int64_t>(page_bytes_ - within, end - at));
+    // A rollback needs page one.
+    if (const int rc = page == kPageOne ? SQLITE_OK : RepeatFailedRead(); rc != SQLITE_OK)
+      return rc;
     if (overlay_.Covers(page)) {
       const absl::StatusOr<std::string> own = overlay_.Read(page);
-      if (!own.ok()) return Fail(SQLITE_IOERR_READ, own.status());
+      if (!own.ok()) return FailRead(own.status());
       CopyOut(page, *own, within, to + (at - offset), n);
     } else if (page == kPageOne && page_one_ != nullptr && page_one_lsn_ == read_point_) {
       CopyOut(page, page_one_->bytes, within, to + (at - offset), n);
     } else {
       const absl::StatusOr<compute::PageRef> ref = ReadVersion(page);
-      if (!ref.ok()) return Fail(ReadErrorCode(ref.status()), ref.status());
+      if (!ref.ok()) return FailRead(ref.status());
       CopyOut(page, (*ref)->bytes, within, to + (at - offset), n);
     }
     at += n;
@@ -302,8 +319,9 @@ int VolumeFile::Fetch(int64_t offset, int bytes, void** page) {
   int64_t size = 0;
   if (const int rc = Size(&size); rc != SQLITE_OK) return rc;
   if (offset + bytes > size) return SQLITE_OK;
+  if (const int rc = RepeatFailedRead(); rc != SQLITE_OK) return rc;
   absl::StatusOr<compute::PageRef> ref = ReadVersion(number);
-  if (!ref.ok()) return Fail(ReadErrorCode(ref.status()), ref.status());
+  if (!ref.ok()) return FailRead(ref.status());
   const char* data = (*ref)->bytes.data();
   *page = const_cast<char*>(data);  // SQLite never writes to a fetched page
   for (auto pin = pins_.rbegin(); pin != pins_.rend(); ++pin) {

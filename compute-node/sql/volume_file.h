@@ -24,6 +24,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -61,7 +62,8 @@ class VolumeFile final : public SessionFile {
   void SetHoldsWriteLock(bool holds) override { holds_write_lock_ = holds; }
   // From now on PRAGMAs that would change how the volume is used have no effect, or are refused.
   void LockPragmas() { are_pragmas_locked_ = true; }
-  void UnlockPragmas() { are_pragmas_locked_ = false; }
+  // Returns whether they were locked.
+  bool UnlockPragmas() { return std::exchange(are_pragmas_locked_, false); }
   VolumeVfs& vfs() const { return *vfs_; }
   bool answers_pragmas() const override { return true; }
   // The newest LSN that this connection read at or committed: its LSN token, and what a reply waits
@@ -78,9 +80,13 @@ class VolumeFile final : public SessionFile {
   void SetPatience(absl::Duration patience) override;
   // Why the last call failed, once; OK when nothing failed since.
   absl::Status TakeError() override;
+  void BeginStep() override;
+  int EndStep() override;
 
   // --- for requests that wait for a page outside SQLite, and then run again
   void SetOnMiss(OnMiss on_miss) override;
+  // With kFailUnderLock, a read waits all the same while this says no.
+  void SetMayRestart(std::function<bool()> may_restart) { may_restart_ = std::move(may_restart); }
   bool has_missed() const override { return missed_.has_value(); }
   absl::Duration TakeReadTime() override;
   // Counts work that a failure would waste, in units of about one page read.
@@ -172,6 +178,9 @@ class VolumeFile final : public SessionFile {
 
   uint32_t page_bytes() const { return page_bytes_; }
   int Fail(int sqlite_code, absl::Status why);
+  int FailRead(absl::Status why);
+  // Fails again if a read of this step has failed.
+  int RepeatFailedRead();
   Lsn ChooseReadPoint() const;
   absl::Status OpenViewAtNewest();
   void SetView(std::unique_ptr<compute::ReadView> view);
@@ -223,6 +232,7 @@ class VolumeFile final : public SessionFile {
   std::unique_ptr<compute::ReadView> view_;
   std::optional<absl::Duration> patience_;
   OnMiss on_miss_ = OnMiss::kWait;
+  std::function<bool()> may_restart_ = [] { return true; };
   int64_t work_left_ = 0;  // until kFailUnderLock waits
   std::optional<PageNo> missed_;
   int reads_to_time_ = 0;
@@ -246,6 +256,7 @@ class VolumeFile final : public SessionFile {
   std::vector<PageVersion>* listed_reads_ = nullptr;
   std::optional<std::vector<compute::PageWrite>>* diverted_ = nullptr;
   absl::Status error_;
+  std::optional<absl::Status> failed_read_;  // It is nullopt outside a step.
 };
 
 }  // namespace sextant::sql

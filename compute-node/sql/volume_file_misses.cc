@@ -70,7 +70,8 @@ absl::StatusOr<compute::PageRef> VolumeFile::ReadCached(PageNo page) {
 
 bool VolumeFile::FailsOnMiss() const {
   if (on_miss_ != OnMiss::kFailUnderLock) return on_miss_ == OnMiss::kFail;
-  return holds_write_lock_ && (missed_.has_value() || (work_left_ > 0 && lookahead_->HasRoom()));
+  if (!holds_write_lock_) return false;
+  return missed_.has_value() || (work_left_ > 0 && lookahead_->HasRoom() && may_restart_());
 }
 
 absl::StatusOr<compute::PageRef> VolumeFile::ReadMissing(PageNo page) {

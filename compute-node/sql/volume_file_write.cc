@@ -188,6 +188,7 @@ int VolumeFile::WriteSchemaNote() {
 int VolumeFile::PrepareCommit() {
   if (!overlay_.is_open() || overlay_.is_empty()) return SQLITE_OK;
   // SQLite ignores the failure of a few reads, so the statement may have gone on without a page.
+  if (const int rc = RepeatFailedRead(); rc != SQLITE_OK) return rc;
   if (missed_.has_value()) {
     return Fail(SQLITE_IOERR_READ, absl::DeadlineExceededError("a page was not in memory"));
   }
