@@ -29,9 +29,8 @@ struct Attempt {
   std::optional<RecordedRun> recording;
   std::optional<RowCapture> capture;  // of a recorded write below SERIALIZABLE
   std::vector<IdBlock> ids_of_triggers;
-  int last_step = SQLITE_OK;  // This is what Connection::Step has returned.
-  bool is_by_key = false;     // as RowWatch tells; known only below SERIALIZABLE
-  bool is_outside = false;    // no transaction was open before it
+  bool is_by_key = false;   // as RowWatch tells; known only below SERIALIZABLE
+  bool is_outside = false;  // no transaction was open before it
   bool takes_locks = false;
   // It may have to run again once it has its locks, so none of its rows may be sent yet. Where they
   // fill a response, they are dropped.

@@ -5,6 +5,7 @@
 #include <iterator>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "common/base/check.h"
 #include "common/base/status.h"
@@ -90,12 +91,23 @@ bool MayRollBack(int rc) {
          code == SQLITE_INTERRUPT;
 }
 
-int CountRunningStatements(sqlite3* db) {
-  int count = 0;
+std::vector<sqlite3_stmt*> RunningStatements(sqlite3* db) {
+  std::vector<sqlite3_stmt*> running;
   for (sqlite3_stmt* stmt = nullptr; (stmt = sqlite3_next_stmt(db, stmt)) != nullptr;) {
-    count += sqlite3_stmt_busy(stmt);
+    if (sqlite3_stmt_busy(stmt) != 0) running.push_back(stmt);
   }
-  return count;
+  return running;
+}
+
+// Only the loader's queries and the handles of blobs have no text, and handles have no columns.
+bool LoadsSchema(sqlite3_stmt* stmt) {
+  return sqlite3_sql(stmt) == nullptr && sqlite3_column_count(stmt) > 0;
+}
+
+// While it loads the statistics, SQLite ignores every error but a lack of memory, and would keep a
+// schema that the error has rolled back. ErrorFromSqlite gives the client the real cause.
+int CodeOfFailedRead(sqlite3* db, int code) {
+  return std::ranges::any_of(RunningStatements(db), LoadsSchema) ? SQLITE_IOERR_NOMEM : code;
 }
 
 // SQLite's own complaint when it opens a file is a bare number.
@@ -223,6 +235,7 @@ absl::Status Connection::Configure(VolumeFile* file, const ConnectionOptions& op
   shard_guard_.Install(db_);
   sqlite3_autovacuum_pages(db_, CountPagesToVacuum, file, nullptr);
   file->SetCancelled([this] { return is_cancelled_ && is_cancelled_(); });
+  file->SetCodeOfFailedRead([this](int code) { return CodeOfFailedRead(db_, code); });
   file->SetMayRestart([this] { return MayRestartAtMiss(); });
   file->LockPragmas();
   SetUp(options);
@@ -370,15 +383,12 @@ int Connection::StepWithinLimits(sqlite3_stmt* stmt) {
 int Connection::Step(sqlite3_stmt* stmt) {
   if (is_stepping_) return StepWithinLimits(stmt);
   is_stepping_ = true;
-  file_->BeginStep();
-  int rc = StepWithinLimits(stmt);
-  const int failed_read = file_->EndStep();
+  const SessionFile::FailureScope scope(*file_);
+  const int rc = StepWithinLimits(stmt);
   is_stepping_ = false;
-  if (in_transaction()) return rc;
-  if (rc == SQLITE_DONE && failed_read != SQLITE_OK) rc = failed_read;
   // A miss needs no repair, because none fails a write inside a virtual table (MayRestartAtMiss).
-  if (MayRollBack(rc) && sqlite3_stmt_readonly(stmt) == 0 && !file_->has_missed() &&
-      MayHaveVirtualTables()) {
+  if (MayRollBack(rc) && !in_transaction() && sqlite3_stmt_readonly(stmt) == 0 &&
+      !file_->has_missed() && MayHaveVirtualTables()) {
     DisconnectVirtualTables();
   }
   return rc;
@@ -392,16 +402,18 @@ bool Connection::MayHaveVirtualTables() const {
   return !HasCurrentFacts() || facts_.has_virtual_tables || has_other_schemas_;
 }
 
-// Without current facts SQLite may have to load the schema, and would do without the statistics if
-// their read failed. A virtual table reads by statements of its own, beside the one that uses it.
+// Without current facts, each restart could load the schema again. A virtual table reads by
+// statements of its own, beside the one that uses it.
 bool Connection::MayRestartAtMiss() const {
-  return HasCurrentFacts() && !(facts_.has_virtual_tables && CountRunningStatements(db_) > 1);
+  return HasCurrentFacts() && !(facts_.has_virtual_tables && RunningStatements(db_).size() > 1);
 }
 
 // If a statement of a virtual table fails, SQLite may roll the transaction back while the table is
 // still at work, and never tells it again. FTS5 then keeps totals of zero, and its next write
 // stores them. SQLite disconnects virtual tables only together with the schema.
 void Connection::DisconnectVirtualTables() {
+  // A step that lacked memory to prepare its statement again makes the next call fail too.
+  sqlite3_exec(db_, "", nullptr, nullptr, nullptr);
   sqlite3_set_authorizer(db_, nullptr, nullptr);
   const bool were_locked = volume_file_ != nullptr && volume_file_->UnlockPragmas();
   const int rc = sqlite3_exec(db_, "PRAGMA writable_schema=RESET", nullptr, nullptr, nullptr);

@@ -139,8 +139,6 @@ class Connection {
   void EndVacuumInto();
 
   // sqlite3_step within the limits on memory. After an error, sqlite3_reset brings its message.
-  // A statement that has ended after a failed read may have been rolled back. It gets the code of
-  // that read, which sqlite3_reset does not know.
   int Step(sqlite3_stmt* stmt);
   // Steps take their random numbers and their time from `run`; null: they are new each time.
   void SetRepeatable(RepeatableRun* run) { repeatable_ = run; }

@@ -52,9 +52,23 @@ Task<bool> Dispatcher::Run(const Statement& statement) {
   bool ok = has_reached_min_lsn_;
   if (!ok) ok = co_await AwaitMinLsn(statement.kind);
   if (!ok) co_return false;
+  const SessionFile& file = connection().file();
+  const bool was_in_transaction = connection().in_transaction();
+  const Lsn last_commit = file.last_commit();
+  const size_t results = reply_.results().count();
   Task<bool> running = statement.mysql ? RunMysql(statement) : Dispatch(statement);
   ok = co_await running;
-  co_return ok;
+  // A read can end the transaction before the statement begins, which may then even succeed.
+  const bool is_loss_unnoticed = file.has_failed_read() && was_in_transaction &&
+                                 !connection().in_transaction() && !statement.kind.controls() &&
+                                 file.last_commit() == last_commit &&
+                                 !session_.rules().is_rolled_back();
+  if (!is_loss_unnoticed) co_return ok;
+  if (ok) reply_.results().Truncate(results);
+  const std::optional<Error>& error = context_.error();
+  if (!error.has_value()) context_.FailWithSqlite(SQLITE_IOERR_READ);
+  if (!context_.request().is_atomic) session_.rules().NoteFailedStatement(error->message);
+  co_return false;
 }
 
 Task<bool> Dispatcher::RunMysql(const Statement& statement) {
@@ -106,7 +120,6 @@ Task<bool> Dispatcher::RunInSqlite(const Statement& statement) {
     if (!may_run) co_return false;
   }
   PreparedStatement prepared;
-  const bool was_in_transaction = connection().in_transaction();
   int rc = CheckMayReadTables(connection().volume_file(), statement.sql);
   if (rc == SQLITE_OK) rc = connection().statements().Prepare(statement, &prepared);
   if (rc == SQLITE_MISUSE) {
@@ -115,7 +128,7 @@ Task<bool> Dispatcher::RunInSqlite(const Statement& statement) {
   }
   if (rc != SQLITE_OK) {
     transaction.RecordFailureToPrepare(statement, rc);
-    co_return context_.FailToPrepare(rc, was_in_transaction);
+    co_return context_.FailToPrepare(rc);
   }
   reply_.results().BeginStatement();
   reply_.results().SetNamesTables(statement.mysql.has_value());

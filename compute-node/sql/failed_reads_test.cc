@@ -1,5 +1,6 @@
 // SQLite and its virtual tables ignore or repeat some reads that fail. Each read of a workload
 // fails in turn, and none may change what the transactions answer and store.
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <atomic>
@@ -20,10 +21,13 @@ struct Workload {
   std::string name;
   std::string schema;
   std::vector<Transaction> transactions;
-  bool is_translated = false;  // Each DELETE comes from a MySQL client.
+  bool is_of_mysql = false;  // Each DELETE is translated then.
 };
 
 void PrintTo(const Workload& workload, std::ostream* out) { *out << workload.name; }
+
+// Another connection runs this step of a transaction.
+constexpr char kChangeElsewhere[] = "CREATE VIEW passing AS SELECT 1; DROP VIEW passing";
 
 constexpr char kRows[] =
     "WITH c(i) AS (VALUES(1) UNION ALL SELECT i + 1 FROM c WHERE i < 120) "
@@ -50,17 +54,22 @@ Workload OfVirtualTable(const std::string& module, const char* columns, const ch
 }
 
 // SQLite reads the statistics whenever it loads the schema.
-Workload OfSchemaChanges(const char* name, bool is_translated) {
+Workload OfSchemaChanges(const char* name, bool is_of_mysql) {
+  constexpr char kReadsNoPage[] = "SELECT key FROM json_each('[1]')";
   return {.name = name,
-          .schema = Text(kRows, "ANALYZE"),
+          .schema = Text(kRows, "ALTER DATABASE SET mysql_isolation = on; ANALYZE"),
           .transactions = {{"ALTER TABLE t ADD COLUMN a DEFAULT 1"},
                            {"ANALYZE t"},
-                           {"BEGIN", "DELETE FROM t WHERE id = 1",
+                           {"BEGIN EXCLUSIVE", "DELETE FROM t WHERE id = 1",
                             "ALTER TABLE t ADD COLUMN b DEFAULT 2", "DELETE FROM t WHERE id = 2",
                             "COMMIT"},
-                           {"BEGIN", "DELETE FROM t WHERE id = 3", "SAVEPOINT s", "DROP TABLE t",
-                            "ROLLBACK TO s", "DELETE FROM t WHERE id = 4", "COMMIT"}},
-          .is_translated = is_translated};
+                           {"BEGIN EXCLUSIVE", "CREATE TABLE x(a)", "SAVEPOINT s", "DROP TABLE t",
+                            "ROLLBACK TO s", "DELETE FROM t WHERE id = 3", "COMMIT"},
+                           {"BEGIN EXCLUSIVE", "DELETE FROM t WHERE id = 4", kReadsNoPage,
+                            "SAVEPOINT s", "DROP TABLE t", "ROLLBACK TO s", kReadsNoPage, "COMMIT"},
+                           {"BEGIN CONCURRENT", "UPDATE t SET a = a + 1 WHERE id = 5",
+                            "UPDATE t SET a = a + 1 WHERE id = 6", kChangeElsewhere, "COMMIT"}},
+          .is_of_mysql = is_of_mysql};
 }
 
 std::vector<Workload> Workloads() {
@@ -72,8 +81,8 @@ std::vector<Workload> Workloads() {
                          "SELECT rowid, rank FROM v('word3') ORDER BY rank, rowid"),
           OfVirtualTable("rtree", "id, a, b", " VALUES(new.id, new.id, new.id + 5)",
                          "SELECT id FROM v WHERE a > 50 ORDER BY id"),
-          OfSchemaChanges("schema", /*is_translated=*/false),
-          OfSchemaChanges("mysql", /*is_translated=*/true)};
+          OfSchemaChanges("schema", /*is_of_mysql=*/false),
+          OfSchemaChanges("mysql", /*is_of_mysql=*/true)};
 }
 
 enum class Fault { kMiss, kError };
@@ -100,74 +109,91 @@ class FaultyVolume final : public MemoryVolume {
   std::atomic<bool> is_armed_ = false;
 };
 
-std::string StoredRows(SqlClient& client) {
-  const Answer queries = client.Run(
-      "SELECT group_concat('SELECT * FROM ' || name, ';') FROM sqlite_schema "
-      "WHERE type = 'table' AND rootpage > 0");
-  const Answer rows = client.Script(queries.rows());
-  EXPECT_TRUE(queries.ok() && rows.ok()) << queries.message() << rows.message();
-  return rows.rows();
-}
+// One run of a workload, on a database of its own.
+class FaultyRun {
+ public:
+  FaultyRun(const Workload& workload, Fault fault, int64_t after_reads)
+      : workload_(workload), volume_(fault, after_reads) {}
 
-// Returns the rows of all statements, or nullopt if the fault has failed one.
-std::optional<std::string> RunOnce(SqlClient& client, const Transaction& transaction,
-                                   bool is_translated) {
-  std::string rows;
-  for (const std::string& sql : transaction) {
-    Request request = MakeRequest({sql});
-    if (is_translated && sql.starts_with("DELETE")) request.statements[0].mysql = {.source = sql};
-    const Answer answer = client.Run(request);
-    if (!answer.ok()) {
-      EXPECT_EQ(answer.message(), "no segment answers") << sql;
-      client.Run("ROLLBACK");
-      return std::nullopt;
+  // Returns the rows of the answers, and then of all stored tables.
+  std::string Run() {
+    // The view moves the schema out of page one, which is never read twice.
+    Elsewhere(Text("CREATE VIEW padding AS SELECT '", std::string(3900, 'x'), "'"));
+    Elsewhere(
+        Text("CREATE TABLE t(id INTEGER PRIMARY KEY); CREATE TABLE other(a);", workload_.schema));
+    EXPECT_EQ(client_.Run("SELECT count(*) FROM t").rows(), "120;");
+    std::string all;
+    for (const Transaction& transaction : workload_.transactions) {
+      // A commit of another connection empties SQLite's own cache, which would hide reads.
+      Elsewhere("INSERT INTO other VALUES(1)");
+      std::optional<std::string> rows = Try(transaction);
+      if (!rows.has_value()) {
+        // The schema gets the version that a rolled back change had given it.
+        Elsewhere("CREATE VIEW after_failure AS SELECT 1");
+        rows = Try(transaction);
+      }
+      all += rows.value_or("failed twice");
     }
-    EXPECT_EQ(answer.in_transaction, sql != transaction.back()) << sql;
-    rows += answer.rows();
+    return all + Elsewhere(Elsewhere(
+                     "SELECT group_concat('SELECT * FROM ' || name, ';') FROM sqlite_schema "
+                     "WHERE type = 'table' AND rootpage > 0"));
   }
-  return rows;
-}
+  bool has_met_fault() const { return volume_.has_met_fault(); }
 
-struct Result {
-  bool has_met_fault = false;
-  std::string rows;  // Those of the answers, and then of all stored tables.
+ private:
+  std::string Elsewhere(const std::string& script) {
+    const Answer answer = other_.Script(script);
+    EXPECT_EQ(answer.message(), "") << script;
+    return answer.rows();
+  }
+
+  // Returns the rows of all statements, or nullopt if the fault has failed one.
+  std::optional<std::string> Try(const Transaction& transaction) {
+    std::string rows;
+    for (const std::string& sql : transaction) {
+      if (sql == kChangeElsewhere) {
+        Elsewhere(sql);
+        continue;
+      }
+      Request request = MakeRequest({sql});
+      if (workload_.is_of_mysql) {
+        request.statements[0].mysql = {.isolation = Isolation::kReadCommitted,
+                                       .source = sql.starts_with("DELETE") ? sql : ""};
+      }
+      volume_.Arm(true);
+      const Answer answer = client_.Run(request);
+      volume_.Arm(false);
+      if (!answer.ok()) {
+        EXPECT_THAT(answer.message(), ::testing::StartsWith("no segment answers")) << sql;
+        const bool is_inside = sql != transaction.front() && sql != transaction.back();
+        EXPECT_TRUE(!is_inside || answer.in_transaction || answer.is_rolled_back) << sql;
+        client_.Run("ROLLBACK");
+        return std::nullopt;
+      }
+      EXPECT_EQ(answer.in_transaction, sql != transaction.back()) << sql;
+      rows += answer.rows();
+    }
+    return rows;
+  }
+
+  const Workload& workload_;
+  FaultyVolume volume_;
+  compute::WriteLock write_lock_;
+  SqlExecutor elsewhere_{&volume_, &write_lock_, {.threads = 1}};
+  SqlExecutor executor_{&volume_, &write_lock_, {.threads = 1}};
+  SqlClient other_{elsewhere_}, client_{executor_};
 };
-
-Result RunWithFault(const Workload& workload, Fault fault, int64_t after_reads) {
-  FaultyVolume volume(fault, after_reads);
-  compute::WriteLock write_lock;
-  SqlExecutor elsewhere(&volume, &write_lock, {.threads = 1});
-  SqlExecutor executor(&volume, &write_lock, {.threads = 1});
-  SqlClient other(elsewhere), client(executor);
-  const std::string schema =
-      Text("CREATE TABLE t(id INTEGER PRIMARY KEY); CREATE TABLE other(a);", workload.schema);
-  EXPECT_EQ(other.Script(schema).message(), "");
-  EXPECT_EQ(client.Run("SELECT count(*) FROM t").rows(), "120;");
-  Result result;
-  for (const Transaction& transaction : workload.transactions) {
-    // A commit of another connection empties SQLite's own cache, which would hide reads.
-    EXPECT_EQ(other.Run("INSERT INTO other VALUES(1)").message(), "");
-    volume.Arm(true);
-    std::optional<std::string> rows = RunOnce(client, transaction, workload.is_translated);
-    if (!rows.has_value()) rows = RunOnce(client, transaction, workload.is_translated);
-    volume.Arm(false);
-    result.rows += rows.value_or("failed twice");
-  }
-  result.has_met_fault = volume.has_met_fault();
-  result.rows += StoredRows(other);
-  return result;
-}
 
 class FailedReadTest : public ::testing::TestWithParam<Workload> {
  protected:
   static void CheckEachRead(Fault fault) {
-    const std::string expected = RunWithFault(GetParam(), fault, INT64_MAX).rows;
+    const std::string expected = FaultyRun(GetParam(), fault, INT64_MAX).Run();
     int64_t read = 0;
     for (bool has_met_fault = true; has_met_fault && !HasFailure(); ++read) {
       SCOPED_TRACE(Text("the fault is at read ", read));
-      const Result result = RunWithFault(GetParam(), fault, read);
-      EXPECT_TRUE(result.rows == expected);
-      has_met_fault = result.has_met_fault;
+      FaultyRun run(GetParam(), fault, read);
+      EXPECT_TRUE(run.Run() == expected);
+      has_met_fault = run.has_met_fault();
     }
     EXPECT_TRUE(HasFailure() || read > 10) << "SQLite's cache has hidden the reads";
   }

@@ -252,7 +252,11 @@ int Replayer::UpdateLockedRow(const RowImage& image) {
 
 ReplayResult Replay(Connection& connection, TransactionRecord& record,
                     const ReplayOptions& options) {
-  return Replayer(connection, options).Run(record);
+  const SessionFile::FailureScope scope(connection.file());
+  const ReplayResult result = Replayer(connection, options).Run(record);
+  // A table that could not be described would look like one that has changed.
+  return connection.file().has_failed_read() ? ReplayResult{.sqlite_code = SQLITE_IOERR_READ}
+                                             : result;
 }
 
 }  // namespace sextant::sql

@@ -98,8 +98,8 @@ bool RequestContext::FailWithSqlite(int code, Connection* failed) {
 }
 
 // The statement may need what a transaction had made that is rolled back.
-bool RequestContext::FailToPrepare(int code, bool was_in_transaction) {
-  return Check(session_.rules().CheckNotRolledBack()) && FailStatement(code, was_in_transaction);
+bool RequestContext::FailToPrepare(int code) {
+  return Check(session_.rules().CheckNotRolledBack()) && FailWithSqlite(code);
 }
 
 bool RequestContext::FailCancelled() {

@@ -79,7 +79,7 @@ class RequestContext {
   // Fails unless `status` is OK.
   bool Check(const absl::Status& status, bool is_retriable = false);
   bool FailWithSqlite(int code, Connection* failed = nullptr);  // null: the session's
-  bool FailToPrepare(int code, bool was_in_transaction = false);
+  bool FailToPrepare(int code);
   bool FailCancelled();
   // `error` is SQLITE_INTERRUPT, which does not say who stopped the statement.
   bool FailInterrupted(Error error);

@@ -69,6 +69,7 @@ Task<void> RequestRun::Run() {
 }
 
 Task<void> RequestRun::RunStatements() {
+  const SessionFile::FailureScope scope(connection().file());
   const StatementKind none;
   const StatementKind& first = request().statements.empty() ? none : request().statements[0].kind;
   // A transaction can be rolled back however late it is. It must not be begun or committed late,

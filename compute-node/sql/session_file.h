@@ -80,12 +80,24 @@ class SessionFile {
   // The costs since the last call.
   virtual PageCosts TakePageCosts() { return {}; }
 
-  // --- around each sqlite3_step that is not within another
-  // A failed read may roll the transaction back under a statement that ignores it, or that tries
-  // again, as R-Tree does. So all later reads and commits of the step fail too.
-  virtual void BeginStep() {}
-  // Returns the SQLite code of that read, or SQLITE_OK.
-  virtual int EndStep() { return SQLITE_OK; }
+  // --- for reads that fail
+  // A failed read rolls the transaction back, even in a query whose failure is ignored or that
+  // tries again, as R-Tree does. So all later reads and commits fail too, until the outermost of
+  // these scopes ends.
+  class FailureScope {
+   public:
+    explicit FailureScope(SessionFile& file) : file_(file) {
+      if (file_.failure_scopes_++ == 0) file_.failed_read_ = absl::OkStatus();
+    }
+    ~FailureScope() { --file_.failure_scopes_; }
+    FailureScope(const FailureScope&) = delete;
+    FailureScope& operator=(const FailureScope&) = delete;
+
+   private:
+    SessionFile& file_;
+  };
+  // TakeError() gives the reason, and resets this outside a scope.
+  bool has_failed_read() const { return !failed_read_.ok(); }
 
   // --- around each statement
   // Before it is stepped. An error: it must not be.
@@ -105,6 +117,10 @@ class SessionFile {
                      const char* /*database*/) {
     return true;
   }
+
+ protected:
+  int failure_scopes_ = 0;
+  absl::Status failed_read_;
 
  private:
   compute::WriteProgress* progress_ = nullptr;

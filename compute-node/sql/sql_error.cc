@@ -126,9 +126,14 @@ Error ErrorFromSqlite(Connection& connection, int sqlite_code) {
     return Refused(SQLITE_ERROR, message + ExplainLimit(connection.db(), SQLITE_ERROR, message));
   }
   std::string refusal = connection.statements().guard().TakeRefusal();
+  const bool has_failed_read = connection.file().has_failed_read();
   const absl::Status note = connection.file().TakeError();
   const StopReason stop = connection.TakeStopReason();
   if (!refusal.empty()) return Refused(SQLITE_AUTH, std::move(refusal));
+  // Other codes tell only of what has followed from such a read.
+  if (has_failed_read && !IsFileFailure(sqlite_code) && sqlite_code != SQLITE_INTERRUPT) {
+    sqlite_code = absl::IsDataLoss(note) ? SQLITE_IOERR_DATA : SQLITE_IOERR_READ;
+  }
   Error error;
   error.sqlite_code = sqlite_code;
   error.code = CodeOf(sqlite_code);

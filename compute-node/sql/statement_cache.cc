@@ -78,15 +78,11 @@ int StatementCache::CompileAfter(uint32_t crashes, std::string_view sql, sqlite3
   const MemoryWatch watch([] { return HeapBudget().HasRoom(0); });
   // Unless the length includes the final NUL, SQLite copies the text.
   const int length = static_cast<int>(sql.size()) + 1;
-  const int was_outside_transaction = sqlite3_get_autocommit(db_);
   int rc = SQLITE_SCHEMA;
   for (int tries = 0; PrimaryCode(rc) == SQLITE_SCHEMA && tries < kSchemaTries; ++tries) {
     rc = sqlite3_prepare_v3(db_, sql.data(), length, SQLITE_PREPARE_PERSISTENT, stmt, tail);
   }
-  if (rc != SQLITE_OK || sqlite3_get_autocommit(db_) == was_outside_transaction) return rc;
-  // SQLite has loaded the schema, and ignored a failed read that has ended the transaction.
-  sqlite3_finalize(std::exchange(*stmt, nullptr));
-  return SQLITE_IOERR_READ;
+  return rc;
 }
 
 bool StatementCache::TakeIdle(const std::string& sql, PreparedStatement* statement) {

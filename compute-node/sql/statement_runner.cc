@@ -134,7 +134,6 @@ Task<Attempt::Next> StatementRunner::RunOnce(Attempt& attempt, Shown shown, Inst
   connection().shard_guard().End();
   session_.SetRunning(nullptr);
   int rc = sqlite3_reset(stmt);
-  if (rc == SQLITE_OK && IsFileFailure(attempt.last_step)) rc = attempt.last_step;
   if (IsOfMysql(attempt)) connection().write_watch().End();
   NoteTime(attempt, rc, /*is_done=*/stepped && rc == SQLITE_OK, asked, begin);
   connection().NoteRun(kind);
@@ -181,7 +180,7 @@ void StatementRunner::BeginWatching(Attempt& attempt) {
 Task<bool> StatementRunner::StepToEnd(Attempt& attempt) {
   sqlite3_stmt* const stmt = attempt.running().get();
   const Lookahead::Scope looks_ahead(connection(), attempt.prepared, attempt.source);
-  while ((attempt.last_step = connection().Step(stmt)) == SQLITE_ROW) {
+  while (connection().Step(stmt) == SQLITE_ROW) {
     if (attempt.recording.has_value()) attempt.recording->AddRow(stmt);
     if (attempt.has_dropped_rows) continue;
     reply_.results().AddRow(stmt);

@@ -44,24 +44,21 @@ VolumeFile::VolumeFile(VolumeVfs* vfs)
 
 VolumeFile::~VolumeFile() { vfs_->StopWriting(this); }
 
-void VolumeFile::BeginStep() { failed_read_.emplace(); }
-
-int VolumeFile::EndStep() {
-  const absl::Status failure = std::exchange(failed_read_, std::nullopt).value_or(absl::OkStatus());
-  return failure.ok() ? SQLITE_OK : ReadErrorCode(failure);
-}
-
 int VolumeFile::FailRead(absl::Status why) {
-  if (failed_read_.has_value()) failed_read_->Update(why);
-  const int code = ReadErrorCode(why);
+  failed_read_ = why;
+  const int code = code_of_failed_read_(ReadErrorCode(why));
   return Fail(code, std::move(why));
 }
 
 int VolumeFile::RepeatFailedRead() {
-  return !failed_read_.has_value() || failed_read_->ok() ? SQLITE_OK : FailRead(*failed_read_);
+  return failure_scopes_ > 0 && has_failed_read() ? FailRead(failed_read_) : SQLITE_OK;
 }
 
-absl::Status VolumeFile::TakeError() { return std::exchange(error_, absl::OkStatus()); }
+absl::Status VolumeFile::TakeError() {
+  if (has_failed_read()) error_ = failed_read_;
+  if (failure_scopes_ == 0) failed_read_ = absl::OkStatus();
+  return std::exchange(error_, absl::OkStatus());
+}
 
 int VolumeFile::Fail(int sqlite_code, absl::Status why) {
   error_ = std::move(why);

@@ -80,8 +80,8 @@ class VolumeFile final : public SessionFile {
   void SetPatience(absl::Duration patience) override;
   // Why the last call failed, once; OK when nothing failed since.
   absl::Status TakeError() override;
-  void BeginStep() override;
-  int EndStep() override;
+  // It may replace the code that SQLite gets for a failed read.
+  void SetCodeOfFailedRead(std::function<int(int)> code) { code_of_failed_read_ = std::move(code); }
 
   // --- for requests that wait for a page outside SQLite, and then run again
   void SetOnMiss(OnMiss on_miss) override;
@@ -179,7 +179,7 @@ class VolumeFile final : public SessionFile {
   uint32_t page_bytes() const { return page_bytes_; }
   int Fail(int sqlite_code, absl::Status why);
   int FailRead(absl::Status why);
-  // Fails again if a read of this step has failed.
+  // Fails again if a read of this FailureScope has failed.
   int RepeatFailedRead();
   Lsn ChooseReadPoint() const;
   absl::Status OpenViewAtNewest();
@@ -256,7 +256,7 @@ class VolumeFile final : public SessionFile {
   std::vector<PageVersion>* listed_reads_ = nullptr;
   std::optional<std::vector<compute::PageWrite>>* diverted_ = nullptr;
   absl::Status error_;
-  std::optional<absl::Status> failed_read_;  // It is nullopt outside a step.
+  std::function<int(int)> code_of_failed_read_ = std::identity();
 };
 
 }  // namespace sextant::sql

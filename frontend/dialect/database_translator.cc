@@ -88,7 +88,6 @@ void DatabaseTranslator::Forget() {
 }
 
 bool DatabaseTranslator::CheckSchema(const State& state) {
-  const int was_outside_transaction = sqlite3_get_autocommit(db_);
   if (probe_ == nullptr) probe_ = Prepare("SELECT 1 FROM main.sqlite_schema LIMIT 0");
   if (probe_ == nullptr) {
     sqlite_code_ = sqlite3_extended_errcode(db_);
@@ -97,10 +96,6 @@ bool DatabaseTranslator::CheckSchema(const State& state) {
   sqlite3_step(probe_.get());
   sqlite_code_ = sqlite3_reset(probe_.get());
   if (sqlite3_stmt_status(probe_.get(), SQLITE_STMTSTATUS_REPREPARE, 1) > 0) Forget();
-  // While it loads the schema, SQLite may ignore a failed read that has ended the transaction.
-  if (sqlite_code_ == SQLITE_OK && sqlite3_get_autocommit(db_) != was_outside_transaction) {
-    sqlite_code_ = SQLITE_IOERR_READ;
-  }
   if (sqlite_code_ != SQLITE_OK) return false;
   if (std::exchange(state_, state).has_mysql_semantics != state.has_mysql_semantics) Forget();
   return true;
