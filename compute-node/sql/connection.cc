@@ -107,6 +107,8 @@ bool LoadsSchema(sqlite3_stmt* stmt) {
 // While it loads the statistics, SQLite ignores every error but a lack of memory, and would keep a
 // schema that the error has rolled back. ErrorFromSqlite gives the client the real cause.
 int CodeOfFailedRead(sqlite3* db, int code) {
+  // The tables must stay readable if the statistics are lost for good.
+  if (code == SQLITE_IOERR_DATA && sqlite3_txn_state(db, nullptr) != SQLITE_TXN_WRITE) return code;
   return std::ranges::any_of(RunningStatements(db), LoadsSchema) ? SQLITE_IOERR_NOMEM : code;
 }
 

@@ -58,16 +58,20 @@ Task<bool> Dispatcher::Run(const Statement& statement) {
   const size_t results = reply_.results().count();
   Task<bool> running = statement.mysql ? RunMysql(statement) : Dispatch(statement);
   ok = co_await running;
-  // A read can end the transaction before the statement begins, which may then even succeed.
-  const bool is_loss_unnoticed = file.has_failed_read() && was_in_transaction &&
-                                 !connection().in_transaction() && !statement.kind.controls() &&
-                                 file.last_commit() == last_commit &&
-                                 !session_.rules().is_rolled_back();
-  if (!is_loss_unnoticed) co_return ok;
-  if (ok) reply_.results().Truncate(results);
+  if (!file.has_failed_read() || statement.kind.controls() || file.last_commit() != last_commit) {
+    co_return ok;
+  }
+  // The statement may not have noticed. An integrity check would call the pages damaged.
+  if (ok) {
+    reply_.results().Truncate(results);
+    context_.FailWithSqlite(SQLITE_IOERR_READ);
+    session_.RollBack();
+  }
   const std::optional<Error>& error = context_.error();
-  if (!error.has_value()) context_.FailWithSqlite(SQLITE_IOERR_READ);
-  if (!context_.request().is_atomic) session_.rules().NoteFailedStatement(error->message);
+  if (was_in_transaction && !connection().in_transaction() && error.has_value() &&
+      !context_.request().is_atomic && !session_.rules().is_rolled_back()) {
+    session_.rules().NoteFailedStatement(error->message);
+  }
   co_return false;
 }
 

@@ -60,6 +60,8 @@ Workload OfSchemaChanges(const char* name, bool is_of_mysql) {
           .schema = Text(kRows, "ALTER DATABASE SET mysql_isolation = on; ANALYZE"),
           .transactions = {{"ALTER TABLE t ADD COLUMN a DEFAULT 1"},
                            {"ANALYZE t"},
+                           {"PRAGMA integrity_check(1)"},
+                           {"BEGIN EXCLUSIVE", "PRAGMA quick_check(1)", "COMMIT"},
                            {"BEGIN EXCLUSIVE", "DELETE FROM t WHERE id = 1",
                             "ALTER TABLE t ADD COLUMN b DEFAULT 2", "DELETE FROM t WHERE id = 2",
                             "COMMIT"},
@@ -205,6 +207,30 @@ TEST_P(FailedReadTest, AnErrorFailsAWholeTransactionOrNothing) { CheckEachRead(F
 
 INSTANTIATE_TEST_SUITE_P(Workloads, FailedReadTest, ::testing::ValuesIn(Workloads()),
                          ::testing::PrintToStringParamName());
+
+class LossyVolume final : public MemoryVolume {
+ public:
+  absl::StatusOr<compute::PageRef> ReadPage(const compute::ReadView& view, PageNo page) override {
+    if (page.value() == lost_page) return absl::DataLossError("every copy is damaged");
+    return MemoryVolume::ReadPage(view, page);
+  }
+
+  std::atomic<uint64_t> lost_page = UINT64_MAX;
+};
+
+TEST(LostPageTest, TablesStayReadableWithoutTheirStatistics) {
+  LossyVolume volume;
+  compute::WriteLock write_lock;
+  SqlExecutor before(&volume, &write_lock, {.threads = 1});
+  const Answer root = SqlClient(before).Script(
+      Text("CREATE TABLE t(id INTEGER PRIMARY KEY);", kRows,
+           "ANALYZE; SELECT rootpage - 1 FROM sqlite_schema WHERE name = 'sqlite_stat1'"));
+  volume.lost_page = std::stoull(root.rows());
+  SqlExecutor after(&volume, &write_lock, {.threads = 1});
+  SqlClient client(after);
+  EXPECT_EQ(client.Run("SELECT count(*) FROM t").rows(), "120;");
+  EXPECT_EQ(client.Run("SELECT * FROM sqlite_stat1").message(), "every copy is damaged");
+}
 
 }  // namespace
 }  // namespace sextant::sql

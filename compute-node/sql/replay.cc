@@ -255,8 +255,8 @@ ReplayResult Replay(Connection& connection, TransactionRecord& record,
   const SessionFile::FailureScope scope(connection.file());
   const ReplayResult result = Replayer(connection, options).Run(record);
   // A table that could not be described would look like one that has changed.
-  return connection.file().has_failed_read() ? ReplayResult{.sqlite_code = SQLITE_IOERR_READ}
-                                             : result;
+  const bool is_unnoticed = result.sqlite_code == SQLITE_OK && connection.file().has_failed_read();
+  return is_unnoticed ? ReplayResult{.sqlite_code = SQLITE_IOERR_READ} : result;
 }
 
 }  // namespace sextant::sql

@@ -38,7 +38,8 @@ bool Reply::NoteRun(const StatementKind& kind, bool was_in_transaction, int rc) 
   const bool has_ended = was_in_transaction && !session_.in_transaction() && rc == SQLITE_OK &&
                          kind.verb != Verb::kRollback;
   // What could not read shows nothing but what it gave before.
-  const bool has_read = !kind.controls() && (!IsFileFailure(rc) || results_.rows() > 0);
+  const bool could_read = !IsFileFailure(rc) && !context_.connection().file().has_failed_read();
+  const bool has_read = !kind.controls() && (could_read || results_.rows() > 0);
   shows_data_ |= has_committed || has_ended || has_read;
   return has_committed;
 }
