@@ -256,6 +256,9 @@ class EventFinder {
         "archiving", !server.archive().trouble().empty(),
         Text("the log of ", database, " is not archived: ", server.archive().trouble()),
         to.empty() ? "" : Text("the log of ", database, " is archived again"));
+    const std::string& failure = server.archive().snapshot_trouble();
+    NoteTrouble("snapshots", !failure.empty(),
+                Text("a snapshot of the archive of ", database, " has failed: ", failure), "");
   }
 
   const FleetState& state_;

@@ -143,6 +143,16 @@ TEST_F(EventsTest, WhatIsRemovedLeavesTheBaseline) {
   EXPECT_TRUE(AreEqual(before, baseline_));
 }
 
+TEST_F(EventsTest, AFailedSnapshotIsRecordedOnce) {
+  v1::ArchiveReport* const archive = ComputeNodeOn("m1").mutable_archive();
+  archive->set_to("/archive");
+  EXPECT_THAT(Texts(), ElementsAre("_catalog has its archive in /archive"));
+  archive->set_snapshot_trouble("snapshot too old");
+  EXPECT_THAT(Texts(),
+              ElementsAre("!a snapshot of the archive of _catalog has failed: snapshot too old"));
+  EXPECT_THAT(Texts(), IsEmpty());
+}
+
 TEST_F(EventsTest, AnEndedHoldIsRecordedOnce) {
   ComputeNodeOn("m1").add_ended_holds("the archive");
   EXPECT_THAT(Texts(),

@@ -39,6 +39,7 @@ void NoteArchive(const v1::ArchiveProgress& progress, v1::ArchiveReport* archive
   archive->set_is_restorable(progress.lsn() != 0);
   archive->set_behind_seconds(static_cast<uint32_t>(progress.behind_seconds()));
   archive->set_trouble(Printable(progress.trouble()));
+  archive->set_snapshot_trouble(Printable(progress.snapshot_trouble()));
 }
 
 void NoteComputeStatus(const v1::ComputeStatus& status, ServerReport* server) {
