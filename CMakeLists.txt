@@ -3,7 +3,7 @@
 #
 # In another project (FetchContent, add_subdirectory) only the client library is built, as sextant::client.
 cmake_minimum_required(VERSION 3.25)
-project(sextant VERSION 0.7.0 LANGUAGES C CXX DESCRIPTION "A storage-replicated log for databases, with SQL")
+project(sextant VERSION 0.8.0 LANGUAGES C CXX DESCRIPTION "A storage-replicated log for databases, with SQL")
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)

@@ -371,6 +371,15 @@ class StoredDataTest : public ::testing::TestWithParam<StoredData> {
     ExpectWrites("incomplete");
     Must("incomplete", "cluster kill all");
   }
+  // Old rows keep their implicit value, and a new row must still give one.
+  void CheckRequired() const {
+    Must("required", "cluster up");
+    EXPECT_EQ(AskMysql("required", " -e 'SELECT stock FROM item ORDER BY id'"), "0\n0\n7\n");
+    EXPECT_THAT(AskMysql("required", " -e 'INSERT INTO item(id) VALUES (4)'"),
+                ::testing::HasSubstr("ERROR 1364"));
+    EXPECT_EQ(AskMysql("required", " -e 'INSERT INTO item VALUES (4, 1)'"), "");
+    Must("required", "cluster kill all");
+  }
 
   TemporaryFolder folder_;
   std::vector<std::string> queries_;
@@ -421,6 +430,8 @@ TEST_P(StoredDataTest, OpensWhole) {
       CheckDialects();
     } else if (name == "incomplete") {
       CheckIncomplete();
+    } else if (name == "required") {
+      CheckRequired();
     } else {
       ADD_FAILURE() << "this test has no check for the stored data " << name;
     }

@@ -20,5 +20,7 @@ add_executable(released_client_0_5_0 released_client_0_5_0.cc)
 target_link_libraries(released_client_0_5_0 PRIVATE sextant_change_stream)
 add_executable(released_client_0_6_0 released_client_0_6_0.cc)
 target_link_libraries(released_client_0_6_0 PRIVATE sextant_change_stream)
+add_executable(released_client_0_7_0 released_client_0_7_0.cc)
+target_link_libraries(released_client_0_7_0 PRIVATE sextant_change_stream)
 set_target_properties(released_client released_client_0_3_0 released_client_0_4_0 released_client_0_5_0 released_client_0_6_0
-                      PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/test-bin)
+                      released_client_0_7_0 PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/test-bin)
