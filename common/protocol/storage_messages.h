@@ -135,6 +135,9 @@ struct SegmentStatus {
   bool is_copy = false;
   uint64_t lineage = 0;                    // of its data directory; 0: an older release
   std::vector<DirectoryCopy> copies = {};  // of its own directory and those of the other members
+  // It rises whenever any copy on the node advances. A node copies its segments in turn, so this is
+  // the sign of life of all that lack something. 0: none has advanced, or an older release.
+  uint64_t repair_steps = 0;
 };
 
 // A storage node and the segments it hosts.

@@ -315,6 +315,7 @@ void ToProto(const protocol::SegmentStatus& status, v1::SegmentStatus* out,
   out->set_is_copy(status.is_copy);
   out->set_lineage(status.lineage);
   SetCopies(status.copies, out);
+  out->set_repair_steps(status.repair_steps);
   if (!status.rebuild.has_value()) return;
   out->mutable_rebuild()->set_peer(status.rebuild->peer);
   out->mutable_rebuild()->set_pages_copied(status.rebuild->pages_copied);
@@ -357,6 +358,7 @@ absl::StatusOr<protocol::SegmentStatus> FromProto(const v1::SegmentStatus& in,
   status.is_copy = in.is_copy();
   status.lineage = in.lineage();
   status.copies = CopiesOf(in);
+  status.repair_steps = in.repair_steps();
   if (in.has_rebuild()) {
     status.rebuild = {.peer = in.rebuild().peer(),
                       .pages_copied = in.rebuild().pages_copied(),

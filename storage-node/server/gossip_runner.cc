@@ -150,7 +150,10 @@ void GossipRunner::LookAt(const protocol::SegmentStatus& status, Pass* pass) {
     pass->is_throttled = true;
     return;
   }
-  if (is_lacking && ServeLacking(status)) pass->is_progress = true;
+  if (is_lacking && ServeLacking(status)) {
+    node_->CountRepairStep();
+    pass->is_progress = true;
+  }
   if (has_damage) {
     if (ServeRepair(status, &repair->second)) pass->is_progress = true;
     node_->SetDamagedPages(status.segment, repair->second.size());

@@ -59,14 +59,14 @@ absl::Status LineageKeeper::Take(std::span<const protocol::RaiseEpochRequest> cl
            " counts no longer: run only one of them; if it is this one, start it again"));
 }
 
-void LineageKeeper::Created(protocol::SegmentReplies* replies) {
+void LineageKeeper::Created(const protocol::SegmentReplies& replies) {
   const std::lock_guard one_at_a_time(turn_);
   std::set<IncarnationId> marked;  // Marks of dropped segments are left out.
   if (!lineage_.marked().empty()) {
     std::ranges::set_intersection(lineage_.marked(), AllIncarnations(),
                                   std::inserter(marked, marked.end()));
   }
-  for (const auto& reply : *replies) {
+  for (const auto& reply : replies) {
     if (marked.empty() || !reply.ok() || reply->epoch != VolumeEpoch()) continue;
     marked.insert(reply->incarnation);
   }
@@ -76,9 +76,6 @@ void LineageKeeper::Created(protocol::SegmentReplies* replies) {
     Store(next);
     const std::lock_guard lock(mutex_);
     lineage_ = std::move(next);
-  }
-  for (auto& reply : *replies) {
-    if (reply.ok()) Describe(&*reply);
   }
 }
 

@@ -27,7 +27,7 @@ class LineageKeeper {
   absl::Status Take(std::span<const protocol::RaiseEpochRequest> claims);
   // Blocks likewise. A new segment in a directory that is not admitted yet is a copy too, because
   // the original may have got one for the same slot.
-  void Created(protocol::SegmentReplies* replies);
+  void Created(const protocol::SegmentReplies& replies);
   // Waits for no disk.
   void Describe(protocol::SegmentStatus* status) const;
 

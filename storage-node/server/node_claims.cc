@@ -102,11 +102,7 @@ SegmentSlot* NodeClaims::Promise(const protocol::RaiseEpochRequest& request,
       [this, slot, done = std::move(done)](absl::StatusOr<protocol::SegmentStatus> reply) {
         if (absl::IsInvalidArgument(reply.status()) || absl::IsAborted(reply.status()))
           LogRefusedClaim(slot, reply.status());
-        if (reply.ok()) {
-          lineage_.Describe(&*reply);
-          const std::lock_guard<std::mutex> lock(slot->mutex);
-          reply->lease_left = slot->LeaseLeft();
-        }
+        if (reply.ok()) reports_.Complete(slot, &*reply);
         done(std::move(reply));
       });
   if (committer_.has_failed()) {

@@ -14,6 +14,7 @@
 #include "storage-node/server/committer.h"
 #include "storage-node/server/lineage_keeper.h"
 #include "storage-node/server/node_segments.h"
+#include "storage-node/server/segment_reports.h"
 
 namespace sextant::storage {
 
@@ -21,12 +22,13 @@ class NodeClaims {
  public:
   // All pointers outlive it.
   NodeClaims(absl::Duration read_lease, const NodeSegments* segments, Committer* committer,
-             AnswerRouter* answers, LineageKeeper* lineage)
+             AnswerRouter* answers, LineageKeeper* lineage, const SegmentReports* reports)
       : read_lease_(read_lease),
         segments_(*segments),
         committer_(*committer),
         answers_(*answers),
-        lineage_(*lineage) {}
+        lineage_(*lineage),
+        reports_(*reports) {}
 
   // See StorageNode.
   protocol::EpochAnswer AnswerProbe(const protocol::EpochProbe& probe) const;
@@ -44,6 +46,7 @@ class NodeClaims {
   Committer& committer_;
   AnswerRouter& answers_;
   LineageKeeper& lineage_;
+  const SegmentReports& reports_;
 };
 
 }  // namespace sextant::storage

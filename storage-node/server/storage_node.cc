@@ -23,6 +23,7 @@
 #include "storage-node/server/room_keeper.h"
 #include "storage-node/server/scrub_task.h"
 #include "storage-node/server/segment_reader.h"
+#include "storage-node/server/segment_reports.h"
 #include "storage-node/server/segment_slot.h"
 #include "storage-node/server/upkeep_runner.h"
 
@@ -41,7 +42,7 @@ class StorageNodeImpl : public StorageNode {
         lineage_(&options_, &segments_),
         committer_(options_, store_.get(), scheduler_.get(), &answers_, &counters_,
                    std::move(on_fatal)),
-        claims_(options_.read_lease, &segments_, &committer_, &answers_, &lineage_),
+        claims_(options_.read_lease, &segments_, &committer_, &answers_, &lineage_, &reports_),
         book_(store_.get(), &counters_, [this] { committer_.CallGapHook(); }),
         reader_(store_.get(), &counters_, &book_, options_.store_page_after_records,
                 [this](absl::Status error) { committer_.ReportFatal(std::move(error)); }),
@@ -69,7 +70,11 @@ class StorageNodeImpl : public StorageNode {
   protocol::SegmentReplies CreateSegments(
       const std::vector<protocol::CreateSegmentRequest>& requests) override {
     protocol::SegmentReplies replies = segments_.Create(requests);
-    lineage_.Created(&replies);
+    lineage_.Created(replies);
+    for (absl::StatusOr<protocol::SegmentStatus>& reply : replies) {
+      SegmentSlot* const slot = reply.ok() ? Find(reply->segment) : nullptr;
+      if (slot != nullptr) reports_.Complete(slot, &*reply);
+    }
     return replies;
   }
   absl::Status DropSegment(const protocol::DropSegmentRequest& request) override {
@@ -87,6 +92,7 @@ class StorageNodeImpl : public StorageNode {
                           const LogStart& to) override;
   absl::Status DropOlderVersions(SegmentId segment, std::span<const PageVersion> kept) override;
   void SetRebuild(SegmentId segment, std::optional<protocol::RebuildProgress> progress) override;
+  void CountRepairStep() override { reports_.CountRepairStep(); }
   void SetDamagedPages(SegmentId segment, size_t count) override;
   std::vector<std::pair<SegmentId, DamagedPage>> TakeDamagedPages() override {
     return book_.TakePages();
@@ -123,6 +129,7 @@ class StorageNodeImpl : public StorageNode {
   AnswerRouter answers_;
   NodeSegments segments_;
   LineageKeeper lineage_;
+  SegmentReports reports_{store_.get(), &lineage_};
   Committer committer_;  // its thread uses all of the above
   NodeClaims claims_;
   mutable RoomKeeper room_{&segments_, store_.get()};
@@ -361,19 +368,9 @@ protocol::NodeStatus StorageNodeImpl::StatusOf(std::optional<PgId> pg) const {
   status.directory = store_->directory();
   status.copy_id = options_.copy_id;
   status.room = store_->RoomLeft();
-  const bool is_table_damaged = store_->IsMendedByOpening();
   for (SegmentSlot* slot : segments_.All()) {
     if (pg.has_value() && slot->id.pg != *pg) continue;
-    std::lock_guard<std::mutex> lock(slot->mutex);
-    status.segments.push_back(slot->segment.Status());
-    lineage_.Describe(&status.segments.back());
-    const Instant now = rpc::SteadyNow();
-    status.segments.back().writer_silence = now - slot->writer_heard_at;
-    if (slot->able_writer_heard_at)
-      status.segments.back().commit_silence = now - *slot->able_writer_heard_at;
-    std::optional<protocol::RebuildProgress>& rebuild = status.segments.back().rebuild;
-    rebuild = slot->rebuild;
-    if (!rebuild && (slot->damaged_pages > 0 || is_table_damaged)) rebuild.emplace();
+    status.segments.push_back(reports_.StatusOf(slot));
   }
   return status;
 }

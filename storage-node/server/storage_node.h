@@ -153,6 +153,8 @@ class StorageNode {
   virtual absl::Status DropOlderVersions(SegmentId segment, std::span<const PageVersion> kept) = 0;
   // What Status() tells of a rebuild; nothing: there is none any more.
   virtual void SetRebuild(SegmentId segment, std::optional<protocol::RebuildProgress> progress) = 0;
+  // A copy has advanced; see SegmentStatus::repair_steps.
+  virtual void CountRepairStep() = 0;
   // How many damaged page versions are yet to be replaced, for Status().
   virtual void SetDamagedPages(SegmentId segment, size_t count) = 0;
   // Stored page versions that reads and scrubbing found damaged, each once.

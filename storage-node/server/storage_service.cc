@@ -50,6 +50,12 @@ void AddSegments(const std::vector<SegmentUsage>& usage, v1::Usage* out) {
   }
 }
 
+// Writers before release 0.8.0 look for progress only in this field of the answer to a claim.
+void RepeatRepairSteps(v1::SegmentStatus* answer) {
+  if (answer->scl() >= answer->pg_lsn_at_vdl()) return;
+  answer->mutable_rebuild()->set_pages_copied(answer->repair_steps());
+}
+
 // The node may have to store what such a claim says, and blocks for that.
 bool NamesCopies(const protocol::RaiseEpochRequest& claim) {
   return !claim.copies.empty() || claim.admits != 0;
@@ -135,6 +141,7 @@ class StorageServiceImpl : public StorageService, public Base {
     Claim(reactor, NamesCopies(*parsed), [=, this] {
       node_->RaiseEpoch(*parsed, [=](const absl::StatusOr<protocol::SegmentStatus>& status) {
         if (status.ok()) rpc::ToProto(*status, response);
+        RepeatRepairSteps(response);
         reactor->Finish(rpc::ToGrpc(status.status()));
       });
     });
@@ -161,6 +168,9 @@ class StorageServiceImpl : public StorageService, public Base {
     Claim(reactor, std::ranges::any_of(*parsed, NamesCopies), [=, this] {
       node_->RaiseEpochs(*parsed, [=](const protocol::SegmentReplies& replies) {
         rpc::ToProto(replies, response);
+        for (v1::SegmentReplies::Reply& reply : *response->mutable_replies()) {
+          if (reply.has_status()) RepeatRepairSteps(reply.mutable_status());
+        }
         reactor->Finish(grpc::Status::OK);
       });
     });
