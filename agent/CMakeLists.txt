@@ -6,6 +6,7 @@ add_subdirectory(local)
 sextant_core_library(sextant_fleet_core PROTOBUF
                      SOURCES core/access.cc core/archiving.cc core/catalog.cc core/drain.cc core/fleet_view.cc
                              core/placement_report.cc core/reports.cc core/targets.cc core/events.cc core/disruption.cc
+                             core/decision_log.cc
                      # ALONE: mutants replace them
                      ALONE core/adoption.cc core/creation.cc core/gossip.cc core/plan.cc core/scheduler.cc core/writer_watch.cc
                      DEPS sextant_fleet_proto sextant_placement sextant_proto sextant_recovery)

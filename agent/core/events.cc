@@ -99,6 +99,16 @@ class EventFinder {
     }
   }
 
+  // Each of `items` that the last report did not have is a trouble, whose text follows `prefix`.
+  template <typename Items>
+  void NoteEach(const std::string& aspect, const Items& items, const std::string& prefix) {
+    const std::set<std::string> known = absl::StrSplit(Before(aspect), '\n');
+    for (const std::string& item : items) {
+      if (!known.contains(item)) Emit(subject_, prefix + item, true);
+    }
+    Note(aspect, absl::StrJoin(items, "\n"), "");
+  }
+
   void Emit(const std::string& subject, const std::string& text, bool is_trouble) {
     FleetEvent& event = events_.emplace_back();
     event.set_at_ms(absl::ToUnixMillis(now_));
@@ -207,6 +217,7 @@ class EventFinder {
     } else if (is_complete) {
       Note("copies", "", "all groups have six copies again");
     }
+    NoteEach("decisions", report.decisions(), "");
     if (!report.moves().empty()) {
       const v1::PlacementReport::Move& move = report.moves(0);
       Note("moves", "begun",
@@ -241,13 +252,8 @@ class EventFinder {
     Note("writer", Text(server.name(), " ", server.role()),
          Text(server.name(), " on ", writer.machine->name(), " is the ", server.role(), " of ",
               database));
-    const std::set<std::string> known = absl::StrSplit(Before("ended holds"), '\n');
-    for (const std::string& holder : server.ended_holds()) {
-      if (known.contains(holder)) continue;
-      Emit(subject_, Text("the disks had no room to keep the log of ", database, " for ", holder),
-           true);
-    }
-    Note("ended holds", absl::StrJoin(server.ended_holds(), "\n"), "");
+    NoteEach("ended holds", server.ended_holds(),
+             Text("the disks had no room to keep the log of ", database, " for "));
     if (!server.has_archive()) return;
     const std::string& to = server.archive().to();
     Note("archive", to,

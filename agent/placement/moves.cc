@@ -35,8 +35,8 @@ class Mover {
       const bool is_unplanned = move.cause != Cause::kRepair && !target.Contains(move.to);
       if (is_unplanned || change.is_held) move.cause = Cause::kOperator;
       NoteIncoming(move);
-      const bool is_undone = !change.is_held && IsInVain(move, members, target);
-      (is_undone ? moves_.undo : moves_.under_way).push_back(move);
+      if (!change.is_held) move.failure = FailureOf(move, members, target);
+      (move.failure == Failure::kNone ? moves_.under_way : moves_.undo).push_back(move);
     }
     const Copyset after = members.Afterwards();
     for (const NodeId node : members.lost) {
@@ -118,20 +118,22 @@ class Mover {
     incoming.bytes += static_cast<int64_t>(move.bytes - move.copied);
   }
 
-  // Whether to undo a move. A repair that placement has not planned continues if it can finish.
-  bool IsInVain(const Move& move, const Members& members, const Copyset& target) const {
+  // A repair that placement has not planned continues if it can finish.
+  Failure FailureOf(const Move& move, const Members& members, const Copyset& target) const {
     const Node& candidate = fleet_.node(move.to);
-    if (!members.is_in_effect) return false;
+    if (!members.is_in_effect) return Failure::kNone;
     if (candidate.silence >= kCandidateTimeout || (candidate.is_leaving && !candidate.is_up)) {
-      return true;
+      return Failure::kTargetSilent;
     }
+    const bool is_wanted = target.Contains(move.to);
     if (move.cause == Cause::kRepair) {
       const bool is_full = candidate.free < move.bytes - move.copied + candidate.margin();
-      return is_full && move.from != move.to && !target.Contains(move.to);
+      return is_full && move.from != move.to && !is_wanted ? Failure::kNoSpace : Failure::kNone;
     }
-    // Commits would wait for the copy, although the old members have a write quorum.
-    const bool holds_up_commits = CountOthers(members.missing, move.from) > kSpareMembers;
-    return holds_up_commits || !target.Contains(move.to);
+    // Without a write quorum of the old members, an undo would not take effect.
+    if (members.copies() < quorum::kWriteQuorum) return Failure::kNone;
+    if (CountOthers(members.missing, move.from) > kSpareMembers) return Failure::kHoldsUpCommits;
+    return is_wanted ? Failure::kNone : Failure::kUnwanted;
   }
 
   Obstacle ObstacleTo(const Move& move, const Members& members) const {

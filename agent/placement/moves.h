@@ -25,6 +25,15 @@ enum class Obstacle {
   kThrottle,      // the new node is copying enough other segments
 };
 
+// Why the controller undoes a move.
+enum class Failure {
+  kNone,
+  kTargetSilent,    // the new node does not answer, or its copy makes no progress
+  kNoSpace,         // the new node lacks the free space for the rest
+  kHoldsUpCommits,  // only the old members have a write quorum
+  kUnwanted,        // the group is no longer to lie on the new node
+};
+
 // One segment of a group goes to another node of its zone, or is rebuilt on the node that lost it.
 struct Move {
   SegmentId segment;
@@ -33,6 +42,7 @@ struct Move {
   Cause cause = Cause::kBalance;
   uint64_t bytes = 0, copied = 0;
   Obstacle obstacle = Obstacle::kNone;
+  Failure failure = Failure::kNone;
 };
 
 struct Moves {

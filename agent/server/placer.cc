@@ -40,8 +40,9 @@ void LogLeavingNodes(const Catalog& before, const Catalog& after) {
   }
 }
 
-absl::Status RequestMove(const FleetView& view, const placement::Move& move, bool is_undo,
+absl::Status RequestMove(const FleetView& view, const placement::Move& move,
                          const std::string& leader) {
+  const bool is_undo = move.failure != placement::Failure::kNone;
   const uint32_t pg = move.segment.pg.value();
   const std::string& from = view.NameOf(move.from);
   const std::string& to = view.NameOf(move.to);
@@ -52,7 +53,7 @@ absl::Status RequestMove(const FleetView& view, const placement::Move& move, boo
                             kRequestTimeout));
   spdlog::info("{}{}", is_undo ? "a move is undone" : "a segment moves",
                rpc::Fields("database", view.NameOf(move.segment.volume), "pg", pg, "from", from,
-                           "to", to, "cause", NameOf(move.cause)));
+                           "to", to, "cause", NameOf(move.cause), "reason", ReasonFor(view, move)));
   return absl::OkStatus();
 }
 
@@ -134,6 +135,7 @@ absl::StatusOr<absl::Duration> Placer::Place(FleetState state) {
   LogLeavingNodes(before, state.catalog());
   const placement::Policy policy = PolicyOf(state.catalog());
   placement::Moves moves = placement::NextMoves(view.fleet, policy);
+  term_->decisions.Observed(view, moves.under_way, run::Now());
   const std::vector<std::string> troubles = Request(view, &moves);
   v1::PlacementReport report = ReportOnPlacement(std::move(view), policy, moves);
   *report.mutable_stamp() = state.stamp();
@@ -142,6 +144,9 @@ absl::StatusOr<absl::Duration> Placer::Place(FleetState state) {
     report.set_seconds_left(static_cast<uint64_t>(absl::ToInt64Seconds(*left)) + 1);
   }
   for (const std::string& trouble : troubles) report.add_troubles(Printable(trouble));
+  for (const std::string& text : term_->decisions.Recent(run::Now())) {
+    report.add_decisions(Printable(text));
+  }
   SetReport(std::move(report));
   const bool is_busy =
       !moves.undo.empty() || std::ranges::any_of(moves.under_way, [](const placement::Move& move) {
@@ -156,12 +161,13 @@ std::vector<std::string> Placer::Request(const FleetView& view, placement::Moves
   const Instant deadline = run::Now() + kTimeForRequests;
   // After one request has timed out, the next for the same nodes would probably too.
   std::set<std::pair<VolumeId, placement::NodeId>> late;
-  const auto request = [&](const placement::Move& move, bool is_undo) {
+  const auto request = [&](const placement::Move& move) {
     const VolumeId volume = move.segment.volume;
     term_->changing.insert(volume.value());
     if (late.contains({volume, move.to}) || run::Now() > deadline) return false;
-    const absl::Status outcome = RequestMove(
-        view, move, is_undo, term_->survey.observations().leaders.at(volume.value()).address);
+    const absl::Status outcome =
+        RequestMove(view, move, term_->survey.observations().leaders.at(volume.value()).address);
+    if (outcome.ok()) term_->decisions.Requested(view, move, run::Now());
     if (absl::IsDeadlineExceeded(outcome)) late.insert({volume, move.to});
     if (!outcome.ok() && !absl::IsAborted(outcome) && troubles.size() < kMostTroubles) {
       troubles.push_back(TroubleOf(view, move, outcome));
@@ -171,9 +177,9 @@ std::vector<std::string> Placer::Request(const FleetView& view, placement::Moves
   term_->changing.clear();
   for (const placement::Move& move : moves->under_way)
     term_->changing.insert(move.segment.volume.value());
-  for (const placement::Move& move : moves->undo) request(move, /*is_undo=*/true);
+  for (const placement::Move& move : moves->undo) request(move);
   for (const placement::Move& move : std::exchange(moves->begin, {})) {
-    (request(move, /*is_undo=*/false) ? moves->under_way : moves->begin).push_back(move);
+    (request(move) ? moves->under_way : moves->begin).push_back(move);
   }
   return troubles;
 }

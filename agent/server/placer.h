@@ -12,6 +12,7 @@
 
 #include "absl/status/statusor.h"
 #include "agent/client/survey.h"
+#include "agent/core/decision_log.h"
 #include "agent/placement/pace.h"
 #include "agent/placement/placement.h"
 #include "agent/server/exchanger.h"
@@ -38,6 +39,7 @@ class Placer {
     std::set<uint64_t> changing;  // volumes whose writers are asked at every step
     placement::Placement placement;
     placement::Pace pace;
+    DecisionLog decisions;
   };
 
   absl::Duration Step();

@@ -420,6 +420,7 @@ RecoveredVolume OrdinaryRecovery::PlanResult() const {
                          .pg_tails = fence().analysis.at_vdl};
   result.descriptor.confirmed_by = pg_count() > 1 ? epoch_ : VolumeEpoch();
   result.truncations.push_back(cut);
+  for (const auto& [pg, before] : attempt_.before_undoing) result.undone.push_back(pg);
   for (const volume::Membership& membership : found_.memberships) {
     result.memberships.push_back(volume::TakenOver(membership, epoch_));
   }

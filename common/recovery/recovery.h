@@ -76,6 +76,7 @@ struct RecoveredVolume {
   std::vector<volume::CopyGoal> copy_goals = {};  // by PG, for new members; empty without a term
   protocol::KnownCopies copies = {};
   MembersAhead ahead = {};
+  std::vector<PgId> undone = {};  // groups whose change was undone, for want of its new segment
 };
 
 // Whether a recovery has failed because another compute node claimed the volume too.

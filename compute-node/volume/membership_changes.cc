@@ -78,6 +78,9 @@ absl::Status MembershipChanges::UndoReplacement(PgId pg, const std::string& from
   if (state_.is_shut_down()) return ShuttingDownError();
   absl::Status status = state_.writer().UndoReplacement(pg, from, expected);
   state_.FinishStep(std::move(lock));
+  if (status.ok()) {
+    spdlog::info("a replacement is undone on request{}", rpc::Fields("pg", pg, "from", from));
+  }
   return status;
 }
 

@@ -32,6 +32,9 @@ void StorageCalls::Start(const WriterOutput& output) {
   for (const WriterOutput::RaiseEpoch& raise : output.raise_epochs) Call(raise);
   for (const WriterOutput::CreateSegment& create : output.creates) Call(create);
   for (const WriterOutput::DropSegment& drop : output.drops) Call(drop);
+  for (const auto& [pg, reason] : output.undone) {
+    spdlog::warn("the writer undoes a replacement{}", rpc::Fields("pg", pg, "reason", reason));
+  }
 }
 
 StoragePeer* StorageCalls::PeerNamed(const std::string& name) const {

@@ -46,6 +46,9 @@ Writer::Writer(RecoveredVolume volume, WriterOptions options)
   for (size_t i = 0; i < volume_.pg_tails.size(); ++i) {
     AddGroup(volume_.memberships[i], volume_.pg_tails[i]);
   }
+  for (const PgId pg : volume_.undone) {
+    output_.undone.emplace_back(pg, "recovery has found no new segment, and no quorum with it");
+  }
 }
 
 absl::Status Writer::CanCommit(Instant now) const {

@@ -124,6 +124,7 @@ struct WriterOutput {
   std::vector<DropSegment> drops;
   std::vector<Send> sends;
   std::vector<Release> releases;
+  std::vector<std::pair<PgId, std::string>> undone;  // changes that the writer gives up, and why
   std::vector<std::string> reconnects;  // nodes with a stalled member: each gets a new stream
 };
 

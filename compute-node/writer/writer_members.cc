@@ -80,7 +80,8 @@ void Writer::UndoReplacementByItself(MemberAddress member) {
   const auto change = std::ranges::find(newest.changes, member.slot, &volume::MemberChange::from);
   if (change == newest.changes.end()) return;
   const std::string& node = newest.members[member.slot].node;
-  if (newest.members[change->to].node == node) (void)changer.Undo(node);
+  if (newest.members[change->to].node != node || !changer.Undo(node).ok()) return;
+  output_.undone.emplace_back(member.pg, node + " has its segment after all");
 }
 
 void Writer::RaiseEpochOf(MemberAddress member) {
@@ -109,7 +110,10 @@ void Writer::LoseMember(MemberAddress member) {
   MembershipChanger& changer = changers_[member.pg.value()];
   const volume::Membership& newest = changer.newest();
   const auto change = std::ranges::find(newest.changes, member.slot, &volume::MemberChange::to);
-  if (change != newest.changes.end()) (void)changer.Undo(newest.members[change->from].node);
+  if (change == newest.changes.end() || !changer.Undo(newest.members[change->from].node).ok()) {
+    return;
+  }
+  output_.undone.emplace_back(member.pg, NodeAt(member) + " has lost the new segment");
 }
 
 void Writer::Acked(MemberAddress member, const protocol::AppendAck& ack) {
