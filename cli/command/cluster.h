@@ -59,6 +59,9 @@ class Cluster {
                                const RestartOptions& options) = 0;
   // Waits until every database has a leader, and all its storage nodes are up to date.
   virtual absl::Status AwaitAllHealthy(absl::Duration timeout) = 0;
+  // What the leader of each database says now. Empty: one has none, or no controller moves
+  // segments here.
+  virtual std::vector<v1::ComputeStatus> LeadersUnderController() { return {}; }
   virtual absl::Status ExplainStopAt(const ClusterServer& /*server*/,
                                      const absl::Status& status) const {
     return status;

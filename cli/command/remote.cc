@@ -268,6 +268,18 @@ class ClusterWithAgents final : public Cluster {
     return absl::OkStatus();
   }
 
+  std::vector<v1::ComputeStatus> LeadersUnderController() override {
+    std::vector<v1::ComputeStatus> leaders;
+    for (const std::string& name : DatabasesToRestart()) {
+      const absl::StatusOr<std::vector<std::string>> nodes = cluster_.EndpointsOf(name);
+      absl::StatusOr<WriterAnswer> leader =
+          nodes.ok() ? AwaitLeader(*nodes, absl::ZeroDuration()) : nodes.status();
+      if (!leader.ok()) return {};
+      leaders.push_back(std::move(leader->status));
+    }
+    return leaders;
+  }
+
  private:
   const GlobalOptions options_;
   fleet::RemoteCluster& cluster_;

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "cli/command/remote.h"
 #include "cli/command/warm_cache.h"
 #include "client/admin/compute_client.h"
 #include "client/admin/discovery.h"
@@ -22,6 +23,14 @@ namespace sextant::cli {
 namespace {
 
 constexpr absl::Duration kRestartPoll = absl::Milliseconds(20);
+constexpr absl::Duration kCopiesPoll = absl::Seconds(1);
+
+std::multimap<std::string, std::string> UnfinishedCopiesOf(
+    const std::vector<v1::ComputeStatus>& leaders) {
+  std::multimap<std::string, std::string> copies;
+  for (const v1::ComputeStatus& leader : leaders) copies.merge(admin::UnfinishedCopies(leader));
+  return copies;
+}
 
 std::vector<ClusterServer> ServersToRestart(const Cluster& cluster, fleet::ServerReport::Kind kind,
                                             const RestartOptions& options,
@@ -39,13 +48,25 @@ absl::Status RestartAndAwait(Cluster& cluster, const ClusterServer& server,
   const auto step = [&]() -> absl::Status {
     RETURN_IF_ERROR(cluster.Restart(server, is_mirror, options));
     if (server.report.kind() == fleet::ServerReport::EDGE) return absl::OkStatus();
-    if (server.report.kind() == fleet::ServerReport::STORAGE) {
-      return cluster.AwaitAllHealthy(options.timeout);
-    }
     ASSIGN_OR_RETURN(const auto addresses, cluster.EndpointsOf(database));  // ports may change
     return AwaitHealthy(addresses, options.timeout).status();
   };
   return cluster.ExplainStopAt(server, step());
+}
+
+absl::Status RestartStorageNodes(Cluster& cluster, const RestartOptions& options) {
+  std::vector<ClusterServer> nodes =
+      ServersToRestart(cluster, fleet::ServerReport::STORAGE, options);
+  absl::StatusOr<size_t> next = AwaitTurn(cluster, EachAlone(nodes), options.timeout);
+  RETURN_IF_ERROR(next.status());
+  while (!nodes.empty()) {
+    const ClusterServer node = nodes[*next];
+    nodes.erase(nodes.begin() + static_cast<ptrdiff_t>(*next));
+    const absl::Status restarted = cluster.Restart(node, /*is_mirror=*/false, options);
+    next = restarted.ok() ? AwaitTurn(cluster, EachAlone(nodes), options.timeout) : restarted;
+    RETURN_IF_ERROR(cluster.ExplainStopAt(node, next.status()));
+  }
+  return absl::OkStatus();
 }
 
 absl::Status RestartComputeNodes(Cluster& cluster, const std::string& database,
@@ -73,9 +94,7 @@ absl::Status RestartComputeNodes(Cluster& cluster, const std::string& database,
 }  // namespace
 
 absl::Status RestartServersInTurn(Cluster& cluster, const RestartOptions& options) {
-  for (const auto& node : ServersToRestart(cluster, fleet::ServerReport::STORAGE, options)) {
-    RETURN_IF_ERROR(RestartAndAwait(cluster, node, options));
-  }
+  RETURN_IF_ERROR(RestartStorageNodes(cluster, options));
   for (const std::string& database : cluster.DatabasesToRestart()) {
     const absl::Status restarted = RestartComputeNodes(cluster, database, options);
     RETURN_IF_ERROR(database.empty() ? restarted : ErrorAbout(database, restarted));
@@ -84,6 +103,37 @@ absl::Status RestartServersInTurn(Cluster& cluster, const RestartOptions& option
     RETURN_IF_ERROR(RestartAndAwait(cluster, edge, options));
   }
   return absl::OkStatus();
+}
+
+std::vector<RestartUnit> EachAlone(const std::vector<ClusterServer>& servers) {
+  std::vector<RestartUnit> units;
+  units.reserve(servers.size());
+  for (const ClusterServer& server : servers) units.push_back({server.report.name()});
+  return units;
+}
+
+absl::StatusOr<size_t> AwaitTurn(Cluster& cluster, const std::vector<RestartUnit>& pending,
+                                 absl::Duration timeout) {
+  const fleet::Progress progress = ReportWaits();
+  for (Instant deadline = run::Now() + timeout;;) {
+    const std::vector<v1::ComputeStatus> leaders = cluster.LeadersUnderController();
+    for (const auto& copy : UnfinishedCopiesOf(leaders)) {
+      const auto unit = std::ranges::find_if(
+          pending, [&](const auto& each) { return each.contains(copy.first); });
+      if (unit != pending.end()) {
+        const auto spares = [&](const auto& leader) { return admin::CanSpare(leader, *unit); };
+        if (std::ranges::all_of(leaders, spares))
+          return static_cast<size_t>(unit - pending.begin());
+      } else if (ParseMemberState(copy.second) == MemberState::kBehind) {
+        // The writer would call the member stalled if its copy did not advance.
+        deadline = run::Now() + timeout;
+        progress(Text(copy.first, " is making a new copy: `sextant fleet status` shows how far"));
+      }
+    }
+    const absl::Status health = cluster.AwaitAllHealthy(std::min(timeout, kCopiesPoll));
+    if (health.ok()) return size_t{0};
+    if (!absl::IsUnavailable(health) || run::Now() >= deadline) return health;
+  }
 }
 
 absl::StatusOr<WriterAnswer> AwaitLeader(const std::vector<std::string>& addresses,

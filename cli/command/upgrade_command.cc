@@ -209,20 +209,29 @@ absl::Status CheckEndpoints(const std::vector<std::string>& endpoints, const Upg
   return PrintChecked(target);
 }
 
+// A dead machine is left out, so that the others can finish its replacement. The upgrade then stops
+// until that machine is removed.
+fleet::Reports LiveMachines(const fleet::RemoteCluster& cluster) {
+  fleet::Reports machines = cluster.Members();
+  fleet::EraseIf(&machines, [](const auto& machine) { return !fleet::IsLive(machine); });
+  return machines;
+}
+
 // Each agent checks its own copy of the programs. Returns their version.
 absl::StatusOr<std::string> CheckMachines(const GlobalOptions& options, const UpgradeFlags& flags,
                                           v1::UseProgramsRequest request) {
   request.set_only_checks(true);
   std::optional<v1::Programs> first;
-  for (const fleet::MachineReport& machine : options.remote->Members()) {
+  const fleet::Reports machines = LiveMachines(*options.remote);
+  for (const fleet::MachineReport& machine : machines) {
     const absl::StatusOr<v1::Programs> programs = fleet::UsePrograms(machine.address(), request);
     RETURN_IF_ERROR(ErrorAbout(machine.name(), programs.status()));
     if (!first.has_value()) first = *programs;
     if (programs->version() == first->version()) continue;
-    return absl::FailedPreconditionError(
-        Text(machine.name(), " has version ", programs->version(), " in ", programs->folder(),
-             ", and ", options.remote->Members()[0].name(), " has ", first->version(),
-             ": install the same release on all machines first"));
+    return absl::FailedPreconditionError(Text(machine.name(), " has version ", programs->version(),
+                                              " in ", programs->folder(), ", and ",
+                                              machines[0].name(), " has ", first->version(),
+                                              ": install the same release on all machines first"));
   }
   if (!first.has_value()) return absl::UnavailableError("no machine is known");
   ASSIGN_OR_RETURN(const std::vector<admin::FeatureLoss> losses,
@@ -294,11 +303,26 @@ absl::Status MoveWritersFrom(const fleet::RemoteCluster& cluster, const std::str
   return absl::OkStatus();
 }
 
+std::vector<RestartUnit> UnitsOf(const fleet::Reports& machines) {
+  std::vector<RestartUnit> units;
+  for (const fleet::MachineReport& machine : machines) {
+    RestartUnit& unit = units.emplace_back();
+    for (const fleet::ServerReport& server : machine.servers()) unit.insert(server.name());
+  }
+  return units;
+}
+
 // The shell runs `command` for each machine, whose name stands for {}.
 absl::Status RestartMachines(const GlobalOptions& options, const std::string& command,
                              absl::Duration timeout) {
   fleet::RemoteCluster* const cluster = options.remote.get();
-  for (const fleet::MachineReport& machine : cluster->Members()) {
+  const std::unique_ptr<Cluster> servers = ClusterOf(options);
+  fleet::Reports machines = cluster->Members();
+  while (true) {
+    ASSIGN_OR_RETURN(const size_t next, AwaitTurn(*servers, UnitsOf(machines), timeout));
+    if (machines.empty()) return absl::OkStatus();
+    const fleet::MachineReport machine = machines[static_cast<int>(next)];
+    machines.erase(machines.begin() + static_cast<int>(next));
     if (!IsPlainName(machine.name())) {
       return absl::FailedPreconditionError(Text("'", machine.name(), "' is not a machine's name"));
     }
@@ -310,9 +334,7 @@ absl::Status RestartMachines(const GlobalOptions& options, const std::string& co
       return absl::FailedPreconditionError(Text("`", line, "` has failed with ", exit_code));
     }
     RETURN_IF_ERROR(AwaitNextStart(cluster, machine, timeout));
-    RETURN_IF_ERROR(ClusterOf(options)->AwaitAllHealthy(timeout));
   }
-  return absl::OkStatus();
 }
 
 absl::Status UpgradeMachines(const GlobalOptions& options, const UpgradeFlags& flags,
@@ -321,7 +343,10 @@ absl::Status UpgradeMachines(const GlobalOptions& options, const UpgradeFlags& f
   ASSIGN_OR_RETURN(const auto lock, fleet::HeldLock::Take(cluster, "cluster upgrade"));
   const std::unique_ptr<Cluster> servers = ClusterOf(options);
   const absl::Status journals = CheckJournals(cluster);
-  if (journals.ok()) RETURN_IF_ERROR(servers->AwaitAllHealthy(flags.timeout()));
+  if (journals.ok()) {
+    const std::vector<ClusterServer> nodes = servers->Servers(fleet::ServerReport::STORAGE, "");
+    RETURN_IF_ERROR(AwaitTurn(*servers, EachAlone(nodes), flags.timeout()).status());
+  }
   if (!flags.restart_with.empty()) {
     *hint = "run it again to restart all machines again";
     RETURN_IF_ERROR(RestartMachines(options, flags.restart_with, flags.timeout()));
@@ -339,10 +364,9 @@ absl::Status UpgradeMachines(const GlobalOptions& options, const UpgradeFlags& f
   }
   *hint = flags.is_back ? "run it with --to and the folder of the programs to continue"
                         : "run it again to continue";
-  for (const fleet::MachineReport& machine : cluster.Members()) {
+  for (const fleet::MachineReport& machine : LiveMachines(cluster)) {
     RETURN_IF_ERROR(fleet::UsePrograms(machine.address(), request).status());
   }
-  if (!journals.ok()) RETURN_IF_ERROR(servers->AwaitAllHealthy(flags.timeout()));
   absl::Status status = RestartServersInTurn(*servers, RestartOptionsFor(flags, version));
   if (!status.ok()) {
     if (!CheckJournals(cluster).ok()) *hint = kUndoDowngrade;

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "common/base/text.h"
+#include "common/quorum/quorum.h"
 #include "common/rpc/status_wire.h"
 
 namespace sextant::admin {
@@ -18,6 +19,31 @@ std::string WhatMembersLack(const v1::ComputeStatus& writer, bool is_idle) {
     }
   }
   return "";
+}
+
+std::multimap<std::string, std::string> UnfinishedCopies(const v1::ComputeStatus& writer) {
+  std::multimap<std::string, std::string> copies;
+  for (const v1::PgProgress& pg : writer.pgs()) {
+    for (const v1::MemberProgress& member : pg.members()) {
+      if (rpc::StateOf(member) != MemberState::kStreaming &&
+          std::ranges::count(pg.changes(), member.node(), &v1::ChangeProgress::to) > 0) {
+        copies.emplace(member.node(), member.state());
+      }
+    }
+  }
+  return copies;
+}
+
+bool CanSpare(const v1::ComputeStatus& writer, const std::set<std::string>& nodes) {
+  return std::ranges::all_of(writer.pgs(), [&nodes](const v1::PgProgress& pg) {
+    std::multiset<std::string> streaming;
+    for (const v1::MemberProgress& member : pg.members()) {
+      if (rpc::StateOf(member) == MemberState::kStreaming) streaming.insert(member.node());
+    }
+    const auto stops = [&nodes](const std::string& node) { return nodes.contains(node); };
+    return std::erase_if(streaming, stops) == 0 ||
+           CountTowardsQuorum(pg, streaming) >= quorum::kWriteQuorum;
+  });
 }
 
 bool IsArriving(const v1::PgProgress& pg, const v1::MemberProgress& member) {
