@@ -90,7 +90,11 @@ void DrawWriter(const admin::ClusterStatus& cluster, Canvas* out) {
   if (status.detail() != status.phase()) out->AddNote(status.detail());
   const std::string& trouble = status.mirror().trouble();
   if (trouble.empty() || trouble == status.detail()) return;
-  out->Add("region   ").Add("does not follow", Tone::kBad).Add(": " + trouble).EndLine();
+  const bool copies = status.mirror().has_progress_seconds() && !status.mirror().stands_still();
+  out->Add("region   ")
+      .Add(copies ? "does not follow yet" : "does not follow", copies ? Tone::kWarning : Tone::kBad)
+      .Add(": " + trouble)
+      .EndLine();
 }
 
 void DrawReader(const admin::ComputeNodeView& node, bool is_binlog, Canvas* out) {
@@ -180,6 +184,10 @@ void DrawHold(const admin::HoldView& view, Canvas* out) {
   if (!hold.client().empty()) {
     out->Add(Text(", client ", hold.client(), hold.is_running() ? ", runs " : ", idle after ",
                   Shortened(hold.statement())));
+  }
+  if (!hold.work().empty()) {
+    const absl::Duration pause = absl::Seconds(std::floor(hold.progress_seconds()));
+    out->Add(Text(", ", hold.work(), " made progress ", absl::FormatDuration(pause), " ago"));
   }
   out->EndLine();
 }

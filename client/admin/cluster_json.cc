@@ -123,7 +123,9 @@ Json HoldJson(const HoldView& view) {
           {"running", hold.is_running()},
           {"read_point", hold.read_point()},
           {"seconds", hold.seconds()},
-          {"held_bytes", hold.held_bytes()}};
+          {"held_bytes", hold.held_bytes()},
+          {"work", hold.work()},
+          {"progress_seconds", hold.work().empty() ? Json() : Json(hold.progress_seconds())}};
 }
 
 void AddConsumersJson(const ComputeNodeView& node, Json* list) {

@@ -96,6 +96,7 @@ std::string DoesWhat(const RegionView& view) {
   if (!view.mirrors()) return Text(view.status.role(), ", ", view.status.phase());
   const v1::MirrorProgress& mirror = view.status.mirror();
   if (mirror.stands_still()) return "stands still";
+  if (mirror.has_progress_seconds()) return Text("copies ", mirror.region());
   return mirror.trouble().empty() ? Text("follows ", mirror.region()) : "follows none";
 }
 
