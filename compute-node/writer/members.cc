@@ -96,7 +96,7 @@ Lsn Members::SclOf(MemberAddress m) const {
 
 MemberProgress Members::Progress(MemberAddress m) const {
   MemberProgress progress{StateOf(m), SclOf(m), stalls_.Age(m), LagOf(m)};
-  progress.pages_copied = At(m).pages_copied;
+  if (IsUp(m) && IsBehind(m)) progress.pages_copied = nodes_.at(NodeAt(m)).repair_steps;
   const Shipper::Backlog backlog = shipper_.BacklogOf(m);
   if (progress.lag > protocol::kMaxLag && backlog.offset > At(m).kept_up_offset) {
     progress.catch_up = (stalls_.running_time() - At(m).kept_up_at) * backlog.bytes /
@@ -158,8 +158,10 @@ bool Members::Examine(MemberAddress m, const protocol::SegmentStatus& status, bo
   if (status.scl >= group.acks.pgcl() && !std::exchange(group.is_log_measured, true)) {
     inherited_log_bytes_ += status.log_bytes;
   }
-  const uint64_t copied = status.rebuild ? status.rebuild->pages_copied : 0;
-  if (std::exchange(At(m).pages_copied, copied) != copied) Progressed(m);
+  Node& node = nodes_.at(NodeAt(m));
+  if (std::exchange(node.repair_steps, status.repair_steps) != status.repair_steps) {
+    node.repaired_at = stalls_.running_time();
+  }
   ahead_.Check(m, NodeAt(m), status, {claim_.writer, claim_.truncations, head});
   const bool was_copy = IsCopy(m);
   admissions_.Heard(m, status, is_connected, last_sent);
@@ -216,7 +218,7 @@ void Members::Stream(MemberAddress m, Lsn scl) {
   shipper_.Start(m, scl);
 }
 
-// A full disk still answers heartbeats and copies pages, so neither shows that it takes batches.
+// A full disk still fetches records from its peers, which does not show that it takes batches.
 void Members::Progressed(MemberAddress m) {
   At(m).progressed_at = stalls_.running_time();
   if (IsBehind(m)) nodes_[NodeAt(m)].repaired_at = stalls_.running_time();
@@ -319,7 +321,8 @@ bool Members::TakeHeartbeat(MemberAddress m, Instant now) {
   return true;
 }
 
-// An SCL stands still while pages are copied. Only the answer to a claim shows that progress.
+// An SCL stands still while pages are copied, and while the node repairs other segments. Only the
+// answer to a claim shows that progress.
 bool Members::TakeRepairCheck(MemberAddress m) {
   const absl::Duration unchecked = stalls_.running_time() - At(m).repair_checked_at;
   if (std::min(TimeWithoutRepair(m), unchecked) < kRepairCheckIntervals * options_.retry_interval) {

@@ -177,8 +177,7 @@ class Members {
     std::optional<IncarnationId> incarnation = {};  // first seen
     Instant retry_at = Instant::Max();
     std::optional<uint64_t> room = {};
-    uint64_t sighting = 0;  // its number; 0: it was not seen
-    uint64_t pages_copied = 0;
+    uint64_t sighting = 0;                               // its number; 0: it was not seen
     Instant progressed_at = {}, repair_checked_at = {};  // in running time
     // When it last kept up, in running time, and how many bytes it had then.
     Instant kept_up_at = {};
@@ -196,7 +195,8 @@ class Members {
   struct Node {
     size_t slots = 0;
     Instant checked_at;
-    Instant repaired_at;  // in running time: one of its members that are behind has advanced
+    Instant repaired_at;        // in running time: one of its copies, of any volume, has advanced
+    uint64_t repair_steps = 0;  // as it last reported them
   };
 
   Member& At(MemberAddress m) { return groups_[m.pg.value()].members[m.slot]; }

@@ -202,11 +202,11 @@ TEST_F(WriterStallsTest, AMemberThatIsBehindIsAwayOnlyIfItsRepairStandsStill) {
   protocol::SegmentStatus status = testing::Ready(At(0, 0), 35);
   writer.MemberDown(At(0, 0));
   writer.MemberUp(At(0, 0), status);
-  const auto copy_for_a_minute = [&](uint64_t pages_per_second) {
+  const auto copy_for_a_minute = [&](uint64_t steps_per_second) {
     for (uint64_t second = 0; second < 60; ++second) {
       RunFor(1000);
       Ack(At(0, 0), 35);
-      status.rebuild.emplace().pages_copied = second * pages_per_second;
+      status.repair_steps += steps_per_second;
       if (!std::exchange(raises, {}).empty()) writer.EpochRaised(At(0, 0), status);
     }
   };
@@ -214,6 +214,18 @@ TEST_F(WriterStallsTest, AMemberThatIsBehindIsAwayOnlyIfItsRepairStandsStill) {
   EXPECT_FALSE(writer.members().IsAway(At(0, 0)));
   copy_for_a_minute(0);
   EXPECT_TRUE(writer.members().IsAway(At(0, 0)));
+}
+
+TEST_F(WriterStallsTest, TheRepairsOfItsNodeExcuseNoMemberThatLeavesBatchesUnanswered) {
+  without_redo_ = {0};
+  Append({1});
+  protocol::SegmentStatus status = testing::Ready(At(0, 0), 40);
+  for (int second = 0; second < 4; ++second) {
+    RunFor(1000);
+    ++status.repair_steps;
+    writer.EpochRaised(At(0, 0), status);
+  }
+  EXPECT_EQ(State(At(0, 0)), MemberState::kStalled);
 }
 
 TEST_F(WriterStallsTest, AMemberThatIsSlowerThanTheLoadLags) {
