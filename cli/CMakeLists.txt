@@ -21,6 +21,7 @@ sextant_binary(sextant RPC
           command/promote_command.cc command/region_command.cc command/region_list.cc command/region_rejoin.cc command/region_relay.cc command/region_start.cc command/route_command.cc command/route_options.cc command/segment_command.cc command/sql_command.cc
           command/cluster_addresses.cc command/cluster_edge.cc command/cluster_machines.cc
           command/branch_command.cc command/branches.cc command/consumer_command.cc command/storage_export.cc command/terminal.cc
+          command/export_hold.cc
           command/downgrade_check.cc command/region_reads.cc command/restore_cluster.cc command/rolling_restart.cc
           command/database_command.cc command/upgrade_command.cc command/usage_error.cc command/user_command.cc command/user_table.cc
           command/user_transaction.cc command/shard_login.cc

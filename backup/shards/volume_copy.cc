@@ -9,6 +9,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/run/clock.h"
+#include "common/run/poll.h"
 #include "sql/sqlite/page_one.h"
 
 namespace sextant::backup {
@@ -16,14 +17,30 @@ namespace {
 
 constexpr uint64_t kStrideBytes = 1 << 20;  // of one mini-transaction
 constexpr absl::Duration kTailPatience = absl::Seconds(10);
+constexpr absl::Duration kRetryPause = absl::Milliseconds(200);
 // The volume takes pages faster than disks do, and says so.
 constexpr client::VolumeOptions kCopyOptions{.patience = absl::Minutes(1),
                                              .append_timeout = absl::Minutes(1)};
 
+// A range that a failover interrupts ends with ABORTED, which must not cost the whole copy.
+absl::Status ReadRange(VolumeAccess& volume, uint64_t first, uint64_t count, uint64_t lsn,
+                       const client::Volume::TakePage& take) {
+  const uint64_t end = first + count;
+  absl::Status read;
+  for (run::Poll poll(kCopyOptions.patience, kRetryPause); first < end && poll.Next();) {
+    read = volume.ReadPages(first, end - first, lsn, [&](uint64_t page, std::string_view bytes) {
+      first = page + 1;
+      return take(page, bytes);
+    });
+    if (!absl::IsAborted(read)) break;
+  }
+  return first < end ? read : absl::OkStatus();
+}
+
 absl::StatusOr<uint32_t> ChecksumOfPages(VolumeAccess& volume, uint64_t first, uint64_t count,
                                          uint64_t lsn) {
   std::string bytes;
-  RETURN_IF_ERROR(volume.ReadPages(first, count, lsn, [&bytes](uint64_t, std::string_view page) {
+  RETURN_IF_ERROR(ReadRange(volume, first, count, lsn, [&bytes](uint64_t, std::string_view page) {
     bytes += page;
     return true;
   }));
@@ -151,7 +168,7 @@ absl::Status VolumeCopy::Copy(const std::vector<Run>& runs) {
     return true;
   };
   for (const Run& run : runs) {
-    RETURN_IF_ERROR(source_->ReadPages(run.first, run.count, point_->lsn(), take));
+    RETURN_IF_ERROR(ReadRange(*source_, run.first, run.count, point_->lsn(), take));
     if (edits.size() * page_one_.size() < kStrideBytes && &run != &runs.back()) continue;
     RETURN_IF_ERROR(target_->Append(std::exchange(edits, {})).status());
   }

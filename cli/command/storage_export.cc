@@ -188,12 +188,17 @@ absl::StatusOr<std::optional<LastResort>> FindLastResort(const StoredVolume& sto
 absl::StatusOr<backup::CopiedDatabase> ExportFromStorage(const StoredVolume& stored,
                                                          const std::string& path,
                                                          file::Existing existing,
-                                                         std::optional<Lsn> accepted) {
+                                                         std::optional<Lsn> accepted,
+                                                         const std::function<void()>& progressed) {
   GrpcStorageReader storage(stored);
   ProgressMeter meter(0);
   return backup::ExportPages(
       [&](const backup::TakePage& take) {
-        return ScanStorage(&storage, stored.is_branch, accepted, take);
+        return ScanStorage(&storage, stored.is_branch, accepted,
+                           [&](uint64_t number, std::string_view page) {
+                             progressed();
+                             return take(number, page);
+                           });
       },
       path, existing, meter.ForBytes());
 }

@@ -1,6 +1,7 @@
 // Exports the database straight from the storage nodes, without a compute node.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -35,9 +36,9 @@ absl::StatusOr<std::optional<LastResort>> FindLastResort(const StoredVolume& sto
 // three whole copies of each protection group and claims no epoch. UNAVAILABLE: too few copies
 // answer. FAILED_PRECONDITION: it is a branch whose copy has not ended. Other errors as
 // backup::ExportVolume. With `accepted`, it takes the best state that is left, if that reaches this
-// LSN.
+// LSN. `progressed` is called for each page.
 absl::StatusOr<backup::CopiedDatabase> ExportFromStorage(
     const StoredVolume& stored, const std::string& path, file::Existing existing,
-    std::optional<Lsn> accepted = std::nullopt);
+    std::optional<Lsn> accepted = std::nullopt, const std::function<void()>& progressed = [] {});
 
 }  // namespace sextant::cli

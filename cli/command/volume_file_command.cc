@@ -17,6 +17,7 @@
 #include "cli/command/copy_steps.h"
 #include "cli/command/dormant_settings.h"
 #include "cli/command/downgrade_check.h"
+#include "cli/command/export_hold.h"
 #include "cli/command/import_file.h"
 #include "cli/command/shard_access.h"
 #include "cli/command/storage_export.h"
@@ -72,7 +73,9 @@ Exported ExportByStorage(const GlobalOptions& options, const FileFlags& flags) {
   ASSIGN_OR_RETURN(const StoredVolume stored, StorageEndpoints(options));
   ASSIGN_OR_RETURN(const std::optional<Lsn> accepted,
                    AcceptLoss(options, flags.loss, LossUse::kExport));
-  return ExportFromStorage(stored, flags.file, flags.existing(), accepted);
+  ExportHold hold(options);
+  return ExportFromStorage(stored, flags.file, flags.existing(), accepted,
+                           [&hold] { hold.NoteProgress(); });
 }
 
 Exported ExportShards(ShardedDatabase* database, const FileFlags& flags) {

@@ -27,6 +27,7 @@ class ClusterShards final : public shard::Shards {
 
   void BeginRequest(const sql::Request& request) override;
   void NoteClient(bool is_idle) override;
+  void NoteProgress() override;
   void UseMap(const shard::ShardMap& map) override;
   std::vector<shard::Reply> Run(shard::Scope scope, std::vector<shard::Call> calls) override;
   bool SendAhead(shard::Call call) override;
@@ -106,8 +107,8 @@ class ClusterShards final : public shard::Shards {
   std::vector<sql::Statement> settings_;
   std::map<shard::ShardNumber, Session> sessions_;
   std::unique_ptr<ShardLink> lock_link_;
-  Exchange ahead_;                         // that SendAhead has sent
-  std::shared_ptr<IdleSince> idle_since_;  // null: nobody tells of the client
+  Exchange ahead_;                            // that SendAhead has sent
+  std::shared_ptr<ClientActivity> activity_;  // null: nobody tells of the client
 
   std::vector<Lsn> cut_;  // empty: none is open
   std::set<shard::ShardNumber> read_at_cut_;

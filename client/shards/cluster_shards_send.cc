@@ -61,8 +61,12 @@ void ClusterShards::BeginRequest(const sql::Request& request) {
 }
 
 void ClusterShards::NoteClient(bool is_idle) {
-  if (idle_since_ == nullptr) idle_since_ = std::make_shared<IdleSince>();
-  *idle_since_ = is_idle ? run::Now() : Instant::Max();
+  if (activity_ == nullptr) activity_ = std::make_shared<ClientActivity>();
+  activity_->idle_since = is_idle ? run::Now() : Instant::Max();
+}
+
+void ClusterShards::NoteProgress() {
+  if (activity_ != nullptr) ++activity_->progress;
 }
 
 // A database of one shard is the caller's own, which no list of databases needs to name.
@@ -153,8 +157,8 @@ shard::Reply ClusterShards::EndWatch(ShardLink& link, shard::Reply reply) {
 shard::Reply ClusterShards::Complete(ShardLink& link, const Exchange& exchange) {
   shard::Reply reply = EndWatch(link, link.Receive());
   if (reply.has_more) *exchange.more = std::make_unique<Rows>(this, &link);
-  if (idle_since_ != nullptr && link.in_transaction())
-    link.KeepAlive(idle_since_, directory_.keepers());
+  if (activity_ != nullptr && link.in_transaction())
+    link.KeepAlive(activity_, directory_.keepers());
   const size_t own_statements = exchange.own_statements;
   if (reply.error.has_value()) {
     sql::Error& error = *reply.error;

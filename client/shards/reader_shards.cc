@@ -87,6 +87,7 @@ class ReaderShards final : public shard::Shards {
     readers_.BeginRequest(request);
   }
   void NoteClient(bool is_idle) override { readers_.NoteClient(is_idle); }
+  void NoteProgress() override { readers_.NoteProgress(); }
   void UseMap(const shard::ShardMap& map) override {
     writers_.UseMap(map);
     readers_.UseMap(map);

@@ -167,7 +167,7 @@ void ShardLink::Start(sql::Request request, absl::Duration patience, int64_t ver
   SetRowsAside(SIZE_MAX);
   asked_at_ = run::Now();
   finder_->SetDeadline(asked_at_ + patience);
-  request.shard = {volume_, version};
+  request.shard = {volume_, version, TakeProgress()};
   kinds_ = sql::OutlineAll(&request);
   std::optional<sql::Error> loss = std::exchange(untold_loss_, std::nullopt);
   if (loss.has_value() && (kinds_.empty() || kinds_[0].verb != sql::Verb::kRollback)) {
@@ -246,7 +246,7 @@ Lsn ShardLink::newest_seen() const { return Lsn(calls_->token()); }
 
 void ShardLink::Cancel() { calls_->Cancel(); }
 
-void ShardLink::KeepAlive(std::shared_ptr<const IdleSince> client, run::WorkerPool* keepers) {
+void ShardLink::KeepAlive(std::shared_ptr<const ClientActivity> client, run::WorkerPool* keepers) {
   const std::lock_guard lock(turn_->lock);
   client_ = std::move(client);
   if (!std::exchange(has_keeper_, true)) LookLater(keepers);
@@ -264,17 +264,24 @@ void ShardLink::LookLater(run::WorkerPool* keepers) {
   });
 }
 
+bool ShardLink::TakeProgress() {
+  if (client_ == nullptr || !in_transaction_) return false;
+  const uint64_t progress = client_->progress;
+  return std::exchange(told_progress_, progress) != progress;
+}
+
 // It goes on for one look after the client has become idle. The next look is then in time for a
 // client that returns just within the limit.
 void ShardLink::ShowLife() {
   const absl::Duration period = idle_limit_ / kLooksPerLimit;
-  if (run::Now() - asked_at_ < period || asked_at_ > client_->load() + period) return;
+  if (run::Now() - asked_at_ < period || asked_at_ > client_->idle_since.load() + period) return;
   if (is_unanswered_) early_reply_ = ReceiveOnce();  // the owner is waiting for another shard
   SetRowsAside(kBytesPerLook);
   asked_at_ = run::Now();
   if (has_unread_rows_ || !in_transaction_ || is_broken_) return;
   v1::SqlRequest empty;
   empty.mutable_shard()->set_volume(volume_.value());
+  empty.mutable_shard()->set_has_progressed(TakeProgress());
   *empty.mutable_on_behalf_of() = calls_->request().on_behalf_of();
   calls_->Start(std::move(empty));
   const sql::Response response = NextResponse();

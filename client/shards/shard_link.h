@@ -30,8 +30,11 @@ namespace sextant::client {
 class NodeFinder;
 class SqlCalls;
 
-// Since when a client has been idle. Instant::Max(): it is not.
-using IdleSince = std::atomic<Instant>;
+// What a router's client does, which its shards cannot see.
+struct ClientActivity {
+  std::atomic<Instant> idle_since;     // Instant::Max(): it is not idle
+  std::atomic<uint64_t> progress = 0;  // counts the times that it has taken many rows
+};
 
 // Not thread-safe, but for Cancel.
 class ShardLink {
@@ -56,7 +59,7 @@ class ShardLink {
   std::unique_ptr<shard::MoreRows> TakeRest() { return std::move(untaken_); }
   void Cancel();
   // For the open transaction. `keepers` outlives the link.
-  void KeepAlive(std::shared_ptr<const IdleSince> client, run::WorkerPool* keepers);
+  void KeepAlive(std::shared_ptr<const ClientActivity> client, run::WorkerPool* keepers);
   // Its session may end unnoticed before the next request, because the database gets users.
   void NoteIdle() { was_idle_ = true; }
 
@@ -82,6 +85,8 @@ class ShardLink {
   void SetRowsAside(size_t most_bytes);
   void LookLater(run::WorkerPool* keepers);
   void ShowLife();
+  // Whether the open transaction has made progress since the last call.
+  bool TakeProgress();
 
   const VolumeId volume_;
   const std::shared_ptr<TimedFinder> finder_;
@@ -98,7 +103,8 @@ class ShardLink {
   std::optional<sql::Error> untold_loss_;  // of the session; the next request fails with it
   Instant asked_at_;
   absl::Duration idle_limit_ = absl::Seconds(30);  // the default, for a shard that does not tell
-  std::shared_ptr<const IdleSince> client_;
+  std::shared_ptr<const ClientActivity> client_;
+  uint64_t told_progress_ = 0;
   bool has_keeper_ = false;
 };
 

@@ -70,6 +70,9 @@ struct FollowProgress {
   Lsn lowest_read_point;  // nothing below it will be read by this reader
   Lsn published;          // its VDL
   HotPagesRequest hot_pages = {};
+  // The read points at which work has made progress in the last seconds, so that their age starts
+  // again. A later report may replace this one unsent.
+  std::vector<Lsn> renewed = {};
 };
 
 // What is needed to find and to ask segments. Only grows newer.

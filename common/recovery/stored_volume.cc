@@ -48,7 +48,11 @@ absl::StatusOr<StoredVolume> UntilUnfenced(StorageReader* storage, const Open& o
 
 absl::Status CannotRead(PgId pg, const absl::Status& why) {
   return absl::UnavailableError(
-      Text("no copy of protection group ", pg, " could be read: ", View(why.message())));
+      Text("no copy of protection group ", pg, " could be read: ", View(why.message()),
+           absl::IsOutOfRange(why)
+               ? ": start again. A writer keeps the point only if it answered at the start, and "
+                 "while there is progress and the storage nodes have free space"
+               : ""));
 }
 
 }  // namespace

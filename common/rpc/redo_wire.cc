@@ -52,12 +52,15 @@ void ToProto(const FollowProgress& progress, v1::FollowProgress* out) {
   out->set_published(progress.published.value());
   out->set_hot_pages_serial(progress.hot_pages.serial);
   out->set_hot_pages_part(progress.hot_pages.part);
+  for (const Lsn point : progress.renewed) out->add_renewed(point.value());
 }
 
 FollowProgress FromProto(const v1::FollowProgress& in) {
-  return {.lowest_read_point = Lsn(in.lowest_read_point()),
-          .published = Lsn(in.published()),
-          .hot_pages = {in.hot_pages_serial(), in.hot_pages_part()}};
+  FollowProgress progress{.lowest_read_point = Lsn(in.lowest_read_point()),
+                          .published = Lsn(in.published()),
+                          .hot_pages = {in.hot_pages_serial(), in.hot_pages_part()}};
+  for (const uint64_t point : in.renewed()) progress.renewed.emplace_back(point);
+  return progress;
 }
 
 void ToProto(FollowMessage message, v1::FollowResponse* out) {

@@ -292,7 +292,7 @@ int64_t ArchiveSession::HorizonUs() const {
 
 // The log that follows has to fit it, so it begins where nothing is on its way.
 absl::Status ArchiveSession::StartSnapshot() {
-  const ArchivedPoint point = shipper_->point();
+  ArchivedPoint point = shipper_->point();
   std::optional<uint64_t> pages;
   if (!shipper_->is_sparse()) {
     ASSIGN_OR_RETURN(const uint64_t count, CountDatabasePages(&volume_, point));
@@ -304,10 +304,11 @@ absl::Status ArchiveSession::StartSnapshot() {
                       .time_us = TimeBeforeSteps(archive_->catalog(), point),
                       .taken_us = NowUs(),
                       .tag = archive_->tag()};
-  tasks_.Start([this, point, pages, id]() -> absl::Status {
+  tasks_.Start([this, point, pages, id]() mutable -> absl::Status {
     const uint64_t bytes = pages ? *pages * volume_.geometry().page_bytes : kUnknownBytes;
     RETURN_IF_ERROR(
         TakeSnapshot(&volume_, archive_.get(), id, point, pages, Tell("takes a snapshot", bytes)));
+    point.view = nullptr;  // The verification holds a newer point.
     needs_snapshot_ = false;
     is_assessment_due_ = true;
     return Verify(id, Tell("proves a snapshot", 0));

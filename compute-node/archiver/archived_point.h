@@ -14,6 +14,11 @@ struct ArchivedPoint {
   int64_t time_us = 0;  // when it was made, or later, if nothing came after
   // Keeps the log above the point, and pages as of it, from being collected. Null: nothing does.
   std::shared_ptr<compute::ReadView> view;
+
+  // The archive has made progress, so the age of the view starts again.
+  void Renew() const {
+    if (view != nullptr) view->Renew("the archive");
+  }
 };
 
 }  // namespace sextant::backup

@@ -242,6 +242,7 @@ void LogShipper::MoveTo(Lsn lsn) {
   clock_at_point_ = clock_;
   ArchivedPoint point{.lsn = lsn, .time_us = clock_.time_us};
   if (auto view = volume_.OpenArchiveView(lsn); view.ok()) point.view = *std::move(view);
+  point.Renew();
   std::lock_guard lock(mutex_);
   std::swap(point_, point);
   archived_us_ = clock_.time_us;

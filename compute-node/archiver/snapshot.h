@@ -15,6 +15,14 @@
 
 namespace sextant::backup {
 
+// The same pace, whose every step also renews the point. Both must outlive it.
+inline Pace Renewing(const ArchivedPoint& point, const Pace& pace) {
+  return [&point, &pace](uint64_t bytes) {
+    if (bytes > 0) point.Renew();
+    return pace(bytes);
+  };
+}
+
 // How long the database is as of the point. INVALID_ARGUMENT: the volume is another engine's.
 absl::StatusOr<uint64_t> CountDatabasePages(compute::WriterVolume* volume,
                                             const ArchivedPoint& point);

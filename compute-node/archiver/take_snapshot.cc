@@ -159,8 +159,9 @@ absl::Status TakeSnapshot(compute::WriterVolume* volume, Archive* archive, const
                   .is_sparse = !pages.has_value()};
   index.pages_in_chunk = kPageChunkBytes / index.page_bytes;
   SnapshotWriter writer(archive, id, &index);
-  RETURN_IF_ERROR(index.is_sparse ? PutUsedPages(volume, point, pace, &index, &writer)
-                                  : PutDatabase(volume, *point.view, index, pace, &writer));
+  const Pace renewing = Renewing(point, pace);
+  RETURN_IF_ERROR(index.is_sparse ? PutUsedPages(volume, point, renewing, &index, &writer)
+                                  : PutDatabase(volume, *point.view, index, renewing, &writer));
   return archive->PutIndex(id, index);
 }
 

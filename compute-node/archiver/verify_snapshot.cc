@@ -26,7 +26,7 @@ class Verifier {
  public:
   Verifier(compute::WriterVolume* volume, Archive* archive, const Snapshot& snapshot,
            const Pace& pace)
-      : volume_(*volume), archive_(*archive), snapshot_(snapshot), pace_(pace) {}
+      : volume_(*volume), archive_(*archive), snapshot_(snapshot), pace_(Renewing(point_, pace)) {}
 
   absl::Status Verify(const std::function<ArchivedPoint()>& point) {
     // Under a name of the volume's own: what a killed process left there is written over.
@@ -38,7 +38,8 @@ class Verifier {
     RETURN_IF_ERROR(index.status());
     RestoredFile file(scratch.partial(), volume_.geometry().page_bytes, index->is_sparse);
     RETURN_IF_ERROR(FollowFromBefore(*index, &file));
-    return Check(*index, point(), scratch.partial().path(), &file);
+    point_ = point();
+    return Check(*index, point_, scratch.partial().path(), &file);
   }
 
  private:
@@ -203,7 +204,8 @@ class Verifier {
   compute::WriterVolume& volume_;
   Archive& archive_;
   const Snapshot& snapshot_;
-  const Pace& pace_;
+  ArchivedPoint point_;  // at which the volume is compared; it has no view until then
+  const Pace pace_;
   std::string report_;
   // The way from the snapshot before leads elsewhere.
   std::string doubt_;

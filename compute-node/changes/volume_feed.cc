@@ -20,6 +20,7 @@ namespace {
 using Mtrs = std::vector<std::shared_ptr<const protocol::RedoMtr>>;
 
 constexpr uint64_t kBatchBytes = 1 << 20;
+constexpr uint64_t kPagesPerRenewal = 16;  // of a first copy
 // Longer than a failover takes, so that the streams of a reader outlast one.
 constexpr absl::Duration kMaxSilence = absl::Seconds(10);
 
@@ -127,6 +128,7 @@ class VolumeFeed final : public replication::Feed, private OpenCall {
     RETURN_IF_ERROR(MoveView(read_point));
     const absl::StatusOr<compute::PageRef> image = volume_.ReadPage(*view_, page);
     if (!image.ok()) return ForConsumer(image.status());
+    if (request_.consumer.empty() && ++pages_read_ % kPagesPerRenewal == 0) view_->Renew("a dump");
     return changes::PageBytes(*image, &(*image)->bytes);
   }
   void Prefetch(Lsn read_point, const std::vector<PageNo>& pages) override {
@@ -239,6 +241,7 @@ class VolumeFeed final : public replication::Feed, private OpenCall {
   std::optional<PositionReporter> reporter_;
   std::unique_ptr<compute::ReadView> hold_, view_;
   Lsn position_;  // the last commit that was returned
+  uint64_t pages_read_ = 0;
   compute::StampReader stamps_;
   std::optional<compute::LogTail> tail_;
 

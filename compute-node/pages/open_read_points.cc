@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "common/base/check.h"
+#include "common/run/clock.h"
 #include "compute-node/writer/held_log.h"
 #include "compute-node/writer/writer.h"
 
@@ -28,6 +29,10 @@ class OpenReadPoints::View final : public ReadView {
     if (is_of_archive_) points_.of_archive_.extract(read_point_);
   }
   Lsn read_point() const override { return read_point_; }
+  void Renew(std::string_view work) const override {
+    std::lock_guard lock(points_.mutex_);
+    points_.Renew(read_point_, work, run::Now());
+  }
 
  private:
   OpenReadPoints& points_;
@@ -56,6 +61,7 @@ void OpenReadPoints::Close(Lsn lsn) {
 
 void OpenReadPoints::AddGracePoint(Lsn vdl, Instant now) {
   next_grace_ = now + grace_period_ / kGraceSteps;
+  renewals_.erase(renewals_.begin(), renewals_.lower_bound(floor()));
   grace_.push_back(vdl);
   if (writer_ != nullptr) writer_->OpenReadPoint(vdl);
   if (grace_.size() <= kGraceSteps + 1) return;
@@ -76,6 +82,30 @@ std::optional<Lsn> OpenReadPoints::LowestGrace() const {
 std::optional<Lsn> OpenReadPoints::LowestOfArchive() const {
   const auto point = of_archive_.lower_bound(floor());
   return point == of_archive_.end() ? std::nullopt : std::optional(*point);
+}
+
+// A point within the grace period has no age yet, so short reads leave no entry.
+void OpenReadPoints::Renew(Lsn lsn, std::string_view work, Instant now) {
+  if (!grace_.empty() && lsn >= grace_.front()) return;
+  Renewal& renewal = renewals_[lsn];
+  renewal.work = work;
+  renewal.at = now;
+}
+
+std::vector<Lsn> OpenReadPoints::RenewedWithin(absl::Duration time, Instant now) const {
+  std::vector<Lsn> points;
+  for (auto it = renewals_.lower_bound(floor()); it != renewals_.end(); ++it) {
+    if (now - it->second.at <= time) points.push_back(it->first);
+  }
+  return points;
+}
+
+Renewals OpenReadPoints::OpenRenewals() const {
+  Renewals open;
+  for (auto it = renewals_.lower_bound(floor()); it != renewals_.end(); ++it) {
+    if (open_.contains(it->first)) open.insert(*it);
+  }
+  return open;
 }
 
 Lsn OpenReadPoints::floor() const {

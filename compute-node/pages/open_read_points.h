@@ -6,6 +6,9 @@
 //
 // The floor is the lowest LSN that can still be read. A point below it holds nothing.
 //
+// Work that makes progress renews its point. The writer ends no point for its age while a recent
+// renewal lies at or below it (volume/read_holds.h).
+//
 // Thread-safety: the volume's mutex guards it. CheckKept needs no lock. A view takes the mutex when
 // it is destroyed.
 #pragma once
@@ -17,6 +20,8 @@
 #include <mutex>
 #include <optional>
 #include <set>
+#include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -27,6 +32,13 @@
 namespace sextant::compute {
 
 class Writer;
+
+// The last progress at a read point.
+struct Renewal {
+  std::string work;
+  Instant at;
+};
+using Renewals = std::map<Lsn, Renewal>;
 
 class OpenReadPoints {
  public:
@@ -52,6 +64,13 @@ class OpenReadPoints {
   std::optional<Lsn> LowestGrace() const;
   std::optional<Lsn> LowestOfArchive() const;
 
+  // `lsn` need not be open here: the writer also takes the renewals of its readers.
+  void Renew(Lsn lsn, std::string_view work, Instant now);
+  // The points at or above the floor that were renewed within that time, in ascending order.
+  std::vector<Lsn> RenewedWithin(absl::Duration time, Instant now) const;
+  // Those of the points that are open here, at or above the floor.
+  Renewals OpenRenewals() const;
+
   Lsn floor() const;
   // Sets the floor that CheckKept sees. On a reader that is the only floor.
   void PublishFloor(Lsn floor) { published_floor_.store(floor.value(), std::memory_order_release); }
@@ -67,6 +86,7 @@ class OpenReadPoints {
   std::atomic<uint64_t> published_floor_{0};
   std::map<Lsn, int> open_;  // with their counts
   std::multiset<Lsn> of_archive_;
+  Renewals renewals_;
   std::vector<Lsn> grace_;  // ascending
   Instant next_grace_;
 };

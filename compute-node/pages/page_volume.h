@@ -14,6 +14,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -35,6 +36,9 @@ class ReadView {
  public:
   virtual ~ReadView() = default;
   virtual Lsn read_point() const = 0;
+  // The work of this name has made progress, so the age of the read point starts again, for every
+  // view at it. It takes the volume's mutex.
+  virtual void Renew(std::string_view /*work*/) const {}
 
   // How long whoever reads by it waits for a page; zero: it reads what is in memory, and never
   // blocks. Not thread-safe: it is the reader's to set.
@@ -55,7 +59,7 @@ class ReadView {
 struct PageWrite {
   PageNo page;
   PageRef base;       // the head version that the change was made on
-  std::string after;  // whole page; empty: frees it, which only a raw volume may do
+  std::string after;  // whole page; empty: frees it, and it then has zeros
 };
 
 class PageVolume {

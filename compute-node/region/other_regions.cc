@@ -9,6 +9,7 @@
 #include <chrono>
 #include <map>
 #include <mutex>
+#include <set>
 #include <tuple>
 
 #include "common/base/status.h"
@@ -111,6 +112,16 @@ absl::Status CheckHandedOver(const std::vector<ComputeNodeAddress>& nodes,
 
 namespace {
 
+// The life of its stream is the hold.
+struct HoldCall {
+  ~HoldCall() {
+    context.TryCancel();
+    if (stream != nullptr) stream->Finish();
+  }
+  grpc::ClientContext context;  // keeps the channel
+  std::unique_ptr<grpc::ClientReader<v1::HoldResponse>> stream;
+};
+
 class GrpcOriginLog final : public OriginLog {
  public:
   explicit GrpcOriginLog(const std::string& address)
@@ -140,9 +151,27 @@ class GrpcOriginLog final : public OriginLog {
     const absl::Status ended = rpc::FromGrpc(tail_->Finish(), address_);
     return ended.ok() ? absl::UnavailableError("the other region's log has ended") : ended;
   }
+  std::shared_ptr<void> Hold(std::optional<Lsn> commit, const std::string& work) override {
+    v1::HoldRequest request;
+    if (commit) request.set_read_point(commit->value());
+    request.set_work(work);
+    request.set_is_mirror(true);
+    const auto call = std::make_shared<HoldCall>();
+    std::unique_lock lock(mutex_);
+    if (is_cancelled_) return nullptr;
+    awaited_holds_.insert(&call->context);
+    lock.unlock();
+    call->stream = volume_->Hold(&call->context, request);
+    v1::HoldResponse response;
+    const bool is_held = call->stream->Read(&response);
+    lock.lock();
+    awaited_holds_.erase(&call->context);
+    return is_held ? call : nullptr;
+  }
   void Cancel() override {
     std::lock_guard lock(mutex_);
     is_cancelled_ = true;
+    for (grpc::ClientContext* const context : awaited_holds_) context->TryCancel();
     if (context_ != nullptr) context_->TryCancel();
   }
 
@@ -160,6 +189,7 @@ class GrpcOriginLog final : public OriginLog {
   std::unique_ptr<grpc::ClientReader<v1::TailResponse>> tail_;
   std::mutex mutex_;                              // of what follows
   std::shared_ptr<grpc::ClientContext> context_;  // of the newest call
+  std::set<grpc::ClientContext*> awaited_holds_;
   bool is_cancelled_ = false;
 };
 

@@ -55,6 +55,11 @@ class OriginLog {
   virtual void Begin(Lsn after) = 0;
   // The next mini-transactions. OUT_OF_RANGE: the log that far back is no longer held.
   virtual absl::StatusOr<v1::TailResponse> Next() = 0;
+  // Keeps the log above a commit, or above the newest, for as long as the result lives, even beyond
+  // this object. `work`: as in HoldRequest. Null: it is not held. From any thread.
+  virtual std::shared_ptr<void> Hold(std::optional<Lsn> /*commit*/, const std::string& /*work*/) {
+    return nullptr;
+  }
   // Ends the calls under way, and those to come.
   virtual void Cancel() = 0;
 };

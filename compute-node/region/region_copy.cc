@@ -46,6 +46,17 @@ bool RegionCopy::IsWhole() const {
   return true;
 }
 
+uint64_t RegionCopy::WorkOfMembers() const {
+  uint64_t work = 0;
+  const compute::WriterProgress progress = volume_->status().progress;
+  for (const auto& group : progress.pgs) {
+    for (const compute::MemberProgress& member : group.members) {
+      work += member.scl.value() + member.pages_copied;
+    }
+  }
+  return work;
+}
+
 void RegionCopy::Serve() {
   const absl::StatusOr<protocol::VolumeClaim> opened = volume_->Claim();
   if (!opened.ok() || std::exchange(is_told_to_serve_, true)) return;

@@ -33,6 +33,8 @@ class RegionCopy {
 
   compute::WriterVolume& volume() const { return *volume_; }
   bool is_serving() const { return is_serving_; }
+  // A number that changes while a storage node copies pages or fetches log.
+  uint64_t WorkOfMembers() const;
   // Of a commit that arrived lately: from being sent over there to durable here; nullopt: none has.
   std::optional<absl::Duration> lag() const;
   // How long ago the oldest log arrived that is not durable here yet; zero: there is none.

@@ -35,8 +35,12 @@ void RegionMirror::Start(std::optional<protocol::VolumeClaim> left, volume::Newe
   heard_ = std::move(heard);
   thread_ = run::Thread("mirror", [this, left = std::move(left)] { Run(left); });
   if (options_.watch_interval == absl::ZeroDuration()) return;
-  watch_.Start(
-      "mirror-watch", [this] { return WatchForPromotion(); }, options_.watch_interval);
+  const auto watch = [this] {
+    StepHold();
+    WatchForPromotion();
+    return options_.watch_interval;
+  };
+  watch_.Start("mirror-watch", watch, options_.watch_interval);
 }
 
 void RegionMirror::Run(std::optional<protocol::VolumeClaim> left) {
@@ -86,7 +90,7 @@ absl::Status RegionMirror::CheckOwnClaim() {
   return opened;
 }
 
-absl::Duration RegionMirror::WatchForPromotion() {
+void RegionMirror::WatchForPromotion() {
   std::shared_ptr<OriginLog> log;
   std::optional<Origin> followed;
   {
@@ -99,7 +103,19 @@ absl::Duration RegionMirror::WatchForPromotion() {
     const auto newest = NewestOf(others, ways_.ask(others), followed->epoch, followed->vdl);
     if (newest && !volume::IsSameBlock(newest->epoch, followed->epoch)) log->Cancel();
   }
-  return options_.watch_interval;
+}
+
+void RegionMirror::StepHold() {
+  std::unique_lock lock(mutex_);
+  const std::shared_ptr<OriginLog> log = log_;
+  const View now = view_;
+  lock.unlock();
+  if (log == nullptr || now.copy == nullptr || !now.copy->volume().CheckOpen().ok()) return;
+  const bool is_serving = now.copy->is_serving();
+  hold_.Step(log.get(), {.vdl = now.copy->volume().vdl(),
+                         .work = is_serving ? 0 : now.copy->WorkOfMembers(),
+                         .is_serving = is_serving,
+                         .origin_vdl = now.origin_vdl});
 }
 
 absl::StatusOr<Origin> RegionMirror::FindOrigin() {
@@ -182,7 +198,12 @@ absl::Status RegionMirror::FollowLog(OriginLog* log) {
 }
 
 absl::Status RegionMirror::CopyPages(OriginLog* log) {
+  hold_.HoldNewest(log);
   ASSIGN_OR_RETURN(protocol::VolumeClaim claim, log->Claim());
+  {
+    std::lock_guard lock(mutex_);
+    view_.origin_vdl = claim.vdl;
+  }
   RETURN_IF_ERROR(Copy()->GrowTo(claim.descriptor.geometry, options_.growth_timeout));
   spdlog::info("the other region no longer has the required log; copying its pages{}",
                rpc::Fields("from", Copy()->volume().vdl(), "to", claim.vdl));
@@ -199,6 +220,7 @@ absl::Status RegionMirror::Open(compute::Adoption adoption) {
   adoption.heard = heard_;
   adoption.region = options_.region;
   ASSIGN_OR_RETURN(const std::shared_ptr<RegionCopy> copy, ways_.open(std::move(adoption)));
+  hold_.NoteReopened();
   copy->volume().WhenMustReopen([this] { InterruptToReopen(); });
   copy->volume().members().ResumeAbsences(absences_);
   {

@@ -21,6 +21,7 @@
 
 #include "common/run/periodic_task.h"
 #include "common/run/thread.h"
+#include "compute-node/region/origin_hold.h"
 #include "compute-node/region/other_regions.h"
 #include "compute-node/region/region_copy.h"
 
@@ -37,7 +38,8 @@ struct MirrorOptions {
   absl::Duration opening_timeout = absl::Seconds(10);
   // While the volume takes no more; then the other regions are asked again.
   absl::Duration append_timeout = absl::Seconds(5);
-  // How often it looks for a promotion elsewhere while it follows a log; zero: never.
+  // How often it looks for a promotion elsewhere while it follows a log, and renews the hold of a
+  // copy; zero: never.
   absl::Duration watch_interval = absl::Seconds(2);
 };
 
@@ -81,6 +83,8 @@ class RegionMirror {
     VolumeId volume;                   // of a replaced region
   };
   View view() const;
+  // Of a copy of the volume. Nullopt: it has made none yet.
+  std::optional<absl::Duration> SinceProgress() const { return hold_.SinceProgress(); }
 
  private:
   void Run(std::optional<protocol::VolumeClaim> left);
@@ -89,7 +93,8 @@ class RegionMirror {
   // Lets the segments of a region that wrote decide whether what was heard replaces it.
   absl::Status CheckOwnClaim();
   // Ends the stream of a region that has missed a promotion.
-  absl::Duration WatchForPromotion();
+  void WatchForPromotion();
+  void StepHold();
   // Until the other region's log ends, or the volume must be opened anew; why.
   absl::Status Follow();
   absl::StatusOr<Origin> FindOrigin();
@@ -109,6 +114,7 @@ class RegionMirror {
 
   const MirrorOptions options_;
   const Ways ways_;
+  OriginHold hold_{options_.region};
   bool wrote_itself_ = false;  // by what its segments say
   volume::NewestClaims heard_;
   Lsn closed_to_grow_at_;

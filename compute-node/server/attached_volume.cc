@@ -1,9 +1,11 @@
 // See attached_volume.h.
 #include "compute-node/server/attached_volume.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/base/text.h"
+#include "common/run/clock.h"
 #include "compute-node/server/compute_metrics.h"
 #include "compute-node/server/role_parts.h"
 #include "compute-node/volume/reader_volume.h"
@@ -69,7 +71,14 @@ void AttachedVolume::AddReadHolds(v1::ComputeStatus* status) const {
   std::lock_guard lock(mutex_);
   if (sql_ == nullptr || log_ == nullptr) return;
   if (keeper_ != nullptr) keeper_->FillStatus(status);
-  for (const sql::SnapshotHold& hold : sql_->SnapshotHolds()) {
+  const compute::Renewals renewals = log_->volume.OpenRenewals();
+  std::vector<sql::SnapshotHold> holds = sql_->SnapshotHolds();
+  for (const auto& [point, renewal] : renewals) {
+    if (std::ranges::count(holds, point, &sql::SnapshotHold::read_point) > 0) continue;
+    holds.push_back({.is_running = true, .read_point = point});
+  }
+  std::ranges::stable_sort(holds, {}, &sql::SnapshotHold::read_point);
+  for (const sql::SnapshotHold& hold : holds) {
     if (hold.read_point < Lsn(status->pgmrpl())) continue;  // Its hold has ended.
     const compute::HeldLog::Held held = log_->volume.HeldAbove(hold.read_point);
     if (held.age <= absl::ZeroDuration() || status->read_holds_size() >= kMaxReadHolds) return;
@@ -80,6 +89,10 @@ void AttachedVolume::AddReadHolds(v1::ComputeStatus* status) const {
     row->set_read_point(hold.read_point.value());
     row->set_seconds(absl::ToDoubleSeconds(held.age));
     row->set_held_bytes(held.bytes);
+    if (const auto renewal = renewals.find(hold.read_point); renewal != renewals.end()) {
+      row->set_work(renewal->second.work);
+      row->set_progress_seconds(absl::ToDoubleSeconds(run::Now() - renewal->second.at));
+    }
   }
 }
 
@@ -88,7 +101,10 @@ std::string AttachedVolume::NameReadHolds() const {
   AddReadHolds(&status);
   std::string names;
   for (const v1::ReadHold& hold : status.read_holds()) {
-    names += Text(names.empty() ? "" : ", ", hold.client(), " (", hold.statement(), ")");
+    names +=
+        Text(names.empty() ? "" : ", ", hold.client().empty() && !hold.work().empty()
+                                            ? hold.work()
+                                            : Text(hold.client(), " (", hold.statement(), ")"));
   }
   return names;
 }

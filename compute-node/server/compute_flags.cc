@@ -68,8 +68,8 @@ void AddWriterFlags(args::Command* app, ComputeFlags* flags) {
                  "How far back the volume can be read (time travel).", rpc::kNotNegative);
   rpc::AddNumber(
       app, "--max-snapshot-age-s", &flags->max_snapshot_age_s,
-      "Maximum age of a snapshot in use, on readers too; older reads end with "
-      "\"snapshot too old\", because they keep the log from being collected. 0: no limit.",
+      "How long a snapshot lasts without progress, on readers too; its reads then end with "
+      "\"snapshot too old\", because it keeps the log from being collected. 0: no limit.",
       rpc::kNotNegative);
   rpc::AddByteSize(app, "--redo-ring", &flags->volume.redo_ring_bytes,
                    "Recent redo kept in memory for readers; one further behind skips ahead.",

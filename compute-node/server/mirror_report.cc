@@ -12,11 +12,24 @@ namespace sextant::server {
 namespace {
 
 constexpr absl::Duration kStandstill = absl::Seconds(5);
+// The mirror learns of a copy's progress only every few seconds.
+constexpr absl::Duration kCopyStandstill = absl::Seconds(30);
 
 }  // namespace
 
 void FillMirrorProgress(const compute::VolumeStatus& volume, const MirrorObservation& observed,
                         v1::MirrorProgress* progress) {
+  if (const std::optional<absl::Duration> pause = observed.copy_pause) {
+    progress->set_progress_seconds(absl::ToDoubleSeconds(*pause));
+    progress->set_stands_still(*pause >= kCopyStandstill);
+    // A copy has no write quorum by its nature, so that is a cause only when it has stopped.
+    progress->set_trouble(
+        progress->stands_still()
+            ? Text("the copy of the volume has made no progress for ", absl::ToInt64Seconds(*pause),
+                   " s", volume.verdict.ok() ? "" : ": ", View(volume.verdict.message()))
+            : "the copy of the volume is making progress");
+    return;
+  }
   std::string standstill =
       IsBlocked(volume) ? Text("the mirror has no write quorum: ", View(volume.verdict.message()))
                         : "";

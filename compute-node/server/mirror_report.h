@@ -17,10 +17,12 @@ struct MirrorObservation {
   std::string trouble;                // why no log arrives; empty: it does
   std::optional<absl::Duration> lag;  // of the last commit that was measured
   absl::Duration waited;              // by log that has arrived and is not durable here
+  // While the storage nodes copy the volume: the time since their last progress.
+  std::optional<absl::Duration> copy_pause = {};
 };
 
-// Fills `trouble`, `stands_still` and `lag_ms`. A region that makes no progress reports no lag,
-// because the last measurement says nothing about it.
+// Fills `trouble`, `stands_still`, `progress_seconds` and `lag_ms`. A region that makes no progress
+// reports no lag, because the last measurement says nothing about it.
 void FillMirrorProgress(const compute::VolumeStatus& volume, const MirrorObservation& observed,
                         v1::MirrorProgress* progress);
 

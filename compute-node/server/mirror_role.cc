@@ -155,10 +155,14 @@ void MirrorRole::FillStatus(v1::ComputeStatus* status, uint32_t max_pgs) const {
     return;
   }
   const compute::VolumeStatus volume = view.copy->volume().status(max_pgs);
-  FillMirrorProgress(volume, {view.trouble, view.copy->lag(), view.copy->waited()}, progress);
   FillWriterStatus(volume, status);
+  const bool is_copying = rpc::IsOpen(*status) && !view.copy->is_serving();
+  FillMirrorProgress(volume,
+                     {view.trouble, view.copy->lag(), view.copy->waited(),
+                      is_copying ? mirror_.SinceProgress() : std::nullopt},
+                     progress);
   static_cast<const ServedCopy&>(*view.copy).attached().AddReadHolds(status);
-  if (rpc::IsOpen(*status) && !view.copy->is_serving()) {
+  if (is_copying) {
     status->set_phase(NameOf(NodePhase::kCopying));
     status->set_detail("its storage nodes copy the volume from the other region");
   }

@@ -16,6 +16,9 @@
 
 namespace sextant::server {
 
+// The name under which the scans of exports, backups and splits renew their read point.
+inline constexpr char kScanWork[] = "a scan of pages";
+
 class ClientReadPoints {
  public:
   // `writer` is the same volume, or null on a reader.

@@ -3,6 +3,7 @@
 
 #include <optional>
 
+#include "common/base/printable.h"
 #include "common/rpc/status.h"
 #include "common/run/thread.h"
 
@@ -10,7 +11,9 @@ namespace sextant::server {
 
 HoldStream* HoldStream::Start(grpc::CallbackServerContext* context, VolumeUse use,
                               const v1::HoldRequest& request, auth::Login login) {
-  std::shared_ptr<HoldStream> stream(new HoldStream(context, std::move(use)));
+  constexpr size_t kMaxWorkBytes = 100;  // The name is shown in the status and in events.
+  std::shared_ptr<HoldStream> stream(
+      new HoldStream(context, std::move(use), Printable(request.work().substr(0, kMaxWorkBytes))));
   stream->self_ = stream;
   stream->use_->calls.Add(stream.get(), std::move(login));
   compute::ServedVolume& volume = stream->use_->volume;
@@ -49,6 +52,7 @@ void HoldStream::HoldNamed(Lsn read_point) {
 
 void HoldStream::Keep(absl::StatusOr<std::unique_ptr<compute::ReadView>> view) {
   if (!view.ok()) return End(view.status());
+  if (!work_.empty()) (*view)->Renew(work_);
   std::lock_guard lock(mutex_);
   if (is_finished_) return;
   view_ = *std::move(view);

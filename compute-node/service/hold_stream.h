@@ -8,6 +8,7 @@
 
 #include <memory>
 #include <mutex>
+#include <string>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -28,8 +29,8 @@ class HoldStream final : public grpc::ServerWriteReactor<v1::HoldResponse>, priv
   void OnDone() override;
 
  private:
-  HoldStream(grpc::CallbackServerContext* context, VolumeUse use)
-      : context_(*context), use_(std::move(use)) {}
+  HoldStream(grpc::CallbackServerContext* context, VolumeUse use, std::string work)
+      : context_(*context), use_(std::move(use)), work_(std::move(work)) {}
 
   void End(const absl::Status& why) override;
   void Cancel() override { context_.TryCancel(); }
@@ -41,6 +42,7 @@ class HoldStream final : public grpc::ServerWriteReactor<v1::HoldResponse>, priv
 
   grpc::CallbackServerContext& context_;
   const VolumeUse use_;
+  const std::string work_;            // as in HoldRequest
   std::shared_ptr<HoldStream> self_;  // until OnDone; a proof or a read of the log holds it too
 
   std::mutex mutex_;  // of what follows

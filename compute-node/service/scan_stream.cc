@@ -80,6 +80,7 @@ absl::Status ScanStream::Run() {
     response.set_page_bytes(geometry.page_bytes);
     RETURN_IF_ERROR(Fill(*view, first, count, &response));
     RETURN_IF_ERROR(Send(response));
+    view->Renew(kScanWork);
   }
   return absl::OkStatus();
 }

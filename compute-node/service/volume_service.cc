@@ -293,7 +293,9 @@ grpc::ServerWriteReactor<v1::ScanWrittenResponse>* VolumeService::ScanWritten(
 grpc::ServerWriteReactor<v1::HoldResponse>* VolumeService::Hold(
     grpc::CallbackServerContext* context, const v1::HoldRequest* request) {
   auth::Login login;
-  absl::StatusOr<VolumeUse> use = Take(*context, Permission::kReadRows, &login);
+  absl::StatusOr<VolumeUse> use = request->is_mirror()
+                                      ? TakeForNode(*context, &login)
+                                      : Take(*context, Permission::kReadRows, &login);
   if (use.ok()) return HoldStream::Start(context, *std::move(use), *request, std::move(login));
   return new RefusedCall<grpc::ServerWriteReactor<v1::HoldResponse>>(use.status());
 }

@@ -24,6 +24,7 @@ absl::Status WrittenStream::Run() {
     ASSIGN_OR_RETURN(compute::WrittenPages written, volume.ReadWritten(*view, next));
     next = written.next;
     RETURN_IF_ERROR(SendAll(std::move(written)));
+    view->Renew(kScanWork);
   }
   return absl::OkStatus();
 }

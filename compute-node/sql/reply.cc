@@ -108,6 +108,7 @@ Task<bool> Reply::SendChunk() {
   session_.WhenKilled(disconnect);
   const bool ok = co_await Send(std::move(response));
   is_sent->store(true);
+  if (ok) context_.connection().file().RenewSnapshot();
   context_.connection().file().progress().Resume(run::Now());
   co_return ok;
 }

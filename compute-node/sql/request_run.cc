@@ -44,6 +44,8 @@ Task<void> RequestRun::Run() {
                                               : RunStatements();
   co_await running;
   session_.SetKeepsWriteLock(false);
+  const bool has_router_progressed = request().shard && request().shard->has_progressed;
+  if (has_router_progressed || reply_.results().rows() >= kManyRows) file.RenewSnapshot();
   const std::optional<Error>& error = context_.error();
   if (error && error->code == absl::StatusCode::kOutOfRange && file.is_snapshot_ended()) {
     session_.RollBack();

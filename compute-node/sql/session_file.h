@@ -41,6 +41,8 @@ class SessionFile {
   virtual Lsn last_commit() const = 0;
   // What the open transaction keeps from being collected; nullopt: nothing. From any thread.
   virtual std::optional<Lsn> held_snapshot() const { return std::nullopt; }
+  // The client has taken many rows, so the age of that snapshot starts again.
+  virtual void RenewSnapshot() {}
   // It kept that for too long, and can read no more: it is to be rolled back.
   virtual bool is_snapshot_ended() const { return false; }
   // Time travel: from now on transactions read the newest commit at or below `lsn`, or durable at

@@ -111,6 +111,10 @@ std::optional<Lsn> VolumeFile::held_snapshot() const {
   return held == kNothing ? std::nullopt : std::optional(Lsn(held));
 }
 
+void VolumeFile::RenewSnapshot() {
+  if (view_ != nullptr) view_->Renew("a query");
+}
+
 bool VolumeFile::is_snapshot_ended() const {
   return view_ != nullptr && !volume_.CheckView(*view_).ok();
 }

@@ -72,6 +72,7 @@ class VolumeFile final : public SessionFile {
   void SetPosition(Lsn position) override { position_ = position; }
   Lsn last_commit() const override { return last_commit_; }
   std::optional<Lsn> held_snapshot() const override;
+  void RenewSnapshot() override;
   bool is_snapshot_ended() const override;
   // OUT_OF_RANGE: snapshot too old. What only ends the transaction may always run.
   absl::Status BeginStatement(sqlite3_stmt* stmt, const StatementKind& kind) override;

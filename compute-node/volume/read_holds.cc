@@ -58,8 +58,12 @@ std::multimap<Lsn, std::string> ReadHolds::Holders() const {
   if (holders.empty() || for_consumers_ < holders.begin()->first)
     add(for_consumers_, "the consumer that is furthest behind");
   add(points_.LowestOfArchive(), "the archive");
-  if (points_.LowestOpen() != points_.LowestOfArchive())
-    add(points_.LowestOpen(), "the oldest snapshot, of a read or a stream");
+  if (const std::optional<Lsn> lowest = points_.LowestOpen(); lowest != points_.LowestOfArchive()) {
+    const Renewals renewals = points_.OpenRenewals();
+    add(lowest, lowest && renewals.contains(*lowest)
+                    ? renewals.at(*lowest).work
+                    : "the oldest snapshot, of a read or a stream");
+  }
   if (const std::optional<Lsn> lowest = followers_.LowestHold())
     add(lowest, "a read at " + followers_.NamesHolding(*lowest + 1));
   add(TimeTravelFrom(), "the whole period of time travel");
@@ -142,6 +146,10 @@ void ReadHolds::HoldFor(Lsn read_point) {
   if (!hold_ || read_point < *hold_) MoveHold(rpc::SteadyNow());
 }
 
+void ReadHolds::RenewFor(const std::vector<Lsn>& read_points, Instant now) {
+  for (const Lsn point : read_points) points_.Renew(point, "work on a reader", now);
+}
+
 void ReadHolds::KeepForConsumers(std::optional<Lsn> from, std::map<std::string, Lsn> named) {
   named_consumers_ = std::move(named);
   for_consumers_ = from;
@@ -172,7 +180,7 @@ void ReadHolds::MoveHold(Instant now) {
   const auto add = [&hold](Lsn lsn) { hold = std::min(hold.value_or(lsn), lsn); };
   if (now < readers_return_by_) add(state_.recovered().pgmrpl);
   if (const std::optional<Lsn> retained = RetainedFrom()) add(*retained);
-  const Lsn oldest = OldestToHold();
+  const Lsn oldest = OldestToHold(now);
   if (hold) hold = std::max({*hold, oldest, writer.pgmrpl()});
   history_.Forget(writer.pgmrpl());
   if (hold != hold_) {
@@ -191,12 +199,15 @@ std::optional<Lsn> ReadHolds::LowestRead() const {
   return std::min(*remote, local.value_or(*remote));
 }
 
-// A read costs nothing more for what time travel keeps anyway. LSN 0: there is no limit.
-Lsn ReadHolds::OldestToHold() const {
+// A read costs nothing more for what time travel or progressing work keeps anyway. LSN 0: there is
+// no limit.
+Lsn ReadHolds::OldestToHold(Instant now) const {
   const absl::Duration max_age = state_.options().max_snapshot_age;
   if (max_age <= absl::ZeroDuration()) return Lsn();
   const Lsn newest = held_log_.NewestBefore(max_age);
-  return std::min(newest, RetainedFrom().value_or(newest));
+  const std::vector<Lsn> renewed = points_.RenewedWithin(max_age, now);
+  return std::min(
+      {newest, RetainedFrom().value_or(newest), renewed.empty() ? newest : renewed.front()});
 }
 
 void ReadHolds::EndReadsBelow(Lsn oldest) {

@@ -3,6 +3,8 @@
 // node hold PGMRPL themselves (pages/open_read_points.h). It ends the holds whose room the
 // storage nodes need, those of members too.
 //
+// The age of a read counts from its last progress, so work that progresses is bounded only by room.
+//
 // Thread-safety: every method needs the volume's mutex.
 #pragma once
 
@@ -31,6 +33,8 @@ class ReadHolds {
   void Tick(Instant now);
   // Holds a reader's read point at once, because PGMRPL may rise with the next acknowledgement.
   void HoldFor(Lsn read_point);
+  // Work on a reader has made progress at these points.
+  void RenewFor(const std::vector<Lsn>& read_points, Instant now);
   void KeepForConsumers(std::optional<Lsn> from, std::map<std::string, Lsn> named);
 
   // What a read at `read_point` keeps from being collected.
@@ -54,7 +58,7 @@ class ReadHolds {
   std::optional<Lsn> TimeTravelFrom() const;
   std::optional<Lsn> RetainedFrom() const;
   std::optional<Lsn> LowestRead() const;
-  Lsn OldestToHold() const;
+  Lsn OldestToHold(Instant now) const;
   void EndReadsBelow(Lsn oldest);
   void CheckHeldBytes();
 

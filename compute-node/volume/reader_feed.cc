@@ -79,6 +79,7 @@ absl::StatusOr<FollowerId> ReaderFeed::Follow(const protocol::FollowHello& hello
 void ReaderFeed::FollowerProgressed(FollowerId id, const protocol::FollowProgress& progress) {
   WriterState::Lock lock = state_.lock();
   const bool asks = followers_.Progressed(id, progress, rpc::SteadyNow());
+  holds_.RenewFor(progress.renewed, rpc::SteadyNow());
   holds_.HoldFor(progress.lowest_read_point);
   lock.unlock();
   if (asks) Wake();

@@ -278,13 +278,15 @@ void ReaderVolume::Tick() {
 }
 
 void ReaderVolume::ReportProgress(Instant now) {
-  const protocol::FollowProgress progress{LowestPoint(), vdl(), hot_pages_};
+  protocol::FollowProgress progress{LowestPoint(), vdl(), hot_pages_};
   const bool is_news = progress.lowest_read_point != reported_.lowest_read_point ||
                        progress.published != reported_.published;
   const absl::Duration since = now - reported_at_;
   const bool is_due =
       since >= options_.life_sign_interval || hot_pages_.serial != reported_.hot_pages.serial;
   if (!is_due && !(is_news && since >= options_.progress_interval)) return;
+  // Several reports carry each renewal, because a later one may replace an earlier one.
+  progress.renewed = points_.RenewedWithin(since + options_.life_sign_interval, now);
   reported_ = progress;
   reported_at_ = now;
   source_->Report(progress);

@@ -131,6 +131,7 @@ class ReaderVolume final : public ServedVolume, private ReadSource {
   void ReadPageAsync(const ReadView& view, PageNo page, VolumeReads::Done done) override;
   absl::StatusOr<WrittenPages> ReadWritten(const ReadView& view, PageNo from) override;
   HeldLog::Held HeldAbove(Lsn read_point) const override;
+  Renewals OpenRenewals() const override;
   // For how long the writer has reported neither a commit nor a later time without one.
   absl::Duration WriterSilence() const;
   // See RedoRing::Read. Redo is kept from the first call on.

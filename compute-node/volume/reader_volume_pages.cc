@@ -47,6 +47,11 @@ HeldLog::Held ReaderVolume::HeldAbove(Lsn read_point) const {
   return held_log_.Above(read_point);
 }
 
+Renewals ReaderVolume::OpenRenewals() const {
+  std::lock_guard lock(mutex_);
+  return points_.OpenRenewals();
+}
+
 absl::Duration ReaderVolume::WriterSilence() const {
   std::lock_guard lock(mutex_);
   return run::Now() - news_at_;

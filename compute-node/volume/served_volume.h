@@ -6,6 +6,7 @@
 #include "common/base/ids.h"
 #include "common/base/text.h"
 #include "common/recovery/written_pages.h"
+#include "compute-node/pages/open_read_points.h"
 #include "compute-node/pages/page_volume.h"
 #include "compute-node/pages/volume_reads.h"
 #include "compute-node/writer/held_log.h"
@@ -30,6 +31,8 @@ class ServedVolume : public PageVolume {
   virtual absl::StatusOr<WrittenPages> ReadWritten(const ReadView& view, PageNo from) = 0;
   // What a view at `read_point` keeps from being collected.
   virtual HeldLog::Held HeldAbove(Lsn read_point) const = 0;
+  // The open read points of this node at which work has made progress.
+  virtual Renewals OpenRenewals() const = 0;
 };
 
 }  // namespace sextant::compute

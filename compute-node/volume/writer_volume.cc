@@ -429,6 +429,11 @@ HeldLog::Held WriterVolume::HeldAbove(Lsn read_point) const {
   return holds_.HeldAbove(read_point);
 }
 
+Renewals WriterVolume::OpenRenewals() const {
+  const WriterState::Lock lock = state_.lock();
+  return points_.OpenRenewals();
+}
+
 absl::Status WriterVolume::CanCommit() const {
   RETURN_IF_ERROR(CheckOpen());
   const WriterState::Lock lock = state_.lock();

@@ -107,6 +107,7 @@ class WriterVolume final : public ServedVolume {
   VolumeEpoch epoch() const override;
   VolumeId volume() const override;
   HeldLog::Held HeldAbove(Lsn read_point) const override;
+  Renewals OpenRenewals() const override;
   // NodeStatus::copy_id of each member of group 0 that has answered since the volume opened.
   std::vector<uint64_t> MemberCopyIds() const;
   PageCacheCounters cache_counters() const { return cache_->counters(); }

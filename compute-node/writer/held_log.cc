@@ -60,12 +60,12 @@ Lsn HeldLog::CommitFrom(Lsn lsn) const {
   return std::ranges::lower_bound(marks_, std::min(lsn, marks_.back().vdl), {}, &Mark::vdl)->vdl;
 }
 
+// mariadb-dump shows only the first 200 characters.
 absl::Status SnapshotTooOld(Lsn read_point, Lsn floor) {
-  return absl::OutOfRangeError(Text(
-      "snapshot too old: nothing below lsn ", floor, " is kept for readers, asked for ", read_point,
-      "; read again from the newest commit, or in smaller parts, or "
-      "give the writer a longer --max-snapshot-age-s, and the storage nodes "
-      "enough free space"));
+  return absl::OutOfRangeError(
+      Text("snapshot too old: lsn ", read_point, " is below ", floor,
+           "; start again. If `sextant cluster status` shows an ended hold, make more free space, "
+           "else raise the writer's --max-snapshot-age-s"));
 }
 
 }  // namespace sextant::compute

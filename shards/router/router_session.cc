@@ -130,6 +130,9 @@ class RouterSession::Impl {
     if (transaction_.catalog() != nullptr)
       response_.settings = transaction_.catalog()->schema().settings;
     shards_.NoteClient(/*is_idle=*/true);
+    if (!response_.results.empty() && response_.results.back().rows.size() >= sql::kManyRows) {
+      shards_.NoteProgress();
+    }
     unsent_bytes_ = 0;
     unsent_.Set(0);
     return std::move(response_);
@@ -253,6 +256,7 @@ class RouterSession::Impl {
                   .statements_done = request_->is_atomic ? 0 : response_.statements_done,
                   .settings = transaction_.catalog()->schema().settings});
     shards_.NoteClient(/*is_idle=*/false);
+    shards_.NoteProgress();
     return status;
   }
 

@@ -65,8 +65,9 @@ struct Statement {
 
 // A router's request is for one shard, which does not route it again.
 struct ShardTarget {
-  VolumeId volume;      // 0: that of the node
-  int64_t version = 0;  // not 0: the shard checks that its map has this version
+  VolumeId volume;              // 0: that of the node
+  int64_t version = 0;          // not 0: the shard checks that its map has this version
+  bool has_progressed = false;  // the router's client has taken many rows since the last request
 };
 
 // The client of a session. An edge sends it with each request (ProxiedClient in sql.proto).
@@ -167,6 +168,10 @@ Error ErrorFromStatus(const absl::Status& status, bool is_retriable);
 // Carry an Error through code that returns absl::Status, within one process.
 absl::Status ToStatus(const Error& error);
 Error ToError(const absl::Status& status);
+
+// A client makes progress, which renews its transaction's snapshot, when it takes a response with
+// so many rows, or one that is not the last. A transaction that is merely polled gets neither.
+inline constexpr size_t kManyRows = 200;
 
 struct Response {
   uint64_t id = 0;

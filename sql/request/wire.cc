@@ -270,6 +270,7 @@ v1::SqlRequest ToProto(Request request) {
   if (request.shard.has_value()) {
     out.mutable_shard()->set_volume(request.shard->volume.value());
     out.mutable_shard()->set_version(request.shard->version);
+    out.mutable_shard()->set_has_progressed(request.shard->has_progressed);
   }
   if (request.role != auth::Role::kAdmin) out.set_role(auth::RoleName(request.role));
   return out;
@@ -296,7 +297,10 @@ Request FromProto(v1::SqlRequest* in) {
     request.on_behalf_of = {client.session_id(), client.user(), client.address(), client.protocol(),
                             client.key()};
   }
-  if (in->has_shard()) request.shard = {VolumeId(in->shard().volume()), in->shard().version()};
+  if (in->has_shard()) {
+    const v1::ShardTarget& shard = in->shard();
+    request.shard = {VolumeId(shard.volume()), shard.version(), shard.has_progressed()};
+  }
   // A role that is not known here may do the least.
   if (!in->role().empty()) request.role = auth::RoleNamed(in->role()).value_or(auth::Role::kReader);
   request.statements.reserve(in->statements_size());

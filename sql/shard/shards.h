@@ -65,6 +65,8 @@ class Shards {
   virtual void BeginRequest(const sql::Request& request) = 0;
   // A transaction is idle on its shards only while its client is. At first, the client is.
   virtual void NoteClient(bool is_idle) {}
+  // The client has taken many rows, which renews the transaction's snapshot on every shard.
+  virtual void NoteProgress() {}
   // Precedes the first call to a shard other than 0, and follows every change of the map.
   virtual void UseMap(const ShardMap& map) = 0;
 
