@@ -339,6 +339,20 @@ TEST_F(MysqlSessionTest, AConsistentSnapshotIsTakenAtOnce) {
   }
 }
 
+TEST_F(MysqlSessionTest, AConsistentSnapshotStopsNoWriterAndMayStillWrite) {
+  Must("START TRANSACTION WITH CONSISTENT SNAPSHOT");
+  EXPECT_EQ(Bob("INSERT INTO t(n) VALUES (1)"), "");
+  EXPECT_EQ(Ann("SELECT count(*) FROM t"), "0;");
+  EXPECT_EQ(ErrorOf("INSERT INTO t(n) VALUES (2)"), 1213) << "what it was shown has changed";
+  Must("ROLLBACK");
+
+  Must("START TRANSACTION WITH CONSISTENT SNAPSHOT");
+  EXPECT_EQ(Bob("INSERT INTO t(n) VALUES (3)"), "");
+  Must("INSERT INTO t(n) VALUES (4)");
+  Must("COMMIT");
+  EXPECT_EQ(Ann("SELECT sum(n) FROM t"), "8;");
+}
+
 TEST_F(MysqlSessionTest, NoTransactionWritesByTheTypesFromBeforeAnAlteration) {
   Must("ALTER DATABASE SET mysql_semantics = on");
   const std::string read = "SELECT count(*) FROM t", write = "INSERT INTO u VALUES ('abc')";

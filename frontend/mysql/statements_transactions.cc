@@ -47,9 +47,11 @@ std::optional<sql::Request> Statements::Begin(const SessionCommand& command) {
                   .isolation = command.begin == "BEGIN CONCURRENT" ? sql::Isolation::kSerializable
                                                                    : NextIsolation(),
                   .locks_tables = locks_tables};
+  // Dumps begin so, and must not keep the others from writing.
+  const bool defers_lock = command.takes_snapshot && transaction_.begin == "BEGIN";
   // A transaction that holds the write lock sees all commits anyway.
   const bool has_snapshot =
-      transaction_.begin == kBeginReadOnly ||
+      transaction_.begin == kBeginReadOnly || defers_lock ||
       (transaction_.begin == "BEGIN" && session_.settings.concurrent_transactions);
   transaction_.sees_commits = !locks_tables && has_snapshot && IsNextReadCommitted();
   // A node gives a READ ONLY transaction its snapshot with the first statement of any kind.
@@ -60,7 +62,8 @@ std::optional<sql::Request> Statements::Begin(const SessionCommand& command) {
   ForgetNext();
   std::vector<std::string_view> steps;
   if (in_transaction_) steps.emplace_back("COMMIT");
-  if (!transaction_.is_pending) steps.push_back(transaction_.begin);
+  if (!transaction_.is_pending)
+    steps.push_back(defers_lock ? "BEGIN DEFERRED" : transaction_.begin);
   if (!transaction_.is_pending && command.takes_snapshot) steps.push_back(kTakeSnapshot);
   if (steps.empty()) {
     EndRun();
