@@ -31,7 +31,9 @@ Members::Members(const RecoveredVolume& volume, const WriterOptions& options)
              .writer = volume.writer,
              .truncations = volume.truncations},
       shipper_({.max_retained_bytes = options.max_retained_bytes,
-                .max_member_unacked_bytes = options.max_member_unacked_bytes}),
+                .max_member_unacked_bytes = options.max_member_unacked_bytes,
+                .max_node_unacked_bytes = options.max_node_unacked_bytes,
+                .max_batch_bytes = options.max_batch_bytes}),
       stalls_(options.retry_interval),
       admissions_(volume.copies, options.retry_interval),
       ahead_(volume.ahead) {
@@ -127,7 +129,7 @@ void Members::Assign(MemberAddress m, const std::string& node) {
     shipper_.Abandon(m);
   } else {
     ++nodes_[node].slots;
-    shipper_.Join(m);
+    shipper_.Join(m, node);
   }
   HasRoom(m, std::nullopt);
   At(m) = {.node = node};
@@ -189,7 +191,7 @@ Members::Action Members::Up(MemberAddress m, const protocol::SegmentStatus& stat
 
 void Members::ClaimSent(MemberAddress m) {
   Enter(m, Link::kClaiming);
-  stalls_.Asked(m, StallWatch::kRedo);
+  Asked(m, StallWatch::kRedo);
 }
 
 Members::Action Members::ClaimAnswered(MemberAddress m,
@@ -235,14 +237,17 @@ void Members::Accepted(MemberAddress m, Lsn scl) {
   // The SCL of a member that is behind depends on its peers, so any answer of it counts.
   const bool owes_batches = shipper_.IsAwaiting(m) && !IsBehind(m);
   if (has_risen || !owes_batches) stalls_.Answered(m, StallWatch::kRedo);
-  if (owes_batches) stalls_.Asked(m, StallWatch::kRedo);
+  if (owes_batches) Asked(m, StallWatch::kRedo);
 }
 
 // Every batch that was on its way is refused, so the first refusal sets the time of the retry.
 Members::Action Members::Refused(MemberAddress m, const absl::Status& why, bool lacks_claim,
                                  Instant now) {
   SEXTANT_CHECK(IsUp(m));
-  if (IsAnswer(why)) stalls_.Answered(m, StallWatch::kRedo);
+  if (IsAnswer(why)) {
+    stalls_.Answered(m, StallWatch::kRedo);
+    shipper_.AnsweredOldest(m);
+  }
   switch (why.code()) {
     case absl::StatusCode::kNotFound:
       return Action::kUnusable;
@@ -281,7 +286,7 @@ void Members::Unusable(MemberAddress m) {
 
 std::vector<BatchSend> Members::TakeSends() {
   std::vector<BatchSend> sends = shipper_.TakeSends();
-  for (const BatchSend& send : sends) stalls_.Asked(send.member, StallWatch::kRedo);
+  for (const BatchSend& send : sends) Asked(send.member, StallWatch::kRedo);
   return sends;
 }
 
@@ -292,6 +297,17 @@ quorum::SlotSet Members::PursueAdmissions(PgId pg, const quorum::QuorumSets& set
 }
 
 // --- time
+
+// Claims and probes have another connection, but share the link with the batches before them.
+void Members::Tick(Instant now) {
+  for (const MemberAddress m : shipper_.Waiting()) Asked(m, StallWatch::kRedo);
+  stalls_.RestartQueued([this](MemberAddress m, StallWatch::Path path, uint64_t position) {
+    if (path == StallWatch::kRedo) position = shipper_.OldestPosition(m).value_or(position);
+    return shipper_.HasAnsweredBefore(m, position);
+  });
+  shipper_.ForgetAnswers();
+  stalls_.Tick(now);
+}
 
 std::vector<MemberAddress> Members::Retry(const std::vector<PgId>& groups, Instant now) {
   std::vector<MemberAddress> to_claim;

@@ -131,7 +131,7 @@ class Members {
   Action Refused(MemberAddress m, const absl::Status& why, bool lacks_claim, Instant now);
   // `room` is nullopt where there is plenty.
   void HasRoom(MemberAddress m, std::optional<uint64_t> room);
-  void ProbeSent(MemberAddress m) { stalls_.Asked(m, StallWatch::kProbes); }
+  void ProbeSent(MemberAddress m) { Asked(m, StallWatch::kProbes); }
   void ProbeAnswered(MemberAddress m) { stalls_.Answered(m, StallWatch::kProbes); }
   // A silent member stays silent without a stream, until its node is found absent.
   void Down(MemberAddress m);
@@ -156,7 +156,7 @@ class Members {
   quorum::SlotSet PursueAdmissions(PgId pg, const quorum::QuorumSets& sets, Instant now);
 
   // --- Time.
-  void Tick(Instant now) { stalls_.Tick(now); }
+  void Tick(Instant now);
   // Sends refused batches again, and returns the members that are to get the claim again.
   std::vector<MemberAddress> Retry(const std::vector<PgId>& groups, Instant now);
   // Each of these returns true once when the action is due.
@@ -204,6 +204,9 @@ class Members {
   bool Is(MemberAddress m, Link link) const { return At(m).link == link; }
   void Enter(MemberAddress m, Link link, Instant retry_at = Instant::Max());
   bool IsAnswerToClaim(const protocol::SegmentStatus& status) const;
+  void Asked(MemberAddress m, StallWatch::Path path) {
+    stalls_.Asked(m, path, shipper_.NextPosition(m));
+  }
   void Progressed(MemberAddress m);
   absl::Duration TimeWithoutRepair(MemberAddress m) const;
   bool IsStalled(MemberAddress m) const;

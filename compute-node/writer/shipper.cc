@@ -25,6 +25,7 @@ void Shipper::AddGroup(Lsn tail) {
   Group& group = groups_.emplace_back();
   group.dropped_through = group.pgcl = tail;
   group.members.assign(quorum::kMaxSlots, {.is_abandoned = true});
+  group.shares.resize(quorum::kMaxSlots);
 }
 
 void Shipper::Push(PgId pg, log::EncodedBatch batch) {
@@ -63,6 +64,7 @@ void Shipper::HeartbeatTo(MemberAddress member, const log::EncodedBatch& batch) 
 void Shipper::Start(MemberAddress member, Lsn scl) {
   Group& group = GroupOf(member);
   Member& m = At(member);
+  Stop(member);
   m = {.is_sending = true,
        .is_behind = scl < group.dropped_through,
        .next = group.FirstAbove(scl),
@@ -72,9 +74,14 @@ void Shipper::Start(MemberAddress member, Lsn scl) {
   Pump(member);
 }
 
-void Shipper::Stop(MemberAddress member) { At(member).is_sending = false; }
+void Shipper::Stop(MemberAddress member) {
+  At(member).is_sending = false;
+  Share& share = ShareOf(member);
+  while (!share.in_flight.empty()) RetireOldest(&share, /*is_answered=*/false);
+}
 
 void Shipper::Resend(MemberAddress member) {
+  Stop(member);
   Member& m = At(member);
   const Group& group = GroupOf(member);
   m.next = std::max(m.acked, group.first);
@@ -88,6 +95,11 @@ void Shipper::Acked(MemberAddress member, Lsn scl) {
   Group& group = GroupOf(member);
   Member& m = At(member);
   m.is_probing = false;
+  Share& share = ShareOf(member);
+  if (m.is_behind) AnsweredOldest(member);
+  while (!share.in_flight.empty() && share.in_flight.front().last <= scl) {
+    RetireOldest(&share, /*is_answered=*/true);
+  }
   if (scl > m.scl) {
     m.scl = scl;
     if (scl >= m.last_sent) m.bytes_above_gap = 0;
@@ -103,12 +115,39 @@ void Shipper::Acked(MemberAddress member, Lsn scl) {
   Pump(member);
 }
 
+// Small batches share their answer, so one counts for as many as make a full batch.
+void Shipper::AnsweredOldest(MemberAddress member) {
+  Share& share = ShareOf(member);
+  for (uint64_t bytes = 0; !share.in_flight.empty();) {
+    const uint64_t size = share.in_flight.front().bytes;
+    if (bytes > 0 && bytes + size > options_.max_batch_bytes) return;
+    bytes += size;
+    RetireOldest(&share, /*is_answered=*/true);
+  }
+}
+
+void Shipper::RetireOldest(Share* share, bool is_answered) {
+  Node& node = nodes_[share->node];
+  const InFlight& oldest = share->in_flight.front();
+  node.unacked_bytes -= oldest.bytes;
+  if (is_answered) node.lowest_answered = std::min(node.lowest_answered, oldest.position);
+  share->in_flight.pop_front();
+}
+
 void Shipper::Abandon(MemberAddress member) {
+  Stop(member);
+  if (std::exchange(ShareOf(member).awaits_turn, false)) {
+    std::erase(nodes_[ShareOf(member).node].turns, member);
+  }
   At(member) = {.is_abandoned = true};
   DropHeldByAll(&GroupOf(member));
 }
 
-void Shipper::Join(MemberAddress member) { At(member) = {}; }
+void Shipper::Join(MemberAddress member, const std::string& node) {
+  At(member) = {};
+  ShareOf(member).node = node_numbers_.try_emplace(node, nodes_.size()).first->second;
+  nodes_.resize(node_numbers_.size());
+}
 
 void Shipper::PgclRose(PgId pg, Lsn pgcl, Instant now) {
   Group& group = groups_[pg.value()];
@@ -133,25 +172,78 @@ Shipper::Backlog Shipper::BacklogOf(MemberAddress member) const {
 
 bool Shipper::IsBehind(MemberAddress member) const { return At(member).is_behind; }
 
-std::vector<BatchSend> Shipper::TakeSends() { return std::exchange(sends_, {}); }
+std::optional<uint64_t> Shipper::OldestPosition(MemberAddress member) const {
+  const Share& share = ShareOf(member);
+  if (!share.in_flight.empty()) return share.in_flight.front().position;
+  return HasBatchToSend(member) ? std::optional(UINT64_MAX) : std::nullopt;
+}
+
+void Shipper::ForgetAnswers() {
+  for (Node& node : nodes_) node.lowest_answered = UINT64_MAX;
+}
+
+std::vector<MemberAddress> Shipper::Waiting() const {
+  std::vector<MemberAddress> waiting;
+  for (const Node& node : nodes_) {
+    for (const MemberAddress member : node.turns) {
+      if (HasBatchToSend(member)) waiting.push_back(member);
+    }
+  }
+  return waiting;
+}
+
+std::vector<BatchSend> Shipper::TakeSends() {
+  for (Node& node : nodes_) {
+    while (!node.turns.empty() && node.unacked_bytes < options_.max_node_unacked_bytes) {
+      const MemberAddress member = node.turns.front();
+      node.turns.pop_front();
+      ShareOf(member).awaits_turn = false;
+      if (HasBatchToSend(member)) SendNext(member);
+      Pump(member);
+    }
+  }
+  return std::exchange(sends_, {});
+}
+
+// Whether its own window lets one more leave.
+bool Shipper::HasBatchToSend(MemberAddress member) const {
+  const Group& group = groups_[member.pg.value()];
+  const Member& m = At(member);
+  if (!m.is_sending || std::max(m.next, group.first) >= group.end()) return false;
+  const uint64_t unacked = group.BytesBefore(m.next) - group.BytesBefore(m.acked);
+  const uint64_t window =
+      m.is_behind ? options_.max_bytes_above_gap : options_.max_member_unacked_bytes;
+  const uint64_t in_window = m.is_behind ? m.bytes_above_gap : unacked;
+  return in_window == 0 || (!m.is_probing && in_window < window);
+}
 
 void Shipper::Pump(MemberAddress member) {
-  Group& group = GroupOf(member);
   Member& m = At(member);
   if (!m.is_sending) return;
-  m.next = std::max(m.next, group.first);
-  while (m.next < group.end()) {
-    const uint64_t unacked = group.BytesBefore(m.next) - group.BytesBefore(m.acked);
-    const uint64_t window =
-        m.is_behind ? options_.max_bytes_above_gap : options_.max_member_unacked_bytes;
-    const uint64_t in_window = m.is_behind ? m.bytes_above_gap : unacked;
-    if (in_window > 0 && (m.is_probing || in_window >= window)) return;
-    const log::EncodedBatch& batch = group.kept[m.next - group.first].batch;
-    sends_.push_back({member, batch});
-    m.last_sent = batch.last_lsn;
-    if (m.is_behind) m.bytes_above_gap += batch.bytes->size();
-    ++m.next;
+  m.next = std::max(m.next, GroupOf(member).first);
+  Node& node = nodes_[ShareOf(member).node];
+  while (HasBatchToSend(member)) {
+    if (!node.turns.empty() || node.unacked_bytes >= options_.max_node_unacked_bytes) {
+      if (!std::exchange(ShareOf(member).awaits_turn, true)) node.turns.push_back(member);
+      return;
+    }
+    SendNext(member);
   }
+}
+
+void Shipper::SendNext(MemberAddress member) {
+  const Group& group = GroupOf(member);
+  Member& m = At(member);
+  m.next = std::max(m.next, group.first);
+  const log::EncodedBatch& batch = group.kept[m.next++ - group.first].batch;
+  const uint64_t bytes = batch.bytes->size();
+  sends_.push_back({member, batch});
+  m.last_sent = batch.last_lsn;
+  if (m.is_behind) m.bytes_above_gap += bytes;
+  Node& node = nodes_[ShareOf(member).node];
+  ShareOf(member).in_flight.push_back({batch.last_lsn, node.sent_bytes, bytes});
+  node.sent_bytes += bytes;
+  node.unacked_bytes += bytes;
 }
 
 void Shipper::DropFront(Group* group) {

@@ -7,11 +7,19 @@
 // are kept and it is on a write quorum: members that lack it are "behind". Their peers feed them in
 // order. They are sent only a little above their gap, because they could not collect it.
 //
+// The members on one node share its stream, and a window of bytes. While that is full they take
+// turns, one batch each. A batch's position is the number of bytes that were sent to the node
+// before it. Positions tell a batch that waits behind others from one that has been passed over.
+//
 // It does not decide who may be sent to (Members) nor what is durable (AckTracker).
 #pragma once
 
 #include <cstdint>
 #include <deque>
+#include <list>
+#include <map>
+#include <optional>
+#include <string>
 #include <vector>
 
 #include "common/base/ids.h"
@@ -37,6 +45,8 @@ class Shipper {
     uint64_t max_member_unacked_bytes = 16ull << 20;
     // The same for a member that is behind. It fetches only up to VDL unless it sees a gap.
     uint64_t max_bytes_above_gap = 1ull << 20;
+    uint64_t max_node_unacked_bytes = 32ull << 20;
+    uint64_t max_batch_bytes = 256 << 10;
   };
   explicit Shipper(Options options) : options_(options) {}
 
@@ -56,10 +66,12 @@ class Shipper {
   void Resend(MemberAddress member);
   // An OK acknowledgement.
   void Acked(MemberAddress member, Lsn scl);
+  // The member has answered its oldest batch, but its SCL does not show that.
+  void AnsweredOldest(MemberAddress member);
   // The member will never need a kept batch: its durable state is another, or it counts no more.
   void Abandon(MemberAddress member);
   // Another member has come to this slot: batches are kept for it from now on.
-  void Join(MemberAddress member);
+  void Join(MemberAddress member, const std::string& node);
   // The group is on a write quorum through `pgcl`: batches through there may be dropped.
   void PgclRose(PgId pg, Lsn pgcl, Instant now = {});
 
@@ -73,9 +85,9 @@ class Shipper {
 
   // The member lacks batches that are no longer kept.
   bool IsBehind(MemberAddress member) const;
-  // Batches were sent to it that it has not acknowledged.
+  // It has not acknowledged batches that were sent to it, or that wait for their turn.
   bool IsAwaiting(MemberAddress member) const {
-    return At(member).is_sending && At(member).next > At(member).acked;
+    return At(member).is_sending && (At(member).next > At(member).acked || HasBatchToSend(member));
   }
   bool HoldsAll(MemberAddress member) const {
     return !IsBehind(member) && At(member).acked == groups_[member.pg.value()].end();
@@ -83,6 +95,19 @@ class Shipper {
   bool IsSending(MemberAddress member) const { return At(member).is_sending; }
   Lsn scl(MemberAddress member) const { return At(member).scl; }
   uint64_t retained_bytes() const { return retained_bytes_; }
+
+  // The position of whatever is sent to the member's node next.
+  uint64_t NextPosition(MemberAddress member) const { return NodeOf(member).sent_bytes; }
+  // That of the oldest batch that the member has not answered; the maximum if it waits for its
+  // turn.
+  std::optional<uint64_t> OldestPosition(MemberAddress member) const;
+  // Whether the member's node has answered a batch before `position` since ForgetAnswers.
+  bool HasAnsweredBefore(MemberAddress member, uint64_t position) const {
+    return NodeOf(member).lowest_answered < position;
+  }
+  void ForgetAnswers();
+  // The members whose next batch waits for the window of their node.
+  std::vector<MemberAddress> Waiting() const;
 
   // The next protection group, without members until they Join. Its batches through `tail` are not
   // kept here.
@@ -107,6 +132,21 @@ class Shipper {
     Lsn last_sent = {};
     uint64_t bytes_above_gap = 0;
   };
+  struct InFlight {
+    Lsn last;
+    uint64_t position, bytes;
+  };
+  struct Node {
+    uint64_t sent_bytes = 0, unacked_bytes = 0;
+    uint64_t lowest_answered = UINT64_MAX;  // a position
+    std::deque<MemberAddress> turns;
+  };
+  // A member's part of its node's stream.
+  struct Share {
+    size_t node = 0;
+    std::list<InFlight> in_flight;  // Most are empty, and an empty deque takes memory.
+    bool awaits_turn = false;
+  };
   struct Group {
     std::deque<Kept> kept;
     uint64_t first = 0;  // number of kept.front()
@@ -115,6 +155,7 @@ class Shipper {
     Lsn pgcl;
     uint64_t durable = 0;  // number of the first batch above `pgcl`
     std::vector<Member> members;
+    std::vector<Share> shares;  // by slot too
 
     uint64_t end() const { return first + kept.size(); }
     // Bytes of all batches with a number below `number`.
@@ -127,13 +168,23 @@ class Shipper {
   const Member& At(MemberAddress member) const {
     return groups_[member.pg.value()].members[member.slot];
   }
+  Share& ShareOf(MemberAddress member) { return GroupOf(member).shares[member.slot]; }
+  const Share& ShareOf(MemberAddress member) const {
+    return groups_[member.pg.value()].shares[member.slot];
+  }
+  const Node& NodeOf(MemberAddress member) const { return nodes_[ShareOf(member).node]; }
+  bool HasBatchToSend(MemberAddress member) const;
   void Pump(MemberAddress member);
+  void SendNext(MemberAddress member);
+  void RetireOldest(Share* share, bool is_answered);
   void DropFront(Group* group);
   void DropHeldByAll(Group* group);
   void DropExcess(Group* group);
 
   Options options_;
   std::vector<Group> groups_;
+  std::vector<Node> nodes_;
+  std::map<std::string, size_t> node_numbers_;
   uint64_t retained_bytes_ = 0;
   std::vector<BatchSend> sends_;
 };

@@ -19,7 +19,9 @@ class Rig {
  public:
   explicit Rig(size_t members, Shipper::Options options = {}) : shipper(options) {
     shipper.AddGroup(Lsn(10));
-    for (size_t slot = 0; slot < members; ++slot) shipper.Join(MemberAt(static_cast<int>(slot)));
+    for (size_t slot = 0; slot < members; ++slot) {
+      shipper.Join(MemberAt(static_cast<int>(slot)), std::to_string(slot));
+    }
   }
 
   uint64_t Push() {
@@ -166,7 +168,7 @@ TEST(Shipper, AHeartbeatNeverOvertakes) {
 TEST(Shipper, BatchesAreKeptForAMemberThatJoins) {
   Rig rig(1);
   rig.shipper.Start(MemberAt(0), Lsn(10));
-  rig.shipper.Join(MemberAt(6));
+  rig.shipper.Join(MemberAt(6), "6");
   rig.Push();
   rig.shipper.PgclRose(kPg, Lsn(11));
   rig.shipper.Acked(MemberAt(0), Lsn(11));
@@ -190,6 +192,81 @@ TEST(Shipper, OneThatIsBehindGetsOneWindowUntilItsPeersHaveBroughtItThere) {
   EXPECT_THAT(rig.Sent(0), ElementsAre(21)) << "it must see its next gap";
   rig.shipper.Acked(MemberAt(0), Lsn(21));
   EXPECT_THAT(rig.Sent(0), ElementsAre(22));
+}
+
+// Three groups have their first member on one node, whose window takes two batches.
+class SharedNodeTest : public ::testing::Test {
+ protected:
+  static constexpr uint64_t kPayloadBytes = 1000;
+
+  SharedNodeTest() {
+    for (uint32_t pg = 0; pg < 3; ++pg) {
+      shipper_.AddGroup(Lsn(10));
+      shipper_.Join(In(pg), "shared");
+      shipper_.Start(In(pg), Lsn(10));
+    }
+  }
+  static MemberAddress In(uint32_t pg) { return {PgId(pg), 0}; }
+  void Push(uint32_t pg, std::initializer_list<uint64_t> lsns) {
+    for (const uint64_t lsn : lsns) {
+      log::BatchBuilder builder(VolumeId(7), PgId(pg));
+      builder.Add({.lsn = Lsn(lsn), .prev_pg_lsn = Lsn(lsn - 1)}, std::string(kPayloadBytes, 'x'));
+      shipper_.Push(PgId(pg), builder.Seal({}));
+    }
+  }
+  std::vector<uint64_t> Sent() {
+    std::vector<uint64_t> lsns;
+    for (const BatchSend& send : shipper_.TakeSends()) lsns.push_back(send.batch.last_lsn.value());
+    return lsns;
+  }
+
+  Shipper shipper_{{.max_node_unacked_bytes = 2 * kPayloadBytes, .max_batch_bytes = 1}};
+};
+
+TEST_F(SharedNodeTest, TheGroupsTakeTurnsWhileTheWindowIsFull) {
+  Push(0, {11, 12, 13, 14});
+  Push(1, {21, 22});
+  Push(2, {31});
+  EXPECT_THAT(Sent(), ElementsAre(11, 12));
+  EXPECT_TRUE(shipper_.IsAwaiting(In(2)));
+  shipper_.Acked(In(0), Lsn(12));
+  EXPECT_THAT(Sent(), ElementsAre(13, 21));
+  shipper_.Acked(In(0), Lsn(13));
+  EXPECT_THAT(Sent(), ElementsAre(31)) << "the group that has answered does not go first";
+  shipper_.Acked(In(1), Lsn(21));
+  shipper_.Acked(In(2), Lsn(31));
+  EXPECT_THAT(Sent(), ElementsAre(14, 22));
+}
+
+TEST_F(SharedNodeTest, AFullWindowHoldsUpNoOtherNode) {
+  Push(0, {11, 12});
+  shipper_.Join({PgId(1), 1}, "other");
+  shipper_.Start({PgId(1), 1}, Lsn(10));
+  Push(1, {21});
+  EXPECT_THAT(Sent(), ElementsAre(11, 12, 21));
+  EXPECT_THAT(shipper_.Waiting(), ElementsAre(In(1)));
+}
+
+TEST_F(SharedNodeTest, AMemberThatStopsOrLeavesGivesUpItsBytesAndItsTurn) {
+  Push(0, {11, 12});
+  Push(1, {21});
+  Push(2, {31});
+  Sent();
+  shipper_.Abandon(In(1));
+  shipper_.Stop(In(0));
+  EXPECT_THAT(Sent(), ElementsAre(31));
+  EXPECT_FALSE(shipper_.HasAnsweredBefore(In(2), UINT64_MAX));
+}
+
+TEST_F(SharedNodeTest, TheAnswersOfAMemberThatIsBehindOpenTheWindowOneByOne) {
+  shipper_.Start(In(0), Lsn(5));
+  Push(0, {11, 12});
+  Push(1, {21, 22});
+  Sent();
+  shipper_.Acked(In(0), Lsn(5));
+  EXPECT_THAT(Sent(), ElementsAre(21));
+  shipper_.Acked(In(0), Lsn(5));
+  EXPECT_THAT(Sent(), ElementsAre(22));
 }
 
 }  // namespace

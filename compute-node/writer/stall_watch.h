@@ -3,15 +3,18 @@
 // This age is the one measure of a member's health. It grows during a hang, which the latency of
 // finished requests does not, and it survives a reconnection, which proves nothing about the disk.
 // An answer that shows progress starts it again, so a member that works through a backlog is slow
-// and not silent.
+// and not silent. So does the answer to a batch that was ahead on the node's stream, because all
+// groups share that stream, and a question cannot be answered before it has arrived.
 //
 // Only time in which the writer runs counts. A writer that was paused has not read its answers yet.
 #pragma once
 
 #include <algorithm>
 #include <array>
+#include <cstdint>
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/time/time.h"
@@ -38,15 +41,32 @@ class StallWatch {
   Instant running_time() const { return running_time_; }
   absl::Duration limit() const { return kIntervals * interval_; }
 
-  void Asked(MemberAddress member, Path path) {
-    At(member)[path] = std::min(At(member)[path], running_time_);
+  // `position`: how far the node's stream was filled before the question.
+  void Asked(MemberAddress member, Path path, uint64_t position = 0) {
+    if (Owes(member, path)) return;
+    At(member).questions[path] = {running_time_, position};
+    if (!std::exchange(At(member).is_listed, true)) asked_.push_back(member);
   }
-  void Answered(MemberAddress member, Path path) { At(member)[path] = Instant::Max(); }
-  void Forget(MemberAddress member) { At(member) = Owed().since; }
+  void Answered(MemberAddress member, Path path) { At(member).questions[path] = {}; }
+  void Forget(MemberAddress member) { At(member).questions = {}; }
+  // Starts the age of each question again for which `is_queued(member, path, position)` holds. A
+  // member that is silent already stays so until it answers.
+  template <typename IsQueued>
+  void RestartQueued(const IsQueued& is_queued) {
+    std::erase_if(asked_, [&](MemberAddress member) {
+      for (const Path path : {kRedo, kProbes}) {
+        Question& question = At(member).questions[path];
+        if (!Owes(member, path) || running_time_ - question.since >= limit()) continue;
+        if (is_queued(member, path, question.position)) question.since = running_time_;
+      }
+      At(member).is_listed = Owes(member, kRedo) || Owes(member, kProbes);
+      return !At(member).is_listed;
+    });
+  }
 
-  bool Owes(MemberAddress member, Path path) const { return At(member)[path] != Instant::Max(); }
+  bool Owes(MemberAddress member, Path path) const { return Since(member, path) != Instant::Max(); }
   absl::Duration Age(MemberAddress member) const {
-    return running_time_ - std::min({At(member)[kRedo], At(member)[kProbes], running_time_});
+    return running_time_ - std::min({Since(member, kRedo), Since(member, kProbes), running_time_});
   }
   bool IsSilent(MemberAddress member) const { return Age(member) >= limit(); }
 
@@ -66,23 +86,28 @@ class StallWatch {
   static constexpr int kIntervals = 3;
   static constexpr int kMaxPause = 4;  // in limits
 
-  using Times = std::array<Instant, 2>;  // by Path; Max: nothing is owed
+  struct Question {
+    Instant since = Instant::Max();  // Max: nothing is owed
+    uint64_t position = 0;
+  };
   struct Owed {
-    Times since = {Instant::Max(), Instant::Max()};
+    std::array<Question, 2> questions;  // the oldest of each Path
+    bool is_listed = false;             // in `asked_`
   };
   struct Reconnection {
     Instant at;
     absl::Duration pause;
   };
 
-  Times& At(MemberAddress member) { return groups_[member.pg.value()][member.slot].since; }
-  const Times& At(MemberAddress member) const {
-    return groups_[member.pg.value()][member.slot].since;
+  Owed& At(MemberAddress member) { return groups_[member.pg.value()][member.slot]; }
+  Instant Since(MemberAddress member, Path path) const {
+    return groups_[member.pg.value()][member.slot].questions[path].since;
   }
 
   const absl::Duration interval_;
   Instant ticked_at_, running_time_;
   std::vector<std::array<Owed, quorum::kMaxSlots>> groups_;
+  std::vector<MemberAddress> asked_;  // A tick of a large volume must not visit every member.
   std::map<std::string, Reconnection> reconnections_;  // by node
 };
 

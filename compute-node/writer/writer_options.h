@@ -19,6 +19,9 @@ struct WriterOptions {
   // Sent to one member and not yet acknowledged; a slow member's further batches wait in the
   // writer.
   uint64_t max_member_unacked_bytes = 16ull << 20;
+  // The same for all members on one node. It is more than one member can take, and less than the
+  // transport queues before it ends the stream.
+  uint64_t max_node_unacked_bytes = 32ull << 20;
   // At most this many batches of a group await their quorum. Without it, LogBuffer chooses.
   std::optional<int> max_batches_in_flight = {};
   // If this is set, a smaller batch waits until no other of its group awaits its quorum.

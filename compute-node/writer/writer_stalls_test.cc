@@ -17,7 +17,7 @@ using testing::At;
 // The members answer all that they are sent, unless the test has taken that from them.
 class WriterStallsTest : public ::testing::Test, protected testing::WriterRig {
  protected:
-  WriterStallsTest() {
+  explicit WriterStallsTest(WriterOptions options = {}) : WriterRig(options) {
     AllUp();
     RunFor(2000);
   }
@@ -108,6 +108,83 @@ TEST_F(WriterStallsTest, AMemberThatWorksThroughABacklogIsNotStalled) {
     EXPECT_EQ(State(At(0, 0)), lags ? MemberState::kBehind : MemberState::kStreaming);
     Ack(At(0, 0), commit.value());
   }
+}
+
+// The members in slot 0 have a slow link.
+class SlowLinkTest : public WriterStallsTest {
+ protected:
+  explicit SlowLinkTest(WriterOptions options = {}) : WriterStallsTest(options) {
+    without_redo_ = {0};
+  }
+
+  std::vector<Lsn> QueueInGroupZero(int batches) {
+    std::vector<Lsn> commits;
+    for (; batches > 0; --batches) {
+      commits.push_back(Append({1}));
+      RunFor(100);
+    }
+    return commits;
+  }
+  void AcknowledgeSlowly(const std::vector<Lsn>& commits) {
+    for (const Lsn commit : commits) {
+      RunFor(2000);
+      Ack(At(0, 0), commit.value());
+    }
+  }
+};
+
+// Only one batch is in flight to each node, so the others wait in the writer.
+class FullWindowTest : public SlowLinkTest {
+ protected:
+  FullWindowTest() : SlowLinkTest({.max_node_unacked_bytes = 1}) {}
+};
+
+TEST_F(FullWindowTest, TheWaitForATurnIsSilenceOnlyWhileTheNodeHangs) {
+  const std::vector<Lsn> commits = QueueInGroupZero(2);
+  Append({11});
+  AcknowledgeSlowly({commits[0]});
+  RunFor(2900);
+  EXPECT_THAT(reconnects, ::testing::IsEmpty());
+  RunFor(100);
+  EXPECT_EQ(State(At(0, 0)), MemberState::kStalled);
+  EXPECT_EQ(State(At(1, 0)), MemberState::kStalled);
+}
+
+TEST_F(SlowLinkTest, ABatchIsNotLateBeforeTheBatchesAheadOfItAreAnswered) {
+  const std::vector<Lsn> ahead = QueueInGroupZero(5);
+  Append({11});
+  const std::vector<Lsn> behind = QueueInGroupZero(2);
+  AcknowledgeSlowly(ahead);
+  AcknowledgeSlowly({behind[0]});
+  RunFor(900);
+  EXPECT_THAT(reconnects, ::testing::IsEmpty());
+  Ack(At(0, 0), behind[1].value());
+  RunFor(100);
+  EXPECT_EQ(State(At(1, 0)), MemberState::kStalled) << "later batches excuse nothing";
+}
+
+TEST_F(SlowLinkTest, HeartbeatsAndProbesAreNotLateBeforeThemEither) {
+  const std::vector<Lsn> ahead = QueueInGroupZero(5);
+  Ack(At(1, 0), 30);  // The next heartbeat of its group is behind all those batches.
+  without_probes_ = {0};
+  AcknowledgeSlowly(ahead);
+  const Lsn later = Append({1});
+  AcknowledgeSlowly({later});
+  EXPECT_THAT(reconnects, ::testing::IsEmpty());
+  RunFor(1000);
+  EXPECT_EQ(State(At(0, 0)), MemberState::kStalled) << "its probes are lost";
+}
+
+TEST_F(SlowLinkTest, ASilentMemberStaysSoOnANewStreamThatMovesForOthers) {
+  const Lsn commit = Append({1});
+  Append({11});
+  RunFor(3000);
+  Reconnect(At(0, 0));
+  Reconnect(At(1, 0));
+  Ack(At(0, 0), commit.value());
+  RunFor(100);
+  EXPECT_EQ(State(At(0, 0)), MemberState::kStreaming);
+  EXPECT_EQ(State(At(1, 0)), MemberState::kStalled);
 }
 
 TEST_F(WriterStallsTest, APauseOfTheWriterStallsNobody) {
