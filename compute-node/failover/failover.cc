@@ -26,6 +26,9 @@ constexpr int kTimesForWriter = 3;
 constexpr uint32_t kGroupsPerOpening = 512;
 // A node that has lost the role goes last for so many times Options::after.
 constexpr int kTimesOfPenalty = 7;
+// If its takeover has not helped, it leaves each successor the role for so many times as long. Only
+// another takeover shows whether it can commit by now, so more would break the promise of 15 s.
+constexpr int kTimesForSuccessor = 6;
 // After so many misses all storage nodes are asked, and from then on once in so many rounds.
 constexpr uint64_t kMissesBeforeSearch = 2;
 constexpr uint64_t kRoundsPerSearch = 4;
@@ -172,6 +175,7 @@ void Failover::Weigh(Instant now) {
     obstacle_ = std::string(silence.status().message());
     lacks_volume_ = absl::IsNotFound(silence.status());
   }
+  if (view_.epoch > epoch_before) epoch_seen_at_ = now;
   // A rival's claim reaches one member before the others.
   if (silence_ < options_.after / 2 || view_.epoch > epoch_before) survey_.reset();
   if (std::exchange(is_unable_, !silence_)) unable_at_ = now;
@@ -187,6 +191,11 @@ void Failover::Weigh(Instant now) {
 // --- deciding
 
 void Failover::Decide(Instant now) {
+  // A fault that polls show explains the loss of the role. A successor that lasts has helped.
+  const bool sees_fault = is_unable_ && !AwaitsAnswerSince(Instant::Min());
+  const bool has_lasted = silence_ && *silence_ < options_.after / 2 &&
+                          now - epoch_seen_at_ >= kTimesOfPenalty * options_.after;
+  if (sees_fault || has_lasted) has_tried_in_vain_ = false;
   if (!survey_ || has_claimed_) return;
   if (!MayClaim(*survey_, now)) return survey_->turn_began.reset();
   if (!survey_->turn_began) survey_->turn_began = now;
@@ -217,6 +226,8 @@ bool Failover::MayClaim(const Survey& survey, Instant now) const {
     if (!is_heard && silence < TimeGivenTo(other, survey)) return false;
     is_living |= standing == Standing::kLeads || standing == Standing::kBlocked;
   }
+  const bool is_too_soon = now - epoch_seen_at_ < kTimesForSuccessor * options_.after;
+  if (is_living && has_tried_in_vain_ && is_too_soon) return false;
   // A claim fences the writer, which still serves reads. So this reader must be able to do better.
   return !is_living ||
          (survey.could_commit && now - unable_at_ >= kTimesForWriter * options_.after);

@@ -4,7 +4,8 @@
 // question has failed. Once a read quorum has heard from no writer that could commit, the reader
 // surveys all groups and the other compute nodes. It claims the place in its turn
 //   - without a living writer, if a write quorum of group 0 answers;
-//   - with one, only if it reaches a write quorum of good members in every group.
+//   - with one, only if it reaches a write quorum of good members in every group, and later if its
+//     own takeover has not helped.
 // docs/design/protocol.md, "Failover", has the times.
 //
 // Nothing here is needed for safety. Epochs and quorums see to that: a claim at the wrong time, or
@@ -156,6 +157,9 @@ class Failover {
   // When this node last saw that it could not commit. Nothing is known of the time before its
   // start.
   Instant unable_at_;
+  Instant epoch_seen_at_;  // first, of the highest
+  // This node's own takeover has not helped, and nothing that it can see has changed since.
+  bool has_tried_in_vain_ = options_.has_lost_role;
   bool has_claimed_ = false;
   bool lacks_volume_ = false;
   std::string obstacle_ = "it has not heard of the storage nodes yet";

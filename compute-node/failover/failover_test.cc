@@ -139,6 +139,7 @@ class World {
 
   void Claim(ComputeNode* node) {
     claims.push_back(node->name);
+    node->options.has_lost_role = true;  // once it follows again
     claimed_at.push_back(now);
     for (auto& [name, storage_node] : storage) {
       node->epoch = std::max(node->epoch, storage_node.epoch + 1);
@@ -424,6 +425,32 @@ TEST_F(FailoverTest, ThePenaltyExpires) {
   world.At("reader-1").options.has_lost_role = true;
   Watch();
   world.At("writer").is_up = false;
+  world.RunFor(3'000);
+  EXPECT_THAT(world.claims, ElementsAre("reader-1"));
+}
+
+// No poll shows the fault, and each writer needs six seconds to notice it.
+TEST_F(FailoverTest, TakeoversThatHaveNotHelpedBecomeRarerButLeaveTimeToCommitWithin15Seconds) {
+  world.At("writer").options.node = "writer";
+  Watch();
+  for (int step = 0; step < 1000; ++step) {
+    for (World::ComputeNode& node : world.nodes) {
+      node.is_blocked = node.epoch != 0 && world.now >= node.open_at + 6'000;
+    }
+    world.RunFor(100);
+  }
+  ASSERT_GT(world.claims.size(), 5U);
+  EXPECT_EQ(std::set(world.claims.begin(), world.claims.begin() + 3).size(), 3U) << "each tries";
+  for (size_t i = 1; i < world.claims.size(); ++i) {
+    const int pause = world.claimed_at[i] - world.claimed_at[i - 1];
+    EXPECT_TRUE(i < 3 ? pause < 10'000 : pause >= 12'000 && pause < 14'000) << i << ": " << pause;
+  }
+}
+
+TEST_F(FailoverTest, ANodeWhoseTakeoverHasNotHelpedReplacesADeadWriterAsSoonAsAny) {
+  world.At("reader-1").options.has_lost_role = true;
+  world.At("writer").is_up = world.At("reader-2").is_up = false;
+  world.Begin();
   world.RunFor(3'000);
   EXPECT_THAT(world.claims, ElementsAre("reader-1"));
 }
