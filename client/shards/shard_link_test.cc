@@ -10,6 +10,7 @@
 #include "common/base/text.h"
 #include "sql/shard/guard.h"
 #include "sql/sqlite/temp_file.h"
+#include "tests/support/await.h"
 #include "tests/support/sql/local_shards.h"
 #include "tests/support/sql/sql_client.h"
 
@@ -144,6 +145,17 @@ TEST_F(IdleLinkTest, OnlyTheTransactionOfAnIdleClientIsRolledBack) {
   EXPECT_EQ(Ask(router_, Scope::kTransaction, 1, "UPDATE t SET v = v + 1 RETURNING v"), "1");
   EXPECT_EQ(router_.Commit(), std::nullopt);
   EXPECT_NE(other.Commit(), std::nullopt);
+}
+
+TEST_F(IdleLinkTest, AShardThatIsNotReadIsToldOfProgress) {
+  router_.NoteClient(/*is_idle=*/false);
+  EXPECT_EQ(Ask(router_, Scope::kTransaction, 1, "SELECT v FROM t"), "0");
+  EXPECT_EQ(Ask(router_, Scope::kTransaction, 1, "SELECT v FROM t"), "0");
+  EXPECT_EQ(shards_.volume(1).renewals(), 0);
+  router_.NoteProgress();
+  EXPECT_TRUE(sextant::testing::Await([this] { return shards_.volume(1).renewals() > 0; }));
+  EXPECT_EQ(Ask(router_, Scope::kTransaction, 1, "SELECT v FROM t"), "0");
+  EXPECT_EQ(shards_.volume(1).renewals(), 1) << "each progress is told once";
 }
 
 // Shard 0 works until its time limit. Meanwhile, the answer of shard 1 lies unread.

@@ -4,6 +4,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <vector>
 
 #include "gtest/gtest.h"
 
@@ -39,6 +40,22 @@ TEST_F(OpenReadPointsTest, PointsBelowTheFloorHoldNothing) {
   EXPECT_TRUE(absl::IsOutOfRange(points_.CheckKept(Lsn(10))));
   EXPECT_TRUE(points_.CheckKept(Lsn(20)).ok());
   EXPECT_TRUE(absl::IsOutOfRange(points_.OpenView(Lsn(19)).status()));
+}
+
+TEST_F(OpenReadPointsTest, ARenewalCountsForItsTimeAndAboveTheFloor) {
+  const std::unique_ptr<ReadView> view = *points_.OpenView(Lsn(20));
+  const Instant later = Instant() + absl::Seconds(10);
+  points_.AddGracePoint(Lsn(30), Instant());
+  points_.Renew(Lsn(10), "on a reader", Instant());
+  points_.Renew(Lsn(20), "a scan", later);
+  points_.Renew(Lsn(30), "too young to need it", later);
+  EXPECT_EQ(points_.RenewedWithin(absl::Seconds(10), later), (std::vector{Lsn(10), Lsn(20)}));
+  EXPECT_EQ(points_.RenewedWithin(absl::Seconds(9), later), std::vector{Lsn(20)});
+  ASSERT_EQ(points_.OpenRenewals().size(), 1);
+  EXPECT_EQ(points_.OpenRenewals().at(Lsn(20)).work, "a scan");
+  points_.PublishFloor(Lsn(21));
+  EXPECT_TRUE(points_.RenewedWithin(absl::Seconds(10), later).empty());
+  EXPECT_TRUE(points_.OpenRenewals().empty());
 }
 
 TEST_F(OpenReadPointsTest, GracePointsHoldAVdlForTheGracePeriodAndLittleLonger) {

@@ -39,5 +39,17 @@ TEST(MirrorReport, ARegionWithoutProgressHasNoLag) {
   EXPECT_FALSE(cut_off.has_lag_ms());
 }
 
+TEST(MirrorReport, ACopyStandsStillOnlyWithoutProgress) {
+  const absl::Status no_quorum = absl::UnavailableError("too few members of pg 0 answer");
+  const v1::MirrorProgress copies =
+      ProgressWith(no_quorum, {.waited = absl::Hours(1), .copy_pause = absl::Seconds(2)});
+  EXPECT_FALSE(copies.stands_still());
+  EXPECT_EQ(copies.progress_seconds(), 2);
+  EXPECT_NE(copies.trouble(), "") << "earlier releases would take the region to follow";
+  const v1::MirrorProgress still = ProgressWith(no_quorum, {.copy_pause = absl::Minutes(1)});
+  EXPECT_TRUE(still.stands_still());
+  EXPECT_THAT(still.trouble(), ::testing::HasSubstr("no progress for 60 s: too few members"));
+}
+
 }  // namespace
 }  // namespace sextant::server

@@ -356,6 +356,23 @@ TEST_F(LongReads, ATransactionThatReadForTooLongIsToldAndEnds) {
   EXPECT_EQ(reader.Run("SELECT a FROM t").rows(), "1;2;");
 }
 
+TEST_F(LongReads, OnlyTakingManyRowsIsProgress) {
+  SqlClient client(*executor_);
+  client.Run(
+      "CREATE TABLE t AS WITH n(i) AS (VALUES(1) UNION ALL SELECT i + 1 FROM n LIMIT 5000) "
+      "SELECT i FROM n");
+  client.Run("BEGIN READ ONLY");
+  for (const char* ping : {"SELECT 1", "SELECT count(*) FROM t", "SELECT i FROM t LIMIT 100"}) {
+    ASSERT_TRUE(client.Run(ping).ok());
+  }
+  EXPECT_EQ(volume_.renewals(), 0);
+  ASSERT_TRUE(client.Run("SELECT i FROM t LIMIT 200").ok());
+  EXPECT_EQ(volume_.renewals(), 1);
+  client.Run("COMMIT");
+  ASSERT_TRUE(client.Run("SELECT i FROM t").ok());
+  EXPECT_GT(volume_.renewals(), 2) << "each part of a result counts, without a transaction too";
+}
+
 TEST_F(LongReads, ATransactionThatReadForTooLongMayJustEnd) {
   for (const char* end : {"COMMIT", "END", "ROLLBACK"}) {
     SqlClient reader(*executor_), writer(*executor_);

@@ -8,6 +8,7 @@
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/log/record.h"
+#include "common/page/scratch.h"
 
 namespace sextant::sql {
 
@@ -16,6 +17,7 @@ class MemoryVolume::View : public compute::ReadView {
   View(MemoryVolume* volume, Lsn read_point) : volume_(volume), read_point_(read_point) {}
   ~View() override { volume_->CloseView(read_point_); }
   Lsn read_point() const override { return read_point_; }
+  void Renew(std::string_view /*work*/) const override { ++volume_->renewals_; }
 
  private:
   MemoryVolume* volume_;
@@ -163,7 +165,8 @@ std::vector<PageNo> MemoryVolume::PagesChangedAfter(Lsn after) const {
 }
 
 void MemoryVolume::CountRedo(const compute::PageWrite& write, Lsn lsn) {
-  const page::Diff diff = page::DiffPages(write.base->bytes, write.after);
+  const page::Diff diff = write.after.empty() ? page::Diff{.is_full_image = true}
+                                              : page::DiffPages(write.base->bytes, write.after);
   const Lsn previous(lsn.value() - 1);
   log::RecordHeader header{.lsn = lsn,
                            .prev_volume_lsn = previous,
@@ -194,9 +197,12 @@ absl::StatusOr<Lsn> MemoryVolume::Append(std::vector<compute::PageWrite> writes)
     if (newest != write.base->lsn) return absl::AbortedError("the page has moved");
   }
   for (compute::PageWrite& write : writes) {
-    if (write.after == write.base->bytes) continue;
+    if (write.after.empty() ? page::IsBlank(write.base->bytes) : write.after == write.base->bytes) {
+      continue;
+    }
     head_ = head_.Next();
     CountRedo(write, head_);
+    write.after.resize(write.base->bytes.size());
     Versions& versions = pages_[write.page];
     versions[head_] =
         std::make_shared<page::PageImage>(page::PageImage{head_, std::move(write.after)});

@@ -58,6 +58,8 @@ class MemoryVolume : public compute::PageVolume {
 
   // --- for tests
   int ended_groups() const { return ended_groups_; }
+  // How often a view was renewed.
+  int renewals() const { return renewals_; }
   // Off: VDL stays where it is until AdvanceVdl. On: it jumps to head and follows.
   void SetAutomatic(bool is_automatic);
   void AdvanceVdl(Lsn lsn);
@@ -124,6 +126,7 @@ class MemoryVolume : public compute::PageVolume {
   bool are_proofs_held_ = false;
   int proofs_ = 0;
   std::atomic<int> ended_groups_ = 0;
+  std::atomic<int> renewals_ = 0;
   std::vector<DurableCallback> held_proofs_;
   absl::Status check_error_, append_error_, read_error_;
   bool do_reads_hang_ = false;
