@@ -57,6 +57,20 @@ struct RebuildProgress {
   bool operator==(const RebuildProgress&) const = default;
 };
 
+// How far a segment has come with all that it lacks: pages, their read-back, and log. The unit is a
+// byte that is fetched, so a page that is read back counts less than its size.
+struct CatchUpProgress {
+  uint64_t done_bytes = 0;
+  uint64_t left_bytes = 0;
+  std::optional<absl::Duration> time_left = {};  // nullopt: it has not advanced lately
+
+  double share() const {
+    const double done = static_cast<double>(done_bytes);
+    return done_bytes == 0 ? 0 : done / (done + static_cast<double>(left_bytes));
+  }
+  bool operator==(const CatchUpProgress&) const = default;
+};
+
 // Asks a segment which volume epoch it has promised to stay with; travels on the append stream. The
 // answer is what holds at the moment of answering, from memory: no disk is waited for.
 struct EpochProbe {
@@ -138,6 +152,9 @@ struct SegmentStatus {
   // It rises whenever any copy on the node advances. A node copies its segments in turn, so this is
   // the sign of life of all that lack something. 0: none has advanced, or an older release.
   uint64_t repair_steps = 0;
+  // It is empty if the segment lacks nothing, or the size of the work is not known yet.
+  std::optional<CatchUpProgress> catch_up = {};
+  uint32_t missing_copies = 0;  // as the last claim that had the number told it
 };
 
 // A storage node and the segments it hosts.
@@ -194,6 +211,9 @@ struct RaiseEpochRequest {
   std::vector<DirectoryCopy> copies = {};  // of the members' directories; higher generations stay
   uint64_t admits = 0;  // the segment is no copy any more if its directory has this generation
   bool cannot_commit = false;  // as in EpochProbe
+  // The members of the group, without candidates, that take no commits. A node copies the group
+  // first that lacks the most. nullopt: recovery, or an older release.
+  std::optional<uint32_t> missing_copies = {};
 };
 
 // Records in (after, min(through, scl)], in order, each once, none annulled, at least one record if
@@ -253,6 +273,10 @@ struct CopyPagesReply {
   Lsn pg_lsn;   // the group's last LSN at or below the read point
   PageNo next;  // where to go on, unless is_last
   bool is_last = true;
+  // These two only size the work, and only the reply for the group's first page has them. Page 0:
+  // an older release.
+  PageNo end = {};               // no page of the group from this one on was written
+  double log_bytes_per_lsn = 0;  // on average, in the log that is kept
 };
 
 // Takes a segment and all that it holds off the node, for good: it was replaced.

@@ -316,6 +316,15 @@ void ToProto(const protocol::SegmentStatus& status, v1::SegmentStatus* out,
   out->set_lineage(status.lineage);
   SetCopies(status.copies, out);
   out->set_repair_steps(status.repair_steps);
+  out->set_missing_copies(status.missing_copies);
+  if (const auto& catch_up = status.catch_up) {
+    out->mutable_catch_up()->set_done_bytes(catch_up->done_bytes);
+    out->mutable_catch_up()->set_left_bytes(catch_up->left_bytes);
+    if (catch_up->time_left) {
+      out->mutable_catch_up()->set_seconds_left(
+          absl::ToInt64Seconds(absl::Ceil(*catch_up->time_left, absl::Seconds(1))));
+    }
+  }
   if (!status.rebuild.has_value()) return;
   out->mutable_rebuild()->set_peer(status.rebuild->peer);
   out->mutable_rebuild()->set_pages_copied(status.rebuild->pages_copied);
@@ -359,6 +368,15 @@ absl::StatusOr<protocol::SegmentStatus> FromProto(const v1::SegmentStatus& in,
   status.lineage = in.lineage();
   status.copies = CopiesOf(in);
   status.repair_steps = in.repair_steps();
+  status.missing_copies = in.missing_copies();
+  if (in.has_catch_up()) {
+    const v1::CatchUp& catch_up = in.catch_up();
+    status.catch_up = {catch_up.done_bytes(), catch_up.left_bytes()};
+    if (catch_up.has_seconds_left()) {
+      status.catch_up->time_left =
+          absl::Seconds(std::min<uint64_t>(catch_up.seconds_left(), INT64_MAX));
+    }
+  }
   if (in.has_rebuild()) {
     status.rebuild = {.peer = in.rebuild().peer(),
                       .pages_copied = in.rebuild().pages_copied(),
@@ -406,6 +424,7 @@ void ToProto(const protocol::RaiseEpochRequest& request, v1::RaiseEpochRequest* 
   SetCopies(request.copies, out);
   out->set_admits(request.admits);
   out->set_cannot_commit(request.cannot_commit);
+  if (request.missing_copies) out->set_missing_copies(*request.missing_copies);
 }
 
 absl::StatusOr<protocol::RaiseEpochRequest> FromProto(const v1::RaiseEpochRequest& in,
@@ -424,6 +443,7 @@ absl::StatusOr<protocol::RaiseEpochRequest> FromProto(const v1::RaiseEpochReques
   request.copies = CopiesOf(in);
   request.admits = in.admits();
   request.cannot_commit = in.cannot_commit();
+  if (in.has_missing_copies()) request.missing_copies = in.missing_copies();
   if (request.term > volume::kLastTerm) return Malformed("a term out of range");
   if (request.term > MirrorTerm() && !volume::IsMirror(request.writer)) {
     return Malformed("a term in a claim that is not a mirror's");

@@ -1,4 +1,5 @@
 // The messages of storage_wire.h that list many segments.
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -40,6 +41,7 @@ void ToProto(const protocol::NodeStatus& status, v1::NodeStatus* out, bool uses_
   out->mutable_stuck()->Assign(status.stuck.begin(), status.stuck.end());
   out->set_is_disk_stuck(status.is_disk_stuck);
   if (status.room.has_value()) out->set_room(*status.room);
+  out->set_late_scrub_seconds(absl::ToInt64Seconds(status.late_scrub));
 }
 
 absl::StatusOr<protocol::NodeStatus> FromProto(const v1::NodeStatus& in) {
@@ -52,6 +54,7 @@ absl::StatusOr<protocol::NodeStatus> FromProto(const v1::NodeStatus& in) {
   status.stuck.assign(in.stuck().begin(), in.stuck().end());
   status.is_disk_stuck = in.is_disk_stuck();
   if (in.has_room()) status.room = in.room();
+  status.late_scrub = absl::Seconds(std::min<uint64_t>(in.late_scrub_seconds(), INT64_MAX));
   ASSIGN_OR_RETURN(status.segments, ListFromProto<protocol::SegmentStatus>(in.segments()));
   return status;
 }

@@ -154,6 +154,8 @@ void ToProto(const protocol::CopyPagesReply& reply, v1::CopyPagesResponse* out) 
   out->set_pg_lsn(reply.pg_lsn.value());
   out->set_next(reply.next.value());
   out->set_is_last(reply.is_last);
+  out->set_end(reply.end.value());
+  out->set_log_bytes_per_lsn(reply.log_bytes_per_lsn);
 }
 
 absl::StatusOr<protocol::CopyPagesReply> FromProto(const v1::CopyPagesResponse& in) {
@@ -161,7 +163,10 @@ absl::StatusOr<protocol::CopyPagesReply> FromProto(const v1::CopyPagesResponse& 
                                  .read_point = Lsn(in.read_point()),
                                  .pg_lsn = Lsn(in.pg_lsn()),
                                  .next = PageNo(in.next()),
-                                 .is_last = in.is_last()};
+                                 .is_last = in.is_last(),
+                                 .end = PageNo(in.end()),
+                                 .log_bytes_per_lsn = in.log_bytes_per_lsn()};
+  if (!(reply.log_bytes_per_lsn >= 0)) return Malformed("a size of log records that is no number");
   if (reply.pg_lsn > reply.read_point) return Malformed("a group's last LSN above the read point");
   reply.pages.reserve(static_cast<size_t>(in.pages_size()));
   for (const v1::CopyPagesResponse::Page& p : in.pages()) {

@@ -1,10 +1,24 @@
 // The part of Writer (writer.h) that deals with members: streams, refusals, and their picture.
 #include <algorithm>
+#include <bit>
 
 #include "common/volume/mirror_claim.h"
 #include "compute-node/writer/writer.h"
 
 namespace sextant::compute {
+namespace {
+
+// See RaiseEpochRequest::missing_copies.
+uint32_t MissingCopies(const volume::Membership& group, quorum::Slot slot,
+                       quorum::SlotSet present) {
+  const int missing = std::popcount<uint32_t>(group.base.bits() & ~present.bits());
+  const auto change = std::ranges::find(group.changes, slot, &volume::MemberChange::to);
+  const bool replaces_present = change != group.changes.end() && present.Contains(change->from);
+  const bool is_needed_for_commits = quorum::kMembers - missing <= quorum::kWriteQuorum;
+  return replaces_present && !is_needed_for_commits ? 0 : missing;
+}
+
+}  // namespace
 
 void Writer::MemberUp(MemberAddress member, const protocol::SegmentStatus& status) {
   if (is_fenced_ || NodeAt(member).empty()) return;
@@ -101,7 +115,9 @@ void Writer::SendClaim(MemberAddress member) {
         .descriptor = volume_.descriptor.For(member.pg),
         .membership = changers_[pg].ToTell(member.slot),
         .copy_goal = pg < volume_.copy_goals.size() ? volume_.copy_goals[pg] : volume::CopyGoal(),
-        .term = volume_.term}});
+        .term = volume_.term,
+        .missing_copies = MissingCopies(changers_[pg].newest(), member.slot,
+                                        members_.Those(member.pg, &Members::TakesCommits))}});
 }
 
 void Writer::LoseMember(MemberAddress member) {

@@ -65,6 +65,27 @@ class MembershipStory : public ::testing::Test {
   WriterRig rig_;
 };
 
+TEST_F(MembershipStory, AClaimTellsACandidateHowManyCopiesDependOnIt) {
+  ASSERT_OK(Replace("az3-b", kSpare));
+  const auto told = [this] {
+    protocol::SegmentStatus unclaimed = Knowing(6, 0);
+    unclaimed.epoch = VolumeEpoch();
+    writer().SegmentSeen("az3-c", unclaimed);
+    rig_.Take();
+    EXPECT_EQ(rig_.raises.back().member, At(0, 6));
+    return rig_.raises.back().request.missing_copies;
+  };
+  EXPECT_EQ(told(), 0u);
+  writer().MemberDown(At(0, 0));
+  EXPECT_EQ(told(), 0u) << "it does not replace the missing member";
+  writer().MemberDown(At(0, 1));
+  EXPECT_EQ(told(), 2u) << "commits wait for it";
+  for (const int slot : {0, 1})
+    writer().SegmentSeen(Newest().members[slot].node, Knowing(slot, 40));
+  writer().MemberDown(At(0, 5));
+  EXPECT_EQ(told(), 1u);
+}
+
 TEST_F(MembershipStory, AReplacementFromBeginToEnd) {
   ASSERT_OK(Replace("az3-b", kSpare));
   rig_.Prove();

@@ -43,14 +43,11 @@ std::optional<Gossip::Ask> Gossip::Next(const protocol::SegmentStatus& status,
   }
   // Moved by somebody else: the writer is at it. A new epoch: peers that refused may answer now.
   if (!is_lacking_ || status.scl != scl_ || status.epoch != epoch_) Restart(status, now);
-  if (peers.size() != peer_count_) {
-    peer_count_ = peers.size();
-    turn_ = peers.empty() ? 0 : prng_.Below(peers.size());
-  }
+  peer_count_ = peers.size();
   if (peers.empty() || now < ask_at_) return std::nullopt;
   is_asking_ = true;
   const Lsn through = IsBelowVdl(status) ? status.pg_lsn_at_vdl : Lsn(UINT64_MAX);
-  return Ask{.peer = peers[turn_],
+  return Ask{.peer = sources_.Choose(peers, now),
              .request = {.segment = status.segment,
                          .epoch = status.epoch,
                          .after = status.scl,
@@ -62,12 +59,13 @@ void Gossip::Finished(Lsn scl, Instant now) {
   is_asking_ = false;
   ask_at_ = now;
   if (scl > scl_) {  // there may be more where that came from
+    sources_.Delivered(now);
     scl_ = scl;
     in_vain_ = 0;
     backoff_.Reset();
     return;
   }
-  turn_ = (turn_ + 1) % peer_count_;
+  sources_.Failed(now);
   if (++in_vain_ < peer_count_) return;
   in_vain_ = 0;
   ask_at_ = now + backoff_.Next(prng_);

@@ -23,6 +23,7 @@
 #include "common/base/prng.h"
 #include "common/log/batch.h"
 #include "common/protocol/storage_messages.h"
+#include "storage-node/segment/sources.h"
 
 namespace sextant::storage {
 
@@ -49,7 +50,7 @@ class Gossip {
   static bool IsBelowVdl(const protocol::SegmentStatus& status);
 
   // What to ask now, if anything, given what the segment says of itself. `peers`: slots of those
-  // that can be asked, each once, the segment's own not among them.
+  // that can be asked, each once, the segment's own not among them, the preferred ones first.
   std::optional<Ask> Next(const protocol::SegmentStatus& status,
                           const std::vector<quorum::Slot>& peers, Instant now);
   // The request is over, whatever came of it; the segment's SCL is now `scl`.
@@ -65,7 +66,7 @@ class Gossip {
   Lsn scl_;  // as last seen
   VolumeEpoch epoch_;
   Instant ask_at_;
-  size_t turn_ = 0;  // whose turn it is, among the peers
+  Sources sources_;
   size_t peer_count_ = 0;
   size_t in_vain_ = 0;  // asked since the last progress, in this round
   Backoff backoff_{options_.first_backoff, options_.max_backoff};

@@ -45,6 +45,8 @@ class PageIndex {
   // The pages >= `from` that have a record in (above, through], ascending, at most `limit`.
   std::vector<PageNo> PagesFrom(PageNo from, Lsn above, Lsn through, size_t limit) const;
 
+  // No page from this one on has a record.
+  PageNo end() const { return by_number_.empty() ? PageNo() : by_number_.rbegin()->Next(); }
   size_t page_count() const { return pages_.size(); }
 
  private:

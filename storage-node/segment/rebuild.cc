@@ -29,6 +29,7 @@ void Rebuild::BeginPass() {
       .segment = begun_.segment, .from = PageNo(first_page), .changed_after = begun_.log_start};
   log_start_.reset();
   read_floor_ = Lsn();
+  end_ = PageNo();
   written_.clear();
   read_back_ = 0;
   progress_.next = request_.from;
@@ -55,16 +56,11 @@ Rebuild::Duty Rebuild::Next(const protocol::SegmentStatus& status,
     return Finish{
         .incarnation = begun_.incarnation, .log_start = *log_start_, .read_floor = read_floor_};
   }
-  if (peers.size() != peer_count_) {
-    peer_count_ = peers.size();
-    turn_ = peers.empty() ? 0 : prng_.Below(peers.size());
-    in_vain_ = 0;
-  }
+  if (std::exchange(peer_count_, peers.size()) != peers.size()) in_vain_ = 0;
   if (peers.empty()) return {};
   is_busy_ = true;
-  peer_ = peers[turn_];
   request_.epoch = status.epoch;
-  return Ask{.peer = peer_, .request = request_};
+  return Ask{.peer = sources_.Choose(peers, now), .request = request_};
 }
 
 absl::Status Rebuild::Copied(const absl::StatusOr<protocol::CopyPagesReply>& reply, Instant now) {
@@ -72,6 +68,7 @@ absl::Status Rebuild::Copied(const absl::StatusOr<protocol::CopyPagesReply>& rep
   is_busy_ = false;
   const absl::Status status = reply.ok() ? Check(*reply) : reply.status();
   if (status.ok()) {
+    sources_.Delivered(now);
     Take(*reply);
   } else {
     TryAnother(now);
@@ -110,6 +107,7 @@ absl::Status Rebuild::Check(const protocol::CopyPagesReply& reply) const {
 void Rebuild::Take(const protocol::CopyPagesReply& reply) {
   log_start_ = std::min(log_start_.value_or(reply.pg_lsn), reply.pg_lsn);
   read_floor_ = std::max(read_floor_, reply.read_point);
+  end_ = std::max(end_, reply.end);
   progress_.pages_copied += reply.pages.size();
   for (const auto& [page, image] : reply.pages) {
     progress_.bytes_copied += image.bytes.size();
@@ -155,7 +153,7 @@ void Rebuild::WasReadBack(const absl::Status& status, Instant now) {
 }
 
 void Rebuild::TryAnother(Instant now) {
-  turn_ = (turn_ + 1) % peer_count_;
+  sources_.Failed(now);
   if (++in_vain_ < peer_count_) return;
   in_vain_ = 0;
   not_before_ = now + backoff_.Next(prng_);
@@ -169,6 +167,15 @@ void Rebuild::Finished(const absl::Status& status, Instant now) {
   } else {
     not_before_ = now + backoff_.Next(prng_);
   }
+}
+
+std::optional<PagesLeft> Rebuild::pages_left() const {
+  if (!is_running()) return PagesLeft();
+  if (state_ == State::kCopying && end_ == PageNo()) return std::nullopt;
+  const uint64_t ahead =
+      state_ == State::kCopying && end_ > request_.from ? end_ - request_.from : 0;
+  const uint64_t page_bytes = begun_.descriptor.geometry.page_bytes;
+  return PagesLeft{ahead * page_bytes, (ahead + written_.size() - read_back_) * page_bytes};
 }
 
 // A version above the log start comes again as log, and collection drops what it replaces.

@@ -39,7 +39,9 @@
 #include "common/base/instant.h"
 #include "common/base/prng.h"
 #include "common/protocol/storage_messages.h"
+#include "storage-node/segment/catch_up_meter.h"
 #include "storage-node/segment/read_back.h"
+#include "storage-node/segment/sources.h"
 
 namespace sextant::storage {
 
@@ -47,7 +49,7 @@ struct RebuildOptions {
   // After all peers were asked in vain: doubles from the first to the last; jittered down to half.
   absl::Duration first_backoff = absl::Milliseconds(200);
   absl::Duration max_backoff = absl::Seconds(5);
-  size_t pages_read_back_at_once = 64;
+  size_t pages_read_back_at_once = 512;
 };
 
 class Rebuild {
@@ -80,10 +82,10 @@ class Rebuild {
   // One duty at a time: the next one comes after Copied, WasReadBack or Finished.
   Duty Next(const protocol::SegmentStatus& status, const std::vector<quorum::Slot>& peers,
             Instant now);
-  // The answer to an Ask. OK: its pages must be stored (not synced) before Next is called again;
+  // The answer to an Ask. OK: its pages must be stored (not synced) before they are read back;
   // otherwise nothing of it may be used.
   absl::Status Copied(const absl::StatusOr<protocol::CopyPagesReply>& reply, Instant now);
-  // The pages of the last answer, to `ask`, found no space. They are asked for again after a pause.
+  // The pages from those of `ask` on were not stored. They are asked for again after a pause.
   void NotStored(const Ask& ask, Instant now);
   // What became of a ReadBack: OK, all of its pages are there; otherwise the pass begins anew.
   void WasReadBack(const absl::Status& status, Instant now);
@@ -96,7 +98,11 @@ class Rebuild {
 
   // `peer` names nobody here: the caller knows the names.
   protocol::RebuildProgress progress() const { return progress_; }
-  quorum::Slot peer() const { return peer_; }
+  // Where the pages ended when the pass began. Page 0: no peer has said so.
+  PageNo end() const { return end_; }
+  // nullopt: the end is not known. The log above `log_start` is left too.
+  std::optional<PagesLeft> pages_left() const;
+  Lsn log_start() const { return log_start_.value_or(begun_.scl); }
 
  private:
   enum class State { kIdle, kCopying, kReadingBack, kFinishing };
@@ -119,13 +125,13 @@ class Rebuild {
   protocol::CopyPagesRequest request_;
   std::optional<Lsn> log_start_;  // S; nothing before the first reply
   Lsn read_floor_;                // R
+  PageNo end_;
   std::vector<PageVersion> written_;
   size_t read_back_ = 0;     // so many of them are there
   size_t reading_back_ = 0;  // and so many of the next are looked at
   protocol::RebuildProgress progress_;
 
-  quorum::Slot peer_ = 0;
-  size_t turn_ = 0;  // whose turn it is, among the peers
+  Sources sources_;
   size_t peer_count_ = 0;
   size_t in_vain_ = 0;
   Backoff backoff_{options_.first_backoff, options_.max_backoff};

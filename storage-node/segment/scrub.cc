@@ -1,6 +1,8 @@
 // See scrub.h.
 #include "storage-node/segment/scrub.h"
 
+#include <algorithm>
+
 #include "common/base/check.h"
 
 namespace sextant::storage {
@@ -38,9 +40,15 @@ void Scrub::PagesVerified(std::optional<PageNo> next, Instant now) {
     from_ = *next;
     return;
   }
+  pass_time_ = now - begin_at_ + options_.interval;
   state_ = State::kResting;
   ++passes_;
   passed_at_ = now;
+}
+
+absl::Duration Scrub::PassTime(Instant now) const {
+  if (state_ == State::kResting) return pass_time_;
+  return std::max(pass_time_, now - begin_at_ + options_.interval);
 }
 
 }  // namespace sextant::storage

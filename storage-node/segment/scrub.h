@@ -47,6 +47,8 @@ class Scrub {
   void LogVerified(std::optional<Lsn> next);
   void PagesVerified(std::optional<PageNo> next, Instant now);
 
+  // The time of the last full pass, or that of the current one so far if that is longer.
+  absl::Duration PassTime(Instant now) const;
   uint64_t passes() const { return passes_; }  // that came to their end
   // When the last full pass ended.
   std::optional<Instant> passed_at() const { return passed_at_; }
@@ -58,6 +60,7 @@ class Scrub {
   State state_ = State::kResting;
   bool is_busy_ = false;
   Instant begin_at_ = Instant::Min();
+  absl::Duration pass_time_;  // of the last full one
   Lsn after_;
   PageNo from_;
   uint64_t passes_ = 0;

@@ -126,7 +126,8 @@ struct PageCopyPlan {
   Lsn read_point;             // the VDL that this segment was told, or its read floor
   Lsn pg_lsn;                 // the group's last LSN at or below it
   std::vector<PageNo> pages;  // that have changed, as the log kept here shows; ascending
-  bool is_last = true;        // the log shows no more
+  PageNo log_end;             // the log has no record of this page or a later one
+  double log_bytes_per_lsn = 0;
   // Pages of which nothing but stored versions is left may be among those asked for too.
   bool has_stored = false;
 };

@@ -143,7 +143,9 @@ absl::StatusOr<PageCopyPlan> Segment::PlanPageCopy(const protocol::CopyPagesRequ
     plan.pg_lsn = log_.LastAtOrBelow(plan.read_point);
   }
   plan.pages = pages_.PagesFrom(request.from, request.changed_after, plan.pg_lsn, limit);
-  plan.is_last = plan.pages.size() < limit;
+  plan.log_end = pages_.end();
+  plan.log_bytes_per_lsn = static_cast<double>(extent_.bytes()) /
+                           static_cast<double>(std::max<uint64_t>(log_.scl() - log_.start(), 1));
   plan.has_stored = request.changed_after < state_.log_start;
   return plan;
 }

@@ -2,7 +2,6 @@
 #include "storage-node/segment/stored_bytes.h"
 
 #include <algorithm>
-#include <iterator>
 
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -37,22 +36,6 @@ absl::Status VerifyBatch(SegmentId segment, std::string_view bytes,
     if (!is_there) return absl::DataLossError(Text("lsn ", at.lsn, " is not in the batch"));
   }
   return absl::OkStatus();
-}
-
-CopyPortion NextToCopy(const PageCopyPlan& plan, const std::vector<PageNo>& stored, size_t limit) {
-  const bool is_stored_last = !plan.has_stored || stored.size() < limit;
-  CopyPortion portion{.is_last = plan.is_last && is_stored_last};
-  std::set_union(plan.pages.begin(), plan.pages.end(), stored.begin(), stored.end(),
-                 std::back_inserter(portion.pages));
-  if (portion.is_last) return portion;
-  // Beyond the end of the list that was cut shorter the other one is not the whole truth.
-  PageNo last = portion.pages.back();
-  if (!plan.is_last) last = std::min(last, plan.pages.back());
-  if (!is_stored_last) last = std::min(last, stored.back());
-  portion.pages.erase(std::upper_bound(portion.pages.begin(), portion.pages.end(), last),
-                      portion.pages.end());
-  portion.next = last.Next();
-  return portion;
 }
 
 }  // namespace sextant::storage

@@ -2,7 +2,7 @@
 sextant_library(sextant_storage_node
                 SOURCES answer_router.cc committer.cc storage_node.cc collect_task.cc
                         damage_book.cc gossip_runner.cc lineage_keeper.cc node_claims.cc node_segments.cc page_copier.cc rewrite_task.cc scrub_task.cc segment_reader.cc
-                        segment_reports.cc upkeep_runner.cc version_writer.cc
+                        page_prefetcher.cc peer_calls.cc rebuild_runner.cc segment_reports.cc upkeep_runner.cc version_writer.cc
                 DEPS sextant_scheduler sextant_segment sextant_store_codec sextant_rpc sextant_run
                      spdlog::spdlog)
 sextant_library(sextant_storage_service RPC

@@ -4,12 +4,10 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
-#include <numeric>
+#include <functional>
 #include <set>
 #include <utility>
 
-#include "common/base/database.h"
-#include "common/base/text.h"
 #include "common/rpc/clock.h"
 #include "common/rpc/logging.h"
 
@@ -18,17 +16,20 @@ namespace {
 
 // After a fatal error a node acknowledges nothing.
 constexpr absl::Duration kAckPatience = absl::Seconds(30);
-// A request for a candidate takes about 4 ms of the budget.
+// A request is for this share of a second's budget, so that a low rate causes no bursts. Several
+// requests for pages are in flight, and one for log. Those of a move are smaller still.
+constexpr uint64_t kPageRequestsPerSecond = 128, kLogRequestsPerSecond = 4;
 constexpr uint64_t kMoveRequestsPerSecond = 256;
-constexpr uint64_t kMinMoveRequestBytes = 32 << 10, kMaxMoveRequestBytes = 256 << 10;
-// Reading a page back costs less than fetching and storing it.
-constexpr uint64_t kReadBacksPerFetch = 4;
-// Of a larger region, a segment asks so many nodes before it turns to its own peers again.
-constexpr size_t kRemotePeersAtOnce = 16;
+constexpr uint64_t kMinRequestBytes = 32 << 10, kMaxMoveRequestBytes = 256 << 10;
+// Peers that cannot help cost a segment no time, up to so many in one pass.
+constexpr int kMostTries = 16;
 
-bool IsUnreachable(const absl::Status& status) {
-  return absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status);
+// A member that lacks something is itself a missing copy, whatever a writer has said before.
+uint32_t MissingCopies(const protocol::SegmentStatus& status) {
+  return std::max<uint32_t>(status.missing_copies, status.membership.base.Contains(status.slot));
 }
+
+bool IsMove(const protocol::SegmentStatus& status) { return MissingCopies(status) == 0; }
 
 // Whether space for the `next` record cannot come from collection. That waits for the read floor,
 // and drops nothing that was stored after a record above the gap. Nobody may read this segment at
@@ -41,7 +42,12 @@ bool MustSkipLog(const protocol::SegmentStatus& status, Lsn next) {
 }  // namespace
 
 GossipRunner::GossipRunner(StorageNode* node, PeerNodes peers, GossipRunnerOptions options)
-    : node_(node), options_(options), name_(node->name()), budget_(options.bytes_per_second) {
+    : node_(node),
+      options_(options),
+      name_(node->name()),
+      peers_(name_, options.peer_rest, &counters_),
+      rebuilds_(node, &peers_, &counters_, options.tables),
+      budget_(options.bytes_per_second) {
   UsePeers(peers, options_.remote_peers);
   stream_ = node_->OpenRepairStream([this](std::vector<protocol::AppendAck> acks) {
     std::lock_guard<std::mutex> lock(mutex_);
@@ -68,16 +74,8 @@ void GossipRunner::SetPeers(PeerNodes peers, PeerNodes remote_peers) {
 }
 
 void GossipRunner::UsePeers(const PeerNodes& peers, const PeerNodes& remote_peers) {
-  peers_.clear();
-  remote_.clear();
-  for (const auto& [name, peer] : peers) {
-    if (name != name_) peers_[name].node = peer;
-  }
-  for (const auto& [name, peer] : remote_peers) {
-    remote_.push_back(Text("remote ", name));
-    peers_[remote_.back()].node = peer;
-  }
-  for (auto& [segment, machines] : machines_) machines.asks_remote = false;
+  peers_.Use(peers, remote_peers);
+  for (auto& [segment, catch_up] : catch_ups_) catch_up.search.asks_remote = false;
 }
 
 // In every round of the committer while there is a gap: cheap when woken already.
@@ -108,7 +106,7 @@ void GossipRunner::Run() {
 }
 
 absl::Duration GossipRunner::PauseAfter(const Pass& pass) const {
-  if (!options_.expects_moves || !pass.is_throttled) return options_.interval;
+  if (!pass.is_throttled) return options_.interval;
   return std::clamp(budget_.ready_at() - rpc::SteadyNow(), absl::ZeroDuration(), options_.interval);
 }
 
@@ -118,185 +116,193 @@ GossipRunner::Pass GossipRunner::LookAtAll() {
         .first->second.Found(damaged, rpc::SteadyNow());
   }
   std::set<SegmentId> served;
-  for (const auto& [segment, machines] : machines_) served.insert(segment);
+  for (const auto& [segment, catch_up] : catch_ups_) served.insert(segment);
   for (const auto& [segment, repair] : repairs_) served.insert(segment);
   Pass pass;
-  std::vector<protocol::SegmentStatus> candidates;
+  std::vector<protocol::SegmentStatus> gaps;
   for (protocol::SegmentStatus& status : node_->StatusOfGaps(served)) {
     served.erase(status.segment);
-    if (IsMove(status) && Gossip::IsLacking(status)) {
-      candidates.push_back(std::move(status));
+    LookAtDamage(status, &pass);
+    if (Gossip::IsLacking(status)) {
+      gaps.push_back(std::move(status));
     } else {
-      LookAt(status, &pass);
+      Forget(status.segment);
     }
   }
-  if (!options_.expects_moves) return pass;
   for (const SegmentId dropped : served) {
-    machines_.erase(dropped);
+    Forget(dropped);
     repairs_.erase(dropped);
   }
-  LookAtCandidates(std::move(candidates), &pass);
+  pass.is_lacking |= !gaps.empty();
+  std::ranges::stable_sort(gaps, std::greater(), MissingCopies);
+  Pass of_gaps;
+  for (auto first = gaps.begin(); first != gaps.end();) {
+    const auto end = std::ranges::upper_bound(first, gaps.end(), MissingCopies(*first),
+                                              std::greater(), MissingCopies);
+    LookAtGaps({first, end}, &of_gaps);
+    if (of_gaps.is_progress || of_gaps.is_throttled) break;
+    first = end;
+  }
+  pass.is_progress |= of_gaps.is_progress;
+  pass.is_throttled |= of_gaps.is_throttled;
   return pass;
 }
 
-void GossipRunner::LookAt(const protocol::SegmentStatus& status, Pass* pass) {
-  const bool is_lacking = Gossip::IsLacking(status);
+bool GossipRunner::HasBudget(Pass* pass) const {
+  const bool is_throttled = rpc::SteadyNow() < budget_.ready_at();
+  pass->is_throttled |= is_throttled;
+  return !is_throttled;
+}
+
+void GossipRunner::LookAtDamage(const protocol::SegmentStatus& status, Pass* pass) {
   const auto repair = repairs_.find(status.segment);
-  if (!is_lacking) Forget(status.segment);
-  const bool has_damage = repair != repairs_.end() && !repair->second.empty();
-  if (!is_lacking && !has_damage) return;
+  if (repair == repairs_.end() || repair->second.empty()) return;
   pass->is_lacking = true;
-  if (rpc::SteadyNow() < budget_.ready_at()) {
-    pass->is_throttled = true;
-    return;
-  }
-  if (is_lacking && ServeLacking(status)) {
-    node_->CountRepairStep();
-    pass->is_progress = true;
-  }
-  if (has_damage) {
-    if (ServeRepair(status, &repair->second)) pass->is_progress = true;
-    node_->SetDamagedPages(status.segment, repair->second.size());
-  }
+  if (!HasBudget(pass)) return;
+  if (ServeRepair(status, &repair->second)) pass->is_progress = true;
+  node_->SetDamagedPages(status.segment, repair->second.size());
 }
 
-// One of them gets something, and only in a pass in which no member did or had to wait.
-void GossipRunner::LookAtCandidates(std::vector<protocol::SegmentStatus> candidates, Pass* pass) {
-  pass->is_lacking |= !candidates.empty();
-  std::ranges::rotate(candidates, std::ranges::find_if(candidates, [this](const auto& status) {
-                        return last_candidate_ < status.segment;
+// Segments take turns at fetching log. Of those that copy pages, the one with the least work goes
+// on until it is whole, which ends each of them no later than turns would.
+void GossipRunner::LookAtGaps(std::span<protocol::SegmentStatus> gaps, Pass* pass) {
+  std::ranges::rotate(gaps, std::ranges::find_if(gaps, [this](const auto& status) {
+                        return last_served_ < status.segment;
                       }));
-  for (const protocol::SegmentStatus& status : candidates) {
-    if (pass->is_progress || pass->is_throttled) return;
-    LookAt(status, pass);
-    if (pass->is_progress) last_candidate_ = status.segment;
+  std::vector<std::pair<uint64_t, const protocol::SegmentStatus*>> rebuilt;
+  for (const protocol::SegmentStatus& status : gaps) {
+    if (const Rebuild& rebuild = CatchUpOf(status).rebuild; rebuild.is_running()) {
+      rebuilt.emplace_back(rebuild.pages_left().value_or(PagesLeft()).to_copy, &status);
+    } else if (HasBudget(pass) && ServeLacking(status)) {
+      pass->is_progress = true;
+      last_served_ = status.segment;
+    }
+  }
+  std::ranges::sort(rebuilt, {},
+                    [](const auto& each) { return std::pair(each.first, each.second->segment); });
+  // A pass lists all segments, which would cost more than a step if each step had its own.
+  const Instant end = rpc::SteadyNow() + options_.interval;
+  for (const auto& [bytes, status] : rebuilt) {
+    while (CatchUpOf(*status).rebuild.is_running()) {
+      const Instant now = rpc::SteadyNow();
+      if (budget_.ready_at() > now && budget_.ready_at() < end)
+        run::Pause(budget_.ready_at() - now);
+      if (!HasBudget(pass)) return;
+      if (!ServeLacking(*status)) break;
+      pass->is_progress = true;
+      if (rpc::SteadyNow() >= end) return;
+    }
   }
 }
 
-bool GossipRunner::IsMove(const protocol::SegmentStatus& status) const {
-  return options_.expects_moves && !status.membership.base.Contains(status.slot);
-}
-
-uint64_t GossipRunner::RequestBytes(const protocol::SegmentStatus& status, uint64_t most) const {
-  if (!IsMove(status)) return most;
-  return std::clamp(options_.bytes_per_second / kMoveRequestsPerSecond, kMinMoveRequestBytes,
-                    kMaxMoveRequestBytes);
+uint64_t GossipRunner::RequestBytes(const protocol::SegmentStatus& status,
+                                    uint64_t per_second) const {
+  const uint64_t rate = options_.bytes_per_second;
+  return IsMove(status)
+             ? std::clamp(rate / kMoveRequestsPerSecond, kMinRequestBytes, kMaxMoveRequestBytes)
+             : std::clamp<uint64_t>(rate / per_second, kMinRequestBytes, log::kMaxBatchBytes / 2);
 }
 
 void GossipRunner::Forget(SegmentId segment) {
-  const auto found = machines_.find(segment);
-  if (found == machines_.end()) return;
-  if (found->second.rebuild.is_running()) node_->SetRebuild(segment, std::nullopt);
-  machines_.erase(found);
+  if (!catch_ups_.contains(segment)) return;
+  rebuilds_.Forget(segment);
+  node_->SetCatchUp(segment, std::nullopt);
+  catch_ups_.erase(segment);
 }
 
-// Nodes differ in whom they ask first.
+// Nodes differ in how long they pause.
 Prng GossipRunner::PrngOf(SegmentId segment) const {
   return Prng(std::hash<std::string>()(name_) + segment.pg.value());
 }
 
-std::vector<quorum::Slot> GossipRunner::PeersOf(const protocol::SegmentStatus& status) const {
-  std::vector<quorum::Slot> slots;
-  for (size_t slot = 0; slot < status.membership.members.size(); ++slot) {
-    const bool is_own = slot == status.slot;
-    if (!is_own && peers_.contains(status.membership.members[slot].node)) {
-      slots.push_back(static_cast<quorum::Slot>(slot));
-    }
+CatchUp& GossipRunner::CatchUpOf(const protocol::SegmentStatus& status) {
+  if (const auto found = catch_ups_.find(status.segment); found != catch_ups_.end()) {
+    return found->second;
   }
-  return slots;
-}
-
-std::vector<quorum::Slot> GossipRunner::PeersOf(const protocol::SegmentStatus& status,
-                                                const Machines& machines) const {
-  if (!machines.asks_remote) return PeersOf(status);
-  std::vector<quorum::Slot> places(std::min(remote_.size(), kRemotePeersAtOnce));
-  std::iota(places.begin(), places.end(), quorum::Slot{0});
-  return places;
-}
-
-std::string GossipRunner::NameOf(const protocol::SegmentStatus& status, const Machines& machines,
-                                 quorum::Slot peer) const {
-  if (!machines.asks_remote) return status.membership.members[peer].node;
-  return remote_[(machines.first_remote + peer) % remote_.size()];
-}
-
-// Who is near is asked first. Other regions have their turn when nobody here can help, for as long
-// as they can. A volume lies on few of their nodes, so a search begins where the last one ended.
-void GossipRunner::Helped(const protocol::SegmentStatus& status, Machines* machines,
-                          bool has_helped) {
-  if (has_helped && machines->asks_remote) helpful_remote_ = machines->first_remote;
-  machines->in_vain = has_helped ? 0 : machines->in_vain + 1;
-  if (IsNamedVolume(status.segment.volume)) return;  // other regions hold only main
-  if (remote_.empty() || machines->in_vain < PeersOf(status, *machines).size()) return;
-  if (machines->asks_remote && remote_.size() > kRemotePeersAtOnce) {
-    machines->first_remote = (machines->first_remote + kRemotePeersAtOnce) % remote_.size();
-  }
-  machines->asks_remote = !machines->asks_remote;
-  machines->in_vain = 0;
+  GossipOptions gossip = options_.gossip;
+  // No writer has what a candidate lacks.
+  if (!status.membership.base.Contains(status.slot)) gossip.grace = absl::ZeroDuration();
+  CatchUp catch_up{.gossip = Gossip(gossip, PrngOf(status.segment)),
+                   .rebuild = Rebuild(options_.rebuild, PrngOf(status.segment)),
+                   .meter = CatchUpMeter(options_.bytes_per_second),
+                   .search = peers_.NewSearch(),
+                   .missed_through = std::max(status.pg_lsn_at_vdl, status.scl.Next())};
+  return catch_ups_.emplace(status.segment, std::move(catch_up)).first->second;
 }
 
 bool GossipRunner::ServeLacking(const protocol::SegmentStatus& status) {
-  if (remote_.empty() && PeersOf(status).empty() && !std::exchange(has_warned_of_no_peers_, true)) {
+  if (!peers_.has_remote() && peers_.PeersOf(status).empty() &&
+      !std::exchange(has_warned_of_no_peers_, true)) {
     spdlog::warn(
         "a segment lacks log records, but no other member is a peer of this node: list the "
         "storage nodes with --peer{}",
         rpc::Fields("node", name_, "volume", FormatVolumeId(status.segment.volume), "pg",
                     status.segment.pg));
   }
-  GossipOptions gossip = options_.gossip;
-  if (IsMove(status)) gossip.grace = absl::ZeroDuration();  // no writer has what it lacks
-  Machines& machines =
-      machines_
-          .try_emplace(status.segment,
-                       Machines{.gossip = Gossip(gossip, PrngOf(status.segment)),
-                                .rebuild = Rebuild(options_.rebuild, PrngOf(status.segment)),
-                                .missed_through = std::max(status.pg_lsn_at_vdl, status.scl.Next()),
-                                .first_remote = helpful_remote_})
-          .first->second;
+  CatchUp& catch_up = CatchUpOf(status);
   // The machines themselves pause once they have asked all peers in vain.
   const Instant end = rpc::SteadyNow() + options_.interval;
-  for (size_t tries = options_.expects_moves ? kRemotePeersAtOnce : 1; tries > 0; --tries) {
-    const bool is_rebuilt = machines.rebuild.is_running();
-    if (is_rebuilt ? ServeRebuild(status, &machines) : ServeGossip(status, &machines)) return true;
+  for (int tries = 0; tries < kMostTries; ++tries) {
+    const Instant began = rpc::SteadyNow();
+    const CatchUpStep step = catch_up.rebuild.is_running() ? ServeRebuild(status, &catch_up)
+                                                           : ServeGossip(status, &catch_up);
+    // Work is paid for from its beginning, so that its own time is no part of the pause.
+    budget_.Spend(step.charged_bytes, began);
+    if (step.has_advanced) {
+      Publish(status, std::max(status.scl, step.scl), &catch_up);
+      return true;
+    }
     if (rpc::SteadyNow() >= end) break;
   }
   return false;
 }
 
+void GossipRunner::Publish(const protocol::SegmentStatus& status, Lsn scl, CatchUp* catch_up) {
+  node_->CountRepairStep();
+  const std::optional<PagesLeft> pages = catch_up->rebuild.pages_left();
+  if (!pages.has_value()) return;
+  const Lsn held = std::max(scl, catch_up->rebuild.log_start());
+  const uint64_t lsns = status.pg_lsn_at_vdl > held ? status.pg_lsn_at_vdl - held : 0;
+  node_->SetCatchUp(status.segment, catch_up->meter.Measure(*pages, lsns, rpc::SteadyNow()));
+}
+
 // --- log records
 
-bool GossipRunner::ServeGossip(const protocol::SegmentStatus& status, Machines* machines) {
+CatchUpStep GossipRunner::ServeGossip(const protocol::SegmentStatus& status, CatchUp* catch_up) {
   // Above the VDL that was told here, the other region's log may not be durable yet.
-  if (!Gossip::IsBelowVdl(status)) machines->asks_remote = false;
+  if (!Gossip::IsBelowVdl(status)) catch_up->search.asks_remote = false;
   std::optional<Gossip::Ask> ask =
-      machines->gossip.Next(status, PeersOf(status, *machines), rpc::SteadyNow());
-  if (!ask.has_value()) return false;
-  ask->request.max_bytes = RequestBytes(status, ask->request.max_bytes);
-  const std::string peer = NameOf(status, *machines, ask->peer);
-  const auto reply = Call(peer, &PeerNode::ReadLog, ask->request);
+      catch_up->gossip.Next(status, peers_.PeersOf(status, catch_up->search), rpc::SteadyNow());
+  if (!ask.has_value()) return {};
+  ask->request.max_bytes = RequestBytes(status, kLogRequestsPerSecond);
+  const std::string peer = peers_.NameOf(status, catch_up->search, ask->peer);
+  const auto reply = peers_.Call(peer, &PeerNode::ReadLog, ask->request);
+  CatchUpStep step;
   protocol::AppendAck taken{.scl = status.scl};
-  if (reply.ok()) taken = Take(status, peer, *ask, *reply, machines->missed_through);
-  const Lsn scl = taken.scl;
-  machines->gossip.Finished(scl, rpc::SteadyNow());
+  if (reply.ok()) taken = Take(status, peer, *ask, *reply, catch_up, &step);
+  const Lsn scl = step.scl = taken.scl;
+  catch_up->gossip.Finished(scl, rpc::SteadyNow());
   const bool is_collected = absl::IsOutOfRange(reply.status());
-  Helped(status, machines, scl > status.scl || is_collected);
+  peers_.Helped(status, &catch_up->search, scl > status.scl || is_collected);
   const bool is_too_long = absl::IsResourceExhausted(taken.status) &&
                            MustSkipLog(status, reply->records.front().header.lsn);
-  if (!is_collected && !is_too_long) return scl > status.scl;
+  step.has_advanced = scl > status.scl || is_collected || is_too_long;
+  if (!is_collected && !is_too_long) return step;
   // A disk that stays full must not keep the peers copying without a pause.
-  machines->rebuild.Start(
+  catch_up->rebuild.Start(
       status, rpc::SteadyNow() + (is_too_long ? options_.peer_rest : absl::ZeroDuration()));
   spdlog::info(
       "{}; rebuilding the segment from their pages{}",
       is_collected ? "peers no longer have the required log" : "no space for the log of peers",
       rpc::Fields("node", name_, "volume", FormatVolumeId(status.segment.volume), "pg",
                   status.segment.pg, "scl", status.scl, "wanted", status.pg_lsn_at_vdl));
-  return true;
+  return step;
 }
 
 protocol::AppendAck GossipRunner::Take(const protocol::SegmentStatus& status,
                                        const std::string& peer, const Gossip::Ask& ask,
-                                       const protocol::ReadLogReply& reply, Lsn missed_through) {
+                                       const protocol::ReadLogReply& reply, CatchUp* catch_up,
+                                       CatchUpStep* step) {
   const auto batches = GossipBatches(status, ask.request, reply);
   if (!batches.ok()) {
     counters_.failures.Add();
@@ -306,17 +312,18 @@ protocol::AppendAck GossipRunner::Take(const protocol::SegmentStatus& status,
   }
   Lsn scl = status.scl;
   for (const log::EncodedBatch& batch : *batches) {
-    if (scl < missed_through) budget_.Spend(batch.bytes->size(), rpc::SteadyNow());
+    if (scl < catch_up->missed_through) step->charged_bytes += batch.bytes->size();
     const std::optional<protocol::AppendAck> ack = Append(batch);
     if (!ack.has_value()) return {.scl = scl};
     // Refused: the epoch has moved on, or there is no room. Asked again in a while.
     if (!ack->status.ok()) return {.scl = scl, .status = ack->status};
     counters_.records.Add(batch.header.record_count);
+    catch_up->meter.Fetched(batch.bytes->size(), batch.last_lsn - std::min(scl, batch.last_lsn));
     scl = ack->scl;
   }
   if (scl > status.scl) {
     spdlog::log(
-        IsMove(status) ? spdlog::level::debug : spdlog::level::info,
+        status.membership.base.Contains(status.slot) ? spdlog::level::info : spdlog::level::debug,
         "log records fetched from a peer{}",
         rpc::Fields("volume", FormatVolumeId(status.segment.volume), "pg", status.segment.pg,
                     "peer", peer, "after", status.scl, "scl", scl, "wanted", status.pg_lsn_at_vdl));
@@ -326,104 +333,22 @@ protocol::AppendAck GossipRunner::Take(const protocol::SegmentStatus& status,
 
 // --- pages
 
-bool GossipRunner::ServeRebuild(const protocol::SegmentStatus& status, Machines* machines) {
-  Rebuild* const rebuild = &machines->rebuild;
-  const Rebuild::Duty duty = rebuild->Next(status, PeersOf(status, *machines), rpc::SteadyNow());
-  const auto* ask = std::get_if<Rebuild::Ask>(&duty);
-  const auto* what = std::get_if<Rebuild::ReadBack>(&duty);
-  if (ask != nullptr || what != nullptr) {
-    Shift shift(&node_->scheduler());
-    const bool has_helped =
-        ask != nullptr ? CopyPages(status, *ask, machines) : ReadBack(status, *what, rebuild);
-    // A member that lacks pages does not rest, because commits may be waiting for it.
-    if (IsMove(status)) shift.Rest();
-    return has_helped;
-  }
-  if (const auto* finish = std::get_if<Rebuild::Finish>(&duty)) {
-    return FinishRebuild(status.segment, *finish, rebuild);
-  }
-  if (!rebuild->is_running()) node_->SetRebuild(status.segment, std::nullopt);
-  return false;
-}
-
-bool GossipRunner::CopyPages(const protocol::SegmentStatus& status, const Rebuild::Ask& ask,
-                             Machines* machines) {
-  Rebuild* const rebuild = &machines->rebuild;
-  const std::string peer = NameOf(status, *machines, ask.peer);
-  protocol::CopyPagesRequest request = ask.request;
-  request.max_bytes = RequestBytes(status, request.max_bytes);
-  auto reply = Call(peer, &PeerNode::CopyPages, request);
-  // Pages may be newer than all that this region has. The read floor says so before they are
-  // stored, or a promotion would annul their LSNs and leave them.
-  if (reply.ok() && volume::IsMirror(status.writer) &&
-      reply->read_point > std::max(status.known_vdl, status.read_floor)) {
-    const absl::Status raised =
-        node_->BeginLogAt(status.segment, status.incarnation,
-                          {.lsn = status.log_start, .read_floor = reply->read_point});
-    if (!raised.ok()) reply = raised;
-  }
-  const absl::Status taken = rebuild->Copied(reply, rpc::SteadyNow());
-  Helped(status, machines, taken.ok());
-  if (!taken.ok()) {
-    spdlog::debug("a peer's pages cannot be copied{}",
-                  rpc::Fields("node", name_, "peer", peer, "error", taken));
-    return false;
-  }
-  if (!node_->StorePages(status.segment, reply->pages).ok()) {
-    rebuild->NotStored(ask, rpc::SteadyNow());
-    return false;
-  }
-  counters_.pages.Add(reply->pages.size());
-  const uint64_t bytes = reply->pages.size() * status.descriptor.geometry.page_bytes;
-  if (request.changed_after < machines->missed_through) budget_.Spend(bytes, rpc::SteadyNow());
-  protocol::RebuildProgress progress = rebuild->progress();
-  progress.peer = peer;
-  node_->SetRebuild(status.segment, std::move(progress));
-  return true;
-}
-
-bool GossipRunner::ReadBack(const protocol::SegmentStatus& status, const Rebuild::ReadBack& what,
-                            Rebuild* rebuild) {
-  const SegmentId segment = status.segment;
-  const absl::Status found = node_->ReadBack(segment, what);
-  rebuild->WasReadBack(found, rpc::SteadyNow());
-  const uint64_t bytes = what.pages.size() * status.descriptor.geometry.page_bytes;
-  if (IsMove(status)) budget_.Spend(bytes / kReadBacksPerFetch, rpc::SteadyNow());
-  if (found.ok()) return true;
-  spdlog::warn("pages copied from peers are incomplete; copying them again{}",
-               rpc::Fields("node", name_, "volume", FormatVolumeId(segment.volume), "pg",
-                           segment.pg, "error", found));
-  return false;
-}
-
-bool GossipRunner::FinishRebuild(SegmentId segment, const Rebuild::Finish& finish,
-                                 Rebuild* rebuild) {
-  const absl::Status status = node_->BeginLogAt(
-      segment, finish.incarnation, {.lsn = finish.log_start, .read_floor = finish.read_floor});
-  rebuild->Finished(status, rpc::SteadyNow());
-  const protocol::RebuildProgress progress = rebuild->progress();
-  const std::string fields =
-      rpc::Fields("node", name_, "volume", FormatVolumeId(segment.volume), "pg", segment.pg,
-                  "pages", progress.pages_copied, "bytes", progress.bytes_copied, "log_start",
-                  finish.log_start, "read_floor", finish.read_floor, "error", status);
-  if (!status.ok()) {
-    spdlog::warn("the log of a rebuilt segment could not be started{}", fields);
-    return false;
-  }
-  // No later record may come for these pages, least of all for those that are freed.
-  if (!node_->DropOlderVersions(segment, rebuild->TakeReplacing()).ok()) return false;  // it ends
-  counters_.rebuilds.Add();
-  node_->SetRebuild(segment, std::nullopt);
-  spdlog::info("pages copied from peers; resuming the log{}", fields);
-  return true;
+CatchUpStep GossipRunner::ServeRebuild(const protocol::SegmentStatus& status, CatchUp* catch_up) {
+  Shift shift(&node_->scheduler());
+  const CatchUpStep step =
+      rebuilds_.Serve(status, RequestBytes(status, kPageRequestsPerSecond), catch_up);
+  // A repair does not rest, because commits may be waiting for it.
+  if (IsMove(status)) shift.Rest();
+  return step;
 }
 
 bool GossipRunner::ServeRepair(const protocol::SegmentStatus& status, PageRepair* repair) {
-  const auto make = repair->Next(status, PeersOf(status), rpc::SteadyNow());
+  const auto make = repair->Next(status, peers_.PeersOf(status), rpc::SteadyNow());
   if (!make.has_value()) return false;
-  const auto reply = make->peer.has_value() ? Call(status.membership.members[*make->peer].node,
-                                                   &PeerNode::ReadPages, make->request)
-                                            : node_->ReadPages(make->request);
+  const auto reply = make->peer.has_value()
+                         ? peers_.Call(status.membership.members[*make->peer].node,
+                                       &PeerNode::ReadPages, make->request)
+                         : node_->ReadPages(make->request);
   const auto replace = repair->Made(reply, rpc::SteadyNow());
   if (!replace.has_value()) return true;  // the next one in turn
   budget_.Spend(replace->image ? replace->image->bytes.size() : 0, rpc::SteadyNow());
@@ -446,35 +371,6 @@ bool GossipRunner::ServeRepair(const protocol::SegmentStatus& status, PageRepair
                            status.segment.pg, "page", replace->page, "from",
                            make->peer ? status.membership.members[*make->peer].node : name_));
   return true;
-}
-
-// --- peers
-
-template <typename Reply, typename Request>
-absl::StatusOr<Reply> GossipRunner::Call(const std::string& name,
-                                         absl::StatusOr<Reply> (PeerNode::*method)(const Request&),
-                                         const Request& request) {
-  Peer& peer = peers_.at(name);
-  if (rpc::SteadyNow() < peer.rests_until) {
-    return absl::UnavailableError(Text("storage node ", name, " was unreachable a moment ago"));
-  }
-  counters_.requests.Add();
-  auto reply = ((*peer.node).*method)(request);
-  if (!reply.ok()) counters_.failures.Add();
-  NoteReachable(name, &peer, reply.status());
-  return reply;
-}
-
-void GossipRunner::NoteReachable(const std::string& name, Peer* peer, const absl::Status& status) {
-  const bool was_out = std::exchange(peer->is_out, IsUnreachable(status));
-  if (peer->is_out) peer->rests_until = rpc::SteadyNow() + options_.peer_rest;
-  if (peer->is_out && !was_out) {
-    // Unreachable, or it answered that it cannot help now: the error tells.
-    spdlog::warn("peer unavailable, retrying{}",
-                 rpc::Fields("node", name_, "peer", name, "error", status));
-  } else if (was_out && !peer->is_out) {
-    spdlog::info("peer is available again{}", rpc::Fields("node", name_, "peer", name));
-  }
 }
 
 std::optional<protocol::AppendAck> GossipRunner::Append(const log::EncodedBatch& batch) {

@@ -301,6 +301,90 @@ TEST_F(RepairTest, AMemberThatWasAwayForTooLongIsRebuilt) {
   ExpectPages(2);
 }
 
+// The peers have collected their log of sixteen pages, which node 2 has yet to copy.
+class CopyingTest : public RepairTest {
+ protected:
+  // Holds back the requests for pages from `allowed_end` on.
+  class Turnstile : public Link {
+   public:
+    using Link::Link;
+    absl::StatusOr<protocol::CopyPagesReply> CopyPages(
+        const protocol::CopyPagesRequest& r) override {
+      EXPECT_TRUE(Await([&] { return r.from < allowed_end; }));
+      return Link::CopyPages(r);
+    }
+    std::atomic<PageNo> allowed_end{PageNo(0)};
+  };
+
+  void SetUp() override {
+    WriteSome(32);
+    for (size_t i : {0, 1}) {
+      WriteTo(i, Lsn(0));
+      Release(i);
+      ASSERT_TRUE(AwaitCollected(i));
+    }
+    nodes_[2].gossip.reset();
+    nodes_[2].gossip = std::make_unique<GossipRunner>(nodes_[2].node.get(),
+                                                      PeerNodes{{"az1-a", source_}}, Options());
+  }
+  protocol::SegmentStatus AnswerToClaim() {
+    return Raise(nodes_[2].node.get(), kSegment, 1).value_or(protocol::SegmentStatus());
+  }
+
+  const std::shared_ptr<Turnstile> source_ = std::make_shared<Turnstile>(&nodes_[0], &calls_);
+};
+
+TEST_F(CopyingTest, TheAnswerToAClaimShowsEachStepAndTheShareOfTheWork) {
+  Heartbeat(2, chain_.last_lsn());
+  uint64_t steps = 0;
+  for (const uint64_t pages : {4, 8, 12}) {
+    source_->allowed_end = PageNo(pages);
+    const uint64_t bytes = pages * kGeometry.page_bytes;
+    ASSERT_TRUE(Await([&] {
+      return Status(2).catch_up.value_or(protocol::CatchUpProgress()).done_bytes == bytes;
+    }));
+    const protocol::SegmentStatus answer = AnswerToClaim();
+    EXPECT_GT(answer.repair_steps, std::exchange(steps, answer.repair_steps));
+    EXPECT_EQ(answer.rebuild, Status(2).rebuild);
+    // The read-back of all sixteen pages counts as four.
+    EXPECT_DOUBLE_EQ(answer.catch_up.value_or(protocol::CatchUpProgress()).share(), pages / 20.0);
+  }
+  source_->allowed_end = PageNo(UINT64_MAX);
+  ASSERT_TRUE(Await([&] { return Status(2).scl == chain_.last_lsn() && !Status(2).catch_up; }));
+  EXPECT_GE(AnswerToClaim().repair_steps, steps + 4) << "two replies, the read-back and the end";
+  ExpectPages(2);
+}
+
+TEST_F(RepairTest, AReplyHasEveryPageHoweverTheyAreScattered) {
+  const std::vector<uint64_t> written = {0, 1, 2, 7, 15};
+  for (const uint64_t page : {0, 2, 15}) chain_.Write(PageNo(page), 0, "stored");
+  WriteTo(0, Lsn(0));
+  Release(0);
+  ASSERT_TRUE(AwaitCollected(0));
+  for (const uint64_t page : {7, 1}) chain_.Write(PageNo(page), 0, "only in the log");
+  Send(0, Lsn(3), Lsn(5), /*vdl=*/Lsn(5));
+  ASSERT_TRUE(AwaitScl(0, Lsn(5)));
+  for (const uint64_t pages_at_once : {1, 2, 100}) {
+    protocol::CopyPagesRequest request{.segment = kSegment,
+                                       .epoch = VolumeEpoch(1),
+                                       .max_bytes = pages_at_once * kGeometry.page_bytes};
+    std::vector<uint64_t> given;
+    for (bool is_last = false; !is_last;) {
+      const absl::StatusOr<protocol::CopyPagesReply> reply = nodes_[0].node->CopyPages(request);
+      ASSERT_OK(reply);
+      EXPECT_EQ(reply->end, PageNo(given.empty() ? 16 : 0));
+      EXPECT_LE(reply->pages.size(), pages_at_once);
+      for (const auto& [page, image] : reply->pages) {
+        given.push_back(page.value());
+        EXPECT_EQ(image.bytes, chain_.PageAt(page, Lsn(5)));
+      }
+      request.from = reply->next;
+      is_last = reply->is_last;
+    }
+    EXPECT_EQ(given, written);
+  }
+}
+
 // At one byte a second, any fetch that is charged is the last one.
 TEST_F(RepairTest, WhatIsWrittenDuringACatchUpIsNotCharged) {
   GossipRunnerOptions options = Options();
@@ -483,12 +567,11 @@ class GossipMovesTest : public GossipRunnerTest {
 
   GossipMovesTest() {
     nodes_[2].gossip.reset();
-    options_.expects_moves = true;
     options_.gossip.grace = absl::ZeroDuration();
     options_.bytes_per_second = 8 << 20;
   }
   // With about 100 KiB of log.
-  void AddVolume(uint64_t id, bool is_candidate) {
+  void AddVolume(uint64_t id, bool is_candidate, uint32_t missing_copies = 0) {
     volume::Membership members = Members();
     if (is_candidate) {
       members.members[2].node = "az2-old";
@@ -502,6 +585,11 @@ class GossipMovesTest : public GossipRunnerTest {
       request.slot = members.SlotOf(Members().members[i].node).value_or(0);
       ASSERT_OK(nodes_[i].node->CreateSegment(request));
       ASSERT_OK(Raise(nodes_[i].node.get(), {VolumeId(id), kPg}, 1));
+      nodes_[i].node->RaiseEpoch({.segment = {VolumeId(id), kPg},
+                                  .epoch = VolumeEpoch(1),
+                                  .writer = WriterId(1),
+                                  .missing_copies = missing_copies},
+                                 [](const auto&) {});
       nodes_[i].stream->Append(chain.Batch(kPg, Lsn(i == 0 ? 0 : 200), Lsn(200), Lsn(200)).bytes);
       ASSERT_TRUE(nodes_[i].acks.Await(
           [id](const auto& ack) { return ack.segment.volume == VolumeId(id); }));
@@ -525,6 +613,18 @@ TEST_F(GossipMovesTest, MembersGoFirstAndCandidatesTakeTurnsInSmallRequests) {
   EXPECT_EQ(source_->answered[0], std::pair(uint64_t{3}, protocol::ReadLogRequest().max_bytes));
   for (uint64_t i = 1; i < 7; ++i)
     EXPECT_EQ(source_->answered[i], std::pair(2 - i % 2, uint64_t{32} << 10));
+}
+
+TEST_F(GossipMovesTest, TheGroupWithTheFewestCopiesGoesFirstAlsoAsACandidate) {
+  AddVolume(1, /*is_candidate=*/true);
+  AddVolume(2, /*is_candidate=*/false, /*missing_copies=*/1);
+  AddVolume(3, /*is_candidate=*/true, /*missing_copies=*/2);
+  FillGaps({{"az1-a", source_}});
+  ASSERT_GE(source_->answered.size(), 3u);
+  const uint64_t whole = protocol::ReadLogRequest().max_bytes;
+  EXPECT_EQ(source_->answered[0], std::pair(uint64_t{3}, whole));
+  EXPECT_EQ(source_->answered[1], std::pair(uint64_t{2}, whole));
+  EXPECT_EQ(source_->answered[2].first, 1u);
 }
 
 TEST_F(GossipMovesTest, TheMemberAmongHundredsOfRemoteNodesIsFound) {

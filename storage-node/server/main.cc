@@ -54,9 +54,9 @@ struct Flags {
 };
 
 void AddRepairFlags(args::Command* app, Flags* flags) {
-  rpc::AddByteSize(
-      app, "--repair-rate", &flags->repair.bytes_per_second,
-      "Maximum rate at which missed log, pages and repairs are fetched from peers, per second.");
+  rpc::AddByteSize(app, "--repair-rate", &flags->repair.bytes_per_second,
+                   "Rate at which missed log, uncompressed pages and repairs are fetched from "
+                   "peers, per second.");
   rpc::AddByteSize(app, "--scrub-rate", &flags->node.upkeep.scrub_bytes_per_second,
                    "Maximum rate at which stored data is verified, per second.");
   rpc::AddNumber(app, "--scrub-interval-s", &flags->scrub_interval_s,
@@ -224,7 +224,6 @@ absl::Status Serve(Flags flags, const PeerLists& peers, char** argv) {
   flags.store.zone = flags.node.zone;
   flags.node.scheduler = flags.store.scheduler;
   flags.node.copies_keep_history = true;
-  flags.repair.expects_moves = true;
   flags.node.upkeep.restart_to_mend_after = absl::Seconds(4);
   flags.node.upkeep.scrub.interval = absl::Seconds(flags.scrub_interval_s);
   auto registry = std::make_shared<prometheus::Registry>();

@@ -115,6 +115,7 @@ SegmentSlot* NodeClaims::Promise(const protocol::RaiseEpochRequest& request,
     refusal = CheckLeases(request, slot);
     if (refusal.ok()) {
       slot->HearWriter(request.epoch, request.cannot_commit);
+      slot->missing_copies = request.missing_copies.value_or(slot->missing_copies);
       slot->segment.RaiseEpoch(request, token);
     }
   }

@@ -30,4 +30,13 @@ struct StorageNodeCounters {  // since start; read without stopping anything
   Counter scrub_passes, scrub_bytes;
 };
 
+struct GossipCounters {  // since start
+  Counter requests;      // to peers
+  Counter failures;      // of them: unreachable, refused, or a damaged answer
+  Counter records;       // fetched
+  Counter pages;         // copied, for segments that are rebuilt
+  Counter rebuilds;      // passes that came to their end
+  Counter repaired_pages;
+};
+
 }  // namespace sextant::storage

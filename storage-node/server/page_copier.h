@@ -3,17 +3,23 @@
 //
 // The other side is storage-node/segment/rebuild.h. Which pages there are is the union of those
 // that the segment's log shows and those that have a stored version; each is made as for a reader,
-// at the read point of the whole reply. Internal to server/.
+// at the read point of the whole reply. Listing a page costs as much as reading it, so the copier
+// only looks up the first page of a run, and reads the numbers that follow in one walk. Internal to
+// server/.
 #pragma once
+
+#include <optional>
 
 #include "absl/status/statusor.h"
 #include "common/protocol/storage_messages.h"
-#include "storage-node/segment/stored_bytes.h"
 #include "storage-node/server/segment_reader.h"
 #include "storage-node/server/segment_slot.h"
 #include "storage-node/store/segment_store.h"
 
 namespace sextant::storage {
+
+// No page of the segment from the result on has a stored version. It costs about 22 seeks.
+PageNo EndOfStoredPages(SegmentStore* store, const SegmentSlot& slot);
 
 class PageCopier {
  public:
@@ -26,9 +32,14 @@ class PageCopier {
                                                      const protocol::CopyPagesRequest& request);
 
  private:
-  absl::StatusOr<CopyPortion> NextPages(SegmentSlot* slot,
-                                        const protocol::CopyPagesRequest& request,
-                                        protocol::CopyPagesReply* reply);
+  absl::StatusOr<PageCopyPlan> Plan(SegmentSlot* slot, const protocol::CopyPagesRequest& request);
+  // The first page from `reply.next` on that may have to be given; nullopt if there is none.
+  absl::StatusOr<std::optional<PageNo>> FindNext(SegmentSlot* slot,
+                                                 protocol::CopyPagesRequest request,
+                                                 const protocol::CopyPagesReply& reply);
+  // Adds the changed ones of `count` pages from `reply->next` on, and returns how many exist.
+  absl::StatusOr<uint64_t> AddRun(SegmentSlot* slot, const protocol::CopyPagesRequest& request,
+                                  uint64_t count, protocol::CopyPagesReply* reply);
 
   SegmentStore* const store_;
   SegmentReader* const reader_;

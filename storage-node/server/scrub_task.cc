@@ -11,6 +11,7 @@
 
 #include "common/rpc/logging.h"
 #include "storage-node/segment/stored_bytes.h"
+#include "storage-node/server/page_copier.h"
 
 namespace sextant::storage {
 namespace {
@@ -30,9 +31,11 @@ ScrubTask::ScrubTask(const UpkeepOptions& options, SegmentStore* store, DamageBo
       book_(book),
       counters_(counters),
       slots_(std::move(slots)),
-      budget_(options.scrub_bytes_per_second) {}
+      bytes_per_second_(options.scrub_bytes_per_second),
+      budget_(bytes_per_second_) {}
 
 UpkeepTask::Step ScrubTask::Work(Instant now, Shift* /*shift*/) {
+  if (now >= next_interval_check_) CheckInterval(now);
   if (now < budget_.ready_at()) return {.is_idle = true, .wait = budget_.ready_at() - now};
   const std::vector<SegmentSlot*> slots = slots_();
   if (now >= next_listing_) {
@@ -46,6 +49,36 @@ UpkeepTask::Step ScrubTask::Work(Instant now, Shift* /*shift*/) {
   counters_->scrub_bytes.Add(*bytes);
   budget_.Spend(*bytes, now);
   return {.bytes = *bytes};
+}
+
+// A pass can take days, so its time is estimated from the sizes as soon as it is late.
+void ScrubTask::CheckInterval(Instant now) {
+  next_interval_check_ = now + std::max(options_.interval / 4, absl::Seconds(1));
+  const std::vector<SegmentSlot*> slots = slots_();
+  absl::Duration time;
+  for (const SegmentSlot* slot : slots) {
+    const auto scrub = scrubs_.find(slot->id);
+    if (scrub != scrubs_.end()) time = std::max(time, scrub->second.PassTime(now));
+  }
+  // The check of a file is paid for afterwards, and can keep all segments from beginning.
+  time = std::max(time, budget_.ready_at() - now);
+  if (time <= std::max(options_.interval, absl::Seconds(1))) {
+    late_pass_seconds_ = 0;
+    return;
+  }
+  uint64_t bytes = 0;
+  for (SegmentSlot* slot : slots) {
+    bytes += store_->EstimatePageBytes(slot->id) +
+             (EndOfStoredPages(store_, *slot) - slot->first_page) * slot->page_bytes;
+    const std::lock_guard<std::mutex> lock(slot->mutex);
+    bytes += slot->segment.log_bytes();
+  }
+  const auto seconds =
+      std::max(absl::ToInt64Seconds(time) + 1, static_cast<int64_t>(bytes / bytes_per_second_));
+  if (late_pass_seconds_.exchange(seconds) > 0) return;
+  spdlog::warn("the scrub cannot keep its interval: raise --scrub-rate, or --scrub-interval-s{}",
+               rpc::Fields("interval", absl::FormatDuration(options_.interval), "real_interval",
+                           absl::FormatDuration(absl::Seconds(seconds))));
 }
 
 std::optional<uint64_t> ScrubTask::CheckFile(Instant now) {

@@ -6,6 +6,7 @@
 // thread.
 #pragma once
 
+#include <atomic>
 #include <deque>
 #include <functional>
 #include <map>
@@ -32,7 +33,12 @@ class ScrubTask : public UpkeepTask {
 
   Step Work(Instant now, Shift* shift) override;
 
+  // The time that a pass needs, if one has outlasted the interval; otherwise zero. Any thread may
+  // call it.
+  absl::Duration late_pass_time() const { return absl::Seconds(late_pass_seconds_.load()); }
+
  private:
+  void CheckInterval(Instant now);
   // These return the bytes that were read; nullopt if nothing is due.
   std::optional<uint64_t> CheckFile(Instant now);
   std::optional<uint64_t> VerifySegment(const std::vector<SegmentSlot*>& slots, Instant now);
@@ -53,7 +59,10 @@ class ScrubTask : public UpkeepTask {
   DamageBook* const book_;
   StorageNodeCounters* const counters_;
   const std::function<std::vector<SegmentSlot*>()> slots_;
+  const uint64_t bytes_per_second_;
   RateBudget budget_;
+  Instant next_interval_check_ = Instant::Min();
+  std::atomic<int64_t> late_pass_seconds_ = 0;
   std::map<SegmentId, Scrub> scrubs_;
   size_t turn_ = 0;
   std::deque<FileCheck> file_checks_;

@@ -4,6 +4,7 @@
 #include <mutex>
 
 #include "common/rpc/clock.h"
+#include "storage-node/segment/catch_up_meter.h"
 
 namespace sextant::storage {
 
@@ -24,6 +25,11 @@ void SegmentReports::Complete(SegmentSlot* slot, protocol::SegmentStatus* status
   status->writer_silence = now - slot->writer_heard_at;
   if (slot->able_writer_heard_at) status->commit_silence = now - *slot->able_writer_heard_at;
   status->lease_left = slot->LeaseLeft();
+  status->missing_copies = slot->missing_copies;
+  status->catch_up = slot->catch_up;
+  if (status->catch_up && now - slot->measured_at > CatchUpMeter::kWindow) {
+    status->catch_up->time_left.reset();
+  }
   status->rebuild = slot->rebuild;
   if (!status->rebuild && (slot->damaged_pages > 0 || is_table_damaged)) status->rebuild.emplace();
 }

@@ -19,18 +19,25 @@ struct SegmentSlot {
   SegmentSlot(SegmentState state, absl::Duration lease)
       : id(state.segment),
         page_bytes(state.descriptor.geometry.page_bytes),
+        first_page(id.pg.value() * state.descriptor.geometry.pages_per_pg),
+        end_page(first_page + state.descriptor.geometry.pages_per_pg),
         segment(std::move(state)),
         leased_until(rpc::SteadyNow() + lease) {}
 
   const SegmentId id;
   const uint32_t page_bytes;
+  const PageNo first_page, end_page;  // of the group
 
   std::mutex mutex;                                  // never held over I/O or a callback
   Segment segment;                                   // guarded by mutex
   std::optional<protocol::RebuildProgress> rebuild;  // guarded by mutex
   size_t damaged_pages = 0;                          // guarded by mutex
-  uint64_t untaken_bytes = 0;  // of batches since the last TakeOutput; guarded by mutex
-  absl::Status refused_claim;  // the last that was malformed; guarded by mutex
+  // Its last measurement and the time of that; both guarded by mutex.
+  std::optional<protocol::CatchUpProgress> catch_up;
+  Instant measured_at;
+  uint32_t missing_copies = 0;  // as in SegmentStatus; guarded by mutex
+  uint64_t untaken_bytes = 0;   // of batches since the last TakeOutput; guarded by mutex
+  absl::Status refused_claim;   // the last that was malformed; guarded by mutex
   // When a writer of the promised epoch gave its last sign of life; guarded by mutex.
   Instant writer_heard_at = rpc::SteadyNow();
   // The same for one that could commit, once any writer has been heard; guarded by mutex.

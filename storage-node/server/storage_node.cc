@@ -3,6 +3,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
 #include <mutex>
 #include <utility>
 
@@ -86,12 +87,18 @@ class StorageNodeImpl : public StorageNode {
   absl::StatusOr<protocol::CopyPagesReply> CopyPages(
       const protocol::CopyPagesRequest& request) override;
   absl::Status StorePages(SegmentId segment,
-                          const std::vector<protocol::CopyPagesReply::Page>& pages) override;
+                          const std::vector<protocol::CopyPagesReply::Page>& pages,
+                          PageRun* run) override;
+  std::unique_ptr<PageRun> BeginRun(SegmentId segment) override {
+    return store_->BeginPageRun(segment);
+  }
+  absl::Status FinishRun(std::unique_ptr<PageRun> run) override { return Written(run->Finish()); }
   absl::Status ReadBack(SegmentId segment, const Rebuild::ReadBack& what) override;
   absl::Status BeginLogAt(SegmentId segment, IncarnationId incarnation,
                           const LogStart& to) override;
   absl::Status DropOlderVersions(SegmentId segment, std::span<const PageVersion> kept) override;
   void SetRebuild(SegmentId segment, std::optional<protocol::RebuildProgress> progress) override;
+  void SetCatchUp(SegmentId segment, std::optional<protocol::CatchUpProgress> progress) override;
   void CountRepairStep() override { reports_.CountRepairStep(); }
   void SetDamagedPages(SegmentId segment, size_t count) override;
   std::vector<std::pair<SegmentId, DamagedPage>> TakeDamagedPages() override {
@@ -136,6 +143,7 @@ class StorageNodeImpl : public StorageNode {
   DamageBook book_;
   SegmentReader reader_;
   PageCopier copier_;
+  const ScrubTask* scrub_ = nullptr;      // of upkeep_
   std::unique_ptr<UpkeepRunner> upkeep_;  // last: its thread uses all of the above
 };
 
@@ -183,8 +191,10 @@ void StorageNodeImpl::StartUpkeep() {
   tasks.push_back(std::make_unique<CollectTask>(options_.upkeep.collect, options_.upkeep.idle_after,
                                                 store_.get(), &reader_, scheduler_.get(),
                                                 &counters_, std::move(outside)));
-  tasks.push_back(std::make_unique<ScrubTask>(options_.upkeep, store_.get(), &book_, &counters_,
-                                              [this] { return segments_.All(); }));
+  auto scrub = std::make_unique<ScrubTask>(options_.upkeep, store_.get(), &book_, &counters_,
+                                           [this] { return segments_.All(); });
+  scrub_ = scrub.get();
+  tasks.push_back(std::move(scrub));
   if (options_.upkeep.restart_to_mend_after < absl::InfiniteDuration()) {
     tasks.push_back(std::make_unique<RewriteTask>(
         options_.upkeep.restart_to_mend_after, store_.get(),
@@ -300,20 +310,29 @@ absl::StatusOr<protocol::CopyPagesReply> StorageNodeImpl::CopyPages(
 // --- what peers gave
 
 absl::Status StorageNodeImpl::Written(absl::Status status) {
-  if (!status.ok() && !absl::IsResourceExhausted(status)) committer_.ReportFatal(status);
+  // A run that was refused, or whose segment was dropped, leaves the store usable.
+  const bool is_harmless = status.ok() || absl::IsResourceExhausted(status) ||
+                           absl::IsCancelled(status) || absl::IsNotFound(status);
+  if (!is_harmless) committer_.ReportFatal(status);
   return status;
 }
 
 absl::Status StorageNodeImpl::StorePages(SegmentId segment,
-                                         const std::vector<protocol::CopyPagesReply::Page>& pages) {
+                                         const std::vector<protocol::CopyPagesReply::Page>& pages,
+                                         PageRun* run) {
   for (const auto& [page, image] : pages) {
-    RETURN_IF_ERROR(Written(store_->WritePage(segment, page, image)));
+    RETURN_IF_ERROR(
+        Written(run != nullptr ? run->Add(page, image) : store_->WritePage(segment, page, image)));
   }
   return absl::OkStatus();
 }
 
 absl::Status StorageNodeImpl::ReadBack(SegmentId segment, const Rebuild::ReadBack& what) {
   if (what.is_first) RETURN_IF_ERROR(Written(store_->FlushPages()));
+  // One walk finds them all, unless a page also has a newer version, from an earlier pass.
+  Lsn newest;
+  for (const PageVersion& version : what.pages) newest = std::max(newest, version.lsn);
+  if (ReadBackPages(store_.get(), segment, what.pages, newest).ok()) return absl::OkStatus();
   for (const PageVersion& version : what.pages) {
     RETURN_IF_ERROR(ReadBackPage(store_.get(), segment, version, version.lsn));
   }
@@ -345,6 +364,15 @@ void StorageNodeImpl::SetRebuild(SegmentId segment,
   slot->rebuild = std::move(progress);
 }
 
+void StorageNodeImpl::SetCatchUp(SegmentId segment,
+                                 std::optional<protocol::CatchUpProgress> progress) {
+  SegmentSlot* slot = Find(segment);
+  if (slot == nullptr) return;
+  std::lock_guard<std::mutex> lock(slot->mutex);
+  slot->catch_up = progress;
+  slot->measured_at = rpc::SteadyNow();
+}
+
 void StorageNodeImpl::SetDamagedPages(SegmentId segment, size_t count) {
   SegmentSlot* slot = Find(segment);
   if (slot == nullptr) return;
@@ -368,6 +396,7 @@ protocol::NodeStatus StorageNodeImpl::StatusOf(std::optional<PgId> pg) const {
   status.directory = store_->directory();
   status.copy_id = options_.copy_id;
   status.room = store_->RoomLeft();
+  if (scrub_ != nullptr) status.late_scrub = scrub_->late_pass_time();
   for (SegmentSlot* slot : segments_.All()) {
     if (pg.has_value() && slot->id.pg != *pg) continue;
     status.segments.push_back(reports_.StatusOf(slot));
@@ -379,9 +408,10 @@ std::vector<protocol::SegmentStatus> StorageNodeImpl::StatusOfGaps(
     const std::set<SegmentId>& others) const {
   std::vector<protocol::SegmentStatus> statuses;
   for (SegmentSlot* slot : segments_.All()) {
-    std::lock_guard<std::mutex> lock(slot->mutex);
-    if (slot->segment.HasGap() || others.contains(slot->id))
-      statuses.push_back(slot->segment.Status());
+    std::unique_lock<std::mutex> lock(slot->mutex);
+    if (!slot->segment.HasGap() && !others.contains(slot->id)) continue;
+    lock.unlock();
+    statuses.push_back(reports_.StatusOf(slot));
   }
   return statuses;
 }
@@ -399,7 +429,7 @@ std::vector<SegmentUsage> StorageNodeImpl::Usage() const {
   for (SegmentSlot* slot : segments_.All()) {
     const uint64_t page_bytes = store_->EstimatePageBytes(slot->id);
     std::lock_guard<std::mutex> lock(slot->mutex);
-    usage.push_back({slot->id, page_bytes + slot->segment.log_bytes()});
+    usage.push_back({slot->id, page_bytes + slot->segment.log_bytes(), slot->catch_up});
   }
   return usage;
 }

@@ -84,6 +84,7 @@ struct StorageNodeOptions {
 struct SegmentUsage {
   SegmentId segment;
   uint64_t bytes = 0;  // its log as it was received, and an estimate of its page versions
+  std::optional<protocol::CatchUpProgress> catch_up = {};
 };
 
 class StorageNode {
@@ -141,9 +142,17 @@ class StorageNode {
 
   // --- for whoever fetches from peers what this node lacks (gossip_runner.h); these block for the
   // disk. A failed write ends the node.
-  // Keeps versions that a peer gave, not synced.
+  // Keeps versions that a peer gave, not synced. With a run, they count only after FinishRun.
   virtual absl::Status StorePages(SegmentId segment,
-                                  const std::vector<protocol::CopyPagesReply::Page>& pages) = 0;
+                                  const std::vector<protocol::CopyPagesReply::Page>& pages,
+                                  PageRun* run) = 0;
+  absl::Status StorePages(SegmentId segment,
+                          const std::vector<protocol::CopyPagesReply::Page>& pages) {
+    return StorePages(segment, pages, /*run=*/nullptr);
+  }
+  // SegmentStore::BeginPageRun and PageRun::Finish.
+  virtual std::unique_ptr<PageRun> BeginRun(SegmentId segment) = 0;
+  virtual absl::Status FinishRun(std::unique_ptr<PageRun> run) = 0;
   // DATA_LOSS: one of them is not there.
   virtual absl::Status ReadBack(SegmentId segment, const Rebuild::ReadBack& what) = 0;
   // Flushes page versions, then Segment::MoveLogStart.
@@ -153,6 +162,8 @@ class StorageNode {
   virtual absl::Status DropOlderVersions(SegmentId segment, std::span<const PageVersion> kept) = 0;
   // What Status() tells of a rebuild; nothing: there is none any more.
   virtual void SetRebuild(SegmentId segment, std::optional<protocol::RebuildProgress> progress) = 0;
+  // The same for the whole catch-up.
+  virtual void SetCatchUp(SegmentId segment, std::optional<protocol::CatchUpProgress> progress) = 0;
   // A copy has advanced; see SegmentStatus::repair_steps.
   virtual void CountRepairStep() = 0;
   // How many damaged page versions are yet to be replaced, for Status().

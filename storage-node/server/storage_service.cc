@@ -39,7 +39,7 @@ constexpr size_t kMaxQueuedClaims = 4096;
 
 void AddSegments(const std::vector<SegmentUsage>& usage, v1::Usage* out) {
   v1::Usage::Volume* volume = nullptr;
-  for (const auto& [id, bytes] : usage) {
+  for (const auto& [id, bytes, catch_up] : usage) {
     if (volume == nullptr || volume->id() != id.volume.value()) {
       volume = out->add_volumes();
       volume->set_id(id.volume.value());
@@ -47,6 +47,7 @@ void AddSegments(const std::vector<SegmentUsage>& usage, v1::Usage* out) {
     v1::Usage::Segment* const segment = volume->add_segments();
     segment->set_pg(id.pg.value());
     segment->set_bytes(bytes);
+    if (catch_up.has_value()) segment->set_copied_share(catch_up->share());
   }
 }
 

@@ -27,11 +27,12 @@ constexpr uint64_t kRoomForRuns = 1ull << 30;
 
 class RocksDbStore::TableRun final : public PageRun {
  public:
-  TableRun(RocksDbStore* store, SegmentId segment)
-      : store_(*store), segment_(segment), drops_(store->DropsOf(segment)) {}
+  TableRun(RocksDbStore* store, SegmentId segment, size_t draft)
+      : store_(*store), segment_(segment), draft_(draft), drops_(store->DropsOf(segment)) {}
   ~TableRun() override {
     table_.reset();
-    store_.RemoveDraft();
+    store_.RemoveDraft(draft_);
+    store_.is_draft_taken_[draft_] = false;
   }
 
   absl::Status Add(PageNo page, const page::PageImage& image) override {
@@ -46,7 +47,7 @@ class RocksDbStore::TableRun final : public PageRun {
     if (table_ == nullptr) return absl::OkStatus();
     RETURN_IF_ERROR(Drafted(std::exchange(table_, nullptr)->Finish()));
     const rocksdb::Status verified =
-        VerifyTable(store_.db_->GetOptions(store_.family(kPages)), store_.DraftPath());
+        VerifyTable(store_.db_->GetOptions(store_.family(kPages)), store_.DraftPath(draft_));
     if (!verified.ok()) {
       return absl::CancelledError(
           Text("a new table cannot be read back from the disk: ", verified.ToString()));
@@ -71,7 +72,7 @@ class RocksDbStore::TableRun final : public PageRun {
     rocksdb::IngestExternalFileOptions how;
     how.move_files = links;
     how.write_global_seqno = false;
-    return store_.db_->IngestExternalFile(store_.family(kPages), {store_.DraftPath()}, how);
+    return store_.db_->IngestExternalFile(store_.family(kPages), {store_.DraftPath(draft_)}, how);
   }
 
   absl::Status Open() {
@@ -79,13 +80,13 @@ class RocksDbStore::TableRun final : public PageRun {
     if (store_.RoomLeft() < kRunTableBytes) return absl::ResourceExhaustedError("the disk is full");
     // A draft that is left may be a second name of a table that counts, and must not be
     // overwritten.
-    const rocksdb::Status removed = store_.RemoveDraft();
+    const rocksdb::Status removed = store_.RemoveDraft(draft_);
     RETURN_IF_ERROR(Drafted(removed));
     const rocksdb::Options options = store_.db_->GetOptions(store_.family(kPages));
     table_ = std::make_unique<rocksdb::SstFileWriter>(rocksdb::EnvOptions(options), options,
                                                       store_.family(kPages),
                                                       /*invalidate_page_cache=*/false);
-    return Drafted(table_->Open(store_.DraftPath()));
+    return Drafted(table_->Open(store_.DraftPath(draft_)));
   }
 
   // Nothing counts on a draft, so a full disk only ends the run.
@@ -98,13 +99,20 @@ class RocksDbStore::TableRun final : public PageRun {
 
   RocksDbStore& store_;
   const SegmentId segment_;
+  const size_t draft_;
   const uint64_t drops_;  // of the segment, when the run began
   std::unique_ptr<rocksdb::SstFileWriter> table_;
   std::string value_;  // kept for its memory
 };
 
 std::unique_ptr<PageRun> RocksDbStore::BeginPageRun(SegmentId segment) {
-  return RoomLeft() < kRoomForRuns ? nullptr : std::make_unique<TableRun>(this, segment);
+  if (RoomLeft() < kRoomForRuns) return nullptr;
+  for (size_t draft = 0; draft < is_draft_taken_.size(); ++draft) {
+    if (!is_draft_taken_[draft].exchange(true)) {
+      return std::make_unique<TableRun>(this, segment, draft);
+    }
+  }
+  return nullptr;
 }
 
 uint64_t RocksDbStore::DropsOf(SegmentId segment) {
@@ -113,12 +121,12 @@ uint64_t RocksDbStore::DropsOf(SegmentId segment) {
 }
 
 // RocksDB leaves alone the files of its folder whose names it does not know.
-std::string RocksDbStore::DraftPath() const {
-  return Text(directory_.store_path(), "/pages.draft");
+std::string RocksDbStore::DraftPath(size_t draft) const {
+  return Text(directory_.store_path(), "/pages.draft", draft == 0 ? "" : Text(draft + 1));
 }
 
-rocksdb::Status RocksDbStore::RemoveDraft() const {
-  const rocksdb::Status status = db_->GetEnv()->DeleteFile(DraftPath());
+rocksdb::Status RocksDbStore::RemoveDraft(size_t draft) const {
+  const rocksdb::Status status = db_->GetEnv()->DeleteFile(DraftPath(draft));
   return status.IsPathNotFound() ? rocksdb::Status::OK() : status;
 }
 

@@ -58,6 +58,26 @@ TEST_F(RocksDbPageRunTest, AFinishedRunSurvivesACrash) {
   EXPECT_EQ(PagesAt(5), kPagesOfRun);
 }
 
+TEST_F(RocksDbPageRunTest, CollectionAndARebuildHaveARunEachAndAStartDeletesBothDrafts) {
+  std::unique_ptr<PageRun> first = FilledRun(5), second = FilledRun(6);
+  EXPECT_EQ(store_->BeginPageRun(segment_), nullptr);
+  const std::string copy = parent_ + "/crash";
+  testing::CopyLiveFolder(options_.directory, copy);
+  ASSERT_TRUE(first->Finish().ok());
+  first.reset();
+  EXPECT_EQ(PagesAt(5), kPagesOfRun);
+  EXPECT_NE(store_->BeginPageRun(segment_), nullptr);
+  ASSERT_TRUE(second->Finish().ok());
+  second.reset();
+  EXPECT_EQ(PagesAt(6), kPagesOfRun);
+
+  store_.reset();
+  options_.directory = copy;
+  ASSERT_TRUE(fs::exists(Draft() + "2"));
+  ASSERT_TRUE(Open().ok());
+  EXPECT_FALSE(fs::exists(Draft()) || fs::exists(Draft() + "2"));
+}
+
 TEST_F(RocksDbPageRunTest, ARunThatIsGivenUpLeavesNothing) {
   FilledRun(5).reset();
   EXPECT_FALSE(fs::exists(Draft()));

@@ -49,7 +49,9 @@ RocksDbStore::RocksDbStore(RocksDbStoreOptions options, std::shared_ptr<FirstErr
   replaced_->Start(db_, family(kPages), witness_->States());
   sync_.sync = true;
   no_wal_.disableWAL = true;
-  (void)RemoveDraft();  // the next run tries again
+  for (size_t draft = 0; draft < is_draft_taken_.size(); ++draft) {
+    (void)RemoveDraft(draft);  // the next run tries again
+  }
   dropper_ = std::make_unique<TableDropper>(
       db_, [this](const rocksdb::Status& status) { (void)Written(status, "drop table files"); },
       [this] { return log_tables_.Tidy(witness_->States()); });

@@ -4,6 +4,7 @@
 // rocksdb_open.cc: opening; rocksdb_salvage.cc: what is damaged.
 #pragma once
 
+#include <array>
 #include <atomic>
 #include <functional>
 #include <map>
@@ -148,8 +149,8 @@ class RocksDbStore : public BackingStore {
   class TableRun;
 
   uint64_t DropsOf(SegmentId segment);
-  std::string DraftPath() const;  // of the table that a run writes
-  rocksdb::Status RemoveDraft() const;
+  std::string DraftPath(size_t draft) const;  // of the table that a run writes
+  rocksdb::Status RemoveDraft(size_t draft) const;
   absl::Status CheckRoom(const StoreWrite& write, Origin origin, uint64_t bytes);
   absl::Status Write(const StoreWrite& write, Origin origin);
   // Gives back the room of what a write that is durable dropped.
@@ -179,6 +180,7 @@ class RocksDbStore : public BackingStore {
   // Held while a run adds its table, so that a drop either follows the table or prevents it.
   std::mutex drops_mutex_;
   std::map<SegmentId, uint64_t> drops_;  // how often each segment was dropped since the start
+  std::array<std::atomic<bool>, 2> is_draft_taken_ = {};
   rocksdb::WriteOptions sync_;
   rocksdb::WriteOptions no_wal_;
   rocksdb::ReadOptions walk_;    // of many pages

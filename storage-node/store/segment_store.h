@@ -216,7 +216,7 @@ class SegmentStore {
   // RESOURCE_EXHAUSTED: no room, nothing was kept.
   virtual absl::Status WritePage(SegmentId segment, PageNo page, const page::PageImage& image) = 0;
   // A cheaper way for many pages; null: there is none now.
-  // Only one run exists at a time, and it must not outlive the store.
+  // Collection and a rebuild may have one run each. A run must not outlive the store.
   virtual std::unique_ptr<PageRun> BeginPageRun(SegmentId /*segment*/) { return nullptr; }
   // Once it returns, every version that was given to WritePage before the call survives a power
   // loss. Errors are for ever, as of Commit.

@@ -56,6 +56,7 @@ void DrawUpkeep(Prng* rng, Plan* plan) {
                         .max_backoff = absl::Milliseconds(500),
                         .rest = SpreadMs(rng, 50, 4)};
   plan->storage.max_copy_bytes = Spread(rng, 512, 4);
+  gossip.tables = {.least_bytes = 2 << 10, .most_bytes = 8 << 10};
   // Whom nobody waits for is rebuilt when it returns.
   if (!rng->OneIn(3)) plan->compute.writer.max_member_absence = SpreadMs(rng, 20, 6);
 }

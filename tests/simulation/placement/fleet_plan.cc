@@ -110,7 +110,7 @@ void DrawFleet(Prng own, Plan* plan) {
   plan->max_injured = 2;
   plan->max_lost = static_cast<int>(own.Between(1, 2));
   plan->compute.replace_after = plan->compute.replace_lost_after = SpreadMs(&own, 50, 4);
-  plan->storage.gossip.expects_moves = plan->storage.copies_keep_history = true;
+  plan->storage.copies_keep_history = true;
   DrawGrowingVolume(&own, plan);
   ThinOutFaults(&own, &plan->faults);
   const uint64_t groups = plan->geometry.pg_count + plan->clients.more_groups;
