@@ -235,6 +235,36 @@ void DrawChanges(const admin::ClusterStatus& cluster, Canvas* out) {
   if (listed < all) out->AddNote(Text("and ", all - listed, " more: see `sextant segment status`"));
 }
 
+// A member that returns copies without a change.
+void DrawCopies(const admin::ClusterStatus& cluster, Canvas* out) {
+  size_t count = 0;
+  for (const admin::StorageNodeView& node : cluster.nodes) {
+    for (const admin::SegmentView& segment : node.segments) {
+      const auto is_its_change = [&](const admin::ChangeView& change) {
+        return change.pg == segment.pg && change.progress.to() == node.name;
+      };
+      if (!segment.rebuilt_percent || std::ranges::any_of(cluster.changes, is_its_change)) continue;
+      if (++count > kMostListed) continue;
+      out->Add(Text("copy     pg ", segment.pg, "  ", node.name, ": ",
+                    admin::DescribeCopy(*segment.rebuilt_percent,
+                                        segment.status.rebuild().bytes_copied(),
+                                        segment.seconds_left)))
+          .EndLine();
+    }
+  }
+  if (count > kMostListed) out->AddNote(Text("and ", count - kMostListed, " more"));
+}
+
+void DrawLateScrub(const admin::ClusterStatus& cluster, Canvas* out) {
+  const auto latest =
+      std::ranges::max_element(cluster.nodes, {}, &admin::StorageNodeView::late_scrub_seconds);
+  if (latest == cluster.nodes.end() || latest->late_scrub_seconds == 0) return;
+  out->Add(Text("scrub    ", latest->name, " verifies its data only every ",
+                WholeSeconds(absl::Seconds(latest->late_scrub_seconds)),
+                ": raise --scrub-rate, or --scrub-interval-s"))
+      .EndLine();
+}
+
 std::string AlertOnLag(const v1::ComputeStatus& writer) {
   std::set<std::string> nodes;
   double lag = 0, catch_up = 0;
@@ -345,6 +375,8 @@ void DrawQuorum(const admin::ClusterStatus& cluster, Canvas* out) {
   }
   DrawCopysets(cluster.copysets, out);
   DrawChanges(cluster, out);
+  DrawCopies(cluster, out);
+  DrawLateScrub(cluster, out);
 }
 
 // Segments report the size of their log and its LSNs, which gives an estimate with every release.

@@ -82,19 +82,22 @@ Json SegmentJson(const SegmentView& segment) {
                {"log_start", segment.status.log_start()},
                {"damaged", segment.status.is_damaged()}};
   if (segment.rebuilt_percent) json["rebuilt_percent"] = *segment.rebuilt_percent;
+  if (segment.seconds_left) json["seconds_left"] = *segment.seconds_left;
   return json;
 }
 
 Json StorageNodeJson(const StorageNodeView& node) {
-  return {{"name", node.name},
-          {"zone", node.zone},
-          {"process", node.process},
-          {"pid", node.pid},
-          {"address", node.address},
-          {"answers", node.answers},
-          {"error", node.error},
-          {"stuck", node.stuck},
-          {"segments", JsonArray(node.segments, SegmentJson)}};
+  return {
+      {"name", node.name},
+      {"zone", node.zone},
+      {"process", node.process},
+      {"pid", node.pid},
+      {"address", node.address},
+      {"answers", node.answers},
+      {"error", node.error},
+      {"stuck", node.stuck},
+      {"late_scrub_seconds", node.late_scrub_seconds > 0 ? Json(node.late_scrub_seconds) : Json()},
+      {"segments", JsonArray(node.segments, SegmentJson)}};
 }
 
 Json ChangeJson(const ChangeView& change) {
@@ -106,6 +109,7 @@ Json ChangeJson(const ChangeView& change) {
     json["rebuilt_percent"] = *change.rebuilt_percent;
     json["copied_bytes"] = change.copied_bytes;
   }
+  if (change.seconds_left) json["seconds_left"] = *change.seconds_left;
   return json;
 }
 

@@ -10,9 +10,11 @@
 #include "absl/strings/str_join.h"
 #include "client/admin/member_health.h"
 #include "common/base/format.h"
+#include "common/base/message_parts.h"
 #include "common/base/node_address.h"
 #include "common/base/printable.h"
 #include "common/base/text.h"
+#include "common/protocol/storage_messages.h"
 #include "common/quorum/quorum.h"
 #include "common/rpc/status_wire.h"
 
@@ -49,10 +51,11 @@ void AddSegment(const v1::SegmentStatus& status, StorageNodeView* node, ClusterS
   segment->state = status.is_damaged() ? NameOf(MemberState::kDamaged) : "idle";
   if (status.is_copy() && !status.is_damaged()) segment->state = NameOf(MemberState::kCopied);
   segment->scl = status.scl();
-  if (status.has_rebuild()) {
-    const uint64_t pages = std::max<uint64_t>(geometry.pages_per_pg(), 1);
-    segment->rebuilt_percent = static_cast<int>(100 * (status.rebuild().next() % pages) / pages);
-    segment->state = "rebuilding";
+  if (status.has_rebuild()) segment->state = "rebuilding";
+  if (const v1::CatchUp& work = status.catch_up(); status.has_catch_up()) {
+    const protocol::CatchUpProgress progress{work.done_bytes(), work.left_bytes()};
+    segment->rebuilt_percent = static_cast<int>(100 * progress.share());
+    if (work.has_seconds_left()) segment->seconds_left = work.seconds_left();
   }
   VolumeView& volume = cluster->volume ? *cluster->volume : cluster->volume.emplace();
   volume.id = status.segment().volume();
@@ -110,6 +113,7 @@ void AddChange(uint32_t pg, const v1::ChangeProgress& progress, ClusterStatus* c
     const auto segment = std::ranges::find(node.segments, pg, &SegmentView::pg);
     if (node.name != progress.to() || segment == node.segments.end()) continue;
     change.rebuilt_percent = segment->rebuilt_percent;
+    change.seconds_left = segment->seconds_left;
     change.copied_bytes = segment->status.rebuild().bytes_copied();
   }
 }
@@ -270,6 +274,7 @@ ClusterStatus MakeClusterStatus(KnownNodes known, const std::vector<StorageAnswe
     NoteOutcome(storage[i].status(), &cluster.nodes[i]);
     if (!storage[i].ok()) continue;
     cluster.nodes[i].stuck.assign(storage[i]->stuck().begin(), storage[i]->stuck().end());
+    cluster.nodes[i].late_scrub_seconds = storage[i]->late_scrub_seconds();
     for (const v1::SegmentStatus& segment : storage[i]->segments()) {
       AddSegment(segment, &cluster.nodes[i], &cluster);
     }
@@ -296,13 +301,23 @@ std::set<std::string> MemberNodes(const std::vector<ComputeNodeAnswer>& compute)
   return nodes;
 }
 
+std::string DescribeCopy(int percent, uint64_t page_bytes, std::optional<uint64_t> seconds_left) {
+  std::string text = page_bytes > 0
+                         ? Text("pages copied ", percent, " % (", SizeText(page_bytes), ")")
+                         : Text("copied ", percent, " %");
+  if (seconds_left) {
+    text += Text(", about ", WholeSeconds(absl::Seconds(std::max<uint64_t>(*seconds_left, 1))),
+                 " left");
+  }
+  return text;
+}
+
 std::string DescribeChange(const ChangeView& change) {
   const v1::ChangeProgress& progress = change.progress;
   std::string text = Text(progress.from(), " -> ", progress.to(), ": SCL ", progress.scl(), " of ",
                           progress.target());
   if (change.rebuilt_percent) {
-    text += Text(", pages copied ", *change.rebuilt_percent, " % (", SizeText(change.copied_bytes),
-                 ")");
+    text += ", " + DescribeCopy(*change.rebuilt_percent, change.copied_bytes, change.seconds_left);
   }
   if (progress.is_held()) text += ", held";
   return text;

@@ -30,10 +30,11 @@ struct SegmentView {
   uint32_t pg = 0;
   // The name of a MemberState, "rebuilding", "arriving", or "idle" if only its node reports it.
   std::string state;
-  std::optional<uint64_t> scl;         // nullopt: unknown
-  std::optional<uint64_t> lag;         // LSNs behind the last one of its protection group
-  std::optional<int> rebuilt_percent;  // while it is rebuilt from its peers' pages
-  v1::SegmentStatus status;            // empty if its node did not answer
+  std::optional<uint64_t> scl;                // nullopt: unknown
+  std::optional<uint64_t> lag;                // LSNs behind the last one of its protection group
+  std::optional<int> rebuilt_percent;         // of all its work, while it catches up from its peers
+  v1::SegmentStatus status;                   // empty if its node did not answer
+  std::optional<uint64_t> seconds_left = {};  // of that work
 };
 
 struct NodeView {
@@ -49,6 +50,7 @@ struct NodeView {
 struct StorageNodeView : NodeView {
   std::string zone;
   std::vector<SegmentView> segments;
+  uint64_t late_scrub_seconds = 0;  // as in NodeStatus
 };
 
 struct ComputeNodeView : NodeView {
@@ -70,7 +72,8 @@ struct ChangeView {
   uint32_t pg = 0;
   v1::ChangeProgress progress;
   std::optional<int> rebuilt_percent = {};  // of the new member
-  uint64_t copied_bytes = 0;                // by it, so far
+  uint64_t copied_bytes = 0;                // of pages, so far
+  std::optional<uint64_t> seconds_left = {};
 };
 
 // The protection groups that have the same members, apart from arriving ones.
@@ -130,6 +133,8 @@ std::set<std::string> MemberNodes(const std::vector<ComputeNodeAnswer>& compute)
 
 // "az3-b -> az3-c: SCL 10 of 90, pages copied 41 % (12 MiB)".
 std::string DescribeChange(const ChangeView& change);
+// "pages copied 41 % (12 MiB), about 20s left"
+std::string DescribeCopy(int percent, uint64_t page_bytes, std::optional<uint64_t> seconds_left);
 
 // "az1-a is stuck: disk /data/az1-a", for each node that reports stuck parts.
 std::vector<std::string> StuckNodes(const ClusterStatus& cluster);

@@ -77,7 +77,7 @@ export function judge({ writer, readers, streaming_members: streaming, degraded_
 }
 
 function segmentState(segment) {
-  if (segment.rebuilt_percent !== undefined) return `${segment.state === "arriving" ? "arriving" : "rebuilds"}, ${segment.rebuilt_percent} %`;
+  if (segment.rebuilt_percent !== undefined) return `${segment.state === "rebuilding" ? "rebuilds" : segment.state}, ${segment.rebuilt_percent} %`;
   return segment.state.replace("-", " ");
 }
 
