@@ -55,7 +55,7 @@ class ViewBuilder {
   }
 
  private:
-  using Sizes = std::vector<std::pair<NodeId, uint64_t>>;
+  using Sizes = std::vector<std::pair<NodeId, const v1::Usage::Segment*>>;
 
   // Nothing: it would be a fourth.
   std::optional<int> ZoneNamed(const std::string& name) {
@@ -120,7 +120,7 @@ class ViewBuilder {
       for (const v1::Usage::Volume& volume : usage.volumes()) {
         for (const v1::Usage::Segment& segment : volume.segments()) {
           view_.fleet.node(id).stored += segment.bytes();
-          sizes_[{VolumeId(volume.id()), PgId(segment.pg())}].emplace_back(id, segment.bytes());
+          sizes_[{VolumeId(volume.id()), PgId(segment.pg())}].emplace_back(id, &segment);
         }
       }
     }
@@ -145,7 +145,7 @@ class ViewBuilder {
     return view_.fleet.CopysetOf(six);
   }
 
-  std::optional<placement::Members> MembersOf(const v1::PgProgress& pg, const Sizes& sizes) {
+  std::optional<placement::Members> MembersOf(const v1::PgProgress& pg) {
     placement::Members members{MembershipEpoch(pg.membership_epoch()), pg.is_in_effect()};
     std::vector<NodeId> six;
     for (const v1::MemberProgress& member : pg.members()) {
@@ -166,9 +166,7 @@ class ViewBuilder {
       if (replaced == six.end()) return std::nullopt;
       *replaced = to;
       if (!view_.fleet.CopysetOf(six).has_value()) return std::nullopt;
-      const auto copy = std::ranges::find(sizes, to, &Sizes::value_type::first);
-      members.changes.push_back(
-          {from, to, change.is_held(), copy == sizes.end() ? 0 : copy->second});
+      members.changes.push_back({from, to, change.is_held()});
     }
     return members;
   }
@@ -183,10 +181,23 @@ class ViewBuilder {
   static uint64_t BytesOf(const placement::Group& group, const Sizes& sizes) {
     std::vector<uint64_t> bytes;
     for (const auto& [node, size] : sizes) {
-      if (!group.members.has_value() || group.IsOn(node)) bytes.push_back(size);
+      if (!group.members.has_value() || group.IsOn(node)) bytes.push_back(size->bytes());
     }
     std::ranges::sort(bytes);
     return bytes.empty() ? 0 : bytes[bytes.size() / 2];
+  }
+
+  // A copy's own size is only a rough measure, because a flush or a compaction shrinks it.
+  static void NoteCopied(const Sizes& sizes, placement::Group* group) {
+    if (!group->members.has_value()) return;
+    for (placement::Change& change : group->members->changes) {
+      const auto copy = std::ranges::find(sizes, change.to, &Sizes::value_type::first);
+      if (copy == sizes.end()) continue;
+      const double share = copy->second->copied_share();
+      change.copied = copy->second->has_copied_share() && share >= 0 && share <= 1
+                          ? static_cast<uint64_t>(share * static_cast<double>(group->bytes))
+                          : copy->second->bytes();
+    }
   }
 
   // None unless all of them can be understood.
@@ -194,7 +205,7 @@ class ViewBuilder {
     std::vector<placement::Group> groups;
     if (observations_ == nullptr || !observations_->leaders.contains(volume.value())) return groups;
     for (const v1::PgProgress& pg : observations_->leaders.at(volume.value()).status.pgs()) {
-      std::optional<placement::Members> members = MembersOf(pg, SizesOf(volume, groups.size()));
+      std::optional<placement::Members> members = MembersOf(pg);
       if (!members.has_value()) return {};
       groups.push_back({.members = std::move(members)});
     }
@@ -207,6 +218,7 @@ class ViewBuilder {
     if (groups.empty()) groups.resize(static_cast<size_t>(database.copysets_size()));
     for (size_t pg = 0; pg < groups.size(); ++pg) {
       groups[pg].bytes = BytesOf(groups[pg], SizesOf(id, pg));
+      NoteCopied(SizesOf(id, pg), &groups[pg]);
       if (std::cmp_greater_equal(pg, database.copysets_size())) continue;
       const uint32_t index = database.copysets(static_cast<int>(pg));
       if (index < copysets_.size()) groups[pg].target = copysets_[index];

@@ -2,6 +2,7 @@
 #include "agent/core/fleet_view.h"
 
 #include "absl/strings/str_join.h"
+#include "agent/core/decision_log.h"
 #include "agent/core/drain.h"
 #include "agent/core/fleet_testing.h"
 #include "agent/core/placement_report.h"
@@ -145,6 +146,59 @@ TEST_F(FleetViewTest, AnOperatorsMoveIsUndoneUnlessItIsRecordedOrHeld) {
   EXPECT_EQ(Place().moves_under_way(), 1u);
   EXPECT_TRUE(moves_.undo.empty() && moves_.waiting.empty());
   EXPECT_EQ(catalog.copysets_size(), 1);
+}
+
+TEST_F(FleetViewTest, ACopyIsAsFarAsItsNodeSaysWhateverItsSize) {
+  AddMember("m4-a", "az1");
+  v1::ChangeProgress& change = *group().add_changes();
+  change.set_from("m1-a");
+  change.set_to("m4-a");
+  change.set_is_held(true);
+  v1::Usage::Volume& volume = *seen_.usage["m4-a"].add_volumes();
+  volume.set_id(own().volume());
+  volume.add_segments()->set_bytes(9 * kGibibyte);
+  EXPECT_EQ(Place().moves(0).copied_bytes(), 9 * kGibibyte) << "a node of release 0.7.0";
+  volume.mutable_segments(0)->set_copied_share(0.5);
+  EXPECT_EQ(Place().moves(0).copied_bytes(), 5 * kGibibyte);
+}
+
+TEST_F(FleetViewTest, EveryRepairAndEveryUndoneMoveHasItsReason) {
+  DecisionLog log;
+  const auto step = [&] {
+    FleetView view = ViewOf(catalog, reports, seen_);
+    placement_.Plan(PolicyOf(catalog), now_, &view.fleet);
+    RecordTargets(view, &catalog);
+    const placement::Moves moves = placement::NextMoves(view.fleet, PolicyOf(catalog));
+    log.Observed(view, moves.under_way, now_);
+    for (const placement::Move& move : moves.begin) log.Requested(view, move, now_);
+    for (const placement::Move& move : moves.undo) log.Requested(view, move, now_);
+    return log.Recent(now_);
+  };
+  group().mutable_members(2)->set_state("lost");
+  EXPECT_THAT(step(), ElementsAre("the segment of group 0 of _catalog on m2-a is being replaced on "
+                                  "m2-a: its node has lost it"));
+  const v1::PgProgress at_rest = group();
+  AddMember("m2-a", "az2");
+  group().mutable_members(6)->set_state("behind");
+  v1::ChangeProgress& change = *group().add_changes();
+  change.set_from("m2-a");
+  change.set_to("m2-a");
+  change.set_from_slot(2);
+  const v1::PgProgress copying = group();
+  for (int hours = 0; hours < 2; ++hours) {
+    now_ = now_ + absl::Hours(1);
+    EXPECT_THAT(step(), ::testing::IsEmpty()) << "a copy that advances is left alone";
+  }
+  group() = at_rest;
+  EXPECT_THAT(step(), Contains(HasSubstr("is undone: its writer or an operator")));
+
+  group() = copying;
+  group().mutable_members(6)->set_state("stalled");
+  step();
+  now_ = now_ + absl::Minutes(1);
+  EXPECT_THAT(step(),
+              ElementsAre("the move of group 0 of _catalog from m2-a to m2-a is undone: the "
+                          "new node does not answer, or its copy makes no progress"));
 }
 
 TEST_F(FleetViewTest, AReportWithAnImpossibleChangeCountsAsNoAnswer) {

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <set>
 #include <utility>
 
 #include "agent/placement/choice.h"
@@ -96,7 +97,8 @@ const Moves& Model::Decide() {
   copying_ = moves_.under_way;
   for (const Move& move : moves_.begin) {
     Members& members = MembersOf(move.segment);
-    SEXTANT_CHECK(members.changes.empty() && members.epoch == move.epoch);
+    SEXTANT_CHECK(members.changes.size() < (move.cause == Cause::kRepair ? 2u : 1u));
+    SEXTANT_CHECK(members.epoch == move.epoch);
     SEXTANT_CHECK(members.nodes.Contains(move.from) && !members.nodes.Contains(move.to));
     SEXTANT_CHECK(fleet_.node(move.from).zone == fleet_.node(move.to).zone);
     members.changes.push_back({move.from, move.to});
@@ -104,6 +106,13 @@ const Moves& Model::Decide() {
     copying_.push_back(move);
   }
   std::erase_if(copying_, [this](const Move& move) { return !CanCopy(move); });
+  std::set<NodeId> repairing;
+  for (const Move& move : copying_) {
+    if (move.cause == Cause::kRepair) repairing.insert(move.to);
+  }
+  std::erase_if(copying_, [&repairing](const Move& move) {
+    return move.cause != Cause::kRepair && repairing.contains(move.to);
+  });
   return moves_;
 }
 

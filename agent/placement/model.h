@@ -1,9 +1,9 @@
 // Model: modelled storage nodes and writers under the real placement, for `sextant fleet simulate`
 // and for tests. Core.
 //
-// A node copies at a fixed rate, which its copies share. A node that returns is complete at once,
-// and the controller sees everything without delay. After a move, both nodes need temporary space
-// for compactions, and the old segment stays for as long.
+// A node copies at a fixed rate, which its repairs share, or else its other moves. A node that
+// returns is complete at once, and the controller sees everything without delay. After a move, both
+// nodes need temporary space for compactions, and the old segment stays for as long.
 #pragma once
 
 #include <array>

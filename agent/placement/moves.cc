@@ -28,14 +28,15 @@ class Mover {
   }
 
   void AddGroup(SegmentId segment, uint64_t bytes, const Members& members, const Copyset& target) {
-    if (!members.is_in_effect || !members.changes.empty()) changing_.insert(segment);
     for (const Change& change : members.changes) {
       Move move = MoveOf(segment, bytes, members, change.from, change.to);
       move.copied = std::min(change.copied, bytes);
       const bool is_unplanned = move.cause != Cause::kRepair && !target.Contains(move.to);
       if (is_unplanned || change.is_held) move.cause = Cause::kOperator;
       NoteIncoming(move);
+      if (move.cause == Cause::kRepair) settled_.insert(segment);
       if (!change.is_held) move.failure = FailureOf(move, members, target);
+      if (move.failure != Failure::kNone) settled_.insert(segment);
       (move.failure == Failure::kNone ? moves_.under_way : moves_.undo).push_back(move);
     }
     const Copyset after = members.Afterwards();
@@ -62,7 +63,7 @@ class Mover {
       move.obstacle = ObstacleTo(move, *members);
       (move.obstacle == Obstacle::kNone ? moves_.begin : moves_.waiting).push_back(move);
       if (move.obstacle != Obstacle::kNone) continue;
-      const bool is_only_change = changing_.insert(move.segment).second;
+      const bool is_only_change = settled_.insert(move.segment).second;
       SEXTANT_CHECK(is_only_change) << "a second change of group " << move.segment.pg;
       NoteIncoming(move);
     }
@@ -75,8 +76,8 @@ class Mover {
     const Members* members;
   };
   struct Incoming {
-    uint32_t copies = 0;
-    int64_t bytes = 0;  // that the copies have yet to write
+    uint32_t copies = 0, repairs = 0;  // The copies include the repairs.
+    int64_t bytes = 0;                 // that the copies have yet to write
   };
 
   // Pairs the nodes that leave the zone's part of a group with those that join it. A missing member
@@ -115,6 +116,7 @@ class Mover {
     SEXTANT_CHECK(move.copied <= move.bytes);
     Incoming& incoming = incoming_[move.to.value()];
     ++incoming.copies;
+    incoming.repairs += move.cause == Cause::kRepair ? 1 : 0;
     incoming.bytes += static_cast<int64_t>(move.bytes - move.copied);
   }
 
@@ -136,6 +138,19 @@ class Mover {
     return is_wanted ? Failure::kNone : Failure::kUnwanted;
   }
 
+  // A repair may be the second change beside a move, if the other four members are complete. Those
+  // then make each commit, as they would with the move alone.
+  bool IsChanging(const Move& move, const Members& members) const {
+    if (!members.is_in_effect || settled_.contains(move.segment)) return true;
+    if (members.changes.empty()) return false;
+    const Change& running = members.changes.front();
+    const auto is_replaced = [&](NodeId node) { return node == move.from || node == running.from; };
+    return move.cause != Cause::kRepair || members.changes.size() > 1 ||
+           running.from == move.from || running.from == move.to ||
+           !std::ranges::all_of(members.missing, is_replaced) ||
+           !std::ranges::all_of(members.lagging, is_replaced);
+  }
+
   Obstacle ObstacleTo(const Move& move, const Members& members) const {
     const Node& to = fleet_.node(move.to);
     const Incoming& incoming = incoming_[move.to.value()];
@@ -145,8 +160,10 @@ class Mover {
       return Obstacle::kNoQuorum;
     if (missing > 0 && move.cause != Cause::kRepair) return Obstacle::kDegraded;
     if (!to.is_up) return Obstacle::kTargetSilent;
-    if (changing_.contains(move.segment)) return Obstacle::kChanging;
-    if (incoming.copies >= policy_.copies_per_node) return Obstacle::kThrottle;
+    if (IsChanging(move, members)) return Obstacle::kChanging;
+    // The node lets its moves wait for a repair, so they do not count against one.
+    const uint32_t copies = move.cause == Cause::kRepair ? incoming.repairs : incoming.copies;
+    if (copies >= policy_.copies_per_node) return Obstacle::kThrottle;
     if (to.spare() - incoming.bytes < static_cast<int64_t>(move.bytes)) return Obstacle::kNoSpace;
     return Obstacle::kNone;
   }
@@ -155,7 +172,7 @@ class Mover {
   const Policy& policy_;
   std::array<bool, quorum::kZones> is_out_{};
   std::vector<Incoming> incoming_;  // by node
-  std::set<SegmentId> changing_;
+  std::set<SegmentId> settled_;     // groups in which no further change begins in this step
   std::vector<Wanted> wanted_;
   Moves moves_;
 };

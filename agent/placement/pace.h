@@ -4,7 +4,9 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <optional>
+#include <utility>
 
 #include "absl/time/time.h"
 #include "agent/placement/moves.h"
@@ -20,11 +22,14 @@ class Pace {
  private:
   struct Sample {
     Instant at;
-    uint64_t done;  // bytes of work since the first sample
+    double done;  // bytes of work since the first sample
   };
 
+  // Returns the work that was done since the last call.
+  double TakeProgress(const Moves& moves);
+
   std::deque<Sample> samples_;
-  uint64_t left_ = 0;
+  std::map<std::pair<SegmentId, NodeId>, Move> copies_;  // as they were at the last call
 };
 
 }  // namespace sextant::placement

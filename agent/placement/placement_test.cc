@@ -248,6 +248,59 @@ TEST(PlacementTest, AMoveToANodeThatDiesGoesElsewhere) {
   EXPECT_TRUE(test.fleet().IsDrained(drained));
 }
 
+TEST(PlacementTest, NoMoveIsUndoneWhileTheOldMembersLackAQuorumToo) {
+  TestFleet test(6, {.balances = false});
+  test.Write(2, 10 * kGiB);
+  const Copyset::Nodes nodes = test.Copysets().begin()->nodes();
+  test.fleet().node(nodes[0]).is_draining = true;
+  ASSERT_FALSE(test.Decide().begin.empty());
+  for (const size_t i : {2, 3, 4}) test.fleet().node(nodes[i]).is_up = false;
+  EXPECT_TRUE(test.Decide().undo.empty());
+  test.fleet().node(nodes[4]).is_up = true;
+  EXPECT_THAT(test.Decide().undo,
+              ::testing::Contains(::testing::Field(&Move::failure, Failure::kHoldsUpCommits)));
+}
+
+TEST(PlacementTest, RunningMovesKeepNoRepairFromBeginning) {
+  TestFleet test(4, {.balances = false});
+  test.Write(4, 10 * kGiB);
+  const Copyset::Nodes nodes = test.Copysets().begin()->nodes();
+  test.fleet().node(nodes[0]).is_draining = true;
+  const std::vector<Move> running = test.Decide().begin;
+  ASSERT_FALSE(running.empty());
+  const Move move = running.front();
+  Group& group = test.fleet().volumes[0].groups[move.segment.pg.value()];
+  const auto repairs = [&test] {
+    return std::ranges::count(NextMoves(test.fleet(), {.copies_per_node = 1}).begin, Cause::kRepair,
+                              &Move::cause);
+  };
+  // The group that moves loses a segment in another zone.
+  group.members->missing = group.members->lost = {nodes[2]};
+  EXPECT_EQ(repairs(), 1);
+  group.members->lagging = {nodes[4]};
+  EXPECT_EQ(repairs(), 0) << "commits would wait for a copy";
+  group.members->missing = group.members->lost = group.members->lagging = {};
+
+  // Another group needs the node that is busy with the move.
+  Group& other = test.fleet().volumes[0].groups[(move.segment.pg.value() + 1) % 4];
+  other.members->changes.clear();
+  other.members->missing = {nodes[0]};
+  other.target = other.members->nodes.Exchanged(nodes[0], move.to);
+  EXPECT_EQ(repairs(), 1);
+}
+
+TEST(PlacementTest, ASizeThatRisesAndFallsIsNoProgress) {
+  Pace pace;
+  Instant now;
+  std::optional<absl::Duration> left;
+  for (uint64_t percent = 0; percent <= 50; ++percent) {
+    const uint64_t bytes = (percent % 2 == 0 ? 100 : 130) * kGiB / 100;
+    left = pace.TimeLeft({.under_way = {{.bytes = bytes, .copied = bytes / 100 * percent}}}, now);
+    now = now + absl::Seconds(1);
+  }
+  EXPECT_NEAR(absl::ToDoubleSeconds(left.value_or(absl::ZeroDuration())), 50, 8);
+}
+
 TEST(PlacementTest, TheTimeLeftFollowsFromTheProgress) {
   TestFleet test(6, {.balances = false});
   test.Write(60, kGiB / 4);
@@ -291,9 +344,14 @@ TEST(PlacementTest, AfterAnyHistoryMovesStopWithinTheLimits) {
     for (int step = 0; step < 60; ++step) {
       ChangeAtRandom(&test, &prng);
       const Moves& moves = test.Decide();
-      std::map<NodeId, int> copies;
-      for (const Move& move : moves.under_way) ++copies[move.to];
-      for (const Move& move : moves.begin) ASSERT_LE(++copies[move.to], 2);
+      std::map<NodeId, int> copies, repairs;
+      // Returns how many copies to its node count against the move, with itself.
+      const auto count = [&](const Move& move) {
+        ++copies[move.to];
+        return move.cause == Cause::kRepair ? ++repairs[move.to] : copies[move.to];
+      };
+      for (const Move& move : moves.under_way) count(move);
+      for (const Move& move : moves.begin) ASSERT_LE(count(move), 2);
       test.RunFor(absl::Seconds(prng.Below(prng.OneIn(5) ? 900 : 30)));
     }
     for (Node& node : test.fleet().nodes) node.is_up = true, node.is_draining = false;

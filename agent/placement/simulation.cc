@@ -31,7 +31,9 @@ double BytesOfVolumes(const Scenario& scenario) {
 class Simulation {
  public:
   explicit Simulation(const Scenario& scenario)
-      : scenario_(scenario), model_(scenario.policy, scenario.repair_rate), prng_(scenario.seed) {}
+      : scenario_(scenario),
+        model_(scenario.policy, scenario.stored_bytes_per_second()),
+        prng_(scenario.seed) {}
 
   Outcome Run(const std::function<void(int)>& on_day) && {
     Found();

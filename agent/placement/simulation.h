@@ -13,6 +13,11 @@
 
 namespace sextant::placement {
 
+// Both were measured by bench/fleet/repair.py, with rows that are half random. A node counts its
+// rate in bytes of pages, and a disk holds them compressed.
+inline constexpr uint64_t kMeasuredRepairRate = 160 << 20;
+inline constexpr double kStoredShareOfPages = 0.51;
+
 struct Scenario {
   int nodes = 300;
   int volumes = 1'000;
@@ -20,11 +25,16 @@ struct Scenario {
   int fill_percent = 60;  // at the end; half of it at the beginning
   uint64_t disk_bytes = 2ULL << 40;
   uint64_t segment_bytes = 10ULL << 30;
-  uint64_t repair_rate = 64 << 20;
+  uint64_t repair_rate = kMeasuredRepairRate;  // in bytes of pages, as a storage node counts it
   // These rates are events in a year: of each disk, of each machine, and of the fleet.
   double disk_failures = 0.04, reboots = 4, zone_outages = 1;
   Policy policy;
   uint64_t seed = 1;
+
+  // The rate in the unit of the sizes above.
+  uint64_t stored_bytes_per_second() const {
+    return static_cast<uint64_t>(kStoredShareOfPages * static_cast<double>(repair_rate));
+  }
 };
 
 struct Outcome {

@@ -98,7 +98,8 @@ void AddFleetSimulateVerb(args::Command* noun, Cli* cli) {
   rpc::AddByteSize(verb, "--segment-size", &scenario->segment_bytes, "Size of a segment.",
                    {.least = 1 << 20, .most = 1ULL << 40});
   rpc::AddByteSize(verb, "--repair-rate", &scenario->repair_rate,
-                   "Bytes that a node copies in a second.", {.least = 1 << 20, .most = 1ULL << 34});
+                   "Bytes of pages that a node copies in a second. The default was measured.",
+                   {.least = 1 << 20, .most = 1ULL << 34});
   rpc::AddNumber(verb, "--seed", &scenario->seed, "Equal seeds give equal results.",
                  rpc::kNotNegative);
   AddOutputOption(verb, &cli->options);

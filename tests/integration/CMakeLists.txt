@@ -167,5 +167,10 @@ foreach(name Revocation Release040)
 endforeach()
 sextant_python_test(adoption LONG USES load LABELS integration SCRIPT adoption_test.py -v)
 
+foreach(name IN ITEMS LostDisk DeadMachine)
+  sextant_python_test(stuck_repair.${name} LONG USES load LABELS integration SCRIPT stuck_repair_test.py ${name} -v)
+endforeach()
+sextant_python_test(repair_units LONG USES load LABELS integration SCRIPT repair_units_test.py -v)
+
 # Edges, routers and shards of two releases, as during a rolling upgrade.
 sextant_python_test(mixed_releases LONG USES cluster LABELS integration SCRIPT mixed_releases_test.py -v)

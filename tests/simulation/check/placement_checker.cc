@@ -141,8 +141,9 @@ void PlacementChecker::Planned(const placement::Fleet& seen, const placement::Fl
 // Changes that the round did not know of do not count: its view was not current about them.
 void PlacementChecker::MoveBegan(const placement::Move& move, const placement::Moves& round,
                                  const compute::Writer& writer, uint32_t copies_per_node) {
-  if (writer.MembershipOf(move.segment.pg).changes.size() > 1) {
-    sim_.Violate("G4", "pg ", move.segment.pg, ": a controller began a second change");
+  const bool is_repair = move.cause == placement::Cause::kRepair;
+  if (!is_repair && writer.MembershipOf(move.segment.pg).changes.size() > 1) {
+    sim_.Violate("G4", "pg ", move.segment.pg, ": a move that is no repair is a second change");
   }
   const auto node = static_cast<NodeNo>(move.to.value());
   std::set<PgId> copying;
@@ -152,7 +153,8 @@ void PlacementChecker::MoveBegan(const placement::Move& move, const placement::M
       const auto is_to_node = [&](const volume::MemberChange& change) {
         return facts_.index.nodes.at(members.members[change.to].node) == node;
       };
-      if (other.to == move.to && std::ranges::any_of(members.changes, is_to_node)) {
+      const bool counts = !is_repair || other.cause == placement::Cause::kRepair;
+      if (counts && other.to == move.to && std::ranges::any_of(members.changes, is_to_node)) {
         copying.insert(other.segment.pg);
       }
     }
