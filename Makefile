@@ -13,7 +13,7 @@ export ASAN_OPTIONS ?= detect_container_overflow=0
 export TSAN_OPTIONS ?= ignore_noninstrumented_modules=1
 
 .DEFAULT_GOAL := help
-.PHONY: help setup build build-all demo test test-all test-release test-third test-idle test-mutants test-sweep test-statements test-libraries test-sanitizers test-scout releases test-compat test-frameworks test-kubernetes lint-new bench bench-core bench-full bench-memory bench-micro fuzz lint format docs image compose-test package package-test clean
+.PHONY: help setup build build-all demo test test-all test-release test-third test-idle test-rehearsal test-mutants test-sweep test-statements test-libraries test-sanitizers test-scout releases test-compat test-frameworks test-kubernetes lint-new bench bench-core bench-full bench-memory bench-micro fuzz lint format docs image compose-test package package-test clean
 
 help: ## Shows this list
 	@sed -nE 's/^([a-z-]+):.*## (.*)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 22
@@ -56,6 +56,9 @@ test-third: build-all ## Runs one third of the long and compat tests; THIRD=1, 2
 
 test-idle: build-all ## Runs the tests that need an idle machine: the shipped time limits, and scenarios with regions
 	@tests/tiers.py $(BUILD) idle -- $(CTEST_FLAGS)
+
+test-rehearsal: setup build ## Loses a disk and a zone, and drains a machine, with a database of more than one full segment
+	@tests/rehearsal/full_size_test.py $(BUILD)/bin
 
 test-mutants: build-all ## Builds the mutants, and checks that each is caught
 	@tests/tiers.py $(BUILD) mutants -- $(CTEST_FLAGS)

@@ -27,6 +27,7 @@ PARTS = {
     "third-2": "test-third THIRD=2",
     "third-3": "test-third THIRD=3",
     "idle": "test-idle",
+    "rehearsal": "test-rehearsal",
     "statements": "test-statements",
     "compose": "compose-test",
     "packages": "package-test",
