@@ -5,10 +5,12 @@
 #include <spdlog/sinks/ringbuffer_sink.h>
 #include <spdlog/spdlog.h>
 #include <sys/mount.h>
+#include <unistd.h>
 
 #include "common/file/file.h"
 #include "storage-node/store/journal/journal_directory.h"
 #include "storage-node/store/journal/journal_frame.h"
+#include "storage-node/store/uncached_file.h"
 #include "storage-node/store/witness.h"
 #include "tests/support/await.h"
 #include "tests/support/live_folder.h"
@@ -173,6 +175,39 @@ TEST_F(RocksDbJournalTest, AFileThatIsNeededAtOnceHasItsSpaceAndReadsAsZeros) {
   ASSERT_TRUE(file->Write(kFileBytes - blocks.size(), blocks).ok());
   EXPECT_TRUE(file->ReadFromDisk(0, kFileBytes).value() ==
               std::string(kFileBytes - blocks.size(), '\0') + blocks);
+}
+
+TEST_F(RocksDbJournalTest, SmallFramesWriteZerosAheadWhereAFileIsOnlyAllocated) {
+  constexpr uint64_t kFileBytes = 4 << 20;
+  JournalDirectory files(parent_ + "/journal", SetAsideFolder(parent_));
+  ASSERT_TRUE(files.Create({JournalTurn(1), 1}, kFileBytes, [] { return false; }).ok());
+  const std::shared_ptr<JournalFile> file =
+      files.Rename({JournalTurn(1), 1}, {JournalTurn(2), 1}).value();
+  const std::string path = fs::directory_iterator(parent_ + "/journal")->path();
+  const file::File same = file::File::Open(path, O_RDONLY).value();
+  const auto written = [&] { return static_cast<uint64_t>(::lseek(same.fd(), 0, SEEK_HOLE)); };
+  if (written() == kFileBytes || !UncachedFile::Open(path, O_RDONLY)->is_direct() ||
+      file->sector_bytes() != kJournalBlockBytes) {
+    GTEST_SKIP() << "this file system hides which blocks are only allocated";
+  }
+  std::string content;
+  const auto write = [&](size_t bytes) {
+    const std::string frame(bytes, static_cast<char>('a' + content.size() % 13));
+    EXPECT_TRUE(file->Write(content.size(), frame).ok());
+    content += frame;
+  };
+  for (int i = 0; i < 4; ++i) {
+    write(252 << 10);
+    write(kJournalBlockBytes);
+    EXPECT_EQ(written(), content.size()) << "a load gets no zeros";
+  }
+  int extensions = 0;
+  while (content.size() < kFileBytes) {
+    extensions += written() == content.size() ? 1 : 0;
+    write(kJournalBlockBytes);
+  }
+  EXPECT_LT(extensions, 16) << "of 768 frames";
+  EXPECT_TRUE(file->ReadFromDisk(0, kFileBytes + kJournalBlockBytes).value() == content);
 }
 
 TEST_F(RocksDbJournalTest, AFileSystemWithoutDirectIo) {

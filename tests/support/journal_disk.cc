@@ -79,8 +79,8 @@ class JournalDisk::OpenFiles final : public JournalFiles {
     return std::shared_ptr<JournalFile>(std::make_shared<OpenFile>(&disk_, hooks_, name));
   }
   absl::StatusOr<std::shared_ptr<JournalFile>> Create(
-      const JournalFileName& name, uint64_t bytes,
-      const std::function<bool()>& /*has_time*/) override {
+      const JournalFileName& name, uint64_t bytes, const std::function<bool()>& has_time) override {
+    if (disk_.on_create) disk_.on_create(has_time);
     RETURN_IF_ERROR(ChangeNames(Operation::kCreate, [name, bytes](auto* files) {
       (*files)[name] = std::make_shared<std::string>(bytes, '\0');
     }));

@@ -37,6 +37,8 @@ class JournalDisk {
 
   // Told of each frame, with its bytes, once all of it is on the disk.
   std::function<void(const JournalFrame&, std::string_view)> on_frame;
+  // Told of each new file, with the function that says whether to go on writing its zeros.
+  std::function<void(const std::function<bool()>&)> on_create;
   // Asked before a crash leaves a part of a frame. False: it leaves none of it.
   std::function<bool()> may_tear;
   // Tests damage these.

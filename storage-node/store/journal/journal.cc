@@ -142,7 +142,7 @@ absl::StatusOr<bool> Journal::Append(const StoreWrite& write) {
   std::unique_lock lock(mutex_);
   // A write that is torn in a shared sector could destroy frames that were acknowledged.
   frame_bytes_.resize(WholeSectors(frame_bytes_.size(), sector_bytes_));
-  offered_bytes_ += frame_bytes_.size();
+  NoteFrame(frame_bytes_.size());
   const std::optional<JournalRing::Slot> slot = ring_.Reserve(frame_bytes_.size());
   if (!slot.has_value()) return false;
   const OpenFile& file = open_.at(slot->turn);  // The ring keeps this file until EndWrite.

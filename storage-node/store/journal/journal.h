@@ -130,6 +130,7 @@ class Journal {
   OpenFile FileOf(JournalTurn turn) const;
   // Puts `next` in the place of the file of `turn`; either may be missing.
   void Exchange(std::optional<JournalTurn> turn, std::optional<OpenFile> next);
+  void NoteFrame(uint64_t bytes);
   absl::Status Create();
   absl::Status Reuse(JournalTurn turn);
   absl::Status Remove(JournalTurn turn);
@@ -145,8 +146,9 @@ class Journal {
   JournalCounters& counters_;
   std::string frame_bytes_;  // scratch of the thread that commits
   std::atomic<bool> needs_maintenance_ = false;
-  // Create measures the load by the size of all frames, including those that found no space.
-  std::atomic<uint64_t> offered_bytes_ = 0;
+  // Create measures the load by the size of all frames, including those that found no space, and by
+  // the mean size of the recent ones.
+  std::atomic<uint64_t> offered_bytes_ = 0, mean_frame_bytes_ = 0;
   // Only Replay changes the doubts, so readers need no lock.
   std::map<SegmentId, Lsn> doubted_;
   bool is_all_doubted_ = false;

@@ -30,6 +30,9 @@ namespace {
 constexpr char kDraft[] = "/new";
 // Zeros are written in small chunks, because a commit's sync waits for the chunk in progress.
 constexpr uint64_t kZerosAtOnce = 128 << 10;
+// Where a file is only allocated, frames up to this size write zeros ahead for those that follow.
+// With the most zeros, fewer than one in a hundred frames of one block then change metadata.
+constexpr uint64_t kSmallFrameBytes = 16 << 10, kMostZerosAhead = 512 << 10;
 
 absl::Status FillWithZeros(const std::string& path, uint64_t bytes,
                            const std::function<bool()>& has_time) {
@@ -51,10 +54,19 @@ absl::Status FillWithZeros(const std::string& path, uint64_t bytes,
   return buffered.Sync();
 }
 
+// File systems report space that is only allocated as a hole, unless the page cache has it.
+uint64_t WrittenBytes(const file::File& file, uint64_t size) {
+  const off_t hole = ::lseek(file.fd(), 0, SEEK_HOLE);
+  return hole < 0 ? size : static_cast<uint64_t>(hole);
+}
+
 class DiskFile final : public JournalFile {
  public:
   DiskFile(file::File buffered, UncachedFile uncached, uint64_t size)
-      : buffered_(std::move(buffered)), uncached_(std::move(uncached)), size_(size) {}
+      : buffered_(std::move(buffered)),
+        uncached_(std::move(uncached)),
+        size_(size),
+        written_(WrittenBytes(buffered_, size)) {}
 
   uint64_t size() const override { return size_; }
   uint32_t sector_bytes() const override { return uncached_.sector_bytes(); }
@@ -77,9 +89,11 @@ class DiskFile final : public JournalFile {
       return buffered_.Sync();
     }
     thread_local AlignedBuffer buffer;
-    char* const aligned = buffer.Get(blocks.size());
+    const uint64_t zeros = TakeZerosAhead(offset + blocks.size(), blocks.size());
+    char* const aligned = buffer.Get(blocks.size() + zeros);
     std::memcpy(aligned, blocks.data(), blocks.size());
-    return uncached_.file().WriteAt(offset, {aligned, blocks.size()});
+    std::memset(aligned + blocks.size(), 0, zeros);
+    return uncached_.file().WriteAt(offset, {aligned, blocks.size() + zeros});
   }
 
   absl::StatusOr<std::string> Read(uint64_t offset, size_t bytes) override {
@@ -92,9 +106,21 @@ class DiskFile final : public JournalFile {
   }
 
  private:
+  // Returns the zeros to write behind a frame. They grow with the run of small frames before it, so
+  // a few small frames among large ones waste little.
+  uint64_t TakeZerosAhead(uint64_t end, uint64_t frame_bytes) {
+    const uint64_t run = frame_bytes <= kSmallFrameBytes ? small_bytes_ : 0;
+    small_bytes_ = frame_bytes <= kSmallFrameBytes ? run + frame_bytes : 0;
+    if (end <= written_) return 0;
+    written_ = std::min(end + std::min(run, kMostZerosAhead), size_);
+    return written_ - end;
+  }
+
   const file::File buffered_;
   const UncachedFile uncached_;
   const uint64_t size_;
+  uint64_t written_;          // The rest is only allocated.
+  uint64_t small_bytes_ = 0;  // of the frames since the last large one
 };
 
 // UnreadableFile represents a file whose inode is damaged, so that the start can set it aside.

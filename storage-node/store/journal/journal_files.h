@@ -39,7 +39,8 @@ class JournalFile {
   virtual uint32_t sector_bytes() const = 0;
   // Returns false if the file was deleted, replaced or cut short since it was opened.
   virtual bool IsInPlace() const = 0;
-  // Overwrites whole sectors, and returns once they survive a power loss.
+  // Overwrites whole sectors, and returns once they survive a power loss. The writes to an open
+  // file ascend, so it may write zeros behind them.
   virtual absl::Status Write(uint64_t offset, std::string_view blocks) = 0;
   // Returns fewer than `bytes` only where the file ends. DATA_LOSS: the disk cannot read them.
   virtual absl::StatusOr<std::string> Read(uint64_t offset, size_t bytes) = 0;

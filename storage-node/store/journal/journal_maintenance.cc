@@ -23,6 +23,10 @@ constexpr uint64_t kThirdsUsedWhileFilling = 2;
 // Create allows commits at least a sixteenth of a file. The first file, which has no writable space
 // before it, then still gets its zeros under a light load.
 constexpr uint64_t kLeastUsedDivisor = 16;
+// Zeros spare each frame a write of metadata. For frames of this mean size, they cost more.
+constexpr uint64_t kLargeFrameBytes = 64 << 10;
+// The mean follows a load within a few files, but one large commit among small ones stays below it.
+constexpr uint64_t kFramesOfMean = 48;
 
 }  // namespace
 
@@ -108,6 +112,11 @@ void Journal::Exchange(std::optional<JournalTurn> turn, std::optional<OpenFile> 
   }
 }
 
+void Journal::NoteFrame(uint64_t bytes) {
+  offered_bytes_ += bytes;
+  mean_frame_bytes_ = (mean_frame_bytes_ * (kFramesOfMean - 1) + bytes) / kFramesOfMean;
+}
+
 absl::Status Journal::Create() {
   const JournalFileName name = TakeName();
   std::unique_lock lock(mutex_);
@@ -118,7 +127,7 @@ absl::Status Journal::Create() {
   Shift shift(options_.scheduler.get());
   absl::StatusOr<std::shared_ptr<JournalFile>> file = files_.Create(name, options_.file_bytes, [&] {
     shift.Yield();
-    return offered_bytes_ < due;
+    return mean_frame_bytes_ < kLargeFrameBytes && offered_bytes_ < due;
   });
   if (absl::IsResourceExhausted(file.status()) || absl::IsNotFound(file.status())) {
     return file.status();

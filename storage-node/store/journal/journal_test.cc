@@ -50,6 +50,30 @@ TEST_F(JournalTest, ACommitIsOneWriteAndDoesNotTouchTheBackingStore) {
   EXPECT_EQ(noted[Segment(1)], LogPosition(1)) << "the witness would not miss this frame";
 }
 
+TEST_F(JournalTest, NewFilesGetZerosOnlyWhileFramesAreSmall) {
+  options = {.file_bytes = 1 << 20};
+  Open();
+  std::vector<bool> zeroed;
+  disk.on_create = [&](const auto& has_time) { zeroed.push_back(has_time()); };
+  // Each file is collected late, so the ring grows. The model would be slow for so many bytes.
+  uint64_t position = 0;
+  const auto write = [&](int frames, size_t bytes) {
+    zeroed.clear();
+    const auto batch = std::make_shared<const std::string>(bytes, 'x');
+    for (int i = 0; i < frames; ++i) {
+      EXPECT_TRUE(journal->Commit({.log = {{Segment(0), LogPosition(++position), batch}}}).ok());
+      EXPECT_TRUE(journal->Maintain().ok());
+    }
+    EXPECT_FALSE(zeroed.empty());
+    return zeroed;
+  };
+  EXPECT_THAT(write(300, 3000), ::testing::Each(true));
+  EXPECT_THAT(write(3, 400 << 10), ::testing::Each(true)) << "a few large commits are no load";
+  write(8, 400 << 10);
+  EXPECT_THAT(write(8, 400 << 10), ::testing::Each(false));
+  EXPECT_TRUE(write(600, 3000).back());
+}
+
 TEST_F(JournalTest, AnyFlippedBitOfTheLastFrameLeavesItsTailInDoubt) {
   Write(2, 0, 20);
   const uint64_t salt = disk.files.begin()->first.salt;
