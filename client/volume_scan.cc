@@ -76,8 +76,12 @@ class PageScan {
     // From here on, at whatever node.
     read_point_ = response.read_point();
     request_.Clear();
-    request_.set_as_of_lsn(*read_point_);
     is_over_ = !TakePages(response, take_, &next_);
+    // The history of commits may not reach back as far as a long scan. Only a node that knows
+    // neither of the last two fields uses the first.
+    request_.set_as_of_lsn(*read_point_);
+    request_.set_read_point(*read_point_);
+    request_.set_first_page(next_);
     return absl::OkStatus();
   }
 

@@ -180,6 +180,9 @@ void ReadHolds::MoveHold(Instant now) {
   const auto add = [&hold](Lsn lsn) { hold = std::min(hold.value_or(lsn), lsn); };
   if (now < readers_return_by_) add(state_.recovered().pgmrpl);
   if (const std::optional<Lsn> retained = RetainedFrom()) add(*retained);
+  // Long work must outlast a lost connection, which closes its views.
+  const std::vector<Lsn> renewed = points_.RenewedWithin(state_.options().retain, now);
+  if (!renewed.empty()) add(renewed.front());
   const Lsn oldest = OldestToHold(now);
   if (hold) hold = std::max({*hold, oldest, writer.pgmrpl()});
   history_.Forget(writer.pgmrpl());

@@ -60,12 +60,12 @@ Lsn HeldLog::CommitFrom(Lsn lsn) const {
   return std::ranges::lower_bound(marks_, std::min(lsn, marks_.back().vdl), {}, &Mark::vdl)->vdl;
 }
 
-// mariadb-dump shows only the first 200 characters.
+// The remedy comes first, because mariadb-dump cuts the message short.
 absl::Status SnapshotTooOld(Lsn read_point, Lsn floor) {
   return absl::OutOfRangeError(
-      Text("snapshot too old: lsn ", read_point, " is below ", floor,
-           "; start again. If `sextant cluster status` shows an ended hold, make more free space, "
-           "else raise the writer's --max-snapshot-age-s"));
+      Text("snapshot too old: start again. If `sextant cluster status` shows an ended hold, make "
+           "more free space, else raise the writer's --max-snapshot-age-s (lsn ",
+           read_point, " is below ", floor, ")"));
 }
 
 }  // namespace sextant::compute

@@ -1,5 +1,6 @@
 // Reads that take long: what they keep of the log is known, and they are ended at an age, on the
-// writer and on readers; never the newest state, nor what time travel keeps anyway.
+// writer and on readers; never the newest state, nor what time travel keeps anyway, nor work that
+// makes progress.
 // When disks are nearly full, the log's budget ends them and all other holds.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -85,6 +86,43 @@ TEST_F(LongReadTest, IsEndedAtItsAgeOnTheWriterAndOnReaders) {
   ASSERT_TRUE(Await([&] { return writer().status().progress.pgmrpl == writer().vdl(); }));
   EXPECT_GT(warnings_, 0);
   EXPECT_EQ((*writer().ReadPage(*ViewOf(writer()), kPage))->bytes[0], 'b');
+}
+
+TEST_F(LongReadTest, ProgressRenewsItUntilTheProgressStops) {
+  constexpr absl::Duration kAge = absl::Seconds(3);  // longer than a stall of a busy machine
+  Start(kAge);
+  for (compute::ServedVolume* volume : std::vector<compute::ServedVolume*>{&writer(), &reader()}) {
+    const auto forgotten = ViewOf(writer());
+    Write('b');
+    ASSERT_TRUE(Await([&] { return volume->vdl() == writer().vdl(); }));
+    const auto working = ViewOf(*volume);
+    Write('c');
+    ASSERT_TRUE(Await([&] {
+      working->Renew("a scan");
+      return writer().HeldAbove(working->read_point()).age > 2 * kAge;
+    }));
+    EXPECT_EQ((*volume->ReadPage(*working, kPage))->bytes[0], 'b');
+    EXPECT_EQ(volume->OpenRenewals().at(working->read_point()).work, "a scan");
+    ExpectTooOld(writer().CheckView(*forgotten));
+    ASSERT_TRUE(Await([&] { return !volume->CheckView(*working).ok(); }));
+    working->Renew("too late");
+    ASSERT_TRUE(Await([&] { return writer().status().progress.pgmrpl == writer().vdl(); }));
+  }
+}
+
+TEST_F(LongReadTest, ARenewedPointOutlastsItsViewForTheRetention) {
+  constexpr absl::Duration kRetain = absl::Seconds(3);
+  Start(absl::Hours(1), kRetain);
+  auto working = ViewOf(writer());
+  const Lsn point = working->read_point();
+  Write('b');
+  ASSERT_TRUE(Await([&] { return writer().HeldAbove(point).age > kRetain + absl::Seconds(1); }));
+  working->Renew("a scan");
+  const absl::Duration age = writer().HeldAbove(point).age;
+  ASSERT_TRUE(Await([&] { return writer().HeldAbove(point).age > age; }));  // It has ticked.
+  working = nullptr;
+  EXPECT_EQ(writer().OpenView(point).status(), absl::OkStatus());
+  ASSERT_TRUE(Await([&] { return writer().status().progress.pgmrpl > point; }));
 }
 
 TEST_F(LongReadTest, TheNewestIsNeverTooOld) {
@@ -177,6 +215,22 @@ TEST_F(HoldBudgetTest, AnAbsentMemberLosesItsHoldFirstAndIsRebuilt) {
   cluster_->KillNode("az1-a");
   cluster_->KillNode("az1-b");
   Write('d');
+}
+
+TEST_F(HoldBudgetTest, WorkThatMakesProgressEndsTooAndIsNamed) {
+  const auto working = ViewOf(writer());
+  WriteBeyondBudget();
+  ASSERT_TRUE(Await([&] {
+    working->Renew("a scan");
+    return !writer().OpenRenewals().empty();
+  }));
+  cluster_->SetRoom(3 * kSmallRoomKept);
+  ASSERT_TRUE(Await([&] {
+    working->Renew("a scan");
+    return !writer().CheckView(*working).ok();
+  }));
+  ASSERT_TRUE(AwaitEvent("no longer kept for a scan"));
+  EXPECT_THAT(std::string(writer().CheckView(*working).message()), HasSubstr("more free space"));
 }
 
 TEST_F(HoldBudgetTest, TheOldestReadsEndAndYoungerOnesSurvive) {
