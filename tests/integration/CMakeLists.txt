@@ -145,6 +145,11 @@ foreach(name IN ITEMS copied_directories static_lists)
   sextant_python_test(${name} LONG USES cluster LABELS integration SCRIPT ${name}_test.py)
 endforeach()
 
+# Every operation whose time grows with the data, slowed beyond its limits. Eight clusters run side by side.
+add_library(sextant_slow_link MODULE slow_link.c)
+sextant_python_test(long_operations LONG USES machine LABELS integration
+                    SCRIPT long_operations_test.py $<TARGET_FILE:sextant_slow_link>)
+
 # A writer whose wall clock steps.
 add_library(sextant_shifted_clock MODULE shifted_clock.c)
 sextant_python_test(wrong_clock LONG USES cluster LABELS integration
