@@ -2,6 +2,7 @@
 """Measures the rebuild of emptied storage nodes: its speed, its CPU time, and the latency of commits beside it.
 
     SEXTANT_BIN_DIR=build/bin bench/fleet/repair.py [--mebibytes N] [--repair-rate SIZE] [--zone-latency TIME]
+                                                    [--disk-mib N]
 
 `fleet simulate` takes its default rate from the first line, and the share of the pages that a disk stores from the last.
 """
@@ -13,6 +14,7 @@ import os
 import pathlib
 import shutil
 import statistics
+import tempfile
 import threading
 import time
 import urllib.request
@@ -51,9 +53,32 @@ class Commits(threading.Thread):
         return cuts[49], cuts[98]
 
 
+class SlowDisks:
+    """Limits what each storage node reads and writes. It needs root, and the blkio controller of cgroup v1."""
+
+    def __init__(self, cleanups: contextlib.ExitStack, mebibytes_per_second: int) -> None:
+        device = os.stat(tempfile.gettempdir()).st_dev
+        self.groups = {node: pathlib.Path(f"/sys/fs/cgroup/blkio/sextant-{os.getpid()}-{node}") for node in MEMBERS}
+        for group in self.groups.values():
+            group.mkdir()
+            cleanups.callback(group.rmdir)
+            for direction in ("read", "write"):
+                (group / f"blkio.throttle.{direction}_bps_device").write_text(
+                    f"{os.major(device)}:{os.minor(device)} {mebibytes_per_second << 20}")
+
+    def apply(self, cluster: harness.Cluster) -> None:
+        """The sources must also read their tables from the disk."""
+        for node, group in self.groups.items():
+            (group / "cgroup.procs").write_text(str(cluster.node(node)["pid"]))
+            for table in (cluster.folder / node).rglob("*.sst"):
+                with contextlib.suppress(FileNotFoundError), table.open("rb") as file:
+                    os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+
+
 class Bench:
-    def __init__(self, cluster: harness.Cluster) -> None:
+    def __init__(self, cluster: harness.Cluster, disks: SlowDisks | None) -> None:
         self.cluster = cluster
+        self.disks = disks
 
     def status(self) -> Any:
         return json.loads(self.cluster.sextant("cluster", "status", "--output", "json").stdout)
@@ -81,6 +106,8 @@ class Bench:
             shutil.rmtree(self.cluster.folder / node)
         self.cluster.sextant("cluster", "start", *nodes, "--no-wait")
         harness.wait_until(lambda: json.dumps(self.status()).count('"lost"') >= len(nodes), "the lost segments")
+        if self.disks:
+            self.disks.apply(self.cluster)
 
     def rebuild(self, label: str, nodes: list[str]) -> tuple[float, float]:
         """The nodes are empty. Returns when their rebuild began and ended."""
@@ -117,13 +144,15 @@ def main() -> None:
     parser.add_argument("--mebibytes", type=int, default=512, help="size of the database")
     parser.add_argument("--repair-rate", default="", help="of each storage node [its default]")
     parser.add_argument("--zone-latency", default="0", help="round-trip time between zones")
+    parser.add_argument("--disk-mib", type=int, help="limits each node's disk to so many MiB a second")
     parser.add_argument("--seconds", type=float, default=5, help="of each measurement at rest")
     options = parser.parse_args()
     settings = {"SEXTANT_RETAIN_S": "1", "SEXTANT_COLLECT_LOG": "1MiB", "SEXTANT_REPAIR_RATE": options.repair_rate}
     with contextlib.ExitStack() as cleanups:
+        disks = SlowDisks(cleanups, options.disk_mib) if options.disk_mib else None
         bench = Bench(harness.Sandbox(cleanups.callback).cluster(
             "--readers", 0, "--zone-latency", options.zone_latency,
-            env={name: value for name, value in settings.items() if value}))
+            env={name: value for name, value in settings.items() if value}), disks)
         bench.fill(options.mebibytes)
         for label, nodes in (("a member", MEMBERS[-1:]), ("a zone", MEMBERS[-2:])):
             bench.empty(nodes)

@@ -12,7 +12,7 @@ sextant_library(sextant_storage_service RPC
 sextant_binary(sextant-storage-node SOURCES disk_probe.cc disk_quota.cc main.cc peer_lists.cc
                DEPS sextant_file_watch sextant_storage_service sextant_store_rocksdb sextant_allocator sextant_archives)
 
-sextant_test(storage_node_test WHOLE SOURCES collect_task_test.cc gossip_runner_test.cc storage_node_test.cc
+sextant_test(storage_node_test WHOLE SOURCES collect_task_test.cc gossip_runner_test.cc rebuild_runner_test.cc storage_node_test.cc
              DEPS sextant_storage_node sextant_store_memory sextant_testing)
 sextant_test(page_channel_test RPC WHOLE SOURCES page_channel_test.cc
              DEPS sextant_storage_service sextant_store_memory sextant_testing)

@@ -7,127 +7,14 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
-#include <array>
 #include <atomic>
 
-#include "storage-node/server/node_testing.h"
-#include "tests/support/await.h"
-#include "tests/support/memory_store.h"
-#include "tests/support/record_chain.h"
-#include "tests/support/status_matchers.h"
+#include "storage-node/server/gossip_testing.h"
 
 namespace sextant::storage {
 namespace {
 
-using ::sextant::testing::Await;
-using ::sextant::testing::RecordChain;
 using namespace sextant::storage::testing;
-
-// Three of the six members run; peers are direct calls that a test can count and fail.
-class GossipRunnerTest : public ::testing::Test {
- protected:
-  struct Node {
-    std::shared_ptr<MemoryDisk> disk;
-    std::unique_ptr<StorageNode> node;
-    Acks acks;
-    std::unique_ptr<StorageNode::AppendStream> stream;
-    std::atomic<bool> is_cut_off{false};
-    std::unique_ptr<GossipRunner> gossip;
-  };
-
-  GossipRunnerTest() {
-    for (size_t i = 0; i < nodes_.size(); ++i) {
-      StorageNodeOptions options;
-      options.node = Members().members[i].node;
-      options.zone = Members().members[i].zone;
-      options.copies_keep_history = true;
-      options.upkeep.interval = absl::Milliseconds(1);
-      options.upkeep.collect.min_bytes = 1;
-      options.upkeep.scrub.interval = absl::Milliseconds(1);
-      auto store = std::make_unique<MemoryStore>();
-      nodes_[i].disk = store->disk();
-      auto node = StorageNode::Open(options, std::move(store),
-                                    [](const absl::Status& error) { FAIL() << error; });
-      SEXTANT_CHECK(node.ok());
-      nodes_[i].node = *std::move(node);
-      protocol::CreateSegmentRequest request = CreateRequest(kVolume, kGeometry, kPg);
-      request.slot = static_cast<quorum::Slot>(i);
-      EXPECT_OK(nodes_[i].node->CreateSegment(request));
-      EXPECT_OK(Raise(nodes_[i].node.get(), kSegment, 1));
-      nodes_[i].stream = nodes_[i].node->OpenStream(nodes_[i].acks.Sink());
-    }
-    for (Node& node : nodes_) {
-      node.gossip = std::make_unique<GossipRunner>(node.node.get(), Peers(), Options());
-    }
-  }
-  ~GossipRunnerTest() override {
-    for (Node& node : nodes_) node.gossip.reset();
-    for (Node& node : nodes_) node.stream.reset();
-  }
-
-  static GossipRunnerOptions Options() {
-    GossipRunnerOptions options;
-    options.gossip.grace = absl::Milliseconds(1);
-    options.gossip.first_backoff = absl::Milliseconds(1);
-    options.gossip.max_backoff = absl::Milliseconds(20);
-    options.rebuild = {absl::Milliseconds(1), absl::Milliseconds(20)};
-    options.page_repair = {absl::Milliseconds(1), absl::Milliseconds(20)};
-    options.interval = absl::Milliseconds(1);
-    options.peer_rest = absl::Milliseconds(5);
-    return options;
-  }
-  // Another node as a peer sees it.
-  class Link : public PeerNode {
-   public:
-    Link(Node* peer, std::atomic<int>* calls) : peer_(peer), calls_(calls) {}
-    absl::StatusOr<protocol::ReadLogReply> ReadLog(const protocol::ReadLogRequest& r) override {
-      return Ask<protocol::ReadLogReply>([&] { return peer_->node->ReadLog(r); });
-    }
-    absl::StatusOr<protocol::CopyPagesReply> CopyPages(
-        const protocol::CopyPagesRequest& r) override {
-      protocol::CopyPagesRequest small = r;
-      small.max_bytes = 2 * kGeometry.page_bytes;
-      return Ask<protocol::CopyPagesReply>([&] { return peer_->node->CopyPages(small); });
-    }
-    absl::StatusOr<protocol::ReadPagesReply> ReadPages(
-        const protocol::ReadPagesRequest& r) override {
-      return Ask<protocol::ReadPagesReply>([&] { return peer_->node->ReadPages(r); });
-    }
-
-   private:
-    template <typename Reply, typename Call>
-    absl::StatusOr<Reply> Ask(Call call) {
-      ++*calls_;
-      if (peer_->is_cut_off) return absl::UnavailableError("cut off");
-      return call();
-    }
-    Node* const peer_;
-    std::atomic<int>* const calls_;
-  };
-  PeerNodes Peers() {
-    PeerNodes peers;
-    for (size_t i = 0; i < nodes_.size(); ++i) {
-      peers[Members().members[i].node] = std::make_shared<Link>(&nodes_[i], &calls_);
-    }
-    return peers;
-  }
-  void Send(size_t i, Lsn after, Lsn through, Lsn vdl = Lsn(0)) {
-    nodes_[i].stream->Append(chain_.Batch(kPg, after, through, vdl).bytes);
-  }
-  void Heartbeat(size_t i, Lsn vdl) { Send(i, chain_.last_lsn(), chain_.last_lsn(), vdl); }
-  protocol::SegmentStatus Status(size_t i) { return nodes_[i].node->Status().segments.at(0); }
-  // As a writer does, by the acknowledgements.
-  bool AwaitScl(size_t i, Lsn scl) {
-    return nodes_[i].acks.AwaitScl(kPg, scl) && Status(i).scl == scl;
-  }
-  void WriteSome(int count) {
-    for (int i = 0; i < count; ++i) chain_.Write(PageNo(i % 16), 0, "x");
-  }
-
-  RecordChain chain_{kVolume, kGeometry};
-  std::atomic<int> calls_{0};
-  std::array<Node, 3> nodes_;
-};
 
 TEST_F(GossipRunnerTest, ANodeWithoutPeersSaysWhyItCannotCatchUp) {
   static const auto log = std::make_shared<spdlog::sinks::ringbuffer_sink_mt>(100);
@@ -245,39 +132,6 @@ TEST_F(GossipRunnerTest, AForkThatWasTruncatedDoesNotSpread) {
 
 // --- damage and rebuilding
 
-class RepairTest : public GossipRunnerTest {
- protected:
-  // Everybody is told that all is durable and that all hold it: the log may be collected.
-  void Release(size_t i) {
-    log::BatchBuilder builder(kVolume, kPg);
-    nodes_[i].stream->Append(builder
-                                 .Seal({.epoch = VolumeEpoch(1),
-                                        .membership = MembershipEpoch(1),
-                                        .vdl = chain_.last_lsn(),
-                                        .pg_lsn_at_vdl = chain_.last_lsn(),
-                                        .pgmrpl = chain_.last_lsn(),
-                                        .held_by_all = chain_.last_lsn()})
-                                 .bytes);
-  }
-  void WriteTo(size_t i, Lsn after) {
-    Send(i, after, chain_.last_lsn());
-    ASSERT_TRUE(nodes_[i].acks.AwaitScl(kPg, chain_.last_lsn()));
-  }
-  void ExpectPages(size_t i) {
-    for (uint64_t page = 0; page < 16; ++page) {
-      const auto read = nodes_[i].node->ReadPages({.segment = kSegment,
-                                                   .epoch = VolumeEpoch(1),
-                                                   .read_point = chain_.last_lsn(),
-                                                   .pages = {PageNo(page)}});
-      ASSERT_OK(read);
-      EXPECT_EQ(read->pages[0].bytes, chain_.PageAt(PageNo(page), chain_.last_lsn()));
-    }
-  }
-  bool AwaitCollected(size_t i) {
-    return Await([&] { return Status(i).log_start == chain_.last_lsn(); });
-  }
-};
-
 TEST_F(RepairTest, AMemberThatWasAwayForTooLongIsRebuilt) {
   WriteSome(10);
   for (size_t i : {0, 1, 2}) WriteTo(i, Lsn(0));
@@ -299,90 +153,6 @@ TEST_F(RepairTest, AMemberThatWasAwayForTooLongIsRebuilt) {
   WriteSome(5);
   WriteTo(2, Lsn(70));
   ExpectPages(2);
-}
-
-// The peers have collected their log of sixteen pages, which node 2 has yet to copy.
-class CopyingTest : public RepairTest {
- protected:
-  // Holds back the requests for pages from `allowed_end` on.
-  class Turnstile : public Link {
-   public:
-    using Link::Link;
-    absl::StatusOr<protocol::CopyPagesReply> CopyPages(
-        const protocol::CopyPagesRequest& r) override {
-      EXPECT_TRUE(Await([&] { return r.from < allowed_end; }));
-      return Link::CopyPages(r);
-    }
-    std::atomic<PageNo> allowed_end{PageNo(0)};
-  };
-
-  void SetUp() override {
-    WriteSome(32);
-    for (size_t i : {0, 1}) {
-      WriteTo(i, Lsn(0));
-      Release(i);
-      ASSERT_TRUE(AwaitCollected(i));
-    }
-    nodes_[2].gossip.reset();
-    nodes_[2].gossip = std::make_unique<GossipRunner>(nodes_[2].node.get(),
-                                                      PeerNodes{{"az1-a", source_}}, Options());
-  }
-  protocol::SegmentStatus AnswerToClaim() {
-    return Raise(nodes_[2].node.get(), kSegment, 1).value_or(protocol::SegmentStatus());
-  }
-
-  const std::shared_ptr<Turnstile> source_ = std::make_shared<Turnstile>(&nodes_[0], &calls_);
-};
-
-TEST_F(CopyingTest, TheAnswerToAClaimShowsEachStepAndTheShareOfTheWork) {
-  Heartbeat(2, chain_.last_lsn());
-  uint64_t steps = 0;
-  for (const uint64_t pages : {4, 8, 12}) {
-    source_->allowed_end = PageNo(pages);
-    const uint64_t bytes = pages * kGeometry.page_bytes;
-    ASSERT_TRUE(Await([&] {
-      return Status(2).catch_up.value_or(protocol::CatchUpProgress()).done_bytes == bytes;
-    }));
-    const protocol::SegmentStatus answer = AnswerToClaim();
-    EXPECT_GT(answer.repair_steps, std::exchange(steps, answer.repair_steps));
-    EXPECT_EQ(answer.rebuild, Status(2).rebuild);
-    // The read-back of all sixteen pages counts as four.
-    EXPECT_DOUBLE_EQ(answer.catch_up.value_or(protocol::CatchUpProgress()).share(), pages / 20.0);
-  }
-  source_->allowed_end = PageNo(UINT64_MAX);
-  ASSERT_TRUE(Await([&] { return Status(2).scl == chain_.last_lsn() && !Status(2).catch_up; }));
-  EXPECT_GE(AnswerToClaim().repair_steps, steps + 4) << "two replies, the read-back and the end";
-  ExpectPages(2);
-}
-
-TEST_F(RepairTest, AReplyHasEveryPageHoweverTheyAreScattered) {
-  const std::vector<uint64_t> written = {0, 1, 2, 7, 15};
-  for (const uint64_t page : {0, 2, 15}) chain_.Write(PageNo(page), 0, "stored");
-  WriteTo(0, Lsn(0));
-  Release(0);
-  ASSERT_TRUE(AwaitCollected(0));
-  for (const uint64_t page : {7, 1}) chain_.Write(PageNo(page), 0, "only in the log");
-  Send(0, Lsn(3), Lsn(5), /*vdl=*/Lsn(5));
-  ASSERT_TRUE(AwaitScl(0, Lsn(5)));
-  for (const uint64_t pages_at_once : {1, 2, 100}) {
-    protocol::CopyPagesRequest request{.segment = kSegment,
-                                       .epoch = VolumeEpoch(1),
-                                       .max_bytes = pages_at_once * kGeometry.page_bytes};
-    std::vector<uint64_t> given;
-    for (bool is_last = false; !is_last;) {
-      const absl::StatusOr<protocol::CopyPagesReply> reply = nodes_[0].node->CopyPages(request);
-      ASSERT_OK(reply);
-      EXPECT_EQ(reply->end, PageNo(given.empty() ? 16 : 0));
-      EXPECT_LE(reply->pages.size(), pages_at_once);
-      for (const auto& [page, image] : reply->pages) {
-        given.push_back(page.value());
-        EXPECT_EQ(image.bytes, chain_.PageAt(page, Lsn(5)));
-      }
-      request.from = reply->next;
-      is_last = reply->is_last;
-    }
-    EXPECT_EQ(given, written);
-  }
 }
 
 // At one byte a second, any fetch that is charged is the last one.
