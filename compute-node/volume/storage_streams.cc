@@ -178,10 +178,12 @@ bool StorageStreams::SendForOpening(const std::string& node, const log::EncodedB
   opening_stalls_.Asked(EntryOf(*index), StallWatch::kRedo);
   const bool is_replaced =
       opening_stalls_.IsSilent(EntryOf(*index)) && opening_stalls_.TakeReconnection(node);
+  const uint64_t window = state_.options().writer.max_node_unacked_bytes;
+  const bool is_admitted = !is_replaced && NodeAt(*index).write_back.Admit(batch, window);
   lock.unlock();
   if (is_replaced) {
     Reconnect(node);
-  } else {
+  } else if (is_admitted) {
     peer(*index).SendBatch(batch);
   }
   return true;
@@ -222,6 +224,7 @@ void StorageStreams::OnDown(NodeIndex index, const absl::Status& why) {
   lock.lock();
   node.is_up = false;
   node.timer.Forget();
+  node.write_back = {};
   ++node.connection;
   if (!state_.has_writer()) return;
   Writer& writer = state_.writer();
@@ -247,6 +250,7 @@ void StorageStreams::OnAck(NodeIndex index, const protocol::AppendAck& ack) {
   WriterState::Lock lock = state_.lock();
   const std::string& node = nodes_[index.value()]->member.node;
   if (state_.is_shut_down() || ack.segment.volume != state_.opening().volume()) return;
+  nodes_[index.value()]->write_back.Answered(pg);
   if (state_.has_writer()) {
     const auto slot = state_.writer().SlotOf(node, pg);
     if (!slot) return;

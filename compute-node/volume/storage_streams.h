@@ -28,6 +28,7 @@
 #include "compute-node/volume/outbox.h"
 #include "compute-node/volume/writer_state.h"
 #include "compute-node/writer/stall_watch.h"
+#include "compute-node/writer/write_back_window.h"
 
 namespace sextant::compute {
 
@@ -114,6 +115,7 @@ class StorageStreams {
     uint64_t connection = 0;  // counts ups and downs, so that late answers are recognized
     std::optional<uint64_t> copy_id;
     AckTimer timer;
+    WriteBackWindow write_back;  // of its present stream
   };
 
   Node& NodeAt(NodeIndex index) const;  // with or without the mutex

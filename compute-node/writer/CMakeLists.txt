@@ -9,6 +9,7 @@ sextant_test(writer_test WHOLE
   SOURCES commit_group_test.cc durability_test.cc epoch_guard_test.cc group_sweep_test.cc growth_test.cc held_by_all_test.cc held_log_test.cc log_buffer_test.cc
           lsn_allocator_test.cc membership_schedule_test.cc shipper_test.cc stand_ins_test.cc writer_copies_test.cc writer_members_test.cc
           writer_membership_test.cc writer_room_test.cc writer_stalls_test.cc writer_terms_test.cc writer_test.cc
+          write_back_window_test.cc
   DEPS sextant_writer)
 
 # A unit test must catch this mutant.
