@@ -56,7 +56,8 @@ class Failover {
     std::vector<std::string> storage_nodes;  // all that may hold segments
     size_t compute_nodes = 0;                // others that are asked
     bool has_lost_role = false;              // It had taken over by itself, and is a reader again.
-    uint64_t least_room = 0;                 // A member with less counts as full.
+    bool has_opened = false;  // It had opened the volume then, and not just lost to a rival.
+    uint64_t least_room = 0;  // A member with less counts as full.
     // If set, other volumes are ignored. Its creator is no compute node, so it may be opened first.
     VolumeId pinned = {};
     // The pinned volume can be copied from another region, so the place is claimed without it too.
@@ -159,7 +160,7 @@ class Failover {
   Instant unable_at_;
   Instant epoch_seen_at_;  // first, of the highest
   // This node's own takeover has not helped, and nothing that it can see has changed since.
-  bool has_tried_in_vain_ = options_.has_lost_role;
+  bool has_tried_in_vain_ = options_.has_lost_role && options_.has_opened;
   bool has_claimed_ = false;
   bool lacks_volume_ = false;
   std::string obstacle_ = "it has not heard of the storage nodes yet";

@@ -139,7 +139,7 @@ class World {
 
   void Claim(ComputeNode* node) {
     claims.push_back(node->name);
-    node->options.has_lost_role = true;  // once it follows again
+    node->options.has_lost_role = node->options.has_opened = true;  // once it follows again
     claimed_at.push_back(now);
     for (auto& [name, storage_node] : storage) {
       node->epoch = std::max(node->epoch, storage_node.epoch + 1);
@@ -448,10 +448,19 @@ TEST_F(FailoverTest, TakeoversThatHaveNotHelpedBecomeRarerButLeaveTimeToCommitWi
 }
 
 TEST_F(FailoverTest, ANodeWhoseTakeoverHasNotHelpedReplacesADeadWriterAsSoonAsAny) {
-  world.At("reader-1").options.has_lost_role = true;
+  world.At("reader-1").options = {.node = "reader-1", .has_lost_role = true, .has_opened = true};
   world.At("writer").is_up = world.At("reader-2").is_up = false;
   world.Begin();
   world.RunFor(3'000);
+  EXPECT_THAT(world.claims, ElementsAre("reader-1"));
+}
+
+TEST_F(FailoverTest, ANodeThatHasOnlyLostToARivalHasNotTriedYet) {
+  world.At("reader-1").options.has_lost_role = true;
+  world.At("writer").is_blocked = true;
+  world.At("reader-2").is_up = false;
+  world.Begin();
+  world.RunFor(8'000);
   EXPECT_THAT(world.claims, ElementsAre("reader-1"));
 }
 

@@ -69,6 +69,7 @@ void ReaderRole::WatchTheWriter() {
   if (flags.priority) options.machine.priority = *flags.priority;
   if (flags.after_ms) options.machine.after = absl::Milliseconds(*flags.after_ms);
   options.machine.has_lost_role = context_.handover.has_taken_over;
+  options.machine.has_opened = std::exchange(context_.handover.has_opened, false);
   options.machine.least_room = compute::RoomNeeded(0, compute::RoomUse::kGrows,
                                                    context_.flags.volume.writer.room_kept_bytes);
   if (context_.flags.volume.is_pinned) options.machine.pinned = options.volume;

@@ -60,6 +60,7 @@ struct RoleHandover {
   std::vector<protocol::DurableStep> history;  // the commits that a reader knew of
   compute::CacheHandover cache;
   bool has_taken_over = false;  // This node last left the role of a reader by itself.
+  bool has_opened = false;      // It has opened the volume as the writer since.
   std::optional<compute::Candidacy> candidacy;  // for the next writer
   // Of a writer that ceased to write so that another region can: by which its region keeps on.
   std::optional<protocol::VolumeClaim> claim;

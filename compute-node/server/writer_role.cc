@@ -229,6 +229,7 @@ void WriterRole::Stop(const absl::Status& why) {
   step_down_.Stop();
   context_.handover.cache = volume_->HandOverCache();
   if (was_open_) context_.handover.was_promoted = false;
+  context_.handover.has_opened |= was_open_;
 }
 
 void WriterRole::Drain() {
