@@ -8,6 +8,20 @@
 #include "storage-node/store/store_codec.h"
 
 namespace sextant::storage {
+namespace {
+
+// The version at the cursor, if it is an intact one of this page and newer than `own`.
+std::optional<page::PageImage> ReplacementAt(const Cursor& it, SegmentId segment, PageNo page,
+                                             Lsn own) {
+  Lsn newest;
+  if (!it.Valid() || !ParsePageKey(it.key(), segment, page, &newest) || newest <= own)
+    return std::nullopt;
+  absl::StatusOr<page::PageImage> image = DecodePage(segment, page, newest, it.value());
+  if (!image.ok()) return std::nullopt;
+  return *std::move(image);
+}
+
+}  // namespace
 
 class ReplacedVersions::Filter final : public rocksdb::CompactionFilter {
  public:
@@ -92,18 +106,37 @@ std::optional<page::PageImage> ReplacedVersions::FindReplacement(const rocksdb::
   const SegmentId segment = SegmentOfKey(key);
   const Lsn floor = FloorOf(segment);
   PageNo page;
-  Lsn own, newest;
+  Lsn own;
   if (!ParsePageKey(AsView(key), segment, &page, &own) || own >= floor) return std::nullopt;
   rocksdb::ReadOptions how;
   how.prefix_same_as_start = true;
   // A deletion can only hide the replacement, which keeps the key. So no snapshot is needed.
   Cursor it(db_, pages_, PageKey(segment, page, own), how, Cursor::Tombstones::kConstant);
   it.Seek(PageKey(segment, page, floor));
-  if (!it.Valid() || !ParsePageKey(it.key(), segment, page, &newest) || newest <= own)
-    return std::nullopt;
-  absl::StatusOr<page::PageImage> image = DecodePage(segment, page, newest, it.value());
-  if (!image.ok()) return std::nullopt;
-  return *std::move(image);
+  return ReplacementAt(it, segment, page, own);
+}
+
+// The cursor misses later writes, which only keeps a key. If the segment is dropped meanwhile, so
+// are all of its keys in the table.
+ReplacedVersions::Walk::Verdict ReplacedVersions::Walk::Judge(const rocksdb::Slice& key) {
+  const SegmentId segment = SegmentOfKey(key);
+  const Lsn floor = owner_.FloorOf(segment);
+  PageNo page;
+  Lsn own;
+  if (!ParsePageKey(AsView(key), segment, &page, &own) || own >= floor) return Verdict::kUnknown;
+  if (!cursor_.has_value() || segment != segment_) {
+    rocksdb::ReadOptions how;
+    how.total_order_seek = true;
+    how.fill_cache = false;
+    how.readahead_size = 256 << 10;  // Each version would otherwise be a read of its own.
+    segment_ = segment;
+    cursor_.emplace(owner_.db_, owner_.pages_, std::min(end_, SegmentEndKey(segment)), how,
+                    owner_.MayHaveDroppedPages(segment) ? Cursor::Tombstones::kConstant
+                                                        : Cursor::Tombstones::kNone);
+  }
+  cursor_->Advance(PageKey(segment, page, floor));
+  if (cursor_->Valid() && cursor_->key() == AsView(key)) return Verdict::kCurrent;
+  return ReplacementAt(*cursor_, segment, page, own) ? Verdict::kReplaced : Verdict::kUnknown;
 }
 
 }  // namespace sextant::storage

@@ -12,15 +12,35 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <string>
 
 #include "rocksdb/compaction_filter.h"
 #include "rocksdb/db.h"
+#include "storage-node/store/rocksdb_cursor.h"
 #include "storage-node/store/segment_store.h"
 
 namespace sextant::storage {
 
 class ReplacedVersions final : public rocksdb::CompactionFilterFactory {
  public:
+  // Judges the keys of one table in ascending order. It reads all tables in one pass, which costs a
+  // fraction of a FindReplacement for each key. One thread uses it, for a short time.
+  class Walk {
+   public:
+    enum class Verdict { kReplaced, kCurrent, kUnknown };
+
+    Walk(ReplacedVersions* owner, const std::string& largest_key)
+        : owner_(*owner), end_(largest_key + '\0') {}
+    // kCurrent: the key is neither replaced nor deleted.
+    Verdict Judge(const rocksdb::Slice& key);
+
+   private:
+    ReplacedVersions& owner_;
+    const std::string end_;
+    SegmentId segment_;
+    std::optional<Cursor> cursor_;  // within that segment
+  };
+
   // Nothing is replaced before this call. The database's compactions must end before `pages` does.
   void Start(rocksdb::DB* db, rocksdb::ColumnFamilyHandle* pages,
              const std::vector<SegmentState>& states);

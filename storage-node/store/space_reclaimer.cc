@@ -21,7 +21,8 @@ constexpr int kStepsToRest = 5;
 constexpr uint64_t kBytesPerReclaimedByte = 16;
 constexpr uint64_t kLeastWorthReclaiming = 1 << 20, kAlwaysWorthReclaiming = 64 << 20;
 constexpr uint64_t kLeastWorthRewriting = 256 << 10;  // of one table
-// With more room than this, collected log waits for its turn in the queue of tables.
+// With more room than this, collected log waits for its turn in the queue of tables, and a table of
+// pages for the rest of its erasure.
 constexpr uint64_t kRoomToWait = 1ull << 30;
 // With more room than this, replaced page versions wait for RocksDB's compactions.
 constexpr uint64_t kRoomForReplaced = 256ull << 20;
@@ -172,22 +173,23 @@ absl::Duration SpaceReclaimer::Step() {
   const uint64_t erased = erased_bytes_;
   const bool has_shrunk = erased >= BytesWorthReclaiming(store_.db, store_.pages);
   const bool takes_all = has_shrunk && ++quiet_steps_ > kStepsToRest;
-  const bool are_pages_done = ReclaimPages(emptied, takes_all);
+  const bool are_pages_done = ReclaimPages(emptied, takes_all, is_erasing);
   if (are_pages_done && takes_all) erased_bytes_ -= erased;
   if (!are_pages_done) {
     for (const auto& [segment, pages] : emptied) NoteEmptied(segment, pages.first, pages.second);
   }
   has_earlier_erasures_ &= !are_pages_done;
-  const bool is_done = is_log_done && are_pages_done && !has_erased_ && !has_shrunk;
+  const bool is_done =
+      is_log_done && are_pages_done && !has_erased_ && !has_shrunk && postponed_.empty();
   return is_done ? absl::InfiniteDuration() : absl::ZeroDuration();
 }
 
-bool SpaceReclaimer::ReclaimPages(const Emptied& emptied, bool takes_all) {
+bool SpaceReclaimer::ReclaimPages(const Emptied& emptied, bool takes_all, bool is_erasing) {
   const uint64_t replaced = replaced_bytes_;
   const bool wants_space = (takes_all || store_.room->left() < kRoomForReplaced) &&
                            replaced >= BytesWorthReclaiming(store_.db, store_.pages);
   const bool is_everywhere = wants_space || has_earlier_erasures_;
-  if (emptied.empty() && !is_everywhere) return true;
+  if (emptied.empty() && postponed_.empty() && !is_everywhere) return true;
   std::map<std::string, std::string> first_keys;  // by the last key of each range
   for (const auto& [segment, pages] : emptied) {
     first_keys[PageKey(segment, pages.second, Lsn())] =
@@ -196,6 +198,9 @@ bool SpaceReclaimer::ReclaimPages(const Emptied& emptied, bool takes_all) {
   const auto is_emptied = [&first_keys](const std::string& smallest, const std::string& largest) {
     const auto range = first_keys.lower_bound(smallest);
     return range != first_keys.end() && range->second <= largest;
+  };
+  const auto is_suspect = [&](const rocksdb::SstFileMetaData& file) {
+    return postponed_.contains(file.name) || is_emptied(file.smallestkey, file.largestkey);
   };
   // While there is space, only erasures make a table worth it. Compactions drop the rest for less.
   Shift shift(store_.scheduler);
@@ -206,21 +211,41 @@ bool SpaceReclaimer::ReclaimPages(const Emptied& emptied, bool takes_all) {
                                        : IsDeleted(store_, key, rocksdb::kReadAllTier),
                      key);
   };
-  const std::vector<Table> tables = FindTables(store_.pages, {is_everywhere, is_emptied}, counted);
+  std::vector<Table> tables = FindTables(store_.pages, {is_everywhere, is_suspect}, counted);
+  // An erasure passes through a table in several rounds. A rewrite after each would copy the pages
+  // that the next one erases.
+  const bool may_wait = store_.room->left() >= kRoomToWait;
+  std::map<std::string, int> postponed;
+  std::erase_if(tables, [&](const Table& table) {
+    const auto before = postponed_.find(table.name.file);
+    int steps = before != postponed_.end() ? before->second - 1 : 0;
+    if (is_erasing && is_emptied(table.smallest_key, table.largest_key)) steps = kStepsToRest;
+    const bool waits = may_wait && steps > 0 && table.dead_bytes < table.bytes - table.bytes / 8;
+    if (waits) postponed[table.name.file] = steps;
+    return waits;
+  });
   // Deletions of versions are in no write-ahead log. One that a crash could undo must remove
   // nothing, because the version that replaces it could be undone too.
   rocksdb::FlushOptions flush;
   flush.allow_write_stall = true;
   if (!tables.empty() && !store_.db->Flush(flush, store_.pages).ok()) return false;
-  const SkipKeys skip = [this](const rocksdb::Slice& key) {
-    return SkipKeyIf(
-        store_.replaced->FindReplacement(key) || IsDeleted(store_, key, rocksdb::kPersistedTier),
-        key);
-  };
   bool is_done = true;
-  for (const Table& table : tables) is_done &= Rewrite(store_.pages, table, skip);
+  for (const Table& table : tables) is_done &= RewritePages(table);
   if (is_done && wants_space) replaced_bytes_ -= replaced;
+  if (!is_done) postponed.merge(postponed_);
+  postponed_ = std::move(postponed);
   return is_done;
+}
+
+bool SpaceReclaimer::RewritePages(const Table& table) {
+  using enum ReplacedVersions::Walk::Verdict;
+  ReplacedVersions::Walk walk(store_.replaced, table.largest_key);
+  return Rewrite(store_.pages, table, [&](const rocksdb::Slice& key) {
+    const auto verdict = walk.Judge(key);
+    return SkipKeyIf(verdict == kReplaced ||
+                         (verdict == kUnknown && IsDeleted(store_, key, rocksdb::kPersistedTier)),
+                     key);
+  });
 }
 
 bool SpaceReclaimer::ReclaimLog(bool takes_all) {
@@ -241,9 +266,7 @@ bool SpaceReclaimer::ReclaimLog(bool takes_all) {
     if (!beginnings.has_value()) beginnings = BeginningsOf(store_.states());
     return SkipDeadLog(*beginnings, key);
   };
-  const auto any = [](const std::string& /*smallest*/, const std::string& /*largest*/) {
-    return true;
-  };
+  const auto any = [](const rocksdb::SstFileMetaData& /*file*/) { return true; };
   bool is_done = true;
   for (const Table& table : FindTables(store_.log, {.is_suspect = any}, skip)) {
     beginnings.reset();
@@ -264,7 +287,7 @@ std::vector<SpaceReclaimer::Table> SpaceReclaimer::FindTables(rocksdb::ColumnFam
   std::vector<Table> tables;
   for (const rocksdb::LevelMetaData& level : listed.levels) {
     for (const rocksdb::SstFileMetaData& file : level.files) {
-      const bool is_suspect = search.is_suspect(file.smallestkey, file.largestkey);
+      const bool is_suspect = search.is_suspect(file);
       if (task_.is_stopping() || (!is_suspect && !search.is_everywhere)) continue;
       // A table that has gone meanwhile is listed too: its rewrite fails, and the search repeats.
       const auto found = properties.find(file.db_path + file.name);
@@ -272,7 +295,11 @@ std::vector<SpaceReclaimer::Table> SpaceReclaimer::FindTables(rocksdb::ColumnFam
           found == properties.end() ? std::nullopt : EstimateSkippedBytes(*found->second, skip);
       const uint64_t wanted = std::max(file.size / bytes_per_dead_byte, kLeastWorthRewriting);
       if (dead.has_value() ? *dead < wanted : !is_suspect) continue;
-      tables.push_back({{file.name, level.level}, file.size, dead.value_or(0)});
+      tables.push_back({{file.name, level.level},
+                        file.smallestkey,
+                        file.largestkey,
+                        file.size,
+                        dead.value_or(0)});
     }
   }
   std::ranges::sort(tables, {}, [](const Table& table) { return table.bytes - table.dead_bytes; });

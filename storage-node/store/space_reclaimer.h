@@ -68,20 +68,22 @@ class SpaceReclaimer {
   };
   struct Table {
     TableName name;
+    std::string smallest_key, largest_key;
     uint64_t bytes = 0, dead_bytes = 0;
   };
   // Which tables are looked at.
   struct Search {
     bool is_everywhere = false;
-    // Of a table's smallest and largest key. Such a table is rewritten if it has no samples.
-    std::function<bool(const std::string&, const std::string&)> is_suspect;
+    // Such a table is rewritten if it has no samples.
+    std::function<bool(const rocksdb::SstFileMetaData&)> is_suspect;
   };
 
   void NoteEmptied(SegmentId segment, PageNo first, PageNo last);
   void NoteDroppedSegments();
   absl::Duration Step();
   // False: something has to wait, mostly for free space.
-  bool ReclaimPages(const Emptied& emptied, bool takes_all);
+  bool ReclaimPages(const Emptied& emptied, bool takes_all, bool is_erasing);
+  bool RewritePages(const Table& table);
   bool ReclaimLog(bool takes_all);
   // Those that are worth rewriting, the emptiest first.
   std::vector<Table> FindTables(rocksdb::ColumnFamilyHandle* family, const Search& search,
@@ -100,6 +102,8 @@ class SpaceReclaimer {
   // Of the task's thread.
   bool has_begun_ = false;
   bool has_earlier_erasures_ = true;
+  // Tables that an erasure has begun to empty, with the steps for which they still wait for it.
+  std::map<std::string, int> postponed_;
   bool has_erased_ = false;  // and the log of those pages may still take space
   run::PeriodicTask task_;   // last: it uses the others
 };

@@ -278,6 +278,45 @@ TEST_F(SpaceReclaimerTest, ATableThatIsLargerThanTheFreeSpaceIsRewrittenIfTheRes
     EXPECT_TRUE(Page(segment_, page) == BytesOf(segment_, page));
 }
 
+TEST_F(SpaceReclaimerTest, ATableThatAnErasureEmptiesInPartIsRewrittenWhenThatHasEnded) {
+  constexpr uint64_t kErased = kItems / 2;
+  ASSERT_OK(Open());
+  WritePages(segment_, kItems);
+  ASSERT_OK(store_->FlushPages());
+  ASSERT_OK(Open());
+  ASSERT_NO_FATAL_FAILURE(Replace(segment_, kErased, std::string(kItemBytes, '\0')));
+  ExpectLessThan(0.6);
+  for (uint64_t page = kErased; page < kItems; ++page)
+    EXPECT_TRUE(Page(segment_, page) == BytesOf(segment_, page));
+}
+
+// The table has pages of two segments, which are erased, erased above the floor, and untouched in
+// turn. Tombstones make the walk check its keys.
+TEST_F(SpaceReclaimerTest, ARewriteKeepsEveryVersionThatAReadCanReach) {
+  const std::string zeros(kItemBytes, '\0');
+  ASSERT_OK(Open());
+  WritePages(neighbour_, 2 * kItems);
+  ASSERT_OK(store_->FlushPages());
+  ASSERT_OK(store_->Commit({.states = {StateOf(neighbour_)}, .dropped_segments = {neighbour_}}));
+  for (const SegmentId id : {segment_, neighbour_}) WritePages(id, kItems);
+  ASSERT_OK(store_->FlushPages());
+  for (const SegmentId id : {segment_, neighbour_}) {
+    for (uint64_t page = 0; page < kItems; ++page) {
+      if (page % 7 == 6) continue;
+      ASSERT_OK(store_->WritePage(id, PageNo(page), {Lsn(kItems + page % 7 / 5), zeros}));
+    }
+    ASSERT_OK(store_->FlushPages());
+    ASSERT_OK(CollectLog(id, kItems, Lsn(kItems)));
+  }
+  ASSERT_OK(Open());
+  ExpectLessThan(1);
+  for (const SegmentId id : {segment_, neighbour_}) {
+    for (uint64_t page = 0; page < kItems; ++page)
+      EXPECT_TRUE(Page(id, page) == (page % 7 < 5 ? zeros : BytesOf(id, page))) << page;
+  }
+  EXPECT_EQ(Page(neighbour_, kItems), "");
+}
+
 TEST_F(SpaceReclaimerTest, AVacuumAlsoGivesBackThePagesThatItHasReplaced) {
   constexpr uint64_t kKept = kItems * 5 / 8;
   ASSERT_OK(Open());
