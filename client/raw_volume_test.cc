@@ -5,6 +5,8 @@
 
 #include "backup/archive/setting.h"
 #include "gmock/gmock.h"
+#include "grpcpp/create_channel.h"
+#include "sextant/v1/volume.grpc.pb.h"
 #include "tests/support/await.h"
 #include "tests/support/raw_volume_testing.h"
 
@@ -81,6 +83,31 @@ TEST_F(RawVolumeTest, FreedPagesAreZerosAndAreNotListedAlsoAfterAFailover) {
   EXPECT_THAT(UsedPages(&volume_), ElementsAre(0, 4));
   Put(1, "again");
   EXPECT_EQ(Start(volume_.ReadPage(1), 6), std::string("again\0", 6));
+}
+
+TEST_F(RawVolumeTest, ATailGetsTheZerosOfFreedPagesInResponsesOfLimitedSize) {
+  constexpr uint64_t kPages = 1024;
+  std::vector<PageEdit> edits;
+  for (uint64_t page = 0; page < kPages; ++page)
+    edits.push_back({.page = page, .ranges = {{0, "data"}}});
+  ASSERT_OK(volume_.Append(std::move(edits)).status());
+  const std::unique_ptr<ReadPoint> held = *volume_.Hold();
+  ASSERT_OK(volume_.Free(0, kPages));
+
+  const auto stub = v1::VolumeService::NewStub(
+      grpc::CreateChannel(a_.address(), grpc::InsecureChannelCredentials()));
+  grpc::ClientContext context;
+  v1::TailRequest request;
+  request.set_after_lsn(held->lsn());
+  const auto tail = stub->Tail(&context, request);
+  v1::TailResponse response;
+  for (uint64_t pages = 0; pages < kPages; pages += response.records_size()) {
+    ASSERT_TRUE(tail->Read(&response));
+    EXPECT_LT(response.ByteSizeLong(), 3 << 20) << "the zeros take 4 MiB";
+    EXPECT_EQ(response.records(0).page(), pages);
+    EXPECT_TRUE(response.records().rbegin()->is_cpl());
+  }
+  context.TryCancel();
 }
 
 TEST_F(RawVolumeTest, TrimmedRecordsAreFreedInTheBackgroundAlsoByTheNextWriter) {

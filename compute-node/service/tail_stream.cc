@@ -18,6 +18,9 @@ namespace {
 
 // How often a tail that has nothing to send looks whether it is still wanted.
 constexpr absl::Duration kIdleWait = absl::Milliseconds(500);
+// A response ends at the first commit with which its freed pages reach this size. One piece of the
+// log can free so many that their zeros would exceed the limit of a message.
+constexpr uint64_t kZerosPerResponse = 1 << 20;
 
 // A mirror stores a record with its own epoch, which is too high if the primary region has had a
 // failover since. Consumers compare the epochs that different regions tell them.
@@ -29,16 +32,13 @@ VolumeEpoch EpochOfWriter(const log::RecordHeader& record,
   return opening != truncations.rend() ? opening->epoch : record.epoch;
 }
 
-// The engine's records are the last of their mini-transaction, so its commit stays marked. A freed
-// page becomes an image of zeros, which clients of every release can apply.
-void KeepEngineRecords(const raw::PageMap& map, uint32_t page_bytes,
-                       std::vector<log::RedoRecord>* records) {
+// The engine's records are the last of their mini-transaction, so its commit stays marked.
+void KeepEngineRecords(const raw::PageMap& map, std::vector<log::RedoRecord>* records) {
   std::erase_if(*records, [&map](const log::RedoRecord& record) {
     return !map.FromPhysical(record.header.page).has_value();
   });
   for (log::RedoRecord& record : *records) {
     record.header.page = PageNo(map.CountAmong(record.header.page.value()));
-    if (record.header.is_full_image) record.payload.resize(page_bytes);
   }
 }
 
@@ -76,18 +76,49 @@ absl::Status TailStream::SendStartTime() {
   return Send(response);
 }
 
-absl::Status TailStream::SendToConsumer(const v1::TailResponse& response) {
+absl::Status TailStream::SendThrough(Lsn through, v1::TailResponse response) {
+  if (with_times_) {
+    const protocol::DurableStep complete = use_->writer->history().CompleteThrough();
+    if (complete.vdl <= through) response.set_complete_us(complete.time_us);
+  }
+  response.set_vdl(use_->volume.vdl().value());
+  response.set_sent_us(absl::ToUnixMicros(run::WallTime()));
   const auto first = std::ranges::find_if(response.records(), &v1::TailRecord::is_cpl);
-  if (first == response.records().end()) return Send(response);
+  if (!consumer_ || first == response.records().end()) return Send(response);
   const absl::Time since = absl::FromUnixMicros(
       use_->writer->history().CommitTimeOf(Lsn(first->lsn())).value_or(response.sent_us()));
   consumer_->Update(sent_, since, sent_bytes_);
   RETURN_IF_ERROR(Send(response));
-  sent_ = tail_.position();
+  sent_ = through;
   sent_bytes_ += response.ByteSizeLong();
   const bool has_all = sent_.value() >= response.vdl();
   consumer_->Update(sent_, has_all ? std::nullopt : std::optional(since), sent_bytes_);
   return absl::OkStatus();
+}
+
+absl::Status TailStream::SendRecords(std::vector<log::RedoRecord> records,
+                                     const std::vector<volume::Truncation>& truncations) {
+  const uint32_t page_bytes = use_->volume.geometry().page_bytes;
+  v1::TailResponse response;
+  uint64_t zeros = 0;
+  for (log::RedoRecord& record : records) {
+    record.header.epoch = EpochOfWriter(record.header, truncations);
+    // A freed page becomes an image of zeros, which clients of every release can apply.
+    if (!is_physical_ && record.header.is_full_image && record.payload.empty()) {
+      record.payload.resize(page_bytes);
+      zeros += page_bytes;
+    }
+    if (record.header.is_cpl && !with_times_) {
+      page::RemoveTimeStamp(page_bytes, &record.payload, &record.header.is_full_image);
+    }
+    const Lsn lsn = record.header.lsn;
+    const bool is_full = record.header.is_cpl && zeros >= kZerosPerResponse;
+    ToProto(std::move(record), response.add_records());
+    if (!is_full || &record == &records.back()) continue;
+    RETURN_IF_ERROR(SendThrough(lsn, std::exchange(response, {})));
+    zeros = 0;
+  }
+  return SendThrough(tail_.position(), std::move(response));
 }
 
 // A tail that waited for a position beyond the end would skip the commits up to it.
@@ -122,30 +153,15 @@ absl::Status TailStream::Run() {
   ASSIGN_OR_RETURN(const protocol::VolumeClaim claim, use_->writer->Claim());
   while (true) {
     ASSIGN_OR_RETURN(std::vector<log::RedoRecord> records, tail_.Next(kIdleWait));
-    const uint32_t page_bytes = use_->volume.geometry().page_bytes;
     if (!records.empty()) {
       ASSIGN_OR_RETURN(const raw::PageMap map, use_->engine_pages.Await(is_physical_));
-      if (!map.is_identity()) KeepEngineRecords(map, page_bytes, &records);
+      if (!map.is_identity()) KeepEngineRecords(map, &records);
     }
     if (records.empty()) {
       RETURN_IF_ERROR(CheckWanted());
       if (!with_times_) continue;
     }
-    v1::TailResponse response;
-    for (log::RedoRecord& record : records) {
-      record.header.epoch = EpochOfWriter(record.header, claim.truncations);
-      if (record.header.is_cpl && !with_times_) {
-        page::RemoveTimeStamp(page_bytes, &record.payload, &record.header.is_full_image);
-      }
-      ToProto(std::move(record), response.add_records());
-    }
-    if (with_times_) {
-      const protocol::DurableStep complete = use_->writer->history().CompleteThrough();
-      if (complete.vdl <= tail_.position()) response.set_complete_us(complete.time_us);
-    }
-    response.set_vdl(use_->volume.vdl().value());
-    response.set_sent_us(absl::ToUnixMicros(run::WallTime()));
-    RETURN_IF_ERROR(consumer_ ? SendToConsumer(response) : Send(response));
+    RETURN_IF_ERROR(SendRecords(std::move(records), claim.truncations));
   }
 }
 

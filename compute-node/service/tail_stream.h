@@ -4,6 +4,7 @@
 #pragma once
 
 #include <optional>
+#include <vector>
 
 #include "compute-node/service/consumers.h"
 #include "compute-node/service/paced_stream.h"
@@ -22,7 +23,10 @@ class TailStream final : public PacedStream<v1::TailResponse> {
   absl::Status Run() override;
   absl::Status CheckReached();
   absl::Status SendStartTime();
-  absl::Status SendToConsumer(const v1::TailResponse& response);
+  absl::Status SendRecords(std::vector<log::RedoRecord> records,
+                           const std::vector<volume::Truncation>& truncations);
+  // With `response`, the client has the log through this LSN.
+  absl::Status SendThrough(Lsn through, v1::TailResponse response);
 
   compute::LogTail tail_;
   const bool with_times_;
