@@ -187,6 +187,26 @@ FeatureLoss LossOfFleet(const ClusterFacts& facts) {
           "lists with `sextant cluster adopt --undo`"};
 }
 
+// The record that frees a page came with raw volumes, and the eraser of SQL volumes writes it too.
+// A name of its own would refuse the releases since, which can apply it.
+FeatureLoss LossOfFreeRecords(const ClusterFacts& facts) {
+  constexpr std::string_view kQuestion = "the log has erased pages";
+  FeatureLoss unknown;
+  for (const absl::StatusOr<v1::NodeStatus>& node : facts.storage_nodes) {
+    if (!node.ok()) {
+      unknown = Undetermined(kQuestion, node.status());
+    } else if (node->holds_free_records()) {
+      return {LossKind::kInUse,
+              Text("the programs could not read the erased pages in the log of ", node->node(),
+                   ". Try again when further writes have had that log collected")};
+    }
+  }
+  if (facts.archive.value_or("").empty()) return unknown;
+  return Undetermined(
+      kQuestion, absl::UnknownError(Text("the programs could not restore them from the archive in ",
+                                         *facts.archive, ". Run `sextant backup stop`")));
+}
+
 FeatureLoss LossOfRawVolumes(const ClusterFacts& facts) {
   if (facts.is_binlog) return {};
   std::string names;
@@ -195,7 +215,7 @@ FeatureLoss LossOfRawVolumes(const ClusterFacts& facts) {
     if (!is_raw.ok()) unknown = Undetermined(Text(name, " is a raw volume"), is_raw.status());
     if (is_raw.value_or(false)) names += Text(names.empty() ? "" : ", ", name);
   }
-  if (names.empty()) return unknown;
+  if (names.empty()) return unknown.kind != LossKind::kNone ? unknown : LossOfFreeRecords(facts);
   return {LossKind::kCannotStart,
           Text("the programs would damage these raw volumes, or fail to read them: ", names)};
 }

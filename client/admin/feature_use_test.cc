@@ -44,9 +44,11 @@ TEST(FeatureUseTest, APlainClusterLosesNothing) { EXPECT_EQ(Obstacles(PlainClust
 TEST(FeatureUseTest, FindsOtherDatabasesInTheFolderOrOnStorageNodes) {
   ClusterFacts facts = PlainCluster();
   facts.storage_nodes.emplace_back(absl::UnavailableError("down"));
-  EXPECT_EQ(Obstacles(facts), (Kinds{{"databases", Kind::kUnknown}}));
+  EXPECT_EQ(Obstacles(facts),
+            (Kinds{{"databases", Kind::kUnknown}, {"raw-volumes", Kind::kUnknown}}));
   facts.has_database_list = true;
-  EXPECT_EQ(Obstacles(facts), Kinds());
+  EXPECT_EQ(Obstacles(facts), (Kinds{{"raw-volumes", Kind::kUnknown}}));
+  facts.storage_nodes.pop_back();
   facts.storage_nodes[0]->add_named_volumes(7);
   EXPECT_EQ(Obstacles(facts), (Kinds{{"databases", Kind::kInUse}}));
   facts.databases = "shop";
@@ -67,6 +69,15 @@ TEST(FeatureUseTest, ARawVolumeCannotBeGivenUp) {
   EXPECT_EQ(Obstacles(facts), (Kinds{{"raw-volumes", Kind::kUnknown}}));
   facts.is_raw.emplace("events", true);
   EXPECT_EQ(Obstacles(facts), (Kinds{{"raw-volumes", Kind::kCannotStart}}));
+}
+
+TEST(FeatureUseTest, ErasedPagesInALogOrAnArchiveNeedAReleaseWithRawVolumes) {
+  ClusterFacts facts = PlainCluster();
+  facts.archive = "/mnt/archive";
+  EXPECT_EQ(Obstacles(facts)[feature::kRawVolumes], Kind::kUnknown);
+  facts = PlainCluster();
+  facts.storage_nodes.emplace_back(v1::NodeStatus())->set_holds_free_records(true);
+  EXPECT_EQ(Obstacles(facts), (Kinds{{feature::kRawVolumes, Kind::kInUse}}));
 }
 
 TEST(FeatureUseTest, SharedLogsAndRetentionAreNotIgnored) {
@@ -110,6 +121,7 @@ TEST(FeatureUseTest, NamesEachFeatureInUse) {
                                      {feature::kMysqlBinaryCollation, Kind::kInUse},
                                      {feature::kUnicodeCollations, Kind::kInUse},
                                      {feature::kRequiredColumns, Kind::kInUse},
+                                     {feature::kRawVolumes, Kind::kUnknown},
                                      {feature::kTls, Kind::kCannotStart},
                                      {feature::kRegions, Kind::kCannotStart}}));
   EXPECT_TRUE(FindLosses({}, facts).empty()) << "the programs lack nothing";

@@ -168,6 +168,8 @@ struct NodeStatus {
   std::vector<std::string> stuck = {};  // the threads and disks that its watchdog finds stuck
   bool is_disk_stuck = false;           // one of those is its disk
   std::optional<uint64_t> room = {};    // as in AppendAck
+  absl::Duration late_scrub = {};       // the time of a pass, if that exceeds the scrub's interval
+  bool holds_free_records = false;      // the log of a segment has a record that frees a page
 };
 
 // The answers to a list of claims or creations, in the order of the requests.

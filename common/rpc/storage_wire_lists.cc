@@ -40,6 +40,7 @@ void ToProto(const protocol::NodeStatus& status, v1::NodeStatus* out, bool uses_
   out->set_copy_id(status.copy_id);
   out->mutable_stuck()->Assign(status.stuck.begin(), status.stuck.end());
   out->set_is_disk_stuck(status.is_disk_stuck);
+  out->set_holds_free_records(status.holds_free_records);
   if (status.room.has_value()) out->set_room(*status.room);
   out->set_late_scrub_seconds(absl::ToInt64Seconds(status.late_scrub));
 }
@@ -53,6 +54,7 @@ absl::StatusOr<protocol::NodeStatus> FromProto(const v1::NodeStatus& in) {
   status.knows_terms = in.knows_terms();
   status.stuck.assign(in.stuck().begin(), in.stuck().end());
   status.is_disk_stuck = in.is_disk_stuck();
+  status.holds_free_records = in.holds_free_records();
   if (in.has_room()) status.room = in.room();
   status.late_scrub = absl::Seconds(std::min<uint64_t>(in.late_scrub_seconds(), INT64_MAX));
   ASSIGN_OR_RETURN(status.segments, ListFromProto<protocol::SegmentStatus>(in.segments()));
