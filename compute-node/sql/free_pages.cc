@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <iterator>
 #include <set>
-#include <string>
 #include <utility>
 
 #include "common/base/status.h"
@@ -17,8 +16,9 @@
 namespace sextant::sql {
 namespace {
 
-// The redo of one step. It is small enough for the journal of a storage node.
-constexpr size_t kErasedBytesPerStep = 192 << 10;
+// The pages of one step.
+constexpr size_t kErasedBytesPerStep = 512 << 10;
+constexpr size_t kRedoBytesPerErasedPage = 48;
 constexpr size_t kTrunksPerStep = 64;
 constexpr uint64_t kPagesPerSweepStep = 1024;
 // A sample tells whether pages are erased already, for example by an earlier writer. It includes
@@ -27,16 +27,23 @@ constexpr size_t kProbeStride = 32;
 
 constexpr uint64_t kWorthErasingBytes = 4 << 20;
 constexpr absl::Duration kSettleTime = absl::Seconds(5);
-// The pauses limit the redo to 16 MiB/s, and to 4 MiB/s while others commit.
+// The pauses limit the erasure to 42 MiB/s, and to 10 MiB/s while others commit. Nothing else does:
+// its log is too small for storage nodes to push back, but they still store a version of each page.
 constexpr compute::BackgroundPace kErasePace{.without_load = absl::Milliseconds(12),
                                              .shortest = absl::Milliseconds(48)};
 constexpr absl::Duration kLookInterval = absl::Seconds(1);
 constexpr absl::Duration kFindTimeout = absl::Seconds(10);
 
+// The last record is a whole page, because it carries the commit's time.
+uint64_t RedoBytesOfErasure(size_t pages, size_t page_bytes) {
+  return pages * kRedoBytesPerErasedPage + page_bytes;
+}
+
 size_t PagesPerStep(const compute::PageVolume& volume, size_t page_bytes) {
   size_t pages = kErasedBytesPerStep / page_bytes;
-  // --max-mtr may be smaller. It also counts the headers of records.
-  while (pages > 1 && absl::IsInvalidArgument(volume.CheckAppend(2 * pages * page_bytes, {}))) {
+  // --max-mtr may be smaller.
+  while (pages > 1 &&
+         absl::IsInvalidArgument(volume.CheckAppend(RedoBytesOfErasure(pages, page_bytes), {}))) {
     pages /= 2;
   }
   return pages;
@@ -114,7 +121,7 @@ absl::Status FreePages::Erase() {
   if (writes.empty()) return absl::OkStatus();
   std::vector<PageNo> pages;
   for (const compute::PageWrite& write : writes) pages.push_back(write.page);
-  const uint64_t bytes = writes.size() * head.page_bytes();
+  const uint64_t bytes = RedoBytesOfErasure(writes.size(), head.page_bytes());
   RETURN_IF_ERROR(volume_.CheckRoom(bytes, compute::RoomUse::kFrees, pages));
   RETURN_IF_ERROR(volume_.CheckAppend(bytes, {}));
   RETURN_IF_ERROR(volume_.Append(std::move(writes)).status());
@@ -208,13 +215,13 @@ absl::Status FreePages::Probe(const Head& head, const std::vector<PageNo>& pages
 absl::StatusOr<std::vector<compute::PageWrite>> FreePages::ReadErasable(
     const Head& head, const std::vector<PageNo>& pages) {
   std::vector<compute::PageWrite> writes;
-  if (pages.size() > 1) volume_.Prefetch(*head.view, pages);
+  if (pages.size() > 1) volume_.PrefetchScan(*head.view, pages);
   for (const PageNo page : pages) {
     absl::StatusOr<compute::PageRef> base = head.state.read(page);
     if (absl::IsDataLoss(base.status())) continue;  // it must not hold up the other pages
     RETURN_IF_ERROR(base.status());
     if (!IsErasable(head, page, **base)) continue;
-    writes.push_back({page, *std::move(base), std::string(head.page_bytes(), '\0')});
+    writes.push_back({page, *std::move(base), /*after=*/{}});
   }
   return writes;
 }

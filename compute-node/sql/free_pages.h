@@ -1,8 +1,9 @@
 // Gives back the disk space of the pages that a database no longer uses.
 //
 // SQLite leaves the old content on a page that it frees or cuts off, and segments keep it. The
-// writer overwrites such pages with zeros, which take a few bytes in a segment's tables. It finds
-// and reads them without the write lock, and holds the lock only to append a few at a time.
+// writer erases such pages with the record that frees a page. They then contain zeros, which take a
+// few bytes in a segment's tables. The writer finds and reads them without the write lock, and
+// holds the lock only to append a few at a time.
 //
 // Thread-safety: FreePages by one thread at a time. The eraser has a thread of its own.
 #pragma once

@@ -88,6 +88,15 @@ TEST_F(FreePagesTest, WhatRowsHeldIsGoneAndTheOthersStand) {
   EXPECT_LT(PagesThatHoldSomething(), 10u);
 }
 
+TEST_F(FreePagesTest, AnErasureLogsNoZeros) {
+  Run(Text("CREATE TABLE t(i INTEGER PRIMARY KEY, b);", kFill, "; DROP TABLE t"));
+  const MemoryVolume::Counters before = volume_.counters();
+  EraseAll();
+  const uint64_t records = volume_.counters().records - before.records;
+  EXPECT_GT(records, 1200u);
+  EXPECT_LT(volume_.counters().redo_bytes - before.redo_bytes, 48 * records);
+}
+
 TEST_F(FreePagesTest, WhatVacuumLeavesBehindTheEndGoes) {
   Run("CREATE TABLE t(i INTEGER PRIMARY KEY, b)");
   Run(kFill);
@@ -130,7 +139,7 @@ TEST_F(FreePagesTest, ANewWriterGoesOnAndErasesNoPageTwice) {
     Run(Text("CREATE TABLE t(i INTEGER PRIMARY KEY, b);", kFill, ";", kFill, ";", freeing));
     const uint64_t used = PagesThatHoldSomething();
     const uint64_t records = volume_.counters().records;
-    for (int step = 0; step < 20; ++step) {
+    for (int step = 0; step < 10; ++step) {
       FailOver();
       ASSERT_TRUE(FindSome(Eager()));
       ASSERT_OK(pages_->Erase());
@@ -182,7 +191,7 @@ TEST_F(FreePagesTest, APageThatIsReusedMeanwhileIsNeverErased) {
     Run(Text(fill(110), "; DELETE FROM t WHERE i > ", prng.Below(20),
              prng.OneIn(3) ? "; VACUUM" : ""));
     FailOver();
-    for (uint64_t steps = prng.Below(30); steps > 0 && FindSome(Eager()); --steps) {
+    for (uint64_t steps = prng.Below(12); steps > 0 && FindSome(Eager()); --steps) {
       ASSERT_OK(pages_->Erase());
     }
     if (!FindSome(Eager())) continue;

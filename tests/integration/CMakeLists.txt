@@ -179,3 +179,8 @@ sextant_python_test(repair_units LONG USES load LABELS integration SCRIPT repair
 
 # Edges, routers and shards of two releases, as during a rolling upgrade.
 sextant_python_test(mixed_releases LONG USES cluster LABELS integration SCRIPT mixed_releases_test.py -v)
+
+# The consumers of the log, also those of earlier releases, while the writer erases pages.
+foreach(name IN ITEMS Consumers Releases)
+  sextant_python_test(erasure.${name} LONG USES cluster LABELS integration SCRIPT erasure_test.py ${name} -v)
+endforeach()
