@@ -34,7 +34,8 @@ block()
                           shards/volume_line.cc
                   DEPS sextant_shard_router sextant_shard_split sextant_simulation)
   sextant_library(sextant_world_simulation RPC
-                  SOURCES worlds/held_log_drill.cc worlds/world.cc worlds/world_cluster.cc worlds/world_run.cc
+                  SOURCES worlds/full_links_drill.cc worlds/held_log_drill.cc worlds/world.cc worlds/world_cluster.cc
+                          worlds/world_run.cc
                   DEPS sextant_simulation)
 endblock()
 
@@ -128,6 +129,10 @@ sweep(worlds 1 200 --worlds)
 sweep(worlds_twice 201 210 --worlds --twice)
 # Two candidates claim the same epochs across a slow link.
 simulation(tied_candidates OPTIONS --worlds --seed 2323)
+# The loser of a race for the role has to replace the winner, which cannot open the volume.
+simulation(stuck_rival OPTIONS --worlds --seed 158)
+# So does a former writer, after a node that cannot open the volume has replaced a dead writer.
+simulation(stuck_successor OPTIONS --worlds --seed 600)
 sweep(damaged_ends 1 40 --damaged-ends)
 # The later files of a journal are reused, while a frame without readable marks is still there.
 simulation(returning_doubt OPTIONS --seed 1798995918613027)

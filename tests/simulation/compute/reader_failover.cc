@@ -16,6 +16,7 @@ void ReaderHost::BeginWatching() {
       .after = plan.failover_after,
       .compute_nodes = OtherNodes(),
       .has_lost_role = std::exchange(has_claimed_, false),
+      .has_opened = std::exchange(has_opened_, false),
       .least_room = compute::RoomNeeded(0, compute::RoomUse::kGrows, plan.writer.room_kept_bytes)};
   for (const auto& [node, peer] : running_->peers) options.storage_nodes.push_back(node);
   if (world_.fleet_file != nullptr) options.pinned = kVolumeOfFleet;

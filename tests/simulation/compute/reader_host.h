@@ -58,6 +58,8 @@ class ReaderHost final : public ReadingHost {
     others_ = std::move(others);
     claim_ = std::move(claim);
   }
+  // Its compute node has opened the volume as the writer.
+  void NoteOpened() { has_opened_ = true; }
   compute::ComputeNodeWord Word() const;
   VolumeEpoch seen_epoch() const { return running_->failover->epoch(); }
 
@@ -98,7 +100,7 @@ class ReaderHost final : public ReadingHost {
   std::unique_ptr<Running> running_;
   std::vector<ReaderHost*> others_;
   std::function<void()> claim_;
-  bool has_claimed_ = false;
+  bool has_claimed_ = false, has_opened_ = false;
 };
 
 }  // namespace sextant::simulation

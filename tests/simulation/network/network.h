@@ -25,6 +25,7 @@ struct LinkPlan {
   uint64_t slow_one_in = 0;  // takes twenty times as long, and so overtakes and is overtaken
   uint64_t lose_one_in = 0;
   uint64_t duplicate_one_in = 0;
+  uint64_t bytes_per_second = 0;  // of redo on one stream; 0: there is no limit
 };
 
 class Network {

@@ -3,7 +3,16 @@
 
 #include <algorithm>
 
+#include "common/log/batch.h"
+
 namespace sextant::simulation {
+
+// Simulated batches are so small that their headers would weigh far more than they really do.
+uint64_t Streams::RedoBytes(const Down& message) {
+  const auto* batch = std::get_if<0>(&message);
+  if (batch == nullptr) return 0;
+  return std::max((*batch)->size(), log::kMaxBatchHeaderBytes) - log::kMaxBatchHeaderBytes;
+}
 
 Streams::Stream* Streams::Find(StreamId stream) {
   const auto it = streams_.find(stream);
@@ -58,6 +67,16 @@ void Streams::Send(StreamId id, std::shared_ptr<const std::string> batch) {
 void Streams::Send(StreamId id, const protocol::EpochProbe& probe) {
   Stream* stream = Find(id);
   if (stream == nullptr || stream->is_broken || stream->are_probes_silent) return;
+  // Probes have their own connection, so they do not wait for seconds behind the batches.
+  if (network_.plan(stream->client, stream->server).bytes_per_second > 0) {
+    if (network_.IsCut(stream->client, stream->server)) return;
+    sim_.loop.At(sim_.loop.now() + network_.Delay(stream->client, stream->server), stream->server,
+                 stream->server_life, [this, id, probe] {
+                   const Stream* current = Find(id);
+                   if (current != nullptr) servers_.at(current->server)->ProbeArrived(id, probe);
+                 });
+    return;
+  }
   auto& under_way = stream->down.under_way;
   if (under_way.empty() || sim_.rng.OneIn(2)) return SendDown(id, stream, probe);
   under_way.emplace_front(under_way.front().first, probe);
@@ -67,6 +86,15 @@ void Streams::SendDown(StreamId id, Stream* stream, Down message) {
   auto& down = stream->down;
   down.last_due =
       std::max(down.last_due, sim_.loop.now() + network_.Delay(stream->client, stream->server));
+  if (const uint64_t rate = network_.plan(stream->client, stream->server).bytes_per_second) {
+    uint64_t queued = RedoBytes(message);
+    down.last_due = down.last_due + absl::Seconds(queued) / rate;
+    for (const auto& [due, earlier] : down.under_way) queued += RedoBytes(earlier);
+    if (queued > plan.max_queued_bytes) {
+      sim_.Tell("stream ", id, " is ended with ", queued, " bytes waiting");
+      sim_.loop.After(absl::ZeroDuration(), kWorld, [this, id] { Break(id); });
+    }
+  }
   down.under_way.emplace_back(down.last_due, std::move(message));
   if (!std::exchange(down.is_pumping, true)) {
     sim_.loop.After(down.last_due - sim_.loop.now(), kWorld, [this, id] { PumpDown(id); });

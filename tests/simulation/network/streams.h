@@ -28,6 +28,8 @@ struct StreamPlan {
   uint64_t damage_one_in = 0;  // of batches on their way
   absl::Duration keepalive = absl::Milliseconds(200);
   absl::Duration cut_poll = absl::Milliseconds(5);  // of a link that is cut
+  // A stream with more redo under way on a limited link breaks, as the product's transport does.
+  uint64_t max_queued_bytes = UINT64_MAX;
   // No batch of this process arrives, on any stream. A stream that has lost one stays silent.
   std::optional<ProcessId> swallows_redo_of;
 };
@@ -98,6 +100,7 @@ class Streams {
     Instant stalled_since = Instant::Max();
   };
 
+  static uint64_t RedoBytes(const Down& message);
   Stream* Find(StreamId stream);
   void SendDown(StreamId id, Stream* stream, Down message);
   void SendUp(StreamId id, Up message);

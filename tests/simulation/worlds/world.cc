@@ -56,6 +56,15 @@ World World::Draw(size_t storage_nodes, const std::vector<int>& zones, Prng* rng
   return world;
 }
 
+void World::LimitBandwidth(Prng* rng) {
+  const uint64_t least = rng->Between(600, 2000);
+  for (size_t compute = members.size(); compute < links.size(); ++compute) {
+    for (size_t node = 0; node < members.size(); ++node) {
+      links[compute][node].bytes_per_second = rng->Between(least, 3 * least);
+    }
+  }
+}
+
 absl::Duration World::LongestRoundTrip() const {
   absl::Duration longest;
   for (size_t compute = members.size(); compute < links.size(); ++compute) {
@@ -76,6 +85,7 @@ std::string World::Describe() const {
               : sends           ? " out"
               : receives        ? " in"
                                 : " cut";
+      if (const uint64_t rate = links[from][to].bytes_per_second) text += Text("@", rate);
     }
   }
   return text;

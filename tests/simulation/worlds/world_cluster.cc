@@ -13,6 +13,16 @@ constexpr absl::Duration kWorldTick = absl::Milliseconds(100);
 constexpr absl::Duration kWorldCommitTimeout = absl::Seconds(10);
 constexpr NodeNo kNodesWithSpares = quorum::kMembers + quorum::kZones;
 
+// The limits of bytes keep the product's proportions. A commit to all groups exceeds the window.
+constexpr uint32_t kGroupsThatFillLinks = 12;
+constexpr uint64_t kSmallBatchBytes = 1 << 10, kSmallWindowBytes = 4 << 10;
+constexpr absl::Duration kSlowCommitTimeout = absl::Minutes(5);
+
+uint32_t DrawGroups(WorldCluster::Options options, Prng* rng) {
+  if (options.fills_links) return kGroupsThatFillLinks;
+  return options.has_spares || rng->OneIn(4) ? 2 : 1;
+}
+
 StoragePlan ShippedStoragePlan() {
   StoragePlan plan{.patience = compute::kStorageCallTimeout,
                    .max_copy_bytes = 1 << 20,
@@ -24,7 +34,7 @@ StoragePlan ShippedStoragePlan() {
 }
 
 // Only the ticks are rarer than the product's, which makes pauses a little longer.
-ComputePlan ShippedComputePlan() {
+ComputePlan ShippedComputePlan(bool fills_links) {
   const compute::WriterVolumeOptions shipped;
   ComputePlan plan{.writer = {.room_kept_bytes = WorldCluster::kRoomKept},
                    .opening_retry = shipped.opening_retry,
@@ -39,6 +49,12 @@ ComputePlan ShippedComputePlan() {
                    .redo_ring_bytes = 1 << 16,
                    .failover_after = compute::Failover::Options().after};
   plan.lals.fill(10'000);
+  if (fills_links) {
+    plan.max_log_read_bytes = 2 * kSmallBatchBytes;
+    plan.writer.max_batch_bytes = kSmallBatchBytes;
+    plan.writer.max_member_unacked_bytes = kSmallWindowBytes / 2;
+    plan.writer.max_node_unacked_bytes = kSmallWindowBytes;
+  }
   return plan;
 }
 
@@ -52,20 +68,20 @@ std::vector<Host*> HostsOf(const std::vector<std::unique_ptr<Host>>& owned) {
 
 }  // namespace
 
-WorldCluster::WorldCluster(Sim* sim, bool has_spares)
+WorldCluster::WorldCluster(Sim* sim, Options options)
     : sim_(*sim),
-      geometry_{.page_bytes = 512,
-                .pages_per_pg = 4,
-                .pg_count = has_spares || sim->rng.OneIn(4) ? 2U : 1U},
+      fills_links_(options.fills_links),
+      geometry_{.page_bytes = 512, .pages_per_pg = 4, .pg_count = DrawGroups(options, &sim->rng)},
       storage_plan_(ShippedStoragePlan()),
-      compute_plan_(ShippedComputePlan()),
+      compute_plan_(ShippedComputePlan(fills_links_)),
       network_(sim, kNodesWithSpares + 2 * kComputes) {
   streams_.plan.keepalive = absl::Seconds(5);
   streams_.plan.cut_poll = kWorldTick;
+  streams_.plan.max_queued_bytes = 2 * kSmallWindowBytes;
   Facts& facts = checks_.facts();
   facts.geometry = geometry_;
   facts.lals = compute_plan_.lals;
-  for (NodeNo node = 0; node < (has_spares ? kNodesWithSpares : quorum::kMembers); ++node) {
+  for (NodeNo node = 0; node < (options.has_spares ? kNodesWithSpares : quorum::kMembers); ++node) {
     zones_.push_back(node < quorum::kMembers ? node / 2 : node - quorum::kMembers);
     const volume::Member member{Text("storage", node), Text("az", zones_.back())};
     storage_.push_back(std::make_unique<StorageHost>(
@@ -82,7 +98,7 @@ WorldCluster::WorldCluster(Sim* sim, bool has_spares)
     sim_.Violate("liveness", "the volume is not founded", Describe());
     return;
   }
-  if (has_spares) MoveGroups();
+  if (options.has_spares) MoveGroups();
   memberships_ = writers_[0]->writer()->memberships();
 }
 
@@ -155,12 +171,13 @@ void WorldCluster::Enter(const World& world, absl::Duration duration, bool is_la
   }
   for (size_t from = 0; from < zones_.size(); ++from) {
     for (size_t to = 0; to < zones_.size(); ++to) {
-      const auto [is_cut, delay] = world.links[from][to];
+      const auto [is_cut, delay, bytes_per_second] = world.links[from][to];
       for (const ProcessId sender : ProcessesOf(from)) {
         for (const ProcessId receiver : ProcessesOf(to)) {
           network_.Cut(sender, receiver, is_cut);
-          network_.plan(sender, receiver) = {LinkPlan().delay_low + delay,
-                                             LinkPlan().delay_high + delay};
+          network_.plan(sender, receiver) = {.delay_low = LinkPlan().delay_low + delay,
+                                             .delay_high = LinkPlan().delay_high + delay,
+                                             .bytes_per_second = bytes_per_second};
         }
       }
     }
@@ -197,7 +214,7 @@ void WorldCluster::Claim(ComputeNo node, compute::Candidacy candidacy) {
 // A commit writes to every group.
 void WorldCluster::Commit() {
   ComputeHost* const host = Writer();
-  if (host == nullptr) return;
+  if (host == nullptr || (fills_links_ && committing_in_ == host->epoch())) return;
   commit_sent_at_ = sim_.loop.now();
   std::vector<PageNo> pages;
   for (uint64_t first = 0; first < geometry_.PageCount(); first += geometry_.pages_per_pg) {
@@ -205,19 +222,36 @@ void WorldCluster::Commit() {
   }
   host->Do([this, host, pages] {
     if (!host->pages().CheckRoom(geometry_.page_bytes, compute::RoomUse::kGrows, {}).ok()) return;
-    if (clients_->TryCommit(host, pages, kWorldCommitTimeout).ok() && !Life::IsOver())
-      committed_at_ = sim_.loop.now();
+    const VolumeEpoch epoch = committing_in_.emplace(host->epoch());
+    const absl::Duration timeout = fills_links_ ? kSlowCommitTimeout : kWorldCommitTimeout;
+    const bool has_committed = clients_->TryCommit(host, pages, timeout).ok();
+    if (Life::IsOver()) return;
+    if (committing_in_ == epoch) committing_in_.reset();
+    if (has_committed) committed_at_ = sim_.loop.now();
   });
+}
+
+void WorldCluster::WatchShipping() {
+  if (!fills_links_ || sim_.loop.now() - watched_at_ < 5 * kWorldTick) return;
+  watched_at_ = sim_.loop.now();
+  for (size_t node = 0; node < storage_.size(); ++node) {
+    if (!storage_[node]->is_up()) continue;
+    uint64_t sum = 0;
+    for (const auto& segment : storage_[node]->Statuses()) sum += segment.scl.value();
+    if (std::exchange(sums_of_scls_[node], sum) < sum) shipped_at_ = watched_at_;
+  }
 }
 
 bool WorldCluster::Run(absl::Duration limit, const std::function<bool()>& is_done) {
   for (const Instant end = sim_.loop.now() + limit;
        !sim_.loop.is_stopped() && sim_.loop.now() < end;) {
     for (ComputeNo node = 0; node < kComputes; ++node) {
+      if (writers_[node]->is_open()) readers_[node]->NoteOpened();
       if (writers_[node]->is_over()) writers_[node]->Kill();
       if (is_running_[node] && !writers_[node]->is_up() && !readers_[node]->is_up())
         readers_[node]->Start();
     }
+    WatchShipping();
     if (is_done()) return true;
     if (sim_.loop.now() - commit_sent_at_ >= commit_interval) Commit();
     sim_.loop.RunUntil(sim_.loop.now() + std::min(kWorldTick, commit_interval));

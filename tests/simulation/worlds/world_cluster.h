@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -18,8 +19,14 @@ class WorldCluster {
  public:
   static constexpr uint64_t kRoomKept = 16 << 10;
 
-  // Founds the volume. With spares, some groups then move to them.
-  WorldCluster(Sim* sim, bool has_spares);
+  struct Options {
+    bool has_spares = false;  // Some groups move to them.
+    // The volume has many groups, and one commit follows the other, so that limited links are full.
+    bool fills_links = false;
+  };
+
+  // Founds the volume.
+  WorldCluster(Sim* sim, Options options);
   ~WorldCluster();
   WorldCluster(const WorldCluster&) = delete;
 
@@ -42,6 +49,9 @@ class WorldCluster {
   VolumeEpoch HighestEpoch() const;
   std::string Describe() const;
   Instant committed_at() const { return committed_at_; }
+  // When the SCL of a member last rose. It is kept only if the load fills links.
+  Instant shipped_at() const { return shipped_at_; }
+  bool fills_links() const { return fills_links_; }
   const StorageHosts& storage() const { return storage_; }
   const std::vector<int>& zones() const { return zones_; }
   const World& world() const { return world_; }
@@ -53,10 +63,12 @@ class WorldCluster {
   void MoveGroups();
   void Claim(ComputeNo node, compute::Candidacy candidacy);
   void Commit();
+  void WatchShipping();
   std::vector<ProcessId> ProcessesOf(size_t machine) const;
   bool HasQuorum(ComputeNo node, PgId pg, bool must_be_good) const;
 
   Sim& sim_;
+  const bool fills_links_;
   const volume::Geometry geometry_;
   const StoragePlan storage_plan_;
   const ComputePlan compute_plan_;
@@ -75,7 +87,9 @@ class WorldCluster {
   std::vector<int> zones_;
   std::vector<volume::Membership> memberships_;
   World world_;
-  Instant commit_sent_at_, committed_at_;
+  Instant commit_sent_at_, committed_at_, shipped_at_, watched_at_;
+  std::optional<VolumeEpoch> committing_in_;
+  std::map<size_t, uint64_t> sums_of_scls_;  // by storage node
 };
 
 }  // namespace sextant::simulation

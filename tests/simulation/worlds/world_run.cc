@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "fault/history/client_pauses.h"
+#include "tests/simulation/worlds/full_links_drill.h"
 #include "tests/simulation/worlds/held_log_drill.h"
 #include "tests/simulation/worlds/world_cluster.h"
 
@@ -14,6 +15,7 @@ namespace {
 // Every fault is noticed within this time.
 constexpr absl::Duration kSteadyTime = absl::Seconds(10);
 constexpr absl::Duration kLongestWorld = absl::Minutes(10);
+constexpr uint64_t kSeedsPerLimitedBandwidth = 6;
 
 class WorldRun {
  public:
@@ -37,7 +39,11 @@ class WorldRun {
   }
 
  private:
-  World Draw() { return World::Draw(cluster_.storage().size(), cluster_.zones(), &sim_.rng); }
+  World Draw() {
+    World world = World::Draw(cluster_.storage().size(), cluster_.zones(), &sim_.rng);
+    if (cluster_.fills_links()) world.LimitBandwidth(&sim_.rng);
+    return world;
+  }
   ComputeNo AnyComputeNode() { return static_cast<ComputeNo>(sim_.rng.Below(kComputes)); }
 
   void Restart(ComputeNo node) {
@@ -104,7 +110,8 @@ class WorldRun {
       commits = cluster_.committed_at() - claimed_at >= steady;
       if (!could_commit)
         return commits || (now - changed_at >= limit && now - claimed_at >= kSteadyTime);
-      const absl::Duration pause = now - std::max(changed_at, cluster_.committed_at());
+      const absl::Duration pause =
+          now - std::max({changed_at, cluster_.committed_at(), cluster_.shipped_at()});
       longest = std::max(longest, absl::ToInt64Milliseconds(pause));
       if (pause > limit)
         sim_.Violate("W1", "no commit for ", absl::FormatDuration(limit), cluster_.Describe());
@@ -126,8 +133,13 @@ Report RunWorld(uint64_t seed, bool is_verbose) {
   Sim sim(seed);
   sim.is_verbose = is_verbose;
   const bool has_spares = sim.rng.OneIn(4);
-  WorldCluster cluster(&sim, has_spares);
-  if (!sim.loop.is_stopped() && !has_spares && sim.rng.OneIn(6)) DrillHeldLog(&sim, &cluster);
+  const bool fills_links = seed % kSeedsPerLimitedBandwidth == 0;
+  WorldCluster cluster(&sim, {.has_spares = has_spares, .fills_links = fills_links});
+  if (!sim.loop.is_stopped() && fills_links) {
+    DrillFullLinks(&sim, &cluster);
+  } else if (!sim.loop.is_stopped() && !has_spares && sim.rng.OneIn(6)) {
+    DrillHeldLog(&sim, &cluster);
+  }
   if (!sim.loop.is_stopped()) WorldRun(&sim, &cluster).Run();
   Report& report = sim.report;
   report.seeds = 1;
