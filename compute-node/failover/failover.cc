@@ -198,6 +198,8 @@ void Failover::Decide(Instant now) {
   if (sees_fault || has_lasted) has_tried_in_vain_ = false;
   if (!survey_ || has_claimed_) return;
   if (!MayClaim(*survey_, now)) return survey_->turn_began.reset();
+  // So soon, only the end of the writer allows a claim. That is a new fault.
+  if (now - epoch_seen_at_ < kTimesForSuccessor * options_.after) has_tried_in_vain_ = false;
   if (!survey_->turn_began) survey_->turn_began = now;
   const absl::Duration wait = options_.after / kTurn * TurnsBefore(*survey_, now);
   has_claimed_ = duties_.claims = now - *survey_->turn_began >= wait;
