@@ -125,7 +125,9 @@ class ReturningMember(Operation):
         self.cluster.sextant("cluster", "start", "az3-b", "writer")
 
     def progress(self) -> object:
-        return self.segments().get("az3-b", {}).get("rebuilt_percent")
+        shown = self.cluster.sextant("cluster", "status", check=False).stdout
+        copied = re.search(r"az3-b: pages copied .* \(([1-9].*?)\)", shown)
+        return copied and copied[1]
 
     def has_ended(self) -> bool:
         return bool(self.status()["streaming_members"] == 6)
@@ -410,7 +412,7 @@ def slow(operation: Operation) -> None:
 
 
 def hung(operation: Operation) -> None:
-    wait_until(operation.progress, "progress")
+    wait_until(operation.progress, "progress", DEADLINE)
     told = operation.hang()
     assert re.search(operation.reason, told, re.DOTALL), told
 
