@@ -15,7 +15,7 @@ namespace sextant::placement {
 
 // Both were measured by bench/fleet/repair.py, with rows that are half random. A node counts its
 // rate in bytes of pages, and a disk holds them compressed.
-inline constexpr uint64_t kMeasuredRepairRate = 160 << 20;
+inline constexpr uint64_t kMeasuredRepairRate = 150 << 20;
 inline constexpr double kStoredShareOfPages = 0.51;
 
 struct Scenario {

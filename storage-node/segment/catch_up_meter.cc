@@ -14,6 +14,17 @@ constexpr double kMostBytesLeft = 1e18;
 
 }  // namespace
 
+uint64_t CountUsableLsns(Lsn after, Lsn through,
+                         const std::vector<volume::Truncation>& truncations) {
+  uint64_t count = 0;
+  for (const volume::Truncation& cut : truncations) {
+    const Lsn end = std::min(cut.vdl, through);
+    if (end > after) count += end - after;
+    after = std::max(after, cut.upper);
+  }
+  return count + (through > after ? through - after : 0);
+}
+
 CatchUpMeter::CatchUpMeter(uint64_t bytes_per_second)
     : read_back_cost_(std::min(static_cast<double>(bytes_per_second) / kReadBackBytesPerSecond,
                                kMostReadBackCost)) {}

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <deque>
 #include <optional>
+#include <vector>
 
 #include "absl/time/time.h"
 #include "common/base/instant.h"
@@ -18,6 +19,10 @@ namespace sextant::storage {
 struct PagesLeft {
   uint64_t to_copy = 0, to_read_back = 0;  // in bytes
 };
+
+// The LSNs in (after, through] that records can have. Every recovery skips millions of them.
+uint64_t CountUsableLsns(Lsn after, Lsn through,
+                         const std::vector<volume::Truncation>& truncations);
 
 class CatchUpMeter {
  public:

@@ -103,7 +103,7 @@ size_t RequestsOnLink(absl::Duration round_trip, double replies_per_second) {
 }
 
 TEST(CopyWindowTest, ItFillsADistantLinkAndQueuesLittleOnASlowOne) {
-  EXPECT_EQ(RequestsOnLink(absl::Milliseconds(80), 100), CopyWindow::kMostRequests);
+  EXPECT_EQ(RequestsOnLink(absl::Milliseconds(80), 400), CopyWindow::kMostRequests);
   EXPECT_LE(RequestsOnLink(absl::Milliseconds(1), 2), 3u);
   EXPECT_EQ(RequestsOnLink(absl::Milliseconds(1), 0.1), 1u);
 }
@@ -114,6 +114,16 @@ TEST(CopyWindowTest, NothingIsGuessedWhileRepliesDiffer) {
     window.Answered(span, absl::Milliseconds(80));
     EXPECT_EQ(window.requests(), 1u);
   }
+}
+
+TEST(CatchUpMeterTest, LsnsThatRecoveriesHaveSkippedAreNoWork) {
+  const std::vector<volume::Truncation> cuts = {{VolumeEpoch(2), Lsn(10), Lsn(1000)},
+                                                {VolumeEpoch(3), Lsn(10), Lsn(2000)},
+                                                {VolumeEpoch(4), Lsn(2005), Lsn(3000)}};
+  EXPECT_EQ(CountUsableLsns(Lsn(4), Lsn(3002), cuts), 6u + 5 + 2);
+  EXPECT_EQ(CountUsableLsns(Lsn(4), Lsn(8), cuts), 4u);
+  EXPECT_EQ(CountUsableLsns(Lsn(2001), Lsn(2005), cuts), 4u);
+  EXPECT_EQ(CountUsableLsns(Lsn(3009), Lsn(3002), cuts), 0u);
 }
 
 TEST(CatchUpMeterTest, ItCountsPagesTheirReadBackAndTheLog) {

@@ -17,13 +17,13 @@ namespace sextant::storage {
 
 class CopyWindow {
  public:
-  static constexpr size_t kMostRequests = 8;
+  static constexpr size_t kMostRequests = 32;
 
   // A reply has covered `span` page numbers, and came `took` after its request.
   void Answered(uint64_t span, absl::Duration took) {
     is_regular_ = std::exchange(span_, span) == span;
     shortest_ = std::min(shortest_, took);
-    const bool has_queued = took > std::min(2 * shortest_ + kJitter, kLongestAnswer);
+    const bool has_queued = took > std::min(kQueued * shortest_, kLongestAnswer);
     requests_ = std::clamp<size_t>(has_queued ? requests_ - 1 : requests_ + 1, 1, kMostRequests);
   }
 
@@ -32,7 +32,7 @@ class CopyWindow {
   uint64_t span() const { return span_; }
 
  private:
-  static constexpr absl::Duration kJitter = absl::Milliseconds(5);
+  static constexpr double kQueued = 2;  // times the shortest answer
   // Requests share the link, so more of them would come near the time limit of a call.
   static constexpr absl::Duration kLongestAnswer = absl::Seconds(4);
 

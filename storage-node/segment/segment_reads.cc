@@ -5,6 +5,7 @@
 #include "common/base/check.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
+#include "storage-node/segment/catch_up_meter.h"
 #include "storage-node/segment/segment.h"
 
 namespace sextant::storage {
@@ -144,8 +145,10 @@ absl::StatusOr<PageCopyPlan> Segment::PlanPageCopy(const protocol::CopyPagesRequ
   }
   plan.pages = pages_.PagesFrom(request.from, request.changed_after, plan.pg_lsn, limit);
   plan.log_end = pages_.end();
-  plan.log_bytes_per_lsn = static_cast<double>(extent_.bytes()) /
-                           static_cast<double>(std::max<uint64_t>(log_.scl() - log_.start(), 1));
+  const uint64_t lsns = CountUsableLsns(log_.start(), log_.scl(), state_.truncations);
+  if (lsns > 0) {
+    plan.log_bytes_per_lsn = static_cast<double>(extent_.bytes()) / static_cast<double>(lsns);
+  }
   plan.has_stored = request.changed_after < state_.log_start;
   return plan;
 }

@@ -16,11 +16,12 @@ namespace {
 
 // After a fatal error a node acknowledges nothing.
 constexpr absl::Duration kAckPatience = absl::Seconds(30);
-// A request is for this share of a second's budget, so that a low rate causes no bursts. Several
-// requests for pages are in flight, and one for log. Those of a move are smaller still.
-constexpr uint64_t kPageRequestsPerSecond = 128, kLogRequestsPerSecond = 4;
-constexpr uint64_t kMoveRequestsPerSecond = 256;
-constexpr uint64_t kMinRequestBytes = 32 << 10, kMaxMoveRequestBytes = 256 << 10;
+// A request is for 4 ms of the budget, so that a low rate causes no bursts. Larger ones would keep
+// a processor of the source from commits for more than about half a millisecond.
+constexpr uint64_t kRequestsPerSecond = 256;
+constexpr uint64_t kMinRequestBytes = 32 << 10, kMaxRequestBytes = 256 << 10;
+// Only one request for log is in flight, so that of a repair is for a larger part of the budget.
+constexpr uint64_t kLogRepairsPerSecond = 4;
 // Peers that cannot help cost a segment no time, up to so many in one pass.
 constexpr int kMostTries = 16;
 
@@ -195,12 +196,15 @@ void GossipRunner::LookAtGaps(std::span<protocol::SegmentStatus> gaps, Pass* pas
   }
 }
 
-uint64_t GossipRunner::RequestBytes(const protocol::SegmentStatus& status,
-                                    uint64_t per_second) const {
-  const uint64_t rate = options_.bytes_per_second;
-  return IsMove(status)
-             ? std::clamp(rate / kMoveRequestsPerSecond, kMinRequestBytes, kMaxMoveRequestBytes)
-             : std::clamp<uint64_t>(rate / per_second, kMinRequestBytes, log::kMaxBatchBytes / 2);
+uint64_t GossipRunner::RequestBytes() const {
+  return std::clamp(options_.bytes_per_second / kRequestsPerSecond, kMinRequestBytes,
+                    kMaxRequestBytes);
+}
+
+uint64_t GossipRunner::LogRequestBytes(const protocol::SegmentStatus& status) const {
+  if (IsMove(status)) return RequestBytes();
+  return std::clamp<uint64_t>(options_.bytes_per_second / kLogRepairsPerSecond, kMinRequestBytes,
+                              protocol::ReadLogRequest().max_bytes);
 }
 
 void GossipRunner::Forget(SegmentId segment) {
@@ -262,7 +266,7 @@ void GossipRunner::Publish(const protocol::SegmentStatus& status, Lsn scl, Catch
   const std::optional<PagesLeft> pages = catch_up->rebuild.pages_left();
   if (!pages.has_value()) return;
   const Lsn held = std::max(scl, catch_up->rebuild.log_start());
-  const uint64_t lsns = status.pg_lsn_at_vdl > held ? status.pg_lsn_at_vdl - held : 0;
+  const uint64_t lsns = CountUsableLsns(held, status.pg_lsn_at_vdl, status.truncations);
   node_->SetCatchUp(status.segment, catch_up->meter.Measure(*pages, lsns, rpc::SteadyNow()));
 }
 
@@ -274,7 +278,7 @@ CatchUpStep GossipRunner::ServeGossip(const protocol::SegmentStatus& status, Cat
   std::optional<Gossip::Ask> ask =
       catch_up->gossip.Next(status, peers_.PeersOf(status, catch_up->search), rpc::SteadyNow());
   if (!ask.has_value()) return {};
-  ask->request.max_bytes = RequestBytes(status, kLogRequestsPerSecond);
+  ask->request.max_bytes = LogRequestBytes(status);
   const std::string peer = peers_.NameOf(status, catch_up->search, ask->peer);
   const auto reply = peers_.Call(peer, &PeerNode::ReadLog, ask->request);
   CatchUpStep step;
@@ -318,7 +322,8 @@ protocol::AppendAck GossipRunner::Take(const protocol::SegmentStatus& status,
     // Refused: the epoch has moved on, or there is no room. Asked again in a while.
     if (!ack->status.ok()) return {.scl = scl, .status = ack->status};
     counters_.records.Add(batch.header.record_count);
-    catch_up->meter.Fetched(batch.bytes->size(), batch.last_lsn - std::min(scl, batch.last_lsn));
+    catch_up->meter.Fetched(batch.bytes->size(),
+                            CountUsableLsns(scl, batch.last_lsn, status.truncations));
     scl = ack->scl;
   }
   if (scl > status.scl) {
@@ -335,8 +340,7 @@ protocol::AppendAck GossipRunner::Take(const protocol::SegmentStatus& status,
 
 CatchUpStep GossipRunner::ServeRebuild(const protocol::SegmentStatus& status, CatchUp* catch_up) {
   Shift shift(&node_->scheduler());
-  const CatchUpStep step =
-      rebuilds_.Serve(status, RequestBytes(status, kPageRequestsPerSecond), catch_up);
+  const CatchUpStep step = rebuilds_.Serve(status, RequestBytes(), catch_up);
   // A repair does not rest, because commits may be waiting for it.
   if (IsMove(status)) shift.Rest();
   return step;

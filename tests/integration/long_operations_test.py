@@ -125,9 +125,7 @@ class ReturningMember(Operation):
         self.cluster.sextant("cluster", "start", "az3-b", "writer")
 
     def progress(self) -> object:
-        shown = self.cluster.sextant("cluster", "status", check=False).stdout
-        copied = re.search(r"az3-b: pages copied .* \(([1-9].*?)\)", shown)
-        return copied and copied[1]
+        return self.segments().get("az3-b", {}).get("rebuilt_percent") or None
 
     def has_ended(self) -> bool:
         return bool(self.status()["streaming_members"] == 6)
