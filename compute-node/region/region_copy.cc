@@ -51,7 +51,7 @@ uint64_t RegionCopy::WorkOfMembers() const {
   const compute::WriterProgress progress = volume_->status().progress;
   for (const auto& group : progress.pgs) {
     for (const compute::MemberProgress& member : group.members) {
-      work += member.scl.value() + member.pages_copied;
+      work += member.scl.value() + member.repair_steps;
     }
   }
   return work;

@@ -98,7 +98,7 @@ Lsn Members::SclOf(MemberAddress m) const {
 
 MemberProgress Members::Progress(MemberAddress m) const {
   MemberProgress progress{StateOf(m), SclOf(m), stalls_.Age(m), LagOf(m)};
-  if (IsUp(m) && IsBehind(m)) progress.pages_copied = nodes_.at(NodeAt(m)).repair_steps;
+  if (IsUp(m) && IsBehind(m)) progress.repair_steps = nodes_.at(NodeAt(m)).repair_steps;
   const Shipper::Backlog backlog = shipper_.BacklogOf(m);
   if (progress.lag > protocol::kMaxLag && backlog.offset > At(m).kept_up_offset) {
     progress.catch_up = (stalls_.running_time() - At(m).kept_up_at) * backlog.bytes /

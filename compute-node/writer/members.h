@@ -42,7 +42,7 @@ struct MemberProgress {
   absl::Duration unanswered = {};  // StallWatch::Age
   absl::Duration lag = {};         // The age of the oldest durable batch that it has yet to store.
   absl::Duration catch_up = {};  // It needs so long for those at its rate. Zero: that is not known.
-  uint64_t pages_copied = 0;     // It changes while the member's copy of pages makes progress.
+  uint64_t repair_steps = 0;     // Those of its node, while the member is behind.
 };
 
 class Members {
