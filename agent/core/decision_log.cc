@@ -2,6 +2,7 @@
 #include "agent/core/decision_log.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "common/base/text.h"
 
@@ -9,7 +10,7 @@ namespace sextant::fleet {
 namespace {
 
 constexpr absl::Duration kDecisionMemory = absl::Minutes(1);
-// Every exchange between agents carries them.
+// Of each kind. Every exchange between agents carries them.
 constexpr size_t kMostDecisions = 16;
 
 // Null: the group is not observed.
@@ -54,11 +55,11 @@ void DecisionLog::Requested(const FleetView& view, const placement::Move& move, 
     const MoveName name{move.segment, from, to};
     std::erase(under_way_, name);
     AddUndone(view, name, reason, now);
-  } else if (move.cause == placement::Cause::kRepair) {
-    Add(from, reason,
-        {Text("the segment of group ", move.segment.pg, " of ", view.NameOf(move.segment.volume),
-              " on ", from, " is being replaced on ", to, ": ", reason),
-         now});
+  } else if (move.cause == placement::Cause::kRepair && repairs_.size() < kMostDecisions) {
+    const std::string text = Text(
+        "the segment of group ", move.segment.pg, " of ", view.NameOf(move.segment.volume), " on ",
+        from, from == to ? " is being rebuilt" : " is being replaced on " + to, ": ", reason);
+    repairs_.try_emplace({move.segment.volume, from, reason}, Entry{text, now});
   }
 }
 
@@ -81,25 +82,23 @@ void DecisionLog::Observed(const FleetView& view, const std::vector<placement::M
 }
 
 std::vector<std::string> DecisionLog::Recent(Instant now) {
-  std::erase_if(entries_,
-                [now](const auto& entry) { return now - entry.second.at >= kDecisionMemory; });
   std::vector<std::string> texts;
-  texts.reserve(entries_.size());
-  for (const auto& [key, entry] : entries_) texts.push_back(entry.text);
+  for (Entries* const entries : {&undone_, &repairs_}) {
+    std::erase_if(*entries,
+                  [now](const auto& entry) { return now - entry.second.at >= kDecisionMemory; });
+    for (const auto& [key, entry] : *entries) texts.push_back(entry.text);
+  }
   return texts;
 }
 
 void DecisionLog::AddUndone(const FleetView& view, const MoveName& move, const std::string& reason,
                             Instant now) {
+  if (undone_.size() == kMostDecisions) return;
   const auto& [segment, from, to] = move;
-  Add(to, reason,
-      {Text("the move of group ", segment.pg, " of ", view.NameOf(segment.volume), " from ", from,
-            " to ", to, " is undone: ", reason),
-       now});
-}
-
-void DecisionLog::Add(const std::string& node, const std::string& reason, Entry entry) {
-  if (entries_.size() < kMostDecisions) entries_.try_emplace({node, reason}, std::move(entry));
+  const std::string text =
+      Text("the move of group ", segment.pg, " of ", view.NameOf(segment.volume), " from ", from,
+           " to ", to, " is undone: ", reason);
+  undone_.try_emplace({segment.volume, to, reason}, Entry{text, now});
 }
 
 }  // namespace sextant::fleet

@@ -2,13 +2,12 @@
 // enough for them to become events. Core.
 //
 // A failed node can have thousands of segments, so the first move stands for all others that have
-// the same node and reason within a minute.
+// the same database, node and reason within a minute.
 #pragma once
 
 #include <map>
 #include <string>
 #include <tuple>
-#include <utility>
 #include <vector>
 
 #include "agent/core/fleet_view.h"
@@ -36,13 +35,14 @@ class DecisionLog {
     std::string text;
     Instant at;
   };
+  // By database, node and reason.
+  using Entries = std::map<std::tuple<VolumeId, std::string, std::string>, Entry>;
 
   void AddUndone(const FleetView& view, const MoveName& move, const std::string& reason,
                  Instant now);
-  void Add(const std::string& node, const std::string& reason, Entry entry);
 
-  std::vector<MoveName> under_way_;                               // sorted
-  std::map<std::pair<std::string, std::string>, Entry> entries_;  // by node and reason
+  std::vector<MoveName> under_way_;  // sorted
+  Entries repairs_, undone_;
 };
 
 }  // namespace sextant::fleet

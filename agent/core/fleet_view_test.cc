@@ -175,8 +175,10 @@ TEST_F(FleetViewTest, EveryRepairAndEveryUndoneMoveHasItsReason) {
     return log.Recent(now_);
   };
   group().mutable_members(2)->set_state("lost");
-  EXPECT_THAT(step(), ElementsAre("the segment of group 0 of _catalog on m2-a is being replaced on "
-                                  "m2-a: its node has lost it"));
+  EXPECT_THAT(
+      step(),
+      ElementsAre(
+          "the segment of group 0 of _catalog on m2-a is being rebuilt: its node has lost it"));
   const v1::PgProgress at_rest = group();
   AddMember("m2-a", "az2");
   group().mutable_members(6)->set_state("behind");

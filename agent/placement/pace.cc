@@ -8,14 +8,14 @@ namespace {
 
 // The window smooths the bursts in which moves end, and still follows a change of the copy rate.
 constexpr absl::Duration kWindow = absl::Minutes(1);
-// The steps of a change take about as long as copying this much.
-constexpr uint64_t kBytesOfChange = 8 << 20;
+// An empty group counts as this much, so that its move is work too. With more, a tiny group that
+// has moved at once would promise a speed that the others do not reach.
+constexpr uint64_t kBytesOfChange = 64 << 10;
 
 double CopiedShare(const Move& move) {
   return move.bytes == 0 ? 0 : static_cast<double>(move.copied) / static_cast<double>(move.bytes);
 }
 
-// The steps count as a part of the copy, so that a slow copy does not make them look slow too.
 double WorkOf(const Move& move) { return static_cast<double>(kBytesOfChange + move.bytes); }
 
 double WorkLeft(const Moves& moves) {

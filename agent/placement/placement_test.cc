@@ -289,6 +289,15 @@ TEST(PlacementTest, RunningMovesKeepNoRepairFromBeginning) {
   EXPECT_EQ(repairs(), 1);
 }
 
+TEST(PlacementTest, ATinyGroupThatHasMovedPromisesNoSpeed) {
+  Pace pace;
+  Move slow{.segment = {VolumeId(1), PgId(0)}, .bytes = 7 << 20};
+  pace.TimeLeft({.under_way = {slow, {.bytes = 20 << 10}}}, Instant());
+  slow.copied = slow.bytes / 10;
+  const auto left = pace.TimeLeft({.under_way = {slow}}, Instant() + absl::Seconds(7));
+  EXPECT_NEAR(absl::ToDoubleSeconds(left.value_or(absl::ZeroDuration())), 63, 8);
+}
+
 TEST(PlacementTest, ASizeThatRisesAndFallsIsNoProgress) {
   Pace pace;
   Instant now;
