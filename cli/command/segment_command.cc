@@ -42,7 +42,7 @@ struct SegmentFlags {
   int timeout_ms = 600'000;
 };
 
-Json PgJson(const v1::PgProgress& pg) {
+Json PgJson(const v1::PgProgress& pg, const std::vector<admin::ChangeView>& copies) {
   Json json = {{"pg", pg.pg()},
                {"membership", pg.membership()},
                {"in_effect", pg.is_in_effect()},
@@ -58,6 +58,11 @@ Json PgJson(const v1::PgProgress& pg) {
                                {"scl", change.scl()},
                                {"target", change.target()},
                                {"held", change.is_held()}});
+    for (const admin::ChangeView& copy : copies) {
+      if (copy.pg != pg.pg() || copy.progress.from() != change.from()) continue;
+      if (copy.rebuilt_percent) json["changes"].back()["rebuilt_percent"] = *copy.rebuilt_percent;
+      if (copy.seconds_left) json["changes"].back()["seconds_left"] = *copy.seconds_left;
+    }
   }
   return json;
 }
@@ -69,15 +74,16 @@ absl::Status ShowStatus(const GlobalOptions& options) {
     return absl::UnavailableError(Text("the members are unknown, because no writer is open: ",
                                        status.node(), " is ", status.role(), ", ", status.phase()));
   }
+  const absl::StatusOr<admin::ClusterStatus> cluster = ClusterOf(options)->GatherStatus();
+  const auto changes = cluster.ok() ? cluster->changes : std::vector<admin::ChangeView>();
   if (options.json()) {
     Json json = Json::array();
-    for (const v1::PgProgress& pg : status.pgs()) json.push_back(PgJson(pg));
+    for (const v1::PgProgress& pg : status.pgs()) json.push_back(PgJson(pg, changes));
     PrintJson(Json({{"pgs", json}}));
     return absl::OkStatus();
   }
-  const absl::StatusOr<admin::ClusterStatus> cluster = ClusterOf(options)->GatherStatus();
   const auto draw = options.remote != nullptr ? DrawGroupsByCopyset : DrawGroups;
-  std::cout << draw(status, cluster.ok() ? cluster->changes : std::vector<admin::ChangeView>());
+  std::cout << draw(status, changes);
   return absl::OkStatus();
 }
 
