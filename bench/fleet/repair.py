@@ -4,7 +4,7 @@
     SEXTANT_BIN_DIR=build/bin bench/fleet/repair.py [--mebibytes N] [--repair-rate SIZE] [--zone-latency TIME]
                                                     [--disk-mib N]
 
-`fleet simulate` takes its default rate from the first line, and the share of the pages that a disk stores from the last.
+`fleet simulate` takes its default rate from the first line, and the stored share of a page from the last.
 """
 
 import argparse

@@ -46,7 +46,7 @@ class StuckCluster(harness.ClusterTest):
     def check_whole(self, databases: list[str]) -> None:
         for database in databases:
             self.until(lambda: self.status(database)["streaming_members"], 6)
-            self.assertEqual(self.sextant("sql", "--database", database, "-e", "SELECT count(*) FROM t").strip(), "1152")
+            self.assertEqual(self.sextant("sql", "--database", database, "-e", "SELECT count(*) FROM t"), "1152\n")
 
 
 class LostDisk(StuckCluster):

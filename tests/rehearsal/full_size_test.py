@@ -134,7 +134,8 @@ class FullSize(harness.Case):
         digest, count = hashlib.sha256(), 0
         with grpc.insecure_channel(address, [("grpc.max_receive_message_length", -1)]) as channel:
             copy = channel.unary_unary("/sextant.v1.StorageService/CopyPages",
-                                       messages.CopyPagesRequest.SerializeToString, messages.CopyPagesResponse.FromString)
+                                       messages.CopyPagesRequest.SerializeToString,
+                                       messages.CopyPagesResponse.FromString)
             request = messages.CopyPagesRequest(segment={"volume": int(volume["id"], 16), "pg": pg},
                                                 epoch=volume["epoch"], max_bytes=2 << 20)
             while True:
