@@ -97,7 +97,8 @@ class FullSize(harness.Case):
         wait_until(is_at_rest, "six copies of every group, and no move", DEADLINE)
 
     def fill(self) -> None:
-        self.cluster.sql("CREATE TABLE ledger(id INTEGER PRIMARY KEY); CREATE TABLE bulk(noise BLOB, padding BLOB)")
+        self.cluster.sql("CREATE TABLE ledger(id INTEGER PRIMARY KEY); CREATE TABLE bulk(noise BLOB, padding BLOB); "
+                         "CREATE TABLE in_first_group(n); INSERT INTO in_first_group VALUES (0)")
         for done in range(STEP_MIB, MEBIBYTES + 1, STEP_MIB):
             self.cluster.sextant("sql", "--timeout-ms", 600_000, "-e", FILL)
             if done % 1024 == 0:
@@ -122,6 +123,10 @@ class FullSize(harness.Case):
         predicted = time.monotonic() - began + change["seconds_left"]
         self.cluster.sextant("cluster", "kill", "az2")
         say(f"zone az2 has stopped at {change['rebuilt_percent']} % of the repair")
+        # The ledger's newest rows lie in the last group, which is small and was repaired first.
+        wait_until(lambda: self.cluster.sextant("sql", "-e", "UPDATE in_first_group SET n = n + 1",
+                                                check=False).returncode == 0, "a commit in group 0", DEADLINE)
+        self.assertGreater(self.repair_of_first_group().get("rebuilt_percent", 100), 90)
         ledger.await_commit()
         say(f"commits have resumed: the repair took {time.monotonic() - began:.0f} s, "
             f"and the status had predicted {predicted:.0f} s")
