@@ -113,8 +113,9 @@ absl::Status TailStream::SendRecords(std::vector<log::RedoRecord> records,
     }
     const Lsn lsn = record.header.lsn;
     const bool is_full = record.header.is_cpl && zeros >= kZerosPerResponse;
+    const bool is_last = &record == &records.back();
     ToProto(std::move(record), response.add_records());
-    if (!is_full || &record == &records.back()) continue;
+    if (!is_full || is_last) continue;
     RETURN_IF_ERROR(SendThrough(lsn, std::exchange(response, {})));
     zeros = 0;
   }
