@@ -135,7 +135,13 @@ void RemoteCluster::Follow(const Catalog& catalog) {
 absl::Status RemoteCluster::Save() const {
   if (dir_.empty()) return absl::OkStatus();
   RETURN_IF_ERROR(file::MakePrivateDirectory(dir_));
-  return WriteMessageFile(KnownClusterPath(dir_), known_);
+  // Every command saves what it has learned, so another one may be writing the file.
+  absl::Status saved;
+  run::PollUntil(absl::Seconds(10), absl::Milliseconds(20), [&] {
+    saved = WriteMessageFile(KnownClusterPath(dir_), known_);
+    return !absl::IsAborted(saved);
+  });
+  return saved;
 }
 
 absl::Status RemoteCluster::Await(run::Deadline deadline,
