@@ -204,6 +204,7 @@ class ExportFromStorage(Command):
 
 
 class ArchiveSnapshot(Holder):
+    mebibytes = 60
     setbacks = ("the archive's snapshots are behind",)
     reason = "a snapshot of the archive of main has failed: " + Holder.reason
 
@@ -398,7 +399,7 @@ def slow(operation: Operation) -> None:
         commits = operation.commits
         if period >= 1:
             shown.add(operation.progress())
-        if time.monotonic() - began > 2.5 * operation.limit:
+        if time.monotonic() - began > 2.5 * operation.limit and len(shown - {None}) >= 2:
             operation.hurry()
         return False
 
