@@ -26,17 +26,23 @@ Json JsonArray(const std::vector<Item>& items, Json (*convert)(const Item&)) {
   return array;
 }
 
+// Adds the fields of every node after those that `json` has.
+Json WithNodeJson(Json json, const NodeView& node) {
+  json.update({{"process", node.process},
+               {"pid", node.pid},
+               {"address", node.address},
+               {"answers", node.answers},
+               {"error", node.error},
+               {"stuck", node.stuck}});
+  return json;
+}
+
 Json ComputeJson(const ComputeNodeView& node) {
-  return {{"name", node.name},
-          {"process", node.process},
-          {"pid", node.pid},
-          {"address", node.address},
-          {"answers", node.answers},
-          {"error", node.error},
-          {"stuck", node.stuck},
-          {"role", node.status.role()},
-          {"phase", node.status.phase()},
-          {"detail", node.status.detail()}};
+  Json json = WithNodeJson({{"name", node.name}}, node);
+  json.update({{"role", node.status.role()},
+               {"phase", node.status.phase()},
+               {"detail", node.status.detail()}});
+  return json;
 }
 
 Json WriterJson(const ComputeNodeView& node) {
@@ -87,17 +93,10 @@ Json SegmentJson(const SegmentView& segment) {
 }
 
 Json StorageNodeJson(const StorageNodeView& node) {
-  return {
-      {"name", node.name},
-      {"zone", node.zone},
-      {"process", node.process},
-      {"pid", node.pid},
-      {"address", node.address},
-      {"answers", node.answers},
-      {"error", node.error},
-      {"stuck", node.stuck},
-      {"late_scrub_seconds", node.late_scrub_seconds > 0 ? Json(node.late_scrub_seconds) : Json()},
-      {"segments", JsonArray(node.segments, SegmentJson)}};
+  Json json = WithNodeJson({{"name", node.name}, {"zone", node.zone}}, node);
+  json["late_scrub_seconds"] = JsonIf(node.late_scrub_seconds > 0, node.late_scrub_seconds);
+  json["segments"] = JsonArray(node.segments, SegmentJson);
+  return json;
 }
 
 Json ChangeJson(const ChangeView& change) {
@@ -129,7 +128,7 @@ Json HoldJson(const HoldView& view) {
           {"seconds", hold.seconds()},
           {"held_bytes", hold.held_bytes()},
           {"work", hold.work()},
-          {"progress_seconds", hold.work().empty() ? Json() : Json(hold.progress_seconds())}};
+          {"progress_seconds", JsonIf(!hold.work().empty(), hold.progress_seconds())}};
 }
 
 void AddConsumersJson(const ComputeNodeView& node, Json* list) {
