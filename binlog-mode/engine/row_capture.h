@@ -32,7 +32,7 @@
 #include "binlog-mode/engine/sqlite_statement.h"
 #include "binlog-mode/engine/statement_kind.h"
 #include "binlog-mode/log/transaction.h"
-#include "compute-node/sql/row_observer.h"
+#include "compute-node/sql/rows/row_observer.h"
 
 namespace sextant::binlog {
 

@@ -9,7 +9,7 @@
 
 #include "absl/time/time.h"
 #include "common/base/histogram.h"
-#include "compute-node/sql/contention_watch.h"
+#include "compute-node/sql/concurrent/contention_watch.h"
 #include "compute-node/sql/statement_watch.h"
 #include "sextant/v1/compute.pb.h"
 #include "sql/session/client_session.h"

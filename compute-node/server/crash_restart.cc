@@ -15,7 +15,7 @@
 #include "common/base/text.h"
 #include "common/rpc/log_queue.h"
 #include "common/rpc/logging.h"
-#include "compute-node/sql/crash_book.h"
+#include "compute-node/sql/guards/crash_book.h"
 #include "sql/text/redact.h"
 
 namespace sextant::server {

@@ -12,7 +12,7 @@
 #include "client/shards/reader_shards.h"
 #include "compute-node/server/compute_flags.h"
 #include "compute-node/server/node_directory.h"
-#include "compute-node/sql/shard_engine.h"
+#include "compute-node/sql/shard/shard_engine.h"
 #include "shards/router/router_backend.h"
 
 namespace sextant::server {

@@ -6,7 +6,7 @@
 
 #include <vector>
 
-#include "compute-node/sql/contention_watch.h"
+#include "compute-node/sql/concurrent/contention_watch.h"
 #include "sextant/v1/compute.pb.h"
 
 namespace sextant::server {

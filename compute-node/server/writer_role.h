@@ -14,7 +14,7 @@
 #include "compute-node/server/attached_volume.h"
 #include "compute-node/server/role.h"
 #include "compute-node/server/successor_watch.h"
-#include "compute-node/sql/free_pages.h"
+#include "compute-node/sql/space/free_pages.h"
 #include "compute-node/volume/writer_volume.h"
 
 namespace sextant::server {

@@ -24,7 +24,7 @@ absl::StatusOr<std::unique_ptr<compute::ReadView>> BranchStream::OpenView() {
 }
 
 // What lies behind a SQL database is left from a truncation. In a branch it would get newer LSNs
-// than page one, and pass for the data of another engine (sql/growth_guard.h).
+// than page one, and pass for the data of another engine (sql/space/growth_guard.h).
 absl::Status BranchStream::Run() {
   ASSIGN_OR_RETURN(const std::unique_ptr<compute::ReadView> view, OpenView());
   ASSIGN_OR_RETURN(const compute::PageRef header, use_->volume.ReadPage(*view, sql::kPageOne));

@@ -15,7 +15,7 @@
 #include "common/run/clock.h"
 #include "common/volume/branch_origin.h"
 #include "common/volume/setting_owner.h"
-#include "compute-node/sql/free_list.h"
+#include "compute-node/sql/space/free_list.h"
 #include "sql/request/database_settings.h"
 #include "sql/request/named_consumer.h"
 #include "sql/sqlite/page_one.h"

@@ -1,38 +1,38 @@
 # sextant_sql: SQLite on a PageVolume; VFS, connections, sessions.
 sextant_library(sextant_sql
-                SOURCES pragma_policy.cc journal_file.cc write_overlay.cc volume_file.cc volume_file_write.cc volume_vfs.cc crash_book.cc sql_budget.cc
-                        parameter_map.cc program_check.cc schema_guard.cc table_references.cc
-                        statement_cache.cc connection.cc statement_io.cc sql_error.cc time_limit_pragma.cc catalog_tables.cc
-                        empty_commit.cc free_pages.cc statement_watch.cc translation.cc write_watch.cc own_query.cc schema_facts.cc
-                        prepared_commit.cc shard_engine.cc free_list.cc large_vacuum.cc replace_database.cc truncation_note.cc
-                        growth_guard.cc raw_rules.cc schema_intent.cc space_check.cc rebuild_space.cc
+                SOURCES pragma_policy.cc journal_file.cc write_overlay.cc volume_file.cc volume_file_write.cc volume_vfs.cc guards/crash_book.cc guards/sql_budget.cc
+                        guards/parameter_map.cc guards/program_check.cc guards/schema_guard.cc guards/table_references.cc
+                        statement_cache.cc connection.cc statement_io.cc sql_error.cc time_limit_pragma.cc mysql/catalog_tables.cc
+                        empty_commit.cc space/free_pages.cc statement_watch.cc mysql/translation.cc rows/write_watch.cc own_query.cc schema_facts.cc
+                        shard/prepared_commit.cc shard/shard_engine.cc space/free_list.cc staging/large_vacuum.cc staging/replace_database.cc space/truncation_note.cc
+                        space/growth_guard.cc guards/raw_rules.cc mysql/schema_intent.cc space/space_check.cc mysql/rebuild_space.cc
                         session.cc executor.cc request_context.cc request_run.cc reply.cc write_access.cc dispatcher.cc
-                        statement_runner.cc ordered_update.cc mysql_statement.cc definition_run.cc shard_participation.cc
-                        table_keys.cc table_links.cc row_images.cc row_watch.cc repeatable_read.cc contention_watch.cc coordinator.cc replay.cc row_ids.cc
-                        transaction_record.cc concurrent_transaction.cc concurrent_record.cc concurrent_catch_up.cc concurrent_row_locks.cc
-                        staging/page_appender.cc staging/page_links.cc staging/page_moves.cc staging/staging_area.cc volume_file_large.cc hook_numbering.cc
-                        mysql_explain.cc omission_check.cc volume_file_misses.cc scout/lookahead.cc scout/scout.cc scout/scout_file.cc scout/stand_ins.cc
+                        statement_runner.cc mysql/ordered_update.cc mysql/mysql_statement.cc mysql/definition_run.cc shard/shard_participation.cc
+                        rows/table_keys.cc rows/table_links.cc rows/row_images.cc rows/row_watch.cc concurrent/repeatable_read.cc concurrent/contention_watch.cc rows/coordinator.cc concurrent/replay.cc rows/row_ids.cc
+                        concurrent/transaction_record.cc concurrent/concurrent_transaction.cc concurrent/concurrent_record.cc concurrent/concurrent_catch_up.cc concurrent/concurrent_row_locks.cc
+                        staging/page_appender.cc staging/page_links.cc staging/page_moves.cc staging/staging_area.cc volume_file_large.cc rows/hook_numbering.cc
+                        mysql/mysql_explain.cc mysql/omission_check.cc volume_file_misses.cc scout/lookahead.cc scout/scout.cc scout/scout_file.cc scout/stand_ins.cc
                 # ALONE: mutants replace them
-                ALONE session_locks.cc staging/staged_commit.cc
+                ALONE concurrent/session_locks.cc staging/staged_commit.cc
                 DEPS sextant_raw sextant_sqlite_query sextant_changes sextant_foreign_page_finder sextant_shard_steps sextant_dialect sextant_optimizer_faults sextant_shard_guard sextant_statement_chance sextant_transactions sextant_sql_memory sextant_sql_text sextant_newer_functions sextant_roles sextant_page_one sextant_page_volume sextant_base sextant_run sextant_write_lock absl::btree absl::flat_hash_map absl::flat_hash_set absl::statusor
                      sextant_replication sextant_temp_file sextant_file SQLite::SQLite3 Threads::Threads)
 target_include_directories(sextant_sql SYSTEM PRIVATE ${XXHASH_INCLUDE_DIR})
 target_compile_definitions(sextant_sql PUBLIC SQLITE_ENABLE_PREUPDATE_HOOK)
 sextant_test(sql_test WHOLE
-             SOURCES connection_test.cc crash_book_test.cc empty_commit_test.cc free_pages_test.cc optimizer_faults_test.cc
+             SOURCES connection_test.cc guards/crash_book_test.cc empty_commit_test.cc space/free_pages_test.cc optimizer_faults_test.cc
                      moving_schema_test.cc session_limits_test.cc session_outcome_test.cc quick_read_test.cc session_rolled_back_test.cc session_test.cc
-                     parameter_map_test.cc schema_guard_test.cc sql_budget_test.cc statement_reuse_test.cc statement_watch_test.cc time_travel_test.cc
+                     guards/parameter_map_test.cc guards/schema_guard_test.cc guards/sql_budget_test.cc statement_reuse_test.cc statement_watch_test.cc time_travel_test.cc
                      volume_digest_test.cc volume_vfs_contract_test.cc
              DEPS sextant_sql_testing sextant_testing)
 sextant_test(page_misses_test WHOLE SOURCES page_misses_test.cc failed_reads_test.cc
              DEPS sextant_sql_testing sextant_testing)
-sextant_test(large_vacuum_test WHOLE SOURCES large_commit_test.cc large_vacuum_test.cc staging/staged_commit_test.cc DEPS sextant_sql_testing sextant_testing)
-sextant_test(other_pages_test WHOLE SOURCES growth_guard_test.cc raw_rules_test.cc staging/staged_consumers_test.cc
+sextant_test(large_vacuum_test WHOLE SOURCES staging/large_commit_test.cc staging/large_vacuum_test.cc staging/staged_commit_test.cc DEPS sextant_sql_testing sextant_testing)
+sextant_test(other_pages_test WHOLE SOURCES space/growth_guard_test.cc guards/raw_rules_test.cc staging/staged_consumers_test.cc
              DEPS sextant_sql_testing sextant_testing)
-sextant_test(schema_change_test WHOLE SOURCES migration_test.cc schema_change_test.cc space_check_test.cc DEPS sextant_sql_testing sextant_dialect)
-sextant_test(concurrent_test WHOLE SOURCES concurrent_test.cc isolation_test.cc row_locks_test.cc serial_order_test.cc spill_test.cc
+sextant_test(schema_change_test WHOLE SOURCES mysql/migration_test.cc mysql/schema_change_test.cc space/space_check_test.cc DEPS sextant_sql_testing sextant_dialect)
+sextant_test(concurrent_test WHOLE SOURCES concurrent/concurrent_test.cc concurrent/isolation_test.cc concurrent/row_locks_test.cc concurrent/serial_order_test.cc concurrent/spill_test.cc
              DEPS sextant_sql_testing sextant_testing)
-sextant_test(routed_test WHOLE SOURCES routed_test.cc DEPS sextant_sql_testing sextant_shard_router)
+sextant_test(routed_test WHOLE SOURCES shard/routed_test.cc DEPS sextant_sql_testing sextant_shard_router)
 sextant_test(parse_count_test WHOLE SOURCES parse_count_test.cc DEPS sextant_sql_testing sextant_shard_router sextant_protocols)
 if(SEXTANT_BUILD_TESTS)
   # --wrap sees only calls from other objects, so the sources of these functions are compiled ALONE.

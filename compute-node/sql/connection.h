@@ -18,12 +18,12 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "compute-node/sql/row_ids.h"
-#include "compute-node/sql/row_watch.h"
+#include "compute-node/sql/rows/row_ids.h"
+#include "compute-node/sql/rows/row_watch.h"
+#include "compute-node/sql/rows/write_watch.h"
 #include "compute-node/sql/schema_facts.h"
 #include "compute-node/sql/statement_cache.h"
 #include "compute-node/sql/volume_file.h"
-#include "compute-node/sql/write_watch.h"
 #include "sql/shard/guard.h"
 #include "sql/sqlite/statement_chance.h"
 

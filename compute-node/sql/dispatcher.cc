@@ -7,9 +7,9 @@
 #include <utility>
 
 #include "common/base/text.h"
-#include "compute-node/sql/definition_run.h"
-#include "compute-node/sql/mysql_explain.h"
-#include "compute-node/sql/table_references.h"
+#include "compute-node/sql/guards/table_references.h"
+#include "compute-node/sql/mysql/definition_run.h"
+#include "compute-node/sql/mysql/mysql_explain.h"
 #include "sql/request/outline.h"
 
 namespace sextant::sql {

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "compute-node/sql/async.h"
-#include "compute-node/sql/mysql_statement.h"
+#include "compute-node/sql/mysql/mysql_statement.h"
 #include "compute-node/sql/statement_runner.h"
 #include "compute-node/sql/time_limit_pragma.h"
 #include "sql/text/statement_text.h"

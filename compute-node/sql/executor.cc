@@ -6,8 +6,8 @@
 
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "compute-node/sql/shard_engine.h"
-#include "compute-node/sql/sql_budget.h"
+#include "compute-node/sql/guards/sql_budget.h"
+#include "compute-node/sql/shard/shard_engine.h"
 #include "compute-node/sql/sql_error.h"
 
 namespace sextant::sql {

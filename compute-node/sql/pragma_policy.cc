@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "common/base/text.h"
-#include "compute-node/sql/table_references.h"
+#include "compute-node/sql/guards/table_references.h"
 #include "sql/text/lexer.h"
 
 namespace sextant::sql {

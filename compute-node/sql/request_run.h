@@ -17,7 +17,7 @@
 #include "compute-node/sql/dispatcher.h"
 #include "compute-node/sql/reply.h"
 #include "compute-node/sql/request_context.h"
-#include "compute-node/sql/shard_participation.h"
+#include "compute-node/sql/shard/shard_participation.h"
 
 namespace sextant::sql {
 

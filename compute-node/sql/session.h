@@ -22,7 +22,7 @@
 #include <utility>
 
 #include "common/base/instant.h"
-#include "compute-node/sql/concurrent_transaction.h"
+#include "compute-node/sql/concurrent/concurrent_transaction.h"
 #include "compute-node/sql/connection.h"
 #include "compute-node/sql/snapshot_hold.h"
 #include "compute-node/volume/write_lock.h"

@@ -7,7 +7,7 @@
 
 #include "common/base/byte_size.h"
 #include "common/base/text.h"
-#include "compute-node/sql/sql_budget.h"
+#include "compute-node/sql/guards/sql_budget.h"
 #include "sql/request/lock_call.h"
 #include "sql/sqlite/newer_functions.h"
 #include "sql/sqlite/temp_file.h"

@@ -1,8 +1,8 @@
 // See statement_cache.h.
 #include "compute-node/sql/statement_cache.h"
 
-#include "compute-node/sql/crash_book.h"
-#include "compute-node/sql/sql_budget.h"
+#include "compute-node/sql/guards/crash_book.h"
+#include "compute-node/sql/guards/sql_budget.h"
 #include "compute-node/sql/sql_error.h"
 #include "sql/sqlite/optimizer_faults.h"
 #include "sql/text/statement_text.h"

@@ -17,8 +17,8 @@
 #include <unordered_map>
 #include <utility>
 
-#include "compute-node/sql/parameter_map.h"
-#include "compute-node/sql/schema_guard.h"
+#include "compute-node/sql/guards/parameter_map.h"
+#include "compute-node/sql/guards/schema_guard.h"
 #include "sql/request/types.h"
 
 namespace sextant::sql {

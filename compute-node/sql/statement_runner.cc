@@ -6,12 +6,12 @@
 
 #include "common/base/byte_size.h"
 #include "common/base/text.h"
-#include "compute-node/sql/large_vacuum.h"
-#include "compute-node/sql/omission_check.h"
-#include "compute-node/sql/ordered_update.h"
-#include "compute-node/sql/schema_intent.h"
+#include "compute-node/sql/mysql/omission_check.h"
+#include "compute-node/sql/mysql/ordered_update.h"
+#include "compute-node/sql/mysql/schema_intent.h"
 #include "compute-node/sql/scout/lookahead.h"
 #include "compute-node/sql/sql_error.h"
+#include "compute-node/sql/staging/large_vacuum.h"
 #include "compute-node/sql/write_access.h"
 #include "sql/sqlite/temp_file.h"
 

@@ -4,11 +4,11 @@
 #include <string>
 
 #include "compute-node/sql/async.h"
-#include "compute-node/sql/attempt.h"
-#include "compute-node/sql/mysql_statement.h"
+#include "compute-node/sql/concurrent/attempt.h"
+#include "compute-node/sql/mysql/mysql_statement.h"
 #include "compute-node/sql/reply.h"
 #include "compute-node/sql/request_context.h"
-#include "compute-node/sql/shard_participation.h"
+#include "compute-node/sql/shard/shard_participation.h"
 
 namespace sextant::sql {
 

@@ -11,9 +11,9 @@
 
 #include "common/base/check.h"
 #include "common/base/text.h"
+#include "compute-node/sql/guards/sql_budget.h"
 #include "compute-node/sql/journal_file.h"
 #include "compute-node/sql/scout/scout.h"
-#include "compute-node/sql/sql_budget.h"
 #include "compute-node/sql/volume_file.h"
 #include "sql/sqlite/statement_chance.h"
 #include "sql/sqlite/temp_file.h"

@@ -12,7 +12,7 @@
 #include <string>
 
 #include "compute-node/pages/page_volume.h"
-#include "compute-node/sql/transaction_limits.h"
+#include "compute-node/sql/space/transaction_limits.h"
 
 struct sqlite3_vfs;
 

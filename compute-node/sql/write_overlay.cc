@@ -10,7 +10,7 @@
 #include "common/base/text.h"
 #include "common/page/delta.h"
 #include "compute-node/pages/parent_volume.h"
-#include "compute-node/sql/truncation_note.h"
+#include "compute-node/sql/space/truncation_note.h"
 #include "sql/sqlite/page_one.h"
 #include "sql/sqlite/temp_file.h"
 

@@ -18,8 +18,8 @@
 #include "absl/status/status.h"
 #include "common/base/ids.h"
 #include "compute-node/pages/page_volume.h"
-#include "compute-node/sql/page_set.h"
-#include "compute-node/sql/transaction_limits.h"
+#include "compute-node/sql/space/page_set.h"
+#include "compute-node/sql/space/transaction_limits.h"
 
 namespace sextant::sql {
 

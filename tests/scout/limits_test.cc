@@ -1,9 +1,9 @@
 // A scout obeys each limit of its order, and its pages are well formed.
 #include <gtest/gtest.h>
 
+#include "compute-node/sql/guards/sql_budget.h"
 #include "compute-node/sql/scout/scout.h"
 #include "compute-node/sql/scout/stand_ins.h"
-#include "compute-node/sql/sql_budget.h"
 #include "tests/scout/cold_database.h"
 
 namespace sextant::sql {

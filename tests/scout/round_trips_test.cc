@@ -1,7 +1,7 @@
 // Cold statements take few round trips, and a write takes them without the write lock.
 #include <gtest/gtest.h>
 
-#include "compute-node/sql/crash_book.h"
+#include "compute-node/sql/guards/crash_book.h"
 #include "tests/scout/cold_database.h"
 
 namespace sextant::sql {

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "absl/strings/str_join.h"
-#include "compute-node/sql/free_pages.h"
+#include "compute-node/sql/space/free_pages.h"
 #include "sql/sqlite/sqlite_query.h"
 #include "sql/sqlite/temp_file.h"
 #include "tests/staging/faulty_volume.h"

@@ -5,7 +5,7 @@
 
 #include "common/base/big_endian.h"
 #include "common/base/check.h"
-#include "compute-node/sql/free_list.h"
+#include "compute-node/sql/space/free_list.h"
 #include "sql/sqlite/page_one.h"
 
 namespace sextant::sql {

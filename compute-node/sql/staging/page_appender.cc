@@ -10,8 +10,8 @@
 #include "common/run/await.h"
 #include "common/run/clock.h"
 #include "common/run/thread.h"
-#include "compute-node/sql/free_list.h"
-#include "compute-node/sql/space_check.h"
+#include "compute-node/sql/space/free_list.h"
+#include "compute-node/sql/space/space_check.h"
 
 namespace sextant::sql {
 namespace {

@@ -6,8 +6,8 @@
 #include <variant>
 
 #include "common/base/status.h"
-#include "compute-node/sql/free_list.h"
-#include "compute-node/sql/page_set.h"
+#include "compute-node/sql/space/free_list.h"
+#include "compute-node/sql/space/page_set.h"
 #include "sql/changes/btree.h"
 #include "sql/sqlite/page_one.h"
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "compute-node/sql/page_set.h"
+#include "compute-node/sql/space/page_set.h"
 #include "compute-node/sql/staging/page_links.h"
 
 namespace sextant::sql {

@@ -10,7 +10,7 @@
 #include "absl/container/btree_map.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
-#include "compute-node/sql/free_list.h"
+#include "compute-node/sql/space/free_list.h"
 #include "compute-node/sql/staging/page_moves.h"
 #include "sql/sqlite/page_one.h"
 

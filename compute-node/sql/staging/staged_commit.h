@@ -13,7 +13,7 @@
 #include <optional>
 
 #include "absl/status/status.h"
-#include "compute-node/sql/page_set.h"
+#include "compute-node/sql/space/page_set.h"
 #include "compute-node/sql/staging/page_links.h"
 #include "compute-node/sql/staging/staging_area.h"
 

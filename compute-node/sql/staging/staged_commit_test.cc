@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "compute-node/sql/free_list.h"
+#include "compute-node/sql/space/free_list.h"
 #include "compute-node/sql/volume_file.h"
 #include "sql/sqlite/page_one.h"
 #include "tests/support/sql/memory_volume.h"

@@ -6,7 +6,7 @@
 #include <functional>
 
 #include "backup/files/foreign_page_finder.h"
-#include "compute-node/sql/free_pages.h"
+#include "compute-node/sql/space/free_pages.h"
 #include "sql/changes/redo_follower.h"
 #include "tests/support/sql/memory_volume.h"
 #include "tests/support/sql/sql_client.h"

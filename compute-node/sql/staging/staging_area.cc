@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "common/base/status.h"
-#include "compute-node/sql/free_list.h"
+#include "compute-node/sql/space/free_list.h"
 #include "compute-node/sql/staging/page_links.h"
 #include "sql/sqlite/page_one.h"
 

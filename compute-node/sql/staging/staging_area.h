@@ -10,7 +10,7 @@
 
 #include "absl/status/statusor.h"
 #include "compute-node/pages/page_volume.h"
-#include "compute-node/sql/truncation_note.h"
+#include "compute-node/sql/space/truncation_note.h"
 
 namespace sextant::sql {
 

@@ -6,7 +6,7 @@
 
 #include "client/shards/shard_link.h"
 #include "common/base/check.h"
-#include "compute-node/sql/shard_engine.h"
+#include "compute-node/sql/shard/shard_engine.h"
 #include "tests/simulation/compute/left_cache.h"
 #include "tests/simulation/compute/node_link.h"
 #include "tests/simulation/engine/errands.h"

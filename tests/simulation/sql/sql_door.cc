@@ -3,7 +3,7 @@
 
 #include <utility>
 
-#include "compute-node/sql/shard_engine.h"
+#include "compute-node/sql/shard/shard_engine.h"
 #include "sql/request/wire.h"
 
 namespace sextant::simulation {

@@ -15,7 +15,7 @@
 #include "client/node_finder.h"
 #include "client/shards/shard_link.h"
 #include "compute-node/sql/executor.h"
-#include "compute-node/sql/shard_engine.h"
+#include "compute-node/sql/shard/shard_engine.h"
 #include "sql/request/wire.h"
 #include "sql/shard/shard_map.h"
 #include "sql/shard/step_statement.h"
