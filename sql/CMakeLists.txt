@@ -18,7 +18,8 @@ sextant_library(sextant_sessions SOURCES session/client_session.cc session/sessi
                 DEPS sextant_sql_text sextant_access sextant_run)
 
 sextant_test(sql_text_test RPC WHOLE
-             SOURCES collation/unicode_text_test.cc request/wire_test.cc text/lexer_test.cc text/redact_test.cc text/sqlite_message_test.cc
+             SOURCES collation/unicode_text_test.cc request/transaction_rules_test.cc request/wire_test.cc
+                     text/lexer_test.cc text/redact_test.cc text/sqlite_message_test.cc
                      text/quote_test.cc text/statement_kind_test.cc text/statement_text_test.cc text/table_dialect_test.cc
              DEPS sextant_sql_wire SQLite::SQLite3)
 

@@ -11,7 +11,8 @@ sextant_library(sextant_sql
                         rows/table_keys.cc rows/table_links.cc rows/row_images.cc rows/row_watch.cc concurrent/repeatable_read.cc concurrent/contention_watch.cc rows/coordinator.cc concurrent/replay.cc rows/row_ids.cc
                         concurrent/transaction_record.cc concurrent/concurrent_transaction.cc concurrent/concurrent_record.cc concurrent/concurrent_catch_up.cc concurrent/concurrent_row_locks.cc
                         staging/page_appender.cc staging/page_links.cc staging/page_moves.cc staging/staging_area.cc volume_file_large.cc rows/hook_numbering.cc
-                        mysql/mysql_explain.cc mysql/omission_check.cc volume_file_misses.cc scout/lookahead.cc scout/scout.cc scout/scout_file.cc scout/stand_ins.cc
+                        mysql/mysql_explain.cc mysql/omission_check.cc page_reader.cc read_failure.cc connection_failures.cc
+                        scout/lookahead.cc scout/lookahead_scope.cc scout/scout.cc scout/scout_file.cc scout/stand_ins.cc
                 # ALONE: mutants replace them
                 ALONE concurrent/session_locks.cc staging/staged_commit.cc
                 DEPS sextant_raw sextant_sqlite_query sextant_changes sextant_foreign_page_finder sextant_shard_steps sextant_dialect sextant_optimizer_faults sextant_shard_guard sextant_statement_chance sextant_transactions sextant_sql_memory sextant_sql_text sextant_newer_functions sextant_roles sextant_page_one sextant_page_volume sextant_base sextant_run sextant_write_lock absl::btree absl::flat_hash_map absl::flat_hash_set absl::statusor
@@ -32,7 +33,8 @@ sextant_test(other_pages_test WHOLE SOURCES space/growth_guard_test.cc guards/ra
 sextant_test(schema_change_test WHOLE SOURCES mysql/migration_test.cc mysql/schema_change_test.cc space/space_check_test.cc DEPS sextant_sql_testing sextant_dialect)
 sextant_test(concurrent_test WHOLE SOURCES concurrent/concurrent_test.cc concurrent/isolation_test.cc concurrent/row_locks_test.cc concurrent/serial_order_test.cc concurrent/spill_test.cc
              DEPS sextant_sql_testing sextant_testing)
-sextant_test(routed_test WHOLE SOURCES shard/routed_test.cc DEPS sextant_sql_testing sextant_shard_router)
+sextant_test(routed_test RPC WHOLE SOURCES shard/routed_test.cc
+             DEPS sextant_sql_testing sextant_shard_router sextant_cluster_shards)
 sextant_test(parse_count_test WHOLE SOURCES parse_count_test.cc DEPS sextant_sql_testing sextant_shard_router sextant_protocols)
 if(SEXTANT_BUILD_TESTS)
   # --wrap sees only calls from other objects, so the sources of these functions are compiled ALONE.

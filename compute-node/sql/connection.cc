@@ -5,7 +5,6 @@
 #include <iterator>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 #include "common/base/check.h"
 #include "common/base/status.h"
@@ -82,34 +81,6 @@ bool IsTainting(int action, const char* first, const char* second, const char* d
     default:
       return false;
   }
-}
-
-// These errors may end the transaction even in a statement that runs within another.
-bool MayRollBack(int rc) {
-  const int code = PrimaryCode(rc);
-  return code == SQLITE_IOERR || code == SQLITE_FULL || code == SQLITE_NOMEM ||
-         code == SQLITE_INTERRUPT;
-}
-
-std::vector<sqlite3_stmt*> RunningStatements(sqlite3* db) {
-  std::vector<sqlite3_stmt*> running;
-  for (sqlite3_stmt* stmt = nullptr; (stmt = sqlite3_next_stmt(db, stmt)) != nullptr;) {
-    if (sqlite3_stmt_busy(stmt) != 0) running.push_back(stmt);
-  }
-  return running;
-}
-
-// Only the loader's queries and the handles of blobs have no text, and handles have no columns.
-bool LoadsSchema(sqlite3_stmt* stmt) {
-  return sqlite3_sql(stmt) == nullptr && sqlite3_column_count(stmt) > 0;
-}
-
-// While it loads the statistics, SQLite ignores every error but a lack of memory, and would keep a
-// schema that the error has rolled back. ErrorFromSqlite gives the client the real cause.
-int CodeOfFailedRead(sqlite3* db, int code) {
-  // The tables must stay readable if the statistics are lost for good.
-  if (code == SQLITE_IOERR_DATA && sqlite3_txn_state(db, nullptr) != SQLITE_TXN_WRITE) return code;
-  return std::ranges::any_of(RunningStatements(db), LoadsSchema) ? SQLITE_IOERR_NOMEM : code;
 }
 
 // SQLite's own complaint when it opens a file is a bare number.
@@ -237,8 +208,8 @@ absl::Status Connection::Configure(VolumeFile* file, const ConnectionOptions& op
   shard_guard_.Install(db_);
   sqlite3_autovacuum_pages(db_, CountPagesToVacuum, file, nullptr);
   file->SetCancelled([this] { return is_cancelled_ && is_cancelled_(); });
-  file->SetCodeOfFailedRead([this](int code) { return CodeOfFailedRead(db_, code); });
-  file->SetMayRestart([this] { return MayRestartAtMiss(); });
+  file->read_failure().SetChoiceOfCode([this](int code) { return CodeOfFailedRead(code); });
+  file->reader().SetMayFailWrite([this] { return MayFailWriteAtMiss(); });
   file->LockPragmas();
   SetUp(options);
   RETURN_IF_ERROR(SetUpStatus(statements_->RefreshGuard()));
@@ -385,44 +356,15 @@ int Connection::StepWithinLimits(sqlite3_stmt* stmt) {
 int Connection::Step(sqlite3_stmt* stmt) {
   if (is_stepping_) return StepWithinLimits(stmt);
   is_stepping_ = true;
-  const SessionFile::FailureScope scope(*file_);
+  const ReadFailure::Scope scope(file_->read_failure());
   const int rc = StepWithinLimits(stmt);
   is_stepping_ = false;
-  // A miss needs no repair, because none fails a write inside a virtual table (MayRestartAtMiss).
-  if (MayRollBack(rc) && !in_transaction() && sqlite3_stmt_readonly(stmt) == 0 &&
-      !file_->has_missed() && MayHaveVirtualTables()) {
-    DisconnectVirtualTables();
-  }
+  if (rc != SQLITE_ROW && rc != SQLITE_DONE) RepairAfterFailure(stmt, rc);
   return rc;
 }
 
 bool Connection::HasCurrentFacts() const {
   return volume_file_ != nullptr && facts_.schema_version == volume_file_->schema_version();
-}
-
-bool Connection::MayHaveVirtualTables() const {
-  return !HasCurrentFacts() || facts_.has_virtual_tables || has_other_schemas_;
-}
-
-// Without current facts, each restart could load the schema again. A virtual table reads by
-// statements of its own, beside the one that uses it.
-bool Connection::MayRestartAtMiss() const {
-  return HasCurrentFacts() && !(facts_.has_virtual_tables && RunningStatements(db_).size() > 1);
-}
-
-// If a statement of a virtual table fails, SQLite may roll the transaction back while the table is
-// still at work, and never tells it again. FTS5 then keeps totals of zero, and its next write
-// stores them. SQLite disconnects virtual tables only together with the schema.
-void Connection::DisconnectVirtualTables() {
-  // A step that lacked memory to prepare its statement again makes the next call fail too.
-  sqlite3_exec(db_, "", nullptr, nullptr, nullptr);
-  sqlite3_set_authorizer(db_, nullptr, nullptr);
-  const bool were_locked = volume_file_ != nullptr && volume_file_->UnlockPragmas();
-  const int rc = sqlite3_exec(db_, "PRAGMA writable_schema=RESET", nullptr, nullptr, nullptr);
-  SEXTANT_CHECK(rc == SQLITE_OK) << sqlite3_errmsg(db_);
-  if (were_locked) volume_file_->LockPragmas();
-  sqlite3_set_authorizer(db_, &Connection::Authorize, this);
-  facts_.schema_version = std::nullopt;
 }
 
 int Connection::CacheBytes() const {
@@ -514,7 +456,7 @@ int Connection::Progress(void* self) {
   }
   ++connection->ticks_;
   connection->file_->progress().Advance();
-  if (connection->volume_file_ != nullptr) connection->volume_file_->CountWork(kWorkPerTick);
+  if (VolumeFile* const file = connection->volume_file_) file->reader().CountWork(kWorkPerTick);
   return connection->HasMemory() ? 0 : 1;
 }
 

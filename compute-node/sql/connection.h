@@ -80,6 +80,8 @@ class Connection {
   void SetOrderedUpdate(OrderedUpdate* update) { ordered_update_ = update; }
 
   const SchemaFacts& facts() const { return facts_; }
+  // Whether the facts are those of the state that was read last.
+  bool HasCurrentFacts() const;
   const DatabaseSettings& settings() const { return facts_.settings; }
   // Outside a transaction: reads the facts again if the schema has changed, and applies the
   // settings. Looking at the newest state costs a little; the last one was seen anyway. Returns a
@@ -167,13 +169,15 @@ class Connection {
                        const char* trigger);
   void NotePragma(const char* name, const char* value);
   int StepWithinLimits(sqlite3_stmt* stmt);
-  bool HasCurrentFacts() const;
-  bool MayHaveVirtualTables() const;
-  bool MayRestartAtMiss() const;
-  void DisconnectVirtualTables();
   int CacheBytes() const;
   static int Progress(void* self);
   void DefineChanges();
+
+  // --- connection_failures.cc
+  int CodeOfFailedRead(int code) const;
+  bool MayFailWriteAtMiss() const;
+  void RepairAfterFailure(sqlite3_stmt* stmt, int rc);
+  void DisconnectVirtualTables();
 
   sqlite3* db_ = nullptr;
   SessionFile* file_ = nullptr;

@@ -52,26 +52,19 @@ Task<bool> Dispatcher::Run(const Statement& statement) {
   bool ok = has_reached_min_lsn_;
   if (!ok) ok = co_await AwaitMinLsn(statement.kind);
   if (!ok) co_return false;
-  const SessionFile& file = connection().file();
-  const bool was_in_transaction = connection().in_transaction();
+  SessionFile& file = connection().file();
   const Lsn last_commit = file.last_commit();
   const size_t results = reply_.results().count();
   Task<bool> running = statement.mysql ? RunMysql(statement) : Dispatch(statement);
   ok = co_await running;
-  if (!file.has_failed_read() || statement.kind.controls() || file.last_commit() != last_commit) {
-    co_return ok;
-  }
-  // The statement may not have noticed. An integrity check would call the pages damaged.
-  if (ok) {
-    reply_.results().Truncate(results);
-    context_.FailWithSqlite(SQLITE_IOERR_READ);
-    session_.RollBack();
-  }
-  const std::optional<Error>& error = context_.error();
-  if (was_in_transaction && !connection().in_transaction() && error.has_value() &&
-      !context_.request().is_atomic && !session_.rules().is_rolled_back()) {
-    session_.rules().NoteFailedStatement(error->message);
-  }
+  // A statement may not notice that a read has failed. Only the end of a transaction then stands.
+  const int rc = file.read_failure().Explain(SQLITE_OK);
+  const bool has_ended =
+      statement.kind.after == StatementKind::kNone || file.last_commit() != last_commit;
+  if (!ok || rc == SQLITE_OK || has_ended) co_return ok;
+  reply_.results().Truncate(results);
+  context_.FailWithSqlite(rc);
+  session_.RollBack();
   co_return false;
 }
 
@@ -162,7 +155,6 @@ Task<bool> Dispatcher::RunInOwnTransaction(PreparedStatement& prepared,
     if (!ok) reply_.results().RestartStatement();
   }
   if (!ok) session_.RollBack();
-  if (!ok) session_.rules().Forget();
   co_return ok;
 }
 
@@ -194,7 +186,6 @@ Task<bool> Dispatcher::RunBegin(Begin begin, Shown shown) {
   if (ok) session_.SetReadOnly(is_read_only);
   if (ok && is_read_only) transaction.End();  // nothing needs to be recorded
   if (ok && is_concurrent) transaction.BecomeConcurrent();
-  if (!ok) context_.NoteIfNotBegun({.verb = Verb::kBegin});
   co_return ok;
 }
 
@@ -235,7 +226,7 @@ Task<bool> Dispatcher::RunLockCall(const LockCall& call) {
 // transaction reads nothing and must always be possible, and what is refused reads nothing either.
 Task<bool> Dispatcher::AwaitMinLsn(const StatementKind& kind) {
   if (kind.verb == Verb::kCommit || kind.rolls_back()) co_return true;
-  if (session_.rules().is_rolled_back() && !context_.WouldBegin(kind)) co_return true;
+  if (session_.rules().is_rolled_back() && !kind.begins()) co_return true;
   const Lsn min_lsn = context_.request().min_lsn;
   // Time travel answers from before any token.
   if (session_.snapshot().value_or(min_lsn) < min_lsn && !session_.is_in_past()) {
@@ -247,12 +238,11 @@ Task<bool> Dispatcher::AwaitMinLsn(const StatementKind& kind) {
   has_reached_min_lsn_ = status.ok();
   if (status.ok()) co_return true;
   if (!session_.why_stopped().ok()) co_return context_.FailCancelled();
-  context_.Fail({.code = status.code(),
-                 .message = Text("this node has not reached LSN ", min_lsn, " within ",
-                                 absl::FormatDuration(context_.request().timeout), ": retry"),
-                 .is_retriable = true});
-  context_.NoteIfNotBegun(kind);
-  co_return false;
+  co_return context_.Fail(
+      {.code = status.code(),
+       .message = Text("this node has not reached LSN ", min_lsn, " within ",
+                       absl::FormatDuration(context_.request().timeout), ": retry"),
+       .is_retriable = true});
 }
 
 // A read does not depend on the settings, and so does not pay for the look.
@@ -260,10 +250,7 @@ bool Dispatcher::RefreshSettings(const StatementKind& kind) {
   const bool depends = kind.needs_writer ? kind.verb != Verb::kCommit
                                          : kind.verb == Verb::kPragma || kind.verb == Verb::kCall;
   const int rc = depends ? connection().RefreshFacts(Connection::AsOf::kNewest) : SQLITE_OK;
-  if (rc == SQLITE_OK) return true;
-  context_.FailToPrepare(rc);
-  context_.NoteIfNotBegun(kind);
-  return false;
+  return rc == SQLITE_OK || context_.FailToPrepare(rc);
 }
 
 }  // namespace sextant::sql

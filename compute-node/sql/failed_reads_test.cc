@@ -50,6 +50,9 @@ Workload OfVirtualTable(const std::string& module, const char* columns, const ch
                             "INSERT INTO t VALUES(1001)", "COMMIT"},
                            {"BEGIN EXCLUSIVE", "INSERT INTO other VALUES(3)", query,
                             "DELETE FROM t WHERE id = 3", "COMMIT"},
+                           {"BEGIN EXCLUSIVE", "INSERT INTO t VALUES(1002)", "SAVEPOINT s",
+                            "DELETE FROM t WHERE id = 4", "ROLLBACK TO s",
+                            "INSERT INTO t VALUES(1003)", "RELEASE s", "COMMIT"},
                            {query}}};
 }
 

@@ -5,8 +5,8 @@
 #include <atomic>
 #include <utility>
 
+#include "common/base/check.h"
 #include "common/base/text.h"
-#include "compute-node/sql/sql_error.h"
 #include "compute-node/sql/write_access.h"
 
 namespace sextant::sql {
@@ -38,8 +38,7 @@ bool Reply::NoteRun(const StatementKind& kind, bool was_in_transaction, int rc) 
   const bool has_ended = was_in_transaction && !session_.in_transaction() && rc == SQLITE_OK &&
                          kind.verb != Verb::kRollback;
   // What could not read shows nothing but what it gave before.
-  const bool could_read = !IsFileFailure(rc) && !context_.connection().file().has_failed_read();
-  const bool has_read = !kind.controls() && (could_read || results_.rows() > 0);
+  const bool has_read = !kind.controls() && (!IsFileFailure(rc) || results_.rows() > 0);
   shows_data_ |= has_committed || has_ended || has_read;
   return has_committed;
 }
@@ -51,6 +50,7 @@ bool Reply::ShowsData() const {
 
 void Reply::BeginAnew() {
   context_.error().reset();
+  context_.BeginRerun();
   context_.SetStatementIndex(0);
   results_.Clear();
   shows_data_ = false;
@@ -92,7 +92,7 @@ Task<bool> Reply::SendChunk() {
     context_.error()->statement_index = context_.statement_index();
     co_return false;
   }
-  context_.SetMayRestart(false);
+  context_.SetMayGiveWay(false);
   first_commit_.reset();  // it is durable
   shown_ = context_.statement_index();
   Response response = MakeResponse(/*is_last=*/false);
@@ -190,16 +190,16 @@ void Reply::WithholdIfSplit() {
   if (!has_only_read || context_.error().has_value() || CheckNotSplit(context_)) return;
   context_.error()->statement_index = shown_;
   results_.Clear();
-  if (!session_.in_transaction()) return;
-  session_.RollBack();
-  session_.rules().NoteRolledBack("because the database was split into shards");
+  if (session_.in_transaction()) session_.Abort("because the database was split into shards");
 }
 
 Task<void> Reply::Finish() {
-  if (is_client_gone_) co_return;
+  SEXTANT_CHECK(!context_.rerun().has_value()) << "a request that was to run again would succeed";
   // No SQL follows: the reply leaves from the thread that saw VDL pass or the last proof come.
-  if (ShowsData()) co_await AwaitPresentable(nullptr);
+  if (!is_client_gone_ && ShowsData()) co_await AwaitPresentable(nullptr);
   if (is_unshown_ && has_written_) co_await RollBackUnshown();
+  context_.Settle(nullptr);
+  if (is_client_gone_) co_return;
   Response response = MakeResponse(/*is_last=*/true);
   response.results = results_.TakeAll();
   response.error = std::move(context_.error());
@@ -211,8 +211,7 @@ Task<void> Reply::Finish() {
 Task<void> Reply::RollBackUnshown() {
   co_await GoTo{&context_.pool()};
   if (!session_.in_transaction()) co_return;
-  session_.RollBack();
-  session_.rules().NoteRolledBack("because a statement's result could not be returned");
+  session_.Abort("because a statement's result could not be returned");
   context_.error()->is_retriable = false;
 }
 

@@ -78,7 +78,14 @@ Task<bool> RequestContext::BackOff() {
   co_return true;
 }
 
+bool RequestContext::RunAgain(Rerun why) {
+  error_.reset();
+  rerun_ = why;
+  return false;
+}
+
 bool RequestContext::Fail(Error error) {
+  rerun_.reset();
   error.statement_index = statement_index_;
   error_ = std::move(error);
   return false;
@@ -118,36 +125,23 @@ bool RequestContext::FailInterrupted(Error error) {
   return Fail(std::move(error));
 }
 
-// ON CONFLICT ROLLBACK and RAISE(ROLLBACK) are the client's own end of its transaction. That of an
-// atomic request ends with the request.
-bool RequestContext::FailStatement(int code, bool was_in_transaction) {
-  FailWithSqlite(code);
-  if (was_in_transaction && !connection().in_transaction() &&
-      PrimaryCode(code) != SQLITE_CONSTRAINT && !request_.is_atomic) {
-    session_.rules().NoteFailedStatement(error_->message);
-  }
-  return false;
-}
-
 bool RequestContext::FailConflict(std::string_view why) {
-  session_.rules().NoteRolledBack(Text("because ", why));
-  session_.RollBack();
+  session_.Abort(Text("because ", why));
   return Fail({.code = absl::StatusCode::kAborted,
                .sqlite_code = SQLITE_BUSY_SNAPSHOT,
                .message = Text("the transaction is rolled back, retry it; ", why),
                .is_retriable = true});
 }
 
-bool RequestContext::WouldBegin(const StatementKind& kind) const {
-  return !request_.is_atomic && !connection().in_transaction() && kind.begins();
-}
-
-void RequestContext::NoteIfNotBegun(const StatementKind& kind) {
-  if (!error_.has_value() || !WouldBegin(kind)) return;
-  // The client leaves a node that does not write or that stops, so nothing can follow there.
-  const bool is_left =
-      error_->code == absl::StatusCode::kFailedPrecondition || !executor().why_closed().ok();
-  if (!is_left) session_.rules().NoteNotBegun(error_->message);
+void RequestContext::Settle(const Statement* statement) {
+  // The transaction of an atomic request is not its client's, and ends with the request.
+  if (statement != nullptr && request_.is_atomic) return;
+  const Error* const error = error_.has_value() ? &*error_ : nullptr;
+  // The client leaves a node that does not write or that stops, so nothing follows a BEGIN there.
+  const bool is_left = error != nullptr && (error->code == absl::StatusCode::kFailedPrecondition ||
+                                            !executor().why_closed().ok());
+  if (is_left && statement != nullptr && statement->kind.begins()) statement = nullptr;
+  session_.rules().Settle(connection().in_transaction(), statement, error);
 }
 
 }  // namespace sextant::sql

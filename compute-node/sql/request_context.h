@@ -1,7 +1,7 @@
 // RequestContext: what every part of a request shares: the request, its time, and its error.
 //
-// A function that takes a context and returns a bool says whether to go on. False means that the
-// error is set, or that the client is gone.
+// A function that takes a context and returns a bool says whether to go on. False means that
+// either error() or rerun() is set, or that the client is gone.
 //
 // Thread-safety: none; a request runs on one thread at a time.
 #pragma once
@@ -17,6 +17,7 @@
 #include "common/run/clock.h"
 #include "compute-node/sql/async.h"
 #include "compute-node/sql/executor.h"
+#include "compute-node/sql/rerun.h"
 #include "compute-node/sql/session.h"
 #include "sql/request/types.h"
 
@@ -38,10 +39,16 @@ class RequestContext {
   size_t statement_index() const { return statement_index_; }
   void SetStatementIndex(size_t index) { statement_index_ = index; }
 
+  // --- Running again
+  // Returns false. It replaces an error, and a later error replaces it.
+  bool RunAgain(Rerun why);
+  std::optional<Rerun> rerun() const { return rerun_; }
+  // The loop that owns the reason calls this before it repeats the work.
+  void BeginRerun() { rerun_.reset(); }
   // Whether the open transaction, or else the next statement, can begin again without the client's
   // noticing.
-  bool may_restart() const { return may_restart_; }
-  void SetMayRestart(bool may) { may_restart_ = may && !request_.keeps_write_lock; }
+  bool may_give_way() const { return may_give_way_; }
+  void SetMayGiveWay(bool may) { may_give_way_ = may && !request_.keeps_write_lock; }
 
   // --- Time. Only waiting counts against the timeout, be it for a thread, a lock or a quorum.
   absl::Duration wait_left() const { return wait_left_; }
@@ -83,14 +90,11 @@ class RequestContext {
   bool FailCancelled();
   // `error` is SQLITE_INTERRUPT, which does not say who stopped the statement.
   bool FailInterrupted(Error error);
-  // SQLite may have rolled back the transaction with the statement.
-  bool FailStatement(int code, bool was_in_transaction);
   // Rolls the transaction back, and tells the client to retry it.
   bool FailConflict(std::string_view why);
-  // After a failure of a statement of this kind: a client that does not notice it would go on as if
-  // a transaction were open.
-  void NoteIfNotBegun(const StatementKind& kind);
-  bool WouldBegin(const StatementKind& kind) const;
+
+  // Gives TransactionRules::Settle the outcome of a statement of the client; null: of the request.
+  void Settle(const Statement* statement);
 
  private:
   void CountWait(Instant since);
@@ -100,10 +104,11 @@ class RequestContext {
   const bool has_default_timeout_;
   const bool is_one_shot_;
   size_t statement_index_ = 0;
-  bool may_restart_ = false;
+  bool may_give_way_ = false;
   absl::Duration wait_left_, row_lock_wait_;
   Backoff backoff_{absl::Milliseconds(1), absl::Milliseconds(50)};
   std::optional<Error> error_;
+  std::optional<Rerun> rerun_;
   std::shared_ptr<const absl::Duration> watched_from_;  // of the last WatchExcusedTime
 };
 

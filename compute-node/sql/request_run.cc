@@ -48,8 +48,7 @@ Task<void> RequestRun::Run() {
   if (has_router_progressed || reply_.results().rows() >= kManyRows) file.RenewSnapshot();
   const std::optional<Error>& error = context_.error();
   if (error && error->code == absl::StatusCode::kOutOfRange && file.is_snapshot_ended()) {
-    session_.RollBack();
-    session_.rules().NoteRolledBack("because its snapshot is too old");
+    session_.Abort("because its snapshot is too old");
   }
   reply_.RefuseOpenBatch();
   session_.ReleaseWriteLockIfDone();
@@ -71,32 +70,34 @@ Task<void> RequestRun::Run() {
 }
 
 Task<void> RequestRun::RunStatements() {
-  const SessionFile::FailureScope scope(connection().file());
-  const StatementKind none;
-  const StatementKind& first = request().statements.empty() ? none : request().statements[0].kind;
+  const ReadFailure::Scope scope(read_failure());
+  const Statement* const first = request().statements.empty() ? nullptr : &request().statements[0];
   // A transaction can be rolled back however late it is. It must not be begun or committed late,
   // for its client may have given up.
-  bool may_run = first.rolls_back() || context_.CheckNotLate();
+  bool may_run = (first != nullptr && first->kind.rolls_back()) || context_.CheckNotLate();
   if (may_run && context_.is_in_past() && request().shard.has_value()) {
     may_run = co_await shard_.CatchUp();
   }
-  if (!may_run || (context_.is_in_past() && !GoBack())) {
-    context_.NoteIfNotBegun(first);
-    co_return;
-  }
-  may_run = !request().manages_users ||
-            context_.Check(auth::CheckMay(request().role, auth::Permission::kManageUsers));
+  may_run = may_run && (!context_.is_in_past() || GoBack()) &&
+            (!request().manages_users ||
+             context_.Check(auth::CheckMay(request().role, auth::Permission::kManageUsers)));
   if (may_run && request().shard.has_value()) may_run = co_await shard_.Enter();
-  if (!may_run) co_return;
-  connection().SetSeesUsers(request().manages_users);
-  if (request().is_atomic) {
-    co_await RunAtomic();
+  if (may_run) {
+    connection().SetSeesUsers(request().manages_users);
+    Task<bool> running = request().is_atomic ? RunAtomic() : RunAll();
+    co_await running;
+    connection().SetSeesUsers(false);
+    if (context_.is_in_past() && connection().in_transaction()) session_.SetInPast();
+    shard_.CheckVersionAfterwards();
   } else {
-    co_await RunAll();
+    context_.Settle(first);
   }
-  connection().SetSeesUsers(false);
-  if (context_.is_in_past() && connection().in_transaction()) session_.SetInPast();
-  shard_.CheckVersionAfterwards();
+  // Any error may be due to a miss, or to the limits of this thread. The next run will show.
+  if (read_failure().missed().has_value()) {
+    context_.RunAgain(Rerun::kMissedPage);
+  } else if (session_.runs_here() && context_.error().has_value()) {
+    context_.RunAgain(Rerun::kNeedsWorker);
+  }
 }
 
 Task<bool> RequestRun::RunAll() {
@@ -118,6 +119,7 @@ Task<bool> RequestRun::RunNext(Position* at) {
   if (!statement.is_script) {
     ++at->index;
     const bool ok = co_await dispatcher_.Run(statement);
+    Settle(statement);
     co_return ok;
   }
   if (!context_.Check(TransactionRules::CheckScript(statement))) co_return false;
@@ -134,35 +136,43 @@ Task<bool> RequestRun::RunNext(Position* at) {
   }
   Outline(&one);
   const bool ok = co_await dispatcher_.Run(one);
+  Settle(one);
   co_return ok;
 }
 
+// A transaction that has given way is not lost, but begins again.
+void RequestRun::Settle(const Statement& statement) {
+  if (context_.rerun() == Rerun::kGaveWay) return session_.rules().Forget();
+  context_.Settle(&statement);
+}
+
 RequestRun::Position RequestRun::MarkRestart(Position at) {
-  context_.SetMayRestart(true);
+  context_.SetMayGiveWay(true);
   at.results = reply_.results().count();
   at.writes = connection().writes();
   return at;
 }
 
 Task<bool> RequestRun::Restart(const Position& mark) {
-  if (!session_.transaction().has_given_way() || context_.error().has_value()) co_return false;
+  if (context_.rerun() != Rerun::kGaveWay) co_return false;
+  context_.BeginRerun();
   SEXTANT_CHECK(!connection().in_transaction() && !session_.holds_write_lock());
   reply_.results().Truncate(mark.results);
   connection().SetWrites(mark.writes);
   const bool has_locks = co_await session_.transaction().AwaitWanted(context_);
   if (has_locks) co_return true;
   context_.error()->statement_index = mark.index;
-  context_.NoteIfNotBegun(request().statements[mark.index].kind);
+  context_.Settle(&request().statements[mark.index]);
   co_return false;
 }
 
-Task<void> RequestRun::RunAtomic() {
+Task<bool> RequestRun::RunAtomic() {
   bool ok = false;
   for (bool begins = true; begins;) {
     context_.SetStatementIndex(0);
     const Position mark = MarkRestart({});
     const bool has_begun = co_await dispatcher_.BeginAtomic();
-    if (!has_begun) co_return;
+    if (!has_begun) co_return false;
     ok = co_await RunAll();
     begins = co_await Restart(mark);
   }
@@ -172,9 +182,10 @@ Task<void> RequestRun::RunAtomic() {
     ok = co_await dispatcher_.CommitAtomic();
     if (ok) context_.SetStatementIndex(count);
   }
-  if (ok) co_return;
+  if (ok) co_return true;
   session_.RollBack();
   reply_.results().Clear();
+  co_return false;
 }
 
 bool RequestRun::GoBack() {
@@ -200,16 +211,15 @@ void RequestRun::BeginAnew(OnMiss on_miss) {
 
 // After a miss the read goes on on the thread that brings the page, which saves waking a worker.
 Task<void> RequestRun::RunQuickRead() {
-  const SessionFile& file = connection().file();
-  Next next = Next::kRunAgain;
-  for (int restarts = 0; next == Next::kRunAgain; ++restarts) {
+  bool has_page = true;
+  for (int restarts = 0; has_page; ++restarts) {
     BeginAnew(OnMiss::kFail);
     co_await RunStatements();
-    if (!file.has_missed() || restarts == kMaxRestarts) break;
-    next = co_await AwaitMissedPage(/*resume_on=*/nullptr);
+    if (context_.rerun() != Rerun::kMissedPage || restarts == kMaxRestarts) break;
+    has_page = co_await AwaitMissedPage(*read_failure().missed(), /*resume_on=*/nullptr);
   }
   session_.LeaveHere();
-  if (next == Next::kFail || (!context_.error().has_value() && !file.has_missed())) co_return;
+  if (!context_.rerun().has_value()) co_return;
   co_await GoTo{&context_.pool()};
   BeginAnew(OnMiss::kWait);
   co_await RunStatements();
@@ -229,67 +239,74 @@ bool RequestRun::IsRestartableWrite() const {
 
 Task<void> RequestRun::RunRestartableWrite() {
   const Connection::Writes writes = connection().writes();
-  Next next = Next::kRunAgain;
-  for (int restarts = 0; next != Next::kFail;) {
-    const bool may_restart = next == Next::kRunAgain && restarts < kMaxScoutedRestarts;
-    BeginAnew(may_restart ? OnMiss::kFailUnderLock : OnMiss::kWait);
+  bool has_pages = true;
+  for (int restarts = 0; !context_.error().has_value();) {
+    const bool may_fail = has_pages && restarts < kMaxScoutedRestarts;
+    BeginAnew(may_fail ? OnMiss::kFailUnderLock : OnMiss::kWait);
     co_await RunStatements();
-    if (!connection().file().has_missed()) break;
+    if (context_.rerun() != Rerun::kMissedPage) break;
+    const PageNo missed = *read_failure().missed();
     SEXTANT_CHECK(!reply_.has_unconfirmed_commit()) << "a statement committed after a page miss";
     session_.RollBack();
     connection().SetWrites(writes);
     size_t found = 0;
-    next = co_await AwaitPagesOfWrite(&found);
+    has_pages = co_await AwaitPagesOfWrite(missed, &found);
     restarts += found > 1 ? 1 : kMaxScoutedRestarts / kMaxRestarts;
   }
 }
 
-Task<Attempt::Next> RequestRun::AwaitPagesOfWrite(size_t* found) {
+Task<bool> RequestRun::AwaitPagesOfWrite(PageNo missed, size_t* found) {
+  VolumeFile& file = *connection().volume_file();
   compute::WriteLock& write_lock = context_.executor().write_lock();
   const absl::Duration limit = context_.TimeLimit();
   const Instant end = limit > absl::ZeroDuration() ? run::Now() + limit : Instant::Max();
   const auto is_cancelled = [&] { return session_.is_cancelled() || run::Now() > end; };
   for (int runs = 0; runs < kMaxScoutRuns; ++runs) {
-    ScoutReport report = connection().volume_file()->ScoutMissed(is_cancelled);
+    ScoutReport report;
+    if (const auto view = file.OpenViewOfNextRun(); view.ok())
+      report = file.reader().lookahead().ScoutWrite(**view, is_cancelled);
     const size_t count = report.pages.size();
     if (count == 0 && runs > 0) break;
     *found += count;
     const bool is_last = count == 0 || (report.is_complete && *found < kPagesToScoutAgain);
     const int expected = is_last ? 1 : 0;  // Commits wait for it, as they would behind the lock.
     write_lock.AddExpected(expected);
-    const Next next = co_await AwaitMissedPage(&context_.pool(), std::move(report.pages));
+    const bool has_pages =
+        co_await AwaitMissedPage(missed, &context_.pool(), std::move(report.pages));
     write_lock.AddExpected(-expected);
-    if (next != Next::kRunAgain || is_last) co_return next;
+    if (!has_pages || is_last) co_return has_pages;
   }
-  co_return Next::kRunAgain;
+  co_return true;
 }
 
 // The statement may not need the `others`, so the wait for them must never be what fails it.
-Task<Attempt::Next> RequestRun::AwaitMissedPage(run::WorkerPool* resume_on,
-                                                std::vector<PageNo> others) {
+Task<bool> RequestRun::AwaitMissedPage(PageNo missed, run::WorkerPool* resume_on,
+                                       std::vector<PageNo> others) {
   const absl::Duration left = context_.wait_left();
   const auto fetch = [&](absl::Duration timeout, std::function<void(absl::Status)> done) {
-    connection().volume_file()->FetchMissed(others, others.empty() ? timeout : timeout / 2,
-                                            std::move(done));
+    VolumeFile& file = *connection().volume_file();
+    const auto view = file.OpenViewOfNextRun();
+    if (!view.ok()) return done(view.status());
+    (*view)->SetPatience(others.empty() ? timeout : timeout / 2);
+    file.reader().Fetch(**view, missed, others, std::move(done));
   };
   Task<absl::Status> fetched =
       context_.Await<absl::Status>(fetch, resume_on, /*is_interruptible=*/true);
   const absl::Status status = co_await fetched;
   if (!others.empty())
     context_.SetWaitLeft(status.ok() ? left : std::max(context_.wait_left(), left / 2));
-  if (status.ok()) co_return Next::kRunAgain;
+  if (status.ok()) co_return true;
   // A blocking read outlasts some early failures, such as a reader's change of writer.
   const bool is_early = context_.wait_left() > absl::ZeroDuration();
-  if (is_early && !session_.is_cancelled()) co_return Next::kDone;
+  if (is_early && !session_.is_cancelled()) co_return false;
   reply_.BeginAnew();
   if (session_.is_cancelled()) {
     context_.FailCancelled();
   } else {
     context_.Check(status, absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status));
-    context_.error()->sqlite_code =
-        absl::IsDataLoss(status) ? SQLITE_IOERR_DATA : SQLITE_IOERR_READ;
+    context_.error()->sqlite_code = ReadErrorCode(status);
   }
-  co_return Next::kFail;
+  co_return false;
 }
 
 }  // namespace sextant::sql

@@ -34,8 +34,6 @@ class RequestRun {
   Task<void> Run();
 
  private:
-  using Next = Attempt::Next;
-
   // Where the request stands.
   struct Position {
     size_t index = 0;                        // of the statement
@@ -45,26 +43,30 @@ class RequestRun {
     Connection::Writes writes;
   };
 
+  // One run of the request. It may ask for another, with kMissedPage or kNeedsWorker.
   Task<void> RunStatements();
   Task<bool> RunAll();
   Task<bool> RunNext(Position* at);
+  void Settle(const Statement& statement);
   Position MarkRestart(Position at);
   // False: the transaction has failed otherwise than by giving way, or its wait has.
   Task<bool> Restart(const Position& mark);
-  Task<void> RunAtomic();
+  Task<bool> RunAtomic();
   bool GoBack();
 
   Task<void> RunQuickRead();
   bool IsRestartableWrite() const;
   Task<void> RunRestartableWrite();
   void BeginAnew(SessionFile::OnMiss on_miss);
-  // kRunAgain: the page has come. kDone: it has not, and a run that waits for pages should follow.
-  Task<Next> AwaitMissedPage(run::WorkerPool* resume_on, std::vector<PageNo> others = {});
+  // False: the pages have not come. Unless the error is set, a run that waits for pages follows.
+  Task<bool> AwaitMissedPage(PageNo missed, run::WorkerPool* resume_on,
+                             std::vector<PageNo> others = {});
   // The same for all pages that scouts find for a write. They are added to `*found`.
-  Task<Next> AwaitPagesOfWrite(size_t* found);
+  Task<bool> AwaitPagesOfWrite(PageNo missed, size_t* found);
 
   const Request& request() const { return context_.request(); }
   Connection& connection() const { return session_.connection(); }
+  ReadFailure& read_failure() const { return connection().file().read_failure(); }
 
   Session& session_;
   RequestContext context_;

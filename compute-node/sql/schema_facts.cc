@@ -6,6 +6,7 @@
 
 #include "common/base/text.h"
 #include "compute-node/sql/connection.h"
+#include "compute-node/sql/guards/raw_rules.h"
 #include "compute-node/sql/own_query.h"
 #include "sql/schema/change.h"
 #include "sql/shard/own_tables.h"

@@ -14,9 +14,6 @@ namespace sextant::sql {
 
 class Connection;
 
-// WriteSettings creates and drops this view, which changes the version of the schema.
-inline constexpr char kNewVersionView[] = "_sextant_new_version";
-
 struct SchemaFacts {
   std::optional<uint32_t> schema_version;  // nullopt: they were not read
   DatabaseSettings settings;

@@ -126,6 +126,11 @@ void Session::RollBack() {
   ReleaseWriteLockIfDone();
 }
 
+void Session::Abort(std::string why) {
+  rules_.NoteAbort(std::move(why));
+  RollBack();
+}
+
 std::optional<absl::Duration> Session::write_lock_time() const {
   const Instant since = locked_since_;
   return since == Instant::Max() ? std::nullopt : std::optional(run::Now() - since);
@@ -336,10 +341,9 @@ void Session::Start(Request request, std::shared_ptr<ResponseSink> sink,
 void Session::RefuseUnconnected(const Request& request, const absl::Status& why,
                                 const std::shared_ptr<ResponseSink>& sink,
                                 const std::function<void()>& finished) {
-  // What follows was meant for the transaction.
-  const bool would_begin =
-      !request.is_atomic && !request.statements.empty() && request.statements[0].kind.begins();
-  if (would_begin && !sink->is_one_shot()) rules_.NoteNotBegun(View(why.message()));
+  Error error = ErrorFromStatus(why, /*is_retriable=*/!absl::IsFailedPrecondition(why));
+  if (!request.is_atomic && !request.statements.empty() && !sink->is_one_shot())
+    rules_.Settle(/*is_open=*/false, request.statements.data(), &error);
   const bool is_rolled_back = rules_.is_rolled_back();
   Response refused{.id = request.id,
                    .position = std::min(position_, executor_->engine().vdl()),
@@ -347,7 +351,7 @@ void Session::RefuseUnconnected(const Request& request, const absl::Status& why,
                    .is_last = true,
                    .is_rolled_back = is_rolled_back,
                    .has_state = time_limit_.has_value() || has_named_locks()};
-  refused.error = ErrorFromStatus(why, /*is_retriable=*/!absl::IsFailedPrecondition(why));
+  refused.error = std::move(error);
   sink->Send(std::move(refused),
              [self = shared_from_this(), sink, finished](bool) { self->EndRequest(finished); });
 }
@@ -426,10 +430,9 @@ void Session::OnIdleTimer() {
     if (left > absl::ZeroDuration()) return ArmIdleTimer(left);
     state_ = State::kRollingBack;
   }
-  rules_.NoteRolledBack(
-      Text("after ", absl::FormatDuration(IdleLimit()), " without a statement, because it kept ",
-           holds_write_lock() ? "others from writing" : "old page versions alive"));
-  RollBack();
+  Abort(Text("after ", absl::FormatDuration(IdleLimit()), " without a statement, because it kept ",
+             holds_write_lock() ? "others from writing" : "old page versions alive"));
+  rules_.Settle(in_transaction());
   EndRequest([] {});
 }
 

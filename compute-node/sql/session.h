@@ -108,6 +108,8 @@ class Session : public std::enable_shared_from_this<Session> {
   // Calls `disconnect` shortly after the session is killed, or if it is already.
   void WhenKilled(std::function<void()> disconnect);
   void RollBack();
+  // The same, for a reason that the client is told. `why` is as in TransactionRules::NoteAbort.
+  void Abort(std::string why);
   void NoteStatement(std::string_view sql);
   bool in_transaction() const { return connection_ != nullptr && connection_->in_transaction(); }
   absl::Duration IdleLimit() const;  // of the open transaction

@@ -17,6 +17,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "common/log/lsn.h"
+#include "compute-node/sql/read_failure.h"
 #include "compute-node/sql/statement_watch.h"
 #include "compute-node/volume/write_progress.h"
 #include "sql/text/statement_kind.h"
@@ -73,33 +74,13 @@ class SessionFile {
     kFail,
     kFailUnderLock,  // while the write lock is held, and little work would be lost
   };
-  // Also forgets the last miss.
   virtual void SetOnMiss(OnMiss /*on_miss*/) {}
-  // Whether a read has failed that way. Commits then fail too.
-  virtual bool has_missed() const { return false; }
   // The time of the first few waits for a page since the last call.
   virtual absl::Duration TakeReadTime() { return absl::ZeroDuration(); }
   // The costs since the last call.
   virtual PageCosts TakePageCosts() { return {}; }
 
-  // --- for reads that fail
-  // A failed read rolls the transaction back, even in a query whose failure is ignored or that
-  // tries again, as R-Tree does. So all later reads and commits fail too, until the outermost of
-  // these scopes ends.
-  class FailureScope {
-   public:
-    explicit FailureScope(SessionFile& file) : file_(file) {
-      if (file_.failure_scopes_++ == 0) file_.failed_read_ = absl::OkStatus();
-    }
-    ~FailureScope() { --file_.failure_scopes_; }
-    FailureScope(const FailureScope&) = delete;
-    FailureScope& operator=(const FailureScope&) = delete;
-
-   private:
-    SessionFile& file_;
-  };
-  // TakeError() gives the reason, and resets this outside a scope.
-  bool has_failed_read() const { return !failed_read_.ok(); }
+  ReadFailure& read_failure() { return read_failure_; }
 
   // --- around each statement
   // Before it is stepped. An error: it must not be.
@@ -120,13 +101,10 @@ class SessionFile {
     return true;
   }
 
- protected:
-  int failure_scopes_ = 0;
-  absl::Status failed_read_;
-
  private:
   compute::WriteProgress* progress_ = nullptr;
   compute::WriteProgress unwatched_;
+  ReadFailure read_failure_;
 };
 
 }  // namespace sextant::sql

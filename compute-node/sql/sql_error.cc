@@ -96,12 +96,13 @@ std::string ExplainLimit(sqlite3* db, int sqlite_code, std::string_view message)
 
 }  // namespace
 
-bool IsFileFailure(int sqlite_code) {
+bool IsRepeatable(int sqlite_code) {
   switch (PrimaryCode(sqlite_code)) {
-    case SQLITE_IOERR:
-    case SQLITE_FULL:
-    case SQLITE_BUSY:
-    case SQLITE_NOTADB:
+    case SQLITE_OK:
+    case SQLITE_ERROR:
+    case SQLITE_CONSTRAINT:
+    case SQLITE_MISMATCH:
+    case SQLITE_TOOBIG:
       return true;
     default:
       return false;
@@ -126,14 +127,10 @@ Error ErrorFromSqlite(Connection& connection, int sqlite_code) {
     return Refused(SQLITE_ERROR, message + ExplainLimit(connection.db(), SQLITE_ERROR, message));
   }
   std::string refusal = connection.statements().guard().TakeRefusal();
-  const bool has_failed_read = connection.file().has_failed_read();
+  sqlite_code = connection.file().read_failure().Explain(sqlite_code);
   const absl::Status note = connection.file().TakeError();
   const StopReason stop = connection.TakeStopReason();
   if (!refusal.empty()) return Refused(SQLITE_AUTH, std::move(refusal));
-  // Other codes tell only of what has followed from such a read.
-  if (has_failed_read && !IsFileFailure(sqlite_code) && sqlite_code != SQLITE_INTERRUPT) {
-    sqlite_code = absl::IsDataLoss(note) ? SQLITE_IOERR_DATA : SQLITE_IOERR_READ;
-  }
   Error error;
   error.sqlite_code = sqlite_code;
   error.code = CodeOf(sqlite_code);

@@ -15,7 +15,7 @@ Error ErrorFromSqlite(Connection& connection, int code);
 // Without what an extended result code adds.
 constexpr int PrimaryCode(int sqlite_code) { return sqlite_code & 0xff; }
 
-// The volume failed under the statement: the code comes from VolumeFile, and tells nothing of data.
-bool IsFileFailure(int sqlite_code);
+// Whether a statement that ends with this code would end so again on the same data.
+bool IsRepeatable(int sqlite_code);
 
 }  // namespace sextant::sql

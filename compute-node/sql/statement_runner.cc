@@ -9,7 +9,7 @@
 #include "compute-node/sql/mysql/omission_check.h"
 #include "compute-node/sql/mysql/ordered_update.h"
 #include "compute-node/sql/mysql/schema_intent.h"
-#include "compute-node/sql/scout/lookahead.h"
+#include "compute-node/sql/scout/lookahead_scope.h"
 #include "compute-node/sql/sql_error.h"
 #include "compute-node/sql/staging/large_vacuum.h"
 #include "compute-node/sql/write_access.h"
@@ -27,9 +27,8 @@ bool IsOfMysql(const Attempt& attempt) {
 
 bool BeginInOrder(RequestContext& context, Attempt& attempt, OrderedUpdate& ordered) {
   if (attempt.source == nullptr) return true;
-  const bool was_in_transaction = context.connection().in_transaction();
   const int rc = ordered.Begin(*attempt.source, attempt.recorded.rewritten, &attempt.rewritten);
-  return rc == SQLITE_OK || context.FailStatement(rc, was_in_transaction);
+  return rc == SQLITE_OK || context.FailWithSqlite(rc);
 }
 
 // The node's own DROP and ALTER are steps of a schema::Change, which knows what they mean.
@@ -91,36 +90,38 @@ Task<bool> StatementRunner::Run(PreparedStatement& statement, Shown shown,
   if (adds_up && !connection().HasMemory()) co_return context_.FailWithSqlite(SQLITE_NOMEM);
   session_.NoteStatement(sqlite3_sql(stmt));
   const Instant asked = is_write ? run::Now() : Instant();  // it may wait for others that write
-  for (std::optional<Next> next;;) {
-    Attempt attempt{.prepared = statement, .source = source, .is_write = is_write, .after = next};
-    next = co_await RunOnce(attempt, shown, asked);
-    if (next == Next::kDone || next == Next::kFail) co_return next == Next::kDone;
+  for (std::optional<Rerun> why;;) {
+    Attempt attempt{.prepared = statement, .source = source, .is_write = is_write, .after = why};
+    const bool ok = co_await RunOnce(attempt, shown, asked);
+    why = context_.rerun();
+    if (!why.has_value() || !IsOfStatement(*why)) co_return ok;
+    context_.BeginRerun();
     if (shown == Shown::kYes) reply_.results().RestartStatement();
   }
 }
 
-Task<Attempt::Next> StatementRunner::RunOnce(Attempt& attempt, Shown shown, Instant asked) {
+Task<bool> StatementRunner::RunOnce(Attempt& attempt, Shown shown, Instant asked) {
   ConcurrentTransaction& transaction = session_.transaction();
   const StatementKind& kind = attempt.prepared.kind();
   if (attempt.is_write || (attempt.source != nullptr && !attempt.source->kind.locking.empty())) {
     const bool may_run = co_await transaction.PrepareAttempt(context_, attempt);
-    if (!may_run) co_return Next::kFail;
+    if (!may_run) co_return false;
   }
   if (attempt.is_write) {
-    if (!CheckSchemaForWrite(attempt)) co_return Next::kFail;
+    if (!CheckSchemaForWrite(attempt)) co_return false;
     if (IsLargeVacuum(connection(), sqlite3_sql(attempt.prepared.get()))) {
-      co_return RunLargeVacuum(attempt, shown, asked) ? Next::kDone : Next::kFail;
+      co_return RunLargeVacuum(attempt, shown, asked);
     }
   }
   OrderedUpdate ordered(&connection());
-  if (!BeginInOrder(context_, attempt, ordered)) co_return Next::kFail;
+  if (!BeginInOrder(context_, attempt, ordered)) co_return false;
   sqlite3_stmt* const stmt = attempt.running().get();
   SessionFile& file = connection().file();
   const bool was_in_transaction = connection().in_transaction();
   file.SetPatience(context_.wait_left());
   if (!context_.Check(file.BeginStatement(stmt, kind))) {
     session_.ReleaseWriteLockIfDone();
-    co_return Next::kFail;
+    co_return false;
   }
   if (attempt.is_write && !kind.controls()) reply_.NoteWrite();
   const int64_t changes_before = sqlite3_total_changes64(connection().db());
@@ -134,6 +135,7 @@ Task<Attempt::Next> StatementRunner::RunOnce(Attempt& attempt, Shown shown, Inst
   connection().shard_guard().End();
   session_.SetRunning(nullptr);
   int rc = sqlite3_reset(stmt);
+  if (rc != SQLITE_OK) rc = file.read_failure().Explain(rc);
   if (IsOfMysql(attempt)) connection().write_watch().End();
   NoteTime(attempt, rc, /*is_done=*/stepped && rc == SQLITE_OK, asked, begin);
   connection().NoteRun(kind);
@@ -141,27 +143,27 @@ Task<Attempt::Next> StatementRunner::RunOnce(Attempt& attempt, Shown shown, Inst
   attempt.has_changed = sqlite3_total_changes64(connection().db()) != changes_before;
   transaction.EndAttempt(attempt, stepped, rc);
   if (intent.has_value()) intent->End(stepped && rc == SQLITE_OK);
-  if (attempt.is_write && stepped && !shard_.CheckGuard()) co_return Next::kFail;
+  if (attempt.is_write && stepped && !shard_.CheckGuard()) co_return false;
   if (rc == SQLITE_CONSTRAINT_COMMITHOOK) connection().SetWrites(writes_before);
   if (attempt.takes_locks && stepped) {
-    const Next next = co_await transaction.LockRows(context_, attempt, rc);
-    if (next == Next::kFail && shown == Shown::kYes) reply_.results().RestartStatement();
-    if (next != Next::kDone) co_return next;
+    const bool stands = co_await transaction.LockRows(context_, attempt, rc);
+    if (!stands && shown == Shown::kYes) reply_.results().RestartStatement();
+    if (!stands) co_return false;
   }
   transaction.KeepAttempt(context_, attempt, stepped, rc);
   const absl::Status refused = file.EndStatement(stmt, /*is_abandoned=*/!stepped, &rc);
   const bool has_committed = reply_.NoteRun(kind, was_in_transaction, rc);
   session_.ReleaseWriteLockIfDone();
   session_.NoteSnapshot();
-  if (!stepped || !context_.Check(refused)) co_return Next::kFail;
+  if (!stepped || !context_.Check(refused)) co_return false;
   if (rc != SQLITE_OK) {
-    const Next next = co_await FailOrRepeat(attempt, rc, was_in_transaction, has_committed);
+    co_await FailOrRepeat(attempt, rc, has_committed);
     transaction.KeepRows(context_, attempt, rc);
-    co_return next;
+    co_return false;
   }
-  if (!transaction.KeepRows(context_, attempt, rc)) co_return Next::kFail;
+  if (!transaction.KeepRows(context_, attempt, rc)) co_return false;
   if (shown == Shown::kYes) EndResult(attempt);
-  co_return Next::kDone;
+  co_return true;
 }
 
 bool StatementRunner::CheckSchemaForWrite(const Attempt& attempt) {
@@ -179,7 +181,7 @@ void StatementRunner::BeginWatching(Attempt& attempt) {
 
 Task<bool> StatementRunner::StepToEnd(Attempt& attempt) {
   sqlite3_stmt* const stmt = attempt.running().get();
-  const Lookahead::Scope looks_ahead(connection(), attempt.prepared, attempt.source);
+  const LookaheadScope looks_ahead(connection(), attempt.prepared, attempt.source);
   while (connection().Step(stmt) == SQLITE_ROW) {
     if (attempt.recording.has_value()) attempt.recording->AddRow(stmt);
     if (attempt.has_dropped_rows) continue;
@@ -187,7 +189,7 @@ Task<bool> StatementRunner::StepToEnd(Attempt& attempt) {
     if (!reply_.IsFull()) continue;
     attempt.has_dropped_rows = attempt.withholds_rows;
     if (attempt.has_dropped_rows) continue;
-    if (session_.runs_here()) co_return !context_.Fail({.message = "too long for this thread"});
+    if (session_.runs_here()) co_return context_.RunAgain(Rerun::kNeedsWorker);
     if (!shard_.CheckVersionForRows()) co_return false;
     const bool may_go_on = co_await reply_.Flush(stmt);
     if (may_go_on) continue;
@@ -212,24 +214,23 @@ void StatementRunner::EndResult(Attempt& attempt) {
 // BUSY at a commit is back-pressure: nothing is lost, and the same step may pass soon. BUSY without
 // the write lock comes from the rare statement that writes though SQLite calls it read-only (PRAGMA
 // optimize).
-Task<Attempt::Next> StatementRunner::FailOrRepeat(Attempt& attempt, int rc, bool was_in_transaction,
-                                                  bool has_committed) {
+Task<void> StatementRunner::FailOrRepeat(Attempt& attempt, int rc, bool has_committed) {
   const bool is_outside = !connection().in_transaction();
   if (rc != SQLITE_BUSY || session_.is_cancelled() || (attempt.is_write && !is_outside)) {
-    context_.FailStatement(rc, was_in_transaction && !attempt.prepared.kind().controls());
+    context_.FailWithSqlite(rc);
     // ON CONFLICT FAIL keeps what was done before the conflict. Any other error of what is in the
     // log leaves its fate to the next start.
     if (has_committed) {
       context_.error()->outcome =
           PrimaryCode(rc) == SQLITE_CONSTRAINT ? Outcome::kPartlyCommitted : Outcome::kUnknown;
     }
-    co_return Next::kFail;
+    co_return;
   }
   bool will_repeat = true;
   if (is_outside && !session_.holds_write_lock()) will_repeat = co_await TakeWriteLock(context_);
   if (will_repeat) will_repeat = co_await context_.BackOff();
   if (!will_repeat && !context_.error().has_value()) context_.FailWithSqlite(rc);
-  co_return will_repeat ? Next::kRunAgain : Next::kFail;
+  if (will_repeat) context_.RunAgain(Rerun::kBackPressure);
 }
 
 // It blocks its thread, as a statement does that waits for pages.
@@ -270,7 +271,7 @@ bool StatementRunner::RunLargeVacuum(Attempt& attempt, Shown shown, Instant aske
 
 void StatementRunner::NoteTime(Attempt& attempt, int rc, bool is_done, Instant asked,
                                Instant begin) {
-  if (connection().file().has_missed()) return;  // it runs again
+  if (connection().file().read_failure().missed().has_value()) return;  // it runs again
   const Instant end = run::Now();
   PreparedStatement& statement = attempt.prepared;
   // A quick read waits for a few pages without a thread, so that time does not count.

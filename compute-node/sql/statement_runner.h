@@ -33,15 +33,13 @@ class StatementRunner {
   Task<bool> RunOwn(std::string sql, Shown shown = Shown::kNo);
 
  private:
-  using Next = Attempt::Next;
-
-  Task<Next> RunOnce(Attempt& attempt, Shown shown, Instant asked);
+  Task<bool> RunOnce(Attempt& attempt, Shown shown, Instant asked);
   // False: it was stopped by ourselves. SQLite's own errors come from the reset that follows.
   Task<bool> StepToEnd(Attempt& attempt);
   void BeginWatching(Attempt& attempt);
   bool CheckSchemaForWrite(const Attempt& attempt);
   void EndResult(Attempt& attempt);
-  Task<Next> FailOrRepeat(Attempt& attempt, int rc, bool was_in_transaction, bool has_committed);
+  Task<void> FailOrRepeat(Attempt& attempt, int rc, bool has_committed);
   bool RunLargeVacuum(Attempt& attempt, Shown shown, Instant asked);
   void NoteTime(Attempt& attempt, int rc, bool is_done, Instant asked, Instant begin);
   Connection& connection() const { return session_.connection(); }

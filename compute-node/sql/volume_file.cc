@@ -1,5 +1,5 @@
 // See volume_file.h. The read side: locks, read points, pages. The write side is
-// volume_file_write.cc, and misses are in volume_file_misses.cc.
+// volume_file_write.cc.
 #include "compute-node/sql/volume_file.h"
 
 #include <sqlite3.h>
@@ -15,7 +15,6 @@
 #include "common/raw/layout.h"
 #include "common/run/clock.h"
 #include "compute-node/sql/pragma_policy.h"
-#include "compute-node/sql/scout/lookahead.h"
 #include "sql/changes/schema_note.h"
 #include "sql/sqlite/page_one.h"
 #include "sql/text/statement_kind.h"
@@ -26,38 +25,23 @@ namespace {
 // VDL may move, and old versions be collected, between choosing a read point and opening it.
 constexpr int kOpenViewAttempts = 5;
 
-int ReadErrorCode(const absl::Status& status) {
-  if (absl::IsInvalidArgument(status)) return SQLITE_NOTADB;
-  return absl::IsDataLoss(status) ? SQLITE_IOERR_DATA : SQLITE_IOERR_READ;
-}
-
 }  // namespace
 
 VolumeFile::VolumeFile(VolumeVfs* vfs)
     : vfs_(vfs),
       volume_(vfs->volume()),
       page_bytes_(volume_.geometry().page_bytes),
-      lookahead_(std::make_unique<Lookahead>(&volume_, &vfs->scouts(), &costs_, [this] {
+      reader_(&volume_, &vfs->scouts(), &read_failure(), [this] {
         progress().Advance();
         return is_cancelled_ && is_cancelled_();
-      })) {}
+      }) {}
 
 VolumeFile::~VolumeFile() { vfs_->StopWriting(this); }
 
-int VolumeFile::FailRead(absl::Status why) {
-  failed_read_ = why;
-  const int code = code_of_failed_read_(ReadErrorCode(why));
-  return Fail(code, std::move(why));
-}
-
-int VolumeFile::RepeatFailedRead() {
-  return failure_scopes_ > 0 && has_failed_read() ? FailRead(failed_read_) : SQLITE_OK;
-}
-
 absl::Status VolumeFile::TakeError() {
-  if (has_failed_read()) error_ = failed_read_;
-  if (failure_scopes_ == 0) failed_read_ = absl::OkStatus();
-  return std::exchange(error_, absl::OkStatus());
+  absl::Status why = read_failure().Take();
+  why.Update(std::exchange(error_, absl::OkStatus()));
+  return why;
 }
 
 int VolumeFile::Fail(int sqlite_code, absl::Status why) {
@@ -66,7 +50,7 @@ int VolumeFile::Fail(int sqlite_code, absl::Status why) {
 }
 
 void VolumeFile::SetPatience(absl::Duration patience) {
-  patience_ = patience;
+  reader_.SetPatience(patience);
   if (view_ != nullptr) view_->SetPatience(patience);
 }
 
@@ -101,9 +85,16 @@ absl::Status VolumeFile::OpenViewAtNewest() {
 
 void VolumeFile::SetView(std::unique_ptr<compute::ReadView> view) {
   view_ = std::move(view);
-  if (view_ != nullptr && patience_.has_value()) view_->SetPatience(*patience_);
-  if (view_ != nullptr) view_->SetFetchCounter(&costs_.fetched_pages);
+  if (view_ != nullptr) reader_.Adopt(*view_);
   held_.store(view_ == nullptr ? kNothing : view_->read_point().value(), std::memory_order_relaxed);
+}
+
+// A write will run at the head, whose pages may differ from the durable ones.
+absl::StatusOr<std::unique_ptr<compute::ReadView>> VolumeFile::OpenViewOfNextRun() {
+  const bool writes = reader_.on_miss() == OnMiss::kFailUnderLock;
+  ASSIGN_OR_RETURN(auto view, volume_.OpenView(writes ? volume_.head() : ChooseReadPoint()));
+  reader_.Adopt(*view);
+  return view;
 }
 
 std::optional<Lsn> VolumeFile::held_snapshot() const {
@@ -133,28 +124,18 @@ absl::StatusOr<const compute::ReadView*> VolumeFile::View() {
   return view_.get();
 }
 
-// A join reads the same pages again and again. A list that is full means that there were too many.
-static void ListOnce(PageVersion version, std::vector<PageVersion>* pages) {
-  pages->push_back(version);
-  if (pages->size() < VolumeFile::kMaxListedReads) return;
-  std::ranges::sort(*pages);
-  const auto end = std::unique(pages->begin(), pages->end());
-  if (2 * static_cast<size_t>(end - pages->begin()) < pages->size())
-    pages->erase(end, pages->end());
-}
-
 absl::StatusOr<compute::PageRef> VolumeFile::ReadVersion(PageNo page) {
   // SQLite keeps its cache, with the old page numbers, while a statement outlasts a staged commit.
   if (counter_lsn_ != read_point_) {
     return absl::AbortedError("a large commit has moved this statement's pages: run it again");
   }
   RETURN_IF_ERROR(View().status());
-  absl::StatusOr<compute::PageRef> ref = ReadLookingAhead(page);
+  absl::StatusOr<compute::PageRef> ref =
+      page_one_ == nullptr || page == kPageOne
+          ? reader_.Read(*view_, page)
+          : reader_.ReadLookingAhead(*view_, page, PageNo(DatabasePages(page_one_->bytes)),
+                                     overlay_.is_open());
   if (ref.ok()) progress().Advance();
-  if (listed_reads_ != nullptr && ref.ok() && page != kPageOne &&
-      listed_reads_->size() < kMaxListedReads) {
-    ListOnce({page, (*ref)->lsn}, listed_reads_);
-  }
   return ref;
 }
 
@@ -289,17 +270,17 @@ int VolumeFile::ReadLocked(char* to, int bytes, int64_t offset) {
     const uint32_t within = static_cast<uint32_t>(at % page_bytes_);
     const uint32_t n = static_cast<uint32_t>(std::min<int64_t>(page_bytes_ - within, end - at));
     // A rollback needs page one.
-    if (const int rc = page == kPageOne ? SQLITE_OK : RepeatFailedRead(); rc != SQLITE_OK)
+    if (const int rc = page == kPageOne ? SQLITE_OK : read_failure().Check(); rc != SQLITE_OK)
       return rc;
     if (overlay_.Covers(page)) {
       const absl::StatusOr<std::string> own = overlay_.Read(page);
-      if (!own.ok()) return FailRead(own.status());
+      if (!own.ok()) return read_failure().Fail(own.status());
       CopyOut(page, *own, within, to + (at - offset), n);
     } else if (page == kPageOne && page_one_ != nullptr && page_one_lsn_ == read_point_) {
       CopyOut(page, page_one_->bytes, within, to + (at - offset), n);
     } else {
       const absl::StatusOr<compute::PageRef> ref = ReadVersion(page);
-      if (!ref.ok()) return FailRead(ref.status());
+      if (!ref.ok()) return read_failure().Fail(ref.status());
       CopyOut(page, (*ref)->bytes, within, to + (at - offset), n);
     }
     at += n;
@@ -320,9 +301,9 @@ int VolumeFile::Fetch(int64_t offset, int bytes, void** page) {
   int64_t size = 0;
   if (const int rc = Size(&size); rc != SQLITE_OK) return rc;
   if (offset + bytes > size) return SQLITE_OK;
-  if (const int rc = RepeatFailedRead(); rc != SQLITE_OK) return rc;
+  if (const int rc = read_failure().Check(); rc != SQLITE_OK) return rc;
   absl::StatusOr<compute::PageRef> ref = ReadVersion(number);
-  if (!ref.ok()) return FailRead(ref.status());
+  if (!ref.ok()) return read_failure().Fail(ref.status());
   const char* data = (*ref)->bytes.data();
   *page = const_cast<char*>(data);  // SQLite never writes to a fetched page
   for (auto pin = pins_.rbegin(); pin != pins_.rend(); ++pin) {

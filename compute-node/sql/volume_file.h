@@ -29,6 +29,7 @@
 
 #include "absl/status/status.h"
 #include "compute-node/pages/page_volume.h"
+#include "compute-node/sql/page_reader.h"
 #include "compute-node/sql/session_file.h"
 #include "compute-node/sql/volume_vfs.h"
 #include "compute-node/sql/write_overlay.h"
@@ -36,30 +37,20 @@
 
 namespace sextant::sql {
 
-class Lookahead;
 class PageAppender;
-struct ScoutReport;
 
 // sqlite3_file_control(db, "main", kFcntlVolumeFile, VolumeFile**) finds a connection's file.
 inline constexpr int kFcntlVolumeFile = 0x53580001;
 
-struct PageVersion {
-  PageNo page;
-  Lsn lsn;
-
-  auto operator<=>(const PageVersion&) const = default;
-};
-
 class VolumeFile final : public SessionFile {
  public:
-  static constexpr size_t kMaxListedReads = 32768;
-
   explicit VolumeFile(VolumeVfs* vfs);
   ~VolumeFile() override;
 
   // --- for the session that owns the connection
   // While set, transactions start at head() and may write; without it writing is refused with BUSY.
   void SetHoldsWriteLock(bool holds) override { holds_write_lock_ = holds; }
+  bool holds_write_lock() const { return holds_write_lock_; }
   // From now on PRAGMAs that would change how the volume is used have no effect, or are refused.
   void LockPragmas() { are_pragmas_locked_ = true; }
   // Returns whether they were locked.
@@ -81,25 +72,13 @@ class VolumeFile final : public SessionFile {
   void SetPatience(absl::Duration patience) override;
   // Why the last call failed, once; OK when nothing failed since.
   absl::Status TakeError() override;
-  // It may replace the code that SQLite gets for a failed read.
-  void SetCodeOfFailedRead(std::function<int(int)> code) { code_of_failed_read_ = std::move(code); }
 
   // --- for requests that wait for a page outside SQLite, and then run again
-  void SetOnMiss(OnMiss on_miss) override;
-  // With kFailUnderLock, a read waits all the same while this says no.
-  void SetMayRestart(std::function<bool()> may_restart) { may_restart_ = std::move(may_restart); }
-  bool has_missed() const override { return missed_.has_value(); }
-  absl::Duration TakeReadTime() override;
-  // Counts work that a failure would waste, in units of about one page read.
-  void CountWork(int units) { work_left_ -= units; }
-  PageCosts TakePageCosts() override;
-  Lookahead& lookahead() { return *lookahead_; }
-  // Scouts the write that has missed a page, on the newest state.
-  ScoutReport ScoutMissed(const std::function<bool()>& is_cancelled);
-  // Brings the missed page and `others` into memory, and calls `done` as PageVolume::ReadPageAsync
-  // does, with the first error.
-  void FetchMissed(const std::vector<PageNo>& others, absl::Duration timeout,
-                   std::function<void(absl::Status)> done);
+  PageReader& reader() { return reader_; }
+  void SetOnMiss(OnMiss on_miss) override { reader_.SetOnMiss(on_miss); }
+  absl::Duration TakeReadTime() override { return reader_.TakeReadTime(); }
+  PageCosts TakePageCosts() override { return reader_.TakeCosts(); }
+  absl::StatusOr<std::unique_ptr<compute::ReadView>> OpenViewOfNextRun();
 
   // --- for concurrent transactions
   // While set, a transaction may write without the ticket, and on any read point.
@@ -109,9 +88,6 @@ class VolumeFile final : public SessionFile {
   std::unique_ptr<compute::ReadView> KeepSnapshot();
   // Transactions start at such a kept read point, until ReadNewest().
   void ReadAt(Lsn read_point) { as_of_ = read_point; }
-  // Adds each page that SQLite reads to `pages`, up to kMaxListedReads; null: no longer. Page one
-  // is left out. SQLite's own cache hides reads from this list once the transaction writes.
-  void ListReads(std::vector<PageVersion>* pages) { listed_reads_ = pages; }
   // Whether the pages have these versions at the current read point.
   bool AreUnchanged(const std::vector<PageVersion>& pages);
   // The schema cookie at the last read point.
@@ -179,24 +155,12 @@ class VolumeFile final : public SessionFile {
 
   uint32_t page_bytes() const { return page_bytes_; }
   int Fail(int sqlite_code, absl::Status why);
-  int FailRead(absl::Status why);
-  // Fails again if a read of this FailureScope has failed.
-  int RepeatFailedRead();
   Lsn ChooseReadPoint() const;
   absl::Status OpenViewAtNewest();
   void SetView(std::unique_ptr<compute::ReadView> view);
   // The view at S; opened when a commit has just moved S.
   absl::StatusOr<const compute::ReadView*> View();
   absl::StatusOr<compute::PageRef> ReadVersion(PageNo page);
-  // From the open view, and as `on_miss_` says.
-  absl::StatusOr<compute::PageRef> ReadAtView(PageNo page);
-  // The same, for a page that SQLite's statement reads.
-  absl::StatusOr<compute::PageRef> ReadLookingAhead(PageNo page);
-  // DEADLINE_EXCEEDED: the page is not in memory.
-  absl::StatusOr<compute::PageRef> ReadCached(PageNo page);
-  bool FailsOnMiss() const;
-  absl::StatusOr<compute::PageRef> ReadMissing(PageNo page);
-  absl::StatusOr<std::unique_ptr<compute::ReadView>> OpenViewOfNextRun();
   absl::Status LoadPageOne();
   int ReadLocked(char* to, int bytes, int64_t offset);
   void CopyOut(PageNo page, std::string_view image, uint32_t offset, char* to, uint32_t bytes);
@@ -231,13 +195,7 @@ class VolumeFile final : public SessionFile {
 
   int lock_level_ = 0;
   std::unique_ptr<compute::ReadView> view_;
-  std::optional<absl::Duration> patience_;
-  OnMiss on_miss_ = OnMiss::kWait;
-  std::function<bool()> may_restart_ = [] { return true; };
-  int64_t work_left_ = 0;  // until kFailUnderLock waits
-  std::optional<PageNo> missed_;
-  int reads_to_time_ = 0;
-  absl::Duration read_time_;
+  PageReader reader_;
   std::atomic<uint64_t> held_{kNothing};  // the view's read point
   Lsn read_point_;                        // S, while locked
   compute::PageRef page_one_;             // as of page_one_lsn_
@@ -252,12 +210,8 @@ class VolumeFile final : public SessionFile {
   bool may_stage_ = true;
   CommitWay way_ = CommitWay::kWhole;  // PrepareCommit chooses it.
   std::vector<Pin> pins_;
-  PageCosts costs_;
-  const std::unique_ptr<Lookahead> lookahead_;
-  std::vector<PageVersion>* listed_reads_ = nullptr;
   std::optional<std::vector<compute::PageWrite>>* diverted_ = nullptr;
   absl::Status error_;
-  std::function<int(int)> code_of_failed_read_ = std::identity();
 };
 
 }  // namespace sextant::sql

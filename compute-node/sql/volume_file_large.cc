@@ -37,7 +37,8 @@ uint64_t CountAddedPages(std::string_view old_page_one, std::string_view new_pag
 uint64_t VolumeFile::staged_commits() { return staged_commit_count; }
 
 absl::Duration VolumeFile::LargeCommitTimeout() const {
-  return std::max(patience_.value_or(absl::ZeroDuration()), overlay_.limits().commit_timeout);
+  return std::max(reader_.patience().value_or(absl::ZeroDuration()),
+                  overlay_.limits().commit_timeout);
 }
 
 // In this mode only staging leaves free pages. To give them back may move a whole table, so a
@@ -92,7 +93,7 @@ absl::StatusOr<VolumeFile::CommitWay> VolumeFile::ChooseWayOfLargeCommit() {
     RETURN_IF_ERROR(appender.Advance());
     if (!overlay_.FitsMemory(redo_bytes)) return absl::InvalidArgumentError("it does not fit");
     RETURN_IF_ERROR(appender.AwaitAdmission(redo_bytes, {}));
-    return ReadAtView(page);
+    return reader_.Read(*view_, page);
   };
   absl::Status fits = overlay_.ResolveBases(volume_, *view, read);
   if (fits.ok()) {

@@ -96,7 +96,7 @@ int VolumeFile::Write(const char* from, int bytes, int64_t offset) {
     return Fail(SQLITE_IOERR_WRITE,
                 absl::InternalError(Text("unexpected write of ", bytes, " bytes at ", offset)));
   }
-  CountWork(1);
+  reader_.CountWork(1);
   const PageNo page(static_cast<uint64_t>(offset) / page_bytes_);
   const uint64_t pages_before = overlay_.page_count();
   if (const int rc = overlay_.Put(page, std::string_view(from, bytes)); rc != SQLITE_OK) return rc;
@@ -140,7 +140,7 @@ int VolumeFile::CheckGrowth(const compute::ReadView& head) {
     if (*base == nullptr) {
       if (page == LockBytePage(page_bytes_)) continue;
       if (prefetched <= page) prefetched = PrefetchWindowFrom(volume_, head, page, last);
-      base = ReadAtView(page);
+      base = reader_.Read(*view_, page);
     }
     if (!base.ok()) return Fail(SQLITE_IOERR_READ, base.status());
     if (guard.IsForeign(page, **base)) return Fail(SQLITE_FULL, WouldOverwrite(page));
@@ -188,10 +188,7 @@ int VolumeFile::WriteSchemaNote() {
 int VolumeFile::PrepareCommit() {
   if (!overlay_.is_open() || overlay_.is_empty()) return SQLITE_OK;
   // SQLite ignores the failure of a few reads, so the statement may have gone on without a page.
-  if (const int rc = RepeatFailedRead(); rc != SQLITE_OK) return rc;
-  if (missed_.has_value()) {
-    return Fail(SQLITE_IOERR_READ, absl::DeadlineExceededError("a page was not in memory"));
-  }
+  if (const int rc = read_failure().Check(); rc != SQLITE_OK) return rc;
   if (writes_privately_) {
     if (const int rc = CheckMayCommit(); rc != SQLITE_OK) return rc;
   }
@@ -228,7 +225,7 @@ int VolumeFile::PrepareWholeCommit() {
   if (!view.ok()) return Fail(SQLITE_IOERR_READ, view.status());
   const auto read = [this](PageNo page, uint64_t /*redo_bytes*/) {
     progress().Advance();
-    return ReadAtView(page);
+    return reader_.Read(*view_, page);
   };
   if (absl::Status status = overlay_.ResolveBases(volume_, **view, read); !status.ok()) {
     return Fail(SQLITE_IOERR_READ, std::move(status));

@@ -116,7 +116,7 @@ class RouterSession::Impl {
     shards_.NoteClient(/*is_idle=*/false);
     transaction_.SetBeginsAtFirstShard(request.manages_users);
     if (request.has_lost_transaction && !transaction_.is_open()) rules_.NoteLostSession();
-    if (const absl::Status status = RunRequest(); !status.ok()) {
+    if (const absl::Status status = Settle(nullptr, RunRequest()); !status.ok()) {
       response_.error = ToError(status);
       response_.error->statement_index = response_.statements_done;
       if (request.is_atomic) {
@@ -207,6 +207,22 @@ class RouterSession::Impl {
   }
 
   absl::Status RunOne(const sql::Statement& statement) {
+    absl::Status status = Answer(statement);
+    // The transaction of an atomic request is not its client's, and ends with the request.
+    return request_->is_atomic ? status : Settle(&statement, std::move(status));
+  }
+
+  absl::Status Settle(const sql::Statement* statement, absl::Status status) {
+    std::optional<sql::Error> error;
+    if (!status.ok()) error = ToError(status);
+    const bool is_lost =
+        rules_.Settle(transaction_.is_open(), statement, error.has_value() ? &*error : nullptr);
+    if (!is_lost || !error.has_value()) return status;
+    error->is_retriable = false;
+    return ToStatus(*error);
+  }
+
+  absl::Status Answer(const sql::Statement& statement) {
     const Verb verb = statement.kind.verb;
     has_shown_rows_ = false;
     std::optional<Result> answered;
@@ -293,14 +309,9 @@ class RouterSession::Impl {
       status = transaction_.EndStatement(status.ok() ? work() : status);
       if (!transaction_.must_repeat() || has_shown_rows_) break;
     }
-    if (!transaction_.is_lost()) return status;
-    // ON CONFLICT ROLLBACK and RAISE(ROLLBACK) are the client's own end of its transaction.
-    sql::Error error = ToError(status);
-    if ((error.sqlite_code & 0xff) == SQLITE_CONSTRAINT && error.sqlite_code != kGuardCode)
-      return status;
-    rules_.NoteFailedStatement(error.message);
-    error.is_retriable = false;
-    return ToStatus(error);
+    if (transaction_.is_aborted())
+      rules_.NoteAbort(Text("because a statement failed (", View(status.message()), ")"));
+    return status;
   }
 
   // Whoever may not write cannot take a shard's write lock.
@@ -333,8 +344,6 @@ class RouterSession::Impl {
       return SqliteFailure(SQLITE_ERROR, "cannot start a transaction within a transaction");
     const absl::Status status = AsStatement([] { return absl::OkStatus(); });  // loads the catalog
     if (status.ok()) Begin(begin);
-    // A client that does not notice would go on as if a transaction were open.
-    if (!status.ok()) rules_.NoteNotBegun(View(status.message()));
     return status;
   }
 

@@ -134,7 +134,7 @@ absl::Status Transaction::ReloadCatalog() {
 }
 
 absl::Status Transaction::BeginStatement() {
-  must_repeat_ = is_lost_ = has_own_mark_ = false;
+  must_repeat_ = is_aborted_ = has_own_mark_ = false;
   was_fresh_ = !uses_shards();
   is_confirmed_ = !was_fresh_;
   if (!was_fresh_) return absl::OkStatus();
@@ -179,9 +179,9 @@ absl::Status Transaction::EndStatement(absl::Status outcome) {
     // Without a savepoint, what the guard objects to cannot be undone.
     is_broken_ = !has_own_mark_ && ToError(outcome).sqlite_code == kGuardCode;
     if (has_own_mark_) RollBackToMark(marks_.size() - 1).IgnoreError();
+    is_aborted_ = is_broken_;
   }
   if (is_broken_ || !is_open()) {
-    is_lost_ = is_open();
     Rollback();
   } else if (has_own_mark_) {
     DropMarks(marks_.size() - 1);

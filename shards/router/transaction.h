@@ -49,8 +49,8 @@ class Transaction {
   absl::Status EndStatement(absl::Status outcome);
   // Whether the statement that has just ended must run again, because the catalog was outdated.
   bool must_repeat() const { return must_repeat_; }
-  // Whether it took the client's transaction with it.
-  bool is_lost() const { return is_lost_; }
+  // Whether the client's transaction was rolled back, because that statement could not be undone.
+  bool is_aborted() const { return is_aborted_; }
 
   // Null before the first statement.
   RouterSchema* catalog() const { return catalog_.get(); }
@@ -129,7 +129,7 @@ class Transaction {
   bool is_confirmed_ = false;
   bool has_own_mark_ = false;
   bool is_broken_ = false;  // the shards cannot go on
-  bool must_repeat_ = false, is_lost_ = false;
+  bool must_repeat_ = false, is_aborted_ = false;
 };
 
 }  // namespace sextant::shard

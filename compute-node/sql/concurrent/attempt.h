@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "compute-node/sql/concurrent/transaction_record.h"
+#include "compute-node/sql/rerun.h"
 #include "compute-node/sql/rows/row_ids.h"
 #include "compute-node/sql/statement_cache.h"
 #include "sql/request/types.h"
@@ -12,18 +13,11 @@
 namespace sextant::sql {
 
 struct Attempt {
-  enum class Next {
-    kDone,
-    kFail,
-    kRunAgain,
-    kRunLocked,  // again, with all its locks in hand
-  };
-
   PreparedStatement& prepared;
   const Statement* const source;  // null: the statement is the node's own
   const bool is_write;
-  const std::optional<Next> after;  // how the attempt before it has ended
-  PreparedStatement rewritten;      // runs in place of `prepared`, if set
+  const std::optional<Rerun> after;  // why the attempt before it did not stand
+  PreparedStatement rewritten;       // runs in place of `prepared`, if set
   RowIds::Source id_source;
   RecordedStatement recorded;  // also holds the ids and locks of a statement that is not recorded
   std::optional<RecordedRun> recording;

@@ -202,9 +202,8 @@ bool ConcurrentTransaction::FailReplay(RequestContext& context, const ReplayResu
   }
   context.FailWithSqlite(result.sqlite_code);
   std::string& message = context.error()->message;
-  session_.rules().NoteRolledBack(Text("because its replay failed (", message, ")"));
+  session_.Abort(Text("because its replay failed (", message, ")"));
   message += "; the transaction is rolled back";
-  session_.RollBack();
   return false;
 }
 

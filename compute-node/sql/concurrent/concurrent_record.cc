@@ -6,6 +6,7 @@
 #include "common/base/check.h"
 #include "compute-node/sql/concurrent/concurrent_transaction.h"
 #include "compute-node/sql/request_context.h"
+#include "compute-node/sql/sql_error.h"
 
 namespace sextant::sql {
 namespace {
@@ -56,7 +57,7 @@ void ConcurrentTransaction::BeginAttempt(Attempt& attempt) {
                 attempt.capture.has_value() ? &*attempt.capture : nullptr);
     const bool runs_once = session_.holds_write_lock() && !is_of_router() && !attempt.is_outside;
     attempt.withholds_rows =
-        attempt.after != Next::kRunLocked && !runs_once && !IsAutocommitWrite(attempt);
+        attempt.after != Rerun::kDroppedRows && !runs_once && !IsAutocommitWrite(attempt);
   } else if (attempt.is_write) {
     watch.NoteUnwatchedWrite(attempt.prepared.kind());
   }

@@ -27,19 +27,18 @@ bool Has(const Statement& statement, LockingClause::OnConflict on_conflict) {
 
 }  // namespace
 
-Task<Attempt::Next> ConcurrentTransaction::LockRows(RequestContext& context, Attempt& attempt,
-                                                    int rc) {
+Task<bool> ConcurrentTransaction::LockRows(RequestContext& context, Attempt& attempt, int rc) {
   SEXTANT_CHECK(attempt.takes_locks);
   if (attempt.is_stopped_at_spill) {
-    const Next restarted = co_await RestartUnderWriteLock(context);
-    co_return restarted;
+    const bool stands = co_await RestartUnderWriteLock(context);
+    co_return stands;
   }
   const Statement& statement = *attempt.source;
-  const bool is_vetoed = IsAutocommitWrite(attempt) && has_given_way();
+  const bool is_vetoed = IsAutocommitWrite(attempt) && !wanted_.empty();
   const bool has_ended =
       !connection().in_transaction() && (attempt.is_write || !attempt.is_outside);
-  const bool has_all_locks = attempt.after == Next::kRunLocked;
-  if (!is_vetoed && (has_ended || has_all_locks || !IsRepeatable(rc))) co_return Next::kDone;
+  const bool has_all_locks = attempt.after == Rerun::kDroppedRows;
+  if (!is_vetoed && (has_ended || has_all_locks || !IsRepeatable(rc))) co_return true;
   std::vector<LockRequest> requests =
       is_vetoed ? std::exchange(wanted_, {})
                 : connection().row_watch().TakeRequests(session_.holds_write_lock());
@@ -50,20 +49,18 @@ Task<Attempt::Next> ConcurrentTransaction::LockRows(RequestContext& context, Att
       IsolationOf(statement) != Isolation::kReadCommitted) {
     requests.push_back({Fingerprint(statement), statement.kind.locking[0].is_shared});
   }
-  Task<Next> locking = session_.holds_write_lock()
+  Task<bool> locking = session_.holds_write_lock()
                            ? LockUnderWriteLock(context, attempt, requests)
                            : LockBeforeReply(context, attempt, requests, rc);
-  const Next next = co_await locking;
-  if (next != Next::kRunAgain) open_.awaited.reset();
-  co_return next;
+  const bool stands = co_await locking;
+  if (context.rerun() != Rerun::kNewerRows) open_.awaited.reset();
+  co_return stands;
 }
 
 // If a row was held or has changed since the snapshot, the statement waits, catches up and runs
 // again.
-Task<Attempt::Next> ConcurrentTransaction::LockBeforeReply(RequestContext& context,
-                                                           Attempt& attempt,
-                                                           std::span<const LockRequest> requests,
-                                                           int rc) {
+Task<bool> ConcurrentTransaction::LockBeforeReply(RequestContext& context, Attempt& attempt,
+                                                  std::span<const LockRequest> requests, int rc) {
   SEXTANT_CHECK(!session_.holds_write_lock());
   const Statement& statement = *attempt.source;
   const Lsn snapshot = connection().volume_file()->read_point();
@@ -77,10 +74,9 @@ Task<Attempt::Next> ConcurrentTransaction::LockBeforeReply(RequestContext& conte
   while (locks().TakeFree(&requests) <= snapshot) {
     if (requests.empty()) {
       const bool looks_again = co_await MustLookAgain(context, attempt, rc, has_waited);
-      if (!looks_again && !attempt.has_dropped_rows) co_return Next::kDone;
-      if ((attempt.is_write || looks_again) && !CatchUpFor(context, statement))
-        co_return Next::kFail;
-      co_return looks_again ? Next::kRunAgain : Next::kRunLocked;
+      if (!looks_again && !attempt.has_dropped_rows) co_return true;
+      if ((attempt.is_write || looks_again) && !CatchUpFor(context, statement)) co_return false;
+      co_return context.RunAgain(looks_again ? Rerun::kNewerRows : Rerun::kDroppedRows);
     }
     const bool would_wait = Has(statement, LockingClause::kNoWait);
     const bool is_new = !locks().Join()->locks.Holds(locks().owner(), requests[0].key);
@@ -92,12 +88,10 @@ Task<Attempt::Next> ConcurrentTransaction::LockBeforeReply(RequestContext& conte
           is_new && !requests[0].is_shared ? std::optional(requests[0].key) : std::nullopt;
       continue;
     }
-    if (verdict == Verdict::kWaiting && attempt.is_write && !TryCatchUp(context))
-      co_return Next::kFail;
-    FailToLock(context, verdict, would_wait);
-    co_return Next::kFail;
+    if (verdict == Verdict::kWaiting && attempt.is_write && !TryCatchUp(context)) co_return false;
+    co_return FailToLock(context, verdict, would_wait);
   }
-  co_return attempt.is_outside || CatchUp(context) ? Next::kRunAgain : Next::kFail;
+  co_return (attempt.is_outside || CatchUp(context)) && context.RunAgain(Rerun::kNewerRows);
 }
 
 // The statement has its locks, and those rows are the newest. What it has read without a lock may
@@ -119,29 +113,27 @@ Task<bool> ConcurrentTransaction::MustLookAgain(const RequestContext& context,
 // No commit can come between, so the statement's result stands once it has its locks. The holders
 // of those locks may need the write lock to end. The statement therefore waits with the write lock
 // only if its transaction can neither yield nor give way.
-Task<Attempt::Next> ConcurrentTransaction::LockUnderWriteLock(
-    RequestContext& context, Attempt& attempt, std::span<const LockRequest> requests) {
+Task<bool> ConcurrentTransaction::LockUnderWriteLock(RequestContext& context, Attempt& attempt,
+                                                     std::span<const LockRequest> requests) {
   SEXTANT_CHECK(session_.holds_write_lock());
   const std::span<const LockRequest> all = requests;
   const bool would_wait = Has(*attempt.source, LockingClause::kNoWait);
   const bool is_undone = IsAutocommitWrite(attempt);  // The commit hook has rolled it back.
   for (locks().TakeFree(&requests); !requests.empty(); locks().TakeFree(&requests)) {
     if (is_of_router() && !would_wait) {  // A wait here could close a cycle through other shards.
-      if (locks().Join()->locks.WouldDeadlock(locks().owner(), requests[0])) {
-        FailDeadlock(context);
-        co_return Next::kFail;
-      }
-      if (attempt.is_write && !CatchUp(context)) co_return Next::kFail;
+      if (locks().Join()->locks.WouldDeadlock(locks().owner(), requests[0]))
+        co_return FailDeadlock(context);
+      if (attempt.is_write && !CatchUp(context)) co_return false;
       open_.blocked.assign(all.begin(), all.end());
-      context.Fail({.code = absl::StatusCode::kAborted,
-                    .sqlite_code = shard::kMustYieldCode,
-                    .message = "another transaction has locked a row: retry the transaction"});
-      co_return Next::kFail;
+      co_return context.Fail(
+          {.code = absl::StatusCode::kAborted,
+           .sqlite_code = shard::kMustYieldCode,
+           .message = "another transaction has locked a row: retry the transaction"});
     }
-    if (context.may_restart() && !would_wait) {
+    if (context.may_give_way() && !would_wait) {
       session_.RollBack();
       wanted_.assign(all.begin(), all.end());
-      co_return Next::kFail;
+      co_return context.RunAgain(Rerun::kGaveWay);
     }
     Verdict verdict = Verdict::kWaiting;
     if (!would_wait) verdict = co_await Await(context, requests[0], attempt.source->sql);
@@ -150,15 +142,13 @@ Task<Attempt::Next> ConcurrentTransaction::LockUnderWriteLock(
     // Without a replay, the write cannot be undone alone.
     if (attempt.is_write && connection().in_transaction()) {
       session_.RollBack();
-      if (!context.request().is_atomic)
-        session_.rules().NoteFailedStatement(context.error()->message);
       context.error()->message += "; the transaction is rolled back";
     }
-    co_return Next::kFail;
+    co_return false;
   }
-  if (is_undone) co_return Next::kRunAgain;
-  if (!attempt.has_dropped_rows) co_return Next::kDone;
-  co_return !attempt.is_write || CatchUp(context) ? Next::kRunLocked : Next::kFail;
+  if (is_undone) co_return context.RunAgain(Rerun::kNewerRows);
+  if (!attempt.has_dropped_rows) co_return true;
+  co_return (!attempt.is_write || CatchUp(context)) && context.RunAgain(Rerun::kDroppedRows);
 }
 
 // A transaction that has given way has nothing to lose in a deadlock, so it gives way again.

@@ -10,6 +10,7 @@
 #include "common/base/text.h"
 #include "compute-node/sql/own_query.h"
 #include "compute-node/sql/request_context.h"
+#include "compute-node/sql/sql_error.h"
 #include "compute-node/sql/statement_io.h"
 #include "compute-node/sql/write_access.h"
 #include "sql/request/outline.h"
@@ -135,7 +136,7 @@ bool ConcurrentTransaction::YieldWriteLock(RequestContext& context) {
     return context.Fail({.code = shard::kStepRefused});
   int rc = RunOwnQuery(connection(), "ROLLBACK");
   if (rc == SQLITE_OK) rc = RunOwnQuery(connection(), "BEGIN");
-  if (rc != SQLITE_OK) return context.FailStatement(rc, /*was_in_transaction=*/true);
+  if (rc != SQLITE_OK) return context.FailWithSqlite(rc);
   Enter(Event::kRouterYield);
   locks().Join()->locks.SetAway(locks().owner(), true);
   return true;
@@ -247,12 +248,12 @@ bool ConcurrentTransaction::EscalatesAtSpill(const Statement& statement) const {
 }
 
 // The interrupt has rolled the transaction back. It is restored first, to outlast a failed wait.
-Task<Attempt::Next> ConcurrentTransaction::RestartUnderWriteLock(RequestContext& context) {
+Task<bool> ConcurrentTransaction::RestartUnderWriteLock(RequestContext& context) {
   session_.executor().contention().Count(&ContentionWatch::Totals::escalations);
   open_.awaited.reset();
   bool has_lock = CatchUp(context);
   if (has_lock) has_lock = co_await Escalate(context);
-  co_return has_lock ? Next::kRunAgain : Next::kFail;
+  co_return has_lock&& context.RunAgain(Rerun::kSpilled);
 }
 
 bool ConcurrentTransaction::NeedsWriteLock(const Statement& statement) const {
@@ -267,7 +268,6 @@ bool ConcurrentTransaction::NeedsWriteLock(const Statement& statement) const {
 void ConcurrentTransaction::FailCommit(RequestContext& context) {
   if (connection().in_transaction()) context.error()->message += "; the transaction is rolled back";
   session_.RollBack();
-  session_.rules().Forget();
 }
 
 Task<bool> ConcurrentTransaction::Escalate(RequestContext& context) {
@@ -329,11 +329,12 @@ bool ConcurrentTransaction::Rewrite(RequestContext& context, Attempt& attempt,
   SEXTANT_CHECK(attempt.takes_locks && attempt.source != nullptr);
   const Statement& source = *attempt.source;
   RecordedStatement& recorded = attempt.recorded;
-  const bool was_in_transaction = connection().in_transaction();
   recorded.locks = {};
-  std::string sql = source.kind.locking.empty()
-                        ? ""
-                        : connection().row_watch().PlanLocks(source, &recorded.locks);
+  std::string sql;
+  if (!source.kind.locking.empty()) {
+    const int rc = connection().row_watch().PlanLocks(source, &recorded.locks, &sql);
+    if (rc != SQLITE_OK) return context.FailWithSqlite(rc);
+  }
   if (!recorded.locks.unknown_table.empty()) {
     return context.Fail({.code = absl::StatusCode::kInvalidArgument,
                          .message = Text("the locking clause names ", recorded.locks.unknown_table,
@@ -341,13 +342,13 @@ bool ConcurrentTransaction::Rewrite(RequestContext& context, Attempt& attempt,
                          .mysql_number = kMysqlUnresolvedTableLock});
   }
   if (const int rc = PlanExactly(context, attempt); rc != SQLITE_OK)
-    return context.FailStatement(rc, was_in_transaction);
+    return context.FailWithSqlite(rc);
   if (sql.empty() && recorded.locks.is_exact) sql = RowByRowDelete(source);
   const StatementKind kind = sql.empty() || !attempt.is_write ? source.kind : Classify(sql);
   if (kind.verb == Verb::kInsert && session_.executor().coordinator().has_concurrent()) {
     InsertPlan plan;
     const int rc = connection().row_ids().Plan(sql.empty() ? source.sql : sql, kind.target, &plan);
-    if (rc != SQLITE_OK) return context.FailStatement(rc, was_in_transaction);
+    if (rc != SQLITE_OK) return context.FailWithSqlite(rc);
     *needs_write_lock |= plan.kind == InsertPlan::kUnreservable;
     if (plan.kind == InsertPlan::kRewritten) sql = std::move(plan.sql);
     recorded.ids = std::move(plan.ids);
@@ -361,7 +362,7 @@ bool ConcurrentTransaction::Rewrite(RequestContext& context, Attempt& attempt,
   // The rewritten text may pass a limit of SQLite that the client's text does not.
   PreparedStatement rewritten;
   const int rc = connection().statements().Prepare(sql, &rewritten, kind);
-  if (!IsRepeatable(rc)) return context.FailStatement(rc, was_in_transaction);
+  if (!IsRepeatable(rc)) return context.FailWithSqlite(rc);
   if (rc == SQLITE_OK && BindParameters(source, rewritten).ok()) {
     attempt.rewritten = std::move(rewritten);
     recorded.rewritten = std::move(sql);
@@ -410,13 +411,18 @@ bool ConcurrentTransaction::MayReserveForTriggers(const Statement& statement) co
          !connection().has_other_schemas() && session_.executor().coordinator().has_concurrent();
 }
 
-// Only MySQL's statements are always undone as a whole.
+// Only MySQL's statements are always undone as a whole. If the tables cannot be found, the
+// statement meets that error again in its transaction.
 bool ConcurrentTransaction::NeedsOwnTransaction(const RequestContext& context,
                                                 const Statement& statement) const {
-  return !connection().in_transaction() && statement.mysql.has_value() &&
-         MayReserveForTriggers(statement) && !context.request().shard.has_value() &&
-         !session_.rules().is_rolled_back() &&
-         !connection().row_ids().FindTablesOfTriggers(statement.kind.target.table).empty();
+  if (connection().in_transaction() || !statement.mysql.has_value() ||
+      !MayReserveForTriggers(statement) || context.request().shard.has_value() ||
+      session_.rules().is_rolled_back()) {
+    return false;
+  }
+  std::vector<std::shared_ptr<const TableKeys>> tables;
+  const int rc = connection().row_ids().FindTablesOfTriggers(statement.kind.target.table, &tables);
+  return rc != SQLITE_OK || !tables.empty();
 }
 
 // Reservations must avoid the ids that were inserted under the write lock.

@@ -26,8 +26,6 @@
 //   YieldWriteLock    any state with a record          kRouterYielded
 //   End               any state                        kPlain
 //
-// A method that fails has set the request's error, unless has_given_way() is true.
-//
 // Thread-safety: none; the object belongs to one session.
 #pragma once
 
@@ -55,8 +53,6 @@ class Session;
 
 class ConcurrentTransaction {
  public:
-  using Next = Attempt::Next;
-
   explicit ConcurrentTransaction(Session* session) : session_(*session) {}
 
   bool is_concurrent() const { return open_.state == State::kConcurrent; }
@@ -83,23 +79,16 @@ class ConcurrentTransaction {
   Task<bool> PrepareAttempt(RequestContext& context, Attempt& attempt);
   void BeginAttempt(Attempt& attempt);
   void EndAttempt(Attempt& attempt, bool stepped, int rc);
-  // Undoes an attempt that was stopped at its spill, and takes the write lock for the next one. A
-  // replay at the commit would hold that lock just as long, and do all the work a second time.
-  Task<Next> RestartUnderWriteLock(RequestContext& context);
-  // Takes the locks that the attempt has turned out to need. After kDone, its outcome stands.
-  Task<Next> LockRows(RequestContext& context, Attempt& attempt, int rc);
+  // Takes the locks that the attempt has turned out to need. True: its outcome stands.
+  Task<bool> LockRows(RequestContext& context, Attempt& attempt, int rc);
   void KeepAttempt(const RequestContext& context, Attempt& attempt, bool stepped, int rc);
   // Records a write with its row images. The caller must have read SQLite's error, because the
   // queries for the images replace it.
   bool KeepRows(RequestContext& context, Attempt& attempt, int rc);
   void FailCommit(RequestContext& context);
 
-  // A transaction that has the write lock and has shown nothing gives way to a row lock: it rolls
-  // back, and its statement fails without an error. The request then calls AwaitWanted, and repeats
-  // the transaction.
-  bool has_given_way() const { return !wanted_.empty(); }
-  // Waits, without the write lock, for the row locks that the last statement could not get. A
-  // router also calls this after YieldWriteLock.
+  // Waits, without the write lock, for the row locks that the last statement could not get. The
+  // request calls this after Rerun::kGaveWay, and a router after YieldWriteLock.
   Task<bool> AwaitWanted(RequestContext& context);
 
   // Takes the write lock until the transaction ends, catches up, and drops the record.
@@ -145,6 +134,9 @@ class ConcurrentTransaction {
   bool IsDormantRead(const Statement& statement) const;
   bool TakesLocks(const RequestContext& context, const Statement& statement) const;
   bool EscalatesAtSpill(const Statement& statement) const;
+  // Undoes an attempt that was stopped at its spill, and takes the write lock for the next one. A
+  // replay at the commit would hold that lock just as long, and do all the work a second time.
+  Task<bool> RestartUnderWriteLock(RequestContext& context);
   bool NeedsWriteLock(const Statement& statement) const;
   bool PrepareDeferred(RequestContext& context, const Statement& statement);
   Task<bool> PrepareCommit(RequestContext& context);
@@ -185,11 +177,11 @@ class ConcurrentTransaction {
   bool FailReplay(RequestContext& context, const ReplayResult& result);
 
   // --- concurrent_row_locks.cc
-  Task<Next> LockBeforeReply(RequestContext& context, Attempt& attempt,
+  Task<bool> LockBeforeReply(RequestContext& context, Attempt& attempt,
                              std::span<const LockRequest> requests, int rc);
   Task<bool> MustLookAgain(const RequestContext& context, const Attempt& attempt, int rc,
                            bool has_waited);
-  Task<Next> LockUnderWriteLock(RequestContext& context, Attempt& attempt,
+  Task<bool> LockUnderWriteLock(RequestContext& context, Attempt& attempt,
                                 std::span<const LockRequest> requests);
   Task<bool> LockReplayedRows(RequestContext& context);
   Task<LockTable::Verdict> Await(RequestContext& context, LockRequest request,

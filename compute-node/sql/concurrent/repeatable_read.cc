@@ -11,7 +11,7 @@
 #include "compute-node/sql/own_query.h"
 #include "compute-node/sql/reply.h"
 #include "compute-node/sql/request_context.h"
-#include "compute-node/sql/scout/lookahead.h"
+#include "compute-node/sql/scout/lookahead_scope.h"
 #include "compute-node/transactions/insert_rewrite.h"
 
 namespace sextant::sql {
@@ -130,10 +130,8 @@ Task<bool> RepeatableRead::Run(RequestContext& context, Reply& reply, const Stat
   int rc = CopyOwnRows(&failed);
   PreparedStatement prepared;
   if (rc == SQLITE_OK) rc = connection_->statements().Prepare(statement, &prepared);
-  if (rc != SQLITE_OK) {
-    co_return failed == connection_.get() ? context.FailWithSqlite(rc, failed)
-                                          : context.FailStatement(rc, /*was_in_transaction=*/true);
-  }
+  if (rc != SQLITE_OK)
+    co_return context.FailWithSqlite(rc, failed == connection_.get() ? failed : nullptr);
   sqlite3_stmt* const stmt = prepared.get();
   bool ok = context.Check(BindParameters(statement, prepared)) &&
             context.Check(connection_->file().BeginStatement(stmt, statement.kind));
@@ -147,7 +145,7 @@ Task<bool> RepeatableRead::Run(RequestContext& context, Reply& reply, const Stat
   RecordedStatement recorded{.statement = record_ != nullptr ? statement : Statement()};
   std::optional<RecordedRun> run;
   if (record_ != nullptr) run.emplace(connection_.get(), &recorded, /*may_skip=*/false);
-  const Lookahead::Scope looks_ahead(*connection_, prepared, &statement);
+  const LookaheadScope looks_ahead(*connection_, prepared, &statement);
   const Instant begin = run::Now();
   while (ok && connection_->Step(stmt) == SQLITE_ROW) {
     if (run.has_value()) run->AddRow(stmt);

@@ -9,6 +9,7 @@
 #include "compute-node/sql/mysql/ordered_update.h"
 #include "compute-node/sql/mysql/translation.h"
 #include "compute-node/sql/own_query.h"
+#include "compute-node/sql/sql_error.h"
 #include "compute-node/sql/statement_io.h"
 #include "sql/sqlite/value_conversion.h"
 
@@ -152,9 +153,11 @@ int Replayer::RunWithEffects(RecordedStatement& recorded, Rerun* rerun) {
 // Returns the code with which the statement ended.
 int Replayer::RunAgain(RecordedStatement& recorded, Rerun* rerun) {
   // The images decide on hidden rowids, so SQLite may choose any for this run.
-  if (recorded.images.has_value() && !recorded.ids.table.empty() &&
-      connection_.row_watch().Find(recorded.ids.table)->has_hidden_rowid()) {
-    std::ranges::fill(recorded.ids.by_row, 0);
+  if (recorded.images.has_value() && !recorded.ids.table.empty()) {
+    std::shared_ptr<const TableKeys> table;
+    const int rc = connection_.row_watch().Find(recorded.ids.table, &table);
+    if (rc != SQLITE_OK) return rc;
+    if (table->has_hidden_rowid()) std::ranges::fill(recorded.ids.by_row, 0);
   }
   bool are_ids_free = true;
   int rc = connection_.row_ids().AreFree(recorded.ids, &are_ids_free);
@@ -198,12 +201,13 @@ ReplayResult Replayer::Apply(RecordedStatement& recorded) {
   if (!recorded.images.has_value()) return {};
   SEXTANT_CHECK(recorded.rerun != RecordedStatement::kAlways) << "a serializable write has images";
   RowWatch& watch = connection_.row_watch();
-  const auto is_redefined = [&watch](const RowImage& image) {
-    return watch.Find(image.table->name)->links.definition != image.table->links.definition;
-  };
-  if (recorded.schema_version != schema_version_ &&
-      std::ranges::any_of(recorded.images->rows, is_redefined)) {
-    return {.changed = &recorded};
+  if (recorded.schema_version != schema_version_) {
+    std::shared_ptr<const TableKeys> table;
+    for (const RowImage& image : recorded.images->rows) {
+      if (const int rc = watch.Find(image.table->name, &table); rc != SQLITE_OK)
+        return {.sqlite_code = rc};
+      if (table->links.definition != image.table->links.definition) return {.changed = &recorded};
+    }
   }
   const bool has_kept_rows = recorded.schema_version == schema_version_ &&
                              !has_passed_definition_ && !has_written_again_ &&
@@ -252,11 +256,7 @@ int Replayer::UpdateLockedRow(const RowImage& image) {
 
 ReplayResult Replay(Connection& connection, TransactionRecord& record,
                     const ReplayOptions& options) {
-  const SessionFile::FailureScope scope(connection.file());
-  const ReplayResult result = Replayer(connection, options).Run(record);
-  // A table that could not be described would look like one that has changed.
-  const bool is_unnoticed = result.sqlite_code == SQLITE_OK && connection.file().has_failed_read();
-  return is_unnoticed ? ReplayResult{.sqlite_code = SQLITE_IOERR_READ} : result;
+  return Replayer(connection, options).Run(record);
 }
 
 }  // namespace sextant::sql

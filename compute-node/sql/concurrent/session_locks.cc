@@ -18,10 +18,7 @@ LockKey KeyOfName(std::string_view name) { return KeyIn(kDatabaseKey + 1, name);
 }  // namespace
 
 bool FailDeadlock(RequestContext& context) {
-  const bool was_open = context.session().in_transaction() && !context.request().is_atomic;
-  context.FailConflict("it waited for a transaction that waited for it (a deadlock)");
-  if (!was_open) context.session().rules().Forget();
-  return false;
+  return context.FailConflict("it waited for a transaction that waited for it (a deadlock)");
 }
 
 TransactionCoordinator::Access SessionLocks::Join() {

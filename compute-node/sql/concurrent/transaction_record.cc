@@ -8,7 +8,6 @@
 #include <utility>
 
 #include "common/run/clock.h"
-#include "compute-node/sql/sql_error.h"
 #include "compute-node/sql/statement_io.h"
 #include "sql/text/statement_text.h"
 
@@ -35,19 +34,6 @@ bool IsReplayable(const Statement& statement) {
          IsTemporaryDefinition(statement.sql);
 }
 
-bool IsRepeatable(int sqlite_code) {
-  switch (PrimaryCode(sqlite_code)) {
-    case SQLITE_OK:
-    case SQLITE_ERROR:
-    case SQLITE_CONSTRAINT:
-    case SQLITE_MISMATCH:
-    case SQLITE_TOOBIG:
-      return true;
-    default:
-      return false;
-  }
-}
-
 RecordedRun::RecordedRun(Connection* connection, RecordedStatement* recorded, bool may_skip)
     : connection_(*connection),
       recorded_(*recorded),
@@ -59,12 +45,12 @@ RecordedRun::RecordedRun(Connection* connection, RecordedStatement* recorded, bo
       began_(run::Now()) {
   recorded_.writes = connection_.writes();
   connection_.SetRepeatable(&repeatable_);
-  if (lists_pages_) connection_.volume_file()->ListReads(&pages_);
+  if (lists_pages_) connection_.volume_file()->reader().ListReads(&pages_);
 }
 
 RecordedRun::~RecordedRun() {
   connection_.SetRepeatable(nullptr);
-  connection_.volume_file()->ListReads(nullptr);
+  connection_.volume_file()->reader().ListReads(nullptr);
 }
 
 void RecordedRun::Add(const void* bytes, size_t size) {
@@ -132,9 +118,9 @@ ResultDigest RecordedRun::Finish(sqlite3_stmt* stmt, int rc) {
   // A virtual table may answer from its own memory, and a pragma_* table from page one.
   const SchemaFacts& facts = connection_.facts();
   const uint32_t version = connection_.volume_file()->schema_version();
-  const bool are_pages_all = facts.schema_version == version && !facts.has_virtual_tables &&
+  const bool are_pages_all = connection_.HasCurrentFacts() && !facts.has_virtual_tables &&
                              connection_.pragmas() == pragmas_before_ &&
-                             pages_.size() < VolumeFile::kMaxListedReads;
+                             pages_.size() < PageReader::kMaxListedReads;
   recorded_.schema_version = version;
   recorded_.ticks = connection_.ticks() - ticks_before_;
   recorded_.time = run::Now() - began_;

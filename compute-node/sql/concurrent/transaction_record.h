@@ -158,7 +158,5 @@ class TransactionRecord {
 
 // Whether a ROLLBACK undoes all that the statement does, and a replay repeats it cheaply.
 bool IsReplayable(const Statement& statement);
-// Whether a statement that ends with this code would end so again on the same data.
-bool IsRepeatable(int sqlite_code);
 
 }  // namespace sextant::sql

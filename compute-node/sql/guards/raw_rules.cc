@@ -10,7 +10,6 @@
 #include "common/base/byte_size.h"
 #include "common/base/text.h"
 #include "common/raw/layout.h"
-#include "compute-node/sql/schema_facts.h"
 #include "sql/request/database_settings.h"
 #include "sql/text/lexer.h"
 

@@ -14,6 +14,9 @@
 
 namespace sextant::sql {
 
+// A change of the settings creates and drops this view, which changes the version of the schema.
+inline constexpr char kNewVersionView[] = "_sextant_new_version";
+
 // For the arguments of SQLite's authorizer, and the text of the statement. Empty: it is allowed.
 std::string RawVolumeRefusal(int action, const char* first, const char* second,
                              const char* database, std::string_view sql);

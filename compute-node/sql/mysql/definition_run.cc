@@ -44,14 +44,14 @@ bool RunScanStep(RequestContext& context, const std::string& sql, schema::Change
   change.circumstances().may_lack_values = context.connection().Step(scan.get()) != SQLITE_DONE;
   context.session().SetRunning(nullptr);
   rc = sqlite3_reset(scan.get());
-  return rc == SQLITE_OK || context.FailStatement(rc, /*was_in_transaction=*/true);
+  return rc == SQLITE_OK || context.FailWithSqlite(rc);
 }
 
 Task<bool> RunChangeStep(DefinitionRun run, const std::string& step, schema::Change& change) {
   if (step.starts_with(schema::kScanStep)) co_return RunScanStep(run.context, step, change);
   if (step.starts_with(schema::kRedefineStep)) {
     const int rc = RunWithWritableSchema(run.context.connection(), step);
-    co_return rc == SQLITE_OK || run.context.FailStatement(rc, /*was_in_transaction=*/true);
+    co_return rc == SQLITE_OK || run.context.FailWithSqlite(rc);
   }
   const bool ok = co_await run.runner.RunOwn(step);
   co_return ok;
@@ -108,18 +108,13 @@ Task<bool> ApplyChange(DefinitionRun run, schema::Change& change) {
 
 Task<void> UndoChange(DefinitionRun run, bool is_nested) {
   Session& session = run.context.session();
-  if (!is_nested) {
-    session.RollBack();
-    session.rules().Forget();
-  }
+  if (!is_nested) session.RollBack();
   if (!session.in_transaction()) co_return;
   const std::optional<Error> why = run.context.error();
   const schema::Steps undo = {"ROLLBACK TO `#change`", "RELEASE `#change`"};
   const bool is_undone = co_await RunEach(run.runner, undo);
   run.context.error() = why;
-  if (is_undone) co_return;
-  session.RollBack();
-  session.rules().NoteRolledBack("because a change of the schema was stopped");
+  if (!is_undone) session.Abort("because a change of the schema was stopped");
 }
 
 }  // namespace

@@ -82,7 +82,6 @@ bool IsMysqlExplain(const Statement& statement) {
 bool AddMysqlColumns(RequestContext& context, StatementResult* plan) {
   if (plan->is_continuation) return true;  // Its columns have been sent.
   Connection& connection = context.connection();
-  const bool was_in_transaction = connection.in_transaction();
   plan->columns.insert(plan->columns.end(),
                        {{"key", "TEXT"}, {"key_len", "BIGINT"}, {"rows", "BIGINT"}});
   schema::Database database;
@@ -92,7 +91,7 @@ bool AddMysqlColumns(RequestContext& context, StatementResult* plan) {
   context.session().NoteSnapshot();
   if (rc == SQLITE_OK) return true;
   plan->rows.clear();
-  return context.FailStatement(rc, was_in_transaction);
+  return context.FailWithSqlite(rc);
 }
 
 }  // namespace sextant::sql

@@ -53,14 +53,12 @@ Task<const Statement*> MysqlStatement::Translate(const Statement& statement) {
 
 bool MysqlStatement::ReadAndTranslate(const MysqlMode& mode, mysql::Translation* translation) {
   mysql::DatabaseTranslator& translator = connection().translator();
-  const bool was_in_transaction = connection().in_transaction();
   absl::StatusOr<mysql::Translation> made =
       translator.Translate(mode, TranslatorState(connection()));
   context_.session().NoteSnapshot();
   if (!made.ok()) return context_.Fail(mysql::TranslationError(made.status()));
   *translation = *std::move(made);
-  return translation->typed != nullptr ||
-         context_.FailStatement(translator.sqlite_code(), was_in_transaction);
+  return translation->typed != nullptr || context_.FailWithSqlite(translator.sqlite_code());
 }
 
 // The schema must be read in the state in which the statement then runs. So a write waits for its
@@ -99,7 +97,7 @@ bool MysqlStatement::CheckTranslation() {
   if (rc == SQLITE_OK && file.schema_version() == translated_at_) return true;
   bool is_current = false;
   if (rc == SQLITE_OK) rc = IsTranslationCurrent(connection(), *running_, &is_current);
-  if (rc != SQLITE_OK) return context_.FailStatement(rc, was_in_transaction);
+  if (rc != SQLITE_OK) return context_.FailWithSqlite(rc);
   translated_at_ = file.schema_version();
   if (is_current) return true;
   constexpr std::string_view kWhy = "another session changed a table that the statement uses";

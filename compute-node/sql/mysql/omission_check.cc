@@ -17,12 +17,11 @@ namespace {
 bool FindRequiring(RequestContext& context, const std::string& name,
                    const mysql::TableInfo** table) {
   Connection& connection = context.connection();
-  const bool was_in_transaction = connection.in_transaction();
   *table = connection.translator().FindCurrent(name, TranslatorState(connection));
   if (*table != nullptr && std::ranges::none_of((*table)->columns, &mysql::ColumnInfo::is_required))
     *table = nullptr;
   const int rc = connection.translator().sqlite_code();
-  return rc == SQLITE_OK || context.FailStatement(rc, was_in_transaction);
+  return rc == SQLITE_OK || context.FailWithSqlite(rc);
 }
 
 bool CheckInsertion(RequestContext& context, const mysql::TableInfo& table,
@@ -48,7 +47,7 @@ bool CheckOmissions(RequestContext& context, const PreparedStatement& statement)
   // The facts know nothing of what an open transaction has defined.
   if (!connection.in_transaction()) {
     const int rc = connection.RefreshFacts(Connection::AsOf::kNewest);
-    if (rc != SQLITE_OK) return context.FailStatement(rc, /*was_in_transaction=*/false);
+    if (rc != SQLITE_OK) return context.FailWithSqlite(rc);
     if (!connection.facts().has_required_columns) return true;
   }
   const mysql::TableInfo* table = nullptr;

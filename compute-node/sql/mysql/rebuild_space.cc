@@ -39,7 +39,7 @@ bool MeasureTable(RequestContext& context, const std::string& table,
   // A table may hide dbstat, and then no short wait can be promised.
   *is_large = bytes > small || page.code() == SQLITE_ERROR;
   return page.code() == SQLITE_OK || page.code() == SQLITE_ERROR ||
-         context.FailStatement(page.code(), /*was_in_transaction=*/true);
+         context.FailWithSqlite(page.code());
 }
 
 bool CheckRebuildSpace(RequestContext& context, const std::string& table) {
@@ -59,7 +59,7 @@ bool CheckRebuildSpace(RequestContext& context, const std::string& table) {
     rc = MeasureRowBytes(context, table, &bytes);
   }
   if (rc == SQLITE_ERROR) return true;  // A table of that name hides dbstat.
-  if (rc != SQLITE_OK) return context.FailStatement(rc, /*was_in_transaction=*/true);
+  if (rc != SQLITE_OK) return context.FailWithSqlite(rc);
   if (bytes <= large) return true;
   const uint64_t in_memory = std::min(limits.spill_bytes, limits.large_bytes() + MemoryShare(0));
   const int64_t added_pages = std::max<int64_t>(bytes / page_bytes - free_pages, 0);

@@ -141,23 +141,25 @@ int RowIds::AreFree(const ReservedIds& ids, bool* are_free) {
   return SQLITE_OK;
 }
 
-std::vector<std::shared_ptr<const TableKeys>> RowIds::FindTablesOfTriggers(
-    const std::string& target) {
-  std::vector<std::shared_ptr<const TableKeys>> tables;
-  const std::shared_ptr<const TableKeys> written = connection_.row_watch().Find(target);
+int RowIds::FindTablesOfTriggers(const std::string& target,
+                                 std::vector<std::shared_ptr<const TableKeys>>* tables) {
+  std::shared_ptr<const TableKeys> written, table;
+  if (const int rc = connection_.row_watch().Find(target, &written); rc != SQLITE_OK) return rc;
   for (const std::string& name : written->links.filled_by_triggers) {
-    const std::shared_ptr<const TableKeys>& table = connection_.row_watch().Find(name);
+    if (const int rc = connection_.row_watch().Find(name, &table); rc != SQLITE_OK) return rc;
     if (std::ranges::any_of(table->description.columns, &ColumnDescription::is_autoincrement))
-      tables.push_back(table);
+      tables->push_back(table);
   }
-  return tables;
+  return SQLITE_OK;
 }
 
 int RowIds::ReserveForTriggers(const std::string& target, const Source& source,
                                std::vector<IdBlock>* blocks) {
   const Connection::Writes writes = connection_.writes();
-  int rc = SQLITE_OK;
-  for (const std::shared_ptr<const TableKeys>& table : FindTablesOfTriggers(target)) {
+  std::vector<std::shared_ptr<const TableKeys>> tables;
+  int rc = FindTablesOfTriggers(target, &tables);
+  if (rc != SQLITE_OK) return rc;
+  for (const std::shared_ptr<const TableKeys>& table : tables) {
     const TableDescription& described = table->description;
     IdRequest request{
         .table = table->name, .count = kIdsOfTriggers, .has_write_lock = source.has_write_lock};

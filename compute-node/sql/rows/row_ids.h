@@ -67,7 +67,8 @@ class RowIds {
 
   // SQLite numbers the rows of triggers. With AUTOINCREMENT, SQLite starts after the number in
   // sqlite_sequence, so the transaction reserves a block and raises that number in its own pages.
-  std::vector<std::shared_ptr<const TableKeys>> FindTablesOfTriggers(const std::string& target);
+  int FindTablesOfTriggers(const std::string& target,
+                           std::vector<std::shared_ptr<const TableKeys>>* tables);
   int ReserveForTriggers(const std::string& target, const Source& source,
                          std::vector<IdBlock>* blocks);
   // After the statement: gives back what was not used, and claims what was used beyond the blocks.

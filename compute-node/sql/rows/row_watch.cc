@@ -10,9 +10,11 @@
 #include "compute-node/sql/connection.h"
 #include "compute-node/sql/guards/table_references.h"
 #include "compute-node/sql/own_query.h"
+#include "compute-node/sql/sql_error.h"
 #include "compute-node/transactions/insert_rewrite.h"
 #include "compute-node/transactions/locking_query.h"
 #include "compute-node/transactions/program_reach.h"
+#include "sql/request/transaction_rules.h"
 #include "sql/sqlite/value_conversion.h"
 #include "sql/text/statement_text.h"
 
@@ -54,13 +56,13 @@ void RowWatch::Install(sqlite3* db) {
 }
 
 // A table that cannot be described has no keys, and is looked up again the next time.
-const std::shared_ptr<const TableKeys>& RowWatch::Find(const std::string& name) {
+int RowWatch::Find(const std::string& name, std::shared_ptr<const TableKeys>* found) {
   // A transaction keeps its settings when it catches up with a schema that has others.
   const std::pair version(connection_.volume_file()->schema_version(),
                           connection_.settings().mysql_isolation);
   if (std::exchange(schema_version_, version) != version) tables_.clear();
-  std::shared_ptr<const TableKeys>& known = tables_[name];
-  if (known != nullptr) return known;
+  *found = tables_[name];
+  if (*found != nullptr) return SQLITE_OK;
   TableDescription table;
   TableLinks links;
   int rc = DescribeTable(connection_.db(), name, &table);
@@ -68,13 +70,25 @@ const std::shared_ptr<const TableKeys>& RowWatch::Find(const std::string& name) 
       table.kind != TableDescription::Kind::kNone) {
     rc = ReadTableLinks(connection_.db(), name, &links);
   }
+  if (!IsRepeatable(rc)) return rc;
   if (rc != SQLITE_OK) table = {};
   if (table.kind == TableDescription::Kind::kNone) schema_version_.reset();
-  known = std::make_shared<const TableKeys>(name, std::move(table), std::move(links));
-  return known;
+  *found = tables_[name] =
+      std::make_shared<const TableKeys>(name, std::move(table), std::move(links));
+  return SQLITE_OK;
 }
 
-std::string RowWatch::PlanLocks(const Statement& statement, LockPlan* plan) {
+// The statement may go on, so a lock on the database covers the rows that it cannot name.
+std::shared_ptr<const TableKeys> RowWatch::FindOrLockAll(const std::string& name) {
+  std::shared_ptr<const TableKeys> table;
+  if (Find(name, &table) == SQLITE_OK)
+    return table->description.kind == TableDescription::Kind::kTable ? table : nullptr;
+  RequestWhole({kDatabaseKey});
+  knows_changed_ = false;
+  return nullptr;
+}
+
+int RowWatch::PlanLocks(const Statement& statement, LockPlan* plan, std::string* sql) {
   if (has_own_schema_) tables_.clear();
   std::vector<LockedQuery> queries = FindLockedQueries(statement.sql, statement.kind.locking);
   for (size_t i = 0; i < queries.size(); ++i) {
@@ -88,7 +102,8 @@ std::string RowWatch::PlanLocks(const Statement& statement, LockPlan* plan) {
     plan->names_all_rows &= !queries[i].has_derived || !statement.kind.locking[i].tables.empty();
     for (const LockedQuery::Source& source : queries[i].sources) {
       if (!source.schema.empty() && source.schema != "main") continue;
-      const std::shared_ptr<const TableKeys>& table = Find(source.table);
+      std::shared_ptr<const TableKeys> table;
+      if (const int rc = Find(source.table, &table); rc != SQLITE_OK) return rc;
       plan->names_all_rows &= !table->row_columns.empty();
       if (table->description.kind == TableDescription::Kind::kNone) continue;
       clause.tables.push_back(table);
@@ -98,7 +113,8 @@ std::string RowWatch::PlanLocks(const Statement& statement, LockPlan* plan) {
       }
     }
   }
-  return WithLockCalls(statement.sql, queries);
+  *sql = WithLockCalls(statement.sql, queries);
+  return SQLITE_OK;
 }
 
 // The answer outlasts the compiled statement, which a full cache or a replay can discard.
@@ -138,8 +154,8 @@ void RowWatch::Begin(const Statement& statement, LockPlan* plan, TryLock try_loc
   try_lock_ = std::move(try_lock);
   capture_ = capture;
   if (RowByRowDelete(statement).empty()) return;
-  const std::shared_ptr<const TableKeys>& table = Find(statement.kind.target.table);
-  if (table->description.kind != TableDescription::Kind::kTable) return;
+  const std::shared_ptr<const TableKeys> table = FindOrLockAll(statement.kind.target.table);
+  if (table == nullptr) return;
   requests_.insert(requests_.end(),
                    {{.key = kDatabaseKey, .is_shared = true}, {.key = table->key}});
   if (plan->is_exact) return;  // It deletes row by row.
@@ -186,8 +202,7 @@ void RowWatch::NoteUnwatchedWrite(const StatementKind& kind) {
 void RowWatch::NoteSavepoint(const Statement& statement) {
   const Verb verb = statement.kind.verb;
   if (verb != Verb::kSavepoint && verb != Verb::kRelease && verb != Verb::kRollbackTo) return;
-  std::string name;
-  for (Lexer lexer(statement.sql); lexer.Peek().CanBeName();) name = lexer.Next().FoldedName();
+  const std::string name = SavepointName(statement);
   if (verb == Verb::kSavepoint)
     return savepoints_.push_back({.name = name, .changed = changed_.size()});
   while (!savepoints_.empty() && savepoints_.back().name != name) savepoints_.pop_back();
@@ -229,10 +244,8 @@ void RowWatch::OnRow(int operation, const char* database, const char* name, int6
                      int64_t rowid_after) {
   SEXTANT_CHECK(is_watching());
   if (std::exchange(last_name_, name) != name) {
-    last_table_ = std::string_view(database) == "main" ? Find(FoldName(name)) : nullptr;
     // A virtual table keeps its own tables in order when it is replayed.
-    if (last_table_ != nullptr && last_table_->description.kind != TableDescription::Kind::kTable)
-      last_table_ = nullptr;
+    last_table_ = std::string_view(database) == "main" ? FindOrLockAll(FoldName(name)) : nullptr;
   }
   const bool can_have_image = last_table_ != nullptr && !last_table_->row_columns.empty() &&
                               !last_table_->name.starts_with("sqlite_");
@@ -308,7 +321,8 @@ void RowWatch::RequestParents(std::optional<Version> before, Version after) {
     if (is_known && (!key || (before && KeyOf(child, columns, *before) == key))) continue;
     const TableLinks::ForeignKey& link = child.links.foreign_keys[i];
     if (!link.has_parent) continue;
-    const std::shared_ptr<const TableKeys> parent = Find(link.parent);
+    const std::shared_ptr<const TableKeys> parent = FindOrLockAll(link.parent);
+    if (parent == nullptr) continue;
     const auto request = [&](sqlite3_stmt* stmt) {
       const auto value = [stmt](size_t part) { return sqlite3_column_value(stmt, part); };
       if (CountRow(*parent, /*is_shared=*/true))

@@ -73,13 +73,14 @@ class RowWatch {
   // Sets the commit hook and the function; this object outlives the connection's use.
   void Install(sqlite3* db);
 
-  // The statement's text with the calls for its locking clauses.
-  std::string PlanLocks(const Statement& statement, LockPlan* plan);
+  // These three return a SQLite code, as in own_query.h.
+  // `sql` becomes the statement's text with the calls for its locking clauses.
+  int PlanLocks(const Statement& statement, LockPlan* plan, std::string* sql);
   // As IsProgramByKey. The transaction must have its snapshot, and must not have changed the
-  // schema. Returns a SQLite code, as in own_query.h.
+  // schema.
   int IsByKey(const Statement& statement, bool* is_by_key);
-  // `name` is in lower case.
-  const std::shared_ptr<const TableKeys>& Find(const std::string& name);
+  // `name` is in lower case. What SQLite refuses to describe counts as no table.
+  int Find(const std::string& name, std::shared_ptr<const TableKeys>* found);
 
   // --- Around each run of a statement that may need locks. A replay passes no `try_lock`.
   void Begin(const Statement& statement, LockPlan* plan, TryLock try_lock = nullptr,
@@ -134,6 +135,8 @@ class RowWatch {
 
   void BeginWith(LockPlan* plan);
   void RequestWhole(LockRequest request);
+  // For SQLite's hooks, which cannot fail. The result is null unless it is an ordinary table.
+  std::shared_ptr<const TableKeys> FindOrLockAll(const std::string& name);
   // Returns false if the whole table is requested in place of the row.
   bool CountRow(const TableKeys& table, bool is_shared);
   sqlite3_value* Read(const TableKeys& table, Version version, int field);

@@ -4,9 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "compute-node/sql/connection.h"
-#include "compute-node/sql/statement_io.h"
-
 namespace sextant::sql {
 namespace {
 
@@ -16,50 +13,9 @@ constexpr uint64_t kUnscoutedMisses = 3;
 constexpr uint64_t kFirstBatchPages = 24, kBatchGrowth = 4, kMaxBatchPages = 8192;
 constexpr uint64_t kSharesPerCache = 4, kMaxShareBytes = 128 << 20;
 constexpr size_t kMaxAskedPages = 400'000, kMaxFirstNodes = 64;
-constexpr size_t kLongestScoutedText = 4 << 20;
 constexpr uint64_t kScoutMemoryBytes = 16 << 20;
 
-size_t LengthOfValue(const Value& value) {
-  if (const auto* text = std::get_if<std::string>(&value)) return text->size();
-  const auto* const blob = std::get_if<Blob>(&value);
-  return blob != nullptr ? blob->bytes.size() : 0;
-}
-
 }  // namespace
-
-Lookahead::Scope::Scope(Connection& connection, const PreparedStatement& prepared,
-                        const Statement* source)
-    : connection_(connection), prepared_(prepared), source_(source) {
-  const StatementKind& kind = prepared.kind();
-  if (connection.volume_file() != nullptr && connection.options().scouts && source != nullptr &&
-      source->sql.size() <= kLongestScoutedText &&
-      (kind.verb == Verb::kSelect || kind.changes_rows())) {
-    connection.volume_file()->lookahead().running_ = this;
-  }
-}
-
-Lookahead::Scope::~Scope() {
-  if (connection_.volume_file() == nullptr) return;
-  Lookahead& lookahead = connection_.volume_file()->lookahead();
-  lookahead.running_ = nullptr;
-  lookahead.scans_.EndScans();
-  lookahead.held_.clear();
-  if (!lookahead.progress_.is_kept) lookahead.Forget();
-}
-
-ScoutedStatement Lookahead::Scope::Copy() const {
-  ScoutedStatement copy{.sql = sqlite3_sql(prepared_.get()),
-                        .verb = prepared_.kind().verb,
-                        .checks_foreign_keys = connection_.checks_foreign_keys()};
-  VisitParameters(*source_, prepared_, [&](int /*slot*/, int /*index*/, const Value* value) {
-    const bool is_large = value != nullptr && LengthOfValue(*value) > kMaxScoutedValueBytes / 2;
-    copy.parameters.push_back(is_large           ? Value(std::string())
-                              : value != nullptr ? *value
-                                                 : Value());
-    return absl::OkStatus();
-  }).IgnoreError();
-  return copy;
-}
 
 Lookahead::Lookahead(compute::PageVolume* volume, ScoutPool* scouts, const PageCosts* costs,
                      std::function<bool()> is_cancelled)
@@ -71,8 +27,15 @@ Lookahead::Lookahead(compute::PageVolume* volume, ScoutPool* scouts, const PageC
                       kMaxShareBytes / volume->geometry().page_bytes)),
       scans_(volume->PrefetchWindow()) {}
 
+void Lookahead::EndStatement() {
+  describe_ = nullptr;
+  scans_.EndScans();
+  held_.clear();
+  if (!progress_.is_kept) Forget();
+}
+
 bool Lookahead::MayScout() const {
-  return running_ != nullptr && progress_.asked.size() < kMaxAskedPages;
+  return describe_ != nullptr && progress_.asked.size() < kMaxAskedPages;
 }
 
 void Lookahead::BeforeRead(const compute::ReadView& view, PageNo page, bool is_missing, PageNo end,
@@ -91,7 +54,7 @@ void Lookahead::BeforeWait(compute::ReadView& view, PageNo page) {
   if (!MayScout() || progress_.asked.contains(page)) return;
   if (!scans_.is_scanning() &&
       ++progress_.misses > std::max(progress_.scouts_at, kUnscoutedMisses)) {
-    if (!progress_.statement) progress_.statement = running_->Copy();
+    if (!progress_.statement) progress_.statement = describe_();
     progress_.awaited = page;
     const uint64_t earned = kBatchGrowth * (progress_.misses + progress_.used_hints);
     const ScoutReport report = RunScout(view, std::max(earned, kFirstBatchPages), is_cancelled_);
@@ -112,7 +75,7 @@ void Lookahead::BeforeWait(compute::ReadView& view, PageNo page) {
 void Lookahead::Keep() {
   // A write that lacks one page is cheaper without a scout.
   if (!MayScout() || (taken_.waits + costs_.waits == 0 && !writes_miss_much_)) return;
-  if (!progress_.statement) progress_.statement = running_->Copy();
+  if (!progress_.statement) progress_.statement = describe_();
   progress_.is_kept = true;
   progress_.asked.clear();  // The write is to wait for the pages that are under way, too.
 }

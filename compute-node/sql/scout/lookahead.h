@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
@@ -19,31 +20,17 @@
 
 namespace sextant::sql {
 
-class Connection;
-class PreparedStatement;
-
 class Lookahead {
  public:
-  // While it exists, the misses of the connection are those of this statement. `source` has its
-  // values. A statement without one is not scouted.
-  class Scope {
-   public:
-    Scope(Connection& connection, const PreparedStatement& prepared, const Statement* source);
-    ~Scope();
-    Scope(const Scope&) = delete;
-    Scope& operator=(const Scope&) = delete;
-
-    ScoutedStatement Copy() const;
-
-   private:
-    Connection& connection_;
-    const PreparedStatement& prepared_;
-    const Statement* const source_;
-  };
-
   // `costs` are those of the running statement, with its earlier attempts.
   Lookahead(compute::PageVolume* volume, ScoutPool* scouts, const PageCosts* costs,
             std::function<bool()> is_cancelled);
+
+  // --- Around each statement (lookahead_scope.h). One without `describe` is not scouted.
+  void BeginStatement(std::function<ScoutedStatement()> describe) {
+    describe_ = std::move(describe);
+  }
+  void EndStatement();
 
   // --- Around each read of SQLite. `end` is that of the database.
   void BeforeRead(const compute::ReadView& view, PageNo page, bool is_missing, PageNo end,
@@ -52,7 +39,7 @@ class Lookahead {
   void BeforeWait(compute::ReadView& view, PageNo page);
   void AfterRead(PageNo page, Lsn at, const compute::PageRef& read) {
     scans_.AfterRead(page, read);
-    if (!scans_.is_idle() || running_ == nullptr || !IsInteriorPage(read->bytes)) return;
+    if (!scans_.is_idle() || describe_ == nullptr || !IsInteriorPage(read->bytes)) return;
     held_.resize(kHeldNodes);
     held_[page.value() % kHeldNodes] = {page, at, read};
   }
@@ -110,7 +97,7 @@ class Lookahead {
   const uint64_t share_;
   ScanTracker scans_;
   std::vector<HeldNode> held_;
-  const Scope* running_ = nullptr;
+  std::function<ScoutedStatement()> describe_;  // the running statement
   Progress progress_;
   bool writes_miss_much_ = false;
 };

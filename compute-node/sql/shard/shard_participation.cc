@@ -99,7 +99,7 @@ Task<bool> ShardParticipation::RiseToReadFloor() {
   if (const std::optional<Lsn> at_once = engine->ReadFloor(); at_once.has_value()) {
     floor = *at_once;
   } else if (session_.runs_here()) {
-    co_return context_.Fail({.message = "too long for this thread"});
+    co_return context_.RunAgain(Rerun::kNeedsWorker);
   } else {
     Task<absl::StatusOr<Lsn>> readable =
         context_.Await<absl::StatusOr<Lsn>>(std::bind_front(&ShardEngine::WhenReadable, engine),
@@ -259,9 +259,7 @@ Task<bool> ShardParticipation::DoStep(const shard::StepCall& call, shard::Answer
     case Step::kRollback:
       break;
   }
-  co_return rc == SQLITE_OK
-      ? ok
-      : context_.FailStatement(rc, /*was_in_transaction=*/step.kind != Step::kAsk);
+  co_return rc == SQLITE_OK ? ok : context_.FailWithSqlite(rc);
 }
 
 // SQLite does all that precedes a commit, such as deferred checks. The file then takes the pages,
@@ -337,7 +335,7 @@ bool ShardParticipation::BeginAt(Lsn snapshot) {
   file.ReadAt(snapshot);
   rc = PinSnapshot(connection(), &schema_version);
   file.ReadNewest();
-  if (rc != SQLITE_OK) return context_.FailStatement(rc, /*was_in_transaction=*/true);
+  if (rc != SQLITE_OK) return context_.FailWithSqlite(rc);
   file.SetPosition(snapshot);
   session_.MoveSnapshot(snapshot);
   return true;
