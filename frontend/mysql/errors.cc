@@ -144,6 +144,15 @@ MysqlError ErrorOf(const sql::Error& error) {
   return ours;
 }
 
+bool MayPassOnRetry(const sql::Error& error) {
+  if (error.outcome != sql::Outcome::kNotCommitted || error.ends_session) return false;
+  if ((error.sqlite_code & 0xff) == SQLITE_IOERR &&
+      error.code != absl::StatusCode::kResourceExhausted)
+    return true;
+  const bool is_too_old = error.code == absl::StatusCode::kOutOfRange && error.sqlite_code == 0;
+  return is_too_old || NumberOf(error) == kConflict || NumberOf(error) == 1205;
+}
+
 MysqlError ErrorOfText(const absl::Status& why) {
   const sql::Error error = sql::ToError(why);
   return NumberedError(error.mysql_number != 0 ? error.mysql_number : NumberOf(why.code()),

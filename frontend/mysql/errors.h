@@ -24,6 +24,9 @@ inline constexpr uint16_t kConflict = 1213;  // the transaction is rolled back: 
 MysqlError NumberedError(uint16_t number, std::string message);
 
 MysqlError ErrorOf(const sql::Error& error);
+// Whether a conflict, a wait or the storage has caused the error, and neither the statement itself
+// nor someone who has stopped it.
+bool MayPassOnRetry(const sql::Error& error);
 // Of the dialect: see translate.h.
 MysqlError ErrorOfText(const absl::Status& why);
 // The node serves no SQL any more.

@@ -162,6 +162,7 @@ std::optional<sql::Request> Statements::Start(const Run& run) {
     const bool shows_diagnostics = plan.command.kind == SessionCommand::kShowWarnings ||
                                    plan.command.kind == SessionCommand::kShowErrors;
     if (!shows_diagnostics) diagnostics_.clear();
+    now_.was_relied_on = transaction_.is_relied_on;
     if (lost_.has_value() && AnswerLost(plan)) return std::nullopt;
     const bool lacks_settings = NeedsSettings(plan) || (!knows_settings_ && BeginsBySettings(plan));
     if (!run.is_only_described && !in_transaction_ && lacks_settings) {
@@ -294,8 +295,7 @@ bool Statements::Take(const sql::Response& response) {
 }
 
 void Statements::TakeError(const sql::Response& response, bool was_in_transaction) {
-  const Run& run = runs_.front();
-  const Plan& plan = run.plan;
+  const Plan& plan = runs_.front().plan;
   MysqlError error = ErrorOf(*response.error);
   if (TakeLockQuestion(response, &error)) return;
   if (now_.stage == Progress::kUpkeep && error.number == 1146 && !response.is_rolled_back) {
@@ -342,19 +342,18 @@ void Statements::TakeError(const sql::Response& response, bool was_in_transactio
     // The session goes, and with it what may be left of the transaction; or it is told.
     in_transaction_ = false;
     must_roll_back_ = has_state_;
-    // It only read, for too long: what follows may read anew.
-    const bool lost_nothing =
-        transaction_.is_implicit && !transaction_.has_written && !now_.has_rows;
-    if (response.is_rolled_back && lost_nothing && !now_.begins && !run.is_repeated &&
-        now_.stage != Progress::kEffects) {
-      runs_.front().is_repeated = true;
-      now_ = {};
-      return;
-    }
-    // Also after a BEGIN that failed: what follows was meant to be in the transaction.
-    if (!now_.begins && !(has_no_locks && !was_in_transaction))
-      lost_ = Lost{error.message, may_be_committed};
   }
+  const bool has_ended =
+      was_in_transaction && (response.is_rolled_back || !response.in_transaction);
+  if (has_ended && transaction_.is_implicit && MayPassOnRetry(*response.error)) {
+    if (BeginAgain()) return;
+    // Only this number tells a program that it must repeat the whole transaction.
+    if (has_lost && error.number != kConflict)
+      error = NumberedError(kConflict, "the transaction is rolled back, retry it; " + why);
+  }
+  // Also after a BEGIN that failed: what follows was meant to be in the transaction.
+  if (has_lost && !now_.begins && !(has_no_locks && !was_in_transaction))
+    lost_ = Lost{error.message, may_be_committed};
   // Who has no connection, by HTTP, goes on all the same.
   if (error.ends_connection && (was_in_transaction || has_lost)) Lose({why, may_be_committed});
   Fail(error);

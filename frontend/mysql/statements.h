@@ -101,7 +101,8 @@ class Statements {
   struct Progress {
     enum Stage { kNew, kSettings, kStatement, kLockQuestion, kEffects, kUpkeep, kEnd };
     Stage stage = kNew;
-    bool begins = false;  // a transaction, which is not the client's own BEGIN
+    bool begins = false;         // a transaction, which is not the client's own BEGIN
+    bool was_relied_on = false;  // the open transaction, before this statement
     // Indexes in the request. One that it lacks is the number of its statements.
     size_t shown_at = 0, commit_at = 0;
     size_t results = 0;  // of the request so far
@@ -118,9 +119,10 @@ class Statements {
   };
   // The client's transaction, beyond what the SQL session knows.
   struct Transaction {
-    std::string_view begin;  // its statement
-    // It began because autocommit is off; until it writes, losing it loses nothing.
-    bool is_implicit = false, has_written = false;
+    std::string_view begin;    // its statement
+    bool is_implicit = false;  // it began because autocommit is off
+    // It has written or locked, or has answered a query whose result its level must keep true.
+    bool is_relied_on = false;
     sql::Isolation isolation = sql::Isolation::kSerializable;  // that the client has asked for
     bool is_pending = false;    // the SQL session has not been sent its BEGIN yet
     bool begins_late = false;   // it was pending at first, as each that is chained to it will be
@@ -164,6 +166,9 @@ class Statements {
   bool BeginsBySettings(const Plan& plan) const;
   void ForgetNext();
   bool AnswerLost(const Plan& plan);
+  // The node has ended the transaction, and the statement is not to blame. True: the statement runs
+  // again in a new one.
+  bool BeginAgain();
 
   // --- statements_results.cc
   // These return false if the statement is answered, and no more of it is wanted.

@@ -86,10 +86,10 @@ std::optional<sql::Request> Statements::EndTransaction(std::string_view end, boo
     return std::nullopt;
   }
   transaction_.is_pending = chains && transaction_.begins_late;
-  if (transaction_.is_pending) transaction_.has_written = false;
+  if (transaction_.is_pending) transaction_.is_relied_on = false;
   if (transaction_.is_pending || (!chains && !transaction_.locks_tables)) return Ask({end});
   if (transaction_.begin.empty()) transaction_.begin = "BEGIN";  // a SAVEPOINT began it
-  transaction_.has_written = false;
+  transaction_.is_relied_on = false;
   return Ask({end, transaction_.begin});
 }
 
@@ -153,7 +153,9 @@ sql::Request Statements::AskInTransaction(const Plan& plan, sql::Statement state
   if (in_transaction_ && transaction_.is_implicit && plan.effect == Plan::kDefines) {
     first.emplace_back("COMMIT");
   }
-  transaction_.has_written |= plan.effect != Plan::kReads;
+  transaction_.is_relied_on |=
+      plan.effect != Plan::kReads ||
+      (has_data && transaction_.isolation != sql::Isolation::kReadCommitted);
   const bool commits =
       plan.effect == Plan::kDefines || (plan.effect == Plan::kWrites && session_.is_autocommit);
   if (!transaction_.locks_tables || !commits) return Ask(std::move(first), std::move(statement));
@@ -207,6 +209,16 @@ void Statements::ForgetNext() {
   if (session_.variables.empty()) return;
   session_.variables.erase(std::string(kNextIsolation));
   session_.variables.erase(std::string(kNextReadOnly));
+}
+
+bool Statements::BeginAgain() {
+  Run& run = runs_.front();
+  if (now_.was_relied_on || now_.has_rows || now_.stage == Progress::kEffects || run.is_repeated)
+    return false;
+  in_transaction_ = false;
+  run.is_repeated = true;
+  now_ = {};
+  return true;
 }
 
 // The client has not said yet that it knows of the transaction's end. False: the statement runs.

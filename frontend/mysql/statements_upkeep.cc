@@ -34,7 +34,7 @@ std::optional<sql::Request> Statements::StartUpkeep(const Plan& plan) {
   const sql::Statement analyze{.sql = "ANALYZE " + table};
   if (!in_transaction_ && !transaction_.locks_tables) return Ask({probe}, analyze);
   if (transaction_.is_implicit) return Ask({"COMMIT", probe}, analyze);
-  transaction_.has_written = true;
+  transaction_.is_relied_on = true;
   if (!transaction_.locks_tables) return Ask({probe}, analyze);
   return Ask({probe}, analyze, {"COMMIT", transaction_.begin});
 }
