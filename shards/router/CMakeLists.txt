@@ -7,7 +7,7 @@ sextant_library(sextant_router_plans
 # sextant_shard_router: sessions that run those routes on shards.
 sextant_library(sextant_shard_router
                 SOURCES changes.cc copies.cc definitions.cc gather.cc inserts.cc pragmas.cc reads.cc router_schema.cc router_session.cc scan.cc
-                        statement_run.cc transaction.cc writes.cc
+                        statement_run.cc stored_rows.cc transaction.cc writes.cc
                 DEPS sextant_router_plans sextant_dialect sextant_roles sextant_run sextant_sql_memory)
 sextant_library(sextant_router_backend SOURCES delivery.cc router_backend.cc DEPS sextant_shard_router sextant_sessions sextant_run)
 

@@ -139,24 +139,6 @@ absl::Status StatementRun::CheckAltered(const Schema& before, const Renames& ren
   return RaiseIds(table, highest);
 }
 
-absl::Status StatementRun::CheckStoredKeys(const Table& table) {
-  std::vector<Call> calls = OnAllShards({});
-  for (Call& call : calls) {
-    const ShardInfo& shard = schema().map.at(call.shard);
-    const std::string owns = OwnsSql(table.columns[table.key].name,
-                                     shard.is_swept ? shard.slots : Slots(1), table.key_collation);
-    call.statements.push_back(
-        {Text("SELECT 1 FROM ", table.Path(), " WHERE ", owns, " IS NOT 1 LIMIT 1")});
-  }
-  ASSIGN_OR_RETURN(const Answers answers, transaction_.Run(std::move(calls)));
-  if (std::ranges::all_of(answers, [](const auto& results) { return results[0].rows.empty(); })) {
-    return absl::OkStatus();
-  }
-  return Cannot(Text("shard ", table.name, " by ", table.columns[table.key].name),
-                "with this type and collation, a row's key would be NULL, a fraction, or that of "
-                "another shard; create a new table, and copy the rows");
-}
-
 StatementRun::Result StatementRun::ChangeCatalog(std::vector<sql::Statement> statements) {
   if (!schema().map.is_swept()) return SplitIsUnderWay();
   if (schema().map.version != 0) {

@@ -254,9 +254,12 @@ StatementRun::Result StatementRun::InsertWithNewId(const sql::Statement& stateme
   // Without the shard's write lock, two transactions would draw the same id, and one would fail.
   if (transaction_.is_open()) transaction_.BeginWrite(/*has_steps=*/false);
   shards_.EndConcurrent();
+  // The transaction may yield that lock, and no row lock keeps other shards from the id. So this
+  // statement is serializable, as are all by which the router keeps a rule: a replay checks it.
+  sql::Statement insert = InsertOf(statement, parts, values, rows, std::move(row));
+  if (insert.mysql.has_value()) insert.mysql->isolation = sql::Isolation::kSerializable;
   ASSIGN_OR_RETURN(Answers answers,
-                   WriteRows({{shard, {InsertOf(statement, parts, values, rows, std::move(row))}}},
-                             OrdersFor(*plan.table), plan));
+                   WriteRows({{shard, {std::move(insert)}}}, OrdersFor(*plan.table), plan));
   return Sum(&answers);
 }
 

@@ -102,6 +102,8 @@ StatementRun::Result StatementRun::RunOwnPragma(const Pragma& pragma) {
     RETURN_IF_ERROR(transaction_.catalog()->CheckRules());
     for (const auto& [name, table] : schema().tables) {
       if (table.is_sharded()) RETURN_IF_ERROR(CheckStoredKeys(table));
+      if (table.has_id_beside_key() && schema().map.shards.size() > 1)
+        RETURN_IF_ERROR(CheckStoredIds(table));
     }
     result = {.columns = {{"shard_check", "TEXT"}}, .rows = {{"ok"}}};
   } else if (pragma.name == "shard_key" && !pragma.value.has_value()) {

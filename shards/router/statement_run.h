@@ -144,12 +144,16 @@ class StatementRun {
   absl::StatusOr<bool> CanCopyOnShards(const sql::Statement& statement, const Plan& plan);
   Result CopyOnShards(const sql::Statement& statement, const Plan& plan);
 
+  // --- stored_rows.cc
+  absl::Status CheckStoredKeys(const Table& table);
+  // Fails if two shards have one id, and names their rows. The table has an id beside its key.
+  absl::Status CheckStoredIds(const Table& table);
+
   // --- definitions.cc
   Result Define(const sql::Statement& statement);
   Result DefineTemporary(const sql::Statement& statement, const Tokens& tokens);
   absl::Status CheckDefinition(const sql::Statement& statement, const Tokens& tokens);
   absl::Status CheckAltered(const Schema& before, const Renames& renames);
-  absl::Status CheckStoredKeys(const Table& table);
   // Runs them on all shards, raises the version, and reads the catalog again.
   Result ChangeCatalog(std::vector<sql::Statement> statements);
   absl::Status SetKeys(const Pragma& pragma);
