@@ -33,7 +33,7 @@ sextant_test(other_pages_test WHOLE SOURCES space/growth_guard_test.cc guards/ra
 sextant_test(schema_change_test WHOLE SOURCES mysql/migration_test.cc mysql/schema_change_test.cc space/space_check_test.cc DEPS sextant_sql_testing sextant_dialect)
 sextant_test(concurrent_test WHOLE SOURCES concurrent/concurrent_test.cc concurrent/isolation_test.cc concurrent/row_locks_test.cc concurrent/serial_order_test.cc concurrent/spill_test.cc
              DEPS sextant_sql_testing sextant_testing)
-sextant_test(routed_test RPC WHOLE SOURCES shard/routed_test.cc
+sextant_test(routed_test RPC WHOLE SOURCES shard/routed_test.cc shard/routed_commits_test.cc
              DEPS sextant_sql_testing sextant_shard_router sextant_cluster_shards)
 sextant_test(parse_count_test WHOLE SOURCES parse_count_test.cc DEPS sextant_sql_testing sextant_shard_router sextant_protocols)
 if(SEXTANT_BUILD_TESTS)

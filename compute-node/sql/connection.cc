@@ -219,8 +219,9 @@ absl::Status Connection::Configure(VolumeFile* file, const ConnectionOptions& op
 }
 
 int Connection::RefreshFacts(AsOf as_of) {
-  if (volume_file_ == nullptr || is_in_past_ || in_transaction()) return SQLITE_OK;
-  int rc = as_of == AsOf::kNewest ? volume_file_->LoadSchemaVersion() : SQLITE_OK;
+  if (volume_file_ == nullptr || is_in_past_) return SQLITE_OK;
+  if (in_transaction() && as_of != AsOf::kFirstRead) return SQLITE_OK;
+  int rc = as_of != AsOf::kLastRead ? volume_file_->LoadSchemaVersion() : SQLITE_OK;
   if (rc != SQLITE_OK || HasCurrentFacts()) return rc;
   const Lsn position = file_->position();
   rc = ReadSchemaFacts(*this, &facts_);

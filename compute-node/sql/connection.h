@@ -85,8 +85,9 @@ class Connection {
   const DatabaseSettings& settings() const { return facts_.settings; }
   // Outside a transaction: reads the facts again if the schema has changed, and applies the
   // settings. Looking at the newest state costs a little; the last one was seen anyway. Returns a
-  // SQLite code.
-  enum class AsOf { kNewest, kLastRead };
+  // SQLite code. kFirstRead is for a transaction that has done nothing yet, and may give it its
+  // snapshot.
+  enum class AsOf { kNewest, kLastRead, kFirstRead };
   int RefreshFacts(AsOf as_of);
 
   bool in_transaction() const { return sqlite3_get_autocommit(db_) == 0; }

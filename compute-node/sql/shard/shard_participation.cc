@@ -217,7 +217,7 @@ Task<bool> ShardParticipation::DoStep(const shard::StepCall& call, shard::Answer
   int rc = SQLITE_OK;
   switch (step.kind) {
     case Step::kLock:
-      co_return session_.transaction().KeepWriteLock(context_);
+      co_return ReadSettings() && session_.transaction().KeepWriteLock(context_);
     case Step::kYield:
       co_return session_.transaction().YieldWriteLock(context_);
     case Step::kAwait:
@@ -323,6 +323,14 @@ int ShardParticipation::WriteMarks(shard::CommitId id,
   return rc;
 }
 
+// A commit across shards is acknowledged before each of them has made it durable, and a step does
+// not wait for that. The settings that were read before the step may thus lack such a commit.
+bool ShardParticipation::ReadSettings() {
+  if (session_.snapshot().has_value()) return true;
+  const int rc = connection().RefreshFacts(Connection::AsOf::kFirstRead);
+  return rc == SQLITE_OK || context_.FailWithSqlite(rc);
+}
+
 // The transaction is recorded, so that it can still take the write lock.
 bool ShardParticipation::BeginAt(Lsn snapshot) {
   SEXTANT_CHECK(!connection().in_transaction());
@@ -334,8 +342,9 @@ bool ShardParticipation::BeginAt(Lsn snapshot) {
   uint32_t schema_version = 0;
   file.ReadAt(snapshot);
   rc = PinSnapshot(connection(), &schema_version);
+  const bool ok = rc == SQLITE_OK ? ReadSettings() : context_.FailWithSqlite(rc);
   file.ReadNewest();
-  if (rc != SQLITE_OK) return context_.FailWithSqlite(rc);
+  if (!ok) return false;
   file.SetPosition(snapshot);
   session_.MoveSnapshot(snapshot);
   return true;

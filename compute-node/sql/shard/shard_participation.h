@@ -45,6 +45,7 @@ class ShardParticipation {
   Task<bool> Prepare(const shard::StepCall& call);
   void KeepRowLocksUntilOutcome(shard::CommitId id);
   int WriteMarks(shard::CommitId id, const std::vector<shard::ShardNumber>& others);
+  bool ReadSettings();
   bool BeginAt(Lsn snapshot);
   Task<bool> AdvanceToOutcome(shard::CommitId id, Lsn* outcome);
   bool CheckStep(const absl::Status& status);
