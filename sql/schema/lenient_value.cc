@@ -5,22 +5,22 @@
 #include <optional>
 #include <string>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_split.h"
 #include "common/base/text.h"
 #include "common/base/utf8.h"
 #include "sql/request/types.h"
 #include "sql/schema/sql_reader.h"
 #include "sql/schema/stored_value.h"
-#include "sql/schema/time_value.h"
+#include "sql/schema/time_scanner.h"
 
 namespace sextant::schema {
 namespace {
 
 constexpr char kZeroDate[] = "0000-00-00";
 
-// "0" if the text begins with none.
-std::string LeadingNumberOf(std::string_view text) {
-  text.remove_prefix(std::min(text.find_first_not_of(" \t\n"), text.size()));
+// Empty if the text begins with none.
+std::string_view NumberAtStart(std::string_view text) {
   std::string_view rest = text;
   const auto take_digits = [&rest] {
     const size_t count = std::min(rest.find_first_not_of("0123456789"), rest.size());
@@ -35,7 +35,11 @@ std::string LeadingNumberOf(std::string_view text) {
     TakeCharacter(&rest, "+-");
     if (take_digits() > 0) size = text.size() - rest.size();
   }
-  return digits > 0 ? std::string(text.substr(0, size)) : "0";
+  return text.substr(0, digits > 0 ? size : 0);
+}
+
+std::string_view Trimmed(std::string_view text) {
+  return View(absl::StripAsciiWhitespace({text.data(), text.size()}));
 }
 
 sql::Value EndOfRange(const ColumnType& type, bool is_negative) {
@@ -75,12 +79,13 @@ sql::Value KnownMembers(const sql::Value& value, const ColumnType& type) {
   return known;
 }
 
-absl::StatusOr<sql::Value> NearestDate(const std::string& text, const ColumnType& type, int rules) {
-  const std::optional<TimeValue> spelled = ParseDateTime(text);
-  if (spelled.has_value() && spelled->month * spelled->day == 0 &&
+absl::StatusOr<sql::Value> NearestDate(const sql::Value& value, const ColumnType& type, int rules) {
+  const std::string text = sql::ToText(value);
+  const std::optional<ScannedTime> time =
+      ScanDateTime(text, /*is_number=*/std::holds_alternative<int64_t>(value));
+  if (time.has_value() && time->has_zero_part() && !time->is_zero() &&
       (rules & kZeroesPartialDate) == 0)
     return Unsupported(Text("the date ", text), "give it a month and a day");
-  const std::optional<TimeValue> time = ParseDateTime(text, TimeSyntax::kLenient);
   const std::string start = time.has_value() ? Text(time->DateText(), " ", time->TimeText(0)) : "";
   return StoredValue(start, type, "").ok() ? start : kZeroDate;
 }
@@ -102,9 +107,9 @@ absl::StatusOr<sql::Value> NearestValue(const sql::Value& value, const ColumnTyp
       return INT64_MAX >> (63 - std::max<int64_t>(type.length.value_or(1), 1));
     case Family::kDate:
     case Family::kDateTime:
-      return NearestDate(text, type, rules);
+      return NearestDate(value, type, rules);
     case Family::kTime:
-      return ParseTime(text, TimeSyntax::kLenient).value_or(TimeValue()).TimeText(0);
+      return ScanTime(text).value_or(ScannedTime()).TimeText(0);
     case Family::kEnum:  // the table's check would refuse it
       return Unsupported("the empty value of an ENUM", "write one of its members");
     case Family::kSet:
@@ -117,6 +122,28 @@ absl::StatusOr<sql::Value> NearestValue(const sql::Value& value, const ColumnTyp
 }
 
 }  // namespace
+
+std::string LeadingNumberOf(std::string_view text) {
+  const std::string_view number = NumberAtStart(Trimmed(text));
+  return number.empty() ? "0" : std::string(number);
+}
+
+bool IsNumberText(std::string_view text) {
+  text = Trimmed(text);
+  return !text.empty() && NumberAtStart(text).size() == text.size();
+}
+
+absl::Status CheckNumber(std::string_view text, std::string_view kind) {
+  const bool is_number =
+      Trimmed(text).empty()
+          ? kind == "DOUBLE"
+          : IsNumberText(text) &&
+                (kind != "INTEGER" || text.find_first_of(".eE") == std::string::npos);
+  if (is_number) return absl::OkStatus();
+  const std::string_view shown = text.substr(0, 128);
+  return NumberedError(
+      1292, Text("Truncated incorrect ", kind, " value: '", IsUtf8(shown) ? shown : "?", "'"));
+}
 
 absl::StatusOr<sql::Value> StoredValueByRules(const sql::Value& value, const ColumnType& type,
                                               std::string_view column, int rules) {

@@ -17,7 +17,7 @@
 #include "common/base/text.h"
 #include "sql/schema/fit.h"
 #include "sql/schema/sql_reader.h"
-#include "sql/schema/time_value.h"
+#include "sql/schema/time_scanner.h"
 
 namespace sextant::schema {
 namespace {
@@ -33,6 +33,9 @@ struct Incoming {
   std::string text() const {
     const double* const real = std::get_if<double>(&value);
     return real != nullptr ? absl::StrFormat("%.15g", *real) : sql::ToText(value);
+  }
+  bool is_number() const {
+    return std::holds_alternative<int64_t>(value) || std::holds_alternative<double>(value);
   }
   absl::Status Refuse(int number, std::string_view what, std::string_view more = "") const {
     return NumberedError(number, Text(what, " for column '", column, "'", more));
@@ -148,7 +151,7 @@ Stored Float(const Incoming& in) {
 
 Stored Bits(const Incoming& in) {
   uint64_t bits = 0;
-  if (std::holds_alternative<int64_t>(in.value) || std::holds_alternative<double>(in.value)) {
+  if (in.is_number()) {
     bits = WholeNumber(in).value_or(-1);
   } else {
     for (const unsigned char byte : in.text()) bits = bits >> 56 != 0 ? ~0ull : bits << 8 | byte;
@@ -165,23 +168,24 @@ Stored Year(const Incoming& in) {
 }
 
 Stored DateTime(const Incoming& in, bool is_exact) {
-  std::string text = in.text();
-  if (is_exact && text.ends_with('Z')) text.pop_back();  // MySQL compares with it, and stores none
-  std::optional<TimeValue> time = ParseDateTime(text, TimeSyntax::kStrict);
+  std::optional<ScannedTime> time = ScanDateTime(in.text(), in.is_number());
   const bool is_date = in.type.family == Family::kDate;
-  if (!time.has_value()) return in.Incorrect(1292, is_date ? "date" : "datetime");
+  if (!time.has_value() ||
+      (!is_exact && (time->is_cut || (time->has_zero_part() && !time->is_zero())))) {
+    return in.Incorrect(1292, is_date ? "date" : "datetime");
+  }
   const int64_t scale = std::max<int64_t>(in.type.length.value_or(0), 0);
   if (!is_exact && time->Round(scale)) time->AddMicros(1'000'000);
   const std::string clock = time->TimeText(scale);
-  if (is_date) time = {.year = time->year, .month = time->month, .day = time->day};
+  if (is_date) time = {{.year = time->year, .month = time->month, .day = time->day}};
   if (!is_exact && !Fits(*time, in.type)) return in.Incorrect(1292, is_date ? "date" : "datetime");
   if (is_date && (!is_exact || clock == "00:00:00")) return time->DateText();
   return time->DateText() + " " + clock;
 }
 
 Stored Time(const Incoming& in, bool is_exact) {
-  std::optional<TimeValue> time = ParseTime(in.text(), TimeSyntax::kStrict);
-  if (!time.has_value()) return in.Incorrect(1292, "time");
+  std::optional<ScannedTime> time = ScanTime(in.text(), in.is_number());
+  if (!time.has_value() || time->is_cut) return in.Incorrect(1292, "time");
   const int64_t scale = std::max<int64_t>(in.type.length.value_or(0), 0);
   if (!is_exact && time->Round(scale)) ++time->second;
   time->minute += time->second / 60;
@@ -311,7 +315,8 @@ sql::Value Comparand(sql::Value value, const ColumnType& type) {
   constexpr Family kRespelled[] = {Family::kDate, Family::kDateTime, Family::kTime, Family::kUuid};
   const bool is_bits = type.family == Family::kBit && std::holds_alternative<sql::Blob>(value);
   if (!is_bits && std::ranges::count(kRespelled, type.family) == 0) return value;
-  return Convert({value, type, ""}, /*is_exact=*/true).value_or(value);
+  const bool is_date = type.family == Family::kDate || type.family == Family::kDateTime;
+  return Convert({value, type, ""}, /*is_exact=*/true).value_or(is_date ? sql::Value() : value);
 }
 
 }  // namespace sextant::schema

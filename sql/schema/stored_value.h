@@ -1,6 +1,7 @@
 // What a column of a MySQL type makes of a value. Core.
 #pragma once
 
+#include <string>
 #include <string_view>
 
 #include "absl/status/statusor.h"
@@ -23,8 +24,17 @@ inline constexpr int kZeroesPartialDate = 4;  // without it, 2026-00-10 becomes 
 absl::StatusOr<sql::Value> StoredValueByRules(const sql::Value& value, const ColumnType& type,
                                               std::string_view column, int rules);
 
+// The number that a text begins with, or "0".
+std::string LeadingNumberOf(std::string_view text);
+// Whether that is all of it, apart from blanks.
+bool IsNumberText(std::string_view text);
+// MySQL's error if a strict write cannot take the text for a number of this kind, which is INTEGER,
+// DECIMAL or DOUBLE.
+absl::Status CheckNumber(std::string_view text, std::string_view kind);
+
 // The value in the form in which SQLite compares it with stored values as MySQL does. It is not
-// rounded, and one that the column cannot hold stays as it is.
+// rounded. What is no date becomes NULL, and another value that the column cannot hold stays as it
+// is.
 sql::Value Comparand(sql::Value value, const ColumnType& type);
 
 }  // namespace sextant::schema

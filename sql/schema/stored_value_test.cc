@@ -56,6 +56,12 @@ TEST(StoredValueTest, ValuesAreRoundedSpelledOrRefused) {
       {"date", "2026-3-2 10:11:12.000", "2026-03-02"},
       {"date", 20260302, "2026-03-02"},
       {"date", "2026-02-31", "!1292"},
+      {"date", "2026.3.2", "2026-03-02"},
+      {"date", "2026 03 02", "!1292"},
+      {"date", "25/12/2024", "!1292"},
+      {"date", "2026-03-02x", "!1292"},
+      {"date", 0, "0000-00-00"},
+      {"date", 101, "2000-01-01"},
       {"datetime", "2026-03-01", "2026-03-01 00:00:00"},
       {"datetime", "2026-12-31 23:59:59.5", "2027-01-01 00:00:00"},
       {"datetime(3)", "2026-03-01T10:00:00.12", "2026-03-01 10:00:00.120"},
@@ -95,7 +101,9 @@ TEST(StoredValueTest, AComparandIsRespelledButNotRounded) {
   EXPECT_EQ(of("date", "2026-03-01 00:00:00.000"), sql::Value("2026-03-01"));
   EXPECT_EQ(of("date", "2026-03-01 00:00:01"), sql::Value("2026-03-01 00:00:01"));
   EXPECT_EQ(of("datetime", "2026-03-01 10:00:00.50"), sql::Value("2026-03-01 10:00:00.5"));
-  EXPECT_EQ(of("datetime", "soon"), sql::Value("soon"));
+  EXPECT_EQ(of("datetime", "soon"), sql::Value());
+  EXPECT_EQ(of("datetime", "2026.03.01 10:00 UTC"), sql::Value());
+  EXPECT_EQ(of("datetime", "2026.03.01 10:00:00 UTC"), sql::Value("2026-03-01 10:00:00"));
   EXPECT_EQ(of("varbinary(9)", "abc"), sql::Value(sql::Blob{"abc"}));
 }
 

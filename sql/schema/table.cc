@@ -20,16 +20,6 @@ std::string InParentheses(const Expression& expression) {
 }
 
 // A unique index must compare only the prefix. Any other serves more queries without one.
-std::string PartSql(const KeyPart& part, bool is_unique) {
-  std::string sql = part.column.empty() ? InParentheses(part.expression) : Quoted(part.column);
-  if (part.prefix > 0) {
-    sql =
-        is_unique ? Text("substr(", sql, ", 1, ", part.prefix, ")") : sql + Note(Text(part.prefix));
-  }
-  if (!part.collation.empty()) sql += " COLLATE " + Quoted(part.collation);
-  return part.is_descending ? sql + " DESC" : sql;
-}
-
 std::string PartsSql(const Index& index) {
   std::vector<std::string> parts;
   for (const KeyPart& part : index.parts) parts.push_back(PartSql(part, index.is_unique));
@@ -216,6 +206,16 @@ std::string IndexNote(const Index& index) {
   const std::string options = CommentSql(index.comment) + (index.is_implicit ? " IMPLICIT" : "");
   const bool is_plain = options.empty() && index.name == index.stored_name;
   return is_plain ? "" : Note(Quoted(index.name) + options);
+}
+
+std::string PartSql(const KeyPart& part, bool is_unique) {
+  std::string sql = part.column.empty() ? InParentheses(part.expression) : Quoted(part.column);
+  if (part.prefix > 0) {
+    sql =
+        is_unique ? Text("substr(", sql, ", 1, ", part.prefix, ")") : sql + Note(Text(part.prefix));
+  }
+  if (!part.collation.empty()) sql += " COLLATE " + Quoted(part.collation);
+  return part.is_descending ? sql + " DESC" : sql;
 }
 
 std::string IndexSql(const Index& index, std::string_view table) {

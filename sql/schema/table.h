@@ -150,6 +150,8 @@ std::string DefinitionsSql(const Table& table);
 std::string IndexSql(const Index& index, std::string_view table);
 // The note with which IndexSql begins, if the index needs one.
 std::string IndexNote(const Index& index);
+// One part of a key, as SQLite has it.
+std::string PartSql(const KeyPart& part, bool is_unique);
 // (`a`, `b`)
 std::string NamesSql(const std::vector<std::string>& names);
 

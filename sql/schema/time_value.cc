@@ -21,7 +21,6 @@ struct Separators {
   bool are_optional = false;
 };
 constexpr Separators kCanonicalSeparators = {{"", "-", "-", " ", ":", ":"}};
-constexpr Separators kStrictSeparators = {{"", "-/:T ", "-/:T ", "-/:T ", "-/:T ", "-/:T "}, true};
 constexpr Separators kLenientSeparators = {{"", "-/.", "-/.", " T", ":.", ":."}};
 constexpr Separators kNoSeparators = {{}, true};
 
@@ -56,27 +55,18 @@ void TakeDigitsOfSecond(std::string_view* text, size_t most, TimeValue* time) {
 }
 
 void TakePoint(std::string_view* text, TimeSyntax syntax, TimeValue* time) {
-  const size_t most = syntax == TimeSyntax::kCanonical ? 6
-                      : syntax == TimeSyntax::kStrict  ? 9
-                                                       : text->size();
+  const size_t most = syntax == TimeSyntax::kCanonical ? 6 : text->size();
   if (TakeCharacter(text, ".")) TakeDigitsOfSecond(text, most, time);
 }
 
 // The microseconds that the zone is ahead of UTC. nullopt: something else follows the time.
 std::optional<int64_t> OffsetOf(std::string_view text, TimeSyntax syntax) {
+  if (syntax == TimeSyntax::kCanonical) return text.empty() ? std::optional(0) : std::nullopt;
   const int sign = text.starts_with('+') ? 1 : -1;
   const bool has_sign = TakeCharacter(&text, "+-");
-  if (syntax == TimeSyntax::kLenient) {
-    const std::optional<TimeValue> zone = ParseTime(text.substr(0, has_sign ? 5 : 0), syntax);
-    if (!zone.has_value() || zone->names_date) return 0;
-    return (zone->is_negative ? -sign : sign) * zone->ClockMicros();
-  }
-  TimeValue zone;
-  if (has_sign && (syntax == TimeSyntax::kCanonical ||
-                   TakeParts(&text, kHour, 2, kStrictSeparators, &zone) != kSecond)) {
-    return std::nullopt;
-  }
-  return text.empty() ? std::optional(sign * zone.ClockMicros()) : std::nullopt;
+  const std::optional<TimeValue> zone = ParseTime(text.substr(0, has_sign ? 5 : 0), syntax);
+  if (!zone.has_value() || zone->names_date) return 0;
+  return (zone->is_negative ? -sign : sign) * zone->ClockMicros();
 }
 
 // Each of these takes a TIME without its sign and its fraction.
@@ -100,17 +90,6 @@ bool TakeLenientClock(std::string_view* text, TimeValue* time) {
     hour /= 10'000;
   }
   return time->minute >= 0 && time->second >= 0;
-}
-
-// `padded` keeps the text if it is a number, as hhhmmss.
-bool TakeStrictClock(std::string_view* text, std::string* padded, TimeValue* time) {
-  const size_t digits = LeadingDigits(*text);
-  if (text->find(':') == std::string_view::npos && digits > 0 && digits <= 7)
-    *text = padded->append(7 - digits, '0').append(*text);
-  const bool has_days = text->find(' ') != std::string_view::npos;
-  const size_t end = TakeParts(text, has_days ? kDay : kHour, 3, kStrictSeparators, time);
-  time->hour += 24 * time->day;
-  return end == kAllParts || (end > kHour && text->empty());
 }
 
 }  // namespace
@@ -161,23 +140,20 @@ std::string TimeValue::TimeText(size_t scale) const {
 
 std::optional<TimeValue> ParseDateTime(std::string_view text, TimeSyntax syntax) {
   const bool is_canonical = syntax == TimeSyntax::kCanonical;
-  const bool is_lenient = syntax == TimeSyntax::kLenient;
-  while (is_lenient && TakeCharacter(&text, " ")) continue;
+  while (!is_canonical && TakeCharacter(&text, " ")) continue;
   const size_t size = text.size(), digits = LeadingDigits(text);
   const bool has_short_year =
-      !is_canonical && (digits == 2 || digits == 6 || digits == 12 || (is_lenient && digits == 1));
+      !is_canonical && (digits == 2 || digits == 6 || digits == 12 || digits == 1);
   const Separators& separators = is_canonical  ? kCanonicalSeparators
-                                 : !is_lenient ? kStrictSeparators
                                  : digits >= 6 ? kNoSeparators
                                                : kLenientSeparators;
   TimeValue time{.names_date = true};
   const size_t end = TakeParts(&text, kYear, has_short_year ? 2 : 4, separators, &time);
   time.names_clock = end > kHour;
   if (end <= kDay || (is_canonical && size - text.size() != (time.names_clock ? 19 : 10)) ||
-      (end < kAllParts && !is_lenient && !text.empty())) {
+      (end < kAllParts && is_canonical && !text.empty())) {
     return std::nullopt;
   }
-  const bool is_zero = time.is_zero();  // whatever its fraction is
   if (end < kAllParts) text = {};
   TakePoint(&text, syntax, &time);
   const std::optional<int64_t> offset = OffsetOf(text, syntax);
@@ -185,7 +161,7 @@ std::optional<TimeValue> ParseDateTime(std::string_view text, TimeSyntax syntax)
       time.minute > 59 || time.second > 59) {
     return std::nullopt;
   }
-  if (is_canonical || (is_zero && !is_lenient)) return time;
+  if (is_canonical) return time;
   if (has_short_year) time.year = FullYear(time.year);
   if (!time.is_in_calendar()) return std::nullopt;
   time.AddMicros(-*offset);
@@ -193,21 +169,14 @@ std::optional<TimeValue> ParseDateTime(std::string_view text, TimeSyntax syntax)
 }
 
 std::optional<TimeValue> ParseTime(std::string_view text, TimeSyntax syntax) {
-  const bool is_strict = syntax == TimeSyntax::kStrict, is_lenient = syntax == TimeSyntax::kLenient;
+  const bool is_lenient = syntax == TimeSyntax::kOfTables;
   while (is_lenient && TakeCharacter(&text, " ")) continue;
   const size_t digits = LeadingDigits(text);
   if (is_lenient && (digits >= 12 || (digits > 0 && text.find_first_of("-/") == digits)))
     return ParseDateTime(text, syntax);
   TimeValue time{.is_negative = TakeCharacter(&text, "-"), .names_clock = true};
-  if (is_strict && text.find('-') != std::string_view::npos) {
-    std::optional<TimeValue> date = ParseDateTime(text, syntax);
-    if (date.has_value()) date->is_negative = time.is_negative;
-    return date;
-  }
-  std::string padded;
-  const bool has_clock = is_strict    ? TakeStrictClock(&text, &padded, &time)
-                         : is_lenient ? TakeLenientClock(&text, &time)
-                                      : TakeCanonicalClock(&text, &time);
+  const bool has_clock =
+      is_lenient ? TakeLenientClock(&text, &time) : TakeCanonicalClock(&text, &time);
   TakePoint(&text, syntax, &time);
   if (!has_clock || time.minute > 59 || time.second > 59) return std::nullopt;
   if (!is_lenient)

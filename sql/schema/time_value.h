@@ -17,6 +17,7 @@ struct TimeValue {
 
   bool has_time() const { return hour + minute + second + microsecond > 0; }
   bool is_zero() const { return year + month + day == 0 && !has_time(); }
+  bool has_zero_part() const { return month == 0 || day == 0; }
   bool is_in_calendar() const;
   // The time of day or the length of a TIME, without its sign, and rounded.
   int64_t ClockMicros() const;
@@ -34,11 +35,10 @@ enum class TimeSyntax {
   // As a column holds it: YYYY-MM-DD[ hh:mm:ss[.ffffff]] or [-][h]hh:mm:ss[.ffffff]. The day need
   // not exist.
   kCanonical,
-  // As a column takes it: also with other separators or none, short years, days before a TIME, and
-  // an offset from UTC.
-  kStrict,
-  // As a function takes it: whatever follows the value is ignored, and a TIME is cut to its range.
-  kLenient,
+  // As the functions in a table's definition take it: whatever follows the value is ignored, and a
+  // TIME is cut to its range. Indexes and rows hold their results, so this must never change.
+  // Statements use time_scanner.h.
+  kOfTables,
 };
 
 std::optional<TimeValue> ParseDateTime(std::string_view text,

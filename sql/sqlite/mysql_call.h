@@ -14,9 +14,11 @@ namespace sextant::sql::mysql_functions {
 
 class Call {
  public:
-  Call(sqlite3_context* context, int count, sqlite3_value** values)
-      : context_(context), values_(values, count) {}
+  Call(sqlite3_context* context, int count, sqlite3_value** values, int rules = 0)
+      : context_(context), values_(values, count), rules_(rules) {}
 
+  // The bits of sql/schema/time_scanner.h.
+  bool has_rule(int any) const { return (rules_ & any) != 0; }
   size_t size() const { return values_.size(); }
   int type(size_t i) const { return sqlite3_value_type(values_[i]); }
   bool is_null(size_t i) const { return type(i) == SQLITE_NULL; }
@@ -29,6 +31,8 @@ class Call {
 
   // The call fails with MySQL's error of this number. Returns NULL, which is ignored then.
   Value Fail(int number, std::string_view message);
+  // The same in a strict write. Elsewhere the result is NULL.
+  Value Warn(int number, std::string_view message);
   // False: a result of this size is too large, and the call has failed.
   bool HasRoomFor(double bytes);
   void Return(const Value& result);
@@ -36,6 +40,7 @@ class Call {
  private:
   sqlite3_context* const context_;
   const std::span<sqlite3_value*> values_;
+  const int rules_;
   bool has_failed_ = false;
 };
 
@@ -44,6 +49,9 @@ struct Definition {
   size_t least;  // arguments
   Value (*function)(Call&);
   bool takes_null = false;  // otherwise a NULL among the arguments makes the result NULL
+  // The position of a further argument with rules, or 0. Tables have calls without it, whose
+  // results must stay as they are. Releases up to 0.7.0 ignore it.
+  int rules_at = 0;
 };
 
 std::span<const Definition> NumberFunctions();

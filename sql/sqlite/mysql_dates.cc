@@ -1,4 +1,5 @@
-// See mysql_call.h: functions of dates and times. A value that is no date gives NULL.
+// See mysql_call.h: functions of dates and times. A value that is no date gives NULL, or fails a
+// strict write.
 #include <unistd.h>
 
 #include <algorithm>
@@ -8,7 +9,8 @@
 #include "absl/strings/ascii.h"
 #include "absl/time/time.h"
 #include "common/base/text.h"
-#include "sql/schema/time_value.h"
+#include "common/base/utf8.h"
+#include "sql/schema/time_scanner.h"
 #include "sql/sqlite/mysql_call.h"
 #include "sql/sqlite/mysql_moment.h"
 
@@ -47,19 +49,53 @@ Value Seconds(int64_t micros) {
 
 int64_t UnixEpoch() { return Moment::Of(absl::CivilDay(1970, 1, 1)).micros; }
 
+void WarnOfValue(Call& call, size_t i, int number = 1292) {
+  const std::string_view shown = call.text(i).substr(0, 128);
+  call.Warn(number, Text("Incorrect datetime value: '", IsUtf8(shown) ? shown : "?", "'"));
+}
+
+bool IsForbiddenByMode(const Call& call, const Moment& moment) {
+  const bool is_zero = moment.lacks_month && moment.lacks_day && moment.micros == 0;
+  return moment.is_partial() &&
+         call.has_rule(is_zero ? schema::kTakesNoZeroDate : schema::kTakesNoZeroPart);
+}
+
+// What an argument is read as. kDay is a date without zero parts, and kClock a TIME or a date.
+enum class Reading { kDate, kDay, kClock };
+
+std::optional<Moment> MomentAt(Call& call, size_t i, Reading reading) {
+  const bool is_clock = reading == Reading::kClock;
+  if (!call.has_rule(schema::kScans)) {
+    return Moment::Of((is_clock ? schema::ParseTime : schema::ParseDateTime)(
+        call.text(i), schema::TimeSyntax::kOfTables));
+  }
+  const bool is_number = call.is_number(i);
+  const auto time = (is_clock ? schema::ScanTime : schema::ScanDateTime)(call.text(i), is_number);
+  std::optional<Moment> moment = Moment::Of(time);
+  if (moment.has_value() && !is_clock &&
+      (reading == Reading::kDay ? moment->is_partial() : IsForbiddenByMode(call, *moment))) {
+    moment.reset();
+  }
+  if (!moment.has_value() || time->is_cut) WarnOfValue(call, i);
+  return moment;
+}
+
 // CAST(value AS kind(digits))
 template <Moment::Kind kKind>
 Value CastMoment(Call& call) {
   std::optional<Moment> moment =
-      kKind == Moment::kTime ? ParseTime(call.text(0)) : ParseDate(call.text(0));
+      MomentAt(call, 0, kKind == Moment::kTime ? Reading::kClock : Reading::kDate);
   if (!moment.has_value()) return {};
-  if (kKind == Moment::kDate) return TextOrNull(Moment{kKind, moment->micros});
   if (kKind == Moment::kTime && moment->kind != kKind) moment->micros = moment->time();
+  moment->kind = kKind;
+  if (kKind == Moment::kDate) return TextOrNull(moment);
   const auto step =
       static_cast<int64_t>(std::pow(10, 6 - std::clamp<int64_t>(call.integer(1), 0, 6)));
-  return TextOrNull(
-      Moment{kKind, (moment->micros + (moment->micros < 0 ? -step : step) / 2) / step * step});
+  moment->micros = (moment->micros + (moment->micros < 0 ? -step : step) / 2) / step * step;
+  return TextOrNull(moment);
 }
+
+Value Overflow(Call& call) { return call.Warn(1441, "Datetime function: datetime field overflow"); }
 
 struct Interval {
   long double micros = 0, months = 0;
@@ -94,10 +130,11 @@ std::optional<Interval> ParseInterval(std::string_view text, std::span<const Uni
 template <bool kIsTime>
 Value AddInterval(Call& call) {
   const std::span<const Unit> units = UnitsAt(call, 2);
-  std::optional<Moment> moment = kIsTime ? ParseTime(call.text(0)) : ParseDate(call.text(0));
+  std::optional<Moment> moment = MomentAt(call, 0, kIsTime ? Reading::kClock : Reading::kDay);
   const std::optional<Interval> interval = ParseInterval(call.text(1), units);
   if (units.empty() || !moment.has_value() || !interval.has_value()) return {};
-  if (!(std::abs(interval->months) < 120'000 && std::abs(interval->micros) < 4e17)) return {};
+  if (!(std::abs(interval->months) < 120'000 && std::abs(interval->micros) < 4e17))
+    return Overflow(call);
   const int64_t sign = call.integer(3) < 0 ? -1 : 1;
   if (interval->months != 0 && moment->kind != Moment::kTime) {
     const absl::CivilMonth month =
@@ -109,18 +146,26 @@ Value AddInterval(Call& call) {
   moment->micros += sign * static_cast<int64_t>(interval->micros);
   if (moment->kind == Moment::kDate && units.back().micros % kDay != 0)
     moment->kind = Moment::kDateTime;
-  return TextOrNull(moment);
+  const Value sum = TextOrNull(moment);
+  const bool is_too_long = kIsTime && call.has_rule(schema::kScans) &&
+                           moment->kind == Moment::kTime &&
+                           std::abs(moment->micros) > moment->time();
+  return is_too_long || std::holds_alternative<std::monostate>(sum) ? Overflow(call) : sum;
 }
 
 Value AddTime(Call& call) {
-  const std::optional<Moment> moment = ParseTime(call.text(0)), time = ParseTime(call.text(1));
-  if (!moment.has_value() || !time.has_value() || time->kind != Moment::kTime) return {};
+  const std::optional<Moment> moment = MomentAt(call, 0, Reading::kClock),
+                              time = MomentAt(call, 1, Reading::kClock);
+  if (!moment.has_value() || moment->is_partial() || !time.has_value() ||
+      time->kind != Moment::kTime)
+    return {};
   return TextOrNull(Moment{std::max(moment->kind, Moment::kDateTime),
                            moment->micros + (call.integer(2) < 0 ? -time->micros : time->micros)});
 }
 
 Value SubtractTimes(Call& call) {
-  const std::optional<Moment> a = ParseTime(call.text(0)), b = ParseTime(call.text(1));
+  const std::optional<Moment> a = MomentAt(call, 0, Reading::kClock),
+                              b = MomentAt(call, 1, Reading::kClock);
   if (!a.has_value() || !b.has_value() || a->kind != b->kind) return {};
   return TextOrNull(Moment{Moment::kTime, a->micros - b->micros});
 }
@@ -128,7 +173,8 @@ Value SubtractTimes(Call& call) {
 // (unit, from, to): whole units.
 Value CountUnits(Call& call) {
   const std::span<const Unit> units = UnitsAt(call, 0);
-  const std::optional<Moment> from = ParseDate(call.text(1)), to = ParseDate(call.text(2));
+  const std::optional<Moment> from = MomentAt(call, 1, Reading::kDay),
+                              to = MomentAt(call, 2, Reading::kDay);
   if (units.size() != 1 || !from.has_value() || !to.has_value()) return {};
   if (units[0].months == 0) return (to->micros - from->micros) / units[0].micros;
   const auto within_month = [](Moment moment) { return moment.day().day() * kDay + moment.time(); };
@@ -143,24 +189,28 @@ Value Extract(Call& call) {
   const std::string_view name = call.text(0);
   const bool is_of_time = name.starts_with("HOUR") || name.starts_with("MI") ||
                           name.starts_with("SECOND") || name == "TIME_TO_SEC";
-  const std::optional<Moment> moment =
-      is_of_time ? ParseTime(call.text(1)) : ParseDate(call.text(1));
-  if (!moment.has_value()) return {};
+  const bool needs_day = name.find("WEEK") != std::string_view::npos || name == "DAYOFYEAR" ||
+                         name == "TO_DAYS" || name == "EPOCH";
+  const std::optional<Moment> moment = MomentAt(call, 1,
+                                                is_of_time  ? Reading::kClock
+                                                : needs_day ? Reading::kDay
+                                                            : Reading::kDate);
+  if (!moment.has_value()) return name == "EPOCH" && call.has_rule(schema::kScans) ? 0 : Value();
   const absl::CivilDay day = moment->day();
   const int64_t time = moment->time(), mode = call.size() > 2 ? call.integer(2) : 0;
   if (name == "EPOCH") return Seconds(std::max<int64_t>(moment->micros - UnixEpoch(), 0));
   if (name == "TIME_TO_SEC") return Seconds(moment->micros < 0 ? -time : time);
   if (name == "TO_DAYS") return moment->micros / kDay;
-  if (name == "QUARTER") return (day.month() + 2) / 3;
-  if (name == "DAYOFMONTH") return day.day();
+  if (name == "QUARTER") return (moment->MonthOf(day) + 2) / 3;
+  if (name == "DAYOFMONTH") return moment->DayOf(day);
   if (name == "DAYOFYEAR") return absl::GetYearDay(day);
   if (name == "WEEKDAY") return DaysSinceMonday(day);
   if (name == "DAYOFWEEK") return (DaysSinceMonday(day) + 1) % 7 + 1;
   if (name == "WEEK" || name == "WEEKOFYEAR") return WeekOf(day, name == "WEEK" ? mode : 3).number;
   if (name == "YEARWEEK") return WeekOf(day, mode | 2).year * 100 + WeekOf(day, mode | 2).number;
   const int64_t fields[] = {day.year(),
-                            day.month(),
-                            day.day(),
+                            moment->MonthOf(day),
+                            moment->DayOf(day),
                             time / kHour,
                             time / kMinute % 60,
                             time / kSecond % 60,
@@ -175,11 +225,22 @@ Value Extract(Call& call) {
 
 template <bool kIsTime>
 Value FormatValue(Call& call) {
-  const std::optional<Moment> moment = kIsTime ? ParseTime(call.text(0)) : ParseDate(call.text(0));
+  const std::optional<Moment> moment =
+      MomentAt(call, 0, kIsTime ? Reading::kClock : Reading::kDate);
   if (!moment.has_value() || call.text(1).empty() ||
       !call.HasRoomFor(6.0 * static_cast<double>(call.text(1).size())))
     return {};
-  return FormatMoment(*moment, call.text(1));
+  const std::optional<std::string> text = FormatMoment(*moment, call.text(1));
+  return text.has_value() ? Value(*text) : Value();
+}
+
+Value ReadFormatted(Call& call) {
+  std::string_view rest = call.text(0);
+  std::optional<Moment> moment =
+      ParseFormatted(&rest, call.text(1), /*is_of_table=*/!call.has_rule(schema::kScans));
+  if (moment.has_value() && IsForbiddenByMode(call, *moment)) moment.reset();
+  if (!moment.has_value() || !rest.empty()) WarnOfValue(call, 0, moment.has_value() ? 1292 : 1411);
+  return TextOrNull(moment);
 }
 
 Value FromUnixTime(Call& call) {
@@ -197,7 +258,8 @@ std::optional<absl::TimeZone> ZoneNamed(std::string_view name) {
   const std::string upper = absl::AsciiStrToUpper(Text(name));
   if (upper == "UTC" || upper == "SYSTEM") return absl::UTCTimeZone();
   if (name.size() <= 6 && name.find(':') != std::string_view::npos) {
-    const std::optional<Moment> offset = ParseTime(name.substr(name.starts_with('+') ? 1 : 0));
+    const std::optional<Moment> offset = Moment::Of(schema::ParseTime(
+        name.substr(name.starts_with('+') ? 1 : 0), schema::TimeSyntax::kOfTables));
     if (!offset.has_value() || offset->kind != Moment::kTime || offset->time() > 14 * kHour)
       return std::nullopt;
     return absl::FixedTimeZone(static_cast<int>(offset->micros / kSecond));
@@ -215,7 +277,7 @@ std::optional<absl::TimeZone> ZoneNamed(std::string_view name) {
 }
 
 Value ConvertZone(Call& call) {
-  const std::optional<Moment> moment = ParseDate(call.text(0));
+  const std::optional<Moment> moment = MomentAt(call, 0, Reading::kDay);
   const std::optional<absl::TimeZone> from = ZoneNamed(call.text(1)), to = ZoneNamed(call.text(2));
   if (!moment.has_value() || !from.has_value() || !to.has_value()) return {};
   const absl::CivilSecond before = absl::CivilSecond(moment->day()) + moment->time() / kSecond;
@@ -226,22 +288,21 @@ Value ConvertZone(Call& call) {
 }
 
 constexpr Definition kDateFunctions[] = {
-    {"mysql_date", 1, CastMoment<Moment::kDate>},
-    {"mysql_datetime", 2, CastMoment<Moment::kDateTime>},
-    {"mysql_time", 2, CastMoment<Moment::kTime>},
-    {"mysql_date_add", 4, AddInterval<false>},
-    {"mysql_time_add", 4, AddInterval<true>},
-    {"mysql_add_time", 3, AddTime},
-    {"mysql_timediff", 2, SubtractTimes},
-    {"mysql_timestampdiff", 3, CountUnits},
-    {"mysql_extract", 2, Extract},
-    {"mysql_date_format", 2, FormatValue<false>},
-    {"mysql_time_format", 2, FormatValue<true>},
-    {"mysql_str_to_date", 2,
-     [](Call& call) { return TextOrNull(ParseFormatted(call.text(0), call.text(1))); }},
+    {"mysql_date", 1, CastMoment<Moment::kDate>, false, 1},
+    {"mysql_datetime", 2, CastMoment<Moment::kDateTime>, false, 2},
+    {"mysql_time", 2, CastMoment<Moment::kTime>, false, 2},
+    {"mysql_date_add", 4, AddInterval<false>, false, 4},
+    {"mysql_time_add", 4, AddInterval<true>, false, 4},
+    {"mysql_add_time", 3, AddTime, false, 3},
+    {"mysql_timediff", 2, SubtractTimes, false, 2},
+    {"mysql_timestampdiff", 3, CountUnits, false, 3},
+    {"mysql_extract", 2, Extract, false, 3},
+    {"mysql_date_format", 2, FormatValue<false>, false, 2},
+    {"mysql_time_format", 2, FormatValue<true>, false, 2},
+    {"mysql_str_to_date", 2, ReadFormatted, false, 2},
     {"mysql_from_unixtime", 1, FromUnixTime},
     {"mysql_sec_to_time", 1, SecondsToTime},
-    {"mysql_convert_tz", 3, ConvertZone},
+    {"mysql_convert_tz", 3, ConvertZone, false, 3},
 };
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include <cmath>
 
 #include "common/base/text.h"
+#include "sql/schema/time_scanner.h"
 #include "sql/session/memory_budget.h"
 #include "sql/sqlite/mysql_call.h"
 #include "sql/sqlite/value_conversion.h"
@@ -15,7 +16,9 @@ namespace {
 
 void Dispatch(sqlite3_context* context, int count, sqlite3_value** values) {
   const auto& definition = *static_cast<const Definition*>(sqlite3_user_data(context));
-  Call call(context, count, values);
+  const bool has_rules = definition.rules_at > 0 && count > definition.rules_at;
+  Call call(context, has_rules ? definition.rules_at : count, values,
+            has_rules ? sqlite3_value_int(values[definition.rules_at]) : 0);
   if (call.size() < definition.least) {
     call.Fail(1582, Text("Incorrect parameter count in the call to ", definition.name, "()"));
     return;
@@ -66,6 +69,10 @@ Value Call::Fail(int number, std::string_view message) {
     sqlite3_result_error(context_, Text("mysql:", number, " ", message).c_str(), -1);
   has_failed_ = true;
   return {};
+}
+
+Value Call::Warn(int number, std::string_view message) {
+  return has_rule(schema::kFailsOnWarning) ? Fail(number, message) : Value();
 }
 
 bool Call::HasRoomFor(double bytes) {

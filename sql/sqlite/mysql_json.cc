@@ -1,6 +1,8 @@
 // See mysql_call.h: functions of JSON. Their arguments come from SQLite's JSON functions, which
 // have checked them.
 #include <algorithm>
+#include <charconv>
+#include <limits>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <vector>
@@ -47,11 +49,25 @@ Value Unquote(Call& call) {
 }
 
 // A scalar as SQL's value. Null, an array or an object becomes bytes that are the same for equal
-// ones.
+// ones. With a second argument, the types also sort as in MySQL: null, numbers, texts, objects,
+// arrays, and then false and true.
 Value JsonComparand(Call& call) {
+  // A sort calls this for each row, and the parser is slow.
+  const std::string_view text = call.text(0);
+  int64_t whole = 0;
+  const auto [end, error] = std::from_chars(text.begin(), text.end(), whole);
+  if (error == std::errc() && end == text.end()) return whole;
+  if (text.size() > 1 && text.front() == '"' && text.find('\\') == std::string_view::npos)
+    return std::string(text.substr(1, text.size() - 2));
   const std::optional<Json> document = DocumentAt(call, 0);
   if (!document.has_value()) return {};
   if (document->is_string()) return document->get<std::string>();
+  if (call.size() > 1 && document->is_null()) return -std::numeric_limits<double>::infinity();
+  if (call.size() > 1 && !document->is_number())
+    return Blob{Text(document->is_object()  ? 1
+                     : document->is_array() ? 2
+                                            : 3,
+                     JsonText(*document))};
   if (document->is_boolean()) return document->get<bool>() ? 1 : 0;
   if (document->is_number_integer() && call.real(0) < 9e18) return document->get<int64_t>();
   return document->is_number() ? Value(document->get<double>()) : Blob{JsonText(*document)};

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "absl/time/civil_time.h"
+#include "sql/schema/time_value.h"
 
 namespace sextant::sql::mysql_functions {
 
@@ -19,23 +20,28 @@ struct Moment {
   enum Kind { kDate, kDateTime, kTime };
   Kind kind = kDateTime;
   int64_t micros = 0;  // since the year 0 began; of a TIME: its length, which may be negative
+  // As in 2026-00-00. `micros` then has the first month or day instead.
+  bool lacks_month = false, lacks_day = false;
 
+  static std::optional<Moment> Of(const std::optional<schema::TimeValue>& time);
   static Moment Of(absl::CivilDay day, int64_t time_of_day = 0, Kind kind = kDateTime);
   absl::CivilDay day() const;
+  bool is_partial() const { return lacks_month || lacks_day; }
+  // `date` is day(), which takes long to compute.
+  int MonthOf(absl::CivilDay date) const { return lacks_month ? 0 : date.month(); }
+  int DayOf(absl::CivilDay date) const { return lacks_day ? 0 : date.day(); }
   // Without the date, or without the sign.
   int64_t time() const;
   // With six digits of a second if they are not zero. Nullopt outside the years 0 to 9999.
   std::optional<std::string> ToText() const;
 };
 
-// 2026-01-02 03:04:05.6 with any punctuation, or 20260102030405. The time may be missing.
-std::optional<Moment> ParseDate(std::string_view text);
-// [-][days] 03:04:05.6 or 30405, or else a date with a time.
-std::optional<Moment> ParseTime(std::string_view text);
-
-// As DATE_FORMAT() and STR_TO_DATE() do.
-std::string FormatMoment(Moment moment, std::string_view format);
-std::optional<Moment> ParseFormatted(std::string_view text, std::string_view format);
+// As DATE_FORMAT() does. nullopt: the format needs a part that the moment lacks.
+std::optional<std::string> FormatMoment(Moment moment, std::string_view format);
+// As STR_TO_DATE() does. It takes what it reads off the text. `is_of_table`: as a table's
+// definition does, which knows neither weeks nor zero parts.
+std::optional<Moment> ParseFormatted(std::string_view* text, std::string_view format,
+                                     bool is_of_table);
 
 struct Week {
   int64_t year, number;

@@ -12,6 +12,8 @@
 #include "common/base/text.h"
 #include "sql/collation/names.h"
 #include "sql/collation/unicode_text.h"
+#include "sql/request/types.h"
+#include "sql/schema/stored_value.h"
 #include "sql/session/memory_budget.h"
 #include "sql/sqlite/decimal.h"
 #include "sql/sqlite/mysql_call.h"
@@ -103,6 +105,23 @@ Value CheckDivisor(Call& call) {
   return call.real(0) != 0 ? call.value(0) : call.Fail(1365, "Division by 0");
 }
 
+// (value, INTEGER or DECIMAL or DOUBLE)
+Value CheckText(Call& call) {
+  const absl::Status status =
+      call.is_number(0) ? absl::OkStatus() : schema::CheckNumber(call.text(0), call.text(1));
+  return status.ok() ? call.value(0) : call.Fail(1292, ToError(status).message);
+}
+
+// (value of a SET, its members...)
+Value BitsOfSet(Call& call) {
+  if (call.text(0).empty()) return 0;
+  const std::string chosen = Text(",", call.text(0), ",");
+  uint64_t bits = 0;
+  for (size_t i = std::min<size_t>(call.size() - 1, 64); i > 0; --i)
+    bits = bits << 1 | (chosen.find(Text(",", call.text(i), ",")) != std::string::npos ? 1 : 0);
+  return static_cast<int64_t>(bits);
+}
+
 Value FormatNumber(Call& call) {
   std::string text =
       NumberText(call.value(0), static_cast<int>(std::clamp<int64_t>(call.integer(1), 0, 30)));
@@ -144,6 +163,8 @@ constexpr Definition kNumberFunctions[] = {
     {"mysql_integer", 2, ToInteger},
     {"mysql_unsigned", 1, CheckUnsigned},
     {"mysql_divisor", 1, CheckDivisor},
+    {"mysql_numeric", 2, CheckText},
+    {"mysql_set_bits", 2, BitsOfSet},
     {"mysql_format", 2, FormatNumber},
     {"mysql_conv", 3, ConvertBase},
 };

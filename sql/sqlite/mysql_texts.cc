@@ -241,7 +241,8 @@ Value ToHex(Call& call) {
 
 Value FromHex(Call& call) {
   const std::string_view digits = call.text(0);
-  if (!std::ranges::all_of(digits, absl::ascii_isxdigit)) return {};
+  if (!std::ranges::all_of(digits, absl::ascii_isxdigit))
+    return call.Warn(1411, "Incorrect string value for function unhex");
   return Blob{absl::HexStringToBytes(Text(digits.size() % 2 == 1 ? "0" : "", digits))};
 }
 
@@ -313,7 +314,7 @@ constexpr Definition kTextFunctions[] = {
     {"mysql_elt", 2, Element, true},
     {"mysql_quote", 1, QuoteLiteral, true},
     {"mysql_hex", 1, ToHex},
-    {"mysql_unhex", 1, FromHex},
+    {"mysql_unhex", 1, FromHex, false, 1},
     {"mysql_uuid_text", 1, UuidText},
     {"mysql_digest", 2, Digest},
     {"mysql_crc32", 1, Crc32},
