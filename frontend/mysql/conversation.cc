@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "common/base/status.h"
 #include "common/base/text.h"
 #include "common/base/utf8.h"
 #include "frontend/dialect/printer.h"
@@ -24,15 +25,23 @@ enum Command : uint8_t {
   kClose = 25,
   kReset = 26,
   kSetOption = 27,
+  kFetch = 28,
   kResetConnection = 31,
 };
 
-enum Status : uint16_t { kInTransaction = 1, kAutocommit = 2, kMoreResults = 8 };
+enum Status : uint16_t {
+  kInTransaction = 1,
+  kAutocommit = 2,
+  kMoreResults = 8,
+  kCursorExists = 64,
+  kLastRowSent = 128
+};
 
 // Of one connection; a client that prepares anew each time and closes nothing meets them.
 constexpr size_t kMaxPrepared = 1024;
 constexpr size_t kMaxPreparedBytes = 32 << 20;
 constexpr size_t kMaxLongBytes = 64 << 20;
+constexpr size_t kMaxCursorBytes = 64 << 20;
 
 // What a parameter takes besides the bytes of its value: an entry in a map, or a formatted date.
 constexpr size_t kParameterBytes = sizeof(sql::Value) + 40;
@@ -65,6 +74,7 @@ void Conversation::Begin(std::string_view command, uint8_t number,
   PacketReader packet(command);
   const uint64_t kind = packet.Integer(1);
   use_ = Use::kText;
+  held_.reset();
   switch (kind) {
     case kQuit:
       is_over_ = true;
@@ -90,6 +100,8 @@ void Conversation::Begin(std::string_view command, uint8_t number,
     }
     case kExecute:
       return Execute(packet, WorkOf(command));
+    case kFetch:
+      return Fetch(packet);
     case kSendLongData:
       return KeepLongData(packet);
     case kClose:
@@ -99,6 +111,7 @@ void Conversation::Begin(std::string_view command, uint8_t number,
       if (found == prepared_.end())
         return statements_.Fail({.number = 1243, .message = "unknown statement"});
       DropLongData(&found->second);
+      found->second.cursor.reset();
       return Done({});
     }
     case kSetOption:
@@ -124,13 +137,15 @@ void Conversation::AddNamed(std::string_view words, std::string_view name) {
 
 void Conversation::Execute(PacketReader packet, size_t bytes) {
   const uint32_t id = packet.Integer(4);
-  packet.Integer(5);  // a cursor is not opened; the statement runs once
+  const bool wants_cursor = (packet.Integer(1) & 1) != 0;
+  packet.Integer(4);  // the statement runs once
   const auto found = prepared_.find(id);
   if (found == prepared_.end()) {
     return statements_.Fail(
         {.number = 1243, .message = Text("there is no prepared statement ", id)});
   }
   Prepared& prepared = found->second;
+  prepared.cursor.reset();
   const std::optional<MysqlError> long_error = prepared.long_error;
   const size_t count = prepared.plan.sql.parameters;
   auto values = ReadParameters(count, &packet, &prepared.notes);
@@ -138,7 +153,37 @@ void Conversation::Execute(PacketReader packet, size_t bytes) {
   if (long_error.has_value()) return statements_.Fail(*long_error);
   if (!values.ok()) return statements_.Fail(BadPacket(values.status().message()));
   use_ = Use::kBinary;
+  executed_ = id;
+  if (wants_cursor) held_.emplace();
   statements_.AddPrepared(prepared.plan, *std::move(values), bytes + count * kParameterBytes);
+}
+
+void Conversation::Fetch(PacketReader packet) {
+  const auto found = prepared_.find(packet.Integer(4));
+  if (found == prepared_.end() || !found->second.cursor.has_value()) {
+    return statements_.Fail(
+        {.number = 1421, .message = "the statement has no open cursor: execute it first"});
+  }
+  std::optional<OpenCursor>& cursor = found->second.cursor;
+  uint64_t count = packet.Integer(4);
+  for (; count > 0 && !cursor->rows.empty(); --count, cursor->rows.pop_front())
+    out_.Add(cursor->rows.front());
+  if (count > 0) cursor.reset();
+  End(/*warnings=*/0, count > 0 ? kLastRowSent : kCursorExists);
+}
+
+// A result that is too large is sent at once. The protocol allows that, and some drivers do too.
+absl::Status Conversation::HoldRow(const sql::Row& row) {
+  std::string& packet = held_->rows.emplace_back();
+  RETURN_IF_ERROR(rows_->WriteRow(row, &packet));
+  if (held_->memory.bytes() < kMaxCursorBytes &&
+      held_->memory.Grow(sizeof(std::string) + packet.size()).ok()) {
+    return absl::OkStatus();
+  }
+  End();
+  for (; !held_->rows.empty(); held_->rows.pop_front()) out_.Add(held_->rows.front());
+  held_.reset();
+  return absl::OkStatus();
 }
 
 // Never answered: what is wrong with it is said when the statement runs.
@@ -189,6 +234,7 @@ void Conversation::Fail(const MysqlError& error) {
   AppendError(error, out_.Begin());
   out_.End();
   is_over_ |= error.ends_connection;
+  held_.reset();
   rows_.reset();
 }
 
@@ -207,25 +253,26 @@ void Conversation::BeginRows(const std::vector<sql::Column>& columns,
                              const std::vector<sql::Row>& first, LaterRows later) {
   rows_.emplace(use_ == Use::kBinary);
   rows_->WriteColumns(columns, first, later, statements_.session().database, &out_);
-  End();
+  if (!held_.has_value()) End();
 }
 
 std::optional<MysqlError> Conversation::AddRow(const sql::Row& row) {
-  const absl::Status written = rows_->WriteRow(row, &out_);
+  const absl::Status written = held_.has_value() ? HoldRow(row) : rows_->WriteRow(row, &out_);
   if (written.ok()) return std::nullopt;
   return MysqlError{.number = 1366, .message = std::string(written.message())};
 }
 
 void Conversation::EndRows(uint16_t warnings) {
-  End(warnings);
+  End(warnings, held_.has_value() ? kCursorExists : 0);
+  if (held_.has_value()) prepared_.at(executed_).cursor = std::exchange(held_, std::nullopt);
   rows_.reset();
 }
 
-void Conversation::End(uint16_t warnings) {
+void Conversation::End(uint16_t warnings, uint16_t more_status) {
   std::string* const packet = out_.Begin();
   packet->push_back('\xfe');
   AppendInteger(warnings, 2, packet);
-  AppendInteger(status(), 2, packet);
+  AppendInteger(status() | more_status, 2, packet);
   out_.End();
 }
 

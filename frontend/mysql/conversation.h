@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <optional>
@@ -36,12 +37,19 @@ class Conversation final : private Answers {
 
  private:
   enum class Use { kText, kBinary, kPrepare, kListFields };
+  // A cursor has all rows of its result, as packets. The statement has ended before the first
+  // fetch.
+  struct OpenCursor {
+    std::deque<std::string> rows;
+    sql::MemoryReservation memory;
+  };
   struct Prepared {
     Plan plan;
     size_t bytes = 0;  // of its text
     ParameterNotes notes;
     size_t long_bytes = 0;                 // of notes.long_data
     std::optional<MysqlError> long_error;  // why some of it was dropped
+    std::optional<OpenCursor> cursor;
   };
 
   // --- Answers
@@ -55,12 +63,14 @@ class Conversation final : private Answers {
 
   void AddNamed(std::string_view words, std::string_view name);
   void Execute(PacketReader packet, size_t bytes);
+  void Fetch(PacketReader packet);
+  absl::Status HoldRow(const sql::Row& row);
   void KeepLongData(PacketReader packet);
   void Close(uint32_t statement);
   void ResetConnection();
   void DropLongData(Prepared* prepared);
   void WriteColumns(const std::vector<sql::Column>& columns);
-  void End(uint16_t warnings = 0);  // of columns, or rows
+  void End(uint16_t warnings = 0, uint16_t more_status = 0);  // of columns, or rows
   uint16_t status() const;
 
   Statements statements_;
@@ -75,6 +85,8 @@ class Conversation final : private Answers {
   Use use_ = Use::kText;
   size_t bytes_ = 0;  // of its text
   std::optional<RowWriter> rows_;
+  std::optional<OpenCursor> held_;  // the client has asked for a cursor
+  uint32_t executed_ = 0;
   bool is_over_ = false;
 };
 

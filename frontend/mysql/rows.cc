@@ -1,6 +1,7 @@
 // See rows.h.
 #include "frontend/mysql/rows.h"
 
+#include "common/base/status.h"
 #include "common/base/text.h"
 
 namespace sextant::mysql {
@@ -43,13 +44,29 @@ void RowWriter::WriteColumns(const std::vector<sql::Column>& columns,
 }
 
 absl::Status RowWriter::WriteRow(const sql::Row& row, PacketWriter* out) {
+  RETURN_IF_ERROR(Check(row));
+  AppendRow(row, out->Begin());
+  out->End();
+  return absl::OkStatus();
+}
+
+absl::Status RowWriter::WriteRow(const sql::Row& row, std::string* packet) {
+  RETURN_IF_ERROR(Check(row));
+  AppendRow(row, packet);
+  return absl::OkStatus();
+}
+
+absl::Status RowWriter::Check(const sql::Row& row) const {
   for (size_t i = 0; i < row.size(); ++i) {
     if (Fits(row[i], fields_[i], is_binary_)) continue;
     return absl::FailedPreconditionError(Text(
         "column ", names_[i], " holds a value of a different type than its first rows: use CAST(",
         names_[i], " AS TEXT)"));
   }
-  std::string* const packet = out->Begin();
+  return absl::OkStatus();
+}
+
+void RowWriter::AppendRow(const sql::Row& row, std::string* packet) const {
   if (is_binary_) {
     packet->push_back('\0');
     const size_t nulls = packet->size();
@@ -73,8 +90,6 @@ absl::Status RowWriter::WriteRow(const sql::Row& row, PacketWriter* out) {
       }
     }
   }
-  out->End();
-  return absl::OkStatus();
 }
 
 }  // namespace sextant::mysql

@@ -26,8 +26,13 @@ class RowWriter {
                     LaterRows later, std::string_view database, PacketWriter* out);
   // FAILED_PRECONDITION: a value does not fit its column.
   absl::Status WriteRow(const sql::Row& row, PacketWriter* out);
+  // The same into a packet that is sent later.
+  absl::Status WriteRow(const sql::Row& row, std::string* packet);
 
  private:
+  absl::Status Check(const sql::Row& row) const;
+  void AppendRow(const sql::Row& row, std::string* packet) const;
+
   const bool is_binary_;
   std::vector<std::string> names_;
   std::vector<Field> fields_;
