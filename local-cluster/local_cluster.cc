@@ -168,7 +168,8 @@ constexpr const char* kNeverNamed[] = {feature::kFleet,
                                        feature::kAgentRejoin,
                                        feature::kRevocations,
                                        feature::kLogSettings,
-                                       feature::kRequiredColumns};
+                                       feature::kRequiredColumns,
+                                       feature::kMysqlConversions};
 
 Names OfLocalCluster(Names features, const ClusterState& state) {
   Names used = state.features.value_or(Names());

@@ -66,6 +66,7 @@ constexpr char kIsMysqlFunction[] = "name GLOB 'mysql_*'";
 constexpr char kIsNewerMysqlFunction[] =
     "name IN ('mysql_cut', 'mysql_json_set', 'mysql_like', 'mysql_like_high', 'mysql_like_low', "
     "'mysql_random', 'mysql_sort_key')";
+constexpr char kIsConversion[] = "name IN ('mysql_numeric', 'mysql_set_bits')";
 
 absl::StatusOr<std::string> CallersOf(const char* functions, client::Session& session) {
   ASSIGN_OR_RETURN(const client::Value names,
@@ -137,6 +138,7 @@ void ObserveOtherDatabase(const DatabaseView& database, admin::ClusterFacts* fac
   AddNames(database.name, CollationUsers(*session), &facts->collation_users);
   AddNames(database.name, FilledTables(*session), &facts->filled_tables);
   AddNames(database.name, CallersOf(kIsNewerMysqlFunction, *session), &facts->newer_mysql_callers);
+  AddNames(database.name, CallersOf(kIsConversion, *session), &facts->conversion_callers);
 }
 
 absl::StatusOr<bool> IsRawAt(const std::vector<std::string>& endpoints,
@@ -184,6 +186,7 @@ void AwaitOpenLeader(std::vector<ComputeNodeAnswer>* answers) {
 void MarkUnknown(const std::string& database, const absl::Status& why, admin::ClusterFacts* facts) {
   facts->users = facts->shards = why;
   facts->archive = facts->mysql_callers = facts->newer_mysql_callers = why;
+  facts->conversion_callers = why;
   facts->collation_users = facts->filled_tables = facts->limited_users = why;
   facts->settings = why;
   facts->is_raw[database] = why;
@@ -202,6 +205,7 @@ void ObserveDatabase(std::vector<ComputeNodeAnswer> answers, admin::ClusterFacts
     facts->settings = ReadDatabaseSettings(*session);
     facts->mysql_callers = CallersOf(kIsMysqlFunction, *session);
     facts->newer_mysql_callers = CallersOf(kIsNewerMysqlFunction, *session);
+    facts->conversion_callers = CallersOf(kIsConversion, *session);
     facts->collation_users = CollationUsers(*session);
     facts->filled_tables = FilledTables(*session);
     facts->shards = CountShards(*session);

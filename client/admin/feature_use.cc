@@ -335,6 +335,7 @@ constexpr FeatureCheck kFeatureChecks[] = {
     {feature::kLogSettings, LossOfLogSettings},
     {feature::kBranches, LossOfBranches},
     {feature::kRequiredColumns, LossOfRequiredColumns},
+    {feature::kMysqlConversions, LossOfCallers<&ClusterFacts::conversion_callers>},
 };
 
 static_assert(std::ranges::equal(kFeatureChecks, feature::kAll, {}, &FeatureCheck::feature),

@@ -38,6 +38,8 @@ struct ClusterFacts {
   absl::StatusOr<std::string> mysql_callers = absl::UnknownError("no node was queried");
   // Those of them that call a function which release a761f1c lacks.
   absl::StatusOr<std::string> newer_mysql_callers = absl::UnknownError("no node was queried");
+  // Those that call a function which release 4d73892 lacks.
+  absl::StatusOr<std::string> conversion_callers = absl::UnknownError("no node was queried");
   // Likewise those of the objects that use a Unicode collation.
   absl::StatusOr<std::string> collation_users = absl::UnknownError("no node was queried");
   // The tables with required columns (sql/schema/fills.h).

@@ -22,6 +22,7 @@ ClusterFacts PlainCluster() {
           .settings = sql::DatabaseSettings(),
           .mysql_callers = std::string(),
           .newer_mysql_callers = std::string(),
+          .conversion_callers = std::string(),
           .collation_users = std::string(),
           .filled_tables = std::string(),
           .shards = int64_t{1},
@@ -108,7 +109,7 @@ TEST(FeatureUseTest, NamesEachFeatureInUse) {
   facts.archive = "/mnt/archive";
   facts.settings->foreign_keys = facts.settings->mysql_isolation = true;
   facts.settings->mysql_binary_collation = true;
-  facts.mysql_callers = facts.newer_mysql_callers = "lent";
+  facts.mysql_callers = facts.newer_mysql_callers = facts.conversion_callers = "lent";
   facts.collation_users = facts.filled_tables = "authors";
   facts.is_secure = facts.is_region = true;
   EXPECT_EQ(Obstacles(facts), (Kinds{{feature::kUsers, Kind::kInUse},
@@ -117,6 +118,7 @@ TEST(FeatureUseTest, NamesEachFeatureInUse) {
                                      {feature::kDatabaseSettings, Kind::kInUse},
                                      {feature::kMysqlFunctions, Kind::kInUse},
                                      {feature::kNewerMysqlFunctions, Kind::kInUse},
+                                     {feature::kMysqlConversions, Kind::kInUse},
                                      {feature::kMysqlIsolation, Kind::kInUse},
                                      {feature::kMysqlBinaryCollation, Kind::kInUse},
                                      {feature::kUnicodeCollations, Kind::kInUse},

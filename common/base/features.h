@@ -39,6 +39,7 @@ inline constexpr char kRevocations[] = "revocations";
 inline constexpr char kLogSettings[] = "log-settings";
 inline constexpr char kBranches[] = "branches";
 inline constexpr char kRequiredColumns[] = "required-columns";
+inline constexpr char kMysqlConversions[] = "mysql-conversions";
 
 // Release bc3070b has these, and no --features flag. The list is closed.
 inline constexpr std::string_view kOfBc3070b[] = {kUsers,   kTls,      kArchive,
@@ -75,6 +76,7 @@ inline constexpr std::string_view kAll[] = {
     kLogSettings,
     kBranches,
     kRequiredColumns,
+    kMysqlConversions,
 };
 
 // The output of --features is one line: this word, then the names, separated by spaces.

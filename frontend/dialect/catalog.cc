@@ -80,7 +80,8 @@ constexpr std::pair<std::string_view, std::string_view> kCatalog[] = {
      "CHARACTER_SET_NAME, COLLATION_NAME DEFAULT_COLLATE_NAME, 'UTF-8' DESCRIPTION, 4 MAXLEN "
      "FROM (@COLLATIONS) WHERE IS_DEFAULT = 'Yes'"},
     {"ENGINES",
-     "'InnoDB' ENGINE, 'DEFAULT' SUPPORT, 'Sextant: SQLite on a replicated log' COMMENT, 'YES' "
+     "'InnoDB' COLLATE NOCASE ENGINE, 'DEFAULT' COLLATE NOCASE SUPPORT, 'Sextant: SQLite on a "
+     "replicated log' COMMENT, 'YES' "
      "TRANSACTIONS, 'NO' XA, 'YES' SAVEPOINTS"},
     // A table without partitions has one row.
     {"PARTITIONS",

@@ -52,7 +52,7 @@ Domain DomainOf(const Expr& a, const Expr& b) {
   const auto has = [&](ValueType::Kind kind) { return a.type.kind == kind || b.type.kind == kind; };
   const auto is_arithmetic = [](const Expr& e) { return e.kind == Expr::kBinary && IsNumeric(e); };
   const auto is_string = [](const Expr& e) {
-    return e.type.is_string() || e.kind == Expr::kParameter;
+    return e.type.is_string() || e.kind == Expr::kParameter || e.type.is_parameter();
   };
   if (has(ValueType::kNull)) return Domain::kAsGiven;
   if (has(ValueType::kJson)) return Domain::kJson;
@@ -61,22 +61,20 @@ Domain DomainOf(const Expr& a, const Expr& b) {
   if (has(ValueType::kTime)) return Domain::kTime;
   if (is_arithmetic(a) || is_arithmetic(b)) return Domain::kNumber;
   if (!is_string(a) || !is_string(b)) return Domain::kAsGiven;
-  if (has(ValueType::kText)) return Domain::kText;
+  if (has(ValueType::kText) || (a.type.is_parameter() && b.type.is_parameter()))
+    return Domain::kText;
   return has(ValueType::kBytes) ? Domain::kBytes : Domain::kAsGiven;
 }
 
 Conversion::Kind ToNumber(const Expr& operand, const Expr& other) {
   const ValueType type = operand.type;
   if (IsColumnOf(other, "year") && FullYearOf(operand).has_value()) return Conversion::kFullYear;
-  if (operand.kind == Expr::kHex || IsColumnOf(operand, "enum(") || IsColumnOf(operand, "set(") ||
-      type.is_date() || type.kind == ValueType::kTime) {
-    return Conversion::kNumericValue;
-  }
-  // A router knows the shard of a literal, and not that of a sum.
+  // A router knows the shard of a literal or a parameter, and not that of a sum.
   if (operand.kind == Expr::kText &&
       ClassOfLiteral(/*is_string=*/true, operand.text) == kDigitsClass)
     return Conversion::kUnquoted;
-  return type.is_string() ? Conversion::kLeadingNumber : Conversion::kNone;
+  if (operand.kind == Expr::kParameter) return Conversion::kByColumn;
+  return type.is_number() ? Conversion::kNone : Conversion::kNumber;
 }
 
 bool IsFromJson(const Expr& expr) {
@@ -106,11 +104,15 @@ sql::Collation CommonCollation(const Expr& left, const Expr& right, ConversionOp
 // SQLite takes the collation of the first column among the two, and in a list that of the left.
 std::string_view CollationToName(const Expr& left, const Expr& right, Side side,
                                  ConversionOptions options) {
-  if (side == Side::kRight || left.kind == Expr::kCollate) return {};
+  if (side >= Side::kRight || left.kind == Expr::kCollate) return {};
   const sql::Collation wanted = CommonCollation(left, right, options);
   const Expr& chooser = left.kind != Expr::kColumn && side == Side::kLeft ? right : left;
+  // A COLLATE within the other side would prevail.
+  const Expr& other = &chooser == &left ? right : left;
   const bool is_chosen =
-      chooser.kind == Expr::kColumn && wanted == CollationOf(chooser.type, sql::Collation::kBinary);
+      chooser.kind == Expr::kColumn && !chooser.type.is_of_view &&
+      chooser.type.collation != ValueType::kOfLiteral && wanted == CollationOf(chooser.type) &&
+      (other.args.empty() || wanted == CollationOf(other.type, options.of_literals));
   return is_chosen ? std::string_view() : sql::SqliteName(wanted);
 }
 
@@ -122,36 +124,29 @@ Conversion ToText(const Expr& operand, const Expr& other, Side side, ConversionO
           .collation = CollationToName(operand, other, side, options)};
 }
 
-// SQLite's functions and operators make texts of bytes.
-Conversion::Kind ToBytes(const Expr& operand) {
-  const bool is_blob =
-      operand.column != nullptr || operand.kind == Expr::kBlob || operand.kind == Expr::kHex;
-  return is_blob ? Conversion::kNone : Conversion::kCastToBytes;
-}
-
-// MySQL refuses a literal that is no date, and here it keeps its place among the texts.
-Conversion ToSpelling(const Expr& operand, std::string_view type) {
-  const bool is_literal = operand.kind == Expr::kText || operand.kind == Expr::kBlob;
-  const bool may_be_no_date = operand.type.is_string() && !is_literal && TypeNamed(type).is_date();
-  return {may_be_no_date ? Conversion::kDateOfText : Conversion::kSpelling, type};
+Conversion ToSpelling(std::string_view type, Side side) {
+  return {side == Side::kInList ? Conversion::kSpellingInList : Conversion::kSpelling, type};
 }
 
 Conversion InDomain(Domain domain, const Expr& operand, const Expr& other, Side side,
                     ConversionOptions options) {
   switch (domain) {
     case Domain::kJson:
-      return {operand.type.kind == ValueType::kJson ? Conversion::kJsonValue : Conversion::kNone};
+      if (operand.type.kind == ValueType::kJson || operand.type.kind == ValueType::kBoolean)
+        return {Conversion::kJsonValue};
+      return {.collation =
+                  operand.type.kind == ValueType::kText && !IsGiven(operand) ? "BINARY" : ""};
     case Domain::kNumber:
-      return {ToNumber(operand, other)};
+      return {ToNumber(operand, other),
+              IsGiven(operand) && IsColumnOf(other, "decimal") ? "DECIMAL" : ""};
     case Domain::kDateTime:
-      if (operand.type.kind == ValueType::kTime) return {Conversion::kTimeOfToday, kWidestDateTime};
-      return ToSpelling(operand, kWidestDateTime);
+      return ToSpelling(kWidestDateTime, side);
     case Domain::kTime:
       return {Conversion::kSeconds};
     case Domain::kText:
       return ToText(operand, other, side, options);
     case Domain::kBytes:
-      return {ToBytes(operand)};
+      return {IsSurelyBlob(operand) ? Conversion::kNone : Conversion::kCastToBytes};
     case Domain::kAsGiven:
       break;
   }
@@ -171,21 +166,25 @@ Conversion ConversionOf(const Expr& operand, const Expr& other, Side side,
   }
   if (!has_semantics) {
     const bool is_number = operand.kind == Expr::kHex && other.type.is_number();
-    return {is_number ? Conversion::kNumericValue : Conversion::kNone};
+    return {is_number ? Conversion::kOperand : Conversion::kNone};
   }
   if (operand.type.kind == ValueType::kUnknown && operand.kind == Expr::kCall && IsNumeric(operand))
-    return {Conversion::kLeadingNumber};
+    return {Conversion::kNumber};
   const Domain domain = DomainOf(operand, other);
   const bool needs_own_function =
       domain == Domain::kJson || domain == Domain::kDateTime || domain == Domain::kTime;
   if (needs_own_function && options.is_stock) return {};
   if (domain == Domain::kJson || operand.type.kind == ValueType::kNull)
     return InDomain(domain, operand, other, side, options);
+  // A query compares a number that is no date as a number.
+  if (options.is_strict && operand.kind == Expr::kNumber && other.column != nullptr &&
+      other.type.is_date())
+    return ToSpelling(other.column->type, side);
   const bool yields = HasOwnSpelling(other, operand);
-  if (HasOwnSpelling(operand, other) && (side != Side::kRight || !yields)) return {};
+  if (HasOwnSpelling(operand, other) && (side < Side::kRight || !yields)) return {};
   if (!yields || options.is_stock) return InDomain(domain, operand, other, side, options);
   if (operand.column != nullptr && operand.column->type == other.column->type) return {};
-  return ToSpelling(operand, other.column->type);
+  return ToSpelling(other.column->type, side);
 }
 
 std::optional<int> FullYearOf(const Expr& literal) {

@@ -97,7 +97,7 @@ class Cursor {
   size_t parameters() const { return parameters_; }
   std::vector<Hidden>& hidden() { return hidden_; }
 
-  // As in sql::MysqlMode. Only a statement that is no definition has any.
+  // As in sql::MysqlMode. Of the definitions, only CREATE TABLE has one, for its query.
   void SetModes(uint32_t modes) { modes_ = modes; }
   uint32_t modes() const { return modes_; }
   bool has_mode(uint32_t any) const { return (modes_ & any) != 0; }

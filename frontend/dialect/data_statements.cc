@@ -13,6 +13,7 @@
 #include "frontend/dialect/printer.h"
 #include "frontend/dialect/safe_updates.h"
 #include "frontend/dialect/sql_mode.h"
+#include "frontend/dialect/sql_writer.h"
 #include "sql/schema/sql_reader.h"
 
 namespace sextant::mysql {
@@ -65,14 +66,15 @@ class StatementPrinter {
     out_.Print(select);
   }
 
-  void Begin(Verb verb, const With& with, std::string_view word, std::string_view modifier) {
+  void Begin(Verb verb, const With& with, std::string_view word, std::string_view modifier,
+             bool ignores_values = false) {
     statement_.verb = verb;
+    if (modifier != "IGNORE" && !ignores_values && !is_lenient()) out_.BeStrict();
     typer_.Declare(with);
     out_.Print(with);
     out_.NeedSchema();
     statement_.written.ignores_errors = modifier == "IGNORE";
     if (modifier == "IGNORE") out_.IgnoreErrors();
-    if (modifier != "IGNORE" && !is_lenient()) out_.RefuseCuts();
     if (is_lenient() && (modifier == "IGNORE" || verb == Verb::kUpdate)) out_.ReplaceNulls();
     out_.Write(word, modifier == "IGNORE" ? " OR " : modifier.empty() ? "" : " ", modifier, " ");
   }
@@ -262,7 +264,7 @@ class StatementPrinter {
   }
 
   void Print(const Delete& deletion) {
-    Begin(Verb::kDelete, deletion.with, "DELETE FROM", "");
+    Begin(Verb::kDelete, deletion.with, "DELETE FROM", "", deletion.ignores_errors);
     typer_.Declare(deletion.sources);
     if (!deletion.targets.empty()) return DeleteJoined(deletion);
     out_.Print(deletion.sources);
@@ -440,7 +442,8 @@ class StatementPrinter {
       inner.push_back(cursor_.Keep(Text("value", i)));
       values.push_back({.kind = Expr::kColumn,
                         .text = inner.back(),
-                        .type = i < count ? selected[i].type : ValueType()});
+                        .type = i < count ? selected[i].type : ValueType(),
+                        .column = i < count ? selected[i].info : nullptr});
     }
     out_.Write("WITH mysql_rows");
     out_.Names(inner);
@@ -451,12 +454,25 @@ class StatementPrinter {
     out_.Write(" FROM mysql_rows WHERE TRUE");
   }
 
+  // A clause without a key leaves the order of the keys to SQLite.
+  void FirstKeys(const std::vector<Assignment>& assignments, const Source& target) {
+    statement_.targets_begin = out_.size();
+    for (const std::string& key : table_->upsert_targets) {
+      out_.Write(" ON CONFLICT ", key, " DO UPDATE");
+      Set(assignments, target);
+    }
+    statement_.targets_end = out_.size();
+  }
+
   void Upserts(const Insert& insert, const Source& target) {
     static const TableInfo kUnknown;
     const std::string_view alias = insert.row_alias.value_or("excluded");
     typer_.Declare(alias, table_ != nullptr ? *table_ : kUnknown);
     typer_.Declare(target.visible_name(), table_ != nullptr ? *table_ : kUnknown, &target);
     out_.BeginUpsert(alias);
+    const Upsert* const only = insert.upserts.size() == 1 ? insert.upserts.data() : nullptr;
+    if (only != nullptr && only->is_on_duplicate_key && table_ != nullptr)
+      FirstKeys(only->assignments, target);
     for (const Upsert& upsert : insert.upserts) {
       out_.Write(upsert.key.empty() ? " ON CONFLICT" : " ON CONFLICT (");
       // It must match the index as that was written, so no types are resolved.

@@ -5,10 +5,11 @@
 
 #include "frontend/dialect/cursor.h"
 #include "frontend/dialect/schema.h"
-#include "frontend/dialect/sql_writer.h"
 #include "frontend/dialect/types.h"
 
 namespace sextant::mysql {
+
+class SqlWriter;
 
 enum class Verb { kOther, kSelect, kInsert, kUpdate, kDelete };
 
@@ -29,6 +30,8 @@ struct DataStatement {
   bool is_of_one_table = false;            // each row of its result is a row of a table
   std::vector<std::string> table_aliases;  // for each column of its result
   WrittenTable written;
+  // Where the SQL of an upsert names the keys that it tries first.
+  size_t targets_begin = 0, targets_end = 0;
 };
 
 // Resolves the types in the tree, and writes it. `schema` may be null. The further rows of a long

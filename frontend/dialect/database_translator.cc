@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "absl/strings/str_join.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "frontend/dialect/parser.h"
@@ -32,13 +33,56 @@ UniqueKey KeyOf(const schema::Table& table, const schema::Index& index) {
   return key;
 }
 
+// MySQL tries the primary key, then the keys without NULL, and among equals those without a prefix.
+int RankOf(const schema::Table& table, const schema::Index& key) {
+  int rank = key.is_primary() ? 0 : 4;
+  for (const schema::KeyPart& part : key.parts) {
+    const schema::Column* const column = table.Find(part.column);
+    if (!key.is_primary() && (column == nullptr || !column->is_not_null)) rank |= 2;
+    if (part.prefix > 0) rank |= 1;
+  }
+  return rank;
+}
+
+std::vector<std::string> UpsertTargetsOf(const schema::Table& table) {
+  std::multimap<int, const schema::Index*> keys;
+  for (const schema::Index& index : table.indexes) {
+    if (index.is_unique) keys.emplace(RankOf(table, index), &index);
+  }
+  std::vector<std::string> targets;
+  std::set<std::set<std::string>> seen;
+  for (const auto& [rank, key] : keys) {
+    std::set<std::string> parts;
+    for (schema::KeyPart part : key->parts) {
+      part.column = schema::Lower(part.column);
+      part.expression.mysql = part.collation = "";
+      part.is_descending = false;
+      parts.insert(schema::PartSql(part, /*is_unique=*/true));
+    }
+    // With two clauses for one index, SQLite before 3.45.2 can damage it.
+    if (!seen.insert(parts).second) continue;
+    const bool is_partial = !key->is_in_table && !key->tail.empty();
+    targets.push_back(Text("(", absl::StrJoin(parts, ", "), is_partial ? ") " + key->tail : ")"));
+  }
+  // The last key needs no name, and SQLite tries the rowid first by itself.
+  if (!targets.empty()) targets.pop_back();
+  if (targets.size() == 1 && table.RowidColumn() != nullptr) targets.clear();
+  return targets;
+}
+
 TableInfo InfoOf(const schema::Table& table, bool knows_indexes) {
-  TableInfo info{.name = table.name, .has_rowid = table.has_rowid};
+  TableInfo info{
+      .name = table.name, .has_rowid = table.has_rowid, .upsert_targets = UpsertTargetsOf(table)};
+  std::string expressions;
   std::set<std::string> unique, references, indexed, leading;
   bool may_have_partial_index = !knows_indexes;
   for (const schema::Index& index : table.indexes) {
     may_have_partial_index |= !index.is_in_table && !index.tail.empty();
-    for (const schema::KeyPart& part : index.parts) indexed.insert(Upper(part.column));
+    for (const schema::KeyPart& part : index.parts) {
+      indexed.insert(Upper(part.column));
+      if (part.column.empty()) expressions += part.expression.sql + "\n";
+    }
+    if (!index.is_in_table) expressions += index.tail + "\n";
     if (!index.parts.empty()) leading.insert(Upper(index.parts[0].column));
     if (!index.is_unique) continue;
     const UniqueKey& key = info.unique_keys.emplace_back(KeyOf(table, index));
@@ -47,22 +91,25 @@ TableInfo InfoOf(const schema::Table& table, bool knows_indexes) {
   for (const schema::ForeignKey& key : table.foreign_keys) {
     for (const std::string& column : key.columns) references.insert(Upper(column));
   }
+  const bool has_expressions = expressions.find("mysql_") != std::string::npos;
   const schema::Column* const rowid = table.RowidColumn();
   for (const schema::Column& column : table.columns) {
-    info.columns.push_back({.name = column.name,
-                            .type = column.type.Text(),
-                            .default_sql = column.default_value.sql,
-                            .on_update_sql = column.on_update_sql,
-                            .collation = sql::CollationOfSqlite(column.collation),
-                            .is_indexed = indexed.contains(Upper(column.name)),
-                            .leads_index = leading.contains(Upper(column.name)),
-                            .is_rowid = &column == rowid,
-                            .is_generated = !column.generated.sql.empty(),
-                            .is_not_null = column.is_not_null,
-                            .is_unique = unique.contains(column.name),
-                            .is_reference = references.contains(Upper(column.name)),
-                            .takes_parameters = !may_have_partial_index,
-                            .is_required = column.is_required()});
+    info.columns.push_back(
+        {.name = column.name,
+         .type = column.type.Text(),
+         .default_sql = column.default_value.sql,
+         .on_update_sql = column.on_update_sql,
+         .collation = sql::CollationOfSqlite(column.collation),
+         .is_indexed = indexed.contains(Upper(column.name)),
+         .leads_index = leading.contains(Upper(column.name)),
+         .is_rowid = &column == rowid,
+         .is_generated = !column.generated.sql.empty(),
+         .is_not_null = column.is_not_null,
+         .is_unique = unique.contains(column.name),
+         .is_reference = references.contains(Upper(column.name)),
+         .takes_parameters = !may_have_partial_index,
+         .is_required = column.is_required(),
+         .is_in_indexed_expression = has_expressions && schema::HasName(expressions, column.name)});
   }
   return info;
 }
@@ -95,7 +142,10 @@ bool DatabaseTranslator::CheckSchema(const State& state) {
   }
   sqlite3_step(probe_.get());
   sqlite_code_ = sqlite3_reset(probe_.get());
-  if (sqlite3_stmt_status(probe_.get(), SQLITE_STMTSTATUS_REPREPARE, 1) > 0) Forget();
+  if (sqlite3_stmt_status(probe_.get(), SQLITE_STMTSTATUS_REPREPARE, 1) > 0) {
+    has_schema_changed_ = true;
+    Forget();
+  }
   if (sqlite_code_ != SQLITE_OK) return false;
   if (std::exchange(state_, state).has_mysql_semantics != state.has_mysql_semantics) Forget();
   return true;
@@ -133,6 +183,13 @@ void DatabaseTranslator::Explain(const TypedSql& typed, const KeyValues& key_val
   const auto table = tables_.find(Upper(typed.written.name));
   if (table == tables_.end() || !has_mysql_semantics()) return;
   ExplainConstraint(table->second, typed.written, key_values, error);
+}
+
+absl::Status DatabaseTranslator::CheckNames(const std::string& query) {
+  if (Prepare(query) != nullptr) return absl::OkStatus();
+  const std::string_view why = sqlite3_errmsg(db_);
+  if (why.starts_with("no such table")) return schema::NumberedError(1146, why);
+  return why.starts_with("no such column") ? schema::NumberedError(1054, why) : absl::OkStatus();
 }
 
 // Names of no table are not kept, for a client can make up any number of them.
@@ -194,7 +251,9 @@ void DatabaseTranslator::TypeExpressions(const schema::Object& view, TableInfo* 
     column.is_computed = columns[i].info == nullptr;
     column.type = column.is_computed ? DeclaredType(columns[i].type, has_mysql_semantics())
                                      : columns[i].info->type;
-    column.collation = CollationOf(columns[i].type, sql::Collation::kBinary);
+    column.collation =
+        CollationOf(columns[i].type,
+                    has_mysql_semantics() ? sql::Collation::kGeneral : sql::Collation::kBinary);
     column.is_indexed = !column.is_computed && columns[i].info->is_indexed;
   }
 }

@@ -12,6 +12,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -51,6 +52,8 @@ class DatabaseTranslator : private Schema {
 
   // A table or view as it is now, until the next call. Null: there is none, or see sqlite_code().
   const TableInfo* FindCurrent(std::string_view name, const State& state);
+  // Whether a translation has found another schema since the last call.
+  bool TakeSchemaChange() { return std::exchange(has_schema_changed_, false); }
   bool has_shards() const override { return state_.identities != nullptr; }
 
  private:
@@ -58,6 +61,7 @@ class DatabaseTranslator : private Schema {
 
   const TableInfo* Find(std::string_view name) override;
   bool has_mysql_semantics() const override { return state_.has_mysql_semantics; }
+  absl::Status CheckNames(const std::string& query) override;
 
   Statement Prepare(const std::string& sql);
   bool CheckSchema(const State& state);
@@ -69,6 +73,7 @@ class DatabaseTranslator : private Schema {
   sqlite3* const db_;
   Statement probe_;  // SQLite compiles it again when the schema has changed
   int sqlite_code_ = SQLITE_OK;
+  bool has_schema_changed_ = true;
   State state_;
   std::map<std::string, TableInfo> tables_;  // by name in upper case
   TranslationCache translations_{/*max_bytes=*/256 << 10, /*max_entry_bytes=*/64 << 10};

@@ -2,6 +2,7 @@
 // compute node, which has the schema (sql/schema/change.h).
 #include "frontend/dialect/definitions.h"
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <utility>
@@ -12,6 +13,7 @@
 #include "frontend/dialect/parser.h"
 #include "frontend/dialect/printer.h"
 #include "frontend/dialect/trigger_clauses.h"
+#include "frontend/dialect/types.h"
 #include "sql/collation/names.h"
 #include "sql/request/database_settings.h"
 #include "sql/schema/mysql_form.h"
@@ -264,8 +266,10 @@ class DefinitionWriter {
       return table + query;
     // SQLite would keep only the affinity of each type.
     std::string columns;
-    for (const TypedColumn& column : Typer(cursor_, schema_).Resolve(select)) {
-      columns += Text(columns.empty() ? " (" : ", ", QuoteName(column.name), " ", TypeOf(column));
+    Typer typer(cursor_, schema_);
+    for (const TypedColumn& column : typer.Resolve(select)) {
+      columns += Text(columns.empty() ? " (" : ", ", QuoteName(column.name), " ", TypeOf(column),
+                      AttributesOf(column, select.cores[0], typer));
     }
     return columns.empty() ? table + query : AsDefinition(Text(table, columns, ")", query));
   }
@@ -289,6 +293,25 @@ class DefinitionWriter {
     if (column.type.kind == ValueType::kBytes) return "LONGBLOB";
     const std::string type = DeclaredType(column.type, /*has_mysql_semantics=*/true);
     return type.substr(0, type.find(' '));
+  }
+
+  // A column of a table keeps its default, and NOT NULL unless the query can make NULL of it.
+  static std::string AttributesOf(const TypedColumn& column, const SelectCore& core,
+                                  const Typer& typer) {
+    const ColumnInfo* const info = column.info;
+    if (info == nullptr || column.source == nullptr || info->is_generated) return "";
+    const auto may_add_nulls = [&](const Source& one) {
+      return one.join.starts_with("RIGHT") || one.join.starts_with("FULL") || !one.nested.empty() ||
+             (&one == column.source &&
+              (one.join.starts_with("LEFT") || typer.Find(one) == nullptr));
+    };
+    const bool is_not_null =
+        (info->is_not_null || info->is_rowid) && core.nested == nullptr &&
+        std::ranges::none_of(core.from, may_add_nulls) &&
+        (!core.group.empty() ||
+         std::ranges::none_of(core.columns, HasAggregate, &ResultColumn::value));
+    return Text(is_not_null ? " NOT NULL" : "", info->default_sql.empty() ? "" : " DEFAULT ",
+                info->default_sql);
   }
 
   std::string CreateIndex() {

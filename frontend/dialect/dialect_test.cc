@@ -82,7 +82,8 @@ TEST(DialectTest, ColumnsKeepTheirNames) {
 }
 
 TEST(DialectTest, OnlyAQueryThatTypesCanChangeBringsItsSource) {
-  EXPECT_EQ(PlanFor("SELECT c FROM t")->source, "");
+  EXPECT_EQ(PlanFor("SELECT * FROM t")->source, "");
+  EXPECT_EQ(PlanFor("SELECT c FROM t")->source, "SELECT c FROM t") << "it may be declared as C";
   EXPECT_EQ(PlanFor("SELECT c FROM t WHERE id = 5")->source, "SELECT c FROM t WHERE id = 5");
   EXPECT_EQ(PlanFor("SELECT c / 2 FROM t; SELECT 1")->source, "SELECT c / 2 FROM t;");
 }

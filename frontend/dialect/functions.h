@@ -8,6 +8,7 @@
 #include <optional>
 #include <string_view>
 
+#include "frontend/dialect/cursor.h"
 #include "frontend/dialect/tree.h"
 
 namespace sextant::mysql {
@@ -26,10 +27,13 @@ struct Function {
   // Its type: Boolean, integer, double (f), text, bytes, json, date, Datetime, Time,
   // that of the first argument (1), that of all arguments (=), or a rule of its own (!).
   char result;
-  // $1 is the first argument, #1 the same as a number, @1 as a text, and &1 as a value within JSON.
-  // ~1 is a text, in lower case if the comparison ignores case, and `1 is then its sort key.
+  // $1 is the first argument as it is. The other marks convert it (conversion.h): #1 to a number,
+  // !1 to an integer, ?1 to a truth value, @1 to a string, <1 to a date, >1 to a time, &1 to a
+  // value within JSON, and =1 to the type of the result. ;1 is a DECIMAL, and /1 a divisor. ~1 is a
+  // text, in lower case if the comparison ignores case, and `1 is then its sort key.
   // * for the digit means the remaining arguments. $0 is the name, and $c that of the arguments'
-  // collation. ^ marks the place of FILTER and OVER if it is not the end.
+  // collation. $r adds the rules for dates, and $w the same behind the default mode of weeks.
+  // ^ marks the place of FILTER and OVER if it is not the end.
   // Empty: SQLite's function of that name, or a rule of the printer.
   std::string_view sql;
   Use use = kAlways;
@@ -54,8 +58,13 @@ inline constexpr std::string_view kTableOfTrigger{"\0", 1};
 
 // The arguments must have their types.
 ValueType TypeOfCall(const Expr& call, bool has_mysql_semantics);
+// The digits of the seconds that an argument can have.
+uint8_t FractionOf(const Expr& value);
 ValueType TypeOfCast(const Expr& cast);
-ValueType TypeOfDateSum(const Expr& date, std::string_view unit);
+ValueType TypeOfDateSum(const Expr& date, std::string_view unit, const Expr& amount);
+
+// SQLite would look for a key named "*".
+void CheckJsonPath(Cursor& cursor, const Expr& path);
 
 // By a name of MySQL or of SQLite. nullopt: it must be refused.
 std::optional<sql::Collation> CollationNamed(std::string_view name);

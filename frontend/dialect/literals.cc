@@ -8,6 +8,7 @@
 
 #include "frontend/dialect/schema.h"
 #include "sql/schema/stored_value.h"
+#include "sql/schema/time_scanner.h"
 
 namespace sextant::mysql {
 namespace {
@@ -21,6 +22,12 @@ bool HasClass(const Expr& expr) {
   return expr.literal != 0 && ClassOfLiteral(expr.kind == Expr::kText, expr.text) != kNeverBound;
 }
 
+LiteralClass ClassOfText(std::string_view text) {
+  if (schema::IsNumberText(text)) return kNumberTextClass;
+  const std::optional<schema::ScannedTime> time = schema::ScanDateTime(text);
+  return !time.has_value() ? kTextClass : time->is_cut ? kCutDateClass : kDateClass;
+}
+
 }  // namespace
 
 LiteralClass ClassOfLiteral(bool is_string, std::string_view text) {
@@ -28,7 +35,7 @@ LiteralClass ClassOfLiteral(bool is_string, std::string_view text) {
   const size_t size = text.size(), other = text.find_first_not_of("0123456789");
   const bool is_integer = size > 0 && size <= kBigintDigits && other == std::string_view::npos;
   if (is_string && text.find('\0') != std::string_view::npos) return kNeverBound;  // it has a slot
-  if (is_string) return is_integer ? kDigitsClass : kTextClass;
+  if (is_string) return is_integer ? kDigitsClass : ClassOfText(text);
   if (is_integer)
     return size <= kIntDigits ? kIntClass : size <= kExactDigits ? kExactClass : kBigintClass;
   // Only as a literal does -0.0 keep its sign.
@@ -61,9 +68,9 @@ void MarkComparedLiterals(const Expr& condition) {
   }
   for (const Expr& value : values) {
     // Some numbers are dates. A DECIMAL is bound within a sum, in which a router sees no key.
-    value.is_bindable =
-        value.kind == Expr::kText ||
-        (!column.type.is_date() && (is_order || value.type.kind != ValueType::kDecimal));
+    const LiteralClass kind = ClassOfLiteral(value.kind == Expr::kText, value.text);
+    value.is_bindable = column.type.is_date() ? kind == kDateClass || kind == kCutDateClass
+                                              : is_order || kind < kDecimalClass;
   }
 }
 

@@ -16,10 +16,13 @@ namespace sextant::mysql {
 // A DECIMAL has kDecimalClass plus its scale.
 enum LiteralClass : char {
   kNeverBound,
-  kIntClass,     // an integer that fits an INT
-  kExactClass,   // one that a double holds
-  kBigintClass,  // one that fits a BIGINT
-  kDigitsClass,  // such an integer in quotes, as in id = '7'
+  kIntClass,         // an integer that fits an INT
+  kExactClass,       // one that a double holds
+  kBigintClass,      // one that fits a BIGINT
+  kDigitsClass,      // such an integer in quotes, as in id = '7'
+  kNumberTextClass,  // any other number in quotes
+  kDateClass,
+  kCutDateClass,  // a date with something behind it
   kTextClass,
   kDecimalClass,
 };

@@ -1,5 +1,6 @@
 // See parser.h: queries.
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "common/base/text.h"
@@ -95,6 +96,21 @@ std::string_view ParseJoin(Cursor& in) {
   if (in.Accept("STRAIGHT_JOIN")) return "CROSS JOIN";
   return in.AcceptAny({",", "JOIN", "INNER JOIN", "CROSS JOIN", "LEFT JOIN", "LEFT OUTER JOIN",
                        "RIGHT JOIN", "RIGHT OUTER JOIN", "FULL JOIN", "FULL OUTER JOIN"});
+}
+
+// A comma binds more loosely than JOIN in MySQL, and not in SQLite. That shows in a RIGHT JOIN.
+std::vector<Source> WithRightJoinsEnclosed(std::vector<Source> sources) {
+  const auto is_right = [](const Source& one) { return one.join.starts_with("RIGHT"); };
+  if (std::ranges::none_of(sources, is_right)) return sources;
+  std::vector<Source> all;
+  for (auto begin = sources.begin(), end = begin; begin != sources.end(); begin = end) {
+    end = std::ranges::find(begin + 1, sources.end(), ",", &Source::join);
+    const bool is_enclosed =
+        !all.empty() && !begin->on.has_value() && std::any_of(begin, end, is_right);
+    if (is_enclosed) all.push_back({.join = std::exchange(begin->join, {})});
+    std::move(begin, end, std::back_inserter(is_enclosed ? all.back().nested : all));
+  }
+  return all;
 }
 
 void ParseInto(Cursor& in, Select* select) {
@@ -302,7 +318,7 @@ std::vector<Source> ParseSources(Cursor& cursor) {
     join = ParseJoin(cursor);
   } while (!join.empty());
   if (is_natural) cursor.FailExpected("JOIN");
-  return sources;
+  return WithRightJoinsEnclosed(std::move(sources));
 }
 
 }  // namespace sextant::mysql

@@ -61,7 +61,9 @@ Update ParseUpdate(Cursor& in, With with) {
 Delete ParseDelete(Cursor& in, With with) {
   Delete deletion{.with = std::move(with)};
   // Only a foreign key could fail, and that stays an error.
-  if (ParseModifier(in).starts_with("OR")) in.Refuse("DELETE with OR", "leave it out");
+  const std::string_view modifier = ParseModifier(in);
+  deletion.ignores_errors = modifier == "IGNORE";
+  if (modifier.starts_with("OR")) in.Refuse("DELETE with OR", "leave it out");
   const bool has_from = in.Accept("FROM");
   if (!has_from || in.Is("USING", 1) || in.Is(",", 1) || in.Is(". *", 1)) {
     do {
@@ -95,7 +97,7 @@ void FinishInsert(Cursor& in, Insert* insert) {
   if (in.Is("("))
     in.Refuse("a list of names for the new row", "write alias.column or VALUES(column)");
   if (in.Accept("ON DUPLICATE KEY UPDATE")) {
-    insert->upserts.push_back({.assignments = ParseAssignments(in)});
+    insert->upserts.push_back({.assignments = ParseAssignments(in), .is_on_duplicate_key = true});
   } else {
     while (in.Accept("ON CONFLICT")) insert->upserts.push_back(ParseConflict(in));
   }

@@ -3,10 +3,12 @@
 #include <charconv>
 
 #include "common/base/text.h"
+#include "frontend/dialect/coercion.h"
 #include "frontend/dialect/lock_calls.h"
 #include "frontend/dialect/printer.h"
 #include "frontend/dialect/sql_mode.h"
 #include "frontend/dialect/sql_writer.h"
+#include "frontend/dialect/types.h"
 #include "frontend/dialect/variables.h"
 #include "sql/collation/names.h"
 #include "sql/schema/sql_reader.h"
@@ -17,6 +19,48 @@ namespace {
 bool AreTexts(const Expr& a, const Expr& b) {
   return a.type.kind == ValueType::kText &&
          (b.type.kind == ValueType::kText || b.kind == Expr::kParameter);
+}
+
+bool HasLocale(const Expr& call) {
+  return call.text == "FORMAT" && call.args.size() == 3 &&
+         (call.args[0].kind != Expr::kText ||
+          call.args[0].text.find('%') == std::string_view::npos);
+}
+
+bool IsUnitOfTime(std::string_view unit) {
+  return unit.starts_with("HOUR") || unit.starts_with("MI") || unit.starts_with("SECOND");
+}
+
+// By the marks of Function::sql.
+Conversion ConversionOfMark(char mark, const Expr& call) {
+  constexpr std::pair<char, Conversion::Kind> kMarks[] = {
+      {'$', Conversion::kNone},   {'#', Conversion::kNumber}, {'!', Conversion::kInteger},
+      {'?', Conversion::kTruth},  {'<', Conversion::kDate},   {'>', Conversion::kTime},
+      {'&', Conversion::kInJson}, {'=', Conversion::kBranch}, {';', Conversion::kOperand}};
+  const auto* const found =
+      std::ranges::find(kMarks, mark, &std::pair<char, Conversion::Kind>::first);
+  if (found != std::end(kMarks))
+    return {.kind = found->second,
+            .type = mark == ';'                        ? "DECIMAL"
+                    : mark == '?' && call.text == "IF" ? kOfChoice
+                                                       : "",
+            .common = call.type};
+  // One binary argument makes bytes of the others.
+  const bool is_binary = call.kind == Expr::kCall && call.type.kind == ValueType::kBytes;
+  return {.kind = is_binary ? Conversion::kBranch : Conversion::kString, .common = call.type};
+}
+
+// What GREATEST() and LEAST() compare their arguments as. One date makes dates of the others.
+ValueType TypeOfExtreme(const Expr& call) {
+  ValueType dates{ValueType::kNull};
+  for (const Expr& arg : call.args) {
+    if (arg.type.is_date()) dates = Merge(dates, arg.type);
+  }
+  if (!call.type.is_string() || !dates.is_date()) return call.type;
+  for (const Expr& arg : call.args) {
+    if (dates.kind == ValueType::kDateTime) dates.scale = std::max(dates.scale, FractionOf(arg));
+  }
+  return dates;
 }
 
 // A number in the ORDER BY of GROUP_CONCAT() is the position of an argument.
@@ -38,6 +82,10 @@ void SqlWriter::Call(const Expr& call, Binding place) {
   NeedSchema();
   const Function* const function = FindFunction(call);
   if (IsLockFunction(call.text)) return LockCall(call);
+  // SQLite has other functions of these names.
+  if (has_semantics_ && (call.text == "SOUNDEX" || HasLocale(call)))
+    cursor_.Refuse(call.text == "SOUNDEX" ? "SOUNDEX()" : "FORMAT() with a locale",
+                   "do this in your program");
   if (function == nullptr) return PlainCall(call.text, call);
   if (function->use != Function::kAlways &&
       (is_stock_ || (function->use == Function::kWithSemantics && !has_semantics_))) {
@@ -50,7 +98,7 @@ void SqlWriter::Call(const Expr& call, Binding place) {
                      call);
   }
   if (call.text.starts_with("JSON_") && call.text != "JSON_ARRAY" && call.text != "JSON_OBJECT") {
-    for (size_t i = 1; i < call.args.size(); ++i) CheckJsonPath(call.args[i]);
+    for (size_t i = 1; i < call.args.size(); ++i) CheckJsonPath(cursor_, call.args[i]);
   }
   if (CallByOwnRule(call, place)) return;
   function->sql.empty() ? PlainCall(call.text, call) : Template(function->sql, call);
@@ -71,7 +119,7 @@ bool SqlWriter::CallByOwnRule(const Expr& call, Binding place) {
   const std::string_view name = call.text;
   const std::vector<Expr>& args = call.args;
   const std::string_view collation = sql::SqliteName(CommonCollation(args));
-  const bool is_exact = has_semantics_ && !is_stock_ && call.type.is_exact();
+  const bool is_exact = has_semantics_ && !is_stock_ && call.type.is_computed_exactly();
   if (name == "CONCAT") {
     Enclosed(place > kPipes, [&] { Concat(args); });
   } else if (name == "DATABASE" || name == "SCHEMA") {
@@ -81,7 +129,7 @@ bool SqlWriter::CallByOwnRule(const Expr& call, Binding place) {
   } else if (name == "GROUP_CONCAT") {
     GroupConcat(call);
   } else if ((name == "SUM" || name == "AVG") && is_exact) {
-    Write("mysql_exact(", Text(int{call.type.scale}), ", '', ");
+    Write("mysql_exact(", call.type.is_open ? "NULL" : Text(int{call.type.scale}), ", '', ");
     ExactAggregate(call);
     Write(")");
   } else if ((name == "MIN" || name == "MAX") && has_semantics_ &&
@@ -91,15 +139,23 @@ bool SqlWriter::CallByOwnRule(const Expr& call, Binding place) {
     Template(Text("nullif($1 COLLATE ", collation, ", $2)"), call);
   } else if (name == "NULLIF" && has_semantics_ && !AreComparedAsGiven(args[0], args[1])) {
     NullIf(call);
-  } else if ((name == "GREATEST" || name == "LEAST") && call.type.kind == ValueType::kUnknown &&
-             IsNumeric(call)) {
+  } else if (name == "GREATEST" || name == "LEAST") {
     Extreme(call);
+  } else if (name == "FORMAT" && NumericType(args[0]).kind == ValueType::kDouble) {
+    Template("mysql_format(mysql_round(#1, max(!2, 0), 1), !2)", call);
+  } else if (name == "HEX" && args[0].type.kind == ValueType::kDouble) {
+    Template("mysql_hex(!1)", call);
+  } else if (name == "LEFT" && !is_stock_ &&
+             (args[1].kind != Expr::kNumber || args[1].text.size() > 9)) {
+    Template("mysql_substring(@1, 1, !2)", call);  // SQLite's substr() counts in 32 bits
+  } else if (name == "MOD") {
+    Remainder(call);
   } else if ((name == "FLOOR" || name.starts_with("CEIL")) && call.type.is_exact() &&
              has_semantics_) {
     Template("CAST($0(#1) AS INTEGER)", call);
   } else if (name == "ROUND") {
     // MySQL rounds a double to the even neighbour, and an exact number away from zero.
-    Template(Text("mysql_round(#1, ", args.size() == 2 ? "#2" : "0",
+    Template(Text("mysql_round(#1, ", args.size() == 2 ? "!2" : "0",
                   call.type.kind == ValueType::kDouble ? ", 1)" : ", 0)"),
              call);
   } else if ((name == "VALUES" || name == "VALUE") && upsert_alias_.has_value() &&
@@ -111,7 +167,15 @@ bool SqlWriter::CallByOwnRule(const Expr& call, Binding place) {
   } else if (name == "VERSION") {
     Write(QuoteText(kServerVersion));
   } else if (name == "DATE_ADD" || name == "ADDDATE" || name == "DATE_SUB" || name == "SUBDATE") {
-    DateSum(args[0], args[1], name.find("SUB") != std::string_view::npos);
+    const bool has_unit = args[1].kind == Expr::kInterval;
+    DateSum(args[0], has_unit ? args[1].text : "DAY", has_unit ? args[1].args[0] : args[1],
+            name.find("SUB") != std::string_view::npos);
+  } else if (name == "TIMESTAMPADD") {
+    DateSum(args[2], args[0].text, args[1], /*subtracts=*/false);
+  } else if (name == "EXTRACT" && IsUnitOfTime(args[0].text)) {
+    Template("mysql_extract($1, >2$w)", call);
+  } else if (name == "JSON_EXTRACT" && args.size() > 2) {
+    ExtractPaths(call);
   } else if (name == "REGEXP_LIKE") {
     const std::string_view mode = args.size() == 3 ? args[2].text : "";
     if (!mode.empty() && mode != "c" && mode != "i")
@@ -122,11 +186,8 @@ bool SqlWriter::CallByOwnRule(const Expr& call, Binding place) {
     ContainsPath(call);
   } else if (name == "JSON_UNQUOTE" && args[0].kind == Expr::kCall &&
              args[0].text == "JSON_EXTRACT" && args[0].args.size() == 2) {
-    CheckJsonPath(args[0].args[1]);
+    CheckJsonPath(cursor_, args[0].args[1]);
     Template("mysql_json_unquote(mysql_json($1 -> $2))", args[0]);
-  } else if ((name == "GREATEST" || name == "LEAST") && call.type.kind == ValueType::kText &&
-             IgnoresCase(args)) {
-    Template(Text(name == "LEAST" ? "min" : "max", "(@1 COLLATE ", collation, ", @*)"), call);
   } else if (name == "FIND_IN_SET" && sql::IsUnicode(CommonCollation(args))) {
     Template("mysql_find_in_set(@1, @2, $c)", call);
   } else {
@@ -147,15 +208,13 @@ void SqlWriter::PlainCall(std::string_view name, const Expr& call) {
   const bool is_word = !name.empty() && std::ranges::all_of(name, IsWordChar) && name[0] >= 'A';
   Write(is_word ? std::string(name) : QuoteName(name),
         call.clauses != nullptr && call.clauses->is_distinct ? "(DISTINCT " : "(");
-  const bool gives_text =
-      call.type.kind == ValueType::kText && (name == "COALESCE" || name == "IFNULL");
-  List(call.args, [&](const Expr& argument) { gives_text ? AsText(argument) : AsKey(argument); });
+  List(call.args, [this](const Expr& argument) { As(argument, {Conversion::kKey}); });
   Write(")");
   CallSuffix(call);
 }
 
 void SqlWriter::Template(std::string_view sql, const Expr& call) {
-  constexpr std::string_view kMarks = "$#@&~`^";
+  constexpr std::string_view kMarks = "$#!?@<>&=;/~`^";
   bool is_distinct = call.clauses != nullptr && call.clauses->is_distinct;
   const bool has_place_for_suffix = sql.find('^') != std::string_view::npos;
   if (call.clauses != nullptr && !call.clauses->order.empty()) {
@@ -165,13 +224,18 @@ void SqlWriter::Template(std::string_view sql, const Expr& call) {
   for (size_t at = 0; (at = sql.find_first_of(kMarks)) != std::string_view::npos;) {
     const char form = sql[at], which = sql[at + 1];
     const bool is_alone = at > 0 && (sql[at - 1] == '(' || sql.substr(0, at).ends_with(", ")) &&
-                          at + 2 < sql.size() && (sql[at + 2] == ',' || sql[at + 2] == ')');
+                          at + 2 < sql.size() &&
+                          std::string_view(",)$").find(sql[at + 2]) != std::string_view::npos;
     Write(sql.substr(0, at));
-    sql.remove_prefix(at + (form == '^' ? 1 : 2));
+    const bool is_mark = (which >= '1' && which <= '9') || which == '*' || form == '$';
+    sql.remove_prefix(at + (is_mark ? 2 : 1));
     if (form == '^') {
       CallSuffix(call);
-    } else if (which == ' ') {
-      Write(std::string{form, which});  // an operator
+    } else if (!is_mark) {
+      Write(std::string{form});  // an operator
+    } else if (which == 'r' || which == 'w') {
+      const std::string rules = RulesOfDates(call.args, Options());
+      Write(which == 'w' && !rules.empty() ? ", 0" : "", rules);
     } else if (which == '0') {
       Write(call.text);
     } else if (which == 'c') {
@@ -190,14 +254,13 @@ void SqlWriter::Template(std::string_view sql, const Expr& call) {
 }
 
 void SqlWriter::Argument(char form, const Expr& call, const Expr& argument, Binding place) {
-  if (form == '#') return AsNumber(argument, place);
-  if (form == '&') return AsJson(argument);
-  if (form == '$') return Print(argument, place);
+  if (form == '/') return Divisor(argument);
   const sql::Collation collation =
-      form == '@' ? sql::Collation::kBinary : CommonCollation(call.args);
-  if (collation == sql::Collation::kBinary) return AsText(argument, place);
+      form == '~' || form == '`' ? CommonCollation(call.args) : sql::Collation::kBinary;
+  if (collation == sql::Collation::kBinary)
+    return As(argument, ConversionOfMark(form, call), place);
   Write(form == '`' && sql::IsUnicode(collation) ? "mysql_sort_key(" : "mysql_lower(");
-  AsText(argument);
+  As(argument, {Conversion::kString});
   Write(", '", sql::SqliteName(collation), "')");
 }
 
@@ -205,7 +268,7 @@ void SqlWriter::Argument(char form, const Expr& call, const Expr& argument, Bind
 void SqlWriter::Concat(std::span<const Expr> parts) {
   if (parts.size() == 1) Write("'' || ");
   List(
-      parts, [this](const Expr& part) { AsText(part, kCollate); }, " || ");
+      parts, [this](const Expr& part) { As(part, {Conversion::kString}, kCollate); }, " || ");
 }
 
 void SqlWriter::ExactAggregate(const Expr& call) {
@@ -216,12 +279,18 @@ void SqlWriter::ExactAggregate(const Expr& call) {
   CallSuffix(call);
 }
 
-// Of numbers, some of which may arrive as texts. SQLite finds any text greater than any number.
+// SQLite finds any text greater than any number.
 void SqlWriter::Extreme(const Expr& call) {
+  const bool is_of_numbers = call.type.kind == ValueType::kUnknown && IsNumeric(call);
+  Conversion wanted{.kind = is_of_numbers ? Conversion::kOperand : Conversion::kBranch,
+                    .common = TypeOfExtreme(call)};
+  if (has_semantics_ && (wanted.common.kind == ValueType::kText || wanted.common.is_parameter()))
+    wanted.collation = sql::SqliteName(CommonCollation(call.args));
   Write(call.text == "LEAST" ? "min(" : "max(");
-  List(call.args, [this](const Expr& value) {
-    AsNumber(value, kSum);
-    Write(" + 0");
+  List(call.args, [&](const Expr& value) {
+    As(value, wanted, is_of_numbers ? kSum : kLoosest);
+    Write(is_of_numbers ? " + 0" : "");
+    wanted.collation = {};
   });
   Write(")");
 }
@@ -232,7 +301,7 @@ void SqlWriter::CountDistinct(const Expr& call) {
   Write("count(DISTINCT ");
   const auto quoted = [this](const Expr& value) {
     Write("nullif(quote(");
-    has_semantics_ ? AsSortKey(value) : AsKey(value);
+    As(value, {has_semantics_ ? Conversion::kKeyByBytes : Conversion::kNone});
     Write("), 'NULL')");
   };
   List(call.args, quoted, " || ',' || ");
@@ -248,7 +317,7 @@ void SqlWriter::GroupConcat(const Expr& call) {
   WholeGroupConcat(call);
   Write(", ");
   Slot({.slot = limit});
-  Write(call.type.kind == ValueType::kBytes ? ", 1" : ", 0", refuses_cuts_ ? ", 1)" : ", 0)");
+  Write(call.type.kind == ValueType::kBytes ? ", 1" : ", 0", is_strict_ ? ", 1)" : ", 0)");
 }
 
 void SqlWriter::WholeGroupConcat(const Expr& call) {
@@ -263,11 +332,11 @@ void SqlWriter::WholeGroupConcat(const Expr& call) {
   Write(is_sqlites ? "group_concat(" : "mysql_group_concat(",
         is_sqlites && clauses.is_distinct ? "DISTINCT " : "");
   const bool names_collation = is_sqlites && clauses.is_distinct && has_semantics_ &&
-                               call.type.kind == ValueType::kText &&
-                               call.type.collation == ValueType::kIgnoresCase;
-  Enclosed(names_collation,
-           [&] { call.args.size() == 1 ? AsText(call.args[0]) : Concat(call.args); });
-  if (names_collation) Write(" COLLATE ", sql::SqliteName(call.type.folding));
+                               call.type.kind == ValueType::kText && IgnoresCase(call.args);
+  Enclosed(names_collation, [&] {
+    call.args.size() == 1 ? As(call.args[0], {Conversion::kString}) : Concat(call.args);
+  });
+  if (names_collation) Write(" COLLATE ", sql::SqliteName(CommonCollation(call.args)));
   if (!is_plain) {
     Write(", ");
     clauses.separator.has_value() ? Print(*clauses.separator) : Write("','");
@@ -277,7 +346,7 @@ void SqlWriter::WholeGroupConcat(const Expr& call) {
     for (const Ordering& key : clauses.order) {
       const Expr& value = OrderedBy(key.value, call);
       Write(key.direction == "DESC" ? ", -1, " : ", 1, ");
-      if (!AsPosition(value)) AsSortKey(value);
+      As(value, {Conversion::kOrderByBytes});
     }
   }
   Write(")");
@@ -304,20 +373,23 @@ void SqlWriter::ContainsPath(const Expr& call) {
   Write(" END");
 }
 
-// SQLite would look for a key named "*".
-void SqlWriter::CheckJsonPath(const Expr& path) {
-  if (path.kind != Expr::kText || !path.text.starts_with("$")) return;
-  for (const std::string_view wildcard : {".*", "[*]", "**"}) {
-    if (path.text.find(wildcard) == std::string_view::npos) continue;
-    cursor_.Refuse("a wildcard in a JSON path", "use json_each() or json_tree()");
+// SQLite would give a null for each path that is missing.
+void SqlWriter::ExtractPaths(const Expr& call) {
+  Write("mysql_json(nullif('[' || mysql_concat_ws(','");
+  for (const Expr& path : std::span(call.args).subspan(1)) {
+    Write(", ");
+    Print(call.args[0], kCollate);
+    Write(" -> ");
+    Print(path, kCollate);
   }
+  Write(") || ']', '[]'))");
 }
 
 void SqlWriter::CallSuffix(const Expr& call) {
   if (call.clauses == nullptr) return;
   if (call.clauses->filter.has_value()) {
     Write(" FILTER (WHERE ");
-    Print(*call.clauses->filter);
+    As(*call.clauses->filter, {Conversion::kTruth});
     Write(")");
   }
   if (!call.clauses->over.has_value()) return;

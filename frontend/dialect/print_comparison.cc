@@ -23,6 +23,12 @@ bool ComparesBytes(const Expr& column, std::span<const Expr> values) {
          });
 }
 
+// In WHERE, MySQL finds the zero date by IS NULL.
+bool IsNullIfZero(const Expr& expr) {
+  return expr.column != nullptr && expr.column->is_not_null &&
+         expr.column->type.starts_with("date");
+}
+
 // Whether LIKE has a column with an index, and a pattern that may begin with fixed characters.
 bool IndexMayServe(const Expr& like, sql::Collation collation) {
   const Expr &text = like.args[0], &pattern = like.args[1];
@@ -39,7 +45,8 @@ bool IndexMayServe(const Expr& like, sql::Collation collation) {
 
 ConversionOptions SqlWriter::Options() const {
   return {has_semantics_, is_stock_,
-          is_stock_ ? sql::Collation::kNoCase : CollationOfLiterals(cursor_.modes())};
+          is_stock_ ? sql::Collation::kNoCase : CollationOfLiterals(cursor_.modes()),
+          is_strict_ && has_semantics_ && !is_stock_, cursor_.modes()};
 }
 
 sql::Collation SqlWriter::CommonCollation(std::span<const Expr> operands) const {
@@ -68,53 +75,26 @@ void SqlWriter::Compared(const Expr& expr, const Expr& other, Side side) {
     }
     return Write(")");
   }
-  const Conversion conversion = ConversionOf(expr, other, side, Options());
-  Convert(expr, conversion);
-  if (!conversion.collation.empty()) Write(" COLLATE ", conversion.collation);
-}
-
-void SqlWriter::Convert(const Expr& expr, const Conversion& conversion) {
-  const auto wrap = [&](std::string_view before, std::string_view after) {
-    Write(before);
-    Print(expr, kCollate);
-    Write(after);
-  };
-  switch (conversion.kind) {
-    case Conversion::kNone:
-      return Print(expr, conversion.collation.empty() ? kBits : kCollate);
-    case Conversion::kCastToNumber:
-      return wrap("CAST(", " AS NUMERIC)");
-    case Conversion::kLeadingNumber:
-      return wrap("(", " + 0)");
-    case Conversion::kNumericValue:
-      return AsNumber(expr, kBits);
-    case Conversion::kUnquoted:
-      return IsBound(expr) ? Bind(expr, /*is_integer=*/true) : Write(expr.text);
-    case Conversion::kFullYear:
-      return Write(Text(FullYearOf(expr).value_or(0)));
-    case Conversion::kJsonValue:
-      return wrap("mysql_json_comparand(json(", "))");
-    case Conversion::kSpelling:
-      return wrap("mysql_comparand(", Text(", ", QuoteText(conversion.type), ")"));
-    case Conversion::kDateOfText:
-      wrap("mysql_comparand(ifnull(mysql_datetime(", ", 6), iif(");
-      return wrap("", Text(" IS NULL, NULL, '0000-00-00')), ", QuoteText(conversion.type), ")"));
-    case Conversion::kTimeOfToday:
-      return wrap("mysql_comparand(mysql_add_time(CURRENT_DATE, ",
-                  Text(", 1), ", QuoteText(conversion.type), ")"));
-    case Conversion::kSeconds:
-      return wrap("mysql_extract('TIME_TO_SEC', ", ")");
-    case Conversion::kCastToText:
-      return wrap("CAST(", " AS TEXT)");
-    case Conversion::kCastToBytes:
-      return wrap("CAST(", " AS BLOB)");
-  }
+  As(expr, ConversionOf(expr, other, side, Options()), kBits);
 }
 
 void SqlWriter::Compare(const Expr& left, std::string_view by, const Expr& right) {
+  const auto is_open = [](const Expr& one) { return one.type.is_parameter() && IsGiven(one); };
+  if (IsGiven(left) && IsGiven(right) && (is_open(left) || is_open(right)) && !is_stock_)
+    return CompareGiven(left, by, right);
   Compared(left, right, Side::kLeft);
   Write(" ", by, " ");
   Compared(right, left, Side::kRight);
+}
+
+// Nothing around them tells their type, so their values do.
+void SqlWriter::CompareGiven(const Expr& left, std::string_view by, const Expr& right) {
+  const Expr both{.args = {left, right}};
+  Template(
+      Text("iif(typeof($1) IN ('integer', 'real') OR typeof($2) IN ('integer', 'real'), $1 + 0 ",
+           by, " $2 + 0, CAST($1 AS TEXT) COLLATE ", sql::SqliteName(CommonCollation(both.args)),
+           " ", by, " CAST($2 AS TEXT))"),
+      both);
 }
 
 // A NULL fits any group.
@@ -144,7 +124,11 @@ void SqlWriter::Comparison(const Expr& expr) {
   const Expr &left = expr.args[0], &right = expr.args[1];
   const std::string by = Text(expr.text, expr.is_negated ? " NOT" : "");
   if (expr.text == "IS" && (right.kind == Expr::kNull || right.kind == Expr::kBoolean)) {
-    Print(left, kBits);
+    if (right.kind == Expr::kNull && !expr.is_negated && is_in_where_ && has_semantics_ &&
+        !is_stock_ && IsNullIfZero(left)) {
+      return Template("($1 IS NULL OR $1 <= '0000-00-00 00:00:00.000000')", expr);
+    }
+    As(left, {right.kind == Expr::kNull ? Conversion::kNone : Conversion::kTruth}, kBits);
     Write(" ", by, " ");
     return Print(right);
   }
@@ -176,7 +160,7 @@ void SqlWriter::Between(const Expr& expr) {
     Write(bound == &high ? " AND " : expr.is_negated ? " NOT BETWEEN " : " BETWEEN ");
     const bool follows_anchor = is_anchored && bound != anchor;
     follows_anchor ? Compared(*bound, *anchor, Side::kLeftOfList)
-                   : Compared(*bound, value, Side::kRight);
+                   : Compared(*bound, value, Side::kInList);
   }
 }
 
@@ -216,9 +200,9 @@ void SqlWriter::In(const Expr& expr) {
     Print(value, kBits);
     Write(in);
     List(list, [this](const Expr& one) {
-      Convert(one, {Conversion::kCastToBytes});
+      As(one, {Conversion::kCastToBytes});
       Write(", ");
-      Convert(one, {Conversion::kCastToText});
+      As(one, {Conversion::kCastToText});
     });
     return Write(")");
   }
@@ -228,7 +212,7 @@ void SqlWriter::In(const Expr& expr) {
   const auto in_group = [&](const Group& group) {
     Compared(value, *group[0], Side::kLeftOfList);
     Write(in, value.kind == Expr::kRow ? "VALUES " : "");  // SQLite wants a query for rows
-    List(group, [&](const Expr* one) { Compared(*one, value, Side::kRight); });
+    List(group, [&](const Expr* one) { Compared(*one, value, Side::kInList); });
     Write(")");
   };
   Enclosed(groups.size() > 1, [&] { List(groups, in_group, expr.is_negated ? " AND " : " OR "); });
@@ -250,9 +234,9 @@ void SqlWriter::NullIf(const Expr& call) {
 }
 
 void SqlWriter::Regexp(const Expr& text, const Expr& pattern, bool ignores_case) {
-  AsText(text, kBits);
+  As(text, {Conversion::kString}, kBits);
   Write(ignores_case ? " REGEXP '(?i)' || " : " REGEXP ");
-  AsText(pattern, kCollate);
+  As(pattern, {Conversion::kString}, kCollate);
 }
 
 // In MySQL a backslash escapes in patterns, too, unless ESCAPE says otherwise.
@@ -273,10 +257,10 @@ void SqlWriter::Like(const Expr& expr) {
                              : is_like && std::max(text.type.collation, pattern.type.collation) ==
                                               ValueType::kExplicitlyBinary;
   Write(is_binary ? "CAST(" : "");
-  AsText(text, kBits);
+  As(text, {Conversion::kString}, kBits);
   Write(is_binary ? " AS TEXT)" : "", expr.is_negated ? " NOT " : " ",
         is_binary ? "GLOB mysql_glob(" : Text(expr.text, " "));
-  AsText(pattern, kBits);
+  As(pattern, {Conversion::kString}, kBits);
   if (!is_like) return;
   Write(is_binary ? ", " : " ESCAPE ");
   Escape(expr);
@@ -287,13 +271,13 @@ void SqlWriter::Like(const Expr& expr) {
 void SqlWriter::UnicodeLike(const Expr& expr, sql::Collation collation) {
   const Expr &text = expr.args[0], &pattern = expr.args[1];
   const auto last_arguments = [&] {
-    AsText(pattern);
+    As(pattern, {Conversion::kString});
     Write(", ");
     Escape(expr);
     Write(", '", sql::SqliteName(collation), "')");
   };
   Write(expr.is_negated ? "(NOT " : "(", "mysql_like(");
-  AsText(text);
+  As(text, {Conversion::kString});
   Write(", ");
   last_arguments();
   if (remembered_.empty() && IndexMayServe(expr, collation)) {

@@ -4,7 +4,10 @@
 #include "common/base/text.h"
 #include "common/base/utf8.h"
 #include "frontend/dialect/catalog.h"
+#include "frontend/dialect/coercion.h"
 #include "frontend/dialect/sql_writer.h"
+#include "frontend/dialect/types.h"
+#include "sql/collation/names.h"
 
 namespace sextant::mysql {
 namespace {
@@ -14,7 +17,8 @@ constexpr size_t kMaxColumnNameBytes = 256;
 
 // The name that MySQL gives a column without an alias. Empty: SQLite's will do.
 std::string_view DerivedName(const ResultColumn& column) {
-  if (column.value.kind == Expr::kColumn || column.value.kind == Expr::kStar) return {};
+  if (column.value.kind == Expr::kStar) return {};
+  if (column.value.kind == Expr::kColumn) return column.needs_name ? column.value.text : "";
   std::string_view name = column.value.kind == Expr::kText ? column.value.text : column.source;
   size_t size = std::min(name.size(), kMaxColumnNameBytes);
   while (size > 0 && size < name.size() && (name[size] & 0xc0) == 0x80) --size;  // UTF-8
@@ -25,6 +29,33 @@ std::string_view DerivedName(const ResultColumn& column) {
 bool IsAggregated(const SelectCore& core) {
   return std::ranges::any_of(core.columns, HasAggregate, &ResultColumn::value) ||
          (core.having.has_value() && HasAggregate(*core.having));
+}
+
+// SQLite sorts a UNION only by its columns, as they are.
+bool NeedsOuterQuery(const Select& select) {
+  return !select.common.empty() &&
+         std::ranges::any_of(select.limits.order, [](const Ordering& key) {
+           const bool is_name = key.value.kind == Expr::kColumn || key.value.kind == Expr::kCollate;
+           return key.column.has_value() ? key.column->type.kind == ValueType::kJson : !is_name;
+         });
+}
+
+// Of a column of a UNION.
+Conversion ConversionTo(const Expr& common, ConversionOptions options) {
+  const bool is_text = common.type.kind == ValueType::kText;
+  return {
+      .kind = Conversion::kBranch,
+      .collation = is_text ? sql::SqliteName(CollationOf(common.type, options.of_literals)) : "",
+      .common = common.type};
+}
+
+// Whether a column of a table or subquery can stand in a UNION as it is.
+bool HasCommonType(const Expr& column, const Expr& common) {
+  const ValueType own = column.type, wanted = common.type;
+  if (wanted.kind == ValueType::kUnknown || (own.is_number() && wanted.is_number())) return true;
+  return own.kind == wanted.kind && own.scale == wanted.scale && !own.is_of_view &&
+         (own.kind != ValueType::kText ||
+          (own.collation != ValueType::kOfLiteral && CollationOf(own) == CollationOf(wanted)));
 }
 
 // Of a query with one column.
@@ -67,8 +98,21 @@ void SqlWriter::Print(const Select& select) {
     cursor_.Refuse("SQL_CALC_FOUND_ROWS", "count the rows by a second SELECT");
   locks_ |= !select.locking.empty();
   ++queries_;
+  const bool was_in_where = std::exchange(is_in_where_, false);
   const size_t outer_tables = common_tables_.size();
   Print(select.with);
+  const bool is_enclosed = NeedsOuterQuery(select);
+  Write(is_enclosed ? "SELECT * FROM " : "");
+  Enclosed(is_enclosed, [&] { Cores(select); });
+  OrderBy(select.limits.order, select.cores.size() > 1 && !is_enclosed);
+  LimitClause(select.limits);
+  if (!is_definition_) Write(select.locking);
+  common_tables_.resize(outer_tables);
+  is_in_where_ = was_in_where;
+  --queries_;
+}
+
+void SqlWriter::Cores(const Select& select) {
   bool has_union = false;
   for (const SelectCore& core : select.cores) {
     if (!core.compound.empty()) {
@@ -79,16 +123,35 @@ void SqlWriter::Print(const Select& select) {
       cursor_.Refuse("INTERSECT after UNION or EXCEPT", "put it in parentheses");
     }
     has_union |= !core.compound.empty() && core.compound != "INTERSECT";
-    Core(core);
+    if (!HasStar(core)) {
+      Core(core, select.common);
+    } else if (select.common.empty() ||
+               std::ranges::equal(core.result, select.common, HasCommonType)) {
+      Core(core, {});
+    } else {
+      ConvertedCore(core, select.common);
+    }
   }
-  OrderBy(select.limits.order, select.cores.size() > 1);
-  LimitClause(select.limits);
-  if (!is_definition_) Write(select.locking);
-  common_tables_.resize(outer_tables);
-  --queries_;
 }
 
-void SqlWriter::Core(const SelectCore& core) {
+void SqlWriter::ConvertedCore(const SelectCore& core, std::span<const Expr> common) {
+  std::vector<std::string_view> names;
+  std::vector<ResultColumn> columns;
+  for (const Expr& own : core.result) {
+    names.push_back(cursor_.Keep(Text("value", names.size())));
+    columns.push_back({.value = {.kind = Expr::kColumn, .text = names.back(), .type = own.type},
+                       .alias = own.text});
+  }
+  Write("SELECT ");
+  Print(columns, common);
+  Write(" FROM (WITH mysql_side");
+  Names(names);
+  Write(" AS (");
+  Core(core, {});
+  Write(") SELECT * FROM mysql_side)");
+}
+
+void SqlWriter::Core(const SelectCore& core, std::span<const Expr> common) {
   const auto print = [this](const Expr& value) { Print(value); };
   if (core.nested != nullptr) {
     Write("SELECT * FROM ");
@@ -99,7 +162,7 @@ void SqlWriter::Core(const SelectCore& core) {
     return List(core.rows, [&](const auto& row) { Enclosed(true, [&] { List(row, print); }); });
   }
   Write(core.is_distinct ? "SELECT DISTINCT " : "SELECT ");
-  Print(core.columns);
+  Print(core.columns, common);
   has_from_ |= !core.from.empty();
   if (!core.from.empty()) Write(" FROM ");
   Print(core.from);
@@ -107,13 +170,13 @@ void SqlWriter::Core(const SelectCore& core) {
   // SQLite has no HAVING without groups, but its WHERE knows the aliases.
   if (core.having.has_value() && core.group.empty() && !IsAggregated(core)) {
     Write(" WHERE ");
-    if (core.where.has_value()) Print(*core.where, kAnd);
+    if (core.where.has_value()) As(*core.where, {Conversion::kTruth}, kAnd);
     Write(core.where.has_value() ? " AND " : "");
-    Print(*core.having, kNot);
+    As(*core.having, {Conversion::kTruth}, kNot);
   } else {
     Clause("WHERE", core.where);
     if (!core.group.empty()) Write(" GROUP BY ");
-    List(core.group, [this](const Expr& key) { AsKey(key); });
+    List(core.group, [this](const Expr& key) { As(key, {Conversion::kKey}); });
     Clause("HAVING", core.having);
   }
   if (!core.windows.empty()) Write(" WINDOW ");
@@ -124,18 +187,34 @@ void SqlWriter::Core(const SelectCore& core) {
   });
 }
 
-void SqlWriter::Print(const std::vector<ResultColumn>& columns) {
-  List(columns, [this](const ResultColumn& column) {
-    if (column.value.type.kind == ValueType::kDecimal || column.value.kind == Expr::kSubquery ||
-        column.value.kind == Expr::kUnary)
-      NeedSchema();
-    if (!column.spelled_out.empty())
-      return List(column.spelled_out, [this](const Expr& one) { Print(one); });
-    AsKey(column.value);
-    const std::string_view name = column.alias.value_or(DerivedName(column));
-    if (name.empty() && !column.alias.has_value()) return;
+void SqlWriter::Print(const std::vector<ResultColumn>& columns, std::span<const Expr> common) {
+  const auto named = [this](std::string_view name) {
     Write(" AS ");
     Name(name);
+  };
+  List(columns, [&](const ResultColumn& column) {
+    const Expr& value = column.value;
+    if (value.type.kind == ValueType::kDecimal || value.kind == Expr::kSubquery ||
+        value.kind == Expr::kUnary)
+      NeedSchema();
+    if (!column.spelled_out.empty()) {
+      return List(column.spelled_out, [&](const Expr& one) {
+        Print(one);
+        if (column.needs_name) named(one.text);
+      });
+    }
+    const Expr* const wanted = common.empty() ? nullptr : &common[&column - columns.data()];
+    const bool is_column = value.kind == Expr::kColumn;
+    const bool stays = wanted == nullptr || (is_column && HasCommonType(value, *wanted));
+    const Conversion conversion =
+        stays ? Conversion{Conversion::kKey} : ConversionTo(*wanted, Options());
+    Write(is_column && !stays ? "+" : "");  // its affinity would apply to the other sides too
+    As(value, conversion);
+    const bool is_changed =
+        is_column && (!stays || !CoercionOf(value, conversion, Options()).is_empty());
+    const std::string_view name =
+        column.alias.value_or(is_changed ? value.text : DerivedName(column));
+    if (!name.empty() || column.alias.has_value()) named(name);
   });
 }
 
@@ -222,7 +301,7 @@ void SqlWriter::PrintWindow(const Window& window) {
   Write("(");
   if (!window.base.empty()) Name(window.base);
   if (!window.partition.empty()) Write(" PARTITION BY ");
-  List(window.partition, [this](const Expr& key) { AsKey(key); });
+  List(window.partition, [this](const Expr& key) { As(key, {Conversion::kKey}); });
   OrderBy(window.order);
   for (const Expr& part : window.frame) {
     Write(" ");
@@ -236,11 +315,13 @@ void SqlWriter::OrderBy(const std::vector<Ordering>& order, bool is_of_compound)
   NeedSchema();
   Write(" ORDER BY ");
   List(order, [&](const Ordering& key) {
-    const bool is_json = key.value.type.kind == ValueType::kJson && key.value.kind != Expr::kColumn;
-    if (is_of_compound) {
+    // The key of a result column is that column's own, unless its type has another order.
+    const Expr& value = key.column.has_value() ? *key.column : key.value;
+    const Coercion sql = CoercionOf(value, {Conversion::kOrder}, Options());
+    if (is_of_compound || (key.column.has_value() && sql.before.empty())) {
       Print(key.value);
-    } else if (!AsPosition(key.column.has_value() ? *key.column : key.value)) {
-      is_json ? AsNumber(key.value) : AsKey(key.value);
+    } else {
+      As(value, {Conversion::kOrder});
     }
     Write(key.direction.empty() ? "" : " ", key.direction, key.nulls.empty() ? "" : " ", key.nulls);
   });

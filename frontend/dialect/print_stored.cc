@@ -7,6 +7,7 @@
 #include "frontend/dialect/sql_mode.h"
 #include "frontend/dialect/sql_writer.h"
 #include "frontend/dialect/types.h"
+#include "sql/schema/sql_reader.h"
 #include "sql/schema/stored_value.h"
 
 namespace sextant::mysql {
@@ -28,6 +29,16 @@ bool SurelyFits(const Expr& value, std::string_view type, bool is_bound) {
   if (type.starts_with(kVarchar))
     std::from_chars(type.begin() + kVarchar.size(), type.end(), length);
   return value.kind == Expr::kText && !is_bound && length > 0 && value.text.size() <= length;
+}
+
+// mysql_store() reads a text by itself, and rounds a DECIMAL.
+Conversion ConversionForStore(ValueType value, ValueType column) {
+  if (column.is_string()) return {Conversion::kString};
+  if (column.is_date()) return {Conversion::kDate};
+  if (column.kind == ValueType::kTime) return {Conversion::kTime};
+  if (column.kind == ValueType::kInteger && value.kind == ValueType::kDouble)
+    return {Conversion::kEvenRounding};
+  return {column.is_number() ? Conversion::kOperand : Conversion::kNone, kUnchecked};
 }
 
 // For mysql_store(). 0: it stores as in a table's definition.
@@ -59,21 +70,24 @@ void SqlWriter::Stored(const Expr& value, const ColumnInfo* column) {
     if (column == nullptr) return Write(schema_ == nullptr ? "DEFAULT" : "NULL");
     if (column->is_rowid) return Write("NULL");
     if (!column->default_sql.empty()) return Write("(", column->default_sql, ")");
-    return column->is_not_null && HasImplicitDefault(*column) ? ImplicitDefault(*column)
-                                                              : Write("NULL");
+    if (!column->is_not_null || column->is_generated) return Write("NULL");
+    if (HasImplicitDefault(*column)) return ImplicitDefault(*column);
+    if (ignores_errors_)
+      cursor_.Refuse(Text("IGNORE without a value for ", column->name), "give it one");
+    return cursor_.Fail(schema::NumberedError(
+        1364, Text("Field '", column->name, "' doesn't have a default value")));
   }
   if (column == nullptr) return Print(value);
   if (first_bound_slot_.has_value()) MarkStoredLiterals(value, *column);
-  if (!has_semantics_) return TypeNamed(column->type).is_number() ? AsNumber(value) : Print(value);
+  if (!has_semantics_)
+    return As(value,
+              {TypeNamed(column->type).is_number() ? Conversion::kOperand : Conversion::kNone});
   if (is_definition_) return Converted(value, *column);
   const bool is_guarded = (checks_nulls_ || replaces_nulls_) && column->is_not_null &&
                           !column->is_rowid && value.kind != Expr::kText &&
                           value.kind != Expr::kNumber;
   Write(is_guarded ? "ifnull(" : "", column->is_unique ? "mysql_key(" : "");
-  const bool was_refusing =
-      std::exchange(refuses_zero_divisor_, !cursor_.has_mode(kLenient | kDividesByZero));
   Converted(value, *column);
-  refuses_zero_divisor_ = was_refusing;
   if (column->is_unique) Write(", ", QuoteText(column->name), ")");
   if (!is_guarded) return;
   if (replaces_nulls_) {
@@ -93,14 +107,8 @@ void SqlWriter::Converted(const Expr& value, const ColumnInfo& column) {
   if (IsLongNumber(value)) {  // SQLite would round it to a double before it is checked
     Write(value.kind == Expr::kUnary ? Text("'-", value.args[0].text, "'")
                                      : Text("'", value.text, "'"));
-  } else if (type.kind == ValueType::kText || type.kind == ValueType::kBytes) {
-    AsText(value);
-  } else if (type.kind == ValueType::kInteger && value.type.kind == ValueType::kDouble) {
-    Write("mysql_round(");  // to the even neighbour
-    Print(value);
-    Write(", 0, 1)");
   } else {
-    type.is_number() ? AsNumber(value) : Print(value);
+    As(value, ConversionForStore(value.type, type));
   }
   Write(", ", QuoteText(column.type), ", ", QuoteText(column.name));
   const int rules = StoreRulesOf(cursor_, type);

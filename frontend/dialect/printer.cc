@@ -8,6 +8,8 @@
 
 #include "absl/strings/escaping.h"
 #include "common/base/text.h"
+#include "frontend/dialect/coercion.h"
+#include "frontend/dialect/sql_mode.h"
 #include "frontend/dialect/sql_writer.h"
 #include "frontend/dialect/types.h"
 #include "sql/text/quote.h"
@@ -15,8 +17,10 @@
 namespace sextant::mysql {
 namespace {
 
-SqlWriter DefinitionOf(Cursor& cursor, const Select& select, Schema* schema, Typer::Stars stars) {
+SqlWriter DefinitionOf(Cursor& cursor, const Select& select, Schema* schema, Typer::Stars stars,
+                       bool is_strict) {
   SqlWriter out(cursor, schema, /*is_definition=*/true);
+  if (is_strict) out.BeStrict();
   if (cursor.ok()) Typer(cursor, schema, stars).Resolve(select);
   out.Print(select);
   return out;
@@ -47,15 +51,19 @@ std::string ExpressionSql(Cursor& cursor, const Expr& expr, Schema* schema,
 }
 
 std::string SelectSql(Cursor& cursor, const Select& select, Schema* schema) {
-  return DefinitionOf(cursor, select, schema, Typer::Stars::kMerged).TakeSql();
+  return DefinitionOf(cursor, select, schema, Typer::Stars::kMerged,
+                      /*is_strict=*/!cursor.has_mode(kLenient))
+      .TakeSql();
 }
 
 // A query of the view would not know that it locks.
 std::string ViewSql(Cursor& cursor, const Select& select, Schema* schema) {
-  SqlWriter out = DefinitionOf(cursor, select, schema, Typer::Stars::kOuter);
+  SqlWriter out = DefinitionOf(cursor, select, schema, Typer::Stars::kOuter, /*is_strict=*/false);
   if (out.locks())
     cursor.Refuse("FOR UPDATE in a view", "write it in the query that reads the view");
-  return out.TakeSql();
+  std::string sql = out.TakeSql();
+  if (cursor.ok() && out.has_semantics()) cursor.Fail(schema->CheckNames(sql));
+  return sql;
 }
 
 std::string TokenSql(Cursor& cursor, const Token& token) {
@@ -107,7 +115,25 @@ void SqlWriter::Names(const std::vector<std::string_view>& names) {
 void SqlWriter::Clause(std::string_view keyword, const std::optional<Expr>& condition) {
   if (!condition.has_value()) return;
   Write(" ", keyword, " ");
-  Print(*condition);
+  const bool was_in_where = std::exchange(is_in_where_, keyword == "WHERE");
+  As(*condition, {Conversion::kTruth});
+  is_in_where_ = was_in_where;
+}
+
+void SqlWriter::As(const Expr& expr, const Conversion& wanted, Binding place) {
+  if (expr.kind == Expr::kColumn) NeedSchema();
+  const ConversionOptions options = Options();
+  const Coercion sql = CoercionOf(expr, wanted, options);
+  cursor_.Fail(sql.error);
+  if (!sql.demand.empty() && !is_definition_)
+    demands_.push_back({expr.slot, sql.demand, options.is_strict});
+  if (sql.is_empty()) return Print(expr, place);
+  if (wanted.kind == Conversion::kUnquoted && IsBound(expr)) return Bind(expr, /*is_integer=*/true);
+  Write(sql.before);
+  if (!sql.hides_value) Print(expr, sql.is_argument() ? kLoosest : kCollate);
+  Write(sql.after);
+  if (!sql.again.empty()) Print(expr, kCollate);
+  Write(sql.again);
 }
 
 void SqlWriter::WarnOfSetting(std::string_view what) {

@@ -2,7 +2,8 @@
 //
 // Their stored SQL rounds, checks and compares by the types that the columns had when it was
 // translated. Its source is in a note (sql/schema/sql_reader.h). A note counts only if it
-// translates to the stored SQL, so a user's comment and a note from before a renaming do not.
+// translates to the stored SQL, apart from conversions that a later release adds. So a user's
+// comment and a note from before a renaming do not.
 #pragma once
 
 #include <functional>
@@ -24,12 +25,18 @@ class Retranslation {
   // Before `table` changes.
   Retranslation(const schema::Database& before, std::string_view table, const Translate& translate);
 
-  bool is_empty() const { return dependents_.empty(); }
+  bool is_empty() const { return dependents_.empty() && fixed_upserts_.empty(); }
   // After the change: the statements that replace what now translates otherwise.
   schema::Steps StepsFor(schema::Database after, const Translate& translate) const;
 
  private:
+  bool LosesKey(const schema::Database& after) const;
+
   std::vector<schema::Object> dependents_;
+  // The triggers that cannot be renewed, and whose upserts name keys. They stop doing so when the
+  // table loses one.
+  std::vector<std::string> fixed_upserts_;
+  schema::Table table_;
 };
 
 }  // namespace sextant::mysql

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "sql/collation/collation.h"
 
 namespace sextant::mysql {
@@ -24,8 +25,9 @@ struct ColumnInfo {
   bool is_reference = false;  // part of a foreign key
   // Its table has no partial index, which SQLite would choose by the literals of a statement.
   bool takes_parameters = false;
-  bool is_computed = false;  // an expression of a view
-  bool is_required = false;  // as in schema::Column
+  bool is_computed = false;               // an expression of a view
+  bool is_required = false;               // as in schema::Column
+  bool is_in_indexed_expression = false;  // or in the condition of a partial index
 };
 
 struct UniqueKey {
@@ -43,6 +45,8 @@ struct TableInfo {
   bool is_view = false;
   // The columns by which a join finds a row again, as SQL. None: by its rowid.
   std::vector<std::string> identity = {};
+  // What follows ON CONFLICT for each key that an upsert must try before the others, in that order.
+  std::vector<std::string> upsert_targets = {};
 };
 
 class Schema {
@@ -52,6 +56,8 @@ class Schema {
   virtual const TableInfo* Find(std::string_view name) = 0;
   virtual bool has_mysql_semantics() const = 0;
   virtual bool has_shards() const { return false; }
+  // MySQL's error if the query, which is in SQLite's dialect, names a missing table or column.
+  virtual absl::Status CheckNames(const std::string& /*query*/) { return absl::OkStatus(); }
 };
 
 }  // namespace sextant::mysql

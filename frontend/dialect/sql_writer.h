@@ -16,6 +16,7 @@
 #include "frontend/dialect/cursor.h"
 #include "frontend/dialect/functions.h"
 #include "frontend/dialect/literals.h"
+#include "frontend/dialect/parameters.h"
 #include "frontend/dialect/schema.h"
 #include "frontend/dialect/tree.h"
 #include "sql/session/memory_budget.h"
@@ -54,6 +55,7 @@ class SqlWriter {
   // Literals that are bindable become parameters, behind the `slots` of the source.
   void BindLiterals(size_t slots) { first_bound_slot_ = slots; }
   const std::vector<BoundLiteral>& bound() const { return bound_; }
+  std::vector<Demand> TakeDemands() { return std::move(demands_); }
 
   template <typename... Parts>
   void Write(const Parts&... parts) {
@@ -65,11 +67,14 @@ class SqlWriter {
   void TableName(const Source& source);
   // In parentheses if it binds more loosely than its place needs.
   void Print(const Expr& expr, Binding place = kLoosest);
+  // The value as its place wants it. Nothing else converts a value.
+  void As(const Expr& expr, const Conversion& wanted, Binding place = kLoosest);
   void Print(const Select& select);
   void Print(const With& with);
   void Print(const Limits& limits);
   void Print(const std::vector<Source>& sources);
-  void Print(const std::vector<ResultColumn>& columns);
+  // `common`: the columns of the UNION that they are a part of, if their types are known.
+  void Print(const std::vector<ResultColumn>& columns, std::span<const Expr> common = {});
   // " WHERE condition", or nothing.
   void Clause(std::string_view keyword, const std::optional<Expr>& condition);
   // A value that is written to this column, which may be null.
@@ -106,8 +111,8 @@ class SqlWriter {
   void SetLockAnswers(std::optional<uint32_t> slot) { lock_answers_ = slot; }
   // The parameter with group_concat_max_len.
   void SetConcatLimit(uint32_t slot) { concat_limit_ = slot; }
-  // In a strict write, a result beyond that limit is an error.
-  void RefuseCuts() { refuses_cuts_ = true; }
+  // A strict write fails for a result beyond that limit, and for a value that it cannot convert.
+  void BeStrict() { is_strict_ = true; }
 
   bool has_semantics() const { return has_semantics_; }
   bool is_definition() const { return is_definition_; }
@@ -121,6 +126,7 @@ class SqlWriter {
   bool has_group_concat() const { return has_group_concat_; }
   const std::string& warning() const { return warning_; }
   size_t used_slots() const { return next_slot_; }
+  size_t size() const { return sql_.size(); }
   std::string TakeSql() { return std::move(sql_); }
   // With the values that the cursor has numbered.
   Rendered TakeRendered();
@@ -153,19 +159,8 @@ class SqlWriter {
   // MySQL keeps more digits of a quotient that it goes on computing with.
   void Unrounded(const Expr& expr);
   void Divisor(const Expr& expr, Binding place = kLoosest);
-  bool IsExactArithmetic(const Expr& expr) const;
-  void DateSum(const Expr& date, const Expr& amount, bool subtracts);
-
-  // print_conversion.cc
-  void AsNumber(const Expr& expr, Binding place = kLoosest);
-  void AsText(const Expr& expr, Binding place = kLoosest);
-  void AsJson(const Expr& expr);
-  // An ENUM as the position of its value. False: it is none, and nothing was written.
-  bool AsPosition(const Expr& expr);
-  // A value that is sorted or grouped by.
-  void AsKey(const Expr& expr);
-  // As AsKey, for a function that compares bytes.
-  void AsSortKey(const Expr& expr);
+  void Remainder(const Expr& expr);
+  void DateSum(const Expr& date, std::string_view unit, const Expr& amount, bool subtracts);
 
   // print_stored.cc
   void Converted(const Expr& value, const ColumnInfo& column);
@@ -186,7 +181,7 @@ class SqlWriter {
   void Regexp(const Expr& text, const Expr& pattern, bool ignores_case);
   // One side of a comparison, converted as the other side demands.
   void Compared(const Expr& expr, const Expr& other, Side side);
-  void Convert(const Expr& expr, const Conversion& conversion);
+  void CompareGiven(const Expr& left, std::string_view by, const Expr& right);
   // One for each field of a row.
   std::vector<Conversion> ConversionsOf(const Expr& expr, const Expr& other, Side side) const;
   // Sorts what `value` is compared with by the conversion that it needs for each.
@@ -211,13 +206,15 @@ class SqlWriter {
   void CountDistinct(const Expr& call);
   void GroupConcat(const Expr& call);
   void WholeGroupConcat(const Expr& call);
+  void ExtractPaths(const Expr& call);
   void ContainsPath(const Expr& call);
-  void CheckJsonPath(const Expr& path);
   void CallSuffix(const Expr& call);
 
   // print_select.cc
   void Subquery(const Expr& expr);
-  void Core(const SelectCore& core);
+  void Cores(const Select& select);
+  void Core(const SelectCore& core, std::span<const Expr> common);
+  void ConvertedCore(const SelectCore& core, std::span<const Expr> common);
   void CatalogTable(const Source& source);
   void PrintSource(const Source& source);
   void PrintWindow(const Window& window);
@@ -238,9 +235,11 @@ class SqlWriter {
   bool needs_schema_ = false;
   bool locks_ = false, has_from_ = false, reads_tables_ = false;
   std::vector<std::string_view> common_tables_;  // the names of WITH that are in scope
-  bool refuses_zero_divisor_ = false;  // the value under way goes into a column, in strict mode
+  bool is_strict_ = false;
+  bool is_in_where_ = false, is_in_alias_ = false;
+  std::vector<Demand> demands_;
   bool ignores_errors_ = false, checks_nulls_ = false, replaces_nulls_ = false;
-  bool has_group_concat_ = false, refuses_cuts_ = false;
+  bool has_group_concat_ = false;
   std::optional<uint32_t> lock_answers_, concat_limit_;
   std::string warning_;
   std::optional<std::string_view> upsert_alias_;

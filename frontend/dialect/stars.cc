@@ -48,12 +48,23 @@ TypedColumns MergedColumns(TypedColumns first, TypedColumns second, const Source
 
 }  // namespace
 
+bool HasParentheses(const std::vector<Source>& sources) {
+  return std::ranges::any_of(sources, [](const Source& one) { return !one.nested.empty(); });
+}
+
+bool HasStar(const SelectCore& core) {
+  return core.columns.empty() || std::ranges::any_of(core.columns, [](const ResultColumn& one) {
+           return one.value.kind == Expr::kStar;
+         });
+}
+
 TypedColumns Typer::ResolveStar(const ResultColumn& star, const std::vector<Source>& from) {
   const std::string_view name = star.value.table;
   Spend(tables_.size());
   const bool is_merged = name.empty() && cursor_.ok() && HasMerge(from);
-  const bool is_spelled_out =
-      is_merged ? stars_ != Stars::kNone : stars_ == Stars::kOuter && depth_ == 1;
+  star.needs_name = HasParentheses(from);
+  const bool is_spelled_out = is_merged || star.needs_name ? stars_ != Stars::kNone
+                                                           : stars_ == Stars::kOuter && depth_ == 1;
   TypedColumns columns;
   if (is_merged && is_spelled_out) columns = ColumnsOfJoin(from);
   for (size_t i = own_tables_; i < tables_.size() && !is_merged && cursor_.ok(); ++i) {
@@ -62,6 +73,7 @@ TypedColumns Typer::ResolveStar(const ResultColumn& star, const std::vector<Sour
     if (table.columns.empty() || columns.size() >= kMaxColumns) return {};
     for (const TypedColumn& one : table.columns) columns.emplace_back(one).source = table.source;
   }
+  for (TypedColumn& column : columns) column.value = nullptr;
   if (!is_spelled_out) return columns;
   // Only SQLite allows a derived table without a name, or with one name for two columns.
   std::set<std::pair<const Source*, std::string>> seen;

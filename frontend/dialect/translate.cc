@@ -11,6 +11,7 @@
 #include "frontend/dialect/printer.h"
 #include "frontend/dialect/show.h"
 #include "frontend/dialect/sql_mode.h"
+#include "frontend/dialect/sql_writer.h"
 #include "sql/request/outline.h"
 
 namespace sextant::mysql {
@@ -173,6 +174,7 @@ absl::StatusOr<TypedSql> PrintTyped(Cursor& cursor, const ParsedStatement& parse
   TypedSql typed{.sql = out.TakeSql(),
                  .parameters = out.used_slots(),
                  .bound = out.bound(),
+                 .demands = out.TakeDemands(),
                  .table_aliases = std::move(statement.table_aliases),
                  .is_of_one_table = statement.is_of_one_table,
                  .written = std::move(statement.written),
@@ -199,6 +201,7 @@ absl::StatusOr<TypedSql> Typed(const sql::MysqlMode& mode, Schema& schema) {
   ParsedStatement parsed(mode.source, mode.database);
   Cursor& cursor = parsed.cursor;
   if (IsAtDefinition(cursor)) {
+    if (cursor.IsAny({"CREATE TABLE", "CREATE TEMPORARY TABLE"})) cursor.SetModes(modes & kLenient);
     absl::StatusOr<Plan> plan = TranslateDefinition(cursor, &schema);
     RETURN_IF_ERROR(cursor.status());
     RETURN_IF_ERROR(plan.status());

@@ -13,6 +13,8 @@
 
 #include "absl/status/statusor.h"
 #include "frontend/dialect/data_statements.h"
+#include "frontend/dialect/literals.h"
+#include "frontend/dialect/parameters.h"
 #include "frontend/dialect/schema.h"
 #include "frontend/dialect/session_commands.h"
 #include "frontend/dialect/session_effects.h"
@@ -95,6 +97,7 @@ struct TypedSql {
   sql::StatementKind kind;
   size_t parameters = 0;            // how many it needs, with the bound literals
   std::vector<BoundLiteral> bound;  // they are its last parameters
+  std::vector<Demand> demands;
   // For each result column, its type if it is an expression. Empty: they are not known.
   std::vector<std::string> column_types;
   std::vector<std::string> table_aliases;  // likewise

@@ -10,6 +10,10 @@
 #include <vector>
 
 #include "common/base/check.h"
+#include "common/base/text.h"
+#include "frontend/dialect/printer.h"
+#include "sql/request/outline.h"
+#include "sql/text/sqlite_message.h"
 
 namespace sextant::mysql {
 namespace {
@@ -89,6 +93,15 @@ void Translation::ApplyTo(sql::Statement* statement) const {
   if (values.size() < given) return;  // it fails, unless it is only described
   values.resize(given);
   values.insert(values.end(), literals.begin(), literals.end());
+  const absl::Status met = MeetDemands(typed->demands, &values);
+  if (met.ok()) return;
+  // The statement fails where it would have run.
+  const sql::Error error = sql::ToError(met);
+  statement->sql = Text("SELECT mysql_fail(",
+                        QuoteText(sql::WithMysqlNumber(error.mysql_number, error.message)), ")");
+  statement->kind = {};
+  values.clear();
+  sql::Outline(statement);
 }
 
 bool Translation::IsAppliedTo(const sql::Statement& statement) const {
@@ -96,6 +109,13 @@ bool Translation::IsAppliedTo(const sql::Statement& statement) const {
   const bool has_literals = values.size() >= literals.size() &&
                             std::equal(literals.rbegin(), literals.rend(), values.rbegin());
   return statement.sql == typed->sql && (has_literals || statement.is_only_described);
+}
+
+bool Translation::ChangesValuesOf(const sql::Statement& statement) const {
+  return std::ranges::any_of(typed->demands, [&](const Demand& demand) {
+    return demand.slot < statement.parameters.size() &&
+           std::holds_alternative<std::string>(statement.parameters[demand.slot]);
+  });
 }
 
 Translation TranslationCache::Find(const sql::MysqlMode& mode) const {

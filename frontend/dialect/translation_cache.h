@@ -19,6 +19,8 @@ struct Translation {
   // Gives the statement this SQL, its kind, and the parameters that it takes.
   void ApplyTo(sql::Statement* statement) const;
   bool IsAppliedTo(const sql::Statement& statement) const;
+  // Whether ApplyTo may convert a parameter.
+  bool ChangesValuesOf(const sql::Statement& statement) const;
 };
 
 class TranslationCache {

@@ -42,8 +42,17 @@ struct ValueType {
   // Of kIgnoresCase: which collation it is, and whether COLLATE has named it.
   sql::Collation folding = sql::Collation::kBinary;
   bool is_folding_named = false;
+  bool is_of_view = false;  // SQLite may not know that collation
+  // It depends on a parameter, so only its value tells the digits of a number. A parameter itself
+  // has the kind kUnknown, and takes that of its surroundings unless it is a variable.
+  bool is_open = false, is_variable = false;
+  bool is_bits = false;  // of a BIT column, for which drivers bind bytes
 
+  bool operator==(const ValueType&) const = default;
+  bool is_parameter() const { return kind == kUnknown && is_open; }
   bool is_exact() const { return kind >= kBoolean && kind <= kDecimal; }
+  // Beside a parameter, an integer is left to SQLite's arithmetic.
+  bool is_computed_exactly() const { return is_exact() && (!is_open || kind == kDecimal); }
   bool is_number() const { return kind >= kBoolean && kind <= kDouble; }
   bool is_string() const { return kind == kText || kind == kBytes; }
   bool is_date() const { return kind == kDate || kind == kDateTime; }
@@ -98,14 +107,15 @@ struct Expr {
   mutable ValueType type;
   mutable const ColumnInfo* column = nullptr;
   mutable const Source* source = nullptr;
-  mutable const Expr* aliased = nullptr;  // in HAVING: the result column that it means instead
+  mutable const Expr* aliased = nullptr;  // the result column that it means instead
 };
 
 struct Ordering {
   Expr value;
-  std::string_view direction;          // empty, ASC or DESC
-  std::string_view nulls;              // empty, NULLS FIRST or NULLS LAST
-  mutable std::optional<Expr> column;  // set by the Typer if `value` is the position of a column
+  std::string_view direction;  // empty, ASC or DESC
+  std::string_view nulls;      // empty, NULLS FIRST or NULLS LAST
+  mutable std::optional<Expr>
+      column;  // set by the Typer: the result column that `value` stands for
 };
 
 struct Window {
@@ -129,6 +139,7 @@ struct ResultColumn {
   std::optional<std::string_view> alias;
   std::string_view source;                // MySQL names a column without an alias by it
   mutable std::vector<Expr> spelled_out;  // set by the Typer if they are written in place of a star
+  mutable bool needs_name = false;        // set by the Typer if SQLite would give it another
 };
 
 // A table in FROM, and how it is joined to those before it.
@@ -170,6 +181,9 @@ struct SelectCore {
   std::vector<Window> windows;
   std::vector<std::vector<Expr>> rows;
   std::shared_ptr<const Select> nested;
+
+  // Set by the Typer in a UNION, if they are known: a column with the type of each of its own.
+  mutable std::vector<Expr> result;
 };
 
 struct Limits {
@@ -187,6 +201,8 @@ struct Select {
 
   // Set by the Typer behind IN: a column, or a row of them, with the types of its result.
   mutable Expr result;
+  // Set by the Typer if each core has a result: the common types, and the names of the first.
+  mutable std::vector<Expr> common;
 };
 
 struct Assignment {
@@ -200,6 +216,7 @@ struct Upsert {
   std::optional<Expr> key_condition;
   std::vector<Assignment> assignments;  // none: DO NOTHING
   std::optional<Expr> where;
+  bool is_on_duplicate_key = false;
 };
 
 // Also REPLACE. With neither rows nor a query, it says DEFAULT VALUES.
@@ -237,6 +254,7 @@ struct Update {
 
 struct Delete {
   With with;
+  bool ignores_errors = false;
   std::vector<std::string_view> targets;  // of a join: the tables that it deletes from
   std::vector<Source> sources;
   Filter filter;

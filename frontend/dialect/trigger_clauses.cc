@@ -11,6 +11,7 @@
 #include "frontend/dialect/data_statements.h"
 #include "frontend/dialect/parser.h"
 #include "frontend/dialect/printer.h"
+#include "frontend/dialect/sql_writer.h"
 #include "sql/schema/table.h"
 
 namespace sextant::mysql {
@@ -105,6 +106,20 @@ std::string KeptIgnore(const Insert& insert, const std::string& sql, bool* is_ke
   return Text(sql, *is_kept ? Safeguard(" ON CONFLICT DO NOTHING") : "", "; ");
 }
 
+std::string WithoutThose(std::string_view sql, bool only_keys) {
+  std::string plain;
+  bool is_inside = false;
+  sql::Lexer lexer(sql);
+  for (sql::Token token = lexer.NextRaw(); token.kind != sql::Token::kEnd;
+       token = lexer.NextRaw()) {
+    is_inside |=
+        token.text == kSafeguardBegin && (!only_keys || lexer.rest().starts_with(" ON CONFLICT ("));
+    if (!is_inside) plain += token.text;
+    is_inside &= token.text != kSafeguardEnd;
+  }
+  return plain;
+}
+
 }  // namespace
 
 std::string TriggerStepSql(Cursor& cursor, Schema* schema, std::string* warning) {
@@ -119,8 +134,11 @@ std::string TriggerStepSql(Cursor& cursor, Schema* schema, std::string* warning)
   // The tree of a long INSERT is freed while it is printed.
   const bool has_clause = insert != nullptr && !insert->has_more_rows && insert->upserts.empty() &&
                           (insert->replaces || insert->modifier == "IGNORE");
-  PrintDataStatement(cursor, tree, schema, &out);
-  const std::string sql = out.TakeSql();
+  const DataStatement statement = PrintDataStatement(cursor, tree, schema, &out);
+  std::string sql = out.TakeSql();
+  if (const size_t at = statement.targets_begin, size = statement.targets_end - at;
+      at > 0 && cursor.ok())
+    sql.replace(at, size, has_shards ? "" : Safeguard(sql.substr(at, size)));
   std::string step = sql + "; ";
   if (!cursor.ok() || schema == nullptr || !has_clause) return step;
   const TableInfo* const table = schema->Find(insert->table.name);
@@ -140,16 +158,11 @@ std::string TriggerStepSql(Cursor& cursor, Schema* schema, std::string* warning)
 }
 
 std::string WithoutSafeguards(std::string_view sql) {
-  std::string plain;
-  bool is_inside = false;
-  sql::Lexer lexer(sql);
-  for (sql::Token token = lexer.NextRaw(); token.kind != sql::Token::kEnd;
-       token = lexer.NextRaw()) {
-    is_inside |= token.text == kSafeguardBegin;
-    if (!is_inside) plain += token.text;
-    is_inside &= token.text != kSafeguardEnd;
-  }
-  return plain;
+  return WithoutThose(sql, /*only_keys=*/false);
+}
+
+std::string WithoutUpsertKeys(std::string_view sql) {
+  return WithoutThose(sql, /*only_keys=*/true);
 }
 
 }  // namespace sextant::mysql

@@ -5,6 +5,7 @@
 // - Before a REPLACE, a DELETE removes the rows that it would meet. Behind it, a check fails the
 //   statement if a row was still left out.
 // - An INSERT IGNORE gets ON CONFLICT DO NOTHING, which nothing overrides.
+// - An upsert names the keys that it tries first. That is a safeguard too, so it can be taken out.
 #pragma once
 
 #include <string>
@@ -21,5 +22,7 @@ std::string TriggerStepSql(Cursor& cursor, Schema* schema, std::string* warning)
 
 // A definition as releases without safeguards translate it.
 std::string WithoutSafeguards(std::string_view sql);
+// The same, but only for the keys of upserts.
+std::string WithoutUpsertKeys(std::string_view sql);
 
 }  // namespace sextant::mysql

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <charconv>
-#include <optional>
 #include <tuple>
 #include <utility>
 
@@ -50,26 +49,14 @@ ValueType TypeOfNumber(std::string_view text) {
   return {ValueType::kDecimal, Scale(text.size() - point - 1)};
 }
 
-ValueType TypeOfArithmetic(const Expr& expr) {
-  const ValueType a = NumericType(expr.args[0]), b = NumericType(expr.args[1]);
-  if (a.kind == ValueType::kDouble || b.kind == ValueType::kDouble) return {ValueType::kDouble};
-  if (!a.is_exact() || !b.is_exact()) return {};
-  if (expr.text == "/") return {ValueType::kDecimal, Scale(a.scale + kDivisionScale)};
-  return {std::max({a.kind, b.kind, ValueType::kInteger}),
-          expr.text == "*" ? Scale(a.scale + b.scale) : std::max(a.scale, b.scale),
-          ValueType::kOfLiteral,
-          std::max(a.kind, b.kind) == ValueType::kInteger &&
-              (a.is_unsigned || (b.is_unsigned && expr.text != "%"))};
-}
-
 ValueType TypeOfBinary(const Expr& expr) {
   const std::string_view name = expr.text;
   const Expr &left = expr.args[0], &right = expr.args[1];
-  if (right.kind == Expr::kInterval) return TypeOfDateSum(left, right.text);
-  if (left.kind == Expr::kInterval) return TypeOfDateSum(right, left.text);
+  if (right.kind == Expr::kInterval) return TypeOfDateSum(left, right.text, right.args[0]);
+  if (left.kind == Expr::kInterval) return TypeOfDateSum(right, left.text, left.args[0]);
   if (name == "+" || name == "-" || name == "*" || name == "/" || name == "%")
-    return TypeOfArithmetic(expr);
-  if (name == "->") return {ValueType::kJson};
+    return TypeOfArithmetic(left, name, right);
+  if (name == "->") return {ValueType::kJson, 0, ValueType::kMindsCase};
   if (name == "->>") return {ValueType::kText, 0, ValueType::kMindsCase};
   if (name == "||") {
     ValueType text{ValueType::kText};
@@ -88,22 +75,22 @@ ValueType TypeOfCase(const Expr& expr) {
   return type;
 }
 
-ValueType TypeOfColumn(const ColumnInfo& column) {
-  ValueType type = TypeNamed(column.type);
-  if (type.kind != ValueType::kText) return type;
-  const bool folds =
-      column.collation == sql::Collation::kNoCase || sql::IsUnicode(column.collation);
-  type.collation = folds ? ValueType::kIgnoresCase : ValueType::kMindsCase;
-  if (folds) type.folding = column.collation;
-  return type;
-}
-
 ValueType TypeOfCollate(const Expr& expr) {
   ValueType type{expr.args[0].type.kind, expr.args[0].type.scale, ValueType::kExplicitlyBinary};
   type.folding = CollationNamed(expr.text).value_or(sql::Collation::kBinary);
   type.is_folding_named = type.folding != sql::Collation::kBinary;
   if (type.is_folding_named) type.collation = ValueType::kIgnoresCase;
   return type;
+}
+
+// Of a choice between a value and a parameter.
+ValueType WithParameter(ValueType type, ValueType parameter) {
+  if (type.is_string()) return type;
+  if (type.kind == ValueType::kJson) return {ValueType::kText, 0, ValueType::kMindsCase};
+  if (type.is_parameter()) return type.is_variable ? type : parameter;
+  if (type.kind == ValueType::kUnknown || type.is_bits || parameter.is_variable) return {};
+  if (type.is_number()) return {.kind = std::max(type.kind, ValueType::kInteger), .is_open = true};
+  return {type.kind, static_cast<uint8_t>(type.kind == ValueType::kDate ? 0 : 6)};
 }
 
 // As SQLite stores them, whatever their values.
@@ -130,19 +117,11 @@ Expr ResultOfQuery(Cursor& cursor, const Expr& value, const TypedColumns& column
   return is_row ? row : row.args[0];
 }
 
-// What the 2 of ORDER BY 2 stands for, if that is a column of a table.
-std::optional<Expr> ColumnAtPosition(const Expr& key, const SelectCore& core,
-                                     const TypedColumns& columns) {
-  size_t position = 0;
-  if (key.kind == Expr::kNumber) std::from_chars(key.text.begin(), key.text.end(), position);
-  if (position == 0 || position > columns.size() || core.nested != nullptr) return std::nullopt;
-  const TypedColumn& column = columns[position - 1];
-  if (column.info == nullptr || column.source == nullptr) return std::nullopt;
-  for (const ResultColumn& named : core.columns) {
-    if (named.value.column == column.info && named.value.source == column.source)
-      return named.value;
-  }
-  return column.Reference();
+std::vector<Expr> NamedColumns(const TypedColumns& columns) {
+  std::vector<Expr> named;
+  for (const TypedColumn& column : columns)
+    named.push_back({.kind = Expr::kColumn, .text = column.name, .type = column.type});
+  return named;
 }
 
 void Rename(const std::vector<std::string_view>& names, TypedColumns* columns) {
@@ -166,6 +145,8 @@ ValueType TypeNamed(std::string_view declared) {
     type.scale = std::min<uint8_t>(type.scale, has_fraction ? 6 : kMaxScale);
   }
   if (type.kind == ValueType::kBytes) type.collation = ValueType::kExplicitlyBinary;
+  if (type.kind == ValueType::kJson) type.collation = ValueType::kMindsCase;
+  type.is_bits = found->first == "BIT";
   type.is_unsigned = type.kind == ValueType::kInteger &&
                      (declared.ends_with("unsigned") || declared == "UNSIGNED");
   return type;
@@ -173,6 +154,7 @@ ValueType TypeNamed(std::string_view declared) {
 
 // Without the setting a column may hold any value, and nothing is rounded.
 std::string DeclaredType(ValueType type, bool has_mysql_semantics) {
+  if (type.is_open && type.is_exact()) return "";
   switch (type.kind) {
     case ValueType::kBoolean:
     case ValueType::kInteger:
@@ -202,15 +184,23 @@ std::string DeclaredType(ValueType type, bool has_mysql_semantics) {
 ValueType Merge(ValueType a, ValueType b) {
   if (a.kind == ValueType::kNull || b.kind == ValueType::kNull)
     return a.kind == ValueType::kNull ? b : a;
+  if (a.is_parameter() || b.is_parameter())
+    return b.is_parameter() ? WithParameter(a, b) : WithParameter(b, a);
   if (a.kind == ValueType::kUnknown || b.kind == ValueType::kUnknown) return {};
-  ValueType both{std::max(a.kind, b.kind), std::max(a.scale, b.scale)};
+  ValueType both{.kind = std::max(a.kind, b.kind),
+                 .scale = std::max(a.scale, b.scale),
+                 .is_unsigned = a.is_unsigned && b.is_unsigned,
+                 .is_open = a.is_open || b.is_open};
   AddCollation(a, &both);
   AddCollation(b, &both);
   if (a.kind == b.kind || (a.is_number() && b.is_number()) || (a.is_date() && b.is_date()))
     return both;
+  if (a.kind >= ValueType::kDate && b.kind >= ValueType::kDate)
+    return {ValueType::kDateTime, both.scale};
   const bool has_bytes = a.kind == ValueType::kBytes || b.kind == ValueType::kBytes;
   both.kind = has_bytes ? ValueType::kBytes : ValueType::kText;
   both.scale = 0;
+  both.is_open = false;
   return both;
 }
 
@@ -234,11 +224,37 @@ sql::Collation CollationOf(ValueType type, sql::Collation of_literal) {
 ValueType NumericType(const Expr& expr) {
   const ValueType type = expr.type;
   if (expr.kind == Expr::kHex || type.kind == ValueType::kNull) return {ValueType::kInteger};
+  if (type.is_parameter()) return {.kind = ValueType::kInteger, .is_open = true};
   if (type.is_date() || type.kind == ValueType::kTime) {
     return {type.scale > 0 ? ValueType::kDecimal : ValueType::kInteger, type.scale};
   }
   return type.is_number() || type.kind == ValueType::kUnknown ? type
                                                               : ValueType{ValueType::kDouble};
+}
+
+ValueType TypeOfArithmetic(const Expr& left, std::string_view name, const Expr& right) {
+  const ValueType a = NumericType(left), b = NumericType(right);
+  if (a.kind == ValueType::kDouble || b.kind == ValueType::kDouble) return {ValueType::kDouble};
+  if (!a.is_exact() || !b.is_exact()) return {};
+  if (a.is_open || b.is_open)
+    return {.kind = std::max({a.kind, b.kind, ValueType::kInteger}), .is_open = true};
+  if (name == "/") return {ValueType::kDecimal, Scale(a.scale + kDivisionScale)};
+  return {std::max({a.kind, b.kind, ValueType::kInteger}),
+          name == "*" ? Scale(a.scale + b.scale) : std::max(a.scale, b.scale),
+          ValueType::kOfLiteral,
+          std::max(a.kind, b.kind) == ValueType::kInteger &&
+              (a.is_unsigned || (b.is_unsigned && name != "%"))};
+}
+
+ValueType TypeOfColumn(const ColumnInfo& column) {
+  ValueType type = TypeNamed(column.type);
+  if (type.kind != ValueType::kText) return type;
+  const bool folds =
+      column.collation == sql::Collation::kNoCase || sql::IsUnicode(column.collation);
+  type.collation = folds ? ValueType::kIgnoresCase : ValueType::kMindsCase;
+  if (folds) type.folding = column.collation;
+  type.is_of_view = column.is_computed;
+  return type;
 }
 
 void Typer::Spend(size_t steps) {
@@ -280,7 +296,7 @@ void Typer::Declare(const With& with) {
 }
 
 // USING and NATURAL leave no place for a conversion.
-void Typer::CheckCommonColumns(const Source& source, size_t first) {
+void Typer::CheckCommonColumns(const Source& source, size_t first, size_t behind_comma) {
   const bool has_common = source.is_natural || !source.using_columns.empty();
   if (!has_common || schema_ == nullptr || !schema_->has_mysql_semantics() || !cursor_.ok()) return;
   for (const TypedColumn& right : tables_.back().columns) {
@@ -291,6 +307,10 @@ void Typer::CheckCommonColumns(const Source& source, size_t first) {
       const TypedColumns& columns = tables_[i].columns;
       Spend(columns.size());
       const auto left = std::ranges::find_if(columns, is_it, &TypedColumn::name);
+      if (left != columns.end() && i < behind_comma) {
+        cursor_.Refuse(Text("USING or NATURAL while a table before a comma has ", right.name),
+                       "use ON, or put the join in parentheses");
+      }
       if (left == columns.end() || !AreNeverEqual(left->type, right.type)) continue;
       cursor_.Refuse(Text("USING or NATURAL with two types of the column ", right.name), "use ON");
     }
@@ -299,8 +319,10 @@ void Typer::CheckCommonColumns(const Source& source, size_t first) {
 
 void Typer::Declare(const std::vector<Source>& sources) {
   const size_t first = tables_.size();
+  size_t behind_comma = first;
   for (const Source& source : sources) {
     if (!cursor_.ok()) return;
+    if (source.join == "," && source.using_columns.empty()) behind_comma = tables_.size();
     Declare(source.nested);
     if (source.arguments.has_value()) {
       for (const Expr& argument : *source.arguments) Resolve(argument);
@@ -323,56 +345,8 @@ void Typer::Declare(const std::vector<Source>& sources) {
     } else if (source.nested.empty()) {
       Add(&tables_, {source.visible_name(), {}, &source});
     }
-    if (source.nested.empty()) CheckCommonColumns(source, first);
+    if (source.nested.empty()) CheckCommonColumns(source, first, behind_comma);
     if (source.on.has_value()) Resolve(*source.on);
-  }
-}
-
-void Typer::ResolveColumn(const Expr& expr) {
-  expr.type = {};
-  expr.column = nullptr;
-  expr.source = nullptr;
-  for (auto table = tables_.rbegin(); table != tables_.rend() && cursor_.ok(); ++table) {
-    Spend(1);
-    if (!expr.table.empty() && !EqualsIgnoringCase(table->name, expr.table)) continue;
-    Spend(table->columns.size());
-    for (const TypedColumn& column : table->columns) {
-      if (!EqualsIgnoringCase(column.name, expr.text)) continue;
-      expr.type = column.type;
-      expr.column = column.info;
-      expr.source = table->source;
-      return;
-    }
-    if (expr.table.empty()) continue;
-    expr.source = table->source;
-    return;
-  }
-  const bool is_of_row =
-      EqualsIgnoringCase(expr.table, "NEW") || EqualsIgnoringCase(expr.table, "OLD");
-  const TableInfo* const row =
-      is_of_row && schema_ != nullptr ? schema_->Find(kTableOfTrigger) : nullptr;
-  if (row == nullptr) return;
-  Spend(row->columns.size());
-  for (const ColumnInfo& column : row->columns) {
-    if (EqualsIgnoringCase(column.name, expr.text)) expr.type = TypeOfColumn(column);
-  }
-}
-
-// Where an alias has the name of a column, MySQL's HAVING means the alias and SQLite's the column.
-void Typer::ResolveAliases(const Expr& condition, const SelectCore& core) {
-  if (!cursor_.ok() || IsAggregate(condition)) return;
-  for (const Expr& arg : condition.args) ResolveAliases(arg, core);
-  if (condition.kind != Expr::kColumn || !condition.table.empty()) return;
-  Spend(core.columns.size() + core.group.size());
-  ResolveColumn(condition);
-  condition.aliased = nullptr;
-  const bool is_grouped = std::ranges::any_of(core.group, [&](const Expr& key) {
-    return key.kind == Expr::kColumn && EqualsIgnoringCase(key.text, condition.text);
-  });
-  if (condition.source == nullptr || is_grouped) return;
-  for (const ResultColumn& column : core.columns) {
-    if (EqualsIgnoringCase(column.alias.value_or(""), condition.text))
-      condition.aliased = &column.value;
   }
 }
 
@@ -384,6 +358,9 @@ ValueType Typer::TypeOf(const Expr& expr) {
       return TypeOfNumber(expr.text);
     case Expr::kText:
       return {ValueType::kText};
+    case Expr::kParameter:
+      if (schema_ == nullptr || !schema_->has_mysql_semantics()) return {};
+      return {.is_open = true, .is_variable = expr.text != "?"};
     case Expr::kBlob:
     case Expr::kHex:
       return {ValueType::kBytes, 0, ValueType::kExplicitlyBinary};
@@ -393,8 +370,8 @@ ValueType Typer::TypeOf(const Expr& expr) {
       return {ValueType::kBoolean};
     case Expr::kUnary:
       if (expr.text == "BINARY") return {ValueType::kText, 0, ValueType::kExplicitlyBinary};
-      if (expr.text == "-" || expr.text == "+")
-        return Merge(NumericType(expr.args[0]), {ValueType::kInteger});
+      if (expr.text == "+") return expr.args[0].type;
+      if (expr.text == "-") return Merge(NumericType(expr.args[0]), {ValueType::kInteger});
       return {expr.text == "NOT" ? ValueType::kBoolean : ValueType::kInteger};
     case Expr::kBinary:
       if (expr.text == "/" && (schema_ == nullptr || !schema_->has_mysql_semantics()) &&
@@ -422,7 +399,7 @@ ValueType Typer::TypeOf(const Expr& expr) {
 
 void Typer::Resolve(const Expr& expr) {
   if (!cursor_.ok()) return;
-  if (expr.kind == Expr::kColumn) return ResolveColumn(expr);
+  if (expr.kind == Expr::kColumn) return static_cast<void>(ResolveColumn(expr));
   for (const Expr& arg : expr.args) Resolve(arg);
   expr.type = TypeOf(expr);
   expr.is_bindable = false;
@@ -459,10 +436,23 @@ TypedColumns Typer::Resolve(const std::vector<ResultColumn>& columns,
     const Expr& value = column.value;
     column.spelled_out.clear();
     if (value.kind != Expr::kStar) {
-      Resolve(value);
+      if (value.kind == Expr::kColumn) {
+        // SQLite names a column as it is declared, which MySQL does only for a view or subquery.
+        // SQLite also numbers equal names within parentheses.
+        const std::string_view declared = ResolveColumn(value);
+        const TableInfo* const table =
+            declared != value.text && value.source != nullptr ? Find(*value.source) : nullptr;
+        column.needs_name =
+            !declared.empty() && ((table != nullptr && !table->is_view) || HasParentheses(from));
+      } else {
+        Resolve(value);
+      }
       const bool is_name = value.kind == Expr::kColumn || value.kind == Expr::kText;
       result.push_back({column.alias.value_or(is_name ? value.text : column.source), value.type,
-                        value.column, value.source});
+                        value.column, value.source, &value});
+      if (column.alias.has_value() && own_tables_ > 0 &&
+          tables_[own_tables_ - 1].is_only_for_subqueries)
+        tables_[own_tables_ - 1].columns.push_back(result.back());
     } else if (is_known && result.size() < kMaxColumns) {
       const TypedColumns more = ResolveStar(column, from);
       is_known = !more.empty();
@@ -473,33 +463,41 @@ TypedColumns Typer::Resolve(const std::vector<ResultColumn>& columns,
 }
 
 TypedColumns Typer::Resolve(const SelectCore& core, const Limits* limits) {
+  // The aliases come before the tables, whose columns hide them.
+  const size_t aliases = tables_.size();
+  tables_.push_back({.is_only_for_subqueries = true});
   const size_t outer = std::exchange(own_tables_, tables_.size());
   const int step = core.nested == nullptr ? 1 : 0;
   depth_ += step;
   Declare(core.from);
   TypedColumns columns =
       core.nested != nullptr ? Resolve(*core.nested) : Resolve(core.columns, core.from);
+  tables_[aliases].is_only_for_subqueries = false;
+  TypedColumns enclosed;  // the tables within parentheses have no names here
+  if (core.nested != nullptr) {
+    for (const TypedColumn& one : columns) enclosed.push_back({one.name, one.type, one.info});
+    tables_[aliases].columns = enclosed;
+  }
   for (const std::vector<Expr>& row : core.rows) {
     for (const Expr& value : row) Resolve(value);
   }
   if (core.where.has_value()) Resolve(*core.where);
   for (const Window& window : core.windows) Resolve(window);
   for (const Expr& key : core.group) Resolve(key);
-  if (core.having.has_value()) ResolveAliases(*core.having, core);
-  if (core.having.has_value() || (limits != nullptr && !limits->order.empty())) {
-    Add(&tables_, {"", columns});  // these clauses see the aliases
+  for (const Expr& key : core.group) {
+    if (key.kind == Expr::kColumn) ResolveAliases(key, core);
   }
-  if (core.having.has_value()) Resolve(*core.having);
-  if (limits != nullptr) {
-    Resolve(*limits);
-    Spend(limits->order.size() * core.columns.size());
-    for (const Ordering& key : limits->order) {
-      if (cursor_.ok()) key.column = ColumnAtPosition(key.value, core, columns);
-    }
+  if (limits != nullptr) ResolveOrder(*limits, core.nested != nullptr ? enclosed : columns);
+  if (core.having.has_value()) {
+    Add(&tables_, {"", columns});
+    Resolve(*core.having);
+    if (cursor_.ok()) tables_.pop_back();
+    ResolveAliases(*core.having, core);
   }
   if (cursor_.ok() && cursor_.has_mode(kOnlyFullGroupBy))
     cursor_.Fail(CheckGrouping(core, limits, *this));
-  tables_.resize(std::exchange(own_tables_, outer));
+  tables_.resize(aliases);
+  own_tables_ = outer;
   depth_ -= step;
   return columns;
 }
@@ -516,16 +514,35 @@ TypedColumns Typer::Resolve(const Select& select, const CommonTable* recursive) 
     for (TypedColumn& column : columns) column.info = nullptr;
     Add(&common_tables_, {recursive->name, columns});
   }
-  for (size_t i = 1; i < select.cores.size() && cursor_.ok(); ++i) {
-    const TypedColumns more = Resolve(select.cores[i], nullptr);
-    Spend(columns.size());
-    for (size_t k = 0; k < columns.size(); ++k) {
-      columns[k] = {columns[k].name,
-                    k < more.size() ? Merge(columns[k].type, more[k].type) : ValueType()};
-    }
-  }
+  if (select.cores.size() > 1) ResolveCompound(select, recursive, &columns);
   common_tables_.resize(outer);
   return columns;
+}
+
+// `columns` are those of the first core, and get the common types.
+void Typer::ResolveCompound(const Select& select, const CommonTable* recursive,
+                            TypedColumns* columns) {
+  bool is_known = !columns->empty() && schema_ != nullptr && schema_->has_mysql_semantics();
+  for (const SelectCore& core : select.cores) {
+    const TypedColumns own = &core == select.cores.data() ? *columns : Resolve(core, nullptr);
+    Spend(columns->size());
+    is_known &= own.size() == columns->size();
+    if (is_known) cursor_.Fail(memory_.Grow(own.size() * sizeof(Expr)));
+    if (!cursor_.ok()) return;
+    core.result = is_known ? NamedColumns(own) : std::vector<Expr>();
+    for (size_t k = 0; k < columns->size(); ++k) {
+      TypedColumn& column = (*columns)[k];
+      column = {column.name, k < own.size() ? Merge(column.type, own[k].type) : ValueType()};
+    }
+  }
+  // A query cannot read itself from within a subquery.
+  const auto is_plain = [](const SelectCore& core) { return !HasStar(core); };
+  is_known &= recursive == nullptr || std::ranges::all_of(select.cores, is_plain);
+  select.common = is_known ? NamedColumns(*columns) : std::vector<Expr>();
+  Add(&tables_, {"", *columns});
+  if (!cursor_.ok()) return;
+  ResolveOrder(select.limits, *columns);
+  tables_.pop_back();
 }
 
 }  // namespace sextant::mysql

@@ -25,20 +25,26 @@ ValueType Merge(ValueType a, ValueType b);
 // Gives `type` the collation of `other`, if that prevails.
 void AddCollation(ValueType other, ValueType* type);
 sql::Collation CollationOf(ValueType type, sql::Collation of_literal = sql::Collation::kGeneral);
+// Whether its result has a star, is a query in parentheses, or is VALUES.
+bool HasStar(const SelectCore& core);
+// Whether a join among them is in parentheses.
+bool HasParentheses(const std::vector<Source>& sources);
 // The type of a value in arithmetic.
 ValueType NumericType(const Expr& expr);
+ValueType TypeOfArithmetic(const Expr& left, std::string_view name, const Expr& right);
+ValueType TypeOfColumn(const ColumnInfo& column);
 
 struct TypedColumn {
   std::string_view name;
   ValueType type;
   const ColumnInfo* info = nullptr;
   const Source* source = nullptr;
+  const Expr* value = nullptr;  // of a result column that is not part of a star
 
-  // It must have a source.
   Expr Reference() const {
     return {.kind = Expr::kColumn,
             .text = name,
-            .table = source->visible_name(),
+            .table = source != nullptr ? source->visible_name() : "",
             .type = type,
             .column = info,
             .source = source};
@@ -48,8 +54,9 @@ using TypedColumns = std::vector<TypedColumn>;
 
 class Typer {
  public:
-  // Which stars are spelled out, with mysql_semantics. kMerged: those over USING or NATURAL, whose
-  // columns SQLite would give in another order. kOuter: also those outside subqueries.
+  // Which stars are spelled out, with mysql_semantics. kMerged: those over USING, NATURAL or a join
+  // in parentheses, whose columns SQLite would order or name otherwise. kOuter: also those outside
+  // subqueries.
   enum class Stars : uint8_t { kNone, kMerged, kOuter };
 
   // `schema` may be null.
@@ -79,18 +86,27 @@ class Typer {
     std::string_view name;
     TypedColumns columns;
     const Source* source = nullptr;
+    // It has the aliases of a query whose result columns are being resolved.
+    bool is_only_for_subqueries = false;
   };
 
   TypedColumns Resolve(const SelectCore& core, const Limits* limits);
   void Resolve(const Window& window);
-  void ResolveColumn(const Expr& expr);
+  void ResolveCompound(const Select& select, const CommonTable* recursive, TypedColumns* columns);
   // `source` was declared last, and the tables from `first` on stand to its left.
-  void CheckCommonColumns(const Source& source, size_t first);
-  void ResolveAliases(const Expr& condition, const SelectCore& core);
+  void CheckCommonColumns(const Source& source, size_t first, size_t behind_comma);
   ValueType TypeOf(const Expr& expr);
   void Add(std::vector<Visible>* to, Visible visible);
   // Bounds the work and memory of a statement whose sources have very many columns.
   void Spend(size_t steps);
+
+  // names.cc. The result is the name as it is declared, or empty.
+  std::string_view ResolveColumn(const Expr& expr);
+  void ResolveAliases(const Expr& condition, const SelectCore& core);
+  // `columns`: the result of the query.
+  void ResolveOrder(const Limits& limits, const TypedColumns& columns);
+  // Whether an alias of the query at that place in tables_ means the same in the current subquery.
+  bool CanMoveIntoSubquery(const Expr& value, size_t aliases) const;
 
   // stars.cc. Each result is empty if the columns are not known.
   TypedColumns ResolveStar(const ResultColumn& star, const std::vector<Source>& from);

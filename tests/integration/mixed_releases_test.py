@@ -156,5 +156,35 @@ class MixedReleasesTest(OldCluster):
         self.assertEqual(mariadb(self.edge, probe.format("b"), database="shop").stdout, "1\n")
 
 
+class Release070Test(OldCluster):
+    release = "4d73892"
+
+    def mysql(self, sql: str) -> str:
+        done = mariadb(self.node("writer", "main")["mysql"], sql)
+        return done.stdout + done.stderr
+
+    def test_stored_definitions_keep_their_meaning_and_follow_their_tables(self) -> None:
+        self.old("cluster", "up", "--readers", "0", "--preset", "mysql", *SMALL)
+        self.assertEqual(self.mysql("""
+            CREATE TABLE t(id INT PRIMARY KEY, typed VARCHAR(20), n INT, at DATE, y INT AS (YEAR(typed)) STORED,
+                           CHECK (MONTH(typed) IS NULL OR MONTH(typed) > 0));
+            CREATE INDEX by_day ON t((DAY(typed))); CREATE INDEX by_format ON t((STR_TO_DATE(typed, '%Y-%m')));
+            INSERT INTO t(id, typed, n) VALUES (1, '25/12/2024', 1), (2, '0000-00-00', 2), (3, '2024-03', NULL);
+            CREATE TABLE log(v DECIMAL(10,2), day VARCHAR(20));
+            CREATE VIEW half AS SELECT ID, n / 2 AS h, IFNULL(n, '') AS shown, YEAR(at) FROM t WHERE at IS NULL;
+            CREATE TRIGGER noted AFTER UPDATE ON t FOR EACH ROW
+              INSERT INTO log VALUES (NEW.n + '0.001' + LENGTH(NEW.typed) * 0 + LEFT(NEW.id, 1) * 0,
+                                      DATE_FORMAT(NEW.at, '%Y'))"""), "")
+        self.sextant("cluster", "upgrade", "--to", str(BIN))
+        self.assertEqual(self.sextant("sql", "-e", "PRAGMA integrity_check"), "ok\n")
+        self.assertIn("by_day", self.mysql("EXPLAIN SELECT id FROM t WHERE DAY(typed) = 20"))
+        self.assertEqual(self.mysql("SELECT y FROM t ORDER BY id"), "2025\nNULL\nNULL\n")
+        self.assertEqual(self.mysql("ALTER TABLE t MODIFY n DECIMAL(6,3); ALTER TABLE log MODIFY v DECIMAL(10,3); "
+                                    "UPDATE t SET n = 1.125 WHERE id = 1; SELECT v FROM log; "
+                                    "SELECT h, shown FROM half WHERE id = 1"), "1.126\n0.5625000\t1.125\n")
+        back = self.attempt("cluster", "upgrade", "--to", str(self.root / "bin"))
+        self.assertIn("mysql-conversions: the programs lack functions of MySQL that these call: noted", back.stderr)
+
+
 if __name__ == "__main__":
     unittest.main()

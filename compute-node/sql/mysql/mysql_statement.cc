@@ -43,7 +43,8 @@ Task<const Statement*> MysqlStatement::Translate(const Statement& statement) {
                            .table_aliases = typed_->table_aliases,
                            .is_of_one_table = typed_->is_of_one_table,
                            .warning = typed_->warning});
-  if (is_known && translation.IsAppliedTo(statement)) co_return Use(statement);
+  if (is_known && translation.IsAppliedTo(statement) && !translation.ChangesValuesOf(statement))
+    co_return Use(statement);
   Statement& translated = translated_.emplace(statement);
   if (with_source.has_value()) translated.mysql = std::move(with_source);
   translated.mysql->keeps_zero_id |= !connection().settings().mysql_semantics;

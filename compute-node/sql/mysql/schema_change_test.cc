@@ -104,6 +104,38 @@ TEST_F(SchemaChangeTest, ViewsAndTriggersFollowTheTypesOfTheirColumns) {
   EXPECT_EQ(Sqlite("SELECT name FROM fired"), "other;adds;") << "the newest first, as before";
 }
 
+TEST_F(SchemaChangeTest, AnUpsertWithEqualKeysLeavesItsIndexesWhole) {
+  ASSERT_EQ(Mysql("CREATE TABLE t(id INT PRIMARY KEY, a INT, b INT, c INT, n INT, UNIQUE (a, b), "
+                  "UNIQUE (b, a), UNIQUE (a, b), UNIQUE (id), UNIQUE (c));"
+                  "INSERT INTO t VALUES (1, 1, 1, 1, 0), (2, 2, 2, 2, 0)"),
+            "");
+  for (const char* verb : {"INSERT", "INSERT OR REPLACE"}) {
+    EXPECT_EQ(Mysql(Text(verb, " INTO t VALUES (3, 1, 1, 2, 0) ON DUPLICATE KEY UPDATE n = n + 1")),
+              "");
+  }
+  EXPECT_EQ(Mysql("SELECT id, n FROM t ORDER BY id"), "1|2;2|0;");
+  EXPECT_EQ(Sqlite("PRAGMA integrity_check"), "ok;");
+}
+
+TEST_F(SchemaChangeTest, AnUpsertInATriggerFollowsTheKeys) {
+  ASSERT_EQ(Sqlite("ALTER DATABASE SET mysql_semantics = on"), "");
+  ASSERT_EQ(Mysql("CREATE TABLE t(a INT, b INT, c INT DEFAULT 9, n INT, UNIQUE KEY a (a));"
+                  "CREATE TABLE source(x INT); INSERT INTO t VALUES (1, 1, 1, 0), (2, 2, 2, 0);"
+                  "CREATE TRIGGER counts AFTER INSERT ON source FOR EACH ROW "
+                  "INSERT INTO t(a, b, n) VALUES (1, 2, 0) ON DUPLICATE KEY UPDATE n = n + 1"),
+            "");
+  const auto after = [this](const std::string& change) {
+    return Mysql(change + "; INSERT INTO source VALUES (1); SELECT n FROM t ORDER BY a");
+  };
+  EXPECT_EQ(after("ALTER TABLE t ADD UNIQUE KEY c (c), ADD UNIQUE KEY b (b)"), "1;0;");
+  EXPECT_EQ(after("ALTER TABLE t DROP c"), "2;0;");
+  EXPECT_EQ(after("DROP INDEX a ON t"), "2;1;");
+  EXPECT_EQ(after("ALTER TABLE t ADD UNIQUE KEY a (a)"), "2;2;");
+  // After a renaming, the trigger is no longer translated again.
+  EXPECT_EQ(after("ALTER TABLE t RENAME COLUMN b TO d"), "2;3;");
+  EXPECT_EQ(after("ALTER TABLE t DROP KEY b"), "3;3;");
+}
+
 TEST_F(SchemaChangeTest, AnotherDatabaseIsNotTakenForThisOne) {
   MakeFamily();
   EXPECT_THAT(Mysql("ALTER TABLE c RENAME TO archive.c"), StartsWith("mysql:1049"));

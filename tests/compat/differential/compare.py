@@ -82,10 +82,6 @@ class Comparison:
                 for sql in comparisons.tables(has_indexes=session is tested and not self._is_mysql):
                     session.rows(sql)
             for query in comparisons.queries():
-                if query.is_refused and not self._is_mysql:
-                    if not (answer := tested.ask(query.sql)).is_refusal():
-                        yield _mismatch(query.sql, answer, "a refusal")
-                    continue
                 rows, expected = (sorted(session.rows(query.sql)) for session in (tested, mariadb))
                 if rows != expected:
                     yield _first_difference(query, rows, expected)

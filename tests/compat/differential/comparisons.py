@@ -75,7 +75,6 @@ class Query(NamedTuple):
     """A row has the ids of the compared values, then a character for each of `conditions`, if there are any."""
     sql: str
     conditions: list[str]
-    is_refused: bool
 
 
 def tables(has_indexes: bool) -> Iterator[str]:
@@ -123,13 +122,9 @@ def _ids(own: Type, other: Type) -> str:
     return ", ".join(map(str, [*ids, len(own.values)])) if ids else ""
 
 
-def _is_refused(a: Type, b: Type) -> bool:
-    return any(x.kind == "set" and y.kind in NUMERIC for x, y in ((a, b), (b, a)))
-
-
-def _query(ids: str, conditions: list[str], rest: str, is_refused: bool) -> Query:
+def _query(ids: str, conditions: list[str], rest: str) -> Query:
     results = ", ".join(f"IFNULL({condition}, '-')" for condition in conditions)
-    return Query(f"SELECT {ids}, CONCAT({results}) {rest}", conditions, is_refused)
+    return Query(f"SELECT {ids}, CONCAT({results}) {rest}", conditions)
 
 
 def _conditions(forms: list[str], operands: list[tuple[str, str]]) -> list[str]:
@@ -145,17 +140,16 @@ def _of_columns(a: Type, b: Type) -> Iterator[Query]:
     left, right = _ids(a, b), _ids(b, a)
     if not left or not right:
         return
-    refused = _is_refused(a, b)
     both = f"FROM t_{a.name} a, t_{b.name} b WHERE a.id IN ({left}) AND b.id IN ({right})"
     operands = list(itertools.product(_operands(a, "a.v"), _operands(b, "b.v")))
-    yield _query("a.id, b.id", _conditions(_forms(a, b), operands), both, refused)
+    yield _query("a.id, b.id", _conditions(_forms(a, b), operands), both)
     for operator in ("=", "<"):  # these can use the indexes
-        yield Query(f"SELECT a.id, b.id {both} AND a.v {operator} b.v", [], refused)
+        yield Query(f"SELECT a.id, b.id {both} AND a.v {operator} b.v", [])
     if a.kind in ("enum", "set") and b.kind in NUMERIC:  # the servers disagree
         return
     rows = f"FROM t_{b.name} b WHERE b.id IN ({right}) AND b.id % 2 = 0 AND b.v IS NOT NULL"
     in_query = [f"a.v IN (SELECT b.v {rows})", f"(a.v, 1) NOT IN (SELECT b.v, 1 {rows})"]
-    yield _query("a.id", in_query, f"FROM t_{a.name} a WHERE a.id IN ({left})", refused)
+    yield _query("a.id", in_query, f"FROM t_{a.name} a WHERE a.id IN ({left})")
 
 
 def _of_column_and_literals(a: Type, b: Type) -> Iterator[Query]:
@@ -163,20 +157,19 @@ def _of_column_and_literals(a: Type, b: Type) -> Iterator[Query]:
     ids = _ids(a, b)
     if not literals or not ids:
         return
-    refused = _is_refused(a, b)
     sides = ["v"] if a.kind == "time" and b.kind in STRINGS else _operands(a, "v")  # MySQL: only a column is a time
     for literal in literals:
         operands = [pair for one in sides for pair in ((one, literal), (literal, one))]
-        yield _query("id", _conditions(_forms(a, b), operands), f"FROM t_{a.name} WHERE id IN ({ids})", refused)
+        yield _query("id", _conditions(_forms(a, b), operands), f"FROM t_{a.name} WHERE id IN ({ids})")
         if ids.count(",") == len(a.values):  # the simplest query takes a shorter way
-            yield Query(f"SELECT id FROM t_{a.name} WHERE v = {literal}", [], refused)
+            yield Query(f"SELECT id FROM t_{a.name} WHERE v = {literal}", [])
 
 
 def _of_literals(a: Type, b: Type) -> Iterator[Query]:
     for left in a.values:
         operands = [(left, right) for right in b.values if _is_settled(a, left, b) and _is_settled(b, right, a)]
         if operands:
-            yield _query("0", _conditions(["{a} = {b}", "{a} < {b}"], operands), "", is_refused=False)
+            yield _query("0", _conditions(["{a} = {b}", "{a} < {b}"], operands), "")
 
 
 def queries() -> Iterator[Query]:
@@ -186,6 +179,6 @@ def queries() -> Iterator[Query]:
         for b in LITERALS:
             yield from _of_column_and_literals(a, b)
         if a.kind in ("number", "text", "bytes"):
-            yield _query("id", MIXED, f"FROM t_{a.name}", is_refused=False)
+            yield _query("id", MIXED, f"FROM t_{a.name}")
     for a, b in itertools.product(LITERALS, LITERALS):
         yield from _of_literals(a, b)
