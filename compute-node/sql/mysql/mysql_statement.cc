@@ -14,9 +14,9 @@ bool MysqlStatement::NeedsTranslation(const Statement& statement) const {
   // If this fails, so does the statement. The response brings the settings to the frontend.
   connection().RefreshFacts(Connection::AsOf::kNewest);
   if (!statement.mysql->source.empty()) return true;
-  if (connection().volume_file() == nullptr || statement.orders != nullptr ||
-      !mysql::IsOwnSource(statement.sql))
-    return false;
+  if (statement.orders != nullptr || !mysql::IsOwnSource(statement.sql)) return false;
+  if (statement.is_only_described && !context_.request().shard.has_value()) return true;
+  if (connection().volume_file() == nullptr) return false;
   const SchemaFacts& facts = connection().facts();
   if (!facts.schema_version.has_value()) return true;
   // What a router sends is translated.
@@ -38,6 +38,9 @@ Task<const Statement*> MysqlStatement::Translate(const Statement& statement) {
     const bool may_read = co_await PrepareToTranslate(statement);
     if (!may_read || !ReadAndTranslate(mode, &translation)) co_return nullptr;
   }
+  // SQLite notices that a compiled statement is outdated only when it runs.
+  if (statement.is_only_described && translator.TakeSchemaChange())
+    connection().statements().Clear();
   typed_ = translation.typed;
   results_.SetTranslation({.expression_types = typed_->column_types,
                            .table_aliases = typed_->table_aliases,
