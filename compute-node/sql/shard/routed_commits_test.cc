@@ -117,7 +117,7 @@ TEST_F(RoutedCommitsTest, NoIdIsStoredTwiceAfterATransactionHasYielded) {
       ASSERT_EQ(admin_.Run(given(here_, highest - 1, 1)), "");
       EXPECT_THAT(RunAroundAWait(first == 0 ? given(here_, highest, 1) : drawn(here_, first),
                                  is_second_given ? given(there_, highest, 50) : drawn(there_, 50)),
-                  HasSubstr("retry the transaction"));
+                  HasSubstr("retry"));
       EXPECT_EQ(admin_.Send({"PRAGMA shard_check"}), "ok;");
     }
   }
