@@ -9,6 +9,7 @@
 #include "compute-node/server/compute_metrics.h"
 #include "compute-node/server/role_parts.h"
 #include "compute-node/volume/reader_volume.h"
+#include "frontend/dialect/database_translator.h"
 
 namespace sextant::server {
 namespace {
@@ -116,6 +117,12 @@ void AttachedVolume::AddSqlMetrics(std::vector<prometheus::MetricFamily>* famili
                                  pages.fetched_pages));
   families->push_back(rpc::Total("sextant_sql_page_waits_total",
                                  "Times that a statement waited for pages", pages.waits));
+  families->push_back(rpc::Total("sextant_sql_compilations_total",
+                                 "Statements that SQLite has compiled",
+                                 sql::StatementCache::compilations()));
+  families->push_back(rpc::Total("sextant_sql_translations_total",
+                                 "Statements of MySQL that were translated with the schema",
+                                 mysql::DatabaseTranslator::translations()));
   std::lock_guard lock(mutex_);
   families->push_back(Gauge("sextant_sql_sessions", "SQL sessions and batches under way",
                             sql_ != nullptr ? sql_->open_sessions() : 0));

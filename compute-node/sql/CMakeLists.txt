@@ -2,7 +2,7 @@
 sextant_library(sextant_sql
                 SOURCES pragma_policy.cc journal_file.cc write_overlay.cc volume_file.cc volume_file_write.cc volume_vfs.cc guards/crash_book.cc guards/sql_budget.cc
                         guards/parameter_map.cc guards/program_check.cc guards/schema_guard.cc guards/table_references.cc
-                        statement_cache.cc connection.cc statement_io.cc sql_error.cc time_limit_pragma.cc mysql/catalog_tables.cc
+                        statement_cache.cc switches.cc connection.cc statement_io.cc sql_error.cc time_limit_pragma.cc mysql/catalog_tables.cc
                         empty_commit.cc space/free_pages.cc statement_watch.cc mysql/translation.cc rows/write_watch.cc own_query.cc schema_facts.cc
                         shard/prepared_commit.cc shard/shard_engine.cc space/free_list.cc staging/large_vacuum.cc staging/replace_database.cc space/truncation_note.cc
                         space/growth_guard.cc guards/raw_rules.cc mysql/schema_intent.cc space/space_check.cc mysql/rebuild_space.cc

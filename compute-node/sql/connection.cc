@@ -227,11 +227,7 @@ int Connection::RefreshFacts(AsOf as_of) {
   rc = ReadSchemaFacts(*this, &facts_);
   file_->SetPosition(position);
   volume_file_->SetIsShard(facts_.is_sharded);
-  if (!has_own_foreign_keys_ && foreign_key_override_.has_value()) {
-    own_foreign_keys_ = settings().foreign_keys;
-  } else if (!has_own_foreign_keys_) {
-    sqlite3_db_config(db_, SQLITE_DBCONFIG_ENABLE_FKEY, settings().foreign_keys ? 1 : 0, nullptr);
-  }
+  switches().SetDefault(settings().foreign_keys);
   return rc;
 }
 
@@ -270,23 +266,6 @@ void Connection::SetWrites(const Writes& writes) {
 mysql::DatabaseTranslator& Connection::translator() {
   if (translator_ == nullptr) translator_ = std::make_unique<mysql::DatabaseTranslator>(db_);
   return *translator_;
-}
-
-std::optional<bool> Connection::OverrideForeignKeys(std::optional<bool> checks) {
-  const std::optional<bool> before = std::exchange(foreign_key_override_, checks);
-  if (!checks.has_value()) {
-    checks = std::exchange(own_foreign_keys_, std::nullopt);
-  } else if (!own_foreign_keys_.has_value()) {
-    own_foreign_keys_ = checks_foreign_keys();
-  }
-  if (checks) sqlite3_db_config(db_, SQLITE_DBCONFIG_ENABLE_FKEY, *checks ? 1 : 0, nullptr);
-  return before;
-}
-
-bool Connection::checks_foreign_keys() const {
-  int is_on = 0;
-  sqlite3_db_config(db_, SQLITE_DBCONFIG_ENABLE_FKEY, -1, &is_on);
-  return is_on != 0;
 }
 
 // SQLite's own functions cannot be set.
@@ -388,15 +367,10 @@ bool Connection::HasMemory() {
 void Connection::NotePragma(const char* name, const char* value) {
   ++pragmas_;
   if (value == nullptr || !Is(name, "foreign_keys")) return;
-  if (!in_transaction()) {
-    has_own_foreign_keys_ = true;
-    return;
-  }
-  int is_on = 0;
-  sqlite3_db_config(db_, SQLITE_DBCONFIG_ENABLE_FKEY, -1, &is_on);
-  if (IsOff(value) == (is_on == 0)) return;
+  if (!in_transaction()) return switches().NoteOwnDefault();
+  if (IsOff(value) != checks_foreign_keys()) return;
   warning_ =
-      is_on != 0
+      checks_foreign_keys()
           ? "PRAGMA foreign_keys=OFF has no effect inside a transaction: DROP TABLE still deletes "
             "the rows that refer to the table with ON DELETE CASCADE. Run it before BEGIN"
           : "PRAGMA foreign_keys=ON has no effect inside a transaction: foreign keys are still not "

@@ -39,7 +39,7 @@ struct ConnectionOptions {
   // Private page cache; clean pages are shared by all connections, so this is for a transaction's
   // own.
   int cache_kib = 1024;
-  size_t cached_statements = 64;
+  size_t cached_statements = 512;
   int max_value_bytes = 64 << 20;  // a string, blob or row
   int max_sql_bytes = 64 << 20;    // a MySQL packet of 32 MiB may double in translation
   // This limits SQLite's cache, which PRAGMA cache_size can enlarge.
@@ -47,6 +47,10 @@ struct ConnectionOptions {
   TransactionLimits transaction = {};  // They apply on a volume.
   bool scouts = true;                  // See scout/scout.h.
 };
+
+// The two kinds of users want different statements and switches, so each gets back a connection of
+// its own kind. Copies are those of RepeatableRead.
+enum class ConnectionUse { kSession, kCopies };
 
 // Why a statement was stopped, or not begun.
 enum class StopReason { kNone, kCancelled, kOutOfMemory, kNodeOutOfMemory, kNamesAFile };
@@ -123,10 +127,8 @@ class Connection {
     if (kind.changes_rows()) changes_when_set_ = 0;
   }
 
-  // Checks foreign keys or not, also inside a transaction, until it is called with nullopt.
-  // Returns the override that was in force.
-  std::optional<bool> OverrideForeignKeys(std::optional<bool> checks);
-  bool checks_foreign_keys() const;
+  Switches& switches() { return statements_->switches(); }
+  bool checks_foreign_keys() const { return statements_->switches().checks_foreign_keys(); }
 
   // Whether the requests of its user may touch the table of users (common/auth/user_table.h).
   void SetSeesUsers(bool sees_users) { statements_->guard().SetManagesUsers(sees_users); }
@@ -194,7 +196,6 @@ class Connection {
   SchemaFacts facts_;
   RepeatableRun* repeatable_ = nullptr;
   uint64_t ticks_ = 0, pragmas_ = 0;
-  bool has_own_foreign_keys_ = false;  // its session has set them, and the setting does not count
   bool has_other_schemas_ = false;
   std::function<bool()> is_cancelled_;
   bool* is_stopped_at_spill_ = nullptr;
@@ -205,8 +206,6 @@ class Connection {
   int64_t others_changes_ = 0;  // of SQLite's total_changes(): not its user's
   int64_t total_when_set_ = 0;  // SQLite's total_changes() at SetWrites
   int64_t changes_when_set_ = 0, replaced_changes_ = 0;  // changes() until a statement sets it
-  std::optional<bool> foreign_key_override_;
-  std::optional<bool> own_foreign_keys_;  // while they are overridden
   bool is_tainted_ = false;
   bool is_in_past_ = false;
   bool is_vacuuming_into_ = false;

@@ -69,7 +69,7 @@ Task<bool> Dispatcher::Run(const Statement& statement) {
 }
 
 Task<bool> Dispatcher::RunMysql(const Statement& statement) {
-  connection().OverrideForeignKeys(statement.mysql->foreign_keys);
+  const Switches::Scope switches(connection().switches(), {statement.mysql->foreign_keys});
   const Statement* translated = &statement;
   if (mysql_.NeedsTranslation(statement)) translated = co_await mysql_.Translate(statement);
   bool ok = translated != nullptr;
@@ -78,9 +78,7 @@ Task<bool> Dispatcher::RunMysql(const Statement& statement) {
     ok = AddMysqlColumns(context_, &reply_.results().last());
     reply_.NoteShowsData();
   }
-  ok = mysql_.Finish(ok);
-  connection().OverrideForeignKeys(std::nullopt);
-  co_return ok;
+  co_return mysql_.Finish(ok);
 }
 
 Task<bool> Dispatcher::Dispatch(const Statement& statement) {

@@ -116,16 +116,24 @@ std::vector<SnapshotHold> SqlExecutor::SnapshotHolds() const {
   return holds;
 }
 
-void SqlExecutor::Connect(std::function<void(Connected)> done) {
+std::deque<SqlExecutor::Idle>::iterator SqlExecutor::FindIdle(ConnectionUse use) {
+  const auto last = std::ranges::find(idle_.rbegin(), idle_.rend(), use, &Idle::last_use);
+  return last == idle_.rend() ? idle_.end() : std::prev(last.base());
+}
+
+void SqlExecutor::Connect(ConnectionUse use, std::function<void(Connected)> done) {
   std::unique_lock lock(mutex_);
-  if (!idle_.empty()) {
-    std::unique_ptr<Connection> connection = std::move(idle_.back().connection);
-    idle_.pop_back();
+  const bool is_scarce = IsMemoryScarce();
+  const bool may_open = !is_scarce && connections_ < options_.max_idle_connections;
+  auto idle = FindIdle(use);
+  if (idle == idle_.end() && !may_open) idle = idle_.begin();
+  if (idle != idle_.end()) {
+    std::unique_ptr<Connection> connection = std::move(idle->connection);
+    idle_.erase(idle);
     lock.unlock();
     return done(std::move(connection));
   }
-  const bool is_scarce = IsMemoryScarce();
-  if (!why_closed_.ok() || (!is_scarce && connections_ < options_.max_idle_connections)) {
+  if (!why_closed_.ok() || may_open) {
     lock.unlock();
     return done(OpenConnection());
   }
@@ -137,11 +145,12 @@ void SqlExecutor::Connect(std::function<void(Connected)> done) {
 
 std::unique_ptr<Connection> SqlExecutor::TakeQuick(const std::string& sql) {
   std::lock_guard lock(mutex_);
-  if (idle_.empty()) return nullptr;
-  std::unique_ptr<Connection>& last = idle_.back().connection;
+  const auto idle = FindIdle(ConnectionUse::kSession);
+  if (idle == idle_.end()) return nullptr;
+  std::unique_ptr<Connection>& last = idle->connection;
   if (last->volume_file() == nullptr || !last->statements().IsQuick(sql)) return nullptr;
   std::unique_ptr<Connection> connection = std::move(last);
-  idle_.pop_back();
+  idle_.erase(idle);
   return connection;
 }
 
@@ -171,7 +180,7 @@ SqlExecutor::Connected SqlExecutor::OpenConnection() {
   return connection;
 }
 
-void SqlExecutor::GiveBack(std::unique_ptr<Connection> connection) {
+void SqlExecutor::GiveBack(std::unique_ptr<Connection> connection, ConnectionUse last_use) {
   std::function<void(Connected)> next;
   {
     std::lock_guard lock(mutex_);
@@ -181,7 +190,7 @@ void SqlExecutor::GiveBack(std::unique_ptr<Connection> connection) {
       next = std::move(waiting_.begin()->second);
       waiting_.erase(waiting_.begin());
     } else if (why_closed_.ok() && !(are_many && IsMemoryScarce())) {
-      idle_.push_back({std::move(connection), now});
+      idle_.push_back({std::move(connection), now, last_use});
       if (!are_many || now < idle_.front().since + kIdleLimit) return;
       connection = std::move(idle_.front().connection);
       idle_.pop_front();

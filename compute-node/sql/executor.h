@@ -120,19 +120,23 @@ class SqlExecutor {
   // before another is opened. RESOURCE_EXHAUSTED: there is no memory for more. Calls back inside
   // the call, on the pool, or where a connection is given back.
   using Connected = absl::StatusOr<std::unique_ptr<Connection>>;
-  void Connect(std::function<void(Connected)> done);
+  void Connect(ConnectionUse use, std::function<void(Connected)> done);
   // For a read on the thread that brought it: a connection on which the statement is prepared and
   // was quick lately. Null: there is none now.
   std::unique_ptr<Connection> TakeQuick(const std::string& sql);
   // With nothing of its user's left on it.
-  void GiveBack(std::unique_ptr<Connection> connection);
+  void GiveBack(std::unique_ptr<Connection> connection,
+                ConnectionUse last_use = ConnectionUse::kSession);
   void Drop(std::unique_ptr<Connection> connection);
 
  private:
   struct Idle {
     std::unique_ptr<Connection> connection;
     Instant since;
+    ConnectionUse last_use;
   };
+  // The last that was given back from this use, or else the end. The mutex must be held.
+  std::deque<Idle>::iterator FindIdle(ConnectionUse use);
   Connected OpenConnection();
   void EndWait(uint64_t number);
 

@@ -40,8 +40,8 @@ Session::~Session() {
   if (state_ != State::kClosed) DropConnection();
 }
 
-Task<SqlExecutor::Connected> Session::Connect() {
-  Callback<SqlExecutor::Connected> connect(std::bind_front(&SqlExecutor::Connect, executor_),
+Task<SqlExecutor::Connected> Session::Connect(ConnectionUse use) {
+  Callback<SqlExecutor::Connected> connect(std::bind_front(&SqlExecutor::Connect, executor_, use),
                                            &executor_->pool());
   SqlExecutor::Connected connection = co_await connect;
   co_return connection;

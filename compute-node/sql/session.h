@@ -65,7 +65,8 @@ class Session : public std::enable_shared_from_this<Session> {
   SqlExecutor& executor() { return *executor_; }
   Connection& connection() { return *connection_; }
   // One of the executor's connections.
-  Task<absl::StatusOr<std::unique_ptr<Connection>>> Connect();
+  Task<absl::StatusOr<std::unique_ptr<Connection>>> Connect(
+      ConnectionUse use = ConnectionUse::kSession);
   bool is_cancelled() const { return is_cancelled_ || has_reason_; }
   // What Cancel or Interrupt was given; OK: neither gave a reason.
   absl::Status why_stopped() const;

@@ -1,6 +1,8 @@
 // See statement_cache.h.
 #include "compute-node/sql/statement_cache.h"
 
+#include <atomic>
+
 #include "compute-node/sql/guards/crash_book.h"
 #include "compute-node/sql/guards/sql_budget.h"
 #include "compute-node/sql/sql_error.h"
@@ -14,19 +16,26 @@ constexpr uint32_t kMaxCrashes = 2;  // of one statement
 // A compiled statement can take a hundred times the size of its text, so longer ones are not kept.
 constexpr size_t kLongestCachedText = 256 << 10;
 
+std::atomic<uint64_t> compilation_count{0};
+
 }  // namespace
 
 StatementCache::StatementCache(sqlite3* db, size_t capacity, size_t max_sql_bytes)
     : db_(db),
       capacity_(capacity),
       max_sql_bytes_(max_sql_bytes),
+      switches_(db),
       guard_(db),
       faulty_optimizations_(FaultyOptimizations()) {
   Disable(faulty_optimizations_);
 }
 
+uint64_t StatementCache::compilations() { return compilation_count; }
+
 void PreparedStatement::Drop() {
   if (compiled_.stmt == nullptr) return;
+  const int again = sqlite3_stmt_status(compiled_.stmt, SQLITE_STMTSTATUS_REPREPARE, 1);
+  if (again > 0) compilation_count += again;
   if (home_ != nullptr) {
     home_->Return(std::move(compiled_));
   } else {
@@ -74,6 +83,7 @@ int StatementCache::CompileAfter(uint32_t crashes, std::string_view sql, sqlite3
   // It stays so while the statement runs, for SQLite may compile it again then.
   Disable(crashes > 0 ? kAllOptimizations : FaultyOptimizationsFor(sql));
   guard_.BeginCompile();
+  ++compilation_count;
   const RunningSql running(sql);
   const MemoryWatch watch([] { return HeapBudget().HasRoom(0); });
   // Unless the length includes the final NUL, SQLite copies the text.
@@ -91,6 +101,7 @@ bool StatementCache::TakeIdle(const std::string& sql, PreparedStatement* stateme
   PreparedStatement taken(std::move(*found->second), this);
   order_.erase(found->second);
   by_sql_.erase(found);
+  if (taken.depends_on_switches()) switches_.Apply();
   *statement = std::move(taken);
   return true;
 }
@@ -107,6 +118,8 @@ int StatementCache::Prepare(const std::string& sql, PreparedStatement* statement
   sqlite3_stmt* stmt = nullptr;
   const char* tail = nullptr;
   StatementKind known = kind.is_classified ? kind : Classify(sql);
+  const bool depends_on_switches = DependsOnSwitches(known, sql);
+  if (depends_on_switches) switches_.Apply();
   const int rc = Compile(text, known.verb, &stmt, &tail);
   if (rc != SQLITE_OK) return rc;
   const bool is_whole = tail == text.c_str() + text.size();
@@ -114,7 +127,7 @@ int StatementCache::Prepare(const std::string& sql, PreparedStatement* statement
                           sql.size() <= kLongestCachedText &&
                           disabled_optimizations_ == faulty_optimizations_ &&
                           sqlite3_stmt_isexplain(stmt) == 0 && sqlite3_sql(stmt) == text;
-  PreparedStatement prepared({stmt, std::move(known), std::move(parameters)},
+  PreparedStatement prepared({stmt, std::move(known), std::move(parameters), depends_on_switches},
                              may_return ? this : nullptr);
   // Read, not prepared, for a PRAGMA would take effect by that.
   if (!is_whole && !IsBlankSql(tail)) return SQLITE_MISUSE;

@@ -19,6 +19,7 @@
 
 #include "compute-node/sql/guards/parameter_map.h"
 #include "compute-node/sql/guards/schema_guard.h"
+#include "compute-node/sql/switches.h"
 #include "sql/request/types.h"
 
 namespace sextant::sql {
@@ -53,6 +54,7 @@ class PreparedStatement {
   const StatementKind& kind() const { return compiled_.kind; }
   // Null unless its parameters were rewritten.
   const ParameterMap* parameters() const { return compiled_.parameters.get(); }
+  bool depends_on_switches() const { return compiled_.depends_on_switches; }
   // What its cache remembers of this run: see IsQuick.
   void SetQuick(bool is_quick) { compiled_.quick_credit = is_quick ? 2 : 0; }
   // It ran to its end, but not quickly. Once may be the scheduler's fault.
@@ -66,6 +68,7 @@ class PreparedStatement {
     sqlite3_stmt* stmt = nullptr;
     StatementKind kind;
     std::unique_ptr<const ParameterMap> parameters;
+    bool depends_on_switches = false;
     int quick_credit = 0;
 
     const char* typed_sql() const {
@@ -96,6 +99,10 @@ class StatementCache {
   // Whether it is here, and was quick in one of its last two runs.
   bool IsQuick(const std::string& sql) const;
 
+  // How often SQLite has compiled a statement of any cache, also by itself after a change.
+  static uint64_t compilations();
+
+  Switches& switches() { return switches_; }
   SchemaGuard& guard() { return guard_; }
   // Brings the guard up to date, as every Prepare does. A SQLite code.
   int RefreshGuard();
@@ -117,6 +124,7 @@ class StatementCache {
   sqlite3* db_;
   size_t capacity_;
   size_t max_sql_bytes_;
+  Switches switches_;
   SchemaGuard guard_;
   const uint32_t faulty_optimizations_;
   uint32_t disabled_optimizations_ = 0;  // of what was compiled last

@@ -116,6 +116,8 @@ Task<bool> StatementRunner::RunOnce(Attempt& attempt, Shown shown, Instant asked
   OrderedUpdate ordered(&connection());
   if (!BeginInOrder(context_, attempt, ordered)) co_return false;
   sqlite3_stmt* const stmt = attempt.running().get();
+  // A replay may have switched since the statement was prepared.
+  if (attempt.running().depends_on_switches()) connection().switches().Apply();
   SessionFile& file = connection().file();
   const bool was_in_transaction = connection().in_transaction();
   file.SetPatience(context_.wait_left());

@@ -1,9 +1,11 @@
 // See database_translator.h.
 #include "frontend/dialect/database_translator.h"
 
+#include <atomic>
 #include <set>
 #include <utility>
 
+#include "absl/hash/hash.h"
 #include "absl/strings/str_join.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -18,6 +20,8 @@ namespace sextant::mysql {
 namespace {
 
 constexpr int kMaxNestedViews = 16;
+
+std::atomic<uint64_t> translation_count{0};
 
 UniqueKey KeyOf(const schema::Table& table, const schema::Index& index) {
   UniqueKey key{.name = index.name, .is_plain = index.is_in_table || index.tail.empty()};
@@ -134,17 +138,38 @@ void DatabaseTranslator::Forget() {
   translations_.Clear();
 }
 
+uint64_t DatabaseTranslator::translations() { return translation_count; }
+
+// The schema's version would not do, because that of a change that is rolled back is used again.
+size_t DatabaseTranslator::HashSchema() {
+  size_t hash = 0;
+  const Statement objects = Prepare("SELECT sql FROM main.sqlite_schema");
+  if (objects == nullptr) {
+    sqlite_code_ = sqlite3_extended_errcode(db_);
+    return hash;
+  }
+  while (sqlite3_step(objects.get()) == SQLITE_ROW)
+    hash = absl::Hash<std::pair<size_t, std::string>>()({hash, TextAt(objects.get(), 0)});
+  sqlite_code_ = sqlite3_reset(objects.get());
+  return hash;
+}
+
 bool DatabaseTranslator::CheckSchema(const State& state) {
-  if (probe_ == nullptr) probe_ = Prepare("SELECT 1 FROM main.sqlite_schema LIMIT 0");
+  const bool is_new = probe_ == nullptr;
+  if (is_new) probe_ = Prepare("SELECT 1 FROM main.sqlite_schema LIMIT 0");
   if (probe_ == nullptr) {
     sqlite_code_ = sqlite3_extended_errcode(db_);
     return false;
   }
   sqlite3_step(probe_.get());
   sqlite_code_ = sqlite3_reset(probe_.get());
-  if (sqlite3_stmt_status(probe_.get(), SQLITE_STMTSTATUS_REPREPARE, 1) > 0) {
-    has_schema_changed_ = true;
-    Forget();
+  if (sqlite3_stmt_status(probe_.get(), SQLITE_STMTSTATUS_REPREPARE, 1) > 0 || is_new) {
+    const size_t hash = sqlite_code_ == SQLITE_OK ? HashSchema() : 0;
+    const bool is_same = std::exchange(schema_hash_, hash) == hash && sqlite_code_ == SQLITE_OK;
+    if (!is_same || state.may_have_temporary_tables || state_.may_have_temporary_tables) {
+      has_schema_changed_ = true;
+      Forget();
+    }
   }
   if (sqlite_code_ != SQLITE_OK) return false;
   if (std::exchange(state_, state).has_mysql_semantics != state.has_mysql_semantics) Forget();
@@ -162,6 +187,7 @@ absl::StatusOr<Translation> DatabaseTranslator::Translate(const sql::MysqlMode& 
                                                           const State& state) {
   if (!CheckSchema(state)) return Translation();
   if (Translation known = translations_.Find(mode); known.typed != nullptr) return known;
+  ++translation_count;
   absl::StatusOr<TypedSql> typed = TranslateWithSchema(mode, *this);
   if (sqlite_code_ != SQLITE_OK) {
     Forget();

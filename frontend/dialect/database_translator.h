@@ -43,6 +43,8 @@ class DatabaseTranslator : private Schema {
   // SQL, and sqlite_code() says why.
   absl::StatusOr<Translation> Translate(const sql::MysqlMode& mode, const State& state);
   int sqlite_code() const { return sqlite_code_; }
+  // How many statements all translators have translated, and not found.
+  static uint64_t translations();
 
   // The same if it is known for this version of the schema. It does not read the database.
   Translation Find(const sql::MysqlMode& mode, const State& state) const;
@@ -65,13 +67,17 @@ class DatabaseTranslator : private Schema {
 
   Statement Prepare(const std::string& sql);
   bool CheckSchema(const State& state);
+  size_t HashSchema();
   std::optional<TableInfo> Load(std::string_view name);
   std::optional<TableInfo> DescribeView(std::string_view name);
   void TypeExpressions(const schema::Object& view, TableInfo* info);
   void Forget();
 
   sqlite3* const db_;
-  Statement probe_;  // SQLite compiles it again when the schema has changed
+  // SQLite compiles it again when the schema has changed, but also after a switch or new
+  // statistics.
+  Statement probe_;
+  size_t schema_hash_ = 0;  // at that time
   int sqlite_code_ = SQLITE_OK;
   bool has_schema_changed_ = true;
   State state_;

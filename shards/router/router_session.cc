@@ -17,6 +17,7 @@
 #include "sql/request/transaction_rules.h"
 #include "sql/shard/result_parts.h"
 #include "sql/text/sqlite_message.h"
+#include "sql/text/statement_text.h"
 
 namespace sextant::shard {
 namespace {
@@ -28,12 +29,6 @@ constexpr int kMaxTries = 20;
 
 bool IsMark(Verb verb) {
   return verb == Verb::kSavepoint || verb == Verb::kRelease || verb == Verb::kRollbackTo;
-}
-
-bool MentionsShards(std::string_view sql) {
-  constexpr std::string_view kWord = "shard";
-  const auto is_same = [](char c, char lower) { return (c | 0x20) == lower; };
-  return std::search(sql.begin(), sql.end(), kWord.begin(), kWord.end(), is_same) != sql.end();
 }
 
 // The savepoint that a statement of transaction control names, if any.
@@ -82,7 +77,7 @@ ShardRouter::~ShardRouter() = default;
 bool IsForRouter(const sql::Statement& statement) {
   std::string_view rest = statement.sql;
   // Spares most scripts the lexer.
-  if (statement.is_script && !MentionsShards(rest)) return false;
+  if (statement.is_script && !sql::Mentions(rest, "shard")) return false;
   do {
     sql::SkipToStatement(&rest);
     const sql::Token first = sql::Lexer(rest).Next();

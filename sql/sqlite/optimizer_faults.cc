@@ -3,8 +3,6 @@
 
 #include <sqlite3.h>
 
-#include <algorithm>
-
 #include "common/base/text.h"
 #include "sql/text/statement_text.h"
 
@@ -30,12 +28,6 @@ constexpr struct {
     // takes other rows.
     {kOmitNoopJoin, 3047000},
 };
-
-// In any letter case.
-bool Mentions(std::string_view sql, std::string_view lower_word) {
-  return std::search(sql.begin(), sql.end(), lower_word.begin(), lower_word.end(),
-                     [](char c, char lower) { return (c | 0x20) == lower; }) != sql.end();
-}
 
 // SQLite 3.40 may crash where a subquery was flattened around a window function of another one.
 // 3.46.1 is the earliest version that was tried and does not. The function is looked for near the

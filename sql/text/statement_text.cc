@@ -1,6 +1,8 @@
 // See statement_text.h.
 #include "sql/text/statement_text.h"
 
+#include <algorithm>
+
 #include "absl/strings/ascii.h"
 
 namespace sextant::sql {
@@ -88,6 +90,11 @@ std::optional<Begin> TakeBegin(std::string_view* sql) {
 bool IsTemporaryDefinition(std::string_view sql) {
   Lexer lexer(sql);
   return lexer.Next().IsAnyOf({"CREATE", "DROP"}) && lexer.Next().IsAnyOf({"TEMP", "TEMPORARY"});
+}
+
+bool Mentions(std::string_view sql, std::string_view lower_word) {
+  const auto is_same = [](char c, char lower) { return (c | 0x20) == (lower | 0x20); };
+  return !std::ranges::search(sql, lower_word, is_same).empty();
 }
 
 }  // namespace sextant::sql

@@ -51,4 +51,7 @@ std::optional<Begin> TakeBegin(std::string_view* sql);
 // CREATE TEMPORARY, or MySQL's DROP TEMPORARY.
 bool IsTemporaryDefinition(std::string_view sql);
 
+// Whether the text has these letters anywhere, in any case. It is much quicker than the lexer.
+bool Mentions(std::string_view sql, std::string_view lower_word);
+
 }  // namespace sextant::sql

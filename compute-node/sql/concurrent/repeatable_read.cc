@@ -19,8 +19,7 @@ namespace {
 
 // A copied row has had its effects in the transaction's own connection.
 void SetCopies(Connection& connection, bool copies) {
-  sqlite3_db_config(connection.db(), SQLITE_DBCONFIG_ENABLE_TRIGGER, copies ? 0 : 1, nullptr);
-  connection.OverrideForeignKeys(copies ? std::optional(false) : std::nullopt);
+  connection.switches().Replace(copies ? Switches::Wish{false, false} : Switches::Wish());
   connection.volume_file()->SetWritesPrivately(copies);
 }
 
@@ -73,7 +72,7 @@ void RepeatableRead::GiveBack::operator()(Connection* connection) const {
   SetCopies(*connection, false);
   connection->SetCancelled(nullptr);
   connection->ReadNewest();
-  session->executor().GiveBack(std::unique_ptr<Connection>(connection));
+  session->executor().GiveBack(std::unique_ptr<Connection>(connection), ConnectionUse::kCopies);
 }
 
 bool RepeatableRead::is_usable() const {
@@ -116,7 +115,7 @@ int RepeatableRead::CopyOwnRows(Connection** failed) {
 
 Task<bool> RepeatableRead::Run(RequestContext& context, Reply& reply, const Statement& statement) {
   if (connection_ == nullptr) {
-    SqlExecutor::Connected connected = co_await session_->Connect();
+    SqlExecutor::Connected connected = co_await session_->Connect(ConnectionUse::kCopies);
     if (!context.Check(connected.status(), /*is_retriable=*/true)) co_return false;
     connection_.reset(connected->release());
     connection_->SetCancelled([session = session_] { return session->ShouldStop(); });

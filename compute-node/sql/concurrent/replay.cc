@@ -21,9 +21,9 @@ bool IsUnaffected(Connection& connection, const RecordedStatement& recorded, uin
          connection.volume_file()->AreUnchanged(recorded.reads->pages);
 }
 
-// Whether the images update one row that has only its rowid as a name, and fire nothing.
+// Whether the images update one row that has only its rowid as a name.
 bool IsPlainUpdate(const RowImages& images) {
-  return images.rows.size() == 1 && !images.has_effects && !images.rows[0].columns.empty() &&
+  return images.rows.size() == 1 && !images.rows[0].columns.empty() &&
          images.rows[0].table->primary_columns.empty();
 }
 
@@ -140,14 +140,11 @@ ReplayResult Replayer::Check(RecordedStatement& recorded) {
 int Replayer::RunWithEffects(RecordedStatement& recorded, Rerun* rerun) {
   const StatementKind& kind = recorded.statement.kind;
   if (kind.controls() || kind.verb == Verb::kSelect) return RunAgain(recorded, rerun);
-  applier_.SetEffects(true);
   has_written_again_ = true;
   const std::optional<MysqlMode>& mysql = recorded.statement.mysql;
-  const std::optional<bool> outer =
-      connection_.OverrideForeignKeys(mysql.has_value() ? mysql->foreign_keys : std::nullopt);
-  const int rc = RunAgain(recorded, rerun);
-  connection_.OverrideForeignKeys(outer);
-  return rc;
+  const Switches::Scope switches(connection_.switches(),
+                                 {mysql.has_value() ? mysql->foreign_keys : std::nullopt});
+  return RunAgain(recorded, rerun);
 }
 
 // Returns the code with which the statement ended.
@@ -212,6 +209,9 @@ ReplayResult Replayer::Apply(RecordedStatement& recorded) {
   const bool has_kept_rows = recorded.schema_version == schema_version_ &&
                              !has_passed_definition_ && !has_written_again_ &&
                              !applier_.has_moved_rows();
+  const Switches::Scope switches(connection_.switches(),
+                                 recorded.images->WishFor(connection_.switches()));
+  connection_.switches().Apply();
   int rc = SQLITE_OK;
   if (has_kept_rows && IsPlainUpdate(*recorded.images)) {
     rc = UpdateLockedRow(recorded.images->rows[0]);

@@ -68,10 +68,8 @@ bool IsShadowTable(const schema::Database& database, const schema::Object& table
 }
 
 schema::Database SettingsOf(Connection& connection) {
-  int checks_foreign_keys = 0;
-  sqlite3_db_config(connection.db(), SQLITE_DBCONFIG_ENABLE_FKEY, -1, &checks_foreign_keys);
   return {.has_mysql_semantics = connection.settings().mysql_semantics,
-          .checks_foreign_keys = checks_foreign_keys != 0,
+          .checks_foreign_keys = connection.checks_foreign_keys(),
           .has_binary_collation = connection.settings().mysql_binary_collation};
 }
 

@@ -79,11 +79,10 @@ Task<bool> RunNextSteps(DefinitionRun run, schema::Change& change) {
   if (!MeasureTable(run.context, change.TakeTableToMeasure(), &change.circumstances().is_large))
     co_return false;
   if (!CheckRebuildSpace(run.context, change.rebuilt_table())) co_return false;
-  const std::optional<bool> overridden = connection.OverrideForeignKeys(false);
+  const Switches::Scope unchecked(connection.switches(), {.foreign_keys = false});
   bool ok = true;
   for (size_t i = 0; ok && i < steps->size(); ++i)
     ok = co_await RunChangeStep(run, (*steps)[i], change);
-  connection.OverrideForeignKeys(overridden);
   co_return ok;
 }
 

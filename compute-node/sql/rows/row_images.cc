@@ -34,13 +34,23 @@ int FindRow(Connection& connection, const TableKeys& table, const Row& name, Row
                        [row](sqlite3_stmt* stmt) { *row = ReadRow(stmt); });
 }
 
-// Whether SQLite would do more than change the row. Only unique columns can be referred to.
-bool HasEffects(const RowImage& image, bool is_only_row, bool checks_keys) {
-  const TableKeys& table = *image.table;
-  if (table.links.has_triggers || (!checks_keys && !table.links.foreign_keys.empty())) return true;
-  if (!table.links.has_children) return false;
-  return !is_only_row || image.kind == RowImage::kDelete ||
-         std::ranges::any_of(image.columns, [&](int place) { return table.plain[place].is_key; });
+// Whether foreign keys would refuse or cascade if SQLite changed the rows one by one. They do
+// neither if the statement has checked them, and has changed one row, or rows of one parent table
+// in one way that keeps their keys. Only unique columns can be referred to.
+bool HasKeyEffects(const std::vector<RowImage>& rows, bool has_checked) {
+  return std::ranges::any_of(rows, [&](const RowImage& image) {
+    const TableKeys& table = *image.table;
+    if (!has_checked) return table.links.has_children || !table.links.foreign_keys.empty();
+    if (!table.links.has_children || rows.size() == 1) return false;
+    const auto is_like = [&](const RowImage& other) {
+      return other.table == image.table && other.kind == image.kind;
+    };
+    const bool is_first = &image == rows.data();
+    return !(is_first ? std::ranges::all_of(rows, is_like) : is_like(rows[0])) ||
+           std::ranges::count(table.links.foreign_keys, table.name,
+                              &TableLinks::ForeignKey::parent) > 0 ||
+           std::ranges::any_of(image.columns, [&](int place) { return table.plain[place].is_key; });
+  });
 }
 
 // Turns the row before the statement into the change that leads to `after`.
@@ -91,23 +101,24 @@ int RowCapture::Finish(bool has_failed, std::optional<RowImages>* images) {
     const bool may_be_void =
         image.kind == RowImage::kInsert || (has_failed && image.kind != RowImage::kDelete);
     if (may_be_void && image.values.empty()) continue;
-    made.has_effects |= HasEffects(image, rows_.size() == 1, connection_.checks_foreign_keys());
+    made.has_triggers |= image.table->links.has_triggers;
     made.bytes += sizeof(image) + HeapBytesOf(image.name) + HeapBytesOf(image.values);
     made.rows.push_back(std::move(image));
   }
+  made.has_key_effects =
+      made.has_triggers || HasKeyEffects(made.rows, connection_.checks_foreign_keys());
   if (is_complete_) *images = std::move(made);
   return SQLITE_OK;
 }
 
-void RowApplier::SetEffects(bool has_effects) {
-  if (std::exchange(has_effects_, has_effects) == has_effects) return;
-  sqlite3_db_config(connection_.db(), SQLITE_DBCONFIG_ENABLE_TRIGGER, has_effects ? 1 : 0, nullptr);
-  outer_override_ = connection_.OverrideForeignKeys(has_effects ? outer_override_ : false);
+Switches::Wish RowImages::WishFor(const Switches& switches) const {
+  const Switches::Wish actual = switches.actual();
+  return {.foreign_keys = !has_key_effects && *actual.foreign_keys,
+          .triggers = !has_triggers && actual.triggers};
 }
 
 // New rows come last, when the others have given up their unique values.
 int RowApplier::Apply(RowImages& images) {
-  if (images.has_effects) SetEffects(false);
   std::vector<std::pair<RowImage*, std::optional<Row>>> inserts;
   for (RowImage& image : images.rows) {
     std::optional<Row> postponed;
@@ -152,7 +163,7 @@ int RowApplier::Change(RowImage& image, std::optional<Row>* postponed) {
     if (rc != SQLITE_CONSTRAINT_UNIQUE && rc != SQLITE_CONSTRAINT_PRIMARYKEY) return rc;
     for (size_t i = 0; i < image.columns.size(); ++i) row[image.columns[i]] = image.values[i];
     *postponed = std::move(row);
-    SetEffects(false);
+    connection_.switches().Replace({false, connection_.switches().actual().triggers});
   }
   return VisitOwnQuery(connection_, Text("DELETE FROM ", table.path, table.where_row), name);
 }

@@ -17,6 +17,7 @@
 
 #include "absl/container/flat_hash_set.h"
 #include "compute-node/sql/rows/table_keys.h"
+#include "compute-node/sql/switches.h"
 #include "sql/request/value.h"
 #include "sql/session/memory_budget.h"
 
@@ -39,8 +40,12 @@ struct RowImage {
 
 struct RowImages {
   std::vector<RowImage> rows;
-  bool has_effects = false;  // triggers and foreign keys must be off while they are applied
+  // SQLite must only change the rows, so these must be off while the images are applied.
+  bool has_triggers = false, has_key_effects = false;
   size_t bytes = 0;
+
+  // It leaves a switch as it is wherever that does not matter.
+  Switches::Wish WishFor(const Switches& switches) const;
 };
 
 // Collects the images of a statement during its first run.
@@ -72,14 +77,10 @@ class RowCapture {
 class RowApplier {
  public:
   explicit RowApplier(Connection* connection) : connection_(*connection) {}
-  ~RowApplier() { SetEffects(true); }
-  RowApplier(const RowApplier&) = delete;
-  RowApplier& operator=(const RowApplier&) = delete;
 
-  // Returns SQLITE_CONSTRAINT if a row is not as the statement found it, or a key is taken.
+  // Returns SQLITE_CONSTRAINT if a row is not as the statement found it, or a key is taken. The
+  // caller has set the switches that the images wish for, in a scope.
   int Apply(RowImages& images);
-  // Switches triggers and foreign keys. Each switch makes SQLite compile all statements again.
-  void SetEffects(bool has_effects);
   bool has_moved_rows() const { return !renamed_.empty(); }
   // Gives the images the new rowids of the rows that have moved. All images must have been applied.
   void KeepMoves();
@@ -90,8 +91,6 @@ class RowApplier {
   int Insert(RowImage& image, const Row& values);
 
   Connection& connection_;
-  bool has_effects_ = true;
-  std::optional<bool> outer_override_;
   std::map<std::pair<LockKey, int64_t>, int64_t> moved_;  // by table and former rowid
   std::vector<std::pair<RowImage*, int64_t>> renamed_;
 };

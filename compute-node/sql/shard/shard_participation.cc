@@ -310,6 +310,7 @@ void ShardParticipation::KeepRowLocksUntilOutcome(shard::CommitId id) {
 int ShardParticipation::WriteMarks(shard::CommitId id,
                                    const std::vector<shard::ShardNumber>& others) {
   session_.transaction().AbandonRecord();
+  const Switches::Scope any(connection().switches(), connection().switches().actual());
   const Connection::Writes writes = connection().writes();
   int rc = SQLITE_OK;
   for (size_t i = 0; i < others.size() && rc == SQLITE_OK; ++i) {
