@@ -20,14 +20,13 @@
 namespace sextant::frontend {
 namespace {
 
-// They read, parse and write; SQL runs elsewhere.
-constexpr unsigned kMostThreads = 4;
 // The process has no file descriptor left: others will close theirs.
 constexpr auto kAcceptPause = std::chrono::milliseconds(100);
 
+// They read, parse and write, and run the quick reads, so each processor gets one.
 std::vector<std::unique_ptr<boost::asio::io_context>> MakeLoops() {
   std::vector<std::unique_ptr<boost::asio::io_context>> loops;
-  const unsigned count = std::min(run::ProcessorLimit(), kMostThreads);
+  const unsigned count = run::ProcessorLimit();
   while (loops.size() < count) loops.push_back(std::make_unique<boost::asio::io_context>(1));
   return loops;
 }
