@@ -169,7 +169,8 @@ constexpr const char* kNeverNamed[] = {feature::kFleet,
                                        feature::kRevocations,
                                        feature::kLogSettings,
                                        feature::kRequiredColumns,
-                                       feature::kMysqlConversions};
+                                       feature::kMysqlConversions,
+                                       feature::kAutoStatistics};
 
 Names OfLocalCluster(Names features, const ClusterState& state) {
   Names used = state.features.value_or(Names());

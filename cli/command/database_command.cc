@@ -3,6 +3,8 @@
 
 #include <iostream>
 #include <nlohmann/json.hpp>
+#include <optional>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_format.h"
@@ -18,36 +20,55 @@ struct DatabaseFlags {
   std::string preset;
 };
 
-absl::Status ChangeSettings(client::Session& session, const sql::SettingChanges& changes) {
-  absl::Status status = session.Execute(sql::AlterDatabaseSql(changes)).status();
-  if (!absl::IsInvalidArgument(status)) return status;  // the statement itself is valid
+struct WantedSettings {
+  sql::SettingChanges of_preset, named;
+};
+
+// Single settings come after the preset, and so override it.
+absl::Status Alter(client::Session& session, WantedSettings wanted) {
+  sql::SettingChanges& all = wanted.of_preset;
+  all.insert(all.end(), wanted.named.begin(), wanted.named.end());
+  return session.Execute(sql::AlterDatabaseSql(all)).status();
+}
+
+// The statement itself is valid, so a writer refuses only a name that it does not know. A preset
+// then means what it meant in that writer's release.
+absl::Status ChangeSettings(client::Session& session, WantedSettings wanted) {
+  absl::Status status = Alter(session, wanted);
+  if (absl::IsInvalidArgument(status) &&
+      std::erase(wanted.of_preset, std::pair(sql::kAutoStatistics, true)) > 0) {
+    status = Alter(session, wanted);
+    if (status.ok()) {
+      std::cerr << "note: the writer's release has no setting auto_statistics: turn it on after "
+                   "the upgrade\n";
+    }
+  }
+  if (!absl::IsInvalidArgument(status)) return status;
   return absl::FailedPreconditionError(
       Text("the writer runs a release without database settings: upgrade it first (",
            status.message(), ")"));
 }
 
-// Single settings come after the preset, and so override it.
-absl::StatusOr<sql::SettingChanges> WantedChanges(const DatabaseFlags& flags) {
-  sql::SettingChanges changes;
-  if (!flags.preset.empty()) {
-    ASSIGN_OR_RETURN(changes, sql::PresetChanges(flags.preset));
-  }
-  if (flags.assignments.empty()) {
-    if (!changes.empty()) return changes;
+absl::StatusOr<WantedSettings> WantedBy(const DatabaseFlags& flags) {
+  if (flags.preset.empty() && flags.assignments.empty())
     return absl::InvalidArgumentError("name a setting, as in foreign_keys=on, or give --preset");
+  WantedSettings wanted;
+  if (!flags.preset.empty()) {
+    ASSIGN_OR_RETURN(wanted.of_preset, sql::PresetChanges(flags.preset));
   }
-  ASSIGN_OR_RETURN(const sql::SettingChanges named,
-                   sql::ParseSettingChanges(absl::StrJoin(flags.assignments, ",")));
-  changes.insert(changes.end(), named.begin(), named.end());
-  return changes;
+  if (!flags.assignments.empty()) {
+    ASSIGN_OR_RETURN(wanted.named, sql::ParseSettingChanges(absl::StrJoin(flags.assignments, ",")));
+  }
+  return wanted;
 }
 
-absl::Status ChangeAndShow(const GlobalOptions& options, const sql::SettingChanges& changes) {
+absl::Status ChangeAndShow(const GlobalOptions& options,
+                           const std::optional<WantedSettings>& changes) {
   ASSIGN_OR_RETURN(const std::vector<std::string> endpoints, ComputeEndpoints(options));
   // A region that follows has no writer.
   const auto session = client::Client(endpoints).NewSession(
-      {.preference = changes.empty() ? client::Preference::kAny : client::Preference::kWriter});
-  if (!changes.empty()) RETURN_IF_ERROR(ChangeSettings(*session, changes));
+      {.preference = changes ? client::Preference::kWriter : client::Preference::kAny});
+  if (changes.has_value()) RETURN_IF_ERROR(ChangeSettings(*session, *changes));
   ASSIGN_OR_RETURN(const sql::DatabaseSettings settings, ReadDatabaseSettings(*session));
   nlohmann::ordered_json json;
   for (const sql::SettingInfo& setting : sql::kDatabaseSettings) {
@@ -61,11 +82,11 @@ absl::Status ChangeAndShow(const GlobalOptions& options, const sql::SettingChang
 }
 
 absl::Status ShowDatabaseSettings(const GlobalOptions& options) {
-  return ChangeAndShow(options, {});
+  return ChangeAndShow(options, std::nullopt);
 }
 
 absl::Status SetSettings(const GlobalOptions& options, const DatabaseFlags& flags) {
-  const absl::StatusOr<sql::SettingChanges> changes = WantedChanges(flags);
+  const absl::StatusOr<WantedSettings> changes = WantedBy(flags);
   if (!changes.ok()) return absl::InvalidArgumentError(changes.status().message());
   return ChangeAndShow(options, *changes);
 }
@@ -84,7 +105,7 @@ absl::StatusOr<sql::DatabaseSettings> ReadDatabaseSettings(client::Session& sess
 absl::Status ApplyPreset(const GlobalOptions& options, const std::string& preset) {
   ASSIGN_OR_RETURN(const sql::SettingChanges changes, sql::PresetChanges(preset));
   ASSIGN_OR_RETURN(const std::vector<std::string> endpoints, ComputeEndpoints(options));
-  return ChangeSettings(*client::Client(endpoints).NewSession(), changes);
+  return ChangeSettings(*client::Client(endpoints).NewSession(), {.of_preset = changes});
 }
 
 args::Option* AddPresetOption(args::Command* verb, std::string* preset) {

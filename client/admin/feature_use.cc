@@ -131,6 +131,13 @@ FeatureLoss LossOfMysqlBinaryCollation(const ClusterFacts& facts) {
           "ignore case"};
 }
 
+FeatureLoss LossOfAutoStatistics(const ClusterFacts& facts) {
+  if (!facts.settings.ok() || !facts.settings->auto_statistics) return {};
+  return {LossKind::kInUse,
+          "the programs would ignore the setting auto_statistics, so plans would follow statistics "
+          "that grow old"};
+}
+
 template <absl::StatusOr<std::string> ClusterFacts::*kCallers>
 FeatureLoss LossOfCallers(const ClusterFacts& facts) {
   const absl::StatusOr<std::string>& callers = facts.*kCallers;
@@ -336,6 +343,7 @@ constexpr FeatureCheck kFeatureChecks[] = {
     {feature::kBranches, LossOfBranches},
     {feature::kRequiredColumns, LossOfRequiredColumns},
     {feature::kMysqlConversions, LossOfCallers<&ClusterFacts::conversion_callers>},
+    {feature::kAutoStatistics, LossOfAutoStatistics},
 };
 
 static_assert(std::ranges::equal(kFeatureChecks, feature::kAll, {}, &FeatureCheck::feature),

@@ -108,7 +108,7 @@ TEST(FeatureUseTest, NamesEachFeatureInUse) {
   facts.users = 2;
   facts.archive = "/mnt/archive";
   facts.settings->foreign_keys = facts.settings->mysql_isolation = true;
-  facts.settings->mysql_binary_collation = true;
+  facts.settings->mysql_binary_collation = facts.settings->auto_statistics = true;
   facts.mysql_callers = facts.newer_mysql_callers = facts.conversion_callers = "lent";
   facts.collation_users = facts.filled_tables = "authors";
   facts.is_secure = facts.is_region = true;
@@ -123,6 +123,7 @@ TEST(FeatureUseTest, NamesEachFeatureInUse) {
                                      {feature::kMysqlBinaryCollation, Kind::kInUse},
                                      {feature::kUnicodeCollations, Kind::kInUse},
                                      {feature::kRequiredColumns, Kind::kInUse},
+                                     {feature::kAutoStatistics, Kind::kInUse},
                                      {feature::kRawVolumes, Kind::kUnknown},
                                      {feature::kTls, Kind::kCannotStart},
                                      {feature::kRegions, Kind::kCannotStart}}));

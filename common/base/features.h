@@ -40,6 +40,7 @@ inline constexpr char kLogSettings[] = "log-settings";
 inline constexpr char kBranches[] = "branches";
 inline constexpr char kRequiredColumns[] = "required-columns";
 inline constexpr char kMysqlConversions[] = "mysql-conversions";
+inline constexpr char kAutoStatistics[] = "auto-statistics";
 
 // Release bc3070b has these, and no --features flag. The list is closed.
 inline constexpr std::string_view kOfBc3070b[] = {kUsers,   kTls,      kArchive,
@@ -77,6 +78,7 @@ inline constexpr std::string_view kAll[] = {
     kBranches,
     kRequiredColumns,
     kMysqlConversions,
+    kAutoStatistics,
 };
 
 // The output of --features is one line: this word, then the names, separated by spaces.

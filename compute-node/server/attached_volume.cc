@@ -62,6 +62,7 @@ void AttachedVolume::Detach(const absl::Status& why, const Stages& stages) {
   // Calls that wait for the volume can end only after it has answered them.
   stages.stop();
   if (keeper_ != nullptr) keeper_->Stop();
+  if (statistics_.has_value()) statistics_->Stop();
   context_.sql.AwaitUnused(kAnswerTimeout);
   if (log_ != nullptr) context_.volume.AwaitUnused(log_.get(), kAnswerTimeout);
   if (redo_ != nullptr) context_.redo.AwaitUnused(redo_.get(), kAnswerTimeout);

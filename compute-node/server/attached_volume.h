@@ -18,6 +18,7 @@
 #include "compute-node/server/role.h"
 #include "compute-node/service/consumer_keeper.h"
 #include "compute-node/sql/executor.h"
+#include "compute-node/sql/statistics/statistics_keeper.h"
 #include "compute-node/volume/write_lock.h"
 
 namespace sextant::server {
@@ -53,7 +54,9 @@ class AttachedVolume {
     if constexpr (std::is_same_v<Database, sql::ShardEngine>) options.shard = database;
     sql_ = std::make_unique<sql::SqlExecutor>(database, &write_lock_, std::move(options));
     context_.sql.Attach(sql_.get());
-    if (keeper_ != nullptr) keeper_->Start(sql_.get());
+    if (keeper_ == nullptr) return;
+    keeper_->Start(sql_.get());
+    statistics_.emplace(sql_.get()).Start();
   }
 
   // Refuses new calls and ends sessions with `why`. Returns when no call uses the volume any more.
@@ -77,6 +80,7 @@ class AttachedVolume {
   std::unique_ptr<sql::SqlExecutor> sql_;
   bool is_detached_ = false;
   std::unique_ptr<ConsumerKeeper> keeper_;  // set with redo_; its thread uses log_ and sql_
+  std::optional<sql::StatisticsKeeper> statistics_;  // only on a writer; its thread uses sql_
 };
 
 }  // namespace sextant::server

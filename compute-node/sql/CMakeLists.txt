@@ -12,6 +12,7 @@ sextant_library(sextant_sql
                         concurrent/transaction_record.cc concurrent/concurrent_transaction.cc concurrent/concurrent_record.cc concurrent/concurrent_catch_up.cc concurrent/concurrent_row_locks.cc
                         staging/page_appender.cc staging/page_links.cc staging/page_moves.cc staging/staging_area.cc volume_file_large.cc rows/hook_numbering.cc
                         mysql/mysql_explain.cc mysql/omission_check.cc page_reader.cc read_failure.cc connection_failures.cc
+                        statistics/loaded_statistics.cc statistics/statistics_keeper.cc statistics/table_statistics.cc
                         scout/lookahead.cc scout/lookahead_scope.cc scout/scout.cc scout/scout_file.cc scout/stand_ins.cc
                 # ALONE: mutants replace them
                 ALONE concurrent/session_locks.cc staging/staged_commit.cc
@@ -32,6 +33,8 @@ sextant_test(other_pages_test WHOLE SOURCES space/growth_guard_test.cc guards/ra
              DEPS sextant_sql_testing sextant_testing)
 sextant_test(schema_change_test WHOLE SOURCES mysql/migration_test.cc mysql/schema_change_test.cc space/space_check_test.cc DEPS sextant_sql_testing sextant_dialect)
 sextant_test(concurrent_test WHOLE SOURCES concurrent/concurrent_test.cc concurrent/isolation_test.cc concurrent/row_locks_test.cc concurrent/serial_order_test.cc concurrent/spill_test.cc
+             DEPS sextant_sql_testing sextant_testing)
+sextant_test(statistics_test WHOLE SOURCES statistics/statistics_test.cc switches_test.cc
              DEPS sextant_sql_testing sextant_testing)
 sextant_test(routed_test RPC WHOLE SOURCES shard/routed_test.cc shard/routed_commits_test.cc
              DEPS sextant_sql_testing sextant_shard_router sextant_cluster_shards)

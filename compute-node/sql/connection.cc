@@ -126,6 +126,7 @@ absl::StatusOr<std::unique_ptr<Connection>> Connection::Open(VolumeVfs& vfs,
                                                              const ConnectionOptions& options) {
   RETURN_IF_ERROR(CheckDatabase(vfs.volume()));
   std::unique_ptr<Connection> connection(new Connection);
+  connection->statistics_.Begin(vfs.volume().vdl());
   constexpr int kFlags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX |
                          SQLITE_OPEN_PRIVATECACHE | SQLITE_OPEN_EXRESCODE;
   const int rc = sqlite3_open_v2("volume", &connection->db_, kFlags, vfs.name().c_str());
@@ -229,6 +230,18 @@ int Connection::RefreshFacts(AsOf as_of) {
   volume_file_->SetIsShard(facts_.is_sharded);
   switches().SetDefault(settings().foreign_keys);
   return rc;
+}
+
+void Connection::ForgetSchema() {
+  // A step that lacked memory to prepare its statement again makes the next call fail too.
+  sqlite3_exec(db_, "", nullptr, nullptr, nullptr);
+  sqlite3_set_authorizer(db_, nullptr, nullptr);
+  const bool were_locked = volume_file_ != nullptr && volume_file_->UnlockPragmas();
+  const int rc = sqlite3_exec(db_, "PRAGMA writable_schema=RESET", nullptr, nullptr, nullptr);
+  SEXTANT_CHECK(rc == SQLITE_OK) << sqlite3_errmsg(db_);
+  if (were_locked) volume_file_->LockPragmas();
+  sqlite3_set_authorizer(db_, &Connection::Authorize, this);
+  facts_.schema_version = std::nullopt;
 }
 
 // A cached statement could create one again without calling the authorizer.

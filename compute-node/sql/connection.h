@@ -23,6 +23,7 @@
 #include "compute-node/sql/rows/write_watch.h"
 #include "compute-node/sql/schema_facts.h"
 #include "compute-node/sql/statement_cache.h"
+#include "compute-node/sql/statistics/loaded_statistics.h"
 #include "compute-node/sql/volume_file.h"
 #include "sql/shard/guard.h"
 #include "sql/sqlite/statement_chance.h"
@@ -78,6 +79,7 @@ class Connection {
   VolumeFile* volume_file() const { return volume_file_; }
   RowWatch& row_watch() { return row_watch_; }
   RowIds& row_ids() { return row_ids_; }
+  LoadedStatistics& statistics() { return statistics_; }
   shard::Guard& shard_guard() { return shard_guard_; }
   // This is null unless such a statement runs.
   OrderedUpdate* ordered_update() const { return ordered_update_; }
@@ -93,6 +95,9 @@ class Connection {
   // snapshot.
   enum class AsOf { kNewest, kLastRead, kFirstRead };
   int RefreshFacts(AsOf as_of);
+
+  // Outside a transaction: SQLite loads the schema again, with its statistics and virtual tables.
+  void ForgetSchema();
 
   bool in_transaction() const { return sqlite3_get_autocommit(db_) == 0; }
   // Between BEGIN IMMEDIATE or a first write, and the end of the transaction.
@@ -180,7 +185,6 @@ class Connection {
   int CodeOfFailedRead(int code) const;
   bool MayFailWriteAtMiss() const;
   void RepairAfterFailure(sqlite3_stmt* stmt, int rc);
-  void DisconnectVirtualTables();
 
   sqlite3* db_ = nullptr;
   SessionFile* file_ = nullptr;
@@ -191,6 +195,7 @@ class Connection {
   std::unique_ptr<mysql::DatabaseTranslator> translator_;  // made when it is first needed
   RowWatch row_watch_{this};
   RowIds row_ids_{this};
+  LoadedStatistics statistics_{this};
   shard::Guard shard_guard_;
   OrderedUpdate* ordered_update_ = nullptr;
   SchemaFacts facts_;

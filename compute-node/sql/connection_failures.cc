@@ -1,5 +1,4 @@
 // The part of Connection that keeps SQLite and its virtual tables sound when a step fails midway.
-#include "common/base/check.h"
 #include "compute-node/sql/connection.h"
 #include "compute-node/sql/sql_error.h"
 
@@ -44,29 +43,18 @@ bool Connection::MayFailWriteAtMiss() const {
   return !facts_.has_virtual_tables || CountRunning(db_, [](sqlite3_stmt*) { return true; }) <= 1;
 }
 
+// If a statement of a virtual table fails, SQLite may roll the transaction back while the table is
+// still at work, and never tells it again. FTS5 then keeps totals of zero, and its next write
+// stores them. SQLite disconnects virtual tables only together with the schema.
+//
 // A miss needs no repair, because none fails a write inside a virtual table.
 void Connection::RepairAfterFailure(sqlite3_stmt* stmt, int rc) {
   const bool may_have_virtual_tables =
       !HasCurrentFacts() || facts_.has_virtual_tables || has_other_schemas_;
   if (MayRollBack(rc) && !in_transaction() && sqlite3_stmt_readonly(stmt) == 0 &&
       !file_->read_failure().missed().has_value() && may_have_virtual_tables) {
-    DisconnectVirtualTables();
+    ForgetSchema();
   }
-}
-
-// If a statement of a virtual table fails, SQLite may roll the transaction back while the table is
-// still at work, and never tells it again. FTS5 then keeps totals of zero, and its next write
-// stores them. SQLite disconnects virtual tables only together with the schema.
-void Connection::DisconnectVirtualTables() {
-  // A step that lacked memory to prepare its statement again makes the next call fail too.
-  sqlite3_exec(db_, "", nullptr, nullptr, nullptr);
-  sqlite3_set_authorizer(db_, nullptr, nullptr);
-  const bool were_locked = volume_file_ != nullptr && volume_file_->UnlockPragmas();
-  const int rc = sqlite3_exec(db_, "PRAGMA writable_schema=RESET", nullptr, nullptr, nullptr);
-  SEXTANT_CHECK(rc == SQLITE_OK) << sqlite3_errmsg(db_);
-  if (were_locked) volume_file_->LockPragmas();
-  sqlite3_set_authorizer(db_, &Connection::Authorize, this);
-  facts_.schema_version = std::nullopt;
 }
 
 }  // namespace sextant::sql

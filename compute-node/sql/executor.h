@@ -24,6 +24,7 @@
 #include "compute-node/sql/rows/coordinator.h"
 #include "compute-node/sql/session.h"
 #include "compute-node/sql/statement_watch.h"
+#include "compute-node/sql/statistics/table_changes.h"
 #include "compute-node/volume/write_lock.h"
 #include "sql/request/types.h"
 
@@ -107,6 +108,7 @@ class SqlExecutor {
   ContentionWatch& contention() {
     return options_.contention != nullptr ? *options_.contention : own_contention_;
   }
+  TableChanges& table_changes() { return table_changes_; }
   const SqlOptions& options() const { return options_; }
   void SessionGone();
   // The sessions that wait for a lock. Up to max_sessions of each kind do not count as open, so
@@ -149,6 +151,7 @@ class SqlExecutor {
   const std::shared_ptr<TransactionCoordinator> coordinator_ =
       std::make_shared<TransactionCoordinator>();
   ContentionWatch own_contention_;
+  TableChanges table_changes_;
   LockWaiters lock_waiters_;
   std::unique_ptr<run::WorkerPool> pool_;
 

@@ -97,6 +97,7 @@ absl::StatusOr<compute::PageRef> PageReader::Read(compute::ReadView& view, PageN
 
 absl::StatusOr<compute::PageRef> PageReader::ReadLookingAhead(compute::ReadView& view, PageNo page,
                                                               PageNo end, bool is_writing) {
+  is_writing &= !reads_once_;
   const Lsn at = view.read_point();
   if (compute::PageRef held = lookahead_->FindHeld(page, at)) {
     CountWork(1);

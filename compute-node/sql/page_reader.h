@@ -60,6 +60,8 @@ class PageReader {
   // does, with the first error.
   void Fetch(const compute::ReadView& view, PageNo missed, const std::vector<PageNo>& others,
              std::function<void(absl::Status)> done);
+  // From now on, the scans of a write displace no other pages either.
+  void SetReadsOnce() { reads_once_ = true; }
   Lookahead& lookahead() { return *lookahead_; }
 
   // --- What was read
@@ -85,6 +87,7 @@ class PageReader {
   OnMiss on_miss_ = OnMiss::kWait;
   std::function<bool()> may_fail_write_;
   int64_t work_left_ = 0;  // until kFailUnderLock waits
+  bool reads_once_ = false;
   int reads_to_time_ = 0;
   absl::Duration read_time_;
   PageCosts costs_;

@@ -37,6 +37,8 @@ Task<void> RequestRun::Run() {
   file.SetPatience(context_.wait_left());
   // The node may have ended a transaction in the past since the last request.
   if (!connection().in_transaction()) connection().ReadNewest();
+  if (!connection().in_transaction() && !session_.runs_here())
+    connection().statistics().Renew(context_.executor().engine());
   session_.SetKeepsWriteLock(request().keeps_write_lock);
   const bool had_snapshot = session_.snapshot().has_value();
   Task<void> running = session_.runs_here()   ? RunQuickRead()
@@ -64,6 +66,8 @@ Task<void> RequestRun::Run() {
   file.TakeError().IgnoreError();
   file.SetOnMiss(OnMiss::kWait);
   file.TakePageCosts();  // What no statement has taken must not count for the next request.
+  if (connection().settings().auto_statistics)
+    context_.executor().table_changes().NoteSchema(connection().facts().schema_version);
   if (connection().facts().is_sharded) context_.executor().NoteSharded();
   if (!had_snapshot) reply_.WithholdIfSplit();
   co_await reply_.Finish();

@@ -22,7 +22,8 @@ int ReadSchemaFacts(Connection& connection, SchemaFacts* facts) {
   int rc =
       RunOwnQuery(connection,
                   "SELECT DISTINCT iif(rootpage = 0, type, name) FROM main.sqlite_schema "
-                  "WHERE name = ?1 OR sql = ?2 OR (rootpage = 0 AND type <> 'trigger')",
+                  "WHERE name IN (?1, 'sqlite_stat1') OR sql = ?2 OR "
+                  "(rootpage = 0 AND type <> 'trigger')",
                   {std::string(kSettingsTable), std::string(shard::kDecisionsDefinition)}, &kinds);
   SchemaFacts read{.schema_version = version};
   std::vector<Row> names;
@@ -33,6 +34,8 @@ int ReadSchemaFacts(Connection& connection, SchemaFacts* facts) {
       read.has_views = true;
     } else if (kind[0] == Value(std::string(shard::kDecisionsTable))) {
       read.is_sharded = true;
+    } else if (kind[0] == Value(std::string("sqlite_stat1"))) {
+      read.has_statistics = true;
     } else if (rc == SQLITE_OK) {
       rc = RunOwnQuery(connection, kSelectSettingsOn, {}, &names);
     }
@@ -56,6 +59,9 @@ int WriteSettings(Connection& connection, const SettingChanges& changes) {
   for (const auto& [name, is_on] : changes) {
     sql += Text("REPLACE INTO main.", kSettingsTable, " VALUES('", name, "', '",
                 is_on ? "on" : "off", "');");
+    // If the first statistics created it, open transactions would meet a change of the schema.
+    if (name == kAutoStatistics && is_on && !connection.volume_file()->is_raw())
+      sql += "CREATE TABLE IF NOT EXISTS main.sqlite_stat1(tbl,idx,stat);";
     if (name != "mysql_semantics" || !is_on) continue;
     sql +=
         Text("REPLACE INTO main.", kSettingsTable, " VALUES('", schema::kUnicodeMark, "', '1');");

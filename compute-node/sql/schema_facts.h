@@ -21,6 +21,7 @@ struct SchemaFacts {
   bool has_views = false;
   bool has_required_columns = false;  // See omission_check.h.
   bool is_sharded = false;
+  bool has_statistics = false;  // the table sqlite_stat1
 };
 
 // Outside a transaction. Leaves `facts` unchanged if it fails.

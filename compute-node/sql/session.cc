@@ -98,7 +98,12 @@ void Session::ReleaseWriteLockIfDone() {
     is_read_only_ = is_in_past_ = false;
     snapshot_ = std::nullopt;
     transaction_.End();
+    if (!changed_rows_.empty()) executor_->table_changes().NoteRows(changed_rows_);
+    changed_rows_.clear();
   }
+  may_fail_if_behind_.store(connection_->in_transaction() && !is_read_only_ && !is_in_past_ &&
+                                !transaction_.is_sure_of_replay(),
+                            std::memory_order_relaxed);
   if (!write_guard_.is_held() || keeps_write_lock_ || transaction_.keeps_write_lock()) return;
   if (connection_->in_write_transaction() && !transaction_.is_concurrent()) return;
   HandOverWriteLock().Release();
@@ -220,7 +225,8 @@ std::optional<SnapshotHold> Session::snapshot_hold() const {
   if (connection_ == nullptr) return std::nullopt;
   const std::optional<Lsn> held = connection_->file().held_snapshot();
   if (!held.has_value()) return std::nullopt;
-  return SnapshotHold{client_, RedactSql(statement_, kShownBytes), state_ == State::kBusy, *held};
+  return SnapshotHold{client_, RedactSql(statement_, kShownBytes), state_ == State::kBusy, *held,
+                      may_fail_if_behind_};
 }
 
 void Session::NoteClient(std::string client) {
@@ -275,10 +281,11 @@ bool Session::BeginHere(const Request& request) {
   if (!IsPlainRead(request) || request.min_lsn > executor_->engine().vdl()) return false;
   std::unique_ptr<Connection> connection = executor_->TakeQuick(request.statements[0].sql);
   if (connection == nullptr) return false;
+  const bool has_statistics = connection->statistics().AreCurrent(executor_->engine());
   {
     std::lock_guard lock(mutex_);
-    runs_here_ = !is_close_wanted_ && state_ == State::kIdle && connection_ == nullptr &&
-                 !rules_.is_rolled_back();
+    runs_here_ = has_statistics && !is_close_wanted_ && state_ == State::kIdle &&
+                 connection_ == nullptr && !rules_.is_rolled_back();
     if (runs_here_) state_ = State::kBusy;
   }
   if (runs_here_) {

@@ -25,6 +25,7 @@
 #include "compute-node/sql/concurrent/concurrent_transaction.h"
 #include "compute-node/sql/connection.h"
 #include "compute-node/sql/snapshot_hold.h"
+#include "compute-node/sql/statistics/table_changes.h"
 #include "compute-node/volume/write_lock.h"
 #include "sql/request/transaction_rules.h"
 #include "sql/request/types.h"
@@ -89,6 +90,8 @@ class Session : public std::enable_shared_from_this<Session> {
   SessionLocks& locks() { return locks_; }
   bool has_named_locks() const { return locks_.has_named(); }
   ConcurrentTransaction& transaction() { return transaction_; }
+  // By the open transaction, while the setting auto_statistics is on.
+  TableChanges::Rows& changed_rows() { return changed_rows_; }
   TransactionRules& rules() { return rules_; }
   bool is_read_only() const { return is_read_only_; }
   void SetReadOnly(bool is_read_only) { is_read_only_ = is_read_only; }
@@ -158,7 +161,9 @@ class Session : public std::enable_shared_from_this<Session> {
   SessionLocks locks_;
   ConcurrentTransaction transaction_{this};
   TransactionRules rules_;
-  std::atomic<bool> is_concurrent_{false};  // transaction_, as the last request left it
+  TableChanges::Rows changed_rows_;
+  std::atomic<bool> is_concurrent_{false};       // transaction_, as the last request left it
+  std::atomic<bool> may_fail_if_behind_{false};  // as in SnapshotHold, after the last statement
   bool runs_here_ = false;
   bool is_read_only_ = false;  // the open transaction was begun READ ONLY
   std::optional<Lsn> snapshot_;

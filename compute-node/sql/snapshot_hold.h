@@ -12,6 +12,8 @@ struct SnapshotHold {
   std::string statement;  // what it runs or ran last, without values
   bool is_running = false;
   Lsn read_point;
+  // It may still write, and cannot be sure of a replay. Any commit above it may then fail it.
+  bool may_fail_if_behind = false;
 };
 
 }  // namespace sextant::sql

@@ -142,7 +142,10 @@ Task<bool> StatementRunner::RunOnce(Attempt& attempt, Shown shown, Instant asked
   NoteTime(attempt, rc, /*is_done=*/stepped && rc == SQLITE_OK, asked, begin);
   connection().NoteRun(kind);
   ordered.End(rc == SQLITE_OK);
-  attempt.has_changed = sqlite3_total_changes64(connection().db()) != changes_before;
+  const int64_t changes = sqlite3_total_changes64(connection().db()) - changes_before;
+  attempt.has_changed = changes != 0;
+  if (attempt.is_write && !kind.controls() && connection().settings().auto_statistics)
+    session_.changed_rows()[kind.target.table] += changes;
   transaction.EndAttempt(attempt, stepped, rc);
   if (intent.has_value()) intent->End(stepped && rc == SQLITE_OK);
   if (attempt.is_write && stepped && !shard_.CheckGuard()) co_return false;

@@ -63,6 +63,7 @@ absl::StatusOr<SettingChanges> PresetChanges(std::string_view preset) {
                             {"foreign_keys", true},
                             {"mysql_semantics", !name.Is("LIBSQL")}};
   if (name.Is("INNODB")) changes.emplace_back("mysql_isolation", true);
+  if (!name.Is("LIBSQL")) changes.emplace_back(kAutoStatistics, true);
   return changes;
 }
 

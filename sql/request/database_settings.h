@@ -19,15 +19,20 @@ struct DatabaseSettings {
   bool mysql_semantics = false;          // statements of MySQL's clients follow its strict mode
   bool mysql_isolation = false;          // their transactions have InnoDB's isolation levels
   bool mysql_binary_collation = false;   // their new tables are utf8mb4_bin by default
+  bool auto_statistics = false;          // the writer renews the statistics of tables
 
   bool operator==(const DatabaseSettings&) const = default;
 };
+
+// A writer of 0.7.0 or earlier refuses this name.
+inline constexpr std::string_view kAutoStatistics = "auto_statistics";
 
 struct SettingInfo {
   std::string_view name;
   bool DatabaseSettings::*value;
 };
 inline constexpr SettingInfo kDatabaseSettings[] = {
+    {kAutoStatistics, &DatabaseSettings::auto_statistics},
     {"concurrent_transactions", &DatabaseSettings::concurrent_transactions},
     {"foreign_keys", &DatabaseSettings::foreign_keys},
     {"mysql_binary_collation", &DatabaseSettings::mysql_binary_collation},

@@ -212,7 +212,7 @@ Error FromProto(v1::SqlError* in) {
 uint32_t SettingsToBits(DatabaseSettings settings) {
   return (settings.foreign_keys ? 1 : 0) | (settings.concurrent_transactions ? 2 : 0) |
          (settings.mysql_semantics ? 4 : 0) | (settings.mysql_isolation ? 8 : 0) |
-         (settings.mysql_binary_collation ? 16 : 0);
+         (settings.mysql_binary_collation ? 16 : 0) | (settings.auto_statistics ? 32 : 0);
 }
 
 DatabaseSettings SettingsFromBits(uint32_t bits) {
@@ -220,7 +220,8 @@ DatabaseSettings SettingsFromBits(uint32_t bits) {
           .concurrent_transactions = (bits & 2) != 0,
           .mysql_semantics = (bits & 4) != 0,
           .mysql_isolation = (bits & 8) != 0,
-          .mysql_binary_collation = (bits & 16) != 0};
+          .mysql_binary_collation = (bits & 16) != 0,
+          .auto_statistics = (bits & 32) != 0};
 }
 
 }  // namespace

@@ -56,6 +56,7 @@ class ConcurrentTransaction {
   explicit ConcurrentTransaction(Session* session) : session_(*session) {}
 
   bool is_concurrent() const { return open_.state == State::kConcurrent; }
+  bool is_sure_of_replay() const { return is_concurrent() && open_.record.is_complete(); }
   bool is_recorded() const { return IsRecorded(open_.state); }
   bool keeps_write_lock() const { return KeepsWriteLock(open_.state); }
 

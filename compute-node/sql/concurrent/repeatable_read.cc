@@ -120,6 +120,8 @@ Task<bool> RepeatableRead::Run(RequestContext& context, Reply& reply, const Stat
     connection_.reset(connected->release());
     connection_->SetCancelled([session = session_] { return session->ShouldStop(); });
     connection_->file().SetPosition(Lsn(0));
+    connection_->file().SetPatience(context.wait_left());
+    connection_->statistics().Renew(session_->executor().engine());
     connection_->ReadAt(read_point_);
     SetCopies(*connection_, true);
   }

@@ -119,7 +119,8 @@ int RowWatch::PlanLocks(const Statement& statement, LockPlan* plan, std::string*
 
 // The answer outlasts the compiled statement, which a full cache or a replay can discard.
 int RowWatch::IsByKey(const Statement& statement, bool* is_by_key) {
-  const uint64_t version = connection_.volume_file()->schema_version();
+  const uint64_t version = KeyIn(connection_.volume_file()->schema_version(),
+                                 connection_.statistics().version().value());
   const uint64_t key =
       KeyIn(KeyIn(connection_.checks_foreign_keys() ? 1 : 0, statement.sql), version);
   if (!by_key_.contains(key)) {

@@ -35,7 +35,8 @@ LookaheadScope::~LookaheadScope() {
 ScoutedStatement LookaheadScope::Copy() const {
   ScoutedStatement copy{.sql = sqlite3_sql(prepared_.get()),
                         .verb = prepared_.kind().verb,
-                        .checks_foreign_keys = connection_.checks_foreign_keys()};
+                        .checks_foreign_keys = connection_.checks_foreign_keys(),
+                        .statistics = connection_.statistics().version()};
   VisitParameters(*source_, prepared_, [&](int /*slot*/, int /*index*/, const Value* value) {
     const bool is_large = value != nullptr && LengthOfValue(*value) > kMaxScoutedValueBytes / 2;
     copy.parameters.push_back(is_large           ? Value(std::string())

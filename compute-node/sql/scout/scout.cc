@@ -113,6 +113,7 @@ class Scout final : private ScoutFile {
   shard::Guard guard_;  // It only defines the functions of a router's statements.
   std::string page_one_;
   uint32_t runs_ = 0;
+  Lsn statistics_;
   const ScoutOrder* order_ = nullptr;
   std::optional<StandIns> stand_ins_;  // It exists only in Step, so the schema is always real.
   ScoutReport report_;
@@ -146,6 +147,12 @@ bool Scout::Begin() {
   if (compiled_ != nullptr &&
       changes::SchemaVersionOf(page_one_) != changes::SchemaVersionOf(*page_one))
     compiled_ = nullptr;
+  // With other statistics, the scout would take another way than the statement.
+  if (statistics_ < order_->statement.statistics) {
+    statistics_ = order_->statement.statistics;
+    compiled_ = nullptr;
+    db_ = nullptr;
+  }
   page_one_ = *page_one;
   HideFreePages(page_one_.data());  // SQLite would otherwise allocate pages from a made-up list.
   PatchChangeCounter(page_one_.data(), 0, page_one_.size(), ++runs_);

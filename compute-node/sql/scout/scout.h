@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_set.h"
+#include "common/log/lsn.h"
 #include "sql/changes/page_view.h"
 #include "sql/request/types.h"
 
@@ -29,6 +30,7 @@ struct ScoutedStatement {
   Verb verb = Verb::kSelect;
   std::vector<Value> parameters;
   bool checks_foreign_keys = false;
+  Lsn statistics;  // as LoadedStatistics::version()
 };
 
 struct ScoutOrder {
