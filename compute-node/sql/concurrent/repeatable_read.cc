@@ -1,6 +1,7 @@
 // See repeatable_read.h.
 #include "compute-node/sql/concurrent/repeatable_read.h"
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <utility>
@@ -8,6 +9,7 @@
 
 #include "common/base/text.h"
 #include "compute-node/sql/concurrent/transaction_record.h"
+#include "compute-node/sql/guards/table_references.h"
 #include "compute-node/sql/own_query.h"
 #include "compute-node/sql/reply.h"
 #include "compute-node/sql/request_context.h"
@@ -87,29 +89,44 @@ int RepeatableRead::Begin() {
   uint32_t version = 0;
   if (rc == SQLITE_OK) rc = PinSnapshot(*connection_, &version);
   is_begun_ = rc == SQLITE_OK;
-  copied_ = 0;
+  listed_ = 0;
+  uncopied_.clear();
   return rc;
 }
 
-int RepeatableRead::CopyOwnRows(Connection** failed) {
+// A view or the function of a PRAGMA can read tables that the query does not name.
+int RepeatableRead::CopyOwnRows(const Statement& query, Connection** failed) {
   Connection& own = session_->connection();
   *failed = connection_.get();
   int rc = is_begun_ && connection_->in_transaction() ? SQLITE_OK : Begin();
   const std::vector<ChangedRow>& changed = *own.row_watch().changed_rows();
-  for (; rc == SQLITE_OK && copied_ < changed.size(); ++copied_) {
-    const CopySql sql(changed[copied_]);
-    const Row& name = changed[copied_].name;
-    std::vector<Row> rows;
-    rc = RunOwnQuery(own, sql.select, name, &rows);
-    if (rc != SQLITE_OK) *failed = &own;
-    if (rc == SQLITE_OK && (rows.empty() || name.empty()))
-      rc = RunOwnQuery(*connection_, sql.remove, name);
-    for (size_t i = 0; rc == SQLITE_OK && i < rows.size(); ++i) {
-      if (sql.takes_name) rows[i].insert(rows[i].begin(), name.begin(), name.end());
-      rc = RunOwnQuery(*connection_, sql.insert, std::move(rows[i]));
+  for (; listed_ < changed.size(); ++listed_)
+    uncopied_[changed[listed_].table->name].push_back(listed_);
+  if (uncopied_.empty()) return rc;
+  const std::vector<std::string> names = TableReferences(query.sql);
+  const bool reads_any =
+      !own.HasCurrentFacts() || own.facts().has_views || Mentions(query.sql, "pragma_");
+  for (auto& [table, rows] : uncopied_) {
+    if (!reads_any && std::ranges::count(names, table) == 0) continue;
+    for (const size_t row : std::exchange(rows, {})) {
+      if (rc == SQLITE_OK) rc = CopyRow(changed[row], failed);
     }
   }
   is_begun_ = rc == SQLITE_OK;
+  return rc;
+}
+
+int RepeatableRead::CopyRow(const ChangedRow& row, Connection** failed) {
+  const CopySql sql(row);
+  std::vector<Row> rows;
+  int rc = RunOwnQuery(session_->connection(), sql.select, row.name, &rows);
+  if (rc != SQLITE_OK) *failed = &session_->connection();
+  if (rc == SQLITE_OK && (rows.empty() || row.name.empty()))
+    rc = RunOwnQuery(*connection_, sql.remove, row.name);
+  for (size_t i = 0; rc == SQLITE_OK && i < rows.size(); ++i) {
+    if (sql.takes_name) rows[i].insert(rows[i].begin(), row.name.begin(), row.name.end());
+    rc = RunOwnQuery(*connection_, sql.insert, std::move(rows[i]));
+  }
   return rc;
 }
 
@@ -128,7 +145,7 @@ Task<bool> RepeatableRead::Run(RequestContext& context, Reply& reply, const Stat
   connection_->file().SetPatience(context.wait_left());
   connection_->SetWrites(session_->connection().writes());
   Connection* failed = nullptr;
-  int rc = CopyOwnRows(&failed);
+  int rc = CopyOwnRows(statement, &failed);
   PreparedStatement prepared;
   if (rc == SQLITE_OK) rc = connection_->statements().Prepare(statement, &prepared);
   if (rc != SQLITE_OK)

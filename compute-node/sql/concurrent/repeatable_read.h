@@ -1,15 +1,18 @@
 // RepeatableRead: the snapshot that the plain reads of a transaction show at REPEATABLE READ.
 //
 // The transaction's writes work on the newest rows, so its connection leaves that snapshot. A
-// second connection then stays there, and gets copies of the rows that the transaction has changed.
-// It never commits.
+// second connection then stays there, and gets copies of the rows that the transaction has changed,
+// when a query first needs their table. It never commits.
 //
 // Thread-safety: none; it belongs to one session.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
+#include <string>
+#include <vector>
 
 #include "common/log/lsn.h"
 #include "compute-node/pages/page_volume.h"
@@ -44,7 +47,8 @@ class RepeatableRead {
 
   int Begin();
   // `failed`: the connection that has the error.
-  int CopyOwnRows(Connection** failed);
+  int CopyOwnRows(const Statement& query, Connection** failed);
+  int CopyRow(const ChangedRow& row, Connection** failed);
 
   Session* session_;
   TransactionRecord* record_;
@@ -53,7 +57,8 @@ class RepeatableRead {
   std::unique_ptr<compute::ReadView> kept_;
   std::unique_ptr<Connection, GiveBack> connection_;  // null until it is needed
   bool is_begun_ = false;
-  size_t copied_ = 0;  // of the changed rows
+  size_t listed_ = 0;  // So many of the changed rows are copied, or are in `uncopied_`.
+  std::map<std::string, std::vector<size_t>> uncopied_;  // by table
 };
 
 }  // namespace sextant::sql

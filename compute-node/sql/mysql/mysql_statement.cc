@@ -57,6 +57,10 @@ Task<const Statement*> MysqlStatement::Translate(const Statement& statement) {
 
 bool MysqlStatement::ReadAndTranslate(const MysqlMode& mode, mysql::Translation* translation) {
   mysql::DatabaseTranslator& translator = connection().translator();
+  // A single write has just looked at the schema's version, under the write lock.
+  if (context_.session().holds_write_lock())
+    *translation = translator.Find(mode, TranslatorState(connection()));
+  if (translation->typed != nullptr) return true;
   absl::StatusOr<mysql::Translation> made =
       translator.Translate(mode, TranslatorState(connection()));
   context_.session().NoteSnapshot();
