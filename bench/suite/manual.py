@@ -12,6 +12,7 @@ import distance
 import paths
 import runs
 import steady_report
+import workloads
 from figures import Figures, number
 
 PAGES = ("README.md", "docs/reference/performance.md")
@@ -124,6 +125,14 @@ def transactions(cells: Cells) -> Rows:
               for server, title in servers.items())]
 
 
+def standard_loads(cells: Cells) -> Rows:
+    def row(load: str) -> list[str]:
+        ours, theirs = (workloads.name_of(load, server) for server in ("sextant", "mariadb"))
+        return [f"`{load}`", cells.text(ours), cells.text(theirs),
+                f"{cells.value(ours, 'per_second') / cells.value(theirs, 'per_second'):.2f}"]
+    return [["load", "Sextant, per second", "MariaDB, per second", "ratio"], *map(row, workloads.LOADS)]
+
+
 def operation(cells: Cells) -> Rows:
     groups = "groups/count:4096"
     return [["measurement", "result"],
@@ -144,6 +153,7 @@ TABLES: dict[str, tuple[Callable[[Cells], Rows], str]] = {
     "large": (large_table, "make bench-core ONLY=large"),
     "sql": (sql, "make bench-full ONLY=sextant,postgres"),
     "transactions": (transactions, "make bench-full ONLY=round-trips"),
+    "workloads": (standard_loads, "make bench-full ONLY=workloads"),
     "operation": (operation, "make bench-full ONLY=lag,idle,groups"),
 }
 

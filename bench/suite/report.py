@@ -82,6 +82,8 @@ def details(figures):
                 ("", "clients")),
         section(figures, "sysbench's read-write test and a job queue at a round trip of 1 ms", ["round-trips/"],
                 [("p50 µs", "p50_us"), ("per second", "per_second"), ("failed %", "failed_percent")], ("", "clients")),
+        section(figures, "sysbench's scripts and a load like TPC-C, by turns with one MariaDB", ["workloads/"],
+                [("p50 µs", "p50_us"), ("per second", "per_second"), ("failed %", "failed_percent")], ("", "clients")),
         section(figures, "One long transaction beside four short writers", ["long-transaction/"],
                 [("seconds", "seconds"), ("µs an update", "us_per_update"), ("short commits/s", "per_second"),
                  ("longest statement ms", "longest_ms")], ("", "updates")),

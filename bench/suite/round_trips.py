@@ -67,13 +67,8 @@ class RoundTrips:
             self.tools.cluster_gone(folder)
 
     def mariadb(self, target: str, env: dict[str, str], timeout: float) -> None:
-        peer = self.tools.peer("mariadb")
-        peer.env = {"REPLICAS": "0", **env}
-        with peer as at:
-            host, port = at.split()
-            children.run(["mariadb", "--no-defaults", "-h", host, "-P", port, "-u", "root", "-e",
-                          "CREATE DATABASE main"], timeout)
-            self.measure(target, (host, port, "main"), timeout)
+        with single_mariadb(self.tools, env, timeout) as address:
+            self.measure(target, address, timeout)
 
     def measure(self, target: str, address: Sequence[str], timeout: float) -> None:
         sysbench.call(address, "oltp_read_write", [TABLE_SIZE, "prepare"], timeout)
@@ -106,6 +101,18 @@ class RoundTrips:
                                                f"--threads={1 + SHORT_WRITERS}", "--mysql-ignore-errors=", "run"],
                                timeout)
         self.take(f"long-transaction/{target}/updates:{updates}", long_figures(output, updates))
+
+
+@contextlib.contextmanager
+def single_mariadb(tools: children.Tools, env: dict[str, str], timeout: float) -> Iterator[Sequence[str]]:
+    """The host, the port and the empty database of a MariaDB without replicas."""
+    peer = tools.peer("mariadb")
+    peer.env = {"REPLICAS": "0", **env}
+    with peer as at:
+        host, port = at.split()
+        children.run(["mariadb", "--no-defaults", "-h", host, "-P", port, "-u", "root", "-e", "CREATE DATABASE main"],
+                     timeout)
+        yield host, port, "main"
 
 
 @contextlib.contextmanager

@@ -18,6 +18,7 @@ import round_trips
 import scale
 import steady
 import sysbench
+import workloads
 from figures import failures_of, from_google_benchmark
 
 # `seconds`: what it takes on two quiet cores. It is ended when it takes four times that and a minute. `only_first`: once a run.
@@ -265,6 +266,8 @@ def steps_of(round_, short):
         Step("sizes", 220, True, round_.compare(conditions.SIZES)),
         Step("mariadb", 140, True, round_.peer("mariadb")),
         Step("round-trips", 200, True, round_trips.RoundTrips(round_.tools, round_.take).run),
+        Step("workloads", 130, True,
+             lambda timeout: workloads.run(round_.tools, round_.take, round_.times.seconds, timeout)),
         Step("etcd", 30, True, round_.peer("etcd")),
         Step("binlog", 30, True, round_.cluster("^binlog/")),
         Step("sql", 95, True, round_.cluster("^sql/")),
