@@ -137,8 +137,8 @@ class Client(threading.Thread):
     def find_fault(self, stored: set[tuple[str, int]]) -> str | None:
         """`stored`: the rows of all clients."""
         own = {row for row in stored if row[1] // 100 == self.owner}
-        allowed = {True: [set(self.written)], False: [set()], None: [set(self.written), set()]}[self.has_committed]
-        if own not in allowed:
+        is_whole = own == set(self.written) and self.has_committed is not False
+        if not is_whole and (own or self.has_committed):
             fault = f"the transaction is not whole: {sorted(own)} is stored"
         elif len(self.versions) > 1 and self.transaction.level != "READ COMMITTED":
             fault = f"the transaction has read two snapshots at {self.transaction.level}"
