@@ -110,8 +110,9 @@ absl::Status Lexer::BeginExecuted() {
 absl::StatusOr<std::string_view> Lexer::Quoted() {
   const char quote = source_[at_++];
   const size_t begin = at_;
-  while (at_ < source_.size() && source_[at_] != quote && source_[at_] != '\\') ++at_;
-  const std::string_view plain = source_.substr(begin, at_ - begin);
+  std::string_view plain = source_.substr(begin, source_.find(quote, begin) - begin);
+  plain = plain.substr(0, plain.find('\\'));
+  at_ += plain.size();
   if (Peek() == quote && Peek(1) != quote) {
     ++at_;
     return plain;

@@ -90,6 +90,7 @@ class ExpressionParser {
   // Takes the operators that bind at least so closely.
   Expr Parse(int weakest = kOr) {
     const Cursor::Level level(in_);
+    if (IsAtLoneLiteral()) return Primary();
     Expr left = Prefixed();
     while (!in_.AtEnd() && !in_.Is(",") && !in_.Is(")")) {
       if (!TakeInfix(weakest, &left) && !(weakest <= kCompare && TakeIs(&left)) &&
@@ -133,6 +134,14 @@ class ExpressionParser {
     Within(&node, [&] { node.select = std::make_shared<Select>(ParseSelect(in_)); });
     in_.Expect(")");
     return node;
+  }
+
+  // A dump consists of these, and trying each operator would take most of its time.
+  bool IsAtLoneLiteral() {
+    const Token::Kind kind = in_.Peek().kind;
+    if (kind != Token::kNumber && kind != Token::kText) return false;
+    const Token& next = in_.Peek(1);
+    return next.IsSymbol(",") || next.IsSymbol(")");
   }
 
   bool StartsOperand(size_t ahead) {

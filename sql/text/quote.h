@@ -10,7 +10,9 @@ namespace sextant::sql {
 inline std::string InQuotes(std::string_view text, char quote) {
   std::string quoted(1, quote);
   quoted.reserve(text.size() + 2);
-  for (const char c : text) quoted.append(c == quote ? 2 : 1, c);
+  for (size_t at = 0; (at = text.find(quote)) != std::string_view::npos; text.remove_prefix(at + 1))
+    quoted.append(text.substr(0, at + 1)).push_back(quote);
+  quoted.append(text);
   quoted.push_back(quote);
   return quoted;
 }

@@ -16,16 +16,20 @@ constexpr std::string_view kTypedBegin = "/*\x01";
 constexpr std::string_view kTypedEnd = "*/";
 
 // An upper bound that saves most statements the lexer.
-size_t CountParameterSigns(std::string_view sql) {
-  return std::count_if(sql.begin(), sql.end(), [](char c) {
-    return c == '?' || c == ':' || c == '@' || c == '$' || c == '#';
-  });
+bool HasManyParameterSigns(std::string_view sql) {
+  size_t count = 0;
+  for (const char sign : {'?', ':', '@', '$', '#'}) {
+    for (size_t at = 0; (at = sql.find(sign, at)) != std::string_view::npos; ++at) {
+      if (++count > ParameterMap::kFewParameters) return true;
+    }
+  }
+  return false;
 }
 
 }  // namespace
 
 std::unique_ptr<const ParameterMap> ParameterMap::For(const std::string& sql, int max_count) {
-  if (CountParameterSigns(sql) <= kFewParameters || Lexer(sql).Take("CREATE")) return nullptr;
+  if (!HasManyParameterSigns(sql) || Lexer(sql).Take("CREATE")) return nullptr;
   std::unique_ptr<ParameterMap> map(new ParameterMap(sql));
   std::vector<Occurrence> occurrences;
   size_t listed = 0;
