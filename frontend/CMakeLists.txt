@@ -11,11 +11,11 @@ sextant_library(sextant_dialect
                         dialect/session_commands.cc dialect/session_effects.cc dialect/variables.cc
                         dialect/conversion.cc dialect/retranslation.cc dialect/literals.cc dialect/translation_cache.cc
                         dialect/grouping.cc dialect/lock_calls.cc dialect/print_stored.cc dialect/show.cc dialect/sql_mode.cc
-                        dialect/coercion.cc dialect/names.cc dialect/parameters.cc dialect/safe_updates.cc dialect/stars.cc dialect/trigger_clauses.cc
+                        dialect/coercion.cc dialect/literal_rows.cc dialect/names.cc dialect/parameters.cc dialect/safe_updates.cc dialect/stars.cc dialect/trigger_clauses.cc
                 ALONE dialect/parse_write.cc # so that a test can count its calls
-                DEPS sextant_schema sextant_sql_text sextant_sql_memory SQLite::SQLite3 absl::strings absl::statusor)
+                DEPS sextant_schema sextant_sql_text sextant_sql_memory SQLite::SQLite3 absl::hash absl::strings absl::statusor)
 sextant_test(dialect_test WHOLE SOURCES dialect/dialect_test.cc dialect/dialect_limits_test.cc dialect/results_test.cc
-                                        dialect/literals_test.cc
+                                        dialect/index_use_test.cc dialect/literals_test.cc
              DEPS sextant_dialect sextant_newer_functions)
 
 # sextant_protocols: all of them without I/O; what clients ask as SQL, and what it answers in their words.

@@ -6,14 +6,18 @@
 
 #include "common/base/text.h"
 #include "sql/text/lexer.h"
+#include "sql/text/packed_cells.h"
 
 namespace sextant::sql {
 namespace {
 
 class InsertRewriter {
  public:
-  InsertRewriter(std::string_view sql, const WrittenName& target, const RowidTable& table)
-      : table_(table), lexer_(sql.substr(target.end)), uncopied_(sql) {}
+  InsertRewriter(std::string_view sql, const StatementKind& kind, const RowidTable& table)
+      : table_(table),
+        packed_rows_(kind.packed_rows),
+        lexer_(sql.substr(kind.target.end)),
+        uncopied_(sql) {}
 
   std::optional<RewrittenInsert> Run() {
     if (lexer_.Take("AS")) lexer_.Next();
@@ -23,9 +27,11 @@ class InsertRewriter {
     } else {
       AddColumnList();
     }
+    if (packed_rows_ > 0 && lexer_.Take("SELECT") && RewriteRow("FROM"))
+      return RewrittenInsert{.sql = Text(result_.sql, uncopied_), .rows = packed_rows_};
     if (!lexer_.Take("VALUES")) return RewriteQuery();
     do {
-      if (!lexer_.Take("(") || !RewriteRow()) return std::nullopt;
+      if (!lexer_.Take("(") || !RewriteRow(")")) return std::nullopt;
     } while (lexer_.Take(","));
     const Token next = lexer_.Peek();
     if (next.kind != Token::kEnd && !next.IsAnyOf({"ON", "RETURNING", ";"})) return std::nullopt;
@@ -36,7 +42,9 @@ class InsertRewriter {
  private:
   bool IsId(const std::string& name) const { return std::ranges::count(table_.id_names, name) > 0; }
   std::string IdName() const { return QuotedName(table_.id_names.front()); }
-  std::string CallStart() const { return Text(kRowIdFunction, "(", result_.rows, ","); }
+  std::string CallStart() const {
+    return Text(kRowIdFunction, "(", packed_rows_ > 0 ? kPackedRow : Text(result_.rows), ",");
+  }
 
   // Copies the statement up to the start of `rest`, and then `text`.
   void InsertBefore(std::string_view rest, std::string_view text) {
@@ -99,21 +107,21 @@ class InsertRewriter {
     return {.sql = Text(result_.sql, uncopied_)};
   }
 
-  // Reads one value. Returns the comma or the parenthesis after it.
-  Token SkipValue() {
+  // Reads one value. Returns the comma after it, or the token that ends the row.
+  Token SkipValue(std::string_view row_end) {
     for (int depth = 0;;) {
       const Token token = lexer_.Next();
-      if (token.kind == Token::kEnd || (depth == 0 && token.IsAnyOf({",", ")"}))) return token;
+      if (token.kind == Token::kEnd || (depth == 0 && token.IsAnyOf({",", row_end}))) return token;
       if (token.Is("(")) ++depth;
       if (token.Is(")")) --depth;
     }
   }
 
-  bool RewriteRow() {
+  bool RewriteRow(std::string_view row_end) {
     Token end;
-    for (int column = 0; !end.Is(")"); ++column) {
+    for (int column = 0; !end.Is(row_end); ++column) {
       if (column == id_column_) InsertBefore(lexer_.rest(), CallStart());
-      end = SkipValue();
+      end = SkipValue(row_end);
       if (end.kind == Token::kEnd) return false;
       if (column == id_column_) InsertBefore(end.text, ")");
     }
@@ -123,6 +131,7 @@ class InsertRewriter {
   }
 
   const RowidTable& table_;
+  const int packed_rows_;
   Lexer lexer_;
   std::string_view uncopied_;
   int columns_ = 0;     // that the statement fills
@@ -132,9 +141,9 @@ class InsertRewriter {
 
 }  // namespace
 
-std::optional<RewrittenInsert> NameRowIds(std::string_view sql, const WrittenName& target,
+std::optional<RewrittenInsert> NameRowIds(std::string_view sql, const StatementKind& kind,
                                           const RowidTable& table) {
-  return InsertRewriter(sql, target, table).Run();
+  return InsertRewriter(sql, kind, table).Run();
 }
 
 bool InsertsInto(std::string_view sql, std::string_view table) {

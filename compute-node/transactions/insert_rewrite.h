@@ -26,7 +26,7 @@ struct RewrittenInsert {
   int rows = 0;  // This is 0 if a query gives the rows.
 };
 // `sql` is a valid INSERT or REPLACE. Returns nullopt if it joins VALUES with a query.
-std::optional<RewrittenInsert> NameRowIds(std::string_view sql, const WrittenName& target,
+std::optional<RewrittenInsert> NameRowIds(std::string_view sql, const StatementKind& kind,
                                           const RowidTable& table);
 
 // Whether the text, such as that of a trigger, inserts into the table.

@@ -10,7 +10,7 @@ namespace sextant::sql {
 namespace {
 
 std::string WithIds(std::string_view sql, const RowidTable& table) {
-  const std::optional<RewrittenInsert> insert = NameRowIds(sql, Classify(sql).target, table);
+  const std::optional<RewrittenInsert> insert = NameRowIds(sql, Classify(sql), table);
   return insert.has_value() ? absl::StrReplaceAll(insert->sql, {{kRowIdFunction, "ID"}}) : "no";
 }
 

@@ -37,6 +37,7 @@ Token Cursor::Take() {
   ++taken_;
   const bool is_literal = token.kind == Token::kNumber || token.kind == Token::kText;
   if (is_literal && literals_.size() <= kMaxLiterals) literals_.push_back(token);
+  has_order_ |= token.Is("ORDER");
   taken_end_ = token.end;
   Fail(trees_.Grow(sizeof(Expr)));
   return token;

@@ -91,6 +91,8 @@ class Cursor {
     return is_short() && literals_.size() <= kMaxLiterals ? literals_ : std::span<const Token>();
   }
 
+  bool has_order() const { return has_order_; }  // among the tokens that were taken
+
   // Numbers the values that are bound when the statement runs, in the order of the source.
   size_t AddParameter() { return parameters_++ + hidden_.size(); }
   size_t AddHidden(Hidden hidden);
@@ -124,7 +126,7 @@ class Cursor {
 
  private:
   static constexpr size_t kMaxShortTokens = 2000;
-  // A bulk INSERT seldom has the shape of another, and most of its literals need no check.
+  // A bulk INSERT seldom has the shape of another. Its literals are packed (literal_rows.h).
   static constexpr size_t kMaxLiterals = 128;
 
   // The number of tokens that `words` covers, or 0.
@@ -144,6 +146,7 @@ class Cursor {
   char initial_ = '\0';  // of the next token in upper case, if it is known: most tries fail at it
   Tokens literals_;
   size_t taken_ = 0, taken_end_ = 0;
+  bool has_order_ = false;
   int depth_ = 0, tallest_ = 0;
   absl::Status status_;
   const Token end_{.kind = Token::kEnd};

@@ -2,12 +2,14 @@
 #include "frontend/dialect/data_statements.h"
 
 #include <algorithm>
+#include <functional>
 #include <optional>
 #include <set>
 #include <utility>
 #include <variant>
 
 #include "common/base/text.h"
+#include "frontend/dialect/literal_rows.h"
 #include "frontend/dialect/literals.h"
 #include "frontend/dialect/parser.h"
 #include "frontend/dialect/printer.h"
@@ -79,11 +81,9 @@ class StatementPrinter {
     out_.Write(word, modifier == "IGNORE" ? " OR " : modifier.empty() ? "" : " ", modifier, " ");
   }
 
-  // SQLite expects more rows for `done = 0` than for `done = ?`. That decides whether it sorts them
-  // all, or takes the first from an index.
   void MarkLiterals(const Expr& condition, const Limits& limits) {
     const bool takes_first = limits.limit.has_value() && !limits.order.empty();
-    if (cursor_.ok() && !takes_first) MarkComparedLiterals(condition);
+    if (cursor_.ok()) MarkComparedLiterals(condition, /*keeps_flags=*/takes_first);
   }
 
   void Where(const std::optional<Expr>& condition, const Limits& limits = {}) {
@@ -384,23 +384,31 @@ class StatementPrinter {
   const ColumnInfo* ColumnAt(size_t i) const { return i < columns_.size() ? columns_[i] : nullptr; }
   bool IsGenerated(size_t i) const { return ColumnAt(i) != nullptr && ColumnAt(i)->is_generated; }
 
-  void Row(const std::vector<Expr>& values, bool are_typed = false) {
-    std::string_view before;
-    for (size_t i = 0; i < values.size(); ++i) {
-      const Expr& value = values[i];
-      const bool is_given = value.kind != Expr::kDefault && value.kind != Expr::kNull;
-      if (IsGenerated(i)) continue;  // MariaDB's dumps have values for them
-      const bool is_id =
-          is_given && ColumnAt(i) != nullptr && ColumnAt(i)->is_rowid && !out_.is_definition();
-      out_.Write(std::exchange(before, ", "), is_id ? "mysql_given_id(" : "");
-      if (!are_typed) typer_.Resolve(value);
-      out_.Stored(value, ColumnAt(i));
-      if (is_id) out_.Write(")");
-    }
+  void Value(const Expr& value, size_t i) {
+    const bool is_given = value.kind != Expr::kDefault && value.kind != Expr::kNull;
+    const bool is_id =
+        is_given && ColumnAt(i) != nullptr && ColumnAt(i)->is_rowid && !out_.is_definition();
+    out_.Write(is_id ? "mysql_given_id(" : "");
+    out_.Stored(value, ColumnAt(i));
+    out_.Write(is_id ? ")" : "");
+  }
+
+  void Filled(std::string_view before) {
     for (const ColumnInfo* column : filled_) {
       out_.Write(std::exchange(before, ", "));
       out_.ImplicitDefault(*column);
     }
+  }
+
+  void Row(const std::vector<Expr>& values, bool are_typed = false) {
+    std::string_view before;
+    for (size_t i = 0; i < values.size(); ++i) {
+      if (IsGenerated(i)) continue;  // MariaDB's dumps have values for them
+      out_.Write(std::exchange(before, ", "));
+      if (!are_typed) typer_.Resolve(values[i]);
+      Value(values[i], i);
+    }
+    Filled(before);
   }
 
   void InsertRows(const Insert& insert, Insert* rest) {
@@ -409,21 +417,50 @@ class StatementPrinter {
                                 !insert.has_more_rows && insert.upserts.empty();
     if (insert.rows.empty() || is_all_default) return out_.Write(" DEFAULT VALUES");
     std::vector<Expr> defaults;  // stand for an empty row
-    bool is_first = true;
+    const auto values_of = [&](const std::vector<Expr>& row) -> const std::vector<Expr>& {
+      if (row.empty() && insert.columns.empty())
+        defaults.resize(table_ != nullptr ? table_->columns.size() : 1, {.kind = Expr::kDefault});
+      return row.empty() ? defaults : row;
+    };
+    const size_t width = values_of(insert.rows[0]).size();
+    Columns(insert.columns, width);
+    std::string_view before = " VALUES (";
+    const auto print = [&](const std::vector<Expr>& values) {
+      out_.Write(std::exchange(before, ", ("));
+      Row(values);
+      out_.Write(")");
+    };
+    std::optional<LiteralRows> packed;
+    const bool has_rows = insert.rows.size() > 1 || insert.has_more_rows;
+    if (out_.may_pack_rows() && has_rows && width == columns_.size() &&
+        std::ranges::any_of(columns_, [](auto* one) { return one && !one->is_generated; }))
+      packed.emplace(cursor_, std::bind_front(&StatementPrinter::BindForm, this));
     for (const Insert* part = &insert;; part = rest) {
       for (const std::vector<Expr>& row : part->rows) {
-        if (row.empty() && insert.columns.empty())
-          defaults.resize(table_ != nullptr ? table_->columns.size() : 1, {.kind = Expr::kDefault});
-        const std::vector<Expr>& values = row.empty() ? defaults : row;
-        if (is_first) Columns(insert.columns, values.size());
-        out_.Write(std::exchange(is_first, false) ? " VALUES (" : ", (");
-        Row(values);
-        out_.Write(")");
+        if (packed.has_value() && !packed->Add(values_of(row))) {
+          packed->Unpack(print);
+          packed.reset();
+        }
+        if (!packed.has_value()) print(values_of(row));
       }
-      if (!part->has_more_rows) return;
+      if (!part->has_more_rows) break;
       cursor_.ReleaseTrees();
       ParseRows(cursor_, rest);
     }
+    if (packed.has_value()) InsertPacked(&*packed);
+  }
+
+  bool BindForm(const Expr& value, LiteralClass literal_class, size_t i) {
+    if (IsGenerated(i)) return true;  // It is not written.
+    typer_.Resolve(value);
+    WithoutMinus(value).is_bindable = literal_class != kNeverBound;
+    return out_.ReadsCell(value, ColumnAt(i));
+  }
+
+  void InsertPacked(LiteralRows* rows) {
+    out_.PackedRows(
+        rows, [this](size_t i) { return !IsGenerated(i); },
+        [this](const Expr& value, size_t i) { Value(value, i); }, [this] { Filled(", "); });
   }
 
   void InsertSelected(const Select& select, const std::vector<std::string_view>& names) {

@@ -51,9 +51,9 @@ void MarkStoredLiterals(const Expr& value, const ColumnInfo& column) {
   for (const Expr& operand : value.args) MarkStoredLiterals(operand, column);
 }
 
-void MarkComparedLiterals(const Expr& condition) {
+void MarkComparedLiterals(const Expr& condition, bool keeps_flags) {
   if (IsOperator(condition, {"AND", "OR", "NOT"})) {
-    for (const Expr& operand : condition.args) MarkComparedLiterals(operand);
+    for (const Expr& operand : condition.args) MarkComparedLiterals(operand, keeps_flags);
     return;
   }
   const bool is_order =
@@ -67,6 +67,7 @@ void MarkComparedLiterals(const Expr& condition) {
     return;
   }
   for (const Expr& value : values) {
+    if (keeps_flags && IsFlag(value.text)) continue;
     // Some numbers are dates. A DECIMAL is bound within a sum, in which a router sees no key.
     const LiteralClass kind = ClassOfLiteral(value.kind == Expr::kText, value.text);
     value.is_bindable = column.type.is_date() ? kind == kDateClass || kind == kCutDateClass

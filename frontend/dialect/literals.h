@@ -32,7 +32,11 @@ LiteralClass ClassOfLiteral(bool is_string, std::string_view text);
 // These set Expr::is_bindable in a tree whose types are resolved: in a value that is written to the
 // column, and in the comparisons of columns that make up a WHERE.
 void MarkStoredLiterals(const Expr& value, const ColumnInfo& column);
-void MarkComparedLiterals(const Expr& condition);
+void MarkComparedLiterals(const Expr& condition, bool keeps_flags);
+
+// SQLite expects more rows for `done = 0` than for `done = ?`. That decides whether it sorts them
+// all, or takes the first from an index. So a statement with ORDER BY keeps these in its shape.
+inline bool IsFlag(std::string_view literal) { return literal == "0" || literal == "1"; }
 
 struct BoundLiteral {
   uint16_t number = 0;      // as Expr::literal

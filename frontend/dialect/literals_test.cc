@@ -82,6 +82,62 @@ TEST_F(LiteralsTest, BindingChangesNoAnswer) {
   }
 }
 
+// An expression among the values keeps the rows from being packed.
+TEST_F(LiteralsTest, PackingChangesNoRow) {
+  const std::string long_comment = " -- " + std::string(kMaxShortBytes, 'x');
+  for (const bool has_semantics : {true, false}) {
+    SetSemantics(has_semantics);
+    for (const char* column : {"id", "n", "big", "price", "f", "name", "bytes", "day", "at",
+                               "clock", "y", "doc", "flags", "kind"}) {
+      for (const char* first : kLiterals) {
+        for (const char* second : kLiterals) {
+          const auto insert = [&](const char* other) {
+            return Text("REPLACE INTO t(anything, ", column, ") VALUES (", other, ", ", first,
+                        "), (1, ", second, ")", long_comment);
+          };
+          ASSERT_EQ(Outcome(insert("1"), column), Outcome(insert("+1"), column))
+              << column << ": " << first << ", " << second;
+        }
+      }
+    }
+  }
+}
+
+TEST_F(LiteralsTest, ManyRowsHaveTheSqlOfFew) {
+  const auto insert = [](int count, const char* last) {
+    std::string text = "INSERT INTO t(id, name, price) VALUES ";
+    for (int id = 10; id < 10 + count; ++id)
+      text += Text("(", id, id % 2 == 0 ? ", NULL, -" : Text(", 'n", id % 7, "', "), id, ".25), ");
+    return Text(text, "(5, ", last, ", 0.00)");
+  };
+  EXPECT_EQ(Of(insert(100, "'z'")).typed->sql, Of(insert(9000, "'z'")).typed->sql);
+  EXPECT_EQ(Of(insert(9000, "'z'")).typed->kind.packed_rows, 9001);
+  // The rows before a late expression are written out after all.
+  for (const char* last : {"'z'", "lower('Z')"}) {
+    Define("DELETE FROM t");
+    EXPECT_EQ(TranslatedDatabase::Run(insert(9000, last)), "");
+    EXPECT_EQ(TranslatedDatabase::Run("SELECT count(name), sum(price), max(name) FROM t"),
+              "4501|4500.00|z");
+  }
+}
+
+TEST_F(LiteralsTest, PackedRowsFollowAllParametersOfTheClient) {
+  std::string text = "INSERT INTO t(id, name) VALUES (1, 'x')";
+  for (int id = 10; id < 5000; ++id) text += Text(", (", id, ", 'x')");
+  EXPECT_EQ(TranslatedDatabase::Run(text + " ON DUPLICATE KEY UPDATE name = ?", {"again"}), "");
+  EXPECT_EQ(TranslatedDatabase::Run("SELECT count(*), min(name) FROM t WHERE id <> 2"),
+            "4991|again");
+}
+
+TEST_F(LiteralsTest, NoBytesMakeACellReachBeyondItsValue) {
+  for (const char* packed : {"''", "x'01000000'", "x'ff00000001000000'", "x'00000000ffffffff'"}) {
+    for (const char* index : {"0", "1", "-1"}) {
+      EXPECT_EQ(TranslatedDatabase::Run(Text("SELECT mysql_cell(", packed, ", ", index, ", 1)")),
+                "no such cell");
+    }
+  }
+}
+
 TEST_F(LiteralsTest, StatementsOfOneShapeShareATranslation) {
   const Translation first = Of("UPDATE t SET name = 'a', price = price - 1.25 WHERE id = '7'");
   const Translation second = Of("UPDATE t SET name = 'bc', price = price - 30.50 WHERE id = '81'");
@@ -104,10 +160,14 @@ TEST_F(LiteralsTest, OtherLiteralsStayInTheShape) {
   EXPECT_THAT(Of("EXPLAIN SELECT n FROM t WHERE id = 5").typed->sql, HasSubstr("id = 5"));
 }
 
-TEST_F(LiteralsTest, ThePlannerSeesThoseOfAQueryForItsFirstRows) {
+TEST_F(LiteralsTest, ThePlannerSeesTheFlagsOfAQueryForItsFirstRows) {
   for (const char* verb : {"SELECT n", "DELETE"}) {
-    EXPECT_THAT(Of(Text(verb, " FROM t WHERE n = 0 ORDER BY id LIMIT 1")).typed->sql,
-                HasSubstr("n = 0"));
+    const auto first_of = [&](int n, int big) {
+      return Of(Text(verb, " FROM t WHERE n = ", n, " AND big = ", big, " ORDER BY id LIMIT 1"));
+    };
+    EXPECT_THAT(first_of(5, 7).typed->sql, HasSubstr("n = ? AND big = ?"));
+    EXPECT_THAT(first_of(0, 7).typed->sql, HasSubstr("n = 0 AND big = ?"));
+    EXPECT_EQ(first_of(0, 8).typed, first_of(0, 9).typed);
   }
 }
 

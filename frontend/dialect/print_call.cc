@@ -80,6 +80,14 @@ std::string Distinction(sql::Collation collation) {
 
 void SqlWriter::Call(const Expr& call, Binding place) {
   NeedSchema();
+  if (const auto* const from = std::exchange(source_of_extremes_, nullptr)) {
+    Write("(SELECT ");
+    Call(call, kLoosest);
+    Write(" FROM ");
+    Print(*from);
+    source_of_extremes_ = from;
+    return Write(")");
+  }
   const Function* const function = FindFunction(call);
   if (IsLockFunction(call.text)) return LockCall(call);
   // SQLite has other functions of these names.

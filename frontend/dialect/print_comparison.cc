@@ -41,6 +41,15 @@ bool IndexMayServe(const Expr& like, sql::Collation collation) {
   return is_indexed && may_have_prefix && !like.is_negated && IsGiven(like.args.back());
 }
 
+// Equal bytes are equal by any collation, so the column's index can find the candidates for
+// `column = BINARY 'text'`.
+bool IndexMayServeBytes(const Expr& column, const Expr& value) {
+  return column.column != nullptr && column.column->is_indexed && column.aliased == nullptr &&
+         column.type.kind == ValueType::kText &&
+         column.column->collation != sql::Collation::kBinary && value.kind == Expr::kUnary &&
+         value.text == "BINARY" && IsGiven(value.args[0]);
+}
+
 }  // namespace
 
 ConversionOptions SqlWriter::Options() const {
@@ -136,7 +145,16 @@ void SqlWriter::Comparison(const Expr& expr) {
   if ((expr.text == "=" || expr.text == "<>") && ComparesBytes(left, {&right, 1})) {
     return In({.kind = Expr::kIn, .is_negated = expr.text == "<>", .args = expr.args});
   }
+  const bool is_narrowed = expr.text == "=" && has_semantics_ && !is_definition_ &&
+                           remembered_.empty() && IndexMayServeBytes(left, right);
+  Write(is_narrowed ? "(" : "");
   Compare(left, by, right);
+  if (!is_narrowed) return;
+  Write(" AND ");
+  Print(left);
+  Write(" = ");
+  As(right.args[0], {Conversion::kString}, kBits);
+  Write(")");
 }
 
 void SqlWriter::Between(const Expr& expr) {
@@ -211,9 +229,12 @@ void SqlWriter::In(const Expr& expr) {
   const std::vector<Group> groups = GroupsOf(value, all);
   const auto in_group = [&](const Group& group) {
     Compared(value, *group[0], Side::kLeftOfList);
-    Write(in, value.kind == Expr::kRow ? "VALUES " : "");  // SQLite wants a query for rows
+    // SQLite wants a query for rows, and uses no index for a bare VALUES. A definition keeps that
+    // text, by which a change of the schema recognizes it.
+    const bool is_of_rows = value.kind == Expr::kRow, is_enclosed = is_of_rows && !is_definition_;
+    Write(in, is_enclosed ? "SELECT * FROM (" : "", is_of_rows ? "VALUES " : "");
     List(group, [&](const Expr* one) { Compared(*one, value, Side::kInList); });
-    Write(")");
+    Write(is_enclosed ? "))" : ")");
   };
   Enclosed(groups.size() > 1, [&] { List(groups, in_group, expr.is_negated ? " AND " : " OR "); });
 }

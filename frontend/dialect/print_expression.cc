@@ -131,12 +131,16 @@ void SqlWriter::Slot(const Expr& expr) {
 
 // SQLite itself makes a number of a DECIMAL's digits, so that it rounds as for a literal.
 void SqlWriter::Bind(const Expr& literal, bool is_integer) {
-  const BoundLiteral one{literal.literal, is_integer};
-  const size_t at = std::ranges::find(bound_, one) - bound_.begin();
-  if (at == bound_.size()) bound_.push_back(one);
   const bool is_decimal = literal.type.kind == ValueType::kDecimal;
   Write(is_decimal ? "(" : "");
-  Slot({.slot = static_cast<uint32_t>(first_bound_slot_.value_or(0) + at)});
+  if (cell_.empty()) {
+    const BoundLiteral one{literal.literal, is_integer};
+    const size_t at = std::ranges::find(bound_, one) - bound_.begin();
+    if (at == bound_.size()) bound_.push_back(one);
+    Slot({.slot = static_cast<uint32_t>(first_bound_slot_.value_or(0) + at)});
+  } else {
+    Cell(is_integer ? sql::CellPart::kInteger : sql::CellPart::kText);
+  }
   Write(is_decimal ? " + 0.0)" : "");
 }
 

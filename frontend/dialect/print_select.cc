@@ -67,6 +67,22 @@ bool MayHaveManyRows(const Select& select) {
          (!core.from.empty() && !IsAggregated(core));
 }
 
+// Whether it asks only for several ends of indexes, as in SELECT MIN(a), MAX(a) FROM t.
+bool AsksForSeveralEnds(const Select& select) {
+  const SelectCore& core = select.cores[0];
+  const auto is_end = [&](const ResultColumn& column) {
+    const Expr& call = column.value;
+    if (call.kind != Expr::kCall || (call.text != "MIN" && call.text != "MAX")) return false;
+    const Expr* const of = call.args.size() == 1 ? call.args.data() : nullptr;
+    return call.clauses == nullptr && of != nullptr && of->column != nullptr &&
+           of->source == core.from.data() && (of->column->leads_index || of->column->is_rowid);
+  };
+  return select.cores.size() == 1 && select.locking.empty() && select.limits.order.empty() &&
+         core.from.size() == 1 && !core.from[0].name.empty() && !core.where.has_value() &&
+         core.group.empty() && !core.having.has_value() && core.columns.size() > 1 &&
+         std::ranges::all_of(core.columns, is_end);
+}
+
 // Or a view. A full-text table takes arguments too, so only SQLite's own functions are left out.
 bool IsUserTable(const Source& source, const std::vector<std::string_view>& common_tables) {
   const std::string name = Upper(source.name);
@@ -103,7 +119,13 @@ void SqlWriter::Print(const Select& select) {
   Print(select.with);
   const bool is_enclosed = NeedsOuterQuery(select);
   Write(is_enclosed ? "SELECT * FROM " : "");
-  Enclosed(is_enclosed, [&] { Cores(select); });
+  // A router adds up the aggregates of a plain query, and would fetch the rows for a subquery.
+  if (schema_ != nullptr && !schema_->has_shards() && !is_definition_ &&
+      AsksForSeveralEnds(select)) {
+    SeparateExtremes(select.cores[0]);
+  } else {
+    Enclosed(is_enclosed, [&] { Cores(select); });
+  }
   OrderBy(select.limits.order, select.cores.size() > 1 && !is_enclosed);
   LimitClause(select.limits);
   if (!is_definition_) Write(select.locking);
@@ -132,6 +154,15 @@ void SqlWriter::Cores(const Select& select) {
       ConvertedCore(core, select.common);
     }
   }
+}
+
+// SQLite seeks the end of an index only for a query with one aggregate.
+void SqlWriter::SeparateExtremes(const SelectCore& core) {
+  has_from_ = true;
+  source_of_extremes_ = &core.from;
+  Write("SELECT ");
+  Print(core.columns);
+  source_of_extremes_ = nullptr;
 }
 
 void SqlWriter::ConvertedCore(const SelectCore& core, std::span<const Expr> common) {

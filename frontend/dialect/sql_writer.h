@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <map>
 #include <optional>
 #include <span>
@@ -15,6 +16,7 @@
 #include "frontend/dialect/conversion.h"
 #include "frontend/dialect/cursor.h"
 #include "frontend/dialect/functions.h"
+#include "frontend/dialect/literal_rows.h"
 #include "frontend/dialect/literals.h"
 #include "frontend/dialect/parameters.h"
 #include "frontend/dialect/schema.h"
@@ -55,6 +57,18 @@ class SqlWriter {
   // Literals that are bindable become parameters, behind the `slots` of the source.
   void BindLiterals(size_t slots) { first_bound_slot_ = slots; }
   const std::vector<BoundLiteral>& bound() const { return bound_; }
+  // The rows of an INSERT may become two parameters, behind the `slots` of the source.
+  void AllowPackedRows(size_t slots) { packed_slot_ = slots; }
+  bool may_pack_rows() const { return packed_slot_.has_value(); }
+  // Whether the SQL for that bindable value would read its cell, and not repeat its text.
+  bool ReadsCell(const Expr& value, const ColumnInfo* column);
+  // Writes a query for the rows. `print` writes one form of a column's values, and `is_written`
+  // says whether the column has a place in the query. `print_more` writes further columns.
+  void PackedRows(LiteralRows* rows, const std::function<bool(size_t column)>& is_written,
+                  const std::function<void(const Expr& value, size_t column)>& print,
+                  const std::function<void()>& print_more);
+  // The values of those parameters, or none.
+  sql::Row TakePackedRows() { return std::move(packed_); }
   std::vector<Demand> TakeDemands() { return std::move(demands_); }
 
   template <typename... Parts>
@@ -146,7 +160,9 @@ class SqlWriter {
   // print_expression.cc
   void Literal(const Expr& expr);
   void Slot(const Expr& expr);
-  bool IsBound(const Expr& expr) const { return expr.is_bindable && first_bound_slot_.has_value(); }
+  bool IsBound(const Expr& expr) const {
+    return expr.is_bindable && (first_bound_slot_.has_value() || !cell_.empty());
+  }
   void Bind(const Expr& literal, bool is_integer);
   void Column(const Expr& expr);
   void Unary(const Expr& expr, Binding place);
@@ -164,6 +180,7 @@ class SqlWriter {
 
   // print_stored.cc
   void Converted(const Expr& value, const ColumnInfo& column);
+  void Cell(sql::CellPart part);
 
   // print_comparison.cc
   ConversionOptions Options() const;
@@ -214,6 +231,7 @@ class SqlWriter {
   void Subquery(const Expr& expr);
   void Cores(const Select& select);
   void Core(const SelectCore& core, std::span<const Expr> common);
+  void SeparateExtremes(const SelectCore& core);
   void ConvertedCore(const SelectCore& core, std::span<const Expr> common);
   void CatalogTable(const Source& source);
   void PrintSource(const Source& source);
@@ -231,7 +249,11 @@ class SqlWriter {
   size_t next_slot_ = 0;
   std::optional<size_t> first_bound_slot_;
   std::vector<BoundLiteral> bound_;  // in the order of their slots
-  bool numbers_slots_ = false;       // the text under way may be written again
+  std::optional<size_t> packed_slot_;
+  sql::Row packed_;
+  std::string cell_;  // While a packed value is written, this finds it among the cells.
+  size_t cells_read_ = 0;
+  bool numbers_slots_ = false;  // the text under way may be written again
   bool needs_schema_ = false;
   bool locks_ = false, has_from_ = false, reads_tables_ = false;
   std::vector<std::string_view> common_tables_;  // the names of WITH that are in scope
@@ -243,7 +265,8 @@ class SqlWriter {
   std::optional<uint32_t> lock_answers_, concat_limit_;
   std::string warning_;
   std::optional<std::string_view> upsert_alias_;
-  int queries_ = 0;  // that are being written
+  const std::vector<Source>* source_of_extremes_ = nullptr;  // within SeparateExtremes
+  int queries_ = 0;                                          // that are being written
   struct Assigned {
     size_t begin, size;  // in sql_
     int queries;

@@ -169,11 +169,14 @@ absl::StatusOr<TypedSql> PrintTyped(Cursor& cursor, const ParsedStatement& parse
   size_t slots = parsed.slots;
   if (cursor.has_mode(kCutsConcat)) out.SetConcatLimit(slots++);
   if (has_shape && parsed.explain.empty()) out.BindLiterals(slots);
+  // A router reads the key of each row from the text.
+  if (!has_shape && parsed.explain.empty() && !schema.has_shards()) out.AllowPackedRows(slots);
   DataStatement statement = Print(cursor, parsed, &schema, &out);
   RETURN_IF_ERROR(cursor.status());
   TypedSql typed{.sql = out.TakeSql(),
                  .parameters = out.used_slots(),
                  .bound = out.bound(),
+                 .packed_rows = out.TakePackedRows(),
                  .demands = out.TakeDemands(),
                  .table_aliases = std::move(statement.table_aliases),
                  .is_of_one_table = statement.is_of_one_table,
@@ -279,6 +282,8 @@ bool LacksSource(const sql::Statement& statement) {
 absl::StatusOr<TypedSql> TranslateWithSchema(const sql::MysqlMode& mode, Schema& schema) {
   ASSIGN_OR_RETURN(TypedSql typed, Typed(mode, schema));
   typed.kind = OutlineSql(&typed.sql, typed.is_definition);
+  if (!typed.packed_rows.empty())
+    typed.kind.packed_rows = static_cast<int>(std::get<int64_t>(typed.packed_rows.back()));
   return typed;
 }
 

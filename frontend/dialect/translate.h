@@ -97,6 +97,7 @@ struct TypedSql {
   sql::StatementKind kind;
   size_t parameters = 0;            // how many it needs, with the bound literals
   std::vector<BoundLiteral> bound;  // they are its last parameters
+  sql::Row packed_rows;             // Or these are (literal_rows.h).
   std::vector<Demand> demands;
   // For each result column, its type if it is an expression. Empty: they are not known.
   std::vector<std::string> column_types;

@@ -13,6 +13,7 @@
 #include "common/base/text.h"
 #include "frontend/dialect/printer.h"
 #include "sql/request/outline.h"
+#include "sql/request/value_bytes.h"
 #include "sql/text/sqlite_message.h"
 
 namespace sextant::mysql {
@@ -37,6 +38,7 @@ class Shape {
     }
     const Cursor& cursor = parsed != nullptr ? parsed->cursor : *own_;
     if (cursor.ok()) literals_ = cursor.literals();
+    keeps_flags_ = cursor.has_order();
   }
 
   bool empty() const { return literals_.empty(); }
@@ -51,7 +53,7 @@ class Shape {
       const char kind = ClassOfLiteral(token.kind == Token::kText, token.text);
       const bool stays =
           bound != nullptr && std::ranges::count(*bound, i + 1, &BoundLiteral::number) == 0;
-      if (kind == kNeverBound || stays) continue;
+      if (kind == kNeverBound || stays || (keeps_flags_ && IsFlag(token.text))) continue;
       key.append(mode_.source, copied, token.begin - copied).append({kClassMark, kind});
       copied = token.end;
     }
@@ -75,7 +77,14 @@ class Shape {
   const sql::MysqlMode& mode_;
   std::optional<Cursor> own_;
   std::span<const Token> literals_;
+  bool keeps_flags_ = false;
 };
+
+// Of a translation that was made for this very source.
+Translation Exactly(std::shared_ptr<const TypedSql> typed) {
+  sql::Row literals = typed->packed_rows;
+  return {std::move(typed), std::move(literals)};
+}
 
 }  // namespace
 
@@ -121,7 +130,7 @@ bool Translation::ChangesValuesOf(const sql::Statement& statement) const {
 Translation TranslationCache::Find(const sql::MysqlMode& mode) const {
   if (!entries_.Admits(mode.source.size())) return {};
   std::shared_ptr<const TypedSql> found = entries_.Find(KeyPrefix(mode) + mode.source);
-  if (found != nullptr && found->bound.empty()) return {std::move(found)};
+  if (found != nullptr && found->bound.empty()) return Exactly(std::move(found));
   const Shape shape(mode);
   const std::string general = shape.Key(nullptr);
   found = shape.empty() ? nullptr : entries_.Find(general);
@@ -132,10 +141,11 @@ Translation TranslationCache::Find(const sql::MysqlMode& mode) const {
 
 Translation TranslationCache::Keep(const sql::MysqlMode& mode,
                                    std::shared_ptr<const TypedSql> typed) {
-  const size_t bytes = sizeof(TypedSql) + mode.source.size() + typed->sql.size();
+  size_t bytes = sizeof(TypedSql) + mode.source.size() + typed->sql.size();
+  for (const sql::Value& value : typed->packed_rows) bytes += sql::TextOrBlobOf(value).size();
   if (typed->bound.empty()) {
     if (entries_.Admits(bytes)) entries_.Keep(KeyPrefix(mode) + mode.source, typed, bytes);
-    return {std::move(typed)};
+    return Exactly(std::move(typed));
   }
   const Shape shape(mode);
   entries_.Keep(shape.Key(&typed->bound), typed, bytes);

@@ -14,7 +14,7 @@ namespace sextant::mysql {
 // Of one statement.
 struct Translation {
   std::shared_ptr<const TypedSql> typed;  // null: there is none
-  sql::Row literals;                      // the values for typed->bound
+  sql::Row literals;                      // the values of its last parameters
 
   // Gives the statement this SQL, its kind, and the parameters that it takes.
   void ApplyTo(sql::Statement* statement) const;

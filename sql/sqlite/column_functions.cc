@@ -1,7 +1,9 @@
 // See column_functions.h.
 #include "sql/sqlite/column_functions.h"
 
+#include <charconv>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -11,6 +13,7 @@
 #include "sql/schema/stored_value.h"
 #include "sql/sqlite/builtin_functions.h"
 #include "sql/sqlite/value_conversion.h"
+#include "sql/text/packed_cells.h"
 #include "sql/text/sqlite_message.h"
 
 namespace sextant::sql {
@@ -76,6 +79,21 @@ void CompareWithColumn(sqlite3_context* context, int, sqlite3_value** values) {
   SetFunctionResult(context, schema::Comparand(ValueOfArgument(values[0]), type));
 }
 
+void ReadCell(sqlite3_context* context, int /*count*/, sqlite3_value** values) {
+  const std::optional<Cell> cell =
+      CellAt(BytesOfArgument(values[0]), sqlite3_value_int64(values[1]));
+  if (!cell.has_value()) return sqlite3_result_error(context, "no such cell", -1);
+  const int part = sqlite3_value_int(values[2]);
+  if (part == static_cast<int>(CellPart::kText)) {
+    return sqlite3_result_text(context, cell->text.data(), static_cast<int>(cell->text.size()),
+                               SQLITE_TRANSIENT);
+  }
+  int64_t number = cell->form;
+  if (part == static_cast<int>(CellPart::kInteger))
+    std::from_chars(cell->text.begin(), cell->text.end(), number);
+  sqlite3_result_int64(context, number);
+}
+
 void FailWithMessage(sqlite3_context* context, int, sqlite3_value** values) {
   sqlite3_result_error(context, std::string(BytesOfArgument(values[0])).c_str(), -1);
 }
@@ -114,6 +132,8 @@ void DefineColumnFunctions(sqlite3* db) {
   }
   sqlite3_create_function_v2(db, "mysql_comparand", 2, kFlags | SQLITE_DETERMINISTIC,
                              new ColumnTypes, CompareWithColumn, nullptr, nullptr, drop);
+  sqlite3_create_function(db, "mysql_cell", 3, SQLITE_UTF8 | SQLITE_DIRECTONLY, nullptr, ReadCell,
+                          nullptr, nullptr);
   sqlite3_create_function_v2(db, "mysql_fail", 1, kFlags, nullptr, FailWithMessage, nullptr,
                              nullptr, nullptr);
 }

@@ -58,7 +58,8 @@ struct StatementKind {
   enum After : uint8_t { kAsBefore, kOpen, kNone };
   After after = kAsBefore;  // whether a transaction is open after the statement has succeeded
   bool is_classified = false;
-  WrittenName target = {};                  // if it changes rows
+  WrittenName target = {};  // if it changes rows
+  int packed_rows = 0;      // An INSERT has so many in place of VALUES (packed_cells.h).
   std::vector<LockingClause> locking = {};  // that Outline has taken off the text
 
   bool changes_rows() const {

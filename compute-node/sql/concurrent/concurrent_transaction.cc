@@ -344,10 +344,11 @@ bool ConcurrentTransaction::Rewrite(RequestContext& context, Attempt& attempt,
   if (const int rc = PlanExactly(context, attempt); rc != SQLITE_OK)
     return context.FailWithSqlite(rc);
   if (sql.empty() && recorded.locks.is_exact) sql = RowByRowDelete(source);
-  const StatementKind kind = sql.empty() || !attempt.is_write ? source.kind : Classify(sql);
+  StatementKind kind = sql.empty() || !attempt.is_write ? source.kind : Classify(sql);
+  kind.packed_rows = source.kind.packed_rows;
   if (kind.verb == Verb::kInsert && session_.executor().coordinator().has_concurrent()) {
     InsertPlan plan;
-    const int rc = connection().row_ids().Plan(sql.empty() ? source.sql : sql, kind.target, &plan);
+    const int rc = connection().row_ids().Plan(sql.empty() ? source.sql : sql, kind, &plan);
     if (rc != SQLITE_OK) return context.FailWithSqlite(rc);
     *needs_write_lock |= plan.kind == InsertPlan::kUnreservable;
     if (plan.kind == InsertPlan::kRewritten) sql = std::move(plan.sql);

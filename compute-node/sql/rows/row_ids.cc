@@ -41,13 +41,14 @@ void RowIds::Install(sqlite3* db) {
                           nullptr, nullptr);
 }
 
-int RowIds::Plan(std::string_view insert, const WrittenName& target, InsertPlan* plan) {
+int RowIds::Plan(std::string_view insert, const StatementKind& kind, InsertPlan* plan) {
+  const WrittenName& target = kind.target;
   const Table* table = nullptr;
   if (const int rc = FindTable(target, &table); rc != SQLITE_OK) return rc;
   plan->kind = table->kind;
   if (table->kind != InsertPlan::kRewritten) return SQLITE_OK;
   SEXTANT_CHECK(!table->names.id_names.empty()) << "a rewritten INSERT must name the rowid";
-  std::optional<RewrittenInsert> rewritten = NameRowIds(insert, target, table->names);
+  std::optional<RewrittenInsert> rewritten = NameRowIds(insert, kind, table->names);
   if (!rewritten.has_value()) {
     plan->kind = InsertPlan::kUnreservable;
     return SQLITE_OK;

@@ -61,7 +61,7 @@ class RowIds {
   explicit RowIds(Connection* connection) : connection_(*connection) {}
   void Install(sqlite3* db);
 
-  int Plan(std::string_view insert, const WrittenName& target, InsertPlan* plan);
+  int Plan(std::string_view insert, const StatementKind& kind, InsertPlan* plan);
   // Whether no row has one of the ids. A replayed REPLACE would delete such a row unnoticed.
   int AreFree(const ReservedIds& ids, bool* are_free);
 

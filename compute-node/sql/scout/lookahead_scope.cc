@@ -37,8 +37,11 @@ ScoutedStatement LookaheadScope::Copy() const {
                         .verb = prepared_.kind().verb,
                         .checks_foreign_keys = connection_.checks_foreign_keys(),
                         .statistics = connection_.statistics().version()};
+  if (source_->kind.packed_rows > 0)
+    copy.max_value_bytes = sqlite3_limit(connection_.db(), SQLITE_LIMIT_LENGTH, -1);
   VisitParameters(*source_, prepared_, [&](int /*slot*/, int /*index*/, const Value* value) {
-    const bool is_large = value != nullptr && LengthOfValue(*value) > kMaxScoutedValueBytes / 2;
+    const bool is_large =
+        value != nullptr && std::cmp_greater(LengthOfValue(*value), copy.max_value_bytes / 2);
     copy.parameters.push_back(is_large           ? Value(std::string())
                               : value != nullptr ? *value
                                                  : Value());

@@ -184,7 +184,8 @@ void Scout::Step() {
   const bool may_upsert = order_->statement.verb == Verb::kInsert;
   stand_ins_.emplace(page_one_, may_upsert ? StandIns::kZeros : StandIns::kNulls);
   began_ = run::Now();
-  const int longest = sqlite3_limit(db_.get(), SQLITE_LIMIT_LENGTH, kMaxScoutedValueBytes);
+  const int longest =
+      sqlite3_limit(db_.get(), SQLITE_LIMIT_LENGTH, order_->statement.max_value_bytes);
   const MemoryCap cap([this](int64_t bytes) {
     return bytes <= order_->max_memory_bytes && HasRoomToScout() && MayWork();
   });

@@ -29,6 +29,7 @@ struct ScoutedStatement {
   std::string sql;
   Verb verb = Verb::kSelect;
   std::vector<Value> parameters;
+  int max_value_bytes = kMaxScoutedValueBytes;  // more if one parameter packs many values
   bool checks_foreign_keys = false;
   Lsn statistics;  // as LoadedStatistics::version()
 };

@@ -15,6 +15,7 @@
 #include "sql/sqlite/column_functions.h"
 #include "sql/sqlite/mysql_call.h"
 #include "sql/sqlite/newer_functions.h"
+#include "sql/sqlite/value_conversion.h"
 
 namespace sextant::mysql {
 
@@ -60,9 +61,7 @@ class TranslatedDatabase {
       sqlite3_bind_text(stmt, i + 1, parameters[i].c_str(), -1, SQLITE_STATIC);
     auto slot = static_cast<int>(typed->parameters - translation->literals.size());
     for (const sql::Value& literal : translation->literals) {
-      const auto* const bytes = std::get_if<std::string>(&literal);
-      bytes != nullptr ? sqlite3_bind_text(stmt, ++slot, bytes->c_str(), -1, SQLITE_STATIC)
-                       : sqlite3_bind_int64(stmt, ++slot, std::get<int64_t>(literal));
+      sql::BindValue(stmt, ++slot, literal, SQLITE_STATIC);
     }
     std::string rows;
     for (const char* before = ""; sqlite3_step(stmt) == SQLITE_ROW; before = "\n") {
