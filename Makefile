@@ -113,7 +113,7 @@ bench-core: ## Commits, distance, uncached reads and the steady state, beside Po
 	@$(MAKE) --no-print-directory build TARGETS="$(BENCH_TARGETS) sextant-bench-load"
 	@bench/suite/run.py --core $(BENCH_OPTIONS)
 
-bench-full: ## Everything, beside PostgreSQL, MariaDB and etcd (installs them; 62 minutes); writes bench/results. ROUNDS=3
+bench-full: ## Everything, beside PostgreSQL, MariaDB and etcd (installs them; 65 minutes); writes bench/results. ROUNDS=3
 	@deploy/install-deps.sh --peers
 	@$(CONFIGURE_ALL) >/dev/null
 	@$(MAKE) --no-print-directory build TARGETS="$(BENCH_TARGETS) sextant-bench-load sextant-bench-relay"

@@ -27,7 +27,7 @@ import steps
 from figures import Figures, number
 
 FULL_ROUNDS = 3
-FULL_MINUTES = 62
+FULL_MINUTES = 65
 SHORT_MINUTES = 4
 
 
