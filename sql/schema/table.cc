@@ -19,7 +19,6 @@ std::string InParentheses(const Expression& expression) {
   return Text("(", Note(expression.mysql), expression.sql, ")");
 }
 
-// A unique index must compare only the prefix. Any other serves more queries without one.
 std::string PartsSql(const Index& index) {
   std::vector<std::string> parts;
   for (const KeyPart& part : index.parts) parts.push_back(PartSql(part, index.is_unique));
@@ -208,6 +207,7 @@ std::string IndexNote(const Index& index) {
   return is_plain ? "" : Note(Quoted(index.name) + options);
 }
 
+// A unique index must compare only the prefix. Any other serves more queries without one.
 std::string PartSql(const KeyPart& part, bool is_unique) {
   std::string sql = part.column.empty() ? InParentheses(part.expression) : Quoted(part.column);
   if (part.prefix > 0) {
