@@ -45,8 +45,8 @@ absl::Status ChangeSettings(client::Session& session, WantedSettings wanted) {
   }
   if (!absl::IsInvalidArgument(status)) return status;
   return absl::FailedPreconditionError(
-      Text("the writer runs a release without database settings: upgrade it first (",
-           status.message(), ")"));
+      Text("the writer runs a release without these settings: upgrade it first (", status.message(),
+           ")"));
 }
 
 absl::StatusOr<WantedSettings> WantedBy(const DatabaseFlags& flags) {

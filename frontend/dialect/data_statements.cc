@@ -385,6 +385,7 @@ class StatementPrinter {
   bool IsGenerated(size_t i) const { return ColumnAt(i) != nullptr && ColumnAt(i)->is_generated; }
 
   void Value(const Expr& value, size_t i) {
+    if (IsGenerated(i)) return;
     const bool is_given = value.kind != Expr::kDefault && value.kind != Expr::kNull;
     const bool is_id =
         is_given && ColumnAt(i) != nullptr && ColumnAt(i)->is_rowid && !out_.is_definition();
@@ -434,11 +435,11 @@ class StatementPrinter {
     const bool has_rows = insert.rows.size() > 1 || insert.has_more_rows;
     if (out_.may_pack_rows() && has_rows && width == columns_.size() &&
         std::ranges::any_of(columns_, [](auto* one) { return one && !one->is_generated; }))
-      packed.emplace(cursor_, std::bind_front(&StatementPrinter::BindForm, this));
+      packed.emplace(cursor_, typer_, out_, std::bind_front(&StatementPrinter::Value, this));
     for (const Insert* part = &insert;; part = rest) {
       for (const std::vector<Expr>& row : part->rows) {
         if (packed.has_value() && !packed->Add(values_of(row))) {
-          packed->Unpack(print);
+          std::move(*packed).Unpack(print);
           packed.reset();
         }
         if (!packed.has_value()) print(values_of(row));
@@ -447,20 +448,8 @@ class StatementPrinter {
       cursor_.ReleaseTrees();
       ParseRows(cursor_, rest);
     }
-    if (packed.has_value()) InsertPacked(&*packed);
-  }
-
-  bool BindForm(const Expr& value, LiteralClass literal_class, size_t i) {
-    if (IsGenerated(i)) return true;  // It is not written.
-    typer_.Resolve(value);
-    WithoutMinus(value).is_bindable = literal_class != kNeverBound;
-    return out_.ReadsCell(value, ColumnAt(i));
-  }
-
-  void InsertPacked(LiteralRows* rows) {
-    out_.PackedRows(
-        rows, [this](size_t i) { return !IsGenerated(i); },
-        [this](const Expr& value, size_t i) { Value(value, i); }, [this] { Filled(", "); });
+    if (packed.has_value())
+      statement_.packed_rows = std::move(*packed).PrintQuery([this] { Filled(", "); });
   }
 
   void InsertSelected(const Select& select, const std::vector<std::string_view>& names) {

@@ -6,6 +6,7 @@
 #include "frontend/dialect/cursor.h"
 #include "frontend/dialect/schema.h"
 #include "frontend/dialect/types.h"
+#include "sql/request/types.h"
 
 namespace sextant::mysql {
 
@@ -30,6 +31,7 @@ struct DataStatement {
   bool is_of_one_table = false;            // each row of its result is a row of a table
   std::vector<std::string> table_aliases;  // for each column of its result
   WrittenTable written;
+  sql::Row packed_rows;  // the values of its last parameters (literal_rows.h)
   // Where the SQL of an upsert names the keys that it tries first.
   size_t targets_begin = 0, targets_end = 0;
 };

@@ -5,15 +5,16 @@
 #pragma once
 
 #include <cstddef>
-#include <cstdint>
 #include <functional>
-#include <string>
 #include <utility>
 #include <vector>
 
 #include "frontend/dialect/cursor.h"
 #include "frontend/dialect/literals.h"
+#include "frontend/dialect/sql_writer.h"
 #include "frontend/dialect/tree.h"
+#include "frontend/dialect/types.h"
+#include "sql/request/types.h"
 #include "sql/session/memory_budget.h"
 #include "sql/text/packed_cells.h"
 
@@ -21,41 +22,41 @@ namespace sextant::mysql {
 
 class LiteralRows {
  public:
-  struct Form {
-    Expr value;  // the first that had this form
-    LiteralClass literal_class = kNeverBound;
-    bool is_bound = false;  // Otherwise its SQL serves only that literal.
-  };
-  // Resolves the value of a new form, and says whether it is bound.
-  using Binder = std::function<bool(const Expr& value, LiteralClass literal_class, size_t column)>;
+  // Writes a resolved value for its column, or nothing if the column takes none.
+  using PrintValue = std::function<void(const Expr& value, size_t column)>;
 
-  // `cursor` takes the errors, and must outlive the forms.
-  LiteralRows(Cursor& cursor, Binder bind) : cursor_(cursor), bind_(std::move(bind)) {}
+  // `cursor` takes the errors. All three must outlive the rows.
+  LiteralRows(Cursor& cursor, Typer& typer, SqlWriter& out, PrintValue print)
+      : cursor_(cursor), typer_(typer), out_(out), print_(std::move(print)) {}
 
   // False: it does not fit, as when it has other values than literals. No further row is taken.
   bool Add(const std::vector<Expr>& row);
-  size_t size() const { return size_; }
-  // By column.
-  const std::vector<std::vector<Form>>& forms() const { return forms_; }
 
-  // Only one of these two may be called, and only once.
-  std::string Pack() { return std::move(cells_).Finish(); }
-  void Unpack(const std::function<void(const std::vector<Expr>&)>& take_row);
+  // One of these two ends the work. The first writes a query for the rows, and returns the values
+  // of its parameters. `print_more` writes further columns.
+  sql::Row PrintQuery(const std::function<void()>& print_more) &&;
+  void Unpack(const std::function<void(const std::vector<Expr>&)>& take_row) &&;
 
  private:
+  struct Form {
+    Expr value;  // the first that had this form
+    LiteralClass literal_class = kNeverBound;
+    bool is_written = false;
+    bool is_bound = false;  // Otherwise its SQL repeats the literal, and serves no other.
+  };
+
   bool Add(const Expr& value, size_t column);
+  void Probe(Form* form, size_t column);
+  void PrintColumn(size_t column, size_t slot);
 
   Cursor& cursor_;
-  const Binder bind_;
-  std::vector<std::vector<Form>> forms_;
+  Typer& typer_;
+  SqlWriter& out_;
+  const PrintValue print_;
+  std::vector<std::vector<Form>> forms_;  // by column
   sql::CellPacker cells_;
   sql::MemoryReservation memory_;
   size_t size_ = 0;
 };
-
-// The literal itself, without a minus before it.
-inline const Expr& WithoutMinus(const Expr& value) {
-  return value.kind == Expr::kUnary && value.text == "-" ? value.args[0] : value;
-}
 
 }  // namespace sextant::mysql

@@ -38,6 +38,10 @@ void MarkComparedLiterals(const Expr& condition, bool keeps_flags);
 // all, or takes the first from an index. So a statement with ORDER BY keeps these in its shape.
 inline bool IsFlag(std::string_view literal) { return literal == "0" || literal == "1"; }
 
+inline const Expr& WithoutMinus(const Expr& value) {
+  return value.kind == Expr::kUnary && value.text == "-" ? value.args[0] : value;
+}
+
 struct BoundLiteral {
   uint16_t number = 0;      // as Expr::literal
   bool is_integer = false;  // or it is bound as a text

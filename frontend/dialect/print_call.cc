@@ -76,6 +76,18 @@ std::string Distinction(sql::Collation collation) {
   return collation == sql::Collation::kBinary ? "1" : "2";
 }
 
+// SQLite would give a null for each path that is missing.
+void PrintExtractedPaths(const Expr& call, SqlWriter& out) {
+  out.Write("mysql_json(nullif('[' || mysql_concat_ws(','");
+  for (const Expr& path : std::span(call.args).subspan(1)) {
+    out.Write(", ");
+    out.Print(call.args[0], SqlWriter::kCollate);
+    out.Write(" -> ");
+    out.Print(path, SqlWriter::kCollate);
+  }
+  out.Write(") || ']', '[]'))");
+}
+
 }  // namespace
 
 void SqlWriter::Call(const Expr& call, Binding place) {
@@ -183,7 +195,7 @@ bool SqlWriter::CallByOwnRule(const Expr& call, Binding place) {
   } else if (name == "EXTRACT" && IsUnitOfTime(args[0].text)) {
     Template("mysql_extract($1, >2$w)", call);
   } else if (name == "JSON_EXTRACT" && args.size() > 2) {
-    ExtractPaths(call);
+    PrintExtractedPaths(call, *this);
   } else if (name == "REGEXP_LIKE") {
     const std::string_view mode = args.size() == 3 ? args[2].text : "";
     if (!mode.empty() && mode != "c" && mode != "i")
@@ -379,18 +391,6 @@ void SqlWriter::ContainsPath(const Expr& call) {
       },
       needs_all ? " AND " : " OR ");
   Write(" END");
-}
-
-// SQLite would give a null for each path that is missing.
-void SqlWriter::ExtractPaths(const Expr& call) {
-  Write("mysql_json(nullif('[' || mysql_concat_ws(','");
-  for (const Expr& path : std::span(call.args).subspan(1)) {
-    Write(", ");
-    Print(call.args[0], kCollate);
-    Write(" -> ");
-    Print(path, kCollate);
-  }
-  Write(") || ']', '[]'))");
 }
 
 void SqlWriter::CallSuffix(const Expr& call) {

@@ -133,13 +133,13 @@ void SqlWriter::Slot(const Expr& expr) {
 void SqlWriter::Bind(const Expr& literal, bool is_integer) {
   const bool is_decimal = literal.type.kind == ValueType::kDecimal;
   Write(is_decimal ? "(" : "");
-  if (cell_.empty()) {
+  if (write_bound_ == nullptr) {
     const BoundLiteral one{literal.literal, is_integer};
     const size_t at = std::ranges::find(bound_, one) - bound_.begin();
     if (at == bound_.size()) bound_.push_back(one);
     Slot({.slot = static_cast<uint32_t>(first_bound_slot_.value_or(0) + at)});
   } else {
-    Cell(is_integer ? sql::CellPart::kInteger : sql::CellPart::kText);
+    write_bound_(is_integer);
   }
   Write(is_decimal ? " + 0.0)" : "");
 }

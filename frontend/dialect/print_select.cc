@@ -94,6 +94,18 @@ bool IsUserTable(const Source& source, const std::vector<std::string_view>& comm
          (!source.database.empty() || std::ranges::none_of(common_tables, is_it));
 }
 
+void PrintCatalogTable(Cursor& cursor, const Source& source, SqlWriter& out) {
+  const std::string sql = Text("(", CatalogSql(cursor, source.name), ")");
+  std::string_view rest = sql;
+  for (const Expr& value : source.session_values) {
+    const size_t at = rest.find('?');
+    out.Write(rest.substr(0, at));
+    out.Print(value);
+    rest.remove_prefix(at + 1);
+  }
+  out.Write(rest);
+}
+
 }  // namespace
 
 // SQLite would take the first row, where MySQL fails.
@@ -285,18 +297,6 @@ void SqlWriter::TableName(const Source& source) {
   Name(source.name);
 }
 
-void SqlWriter::CatalogTable(const Source& source) {
-  const std::string sql = Text("(", CatalogSql(cursor_, source.name), ")");
-  std::string_view rest = sql;
-  for (const Expr& value : source.session_values) {
-    const size_t at = rest.find('?');
-    Write(rest.substr(0, at));
-    Print(value);
-    rest.remove_prefix(at + 1);
-  }
-  Write(rest);
-}
-
 void SqlWriter::PrintSource(const Source& source) {
   std::string_view alias = source.alias;
   if (!source.columns.empty()) {  // only a common table can rename its columns
@@ -310,7 +310,7 @@ void SqlWriter::PrintSource(const Source& source) {
   } else if (!source.nested.empty()) {
     Enclosed(true, [&] { Print(source.nested); });
   } else if (EqualsIgnoringCase(source.database, "information_schema")) {
-    CatalogTable(source);
+    PrintCatalogTable(cursor_, source, *this);
     alias = source.visible_name();
   } else {
     reads_tables_ = reads_tables_ || IsUserTable(source, common_tables_);

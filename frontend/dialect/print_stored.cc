@@ -1,5 +1,4 @@
 // See sql_writer.h: values that are written to columns.
-#include <algorithm>
 #include <charconv>
 #include <utility>
 
@@ -114,55 +113,6 @@ void SqlWriter::Converted(const Expr& value, const ColumnInfo& column) {
   Write(", ", QuoteText(column.type), ", ", QuoteText(column.name));
   const int rules = StoreRulesOf(cursor_, type);
   Write(rules != 0 ? Text(", ", rules, ")") : ")");
-}
-
-bool SqlWriter::ReadsCell(const Expr& value, const ColumnInfo* column) {
-  const size_t size = sql_.size(), cells = cells_read_;
-  cell_ = "?";
-  Stored(value, column);
-  cell_.clear();
-  sql_.resize(size);
-  return cells_read_ > cells;
-}
-
-void SqlWriter::Cell(sql::CellPart part) {
-  ++cells_read_;
-  Write(Text("mysql_cell(", cell_, ", ", static_cast<int>(part), ")"));
-}
-
-// The cursor has numbered all values of a long statement only now that it has reached the end.
-void SqlWriter::PackedRows(LiteralRows* rows, const std::function<bool(size_t)>& is_written,
-                           const std::function<void(const Expr&, size_t)>& print,
-                           const std::function<void()>& print_more) {
-  const size_t numbered =
-      cursor_.parameters() + cursor_.hidden().size() + (concat_limit_.has_value() ? 1 : 0);
-  const size_t slot = std::max(packed_slot_.value_or(0), numbered);
-  const size_t width = rows->forms().size();
-  std::string_view before = " SELECT ";
-  for (size_t column = 0; column < width; ++column) {
-    if (!is_written(column)) continue;
-    Write(std::exchange(before, ", "));
-    cell_ = Text("?", slot + 1, ", ", sql::kPackedRow, " * ", width, " + ", column);
-    const std::vector<LiteralRows::Form>& forms = rows->forms()[column];
-    const bool has_one = forms.size() == 1;
-    if (!has_one) {
-      Write("CASE ");
-      Cell(sql::CellPart::kForm);
-    }
-    for (size_t i = 0; i < forms.size(); ++i) {
-      if (!has_one) Write(Text(" WHEN ", i, " THEN "));
-      print(forms[i].value, column);
-    }
-    Write(has_one ? "" : " END");
-  }
-  cell_.clear();
-  print_more();
-  Write(Text(" FROM (WITH RECURSIVE mysql_count(n) AS (SELECT 0 UNION ALL SELECT n + 1 FROM ",
-             "mysql_count WHERE n + 1 < ?", slot + 2, ") SELECT n AS ", sql::kPackedRow,
-             " FROM mysql_count) WHERE TRUE"));
-  next_slot_ = slot + 2;
-  packed_.emplace_back(sql::Blob{rows->Pack()});
-  packed_.emplace_back(static_cast<int64_t>(rows->size()));
 }
 
 void SqlWriter::Remembered(const Source& table, const ColumnInfo& column) {

@@ -3,6 +3,7 @@
 // Errors go to the cursor that the tree came from.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <functional>
 #include <map>
@@ -16,7 +17,6 @@
 #include "frontend/dialect/conversion.h"
 #include "frontend/dialect/cursor.h"
 #include "frontend/dialect/functions.h"
-#include "frontend/dialect/literal_rows.h"
 #include "frontend/dialect/literals.h"
 #include "frontend/dialect/parameters.h"
 #include "frontend/dialect/schema.h"
@@ -60,15 +60,16 @@ class SqlWriter {
   // The rows of an INSERT may become two parameters, behind the `slots` of the source.
   void AllowPackedRows(size_t slots) { packed_slot_ = slots; }
   bool may_pack_rows() const { return packed_slot_.has_value(); }
-  // Whether the SQL for that bindable value would read its cell, and not repeat its text.
-  bool ReadsCell(const Expr& value, const ColumnInfo* column);
-  // Writes a query for the rows. `print` writes one form of a column's values, and `is_written`
-  // says whether the column has a place in the query. `print_more` writes further columns.
-  void PackedRows(LiteralRows* rows, const std::function<bool(size_t column)>& is_written,
-                  const std::function<void(const Expr& value, size_t column)>& print,
-                  const std::function<void()>& print_more);
-  // The values of those parameters, or none.
-  sql::Row TakePackedRows() { return std::move(packed_); }
+  // Returns the first of their slots. A long statement has numbered its own values only at its end.
+  size_t TakePackedSlots() {
+    const size_t numbered =
+        cursor_.parameters() + cursor_.hidden().size() + (concat_limit_.has_value() ? 1 : 0);
+    next_slot_ = std::max(packed_slot_.value_or(0), numbered) + 2;
+    return next_slot_ - 2;
+  }
+  // While it is set, this writes a bindable literal in place of a parameter.
+  void BindBy(std::function<void(bool is_integer)> write) { write_bound_ = std::move(write); }
+  void Truncate(size_t size) { sql_.resize(size); }
   std::vector<Demand> TakeDemands() { return std::move(demands_); }
 
   template <typename... Parts>
@@ -161,7 +162,7 @@ class SqlWriter {
   void Literal(const Expr& expr);
   void Slot(const Expr& expr);
   bool IsBound(const Expr& expr) const {
-    return expr.is_bindable && (first_bound_slot_.has_value() || !cell_.empty());
+    return expr.is_bindable && (first_bound_slot_.has_value() || write_bound_ != nullptr);
   }
   void Bind(const Expr& literal, bool is_integer);
   void Column(const Expr& expr);
@@ -180,7 +181,6 @@ class SqlWriter {
 
   // print_stored.cc
   void Converted(const Expr& value, const ColumnInfo& column);
-  void Cell(sql::CellPart part);
 
   // print_comparison.cc
   ConversionOptions Options() const;
@@ -223,7 +223,6 @@ class SqlWriter {
   void CountDistinct(const Expr& call);
   void GroupConcat(const Expr& call);
   void WholeGroupConcat(const Expr& call);
-  void ExtractPaths(const Expr& call);
   void ContainsPath(const Expr& call);
   void CallSuffix(const Expr& call);
 
@@ -233,7 +232,6 @@ class SqlWriter {
   void Core(const SelectCore& core, std::span<const Expr> common);
   void SeparateExtremes(const SelectCore& core);
   void ConvertedCore(const SelectCore& core, std::span<const Expr> common);
-  void CatalogTable(const Source& source);
   void PrintSource(const Source& source);
   void PrintWindow(const Window& window);
   void OrderBy(const std::vector<Ordering>& order, bool is_of_compound = false);
@@ -250,9 +248,7 @@ class SqlWriter {
   std::optional<size_t> first_bound_slot_;
   std::vector<BoundLiteral> bound_;  // in the order of their slots
   std::optional<size_t> packed_slot_;
-  sql::Row packed_;
-  std::string cell_;  // While a packed value is written, this finds it among the cells.
-  size_t cells_read_ = 0;
+  std::function<void(bool is_integer)> write_bound_;
   bool numbers_slots_ = false;  // the text under way may be written again
   bool needs_schema_ = false;
   bool locks_ = false, has_from_ = false, reads_tables_ = false;

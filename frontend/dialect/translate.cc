@@ -176,7 +176,7 @@ absl::StatusOr<TypedSql> PrintTyped(Cursor& cursor, const ParsedStatement& parse
   TypedSql typed{.sql = out.TakeSql(),
                  .parameters = out.used_slots(),
                  .bound = out.bound(),
-                 .packed_rows = out.TakePackedRows(),
+                 .packed_rows = std::move(statement.packed_rows),
                  .demands = out.TakeDemands(),
                  .table_aliases = std::move(statement.table_aliases),
                  .is_of_one_table = statement.is_of_one_table,
