@@ -120,6 +120,11 @@ void DrawReader(const admin::ComputeNodeView& node, bool is_binlog, Canvas* out)
     out->Add(absl::StrFormat("  %.0f %% warm", 100 * reader.warm_share()));
   out->EndLine();
   if (status.detail() != status.phase()) out->AddNote(status.detail());
+  if (!reader.has_pages()) return;
+  const v1::ReaderProgress::Pages& pages = reader.pages();
+  out->AddNote(Text("changes pushed by the writer: ", pages.pushed_changes(),
+                    "; cached pages: ", pages.updated(), " updated, ", pages.invalidated(),
+                    " invalidated, ", pages.fetched(), " fetched from storage"));
 }
 
 // Who would take the writer's place, or why nobody would. Nothing where no reader says.

@@ -255,6 +255,29 @@ void DrawCopies(const admin::ClusterStatus& cluster, Canvas* out) {
   if (count > kMostListed) out->AddNote(Text("and ", count - kMostListed, " more"));
 }
 
+std::string SourcesText(const admin::RepairView& repair) {
+  std::vector<std::string> parts;
+  const auto add = [&parts](uint64_t bytes, const std::string& source) {
+    if (bytes > 0) parts.push_back(Text(SizeText(bytes), " ", source));
+  };
+  add(repair.from_writer, "from the writer");
+  for (const auto& [peer, bytes] : repair.from_peer_logs) {
+    add(bytes, Text("by gossip from the log of ", peer));
+  }
+  add(repair.from_pages, "of pages copied from peers");
+  return absl::StrJoin(parts, ", ");
+}
+
+void DrawRepairs(const admin::ClusterStatus& cluster, Canvas* out) {
+  size_t count = 0;
+  for (const admin::StorageNodeView& node : cluster.nodes) {
+    const std::optional<admin::RepairView> repair = admin::RepairOf(node);
+    if (!repair || ++count > kMostListed) continue;
+    out->Add(Text("repair   ", node.name, " got ", SourcesText(*repair))).EndLine();
+  }
+  if (count > kMostListed) out->AddNote(Text("and ", count - kMostListed, " more"));
+}
+
 void DrawLateScrub(const admin::ClusterStatus& cluster, Canvas* out) {
   const auto latest =
       std::ranges::max_element(cluster.nodes, {}, &admin::StorageNodeView::late_scrub_seconds);
@@ -376,6 +399,7 @@ void DrawQuorum(const admin::ClusterStatus& cluster, Canvas* out) {
   DrawCopysets(cluster.copysets, out);
   DrawChanges(cluster, out);
   DrawCopies(cluster, out);
+  DrawRepairs(cluster, out);
   DrawLateScrub(cluster, out);
 }
 

@@ -69,6 +69,11 @@ Json ReaderJson(const ComputeNodeView& node) {
                {"lagging", reader.is_lagging()},
                {"warm_share", JsonIf(reader.has_warm_share(), reader.warm_share())},
                {"jumps", reader.jumps()}});
+  const v1::ReaderProgress::Pages& pages = reader.pages();
+  json["pages"] = JsonIf(reader.has_pages(), Json{{"pushed_changes", pages.pushed_changes()},
+                                                  {"updated", pages.updated()},
+                                                  {"invalidated", pages.invalidated()},
+                                                  {"fetched", pages.fetched()}});
   if (node.status.is_read_only()) json["read_only"] = true;
   if (reader.has_failover()) {
     json["failover"] = {{"may_lead", reader.failover().may_lead()},
@@ -95,6 +100,12 @@ Json SegmentJson(const SegmentView& segment) {
 Json StorageNodeJson(const StorageNodeView& node) {
   Json json = WithNodeJson({{"name", node.name}, {"zone", node.zone}}, node);
   json["late_scrub_seconds"] = JsonIf(node.late_scrub_seconds > 0, node.late_scrub_seconds);
+  json["repair"] = nullptr;
+  if (const std::optional<RepairView> repair = RepairOf(node)) {
+    json["repair"] = {{"writer_bytes", repair->from_writer},
+                      {"log_bytes", repair->from_peer_logs},
+                      {"page_bytes", repair->from_pages}};
+  }
   json["segments"] = JsonArray(node.segments, SegmentJson);
   return json;
 }

@@ -86,6 +86,7 @@ std::optional<MemberState> AddMember(const v1::PgProgress& pg, const v1::MemberP
   StorageNodeView* node = FindOrAddNode(member.node(), cluster);
   if (node->zone.empty()) node->zone = member.zone();
   SegmentView* segment = FindOrAddSegment(pg.pg(), node);
+  segment->resent_bytes = member.resent_bytes();
   const std::optional<MemberState> state = rpc::StateOf(member);
   // The writer gives a member up only after some seconds of silence.
   const bool has_gone =
@@ -321,6 +322,18 @@ std::string DescribeChange(const ChangeView& change) {
   }
   if (progress.is_held()) text += ", held";
   return text;
+}
+
+std::optional<RepairView> RepairOf(const StorageNodeView& node) {
+  RepairView repair;
+  for (const SegmentView& segment : node.segments) {
+    const v1::RepairSources& peers = segment.status.repaired();
+    repair.from_writer += segment.resent_bytes;
+    for (const auto& [peer, bytes] : peers.log_bytes()) repair.from_peer_logs[peer] += bytes;
+    repair.from_pages += peers.page_bytes();
+  }
+  const bool has_any = repair.from_writer + repair.from_pages > 0 || !repair.from_peer_logs.empty();
+  return has_any ? std::optional(std::move(repair)) : std::nullopt;
 }
 
 std::vector<std::string> StuckNodes(const ClusterStatus& cluster) {

@@ -35,6 +35,7 @@ struct SegmentView {
   std::optional<int> rebuilt_percent;         // of all its work, while it catches up from its peers
   v1::SegmentStatus status;                   // empty if its node did not answer
   std::optional<uint64_t> seconds_left = {};  // of that work
+  uint64_t resent_bytes = 0;                  // as in MemberProgress
 };
 
 struct NodeView {
@@ -135,6 +136,15 @@ std::set<std::string> MemberNodes(const std::vector<ComputeNodeAnswer>& compute)
 std::string DescribeChange(const ChangeView& change);
 // "pages copied 41 % (12 MiB), about 20s left"
 std::string DescribeCopy(int percent, uint64_t page_bytes, std::optional<uint64_t> seconds_left);
+
+// Where the segments of a node have got what they had missed, in bytes.
+struct RepairView {
+  uint64_t from_writer = 0;
+  std::map<std::string, uint64_t> from_peer_logs;
+  uint64_t from_pages = 0;
+};
+// nullopt: nobody reports a repair of this node.
+std::optional<RepairView> RepairOf(const StorageNodeView& node);
 
 // "az1-a is stuck: disk /data/az1-a", for each node that reports stuck parts.
 std::vector<std::string> StuckNodes(const ClusterStatus& cluster);

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -69,6 +70,14 @@ struct CatchUpProgress {
     return done_bytes == 0 ? 0 : done / (done + static_cast<double>(left_bytes));
   }
   bool operator==(const CatchUpProgress&) const = default;
+};
+
+// What a segment has got from its peers since its node started.
+struct RepairSources {
+  std::map<std::string, uint64_t> log_bytes = {};  // by peer
+  uint64_t page_bytes = 0;
+
+  bool operator==(const RepairSources&) const = default;
 };
 
 // Asks a segment which volume epoch it has promised to stay with; travels on the append stream. The
@@ -155,6 +164,7 @@ struct SegmentStatus {
   // It is empty if the segment lacks nothing, or the size of the work is not known yet.
   std::optional<CatchUpProgress> catch_up = {};
   uint32_t missing_copies = 0;  // as the last claim that had the number told it
+  RepairSources repaired = {};
 };
 
 // A storage node and the segments it hosts.

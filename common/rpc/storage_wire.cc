@@ -317,6 +317,11 @@ void ToProto(const protocol::SegmentStatus& status, v1::SegmentStatus* out,
   SetCopies(status.copies, out);
   out->set_repair_steps(status.repair_steps);
   out->set_missing_copies(status.missing_copies);
+  if (const protocol::RepairSources& from = status.repaired; from != protocol::RepairSources()) {
+    v1::RepairSources* const repaired = out->mutable_repaired();
+    repaired->mutable_log_bytes()->insert(from.log_bytes.begin(), from.log_bytes.end());
+    repaired->set_page_bytes(from.page_bytes);
+  }
   if (const auto& catch_up = status.catch_up) {
     out->mutable_catch_up()->set_done_bytes(catch_up->done_bytes);
     out->mutable_catch_up()->set_left_bytes(catch_up->left_bytes);
@@ -369,6 +374,9 @@ absl::StatusOr<protocol::SegmentStatus> FromProto(const v1::SegmentStatus& in,
   status.copies = CopiesOf(in);
   status.repair_steps = in.repair_steps();
   status.missing_copies = in.missing_copies();
+  for (const auto& [peer, bytes] : in.repaired().log_bytes())
+    status.repaired.log_bytes[peer] = bytes;
+  status.repaired.page_bytes = in.repaired().page_bytes();
   if (in.has_catch_up()) {
     const v1::CatchUp& catch_up = in.catch_up();
     status.catch_up = {catch_up.done_bytes(), catch_up.left_bytes()};

@@ -30,8 +30,11 @@ ViewJson SampleJson(const v1::ActivitySample& sample) {
   const auto known = [](bool is_known, double value) {
     return is_known ? ViewJson(value) : ViewJson();
   };
+  const std::optional<RoleKind> role = ParseRole(sample.role());
+  const bool counts_commits = !role || IsVolumeOwnerRole(role) || sample.commits() > 0;
   return {{"at_ms", sample.at_ms()},
-          {"commits", sample.commits()},
+          {"leads", !IsFollowerRole(role)},
+          {"commits", counts_commits ? ViewJson(sample.commits()) : ViewJson()},
           {"reads", sample.reads()},
           {"commit_p50_ms", known(sample.has_commit_p50_ms(), sample.commit_p50_ms())},
           {"commit_p99_ms", known(sample.has_commit_p99_ms(), sample.commit_p99_ms())},

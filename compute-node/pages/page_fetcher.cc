@@ -143,6 +143,7 @@ class PageFetcher::Run : public std::enable_shared_from_this<Run> {
     }
     if (is_final) {
       if (is_hedge && reply.ok()) owner_.hedge_wins_.fetch_add(1, std::memory_order_relaxed);
+      if (reply.ok()) owner_.pages_.fetch_add(reply->pages.size(), std::memory_order_relaxed);
       return Finish(std::move(reply));
     }
     owner_.retries_.fetch_add(1, std::memory_order_relaxed);
@@ -264,7 +265,7 @@ absl::Duration PageFetcher::HedgeDelay(const SegmentChoice& choice, NodeIndex no
 }
 
 PageFetcherCounters PageFetcher::counters() const {
-  return {fetches_, requests_, hedges_, hedge_wins_, retries_};
+  return {fetches_, requests_, hedges_, hedge_wins_, retries_, pages_};
 }
 
 absl::Duration PageFetcher::MeanLatency(NodeIndex node) const {

@@ -36,6 +36,7 @@ struct PageFetch {
 
 struct PageFetcherCounters {  // since start
   uint64_t fetches = 0, requests = 0, hedges = 0, hedge_wins = 0, retries = 0;
+  uint64_t pages = 0;  // that have arrived
 };
 
 class PageFetcher {
@@ -77,7 +78,8 @@ class PageFetcher {
   // A fetch of many pages takes far longer than one of a few, so each kind has its own measures.
   SegmentChoice choice_, bulk_choice_;
   Prng prng_;
-  std::atomic<uint64_t> fetches_{0}, requests_{0}, hedges_{0}, hedge_wins_{0}, retries_{0};
+  std::atomic<uint64_t> fetches_{0}, requests_{0}, hedges_{0}, hedge_wins_{0}, retries_{0},
+      pages_{0};
 };
 
 }  // namespace sextant::compute

@@ -55,6 +55,7 @@ bool Activity::NeedsGroups() const {
 void Activity::Tick(const v1::ComputeStatus& status, absl::Time now) {
   v1::ActivitySample sample;
   sample.set_at_ms(UnixMillis(now));
+  sample.set_role(status.role());
   const uint64_t reads = statements_.reads();
   sample.set_reads(static_cast<uint32_t>(reads - std::exchange(last_reads_, reads)));
   std::vector<v1::ClusterEvent> events = ChangesBetween(last_status_, status);

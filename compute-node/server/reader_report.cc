@@ -53,6 +53,12 @@ void FillReaderStatus(const compute::ReaderStatus& status, v1::ComputeStatus* ou
   v1::ReaderProgress* reader = out->mutable_reader();
   reader->set_is_connected(status.is_following);
   reader->set_published(status.published.value());
+  v1::ReaderProgress::Pages* const pages = reader->mutable_pages();
+  pages->set_pushed_changes(status.applied_changes + status.invalidated_changes +
+                            status.dropped_changes);
+  pages->set_updated(status.applied_changes);
+  pages->set_invalidated(status.invalidated_changes);
+  pages->set_fetched(status.fetched_pages);
   reader->set_jumps(status.counters.jumps);
   if (status.warmth.share) reader->set_warm_share(*status.warmth.share);
   reader->set_is_warming(status.warmth.is_warming);

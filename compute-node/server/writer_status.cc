@@ -22,6 +22,7 @@ void FillPg(const compute::PgProgress& progress, const compute::WriterProgress& 
     row->set_unanswered_seconds(absl::ToDoubleSeconds(member.unanswered));
     row->set_lag_seconds(absl::ToDoubleSeconds(member.lag));
     row->set_catch_up_seconds(absl::ToDoubleSeconds(member.catch_up));
+    row->set_resent_bytes(member.resent_bytes);
     row->set_lag_records(writer.Lag(member.scl, progress.last_lsn));
   }
   shown->set_membership(volume::FormatMembershipEpoch(membership.epoch));

@@ -378,6 +378,7 @@ ReaderStatus ReaderVolume::status() const {
   status.applied_changes = applied_changes_;
   status.dropped_changes = dropped_changes_;
   status.invalidated_changes = invalidated_changes_;
+  status.fetched_pages = fetcher_.counters().pages;
   if (is_following_) status.lag_us = lags_.Sum(rpc::SteadyNow());
   status.last_lag = last_lag_;
   if (is_following_) status.warmth = warmer_.progress();

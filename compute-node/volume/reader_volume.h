@@ -100,6 +100,7 @@ struct ReaderStatus {
   uint64_t waits = 0;
   RedoReaderCounters counters;
   uint64_t applied_changes = 0, dropped_changes = 0, invalidated_changes = 0;
+  uint64_t fetched_pages = 0;
   // In microseconds, of what became visible in the last LagWindow::kSeconds; nullopt: unknown, it
   // is cut off.
   std::optional<Histogram> lag_us;

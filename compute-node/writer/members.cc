@@ -99,6 +99,7 @@ Lsn Members::SclOf(MemberAddress m) const {
 MemberProgress Members::Progress(MemberAddress m) const {
   MemberProgress progress{StateOf(m), SclOf(m), stalls_.Age(m), LagOf(m)};
   if (IsUp(m) && IsBehind(m)) progress.repair_steps = nodes_.at(NodeAt(m)).repair_steps;
+  progress.resent_bytes = shipper_.resent_bytes(m);
   const Shipper::Backlog backlog = shipper_.BacklogOf(m);
   if (progress.lag > protocol::kMaxLag && backlog.offset > At(m).kept_up_offset) {
     progress.catch_up = (stalls_.running_time() - At(m).kept_up_at) * backlog.bytes /

@@ -43,6 +43,7 @@ struct MemberProgress {
   absl::Duration lag = {};         // The age of the oldest durable batch that it has yet to store.
   absl::Duration catch_up = {};  // It needs so long for those at its rate. Zero: that is not known.
   uint64_t repair_steps = 0;     // Those of its node, while the member is behind.
+  uint64_t resent_bytes = 0;     // Shipper::resent_bytes
 };
 
 class Members {

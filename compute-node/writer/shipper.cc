@@ -70,6 +70,7 @@ void Shipper::Start(MemberAddress member, Lsn scl) {
        .next = group.FirstAbove(scl),
        .acked = group.FirstAbove(scl),
        .scl = scl};
+  ShareOf(member).resent.missed_through = group.pgcl;
   DropHeldByAll(&group);
   Pump(member);
 }
@@ -145,6 +146,7 @@ void Shipper::Abandon(MemberAddress member) {
 
 void Shipper::Join(MemberAddress member, const std::string& node) {
   At(member) = {};
+  ShareOf(member).resent = {};
   ShareOf(member).node = node_numbers_.try_emplace(node, nodes_.size()).first->second;
   nodes_.resize(node_numbers_.size());
 }
@@ -240,6 +242,11 @@ void Shipper::SendNext(MemberAddress member) {
   sends_.push_back({member, batch});
   m.last_sent = batch.last_lsn;
   if (m.is_behind) m.bytes_above_gap += bytes;
+  Resent& resent = ShareOf(member).resent;
+  if (resent.counted_through < batch.last_lsn && batch.last_lsn <= resent.missed_through) {
+    resent.counted_through = batch.last_lsn;
+    resent.bytes += bytes;
+  }
   Node& node = nodes_[ShareOf(member).node];
   ShareOf(member).in_flight.push_back({batch.last_lsn, node.sent_bytes, bytes});
   node.sent_bytes += bytes;

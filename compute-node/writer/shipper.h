@@ -83,6 +83,9 @@ class Shipper {
   };
   Backlog BacklogOf(MemberAddress member) const;
 
+  // Of the batches that were on a write quorum before the member was started, each counted once.
+  uint64_t resent_bytes(MemberAddress member) const { return ShareOf(member).resent.bytes; }
+
   // The member lacks batches that are no longer kept.
   bool IsBehind(MemberAddress member) const;
   // It has not acknowledged batches that were sent to it, or that wait for their turn.
@@ -141,11 +144,16 @@ class Shipper {
     uint64_t lowest_answered = UINT64_MAX;  // a position
     std::deque<MemberAddress> turns;
   };
+  struct Resent {
+    Lsn counted_through, missed_through;
+    uint64_t bytes = 0;
+  };
   // A member's part of its node's stream.
   struct Share {
     size_t node = 0;
     std::list<InFlight> in_flight;  // Most are empty, and an empty deque takes memory.
     bool awaits_turn = false;
+    Resent resent;
   };
   struct Group {
     std::deque<Kept> kept;

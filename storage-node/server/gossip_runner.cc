@@ -321,6 +321,7 @@ protocol::AppendAck GossipRunner::Take(const protocol::SegmentStatus& status,
     if (!ack.has_value()) return {.scl = scl};
     // Refused: the epoch has moved on, or there is no room. Asked again in a while.
     if (!ack->status.ok()) return {.scl = scl, .status = ack->status};
+    node_->CountRepaired(status.segment, {.log_bytes = {{peer, batch.bytes->size()}}});
     counters_.records.Add(batch.header.record_count);
     catch_up->meter.Fetched(batch.bytes->size(),
                             CountUsableLsns(scl, batch.last_lsn, status.truncations));

@@ -70,6 +70,7 @@ CatchUpStep RebuildRunner::CopyPages(const protocol::SegmentStatus& status, cons
   }
   const uint64_t page_bytes = status.descriptor.geometry.page_bytes;
   if (!Store(ask, *reply, reply->pages.size() * page_bytes, &rebuild)) return {};
+  node_.CountRepaired(status.segment, {.page_bytes = reply->pages.size() * page_bytes});
   counters_.pages.Add(reply->pages.size());
   if (reply->end != PageNo()) catch_up->meter.ExpectLog(reply->log_bytes_per_lsn);
   // Looking at a page that has not changed is work too.

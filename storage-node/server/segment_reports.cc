@@ -26,6 +26,7 @@ void SegmentReports::Complete(SegmentSlot* slot, protocol::SegmentStatus* status
   if (slot->able_writer_heard_at) status->commit_silence = now - *slot->able_writer_heard_at;
   status->lease_left = slot->LeaseLeft();
   status->missing_copies = slot->missing_copies;
+  status->repaired = slot->repaired;
   status->catch_up = slot->catch_up;
   if (status->catch_up && now - slot->measured_at > CatchUpMeter::kWindow) {
     status->catch_up->time_left.reset();

@@ -35,9 +35,10 @@ struct SegmentSlot {
   // Its last measurement and the time of that; both guarded by mutex.
   std::optional<protocol::CatchUpProgress> catch_up;
   Instant measured_at;
-  uint32_t missing_copies = 0;  // as in SegmentStatus; guarded by mutex
-  uint64_t untaken_bytes = 0;   // of batches since the last TakeOutput; guarded by mutex
-  absl::Status refused_claim;   // the last that was malformed; guarded by mutex
+  protocol::RepairSources repaired;  // guarded by mutex
+  uint32_t missing_copies = 0;       // as in SegmentStatus; guarded by mutex
+  uint64_t untaken_bytes = 0;        // of batches since the last TakeOutput; guarded by mutex
+  absl::Status refused_claim;        // the last that was malformed; guarded by mutex
   // When a writer of the promised epoch gave its last sign of life; guarded by mutex.
   Instant writer_heard_at = rpc::SteadyNow();
   // The same for one that could commit, once any writer has been heard; guarded by mutex.

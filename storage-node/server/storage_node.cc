@@ -99,6 +99,7 @@ class StorageNodeImpl : public StorageNode {
   absl::Status DropOlderVersions(SegmentId segment, std::span<const PageVersion> kept) override;
   void SetRebuild(SegmentId segment, std::optional<protocol::RebuildProgress> progress) override;
   void SetCatchUp(SegmentId segment, std::optional<protocol::CatchUpProgress> progress) override;
+  void CountRepaired(SegmentId segment, const protocol::RepairSources& more) override;
   void CountRepairStep() override { reports_.CountRepairStep(); }
   void SetDamagedPages(SegmentId segment, size_t count) override;
   std::vector<std::pair<SegmentId, DamagedPage>> TakeDamagedPages() override {
@@ -371,6 +372,14 @@ void StorageNodeImpl::SetCatchUp(SegmentId segment,
   std::lock_guard<std::mutex> lock(slot->mutex);
   slot->catch_up = progress;
   slot->measured_at = rpc::SteadyNow();
+}
+
+void StorageNodeImpl::CountRepaired(SegmentId segment, const protocol::RepairSources& more) {
+  SegmentSlot* slot = Find(segment);
+  if (slot == nullptr) return;
+  std::lock_guard<std::mutex> lock(slot->mutex);
+  for (const auto& [peer, bytes] : more.log_bytes) slot->repaired.log_bytes[peer] += bytes;
+  slot->repaired.page_bytes += more.page_bytes;
 }
 
 void StorageNodeImpl::SetDamagedPages(SegmentId segment, size_t count) {

@@ -164,6 +164,8 @@ class StorageNode {
   virtual void SetRebuild(SegmentId segment, std::optional<protocol::RebuildProgress> progress) = 0;
   // The same for the whole catch-up.
   virtual void SetCatchUp(SegmentId segment, std::optional<protocol::CatchUpProgress> progress) = 0;
+  // Adds to SegmentStatus::repaired.
+  virtual void CountRepaired(SegmentId segment, const protocol::RepairSources& more) = 0;
   // A copy has advanced; see SegmentStatus::repair_steps.
   virtual void CountRepairStep() = 0;
   // How many damaged page versions are yet to be replaced, for Status().

@@ -171,6 +171,25 @@ export function showZones(place, { nodes, other_nodes: others }) {
   });
 }
 
+export function showRepairs(panel, { nodes }) {
+  const repaired = nodes.filter(({ repair }) => repair);
+  panel.hidden = repaired.length === 0;
+  const size = (number) => ({ text: number > 0 ? bytes(number) : "–", className: "number" });
+  fillRows(panel.querySelector("tbody"), repaired.map(({ name, repair }) => {
+    const logs = Object.entries(repair.log_bytes).map(([peer, number]) => `${bytes(number)} from ${peer}`);
+    return { key: name, cells: [name, size(repair.writer_bytes), size(repair.page_bytes), { text: logs.join(", ") || "–", className: "wide" }] };
+  }));
+}
+
+export function showReaders(panel, { readers }) {
+  const known = readers.filter(({ pages }) => pages);
+  panel.hidden = known.length === 0;
+  fillRows(panel.querySelector("tbody"), known.map(({ name, pages }) => ({
+    key: name,
+    cells: [name, ...[pages.pushed_changes, pages.updated, pages.invalidated, pages.fetched].map((number) => ({ text: count(number), className: "number" }))],
+  })));
+}
+
 // The panel appears once the database's groups lie on different nodes.
 export function showCopysets(panel, { copysets }) {
   panel.hidden = copysets.length < 2;

@@ -1,5 +1,5 @@
 // Asks the node that the page came from, once a second, and goes to another when it is gone.
-import { judge, showComputeNodes, showCopysets, showRegions, showZones } from "./cluster.js";
+import { judge, showComputeNodes, showCopysets, showReaders, showRegions, showRepairs, showZones } from "./cluster.js";
 import { judgeFleet, showFleet } from "./fleet.js";
 import { Events, showContention, showStatements, showWaiting, watchScrolling } from "./lists.js";
 import { showLogs } from "./logs.js";
@@ -114,9 +114,11 @@ function show(status) {
   showOverview($("overview"), status);
   plots.draw(history, second);
   showZones($("zones"), cluster);
+  showRepairs($("repairs"), cluster);
   showCopysets($("copysets"), cluster);
   const readsOf = (name) => history.latest(name, second)?.reads ?? null;
   showComputeNodes($("compute").tBodies[0], cluster, readsOf, toolsFor);
+  showReaders($("readers"), cluster);
   showFleet($("fleet"), status);
   showLogs($("logs"), cluster.raw);
   showShards($("shards"), shards);
@@ -176,7 +178,7 @@ async function lose(error) {
   const other = await findOther();
   if (!other) return showState({ mark: "bad", title: "No connection", text: `${text}; no other node is to be found` });
   // A login stays with the address that it was given to.
-  location.replace(`${other[1]}#instead-of=${encodeURIComponent(from)}`);
+  location.replace(`${other[1]}#${new URLSearchParams({ "instead-of": from, history: history.pack() })}`);
 }
 
 // --- the loop
@@ -214,8 +216,10 @@ document.addEventListener("visibilitychange", () => {
   if (!document.hidden) timer = setTimeout(turn, 0);
 });
 
-const insteadOf = new URLSearchParams(location.hash.slice(1)).get("instead-of");
+const brought = new URLSearchParams(location.hash.slice(1));
+const insteadOf = brought.get("instead-of");
 if (insteadOf) {
+  history.unpack(brought.get("history") ?? "");
   events.note(`${insteadOf} stopped answering, so this page comes from another node`);
   window.history.replaceState(null, "", location.pathname);
 }

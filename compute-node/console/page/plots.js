@@ -3,6 +3,7 @@ import { axisFromZero, Chart, lineKey } from "./chart.js";
 import { count, element, millis, setText } from "./text.js";
 
 const kSeconds = 300;
+const kFields = ["at_ms", "leads", "commits", "reads", "commit_p50_ms", "commit_p99_ms", "lag_p50_ms", "lag_p99_ms"];
 
 // What all nodes did, second by second.
 export class History {
@@ -20,6 +21,21 @@ export class History {
     const newest = Math.max(...seconds.keys(), 0);
     for (const second of seconds.keys()) {
       if (second < newest - 2 * kSeconds) seconds.delete(second);
+    }
+  }
+
+  // As text for a link, with which the page takes its history to another node.
+  pack() {
+    const rowOf = (sample) => kFields.map((field) => (sample[field] === null ? "" : Number(Number(sample[field]).toFixed(2)))).join("_");
+    return [...this.#nodes].map(([node, seconds]) => [node, ...[...seconds.values()].slice(-kSeconds).map(rowOf)].join("*")).join(" ");
+  }
+
+  // Anybody can write a link, so only finite numbers are taken from it.
+  unpack(text) {
+    const numberOf = (cell) => (cell && Number.isFinite(Number(cell)) ? Number(cell) : null);
+    const sampleOf = (cells) => Object.fromEntries(kFields.map((field, i) => [field, numberOf(cells[i])]));
+    for (const [node, ...rows] of text.split(" ").map((part) => part.split("*"))) {
+      this.add(node, rows.slice(-kSeconds).map((row) => sampleOf(row.split("_"))));
     }
   }
 
@@ -43,9 +59,14 @@ export class History {
   }
 }
 
-const sumOf = (name) => (samples) => samples.reduce((sum, sample) => sum + sample[name], 0);
+const knownOf = (name, samples) => samples.map((sample) => sample[name]).filter((value) => value !== null);
+// The total is unknown for a second of which only readers have told.
+const sumOf = (name) => (samples) => {
+  const known = samples.some(({ leads }) => leads) ? knownOf(name, samples) : [];
+  return known.length > 0 ? known.reduce((sum, value) => sum + value) : null;
+};
 const mostOf = (name) => (samples) => {
-  const known = samples.map((sample) => sample[name]).filter((value) => value !== null);
+  const known = knownOf(name, samples);
   return known.length > 0 ? Math.max(...known) : null;
 };
 
@@ -80,21 +101,22 @@ class Plot {
 
   draw(history, now) {
     const all = this.lines.map(([, merge]) => history.series(now, merge));
-    const most = Math.max(0, ...all.flat().map(([, value]) => value ?? 0));
+    const known = all.flat().map(([, value]) => value).filter((value) => value !== null);
+    const most = Math.max(0, ...known);
     this.chart.draw(timeAxis(now, this.chart.drawing.clientWidth < 300), axisFromZero(most, this.show),
                     all.map((points, i) => ({ style: styleOf(i), points })));
-    this.tell(all, most);
+    this.tell(all, known.length > 0 ? this.show(most) : "unknown");
   }
 
   // The newest values beside the title, and all of it in words.
-  tell(all, most) {
+  tell(all, highest) {
     const words = this.lines.map(([name], i) => {
       const [, value] = all[i].findLast(([, known], at) => known !== null && at > kSeconds - 5) ?? [0, null];
       const text = `${name} ${value === null ? "–" : this.show(value)}`.trim();
       setText(this.values[i], text);
       return text;
     });
-    this.chart.describe(`${this.title} now: ${words.join(", ")}. Highest of the last five minutes: ${this.show(most)}.`);
+    this.chart.describe(`${this.title} now: ${words.join(", ")}. Highest of the last five minutes: ${highest}.`);
   }
 }
 
