@@ -4,7 +4,7 @@ sextant_library(sextant_generators RPC
                         compare/commit_ledger.cc compare/lag_sampler.cc compare/measure_path.cc compare/report.cc compare/traffic_meter.cc
                 DEPS sextant_backup sextant_client sextant_cluster sextant_cluster_client sextant_json absl::str_format)
 # sextant_quorum_bench: what `sextant bench report` measures and writes.
-sextant_library(sextant_quorum_bench RPC SOURCES disk_floor.cc quorum_report.cc quorum_run.cc
+sextant_library(sextant_quorum_bench RPC SOURCES disk_floor.cc quorum_report.cc quorum_run.cc rate_search.cc
                 DEPS absl::cleanup sextant_generators sextant_report)
 
 sextant_test(generators_test RPC WHOLE SOURCES due_commits_test.cc latency_chart_test.cc quorum_test.cc workload_test.cc

@@ -33,14 +33,10 @@ QuorumDocument LatencyJson(const Histogram& latency, double units_in_milli = kNa
     if (at(1 - 1 / one_in).is_null()) break;
     distribution.push_back({std::round(100 * one_in) / 100, at(1 - 1 / one_in)});
   }
-  return {{"count", latency.count()},
-          {"p50_ms", at(0.5)},
-          {"p90_ms", at(0.9)},
-          {"p99_ms", at(0.99)},
-          {"p999_ms", at(0.999)},
-          {"p9999_ms", at(0.9999)},
-          {"max_ms", static_cast<double>(latency.max()) / units_in_milli},
-          {"distribution", std::move(distribution)}};
+  return {{"count", latency.count()}, {"p50_ms", at(0.5)},
+          {"p90_ms", at(0.9)},        {"p99_ms", at(0.99)},
+          {"p999_ms", at(0.999)},     {"p9999_ms", at(0.9999)},
+          {"max_ms", at(1)},          {"distribution", std::move(distribution)}};
 }
 
 QuorumDocument StepJson(const BenchReport& step) {
@@ -90,9 +86,10 @@ std::string LatencyLine(const std::string& name, const Histogram& latency_ns) {
 // Whether `value` has all that `model` has, with the same types. Null stands for a part that was
 // not measured, and in the model for a percentile. The model of a list has one element.
 bool HasShapeOf(const QuorumDocument& value, const QuorumDocument& model) {
-  // Reports of release 0.5.0 lack these.
-  constexpr std::array kLater = {"unanswered",    "sent_late",   "clients",  "max_ms",
-                                 "whole_latency", "file_system", "warnings", "errors"};
+  // Reports of earlier releases lack these.
+  constexpr std::array kLater = {"unanswered", "sent_late",     "clients",
+                                 "max_ms",     "whole_latency", "file_system",
+                                 "warnings",   "errors",        "p50_bound_ms"};
   if (model.is_number()) return value.is_number();
   if (model.is_null()) return value.is_number() || value.is_null();
   if (value.type() != model.type()) return false;
@@ -103,7 +100,8 @@ bool HasShapeOf(const QuorumDocument& value, const QuorumDocument& model) {
   for (const auto& [key, part] : model.items()) {
     if (!value.contains(key) && std::count(kLater.begin(), kLater.end(), key) > 0) continue;
     if (!value.contains(key)) return false;
-    const bool is_unmeasured = (key == "floor" || key == "outage") && value[key].is_null();
+    const bool is_unmeasured =
+        (key == "floor" || key == "outage" || key == "max_ms") && value[key].is_null();
     if (!is_unmeasured && !HasShapeOf(value[key], part)) return false;
   }
   return true;
@@ -114,12 +112,13 @@ QuorumDocument ModelOfReport() {
   load.latency_ns.Record(1);
   load.whole_latency_ns.Record(1);
   const QuorumRun run{.floor_ns = load.latency_ns,
-                      .steps = {load},
+                      .steps = {{load}},
                       .steady = load,
                       .outage = load,
                       .marks = {{}},
                       .file_system = "tmpfs"};
   QuorumDocument model = QuorumJson(run, {.flags = {""}});
+  model["highest_rate"] = nullptr;
   model["steady"]["acknowledgements"].push_back({{"name", ""}, {"latency", model["floor"]}});
   return model;
 }
@@ -136,7 +135,7 @@ std::vector<std::string> QuorumWarnings(const QuorumRun& run) {
   const auto check = [&rates](const BenchReport& load) {
     if (load.IsLimitedByLoad()) rates.insert(std::llround(load.options.rate));
   };
-  std::ranges::for_each(run.steps, check);
+  std::ranges::for_each(run.steps.loads, check);
   check(run.steady);
   if (run.outage.has_value()) check(*run.outage);
   if (rates.empty()) return warnings;
@@ -153,16 +152,19 @@ std::string QuorumText(const QuorumRun& run) {
   const auto add = [&text](const BenchReport& load, const std::string& what) {
     text += LatencyLine(absl::StrFormat("%.0f/s, %s", load.options.rate, what), load.latency_ns);
   };
-  const auto kept_rate = [](const BenchReport& step) {
-    return IsBehind(step) ? 0 : step.options.rate;
-  };
-  add(run.steps.front(), "the lowest step");
-  add(*std::ranges::max_element(run.steps, {}, kept_rate), "the highest step");
+  const BenchReport* const highest = run.steps.Highest();
+  add(run.steps.loads.front(), "the lowest step");
+  if (highest != nullptr) add(*highest, "the highest step");
   add(run.steady, "held");
   if (run.outage.has_value()) {
     add(*run.outage, Text(kOutageZone, " is killed"));
     text += LatencyLine("  with failure and return", run.outage->whole_latency_ns);
   }
+  text += absl::StrFormat(
+      "%s with a p50 within %.0f ms and no growing backlog\n",
+      highest != nullptr ? absl::StrFormat("the highest step was held for %.0f s", highest->seconds)
+                         : "no step could be held",
+      run.steps.BoundMs());
   text += Text(run.errors + run.unanswered, " commits failed\n");
   if (run.unanswered > 0) text += Text(run.unanswered, " of them got no answer in time\n");
   if (!run.file_system.empty()) text += Text("file system: ", run.file_system, "\n");
@@ -171,7 +173,10 @@ std::string QuorumText(const QuorumRun& run) {
 
 QuorumDocument QuorumJson(const QuorumRun& run, const RunSetting& setting) {
   QuorumDocument steps = QuorumDocument::array(), timeline = QuorumDocument::array(), outage;
-  for (const BenchReport& step : run.steps) steps.push_back(StepJson(step));
+  for (const BenchReport& step : run.steps.loads) {
+    steps.emplace_back(StepJson(step))["is_behind"] = !run.steps.Passes(step);
+  }
+  const BenchReport* const highest = run.steps.Highest();
   AddSeconds(run.steady, run.began, &timeline);
   if (run.outage.has_value()) {
     outage = StepJson(*run.outage);
@@ -196,7 +201,9 @@ QuorumDocument QuorumJson(const QuorumRun& run, const RunSetting& setting) {
           {"errors", run.errors},
           {"unanswered", run.unanswered},
           {"floor", run.floor_ns ? LatencyJson(*run.floor_ns) : QuorumDocument()},
-          {"highest_rate", HighestRateOf(run.steps)},
+          {"highest_rate",
+           highest != nullptr ? QuorumDocument(highest->options.rate) : QuorumDocument()},
+          {"p50_bound_ms", run.steps.BoundMs()},
           {"steps", std::move(steps)},
           {"steady", SteadyJson(run)},
           {"outage", std::move(outage)},

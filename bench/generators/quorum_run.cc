@@ -2,12 +2,11 @@
 #include "bench/generators/quorum_run.h"
 
 #include <algorithm>
-#include <cmath>
+#include <functional>
 
 #include "absl/strings/str_format.h"
 #include "bench/generators/disk_floor.h"
 #include "client/session.h"
-#include "common/base/check.h"
 #include "common/base/status.h"
 #include "common/channel/append_frames.h"
 #include "common/run/clock.h"
@@ -16,9 +15,8 @@
 namespace sextant::cli {
 namespace {
 
-constexpr double kFirstRate = 250;
-constexpr double kKeptShare = 0.95;  // of the offered rate
-constexpr double kHeldShare = 0.4;   // of the highest rate
+// The highest step is held for twice the default --retain-s at most.
+constexpr double kLongestConfirmSeconds = 120;
 constexpr double kStepWarmUp = 0.2;  // of a step's time
 // The zone is up, down, and up again for so many steps each.
 constexpr double kStepsBefore = 1, kStepsDown = 2, kStepsAfter = 4;
@@ -36,13 +34,8 @@ class QuorumBench {
       ASSIGN_OR_RETURN(run.floor_ns, MeasureDiskFloor(plan_.floor_folder, plan_.load.value_bytes,
                                                       absl::Seconds(plan_.step_seconds)));
     }
-    while (const std::optional<double> rate = NextRateOf(run.steps)) {
-      ASSIGN_OR_RETURN(run.steps.emplace_back(), Step(*rate));
-      // One stall of a busy machine would otherwise end the series.
-      if (!IsBehind(run.steps.back())) continue;
-      ASSIGN_OR_RETURN(run.steps.back(), Step(*rate));
-    }
-    const double rate = plan_.hold_rate > 0 ? plan_.hold_rate : HoldRateOf(run.steps);
+    ASSIGN_OR_RETURN(run.steps, SearchHighestRate(std::bind_front(&QuorumBench::Step, this)));
+    const double rate = plan_.hold_rate > 0 ? plan_.hold_rate : run.steps.SteadyRate();
     run.began = run::Now();
     report::ClusterWatch watch(plan_.endpoints, run.began);
     const double third = plan_.hold_seconds / 3;
@@ -80,8 +73,12 @@ class QuorumBench {
     return load;
   }
 
-  absl::StatusOr<BenchReport> Step(double rate) {
-    return Load("step", OptionsAt(rate, kStepWarmUp * plan_.step_seconds, plan_.step_seconds));
+  absl::StatusOr<BenchReport> Step(double rate, bool is_held) {
+    const double step = plan_.step_seconds;
+    const double held =
+        std::max(step, std::min(2 * plan_.hold_seconds / 3, kLongestConfirmSeconds));
+    return Load(is_held ? "confirming the step" : "step",
+                OptionsAt(rate, kStepWarmUp * step, is_held ? held : step));
   }
 
   absl::StatusOr<BenchReport> Outage(double rate) {
@@ -106,8 +103,12 @@ class QuorumBench {
 }  // namespace
 
 bool QuorumRun::IsCollecting() const {
-  return std::ranges::any_of(marks, [this](const report::Mark& mark) {
-    return mark.kind == report::Mark::kCollection && mark.from <= steady.options.warmup_seconds;
+  // A mark ends at the first poll that sees nothing, which is up to two polls after the collection.
+  constexpr double kLateSeconds = 1;
+  const double from = steady.options.warmup_seconds, to = from + steady.seconds;
+  return std::ranges::any_of(marks, [&](const report::Mark& mark) {
+    return mark.kind == report::Mark::kCollection && mark.from <= to &&
+           mark.to > from + kLateSeconds;
   });
 }
 
@@ -120,34 +121,6 @@ BenchOptions LoadAtRate(BenchOptions load, double rate) {
   if (load.clients == 0) load.clients = static_cast<int>(std::clamp(rate, 256.0, 100'000.0));
   load.streams = 1 + (load.clients - 1) / static_cast<int>(channel::kMaxUnansweredAppends);
   return load;
-}
-
-bool IsBehind(const BenchReport& step) { return step.PerSecond() < kKeptShare * step.options.rate; }
-
-double HighestRateOf(const std::vector<BenchReport>& steps) {
-  double highest = 0;
-  for (const BenchReport& step : steps) {
-    if (!IsBehind(step)) highest = std::max(highest, step.options.rate);
-  }
-  return highest;
-}
-
-std::optional<double> NextRateOf(const std::vector<BenchReport>& steps) {
-  if (steps.empty()) return kFirstRate;
-  const auto behind = std::ranges::find_if(steps, IsBehind);
-  if (behind == steps.end()) return 2 * steps.back().options.rate;
-  if (behind == steps.begin() || behind + 1 != steps.end()) return std::nullopt;
-  return (behind->options.rate + HighestRateOf(steps)) / 2;
-}
-
-double HoldRateOf(const std::vector<BenchReport>& steps) {
-  SEXTANT_CHECK(!steps.empty());
-  const double limit = kHeldShare * std::max(HighestRateOf(steps), steps.front().PerSecond());
-  double rate = std::min(std::ceil(limit), kFirstRate);
-  for (const BenchReport& step : steps) {
-    if (step.options.rate <= limit) rate = std::max(rate, step.options.rate);
-  }
-  return rate;
 }
 
 }  // namespace sextant::cli

@@ -8,6 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "bench/generators/bench.h"
+#include "bench/generators/rate_search.h"
 #include "common/base/histogram.h"
 #include "status/report/marks.h"
 
@@ -19,8 +20,8 @@ struct QuorumPlan {
   std::vector<std::string> endpoints;  // compute nodes
   BenchOptions load;                   // with 0 clients, their number follows from each rate
   double step_seconds = 0;
-  double hold_seconds = 0;   // the last third is measured
-  double hold_rate = 0;      // 0: HoldRateOf chooses it
+  double hold_seconds = 0;   // The last third is measured. Two thirds confirm the highest step.
+  double hold_rate = 0;      // 0: RateSteps::SteadyRate chooses it
   std::string floor_folder;  // on the cluster's disk; empty: there is none here
   // Runs "kill" or "start" on kOutageZone, and returns when it has seen the effect. Empty: there is
   // no outage.
@@ -29,7 +30,7 @@ struct QuorumPlan {
 
 struct QuorumRun {
   std::optional<Histogram> floor_ns;
-  std::vector<BenchReport> steps;  // in the order in which they ran
+  RateSteps steps;
   BenchReport steady;
   std::optional<BenchReport> outage;  // measured only while the zone is down
   Instant began;                      // the held step, from which the marks count
@@ -37,23 +38,14 @@ struct QuorumRun {
   uint64_t errors = 0, unanswered = 0;  // of all loads, also of steps that were repeated
   std::string file_system;              // of floor_folder
 
-  // Whether the log was being collected when the measured part of the held step began.
+  // Whether the log was collected during the measured part of the held step.
   bool IsCollecting() const;
 };
 
 // The errors are those of RunLogBench.
 absl::StatusOr<QuorumRun> RunQuorumBench(const QuorumPlan& plan, const BenchProgress& progress);
 
-// --- pure
-
 // Unless `load` has a number of clients, the commits of a whole second may be in flight.
 BenchOptions LoadAtRate(BenchOptions load, double rate);
-bool IsBehind(const BenchReport& step);
-// The highest rate with which the cluster kept up; 0: there is none.
-double HighestRateOf(const std::vector<BenchReport>& steps);
-// The rate doubles until the cluster is behind. One more step then halves the gap. Empty: the end.
-std::optional<double> NextRateOf(const std::vector<BenchReport>& steps);
-// The highest step that leaves the cluster time to collect its log.
-double HoldRateOf(const std::vector<BenchReport>& steps);
 
 }  // namespace sextant::cli

@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "bench/generators/disk_floor.h"
+#include "bench/generators/due_commits.h"
 #include "bench/generators/quorum_report.h"
 
 namespace sextant::cli {
@@ -13,35 +14,80 @@ namespace {
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
-std::vector<BenchReport> StepsOfClusterWith(double capacity) {
-  std::vector<BenchReport> steps;
-  while (const std::optional<double> rate = NextRateOf(steps)) {
-    steps.push_back({.options = {.rate = *rate},
-                     .seconds = 1,
-                     .commits = static_cast<uint64_t>(std::min(*rate, capacity))});
-  }
-  return steps;
-}
+// A queue before a server that commits `capacity` a second, and any rate for its first `burst`.
+struct KnownServer {
+  double capacity = 0;
+  int burst = 0;
+  absl::Duration delay = absl::Milliseconds(2);
 
-std::vector<double> RatesOf(const std::vector<BenchReport>& steps) {
+  BenchReport operator()(double rate, bool is_held) const {
+    const Instant began, from = began + absl::Milliseconds(200);
+    const Instant to = from + absl::Seconds(is_held ? 8 : 1);
+    BenchReport report{.options = {.rate = rate}};
+    DueCommits commits(began, &report);
+    commits.SetMeasuring(true, from);
+    commits.SetMeasuring(false, to);
+    commits.End(to);
+    std::vector<Instant> sent;
+    for (Instant due; (due = commits.NextDue(to)) < to;) sent.push_back(commits.Send(due));
+    Instant free_at = began;
+    for (int i = 0; const Instant due : sent) {
+      free_at = std::max(free_at, due) + absl::Seconds(i++ < burst ? 0 : 1 / capacity);
+      commits.Record(due, free_at + delay, DueCommits::kCommitted);
+    }
+    commits.Finish(std::max(to, free_at + delay));
+    return report;
+  }
+};
+
+RateSteps StepsOf(const KnownServer& server) { return SearchHighestRate(server).value(); }
+
+std::vector<double> RatesOf(const RateSteps& steps) {
   std::vector<double> rates;
-  for (const BenchReport& step : steps) rates.push_back(step.options.rate);
+  for (const BenchReport& step : steps.loads) rates.push_back(step.options.rate);
   return rates;
 }
 
 TEST(QuorumSteps, RiseUntilTheClusterIsBehindAndHoldALowerOne) {
-  const std::vector<BenchReport> steps = StepsOfClusterWith(3300);
+  const RateSteps steps = StepsOf({.capacity = 3300});
   EXPECT_THAT(RatesOf(steps), ElementsAre(250, 500, 1000, 2000, 4000, 3000));
-  EXPECT_EQ(HighestRateOf(steps), 3000);
-  EXPECT_EQ(HoldRateOf(steps), 1000);
-  EXPECT_EQ(HighestRateOf(StepsOfClusterWith(2500)), 2000);
+  EXPECT_EQ(steps.Highest()->options.rate, 3000);
+  EXPECT_EQ(steps.SteadyRate(), 1000);
+  EXPECT_EQ(steps.BoundMs(), 50);
+}
+
+TEST(QuorumSteps, NameNoRateAboveAKnownCapacity) {
+  for (const double capacity : {990, 2500, 2900, 3950}) {
+    for (const int burst : {0, 10'000}) {
+      const RateSteps steps = StepsOf({.capacity = capacity, .burst = burst});
+      const BenchReport& highest = *steps.Highest();
+      // A held step may end within its burst.
+      EXPECT_LE(highest.options.rate, std::max(capacity, burst / 8.2)) << burst;
+      EXPECT_GE(highest.options.rate, capacity / 2) << burst;
+      EXPECT_EQ(highest.seconds, 8);
+    }
+  }
+}
+
+TEST(QuorumSteps, ALongQueueFailsAlthoughItDoesNotGrow) {
+  const RateSteps near = StepsOf({.capacity = 2500});
+  EXPECT_TRUE(near.Passes(KnownServer{2500, 0, absl::Milliseconds(45)}(1000, false)));
+  const BenchReport slow = KnownServer{2500, 0, absl::Milliseconds(60)}(1000, false);
+  EXPECT_FALSE(IsBehind(slow));
+  EXPECT_FALSE(near.Passes(slow));
+  const RateSteps far = StepsOf({.capacity = 2500, .delay = absl::Milliseconds(20)});
+  EXPECT_NEAR(far.BoundMs(), 204, 4);
+  EXPECT_TRUE(far.Passes(slow));
 }
 
 TEST(QuorumSteps, HoldAShareOfWhatAVerySlowClusterCommits) {
-  const std::vector<BenchReport> steps = StepsOfClusterWith(100);
+  const RateSteps steps = StepsOf({.capacity = 100});
   EXPECT_THAT(RatesOf(steps), ElementsAre(250));
-  EXPECT_EQ(HighestRateOf(steps), 0);
-  EXPECT_EQ(HoldRateOf(steps), 40);
+  EXPECT_EQ(steps.Highest(), nullptr);
+  EXPECT_EQ(steps.SteadyRate(), 40);
+  const QuorumRun run{.steps = steps, .steady = {.seconds = 1}};
+  EXPECT_THAT(QuorumText(run), HasSubstr("no step could be held"));
+  EXPECT_TRUE(ParseQuorumJson(QuorumJson(run, {}).dump()).value()["highest_rate"].is_null());
 }
 
 TEST(QuorumMarks, JoinObservationsOfOneCondition) {
@@ -58,11 +104,13 @@ TEST(QuorumMarks, JoinObservationsOfOneCondition) {
               ElementsAre(std::tuple(1, 3, "a"), std::tuple(3, 4, "b"), std::tuple(5, 5, "b")));
 }
 
-TEST(QuorumMarks, OnlyCollectionBeforeTheMeasurementMakesASteadyState) {
-  QuorumRun run{.steady = {.options = {.warmup_seconds = 8}},
-                .marks = {{report::Mark::kFault, 1, 2}, {report::Mark::kCollection, 9, 10}}};
+TEST(QuorumMarks, OnlyCollectionDuringTheMeasurementMakesASteadyState) {
+  using report::Mark;
+  QuorumRun run{
+      .steady = {.options = {.warmup_seconds = 8}, .seconds = 4},
+      .marks = {{Mark::kFault, 9, 10}, {Mark::kCollection, 4, 8.5}, {Mark::kCollection, 13, 14}}};
   EXPECT_FALSE(run.IsCollecting());
-  run.marks.push_back({report::Mark::kCollection, 4, 5});
+  run.marks.push_back({Mark::kCollection, 9, 10});
   EXPECT_TRUE(run.IsCollecting());
 }
 
@@ -91,7 +139,7 @@ TEST(QuorumFiles, HaveTheColumnsAndStepsOfHdrHistogram) {
 }
 
 TEST(QuorumFiles, AreReadAgainOrRefusedWithTheCause) {
-  const QuorumRun run{.steps = StepsOfClusterWith(300), .steady = {.seconds = 1}};
+  const QuorumRun run{.steps = StepsOf({.capacity = 300}), .steady = {.seconds = 1}};
   nlohmann::ordered_json json = QuorumJson(run, {});
   EXPECT_EQ(ParseQuorumJson(json.dump()).value(), json);
   EXPECT_EQ(ParseQuorumJson("\xEF\xBB\xBF" + json.dump(2) + "\r\n").value(), json);
@@ -115,13 +163,12 @@ TEST(QuorumSteps, HaveASecondOfCommitsInFlight) {
 
 TEST(QuorumFiles, NameTheirConditionsAndAllFailures) {
   QuorumRun run{
-      .steps = StepsOfClusterWith(300), .errors = 2, .unanswered = 3, .file_system = "xfs"};
+      .steps = StepsOf({.capacity = 300}), .errors = 2, .unanswered = 3, .file_system = "xfs"};
   EXPECT_THAT(QuorumText(run),
               HasSubstr("\n5 commits failed\n3 of them got no answer in time\nfile system: xfs\n"));
   EXPECT_THAT(QuorumWarnings(run), ElementsAre());
   run.file_system = "tmpfs";
-  run.steps[1].latency_ns.Record(1, 500);
-  run.steps[1].sent_late = 251;
+  run.steps.loads[1].sent_late = 251;
   EXPECT_THAT(QuorumWarnings(run), ElementsAre(HasSubstr("tmpfs"), HasSubstr("late at 500/s, so")));
 }
 
@@ -129,7 +176,8 @@ TEST(QuorumFiles, OfAnEarlierReleaseAreRead) {
   QuorumRun run{.steady = {.seconds = 1}};
   run.steady.latency_ns.Record(1000, 10'000);
   nlohmann::ordered_json json = QuorumJson(run, {});
-  for (const char* key : {"file_system", "warnings", "errors", "unanswered"}) json.erase(key);
+  for (const char* key : {"file_system", "warnings", "errors", "unanswered", "p50_bound_ms"})
+    json.erase(key);
   for (const char* key : {"unanswered", "sent_late", "clients"}) json["steady"].erase(key);
   EXPECT_TRUE(ParseQuorumJson(json.dump()).ok());
 }

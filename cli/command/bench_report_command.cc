@@ -226,8 +226,10 @@ absl::Status RunBenchReport(const GlobalOptions& options, ReportFlags flags) {
   RETURN_IF_ERROR(report::WritePage(flags.to + "/report.html", "bench.js", runs));
   for (const std::string& warning : QuorumWarnings(*run)) std::cerr << "note: " << warning << "\n";
   if (!run->IsCollecting()) {
-    std::cerr << "note: no collection of the log was seen before the held step was measured; for "
-                 "the steady state, give --hold 180, or three times the cluster's --retain-s\n";
+    std::cerr
+        << "note: no collection of the log was seen while the held step was measured; for the "
+           "steady state, give a higher --rate, or a --hold of at least three times the "
+           "cluster's --retain-s (180 by default)\n";
   }
   const std::string faults = report::FaultLines(run->marks, flags.plan.hold_seconds);
   if (!faults.empty()) std::cerr << "note: the held step met faults\n" << faults;
@@ -257,7 +259,7 @@ void AddBenchReportVerb(args::Command* noun, Cli* cli) {
   });
   verb->get_option("--dir")->default_str("");
   verb->add_flag("--short", flags->is_short,
-                 "Takes under a minute instead of five. A temporary cluster then collects its log "
+                 "Takes about a minute instead of eight. A temporary cluster then collects its log "
                  "after three seconds.");
   verb->add_option("--to", flags->to, "Folder for the report [./sextant-report-N, a new one].")
       ->type_name("DIR");
@@ -276,9 +278,9 @@ void AddBenchReportVerb(args::Command* noun, Cli* cli) {
       ->check(args::Range(1, 10'000'000));
   verb->add_option("--step", plan.step_seconds, "Seconds of each step [4; with --short, 1].")
       ->check(args::Range(1, 600));
-  verb->add_option(
-          "--hold", plan.hold_seconds,
-          "Seconds of the held step, whose last third is measured [180; with --short, 12].")
+  verb->add_option("--hold", plan.hold_seconds,
+                   "Seconds of the held step, whose last third is measured. The highest step is "
+                   "confirmed for two thirds of it, up to 120 [180; with --short, 12].")
       ->check(args::Range(3, 86'400));
   verb->add_option("--clients", plan.load.clients,
                    "Largest number of commits in flight [those of one second, at least 256].")

@@ -17,14 +17,16 @@ const curve = (name, style, { distribution }) => ({ name, style, points: distrib
 const latencyCells = (latency) => [...kPercentiles.map(([, key]) => latency[key]), latency.max_ms].map(millis).map(numeric);
 const kLatencyTitles = [...kPercentiles.map(([name]) => name), "Slowest"].map(numeric);
 
-function summaryOf({ steady, outage, marks, highest_rate: highest, errors = 0, unanswered = 0, warnings = [] }) {
+function summaryOf({ steady, outage, steps, marks, highest_rate: highest, p50_bound_ms: bound, errors = 0, unanswered = 0, warnings = [] }) {
   const lines = [`At ${count(steady.per_second)} commits a second, a quorum write takes ${millis(steady.latency.p50_ms)} (p50)` +
                  (steady.latency.p99_ms === null ? ". " : ` and ${millis(steady.latency.p99_ms)} (p99). `) +
-                 (highest > 0 ? `The highest step that the cluster kept up with is ${count(highest)} a second.` : "The cluster kept up with no step.")];
+                 (highest > 0 ? `The highest step that the cluster kept up with is ${count(highest)} a second, ` +
+                                `for ${count(Math.round(steps.find(({ rate }) => rate === highest)?.seconds ?? 0))} s.` : "The cluster kept up with no step.") +
+                 (bound ? ` A step counts only if its backlog does not grow, and its p50 stays within ${millis(bound)}.` : "")];
   // The measured third follows two thirds of warm-up.
   const during = marks.filter(({ kind, from }) => kind === "fault" && from < 3 * steady.seconds);
   if (during.length > 0) lines.push(`The held step met faults: ${during.map(({ what }) => what).join("; ")}.`);
-  if (!steady.is_collecting) lines.push("No collection of the log was seen before these figures, so they are not those of the steady state.");
+  if (!steady.is_collecting) lines.push("No collection of the log was seen while these figures were measured, so they are not those of the steady state.");
   if (steady.is_behind) lines.push(`The cluster fell behind the held rate of ${count(steady.rate)} a second.`);
   if (outage) {
     lines.push(`Zone ${outage.zone} was killed and started under that load. ${plural(outage.errors + (outage.unanswered ?? 0), "commit")} failed, ` +
@@ -42,9 +44,9 @@ const byLoad = ofRuns(({ steps, floor }) => {
 });
 addChart("Latency against offered load, per second", logAxis(data.flatMap(({ steps }) => steps.map(({ rate }) => rate)), count),
          latencyAxis(byLoad), byLoad);
-addTable("Steps", ["", ...["Offered/s", "Committed/s", "p50", "p99"].map(numeric)], rowsOfRuns(({ steps }) => byRate(steps).map((step) =>
+addTable("Steps", ["", ...["Offered/s", "Committed/s", "Seconds", "p50", "p99"].map(numeric)], rowsOfRuns(({ steps }) => byRate(steps).map((step) =>
   [step.is_behind ? "behind" : "kept up",
-   ...[count(step.rate), count(step.per_second), millis(step.latency.p50_ms), millis(step.latency.p99_ms)].map(numeric)])));
+   ...[count(step.rate), count(step.per_second), count(Math.round(step.seconds)), millis(step.latency.p50_ms), millis(step.latency.p99_ms)].map(numeric)])));
 
 const byPercentile = ofRuns(({ steady, outage, floor }) => [
   curve("held load", "first", steady.latency),
