@@ -23,9 +23,9 @@ namespace {
 
 constexpr char kIntroduction[] =
     "Sextant: an Aurora-style replicated log, and SQL on it.\n\n"
-    "    sextant cluster up            # runs six segments in three zones on this machine\n"
-    "    sextant bench report --short  # measures quorum writes\n"
-    "    sextant fault run az-outage   # kills a zone under a checked load\n";
+    "    sextant cluster up               # runs six segments in three zones on this machine\n"
+    "    sextant bench report --short     # measures quorum writes\n"
+    "    sextant fault run failover-zone  # kills the writer's zone under a checked load\n";
 constexpr char kFooter[] =
     "Flags take precedence over SEXTANT_* environment variables, and those over the file of "
     "--config.\n"

@@ -7,7 +7,7 @@ sextant_core_library(sextant_fault_core
                              history/producer_history.cc history/registers.cc scenario/binlog_catalogue.cc scenario/catalogue.cc
                              scenario/disk_catalogue.cc scenario/draw.cc scenario/drawn_world.cc scenario/failover_catalogue.cc
                              scenario/operations.cc scenario/partial_catalogue.cc scenario/region_catalogue.cc
-                             scenario/scenario.cc history/client_pauses.cc
+                             scenario/scenario.cc scenario/can_commit.cc history/client_pauses.cc
                      DEPS sextant_base absl::strings absl::time)
 
 # sextant_fault_tools: for tests, too: small disks and damage to files.

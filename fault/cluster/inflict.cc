@@ -187,7 +187,8 @@ absl::Status Mend(const Step& step, FaultCluster* cluster) {
 }
 
 std::string Describe(const Step& step) {
-  std::string text = Text(NameOf(step.fault), " ", std::string(absl::StrJoin(step.targets, " ")));
+  const char* const between = step.fault == Fault::kSucceed ? " or " : " ";
+  std::string text = Text(NameOf(step.fault), " ", absl::StrJoin(step.targets, between));
   if (LinkFaultOf(step).has_value())
     text += Text(" from ", std::string(absl::StrJoin(step.others, " ")));
   if (step.fault == Fault::kPromote) {

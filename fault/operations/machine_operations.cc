@@ -49,6 +49,7 @@ absl::Status MachineOperations::KillLeader(const std::string& volume, Prng* prng
   const Words machine = {deployment_.MachineOf(leader.node())};
   RETURN_IF_ERROR(deployment_.Kill(deployment_.root(), machine));
   RETURN_IF_ERROR(deployment_.AwaitLeader(volume).status());
+  RETURN_IF_ERROR(nodes_.AwaitCommits());
   RETURN_IF_ERROR(deployment_.Start(deployment_.root(), machine));
   return RebuildLostSegments();
 }

@@ -55,6 +55,7 @@ absl::Status NodeOperations::KillLeader(const std::string& region) {
   RETURN_IF_ERROR(backups_.MarkPoint());
   RETURN_IF_ERROR(deployment_.Kill(region, {leader.node()}));
   RETURN_IF_ERROR(deployment_.AwaitLeader(region).status());
+  RETURN_IF_ERROR(AwaitCommits());
   return deployment_.Start(region, {leader.node()});
 }
 

@@ -16,7 +16,7 @@ namespace sextant::fault {
 namespace {
 
 // More than can have been under way, and enough for both leaders to have a turn.
-constexpr int64_t kAppendsBetweenFaults = 600;
+constexpr int64_t kAppendsBetweenFaults = 600, kAppendsDuringFault = 50;
 
 absl::Status PlayRecordActions(Deployment* deployment, RecordOperations* records,
                                const RunOptions& options, Round* round) {
@@ -77,6 +77,7 @@ absl::Status RecordOperations::KillWriter() {
   ASSIGN_OR_RETURN(const v1::ComputeStatus leader, deployment_.AwaitLeader(volume));
   RETURN_IF_ERROR(deployment_.Kill(volume, {leader.node()}));
   RETURN_IF_ERROR(deployment_.AwaitLeader(volume).status());
+  RETURN_IF_ERROR(AwaitAppends(kAppendsDuringFault));
   return deployment_.Start(volume, {leader.node()});
 }
 
@@ -86,6 +87,7 @@ absl::Status RecordOperations::PauseWriter() {
   CommandLine& sextant = deployment_.sextant();
   RETURN_IF_ERROR(sextant.Run({"cluster", "pause", leader.node(), "--dir", volume}));
   RETURN_IF_ERROR(deployment_.AwaitLeader(volume).status());
+  RETURN_IF_ERROR(AwaitAppends(kAppendsDuringFault));
   return sextant.Run({"cluster", "resume", leader.node(), "--dir", volume});
 }
 

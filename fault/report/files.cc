@@ -33,6 +33,11 @@ std::string_view NameOf(Outcome outcome) {
 
 double Millis(Nanos nanos) { return static_cast<double>(nanos) * 1e-6; }
 
+Json MillisJson(std::optional<Nanos> nanos) { return nanos ? Json(Millis(*nanos)) : Json(); }
+std::string MillisText(std::optional<Nanos> nanos, int decimals, const char* unknown = "-") {
+  return nanos ? absl::StrFormat("%.*f", decimals, Millis(*nanos)) : unknown;
+}
+
 Json TimeOf(Nanos at, Nanos began) {
   return at == kNever ? Json(nullptr) : Json(static_cast<double>(at - began) * 1e-9);
 }
@@ -79,11 +84,12 @@ Json ToJson(const HistoryCut& cut, Nanos began) {
 }
 
 Json ToJson(const Phase& phase) {
+  const std::optional<double> rate = phase.commits_per_second();
   return {{"seconds", phase.seconds},
           {"commits", phase.commits},
-          {"commits_per_second", phase.commits_per_second()},
-          {"commit_p50_ms", Millis(phase.p50)},
-          {"commit_p99_ms", Millis(phase.p99)},
+          {"commits_per_second", rate ? Json(*rate) : Json()},
+          {"commit_p50_ms", MillisJson(phase.p50)},
+          {"commit_p99_ms", MillisJson(phase.p99)},
           {"reads", phase.reads},
           {"aborted", phase.aborted},
           {"unknown", phase.unknown}};
@@ -135,17 +141,17 @@ std::string JournalLines(const Round& round) {
 std::string TimelineCsv(const std::vector<TimePoint>& timeline) {
   std::string text = "seconds,commits,p50_ms,p99_ms,reads,aborted,unknown\n";
   for (const TimePoint& point : timeline) {
-    text += absl::StrFormat("%.1f,%d,%.3f,%.3f,%d,%d,%d\n", point.seconds, point.commits,
-                            Millis(point.p50), Millis(point.p99), point.reads, point.aborted,
-                            point.unknown);
+    text += absl::StrFormat("%.1f,%d,%s,%s,%d,%d,%d\n", point.seconds, point.commits,
+                            MillisText(point.p50, 3, ""), MillisText(point.p99, 3, ""), point.reads,
+                            point.aborted, point.unknown);
   }
   return text;
 }
 
-Nanos StallAt(const std::vector<Round>& rounds, double fraction) {
+std::optional<Nanos> StallAt(const std::vector<Round>& rounds, double fraction) {
   std::vector<Nanos> stalls;
   for (const Round& round : rounds) stalls.push_back(round.stall);
-  if (stalls.empty()) return 0;
+  if (stalls.empty()) return std::nullopt;
   std::sort(stalls.begin(), stalls.end());
   const auto at = static_cast<size_t>(fraction * static_cast<double>(stalls.size()));
   return stalls[std::min(at, stalls.size() - 1)];
@@ -185,9 +191,10 @@ std::string FailureOf(const RunFacts& facts, const std::vector<Round>& rounds) {
 }
 
 std::string Line(const char* name, const Phase& phase) {
-  return absl::StrFormat("  %-7s %5.1f s  %7.0f commits/s  p50 %8.2f ms  p99 %8.2f ms  %7d reads\n",
-                         name, phase.seconds, phase.commits_per_second(), Millis(phase.p50),
-                         Millis(phase.p99), phase.reads);
+  const std::optional<double> rate = phase.commits_per_second();
+  return absl::StrFormat("  %-7s %5.1f s  %7s commits/s  p50 %8s ms  p99 %8s ms  %7d reads\n", name,
+                         phase.seconds, rate ? absl::StrFormat("%.0f", *rate) : "-",
+                         MillisText(phase.p50, 2), MillisText(phase.p99, 2), phase.reads);
 }
 
 // The page draws the first round that is not explained, or else the last one.
@@ -203,8 +210,8 @@ Json PageData(const Json& result, const std::vector<Round>& rounds) {
     if (&point == &round.timeline.back()) break;  // the load has ended within this tick
     data["timeline"].push_back({{"seconds", point.seconds},
                                 {"commits_per_second", point.commits * kTicksInSecond},
-                                {"p50_ms", Millis(point.p50)},
-                                {"p99_ms", Millis(point.p99)}});
+                                {"p50_ms", MillisJson(point.p50)},
+                                {"p99_ms", MillisJson(point.p99)}});
   }
   for (const RuleResult& rule : ResultsOf(round.checked, round.anomalies)) {
     data["rules"].push_back({{"rule", rule.rule}, {"anomalies", rule.anomalies}});
@@ -232,7 +239,7 @@ absl::Status WriteResult(const std::string& folder, const RunFacts& facts,
                      {"verdict", is_explained ? "explained" : "not explained"},
                      {"summary", VerdictLine(facts, rounds)},
                      {"commits_lost", totals.lost ? Json(*totals.lost) : Json()},
-                     {"longest_pause_ms", Millis(StallAt(rounds, 1))},
+                     {"longest_pause_ms", MillisJson(StallAt(rounds, 1))},
                      {"max_pause_ms", absl::ToDoubleMilliseconds(facts.max_pause)},
                      {"error", facts.error},
                      {"rounds_wanted", facts.rounds_wanted},
@@ -243,8 +250,8 @@ absl::Status WriteResult(const std::string& folder, const RunFacts& facts,
                      {"reads", totals.reads},
                      {"aborted", totals.aborted},
                      {"unknown", totals.unknown},
-                     {"stall_p50_ms", Millis(StallAt(rounds, 0.5))},
-                     {"stall_p99_ms", Millis(StallAt(rounds, 0.99))},
+                     {"stall_p50_ms", MillisJson(StallAt(rounds, 0.5))},
+                     {"stall_p99_ms", MillisJson(StallAt(rounds, 0.99))},
                      {"rounds", std::move(list)}};
   std::string journal;
   for (const Round& round : rounds) journal += JournalLines(round);
@@ -256,7 +263,7 @@ absl::Status WriteResult(const std::string& folder, const RunFacts& facts,
 std::string VerdictLine(const RunFacts& facts, const std::vector<Round>& rounds) {
   const Totals totals = TotalsOf(rounds);
   const std::string failure = FailureOf(facts, rounds);
-  const absl::Duration pause = absl::Nanoseconds(StallAt(rounds, 1));
+  const absl::Duration pause = absl::Nanoseconds(StallAt(rounds, 1).value_or(0));
   std::string line = "PASSED: ";
   if (!failure.empty()) {
     line = Text("FAILED: ", failure.substr(0, failure.find('\n')));
@@ -287,12 +294,14 @@ std::string Summary(const RunFacts& facts, const std::vector<Round>& rounds) {
             Line("after", rounds[0].after);
   }
   if (!rounds.empty()) {
-    text +=
-        absl::StrFormat("  longest time without a commit: p50 %.0f ms, p99 %.0f ms (n = %d)\n",
-                        Millis(StallAt(rounds, 0.5)), Millis(StallAt(rounds, 0.99)), rounds.size());
-    text += absl::StrFormat("  %d commits, %d reads, %d aborted, %d of unknown outcome%s\n",
+    text += Text("  longest time without a commit: ", MillisText(StallAt(rounds, 1), 0), " ms");
+    if (rounds.size() > 1) {
+      text += Text(", and ", MillisText(StallAt(rounds, 0.5), 0), " ms in the median round");
+    }
+    text += absl::StrFormat("\n  %d commits, %d reads, %d aborted, %d of unknown outcome%s\n",
                             totals.commits, totals.reads, totals.aborted, totals.unknown,
                             facts.is_plain_load ? "" : Text("; ", totals.faults, " faults"));
+    text += "  conflicts and faults abort some requests, or hide their outcome: that is expected\n";
   }
   for (const Round& round : rounds) {
     for (const std::string& alert : round.alerts) {
@@ -305,6 +314,7 @@ std::string Summary(const RunFacts& facts, const std::vector<Round>& rounds) {
   }
   if (!facts.error.empty()) text += Text("  ended early: ", facts.error, "\n");
   const bool is_good = FailureOf(facts, rounds).empty();
+  if (is_good) text += "  no client saw a wrong result, and no other rule was broken\n";
   text += Text("verdict: ", is_good ? "everything is explained" : "NOT EXPLAINED", ", ",
                totals.explained, " of ", rounds.size(), " rounds of ", facts.scenario, "\n");
   return text + VerdictLine(facts, rounds) + "\n";

@@ -30,7 +30,8 @@ absl::Duration LiveLine::Report() {
     latencies.Record(static_cast<uint64_t>(sample.latency));
   }
   const auto millis = [&](double fraction) {
-    return static_cast<double>(latencies.Percentile(fraction)) * 1e-6;
+    const double ms = static_cast<double>(latencies.Percentile(fraction)) * 1e-6;
+    return latencies.count() > 0 ? absl::StrFormat("%.2f", ms) : "-";
   };
   const double seconds = static_cast<double>(now - last_) * 1e-9;
   last_ = now;
@@ -41,7 +42,7 @@ absl::Duration LiveLine::Report() {
   }
   const std::string zones = zones_();
   if (task_.is_stopping()) return kReportInterval;
-  say_(absl::StrFormat("%5.1f s  %6.0f commits/s  p50 %7.2f ms  p99 %7.2f ms  %s  %s%s",
+  say_(absl::StrFormat("%5.1f s  %6.0f commits/s  p50 %7s ms  p99 %7s ms  %s  %s%s",
                        static_cast<double>(now - began_) * 1e-9,
                        static_cast<double>(latencies.count()) / seconds, millis(0.5), millis(0.99),
                        zones, doing, unknown > 0 ? Text("  (", unknown, " unknown)") : ""));

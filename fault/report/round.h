@@ -32,9 +32,10 @@ struct Period {
 struct Phase {
   double seconds = 0;
   int64_t commits = 0, reads = 0, aborted = 0, unknown = 0;
-  Nanos p50 = 0, p99 = 0;  // of the commits; 0: there was none
-  double commits_per_second() const {
-    return seconds > 0 ? static_cast<double>(commits) / seconds : 0;
+  // Of the commits, and of those that were due in a pause (Measure). Empty: there was none.
+  std::optional<Nanos> p50, p99;
+  std::optional<double> commits_per_second() const {
+    return seconds > 0 ? std::optional(static_cast<double>(commits) / seconds) : std::nullopt;
   }
 };
 
@@ -42,7 +43,7 @@ struct Phase {
 struct TimePoint {
   double seconds = 0;  // since the load began
   int64_t commits = 0, reads = 0, aborted = 0, unknown = 0;
-  Nanos p50 = 0, p99 = 0;  // of the commits
+  std::optional<Nanos> p50, p99;  // as in Phase
 };
 
 struct Round {
@@ -65,7 +66,9 @@ struct Round {
   bool is_explained() const { return anomalies.empty(); }
 };
 
-// Fills in the phases, the timeline and the stall.
+// Fills in the phases, the timeline and the stall. A client that waits sends nothing, so a pause
+// would hardly show in the latencies. Commits therefore count as due during it, at the rate of the
+// rest of the round, and as waiting until its end.
 void Measure(const std::vector<Sample>& samples, Round* round);
 
 // The longest time after the first fault in which nothing committed, outside the `excused` periods.

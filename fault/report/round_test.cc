@@ -33,8 +33,8 @@ TEST(MeasureTest, CutsPhasesAtTheFaults) {
   EXPECT_EQ(round.during.unknown, 1);
   EXPECT_EQ(round.after.commits, 1);
   EXPECT_EQ(round.after.aborted, 1);
-  EXPECT_DOUBLE_EQ(round.during.commits_per_second(), 0.5);
-  EXPECT_NEAR(static_cast<double>(round.during.p50), 7e6, 7e6 * 0.02);
+  EXPECT_EQ(round.during.commits_per_second(), 0.5);
+  EXPECT_NEAR(static_cast<double>(round.during.p50.value_or(0)), 7e6, 7e6 * 0.02);
   EXPECT_EQ(round.stall, kSecond + 500 * kMillisecond);  // from 13 to 14.5
 }
 
@@ -45,6 +45,27 @@ TEST(MeasureTest, NoCommitAtAllIsOneLongStall) {
   round.ended = 9 * kSecond;
   Measure({}, &round);
   EXPECT_EQ(round.stall, 8 * kSecond);
+  EXPECT_EQ(round.during.p50, std::nullopt);
+  EXPECT_EQ(round.timeline.front().p99, std::nullopt);
+}
+
+TEST(MeasureTest, APauseCountsForTheCommitsThatWereDueInIt) {
+  Round round{.struck = 2 * kSecond, .healed = 5 * kSecond, .ended = 7 * kSecond};
+  std::vector<Sample> samples;
+  for (Nanos at = 0; at < round.ended; at += 10 * kMillisecond) {
+    if (at <= 2 * kSecond || at >= 4 * kSecond) samples.push_back(Commit(at));
+  }
+  Measure(samples, &round);
+  const auto seconds = [](std::optional<Nanos> nanos) {
+    return 1e-9 * static_cast<double>(nanos.value_or(0));
+  };
+  // A third of the phase took 1 ms, and the rest waited evenly for up to 2 s.
+  EXPECT_NEAR(seconds(round.during.p50), 0.5, 0.03);
+  EXPECT_NEAR(seconds(round.during.p99), 1.97, 0.04);
+  EXPECT_EQ(round.during.commits, 102) << "what was only due is no commit";
+  EXPECT_NEAR(seconds(round.timeline.at(30).p50), 0.95, 0.03);
+  EXPECT_NEAR(seconds(round.before.p99), 0.001, 0.0001);
+  EXPECT_NEAR(seconds(round.after.p99), 0.001, 0.0001);
 }
 
 TEST(MeasureTest, CommitsWithinAreThoseAskedAndAnsweredThere) {

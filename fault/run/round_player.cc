@@ -35,19 +35,34 @@ void RoundPlayer::Complain(std::string kind, std::string detail) {
   round_.anomalies.push_back({std::move(kind), std::move(detail)});
 }
 
-void RoundPlayer::Expect(const char* kind, int64_t (Load::*counter)() const, int64_t more) {
-  const int64_t target = (load_.*counter)() + more;
-  const absl::Time begin = absl::Now();
-  absl::Time next_look = begin;
-  for (run::Poll poll(Patience(), absl::Milliseconds(10)); (load_.*counter)() < target;) {
+bool RoundPlayer::Await(absl::Duration timeout, const std::function<bool()>& is_done) {
+  absl::Time next_look = absl::Now();
+  for (run::Poll poll(timeout, absl::Milliseconds(10)); !is_done();) {
     if (absl::Now() >= next_look) {  // a process that has ended may be what it waits for
       CheckProcesses();
       next_look += kLookInterval;
     }
-    if (!poll.Next()) {
-      return Complain(kind, Text("not ", more, " more in ", absl::FormatDuration(Patience())));
-    }
+    if (!poll.Next()) return false;
   }
+  return true;
+}
+
+void RoundPlayer::Expect(const char* kind, int64_t (Load::*counter)() const, int64_t more) {
+  const int64_t target = (load_.*counter)() + more;
+  if (Await(Patience(), [&] { return (load_.*counter)() >= target; })) return;
+  Complain(kind, Text("not ", more, " more in ", absl::FormatDuration(Patience())));
+}
+
+void RoundPlayer::AwaitCommitsSince(Nanos since) {
+  const absl::Duration left = options_.max_pause - absl::Nanoseconds(MonotonicNow() - since);
+  size_t seen = 0;
+  int64_t commits = 0;
+  Await(round_.anomalies.empty() ? left : kLittlePatience, [&] {
+    const std::vector<Sample> samples = load_.SamplesFrom(seen);
+    seen += samples.size();
+    commits += CommitsWithin(samples, since, kNever);
+    return commits >= kCommitsDuringFault;
+  });
 }
 
 void RoundPlayer::ExpectCollection() {
@@ -74,9 +89,6 @@ void RoundPlayer::ExpectPromises(const Step& step) {
   ExpectAllClients(scenario_.needs.small_disk_bytes);
   // Some may have been under way when the fault came: more than there are clients must follow.
   const int64_t more = options_.clients + 2;
-  if (scenario_.promises.commits_go_on) {
-    Expect("commits-stopped", &Load::commits, more + kCommitsDuringFault);
-  }
   if (scenario_.promises.reads_go_on) {
     round_.checked.insert(Rule::kReadsGoOn);
     Expect("reads-stopped", &Load::reads, more);
@@ -103,20 +115,24 @@ void RoundPlayer::CheckProcesses() {
   for (std::string& end : stage_->UnexpectedEnds()) Complain("process-ended", std::move(end));
 }
 
-absl::Status RoundPlayer::DoMoment(const Plan& plan, const Moment& moment) {
+absl::Status RoundPlayer::DoMoment(const Plan& plan, const Moment& moment, bool can_commit) {
   const Step& step = plan[moment.step];
   const std::string what = Describe(step);
-  if (moment.is_mend) ExpectPromises(step);
-  live_->SetDoing(Text(moment.is_mend ? "mends: " : "", what));
+  if (moment.is_mend) {
+    if (can_commit) AwaitCommitsSince(last_inflicted_);
+    ExpectPromises(step);
+  }
+  live_->SetDoing(Text(moment.is_mend ? "ending: " : "", what));
   JournalEntry entry{MonotonicNow(), 0, what, moment.is_mend};
   const absl::Status done = moment.is_mend ? stage_->Mend(step) : stage_->Inflict(step);
   entry.ended = MonotonicNow();
   round_.journal.push_back(entry);
   RETURN_IF_ERROR(ErrorAbout(Text(moment.is_mend ? "mending " : "", what), done));
   if (moment.is_mend) {
-    NotePeriod(plan, inflicted_.at(moment.step), entry);
+    NotePeriod(inflicted_.at(moment.step), entry, can_commit);
   } else {
     inflicted_[moment.step] = entry;
+    last_inflicted_ = entry.ended;
     round_.faults += static_cast<int>(step.targets.size());
     const absl::Status shown = AwaitShownInStatus(stage_->states().front(), step, Patience());
     if (!shown.ok()) Complain("looks-healthy", std::string(View(shown.message())));
@@ -126,28 +142,31 @@ absl::Status RoundPlayer::DoMoment(const Plan& plan, const Moment& moment) {
   return done;
 }
 
-void RoundPlayer::NotePeriod(const Plan& plan, const JournalEntry& fault,
-                             const JournalEntry& mend) {
-  const Period in_effect{fault.what, fault.ended, mend.began};
-  if (scenario_.promises.commits_wait) evidence_.must_wait.push_back(in_effect);
-  if (scenario_.promises.commits_go_on) {
-    evidence_.must_commit.push_back(in_effect);
-  } else if (std::ranges::count(plan, Fault::kSucceed, &Step::fault) == 0) {
-    // An automatic failover has to keep to the limit.
+void RoundPlayer::NotePeriod(const JournalEntry& fault, const JournalEntry& mend, bool can_commit) {
+  if (scenario_.promises.commits_wait) {
+    evidence_.must_wait.push_back({fault.what, fault.ended, mend.began});
+  }
+  if (can_commit) {
+    // Commits from before the latest fault would not test the faults together.
+    evidence_.must_commit.push_back({fault.what, last_inflicted_, mend.began});
+  } else {
     evidence_.may_pause.push_back({fault.what, fault.began, mend.ended});
   }
 }
 
-absl::Status RoundPlayer::PlayFaults(const Plan& plan) {
+absl::Status RoundPlayer::PlayFaults(const Topology& topology, const Plan& plan) {
   if (scenario_.promises.writer_stays) first_epoch_ = HighestEpoch();
   for (const Step& step : plan) {
     if (step.fault == Fault::kSlowLinks) round_trip_ = std::max(round_trip_, 2 * step.delay);
   }
   round_.struck = MonotonicNow();
   absl::Status status;
-  for (const Moment& moment : MomentsOf(plan)) {
-    SleepUntil(round_.struck + absl::ToInt64Nanoseconds(moment.at));
-    status = DoMoment(plan, moment);
+  absl::Duration at;
+  for (size_t played = 0; const Moment& moment : MomentsOf(plan)) {
+    // The plan's time stands still during a step, so that a slow takeover shortens no fault.
+    absl::SleepFor(moment.at - at);
+    at = moment.at;
+    status = DoMoment(plan, moment, CanCommit(scenario_.needs, topology, plan, played++));
     if (!status.ok()) break;
   }
   round_.healed = MonotonicNow();
@@ -158,7 +177,8 @@ absl::Status RoundPlayer::Play(int number, uint64_t seed) {
   round_.number = number;
   round_.seed = seed;
   Prng prng(seed);
-  const Plan plan = scenario_.plan(stage_->topology(), options_.duration * 0.4, &prng);
+  const Topology topology = stage_->topology();
+  const Plan plan = scenario_.plan(topology, options_.duration * 0.4, &prng);
   round_.began = MonotonicNow();
   load_.Start();
   live_ = std::make_unique<LiveLine>(
@@ -175,7 +195,7 @@ absl::Status RoundPlayer::Play(int number, uint64_t seed) {
     steady_ = std::make_unique<SteadyClients>(load_.options(), row_bytes);
     ExpectAllClients(/*bytes=*/0);  // The fault has to meet open sessions.
   }
-  const absl::Status status = PlayFaults(plan);
+  const absl::Status status = PlayFaults(topology, plan);
   if (status.ok()) {
     live_->SetDoing("after");
     Expect("commits-do-not-resume", &Load::commits, 10);

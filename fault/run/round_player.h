@@ -1,6 +1,7 @@
 // RoundPlayer: one round: load, faults, mending, the last read, the judgement. Internal to run/.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -27,8 +28,12 @@ class RoundPlayer {
   uint32_t checksum() const { return checksum_; }  // of all that was read at the end
 
  private:
-  absl::Status PlayFaults(const Plan& plan);
-  absl::Status DoMoment(const Plan& plan, const Moment& moment);
+  absl::Status PlayFaults(const Topology& topology, const Plan& plan);
+  // `can_commit` is of the state before the moment.
+  absl::Status DoMoment(const Plan& plan, const Moment& moment, bool can_commit);
+  bool Await(absl::Duration timeout, const std::function<bool()>& is_done);
+  // Only keeps the faults in effect. CheckRound decides whether there were enough commits.
+  void AwaitCommitsSince(Nanos since);
   // Waits until `counter` has grown by `more`; otherwise what was promised is broken: an anomaly.
   void Expect(const char* kind, int64_t (Load::*counter)() const, int64_t more);
   void ExpectPromises(const Step& step);
@@ -38,7 +43,7 @@ class RoundPlayer {
   // Waits for it: the faults are to meet a volume whose log does not reach back to its beginning.
   void ExpectCollection();
   absl::Duration Patience() const;
-  void NotePeriod(const Plan& plan, const JournalEntry& fault, const JournalEntry& mend);
+  void NotePeriod(const JournalEntry& fault, const JournalEntry& mend, bool can_commit);
   void InspectAtRest();
   void CompareCopies();
   void CheckProcesses();
@@ -54,6 +59,7 @@ class RoundPlayer {
   uint64_t first_epoch_ = 0;                  // when the faults began
   absl::Duration round_trip_;                 // of the slowest link in the plan
   std::map<size_t, JournalEntry> inflicted_;  // by step
+  Nanos last_inflicted_ = 0;                  // the end of that entry
   Evidence evidence_;
   Round round_;
   uint32_t checksum_ = 0;

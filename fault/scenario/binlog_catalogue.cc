@@ -66,7 +66,7 @@ std::vector<Scenario> BinlogScenarios() {
        "Binlog: one replica after the other dies and comes back; commits continue with the other.",
        ReplicaKill,
        kSourceAndTwo,
-       {true, true}},
+       {.reads_go_on = true}},
       {"binlog-replicas-gone",
        "Binlog: all replicas die; commits wait, and resume when the replicas return.",
        ReplicasGone,

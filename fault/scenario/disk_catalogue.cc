@@ -110,7 +110,7 @@ const Names kSmallTables = {"--collect-log",      "256KiB", "--log-memtable", "2
 const Names kKeepNoHistory = {"--retain-s", "0", "--reader-hold-s", "0"};
 
 constexpr Needs kSmallDisks{.disks = true, .small_disk_bytes = 256 << 20};
-constexpr Promises kTolerated{.commits_go_on = true, .all_clients_commit = true};
+constexpr Promises kTolerated{.all_clients_commit = true};
 // The defaults would take most of such a disk.
 const Names kSmallReserve = {"--disk-reserve", "32MiB",           "--log-memtable",
                              "4MiB",           "--page-memtable", "4MiB"};
@@ -130,22 +130,22 @@ std::vector<Scenario> DiskScenarios() {
        "The disks of two nodes report an error: the nodes exit, and recover from their disks.",
        DiskError,
        {},
-       {true, true}},
+       {.reads_go_on = true}},
       {"slow-disk",
        "Every sync of two nodes takes 50 to 500 ms: the fastest four form the quorum.",
        SlowDisk,
        {},
-       {true, true}},
+       {.reads_go_on = true}},
       {"disk-dead",
        "Every write and sync of two nodes fails with EIO.",
        DiskDead,
        {.disks = true},
-       {true, true}},
+       {.reads_go_on = true}},
       {"disk-full",
        "The disks of two nodes are full: they refuse writes, and resume when space is freed.",
        DiskFull,
        {.disks = true},
-       {true, true}},
+       {.reads_go_on = true}},
       {"disks-full",
        "The disks of all storage nodes are full: reads continue, and commits resume when space is "
        "freed.",
@@ -177,7 +177,7 @@ std::vector<Scenario> DiskScenarios() {
        "peers.",
        BitFlips,
        {},
-       {true, true},
+       {.reads_go_on = true},
        kSmallTables,
        kKeepNoHistory},
       {"damaged-tables",
@@ -185,7 +185,7 @@ std::vector<Scenario> DiskScenarios() {
        "the data.",
        DamagedTables,
        {},
-       {true, true},
+       {.reads_go_on = true},
        kSmallTables,
        kKeepNoHistory},
   };

@@ -11,7 +11,7 @@ namespace {
 constexpr Needs kByThemselves{.readers = 2, .promotes = true, .fails_over = true};
 constexpr Needs kOverLinks{.links = true, .readers = 2, .promotes = true, .fails_over = true};
 
-// The writer is harmed, and is so until one of `successors` leads.
+// The writer is harmed, and its time counts from when one of `successors` leads.
 Plan Succeeded(Step harm, std::vector<std::string> successors) {
   return {std::move(harm), {.fault = Fault::kSucceed, .targets = std::move(successors)}};
 }
@@ -81,8 +81,8 @@ std::vector<Scenario> FailoverScenarios() {
        "The writer reaches no storage node: a reader takes its place, and clients go there.",
        CutOffFromStorage, kOverLinks},
       {"failover-zone",
-       "A zone dies with the writer and a reader in it: the other reader takes over, on four of "
-       "six copies.",
+       "A zone dies with the writer and a reader in it: the other reader takes over, and commits "
+       "on four of six copies.",
        ZoneLost, kByThemselves},
       {"failover-zone-cut-off",
        "Only clients reach the writer's zone: every kind of client moves to the new writer.",
@@ -104,7 +104,7 @@ std::vector<Scenario> FailoverScenarios() {
        "No reader reaches the writer: no failover happens, and commits continue.",
        CutOffFromReaders,
        kOverLinks,
-       {true, true}},
+       {.reads_go_on = true}},
   };
 }
 

@@ -76,7 +76,7 @@ std::vector<Scenario> PartialScenarios() {
        "Open redo and page channels carry nothing more, while new ones work: commits resume.",
        SilentConnections,
        kPreloaded,
-       {.commits_go_on = true, .reads_go_on = true}},
+       {.reads_go_on = true}},
       {"hung-disk",
        "The syncs of one, two and three nodes do not return: the status and an alert say so, and "
        "the writer stays.",

@@ -18,7 +18,7 @@ std::string_view NameOf(Fault fault) {
     case Fault::kPromote:
       return "kill";
     case Fault::kSucceed:
-      return "promote nobody, one will lead of";
+      return "wait for a takeover by";
     case Fault::kPartition:
       return "partition";
     case Fault::kPartitionOneWay:

@@ -106,8 +106,8 @@ struct Needs {
 };
 
 // What must hold while the faults last; that nothing is lost and all returns holds for every one.
+// No scenario chooses whether commits must succeed: see CanCommit.
 struct Promises {
-  bool commits_go_on = false;
   bool reads_go_on = false;
   bool commits_wait = false;  // none is answered between a fault and its mending
   // Each fault lasts until commits and reads succeed, or the status and an alert name the cause.
@@ -130,6 +130,10 @@ struct Scenario {
 const std::vector<Scenario>& Scenarios();
 // nullptr: there is none of that name.
 const Scenario* FindScenario(std::string_view name);
+
+// Whether commits must succeed after the first `played` moments of `plan`: a writer, or a node that
+// may take over, reaches a write quorum of healthy copies.
+bool CanCommit(const Needs& needs, const Topology& topology, const Plan& plan, size_t played);
 
 // Moments at which something begins to happen or ends, in order; what the runner walks through.
 struct Moment {

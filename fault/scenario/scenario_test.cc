@@ -70,64 +70,35 @@ TEST(ScenarioTest, EqualSeedsGiveEqualPlansWithinTheSpan) {
   }
 }
 
-// Where commits are to go on, at most two storage nodes and no writer suffer at a time; in binlog
-// mode no source, and no more replicas than commits can do without. A region that reads may lose
-// more.
-TEST(ScenarioTest, PromisesAreKeepable) {
-  for (const Scenario& scenario : Scenarios()) {
-    if (!scenario.promises.commits_go_on || scenario.needs.links) continue;
-    SCOPED_TRACE(scenario.name);
-    for (uint64_t seed = 1; seed <= 200; ++seed) {
-      Prng prng(seed);
-      std::multiset<std::string> down;
-      const Topology topology = TopologyOf(scenario);
-      const auto spare =
-          scenario.needs.is_binlog()
-              ? static_cast<size_t>(scenario.needs.replicas - scenario.needs.semi_sync_acks)
-              : 2u;
-      const Plan plan = scenario.plan(topology, kSpan, &prng);
-      for (const Moment& moment : MomentsOf(plan)) {
-        if (plan[moment.step].fault == Fault::kSilenceChannels) continue;  // new ones work
-        for (const std::string& node : plan[moment.step].targets) {
-          if (scenario.needs.regions && !node.starts_with(topology.region)) continue;
-          EXPECT_NE(node, topology.writer);
-          moment.is_mend ? (void)down.extract(node) : (void)down.insert(node);
-        }
-        EXPECT_LE(down.size(), spare);
-      }
+// CanCommit before the end of each fault.
+std::set<bool> StatesOf(const Scenario& scenario) {
+  std::set<bool> states;
+  for (uint64_t seed = 1; seed <= 100; ++seed) {
+    Prng prng(seed);
+    const Topology topology = TopologyOf(scenario);
+    const Plan plan = scenario.plan(topology, kSpan, &prng);
+    for (size_t played = 0; const Moment& moment : MomentsOf(plan)) {
+      if (moment.is_mend) states.insert(CanCommit(scenario.needs, topology, plan, played));
+      ++played;
     }
   }
+  return states;
 }
 
-bool Separates(const Step& step, const std::string& one, const std::string& other) {
-  const auto strikes = [&step](const std::string& from, const std::string& to) {
-    return std::ranges::count(step.targets, from) > 0 &&
-           (step.others.empty() || std::ranges::count(step.others, to) > 0);
-  };
-  return step.fault != Fault::kSucceed && step.fault != Fault::kSlowLinks &&
-         (strikes(one, other) || strikes(other, one));
-}
-
-TEST(ScenarioTest, AllClientsMustCommitOnlyWithFourMembersAndAComputeNode) {
+TEST(ScenarioTest, CommitsMustSucceedInEveryScenarioThatLeavesAQuorumAndALeader) {
+  const std::set<std::string> never = {
+      "az-plus-one",          "all-six",           "writer-kill",     "disks-full",
+      "disks-full-restart",   "power-loss",        "power-cut",       "binlog-source-return",
+      "binlog-replicas-gone", "binlog-power-loss", "edge-writer-link"};
+  const std::set<std::string> sometimes = {"kill-random",  "pause-random", "storm",
+                                           "crash-points", "hung-disk",    "binlog-pause"};
   for (const Scenario& scenario : Scenarios()) {
-    SCOPED_TRACE(scenario.name);
-    if (!scenario.promises.all_clients_commit) {
-      EXPECT_EQ(scenario.needs.small_disk_bytes, 0u) << "no client would fill the disks";
-      continue;
-    }
-    for (uint64_t seed = 1; seed <= 50; ++seed) {
-      Prng prng(seed);
-      const Topology topology = Six();
-      const Plan plan = scenario.plan(topology, kSpan, &prng);
-      const auto could_commit = [&](const std::string& node) {
-        return std::ranges::count_if(topology.StorageNodes(), [&](const std::string& member) {
-                 return std::ranges::none_of(
-                     plan, [&](const Step& step) { return Separates(step, node, member); });
-               }) >= 4;
-      };
-      EXPECT_TRUE(scenario.needs.fails_over ? std::ranges::any_of(topology.readers, could_commit)
-                                            : could_commit(topology.writer));
-    }
+    std::set<bool> expected = {!never.contains(scenario.name)};
+    if (sometimes.contains(scenario.name)) expected.insert(false);
+    EXPECT_EQ(StatesOf(scenario), expected) << scenario.name;
+    EXPECT_FALSE(scenario.promises.all_clients_commit && expected.contains(false)) << scenario.name;
+    EXPECT_TRUE(scenario.promises.all_clients_commit || scenario.needs.small_disk_bytes == 0)
+        << "no client would fill the disks of " << scenario.name;
   }
 }
 

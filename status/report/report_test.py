@@ -101,7 +101,7 @@ class ReportTest(unittest.TestCase):
     def test_the_page_of_a_fault_run(self):
         harness.sextant("fault", "run", "az-outage", "--duration", 4, "--dir", self.sandbox.folder)
         page = self.show(self.sandbox.folder)
-        for text in ["Everything is explained", "All copies become complete and equal.", "Rate over time"]:
+        for text in ["No rule was broken", "All copies become complete and equal.", "Rate over time"]:
             self.assertIn(text, page)
         self.assertRegex(page, r"kill az\d-a az\d-b")
         self.assertNotIn(">broken<", page)

@@ -109,7 +109,6 @@ TEST(PlantedBugTest, AVolumeThatQuietlyWentBackIsSeenInWhatClientsRead) {
 TEST(PlantedBugTest, AnswersWithoutReplicasAreSeenWhereCommitsMustWait) {
   fault::Scenario scenario = *fault::FindScenario("binlog-replicas-gone");
   scenario.compute_flags = {"--semi-sync-fall-back-ms", "20"};
-  scenario.promises.commits_go_on = true;  // or there may be none while the replicas are gone
   TemporaryFolder folder;
   const auto result = fault::RunScenario(scenario, ShortRun(folder.path() + "/run"));
   ASSERT_OK(result);

@@ -32,6 +32,8 @@ void Play(const fault::Scenario& scenario, bool has_doors, const std::string& al
     EXPECT_GT(round.faults, 0);
     EXPECT_GT(round.before.commits, 0);
     EXPECT_GT(round.after.commits, 0);
+    EXPECT_TRUE(!scenario.needs.fails_over || scenario.name == "edge-writer-link" ||
+                round.checked.contains(fault::Rule::kCommitsGoOn));
     EXPECT_EQ(round.checked.contains(fault::Rule::kAllClientsCommit),
               scenario.promises.all_clients_commit);
     EXPECT_TRUE(alert.empty() || round.alerts.contains(alert)) << alert << " named no outage";

@@ -7,16 +7,17 @@ const isExplained = result.verdict === "explained";
 addHeading(`Fault test: ${result.scenario}`, [
   { mark: isExplained ? "ok" : "bad", text: result.summary },
   ...(result.error ? [`The run ended early: ${result.error}`] : []),
-  `${isExplained ? "Everything is explained" : "Not explained"}. Seed ${result.seed}, ${plural(result.clients, "client")}. ` +
-    `${result.rounds_explained} of ${plural(result.rounds_played, "round")} explained, with ${result.commits} commits, ` +
+  `${isExplained ? "No rule was broken" : "The run has failed"}. Seed ${result.seed}, ${plural(result.clients, "client")}. ` +
+    `${result.rounds_explained} of ${plural(result.rounds_played, "round")} passed, with ${result.commits} commits, ` +
     `${result.reads} reads, and ${plural(result.unknown, "request")} of unknown outcome.`,
-  ...(round ? [`The charts show round ${round.round}. Its longest time without a commit was ${millis(round.stall_ms)}.`] : []),
+  ...(round ? [`The charts show round ${round.round}. Its longest time without a commit was ${millis(round.stall_ms)}. ` +
+               "The latencies include the commits that were due during a pause. Conflicts and faults abort some requests, which is expected."] : []),
 ]);
 
 if (round) {
   const lineOf = (name, style, value) => ({ name, style, points: timeline.map((point) => [point.seconds, value(point)]) });
   addTimeline([lineOf("commits", "first", (point) => point.commits_per_second)],
-              [lineOf("p50", "first", (point) => point.p50_ms || null), lineOf("p99", "second", (point) => point.p99_ms || null)],
+              [lineOf("p50", "first", (point) => point.p50_ms), lineOf("p99", "second", (point) => point.p99_ms)],
               marks);
   const phases = ["before", "during", "after"].filter((name) => round[name].seconds > 0);
   addTable("Figures", ["", ...["Seconds", "Reads", "Commits/s", "p50", "p99", "Aborted", "Unknown"].map(numeric)],
