@@ -38,6 +38,7 @@ struct SqlFlags {
   std::string reads_from;  // empty: the writer, or the mirror of the region in --dir
   std::string node;
   uint64_t min_lsn = 0;
+  bool keeps_backslashes = false;
 };
 
 client::SessionOptions SessionOptionsOf(const SqlFlags& flags) {
@@ -60,6 +61,7 @@ absl::Status PrintClusterStatus(const GlobalOptions& options, std::ostream& out)
 ShellOptions MakeShellOptions(const GlobalOptions& options, const SqlFlags& flags) {
   ShellOptions shell;
   shell.run = flags.run;
+  shell.keeps_backslashes = flags.keeps_backslashes;
   shell.run.print.mode = !flags.mode.empty()          ? flags.mode
                          : options.json()             ? "json"
                          : isatty(STDOUT_FILENO) == 1 ? "table"
@@ -153,6 +155,9 @@ void AddSqlCommand(args::Command* app, Cli* cli) {
                    "Separator between values, also in files for .import [list: |, csv: ,].");
   noun->add_option("--nullvalue", flags.run.print.null, "Text for NULL.")->type_name("TEXT");
   noun->add_flag("--bail", flags.run.bail, "Stops after the first error.");
+  noun->add_flag("--keep-backslashes", flags.keeps_backslashes,
+                 "Stores the escapes in the strings of a MySQL dump as they are written, instead "
+                 "of stopping before them.");
   noun->add_flag("--show-lsn", flags.run.show_lsn,
                  "Shows each statement's commit LSN on standard error.");
   AddReadsFrom(noun, &flags.reads_from,

@@ -14,6 +14,7 @@
 #include "absl/strings/strip.h"
 #include "cli/sql/completion.h"
 #include "cli/sql/dot_commands.h"
+#include "cli/sql/mysql_dump.h"
 #include "cli/sql/prompt.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
@@ -113,6 +114,16 @@ void Shell::ShowChanges() {
 }
 
 void Shell::TakeStatement(const Statement& statement, bool names_lines) {
+  if (dump_ == Dump::kRefused) return;
+  if (dump_ == Dump::kMysql && !options_.keeps_backslashes &&
+      HasBackslashInString(statement.text)) {
+    runner_.Flush();
+    dump_ = Dump::kRefused;
+    is_quit_ = !is_interactive_;
+    return Fail(Text("near line ", statement.line,
+                     ": stopped before a string whose MySQL escapes would be stored as they are "
+                     "written; --keep-backslashes allows that"));
+  }
   if (settings_.echoes) out() << statement.text << "\n";
   ExplainFirst(statement);
   QueueStatement(statement.text, names_lines ? Text("near line ", statement.line) : "");
@@ -182,6 +193,7 @@ void Shell::RunReader(LineReader* reader, uint64_t total_bytes) {
   // A file inside a file (.read) has lines of its own.
   StatementSplitter outer = std::exchange(splitter_, {});
   const bool was_typed = std::exchange(options_.run.is_typed, false);
+  const Dump outer_dump = std::exchange(dump_, Dump::kNone);
   ProgressMeter meter(total_bytes);
   runner_.set_on_progress([&](const RunCounters& counters) {
     if (pager_ != nullptr && pager_->is_paging()) return;
@@ -189,7 +201,14 @@ void Shell::RunReader(LineReader* reader, uint64_t total_bytes) {
   });
   std::string line;
   bool may_end_in_cr = true;
-  while (!is_done() && reader->Next(&line)) {
+  while (!is_done() && dump_ != Dump::kRefused && reader->Next(&line)) {
+    if (dump_ == Dump::kNone && !splitter_.IsInsideStatement() && MarksMysqlDump(line)) {
+      dump_ = Dump::kMysql;
+      Warn(Text(
+          "Warning: ", input_,
+          " is a MySQL dump, and this shell reads SQLite's dialect. Load it with `mariadb "
+          "--host HOST --port PORT DATABASE < FILE`; `sextant database list` shows the address"));
+    }
     TakeInput(line, /*names_lines=*/true, &may_end_in_cr);
     // Whoever writes to us may wait for an answer before writing on.
     if (!reader->HasMoreNow()) runner_.Flush();
@@ -199,6 +218,7 @@ void Shell::RunReader(LineReader* reader, uint64_t total_bytes) {
   runner_.set_on_progress(nullptr);
   splitter_ = std::move(outer);
   options_.run.is_typed = was_typed;
+  dump_ = outer_dump;
 }
 
 absl::Status Shell::RunFile(const std::string& path) {

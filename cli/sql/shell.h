@@ -25,6 +25,7 @@ struct ShellOptions {
   std::function<absl::Status(std::ostream&)> print_status;  // for .status
   std::ostream* out = &std::cout;
   std::ostream* err = &std::cerr;
+  bool keeps_backslashes = false;  // in the strings of a MySQL dump
 };
 
 // What .echo, .eqp and .changes set.
@@ -105,8 +106,9 @@ class Shell {
   Parameters parameters_;
   bool is_output_once_ = false;
   ShellSettings settings_;
-  std::string input_ = "FILE";  // its name, for messages
-  bool has_changes_ = false;    // since the last BEGIN
+  std::string input_ = "FILE";                                      // its name, for messages
+  bool has_changes_ = false;                                        // since the last BEGIN
+  enum class Dump { kNone, kMysql, kRefused } dump_ = Dump::kNone;  // the file that is being read
   bool is_interactive_ = false;
   bool is_quit_ = false;
   bool has_dot_error_ = false;

@@ -40,6 +40,30 @@ TEST_F(ShellTest, RunsAScriptAndPrintsRows) {
   EXPECT_TRUE(result_.ok()) << err_.str();
 }
 
+TEST_F(ShellTest, StopsAMysqlDumpOnlyBeforeAStringThatItWouldChange) {
+  const std::string rows = "INSERT INTO m VALUES ('a\\nb'); INSERT INTO m VALUES ('c');\n";
+  Run("CREATE TABLE m(t)");
+  for (const std::string title :
+       {"-- MySQL dump 10.13\n", "/*M!999999\\- enable the sandbox mode */\n",
+        "/*!40101 SET NAMES utf8mb4 */;\r\n"}) {
+    Run(title + "DELETE FROM m; INSERT INTO m VALUES ('plain');\n");
+    EXPECT_THAT(err_.str(), HasSubstr("is a MySQL dump"));
+    EXPECT_TRUE(result_.ok());
+    for (const std::string& changed : {rows, std::string("INSERT INTO m VALUES ('it\\'s');\n")}) {
+      Run(title + changed + "INSERT INTO m VALUES ('later');\n");
+      EXPECT_THAT(err_.str(), HasSubstr("near line 2: stopped before a string"));
+      EXPECT_FALSE(result_.ok());
+      EXPECT_EQ(Run("SELECT t FROM m"), "plain\n");
+    }
+  }
+  ShellOptions allowing = Options();
+  allowing.keeps_backslashes = true;
+  EXPECT_EQ(Run("-- MariaDB dump 10.19\n" + rows + "SELECT t FROM m", allowing),
+            "plain\na\\nb\nc\n");
+  EXPECT_EQ(Run("SELECT '\n-- MySQL dump 10.13\n' > '';\n" + rows), "1\n");
+  EXPECT_EQ(err_.str(), "");
+}
+
 TEST_F(ShellTest, GoesOnAfterErrorsAndNamesTheirLines) {
   EXPECT_EQ(Run("create table t(a unique);\ninsert into t values(1);\n\ninsert into t values(1);\n"
                 "insert into t values(2);\nselect * from nope;\n-- comment\nselect a from t;\n"),
