@@ -36,7 +36,8 @@ sextant_binary(sextant RPC
           command/work_folder.cc command/cluster_archive.cc command/cluster_restore.cc command/remote_rejoin.cc command/events_command.cc
           command/postgres_command.cc command/postgres_status.cc
           command/remote.cc command/remote_adoption.cc command/remote_regions.cc command/cluster.cc command/set_up_command.cc
-          command/log_command.cc log/append_lines.cc log/interruption.cc log/line_records.cc log/log_list.cc log/print_records.cc
+          command/log_command.cc command/node_roles.cc
+          log/append_lines.cc log/interruption.cc log/line_records.cc log/log_list.cc log/print_records.cc
   DEPS sextant_archives sextant_agent sextant_archived_changes sextant_archived_shards sextant_shard_split absl::cleanup sextant_backup sextant_edge_routes sextant_binlog_log sextant_cli sextant_cluster_client sextant_cluster
        sextant_fault_operations sextant_local_machines sextant_postgres sextant_quorum_bench sextant_recovery sextant_region_links sextant_rpc sextant_sessions CURL::libcurl)
 

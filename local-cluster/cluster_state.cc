@@ -356,12 +356,13 @@ absl::StatusOr<std::vector<std::string>> ResolveTargets(const ClusterState& stat
     std::string known;
     for (const NodeState* node : state.servers()) known += node->name + " ";
     if (state.database.has_value()) {
-      return absl::InvalidArgumentError(
-          Text("the database ", state.database->name, " has no node called '", target,
-               "': there are ", known, "and all. For storage nodes, leave --database out"));
+      return absl::InvalidArgumentError(Text(
+          "the database ", state.database->name, " has no node called '", target, "': there are ",
+          known, "and all. For storage nodes, leave --database out, and unset SEXTANT_DATABASE"));
     }
-    return absl::InvalidArgumentError(Text("no node or zone called '", target, "': there are ",
-                                           known, "and the zones az1 az2 az3, and all"));
+    return absl::InvalidArgumentError(
+        Text("no node or zone called '", target, "': there are ", known,
+             state.settings.is_binlog() ? "" : "and the zones az1 az2 az3, ", "and all"));
   }
   std::vector<std::string> names;
   for (const NodeState* node : state.servers()) {

@@ -188,6 +188,23 @@ bool IsReady(const std::string& path, pid_t pid) {
   return json.is_object() && json.value("pid", 0) == pid;
 }
 
+// A command that was ended between starting a node and recording it has left that node running.
+absl::Status RecordStrayNodes(const std::string& dir, ClusterState* state) {
+  bool has_found = false;
+  for (const auto& [process, command] : FindCommands("--node-name")) {
+    std::error_code not_ours;
+    if (!fs::equivalent(Text("/proc/", process.pid, "/cwd"), dir, not_ours)) continue;
+    for (NodeState* node : state->servers()) {
+      if (node->name != ValueOfFlag(command, "--node-name")) continue;
+      if (StateOf(node->process) != ProcessState::kStopped) continue;
+      node->process = process;
+      has_found = true;
+    }
+  }
+  // Saving the state would forget that the folder is a copy.
+  return has_found && !state->is_copy ? SaveState(dir, state) : absl::OkStatus();
+}
+
 bool WaitForState(ProcessId process, ProcessState state) {
   return run::PollUntil(absl::Seconds(5), absl::Milliseconds(2),
                         [&] { return StateOf(process) == state; });
@@ -213,6 +230,7 @@ absl::StatusOr<LocalCluster> LocalCluster::OpenOrCreate(const std::string& dir,
   ClusterState state;
   if (fs::exists(StatePath(path))) {
     ASSIGN_OR_RETURN(state, LoadState(path));
+    RETURN_IF_ERROR(RecordStrayNodes(path, &state));
     RETURN_IF_ERROR(CheckSettings(state.settings, requested, dir));
     ASSIGN_OR_RETURN(const std::vector<DatabaseFolder> databases, LoadDatabases(path));
     const bool runs = !state.is_stopped() || std::ranges::any_of(databases, &DatabaseFolder::runs);
@@ -244,6 +262,7 @@ absl::StatusOr<LocalCluster> LocalCluster::Open(const std::string& dir, Progress
   const std::string path = AbsoluteFolderPath(dir).string();
   ASSIGN_OR_RETURN(FolderLock lock, FolderLock::Take(path, patience));
   ASSIGN_OR_RETURN(ClusterState state, LoadState(path));
+  RETURN_IF_ERROR(RecordStrayNodes(path, &state));
   return LocalCluster(path, std::move(lock), std::move(state), std::move(progress));
 }
 

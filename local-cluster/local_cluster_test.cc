@@ -301,6 +301,10 @@ TEST(ResolveTargetsTest, NodesZonesAndAll) {
             (Names{"az2-a", "az2-b", "writer"}));
   EXPECT_EQ(ResolveTargets(state, {"all"})->size(), 7u);
   EXPECT_TRUE(absl::IsInvalidArgument(ResolveTargets(state, {"az4"}).status()));
+  const absl::Status no_zone =
+      ResolveTargets(NewClusterState({.mode = "binlog"}), {"az2"}).status();
+  EXPECT_EQ(no_zone.message(),
+            "no node or zone called 'az2': there are source replica-1 replica-2 and all");
 }
 
 }  // namespace

@@ -92,7 +92,7 @@ void PrintComputeNodes(const LocalCluster& cluster, const CurrentLeader& leader)
   }
   const bool has_edge = state.edge.has_value();
   if (!has_edge && std::getenv(kHttpVariable) != nullptr) return;
-  std::cout << "the console is at " << UrlOf(state, node) << "/console\n";
+  std::cout << "the console is at " << UrlOf(state, has_edge ? *state.edge : node) << "/console\n";
   if (has_edge || std::getenv(kMysqlVariable) != nullptr) return;
   std::cout << "clients of libSQL reach the " << role << " at " << UrlOf(state, node)
             << ", those of MySQL at " << node.mysql << "\n";

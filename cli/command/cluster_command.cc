@@ -14,6 +14,7 @@
 #include "cli/command/database_command.h"
 #include "cli/command/engine_option.h"
 #include "cli/command/named_databases.h"
+#include "cli/command/node_roles.h"
 #include "cli/command/region_relay.h"
 #include "cli/command/region_start.h"
 #include "cli/command/shard_access.h"
@@ -299,8 +300,10 @@ NodeOutcomes SignalTargets(const GlobalOptions& options, const ClusterFlags& fla
                            ProcessState wanted) {
   if (HasMachineList(options.dir)) return SignalMachines(options, flags.targets, wanted);
   ASSIGN_OR_RETURN(const ClusterState state, LoadState(options.dir));
-  ASSIGN_OR_RETURN(const Names names, ResolveTargets(state, flags.targets));
+  ASSIGN_OR_RETURN(const TargetsByRole named, ResolveRoles(options.dir, state, flags.targets));
+  ASSIGN_OR_RETURN(const Names names, ResolveTargets(state, named.targets));
   std::vector<NodeOutcome> outcomes = SignalNodes(state, names, wanted);
+  std::cerr << named.notes;
   if (MeansAllDatabases(options, flags)) {
     RETURN_IF_ERROR(
         ForEachDatabase(options.dir, &outcomes, [wanted](const DatabaseFolder& database) {
@@ -325,7 +328,8 @@ args::Command* AddProcessVerb(args::Command* noun, Cli* cli, const char* name, c
 
 void AddTargets(args::Command* verb, ClusterFlags* flags) {
   verb->add_option("target", flags->targets,
-                   "Nodes (az1-a, writer) or machines (m1), zones (az1), or all.")
+                   "Nodes (az1-a, writer) or machines (m1), zones (az1), or all. For kill and "
+                   "pause, current-writer is the node that writes now.")
       ->required();
 }
 

@@ -8,6 +8,7 @@
 #include "bench/generators/compare/compare.h"
 #include "cli/command/context.h"
 #include "cli/command/terminal.h"
+#include "cli/log/interruption.h"
 #include "common/base/text.h"
 #include "common/rpc/flag_checks.h"
 
@@ -29,21 +30,28 @@ absl::Status RunCompare(const GlobalOptions& global, CompareFlags flags) {
              ": with the source dead, too few are left to acknowledge; give more followers"));
   }
   if (std::filesystem::exists(options.dir)) {
-    return absl::FailedPreconditionError(
-        Text(options.dir, " already exists: remove it, or give another --dir"));
+    return absl::FailedPreconditionError(Text(
+        options.dir, " already exists: stop each cluster in it with `sextant cluster down --dir ",
+        options.dir, "/NAME` and remove it, or give another --dir"));
   }
   if (options.load.seed == 0) options.load.seed = std::random_device{}();
+  CatchInterruptions();
+  options.load.is_interrupted = InterruptingSignal;
+  std::error_code ignored;
   ProgressLine progress;
   const auto say = [&progress](const std::string& text) { progress.Show(text); };
   std::vector<PathReport> reports;
   for (const ComparePath& path : PathsToCompare(options)) {
     absl::StatusOr<PathReport> report = MeasurePath(path, options, say);
+    if (InterruptingSignal() != 0) {
+      if (!flags.keep) std::filesystem::remove_all(options.dir, ignored);
+      return absl::CancelledError("interrupted; the clusters are stopped");
+    }
     // The folder is kept after a failure, because the logs say why.
     if (!report.ok()) return WithHint(report.status(), "the nodes' logs are below " + options.dir);
     reports.push_back(*std::move(report));
   }
   progress.Clear();
-  std::error_code ignored;
   if (!flags.keep) std::filesystem::remove_all(options.dir, ignored);
   const std::string json = CompareToJson(options, reports);
   std::ofstream file(flags.json_file);
@@ -58,10 +66,13 @@ absl::Status RunCompare(const GlobalOptions& global, CompareFlags flags) {
 
 void AddCompareCommand(args::Command* app, Cli* cli) {
   const auto flags = std::make_shared<CompareFlags>();
+  const auto compare = [](const GlobalOptions& options, const CompareFlags& given) {
+    return ExitCodeUnlessInterrupted(Conclude(RunCompare(options, given)));
+  };
   args::Command* const verb = AddVerb(
       app, cli, "compare",
-      "Runs the same load on the log and on binlog replication, semi-sync and asynchronous.",
-      Target::kClusterInDir, RunCompare, flags);
+      "Runs the same load on the log and on Sextant's own binlog mode, semi-sync and asynchronous.",
+      Target::kClusterInDir, compare, flags);
   flags->json_file = "compare.json";
   flags->options.load.value_bytes = 64;
   verb->preparse_callback([cli](size_t /*arguments*/) { cli->finds_cluster = false; });

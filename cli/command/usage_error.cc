@@ -61,6 +61,13 @@ std::string FindBelow(const args::Command& app, const std::string& name) {
   return "";
 }
 
+// What other programs call so is no misspelling, and the nearest word would mislead.
+std::string AdviceFor(const std::string& command) {
+  if (command == "sextant cluster stop") return "`down` stops all nodes, and `kill` some of them";
+  if (command == "sextant cluster restart") return "run `down` and `up`, or `kill` and `start`";
+  return "";
+}
+
 // The one of `words` that `word` was probably meant to be; empty: none is near.
 std::string NearestWord(const std::string& word, const std::vector<std::string>& words) {
   const auto nearest = std::ranges::min_element(words, {}, std::bind_front(Distance, word));
@@ -80,6 +87,10 @@ std::string ExplainUsageError(const args::Command& app, const args::Stop& error)
   const bool lacks_command = !commands.empty() && error.kind == args::Stop::kIncomplete;
   if (lacks_command && unknown.empty()) return Text("specify a command:\n", named.command->help());
   if (lacks_command) {  // CLI11 finds that one is missing before it looks at what stands there
+    if (const std::string advice = AdviceFor(Text(named.path, " ", unknown.front()));
+        !advice.empty()) {
+      return Text("there is no command '", unknown.front(), "': ", advice);
+    }
     const std::string below = FindBelow(*named.command, unknown.front());
     const std::string meant = below.empty() ? NearestWord(unknown.front(), commands) : below;
     return Text("there is no command '", unknown.front(), "'",

@@ -98,6 +98,8 @@ TEST(CommandTest, SaysWhatWouldBeRight) {
       {"", "cluster"},
       {"cluster", "status"},
       {"cluster statsu", "did you mean 'status'?"},
+      {"cluster restart", "run `down` and `up`"},
+      {"cluster stop", "`down` stops all nodes"},
       {"status", "did you mean 'cluster status'?"},
       {"--dir x cluster status", "sextant cluster status --dir x"},
       {"cluster status --clients 8", "`sextant cluster status` does not take --clients 8"},

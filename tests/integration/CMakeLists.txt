@@ -108,6 +108,9 @@ foreach(name IN ITEMS PageFiles Releases)
   sextant_python_test(page_channels.${name} LONG USES load LABELS integration SCRIPT page_channels_test.py ${name} -v)
 endforeach()
 
+# Interrupted commands, and the names of roles and repairs.
+sextant_python_test(local_cluster USES load LABELS integration SCRIPT local_cluster_test.py)
+
 # Servers with a hung disk or a stopped thread.
 sextant_python_test(watchdog USES cluster LABELS integration SCRIPT watchdog_test.py)
 

@@ -47,6 +47,7 @@ struct ComparePath {
 };
 std::vector<ComparePath> PathsToCompare(const CompareOptions& options);
 
+// It stops its cluster, also when it fails or the load is interrupted.
 absl::StatusOr<PathReport> MeasurePath(const ComparePath& path, const CompareOptions& options,
                                        const BenchProgress& progress);
 

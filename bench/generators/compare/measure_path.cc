@@ -44,8 +44,10 @@ class PathRun {
     RETURN_IF_ERROR(Up());
     RETURN_IF_ERROR(Load());
     RETURN_IF_ERROR(CommitLedger::Prepare(Endpoints()));
-    for (int i = 0; i < options_.failures; ++i) RETURN_IF_ERROR(Restart());
-    for (int i = 0; i < options_.failures; ++i) RETURN_IF_ERROR(FailOver());
+    for (int i = 0; i < 2 * options_.failures; ++i) {
+      if (options_.load.is_interrupted()) return absl::CancelledError("interrupted");
+      RETURN_IF_ERROR(i < options_.failures ? Restart() : FailOver());
+    }
     return std::move(report_);
   }
 

@@ -16,6 +16,7 @@ double PerCommit(const PathReport& path, uint64_t count) {
 
 std::string Range(const std::vector<double>& values) {
   if (values.empty()) return "not measured";
+  if (values.size() == 1) return absl::StrFormat("%.0f", values.front());
   const auto [least, most] = std::minmax_element(values.begin(), values.end());
   return absl::StrFormat("%.0f to %.0f", *least, *most);
 }
@@ -54,6 +55,7 @@ std::string CompareToText(const std::vector<PathReport>& reports) {
     text += absl::StrFormat("%s: %s\n", path.name, path.what);
   }
   return text +
+         "semi-sync and async measure Sextant's own binlog mode, not MySQL.\n"
          "Network: payload that the cluster's processes sent each other, and TCP segments that "
          "carried it (TCP_INFO).\n"
          "Disk: write_bytes of their /proc/PID/io. Recovery: until a client's next commit is "
