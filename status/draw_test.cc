@@ -264,6 +264,32 @@ v1::ComputeStatus Following(const std::string& name) {
   return status;
 }
 
+TEST(DrawTest, RepairsNameTheirSourcesAndReadersTheirPages) {
+  v1::ComputeStatus writer = OpenWriter(1, 6), reader = Following("reader-1");
+  writer.mutable_pgs(0)->mutable_members(0)->set_resent_bytes(2048);
+  v1::ReaderProgress::Pages* const pages = reader.mutable_reader()->mutable_pages();
+  pages->set_pushed_changes(9);
+  pages->set_updated(4);
+  pages->set_fetched(2);
+  admin::ClusterStatus cluster =
+      admin::MakeClusterStatus({}, {}, {{"a:1", writer}, {"b:1", reader}});
+  v1::RepairSources* const peers = cluster.nodes[0].segments[0].status.mutable_repaired();
+  (*peers->mutable_log_bytes())["az3-b"] = 300;
+  peers->set_page_bytes(8192);
+  const std::string text = DrawCluster(cluster, {});
+  EXPECT_NE(text.find("\nrepair   az1-a got 2 KiB from the writer, 300 B by gossip from the log of "
+                      "az3-b, 8 KiB of pages copied from peers\nreader-1 "),
+            std::string::npos)
+      << text;
+  EXPECT_NE(text.find("writer: 9; cached pages: 4 updated, 0 invalidated, 2 fetched"),
+            std::string::npos);
+  const nlohmann::ordered_json json = admin::ClusterJson(cluster);
+  EXPECT_EQ(json["nodes"][0]["repair"].dump(),
+            R"({"writer_bytes":2048,"log_bytes":{"az3-b":300},"page_bytes":8192})");
+  EXPECT_TRUE(json["nodes"][1]["repair"].is_null());
+  EXPECT_EQ(json["readers"][0]["pages"]["updated"], 4);
+}
+
 TEST(DrawTest, TheWriterIsWhoSaysSoAndTheOthersRead) {
   v1::ComputeStatus reader = Following("writer");  // it was, once
   v1::ComputeStatus promoted = OpenWriter(1, 6);

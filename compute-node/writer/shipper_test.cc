@@ -72,6 +72,19 @@ TEST(Shipper, AMemberThatReturnsIsSentWhatItLacks) {
   EXPECT_FALSE(rig.shipper.IsBehind(MemberAt(0)));
 }
 
+TEST(Shipper, CountsOnceWhatBecameDurableWithoutAMember) {
+  Rig rig(2);
+  rig.shipper.Start(MemberAt(0), Lsn(10));
+  rig.shipper.PgclRose(kPg, Lsn(rig.Push()));
+  const uint64_t missed_bytes = rig.shipper.retained_bytes();
+  rig.Push();
+  rig.shipper.Start(MemberAt(1), Lsn(10));
+  rig.shipper.Resend(MemberAt(1));
+  EXPECT_THAT(rig.Sent(1), ElementsAre(11, 12, 11));
+  EXPECT_EQ(rig.shipper.resent_bytes(MemberAt(1)), missed_bytes);
+  EXPECT_EQ(rig.shipper.resent_bytes(MemberAt(0)), 0);
+}
+
 TEST(Shipper, ResendingStartsWithOneBatchAndNeverReorders) {
   Rig rig(1);
   rig.shipper.Start(MemberAt(0), Lsn(10));

@@ -52,6 +52,7 @@ TEST_F(CopyingTest, TheAnswerToAClaimShowsEachStepAndTheShareOfTheWork) {
       return Status(2).catch_up.value_or(protocol::CatchUpProgress()).done_bytes == bytes;
     }));
     const protocol::SegmentStatus answer = AnswerToClaim();
+    EXPECT_EQ(answer.repaired, protocol::RepairSources{.page_bytes = bytes});
     EXPECT_GT(answer.repair_steps, std::exchange(steps, answer.repair_steps));
     EXPECT_EQ(answer.rebuild, Status(2).rebuild);
     // The read-back of all sixteen pages counts as four.

@@ -98,6 +98,9 @@ TEST_F(ConsoleTest, AnyNodeShowsTheWholeCluster) {
   EXPECT_EQ(look["readers"][0]["answers"], false);
   EXPECT_EQ(look["nodes"][2]["name"], "az2-a");
   EXPECT_EQ(look["nodes"][2]["answers"], false);
+  const Json as_reader = Look("reader-1")["activity"][0]["samples"][0];
+  EXPECT_EQ(as_reader["leads"], false);
+  EXPECT_TRUE(as_reader["commits"].is_null()) << "only the dead writer knew them";
 }
 
 TEST_F(ConsoleTest, ThePageWorksInABrowser) {
@@ -129,6 +132,7 @@ TEST_F(ConsoleTest, ThePageWorksInABrowser) {
   EXPECT_THAT(page.output, HasSubstr("<strong>Healthy</strong>"));
   EXPECT_THAT(page.output, HasSubstr("<span>streaming</span>"));
   EXPECT_THAT(page.output, HasSubstr("<span>writes</span>"));
+  EXPECT_THAT(page.output, HasSubstr("aria-labelledby=\"readers-title\">")) << "it is not hidden";
   EXPECT_THAT(page.output, HasSubstr("writer leads: volume epoch 1"));
   EXPECT_THAT(page.output, HasSubstr("aria-label=\"Commit latency now:"));
   EXPECT_THAT(page.errors, Not(HasSubstr("CONSOLE"))) << "what the page had to say of itself";

@@ -62,7 +62,7 @@ export class History {
 const knownOf = (name, samples) => samples.map((sample) => sample[name]).filter((value) => value !== null);
 // The total is unknown for a second of which only readers have told.
 const sumOf = (name) => (samples) => {
-  const known = samples.some(({ leads }) => leads) ? knownOf(name, samples) : [];
+  const known = samples.some(({ leads = true }) => leads) ? knownOf(name, samples) : [];
   return known.length > 0 ? known.reduce((sum, value) => sum + value) : null;
 };
 const mostOf = (name) => (samples) => {
