@@ -35,7 +35,7 @@ endif
 build-all:
 	@$(MAKE) --no-print-directory build TARGETS=all
 
-demo: ## Runs a cluster, real SQL, and the loss of an availability zone; cleans up after itself
+demo: ## Shows the quorum, the readers, gossip and binlog mode on real clusters; cleans up after itself
 	@deploy/demo.sh
 
 test: build-all ## Runs all unit tests, each kind of simulation and each feature, and says what it left out; CTEST_FLAGS="-R sql"

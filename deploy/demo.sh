@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# make demo: a real cluster of nine processes, real SQL, and the loss of a whole availability zone and of the writer.
+# make demo: shows the quorum, the readers, gossip and binlog mode on real clusters, and fails if one of them did not run.
 # Prints every command before it runs it. Works in build/demo, and leaves nothing behind.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -34,59 +34,66 @@ run() {
     if [[ "$word" =~ [^A-Za-z0-9_.:=/-] ]]; then printf ' "%s"' "$word"; else printf ' %s' "$word"; fi
   done
   printf '\n'
-  "$@"
+  # Progress lines matter only after a failure.
+  "$@" >output 2>progress || { cat output progress >&2; return 1; }
+}
+fail() { echo "demo: $*" >&2; return 1; }
+
+# Runs a command, and shows the lines of its output that match. One must.
+show() {
+  local pattern=$1
+  shift
+  run "$@"
+  grep -E "$pattern" output || fail "no line of the output matches '$pattern'"
 }
 
-# Waits until all six segments take redo again; a minute is generous.
-await_six() {
+last_lsn() { sextant cluster status | sed -n 's/^volume .* VDL \([0-9]*\) .*/\1/p'; }
+
+# Waits until the status matches; a minute is generous.
+await_status() {
   local deadline=$((SECONDS + 60))
-  until sextant cluster status 2>/dev/null | grep -q "6 of 6 segments"; do
-    ((SECONDS < deadline)) || { echo "demo: not all six segments stream after 60 s" >&2; return 1; }
+  until [[ $(sextant cluster status 2>/dev/null) =~ $1 ]]; do
+    ((SECONDS < deadline)) || fail "the status does not match '$1' after 60 s"
     sleep 0.2
   done
 }
 
 say "Six storage nodes in three availability zones, a writer and two readers: nine processes."
-run sextant cluster up --segment-size 64MiB
-
-say "Real SQL. Each commit is one mini-transaction of redo, durable on four of six segments."
+show '^cluster is up' sextant cluster up --segment-size 64MiB
 run sextant sql -e "
-  CREATE TABLE artist (id INTEGER PRIMARY KEY, name TEXT NOT NULL);
-  CREATE TABLE album  (id INTEGER PRIMARY KEY, artist INTEGER REFERENCES artist, title TEXT, year INTEGER);
-  INSERT INTO artist VALUES (1, 'Nina Simone'), (2, 'Miles Davis'), (3, 'Aretha Franklin');
-  INSERT INTO album(artist, title, year) VALUES
-    (1, 'Pastel Blues', 1965), (1, 'Wild Is the Wind', 1966), (2, 'Kind of Blue', 1959),
-    (2, 'Bitches Brew', 1970), (3, 'Lady Soul', 1968)"
-run sextant sql --mode box -e "
-  SELECT name, count(*) AS albums, min(year) AS first
-  FROM artist JOIN album ON album.artist = artist.id GROUP BY artist.id ORDER BY first"
-run sextant cluster status
+  CREATE TABLE album(id INTEGER PRIMARY KEY, title TEXT, year INTEGER);
+  INSERT INTO album(title, year) VALUES ('Kind of Blue', 1959), ('Lady Soul', 1968)"
 
-say "A whole availability zone dies (kill -9). Four of six are left: commits go on."
-run sextant cluster kill az2
-run sextant sql --mode box -e "
-  INSERT INTO album(artist, title, year) VALUES (3, 'Young, Gifted and Black', 1972);
-  SELECT count(*) AS albums FROM album"
-run sextant cluster status
+say "1. Readers. The writer pushes each change to them, so a cached page needs no new read from storage."
+show '^2$' sextant sql --node reader-1 --min-lsn "$(last_lsn)" -e "SELECT count(*) FROM album"
+run sextant sql -e "INSERT INTO album(title, year) VALUES ('Pastel Blues', 1965)"
+show 'Pastel Blues' sextant sql --node reader-1 --min-lsn "$(last_lsn)" -e "SELECT title FROM album WHERE year = 1965"
+await_status 'cached pages: [1-9][0-9]* updated'
+show '^reader-|changes pushed' sextant cluster status
 
-say "It comes back, and catches up."
-run sextant cluster start az2
-run sextant sql --mode box -e "SELECT title, year FROM album WHERE artist = 3 ORDER BY year"
-await_six
-run sextant cluster status
+say "2. The quorum. A whole zone dies (kill -9). Four of six copies are left, so commits go on."
+show killed sextant cluster kill az2
+show '^4$' sextant sql -e "INSERT INTO album(title, year) VALUES ('Bitches Brew', 1970); SELECT count(*) FROM album"
+await_status '4 of 6 segments'
+show '^alert|^[┌│└]|^quorum' sextant cluster status
 
-say "The writer dies. Nobody does anything: a reader takes its place, and the next commit waits for it."
-run sextant cluster kill writer
-run sextant sql --mode box -e "
-  INSERT INTO album(artist, title, year) VALUES (1, 'Baltimore', 1978);
-  SELECT count(*) AS albums FROM album"
-run sextant cluster start writer
-run sextant cluster status
+say "The writer dies too. A reader takes its place, and the next commit waits for that."
+show killed sextant cluster kill current-writer
+show '^5$' sextant sql -e "INSERT INTO album(title, year) VALUES ('Baltimore', 1978); SELECT count(*) FROM album"
+
+say "3. Gossip. The zone returns. The new writer cannot resend the old one's commit, so the zone asks its peers."
+show started sextant cluster start az2
+await_status '6 of 6 segments.*az2-a got [^:]*by gossip.*az2-b got [^:]*by gossip'
+show '^quorum|^repair' sextant cluster status
 
 say "Every process is killed at once. What was acknowledged is still there after a restart."
 run sextant cluster kill all
 run sextant cluster up
-run sextant sql --mode box -e "SELECT count(*) AS albums, max(year) AS newest FROM album"
+show '^5$' sextant sql -e "SELECT count(*) FROM album"
 run sextant cluster down
+
+say "4. Binlog mode. The same load and failures on the quorum (log), and on a source that ships its binlog to replicas."
+show . sextant compare --seconds 1 --warmup 0.2 --failures 1
+grep -qE '^commits/s( +[1-9][0-9]*){3}$' output || fail "a kind of replication committed nothing"
 
 say "Done."

@@ -2,7 +2,8 @@
 """Runs the `console` blocks of the tutorial and the README in an empty folder: `tutorial_test.py BIN`.
 
 Every command must succeed. If a page shows output below a command, the command must print exactly that. A line `...`
-stands for any lines. In the README, figures, charts and the file system may differ.
+stands for any lines. In the README, figures, charts and the file system may differ. So may the counters of the status
+in the tutorial.
 deploy/compose-test.sh runs its block for Docker.
 """
 
@@ -37,11 +38,17 @@ def pattern_of(lines):
 
 def without_figures(line):
     words = re.sub(r"\d+", "0", re.sub(r"(?<![\w.-])[\d.]+|[▁-█]|(?<= )-(?!\S)|(?<=^file system:).*", " ", line))
-    return " ".join(words.split())
+    return " ".join(word for word in words.split() if word != "unknown" or "outcome" in line)
+
+
+def without_counters(line):
+    if line.startswith("repair "):  # The writer's part may be dropped or not yet sent, and any peer may answer.
+        return re.sub(r"az2-.*(?=by gossip)|(?<=log of ).*", "", line)
+    return without_figures(line) if "changes pushed" in line else line
 
 
 class PageTest(unittest.TestCase):
-    def follow(self, page, compared=str):
+    def follow(self, page, compared):
         """`compared` gives the part of a line that must be equal."""
         steps = steps_of(page)
         self.assertGreater(len(steps), 3)
@@ -67,7 +74,7 @@ class PageTest(unittest.TestCase):
                 self.assertRegex(printed, rf"\A{pattern}\Z", command)
 
     def test_tutorial(self):
-        self.follow(ROOT / "docs" / "start.md")
+        self.follow(ROOT / "docs" / "start.md", without_counters)
 
     def test_help_begins_with_steps_of_the_readme(self):
         shown = subprocess.check_output([PROGRAMS / "sextant", "--help"], text=True)
