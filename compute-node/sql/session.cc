@@ -88,6 +88,7 @@ void Session::SetAwaitsWriteLock(bool awaits) {
 void Session::TakeWriteLock(compute::WriteLock::Guard guard) {
   write_guard_ = std::move(guard);
   locked_since_ = run::Now();
+  locked_at_ = executor_->engine().head();
   connection_->file().SetHoldsWriteLock(true);
   connection_->file().SetProgress(&executor_->write_lock().progress());
   connection_->file().progress().Resume(locked_since_);  // It may have waited for a thread.
@@ -106,6 +107,11 @@ void Session::ReleaseWriteLockIfDone() {
                             std::memory_order_relaxed);
   if (!write_guard_.is_held() || keeps_write_lock_ || transaction_.keeps_write_lock()) return;
   if (connection_->in_write_transaction() && !transaction_.is_concurrent()) return;
+  // The last commit of a queue ends its group. If the last holder has none, the group ends here.
+  if (executor_->engine().head() == locked_at_ &&
+      executor_->write_lock().waiting_or_expected() == 0) {
+    executor_->engine().EndCommitGroup();
+  }
   HandOverWriteLock().Release();
 }
 

@@ -174,6 +174,7 @@ class Session : public std::enable_shared_from_this<Session> {
   sqlite3_stmt* running_ = nullptr;
   Instant deadline_ = Instant::Max();                  // of running_
   std::atomic<Instant> locked_since_{Instant::Max()};  // max: it does not hold the write lock
+  Lsn locked_at_;                                      // the head when the write lock was taken
 
   mutable std::mutex mutex_;  // of what follows, and of connection_'s end
   State state_ = State::kIdle;

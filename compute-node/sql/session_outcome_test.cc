@@ -206,6 +206,13 @@ TEST_F(OutcomeTest, CommitsDoNotWaitForATransactionThatWaitsForItsClient) {
   EXPECT_EQ(volume_.ended_groups(), before + 1);
 }
 
+TEST_F(OutcomeTest, CommitsDoNotWaitForAWriteThatHasFoundNoRow) {
+  SqlClient client(*executor_);
+  const int before = volume_.ended_groups();
+  EXPECT_TRUE(client.Run("DELETE FROM t WHERE rowid = 99").ok());
+  EXPECT_EQ(volume_.ended_groups(), before + 1);
+}
+
 TEST_F(OutcomeTest, ABeginThatHasWaitedThroughTheFirstSplitIsRepeatedAtARouter) {
   SqlClient splitter(*executor_);
   SqlClient client(*executor_);
