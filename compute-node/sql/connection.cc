@@ -226,7 +226,8 @@ int Connection::RefreshFacts(AsOf as_of) {
   if (rc != SQLITE_OK || HasCurrentFacts()) return rc;
   const Lsn position = file_->position();
   rc = ReadSchemaFacts(*this, &facts_);
-  file_->SetPosition(position);
+  // Nothing of this read is shown, unless a transaction goes on with its snapshot.
+  if (!in_transaction()) file_->SetPosition(position);
   volume_file_->SetIsShard(facts_.is_sharded);
   switches().SetDefault(settings().foreign_keys);
   return rc;

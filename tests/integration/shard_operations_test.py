@@ -227,6 +227,13 @@ class ShardOperationsTest(ClusterTest):
         self.assertEqual(mariadb(writer, "ALTER TABLE t MODIFY k BIGINT NOT NULL").stderr, "")
         self.assertEqual(self.sql("SELECT count(*) FROM t WHERE id = k; PRAGMA shard_check"), "8\nok\n")
 
+    def test_a_statement_may_follow_a_change_of_the_schema_at_once(self) -> None:
+        edge = self.json("cluster", "up", "--shards", "2", "--readers", "0", "--preset", "mysql", "--edge",
+                         *SMALL)["edge"]["mysql"]
+        script = "".join(f"CREATE TABLE b{n}(id INT); CREATE TABLE c{n}(v TEXT); INSERT INTO c{n} VALUES ('x');"
+                         for n in range(40))
+        self.assertEqual(mariadb(edge, script).stderr, "")
+
     def test_dumps_exceed_the_memory_for_sql_and_load_with_their_keys(self) -> None:
         edge = self.json("cluster", "up", "--shards", "2", "--readers", "0", "--preset", "mysql", "--edge", *SMALL,
                          SEXTANT_SQL_MEMORY="16MiB")["edge"]["mysql"]
