@@ -1,4 +1,4 @@
-"""The loads that an evaluation begins with, on Sextant and on one MariaDB by turns: sysbench's scripts, and orders.lua."""
+"""The standard loads, on Sextant and on one MariaDB by turns: sysbench's scripts, and orders.lua."""
 
 import statistics
 from collections.abc import Callable, Mapping, Sequence

@@ -40,7 +40,8 @@ class Case(unittest.TestCase):
 
 class ManyRowsTest(Case):
     def test_a_million_values(self):
-        run(self.cursor, "CREATE TABLE t(id INT AUTO_INCREMENT PRIMARY KEY, a INT, b VARCHAR(9), c DECIMAL(9,2), d DATE)")
+        run(self.cursor,
+            "CREATE TABLE t(id INT AUTO_INCREMENT PRIMARY KEY, a INT, b VARCHAR(9), c DECIMAL(9,2), d DATE)")
         count = 250_000
         values = rows_of(f"{i % 1000 - 500},{'NULL' if i % 5 == 0 else repr(str(i))},{i % 7}.25,'2026-01-{i % 28 + 1}'"
                          for i in range(count))
@@ -50,13 +51,14 @@ class ManyRowsTest(Case):
         self.assertEqual(found, ((count, -count // 2, count * 4 // 5, sum(i % 7 + 0.25 for i in range(count)), 28),))
 
     def test_a_bad_last_row_leaves_none_and_is_named(self):
-        run(self.cursor, "CREATE TABLE t(id INT AUTO_INCREMENT PRIMARY KEY, name VARCHAR(9) NOT NULL, UNIQUE KEY (name))")
+        run(self.cursor, "CREATE TABLE t(id INT AUTO_INCREMENT PRIMARY KEY, name VARCHAR(9) NOT NULL UNIQUE)")
         good = rows_of(f"'n{i}'" for i in range(3000))
         other = self.connect()
         run(other, "BEGIN")
         run(other, "INSERT INTO t(name) VALUES ('other')")
         for begin in "DO 1", "BEGIN":
-            for last, number, words in ("'n7'", 1062, "'n7'"), ("NULL", 1048, "'name'"), ("'far too long'", 1406, "'name'"):
+            for last, number, words in (("'n7'", 1062, "'n7'"), ("NULL", 1048, "'name'"),
+                                        ("'far too long'", 1406, "'name'")):
                 with self.subTest(begin=begin, last=last):
                     run(self.cursor, begin)
                     with self.assertRaises(pymysql.MySQLError) as failure:
@@ -72,7 +74,8 @@ class ManyRowsTest(Case):
         run(self.cursor, f"INSERT INTO t VALUES {rows_of(f'{i},DEFAULT,DEFAULT' for i in range(1, 1001))}")
         for first, verb, tail, count in ((501, "INSERT IGNORE", "", 500), (1001, "REPLACE", "", 1500),
                                          (1501, "INSERT", "ON DUPLICATE KEY UPDATE n = n + VALUES(n)", 1500)):
-            run(self.cursor, f"{verb} INTO t(id, n) VALUES {rows_of(f'{i},1' for i in range(first, first + 1000))} {tail}")
+            values = rows_of(f"{i},1" for i in range(first, first + 1000))
+            run(self.cursor, f"{verb} INTO t(id, n) VALUES {values} {tail}")
             self.assertEqual(self.cursor.rowcount, count, verb)
         self.assertEqual(run(self.cursor, "SELECT count(*), sum(twice) FROM t"), ((2500, 12000),))
 
@@ -83,7 +86,8 @@ class ManyRowsTest(Case):
         def insert(cursor, client):
             for turn in range(5):
                 run(cursor, "BEGIN")
-                run(cursor, f"INSERT INTO t(client, n) VALUES {rows_of(f'{client * 10 + turn},{n}' for n in range(2000))}")
+                values = rows_of(f"{client * 10 + turn},{n}" for n in range(2000))
+                run(cursor, f"INSERT INTO t(client, n) VALUES {values}")
                 firsts[client * 10 + turn] = cursor.lastrowid
                 run(cursor, "COMMIT")
 
@@ -93,13 +97,14 @@ class ManyRowsTest(Case):
         for client in clients:
             client.join()
         self.assertEqual(len(firsts), 20)
-        self.assertEqual(run(self.cursor, "SELECT DISTINCT client, id - n FROM t ORDER BY 1"), tuple(sorted(firsts.items())))
+        found = run(self.cursor, "SELECT DISTINCT client, id - n FROM t ORDER BY 1")
+        self.assertEqual(found, tuple(sorted(firsts.items())))
 
 
 @unittest.skipIf(mysql_servers.AGAINST_MYSQL, "the plans are SQLite's")
 class StatisticsTest(Case):
     def test_a_load_is_followed_by_the_better_plan(self):
-        run(self.cursor, "CREATE TABLE t(id INT PRIMARY KEY, deleted DATE, made INT, KEY deleted (deleted), KEY made (made))")
+        run(self.cursor, "CREATE TABLE t(id INT PRIMARY KEY, deleted DATE, made INT, KEY (deleted), KEY (made))")
         query = "EXPLAIN SELECT * FROM t WHERE deleted IS NULL ORDER BY made DESC LIMIT 20"
         self.assertIn("TEMP B-TREE", str(run(self.cursor, query)))
         run(self.cursor, f"INSERT INTO t VALUES {rows_of(f'{i},NULL,{i}' for i in range(20_000))}")

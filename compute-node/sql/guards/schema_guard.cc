@@ -198,10 +198,11 @@ int SchemaGuard::CheckProgram(std::string_view sql) {
 int SchemaGuard::CheckCreation(const Creation& creation) {
   is_reusable_ = false;
   bool exists = false;
-  const int rc = ForEachObject(db_, [&](std::string_view type, std::string_view name, auto, bool) {
-    exists |=
-        (type == "trigger") == creation.is_trigger && FoldName(name) == FoldName(creation.name);
-  });
+  const int rc =
+      ForEachObject(db_, [&](std::string_view type, std::string_view name, const auto&, bool) {
+        exists |=
+            (type == "trigger") == creation.is_trigger && FoldName(name) == FoldName(creation.name);
+      });
   if (rc != SQLITE_OK) return rc;
   return exists && creation.is_in_main ? SQLITE_OK : Refuse(NameIsReserved(creation.name));
 }

@@ -15,7 +15,7 @@
 namespace sextant::sql {
 namespace {
 
-constexpr absl::Duration kLookInterval = absl::Seconds(1);
+constexpr absl::Duration kRoundInterval = absl::Seconds(1);
 // A count that has failed may fail again, as at a lost page.
 constexpr absl::Duration kPauseAfterFailure = absl::Seconds(10);
 // The keeper works for a twentieth of the time, in slices. Its waits for pages count as work.
@@ -41,8 +41,8 @@ constexpr char kOnlyShardedTables[] =
 
 void StatisticsKeeper::Start() {
   task_.Start(
-      "statistics", [this] { return Renew() == SQLITE_OK ? kLookInterval : kPauseAfterFailure; },
-      kLookInterval);
+      "statistics", [this] { return Renew() == SQLITE_OK ? kRoundInterval : kPauseAfterFailure; },
+      kRoundInterval);
 }
 
 void StatisticsKeeper::Stop() {
@@ -167,13 +167,13 @@ int StatisticsKeeper::Count(Table& table) {
 // Whatever keeps the results from being stored now, the next round tries again.
 int StatisticsKeeper::Store() {
   if (!MustStore()) return SQLITE_OK;
-  const auto guard = executor_.write_lock().AcquireBlocking(kLookInterval);
+  const auto guard = executor_.write_lock().AcquireBlocking(kRoundInterval);
   const auto would_fail = [head = executor_.engine().head()](const SnapshotHold& hold) {
     return hold.read_point == head && hold.may_fail_if_behind;
   };
   if (!guard.ok() || std::ranges::any_of(executor_.SnapshotHolds(), would_fail)) return SQLITE_OK;
   const auto end = std::ranges::next(unstored_.begin(), kTablesOfCommit, unstored_.end());
-  connection_->file().SetPatience(kLookInterval);
+  connection_->file().SetPatience(kRoundInterval);
   connection_->file().SetHoldsWriteLock(true);
   int rc = connection_->RefreshFacts(Connection::AsOf::kNewest);
   if (rc == SQLITE_OK && connection_->facts().schema_version == schema_version_) {
