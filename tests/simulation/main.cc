@@ -1,5 +1,5 @@
-// sextant-simulator: the deterministic simulator's command line. docs/design/testing.md describes
-// it.
+// sextant-simulator: the deterministic simulator's command line. tests/simulation/README.md
+// describes it.
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>

@@ -1,6 +1,6 @@
 // Runs in which the volume is a branch, under the usual crashes and cuts. The writers, their copier
 // and the readers are the product's. The parent is a model that is slow, and away now and then.
-// docs/design/testing.md, "Branches".
+// tests/simulation/README.md, "Branches".
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // Checker: the invariants of a cluster of agents. The models report what happens, and the first
-// broken rule ends the run. docs/design/testing.md lists the rules.
+// broken rule ends the run. tests/simulation/README.md lists the rules.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // ShardChecker judges what the clients of a sharded database were told, against what its shards
-// store in the end. docs/design/testing.md states the rules H1 to H6.
+// store in the end. tests/simulation/README.md states the rules H1 to H6.
 #pragma once
 
 #include <cstddef>
