@@ -44,8 +44,8 @@ test: build-all ## Runs all unit tests, each kind of simulation and each feature
 test-all: build-all ## Also runs the long tests, all seeds of the simulations, and the mutants
 	@tests/tiers.py $(BUILD) short long long-simulations mutants -- $(CTEST_FLAGS)
 
-test-release: ## Runs every check of a release, and continues where it has stopped; PARTS=tsan repeats one, PARTS=list shows all
-	@tests/schedule/release_check.py $(PARTS)
+test-release: ## Runs the checks of a release that are due; LAST_FEATURE=COMMIT keeps passes across fixes, PARTS=tsan repeats one, PARTS=list shows all
+	@tests/schedule/release_check.py $(if $(LAST_FEATURE),--last-feature $(LAST_FEATURE)) $(PARTS)
 
 test-third: SHELL := bash
 test-third: build-all ## Runs one third of the long and compat tests; THIRD=1, 2 or 3
@@ -75,9 +75,9 @@ test-libraries: build-all ## Runs the tests of isolation, the client and the pro
 	@SEXTANT_BIN_DIR=$(BUILD)/bin tests/package/current_libraries.sh
 	@tests/package/current_libraries.sh --programs
 
-test-sanitizers: build ## Runs unit tests, a failover and a zone's outage under ASan with UBSan, and under TSan
+test-sanitizers: build ## Runs unit tests, a failover and a zone's outage under ASan with UBSan, and under TSan; SANITIZERS=tsan, CHECKS=stores
 	@deploy/install-deps.sh --sanitizers
-	@JOBS=$(JOBS) tests/sanitizers/run.sh $(BUILD)/bin $(or $(SANITIZERS),asan tsan)
+	@JOBS=$(JOBS) CHECKS="$(CHECKS)" tests/sanitizers/run.sh $(BUILD)/bin $(or $(SANITIZERS),asan tsan)
 
 test-scout: ## Compares 50,000 drawn statements with and without the scout on each of two SQLites, under ASan with UBSan; SQLITES=stable, STATEMENTS=5000
 	@deploy/install-deps.sh --sanitizers

@@ -3,6 +3,8 @@
 #
 #   run.sh PROGRAMS PRESET...      PROGRAMS has the ordinary `sextant`, which drives the instrumented servers
 #
+# CHECKS=stores,volumes builds and runs only these groups of checks.
+#
 # A scenario survives a server that a sanitizer has ended. So every process writes its reports to a file, and any such
 # file fails the run.
 set -euo pipefail
@@ -11,18 +13,36 @@ sextant=$(realpath "$1/sextant")
 shift
 cd "$(dirname "$0")/../.."
 
-unit_tests=(
-  store_test rocksdb_store_test journal_test storage_node_test storage_service_test # storage
-  channel_test page_channel_test rpc_channel_test                                   # channels
-  embedded_test pages_test write_lock_test                                          # volumes
-  client_rules_test client_session_test record_logs_test shared_links_test          # the client
+# Each group is a part of `make test-release`. Under TSan, rocksdb_store_test and embedded_test take longest by far, so
+# they are in different groups, and neither waits for the build of the servers.
+declare -A groups=(
+  [stores]="store_test rocksdb_store_test"
+  [volumes]="embedded_test pages_test write_lock_test"
+  [servers]="journal_test storage_node_test storage_service_test channel_test page_channel_test rpc_channel_test
+             client_rules_test client_session_test record_logs_test shared_links_test failover az-outage"
 )
-scenarios=(failover az-outage)
+unit_tests=() scenarios=() servers=()
+chosen=${CHECKS:-${!groups[*]}}
+for group in ${chosen//,/ }; do
+  if [[ ! -v groups[$group] ]]; then
+    echo "There is no group of checks '$group'. The groups are: ${!groups[*]}" >&2
+    exit 2
+  fi
+  for name in ${groups[$group]}; do
+    if [[ $name == *_test ]]; then
+      unit_tests+=("$name")
+    else
+      scenarios+=("$name")
+      servers=(sextant-storage-node sextant-compute-node)
+    fi
+  done
+done
 declare -A planted=([asan]="use-after-free overflow" [tsan]=race)
 
 # Runs a command, and leaves its output and the reports of all its processes in the folder $results/NAME.
 is_clean() { # name, command
   local folder=$results/$1 status=0
+  rm -rf "$folder"
   mkdir -p "$folder"
   local log="log_path='$folder/report'"
   ASAN_OPTIONS="${ASAN_OPTIONS:-} $log" UBSAN_OPTIONS="print_stacktrace=1 $log" TSAN_OPTIONS="${TSAN_OPTIONS:-} $log" \
@@ -47,8 +67,7 @@ for preset in "$@"; do
   build=$PWD/build/$preset
   results=$build/results
   cmake --preset "$preset" -DSEXTANT_BUILD_TESTS=ON -DSEXTANT_BUILD_BENCH=OFF >/dev/null
-  ninja -C "$build" -j "${JOBS:-$(nproc)}" planted_bugs sextant-storage-node sextant-compute-node "${unit_tests[@]}"
-  rm -rf "$results"
+  ninja -C "$build" -j "${JOBS:-$(nproc)}" planted_bugs "${servers[@]}" "${unit_tests[@]}"
 
   for bug in ${planted[$preset]}; do
     if is_clean "planted-$bug" "$build/test-bin/planted_bugs" "$bug" || ((${#reports[@]} == 0)); then
