@@ -15,11 +15,7 @@ export TSAN_OPTIONS ?= ignore_noninstrumented_modules=1
 .DEFAULT_GOAL := help
 .PHONY: help setup build build-all demo test test-all test-release test-third test-idle test-rehearsal test-mutants test-sweep test-statements test-libraries test-sanitizers test-scout releases test-compat test-frameworks test-kubernetes lint-new bench bench-core bench-full bench-memory bench-micro fuzz lint format docs image compose-test package package-test clean
 
-help: ## Shows this list
-	@sed -nE 's/^([a-z-]+):.*## (.*)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 22
-
-setup: ## Installs the Debian packages for tests and linters too (needs root or sudo if one is missing)
-	@deploy/install-deps.sh
+##@ Everyday
 
 # Only tests and benchmarks need the packages of `make setup`, and a configuration that has them.
 build: ## Builds the four programs into build/bin; TARGETS=all adds the tests and benchmarks
@@ -41,11 +37,42 @@ demo: ## Shows the quorum, the readers, gossip and binlog mode on real clusters;
 test: build-all ## Runs all unit tests, each kind of simulation and each feature, and says what it left out; CTEST_FLAGS="-R sql"
 	@tests/tiers.py $(BUILD) short -- $(CTEST_FLAGS)
 
+lint: setup ## Checks the repository's rules and the format
+	@python3 tests/lint/check.py
+	@deploy/format.sh --check
+
+format: setup ## Formats every source file
+	@deploy/format.sh
+
+docs: setup build ## Generates the reference of commands and flags from --help
+	@python3 tests/docs/reference.py $(BUILD)/bin
+
+setup: ## Installs the Debian packages for tests and linters too (needs root or sudo if one is missing)
+	@deploy/install-deps.sh
+
+clean: ## Removes what was built, except the earlier releases
+	! test -d build || find build/ -mindepth 1 -maxdepth 1 ! -name releases -exec rm -rf {} +
+
+help: ## Shows this list
+	@sed -nE 's/^##@ (.*)/\1:/p; s/^([a-z-]+):.*## (.*)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 24
+
+##@ More checks
+
 test-all: build-all ## Also runs the long tests, all seeds of the simulations, and the mutants
 	@tests/tiers.py $(BUILD) short long long-simulations mutants -- $(CTEST_FLAGS)
 
-test-release: ## Runs the checks of a release that are due; LAST_FEATURE=COMMIT keeps passes across fixes, PARTS=tsan repeats one, PARTS=list shows all
-	@tests/schedule/release_check.py $(if $(LAST_FEATURE),--last-feature $(LAST_FEATURE)) $(PARTS)
+lint-new: build-all ## Runs clang-tidy, shellcheck, flake8 and mypy on files that release 0.1.0 did not have
+	@python3 tests/lint/new_code.py $(BUILD)
+
+test-compat: ## Tests against real outside programs (tests/compat), which it installs
+	@deploy/install-deps.sh --compat
+	@$(MAKE) --no-print-directory build
+	@tests/compat/run_all.py $(BUILD)/bin
+
+test-frameworks: ## Runs the first hour with all frameworks and applications, also through an edge and across a failover
+	@deploy/install-deps.sh --frameworks
+	@$(MAKE) --no-print-directory build
+	@FRAMEWORKS=all SEXTANT_BIN_DIR=$(BUILD)/bin tests/compat/frameworks_test.py
 
 test-third: SHELL := bash
 test-third: build-all ## Runs one third of the long and compat tests; THIRD=1, 2 or 3
@@ -83,21 +110,19 @@ test-scout: ## Compares 50,000 drawn statements with and without the scout on ea
 	@deploy/install-deps.sh --sanitizers
 	@for sqlite in $(or $(SQLITES),stable unstable); do JOBS=$(JOBS) tests/scout/sanitized.sh $$sqlite $(STATEMENTS) || exit 1; done
 
-releases: setup ## Builds the earlier releases from their commits, for the tests of upgrades; COMMITS=ad489f3
-	@tests/fixtures/make_releases.py --jobs $(JOBS) $(COMMITS)
-
-test-compat: ## Tests against real outside programs (tests/compat), which it installs
-	@deploy/install-deps.sh --compat
-	@$(MAKE) --no-print-directory build
-	@tests/compat/run_all.py $(BUILD)/bin
-
-test-frameworks: ## Runs the first hour with all frameworks and applications, also through an edge and across a failover
-	@deploy/install-deps.sh --frameworks
-	@$(MAKE) --no-print-directory build
-	@FRAMEWORKS=all SEXTANT_BIN_DIR=$(BUILD)/bin tests/compat/frameworks_test.py
-
 test-kubernetes: setup build ## Runs the Kubernetes guide in the cluster that KUBE_CONTEXT names, and disrupts its hosts
 	@SEXTANT_BIN_DIR=$(BUILD)/bin tests/kubernetes/guide_test.py
+
+compose-test: setup image ## Brings deploy/docker-compose.yml up, uses it, stops a zone, takes it down
+	@deploy/compose-test.sh
+
+package-test: package ## Installs the packages on a bare Debian in a container, and uses them there
+	@deploy/package-test.sh $(BUILD)/package
+
+fuzz: ## Fuzzes TARGET=record|batch|page_delta|... for SECONDS=60 (docs/design/testing.md)
+	@tests/fuzz/run.sh "$(TARGET)" "$(or $(SECONDS),60)"
+
+##@ Benchmarks
 
 BENCH_TARGETS := sextant sextant-storage-node sextant-compute-node sextant-bench-floor sextant-bench-cluster sextant-bench-sql
 BENCH_OPTIONS = --build $(BUILD) $(if $(ROUNDS),--rounds $(ROUNDS)) $(if $(ONLY),--only $(ONLY)) \
@@ -126,27 +151,10 @@ bench-memory: ## Watches memory under a steady load for MINUTES=60; writes bench
 bench-micro: build-all ## Runs the micro benchmarks
 	@for b in $(filter-out %-floor %-relay,$(wildcard $(BUILD)/bench-bin/*)); do echo "== $$b"; "$$b" --benchmark_min_time=0.2 || exit 1; done
 
-fuzz: ## Fuzzes TARGET=record|batch|page_delta|... for SECONDS=60 (docs/design/testing.md)
-	@tests/fuzz/run.sh "$(TARGET)" "$(or $(SECONDS),60)"
-
-lint: setup ## Checks the repository's rules and the format
-	@python3 tests/lint/check.py
-	@deploy/format.sh --check
-
-lint-new: build-all ## Runs clang-tidy, shellcheck, flake8 and mypy on files that release 0.1.0 did not have
-	@python3 tests/lint/new_code.py $(BUILD)
-
-docs: setup build ## Generates the reference of commands and flags from --help
-	@python3 tests/docs/reference.py $(BUILD)/bin
-
-format: setup ## Formats every source file
-	@deploy/format.sh
+##@ Packages and releases
 
 image: build ## Makes the Docker image sextant:local from the binaries in build/bin
 	@deploy/docker/build-image.sh
-
-compose-test: setup image ## Brings deploy/docker-compose.yml up, uses it, stops a zone, takes it down
-	@deploy/compose-test.sh
 
 package: ## Makes Debian packages of the servers, the command and the client libraries, in build/package
 	@$(MAKE) --no-print-directory build TARGETS="$(SHIPPED) $(LIBRARIES)"
@@ -154,8 +162,8 @@ package: ## Makes Debian packages of the servers, the command and the client lib
 	@cpack --config $(BUILD)/CPackConfig.cmake -B $(BUILD)/package >$(BUILD)/package.log || { cat $(BUILD)/package.log; exit 1; }
 	@ls -sh $(BUILD)/package/*.deb
 
-package-test: package ## Installs the packages on a bare Debian in a container, and uses them there
-	@deploy/package-test.sh $(BUILD)/package
+releases: setup ## Builds the earlier releases from their commits, for the tests of upgrades; COMMITS=ad489f3
+	@tests/fixtures/make_releases.py --jobs $(JOBS) $(COMMITS)
 
-clean: ## Removes what was built, except the earlier releases
-	! test -d build || find build/ -mindepth 1 -maxdepth 1 ! -name releases -exec rm -rf {} +
+test-release: ## Runs the checks of a release that are due; LAST_FEATURE=COMMIT keeps passes across fixes, PARTS=tsan repeats one, PARTS=list shows all
+	@tests/schedule/release_check.py $(if $(LAST_FEATURE),--last-feature $(LAST_FEATURE)) $(PARTS)
