@@ -4,7 +4,7 @@
 // A commit: the transaction is written to the binlog, SQLite's WAL shows it, the next writer
 // begins. One thread syncs the binlog for all that have gathered (group commit); followers are sent
 // what is synced and acknowledge; whatever the machine releases is answered
-// (replication/source_machine.h). docs/design/binlog.md says why.
+// (replication/source_machine.h). docs/reference/binlog.md says why.
 //
 // Thread-safety: all methods from any thread, but Stop, once.
 #pragma once
