@@ -50,7 +50,7 @@ class DifferentialTest(unittest.TestCase):
         self.assert_none(self.comparison.of_comparisons())
 
     def test_the_page_lists_the_differences(self):
-        section = re.search(r"^## Differences without an error\n(.*?)^#", PAGE.read_text(), re.MULTILINE | re.DOTALL)
+        section = re.search(r"^## Differences without an error\n(.*?)^## ", PAGE.read_text(), re.MULTILINE | re.DOTALL)
         self.assertEqual(re.findall(r"^- (.*)", section[1], re.MULTILINE),
                          list(cases.read(cases.HERE / "differences.cases")))
 

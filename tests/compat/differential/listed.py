@@ -171,7 +171,7 @@ OF_EXPRESSIONS: dict[str, Callable[[Expression], object]] = {
         one, lambda inner: inner.form.startswith(("HEX", "MD5", "SHA")))),
     "A `TIME` that is negative": lambda one: _orders(one) and _has_within(
         one, lambda part: part.kind == "time" and part.operands),
-    "compare each pair of values by itself": lambda one: IN_LIST.match(one.form) and (
+    "compare each pair of values separately": lambda one: IN_LIST.match(one.form) and (
         len({"number" if kind in NUMBERS else kind for kind in _kinds(*_compared(one))}) > 1),
     "is read as a date or a time by its text": lambda one: (
         _is_read_as_time(one, {"json", "enum", "set", "decimal", "double"})
@@ -186,10 +186,10 @@ OF_EXPRESSIONS: dict[str, Callable[[Expression], object]] = {
         or _compares(one, {"json"}, TEMPORAL | {"bytes", "enum", "set"})),
     "A column converts a JSON value": lambda one: _compares(one, {"json"}, STRINGS | NUMBERS) and any(
         operand.form == "column" and operand.kind != "json" for operand in one.operands),
-    "minds the case, also within a choice": lambda one: any(
+    "is case-sensitive, also within a choice": lambda one: any(
         each.form.startswith("JSON_") and each.kind == "text" for each in _branches(one)) and len(_branches(one)) > 1,
     "`FIND_IN_SET` counts": lambda one: one.form.startswith("FIND_IN") and one.operands[1].kind == "set",
-    "Other functions than in MySQL fail a write for a zero date": lambda one: (
+    "The functions that fail a write for a zero date": lambda one: (
         one.form.startswith(("UPDATE", "DELETE")) and _has_within(one, lambda part: re.search(
             "TO_DAYS|LAST_DAY|WEEK|DAYOF|NAME|UNIX_TIME|DIFF|CONVERT_TZ|INTERVAL|SUBDATE|PADD", part.form))
         and _has_within(one, _may_be_zero_date)),
