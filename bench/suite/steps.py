@@ -5,6 +5,7 @@ import time
 from collections import namedtuple
 
 import aged
+import bulk
 import children
 import cold
 import conditions
@@ -13,6 +14,7 @@ import distance
 import journaled_disk
 import paths
 import pgbench
+import rebuild
 import records
 import round_trips
 import scale
@@ -161,6 +163,16 @@ class Round:
         return Step(f"control-{load}", 2 * seconds + 20, True,
                     lambda timeout: control.run(self.tools, self.take, load, seconds, timeout))
 
+    def size(self, full, trial):
+        """A figure's name has its size, so no table of the manual takes that of a trial."""
+        return trial if self.times.seconds < FULL.seconds else full
+
+    def operations(self, timeout):
+        bulk.Bulk(self.tools, self.take, self.size(bulk.FULL_ROWS, bulk.TRIAL_ROWS), timeout).run()
+
+    def repair(self, timeout):
+        rebuild.run(self.tools, self.take, self.size(rebuild.FULL_MIB, rebuild.TRIAL_MIB), self.times.seconds, timeout)
+
     def scale(self, measure):
         measured = scale.Scale(self.tools, self.take)
         return lambda _: measured.run(lambda: measure(measured))
@@ -219,7 +231,7 @@ def steady_steps_of(round_):
 
 
 def core_steps_of(round_):
-    """What ratios.CORE needs, and the floors that explain it."""
+    """What ratios.CORE needs, the floors that explain it, and the long operations."""
     return [
         Step("floor", 18, False, round_.floor(CORE_FLOORS)),
         Step("append", 11, False, round_.cluster(CORE_APPENDS)),
@@ -234,6 +246,9 @@ def core_steps_of(round_):
         Step("paths", 90, True, round_.by_turns(paths.run)),
         *(round_.control(load) for load in control.LOADS),
         *steady_steps_of(round_),
+        Step("bulk", 170, True, round_.operations),
+        # Its files displace everything else from the kernel's cache, so it comes last.
+        Step("repair", 600, True, round_.repair),
     ]
 
 

@@ -13,6 +13,7 @@ import control
 import distance
 import figures
 import memory
+import other_client
 import ratios
 import report
 import round_trips
@@ -189,6 +190,16 @@ class AgedTest(unittest.TestCase):
         first = aged.Usage(5, 1e9, 1e9)
         self.assertEqual(aged.figures_of([(first, aged.Usage(15, 4e9, 2e9)), (first, aged.Usage(75, 14e9, 4e9))]),
                          {"cpu_s_per_GB": 20, "written_per_byte": 4})
+
+
+class OtherClientTest(unittest.TestCase):
+    def test_a_period_has_the_commits_that_began_in_it(self):
+        commits = other_client.Commits()
+        commits.times = [(second, 0.001 if second < 200 else 0.004) for second in range(400)]
+        self.assertEqual(commits.percentiles(0, 200), {"p50_ms": 1, "p99_ms": 1})
+        self.assertEqual(commits.percentiles(200, 400), {"p50_ms": 4, "p99_ms": 4})
+        self.assertEqual(commits.percentiles(0, 99), {})
+        self.assertEqual(commits.longest_ms(), 4)
 
 
 class DistanceTest(unittest.TestCase):
