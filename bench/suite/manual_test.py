@@ -11,7 +11,9 @@ import tempfile
 import unittest
 from unittest import mock
 
+import bulk
 import manual
+import rebuild
 import report
 import run as suite
 import runs
@@ -31,8 +33,14 @@ class PublishedTest(unittest.TestCase):
         self.assertEqual(readme, ["overview"])
         self.assertCountEqual(readme + performance, manual.TABLES)
 
+    def test_each_heading_has_a_table_and_each_table_comes_from_a_run(self):
+        page = (ROOT / manual.PAGES[1]).read_text()
+        for section in re.split(r"^##+ ", page, flags=re.MULTILINE)[1:]:
+            self.assertIn("\n| ", section)
+        self.assertNotIn("\n|", manual.BLOCK.sub("", page))
+
     def test_the_commands_name_steps_that_exist(self):
-        for _, command in manual.TABLES.values():
+        for command, *_ in manual.TABLES.values():
             options = suite.parse(["--only", command.split("=")[1], *["--core"] * ("bench-core" in command)])
             self.assertTrue(suite.Suite(options, mock.MagicMock()).wanted())
 
@@ -100,6 +108,61 @@ class CopyTest(unittest.TestCase):
         self.publish(FLOORS)
         self.publish(FLOORS + APPENDS)
         self.assertEqual([path.name for path in self.results.glob("2999-*")], ["2999-01-01-0000-02"])
+
+    def publish_figures(self, figures, **fields):
+        run = self.run_of([]) | {"rounds": 1, "figures": figures} | fields
+        suite.write(run, suite.parse(["--core", "--results", str(self.results)]))
+
+    def forget(self, prefixes):
+        """The tests of a section must not depend on whether its step has a stored run."""
+        for name, run in runs.load(self.results).items():
+            kept = {key: counters for key, counters in run["figures"].items() if not key.startswith(prefixes)}
+            (self.results / name / runs.FILE).write_text(runs.text_of(run | {"figures": kept}))
+        report.write(self.results)
+
+    def test_separate_runs_of_one_version_and_machine_add_up(self):
+        lag = {f"lag/rate:{rate}": {"lag_p99_ms": [7]} for rate in (0, 1000)}
+        idle = {"idle/processes:9": {"cpu_percent": [8]}}
+        text = self.page.read_text()
+        self.publish_figures(lag)
+        self.publish_figures({"groups/count:4096": {"created_s": [5], "replaced_s": [6]}}, commit="def")
+        self.publish_figures(idle, version="9.9.8")
+        self.publish_figures(idle, machine={"cores": 1, "cpu": "Z80"})
+        self.assertEqual(self.page.read_text(), text)
+        self.publish_figures(idle)
+        self.assertIn("| 7 ms |\n| creating 4,096 protection groups | 5 s |", self.page.read_text())
+        self.assertIn("| 8 % of a core |\n\nOne round on 4 cores of Z80; development version 9.9.9, "
+                      "commit abc and def. The rows come from 3 runs.", self.page.read_text())
+        # The next version has no whole table yet, so the run that it repeats is still needed.
+        text = self.page.read_text()
+        self.publish_figures(lag, version="10.0.0")
+        self.assertEqual(self.page.read_text(), text)
+
+    def test_a_run_that_several_runs_have_repeated_is_deleted(self):
+        for names in ("ab", "a", "b"):
+            self.publish(names)
+        self.assertEqual(sorted(path.name for path in self.results.glob("2999-*")),
+                         ["2999-01-01-0000-02", "2999-01-01-0000-03"])
+
+    def test_a_section_appears_with_its_figures_at_full_size(self):
+        def operations(rows):
+            return {bulk.name_of(operation, rows): {"seconds": [2]} | ({} if operation in bulk.ALONE else
+                                                                       {"longest_ms": [30]})
+                    for operation in bulk.OPERATIONS}
+
+        def repairs(mebibytes):
+            counters = {"seconds": [70], "MB_per_second": [150], "cpu_s_per_GB": [6],
+                        "before_p99_ms": [2], "p99_ms": [5]}
+            return {rebuild.name_of(case, mebibytes): counters for case in rebuild.CASES}
+
+        self.forget(("operations/", "repair/"))
+        self.publish_figures(operations(bulk.TRIAL_ROWS) | repairs(rebuild.TRIAL_MIB))
+        self.assertNotRegex(self.page.read_text(), "## (Bulk operations|Repairs)")
+        self.publish_figures(operations(bulk.FULL_ROWS) | repairs(rebuild.FULL_MIB))
+        for text in (manual.BULK, "| `DROP TABLE` | 2 | 30 |", "| `backup restore --into` | 2 | - |",
+                     manual.REPAIR, "| one member | 70 | 150 | 6 | 2 | 5 |"):
+            self.assertIn(text, self.page.read_text())
+        self.assertEqual(report.outdated(self.root), {})
 
     def test_a_failed_step_fails_the_run_but_not_the_next_step(self):
         for error in (None, Failed("no server"), KeyError("a bug")):

@@ -97,6 +97,12 @@ def details(figures):
                 [*LATENCY, ("log written MiB", "log_written_MiB"), ("log kept MiB", "log_kept_MiB")], ("", "clients")),
         section(figures, "A large database", ["scan/", "collect/", "restart/"],
                 [("seconds", "seconds"), ("sqlite3 seconds", "sqlite3_s"), ("CPU seconds a GB", "cpu_s_per_GB")], ("", "MiB")),
+        section(figures, "Bulk operations", ["operations/"],
+                [("seconds", "seconds"), ("longest other commit ms", "longest_ms")], ("", "rows")),
+        section(figures, "The repair of emptied nodes, and commits beside it", ["repair/"],
+                [("seconds", "seconds"), ("MB/s a node", "MB_per_second"), ("CPU seconds a GB", "cpu_s_per_GB"),
+                 ("p50 ms before", "before_p50_ms"), ("during", "p50_ms"), ("p99 ms before", "before_p99_ms"),
+                 ("during", "p99_ms")], ("", "MiB")),
         section(figures, "Members dead or slow", ["members/"], LATENCY, ("", "clients")),
         section(figures, "Reads", ["read/page", "read/row", "read/scan"],
                 [*LATENCY, ("CPU µs", "cpu_us"), ("misses", "misses"), ("round trips a miss", "round_trips"),
@@ -190,8 +196,10 @@ def write(folder):
         sys.exit(f"the README and the performance page are not updated: {missing}")
     stored = runs.load(folder)
     for name in manual.TABLES:
-        source, _ = manual.table(name, stored)
-        print(f"table {name}: from run {source}, version {stored[source]['version']}", file=sys.stderr)
+        sources, _ = manual.table(name, stored)
+        origin = (f"version {stored[sources[0]]['version']}, from {', '.join(sources)}" if sources else
+                  f"left out until `{manual.TABLES[name].command}` has run")
+        print(f"table {name}: {origin}", file=sys.stderr)
 
 
 if __name__ == "__main__":

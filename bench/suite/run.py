@@ -2,7 +2,7 @@
 """Measures Sextant beside the floors of this machine and its peers.
 
     make bench         one short round, without peers: the table on the terminal, figures in build/bench-out
-    make bench-core    the commit path, distance, uncached reads and the steady state; writes bench/results
+    make bench-core    the commit path, distance, uncached reads, the steady state and long operations; writes bench/results
     make bench-full    rounds of everything, by turns; writes bench/results
 
 Every step has a time limit; what was started is ended by its process id, also on SIGINT and SIGTERM. When the
@@ -20,6 +20,7 @@ import traceback
 
 import children
 import machine
+import manual
 import plots
 import report
 import runs
@@ -42,7 +43,8 @@ def parse(arguments):
     parser.add_argument("--rounds", type=int, help=f"rounds (1 with --short, else {FULL_ROUNDS})")
     parser.add_argument("--only", help="these steps alone, comma-separated: floor, append, steady, ...")
     parser.add_argument("--minutes", type=float, help=f"leaves out what would last longer ({FULL_MINUTES})")
-    parser.add_argument("--seconds", type=float, help="of each measurement, for trying things out")
+    parser.add_argument("--seconds", type=float, help="of each measurement, for trying things out; below 3, the steps "
+                        "bulk and repair also take little data")
     parser.add_argument("--build", default="build", help="the build that is measured")
     parser.add_argument("--work", help="a folder on the disk that is measured (one in the build's)")
     parser.add_argument("--results", help="writes here (bench/results; for a short run or a trial BUILD/bench-out)")
@@ -97,7 +99,7 @@ class Suite:
             self.series[name] = counters["by_second"]
         shown = [f"{counter} {number(counters[counter])}" for counter in
                  ("p50_us", "p99_us", "per_second", "misses", "lag_p99_ms", "recovery_ms", "us_per_page", "seconds", "sqlite3_s",
-                  "cpu_s_per_GB", "cpu_percent", "replaced_s", "log_kept_MiB", "kept", "in_misses")
+                  "cpu_s_per_GB", "cpu_percent", "replaced_s", "log_kept_MiB", "kept", "in_misses", "longest_ms", "p99_ms")
                  if counter in counters]
         self.say(f"        {name}: {', '.join(shown)}")
 
@@ -172,8 +174,8 @@ def write(result, options):
         return
     plots.draw(plots.scripts(Figures(result["rounds"], result["figures"])) | plots.steady_scripts(result["series"]), path)
     if report.is_published(options.results):
-        for name in runs.prune(options.results):
-            print(f"run {name} is deleted, because this run has measured all its figures again", file=sys.stderr)
+        for name in runs.prune(options.results, manual.sources(runs.load(options.results))):
+            print(f"run {name} is deleted, because later runs have measured all its figures again", file=sys.stderr)
     report.write(options.results)
 
 

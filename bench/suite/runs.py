@@ -4,7 +4,7 @@ import itertools
 import json
 import pathlib
 import shutil
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from typing import Any
 
 Run = Mapping[str, Any]
@@ -37,10 +37,14 @@ def valid_figures(run: Run) -> set[tuple[str, str]]:
             for counter in counters}
 
 
-def prune(results: pathlib.Path) -> list[str]:
-    """Deletes the runs whose figures the newest run has all measured again, and returns their names."""
+def prune(results: pathlib.Path, in_use: Collection[str]) -> list[str]:
+    """Deletes the runs whose figures later runs have all measured again, and returns their names."""
     (_, newest), *older = load(results).items()
-    names = [name for name, run in older if valid_figures(run) <= valid_figures(newest)]
+    names, later = [], valid_figures(newest)
+    for name, run in older:
+        if name not in in_use and valid_figures(run) <= later:
+            names.append(name)
+        later |= valid_figures(run)
     for name in names:
         shutil.rmtree(results / name)
     return names
