@@ -243,7 +243,7 @@ FeatureLoss LossOfRequiredColumns(const ClusterFacts& facts) {
   if (facts.filled_tables->empty()) return {};
   return {LossKind::kInUse,
           Text("the programs would give a default to NOT NULL columns of ", *facts.filled_tables,
-               " that have none. Run ALTER TABLE ... FORCE")};
+               " that have none. Run ALTER TABLE ... FORCE with a MySQL client")};
 }
 
 FeatureLoss LossOfNamedConsumers(const ClusterFacts& facts) {
