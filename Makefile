@@ -132,7 +132,7 @@ bench: ## Measures speed: one short round (3 minutes); PRESET=release, ONLY=appe
 	@$(MAKE) --no-print-directory build TARGETS="$(BENCH_TARGETS)"
 	@bench/suite/run.py --short $(BENCH_OPTIONS)
 
-bench-core: ## Commits, distance, uncached reads and the steady state, beside PostgreSQL (about 40 minutes); writes bench/results. ONLY=distance
+bench-core: ## Commits, distance, uncached reads and the steady state, beside PostgreSQL (about 55 minutes); writes bench/results. ONLY=distance
 	@deploy/install-deps.sh --peers
 	@$(CONFIGURE_ALL) >/dev/null
 	@$(MAKE) --no-print-directory build TARGETS="$(BENCH_TARGETS) sextant-bench-load"

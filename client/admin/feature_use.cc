@@ -234,7 +234,8 @@ FeatureLoss LossOfUnicodeCollations(const ClusterFacts& facts) {
   if (facts.collation_users->empty()) return {};
   return {LossKind::kInUse,
           Text("the programs lack the collations of ", *facts.collation_users,
-               ". Run ALTER TABLE ... CONVERT TO CHARACTER SET utf8mb4 COLLATE utf8mb4_nocase_ci")};
+               ". Run ALTER TABLE ... CONVERT TO CHARACTER SET utf8mb4 COLLATE utf8mb4_nocase_ci "
+               "with a MySQL client")};
 }
 
 FeatureLoss LossOfRequiredColumns(const ClusterFacts& facts) {
