@@ -31,10 +31,21 @@ struct LogBudget {
   uint64_t for_reads = UINT64_MAX;    // All other holders have a read point.
 };
 
+// Each volume keeps this much of its newest log on a disk, unless a commit needs the space.
+inline constexpr uint64_t ProtectedLogBytes(uint64_t kept) { return kept / 8; }
+
+// The LSNs above which a volume's log is held, by the kind of holder. A writer of 0.7.0 leaves the
+// first two at 0, so all its holds count as final.
+struct HoldStarts {
+  Lsn work_from = {};    // Snapshots and copies can begin again.
+  Lsn final_from = {};   // A consumer, the archive or a branch would lose that log for good.
+  Lsn spared_from = {};  // The holds of the archive and of branches end only for commits.
+};
+
 struct RoomQuestion {
   uint64_t kept_bytes = 0;  // WriterOptions::room_kept_bytes
-  Lsn vdl = {};             // The node learns the age of the volume's log from it.
-  Lsn spared_from = {};     // The archive or a branch holds the log above it.
+  Lsn vdl = {};
+  HoldStarts holds = {};
   // The room that waiting work needs on this disk.
   uint64_t wanted_for_commit = 0, wanted_for_copy = 0;
 };

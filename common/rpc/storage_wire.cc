@@ -154,14 +154,17 @@ namespace {
 void RoomToProto(const protocol::RoomQuestion& question, v1::RoomQuestion* out) {
   out->set_kept_bytes(question.kept_bytes);
   out->set_vdl(question.vdl.value());
-  out->set_spared_from(question.spared_from.value());
+  out->set_work_from(question.holds.work_from.value());
+  out->set_final_from(question.holds.final_from.value());
+  out->set_spared_from(question.holds.spared_from.value());
   out->set_wanted_for_commit(question.wanted_for_commit);
   out->set_wanted_for_copy(question.wanted_for_copy);
 }
 
 protocol::RoomQuestion RoomFromProto(const v1::RoomQuestion& in) {
-  return {in.kept_bytes(), Lsn(in.vdl()), Lsn(in.spared_from()), in.wanted_for_commit(),
-          in.wanted_for_copy()};
+  const protocol::HoldStarts holds{Lsn(in.work_from()), Lsn(in.final_from()),
+                                   Lsn(in.spared_from())};
+  return {in.kept_bytes(), Lsn(in.vdl()), holds, in.wanted_for_commit(), in.wanted_for_copy()};
 }
 
 void RoomToProto(const protocol::RoomReport& report, v1::RoomReport* out) {

@@ -80,21 +80,31 @@ absl::Status ReadHolds::WithHolder(absl::Status refusal) const {
                      IsRoomHeld(refusal));
 }
 
-// After an opening, the archive and the branches need time to show what they hold.
-Lsn ReadHolds::SparedFrom(Instant now) const {
-  if (now < readers_return_by_) return Lsn();
-  Lsn from = points_.LowestOfArchive().value_or(state_.writer().vdl());
+// After an opening, holders need time to show what they hold, so all log counts as the dearest.
+protocol::HoldStarts ReadHolds::Starts(Instant now) const {
+  if (now < readers_return_by_) return {};
+  const Lsn kept = state_.writer().pgmrpl(), vdl = state_.writer().vdl();
+  const Lsn archive = points_.LowestOfArchive().value_or(vdl);
+  protocol::HoldStarts starts{
+      std::min(points_.LowestOpen().value_or(vdl), followers_.LowestHold(kept).value_or(vdl)),
+      archive, archive};
+  for (const Lsn point : points_.RenewedWithin(state_.options().retain, now))
+    starts.work_from = std::min(starts.work_from, point);
+  // A consumer below PGMRPL is lost already, and has nothing more to lose.
+  if (for_consumers_ >= kept) starts.final_from = std::min(starts.final_from, *for_consumers_);
   for (const auto& [name, lsn] : named_consumers_) {
-    if (name.starts_with(volume::kBranchHoldPrefix)) from = std::min(from, lsn);
+    starts.final_from = std::min(starts.final_from, lsn);
+    if (name.starts_with(volume::kBranchHoldPrefix))
+      starts.spared_from = std::min(starts.spared_from, lsn);
   }
-  return from;
+  return starts;
 }
 
 // The log is collected from its start, so among reads only the end of the oldest gains room.
 void ReadHolds::KeepBudget(Instant now) {
   Writer& writer = state_.writer();
-  const Lsn spared = SparedFrom(now);
-  writer.AskForFloors(spared);
+  const protocol::HoldStarts starts = Starts(now);
+  writer.AskForFloors(starts);
   // After an opening, holders get time to show how little of the inherited log they need.
   const bool is_new = now < readers_return_by_;
   const uint64_t inherited = is_new ? 0 : writer.members().inherited_log_bytes();
@@ -105,8 +115,9 @@ void ReadHolds::KeepBudget(Instant now) {
            std::min(std::max({floors.members, floors.commit, floors.optional}), recent))) {
     NoteEnded(Text("storage node ", node, ", which will have to copy pages"), now);
   }
-  Lsn needed =
-      std::min(std::max({floors.reads, floors.commit, std::min(floors.optional, spared)}), recent);
+  Lsn needed = std::min(
+      std::max({floors.reads, floors.commit, std::min(floors.optional, starts.spared_from)}),
+      recent);
   if (is_new && needed < state_.recovered().vdl) needed = std::min(needed, floors.commit);
   if (needed <= writer.pgmrpl()) return;
   // A batch may end within a commit, and PGMRPL must not. Rounding up passes no further holder.

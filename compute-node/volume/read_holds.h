@@ -51,7 +51,7 @@ class ReadHolds {
  private:
   // Names the holds of reads, by the LSN that each needs.
   std::multimap<Lsn, std::string> Holders() const;
-  Lsn SparedFrom(Instant now) const;
+  protocol::HoldStarts Starts(Instant now) const;
   void KeepBudget(Instant now);
   void NoteEnded(const std::string& holder, Instant now);
   void MoveHold(Instant now);

@@ -243,7 +243,7 @@ class Writer {
 
   // --- holds on the log (writer_room.cc)
   // Asks the storage nodes that are due how much log must go.
-  void AskForFloors(Lsn spared_from);
+  void AskForFloors(const protocol::HoldStarts& holds);
   // What their answers demand of this volume. For a node that does not answer the question,
   // `oldest_within` gives the oldest commit with at most so many bytes of log above it.
   protocol::HoldFloors Floors(const std::function<Lsn(uint64_t)>& oldest_within) const;

@@ -119,7 +119,7 @@ const protocol::RoomReport* Writer::ReportOf(const std::string& node) const {
   return disk != disks_.end() && disk->second.report ? &*disk->second.report : nullptr;
 }
 
-void Writer::AskForFloors(Lsn spared_from) {
+void Writer::AskForFloors(const protocol::HoldStarts& holds) {
   std::erase_if(disks_, [this](const auto& entry) {
     const MemberAddress member = entry.second.member;
     return is_fenced_ || NodeAt(member) != entry.first || !members_.IsReachable(member);
@@ -128,8 +128,7 @@ void Writer::AskForFloors(Lsn spared_from) {
     if (now_ < disk.ask_at && !members_.IsRoomShort(disk.member)) continue;
     disk.ask_at = now_ + options_.retry_interval;
     protocol::EpochProbe probe = ProbeFor(disk.member.pg);
-    probe.room = {options_.room_kept_bytes, vdl(), spared_from, disk.commit.At(now_),
-                  disk.copy.At(now_)};
+    probe.room = {options_.room_kept_bytes, vdl(), holds, disk.commit.At(now_), disk.copy.At(now_)};
     output_.probes.push_back({disk.member, probe});
   }
 }

@@ -175,7 +175,7 @@ TEST(WriterRoom, HeldLogIsAskedForOnlyIfTheWorkThenFits) {
   }
   const auto wanted = [&] {
     rig.probes.clear();
-    rig.writer.AskForFloors(Lsn());
+    rig.writer.AskForFloors({});
     rig.Take();
     uint64_t sum = 0;
     for (const auto& sent : rig.probes)

@@ -216,6 +216,7 @@ class Segment {
   // Records are missing that were announced durable, or below others that are held.
   bool HasGap() const { return log_.scl() < told_.pg_lsn_at_vdl || log_.records_ahead() > 0; }
   const SegmentState& state() const { return state_; }
+  Lsn pgmrpl() const { return told_.pgmrpl; }
   // Records at or below it are not kept as log. Durable; rises only.
   Lsn log_start() const { return log_.start(); }
   // No page is read below it.

@@ -41,7 +41,8 @@ class RoomKeeper {
       const Segment& segment = slot->segment;
       if (segment.log_bytes() == 0) continue;
       logs.push_back({slot->id.volume, segment.log_bytes(),
-                      segment.logged_pages() * slot->page_bytes, segment.CollectLimit(), pieces});
+                      segment.logged_pages() * slot->page_bytes, segment.CollectLimit(),
+                      segment.pgmrpl(), pieces});
     }
     return logs;
   }

@@ -34,8 +34,8 @@ block()
                           shards/volume_line.cc
                   DEPS sextant_shard_router sextant_shard_split sextant_simulation)
   sextant_library(sextant_world_simulation RPC
-                  SOURCES worlds/full_links_drill.cc worlds/held_log_drill.cc worlds/world.cc worlds/world_cluster.cc
-                          worlds/world_run.cc
+                  SOURCES worlds/full_links_drill.cc worlds/held_log_drill.cc worlds/shared_disk_drill.cc worlds/world.cc
+                          worlds/world_cluster.cc worlds/world_run.cc
                   DEPS sextant_simulation)
 endblock()
 

@@ -44,6 +44,7 @@ compute::WriterVolumeOptions ComputeHost::Options() {
   options.commit_delay = plan.tick / 2;
   options.former_cache = TakeLeftCache(&sim_);
   options.create = world_.fresh;
+  options.id = world_.named_volume;
   options.recovery.lal = plan.lals.at(compute_);
   options.recovery.takes_region = takes_region_;
   options.recovery.candidacy = std::exchange(candidacy_, std::nullopt);

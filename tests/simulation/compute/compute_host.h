@@ -37,6 +37,7 @@ class ComputeHost {
     // These are set if the volume is a branch.
     std::function<std::shared_ptr<compute::ParentVolume>()> make_parent;
     ObservedVolume::Watch on_copy;
+    VolumeId named_volume = {};  // It is set if several volumes share the nodes.
   };
   ComputeHost(World world, ComputeNo compute);
 

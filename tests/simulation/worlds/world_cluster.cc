@@ -23,6 +23,16 @@ uint32_t DrawGroups(WorldCluster::Options options, Prng* rng) {
   return options.has_spares || rng->OneIn(4) ? 2 : 1;
 }
 
+template <typename Host>
+std::vector<Host*> HostsOf(const std::vector<std::unique_ptr<Host>>& owned) {
+  std::vector<Host*> hosts;
+  hosts.reserve(owned.size());
+  for (const auto& host : owned) hosts.push_back(host.get());
+  return hosts;
+}
+
+}  // namespace
+
 StoragePlan ShippedStoragePlan() {
   StoragePlan plan{.patience = compute::kStorageCallTimeout,
                    .max_copy_bytes = 1 << 20,
@@ -57,16 +67,6 @@ ComputePlan ShippedComputePlan(bool fills_links) {
   }
   return plan;
 }
-
-template <typename Host>
-std::vector<Host*> HostsOf(const std::vector<std::unique_ptr<Host>>& owned) {
-  std::vector<Host*> hosts;
-  hosts.reserve(owned.size());
-  for (const auto& host : owned) hosts.push_back(host.get());
-  return hosts;
-}
-
-}  // namespace
 
 WorldCluster::WorldCluster(Sim* sim, Options options)
     : sim_(*sim),

@@ -15,6 +15,9 @@
 
 namespace sextant::simulation {
 
+StoragePlan ShippedStoragePlan();
+ComputePlan ShippedComputePlan(bool fills_links);
+
 class WorldCluster {
  public:
   static constexpr uint64_t kRoomKept = 16 << 10;

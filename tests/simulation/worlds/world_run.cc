@@ -7,6 +7,7 @@
 #include "fault/history/client_pauses.h"
 #include "tests/simulation/worlds/full_links_drill.h"
 #include "tests/simulation/worlds/held_log_drill.h"
+#include "tests/simulation/worlds/shared_disk_drill.h"
 #include "tests/simulation/worlds/world_cluster.h"
 
 namespace sextant::simulation {
@@ -15,7 +16,7 @@ namespace {
 // Every fault is noticed within this time.
 constexpr absl::Duration kSteadyTime = absl::Seconds(10);
 constexpr absl::Duration kLongestWorld = absl::Minutes(10);
-constexpr uint64_t kSeedsPerLimitedBandwidth = 6;
+constexpr uint64_t kSeedsPerLimitedBandwidth = 6, kSeedsPerSharedDisks = 5;
 
 class WorldRun {
  public:
@@ -130,6 +131,12 @@ class WorldRun {
 }  // namespace
 
 Report RunWorld(uint64_t seed, bool is_verbose) {
+  if (seed % kSeedsPerSharedDisks == 0) {
+    Sim shared(seed);
+    shared.is_verbose = is_verbose;
+    DrillSharedDisks(&shared);
+    if (!shared.report.violation.empty()) return shared.report;
+  }
   Sim sim(seed);
   sim.is_verbose = is_verbose;
   const bool has_spares = sim.rng.OneIn(4);
