@@ -19,13 +19,24 @@ namespace {
 
 // A missing file and the word "max" both read as 0. Version 1 writes -1 for no quota.
 void ApplyLimitsIn(const std::filesystem::path& group, CgroupLimits* limits) {
-  int64_t memory = 0, quota = 0, period = 0;
-  std::ifstream(group / "memory.limit_in_bytes") >> memory;
-  std::ifstream(group / "memory.max") >> memory;
+  const auto apply_memory = [limits](std::istream& text) {
+    if (int64_t bytes = 0; text >> bytes && bytes > 0)
+      limits->memory_bytes = std::min<uint64_t>(limits->memory_bytes, bytes);
+  };
+  // Above memory.high, the kernel slows a process down until it is useless.
+  for (const char* const name : {"memory.limit_in_bytes", "memory.max", "memory.high"}) {
+    std::ifstream file(group / name);
+    apply_memory(file);
+  }
+  // Version 1 also gives the limit of the ancestors that a container cannot see.
+  std::ifstream statistics(group / "memory.stat");
+  for (std::string word; statistics >> word;) {
+    if (word == "hierarchical_memory_limit") apply_memory(statistics);
+  }
+  int64_t quota = 0, period = 0;
   std::ifstream(group / "cpu.cfs_quota_us") >> quota;
   std::ifstream(group / "cpu.cfs_period_us") >> period;
   std::ifstream(group / "cpu.max") >> quota >> period;
-  if (memory > 0) limits->memory_bytes = std::min<uint64_t>(limits->memory_bytes, memory);
   if (quota > 0 && period > 0) {
     limits->processors = std::min<int64_t>(limits->processors, (quota + period - 1) / period);
   }

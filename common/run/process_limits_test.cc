@@ -45,6 +45,24 @@ TEST(CgroupLimits, AContainerOfVersionOneHasItsGroupAtTheRoot) {
   EXPECT_EQ(limits.processors, 1u);
 }
 
+TEST(CgroupLimits, TheLimitThatOnlyThrottlesCountsToo) {
+  EXPECT_EQ(LimitsWith("0::/unit", {{"unit/memory.max", "max"}, {"unit/memory.high", "4096"}})
+                .memory_bytes,
+            4096u);
+  EXPECT_EQ(LimitsWith("0::/unit", {{"unit/memory.max", "2048"}, {"unit/memory.high", "4096"}})
+                .memory_bytes,
+            2048u);
+}
+
+TEST(CgroupLimits, VersionOneShowsTheLimitOfAHiddenParentInItsStatistics) {
+  const CgroupLimits limits =
+      LimitsWith("4:memory:/docker/1",
+                 {{"memory/memory.limit_in_bytes", "9223372036854771712"},
+                  {"memory/memory.stat",
+                   "cache 512\nhierarchical_memory_limit 8192\nhierarchical_memsw_limit 1024"}});
+  EXPECT_EQ(limits.memory_bytes, 8192u);
+}
+
 TEST(CgroupLimits, WhatIsMissingOrUnlimitedLimitsNothing) {
   const CgroupLimits limits =
       LimitsWith("nonsense\n4:memory:/\n1:cpu:/",
